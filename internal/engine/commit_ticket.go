@@ -76,7 +76,8 @@ func (e *Engine) Settle(t *Ticket) (done bool, err error) {
 	if t.mask == 0 {
 		return true, nil
 	}
-	if t.writes > 0 && e.space.tight.Load() {
+	if t.writes > 0 && e.space.counted.Load() {
+		e.space.awaitLook(e.checkpoint.trigger)
 		e.space.pause()
 	}
 	if e.Policy() == log.Always {

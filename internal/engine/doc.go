@@ -170,10 +170,11 @@
 //     less than half of that, old sets and then the feed's window follow (log.Dir.GiveUpWindow).
 //     This also happens while a set is being written. A log that was refused space tries again
 //     before anything is given up for it.
-//   - From then on writes are counted against the room. While a set is being written that will make
-//     room, writers pause at the end of their turn, without locks, so that the room lasts. Without
-//     room, writes are refused, except those that only remove something: they make the next set
-//     smaller. While there is enough room, a write costs one more atomic load.
+//   - From then on writers pause at the end of their turn, without locks, so that the room lasts
+//     until a snapshot makes more. Without room, writes are refused, except those that only remove
+//     something: they make the next set smaller.
+//   - Writes are counted while the room is below 4 GiB. Writers that have taken a quarter of the
+//     room wait until the space is measured again. With more room, a write costs one atomic load.
 //   - On a disk with less than 2 GiB for each shard, segments are shorter than log-segment-size,
 //     because only whole segments can be removed.
 //

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"math"
 	"path"
 	"runtime"
 	"sync/atomic"
@@ -49,6 +50,10 @@ const (
 	soonAgain = 10 * time.Second
 	// longestPause is how long a turn of writers is delayed at most.
 	longestPause = 100 * time.Millisecond
+	// ampleRoom is more than writers can take between two regular looks.
+	ampleRoom = 4 << 30
+	// longestLook is how long writers wait at most for the space to be measured again.
+	longestLook = time.Second
 )
 
 // spaceFacts is everything that decides what is done about the disk's space. Sizes are in bytes.
@@ -94,15 +99,17 @@ func (f *spaceFacts) plan() spacePlan {
 	return p
 }
 
-// tight reports whether writes are counted against the log's room.
+// tight reports whether writes that exceed the log's room are refused.
 func (p *spacePlan) tight() bool { return p.room < p.wanted/2 }
 
 // space delays or refuses writes while the log's room is small. The zero value does neither.
 type space struct {
-	tight atomic.Bool
-	left  atomic.Int64 // bytes that writes may still take; counted while tight
-	rate  atomic.Int64 // bytes a second that writes may take; 0 means no limit
-	debt  atomic.Int64 // nanoseconds that writers still have to wait
+	counted atomic.Bool  // writes are counted against the room
+	tight   atomic.Bool  // writes that find no room are refused
+	left    atomic.Int64 // bytes that writes may still take
+	stale   atomic.Int64 // when left is below this, the space must be measured again
+	rate    atomic.Int64 // bytes a second that writes may take; 0 means no limit
+	debt    atomic.Int64 // nanoseconds that writers still have to wait
 	// refused counts the writes that found no room.
 	refused atomic.Uint64
 }
@@ -110,8 +117,9 @@ type space struct {
 // set applies a new plan: it begins or ends the time in which writes are counted.
 func (s *space) set(f *spaceFacts, p *spacePlan) {
 	s.left.Store(p.room)
+	s.stale.Store(p.room - max(0, p.room/4))
 	rate := int64(0)
-	if relief := f.relief; p.tight() && (f.saving || p.save) && p.room > 0 {
+	if relief := f.relief; p.tight() && (f.saving || p.save || f.spare > 0) && p.room > 0 {
 		// Several loops wait at the same time, each for its own turn. So each gets a part of the
 		// rate.
 		relief = max(relief, 100*time.Millisecond)
@@ -119,11 +127,13 @@ func (s *space) set(f *spaceFacts, p *spacePlan) {
 	}
 	s.rate.Store(rate)
 	s.tight.Store(p.tight())
+	s.counted.Store(p.room < ampleRoom)
 }
 
-// admit takes room for a write of size bytes. If there is not enough, it returns log.ErrDiskFull.
+// admit takes room for a write of size bytes. It returns log.ErrDiskFull if space is tight and the
+// write does not fit.
 func (s *space) admit(size int) error {
-	if s.left.Add(int64(-size)) < 0 {
+	if s.left.Add(int64(-size)) < 0 && s.tight.Load() {
 		s.left.Add(int64(size))
 		s.refused.Add(1)
 		return log.ErrDiskFull
@@ -138,7 +148,7 @@ func (s *space) admit(size int) error {
 // something may also use the reserve for the next snapshot, because they make that snapshot
 // smaller.
 func (e *Engine) roomFor(planned []command.Planned, mask log.ShardSet, size int) error {
-	if e.space.tight.Load() && !removes(planned) {
+	if e.space.counted.Load() && !removes(planned) {
 		if err := e.space.admit(size * mask.Len()); err != nil {
 			return err
 		}
@@ -158,6 +168,20 @@ func removes(planned []command.Planned) bool {
 		}
 	}
 	return len(planned) > 0
+}
+
+// awaitLook keeps writers from outrunning the watcher of the disk's space. Once they have taken a
+// quarter of the room, awaitLook calls wake and waits for a new plan, but not longer than
+// longestLook. REQUIRES: the caller holds no locks.
+func (s *space) awaitLook(wake func()) {
+	for waited := time.Duration(0); s.left.Load() < s.stale.Load(); waited += time.Millisecond {
+		if waited >= longestLook {
+			s.stale.Store(math.MinInt64) // nobody waits again for a watcher that is held up
+			return
+		}
+		wake()
+		time.Sleep(time.Millisecond)
+	}
 }
 
 // pause makes the caller wait for the bytes that writers have taken, but not longer than

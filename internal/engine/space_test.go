@@ -80,3 +80,23 @@ func TestSpaceAdmits(t *testing.T) {
 		t.Error("writers are still held back")
 	}
 }
+
+// TestWritersAwaitLook: fast writers can't use up the room between two looks of the watcher.
+func TestWritersAwaitLook(t *testing.T) {
+	var s space
+	looks := 0
+	look := func() {
+		looks++
+		s.set(&spaceFacts{}, &spacePlan{room: 40 << 20, wanted: 8 << 20})
+	}
+	look()
+	for range 33 {
+		if err := s.admit(1 << 20); err != nil || !s.counted.Load() {
+			t.Fatalf("counted %v, %v", s.counted.Load(), err)
+		}
+		s.awaitLook(look)
+	}
+	if looks != 4 {
+		t.Errorf("%d looks, want the first and one for each quarter of the room", looks)
+	}
+}

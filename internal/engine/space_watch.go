@@ -49,9 +49,17 @@ type spaceWatch struct {
 	written  int64                 // how much of that set is written
 	triedAt  time.Time             // when something had to be given up and nothing was found
 	tried    spacePlan             // the plan at that time
+	spare    int64                 // what the state did not need at that time
 	retried  time.Time             // when the logs last tried again after a refusal
 	logged   [givenKinds]time.Time // when the last message about this kind was logged
 	unlogged [givenKinds]int64     // bytes given up since that message
+}
+
+// worthTrying reports whether to look for old data to remove. After a try that found nothing, the
+// next one needs a reason: space has become tight, a snapshot has made more data spare, or a second
+// has passed.
+func (w *spaceWatch) worthTrying(f *spaceFacts, p *spacePlan) bool {
+	return p.tight() && !w.tried.tight() || f.spare > w.spare || time.Since(w.triedAt) > time.Second
 }
 
 // watchSpace measures the disk's space, removes old data if that is necessary, and sets how much
@@ -73,17 +81,15 @@ func (c *checkpointer) watchSpace() (save bool, next time.Duration) {
 		p = f.plan()
 	}
 
-	// Remove old data when the room is too small. If nothing was found, try again only after a
-	// while.
-	if p.room < p.wanted && f.spare > 0 && lacks == sure && (p.tight() && !c.watch.tried.tight() ||
-		time.Since(c.watch.triedAt) > time.Second) {
+	// Remove old data when the room is too small.
+	if p.room < p.wanted && f.spare > 0 && lacks == sure && c.watch.worthTrying(&f, &p) && c.beginGiving() {
 		if freed := c.giveUp(&f, &p); freed > 0 {
 			f.disk.Free += freed
 			f.spare -= min(f.spare, freed)
 			p = f.plan()
 			c.watch.retried = time.Time{} // the next look begins with another try of the logs
 		} else {
-			c.watch.triedAt, c.watch.tried = time.Now(), p
+			c.watch.triedAt, c.watch.tried, c.watch.spare = time.Now(), p, f.spare
 		}
 	}
 
@@ -170,10 +176,8 @@ func (c *checkpointer) spare() int64 {
 
 // giveUp removes old data until the log has its room again. Kept history goes first. Old snapshot
 // sets and the feed's window go only when writers would otherwise soon have to wait.
+// REQUIRES: beginGiving has returned true.
 func (c *checkpointer) giveUp(f *spaceFacts, p *spacePlan) (freed int64) {
-	if !c.beginGiving() {
-		return 0
-	}
 	defer c.endPrune()
 	policy := c.with(nil)
 	// LogKeepTime and LogKeepBytes ask for kept history too.
