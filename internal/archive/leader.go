@@ -35,22 +35,27 @@ func (h *history) promoted() (newest uint64) {
 
 // related reports whether two histories have a common generation, or one was restored from the
 // other.
-func related(a, b *history) bool {
+func related(a, b *history) bool { return a.stemsFrom(b) || b.stemsFrom(a) }
+
+// stemsFrom reports whether the lineage of h names a generation of other. Directories that are
+// created in the same millisecond can draw the same generation, but their hash seeds differ. Only a
+// restore leads from one seed to another.
+func (h *history) stemsFrom(other *history) bool {
 	known := make(map[uint64]bool)
-	for i := range a.Shards {
-		for _, l := range a.Shards[i].Lineage {
+	for i := range other.Shards {
+		for _, l := range other.Shards[i].Lineage {
 			known[l.Generation], known[l.Parent] = true, true
 		}
 	}
 	delete(known, 0)
-	for i := range b.Shards {
-		if slices.ContainsFunc(b.Shards[i].Lineage, func(l log.Lineage) bool {
-			return known[l.Generation] || known[l.Parent]
-		}) {
-			return true
+
+	common := func(l log.Lineage) bool {
+		if h.HashSeed != other.HashSeed {
+			return l.Cause == log.CauseRestore && known[l.Parent]
 		}
+		return known[l.Generation] || known[l.Parent]
 	}
-	return false
+	return slices.ContainsFunc(h.Shards, func(p shardPart) bool { return slices.ContainsFunc(p.Lineage, common) })
 }
 
 // startable reports whether a state can be restored from this history: it has a snapshot set, or

@@ -73,3 +73,19 @@ func FuzzManifest(f *testing.F) {
 		_, _ = m.current().outline() // returns an error for values that the log's manifest cannot have
 	})
 }
+
+// TestSameGenerationByChance: two directories that have drawn the same generation are strangers.
+func TestSameGenerationByChance(t *testing.T) {
+	shards := []shardPart{{Lineage: []log.Lineage{{Generation: 7}}}}
+	h := &history{HashSeed: 1, Shards: shards}
+	if !related(h, h.clone()) {
+		t.Error("a history is not related to its copy")
+	}
+	if related(h, &history{HashSeed: 2, Shards: shards}) {
+		t.Error("histories with different hash seeds are related")
+	}
+	lineage := []log.Lineage{{Generation: 9, Parent: 7, Cause: log.CauseRestore}}
+	if !related(h, &history{HashSeed: 2, Shards: []shardPart{{Lineage: lineage}}}) {
+		t.Error("a restored directory with a seed of its own is not related to its source")
+	}
+}
