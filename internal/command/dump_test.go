@@ -3,6 +3,7 @@ package command
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -292,6 +293,14 @@ func FuzzRestore(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body []byte) {
 		h := newHarness(t, 2)
 		if h.run("RESTORE", "k", "0", string(rdb.AddFooter(body))) != "+OK\r\n" {
+			return
+		}
+		if h.run("EXISTS", "k") == ":0\r\n" {
+			// Only a hash whose fields have all expired leaves no key.
+			v, err := rdb.Decode(rdb.AddFooter(body))
+			if err != nil || len(v.Deadlines) == 0 || slices.Min(v.Deadlines) == 0 || slices.Max(v.Deadlines) > testNow {
+				t.Fatalf("RESTORE made no key of %+v: %v", v, err)
+			}
 			return
 		}
 		payload := bulk(t, h.run("DUMP", "k"))

@@ -31,7 +31,12 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 }
 
 // FormatTime spells a time with its time zone.
-func FormatTime(t time.Time) string { return t.Format("2006-01-02T15:04:05.000Z07:00") }
+func FormatTime(t time.Time) string {
+	if _, offset := t.Zone(); offset%60 != 0 { // the layout has no place for the seconds of an offset
+		t = t.UTC()
+	}
+	return t.Format("2006-01-02T15:04:05.000Z07:00")
+}
 
 // FormatMS is FormatTime for unix milliseconds, in local time. It returns "-" for 0.
 func FormatMS(ms int64) string {

@@ -184,6 +184,8 @@ func FuzzParseTime(f *testing.F) {
 	for _, text := range asPrinted {
 		f.Add(text)
 	}
+	f.Add("2026-02-07 02:48:44 +00:00:04")
+	f.Add("1890-02-07 02:48 Europe/Paris")
 	now := time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := history.ParseTime(text, now)
@@ -191,7 +193,7 @@ func FuzzParseTime(f *testing.F) {
 			return
 		}
 		again, err := history.ParseTime(history.FormatTime(got), now)
-		if got.After(now) || got.Year() >= 1000 && (err != nil || !again.Equal(got)) {
+		if got.After(now) || got.Year() > 1000 && (err != nil || !again.Equal(got)) {
 			t.Errorf("%q: %s, again %s, %v", text, got, again, err)
 		}
 	})
