@@ -30,6 +30,16 @@ const (
 	XAdd   Op = "xadd"
 	Eval   Op = "eval" // of a script that reads one key
 
+	// Commands on many small collections: small.go has them.
+	HGetSmall    Op = "hget-small"
+	HGetAllSmall Op = "hgetall-small"
+	HSetSmall    Op = "hset-small"
+	HSetNew      Op = "hset-new" // each HSET makes a hash
+	SAddSmall    Op = "sadd-small"
+	ZAddSmall    Op = "zadd-small"
+	ZRangeSmall  Op = "zrange-small"
+	RPopSmall    Op = "rpop-small" // LPUSH and RPOP in turn
+
 	// EVALSHA of scripts: scripts.go has them.
 	ScriptGet   Op = "script-get"   // GET
 	ScriptSet   Op = "script-set"   // SET and INCR
@@ -45,13 +55,15 @@ const (
 
 // op says what a kind of command sends.
 type op struct {
-	// requests are sent in turn; each placeholder becomes a key number.
+	// requests are sent in turn; each KeyNumber becomes a key number.
 	requests func(value string) [][]string
 	// fill makes what the requests read.
 	fill func(add func(args ...string))
+	// small is the kind of the small collections that the requests need, if any.
+	small Small
 }
 
-const numbered = "key:" + placeholder
+const numbered = "key:" + KeyNumber
 
 // msetKeys is how many keys an MSET takes, as in redis-benchmark.
 const msetKeys = 10
@@ -59,7 +71,7 @@ const msetKeys = 10
 var ops = map[Op]op{
 	Get:  {requests: one("GET", numbered)},
 	Set:  {requests: withValue("SET", numbered)},
-	Incr: {requests: one("INCR", "counter:"+placeholder)},
+	Incr: {requests: one("INCR", "counter:"+KeyNumber)},
 	MSet: {requests: func(value string) [][]string {
 		mset := []string{"MSET"}
 		for range msetKeys {
@@ -68,7 +80,7 @@ var ops = map[Op]op{
 		return [][]string{mset}
 	}},
 	Mix:   {requests: func(value string) [][]string { return [][]string{{"GET", numbered}, {"SET", numbered, value}} }},
-	HSet:  {requests: withValue("HSET", "myhash", "element:"+placeholder)},
+	HSet:  {requests: withValue("HSET", "myhash", "element:"+KeyNumber)},
 	LPush: {requests: withValue("LPUSH", "mylist")},
 	LPop: {requests: func(value string) [][]string {
 		return [][]string{{"LPUSH", "poplist", value}, {"LPOP", "poplist"}}
@@ -77,7 +89,7 @@ var ops = map[Op]op{
 		requests: one("LRANGE", "rangelist", "0", "99"),
 		fill:     members("RPUSH", "rangelist", 0, func(i int) []string { return []string{"element:" + strconv.Itoa(i)} }),
 	},
-	SAdd: {requests: one("SADD", "myset", "element:"+placeholder)},
+	SAdd: {requests: one("SADD", "myset", "element:"+KeyNumber)},
 	SInter: {
 		requests: one("SINTER", "ints:a", "ints:b"),
 		fill: func(add func(args ...string)) {
@@ -86,16 +98,27 @@ var ops = map[Op]op{
 			members("SADD", "ints:b", collectionSize*9/10, number)(add)
 		},
 	},
-	ZAdd:   {requests: one("ZADD", "myzset", placeholder, "element:"+placeholder)},
+	ZAdd:   {requests: one("ZADD", "myzset", KeyNumber, "element:"+KeyNumber)},
 	ZRange: {requests: one("ZRANGE", "rangezset", "50000", "50099"), fill: fillZset("rangezset")},
-	ZRank:  {requests: one("ZRANK", "rankzset", "element:"+placeholder), fill: fillZset("rankzset")},
+	ZRank:  {requests: one("ZRANK", "rankzset", "element:"+KeyNumber), fill: fillZset("rankzset")},
 	XAdd:   {requests: withValue("XADD", "mystream", "*", "field")},
 	Eval:   {requests: one("EVAL", "return redis.call('get', KEYS[1])", "1", numbered)},
 
+	HGetSmall:    {small: SmallHash, requests: one("HGET", SmallHash.key(), "field:3")},
+	HGetAllSmall: {small: SmallHash, requests: one("HGETALL", SmallHash.key())},
+	HSetSmall:    {small: SmallHash, requests: one("HSET", SmallHash.key(), "field:3", "val:"+KeyNumber)},
+	HSetNew:      {requests: withValue("HSET", "new:"+KeyNumber+KeyNumber, "field")},
+	SAddSmall:    {requests: one("SADD", "tags:"+KeyNumber, "tag:"+KeyNumber)},
+	ZAddSmall:    {small: SmallZset, requests: one("ZADD", SmallZset.key(), KeyNumber, "member:3")},
+	ZRangeSmall:  {small: SmallZset, requests: one("ZRANGE", SmallZset.key(), "0", "-1")},
+	RPopSmall: {small: SmallList, requests: func(value string) [][]string {
+		return [][]string{{"LPUSH", SmallList.key(), value}, {"RPOP", SmallList.key()}}
+	}},
+
 	ScriptGet:   script(getScript, numbered),
-	ScriptSet:   script(setScript, numbered, "counter:"+placeholder),
+	ScriptSet:   script(setScript, numbered, "counter:"+KeyNumber),
 	ScriptJob:   script(jobScript, "queue:wait", "queue:meta", "queue:id", "queue:events", "queue:job:"),
-	ScriptLimit: script(limitScript, "limit:"+placeholder),
+	ScriptLimit: script(limitScript, "limit:"+KeyNumber),
 }
 
 // Ops returns the kinds of commands, sorted.
@@ -137,6 +160,9 @@ func fillZset(key string) func(add func(args ...string)) {
 
 // Prepare makes what the commands of o read beyond the keys that Fill has made: once a server.
 func Prepare(ctx context.Context, t *Target, o Op) error {
+	if small := ops[o].small; small != "" {
+		return small.Fill(ctx, t, collectionSize)
+	}
 	fill := ops[o].fill
 	if fill == nil {
 		return nil

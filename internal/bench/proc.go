@@ -8,33 +8,46 @@ import (
 	"os"
 	"strconv"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
-// clockTick is one unit of utime and stime: USER_HZ is 100 on Linux.
+// clockTick is one unit of the times in /proc: USER_HZ is 100 on Linux.
 const clockTick = 10 * time.Millisecond
 
-// CPU returns the CPU time that the process has used: utime + stime of /proc/PID/stat.
+// CPU returns the CPU time that a process and its ended children have used. Redis writes its
+// snapshots in children.
 func CPU(pid int) (time.Duration, error) {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return 0, err
 	}
-	return parseStat(b)
+	children, err := parseStat(b)
+	if err != nil {
+		return 0, err
+	}
+
+	// The ticks in /proc are too coarse for a short run. Linux has a clock in nanoseconds for each
+	// process, with the number that clock_getcpuclockid(3) computes.
+	var own unix.Timespec
+	err = unix.ClockGettime(int32(^pid<<3|2), &own)
+	return children + time.Duration(own.Nano()), err
 }
 
 var errStat = errors.New("bench: unreadable /proc/PID/stat")
 
+// parseStat returns the CPU time of the children in /proc/PID/stat: cutime and cstime.
 func parseStat(b []byte) (time.Duration, error) {
 	_, rest, ok := bytes.Cut(b[bytes.LastIndexByte(b, ')')+1:], []byte(" ")) // the name may hold blanks
 	fields := bytes.Fields(rest)
-	if !ok || len(fields) < 13 {
+	if !ok || len(fields) < 15 {
 		return 0, errStat
 	}
-	user, err := strconv.ParseUint(string(fields[11]), 10, 64)
+	user, err := strconv.ParseUint(string(fields[13]), 10, 64)
 	if err != nil {
 		return 0, errStat
 	}
-	system, err := strconv.ParseUint(string(fields[12]), 10, 64)
+	system, err := strconv.ParseUint(string(fields[14]), 10, 64)
 	if err != nil {
 		return 0, errStat
 	}

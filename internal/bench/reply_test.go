@@ -67,8 +67,8 @@ func TestReplies(t *testing.T) {
 }
 
 func TestTemplates(t *testing.T) {
-	set := newTemplate("SET", "key:"+placeholder, "v")
-	mset := newTemplate("MSET", "key:"+placeholder, "a", "key:"+placeholder, "b")
+	set := newTemplate("SET", "key:"+KeyNumber, "v")
+	mset := newTemplate("MSET", "key:"+KeyNumber, "a", "key:"+KeyNumber, "b")
 	n := uint64(999)
 	next := func() uint64 { n++; return n }
 	out := set.appendTo([]byte("x"), next, 1000)
@@ -81,7 +81,7 @@ func TestTemplates(t *testing.T) {
 }
 
 func TestStat(t *testing.T) {
-	const line = "42 (a ) b) S 1 42 42 0 -1 4194560 9 0 0 0 123 45 0 0 20 0 5 0 100 1 1"
+	const line = "42 (a ) b) S 1 42 42 0 -1 4194560 9 0 0 0 7 8 123 45 20 0 5 0 100 1 1"
 	if got, err := parseStat([]byte(line)); err != nil || got != 168*clockTick {
 		t.Errorf("%v, %v", got, err)
 	}

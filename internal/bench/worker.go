@@ -29,7 +29,7 @@ func newTemplate(args ...string) template {
 	text := appendCommand(nil, args...)
 	t := template{text: text}
 	for at := 0; ; at += keyDigits {
-		i := strings.Index(string(text[at:]), placeholder)
+		i := strings.Index(string(text[at:]), KeyNumber)
 		if i < 0 {
 			return t
 		}
@@ -38,7 +38,8 @@ func newTemplate(args ...string) template {
 	}
 }
 
-const placeholder = "{key number}" // keyDigits long
+// KeyNumber stands for the number of a key in a request. Its length is keyDigits.
+const KeyNumber = "{key number}"
 
 // appendTo appends the request for the keys that next draws.
 func (t *template) appendTo(out []byte, next func() uint64, every uint64) []byte {

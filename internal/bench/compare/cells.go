@@ -3,6 +3,7 @@ package compare
 import (
 	"fmt"
 	"regexp"
+	"slices"
 
 	"github.com/kevydb/kevy/internal/bench"
 )
@@ -12,6 +13,8 @@ const (
 	logOff      = "off"
 	logEverySec = "everysec"
 	logAlways   = "always"
+	// logSnapshots is logEverySec with the snapshots and rewrites that a server takes by default.
+	logSnapshots = "snapshots"
 )
 
 // cell is one thing to measure.
@@ -45,6 +48,7 @@ func sizeText(n int) string {
 // Further things to measure, and their names as cells.
 const (
 	cellMemory  = "memory 1M keys 64B"
+	cellSmall   = "memory 1M small collections"
 	cellRestart = "restart 1M keys 64B"
 )
 
@@ -53,6 +57,12 @@ const million = 1_000_000
 // base is the setting that most cells have.
 var base = setting{logEverySec, 64, million}
 
+// large has values of 4 KiB, and snapshots has the servers' default snapshots.
+var (
+	large     = setting{logEverySec, 4 << 10, 50_000}
+	snapshots = setting{logSnapshots, 64, million}
+)
+
 // typed is the setting of the other data types: fewer fields, members and elements than keys
 // elsewhere.
 var typed = setting{logEverySec, 16, 100_000}
@@ -60,6 +70,8 @@ var typed = setting{logEverySec, 16, 100_000}
 // types are the operations on other data types than strings, and scripts.
 var types = []bench.Op{
 	bench.HSet, bench.LPush, bench.LPop, bench.LRange, bench.SAdd, bench.ZAdd, bench.ZRange, bench.ZRank, bench.XAdd,
+	bench.HGetSmall, bench.HGetAllSmall, bench.HSetSmall, bench.SAddSmall, bench.ZAddSmall, bench.ZRangeSmall,
+	bench.RPopSmall, bench.HSetNew,
 	bench.ScriptGet, bench.ScriptSet, bench.ScriptJob, bench.ScriptLimit,
 }
 
@@ -76,6 +88,9 @@ func quickCells() []cell {
 		{base, bench.Mix, u, 16, 50},
 		{base, bench.Get, u, 16, 500},
 		{base, bench.Set, u, 16, 500},
+		{large, bench.Get, u, 16, 50},
+		{large, bench.Set, u, 16, 50},
+		{snapshots, bench.Set, u, 16, 50},
 		{setting{logAlways, 64, million}, bench.Set, u, 1, 50},
 		{setting{logAlways, 64, million}, bench.Set, u, 16, 50},
 	}
@@ -106,6 +121,8 @@ func fullCells() []cell {
 	for _, size := range []int{8, 1 << 10} {
 		add(setting{logEverySec, size, million}, getSet, bench.Uniform, []int{1, 16}, []int{50})
 	}
+	add(large, getSet, bench.Uniform, []int{16}, []int{50})
+	add(snapshots, []bench.Op{bench.Set}, bench.Uniform, []int{16}, []int{50})
 	add(setting{logEverySec, 100 << 10, 2000}, getSet, bench.Uniform, []int{1, 16}, []int{50})
 	add(setting{logEverySec, 64, 10 * million}, getSet, bench.Uniform, []int{1, 16}, []int{50})
 	add(setting{logOff, 64, million}, writes, bench.Uniform, pipelines, []int{50})
@@ -117,18 +134,19 @@ func fullCells() []cell {
 
 // selection is what one run measures.
 type selection struct {
-	cells           []cell
-	memory, restart bool
+	cells                  []cell
+	events                 []event
+	memory, small, restart bool
 }
 
 // choose returns the quick selection, the full one, or those of all that match a regular
 // expression.
 func choose(full bool, match string) (selection, error) {
-	s := selection{cells: quickCells(), memory: true, restart: true}
+	s := selection{cells: quickCells(), memory: true, small: true, restart: true}
 	if !full && match == "" {
 		return s, nil
 	}
-	s.cells = fullCells()
+	s.cells, s.events = fullCells(), slices.Clone(events)
 	if match == "" {
 		return s, nil
 	}
@@ -136,13 +154,9 @@ func choose(full bool, match string) (selection, error) {
 	if err != nil {
 		return s, err
 	}
-	s.memory, s.restart = re.MatchString(cellMemory), re.MatchString(cellRestart)
-	s.cells = nil
-	for _, c := range fullCells() {
-		if re.MatchString(c.String()) {
-			s.cells = append(s.cells, c)
-		}
-	}
+	s.memory, s.small, s.restart = re.MatchString(cellMemory), re.MatchString(cellSmall), re.MatchString(cellRestart)
+	s.cells = slices.DeleteFunc(s.cells, func(c cell) bool { return !re.MatchString(c.String()) })
+	s.events = slices.DeleteFunc(s.events, func(e event) bool { return !re.MatchString(e.name) })
 	return s, nil
 }
 

@@ -38,7 +38,7 @@ func TestCells(t *testing.T) {
 		seen[n] = true
 	}
 	got := names(false, "^(memory|set -P 1 -c 50 64B 1.00M uniform always)")
-	if want := []string{cellMemory, "set -P 1 -c 50 64B 1.00M uniform always"}; !slices.Equal(got, want) {
+	if want := []string{cellMemory, cellSmall, "set -P 1 -c 50 64B 1.00M uniform always"}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}
 	if _, err := choose(true, "("); err == nil {

@@ -30,6 +30,7 @@ var redisBenchmarkOps = []bench.Op{bench.Get, bench.Set, bench.Incr, bench.MSet}
 // driver sends a cell's commands.
 type driver struct {
 	redisBenchmark string // path; empty: bench.Load drives everything
+	seed           uint64 // of the keys that bench.Load draws: the same for all servers in a round
 }
 
 func newDriver() *driver {
@@ -48,9 +49,12 @@ func (d *driver) run(ctx context.Context, t *bench.Target, c cell, n uint64) (sa
 	}
 	var s sample
 	if d.redisBenchmark == "" || c.dist != bench.Uniform || !slices.Contains(redisBenchmarkOps, c.op) {
-		s, err = driveLoad(ctx, t, c, n)
+		s, err = d.driveLoad(ctx, t, c, n)
 	} else {
 		s, err = d.driveRedisBenchmark(ctx, t, c, n)
+	}
+	if err == nil && c.log == logSnapshots {
+		err = awaitIdle(t)
 	}
 	if err != nil {
 		return sample{}, fmt.Errorf("%s: %w", c, err)
@@ -63,9 +67,10 @@ func (d *driver) run(ctx context.Context, t *bench.Target, c cell, n uint64) (sa
 	return s, nil
 }
 
-func driveLoad(ctx context.Context, t *bench.Target, c cell, n uint64) (sample, error) {
+func (d *driver) driveLoad(ctx context.Context, t *bench.Target, c cell, n uint64) (sample, error) {
 	r, err := bench.Load(ctx, t, bench.LoadOptions{
 		Op: c.op, Keys: c.keys, Dist: c.dist, Size: c.size, Clients: c.clients, Pipeline: c.pipeline, Count: n,
+		Seed: d.seed,
 	})
 	return sample{
 		rate: r.Rate, p50: r.Latency.P50, p99: r.Latency.P99, busy: r.Client * r.Rate / 1e6,
@@ -93,6 +98,26 @@ func (d *driver) driveRedisBenchmark(ctx context.Context, t *bench.Target, c cel
 	used := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 	s.busy = used.Seconds() / took.Seconds()
 	return s, err
+}
+
+// awaitIdle waits until a server has ended its work in the background: it writes no snapshot, and
+// uses less than a tenth of a CPU.
+func awaitIdle(t *bench.Target) error {
+	const look, most = 50 * time.Millisecond, time.Minute
+	var before time.Duration
+	for range most / look {
+		used, err := bench.CPU(t.PID)
+		if err != nil {
+			return err
+		}
+		reply, _ := bench.Ask(t.Addr, "INFO", "persistence") // a server without INFO has no snapshots
+		if info, _ := reply.(string); used-before < look/10 && !strings.Contains(info, "_in_progress:1") {
+			return nil
+		}
+		before = used
+		time.Sleep(look)
+	}
+	return fmt.Errorf("the server is still busy after %s without requests", most)
 }
 
 var errCSV = errors.New("redis-benchmark: unexpected output")
@@ -123,8 +148,8 @@ const (
 	calibrateTime = 100 * time.Millisecond // a run from whose length that of others is guessed
 	growth        = 8                      // from one try to the next, if it was shorter
 	maxCommands   = 50_000_000
-	bigValue      = 64 << 10 // runs with such values are shorter: they fill the disk
-	setupShare    = 100      // a run is longer by its time for so many clients: accepting them must not show
+	bigValue      = 4 << 10 // runs with such values are shorter: they fill the disk
+	setupShare    = 100     // a run is longer by its time for so many clients: accepting them must not show
 )
 
 // calibrate returns how many commands of the cell take kevy about the given time. It runs the cell

@@ -69,6 +69,10 @@ func installed() (peers []peer) {
 // command makes the peer's command line: its own; kevy's, if the name begins with kevy; or that of
 // redis-server, which valkey-server shares.
 func (p peer) command(log string) bench.Command {
+	snapshots := bench.NoSnapshots
+	if log == logSnapshots {
+		log, snapshots = logEverySec, nil
+	}
 	switch {
 	case len(p.args) > 0:
 		return func(port int, dir string) []string {
@@ -83,7 +87,7 @@ func (p peer) command(log string) bench.Command {
 		if log == logOff {
 			log = "no"
 		}
-		return bench.KevyCommand(append([]string{"--appendfsync", log}, bench.NoSnapshots...)...)
+		return bench.KevyCommand(append([]string{"--appendfsync", log}, snapshots...)...)
 	}
 	appendOnly, fsync := "yes", log
 	if log == logOff {
@@ -93,7 +97,7 @@ func (p peer) command(log string) bench.Command {
 		return append([]string{
 			"--bind", "127.0.0.1", "--port", strconv.Itoa(port), "--dir", dir, "--daemonize", "no",
 			"--save", "", "--appendonly", appendOnly, "--appendfsync", fsync,
-		}, bench.NoSnapshots...)
+		}, snapshots...)
 	}
 }
 

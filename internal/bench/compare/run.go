@@ -102,6 +102,11 @@ func Run(ctx context.Context, o Options, given []string) (any, error) {
 			return nil, err
 		}
 	}
+	if s.small {
+		if err := r.smallMemory(ctx); err != nil {
+			return nil, err
+		}
+	}
 	if s.restart {
 		if err := r.restart(ctx); err != nil {
 			return nil, err
@@ -109,6 +114,11 @@ func Run(ctx context.Context, o Options, given []string) (any, error) {
 	}
 	for _, g := range s.groups() {
 		if err := r.group(ctx, g); err != nil {
+			return nil, err
+		}
+	}
+	for _, e := range s.events {
+		if err := r.event(ctx, e); err != nil {
 			return nil, err
 		}
 	}
@@ -120,11 +130,17 @@ func (s *selection) list() List {
 	if s.memory {
 		out = append(out, cellMemory)
 	}
+	if s.small {
+		out = append(out, cellSmall)
+	}
 	if s.restart {
 		out = append(out, cellRestart)
 	}
 	for _, c := range s.cells {
 		out = append(out, c.String())
+	}
+	for _, e := range s.events {
+		out = append(out, e.name)
 	}
 	return out
 }
@@ -161,19 +177,54 @@ func (r *runner) cell(ctx context.Context, f *fleet, c cell) error {
 	if err != nil {
 		return err
 	}
-	samples := make([][]sample, len(f.targets))
+	samples, err := r.inTurns(c.String(), func(i, round int) (sample, error) {
+		r.driver.seed = uint64(1 + round)
+		return r.driver.run(ctx, f.targets[i], c, n)
+	})
+	if err != nil {
+		return err
+	}
+	if c.log == logSnapshots {
+		averageCPU(samples)
+	}
+	r.report(c.String(), samples)
+	return nil
+}
+
+// averageCPU gives all runs of a server their mean CPU time. Only some runs have a snapshot, so a
+// median could leave out what snapshots cost.
+func averageCPU(samples [][]sample) {
+	for _, runs := range samples {
+		var sum float64
+		for _, s := range runs {
+			sum += s.cpu
+		}
+		for i := range runs {
+			runs[i].cpu = sum / float64(len(runs))
+		}
+	}
+}
+
+// inTurns calls run for each server in each round. It returns the samples by server.
+func (r *runner) inTurns(what string, run func(server, round int) (sample, error)) ([][]sample, error) {
+	samples := make([][]sample, len(r.peers))
 	for round := range r.o.Rounds {
-		for turn := range f.targets {
-			i := bench.TurnOf(round, turn, len(f.targets))
-			r.o.Progress.Say("%s: %d/%d %s", c, round+1, r.o.Rounds, f.servers[i].Name)
-			s, err := r.driver.run(ctx, f.targets[i], c, n)
+		for turn := range r.peers {
+			i := bench.TurnOf(round, turn, len(r.peers))
+			r.o.Progress.Say("%s: %d/%d %s", what, round+1, r.o.Rounds, r.peers[i].name)
+			s, err := run(i, round)
 			if err != nil {
-				return fmt.Errorf("%s: %w", f.servers[i].Name, err)
+				return nil, fmt.Errorf("%s: %w", r.peers[i].name, err)
 			}
 			samples[i] = append(samples[i], s)
 		}
 	}
-	rows := r.newRows(c.String())
+	return samples, nil
+}
+
+// report adds the medians of each server's samples to the result.
+func (r *runner) report(what string, samples [][]sample) {
+	rows := r.newRows(what)
 	for i := range rows {
 		median := func(f func(s sample) float64) float64 {
 			var v []float64
@@ -189,7 +240,6 @@ func (r *runner) cell(ctx context.Context, f *fleet, c cell) error {
 		rows[i].ClientBusy = median(func(s sample) float64 { return s.busy })
 	}
 	r.finish(rows)
-	return nil
 }
 
 // newRows returns a row for each server.

@@ -9,8 +9,11 @@ import (
 	"github.com/kevydb/kevy/internal/bench"
 )
 
-// settle is how long servers rest before their memory is read.
-const settle = 2 * time.Second
+// restingRSS lets a server rest, and returns its resident bytes.
+func (r *runner) restingRSS(t *bench.Target) (int64, error) {
+	time.Sleep(min(2*time.Second, 3*r.o.Time))
+	return bench.RSS(t.PID)
+}
 
 // overwrites is how often each key is set again.
 const overwrites = 2
@@ -35,8 +38,7 @@ func (r *runner) memory(ctx context.Context) (err error) {
 				into = loaded
 			}
 			if pass == 0 || pass == overwrites {
-				time.Sleep(settle)
-				rss, err := bench.RSS(t.PID)
+				rss, err := r.restingRSS(t)
 				if err != nil {
 					return err
 				}
@@ -46,6 +48,38 @@ func (r *runner) memory(ctx context.Context) (err error) {
 	}
 	r.finish(loaded)
 	r.finish(overwritten)
+	return nil
+}
+
+// smallMemory measures RSS per key for each kind of small collection.
+func (r *runner) smallMemory(ctx context.Context) error {
+	for _, kind := range []bench.Small{bench.SmallHash, bench.SmallSet, bench.SmallList, bench.SmallZset} {
+		f, err := startFleet(r.peers, base.log)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(r.memoryOf(ctx, f, kind), f.stop()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// memoryOf fills empty servers with small collections and reports RSS per key.
+func (r *runner) memoryOf(ctx context.Context, f *fleet, kind bench.Small) error {
+	keys, rows := r.o.keys(base), r.newRows("memory: small "+string(kind))
+	for i, t := range f.targets {
+		r.o.Progress.Say("%s: %s", rows[i].What, rows[i].Server)
+		if err := kind.Fill(ctx, t, keys); err != nil {
+			return err
+		}
+		rss, err := r.restingRSS(t)
+		if err != nil {
+			return err
+		}
+		rows[i].BytesPerKey = float64(rss) / float64(keys)
+	}
+	r.finish(rows)
 	return nil
 }
 
