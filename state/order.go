@@ -23,9 +23,8 @@ import (
 //
 // Frozen copies share leaves. A leaf that an open view may see is copied before it changes.
 type order struct {
-	a     *arena.Arena
-	t     *btree.BTreeG[fence]
-	views *int // number of open views, which may see the leaves
+	a *arena.Arena
+	t *btree.BTreeG[fence]
 
 	hit  fence            // result of floor
 	grab func(fence) bool // stores its argument in hit
@@ -55,7 +54,7 @@ const (
 func lessFence(a, b fence) bool { return a.sep < b.sep }
 
 func newOrder(a *arena.Arena) order {
-	o := order{a: a, t: btree.NewG(fanOut, lessFence), views: new(int)}
+	o := order{a: a, t: btree.NewG(fanOut, lessFence)}
 	o.t.ReplaceOrInsert(fence{leaf: o.newLeaf(0)})
 	return o
 }
@@ -113,7 +112,7 @@ func (o *order) next(f fence) (n fence, ok bool) {
 // own returns the words of f's leaf for writing. If a view may see the leaf, a copy takes its
 // place.
 func (o *order) own(f *fence) []uint64 {
-	if *o.views == 0 || !o.a.Shared(f.leaf) {
+	if !o.a.Frozen(f.leaf) {
 		return o.words(f.leaf)
 	}
 	old := f.leaf
@@ -241,4 +240,4 @@ func (o *order) ascend(start []byte, f func(r arena.Ref) bool) {
 }
 
 // frozen returns a copy that does not change for as long as the arena is pinned.
-func (o *order) frozen() order { return order{a: o.a, t: o.t.Clone(), views: o.views} }
+func (o *order) frozen() order { return order{a: o.a, t: o.t.Clone()} }

@@ -20,7 +20,6 @@ type View struct {
 // View freezes the present keyspace, in constant time. Close the view when done: until then it
 // keeps the memory of everything it shows. REQUIRES: no bulk load.
 func (ks *Keyspace) View() *View {
-	*ks.ord.views++
 	return &View{ord: ks.ord.frozen(), n: ks.Len(), epoch: ks.a.Pin(), libs: ks.libs, dated: ks.fields.next != NoDeadline}
 }
 
@@ -28,7 +27,6 @@ func (ks *Keyspace) View() *View {
 // allowed.
 func (v *View) Close() {
 	if v.ord.a != nil {
-		*v.ord.views--
 		v.ord.a.Unpin(v.epoch)
 		v.ord = order{}
 	}
@@ -69,6 +67,8 @@ func (v *View) Digest(prefix []byte, now int64) (keys int, digest uint64) {
 
 // Pin keeps the values of single keys as they are now. It costs less than a View, because keys
 // can't be found in it: the caller keeps their entries.
+//
+// Deprecated: Use [Hold]. While a View is open, the memory of a closed Pin is not freed.
 type Pin struct {
 	a     *arena.Arena
 	epoch uint64
@@ -76,6 +76,8 @@ type Pin struct {
 
 // Pin freezes the present values in constant time. Close the pin when done: until then it keeps the
 // memory of every value.
+//
+// Deprecated: Use [Keyspace.Hold].
 func (ks *Keyspace) Pin() Pin { return Pin{a: ks.a, epoch: ks.a.Pin()} }
 
 // Rebuild calls f with the effects that create the key of an entry, as it was when the pin was

@@ -24,7 +24,7 @@ func (ks *Keyspace) set(key, value []byte, deadline int64) int {
 
 	// Fast path for a short string without deadline that stays a string: write over the old value
 	// if the size still suits the block.
-	if b[offFlags] == byte(TypeString) && deadline == NoDeadline && len(value) <= maxInline && !ks.a.Shared(r) {
+	if b[offFlags] == byte(TypeString) && deadline == NoDeadline && len(value) <= maxInline && !ks.a.Frozen(r) {
 		at := headLen + len(key)
 		if n, size := at+len(value), arena.Class(b[offClass]).Size(); n <= size && n > size/2 {
 			copy(b[at:], value)
@@ -137,7 +137,7 @@ func (ks *Keyspace) rewriteRoom(h uint64, r arena.Ref, b []byte, c *content, roo
 	oldMS := deadlineOf(b)
 	size, have := c.size(), capacity(ks.a, r, b)
 
-	if size <= have && (size > have/2 || c.own != 0) && !ks.a.Shared(r) {
+	if size <= have && (size > have/2 || c.own != 0) && !ks.a.Frozen(r) {
 		ks.putInPlace(r, b, c)
 		if !ks.bulk {
 			ks.dl.change(oldMS, r, c.deadline, r)
@@ -191,7 +191,7 @@ func (ks *Keyspace) setDeadline(key []byte, ms int64) {
 	}
 
 	// The record has the same size before and after, so only the number changes.
-	if old != NoDeadline && ms != NoDeadline && !ks.a.Shared(r) {
+	if old != NoDeadline && ms != NoDeadline && !ks.a.Frozen(r) {
 		le.PutUint64(b[headLen:], uint64(ms))
 		if !ks.bulk {
 			ks.dl.change(old, r, ms, r)
@@ -251,7 +251,7 @@ func (ks *Keyspace) patch(h uint64, r arena.Ref, off int, data []byte) {
 // length.
 func (ks *Keyspace) patchInline(h uint64, r arena.Ref, b, old []byte, n, off int, data []byte, c *content) {
 	at := valueStart(b)
-	if at+n <= capacity(ks.a, r, b) && !ks.a.Shared(r) {
+	if at+n <= capacity(ks.a, r, b) && !ks.a.Frozen(r) {
 		b = ks.a.Bytes(r, at+n)
 		patchBytes(b[at:], len(old), off, data)
 		b[offFlags] |= flagRaw

@@ -29,6 +29,7 @@ type Arena struct {
 	retired bool
 
 	pins  pins
+	hold  hold
 	stats Stats
 }
 
@@ -52,7 +53,8 @@ type chunkInfo struct {
 
 // page describes a page. The first page of a span describes the whole span.
 type page struct {
-	fresh      *[pageUnits / 64]uint64 // blocks that begin in this page and were allocated in epoch
+	fresh      *blockSet // blocks that were allocated in epoch
+	unheld     *blockSet // blocks that were allocated during the hold
 	epoch      uint64
 	head       uint32 // first free block, as its unit in the span plus 1; 0: none
 	bump       uint32 // units that were ever handed out
@@ -63,6 +65,14 @@ type page struct {
 	span       bool  // the page belongs to a span
 	list       uint8 // the list of rooms that has the span, plus 1; 0: none, the span is full
 }
+
+// blockSet is a set of blocks that begin in one page. nil is the empty set.
+type blockSet [pageUnits / 64]uint64
+
+// place returns the word and the bit of a block.
+func (s *blockSet) place(r Ref) (word *uint64, bit uint64) { return &s[r%pageUnits/64], 1 << (r % 64) }
+
+func (s *blockSet) has(r Ref) bool { return s != nil && s[r%pageUnits/64]>>(r%64)&1 != 0 }
 
 // New returns an empty arena.
 func New() *Arena { return &Arena{} }
@@ -151,6 +161,9 @@ func (a *Arena) Alloc(n int) Ref {
 	if len(a.pins.open) > 0 {
 		a.markFresh(r)
 	}
+	if a.hold.open {
+		a.markUnheld(r)
+	}
 	return r
 }
 
@@ -180,16 +193,19 @@ func (a *Arena) allocClass(c Class) Ref {
 
 func spanRef(id, unit uint32) Ref { return Ref(id)<<(pageShift-unitShift) + Ref(unit) }
 
-// Free frees the block. If a pin still covers the block, the free is deferred until the pin ends.
+// Free frees the block. The free is deferred while a hold or a pin covers the block.
 func (a *Arena) Free(r Ref) {
 	if a.pins.ready {
 		a.drain(drainStep)
 	}
-	if a.Shared(r) {
+	switch {
+	case a.held(r):
+		a.hold.freed = append(a.hold.freed, r)
+	case a.Frozen(r):
 		a.deferFree(r)
-		return
+	default:
+		a.release(r)
 	}
-	a.release(r)
 }
 
 // release frees a block at once.

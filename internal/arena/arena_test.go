@@ -2,6 +2,7 @@ package arena
 
 import (
 	"bytes"
+	"maps"
 	"math/rand/v2"
 	"testing"
 
@@ -180,6 +181,46 @@ func TestPins(t *testing.T) {
 		t.Errorf("%+v", s)
 	}
 	o.a.Retire()
+}
+
+// TestHolds opens many holds during one pin. Each keeps its blocks, and frees at its end those that
+// the pin does not see.
+func TestHolds(t *testing.T) {
+	o := newOwner(t, 3)
+	for range 20 {
+		o.alloc(1 + o.rnd.IntN(2000))
+	}
+	pinned, most, epoch := maps.Clone(o.size), o.a.Stats().Allocated, o.a.Pin()
+	for range 300 {
+		held := maps.Clone(o.size)
+		o.a.Hold()
+		for range 10 {
+			o.free(o.rnd.IntN(len(o.live)))
+			o.alloc(1 + o.rnd.IntN(2000))
+		}
+		for _, r := range o.live {
+			if _, old := held[r]; o.a.Shared(r) != old {
+				t.Fatalf("block %#x: older than the hold %v, shared %v", r, old, !old)
+			}
+		}
+		maps.Copy(held, pinned)
+		for r, n := range held {
+			o.intact(r, n)
+		}
+		o.check()
+		o.a.EndHold()
+	}
+	if got := o.a.Stats().Deferred; got > most {
+		t.Errorf("%d bytes wait for a pin that sees %d", got, most)
+	}
+
+	o.a.Hold()
+	o.a.Retire()
+	o.a.Unpin(epoch)
+	o.intact(o.live[0], o.size[o.live[0]])
+	if o.a.EndHold(); o.a.Stats().Mapped != 0 {
+		t.Error("the retired arena is still mapped")
+	}
 }
 
 func TestRetireWaitsForPins(t *testing.T) {

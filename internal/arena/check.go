@@ -3,13 +3,14 @@ package arena
 import (
 	"fmt"
 	"maps"
+	"slices"
 )
 
 // Check compares the arena with the owner's list of live blocks. Each of them must be allocated and
 // listed once, and no other block may be in use.
 func (a *Arena) Check(live []Ref) error {
 	used := make(map[Ref]bool, len(live))
-	for _, r := range live {
+	for _, r := range slices.Concat(live, a.hold.freed) {
 		if used[r] {
 			return fmt.Errorf("arena: block %#x has two owners", uint64(r))
 		}

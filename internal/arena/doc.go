@@ -28,4 +28,7 @@
 // and Shared reports that the block must not be changed. Blocks allocated after the newest pin are
 // not shared. This is all that a frozen view needs. After Unpin, each of the following calls
 // completes a few of the deferred frees, so that closing a view never takes long.
+//
+// Hold is the short form for the undo of a transaction. There is at most one hold, and it ends
+// before the owner releases its lock.
 package arena

@@ -175,11 +175,16 @@ func (a *Arena) freeLarge(r Ref) {
 	go unmapBytes(base, mapped)
 }
 
-// Retire frees all memory in the background, as soon as no pin is open. Nothing may be allocated
-// afterwards. Only the holder of a pin may still read blocks.
+// Retire frees all memory in the background, as soon as no pin or hold is open. Nothing may be
+// allocated afterwards. Only the owner of a pin or hold may still read blocks.
 func (a *Arena) Retire() {
 	a.retired = true
-	if len(a.pins.open) == 0 {
+	a.unmapIfUnused()
+}
+
+// unmapIfUnused unmaps a retired arena, unless a pin or a hold is open.
+func (a *Arena) unmapIfUnused() {
+	if !a.Pinned() {
 		a.unmapAll()
 	}
 }

@@ -49,9 +49,7 @@ func (a *Arena) Unpin(epoch uint64) {
 		}
 	}
 	if a.retired {
-		if len(p.open) == 0 {
-			a.unmapAll()
-		}
+		a.unmapIfUnused()
 		return
 	}
 	a.updateReady()
@@ -60,32 +58,35 @@ func (a *Arena) Unpin(epoch uint64) {
 	}
 }
 
-// Pinned reports whether a pin is open.
-func (a *Arena) Pinned() bool { return len(a.pins.open) > 0 }
+// Pinned reports whether a pin or a hold is open.
+func (a *Arena) Pinned() bool { return len(a.pins.open) > 0 || a.hold.open }
 
-// Shared reports whether an open pin may cover the block. Such a block must not be changed.
-func (a *Arena) Shared(r Ref) bool {
+// Shared reports whether a pin or a hold may cover the block. Such a block must not be changed.
+func (a *Arena) Shared(r Ref) bool { return a.Frozen(r) || a.held(r) }
+
+// Frozen reports whether a pin may cover the block. Use Frozen instead of Shared for blocks that
+// the owner of a hold does not read.
+func (a *Arena) Frozen(r Ref) bool {
 	open := a.pins.open
 	if len(open) == 0 {
 		return false
 	}
 	p := a.home(r)
-	u := r & (pageUnits - 1)
-	return p.fresh == nil || p.epoch < open[len(open)-1] || p.fresh[u/64]&(1<<(u%64)) == 0
+	return p.epoch < open[len(open)-1] || !p.fresh.has(r)
 }
 
 // markFresh records that the block was allocated after the newest pin.
 func (a *Arena) markFresh(r Ref) {
 	p := a.home(r)
 	if p.fresh == nil {
-		p.fresh = new([pageUnits / 64]uint64)
+		p.fresh = new(blockSet)
 	}
 	if p.epoch != a.pins.epoch {
 		p.epoch = a.pins.epoch
 		clear(p.fresh[:])
 	}
-	u := r & (pageUnits - 1)
-	p.fresh[u/64] |= 1 << (u % 64)
+	word, bit := p.fresh.place(r)
+	*word |= bit
 }
 
 // deferFree adds the block to the queue of deferred frees.

@@ -3,6 +3,7 @@ package engine
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log/effect"
@@ -10,15 +11,14 @@ import (
 )
 
 // undo holds what restores the keys that a group changes. A small value is copied. For a large
-// value undo pins the values of the shard, which costs the same whatever the size.
+// value undo begins a hold of the keyspace, which costs the same whatever the size.
 type undo struct {
 	effects []command.Planned // restore the libraries; folded from the last one to the first
 	saved   savedKeys
 	copies  copies // memory for small values, and for the arguments of the effects that the group has planned
 	bytes   int    // size of the strings saved: restore takes as much memory again
-	small   []smallKey
-	large   []largeKey
-	pins    []shardPin
+	keys    []keyCopy
+	holds   []state.Hold
 
 	// flushed has all databases, by shard, as they were before the group's first FLUSHALL, FLUSHDB or
 	// SWAPDB; nil if there was none. before is how many effects had been saved by then.
@@ -72,38 +72,12 @@ func (s *savedKeys) entry(home int, key []byte) []byte {
 	return s.id
 }
 
-// shardPin is the pin of the values that a shard has in a database.
-type shardPin struct {
-	shard int
-	db    uint16
-	state.Pin
-}
-
-// smallKey is a key whose value is copied.
-type smallKey struct {
+// keyCopy is a key with the value that it had before the group.
+type keyCopy struct {
 	shard int
 	db    uint16
 	key   []byte
 	value state.Copy
-}
-
-// largeKey is a key whose value is pinned.
-type largeKey struct {
-	pin   int // index in pins
-	key   []byte
-	entry state.Entry
-}
-
-// pin returns the index of the pin of a database on a shard. All keys that the group has not
-// changed yet are as they were when the pin was taken.
-func (u *undo) pin(sh *shard, db uint16) int {
-	for i := range u.pins {
-		if u.pins[i].shard == sh.id && u.pins[i].db == db {
-			return i
-		}
-	}
-	u.pins = append(u.pins, shardPin{sh.id, db, sh.In(int(db)).Pin()})
-	return len(u.pins) - 1
 }
 
 // keep saves a key of a database as it is now, unless the group has saved it already. REQUIRES: the
@@ -118,19 +92,24 @@ func (u *undo) keep(sh *shard, db uint16, key []byte) {
 	}
 	u.saved.add(home, key)
 
-	entry, ok := sh.In(int(db)).Lookup(key)
-	if ok && entry.Type() == state.TypeString {
-		u.bytes += len(entry.Value())
-	}
-	if ok && entry.Large() {
-		u.large = append(u.large, largeKey{pin: u.pin(sh, db), key: key, entry: entry})
+	ks := sh.In(int(db))
+	u.keys = append(u.keys, keyCopy{shard: sh.id, db: db, key: key})
+	entry, ok := ks.Lookup(key)
+	if !ok {
 		return
 	}
-	k := smallKey{shard: sh.id, db: db, key: key}
-	if ok {
-		k.value, u.copies.text = entry.Copy(u.copies.text)
+	u.keys[len(u.keys)-1].value, u.copies.text = entry.Copy(u.copies.text)
+	if entry.Type() == state.TypeString {
+		u.bytes += len(entry.Value())
 	}
-	u.small = append(u.small, k)
+
+	// One hold serves a whole keyspace: a key that the group has not changed yet is as it was when
+	// the hold began.
+	if entry.Large() {
+		if h := ks.Hold(); !slices.Contains(u.holds, h) {
+			u.holds = append(u.holds, h)
+		}
+	}
 }
 
 // keepAll saves all shards before a FLUSHALL, FLUSHDB or SWAPDB. REQUIRES: the locks of all shards
@@ -143,12 +122,6 @@ func (u *undo) keepAll(e *Engine) {
 		u.flushed = append(u.flushed, sh.view())
 	}
 	u.before = len(u.effects)
-}
-
-func reverse(p []command.Planned) {
-	for i, j := 0, len(p)-1; i < j; i, j = i+1, j-1 {
-		p[i], p[j] = p[j], p[i]
-	}
 }
 
 // restore folds what was saved, so that the keys are as they were before the group. REQUIRES: the
@@ -178,19 +151,12 @@ func (u *undo) restore(e *Engine) {
 
 	// Undo what came before the FLUSHALL, or everything if there was none.
 	back(0)
-	remake := func(shard int, db uint16, key []byte, rebuild func(func(*effect.Effect))) {
-		fold(shard, &effect.Effect{Op: effect.Del, DB: db, Args: [][]byte{key}})
-		rebuild(func(ef *effect.Effect) {
-			ef.DB = db
-			fold(shard, ef)
+	for _, k := range u.keys {
+		fold(k.shard, &effect.Effect{Op: effect.Del, DB: k.db, Args: [][]byte{k.key}})
+		k.value.Rebuild(k.key, func(ef *effect.Effect) {
+			ef.DB = k.db
+			fold(k.shard, ef)
 		})
-	}
-	for _, k := range u.small {
-		remake(k.shard, k.db, k.key, func(f func(*effect.Effect)) { k.value.Rebuild(k.key, f) })
-	}
-	for _, k := range u.large {
-		pin := &u.pins[k.pin]
-		remake(pin.shard, pin.db, k.key, func(f func(*effect.Effect)) { pin.Rebuild(k.entry, f) })
 	}
 
 	u.forget()
@@ -200,8 +166,8 @@ func (u *undo) restore(e *Engine) {
 // REQUIRES: the locks of the shards are held.
 func (u *undo) forget() {
 	defer endIfPanicked()
-	for i := range u.pins {
-		u.pins[i].Close()
+	for _, h := range u.holds {
+		h.Close()
 	}
 	for _, v := range u.flushed {
 		v.Close()
@@ -210,6 +176,6 @@ func (u *undo) forget() {
 	// Keep the memory for the next group, unless it is large.
 	*u = undo{
 		saved: savedKeys{few: u.saved.few[:0]}, copies: u.copies.emptied(),
-		small: emptied(u.small), large: emptied(u.large), pins: emptied(u.pins),
+		keys: emptied(u.keys), holds: emptied(u.holds),
 	}
 }

@@ -63,6 +63,26 @@ func TestUndo(t *testing.T) {
 	}
 }
 
+// TestGroupsDuringSnapshot: what groups copy for their undo is freed although a view is open.
+func TestGroupsDuringSnapshot(t *testing.T) {
+	s := gate.Open(t, crashfs.New(), 1, &gate.Clock{MS: 1_800_000_000_000})
+	defer s.Close()
+	s.Do("RPUSH queue" + strings.Repeat(" job", 2000))
+	v, err := s.E.FreezeAll()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 1000 {
+		s.Do("MULTI ; LPUSH queue job ; RPOP queue")
+	}
+	if got := s.E.Stats().ViewBytes; got > 64<<10 {
+		t.Errorf("a view of a list of 10 KB keeps %d bytes", got)
+	}
+	if err := v.Close(); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // BenchmarkGroupOnLargeKey writes one field of a large hash in a transaction. The cost must not
 // grow with the hash.
 func BenchmarkGroupOnLargeKey(b *testing.B) {

@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"slices"
+
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -56,7 +58,7 @@ func (g *group) keepLibraries(sh *shard) {
 		g.undo.effects = append(g.undo.effects, command.Planned{Shard: sh.id, Effect: copyEffect(ef)})
 		return true
 	})
-	reverse(g.undo.effects[at:])
+	slices.Reverse(g.undo.effects[at:])
 	g.undo.effects = append(g.undo.effects, command.Planned{
 		Shard:  sh.id,
 		Effect: effect.Effect{Op: effect.Function, Args: [][]byte{[]byte("FLUSH")}},
