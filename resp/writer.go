@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/tidwall/redcon"
@@ -51,10 +52,21 @@ func (w *Writer) Uint(n uint64) {
 
 // Bulk appends a bulk string.
 func (w *Writer) Bulk(b []byte) {
-	w.Buf = appendInt(w.Buf, '$', int64(len(b)))
-	w.Buf = append(w.Buf, b...)
-	w.Buf = append(w.Buf, '\r', '\n')
+	// append grows a large slice by a quarter, so a long array of strings would be copied often.
+	buf := w.Buf
+	if need := len(b) + bulkFrame; cap(buf)-len(buf) < need && len(buf) >= turnReplies {
+		buf = slices.Grow(buf, need+min(len(buf), mostAhead))
+	}
+	buf = appendInt(buf, '$', int64(len(b)))
+	buf = append(buf, b...)
+	buf = append(buf, '\r', '\n')
+	w.Buf = buf
 }
+
+const (
+	bulkFrame = len("$536870912\r\n\r\n")
+	mostAhead = 16 << 20 // bytes by which a buffer grows beyond what it needs
+)
 
 // BulkString appends a bulk string.
 func (w *Writer) BulkString(s string) {
