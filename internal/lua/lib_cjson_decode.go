@@ -157,10 +157,13 @@ func (d *jsonDecoder) number() {
 func (d *jsonDecoder) string() {
 	d.pos++
 	from := d.pos
-	end := strings.IndexAny(d.s[from:], "\"\\\x00")
-	if end >= 0 && d.s[from+end] == '"' {
-		d.kind, d.value = jsonString, cut(d.c, d.s, from, from+end)
-		d.pos = from + end + 1
+	end := from
+	for end < len(d.s) && d.s[end] != '"' && d.s[end] != '\\' && d.s[end] != 0 {
+		end++
+	}
+	if d.byte(end) == '"' {
+		d.kind, d.value = jsonString, cut(d.c, d.s, from, end)
+		d.pos = end + 1
 		return
 	}
 	var b []byte

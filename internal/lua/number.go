@@ -23,16 +23,8 @@ func skipSpace(s string) string {
 // ParseNumber converts a string to the number it stands for, as arithmetic and tonumber do. White
 // space may surround the number. ok is false if the string is no number.
 func ParseNumber(s string) (f float64, ok bool) {
-	// Most numbers are a few digits.
-	if n := len(s); n > 0 && n <= 15 {
-		v, i := int64(0), 0
-		for i < n && s[i]-'0' <= 9 {
-			v = v*10 + int64(s[i]-'0')
-			i++
-		}
-		if i == n {
-			return float64(v), true
-		}
+	if f, ok := parseShort(s); ok {
+		return f, true
 	}
 	f, n := scanNumber(s)
 	if n == 0 {
@@ -42,6 +34,38 @@ func ParseNumber(s string) (f float64, ok bool) {
 		return 0, false
 	}
 	return f, true
+}
+
+// parseShort converts what most numbers are: up to 15 digits, perhaps with a point between them.
+// The digits and the power of ten are exact floats, so their quotient is rounded correctly.
+func parseShort(s string) (f float64, ok bool) {
+	if s == "" || len(s) > 15 {
+		return 0, false
+	}
+	digits, point := int64(0), 0
+	for i := range len(s) {
+		switch {
+		case s[i]-'0' <= 9:
+			digits = digits*10 + int64(s[i]-'0')
+		case s[i] == '.' && point == 0 && i > 0:
+			point = i
+		default:
+			return 0, false
+		}
+	}
+	if point == 0 {
+		return float64(digits), true
+	}
+	return float64(digits) / math.Pow10(len(s)-1-point), true
+}
+
+// parseDecimal converts a number that scanDecimal has found.
+func parseDecimal(s string) float64 {
+	f, ok := parseShort(s)
+	if !ok {
+		f, _ = strconv.ParseFloat(s, 64) // beyond the range it is infinite, as in C
+	}
+	return f
 }
 
 // scanNumber reads the number that s begins with, as C's strtod does, and returns how many bytes it
@@ -64,7 +88,7 @@ func scanNumber(s string) (f float64, n int) {
 			}
 			f, _ = strconv.ParseFloat(text, 64) // beyond the range it is infinite, as in C
 		} else if size = scanDecimal(digits); size > 0 {
-			f, _ = strconv.ParseFloat(digits[:size], 64)
+			f = parseDecimal(digits[:size])
 		}
 	}
 	if size == 0 {
