@@ -2,6 +2,8 @@ package command
 
 import (
 	"bytes"
+	"cmp"
+	"encoding/binary"
 	"math"
 	"slices"
 
@@ -127,9 +129,7 @@ func runSort(c *Ctx, readOnly bool) {
 			c.W.Error(msgSortScores)
 			return
 		}
-		slices.SortStableFunc(items, o.compare())
-		from, to := o.window(len(items))
-		items = items[from:to]
+		items = o.sorted(items)
 	}
 
 	if o.store != nil {
@@ -226,33 +226,51 @@ func sortScore(b []byte) (float64, bool) {
 	return f, exact && !math.IsNaN(f)
 }
 
-// compare returns the function that orders the items.
-func (o *sortOptions) compare() func(x, y sortItem) int {
-	order := func(x, y sortItem) int {
-		switch {
-		case x.score < y.score:
-			return -1
-		case x.score > y.score:
-			return 1
+// sorted returns the items that LIMIT selects, in order. Equal items keep their order.
+func (o *sortOptions) sorted(items []sortItem) []sortItem {
+	// Small handles are sorted instead of the items. Their ranks decide most comparisons.
+	type handle struct {
+		rank uint64
+		item int
+	}
+	handles, sign := make([]handle, len(items)), 1-2*boolInt(o.desc)
+	for i := range items {
+		handles[i] = handle{o.rank(&items[i]), i}
+	}
+	slices.SortFunc(handles, func(x, y handle) int {
+		if x.rank != y.rank {
+			return sign * cmp.Compare(x.rank, y.rank)
 		}
+		return cmp.Or(sign*o.breakTie(&items[x.item], &items[y.item]), x.item-y.item)
+	})
+
+	from, to := o.window(len(items))
+	selected := make([]sortItem, to-from)
+	for i, h := range handles[from:to] {
+		selected[i] = items[h.item]
+	}
+	return selected
+}
+
+// rank returns a number that is ordered as the item's score is, or as the start of its text.
+func (o *sortOptions) rank(it *sortItem) uint64 {
+	if o.alpha {
+		var start [8]byte
+		copy(start[:], it.by)
+		return binary.BigEndian.Uint64(start[:])
+	}
+	if it.score < 0 {
+		return ^math.Float64bits(it.score)
+	}
+	return math.Float64bits(it.score) | 1<<63 // the same for 0 and -0
+}
+
+// breakTie compares two items of equal rank.
+func (o *sortOptions) breakTie(x, y *sortItem) int {
+	if !o.alpha {
 		return bytes.Compare(x.element, y.element)
 	}
-	if o.alpha {
-		order = func(x, y sortItem) int {
-			switch {
-			case x.has != y.has:
-				return boolInt(x.has) - boolInt(y.has)
-			case !x.has:
-				return 0
-			}
-			return bytes.Compare(x.by, y.by)
-		}
-	}
-	if o.desc {
-		up := order
-		return func(x, y sortItem) int { return up(y, x) }
-	}
-	return order
+	return cmp.Or(boolInt(x.has)-boolInt(y.has), bytes.Compare(x.by, y.by))
 }
 
 func replySorted(c *Ctx, items []sortItem, o *sortOptions) {
