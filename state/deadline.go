@@ -107,7 +107,11 @@ func seekDue(w []uint64, p due) int {
 }
 
 func (d *deadlines) insert(p due) {
-	b := d.floor(p)
+	// Most new deadlines are the latest ones. Their leaf needs no search.
+	b, _ := d.t.Max()
+	if p.less(b.due) {
+		b = d.floor(p)
+	}
 	w := d.words(b.leaf)
 	i := seekDue(w, p)
 
@@ -143,6 +147,7 @@ func (d *deadlines) insert(p due) {
 // remove removes a pair. REQUIRES: the pair is in the index.
 func (d *deadlines) remove(p due) {
 	b := d.floor(p)
+	d.a.Prefetch(b.leaf, 0, leafBytes)
 	w := d.words(b.leaf)
 	moveDues(w, seekDue(w, p)+1, int(w[0]), -1)
 	w[0]--

@@ -213,17 +213,19 @@ func (h *Fields) Get(name []byte) (f Field, ok bool) {
 	return f, found
 }
 
-// Each calls f with every field until f returns false.
+// Each calls f with every field until f returns false. It allocates each field; Visit does not.
 func (h *Fields) Each(f func(*Field) bool) bool {
+	return h.Visit(func(x Field) bool { return f(&x) })
+}
+
+// Visit calls f with every field until f returns false.
+func (h *Fields) Visit(f func(Field) bool) bool {
 	if h.v.head != 0 {
-		return h.tree.each(func(r arena.Ref, _, _ uint64) bool {
-			x := fieldAt(h.v.a, r)
-			return f(&x)
-		})
+		return h.tree.each(func(r arena.Ref, _, _ uint64) bool { return f(fieldAt(h.v.a, r)) })
 	}
 	for b := h.v.flat; len(b) > 0; {
 		var x Field
-		if x, b = cutField(b); !f(&x) {
+		if x, b = cutField(b); !f(x) {
 			return false
 		}
 	}
@@ -303,9 +305,9 @@ func (h *Fields) eachDue(f func(*Field) bool) bool {
 		})
 	}
 	var dues []Field
-	h.Each(func(x *Field) bool {
+	h.Visit(func(x Field) bool {
 		if x.Deadline != NoDeadline {
-			dues = append(dues, *x)
+			dues = append(dues, x)
 		}
 		return true
 	})
@@ -321,7 +323,7 @@ func (h *Fields) eachDue(f func(*Field) bool) bool {
 func digestHash(v value) (lo, hi uint64) {
 	h := hashValue(v)
 	var b []byte
-	h.Each(func(f *Field) bool {
+	h.Visit(func(f Field) bool {
 		b = f.append(b[:0])
 		x := xxh3.Hash128Seed(b, valueSeed)
 		lo += x.Lo
@@ -335,7 +337,7 @@ func digestHash(v value) (lo, hi uint64) {
 func rebuildHash(v value, key []byte, emit func(*effect.Effect) bool) bool {
 	h := hashValue(v)
 	p := pieces{op: effect.HSet, key: key, emit: emit}
-	if !h.Each(func(f *Field) bool { return p.add(f.Name, f.Value) }) || !p.flush() {
+	if !h.Visit(func(f Field) bool { return p.add(f.Name, f.Value) }) || !p.flush() {
 		return false
 	}
 	if h.NextDeadline() == NoDeadline {

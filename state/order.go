@@ -49,6 +49,8 @@ const (
 
 	// ascendAhead is how many records ahead ascend prefetches.
 	ascendAhead = 8
+	// fetchTogether is about how many cache misses a processor waits for at the same time.
+	fetchTogether = 16
 )
 
 func lessFence(a, b fence) bool { return a.sep < b.sep }
@@ -94,6 +96,7 @@ func (o *order) floor(key []byte) fence {
 		o.grab = func(f fence) bool { o.hit = f; return false }
 	}
 	o.t.DescendLessOrEqual(fence{sep: arena.String(key)}, o.grab)
+	o.a.Prefetch(o.hit.leaf, 0, leafBytes) // a binary search would wait for one cache line after the other
 	return o.hit
 }
 
@@ -154,7 +157,12 @@ func (o *order) seek(w []uint64, key []byte) int {
 	if lo < hi && hi == n+1 && less(w[n]) {
 		return hi // the common case of keys that arrive in order
 	}
-	for lo < hi {
+	// Equal windows leave the decision to the records. The last few are fetched together.
+	for fetched := false; lo < hi; {
+		if !fetched && hi-lo <= fetchTogether {
+			o.prefetchKeys(w[lo:hi])
+			fetched = true
+		}
 		if m := int(uint(lo+hi) >> 1); less(w[m]) {
 			lo = m + 1
 		} else {
@@ -162,6 +170,13 @@ func (o *order) seek(w []uint64, key []byte) int {
 		}
 	}
 	return lo
+}
+
+// prefetchKeys prefetches the start of the records of some entries.
+func (o *order) prefetchKeys(entries []uint64) {
+	for _, e := range entries {
+		o.a.Prefetch(refOf(e), headLen, headLen+1)
+	}
 }
 
 // insert adds a record. REQUIRES: its key is not in the order.

@@ -56,6 +56,7 @@ func (o *order) setPrefix(w []uint64, prefix int) {
 	}
 	n := leafLen(w)
 	w[0] = uint64(prefix)<<countBits | uint64(n)
+	o.prefetchKeys(w[1 : n+1])
 	for i, e := range w[1 : n+1] {
 		w[i+1] = window(keyOf(o.a, refOf(e)), prefix)<<arena.RefBits | e&arena.RefMask
 	}

@@ -8,6 +8,7 @@ import "github.com/kevydb/kevy/internal/arena"
 const (
 	prefetched     = 128
 	prefetchedItem = 65
+	prefetchedPack = 512 // more bytes of a packed collection
 )
 
 // A Lookup waits for memory twice: for the key's place in the index, then for its record. A caller
@@ -39,7 +40,7 @@ type Place struct {
 
 // PrefetchLeaf looks at the value of the key with hash h and prefetches the tree's leaf where the
 // element with this name belongs. It returns the zero Place if the value has no such tree.
-// REQUIRES: the shard's lock.
+// Of a packed collection it prefetches what PrefetchRecord has left. REQUIRES: the shard's lock.
 func (ks *Keyspace) PrefetchLeaf(h uint64, element []byte) (p Place) {
 	r := ks.recordOf(h)
 	if r == 0 {
@@ -47,6 +48,7 @@ func (ks *Keyspace) PrefetchLeaf(h uint64, element []byte) (p Place) {
 	}
 	v := valueAt(ks.a, r)
 	if v.head == 0 {
+		ks.a.Prefetch(r, prefetched, prefetched+min(len(v.flat), prefetchedPack))
 		return p
 	}
 	o := v.kind.ops()

@@ -193,15 +193,25 @@ func (t *tree) nodesBelow(n arena.Ref, f func(arena.Ref)) {
 
 // each calls f with every item, in order, until f returns false.
 func (t *tree) each(f func(ref arena.Ref, weight, key uint64) bool) bool {
-	c := t.begin()
-	for {
-		ref, weight, key, ok := c.item()
-		if !ok {
-			return true
+	for c := t.begin(); c.settle(); {
+		// Each item is a likely cache miss, so ask for all of a leaf at once.
+		w := c.leaf()
+		s := t.stride(w)
+		items := w[1 : 1+s*entries(w)]
+		for at := 0; at < len(items); at += s {
+			t.a.Prefetch(refOf(items[at]), 0, prefetchedItem)
 		}
-		if !f(ref, weight, key) {
-			return false
+
+		for at := 0; at < len(items); at += s {
+			var key uint64
+			if t.keyed {
+				key = items[at+1]
+			}
+			if !f(refOf(items[at]), items[at]>>weightShift, key) {
+				return false
+			}
 		}
-		c.next()
+		c.pos[c.depth-1] = entries(w)
 	}
+	return true
 }

@@ -146,6 +146,9 @@ func (t *tree) seek(key uint64, cmp func(arena.Ref) int) (c treeCursor) {
 			break
 		}
 		n = arena.Ref(w[1+lo*s])
+		if level(w) == 1 { // the leaf is seldom in the processor's cache
+			t.a.Prefetch(n, 0, nodeBytes)
+		}
 	}
 	return c
 }
@@ -187,10 +190,16 @@ func (c *treeCursor) rank() (sum uint64) {
 
 // item returns the item at the cursor. ok is false at the end.
 func (c *treeCursor) item() (ref arena.Ref, weight uint64, key uint64, ok bool) {
-	if !c.settle() {
+	if c.depth == 0 {
 		return 0, 0, 0, false
 	}
 	w := c.leaf()
+	if c.pos[c.depth-1] >= entries(w) {
+		if !c.settle() {
+			return 0, 0, 0, false
+		}
+		w = c.leaf()
+	}
 	at := 1 + c.pos[c.depth-1]*c.t.stride(w)
 	if c.t.keyed {
 		key = w[at+1]
@@ -222,9 +231,12 @@ func (c *treeCursor) settle() bool {
 // next moves the cursor over the next item. At the end it does nothing.
 func (c *treeCursor) next() {
 	if c.settle() {
-		c.pos[c.depth-1]++
+		c.skip()
 	}
 }
+
+// skip moves the cursor over the item that the method item has just returned.
+func (c *treeCursor) skip() { c.pos[c.depth-1]++ }
 
 // prev moves the cursor back over one item. It returns false at the beginning.
 func (c *treeCursor) prev() bool {

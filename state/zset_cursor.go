@@ -38,7 +38,7 @@ func (c *ZCursor) Next() (score float64, m []byte, ok bool) {
 		return score, m, true
 	}
 	if score, m, ok = c.element(); ok {
-		c.tc.next()
+		c.tc.skip()
 	}
 	return score, m, ok
 }

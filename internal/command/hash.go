@@ -36,7 +36,7 @@ func hashOf(c *Ctx, key []byte, e state.Entry, there bool) (h hash, found, ok bo
 		return h, false, false
 	}
 	h = hash{Fields: c.Shards[c.ShardOf(key)].Fields(e), c: c}
-	if next := h.NextDeadline(); next != state.NoDeadline && next <= c.Now && !c.KeepExpired {
+	if next, has := e.FieldDeadline(); has && next <= c.Now && !c.KeepExpired {
 		h.hiding = true
 		return h, h.length() > 0, true
 	}
@@ -57,14 +57,14 @@ func (h *hash) length() int {
 		return h.Len()
 	}
 	n := 0
-	h.each(func(*state.Field) { n++ })
+	h.each(func(state.Field) { n++ })
 	return n
 }
 
 // each calls f with every live field.
-func (h *hash) each(f func(*state.Field)) {
-	h.Each(func(x *state.Field) bool {
-		if h.live(x) {
+func (h *hash) each(f func(state.Field)) {
+	h.Visit(func(x state.Field) bool {
+		if h.live(&x) {
 			f(x)
 		}
 		return true

@@ -72,7 +72,7 @@ type draw struct {
 func newDraw(c *Ctx, h *hash) draw {
 	d := draw{h: h, n: h.Len(), rnd: c.Rand, w: c.W}
 	if h.hiding {
-		h.each(func(f *state.Field) { d.list = append(d.list, *f) })
+		h.each(func(f state.Field) { d.list = append(d.list, f) })
 		d.n = len(d.list)
 	}
 	return d
@@ -112,7 +112,7 @@ func (d *draw) reply(n int64, values bool) {
 			d.write(d.at(d.index()), values)
 		}
 	case count == d.n:
-		d.h.each(func(f *state.Field) { d.write(*f, values) })
+		d.h.each(func(f state.Field) { d.write(f, values) })
 	case count > d.n/3 || d.n <= 128:
 		d.sample(count, values)
 	default:
@@ -123,9 +123,9 @@ func (d *draw) reply(n int64, values bool) {
 // sample reads all fields and writes count of them. Every selection has the same probability.
 func (d *draw) sample(count int, values bool) {
 	left := d.n
-	d.h.each(func(f *state.Field) {
+	d.h.each(func(f state.Field) {
 		if count > 0 && d.below(left) < count {
-			d.write(*f, values)
+			d.write(f, values)
 			count--
 		}
 		left--

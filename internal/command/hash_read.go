@@ -83,19 +83,19 @@ func planHGetAll(c *Ctx) {
 		c.W.Map(0)
 	default:
 		c.W.Map(h.length())
-		h.each(func(f *state.Field) {
+		h.each(func(f state.Field) {
 			c.W.Bulk(f.Name)
 			c.W.Bulk(f.Value)
 		})
 	}
 }
 
-func planHKeys(c *Ctx) { replyParts(c, func(f *state.Field) []byte { return f.Name }) }
+func planHKeys(c *Ctx) { replyParts(c, func(f state.Field) []byte { return f.Name }) }
 
-func planHVals(c *Ctx) { replyParts(c, func(f *state.Field) []byte { return f.Value }) }
+func planHVals(c *Ctx) { replyParts(c, func(f state.Field) []byte { return f.Value }) }
 
 // replyParts replies with an array that has one part of every field.
-func replyParts(c *Ctx, part func(*state.Field) []byte) {
+func replyParts(c *Ctx, part func(state.Field) []byte) {
 	h, found, ok := readHash(c, c.Args[1])
 	switch {
 	case !ok:
@@ -103,7 +103,7 @@ func replyParts(c *Ctx, part func(*state.Field) []byte) {
 		c.W.Array(0)
 	default:
 		c.W.Array(h.length())
-		h.each(func(f *state.Field) { c.W.Bulk(part(f)) })
+		h.each(func(f state.Field) { c.W.Bulk(part(f)) })
 	}
 }
 

@@ -24,16 +24,15 @@ func (p *Prefetcher) Prefetch(e *Engine, requests [][][]byte) {
 	seed := e.Seed()
 	p.keys = p.keys[:0]
 	for _, args := range requests {
-		key, element := guessKeys(args)
-		if key == nil {
-			continue
-		}
-		h := state.Hash(seed, key)
-		k := prefetchKey{hash: h, shard: command.ShardOfHash(h, len(e.shards)), element: element}
-		p.keys = append(p.keys, k)
-		mask.Add(k.shard)
-		if element != nil {
-			elements.Add(k.shard)
+		keys, step, element := guessKeys(args)
+		for i := 0; i < min(len(keys), step*mostPrefetched); i += step {
+			h := state.Hash(seed, keys[i])
+			shard := command.ShardOfHash(h, len(e.shards))
+			p.keys = append(p.keys, prefetchKey{hash: h, shard: shard, element: element})
+			mask.Add(shard)
+			if element != nil {
+				elements.Add(shard)
+			}
 		}
 	}
 
@@ -47,31 +46,39 @@ func (p *Prefetcher) Prefetch(e *Engine, requests [][][]byte) {
 	}, func(ks *state.Keyspace, k *prefetchKey) { ks.PrefetchElement(k.place) })
 }
 
-// guessKeys guesses which key a request will look up, and which element of its value. It only looks
-// at letters of the command's name: finding the command's row takes longer than a wrong guess
-// costs.
-func guessKeys(args [][]byte) (key, element []byte) {
+// mostPrefetched is how many keys of one request are prefetched.
+const mostPrefetched = 16
+
+// guessKeys guesses which keys a request will look up, and which element of a value. Every step-th
+// item of keys is a key. It only looks at letters of the command's name: finding the command's row
+// takes longer than a wrong guess costs.
+func guessKeys(args [][]byte) (keys [][]byte, step int, element []byte) {
 	if len(args) < 2 || len(args[0]) < 2 {
-		return nil, nil
+		return nil, 1, nil
 	}
-	if key = args[1]; len(args) == 2 {
-		return key, nil
+	if keys = args[1:2]; len(args) == 2 {
+		return keys, 1, nil
 	}
 	switch second := args[0][1] | 0x20; args[0][0] | 0x20 {
 	case 'h':
-		return key, args[2] // HSET key field value
+		element = args[2] // HSET key field value
 	case 's':
 		if second != 'e' { // SADD key member, but not SET
-			return key, args[2]
+			element = args[2]
 		}
 	case 'z':
-		return key, args[len(args)-1] // ZADD key score member
+		element = args[len(args)-1] // ZADD key score member
+	case 'm':
+		if second == 's' { // MSET key value key value
+			return args[1:], 2, nil
+		}
+		keys = args[1:] // MGET
 	case 'e', 'f':
-		if (second == 'v' || second == 'c') && len(args) > 3 {
-			return args[3], nil // EVAL script numkeys key, FCALL
+		if (second == 'v' || second == 'c') && len(args[2]) > 0 { // EVAL script numkeys key, FCALL
+			keys = args[3:min(len(args), 3+int(args[2][0]-'0'))]
 		}
 	}
-	return key, nil
+	return keys, 1, element
 }
 
 // each calls the functions one after the other for all keys of a shard, with the shard's lock held.
