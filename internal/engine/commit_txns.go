@@ -25,7 +25,11 @@ type txns struct {
 	mu      sync.Mutex
 	pending []txn        // in the order in which they were appended
 	shards  log.ShardSet // those that a pending transaction has a part in
+	spare   [][]part     // memory of settled transactions, for reuse
 }
+
+// mostSpare bounds txns.spare. It is about what a busy turn has.
+const mostSpare = 1 << 10
 
 type txn struct {
 	id    uint64
@@ -53,7 +57,10 @@ func (q *txns) begin(id uint64, mask log.ShardSet) uint64 {
 	}
 	q.last.Store(max(id, q.last.Load()))
 
-	t := txn{id: id, parts: make([]part, 0, mask.Len())}
+	t := txn{id: id}
+	if n := len(q.spare); n > 0 {
+		t.parts, q.spare = q.spare[n-1], q.spare[:n-1]
+	}
 	for i := range mask.Each() {
 		l := q.e.shards[i].log()
 		p := part{shard: i, gen: l.Generation(), first: l.Appended(), end: unfinished}
@@ -153,6 +160,9 @@ func (q *txns) settle() {
 		return
 	}
 
+	for _, t := range q.pending[:min(n, mostSpare-len(q.spare))] {
+		q.spare = append(q.spare, t.parts[:0])
+	}
 	q.pending = append(q.pending[:0], q.pending[n:]...)
 	settled := q.last.Load()
 	for i := range q.pending {
