@@ -50,10 +50,11 @@ func TestRedisFields(t *testing.T) {
 		run(t, x.e, "SET", "end", "1")
 		sent := p.until(t, func(sent []byte) bool { return bytes.HasSuffix(sent, []byte("end\r\n$1\r\n1\r\n")) })
 		p.end()
-		_, line, _ := bytes.Cut(sent, []byte(words[saySelect]))
 		var names []string
-		for _, args := range requests(t, line) {
-			names = append(names, args[0])
+		for _, args := range requests(t, p.afterCopy(sent)) {
+			if args[0] != "SELECT" {
+				names = append(names, args[0])
+			}
 		}
 		if got := strings.Join(names, " "); got != want {
 			t.Errorf("%d: %s, want %s", fields, got, want)
@@ -141,9 +142,7 @@ func TestRedisRefusesCopies(t *testing.T) {
 		t.Helper()
 		began := time.Now()
 		p := x.serveFields(id(n), "7000", FieldsRedis, loads, func(string) { warned++ })
-		p.until(t, func(sent []byte) bool {
-			return bytes.HasSuffix(sent, []byte(id(n))) || bytes.HasSuffix(sent, []byte(words[saySelect]))
-		})
+		p.until(t, func(sent []byte) bool { return bytes.HasSuffix(sent, []byte(id(n))) })
 		took := time.Since(began)
 		if loads {
 			p.copied(t, "one that loads")

@@ -145,12 +145,13 @@ func (s *RedisReplica) endTransaction() {
 	s.queue = s.queue[:0]
 }
 
-// say writes commands into buf, after a SELECT if the replica has selected another database.
+// say writes commands into buf, after a SELECT if the replica has selected another database. The
+// first command of a stream always follows a SELECT.
 func (s *RedisReplica) say(p *piece) {
-	if p.db != s.selected && p.db != anyDatabase {
-		db := strconv.Itoa(p.db)
+	if s.selected == anyDatabase || p.db != s.selected && p.db != anyDatabase {
+		s.selected = max(p.db, 0)
+		db := strconv.Itoa(s.selected)
 		s.buf = fmt.Appendf(s.buf, "*2\r\n$6\r\nSELECT\r\n$%d\r\n%s\r\n", len(db), db)
-		s.selected = p.db
 	}
 	s.buf = append(s.buf, p.text...)
 }

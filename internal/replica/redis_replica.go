@@ -49,7 +49,8 @@ type RedisReplica struct {
 	offset int64   // position in the stream after what was sent
 	order  order   // how buf was made
 	queue  []piece // what will be one transaction; empty after each group
-	// selected is the database that the replica has selected after buf.
+	// selected is the database that the replica has selected after buf. Until the first command of
+	// the stream, selected is anyDatabase.
 	selected int
 
 	broken bool          // the stream cannot be continued from the logs
@@ -186,7 +187,6 @@ func (s *RedisReplica) begin(ctx context.Context) error {
 	src.mu.Lock()
 	s.link.online = true
 	src.mu.Unlock()
-	s.addWord(saySelect)
 	return nil
 }
 
@@ -294,7 +294,8 @@ func (s *RedisReplica) sendCopy(views *engine.Views) error {
 		return err
 	}
 
-	s.link.primary.note(s, streamMark{at: views.Cursors()})
+	s.selected = anyDatabase
+	s.link.primary.note(s, streamMark{at: views.Cursors(), selected: s.selected})
 	s.copied = true
 	return s.o.Send([]byte(mark))
 }

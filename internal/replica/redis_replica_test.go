@@ -196,6 +196,18 @@ func (p *stockPeer) until(t *testing.T, enough func(sent []byte) bool) []byte {
 	}
 }
 
+// online reports whether sent has the whole copy, and the primary counts the replica as online.
+func (p *stockPeer) online(sent []byte) bool {
+	p.link.primary.mu.Lock()
+	defer p.link.primary.mu.Unlock()
+	return p.link.online && bytes.HasSuffix(sent, []byte(p.o.ID))
+}
+
+// afterCopy returns what was sent after the mark that ends the copy.
+func (p *stockPeer) afterCopy(sent []byte) []byte {
+	return sent[bytes.LastIndex(sent, []byte(p.o.ID))+len(p.o.ID):]
+}
+
 // marked reports whether all values of the last marker were sent.
 func (x *stockSource) marked(sent []byte) bool {
 	want := fmt.Sprintf("marker%d\r\n", x.n)
@@ -209,14 +221,13 @@ var stockID = strings.Repeat("1", 40)
 func TestRedisContinues(t *testing.T) {
 	x, r := newStockSource(t), rand.New(rand.NewPCG(1, 2)) // a test
 	p := x.serve(stockID, "7000", "?", -2)
-	p.until(t, func(sent []byte) bool { return bytes.HasSuffix(sent, []byte(words[saySelect])) })
+	p.until(t, p.online)
 	for range 5 { // takes several turns
 		x.write(r)
 		p.until(t, x.marked)
 	}
 	p.end()
-	_, line, _ := bytes.Cut(p.sent, []byte("$EOF:"+stockID)) // 40 characters, the copy, and the same 40 characters
-	line = line[bytes.LastIndex(line, []byte(stockID))+len(stockID):]
+	line := p.afterCopy(p.sent)
 	marks := len(x.s.streams[stockID].marks)
 	for n := range 4 {
 		for range 100 {
@@ -243,6 +254,31 @@ func TestRedisContinues(t *testing.T) {
 		t.Errorf("%d copies, %d went on, %d could not", full, resumed, refused)
 	}
 	replay(t, line, x.e)
+}
+
+// TestRedisFirstSelect checks that the first SELECT of a stream comes with the first command.
+func TestRedisFirstSelect(t *testing.T) {
+	for _, c := range []struct {
+		db            int
+		command, want string
+	}{
+		{0, "SET a 1", "[[SELECT 0] [SET a 1] [SET end 1]]"},
+		{3, "SET a 1", "[[SELECT 3] [SET a 1] [SET end 1]]"},
+		{0, "MOVE old 2", "[[MULTI] [SELECT 2] [SET old 1] [SELECT 0] [DEL old] [EXEC] [SET end 1]]"},
+		{0, "SWAPDB 0 1", "[[SELECT 0] [SWAPDB 0 1] [SET end 1]]"},
+	} {
+		x := newStockSourceOf(t, 1)
+		run(t, x.e, "SET", "old", "1")
+		p := x.serve(id(1), "7000", "?", -2)
+		p.copied(t, "a new one")
+		for _, line := range []string{c.command, "SET end 1"} {
+			runIn(t, x.e, c.db, strings.Fields(line)...)
+		}
+		sent := p.until(t, func(sent []byte) bool { return bytes.HasSuffix(sent, []byte("end\r\n$1\r\n1\r\n")) })
+		if got := fmt.Sprint(requests(t, p.afterCopy(sent))); got != c.want {
+			t.Errorf("%s in database %d: %s, want %s", c.command, c.db, got, c.want)
+		}
+	}
 }
 
 // replay applies a stream to an empty store, which must then be equal to the primary.
@@ -276,8 +312,10 @@ func runIn(t *testing.T, e *engine.Engine, db int, args ...string) {
 	c.Select(db)
 	c.Args, c.W = argv(args), w
 	c.Cmd, _ = command.Resolve(c.Args)
-	if e.Run(c, new(engine.Ticket)); w.Buf[0] == '-' {
-		t.Fatalf("%v in database %d: %q", args, db, w.Buf)
+	var ticket engine.Ticket
+	e.Run(c, &ticket)
+	if err := e.Await(&ticket); err != nil || w.Buf[0] == '-' {
+		t.Fatalf("%v in database %d: %q, %v", args, db, w.Buf, err)
 	}
 }
 
@@ -315,7 +353,7 @@ func id(n int) string { return fmt.Sprintf("%040d", n) }
 // copied waits until the replica has a copy.
 func (p *stockPeer) copied(t *testing.T, what string) {
 	t.Helper()
-	sent := p.until(t, func(sent []byte) bool { return bytes.HasSuffix(sent, []byte(words[saySelect])) })
+	sent := p.until(t, p.online)
 	if !bytes.HasPrefix(sent, []byte("+FULLRESYNC "+p.o.ID+" 0\r\n")) {
 		t.Errorf("%s: %.100q", what, sent)
 	}
@@ -404,8 +442,7 @@ func TestRedisOverRestart(t *testing.T) {
 	x.write(r)
 	p.until(t, x.marked)
 	p.end()
-	_, line, _ := bytes.Cut(p.sent, []byte(words[saySelect]))
-	line = append([]byte(words[saySelect]), line...)
+	line := p.afterCopy(p.sent)
 	for n := range 3 {
 		x.restart(true)
 		x.write(r)
@@ -454,8 +491,7 @@ func TestRedisIsAsked(t *testing.T) {
 		if !x.marked(before) {
 			t.Errorf("it is asked before it has all: %.300q", before)
 		}
-		_, before, _ = bytes.Cut(before, []byte(words[saySelect]))
-		end := int64(len(words[saySelect]) + len(before))
+		end := int64(len(p.afterCopy(before)))
 		p.Ack(end - 1) // not yet
 		p.Ack(1 << 40) // beyond the end of the stream
 		if n := x.s.Reached(x.s.Tails(), false); n != 0 {
@@ -488,6 +524,8 @@ func TestStreamRecords(t *testing.T) {
 	x.old = true
 	p = x.serve(id(8), "7000", id(6), 0)
 	p.copied(t, "that can't be told of another id")
+	run(t, x.e, "SET", "y", "1")
+	p.until(t, func(sent []byte) bool { return bytes.Contains(sent, []byte("SET")) })
 	p.end()
 	if err := x.s.Remember(); err != nil {
 		t.Error(err)
@@ -543,7 +581,7 @@ func TestRedisCopyWithinATurn(t *testing.T) {
 	x := newStockSource(t)
 	begin(t, x.e, "SET", "new", "value")
 	p := x.serve(stockID, "7000", "?", -2)
-	sent := p.until(t, func(sent []byte) bool { return bytes.HasSuffix(sent, []byte(words[saySelect])) })
+	sent := p.until(t, p.online)
 	if !strings.Contains(string(sent), "new") {
 		t.Errorf("%q", sent)
 	}

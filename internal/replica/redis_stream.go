@@ -127,7 +127,7 @@ const (
 
 // Numbers of the words.
 const (
-	saySelect = iota
+	saySelect = iota // only in streams that an older version has recorded
 	sayPing
 	sayGetAck
 )

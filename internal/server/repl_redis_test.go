@@ -149,7 +149,6 @@ func TestStockLink(t *testing.T) {
 	id := strings.Fields(p.got)[1]
 	mark := id + "*2\r\n" // at the end of the copy; the SELECT follows
 	p.send("REPLCONF ACK 0")
-	p.until(mark)
 	c.want("SET x 1", "+OK")
 	p.until("x\r\n$1\r\n1\r\n")
 	_, stream, _ := strings.Cut(p.got, mark)
@@ -201,7 +200,6 @@ func TestSyncOnce(t *testing.T) {
 	tail.send("SYNC")
 	tail.until("\xff")
 	tail.send("REPLCONF ACK 0")
-	tail.until("SELECT")
 	c.want("SET after 2", "+OK")
 	tail.until("after\r\n$1\r\n2\r\n")
 	if strings.Contains(tail.got, "before") {
@@ -213,6 +211,8 @@ func TestSyncOnce(t *testing.T) {
 	}
 	old := &redisPeer{client: s.client()}
 	old.send("SYNC")
+	old.until("REDIS0")
+	c.want("SET last 3", "+OK")
 	old.until("SELECT")
 	length, file, _ := strings.Cut(strings.TrimPrefix(old.got, "$"), "\r\n")
 	n, err := strconv.Atoi(length)
