@@ -92,7 +92,8 @@ func (e *Engine) finish(mask log.ShardSet, now int64) {
 		q := sh.waits.ready[0]
 		sh.waits.ready = sh.waits.ready[1:]
 		q.ready = false
-		done = e.serveKey(sh, q, now, done)
+		// A transaction or script may have taken so long that the key is past its deadline.
+		done = e.serveKey(sh, q, max(now, e.now()), done)
 	}
 }
 
