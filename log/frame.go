@@ -71,7 +71,7 @@ type Frame struct {
 // Database returns the number of the database to select before the effect's command is run. It is 0
 // for effects that belong to no database: FLUSHALL, SWAPDB and FUNCTION.
 func (f *Frame) Database() int {
-	if f.Op == effect.SwapDB {
+	if f.Op == effect.SwapDB || f.Op == effect.FlushAll {
 		return 0
 	}
 	return int(f.DB)

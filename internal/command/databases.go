@@ -58,10 +58,10 @@ func (c *Ctx) stored(db int, key []byte) (state.Entry, bool) {
 	return c.Databases.Keyspace(db, c.ShardOf(key)).Lookup(key)
 }
 
-// databaseOf returns the number that an effect of the client's command gets. FLUSHALL and FUNCTION
-// belong to no database.
+// databaseOf returns the number that an effect of the client's command gets. FUNCTION belongs to no
+// database.
 func (c *Ctx) databaseOf(op effect.Op) uint16 {
-	if op == effect.FlushAll || op.Keys() == effect.Keyless {
+	if op.Keys() == effect.Keyless {
 		return 0
 	}
 	return uint16(c.DB)

@@ -112,6 +112,8 @@ func (k *Keyspaces) foldAmong(e *effect.Effect) error {
 		for i := range k.more {
 			k.drop(i + 1)
 		}
+		_, err := k.ks.Fold(e)
+		return err
 	case effect.FlushDB:
 		if e.DB != 0 {
 			k.drop(int(e.DB))

@@ -234,15 +234,20 @@ func TestReplicaOfDatabases(t *testing.T) {
 // TestLaterEffects: the first effect that older programs don't know gives the directory the version
 // that they refuse.
 func TestLaterEffects(t *testing.T) {
-	s := openDatabases(t, crashfs.New(), 1, &gate.Clock{MS: 1_800_000_000_000})
-	defer s.Close()
-	s.Do("XADD s * f v")
-	if s.E.Dir().HasDatabases() {
-		t.Error("an old effect has raised the version")
-	}
-	s.Do("XADD s IDMP p i * f v")
-	if !s.E.Dir().HasDatabases() {
-		t.Error("XIDMPRECORD has not raised the version")
+	for lines, want := range map[string]bool{
+		"XADD s * f v|FLUSHALL":     false,
+		"XADD s IDMP p i * f v":     true,
+		"SELECT 1|FLUSHALL":         true,
+		"SELECT 1|MULTI ; FLUSHALL": true,
+	} {
+		s := openDatabases(t, crashfs.New(), 1, &gate.Clock{MS: 1_800_000_000_000})
+		for line := range strings.SplitSeq(lines, "|") {
+			s.Do(line)
+		}
+		if got := s.E.Dir().HasDatabases(); got != want {
+			t.Errorf("%s: the version is raised: %v, want %v", lines, got, want)
+		}
+		s.Close()
 	}
 }
 
@@ -254,7 +259,7 @@ func TestDatabaseFrames(t *testing.T) {
 		{"SET a 1", "0 SET a 1"},
 		{"FLUSHDB", "0 FLUSHALL"},
 		{"SELECT 3", ""},
-		{"FLUSHDB", "0 FLUSHALL"},
+		{"FLUSHDB", "3 FLUSHALL"},
 		{"SWAPDB 3 4", ""},
 		{"RPUSH l a b", "3 RPUSH l a b"},
 		{"MOVE l 1", "1 RPUSH l a b|3 DEL l"},

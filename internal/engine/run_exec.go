@@ -383,6 +383,11 @@ func (g *group) flushAll(planned []command.Planned) error {
 	if err := g.e.brokenErr(); err != nil {
 		return err
 	}
+	if planned[len(planned)-1].Effect.IsLater() {
+		if err := g.e.Dir().AllowDatabases(); err != nil {
+			return err
+		}
+	}
 	g.undo.keepAll(g.e)
 	for i := range planned[:len(planned)-1] {
 		g.fold(&planned[i])

@@ -88,7 +88,7 @@ func (s *RedisReplica) add(o *outbound, f *log.Frame) {
 			return
 		}
 		b.alone = s.stream.apart
-	case effect.FlushAll, effect.SwapDB, effect.Function:
+	case effect.SwapDB, effect.Function:
 		b.db = anyDatabase
 	}
 	o.payload = append(o.payload, f.Payload...)

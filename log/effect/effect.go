@@ -194,8 +194,8 @@ func (op Op) KeyAt() int {
 type Effect struct {
 	Op Op
 	// DB is the number of the database whose keys the effect changes. It is in the frame's header,
-	// not in the payload: Decode leaves it as it is, and log.Frame.Effect sets it. Effects that
-	// belong to no database, FLUSHALL and FUNCTION, have 0.
+	// not in the payload: Decode leaves it as it is, and log.Frame.Effect sets it. FUNCTION has 0.
+	// FLUSHALL empties all databases; its number is the one that the client had selected.
 	DB   uint16
 	Args [][]byte
 }
