@@ -159,7 +159,7 @@ func (t *tracking) shrink() {
 		if int64(len(t.keys)) <= most {
 			return
 		}
-		t.invalidate(t.pull(key, nil), 0)
+		t.invalidate(t.pull(key, 0, nil))
 	}
 }
 
@@ -169,15 +169,21 @@ type stale struct {
 	ids map[uint64]struct{}
 }
 
-// pull moves a key with its clients from the table to the end of list, if the key is there.
-// REQUIRES: t.mu held.
-func (t *tracking) pull(key string, list []stale) []stale {
+// pull moves a key with its clients from the table to the end of list, if the key is there. by is
+// the client that has changed the key. The options that the clients have now decide who is told: a
+// transaction may change them before it ends. REQUIRES: t.mu held.
+func (t *tracking) pull(key string, by uint64, list []stale) []stale {
 	ids := t.keys[key]
 	if ids == nil {
 		return list
 	}
 	delete(t.keys, key)
 	t.items -= len(ids)
+	for id := range ids {
+		if s := t.on[id]; s == nil || s.track.bcast || s.track.noloop && id == by {
+			delete(ids, id)
+		}
+	}
 	return append(list, stale{key, ids})
 }
 
@@ -188,21 +194,20 @@ func (t *tracking) take(c *engine.Changes, at int) {
 	defer t.mu.Unlock()
 	list, _ := c.Touched.([]stale)
 	for _, key := range c.Keys[at:] {
-		list = t.pull(key, list)
+		list = t.pull(key, c.Client, list)
 	}
 	if list != nil {
 		c.Touched = list
 	}
 }
 
-// invalidate tells the clients of the keys to drop them. by is the client that has changed the
-// keys. REQUIRES: t.mu held.
-func (t *tracking) invalidate(list []stale, by uint64) {
+// invalidate tells the clients of the keys to drop them. REQUIRES: t.mu held.
+func (t *tracking) invalidate(list []stale) {
 	for _, k := range list {
 		var message []byte
 		for id := range k.ids {
 			s := t.on[id]
-			if s == nil || s.track.bcast || s.track.noloop && id == by {
+			if s == nil {
 				continue
 			}
 			if message == nil {
@@ -242,7 +247,7 @@ func (t *tracking) changed(c *engine.Changes) {
 		t.items = 0
 	}
 	if list, ok := c.Touched.([]stale); ok {
-		t.invalidate(list, c.Client)
+		t.invalidate(list)
 	}
 	for _, prefix := range t.order {
 		t.broadcast(prefix, t.prefixes[prefix], c)

@@ -172,6 +172,24 @@ func TestTrackingModes(t *testing.T) {
 	}
 }
 
+// TestNoLoopInTransaction checks that NOLOOP counts as it was when the key changed.
+func TestNoLoopInTransaction(t *testing.T) {
+	s := start(t, testOptions{})
+	for _, x := range []struct{ before, after, first string }{{" NOLOOP", "", "$later"}, {"", " NOLOOP", "$own"}} {
+		c := s.client()
+		for _, line := range []string{
+			"HELLO 3", "CLIENT TRACKING ON" + x.before, "MGET own later",
+			"MULTI", "INCR own", "CLIENT TRACKING ON" + x.after, "EXEC",
+		} {
+			c.do(line)
+		}
+		s.client().do("INCR later")
+		if got := c.next(); !strings.Contains(got, x.first) {
+			t.Errorf("%+v: the first message is %s", x, got)
+		}
+	}
+}
+
 // TestCachingIsOver checks that CLIENT CACHING lasts for the next command other than CLIENT, also
 // if that command is refused or waits.
 func TestCachingIsOver(t *testing.T) {
