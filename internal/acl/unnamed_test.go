@@ -1,6 +1,7 @@
 package acl
 
 import (
+	"bytes"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/command"
@@ -27,6 +28,23 @@ func TestCheckUnnamedKeys(t *testing.T) {
 	}
 }
 
+// TestKeysAfterKeywords checks the access to keys whose place depends on the options before them.
+func TestKeysAfterKeywords(t *testing.T) {
+	for request, want := range map[string]Reason{
+		`MIGRATE h 1 "" 0 5 KEYS both`:              Granted,
+		`MIGRATE h 1 "" 0 5 KEYS both read`:         DeniedKey,
+		`MIGRATE h 1 "" 0 5 AUTH KEYS KEYS write`:   DeniedKey,
+		"SORT read STORE write STORE write":         Granted,
+		"SORT read STORE write STORE read":          DeniedKey,
+		"SORT read BY store STORE read":             DeniedKey,
+		"SORT read STORE by STORE other":            DeniedKey,
+		"GEORADIUS read 0 0 1 m STORE b STORE read": DeniedKey,
+	} {
+		c := checkCase{"+@all %R~read %W~write ~b*", request, want}
+		c.check(t)
+	}
+}
+
 // checkCase is a request of a user with some rules, and what Check says of it.
 type checkCase struct {
 	rules, request string
@@ -36,6 +54,9 @@ type checkCase struct {
 func (c *checkCase) check(t *testing.T) {
 	t.Helper()
 	args := words(c.request)
+	for i := range args {
+		args[i] = bytes.Trim(args[i], `"`)
+	}
 	row, bad := command.Resolve(args)
 	if row == nil {
 		t.Fatalf("%s: %s", c.request, bad)

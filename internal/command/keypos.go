@@ -64,13 +64,18 @@ func (c *Command) keyFlags(args [][]byte, pos int) []string {
 			return c.KeySpecs[i].Flags
 		}
 	}
-	return nil
+	if len(c.KeySpecs) == 0 {
+		return nil
+	}
+	// The key follows a keyword that is repeated, or that is searched from the end. Such keys have
+	// the last specification.
+	return c.KeySpecs[len(c.KeySpecs)-1].Flags
 }
 
 // covers reports whether the specification applies to the key at position pos of a request.
 func (s *KeySpec) covers(args [][]byte, pos int) bool {
 	begin := s.BeginIndex
-	if s.Unknown && s.Keyword == "" {
+	if s.Unknown && s.Keyword == "" || s.StartFrom < 0 {
 		return false
 	}
 	if s.Keyword != "" {

@@ -72,7 +72,8 @@ func sortKeys(args [][]byte, pos []int) ([]int, bool) {
 		case isWord(args[i], "get"), isWord(args[i], "by"):
 			i++
 		case isWord(args[i], "store") && i+1 < len(args):
-			store = i + 1
+			i++
+			store = i
 		}
 	}
 	if store > 0 {
