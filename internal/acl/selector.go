@@ -300,7 +300,10 @@ func (s *selector) String() string {
 
 // mayRun reports whether the command itself is allowed. It does not look at keys and channels.
 func (s *selector) mayRun(row *command.Command, args [][]byte) bool {
-	if s.all || row.Flags&command.NoAuth != 0 || s.allowed[row.ID>>6]>>(row.ID&63)&1 != 0 {
+	if s.all || row.Flags&command.NoAuth != 0 || s.has(row) {
+		return true
+	}
+	if s.mayCopyWith(row) {
 		return true
 	}
 	at := 1
@@ -313,6 +316,24 @@ func (s *selector) mayRun(row *command.Command, args [][]byte) bool {
 	return slices.ContainsFunc(s.firstArgs[row.ID], func(w string) bool {
 		return bytes.EqualFold(args[at], []byte(w))
 	})
+}
+
+// has reports whether the bit of a command is set.
+func (s *selector) has(row *command.Command) bool { return s.allowed[row.ID>>6]>>(row.ID&63)&1 != 0 }
+
+// copyCommands are what a kevy replica sends where a Redis replica sends PSYNC.
+var copyCommands = []string{
+	"feed.shards", "repl.hello", "repl.snapshot", "repl.fetch", "repl.pull", "repl.ack", "repl.check", "repl.freeze",
+}
+
+// mayCopyWith reports whether the rule +psync allows the command. So a user that was made for Redis
+// replicas also serves kevy replicas. A rule that forbids the command by name takes precedence.
+func (s *selector) mayCopyWith(row *command.Command) bool {
+	if !slices.Contains(s.rules, "+psync") || !slices.Contains(copyCommands, row.Name) {
+		return false
+	}
+	psync := find("psync") // nil if the command was renamed
+	return psync != nil && s.has(psync) && !slices.Contains(s.rules, "-"+row.Name)
 }
 
 // mayUse reports whether this access to a key is allowed.

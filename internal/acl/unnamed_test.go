@@ -45,6 +45,25 @@ func TestKeysAfterKeywords(t *testing.T) {
 	}
 }
 
+// TestPsyncAllowsCopying checks which commands of kevy replicas the rule +psync allows.
+func TestPsyncAllowsCopying(t *testing.T) {
+	for _, c := range []checkCase{
+		{"+psync", "FEED.SHARDS", Granted},
+		{"+psync", "REPL.HELLO 1 2 id port host", Granted},
+		{"+psync", "REPL.SNAPSHOT", Granted},
+		{"+psync", "REPL.TAKEOVER id 1 2 3", DeniedCommand},
+		{"+psync ~*", "FEED.READ 0 1 2", DeniedCommand},
+		{"+replconf +ping", "REPL.SNAPSHOT", DeniedCommand},
+		{"+psync -psync", "REPL.SNAPSHOT", DeniedCommand},
+		{"+psync -@admin", "REPL.SNAPSHOT", DeniedCommand},
+		{"+psync -@all", "REPL.SNAPSHOT", DeniedCommand},
+		{"+psync -repl.snapshot", "REPL.SNAPSHOT", DeniedCommand},
+		{"-repl.snapshot +psync", "REPL.SNAPSHOT", DeniedCommand},
+	} {
+		c.check(t)
+	}
+}
+
 // checkCase is a request of a user with some rules, and what Check says of it.
 type checkCase struct {
 	rules, request string
