@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,7 +40,7 @@ type migration struct {
 	user, password string
 	keys           [][]byte
 
-	target *peer.Conn
+	target *peer.Conn      // nil until the target has accepted the login and the database
 	sent   map[string]bool // keys that the target has got from here
 	other  bool            // the target reads the form that DUMP does not return
 }
@@ -148,7 +149,7 @@ func (e notDeletedError) Error() string { return string(e) }
 var errConnect = errors.New("server: the target of MIGRATE can't be reached")
 
 // try sends the keys once and deletes those that the target has. done is false if a key has changed
-// meanwhile. If the target refuses a key, the keys that it took before are deleted all the same.
+// meanwhile. If the target refuses a key, the other keys are moved all the same.
 func (m *migration) try(t *engine.Ticket) (done bool, err error) {
 	watch := m.srv.eng.NewWatch()
 	defer watch.Clear()
@@ -158,8 +159,9 @@ func (m *migration) try(t *engine.Ticket) (done bool, err error) {
 
 	var took [][]byte
 	for _, key := range m.keys {
-		var there bool
-		if there, err = m.send(key); err != nil {
+		there, failure := m.send(key)
+		err = cmp.Or(err, failure)
+		if failure != nil && (m.target == nil || !errors.As(failure, new(peer.Error))) {
 			break
 		}
 		if there {
@@ -246,12 +248,15 @@ func (m *migration) connect() error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errConnect, err)
 	}
-	m.target = target
-	if err := target.Login(m.limit, m.user, m.password); err != nil {
+	if err = target.Login(m.limit, m.user, m.password); err == nil {
+		_, err = target.Do(m.limit, "SELECT", m.db)
+	}
+	if err != nil {
+		target.Close()
 		return err
 	}
-	_, err = target.Do(m.limit, "SELECT", m.db)
-	return err
+	m.target = target
+	return nil
 }
 
 // remove deletes the keys unless a watched key has changed, and reports whether none has.

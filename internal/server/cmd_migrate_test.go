@@ -122,3 +122,23 @@ func TestMigrateChangingKey(t *testing.T) {
 	}
 	c.want("GET stays", "1")
 }
+
+// TestMigrateAfterRefusal checks that a key which the target refuses does not hold back the others,
+// and that a database which the target refuses holds back all.
+func TestMigrateAfterRefusal(t *testing.T) {
+	target := start(t, testOptions{})
+	from, to := start(t, testOptions{}).client(), target.client()
+	from.want("MSET a 1 b 1 c 1", "+OK")
+	to.want("SET b 2", "+OK")
+	for _, x := range []struct{ db, refusal, left, there string }{
+		{"99", "DB index is out of range", ":3", ":1"}, {"0", "BUSYKEY", ":1", ":3"},
+	} {
+		r, err := from.Do("MIGRATE", "127.0.0.1", target.port(), "", x.db, "60000", "KEYS", "a", "b", "c")
+		if err != nil || !strings.Contains(r.Text(), x.refusal) {
+			t.Errorf("to database %s: %s, %v", x.db, show(&r), err)
+		}
+		from.want("DBSIZE", x.left)
+		to.want("DBSIZE", x.there)
+	}
+	to.want("MGET a b c", "*[1 2 1]")
+}
