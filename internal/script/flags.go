@@ -79,7 +79,7 @@ func flagOf(name string) flags {
 // command returns a row's flags as a script with flags f changes them.
 func (f flags) command(c command.Flags) command.Flags {
 	if f&compat != 0 {
-		return c
+		return c &^ command.Stale
 	}
 	c &^= command.Stale | command.DenyOOM | command.Write | command.MayReplicate
 	if f&(allowOOM|noWrites) == 0 {

@@ -114,7 +114,7 @@ func (s *session) stopped(cmd *command.Command, args [][]byte, gate uint32) bool
 		gate&gateScript != 0 && s.stoppedByScript(cmd, args) ||
 		gate&gateMemory != 0 && s.lacksMemory(cmd, args, gate) ||
 		gate&gateNoWrites != 0 && s.writeRefused(cmd, args, gate) ||
-		gate&gateStale != 0 && s.staleRefused(cmd) ||
+		gate&gateStale != 0 && s.staleRefused(cmd, args) ||
 		s.gate&gateSubscriber != 0 && s.onlySubscribes(cmd) ||
 		gate&gatePause != 0 && s.postponed(cmd, args, gate)
 }

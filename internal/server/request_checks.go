@@ -2,6 +2,7 @@ package server
 
 import (
 	"runtime"
+	"slices"
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
@@ -187,9 +188,11 @@ func (s *session) writes(cmd *command.Command, args [][]byte) bool {
 	return s.flagsOf(cmd, args)&command.Write != 0
 }
 
-// staleRefused refuses a command that shows data, because the data may be old.
-func (s *session) staleRefused(cmd *command.Command) bool {
-	if cmd.Flags&command.Stale != 0 {
+// staleRefused refuses a command that shows data, or an EXEC of one, because the data may be old.
+func (s *session) staleRefused(cmd *command.Command, args [][]byte) bool {
+	showsData := func(q engine.Queued) bool { return s.flagsOf(q.Cmd, q.Args)&command.Stale == 0 }
+	queued := cmd.Name == "exec" && slices.ContainsFunc(s.multi.queue, showsData)
+	if !queued && s.flagsOf(cmd, args)&command.Stale != 0 {
 		return false
 	}
 	s.refuse(cmd, msgStale)

@@ -229,7 +229,19 @@ func (s *session) scriptHost() *script.Host {
 	if s.srv.access.users.Restricted() {
 		s.host.Allowed, s.host.May = s.scriptPermitted, s.scriptMay
 	}
+	if s.srv.gate.Load()&gateStale != 0 {
+		s.host.Allowed = s.permittedWhileStale
+	}
 	return s.host
+}
+
+// permittedWhileStale is scriptPermitted on a replica that must not show its data. Only scripts
+// with the flag allow-stale run there.
+func (s *session) permittedWhileStale(cmd *command.Command, args [][]byte) string {
+	if cmd.Flags&command.Stale == 0 {
+		return "Can not execute the command on a stale replica"
+	}
+	return s.scriptPermitted(cmd, args)
 }
 
 // scriptLocal runs a command of the server itself for a script.
