@@ -143,6 +143,7 @@ func TestWordsOfFlags(t *testing.T) {
 	}{
 		{"--replicaof 127.0.0.1 6379 --port 1", "replicaof", "127.0.0.1 6379"},
 		{"--bind 127.0.0.1 -::1", "bind", "127.0.0.1 -::1"},
+		{"--oom-score-adj-values 1 -200 800", "oom-score-adj-values", "1 -200 800"},
 		{"--save 900 1 300 10", "save", "900 1 300 10"},
 		{"--save 900 1 --port 1 --save 300 10", "save", "900 1 300 10"},
 		{"--save 900 1 --save= --save 300 10", "save", "300 10"},

@@ -235,14 +235,10 @@ func belongs(flag, word string, n int) bool {
 	if !ok || !known {
 		return ok && parametersByName()[name] != nil && !strings.HasPrefix(word, "--")
 	}
-	switch k.Kind {
-	case Bool:
+	if k.Kind == Bool {
 		return n == 0 && !strings.HasPrefix(word, "-")
-	case List, SaveRules, OutputBounds, Percentiles, Source, Users:
-		return !strings.HasPrefix(word, "--") // -::1 is an address, and -@all a rule
-	default:
-		return false
 	}
+	return k.several() && !strings.HasPrefix(word, "--") // -::1 is an address, and -@all a rule
 }
 
 // joinGiven merges the flags that may be repeated: each --user adds a user, and each --save adds
