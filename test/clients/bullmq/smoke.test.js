@@ -15,6 +15,7 @@ function withQueue(name, f) {
     const open = [];
     const use = (thing) => open.unshift(thing) && thing;
     const queue = use(new Queue(name.replaceAll(' ', '-'), { connection }));
+    queue.setMaxListeners(0); // each job that a test waits for adds a listener
     const events = use(new QueueEvents(queue.name, { connection }));
     try {
       await Promise.all([queue.waitUntilReady(), events.waitUntilReady()]);

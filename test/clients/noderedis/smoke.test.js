@@ -21,7 +21,7 @@ function withClient(name, f, options = {}) {
   for (const RESP of [2, 3]) {
     test(`${name}, RESP${RESP}`, { timeout: 10000 }, async () => {
       const client = createClient({ url, RESP, ...options });
-      client.on('error', () => {});
+      client.on('error', console.error);
       await client.connect();
       try {
         await client.flushAll();

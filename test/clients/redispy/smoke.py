@@ -1,26 +1,34 @@
-"""Checks that redis-py, as Debian packages it (python3-redis), works with kevy.
+"""Checks that redis-py works with kevy, and warns of nothing.
 
-test/clients/run starts the server and sets KEVY_ADDR.
+test/clients/run starts the server and sets KEVY_ADDR. PROTOCOL chooses RESP2 or RESP3, from redis-py 5 on.
 """
 import os
 import threading
 import time
 import unittest
+import warnings
 
 import redis
 
 HOST, _, PORT = os.environ.get("KEVY_ADDR", "").partition(":")
+OPTIONS = {"protocol": int(os.environ["PROTOCOL"])} if "PROTOCOL" in os.environ else {}
+RESP3 = OPTIONS.get("protocol") == 3
 
 
 class Smoke(unittest.TestCase):
     """Each test has a client of its own and an empty server."""
 
     def setUp(self):
-        self.r = redis.Redis(host=HOST, port=int(PORT), decode_responses=True, socket_timeout=5, client_name="smoke")
+        self.enterContext(self.assertNoLogs(level="WARNING"))
+        self.warnings = self.enterContext(warnings.catch_warnings(record=True, action="always"))
+        self.r = redis.Redis(
+            host=HOST, port=int(PORT), decode_responses=True, socket_timeout=5, client_name="smoke", **OPTIONS
+        )
         self.r.flushall()
 
     def tearDown(self):
         self.r.close()
+        self.assertEqual([str(w.message) for w in self.warnings], [])
 
     def test_handshake(self):
         self.assertTrue(self.r.ping())
@@ -61,7 +69,7 @@ class Smoke(unittest.TestCase):
         time.sleep(0.05)
         r.rpush("q2", "job")
         other.join()
-        self.assertEqual(got, [("q2", "job")])
+        self.assertEqual(list(map(tuple, got)), [("q2", "job")])
         self.assertIsNone(r.brpop("q1", timeout=0.1))
 
     def test_sets_and_sorted_sets(self):
@@ -70,9 +78,9 @@ class Smoke(unittest.TestCase):
         r.sadd("t", 2, 3, 4)
         self.assertEqual(r.sinter("s", "t"), {"2", "3"})
         self.assertEqual(r.zadd("z", {"a": 1, "b": 2.5}), 2)
-        self.assertEqual(r.zrange("z", 0, -1, withscores=True), [("a", 1.0), ("b", 2.5)])
+        self.assertEqual(list(map(tuple, r.zrange("z", 0, -1, withscores=True))), [("a", 1.0), ("b", 2.5)])
         self.assertEqual(r.zadd("z", {"a": 0.5}, incr=True), 1.5)
-        self.assertEqual(r.bzpopmax("z", timeout=1), ("z", "b", 2.5))
+        self.assertEqual(tuple(r.bzpopmax("z", timeout=1)), ("z", "b", 2.5))
         self.assertEqual(r.geoadd("g", (13.361389, 38.115556, "Palermo")), 1)
         self.assertEqual(r.geosearch("g", longitude=13, latitude=38, radius=100, unit="km"), ["Palermo"])
 
@@ -80,7 +88,8 @@ class Smoke(unittest.TestCase):
         r = self.r
         self.assertEqual(r.xadd("s", {"f": "v"}, id="1-1"), "1-1")
         self.assertTrue(r.xgroup_create("s", "g", "0"))
-        self.assertEqual(r.xreadgroup("g", "ann", {"s": ">"}), [["s", [("1-1", {"f": "v"})]]])
+        entries = [("1-1", {"f": "v"})]
+        self.assertEqual(r.xreadgroup("g", "ann", {"s": ">"}), {"s": [entries]} if RESP3 else [["s", entries]])
         pending = {"pending": 1, "min": "1-1", "max": "1-1", "consumers": [{"name": "ann", "pending": 1}]}
         self.assertEqual(r.xpending("s", "g"), pending)
         self.assertEqual(r.xclaim("s", "g", "bob", 0, ["1-1"]), [("1-1", {"f": "v"})])
