@@ -5,6 +5,7 @@ trap 'echo "failed: line $LINENO: $BASH_COMMAND"; journalctl -u kevy --no-pager 
 package=/srv/kevy/dist/kevy_$(dpkg --print-architecture).deb
 cli=/usr/local/bin/redis-cli
 digest() { $cli PREFIX.DIGEST "" | tr '\n' ' '; }
+fails() { ! "$@"; } # set -e ignores a line that begins with !
 
 echo "== data of the old version: a snapshot, and changes after it; the process is killed"
 useradd --system kevy
@@ -44,7 +45,7 @@ systemctl kill -s KILL kevy
 [ "$(digest)" = "$want" ]
 cp /etc/kevy/kevy.toml /tmp
 echo 'maxmemroy = "1gb"' >>/etc/kevy/kevy.toml
-! systemctl restart kevy
+fails systemctl restart kevy
 sleep 1.5
 [ "$(systemctl show -P NRestarts -P ExecMainStatus kevy | tr '\n' ' ')" = "0 2 " ]
 journalctl -u kevy | grep maxmemroy
@@ -56,7 +57,7 @@ dpkg -i "$package"
 
 echo "== removal keeps settings and data; a new installation finds both"
 dpkg -r kevy
-! systemctl is-active kevy
+fails systemctl is-active kevy
 [ ! -e /usr/bin/kevy ]
 dpkg -i "$package"
 [ "$($cli CONFIG GET maxclients | grep -c 77) $(digest)" = "1 $want" ]
@@ -64,6 +65,6 @@ dpkg -i "$package"
 echo "== purging deletes the settings, but not the data"
 dpkg -P kevy
 [ ! -e /etc/kevy ]
-[ -d /var/lib/kevy/shard-00 ] || ls /var/lib/kevy
+[ -d /var/lib/kevy/shard-00 ]
 rm -r /var/lib/kevy
 userdel kevy
