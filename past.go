@@ -55,6 +55,8 @@ type Version struct {
 	Time   time.Time
 	Cause  string   // client, expired, evicted, script or restore
 	Argv   [][]byte // the change as a command of Redis
+	// User and Client say who has made the change, as in Change.
+	User, Client string
 }
 
 // Versions returns the newest changes of a key, newest first: at most count, and fewer if they are
@@ -79,7 +81,7 @@ func (d DB) Versions(key string, before log.Cursor, count int) ([]Version, error
 	}
 	list := make([]Version, 0, len(found))
 	for _, v := range found {
-		list = append(list, Version{v.Cursor, time.UnixMilli(v.TimeMS), v.Cause.String(), v.Argv})
+		list = append(list, Version{v.Cursor, time.UnixMilli(v.TimeMS), v.Cause.String(), v.Argv, v.User, v.Client})
 	}
 	return list, nil
 }

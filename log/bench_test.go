@@ -42,19 +42,27 @@ func BenchmarkFrameAppend(b *testing.B) {
 }
 
 // BenchmarkAppendFlush16 flushes after every 16 frames into a real file, as a pipeline does.
-func BenchmarkAppendFlush16(b *testing.B) {
+func BenchmarkAppendFlush16(b *testing.B) { appendAndFlush(b, Author{}, 16) }
+
+// appendAndFlush appends frames of an author, and flushes after the given number of them.
+func appendAndFlush(b *testing.B, a Author, frames int) {
+	b.Helper()
 	d := benchDir(b, No)
+	if err := d.AllowAuthors(); err != nil {
+		b.Fatal(err)
+	}
 	l := d.Log(0)
 	b.ReportAllocs()
 	n := 0
 	for b.Loop() {
-		if err := l.Reserve(200); err != nil {
+		if err := l.Reserve(200 + a.Size()); err != nil {
 			b.Fatal(err)
 		}
 		l.Begin(1, ByClient, 0, 0)
+		l.SetAuthor(a)
 		l.Append(benchEffect)
 		l.End()
-		if n++; n%16 == 0 {
+		if n++; n%frames == 0 {
 			if err := l.Flush(); err != nil {
 				b.Fatal(err)
 			}

@@ -17,13 +17,18 @@ type Change struct {
 	Txn    uint64   // the same number on each shard of a group over several shards; 0 for other groups
 	Sum    uint32   // checksum of this change at this position
 	DB     int      // number of the database; 0 for FLUSHALL, SWAPDB and FUNCTION, which belong to none
+	// User and Client are the names of the ACL user and of the connection that made the change. Both
+	// are empty for the default user without a client name, for expiry and eviction, and for writes
+	// through the methods of an embedded store.
+	User, Client string
 }
 
 // Change returns the frame as a change, which stays valid after the reader's next call.
 func (f *Frame) Change() (Change, error) {
 	argv, err := effect.DecodeArgv(bytes.Clone(f.Payload), nil)
+	user, client := f.Author()
 	return Change{
 		Offset: f.Cursor.Offset, Argv: argv, TimeMS: f.TimeMS, Cause: f.Cause.String(), Group: f.Group,
-		Txn: f.Txn, Sum: f.Sum, DB: f.Database(),
+		Txn: f.Txn, Sum: f.Sum, DB: f.Database(), User: user, Client: client,
 	}, err
 }

@@ -113,6 +113,7 @@ type Outline struct {
 	HashSeed  uint64
 	LastTxn   uint64   // at least the highest transaction id in the frames
 	Databases bool     // the frames and the set may have keys in other databases than 0
+	Authors   bool     // the frames may name their authors
 	Set       string   // newest snapshot set; "": none
 	SetCursor []Cursor // cursors of that set
 	Shards    []ShardOutline
@@ -132,6 +133,9 @@ func (o *Outline) Manifest() ([]byte, error) {
 	m := &manifest{Version: manifestVersion, HashSeed: o.HashSeed, Clean: true, LastTxn: o.LastTxn}
 	if o.Databases {
 		m.Version = databasesVersion
+	}
+	if o.Authors {
+		m.Version = authorsVersion
 	}
 	if o.Set != "" {
 		m.Snapshot = &snapshotRef{o.Set, o.SetCursor}

@@ -37,7 +37,7 @@ type Dir struct {
 	man    *manifest  // changed by setManifest only
 	closed bool
 
-	databases atomic.Bool // man has databasesVersion
+	version atomic.Int64 // of man
 
 	dirs []io.Closer // directories kept open, so that a new segment needs only the file descriptor of its file
 }
@@ -141,17 +141,20 @@ func (d *Dir) publishIn(f vfs.File, m *manifest) (replaced, error) {
 // REQUIRES: d.mu, or nobody else uses d yet.
 func (d *Dir) setManifest(m *manifest) {
 	d.man = m
-	d.databases.Store(m.Version == databasesVersion)
+	d.version.Store(int64(m.Version))
 }
 
 // HasDatabases reports whether the directory may have keys in other databases than 0.
-func (d *Dir) HasDatabases() bool { return d.databases.Load() }
+func (d *Dir) HasDatabases() bool { return d.version.Load() >= databasesVersion }
 
 // AllowDatabases makes the directory one that may have keys in other databases than 0. It changes
 // the manifest durably the first time, and then does nothing. Call it before the first frame of
 // another database is appended, and before a snapshot set with keys of one is published.
-func (d *Dir) AllowDatabases() error {
-	if d.HasDatabases() {
+func (d *Dir) AllowDatabases() error { return d.raiseVersion(databasesVersion) }
+
+// raiseVersion gives the manifest at least the given version, durably.
+func (d *Dir) raiseVersion(version int) error {
+	if d.version.Load() >= int64(version) {
 		return nil
 	}
 	d.mu.Lock()
@@ -160,7 +163,7 @@ func (d *Dir) AllowDatabases() error {
 		return err
 	}
 	m := d.man.clone()
-	m.Version = databasesVersion
+	m.Version = max(m.Version, version)
 	return d.publish(m)
 }
 

@@ -154,6 +154,7 @@
 // # Files
 //
 //	frame.go, crc.go, encoder.go        the frame: its format and the only code that encodes it
+//	author.go                           the names of the user and the client in a frame
 //	stream.go, raw.go                   the only code that decodes frames; frames copied as bytes
 //	header.go, segment.go               segment files
 //	manifest.go, mark.go, sets.go       what the directory records about them

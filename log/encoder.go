@@ -10,12 +10,13 @@ import "github.com/kevydb/kevy/log/effect"
 type Encoder struct {
 	Buf []byte // the encoded frames; whole groups only, unless a group is open
 
-	seed  uint32
-	next  uint64 // offset of the next frame
-	time  int64  // time of the newest frame; the next frame is never older
-	cause FrameCause
-	txn   uint64
-	mask  uint64
+	seed   uint32
+	next   uint64 // offset of the next frame
+	time   int64  // time of the newest frame; the next frame is never older
+	cause  FrameCause
+	txn    uint64
+	mask   uint64
+	author Author
 
 	open      bool   // a group is open
 	start     int    // where the open group starts in Buf
@@ -49,14 +50,19 @@ func (e *Encoder) Begin(timeMS int64, cause FrameCause, txn, mask uint64) {
 	e.start, e.first, e.frames, e.startTime = len(e.Buf), e.next, 0, e.time
 	e.time = min(max(e.time, timeMS), maxTime)
 	e.cause, e.txn, e.mask, e.open = cause, txn, mask, true
+	e.author = Author{}
 }
+
+// SetAuthor names the author of the frames that follow in the open group. Frames of expiry and
+// eviction get no author, because the store makes them by itself.
+func (e *Encoder) SetAuthor(a Author) { e.author = a }
 
 // SetCause changes the cause of the frames that follow in the open group.
 func (e *Encoder) SetCause(cause FrameCause) { e.cause = cause }
 
 // Append encodes one frame into the open group.
 //
-// REQUIRES: x.Validate() == nil, and its payload is at most MaxPayload bytes.
+// REQUIRES: x.Validate() == nil, and its payload with the author is at most MaxPayload bytes.
 func (e *Encoder) Append(x *effect.Effect) {
 	// The first frame of a group may carry the transaction. For any other frame the one before it
 	// is now known not to be the last, so that one is final and gets its checksum.
@@ -80,6 +86,10 @@ func (e *Encoder) Append(x *effect.Effect) {
 
 	payload := len(b)
 	b, keyPos := effect.AppendPayload(b, x)
+	if e.author.Size() > 0 && e.cause != ByExpiry && e.cause != ByEviction {
+		flags |= flagAuthor
+		b = append(b, e.author.encoded...)
+	}
 
 	// Time, op and flags lie next to each other and are stored with one write. So are cause,
 	// database, and the position and length of the key.

@@ -8,7 +8,7 @@ import (
 //
 //	off size
 //	  0   4  CRC32C: seed(shard, generation), then the frame's offset as u64, then bytes 4..end
-//	  4   4  payload length, 4..MaxPayload
+//	  4   4  length of payload and author, 4..MaxPayload
 //	  8   6  unix ms, never decreasing within a segment
 //	 14   1  op (log/effect)
 //	 15   1  flags
@@ -18,6 +18,7 @@ import (
 //	 20   4  key length (flag single)
 //	 24  16  flag transaction only: transaction id u64, mask of the shards that have a part u64
 //	 ..   n  payload: the effect's argv as RESP
+//	 ..   a  flag author only: the names of the user and the client (author.go)
 //
 // The offset is not stored. Frames are contiguous, and the checksum binds each frame to its offset.
 // A frame header of zeros means that nothing was written there.
@@ -31,7 +32,8 @@ const (
 	flagLast     = 2
 	flagSingle   = 4
 	flagTxn      = 8
-	knownFlags   = flagFirst | flagLast | flagSingle | flagTxn
+	flagAuthor   = 16
+	knownFlags   = flagFirst | flagLast | flagSingle | flagTxn | flagAuthor
 	posLength    = 4
 	posTime      = 8
 	posOp        = 14
@@ -66,6 +68,8 @@ type Frame struct {
 	Single     bool   // the effect has one key at a known place: only such frames may be filtered by prefix
 	GroupFirst bool
 	GroupLast  bool
+
+	author []byte // as stored; empty: the frame names nobody
 }
 
 // Database returns the number of the database to select before the effect's command is run. It is 0
@@ -127,7 +131,13 @@ func (f *Frame) decode(seed uint32, generation, offset uint64, b []byte) error {
 		}
 	}
 
-	f.Payload = b[payload:]
+	f.Payload, f.author = b[payload:], nil
+	if flags&flagAuthor != 0 {
+		var ok bool
+		if f.Payload, f.author, ok = cutAuthor(f.Payload); !ok {
+			return corruptf("the names of the author do not fit a frame of %d bytes", len(b))
+		}
+	}
 	if f.Key, f.Single = frameKey(b); f.Single && f.Key == nil {
 		return corruptf("key of %d bytes at %d in a payload of %d", le.Uint32(b[posKeyLength:]), b[posKey], len(f.Payload))
 	}

@@ -50,7 +50,10 @@ func FuzzFrameDecode(f *testing.F) {
 			if fr.Single != (fr.Key != nil) || !bytes.Equal(fr.Payload, b[at+n-len(fr.Payload):at+n]) {
 				t.Fatalf("%+v", fr)
 			}
-			at += n
+			if user, client := fr.Author(); len(user)+len(client) > len(defaultUser)+len(fr.author) {
+				t.Fatalf("author %q %q of %+v", user, client, fr)
+			}
+			at += n + len(fr.author)
 		}
 	})
 }

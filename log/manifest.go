@@ -20,7 +20,10 @@ const (
 	// manifestVersion. Programs that know only manifestVersion ignore the database number of frames,
 	// so they must refuse such a directory.
 	databasesVersion = 2
-	maxManifest      = 64 << 20
+	// authorsVersion is the version of a directory whose frames may also name their author. Programs
+	// that do not know this version would take such a frame for damage.
+	authorsVersion = 3
+	maxManifest    = 64 << 20
 )
 
 // MaxShards is the largest number of shards. A group over several shards names them in 64 bits.
@@ -155,8 +158,8 @@ func decodeManifest(b []byte) (*manifest, error) {
 	if err := json.Unmarshal(doc, &v); err != nil {
 		return nil, corruptf("manifest: %v", err)
 	}
-	if v.Version != manifestVersion && v.Version != databasesVersion {
-		return nil, fmt.Errorf("%w: manifest version %d, newest known is %d", ErrVersion, v.Version, databasesVersion)
+	if v.Version < manifestVersion || v.Version > authorsVersion {
+		return nil, fmt.Errorf("%w: manifest version %d, newest known is %d", ErrVersion, v.Version, authorsVersion)
 	}
 	m := &manifest{}
 	if err := json.Unmarshal(doc, m); err != nil {

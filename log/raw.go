@@ -15,7 +15,8 @@ import (
 //   - Reserve(len(raw)) succeeded;
 //   - a Stream at c has decoded all of raw, which checks shard, generation and offsets;
 //   - raw consists of whole groups, and a group over several shards comes in a call of its own;
-//   - all frames are of database 0, or Dir.AllowDatabases has succeeded.
+//   - all frames are of database 0, or Dir.AllowDatabases has succeeded;
+//   - no frame names an author, or Dir.AllowAuthors has succeeded.
 func (l *Log) AppendRaw(c Cursor, raw []byte) (next uint64, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

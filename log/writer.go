@@ -16,7 +16,7 @@ const (
 	closedLimit    = -1 << 62               // a limit that admits no frame
 )
 
-// Overhead is the most bytes that a frame takes in the log beyond its payload.
+// Overhead is the most bytes that a frame takes in the log beyond its payload and its author.
 const Overhead = frameHeader + txnExtension
 
 // Reserve makes room for n more bytes of frames: for each frame its payload plus Overhead. Call it
@@ -75,6 +75,12 @@ func (l *Log) Begin(timeMS int64, cause FrameCause, txn, mask uint64) {
 
 // SetCause changes the cause of the frames that follow in the open group.
 func (l *Log) SetCause(cause FrameCause) { l.enc.SetCause(cause) }
+
+// SetAuthor names the author of the frames that follow in the open group: see Encoder.SetAuthor.
+//
+// REQUIRES: a is the zero value or Dir.AllowAuthors has succeeded; Reserve has counted a.Size() for
+// each frame.
+func (l *Log) SetAuthor(a Author) { l.enc.SetAuthor(a) }
 
 // Append encodes one frame into the open group. It copies what it needs from e.
 //

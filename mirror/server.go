@@ -339,6 +339,14 @@ func readMeta(c *client.Conn, ch *log.Change) error {
 		cause, err := c.Bulk()
 		ch.Cause = string(cause)
 		return err
+	case "user":
+		user, err := c.Bulk()
+		ch.User = string(user)
+		return err
+	case "client":
+		name, err := c.Bulk()
+		ch.Client = string(name)
+		return err
 	case "group":
 		if err := c.Tuple(2); err != nil {
 			return err

@@ -162,6 +162,7 @@ func loadFlags(fs *pflag.FlagSet, o *benchOptions) {
 	fs.Uint64VarP(&l.Count, "count", "n", 0, "commands; 0: no bound but the time")
 	fs.DurationVar(&l.Time, "time", 0, "time; default 5s if there is no count")
 	fs.Float64Var(&l.Rate, "rate", 0, "commands a second; 0: as fast as it goes")
+	fs.StringVar(&l.Name, "name", "", "client name of the connections; the log keeps it with each write")
 	fs.Uint64Var(&l.Seed, "seed", 0, "of the random numbers")
 }
 

@@ -255,6 +255,8 @@ type change struct {
 	DB         int      `json:"db,omitempty"`
 	Time       int64    `json:"time"` // unix ms
 	Cause      string   `json:"cause"`
+	User       string   `json:"user,omitempty"`
+	Client     string   `json:"client,omitempty"`
 	Group      []int64  `json:"group,omitempty"`       // first and last offset
 	First      *uint64  `json:"group_first,omitempty"` // in a dump: first offset of the group
 	Txn        uint64   `json:"txn,omitempty"`
@@ -328,6 +330,10 @@ func (f *follower) parse(frame any) (*change, error) {
 			c.DB = int(db)
 		case "cause":
 			c.Cause, _ = meta[i+1].(string)
+		case "user":
+			c.User, _ = meta[i+1].(string)
+		case "client":
+			c.Client, _ = meta[i+1].(string)
 		case "group":
 			if g, ok := meta[i+1].([]any); ok {
 				for _, x := range g {
@@ -340,14 +346,20 @@ func (f *follower) parse(frame any) (*change, error) {
 	return c, nil
 }
 
-// text formats the change for people: shard, cursor, time, cause, database and command. The cause
-// is left out if it is "client", and the database if it is 0.
+// text formats the change for people: shard, cursor, time, cause, author, database and command. The
+// cause is left out if it is "client", the database if it is 0, and a name if it is empty.
 func (c *change) text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d %d:%d %s", c.Shard, c.Generation, c.Offset,
 		time.UnixMilli(c.Time).UTC().Format("2006-01-02T15:04:05.000Z"))
 	if c.Cause != "client" {
 		b.WriteString(" (" + c.Cause + ")")
+	}
+	if c.User != "" {
+		fmt.Fprintf(&b, " (user %q)", c.User)
+	}
+	if c.Client != "" {
+		fmt.Fprintf(&b, " (client %q)", c.Client)
 	}
 	if c.DB != 0 {
 		fmt.Fprintf(&b, " (database %d)", c.DB)

@@ -18,7 +18,7 @@ const logDumpUsage = `Usage: kevy log dump DIR [flags]
 Prints the changes in the log, beginning with the oldest one on the disk. Changes of several shards are
 in the order of their times, and those of one transaction stay together.
 
-  --format text   one line for each change: shard, cursor, time, command (the default)
+  --format text   one line for each change: shard, cursor, time, user and client, command (the default)
   --format json   one JSON object for each change
   --format resp   the commands for another server: kevy log dump DIR --format resp | redis-cli --pipe
 
@@ -152,6 +152,7 @@ func writeDumped(w *bufio.Writer, d *history.Dumped, asJSON bool) error {
 		Shard: d.Shard, Generation: d.Cursor.Generation, Offset: int64(d.Cursor.Offset), Time: d.TimeMS,
 		DB: d.Database(), Cause: d.Cause.String(), First: &d.Group, Txn: d.Txn,
 	}
+	c.User, c.Client = d.Author()
 	for _, a := range d.Argv {
 		c.Argv = append(c.Argv, string(a))
 	}

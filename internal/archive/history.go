@@ -25,6 +25,8 @@ type history struct {
 	Unproven bool `json:"unproven,omitempty"`
 	// Databases says that the history may have keys in other databases than 0.
 	Databases bool `json:"databases,omitempty"`
+	// Authors says that frames of the history may name their authors.
+	Authors bool `json:"authors,omitempty"`
 }
 
 // shardPart is the log of one shard. Its segments have no gap. End is part of a consistent point of

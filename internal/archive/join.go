@@ -243,7 +243,7 @@ func (a *Archiver) begin(ctx context.Context) error {
 // the shards are where the histories part.
 func (a *Archiver) shared(ctx context.Context, h, old *history) (*history, error) {
 	c := h.clone()
-	c.Databases = old.Databases
+	c.Databases, c.Authors = old.Databases, old.Authors
 	for i := range old.Shards {
 		var err error
 		if c.Shards[i], err = a.sharedShard(ctx, c.ID, i, &old.Shards[i]); err != nil {

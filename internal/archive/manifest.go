@@ -19,7 +19,9 @@ const (
 	// databasesVersion is the version of manifests with a history that may have keys in other
 	// databases than 0. Kevy versions without databases refuse it.
 	databasesVersion = 3
-	maxManifest      = 256 << 20
+	// authorsVersion is the version of manifests with a history whose frames may name their authors.
+	authorsVersion = 4
+	maxManifest    = 256 << 20
 )
 
 var (
@@ -159,6 +161,9 @@ func (m *manifest) encode() ([]byte, error) {
 	if slices.ContainsFunc(m.Histories, func(h history) bool { return h.Databases }) {
 		m.Version = databasesVersion
 	}
+	if slices.ContainsFunc(m.Histories, func(h history) bool { return h.Authors }) {
+		m.Version = authorsVersion
+	}
 	if err := m.validate(); err != nil {
 		return nil, err
 	}
@@ -173,8 +178,8 @@ func (m *manifest) encode() ([]byte, error) {
 func decodeManifest(b []byte) (*manifest, error) {
 	doc, whole := vfs.CutChecksum(b)
 	var v struct{ Version int }
-	if err := json.Unmarshal(doc, &v); err == nil && v.Version > databasesVersion {
-		return nil, fmt.Errorf("%w: archive version %d, newest known is %d", ErrVersion, v.Version, databasesVersion)
+	if err := json.Unmarshal(doc, &v); err == nil && v.Version > authorsVersion {
+		return nil, fmt.Errorf("%w: archive version %d, newest known is %d", ErrVersion, v.Version, authorsVersion)
 	}
 	if !whole {
 		return nil, fmt.Errorf("%w: wrong checksum", ErrCorrupt)

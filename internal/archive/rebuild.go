@@ -38,6 +38,7 @@ func (l *Lost) Rebuild(proven vfs.FS, ends []log.Cursor, dryRun bool) (*Rebuilt,
 	defer dir.Close(false) //nolint:errcheck // only read
 
 	m := &history{ID: l.id, HashSeed: dir.HashSeed(), LastTxn: dir.LastTxn(), Databases: dir.HasDatabases()}
+	m.Authors = dir.HasAuthors()
 	for i, end := range ends {
 		b := rebuilding{l: l, log: dir.Log(i), shard: i, dryRun: dryRun}
 		p := shardPart{

@@ -40,6 +40,7 @@ func (a *Archiver) uploadLogs(ctx context.Context) error {
 	}
 
 	h.CutMS, h.LastTxn, h.Databases = now, a.dir.LastTxn(), h.Databases || a.dir.HasDatabases()
+	h.Authors = h.Authors || a.dir.HasAuthors()
 	if err := a.publish(ctx, h, gone); err != nil {
 		return err
 	}

@@ -23,6 +23,19 @@ type conn struct {
 
 func dial(addr string) (*conn, error) { return dialSize(addr, 16<<10) }
 
+// dialAs connects and sets the client name, unless the name is empty.
+func dialAs(addr, name string) (*conn, error) {
+	c, err := dial(addr)
+	if err != nil || name == "" {
+		return c, err
+	}
+	if _, err := c.do("CLIENT", "SETNAME", name); err != nil {
+		c.close()
+		return nil, err
+	}
+	return c, nil
+}
+
 // dialSize connects with a read buffer of the given size.
 func dialSize(addr string, size int) (*conn, error) {
 	nc, err := net.DialTimeout("tcp", addr, dialLimit)

@@ -63,7 +63,7 @@ func newWorkers(addr string, o *LoadOptions) ([]*worker, error) {
 	choosers := newChoosers(o.Clients, o.Keys, o.Dist, o.Seed)
 	var out []*worker
 	for i := range o.Clients {
-		c, err := dial(addr)
+		c, err := dialAs(addr, o.Name)
 		if err != nil {
 			for _, w := range out {
 				w.conn.close()

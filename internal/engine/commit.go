@@ -11,6 +11,23 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
+// origin says when, why and by whom a group is made.
+type origin struct {
+	now    int64
+	cause  log.FrameCause
+	author log.Author
+}
+
+// authorOf returns the author for the frames of a ticket's commands. The first author raises the
+// directory's version. If the manifest can't be replaced for now, the frames name nobody: a full
+// disk must not refuse a DEL, and a lack of file descriptors must not refuse any write.
+func (e *Engine) authorOf(t *Ticket) log.Author {
+	if t.Author.Size() == 0 || e.Dir().HasAuthors() || e.Dir().AllowAuthors() == nil {
+		return t.Author
+	}
+	return log.Author{}
+}
+
 // commit logs the planned effects as one group and folds them. If it returns an error, nothing has
 // changed. REQUIRES: the locks of all shards concerned are held (of every shard for
 // command.AllShards).
@@ -18,8 +35,9 @@ func (e *Engine) commit(planned []command.Planned, now int64, cause log.FrameCau
 	if e.isReplica.Load() {
 		return ErrReplica
 	}
+	by := origin{now, cause, e.authorOf(t)}
 	if flush := planned[len(planned)-1].Effect.Op == effect.FlushAll; flush {
-		return e.commitFlush(planned, now, cause, t)
+		return e.commitFlush(planned, by, t)
 	}
 
 	// Ask for all disk space and memory before anything changes.
@@ -27,7 +45,7 @@ func (e *Engine) commit(planned []command.Planned, now int64, cause log.FrameCau
 	if size > state.MaxValue && tooLarge(planned) {
 		return errTooLarge
 	}
-	if err := e.roomFor(planned, mask, size); err != nil {
+	if err := e.roomFor(planned, mask, size+len(planned)*by.author.Size()); err != nil {
 		return err
 	}
 	if err := e.memory(planned, mask, size); err != nil {
@@ -35,7 +53,7 @@ func (e *Engine) commit(planned []command.Planned, now int64, cause log.FrameCau
 	}
 
 	n := e.newNotes(t.Client)
-	e.appendGroup(planned, mask, now, cause, true, n)
+	e.appendGroup(planned, mask, by, true, n)
 	n.deliver(mask)
 	e.noteWrite(mask, t)
 	return nil
@@ -51,7 +69,7 @@ func (e *Engine) noteWrite(mask log.ShardSet, t *Ticket) {
 }
 
 // extent returns the shards of the planned effects and an upper bound for the bytes of their
-// frames.
+// frames, without the author.
 func (e *Engine) extent(planned []command.Planned) (mask log.ShardSet, size int) {
 	var bytes int64
 	for i := range planned {
@@ -108,9 +126,7 @@ func (e *Engine) room(mask log.ShardSet, size int) error {
 // Transactions and scripts have folded their effects already and pass false. n notes what the
 // effects do; it may be nil. REQUIRES: room has succeeded for mask, the shards of the effects, and
 // their locks are held.
-func (e *Engine) appendGroup(
-	planned []command.Planned, mask log.ShardSet, now int64, cause log.FrameCause, fold bool, n *notes,
-) {
+func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by origin, fold bool, n *notes) {
 	defer endIfPanicked()
 
 	// A group on several shards gets an id. No reader sees a part of it before all parts are safe:
@@ -123,8 +139,9 @@ func (e *Engine) appendGroup(
 	// Open the group on every shard.
 	for m := mask; m != 0; m = m.Rest() {
 		sh := e.shards[m.First()]
-		sh.setClock(now)
-		sh.log().Begin(now, cause, id, uint64(mask))
+		sh.setClock(by.now)
+		sh.log().Begin(by.now, by.cause, id, uint64(mask))
+		sh.log().SetAuthor(by.author)
 	}
 
 	// Log each effect, then fold it.
@@ -134,7 +151,7 @@ func (e *Engine) appendGroup(
 		if p.Shard != command.AllShards {
 			to = log.OneShard(p.Shard)
 		}
-		why := causeOf(p, cause)
+		why := causeOf(p, by.cause)
 		for m := to; m != 0; m = m.Rest() {
 			sh := e.shards[m.First()]
 			if n == nil {
@@ -191,9 +208,9 @@ func (sh *shard) apply(ef *effect.Effect, cause log.FrameCause, fold bool) {
 
 // commitFlush logs a FLUSHALL, and what the same command planned before it, as the last group of
 // every shard's generation. Then it begins a new generation. REQUIRES: all shard locks are held.
-func (e *Engine) commitFlush(planned []command.Planned, now int64, cause log.FrameCause, t *Ticket) error {
+func (e *Engine) commitFlush(planned []command.Planned, by origin, t *Ticket) error {
 	n := e.newNotes(t.Client)
-	if err := e.appendFlush(planned, nil, now, cause, true, n); err != nil {
+	if err := e.appendFlush(planned, nil, by, true, n); err != nil {
 		return err
 	}
 	n.deliver(e.all())
@@ -205,10 +222,10 @@ func (e *Engine) commitFlush(planned []command.Planned, now int64, cause log.Fra
 // generation. It begins a new generation and appends rest there. After a crash either all of this
 // is there or nothing. fold and n are for head, as in appendGroup; rest is folded already.
 // REQUIRES: all shard locks are held.
-func (e *Engine) appendFlush(head, rest []command.Planned, now int64, cause log.FrameCause, fold bool, n *notes) error {
+func (e *Engine) appendFlush(head, rest []command.Planned, by origin, fold bool, n *notes) error {
 	_, size := e.extent(head)
 	mask, more := e.extent(rest)
-	if err := e.room(e.all(), size+more); err != nil {
+	if err := e.room(e.all(), size+more+(len(head)+len(rest))*by.author.Size()); err != nil {
 		return err
 	}
 	if fold {
@@ -222,37 +239,36 @@ func (e *Engine) appendFlush(head, rest []command.Planned, now int64, cause log.
 	if len(rest) > 0 {
 		b.After = func(shard int, enc *log.Encoder) {
 			if mask.Has(shard) {
-				e.encode(enc, rest, shard, mask, now, cause)
+				e.encode(enc, rest, shard, mask, by)
 			}
 		}
 	}
 
 	err := e.beginGeneration(func(d *log.Dir, appended func()) error {
 		b.Before = func() {
-			e.appendGroup(head, e.all(), now, cause, fold, n)
+			e.appendGroup(head, e.all(), by, fold, n)
 			appended()
 		}
 		return d.BridgeGeneration(log.CauseFlush, b)
 	})
 	if err == nil && len(rest) > 0 {
-		e.appendGroup(rest, mask, now, cause, false, nil)
+		e.appendGroup(rest, mask, by, false, nil)
 	}
 	return err
 }
 
 // encode encodes the frames that the next call of appendGroup for these effects will add to a
 // shard's log.
-func (e *Engine) encode(
-	enc *log.Encoder, planned []command.Planned, shard int, mask log.ShardSet, now int64, cause log.FrameCause,
-) {
+func (e *Engine) encode(enc *log.Encoder, planned []command.Planned, shard int, mask log.ShardSet, by origin) {
 	var id uint64
 	if mask.Several() {
 		id = e.txns.last.Load() + 1
 	}
-	enc.Begin(now, cause, id, uint64(mask))
+	enc.Begin(by.now, by.cause, id, uint64(mask))
+	enc.SetAuthor(by.author)
 	for i := range planned {
 		if p := &planned[i]; p.Shard == shard || p.Shard == command.AllShards {
-			enc.SetCause(causeOf(p, cause))
+			enc.SetCause(causeOf(p, by.cause))
 			enc.Append(&p.Effect)
 		}
 	}

@@ -92,6 +92,9 @@ func (g *primaryGroup) room(e *Engine, sh *shard) error {
 	if err := e.roomFor(nil, log.OneShard(sh.id), len(g.raw)+log.Overhead); err != nil {
 		return err
 	}
+	if err := g.allowAuthors(e); err != nil {
+		return err
+	}
 	n, later := state.Need{Bytes: len(g.raw)}, false
 	for i := range g.n {
 		n.Add(sh.In(int(g.effects[i].DB)), &g.effects[i])
@@ -110,6 +113,14 @@ func (g *primaryGroup) room(e *Engine, sh *shard) error {
 		}
 	}
 	return nil
+}
+
+// allowAuthors raises the directory's version if a frame of the group names its author.
+func (g *primaryGroup) allowAuthors(e *Engine) error {
+	if !g.authors {
+		return nil
+	}
+	return e.Dir().AllowAuthors()
 }
 
 // noMemory returns the error reply for a write that got no memory.

@@ -22,6 +22,8 @@ type Ticket struct {
 	// Client is the id of the client that sends the commands, for listeners. 0 means no client.
 	// Reset keeps it.
 	Client uint64
+	// Author is named in the frames that the commands log. Reset keeps it.
+	Author log.Author
 
 	marks [MaxShards]mark // the last field: with few shards all that is used lies in two cache lines
 }

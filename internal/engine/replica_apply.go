@@ -66,6 +66,7 @@ type primaryGroup struct {
 	timeMS  int64           // of the first frame
 	effects []effect.Effect // the first n are the group's; they point into raw
 	n       int
+	authors bool // a frame names its author
 	// The number of effects in the first group. Each of the other groups has one.
 	first int
 }
@@ -467,7 +468,7 @@ func (a *Applier) extend(i int) (end int64) {
 // group reads the next group of a shard's frames into g, except g.raw, and reports whether the
 // group is complete.
 func (a *Applier) group(shard int, st *log.Stream, g *primaryGroup) (whole bool, err error) {
-	g.start, g.n, g.txn, g.mask = st.Cursor(), 0, 0, 0
+	g.start, g.n, g.txn, g.mask, g.authors = st.Cursor(), 0, 0, 0, false
 	for {
 		f, err := st.Next()
 		if errors.Is(err, io.EOF) {
@@ -497,6 +498,7 @@ func (a *Applier) group(shard int, st *log.Stream, g *primaryGroup) (whole bool,
 
 // addFrame decodes the next frame's effect into the group.
 func (g *primaryGroup) addFrame(f *log.Frame) error {
+	g.authors = g.authors || f.HasAuthor()
 	if g.n == len(g.effects) {
 		g.effects = append(g.effects, effect.Effect{})
 	}

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -92,6 +93,9 @@ func (a *Applier) bridge(rest *afterFlush) error {
 		}
 		lineage[i] = in.queue[1].Generation
 		if err := e.room(log.OneShard(i), len(in.head.raw)+len(rest.parts[i].raw)+2*log.Overhead); err != nil {
+			return err
+		}
+		if err := cmp.Or(in.head.allowAuthors(e), rest.parts[i].allowAuthors(e)); err != nil {
 			return err
 		}
 		if in.head.elsewhere() || rest.parts[i].elsewhere() {

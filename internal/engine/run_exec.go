@@ -346,7 +346,8 @@ func (g *group) commit() error {
 
 	e := g.e
 	mask, size := e.extent(g.planned)
-	if err := e.roomFor(g.planned, mask, size); err != nil {
+	by := origin{g.now, g.cause, e.authorOf(g.ticket)}
+	if err := e.roomFor(g.planned, mask, size+len(g.planned)*by.author.Size()); err != nil {
 		if !slices.ContainsFunc(g.planned, func(p command.Planned) bool { return !p.Expired }) {
 			// Only reads planned something here: they met keys past their deadline. The keys stay
 			// hidden.
@@ -356,7 +357,7 @@ func (g *group) commit() error {
 		return err
 	}
 
-	e.appendGroup(g.planned, mask, g.now, g.cause, false, nil)
+	e.appendGroup(g.planned, mask, by, false, nil)
 	g.planned = emptied(g.planned)
 	// The group is in the log: nothing that happens from here on may undo it.
 	g.undo.forget()
@@ -409,7 +410,7 @@ func (g *group) flushAll(planned []command.Planned) error {
 // commitFlushed appends the frames of a group with a FLUSHALL in it.
 func (g *group) commitFlushed() error {
 	e := g.e
-	if err := e.appendFlush(g.head, g.planned, g.now, g.cause, false, nil); err != nil {
+	if err := e.appendFlush(g.head, g.planned, origin{g.now, g.cause, e.authorOf(g.ticket)}, false, nil); err != nil {
 		return err
 	}
 	g.head, g.planned = nil, emptied(g.planned)

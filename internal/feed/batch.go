@@ -14,7 +14,7 @@ const headerRoom = 96
 const (
 	firstBuffer = 4 << 10
 	growBy      = 4
-	metaRoom    = 256 // more than what WITHMETA adds to a payload
+	metaRoom    = 256 // more than what WITHMETA adds to a payload, without the author's names
 
 	moveLimit = 16 << 10 // a shorter reply is moved to where its header ends
 )
@@ -38,6 +38,8 @@ type held struct {
 	sum    uint32
 	cause  log.FrameCause
 	db     int
+	user   string
+	client string
 	end    int // of its payload in payloads
 }
 
@@ -90,9 +92,10 @@ func (b *batch) enough() bool {
 func (b *batch) addMeta(f *log.Frame) (full bool) {
 	if payload, shown := b.req.payload(f); shown {
 		b.payloads = append(b.payloads, payload...)
+		user, client := f.Author()
 		b.group = append(b.group, held{
 			offset: f.Cursor.Offset, time: f.TimeMS, sum: f.Sum, cause: f.Cause, db: f.Database(),
-			end: len(b.payloads),
+			user: user, client: client, end: len(b.payloads),
 		})
 	}
 	if !f.GroupLast {
@@ -109,13 +112,16 @@ func (b *batch) addMeta(f *log.Frame) (full bool) {
 
 // writeMeta writes the frame h of the group whose last frame is last.
 func (b *batch) writeMeta(last *log.Frame, h held, payload []byte) {
-	grow(b.w, len(payload)+metaRoom)
+	grow(b.w, len(payload)+len(h.user)+len(h.client)+metaRoom)
 	w := b.w
 	w.Array(3)
 	w.Uint(h.offset)
 	w.Raw(payload)
 
-	fields := 3
+	fields, named := 3, h.user != "" || h.client != ""
+	if named {
+		fields += 2
+	}
 	if last.Txn != 0 {
 		fields += 2
 	}
@@ -148,6 +154,12 @@ func (b *batch) writeMeta(last *log.Frame, h held, payload []byte) {
 	if b.req.Sum != nil {
 		w.BulkString("sum")
 		w.Uint(uint64(b.req.told(h.sum)))
+	}
+	if named {
+		w.BulkString("user")
+		w.BulkString(h.user)
+		w.BulkString("client")
+		w.BulkString(h.client)
 	}
 	b.frames++
 }

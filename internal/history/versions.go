@@ -16,6 +16,8 @@ type Version struct {
 	Cursor log.Cursor // of its frame
 	TimeMS int64
 	Cause  log.FrameCause
+	User   string // see log.Frame.Author
+	Client string
 	Argv   [][]byte // the effect. Of a command with several keys, it is the part about this key
 	op     effect.Op
 }
@@ -79,7 +81,8 @@ func (k *keysOf) newestIn(p part, count int) (list []Version, err error) {
 		if err != nil {
 			return err
 		}
-		v := Version{f.Cursor, f.TimeMS, f.Cause, argv, e.Op}
+		user, client := f.Author()
+		v := Version{f.Cursor, f.TimeMS, f.Cause, user, client, argv, e.Op}
 		list = append(list, v)
 		for held += v.size(); len(list) > count || len(list) > 1 && held > maxVersions; list = list[1:] {
 			held -= list[0].size()

@@ -43,7 +43,7 @@ func document(c *client.Conn, limit time.Duration, to any, args ...string) error
 func (f *Replica) hello(c *client.Conn) (*Hello, error) {
 	// Primaries that don't know the capability ignore it. If the user may not send it, the primary
 	// says later whether it is needed.
-	if _, err := c.Do(f.o.Timeout(), "REPLCONF", "capa", CapaDatabases); err != nil {
+	if _, err := c.Do(f.o.Timeout(), "REPLCONF", "capa", CapaDatabases, "capa", CapaAuthors); err != nil {
 		if _, reply := errors.AsType[client.Error](err); !reply {
 			return nil, err
 		}

@@ -93,7 +93,7 @@ type Link struct {
 	onClose func()       // may be nil
 	isRedis bool         // it is a Redis replica
 	begun   bool         // frames have been requested
-	several bool         // the replica knows databases other than 0
+	knows   Capabilities // of a kevy replica
 	told    []log.Cursor // consistent point in the last reply
 
 	closeConn func() // closes the connection
@@ -109,9 +109,8 @@ type Link struct {
 }
 
 // Hello answers REPL.HELLO and begins a link. remote is the host that the connection comes from.
-// closeConn closes the connection and may be called by any goroutine. databases says that the
-// replica knows other databases than 0. The reply is JSON.
-func (s *Primary) Hello(args [][]byte, remote string, databases bool, closeConn func()) (*Link, []byte, error) {
+// closeConn closes the connection and may be called by any goroutine. The reply is JSON.
+func (s *Primary) Hello(args [][]byte, remote string, knows Capabilities, closeConn func()) (*Link, []byte, error) {
 	format, shards, id, port, ip := string(args[1]), string(args[2]), string(args[3]), string(args[4]), string(args[5])
 	if format != strconv.Itoa(Format) {
 		return nil, nil, fmt.Errorf("ERR replication format %.20q is not known here: this kevy speaks format %d",
@@ -136,7 +135,7 @@ func (s *Primary) Hello(args [][]byte, remote string, databases bool, closeConn 
 	dir, tails := s.eng.Tails()
 	k := &Link{
 		primary: s, id: id, addr: net.JoinHostPort(ip, port), dir: dir, closeConn: closeConn, heard: time.Now(),
-		history: s.id(), several: databases,
+		history: s.id(), knows: knows,
 	}
 	if err := k.mayCopy(); err != nil {
 		return nil, nil, err
@@ -158,9 +157,13 @@ func (s *Primary) Hello(args [][]byte, remote string, databases bool, closeConn 
 }
 
 // mayCopy returns an error if the replica would take the keys of all databases for those of
-// database 0.
+// database 0, or frames with an author for damage.
 func (k *Link) mayCopy() error {
-	if k.several || !k.dir.HasDatabases() {
+	if !k.knows.Authors && k.dir.HasAuthors() {
+		return errors.New("ERR this server's log names users and clients, and the replica's version of kevy " +
+			"can't read such a log: upgrade the replica")
+	}
+	if k.knows.Databases || !k.dir.HasDatabases() {
 		return nil
 	}
 	return errors.New("ERR this server has keys in several databases, and the replica's version of kevy knows only " +

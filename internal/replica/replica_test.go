@@ -141,7 +141,7 @@ func (s *Primary) link(t *testing.T) *Link {
 		[]byte("REPL.HELLO"), fmt.Append(nil, Format), fmt.Append(nil, s.eng.Shards()), []byte(strings.Repeat("b", 40)),
 		[]byte("7000"), nil,
 	}
-	k, _, err := s.Hello(args, "10.0.0.1", true, func() {})
+	k, _, err := s.Hello(args, "10.0.0.1", Capabilities{Databases: true, Authors: true}, func() {})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,6 +20,12 @@ const Format = 2
 // knows other databases than 0.
 const CapaDatabases = "databases"
 
+// CapaAuthors is announced like CapaDatabases: the replica reads frames that name their author.
+const CapaAuthors = "authors"
+
+// Capabilities says which capabilities a kevy replica has announced.
+type Capabilities struct{ Databases, Authors bool }
+
 // Hello is what a primary says about itself.
 type Hello struct {
 	Format  int             `json:"format"`

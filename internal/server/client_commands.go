@@ -75,7 +75,7 @@ func clientSetName(s *session, args [][]byte) {
 		s.w.Error(msgBadName)
 		return
 	}
-	s.setInfo(func(i *clientInfo) { i.name = string(args[2]) })
+	s.setName(string(args[2]))
 	s.w.OK()
 }
 

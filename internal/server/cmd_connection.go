@@ -92,7 +92,7 @@ func resetCommand(s *session, _ [][]byte) {
 	s.setReplyMode(replyOn)
 	s.conn.W.Proto = s.srv.defaultProto()
 	s.beginAs()
-	s.setInfo(func(i *clientInfo) { i.name = "" })
+	s.setName("")
 	s.w.Simple("RESET")
 }
 
@@ -195,7 +195,7 @@ func helloCommand(s *session, args [][]byte) {
 		return
 	}
 	if h.named {
-		s.setInfo(func(i *clientInfo) { i.name = string(h.name) })
+		s.setName(string(h.name))
 	}
 	if h.proto != 0 {
 		s.w.Proto = h.proto

@@ -91,13 +91,17 @@ func pastLogCommand(s *session, args [][]byte) {
 		w.Array(len(list))
 		for i := range list {
 			v := &list[i]
-			w.Map(4)
+			w.Map(6)
 			w.BulkString("cursor")
 			w.BulkString(v.Cursor.String())
 			w.BulkString("time")
 			w.Int(v.TimeMS)
 			w.BulkString("cause")
 			w.BulkString(v.Cause.String())
+			w.BulkString("user")
+			w.BulkString(v.User)
+			w.BulkString("client")
+			w.BulkString(v.Client)
 			w.BulkString("effect")
 			w.Array(len(v.Argv))
 			for _, a := range v.Argv {

@@ -72,8 +72,8 @@ func (c *client) effects(line string, want ...string) {
 	}
 	var got []string
 	for i := range r.Elems {
-		v := r.Elems[i].Elems // cursor, time, cause, effect, each after its name
-		got = append(got, string(v[5].Str)+" "+strings.Trim(show(&v[7]), "*[]"))
+		v := r.Elems[i].Elems // cursor, time, cause, user, client, effect, each after its name
+		got = append(got, string(v[5].Str)+" "+strings.Trim(show(&v[11]), "*[]"))
 		if at := "PAST.AT " + string(v[1].Str) + " EXISTS " + strings.Fields(line)[0]; i+1 == len(r.Elems) {
 			c.want(at, ":*")
 		}

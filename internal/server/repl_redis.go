@@ -16,12 +16,13 @@ import (
 
 // redisReplica is what a Redis replica says about itself before PSYNC.
 type redisReplica struct {
+	kevy replica.Capabilities // what a kevy replica has announced
+
 	host, port string
 	eof        bool   // it can read a copy without a length in front
 	psync2     bool   // it understands a new stream id when it continues a stream
 	copyOnly   bool   // it wants a copy without a stream after it
 	redis8     bool   // it is Redis 8.0 or later
-	databases  bool   // it is a kevy that knows other databases than 0
 	version    string // of a Valkey replica, empty for others
 
 	noKeys, noFunctions bool                  // the copy leaves out keys or functions
@@ -105,7 +106,8 @@ func replconfCommand(s *session, args [][]byte) {
 func (r *redisReplica) can(capa []byte) {
 	r.eof = r.eof || isName(capa, "eof")
 	r.psync2 = r.psync2 || isName(capa, "psync2")
-	r.databases = r.databases || isName(capa, replica.CapaDatabases)
+	r.kevy.Databases = r.kevy.Databases || isName(capa, replica.CapaDatabases)
+	r.kevy.Authors = r.kevy.Authors || isName(capa, replica.CapaAuthors)
 	r.redis8 = r.redis8 || isName(capa, "rdb-channel-repl")
 }
 

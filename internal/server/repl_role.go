@@ -364,7 +364,7 @@ func replHelloCommand(s *session, args [][]byte) {
 	if err != nil {
 		host = "127.0.0.1" // a unix socket
 	}
-	k, b, err := s.srv.repl.primary.Hello(args, host, s.redisReplica.databases, s.conn.Close)
+	k, b, err := s.srv.repl.primary.Hello(args, host, s.redisReplica.kevy, s.conn.Close)
 	if err != nil {
 		s.w.Error(errorReply(err))
 		return

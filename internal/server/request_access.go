@@ -75,6 +75,7 @@ func (a *access) configured(cfg *config.Config) []string {
 func (s *session) setAccount(a *acl.Account) {
 	s.account.Store(a)
 	s.user = a.User().Name
+	s.updateAuthor()
 }
 
 // beginAs makes the default user the session's user. If that user needs a password, the client has

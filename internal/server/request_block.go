@@ -23,7 +23,7 @@ func (s *session) runBlocking(c *command.Ctx, t *engine.Ticket) (waits bool) {
 		s.srv.blocked.Add(1)
 		return &engine.Waiter{
 			W:      resp.Writer{Proto: s.conn.W.Proto},
-			Ticket: engine.Ticket{Client: s.id},
+			Ticket: engine.Ticket{Client: s.id, Author: s.author},
 			Claim:  s.claim, Unclaim: s.unclaim,
 			Permit: func(cmd *command.Command, args [][]byte) string {
 				return refused.decide(s.account.Load().User(), cmd, args)

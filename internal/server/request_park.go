@@ -65,7 +65,7 @@ func (s *session) parkWait(fn func(ctx context.Context, w *resp.Writer)) {
 
 // startJob parks the connection and runs fn on a goroutine. Then it hands the reply to the loop.
 func (s *session) startJob(kind int, fn func(*job)) {
-	j := &job{w: resp.Writer{Proto: s.conn.W.Proto}, ticket: engine.Ticket{Client: s.id}}
+	j := &job{w: resp.Writer{Proto: s.conn.W.Proto}, ticket: engine.Ticket{Client: s.id, Author: s.author}}
 
 	var cancel context.CancelCauseFunc
 	if kind == jobWaits {

@@ -69,7 +69,7 @@ func (r *scriptRoutine) take(s *session, cmd *command.Command, args [][]byte) {
 	}
 	j.w = resp.Writer{Buf: j.w.Buf[:0], Proto: s.conn.W.Proto}
 	j.ticket.Reset()
-	j.ticket.Client, j.err = s.id, nil
+	j.ticket.Client, j.ticket.Author, j.err = s.id, s.author, nil
 }
 
 // leave drops what the script used, except the job, whose reply has yet to be delivered.

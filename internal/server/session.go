@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/pubsub"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/script"
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -53,6 +54,7 @@ type session struct {
 	db      int              // the client's database
 	began   time.Time        // when cmd began; set for commands of the server itself
 	user    string           // name of the user that the client is logged in as
+	author  log.Author       // the names of the user and the client, for frames
 	account atomic.Pointer[acl.Account]
 	reply   uint8
 	noTouch bool
@@ -134,7 +136,19 @@ func (s *session) ticket() *engine.Ticket {
 		s.tick = s.loop.borrowTicket()
 		s.tick.Client = s.id
 	}
+	s.tick.Author = s.author // a pipeline may change the names within a turn
 	return s.tick
+}
+
+// setName sets the client's name.
+func (s *session) setName(name string) {
+	s.setInfo(func(i *clientInfo) { i.name = name })
+	s.updateAuthor()
+}
+
+// updateAuthor makes later writes name the session's present user and client name.
+func (s *session) updateAuthor() {
+	s.author = log.NewAuthor(s.user, s.info().name)
 }
 
 // onLoop runs fn on the session's loop, outside shard locks. It runs fn now, or after the

@@ -82,7 +82,8 @@ export async function openKey(key) {
     const moments = [];
     for (const entry of found) {
       const v = fields(entry);
-      if (moments.at(-1)?.ms !== v.get('time')) moments.push({ ms: v.get('time'), cause: v.get('cause'), who: who(v), effects: [] });
+      if (moments.at(-1)?.ms !== v.get('time')) moments.push({ ms: v.get('time'), cause: v.get('cause'), who: new Set(), effects: [] });
+      moments.at(-1).who.add(who(v));
       moments.at(-1).effects.push(v.get('effect'));
       before = v.get('cursor');
     }
@@ -107,7 +108,7 @@ function version(key, m, newest) {
   return el('li', {},
     el('time', {}, clock(m.ms, true)),
     el('span', { className: 'effect' }, m.effects.map((e) => effect(e)).join('\n')),
-    el('span', { className: 'small' }, [m.cause === 'client' ? '' : m.cause, m.who].filter(Boolean).join(', ')),
+    el('span', { className: 'small' }, [m.cause === 'client' ? '' : m.cause, ...m.who].filter(Boolean).join('; ')),
     newest ? el('span', { className: 'small' }, 'newest') : null,
     newest || gone(m.effects[0]) ? null : el('button', {
       type: 'button', onclick: () => restore({ key, point: new Date(m.ms).toISOString(), label }),
