@@ -117,6 +117,9 @@ func (d *Dir) seal(before int64) (sealed int, err error) {
 			if errors.Is(e, errSealAborted) {
 				return sealed, e
 			}
+			if !slices.Contains(l.segments(), s) {
+				continue // the segment was dropped in the meantime
+			}
 			if !passes(e) {
 				l.sealFailures.Add(1)
 			}

@@ -304,3 +304,15 @@ func tailTo(t *testing.T, l *Log, c Cursor, filtered bool, stop chan struct{}) {
 		next = f.Cursor.Offset + 1
 	}
 }
+
+// TestSealDropped: a segment that is dropped while it is being sealed is no damage and no failure.
+func TestSealDropped(t *testing.T) {
+	d, _, _ := droppable(t)
+	d.o.Background = func(fn func(giveWay func())) {
+		fn(func() {})
+		d.dropAfterRoll()
+	}
+	if _, err := d.Seal(); err != nil || d.Log(0).sealFailures.Load() > 0 {
+		t.Errorf("%d failures: %.300v", d.Log(0).sealFailures.Load(), err)
+	}
+}
