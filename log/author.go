@@ -70,11 +70,17 @@ func (f *Frame) Author() (user, client string) {
 	return names[:n], names[n:]
 }
 
-// cutAuthor divides the body of a frame with the flag author. ok is false if the names leave no
+// frameBody returns the payload and the author of a whole frame. ok is false if the names leave no
 // room for a payload, which is damage.
-//
-// REQUIRES: len(body) >= minPayload.
-func cutAuthor(body []byte) (payload, author []byte, ok bool) {
+func frameBody(b []byte) (payload, author []byte, ok bool) {
+	flags, body := b[posFlags], b[frameHeader:]
+	if flags&flagTxn != 0 {
+		body = body[txnExtension:]
+	}
+	if flags&flagAuthor == 0 {
+		return body, nil, true
+	}
+
 	end := len(body) - authorLengths
 	at := end - int(body[end+1])
 	if n := body[end]; n != defaultMark {

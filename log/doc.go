@@ -167,6 +167,7 @@
 //	reader.go, change.go                the one reader, and a frame as programs get it
 //	block.go, sealed.go, sealer.go      sealed segments: the format and its encoder
 //	unseal.go, filter.go                reading sealed segments, in order and by key prefix
+//	keyindex.go                         filters in memory that say where a key's frames may be
 //	seal.go                             replacing ended segments by sealed ones
 //	plan.go, retention.go, space.go     which segments are kept, and removing the others
 //	open.go, recover.go, groups.go      opening a directory and recovering it

@@ -31,13 +31,16 @@ func (x *matchFinder) open(v *sealedView) {
 
 // next returns the offset of the first wanted frame at or after off, and the frame's bytes. The
 // bytes are nil if the frame must be read from its chunk. io.EOF means that the segment has no such
-// frame.
-func (x *matchFinder) next(off uint64) (at uint64, frame []byte, err error) {
+// frame. If there is none below limit, next may return limit instead.
+func (x *matchFinder) next(off, limit uint64) (at uint64, frame []byte, err error) {
 	i := x.view.index.of(off)
 	for ; i < len(x.view.index.chunks); i++ {
 		c := &x.view.index.chunks[i]
 		if c.frames == 0 {
 			continue
+		}
+		if c.off >= limit {
+			return limit, nil, nil
 		}
 		if x.chunk != i {
 			if err := x.load(i); err != nil {
@@ -122,7 +125,7 @@ func (r *Reader) filtered() bool { return r.matches.view != nil && !r.s.inGroup 
 // returns nil and places the reader at the limit. If there is none in the segment and the limit
 // lies after it, the error is io.EOF.
 func (r *Reader) nextMatch() (*Frame, error) {
-	off, frame, err := r.matches.next(r.s.off)
+	off, frame, err := r.matches.next(r.s.off, r.limit)
 	if err == io.EOF { //nolint:errorlint // the function's own, never wrapped
 		end := r.matches.view.end()
 		r.moveTo(min(end, r.limit))

@@ -122,21 +122,16 @@ func (f *Frame) decode(seed uint32, generation, offset uint64, b []byte) error {
 	f.GroupFirst = flags&flagFirst != 0
 	f.GroupLast = flags&flagLast != 0
 
-	payload := frameHeader
 	if f.GroupFirst {
 		f.Group, f.Txn, f.Mask = offset, 0, 0
 		if flags&flagTxn != 0 {
-			payload += txnExtension
 			f.Txn, f.Mask = le.Uint64(b[posTxn:]), le.Uint64(b[posTxnMask:])
 		}
 	}
 
-	f.Payload, f.author = b[payload:], nil
-	if flags&flagAuthor != 0 {
-		var ok bool
-		if f.Payload, f.author, ok = cutAuthor(f.Payload); !ok {
-			return corruptf("the names of the author do not fit a frame of %d bytes", len(b))
-		}
+	var ok bool
+	if f.Payload, f.author, ok = frameBody(b); !ok {
+		return corruptf("the names of the author do not fit a frame of %d bytes", len(b))
 	}
 	if f.Key, f.Single = frameKey(b); f.Single && f.Key == nil {
 		return corruptf("key of %d bytes at %d in a payload of %d", le.Uint32(b[posKeyLength:]), b[posKey], len(f.Payload))

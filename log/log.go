@@ -16,7 +16,7 @@ import (
 // there is one appender at a time. All other methods are safe for concurrent use.
 //
 // Lock order: Dir.mu, Dir.rolling, smu, wmu, then one of mu, segMu, marks.mu, segment.mu. The smu
-// and wmu of several logs are taken together only under Dir.rolling.
+// and wmu of several logs are taken together only under Dir.rolling. keys.mu comes last.
 type Log struct {
 	dir          *Dir
 	fs           vfs.FS
@@ -45,10 +45,14 @@ type Log struct {
 	mu      sync.Mutex // guards the append side; locked while a group is open
 	enc     Encoder
 	win     window
+	filters filterMaker  // adds to keys
 	winMark windowMark   // where the open group began in win
 	groups  []indexEntry // some of the groups in enc.Buf, and where they start
 	crc     uint32       // checksum of the newest frame in enc.Buf
 	needs   needs        // transaction ids that other shards must have, from the groups in this log
+
+	keys      keyIndex
+	unindexed Cursor // indexOlder has not looked at the frames before this cursor
 
 	resolving sync.Mutex // held while the older part of the window is being indexed
 

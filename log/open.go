@@ -394,6 +394,9 @@ func (d *Dir) newLog(s *shardScan) *Log {
 	l.onRoll = d.kickMaintenance
 	if o.Ephemeral {
 		l.onRoll = d.dropAfterRoll
+	} else {
+		l.keys.most, l.filters.done = maxFilters/len(d.man.Shards), l.keys.append
+		l.unindexed = Cursor{s.generation(), s.end.off}
 	}
 
 	lin := append([]Lineage(nil), s.man.Lineage...)

@@ -33,6 +33,9 @@ type ReaderOptions struct {
 	// Groups, used with Prefixes, keeps these fields valid. When a frame is wanted, the reader also
 	// returns all frames that follow in its group.
 	Groups bool
+	// WholeKeys says that the Prefixes are whole keys. The reader may then leave out every frame
+	// that has only other keys, and reads much less. It has no effect together with Groups.
+	WholeKeys bool
 }
 
 // Reader reads the frames of one shard in order. It is the only way in which stored frames are
@@ -50,6 +53,7 @@ type Reader struct {
 	seg     *segment    // the segment being read, nil: none is open
 	handle  *handle     // seg's
 	matches matchFinder // its view is nil: seg is read in order
+	keys    []probe     // for the key index; nil: the index is not used
 	s       Stream
 	closed  bool
 }
@@ -67,6 +71,11 @@ func (l *Log) NewReader(c Cursor, o ReaderOptions) (*Reader, error) {
 	r := &Reader{l: l, o: o, gen: c.Generation, off: c.Offset}
 	if !anyEmpty(o.Prefixes) {
 		r.matches.prefixes = o.Prefixes
+	}
+	if o.WholeKeys && !o.Groups {
+		for _, key := range o.Prefixes {
+			r.keys = append(r.keys, probeOf(key))
+		}
 	}
 
 	if o.Feed {
@@ -261,6 +270,9 @@ func (r *Reader) proceed() error {
 			return err
 		}
 
+		if r.keys != nil && r.Cursor().Offset < limit {
+			limit = r.skipOthers(limit)
+		}
 		c := r.Cursor()
 		if c.Offset < limit {
 			r.limit = limit

@@ -73,6 +73,10 @@ func (d *Dir) runMaintenance() {
 		}
 		d.resolveWindows()
 		d.dropAfterRoll()
+		if d.maintainKeyIndex() {
+			d.kickMaintenance()
+			continue // sealing takes longer, and can wait
+		}
 		if _, err := d.seal(d.o.Now() - d.o.SealAfter.Milliseconds()); err != nil && !errors.Is(err, errSealAborted) {
 			d.o.Logger.Warn("log segments can't be compressed", "err", err)
 		}

@@ -70,7 +70,7 @@ func readFuzzed(t *testing.T, h *handle, frames []seen) {
 	q := matchFinder{prefixes: [][]byte{[]byte("user:")}}
 	q.open(h.view)
 	for off := s.base; ; {
-		at, _, err := q.next(off)
+		at, _, err := q.next(off, ^uint64(0))
 		if errors.Is(err, io.EOF) || errors.Is(err, ErrCorrupt) {
 			return
 		}

@@ -88,6 +88,7 @@ func (l *Log) SetAuthor(a Author) { l.enc.SetAuthor(a) }
 func (l *Log) Append(e *effect.Effect) {
 	at, off := len(l.enc.Buf), l.enc.next
 	l.enc.Append(e)
+	l.filters.add(Cursor{l.gen.Load().id, off}, l.enc.Buf[at:], e)
 	l.win.add(off, l.bytes.Load()+int64(at-l.enc.start), int64(len(l.enc.Buf)-at))
 }
 
@@ -128,6 +129,8 @@ func (l *Log) ended() (next uint64) {
 // Abort drops the open group.
 func (l *Log) Abort() {
 	l.enc.Abort()
+	l.filters.filter = keyFilter{}
+	l.keys.dropFrom(Cursor{l.gen.Load().id, l.enc.next})
 	l.win.reset(l.winMark)
 	l.mu.Unlock()
 }

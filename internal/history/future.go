@@ -43,6 +43,19 @@ func (h *History) endInSegment(shard int, s *log.SegmentInfo, ms int64) (at log.
 		at.Offset = s.End
 		return at, true
 	}
+
+	// In a sealed segment each step of a binary search would decode another chunk.
+	if near, sealed := h.dir.Log(shard).NearTime(s.Start, ms); sealed && near.Offset <= s.End {
+		at.Offset = s.End
+		err := h.run(shard, near, at, func(f *log.Frame) bool {
+			if f.TimeMS > ms {
+				at = f.Cursor
+			}
+			return f.TimeMS <= ms
+		})
+		return at, err == nil
+	}
+
 	n := sort.Search(int(s.End-s.Start.Offset), func(i int) bool {
 		t, read := h.timeAt(shard, log.Cursor{Generation: s.Start.Generation, Offset: s.Start.Offset + uint64(i)})
 		ok = ok && read

@@ -316,7 +316,7 @@ func (k *keysOf) each(from, to log.Cursor, f func(*log.Frame, *effect.Effect) er
 	if from == to {
 		return nil
 	}
-	o := log.ReaderOptions{Limit: log.LimitEnd, End: to, Follow: true}
+	o := log.ReaderOptions{Limit: log.LimitEnd, End: to, Follow: true, WholeKeys: true}
 	for key := range k.begins {
 		o.Prefixes = append(o.Prefixes, []byte(key))
 	}

@@ -1,0 +1,263 @@
+package log
+
+import (
+	"hash/maphash"
+	"slices"
+	"sort"
+	"sync"
+
+	"github.com/kevydb/kevy/log/effect"
+)
+
+// The key index lets a reader that wants a few keys pass over most of the log. The log is divided
+// into runs of frames, and each run has a Bloom filter of its keys. The index is only in memory. It
+// need not be complete: frames without a filter are read.
+//
+// With these sizes the index takes 2 bytes for each key in a frame. About one filter in 900 claims
+// a key that its run does not have.
+const (
+	filterWords  = 256       // size of a filter, in words of 64 bits
+	filterKeys   = 1024      // a run ends after this many keys
+	bytesPerKey  = 1024      // this many bytes of a frame count as one more key, so that runs stay short
+	maxFilters   = 16 << 10  // of a directory: 32 MiB. The oldest filters are dropped beyond this
+	leastIndexed = 512 << 10 // a shorter segment from before Open gets no filters
+)
+
+var filterSeed = maphash.MakeSeed()
+
+// probe says which bits stand for a key: four bits in each of two words.
+type probe struct {
+	word1, word2 uint8
+	bits1, bits2 uint64
+}
+
+func probeOf(key []byte) probe {
+	h := maphash.Bytes(filterSeed, key)
+	return probe{uint8(h), uint8(h >> 8), fourBits(h >> 16), fourBits(h >> 40)}
+}
+
+func fourBits(h uint64) uint64 { return 1<<(h&63) | 1<<(h>>6&63) | 1<<(h>>12&63) | 1<<(h>>18&63) }
+
+// keyFilter is the filter of one run.
+type keyFilter struct {
+	generation uint64
+	first, end uint64 // offsets of the run's first frame and of the frame after the run
+	words      *[filterWords]uint64
+}
+
+func (f *keyFilter) endsAfter(c Cursor) bool {
+	return f.generation > c.Generation || f.generation == c.Generation && f.end > c.Offset
+}
+
+func (f *keyFilter) mayHold(keys []probe) bool {
+	return slices.ContainsFunc(keys, func(p probe) bool {
+		return f.words[p.word1]&p.bits1 == p.bits1 && f.words[p.word2]&p.bits2 == p.bits2
+	})
+}
+
+// filterMaker makes the filters of successive frames. Not safe for concurrent use.
+type filterMaker struct {
+	done   func(keyFilter) // takes each complete filter; nil: no filters are made
+	filter keyFilter       // of the run that has not ended yet
+	keys   int             // how many keys that run has
+	args   [32][]byte      // room for decoding an effect
+}
+
+// addKey adds a key of the frame at c. A frame that does not continue the run begins a new run.
+func (m *filterMaker) addKey(c Cursor, key []byte) {
+	f := &m.filter
+	if f.end != c.Offset || f.generation != c.Generation {
+		*f, m.keys = keyFilter{c.Generation, c.Offset, c.Offset, new([filterWords]uint64)}, 0
+	}
+	p := probeOf(key)
+	f.words[p.word1] |= p.bits1
+	f.words[p.word2] |= p.bits2
+	m.keys++
+}
+
+// endFrame ends a frame of size bytes whose keys were added.
+func (m *filterMaker) endFrame(size int) {
+	m.filter.end++
+	if m.keys += size / bytesPerKey; m.keys >= filterKeys {
+		m.done(m.filter)
+		m.filter = keyFilter{}
+	}
+}
+
+// add adds the frame at c, given as its stored bytes. e is the frame's effect, or nil if the caller
+// has not decoded the effect.
+func (m *filterMaker) add(c Cursor, frame []byte, e *effect.Effect) {
+	if m.done == nil {
+		return
+	}
+	if key, single := frameKey(frame); single {
+		m.addKey(c, key)
+		m.endFrame(len(frame))
+		return
+	}
+
+	// Other frames have their keys only in the payload. A frame that is left out here gets no
+	// filter, so every reader reads it. FLUSHALL, for example, concerns all keys.
+	if e == nil {
+		e = &effect.Effect{Args: m.args[:0]}
+		defer clear(m.args[:]) // the arguments point into the caller's buffer
+		if payload, _, ok := frameBody(frame); !ok || effect.Decode(payload, e) != nil {
+			return
+		}
+	}
+	if layout := e.Op.Keys(); layout != effect.NoKeys && layout != effect.Keyless {
+		e.EachKey(func(key []byte) { m.addKey(c, key) })
+		m.endFrame(len(frame))
+	}
+}
+
+// keyIndex has the filters of one shard's log. Safe for concurrent use.
+type keyIndex struct {
+	most int // how many filters it may have
+
+	mu sync.Mutex
+	// filters is in the order of the log. Its elements never change, so readers use a copy of the
+	// slice without the lock.
+	filters []keyFilter
+}
+
+// append adds the filter of the newest run.
+func (x *keyIndex) append(f keyFilter) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if len(x.filters) >= x.most {
+		x.filters = slices.Clone(x.filters[1+x.most/16:])
+	}
+	x.filters = append(x.filters, f)
+}
+
+// prepend adds the filters of older runs, as far as there is room. It reports whether room is left.
+func (x *keyIndex) prepend(older []keyFilter) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	room := x.most - len(x.filters)
+	x.filters = slices.Concat(older[max(0, len(older)-room):], x.filters)
+	return len(older) < room
+}
+
+// search returns the index of the first filter whose run ends after c.
+//
+// REQUIRES: x.mu.
+func (x *keyIndex) search(c Cursor) int {
+	return sort.Search(len(x.filters), func(i int) bool { return x.filters[i].endsAfter(c) })
+}
+
+// dropBefore drops the filters that have only frames before c.
+func (x *keyIndex) dropBefore(c Cursor) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if i := x.search(c); i > 0 {
+		x.filters = slices.Clone(x.filters[i:])
+	}
+}
+
+// dropFrom drops the filters that have a frame at c or later.
+func (x *keyIndex) dropFrom(c Cursor) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if i := x.search(c); i < len(x.filters) {
+		x.filters = slices.Clone(x.filters[:i])
+	}
+}
+
+// next returns the next frames from c on that may concern the keys: the offset of the first one,
+// and the offset after them. Both are at most limit.
+func (x *keyIndex) next(c Cursor, limit uint64, keys []probe) (first, end uint64) {
+	x.mu.Lock()
+	filters := x.filters[x.search(c):]
+	x.mu.Unlock()
+
+	first = c.Offset
+	for i := range filters {
+		switch f := &filters[i]; {
+		case f.generation != c.Generation || f.first >= limit:
+			return first, limit
+		case f.mayHold(keys):
+		case f.first > first:
+			return first, f.first
+		default:
+			first = min(f.end, limit)
+		}
+	}
+	return first, limit
+}
+
+// indexOlder makes the filters of one raw segment from before Open, the newest that has none. It
+// reports whether there was such a segment. Sealed segments are left out: they have an index of
+// their own, and decoding them at each start would take long.
+//
+// REQUIRES: no other call is running.
+func (l *Log) indexOlder() bool {
+	for _, s := range slices.Backward(l.segments()) {
+		end := l.unindexed
+		if s.startsBehind(end) || s.start() == end || s.sealed.Load() || s.end.Load() < leastIndexed {
+			continue
+		}
+		l.unindexed = s.start()
+		filters := slices.DeleteFunc(l.filtersOf(s), func(f keyFilter) bool { return f.endsAfter(end) })
+		if !l.keys.prepend(filters) {
+			l.unindexed = Cursor{}
+		}
+		return true
+	}
+	return false
+}
+
+// filtersOf reads a segment and returns its filters. It also fills the segment's seek index. After
+// an error the rest of the segment gets no filters, so readers meet the error themselves.
+func (l *Log) filtersOf(s *segment) (filters []keyFilter) {
+	h, err := s.acquire()
+	if err != nil {
+		return nil
+	}
+	defer h.release()
+	st := NewStream(h.src, h.name, s.shard, s.start(), headerBytes, s.end.Load())
+	defer st.Close()
+
+	var groups seekIndex
+	m := filterMaker{done: func(f keyFilter) { filters = append(filters, f) }}
+	l.dir.o.Background(func(giveWay func()) {
+		_, _ = l.dir.walk(st, giveWay, func(f *Frame) error {
+			if f.GroupFirst {
+				groups.add(f.Cursor.Offset, st.pos-int64(len(st.whole)))
+			}
+			m.add(f.Cursor, st.whole, nil)
+			return nil
+		})
+	})
+	for _, g := range groups.entries {
+		s.note(g.off, g.pos)
+	}
+	return filters
+}
+
+// maintainKeyIndex drops the filters of dropped segments, and makes those of one older segment of
+// each shard. It reports whether there may be more to do.
+func (d *Dir) maintainKeyIndex() (more bool) {
+	for _, l := range d.logs {
+		l.keys.dropBefore(l.Oldest())
+		more = l.indexOlder() || more
+	}
+	return more
+}
+
+// skipOthers moves a reader with keys to the next frames below limit that may concern its keys. It
+// returns the offset after these frames.
+func (r *Reader) skipOthers(limit uint64) uint64 {
+	c := r.Cursor()
+	first, end := r.l.keys.next(c, limit, r.keys)
+	switch {
+	case first == c.Offset:
+	case r.filtered() && first < r.matches.view.end():
+		r.moveTo(first)
+	default:
+		r.closeSegment()
+		r.off, r.s.ahead = first, 0
+	}
+	return end
+}
