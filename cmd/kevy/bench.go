@@ -31,6 +31,7 @@ temporary directory, and ends.
   feed writers  SET with 0, 1 and 16 consumers following, and without the feed (starts its servers)
   replica       SET with 0 and 1 replica, catching up, lag, full copies; beside redis-server (starts its servers)
   view          SET while a snapshot is being written (BGSAVE), and while none is
+  past          PAST.AT and PAST.LOG of one key in a long log, and SET beside them
   compare       kevy beside redis-server and others, in turn; arguments are further servers, name=path
 
 kevy bench <what> --help lists the flags. BENCH_SHORT=1 in the environment lowers their defaults, so that
@@ -63,6 +64,7 @@ var benchTools = map[string]benchTool{
 	"feed writers": {writersFlags, runStarted(bench.Writers), false},
 	"replica":      {writersFlags, runStarted(bench.Replica), false},
 	"view":         {viewFlags, onTarget(bench.View), false},
+	"past":         {pastFlags, onTarget(bench.Past), false},
 	"compare":      {compareFlags, runCompare, true},
 }
 
@@ -248,6 +250,15 @@ func viewFlags(fs *pflag.FlagSet, o *benchOptions) {
 	fs.IntVar(&o.feed.Rounds, "rounds", 3, "rounds without and with a view")
 	fs.Float64Var(&o.feed.Rate, "rate", 0, "writes a second; 0: as fast as it goes")
 	sizeFlags(fs, o, 4)
+	writeFlags(fs, o, 50)
+}
+
+func pastFlags(fs *pflag.FlagSet, o *benchOptions) {
+	addrFlag(fs, o)
+	fs.Uint64Var(&o.feed.Frames, "frames", 10_000_000, "frames to write first; there are a tenth as many keys")
+	fs.IntVar(&o.feed.Rounds, "rounds", 15, "rounds of writes without and with questions")
+	fs.Float64Var(&o.feed.Rate, "rate", 100_000, "writes a second; 0: as fast as it goes")
+	sizeFlags(fs, o, 1)
 	writeFlags(fs, o, 50)
 }
 

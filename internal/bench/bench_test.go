@@ -271,3 +271,15 @@ func TestStartShowsWhatTheServerSaid(t *testing.T) {
 		t.Errorf("error %v", err)
 	}
 }
+
+func TestPast(t *testing.T) {
+	tier.Long(t)
+	r, err := Past(t.Context(), kevy(t), FeedOptions{Frames: 1000, Rounds: 1, Time: 20 * time.Millisecond, Rate: 20_000})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r[0].Count != pastKeys || r[1].Count != pastKeys {
+		t.Errorf("not every key was asked for: %+v", r)
+	}
+	prints(t, r, "PAST.LOG", "SET beside PAST")
+}
