@@ -51,7 +51,8 @@ kill:
 
 # restores to recorded cursors and times of a server under load
 pitr:
-	TESTS=all $(GO) test ./internal/testkit/pitr -count=1 -timeout 2h -pitr.time $(PITR_TIME) -pitr.points $(PITR_POINTS) -v
+	TESTS=all $(GO) test ./internal/testkit/pitr -count=1 -timeout 2h -pitr.time $(PITR_TIME) -pitr.points $(PITR_POINTS) \
+		-pitr.past $(PITR_POINTS) -v
 
 fuzz:
 	bash .ci/fuzz $(FUZZ_TIME)

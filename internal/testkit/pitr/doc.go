@@ -6,4 +6,8 @@
 // alone.
 //
 //	go test ./internal/testkit/pitr -pitr.time 30m -pitr.points 200 -timeout 2h
+//
+// TestPastAt records single keys instead, and asks the server for them with PAST.AT:
+//
+//	go test ./internal/testkit/pitr -run TestPastAt -pitr.past 200 -timeout 1h -v
 package pitr

@@ -22,6 +22,7 @@ import (
 var (
 	timeFlag   = flag.Duration("pitr.time", 8*time.Second, "how long to write")
 	pointsFlag = flag.Int("pitr.points", 40, "how many points to record")
+	pastFlag   = flag.Int("pitr.past", 12, "how many points, and how many keys, TestPastAt records")
 	seedFlag   = flag.Uint64("pitr.seed", 0, "seed of the workload (0: a new one)")
 )
 
@@ -37,23 +38,27 @@ type record struct {
 	cursors []log.Cursor
 	ms      int64 // the server's clock
 	digest  string
-	timed   bool // nothing was written behind it before the millisecond had passed
+	values  []wire.Reply // the replies to run.reads
+	timed   bool         // nothing was written behind it before the millisecond had passed
 }
 
 type run struct {
 	t       *testing.T
 	rng     *rand.Rand
 	dir     string
+	flags   []string // further flags for the next start
 	srv     *proc.Server
 	conn    *wire.Conn
 	crew    *crew
 	n       int
+	reads   [][]string // commands whose replies are recorded too
 	records []record
 	events  map[string]int
 }
 
-func TestExact(t *testing.T) {
-	tier.Long(t)
+// newRun starts a server and its workers.
+func newRun(t *testing.T) *run {
+	t.Helper()
 	seed := *seedFlag
 	if seed == 0 {
 		seed = rand.Uint64() >> 1
@@ -61,6 +66,12 @@ func TestExact(t *testing.T) {
 	t.Logf("seed %d (repeat with -pitr.seed %d)", seed, seed)
 	r := &run{t: t, rng: rand.New(rand.NewPCG(seed, 7)), dir: filepath.Join(t.TempDir(), "data"), events: map[string]int{}}
 	r.start()
+	return r
+}
+
+func TestExact(t *testing.T) {
+	tier.Long(t)
+	r := newRun(t)
 	end := time.Now().Add(*timeFlag)
 	pause := *timeFlag / time.Duration(*pointsFlag)
 	for !t.Failed() && (time.Now().Before(end) || len(r.records) < *pointsFlag) {
@@ -82,9 +93,10 @@ func TestExact(t *testing.T) {
 
 func (r *run) start() {
 	r.t.Helper()
-	srv, err := proc.StartKevy(r.dir, "--shards", strconv.Itoa(shards), "--log-keep-bytes", "100gb", "--log-segment-size",
-		"1mb", "--log-seal-after", "0",
-		"--maxmemory-policy", "allkeys-random", "--archive-url", r.archiveURL(), "--archive-interval", "1s")
+	srv, err := proc.StartKevy(r.dir, append([]string{
+		"--shards", strconv.Itoa(shards), "--log-keep-bytes", "100gb", "--log-segment-size", "1mb", "--log-seal-after", "0",
+		"--maxmemory-policy", "allkeys-random", "--archive-url", r.archiveURL(), "--archive-interval", "1s",
+	}, r.flags...)...)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -161,9 +173,12 @@ func (r *run) record(timed bool) {
 		r.must("FEED.TAIL", strconv.Itoa(i))
 	}
 	r.must("PREFIX.DIGEST", "")
+	for _, cmd := range r.reads {
+		r.must(cmd...)
+	}
 	reply := r.must("EXEC").Elems[1:]
 	deadline, _ := reply[0].Int()
-	rec := record{ms: deadline - life, timed: timed, digest: reply[shards+1].Elems[1].Text()}
+	rec := record{ms: deadline - life, timed: timed, digest: reply[shards+1].Elems[1].Text(), values: reply[shards+2:]}
 	for _, tail := range reply[1 : shards+1] {
 		gen, _ := tail.Elems[0].Int()
 		off, _ := tail.Elems[1].Int()
@@ -206,20 +221,10 @@ func (r *run) event() {
 		_, _ = r.conn.Do("BGSAVE") // one may be under way
 	case 1:
 		name = "clean restart"
-		r.crew.stop()
-		r.conn.Close()
-		if err := r.srv.Stop(); err != nil {
-			r.t.Fatal(err)
-		}
-		r.start()
+		r.restart()
 	case 2:
 		name = "kill"
-		if err := r.srv.Kill(); err != nil {
-			r.t.Fatal(err)
-		}
-		r.crew.stop()
-		r.conn.Close()
-		r.start()
+		r.kill()
 	case 3:
 		name = "eviction"
 		_, rest, _ := strings.Cut(r.must("INFO", "memory").Text(), "used_memory:")
@@ -241,6 +246,26 @@ func (r *run) event() {
 		h.Close()
 	}
 	r.events[name]++
+}
+
+// restart stops the server cleanly and starts it again.
+func (r *run) restart() {
+	r.crew.stop()
+	r.conn.Close()
+	if err := r.srv.Stop(); err != nil {
+		r.t.Fatal(err)
+	}
+	r.start()
+}
+
+// kill kills the server amid writes and starts it again.
+func (r *run) kill() {
+	if err := r.srv.Kill(); err != nil {
+		r.t.Fatal(err)
+	}
+	r.crew.stop()
+	r.conn.Close()
+	r.start()
 }
 
 // check restores to one record.

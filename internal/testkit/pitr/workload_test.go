@@ -37,6 +37,9 @@ var forms = []string{
 	"MULTI|SET str:$k $n|DEL str:$l|LPUSH list:$r $n|ZADD zset:$l $r $n|EXEC",
 }
 
+// keysOfKind is how many keys there are with each prefix.
+const keysOfKind = 80
+
 // batch makes some commands.
 func batch(rng *rand.Rand, n *int) (cmds [][][]byte) {
 	for range 1 + rng.IntN(20) {
@@ -45,8 +48,8 @@ func batch(rng *rand.Rand, n *int) (cmds [][][]byte) {
 		if rng.IntN(3) == 0 {
 			deadline = 1_000_000 + rng.IntN(1_000_000)
 		}
-		fill := strings.NewReplacer("$k", fmt.Sprint(rng.IntN(80)), "$l", fmt.Sprint(rng.IntN(80)), "$n", fmt.Sprint(*n),
-			"$r", fmt.Sprint(rng.IntN(30)), "$t", fmt.Sprint(deadline))
+		fill := strings.NewReplacer("$k", fmt.Sprint(rng.IntN(keysOfKind)), "$l", fmt.Sprint(rng.IntN(keysOfKind)),
+			"$n", fmt.Sprint(*n), "$r", fmt.Sprint(rng.IntN(30)), "$t", fmt.Sprint(deadline))
 		form := forms[rng.IntN(len(forms))]
 		if rng.IntN(6000) == 0 {
 			form = "FLUSHALL"
