@@ -153,7 +153,7 @@ func TestAuthorFormat(t *testing.T) {
 	}
 }
 
-// BenchmarkAuthor appends SETs with client names of several lengths, and writes them to a real file.
+// BenchmarkAuthor appends SETs with client names of several lengths, and writes them to a file.
 func BenchmarkAuthor(b *testing.B) {
 	for _, length := range []int{0, 10, MaxName} {
 		b.Run(fmt.Sprint(length), func(b *testing.B) {

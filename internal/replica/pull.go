@@ -74,7 +74,7 @@ func (k *Link) pull(ctx context.Context, args [][]byte, w *resp.Writer) error {
 		}
 	}
 
-	// Ask after the frames were collected: the first one that the replica can't read may be among them.
+	// Ask after the frames were collected: the replica may not be able to read one of them.
 	if err := k.mayCopy(); err != nil {
 		return err
 	}

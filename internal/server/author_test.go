@@ -77,7 +77,7 @@ func TestAuthors(t *testing.T) {
 	}
 }
 
-// TestAuthorWithoutManifest: a write is not refused because the directory's version can't be raised.
+// TestAuthorWithoutManifest: a write is not refused if the directory's version can't be raised.
 func TestAuthorWithoutManifest(t *testing.T) {
 	fs := faultfs.New(vfs.NewMem())
 	c := start(t, testOptions{fs: fs}).client()

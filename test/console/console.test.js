@@ -144,12 +144,13 @@ test('drag over a FLUSHALL, and bring the keys back', async () => {
 });
 
 test('the history of a key, with the keyboard', async () => {
-  await send(['SET', 'user:7', 'broken']);
+  await send(['CLIENT', 'SETNAME', '<b>deploy</b>'], ['SET', 'user:7', 'broken']);
   await page.locator('#prefix').fill('user:7');
   await page.keyboard.press('Enter');
   await page.locator('#found').getByRole('button', { name: 'user:7', exact: true }).press('Enter');
   const history = page.getByRole('dialog', { name: 'user:7' });
   await history.getByText('SET user:7 broken').waitFor();
+  await history.getByText('default, <b>deploy</b>').waitFor();
   await picture('key');
   await history.getByRole('button', { name: 'Restore…' }).first().press('Enter');
   await page.getByRole('button', { name: 'Restore 1 key' }).press('Enter');
