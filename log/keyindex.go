@@ -13,8 +13,8 @@ import (
 // into runs of frames, and each run has a Bloom filter of its keys. The index is only in memory. It
 // need not be complete: frames without a filter are read.
 //
-// With these sizes the index takes 2 bytes for each key in a frame. About one filter in 900 claims
-// a key that its run does not have.
+// With these sizes the index takes 2 bytes for each key in a frame. About one filter in 1,000
+// claims a key that its run does not have.
 const (
 	filterWords  = 256       // size of a filter, in words of 64 bits
 	filterKeys   = 1024      // a run ends after this many keys
@@ -25,7 +25,9 @@ const (
 
 var filterSeed = maphash.MakeSeed()
 
-// probe says which bits stand for a key: four bits in each of two words.
+// probe says which bits stand for a key: a word in each half of a filter, and a bit in each quarter
+// of these words. So every key has eight different bits. A key with fewer bits would be claimed by
+// many more filters than other keys.
 type probe struct {
 	word1, word2 uint8
 	bits1, bits2 uint64
@@ -33,10 +35,13 @@ type probe struct {
 
 func probeOf(key []byte) probe {
 	h := maphash.Bytes(filterSeed, key)
-	return probe{uint8(h), uint8(h >> 8), fourBits(h >> 16), fourBits(h >> 40)}
+	const half = filterWords / 2
+	return probe{uint8(h) % half, half + uint8(h>>8)%half, fourBits(h >> 16), fourBits(h >> 32)}
 }
 
-func fourBits(h uint64) uint64 { return 1<<(h&63) | 1<<(h>>6&63) | 1<<(h>>12&63) | 1<<(h>>18&63) }
+func fourBits(h uint64) uint64 {
+	return 1<<(h&15) | 1<<(16+h>>4&15) | 1<<(32+h>>8&15) | 1<<(48+h>>12&15)
+}
 
 // keyFilter is the filter of one run.
 type keyFilter struct {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/bits"
 	"slices"
 	"testing"
 
@@ -142,5 +143,15 @@ func TestKeyIndexIsBounded(t *testing.T) {
 	k.read("with few filters")
 	if x.dropBefore(k.l.Tail()); len(x.filters) > 0 {
 		t.Errorf("%d filters of dropped frames", len(x.filters))
+	}
+}
+
+// TestProbes: every key has eight different bits, so no key is much slower to find than others.
+func TestProbes(t *testing.T) {
+	for i := range 2000 {
+		p := probeOf(fmt.Append(nil, i))
+		if p.word1 == p.word2 || bits.OnesCount64(p.bits1)+bits.OnesCount64(p.bits2) != 8 {
+			t.Fatalf("key %d: %+v", i, p)
+		}
 	}
 }
