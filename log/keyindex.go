@@ -13,7 +13,7 @@ import (
 // into runs of frames, and each run has a Bloom filter of its keys. The index is only in memory. It
 // need not be complete: frames without a filter are read.
 //
-// With these sizes the index takes 2 bytes for each key in a frame. About one filter in 1,000
+// With these sizes the index takes 2 bytes for each key in a frame. About one filter in 800
 // claims a key that its run does not have.
 const (
 	filterWords  = 256       // size of a filter, in words of 64 bits
@@ -28,20 +28,24 @@ var filterSeed = maphash.MakeSeed()
 // probe says which bits stand for a key: a word in each half of a filter, and a bit in each quarter
 // of these words. So every key has eight different bits. A key with fewer bits would be claimed by
 // many more filters than other keys.
-type probe struct {
-	word1, word2 uint8
-	bits1, bits2 uint64
+type probe uint64
+
+func probeOf(key []byte) probe { return probe(maphash.Bytes(filterSeed, key)) }
+
+// half returns the word and the bits in half 0 or 1 of a filter.
+func (p probe) half(i uint) (word uint, bits uint64) {
+	const words = filterWords / 2
+	h := uint32(p >> (32 * i))
+	return i*words + uint(h>>16)%words, uint64(twoBits[uint8(h)])<<32 | uint64(twoBits[uint8(h>>8)])
 }
 
-func probeOf(key []byte) probe {
-	h := maphash.Bytes(filterSeed, key)
-	const half = filterWords / 2
-	return probe{uint8(h) % half, half + uint8(h>>8)%half, fourBits(h >> 16), fourBits(h >> 32)}
-}
-
-func fourBits(h uint64) uint64 {
-	return 1<<(h&15) | 1<<(16+h>>4&15) | 1<<(32+h>>8&15) | 1<<(48+h>>12&15)
-}
+// twoBits has all numbers with one of the lower 16 bits and one of the upper 16.
+var twoBits = func() (t [256]uint32) {
+	for i := range t {
+		t[i] = 1<<(i%16) | 1<<(16+i/16)
+	}
+	return t
+}()
 
 // keyFilter is the filter of one run.
 type keyFilter struct {
@@ -56,7 +60,9 @@ func (f *keyFilter) endsAfter(c Cursor) bool {
 
 func (f *keyFilter) mayHold(keys []probe) bool {
 	return slices.ContainsFunc(keys, func(p probe) bool {
-		return f.words[p.word1]&p.bits1 == p.bits1 && f.words[p.word2]&p.bits2 == p.bits2
+		i, a := p.half(0)
+		j, b := p.half(1)
+		return f.words[i]&a == a && f.words[j]&b == b
 	})
 }
 
@@ -75,8 +81,10 @@ func (m *filterMaker) addKey(c Cursor, key []byte) {
 		*f, m.keys = keyFilter{c.Generation, c.Offset, c.Offset, new([filterWords]uint64)}, 0
 	}
 	p := probeOf(key)
-	f.words[p.word1] |= p.bits1
-	f.words[p.word2] |= p.bits2
+	i, a := p.half(0)
+	j, b := p.half(1)
+	f.words[i] |= a
+	f.words[j] |= b
 	m.keys++
 }
 
@@ -89,9 +97,22 @@ func (m *filterMaker) endFrame(size int) {
 	}
 }
 
-// add adds the frame at c, given as its stored bytes. e is the frame's effect, or nil if the caller
-// has not decoded the effect.
-func (m *filterMaker) add(c Cursor, frame []byte, e *effect.Effect) {
+// add adds the frame at c, which has the effect e and size bytes. An effect without keys, such as
+// FLUSHALL, may concern any key. Its frame gets no filter, so every reader reads that frame.
+func (m *filterMaker) add(c Cursor, e *effect.Effect, size int) {
+	switch layout := e.Op.Keys(); {
+	case m.done == nil || layout == effect.NoKeys || layout == effect.Keyless:
+		return
+	case layout == effect.FirstKey:
+		m.addKey(c, e.Args[0])
+	default:
+		e.EachKey(func(key []byte) { m.addKey(c, key) })
+	}
+	m.endFrame(size)
+}
+
+// addStored is add for a frame as it is stored. A frame that can't be decoded gets no filter.
+func (m *filterMaker) addStored(c Cursor, frame []byte) {
 	if m.done == nil {
 		return
 	}
@@ -101,19 +122,12 @@ func (m *filterMaker) add(c Cursor, frame []byte, e *effect.Effect) {
 		return
 	}
 
-	// Other frames have their keys only in the payload. A frame that is left out here gets no
-	// filter, so every reader reads it. FLUSHALL, for example, concerns all keys.
-	if e == nil {
-		e = &effect.Effect{Args: m.args[:0]}
-		defer clear(m.args[:]) // the arguments point into the caller's buffer
-		if payload, _, ok := frameBody(frame); !ok || effect.Decode(payload, e) != nil {
-			return
-		}
+	// Other frames have their keys only in the payload.
+	e := effect.Effect{Args: m.args[:0]}
+	if payload, _, ok := frameBody(frame); ok && effect.Decode(payload, &e) == nil {
+		m.add(c, &e, len(frame))
 	}
-	if layout := e.Op.Keys(); layout != effect.NoKeys && layout != effect.Keyless {
-		e.EachKey(func(key []byte) { m.addKey(c, key) })
-		m.endFrame(len(frame))
-	}
+	clear(m.args[:]) // the arguments point into the caller's buffer
 }
 
 // keyIndex has the filters of one shard's log. Safe for concurrent use.
@@ -231,7 +245,7 @@ func (l *Log) filtersOf(s *segment) (filters []keyFilter) {
 			if f.GroupFirst {
 				groups.add(f.Cursor.Offset, st.pos-int64(len(st.whole)))
 			}
-			m.add(f.Cursor, st.whole, nil)
+			m.addStored(f.Cursor, st.whole)
 			return nil
 		})
 	})

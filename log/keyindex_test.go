@@ -150,7 +150,9 @@ func TestKeyIndexIsBounded(t *testing.T) {
 func TestProbes(t *testing.T) {
 	for i := range 2000 {
 		p := probeOf(fmt.Append(nil, i))
-		if p.word1 == p.word2 || bits.OnesCount64(p.bits1)+bits.OnesCount64(p.bits2) != 8 {
+		first, a := p.half(0)
+		second, b := p.half(1)
+		if first == second || bits.OnesCount64(a)+bits.OnesCount64(b) != 8 {
 			t.Fatalf("key %d: %+v", i, p)
 		}
 	}

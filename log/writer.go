@@ -88,7 +88,7 @@ func (l *Log) SetAuthor(a Author) { l.enc.SetAuthor(a) }
 func (l *Log) Append(e *effect.Effect) {
 	at, off := len(l.enc.Buf), l.enc.next
 	l.enc.Append(e)
-	l.filters.add(Cursor{l.gen.Load().id, off}, l.enc.Buf[at:], e)
+	l.filters.add(Cursor{l.gen.Load().id, off}, e, len(l.enc.Buf)-at)
 	l.win.add(off, l.bytes.Load()+int64(at-l.enc.start), int64(len(l.enc.Buf)-at))
 }
 
