@@ -150,7 +150,7 @@ test('the history of a key, with the keyboard', async () => {
   await page.locator('#found').getByRole('button', { name: 'user:7', exact: true }).press('Enter');
   const history = page.getByRole('dialog', { name: 'user:7' });
   await history.getByText('SET user:7 broken').waitFor();
-  await history.getByText('default, <b>deploy</b>').waitFor();
+  await history.getByText('user default, client <b>deploy</b>').waitFor();
   await picture('key');
   await history.getByRole('button', { name: 'Restore…' }).first().press('Enter');
   await page.getByRole('button', { name: 'Restore 1 key' }).press('Enter');

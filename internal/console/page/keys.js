@@ -101,7 +101,7 @@ export async function openKey(key) {
 // gone reports whether a key is not there after an effect.
 const gone = ([verb]) => ['DEL', 'FLUSHALL', 'FLUSHDB'].includes(verb);
 
-const who = (v) => [v.get('user'), v.get('client')].filter(Boolean).map((s) => show(s, 40)).join(', ');
+const who = (v) => ['user', 'client'].filter((f) => v.get(f)).map((f) => `${f} ${show(v.get(f), 40)}`).join(', ');
 
 function version(key, m, newest) {
   const label = `the state of ${clock(m.ms, true)}`;
