@@ -9,5 +9,5 @@
 //
 // TestPastAt records single keys instead, and asks the server for them with PAST.AT:
 //
-//	go test ./internal/testkit/pitr -run TestPastAt -pitr.past 200 -timeout 1h -v
+//	go test ./internal/testkit/pitr -run TestPastAt -pitr.past 200 -timeout 2h -v
 package pitr
