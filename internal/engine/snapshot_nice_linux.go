@@ -41,12 +41,12 @@ func inBackground(fn func(giveWay func())) {
 			_ = unix.Setpriority(unix.PRIO_PROCESS, tid, 20-was+backgroundNice)
 		}
 
-		fn(giveWay)
+		fn(GiveWay)
 	}()
 	if p := <-done; p != nil {
 		panic(p)
 	}
 }
 
-// giveWay lets another thread use the CPU, if one waits for it.
-func giveWay() { _, _, _ = unix.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0) }
+// GiveWay lets another thread use the CPU, if one waits for it.
+func GiveWay() { _, _, _ = unix.RawSyscall(unix.SYS_SCHED_YIELD, 0, 0, 0) }

@@ -29,3 +29,17 @@ func (e *Engine) Tails() (*log.Dir, []log.Cursor) {
 	}
 	return e.Dir(), tails
 }
+
+// SafeTails is Tails, but returns only when the logs are as safe up to there as appendfsync
+// promises. Readers then see all frames before the tails.
+func (e *Engine) SafeTails() (*log.Dir, []log.Cursor, error) {
+	dir, tails := e.Tails()
+	if err := e.brokenErr(); err != nil {
+		return nil, nil, misconf(err)
+	}
+	var t Ticket
+	for _, sh := range e.shards {
+		sh.locked(func() { t.note(sh) })
+	}
+	return dir, tails, misconf(e.Await(&t))
+}

@@ -12,12 +12,8 @@ import (
 // safe as appendfsync promises. The store stays open when the History is closed. When ctx ends, so
 // does what the History is doing.
 func Live(ctx context.Context, e *engine.Engine) (*History, error) {
-	now, err := e.FreezeAll()
+	dir, ends, err := e.SafeTails()
 	if err != nil {
-		return nil, err
-	}
-	ends, dir := now.Cursors(), e.Dir()
-	if err := now.Close(); err != nil {
 		return nil, err
 	}
 
@@ -38,10 +34,19 @@ func Live(ctx context.Context, e *engine.Engine) (*History, error) {
 // stopped returns an error if the work on the history is to end. It looks once in many calls. n
 // counts them.
 func (h *History) stopped(n uint64) error {
-	if h.ctx == nil || n%1024 != 0 {
+	if h.ctx == nil || n%256 != 0 {
 		return nil
 	}
+	h.giveWay()
 	return context.Cause(h.ctx)
+}
+
+// giveWay lets the threads that serve a running store go first. Without that, a request that wakes
+// a thread on this CPU could wait for a whole time slice.
+func (h *History) giveWay() {
+	if h.live {
+		engine.GiveWay()
+	}
 }
 
 // segments describes the segments of a shard that are on disk, oldest first. Those of a live

@@ -165,6 +165,7 @@ func (h *History) timeBefore(shard int, c log.Cursor) (ms int64, ok bool) {
 
 // timeAt returns the time of the frame at a cursor; ok is false if it is not on disk.
 func (h *History) timeAt(shard int, at log.Cursor) (ms int64, ok bool) {
+	h.giveWay()
 	err := h.frameAt(shard, at, func(f *log.Frame) error {
 		ms = f.TimeMS
 		return nil
