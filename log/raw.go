@@ -28,6 +28,7 @@ func (l *Log) AppendRaw(c Cursor, raw []byte) (next uint64, err error) {
 	if err := l.enc.AppendRaw(raw); err != nil {
 		return c.Offset, err
 	}
+	l.winMark = l.win.mark()
 	for at, off := 0, c.Offset; at < len(raw); off++ {
 		size, _ := frameSize(raw[at:])
 		l.filters.addStored(Cursor{c.Generation, off}, raw[at:at+size])

@@ -103,6 +103,7 @@ func (w *window) trim(tail int64) {
 // base returns the first offset to serve. ok is false if that offset lies in the part that is not
 // indexed yet.
 func (w *window) base(tail int64) (off uint64, ok bool) {
+	w.trim(tail)
 	boundary := w.boundary(tail)
 	switch {
 	case boundary >= w.known.pos:

@@ -121,7 +121,9 @@ func (l *Log) ended() (next uint64) {
 
 	bytes := l.bytes.Load() + int64(len(e.Buf)-e.start)
 	l.bytes.Store(bytes)
-	l.win.trim(bytes)
+	if l.win.mark() != l.winMark { // the index has grown
+		l.win.trim(bytes)
+	}
 	l.gen.Load().appended.Store(e.next)
 	return e.next
 }

@@ -20,6 +20,8 @@ type Arena struct {
 	chunks atomic.Pointer[*chunk] // first entry of the chunk table, see chunk; nil: no table yet
 	slots  int                    // number of entries in the chunk table
 	spare  spare
+	hold   hold // every change looks at spare, hold and pins, so they lie together
+	pins   pins
 
 	info    []chunkInfo      // by chunk number
 	room    [nClasses]rooms  // the spans of each class that have room
@@ -28,8 +30,6 @@ type Arena struct {
 	dirty   int              // free pages that are still resident
 	retired bool
 
-	pins  pins
-	hold  hold
 	stats Stats
 }
 

@@ -174,7 +174,7 @@ func (c *Ctx) ShardOf(key []byte) int {
 }
 
 // ShardOfHash returns the shard of the key with the keyed hash h, if there are n shards.
-func ShardOfHash(h uint64, n int) int { return int(h&0xffff) % n }
+func ShardOfHash(h uint64, n int) int { return int(uint32(h&0xffff) % uint32(n)) }
 
 // Lookup returns the live entry of key. An entry whose deadline has passed is not live. Lookup
 // counts a hit or a miss, and updates the access clock unless NoTouch is set.
@@ -259,7 +259,9 @@ func (c *Ctx) Emit(op effect.Op, args ...[]byte) {
 // EmitOn plans an effect on the given shard. All keys of the effect must belong to this shard.
 func (c *Ctx) EmitOn(shard int, op effect.Op, args ...[]byte) {
 	c.open = len(c.args)
-	c.args = append(c.args, args...)
+	for _, a := range args { // quicker than one append, for the few arguments of most effects
+		c.addArg(a)
+	}
 	c.emitOpen(shard, op)
 }
 
@@ -286,11 +288,11 @@ func (c *Ctx) emitOpen(shard int, op effect.Op) {
 	if end == c.open && op.Keys() != effect.NoKeys {
 		return
 	}
-	c.planned = append(c.planned, Planned{
-		Shard:  shard,
-		Effect: effect.Effect{Op: op, DB: c.databaseOf(op), Args: c.args[c.open:end:end]},
-		Cmd:    c.Cmd,
-	})
+	// Fill the effect in its place: a literal would be built first and then copied.
+	c.planned = append(c.planned, Planned{})
+	p := &c.planned[len(c.planned)-1]
+	p.Shard, p.Cmd = shard, c.Cmd
+	p.Effect.Op, p.Effect.DB, p.Effect.Args = op, c.databaseOf(op), c.args[c.open:end:end]
 }
 
 // mark attaches a mark to the last planned effect.

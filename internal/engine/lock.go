@@ -70,7 +70,16 @@ func (e *Engine) needs(mask log.ShardSet) (need log.ShardSet) {
 // change keys take their locks with lockWide, so that nobody comes between the change and the
 // waiters.
 func (e *Engine) finish(mask log.ShardSet, now int64) {
-	if e.firstReady(mask) != nil && e.needs(mask) != mask {
+	if e.firstReady(mask) == nil {
+		e.unlock(mask)
+		return
+	}
+	e.serveAndUnlock(mask, now)
+}
+
+// serveAndUnlock is finish when a key has become ready.
+func (e *Engine) serveAndUnlock(mask log.ShardSet, now int64) {
+	if e.needs(mask) != mask {
 		// A read locks only its own shards, but it has deleted a key past its deadline.
 		e.unlock(mask)
 		mask = e.lockWide(mask)

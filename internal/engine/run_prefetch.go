@@ -8,11 +8,10 @@ import (
 
 // Prefetcher brings what the next commands will read into the processor's caches. See
 // state.Keyspace.PrefetchIndex. The zero value is ready. It is not safe for concurrent use.
-type Prefetcher struct{ keys []prefetchKey }
+type Prefetcher struct{ keys [MaxShards][]prefetchKey }
 
 type prefetchKey struct {
 	hash    uint64
-	shard   int
 	element []byte // what the command will look up in a collection; nil if unknown
 	place   state.Place
 }
@@ -22,13 +21,17 @@ type prefetchKey struct {
 func (p *Prefetcher) Prefetch(e *Engine, requests [][][]byte) {
 	var mask, elements log.ShardSet
 	seed := e.Seed()
-	p.keys = p.keys[:0]
+	for i := range e.shards {
+		p.keys[i] = p.keys[i][:0]
+	}
 	for _, args := range requests {
 		keys, step, element := guessKeys(args)
 		for i := 0; i < min(len(keys), step*mostPrefetched); i += step {
 			h := state.Hash(seed, keys[i])
 			shard := command.ShardOfHash(h, len(e.shards))
-			p.keys = append(p.keys, prefetchKey{hash: h, shard: shard, element: element})
+			p.keys[shard] = append(p.keys[shard], prefetchKey{})
+			k := &p.keys[shard][len(p.keys[shard])-1]
+			k.hash, k.element = h, element
 			mask.Add(shard)
 			if element != nil {
 				elements.Add(shard)
@@ -37,13 +40,32 @@ func (p *Prefetcher) Prefetch(e *Engine, requests [][][]byte) {
 	}
 
 	// Each step needs the memory that the step before has asked for.
-	p.each(e, mask, func(ks *state.Keyspace, k *prefetchKey) { ks.PrefetchIndex(k.hash) })
-	p.each(e, mask, func(ks *state.Keyspace, k *prefetchKey) { ks.PrefetchRecord(k.hash) })
-	p.each(e, elements, func(ks *state.Keyspace, k *prefetchKey) {
-		if k.element != nil {
+	p.each(e, mask, prefetchIndex)
+	p.each(e, mask, prefetchRecords)
+	p.each(e, elements, prefetchElements)
+}
+
+func prefetchIndex(ks *state.Keyspace, keys []prefetchKey) {
+	for i := range keys {
+		ks.PrefetchIndex(keys[i].hash)
+	}
+}
+
+func prefetchRecords(ks *state.Keyspace, keys []prefetchKey) {
+	for i := range keys {
+		ks.PrefetchRecord(keys[i].hash)
+	}
+}
+
+func prefetchElements(ks *state.Keyspace, keys []prefetchKey) {
+	for i := range keys {
+		if k := &keys[i]; k.element != nil {
 			k.place = ks.PrefetchLeaf(k.hash, k.element)
 		}
-	}, func(ks *state.Keyspace, k *prefetchKey) { ks.PrefetchElement(k.place) })
+	}
+	for i := range keys {
+		ks.PrefetchElement(keys[i].place)
+	}
 }
 
 // mostPrefetched is how many keys of one request are prefetched.
@@ -81,20 +103,10 @@ func guessKeys(args [][]byte) (keys [][]byte, step int, element []byte) {
 	return keys, 1, element
 }
 
-// each calls the functions one after the other for all keys of a shard, with the shard's lock held.
-// It does so for each shard in mask.
-func (p *Prefetcher) each(e *Engine, mask log.ShardSet, fs ...func(*state.Keyspace, *prefetchKey)) {
+// each calls step with the keys of each shard in mask, with the shard's lock held.
+func (p *Prefetcher) each(e *Engine, mask log.ShardSet, step func(*state.Keyspace, []prefetchKey)) {
 	for m := mask; m != 0; m = m.Rest() {
-		id := m.First()
-		sh := e.shards[id]
-		sh.locked(func() {
-			for _, f := range fs {
-				for i := range p.keys {
-					if p.keys[i].shard == id {
-						f(sh.ks, &p.keys[i])
-					}
-				}
-			}
-		})
+		sh := e.shards[m.First()]
+		sh.locked(func() { step(sh.ks, p.keys[sh.id]) })
 	}
 }

@@ -31,7 +31,7 @@ type loop struct {
 
 	hits, misses uint64 // keys that reads of this turn found, and did not find
 	prefetcher   engine.Prefetcher
-	rng          *rand.Rand
+	rng          rand.PCG
 }
 
 func newLoop(srv *Server) *loop {
@@ -39,7 +39,7 @@ func newLoop(srv *Server) *loop {
 		srv:   srv,
 		ctx:   srv.newCtx(),
 		calls: make([]uint32, len(command.All())),
-		rng:   rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())),
+		rng:   *rand.NewPCG(rand.Uint64(), rand.Uint64()),
 	}
 }
 
