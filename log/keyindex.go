@@ -20,6 +20,7 @@ const (
 	filterKeys   = 1024      // a run ends after this many keys
 	bytesPerKey  = 1024      // this many bytes of a frame count as one more key, so that runs stay short
 	maxFilters   = 16 << 10  // of a directory: 32 MiB. The oldest filters are dropped beyond this
+	probeBatch   = 128       // keys whose bits are set together
 	leastIndexed = 512 << 10 // a shorter segment from before Open gets no filters
 )
 
@@ -71,6 +72,7 @@ type filterMaker struct {
 	done   func(keyFilter) // takes each complete filter; nil: no filters are made
 	filter keyFilter       // of the run that has not ended yet
 	keys   int             // how many keys that run has
+	queued []probe         // keys of that run that are not in its filter yet
 	args   [32][]byte      // room for decoding an effect
 }
 
@@ -79,19 +81,33 @@ func (m *filterMaker) addKey(c Cursor, key []byte) {
 	f := &m.filter
 	if f.end != c.Offset || f.generation != c.Generation {
 		*f, m.keys = keyFilter{c.Generation, c.Offset, c.Offset, new([filterWords]uint64)}, 0
+		m.queued = m.queued[:0]
 	}
-	p := probeOf(key)
-	i, a := p.half(0)
-	j, b := p.half(1)
-	f.words[i] |= a
-	f.words[j] |= b
+	if len(m.queued) == probeBatch {
+		m.setBits()
+	}
+	m.queued = append(m.queued, probeOf(key))
 	m.keys++
+}
+
+// setBits moves the queued keys into the filter. One loop for many keys costs a writer less than a
+// visit to the filter for each key.
+func (m *filterMaker) setBits() {
+	words := m.filter.words
+	for _, p := range m.queued {
+		i, a := p.half(0)
+		j, b := p.half(1)
+		words[i] |= a
+		words[j] |= b
+	}
+	m.queued = m.queued[:0]
 }
 
 // endFrame ends a frame of size bytes whose keys were added.
 func (m *filterMaker) endFrame(size int) {
 	m.filter.end++
 	if m.keys += size / bytesPerKey; m.keys >= filterKeys {
+		m.setBits()
 		m.done(m.filter)
 		m.filter = keyFilter{}
 	}

@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	loopEvents = 512     // events taken from the kernel at a time
-	writeLimit = 1 << 20 // queued bytes sent to one connection in one turn
-	sweepEvery = 1000    // milliseconds between checks for idle connections
-	yieldEvery = int64(5 * time.Millisecond)
+	loopEvents = 512                         // events taken from the kernel at a time
+	writeLimit = 1 << 20                     // queued bytes sent to one connection in one turn
+	sweepEvery = 1000                        // milliseconds between checks for idle connections
+	yieldEvery = int64(7 * time.Millisecond) // the runtime preempts after 10 ms
 	baseEvents = unix.EPOLLIN | unix.EPOLLRDHUP | unix.EPOLLET
 )
 

@@ -88,9 +88,11 @@ type Ctx struct {
 	planned     []Planned
 	args        [][]byte // memory of the planned effects' Args
 	open        int      // start of the present effect's arguments in args
-	homes       []int    // scratch: the shard of each key of a command with many keys
-	scratch     []byte   // memory of formatted numbers and copies; replaced when full, so that older slices stay valid
-	wait        Wait     // what the planner asked to wait for; valid if waits is set
+	routed      []byte   // the argument that Route has hashed since Reset
+	routedHash  uint64
+	homes       []int  // scratch: the shard of each key of a command with many keys
+	scratch     []byte // memory of formatted numbers and copies; replaced when full, so that older slices stay valid
+	wait        Wait   // what the planner asked to wait for; valid if waits is set
 	waits       bool
 	missed      [][]byte // keys that Missed returns
 	expiredSeen [][]byte // keys that ExpiredSeen returns
@@ -146,7 +148,7 @@ func (c *Ctx) Reset() {
 	c.planned = c.planned[:0]
 	c.args = c.args[:0]
 	c.scratch = c.scratch[:0]
-	c.waits = false
+	c.waits, c.routed = false, nil
 	c.missed, c.expiredSeen = c.missed[:0], c.expiredSeen[:0]
 }
 
@@ -170,7 +172,22 @@ func (c *Ctx) ShardOf(key []byte) int {
 	if len(c.Shards) == 1 {
 		return 0
 	}
-	return ShardOfHash(state.Hash(c.Seed, key), len(c.Shards))
+	return ShardOfHash(c.hash(key), len(c.Shards))
+}
+
+// Route returns the shard of the key c.Args[at]. It remembers the key's hash for the planner.
+func (c *Ctx) Route(at int) int {
+	c.routed = c.Args[at]
+	c.routedHash = state.Hash(c.Seed, c.routed)
+	return ShardOfHash(c.routedHash, len(c.Shards))
+}
+
+// hash returns the hash of a key.
+func (c *Ctx) hash(key []byte) uint64 {
+	if len(key) == len(c.routed) && len(key) > 0 && &key[0] == &c.routed[0] {
+		return c.routedHash
+	}
+	return state.Hash(c.Seed, key)
 }
 
 // ShardOfHash returns the shard of the key with the keyed hash h, if there are n shards.
@@ -212,7 +229,7 @@ func (c *Ctx) Peek(key []byte) (state.Entry, bool) {
 
 // find returns the entry of key even if its deadline has passed.
 func (c *Ctx) find(key []byte) (*state.Keyspace, state.Entry, bool) {
-	h := state.Hash(c.Seed, key)
+	h := c.hash(key)
 	ks := c.Shards[ShardOfHash(h, len(c.Shards))]
 	e, ok := ks.LookupHash(h, key)
 	return ks, e, ok

@@ -129,6 +129,16 @@ func (e *Engine) room(mask log.ShardSet, size int) error {
 func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by origin, fold bool, n *notes) {
 	defer endIfPanicked()
 
+	// Most groups are one effect on one shard, and nobody listens.
+	if len(planned) == 1 && n == nil && !mask.Several() && planned[0].Marks == nil {
+		sh := e.shards[mask.First()]
+		sh.beginGroup(by, 0, mask)
+		sh.apply(&planned[0].Effect, causeOf(&planned[0], by.cause), fold)
+		sh.log().End()
+		e.measure(mask)
+		return
+	}
+
 	// A group on several shards gets an id. No reader sees a part of it before all parts are safe:
 	// see txns.
 	var id uint64
@@ -138,10 +148,7 @@ func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by or
 
 	// Open the group on every shard.
 	for m := mask; m != 0; m = m.Rest() {
-		sh := e.shards[m.First()]
-		sh.setClock(by.now)
-		sh.log().Begin(by.now, by.cause, id, uint64(mask))
-		sh.log().SetAuthor(by.author)
+		e.shards[m.First()].beginGroup(by, id, mask)
 	}
 
 	// Log each effect, then fold it.
@@ -172,6 +179,15 @@ func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by or
 		e.txns.finish(id)
 	}
 	e.measure(mask)
+}
+
+// beginGroup opens a group in the shard's log. id and mask are as for log.Log.Begin. REQUIRES:
+// sh.mu held.
+func (sh *shard) beginGroup(by origin, id uint64, mask log.ShardSet) {
+	sh.setClock(by.now)
+	l := sh.log()
+	l.Begin(by.now, by.cause, id, uint64(mask))
+	l.SetAuthor(by.author)
 }
 
 // setMarks applies the marks of an effect that has been folded: see command.Mark. REQUIRES: sh.mu

@@ -39,9 +39,11 @@ func (e *Engine) plan(c *command.Ctx, mask log.ShardSet, t *Ticket) {
 	if c.DB != 0 {
 		e.bind(c, mask)
 	}
-	if err := e.expireKeys(c, mask, t); err != nil {
-		e.refuse(c, len(c.W.Buf), err)
-		return
+	if due(c, mask) && e.mayExpire(c) {
+		if err := e.expireKeys(c, t); err != nil {
+			e.refuse(c, len(c.W.Buf), err)
+			return
+		}
 	}
 
 	start := len(c.W.Buf)
@@ -73,7 +75,7 @@ func (e *Engine) maskOf(c *command.Ctx) log.ShardSet {
 
 	// Most commands have one key. They need no list of positions.
 	if c.Cmd.Keys == nil && c.Cmd.FirstKey > 0 && c.Cmd.LastKey == c.Cmd.FirstKey && c.Cmd.FirstKey < len(c.Args) {
-		return log.OneShard(c.ShardOf(c.Args[c.Cmd.FirstKey]))
+		return log.OneShard(c.Route(c.Cmd.FirstKey))
 	}
 	return e.keyMask(c, command.KeyPositions(c.Cmd, c.Args, nil))
 }
@@ -102,14 +104,8 @@ func (e *Engine) noteRead(mask log.ShardSet, t *Ticket) {
 
 // expireKeys logs and folds a DEL for each key of the command that is past its deadline. If the log
 // refuses that, a write gets the error, but for a read the key just stays hidden. REQUIRES: the
-// locks of mask are held.
-func (e *Engine) expireKeys(c *command.Ctx, mask log.ShardSet, t *Ticket) error {
-	if !e.mayExpire(c) {
-		return nil
-	}
-	if !due(c, mask) {
-		return nil
-	}
+// locks of the keys' shards are held.
+func (e *Engine) expireKeys(c *command.Ctx, t *Ticket) error {
 	for _, i := range command.KeyPositions(c.Cmd, c.Args, nil) {
 		if err := e.expireKey(c.DB, c.Args[i], c.Now, t); err != nil && c.Cmd.Flags&command.Write != 0 {
 			return err
