@@ -20,9 +20,10 @@ ARCH ?=
 all: build
 
 # With the profile the server needs 4 to 12 % less CPU, and the first build takes two minutes of CPU
-# more. A plain go build goes without it.
+# more. A plain go build goes without it. make dist and bench/compare.sh build with the same flags, so
+# all three share the compiled packages.
 build:
-	$(GO) build -pgo=cmd/kevy/server.pgo -o kevy ./cmd/kevy
+	CGO_ENABLED=0 $(GO) build -trimpath -pgo=cmd/kevy/server.pgo -o kevy ./cmd/kevy
 
 profile:
 	$(GO) test ./internal/server -run '^$$' -bench Mix -benchtime 2x -cpuprofile cmd/kevy/server.pgo -o /dev/null

@@ -16,6 +16,6 @@ if [ -z "$kevy" ]; then
   built=$(mktemp -d)
   trap 'rm -rf "$built"' EXIT
   kevy=$built/kevy
-  (cd "$root" && go build -pgo=cmd/kevy/server.pgo -o "$kevy" ./cmd/kevy)
+  (cd "$root" && CGO_ENABLED=0 go build -trimpath -pgo=cmd/kevy/server.pgo -o "$kevy" ./cmd/kevy)
 fi
 "$kevy" bench compare "$@"
