@@ -364,7 +364,8 @@ func TestFailoverOfPromoted(t *testing.T) {
 	id := func(c *client) string { return c.field("replication", "master_replid") }
 	of.want("REPLICAOF NO ONE", "+OK")
 	of.want("SET x 1", "+OK")
-	of.want("FAILOVER TO 127.0.0.1 "+c.port(), "+OK")
+	// The replica connects again to learn the new id. In that moment FAILOVER finds no replica.
+	eventually(t, "FAILOVER begins", func() bool { return of.do("FAILOVER TO 127.0.0.1 "+c.port()) == "+OK" })
 	eventually(t, "the new primary", func() bool { return strings.HasPrefix(d.do("ROLE"), "*[master") })
 	of.failover("no-failover")
 	b.follows(c)
