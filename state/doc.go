@@ -26,6 +26,8 @@
 //   - A view is a copy of that tree's root and a pin of the arena, so taking one costs the same at
 //     any size. Records that a view may see are replaced, not changed. Their blocks are freed when
 //     the last such view is closed.
+//   - A Hold keeps large values for the undo of a transaction (copy.go). What this package says of
+//     a block that a view may see also applies to a block of a value during a hold.
 //   - Deadlines have an index of their own (deadline.go), so finding what is due costs only as much
 //     as is due. Hashes with fields that have deadlines are in a second index of the same form, by
 //     the earliest deadline.

@@ -3,7 +3,6 @@ package compare
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 	"time"
 
@@ -94,23 +93,25 @@ func (e *event) run(ctx context.Context, t *bench.Target, o *Options) (sample, e
 
 // prepare makes the data of the event. If keys are to expire, they do so lead after its return.
 func (e *event) prepare(ctx context.Context, t *bench.Target, count uint64, lead time.Duration) error {
-	began := time.Now()
-	if err := bench.Repeat(ctx, t, count, e.fill...); err != nil {
-		return err
-	}
-	if !e.expires {
-		return awaitIdle(t)
-	}
+	for margin := lead + time.Millisecond; ; margin *= 2 {
+		began := time.Now()
+		if err := bench.Repeat(ctx, t, count, e.fill...); err != nil {
+			return err
+		}
+		if !e.expires {
+			return awaitIdle(t)
+		}
 
-	// Setting the deadlines takes about as long as making the keys.
-	start := time.Now().Add(2*time.Since(began) + time.Second)
-	deadline := strconv.FormatInt(start.Add(lead).UnixMilli(), 10)
-	if err := bench.Repeat(ctx, t, count, "PEXPIREAT", numberedKey, deadline); err != nil {
-		return err
+		// Setting the deadlines takes about as long as making the keys. If it takes much longer, keys
+		// expire too early, and all is done again.
+		start := time.Now().Add(2*time.Since(began) + margin)
+		deadline := strconv.FormatInt(start.Add(lead).UnixMilli(), 10)
+		if err := bench.Repeat(ctx, t, count, "PEXPIREAT", numberedKey, deadline); err != nil {
+			return err
+		}
+		if wait := time.Until(start); wait > 0 {
+			time.Sleep(wait)
+			return nil
+		}
 	}
-	if late := time.Since(start); late > 0 {
-		return fmt.Errorf("the deadlines were set %s too late: the machine is too busy", late)
-	}
-	time.Sleep(time.Until(start))
-	return nil
 }
