@@ -21,6 +21,8 @@ type expirer struct {
 	wake chan struct{}
 	stop chan struct{}
 	done chan struct{}
+
+	behind int // rounds in a row that have left due keys
 }
 
 const (
@@ -28,6 +30,10 @@ const (
 	expireBatch = 128
 	// fieldBatch bounds the due fields that a command on a hash deletes before it runs.
 	fieldBatch = 512
+	// expirePause is the time that clients get between two batches. After patientRounds in a row
+	// the pauses end, because keys may be expiring faster than they are deleted.
+	expirePause   = time.Millisecond
+	patientRounds = 10_000
 	// expireIdle is the longest sleep of the expirer. It bounds the effect of clock jumps.
 	expireIdle = time.Second
 	// tidySlices bounds the slices of deleted large values that are freed on a shard at a time,
@@ -79,6 +85,11 @@ func (x *expirer) run() {
 		case <-timer.C:
 		}
 		timer.Reset(min(x.deleteDue(), x.freeTrash()))
+
+		// The timer makes no pause while keys are due: every write wakes the expirer then.
+		if x.behind > 0 && x.behind < patientRounds {
+			time.Sleep(expirePause)
+		}
 	}
 }
 
@@ -98,7 +109,7 @@ func (x *expirer) deleteDue() time.Duration {
 	e := x.e
 	now := e.now()
 	e.nextExpiry.Store(math.MaxInt64)
-	next := int64(math.MaxInt64)
+	next, behind := int64(math.MaxInt64), 0
 
 	for _, sh := range e.shards {
 		if e.activeExpiryOff.Load() || e.expiryPaused.Load() || e.isReplica.Load() {
@@ -109,13 +120,13 @@ func (x *expirer) deleteDue() time.Duration {
 		case err != nil:
 			// The log refused the deletion. The keys stay hidden; a later round tries again.
 		case more:
-			next = now
+			next, behind = now, x.behind+1
 		default:
 			next = min(next, ms)
 		}
 	}
 
-	now = e.now()
+	now, x.behind = e.now(), behind
 	next = min(next, now+expireIdle.Milliseconds())
 	// A write that set an earlier deadline during this round has also woken the expirer.
 	e.nextExpiry.Store(next)
