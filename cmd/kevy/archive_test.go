@@ -111,13 +111,14 @@ func damageObject(t *testing.T, store *s3.Server, expect func(int, string, ...st
 	if err != nil {
 		t.Fatal(err)
 	}
+	expect(exitOK, "  sealed (", "log", "list", url)
+
 	whole := bytes.Clone(b)
 	b[len(b)/2] ^= 1
 	if err := os.WriteFile(sealed[0], b, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	expect(exitOK, url+": 2 shards", "log", "list", url)
-	expect(exitOK, "  sealed (", "log", "list", url)
 	expect(exitFound, url+": ", "verify", url)
 	expect(exitFound, "kevy restore --from '"+url+"' --to NEWDIR --before-damage", "verify", url)
 	name, _, _ := strings.Cut("shard-01/"+filepath.Base(sealed[0]), ".")
