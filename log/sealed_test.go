@@ -378,29 +378,3 @@ func TestSealedFilterLimit(t *testing.T) {
 		r.Close()
 	}
 }
-
-// TestNearTime: the cursor is in the chunk in which the frames up to a time end.
-func TestNearTime(t *testing.T) {
-	o := testOptions(vfs.NewMem())
-	o.sealSizes = tinySeals
-	d, _ := mustOpen(t, o)
-	l, start := d.Log(0), d.Log(0).Tail()
-	const frames, eachMS = 700, 7
-	for i := range int64(frames) {
-		l.Begin(1+i/eachMS, ByClient, 0, 0)
-		l.Append(set("k", "v"))
-		l.End()
-	}
-	if err := d.NewGeneration(CauseFlush); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := d.Seal(); err != nil {
-		t.Fatal(err)
-	}
-	for ms := range uint64(frames/eachMS + 1) {
-		near, ok := l.NearTime(start, int64(ms))
-		if end := ms * eachMS; !ok || near.Offset > end || end-near.Offset > uint64(tinySeals.chunk/frameHeader) {
-			t.Errorf("time %d ends at offset %d: %v, %v", ms, end, near, ok)
-		}
-	}
-}

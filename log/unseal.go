@@ -4,7 +4,6 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"sort"
 	"sync"
 
 	"github.com/RoaringBitmap/roaring/v2"
@@ -41,27 +40,6 @@ func openSealed(f vfs.File, name string, h *segmentHeader, cache *chunkCache) (*
 		return nil, v.damaged(pos, h.start(), err)
 	}
 	return v, nil
-}
-
-// NearTime returns a cursor from which few frames have to be read to find the first frame after the
-// time ms. It looks only in the segment that begins at start. No frame of that segment before the
-// cursor is later than ms. ok is false unless the segment is sealed and its index can be read.
-func (l *Log) NearTime(start Cursor, ms int64) (near Cursor, ok bool) {
-	s := l.find(start)
-	if s == nil || !s.sealed.Load() {
-		return start, false
-	}
-	h, err := s.acquire()
-	if err != nil {
-		return start, false
-	}
-	defer h.release()
-	if h.view == nil {
-		return start, false
-	}
-	chunks := h.view.index.chunks
-	later := sort.Search(len(chunks), func(i int) bool { return chunks[i].timeMS > ms })
-	return h.view.cursor(&chunks[max(later-1, 0)]), true
 }
 
 // end returns the offset after the last frame.

@@ -10,7 +10,7 @@ import "github.com/kevydb/kevy/log"
 func (h *History) timeEnds(ms int64, m *Meter) (ends []log.Cursor, ok bool) {
 	m.Begin("finding the point", 0)
 	ends = make([]log.Cursor, h.Shards())
-	err := h.parallel(func(i int) error {
+	err := h.eachShard(func(i int) error {
 		end, found := h.cursorAfter(i, ms)
 		if !found {
 			return log.ErrGone
@@ -30,7 +30,7 @@ func (h *History) dividesNone(ends []log.Cursor) bool {
 		return true
 	}
 	before, after := make([]uint64, len(ends)), make([]uint64, len(ends))
-	err := h.parallel(func(i int) (err error) {
+	err := h.eachShard(func(i int) (err error) {
 		if before[i], err = h.groupBefore(i, ends[i]); err == nil {
 			after[i], err = h.groupAfter(i, ends[i])
 		}

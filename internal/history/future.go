@@ -2,7 +2,6 @@ package history
 
 import (
 	"fmt"
-	"sort"
 	"time"
 
 	"github.com/kevydb/kevy/log"
@@ -38,31 +37,23 @@ func (h *History) cursorAfter(shard int, ms int64) (at log.Cursor, ok bool) {
 // decrease within a segment, and all frames of a group have the same time there. ok is false if one
 // of these frames can't be read.
 func (h *History) endInSegment(shard int, s *log.SegmentInfo, ms int64) (at log.Cursor, ok bool) {
-	at, ok = s.Start, true
+	at = log.Cursor{Generation: s.Start.Generation, Offset: s.End}
 	if s.LastMS <= ms {
-		at.Offset = s.End
 		return at, true
 	}
 
-	// In a sealed segment each step of a binary search would decode another chunk.
-	if near, sealed := h.dir.Log(shard).NearTime(s.Start, ms); sealed && near.Offset <= s.End {
-		at.Offset = s.End
-		err := h.run(shard, near, at, func(f *log.Frame) bool {
-			if f.TimeMS > ms {
-				at = f.Cursor
-			}
-			return f.TimeMS <= ms
-		})
-		return at, err == nil
+	// The segment may have grown beyond the end of this history.
+	near, ok := h.dir.Log(shard).NearTime(s.Start, ms)
+	if !ok || near.Offset >= s.End {
+		return at, ok
 	}
-
-	n := sort.Search(int(s.End-s.Start.Offset), func(i int) bool {
-		t, read := h.timeAt(shard, log.Cursor{Generation: s.Start.Generation, Offset: s.Start.Offset + uint64(i)})
-		ok = ok && read
-		return t > ms
+	err := h.run(shard, near, at, func(f *log.Frame) bool {
+		if f.TimeMS > ms {
+			at = f.Cursor
+		}
+		return f.TimeMS <= ms
 	})
-	at.Offset += uint64(n)
-	return at, ok
+	return at, err == nil
 }
 
 // readEnd is cursorAfter within a segment that may be damaged. It reads the frames up to the

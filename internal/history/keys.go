@@ -38,7 +38,7 @@ func (h *History) BuildKeys(p Point, db int, keys [][]byte, m *Meter) (*Built, e
 	b, err := h.attempt(p, m, nil, func(pl *Plan) (*Built, error) {
 		b := h.emptyState()
 		b.Plan = pl
-		err := h.parallel(func(i int) error {
+		err := h.eachShard(func(i int) error {
 			of := keysOf{
 				h: h, shard: i, db: uint16(db), from: pl.Shards[i].From, to: pl.Shards[i].To, begins: h.keysIn(i, keys),
 			}
@@ -327,7 +327,7 @@ func (k *keysOf) each(from, to log.Cursor, f func(*log.Frame, *effect.Effect) er
 	defer r.Close()
 
 	var e effect.Effect
-	for n := uint64(1); ; n++ {
+	for n := uint64(0); ; n++ {
 		if err := k.h.stopped(n); err != nil {
 			return err
 		}

@@ -49,6 +49,21 @@ func (h *History) giveWay() {
 	}
 }
 
+// eachShard is parallel for short work. A live history takes one shard after the other, so that a
+// question never has the CPUs of all writers.
+func (h *History) eachShard(f func(shard int) error) error {
+	if !h.live {
+		return h.parallel(f)
+	}
+	for i := range h.Shards() {
+		h.giveWay()
+		if err := f(i); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // segments describes the segments of a shard that are on disk, oldest first. Those of a live
 // history end where the history ends.
 func (h *History) segments(shard int) []log.SegmentInfo {

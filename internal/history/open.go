@@ -144,6 +144,7 @@ func (h *History) findBases() error {
 	var sets []base
 	// Begin with the newest: older ones may be older than the generations on record.
 	for _, id := range slices.Backward(ids) {
+		h.giveWay()
 		set, err := h.readSet(id)
 		if err != nil {
 			h.bad = append(h.bad, BadSet{id, err})
