@@ -5,8 +5,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/google/btree"
-
 	"github.com/kevydb/kevy/internal/arena"
 )
 
@@ -280,20 +278,15 @@ func sortTies(a *arena.Arena, items []sortItem, lcp int) {
 const windowBytes = 8
 
 // keyWindow returns eight bytes of key from position at on, padded with zeros.
-func keyWindow(key []byte, at int) uint64 {
-	if len(key) >= at+windowBytes {
-		return be.Uint64(key[at:])
-	}
-	var b [windowBytes]byte
-	copy(b[:], key[min(at, len(key)):])
-	return be.Uint64(b[:])
-}
+func keyWindow(key []byte, at int) uint64 { return stringWindow(arena.String(key), at) }
 
 // build replaces the order by one of the given records, which are sorted. Their windows begin after
 // lcp bytes.
 func (o *order) build(keys []sortItem, lcp int) {
-	o.t.Ascend(func(f fence) bool { o.a.Free(f.leaf); return true })
-	o.t = btree.NewG(fanOut, lessFence)
+	for f := range o.t.from("") {
+		o.a.Free(f.leaf)
+	}
+	o.t = newFences(0)
 	f, from := fence{}, 0
 	for {
 		to := min(from+leafBulk, len(keys))
@@ -315,7 +308,7 @@ func (o *order) build(keys []sortItem, lcp int) {
 		}
 
 		w[0] += uint64(to - from)
-		o.t.ReplaceOrInsert(f)
+		o.t.set(f)
 		if f, from = next, to; !bounded {
 			return
 		}

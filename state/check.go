@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"github.com/kevydb/kevy/internal/arena"
 )
@@ -129,8 +130,7 @@ func (c *checker) block(r arena.Ref) {
 
 func (c *checker) order() (err error) {
 	o := &c.ks.ord
-	var fences []fence
-	o.t.Ascend(func(f fence) bool { fences = append(fences, f); return true })
+	fences := slices.Collect(o.t.from(""))
 	var last []byte
 	n := 0
 

@@ -53,7 +53,8 @@ func (d due) less(o due) bool { return d.ms < o.ms || d.ms == o.ms && d.ref < o.
 func compareDue(a, b due) int { return cmp.Or(cmp.Compare(a.ms, b.ms), cmp.Compare(a.ref, b.ref)) }
 
 func newDeadlines(a *arena.Arena) deadlines {
-	d := deadlines{a: a, t: btree.NewG(fanOut, func(x, y bound) bool { return x.less(y.due) })}
+	const degree = 32
+	d := deadlines{a: a, t: btree.NewG(degree, func(x, y bound) bool { return x.less(y.due) })}
 	d.t.ReplaceOrInsert(bound{lowest, d.newLeaf()})
 	return d
 }

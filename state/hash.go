@@ -170,18 +170,24 @@ type Fields struct {
 }
 
 // Fields returns the fields of a hash. REQUIRES: e.Type() == TypeHash.
-func (ks *Keyspace) Fields(e Entry) Fields {
-	h := hashValue(valueAt(e.a, e.ref))
+func (ks *Keyspace) Fields(e Entry) (h Fields) {
+	h.v.load(e.a, e.ref)
+	h.openTrees()
 	h.seed, h.lastPlace = ks.seed, &ks.lastPlace
 	return h
 }
 
 func hashValue(v value) Fields {
 	h := Fields{v: v}
-	if v.head != 0 {
+	h.openTrees()
+	return h
+}
+
+// openTrees finds the trees of h.v, if the value is large.
+func (h *Fields) openTrees() {
+	if v := &h.v; v.head != 0 {
 		h.tree = tree{a: v.a, keyed: true, root: arena.Ref(v.words(hashHeadWords)[hashRoot])}
 	}
-	return h
 }
 
 // dues returns the tree of a large hash's fields with a deadline.
@@ -211,6 +217,16 @@ func (h *Fields) Get(name []byte) (f Field, ok bool) {
 		f, _ = cutField(h.v.flat[at:end])
 	}
 	return f, found
+}
+
+// Has reports whether there is a field with this name.
+func (h *Fields) Has(name []byte) (found bool) {
+	if h.v.head != 0 {
+		_, found = h.lastPlace.seekNamed(&h.tree, Hash(h.seed, name), name, blockString)
+	} else {
+		_, _, found = findField(h.v.flat, name)
+	}
+	return found
 }
 
 // Each calls f with every field until f returns false. It allocates each field; Visit does not.

@@ -34,15 +34,11 @@ func (x *hashEdit) begin(ks *Keyspace, key []byte) (ok bool) {
 		x.flat = ks.scratch[:0]
 		return ok
 	}
-	v := hashValue(valueAt(ks.a, x.r))
-	if v.v.head != 0 {
-		x.next = v.NextDeadline()
+	x.next = fieldDeadline(ks.a, x.r)
+	if headOf(ks.a, x.r) != 0 {
 		x.openLarge()
-		return true
-	}
-	x.flat = append(ks.scratch[:0], v.v.flat...)
-	if ks.a.Tail(x.r)[offFlags]&flagFields != 0 {
-		x.next = v.NextDeadline()
+	} else {
+		x.flat = append(ks.scratch[:0], valueOf(ks.a, x.r)...)
 	}
 	return true
 }
@@ -125,17 +121,19 @@ func resize(b []byte, at, end, size int) []byte {
 func (x *hashEdit) putLarge(f *Field) {
 	ks, size := x.ks, f.size()
 	h := Hash(ks.seed, f.Name)
-	c, found := ks.seekNamed(&x.tree, h, f.Name, blockString)
-	if !found {
-		r := ks.newField(f, size)
+	c := treeCursor{t: &x.tree}
+	r := ks.seekNamed(&c, h, f.Name, blockString)
+	if r == 0 {
+		r = ks.newField(f, size)
 		c.insert(r, 1, h)
 		x.w[hashCount]++
 		x.addDue(f.Deadline, r)
 		return
 	}
 
-	r, _, _, _ := c.item()
-	x.dropDue(fieldAt(ks.a, r).Deadline, r)
+	if x.dues.root != 0 {
+		x.dropDue(fieldAt(ks.a, r).Deadline, r)
+	}
 	if n := ks.a.Capacity(r); size <= n && size > n/2 && !ks.a.Shared(r) {
 		f.append(ks.a.Bytes(r, size)[:0])
 	} else {
@@ -179,8 +177,8 @@ func (x *hashEdit) dropDue(ms int64, r arena.Ref) {
 // setDeadline changes or removes the deadline of a field. A missing field is no error.
 func (x *hashEdit) setDeadline(name []byte, ms int64) {
 	if x.large() {
-		if c, found := x.ks.seekNamed(&x.tree, Hash(x.ks.seed, name), name, blockString); found {
-			r, _, _, _ := c.item()
+		c := treeCursor{t: &x.tree}
+		if r := x.ks.seekNamed(&c, Hash(x.ks.seed, name), name, blockString); r != 0 {
 			if f := fieldAt(x.ks.a, r); f.Deadline != ms {
 				f.Deadline = ms
 				x.putLarge(&f)
@@ -222,11 +220,11 @@ func overwriteDeadline(b []byte, f *Field) {
 // remove removes a field. A missing field is no error.
 func (x *hashEdit) remove(name []byte) {
 	if x.large() {
-		c, found := x.ks.seekNamed(&x.tree, Hash(x.ks.seed, name), name, blockString)
-		if !found {
+		c := treeCursor{t: &x.tree}
+		r := x.ks.seekNamed(&c, Hash(x.ks.seed, name), name, blockString)
+		if r == 0 {
 			return
 		}
-		r, _, _, _ := c.item()
 		x.dropDue(fieldAt(x.ks.a, r).Deadline, r)
 		c.remove()
 		x.ks.freeValue(r)
@@ -245,7 +243,8 @@ func (x *hashEdit) end(hint byte) (c Change) {
 	next := NoDeadline
 
 	if x.large() {
-		if c := x.dues.begin(); c.depth > 0 {
+		if x.dues.root != 0 {
+			c := x.dues.begin()
 			_, _, ms, _ := c.item()
 			next = int64(ms)
 		}
@@ -304,7 +303,8 @@ func fieldDeadline(a *arena.Arena, r arena.Ref) int64 {
 	if Type(b[offFlags]&typeMask) != TypeHash || b[offFlags]&(flagFields|flagOwn) == 0 {
 		return NoDeadline
 	}
-	h := hashValue(valueAt(a, r))
+	var h Fields
+	h.v.load(a, r)
 	return h.NextDeadline()
 }
 

@@ -10,11 +10,15 @@ import (
 type nameAt func(a *arena.Arena, r arena.Ref) []byte
 
 // seekNamed finds the element called name in a tree keyed by the hashes of names. h is the hash of
-// name. The cursor is before the element, or where the element would be inserted.
-func seekNamed(t *tree, h uint64, name []byte, at nameAt) (c treeCursor, found bool) {
-	c = t.seek(h, func(r arena.Ref) int { return bytes.Compare(at(t.a, r), name) })
-	r, _, key, ok := c.item()
-	return c, ok && key == h && bytes.Equal(at(t.a, r), name)
+// name. It moves the cursor before the element, or to where the element would be inserted. It
+// returns the element's block, or 0 if there is no such element.
+func (c *treeCursor) seekNamed(h uint64, name []byte, at nameAt) arena.Ref {
+	a := c.t.a
+	c.seek(h, func(r arena.Ref) int { return bytes.Compare(at(a, r), name) })
+	if r, _, key, ok := c.item(); ok && key == h && bytes.Equal(at(a, r), name) {
+		return r
+	}
+	return 0
 }
 
 // lastPlace is the place in a tree where a planner last looked for an element. The fold of the
@@ -39,43 +43,41 @@ func (s *lastPlace) note(c *treeCursor, key uint64) {
 	}
 }
 
-// take returns the place of key in t if this place is recorded. In any case it clears the record.
-func (s *lastPlace) take(t *tree, key uint64) (c treeCursor, ok bool) {
-	ok = s.root == t.root && s.key == key && s.root != 0
+// take moves c to the place of key if this place is recorded. In any case it clears the record.
+func (s *lastPlace) take(c *treeCursor, key uint64) (ok bool) {
+	ok = s.root == c.t.root && s.key == key && s.root != 0
 	s.root = 0
 	if ok {
-		c.t, c.depth = t, s.depth
+		c.depth = s.depth
 		for d := range s.depth {
 			c.node[d], c.pos[d] = s.node[d], s.pos[d]
 		}
 	}
-	return c, ok
+	return ok
 }
 
-// seekNamed finds name as the function seekNamed does, and records the place for the fold. A nil s
+// seekNamed finds name as treeCursor.seekNamed does, and records the place for the fold. A nil s
 // records nothing. Planners and views call it.
 func (s *lastPlace) seekNamed(t *tree, h uint64, name []byte, at nameAt) (r arena.Ref, found bool) {
-	c, found := seekNamed(t, h, name, at)
+	c := treeCursor{t: t}
+	r = c.seekNamed(h, name, at)
 	if s != nil {
 		s.note(&c, h)
 	}
-	if found {
-		r, _, _, _ = c.item()
-	}
-	return r, found
+	return r, r != 0
 }
 
-// seekNamed finds name as the function seekNamed does, but first tries the place that a planner
-// recorded. Folds call it.
-func (ks *Keyspace) seekNamed(t *tree, h uint64, name []byte, at nameAt) (c treeCursor, found bool) {
-	if c, ok := ks.lastPlace.take(t, h); ok {
+// seekNamed is treeCursor.seekNamed, but first tries the place that a planner recorded. Folds call
+// it.
+func (ks *Keyspace) seekNamed(c *treeCursor, h uint64, name []byte, at nameAt) arena.Ref {
+	if ks.lastPlace.take(c, h) {
 		r, _, key, ok := c.item()
 		if !ok || key != h {
-			return c, false
+			return 0
 		}
-		if bytes.Equal(at(t.a, r), name) {
-			return c, true
+		if bytes.Equal(at(ks.a, r), name) {
+			return r
 		}
 	}
-	return seekNamed(t, h, name, at)
+	return c.seekNamed(h, name, at)
 }

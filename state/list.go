@@ -67,18 +67,27 @@ func (l *List) size() int {
 }
 
 // List returns the elements of a list. REQUIRES: e.Type() == TypeList.
-func (ks *Keyspace) List(e Entry) List { return listValue(valueAt(e.a, e.ref)) }
+func (ks *Keyspace) List(e Entry) (l List) {
+	l.v.load(e.a, e.ref)
+	l.open()
+	return l
+}
 
 func listValue(v value) List {
 	l := List{v: v}
-	if v.head != 0 {
+	l.open()
+	return l
+}
+
+// open finds the elements of l.v.
+func (l *List) open() {
+	if v := &l.v; v.head != 0 {
 		w := v.words(listHeadWords)
 		l.n = int(w[listCount])
 		l.tree = tree{a: v.a, root: arena.Ref(w[listRoot])}
 	} else {
 		l.n, l.run = int(le.Uint16(v.flat)), v.flat[listPrefix:]
 	}
-	return l
 }
 
 // Len returns the number of elements, in constant time.

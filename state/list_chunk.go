@@ -21,10 +21,9 @@ func (ks *Keyspace) newListChunk(size, n int, atEnd bool) arena.Ref {
 // pushChunk adds elements to the chunk at one end of the list, or to a new chunk there. It adds the
 // first element and as many of the following ones as fit the same chunk, and returns how many.
 func (f *listFold) pushChunk(elements [][]byte, front bool) (n int) {
-	ks, c := f.ks, f.t.end()
-	if front {
-		c = f.t.begin()
-	} else {
+	ks := f.ks
+	c := treeCursor{t: &f.t}
+	if c.toEdge(!front); !front {
 		c.prev()
 	}
 

@@ -23,19 +23,19 @@ type listFold struct {
 	peakSize, peakCount int
 }
 
-// openList opens the list of key for a change. l reads the present list, and its elements are
+// open opens the list of key for a change, and makes l read the present list. Its elements are
 // aliases. ok is false if the key has another type.
-func (ks *Keyspace) openList(key []byte) (f listFold, l List, ok bool) {
-	f = listFold{ks: ks, key: key}
+func (f *listFold) open(ks *Keyspace, key []byte, l *List) (ok bool) {
+	f.ks, f.key = ks, key
 	if f.h, f.r, ok = ks.open(key, TypeList); !ok || f.r == 0 {
-		return f, l, ok
+		return ok
 	}
-	v := valueAt(ks.a, f.r)
-	if v.head != 0 {
+	if headOf(ks.a, f.r) != 0 {
 		f.large()
-		v = valueAt(ks.a, f.r)
 	}
-	return f, listValue(v), true
+	l.v.load(ks.a, f.r)
+	l.open()
+	return true
 }
 
 // large makes the head of a large list ready for writing.
@@ -139,8 +139,9 @@ func (ks *Keyspace) foldPush(e *effect.Effect) (c Change, err error) {
 		size += runSize(len(x))
 	}
 
-	f, l, ok := ks.openList(key)
-	if !ok {
+	var f listFold
+	var l List
+	if !f.open(ks, key, &l) {
 		return c, fail(e, wrongType)
 	}
 	if f.r == 0 {
@@ -182,14 +183,14 @@ func (f *listFold) pushPacked(l *List, elements [][]byte, front bool) {
 	f.setPacked(flat)
 }
 
-// listForChange opens the list that an effect changes. f.r is 0 if there is nothing to change: the
-// key does not exist, or err says that it has another type.
-func (ks *Keyspace) listForChange(e *effect.Effect) (f listFold, l List, err error) {
-	f, l, ok := ks.openList(e.Args[0])
-	if !ok {
-		f.r, err = 0, fail(e, wrongType)
+// openExisting opens the list that an effect changes. f.r is 0 if there is nothing to change: the
+// key does not exist, or the error says that it has another type.
+func (f *listFold) openExisting(ks *Keyspace, e *effect.Effect, l *List) error {
+	if !f.open(ks, e.Args[0], l) {
+		f.r = 0
+		return fail(e, wrongType)
 	}
-	return f, l, err
+	return nil
 }
 
 func (ks *Keyspace) foldPop(e *effect.Effect) (c Change, err error) {
@@ -200,8 +201,9 @@ func (ks *Keyspace) foldPop(e *effect.Effect) (c Change, err error) {
 			return c, fail(e, "count")
 		}
 	}
-	f, l, err := ks.listForChange(e)
-	if f.r == 0 {
+	var f listFold
+	var l List
+	if err := f.openExisting(ks, e, &l); f.r == 0 {
 		return c, err
 	}
 	m := int(min(n, int64(l.n)))
@@ -217,8 +219,9 @@ func (ks *Keyspace) foldLTrim(e *effect.Effect) (c Change, err error) {
 	if !ok1 || !ok2 {
 		return c, fail(e, "range")
 	}
-	f, l, err := ks.listForChange(e)
-	if f.r == 0 {
+	var f listFold
+	var l List
+	if err := f.openExisting(ks, e, &l); f.r == 0 {
 		return c, err
 	}
 	from, n := l.Bounds(start, stop)
@@ -266,8 +269,9 @@ func (ks *Keyspace) foldLSet(e *effect.Effect) (c Change, err error) {
 	if !ok || len(e.Args[2]) > MaxValue {
 		return c, fail(e, "arguments")
 	}
-	f, l, ok := ks.openList(e.Args[0])
-	if !ok {
+	var f listFold
+	var l List
+	if !f.open(ks, e.Args[0], &l) {
 		return c, fail(e, wrongType)
 	}
 	if i < 0 {
@@ -285,8 +289,9 @@ func (ks *Keyspace) foldLInsert(e *effect.Effect) (c Change, err error) {
 	if !before && !bytes.EqualFold(e.Args[1], []byte("after")) || len(e.Args[3]) > MaxValue {
 		return c, fail(e, "arguments")
 	}
-	f, l, err := ks.listForChange(e)
-	if f.r == 0 {
+	var f listFold
+	var l List
+	if err := f.openExisting(ks, e, &l); f.r == 0 {
 		return c, err
 	}
 	if i := l.Find(e.Args[2]); i >= 0 {
@@ -343,8 +348,9 @@ func (ks *Keyspace) foldLRem(e *effect.Effect) (c Change, err error) {
 	if !ok {
 		return c, fail(e, "count")
 	}
-	f, l, err := ks.listForChange(e)
-	if f.r == 0 {
+	var f listFold
+	var l List
+	if err := f.openExisting(ks, e, &l); f.r == 0 {
 		return c, err
 	}
 

@@ -3,16 +3,14 @@ package state
 import (
 	"bytes"
 
-	"github.com/google/btree"
-
 	"github.com/kevydb/kevy/internal/arena"
 )
 
 // order is the ordered keyspace: a B-tree whose last level lies in the arena.
 //
-// A leaf is a block with up to leafMax entries in key order. The B-tree holds one fence for each
-// leaf. So Go's garbage collector sees one small object for about 180 keys, and the tree above the
-// leaves stays in the processor's cache.
+// A leaf is a block with up to leafMax entries in key order. The levels above hold one fence for
+// each leaf (order_fences.go). So Go's garbage collector sees one small object for about 180 keys,
+// and these levels stay in the processor's cache.
 //
 //	leaf  = count (16) | prefix length (32), then entries
 //	entry = window (24) | ref (40)
@@ -24,24 +22,13 @@ import (
 // Frozen copies share leaves. A leaf that an open view may see is copied before it changes.
 type order struct {
 	a *arena.Arena
-	t *btree.BTreeG[fence]
-
-	hit  fence            // result of floor
-	grab func(fence) bool // stores its argument in hit
-}
-
-// fence is the lower bound of a leaf's keys. Each key in the leaf is at least sep and less than the
-// next fence's sep. The first fence has an empty sep and is never removed.
-type fence struct {
-	sep  string
-	leaf arena.Ref
+	t fences
 }
 
 const (
 	leafBytes  = 2048
 	leafMax    = leafBytes/8 - 1
 	windowLen  = 3
-	fanOut     = 32 // degree of the tree of fences
 	countBits  = 16
 	countMask  = 1<<countBits - 1
 	leafSparse = leafMax / 4     // a leaf with fewer entries tries to merge with a neighbour
@@ -53,11 +40,9 @@ const (
 	fetchTogether = 16
 )
 
-func lessFence(a, b fence) bool { return a.sep < b.sep }
-
 func newOrder(a *arena.Arena) order {
-	o := order{a: a, t: btree.NewG(fanOut, lessFence)}
-	o.t.ReplaceOrInsert(fence{leaf: o.newLeaf(0)})
+	o := order{a: a}
+	o.t = newFences(o.newLeaf(0))
 	return o
 }
 
@@ -92,24 +77,9 @@ func window(key []byte, prefix int) uint64 {
 
 // floor returns the fence of the leaf where key belongs.
 func (o *order) floor(key []byte) fence {
-	if o.grab == nil {
-		o.grab = func(f fence) bool { o.hit = f; return false }
-	}
-	o.t.DescendLessOrEqual(fence{sep: arena.String(key)}, o.grab)
-	o.a.Prefetch(o.hit.leaf, 0, leafBytes) // a binary search would wait for one cache line after the other
-	return o.hit
-}
-
-// next returns the fence after f.
-func (o *order) next(f fence) (n fence, ok bool) {
-	o.t.AscendGreaterOrEqual(f, func(g fence) bool {
-		if g.sep == f.sep {
-			return true
-		}
-		n, ok = g, true
-		return false
-	})
-	return n, ok
+	f := o.t.floor(arena.String(key))
+	o.a.Prefetch(f.leaf, 0, leafBytes) // a binary search would wait for one cache line after the other
+	return f
 }
 
 // own returns the words of f's leaf for writing. If a view may see the leaf, a copy takes its
@@ -123,7 +93,7 @@ func (o *order) own(f *fence) []uint64 {
 	w := o.words(f.leaf)
 	src := o.words(old)
 	copy(w, src[:leafLen(src)+1])
-	o.t.ReplaceOrInsert(*f)
+	o.t.set(*f)
 	o.a.Free(old)
 	return w
 }
@@ -227,10 +197,8 @@ func (o *order) remove(key []byte, r arena.Ref) {
 // ascend calls f with the records from start on, in key order, until f returns false. On a frozen
 // copy, ascend may run without the lock.
 func (o *order) ascend(start []byte, f func(r arena.Ref) bool) {
-	from := fence{}
-	o.t.DescendLessOrEqual(fence{sep: arena.String(start)}, func(g fence) bool { from = g; return false })
 	first := true
-	o.t.AscendGreaterOrEqual(from, func(g fence) bool {
+	for g := range o.t.from(arena.String(start)) {
 		w := o.words(g.leaf)
 		i := 1
 		if first {
@@ -247,12 +215,11 @@ func (o *order) ascend(start []byte, f func(r arena.Ref) bool) {
 				o.a.Prefetch(refOf(entries[i+ascendAhead]), 0, prefetched)
 			}
 			if !f(refOf(e)) {
-				return false
+				return
 			}
 		}
-		return true
-	})
+	}
 }
 
 // frozen returns a copy that does not change for as long as the arena is pinned.
-func (o *order) frozen() order { return order{a: o.a, t: o.t.Clone()} }
+func (o *order) frozen() order { return order{a: o.a, t: o.t.frozen()} }

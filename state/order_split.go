@@ -28,7 +28,7 @@ func prefixOf(lo string, hi fence, bounded bool) int {
 // split divides f's full leaf in the middle. If key belongs at the leaf's end, split leaves the
 // leaf full and adds an empty one after it. So keys that arrive in order leave full leaves.
 func (o *order) split(f fence, key []byte) {
-	hi, bounded := o.next(f)
+	hi, bounded := o.t.after(f)
 	w := o.own(&f)
 	m := leafMax / 2
 	upper := keyOf(o.a, refOf(w[m+1]))
@@ -46,7 +46,7 @@ func (o *order) split(f fence, key []byte) {
 	// Both ranges are narrower now, so their keys may share longer prefixes.
 	o.setPrefix(w, prefixOf(f.sep, g, true))
 	o.setPrefix(gw, prefixOf(g.sep, hi, bounded))
-	o.t.ReplaceOrInsert(g)
+	o.t.set(g)
 }
 
 // setPrefix changes the prefix length of a leaf, and with it the windows of all entries.
@@ -65,15 +65,12 @@ func (o *order) setPrefix(w []uint64, prefix int) {
 // merge joins f's sparse leaf with a neighbour if both together fill at most three quarters of a
 // leaf.
 func (o *order) merge(f fence) {
-	if hi, ok := o.next(f); ok && o.join(f, hi) {
+	if hi, ok := o.t.after(f); ok && o.join(f, hi) {
 		return
 	}
-	if f.sep == "" {
-		return
+	if f.sep != "" {
+		o.join(o.t.before(f), f)
 	}
-	var lo fence
-	o.t.DescendLessOrEqual(f, func(g fence) bool { lo = g; return g.sep == f.sep })
-	o.join(lo, f)
 }
 
 // join moves the entries of hi's leaf into lo's. It returns false if they are too many. REQUIRES:
@@ -85,7 +82,7 @@ func (o *order) join(lo, hi fence) bool {
 		return false
 	}
 
-	end, bounded := o.next(hi)
+	end, bounded := o.t.after(hi)
 	w := o.own(&lo)
 	// The joined range is wider, so its keys may share only a shorter prefix. Give both parts their
 	// new windows.
@@ -99,7 +96,7 @@ func (o *order) join(lo, hi fence) bool {
 			w[at+i] = window(keyOf(o.a, refOf(e)), prefix)<<arena.RefBits | e&arena.RefMask
 		}
 	}
-	o.t.Delete(hi)
+	o.t.remove(hi)
 	o.a.Free(hi.leaf)
 	return true
 }

@@ -46,7 +46,8 @@ func (ks *Keyspace) PrefetchLeaf(h uint64, element []byte) (p Place) {
 	if r == 0 {
 		return p
 	}
-	v := valueAt(ks.a, r)
+	var v value
+	v.load(ks.a, r)
 	if v.head == 0 {
 		ks.a.Prefetch(r, prefetched, prefetched+min(len(v.flat), prefetchedPack))
 		return p

@@ -47,20 +47,26 @@ type Set struct {
 }
 
 // Set returns the members of a set. REQUIRES: e.Type() == TypeSet.
-func (ks *Keyspace) Set(e Entry) Set {
-	s := setValue(valueAt(e.a, e.ref))
+func (ks *Keyspace) Set(e Entry) (s Set) {
+	s.v.load(e.a, e.ref)
+	s.openTrees()
 	s.seed, s.lastPlace = ks.seed, &ks.lastPlace
 	return s
 }
 
 func setValue(v value) Set {
 	s := Set{v: v}
-	if v.head != 0 {
+	s.openTrees()
+	return s
+}
+
+// openTrees finds the trees of s.v, if the value is large.
+func (s *Set) openTrees() {
+	if v := &s.v; v.head != 0 {
 		w := v.words(setHeadWords)
 		s.tree = tree{a: v.a, keyed: true, root: arena.Ref(w[setRoot])}
 		s.ints = tree{a: v.a, keyed: true, root: arena.Ref(w[setInts])}
 	}
-	return s
 }
 
 // large reports whether the set has trees.

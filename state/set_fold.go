@@ -16,7 +16,7 @@ func (ks *Keyspace) foldSAdd(e *effect.Effect) (c Change, err error) {
 	if r == 0 {
 		c.Created = 1
 	}
-	small := r == 0 || valueAt(ks.a, r).head == 0
+	small := r == 0 || headOf(ks.a, r) == 0
 	if small {
 		var flat []byte
 		if flat, small = ks.packMembers(r, members); small {
@@ -38,7 +38,8 @@ func (ks *Keyspace) noteSet(r arena.Ref, members [][]byte) {
 	if hint&hintLarge != 0 {
 		return
 	}
-	s := setValue(valueAt(ks.a, r))
+	var s Set
+	s.v.load(ks.a, r)
 	n := s.Len()
 	ints, short := hint&hintPacked == 0, true
 	for _, m := range members {
@@ -65,7 +66,7 @@ func (ks *Keyspace) packMembers(r arena.Ref, members [][]byte) (flat []byte, fit
 	p := newPack(flat)
 	ints := true
 	if r != 0 {
-		flat = append(flat[:0], valueAt(ks.a, r).flat...)
+		flat = append(flat[:0], valueOf(ks.a, r)...)
 		if p, ints = packedInts(flat); !ints {
 			s := Set{v: value{flat: flat}}
 			n = s.Len()
@@ -161,8 +162,8 @@ func (ks *Keyspace) addMembers(h uint64, r arena.Ref, members [][]byte) arena.Re
 			continue
 		}
 		mh := Hash(ks.seed, m)
-		c, found := ks.seekNamed(&t, mh, m, blockString)
-		if found {
+		c := treeCursor{t: &t}
+		if ks.seekNamed(&c, mh, m, blockString) != 0 {
 			continue
 		}
 		c.insert(ks.newString(m), 1, mh)
@@ -182,7 +183,7 @@ func (ks *Keyspace) foldSRem(e *effect.Effect) (c Change, err error) {
 	if r == 0 {
 		return c, nil
 	}
-	if valueAt(ks.a, r).head == 0 {
+	if headOf(ks.a, r) == 0 {
 		if ks.setFlat(h, r, key, TypeSet, ks.unpackMembers(r, members)) == 0 {
 			c.Removed = 1
 		}
@@ -235,11 +236,11 @@ func (ks *Keyspace) removeMembers(h uint64, r arena.Ref, members [][]byte) arena
 			}
 			continue
 		}
-		cur, found := ks.seekNamed(&t, Hash(ks.seed, m), m, blockString)
-		if !found {
+		cur := treeCursor{t: &t}
+		item := ks.seekNamed(&cur, Hash(ks.seed, m), m, blockString)
+		if item == 0 {
 			continue
 		}
-		item, _, _, _ := cur.item()
 		cur.remove()
 		ks.freeValue(item)
 		w[setCount]--

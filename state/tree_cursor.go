@@ -39,21 +39,24 @@ func (c *treeCursor) descend(n arena.Ref, last bool) {
 	}
 }
 
+// toEdge moves a new cursor before the first item or, with last, after the last item.
+func (c *treeCursor) toEdge(last bool) {
+	if c.t.root != 0 {
+		c.descend(c.t.root, last)
+	}
+}
+
 // begin returns a cursor before the first item.
 func (t *tree) begin() (c treeCursor) {
 	c.t = t
-	if t.root != 0 {
-		c.descend(t.root, false)
-	}
+	c.toEdge(false)
 	return c
 }
 
 // end returns a cursor after the last item.
 func (t *tree) end() (c treeCursor) {
 	c.t = t
-	if t.root != 0 {
-		c.descend(t.root, true)
-	}
+	c.toEdge(true)
 	return c
 }
 
@@ -118,6 +121,14 @@ func (t *tree) prefetchItem(leaf arena.Ref, key uint64) {
 // called only for items whose key equals key. REQUIRES: the tree is keyed.
 func (t *tree) seek(key uint64, cmp func(arena.Ref) int) (c treeCursor) {
 	c.t = t
+	c.seek(key, cmp)
+	return c
+}
+
+// seek moves the cursor to the place that tree.seek returns.
+func (c *treeCursor) seek(key uint64, cmp func(arena.Ref) int) {
+	t := c.t
+	c.depth = 0
 	for n := t.root; n != 0; {
 		w := t.words(n)
 		leaf, s := level(w) == 0, t.stride(w)
@@ -150,7 +161,6 @@ func (t *tree) seek(key uint64, cmp func(arena.Ref) int) (c treeCursor) {
 			t.a.Prefetch(n, 0, nodeBytes)
 		}
 	}
-	return c
 }
 
 // seekWeight returns a cursor before the item that has the element at position x of the whole

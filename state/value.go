@@ -26,23 +26,36 @@ type value struct {
 const maxPacked = 128
 
 // valueAt returns the content of a record.
-func valueAt(a *arena.Arena, r arena.Ref) value {
-	b := a.Tail(r)
-	v := value{a: a, kind: Type(b[offFlags] & typeMask)}
-	if v.kind != TypeString && b[offFlags]&flagOwn != 0 {
-		at := valueStart(b)
-		v.head, _ = ownValue(a.Bytes(r, at+ownLen)[at:])
-		return v
-	}
-	v.flat = valueOf(a, r)
+func valueAt(a *arena.Arena, r arena.Ref) (v value) {
+	v.load(a, r)
 	return v
+}
+
+// load makes an empty v the content of a record. Frequent commands fill large structs in place like
+// this: a processor stalls when it copies a struct whose fields were just written.
+func (v *value) load(a *arena.Arena, r arena.Ref) {
+	v.a, v.kind = a, Type(a.Tail(r)[offFlags]&typeMask)
+	if v.head = headOf(a, r); v.head == 0 {
+		v.flat = valueOf(a, r)
+	}
+}
+
+// headOf returns the head of a record's large collection, or 0 if the record has another value.
+func headOf(a *arena.Arena, r arena.Ref) arena.Ref {
+	b := a.Tail(r)
+	if b[offFlags]&flagOwn == 0 || Type(b[offFlags]&typeMask) == TypeString {
+		return 0
+	}
+	at := valueStart(b)
+	head, _ := ownValue(a.Bytes(r, at+ownLen)[at:])
+	return head
 }
 
 // Large reports whether the value has a block of its own because it is too large for its record.
 func (e Entry) Large() bool { return e.a.Tail(e.ref)[offFlags]&flagOwn != 0 }
 
 // words returns the first n words of the head.
-func (v value) words(n int) []uint64 { return v.a.Words(v.head, n) }
+func (v *value) words(n int) []uint64 { return v.a.Words(v.head, n) }
 
 // kindOps has the operations that every collection type must provide.
 type kindOps struct {
@@ -146,14 +159,14 @@ func (ks *Keyspace) setHead(h uint64, r arena.Ref, key []byte, kind Type, head a
 // is large.
 func (ks *Keyspace) headForWrite(h uint64, r arena.Ref, kind Type) (arena.Ref, []uint64) {
 	n := kind.ops().headWords
-	v := valueAt(ks.a, r)
-	if !ks.a.Shared(v.head) {
-		return r, v.words(n)
+	old := headOf(ks.a, r)
+	if !ks.a.Shared(old) {
+		return r, ks.a.Words(old, n)
 	}
 	head, w := ks.newHead(kind)
-	copy(w, v.words(n))
+	copy(w, ks.a.Words(old, n))
 	r = ks.setHead(h, r, nil, kind, head)
-	ks.freeValue(v.head)
+	ks.freeValue(old)
 	return r, w
 }
 

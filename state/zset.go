@@ -56,20 +56,26 @@ type ZSet struct {
 }
 
 // ZSet returns the elements of a sorted set. REQUIRES: e.Type() == TypeZSet.
-func (ks *Keyspace) ZSet(e Entry) ZSet {
-	z := zsetValue(valueAt(e.a, e.ref))
+func (ks *Keyspace) ZSet(e Entry) (z ZSet) {
+	z.v.load(e.a, e.ref)
+	z.openTrees()
 	z.seed, z.lastPlace = ks.seed, &ks.lastPlace
 	return z
 }
 
 func zsetValue(v value) ZSet {
 	z := ZSet{v: v}
-	if v.head != 0 {
+	z.openTrees()
+	return z
+}
+
+// openTrees finds the trees of z.v, if the value is large.
+func (z *ZSet) openTrees() {
+	if v := &z.v; v.head != 0 {
 		w := v.words(zsetHeadWords)
 		z.names = tree{a: v.a, keyed: true, root: arena.Ref(w[zsetNames])}
 		z.scores = tree{a: v.a, keyed: true, root: arena.Ref(w[zsetScores])}
 	}
-	return z
 }
 
 // Len returns the number of elements.

@@ -30,7 +30,7 @@ func (ks *Keyspace) foldZAdd(e *effect.Effect) (c Change, err error) {
 	}
 
 	// Keep the set packed if the result is small enough.
-	if r == 0 || valueAt(ks.a, r).head == 0 {
+	if r == 0 || headOf(ks.a, r) == 0 {
 		if flat, n, fits := ks.packScored(r, pairs); fits {
 			r = ks.setFlat(h, r, key, TypeZSet, flat)
 			ks.hintZSet(r, n, pairs)
@@ -39,8 +39,7 @@ func (ks *Keyspace) foldZAdd(e *effect.Effect) (c Change, err error) {
 		r = ks.enlargeZSet(h, r, key)
 	}
 	r = ks.addScored(h, r, pairs)
-	z := zsetValue(valueAt(ks.a, r))
-	ks.hintZSet(r, z.Len(), pairs)
+	ks.hintZSet(r, int(ks.a.Words(headOf(ks.a, r), zsetHeadWords)[zsetCount]), pairs)
 	return c, nil
 }
 
@@ -69,7 +68,8 @@ func (ks *Keyspace) packScored(r arena.Ref, pairs [][]byte) (flat []byte, n int,
 	flat = ks.scratch[:0]
 	defer func() { ks.scratch = flat[:0] }()
 	if r != 0 {
-		z := zsetValue(valueAt(ks.a, r))
+		var z ZSet
+		z.v.load(ks.a, r)
 		flat, n = append(flat, z.v.flat...), z.Len()
 	}
 
@@ -130,7 +130,7 @@ func placeScored(flat []byte, score float64, m []byte) int {
 func (ks *Keyspace) enlargeZSet(h uint64, r arena.Ref, key []byte) arena.Ref {
 	var old []byte
 	if r != 0 {
-		old = bytes.Clone(valueAt(ks.a, r).flat)
+		old = bytes.Clone(valueOf(ks.a, r))
 	}
 	head, w := ks.newHead(TypeZSet)
 	z := ks.zsetWriter(w)
@@ -177,16 +177,16 @@ func (z *zsetWriter) newElement(score float64, m []byte) arena.Ref {
 // set sets the score of a member, which may be new.
 func (z *zsetWriter) set(m []byte, score float64) {
 	h := Hash(z.ks.seed, m)
-	c, found := z.ks.seekNamed(&z.names, h, m, memberAt)
-	if !found {
-		r := z.newElement(score, m)
+	c := treeCursor{t: &z.names}
+	r := z.ks.seekNamed(&c, h, m, memberAt)
+	if r == 0 {
+		r = z.newElement(score, m)
 		c.insert(r, 1, h)
 		z.place(r, score, m)
 		z.w[zsetCount]++
 		return
 	}
 
-	r, _, _, _ := c.item()
 	old := scoreAt(z.ks.a, r)
 	if old == score {
 		return
@@ -215,11 +215,11 @@ func (z *zsetWriter) place(r arena.Ref, score float64, m []byte) {
 
 // remove removes a member. It is no error if the member does not exist.
 func (z *zsetWriter) remove(m []byte) {
-	c, found := z.ks.seekNamed(&z.names, Hash(z.ks.seed, m), m, memberAt)
-	if !found {
+	c := treeCursor{t: &z.names}
+	r := z.ks.seekNamed(&c, Hash(z.ks.seed, m), m, memberAt)
+	if r == 0 {
 		return
 	}
-	r, _, _, _ := c.item()
 	oc := seekScored(&z.scores, scoreKey(scoreAt(z.ks.a, r)), m)
 	oc.remove()
 	c.remove()

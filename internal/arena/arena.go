@@ -84,7 +84,10 @@ func (a *Arena) Stats() Stats { return a.stats }
 // how many of them belong to the block. For a large block, Tail returns at most the bytes in its
 // first chunk.
 func (a *Arena) Tail(r Ref) []byte {
-	return a.chunk(int(r >> (chunkShift - unitShift)))[r&(chunkUnits-1)<<unitShift:]
+	// Slicing the array would read its first byte as a nil check. The first bytes of all chunks
+	// compete for the same few lines of the processor's cache.
+	first := (*byte)(unsafe.Pointer(a.chunk(int(r >> (chunkShift - unitShift)))))
+	return unsafe.Slice(first, 1<<chunkShift)[r&(chunkUnits-1)<<unitShift:]
 }
 
 // chunk returns entry i of the chunk table. It needs no lock. An entry is written before a ref to

@@ -191,7 +191,12 @@ func (c *Ctx) hash(key []byte) uint64 {
 }
 
 // ShardOfHash returns the shard of the key with the keyed hash h, if there are n shards.
-func ShardOfHash(h uint64, n int) int { return int(uint32(h&0xffff) % uint32(n)) }
+func ShardOfHash(h uint64, n int) int {
+	if n&(n-1) == 0 { // the same result without a division
+		return int(h&0xffff) & (n - 1)
+	}
+	return int(uint32(h&0xffff) % uint32(n))
+}
 
 // Lookup returns the live entry of key. An entry whose deadline has passed is not live. Lookup
 // counts a hit or a miss, and updates the access clock unless NoTouch is set.

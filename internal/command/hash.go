@@ -35,7 +35,8 @@ func hashOf(c *Ctx, key []byte, e state.Entry, there bool) (h hash, found, ok bo
 		c.W.Error(msgWrongType)
 		return h, false, false
 	}
-	h = hash{Fields: c.Shards[c.ShardOf(key)].Fields(e), c: c}
+	h.c = c
+	h.Fields = c.Shards[c.ShardOf(key)].Fields(e)
 	if next, has := e.FieldDeadline(); has && next <= c.Now && !c.KeepExpired {
 		h.hiding = true
 		return h, h.length() > 0, true
@@ -47,6 +48,15 @@ func hashOf(c *Ctx, key []byte, e state.Entry, there bool) (h hash, found, ok bo
 func (h *hash) get(name []byte) (f state.Field, ok bool) {
 	f, ok = h.Get(name)
 	return f, ok && h.live(&f)
+}
+
+// has reports whether there is a live field with this name.
+func (h *hash) has(name []byte) bool {
+	if !h.hiding {
+		return h.Has(name)
+	}
+	_, ok := h.get(name)
+	return ok
 }
 
 func (h *hash) live(f *state.Field) bool { return !h.hiding || f.Live(h.c.Now) }

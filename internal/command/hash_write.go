@@ -33,15 +33,9 @@ func runHSet(c *Ctx) (created int64, ok bool) {
 	}
 	r := newRepeats(pairs, 2)
 	for i := 0; i < len(pairs); i += 2 {
-		if !r.first(i) {
-			continue
+		if r.first(i) && (!found || !h.has(pairs[i])) {
+			created++
 		}
-		if found {
-			if _, there := h.get(pairs[i]); there {
-				continue
-			}
-		}
-		created++
 	}
 	emitHSet(c, c.Args[1], found, pairs...)
 	return created, true

@@ -1,0 +1,215 @@
+package state
+
+import (
+	"iter"
+	"math/bits"
+	"slices"
+	"sort"
+
+	"github.com/kevydb/kevy/internal/arena"
+)
+
+// fence is the lower bound of a leaf's keys. Each key in the leaf is at least sep and less than the
+// next fence's sep. The first fence has an empty sep and is never removed.
+type fence struct {
+	sep  string
+	leaf arena.Ref
+}
+
+// fences has the fences of an order in two levels: a list of pages, and up to pageFences fences in
+// each page. No page is empty. Frozen copies share both levels until a change copies them.
+type fences struct {
+	pages   sepList[*fencePage] // by the sep of their first fence
+	version uint64              // how many frozen copies were made
+}
+
+type fencePage = sepList[arena.Ref]
+
+const pageFences = 256
+
+// newFences returns the fences of an order with one leaf.
+func newFences(leaf arena.Ref) (t fences) {
+	page := &fencePage{}
+	page.insert(0, "", leaf)
+	t.pages.insert(0, "", page)
+	return t
+}
+
+// frozen returns a copy that later changes of t do not reach.
+func (t *fences) frozen() fences {
+	t.version++
+	return *t
+}
+
+// find returns the place of the last fence at or before key: its page, and its index there.
+func (t *fences) find(key string) (p, i int) {
+	p = t.pages.floor(key)
+	return p, t.pages.items[p].floor(key)
+}
+
+func (t *fences) at(p, i int) fence {
+	page := t.pages.items[p]
+	return fence{page.seps[i], page.items[i]}
+}
+
+// floor returns the last fence at or before key.
+func (t *fences) floor(key string) fence { return t.at(t.find(key)) }
+
+// from returns the fences in order, from the floor of key on.
+func (t *fences) from(key string) iter.Seq[fence] {
+	return func(yield func(fence) bool) {
+		for p, i := t.find(key); p < len(t.pages.items); p, i = p+1, 0 {
+			for ; i < len(t.pages.items[p].items); i++ {
+				if !yield(t.at(p, i)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// after returns the fence after f. ok is false if f is the last one.
+func (t *fences) after(f fence) (next fence, ok bool) {
+	for g := range t.from(f.sep) {
+		if g.sep != f.sep {
+			return g, true
+		}
+	}
+	return next, false
+}
+
+// before returns the fence before f. REQUIRES: f is not the first one.
+func (t *fences) before(f fence) fence {
+	p, i := t.find(f.sep)
+	if i == 0 {
+		p--
+		i = len(t.pages.items[p].items)
+	}
+	return t.at(p, i-1)
+}
+
+// own makes the list of pages and page p ready for a change, and returns the page.
+func (t *fences) own(p int) *fencePage {
+	if t.pages.version != t.version {
+		t.pages = *t.pages.part(0, len(t.pages.items), t.version)
+	}
+	if page := t.pages.items[p]; page.version != t.version {
+		t.pages.items[p] = page.part(0, len(page.items), t.version)
+	}
+	return t.pages.items[p]
+}
+
+// set adds a fence, or replaces the one with the same sep.
+func (t *fences) set(f fence) {
+	p, i := t.find(f.sep)
+	page := t.own(p)
+	if page.seps[i] == f.sep {
+		page.items[i] = f.leaf
+		return
+	}
+
+	page.insert(i+1, f.sep, f.leaf)
+	if n := len(page.items); n == pageFences {
+		t.pages.items[p] = page.part(0, n/2, t.version)
+		t.pages.insert(p+1, page.seps[n/2], page.part(n/2, n, t.version))
+	}
+}
+
+// remove removes a fence. REQUIRES: f is there, and is not the first one.
+func (t *fences) remove(f fence) {
+	p, i := t.find(f.sep)
+	page := t.own(p)
+	page.remove(i)
+	if i > 0 {
+		return
+	}
+
+	// The page begins with another fence now, or is empty.
+	t.pages.remove(p)
+	if len(page.items) > 0 {
+		t.pages.insert(p, page.seps[0], page)
+	}
+}
+
+// sepList is a list of items, sorted by their separators. A search compares numbers that lie side
+// by side, and seldom reads a separator.
+type sepList[T any] struct {
+	seps  []string
+	items []T
+	// All separators but the first begin with prefix, and windows has their next eight bytes. The
+	// first window is not used.
+	prefix  string
+	windows []uint64
+	version uint64 // fences.version when the list was made. A list of an older version is frozen
+}
+
+// floor returns the index of the last separator at or before key. REQUIRES: key >= l.seps[0].
+func (l *sepList[T]) floor(key string) int {
+	if n := len(l.prefix); len(key) < n || key[:n] != l.prefix {
+		if key < l.prefix {
+			return 0
+		}
+		return len(l.seps) - 1
+	}
+
+	// This binary search has no branch that depends on the data: see firstAtLeast.
+	window, i := stringWindow(key, len(l.prefix)), 0
+	for n := len(l.windows); n > 1; n -= n / 2 {
+		_, greater := bits.Sub64(window, l.windows[i+n/2], 0)
+		i += n / 2 &^ -int(greater)
+	}
+	if l.windows[i] != window {
+		return i
+	}
+	return sort.Search(i, func(j int) bool { return l.seps[j+1] > key })
+}
+
+// insert adds an item at index i. REQUIRES: i is 0 only in an empty list.
+func (l *sepList[T]) insert(i int, sep string, item T) {
+	l.seps, l.items = slices.Insert(l.seps, i, sep), slices.Insert(l.items, i, item)
+	l.windows = slices.Insert(l.windows, i, stringWindow(sep, len(l.prefix)))
+	l.updatePrefix()
+}
+
+func (l *sepList[T]) remove(i int) {
+	l.seps, l.items = slices.Delete(l.seps, i, i+1), slices.Delete(l.items, i, i+1)
+	l.windows = slices.Delete(l.windows, i, i+1)
+	l.updatePrefix()
+}
+
+// part returns a copy of the items from one index up to another.
+func (l *sepList[T]) part(from, to int, version uint64) *sepList[T] {
+	part := &sepList[T]{
+		seps: slices.Clone(l.seps[from:to]), items: slices.Clone(l.items[from:to]),
+		prefix: l.prefix, windows: slices.Clone(l.windows[from:to]), version: version,
+	}
+	part.updatePrefix()
+	return part
+}
+
+// updatePrefix makes the prefix as long as the separators allow, and the windows to match.
+func (l *sepList[T]) updatePrefix() {
+	prefix := ""
+	if n := len(l.seps); n > 1 {
+		prefix = l.seps[1][:common(l.seps[1], l.seps[n-1])]
+	}
+	if len(prefix) != len(l.prefix) {
+		for i, sep := range l.seps {
+			l.windows[i] = stringWindow(sep, len(prefix))
+		}
+	}
+	l.prefix = prefix
+}
+
+// stringWindow returns the eight bytes of s from a position on, as a number that keeps their order.
+// Missing bytes are 0.
+func stringWindow(s string, at int) (window uint64) {
+	if len(s) >= windowBytes {
+		from := min(at, len(s)-windowBytes)
+		return be.Uint64([]byte(s[from:from+windowBytes])) << (8 * (at - from))
+	}
+	for i := at; i < len(s); i++ {
+		window |= uint64(s[i]) << (56 - 8*(i-at))
+	}
+	return window
+}
