@@ -65,6 +65,13 @@ type Previewer interface {
 	Preview(c *Conn, requests [][][]byte)
 }
 
+// BatchPreviewer is a Handler that wants to see the requests of clients without a pipeline before
+// they run.
+type BatchPreviewer interface {
+	// PreviewBatch is as Previewer.Preview, but each request is from another connection of c's loop.
+	PreviewBatch(c *Conn, requests [][][]byte)
+}
+
 // OutputObserver is a Handler that wants to know how much its clients leave unread.
 type OutputObserver interface {
 	// Unsent is called on the connection's loop when Conn.Unsent has changed: after a turn, or

@@ -30,6 +30,7 @@ type loop struct {
 	sleeping   atomic.Bool  // the loop waits, or is about to wait, in epoll_wait
 	count      atomic.Int64 // number of connections on this loop, for balancing
 
+	batch     batch
 	conns     []*Conn
 	byFD      []*Conn // connections by descriptor, including lingering ones
 	work      []*Conn // connections with something to do in the next turn
@@ -47,6 +48,7 @@ type loop struct {
 func newLoop(s *Server) (*loop, error) {
 	l := &loop{}
 	l.srv, l.tr, l.sc = s, l, newScratch(s.cfg.ReadBuffer)
+	l.batch.in = make([]byte, 0, batchBytes+len(l.sc.in))
 	l.mb.wake = l.wake
 	var err error
 	if l.ep, err = unix.EpollCreate1(unix.EPOLL_CLOEXEC); err != nil {
@@ -93,6 +95,7 @@ func (l *loop) run() {
 		for i := range n {
 			l.event(&l.events[i])
 		}
+		l.runBatch()
 		if l.mb.waiting.Load() {
 			l.tasks()
 		}
@@ -210,7 +213,7 @@ func (l *loop) event(ev *unix.EpollEvent) {
 	if ev.Events&^unix.EPOLLOUT != 0 {
 		c.state |= readable
 		if c.state&(stopped|queued) == 0 {
-			l.read(c)
+			l.gather(c)
 		}
 	}
 }
@@ -263,6 +266,17 @@ func (l *loop) read(c *Conn) {
 // bytes.
 func (l *loop) readOnce(c *Conn) (full bool) {
 	dst := c.rd.Space()
+	n := l.receive(c, dst)
+	if n > 0 {
+		c.rd.Advance(n)
+		l.execute(c)
+	}
+	return n == len(dst)
+}
+
+// receive reads from a connection's socket into dst, and returns the number of bytes. It returns 0
+// if there are none, and handles errors and the end of the input.
+func (l *loop) receive(c *Conn, dst []byte) int {
 	n, errno := sysRead(c.fd, dst)
 	switch {
 	case errno == syscall.EAGAIN:
@@ -277,18 +291,16 @@ func (l *loop) readOnce(c *Conn) (full bool) {
 	default:
 		l.in += uint64(n)
 		c.active = l.now
-		c.rd.Advance(n)
 
 		// A read that was not full has emptied the socket, so the next bytes cause a new event.
-		full = n == len(dst)
-		if !full && c.state&hungup == 0 {
+		if n < len(dst) && c.state&hungup == 0 {
 			c.state &^= readable
 		} else {
 			l.requeue(c)
 		}
-		l.execute(c)
+		return n
 	}
-	return full
+	return 0
 }
 
 // requeue implements transport.

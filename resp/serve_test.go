@@ -23,6 +23,7 @@ type testHandler struct {
 	opened    atomic.Int64
 	executed  atomic.Int64
 	previewed atomic.Int64
+	batched   atomic.Int64
 	turns     atomic.Int64
 
 	mu     sync.Mutex

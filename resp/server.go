@@ -86,12 +86,13 @@ type backend interface {
 // goroutine, but those that wait must not be called on a loop.
 type Server struct {
 	h Handler
-	// observer and previewer are h, if h implements these interfaces.
-	observer  OutputObserver
-	previewer Previewer
-	cfg       Config
-	lim       Limits
-	start     time.Time
+	// The next three are h, if h implements these interfaces.
+	observer       OutputObserver
+	previewer      Previewer
+	batchPreviewer BatchPreviewer
+	cfg            Config
+	lim            Limits
+	start          time.Time
 
 	maxClients, idle        atomic.Int64
 	alive                   atomic.Int64 // Config.KeepAlive
@@ -115,6 +116,7 @@ func NewServer(h Handler, cfg Config) (*Server, error) {
 
 	s.observer, _ = h.(OutputObserver)
 	s.previewer, _ = h.(Previewer)
+	s.batchPreviewer, _ = h.(BatchPreviewer)
 	s.lim.MaxBulk.Store(cfg.MaxBulk)
 	s.lim.QueryBuffer.Store(cfg.QueryBuffer)
 	s.maxClients.Store(int64(cfg.MaxClients))

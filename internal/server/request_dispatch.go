@@ -8,8 +8,8 @@ import (
 	"github.com/kevydb/kevy/resp"
 )
 
-// handler receives the calls of the event loops. It implements resp.Handler, resp.Previewer and
-// resp.OutputObserver.
+// handler receives the calls of the event loops. It implements resp.Handler, resp.Previewer,
+// resp.BatchPreviewer and resp.OutputObserver.
 type handler struct{ srv *Server }
 
 // Opened implements resp.Handler. It makes the session of a new connection, and refuses the
@@ -283,3 +283,6 @@ func (h handler) Preview(c *resp.Conn, requests [][][]byte) {
 		l.prefetcher.Prefetch(h.srv.eng, requests)
 	}
 }
+
+// PreviewBatch implements resp.BatchPreviewer.
+func (h handler) PreviewBatch(c *resp.Conn, requests [][][]byte) { h.Preview(c, requests) }
