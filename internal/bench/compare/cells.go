@@ -136,6 +136,7 @@ func fullCells() []cell {
 type selection struct {
 	cells                  []cell
 	events                 []event
+	growth                 []growthCell
 	memory, small, restart bool
 }
 
@@ -146,7 +147,7 @@ func choose(full bool, match string) (selection, error) {
 	if !full && match == "" {
 		return s, nil
 	}
-	s.cells, s.events = fullCells(), slices.Clone(events)
+	s.cells, s.events, s.growth = fullCells(), slices.Clone(events), slices.Clone(growthCells)
 	if match == "" {
 		return s, nil
 	}
@@ -157,6 +158,7 @@ func choose(full bool, match string) (selection, error) {
 	s.memory, s.small, s.restart = re.MatchString(cellMemory), re.MatchString(cellSmall), re.MatchString(cellRestart)
 	s.cells = slices.DeleteFunc(s.cells, func(c cell) bool { return !re.MatchString(c.String()) })
 	s.events = slices.DeleteFunc(s.events, func(e event) bool { return !re.MatchString(e.name) })
+	s.growth = slices.DeleteFunc(s.growth, func(g growthCell) bool { return !re.MatchString(g.String()) })
 	return s, nil
 }
 

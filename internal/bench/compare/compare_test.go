@@ -134,7 +134,10 @@ func TestCompareKevyWithItself(t *testing.T) {
 	if err := r.group(context.Background(), cells); err != nil {
 		t.Fatal(err)
 	}
-	if len(r.result.Rows) != 4 {
+	if err := r.growth(t.Context(), growthCell{bench.HSet, bench.HSet, 1000}); err != nil {
+		t.Fatal(err)
+	}
+	if len(r.result.Rows) != 6 {
 		t.Fatalf("%d rows", len(r.result.Rows))
 	}
 	for i, row := range r.result.Rows {

@@ -97,32 +97,35 @@ func Run(ctx context.Context, o Options, given []string) (any, error) {
 	r := &runner{o: o, peers: peers, driver: newDriver()}
 	r.result = Result{CPUs: runtime.NumCPU(), Arch: runtime.GOARCH, Rounds: o.Rounds}
 	defer o.Progress.Clear()
-	if s.memory {
-		if err := r.memory(ctx); err != nil {
-			return nil, err
-		}
-	}
-	if s.small {
-		if err := r.smallMemory(ctx); err != nil {
-			return nil, err
-		}
-	}
-	if s.restart {
-		if err := r.restart(ctx); err != nil {
-			return nil, err
-		}
-	}
-	for _, g := range s.groups() {
-		if err := r.group(ctx, g); err != nil {
-			return nil, err
-		}
-	}
-	for _, e := range s.events {
-		if err := r.event(ctx, e); err != nil {
+	for _, step := range s.steps(r) {
+		if err := step(ctx); err != nil {
 			return nil, err
 		}
 	}
 	return r.result, nil
+}
+
+// steps returns the measurements of the selection.
+func (s *selection) steps(r *runner) (steps []func(context.Context) error) {
+	if s.memory {
+		steps = append(steps, r.memory)
+	}
+	if s.small {
+		steps = append(steps, r.smallMemory)
+	}
+	if s.restart {
+		steps = append(steps, r.restart)
+	}
+	for _, g := range s.groups() {
+		steps = append(steps, func(ctx context.Context) error { return r.group(ctx, g) })
+	}
+	for _, e := range s.events {
+		steps = append(steps, func(ctx context.Context) error { return r.event(ctx, e) })
+	}
+	for _, g := range s.growth {
+		steps = append(steps, func(ctx context.Context) error { return r.growth(ctx, g) })
+	}
+	return steps
 }
 
 func (s *selection) list() List {
@@ -141,6 +144,9 @@ func (s *selection) list() List {
 	}
 	for _, e := range s.events {
 		out = append(out, e.name)
+	}
+	for _, g := range s.growth {
+		out = append(out, g.String())
 	}
 	return out
 }
