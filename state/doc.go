@@ -38,6 +38,7 @@
 // A small collection is packed into its record. A large one has trees in the arena (value.go,
 // tree.go). They have no Go pointers, so the garbage collector has nothing to look at. A tree's
 // operations are logarithmic. Freezing one is O(1), and the first write after that copies one path.
+// Trees that are ordered by hash have a quicker search (tree_hashed.go).
 //
 //	string   its bytes; bitmaps and HyperLogLogs are strings too (bits.go, hll.go)
 //	hash     a tree of fields by the hash of their names, and one by deadline (hash.go)

@@ -9,11 +9,19 @@ import (
 // nameAt returns the name of an element of a large collection, given the element's block.
 type nameAt func(a *arena.Arena, r arena.Ref) []byte
 
-// seekNamed finds the element called name in a tree keyed by the hashes of names. h is the hash of
+// named finds the element called name in a tree keyed by the hashes of names. h is the hash of
 // name. It moves the cursor before the element, or to where the element would be inserted. It
-// returns the element's block, or 0 if there is no such element.
-func (c *treeCursor) seekNamed(h uint64, name []byte, at nameAt) arena.Ref {
+// returns the element's block, or 0 if there is none. REQUIRES: c is where seekHash(h) puts it.
+func (c *treeCursor) named(h uint64, name []byte, at nameAt) arena.Ref {
 	a := c.t.a
+	switch r, _, key, ok := c.item(); {
+	case !ok || key != h:
+		return 0
+	case bytes.Equal(at(a, r), name):
+		return r
+	}
+
+	// Another name has the same hash.
 	c.seek(h, func(r arena.Ref) int { return bytes.Compare(at(a, r), name) })
 	if r, _, key, ok := c.item(); ok && key == h && bytes.Equal(at(a, r), name) {
 		return r
@@ -35,7 +43,7 @@ type lastPlace struct {
 	pos   [maxLevels]int
 }
 
-// note records the place of a cursor that seek returned for key.
+// note records the place of a cursor after seekHash(key).
 func (s *lastPlace) note(c *treeCursor, key uint64) {
 	s.root, s.key, s.depth = c.t.root, key, c.depth
 	for d := range c.depth {
@@ -56,28 +64,23 @@ func (s *lastPlace) take(c *treeCursor, key uint64) (ok bool) {
 	return ok
 }
 
-// seekNamed finds name as treeCursor.seekNamed does, and records the place for the fold. A nil s
+// seekNamed finds name as treeCursor.named does, and records the place for the fold. A nil s
 // records nothing. Planners and views call it.
 func (s *lastPlace) seekNamed(t *tree, h uint64, name []byte, at nameAt) (r arena.Ref, found bool) {
 	c := treeCursor{t: t}
-	r = c.seekNamed(h, name, at)
+	c.seekHash(h)
 	if s != nil {
 		s.note(&c, h)
 	}
+	r = c.named(h, name, at)
 	return r, r != 0
 }
 
-// seekNamed is treeCursor.seekNamed, but first tries the place that a planner recorded. Folds call
-// it.
+// seekNamed finds name as treeCursor.named does. It first tries the place that a planner recorded.
+// Folds call it.
 func (ks *Keyspace) seekNamed(c *treeCursor, h uint64, name []byte, at nameAt) arena.Ref {
-	if ks.lastPlace.take(c, h) {
-		r, _, key, ok := c.item()
-		if !ok || key != h {
-			return 0
-		}
-		if bytes.Equal(at(ks.a, r), name) {
-			return r
-		}
+	if !ks.lastPlace.take(c, h) {
+		c.seekHash(h)
 	}
-	return c.seekNamed(h, name, at)
+	return c.named(h, name, at)
 }

@@ -13,8 +13,8 @@ const (
 
 // A Lookup waits for memory twice: for the key's place in the index, then for its record. A caller
 // that knows many keys in advance prefetches all the places, then all the records, and waits hardly
-// longer than for one key. Finding an element of a large collection waits for a leaf of its tree,
-// then for the element.
+// longer than for one key. Finding an element of a large collection waits for the two lowest levels
+// of its tree, then for the element.
 
 // PrefetchIndex prefetches the place in the index of the key with hash h. REQUIRES: the shard's
 // lock.
@@ -32,16 +32,20 @@ func (ks *Keyspace) PrefetchRecord(h uint64) {
 	}
 }
 
-// Place is where an element of a large collection belongs. The zero value is no place.
-type Place struct {
-	leaf arena.Ref
-	hash uint64
+// Place is where an element of a large collection belongs. The zero value is no place. A Place is
+// valid while the shard's lock is held without a break.
+type Place struct{ path hashedPath }
+
+// PrefetchLeaf is PrefetchBranch and PrefetchBelow in one step.
+func (ks *Keyspace) PrefetchLeaf(h uint64, element []byte) Place {
+	return ks.PrefetchBelow(ks.PrefetchBranch(h, element))
 }
 
-// PrefetchLeaf looks at the value of the key with hash h and prefetches the tree's leaf where the
-// element with this name belongs. It returns the zero Place if the value has no such tree.
-// Of a packed collection it prefetches what PrefetchRecord has left. REQUIRES: the shard's lock.
-func (ks *Keyspace) PrefetchLeaf(h uint64, element []byte) (p Place) {
+// PrefetchBranch looks at the value of the key with hash h, and prefetches the node above the leaf
+// where the element with this name belongs. It returns the zero Place if the value has no such
+// tree. Of a packed collection it prefetches what PrefetchRecord has left. REQUIRES: the shard's
+// lock.
+func (ks *Keyspace) PrefetchBranch(h uint64, element []byte) (p Place) {
 	r := ks.recordOf(h)
 	if r == 0 {
 		return p
@@ -56,18 +60,46 @@ func (ks *Keyspace) PrefetchLeaf(h uint64, element []byte) (p Place) {
 	if o.names == 0 {
 		return p
 	}
-	t := tree{a: ks.a, keyed: true, root: arena.Ref(v.words(o.headWords)[o.names])}
-	p.hash = Hash(ks.seed, element)
-	p.leaf = t.prefetchLeaf(p.hash)
+	root := arena.Ref(v.words(o.headWords)[o.names])
+	if root == 0 {
+		return p
+	}
+
+	// The upper levels have few nodes, which stay in the processor's cache.
+	p.path = newHashedPath(root, Hash(ks.seed, element))
+	for above := level(ks.a.Words(root, nodeWords)); above > 1; above-- {
+		p.path.down(ks.a.Words(p.path.node, nodeWords))
+	}
+	const usual = nodeWords / innerStride * 7 / 10 // entries of a node after random inserts
+	p.path.prefetch(ks.a, usual, innerStride)
 	return p
 }
 
-// PrefetchElement prefetches the element at a place. REQUIRES: the shard's lock, held without a
-// break since PrefetchLeaf returned p.
+// PrefetchBelow prefetches the leaf below a place that PrefetchBranch has returned, and returns the
+// place in that leaf.
+func (ks *Keyspace) PrefetchBelow(p Place) Place {
+	if p.path.node == 0 {
+		return p
+	}
+	if w := ks.a.Words(p.path.node, nodeWords); level(w) > 0 {
+		elements := w[2+p.path.down(w)*innerStride]
+		p.path.prefetch(ks.a, int(elements), leafStride)
+	}
+	return p
+}
+
+// PrefetchElement prefetches the element at a place in a leaf. If the element is missing, it
+// prefetches the entries that an insert moves.
 func (ks *Keyspace) PrefetchElement(p Place) {
-	if p.leaf != 0 {
-		t := tree{a: ks.a, keyed: true}
-		t.prefetchItem(p.leaf, p.hash)
+	if p.path.node == 0 {
+		return
+	}
+	w := ks.a.Words(p.path.node, nodeWords)
+	at, end := leafStride*p.path.search(w, leafStride, leafKey), leafStride*entries(w)
+	if at < end && w[at+leafKey] == p.path.key {
+		ks.a.Prefetch(refOf(w[at+leafRef]), 0, prefetchedItem)
+	} else {
+		ks.a.Prefetch(p.path.node, 8*at, 8*(end+leafStride))
 	}
 }
 

@@ -83,39 +83,6 @@ func firstAtLeast(w []uint64, s, keyAt int, key uint64) (lo int) {
 	return lo
 }
 
-// prefetchLeaf prefetches the leaf where a key belongs, and returns it. It returns 0 if the tree is
-// empty. REQUIRES: the tree is keyed.
-func (t *tree) prefetchLeaf(key uint64) arena.Ref {
-	n := t.root
-	if n == 0 {
-		return 0
-	}
-	for w := t.words(n); level(w) > 0; w = t.words(n) {
-		n = t.childFor(w, key)
-		if level(w) == 1 {
-			t.a.Prefetch(n, 0, nodeBytes)
-			break
-		}
-	}
-	return n
-}
-
-// childFor returns the child of an inner node that has the first item with this key, if such an
-// item exists.
-func (t *tree) childFor(w []uint64, key uint64) arena.Ref {
-	s := t.stride(w)
-	return arena.Ref(w[1+s*max(firstAtLeast(w, s, innerKey, key)-1, 0)])
-}
-
-// prefetchItem prefetches the start of the first item with this key in a leaf.
-func (t *tree) prefetchItem(leaf arena.Ref, key uint64) {
-	w := t.words(leaf)
-	s := t.stride(w)
-	if i := firstAtLeast(w, s, leafKey, key); i < entries(w) && w[i*s+leafKey] == key {
-		t.a.Prefetch(refOf(w[i*s+leafRef]), 0, prefetchedItem)
-	}
-}
-
 // seek returns a cursor before the first item that is not less than the target. Such an item has a
 // greater key, or an equal key and cmp(item) >= 0. cmp compares an item with the target. It is
 // called only for items whose key equals key. REQUIRES: the tree is keyed.

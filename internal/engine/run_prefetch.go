@@ -60,8 +60,11 @@ func prefetchRecords(ks *state.Keyspace, keys []prefetchKey) {
 func prefetchElements(ks *state.Keyspace, keys []prefetchKey) {
 	for i := range keys {
 		if k := &keys[i]; k.element != nil {
-			k.place = ks.PrefetchLeaf(k.hash, k.element)
+			k.place = ks.PrefetchBranch(k.hash, k.element)
 		}
+	}
+	for i := range keys {
+		keys[i].place = ks.PrefetchBelow(keys[i].place)
 	}
 	for i := range keys {
 		ks.PrefetchElement(keys[i].place)

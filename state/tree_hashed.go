@@ -1,0 +1,82 @@
+package state
+
+import (
+	"math"
+
+	"github.com/kevydb/kevy/internal/arena"
+)
+
+// Hashes are spread evenly. So in a tree keyed by hashes, a key's place in a node follows nearly
+// from the range of keys that the node covers. A search that begins there reads about three of the
+// node's sixteen cache lines. Uneven keys cost at most one step for each entry of the node.
+
+// Words of an entry in a keyed tree.
+const leafStride, innerStride = 2, 4
+
+// hashedPath is a search for a key, on its way from the root to a leaf.
+type hashedPath struct {
+	node   arena.Ref
+	key    uint64
+	lo, hi uint64 // the keys that node covers, both included
+}
+
+func newHashedPath(root arena.Ref, key uint64) hashedPath {
+	return hashedPath{node: root, key: key, hi: math.MaxUint64}
+}
+
+// guess returns where the key probably is among n entries of the node: from 0 to n.
+func (p *hashedPath) guess(n int) int {
+	const drop = 11 // the other bits fit a float64
+	return int(float64(int64((p.key-p.lo)>>drop)) / float64(int64((p.hi-p.lo)>>drop)+1) * float64(n))
+}
+
+// search does what firstAtLeast does. w are the words of the node.
+func (p *hashedPath) search(w []uint64, s, keyAt int) int {
+	n, key := entries(w), p.key
+	i := p.guess(n)
+	for i > 0 && w[(i-1)*s+keyAt] >= key {
+		i--
+	}
+	for i < n && w[i*s+keyAt] < key {
+		i++
+	}
+	return i
+}
+
+// down continues in the last child that begins before the key, and returns that child's entry. w
+// are the words of an inner node.
+func (p *hashedPath) down(w []uint64) int {
+	i := max(p.search(w, innerStride, innerKey)-1, 0)
+	if i > 0 {
+		p.lo = w[i*innerStride+innerKey]
+	}
+	if i+1 < entries(w) {
+		p.hi = w[(i+1)*innerStride+innerKey]
+	}
+	p.node = arena.Ref(w[1+i*innerStride])
+	return i
+}
+
+// prefetch prefetches what search will read, if the node has n entries of s words.
+func (p *hashedPath) prefetch(a *arena.Arena, n, s int) {
+	const around = 96 // bytes
+	at := 8 * s * p.guess(n)
+	a.Prefetch(p.node, 0, 1)
+	a.Prefetch(p.node, max(at-around, 0), at+around+1)
+}
+
+// seekHash moves the cursor before the first item whose key is at least key. REQUIRES: the tree is
+// keyed.
+func (c *treeCursor) seekHash(key uint64) {
+	c.depth = 0
+	for p := newHashedPath(c.t.root, key); p.node != 0; {
+		w, d := c.t.words(p.node), c.depth
+		c.node[d] = p.node
+		c.depth++
+		if level(w) == 0 {
+			c.pos[d] = p.search(w, leafStride, leafKey)
+			return
+		}
+		c.pos[d] = p.down(w)
+	}
+}
