@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
@@ -157,16 +156,18 @@ func (p *docPage) walk(name string) {
 	if err != nil {
 		p.t.Fatal(err)
 	}
+
+	// All ports are replaced in one pass, because a free port may be 36379.
+	ports := []string{"6379", fmt.Sprint(p.port)}
 	for _, other := range []string{"6380", "6381", "6390"} { // ports that the page gives
 		port, err := proc.FreePort()
 		if err != nil {
 			p.t.Fatal(err)
 		}
-		text = bytes.ReplaceAll(text, []byte(other), fmt.Append(nil, port))
+		ports = append(ports, other, fmt.Sprint(port))
 	}
-	text = bytes.ReplaceAll(text, []byte("6379"), fmt.Append(nil, p.port))
 
-	steps := steps(string(text))
+	steps := steps(strings.NewReplacer(ports...).Replace(string(text)))
 	script := jobsEnd
 	for i, s := range steps {
 		script += fmt.Sprintf("exec >%s/step-%d\n%s", p.bin, i, p.awaited(strings.ReplaceAll(s.commands, "10:42", "$moment")))

@@ -77,14 +77,26 @@ func (l *logBuffer) String() string {
 	return string(l.b)
 }
 
-// FreePort returns a port that nobody listened on a moment ago.
+// FreePort returns a port that nobody listens on. It leaves a closed connection on the port, in the
+// state TIME_WAIT. So for a minute the system gives the port only to a server that asks for it.
 func FreePort() (int, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return 0, err
 	}
-	port := l.Addr().(*net.TCPAddr).Port
-	return port, l.Close()
+	defer l.Close()
+	client, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		return 0, err
+	}
+	defer client.Close()
+
+	// The side that closes first keeps the port.
+	accepted, err := l.Accept()
+	if err != nil {
+		return 0, err
+	}
+	return l.Addr().(*net.TCPAddr).Port, accepted.Close()
 }
 
 // StartKevy starts kevy on dir with the given further flags and waits until it answers.
