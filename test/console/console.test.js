@@ -138,6 +138,10 @@ test('drag over a FLUSHALL, and bring the keys back', async () => {
   const restore = page.getByRole('dialog', { name: 'Restore the state before the FLUSHALL' });
   await restore.getByText('comes back').first().waitFor();
   await picture('restore');
+  await restore.getByRole('checkbox').uncheck();
+  await restore.getByText('1 to overwrite, 29 to bring back.').waitFor();
+  assert.match(await restore.locator('tbody tr').first().innerText(), /^user:1\s+changes/);
+  await restore.getByRole('checkbox').check();
   await restore.getByRole('button', { name: 'Restore 29 keys' }).click();
   await page.getByRole('status').getByText('29 keys restored.').waitFor();
   assert.match(await send(['MGET', 'user:0', 'user:1', 'user:29']), /name 0\r\n\$5\r\nnewer\r\n\$7\r\nname 29/);
@@ -164,7 +168,7 @@ test('compare and follow the keys with a beginning, with the keyboard', async ()
   await page.locator('#live-prefix').fill('deploy:');
   await page.keyboard.press('Enter');
   await page.locator('#feed').getByText('SET deploy:1 new').waitFor();
-  await send(['SET', 'other', '1'], ['DEL', 'deploy:2']);
+  await send(['SET', 'other:1', '1'], ['SET', 'other:2', '1'], ['DEL', 'deploy:2']);
   await page.locator('#feed').getByText('DEL deploy:2').waitFor();
   assert.equal(await page.locator('#feed').getByText('other').count(), 0);
   await page.locator('#live-prefix').fill('');
@@ -172,6 +176,9 @@ test('compare and follow the keys with a beginning, with the keyboard', async ()
 
   const now = new Date(Date.now() - new Date().getTimezoneOffset() * 60000).toISOString().slice(0, -1);
   await page.locator('#to').fill(now.replace(/\.?0+$/, '')); // the field wants no zeros at the end
+  await page.getByRole('button', { name: 'Compare', exact: true }).click();
+  await page.getByRole('button', { name: 'other: (2)' }).click();
+  await page.getByRole('heading', { name: '2 keys differ' }).waitFor();
   await page.locator('#compare-prefix').fill('deploy:');
   await page.keyboard.press('Enter');
   await page.getByRole('heading', { name: '1 key differs' }).waitFor();

@@ -1,13 +1,20 @@
 // Two moments compared, and keys put back.
 import { bytes, cut, fields, run } from './api.js';
-import { $, clock, count, el, local, show } from './text.js';
+import { $, amount, clock, count, el, local, show } from './text.js';
 import * as timeline from './timeline.js';
 import { openKey } from './keys.js';
 
 let chosen = null; // the moments that are compared
 let done = () => {};
 
-const limits = { longest: 2000, most: 200 };
+const limits = { longest: 2000, most: 2000 }; // so many changes are counted
+const mostRows = 200; // so many are shown
+
+// The words for the kinds of changes, between two moments and in a restore. A restore lists the keys
+// that lose a value first.
+const happened = { removed: 'deleted', changed: 'changed', deadline: 'other deadline', added: 'added' };
+const planned = { removed: 'is deleted', changed: 'changes', deadline: 'other deadline', added: 'comes back' };
+const plannedSums = { removed: 'to delete', changed: 'to overwrite', deadline: 'to get another deadline', added: 'to bring back' };
 
 // choose compares two moments.
 export function choose(moments) {
@@ -45,11 +52,40 @@ async function compare() {
         type: 'button', className: 'main',
         onclick: () => restore({ point: start, prefix, label, missing: chosen.flush }),
       }, `Restore ${label}…`)),
-    table(list, ['before', 'after'], { added: 'added', removed: 'deleted', changed: 'changed', deadline: 'other deadline' }),
-    rest(more));
+    sums(list, more, { ...happened, deadline: 'with another deadline' }),
+    prefixes(list, prefix),
+    table(list, ['before', 'after'], happened),
+    rest(list, more));
 }
 
-const rest = (more) => el('p', { className: 'small' }, more ? `${count(more, 'more key')} not shown.` : '');
+const kindOf = (entry) => fields(entry).get('change');
+
+// sums says how many changes there are of each kind.
+function sums(list, more, words) {
+  const parts = Object.entries(words)
+    .map(([kind, word]) => [list.filter((entry) => kindOf(entry) === kind).length, word])
+    .filter(([n]) => n).map(([n, word]) => `${amount(n)} ${word}`);
+  return el('p', {}, `${more ? `Of the first ${amount(list.length)} keys: ` : ''}${parts.join(', ')}.`);
+}
+
+// prefixes offers the most frequent beginnings of the changed keys, up to the next colon.
+function prefixes(list, prefix) {
+  const found = new Map();
+  for (const entry of list) {
+    const key = fields(entry).get('key');
+    const next = typeof key === 'string' && key.slice(bytes(prefix).length).match(/^[\w.-]{1,40}:/);
+    if (next) found.set(prefix + next[0], (found.get(prefix + next[0]) ?? 0) + 1);
+  }
+  const often = [...found].filter(([, n]) => n > 1 && n < list.length).sort((a, b) => b[1] - a[1]).slice(0, 8);
+  const narrow = (p) => { $('compare-prefix').value = p; compare(); };
+  return el('p', { className: 'prefixes small', hidden: !often.length }, 'Only the keys that begin with',
+    ...often.map(([p, n]) => el('button', { type: 'button', className: 'link', onclick: () => narrow(p) }, `${p} (${amount(n)})`)));
+}
+
+function rest(list, more) {
+  const n = more + Math.max(0, list.length - mostRows);
+  return el('p', { className: 'small' }, n ? `${count(n, 'more key')} not shown.` : '');
+}
 
 // table shows the changes of a reply.
 function table(list, [old, next], words) {
@@ -58,7 +94,7 @@ function table(list, [old, next], words) {
     td.dataset.name = name;
     return td;
   };
-  const rows = list.map((entry) => {
+  const rows = list.slice(0, mostRows).map((entry) => {
     const c = fields(entry);
     const kind = c.get('change');
     return el('tr', {},
@@ -79,7 +115,7 @@ export async function restore(want) {
   wanted = want;
   $('restore-title').textContent = `Restore ${want.label}`;
   if (want.key !== undefined) $('restore-what').textContent = `For the key ${show(want.key, 80)}.`;
-  else $('restore-what').textContent = want.prefix ? `For the keys that begin with ${show(bytes(want.prefix), 60)}.` : 'For all keys.';
+  else $('restore-what').textContent = want.prefix ? `For the keys that begin with “${show(bytes(want.prefix), 60)}”.` : 'For all keys.';
   $('missing-label').hidden = want.key !== undefined;
   $('missing').checked = Boolean(want.missing);
   if (!$('restore').open) $('restore').showModal();
@@ -97,6 +133,9 @@ async function preview() {
   const button = $('restore-do');
   button.disabled = true;
   button.textContent = 'Restore';
+  $('restore-note').textContent = $('missing').checked
+    ? 'A key that was deleted and then written again keeps its new value. Clear the box to see such keys.'
+    : 'The restore undoes the later writes of all clients, up to now.';
   $('preview').replaceChildren(el('p', {}, 'Looking what would change…'));
   try {
     const [list, more] = cut(await run([...command(), 'DRYRUN'], limits));
@@ -105,9 +144,9 @@ async function preview() {
       $('preview').replaceChildren(el('p', {}, 'Nothing would change.'));
       return;
     }
-    $('preview').replaceChildren(
-      table(list, ['now', 'restored'], { added: 'comes back', removed: 'is deleted', changed: 'changes', deadline: 'other deadline' }),
-      rest(more));
+    const order = Object.keys(planned);
+    list.sort((a, b) => order.indexOf(kindOf(a)) - order.indexOf(kindOf(b)));
+    $('preview').replaceChildren(sums(list, more, plannedSums), table(list, ['now', 'restored'], planned), rest(list, more));
     button.disabled = false;
     button.textContent = `Restore ${count(list.length + more, 'key')}`;
   } catch (err) {

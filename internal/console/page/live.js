@@ -49,7 +49,7 @@ function row({ argv, meta }) {
     el('time', {}, clock(meta.get('time'))),
     keyless.has(argv[0]) || argv.length < 2 ? el('span', { className: 'effect' }, text)
       : el('button', { type: 'button', className: 'effect', title: 'Show the history of the key', onclick: () => openKey(argv[1]) }, text),
-    el('span', { className: 'small' }, cause === 'client' ? '' : cause));
+    el('span', { className: 'small' }, { client: '', restore: 'restored' }[cause] ?? cause));
 }
 
 async function follow() {
