@@ -20,8 +20,8 @@ var (
 )
 
 // ResyncError says that changes can no longer be read from a cursor. Either the cursor's generation
-// is over (after a FLUSHALL, a crash or a restore), or the changes after the cursor have left the
-// feed's window.
+// is over (after a FLUSHALL, a crash or RestorePoint), or the changes after the cursor have left
+// the feed's window.
 //
 // A consumer that gets this error must read the keys again. Then it continues from Generation and
 // Tail. Servers reply FEEDRESYNC in this case.
@@ -92,8 +92,9 @@ func (s *Store) Shard(n int) Shard {
 // AllDBs returns the shard's change feed of all databases. Change.DB says to which one a change
 // belongs. Without AllDBs the feed has the changes of database 0. The cursors are the same.
 //
-// A change FLUSHDB or SWAPDB concerns only the keys of this shard. Without AllDBs a SWAPDB of
-// database 0 is a *ResyncError, because no changes lead from the old keys to the new ones.
+// A FLUSHDB or SWAPDB in the feed concerns only the keys of this shard. Without AllDBs, a read that
+// reaches a SWAPDB of database 0 fails with a *ResyncError. The reason is that the feed of database
+// 0 never had the keys that were swapped in.
 func (d Shard) AllDBs() Shard {
 	d.all = true
 	return d

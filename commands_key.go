@@ -126,7 +126,7 @@ func (c Commands) RandomKey() (key string, ok bool, err error) { return c.text("
 // DBSize returns the number of keys.
 func (c Commands) DBSize() (int64, error) { return c.integer("DBSIZE") }
 
-// FlushAll deletes all keys and begins a new generation of the change feed.
+// FlushAll deletes the keys of all databases and begins a new generation of the change feed.
 func (c Commands) FlushAll() error { return c.done("FLUSHALL") }
 
 // PrefixInfo is the result of InfoPrefix.

@@ -35,8 +35,8 @@ const (
 // LMove takes the element at one end of the list src, inserts it at an end of dst and returns it.
 // ok is false if src is empty.
 //
-// A worker that moves a job to a list of its own, and removes it there when the job is done, loses
-// no job when it stops.
+// LMove makes a reliable queue: a worker moves a job to a list of its own, and removes the job when
+// the work is done. If the worker crashes, the job is still in the worker's list.
 func (c Commands) LMove(src, dst string, from, to End) (element []byte, ok bool, err error) {
 	return c.value("LMOVE", src, dst, string(from), string(to))
 }
@@ -81,8 +81,9 @@ func (c Commands) LInsertAfter(key string, pivot, element []byte) (int64, error)
 	return c.integer("LINSERT", key, "AFTER", pivot, element)
 }
 
-// LRem removes elements that are equal to the given one, and returns how many it removed. It
-// removes up to n from the head on, with a negative n up to -n from the tail on, and with 0 all.
+// LRem removes elements that are equal to the given one, and returns how many it removed. A
+// positive n removes the first n such elements. A negative n removes the last -n. An n of 0 removes
+// all.
 func (c Commands) LRem(key string, n int64, element []byte) (int64, error) {
 	return c.integer("LREM", key, n, element)
 }

@@ -119,9 +119,9 @@ func (c Commands) XPending(key, group string, count int64) ([]Pending, error) {
 	return out, err
 }
 
-// XAutoClaim gives a consumer up to count entries that have been pending for another one for at
-// least idle, because that one may be gone. It looks at entries from the ID start on. next is the
-// start for the next call, or "0-0" at the end.
+// XAutoClaim transfers up to count pending entries to a consumer. It takes only entries that have
+// been pending for at least idle. Use XAutoClaim to take over from a consumer that has crashed. It
+// looks at entries from the ID start on. next is the start for the next call, or "0-0" at the end.
 func (c Commands) XAutoClaim(
 	key, group, consumer string, idle time.Duration, start string, count int64,
 ) (claimed []Entry, next string, err error) {

@@ -30,7 +30,7 @@ func (c Commands) SetEx(key string, value []byte, ttl time.Duration) error {
 }
 
 // SetNX stores a value only if the key does not exist. stored reports whether the value was stored.
-// With a deadline use SetWith.
+// To set a deadline too, use SetWith.
 func (c Commands) SetNX(key string, value []byte) (stored bool, err error) {
 	return c.yes("SETNX", key, value)
 }
@@ -45,7 +45,7 @@ type SetOptions struct {
 
 // SetWith stores a value as the options say. stored reports whether the value was stored.
 //
-// A lock that ends by itself is a key that is stored with the options TTL and IfMissing.
+// To take a lock that expires, store a key with the options TTL and IfMissing.
 func (c Commands) SetWith(key string, value []byte, o SetOptions) (stored bool, err error) {
 	if o.TTL != 0 && o.KeepTTL || o.IfMissing && o.IfExists {
 		return false, errors.New("kevy: SetOptions: TTL excludes KeepTTL, and IfMissing excludes IfExists")

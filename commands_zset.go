@@ -21,13 +21,14 @@ func (c Commands) ZAddNX(key string, members ...Scored) (int64, error) {
 	return count(c, scores(members), "ZADD", key, "NX")
 }
 
-// ZAddGT does what ZAdd does, but leaves a member alone that has a greater score already: the best
-// score counts. It returns how many members are new or have another score.
+// ZAddGT adds members to a sorted set or raises their scores. It never lowers a score. It returns
+// how many members are new or have another score.
 func (c Commands) ZAddGT(key string, members ...Scored) (int64, error) {
 	return count(c, scores(members), "ZADD", key, "GT", "CH")
 }
 
-// ZAddLT does what ZAddGT does, but the lowest score counts.
+// ZAddLT adds members to a sorted set or lowers their scores. It never raises a score. It returns
+// how many members are new or have another score.
 func (c Commands) ZAddLT(key string, members ...Scored) (int64, error) {
 	return count(c, scores(members), "ZADD", key, "LT", "CH")
 }

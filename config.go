@@ -15,7 +15,7 @@ import (
 	"github.com/kevydb/kevy/log"
 )
 
-// Limits of the feed window in bytes.
+// The default and the largest value of Config.FeedWindow, in bytes.
 const (
 	DefaultFeedWindow = 64 << 20
 	MaxFeedWindow     = 1 << 30
@@ -41,15 +41,15 @@ type Config struct {
 	// Fsync says when a write is made durable: log.Always before it returns, log.EverySec (the
 	// default) once a second, log.No when the operating system decides.
 	Fsync log.Policy
-	// SnapshotGrowth says when a snapshot is taken automatically: when the log since the last
-	// snapshot is as large as this percentage of the snapshot, and both together exceed 64 MiB. 0
-	// means 100. A negative value turns automatic snapshots off, and the log grows until Snapshot
-	// is called.
+	// SnapshotGrowth says when a snapshot is taken automatically. It is a percentage of the last
+	// snapshot's size, and 0 means 100. The log since that snapshot must have reached this size.
+	// Log and snapshot together must also exceed 64 MiB. A negative value turns automatic snapshots
+	// off, and the log grows until Snapshot is called.
 	SnapshotGrowth int
 	// SnapshotKeep is how many snapshots to keep, including the newest. 0 means 2.
 	SnapshotKeep int
-	// History is how long past states are kept for RestorePoint and the kevy command, beyond what
-	// snapshots need. 0 keeps none.
+	// History is how long earlier states are kept for At, Versions, PutBack, RestorePoint and the
+	// kevy command. With 0, the store keeps only the log that its snapshots and its feed need.
 	History time.Duration
 	// HistoryBytes is the most disk space that History may take. When it is used up, the oldest
 	// states go first. 0 means a fifth of the disk, at most 10 GiB.

@@ -7,8 +7,8 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 )
 
-// DB is one of the databases of a Store, numbered from 0. The keys of each are apart from those of
-// the others. A DB has the operations of the Store, whose own are those of database 0.
+// DB is one of the databases of a Store, numbered from 0. Each database has its own keys. A DB has
+// the same reads and writes as a Store. The methods of the Store itself use database 0.
 type DB struct {
 	Commands // reads and writes, each on its own
 	Blocking // operations that wait

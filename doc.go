@@ -5,14 +5,15 @@
 //	err = store.Set("user:1", []byte("Ada"))
 //	name, ok, err := store.Get("user:1")
 //
-// A [Store] has the operations of [Commands], each on its own, and those of [Blocking], which wait
-// until there is something to return. [Store.Update] runs several operations as one transaction.
-// [Store.View] reads several keys at one moment.
+// A [Store] has the methods of [Commands]. Each call is an operation of its own. A Store also has
+// the methods of [Blocking], which wait until there is something to return. [Store.Update] runs
+// several operations as one transaction. [Store.View] reads several keys at one moment.
 //
 // # Changes
 //
 // A program can read the log back as a change feed. Its position in the feed is a cursor, which
-// stays valid when the store is closed and opened again.
+// stays valid when the store is closed and opened again. After a crash or a FlushAll, an old cursor
+// gives a *ResyncError.
 //
 //	store, err := kevy.Open(kevy.DefaultConfig().WithDir("./data").WithFeed(0))
 //	cur, err := store.ChangesTail()
@@ -24,6 +25,13 @@
 //	cur = batch.Next
 //
 // [Store.Follow] waits for new changes. The package mirror keeps a table or an index in step.
+//
+// # Earlier states
+//
+// [Store.At] reads keys as they were at a [Point]. [Store.Versions] lists the changes of a key.
+// [Store.PutBack] restores keys in the open store. [RestorePoint] makes a new directory with an
+// earlier state. Config.History says how long earlier states are kept. Without this setting,
+// earlier states are lost as new snapshots replace old ones.
 //
 // # Servers
 //

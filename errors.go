@@ -43,8 +43,8 @@ const (
 	// ErrWrongType is returned by a command for another type than the key has, such as LPush for a
 	// hash.
 	ErrWrongType = Error("WRONGTYPE")
-	// ErrOutOfMemory is returned for a write if the system has no memory for it. Nothing has
-	// changed.
+	// ErrOutOfMemory is returned for a write if the system has no memory left, or if
+	// Config.MaxMemory is reached and no key can be evicted. Nothing has changed.
 	ErrOutOfMemory = Error("OOM")
 	// ErrDiskFull is returned for a write if there is no space for it on the disk. Nothing has
 	// changed, and writes work again soon after there is space. Open and Snapshot return it too.
@@ -70,8 +70,8 @@ var (
 	// ErrDamaged is returned by Open if the data can't be read. The text says where the damage is
 	// and which command helps. Open has changed nothing.
 	ErrDamaged = errors.New("kevy: the data is damaged")
-	// ErrNoPoint is returned by RestorePoint for a state that the directory does not have, or no
-	// longer.
+	// ErrNoPoint is returned by RestorePoint for a state that the directory never had or no longer
+	// keeps.
 	ErrNoPoint = history.ErrNoPoint
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/kevydb/kevy/resp"
 )
 
-// At returns the commands that read single keys, for the state at a point:
+// At returns Commands that read keys as they were at a point:
 //
 //	price, ok, err := store.At(kevy.Point{Time: yesterday}).Get("price:7")
 //
@@ -51,7 +51,7 @@ func (s *Store) past() *past.Past { return &past.Past{Engine: s.e} }
 
 // Version is a change of a key.
 type Version struct {
-	Cursor log.Cursor // where the change is. At(Point{Cursors: ...}) with it shows the state before
+	Cursor log.Cursor // position of the change; as a Point it names the key's state before the change
 	Time   time.Time
 	Cause  string   // client, expired, evicted, script or restore
 	Argv   [][]byte // the change as a command of Redis
@@ -59,8 +59,9 @@ type Version struct {
 	User, Client string
 }
 
-// Versions returns the newest changes of a key, newest first: at most count, and fewer if they are
-// large. before continues from the last cursor of an earlier call. The zero cursor stands for now.
+// Versions returns up to count changes of a key, newest first. It returns fewer if the changes are
+// large. Pass the zero cursor as before to begin with the newest change. To get older changes, pass
+// the Cursor of the last Version that an earlier call has returned.
 func (s *Store) Versions(key string, before log.Cursor, count int) ([]Version, error) {
 	return s.DB(0).Versions(key, before, count)
 }
@@ -86,8 +87,8 @@ func (d DB) Versions(key string, before log.Cursor, count int) ([]Version, error
 	return list, nil
 }
 
-// PutBack makes keys what they were at a point, as one transaction, and returns how many it has
-// changed. A key that was not there is deleted.
+// PutBack restores keys to their state at a point, in one transaction. A key that did not exist at
+// the point is deleted. PutBack returns how many keys it has changed.
 func (s *Store) PutBack(p Point, keys ...string) (changed int, err error) {
 	return s.DB(0).PutBack(p, keys...)
 }

@@ -14,7 +14,7 @@ import (
 type Point struct {
 	// Cursors has the cursor of each shard: the first change that is not part of the state.
 	Cursors []log.Cursor
-	// Time is the time of the last changes that are part of the state.
+	// Time selects the state with all changes up to and including this millisecond.
 	Time time.Time
 }
 
@@ -31,7 +31,8 @@ func (p Point) named() (history.Point, error) {
 	return history.Latest(), nil
 }
 
-// Point returns the present state, for RestorePoint.
+// Point returns a Point that names the present state. Pass the Point later to At, PutBack or
+// RestorePoint.
 func (s *Store) Point() (Point, error) {
 	if err := s.begin(); err != nil {
 		return Point{}, err
@@ -47,12 +48,12 @@ func (s *Store) Point() (Point, error) {
 	return Point{Cursors: v.Cursors()}, nil
 }
 
-// RestorePoint creates the data directory to with the state that the store in from had at a point.
-// A store keeps the newest states that its snapshots and its feed need. Config.History keeps older
-// ones.
+// RestorePoint creates a new data directory with an earlier state of a store. The argument "from"
+// is the directory of the store, and "to" is the new directory. Config.History says how long
+// earlier states are kept.
 //
-// RestorePoint only reads from, which may be open in a running process. The directory to must be
-// empty or not exist. The restored store begins a new generation.
+// RestorePoint does not change the store's directory, which may be open in a running process. The
+// new directory must be empty or not exist. The restored store begins a new generation.
 func RestorePoint(from, to string, at Point) error {
 	point, err := at.named()
 	if err != nil {

@@ -51,8 +51,8 @@ type run struct {
 	stopped chan struct{} // closed when a stop begins
 }
 
-// Start starts a server, which stops when the test ends. flags are those of the command kevy, such
-// as "--requirepass", "secret". Those for ports and for the data directory have no effect.
+// Start starts a server, which stops when the test ends. The flags are those of the kevy command,
+// such as "--requirepass", "secret". Flags for ports and for the data directory have no effect.
 //
 // The server has one shard, unless there is a flag --shards. Its warnings go to the test's log.
 func Start(t testing.TB, flags ...string) *Server {

@@ -6,7 +6,7 @@ import (
 )
 
 // Base returns the first offset of the current generation that the feed serves. That is where the
-// window begins (see window), or the oldest frame on disk if that is newer.
+// feed window begins (see Options.Window), or the oldest frame on disk if that is newer.
 func (l *Log) Base() uint64 {
 	if l.serveAll {
 		return l.oldestOfCurrent()

@@ -8,8 +8,8 @@ import (
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
-// Sync makes everything durable that was appended when it was called. As long as the cause of a
-// refusal may pass, the error matches ErrDiskFull. After a failure it is the sticky error.
+// Sync makes everything durable that was appended when it was called. After a temporary failure the
+// error matches ErrDiskFull. After a permanent failure Sync returns the sticky error.
 func (l *Log) Sync() error {
 	g := l.gen.Load()
 	target := g.appended.Load()

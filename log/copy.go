@@ -75,16 +75,14 @@ func (c *Copy) ReadAt(p []byte, off int64) (n int, err error) {
 	return n + m, err
 }
 
-// End checks the frames from the cursor from, at raw position pos, up to but not including the one
-// with offset to. It returns the position of that one. Anything that is not what was written is a
-// *CorruptError.
+// End does what Check does, but returns no checksum.
 func (c *Copy) End(from Cursor, pos int64, to uint64) (end int64, err error) {
 	end, _, err = c.Check(from, pos, to)
 	return end, err
 }
 
-// Sealed returns the bytes of the sealed file and their number. It returns nil if the segment was
-// not sealed when it was opened.
+// Sealed returns the content and the size of the sealed file. It returns nil if the segment was not
+// sealed when it was opened.
 func (c *Copy) Sealed() (io.ReaderAt, int64) {
 	if c.h.view == nil {
 		return nil, 0

@@ -42,7 +42,7 @@ type Cause uint32
 // The causes of generations.
 const (
 	CauseCreate    Cause = 1 // the directory was created
-	CauseFlush     Cause = 2 // FLUSHALL or FLUSHDB
+	CauseFlush     Cause = 2 // FLUSHALL, or FLUSHDB when no other database has keys
 	CauseCrash     Cause = 3 // the store was not closed cleanly
 	CauseRestore   Cause = 4 // restored from a snapshot
 	CausePromotion Cause = 5 // a replica became the primary

@@ -30,9 +30,9 @@
 //	l.Flush()                                       // everysec, no: then reply
 //	l.OnDurable(next, reply); l.SyncThrough(next)   // always
 //
-// A new generation begins after a crash, with FLUSHALL, and whenever else the disk may differ from
-// what was acknowledged. The new generation is the child of the one before. Its Lineage says at
-// which offset it forks off the parent, so a reader can continue in the child.
+// A new generation begins with a FLUSHALL, after a crash, when a directory is restored, and when a
+// replica is promoted (see Cause). The new generation is the child of the one before. Its Lineage
+// says at which offset it forks off the parent, so a reader can continue in the child.
 //
 // # Invariants
 //
@@ -45,11 +45,13 @@
 //	L3  Nothing is visible before the policy allows it: durable under always, written otherwise.
 //	    A cap (SetCap) also hides a group over several shards until it is equally safe on all of
 //	    them. Watermarks never fall within a generation.
-//	L4  After a write or fsync that failed for good the log takes no more frames: Err is sticky. A
-//	    full disk, and other causes that pass, are no such failure. Appended frames then wait in the
-//	    buffer, Reserve refuses new ones, and both continue when the cause is gone. An fsync is never
-//	    simply repeated: the frames it was to cover are written again first (resync.go).
+//	L4  After a permanent failure of a write or fsync, the log takes no more frames. Err returns
+//	    that error from then on: the error is "sticky". A temporary failure, such as a full disk, is
+//	    not sticky. Until it ends, appended frames wait in the buffer and Reserve refuses new ones.
+//	    A failed fsync is never simply repeated: its frames are written again first (resync.go).
 //	L5  An unknown format version is ErrVersion, never ErrCorrupt.
+//	L6  A sealed segment has the same frames as the raw segment that it replaces.
+//	L7  Only the oldest segments are dropped, and only if nobody needs them (see Retention).
 //
 // # Data directory
 //
@@ -111,29 +113,32 @@
 //
 // # Refusals and failures
 //
-// Disk space is reserved ahead of the tail. If that fails for a cause that can pass (no space,
-// quota, file descriptors or memory), Reserve refuses before anything is appended, and tries again
-// later. Stats.Refusing has the cause meanwhile. Any other error is final (L4). A write that failed
-// for such a cause is repeated at the same place. An fsync is not: see resync.go.
+// Disk space is reserved ahead of the tail. A lack of space, quota, file descriptors or memory is a
+// temporary failure. Reserve then refuses before anything is appended, and the log tries again
+// later. Stats.Refusing has the cause meanwhile. After a temporary failure, a write is repeated at
+// the same place. An fsync is not simply repeated: see resync.go. Any other failure is permanent
+// (L4).
 //
 // A lack of file descriptors must not refuse writes. So the directories of the log stay open
-// (vfs.KeepDir), a segment that cannot end for now grows on, and a new generation has all of its
-// files open before anything is appended.
+// (vfs.KeepDir). The newest segment keeps growing while the next one can't be created. A new
+// generation has all of its files open before anything is appended.
 //
 // # Sealed segments
 //
-// Segments are sealed only some time after they have ended (Options.SealAfter), because a snapshot
-// may drop them before, and their compression would be wasted. A full disk postpones sealing. Any
-// other error is counted, and sealing is tried again. Damage fails the read that meets it, never a
-// write or a snapshot, and stays visible in Stats.
+// A segment has ended when the next segment has begun. Sealing replaces an ended segment by a
+// compressed file with the same frames. Sealing waits for Options.SealAfter, because a snapshot may
+// make the segment unneeded meanwhile. A full disk postpones sealing. Any other error is counted,
+// and sealing is tried again. Damage fails the read that meets it, never a write or a snapshot, and
+// stays visible in Stats.
 //
-// The frames of a chunk are sorted by key, so the frames of any prefix are in one or two blocks of
-// each chunk. No list of prefixes has to be chosen for an index, and nothing per key has to be
-// bounded. An index over blocks in the order of the log would not help: if one frame in 1,000 is
-// wanted and they are spread evenly, every block of 64 KiB has one, and smaller blocks neither
-// compress well nor decode fast. Sorted neighbours also compress better. The price is that reading
-// one frame by its offset decodes its whole chunk. So the chunks that were decoded last are cached,
-// and a consumer that reads a little at a time decodes each chunk once.
+// A sealed segment consists of chunks. A chunk is a run of consecutive frames, sorted by key and
+// stored in compressed blocks. So the frames of any prefix lie in neighbouring blocks of each
+// chunk, and no index has to be configured. An index over blocks in the order of the log would not
+// help: if one frame in 1,000 is wanted and they are spread evenly, every block of 64 KiB has one,
+// and smaller blocks neither compress well nor decode fast. Sorted neighbours also compress better.
+// The price is that reading one frame by its offset decodes its whole chunk. So the chunks that
+// were decoded last are cached, and a consumer that reads a little at a time decodes each chunk
+// once.
 //
 // A reader with prefixes decodes only the blocks that may have wanted frames, and checks the
 // checksums of those frames. If it also wants to know about groups (ReaderOptions.Groups), it reads
@@ -167,6 +172,7 @@
 //	reader.go, change.go                the one reader, and a frame as programs get it
 //	block.go, sealed.go, sealer.go      sealed segments: the format and its encoder
 //	unseal.go, filter.go                reading sealed segments, in order and by key prefix
+//	neartime.go                         finding the frames of a time in a segment
 //	keyindex.go                         filters in memory that say where a key's frames may be
 //	seal.go                             replacing ended segments by sealed ones
 //	plan.go, retention.go, space.go     which segments are kept, and removing the others

@@ -122,8 +122,8 @@ func (e *Encoder) End() (next uint64) {
 	return e.next
 }
 
-// Sealed returns how many bytes of Buf are final. While a group is open its newest frame is not
-// final.
+// Sealed returns how many bytes of Buf are final. The name has nothing to do with sealed segments.
+// While a group is open its newest frame is not final.
 func (e *Encoder) Sealed() int {
 	if e.open && e.frames > 0 {
 		return e.last

@@ -16,7 +16,7 @@ var (
 	// ErrVersion: the data has a format version that this program does not know.
 	ErrVersion = errors.New("log: unknown format version")
 	// ErrDiskFull: there is no space for more frames. The error is not sticky: the log takes frames
-	// again when there is space. It wraps ENOSPC. Other conditions that pass match ErrDiskFull too:
+	// again when there is space. It wraps ENOSPC. Other temporary failures match ErrDiskFull too:
 	// see WaitError.
 	ErrDiskFull error = diskFullError{}
 	// ErrAhead: the cursor is beyond the tail of its generation.
@@ -59,7 +59,7 @@ func passes(err error) bool {
 }
 
 // WaitError says that the log refuses a step for now, and why. It matches ErrDiskFull whatever the
-// cause is, so that callers can tell a refusal that passes from a failure that lasts.
+// cause is, so that callers can tell a temporary failure from a permanent one.
 type WaitError struct{ Err error }
 
 // Error describes the error.

@@ -24,7 +24,8 @@ func (d *Dir) Follower() bool {
 	return d.man.Follower
 }
 
-// Follow records that the directory is a follower from now on.
+// Follow records that the directory is a follower from now on. A follower is the directory of a
+// replica.
 //
 // REQUIRES: from now on, frames are appended only with AppendRaw.
 func (d *Dir) Follow() error {
@@ -84,9 +85,9 @@ func forkError(shard int, g Lineage, tail Cursor) error {
 		g.ParentOffset, tail)
 }
 
-// Restored returns the lineage that each shard gets if its log begins again with a state from
-// elsewhere. That is one generation with the cause restore. Its parent is the cursor from, and its
-// id is greater than those of all generations that the shard has had.
+// Restored returns a new lineage for each shard, for use in Base.Lineage. Restored changes nothing.
+// Each lineage is one generation with the cause restore. The generation's parent is the given
+// cursor, and its id is greater than those of all generations that the shard has had.
 func (d *Dir) Restored(from Cursor) [][]Lineage {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -278,8 +279,8 @@ func (l *Log) quarantineFrom(c Cursor) (names []string, err error) {
 // Before is the function Before with the log's lineage.
 func (l *Log) Before(from, to Cursor) bool { return Before(*l.lineage.Load(), from, to) }
 
-// Before reports whether from lies on the way to the cursor to: both are the same position, or the
-// frames from from on lead to to.
+// Before reports whether the cursor "from" is at or before the cursor "to" in the same history. The
+// result is false for a cursor after the point where the history forks off its generation.
 func Before(lineage []Lineage, from, to Cursor) bool {
 	for i := len(lineage) - 1; i >= 0; i-- {
 		g := &lineage[i]

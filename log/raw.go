@@ -74,9 +74,10 @@ func PeekAlone(raw []byte) (op effect.Op, alone bool) {
 	return effect.Op(raw[posOp]), err == nil && size <= len(raw)
 }
 
-// PeekKey returns the key and the length of the frame with which raw begins. The key is nil if a
-// prefix filter may not test the frame. The length is 0 if raw does not hold the whole frame.
-// PeekKey checks nothing else. It is for callers that want to know early which keys are coming.
+// PeekKey returns the key and the length of the frame with which raw begins. The key is nil if the
+// frame's effect does not have a single key (see Frame.Single). The length is 0 if raw does not
+// hold the whole frame. PeekKey checks nothing else. It is for callers that want to know early
+// which keys are coming.
 func PeekKey(raw []byte) (key []byte, size int) {
 	if len(raw) < frameHeader {
 		return nil, 0

@@ -37,8 +37,8 @@ type ShardRecovery struct {
 	// Open it says what is damaged in segments before the newest snapshot. The log then begins
 	// after them.
 	Damage []error
-	// Lost, from Examine, is the damage that makes frames after Tail unreadable; nil: none is known
-	// to.
+	// Lost is set by Examine. It is the damage that makes frames after Tail unreadable, or nil if
+	// no such damage is known.
 	Lost error
 }
 

@@ -79,9 +79,9 @@ func MoveHeader(b []byte, to Place) ([]byte, error) {
 	return h.encode(), nil
 }
 
-// Moved returns the bytes of the sealed file as they must be for a segment at place to, and their
-// number. The checksums of the blocks cover the segment's number. So if the number changes, Moved
-// reads the whole file to compute them again.
+// Moved returns the content and the size that the sealed file must have at another Place. The
+// checksums of the blocks cover the segment's number. So if the number changes, Moved reads the
+// whole file to compute them again.
 //
 // REQUIRES: the segment was sealed when c was opened.
 func (c *Copy) Moved(to Place) (io.ReaderAt, int64, error) {
@@ -163,9 +163,9 @@ func overlay(b []byte, off int64, what []byte, at int64) {
 	}
 }
 
-// Check checks the frames from the cursor from, at raw position pos, up to but not including the
-// one with offset to. It returns the position of that one, and the checksum of the last frame
-// before it, or 0 if there was none. Anything that is not what was written is a *CorruptError.
+// Check verifies a range of frames. The range begins at the cursor "from", whose frame is at raw
+// position pos. The range ends before the offset "to". Check returns the raw position after the
+// range, and the checksum of the last frame, or 0 for an empty range. Damage is a *CorruptError.
 func (c *Copy) Check(from Cursor, pos int64, to uint64) (end int64, sum uint32, err error) {
 	st := NewStream(c.h.src, c.h.name, c.s.shard, from, pos, c.s.end.Load())
 	defer st.Close()

@@ -20,11 +20,11 @@ type RewindTarget struct {
 	Cursors []Cursor
 }
 
-// Rewind rewinds a directory: it closes d and opens the directory again, as a follower whose logs
-// end at earlier cursors. The log before these cursors stays as it is, so the directory can be
-// rewound further another time. A crash at any time leaves either the old or the new state. Readers
-// of d end with ErrClosed. Rewind returns the names of the files that it has copied to quarantine
-// directories.
+// Rewind takes a directory back to earlier cursors. It closes d and opens the directory again, as a
+// follower whose logs end at these cursors. The log before these cursors stays as it is, so the
+// directory can be rewound further another time. A crash at any time leaves either the old or the
+// new state. Readers of d end with ErrClosed. Rewind returns the names of the files that it has
+// copied to quarantine directories.
 //
 // The error is ErrGone if the log at the cursors is not on disk any more; d then stays open. After
 // any other error d is closed.

@@ -60,8 +60,8 @@ func (d *Dir) Ahead() (bytes int64) {
 	return bytes
 }
 
-// Spare returns how many bytes of log could be dropped from the disk if nothing but snapshots,
-// readers and retention pins counted. It ignores the pin with the given name.
+// Spare returns how many bytes of log could be dropped by giving up the feed window, KeepBytes,
+// KeepTime and the named retention pin. Spare drops nothing.
 func (d *Dir) Spare(pin string) (bytes int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -10,9 +10,9 @@ import (
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
-// OpenStandby opens a directory for reading that Open can't open for now, because the disk is full.
-// It takes the directory's lock and changes nothing else. The logs refuse frames as they do while
-// the disk is full, until Resume succeeds.
+// OpenStandby opens a directory for reading. Use OpenStandby when Open has failed because the disk
+// is full. It takes the directory's lock and changes nothing else. The logs refuse frames as they
+// do while the disk is full, until Resume succeeds.
 func OpenStandby(o Options) (*Dir, *Recovery, error) {
 	opts, err := o.withDefaults()
 	if err != nil {

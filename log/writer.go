@@ -137,10 +137,10 @@ func (l *Log) Abort() {
 	l.mu.Unlock()
 }
 
-// Flush writes everything that is appended to the file, so that it survives the end of the process.
-// It costs two atomic loads when there is nothing to do. If the write can't be done for now, the
-// error matches ErrDiskFull and the frames stay in the buffer. After a failure it is the sticky
-// error.
+// Flush writes all appended frames to the segment's file, so that they survive the end of the
+// process. It costs two atomic loads when there is nothing to do. If the write can't be done for
+// now, the error matches ErrDiskFull and the frames stay in the buffer. After a failure it is the
+// sticky error.
 func (l *Log) Flush() error {
 	g := l.gen.Load()
 	if appended := g.appended.Load(); g.written.Load() >= appended {

@@ -1,11 +1,11 @@
-// Package mirror keeps another place in step with a kevy store: a table, a search index, a cache or
-// another store. It first copies the keys, and then follows the change feed.
+// Package mirror keeps another system in step with a kevy store: a table, a search index, a cache
+// or another store. It first copies the keys, and then follows the change feed.
 //
-// Mirror describes what a program has to do. A Mirror reads the feed of a server, or of a store
-// that is open in the same program.
+// The documentation of type Mirror says what a program has to do. A Mirror reads the feed of a
+// server, or of a store that is open in the same program.
 //
-// Of the code, shard.go has the steps of copying and following, position.go says how far a shard
-// is, and server.go reads the feed of a server.
+// shard.go has the steps of copying and following. position.go records the progress of a shard.
+// server.go reads the feed of a server.
 package mirror
 
 import (
@@ -29,7 +29,7 @@ var ErrFeedDisabled = feed.ErrOff
 // Store is an embedded store. *kevy.Store implements it.
 type Store interface{ MirrorSource() feed.Source }
 
-// Mirror keeps another place in step with a store. This is the shortest mirror that works:
+// Mirror keeps another system in step with a store. This is the shortest mirror that works:
 //
 //	apply := func(ctx context.Context, b *mirror.Batch) error {
 //		if b.Reset != nil {
@@ -67,18 +67,19 @@ type Store interface{ MirrorSource() feed.Source }
 // the keys before Edge. Keys from Edge on are old or missing, and come with a later batch.
 //
 // Changes are plain Redis commands with a definite outcome (SET, DEL, HSET, RPUSH, APPEND,
-// PEXPIREAT...). Do of another Store applies them correctly. They contain only keys with one of the
-// Prefixes: from a command with several keys, the other keys are removed.
+// PEXPIREAT...). To apply the changes to another kevy.Store, pass each Argv to its method Do. They
+// contain only keys with one of the Prefixes: from a command with several keys, the other keys are
+// removed.
 //
 // Apply is called by one goroutine at a time. It may keep the batch and everything in it. If Apply
 // returns an error, Run ends and returns that error.
 //
 // # Several shards
 //
-// Each key belongs to one shard as long as the server has the same number of shards. The key does
-// not show which shard that is. If there are several shards, store the shard of the last batch with
-// each key, so that a Reset can find the keys of its shard. There is no order between shards, and a
-// transaction over several shards arrives in parts.
+// A key stays in the same shard as long as the number of shards does not change. A program can't
+// tell the shard from the key's name. If there are several shards, store the shard of the last
+// batch with each key, so that a Reset can find the keys of its shard. There is no order between
+// shards, and a transaction over several shards arrives in parts.
 //
 // # Several databases
 //
@@ -87,8 +88,8 @@ type Store interface{ MirrorSource() feed.Source }
 // be in several databases. To run the changes on another server, send SELECT before them. A target
 // that has only one database can't use AllDBs.
 //
-// A FLUSHDB is a Reset of the keys of one database. After a SWAPDB, Run copies the keys of the two
-// databases again, and of those after the lower one.
+// A FLUSHDB is a Reset of the keys of one database. After a SWAPDB, Run copies the lower of the two
+// databases again, and all databases with a higher number.
 //
 // # At least once
 //

@@ -167,9 +167,9 @@ const (
 	forfeited // the client has hung up; Claim fails from now on
 )
 
-// Claim asks whether the client of a parked connection is still there to take a reply. If so, it
-// returns true, and the connection stays open until Resume has sent the reply or Unclaim was
-// called, even if the client stops sending. It may be called by any goroutine, one at a time.
+// Claim reports whether the client of a parked connection is still there to take a reply. After a
+// result of true, the connection stays open even if the client stops sending. The claim ends when
+// Resume has sent the reply, or with Unclaim. Claim may be called by any goroutine, one at a time.
 func (c *Conn) Claim() bool {
 	if c.kill.Load() || !c.claim.CompareAndSwap(unclaimed, claimed) {
 		return false
@@ -197,8 +197,8 @@ func (c *Conn) forfeit() bool {
 // that are already built are sent. If the client hangs up meanwhile, the connection closes.
 func (c *Conn) Park() { c.state |= parked }
 
-// ParkRunning is Park for a command that continues elsewhere: a client that stops sending still
-// gets the reply.
+// ParkRunning is Park for a command that continues on another goroutine. A client that closes its
+// sending side meanwhile still gets the reply.
 func (c *Conn) ParkRunning() { c.state |= parked | running }
 
 // Parked reports whether the connection waits for Resume.

@@ -10,14 +10,14 @@
 //  3. Call Handler.EndTurn.
 //  4. Send all replies.
 //
-// A connection gets a limited part of a turn. Nothing in a turn waits: a command that must wait
-// parks its connection, and EndTurn withholds the replies that may not be sent yet. Each connection
-// is owned by its loop. Other goroutines reach a connection only by tasks in the loop's mailbox
-// (Resume, Release, Post, Close).
+// Each connection may use only a limited part of a turn, so that a long pipeline does not delay the
+// others. Nothing in a turn waits: a command that must wait parks its connection, and EndTurn
+// withholds the replies that may not be sent yet. Each connection is owned by its loop. Other
+// goroutines reach a connection only by tasks in the loop's mailbox (Resume, Release, Post, Close).
 //
 // Two backends move the bytes and share everything else: event loops over epoll, and a pair of
-// goroutines for each connection. The second one serves TLS, and all connections on systems without
-// epoll.
+// goroutines for each connection. The backend with goroutines serves TLS, and all connections on
+// systems without epoll.
 //
 // # Why this package has its own loops
 //
@@ -27,9 +27,9 @@
 // # Limits on output
 //
 // The limits of a class of clients are shared by its connections, so a change also applies to
-// existing ones (OutputBounds). They are checked before the replies of a turn are sent. If these
-// exceed a limit, the connection is closed and none of them is sent. A connection beyond its soft
-// limit has a timer, so no loop needs a periodic check.
+// existing ones (OutputBounds). The limits are checked before the replies of a turn are sent. If a
+// connection's replies exceed a limit, the connection is closed without these replies. A connection
+// beyond its soft limit has a timer, so no loop needs a periodic check.
 //
 // # Why the loops are as they are
 //

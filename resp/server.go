@@ -15,9 +15,9 @@ import (
 
 // Config is the configuration of a Server. The zero value is usable. NewServer copies it.
 type Config struct {
-	// Loops is the number of event loops. 0 means one for every two CPUs. With more loops than are
-	// busy, each loop finds fewer connections ready at a time, and sleeps and wakes more often.
-	// This costs more CPU per command.
+	// Loops is the number of event loops. 0 means one for every two CPUs. With too many loops, each
+	// loop finds fewer connections ready at a time, and sleeps and wakes more often. This costs
+	// more CPU per command.
 	Loops int
 	// MaxClients is the greatest number of connections at a time. 0 means 10000.
 	MaxClients int

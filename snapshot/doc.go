@@ -29,11 +29,12 @@
 //
 // # Set
 //
-// DIR/snapshots/<id>/ holds shard-NN.snap for each shard, and SET: a JSON document and a line
-// "crc32c <8 hex>" with its checksum. A set is written in the directory tmp-<id>, synced
-// completely, and then renamed. So a directory without the prefix is complete. The manifest of the
-// log names the newest set and is written last. To remove a set, it is first renamed to a name with
-// the prefix, so an incomplete set never looks like a complete one. The next save removes what a
+// DIR/snapshots/<id>/ holds shard-NN.snap for each shard, and the file SET. SET is a JSON document
+// and a line "crc32c <8 hex>" with its checksum. A shard may also have shard-NN.index, with which
+// Find reads single keys (index.go). A set is written in the directory tmp-<id>, synced completely,
+// and then renamed. So a directory whose name does not begin with tmp- is complete. The manifest of
+// the log names the newest set and is written last. A set is renamed to a name with tmp- before it
+// is removed, so an incomplete set never looks like a complete one. The next save removes what a
 // crash has left of such directories.
 //
 // A snapshot is published in this order: sync the shards' files, write and sync SET, rename the
@@ -43,8 +44,8 @@
 //
 // # Which sets are kept
 //
-// Plan decides that from what is on disk (keep.go). Removing a set is one rename, so after a crash
-// the same plan is made again for the rest. These sets stay:
+// Plan decides which sets are kept, from what is on disk (keep.go). Removing a set is one rename,
+// so after a crash the same plan is made again for the rest. These sets stay:
 //
 //   - the set that the manifest names
 //   - the newest ones, as many as snapshot-keep says. The default is 2, so one bad block in the
@@ -56,8 +57,8 @@
 //     The log is pinned from the first of these sets on.
 //   - those that cannot be read
 //
-// The window of history-keep-time also has a limit on its size, history-max-size. It limits the log
-// before the newest set, together with the sets that stay for this window alone. The window begins
-// with the oldest set for which both fit, or with the empty store. It spans at most 512
-// generations.
+// The window of history-keep-time also has a limit on its size, history-max-size. Two things count
+// against the limit: the log before the newest set, and the sets that are kept only for this
+// window. The window begins with the oldest set for which both fit, or with the empty store. It
+// spans at most 512 generations.
 package snapshot

@@ -133,7 +133,8 @@ func readIndex(fsys vfs.FS, path string, h *Header) ([]entry, error) {
 var ErrNoIndex = errors.New("snapshot: the file has no index")
 
 // Find calls fold with the effects that rebuild a key of a database, if the shard's file has the
-// key. It reads only the blocks that may have the key.
+// key. It reads only the blocks that may have the key. Find fails with ErrNoIndex if the file's
+// index is missing or damaged.
 func Find(fsys vfs.FS, path string, db uint16, key []byte, fold func(*effect.Effect) error) (h Header, err error) {
 	f, err := fsys.Open(path)
 	if err != nil {

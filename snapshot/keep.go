@@ -62,8 +62,8 @@ type Decision struct {
 //
 // window is the index of the set at which the restorable window begins. The log from its cursors on
 // is needed. -1 means that no window is asked for, or that no set leads into the log. short means
-// that the window should begin before that set. Then all log before the set is needed too, if there
-// is a way to restore it.
+// that no set is old enough for Keep.LogTime and Keep.LogBytes. Then the caller should also keep
+// the log before the window's set, as far as that log can be restored.
 //
 // REQUIRES: sets are in the order of their ids.
 func Plan(sets []Candidate, k Keep, nowMS int64) (plan []Decision, window int, short bool) {

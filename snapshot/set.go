@@ -88,8 +88,9 @@ func ShardPath(set string, shard int) string {
 	return path.Join(set, fmt.Sprintf("shard-%02d.snap", shard))
 }
 
-// Begin makes the empty directory in which a set is written before Publish. It first removes what
-// interrupted writers have left.
+// Begin makes the empty directory in which a set is written before Publish. Here and in the other
+// functions, data is the path of the data directory. It first removes what interrupted writers have
+// left.
 func Begin(fsys vfs.FS, data, id string) (dir string, err error) {
 	if err := RemoveLeft(fsys, data); err != nil {
 		return "", err

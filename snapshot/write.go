@@ -33,9 +33,9 @@ type Source func(emit func(*effect.Effect) error, done func() error) error
 
 // WriteShard writes a new snapshot file and syncs it. After an error the file is removed.
 //
-// All work is done on the caller's goroutine. With compression on another goroutine a set is
-// written in two thirds of the time. But on two CPUs clients that write then wait for both
-// goroutines: the slowest 1% of their writes takes three times as long.
+// All work is done on the caller's goroutine. Compressing on a second goroutine would save a third
+// of the time. But on two CPUs, the slowest 1% of the clients' writes would then take three times
+// as long.
 func WriteShard(fs vfs.FS, path string, h Header, src Source) (info Info, err error) {
 	if err := h.Validate(); err != nil {
 		return info, err

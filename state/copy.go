@@ -12,9 +12,9 @@ type Copy struct {
 	ms int64
 }
 
-// Copy returns a copy of an entry, which takes much less time than the effects that create the key.
-// A small value is appended to buf, and the longer buf is returned. A Large value stays where it
-// is: its copy is valid only during a Hold that began before the key's next change.
+// Copy returns a copy of an entry. Copying is much faster than Keyspace.Rebuild. A small value is
+// appended to buf, and the longer buf is returned. A Large value stays where it is: its copy is
+// valid only during a Hold that began before the key's next change.
 func (e Entry) Copy(buf []byte) (Copy, []byte) {
 	c := Copy{valueAt(e.a, e.ref), deadlineOf(e.a.Tail(e.ref))}
 	if from := len(buf); !e.Large() {

@@ -25,8 +25,8 @@ const (
 	valueSeed = 0x76616c7565
 )
 
-// Digest returns the number and the digest of the keys below prefix that are live at now. Digests
-// of several shards add up (modulo 2^64).
+// Digest returns the number and the digest of the keys that start with prefix and are live at now.
+// Digests of several shards add up (modulo 2^64).
 func (ks *Keyspace) Digest(prefix []byte, now int64) (keys int, digest uint64) {
 	return digestOf(&ks.ord, prefix, now)
 }

@@ -1,8 +1,9 @@
 // Package state derives the keyspace of one shard by folding effects.
 //
-// Fold is the only way to change a keyspace. Fold is pure: it uses no clock, no randomness and no
-// I/O. The same effects in the same order give the same keyspace on a primary, after a restart, on
-// a replica and after a restore. Where time matters, the caller passes it.
+// To fold an effect is to apply it to the keyspace. Fold is the only way to change a keyspace. Fold
+// is pure: it uses no clock, no randomness and no I/O. The same effects in the same order give the
+// same keyspace on a primary, after a restart, on a replica and after a restore. Where time
+// matters, the caller passes it.
 //
 // # Ownership
 //

@@ -67,7 +67,7 @@ func ParseHLL(b []byte) (h HLL, ok bool) {
 // Clone returns a copy that may be changed.
 func (h HLL) Clone() HLL { return HLL{bytes.Clone(h.b), h.limit} }
 
-// Limit returns h with n instead of HLLSparseMax as the longest sparse form.
+// Limit returns h with another limit for its sparse form: n bytes instead of HLLSparseMax.
 func (h HLL) Limit(n int) HLL { return HLL{h.b, n} }
 
 // sparseMax returns the longest sparse form in bytes.

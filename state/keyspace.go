@@ -152,8 +152,9 @@ func (ks *Keyspace) AscendFrom(start []byte, f func(Entry) bool) {
 	ks.ord.ascend(start, func(r arena.Ref) bool { return f(Entry{ks.a, r}) })
 }
 
-// Stats counts the keys below prefix that are live at now. The cost grows with the number of keys
-// below the prefix. For the empty prefix the cost grows only with the number of expired keys.
+// Stats counts the keys that start with prefix and are live at now. The cost grows with the number
+// of keys that have the prefix. For the empty prefix the cost grows only with the number of expired
+// keys.
 func (ks *Keyspace) Stats(prefix []byte, now int64) PrefixStats {
 	if len(prefix) > 0 {
 		return stats(&ks.ord, prefix, now)

@@ -100,8 +100,8 @@ func (l *List) Index(i int) (e []byte) {
 }
 
 // Range calls f with n elements, beginning with element from, until f returns false. With
-// backwards, the elements before from follow. The elements are read-only aliases. REQUIRES: all of
-// these elements exist.
+// backwards, Range moves towards the head of the list. The elements are read-only aliases.
+// REQUIRES: all of these elements exist.
 func (l *List) Range(from, n int, backwards bool, f func(e []byte) bool) {
 	if n <= 0 {
 		return

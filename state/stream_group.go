@@ -168,10 +168,10 @@ func (c *Consumer) Seen() int64 { return int64(c.w[consumerSeen]) }
 // pending.
 func (c *Consumer) Active() int64 { return int64(c.w[consumerTime]) }
 
-// Touch sets the time that Seen returns. REQUIRES: the lock for writing.
+// Touch sets the time that Seen returns. REQUIRES: the shard's lock.
 func (c *Consumer) Touch(ms int64) { c.w[consumerSeen] = uint64(ms) }
 
-// SetTimes sets the times that Seen and Active return. REQUIRES: the lock for writing.
+// SetTimes sets the times that Seen and Active return. REQUIRES: the shard's lock.
 func (c *Consumer) SetTimes(seen, active int64) {
 	c.w[consumerSeen], c.w[consumerTime] = uint64(seen), uint64(active)
 }

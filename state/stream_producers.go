@@ -14,7 +14,9 @@ import (
 // or when the producer has too many. So folding needs no clock. IDs that are forgotten by age stay
 // for a while as garbage, which nothing shows.
 
-// The limits of a stream that XCFGSET has not changed, and the greatest ones.
+// A stream remembers the IDs that producers send with XADD IDMP, to detect an entry that is sent
+// again. These constants are the default and the greatest limits of that memory: how many seconds,
+// and how many IDs for each producer. XCFGSET changes the limits of a stream.
 const (
 	DefaultProducerSeconds = 100
 	MaxProducerSeconds     = 86_400
@@ -82,7 +84,7 @@ func (s *Stream) ProducerCounts() (added, repeated int64) {
 	return int64(s.w[streamRecorded]), int64(s.w[streamRepeated])
 }
 
-// CountRepeated counts an entry that was sent again. REQUIRES: the lock for writing.
+// CountRepeated counts an entry that was sent again. REQUIRES: the shard's lock.
 func (s *Stream) CountRepeated() { s.w[streamRepeated]++ }
 
 // foldXCfgSet folds XCFGSET key IDMP-DURATION seconds IDMP-MAXSIZE ids. If the limits change, the

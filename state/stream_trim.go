@@ -24,9 +24,9 @@ type trimmer struct {
 	removed int
 }
 
-// Trim returns how many entries t removes. These are the entries before the ID cut. If extra is not
-// 0-0, it is the ID of an entry that is about to be added, and that counts. The zero Stream stands
-// for a key that does not exist.
+// Trim computes how many entries t would remove, and does not change the stream. These are the
+// entries before the ID cut. If extra is not 0-0, Trim counts one more entry with this ID, which is
+// about to be added. The zero Stream stands for a key that does not exist.
 func (s *Stream) Trim(t StreamTrim, extra StreamID) (cut StreamID, removed int) {
 	x := trimmer{StreamTrim: t, a: s.a, extra: extra}
 	var chunks tree

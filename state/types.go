@@ -51,7 +51,7 @@ type Change struct {
 	Flushed bool // the effect emptied the keyspace
 }
 
-// PrefixStats are the counts of live keys below a prefix.
+// PrefixStats are the counts of the live keys that start with a prefix.
 type PrefixStats struct {
 	Keys         int // live keys
 	WithDeadline int // of these, keys with a deadline

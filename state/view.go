@@ -35,7 +35,7 @@ func (v *View) Close() {
 // Len returns the number of keys, including those whose deadline has passed.
 func (v *View) Len() int { return v.n }
 
-// Dated reports whether fields of hashes have deadlines.
+// Dated reports whether at least one field of a hash in the view has a deadline.
 func (v *View) Dated() bool { return v.dated }
 
 // AscendPrefix calls f with the keys that start with prefix, in key order, until f returns false.
@@ -57,7 +57,7 @@ func (v *View) AscendFrom(start []byte, f func(key, value []byte, deadline int64
 }
 
 // Stats does what Keyspace.Stats does, for the frozen state. Its cost always grows with the number
-// of keys below the prefix.
+// of keys that have the prefix.
 func (v *View) Stats(prefix []byte, now int64) PrefixStats { return stats(&v.ord, prefix, now) }
 
 // Digest does what Keyspace.Digest does, for the frozen state.

@@ -200,8 +200,8 @@ type Effect struct {
 	Args [][]byte
 }
 
-// IsLater reports whether the first version of data directories lacks the effect: programs that
-// know only this version would not read it, or not rightly.
+// IsLater reports whether the effect needs a newer format of data directories than the first one.
+// This is true for XCFGSET, for XIDMPRECORD, and for every effect in another database than 0.
 func (e *Effect) IsLater() bool { return e.DB != 0 || e.Op == XCfgSet || e.Op == XIDMPRecord }
 
 // Validate returns an error if the number of arguments does not fit the verb. It does not check
@@ -218,8 +218,8 @@ func (e *Effect) Validate() error {
 	return nil
 }
 
-// SingleKey returns the effect's key if the effect has the plain single-key shape. Only such
-// effects may be filtered by prefix; all others are always delivered.
+// SingleKey returns the effect's key if the effect has exactly one key and is not an MSET. Only
+// such effects may be filtered by prefix; all others are always delivered.
 func (e *Effect) SingleKey() ([]byte, bool) {
 	//exhaustive:enforce
 	switch specs[e.Op].layout {
@@ -314,9 +314,9 @@ func appendHeader(dst []byte, kind byte, n int) []byte {
 	return append(dst, '\r', '\n')
 }
 
-// Decode parses a payload that AppendPayload wrote into e, and reuses e.Args. The arguments point
-// into the payload. Anything that AppendPayload would not have written is ErrMalformed or
-// ErrUnknown.
+// Decode is the inverse of AppendPayload. It stores the effect in e, and reuses e.Args. The
+// arguments point into the payload. Anything that AppendPayload would not have written is
+// ErrMalformed or ErrUnknown.
 func Decode(payload []byte, e *Effect) error {
 	n, rest, err := header(payload, '*')
 	if err != nil {
