@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
+	"github.com/kevydb/kevy/state"
 )
 
 // Log returns the changes of a key before a cursor of its shard, newest first; see
@@ -44,7 +45,8 @@ type Selection struct {
 }
 
 // Restore puts keys back as they were at a point, as one group. It returns what it has changed.
-// With dry it only returns what it would change.
+// With dry it only returns what it would change. If ctx ends before the group begins, Restore
+// changes nothing.
 func (p *Past) Restore(
 	ctx context.Context, point history.Point, which Selection, dry bool, t *engine.Ticket,
 ) ([]history.Change, error) {
@@ -56,10 +58,13 @@ func (p *Past) Restore(
 	if which.Missing {
 		changes = slices.DeleteFunc(changes, func(c history.Change) bool { return c.Old != nil })
 	}
-	if !dry && len(changes) > 0 {
-		err = p.apply(then, changes, t)
+	if err := context.Cause(ctx); err != nil {
+		return nil, err
 	}
-	return changes, err
+	if dry || len(changes) == 0 {
+		return changes, nil
+	}
+	return p.apply(then, changes, which.Missing, t)
 }
 
 // compare returns how the selected keys differ between two points. It also returns the second point
@@ -102,23 +107,20 @@ func (p *Past) build(ctx context.Context, pt history.Point, which Selection) (b 
 	return b, err
 }
 
-// apply makes the keys what they are in then, as one group.
-func (p *Past) apply(then *history.Built, changes []history.Change, t *engine.Ticket) error {
-	// Clients may have changed the keys since they were compared. So replace each as a whole.
-	whole := slices.Clone(changes)
-	for i := range whole {
-		whole[i].Same = false
-		if whole[i].Old == nil {
-			whole[i].Old = whole[i].New
-		}
-	}
-
+// apply makes the keys what they are in then, as one group. It returns the changes that it has
+// made. With missing, it leaves out the keys that clients have created since the comparison.
+func (p *Past) apply(
+	then *history.Built, changes []history.Change, missing bool, t *engine.Ticket,
+) ([]history.Change, error) {
 	var w resp.Writer
 	c := p.Engine.NewCtx()
 	c.W = &w
 	local := func(*command.Ctx) error { return errors.New("past: a command without a planner") }
-	return p.Engine.UpdateAs(log.ByRestore, c, t, local, func(run func() error) error {
-		return history.Patch(then, whole, func(e *effect.Effect) error {
+	err := p.Engine.UpdateAs(log.ByRestore, c, t, local, func(run func() error) error {
+		if missing {
+			changes = slices.DeleteFunc(changes, func(ch history.Change) bool { return p.exists(&ch, c.Now) })
+		}
+		return history.Patch(then, wholeKeys(changes), func(e *effect.Effect) error {
 			c.Args = append([][]byte{[]byte(e.Op.String())}, e.Args...)
 			c.Cmd, _ = command.Resolve(c.Args)
 			c.Select(int(e.DB))
@@ -132,4 +134,28 @@ func (p *Past) apply(then *history.Built, changes []history.Change, t *engine.Ti
 			return nil
 		})
 	})
+	return changes, err
+}
+
+// exists reports whether the store has the key or the library of a change at the time now.
+// REQUIRES: the locks of all shards are held.
+func (p *Past) exists(ch *history.Change, now int64) bool {
+	if ch.Library() {
+		same := func(l state.Library) bool { return l.Name == string(ch.Key) }
+		return slices.ContainsFunc(p.Engine.Libraries().List(), same)
+	}
+	return p.Engine.Exists(ch.DB, ch.Key, now)
+}
+
+// wholeKeys returns changes that delete each key and build it again. A smaller change could be
+// wrong, because clients may have changed the key since the comparison.
+func wholeKeys(changes []history.Change) []history.Change {
+	whole := slices.Clone(changes)
+	for i := range whole {
+		whole[i].Same = false
+		if whole[i].Old == nil {
+			whole[i].Old = whole[i].New
+		}
+	}
+	return whole
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strconv"
@@ -49,8 +50,8 @@ func pastAtCommand(s *session, args [][]byte) {
 		return
 	}
 	args, db := cloneArgs(args[2:]), s.db
-	s.parkWait(func(ctx context.Context, w *resp.Writer) {
-		pastReply(w, s.srv.past().At(ctx, points[0], db, cmd, args, w))
+	s.askPast(func(ctx context.Context, w *resp.Writer) error {
+		return s.srv.past().At(ctx, points[0], db, cmd, args, w)
 	})
 }
 
@@ -67,12 +68,25 @@ func (s *session) points(texts ...[]byte) (list []history.Point, ok bool) {
 	return list, true
 }
 
-// pastReply replies err, if there is one, in the place of what was replied so far.
-func pastReply(w *resp.Writer, err error) {
-	if err != nil {
-		w.Buf = w.Buf[:0]
-		w.Error(errorReply(err))
+// askPast runs a question about the past on a goroutine. The question ends early when the client
+// disconnects, and on CLIENT UNBLOCK.
+func (s *session) askPast(ask func(ctx context.Context, w *resp.Writer) error) {
+	s.startJob(jobWaits, func(j *job) {
+		err := ask(j.ctx, &j.w)
+		j.failPast(cmp.Or(err, j.ctx.Err()))
+	})
+}
+
+// failPast replaces the reply of a PAST command by err, unless err is nil.
+func (j *job) failPast(err error) {
+	if err == nil {
+		return
 	}
+	if cause := context.Cause(j.ctx); errors.Is(cause, errUnblockTimeout) || errors.Is(cause, errUnblockError) {
+		err = errUnblockError
+	}
+	j.w.Buf = j.w.Buf[:0]
+	j.w.Error(errorReply(err))
 }
 
 // pastLogCommand is PAST.LOG key [COUNT n] [BEFORE cursor].
@@ -86,7 +100,7 @@ func pastLogCommand(s *session, args [][]byte) {
 		o.count = 10
 	}
 	key, db := append([]byte(nil), args[1]...), s.db
-	s.parkWait(func(ctx context.Context, w *resp.Writer) {
+	s.askPast(func(ctx context.Context, w *resp.Writer) error {
 		list, err := s.srv.past().Log(ctx, db, key, o.before, o.count)
 		w.Array(len(list))
 		for i := range list {
@@ -108,7 +122,7 @@ func pastLogCommand(s *session, args [][]byte) {
 				w.Bulk(a)
 			}
 		}
-		pastReply(w, err)
+		return err
 	})
 }
 
@@ -124,13 +138,13 @@ func pastDiffCommand(s *session, args [][]byte) {
 		return
 	}
 	which := past.Selection{DB: s.db, Prefix: o.prefix}
-	s.parkWait(func(ctx context.Context, w *resp.Writer) {
+	s.askPast(func(ctx context.Context, w *resp.Writer) error {
 		changes, err := s.srv.past().Diff(ctx, points[0], points[1], which)
 		if o.count > 0 {
 			changes = changes[:min(o.count, len(changes))]
 		}
 		replyChanges(w, changes)
-		pastReply(w, err)
+		return err
 	})
 }
 
@@ -157,14 +171,14 @@ func pastRestoreCommand(s *session, args [][]byte) {
 	if !ok {
 		return
 	}
-	s.startJob(jobRuns, func(j *job) {
-		changes, err := s.srv.past().Restore(s.srv.ctx, points[0], which, dry, &j.ticket)
+	s.startJob(jobSeeks, func(j *job) {
+		changes, err := s.srv.past().Restore(j.ctx, points[0], which, dry, &j.ticket)
 		if dry {
 			replyChanges(&j.w, changes)
 		} else {
 			j.w.Int(int64(len(changes)))
 		}
-		pastReply(&j.w, err)
+		j.failPast(err)
 	})
 }
 

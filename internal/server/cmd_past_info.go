@@ -26,11 +26,10 @@ func pastInfoCommand(s *session, args [][]byte) {
 	if len(args) > 2 {
 		from, to = string(args[1]), string(args[2])
 	}
-	s.parkWait(func(ctx context.Context, w *resp.Writer) {
+	s.askPast(func(ctx context.Context, w *resp.Writer) error {
 		info, err := s.srv.past().Info(ctx, from, to, spans)
 		if err != nil {
-			w.Error(errorReply(err))
-			return
+			return err
 		}
 		n := 5
 		if info.Writes != nil {
@@ -68,6 +67,7 @@ func pastInfoCommand(s *session, args [][]byte) {
 		if info.Writes != nil {
 			replyWrites(w, info.Writes)
 		}
+		return nil
 	})
 }
 

@@ -25,13 +25,14 @@ var (
 const (
 	jobRuns  = iota // works; its reply is sent even if the client stops sending
 	jobWaits        // waits for an event; ends when the client disconnects
+	jobSeeks        // as jobRuns, but CLIENT UNBLOCK and CLIENT KILL can end its search
 )
 
 // job is a command that runs on a goroutine of its own while its connection is parked.
 type job struct {
 	w      resp.Writer
 	ticket engine.Ticket
-	ctx    context.Context // set for jobWaits
+	ctx    context.Context // set for jobWaits and jobSeeks
 	err    error           // set if the command has panicked
 }
 
@@ -68,8 +69,10 @@ func (s *session) startJob(kind int, fn func(*job)) {
 	j := &job{w: resp.Writer{Proto: s.conn.W.Proto}, ticket: engine.Ticket{Client: s.id, Author: s.author}}
 
 	var cancel context.CancelCauseFunc
-	if kind == jobWaits {
+	if kind != jobRuns {
 		j.ctx, cancel = context.WithCancelCause(s.srv.ctx)
+	}
+	if kind == jobWaits {
 		s.conn.Park()
 	} else {
 		s.conn.ParkRunning()
@@ -91,6 +94,8 @@ func (s *session) startJob(kind int, fn func(*job)) {
 		if kind == jobWaits {
 			s.srv.blocked.Add(1)
 			defer s.srv.blocked.Add(-1)
+		}
+		if cancel != nil {
 			defer cancel(nil)
 		}
 
