@@ -45,6 +45,9 @@ const (
 	ScriptSet   Op = "script-set"   // SET and INCR
 	ScriptJob   Op = "script-job"   // adds a job to a queue, as BullMQ does
 	ScriptLimit Op = "script-limit" // a token bucket
+	ScriptFib   Op = "script-fib"   // recursive calls
+	ScriptText  Op = "script-text"  // builds strings
+	ScriptSort  Op = "script-sort"  // sorts 10,000 numbers
 )
 
 // Sizes of what there is to read.
@@ -119,6 +122,9 @@ var ops = map[Op]op{
 	ScriptSet:   script(setScript, numbered, "counter:"+KeyNumber),
 	ScriptJob:   script(jobScript, "queue:wait", "queue:meta", "queue:id", "queue:events", "queue:job:"),
 	ScriptLimit: script(limitScript, "limit:"+KeyNumber),
+	ScriptFib:   script(fibScript),
+	ScriptText:  script(textScript),
+	ScriptSort:  script(sortScript),
 }
 
 // Ops returns the kinds of commands, sorted.

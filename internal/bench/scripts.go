@@ -48,3 +48,19 @@ if allowed then tokens = tokens - 1 end
 redis.call('hset', KEYS[1], 'tokens', tokens, 'at', now)
 redis.call('expire', KEYS[1], math.ceil(burst / rate) * 2)
 return {allowed and 1 or 0, math.floor(tokens)}`
+
+// These scripts call no command, so they measure the interpreter alone.
+const (
+	fibScript = `local function fib(n) if n < 2 then return n end return fib(n - 1) + fib(n - 2) end
+return fib(22)`
+
+	textScript = `local parts, text = {}, ''
+for i = 1, 10000 do parts[#parts + 1] = 'x' .. i end
+for i = 1, 1000 do text = text .. parts[i] end
+return #text + #table.concat(parts, ',')`
+
+	sortScript = `local x, numbers = 42, {}
+for i = 1, 10000 do x = x * 16807 % 2147483647 numbers[i] = x end
+table.sort(numbers)
+return numbers[1]`
+)

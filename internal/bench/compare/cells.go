@@ -75,6 +75,9 @@ var types = []bench.Op{
 	bench.ScriptGet, bench.ScriptSet, bench.ScriptJob, bench.ScriptLimit,
 }
 
+// long are the operations that take about a millisecond. Few clients send them, without a pipeline.
+var long = []bench.Op{bench.SInter, bench.ScriptFib, bench.ScriptText, bench.ScriptSort}
+
 // quickCells are the selection that docs/benchmarks.md shows. It takes some minutes.
 func quickCells() []cell {
 	u := bench.Uniform
@@ -97,7 +100,10 @@ func quickCells() []cell {
 	for _, op := range types {
 		cells = append(cells, cell{typed, op, u, 16, 50})
 	}
-	return append(cells, cell{typed, bench.SInter, u, 1, 8})
+	for _, op := range long {
+		cells = append(cells, cell{typed, op, u, 1, 8})
+	}
+	return cells
 }
 
 // fullCells vary one or two things at a time around the usual.
@@ -128,7 +134,7 @@ func fullCells() []cell {
 	add(setting{logOff, 64, million}, writes, bench.Uniform, pipelines, []int{50})
 	add(setting{logAlways, 64, million}, writes, bench.Uniform, []int{1, 16}, []int{1, 50})
 	add(typed, append([]bench.Op{bench.Eval}, types...), bench.Uniform, []int{16}, []int{50})
-	add(typed, []bench.Op{bench.SInter}, bench.Uniform, []int{1}, []int{8}) // its replies have 10,000 members
+	add(typed, long, bench.Uniform, []int{1}, []int{8})
 	return out
 }
 
