@@ -237,6 +237,24 @@ func dial(t *testing.T, addr string) *wire.Conn {
 	return c
 }
 
+// replyText runs a command and returns the text of its reply, of an error too.
+func replyText(t *testing.T, c *wire.Conn, args ...string) string {
+	t.Helper()
+	r, err := c.Do(args...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r.Text()
+}
+
+// infoField returns a field of INFO, or "" if there is none.
+func infoField(t *testing.T, c *wire.Conn, name string) string {
+	t.Helper()
+	_, rest, _ := strings.Cut(replyText(t, c, "INFO"), "\r\n"+name+":")
+	value, _, _ := strings.Cut(rest, "\r\n")
+	return value
+}
+
 func await(t *testing.T, what string, check func() bool) {
 	t.Helper()
 	for deadline := time.Now().Add(15 * time.Second); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {

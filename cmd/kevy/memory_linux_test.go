@@ -2,6 +2,8 @@ package main
 
 import (
 	"bytes"
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 
@@ -55,5 +57,39 @@ func TestMemoryRefused(t *testing.T) {
 	r, err := dial(t, startServer(t, dir).Addr).Must("DBSIZE")
 	if n, _ := r.Int(); err != nil || n != int64(taken) { // without the deleted key, and with the small one
 		t.Errorf("after a restart %d keys, want %d: %v", n, taken, err)
+	}
+}
+
+// processBytes returns a size from the status of a process, such as VmRSS.
+func processBytes(t *testing.T, pid int, name string) uint64 {
+	t.Helper()
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, rest, _ := strings.Cut(string(status), name+":")
+	var kB uint64
+	if _, err := fmt.Sscan(rest, &kB); err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return kB << 10
+}
+
+// TestMemoryRefusedUnderLock checks a short request that makes a large value. So the memory is
+// first refused while the shard is locked. Other clients must go on, and the server must stop.
+func TestMemoryRefusedUnderLock(t *testing.T) {
+	s := startServer(t, t.TempDir(), "--shards", "1")
+	limit := unix.Rlimit{Cur: processBytes(t, s.Pid(), "VmData") + 300<<20, Max: unix.RLIM_INFINITY}
+	if err := unix.Prlimit(s.Pid(), unix.RLIMIT_DATA, &limit, nil); err != nil {
+		t.Skip("the limit of memory can't be set:", err)
+	}
+	for _, step := range [][2]string{{"SETRANGE large 500000000 x", "OOM "}, {"PING", "PONG"}, {"SET small 1", "OK"}} {
+		r, err := dial(t, s.Addr).Do(strings.Fields(step[0])...)
+		if err != nil || !strings.HasPrefix(r.Text(), step[1]) {
+			t.Errorf("%s: %q, %v", step[0], r.Text(), err)
+		}
+	}
+	if err := s.Stop(); err != nil {
+		t.Error(err)
 	}
 }
