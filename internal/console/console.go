@@ -46,13 +46,15 @@ type Connect func(remote, local net.Addr) net.Conn
 // Console serves the page and its requests. It implements http.Handler.
 type Console struct {
 	connect Connect
+	isOpen  func(user string) bool
 	logins  logins
 	mux     http.ServeMux
 }
 
-// New returns a console whose requests use connect.
-func New(connect Connect) *Console {
-	c := &Console{connect: connect}
+// New returns a console whose requests use connect. isOpen reports whether a user accepts any
+// password.
+func New(connect Connect, isOpen func(user string) bool) *Console {
+	c := &Console{connect: connect, isOpen: isOpen}
 	page, err := fs.Sub(files, "page")
 	if err != nil {
 		panic(err) // invariant: the folder is in the binary

@@ -32,11 +32,26 @@ func isLocal(r *http.Request) bool {
 
 // isLoopbackName reports whether a Host header can only mean this machine.
 func isLoopbackName(host string) bool {
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	} else if n := len(host); n > 1 && host[0] == '[' && host[n-1] == ']' {
-		host = host[1 : n-1]
-	}
+	host = withoutPort(host)
 	addr, err := netip.ParseAddr(host)
 	return host == "localhost" || err == nil && addr.Unmap().IsLoopback()
+}
+
+// isFixedName reports whether a Host header is localhost or an IP address. No other site can give
+// such a name the address of this server. Under other names, only a password shows that a request
+// comes from a user.
+func isFixedName(host string) bool {
+	_, err := netip.ParseAddr(withoutPort(host))
+	return err == nil || isLoopbackName(host)
+}
+
+// withoutPort returns the name or the address in a Host header.
+func withoutPort(host string) string {
+	if name, _, err := net.SplitHostPort(host); err == nil {
+		return name
+	}
+	if n := len(host); n > 1 && host[0] == '[' && host[n-1] == ']' {
+		return host[1 : n-1]
+	}
+	return host
 }

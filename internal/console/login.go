@@ -146,6 +146,10 @@ func (c *Console) login(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusUnauthorized, err.Error())
 		return
 	}
+	if c.isOpen(in.User) && !isFixedName(r.Host) {
+		fail(w, http.StatusUnauthorized, "this user has no password: open the page as localhost or by its IP address")
+		return
+	}
 	c.logins.forget(r)
 	setCookie(w, r, c.logins.add(in.User, in.Password), int(longest/time.Second))
 	w.WriteHeader(http.StatusNoContent)

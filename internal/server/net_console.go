@@ -39,7 +39,12 @@ func (srv *Server) listenHTTP(h *http.Server, what string) func(network, addr st
 }
 
 // newConsole returns the HTTP server of the console.
-func (srv *Server) newConsole() *http.Server { return newHTTP(console.New(srv.connect)) }
+func (srv *Server) newConsole() *http.Server {
+	return newHTTP(console.New(srv.connect, func(user string) bool {
+		a := srv.access.users.Find(user)
+		return a != nil && a.User().Open()
+	}))
+}
 
 // connect returns a connection to this server that a browser at the address remote uses. Protected
 // mode, ACL LOG and CLIENT LIST see the browser's address.

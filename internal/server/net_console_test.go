@@ -177,3 +177,19 @@ func TestConsolePort(t *testing.T) {
 		t.Error("the port is still open")
 	}
 }
+
+// TestConsoleLoginWithoutPassword: a page that has given its own name the address of this machine
+// can't log in as a user who accepts any password.
+func TestConsoleLoginWithoutPassword(t *testing.T) {
+	s := start(t, testOptions{})
+	s.client().want("ACL SETUSER app on nopass ~* +@all", "+OK")
+	for _, user := range []string{"default", "app"} {
+		body := `{"user":"` + user + `","password":"any"}`
+		b := s.browser(here, "rebound.example:6390")
+		b.post("/login", body, http.StatusUnauthorized, `{"error":"this user has no password*`)
+		b.post("/run", whoami, http.StatusUnauthorized, "*")
+		for _, host := range []string{"localhost:6390", "192.0.2.1:6390"} {
+			s.browser(here, host).post("/login", body, http.StatusNoContent, "")
+		}
+	}
+}
