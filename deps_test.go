@@ -35,7 +35,7 @@ var depsRules = map[string][]string{
 	"internal/engine":  {"internal/command", "internal/vfs", "log", "log/effect", "resp", "snapshot", "state"},
 	"internal/archive": {"internal/vfs", "log", "snapshot"},
 	"internal/history": {"internal/command", "internal/engine", "internal/vfs", "log", "log/effect", "snapshot", "state"},
-	"internal/past":    {"internal/command", "internal/engine", "internal/history", "log", "log/effect", "resp", "state"},
+	"internal/past":    {"internal/command", "internal/engine", "internal/history", "log", "log/effect", "resp"},
 	"internal/source":  {"internal/archive", "internal/history", "internal/vfs"},
 	"internal/feed":    {"log", "log/effect", "resp"},
 	"internal/lua":     {}, // an interpreter: it knows nothing of kevy

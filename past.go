@@ -1,6 +1,8 @@
 package kevy
 
 import (
+	"context"
+	"errors"
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine"
@@ -47,7 +49,14 @@ func (d DB) At(p Point) Commands {
 	}}
 }
 
-func (s *Store) past() *past.Past { return &past.Past{Engine: s.e} }
+func (s *Store) past() *past.Past {
+	return &past.Past{Engine: s.e, Admit: func(_ context.Context, adds bool, t *engine.Ticket) error {
+		if !s.evict(t) && adds {
+			return errMaxMemory
+		}
+		return nil
+	}}
+}
 
 // Version is a change of a key.
 type Version struct {
@@ -88,7 +97,8 @@ func (d DB) Versions(key string, before log.Cursor, count int) ([]Version, error
 }
 
 // PutBack restores keys to their state at a point, in one transaction. A key that did not exist at
-// the point is deleted. PutBack returns how many keys it has changed.
+// the point is deleted, and so is one whose deadline has passed since. PutBack returns how many
+// keys it has changed.
 func (s *Store) PutBack(p Point, keys ...string) (changed int, err error) {
 	return s.DB(0).PutBack(p, keys...)
 }
@@ -134,6 +144,9 @@ func (d DB) putBack(p Point, which past.Selection) (int, error) {
 	}
 	var t engine.Ticket
 	changes, err := s.past().Restore(s.closing, point, which, false, &t)
+	if errors.Is(err, errMaxMemory) {
+		return 0, err
+	}
 	if err != nil {
 		return 0, failed("putting keys back", err)
 	}

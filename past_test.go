@@ -2,6 +2,7 @@ package kevy_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -62,5 +63,35 @@ func TestPast(t *testing.T) {
 	}
 	if keys, err := s.Keys("*"); len(keys) != 2 || err != nil {
 		t.Errorf("keys %q, %v", keys, err)
+	}
+}
+
+// TestPutBackAboveMaxMemory: PutBack adds nothing to a store that is above MaxMemory.
+func TestPutBackAboveMaxMemory(t *testing.T) {
+	cfg := kevy.DefaultConfig().WithDir(t.TempDir())
+	cfg.MaxMemory = 4 << 20
+	s := open(t, cfg)
+	err := s.Set("old", []byte("v"))
+	then, err2 := s.Point()
+	_, err3 := s.Del("old")
+	if err := errors.Join(err, err2, err3, s.Set("large", make([]byte, 5<<20))); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.PutBack(then, "old"); err == nil || !strings.HasPrefix(err.Error(), "OOM") {
+		t.Errorf("got %v, want OOM", err)
+	}
+	if n, err := s.PutBack(then, "large"); n != 1 || err != nil {
+		t.Errorf("put back %d, %v", n, err)
+	}
+}
+
+// TestVersionsNegativeCount: a count below 1 asks for no changes.
+func TestVersionsNegativeCount(t *testing.T) {
+	s := open(t, kevy.DefaultConfig().WithDir(t.TempDir()))
+	if err := s.Set("k", []byte("v")); err != nil {
+		t.Fatal(err)
+	}
+	if list, err := s.Versions("k", log.Cursor{}, -1); len(list) != 0 || err != nil {
+		t.Errorf("versions %v, %v", list, err)
 	}
 }

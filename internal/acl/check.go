@@ -174,6 +174,16 @@ func channelsOf(row *command.Command, args [][]byte) (from, to int, isPattern bo
 	return 0, 0, false
 }
 
+// MayRead reports whether one of the user's selectors lets commands read a key.
+func (u *User) MayRead(key []byte) bool {
+	for _, s := range u.selectors {
+		if s.mayUse(key, reads) {
+			return true
+		}
+	}
+	return u.Unrestricted
+}
+
 // ReadsAll reports whether the user may run a request and read every key with it, also keys that
 // the request does not name. SORT needs that for its options BY and GET.
 func (u *User) ReadsAll(row *command.Command, args [][]byte) bool {

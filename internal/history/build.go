@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
@@ -282,6 +283,30 @@ func (h *History) foldFrames(i int, s *ShardPlan, f *folder) (g region, err erro
 	}
 }
 
+// Expire removes the keys of a database, and the fields of its hashes, that are due at nowMS.
+func (b *Built) Expire(db int, nowMS int64) error {
+	for _, shard := range b.Shards {
+		ks := shard.In(db)
+		var effects []effect.Effect
+		ks.DueFields(nowMS, math.MaxInt, func(key []byte, names [][]byte) {
+			args := [][]byte{bytes.Clone(key)}
+			for _, f := range names {
+				args = append(args, bytes.Clone(f))
+			}
+			effects = append(effects, effect.Effect{Op: effect.HDel, Args: args})
+		})
+		ks.Due(nowMS, ks.Len(), func(key []byte) {
+			effects = append(effects, effect.Effect{Op: effect.Del, Args: [][]byte{bytes.Clone(key)}})
+		})
+		for i := range effects {
+			if _, err := ks.Fold(&effects[i]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // overdue counts the keys, and the fields of hashes, whose deadline has passed. With keep it
 // removes these deadlines.
 func (b *Built) overdue(nowMS int64, keep bool) (n int, err error) {
@@ -302,7 +327,7 @@ func overdue(ks *state.Keyspace, nowMS int64, keep bool) (n int, err error) {
 	ks.Due(nowMS, ks.Len(), func(key []byte) {
 		effects = append(effects, effect.Effect{Op: effect.Persist, Args: [][]byte{bytes.Clone(key)}})
 	})
-	ks.DueFields(nowMS, int(^uint(0)>>1), func(key []byte, names [][]byte) {
+	ks.DueFields(nowMS, math.MaxInt, func(key []byte, names [][]byte) {
 		args := [][]byte{bytes.Clone(key), []byte("FIELDS"), fmt.Append(nil, len(names))}
 		for _, f := range names {
 			args = append(args, bytes.Clone(f))

@@ -12,24 +12,22 @@ import (
 	"github.com/kevydb/kevy/log/effect"
 )
 
-// Compare returns the keys with prefix of a database that differ between two points, and the second
-// point with at least these keys. The caller releases it. Usually Compare builds only the keys that
-// have changed between the points.
-func (h *History) Compare(from, to Point, db int, prefix []byte, m *Meter) ([]Change, *Built, error) {
+// BuildBoth builds two points with at least those keys with prefix of a database that differ
+// between them. The caller releases both. Usually BuildBoth builds only the keys that have changed
+// between the points.
+func (h *History) BuildBoth(from, to Point, db int, prefix []byte, m *Meter) (a, b *Built, err error) {
 	build := func(p Point) (*Built, error) { return h.Build(p, prefix, m) }
 	if keys, ok := h.changedKeys(from, to, db, prefix, m); ok {
 		build = func(p Point) (*Built, error) { return h.BuildKeys(p, db, keys, m) }
 	}
-	a, err := build(from)
-	if err != nil {
+	if a, err = build(from); err != nil {
 		return nil, nil, err
 	}
-	defer a.Release()
-	b, err := build(to)
-	if err != nil {
+	if b, err = build(to); err != nil {
+		a.Release()
 		return nil, nil, err
 	}
-	return DiffIn(db, a, b, prefix), b, nil
+	return a, b, nil
 }
 
 // DiffIn is Diff for the keys of one database.

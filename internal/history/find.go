@@ -87,7 +87,7 @@ func (s *search) beats(seg *log.SegmentInfo) bool {
 	if s.best == nil {
 		return false
 	}
-	if s.pattern.parts() == 1 {
+	if s.pattern.parts() == 1|inDatabase {
 		return s.best.timeMS > seg.LastMS
 	}
 	// The parts of a group may have different times. Their ids grow in every shard.

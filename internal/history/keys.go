@@ -108,12 +108,18 @@ func (h *History) inOneShard(p Point, keys [][]byte) (Point, error) {
 }
 
 // TimeOf returns the time of a state that was built: that of the point, or of the newest change.
-// Keys whose deadline is earlier did not exist then.
-func (h *History) TimeOf(p Point, b *Built) (ms int64) {
+// The latest state has the time nowMS. Keys whose deadline is earlier did not exist then.
+func (h *History) TimeOf(p Point, b *Built, nowMS int64) (ms int64) {
 	if p.kind == atTime {
 		return p.timeMS
 	}
+	if p.kind == latest {
+		return nowMS
+	}
 	for i, s := range b.Plan.Shards {
+		if p.kind == atCursors && !slices.Contains(p.cursors, s.To) {
+			continue // inOneShard has added this cursor
+		}
 		if t, ok := h.timeBefore(i, s.To); ok {
 			ms = max(ms, t)
 		}

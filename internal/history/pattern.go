@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -18,7 +19,19 @@ type Pattern struct {
 	words []string
 	typed *command.Typed // nil: the words are those of an effect in the log
 	wants [256]bool      // the effects that may match
+
+	client *client // nil: all keys of all databases may match
 }
+
+// client is the one who has typed a pattern; see Point.SeenBy.
+type client struct {
+	db      uint16
+	mayRead func(key []byte) bool
+}
+
+// inDatabase is a part that every pattern has: a frame that matches in the client's database. Other
+// frames of the group may be in other databases, as those of MOVE are.
+const inDatabase = 1 << 31
 
 // ParsePattern reads a pattern as a command line, with quotes as redis-cli reads them.
 func ParsePattern(text string) (Pattern, error) {
@@ -51,14 +64,27 @@ func (p Pattern) String() string { return strings.Join(p.words, " ") }
 // parts is how many parts a group must have to match, with one bit for each.
 func (p *Pattern) parts() uint {
 	if p.typed == nil {
-		return 1
+		return 1 | inDatabase
 	}
-	return 1<<p.typed.Parts - 1
+	return (1<<p.typed.Parts - 1) | inDatabase
 }
 
 // match returns the parts that a frame can be. With rare, it may also be a rare outcome of the
-// command, or have another cause, such as a deadline.
+// command, or have another cause, such as a deadline. match may remove keys from e.
 func (p *Pattern) match(f *log.Frame, e *effect.Effect, rare bool) uint {
+	c := p.client
+	if c != nil && !e.Restrict(c.mayRead) {
+		return 0
+	}
+	parts := p.matchWords(f, e, rare)
+	if parts != 0 && (c == nil || e.Op == effect.Function || engine.Concerns(e, c.db)) {
+		parts |= inDatabase
+	}
+	return parts
+}
+
+// matchWords is match without regard to the client.
+func (p *Pattern) matchWords(f *log.Frame, e *effect.Effect, rare bool) uint {
 	if p.typed == nil {
 		if p.begins(e) {
 			return 1

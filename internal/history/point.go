@@ -53,6 +53,13 @@ func BeforeDamage() Point { return Point{kind: beforeDamage} }
 // Empty is the state without keys and libraries. Every history has it.
 func Empty() Point { return Point{kind: empty} }
 
+// SeenBy returns the point as a client means it. A command that the point names must have changed
+// the client's database. It is looked for only among the keys for which mayRead is true.
+func (p Point) SeenBy(db int, mayRead func(key []byte) bool) Point {
+	p.before.client = &client{uint16(db), mayRead}
+	return p
+}
+
 // String describes the point.
 func (p Point) String() string {
 	switch p.kind {

@@ -8,7 +8,7 @@ import (
 	"github.com/kevydb/kevy/log/effect"
 )
 
-// maxVersions is how many bytes of effects Versions returns at most, unless one effect is larger.
+// maxVersions is the number of bytes of effects after which Versions adds no further effect.
 const maxVersions = 16 << 20
 
 // Version is a change of a key.
@@ -39,24 +39,27 @@ func (h *History) Versions(db int, key []byte, before log.Cursor, count int) (li
 	if err != nil {
 		return nil, err
 	}
-	for _, part := range slices.Backward(parts) {
-		newest, err := k.newestIn(part, count-len(list))
+	for len(parts) > 0 && len(list) < count && size(list) < maxVersions {
+		part := &parts[len(parts)-1]
+		newest, more, err := k.newestIn(*part, count-len(list), maxVersions-size(list))
 		if err != nil {
 			return nil, err
 		}
+		if more {
+			part.to = newest[0].Cursor
+		} else {
+			parts = parts[:len(parts)-1]
+		}
 		for _, v := range slices.Backward(newest) {
-			// A FLUSHALL changes only the keys that are there.
+			// A FLUSHALL changes only the keys that are there. In doubt it is listed.
 			if v.op == effect.FlushAll || v.op == effect.FlushDB {
-				if is, err := k.existed(key, v.Cursor); err != nil || !is {
+				if is, err := k.existed(key, v.Cursor); err == nil && !is {
 					continue
 				}
 			}
 			if list = append(list, v); v.op == effect.SwapDB {
 				return list, nil
 			}
-		}
-		if len(list) >= count || size(list) >= maxVersions {
-			break
 		}
 	}
 	return list, nil
@@ -72,8 +75,10 @@ func (h *History) ShardOf(key []byte) int {
 	return 0
 }
 
-// newestIn returns the newest changes in a part of the log, oldest first.
-func (k *keysOf) newestIn(p part, count int) (list []Version, err error) {
+// newestIn returns the newest changes in a part of the log, oldest first. It returns at most count
+// changes and, unless there is only one, at most so many bytes. more reports that the part has
+// older changes.
+func (k *keysOf) newestIn(p part, count, bytes int) (list []Version, more bool, err error) {
 	held := 0 // bytes of the effects in list
 	err = k.each(p.from, p.to, func(f *log.Frame, e *effect.Effect) error {
 		payload, _ := effect.AppendPayload(nil, e)
@@ -84,12 +89,12 @@ func (k *keysOf) newestIn(p part, count int) (list []Version, err error) {
 		user, client := f.Author()
 		v := Version{f.Cursor, f.TimeMS, f.Cause, user, client, argv, e.Op}
 		list = append(list, v)
-		for held += v.size(); len(list) > count || len(list) > 1 && held > maxVersions; list = list[1:] {
-			held -= list[0].size()
+		for held += v.size(); len(list) > count || len(list) > 1 && held > bytes; list = list[1:] {
+			held, more = held-list[0].size(), true
 		}
 		return nil
 	})
-	return list, err
+	return list, more, err
 }
 
 // size returns the length of the effect's words.

@@ -11,7 +11,6 @@ import (
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
-	"github.com/kevydb/kevy/state"
 )
 
 // Log returns the changes of a key before a cursor of its shard, newest first; see
@@ -28,11 +27,13 @@ func (p *Past) Log(
 
 // Diff returns how the selected keys differ between two points, in key order.
 func (p *Past) Diff(ctx context.Context, from, to history.Point, which Selection) ([]history.Change, error) {
-	changes, built, err := p.compare(ctx, from, to, which)
-	if err == nil {
-		built.Release()
+	a, b, err := p.buildBoth(ctx, from, to, which)
+	if err != nil {
+		return nil, err
 	}
-	return changes, err
+	defer a.Release()
+	defer b.Release()
+	return history.DiffIn(which.DB, a, b, which.Prefix), nil
 }
 
 // Selection says which keys of a database are meant: the named ones, or else those with a prefix.
@@ -46,15 +47,23 @@ type Selection struct {
 
 // Restore puts keys back as they were at a point, as one group. It returns what it has changed.
 // With dry it only returns what it would change. If ctx ends before the group begins, Restore
-// changes nothing.
+// changes nothing. Keys and fields whose deadline has passed since the point do not come back.
 func (p *Past) Restore(
 	ctx context.Context, point history.Point, which Selection, dry bool, t *engine.Ticket,
 ) ([]history.Change, error) {
-	changes, then, err := p.compare(ctx, history.Latest(), point, which)
+	present, then, err := p.buildBoth(ctx, history.Latest(), point, which)
 	if err != nil {
 		return nil, err
 	}
 	defer then.Release()
+	now := p.Engine.Now()
+	err = errors.Join(present.Expire(which.DB, now), then.Expire(which.DB, now))
+	changes := history.DiffIn(which.DB, present, then, which.Prefix)
+	present.Release()
+	if err != nil {
+		return nil, err
+	}
+
 	if which.Missing {
 		changes = slices.DeleteFunc(changes, func(c history.Change) bool { return c.Old != nil })
 	}
@@ -64,34 +73,37 @@ func (p *Past) Restore(
 	if dry || len(changes) == 0 {
 		return changes, nil
 	}
+	adds := slices.ContainsFunc(changes, func(c history.Change) bool { return c.New != nil })
+	if err := p.Admit(ctx, adds, t); err != nil {
+		return nil, err
+	}
 	return p.apply(then, changes, which.Missing, t)
 }
 
-// compare returns how the selected keys differ between two points. It also returns the second point
-// with at least these keys. The caller releases it.
-func (p *Past) compare(
+// buildBoth builds two points with at least those selected keys that differ between them. The
+// caller releases both.
+func (p *Past) buildBoth(
 	ctx context.Context, from, to history.Point, which Selection,
-) (changes []history.Change, then *history.Built, err error) {
+) (a, b *history.Built, err error) {
 	if len(which.Keys) == 0 {
 		// Both points are mostly in the data directory. Then only what lies between them is read.
 		err = p.live(ctx, func(h *history.History) error {
-			changes, then, err = h.Compare(from, to, which.DB, which.Prefix, nil)
+			a, b, err = h.BuildBoth(from, to, which.DB, which.Prefix, nil)
 			return err
 		})
 		if !errors.Is(err, history.ErrNoPoint) {
-			return changes, then, err
+			return a, b, err
 		}
 	}
 
-	was, err := p.build(ctx, from, which)
-	if err != nil {
+	if a, err = p.build(ctx, from, which); err != nil {
 		return nil, nil, err
 	}
-	defer was.Release()
-	if then, err = p.build(ctx, to, which); err != nil {
+	if b, err = p.build(ctx, to, which); err != nil {
+		a.Release()
 		return nil, nil, err
 	}
-	return history.DiffIn(which.DB, was, then, which.Prefix), then, nil
+	return a, b, nil
 }
 
 // build returns the selected keys as they were at a point.
@@ -118,11 +130,15 @@ func (p *Past) apply(
 	local := func(*command.Ctx) error { return errors.New("past: a command without a planner") }
 	err := p.Engine.UpdateAs(log.ByRestore, c, t, local, func(run func() error) error {
 		if missing {
-			changes = slices.DeleteFunc(changes, func(ch history.Change) bool { return p.exists(&ch, c.Now) })
+			exists := func(ch history.Change) bool { return p.Engine.Exists(ch.DB, ch.Key, c.Now) }
+			changes = slices.DeleteFunc(changes, exists)
 		}
 		return history.Patch(then, wholeKeys(changes), func(e *effect.Effect) error {
 			c.Args = append([][]byte{[]byte(e.Op.String())}, e.Args...)
 			c.Cmd, _ = command.Resolve(c.Args)
+			if c.Cmd.Group == "stream" {
+				c.Cmd = verbatim(c.Cmd, e)
+			}
 			c.Select(int(e.DB))
 			w.Buf = w.Buf[:0]
 			if err := run(); err != nil {
@@ -137,14 +153,12 @@ func (p *Past) apply(
 	return changes, err
 }
 
-// exists reports whether the store has the key or the library of a change at the time now.
-// REQUIRES: the locks of all shards are held.
-func (p *Past) exists(ch *history.Change, now int64) bool {
-	if ch.Library() {
-		same := func(l state.Library) bool { return l.Name == string(ch.Key) }
-		return slices.ContainsFunc(p.Engine.Libraries().List(), same)
-	}
-	return p.Engine.Exists(ch.DB, ch.Key, now)
+// verbatim returns a command like cmd that plans e as it is. Streams need that. Their commands skip
+// or refuse the IDs of deleted entries, but groups and producers may still know these IDs.
+func verbatim(cmd *command.Command, e *effect.Effect) *command.Command {
+	like := *cmd
+	like.Plan = func(c *command.Ctx) { c.Emit(e.Op, e.Args...) }
+	return &like
 }
 
 // wholeKeys returns changes that delete each key and build it again. A smaller change could be

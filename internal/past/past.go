@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
@@ -23,6 +24,9 @@ type Past struct {
 	// second result closes the archive. It may be nil, and may return a nil func if there is no
 	// archive.
 	Archive func(ctx context.Context) (src history.Source, done func(), err error)
+	// Admit is called before Restore begins its group. It may wait, and its error ends Restore. adds
+	// reports that the group does more than remove keys. Restore needs Admit.
+	Admit func(ctx context.Context, adds bool, t *engine.Ticket) error
 }
 
 // with calls f with the history of the store. If a point that f wants is not in the data directory,
@@ -87,7 +91,8 @@ func (p *Past) At(
 			return err
 		}
 		defer b.Release()
-		c := command.Ctx{Args: args, Cmd: cmd, W: w, Now: h.TimeOf(point, b), Seed: h.Seed(), NoTouch: true}
+		now := h.TimeOf(point, b, p.Engine.Now())
+		c := command.Ctx{Args: args, Cmd: cmd, W: w, Now: now, Seed: h.Seed(), NoTouch: true}
 		for _, shard := range b.Shards {
 			c.Shards = append(c.Shards, shard.In(db))
 		}
@@ -98,9 +103,18 @@ func (p *Past) At(
 
 // Readable returns why a command can't be run on an earlier state, as an error reply, or "".
 func Readable(cmd *command.Command, args [][]byte) string {
-	if cmd.Flags&command.ReadOnly == 0 || cmd.Plan == nil || cmd.Scope != command.ScopeKeys ||
+	if cmd.Flags&command.ReadOnly == 0 || cmd.Plan == nil || !namesKeys(cmd, args) ||
 		len(command.KeyPositions(cmd, args, nil)) == 0 {
 		return "ERR PAST.AT runs only commands that read, and that name all their keys: not '" + cmd.Name + "'"
 	}
 	return ""
+}
+
+// namesKeys reports whether a command reads no keys but those in its arguments. SORT_RO reads other
+// keys if BY or GET have a pattern.
+func namesKeys(cmd *command.Command, args [][]byte) bool {
+	if cmd.Name == "sort_ro" {
+		return !slices.ContainsFunc(args[2:], func(a []byte) bool { return slices.Contains(a, '*') })
+	}
+	return cmd.Scope == command.ScopeKeys
 }

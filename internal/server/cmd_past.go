@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"strconv"
+	"time"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/past"
 	"github.com/kevydb/kevy/internal/source"
@@ -24,12 +26,41 @@ func registerPast(r registry) {
 
 // past returns the past of the store, with its archive.
 func (srv *Server) past() *past.Past {
-	return &past.Past{Engine: srv.eng, Archive: func(ctx context.Context) (src history.Source, done func(), err error) {
+	archive := func(ctx context.Context) (src history.Source, done func(), err error) {
 		if url := srv.config().ArchiveURL; url != "" {
 			return source.Open(ctx, url)
 		}
 		return src, nil, nil
-	}}
+	}
+	return &past.Past{Engine: srv.eng, Archive: archive, Admit: srv.admitRestore}
+}
+
+// admitRestore checks a restore as a write that arrives now. The restore may have read the log for
+// a long time.
+func (srv *Server) admitRestore(ctx context.Context, adds bool, t *engine.Ticket) error {
+	if err := srv.awaitUnpause(ctx); err != nil {
+		return err
+	}
+	if bad := noWrites(srv.gate.Load()); bad != "" {
+		return errors.New(bad)
+	}
+	if adds && !srv.memory.room(t) {
+		return errors.New(msgOOM)
+	}
+	return nil
+}
+
+// awaitUnpause returns when writes are not paused, or when ctx ends.
+func (srv *Server) awaitUnpause(ctx context.Context) error {
+	if srv.gate.Load()&gatePause == 0 {
+		return nil
+	}
+	srv.blocked.Add(1)
+	defer srv.blocked.Add(-1)
+	for srv.gate.Load()&gatePause != 0 && ctx.Err() == nil {
+		time.Sleep(10 * time.Millisecond)
+	}
+	return context.Cause(ctx)
 }
 
 // pastAtCommand is PAST.AT point command [arg ...].
@@ -63,7 +94,7 @@ func (s *session) points(texts ...[]byte) (list []history.Point, ok bool) {
 			s.w.Error(errorReply(err))
 			return nil, false
 		}
-		list = append(list, p)
+		list = append(list, p.SeenBy(s.db, s.account.Load().User().MayRead))
 	}
 	return list, true
 }

@@ -94,3 +94,32 @@ func TestPastRestoreKilled(t *testing.T) {
 	})
 	p.admin.want("EXISTS k", ":0")
 }
+
+// TestPastRestoreAdmittedAgain: a restore obeys what has begun to stop writes while it has read the
+// log.
+func TestPastRestoreAdmittedAgain(t *testing.T) {
+	t.Run("pause", func(t *testing.T) {
+		p := startSlowPast(t)
+		c, _, resume := p.begin("PAST.RESTORE THEN KEY k")
+		p.admin.want("CLIENT PAUSE 100000 WRITE", "+OK")
+		resume()
+		eventually(t, "the restore waits or ends", func() bool {
+			return strings.Contains(p.admin.do("INFO clients"), "blocked_clients:1") || p.admin.do("EXISTS k") == ":1"
+		})
+		p.admin.want("EXISTS k", ":0")
+		p.admin.want("CLIENT UNPAUSE", "+OK")
+		if got := c.read(); got != ":1" {
+			t.Errorf("the restore replies %s, want :1", got)
+		}
+	})
+	t.Run("replicas", func(t *testing.T) {
+		p := startSlowPast(t)
+		c, _, resume := p.begin("PAST.RESTORE THEN KEY k")
+		p.admin.want("CONFIG SET min-replicas-to-write 1", "+OK")
+		resume()
+		if got := c.read(); !strings.HasPrefix(got, "-NOREPLICAS") {
+			t.Errorf("got %s, want -NOREPLICAS", got)
+		}
+		p.admin.want("EXISTS k", ":0")
+	})
+}
