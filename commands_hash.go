@@ -69,7 +69,7 @@ func (c Commands) HIncrFloat(key, field string, by float64) (float64, error) {
 // HExpire makes a field of a hash expire after ttl, and reports whether the field exists. A ttl of
 // zero or less deletes the field at once.
 func (c Commands) HExpire(key, field string, ttl time.Duration) (bool, error) {
-	list, err := c.list("HPEXPIRE", key, max(0, ttl.Milliseconds()), "FIELDS", 1, field)
+	list, err := c.list("HPEXPIRE", key, max(0, millis(ttl)), "FIELDS", 1, field)
 	return len(list) == 1 && list[0] != int64(-2), err
 }
 

@@ -12,10 +12,18 @@ func (c Commands) Del(keys ...string) (int64, error) { return count(c, keys, "DE
 // Exists returns how many of the keys exist. A key that is named twice counts twice.
 func (c Commands) Exists(keys ...string) (int64, error) { return count(c, keys, "EXISTS") }
 
+// millis returns a ttl in milliseconds. A positive ttl gives at least 1.
+func millis(ttl time.Duration) int64 {
+	if ttl > 0 {
+		return max(1, ttl.Milliseconds())
+	}
+	return ttl.Milliseconds()
+}
+
 // Expire makes a key expire after ttl, and reports whether the key exists. A ttl of zero or less
 // deletes the key at once.
 func (c Commands) Expire(key string, ttl time.Duration) (bool, error) {
-	return c.yes("PEXPIRE", key, ttl.Milliseconds())
+	return c.yes("PEXPIRE", key, millis(ttl))
 }
 
 // ExpireAt makes a key expire at the given time, and reports whether the key exists.

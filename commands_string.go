@@ -10,7 +10,7 @@ func (c Commands) Get(key string) (value []byte, ok bool, err error) { return c.
 
 // GetEx returns the same as Get, and makes the key expire after ttl.
 func (c Commands) GetEx(key string, ttl time.Duration) (value []byte, ok bool, err error) {
-	return c.value("GETEX", key, "PX", ttl.Milliseconds())
+	return c.value("GETEX", key, "PX", millis(ttl))
 }
 
 // GetSet stores a value and returns the previous one. ok is false if there was none.
@@ -26,7 +26,7 @@ func (c Commands) Set(key string, value []byte) error { return c.done("SET", key
 
 // SetEx stores a value that expires after ttl. The shortest ttl is one millisecond.
 func (c Commands) SetEx(key string, value []byte, ttl time.Duration) error {
-	return c.done("SET", key, value, "PX", ttl.Milliseconds())
+	return c.done("SET", key, value, "PX", millis(ttl))
 }
 
 // SetNX stores a value only if the key does not exist. stored reports whether the value was stored.
@@ -52,7 +52,7 @@ func (c Commands) SetWith(key string, value []byte, o SetOptions) (stored bool, 
 	}
 	args := []any{"SET", key, value}
 	if o.TTL != 0 {
-		args = append(args, "PX", o.TTL.Milliseconds())
+		args = append(args, "PX", millis(o.TTL))
 	}
 	if o.KeepTTL {
 		args = append(args, "KEEPTTL")

@@ -26,6 +26,26 @@ func TestCommands(t *testing.T) {
 	}
 }
 
+// TestShortTTL checks that a ttl below a millisecond is not taken for none.
+func TestShortTTL(t *testing.T) {
+	cfg := kevy.DefaultConfig()
+	cfg.Now = func() int64 { return 1_700_000_000_000 }
+	s := open(t, cfg)
+	const ttl = time.Microsecond
+	_, errWith := s.SetWith("with", nil, kevy.SetOptions{TTL: ttl})
+	errSet := s.MSet(map[string][]byte{"getex": nil, "expire": nil})
+	_, _, errGet := s.GetEx("getex", ttl)
+	_, errExpire := s.Expire("expire", ttl)
+	_, errHash := s.HSetNX("hash", "f", nil)
+	_, errField := s.HExpire("hash", "f", ttl)
+	if err := errors.Join(s.SetEx("setex", nil, ttl), errWith, errSet, errGet, errExpire, errHash, errField); err != nil {
+		t.Error(err)
+	}
+	if keys, err := s.Keys("*"); len(keys) != 5 || err != nil {
+		t.Errorf("keys %q, error %v, want 5 keys", keys, err)
+	}
+}
+
 func testCommands(t *testing.T, c kevy.Commands) {
 	for _, test := range []func(*testing.T, kevy.Commands){
 		testStrings, testKeys, testHashes, testLists, testSets, testSortedSets, testRanges, testStreams, testGeo,
