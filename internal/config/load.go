@@ -219,12 +219,32 @@ func joinWords(args []string) (out []string) {
 		}
 		for i = from; i < len(args) && belongs(arg, args[i], i-from); i++ {
 		}
+		if i == from+1 && takesSeveral(arg) {
+			out = append(out, arg+"="+unquote(args[from]))
+			continue
+		}
 		if i > from || strings.EqualFold(arg, "--save") {
 			arg += "=" + strings.Join(args[from:i], " ")
 		}
 		out = append(out, arg)
 	}
 	return out
+}
+
+// takesSeveral reports whether a flag is that of a setting with several words. Users are left out:
+// a quote can be a part of a password.
+func takesSeveral(flag string) bool {
+	k, ok := Lookup(redisName(strings.ReplaceAll(strings.TrimPrefix(flag, "--"), "_", "-")))
+	return ok && k.several() && k.Kind != Users
+}
+
+// unquote removes the quotes around the words of a value, as redis-server does. They reach the
+// server if no shell starts it, as with --save "" in the arguments of a container.
+func unquote(value string) string {
+	if list, ok := words.Split(value); ok {
+		return strings.Join(list, " ")
+	}
+	return value
 }
 
 // belongs reports whether word number n after the flag belongs to the flag's value.

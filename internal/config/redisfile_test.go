@@ -44,6 +44,11 @@ func TestRedisFile(t *testing.T) {
 			nil,
 			"port=7000;maxmemory=1073741824;appendfsync=always",
 		},
+		"quotes that no shell has removed": {
+			"save 1 1",
+			[]string{"--save", `""`, "--bind", `"127.0.0.1" '::1'`, "--requirepass", `""`},
+			`save=;bind=127.0.0.1 ::1;requirepass=""`,
+		},
 		"byte order": {"\ufeff# first\nport 7000", nil, "port=7000"},
 		"quotes": {
 			`requirepass "a \"b\" \x41#"` + "\nmasterauth 'it\\'s'",
