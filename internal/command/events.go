@@ -73,6 +73,7 @@ type Touch struct {
 	Expired, Evicts bool
 	NewConsumer     bool // an XCLAIM that creates its consumer
 	SetsDeadline    bool // a SET that gives the key a deadline it did not have
+	DropsDeadline   bool // an INCREX that removes the key's deadline
 }
 
 // Event is one keyspace notification.
@@ -232,6 +233,9 @@ func Events(touches []Touch, fn func(Event)) {
 		if t.SetsDeadline {
 			fn(Event{Class: EventGeneric, Name: "expire", Key: t.Key, DB: t.DB})
 		}
+		if t.DropsDeadline {
+			fn(Event{Class: EventGeneric, Name: "persist", Key: t.Key, DB: t.DB})
+		}
 
 		// A command that removes the last element of a value also removes the key.
 		if t.Before && !t.After && name != "del" && !t.Expired && !t.Evicts ||
@@ -303,8 +307,8 @@ var byCommand = map[string]eventName{
 	"append": {EventString, "append"}, "setrange": {EventString, "setrange"},
 	"incr": {EventString, "incrby"}, "incrby": {EventString, "incrby"},
 	"decr": {EventString, "incrby"}, "decrby": {EventString, "incrby"},
-	"incrbyfloat": {EventString, "incrbyfloat"}, "increx": {EventString, "incrby"},
-	"setbit": {EventString, "setbit"}, "bitfield": {EventString, "setbit"},
+	"incrbyfloat": {EventString, "incrbyfloat"},
+	"setbit":      {EventString, "setbit"}, "bitfield": {EventString, "setbit"},
 	"pfadd": {EventString, "pfadd"}, "pfmerge": {EventString, "pfadd"},
 	"ltrim":   {EventList, "ltrim"},
 	"lpop":    {EventList, "lpop"},
@@ -379,10 +383,14 @@ func (t *Touch) event() (EventClass, string) {
 	case effect.PExpireAt, effect.Persist:
 		return t.deadlineEvent()
 	case effect.XClaim:
-		if t.NewConsumer {
+		if t.NewConsumer && t.Cmd.Name != "xnack" {
 			return EventStream, "xgroup-createconsumer"
 		}
 		return 0, ""
+	case effect.XDel:
+		if t.Cmd.Name == "xtrim" || t.Cmd.Name == "xadd" {
+			return EventStream, "xtrim" // a trim with ACKED has left entries before this one
+		}
 	case effect.XSetID:
 		if t.Cmd.Name == "xsetid" {
 			return EventStream, "xsetid"

@@ -205,4 +205,7 @@ func planMSetEx(c *Ctx) {
 		}
 		emitSet(c, pairs[i], pairs[i+1], at)
 	}
+	if o.keepTTL {
+		c.nameEvent("set")
+	}
 }

@@ -3,6 +3,7 @@ package command
 import (
 	"math"
 
+	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -146,6 +147,14 @@ func (o *increxOptions) set(c *Ctx, text []byte, e state.Entry, there bool, ms i
 		old = ms
 	}
 	emitSet(c, c.Args[1], text, old)
+	if n := len(c.planned); n == 0 || c.planned[n-1].Effect.Op != effect.Set {
+		return // the deadline has passed
+	}
+	if o.float {
+		c.nameEvent("incrbyfloat")
+	} else {
+		c.nameEvent("incrby")
+	}
 }
 
 // intBounds returns the increment and the bounds of an integer sum.

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"slices"
+	"strconv"
 	"sync"
 
 	"github.com/kevydb/kevy/internal/command"
@@ -85,6 +86,9 @@ func (n *notes) observe(sh *shard, p *command.Planned, cause log.FrameCause, fol
 		switch p.Effect.Op {
 		case effect.Set:
 			t.SetsDeadline = setsDeadline(p, ok)
+			if p.Cmd != nil && p.Cmd.Name == "increx" {
+				t.SetsDeadline, t.DropsDeadline = deadlineChange(entry, ok, p.Effect.Args)
+			}
 		case effect.XClaim:
 			t.NewConsumer = ok && newConsumer(ks, entry, p.Effect.Args)
 		case effect.XGroup:
@@ -125,10 +129,23 @@ func setsDeadline(p *command.Planned, ok bool) bool {
 	switch p.Cmd.Name {
 	case "setex", "psetex":
 		return true
-	case "set":
+	case "set", "msetex":
 		return p.Event == "" || !ok
 	}
 	return false
+}
+
+// deadlineChange reports whether a SET with these arguments gives an entry another deadline, or
+// removes its deadline. ok says that the entry exists.
+func deadlineChange(entry state.Entry, ok bool, args [][]byte) (sets, drops bool) {
+	old, had := int64(0), false
+	if ok {
+		old, had = entry.Deadline()
+	}
+	if len(args) < 4 { // no PXAT
+		return false, had
+	}
+	return !had || string(args[3]) != strconv.FormatInt(old, 10), false
 }
 
 // commandEnds derives the events of the command that has just run, and passes its keys to Touched.
