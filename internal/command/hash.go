@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/kevydb/kevy/state"
 )
@@ -132,6 +133,33 @@ func parseFields(args [][]byte, badNumber errorText) (names [][]byte, bad errorT
 		return nil, msgNumFields
 	}
 	return args[2:], ""
+}
+
+// fieldsLast returns the arguments with all options before FIELDS n field..., also those that the
+// client has put after the fields. width is the number of arguments that each field has.
+func fieldsLast(args [][]byte, width int) [][]byte {
+	isFields := func(word []byte) bool { return isWord(word, "fields") }
+	at := slices.IndexFunc(args, isFields)
+	if at < 0 || at+2 > len(args) {
+		return args
+	}
+	n, ok := parseInt(args[at+1])
+	if !ok || n < 1 || n > int64((len(args)-at-3)/width) {
+		return args
+	}
+	end := at + 2 + int(n)*width
+	if !isFieldOption(args[end]) || slices.ContainsFunc(args[end:], isFields) {
+		return args // the caller reports that n is wrong
+	}
+	return slices.Concat(args[:at], args[end:], args[at:end])
+}
+
+// isFieldOption reports whether a word is an option of HSETEX, HGETEX or the HEXPIRE family.
+func isFieldOption(word []byte) bool {
+	var when expireWhen
+	_, expires := expiryWord(word)
+	return expires || when.add(word) ||
+		isWord(word, "keepttl") || isWord(word, "persist") || isWord(word, "fnx") || isWord(word, "fxx")
 }
 
 // These are the error texts of hashes.

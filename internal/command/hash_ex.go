@@ -96,7 +96,7 @@ func (o *hsetexOptions) parsePairs(c *Ctx, args [][]byte) (bad errorText) {
 
 func planHSetEx(c *Ctx) {
 	var o hsetexOptions
-	if bad := o.parse(c, c.Args[2:]); bad != "" {
+	if bad := o.parse(c, fieldsLast(c.Args[2:], 2)); bad != "" {
 		c.W.Error(bad)
 		return
 	}
@@ -183,7 +183,7 @@ func planHGetEx(c *Ctx) {
 	if !ok {
 		return
 	}
-	rest := c.Args[2:]
+	rest := fieldsLast(c.Args[2:], 1)
 	x, _ := expiryWord(rest[0])
 	ms, bad := int64(0), errorText("")
 	persist := isWord(rest[0], "persist")

@@ -63,7 +63,7 @@ func runHExpire(c *Ctx, x expiry) {
 		return
 	}
 
-	rest := c.Args[3:]
+	rest := fieldsLast(c.Args[3:], 1)
 	var when expireWhen
 	one := when.add(rest[0])
 	if one {

@@ -175,16 +175,14 @@ func runSet(c *Ctx, o *setOptions) setOutcome {
 	outcome := setDone
 	if o.get || o.onlyNew || o.onlyOld || o.keepTTL || o.cond.set {
 		e, ok := c.Lookup(o.key)
+		met, replied := o.allows(c, e, ok)
+		if replied || o.get && !replyString(c, e, ok) {
+			return setReplied
+		}
 		if o.get {
-			if !replyString(c, e, ok) {
-				return setReplied
-			}
 			outcome = setReplied
 		}
-		met, replied := o.allows(c, e, ok)
 		switch {
-		case replied:
-			return setReplied
 		case !met:
 			if o.get {
 				return setReplied
