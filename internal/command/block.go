@@ -24,6 +24,9 @@ type Wait struct {
 	// Deadline is when the wait ends, in unix milliseconds; 0: never. The reply is then a null
 	// array.
 	Deadline int64
+	// Retry is when the command is planned again although no key has changed, in unix milliseconds;
+	// 0: never. Each new plan gives the next such time.
+	Retry int64
 	// AnyChange makes the command run again also when a key is removed or gets another type.
 	AnyChange bool
 	// Args, if not nil, replaces the client's request when the command is planned again. XREAD uses

@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/kevydb/kevy/state"
@@ -45,6 +46,28 @@ func (o *streamRead) idle(c *Ctx, x *streamReadFrom) (out []state.Nack) {
 		out = out[:min(int64(len(out)), o.count)]
 	}
 	return out
+}
+
+// idlePoll is the least time in milliseconds after which a waiting client looks for entries that
+// were delivered to others meanwhile.
+const idlePoll = 100
+
+// nextIdle returns when a client that waits must look for idle entries again, or 0 without CLAIM.
+func (o *streamRead) nextIdle(c *Ctx) int64 {
+	if !o.claims {
+		return 0
+	}
+	oldest := c.Now + max(0, idlePoll-o.minIdle) // stands for entries that are not delivered yet
+	for i := range o.streams {
+		x := &o.streams[i]
+		x.g.EachPending(state.StreamID{}, func(p state.Nack) bool {
+			if p.Time < oldest && x.s.Has(p.ID) {
+				oldest = p.Time
+			}
+			return true
+		})
+	}
+	return oldest + min(o.minIdle, math.MaxInt64-oldest)
 }
 
 // claimIdle gives an entry to the consumer and writes it to the reply. The reply also has the

@@ -365,7 +365,7 @@ func (o *streamRead) createMissing(c *Ctx) {
 // wait returns what the client must wait for. $ is replaced by the present last ID, which must not
 // change when the command is planned again.
 func (o *streamRead) wait(c *Ctx) Wait {
-	w := Wait{Kind: state.TypeStream, Keys: o.keys, Deadline: o.deadline, AnyChange: o.group}
+	w := Wait{Kind: state.TypeStream, Keys: o.keys, Deadline: o.deadline, Retry: o.nextIdle(c), AnyChange: o.group}
 	if slices.ContainsFunc(o.streams, func(x streamReadFrom) bool { return x.last }) {
 		w.Args = slices.Clone(c.Args)
 		for i := range o.streams {

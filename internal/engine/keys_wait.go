@@ -49,8 +49,9 @@ type Waiter struct {
 	mask      log.ShardSet // shards of all keys of the command
 	timer     *time.Timer
 
-	mu   sync.Mutex
-	over bool // guarded by mu
+	mu    sync.Mutex
+	over  bool        // guarded by mu
+	again *time.Timer // calls retry; guarded by mu
 
 	places []*place // guarded by the locks of mask
 }
@@ -177,8 +178,9 @@ func (e *Engine) serve(w *Waiter, now int64) (served bool) {
 	failed = false
 
 	// There is still nothing for this client. It waits again, at the end of the queues.
-	if c.Waits() != nil {
+	if x := c.Waits(); x != nil {
 		w.join()
+		w.retryAt(now, x.Retry)
 		if w.Unclaim != nil {
 			w.Unclaim()
 		}
@@ -194,7 +196,45 @@ func (w *Waiter) end() {
 		w.timer.Stop()
 		w.e.waitTimed.Add(-1)
 	}
+	if w.again != nil {
+		w.again.Stop()
+	}
 	w.over = true
+}
+
+// retryAt has the command planned again at a time, or never if at is 0. REQUIRES: w.mu held.
+func (w *Waiter) retryAt(now, at int64) {
+	switch {
+	case at == 0 || w.over:
+	case w.again == nil:
+		w.again = time.AfterFunc(untilMS(now, at), w.retry)
+	default:
+		w.again.Reset(untilMS(now, at))
+	}
+}
+
+// pausedRetry is the time in milliseconds by which a retry is put off while writes are paused.
+const pausedRetry = 100
+
+// retry plans the command again, because the time has come that its planner has named.
+func (w *Waiter) retry() {
+	e, served := w.e, false
+	locked := e.lockWide(w.mask)
+	now := e.now()
+	defer func() {
+		e.finish(locked, now)
+		if served {
+			w.Done(w)
+		}
+	}()
+
+	if e.expiryPaused.Load() || e.isReplica.Load() { // the log must not grow by itself
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.retryAt(now, now+pausedRetry)
+		return
+	}
+	served = e.serve(w, now)
 }
 
 // beginWait begins a wait. REQUIRES: the locks of mask are held.
@@ -216,6 +256,11 @@ func (e *Engine) beginWait(w *Waiter, c *command.Ctx, mask log.ShardSet) {
 		e.waitTimed.Add(1)
 		w.mu.Lock()
 		w.timer = time.AfterFunc(untilMS(c.Now, x.Deadline), w.timeout)
+		w.mu.Unlock()
+	}
+	if x.Retry != 0 {
+		w.mu.Lock()
+		w.retryAt(c.Now, x.Retry)
 		w.mu.Unlock()
 	}
 }
@@ -324,9 +369,12 @@ func (x *waits) need(mask log.ShardSet, n int) {
 // of their queues.
 func makesReady(e *effect.Effect) bool {
 	switch e.Op {
-	case effect.XAck, effect.XClaim, effect.XDel, effect.XTrim, effect.XSetID, effect.XCfgSet, effect.XIDMPRecord,
+	case effect.XAck, effect.XDel, effect.XTrim, effect.XSetID, effect.XCfgSet, effect.XIDMPRecord,
 		effect.PExpireAt, effect.Persist:
 		return false
+	// XNACK gives entries to the consumer without a name. Readers with CLAIM can take them at once.
+	case effect.XClaim:
+		return len(e.Args[2]) == 0
 	// Readers of a deleted group get an error.
 	case effect.XGroup:
 		sub := string(e.Args[0])

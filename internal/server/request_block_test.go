@@ -301,3 +301,49 @@ func consumeOnce(t *testing.T, addr string, rng *rand.Rand) (got []string) {
 	}
 	return got
 }
+
+// TestBlockedClaim checks that XREADGROUP with CLAIM gets entries that can be claimed only after it
+// has begun to wait.
+func TestBlockedClaim(t *testing.T) {
+	for _, x := range []struct{ name, before, idle, during string }{
+		{"becomes idle", "XREADGROUP GROUP g a STREAMS s >", "200", "PING"},
+		{"is delivered later", "XGROUP SETID s g $", "50", "XCLAIM s g a 0 1-1 FORCE"},
+		{"is given back", "XREADGROUP GROUP g a STREAMS s >", "1000000000", "XNACK s g FAIL IDS 1 1-1"},
+	} {
+		t.Run(x.name, func(t *testing.T) {
+			s := start(t, testOptions{})
+			c, waiting := s.client(), s.client()
+			c.do("XADD s 1-1 f v")
+			c.do("XGROUP CREATE s g 0")
+			c.do(x.before)
+			waiting.send("XREADGROUP GROUP g b BLOCK 0 CLAIM " + x.idle + " STREAMS s >")
+			eventually(t, "the reader's consumer", func() bool {
+				return strings.Contains(c.do("XINFO CONSUMERS s g"), "name b")
+			})
+			c.do(x.during)
+			if got := waiting.read(); !fits(got, "*[*[s *[*[1-1 *[f v] :*") {
+				t.Errorf("got %s, want the entry", got)
+			}
+			c.want("XPENDING s g - + 9", "*[*[1-1 b *")
+		})
+	}
+}
+
+// TestBlockedClaimInPause checks that an idle entry is not claimed while writes are paused.
+func TestBlockedClaimInPause(t *testing.T) {
+	s := start(t, testOptions{})
+	c, waiting := s.client(), s.client()
+	c.do("XADD s 1-1 f v")
+	c.do("XGROUP CREATE s g $")
+	waiting.send("XREADGROUP GROUP g b BLOCK 0 CLAIM 1 STREAMS s >")
+	s.waitBlocked(1)
+	s.eng.PauseExpiry(true)
+	c.do("XCLAIM s g a 0 1-1 FORCE")
+	for range 4 {
+		waiting.silent()
+	}
+	s.eng.PauseExpiry(false)
+	if got := waiting.read(); !strings.Contains(got, "1-1") {
+		t.Errorf("got %s, want the entry", got)
+	}
+}
