@@ -98,3 +98,25 @@ func TestToolsDatabases(t *testing.T) {
 	expect("", "restore", "--from", dir, "--prefix", "user:", "--to", restored)
 	checkDatabases(t, restored, "", users, "")
 }
+
+// TestFewerDatabases checks that a start names the databases whose keys no client can reach.
+func TestFewerDatabases(t *testing.T) {
+	dir := t.TempDir()
+	s := startServer(t, dir, "--databases", "16")
+	c := dial(t, s.Addr)
+	for _, db := range []string{"3", "4"} {
+		replyText(t, c, "SELECT", db)
+		replyText(t, c, "SET", "k", "v")
+	}
+	if err := s.Stop(); err != nil {
+		t.Fatal(err)
+	}
+
+	s = startServer(t, dir, "--databases", "4")
+	if err := s.Stop(); err != nil {
+		t.Fatal(err)
+	}
+	if log := s.Log(); strings.Count(log, "can't select") != 1 || !strings.Contains(log, "database=4 keys=1") {
+		t.Errorf("want one warning, about database 4:\n%s", log)
+	}
+}

@@ -131,6 +131,7 @@ func serveConfig(
 		return false, errors.Join(err, eng.Close(true))
 	}
 
+	logUnreachable(logger, eng)
 	logReady(logger, cfg, report)
 	defer writePID(cfg.PIDFile, logger)()
 	notify(logger, "READY=1")
@@ -212,6 +213,16 @@ func engineOptions(cfg *config.Config, logger *slog.Logger) engine.Options {
 func follows(cfg *config.Config) bool {
 	of, _ := cfg.Get("replicaof")
 	return of != ""
+}
+
+// logUnreachable warns of keys in databases that the setting databases leaves out.
+func logUnreachable(logger *slog.Logger, eng *engine.Engine) {
+	for _, d := range eng.Stats().Databases {
+		if d.DB >= eng.Databases() {
+			logger.Warn("clients can't select a database that has keys: raise the setting databases",
+				"database", d.DB, "keys", d.Keys, "databases", eng.Databases())
+		}
+	}
 }
 
 // logReady logs the line that says where the server runs and what recovery did.
