@@ -31,6 +31,11 @@ var benchmarks = map[string]string{
 		if n == 1 then call('EXPIRE', KEYS[1], 10) end
 		if n > 5 then return 0 end
 		return 1`,
+	"Helpers": `
+		local key = KEYS[1]
+		local function get() return call('GET', key) end
+		local function twice() return get(), get() end
+		return twice()`,
 	"Fib":    `local function fib(n) if n < 2 then return n end return fib(n - 1) + fib(n - 2) end return fib(25)`,
 	"Sort":   `local s, t = 42, {} for i = 1, 10000 do s = (s * 1103515245 + 12345) % 2147483648 t[i] = s end table.sort(t)`,
 	"SortBy": `local s, t = 42, {} for i = 1, 10000 do s = (s * 1103515245 + 12345) % 2147483648 t[i] = s end table.sort(t, function(a, b) return a < b end)`,
@@ -54,9 +59,10 @@ func BenchmarkLua(b *testing.B) {
 }
 
 func TestShortCallsAllocateNothing(t *testing.T) {
-	for _, name := range []string{"ShortCall", "Limiter"} {
+	for _, name := range []string{"ShortCall", "Limiter", "Helpers"} {
 		s, f := load(t, benchmarks[name])
 		n := testing.AllocsPerRun(100, func() {
+			s.Recycle()
 			if _, err := s.Call(f); err != nil {
 				t.Fatal(err)
 			}

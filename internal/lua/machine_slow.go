@@ -429,7 +429,12 @@ func (t *thread) closure(f *Call, p *proto) *Function {
 	t.frame = f
 	t.st.alloc(functionSize + len(p.upvals)*8)
 	t.st.lastID++
-	fn := &Function{code: p, env: f.fn.env, id: t.st.lastID, upvals: make([]*upvalue, len(p.upvals))}
+	fn, n := t.st.recycled.functions.take(), len(p.upvals)
+	fn.code, fn.env, fn.id, fn.seen = p, f.fn.env, t.st.lastID, 0
+	if cap(fn.upvals) < n {
+		fn.upvals = make([]*upvalue, n)
+	}
+	fn.upvals = fn.upvals[:n]
 	for i, u := range p.upvals {
 		if u.inStack {
 			fn.upvals[i] = t.openUpvalue(f, u.index)
@@ -450,7 +455,8 @@ func (t *thread) openUpvalue(f *Call, reg int) *upvalue {
 		at = &(*at).next
 	}
 	t.st.alloc(upvalueSize)
-	u := &upvalue{v: &f.regs[reg], reg: reg, next: *at}
+	u := t.st.recycled.upvalues.take()
+	*u = upvalue{v: &f.regs[reg], reg: reg, next: *at}
 	*at = u
 	return u
 }

@@ -47,6 +47,7 @@ func (s *State) alloc(n int) {
 
 // collect counts what scripts can reach.
 func (s *State) collect() {
+	s.recycled = recycled{}
 	s.walk++
 	w := walker{st: s, number: s.walk, texts: make(map[*byte]struct{})}
 	for _, m := range s.metas {
@@ -241,7 +242,7 @@ func (s *State) release() {
 	if t.frame != &t.base || s.used-s.released < releaseAfter && s.used >= s.released {
 		return
 	}
-	s.released = s.used
+	s.released, s.recycled = s.used, recycled{}
 	clear(t.stack.slots)
 	t.spare = nil
 	for c := t.base.next; c != nil; c = c.next {

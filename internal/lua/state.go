@@ -28,6 +28,7 @@ type State struct {
 	joined []byte // the newest result of join
 
 	memory
+	recycled recycled
 
 	signal atomic.Uint32 // 1 if hook waits to be called
 	mu     sync.Mutex

@@ -164,6 +164,7 @@ func (ip *interp) invoke(j *job) (lua.Value, error) {
 	var results []lua.Value
 	var err error
 	if j.eval {
+		ip.st.Recycle() // a script leaves nothing behind, unlike a library of functions
 		if j.needs&needsKeys != 0 {
 			ip.setArguments("KEYS", &ip.keys, j.keys)
 		}

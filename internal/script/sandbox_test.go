@@ -71,6 +71,37 @@ tostring(getmetatable(ARGV)), tostring(rawequal(KEYS, ARGV))}`
 	}
 }
 
+// TestFunctionsAreNew checks that the functions of a script have their own variables, although they
+// take the memory of the last script's functions. A library's function keeps its variables.
+func TestFunctionsAreNew(t *testing.T) {
+	s := open(t, vfs.NewMem())
+	defer s.close()
+	s.do("FUNCTION", "LOAD", `#!lua name=l
+local n = 0
+local function count() n = n + 1 return n end
+redis.register_function('count', function() return (function() return count() end)() end)`)
+	const sum = `local fs, sum = {}, 0
+for i = 1, ARGV[1] do local a, b = i, 0 fs[i] = function() b = b + a return b end end
+for _, f in ipairs(fs) do f() sum = sum + f() end
+return sum`
+	for i, before := range []string{
+		"local x = 7 local function f() return x end return f()",
+		"local x, y, z = 1, 2, 3 local function f() return x + y + z end error(f)",
+		"coroutine.wrap(function() local x = 7 coroutine.yield(function() return x end) end)()",
+		"local x = {} local function f() return x end collectgarbage() return f()",
+	} {
+		for _, n := range []int{3, 1000} {
+			s.do("EVAL", before, "0")
+			if got, want := s.do("EVAL", sum, "0", fmt.Sprint(n)), fmt.Sprint(":", n*(n+1)); got != want {
+				t.Errorf("after %q: %s, want %s", before, got, want)
+			}
+		}
+		if got, want := s.do("FCALL", "count", "0"), fmt.Sprint(":", i+1); got != want {
+			t.Errorf("the library counts %s, want %s", got, want)
+		}
+	}
+}
+
 // TestNothingShared proves that a script leaves nothing behind for the next one: no table that
 // outlives it can be written to.
 func TestNothingShared(t *testing.T) {
