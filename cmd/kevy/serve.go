@@ -118,9 +118,10 @@ func serveConfig(
 		return false, errors.Join(err, eng.Close(true))
 	}
 
+	starts := readStarts(cfg.Dir)
 	srv, err := server.New(server.Options{
 		Config: cfg, Engine: eng, Logger: logger, LogLevel: level, Version: version, Commit: commit(),
-		Archive: shipping.status, SetArchive: shipping.configure,
+		Archive: shipping.status, SetArchive: shipping.configure, EarlierStarts: starts,
 	})
 	if err == nil {
 		err = srv.Listen()
@@ -131,6 +132,7 @@ func serveConfig(
 		return false, errors.Join(err, eng.Close(true))
 	}
 
+	writeStarts(cfg.Dir, append(starts, time.Now()), logger)
 	logUnreachable(logger, eng)
 	logReady(logger, cfg, report)
 	defer writePID(cfg.PIDFile, logger)()

@@ -31,7 +31,7 @@ func pastInfoCommand(s *session, args [][]byte) {
 		if err != nil {
 			return err
 		}
-		n := 5
+		n := 6
 		if info.Writes != nil {
 			n++
 		}
@@ -40,6 +40,11 @@ func pastInfoCommand(s *session, args [][]byte) {
 		w.Int(info.NowMS)
 		w.BulkString("started")
 		w.Int(s.srv.stats.start.UnixMilli())
+		w.BulkString("earlier-starts")
+		w.Array(len(s.srv.opt.EarlierStarts))
+		for _, t := range s.srv.opt.EarlierStarts {
+			w.Int(t.UnixMilli())
+		}
 		w.BulkString("windows")
 		w.Array(len(info.Windows))
 		for _, x := range info.Windows {

@@ -35,6 +35,9 @@ type Options struct {
 	// changed archive settings into force. Both functions may be nil.
 	Archive    func() *archive.Status
 	SetArchive func(*config.Config) error
+	// EarlierStarts are the times at which servers were started on the engine's directory, oldest
+	// first. PAST.INFO lists them.
+	EarlierStarts []time.Time
 	// Portable serves each connection with a goroutine, as on systems without epoll.
 	Portable bool
 }

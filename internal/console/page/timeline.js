@@ -50,8 +50,9 @@ export async function load() {
   const writes = fields(all.get('writes') ?? []);
   const events = all.get('events').map(([ms, cause]) => ({ ms, cause }));
   // A start after a crash is on record as such.
-  const started = all.get('started');
-  if (!events.some((e) => e.cause !== 'flushall' && Math.abs(e.ms - started) < 5000)) events.push({ ms: started, cause: 'started' });
+  const recorded = (ms) => events.some((e) => e.cause !== 'flushall' && Math.abs(e.ms - ms) < 5000);
+  const starts = [...all.get('earlier-starts'), all.get('started')].filter((ms) => !recorded(ms));
+  events.push(...starts.map((ms) => ({ ms, cause: 'started' })));
   for (const s of all.get('snapshots')) events.push({ ms: s[1], cause: 'snapshot', keys: s[2] });
   events.sort((a, b) => a.ms - b.ms);
   info = { now, windows, events, causes: writes.get('causes') ?? [], counts: writes.get('counts') ?? [], sampled: writes.get('sampled') };
