@@ -152,10 +152,14 @@ func (r *confReader) text(name, text string) {
 	for line := range strings.Lines(strings.TrimPrefix(text, "\ufeff")) {
 		number++
 		line = strings.Trim(line, " \t\r\n")
+		where := fmt.Sprintf("%s:%d", name, number)
+		if strings.Contains(line, "\r") { // a comment would hide all lines after it
+			r.fault(where, "a line ends with CR alone: save the file with LF or CRLF line ends")
+			continue
+		}
 		if line == "" || line[0] == '#' {
 			continue
 		}
-		where := fmt.Sprintf("%s:%d", name, number)
 		list, ok := words.Split(line)
 		if !ok {
 			r.fault(where, "unbalanced quotes")

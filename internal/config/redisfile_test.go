@@ -124,6 +124,7 @@ func TestRedisFileErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"\nmaxmemroy 1gb":                    ":2: unknown parameter maxmemroy; did you mean maxmemory?",
 		"xyzzy 1":                            ":1: unknown parameter xyzzy",
+		"# a comment\rrequirepass hunter2\r": ":1: a line ends with CR alone",
 		"port 1 2":                           ":1: port takes one value",
 		"port 1 # x":                         "a comment needs a line of its own",
 		"port = 1":                           "kevy --config FILE",
