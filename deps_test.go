@@ -81,7 +81,7 @@ var depsRules = map[string][]string{
 	"cmd/kevy": {
 		"", "internal/archive", "internal/bench", "internal/client", "internal/config", "internal/engine", "internal/feed",
 		"internal/history", "internal/source", "internal/server", "internal/vfs",
-		"internal/migrate", "internal/procargs", "internal/warm", "log", "log/effect",
+		"internal/migrate", "internal/procargs", "internal/safefile", "internal/warm", "log", "log/effect",
 		"mirror", "resp", "snapshot", "state",
 	},
 }

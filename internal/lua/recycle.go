@@ -25,8 +25,8 @@ func (r *recycler[T]) take() *T {
 }
 
 // recycled has the closures and upvalues that scripts have made since the last Recycle. These
-// objects may refer to values that scripts have dropped. So they are forgotten whenever the count of
-// memory forgets such values.
+// objects may refer to values that scripts have dropped. So they are forgotten whenever the count
+// of memory forgets such values.
 type recycled struct {
 	functions recycler[Function]
 	upvalues  recycler[upvalue]

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/past"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -31,49 +32,54 @@ func pastInfoCommand(s *session, args [][]byte) {
 		if err != nil {
 			return err
 		}
-		n := 6
-		if info.Writes != nil {
-			n++
-		}
-		w.Map(n)
-		w.BulkString("time")
-		w.Int(info.NowMS)
-		w.BulkString("started")
-		w.Int(s.srv.stats.start.UnixMilli())
-		w.BulkString("earlier-starts")
-		w.Array(len(s.srv.opt.EarlierStarts))
-		for _, t := range s.srv.opt.EarlierStarts {
-			w.Int(t.UnixMilli())
-		}
-		w.BulkString("windows")
-		w.Array(len(info.Windows))
-		for _, x := range info.Windows {
-			w.Array(2)
-			w.Int(x.FromMS)
-			w.Int(x.ToMS)
-		}
-		w.BulkString("events")
-		w.Array(len(info.Events))
-		for _, e := range info.Events {
-			w.Array(2)
-			w.Int(e.TimeMS)
-			w.BulkString(e.Cause.String())
-		}
-		w.BulkString("snapshots")
-		w.Array(len(info.Snapshots))
-		for i := range info.Snapshots {
-			set := &info.Snapshots[i]
-			w.Array(4)
-			w.BulkString(set.ID)
-			w.Int(set.TimeMS)
-			w.Uint(set.Keys)
-			w.Int(set.Bytes)
-		}
-		if info.Writes != nil {
-			replyWrites(w, info.Writes)
-		}
+		s.srv.replyPastInfo(w, info)
 		return nil
 	})
+}
+
+// replyPastInfo appends the reply of PAST.INFO.
+func (srv *Server) replyPastInfo(w *resp.Writer, info *past.Info) {
+	n := 6
+	if info.Writes != nil {
+		n++
+	}
+	w.Map(n)
+	w.BulkString("time")
+	w.Int(info.NowMS)
+	w.BulkString("started")
+	w.Int(srv.stats.start.UnixMilli())
+	w.BulkString("earlier-starts")
+	w.Array(len(srv.opt.EarlierStarts))
+	for _, t := range srv.opt.EarlierStarts {
+		w.Int(t.UnixMilli())
+	}
+	w.BulkString("windows")
+	w.Array(len(info.Windows))
+	for _, x := range info.Windows {
+		w.Array(2)
+		w.Int(x.FromMS)
+		w.Int(x.ToMS)
+	}
+	w.BulkString("events")
+	w.Array(len(info.Events))
+	for _, e := range info.Events {
+		w.Array(2)
+		w.Int(e.TimeMS)
+		w.BulkString(e.Cause.String())
+	}
+	w.BulkString("snapshots")
+	w.Array(len(info.Snapshots))
+	for i := range info.Snapshots {
+		set := &info.Snapshots[i]
+		w.Array(4)
+		w.BulkString(set.ID)
+		w.Int(set.TimeMS)
+		w.Uint(set.Keys)
+		w.Int(set.Bytes)
+	}
+	if info.Writes != nil {
+		replyWrites(w, info.Writes)
+	}
 }
 
 // replyWrites replies how many writes there were in each span of time.
