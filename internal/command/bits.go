@@ -20,7 +20,7 @@ func (c *Ctx) bitOffset(b []byte, width int) (int64, errorText) {
 	if width > 0 && len(b) > 0 && b[0] == '#' {
 		b, mul = b[1:], int64(width)
 	}
-	n, ok := parseInt(b)
+	n, ok := ParseInt(b)
 	if !ok || n < 0 || n > state.MaxBits || n*mul>>3 >= c.maxBulk() {
 		return 0, msgBitOffset
 	}
@@ -54,7 +54,7 @@ func planSetBit(c *Ctx) {
 		c.W.Error(bad)
 		return
 	}
-	on, ok := parseInt(c.Args[3])
+	on, ok := ParseInt(c.Args[3])
 	if !ok || on&^1 != 0 {
 		c.W.Error(msgBit)
 		return

@@ -59,9 +59,9 @@ func (d *Dump) Add(e *effect.Effect) {
 	d.Key = a[e.Op.KeyAt()]
 	switch {
 	case e.Op == effect.PExpireAt:
-		d.Deadline, _ = parseInt(a[1])
+		d.Deadline, _ = ParseInt(a[1])
 	case e.Op == effect.Set && len(a) == 4: // key value PXAT ms
-		d.Deadline, _ = parseInt(a[3])
+		d.Deadline, _ = ParseInt(a[3])
 	}
 	d.d.add(own)
 }
@@ -111,7 +111,7 @@ func (d *dump) addDeadlines(a [][]byte) {
 		}
 		d.v.Deadlines = make([]int64, len(d.v.Items)/2)
 	}
-	ms, _ := parseInt(a[0])
+	ms, _ := ParseInt(a[0])
 	for _, name := range a[3:] {
 		d.v.Deadlines[d.fields[string(name)]] = ms
 	}
@@ -136,7 +136,7 @@ func (d *dump) addStream(e effect.Effect) {
 		s.Entries = nil
 	case effect.XSetID:
 		s.Last, s.Gone = dumpID(a[0]), dumpID(a[4])
-		s.Added, _ = parseInt(a[2])
+		s.Added, _ = ParseInt(a[2])
 		if len(s.Entries) > 0 {
 			s.First = s.Entries[0].ID
 		}
@@ -144,7 +144,7 @@ func (d *dump) addStream(e effect.Effect) {
 		a = a[1:] // skip the key
 		if string(e.Args[0]) == "CREATE" {
 			g := rdb.Group{Name: a[0], Last: dumpID(a[1])}
-			g.Read, _ = parseInt(a[3])
+			g.Read, _ = ParseInt(a[3])
 			s.Groups = append(s.Groups, g)
 			return
 		}
@@ -154,8 +154,8 @@ func (d *dump) addStream(e effect.Effect) {
 		g := &s.Groups[len(s.Groups)-1]
 		k := &g.Consumers[len(g.Consumers)-1]
 		n := len(a) - 8 // where the options begin
-		ms, _ := parseInt(a[n+1])
-		count, _ := parseInt(a[n+3])
+		ms, _ := ParseInt(a[n+1])
+		count, _ := ParseInt(a[n+3])
 		for _, id := range a[3:n] {
 			k.Pending = append(k.Pending, rdb.Pending{ID: dumpID(id), Time: ms, Count: count})
 		}

@@ -32,7 +32,7 @@ func newLongDouble() *longDouble {
 // parse parses a number as C's strtold does: decimal, hexadecimal or inf. It returns false unless
 // all of b is a number. It refuses nan, numbers that overflow and numbers that underflow to zero.
 func (d *longDouble) parse(b []byte) bool {
-	if n, ok := parseInt(b); ok {
+	if n, ok := ParseInt(b); ok {
 		d.f.SetInt64(n)
 		return true
 	}

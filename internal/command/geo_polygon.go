@@ -14,7 +14,7 @@ type geoPolygon [][2]float64
 // polygon parses numvertices (longitude latitude)... of BYPOLYGON, and returns how many arguments
 // it used. Distances are measured from the mean of the corners.
 func (q *geoQuery) polygon(args [][]byte) (used int, bad errorText) {
-	n, ok := parseInt(args[0])
+	n, ok := ParseInt(args[0])
 	switch {
 	case !ok:
 		return 0, msgGeoVertices

@@ -125,7 +125,7 @@ func parseFields(args [][]byte, badNumber errorText) (names [][]byte, bad errorT
 	if len(args) < 2 {
 		return nil, badNumber
 	}
-	n, ok := parseInt(args[1])
+	n, ok := ParseInt(args[1])
 	switch {
 	case !ok || n < 1:
 		return nil, badNumber
@@ -143,7 +143,7 @@ func fieldsLast(args [][]byte, width int) [][]byte {
 	if at < 0 || at+2 > len(args) {
 		return args
 	}
-	n, ok := parseInt(args[at+1])
+	n, ok := ParseInt(args[at+1])
 	if !ok || n < 1 || n > int64((len(args)-at-3)/width) {
 		return args
 	}

@@ -84,7 +84,7 @@ func (o *hsetexOptions) parsePairs(c *Ctx, args [][]byte) (bad errorText) {
 	if len(args) < 3 {
 		return ArityError(c.Cmd)
 	}
-	n, ok := parseInt(args[0])
+	n, ok := ParseInt(args[0])
 	if !ok || n < 1 || n > math.MaxInt32 {
 		return msgFieldCount
 	}

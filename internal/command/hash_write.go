@@ -158,7 +158,7 @@ func planHIncrBy(c *Ctx) {
 	}
 	old := int64(0)
 	if there {
-		if old, ok = parseInt(f.Value); !ok {
+		if old, ok = ParseInt(f.Value); !ok {
 			c.W.Error(msgHashInteger)
 			return
 		}

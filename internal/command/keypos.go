@@ -85,7 +85,7 @@ func (s *KeySpec) covers(args [][]byte, pos int) bool {
 		begin++
 	}
 	if s.NumKeys {
-		n, ok := parseInt(args[min(begin, len(args)-1)])
+		n, ok := ParseInt(args[min(begin, len(args)-1)])
 		step := max(1, s.Step)
 		return ok && pos > begin && int64(pos-begin-1) < n*int64(step) && (pos-begin-1)%step == 0
 	}
@@ -103,7 +103,7 @@ func numberedKeys(at int, others ...int) func([][]byte, []int) ([]int, bool) {
 		if at >= len(args) {
 			return pos, false
 		}
-		n, ok := parseInt(args[at])
+		n, ok := ParseInt(args[at])
 		if !ok || n < 1 || n > int64(len(args)-at-1) {
 			return pos, false
 		}

@@ -77,7 +77,7 @@ type listPop struct {
 
 // parseListPop parses numkeys key... LEFT|RIGHT [COUNT n], beginning at position at.
 func parseListPop(c *Ctx, at int) (o listPop, ok bool) {
-	n, good := parseInt(c.Args[at])
+	n, good := ParseInt(c.Args[at])
 	if !good || n < 1 {
 		c.W.Error(msgListNumKeys)
 		return o, false
@@ -107,7 +107,7 @@ func parseListCount(args [][]byte) (count int64, bad errorText) {
 	if len(args) < 2 || !isWord(args[0], "count") {
 		return 0, msgSyntax
 	}
-	count, ok := parseInt(args[1])
+	count, ok := ParseInt(args[1])
 	switch {
 	case !ok || count < 1:
 		return 0, msgListCount
@@ -210,7 +210,7 @@ func planBLMPop(c *Ctx) {
 // secondsArg parses the timeout of a blocking command, in seconds with an optional fraction. It
 // returns the time in unix milliseconds when the wait ends, or 0 for never.
 func secondsArg(b []byte, now int64) (deadline int64, bad errorText) {
-	if n, ok := parseInt(b); ok {
+	if n, ok := ParseInt(b); ok {
 		switch {
 		case n < 0:
 			return 0, msgTimeoutNeg

@@ -40,7 +40,7 @@ func (o *listMove) parseCount(options [][]byte) errorText {
 		return msgSyntax
 	}
 	var ok bool
-	if o.count, ok = parseInt(options[1]); !ok || o.count < 1 {
+	if o.count, ok = ParseInt(options[1]); !ok || o.count < 1 {
 		return msgListCount
 	}
 	return ""

@@ -19,7 +19,7 @@ const (
 
 // positiveArg parses an integer that is at least 0. text is the error for anything else.
 func positiveArg(b []byte, text errorText) (int64, errorText) {
-	n, ok := parseInt(b)
+	n, ok := ParseInt(b)
 	if !ok || n < 0 {
 		return 0, text
 	}

@@ -58,7 +58,7 @@ func planObjectRefCount(c *Ctx) {
 		return
 	}
 	if e.Type() == state.TypeString && len(e.Value()) <= 4 && encoding(c, e) == "int" {
-		if n, ok := parseInt(e.Value()); ok && n >= 0 {
+		if n, ok := ParseInt(e.Value()); ok && n >= 0 {
 			c.W.Int(sharedRefCount)
 			return
 		}

@@ -2,9 +2,9 @@ package command
 
 import "math"
 
-// parseInt parses a decimal integer as strictly as Redis does. It accepts no plus sign, no leading
+// ParseInt parses a decimal integer as strictly as Redis does. It accepts no plus sign, no leading
 // zeros, no "-0" and no spaces.
-func parseInt(b []byte) (int64, bool) {
+func ParseInt(b []byte) (int64, bool) {
 	if len(b) == 1 && b[0] == '0' {
 		return 0, true
 	}
@@ -37,7 +37,7 @@ func isWord(b []byte, lower string) bool { return equalFold(b, lower) }
 
 // intArg parses an integer, or returns Redis's error text.
 func intArg(b []byte) (int64, errorText) {
-	n, ok := parseInt(b)
+	n, ok := ParseInt(b)
 	if !ok {
 		return 0, msgNotInteger
 	}
@@ -46,7 +46,7 @@ func intArg(b []byte) (int64, errorText) {
 
 // int32Arg parses an integer that Redis stores in a C int.
 func int32Arg(b []byte) (int64, errorText) {
-	n, ok := parseInt(b)
+	n, ok := ParseInt(b)
 	switch {
 	case !ok:
 		return 0, msgNotInteger

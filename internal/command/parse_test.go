@@ -11,16 +11,16 @@ import (
 func TestParseInt(t *testing.T) {
 	for _, n := range []int64{0, 1, -1, 9, 10, 99, -100, math.MaxInt64, math.MinInt64, 1e18, -1e18} {
 		s := strconv.FormatInt(n, 10)
-		if got, ok := parseInt([]byte(s)); !ok || got != n {
-			t.Errorf("parseInt(%s) = %d, %v", s, got, ok)
+		if got, ok := ParseInt([]byte(s)); !ok || got != n {
+			t.Errorf("ParseInt(%s) = %d, %v", s, got, ok)
 		}
 	}
 	for _, s := range []string{
 		"", "-", "+1", "01", "-0", "-01", " 1", "1 ", "1x", "x", "1.0", "9223372036854775808",
 		"-9223372036854775809", "99999999999999999999", "18446744073709551617", "00", "--1", "\x00",
 	} {
-		if n, ok := parseInt([]byte(s)); ok {
-			t.Errorf("parseInt(%q) = %d", s, n)
+		if n, ok := ParseInt([]byte(s)); ok {
+			t.Errorf("ParseInt(%q) = %d", s, n)
 		}
 	}
 }

@@ -8,7 +8,7 @@ func scriptKeys(args [][]byte, pos []int) ([]int, bool) {
 	if len(args) < 3 {
 		return pos, false
 	}
-	n, ok := parseInt(args[2])
+	n, ok := ParseInt(args[2])
 	if !ok || n < 0 || n > int64(len(args)-3) {
 		return pos, false
 	}

@@ -22,7 +22,7 @@ type setCard struct {
 // parseSetCard parses numkeys key [key ...] [APPROX] [LIMIT n]. APPROX is an option only if
 // mayEstimate is true.
 func parseSetCard(c *Ctx, mayEstimate bool) (o setCard, ok bool) {
-	numKeys, ok := parseInt(c.Args[1])
+	numKeys, ok := ParseInt(c.Args[1])
 	switch {
 	case !ok || numKeys < 1:
 		c.W.Error(msgCardKeys)
@@ -37,7 +37,7 @@ func parseSetCard(c *Ctx, mayEstimate bool) (o setCard, ok bool) {
 		switch {
 		case isWord(options[0], "limit") && len(options) > 1:
 			options = options[1:]
-			limit, ok := parseInt(options[0])
+			limit, ok := ParseInt(options[0])
 			if !ok || limit < 0 {
 				c.W.Error(msgCardLimit)
 				return o, false

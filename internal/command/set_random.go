@@ -174,7 +174,7 @@ func sampleSet(rnd uint64, s *state.Set, n int, f func(m []byte)) {
 
 // countArg parses a number that must not be negative.
 func countArg(b []byte) (int64, errorText) {
-	n, ok := parseInt(b)
+	n, ok := ParseInt(b)
 	if !ok || n < 0 {
 		return 0, msgNotPositive
 	}

@@ -214,7 +214,7 @@ func weigh(c *Ctx, items []sortItem, o *sortOptions) bool {
 // sortScore parses a number as C's strtod does. Spaces before the number are allowed, the text ends
 // at a zero byte, and an empty text is 0.
 func sortScore(b []byte) (float64, bool) {
-	if n, ok := parseInt(b); ok {
+	if n, ok := ParseInt(b); ok {
 		return float64(n), true
 	}
 	if i := bytes.IndexByte(b, 0); i >= 0 {

@@ -69,7 +69,7 @@ func streamAutoIDArg(b []byte, bare uint64, auto bool) (id state.StreamID, hasSe
 // parseUnsigned parses a number as Redis does with strtoull. Besides the canonical form it accepts
 // a sign, leading spaces and leading zeros.
 func parseUnsigned(b []byte) (uint64, bool) {
-	if n, ok := parseInt(b); ok {
+	if n, ok := ParseInt(b); ok {
 		return uint64(n), n >= 0
 	}
 	b = bytes.TrimLeft(b, " \t\n\v\f\r")

@@ -86,7 +86,7 @@ type claimOptions struct {
 
 // streamNumber parses an integer. text is the error for anything else.
 func streamNumber(b []byte, text errorText) (int64, errorText) {
-	n, ok := parseInt(b)
+	n, ok := ParseInt(b)
 	if !ok {
 		return 0, text
 	}
@@ -291,7 +291,7 @@ func (o *autoClaimOptions) parse(args [][]byte) (bad errorText) {
 		switch {
 		case isWord(args[i], "count") && i+1 < len(args):
 			i++
-			n, ok := parseInt(args[i])
+			n, ok := ParseInt(args[i])
 			if !ok || n < 1 || n > math.MaxInt64/16 {
 				return msgAutoCount
 			}

@@ -52,7 +52,7 @@ func (o *nackOptions) parse(args [][]byte) (bad errorText) {
 		more := i+1 < len(args)
 		switch {
 		case isWord(args[i], "ids") && more && o.ids == nil:
-			n, ok := parseInt(args[i+1])
+			n, ok := ParseInt(args[i+1])
 			if !ok || n < 1 {
 				return msgNackNum
 			}

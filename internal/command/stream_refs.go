@@ -47,7 +47,7 @@ func parseRefIDs(args [][]byte) (refs streamRefs, ids [][]byte, bad errorText) {
 		if !isWord(args[i], "ids") || i+1 >= len(args) {
 			return refs, nil, msgSyntax
 		}
-		n, ok := parseInt(args[i+1])
+		n, ok := ParseInt(args[i+1])
 		switch {
 		case !ok || n < 1:
 			return refs, nil, msgNumIDs

@@ -143,7 +143,7 @@ func msetKeys(args [][]byte, pos []int) ([]int, bool) {
 	if len(args) < 2 {
 		return pos, false
 	}
-	n, ok := parseInt(args[1])
+	n, ok := ParseInt(args[1])
 	if !ok || n < 1 || n > int64(len(args)-2)/2 {
 		return pos, false
 	}

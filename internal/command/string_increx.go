@@ -72,7 +72,7 @@ func (o *increxOptions) parse(args [][]byte) (bad errorText) {
 // checked before the following arguments.
 func (o *increxOptions) checkIncrement() errorText {
 	if !o.float {
-		if _, ok := parseInt(o.by); !ok {
+		if _, ok := ParseInt(o.by); !ok {
 			return msgIncrInt
 		}
 		return ""
@@ -162,15 +162,15 @@ func (o *increxOptions) intBounds() (by, low, top int64, bad errorText) {
 	by, low, top = 1, math.MinInt64, math.MaxInt64
 	var ok bool
 	if o.by != nil {
-		by, _ = parseInt(o.by)
+		by, _ = ParseInt(o.by)
 	}
 	if o.low != nil {
-		if low, ok = parseInt(o.low); !ok {
+		if low, ok = ParseInt(o.low); !ok {
 			return 0, 0, 0, "ERR L" + msgBoundInt
 		}
 	}
 	if o.top != nil {
-		if top, ok = parseInt(o.top); !ok {
+		if top, ok = ParseInt(o.top); !ok {
 			return 0, 0, 0, "ERR U" + msgBoundInt
 		}
 	}

@@ -32,7 +32,7 @@ func ParseWaitAOF(args [][]byte, now int64) (local, replicas, timeout int64, bad
 
 // timeoutArg parses a timeout in milliseconds.
 func timeoutArg(b []byte, now int64) (int64, errorText) {
-	ms, ok := parseInt(b)
+	ms, ok := ParseInt(b)
 	switch {
 	case !ok:
 		return 0, msgTimeoutInt

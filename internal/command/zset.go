@@ -163,7 +163,7 @@ func emitZRem(c *Ctx, key []byte, z *state.ZSet, lo, hi int) {
 // without spaces before it. It may be infinite, but not NaN. Numbers that overflow, or underflow to
 // zero, are refused.
 func parseDouble(b []byte) (float64, bool) {
-	if n, ok := parseInt(b); ok {
+	if n, ok := ParseInt(b); ok {
 		return float64(n), true
 	}
 	if len(b) == 0 || len(b) >= maxFloatText {
@@ -224,7 +224,7 @@ func parseScoreBound(b []byte) (s scoreBound, ok bool) {
 	if len(b) > 0 && b[0] == '(' {
 		s.open, b = true, b[1:]
 	}
-	if n, isInt := parseInt(b); isInt {
+	if n, isInt := ParseInt(b); isInt {
 		s.score = float64(n)
 		return s, true
 	}

@@ -163,7 +163,7 @@ func (a *algebra) parseOptions(args [][]byte, store bool) (bad errorText) {
 			args = rest
 		case a.op == opInterCard && len(rest) >= 1 && isWord(word, "limit"):
 			var ok bool
-			if a.limit, ok = parseInt(rest[0]); !ok || a.limit < 0 {
+			if a.limit, ok = ParseInt(rest[0]); !ok || a.limit < 0 {
 				return msgLimitNegative
 			}
 			args = rest[1:]

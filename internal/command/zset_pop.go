@@ -18,7 +18,7 @@ func planZPop(c *Ctx, fromTop bool) {
 	count, nested := int64(1), false
 	if len(c.Args) == 3 {
 		var ok bool
-		if count, ok = parseInt(c.Args[2]); !ok || count < 0 {
+		if count, ok = ParseInt(c.Args[2]); !ok || count < 0 {
 			c.W.Error(msgNotPositive)
 			return
 		}
@@ -82,7 +82,7 @@ type mpop struct {
 
 // parseMPop parses numkeys key... MIN|MAX [COUNT n].
 func parseMPop(args [][]byte) (p mpop, bad errorText) {
-	n, ok := parseInt(args[0])
+	n, ok := ParseInt(args[0])
 	if !ok || n < 1 {
 		return p, msgNumKeys
 	}
@@ -102,7 +102,7 @@ func parseMPop(args [][]byte) (p mpop, bad errorText) {
 		if p.count != 0 || !isWord(args[i], "count") || i+1 == len(args) {
 			return p, msgSyntax
 		}
-		if p.count, ok = parseInt(args[i+1]); !ok || p.count < 1 {
+		if p.count, ok = ParseInt(args[i+1]); !ok || p.count < 1 {
 			return p, msgCountPositive
 		}
 	}

@@ -1,6 +1,10 @@
 package engine
 
-import "github.com/kevydb/kevy/log/effect"
+import (
+	"slices"
+
+	"github.com/kevydb/kevy/log/effect"
+)
 
 // copies has copies of the arguments of a group's effects. Its memory is used again for the next
 // group.
@@ -11,13 +15,14 @@ type copies struct {
 
 // effect returns a copy of an effect and its arguments. They live until emptied.
 func (c *copies) effect(e *effect.Effect) effect.Effect {
-	first := len(c.args)
+	text, args, first := c.text, c.args, len(c.args)
 	for _, a := range e.Args {
-		from := len(c.text)
-		c.text = append(c.text, a...)
-		c.args = append(c.args, c.text[from:len(c.text):len(c.text)])
+		from := len(text)
+		text = append(text, a...)
+		args = append(args, slices.Clip(text[from:]))
 	}
-	return effect.Effect{Op: e.Op, DB: e.DB, Args: c.args[first:len(c.args):len(c.args)]}
+	c.text, c.args = text, args
+	return effect.Effect{Op: e.Op, DB: e.DB, Args: slices.Clip(args[first:])}
 }
 
 // emptied returns the memory without the copies, or nothing if it is large.

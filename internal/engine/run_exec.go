@@ -130,6 +130,16 @@ func (e *Engine) execMask(c *command.Ctx, queue []Queued) (mask log.ShardSet) {
 // effects are folded at once, so that the next command sees them. commit appends the frames before
 // any lock is released. rollback restores the keys as they were.
 type group struct {
+	groupState
+
+	// The memory of these serves the next group too.
+	planned []command.Planned // own copies of the arguments
+	undo    undo
+	hooks   groupHooks
+}
+
+// groupState is the part of a group that is cleared for the next group.
+type groupState struct {
 	e           *Engine
 	now         int64
 	cause       log.FrameCause
@@ -138,10 +148,7 @@ type group struct {
 	script      bool   // a script calls the commands
 	notes       *notes // for listeners, nil if there are none
 	before      func(*command.Command, [][]byte, bool)
-	planned     []command.Planned // own copies of the arguments
 	head        []command.Planned // after a FLUSHALL: all effects up to and with it; planned has those after it
-	undo        undo
-	hooks       groupHooks
 }
 
 // groupHooks are the methods of a group that its Ctx calls. They are made once for each group.
@@ -165,7 +172,7 @@ func takeGroup() *group {
 
 // leave empties a committed group and returns it to the pool.
 func (g *group) leave() {
-	*g = group{planned: g.planned[:0], undo: g.undo, hooks: g.hooks}
+	g.groupState, g.planned = groupState{}, g.planned[:0]
 	groups.Put(g)
 }
 

@@ -34,11 +34,11 @@ func (r *reader) value() lua.Value {
 		return lua.Int(p.N)
 	case '$':
 		if p.N >= 0 {
-			return lua.Bytes(p.Text)
+			return r.ip.text(p.Text)
 		}
 		return lua.False
 	case '+':
-		return r.field("ok", lua.Bytes(p.Text))
+		return r.field("ok", r.ip.text(p.Text))
 	case '-':
 		return r.ip.countedError("-" + string(p.Text)).Value()
 	case '*', '>':
@@ -59,6 +59,19 @@ func (r *reader) value() lua.Value {
 		return r.field("verbatim_string", t.Value())
 	}
 	return r.aggregate(&p)
+}
+
+// textRoom is the size of interp.texts in bytes.
+const textRoom = 4 << 10
+
+// text returns a string with a copy of b. The first strings of an EVAL need no allocation.
+func (ip *interp) text(b []byte) lua.Value {
+	from := len(ip.texts)
+	if len(b) >= cap(ip.texts)-from {
+		return lua.Bytes(b)
+	}
+	ip.texts = append(ip.texts, b...)
+	return lua.SharedBytes(ip.texts[from:])
 }
 
 func (r *reader) array(n int64) lua.Value {

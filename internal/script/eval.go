@@ -1,7 +1,6 @@
 package script
 
 import (
-	"strconv"
 	"strings"
 
 	"github.com/kevydb/kevy/internal/command"
@@ -106,9 +105,9 @@ func (rt *Runtime) evalInterp() *interp {
 
 // splitKeys splits EVAL script numkeys key... arg... notInt is the error if numkeys is no number.
 func splitKeys(args [][]byte, notInt string) (keys, argv [][]byte, bad string) {
-	n, err := strconv.ParseInt(string(args[2]), 10, 64)
+	n, ok := command.ParseInt(args[2])
 	switch {
-	case err != nil || strconv.FormatInt(n, 10) != string(args[2]):
+	case !ok:
 		return nil, nil, notInt
 	case n > int64(len(args)-3):
 		return nil, nil, "ERR Number of keys can't be greater than number of args"

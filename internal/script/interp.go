@@ -23,6 +23,7 @@ type interp struct {
 	look     func() error
 
 	keys, argv *lua.Table // the values of KEYS and ARGV, nil for functions
+	texts      []byte     // strings of replies, which the next script overwrites; nil for functions
 
 	// These are for functions only. Their globals are an empty table. Its metatable shows libraries
 	// one set of globals while they are loaded, and another one when their functions run.
@@ -46,6 +47,7 @@ func newInterp(rt *Runtime, forFunctions bool) *interp {
 	g.SetMetatable(ip.noGlobal())
 	if !forFunctions {
 		g.SetString("KEYS", lua.Nil)
+		ip.texts = make([]byte, 0, textRoom)
 	}
 	ip.env = g
 	seal(g)

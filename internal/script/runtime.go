@@ -164,7 +164,9 @@ func (ip *interp) invoke(j *job) (lua.Value, error) {
 	var results []lua.Value
 	var err error
 	if j.eval {
-		ip.st.Recycle() // a script leaves nothing behind, unlike a library of functions
+		// A script leaves nothing behind, unlike a library of functions. So its memory serves again.
+		ip.st.Recycle()
+		ip.texts = ip.texts[:0]
 		if j.needs&needsKeys != 0 {
 			ip.setArguments("KEYS", &ip.keys, j.keys)
 		}

@@ -102,6 +102,29 @@ return sum`
 	}
 }
 
+// TestRepliesLast checks that the string of a reply keeps its bytes: in a script until its end, and
+// in a library of functions after that.
+func TestRepliesLast(t *testing.T) {
+	s := open(t, vfs.NewMem())
+	defer s.close()
+	s.do("FUNCTION", "LOAD", `#!lua name=l
+local first
+redis.register_function('first', function(keys) first = first or redis.call('GET', keys[1]) return first end)`)
+	const collect = `local got = {}
+for i = 1, 2000 do redis.call('SET', KEYS[1], 'value ' .. i) got[i] = redis.call('GET', KEYS[1]) end
+for i = 1, 2000 do if got[i] ~= 'value ' .. i then return got[i] end end
+return #got`
+	s.do("SET", "k", "kept")
+	for range 2 {
+		if got := s.do("FCALL", "first", "1", "k"); got != "$4 kept" {
+			t.Errorf("the library has %s", got)
+		}
+		if got := s.do("EVAL", collect, "1", "k"); got != ":2000" {
+			t.Errorf("the script has %s", got)
+		}
+	}
+}
+
 // TestNothingShared proves that a script leaves nothing behind for the next one: no table that
 // outlives it can be written to.
 func TestNothingShared(t *testing.T) {

@@ -35,7 +35,9 @@ func (r *running) begin(x run) {
 	r.mu.Lock()
 	x.id = r.number.Add(1)
 	r.run = x
-	r.killed.Store(false)
+	if r.killed.Load() { // a load is cheaper than a store
+		r.killed.Store(false)
+	}
 	r.mu.Unlock()
 	if !r.watched.Load() && r.watched.CompareAndSwap(false, true) {
 		go r.watch()

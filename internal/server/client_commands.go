@@ -122,7 +122,7 @@ func clientList(s *session, args [][]byte) {
 		})
 	case len(args) > 3 && isName(args[2], "id") && !slices.ContainsFunc(args[4:], isWordOfFilter):
 		for _, a := range args[3:] {
-			id, ok := parseInt(a)
+			id, ok := command.ParseInt(a)
 			if !ok {
 				s.w.Error("ERR Invalid client ID")
 				return
@@ -251,7 +251,7 @@ func clientPause(s *session, args [][]byte) {
 		}
 	}
 
-	ms, ok := parseInt(args[2])
+	ms, ok := command.ParseInt(args[2])
 	now := time.Now()
 	switch {
 	case !ok:
@@ -294,7 +294,7 @@ func clientUnblock(s *session, args [][]byte) {
 
 	id, err := strconv.ParseUint(string(args[2]), 10, 64)
 	if err != nil {
-		if _, ok := parseInt(args[2]); !ok {
+		if _, ok := command.ParseInt(args[2]); !ok {
 			s.w.Error(msgNotInteger)
 			return
 		}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kevydb/kevy/internal/command"
 )
 
 // clientFilter selects clients for CLIENT KILL and CLIENT LIST.
@@ -40,7 +42,7 @@ func (srv *Server) parseClientFilter(args [][]byte) (f clientFilter, bad string)
 
 		n := 2
 		for ; name == "id" && n < len(args); n++ { // several IDs can follow
-			if _, ok := parseInt(args[n]); !ok {
+			if _, ok := command.ParseInt(args[n]); !ok {
 				break
 			}
 		}
@@ -114,7 +116,7 @@ func (srv *Server) clientTest(name string, values [][]byte) (test func(*clientIn
 func idTest(values [][]byte) (test func(*clientInfo) bool, bad string) {
 	var ids []uint64
 	for _, v := range values {
-		n, ok := parseInt(v)
+		n, ok := command.ParseInt(v)
 		if !ok || n < 1 {
 			return nil, "ERR client-id should be greater than 0"
 		}
@@ -125,7 +127,7 @@ func idTest(values [][]byte) (test func(*clientInfo) bool, bad string) {
 
 // numberTest returns the test for a filter with a number: MAXAGE and IDLE are seconds.
 func (srv *Server) numberTest(name string, value []byte) (test func(*clientInfo) bool, bad string) {
-	n, ok := parseInt(value)
+	n, ok := command.ParseInt(value)
 	now, last := time.Now(), srv.eng.Databases()-1
 	switch {
 	case !ok && name == "db":

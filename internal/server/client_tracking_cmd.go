@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/kevydb/kevy/internal/command"
 )
 
 const (
@@ -46,7 +48,7 @@ func (s *session) parseTracking(args [][]byte) (o trackingOptions, bad string) {
 			if o.redirect != 0 {
 				return o, msgOneRedirect
 			}
-			id, ok := parseInt(args[i])
+			id, ok := command.ParseInt(args[i])
 			if !ok {
 				return o, msgNotInteger
 			}

@@ -176,7 +176,7 @@ func aclGenPass(s *session, args [][]byte) {
 		return
 	}
 	if len(args) == 3 {
-		n, ok := parseInt(args[2])
+		n, ok := command.ParseInt(args[2])
 		if !ok {
 			s.w.Error(msgNotInteger)
 			return
@@ -232,7 +232,7 @@ func aclLog(s *session, args [][]byte) {
 		s.w.OK()
 		return
 	case len(args) == 3:
-		n, ok := parseInt(args[2])
+		n, ok := command.ParseInt(args[2])
 		if !ok {
 			s.w.Error(msgNotInteger)
 			return

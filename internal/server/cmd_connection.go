@@ -3,7 +3,6 @@ package server
 import (
 	"math"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/kevydb/kevy/internal/acl"
@@ -65,7 +64,7 @@ func selectCommand(s *session, args [][]byte) {
 
 // missing reports whether arg is the number of another database although the server has only one.
 func (s *session) missing(arg []byte) bool {
-	n, ok := parseInt(arg)
+	n, ok := command.ParseInt(arg)
 	return ok && n > 0 && n <= math.MaxInt32 && s.srv.eng.Databases() == 1
 }
 
@@ -152,7 +151,7 @@ type hello struct {
 
 func parseHello(args [][]byte) (h hello, bad string) {
 	if len(args) >= 2 {
-		n, ok := parseInt(args[1])
+		n, ok := command.ParseInt(args[1])
 		if !ok {
 			return h, "ERR Protocol version is not an integer or out of range"
 		}
@@ -228,13 +227,4 @@ func (s *session) writeHello() {
 	}
 	w.BulkString("modules")
 	w.Array(0)
-}
-
-// parseInt reads a decimal integer as strictly as Redis does: no plus sign, no leading zeros.
-func parseInt(b []byte) (int64, bool) {
-	n, err := strconv.ParseInt(string(b), 10, 64)
-	if err != nil || len(b) > 20 || (b[0] == '+') || (len(b) > 1 && (b[0] == '0' || string(b[:2]) == "-0")) {
-		return 0, false
-	}
-	return n, true
 }

@@ -74,8 +74,8 @@ options:
 		}
 	}
 
-	ms, ok1 := parseInt(args[5])
-	db, ok2 := parseInt(args[4])
+	ms, ok1 := command.ParseInt(args[5])
+	db, ok2 := command.ParseInt(args[4])
 	if !ok1 || !ok2 {
 		return m, msgNotInteger
 	}

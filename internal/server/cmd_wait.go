@@ -25,7 +25,7 @@ func timeCommand(s *session, _ [][]byte) {
 func lolwutCommand(s *session, args [][]byte) {
 	for i := 1; i < len(args); i++ {
 		if isName(args[i], "version") && i+1 < len(args) {
-			if _, ok := parseInt(args[i+1]); !ok {
+			if _, ok := command.ParseInt(args[i+1]); !ok {
 				s.w.Error(msgNotInteger)
 				return
 			}

@@ -293,7 +293,7 @@ func (s *session) commandLog(name []byte) *commandLog {
 
 // logCount parses how many entries of a log a client wants. If it can't, it replies with an error.
 func (s *session) logCount(arg []byte) (count int64, ok bool) {
-	if count, ok = parseInt(arg); !ok || count < -1 {
+	if count, ok = command.ParseInt(arg); !ok || count < -1 {
 		s.w.Error("ERR count should be greater than or equal to -1")
 		return 0, false
 	}

@@ -253,7 +253,7 @@ func parseHotKeys(args [][]byte) (x *hotSession, bad string) {
 		return nil, "ERR METRICS parameter is required"
 	}
 	x = &hotSession{most: hotKeysDefault, ratio: 1}
-	metrics, ok := parseInt(args[3])
+	metrics, ok := command.ParseInt(args[3])
 	if !ok || metrics < 1 || metrics > 2 {
 		return nil, "ERR METRICS count must be > 0 and <= 2"
 	}
@@ -282,7 +282,7 @@ func parseHotKeys(args [][]byte) (x *hotSession, bad string) {
 // options parses the options after the metrics.
 func (x *hotSession) options(args [][]byte) (bad string) {
 	for ; len(args) >= 2; args = args[2:] {
-		n, ok := parseInt(args[1])
+		n, ok := command.ParseInt(args[1])
 		switch {
 		case isName(args[0], "count"):
 			if !ok || n < 1 || n > hotMostKeys {

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/resp"
 )
@@ -85,7 +86,7 @@ func parseFailover(args [][]byte) (o failoverOrder, bad string) {
 		more := len(args) - 1 - i
 		switch {
 		case isName(args[i], "timeout") && more >= 1 && o.timeout == 0:
-			ms, ok := parseInt(args[i+1])
+			ms, ok := command.ParseInt(args[i+1])
 			if !ok {
 				return o, msgNotInteger
 			}
@@ -95,7 +96,7 @@ func parseFailover(args [][]byte) (o failoverOrder, bad string) {
 			o.timeout = time.Duration(min(ms, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond
 			i++
 		case isName(args[i], "to") && more >= 2 && o.port == "":
-			port, ok := parseInt(args[i+2])
+			port, ok := command.ParseInt(args[i+2])
 			if !ok {
 				return o, msgNotInteger
 			}

@@ -52,7 +52,7 @@ func replconfCommand(s *session, args [][]byte) {
 		value := string(args[i+1])
 		switch {
 		case isName(args[i], "listening-port"):
-			if _, ok := parseInt(args[i+1]); !ok {
+			if _, ok := command.ParseInt(args[i+1]); !ok {
 				s.w.Error(msgNotInteger)
 				return
 			}
@@ -72,7 +72,7 @@ func replconfCommand(s *session, args [][]byte) {
 			}
 			s.redisReplica.version = value
 		case isName(args[i], "rdb-only"):
-			n, ok := parseInt(args[i+1])
+			n, ok := command.ParseInt(args[i+1])
 			switch {
 			case !ok:
 				s.w.Error(msgNotInteger)
@@ -88,7 +88,7 @@ func replconfCommand(s *session, args [][]byte) {
 				return
 			}
 		case isName(args[i], "ack"):
-			if n, ok := parseInt(args[i+1]); ok && s.redisReplica.stream != nil {
+			if n, ok := command.ParseInt(args[i+1]); ok && s.redisReplica.stream != nil {
 				s.redisReplica.stream.Ack(n)
 			}
 			return
@@ -152,7 +152,7 @@ func badAnnounced(host string) string {
 
 // psyncCommand is PSYNC replicationid offset: a Redis server becomes a replica of this one.
 func psyncCommand(s *session, args [][]byte) {
-	offset, ok := parseInt(args[2])
+	offset, ok := command.ParseInt(args[2])
 	switch {
 	case s.redisReplica.stream != nil: // no reply, as in Redis: the replica is being served
 	case len(args) > 3 && isName(args[3], "failover"):

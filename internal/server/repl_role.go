@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/migrate"
 	"github.com/kevydb/kevy/internal/replica"
@@ -424,7 +425,7 @@ func replicaofCommand(s *session, args [][]byte) {
 		return
 	}
 	host, port := string(args[1]), string(args[2])
-	if n, ok := parseInt(args[2]); !ok || n < 0 || n > 65535 || host == "" {
+	if n, ok := command.ParseInt(args[2]); !ok || n < 0 || n > 65535 || host == "" {
 		s.w.Error("ERR Invalid master port")
 		return
 	}

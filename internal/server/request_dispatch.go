@@ -263,13 +263,13 @@ func (k *keptArgs) keep(args [][]byte) [][]byte {
 	if k.buf == nil || cap(k.buf) < n {
 		k.buf = make([]byte, 0, n)
 	}
-	k.buf, k.args = k.buf[:0], slices.Grow(k.args[:0], len(args))
-	for _, a := range args {
-		start := len(k.buf)
-		k.buf = append(k.buf, a...)
-		k.args = append(k.args, k.buf[start:len(k.buf):len(k.buf)])
+	k.args = slices.Grow(k.args[:0], len(args))[:len(args)]
+	free, kept := k.buf[:n], k.args
+	for i, a := range args {
+		end := copy(free, a)
+		kept[i], free = free[:end:end], free[end:]
 	}
-	return k.args
+	return kept
 }
 
 // Preview implements resp.Previewer. It loads what the coming requests will look up into the
