@@ -105,8 +105,10 @@ func TestAccessClock(t *testing.T) {
 	if got := c.do("OBJECT IDLETIME h"); got == ":0" {
 		t.Errorf("idle time %s", got)
 	}
-	c.want("SET x 2", "+OK")
-	c.want("OBJECT IDLETIME x", ":0")
+	eventually(t, "x is not idle", func() bool { // the next second may begin between the two commands
+		c.want("SET x 2", "+OK")
+		return c.do("OBJECT IDLETIME x") == ":0"
+	})
 }
 
 // TestEvictionIsToldFirst checks that the invalidation of a key evicted for a command comes before

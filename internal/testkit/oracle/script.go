@@ -259,6 +259,11 @@ func normalize(cmd Command, r *wire.Reply) {
 		if n, ok := r.Int(); ok && n > 0 {
 			r.Str = fmt.Appendf(nil, "~%d", (n+500)/1000*1000)
 		}
+	case "OBJECT":
+		// The access clock has whole seconds. The next second may begin just after the access.
+		if n, ok := r.Int(); ok && n == 1 && cmd.Sub() == "IDLETIME" {
+			r.Str = []byte("0")
+		}
 	case "KEYS":
 		slices.SortFunc(r.Elems, func(a, b wire.Reply) int { return strings.Compare(a.Text(), b.Text()) })
 	case "RANDOMKEY":
