@@ -21,7 +21,7 @@ const (
 
 // readStarts returns the starts that a data directory lists.
 func readStarts(dir string) (starts []time.Time) {
-	text, _ := os.ReadFile(filepath.Join(dir, startsFile)) // without the file there are none
+	text, _ := os.ReadFile(filepath.Join(dir, startsFile)) // a missing file lists no starts
 	for word := range strings.FieldsSeq(string(text)) {
 		if t, err := time.Parse(time.RFC3339Nano, word); err == nil {
 			starts = append(starts, t)

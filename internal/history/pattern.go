@@ -23,7 +23,7 @@ type Pattern struct {
 	client *client // nil: all keys of all databases may match
 }
 
-// client is the one who has typed a pattern; see Point.SeenBy.
+// client has the database and the key rights that limit a pattern; see Point.SeenBy.
 type client struct {
 	db      uint16
 	mayRead func(key []byte) bool
