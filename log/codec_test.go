@@ -241,3 +241,20 @@ func TestNoAllocations(t *testing.T) {
 		t.Errorf("read: %v %v", n, err)
 	}
 }
+
+// TestFrameCRC compares frameCRC with hash/crc32, for all short lengths and alignments.
+func TestFrameCRC(t *testing.T) {
+	b := make([]byte, 700)
+	for i := range b {
+		b[i] = byte(i*i + i>>3)
+	}
+	const seed, offset = 0xdeadbeef, 0x0102030405060708
+	start := crc32.Update(seed, castagnoli, le.AppendUint64(nil, offset))
+	for from := range 8 {
+		for end := from + 4; end <= len(b); end++ {
+			if got, want := frameCRC(seed, offset, b[from:end]), crc32.Update(start, castagnoli, b[from+4:end]); got != want {
+				t.Fatalf("bytes %d to %d: %08x, want %08x", from, end, got, want)
+			}
+		}
+	}
+}

@@ -149,6 +149,7 @@ func (l *Log) maintain(second bool) {
 		if policy == EverySec { // only then: a sync under always may hold smu
 			l.writeBack()
 		}
+		l.releaseCache()
 		l.housekeep(second)
 		if policy != Always || err != nil || !behind() {
 			return

@@ -36,6 +36,10 @@ func frameSeed(shard int, generation uint64) uint32 {
 // frameCRC returns the checksum of the frame with the given offset. frame is the whole frame; its
 // first four bytes, the checksum field, are left out.
 func frameCRC(seed uint32, offset uint64, frame []byte) uint32 {
+	const short = 512 // hash/crc32 is faster for longer frames: it works on three parts at once
+	if hasShortCRC && len(frame) <= short {
+		return shortCRC(seed, offset, frame[4:])
+	}
 	return crc32.Update(crcUint64(seed, offset), castagnoli, frame[4:])
 }
 

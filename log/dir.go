@@ -38,6 +38,7 @@ type Dir struct {
 	closed bool
 
 	version atomic.Int64 // of man
+	stopped atomic.Bool  // a log has had a sticky error
 
 	dirs []io.Closer // directories kept open, so that a new segment needs only the file descriptor of its file
 }
@@ -74,6 +75,9 @@ func (d *Dir) Shards() int { return len(d.logs) }
 
 // HashSeed returns the seed of the hash that assigns keys to shards.
 func (d *Dir) HashSeed() uint64 { return d.hashSeed }
+
+// Sound reports whether no log has had a sticky error. It is quicker than asking each log for Err.
+func (d *Dir) Sound() bool { return !d.stopped.Load() }
 
 // Log returns the log of a shard, 0 <= i < Shards().
 func (d *Dir) Log(i int) *Log { return d.logs[i] }

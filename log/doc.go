@@ -168,6 +168,7 @@
 //	shardset.go                         a set of shards
 //	log.go, writer.go, committer.go     one shard's log: appending, writing and syncing
 //	resync.go                           what follows a failed fsync
+//	pagecache.go                        a log that grows fast gives its cached pages back
 //	watermark.go                        what readers may see, and who waits for a watermark
 //	window.go, base.go                  from where on the feed serves frames
 //	reader.go, change.go                the one reader, and a frame as programs get it

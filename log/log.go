@@ -82,6 +82,9 @@ type Log struct {
 
 	setBack atomic.Bool // the clock has been set back: see clock.go
 
+	growing growthStep  // belongs to the committer: see pagecache.go
+	wasRead atomic.Bool // a reader has asked for frames since growing began
+
 	kicked chan struct{} // wakes the committer; holds at most one signal
 	asked  atomic.Bool   // SyncThrough has asked for a sync that has not begun
 	quit   chan struct{}
@@ -148,6 +151,7 @@ func (l *Log) Err() error {
 // everybody who waits for a watermark.
 func (l *Log) fail(op string, err error) error {
 	var sticky error = &failedError{op: op, err: err}
+	l.dir.stopped.Store(true)
 	if l.failed.CompareAndSwap(nil, &sticky) {
 		l.logger.Error("log failed: it takes no more writes", "shard", l.shard, "op", op, "err", err)
 	}
@@ -158,6 +162,7 @@ func (l *Log) fail(op string, err error) error {
 
 // shut makes the log take no more frames for a reason that is no failure, such as ErrClosed.
 func (l *Log) shut(err error) {
+	l.dir.stopped.Store(true)
 	l.failed.CompareAndSwap(nil, &err)
 	l.limit.Store(closedLimit)
 	l.marks.wakeAll()

@@ -264,6 +264,7 @@ func (r *Reader) proceed() error {
 	if r.closed {
 		return ErrClosed
 	}
+	r.l.noteRead()
 	for {
 		limit, child, err := r.bounds()
 		if err != nil {
@@ -394,6 +395,7 @@ func (r *Reader) closeSegment() {
 // extend continues after the stream has come to the end of the bytes it knows while there are
 // frames to read. Either the segment has grown since, or the frames are in the next segment.
 func (r *Reader) extend() error {
+	r.l.noteRead()
 	// The segment's end was stored before the watermark that r.limit comes from. So if the frame is
 	// in this segment, it lies before the end loaded here.
 	if end := r.seg.end.Load(); end > r.s.end {

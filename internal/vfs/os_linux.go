@@ -19,6 +19,11 @@ func writeBack(f *os.File, off, n int64) {
 	})
 }
 
+// releaseCache drops the clean pages of a range from the cache. Dirty pages stay.
+func releaseCache(f *os.File, off, n int64) {
+	_ = control(f, "fadvise", func(fd int) error { return unix.Fadvise(fd, off, n, unix.FADV_DONTNEED) })
+}
+
 // preallocate reserves blocks without changing the file's size. If the file system can't do that,
 // it is no error.
 func preallocate(f *os.File, off, n int64) error {

@@ -1,0 +1,66 @@
+package log
+
+import (
+	"time"
+
+	"github.com/kevydb/kevy/internal/vfs"
+)
+
+// Every byte of the log passes through the system's file cache. A log that grows fast would push
+// everything else out of that cache, and each write would pay for finding and clearing a page that
+// was not used for long. So such a log gives its pages back, and the next writes use the same pages
+// again.
+//
+// Only durable pages are given back, because after a failed fsync the cache has the only copy of
+// the others (resync.go). Nothing is given back while somebody reads the log.
+const (
+	cacheStep = 4 << 20                // bytes that are given back at a time
+	fastStep  = 250 * time.Millisecond // a log grows fast if a step takes less than this
+	// folioBytes is the largest unit of Linux's file cache on common processors. A unit stays if
+	// only a part of it is given back.
+	folioBytes = 2 << 20
+)
+
+// growthStep is the start of the step by which the newest segment is growing now.
+type growthStep struct {
+	seg   *segment
+	pos   int64
+	began time.Time
+}
+
+// releaseCache gives back the cached pages of a step that has just ended, if the step was fast.
+// Only the committer calls it.
+func (l *Log) releaseCache() {
+	l.wmu.Lock()
+	step := l.growing
+	next := growthStep{l.w.seg, l.wholePages(), time.Now()}
+	l.wmu.Unlock()
+
+	switch {
+	case step.seg != next.seg:
+		next.pos = 0
+		l.growing = next
+		return
+	case next.pos-step.pos < cacheStep:
+		return
+	}
+	l.growing = next
+	read := l.wasRead.Swap(false)
+	if read || next.began.Sub(step.began) > fastStep || l.Policy() == No || l.Sync() != nil {
+		return
+	}
+
+	l.smu.Lock() // smu keeps the file in place
+	defer l.smu.Unlock()
+	if l.w.seg == step.seg {
+		from := step.pos &^ (folioBytes - 1)
+		vfs.ReleaseCache(l.w.file, from, next.pos-from)
+	}
+}
+
+// noteRead records that a reader has asked for frames.
+func (l *Log) noteRead() {
+	if !l.wasRead.Load() {
+		l.wasRead.Store(true)
+	}
+}
