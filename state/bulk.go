@@ -2,14 +2,9 @@ package state
 
 import (
 	"bytes"
-	"cmp"
-	"slices"
 
 	"github.com/kevydb/kevy/internal/arena"
 )
-
-// leafBulk is how many entries a bulk load puts into a leaf. The rest is room for later keys.
-const leafBulk = leafMax * 9 / 10
 
 // BeginBulk starts a bulk load. Until EndBulk, the order and the deadline index are not maintained,
 // so only Fold, lookups, Scan and the counters Len and UsedBytes may be used. REQUIRES: no open
@@ -86,44 +81,34 @@ func (ks *Keyspace) EndBulk() {
 		}
 	}
 
-	var keys []sortItem
-	var lcp int
 	if arrived.sorted {
-		keys, lcp = ks.inOrder(&arrived, deadlines)
+		ks.ord.build(arrived.items(deadlines))
 	} else {
-		keys, lcp = ks.sorted(deadlines)
+		ks.ord.build(ks.sorted(deadlines))
 	}
-
-	ks.ord.build(keys, lcp)
 	ks.dl.build(dues)
 	ks.fields.build(fields)
 }
 
-// inOrder returns the records of x, which are in key order, with their windows. lcp is the length
-// of the prefix that all keys share. It calls f with each record.
-func (ks *Keyspace) inOrder(x *arrivals, f func(arena.Ref)) (keys []sortItem, lcp int) {
-	if x.n == 0 {
-		return nil, 0
-	}
-	lcp = common(keyOf(ks.a, x.pieces[0][0]), keyOf(ks.a, *x.last()))
-	keys = make([]sortItem, 0, x.n)
+// items returns the records, and calls f with each.
+func (x *arrivals) items(f func(arena.Ref)) []sortItem {
+	items := make([]sortItem, 0, x.n)
 	for _, piece := range x.pieces {
 		for _, r := range piece {
-			keys = append(keys, sortItem{keyWindow(keyOf(ks.a, r), lcp), r})
+			items = append(items, sortItem{ref: r})
 			f(r)
 		}
 	}
-	return keys, lcp
+	return items
 }
 
-// sorted returns all records in key order, with their windows. lcp is the length of the prefix that
-// all keys share. It calls f with each record.
-func (ks *Keyspace) sorted(f func(arena.Ref)) (keys []sortItem, lcp int) {
-	keys = make([]sortItem, 0, ks.Len())
+// sorted returns all records in key order. It calls f with each record.
+func (ks *Keyspace) sorted(f func(arena.Ref)) []sortItem {
+	keys := make([]sortItem, 0, ks.Len())
 
 	// Guess the shared prefix from a few keys, so that one pass over the records is enough to check
 	// it and to read the windows.
-	lcp = ks.guessPrefix()
+	lcp := ks.guessPrefix()
 	var first []byte
 	ks.idx.each(func(r arena.Ref) {
 		f(r)
@@ -137,10 +122,11 @@ func (ks *Keyspace) sorted(f func(arena.Ref)) (keys []sortItem, lcp int) {
 		keys = append(keys, sortItem{keyWindow(k, max(lcp, 0)), r})
 	})
 	if lcp < 0 {
-		return keys, sortKeys(ks.a, keys, 0)
+		sortKeys(ks.a, keys, 0)
+	} else {
+		sortWindows(ks.a, keys, lcp)
 	}
-	sortWindows(ks.a, keys, lcp)
-	return keys, lcp
+	return keys
 }
 
 // guessPrefix returns the length of the prefix that the first thousand keys in hash order share.
@@ -170,147 +156,5 @@ func (x *index) each(f func(r arena.Ref)) {
 			}
 		}
 		i += 1 << (uint(x.depth) - entryDepth(e))
-	}
-}
-
-// sortItem is a record to be sorted. win is its window: eight bytes of the key.
-type sortItem struct {
-	win uint64
-	ref arena.Ref
-}
-
-// sortKeys sorts records by key and returns the length of the prefix that all keys share. It sets
-// the windows to the bytes after this prefix. REQUIRES: the keys share their first prefix bytes.
-func sortKeys(a *arena.Arena, items []sortItem, prefix int) (lcp int) {
-	if len(items) == 0 {
-		return 0
-	}
-	first := keyOf(a, items[0].ref)
-	lcp = len(first)
-	for _, it := range items[1:] {
-		lcp = prefix + common(first[prefix:lcp], keyOf(a, it.ref)[prefix:])
-	}
-	for i := range items {
-		items[i].win = keyWindow(keyOf(a, items[i].ref), lcp)
-	}
-	sortWindows(a, items, lcp)
-	return lcp
-}
-
-// sortWindows sorts records by key. It sorts by window first, then sorts each run of equal windows.
-// REQUIRES: the keys share their first lcp bytes, and the windows have the bytes after them.
-func sortWindows(a *arena.Arena, items []sortItem, lcp int) {
-	radixSort(items, 56)
-	for i := 0; i < len(items); {
-		j := i + 1
-		for j < len(items) && items[j].win == items[i].win {
-			j++
-		}
-		if j > i+1 {
-			sortTies(a, items[i:j], lcp)
-		}
-		i = j
-	}
-}
-
-// radixSort sorts items by window, in place. It sorts by the byte at shift first, then each group
-// by the next lower byte.
-func radixSort(items []sortItem, shift int) {
-	const small = 128
-	if len(items) <= small {
-		slices.SortFunc(items, func(x, y sortItem) int { return cmp.Compare(x.win, y.win) })
-		return
-	}
-
-	// Find the range of places that each byte value gets.
-	var count, at, end [256]int
-	for _, it := range items {
-		count[byte(it.win>>shift)]++
-	}
-	sum := 0
-	for b, n := range count {
-		at[b] = sum
-		sum += n
-		end[b] = sum
-	}
-
-	// Move each item into its range, and continue with the item that was there.
-	for b := range at {
-		for at[b] < end[b] {
-			it := items[at[b]]
-			for t := byte(it.win >> shift); int(t) != b; t = byte(it.win >> shift) {
-				it, items[at[t]] = items[at[t]], it
-				at[t]++
-			}
-			items[at[b]] = it
-			at[b]++
-		}
-	}
-
-	if shift == 0 {
-		return
-	}
-	for b, n := range count {
-		if n > 1 {
-			radixSort(items[end[b]-n:end[b]], shift-8)
-		}
-	}
-}
-
-// sortTies sorts records whose windows after lcp bytes are equal. A window pads with zeros, so keys
-// that end within the window differ only in their length, and the shorter is less.
-func sortTies(a *arena.Arena, items []sortItem, lcp int) {
-	end := lcp + windowBytes
-	length := func(it sortItem) int { return min(len(keyOf(a, it.ref)), end) }
-	slices.SortFunc(items, func(x, y sortItem) int { return cmp.Compare(length(x), length(y)) })
-	for i, it := range items {
-		if length(it) == end { // each key before this one has a length of its own
-			win := it.win
-			sortKeys(a, items[i:], end)
-			for k := i; k < len(items); k++ {
-				items[k].win = win // order.build expects the windows after the first lcp bytes
-			}
-			return
-		}
-	}
-}
-
-const windowBytes = 8
-
-// keyWindow returns eight bytes of key from position at on, padded with zeros.
-func keyWindow(key []byte, at int) uint64 { return stringWindow(arena.String(key), at) }
-
-// build replaces the order by one of the given records, which are sorted. Their windows begin after
-// lcp bytes.
-func (o *order) build(keys []sortItem, lcp int) {
-	for f := range o.t.from("") {
-		o.a.Free(f.leaf)
-	}
-	o.t = newFences(0)
-	f, from := fence{}, 0
-	for {
-		to := min(from+leafBulk, len(keys))
-		next, bounded := fence{}, to < len(keys)
-		if bounded {
-			next.sep = separator(keyOf(o.a, keys[to-1].ref), keyOf(o.a, keys[to].ref))
-		}
-
-		prefix := prefixOf(f.sep, next, bounded)
-		f.leaf = o.newLeaf(prefix)
-		w := o.words(f.leaf)
-		known := prefix - lcp // bytes of the sort window that come before the leaf's window
-		for i, k := range keys[from:to] {
-			if known >= 0 && known+windowLen <= windowBytes {
-				w[i+1] = k.win<<(8*known)>>tagShift<<arena.RefBits | uint64(k.ref)
-			} else {
-				w[i+1] = window(keyOf(o.a, k.ref), prefix)<<arena.RefBits | uint64(k.ref)
-			}
-		}
-
-		w[0] += uint64(to - from)
-		o.t.set(f)
-		if f, from = next, to; !bounded {
-			return
-		}
 	}
 }

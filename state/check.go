@@ -11,6 +11,7 @@ import (
 // Check verifies the whole keyspace: the index, the order, the deadlines, the accounting and the
 // arena must agree. It reads every record. REQUIRES: no bulk load.
 func (ks *Keyspace) Check() error {
+	ks.ord.apply()
 	c := checker{ks: ks}
 	for _, step := range []func() error{c.index, c.order, c.deadlines, c.fields, c.memory} {
 		if err := step(); err != nil {
@@ -109,7 +110,7 @@ func (c *checker) record(r arena.Ref) {
 	c.live = append(c.live, r)
 	c.bytes += int64(a.Capacity(r))
 	if b[offFlags]&flagOwn != 0 {
-		block, _ := c.ks.own(r, b)
+		block, _ := c.ks.own(r)
 		c.block(block)
 		if v := valueAt(a, r); v.head != 0 {
 			v.kind.ops().blocks(v, c.block)
@@ -132,6 +133,7 @@ func (c *checker) order() (err error) {
 	o := &c.ks.ord
 	fences := slices.Collect(o.t.from(""))
 	var last []byte
+	var room [leafMax]sortItem
 	n := 0
 
 	for i, f := range fences {
@@ -141,22 +143,23 @@ func (c *checker) order() (err error) {
 			hi = fences[i+1]
 		}
 
-		w := o.words(f.leaf)
-		if p := prefixOf(f.sep, hi, bounded); p != leafPrefix(w) || (i == 0) != (f.sep == "") {
-			return fmt.Errorf("order: leaf %q has prefix %d, not %d", f.sep, leafPrefix(w), p)
+		if (i == 0) != (f.sep == "") {
+			return fmt.Errorf("order: leaf %d begins at %q", i, f.sep)
+		}
+		l := o.leaf(f.leaf)
+		for k := 1; k < l.sorted(); k++ {
+			if k >= l.len() || bytes.Compare(keyOf(o.a, l.at(k-1)), keyOf(o.a, l.at(k))) >= 0 {
+				return fmt.Errorf("order: leaf %q is sorted only up to %d, not %d", f.sep, k, l.sorted())
+			}
 		}
 
-		// Keys ascend, lie within the bounds of their leaf, have the right window and are the
-		// records that the index finds.
-		for _, e := range w[1 : leafLen(w)+1] {
-			key := keyOf(o.a, refOf(e))
+		// Keys ascend, lie within the bounds of their leaf, and are the records that the index finds.
+		for _, it := range l.inOrder(o.a, &room) {
+			key := keyOf(o.a, it.ref)
 			if n > 0 && bytes.Compare(last, key) >= 0 || string(key) < f.sep || bounded && string(key) >= hi.sep {
 				return fmt.Errorf("order: %q after %q in leaf %q to %q", key, last, f.sep, hi.sep)
 			}
-			if window(key, leafPrefix(w)) != e>>arena.RefBits {
-				return fmt.Errorf("order: window of %q", key)
-			}
-			if c.ks.idx.find(Hash(c.ks.seed, key), key) != refOf(e) {
+			if c.ks.idx.find(Hash(c.ks.seed, key), key) != it.ref {
 				return fmt.Errorf("order: %q is not the record of the index", key)
 			}
 			last = key

@@ -266,14 +266,14 @@ func (ks *Keyspace) drop(h uint64, r arena.Ref) {
 	if ks.bulk {
 		ks.arrived.move(r, 0)
 	} else {
-		ks.ord.remove(keyOf(ks.a, r), r)
+		ks.ord.remove(r)
 		ks.dl.change(deadlineOf(b), r, NoDeadline, 0)
 	}
 	kind, block := Type(b[offFlags]&typeMask), ks.detach(r, b)
 	if kind == TypeHash {
 		ks.moveFields(fieldDeadline(ks.a, r), r, NoDeadline, 0)
 	}
-	ks.bytes -= int64(capacity(ks.a, r, b))
+	ks.bytes -= int64(ks.a.Capacity(r))
 	ks.a.Free(r)
 	ks.discard(kind, block)
 }

@@ -35,7 +35,7 @@ const (
 // flagFields is the same bit as flagRaw, which only strings use.
 const flagFields = flagRaw
 
-// hintFields in a hash's hint byte says that a field once had a deadline.
+// hintFields in a hash's hint says that a field once had a deadline.
 const hintFields = 2
 
 var hashOps = kindOps{
@@ -206,7 +206,7 @@ func (h *Fields) Len() int {
 // Get returns the field with this name.
 func (h *Fields) Get(name []byte) (f Field, ok bool) {
 	if h.v.head != 0 {
-		r, found := h.lastPlace.seekNamed(&h.tree, Hash(h.seed, name), name, blockString)
+		r, found := h.lastPlace.seekNamed(&h.tree, hashedKey(h.seed, name), name, blockString)
 		if !found {
 			return Field{}, false
 		}
@@ -222,7 +222,7 @@ func (h *Fields) Get(name []byte) (f Field, ok bool) {
 // Has reports whether there is a field with this name.
 func (h *Fields) Has(name []byte) (found bool) {
 	if h.v.head != 0 {
-		_, found = h.lastPlace.seekNamed(&h.tree, Hash(h.seed, name), name, blockString)
+		_, found = h.lastPlace.seekNamed(&h.tree, hashedKey(h.seed, name), name, blockString)
 	} else {
 		_, _, found = findField(h.v.flat, name)
 	}
@@ -274,7 +274,7 @@ func (h *Fields) Scan(cursor uint64, count int, f func(*Field)) (next uint64) {
 		return 0
 	}
 
-	c := h.tree.seek(cursor<<positionShift, func(arena.Ref) int { return 0 })
+	c := h.tree.seek(cursor<<positionShift&hashedKeyBits, func(arena.Ref) int { return 0 })
 	last := uint64(0)
 	for n := 0; ; n++ {
 		r, _, key, ok := c.item()
@@ -439,11 +439,11 @@ func (e Entry) FieldDeadline() (ms int64, ok bool) {
 // Size returns how many bytes of the arena the entry's record and value take.
 func (ks *Keyspace) Size(e Entry) int {
 	b := e.a.Tail(e.ref)
-	n := capacity(e.a, e.ref, b)
+	n := e.a.Capacity(e.ref)
 	if b[offFlags]&flagOwn == 0 {
 		return n
 	}
-	block, _ := ks.own(e.ref, b)
+	block, _ := ks.own(e.ref)
 	n += e.a.Capacity(block)
 	if v := valueAt(e.a, e.ref); v.head != 0 {
 		if o := v.kind.ops(); o.bytes != nil {

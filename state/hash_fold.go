@@ -53,7 +53,7 @@ func (x *hashEdit) openLarge() {
 	r, w := ks.headForWrite(x.h, x.r, TypeHash)
 	ks.moveFields(x.next, x.r, x.next, r)
 	x.r, x.w = r, w
-	x.tree = tree{a: ks.a, keyed: true, root: arena.Ref(w[hashRoot]), bytes: &ks.bytes}
+	x.tree = tree{a: ks.a, keyed: true, hashed: true, root: arena.Ref(w[hashRoot]), bytes: &ks.bytes}
 	x.dues = tree{a: ks.a, keyed: true, root: arena.Ref(w[hashDues]), bytes: &ks.bytes}
 	x.bytes = ks.bytes
 }
@@ -120,7 +120,7 @@ func resize(b []byte, at, end, size int) []byte {
 // field suits its size.
 func (x *hashEdit) putLarge(f *Field) {
 	ks, size := x.ks, f.size()
-	h := Hash(ks.seed, f.Name)
+	h := hashedKey(ks.seed, f.Name)
 	c := treeCursor{t: &x.tree}
 	r := ks.seekNamed(&c, h, f.Name, blockString)
 	if r == 0 {
@@ -178,7 +178,7 @@ func (x *hashEdit) dropDue(ms int64, r arena.Ref) {
 func (x *hashEdit) setDeadline(name []byte, ms int64) {
 	if x.large() {
 		c := treeCursor{t: &x.tree}
-		if r := x.ks.seekNamed(&c, Hash(x.ks.seed, name), name, blockString); r != 0 {
+		if r := x.ks.seekNamed(&c, hashedKey(x.ks.seed, name), name, blockString); r != 0 {
 			if f := fieldAt(x.ks.a, r); f.Deadline != ms {
 				f.Deadline = ms
 				x.putLarge(&f)
@@ -221,7 +221,7 @@ func overwriteDeadline(b []byte, f *Field) {
 func (x *hashEdit) remove(name []byte) {
 	if x.large() {
 		c := treeCursor{t: &x.tree}
-		r := x.ks.seekNamed(&c, Hash(x.ks.seed, name), name, blockString)
+		r := x.ks.seekNamed(&c, hashedKey(x.ks.seed, name), name, blockString)
 		if r == 0 {
 			return
 		}

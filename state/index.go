@@ -1,6 +1,8 @@
 package state
 
 import (
+	"math/bits"
+
 	"github.com/zeebo/xxh3"
 
 	"github.com/kevydb/kevy/internal/arena"
@@ -81,29 +83,53 @@ func home(tag uint64, n int) int {
 	return int(tag * uint64(n-n>>4) >> tagBits)
 }
 
+// probeSlots is how many slots seek looks at in one step.
+const probeSlots = 4
+
+// seek returns the position of the first slot from the home of tag t on that is empty or has at
+// least this tag. How far that is differs from key to key, so a branch for each slot would often be
+// mispredicted. seek counts the lesser slots instead: after a gap there are none.
+func seek(w []uint64, t uint64) int {
+	least := t << tagPos
+	for i := home(t, len(w)); ; i += probeSlots {
+		if i+probeSlots >= len(w) {
+			for w[i]-1 < least {
+				i++
+			}
+			return i
+		}
+		// No ref is 0, so a slot less 1 still has its tag. An empty slot becomes the greatest number.
+		s := w[i : i+probeSlots : i+probeSlots]
+		_, a := bits.Sub64(s[0]-1, least, 0)
+		_, b := bits.Sub64(s[1]-1, least, 0)
+		_, c := bits.Sub64(s[2]-1, least, 0)
+		_, d := bits.Sub64(s[3]-1, least, 0)
+		if d == 0 {
+			return i + int(a+b+c)
+		}
+	}
+}
+
 // find returns the ref of key, or 0.
 func (x *index) find(h uint64, key []byte) arena.Ref {
 	e := x.dir[h>>(x.shift&63)]
 	t := tagOf(h, entryDepth(e))
 	w := x.words(e)
-	for i := home(t, len(w)); i < len(w); i++ {
-		switch s := w[i]; {
-		case s>>tagPos == t && s != 0:
-			if r := arena.Ref(s & arena.RefMask); hasKey(x.a, r, key) {
-				return r
-			}
-		case s == 0 || s>>tagPos > t:
-			return 0
+	for i := seek(w, t); w[i]>>tagPos == t && w[i] != 0; i++ {
+		if r := refOf(w[i]); hasKey(x.a, r, key) {
+			return r
 		}
 	}
 	return 0
 }
 
+func refOf(word uint64) arena.Ref { return arena.Ref(word & arena.RefMask) }
+
 // slot returns the position of record r with tag t in its table. REQUIRES: the record is in the
 // table.
 func (x *index) slot(w []uint64, t uint64, r arena.Ref) int {
 	s := t<<tagPos | uint64(r)
-	for i := home(t, len(w)); ; i++ {
+	for i := seek(w, t); ; i++ {
 		if w[i] == s {
 			return i
 		}
@@ -136,7 +162,7 @@ func fullAt(n int) int { return n / 16 * 13 }
 
 // place puts a slot into a table in tag order. It returns false if the table has no room there.
 func place(w []uint64, t uint64, r arena.Ref) bool {
-	i := home(t, len(w))
+	i := seek(w, t)
 	for w[i] != 0 && w[i]>>tagPos <= t {
 		i++
 	}

@@ -31,12 +31,13 @@ type Keyspace struct {
 	access    access    // not state
 	trash     []trash   // large values that lost their record and are still to be freed
 	libs      *Libraries
+	places    arena.Places // memory for prefetching
 }
 
 // perKey is what UsedBytes counts for a key's places in the index and the order, perDeadline for a
 // place in a deadline index. Both are averages over the fill of the blocks.
 const (
-	perKey      = 28
+	perKey      = 22
 	perDeadline = 24
 )
 
@@ -193,7 +194,7 @@ const maxEmbedded = 44
 // Encoding returns Redis's name of the value's encoding. For strings this is int, embstr or raw.
 func (ks *Keyspace) Encoding(e Entry) string {
 	if k := e.Type().ops(); k != nil {
-		return k.encoding(valueAt(e.a, e.ref), e.a.Tail(e.ref)[offHint])
+		return k.encoding(valueAt(e.a, e.ref), hintOf(e.a.Tail(e.ref)))
 	}
 	if e.a.Tail(e.ref)[offFlags]&flagRaw != 0 {
 		return "raw"

@@ -9,19 +9,27 @@ import (
 // nameAt returns the name of an element of a large collection, given the element's block.
 type nameAt func(a *arena.Arena, r arena.Ref) []byte
 
-// named finds the element called name in a tree keyed by the hashes of names. h is the hash of
+// named finds the element called name in a hashed tree. h is the hashedKey of
 // name. It moves the cursor before the element, or to where the element would be inserted. It
 // returns the element's block, or 0 if there is none. REQUIRES: c is where seekHash(h) puts it.
 func (c *treeCursor) named(h uint64, name []byte, at nameAt) arena.Ref {
 	a := c.t.a
-	switch r, _, key, ok := c.item(); {
-	case !ok || key != h:
-		return 0
-	case bytes.Equal(at(a, r), name):
-		return r
+	// Other names may have the same key. They are in order, and seldom more than a few.
+	const few = 8
+	for range few {
+		r, _, key, ok := c.item()
+		if !ok || key != h {
+			return 0
+		}
+		switch bytes.Compare(at(a, r), name) {
+		case 0:
+			return r
+		case 1:
+			return 0
+		}
+		c.skip()
 	}
 
-	// Another name has the same hash.
 	c.seek(h, func(r arena.Ref) int { return bytes.Compare(at(a, r), name) })
 	if r, _, key, ok := c.item(); ok && key == h && bytes.Equal(at(a, r), name) {
 		return r

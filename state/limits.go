@@ -3,7 +3,7 @@ package state
 import "github.com/kevydb/kevy/internal/arena"
 
 // Limits are the bounds at which OBJECT ENCODING reports that a collection has left its compact
-// form. They are Redis's settings of the same names. They affect only the record's hint byte, which
+// form. They are Redis's settings of the same names. They affect only the record's hint, which
 // is not state, and what planners read from them. What a fold stores never depends on them.
 type Limits struct {
 	HashEntries, HashValue   int // hash-max-listpack-entries, -value
@@ -28,16 +28,16 @@ func DefaultLimits() Limits {
 	}
 }
 
-// hintLarge in a record's hint byte says that the value has left its compact form. The bit stays
+// hintLarge in a record's hint says that the value has left its compact form. The bit stays
 // until the key is created again.
 const hintLarge = 1
 
-// Hint returns the record's hint byte, from which OBJECT ENCODING reads what the value itself does
+// Hint returns the record's hint, from which OBJECT ENCODING reads what the value itself does
 // not show. SetHint copies it to another record.
-func (ks *Keyspace) Hint(e Entry) byte { return e.a.Tail(e.ref)[offHint] }
+func (ks *Keyspace) Hint(e Entry) byte { return hintOf(e.a.Tail(e.ref)) }
 
-// SetHint sets the byte that Hint returns.
-func (ks *Keyspace) SetHint(e Entry, hint byte) { e.a.Tail(e.ref)[offHint] = hint }
+// SetHint gives a record a hint that Hint has returned.
+func (ks *Keyspace) SetHint(e Entry, hint byte) { putHint(e.a.Tail(e.ref), hint) }
 
 // setHint adds bits to the record's hint.
-func (ks *Keyspace) setHint(r arena.Ref, bits byte) { ks.a.Tail(r)[offHint] |= bits }
+func (ks *Keyspace) setHint(r arena.Ref, bits byte) { ks.a.Tail(r)[offFlags] |= bits << hintShift }

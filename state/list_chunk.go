@@ -322,9 +322,9 @@ func (c *treeCursor) reweigh(delta int64) {
 	c.own()
 	t := c.t
 	w := c.leaf()
-	w[1+c.pos[c.depth-1]*t.stride(w)] += uint64(delta) << weightShift
+	w[1+c.pos[c.depth-1]*stride(w)] += uint64(delta) << weightShift
 	for d := c.depth - 2; d >= 0; d-- {
 		w = t.words(c.node[d])
-		w[2+c.pos[d]*t.stride(w)] += uint64(delta)
+		w[2+c.pos[d]*stride(w)] += uint64(delta)
 	}
 }

@@ -107,7 +107,7 @@ func (f *listFold) grow(l *List) {
 	}
 }
 
-// hint updates the hint byte for OBJECT ENCODING. A list that exceeds list-max-listpack-size
+// hint updates the hint for OBJECT ENCODING. A list that exceeds list-max-listpack-size
 // becomes a quicklist. It becomes a listpack again when it is at most half as large as the limit.
 // size and count are those of the list.
 func (f *listFold) hint(size, count int) {
@@ -122,9 +122,9 @@ func (f *listFold) hint(size, count int) {
 	b := f.ks.a.Tail(f.r)
 	switch {
 	case size+frame <= maxBytes/2 && count <= maxCount/2:
-		b[offHint] &^= hintLarge
+		putHint(b, 0)
 	case max(size, f.peakSize)+frame > maxBytes || max(count, f.peakCount) > maxCount:
-		b[offHint] |= hintLarge
+		putHint(b, hintLarge)
 	}
 }
 

@@ -52,6 +52,10 @@ func (t *fences) at(p, i int) fence {
 	return fence{page.seps[i], page.items[i]}
 }
 
+func (t *fences) leafAt(p, i int) arena.Ref { return t.pages.items[p].items[i] }
+
+func (t *fences) setLeaf(p, i int, leaf arena.Ref) { t.own(p).items[i] = leaf }
+
 // floor returns the last fence at or before key.
 func (t *fences) floor(key string) fence { return t.at(t.find(key)) }
 

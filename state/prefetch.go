@@ -1,12 +1,17 @@
 package state
 
-import "github.com/kevydb/kevy/internal/arena"
+import (
+	"slices"
 
-// prefetched is how many bytes of a record PrefetchRecord prefetches, which is all of most small
+	"github.com/kevydb/kevy/internal/arena"
+)
+
+// prefetched is how many bytes of a record PrefetchRecords prefetches, which is all of most small
 // records. prefetchedItem is the same for an element of a large collection. It reaches into a
 // second cache line if the element does not begin with one.
 const (
-	prefetched     = 128
+	prefetched     = 112
+	prefetchedKey  = 48 // the header and a usual key
 	prefetchedItem = 65
 	prefetchedPack = 512 // more bytes of a packed collection
 )
@@ -16,21 +21,36 @@ const (
 // longer than for one key. Finding an element of a large collection waits for the two lowest levels
 // of its tree, then for the element.
 
-// PrefetchIndex prefetches the place in the index of the key with hash h. REQUIRES: the shard's
-// lock.
-func (ks *Keyspace) PrefetchIndex(h uint64) {
-	x := &ks.idx
-	e := x.dir[h>>(x.shift&63)]
-	at := 8 * home(tagOf(h, entryDepth(e)), 1<<(e>>slotsPos&63))
-	x.a.Prefetch(arena.Ref(e&arena.RefMask), at, at+8)
-}
-
-// PrefetchRecord prefetches the record of the key with hash h. REQUIRES: the shard's lock.
-func (ks *Keyspace) PrefetchRecord(h uint64) {
-	if r := ks.recordOf(h); r != 0 {
-		ks.a.Prefetch(r, 0, prefetched)
+// PrefetchIndexes prefetches the places in the index of the keys with these hashes. REQUIRES: the
+// shard's lock.
+func (ks *Keyspace) PrefetchIndexes(hashes []uint64) {
+	x, places := &ks.idx, &ks.places
+	for some := range slices.Chunk(hashes, arena.MaxPlaces) {
+		for _, h := range some {
+			e := x.dir[h>>(x.shift&63)]
+			places.Add(x.a, refOf(e), 8*home(tagOf(h, entryDepth(e)), 1<<(e>>slotsPos&63)))
+		}
+		places.Prefetch(8 * probeSlots)
 	}
 }
+
+// PrefetchRecords prefetches the records of the keys with these hashes. REQUIRES: the shard's lock.
+func (ks *Keyspace) PrefetchRecords(hashes []uint64) {
+	for some := range slices.Chunk(hashes, arena.MaxPlaces) {
+		for _, h := range some {
+			if r := ks.recordOf(h); r != 0 {
+				ks.places.Add(ks.a, r, 0)
+			}
+		}
+		ks.places.Prefetch(prefetched)
+	}
+}
+
+// PrefetchIndex is PrefetchIndexes for one key.
+func (ks *Keyspace) PrefetchIndex(h uint64) { ks.PrefetchIndexes([]uint64{h}) }
+
+// PrefetchRecord is PrefetchRecords for one key.
+func (ks *Keyspace) PrefetchRecord(h uint64) { ks.PrefetchRecords([]uint64{h}) }
 
 // Place is where an element of a large collection belongs. The zero value is no place. A Place is
 // valid while the shard's lock is held without a break.
@@ -66,7 +86,7 @@ func (ks *Keyspace) PrefetchBranch(h uint64, element []byte) (p Place) {
 	}
 
 	// The upper levels have few nodes, which stay in the processor's cache.
-	p.path = newHashedPath(root, Hash(ks.seed, element))
+	p.path = newHashedPath(root, hashedKey(ks.seed, element))
 	for above := level(ks.a.Words(root, nodeWords)); above > 1; above-- {
 		p.path.down(ks.a.Words(p.path.node, nodeWords))
 	}
@@ -95,11 +115,14 @@ func (ks *Keyspace) PrefetchElement(p Place) {
 		return
 	}
 	w := ks.a.Words(p.path.node, nodeWords)
-	at, end := leafStride*p.path.search(w, leafStride, leafKey), leafStride*entries(w)
-	if at < end && w[at+leafKey] == p.path.key {
-		ks.a.Prefetch(refOf(w[at+leafRef]), 0, prefetchedItem)
-	} else {
-		ks.a.Prefetch(p.path.node, 8*at, 8*(end+leafStride))
+	at, end := leafRef+p.path.search(w, leafStride, leafRef), leafRef+entries(w)
+	if at == end || w[at]&hashedKeyBits != p.path.key {
+		ks.a.Prefetch(p.path.node, 8*at, 8*(end+1))
+		return
+	}
+	ks.a.Prefetch(refOf(w[at]), 0, prefetchedItem)
+	if at+1 < end && w[at+1]&hashedKeyBits == p.path.key {
+		ks.a.Prefetch(refOf(w[at+1]), 0, prefetchedItem)
 	}
 }
 
@@ -110,10 +133,8 @@ func (ks *Keyspace) recordOf(h uint64) arena.Ref {
 	e := x.dir[h>>(x.shift&63)]
 	t := tagOf(h, entryDepth(e))
 	w := x.words(e)
-	for i := home(t, len(w)); i < len(w) && w[i] != 0 && w[i]>>tagPos <= t; i++ {
-		if w[i]>>tagPos == t {
-			return arena.Ref(w[i] & arena.RefMask)
-		}
+	if s := w[seek(w, t)]; s>>tagPos == t {
+		return refOf(s)
 	}
 	return 0
 }

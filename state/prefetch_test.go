@@ -71,11 +71,11 @@ func TestPrefetchElements(t *testing.T) {
 				v := valueAt(ks.a, e.ref)
 				tr := tree{a: ks.a, keyed: true, root: arena.Ref(v.words(v.kind.ops().headWords)[x.root])}
 				c := treeCursor{t: &tr}
-				found := ks.seekNamed(&c, Hash(42, name), name, map[bool]nameAt{
+				found := ks.seekNamed(&c, hashedKey(42, name), name, map[bool]nameAt{
 					false: blockString, true: memberAt,
 				}[x.op == effect.ZAdd]) != 0
 				atStart := c.depth > 0 && c.pos[c.depth-1] == 0 // then a search looks for it in the leaf before
-				if found && !atStart && c.node[c.depth-1] != p.path.node || p.path.key != Hash(42, name) {
+				if found && !atStart && c.node[c.depth-1] != p.path.node || p.path.key != hashedKey(42, name) {
 					t.Fatalf("%s of %d elements: %s is not at its place", x.op, i+1, name)
 				}
 			}

@@ -11,41 +11,41 @@ import (
 // little-endian. A record exists only in memory.
 //
 //	off size
-//	  0    1  type (low nibble), flags (high nibble)
-//	  1    1  size class of the block
-//	  2    2  key length                    (long key: unused)
-//	  4    2  value length                  (value in a block of its own: unused)
-//	  6    1  access counter                (not state)
-//	  7    1  hint for OBJECT ENCODING       (not state)
-//	  8    4  access clock                  (not state)
-//	 12    8  deadline, unix ms             only with flagDeadline
-//	  ..   4  key length                    only with flagLong
-//	  ..   n  key
-//	  ..   m  value                         or, with flagOwn: block (8), length (8)
+//	  0    1  type (3 bits), flags (3), hint for OBJECT ENCODING (2; not state)
+//	  1    1  access counter                (not state)
+//	  2    2  key length (7 bits), value length (9); all ones: the length follows below
+//	  4    4  access clock                  (not state)
+//	  8    8  deadline, unix ms             only with flagDeadline
+//	 ..    4  key length                    only from longKey on
+//	 ..    n  key
+//	 ..    2  value length                  only from longValue on
+//	 ..    m  value                         or, with flagOwn: block (8), length (8)
 const (
+	typeMask     = 0x07
+	flagRaw      = 0x08 // APPEND or SETRANGE changed the value in place: OBJECT ENCODING says raw
 	flagDeadline = 0x10
 	flagOwn      = 0x20 // the value has a block of its own
-	flagRaw      = 0x40 // APPEND or SETRANGE changed the value in place: OBJECT ENCODING says raw
-	flagLong     = 0x80 // the key length does not fit 16 bits
-	typeMask     = 0x0f
+	hintShift    = 6
+	hintMask     = 0xc0
 
-	offFlags  = 0
-	offClass  = 1
-	offKeyLen = 2
-	offValLen = 4
-	offFreq   = 6
-	offHint   = 7
-	offAccess = 8
-	headLen   = 12
+	offFlags   = 0
+	offFreq    = 1
+	offLengths = 2
+	offAccess  = 4
+	headLen    = 8
 
-	deadlineLen = 8
-	longLen     = 4
-	ownLen      = 16
+	keyBits   = 7
+	longKey   = 1<<keyBits - 1
+	longValue = 1<<(16-keyBits) - 1
+
+	deadlineLen  = 8
+	longKeyLen   = 4
+	longValueLen = 2
+	ownLen       = 16
 
 	// maxInline is the longest value that is kept in its record. Longer ones have their own block,
 	// so that growing such a value in place does not move the record.
 	maxInline = 4096
-	maxKeyLen = 1<<16 - 1
 )
 
 var (
@@ -82,55 +82,43 @@ func (e Entry) Access() uint32 { return le.Uint32(e.a.Tail(e.ref)[offAccess:]) }
 // Freq returns the access counter as last set.
 func (e Entry) Freq() uint8 { return e.a.Tail(e.ref)[offFreq] }
 
-// keyStart returns where the key begins in a record without flagLong: after the header and the
-// deadline, if there is one. flagDeadline is twice deadlineLen, so a shift of the flag replaces a
-// branch.
-func keyStart(flags byte) int { return headLen + int(flags&flagDeadline)>>1 }
+// keySpan returns where the key of the record b begins and ends.
+func keySpan(b []byte) (at, end int) {
+	// flagDeadline is twice deadlineLen, so a shift of the flag replaces a branch.
+	at = headLen + int(b[offFlags]&flagDeadline)>>1
+	if n := int(b[offLengths] & longKey); n < longKey {
+		return at, at + n
+	}
+	return at + longKeyLen, at + longKeyLen + int(le.Uint32(b[at:]))
+}
 
 func keyOf(a *arena.Arena, r arena.Ref) []byte {
-	b := a.Tail(r)
-	at := keyStart(b[offFlags])
-	if b[offFlags]&flagLong == 0 {
-		n := at + int(le.Uint16(b[offKeyLen:]))
-		return b[at:n:n]
-	}
-	n := int(le.Uint32(b[at:]))
-	at += longLen
-	return a.Bytes(r, at+n)[at:]
+	at, end := keySpan(a.Tail(r))
+	return a.Bytes(r, end)[at:]
 }
 
 // hasKey reports whether the record's key is key.
-func hasKey(a *arena.Arena, r arena.Ref, key []byte) bool {
-	b := a.Tail(r)
-	f := b[offFlags]
-	if f&flagLong == 0 {
-		at := keyStart(f)
-		return int(le.Uint16(b[offKeyLen:])) == len(key) && bytes.Equal(b[at:at+len(key)], key)
-	}
-	return bytes.Equal(keyOf(a, r), key)
-}
+func hasKey(a *arena.Arena, r arena.Ref, key []byte) bool { return bytes.Equal(keyOf(a, r), key) }
 
-// valueStart returns where the value of the record begins.
-func valueStart(b []byte) int {
-	at := keyStart(b[offFlags])
-	if b[offFlags]&flagLong == 0 {
-		return at + int(le.Uint16(b[offKeyLen:]))
+// inlineOf returns what the record has in the place of its value: the value, or with flagOwn the
+// description of its block.
+func inlineOf(a *arena.Arena, r arena.Ref) []byte {
+	b := a.Tail(r)
+	_, at := keySpan(b)
+	n := int(le.Uint16(b[offLengths:]) >> keyBits)
+	if n == longValue {
+		n = int(le.Uint16(a.Bytes(r, at+longValueLen)[at:]))
+		at += longValueLen
 	}
-	return at + longLen + int(le.Uint32(b[at:]))
+	return a.Bytes(r, at+n)[at:]
 }
 
 func valueOf(a *arena.Arena, r arena.Ref) []byte {
-	b := a.Tail(r)
-	at := valueStart(b)
-	if b[offFlags]&flagOwn == 0 {
-		n := at + int(le.Uint16(b[offValLen:]))
-		if n > len(b) {
-			b = a.Bytes(r, n)
-		}
-		return b[at:n:n]
+	v := inlineOf(a, r)
+	if a.Tail(r)[offFlags]&flagOwn == 0 {
+		return v
 	}
-	block, n := ownValue(a.Bytes(r, at+ownLen)[at:])
-	return a.Bytes(block, n)
+	return a.Bytes(ownValue(v))
 }
 
 func ownValue(b []byte) (block arena.Ref, n int) {
@@ -147,14 +135,6 @@ func deadlineOf(b []byte) int64 {
 		return NoDeadline
 	}
 	return int64(le.Uint64(b[headLen:]))
-}
-
-// capacity returns the size of the record's block. b are the record's bytes.
-func capacity(a *arena.Arena, r arena.Ref, b []byte) int {
-	if c := arena.Class(b[offClass]); c != arena.Large {
-		return c.Size()
-	}
-	return a.Capacity(r)
 }
 
 // content is everything that put writes into a record.
@@ -175,9 +155,6 @@ func (c *content) flags() byte {
 	if c.own != 0 {
 		f |= flagOwn
 	}
-	if len(c.key) > maxKeyLen {
-		f |= flagLong
-	}
 	return f
 }
 
@@ -187,39 +164,56 @@ func (c *content) size() int {
 	if c.deadline != NoDeadline {
 		n += deadlineLen
 	}
-	if len(c.key) > maxKeyLen {
-		n += longLen
+	if len(c.key) >= longKey {
+		n += longKeyLen
 	}
-	if c.own != 0 {
+	switch {
+	case c.own != 0:
 		return n + ownLen
+	case len(c.value) >= longValue:
+		n += longValueLen
 	}
 	return n + len(c.value)
 }
 
-// put writes the record into its block b. It does not touch the class, the access clock, the
-// counter and the hint. c.key may alias the record's present key, and c.value may alias the place
-// where it is written.
+// put writes the record into its block b. It does not touch the access clock, the counter and the
+// hint. c.key may alias the record's present key, and c.value its present value.
 func (c *content) put(b []byte) {
 	f := c.flags()
-	at := keyStart(f)
-	if f&flagLong != 0 {
-		at += longLen
+	at := headLen + int(f&flagDeadline)>>1
+	if len(c.key) >= longKey {
+		at += longKeyLen
 	}
+
 	// Copy the key first: the following writes may cover the place where the key was.
 	end := at + copy(b[at:], c.key)
-	b[offFlags] = f
+	b[offFlags] = f | b[offFlags]&hintMask
 	if f&flagDeadline != 0 {
 		le.PutUint64(b[headLen:], uint64(c.deadline))
 	}
-	if f&flagLong != 0 {
-		le.PutUint32(b[at-longLen:], uint32(len(c.key)))
-	} else {
-		le.PutUint16(b[offKeyLen:], uint16(len(c.key)))
+	if len(c.key) >= longKey {
+		le.PutUint32(b[at-longKeyLen:], uint32(len(c.key)))
 	}
-	if f&flagOwn != 0 {
+
+	n := len(c.value)
+	switch {
+	case c.own != 0:
+		n = ownLen
 		putOwn(b[end:], c.own, c.ownLen)
-		return
+	case n >= longValue:
+		copy(b[end+longValueLen:], c.value)
+		le.PutUint16(b[end:], uint16(n))
+	default:
+		copy(b[end:], c.value)
 	}
-	copy(b[end:], c.value)
-	le.PutUint16(b[offValLen:], uint16(len(c.value)))
+	putLengths(b, len(c.key), n)
 }
+
+func putLengths(b []byte, key, value int) {
+	le.PutUint16(b[offLengths:], uint16(min(key, longKey)|min(value, longValue)<<keyBits))
+}
+
+// hintOf returns the hint of the record b.
+func hintOf(b []byte) byte { return b[offFlags] >> hintShift }
+
+func putHint(b []byte, hint byte) { b[offFlags] = b[offFlags]&^hintMask | hint<<hintShift }

@@ -91,7 +91,7 @@ func (ks *Keyspace) growth(e *effect.Effect) int {
 	}
 	end = max(old, end)
 	if b := ks.a.Tail(r); b[offFlags]&flagOwn != 0 {
-		if block, _ := ks.own(r, b); end <= ks.a.Capacity(block) && !ks.a.Shared(block) {
+		if block, _ := ks.own(r); end <= ks.a.Capacity(block) && !ks.a.Shared(block) {
 			return 0
 		}
 	}

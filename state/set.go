@@ -141,7 +141,7 @@ func (s *Set) Has(m []byte) bool {
 	case s.large() && isInt:
 		return hasInt(&s.ints, n)
 	case s.large():
-		_, ok := s.lastPlace.seekNamed(&s.tree, Hash(s.seed, m), m, blockString)
+		_, ok := s.lastPlace.seekNamed(&s.tree, hashedKey(s.seed, m), m, blockString)
 		return ok
 	case packed:
 		return isInt && p.has(n)
@@ -249,7 +249,7 @@ func drainSet(ks *Keyspace, w []uint64) (more bool) {
 	return w[setRoot] != 0
 }
 
-// hintPacked in a set's hint byte says that the set has left the intset encoding.
+// hintPacked in a set's hint says that the set has left the intset encoding.
 const hintPacked = 2
 
 func encodingOfSet(_ value, hint byte) string {

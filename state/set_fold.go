@@ -32,9 +32,9 @@ func (ks *Keyspace) foldSAdd(e *effect.Effect) (c Change, err error) {
 	return c, nil
 }
 
-// noteSet updates the hint byte for OBJECT ENCODING after members were added to a set.
+// noteSet updates the hint for OBJECT ENCODING after members were added to a set.
 func (ks *Keyspace) noteSet(r arena.Ref, members [][]byte) {
-	hint := ks.a.Tail(r)[offHint]
+	hint := hintOf(ks.a.Tail(r))
 	if hint&hintLarge != 0 {
 		return
 	}
@@ -145,7 +145,7 @@ func (ks *Keyspace) enlargeSet(h uint64, r arena.Ref, key []byte) arena.Ref {
 
 // trees returns the two trees of a large set. w are the words of its head.
 func (ks *Keyspace) trees(w []uint64) (strings, ints tree) {
-	return tree{a: ks.a, keyed: true, root: arena.Ref(w[setRoot]), bytes: &ks.bytes},
+	return tree{a: ks.a, keyed: true, hashed: true, root: arena.Ref(w[setRoot]), bytes: &ks.bytes},
 		tree{a: ks.a, keyed: true, root: arena.Ref(w[setInts]), bytes: &ks.bytes}
 }
 
@@ -161,7 +161,7 @@ func (ks *Keyspace) addMembers(h uint64, r arena.Ref, members [][]byte) arena.Re
 			}
 			continue
 		}
-		mh := Hash(ks.seed, m)
+		mh := hashedKey(ks.seed, m)
 		c := treeCursor{t: &t}
 		if ks.seekNamed(&c, mh, m, blockString) != 0 {
 			continue
@@ -237,7 +237,7 @@ func (ks *Keyspace) removeMembers(h uint64, r arena.Ref, members [][]byte) arena
 			continue
 		}
 		cur := treeCursor{t: &t}
-		item := ks.seekNamed(&cur, Hash(ks.seed, m), m, blockString)
+		item := ks.seekNamed(&cur, hashedKey(ks.seed, m), m, blockString)
 		if item == 0 {
 			continue
 		}

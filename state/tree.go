@@ -10,9 +10,12 @@ import "github.com/kevydb/kevy/internal/arena"
 // time of a stream's entry. The tree is ordered by this word. Items with equal words are ordered by
 // their content. So most comparisons read no item.
 //
+// A hashed tree is a keyed tree whose keys are hashedKeys and whose weights are 1. Its leaves keep
+// the key in the place of the weight, so they take half the memory.
+//
 //	node          = header, then entries; nodeWords words
-//	header        = entries (16) | level (8); level 0 is a leaf
-//	leaf entry    = ref (40) | weight (24) [, key]
+//	header        = entries (16) | level (8) | words of an entry (8); level 0 is a leaf
+//	leaf entry    = ref (40) | weight (24) [, key]; in a hashed tree: ref (40) | key (24)
 //	inner entry   = child, weight of all below it [, key and ref of the first item below it]
 //
 // A node that an open view may see is copied before it changes. So a copy of the tree struct is a
@@ -21,10 +24,11 @@ import "github.com/kevydb/kevy/internal/arena"
 // Invariant: all leaves have the same depth. No node is empty. An inner entry has the weight of its
 // child and, in a keyed tree, the child's first item.
 type tree struct {
-	a     *arena.Arena
-	root  arena.Ref // 0: empty
-	keyed bool
-	bytes *int64 // counts the size of all blocks of the owner, nodes included; nil for a frozen tree
+	a      *arena.Arena
+	root   arena.Ref // 0: empty
+	keyed  bool
+	hashed bool   // needed only to insert: the nodes know it themselves
+	bytes  *int64 // counts the size of all blocks of the owner, nodes included; nil for a frozen tree
 }
 
 const (
@@ -35,6 +39,7 @@ const (
 	weightShift = arena.RefBits
 	maxWeight   = 1<<(64-weightShift) - 1
 	levelShift  = 16
+	strideShift = 24
 	entriesMask = 1<<levelShift - 1
 )
 
@@ -44,40 +49,62 @@ func entries(w []uint64) int { return int(w[0] & entriesMask) }
 func level(w []uint64) int   { return int(w[0] >> levelShift & 0xff) }
 
 // stride returns how many words an entry of node w has.
-func (t *tree) stride(w []uint64) int {
-	s := 1
-	if level(w) > 0 {
-		s = 2
+func stride(w []uint64) int { return int(w[0] >> strideShift & 0xff) }
+
+// narrow reports whether w is a leaf of a hashed tree.
+func (t *tree) narrow(w []uint64) bool { return t.keyed && stride(w) == 1 }
+
+// itemAt returns item i of leaf w.
+func (t *tree) itemAt(w []uint64, i int) (ref arena.Ref, weight, key uint64) {
+	if stride(w) == 2 {
+		return refOf(w[1+2*i]), w[1+2*i] >> weightShift, w[2+2*i]
 	}
 	if t.keyed {
-		s *= 2
+		return refOf(w[1+i]), 1, w[1+i] &^ arena.RefMask
 	}
-	return s
+	return refOf(w[1+i]), w[1+i] >> weightShift, 0
+}
+
+// putItem writes item i of leaf w.
+func (t *tree) putItem(w []uint64, i int, ref arena.Ref, weight, key uint64) {
+	switch {
+	case stride(w) == 2:
+		w[1+2*i], w[2+2*i] = uint64(ref)|weight<<weightShift, key
+	case t.keyed:
+		w[1+i] = uint64(ref) | key
+	default:
+		w[1+i] = uint64(ref) | weight<<weightShift
+	}
 }
 
 // capacity returns how many entries fit into node w.
-func (t *tree) capacity(w []uint64) int { return (nodeWords - 1) / t.stride(w) }
+func (t *tree) capacity(w []uint64) int { return (nodeWords - 1) / stride(w) }
 
 // weightAt returns the weight of entry i.
 func (t *tree) weightAt(w []uint64, i int) uint64 {
 	if level(w) == 0 {
-		return w[1+i*t.stride(w)] >> weightShift
+		_, weight, _ := t.itemAt(w, i)
+		return weight
 	}
-	return w[2+i*t.stride(w)]
+	return w[2+i*stride(w)]
 }
 
 // firstOf returns the key and the ref of the first item below entry i. REQUIRES: the tree is keyed.
 func (t *tree) firstOf(w []uint64, i int) (key uint64, ref arena.Ref) {
-	at := 1 + i*t.stride(w)
 	if level(w) == 0 {
-		return w[at+1], refOf(w[at])
+		ref, _, key = t.itemAt(w, i)
+		return key, ref
 	}
+	at := 1 + i*stride(w)
 	return w[at+2], arena.Ref(w[at+3])
 }
 
 // sumOf returns the weight of a node's first n entries.
 func (t *tree) sumOf(w []uint64, n int) (sum uint64) {
-	s := t.stride(w)
+	s := stride(w)
+	if t.narrow(w) {
+		return uint64(n)
+	}
 	if level(w) == 0 {
 		for at := 1; n > 0; n-- {
 			sum += w[at] >> weightShift
@@ -105,7 +132,11 @@ func (t *tree) newNode(level int) (arena.Ref, []uint64) {
 	r := t.a.Alloc(nodeBytes)
 	*t.bytes += nodeBytes
 	w := t.words(r)
-	w[0] = uint64(level) << levelShift
+	words := uint64(1 + min(level, 1))
+	if t.keyed && (level > 0 || !t.hashed) {
+		words *= 2
+	}
+	w[0] = uint64(level)<<levelShift | words<<strideShift
 	return r, w
 }
 
@@ -117,7 +148,7 @@ func (t *tree) free(n arena.Ref) {
 // setEntry makes entry i of an inner node describe child.
 func (t *tree) setEntry(w []uint64, i int, child arena.Ref) {
 	c := t.words(child)
-	at := 1 + i*t.stride(w)
+	at := 1 + i*stride(w)
 	w[at], w[at+1] = uint64(child), t.sumOf(c, entries(c))
 	if t.keyed {
 		key, ref := t.firstOf(c, 0)
@@ -127,14 +158,14 @@ func (t *tree) setEntry(w []uint64, i int, child arena.Ref) {
 
 // openGap moves entries to make room for a new one at i.
 func (t *tree) openGap(w []uint64, i int) {
-	s, n := t.stride(w), entries(w)
+	s, n := stride(w), entries(w)
 	copy(w[1+(i+1)*s:1+(n+1)*s], w[1+i*s:1+n*s])
 	w[0]++
 }
 
 // closeGap removes entry i.
 func (t *tree) closeGap(w []uint64, i int) {
-	s, n := t.stride(w), entries(w)
+	s, n := stride(w), entries(w)
 	copy(w[1+i*s:1+(n-1)*s], w[1+(i+1)*s:1+n*s])
 	w[0]--
 }
@@ -150,7 +181,7 @@ func (t *tree) drain(free func(arena.Ref)) (more bool) {
 	c.own()
 	leaf := c.leaf()
 	for i := range entries(leaf) {
-		free(refOf(leaf[1+i*t.stride(leaf)]))
+		free(refOf(leaf[1+i*stride(leaf)]))
 	}
 
 	// Remove the leaf from its parent, and every node that becomes empty.
@@ -187,7 +218,7 @@ func (t *tree) nodesBelow(n arena.Ref, f func(arena.Ref)) {
 		return
 	}
 	for i := range entries(w) {
-		t.nodesBelow(arena.Ref(w[1+i*t.stride(w)]), f)
+		t.nodesBelow(arena.Ref(w[1+i*stride(w)]), f)
 	}
 }
 
@@ -196,18 +227,14 @@ func (t *tree) each(f func(ref arena.Ref, weight, key uint64) bool) bool {
 	for c := t.begin(); c.settle(); {
 		// Each item is a likely cache miss, so ask for all of a leaf at once.
 		w := c.leaf()
-		s := t.stride(w)
+		s := stride(w)
 		items := w[1 : 1+s*entries(w)]
 		for at := 0; at < len(items); at += s {
 			t.a.Prefetch(refOf(items[at]), 0, prefetchedItem)
 		}
 
-		for at := 0; at < len(items); at += s {
-			var key uint64
-			if t.keyed {
-				key = items[at+1]
-			}
-			if !f(refOf(items[at]), items[at]>>weightShift, key) {
+		for i := range entries(w) {
+			if !f(t.itemAt(w, i)) {
 				return false
 			}
 		}

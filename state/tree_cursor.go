@@ -35,7 +35,7 @@ func (c *treeCursor) descend(n arena.Ref, last bool) {
 			}
 			return
 		}
-		n = arena.Ref(w[1+i*c.t.stride(w)])
+		n = arena.Ref(w[1+i*stride(w)])
 	}
 }
 
@@ -85,7 +85,8 @@ func firstAtLeast(w []uint64, s, keyAt int, key uint64) (lo int) {
 
 // seek returns a cursor before the first item that is not less than the target. Such an item has a
 // greater key, or an equal key and cmp(item) >= 0. cmp compares an item with the target. It is
-// called only for items whose key equals key. REQUIRES: the tree is keyed.
+// called only for items whose key equals key. REQUIRES: the tree is keyed; if it is hashed,
+// key has only hashedKeyBits.
 func (t *tree) seek(key uint64, cmp func(arena.Ref) int) (c treeCursor) {
 	c.t = t
 	c.seek(key, cmp)
@@ -98,17 +99,19 @@ func (c *treeCursor) seek(key uint64, cmp func(arena.Ref) int) {
 	c.depth = 0
 	for n := t.root; n != 0; {
 		w := t.words(n)
-		leaf, s := level(w) == 0, t.stride(w)
-		keyAt, refAt := leafKey, leafRef
+		leaf, s := level(w) == 0, stride(w)
+		keyAt, refAt, keyBits := leafKey, leafRef, ^uint64(0)
 		if !leaf {
 			keyAt, refAt = innerKey, innerRef
+		} else if t.narrow(w) {
+			keyAt, keyBits = leafRef, hashedKeyBits
 		}
 
 		lo, hi := firstAtLeast(w, s, keyAt, key), entries(w)
-		if lo < hi && w[lo*s+keyAt] == key && cmp(refOf(w[lo*s+refAt])) < 0 {
+		if lo < hi && w[lo*s+keyAt]&keyBits == key && cmp(refOf(w[lo*s+refAt])) < 0 {
 			for lo++; lo < hi; {
 				m := int(uint(lo+hi) >> 1)
-				if w[m*s+keyAt] == key && cmp(refOf(w[m*s+refAt])) < 0 {
+				if w[m*s+keyAt]&keyBits == key && cmp(refOf(w[m*s+refAt])) < 0 {
 					lo = m + 1
 				} else {
 					hi = m
@@ -137,8 +140,11 @@ func (t *tree) seekWeight(x uint64) (c treeCursor, rest uint64) {
 	c.t = t
 	for n := t.root; n != 0; {
 		w := t.words(n)
-		i, count, leaf, s := 0, entries(w), level(w) == 0, t.stride(w)
-		if leaf {
+		i, count, leaf, s := 0, entries(w), level(w) == 0, stride(w)
+		if t.narrow(w) {
+			i = int(min(x, uint64(count)))
+			x -= uint64(i)
+		} else if leaf {
 			for ; i < count && x >= w[1+i*s]>>weightShift; i++ {
 				x -= w[1+i*s] >> weightShift
 			}
@@ -177,11 +183,8 @@ func (c *treeCursor) item() (ref arena.Ref, weight uint64, key uint64, ok bool) 
 		}
 		w = c.leaf()
 	}
-	at := 1 + c.pos[c.depth-1]*c.t.stride(w)
-	if c.t.keyed {
-		key = w[at+1]
-	}
-	return refOf(w[at]), w[at] >> weightShift, key, true
+	ref, weight, key = c.t.itemAt(w, c.pos[c.depth-1])
+	return ref, weight, key, true
 }
 
 // settle moves a cursor from the end of a leaf to the beginning of the next leaf. It returns false
@@ -198,7 +201,7 @@ func (c *treeCursor) settle() bool {
 		if c.pos[d]+1 < entries(w) {
 			c.pos[d]++
 			c.depth = d + 1
-			c.descend(arena.Ref(w[1+c.pos[d]*c.t.stride(w)]), false)
+			c.descend(arena.Ref(w[1+c.pos[d]*stride(w)]), false)
 			return true
 		}
 	}
@@ -229,7 +232,7 @@ func (c *treeCursor) prev() bool {
 			c.pos[d]--
 			w := c.t.words(c.node[d])
 			c.depth = d + 1
-			c.descend(arena.Ref(w[1+c.pos[d]*c.t.stride(w)]), true)
+			c.descend(arena.Ref(w[1+c.pos[d]*stride(w)]), true)
 			c.pos[c.depth-1]--
 			return true
 		}

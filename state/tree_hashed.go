@@ -10,8 +10,15 @@ import (
 // from the range of keys that the node covers. A search that begins there reads about three of the
 // node's sixteen cache lines. Uneven keys cost at most one step for each entry of the node.
 
-// Words of an entry in a keyed tree.
-const leafStride, innerStride = 2, 4
+// Words of an entry in a hashed tree.
+const leafStride, innerStride = 1, 4
+
+// hashedKeyBits are the bits that the keys of a hashed tree have. Among 5 million elements, one in
+// four shares its key with another.
+const hashedKeyBits = ^uint64(arena.RefMask)
+
+// hashedKey returns the key of an element in a hashed tree.
+func hashedKey(seed uint64, name []byte) uint64 { return Hash(seed, name) & hashedKeyBits }
 
 // hashedPath is a search for a key, on its way from the root to a leaf.
 type hashedPath struct {
@@ -59,14 +66,14 @@ func (p *hashedPath) down(w []uint64) int {
 
 // prefetch prefetches what search will read, if the node has n entries of s words.
 func (p *hashedPath) prefetch(a *arena.Arena, n, s int) {
-	const around = 96 // bytes
+	const around = 64 // bytes
 	at := 8 * s * p.guess(n)
 	a.Prefetch(p.node, 0, 1)
 	a.Prefetch(p.node, max(at-around, 0), at+around+1)
 }
 
 // seekHash moves the cursor before the first item whose key is at least key. REQUIRES: the tree is
-// keyed.
+// hashed, and key has only hashedKeyBits.
 func (c *treeCursor) seekHash(key uint64) {
 	c.depth = 0
 	for p := newHashedPath(c.t.root, key); p.node != 0; {
@@ -74,7 +81,7 @@ func (c *treeCursor) seekHash(key uint64) {
 		c.node[d] = p.node
 		c.depth++
 		if level(w) == 0 {
-			c.pos[d] = p.search(w, leafStride, leafKey)
+			c.pos[d] = p.search(w, leafStride, leafRef)
 			return
 		}
 		c.pos[d] = p.down(w)

@@ -1,7 +1,7 @@
 package state
 
 import (
-	"math"
+	"fmt"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/arena"
@@ -12,11 +12,12 @@ func TestSeekHash(t *testing.T) {
 	for name, spread := range map[string]func(uint64) uint64{
 		"even":         func(x uint64) uint64 { return x },
 		"mostly small": func(x uint64) uint64 { return x >> (x % 64) },
-		"both ends":    func(x uint64) uint64 { return math.MaxUint64 - 3 + x%8 },
+		"both ends":    func(x uint64) uint64 { return (x%8 - 4) << arena.RefBits },
 	} {
 		m := newTreeModel(t, true, 1)
+		m.tree.hashed = true
 		for i := range 10_000 {
-			key := spread(m.rng.Uint64())
+			key := spread(m.rng.Uint64()) & hashedKeyBits
 			got, want := treeCursor{t: &m.tree}, m.tree.seek(key, func(arena.Ref) int { return 0 })
 			if got.seekHash(key); got != want {
 				t.Fatalf("%s, step %d: key %#x is at %v, want %v", name, i, key, got.pos, want.pos)
@@ -35,8 +36,8 @@ func TestSeekHash(t *testing.T) {
 func TestSameHash(t *testing.T) {
 	ks := New(1)
 	defer ks.Release()
-	const h = 7
-	names := tree{a: ks.a, keyed: true, bytes: &ks.bytes}
+	const h = 7 << arena.RefBits
+	names := tree{a: ks.a, keyed: true, hashed: true, bytes: &ks.bytes}
 	c, blocks := treeCursor{t: &names}, map[string]arena.Ref{}
 	for _, name := range []string{"d", "b"} {
 		ks.seekNamed(&c, h, []byte(name), blockString)
@@ -50,5 +51,29 @@ func TestSameHash(t *testing.T) {
 				t.Errorf("%c after %c: block %d, want %d", folded, planned, r, blocks[string(folded)])
 			}
 		}
+	}
+}
+
+// TestManyWithSameHash: names with one key are found however many they are, also across leaves.
+func TestManyWithSameHash(t *testing.T) {
+	ks := New(1)
+	defer ks.Release()
+	const n, h = 500, 7 << arena.RefBits
+	names := tree{a: ks.a, keyed: true, hashed: true, bytes: &ks.bytes}
+	c := treeCursor{t: &names}
+	nameOf := func(i int) []byte { return fmt.Appendf(nil, "%03d", i*37%n) }
+	for i := range n {
+		if ks.seekNamed(&c, h, nameOf(i), blockString) != 0 {
+			t.Fatalf("%s is found before it was added", nameOf(i))
+		}
+		c.insert(ks.newString(nameOf(i)), 1, h)
+		for k := range i + 1 {
+			if r := ks.seekNamed(&c, h, nameOf(k), blockString); r == 0 || string(blockString(ks.a, r)) != string(nameOf(k)) {
+				t.Fatalf("%s is not found among %d names", nameOf(k), i+1)
+			}
+		}
+	}
+	if got := names.weight(); got != n {
+		t.Errorf("weight %d, want %d", got, n)
 	}
 }

@@ -12,7 +12,7 @@ func (c *treeCursor) own() {
 		old := c.node[d]
 		src := t.words(old)
 		n, w := t.newNode(0)
-		copy(w, src[:1+entries(src)*t.stride(src)])
+		copy(w, src[:1+entries(src)*stride(src)])
 		c.node[d] = n
 		c.link(d)
 		t.free(old)
@@ -26,7 +26,7 @@ func (c *treeCursor) link(d int) {
 		return
 	}
 	p := c.t.words(c.node[d-1])
-	p[1+c.pos[d-1]*c.t.stride(p)] = uint64(c.node[d])
+	p[1+c.pos[d-1]*stride(p)] = uint64(c.node[d])
 }
 
 // refresh updates the entries of the path's nodes in their parents, from the leaf up.
@@ -72,11 +72,7 @@ func (c *treeCursor) insert(ref arena.Ref, weight, key uint64) {
 	w := c.leaf()
 	i := c.pos[c.depth-1]
 	t.openGap(w, i)
-	at := 1 + i*t.stride(w)
-	w[at] = uint64(ref) | weight<<weightShift
-	if t.keyed {
-		w[at+1] = key
-	}
+	t.putItem(w, i, ref, weight, key)
 	c.adjust(weight)
 }
 
@@ -115,7 +111,7 @@ func (c *treeCursor) growRoot() {
 func (c *treeCursor) split(d int) {
 	t := c.t
 	w := t.words(c.node[d])
-	n, s := entries(w), t.stride(w)
+	n, s := entries(w), stride(w)
 	at := n / 2
 	switch c.pos[d] {
 	case 0:
@@ -148,12 +144,8 @@ func (c *treeCursor) replace(ref arena.Ref, weight, key uint64) {
 	c.settle()
 	c.own()
 	w := c.leaf()
-	at := 1 + c.pos[c.depth-1]*c.t.stride(w)
-	old := w[at] >> weightShift
-	w[at] = uint64(ref) | weight<<weightShift
-	if c.t.keyed {
-		w[at+1] = key
-	}
+	old := c.t.weightAt(w, c.pos[c.depth-1])
+	c.t.putItem(w, c.pos[c.depth-1], ref, weight, key)
 	c.adjust(weight - old)
 }
 
@@ -199,7 +191,7 @@ func (c *treeCursor) merge(d int) {
 		if i < 0 || i+1 >= entries(p) {
 			continue
 		}
-		s := t.stride(p)
+		s := stride(p)
 		left, right := arena.Ref(p[1+i*s]), arena.Ref(p[1+(i+1)*s])
 		if t.join(left, right, p, i) {
 			return
@@ -215,7 +207,7 @@ func (t *tree) join(left, right arena.Ref, p []uint64, i int) bool {
 	if n+m > t.capacity(lw)*3/4 {
 		return false
 	}
-	s := t.stride(lw)
+	s := stride(lw)
 	if t.a.Shared(left) {
 		fresh, fw := t.newNode(level(lw))
 		copy(fw, lw[:1+n*s])

@@ -14,7 +14,7 @@ const (
 	TypeZSet   Type = 4
 	TypeHash   Type = 5
 	TypeStream Type = 6
-	// -- add new types here, at most 15 --
+	// -- add new types here, at most 7 --
 )
 
 var typeNames = [...]string{

@@ -46,9 +46,8 @@ func headOf(a *arena.Arena, r arena.Ref) arena.Ref {
 	if b[offFlags]&flagOwn == 0 || Type(b[offFlags]&typeMask) == TypeString {
 		return 0
 	}
-	at := valueStart(b)
-	head, _ := ownValue(a.Bytes(r, at+ownLen)[at:])
-	return head
+	_, at := keySpan(b)
+	return arena.Ref(le.Uint64(a.Bytes(r, at+ownLen)[at:]))
 }
 
 // Large reports whether the value has a block of its own because it is too large for its record.
@@ -80,7 +79,7 @@ type kindOps struct {
 	// drain frees some blocks of a large value that no longer belongs to a record, and reports
 	// whether there are more. w is a copy of the head's words. The caller frees the head last.
 	drain func(ks *Keyspace, w []uint64) (more bool)
-	// encoding returns Redis's name for the value's encoding. hint is the record's hint byte.
+	// encoding returns Redis's name for the value's encoding. hint is the record's hint.
 	encoding func(v value, hint byte) string
 }
 
@@ -127,7 +126,8 @@ func (ks *Keyspace) setFlat(h uint64, r arena.Ref, key []byte, kind Type, flat [
 	}
 	b := ks.a.Tail(r)
 	old := ks.detach(r, b)
-	n := ks.rewrite(h, r, b, &content{kind: byte(kind), deadline: deadlineOf(b), value: flat})
+	// A collection that outgrows its block is likely to grow again.
+	n := ks.rewriteRoom(h, r, b, &content{kind: byte(kind), deadline: deadlineOf(b), value: flat}, len(flat)/8)
 	ks.discard(kind, old)
 	return n
 }
@@ -175,7 +175,7 @@ func (ks *Keyspace) detach(r arena.Ref, b []byte) arena.Ref {
 	if b[offFlags]&flagOwn == 0 {
 		return 0
 	}
-	block, _ := ks.own(r, b)
+	block, _ := ks.own(r)
 	return block
 }
 

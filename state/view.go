@@ -20,7 +20,8 @@ type View struct {
 // View freezes the present keyspace, in constant time. Close the view when done: until then it
 // keeps the memory of everything it shows. REQUIRES: no bulk load.
 func (ks *Keyspace) View() *View {
-	return &View{ord: ks.ord.frozen(), n: ks.Len(), epoch: ks.a.Pin(), libs: ks.libs, dated: ks.fields.next != NoDeadline}
+	ord := ks.ord.frozen() // before the pin, because it may allocate
+	return &View{ord: ord, n: ks.Len(), epoch: ks.a.Pin(), libs: ks.libs, dated: ks.fields.next != NoDeadline}
 }
 
 // Close ends the view. REQUIRES: the keyspace's lock, and no reader of the view. Closing twice is

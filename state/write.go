@@ -22,13 +22,13 @@ func (ks *Keyspace) set(key, value []byte, deadline int64) int {
 	}
 	b := ks.a.Tail(r)
 
-	// Fast path for a short string without deadline that stays a string: write over the old value
-	// if the size still suits the block.
-	if b[offFlags] == byte(TypeString) && deadline == NoDeadline && len(value) <= maxInline && !ks.a.Frozen(r) {
-		at := headLen + len(key)
-		if n, size := at+len(value), arena.Class(b[offClass]).Size(); n <= size && n > size/2 {
+	// Fast path for a short string without deadline that stays one: write over the old value if the
+	// new one needs a block of the same size.
+	if b[offFlags] == byte(TypeString) && deadline == NoDeadline && len(key) < longKey && !ks.a.Frozen(r) {
+		at, old := headLen+len(key), int(le.Uint16(b[offLengths:])>>keyBits)
+		if max(old, len(value)) < longValue && arena.ClassOf(at+len(value)) == arena.ClassOf(at+old) {
 			copy(b[at:], value)
-			le.PutUint16(b[offValLen:], uint16(len(value)))
+			putLengths(b, len(key), len(value))
 			ks.access.note(b, ks.access.now)
 			return 0
 		}
@@ -82,7 +82,7 @@ func (ks *Keyspace) overwriteCollection(h uint64, r arena.Ref, b []byte, kind Ty
 	}
 	n := ks.rewrite(h, r, b, c)
 	b = ks.a.Tail(n)
-	b[offHint] = 0
+	putHint(b, 0)
 	ks.access.note(b, ks.access.now)
 	ks.discard(kind, block)
 }
@@ -105,7 +105,7 @@ func (ks *Keyspace) add(h uint64, c *content) arena.Ref {
 	if ks.bulk {
 		ks.arrived.add(ks.a, c.key, r)
 	} else {
-		ks.ord.insert(c.key, r)
+		ks.ord.insert(r)
 		ks.dl.change(NoDeadline, 0, c.deadline, r)
 	}
 	return r
@@ -113,13 +113,11 @@ func (ks *Keyspace) add(h uint64, c *content) arena.Ref {
 
 // alloc writes a new record into a new block of at least size bytes.
 func (ks *Keyspace) alloc(c *content, size int) arena.Ref {
-	r := ks.a.Alloc(size)
+	r := ks.newValue(size)
 	b := ks.a.Bytes(r, c.size())
 	clear(b[:headLen])
-	b[offClass] = byte(arena.ClassOf(size))
 	ks.access.fresh(b)
 	c.put(b)
-	ks.bytes += int64(capacity(ks.a, r, b))
 	return r
 }
 
@@ -130,12 +128,12 @@ func (ks *Keyspace) rewrite(h uint64, r arena.Ref, b []byte, c *content) arena.R
 	return ks.rewriteRoom(h, r, b, c, 0)
 }
 
-// rewriteRoom does what rewrite does. If the record has to move, its new block has room more bytes,
-// into which the value can grow.
+// rewriteRoom does what rewrite does. If the record outgrows its block, the new one has room more
+// bytes, into which the value can grow.
 func (ks *Keyspace) rewriteRoom(h uint64, r arena.Ref, b []byte, c *content, room int) arena.Ref {
 	c.key = keyOf(ks.a, r)
 	oldMS := deadlineOf(b)
-	size, have := c.size(), capacity(ks.a, r, b)
+	size, have := c.size(), ks.a.Capacity(r)
 
 	if size <= have && (size > have/2 || c.own != 0) && !ks.a.Frozen(r) {
 		ks.putInPlace(r, b, c)
@@ -147,15 +145,19 @@ func (ks *Keyspace) rewriteRoom(h uint64, r arena.Ref, b []byte, c *content, roo
 
 	// Move: copy the access clock, the counter and the hint, then let the new record take the old
 	// one's places.
-	n := ks.alloc(c, size+room)
+	if size > have {
+		size += room
+	}
+	n := ks.alloc(c, size)
 	nb := ks.a.Tail(n)
 	copy(nb[offAccess:headLen], b[offAccess:headLen])
-	nb[offFreq], nb[offHint] = b[offFreq], b[offHint]
+	nb[offFreq] = b[offFreq]
+	putHint(nb, hintOf(b))
 	ks.idx.replace(h, r, n)
 	if ks.bulk {
 		ks.arrived.move(r, n)
 	} else {
-		ks.ord.replace(c.key, r, n)
+		ks.ord.replace(r, n)
 		ks.dl.change(oldMS, r, c.deadline, n)
 	}
 
@@ -201,7 +203,7 @@ func (ks *Keyspace) setDeadline(key []byte, ms int64) {
 
 	c := content{kind: b[offFlags] & (typeMask | flagRaw), deadline: ms}
 	if b[offFlags]&flagOwn != 0 {
-		c.own, c.ownLen = ks.own(r, b)
+		c.own, c.ownLen = ks.own(r)
 	} else {
 		c.value = valueOf(ks.a, r)
 	}
@@ -220,7 +222,7 @@ func (ks *Keyspace) patch(h uint64, r arena.Ref, off int, data []byte) {
 	// The value has its own block. It moves if it outgrows the block, or if a view sees bytes that
 	// change. A growing value gets a quarter more than it needs.
 	if b[offFlags]&flagOwn != 0 {
-		block, _ := ks.own(r, b)
+		block, _ := ks.own(r)
 		c.own, c.ownLen = block, n
 		if n > ks.a.Capacity(block) || off < len(old) && ks.a.Shared(block) {
 			c.own = ks.newValue(n + n/4*min(1, n-len(old)))
@@ -250,12 +252,15 @@ func (ks *Keyspace) patch(h uint64, r arena.Ref, off int, data []byte) {
 // patchInline does what patch does for a value that stays in its record. n is the value's new
 // length.
 func (ks *Keyspace) patchInline(h uint64, r arena.Ref, b, old []byte, n, off int, data []byte, c *content) {
-	at := valueStart(b)
-	if at+n <= capacity(ks.a, r, b) && !ks.a.Frozen(r) {
-		b = ks.a.Bytes(r, at+n)
-		patchBytes(b[at:], len(old), off, data)
+	c.key, c.value = keyOf(ks.a, r), old
+	if end := c.size() - len(old) + n; end <= ks.a.Capacity(r) && (n < longValue || len(old) >= longValue) &&
+		!ks.a.Frozen(r) {
+		b = ks.a.Bytes(r, end)
+		patchBytes(b[end-n:], len(old), off, data)
 		b[offFlags] |= flagRaw
-		le.PutUint16(b[offValLen:], uint16(n))
+		if putLengths(b, len(c.key), n); n >= longValue {
+			le.PutUint16(b[end-n-longValueLen:], uint16(n))
+		}
 		return
 	}
 	v := append(ks.scratch[:0], old...)
@@ -275,10 +280,7 @@ func patchBytes(v []byte, old, off int, data []byte) {
 }
 
 // own returns the value's own block and the value's length. REQUIRES: the record has flagOwn.
-func (ks *Keyspace) own(r arena.Ref, b []byte) (block arena.Ref, n int) {
-	at := valueStart(b)
-	return ownValue(ks.a.Bytes(r, at+ownLen)[at:])
-}
+func (ks *Keyspace) own(r arena.Ref) (block arena.Ref, n int) { return ownValue(inlineOf(ks.a, r)) }
 
 func (ks *Keyspace) newValue(n int) arena.Ref {
 	r := ks.a.Alloc(n)

@@ -93,7 +93,7 @@ func (z *ZSet) Len() int {
 // Score returns the score of a member.
 func (z *ZSet) Score(m []byte) (score float64, ok bool) {
 	if z.v.head != 0 {
-		r, ok := z.lastPlace.seekNamed(&z.names, Hash(z.seed, m), m, memberAt)
+		r, ok := z.lastPlace.seekNamed(&z.names, hashedKey(z.seed, m), m, memberAt)
 		if !ok {
 			return 0, false
 		}

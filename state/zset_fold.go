@@ -43,10 +43,10 @@ func (ks *Keyspace) foldZAdd(e *effect.Effect) (c Change, err error) {
 	return c, nil
 }
 
-// hintZSet updates the hint byte for OBJECT ENCODING after pairs were added. n is the number of
+// hintZSet updates the hint for OBJECT ENCODING after pairs were added. n is the number of
 // elements now.
 func (ks *Keyspace) hintZSet(r arena.Ref, n int, pairs [][]byte) {
-	if ks.a.Tail(r)[offHint]&hintLarge != 0 {
+	if hintOf(ks.a.Tail(r))&hintLarge != 0 {
 		return
 	}
 	large := n > ks.Limits.ZSetEntries
@@ -155,6 +155,7 @@ type zsetWriter struct {
 func (ks *Keyspace) zsetWriter(w []uint64) zsetWriter {
 	t := tree{a: ks.a, keyed: true, bytes: &ks.bytes}
 	z := zsetWriter{ks: ks, w: w, names: t, scores: t, before: ks.bytes}
+	z.names.hashed = true
 	z.names.root, z.scores.root = arena.Ref(w[zsetNames]), arena.Ref(w[zsetScores])
 	return z
 }
@@ -176,7 +177,7 @@ func (z *zsetWriter) newElement(score float64, m []byte) arena.Ref {
 
 // set sets the score of a member, which may be new.
 func (z *zsetWriter) set(m []byte, score float64) {
-	h := Hash(z.ks.seed, m)
+	h := hashedKey(z.ks.seed, m)
 	c := treeCursor{t: &z.names}
 	r := z.ks.seekNamed(&c, h, m, memberAt)
 	if r == 0 {
@@ -216,7 +217,7 @@ func (z *zsetWriter) place(r arena.Ref, score float64, m []byte) {
 // remove removes a member. It is no error if the member does not exist.
 func (z *zsetWriter) remove(m []byte) {
 	c := treeCursor{t: &z.names}
-	r := z.ks.seekNamed(&c, Hash(z.ks.seed, m), m, memberAt)
+	r := z.ks.seekNamed(&c, hashedKey(z.ks.seed, m), m, memberAt)
 	if r == 0 {
 		return
 	}

@@ -67,12 +67,24 @@ type page struct {
 }
 
 // blockSet is a set of blocks that begin in one page. nil is the empty set.
-type blockSet [pageUnits / 64]uint64
+type blockSet [pageBlocks / 64]uint64
+
+// pageBlocks is how many blocks can begin in a page.
+const pageBlocks = 1 << pageShift / minBlock
 
 // place returns the word and the bit of a block.
-func (s *blockSet) place(r Ref) (word *uint64, bit uint64) { return &s[r%pageUnits/64], 1 << (r % 64) }
+func (s *blockSet) place(r Ref) (word *uint64, bit uint64) {
+	i := r / (minBlock / unitBytes) % pageBlocks
+	return &s[i/64], 1 << (i % 64)
+}
 
-func (s *blockSet) has(r Ref) bool { return s != nil && s[r%pageUnits/64]>>(r%64)&1 != 0 }
+func (s *blockSet) has(r Ref) bool {
+	if s == nil {
+		return false
+	}
+	word, bit := s.place(r)
+	return *word&bit != 0
+}
 
 // New returns an empty arena.
 func New() *Arena { return &Arena{} }
@@ -80,14 +92,13 @@ func New() *Arena { return &Arena{} }
 // Stats returns the arena's sizes.
 func (a *Arena) Stats() Stats { return a.stats }
 
-// Tail returns the bytes from the start of the block to the end of its chunk. The caller must know
-// how many of them belong to the block. For a large block, Tail returns at most the bytes in its
-// first chunk.
-func (a *Arena) Tail(r Ref) []byte {
-	// Slicing the array would read its first byte as a nil check. The first bytes of all chunks
-	// compete for the same few lines of the processor's cache.
-	first := (*byte)(unsafe.Pointer(a.chunk(int(r >> (chunkShift - unitShift)))))
-	return unsafe.Slice(first, 1<<chunkShift)[r&(chunkUnits-1)<<unitShift:]
+// Tail returns 4 MiB from the start of the block on. The caller must know how many of them belong
+// to the block: the others may not be mapped. A large block may be longer.
+func (a *Arena) Tail(r Ref) []byte { return a.Bytes(r, 1<<chunkShift) }
+
+// start returns the address of a block.
+func (a *Arena) start(r Ref) unsafe.Pointer {
+	return unsafe.Add(unsafe.Pointer(a.chunk(int(r>>(chunkShift-unitShift)))), r&(chunkUnits-1)<<unitShift)
 }
 
 // chunk returns entry i of the chunk table. It needs no lock. An entry is written before a ref to
@@ -111,25 +122,13 @@ func (a *Arena) setChunk(i int, c *chunk) {
 }
 
 // Bytes returns the first n bytes of the block. REQUIRES: the block has n bytes.
-func (a *Arena) Bytes(r Ref, n int) []byte {
-	b := a.Tail(r)
-	if n <= len(b) {
-		return b[:n:n]
-	}
-	return unsafe.Slice(unsafe.SliceData(b), n)
-}
+func (a *Arena) Bytes(r Ref, n int) []byte { return unsafe.Slice((*byte)(a.start(r)), n) }
 
 // Words returns the first n words of the block. REQUIRES: the block has 8*n bytes.
-func (a *Arena) Words(r Ref, n int) []uint64 {
-	b := a.Tail(r)
-	return unsafe.Slice((*uint64)(unsafe.Pointer(unsafe.SliceData(b))), n)
-}
+func (a *Arena) Words(r Ref, n int) []uint64 { return unsafe.Slice((*uint64)(a.start(r)), n) }
 
 // Halves returns the first n 16-bit words of the block. REQUIRES: the block has 2*n bytes.
-func (a *Arena) Halves(r Ref, n int) []uint16 {
-	b := a.Tail(r)
-	return unsafe.Slice((*uint16)(unsafe.Pointer(unsafe.SliceData(b))), n)
-}
+func (a *Arena) Halves(r Ref, n int) []uint16 { return unsafe.Slice((*uint16)(a.start(r)), n) }
 
 // String returns a string that aliases b. The string must not be used after b changes.
 func String(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
@@ -170,6 +169,9 @@ func (a *Arena) Alloc(n int) Ref {
 	return r
 }
 
+// freshAhead is how many bytes ahead of a block that was never used the next ones are prefetched.
+const freshAhead = 512
+
 // allocClass returns a block of a size class. It takes a freed block of a span with room, or the
 // next unused units.
 func (a *Arena) allocClass(c Class) Ref {
@@ -186,6 +188,7 @@ func (a *Arena) allocClass(c Class) Ref {
 	} else {
 		at = p.bump
 		p.bump += units
+		a.Prefetch(spanRef(id, at), freshAhead, freshAhead+1)
 	}
 	p.used++
 	a.relist(id, p)

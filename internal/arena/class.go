@@ -4,20 +4,23 @@ import "math/bits"
 
 // These are the sizes of the arena's parts. Refs count in units.
 const (
-	unitShift  = 4
+	unitShift  = 3
 	pageShift  = 16
 	chunkShift = 22
 
+	unitBytes  = 1 << unitShift
+	minBlock   = 2 * unitBytes
 	pageUnits  = 1 << (pageShift - unitShift)
 	chunkUnits = 1 << (chunkShift - unitShift)
 	chunkPages = 1 << (chunkShift - pageShift)
 
-	maxSmall  = 256     // up to here, class sizes grow in steps of 16 bytes
-	maxFine   = 4 << 10 // up to here, there are 8 sizes between a power of two and the next
-	maxClass  = 1 << 20 // up to here, there are 4; larger blocks have their own mapping
-	nClasses  = 16 + 8*4 + 4*8
+	maxSmall  = 256                                     // up to here, class sizes grow in steps of a unit
+	maxFine   = 4 << 10                                 // up to here, there are 8 sizes from one power of two on
+	maxClass  = 1 << 20                                 // up to here, there are 4; larger blocks have their own mapping
+	nFine     = (maxSmall-minBlock)/unitBytes + 1 + 8*4 // classes up to maxFine
+	nClasses  = nFine + 4*8
 	maxSpan   = 16                                      // pages
-	maxChunks = 1 << (RefBits - chunkShift + unitShift) // 16 TiB of address space
+	maxChunks = 1 << (RefBits - chunkShift + unitShift) // 8 TiB of address space
 	minSlots  = 64
 )
 
@@ -36,13 +39,13 @@ var (
 	classPages [nClasses]uint8  // pages of a span
 	spanBlocks [nClasses]uint32 // blocks of a span
 	listScale  [nClasses]uint32 // see listOf
-	fineClass  [maxFine/16 + 1]Class
+	fineClass  [maxFine/unitBytes + 1]Class
 	_          = initClasses()
 )
 
 func initClasses() bool {
 	c := 0
-	for s := 16; s <= maxSmall; s += 16 {
+	for s := minBlock; s <= maxSmall; s += unitBytes {
 		classSize[c] = uint32(s)
 		c++
 	}
@@ -62,7 +65,7 @@ func initClasses() bool {
 		listScale[c] = nLists<<listShift/spanBlocks[c] + 1
 	}
 	for i, c := 0, 0; i < len(fineClass); i++ {
-		if i*16 > int(classSize[c]) {
+		if i*unitBytes > int(classSize[c]) {
 			c++
 		}
 		fineClass[i] = Class(c)
@@ -84,14 +87,14 @@ func spanPages(s int) uint8 {
 // ClassOf returns the smallest class whose blocks hold n bytes.
 func ClassOf(n int) Class {
 	if n <= maxFine {
-		return fineClass[(n+15)>>unitShift]
+		return fineClass[(n+unitBytes-1)>>unitShift]
 	}
 	if n > maxClass {
 		return Large
 	}
 	top := bits.Len(uint(n-1)) - 1 // 2^top < n <= 2^(top+1)
 	step := (n - 1) >> (top - 2) & 3
-	return Class(16 + 8*4 + 4*(top-12) + step)
+	return Class(nFine + 4*(top-12) + step)
 }
 
 // Size returns the size of the class's blocks in bytes, or 0 for Large.

@@ -4,8 +4,8 @@
 // is identified by a Ref and not by a pointer. So Go's garbage collector need not look at data
 // structures that consist of refs.
 //
-//	Ref (40 bits)  = chunk (22) | page in the chunk (6) | unit in the page (12); a unit is
-//	                 16 bytes
+//	Ref (40 bits)  = chunk (21) | page in the chunk (6) | unit in the page (13); a unit is
+//	                 8 bytes
 //	chunk          = 4 MiB, mapped as a whole, 64 pages
 //	span           = 1 to 16 pages of one chunk, carved into blocks of one size class
 //	larger blocks  = mapped on their own, over as many consecutive chunk numbers as they need

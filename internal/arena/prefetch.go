@@ -7,6 +7,29 @@ const cacheLine = 64
 // Prefetch asks the processor to load the cache lines with the bytes from at to end, and does not
 // wait for them. It reads nothing, so the block may be shorter than end.
 func (a *Arena) Prefetch(r Ref, at, end int) {
-	p := unsafe.Pointer(unsafe.SliceData(a.Tail(r)))
-	prefetch(unsafe.Add(p, at), (end-at+cacheLine-1)/cacheLine)
+	prefetch(unsafe.Add(a.start(r), at), (end-at+cacheLine-1)/cacheLine)
+}
+
+// Places collects places in blocks, to prefetch them together. A prefetch holds up the processor
+// until its address is translated. The processor translates several addresses at the same time, but
+// only if few other instructions lie between the prefetches. The zero value is empty.
+type Places struct {
+	n    int
+	addr [MaxPlaces]uintptr
+}
+
+// MaxPlaces is how many places fit into a Places.
+const MaxPlaces = 32
+
+// Add adds the place at byte at of a block. REQUIRES: p has fewer than MaxPlaces.
+func (p *Places) Add(a *Arena, r Ref, at int) {
+	p.addr[uint(p.n)%MaxPlaces] = uintptr(a.start(r)) + uintptr(at)
+	p.n++
+}
+
+// Prefetch prefetches n bytes at each place, as Arena.Prefetch does, and empties p. REQUIRES: n is
+// at most 129.
+func (p *Places) Prefetch(n int) {
+	prefetchEach(&p.addr[0], p.n, n-1)
+	p.n = 0
 }

@@ -10,3 +10,9 @@ import "unsafe"
 //
 //go:noescape
 func prefetch(p unsafe.Pointer, n int)
+
+// prefetchEach loads the cache lines at the start, the middle and the end of span bytes, for each
+// of the n addresses at p.
+//
+//go:noescape
+func prefetchEach(p *uintptr, n, span int)

@@ -5,3 +5,5 @@ package arena
 import "unsafe"
 
 func prefetch(unsafe.Pointer, int) {}
+
+func prefetchEach(*uintptr, int, int) {}

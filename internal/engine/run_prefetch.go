@@ -7,67 +7,61 @@ import (
 )
 
 // Prefetcher brings what the next commands will read into the processor's caches. See
-// state.Keyspace.PrefetchIndex. The zero value is ready. It is not safe for concurrent use.
-type Prefetcher struct{ keys [MaxShards][]prefetchKey }
+// state.Keyspace.PrefetchIndexes. The zero value is ready. It is not safe for concurrent use.
+type Prefetcher struct{ shards [MaxShards]wanted }
 
-type prefetchKey struct {
-	hash    uint64
-	element []byte // what the command will look up in a collection; nil if unknown
-	place   state.Place
+// wanted is what the next commands will look up in one shard.
+type wanted struct {
+	hashes   []uint64 // of keys
+	elements []wantedElement
+}
+
+// wantedElement is an element of the collection whose key has this hash.
+type wantedElement struct {
+	hash  uint64
+	name  []byte
+	place state.Place
 }
 
 // Prefetch prefetches what requests will look up: the records of their keys, and elements of large
 // collections. It guesses from the form of common commands. A wrong guess does no harm.
 func (p *Prefetcher) Prefetch(e *Engine, requests [][][]byte) {
 	var mask, elements log.ShardSet
-	seed := e.Seed()
-	for i := range e.shards {
-		p.keys[i] = p.keys[i][:0]
+	seed, shards := e.Seed(), p.shards[:len(e.shards)]
+	for i := range shards {
+		shards[i].hashes, shards[i].elements = shards[i].hashes[:0], shards[i].elements[:0]
 	}
 	for _, args := range requests {
 		keys, step, element := guessKeys(args)
 		for i := 0; i < min(len(keys), step*mostPrefetched); i += step {
 			h := state.Hash(seed, keys[i])
-			shard := command.ShardOfHash(h, len(e.shards))
-			p.keys[shard] = append(p.keys[shard], prefetchKey{})
-			k := &p.keys[shard][len(p.keys[shard])-1]
-			k.hash, k.element = h, element
+			shard := command.ShardOfHash(h, len(shards))
+			w := &shards[shard]
+			w.hashes = append(w.hashes, h)
 			mask.Add(shard)
 			if element != nil {
+				w.elements = append(w.elements, wantedElement{hash: h, name: element})
 				elements.Add(shard)
 			}
 		}
 	}
 
 	// Each step needs the memory that the step before has asked for.
-	p.each(e, mask, prefetchIndex)
-	p.each(e, mask, prefetchRecords)
+	p.each(e, mask, func(ks *state.Keyspace, w *wanted) { ks.PrefetchIndexes(w.hashes) })
+	p.each(e, mask, func(ks *state.Keyspace, w *wanted) { ks.PrefetchRecords(w.hashes) })
 	p.each(e, elements, prefetchElements)
 }
 
-func prefetchIndex(ks *state.Keyspace, keys []prefetchKey) {
-	for i := range keys {
-		ks.PrefetchIndex(keys[i].hash)
+func prefetchElements(ks *state.Keyspace, w *wanted) {
+	elements := w.elements
+	for i := range elements {
+		elements[i].place = ks.PrefetchBranch(elements[i].hash, elements[i].name)
 	}
-}
-
-func prefetchRecords(ks *state.Keyspace, keys []prefetchKey) {
-	for i := range keys {
-		ks.PrefetchRecord(keys[i].hash)
+	for i := range elements {
+		elements[i].place = ks.PrefetchBelow(elements[i].place)
 	}
-}
-
-func prefetchElements(ks *state.Keyspace, keys []prefetchKey) {
-	for i := range keys {
-		if k := &keys[i]; k.element != nil {
-			k.place = ks.PrefetchBranch(k.hash, k.element)
-		}
-	}
-	for i := range keys {
-		keys[i].place = ks.PrefetchBelow(keys[i].place)
-	}
-	for i := range keys {
-		ks.PrefetchElement(keys[i].place)
+	for i := range elements {
+		ks.PrefetchElement(elements[i].place)
 	}
 }
 
@@ -106,10 +100,10 @@ func guessKeys(args [][]byte) (keys [][]byte, step int, element []byte) {
 	return keys, 1, element
 }
 
-// each calls step with the keys of each shard in mask, with the shard's lock held.
-func (p *Prefetcher) each(e *Engine, mask log.ShardSet, step func(*state.Keyspace, []prefetchKey)) {
+// each calls step with what is wanted of each shard in mask, with the shard's lock held.
+func (p *Prefetcher) each(e *Engine, mask log.ShardSet, step func(*state.Keyspace, *wanted)) {
 	for m := mask; m != 0; m = m.Rest() {
 		sh := e.shards[m.First()]
-		sh.locked(func() { step(sh.ks, p.keys[sh.id]) })
+		sh.locked(func() { step(sh.ks, &p.shards[sh.id]) })
 	}
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-// keysAhead is how many keys are prefetched at a time. See state.Keyspace.PrefetchIndex.
+// keysAhead is how many keys are prefetched at a time. See state.Keyspace.PrefetchIndexes.
 const keysAhead = 32
 
 // Lookahead prefetches the records of keys into the processor's cache before the frames are folded.
@@ -57,10 +57,6 @@ func (l *Lookahead) askEffects(effects []effect.Effect, ks *state.Keyspace) {
 
 // bring prefetches the index entries of all keys first, then the records that they lead to.
 func (l *Lookahead) bring(ks *state.Keyspace) {
-	for _, h := range l.hashes {
-		ks.PrefetchIndex(h)
-	}
-	for _, h := range l.hashes {
-		ks.PrefetchRecord(h)
-	}
+	ks.PrefetchIndexes(l.hashes)
+	ks.PrefetchRecords(l.hashes)
 }

@@ -1,0 +1,104 @@
+package state
+
+import (
+	"bytes"
+
+	"github.com/kevydb/kevy/internal/arena"
+)
+
+// leaf is a block with the refs of up to leafMax records. A ref is stored in two parts. All marks
+// lie together, so a search for a ref reads few cache lines.
+//
+//	off size
+//	  0    1  number of refs
+//	  1    1  how many of the first refs are known to be in key order
+//	  2  255  marks: the sum of a ref's two lowest bytes
+//	260 1020  the upper four bytes of each ref
+type leaf [leafBytes]byte
+
+const (
+	leafMax   = 255
+	leafBytes = offUppers + 4*leafMax
+
+	offCount  = 0
+	offSorted = 1
+	offMarks  = 2
+	offUppers = 260
+)
+
+func (l *leaf) len() int    { return int(l[offCount]) }
+func (l *leaf) sorted() int { return int(l[offSorted]) }
+
+// markOf returns the mark of a ref. The lowest byte alone would be the same for many large records.
+func markOf(r arena.Ref) byte { return byte(r + r>>8) }
+
+func (l *leaf) at(i int) arena.Ref {
+	upper := le.Uint32(l[offUppers+4*i:])
+	return arena.Ref(upper)<<8 | arena.Ref(l[offMarks+i]-byte(upper))
+}
+
+func (l *leaf) set(i int, r arena.Ref) {
+	l[offMarks+i] = markOf(r)
+	le.PutUint32(l[offUppers+4*i:], uint32(r>>8))
+}
+
+// append adds a ref at the end. REQUIRES: the leaf is not full.
+func (l *leaf) append(r arena.Ref) {
+	l.set(l.len(), r)
+	l[offCount]++
+}
+
+// index returns the position of a ref. REQUIRES: the leaf has the ref.
+func (l *leaf) index(r arena.Ref) int {
+	for marks := l[offMarks : offMarks+l.len()]; ; {
+		marks = marks[bytes.IndexByte(marks, markOf(r)):][1:]
+		if i := l.len() - len(marks) - 1; l.at(i) == r {
+			return i
+		}
+	}
+}
+
+// remove removes the ref at position i. The refs that are in key order stay so.
+func (l *leaf) remove(i int) {
+	if n := l.sorted(); i < n {
+		copy(l[offMarks+i:], l[offMarks+i+1:offMarks+n])
+		copy(l[offUppers+4*i:], l[offUppers+4*(i+1):offUppers+4*n])
+		l[offSorted]--
+		i = n - 1
+	}
+	l[offCount]--
+	l.set(i, l.at(l.len()))
+}
+
+// fill makes items the content of the leaf. REQUIRES: they are in key order.
+func (l *leaf) fill(items []sortItem) {
+	l[offCount], l[offSorted] = byte(len(items)), byte(len(items))
+	for i, it := range items {
+		l.set(i, it.ref)
+	}
+}
+
+// inOrder returns the leaf's records in key order. It uses the memory of room, and does not change
+// the leaf.
+func (l *leaf) inOrder(a *arena.Arena, room *[leafMax]sortItem) []sortItem {
+	items := room[:l.len()]
+	for i := range items {
+		items[i].ref = l.at(i)
+	}
+	if l.sorted() < len(items) {
+		prefetchItems(a, items, prefetchedKey)
+		sortKeys(a, items, 0)
+	}
+	return items
+}
+
+// prefetchItems prefetches the first n bytes of some records.
+func prefetchItems(a *arena.Arena, items []sortItem, n int) {
+	var places arena.Places
+	for i, it := range items {
+		if places.Add(a, it.ref, 0); i%arena.MaxPlaces == arena.MaxPlaces-1 {
+			places.Prefetch(n)
+		}
+	}
+	places.Prefetch(n)
+}

@@ -1,0 +1,110 @@
+package state
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/log/effect"
+)
+
+// TestOrderWithPendingChanges creates, moves and removes keys, and seldom reads their order. So
+// changes stay pending while freed blocks are used again and leaves split and merge.
+func TestOrderWithPendingChanges(t *testing.T) {
+	for _, keys := range []int{5, 40, 3000} {
+		rng := rand.New(rand.NewPCG(uint64(keys), 1))
+		ks, want := New(1), map[string]string{}
+		view, viewed := ks.View(), map[string]string{}
+		for step := range 60_000 {
+			key := fmt.Sprint("key:", rng.IntN(keys))
+			if removals := []int{1, 20, 90}[step/5000%3]; rng.IntN(100) < removals {
+				mustFold(t, ks, eff(effect.Del, key))
+				delete(want, key)
+			} else {
+				want[key] = strings.Repeat("v", []int{1, 50, 200}[rng.IntN(3)])
+				mustFold(t, ks, eff(effect.Set, key, want[key]))
+			}
+			if rng.IntN(1000) > 0 {
+				continue
+			}
+
+			// Half of the time no view is open, because a view keeps blocks from being used again.
+			if view != nil {
+				checkOrder(t, view, viewed, key)
+				view.Close()
+				view = nil
+			} else {
+				view, viewed = ks.View(), maps.Clone(want)
+			}
+			mustCheck(t, ks)
+		}
+		if view != nil {
+			view.Close()
+		}
+		ks.Release()
+	}
+}
+
+// checkOrder checks that a view has the keys of want from start on, in order.
+func checkOrder(t *testing.T, v *View, want map[string]string, start string) {
+	t.Helper()
+	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(want)), func(k string) bool { return k < start })
+	v.AscendFrom([]byte(start), func(key, value []byte, _ int64) bool {
+		if len(keys) == 0 || string(key) != keys[0] || string(value) != want[keys[0]] {
+			t.Fatalf("from %s: got %s, want %v", start, key, keys[:min(1, len(keys))])
+		}
+		keys = keys[1:]
+		return true
+	})
+	if len(keys) > 0 {
+		t.Fatalf("from %s: %s is missing", start, keys[0])
+	}
+}
+
+// TestLeafKeepsRefs: a leaf stores all 40 bits of a ref, and tells refs with the same mark apart.
+func TestLeafKeepsRefs(t *testing.T) {
+	var l leaf
+	refAt := func(i int) arena.Ref { return arena.RefMask - arena.Ref(i)<<32 - arena.Ref(i%3) }
+	for i := range leafMax {
+		l.append(refAt(i))
+	}
+	for i := range leafMax {
+		if l.at(i) != refAt(i) || l.index(refAt(i)) != i {
+			t.Fatalf("place %d has %#x; %#x is at %d", i, l.at(i), refAt(i), l.index(refAt(i)))
+		}
+	}
+}
+
+// TestSortKeys compares sortKeys with a plain sort, for keys with long shared parts, zeros, and
+// keys that begin others.
+func TestSortKeys(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 2))
+	parts := []string{"", "\x00", "\xff", "a", "b", "7", "user:", "a-part-longer-than-a-window:"}
+	for range 200 {
+		ks := New(1)
+		var items []sortItem
+		var want []string
+		for range rng.IntN(600) {
+			key := ""
+			for range 5 {
+				key += parts[rng.IntN(len(parts))]
+			}
+			if mustFold(t, ks, eff(effect.Set, key, "")).Created == 1 {
+				e, _ := ks.Lookup([]byte(key))
+				items, want = append(items, sortItem{ref: e.ref}), append(want, key)
+			}
+		}
+		sortKeys(ks.a, items, 0)
+		slices.Sort(want)
+		for i, it := range items {
+			if got := keyOf(ks.a, it.ref); string(got) != want[i] {
+				t.Fatalf("key %d of %d is %q, want %q", i, len(want), got, want[i])
+			}
+		}
+		ks.Release()
+	}
+}
