@@ -47,36 +47,46 @@ func (q *request) end() int {
 //
 // Other errors are permanent: a *ProtocolError, or ErrQueryBuffer.
 func (r *Reader) Next() ([][]byte, error) {
-	if r.err != nil {
-		return nil, r.err
+	if err := r.fill(1); err != nil {
+		return nil, err
 	}
-	for {
+	return r.pop(), nil
+}
+
+// fill parses up to n requests ahead, unless some are left. After it pop has a request to return.
+// Its errors are those of Next.
+func (r *Reader) fill(n int) error {
+	if r.err != nil {
+		return r.err
+	}
+	for r.sc.next == len(r.sc.ahead) {
 		if r.req.kind == kindNone {
-			if r.sc.next < len(r.sc.ahead) {
-				return r.pop(), nil
-			}
 			if r.pos == len(r.buf) {
-				return nil, ErrIncomplete
+				return ErrIncomplete
 			}
 
 			// Most requests are complete and in the usual form. The fast path handles them.
-			if r.split(1); len(r.sc.ahead) > 0 {
-				return r.pop(), nil
+			if r.split(n); len(r.sc.ahead) > 0 {
+				return nil
 			}
 			r.begin()
 		}
 
+		start := r.pos
 		done, err := r.step()
 		if err != nil {
 			if !errors.Is(err, ErrIncomplete) {
 				r.err = err
 			}
-			return nil, err
+			return err
 		}
 		if done {
-			return r.sc.args, nil
+			r.sc.forget()
+			r.sc.add(r.sc.args, r.pos)
+			r.pos = start // the request stays in the input until pop returns it
 		}
 	}
+	return nil
 }
 
 // parseFast parses the request at the start of b and appends its arguments to args. It returns the
@@ -106,19 +116,22 @@ func parseFast(b []byte, args [][]byte, unauth bool) ([][]byte, int) {
 	// Each argument has a length and the bytes.
 	i += 2
 	for ; count > 0; count-- {
-		if i+4 > len(b) || b[i] != '$' || b[i+1] < '0' || b[i+1] > '9' {
+		if i+shortestBulk > len(b) {
 			return args, 0
 		}
-		n := int(b[i+1] - '0')
-		i += 2
-		for b[i] != '\r' {
-			d := int(b[i]) - '0'
-			n, i = n*10+d, i+1
-			if d < 0 || d > 9 || n < 10 || n > fastBulk || i >= len(b) {
+		var n int
+		switch h := b[i : i+4 : i+4]; {
+		case h[0] != '$' || h[1]-'0' > 9:
+			return args, 0
+		case h[2] == '\r':
+			n, i = int(h[1]-'0'), i+4
+		case h[3] == '\r' && h[1] != '0' && h[2]-'0' <= 9:
+			n, i = int(h[1]-'0')*10+int(h[2]-'0'), i+5
+		default:
+			if n, i = longLength(b, i+1); n == 0 {
 				return args, 0
 			}
 		}
-		i += 2
 
 		end := i + n
 		if end+2 > len(b) {
@@ -130,10 +143,21 @@ func parseFast(b []byte, args [][]byte, unauth bool) ([][]byte, int) {
 	return args, i
 }
 
-// parsed is a request that was parsed ahead.
-type parsed struct {
-	args int // end of its arguments in scratch.args
-	end  int // end of its bytes in Reader.buf
+const shortestBulk = len("$0\r\n\r\n")
+
+// longLength parses the length at b[i:] for parseFast, and returns where the next line begins. The
+// length is 0 if it is incomplete, above fastBulk, or not in the usual form.
+func longLength(b []byte, i int) (n, next int) {
+	for ; i < len(b); i++ {
+		if b[i] == '\r' {
+			return n, i + 2
+		}
+		d := b[i] - '0'
+		if n = n*10 + int(d); d > 9 || n == 0 || n > fastBulk {
+			break
+		}
+	}
+	return 0, 0
 }
 
 // split parses up to n requests ahead, for Next to return one by one. It only takes complete
@@ -153,32 +177,19 @@ func (r *Reader) split(n int) {
 		if size == 0 {
 			break
 		}
-		args, at = more, at+size
-		sc.ahead = append(sc.ahead, parsed{len(args), at})
+		at += size
+		sc.add(more[len(args):len(more):len(more)], at)
+		args = more
 	}
 	sc.args = args
 }
 
-// appendParsed appends the requests that split has just parsed to dst.
-func (r *Reader) appendParsed(dst [][][]byte) [][][]byte {
-	from := 0
-	for _, q := range r.sc.ahead {
-		dst = append(dst, r.sc.args[from:q.args:q.args])
-		from = q.args
-	}
-	return dst
-}
-
 // pop returns the next of the requests that were parsed ahead.
 func (r *Reader) pop() [][]byte {
-	sc, from := r.sc, 0
-	if sc.next > 0 {
-		from = sc.ahead[sc.next-1].args
-	}
-	q := sc.ahead[sc.next]
-	sc.next++
-	r.pos = q.end
-	return sc.args[from:q.args:q.args]
+	sc := r.sc
+	i := sc.next
+	sc.next, r.pos = i+1, sc.ends[i]
+	return sc.ahead[i]
 }
 
 // begin starts to parse the request at pos.

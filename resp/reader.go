@@ -21,13 +21,19 @@ type scratch struct {
 	args [][]byte
 	// Requests parsed ahead by the current Reader; ahead[next:] are not returned yet. They are also
 	// still in the input, so they can be forgotten at any time.
-	ahead []parsed
+	ahead [][][]byte
+	ends  []int // where each of these requests ends in Reader.buf
 	next  int
 	pool  bufPool
 }
 
 // forget drops the requests that were parsed ahead. They are parsed again from the input.
-func (sc *scratch) forget() { sc.ahead, sc.next = sc.ahead[:0], 0 }
+func (sc *scratch) forget() { sc.ahead, sc.ends, sc.next = sc.ahead[:0], sc.ends[:0], 0 }
+
+// add adds a request that was parsed ahead.
+func (sc *scratch) add(args [][]byte, end int) {
+	sc.ahead, sc.ends = append(sc.ahead, args), append(sc.ends, end)
+}
 
 func newScratch(size int) *scratch {
 	if size < 4<<10 {
@@ -172,7 +178,7 @@ func (r *Reader) EndTurn() {
 		r.buf, r.own = b, true
 	}
 	if cap(r.sc.args) > argsKept {
-		r.sc.args = make([][]byte, 0, 64)
+		r.sc.args, r.sc.ahead = make([][]byte, 0, 64), nil
 	}
 }
 

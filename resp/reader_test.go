@@ -29,7 +29,7 @@ func parseAhead(tb testing.TB, r *Reader, in []byte, next func() int, ahead int)
 					tb.Fatalf("%q was announced and did not come", coming)
 				}
 				r.split(ahead)
-				coming = r.appendParsed(nil)
+				coming = slices.Clone(r.sc.ahead)
 			}
 			early := r.sc.next < len(r.sc.ahead)
 			args, e := r.Next()

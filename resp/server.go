@@ -88,7 +88,7 @@ type Server struct {
 	h Handler
 	// The next three are h, if h implements these interfaces.
 	observer       OutputObserver
-	previewer      Previewer
+	pipeliner      Pipeliner
 	batchPreviewer BatchPreviewer
 	cfg            Config
 	lim            Limits
@@ -115,7 +115,7 @@ func NewServer(h Handler, cfg Config) (*Server, error) {
 	s := &Server{h: h, cfg: cfg, start: time.Now(), done: make(chan struct{})}
 
 	s.observer, _ = h.(OutputObserver)
-	s.previewer, _ = h.(Previewer)
+	s.pipeliner = pipelinerOf(h)
 	s.batchPreviewer, _ = h.(BatchPreviewer)
 	s.lim.MaxBulk.Store(cfg.MaxBulk)
 	s.lim.QueryBuffer.Store(cfg.QueryBuffer)

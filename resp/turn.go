@@ -1,7 +1,6 @@
 package resp
 
 import (
-	"errors"
 	"io"
 	"runtime/debug"
 	"time"
@@ -12,7 +11,7 @@ const (
 	turnCommands = 1 << 10  // commands
 	turnReplies  = 64 << 10 // bytes of replies
 	turnReads    = 4        // reads of an argument that is larger than the buffer
-	previewed    = 16       // requests that a Previewer sees before they run
+	pipelined    = 32       // requests in a Pipeline
 )
 
 // After a protocol error the socket stays open for lingerTime, so that the client can read the
@@ -49,10 +48,10 @@ type turn struct {
 	sc       *scratch
 	mb       mailbox
 	touched  []*Conn
-	now      int64      // unix nanoseconds at the start of the turn
-	draining bool       // the server is shutting down: no other command runs
-	coming   [][][]byte // reused memory for Previewer
-	data     any        // belongs to the handler: see Conn.LoopData
+	now      int64    // unix nanoseconds at the start of the turn
+	draining bool     // the server is shutting down: no other command runs
+	pipeline Pipeline // of the connection whose commands run
+	data     any      // belongs to the handler: see Conn.LoopData
 }
 
 // post passes a task to the loop. It may be called by any goroutine.
@@ -101,44 +100,6 @@ func (t *turn) execute(c *Conn) {
 	if more {
 		t.tr.requeue(c)
 	}
-}
-
-// commands runs commands of c. It returns true if it stopped because c has used its part of the
-// turn.
-func (t *turn) commands(c *Conn) (more bool) {
-	h, mark := t.srv.h, len(c.W.Buf)
-	defer func() {
-		if p := recover(); p != nil {
-			t.panicked(c, mark, p)
-		}
-	}()
-
-	for range turnCommands {
-		if p := t.srv.previewer; p != nil && t.sc.next == len(t.sc.ahead) {
-			c.rd.split(previewed)
-			if t.coming = c.rd.appendParsed(t.coming[:0]); len(t.coming) > 1 {
-				p.Preview(c, t.coming)
-			}
-		}
-
-		args, err := c.rd.Next()
-		if err != nil {
-			if !errors.Is(err, ErrIncomplete) {
-				t.refuse(c, err)
-			}
-			return false
-		}
-
-		mark = len(c.W.Buf)
-		h.Command(c, args)
-		if c.state&stopped != 0 || c.kill.Load() {
-			return false
-		}
-		if len(c.W.Buf) >= turnReplies {
-			return true
-		}
-	}
-	return true
 }
 
 // refuse ends a connection whose input breaks the protocol or a limit. Replies to earlier commands

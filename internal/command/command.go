@@ -75,7 +75,9 @@ type Command struct {
 	LastKey  int // position of the last key; a negative number counts from the end
 	Step     int // distance between two keys
 
-	parent *Command // the container, for subcommands
+	parent  *Command // the container, for subcommands
+	onlyKey int      // see OnlyKey
+	ends    nameEnds // of Name, if they tell it from all other text; else the zero value
 }
 
 // KeySpec is one entry of COMMAND INFO's key specifications.

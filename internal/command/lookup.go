@@ -50,11 +50,18 @@ func buildTable(families [][]*Command) *commandTable {
 func (t *commandTable) add(c *Command) {
 	c.ID = len(t.rows)
 	c.FirstKey, c.LastKey, c.Step = keyRange(c.KeySpecs)
+	if c.Scope == ScopeKeys && c.Keys == nil && c.LastKey == c.FirstKey {
+		c.onlyKey = c.FirstKey
+	}
 	t.rows = append(t.rows, c)
 }
 
 func (t *commandTable) insert(c *Command) {
-	i := hashName([]byte(c.Name))
+	ends := endsOf([]byte(c.Name))
+	if len(c.Name) <= 16 && strings.Trim(c.Name, "abcdefghijklmnopqrstuvwxyz") == "" {
+		c.ends = ends
+	}
+	i := ends.slot()
 	for t.slots[i] != nil {
 		i = (i + 1) % slots
 	}
@@ -67,9 +74,10 @@ func Lookup(name []byte) *Command {
 	if len(name) == 0 {
 		return nil
 	}
-	for i := hashName(name); ; i = (i + 1) % slots {
+	ends := endsOf(name)
+	for i := ends.slot(); ; i = (i + 1) % slots {
 		c := table.slots[i]
-		if c == nil || equalFold(name, c.Name) {
+		if c == nil || c.ends == ends || equalFold(name, c.Name) {
 			return c
 		}
 	}
@@ -94,6 +102,10 @@ func All() []*Command { return table.rows }
 // read-only.
 func TopLevel() []*Command { return table.top }
 
+// OnlyKey returns the position of the one key that decides which shard c needs. It returns 0 for a
+// command that may need no shard or several.
+func (c *Command) OnlyKey() int { return c.onlyKey }
+
 // Container returns the command that c is a subcommand of, or nil.
 func (c *Command) Container() *Command { return c.parent }
 
@@ -104,10 +116,15 @@ func (c *Command) HasCategory(name string) bool {
 
 const lowerBits = 0x2020202020202020
 
-// hashName hashes the lower-case form of a name. It reads the length and the first and last eight
-// bytes, which overlap in short names. That is enough to distinguish all commands. REQUIRES: len(b)
-// > 0.
-func hashName(b []byte) uint32 {
+// nameEnds has the length of a name, and its first and last eight bytes, which overlap in short
+// names. Letters are in lower case. That is enough to distinguish all commands.
+type nameEnds struct {
+	first, last uint64
+	n           int
+}
+
+// endsOf returns the ends of a name. REQUIRES: len(b) > 0.
+func endsOf(b []byte) nameEnds {
 	var first, last uint64
 	switch n := len(b); {
 	case n >= 8:
@@ -118,8 +135,12 @@ func hashName(b []byte) uint32 {
 	default:
 		first = uint64(b[0]) | uint64(b[n/2])<<8 | uint64(b[n-1])<<16
 	}
-	h := (first | lowerBits) * 0x9e3779b97f4a7c15
-	h = (h ^ (last | lowerBits) ^ uint64(len(b))) * 0xff51afd7ed558ccd
+	return nameEnds{first | lowerBits, last | lowerBits, len(b)}
+}
+
+// slot returns the slot of the table where the search for a name begins.
+func (e nameEnds) slot() uint32 {
+	h := (e.first*0x9e3779b97f4a7c15 ^ e.last ^ uint64(e.n)) * 0xff51afd7ed558ccd
 	return uint32(h>>40) % slots
 }
 

@@ -260,7 +260,7 @@ func TestPanicAmidChangeEnds(t *testing.T) {
 }
 
 // lockers are functions that take locks which their callers release.
-var lockers = []string{"lock", "lockWide", "lockFor", "begin", "lockShardOf", "finish", "serveAndUnlock"}
+var lockers = []string{"lock", "lockOne", "lockWide", "lockFor", "begin", "lockShardOf", "finish", "serveAndUnlock"}
 
 // TestLocksAreDeferred: every function that locks a shard defers the release, so that a panic
 // releases the lock.

@@ -334,6 +334,9 @@ func (e *Engine) brokenErr() error {
 	if p := e.broken.Load(); p != nil {
 		return *p
 	}
+	if e.Dir().Sound() {
+		return nil
+	}
 	for _, sh := range e.shards {
 		if err := e.logErr(sh.id, sh.log()); err != nil {
 			e.markBroken(err)

@@ -27,6 +27,24 @@ func (e *Engine) lockFor(c *command.Ctx, wide bool, shards func() log.ShardSet) 
 	}
 }
 
+// lockOne does what lockFor does in the usual case: the command has one key, and nobody who waits
+// on its shard needs another shard. In other cases lockOne locks nothing and returns 0.
+func (e *Engine) lockOne(c *command.Ctx) log.ShardSet {
+	at := c.Cmd.OnlyKey()
+	if at == 0 || at >= len(c.Args) {
+		return 0
+	}
+	c.Seed = e.Seed()
+	i := c.Route(at)
+	sh, one := e.shards[i], log.OneShard(i)
+	sh.mu.Lock()
+	if sh.waits.mask&^one == 0 && c.Seed == e.Seed() {
+		return one
+	}
+	sh.mu.Unlock()
+	return 0
+}
+
 // lock locks the shards of mask. unlock releases them.
 func (e *Engine) lock(mask log.ShardSet) {
 	for m := mask; m != 0; m = m.Rest() {
@@ -70,6 +88,12 @@ func (e *Engine) needs(mask log.ShardSet) (need log.ShardSet) {
 // change keys take their locks with lockWide, so that nobody comes between the change and the
 // waiters.
 func (e *Engine) finish(mask log.ShardSet, now int64) {
+	if mask != 0 && !mask.Several() {
+		if sh := e.shards[mask.First()]; len(sh.waits.ready) == 0 {
+			sh.mu.Unlock()
+			return
+		}
+	}
 	if e.firstReady(mask) == nil {
 		e.unlock(mask)
 		return

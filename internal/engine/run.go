@@ -29,6 +29,9 @@ func (e *Engine) begin(c *command.Ctx) (mask, locked log.ShardSet) {
 		c.Now = e.now()
 	}
 	c.CanBlock, c.Waited = false, false
+	if one := e.lockOne(c); one != 0 {
+		return one, one
+	}
 	wide := c.Cmd.Flags&command.Write != 0
 	return e.lockFor(c, wide, func() log.ShardSet { return e.maskOf(c) })
 }
@@ -71,11 +74,6 @@ func (e *Engine) maskOf(c *command.Ctx) log.ShardSet {
 		return e.all()
 	case n == 1:
 		return 1
-	}
-
-	// Most commands have one key. They need no list of positions.
-	if c.Cmd.Keys == nil && c.Cmd.FirstKey > 0 && c.Cmd.LastKey == c.Cmd.FirstKey && c.Cmd.FirstKey < len(c.Args) {
-		return log.OneShard(c.Route(c.Cmd.FirstKey))
 	}
 	return e.keyMask(c, command.KeyPositions(c.Cmd, c.Args, nil))
 }

@@ -3,7 +3,8 @@
 //
 // # The path of a request
 //
-//	handler.Command     request_dispatch.go  called by the event loop; finds the command in the table
+//	handler.Pipeline    request_dispatch.go  called by the event loop; prefetches the requests' keys
+//	session.dispatch    request_dispatch.go  finds the command in the table
 //	session.slowPath    request_admit.go     only if something may refuse or delay the request;
 //	                                         session.stopped lists what does, in order
 //	session.execute     request_dispatch.go  chooses one of these:
@@ -72,7 +73,7 @@
 // # Scripts
 //
 // Event loops must not wait for locks that a script may hold for ever, so scripts close a gate
-// first (script_gate.go). Each loop publishes with one store whether it is inside a command. A
+// first (script_gate.go). Each loop publishes with one store whether it is running commands. A
 // script runs on its loop, on a stack of its own (script_routine.go). When it takes long or must
 // wait for another script, it yields: its connection is parked, and a goroutine runs the rest.
 //

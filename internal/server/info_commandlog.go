@@ -177,6 +177,11 @@ func headerSize(n int) int64 {
 // recordCall records a command that has run, as recordInner does, and the keys that it has used.
 func (s *session) recordCall(cmd *command.Command, args [][]byte, took time.Duration, reply int) {
 	s.recordInner(cmd, args, took, reply)
+	s.noteHot(cmd, args, took, reply)
+}
+
+// noteHot records the keys of a command that has run, if HOTKEYS is collecting.
+func (s *session) noteHot(cmd *command.Command, args [][]byte, took time.Duration, reply int) {
 	if x := s.srv.hot.running.Load(); x != nil && cmd.HasKeys() && args != nil {
 		x.note(cmd, args, took, requestBytes(args)+int64(reply), s.srv.random())
 	}
@@ -186,7 +191,12 @@ func (s *session) recordCall(cmd *command.Command, args [][]byte, took time.Dura
 // and in the command logs. reply is the size of its reply in bytes.
 func (s *session) recordInner(cmd *command.Command, args [][]byte, took time.Duration, reply int) {
 	s.srv.stats.record(cmd.ID, took)
+	s.logIfNotable(cmd, args, took, reply)
+}
 
+// logIfNotable adds a command that has run to LATENCY and to the command logs whose thresholds it
+// has reached.
+func (s *session) logIfNotable(cmd *command.Command, args [][]byte, took time.Duration, reply int) {
 	if limit := s.srv.latency.threshold.Load(); limit > 0 && took >= time.Duration(limit)*time.Millisecond {
 		event := "command"
 		if cmd.Flags&command.Fast != 0 {

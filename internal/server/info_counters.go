@@ -13,7 +13,7 @@ import (
 // make up codes with EVAL and DEBUG ERROR.
 const maxErrorCodes = 128
 
-// stats are the counters behind INFO. Loops add the calls of a turn at its end.
+// stats are the counters behind INFO. Loops add their tallies at the end of each turn.
 type stats struct {
 	start time.Time
 	rows  []rowStats // by command id
@@ -31,8 +31,7 @@ type stats struct {
 	rates rates
 }
 
-// rowStats are the counters of one command. Samples and nanos are of the measured calls: pipelined
-// calls are not all measured.
+// rowStats are the counters of one command. Samples and nanos are of the calls that have ended.
 type rowStats struct {
 	calls, refused, failures atomic.Uint64
 	samples, nanos           atomic.Uint64
@@ -50,17 +49,21 @@ func (st *stats) record(id int, d time.Duration) {
 	r := &st.rows[id]
 	r.samples.Add(1)
 	r.nanos.Add(uint64(d))
+	if h := st.histogramOf(id); h != nil {
+		h.buckets[bucketOf(d)].Add(1)
+	}
+}
+
+// histogramOf returns the histogram of a command's durations, or nil if none are kept.
+func (st *stats) histogramOf(id int) *histogram {
 	if !st.tracking.Load() {
-		return
+		return nil
 	}
-	h := r.latency.Load()
-	if h == nil {
-		r.latency.CompareAndSwap(nil, new(histogram))
-		h = r.latency.Load()
+	kept := &st.rows[id].latency
+	if kept.Load() == nil {
+		kept.CompareAndSwap(nil, new(histogram))
 	}
-	if h != nil {
-		h.add(d)
-	}
+	return kept.Load()
 }
 
 // usec estimates the time that all calls together took, from the measured ones.

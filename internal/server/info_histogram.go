@@ -9,21 +9,23 @@ import (
 // histogram counts durations in buckets. A bucket is at most 1/16 of its values wide. Safe for
 // concurrent use.
 type histogram struct {
-	buckets [48 * subBuckets]atomic.Uint32
+	buckets [histogramBuckets]atomic.Uint32
 }
 
 const (
-	subBits    = 4
-	subBuckets = 1 << subBits
+	subBits          = 4
+	subBuckets       = 1 << subBits
+	histogramBuckets = 48 * subBuckets
 )
 
-// bucketOf maps nanoseconds to a bucket: exact below 16, then 16 buckets for each power of two.
-func bucketOf(ns uint64) int {
+// bucketOf maps a duration to a bucket: exact below 16 ns, then 16 buckets for each power of two.
+func bucketOf(d time.Duration) int {
+	ns := uint64(max(d, 0))
 	if ns < subBuckets {
 		return int(ns)
 	}
 	shift := bits.Len64(ns) - subBits - 1
-	return (shift+1)*subBuckets + int(ns>>shift) - subBuckets
+	return min(shift*subBuckets+int(ns>>shift), histogramBuckets-1)
 }
 
 // bucketTop returns the largest value of a bucket.
@@ -33,10 +35,6 @@ func bucketTop(i int) uint64 {
 	}
 	shift := i/subBuckets - 1
 	return uint64(i%subBuckets+subBuckets+1)<<shift - 1
-}
-
-func (h *histogram) add(d time.Duration) {
-	h.buckets[min(bucketOf(uint64(max(d, 0))), len(h.buckets)-1)].Add(1)
 }
 
 // percentile returns the duration in microseconds that p percent of the calls did not exceed.

@@ -185,22 +185,22 @@ func TestLazyFreed(t *testing.T) {
 
 func TestHistogram(t *testing.T) {
 	for _, ns := range []uint64{0, 1, 15, 16, 17, 31, 32, 1000, 123456, 1e9, 1 << 40} {
-		i := bucketOf(ns)
+		i := bucketOf(time.Duration(ns))
 		if top := bucketTop(i); top < ns || float64(top) > float64(ns)*1.07+1 {
 			t.Errorf("%d ns: bucket %d ends at %d", ns, i, top)
 		}
 	}
 	var h histogram
 	for i := range 1000 {
-		h.add(time.Duration(i) * time.Microsecond)
+		h.buckets[bucketOf(time.Duration(i)*time.Microsecond)].Add(1)
 	}
 	for p, want := range map[float64]float64{0: 0, 50: 500, 99: 990, 100: 999} {
 		if got := h.percentile(p); got < want*0.93 || got > want*1.07+1 {
 			t.Errorf("p%v = %v, want about %v", p, got, want)
 		}
 	}
-	h.add(1 << 62)
-	h.add(-5)
+	h.buckets[bucketOf(1<<62)].Add(1)
+	h.buckets[bucketOf(-5)].Add(1)
 }
 
 func TestConfigCommands(t *testing.T) {

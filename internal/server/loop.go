@@ -18,27 +18,27 @@ type loop struct {
 	used    int
 	turn    engine.Ticket // everything that the replies of this turn wait for
 
-	calls  []uint32 // calls in this turn, by command id
-	called []int    // ids of the commands called in this turn
+	tally tally
 
 	gate    loopGate
 	routine *scriptRoutine // nil until the first script
 	conns   int            // open connections of the loop
 
+	watch    stopwatch
 	turnAt   time.Duration // when ctx.Turn was read, since the server's start
 	marked   time.Duration // when markedBy's last command of this turn ended, since the server's start
 	markedBy *session
 
-	hits, misses uint64 // keys that reads of this turn found, and did not find
-	prefetcher   engine.Prefetcher
-	rng          rand.PCG
+	prefetcher engine.Prefetcher
+	rng        rand.PCG
 }
 
 func newLoop(srv *Server) *loop {
 	return &loop{
 		srv:   srv,
 		ctx:   srv.newCtx(),
-		calls: make([]uint32, len(command.All())),
+		tally: tally{rows: make([]rowTally, len(command.All()))},
+		watch: stopwatch{start: srv.stats.start},
 		rng:   *rand.NewPCG(rand.Uint64(), rand.Uint64()),
 	}
 }
@@ -57,7 +57,7 @@ func (l *loop) borrowTicket() *engine.Ticket {
 // readTurn reads the clock once for the turn.
 func (l *loop) readTurn() {
 	if l.ctx.Turn == 0 {
-		l.ctx.Turn, l.turnAt = l.srv.eng.Now(), time.Since(l.srv.stats.start)
+		l.ctx.Turn, l.turnAt = l.srv.eng.Now(), l.watch.sync()
 	}
 }
 
@@ -70,30 +70,11 @@ func (l *loop) now(began time.Time) int64 {
 
 func (l *loop) random() uint64 { return l.rng.Uint64() }
 
-// count counts a call of the command with this id in the turn.
-func (l *loop) count(id int) {
-	if l.calls[id] == 0 {
-		l.called = append(l.called, id)
-	}
-	l.calls[id]++
-}
-
-// flushCalls adds the counts of the turn to those of the server.
-func (l *loop) flushCalls() {
-	var total uint64
-	l.markedBy = nil
-	for _, id := range l.called {
-		n := uint64(l.calls[id])
-		l.srv.stats.rows[id].calls.Add(n)
-		total += n
-		l.calls[id] = 0
-	}
-	l.called = l.called[:0]
-	l.srv.stats.commands.Add(total)
-	if l.hits|l.misses != 0 {
-		l.srv.stats.hits.Add(l.hits)
-		l.srv.stats.misses.Add(l.misses)
-		l.hits, l.misses = 0, 0
+// prefetch loads what the coming requests will look up into the processor's caches. It takes shard
+// locks, so it does nothing while a script runs. REQUIRES: the loop is inside its gate.
+func (l *loop) prefetch(requests [][][]byte) {
+	if l.srv.gate.Load()&gateScript == 0 {
+		l.prefetcher.Prefetch(l.srv.eng, requests)
 	}
 }
 
@@ -104,11 +85,11 @@ func (l *loop) clock(s *session) time.Duration {
 		l.markedBy = nil
 		return l.marked
 	}
-	return time.Since(l.srv.stats.start)
+	return l.watch.now()
 }
 
 // mark records the end of a command of s.
-func (l *loop) mark(s *session) { l.marked, l.markedBy = time.Since(l.srv.stats.start), s }
+func (l *loop) mark(s *session) { l.marked, l.markedBy = l.watch.now(), s }
 
 // clock is the loop's clock. Commands of a transaction or script (inExec) may run off the loop, so
 // they read the time themselves.

@@ -87,7 +87,10 @@ func (s *session) stoppedByScript(cmd *command.Command, args [][]byte) bool {
 	}
 
 	// Most scripts are short, so wait a little before postponing the command.
-	for end := time.Now().Add(gateSpin); time.Now().Before(end); runtime.Gosched() {
+	for end := time.Now().Add(gateSpin); time.Now().Before(end); {
+		s.loop.gate.leave() // the script may be waiting for this loop
+		runtime.Gosched()
+		s.loop.gate.enter()
 		if s.srv.gate.Load()&gateScript == 0 {
 			return false
 		}

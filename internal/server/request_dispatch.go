@@ -8,7 +8,7 @@ import (
 	"github.com/kevydb/kevy/resp"
 )
 
-// handler receives the calls of the event loops. It implements resp.Handler, resp.Previewer,
+// handler receives the calls of the event loops. It implements resp.Handler, resp.Pipeliner,
 // resp.BatchPreviewer and resp.OutputObserver.
 type handler struct{ srv *Server }
 
@@ -55,20 +55,43 @@ func (s *session) ended() {
 	}
 }
 
-// Command implements resp.Handler. It runs one request, through slowPath if anything may refuse or
-// delay it.
-func (h handler) Command(c *resp.Conn, args [][]byte) {
+// Pipeline implements resp.Pipeliner. It runs requests of one client.
+func (h handler) Pipeline(c *resp.Conn, p *resp.Pipeline) {
 	s := c.Data.(*session)
-	if len(args) == 0 {
-		return
-	}
 
 	// A script takes the locks of all shards only when no loop is inside its gate.
 	s.loop.gate.enter()
 	defer s.loop.gate.leave()
 
+	if coming := p.Coming(); len(coming) > 1 {
+		s.loop.prefetch(coming)
+	}
+	for args := p.Next(); args != nil; args = p.Next() {
+		s.dispatch(args)
+	}
+}
+
+// Command implements resp.Handler. It runs one request.
+func (h handler) Command(c *resp.Conn, args [][]byte) {
+	s := c.Data.(*session)
+	s.loop.gate.enter()
+	defer s.loop.gate.leave()
+	s.dispatch(args)
+}
+
+// PreviewBatch implements resp.BatchPreviewer.
+func (h handler) PreviewBatch(c *resp.Conn, requests [][][]byte) {
+	l := c.Data.(*session).loop
+	l.gate.enter()
+	defer l.gate.leave()
+	l.prefetch(requests)
+}
+
+// dispatch runs one request, through slowPath if anything may refuse or delay it. REQUIRES: the
+// loop is inside its gate.
+func (s *session) dispatch(args [][]byte) {
 	cmd, bad := command.Resolve(args)
-	if s.gate|h.srv.gate.Load() != 0 {
+	if s.gate|s.srv.gate.Load() != 0 {
 		if s.gate&gateMessages != 0 {
 			s.drainInbox() // messages from before this command are sent before its reply
 		}
@@ -107,14 +130,17 @@ func (s *session) execute(cmd *command.Command, args [][]byte) {
 
 	// Commands of the server itself have no planner.
 	if cmd.Plan == nil {
-		s.loop.count(cmd.ID)
+		if cmd.Group != "scripting" {
+			s.loop.tally.addTo(s.srv.stats) // the command may show the stats, or reset them
+		}
+		s.loop.tally.count(cmd.ID)
 		s.handle(cmd, args)
 		return
 	}
 
 	// A slow command leaves the loop to the other clients.
 	if cmd.Flags&command.Slow != 0 {
-		s.loop.count(cmd.ID)
+		s.loop.tally.count(cmd.ID)
 		if s.srv.handlers[cmd.ID] != nil { // the handler decides whether the planner is needed
 			s.handle(cmd, args)
 			return
@@ -128,7 +154,7 @@ func (s *session) execute(cmd *command.Command, args [][]byte) {
 // runData runs a data command on the loop and appends its reply.
 func (s *session) runData(cmd *command.Command, args [][]byte) {
 	l, w := s.loop, &s.conn.W
-	l.count(cmd.ID)
+	l.tally.count(cmd.ID)
 	c, t := l.ctx, s.ticket()
 	c.Cmd, c.Args, c.W, c.NoTouch = cmd, args, w, s.noTouch
 	c.Select(s.db)
@@ -147,7 +173,10 @@ func (s *session) runData(cmd *command.Command, args [][]byte) {
 		began := l.clock(s)
 		s.srv.eng.Run(c, t)
 		l.mark(s)
-		s.recordCall(cmd, args, l.marked-began, len(w.Buf)-start)
+		took := max(0, l.marked-began)
+		l.tally.record(cmd.ID, took)
+		s.logIfNotable(cmd, args, took, len(w.Buf)-start)
+		s.noteHot(cmd, args, took, len(w.Buf)-start)
 	}
 
 	// The reply acknowledges a write: it must be replaced if the log fails.
@@ -156,8 +185,8 @@ func (s *session) runData(cmd *command.Command, args [][]byte) {
 	}
 
 	if cmd.Flags&command.ReadOnly != 0 {
-		l.hits += c.Hits
-		l.misses += c.Misses
+		l.tally.hits += c.Hits
+		l.tally.misses += c.Misses
 	}
 	c.Hits, c.Misses = 0, 0
 
@@ -199,7 +228,7 @@ func (s *session) handle(cmd *command.Command, args [][]byte) {
 	}
 
 	s.args = nil
-	s.recordCall(cmd, args, s.mark(inExec)-began, len(w.Buf)-start)
+	s.recordCall(cmd, args, max(0, s.mark(inExec)-began), len(w.Buf)-start)
 	if start < len(w.Buf) && w.Buf[start] == '-' {
 		s.countFailure(cmd, w.Buf[start:])
 	}
@@ -271,18 +300,3 @@ func (k *keptArgs) keep(args [][]byte) [][]byte {
 	}
 	return kept
 }
-
-// Preview implements resp.Previewer. It loads what the coming requests will look up into the
-// processor's caches. It takes shard locks, so it enters the loop's gate as a command does, and
-// does nothing while a script runs.
-func (h handler) Preview(c *resp.Conn, requests [][][]byte) {
-	l := c.Data.(*session).loop
-	l.gate.enter()
-	defer l.gate.leave()
-	if h.srv.gate.Load()&gateScript == 0 {
-		l.prefetcher.Prefetch(h.srv.eng, requests)
-	}
-}
-
-// PreviewBatch implements resp.BatchPreviewer.
-func (h handler) PreviewBatch(c *resp.Conn, requests [][][]byte) { h.Preview(c, requests) }

@@ -12,8 +12,8 @@ const maxSpans = 256
 // withholds because their writes are not safe yet.
 func (h handler) EndTurn(touched []*resp.Conn) {
 	l := touched[0].Data.(*session).loop
-	l.flushCalls()
-	l.ctx.Turn = 0
+	l.tally.addTo(h.srv.stats)
+	l.ctx.Turn, l.markedBy = 0, nil
 	l.turn.Reset()
 
 	// Collect what the replies of all sessions wait for.

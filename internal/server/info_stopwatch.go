@@ -1,0 +1,50 @@
+package server
+
+import "time"
+
+// stopwatch times the commands of a loop. Reading the system's clock after each command would cost
+// a tenth of a quick one. So the stopwatch reads that clock once a turn, and counts the processor's
+// ticks from there. The two readings also give the length of a tick, so nothing is assumed about
+// it.
+type stopwatch struct {
+	start     time.Time // times count from here
+	read      reading   // the newest one
+	base      reading   // the reading from which the length of a tick is measured
+	tickNanos float64   // length of a tick; 0: not known yet
+}
+
+// reading is the system's clock and the processor's counter at one moment.
+type reading struct {
+	at    time.Duration
+	ticks int64
+}
+
+const (
+	// calibration is the least time over which the length of a tick is measured.
+	calibration = 10 * time.Millisecond
+	// trustedTicks is for how long ticks are counted before the clock is read again. So a long
+	// command is timed by the clock, and a counter that jumps causes no greater error than this.
+	trustedTicks = 200 * time.Microsecond
+)
+
+// sync reads the system's clock, and returns the time since the start.
+func (w *stopwatch) sync() time.Duration {
+	w.read = reading{time.Since(w.start), ticks()}
+	if passed := w.read.at - w.base.at; passed >= calibration {
+		w.tickNanos = 0
+		if counted := w.read.ticks - w.base.ticks; counted > 0 && w.base.ticks != 0 {
+			w.tickNanos = float64(passed) / float64(counted)
+		}
+		w.base = w.read
+	}
+	return w.read.at
+}
+
+// now returns the time since the start. The result may be a little less than an earlier one.
+func (w *stopwatch) now() time.Duration {
+	passed := time.Duration(float64(ticks()-w.read.ticks) * w.tickNanos)
+	if passed <= 0 || passed > trustedTicks {
+		return w.sync()
+	}
+	return w.read.at + passed
+}

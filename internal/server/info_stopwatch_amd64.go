@@ -1,0 +1,4 @@
+package server
+
+// ticks returns the processor's time stamp counter. It does not wait for earlier instructions.
+func ticks() int64
