@@ -98,6 +98,7 @@ func serveConfig(
 
 	spareProcessors(cfg.LoopCount())
 	spareCollections(cfg)
+	defer releaseGarbage()()
 
 	// Check the archive's URL first: an error must not leave a new data directory.
 	if _, err := archiveStore(cfg); err != nil {
@@ -163,19 +164,6 @@ func signalKey(sig os.Signal) string {
 func spareProcessors(loops int) {
 	if config.CPUs() == runtime.NumCPU() && os.Getenv("GOMAXPROCS") == "" && runtime.GOMAXPROCS(0) < loops+2 {
 		runtime.GOMAXPROCS(loops + 2)
-	}
-}
-
-// heapGrowth is the value for GOGC. Data that grows with the keyspace lies outside of the Go heap.
-// So the heap is small, and with the default it would be collected after every few megabytes of
-// garbage, which scripts and reads of the feed produce quickly.
-const heapGrowth = 300
-
-// spareCollections makes garbage collections rarer, unless memory is limited. GOGC in the
-// environment takes precedence.
-func spareCollections(cfg *config.Config) {
-	if os.Getenv("GOGC") == "" && cfg.MaxMemory == 0 && config.MemoryLimit() == 0 {
-		debug.SetGCPercent(heapGrowth)
 	}
 }
 

@@ -47,8 +47,8 @@ func sizeText(n int) string {
 
 // Further things to measure, and their names as cells.
 const (
-	cellMemory  = "memory 1M keys 64B"
-	cellSmall   = "memory 1M small collections"
+	cellMemory  = "memory 1.5M keys 64B"
+	cellSmall   = "memory 1.5M small collections, or elements of one"
 	cellRestart = "restart 1M keys 64B"
 )
 

@@ -9,78 +9,83 @@ import (
 	"github.com/kevydb/kevy/internal/bench"
 )
 
-// restingRSS lets a server rest, and returns its resident bytes.
-func (r *runner) restingRSS(t *bench.Target) (int64, error) {
-	time.Sleep(min(2*time.Second, 3*r.o.Time))
-	return bench.RSS(t.PID)
+// memoryKeys is how many keys or elements the cells of memory store.
+const memoryKeys = 1_500_000
+
+// stage is a load, after which the memory is measured.
+type stage struct {
+	what string
+	load func(ctx context.Context, t *bench.Target, n uint64) error
 }
 
-// overwrites is how often each key is set again.
-const overwrites = 2
+// memory measures strings after loading, and after overwriting each key twice.
+func (r *runner) memory(ctx context.Context) error {
+	fill := func(ctx context.Context, t *bench.Target, n uint64) error {
+		return bench.Fill(ctx, t, n, base.size, nil)
+	}
+	twice := func(ctx context.Context, t *bench.Target, n uint64) error {
+		return errors.Join(fill(ctx, t, n), fill(ctx, t, n))
+	}
+	return r.memoryOf(ctx, stage{"memory: loaded", fill}, stage{"memory: overwritten twice", twice})
+}
 
-// memory measures RSS per key after loading, and after overwriting each key twice.
-func (r *runner) memory(ctx context.Context) (err error) {
+// smallMemory measures each kind of small collection, and the elements of one large sorted set.
+func (r *runner) smallMemory(ctx context.Context) error {
+	for _, kind := range []bench.Small{bench.SmallHash, bench.SmallSet, bench.SmallList, bench.SmallZset} {
+		if err := r.memoryOf(ctx, stage{"memory: small " + string(kind), kind.Fill}); err != nil {
+			return err
+		}
+	}
+	return r.memoryOf(ctx, stage{"memory: element of a zset", func(ctx context.Context, t *bench.Target, n uint64) error {
+		return bench.Repeat(ctx, t, n, "ZADD", "large", bench.KeyNumber, "member:"+bench.KeyNumber)
+	}})
+}
+
+// memoryOf starts empty servers. After each stage it reports by how much their resident memory has
+// grown since the start, for each key.
+func (r *runner) memoryOf(ctx context.Context, stages ...stage) (err error) {
 	f, err := startFleet(r.peers, base.log)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, f.stop()) }()
-	keys := r.o.keys(base)
-	loaded, overwritten := r.newRows("memory: loaded"), r.newRows("memory: overwritten twice")
-	for i, t := range f.targets {
-		r.o.Progress.Say("memory: %s", f.servers[i].Name)
-		for pass := range 1 + overwrites {
-			if err := bench.Fill(ctx, t, keys, base.size, nil); err != nil {
+	empty, err := r.restingRSS(f)
+	if err != nil {
+		return err
+	}
+
+	keys := r.o.keys(setting{keys: memoryKeys})
+	for _, s := range stages {
+		rows := r.newRows(s.what)
+		for i, t := range f.targets {
+			r.o.Progress.Say("%s: %s", s.what, rows[i].Server)
+			if err := s.load(ctx, t, keys); err != nil {
 				return err
 			}
-			into := overwritten
-			if pass == 0 {
-				into = loaded
-			}
-			if pass == 0 || pass == overwrites {
-				rss, err := r.restingRSS(t)
-				if err != nil {
-					return err
-				}
-				into[i].BytesPerKey = float64(rss) / float64(keys)
-			}
 		}
-	}
-	r.finish(loaded)
-	r.finish(overwritten)
-	return nil
-}
-
-// smallMemory measures RSS per key for each kind of small collection.
-func (r *runner) smallMemory(ctx context.Context) error {
-	for _, kind := range []bench.Small{bench.SmallHash, bench.SmallSet, bench.SmallList, bench.SmallZset} {
-		f, err := startFleet(r.peers, base.log)
+		rss, err := r.restingRSS(f)
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(r.memoryOf(ctx, f, kind), f.stop()); err != nil {
-			return err
+		for i := range rows {
+			rows[i].BytesPerKey = float64(max(rss[i]-empty[i], 1)) / float64(keys)
 		}
+		r.finish(rows)
 	}
 	return nil
 }
 
-// memoryOf fills empty servers with small collections and reports RSS per key.
-func (r *runner) memoryOf(ctx context.Context, f *fleet, kind bench.Small) error {
-	keys, rows := r.o.keys(base), r.newRows("memory: small "+string(kind))
-	for i, t := range f.targets {
-		r.o.Progress.Say("%s: %s", rows[i].What, rows[i].Server)
-		if err := kind.Fill(ctx, t, keys); err != nil {
-			return err
-		}
-		rss, err := r.restingRSS(t)
+// restingRSS lets the servers rest, and returns their resident bytes.
+func (r *runner) restingRSS(f *fleet) (rss []int64, err error) {
+	time.Sleep(min(2*time.Second, 5*r.o.Time))
+	for _, t := range f.targets {
+		n, err := bench.RSS(t.PID)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		rows[i].BytesPerKey = float64(rss) / float64(keys)
+		rss = append(rss, n)
 	}
-	r.finish(rows)
-	return nil
+	return rss, nil
 }
 
 // restart measures the time from the start of a process to its first PONG, with the keys in the
