@@ -95,8 +95,8 @@ func (l *leaf) inOrder(a *arena.Arena, room *[leafMax]sortItem) []sortItem {
 // prefetchItems prefetches the first n bytes of some records.
 func prefetchItems(a *arena.Arena, items []sortItem, n int) {
 	var places arena.Places
-	for i, it := range items {
-		if places.Add(a, it.ref, 0); i%arena.MaxPlaces == arena.MaxPlaces-1 {
+	for _, it := range items {
+		if places.Add(a, it.ref, 0); places.Full() {
 			places.Prefetch(n)
 		}
 	}

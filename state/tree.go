@@ -180,6 +180,7 @@ func (t *tree) drain(free func(arena.Ref)) (more bool) {
 	c := t.end()
 	c.own()
 	leaf := c.leaf()
+	t.prefetchItems(leaf, 1)
 	for i := range entries(leaf) {
 		free(refOf(leaf[1+i*stride(leaf)]))
 	}
@@ -204,6 +205,17 @@ func (t *tree) drain(free func(arena.Ref)) (more bool) {
 	return true
 }
 
+// prefetchItems prefetches the first n bytes of all items of a leaf. Each is a likely cache miss.
+func (t *tree) prefetchItems(leaf []uint64, n int) {
+	var places arena.Places
+	for i := range entries(leaf) {
+		if places.Add(t.a, refOf(leaf[1+i*stride(leaf)]), 0); places.Full() {
+			places.Prefetch(n)
+		}
+	}
+	places.Prefetch(n)
+}
+
 // nodes calls f with every node.
 func (t *tree) nodes(f func(arena.Ref)) {
 	if t.root != 0 {
@@ -225,14 +237,8 @@ func (t *tree) nodesBelow(n arena.Ref, f func(arena.Ref)) {
 // each calls f with every item, in order, until f returns false.
 func (t *tree) each(f func(ref arena.Ref, weight, key uint64) bool) bool {
 	for c := t.begin(); c.settle(); {
-		// Each item is a likely cache miss, so ask for all of a leaf at once.
 		w := c.leaf()
-		s := stride(w)
-		items := w[1 : 1+s*entries(w)]
-		for at := 0; at < len(items); at += s {
-			t.a.Prefetch(refOf(items[at]), 0, prefetchedItem)
-		}
-
+		t.prefetchItems(w, prefetchedItem)
 		for i := range entries(w) {
 			if !f(t.itemAt(w, i)) {
 				return false

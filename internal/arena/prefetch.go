@@ -21,7 +21,10 @@ type Places struct {
 // MaxPlaces is how many places fit into a Places.
 const MaxPlaces = 32
 
-// Add adds the place at byte at of a block. REQUIRES: p has fewer than MaxPlaces.
+// Full reports whether p has MaxPlaces.
+func (p *Places) Full() bool { return p.n == MaxPlaces }
+
+// Add adds the place at byte at of a block. REQUIRES: p is not full.
 func (p *Places) Add(a *Arena, r Ref, at int) {
 	p.addr[uint(p.n)%MaxPlaces] = uintptr(a.start(r)) + uintptr(at)
 	p.n++

@@ -37,9 +37,9 @@ const (
 	// expireIdle is the longest sleep of the expirer. It bounds the effect of clock jumps.
 	expireIdle = time.Second
 	// tidySlices bounds the slices of deleted large values that are freed on a shard at a time,
-	// under its lock. tidyPause is the pause between two such times.
-	tidySlices = 256
-	tidyPause  = 20 * time.Millisecond
+	// under its lock. That takes about 50 us. tidyPause is the pause between two such times.
+	tidySlices = 12
+	tidyPause  = time.Millisecond
 )
 
 func newExpirer(e *Engine) *expirer {
