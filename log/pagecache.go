@@ -26,19 +26,20 @@ type growthStep struct {
 	seg   *segment
 	pos   int64
 	began time.Time
+	kept  int64 // the pages before this position were given back
 }
 
-// releaseCache gives back the cached pages of a step that has just ended, if the step was fast.
+// releaseCache gives back the cached pages of the newest segment, if a fast step has just ended.
 // Only the committer calls it.
 func (l *Log) releaseCache() {
 	l.wmu.Lock()
 	step := l.growing
-	next := growthStep{l.w.seg, l.wholePages(), time.Now()}
+	next := growthStep{l.w.seg, l.wholePages(), time.Now(), step.kept}
 	l.wmu.Unlock()
 
 	switch {
 	case step.seg != next.seg:
-		next.pos = 0
+		next.pos, next.kept = 0, 0
 		l.growing = next
 		return
 	case next.pos-step.pos < cacheStep:
@@ -53,8 +54,8 @@ func (l *Log) releaseCache() {
 	l.smu.Lock() // smu keeps the file in place
 	defer l.smu.Unlock()
 	if l.w.seg == step.seg {
-		from := step.pos &^ (folioBytes - 1)
-		vfs.ReleaseCache(l.w.file, from, next.pos-from)
+		vfs.ReleaseCache(l.w.file, step.kept, next.pos-step.kept)
+		l.growing.kept = next.pos &^ (folioBytes - 1)
 	}
 }
 
