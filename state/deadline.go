@@ -42,7 +42,8 @@ type bound struct {
 var lowest = due{ms: math.MinInt64}
 
 const (
-	dueMax    = (leafBytes/8 - 1) / 2
+	dueBytes  = 2048 // of a leaf
+	dueMax    = (dueBytes/8 - 1) / 2
 	dueBulk   = dueMax * 9 / 10
 	dueSparse = dueMax / 4
 	dueMerged = dueMax * 3 / 4
@@ -60,7 +61,7 @@ func newDeadlines(a *arena.Arena) deadlines {
 }
 
 func (d *deadlines) newLeaf() arena.Ref {
-	r := d.a.Alloc(leafBytes)
+	r := d.a.Alloc(dueBytes)
 	d.words(r)[0] = 0
 	return r
 }
@@ -148,7 +149,8 @@ func (d *deadlines) insert(p due) {
 // remove removes a pair. REQUIRES: the pair is in the index.
 func (d *deadlines) remove(p due) {
 	b := d.floor(p)
-	d.a.Prefetch(b.leaf, 0, leafBytes)
+	d.a.Prefetch(b.leaf, 0, dueBytes) // a binary search would wait for one cache line after the other
+	d.a.Prefetch(b.leaf, 0, dueBytes)
 	w := d.words(b.leaf)
 	moveDues(w, seekDue(w, p)+1, int(w[0]), -1)
 	w[0]--

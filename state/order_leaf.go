@@ -48,6 +48,14 @@ func (l *leaf) append(r arena.Ref) {
 	l[offCount]++
 }
 
+// guess returns where a ref probably is, from the marks alone. For 0 it returns the leaf's end.
+func (l *leaf) guess(r arena.Ref) int {
+	if r == 0 {
+		return l.len()
+	}
+	return bytes.IndexByte(l[offMarks:offUppers], markOf(r))
+}
+
 // index returns the position of a ref. REQUIRES: the leaf has the ref.
 func (l *leaf) index(r arena.Ref) int {
 	for marks := l[offMarks : offMarks+l.len()]; ; {

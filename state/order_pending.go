@@ -77,24 +77,31 @@ func (o *order) apply() {
 	records, old := p.records[:p.n], p.old[:p.n]
 	p.n = 0
 
+	// Each loop prefetches what the next one reads.
 	var leaves [maxPending]arena.Ref
 	var places arena.Places
 	for i, r := range records {
 		leaves[i] = o.own(arena.String(keyOf(o.a, r)))
 		places.Add(o.a, leaves[i], 0)
 	}
-	places.Prefetch(offUppers / 2)
+	places.Prefetch(1)
+	for i := range records {
+		if old[i] != 0 {
+			o.a.Prefetch(leaves[i], offMarks, offUppers)
+		}
+	}
+	for i := range records {
+		places.Add(o.a, leaves[i], offUppers+4*o.leaf(leaves[i]).guess(old[i]))
+	}
+	places.Prefetch(1)
 
 	// Find all moved records before any changes: one may have moved to the old block of another.
 	var at [maxPending]int
 	for i := range records {
-		l := o.leaf(leaves[i])
-		if at[i] = l.len(); old[i] != 0 {
-			at[i] = l.index(old[i])
+		if old[i] != 0 {
+			at[i] = o.leaf(leaves[i]).index(old[i])
 		}
-		places.Add(o.a, leaves[i], offUppers+4*at[i])
 	}
-	places.Prefetch(1)
 	for i, r := range records {
 		if old[i] != 0 {
 			o.leaf(leaves[i]).set(at[i], r)

@@ -22,6 +22,12 @@ func cutString(b []byte) (s, rest []byte) {
 	return b[w:end:end], b[end:]
 }
 
+// equalNames is bytes.Equal for the elements of one collection. Most of them have the same length
+// and beginning, so the last byte is compared first.
+func equalNames(a, b []byte) bool {
+	return len(a) == len(b) && (len(a) == 0 || a[len(a)-1] == b[len(a)-1] && string(a) == string(b))
+}
+
 // stringSize returns how many bytes appendString needs for a string of n bytes.
 func stringSize(n int) int {
 	size := 1 + n

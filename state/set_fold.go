@@ -16,31 +16,27 @@ func (ks *Keyspace) foldSAdd(e *effect.Effect) (c Change, err error) {
 	if r == 0 {
 		c.Created = 1
 	}
-	small := r == 0 || headOf(ks.a, r) == 0
-	if small {
-		var flat []byte
-		if flat, small = ks.packMembers(r, members); small {
-			r = ks.setFlat(h, r, key, TypeSet, flat)
-		} else {
-			r = ks.enlargeSet(h, r, key)
+	if r == 0 || headOf(ks.a, r) == 0 {
+		if flat, n, fits := ks.packMembers(r, members); fits {
+			ks.noteSet(ks.setFlat(h, r, key, TypeSet, flat), members, n)
+			return c, nil
 		}
+		r = ks.enlargeSet(h, r, key)
 	}
-	if !small {
-		r = ks.addMembers(h, r, members)
+	r = ks.addMembers(h, r, members)
+	if hintOf(ks.a.Tail(r))&hintLarge == 0 {
+		s := setValue(valueAt(ks.a, r))
+		ks.noteSet(r, members, s.Len())
 	}
-	ks.noteSet(r, members)
 	return c, nil
 }
 
-// noteSet updates the hint for OBJECT ENCODING after members were added to a set.
-func (ks *Keyspace) noteSet(r arena.Ref, members [][]byte) {
+// noteSet updates the hint for OBJECT ENCODING after members were added to a set, which has n now.
+func (ks *Keyspace) noteSet(r arena.Ref, members [][]byte, n int) {
 	hint := hintOf(ks.a.Tail(r))
 	if hint&hintLarge != 0 {
 		return
 	}
-	var s Set
-	s.v.load(ks.a, r)
-	n := s.Len()
 	ints, short := hint&hintPacked == 0, true
 	for _, m := range members {
 		if ints {
@@ -57,20 +53,16 @@ func (ks *Keyspace) noteSet(r arena.Ref, members [][]byte) {
 	}
 }
 
-// packMembers returns the packed content of record r with new members. fits is false if the set
-// would be too large to be packed. flat lies in ks.scratch.
-func (ks *Keyspace) packMembers(r arena.Ref, members [][]byte) (flat []byte, fits bool) {
+// packMembers returns the packed content of record r with new members, and the number of all
+// members. fits is false if the set would be too large to be packed. flat lies in ks.scratch.
+func (ks *Keyspace) packMembers(r arena.Ref, members [][]byte) (flat []byte, n int, fits bool) {
 	flat = ks.scratch[:0]
 	defer func() { ks.scratch = flat[:0] }()
-	n := 0
 	p := newPack(flat)
 	ints := true
 	if r != 0 {
 		flat = append(flat[:0], valueOf(ks.a, r)...)
-		if p, ints = packedInts(flat); !ints {
-			s := Set{v: value{flat: flat}}
-			n = s.Len()
-		}
+		p, ints = packedInts(flat)
 	}
 
 	// The set stays an intPack until the first member that is not an integer.
@@ -79,27 +71,31 @@ func (ks *Keyspace) packMembers(r arena.Ref, members [][]byte) (flat []byte, fit
 			if x, isInt := parseInt(m); isInt {
 				p, fits = p.add(x)
 				if flat = p; !fits {
-					return flat, false
+					return flat, n, false
 				}
 				continue
 			}
 
-			n, ints = p.len(), false
+			ints = false
 			if flat, fits = p.strings(); !fits {
-				return flat, false
+				return flat, n, false
 			}
 		}
 
-		if hasString(flat, m) {
+		var found bool
+		if n, found = countStrings(flat, m); found {
 			continue
 		}
 		if n == maxPacked || len(flat)+stringSize(len(m)) > maxInline {
-			return flat, false
+			return flat, n, false
 		}
 		flat = appendString(flat, m)
 		n++
 	}
-	return flat, true
+	if ints {
+		n = p.len()
+	}
+	return flat, n, true
 }
 
 // strings converts the set to a run of strings. fits is false if the run would be too long.
@@ -121,11 +117,21 @@ func (p intPack) strings() (flat []byte, fits bool) {
 func hasString(flat, s []byte) bool {
 	for len(flat) > 0 {
 		var have []byte
-		if have, flat = cutString(flat); bytes.Equal(have, s) {
+		if have, flat = cutString(flat); equalNames(have, s) {
 			return true
 		}
 	}
 	return false
+}
+
+// countStrings returns how many strings a packed run has, and whether s is one of them.
+func countStrings(flat, s []byte) (n int, found bool) {
+	for ; len(flat) > 0; n++ {
+		var have []byte
+		have, flat = cutString(flat)
+		found = found || equalNames(have, s)
+	}
+	return n, found
 }
 
 // enlargeSet converts the small set of record r to a large one, and returns its record. If r is 0,

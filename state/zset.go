@@ -101,7 +101,7 @@ func (z *ZSet) Score(m []byte) (score float64, ok bool) {
 	}
 	for b := z.v.flat; len(b) > 0; {
 		var have []byte
-		if score, have, b = cutScored(b); bytes.Equal(have, m) {
+		if score, have, b = cutScored(b); equalNames(have, m) {
 			return score, true
 		}
 	}
@@ -119,7 +119,7 @@ func (z *ZSet) Rank(m []byte) (rank int, score float64, ok bool) {
 	}
 	for b := z.v.flat; len(b) > 0; rank++ {
 		var have []byte
-		if score, have, b = cutScored(b); bytes.Equal(have, m) {
+		if score, have, b = cutScored(b); equalNames(have, m) {
 			return rank, score, true
 		}
 	}

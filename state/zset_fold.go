@@ -105,7 +105,7 @@ func (ks *Keyspace) packScored(r arena.Ref, pairs [][]byte) (flat []byte, n int,
 func findScored(flat, m []byte) (from, end int, score float64, found bool) {
 	for b := flat; len(b) > 0; {
 		s, have, rest := cutScored(b)
-		if bytes.Equal(have, m) {
+		if equalNames(have, m) {
 			return len(flat) - len(b), len(flat) - len(rest), s, true
 		}
 		b = rest

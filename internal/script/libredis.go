@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
@@ -198,7 +197,7 @@ func (c *call) run(cmd *command.Command, args [][]byte) []byte {
 	x := c.ctx
 	c.w.Buf, c.w.Proto = c.w.Buf[:0], c.proto
 	x.Cmd, x.Args, x.W = cmd, args, &c.w
-	began := time.Since(c.host.Began)
+	began := c.host.clock()
 	if err := x.Nested(x, c.host.Local); err != nil {
 		c.w.Buf = c.w.Buf[:0]
 		c.w.Error(engine.Misconf(err))
@@ -207,7 +206,7 @@ func (c *call) run(cmd *command.Command, args [][]byte) []byte {
 		c.w.Error("ERR command is not allowed from script: it has no reply")
 	}
 	if c.host.Called != nil {
-		c.host.Called(cmd, args, c.w.Buf, time.Since(c.host.Began)-began)
+		c.host.Called(cmd, args, c.w.Buf, max(0, c.host.clock()-began))
 	}
 	return c.w.Buf
 }

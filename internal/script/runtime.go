@@ -45,6 +45,8 @@ func New(e *engine.Engine) *Runtime {
 type Host struct {
 	// Began is when the command that runs the script began: its time limit counts from then on.
 	Began time.Time
+	// Clock, if set, replaces the system's clock for the durations that Called is told.
+	Clock func() time.Duration
 	// Local runs rows without a planner.
 	Local func(*command.Ctx) error
 	// GiveWay, if set, is called now and then while the script runs.
@@ -65,6 +67,14 @@ type Host struct {
 	// Counted, if set, is told that the script fails with the error of a command that Called or
 	// Refused was told about.
 	Counted func()
+}
+
+// clock returns the time since some moment that stays the same during a script.
+func (h *Host) clock() time.Duration {
+	if h.Clock != nil {
+		return h.Clock()
+	}
+	return time.Since(h.Began)
 }
 
 // call is the script that runs, as its libraries see it.

@@ -174,9 +174,11 @@ func headerSize(n int) int64 {
 	return size
 }
 
-// recordCall records a command that has run, as recordInner does, and the keys that it has used.
+// recordCall records a command that has run: in the statistics, in the logs and for HOTKEYS. reply
+// is the size of its reply in bytes.
 func (s *session) recordCall(cmd *command.Command, args [][]byte, took time.Duration, reply int) {
-	s.recordInner(cmd, args, took, reply)
+	s.srv.stats.record(cmd.ID, took)
+	s.logIfNotable(cmd, args, took, reply)
 	s.noteHot(cmd, args, took, reply)
 }
 
@@ -185,13 +187,6 @@ func (s *session) noteHot(cmd *command.Command, args [][]byte, took time.Duratio
 	if x := s.srv.hot.running.Load(); x != nil && cmd.HasKeys() && args != nil {
 		x.note(cmd, args, took, requestBytes(args)+int64(reply), s.srv.random())
 	}
-}
-
-// recordInner records a command that has run, also inside a script: in the statistics, for LATENCY
-// and in the command logs. reply is the size of its reply in bytes.
-func (s *session) recordInner(cmd *command.Command, args [][]byte, took time.Duration, reply int) {
-	s.srv.stats.record(cmd.ID, took)
-	s.logIfNotable(cmd, args, took, reply)
 }
 
 // logIfNotable adds a command that has run to LATENCY and to the command logs whose thresholds it

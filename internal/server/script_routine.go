@@ -31,7 +31,9 @@ type scriptRoutine struct {
 	began time.Time // when the command began
 	away  bool      // the script runs on a goroutine, so it need not yield
 
-	maybeGiveWay func() // giveWay; kept here so that it is made only once
+	// These functions are kept here so that they are made only once.
+	maybeGiveWay func()               // giveWay
+	clock        func() time.Duration // of a stopwatch that belongs to the routine
 }
 
 // keptMost is the most memory for arguments, and for a reply, that a routine keeps for the next
@@ -42,7 +44,7 @@ const keptMost = 64 << 10
 // take, up to its end or to its next yield.
 func newScriptRoutine(srv *Server) *scriptRoutine {
 	r := &scriptRoutine{ctx: srv.newCtx()}
-	r.maybeGiveWay = r.giveWay
+	r.maybeGiveWay, r.clock = r.giveWay, (&stopwatch{start: srv.stats.start}).now
 	run := func(*job) { r.s.runScript(r) }
 	r.next, r.stop = iter.Pull(func(yield func(bool) bool) {
 		r.yield = yield

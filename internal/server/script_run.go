@@ -147,9 +147,9 @@ func (s *session) runScript(r *scriptRoutine) {
 
 	c, db := r.ctx, s.db
 	s.scriptFailed = true
-	s.w, s.multi.running, s.inGroup = &j.w, true, c
+	s.w, s.multi.running, s.inGroup, s.routine = &j.w, true, c, r
 	defer func() {
-		s.multi.running, s.inGroup, s.db = false, nil, db
+		s.multi.running, s.inGroup, s.routine, s.db = false, nil, nil, db
 		clearCtx(c)
 		x.gate.end()
 	}()
@@ -165,7 +165,7 @@ func (s *session) runScript(r *scriptRoutine) {
 
 	c.Before = s.watcher()
 	h := s.scriptHost()
-	h.GiveWay = r.maybeGiveWay
+	h.GiveWay, h.Clock = r.maybeGiveWay, r.clock
 	err := s.srv.eng.Script(c, &j.ticket, func() error { return x.rt.Run(c, h) })
 	if err != nil {
 		j.w.Buf = j.w.Buf[:0]
@@ -199,17 +199,8 @@ func (s *session) scriptHost() *script.Host {
 	if s.host == nil {
 		st := s.srv.stats
 		s.host = &script.Host{
-			Local: s.scriptLocal,
-			Called: func(cmd *command.Command, args [][]byte, reply []byte, took time.Duration) {
-				st.rows[cmd.ID].calls.Add(1)
-				st.commands.Add(1)
-				if cmd.Plan != nil {
-					s.recordInner(cmd, args, took, len(reply))
-				}
-				if reply[0] == '-' && cmd.Plan != nil {
-					st.failed(cmd.ID, reply)
-				}
-			},
+			Local:  s.scriptLocal,
+			Called: s.scriptCalled,
 			Refused: func(cmd *command.Command, text string) {
 				if cmd != nil {
 					st.rejected(cmd.ID)
@@ -225,7 +216,7 @@ func (s *session) scriptHost() *script.Host {
 
 	s.host.OutOfMemory = s.srv.memory.full.Load()
 	s.host.NoWrites = noWrites(s.srv.gate.Load())
-	s.host.Allowed, s.host.May, s.host.GiveWay, s.host.Began = nil, nil, nil, s.began
+	s.host.Allowed, s.host.May, s.host.GiveWay, s.host.Clock, s.host.Began = nil, nil, nil, nil, s.began
 	if s.srv.access.users.Restricted() {
 		s.host.Allowed, s.host.May = s.scriptPermitted, s.scriptMay
 	}
@@ -233,6 +224,32 @@ func (s *session) scriptHost() *script.Host {
 		s.host.Allowed = s.permittedWhileStale
 	}
 	return s.host
+}
+
+// scriptCalled counts a command that a script has called. A command without a planner has recorded
+// its own duration and failure.
+func (s *session) scriptCalled(cmd *command.Command, args [][]byte, reply []byte, took time.Duration) {
+	st := s.srv.stats
+	onLoop := s.routine != nil && !s.routine.away // then the loop waits, and its tally is free
+	if onLoop {
+		s.loop.tally.count(cmd.ID)
+	} else {
+		st.rows[cmd.ID].calls.Add(1)
+		st.commands.Add(1)
+	}
+	if cmd.Plan == nil {
+		return
+	}
+
+	if onLoop {
+		s.loop.tally.record(cmd.ID, took)
+	} else {
+		st.record(cmd.ID, took)
+	}
+	s.logIfNotable(cmd, args, took, len(reply))
+	if reply[0] == '-' {
+		st.failed(cmd.ID, reply)
+	}
 }
 
 // permittedWhileStale is scriptPermitted on a replica that must not show its data. Only scripts

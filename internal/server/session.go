@@ -78,9 +78,10 @@ type session struct {
 	pending func(shard int) uint64 // frames that the running transaction has planned, nil outside
 	after   []func()               // runs on the loop, without shard locks, after the transaction
 
-	inGroup      *command.Ctx // context of the transaction or script that runs, nil outside
-	host         *script.Host // what the script runtime needs of the session; made for the first script
-	scriptFailed bool         // the running script's error is its own, not that of a command it called
+	inGroup      *command.Ctx   // context of the transaction or script that runs, nil outside
+	host         *script.Host   // what the script runtime needs of the session; made for the first script
+	routine      *scriptRoutine // runs the present script; nil if there is none, or if it is part of a transaction
+	scriptFailed bool           // the running script's error is its own, not that of a command it called
 
 	pub  published
 	work work
