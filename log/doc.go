@@ -17,7 +17,8 @@
 //	append side (the shard's lock):   Reserve; Begin, Append..., End    into the buffer
 //	any goroutine:                    Flush: swap the buffer, one WriteAt, advance written
 //	committer (one per log):          Sync: Flush, fsync, advance durable, write the durable mark;
-//	                                  reserve space, start segments, retry after a full disk
+//	                                  reserve space, start segments, retry after a full disk,
+//	                                  give cached pages back
 //	readers (any number):             see frames below visible, or below written
 //
 // A write request takes this path:

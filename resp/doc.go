@@ -15,6 +15,8 @@
 // withholds the replies that may not be sent yet. Each connection is owned by its loop. Other
 // goroutines reach a connection only by tasks in the loop's mailbox (Resume, Release, Post, Close).
 //
+// A Handler gets one request at a time. A Pipeliner gets the requests that have arrived together.
+//
 // Two backends move the bytes and share everything else: event loops over epoll, and a pair of
 // goroutines for each connection. The backend with goroutines serves TLS, and all connections on
 // systems without epoll.

@@ -23,7 +23,8 @@
 //     size, so it stays valid when the keyspace grows or shrinks, and after a restart, because the
 //     directory keeps the hash seed.
 //   - The order of the keys is a B-tree (order.go). It changes only when a key is created or
-//     removed, when a record moves, and when an open view must not see a change.
+//     removed, when a record moves, and when an open view must not see a change. Its leaves are
+//     sorted by their readers, so a write compares no keys there.
 //   - A view is a copy of that tree's root and a pin of the arena, so taking one costs the same at
 //     any size. Records that a view may see are replaced, not changed. Their blocks are freed when
 //     the last such view is closed.
@@ -39,7 +40,7 @@
 // A small collection is packed into its record. A large one has trees in the arena (value.go,
 // tree.go). They have no Go pointers, so the garbage collector has nothing to look at. A tree's
 // operations are logarithmic. Freezing one is O(1), and the first write after that copies one path.
-// Trees that are ordered by hash have a quicker search (tree_hashed.go).
+// Trees that are ordered by hash have smaller leaves and a quicker search (tree_hashed.go).
 //
 //	string   its bytes; bitmaps and HyperLogLogs are strings too (bits.go, hll.go)
 //	hash     a tree of fields by the hash of their names, and one by deadline (hash.go)

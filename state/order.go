@@ -14,8 +14,8 @@ import (
 // and these levels stay in the processor's cache.
 //
 // Keys are created far more often than they are read in order. So a leaf is not kept sorted: a
-// change finds its leaf and then compares no keys. A leaf is sorted when it splits, and a reader
-// sorts a copy. The newest changes wait outside the leaves (order_pending.go).
+// change finds its leaf and then compares no keys. A reader sorts a copy of the leaf, unless the
+// leaf happens to be sorted. The newest changes wait outside the leaves (order_pending.go).
 //
 // Frozen copies share leaves. A leaf that an open view may see is copied before it changes.
 type order struct {

@@ -86,13 +86,18 @@ func (l *leaf) fill(items []sortItem) {
 	}
 }
 
-// inOrder returns the leaf's records in key order. It uses the memory of room, and does not change
-// the leaf.
-func (l *leaf) inOrder(a *arena.Arena, room *[leafMax]sortItem) []sortItem {
+// items returns the leaf's records in the memory of room.
+func (l *leaf) items(room *[leafMax]sortItem) []sortItem {
 	items := room[:l.len()]
 	for i := range items {
 		items[i].ref = l.at(i)
 	}
+	return items
+}
+
+// inOrder does what items does, in key order. It does not change the leaf.
+func (l *leaf) inOrder(a *arena.Arena, room *[leafMax]sortItem) []sortItem {
+	items := l.items(room)
 	if l.sorted() < len(items) {
 		prefetchItems(a, items, prefetchedKey)
 		sortKeys(a, items, 0)

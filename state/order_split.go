@@ -1,26 +1,64 @@
 package state
 
-import "bytes"
+import (
+	"bytes"
+	"slices"
+
+	"github.com/kevydb/kevy/internal/arena"
+)
 
 // separator returns the shortest prefix of b that is greater than a. REQUIRES: a < b.
 func separator(a, b []byte) string { return string(b[:common(a, b)+1]) }
 
-// split divides the full leaf where key belongs in the middle. If key is greater than all keys of
-// the leaf, split leaves the leaf full and adds an empty one after it. So keys that arrive in order
-// leave full leaves. REQUIRES: no view sees the leaf.
+// split divides the full leaf where key belongs. REQUIRES: no view sees the leaf.
 func (o *order) split(l *leaf, key []byte) {
 	var room [leafMax]sortItem
-	items := l.inOrder(o.a, &room)
-	stay, upper := leafMax, key
-	if bytes.Compare(key, keyOf(o.a, items[leafMax-1].ref)) < 0 {
-		stay = leafMax / 2
-		upper = keyOf(o.a, items[stay].ref)
+	items := l.items(&room)
+	prefetchItems(o.a, items, prefetchedKey)
+	sorted := max(l.sorted(), 1)
+	for sorted < leafMax && bytes.Compare(keyOf(o.a, items[sorted-1].ref), keyOf(o.a, items[sorted].ref)) < 0 {
+		sorted++
 	}
 
-	next := fence{separator(keyOf(o.a, items[stay-1].ref), upper), o.newLeaf()}
-	l.fill(items[:stay])
-	o.leaf(next.leaf).fill(items[stay:])
+	// Both leaves keep the order of their records, so the sorted ones still come first.
+	next := fence{o.divider(items, key), o.newLeaf()}
+	upper := o.leaf(next.leaf)
+	l.fill(nil)
+	for i, it := range items {
+		to := l
+		if arena.String(keyOf(o.a, it.ref)) >= next.sep {
+			to = upper
+		}
+		if to.append(it.ref); i < sorted {
+			to[offSorted]++
+		}
+	}
 	o.t.set(next)
+}
+
+// divider returns where a full leaf is divided to make room for key. If key is greater than all
+// keys of the leaf, the leaf stays as it is. So keys that arrive in order leave full leaves.
+// Otherwise the divider is the median of a sample, which costs much less than sorting the leaf.
+func (o *order) divider(items []sortItem, key []byte) string {
+	var greatest []byte
+	for _, it := range slices.Backward(items) {
+		if k := keyOf(o.a, it.ref); bytes.Compare(k, greatest) > 0 {
+			if greatest = k; bytes.Compare(k, key) > 0 {
+				break
+			}
+		}
+	}
+	if bytes.Compare(greatest, key) < 0 {
+		return separator(greatest, key)
+	}
+
+	const size = 16
+	var sample [size]sortItem
+	for i := range sample {
+		sample[i] = items[(2*i+1)*len(items)/(2*size)]
+	}
+	sortKeys(o.a, sample[:], 0)
+	return separator(keyOf(o.a, sample[size/2-1].ref), keyOf(o.a, sample[size/2].ref))
 }
 
 // merge joins f's sparse leaf with a neighbour if both together fill at most three quarters of a

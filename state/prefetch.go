@@ -40,10 +40,19 @@ func (ks *Keyspace) PrefetchRecords(hashes []uint64) {
 		for _, h := range some {
 			if r := ks.recordOf(h); r != 0 {
 				ks.places.Add(ks.a, r, 0)
+			} else {
+				ks.idx.prefetchCount(h)
 			}
 		}
 		ks.places.Prefetch(prefetched)
 	}
+}
+
+// prefetchCount prefetches the count of the table for hash h, which a new key changes.
+func (x *index) prefetchCount(h uint64) {
+	e := x.dir[h>>(x.shift&63)]
+	end := 8 << (e >> slotsPos & 63)
+	x.a.Prefetch(refOf(e), end-8, end)
 }
 
 // PrefetchIndex is PrefetchIndexes for one key.

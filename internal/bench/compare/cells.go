@@ -78,7 +78,7 @@ var types = []bench.Op{
 // long are the operations that take about a millisecond. Few clients send them, without a pipeline.
 var long = []bench.Op{bench.SInter, bench.ScriptFib, bench.ScriptText, bench.ScriptSort}
 
-// quickCells are the selection that docs/benchmarks.md shows. It takes some minutes.
+// quickCells are the cells of CPU time that docs/benchmarks.md shows.
 func quickCells() []cell {
 	u := bench.Uniform
 	cells := []cell{
@@ -149,11 +149,14 @@ type selection struct {
 // choose returns the quick selection, the full one, or those of all that match a regular
 // expression.
 func choose(full bool, match string) (selection, error) {
-	s := selection{cells: quickCells(), memory: true, small: true, restart: true}
+	s := selection{
+		cells: quickCells(), events: slices.Clone(events), growth: slices.Clone(growthCells),
+		memory: true, small: true, restart: true,
+	}
 	if !full && match == "" {
 		return s, nil
 	}
-	s.cells, s.events, s.growth = fullCells(), slices.Clone(events), slices.Clone(growthCells)
+	s.cells = fullCells()
 	if match == "" {
 		return s, nil
 	}
