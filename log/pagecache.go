@@ -34,10 +34,13 @@ type growthStep struct {
 func (l *Log) releaseCache() {
 	l.wmu.Lock()
 	step := l.growing
+	file, cached := l.w.file.(vfs.CacheReleaser)
 	next := growthStep{l.w.seg, l.wholePages(), time.Now(), step.kept}
 	l.wmu.Unlock()
 
 	switch {
+	case !cached:
+		return
 	case step.seg != next.seg:
 		next.pos, next.kept = 0, 0
 		l.growing = next
@@ -54,7 +57,7 @@ func (l *Log) releaseCache() {
 	l.smu.Lock() // smu keeps the file in place
 	defer l.smu.Unlock()
 	if l.w.seg == step.seg {
-		vfs.ReleaseCache(l.w.file, step.kept, next.pos-step.kept)
+		file.ReleaseCache(step.kept, next.pos-step.kept)
 		l.growing.kept = next.pos &^ (folioBytes - 1)
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	loopEvents = 128                         // events of a turn; the sockets and replies of more would not stay in the cache
+	loopEvents = 512                         // events taken from the kernel at a time
 	writeLimit = 1 << 20                     // queued bytes sent to one connection in one turn
 	sweepEvery = 1000                        // milliseconds between checks for idle connections
 	yieldEvery = int64(7 * time.Millisecond) // the runtime preempts after 10 ms

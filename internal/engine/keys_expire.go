@@ -37,7 +37,7 @@ const (
 	// expireIdle is the longest sleep of the expirer. It bounds the effect of clock jumps.
 	expireIdle = time.Second
 	// tidySlices bounds the slices of deleted large values that are freed on a shard at a time,
-	// under its lock. That takes about 50 us. tidyPause is the pause between two such times.
+	// under its lock. Clients wait meanwhile. tidyPause is the pause between two such times.
 	tidySlices = 12
 	tidyPause  = time.Millisecond
 )

@@ -19,9 +19,10 @@ func writeBack(f *os.File, off, n int64) {
 	})
 }
 
-// releaseCache drops the clean pages of a range from the cache. Dirty pages stay.
-func releaseCache(f *os.File, off, n int64) {
-	_ = control(f, "fadvise", func(fd int) error { return unix.Fadvise(fd, off, n, unix.FADV_DONTNEED) })
+// ReleaseCache implements CacheReleaser. Linux drops the clean pages of the range, and keeps the
+// dirty ones.
+func (o osFile) ReleaseCache(off, n int64) {
+	_ = control(o.f, "fadvise", func(fd int) error { return unix.Fadvise(fd, off, n, unix.FADV_DONTNEED) })
 }
 
 // preallocate reserves blocks without changing the file's size. If the file system can't do that,

@@ -12,6 +12,3 @@ func preallocate(*os.File, int64, int64) error { return nil }
 
 // writeBack does nothing. Sync writes everything.
 func writeBack(*os.File, int64, int64) {}
-
-// releaseCache does nothing. The system reclaims the pages when it needs them.
-func releaseCache(*os.File, int64, int64) {}

@@ -84,3 +84,10 @@ type File interface {
 	// WriteAt. It may do nothing if the system can't do this.
 	WriteBack(off, n int64)
 }
+
+// CacheReleaser is a File whose pages can be dropped from the system's cache.
+type CacheReleaser interface {
+	// ReleaseCache tells the system that the bytes [off, off+n) will not be read soon. It changes no
+	// content and promises nothing. REQUIRES: n > 0.
+	ReleaseCache(off, n int64)
+}
