@@ -154,7 +154,7 @@ func (c *checker) order() (err error) {
 		}
 
 		// Keys ascend, lie within the bounds of their leaf, and are the records that the index finds.
-		for _, it := range l.inOrder(o.a, &room) {
+		for _, it := range l.within(o.a, &keyRange{}, true, &room) {
 			key := keyOf(o.a, it.ref)
 			if n > 0 && bytes.Compare(last, key) >= 0 || string(key) < f.sep || bounded && string(key) >= hi.sep {
 				return fmt.Errorf("order: %q after %q in leaf %q to %q", key, last, f.sep, hi.sep)

@@ -1,8 +1,6 @@
 package state
 
 import (
-	"bytes"
-
 	"github.com/zeebo/xxh3"
 
 	"github.com/kevydb/kevy/internal/arena"
@@ -32,17 +30,12 @@ func (ks *Keyspace) Digest(prefix []byte, now int64) (keys int, digest uint64) {
 }
 
 func digestOf(o *order, prefix []byte, now int64) (keys int, digest uint64) {
-	o.ascend(prefix, func(r arena.Ref) bool {
-		key := keyOf(o.a, r)
-		if !bytes.HasPrefix(key, prefix) {
-			return false
-		}
+	o.eachPrefix(prefix, func(r arena.Ref) {
 		b := o.a.Tail(r)
 		if ms := deadlineOf(b); ms == NoDeadline || ms > now {
 			keys++
-			digest += digestRecord(key, valueAt(o.a, r), ms)
+			digest += digestRecord(keyOf(o.a, r), valueAt(o.a, r), ms)
 		}
-		return true
 	})
 	return keys, digest
 }

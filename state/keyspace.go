@@ -1,8 +1,6 @@
 package state
 
 import (
-	"bytes"
-
 	"github.com/kevydb/kevy/internal/arena"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -142,9 +140,7 @@ func (ks *Keyspace) DueFields(nowMS int64, limit int, f func(key []byte, names [
 // AscendPrefix calls f with the keys that start with prefix, in key order, until f returns false. f
 // must not fold.
 func (ks *Keyspace) AscendPrefix(prefix []byte, f func(Entry) bool) {
-	ks.ord.ascend(prefix, func(r arena.Ref) bool {
-		return bytes.HasPrefix(keyOf(ks.a, r), prefix) && f(Entry{ks.a, r})
-	})
+	ks.ord.ascendPrefix(prefix, func(r arena.Ref) bool { return f(Entry{ks.a, r}) })
 }
 
 // AscendFrom calls f with the keys from start on (inclusive), in key order, until f returns false.
@@ -166,10 +162,7 @@ func (ks *Keyspace) Stats(prefix []byte, now int64) PrefixStats {
 }
 
 func stats(o *order, prefix []byte, now int64) (s PrefixStats) {
-	o.ascend(prefix, func(r arena.Ref) bool {
-		if !bytes.HasPrefix(keyOf(o.a, r), prefix) {
-			return false
-		}
+	o.eachPrefix(prefix, func(r arena.Ref) {
 		switch ms := deadlineOf(o.a.Tail(r)); {
 		case ms == NoDeadline:
 			s.Keys++
@@ -177,7 +170,6 @@ func stats(o *order, prefix []byte, now int64) (s PrefixStats) {
 			s.Keys++
 			s.WithDeadline++
 		}
-		return true
 	})
 	return s
 }

@@ -2,7 +2,8 @@ package state
 
 import (
 	"bytes"
-	"sort"
+	"slices"
+	"strings"
 
 	"github.com/kevydb/kevy/internal/arena"
 )
@@ -69,24 +70,43 @@ func (o *order) roomFor(key []byte) *leaf {
 }
 
 // ascend calls f with the records from start on, in key order, until f returns false. On a frozen
-// copy, ascend may run without the lock.
-func (o *order) ascend(start []byte, f func(r arena.Ref) bool) {
+// copy, ascend may run without the lock. So may ascendPrefix and eachPrefix.
+func (o *order) ascend(start []byte, f func(r arena.Ref) bool) { o.walk(keyRange{start, nil}, true, f) }
+
+// ascendPrefix is ascend for the keys that begin with prefix.
+func (o *order) ascendPrefix(prefix []byte, f func(r arena.Ref) bool) {
+	o.walk(keyRange{prefix, prefix}, true, f)
+}
+
+// eachPrefix calls f with the records whose keys begin with prefix, in any order.
+func (o *order) eachPrefix(prefix []byte, f func(r arena.Ref)) {
+	o.walk(keyRange{prefix, prefix}, false, func(r arena.Ref) bool { f(r); return true })
+}
+
+// keyRange is the keys from start on that begin with prefix. start begins with prefix.
+type keyRange struct{ start, prefix []byte }
+
+func (k *keyRange) before(key []byte) bool { return bytes.Compare(key, k.start) < 0 }
+
+func (k *keyRange) beyond(key []byte) bool { return !k.before(key) && !bytes.HasPrefix(key, k.prefix) }
+
+// walk calls f with the records of a range until f returns false.
+func (o *order) walk(keys keyRange, inOrder bool, f func(r arena.Ref) bool) {
 	o.apply()
 	var room [leafMax]sortItem
-	for g := range o.t.from(arena.String(start)) {
-		items, first := o.leaf(g.leaf).inOrder(o.a, &room), 0
-		if g.sep < arena.String(start) {
-			first = sort.Search(len(items), func(i int) bool { return bytes.Compare(keyOf(o.a, items[i].ref), start) >= 0 })
+	for g := range o.t.from(arena.String(keys.start)) {
+		if g.sep > arena.String(keys.start) && !strings.HasPrefix(g.sep, arena.String(keys.prefix)) {
+			return
 		}
+		items := o.leaf(g.leaf).within(o.a, &keys, inOrder, &room)
 
 		// Each record is a likely cache miss, so prefetch some of them at a time.
-		const together = 16
-		for i := first; i < len(items); i++ {
-			if (i-first)%together == 0 {
-				prefetchItems(o.a, items[i:min(i+together, len(items))], prefetched)
-			}
-			if !f(items[i].ref) {
-				return
+		for some := range slices.Chunk(items, arena.MaxPlaces) {
+			prefetchItems(o.a, some, prefetched)
+			for _, it := range some {
+				if !f(it.ref) {
+					return
+				}
 			}
 		}
 	}

@@ -2,6 +2,8 @@ package state
 
 import (
 	"bytes"
+	"slices"
+	"sort"
 
 	"github.com/kevydb/kevy/internal/arena"
 )
@@ -95,12 +97,24 @@ func (l *leaf) items(room *[leafMax]sortItem) []sortItem {
 	return items
 }
 
-// inOrder does what items does, in key order. It does not change the leaf.
-func (l *leaf) inOrder(a *arena.Arena, room *[leafMax]sortItem) []sortItem {
+// within does what items does, for the records of a range. With inOrder it sorts them. It does not
+// change the leaf.
+func (l *leaf) within(a *arena.Arena, keys *keyRange, inOrder bool, room *[leafMax]sortItem) []sortItem {
 	items := l.items(room)
-	if l.sorted() < len(items) {
-		prefetchItems(a, items, prefetchedKey)
-		sortKeys(a, items, 0)
+	if l.sorted() == len(items) {
+		items = items[sort.Search(len(items), func(i int) bool { return !keys.before(keyOf(a, items[i].ref)) }):]
+		return items[:sort.Search(len(items), func(i int) bool { return keys.beyond(keyOf(a, items[i].ref)) })]
+	}
+
+	prefetchItems(a, items, prefetchedKey)
+	if len(keys.start) > 0 {
+		items = slices.DeleteFunc(items, func(it sortItem) bool {
+			key := keyOf(a, it.ref)
+			return !bytes.HasPrefix(key, keys.prefix) || keys.before(key)
+		})
+	}
+	if inOrder {
+		sortKeys(a, items, len(keys.prefix))
 	}
 	return items
 }

@@ -49,7 +49,8 @@ func TestOrderWithPendingChanges(t *testing.T) {
 	}
 }
 
-// checkOrder checks that a view has the keys of want from start on, in order.
+// checkOrder checks that a view has the keys of want in order: from start on, and for each prefix
+// of start.
 func checkOrder(t *testing.T, v *View, want map[string]string, start string) {
 	t.Helper()
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(want)), func(k string) bool { return k < start })
@@ -62,6 +63,16 @@ func checkOrder(t *testing.T, v *View, want map[string]string, start string) {
 	})
 	if len(keys) > 0 {
 		t.Fatalf("from %s: %s is missing", start, keys[0])
+	}
+
+	for n := range len(start) + 1 {
+		prefix := start[:n]
+		keys = slices.DeleteFunc(slices.Sorted(maps.Keys(want)), func(k string) bool { return !strings.HasPrefix(k, prefix) })
+		var got []string
+		v.AscendPrefix([]byte(prefix), func(key, _ []byte, _ int64) bool { got = append(got, string(key)); return true })
+		if counted := v.Stats([]byte(prefix), 0).Keys; !slices.Equal(got, keys) || counted != len(keys) {
+			t.Fatalf("prefix %q: %d keys, %d counted, want %d", prefix, len(got), counted, len(keys))
+		}
 	}
 }
 

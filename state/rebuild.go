@@ -41,7 +41,7 @@ func (v *View) RebuildLibraries(f func(*effect.Effect) bool) bool { return v.lib
 // call f. The effects are valid until f returns.
 func (v *View) RebuildKey(key []byte, f func(*effect.Effect)) {
 	a := v.ord.a
-	v.ord.ascend(key, func(r arena.Ref) bool {
+	v.ord.ascendPrefix(key, func(r arena.Ref) bool {
 		if bytes.Equal(keyOf(a, r), key) {
 			rebuild(a, r, func(e *effect.Effect, _ bool) bool { f(e); return true })
 		}

@@ -1,8 +1,6 @@
 package state
 
 import (
-	"bytes"
-
 	"github.com/kevydb/kevy/internal/arena"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -43,9 +41,8 @@ func (v *View) Dated() bool { return v.dated }
 // deadline is NoDeadline for a key that does not expire.
 func (v *View) AscendPrefix(prefix []byte, f func(key, value []byte, deadline int64) bool) {
 	a := v.ord.a
-	v.ord.ascend(prefix, func(r arena.Ref) bool {
-		key := keyOf(a, r)
-		return bytes.HasPrefix(key, prefix) && f(key, valueOf(a, r), deadlineOf(a.Tail(r)))
+	v.ord.ascendPrefix(prefix, func(r arena.Ref) bool {
+		return f(keyOf(a, r), valueOf(a, r), deadlineOf(a.Tail(r)))
 	})
 }
 
