@@ -27,7 +27,9 @@ func OpenTable(path string) (*Table, error) {
 		return nil, err
 	}
 	db.SetMaxOpenConns(1)
-	if _, err := db.Exec("pragma journal_mode = wal"); err != nil {
+	// Wait for locks: database/sql rolls a cancelled transaction back in the background, so the
+	// connection of an earlier Table may outlast its Close.
+	if _, err := db.Exec("pragma busy_timeout = 5000; pragma journal_mode = wal"); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 	if _, err := db.Exec(schema); err != nil {

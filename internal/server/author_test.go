@@ -48,7 +48,8 @@ func TestAuthors(t *testing.T) {
 	long := strings.Repeat("w", log.MaxName)
 	worker.want("CLIENT SETNAME "+long+long, "+OK")
 	worker.send("BLPOP jobs 0")
-	a.waitBlocked(1)
+	// The count of blocked clients would not do: it includes the replica while it waits for frames.
+	eventually(t, "BLPOP to wait", func() bool { return plain.field("clients", "total_blocking_keys") == "1" })
 	ann.want("RPUSH jobs 1", ":1")
 	worker.read()
 
