@@ -76,9 +76,6 @@ func (d *Dir) Shards() int { return len(d.logs) }
 // HashSeed returns the seed of the hash that assigns keys to shards.
 func (d *Dir) HashSeed() uint64 { return d.hashSeed }
 
-// Sound reports whether no log has had a sticky error. It is quicker than asking each log for Err.
-func (d *Dir) Sound() bool { return !d.stopped.Load() }
-
 // Log returns the log of a shard, 0 <= i < Shards().
 func (d *Dir) Log(i int) *Log { return d.logs[i] }
 
@@ -104,6 +101,9 @@ func (d *Dir) SetPolicy(p Policy) {
 
 // Err returns the sticky error of the first shard that has one.
 func (d *Dir) Err() error {
+	if !d.stopped.Load() { // every write asks, so the usual answer must not depend on the number of shards
+		return nil
+	}
 	for _, l := range d.logs {
 		if err := l.Err(); err != nil {
 			return fmt.Errorf("shard %d: %w", l.shard, err)

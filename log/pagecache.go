@@ -23,10 +23,10 @@ const (
 
 // growthStep is the start of the step by which the newest segment is growing now.
 type growthStep struct {
-	seg   *segment
-	pos   int64
-	began time.Time
-	kept  int64 // the pages before this position were given back
+	seg      *segment
+	pos      int64
+	began    time.Time
+	released int64 // the pages before this position were given back
 }
 
 // releaseCache gives back the cached pages of the newest segment, if a fast step has just ended.
@@ -35,14 +35,14 @@ func (l *Log) releaseCache() {
 	l.wmu.Lock()
 	step := l.growing
 	file, cached := l.w.file.(vfs.CacheReleaser)
-	next := growthStep{l.w.seg, l.wholePages(), time.Now(), step.kept}
+	next := growthStep{l.w.seg, l.wholePages(), time.Now(), step.released}
 	l.wmu.Unlock()
 
 	switch {
 	case !cached:
 		return
 	case step.seg != next.seg:
-		next.pos, next.kept = 0, 0
+		next.pos, next.released = 0, 0
 		l.growing = next
 		return
 	case next.pos-step.pos < cacheStep:
@@ -57,8 +57,8 @@ func (l *Log) releaseCache() {
 	l.smu.Lock() // smu keeps the file in place
 	defer l.smu.Unlock()
 	if l.w.seg == step.seg {
-		file.ReleaseCache(step.kept, next.pos-step.kept)
-		l.growing.kept = next.pos &^ (folioBytes - 1)
+		file.ReleaseCache(step.released, next.pos-step.released)
+		l.growing.released = next.pos &^ (folioBytes - 1)
 	}
 }
 

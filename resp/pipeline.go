@@ -13,19 +13,21 @@ type Pipeliner interface {
 // Pipeline has requests of one connection that are complete and have not run yet.
 type Pipeline struct {
 	c    *Conn
-	sc   *scratch
 	mark int // where the reply of the running request begins
 	left int // how many more requests may run in this turn
 }
 
 // Coming returns the requests that Next is likely to return. There is at least one before the first
 // call of Next. The slices are valid until the Pipeliner returns.
-func (p *Pipeline) Coming() [][][]byte { return p.sc.ahead[p.sc.next:] }
+func (p *Pipeline) Coming() [][][]byte {
+	sc := p.c.rd.sc
+	return sc.ahead[sc.next:]
+}
 
 // Next returns the next request. It returns nil after the last one, and if the connection has
 // stopped or has used its part of the turn.
 func (p *Pipeline) Next() [][]byte {
-	if p.sc.next == len(p.sc.ahead) || p.stopped() || p.exhausted() {
+	if sc := p.c.rd.sc; sc.next == len(sc.ahead) || p.stopped() || p.exhausted() {
 		return nil
 	}
 	p.left--
@@ -42,10 +44,10 @@ func (p *Pipeline) exhausted() bool {
 	return p.left == 0 || len(p.c.W.Buf) >= turnReplies && p.left < turnCommands
 }
 
-// oneByOne passes the requests of a Pipeline to a Handler that is no Pipeliner.
+// oneByOne adapts a Handler that does not implement Pipeliner. It calls Command for each request.
 type oneByOne struct {
 	Handler
-	previewer Previewer // nil if the Handler is none
+	previewer Previewer // nil if the Handler does not implement Previewer
 }
 
 // pipelinerOf returns h as a Pipeliner.
@@ -71,7 +73,7 @@ func (h oneByOne) Pipeline(c *Conn, p *Pipeline) {
 // turn.
 func (t *turn) commands(c *Conn) (more bool) {
 	p := &t.pipeline
-	p.c, p.sc, p.mark, p.left = c, c.rd.sc, len(c.W.Buf), turnCommands
+	p.c, p.mark, p.left = c, len(c.W.Buf), turnCommands
 	defer func() {
 		p.c = nil
 		if cause := recover(); cause != nil {

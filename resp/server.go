@@ -85,10 +85,10 @@ type backend interface {
 // Server accepts connections and runs a Handler for them. Its methods may be called by any
 // goroutine, but those that wait must not be called on a loop.
 type Server struct {
-	h Handler
-	// The next three are h, if h implements these interfaces.
+	h         Handler
+	pipeliner Pipeliner // h, or an adapter for h
+	// The next two are h, if h implements these interfaces.
 	observer       OutputObserver
-	pipeliner      Pipeliner
 	batchPreviewer BatchPreviewer
 	cfg            Config
 	lim            Limits

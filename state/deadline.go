@@ -150,7 +150,6 @@ func (d *deadlines) insert(p due) {
 func (d *deadlines) remove(p due) {
 	b := d.floor(p)
 	d.a.Prefetch(b.leaf, 0, dueBytes) // a binary search would wait for one cache line after the other
-	d.a.Prefetch(b.leaf, 0, dueBytes)
 	w := d.words(b.leaf)
 	moveDues(w, seekDue(w, p)+1, int(w[0]), -1)
 	w[0]--

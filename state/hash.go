@@ -274,7 +274,7 @@ func (h *Fields) Scan(cursor uint64, count int, f func(*Field)) (next uint64) {
 		return 0
 	}
 
-	c := h.tree.seek(cursor<<positionShift&hashedKeyBits, func(arena.Ref) int { return 0 })
+	c := h.tree.seek(hashedKeyAt(cursor), func(arena.Ref) int { return 0 })
 	last := uint64(0)
 	for n := 0; ; n++ {
 		r, _, key, ok := c.item()

@@ -86,9 +86,12 @@ func home(tag uint64, n int) int {
 // probeSlots is how many slots seek looks at in one step.
 const probeSlots = 4
 
-// seek returns the position of the first slot from the home of tag t on that is empty or has at
-// least this tag. How far that is differs from key to key, so a branch for each slot would often be
-// mispredicted. seek counts the lesser slots instead: after a gap there are none.
+// seek returns the position of the first slot that is empty or has a tag of at least t. The search
+// begins at the home of t.
+//
+// The distance differs from key to key, so a branch for each slot would often be mispredicted. seek
+// counts the slots with a smaller tag instead. The count is right because all slots after an empty
+// one have a greater tag.
 func seek(w []uint64, t uint64) int {
 	least := t << tagPos
 	for i := home(t, len(w)); ; i += probeSlots {

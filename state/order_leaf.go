@@ -101,13 +101,17 @@ func (l *leaf) items(room *[leafMax]sortItem) []sortItem {
 // change the leaf.
 func (l *leaf) within(a *arena.Arena, keys *keyRange, inOrder bool, room *[leafMax]sortItem) []sortItem {
 	items := l.items(room)
+	all := len(keys.start) == 0
 	if l.sorted() == len(items) {
+		if all {
+			return items
+		}
 		items = items[sort.Search(len(items), func(i int) bool { return !keys.before(keyOf(a, items[i].ref)) }):]
 		return items[:sort.Search(len(items), func(i int) bool { return keys.beyond(keyOf(a, items[i].ref)) })]
 	}
 
 	prefetchItems(a, items, prefetchedKey)
-	if len(keys.start) > 0 {
+	if !all {
 		items = slices.DeleteFunc(items, func(it sortItem) bool {
 			key := keyOf(a, it.ref)
 			return !bytes.HasPrefix(key, keys.prefix) || keys.before(key)

@@ -82,10 +82,13 @@ func (e Entry) Access() uint32 { return le.Uint32(e.a.Tail(e.ref)[offAccess:]) }
 // Freq returns the access counter as last set.
 func (e Entry) Freq() uint8 { return e.a.Tail(e.ref)[offFreq] }
 
+// keyStart returns where a short key begins: after the header and the deadline, if there is one.
+// flagDeadline is twice deadlineLen, so a shift of the flag replaces a branch.
+func keyStart(flags byte) int { return headLen + int(flags&flagDeadline)>>1 }
+
 // keySpan returns where the key of the record b begins and ends.
 func keySpan(b []byte) (at, end int) {
-	// flagDeadline is twice deadlineLen, so a shift of the flag replaces a branch.
-	at = headLen + int(b[offFlags]&flagDeadline)>>1
+	at = keyStart(b[offFlags])
 	if n := int(b[offLengths] & longKey); n < longKey {
 		return at, at + n
 	}
@@ -180,7 +183,7 @@ func (c *content) size() int {
 // hint. c.key may alias the record's present key, and c.value its present value.
 func (c *content) put(b []byte) {
 	f := c.flags()
-	at := headLen + int(f&flagDeadline)>>1
+	at := keyStart(f)
 	if len(c.key) >= longKey {
 		at += longKeyLen
 	}

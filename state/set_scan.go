@@ -56,8 +56,7 @@ func (s *Set) Scan(cursor uint64, count int, f func(member []byte)) (next uint64
 	if cursor >= textEnd {
 		return 0
 	}
-	h := (cursor - textScan) << positionShift & hashedKeyBits
-	c := seekInts(&s.tree, h)
+	c := seekInts(&s.tree, hashedKeyAt(cursor-textScan))
 	for seen, last := 0, uint64(0); ; seen++ {
 		r, _, key, ok := c.item()
 		switch {

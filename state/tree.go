@@ -60,7 +60,7 @@ func (t *tree) itemAt(w []uint64, i int) (ref arena.Ref, weight, key uint64) {
 		return refOf(w[1+2*i]), w[1+2*i] >> weightShift, w[2+2*i]
 	}
 	if t.keyed {
-		return refOf(w[1+i]), 1, w[1+i] &^ arena.RefMask
+		return refOf(w[1+i]), 1, w[1+i] & hashedKeyBits
 	}
 	return refOf(w[1+i]), w[1+i] >> weightShift, 0
 }

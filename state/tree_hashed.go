@@ -20,6 +20,9 @@ const hashedKeyBits = ^uint64(arena.RefMask)
 // hashedKey returns the key of an element in a hashed tree.
 func hashedKey(seed uint64, name []byte) uint64 { return Hash(seed, name) & hashedKeyBits }
 
+// hashedKeyAt returns the key in a hashed tree where a scan continues from a position.
+func hashedKeyAt(position uint64) uint64 { return position << positionShift & hashedKeyBits }
+
 // hashedPath is a search for a key, on its way from the root to a leaf.
 type hashedPath struct {
 	node   arena.Ref

@@ -89,7 +89,7 @@ func (z *ZSet) Scan(cursor uint64, count int, f func(score float64, m []byte)) (
 		}
 		return 0
 	}
-	c := z.names.seek(cursor<<positionShift&hashedKeyBits, func(arena.Ref) int { return 0 })
+	c := z.names.seek(hashedKeyAt(cursor), func(arena.Ref) int { return 0 })
 	last := uint64(0)
 	for n := 0; ; n++ {
 		r, _, key, ok := c.item()

@@ -76,7 +76,7 @@ type Command struct {
 	Step     int // distance between two keys
 
 	parent  *Command // the container, for subcommands
-	onlyKey int      // see OnlyKey
+	onlyKey int      // see Ctx.OnlyKey
 	ends    nameEnds // of Name, if they tell it from all other text; else the zero value
 }
 

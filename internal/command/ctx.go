@@ -175,6 +175,15 @@ func (c *Ctx) ShardOf(key []byte) int {
 	return ShardOfHash(c.hash(key), len(c.Shards))
 }
 
+// OnlyKey returns the position of the one key that decides which shard the request needs. It
+// returns 0 for a request that may need no shard or several.
+func (c *Ctx) OnlyKey() int {
+	if c.Cmd.onlyKey >= len(c.Args) {
+		return 0
+	}
+	return c.Cmd.onlyKey
+}
+
 // Route returns the shard of the key c.Args[at]. It remembers the key's hash for the planner.
 func (c *Ctx) Route(at int) int {
 	c.routed = c.Args[at]

@@ -102,10 +102,6 @@ func All() []*Command { return table.rows }
 // read-only.
 func TopLevel() []*Command { return table.top }
 
-// OnlyKey returns the position of the one key that decides which shard c needs. It returns 0 for a
-// command that may need no shard or several.
-func (c *Command) OnlyKey() int { return c.onlyKey }
-
 // Container returns the command that c is a subcommand of, or nil.
 func (c *Command) Container() *Command { return c.parent }
 

@@ -40,12 +40,6 @@ func (e *Engine) commit(planned []command.Planned, now int64, cause log.FrameCau
 		return e.commitFlush(planned, by, t)
 	}
 
-	if p := &planned[0]; len(planned) == 1 && e.isPlain(p) {
-		if size := frameBound(&p.Effect); size <= state.MaxValue {
-			return e.commitPlain(p, int(size), by, t)
-		}
-	}
-
 	// Ask for all disk space and memory before anything changes.
 	mask, size := e.extent(planned)
 	if size > state.MaxValue && tooLarge(planned) {
@@ -62,36 +56,6 @@ func (e *Engine) commit(planned []command.Planned, now int64, cause log.FrameCau
 	e.appendGroup(planned, mask, by, true, n)
 	n.deliver(mask)
 	e.noteWrite(mask, t)
-	return nil
-}
-
-// isPlain reports whether an effect needs nothing but a frame and a fold: it is in database 0 of
-// one shard, nobody listens, and the disk has space.
-func (e *Engine) isPlain(p *command.Planned) bool {
-	return p.Shard != command.AllShards && p.Marks == nil && !p.Effect.IsLater() && e.wanted.Load() == 0 &&
-		!e.space.counted.Load()
-}
-
-// commitPlain does the steps of commit for one plain effect, which is what most writes are. size is
-// the effect's frameBound.
-func (e *Engine) commitPlain(p *command.Planned, size int, by origin, t *Ticket) error {
-	sh := e.shards[p.Shard]
-	if err := e.brokenErr(); err != nil {
-		return err
-	}
-	if err := sh.log().Reserve(size + by.author.Size()); err != nil {
-		return err
-	}
-	need := state.Need{Bytes: size}
-	need.Add(sh.ks, &p.Effect)
-	if err := sh.ks.Reserve(&need); err != nil {
-		return err
-	}
-
-	e.appendOne(sh, p, by, true)
-	t.writes++
-	t.note(sh)
-	e.wakeExpirer(log.OneShard(p.Shard))
 	return nil
 }
 
@@ -115,18 +79,12 @@ func (e *Engine) extent(planned []command.Planned) (mask log.ShardSet, size int)
 		} else {
 			mask.Add(p.Shard)
 		}
-		bytes += frameBound(&p.Effect)
+		bytes += log.Overhead
+		for _, a := range p.Effect.Args {
+			bytes += int64(len(a)) + 24
+		}
 	}
 	return mask, int(min(bytes, math.MaxInt))
-}
-
-// frameBound returns an upper bound for the bytes of an effect's frame, without the author.
-func frameBound(ef *effect.Effect) int64 {
-	bytes := int64(log.Overhead)
-	for _, a := range ef.Args {
-		bytes += int64(len(a)) + 24
-	}
-	return bytes
 }
 
 // errTooLarge refuses a command whose effect is too large.
@@ -169,12 +127,17 @@ func (e *Engine) room(mask log.ShardSet, size int) error {
 // effects do; it may be nil. REQUIRES: room has succeeded for mask, the shards of the effects, and
 // their locks are held.
 func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by origin, fold bool, n *notes) {
+	defer endIfPanicked()
+
 	// Most groups are one effect on one shard, and nobody listens.
 	if len(planned) == 1 && n == nil && !mask.Several() && planned[0].Marks == nil {
-		e.appendOne(e.shards[mask.First()], &planned[0], by, fold)
+		sh := e.shards[mask.First()]
+		sh.beginGroup(by, 0, mask)
+		sh.apply(&planned[0].Effect, causeOf(&planned[0], by.cause), fold)
+		sh.log().End()
+		e.measure(mask)
 		return
 	}
-	defer endIfPanicked()
 
 	// A group on several shards gets an id. No reader sees a part of it before all parts are safe:
 	// see txns.
@@ -216,16 +179,6 @@ func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by or
 		e.txns.finish(id)
 	}
 	e.measure(mask)
-}
-
-// appendOne is appendGroup for one effect without marks, on one shard and without notes.
-func (e *Engine) appendOne(sh *shard, p *command.Planned, by origin, fold bool) {
-	defer endIfPanicked()
-	one := log.OneShard(sh.id)
-	sh.beginGroup(by, 0, one)
-	sh.apply(&p.Effect, causeOf(p, by.cause), fold)
-	sh.log().End()
-	e.measure(one)
 }
 
 // beginGroup opens a group in the shard's log. id and mask are as for log.Log.Begin. REQUIRES:

@@ -334,7 +334,7 @@ func (e *Engine) brokenErr() error {
 	if p := e.broken.Load(); p != nil {
 		return *p
 	}
-	if e.Dir().Sound() {
+	if e.Dir().Err() == nil {
 		return nil
 	}
 	for _, sh := range e.shards {

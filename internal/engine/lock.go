@@ -30,8 +30,8 @@ func (e *Engine) lockFor(c *command.Ctx, wide bool, shards func() log.ShardSet) 
 // lockOne does what lockFor does in the usual case: the command has one key, and nobody who waits
 // on its shard needs another shard. In other cases lockOne locks nothing and returns 0.
 func (e *Engine) lockOne(c *command.Ctx) log.ShardSet {
-	at := c.Cmd.OnlyKey()
-	if at == 0 || at >= len(c.Args) {
+	at := c.OnlyKey()
+	if at == 0 {
 		return 0
 	}
 	c.Seed = e.Seed()
@@ -88,12 +88,6 @@ func (e *Engine) needs(mask log.ShardSet) (need log.ShardSet) {
 // change keys take their locks with lockWide, so that nobody comes between the change and the
 // waiters.
 func (e *Engine) finish(mask log.ShardSet, now int64) {
-	if mask != 0 && !mask.Several() {
-		if sh := e.shards[mask.First()]; len(sh.waits.ready) == 0 {
-			sh.mu.Unlock()
-			return
-		}
-	}
 	if e.firstReady(mask) == nil {
 		e.unlock(mask)
 		return

@@ -75,6 +75,11 @@ func (e *Engine) maskOf(c *command.Ctx) log.ShardSet {
 	case n == 1:
 		return 1
 	}
+
+	// Most commands have one key. They need no list of positions.
+	if at := c.OnlyKey(); at != 0 {
+		return log.OneShard(c.Route(at))
+	}
 	return e.keyMask(c, command.KeyPositions(c.Cmd, c.Args, nil))
 }
 

@@ -45,7 +45,7 @@ func New(e *engine.Engine) *Runtime {
 type Host struct {
 	// Began is when the command that runs the script began: its time limit counts from then on.
 	Began time.Time
-	// Clock, if set, replaces the system's clock for the durations that Called is told.
+	// Clock, if set, times the commands that the script calls. The default is the system's clock.
 	Clock func() time.Duration
 	// Local runs rows without a planner.
 	Local func(*command.Ctx) error
@@ -69,7 +69,8 @@ type Host struct {
 	Counted func()
 }
 
-// clock returns the time since some moment that stays the same during a script.
+// clock reads the clock that times the script's commands. Only the difference of two readings
+// counts.
 func (h *Host) clock() time.Duration {
 	if h.Clock != nil {
 		return h.Clock()

@@ -50,7 +50,7 @@ func (st *stats) record(id int, d time.Duration) {
 	r.samples.Add(1)
 	r.nanos.Add(uint64(d))
 	if h := st.histogramOf(id); h != nil {
-		h.buckets[bucketOf(d)].Add(1)
+		h.add(d)
 	}
 }
 

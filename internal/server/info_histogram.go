@@ -37,6 +37,8 @@ func bucketTop(i int) uint64 {
 	return uint64(i%subBuckets+subBuckets+1)<<shift - 1
 }
 
+func (h *histogram) add(d time.Duration) { h.buckets[bucketOf(d)].Add(1) }
+
 // percentile returns the duration in microseconds that p percent of the calls did not exceed.
 func (h *histogram) percentile(p float64) float64 {
 	var total uint64

@@ -2,10 +2,9 @@ package server
 
 import "time"
 
-// stopwatch times the commands of a loop. Reading the system's clock after each command would cost
-// a tenth of a quick one. So the stopwatch reads that clock once a turn, and counts the processor's
-// ticks from there. The two readings also give the length of a tick, so nothing is assumed about
-// it.
+// stopwatch times the commands of a loop. Reading the system's clock after each command would slow
+// quick commands down. So the stopwatch reads the clock once a turn, and counts the processor's
+// ticks from there. It measures the length of a tick between two readings of the clock.
 type stopwatch struct {
 	start     time.Time // times count from here
 	read      reading   // the newest one

@@ -12,18 +12,17 @@ type tally struct {
 
 // rowTally is the part of a tally for one command. See rowStats.
 type rowTally struct {
-	used           bool
 	calls, samples uint32
 	nanos          time.Duration
 	buckets        *[histogramBuckets]uint32 // nil until the first sample
 	filled         []uint16                  // the buckets that are not 0
 }
 
-// row returns the row of a command, for a change.
+// row returns the row of a command. The caller must add a call or a sample to the row.
 func (t *tally) row(id int) *rowTally {
 	r := &t.rows[id]
-	if !r.used {
-		r.used, t.used = true, append(t.used, id)
+	if r.calls|r.samples == 0 {
+		t.used = append(t.used, id)
 	}
 	return r
 }
@@ -55,7 +54,7 @@ func (t *tally) addTo(st *stats) {
 		if r.samples > 0 {
 			r.addDurationsTo(st, id)
 		}
-		r.used, r.calls = false, 0
+		r.calls = 0
 	}
 	t.used = t.used[:0]
 	st.commands.Add(total)

@@ -192,15 +192,15 @@ func TestHistogram(t *testing.T) {
 	}
 	var h histogram
 	for i := range 1000 {
-		h.buckets[bucketOf(time.Duration(i)*time.Microsecond)].Add(1)
+		h.add(time.Duration(i) * time.Microsecond)
 	}
 	for p, want := range map[float64]float64{0: 0, 50: 500, 99: 990, 100: 999} {
 		if got := h.percentile(p); got < want*0.93 || got > want*1.07+1 {
 			t.Errorf("p%v = %v, want about %v", p, got, want)
 		}
 	}
-	h.buckets[bucketOf(1<<62)].Add(1)
-	h.buckets[bucketOf(-5)].Add(1)
+	h.add(1 << 62)
+	h.add(-5)
 }
 
 func TestConfigCommands(t *testing.T) {

@@ -71,7 +71,7 @@ func (h handler) Pipeline(c *resp.Conn, p *resp.Pipeline) {
 	}
 }
 
-// Command implements resp.Handler. It runs one request.
+// Command implements resp.Handler. It runs one request. The event loops call Pipeline instead.
 func (h handler) Command(c *resp.Conn, args [][]byte) {
 	s := c.Data.(*session)
 	s.loop.gate.enter()
@@ -130,8 +130,9 @@ func (s *session) execute(cmd *command.Command, args [][]byte) {
 
 	// Commands of the server itself have no planner.
 	if cmd.Plan == nil {
+		// The command may show or reset the stats. Scripts are too frequent for this step.
 		if cmd.Group != "scripting" {
-			s.loop.tally.addTo(s.srv.stats) // the command may show the stats, or reset them
+			s.loop.tally.addTo(s.srv.stats)
 		}
 		s.loop.tally.count(cmd.ID)
 		s.handle(cmd, args)

@@ -68,6 +68,7 @@ func (r *runner) memoryOf(ctx context.Context, stages ...stage) (err error) {
 			return err
 		}
 		for i := range rows {
+			// A short run may end with less memory than it began with. A row needs a positive figure.
 			rows[i].BytesPerKey = float64(max(rss[i]-empty[i], 1)) / float64(keys)
 		}
 		r.finish(rows)
