@@ -184,7 +184,8 @@
 //	skipdamage.go                       damage before the newest snapshot
 //	readonly.go, livescan.go            opening without a lock, also while another process writes
 //	standby.go                          opening for reading while the disk is full
-//	dir.go, options.go, stats.go        the directory: manifest, new generations, Close
+//	dir.go, options.go, stats.go        the directory: its manifest, Close
+//	generation.go                       beginning a new generation on all shards
 //	bridge.go                           a group that a new generation divides in two
 //	follow.go, rewind.go                logs that copy a primary, or return to an earlier point
 //	copy.go, relink.go, rebuild.go      copying segments, moving them, making a lost manifest again
