@@ -72,6 +72,12 @@ type BatchPreviewer interface {
 	PreviewBatch(c *Conn, requests [][][]byte)
 }
 
+// ShortTurner is a Handler that lets a turn end as soon as it has 64 KiB of replies.
+type ShortTurner interface {
+	// ShortTurns reports whether EndTurn is cheap enough for that at present. It is called on a loop.
+	ShortTurns() bool
+}
+
 // OutputObserver is a Handler that wants to know how much its clients leave unread.
 type OutputObserver interface {
 	// Unsent is called on the connection's loop when Conn.Unsent has changed: after a turn, or

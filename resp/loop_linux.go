@@ -94,6 +94,10 @@ func (l *loop) run() {
 		}
 		for i := range n {
 			l.event(&l.events[i])
+			if l.repliesDue() {
+				l.runBatch()
+				l.finish()
+			}
 		}
 		l.runBatch()
 		if l.mb.waiting.Load() {
@@ -110,6 +114,13 @@ func (l *loop) run() {
 		}
 	}
 	l.end()
+}
+
+// repliesDue reports whether the turn should end before the other events are handled. Then the
+// kernel copies the replies while they are in the processor's cache, and their buffers are used
+// again at once.
+func (l *loop) repliesDue() bool {
+	return l.replied >= turnReplies && l.srv.shortTurner != nil && l.srv.shortTurner.ShortTurns()
 }
 
 // publish adds the bytes of this turn to the server's counters.

@@ -92,6 +92,7 @@ type Server struct {
 	batchPreviewer BatchPreviewer
 	cfg            Config
 	lim            Limits
+	shortTurner    ShortTurner // nil if h is not one
 	start          time.Time
 
 	maxClients, idle        atomic.Int64
@@ -117,6 +118,7 @@ func NewServer(h Handler, cfg Config) (*Server, error) {
 	s.observer, _ = h.(OutputObserver)
 	s.pipeliner = pipelinerOf(h)
 	s.batchPreviewer, _ = h.(BatchPreviewer)
+	s.shortTurner, _ = h.(ShortTurner)
 	s.lim.MaxBulk.Store(cfg.MaxBulk)
 	s.lim.QueryBuffer.Store(cfg.QueryBuffer)
 	s.maxClients.Store(int64(cfg.MaxClients))

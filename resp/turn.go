@@ -48,6 +48,7 @@ type turn struct {
 	sc       *scratch
 	mb       mailbox
 	touched  []*Conn
+	replied  int      // bytes of replies that the commands of this turn have made
 	now      int64    // unix nanoseconds at the start of the turn
 	draining bool     // the server is shutting down: no other command runs
 	pipeline Pipeline // of the connection whose commands run
@@ -95,7 +96,9 @@ func (t *turn) execute(c *Conn) {
 	}
 
 	t.touch(c)
+	before := len(c.W.Buf)
 	more := t.commands(c)
+	t.replied += len(c.W.Buf) - before
 	c.rd.EndTurn()
 	if more {
 		t.tr.requeue(c)
@@ -222,7 +225,7 @@ func (t *turn) finish() {
 			t.send(c)
 		}
 	}
-	t.touched = t.touched[:0]
+	t.touched, t.replied = t.touched[:0], 0
 }
 
 // endTurn calls Handler.EndTurn. If EndTurn panics, it is unknown which writes are durable and

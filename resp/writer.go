@@ -1,6 +1,8 @@
 package resp
 
 import (
+	"encoding/binary"
+	"math/bits"
 	"slices"
 	"strconv"
 
@@ -174,6 +176,23 @@ func appendInt(dst []byte, kind byte, n int64) []byte {
 		return append(dst, kind, byte('0'+n/10), byte('0'+n%10), '\r', '\n')
 	}
 	dst = append(dst, kind)
-	dst = strconv.AppendInt(dst, n, 10)
+	if n > 0 && n < 1e8 {
+		digits := eightDigits(uint64(n))
+		zeros := bits.TrailingZeros64(digits) / 8
+		dst = binary.LittleEndian.AppendUint64(dst, (digits|0x3030303030303030)>>(8*zeros))
+		dst = dst[:len(dst)-zeros]
+	} else {
+		dst = strconv.AppendInt(dst, n, 10)
+	}
 	return append(dst, '\r', '\n')
+}
+
+// eightDigits returns the decimal digits of n, one in each byte, with the first in the lowest byte.
+// Each step divides all parts of the word at once, by a multiplication. REQUIRES: n < 1e8.
+func eightDigits(n uint64) uint64 {
+	fours := n/1e4 | n%1e4<<32
+	hundreds := fours * 10486 >> 20 & 0x0000007f0000007f
+	twos := hundreds | (fours-100*hundreds)<<16
+	tens := twos * 103 >> 10 & 0x000f000f000f000f
+	return tens | (twos-10*tens)<<8
 }

@@ -33,6 +33,11 @@ type index struct {
 	depth   uint8
 	byDepth [maxDepth + 1]int // tables of each depth
 	n       int
+
+	// recent has the records that were found last, by the top byte of their hashes. A command looks
+	// for its key up to three times: to prefetch, to plan and to fold. An entry is the top 24 bits of
+	// the hash and the ref of a record in the index, or 0.
+	recent [256]uint64
 }
 
 const (
@@ -115,16 +120,23 @@ func seek(w []uint64, t uint64) int {
 
 // find returns the ref of key, or 0.
 func (x *index) find(h uint64, key []byte) arena.Ref {
+	if s := x.recent[h>>56]; (s^h)>>tagPos == 0 && s != 0 && hasKey(x.a, refOf(s), key) {
+		return refOf(s)
+	}
 	e := x.dir[h>>(x.shift&63)]
 	t := tagOf(h, entryDepth(e))
 	w := x.words(e)
 	for i := seek(w, t); w[i]>>tagPos == t && w[i] != 0; i++ {
 		if r := refOf(w[i]); hasKey(x.a, r, key) {
+			x.remember(h, r)
 			return r
 		}
 	}
 	return 0
 }
+
+// remember makes r a recent record. REQUIRES: the hash of r's key has the top byte of h.
+func (x *index) remember(h uint64, r arena.Ref) { x.recent[h>>56] = h&^arena.RefMask | uint64(r) }
 
 func refOf(word uint64) arena.Ref { return arena.Ref(word & arena.RefMask) }
 
@@ -145,6 +157,7 @@ func (x *index) replace(h uint64, old, r arena.Ref) {
 	t := tagOf(h, entryDepth(e))
 	w := x.words(e)
 	w[x.slot(w, t, old)] = t<<tagPos | uint64(r)
+	x.remember(h, r)
 }
 
 // insert adds a record. REQUIRES: its key is not in the index.
@@ -197,6 +210,7 @@ func (x *index) remove(h uint64, r arena.Ref) {
 	w[end-1] = 0
 	w[len(w)-1]--
 	x.n--
+	x.recent[h>>56] = 0
 
 	if int(w[len(w)-1]) < len(w)/8 {
 		x.shrink(h, e)

@@ -73,6 +73,14 @@ func (ks *Keyspace) List(e Entry) (l List) {
 	return l
 }
 
+// ListLen returns the number of elements of a list. REQUIRES: e.Type() == TypeList.
+func (e Entry) ListLen() int {
+	if head := headOf(e.a, e.ref); head != 0 {
+		return int(e.a.Words(head, listHeadWords)[listCount])
+	}
+	return int(le.Uint16(valueOf(e.a, e.ref)))
+}
+
 func listValue(v value) List {
 	l := List{v: v}
 	l.open()

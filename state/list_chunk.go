@@ -64,6 +64,17 @@ func (f *listFold) pushChunk(elements [][]byte, front bool) (n int) {
 	return n
 }
 
+// pushInPlace adds elements to the chunk at one end of a large list, as far as that chunk has room.
+// It returns how many it added. It needs no cursor, so most pushes are quick. REQUIRES: no view or
+// hold is open.
+func (f *listFold) pushInPlace(elements [][]byte, front bool) (n int) {
+	if n = f.fill(f.t.edgeItem(!front), elements, front); n > 0 {
+		f.t.reweighEdge(!front, int64(n))
+		f.w[listCount] += uint64(n)
+	}
+	return n
+}
+
 // roomFor returns a chunk with room for size more bytes at one end: the chunk ref itself, or a copy
 // in a larger block. It returns 0 if a new chunk should be started.
 func (f *listFold) roomFor(ref arena.Ref, size int, front bool) arena.Ref {
@@ -99,7 +110,7 @@ func (f *listFold) fill(ref arena.Ref, elements [][]byte, front bool) (n int) {
 
 	for _, x := range elements {
 		size := runSize(len(x))
-		if n > 0 && used+size > listChunkRun {
+		if used > 0 && used+size > listChunkRun {
 			break
 		}
 		if front {
@@ -314,17 +325,4 @@ func (f *listFold) rewriteChunk(c *treeCursor, ref arena.Ref, count int, run []b
 	copy(ks.a.Bytes(ref, start+len(run))[start:], run)
 	setListSpan(ks.a, ref, start, start+len(run))
 	c.replace(ref, uint64(count), 0)
-}
-
-// reweigh adds delta to the weight of the item at the cursor, and to the sums in the nodes above.
-func (c *treeCursor) reweigh(delta int64) {
-	c.settle()
-	c.own()
-	t := c.t
-	w := c.leaf()
-	w[1+c.pos[c.depth-1]*stride(w)] += uint64(delta) << weightShift
-	for d := c.depth - 2; d >= 0; d-- {
-		w = t.words(c.node[d])
-		w[2+c.pos[d]*stride(w)] += uint64(delta)
-	}
 }

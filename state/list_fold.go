@@ -26,16 +26,27 @@ type listFold struct {
 // open opens the list of key for a change, and makes l read the present list. Its elements are
 // aliases. ok is false if the key has another type.
 func (f *listFold) open(ks *Keyspace, key []byte, l *List) (ok bool) {
-	f.ks, f.key = ks, key
-	if f.h, f.r, ok = ks.open(key, TypeList); !ok || f.r == 0 {
-		return ok
+	if ok = f.find(ks, key); ok {
+		f.read(l)
 	}
-	if headOf(ks.a, f.r) != 0 {
+	return ok
+}
+
+// find is open without a List.
+func (f *listFold) find(ks *Keyspace, key []byte) (ok bool) {
+	f.ks, f.key = ks, key
+	if f.h, f.r, ok = ks.open(key, TypeList); ok && f.r != 0 && headOf(ks.a, f.r) != 0 {
 		f.large()
 	}
-	l.v.load(ks.a, f.r)
-	l.open()
-	return true
+	return ok
+}
+
+// read makes an empty l read the list, if the key exists.
+func (f *listFold) read(l *List) {
+	if f.r != 0 {
+		l.v.load(f.ks.a, f.r)
+		l.open()
+	}
 }
 
 // large makes the head of a large list ready for writing.
@@ -140,8 +151,7 @@ func (ks *Keyspace) foldPush(e *effect.Effect) (c Change, err error) {
 	}
 
 	var f listFold
-	var l List
-	if !f.open(ks, key, &l) {
+	if !f.find(ks, key) {
 		return c, fail(e, wrongType)
 	}
 	if f.r == 0 {
@@ -150,11 +160,14 @@ func (ks *Keyspace) foldPush(e *effect.Effect) (c Change, err error) {
 
 	front := e.Op == effect.LPush
 	if f.w == nil {
-		if len(l.run)+size <= listPacked {
+		var l List
+		if f.read(&l); len(l.run)+size <= listPacked {
 			f.pushPacked(&l, elements, front)
 			return c, nil
 		}
 		f.grow(&l)
+	} else if !ks.a.Pinned() {
+		elements = elements[f.pushInPlace(elements, front):]
 	}
 	for len(elements) > 0 {
 		n := f.pushChunk(elements, front)

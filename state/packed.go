@@ -28,6 +28,26 @@ func equalNames(a, b []byte) bool {
 	return len(a) == len(b) && (len(a) == 0 || a[len(a)-1] == b[len(a)-1] && string(a) == string(b))
 }
 
+// countStrings returns how many strings a packed run has, and whether s is one of them.
+func countStrings(flat, s []byte) (count int, found bool) {
+	var last byte
+	if len(s) > 0 {
+		last = s[len(s)-1]
+	}
+	for at := 0; at < len(flat); count++ {
+		n, width := int(flat[at]), 1
+		if n >= 0x80 {
+			n, width = int(flat[at+1])<<7|n&0x7f, 2 // no string is longer than maxInline
+		}
+		at += width + n
+		// As in equalNames, the last byte comes first. That of an empty string is its length, 0.
+		if flat[at-1] == last && n == len(s) && string(flat[at-n:at]) == string(s) {
+			found = true
+		}
+	}
+	return count, found
+}
+
 // stringSize returns how many bytes appendString needs for a string of n bytes.
 func stringSize(n int) int {
 	size := 1 + n

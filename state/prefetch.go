@@ -38,7 +38,7 @@ func (ks *Keyspace) PrefetchIndexes(hashes []uint64) {
 func (ks *Keyspace) PrefetchRecords(hashes []uint64) {
 	for some := range slices.Chunk(hashes, arena.MaxPlaces) {
 		for _, h := range some {
-			if r := ks.recordOf(h); r != 0 {
+			if r := ks.idx.guess(h); r != 0 {
 				ks.places.Add(ks.a, r, 0)
 			} else {
 				ks.idx.prefetchCount(h)
@@ -75,7 +75,7 @@ func (ks *Keyspace) PrefetchLeaf(h uint64, element []byte) Place {
 // tree. Of a packed collection it prefetches what PrefetchRecord has left. REQUIRES: the shard's
 // lock.
 func (ks *Keyspace) PrefetchBranch(h uint64, element []byte) (p Place) {
-	r := ks.recordOf(h)
+	r := ks.idx.guess(h)
 	if r == 0 {
 		return p
 	}
@@ -135,15 +135,19 @@ func (ks *Keyspace) PrefetchElement(p Place) {
 	}
 }
 
-// recordOf returns the first record whose tag fits hash h, or 0. It does not compare the key, so
-// the record may belong to another key.
-func (ks *Keyspace) recordOf(h uint64) arena.Ref {
-	x := &ks.idx
+// guess returns the first record whose tag fits hash h, or 0. It does not compare the key, so the
+// record may belong to another key.
+func (x *index) guess(h uint64) arena.Ref {
+	if s := x.recent[h>>56]; (s^h)>>tagPos == 0 {
+		return refOf(s)
+	}
 	e := x.dir[h>>(x.shift&63)]
 	t := tagOf(h, entryDepth(e))
 	w := x.words(e)
-	if s := w[seek(w, t)]; s>>tagPos == t {
-		return refOf(s)
+	s := w[seek(w, t)]
+	if s>>tagPos != t || s == 0 {
+		return 0
 	}
-	return 0
+	x.remember(h, refOf(s))
+	return refOf(s)
 }

@@ -101,7 +101,13 @@ func keyOf(a *arena.Arena, r arena.Ref) []byte {
 }
 
 // hasKey reports whether the record's key is key.
-func hasKey(a *arena.Arena, r arena.Ref, key []byte) bool { return bytes.Equal(keyOf(a, r), key) }
+func hasKey(a *arena.Arena, r arena.Ref, key []byte) bool {
+	b := a.Tail(r)
+	if n := int(b[offLengths] & longKey); n < longKey {
+		return bytes.Equal(b[keyStart(b[offFlags]):][:n], key)
+	}
+	return bytes.Equal(keyOf(a, r), key)
+}
 
 // inlineOf returns what the record has in the place of its value: the value, or with flagOwn the
 // description of its block.
@@ -117,8 +123,15 @@ func inlineOf(a *arena.Arena, r arena.Ref) []byte {
 }
 
 func valueOf(a *arena.Arena, r arena.Ref) []byte {
+	// Most records have both lengths in their header.
+	b := a.Tail(r)
+	lengths := int(le.Uint16(b[offLengths:]))
+	if key, n := lengths&longKey, lengths>>keyBits; b[offFlags]&flagOwn == 0 && key < longKey && n < longValue {
+		return b[keyStart(b[offFlags])+key:][:n:n]
+	}
+
 	v := inlineOf(a, r)
-	if a.Tail(r)[offFlags]&flagOwn == 0 {
+	if b[offFlags]&flagOwn == 0 {
 		return v
 	}
 	return a.Bytes(ownValue(v))

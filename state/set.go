@@ -146,7 +146,8 @@ func (s *Set) Has(m []byte) bool {
 	case packed:
 		return isInt && p.has(n)
 	}
-	return hasString(s.v.flat, m)
+	_, found := countStrings(s.v.flat, m)
+	return found
 }
 
 // At returns the member with the given rank. Each member has its own rank below Len. The result is

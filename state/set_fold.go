@@ -113,27 +113,6 @@ func (p intPack) strings() (flat []byte, fits bool) {
 	return flat, len(flat) <= maxInline
 }
 
-// hasString reports whether a packed run contains s.
-func hasString(flat, s []byte) bool {
-	for len(flat) > 0 {
-		var have []byte
-		if have, flat = cutString(flat); equalNames(have, s) {
-			return true
-		}
-	}
-	return false
-}
-
-// countStrings returns how many strings a packed run has, and whether s is one of them.
-func countStrings(flat, s []byte) (n int, found bool) {
-	for ; len(flat) > 0; n++ {
-		var have []byte
-		have, flat = cutString(flat)
-		found = found || equalNames(have, s)
-	}
-	return n, found
-}
-
 // enlargeSet converts the small set of record r to a large one, and returns its record. If r is 0,
 // it creates an empty large set.
 func (ks *Keyspace) enlargeSet(h uint64, r arena.Ref, key []byte) arena.Ref {

@@ -234,3 +234,46 @@ func (t *tree) shrinkRoot() {
 		t.free(old)
 	}
 }
+
+// reweigh adds delta to the weight of the item at the cursor, and to the sums in the nodes above.
+func (c *treeCursor) reweigh(delta int64) {
+	c.settle()
+	c.own()
+	t := c.t
+	w := c.leaf()
+	w[1+c.pos[c.depth-1]*stride(w)] += uint64(delta) << weightShift
+	for d := c.depth - 2; d >= 0; d-- {
+		w = t.words(c.node[d])
+		w[2+c.pos[d]*stride(w)] += uint64(delta)
+	}
+}
+
+// edgeItem returns the first item or, with last, the last one. REQUIRES: the tree has an item.
+func (t *tree) edgeItem(last bool) arena.Ref {
+	for n := t.root; ; {
+		w := t.words(n)
+		if n = refOf(edgeEntry(w, last)[0]); level(w) == 0 {
+			return n
+		}
+	}
+}
+
+// reweighEdge does what reweigh does, for the item that edgeItem returns. REQUIRES: no node is
+// shared.
+func (t *tree) reweighEdge(last bool, delta int64) {
+	w := t.words(t.root)
+	for level(w) > 0 {
+		e := edgeEntry(w, last)
+		e[1] += uint64(delta)
+		w = t.words(arena.Ref(e[0]))
+	}
+	edgeEntry(w, last)[0] += uint64(delta) << weightShift
+}
+
+// edgeEntry returns the words of a node from its first or last entry on.
+func edgeEntry(w []uint64, last bool) []uint64 {
+	if last {
+		return w[1+(entries(w)-1)*stride(w):]
+	}
+	return w[1:]
+}

@@ -94,7 +94,7 @@ func (a *Arena) Stats() Stats { return a.stats }
 
 // Tail returns 4 MiB from the start of the block on. The caller must know how many of them belong
 // to the block: the others may not be mapped. A large block may be longer.
-func (a *Arena) Tail(r Ref) []byte { return a.Bytes(r, 1<<chunkShift) }
+func (a *Arena) Tail(r Ref) []byte { return (*chunk)(a.start(r))[:] }
 
 // start returns the address of a block.
 func (a *Arena) start(r Ref) unsafe.Pointer {

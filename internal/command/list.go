@@ -64,18 +64,21 @@ func planRPushX(c *Ctx) { runPush(c, right, true) }
 
 // runPush plans the push commands. With onlyOld the key must exist.
 func runPush(c *Ctx, s side, onlyOld bool) {
-	l, ok := listAt(c, c.Args[1])
-	switch {
-	case !ok:
-		return
-	case l.Len() == 0 && onlyOld:
+	n := 0
+	switch e, exists := c.Lookup(c.Args[1]); {
+	case !exists && onlyOld:
 		c.W.Int(0)
 		return
-	case l.Len() == 0:
+	case !exists:
 		c.DropExpired(c.Args[1])
+	case e.Type() != state.TypeList:
+		c.W.Error(msgWrongType)
+		return
+	default:
+		n = e.ListLen()
 	}
 	c.Emit(s.push(), c.Args[1:]...)
-	c.W.Int(int64(l.Len() + len(c.Args) - 2))
+	c.W.Int(int64(n + len(c.Args) - 2))
 }
 
 func planLPop(c *Ctx) { runPop(c, left) }

@@ -189,6 +189,30 @@ func (s *session) noteHot(cmd *command.Command, args [][]byte, took time.Duratio
 	}
 }
 
+// notable has the least figures at which a command may matter to LATENCY, the command logs or
+// HOTKEYS. Most commands stay below all three, which is quicker to test than each setting.
+type notable struct {
+	took           time.Duration
+	reply, request int64 // bytes
+}
+
+func (srv *Server) notable() notable {
+	if srv.hot.running.Load() != nil {
+		return notable{}
+	}
+	const never = 1 << 40
+	least := func(which int) int64 { return int64(min(uint64(srv.logged[which].threshold.Load()), never)) }
+	n := notable{time.Duration(least(slowCommands)) * time.Microsecond, least(largeReplies), least(largeRequests)}
+	if ms := srv.latency.threshold.Load(); ms > 0 {
+		n.took = min(n.took, time.Duration(min(ms, never))*time.Millisecond)
+	}
+	return n
+}
+
+func (n *notable) reached(took time.Duration, reply int, args [][]byte) bool {
+	return took >= n.took || int64(reply) >= n.reply || mostBytes(args) >= n.request
+}
+
 // logIfNotable adds a command that has run to LATENCY and to the command logs whose thresholds it
 // has reached.
 func (s *session) logIfNotable(cmd *command.Command, args [][]byte, took time.Duration, reply int) {

@@ -18,21 +18,22 @@ type rowTally struct {
 	filled         []uint16                  // the buckets that are not 0
 }
 
-// row returns the row of a command. The caller must add a call or a sample to the row.
+// row returns the row of a command. The caller must add a call to the row.
 func (t *tally) row(id int) *rowTally {
 	r := &t.rows[id]
-	if r.calls|r.samples == 0 {
+	if r.calls == 0 {
 		t.used = append(t.used, id)
 	}
 	return r
 }
 
-// count counts a call of a command.
+// count counts a call of a command without its duration.
 func (t *tally) count(id int) { t.row(id).calls++ }
 
-// record adds the duration of a call.
+// record counts a call of a command with its duration.
 func (t *tally) record(id int, took time.Duration) {
 	r := t.row(id)
+	r.calls++
 	r.samples++
 	r.nanos += took
 	if r.buckets == nil {

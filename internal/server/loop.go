@@ -1,6 +1,7 @@
 package server
 
 import (
+	"math/bits"
 	"math/rand/v2"
 	"time"
 
@@ -12,7 +13,10 @@ import (
 // loop is the state that the sessions of one event loop share. The loop owns it.
 type loop struct {
 	srv *Server
-	ctx *command.Ctx
+
+	ctx     *command.Ctx
+	boundTo *session // ctx and notable are set up for this session's data commands; nil: for nobody's
+	notable notable
 
 	tickets []*engine.Ticket // the first ones, up to used, are lent to sessions
 	used    int
@@ -30,7 +34,7 @@ type loop struct {
 	markedBy *session
 
 	prefetcher engine.Prefetcher
-	rng        rand.PCG
+	rng        uint64
 }
 
 func newLoop(srv *Server) *loop {
@@ -39,7 +43,7 @@ func newLoop(srv *Server) *loop {
 		ctx:   srv.newCtx(),
 		tally: tally{rows: make([]rowTally, len(command.All()))},
 		watch: stopwatch{start: srv.stats.start},
-		rng:   *rand.NewPCG(rand.Uint64(), rand.Uint64()),
+		rng:   rand.Uint64(),
 	}
 }
 
@@ -52,6 +56,17 @@ func (l *loop) borrowTicket() *engine.Ticket {
 	l.used++
 	t.Reset()
 	return t
+}
+
+// bind sets up what the data commands of s share. That holds until the turn ends, or until the loop
+// runs another kind of command or another session.
+func (l *loop) bind(s *session) {
+	c := l.ctx
+	c.W, c.NoTouch, c.LFU = &s.conn.W, s.noTouch, l.srv.lfu.Load()
+	c.Select(s.db)
+	s.ticket()
+	l.readTurn()
+	l.boundTo, l.notable = s, l.srv.notable()
 }
 
 // readTurn reads the clock once for the turn.
@@ -68,7 +83,12 @@ func (l *loop) now(began time.Time) int64 {
 	return l.ctx.Turn + (began.Sub(l.srv.stats.start) - l.turnAt).Milliseconds()
 }
 
-func (l *loop) random() uint64 { return l.rng.Uint64() }
+// random returns the next number of the generator wyrand.
+func (l *loop) random() uint64 {
+	l.rng += 0xa0761d6478bd642f
+	hi, lo := bits.Mul64(l.rng, l.rng^0xe7037ed1a0b428db)
+	return hi ^ lo
+}
 
 // prefetch loads what the coming requests will look up into the processor's caches. It takes shard
 // locks, so it does nothing while a script runs. REQUIRES: the loop is inside its gate.

@@ -130,6 +130,8 @@ func (s *session) execute(cmd *command.Command, args [][]byte) {
 
 	// Commands of the server itself have no planner.
 	if cmd.Plan == nil {
+		s.loop.boundTo = nil // the command may change the session, the settings or the loop's context
+
 		// The command may show or reset the stats. Scripts are too frequent for this step.
 		if cmd.Group != "scripting" {
 			s.loop.tally.addTo(s.srv.stats)
@@ -155,18 +157,18 @@ func (s *session) execute(cmd *command.Command, args [][]byte) {
 // runData runs a data command on the loop and appends its reply.
 func (s *session) runData(cmd *command.Command, args [][]byte) {
 	l, w := s.loop, &s.conn.W
-	l.tally.count(cmd.ID)
-	c, t := l.ctx, s.ticket()
-	c.Cmd, c.Args, c.W, c.NoTouch = cmd, args, w, s.noTouch
-	c.Select(s.db)
-	c.Rand, c.LFU = l.random(), s.srv.lfu.Load()
-	l.readTurn()
+	if l.boundTo != s {
+		l.bind(s)
+	}
+	c, t := l.ctx, s.tick
+	c.Cmd, c.Args, c.Rand = cmd, args, l.random()
 
 	// The writes counted so far and the start of the reply show later what this command has done.
 	writes, start := t.Writes(), len(w.Buf)
 
 	switch {
 	case cmd.Flags&command.Blocking != 0:
+		l.tally.count(cmd.ID)
 		if s.runBlocking(c, t) {
 			return
 		}
@@ -176,8 +178,10 @@ func (s *session) runData(cmd *command.Command, args [][]byte) {
 		l.mark(s)
 		took := max(0, l.marked-began)
 		l.tally.record(cmd.ID, took)
-		s.logIfNotable(cmd, args, took, len(w.Buf)-start)
-		s.noteHot(cmd, args, took, len(w.Buf)-start)
+		if replied := len(w.Buf) - start; l.notable.reached(took, replied, args) {
+			s.logIfNotable(cmd, args, took, replied)
+			s.noteHot(cmd, args, took, replied)
+		}
 	}
 
 	// The reply acknowledges a write: it must be replaced if the log fails.

@@ -2,6 +2,7 @@ package server
 
 import (
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -13,7 +14,7 @@ const maxSpans = 256
 func (h handler) EndTurn(touched []*resp.Conn) {
 	l := touched[0].Data.(*session).loop
 	l.tally.addTo(h.srv.stats)
-	l.ctx.Turn, l.markedBy = 0, nil
+	l.ctx.Turn, l.markedBy, l.boundTo = 0, nil, nil
 	l.turn.Reset()
 
 	// Collect what the replies of all sessions wait for.
@@ -41,6 +42,10 @@ func (h handler) EndTurn(touched []*resp.Conn) {
 	}
 	l.used = 0
 }
+
+// ShortTurns implements resp.ShortTurner. Under always a turn may end with an fsync, so turns must
+// stay long.
+func (h handler) ShortTurns() bool { return h.srv.eng.Policy() != log.Always }
 
 // settle makes the writes of the turn as safe as appendfsync promises. If that takes a wait for the
 // disk, it withholds the replies until then. If the log fails, it replaces them with an error.

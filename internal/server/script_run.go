@@ -231,11 +231,12 @@ func (s *session) scriptHost() *script.Host {
 func (s *session) scriptCalled(cmd *command.Command, args [][]byte, reply []byte, took time.Duration) {
 	st := s.srv.stats
 	onLoop := s.routine != nil && !s.routine.away // then the loop waits, and its tally is free
-	if onLoop {
-		s.loop.tally.count(cmd.ID)
-	} else {
+	switch {
+	case !onLoop:
 		st.rows[cmd.ID].calls.Add(1)
 		st.commands.Add(1)
+	case cmd.Plan == nil:
+		s.loop.tally.count(cmd.ID)
 	}
 	if cmd.Plan == nil {
 		return

@@ -1,0 +1,25 @@
+package resp
+
+import (
+	"strconv"
+	"testing"
+)
+
+// TestIntDigits compares integers with strconv: all values of each half of eightDigits, and the
+// neighbours of every power of ten.
+func TestIntDigits(t *testing.T) {
+	var numbers []int64
+	for i := range int64(1e4) {
+		numbers = append(numbers, i, i*1e4, i*1e4+9999-i)
+	}
+	for power := int64(1); power < 1e18; power *= 10 {
+		numbers = append(numbers, power-1, power, power+1, -power)
+	}
+	for _, n := range numbers {
+		var w Writer
+		w.Int(n)
+		if want := ":" + strconv.FormatInt(n, 10) + "\r\n"; string(w.Buf) != want {
+			t.Fatalf("Int(%d) = %q", n, w.Buf)
+		}
+	}
+}
