@@ -54,3 +54,40 @@ func TestBatch(t *testing.T) {
 		t.Errorf("%d requests of %d clients were previewed in batches", n, len(clients))
 	}
 }
+
+func (h *testHandler) ShortTurns() bool { return h.shortTurns.Load() }
+
+// TestShortTurns: requests with large replies that arrive together take one turn, or several if the
+// handler allows that.
+func TestShortTurns(t *testing.T) {
+	s := startServer(t, Config{Loops: 1})
+	clients := make([]*client, 20)
+	for i := range clients {
+		clients[i] = s.dial(t)
+		clients[i].send("PING\r\n")
+		clients[i].want("+PONG\r\n")
+	}
+	text := strings.Repeat("x", turnReplies/4)
+	turns := func(short bool) int64 {
+		s.h.shortTurns.Store(short)
+		s.dial(t).send("PARK busy\r\n")
+		busy, free := make(chan struct{}), make(chan struct{})
+		s.h.take(t, "busy").Resume(func() { close(busy); <-free })
+		<-busy
+		for _, c := range clients {
+			c.send(string(appendRequest(nil, []byte("ECHO"), []byte(text))))
+		}
+		before := s.h.turns.Load()
+		close(free)
+		for _, c := range clients {
+			c.want(fmt.Sprintf("*1\r\n$%d\r\n%s\r\n", len(text), text))
+		}
+		return s.h.turns.Load() - before
+	}
+
+	// The turn that was busy counts too. A request that the kernel delivers late adds a turn.
+	long := min(turns(false), turns(false), turns(false))
+	if short := turns(true); long >= 6 || short < 6 {
+		t.Errorf("%d turns, and %d short ones", long, short)
+	}
+}

@@ -26,6 +26,8 @@ type testHandler struct {
 	batched   atomic.Int64
 	turns     atomic.Int64
 
+	shortTurns atomic.Bool
+
 	mu     sync.Mutex
 	parked map[string]*Conn // guarded by mu: by the name given to PARK
 	held   []*Conn          // guarded by mu

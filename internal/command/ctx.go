@@ -51,6 +51,8 @@ type Ctx struct {
 	// CanBlock says that the client may wait (see Block). Waited says that the command has already
 	// waited and is now planned again.
 	CanBlock, Waited bool
+	// CanDefer says that a long reply may be written later (see Deferred). Reset clears it.
+	CanDefer bool
 
 	// Hits and Misses count the keys that Lookup found and did not find. Whoever reads these
 	// counters resets them.
@@ -94,6 +96,7 @@ type Ctx struct {
 	scratch     []byte // memory of formatted numbers and copies; replaced when full, so that older slices stay valid
 	wait        Wait   // what the planner asked to wait for; valid if waits is set
 	waits       bool
+	deferred    *Deferred
 	missed      [][]byte // keys that Missed returns
 	expiredSeen [][]byte // keys that ExpiredSeen returns
 }
@@ -148,7 +151,7 @@ func (c *Ctx) Reset() {
 	c.planned = c.planned[:0]
 	c.args = c.args[:0]
 	c.scratch = c.scratch[:0]
-	c.waits, c.routed = false, nil
+	c.waits, c.CanDefer, c.routed = false, false, nil
 	c.missed, c.expiredSeen = c.missed[:0], c.expiredSeen[:0]
 }
 

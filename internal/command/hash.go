@@ -11,7 +11,7 @@ import (
 // deletes such fields before a command on the key runs, but only a limited number at once.
 type hash struct {
 	state.Fields
-	c      *Ctx
+	now    int64
 	hiding bool // the deadline of at least one field has passed
 }
 
@@ -36,7 +36,7 @@ func hashOf(c *Ctx, key []byte, e state.Entry, there bool) (h hash, found, ok bo
 		c.W.Error(msgWrongType)
 		return h, false, false
 	}
-	h.c = c
+	h.now = c.Now
 	h.Fields = c.Shards[c.ShardOf(key)].Fields(e)
 	if next, has := e.FieldDeadline(); has && next <= c.Now && !c.KeepExpired {
 		h.hiding = true
@@ -60,7 +60,7 @@ func (h *hash) has(name []byte) bool {
 	return ok
 }
 
-func (h *hash) live(f *state.Field) bool { return !h.hiding || f.Live(h.c.Now) }
+func (h *hash) live(f *state.Field) bool { return !h.hiding || f.Live(h.now) }
 
 // length returns the number of live fields.
 func (h *hash) length() int {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -75,36 +76,49 @@ func planHLen(c *Ctx) {
 	}
 }
 
-func planHGetAll(c *Ctx) {
+func planHGetAll(c *Ctx) { replyFields(c, fieldParts{names: true, values: true}) }
+func planHKeys(c *Ctx)   { replyFields(c, fieldParts{names: true}) }
+func planHVals(c *Ctx)   { replyFields(c, fieldParts{values: true}) }
+
+// fieldParts says which parts of each field a reply has.
+type fieldParts struct{ names, values bool }
+
+// replyFields replies with all fields of a hash.
+func replyFields(c *Ctx, parts fieldParts) {
 	h, found, ok := readHash(c, c.Args[1])
-	switch {
-	case !ok:
-	case !found:
-		c.W.Map(0)
-	default:
-		c.W.Map(h.length())
-		h.each(func(f state.Field) {
-			c.W.Bulk(f.Name)
-			c.W.Bulk(f.Value)
-		})
+	if !ok {
+		return
 	}
+	n := 0
+	if found {
+		n = h.length()
+	}
+	if c.defers(n) {
+		frozen, count := h, n
+		c.deferReply(func(w *resp.Writer) { parts.write(w, &frozen, count) })
+		return
+	}
+	parts.write(c.W, &h, n)
 }
 
-func planHKeys(c *Ctx) { replyParts(c, func(f state.Field) []byte { return f.Name }) }
-
-func planHVals(c *Ctx) { replyParts(c, func(f state.Field) []byte { return f.Value }) }
-
-// replyParts replies with an array that has one part of every field.
-func replyParts(c *Ctx, part func(state.Field) []byte) {
-	h, found, ok := readHash(c, c.Args[1])
-	switch {
-	case !ok:
-	case !found:
-		c.W.Array(0)
-	default:
-		c.W.Array(h.length())
-		h.each(func(f state.Field) { c.W.Bulk(part(f)) })
+// write writes the n live fields of a hash.
+func (p fieldParts) write(w *resp.Writer, h *hash, n int) {
+	if p.names && p.values {
+		w.Map(n)
+	} else {
+		w.Array(n)
 	}
+	if n == 0 {
+		return
+	}
+	h.each(func(f state.Field) {
+		if p.names {
+			w.Bulk(f.Name)
+		}
+		if p.values {
+			w.Bulk(f.Value)
+		}
+	})
 }
 
 // hscanOptions are the options of HSCAN.

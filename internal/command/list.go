@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -200,8 +201,18 @@ func planLRange(c *Ctx) {
 		return
 	}
 	from, n := l.Bounds(start, stop)
-	c.W.Array(n)
-	l.Range(from, n, false, func(e []byte) bool { c.W.Bulk(e); return true })
+	if c.defers(n) {
+		frozen := l
+		c.deferReply(func(w *resp.Writer) { writeElements(w, &frozen, from, n) })
+		return
+	}
+	writeElements(c.W, &l, from, n)
+}
+
+// writeElements writes an array of n elements of a list.
+func writeElements(w *resp.Writer, l *state.List, from, n int) {
+	w.Array(n)
+	l.Range(from, n, false, func(e []byte) bool { w.Bulk(e); return true })
 }
 
 func planLSet(c *Ctx) {

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -141,14 +142,20 @@ func planSMembers(c *Ctx) {
 	case !found:
 		c.W.Set(0)
 	default:
-		c.W.Set(s.Len())
-		writeMembers(c, &s)
+		n := s.Len()
+		if c.defers(n) {
+			frozen := s
+			c.deferReply(func(w *resp.Writer) { w.Set(n); writeMembers(w, &frozen) })
+			return
+		}
+		c.W.Set(n)
+		writeMembers(c.W, &s)
 	}
 }
 
 // writeMembers writes all members, without the header of the reply.
-func writeMembers(c *Ctx, s *state.Set) {
-	s.Each(func(m []byte) bool { c.W.Bulk(m); return true })
+func writeMembers(w *resp.Writer, s *state.Set) {
+	s.Each(func(m []byte) bool { w.Bulk(m); return true })
 }
 
 // planSScan plans SSCAN key cursor [MATCH pattern] [COUNT n].

@@ -52,7 +52,7 @@ func spopCount(c *Ctx) {
 		c.W.Set(0)
 	case count >= int64(s.Len()):
 		c.W.Set(s.Len())
-		writeMembers(c, &s)
+		writeMembers(c.W, &s)
 		c.Emit(effect.Del, key)
 	default:
 		c.W.Set(int(count))
@@ -111,7 +111,7 @@ func srandCount(c *Ctx) {
 		}
 	case count >= int64(s.Len()):
 		c.W.Array(s.Len())
-		writeMembers(c, &s)
+		writeMembers(c.W, &s)
 	default:
 		c.W.Array(int(count))
 		sampleSet(c.Rand, &s, int(count), c.W.Bulk)

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -124,30 +125,65 @@ func runSort(c *Ctx, readOnly bool) {
 	if o.asIs && kind == state.TypeSet && (o.store != nil || c.InScript) {
 		o.asIs, o.alpha, o.by = false, true, nil
 	}
-	items := sortElements(c, e, kind, &o)
-	if !o.asIs {
-		if !weigh(c, items, &o) {
-			c.W.Error(msgSortScores)
-			return
-		}
-		items = o.sorted(items)
-	}
-
-	if o.store != nil {
-		storeSorted(c, items, &o)
+	v := openSortValue(c.shard(c.Args[1]), e, kind)
+	if o.store == nil && o.by == nil && o.gets == nil && c.defers(v.len) {
+		frozen, options := v, o
+		c.deferReply(func(w *resp.Writer) { replySorted(nil, w, &frozen, &options) })
 		return
 	}
-	replySorted(c, items, &o)
+
+	if o.store == nil {
+		replySorted(c, c.W, &v, &o)
+	} else if items, ok := v.sorted(c, &o); ok {
+		storeSorted(c, items, &o)
+	} else {
+		c.W.Error(msgSortScores)
+	}
 }
 
-// sortElements returns the elements of a value. If they are not to be sorted, it returns only those
-// that LIMIT selects.
-func sortElements(c *Ctx, e state.Entry, kind state.Type, o *sortOptions) (items []sortItem) {
-	add := func(m []byte) bool { items = append(items, sortItem{element: m}); return true }
-	ks := c.Shards[c.ShardOf(c.Args[1])]
-	switch kind {
+// sortValue is the value that SORT reads. Only the field for its kind is set.
+type sortValue struct {
+	kind state.Type
+	len  int
+	list state.List
+	set  state.Set
+	zset state.ZSet
+}
+
+func openSortValue(ks *state.Keyspace, e state.Entry, kind state.Type) (v sortValue) {
+	switch v.kind = kind; kind {
 	case state.TypeList:
-		l := ks.List(e)
+		v.list = ks.List(e)
+		v.len = v.list.Len()
+	case state.TypeSet:
+		v.set = ks.Set(e)
+		v.len = v.set.Len()
+	case state.TypeZSet:
+		v.zset = ks.ZSet(e)
+		v.len = v.zset.Len()
+	}
+	return v
+}
+
+// sorted returns the elements that LIMIT selects, in order. ok is false if an element must be
+// sorted by a number and has none. c may be nil without BY.
+func (v *sortValue) sorted(c *Ctx, o *sortOptions) (items []sortItem, ok bool) {
+	if items = v.elements(o); o.asIs {
+		return items, true
+	}
+	if !weigh(c, items, o) {
+		return nil, false
+	}
+	return o.sorted(items), true
+}
+
+// elements returns the elements. If they are not to be sorted, it returns only those that LIMIT
+// selects.
+func (v *sortValue) elements(o *sortOptions) (items []sortItem) {
+	add := func(m []byte) bool { items = append(items, sortItem{element: m}); return true }
+	switch v.kind {
+	case state.TypeList:
+		l := &v.list
 		from, to := 0, l.Len()
 		if o.asIs {
 			from, to = o.window(l.Len())
@@ -162,7 +198,7 @@ func sortElements(c *Ctx, e state.Entry, kind state.Type, o *sortOptions) (items
 			l.Range(from, to-from, false, add)
 		}
 	case state.TypeZSet:
-		z := ks.ZSet(e)
+		z := &v.zset
 		from, to := 0, z.Len()
 		if o.asIs {
 			from, to = o.window(z.Len())
@@ -177,7 +213,7 @@ func sortElements(c *Ctx, e state.Entry, kind state.Type, o *sortOptions) (items
 			add(m)
 		}
 	case state.TypeSet:
-		s := ks.Set(e)
+		s := &v.set
 		items = make([]sortItem, 0, s.Len())
 		var keep keeper
 		s.Each(func(m []byte) bool { return add(keep.copy(m)) })
@@ -274,18 +310,24 @@ func (o *sortOptions) breakTie(x, y *sortItem) int {
 	return cmp.Or(boolInt(x.has)-boolInt(y.has), bytes.Compare(x.by, y.by))
 }
 
-func replySorted(c *Ctx, items []sortItem, o *sortOptions) {
-	c.W.Array(len(items) * max(1, len(o.gets)))
+// replySorted sorts a value and writes the reply. c may be nil without BY and GET.
+func replySorted(c *Ctx, w *resp.Writer, v *sortValue, o *sortOptions) {
+	items, ok := v.sorted(c, o)
+	if !ok {
+		w.Error(msgSortScores)
+		return
+	}
+	w.Array(len(items) * max(1, len(o.gets)))
 	var k keyBuffer
 	for i := range items {
 		if len(o.gets) == 0 {
-			c.W.Bulk(items[i].element)
+			w.Bulk(items[i].element)
 		}
 		for j := range o.gets {
-			if v, ok := o.gets[j].value(c, &k, items[i].element); ok {
-				c.W.Bulk(v)
+			if got, ok := o.gets[j].value(c, &k, items[i].element); ok {
+				w.Bulk(got)
 			} else {
-				c.W.Null()
+				w.Null()
 			}
 		}
 	}

@@ -285,9 +285,24 @@ func streamRange(c *Ctx, start, end []byte, rev bool) {
 		c.W.Array(0)
 	case count == 0:
 		c.W.NullArray()
+	case c.defers(likelyEntries(&s, from, to, count)):
+		frozen, from, to, most := s, from, to, max(count, 0)
+		c.deferReply(func(w *resp.Writer) { replyEntries(w, frozen, from, to, most, rev) })
 	default:
 		replyEntries(c.W, s, from, to, max(count, 0), rev)
 	}
+}
+
+// likelyEntries guesses how many entries a range has. count is -1 without COUNT. Then a range that
+// leaves out a part of the stream is taken to be short.
+func likelyEntries(s *state.Stream, from, to state.StreamID, count int64) int {
+	switch {
+	case count >= 0:
+		return int(min(count, int64(s.Len())))
+	case from.IsZero() && !to.Less(s.LastID()):
+		return s.Len()
+	}
+	return 0
 }
 
 // planXDel plans XDEL: one effect that names the entries that exist.

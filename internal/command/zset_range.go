@@ -1,6 +1,9 @@
 package command
 
-import "github.com/kevydb/kevy/state"
+import (
+	"github.com/kevydb/kevy/resp"
+	"github.com/kevydb/kevy/state"
+)
 
 // rangeKind says what the ends of a range are.
 type rangeKind uint8
@@ -159,23 +162,28 @@ func planRange(c *Ctx, r zrange, fixed bool) {
 		return
 	}
 	lo, hi := r.cut(r.bounds(&z))
-	writeRange(c, &z, &r, lo, hi)
+	if c.defers(hi - lo) {
+		frozen, form := z, r
+		c.deferReply(func(w *resp.Writer) { writeRange(w, &frozen, &form, lo, hi) })
+		return
+	}
+	writeRange(c.W, &z, &r, lo, hi)
 }
 
-func writeRange(c *Ctx, z *state.ZSet, r *zrange, lo, hi int) {
-	pairsHeader(c.W, hi-lo, r.scores)
+func writeRange(w *resp.Writer, z *state.ZSet, r *zrange, lo, hi int) {
+	pairsHeader(w, hi-lo, r.scores)
 	if r.reverse {
 		cur := z.At(hi)
 		for ; hi > lo; hi-- {
 			score, m, _ := cur.Prev()
-			writeScored(c.W, m, score, r.scores)
+			writeScored(w, m, score, r.scores)
 		}
 		return
 	}
 	cur := z.At(lo)
 	for ; lo < hi; lo++ {
 		score, m, _ := cur.Next()
-		writeScored(c.W, m, score, r.scores)
+		writeScored(w, m, score, r.scores)
 	}
 }
 

@@ -222,6 +222,14 @@ func (sh *shard) apply(ef *effect.Effect, cause log.FrameCause, fold bool) {
 	}
 }
 
+// PrepareFlush makes the logs durable, without a shard's lock. A new generation must do that with
+// all locks held, so a FLUSHALL right after PrepareFlush stops other clients for a shorter time.
+func (e *Engine) PrepareFlush() {
+	for _, sh := range e.shards {
+		_ = sh.log().Sync() // the FLUSHALL meets the same error
+	}
+}
+
 // commitFlush logs a FLUSHALL, and what the same command planned before it, as the last group of
 // every shard's generation. Then it begins a new generation. REQUIRES: all shard locks are held.
 func (e *Engine) commitFlush(planned []command.Planned, by origin, t *Ticket) error {

@@ -64,3 +64,48 @@ func TestWritersGoOn(t *testing.T) {
 		reader.want("EXEC", "*["+got+"]")
 	}
 }
+
+// TestLongReplies checks a deferred reply among other requests: its place in a pipeline, the
+// database, CLIENT REPLY, the order of invalidations and the counters.
+func TestLongReplies(t *testing.T) {
+	s := start(t, testOptions{databases: 4})
+	c, other := s.client(), s.client()
+	const n = 20_000
+	c.want("SELECT 3", "+OK")
+	other.want("SELECT 3", "+OK")
+	for range n / 100 {
+		c.do("RPUSH l" + strings.Repeat(" x", 100))
+	}
+	c.want("MULTI", "+OK")
+	c.want("LRANGE l 0 -1", "+QUEUED")
+	whole := strings.TrimSuffix(strings.TrimPrefix(c.do("EXEC"), "*["), "]")
+	c.want("CONFIG RESETSTAT", "+OK")
+
+	for _, line := range []string{"LLEN l", "LRANGE l 0 -1", "CLIENT REPLY SKIP", "LRANGE l 0 -1", "SORT l", "RPOP l"} {
+		c.send(line)
+	}
+	const noNumbers = "-ERR One or more scores can't be converted into double"
+	for _, want := range []string{fmt.Sprint(":", n), whole, noNumbers, "x"} {
+		if got := c.read(); got != want {
+			t.Fatalf("got %.60q, want %.60q", got, want)
+		}
+	}
+	if got := c.field("commandstats", "cmdstat_lrange"); !strings.HasPrefix(got, "calls=2,") {
+		t.Errorf("cmdstat_lrange: %s", got)
+	}
+	if got := c.field("commandstats", "cmdstat_sort"); !strings.HasSuffix(got, "failed_calls=1") {
+		t.Errorf("cmdstat_sort: %s", got)
+	}
+
+	// A client that caches the reply must hear of a change after the reply, not before.
+	c.do("HELLO 3")
+	c.want("CLIENT TRACKING ON", "+OK")
+	c.send("LRANGE l 0 -1")
+	eventually(t, "the command has begun", func() bool {
+		return strings.HasPrefix(other.field("commandstats", "cmdstat_lrange"), "calls=3,")
+	})
+	other.want("DEL l", ":1")
+	if first, second := c.read(), c.read(); len(first) < n || !strings.Contains(second, "invalidate") {
+		t.Errorf("got %.40q, then %.40q", first, second)
+	}
+}

@@ -5,11 +5,12 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/resp"
 )
 
 // handler receives the calls of the event loops. It implements resp.Handler, resp.Pipeliner,
-// resp.BatchPreviewer and resp.OutputObserver.
+// resp.BatchPreviewer, resp.ShortTurner and resp.OutputObserver.
 type handler struct{ srv *Server }
 
 // Opened implements resp.Handler. It makes the session of a new connection, and refuses the
@@ -174,7 +175,10 @@ func (s *session) runData(cmd *command.Command, args [][]byte) {
 		}
 	default:
 		began := l.clock(s)
-		s.srv.eng.Run(c, t)
+		if d := s.srv.eng.RunOrDefer(c, t); d != nil {
+			s.writeDeferred(d, args)
+			break
+		}
 		l.mark(s)
 		took := max(0, l.marked-began)
 		l.tally.record(cmd.ID, took)
@@ -200,6 +204,13 @@ func (s *session) runData(cmd *command.Command, args [][]byte) {
 	}
 }
 
+// writeDeferred writes a long reply on a goroutine while the connection is parked.
+func (s *session) writeDeferred(d *engine.Deferred, args [][]byte) {
+	s.loop.tally.count(s.cmd.ID)
+	s.args = args
+	s.startJob(jobRuns, func(j *job) { d.Write(&j.w, &j.ticket) })
+}
+
 // runSlow runs a data command on a goroutine while the connection is parked.
 func (s *session) runSlow(cmd *command.Command, args [][]byte) {
 	args, db := cloneArgs(args), s.db
@@ -210,7 +221,12 @@ func (s *session) runSlow(cmd *command.Command, args [][]byte) {
 		c.Cmd, c.Args, c.W, c.NoTouch = cmd, args, &j.w, s.noTouch
 		c.Select(db)
 		c.Rand, c.LFU = s.srv.random(), s.srv.lfu.Load()
-		s.srv.eng.Run(c, &j.ticket)
+		if cmd.Name == "flushall" || cmd.Name == "flushdb" {
+			s.srv.eng.PrepareFlush()
+		}
+		if d := s.srv.eng.RunOrDefer(c, &j.ticket); d != nil {
+			d.Write(&j.w, &j.ticket)
+		}
 	})
 }
 

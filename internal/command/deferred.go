@@ -1,0 +1,33 @@
+package command
+
+import "github.com/kevydb/kevy/resp"
+
+// longReply is the number of elements from which a reply is deferred. Writing that many takes
+// between a tenth of a millisecond and a few milliseconds. Deferring costs much less.
+const longReply = 10_000
+
+// Deferred is a long reply that a planner has left unwritten, so that other clients need not wait
+// for it. The engine freezes the keyspace that the reply is about. Then Write runs without a lock.
+type Deferred struct {
+	Shard int
+	// Write appends the whole reply. It uses neither the Ctx nor the request.
+	Write func(w *resp.Writer)
+}
+
+// TakeDeferred returns the reply that the planner has deferred, or nil.
+func (c *Ctx) TakeDeferred() (d *Deferred) {
+	d, c.deferred = c.deferred, nil
+	return d
+}
+
+// defers reports whether the planner should call deferReply for a reply of n elements.
+func (c *Ctx) defers(n int) bool { return n >= longReply && c.CanDefer }
+
+// deferReply defers the reply of a command that only reads the value of its first key.
+//
+// write may walk through the value, but must not look up elements by name: such a lookup is
+// recorded in the keyspace. The planner should capture copies of its variables, or these would be
+// allocated for short replies too.
+func (c *Ctx) deferReply(write func(w *resp.Writer)) {
+	c.deferred = &Deferred{c.ShardOf(c.Args[1]), write}
+}
