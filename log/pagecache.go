@@ -15,7 +15,7 @@ import (
 // the others (resync.go). Nothing is given back while somebody reads the log.
 const (
 	cacheStep = 4 << 20                // bytes that are given back at a time
-	fastStep  = 250 * time.Millisecond // a log grows fast if a step takes less than this
+	fastStep  = 250 * time.Millisecond // see fastEnough
 	// folioBytes is the largest unit of Linux's file cache on common processors. A unit stays if
 	// only a part of it is given back.
 	folioBytes = 2 << 20
@@ -50,7 +50,7 @@ func (l *Log) releaseCache() {
 	}
 	l.growing = next
 	read := l.wasRead.Swap(false)
-	if read || next.began.Sub(step.began) > fastStep || l.Policy() == No || l.Sync() != nil {
+	if read || !l.fastEnough(next.began.Sub(step.began)) || l.Policy() == No || l.Sync() != nil {
 		return
 	}
 
@@ -60,6 +60,12 @@ func (l *Log) releaseCache() {
 		file.ReleaseCache(step.released, next.pos-step.released)
 		l.growing.released = next.pos &^ (folioBytes - 1)
 	}
+}
+
+// fastEnough reports whether a log whose last step took so long grows fast. What counts is the growth
+// of all shards together, which usually grow alike. A step of more than a second is always slow.
+func (l *Log) fastEnough(took time.Duration) bool {
+	return took <= min(fastStep*time.Duration(len(l.dir.logs)), time.Second)
 }
 
 // noteRead records that a reader has asked for frames.

@@ -63,7 +63,10 @@ func (ks *Keyspace) PrefetchRecord(h uint64) { ks.PrefetchRecords([]uint64{h}) }
 
 // Place is where an element of a large collection belongs. The zero value is no place. A Place is
 // valid while the shard's lock is held without a break.
-type Place struct{ path hashedPath }
+type Place struct {
+	path   hashedPath
+	scores arena.Ref // of a sorted set: the root of its tree of scores
+}
 
 // PrefetchLeaf is PrefetchBranch and PrefetchBelow in one step.
 func (ks *Keyspace) PrefetchLeaf(h uint64, element []byte) Place {
@@ -92,6 +95,10 @@ func (ks *Keyspace) PrefetchBranch(h uint64, element []byte) (p Place) {
 	root := arena.Ref(v.words(o.headWords)[o.names])
 	if root == 0 {
 		return p
+	}
+
+	if v.kind == TypeZSet {
+		p.scores = arena.Ref(v.words(zsetHeadWords)[zsetScores])
 	}
 
 	// The upper levels have few nodes, which stay in the processor's cache.

@@ -183,3 +183,36 @@ func BenchmarkLookups(b *testing.B) {
 		})
 	}
 }
+
+// TestPrefetchScores: the places of an element's score and of a new score lead to the leaves that a
+// search finds.
+func TestPrefetchScores(t *testing.T) {
+	ks, key := New(42), []byte("k")
+	defer ks.Release()
+	const n = 20_000
+	for i := range n {
+		mustFold(t, ks, &effect.Effect{Op: effect.ZAdd, Args: [][]byte{key, fmt.Append(nil, i), fmt.Append(nil, "m", i)}})
+	}
+	e, _ := ks.Lookup(key)
+	z := ks.ZSet(e)
+	places := func(member, score string) [2]ScorePlace {
+		return ks.PrefetchScores(ks.PrefetchLeaf(Hash(42, key), []byte(member)), []byte(score))
+	}
+
+	right := 0
+	for i := range n {
+		for k, p := range places(fmt.Sprint("m", i), fmt.Sprint(n-i, ".5")) {
+			ks.PrefetchScoreLeaf(p)
+			c := z.seek(scoreKey([]float64{float64(i), float64(n-i) + 0.5}[k]), nil)
+			if p.node != 0 && p.child(ks.a) == c.node[c.depth-1] {
+				right++
+			}
+		}
+	}
+	if right < 2*n*95/100 { // a guess may miss the first element of a leaf, and one whose hash is not unique
+		t.Errorf("%d of %d places are right", right, 2*n)
+	}
+	if p := places("none", "nan"); p != [2]ScorePlace{} {
+		t.Errorf("places of a missing element and a wrong score: %v", p)
+	}
+}

@@ -18,9 +18,11 @@ type wanted struct {
 
 // wantedElement is an element of the collection whose key has this hash.
 type wantedElement struct {
-	hash  uint64
-	name  []byte
-	place state.Place
+	hash    uint64
+	request [][]byte
+	name    []byte
+	place   state.Place
+	scores  [2]state.ScorePlace
 }
 
 // Prefetch prefetches what requests will look up: the records of their keys, and elements of large
@@ -40,7 +42,7 @@ func (p *Prefetcher) Prefetch(e *Engine, requests [][][]byte) {
 			w.hashes = append(w.hashes, h)
 			mask.Add(shard)
 			if element != nil {
-				w.elements = append(w.elements, wantedElement{hash: h, name: element})
+				w.elements = append(w.elements, wantedElement{hash: h, request: args, name: element})
 				elements.Add(shard)
 			}
 		}
@@ -63,6 +65,35 @@ func prefetchElements(ks *state.Keyspace, w *wanted) {
 	for i := range elements {
 		ks.PrefetchElement(elements[i].place)
 	}
+
+	scored := false
+	for i := range elements {
+		if ranked, newScore := guessScores(elements[i].request); ranked {
+			elements[i].scores, scored = ks.PrefetchScores(elements[i].place, newScore), true
+		}
+	}
+	for i := 0; scored && i < len(elements); i++ {
+		for _, place := range elements[i].scores {
+			ks.PrefetchScoreLeaf(place)
+		}
+	}
+}
+
+// guessScores guesses whether a request looks for the place of an element among the scores of a
+// sorted set, and which score it gives the element. REQUIRES: guessKeys has found an element.
+func guessScores(args [][]byte) (ranked bool, newScore []byte) {
+	if args[0][0]|0x20 != 'z' {
+		return false, nil
+	}
+	switch args[0][1] | 0x20 {
+	case 'a':
+		return true, args[len(args)-2] // ZADD key score member
+	case 'i':
+		return true, nil // ZINCRBY
+	case 'r':
+		return len(args) == 3, nil // ZRANK key member, ZREM key member
+	}
+	return false, nil
 }
 
 // mostPrefetched is how many keys of one request are prefetched.
