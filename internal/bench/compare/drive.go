@@ -159,6 +159,10 @@ func (d *driver) calibrate(ctx context.Context, f *fleet, c cell, run time.Durat
 		run /= 4
 	}
 	run += run * time.Duration(c.clients) / setupShare
+
+	// A try that is much shorter than the run would mostly measure how long its clients take to
+	// connect.
+	enough := max(min(calibrateTime, run), run/4)
 	batch := uint64(c.clients * c.pipeline)
 	for n := 2 * batch; ; n *= growth {
 		begin := time.Now()
@@ -166,7 +170,7 @@ func (d *driver) calibrate(ctx context.Context, f *fleet, c cell, run time.Durat
 			return 0, err
 		}
 		took := time.Since(begin)
-		if took < min(calibrateTime, run) && n < maxCommands/growth {
+		if took < enough && n < maxCommands/growth {
 			continue
 		}
 		for _, t := range f.targets[1:] {
