@@ -62,8 +62,9 @@ func (l *Log) releaseCache() {
 	}
 }
 
-// fastEnough reports whether a log whose last step took so long grows fast. What counts is the growth
-// of all shards together, which usually grow alike. A step of more than a second is always slow.
+// fastEnough reports whether a log whose last step took so long grows fast. What counts is the
+// growth of all shards together, which usually grow alike. A step of more than a second is always
+// slow.
 func (l *Log) fastEnough(took time.Duration) bool {
 	return took <= min(fastStep*time.Duration(len(l.dir.logs)), time.Second)
 }

@@ -122,7 +122,10 @@ func (x *hashEdit) putLarge(f *Field) {
 	ks, size := x.ks, f.size()
 	h := hashedKey(ks.seed, f.Name)
 	c := treeCursor{t: &x.tree}
-	r := ks.seekNamed(&c, h, f.Name, blockString)
+	r := ks.lastPlace.met.find(&x.tree, h, f.Name, blockString)
+	if r == 0 || !ks.rewritable(r, size) { // only a change of the tree needs the cursor
+		r = ks.seekNamed(&c, h, f.Name, blockString)
+	}
 	if r == 0 {
 		r = ks.newField(f, size)
 		c.insert(r, 1, h)
@@ -134,7 +137,7 @@ func (x *hashEdit) putLarge(f *Field) {
 	if x.dues.root != 0 {
 		x.dropDue(fieldAt(ks.a, r).Deadline, r)
 	}
-	if n := ks.a.Capacity(r); size <= n && size > n/2 && !ks.a.Shared(r) {
+	if ks.rewritable(r, size) {
 		f.append(ks.a.Bytes(r, size)[:0])
 	} else {
 		old := r
@@ -143,6 +146,12 @@ func (x *hashEdit) putLarge(f *Field) {
 		ks.freeValue(old)
 	}
 	x.addDue(f.Deadline, r)
+}
+
+// rewritable reports whether a field of size bytes may take the place of the one in block r.
+func (ks *Keyspace) rewritable(r arena.Ref, size int) bool {
+	n := ks.a.Capacity(r)
+	return size <= n && size > n/2 && !ks.a.Shared(r)
 }
 
 // newField returns a new block with the field. size is the field's size.

@@ -24,7 +24,7 @@ type Keyspace struct {
 	bulk      bool
 	arrived   arrivals // records created since BeginBulk
 	scratch   []byte
-	lastPlace lastPlace // where the last planner found an element
+	lastPlace lastPlace // where elements were found last
 	clock     int64     // set by SetClock; not state
 	access    access    // not state
 	trash     []trash   // large values that lost their record and are still to be freed
@@ -52,7 +52,7 @@ func (ks *Keyspace) reset() {
 	ks.ord = newOrder(ks.a)
 	ks.dl = newDeadlines(ks.a)
 	ks.fields = newDeadlines(ks.a)
-	ks.bytes, ks.trash = 0, nil
+	ks.bytes, ks.trash, ks.lastPlace = 0, nil, lastPlace{}
 	ks.arrived = arrivals{sorted: true}
 }
 

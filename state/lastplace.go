@@ -49,6 +49,8 @@ type lastPlace struct {
 	depth int
 	node  [maxLevels]arena.Ref
 	pos   [maxLevels]int
+
+	met metElements
 }
 
 // note records the place of a cursor after seekHash(key).
@@ -75,6 +77,11 @@ func (s *lastPlace) take(c *treeCursor, key uint64) (ok bool) {
 // seekNamed finds name as treeCursor.named does, and records the place for the fold. A nil s
 // records nothing. Planners and views call it.
 func (s *lastPlace) seekNamed(t *tree, h uint64, name []byte, at nameAt) (r arena.Ref, found bool) {
+	if s != nil {
+		if r = s.met.find(t, h, name, at); r != 0 {
+			return r, true
+		}
+	}
 	c := treeCursor{t: t}
 	c.seekHash(h)
 	if s != nil {

@@ -25,7 +25,7 @@ type soughtModel struct {
 
 // TestSought looks for elements, then folds effects on the same element or on others, on the same
 // key or another, with views opened in between. A fold that begins at the recorded place must have
-// the same result as one that searches.
+// the same result as one that searches. The same holds for an element that was prefetched.
 func TestSought(t *testing.T) {
 	m := &soughtModel{
 		t: t, rnd: rand.New(rand.NewPCG(7, 8)), ks: New(42), keys: []string{"h1", "h2", "s1", "z1", "z2"},
@@ -45,6 +45,11 @@ func TestSought(t *testing.T) {
 		if m.rnd.IntN(8) == 0 {
 			looked = m.keys[m.rnd.IntN(len(m.keys))]
 		}
+		prefetch := step/1000%3 == 0
+		if prefetch {
+			names[0] = fmt.Sprint("member:", m.rnd.IntN(4)) // the next steps meet this element again
+			m.ks.PrefetchElement(m.ks.PrefetchLeaf(Hash(42, []byte(key)), []byte(names[0])))
+		}
 		for _, name := range names[:m.rnd.IntN(len(names)+1)] {
 			m.compare(looked, name)
 		}
@@ -58,7 +63,9 @@ func TestSought(t *testing.T) {
 			m.fold(effect.Del, key)
 			clear(m.value[key])
 		}
-		m.change(key, names)
+		if m.change(key, names); prefetch {
+			m.compare(key, names[0])
+		}
 		if step%5000 == 0 {
 			mustCheck(t, m.ks)
 		}

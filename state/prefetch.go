@@ -65,6 +65,7 @@ func (ks *Keyspace) PrefetchRecord(h uint64) { ks.PrefetchRecords([]uint64{h}) }
 // valid while the shard's lock is held without a break.
 type Place struct {
 	path   hashedPath
+	root   arena.Ref
 	scores arena.Ref // of a sorted set: the root of its tree of scores
 }
 
@@ -102,7 +103,7 @@ func (ks *Keyspace) PrefetchBranch(h uint64, element []byte) (p Place) {
 	}
 
 	// The upper levels have few nodes, which stay in the processor's cache.
-	p.path = newHashedPath(root, hashedKey(ks.seed, element))
+	p.root, p.path = root, newHashedPath(root, hashedKey(ks.seed, element))
 	for above := level(ks.a.Words(root, nodeWords)); above > 1; above-- {
 		p.path.down(ks.a.Words(p.path.node, nodeWords))
 	}
@@ -136,6 +137,7 @@ func (ks *Keyspace) PrefetchElement(p Place) {
 		ks.a.Prefetch(p.path.node, 8*at, 8*(end+1))
 		return
 	}
+	ks.lastPlace.met.add(ks.a, p.root, w[at])
 	ks.a.Prefetch(refOf(w[at]), 0, prefetchedItem)
 	if at+1 < end && w[at+1]&hashedKeyBits == p.path.key {
 		ks.a.Prefetch(refOf(w[at+1]), 0, prefetchedItem)

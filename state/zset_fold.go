@@ -179,7 +179,10 @@ func (z *zsetWriter) newElement(score float64, m []byte) arena.Ref {
 func (z *zsetWriter) set(m []byte, score float64) {
 	h := hashedKey(z.ks.seed, m)
 	c := treeCursor{t: &z.names}
-	r := z.ks.seekNamed(&c, h, m, memberAt)
+	r := z.ks.lastPlace.met.find(&z.names, h, m, memberAt)
+	if r == 0 || z.ks.a.Shared(r) { // only a change of the tree of names needs the cursor
+		r = z.ks.seekNamed(&c, h, m, memberAt)
+	}
 	if r == 0 {
 		r = z.newElement(score, m)
 		c.insert(r, 1, h)

@@ -22,6 +22,7 @@ type Arena struct {
 	spare  spare
 	hold   hold // every change looks at spare, hold and pins, so they lie together
 	pins   pins
+	frees  uint64 // calls of Free
 
 	info    []chunkInfo      // by chunk number
 	room    [nClasses]rooms  // the spans of each class that have room
@@ -201,6 +202,7 @@ func spanRef(id, unit uint32) Ref { return Ref(id)<<(pageShift-unitShift) + Ref(
 
 // Free frees the block. The free is deferred while a hold or a pin covers the block.
 func (a *Arena) Free(r Ref) {
+	a.frees++
 	if a.pins.ready {
 		a.drain(drainStep)
 	}
@@ -213,6 +215,9 @@ func (a *Arena) Free(r Ref) {
 		a.release(r)
 	}
 }
+
+// Frees returns how often Free was called. While the number stays the same, no ref becomes invalid.
+func (a *Arena) Frees() uint64 { return a.frees }
 
 // release frees a block at once.
 func (a *Arena) release(r Ref) {
