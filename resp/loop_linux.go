@@ -352,11 +352,19 @@ func (l *loop) flush(c *Conn) {
 	l.drainOutput(c)
 }
 
-// push queues W.Buf[n:] for later.
+// push queues W.Buf[n:] for later. REQUIRES: n is 0, or nothing is queued.
 func (l *loop) push(c *Conn, n int) {
-	if len(c.W.Buf) > n && c.out.push(c.W.Buf[n:], &l.sc.pool) {
-		c.W.Buf = nil
-	} else if c.W.Buf != nil {
+	if len(c.W.Buf) > n {
+		// The queue gets the whole buffer, which so returns to the pool with its full size.
+		taken := c.out.push(c.W.Buf, &l.sc.pool)
+		if n > 0 {
+			c.out.pop(n)
+		}
+		if taken {
+			c.W.Buf = nil
+		}
+	}
+	if c.W.Buf != nil {
 		l.recycle(c)
 	}
 }

@@ -77,6 +77,21 @@ func TakeBuffer(n int) []byte {
 	return b
 }
 
+// mostAhead is by how many bytes a buffer grows at most beyond what it needs.
+const mostAhead = 16 << 20
+
+// grown returns a copy of a long reply with room for n more bytes. append would grow the reply by a
+// quarter at a time, and to sizes that no later reply takes from the pool. grown uses few sizes.
+func grown(b []byte, n int) []byte {
+	need := len(b) + n
+	for _, size := range [...]int{hugeBuffer, 512 << 10, 2 << 20, 4 << 20, poolBuffer} {
+		if need <= size {
+			return append(takeHuge(size), b...)
+		}
+	}
+	return append(make([]byte, 0, need+min(len(b), mostAhead)), b...)
+}
+
 // takeHuge returns an empty buffer for n bytes, from hugeBuffer on.
 func takeHuge(n int) []byte {
 	size := sizeClass(n)

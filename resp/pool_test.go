@@ -1,6 +1,8 @@
 package resp
 
 import (
+	"bytes"
+	"fmt"
 	"runtime"
 	"testing"
 )
@@ -74,5 +76,25 @@ func TestHugeBuffers(t *testing.T) {
 		if hugeClass(n) != i || i >= hugeClasses {
 			t.Errorf("size %d has class %d, want %d", n, hugeClass(n), i)
 		}
+	}
+}
+
+// TestLongReplyGrows: a long reply keeps its content while it grows, is copied only a few times, and
+// ends in a buffer of a size that the next long reply takes.
+func TestLongReplyGrows(t *testing.T) {
+	var w Writer
+	var want []byte
+	copies := 0
+	for i := 0; len(want) < 3<<20; i++ {
+		before, text := cap(w.Buf), fmt.Sprint("element:", i)
+		w.Array(1)
+		w.Bulk([]byte(text))
+		want = fmt.Appendf(want, "*1\r\n$%d\r\n%s\r\n", len(text), text)
+		if cap(w.Buf) != before && before >= hugeBuffer-slack {
+			copies++
+		}
+	}
+	if !bytes.Equal(w.Buf, want) || copies > 3 || cap(w.Buf) < 4<<20-slack || cap(w.Buf) >= 5<<20 {
+		t.Errorf("%d of %d bytes in a buffer of %d, after %d copies", len(w.Buf), len(want), cap(w.Buf), copies)
 	}
 }

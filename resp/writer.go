@@ -3,7 +3,6 @@ package resp
 import (
 	"encoding/binary"
 	"math/bits"
-	"slices"
 	"strconv"
 
 	"github.com/tidwall/redcon"
@@ -54,10 +53,9 @@ func (w *Writer) Uint(n uint64) {
 
 // Bulk appends a bulk string.
 func (w *Writer) Bulk(b []byte) {
-	// append grows a large slice by a quarter, so a long array of strings would be copied often.
 	buf := w.Buf
-	if need := len(b) + bulkFrame; cap(buf)-len(buf) < need && len(buf) >= turnReplies {
-		buf = slices.Grow(buf, need+min(len(buf), mostAhead))
+	if need := len(b) + bulkSlack; cap(buf)-len(buf) < need && len(buf)+need > turnReplies {
+		buf = grown(buf, need)
 	}
 	buf = appendInt(buf, '$', int64(len(b)))
 	buf = append(buf, b...)
@@ -65,10 +63,8 @@ func (w *Writer) Bulk(b []byte) {
 	w.Buf = buf
 }
 
-const (
-	bulkFrame = len("$536870912\r\n\r\n")
-	mostAhead = 16 << 20 // bytes by which a buffer grows beyond what it needs
-)
+// bulkSlack is room for the frame of a bulk string, and for the header or number that may follow.
+const bulkSlack = 64
 
 // BulkString appends a bulk string.
 func (w *Writer) BulkString(s string) {

@@ -9,7 +9,8 @@ const longReply = 10_000
 // Deferred is a long reply that a planner has left unwritten, so that other clients need not wait
 // for it. The engine freezes the keyspace that the reply is about. Then Write runs without a lock.
 type Deferred struct {
-	Shard int
+	Shard    int
+	Elements int // about as many as the reply has
 	// Write appends the whole reply. It uses neither the Ctx nor the request.
 	Write func(w *resp.Writer)
 }
@@ -23,11 +24,11 @@ func (c *Ctx) TakeDeferred() (d *Deferred) {
 // defers reports whether the planner should call deferReply for a reply of n elements.
 func (c *Ctx) defers(n int) bool { return n >= longReply && c.CanDefer }
 
-// deferReply defers the reply of a command that only reads the value of its first key.
+// deferReply defers a reply of n elements. The command must only read the value of its first key.
 //
 // write may walk through the value, but must not look up elements by name: such a lookup is
 // recorded in the keyspace. The planner should capture copies of its variables, or these would be
 // allocated for short replies too.
-func (c *Ctx) deferReply(write func(w *resp.Writer)) {
-	c.deferred = &Deferred{c.ShardOf(c.Args[1]), write}
+func (c *Ctx) deferReply(n int, write func(w *resp.Writer)) {
+	c.deferred = &Deferred{c.ShardOf(c.Args[1]), n, write}
 }

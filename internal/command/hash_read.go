@@ -95,7 +95,7 @@ func replyFields(c *Ctx, parts fieldParts) {
 	}
 	if c.defers(n) {
 		frozen, count := h, n
-		c.deferReply(func(w *resp.Writer) { parts.write(w, &frozen, count) })
+		c.deferReply(n, func(w *resp.Writer) { parts.write(w, &frozen, count) })
 		return
 	}
 	parts.write(c.W, &h, n)

@@ -203,7 +203,7 @@ func planLRange(c *Ctx) {
 	from, n := l.Bounds(start, stop)
 	if c.defers(n) {
 		frozen := l
-		c.deferReply(func(w *resp.Writer) { writeElements(w, &frozen, from, n) })
+		c.deferReply(n, func(w *resp.Writer) { writeElements(w, &frozen, from, n) })
 		return
 	}
 	writeElements(c.W, &l, from, n)

@@ -145,7 +145,7 @@ func planSMembers(c *Ctx) {
 		n := s.Len()
 		if c.defers(n) {
 			frozen := s
-			c.deferReply(func(w *resp.Writer) { w.Set(n); writeMembers(w, &frozen) })
+			c.deferReply(n, func(w *resp.Writer) { w.Set(n); writeMembers(w, &frozen) })
 			return
 		}
 		c.W.Set(n)

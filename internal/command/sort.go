@@ -128,7 +128,7 @@ func runSort(c *Ctx, readOnly bool) {
 	v := openSortValue(c.shard(c.Args[1]), e, kind)
 	if o.store == nil && o.by == nil && o.gets == nil && c.defers(v.len) {
 		frozen, options := v, o
-		c.deferReply(func(w *resp.Writer) { replySorted(nil, w, &frozen, &options) })
+		c.deferReply(v.len, func(w *resp.Writer) { replySorted(nil, w, &frozen, &options) })
 		return
 	}
 

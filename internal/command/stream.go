@@ -285,10 +285,12 @@ func streamRange(c *Ctx, start, end []byte, rev bool) {
 		c.W.Array(0)
 	case count == 0:
 		c.W.NullArray()
-	case c.defers(likelyEntries(&s, from, to, count)):
-		frozen, from, to, most := s, from, to, max(count, 0)
-		c.deferReply(func(w *resp.Writer) { replyEntries(w, frozen, from, to, most, rev) })
 	default:
+		if n := likelyEntries(&s, from, to, count); c.defers(n) {
+			frozen, from, to, most := s, from, to, max(count, 0)
+			c.deferReply(n, func(w *resp.Writer) { replyEntries(w, frozen, from, to, most, rev) })
+			return
+		}
 		replyEntries(c.W, s, from, to, max(count, 0), rev)
 	}
 }

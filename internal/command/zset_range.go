@@ -164,7 +164,7 @@ func planRange(c *Ctx, r zrange, fixed bool) {
 	lo, hi := r.cut(r.bounds(&z))
 	if c.defers(hi - lo) {
 		frozen, form := z, r
-		c.deferReply(func(w *resp.Writer) { writeRange(w, &frozen, &form, lo, hi) })
+		c.deferReply(hi-lo, func(w *resp.Writer) { writeRange(w, &frozen, &form, lo, hi) })
 		return
 	}
 	writeRange(c.W, &z, &r, lo, hi)

@@ -9,7 +9,7 @@ import (
 // Deferred is a long reply that is yet to be written, with a view that keeps its value as the
 // command found it.
 type Deferred struct {
-	write func(w *resp.Writer)
+	reply *command.Deferred
 	sh    *shard
 	view  *state.View
 	safe  Ticket // what the reply shows
@@ -27,15 +27,19 @@ func (e *Engine) RunOrDefer(c *command.Ctx, t *Ticket) *Deferred {
 	if reply == nil {
 		return nil
 	}
-	d := &Deferred{write: reply.Write, sh: e.shards[reply.Shard], view: c.Shards[reply.Shard].View()}
+	d := &Deferred{reply: reply, sh: e.shards[reply.Shard], view: c.Shards[reply.Shard].View()}
 	e.noteRead(mask, &d.safe)
 	return d
 }
 
 // Write appends the reply to w, while other commands continue. It adds to t what must be safe
-// before the reply may leave.
+// before the reply may leave. A w without a buffer gets one from resp.TakeBuffer.
 func (d *Deferred) Write(w *resp.Writer, t *Ticket) {
 	defer d.sh.close(d.view)
 	t.Merge(&d.safe)
-	d.write(w)
+	if w.Buf == nil {
+		const usual, most = 32, 4 << 20 // bytes of an element, and of the first buffer
+		w.Buf = resp.TakeBuffer(min(d.reply.Elements, most/usual) * usual)
+	}
+	d.reply.Write(w)
 }

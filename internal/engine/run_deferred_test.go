@@ -21,21 +21,25 @@ var longValues = []struct {
 	changes, reads []string
 }{
 	{
-		"HSET k f# v#", []string{"HSET k f# other", "HDEL k f#", "HPEXPIRE k 99999 FIELDS 1 f#"},
+		"HSET k f# v#",
+		[]string{"HSET k f# other", "HDEL k f#", "HPEXPIRE k 99999 FIELDS 1 f#"},
 		[]string{"HGETALL k", "HKEYS k", "HVALS k"},
 	},
 	{
-		"RPUSH k #", []string{"LPUSH k #", "LPOP k", "RPOP k", "LSET k -9 x#", "LREM k 1 #"},
+		"RPUSH k #",
+		[]string{"LPUSH k #", "LPOP k", "RPOP k", "LSET k -9 x#", "LREM k 1 #"},
 		[]string{"LRANGE k 0 -1", "LRANGE k 7 -9", "SORT k DESC LIMIT 5 99", "SORT_RO k ALPHA"},
 	},
 	{"SADD k #", []string{"SREM k #", "SADD k m#"}, []string{"SMEMBERS k", "SORT k"}},
 	{"SADD k m#", []string{"SREM k m#", "SADD k #"}, []string{"SMEMBERS k", "SORT k ALPHA", "SORT k"}},
 	{
-		"ZADD k # m#", []string{"ZINCRBY k 0.5 m#", "ZREM k m#", "ZPOPMAX k"},
+		"ZADD k # m#",
+		[]string{"ZINCRBY k 0.5 m#", "ZREM k m#", "ZPOPMAX k"},
 		[]string{"ZRANGE k 0 -1 WITHSCORES", "ZREVRANGEBYSCORE k +inf (5", "SORT k ALPHA DESC"},
 	},
 	{
-		"XADD k 1-* f #", []string{"XDEL k 1-#", "XTRIM k MAXLEN 11000"},
+		"XADD k 1-* f #",
+		[]string{"XDEL k 1-#", "XTRIM k MAXLEN 11000"},
 		[]string{"XRANGE k - +", "XREVRANGE k + -", "XREVRANGE k + 1-5 COUNT 11000"},
 	},
 }

@@ -33,8 +33,15 @@ func (p *Prefetcher) Prefetch(e *Engine, requests [][][]byte) {
 	for i := range shards {
 		shards[i].hashes, shards[i].elements = shards[i].hashes[:0], shards[i].elements[:0]
 	}
+	var last []byte
 	for _, args := range requests {
 		keys, step, element := guessKeys(args)
+		if len(keys) == 1 && element == nil {
+			if string(keys[0]) == string(last) { // as in a pipeline that fills a queue
+				continue
+			}
+			last = keys[0]
+		}
 		for i := 0; i < min(len(keys), step*mostPrefetched); i += step {
 			h := state.Hash(seed, keys[i])
 			shard := command.ShardOfHash(h, len(shards))
