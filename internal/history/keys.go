@@ -25,6 +25,14 @@ var errSwapped = errors.New("history: a SWAPDB has moved the keys")
 // change does it look into a snapshot set. So the cost follows what has happened to the keys, not
 // the size of the store.
 func (h *History) BuildKeys(p Point, db int, keys [][]byte, m *Meter) (*Built, error) {
+	b, err := h.buildKeys(p, db, keys, m)
+	if err == nil && len(keys) > 0 {
+		b.home = h.ShardOf(keys[0])
+	}
+	return b, err
+}
+
+func (h *History) buildKeys(p Point, db int, keys [][]byte, m *Meter) (*Built, error) {
 	if p.kind == empty {
 		return h.emptyState(), nil
 	}
@@ -117,7 +125,7 @@ func (h *History) TimeOf(p Point, b *Built, nowMS int64) (ms int64) {
 		return nowMS
 	}
 	for i, s := range b.Plan.Shards {
-		if p.kind == atCursors && !slices.Contains(p.cursors, s.To) {
+		if len(p.cursors) == 1 && i != b.home {
 			continue // inOneShard has added this cursor
 		}
 		if t, ok := h.timeBefore(i, s.To); ok {

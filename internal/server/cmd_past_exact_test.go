@@ -94,6 +94,20 @@ func TestPastDeadlines(t *testing.T) {
 	}
 }
 
+// TestPastWithEqualCursors: two shards can have the same generation by chance. The time of a cursor
+// is still that of the key's shard.
+func TestPastWithEqualCursors(t *testing.T) {
+	c := start(t, testOptions{random: func() uint64 { return 7 }}).client()
+	c.want("SET k v PX 5", "+OK")
+	eventually(t, "the key is gone", func() bool { return c.do("GET k") == "nil" })
+	moment()
+
+	// The other shard gets one frame, so its tail is the cursor of the key's DEL.
+	c.all("MSET a 1 b 2 c 3 d 4 e 5 f 6 g 7 i 8 j 9 l 10 m 11 n 12 o 13 p 14 q 15 r 16")
+	_, cursors := c.pages("k", 10)
+	c.want("PAST.AT "+cursors[0]+" GET k", "v")
+}
+
 // TestPastSort: SORT_RO runs in the past, unless a pattern names other keys.
 func TestPastSort(t *testing.T) {
 	c := start(t, testOptions{}).client()

@@ -32,6 +32,7 @@ type testOptions struct {
 	set      map[string]string // keys of the configuration
 	file     string
 	portable bool
+	random   func() uint64 // for the log
 
 	databases int                    // 0 means 1
 	handlers  map[string]handlerFunc // instead of the real ones
@@ -62,7 +63,7 @@ func start(t testing.TB, o testOptions) *testServer {
 	}
 	eng, _, err := engine.Open(engine.Options{
 		Databases: o.databases,
-		Log:       log.Options{FS: o.fs, Dir: "data", Shards: 2, Policy: policy, SegmentBytes: 1 << 20},
+		Log:       log.Options{FS: o.fs, Dir: "data", Shards: 2, Policy: policy, SegmentBytes: 1 << 20, Rand: o.random},
 	})
 	if err != nil {
 		t.Fatal(err)
