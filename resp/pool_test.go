@@ -79,8 +79,8 @@ func TestHugeBuffers(t *testing.T) {
 	}
 }
 
-// TestLongReplyGrows: a long reply keeps its content while it grows, is copied only a few times, and
-// ends in a buffer of a size that the next long reply takes.
+// TestLongReplyGrows: a long reply keeps its content while it grows, is copied only a few times,
+// and ends in a buffer of a size that the next long reply takes.
 func TestLongReplyGrows(t *testing.T) {
 	var w Writer
 	var want []byte

@@ -18,7 +18,8 @@
 //   - A key is one record in the arena, outside the Go heap (record.go). A value of more than 4 KiB
 //     has a block of its own.
 //   - The index finds a record by the hash of its key, with two cache misses (index.go). No growth
-//     rehashes everything.
+//     rehashes everything. A keyspace remembers the records and elements that it found last, so the
+//     prefetch, the planner and the fold of a command search once (prefetch_met.go).
 //   - SCAN visits records in the order of their hashes (scan.go). Its position depends on no table
 //     size, so it stays valid when the keyspace grows or shrinks, and after a restart, because the
 //     directory keeps the hash seed.
