@@ -14,6 +14,7 @@
 //     there. Lookup and Peek hide it. An effect such as APPEND works on the record, so DropExpired
 //     must remove an expired record first.
 //   - A command that reads a value and writes it back keeps the key's deadline, in the same effect.
+//   - A long reply about one key may be left for later, with Ctx.deferReply.
 //   - Replies, error texts and the order in which errors are found are those of Redis 7.2. Where
 //     they differ, "differences" in docs/GROUP.json says so.
 //
