@@ -5,15 +5,15 @@ import "github.com/kevydb/kevy/internal/arena"
 // ZADD, ZREM and ZRANK continue from an element to its place in the tree of scores, and ZADD also
 // to the place of the new score. Each place waits for the two lowest levels of that tree.
 
-// ScorePlace is where a score belongs in a large sorted set. The zero value is no place. It is
-// valid as long as a Place.
+// ScorePlace is a position in the tree of scores of a large sorted set. The zero value means that
+// there is nothing to prefetch. A ScorePlace becomes invalid when the shard's lock is released.
 type ScorePlace struct {
 	node arena.Ref // above a leaf
 	key  uint64
 }
 
-// leastPrefetchedLevel is the lowest level of a root below which scores are prefetched. A smaller
-// tree stays in the processor's cache.
+// leastPrefetchedLevel is the level that a tree's root must have for its scores to be prefetched. A
+// smaller tree stays in the processor's cache.
 const leastPrefetchedLevel = 2
 
 // PrefetchScores takes a place that PrefetchElement has prefetched. It prefetches the nodes above

@@ -22,7 +22,6 @@ type Built struct {
 	Shards []*engine.Keyspaces
 	Found  []string // notes on what was noticed on the way
 	seed   uint64
-	home   int // after BuildKeys: the shard of the first key
 }
 
 // Release frees the keyspaces.

@@ -25,14 +25,6 @@ var errSwapped = errors.New("history: a SWAPDB has moved the keys")
 // change does it look into a snapshot set. So the cost follows what has happened to the keys, not
 // the size of the store.
 func (h *History) BuildKeys(p Point, db int, keys [][]byte, m *Meter) (*Built, error) {
-	b, err := h.buildKeys(p, db, keys, m)
-	if err == nil && len(keys) > 0 {
-		b.home = h.ShardOf(keys[0])
-	}
-	return b, err
-}
-
-func (h *History) buildKeys(p Point, db int, keys [][]byte, m *Meter) (*Built, error) {
 	if p.kind == empty {
 		return h.emptyState(), nil
 	}
@@ -115,9 +107,10 @@ func (h *History) inOneShard(p Point, keys [][]byte) (Point, error) {
 	return At(all...), nil
 }
 
-// TimeOf returns the time of a state that was built: that of the point, or of the newest change.
-// The latest state has the time nowMS. Keys whose deadline is earlier did not exist then.
-func (h *History) TimeOf(p Point, b *Built, nowMS int64) (ms int64) {
+// TimeOf returns the time of a state that BuildKeys has built for keys. This is the time of the
+// point, or of the newest change. The latest state has the time nowMS. Keys whose deadline is
+// earlier did not exist then. REQUIRES: there is at least one key.
+func (h *History) TimeOf(p Point, b *Built, keys [][]byte, nowMS int64) (ms int64) {
 	if p.kind == atTime {
 		return p.timeMS
 	}
@@ -125,7 +118,7 @@ func (h *History) TimeOf(p Point, b *Built, nowMS int64) (ms int64) {
 		return nowMS
 	}
 	for i, s := range b.Plan.Shards {
-		if len(p.cursors) == 1 && i != b.home {
+		if len(p.cursors) == 1 && i != h.ShardOf(keys[0]) {
 			continue // inOneShard has added this cursor
 		}
 		if t, ok := h.timeBefore(i, s.To); ok {

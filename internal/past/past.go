@@ -91,7 +91,7 @@ func (p *Past) At(
 			return err
 		}
 		defer b.Release()
-		now := h.TimeOf(point, b, p.Engine.Now())
+		now := h.TimeOf(point, b, keys, p.Engine.Now())
 		c := command.Ctx{Args: args, Cmd: cmd, W: w, Now: now, Seed: h.Seed(), NoTouch: true}
 		for _, shard := range b.Shards {
 			c.Shards = append(c.Shards, shard.In(db))

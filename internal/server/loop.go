@@ -1,7 +1,6 @@
 package server
 
 import (
-	"math/bits"
 	"math/rand/v2"
 	"time"
 
@@ -34,7 +33,7 @@ type loop struct {
 	markedBy *session
 
 	prefetcher engine.Prefetcher
-	rng        uint64
+	rng        rand.PCG
 }
 
 func newLoop(srv *Server) *loop {
@@ -43,7 +42,7 @@ func newLoop(srv *Server) *loop {
 		ctx:   srv.newCtx(),
 		tally: tally{rows: make([]rowTally, len(command.All()))},
 		watch: stopwatch{start: srv.stats.start},
-		rng:   rand.Uint64(),
+		rng:   *rand.NewPCG(rand.Uint64(), rand.Uint64()),
 	}
 }
 
@@ -83,12 +82,7 @@ func (l *loop) now(began time.Time) int64 {
 	return l.ctx.Turn + (began.Sub(l.srv.stats.start) - l.turnAt).Milliseconds()
 }
 
-// random returns the next number of the generator wyrand.
-func (l *loop) random() uint64 {
-	l.rng += 0xa0761d6478bd642f
-	hi, lo := bits.Mul64(l.rng, l.rng^0xe7037ed1a0b428db)
-	return hi ^ lo
-}
+func (l *loop) random() uint64 { return l.rng.Uint64() }
 
 // prefetch loads what the coming requests will look up into the processor's caches. It takes shard
 // locks, so it does nothing while a script runs. REQUIRES: the loop is inside its gate.
