@@ -149,12 +149,9 @@ func (ks *Keyspace) guessPrefix() int {
 func (x *index) each(f func(r arena.Ref)) {
 	for i := 0; i < len(x.dir); {
 		e := x.dir[i]
-		w := x.words(e)
-		for _, s := range w[:len(w)-1] {
-			if s != 0 {
-				f(arena.Ref(s & arena.RefMask))
-			}
+		for s := range e.table(x.a).all {
+			f(refOf(s))
 		}
-		i += 1 << (uint(x.depth) - entryDepth(e))
+		i += 1 << (uint(x.depth) - e.depth())
 	}
 }

@@ -39,12 +39,12 @@ func (c *checker) index() error {
 	n := 0
 	for i := 0; i < len(x.dir); {
 		e := x.dir[i]
-		d := entryDepth(e)
+		d := e.depth()
 		if d > uint(x.depth) {
 			return fmt.Errorf("index: entry %d is of depth %d", i, d)
 		}
 		byDepth[d]++
-		c.live = append(c.live, arena.Ref(e&arena.RefMask))
+		c.live = append(c.live, e.ref())
 
 		// All directory entries of one table are neighbours and equal.
 		run := 1 << (uint(x.depth) - d)
@@ -54,7 +54,7 @@ func (c *checker) index() error {
 			}
 		}
 
-		m, err := c.table(e, uint64(i)<<(x.shift&63))
+		m, err := c.table(e.table(x.a), uint64(i)<<(x.shift&63))
 		if err != nil {
 			return fmt.Errorf("index: table at %d: %w", i, err)
 		}
@@ -70,27 +70,28 @@ func (c *checker) index() error {
 
 // table checks one table whose hashes begin with prefix, and its records. It returns the number of
 // records.
-func (c *checker) table(e, prefix uint64) (n int, err error) {
+func (c *checker) table(t table, prefix uint64) (n int, err error) {
 	x := &c.ks.idx
-	w, d := x.words(e), entryDepth(e)
+	d := t.depth()
 	gap, last := -1, uint64(0)
-	for i, s := range w[:len(w)-1] {
+	for i := range t.slots() - 1 {
+		s := t.at(i)
 		if s == 0 {
 			gap = i
 			continue
 		}
 
 		// The order of the slots must allow a search that starts at a tag's home and ends at a gap.
-		t, r := s>>tagPos, arena.Ref(s&arena.RefMask)
-		if at := home(t, len(w)); at > i || at <= gap || t < last || i >= len(w)-spareHigh {
-			return n, fmt.Errorf("slot %d: tag %#x, home %d, gap at %d, tag before %#x", i, t, at, gap, last)
+		tag, r := s>>tagPos, refOf(s)
+		if at := t.home(tag); at > i || at <= gap || tag < last || i >= t.slots()-spareHigh {
+			return n, fmt.Errorf("slot %d: tag %#x, home %d, gap at %d, tag before %#x", i, tag, at, gap, last)
 		}
-		last = t
+		last = tag
 		n++
 
 		h := x.hash(keyOf(c.ks.a, r))
-		if d > 0 && (h^prefix)>>(64-d) != 0 || tagOf(h, d) != t {
-			return n, fmt.Errorf("slot %d: tag %#x for hash %#x", i, t, h)
+		if d > 0 && (h^prefix)>>(64-d) != 0 || tagOf(h, d) != tag {
+			return n, fmt.Errorf("slot %d: tag %#x for hash %#x", i, tag, h)
 		}
 		if x.find(h, keyOf(c.ks.a, r)) != r {
 			return n, fmt.Errorf("slot %d: another record has the key", i)
@@ -98,8 +99,8 @@ func (c *checker) table(e, prefix uint64) (n int, err error) {
 		c.record(r)
 	}
 
-	if uint64(n) != w[len(w)-1] {
-		return n, fmt.Errorf("%d slots, counted %d", n, w[len(w)-1])
+	if n != t.len() {
+		return n, fmt.Errorf("%d slots, counted %d", n, t.len())
 	}
 	return n, nil
 }

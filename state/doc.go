@@ -20,6 +20,8 @@
 //   - The index finds a record by the hash of its key, with two cache misses (index.go). No growth
 //     rehashes everything. A keyspace remembers the records and elements that it found last, so the
 //     prefetch, the planner and the fold of a command search once (prefetch_met.go).
+//   - The index and the order store a ref in as few bytes as the arena's size allows: three, four
+//     or five. A table or a leaf becomes wider when it changes after the arena has grown.
 //   - SCAN visits records in the order of their hashes (scan.go). Its position depends on no table
 //     size, so it stays valid when the keyspace grows or shrinks, and after a restart, because the
 //     directory keeps the hash seed.

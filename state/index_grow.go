@@ -1,28 +1,29 @@
 package state
 
-import (
-	"math/bits"
+import "math/bits"
 
-	"github.com/kevydb/kevy/internal/arena"
-)
-
-// grow makes room in the full table e, which serves hash h.
-func (x *index) grow(h, e uint64) {
-	d := entryDepth(e)
-
+// grow makes room in the full table t, which serves hash h.
+func (x *index) grow(h uint64, t table) {
 	// Evenly spread hashes need about log2(n/290) bits. A table that is clearly deeper holds many
 	// equal prefixes. Splitting such a table would double the directory and separate nothing, so
 	// the table doubles.
-	if d >= maxDepth || d > uint(bits.Len(uint(x.n/64)))+3 {
-		x.setTable(h, d, x.rebuild(e, uint(e>>slotsPos)+1))
+	if d := t.depth(); d >= maxDepth || d > uint(bits.Len(uint(x.n/64)))+3 {
+		x.resize(h, t, t.log()+1)
 		return
 	}
-	x.split(h, e)
+	x.split(h, t)
 }
 
-// setTable points the directory entries of h's table, which has depth d, to e.
-func (x *index) setTable(h uint64, d uint, e uint64) {
-	first, n := x.span(h, d)
+// resize replaces table t, which serves h, by a rebuilt one and returns the new table.
+func (x *index) resize(h uint64, t table, log uint) table {
+	t = x.rebuild(t, log)
+	x.setTable(h, t.entry)
+	return t
+}
+
+// setTable points the directory to table e, which serves h.
+func (x *index) setTable(h uint64, e entry) {
+	first, n := x.span(h, e.depth())
 	for i := first; i < first+n; i++ {
 		x.dir[i] = e
 	}
@@ -34,66 +35,59 @@ func (x *index) span(h uint64, d uint) (first, n int) {
 	return int(h>>(x.shift&63)) &^ (n - 1), n
 }
 
-// rebuild copies table e into a new one of at least 1<<log slots, and frees e.
-func (x *index) rebuild(e uint64, log uint) uint64 {
-	old := x.words(e)
+// rebuild copies a table into a new one of at least 1<<log slots, and frees the old one.
+func (x *index) rebuild(old table, log uint) table {
 	for ; ; log++ {
-		ne := x.newTable(entryDepth(e), log)
-		if copySlots(x.words(ne), old) {
-			x.a.Free(arena.Ref(e & arena.RefMask))
-			return ne
+		t := newTable(x.a, old.depth(), log)
+		if copySlots(t, old) {
+			x.a.Free(old.ref())
+			return t
 		}
-		x.a.Free(arena.Ref(ne & arena.RefMask))
+		x.a.Free(t.ref())
 	}
 }
 
-func copySlots(dst, src []uint64) bool {
-	for _, s := range src[:len(src)-1] {
-		if s != 0 && !place(dst, s>>tagPos, arena.Ref(s&arena.RefMask)) {
+func copySlots(dst, src table) bool {
+	for s := range src.all {
+		if !dst.place(s>>tagPos, refOf(s)) {
 			return false
 		}
 	}
 	return true
 }
 
-// split replaces table e, which serves h, by two tables that are one level deeper.
-func (x *index) split(h, e uint64) {
-	d := entryDepth(e)
+// split replaces table t, which serves h, by two tables that are one level deeper.
+func (x *index) split(h uint64, t table) {
+	d := t.depth()
 	if d == uint(x.depth) {
 		x.doubleDir()
 	}
-	log := uint(tableLog)
-	var half [2]uint64
-	half[0], half[1] = x.newTable(d+1, log), x.newTable(d+1, log)
+	halves := [2]table{newTable(x.a, d+1, tableLog), newTable(x.a, d+1, tableLog)}
 
 	// Each slot goes to the half that the tag's top bit names. The tag then loses this bit. At
 	// every eighth depth, tags get eight new low bits, which come from the key's hash.
-	w := x.words(e)
-	for _, s := range w[:len(w)-1] {
-		if s == 0 {
-			continue
+	for s := range t.all {
+		tag, r := s>>tagPos, refOf(s)
+		half := &halves[tag>>(tagBits-1)]
+		if tag = tag << 1 & (1<<tagBits - 1); (d+1)&7 == 0 {
+			tag = tagOf(x.hash(keyOf(x.a, r)), d+1)
 		}
-		t, r := s>>tagPos, arena.Ref(s&arena.RefMask)
-		side := t >> (tagBits - 1)
-		if t = t << 1 & (1<<tagBits - 1); (d+1)&7 == 0 {
-			t = tagOf(x.hash(keyOf(x.a, r)), d+1)
-		}
-		for c := x.words(half[side]); int(c[len(c)-1]) >= fullAt(len(c)) || !place(c, t, r); c = x.words(half[side]) {
-			half[side] = x.rebuild(half[side], uint(half[side]>>slotsPos)+1)
+		for half.full() || !half.place(tag, r) {
+			*half = x.rebuild(*half, half.log()+1)
 		}
 	}
 
 	first, n := x.span(h, d)
 	for i := range n {
-		x.dir[first+i] = half[i*2/n]
+		x.dir[first+i] = halves[i*2/n].entry
 	}
-	x.a.Free(arena.Ref(e & arena.RefMask))
+	x.a.Free(t.ref())
 	x.byDepth[d]--
 	x.byDepth[d+1] += 2
 }
 
 func (x *index) doubleDir() {
-	dir := make([]uint64, 2*len(x.dir))
+	dir := make([]entry, 2*len(x.dir))
 	for i, e := range x.dir {
 		dir[2*i], dir[2*i+1] = e, e
 	}
@@ -102,64 +96,57 @@ func (x *index) doubleDir() {
 	x.shift--
 }
 
-// shrink frees memory of the sparse table e, which serves h. A table larger than ordinary is
+// shrink frees memory of the sparse table t, which serves h. A table larger than ordinary is
 // rebuilt at half the size. An ordinary one is merged with its buddy, if the result is at most 3/8
 // full.
-func (x *index) shrink(h, e uint64) {
-	d := entryDepth(e)
-	if log := uint(e >> slotsPos); log > tableLog {
+func (x *index) shrink(h uint64, t table) {
+	if t.log() > tableLog {
 		// Tags that crowd may need the present size. So try only when the count is a power of two,
 		// not at each removal.
-		if n := x.words(e)[1<<log-1]; n&(n-1) == 0 {
-			x.setTable(h, d, x.rebuild(e, log-1))
+		if n := t.len(); n&(n-1) == 0 {
+			x.resize(h, t, t.log()-1)
 		}
 		return
 	}
 
+	d := t.depth()
 	if d == 0 {
 		return
 	}
 
 	// The buddy covers the other half of the range that one level above would have.
 	first, n := x.span(h, d)
-	buddy := x.dir[first^n]
-	if entryDepth(buddy) != d || buddy>>slotsPos != tableLog {
-		return
-	}
-	w, bw := x.words(e), x.words(buddy)
-	if int(w[len(w)-1]+bw[len(bw)-1]) > len(w)*3/8 {
+	buddy := x.dir[first^n].table(x.a)
+	if buddy.depth() != d || buddy.log() != tableLog || t.len()+buddy.len() > t.slots()*3/8 {
 		return
 	}
 
 	// mergeSlots needs the half with the lower hashes first.
+	low, high := t, buddy
 	if first&n != 0 {
-		w, bw = bw, w
+		low, high = high, low
 	}
-	m := x.newTable(d-1, tableLog)
-	mw := x.words(m)
+	merged := newTable(x.a, d-1, tableLog)
 	// A table that is 3/8 full overflows only if the tags crowd at its end. Then both tables stay.
-	if !mergeSlots(mw, w, 0, d-1) || !mergeSlots(mw, bw, 1, d-1) {
-		x.a.Free(arena.Ref(m & arena.RefMask))
+	if !mergeSlots(merged, low, 0) || !mergeSlots(merged, high, 1) {
+		x.a.Free(merged.ref())
 		return
 	}
 
-	x.setTable(h, d-1, m)
-	x.a.Free(arena.Ref(e & arena.RefMask))
-	x.a.Free(arena.Ref(buddy & arena.RefMask))
+	x.setTable(h, merged.entry)
+	x.a.Free(low.ref())
+	x.a.Free(high.ref())
 	x.byDepth[d] -= 2
 	x.byDepth[d-1]++
 	x.halveDir()
 }
 
-// mergeSlots adds the slots of one half to a table of depth d. side is the bit that the tags get
-// back at the top. It returns false if dst has no room.
-func mergeSlots(dst, src []uint64, side uint64, d uint) bool {
-	for _, s := range src[:len(src)-1] {
-		if s == 0 {
-			continue
-		}
-		t := (s>>tagPos>>1 | side<<(tagBits-1)) >> (d & 7) << (d & 7)
-		if !place(dst, t, arena.Ref(s&arena.RefMask)) {
+// mergeSlots adds the slots of one half to the table one level above. side is the bit that the tags
+// get back at the top. It returns false if dst has no room.
+func mergeSlots(dst, half table, side uint64) bool {
+	lacking := dst.depth() & 7 // low bits that a tag lacks at this depth
+	for s := range half.all {
+		if tag := (s>>tagPos>>1 | side<<(tagBits-1)) >> lacking << lacking; !dst.place(tag, refOf(s)) {
 			return false
 		}
 	}
@@ -169,7 +156,7 @@ func mergeSlots(dst, src []uint64, side uint64, d uint) bool {
 // halveDir halves the directory while no table is as deep as its two deepest levels.
 func (x *index) halveDir() {
 	for x.depth > 2 && x.byDepth[x.depth] == 0 && x.byDepth[x.depth-1] == 0 {
-		dir := make([]uint64, len(x.dir)/2)
+		dir := make([]entry, len(x.dir)/2)
 		for i := range dir {
 			dir[i] = x.dir[2*i]
 		}

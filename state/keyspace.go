@@ -35,7 +35,7 @@ type Keyspace struct {
 // perKey is what UsedBytes counts for a key's places in the index and the order, perDeadline for a
 // place in a deadline index. Both are averages over the fill of the blocks.
 const (
-	perKey      = 22
+	perKey      = 18
 	perDeadline = 24
 )
 

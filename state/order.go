@@ -23,6 +23,10 @@ type order struct {
 	a       *arena.Arena
 	t       fences
 	pending pending // empty in a frozen copy
+
+	// refBytes is the width of the refs in new leaves. It follows the arena's only when records are
+	// added, so that no leaf becomes too narrow in the middle of a change.
+	refBytes int
 }
 
 const (
@@ -31,29 +35,31 @@ const (
 )
 
 func newOrder(a *arena.Arena) order {
-	o := order{a: a}
+	o := order{a: a, refBytes: a.RefBytes()}
 	o.t = newFences(o.newLeaf())
 	return o
 }
 
 func (o *order) newLeaf() arena.Ref {
-	r := o.a.Alloc(leafBytes)
-	o.leaf(r).fill(nil)
+	r := o.a.Alloc(leafBytes(o.refBytes))
+	l := o.leaf(r)
+	l[offWidth] = byte(o.refBytes - 1)
+	l.fill(nil)
 	return r
 }
 
-func (o *order) leaf(r arena.Ref) *leaf { return (*leaf)(o.a.Bytes(r, leafBytes)) }
+func (o *order) leaf(r arena.Ref) *leaf { return (*leaf)(o.a.Tail(r)) }
 
-// own returns the leaf where key belongs, for a change. If a view may see the leaf, a copy takes
-// its place.
+// own returns the leaf where key belongs, for a change. If a view may see the leaf, or its refs
+// are narrower than those of new leaves, a copy takes its place.
 func (o *order) own(key string) arena.Ref {
 	p, i := o.t.find(key)
 	r := o.t.leafAt(p, i)
-	if !o.a.Frozen(r) {
+	if !o.a.Frozen(r) && o.a.Capacity(r) >= leafBytes(o.refBytes) {
 		return r
 	}
-	copied := o.a.Alloc(leafBytes)
-	*o.leaf(copied) = *o.leaf(r)
+	copied := o.newLeaf()
+	o.leaf(copied).copyFrom(o.leaf(r))
 	o.t.setLeaf(p, i, copied)
 	o.a.Free(r)
 	return copied

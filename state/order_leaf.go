@@ -9,24 +9,29 @@ import (
 )
 
 // leaf is a block with the refs of up to leafMax records. A ref is stored in two parts. All marks
-// lie together, so a search for a ref reads few cache lines.
+// lie together, so a search for a ref reads few cache lines. The block ends with the last upper
+// part, so it is shorter than the type unless refs have their greatest width.
 //
-//	off size
-//	  0    1  number of refs
-//	  1    1  how many of the first refs are known to be in key order
-//	  2  255  marks: the sum of a ref's two lowest bytes
-//	260 1020  the upper four bytes of each ref
-type leaf [leafBytes]byte
+//	off  size
+//	  0     1  number of refs
+//	  1     1  how many of the first refs are known to be in key order
+//	  2     1  w: the bytes of a ref, less one
+//	  3   255  marks: the sum of a ref's two lowest bytes
+//	258 255*w  the upper w bytes of each ref
+type leaf [offUppers + 4*leafMax]byte
 
 const (
-	leafMax   = 255
-	leafBytes = offUppers + 4*leafMax
+	leafMax = 255
 
 	offCount  = 0
 	offSorted = 1
-	offMarks  = 2
-	offUppers = 260
+	offWidth  = 2
+	offMarks  = 3
+	offUppers = offMarks + leafMax
 )
+
+// leafBytes returns the size of a leaf for refs of this many bytes.
+func leafBytes(refBytes int) int { return offUppers + (refBytes-1)*leafMax }
 
 func (l *leaf) len() int    { return int(l[offCount]) }
 func (l *leaf) sorted() int { return int(l[offSorted]) }
@@ -34,14 +39,38 @@ func (l *leaf) sorted() int { return int(l[offSorted]) }
 // markOf returns the mark of a ref. The lowest byte alone would be the same for many large records.
 func markOf(r arena.Ref) byte { return byte(r + r>>8) }
 
+// upper returns where the upper part of ref i begins.
+func (l *leaf) upper(i int) int { return offUppers + i*int(l[offWidth]) }
+
+// word returns the four bytes that end with the upper part of ref i, and how many of their bits
+// come before that part.
+func (l *leaf) word(i int) (b []byte, before uint) {
+	return l[l.upper(i+1)-4:], uint(32-8*l[offWidth]) & 31
+}
+
 func (l *leaf) at(i int) arena.Ref {
-	upper := le.Uint32(l[offUppers+4*i:])
+	b, before := l.word(i)
+	upper := le.Uint32(b) >> before
 	return arena.Ref(upper)<<8 | arena.Ref(l[offMarks+i]-byte(upper))
 }
 
+// set changes ref i. REQUIRES: the leaf is wide enough for r.
 func (l *leaf) set(i int, r arena.Ref) {
 	l[offMarks+i] = markOf(r)
-	le.PutUint32(l[offUppers+4*i:], uint32(r>>8))
+	b, before := l.word(i)
+	le.PutUint32(b, le.Uint32(b)&(1<<before-1)|uint32(r>>8)<<before)
+}
+
+// copyFrom gives the leaf the content of src. REQUIRES: the leaf is at least as wide as src.
+func (l *leaf) copyFrom(src *leaf) {
+	if l[offWidth] == src[offWidth] {
+		copy(l[:], src[:src.upper(src.len())])
+		return
+	}
+	l[offCount], l[offSorted] = src[offCount], src[offSorted]
+	for i := range src.len() {
+		l.set(i, src.at(i))
+	}
 }
 
 // append adds a ref at the end. REQUIRES: the leaf is not full.
@@ -72,7 +101,7 @@ func (l *leaf) index(r arena.Ref) int {
 func (l *leaf) remove(i int) {
 	if n := l.sorted(); i < n {
 		copy(l[offMarks+i:], l[offMarks+i+1:offMarks+n])
-		copy(l[offUppers+4*i:], l[offUppers+4*(i+1):offUppers+4*n])
+		copy(l[l.upper(i):], l[l.upper(i+1):l.upper(n)])
 		l[offSorted]--
 		i = n - 1
 	}

@@ -75,7 +75,7 @@ func (o *order) apply() {
 		return
 	}
 	records, old := p.records[:p.n], p.old[:p.n]
-	p.n = 0
+	p.n, o.refBytes = 0, o.a.RefBytes()
 
 	// Each loop prefetches what the next one reads.
 	var leaves [maxPending]arena.Ref
@@ -91,7 +91,8 @@ func (o *order) apply() {
 		}
 	}
 	for i := range records {
-		places.Add(o.a, leaves[i], offUppers+4*o.leaf(leaves[i]).guess(old[i]))
+		l := o.leaf(leaves[i])
+		places.Add(o.a, leaves[i], l.upper(l.guess(old[i])))
 	}
 	places.Prefetch(1)
 

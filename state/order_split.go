@@ -100,10 +100,10 @@ func (o *order) build(items []sortItem) {
 	for f := range o.t.from("") {
 		o.a.Free(f.leaf)
 	}
-	o.t, o.pending = newFences(0), pending{}
+	o.t, o.pending, o.refBytes = newFences(0), pending{}, o.a.RefBytes()
 	for sep := ""; ; {
 		n := min(leafBulk, len(items))
-		f := fence{sep, o.a.Alloc(leafBytes)}
+		f := fence{sep, o.newLeaf()}
 		o.leaf(f.leaf).fill(items[:n])
 		o.t.set(f)
 		if n == len(items) {

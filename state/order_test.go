@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/arena"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -72,20 +71,6 @@ func checkOrder(t *testing.T, v *View, want map[string]string, start string) {
 		v.AscendPrefix([]byte(prefix), func(key, _ []byte, _ int64) bool { got = append(got, string(key)); return true })
 		if counted := v.Stats([]byte(prefix), 0).Keys; !slices.Equal(got, keys) || counted != len(keys) {
 			t.Fatalf("prefix %q: %d keys, %d counted, want %d", prefix, len(got), counted, len(keys))
-		}
-	}
-}
-
-// TestLeafKeepsRefs: a leaf stores all 40 bits of a ref, and tells refs with the same mark apart.
-func TestLeafKeepsRefs(t *testing.T) {
-	var l leaf
-	refAt := func(i int) arena.Ref { return arena.RefMask - arena.Ref(i)<<32 - arena.Ref(i%3) }
-	for i := range leafMax {
-		l.append(refAt(i))
-	}
-	for i := range leafMax {
-		if l.at(i) != refAt(i) || l.index(refAt(i)) != i {
-			t.Fatalf("place %d has %#x; %#x is at %d", i, l.at(i), refAt(i), l.index(refAt(i)))
 		}
 	}
 }

@@ -27,8 +27,8 @@ func (ks *Keyspace) PrefetchIndexes(hashes []uint64) {
 	x, places := &ks.idx, &ks.places
 	for some := range slices.Chunk(hashes, arena.MaxPlaces) {
 		for _, h := range some {
-			e := x.dir[h>>(x.shift&63)]
-			places.Add(x.a, refOf(e), 8*home(tagOf(h, entryDepth(e)), 1<<(e>>slotsPos&63)))
+			e := x.entryOf(h)
+			places.Add(x.a, e.ref(), e.width()*e.home(tagOf(h, e.depth())))
 		}
 		places.Prefetch(8 * probeSlots)
 	}
@@ -50,9 +50,8 @@ func (ks *Keyspace) PrefetchRecords(hashes []uint64) {
 
 // prefetchCount prefetches the count of the table for hash h, which a new key changes.
 func (x *index) prefetchCount(h uint64) {
-	e := x.dir[h>>(x.shift&63)]
-	end := 8 << (e >> slotsPos & 63)
-	x.a.Prefetch(refOf(e), end-8, end)
+	e := x.entryOf(h)
+	x.a.Prefetch(e.ref(), e.bytes()-countLen, e.bytes())
 }
 
 // PrefetchIndex is PrefetchIndexes for one key.
@@ -150,11 +149,9 @@ func (x *index) guess(h uint64) arena.Ref {
 	if s := x.recent[h>>56]; (s^h)>>tagPos == 0 {
 		return refOf(s)
 	}
-	e := x.dir[h>>(x.shift&63)]
-	t := tagOf(h, entryDepth(e))
-	w := x.words(e)
-	s := w[seek(w, t)]
-	if s>>tagPos != t || s == 0 {
+	t, tag := x.tableOf(h)
+	s := t.at(t.seek(tag))
+	if s>>tagPos != tag || s == 0 {
 		return 0
 	}
 	x.remember(h, refOf(s))

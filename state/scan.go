@@ -18,29 +18,28 @@ func (ks *Keyspace) Scan(cursor uint64, count int, f func(Entry)) (next uint64) 
 	h := cursor << positionShift
 	seen, slots := 0, 0
 	for {
-		e := x.dir[h>>(x.shift&63)]
-		d := entryDepth(e)
-		w := x.words(e)
+		t, from := x.tableOf(h)
+		d := t.depth()
 		last := ^uint64(0)
 
 		// Visit the table from the cursor's home on. Stop only between two tags, since a position
 		// cannot tell records of one tag apart.
-		for i := home(tagOf(h, d), len(w)); i < len(w)-1; i++ {
-			s := w[i]
-			t := s >> tagPos
-			if s == 0 || t < tagOf(h, d) {
+		for i := t.home(from); i < t.slots()-1; i++ {
+			s := t.at(i)
+			tag := s >> tagPos
+			if s == 0 || tag < from {
 				continue
 			}
-			if seen >= count && seen > 0 && t != last {
-				return (h>>(64-d)<<(64-d) | t<<tagShift>>d) >> positionShift
+			if seen >= count && seen > 0 && tag != last {
+				return (h>>(64-d)<<(64-d) | tag<<tagShift>>d) >> positionShift
 			}
-			f(Entry{x.a, arena.Ref(s & arena.RefMask)})
-			last = t
+			f(Entry{x.a, refOf(s)})
+			last = tag
 			seen++
 		}
 
 		// Continue with the first hash of the next table. After the last one, h wraps to 0.
-		slots += len(w)
+		slots += t.slots()
 		if h = (h>>(64-d) + 1) << (64 - d); h == 0 {
 			return 0
 		}
@@ -64,9 +63,8 @@ func (ks *Keyspace) Random(rnd uint64) (Entry, bool) {
 	}
 	at := int(rnd >> (x.shift & 63))
 	for {
-		w := x.words(x.dir[at])
-		if w[len(w)-1] > 0 {
-			return Entry{x.a, randomSlot(w, rnd)}, true
+		if t := x.dir[at].table(x.a); t.len() > 0 {
+			return Entry{x.a, t.random(rnd)}, true
 		}
 		if at++; at == len(x.dir) {
 			at = 0
@@ -74,16 +72,16 @@ func (ks *Keyspace) Random(rnd uint64) (Entry, bool) {
 	}
 }
 
-func randomSlot(w []uint64, rnd uint64) arena.Ref {
-	for range randomProbes {
-		rnd = rnd*6364136223846793005 + 1442695040888963407
-		if s := w[int(rnd>>32)&(len(w)-1)]; s != 0 && rnd>>32&uint64(len(w)-1) != uint64(len(w)-1) {
-			return arena.Ref(s & arena.RefMask)
+// random returns the record that rnd chooses. REQUIRES: the table is not empty.
+func (t table) random(rnd uint64) arena.Ref {
+	i, last := 0, t.slots()-1
+	for probe := 0; ; probe++ {
+		if i = (i + 1) & last; probe < randomProbes {
+			rnd = rnd*6364136223846793005 + 1442695040888963407
+			i = int(rnd>>32) & last
 		}
-	}
-	for i := int(rnd>>32) & (len(w) - 1); ; i = (i + 1) & (len(w) - 1) {
-		if s := w[i]; s != 0 && i != len(w)-1 {
-			return arena.Ref(s & arena.RefMask)
+		if i != last && t.at(i) != 0 {
+			return refOf(t.at(i))
 		}
 	}
 }

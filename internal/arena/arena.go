@@ -1,6 +1,7 @@
 package arena
 
 import (
+	"math/bits"
 	"sync/atomic"
 	"unsafe"
 )
@@ -92,6 +93,13 @@ func New() *Arena { return &Arena{} }
 
 // Stats returns the arena's sizes.
 func (a *Arena) Stats() Stats { return a.stats }
+
+// RefBytes returns how many bytes hold the ref of any present block: 3 while the arena has mapped
+// at most 128 MiB, 4 up to 32 GiB, and 5 beyond. The number does not fall until Retire.
+func (a *Arena) RefBytes() int {
+	last := uint64(max(len(a.info), 1))*chunkUnits - 1
+	return (bits.Len64(last) + 7) / 8
+}
 
 // Tail returns 4 MiB from the start of the block on. The caller must know how many of them belong
 // to the block: the others may not be mapped. A large block may be longer.
