@@ -32,6 +32,9 @@ type index struct {
 	// for its key up to three times: to prefetch, to plan and to fold. An entry is the top 24 bits of
 	// the hash and the ref of a record in the index, or 0.
 	recent [256]uint64
+	// absent does the same for a new key. It is the last hash for which find saw no record, with the
+	// lowest bit set. An insert resets absent to 0.
+	absent uint64
 }
 
 const (
@@ -71,10 +74,18 @@ func (x *index) find(h uint64, key []byte) arena.Ref {
 	if s := x.recent[h>>56]; (s^h)>>tagPos == 0 && s != 0 && hasKey(x.a, refOf(s), key) {
 		return refOf(s)
 	}
+	if h|1 == x.absent {
+		return 0
+	}
+
 	t, tag := x.tableOf(h)
-	for i := t.seek(tag); ; i++ {
+	first := t.seek(tag)
+	for i := first; ; i++ {
 		s := t.at(i)
 		if s>>tagPos != tag || s == 0 {
+			if i == first {
+				x.absent = h | 1
+			}
 			return 0
 		}
 		if r := refOf(s); hasKey(x.a, r, key) {
@@ -107,6 +118,7 @@ func (x *index) insert(h uint64, r arena.Ref) {
 			x.grow(h, t)
 		default:
 			x.n++
+			x.absent = 0
 			return
 		}
 	}

@@ -141,10 +141,10 @@ func (t table) index(tag uint64, r arena.Ref) int {
 // place adds a record in the order of tags. It returns false if the table has no room there.
 // REQUIRES: the ref fits.
 func (t table) place(tag uint64, r arena.Ref) bool {
-	i := t.seek(tag)
+	i := t.home(tag)
 	end := i
 	for s := t.at(end); s != 0; s = t.at(end) {
-		if end++; s>>tagPos == tag {
+		if end++; s>>tagPos <= tag {
 			i = end
 		}
 	}

@@ -50,12 +50,17 @@ func (o *order) newLeaf() arena.Ref {
 
 func (o *order) leaf(r arena.Ref) *leaf { return (*leaf)(o.a.Tail(r)) }
 
-// own returns the leaf where key belongs, for a change. If a view may see the leaf, or its refs
-// are narrower than those of new leaves, a copy takes its place.
+// mayChange reports whether no view sees a leaf, and its refs are as wide as those of new leaves.
+func (o *order) mayChange(r arena.Ref) bool {
+	return !o.a.Frozen(r) && int(o.leaf(r)[offWidth]) == o.refBytes-1
+}
+
+// own returns the leaf where key belongs, for a change. If the leaf may not change, a copy takes
+// its place.
 func (o *order) own(key string) arena.Ref {
 	p, i := o.t.find(key)
 	r := o.t.leafAt(p, i)
-	if !o.a.Frozen(r) && o.a.Capacity(r) >= leafBytes(o.refBytes) {
+	if o.mayChange(r) {
 		return r
 	}
 	copied := o.newLeaf()

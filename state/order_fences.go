@@ -47,6 +47,29 @@ func (t *fences) find(key string) (p, i int) {
 	return p, t.pages.items[p].floor(key)
 }
 
+// leavesOf finds the leaves of up to maxPending keys. The pages of a large order are not in the
+// processor's cache. So the searches take their steps in turns, and their waits for memory overlap.
+func (t *fences) leavesOf(keys []string, leaves []arena.Ref) {
+	var pages [maxPending]*fencePage
+	var searches [maxPending]sepSearch
+	for i, key := range keys {
+		pages[i] = t.pages.items[t.pages.floor(key)]
+	}
+	most := 0
+	for i, key := range keys {
+		searches[i] = pages[i].search(key)
+		most = max(most, searches[i].left)
+	}
+	for ; most > 1; most -= most / 2 {
+		for i := range keys {
+			searches[i] = searches[i].halve(pages[i].windows)
+		}
+	}
+	for i, key := range keys {
+		leaves[i] = pages[i].items[pages[i].found(searches[i], key)]
+	}
+}
+
 func (t *fences) at(p, i int) fence {
 	page := t.pages.items[p]
 	return fence{page.seps[i], page.items[i]}
@@ -149,23 +172,46 @@ type sepList[T any] struct {
 
 // floor returns the index of the last separator at or before key. REQUIRES: key >= l.seps[0].
 func (l *sepList[T]) floor(key string) int {
-	if n := len(l.prefix); len(key) < n || key[:n] != l.prefix {
-		if key < l.prefix {
-			return 0
-		}
-		return len(l.seps) - 1
+	s := l.search(key)
+	for s.left > 1 {
+		s = s.halve(l.windows)
 	}
+	return l.found(s, key)
+}
 
-	// This binary search has no branch that depends on the data: see firstAtLeast.
-	window, i := stringWindow(key, len(l.prefix)), 0
-	for n := len(l.windows); n > 1; n -= n / 2 {
-		_, greater := bits.Sub64(window, l.windows[i+n/2], 0)
-		i += n / 2 &^ -int(greater)
+// sepSearch is a binary search for the last window of a sepList that is not greater than a key's.
+// The candidates begin at index at, and left is their number.
+type sepSearch struct {
+	window   uint64 // of the key
+	at, left int
+}
+
+// search begins the search for a key.
+func (l *sepList[T]) search(key string) sepSearch {
+	switch n := len(l.prefix); {
+	case len(key) >= n && key[:n] == l.prefix:
+		return sepSearch{stringWindow(key, n), 0, len(l.windows)}
+	case key < l.prefix:
+		return sepSearch{}
 	}
-	if l.windows[i] != window {
-		return i
+	return sepSearch{at: len(l.seps) - 1}
+}
+
+// halve does one step of the search. It has no branch that depends on the data: see firstAtLeast.
+// Further steps do not change a search that has ended.
+func (s sepSearch) halve(windows []uint64) sepSearch {
+	half := s.left >> 1
+	_, greater := bits.Sub64(s.window, windows[s.at+half], 0)
+	return sepSearch{s.window, s.at + half&^-int(greater), s.left - half}
+}
+
+// found returns the floor of a key whose search has ended. It compares separators only if their
+// windows do not decide.
+func (l *sepList[T]) found(s sepSearch, key string) int {
+	if l.windows[s.at] != s.window {
+		return s.at
 	}
-	return sort.Search(i, func(j int) bool { return l.seps[j+1] > key })
+	return sort.Search(s.at, func(j int) bool { return l.seps[j+1] > key })
 }
 
 // insert adds an item at index i. REQUIRES: i is 0 only in an empty list.

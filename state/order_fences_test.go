@@ -52,10 +52,27 @@ func TestFences(t *testing.T) {
 			}
 			frozen, frozenWant = got.frozen(), slices.Clone(want)
 			mostPages = max(mostPages, len(got.pages.items))
+			checkLeavesOf(t, &got, key)
 		}
 	}
 	if n := len(got.pages.items); mostPages < 10 || n != 1 {
 		t.Errorf("%d pages at most, and %d at the end", mostPages, n)
+	}
+}
+
+// checkLeavesOf checks that keys that are searched together have the leaves of their floors.
+func checkLeavesOf(t *testing.T, got *fences, key func() string) {
+	t.Helper()
+	var keys [maxPending]string
+	var leaves [maxPending]arena.Ref
+	for i := range keys {
+		keys[i] = key()
+	}
+	got.leavesOf(keys[:], leaves[:])
+	for i, k := range keys {
+		if want := got.floor(k).leaf; leaves[i] != want {
+			t.Fatalf("leaf of %q: %d, want %d", k, leaves[i], want)
+		}
 	}
 }
 

@@ -68,6 +68,24 @@ func (o *order) remove(r arena.Ref) {
 	}
 }
 
+// ownLeaves does what own does, for up to maxPending keys.
+func (o *order) ownLeaves(keys []string, leaves []arena.Ref) {
+	o.t.leavesOf(keys, leaves)
+	var places arena.Places
+	for _, r := range leaves {
+		places.Add(o.a, r, 0)
+	}
+	places.Prefetch(1)
+
+	// A leaf that was replaced for one key must not be read for another.
+	replaced := false
+	for i, r := range leaves {
+		if replaced = replaced || !o.mayChange(r); replaced {
+			leaves[i] = o.own(keys[i])
+		}
+	}
+}
+
 // apply makes the leaves show the pending changes.
 func (o *order) apply() {
 	p := &o.pending
@@ -78,13 +96,13 @@ func (o *order) apply() {
 	p.n, o.refBytes = 0, o.a.RefBytes()
 
 	// Each loop prefetches what the next one reads.
+	var keys [maxPending]string
 	var leaves [maxPending]arena.Ref
 	var places arena.Places
 	for i, r := range records {
-		leaves[i] = o.own(arena.String(keyOf(o.a, r)))
-		places.Add(o.a, leaves[i], 0)
+		keys[i] = arena.String(keyOf(o.a, r))
 	}
-	places.Prefetch(1)
+	o.ownLeaves(keys[:len(records)], leaves[:len(records)])
 	for i := range records {
 		if old[i] != 0 {
 			o.a.Prefetch(leaves[i], offMarks, offUppers)
@@ -109,16 +127,19 @@ func (o *order) apply() {
 		}
 	}
 
-	// New records come last, because a split reads the keys of a leaf's records.
-	split := false
+	// New records come last, because a split reads the keys of a leaf's records. Records whose leaf
+	// is full wait for the others, because after a split a key may belong to another leaf.
+	crowded := records[:0]
 	for i, r := range records {
 		switch l := o.leaf(leaves[i]); {
 		case old[i] != 0:
-		case split || l.len() == leafMax:
-			split = true // a key may belong to another leaf now
-			o.roomFor(keyOf(o.a, r)).append(r)
+		case l.len() == leafMax:
+			crowded = append(crowded, r)
 		default:
 			l.append(r)
 		}
+	}
+	for _, r := range crowded {
+		o.roomFor(keyOf(o.a, r)).append(r)
 	}
 }

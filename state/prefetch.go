@@ -60,6 +60,17 @@ func (ks *Keyspace) PrefetchIndex(h uint64) { ks.PrefetchIndexes([]uint64{h}) }
 // PrefetchRecord is PrefetchRecords for one key.
 func (ks *Keyspace) PrefetchRecord(h uint64) { ks.PrefetchRecords([]uint64{h}) }
 
+// ValueToCopy is Value for a caller that reads all of the value next. It prefetches the start of a
+// long value, because the processor notices a long read only after it has waited several times.
+func (e Entry) ValueToCopy() []byte {
+	const least, most = 2 << 10, 8 << 10
+	v := valueOf(e.a, e.ref)
+	if len(v) >= least {
+		arena.PrefetchBytes(v[:min(len(v), most)])
+	}
+	return v
+}
+
 // Place is where an element of a large collection belongs. The zero value is no place. A Place is
 // valid while the shard's lock is held without a break.
 type Place struct {

@@ -10,6 +10,9 @@ func (a *Arena) Prefetch(r Ref, at, end int) {
 	prefetch(unsafe.Add(a.start(r), at), (end-at+cacheLine-1)/cacheLine)
 }
 
+// PrefetchBytes is Arena.Prefetch for the bytes of b.
+func PrefetchBytes(b []byte) { prefetch(unsafe.Pointer(unsafe.SliceData(b)), len(b)/cacheLine+1) }
+
 // Places collects places in blocks, to prefetch them together. A prefetch holds up the processor
 // until its address is translated. The processor translates several addresses at the same time, but
 // only if few other instructions lie between the prefetches. The zero value is empty.

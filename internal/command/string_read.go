@@ -23,7 +23,7 @@ func replyString(c *Ctx, e state.Entry, ok bool) bool {
 	case !isString(c, e):
 		return false
 	default:
-		c.W.Bulk(e.Value())
+		c.W.Bulk(e.ValueToCopy())
 	}
 	return true
 }
@@ -38,7 +38,7 @@ func planMGet(c *Ctx) {
 	for _, key := range c.Args[1:] {
 		e, ok := c.Lookup(key)
 		if ok && e.Type() == state.TypeString {
-			c.W.Bulk(e.Value())
+			c.W.Bulk(e.ValueToCopy())
 		} else {
 			c.W.Null()
 		}
