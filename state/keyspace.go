@@ -29,7 +29,8 @@ type Keyspace struct {
 	access    access    // not state
 	trash     []trash   // large values that lost their record and are still to be freed
 	libs      *Libraries
-	places    arena.Places // memory for prefetching
+
+	places, headers arena.Places // memory for prefetching; empty between calls
 }
 
 // perKey is what UsedBytes counts for a key's places in the index and the order, perDeadline for a

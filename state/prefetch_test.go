@@ -184,6 +184,29 @@ func BenchmarkLookups(b *testing.B) {
 	}
 }
 
+// TestPrefetchManyElements: elements that are prefetched together get the places that each gets
+// alone, also if they are more than one batch and some belong to no large collection.
+func TestPrefetchManyElements(t *testing.T) {
+	ks := New(42)
+	defer ks.Release()
+	mustFold(t, ks, eff(effect.SAdd, "small", "member:0"))
+	for i := range 20_000 {
+		mustFold(t, ks, eff(effect.SAdd, "large", fmt.Sprint("member:", i)))
+	}
+	wanted := make([]Wanted, 3*arena.MaxPlaces+1)
+	for _, keys := range [][]string{{"large"}, {"large", "small", "none"}} {
+		for i := range wanted {
+			wanted[i].Hash, wanted[i].Name = ks.Hash([]byte(keys[i%len(keys)])), fmt.Append(nil, "member:", 300*i)
+		}
+		ks.PrefetchElements(wanted)
+		for i, w := range wanted {
+			if want := ks.PrefetchLeaf(w.Hash, w.Name); w.Place != want || (want != Place{}) != (i%len(keys) == 0) {
+				t.Fatalf("element %d of %q: place %v, alone %v", i, keys, w.Place, want)
+			}
+		}
+	}
+}
+
 // TestPrefetchScores: the places of an element's score and of a new score lead to the leaves that a
 // search finds.
 func TestPrefetchScores(t *testing.T) {

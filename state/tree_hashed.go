@@ -67,14 +67,6 @@ func (p *hashedPath) down(w []uint64) int {
 	return i
 }
 
-// prefetch prefetches what search will read, if the node has n entries of s words.
-func (p *hashedPath) prefetch(a *arena.Arena, n, s int) {
-	const around = 64 // bytes
-	at := 8 * s * p.guess(n)
-	a.Prefetch(p.node, 0, 1)
-	a.Prefetch(p.node, max(at-around, 0), at+around+1)
-}
-
 // seekHash moves the cursor before the first item whose key is at least key. REQUIRES: the tree is
 // hashed, and key has only hashedKeyBits.
 func (c *treeCursor) seekHash(key uint64) {

@@ -51,6 +51,10 @@ type chunkInfo struct {
 	dirty    uint64            // those of the free pages that are still resident
 	large    int               // for a large block: bytes mapped
 	size     int               // for a large block: bytes requested
+
+	// classes has the class of each page again, for Capacity. In a large arena these bytes stay in
+	// the processor's cache, and the descriptions of the pages do not.
+	classes [chunkPages]Class
 }
 
 // page describes a page. The first page of a span describes the whole span.
@@ -151,10 +155,11 @@ func (a *Arena) home(r Ref) *page {
 
 // Capacity returns the size of the block in bytes.
 func (a *Arena) Capacity(r Ref) int {
-	if p := a.home(r); p.class != Large {
-		return p.class.Size()
+	in := &a.info[r>>(chunkShift-unitShift)]
+	if c := in.classes[r>>(pageShift-unitShift)%chunkPages]; c != Large {
+		return c.Size()
 	}
-	return a.info[r>>(chunkShift-unitShift)].large
+	return in.large
 }
 
 // Alloc returns a block of at least n bytes. Its content is undefined.
@@ -264,6 +269,7 @@ func (a *Arena) newSpan(c Class) uint32 {
 	for i := range n {
 		p := a.page(id + uint32(i))
 		p.class, p.back, p.span = c, uint8(i), true
+		a.info[id/chunkPages].classes[id%chunkPages+uint32(i)] = c
 	}
 	p := a.page(id)
 	p.head, p.bump, p.used, p.list = 0, 0, 0, 0

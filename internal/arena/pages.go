@@ -146,7 +146,7 @@ func (a *Arena) allocLarge(size int) Ref {
 		a.setChunk(i+k, (*chunk)(unsafe.Add(base, k<<chunkShift)))
 	}
 	in := chunkInfo{pages: new([chunkPages]page), large: mapped, size: size}
-	in.pages[0] = page{class: Large, span: true}
+	in.pages[0], in.classes[0] = page{class: Large, span: true}, Large
 	a.info[i] = in
 
 	a.stats.Mapped += int64(mapped)

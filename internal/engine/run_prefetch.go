@@ -13,16 +13,9 @@ type Prefetcher struct{ shards [MaxShards]wanted }
 // wanted is what the next commands will look up in one shard.
 type wanted struct {
 	hashes   []uint64 // of keys
-	elements []wantedElement
-}
-
-// wantedElement is an element of the collection whose key has this hash.
-type wantedElement struct {
-	hash    uint64
-	request [][]byte
-	name    []byte
-	place   state.Place
-	scores  [2]state.ScorePlace
+	elements []state.Wanted
+	requests [][][]byte // the request of each element
+	scores   []state.ScorePlace
 }
 
 // Prefetch prefetches what requests will look up: the records of their keys, and elements of large
@@ -31,7 +24,8 @@ func (p *Prefetcher) Prefetch(e *Engine, requests [][][]byte) {
 	var mask, elements log.ShardSet
 	seed, shards := e.Seed(), p.shards[:len(e.shards)]
 	for i := range shards {
-		shards[i].hashes, shards[i].elements = shards[i].hashes[:0], shards[i].elements[:0]
+		w := &shards[i]
+		w.hashes, w.elements, w.requests = w.hashes[:0], w.elements[:0], w.requests[:0]
 	}
 	var last []byte
 	for _, args := range requests {
@@ -49,7 +43,7 @@ func (p *Prefetcher) Prefetch(e *Engine, requests [][][]byte) {
 			w.hashes = append(w.hashes, h)
 			mask.Add(shard)
 			if element != nil {
-				w.elements = append(w.elements, wantedElement{hash: h, request: args, name: element})
+				w.addElement(h, element, args)
 				elements.Add(shard)
 			}
 		}
@@ -61,28 +55,26 @@ func (p *Prefetcher) Prefetch(e *Engine, requests [][][]byte) {
 	p.each(e, elements, prefetchElements)
 }
 
-func prefetchElements(ks *state.Keyspace, w *wanted) {
-	elements := w.elements
-	for i := range elements {
-		elements[i].place = ks.PrefetchBranch(elements[i].hash, elements[i].name)
-	}
-	for i := range elements {
-		elements[i].place = ks.PrefetchBelow(elements[i].place)
-	}
-	for i := range elements {
-		ks.PrefetchElement(elements[i].place)
-	}
+// addElement adds an element of the collection whose key has the hash h.
+func (w *wanted) addElement(h uint64, name []byte, request [][]byte) {
+	// Fill the element in its place: a literal would be built first and then copied.
+	w.elements, w.requests = append(w.elements, state.Wanted{}), append(w.requests, request)
+	e := &w.elements[len(w.elements)-1]
+	e.Hash, e.Name = h, name
+}
 
-	scored := false
-	for i := range elements {
-		if ranked, newScore := guessScores(elements[i].request); ranked {
-			elements[i].scores, scored = ks.PrefetchScores(elements[i].place, newScore), true
+func prefetchElements(ks *state.Keyspace, w *wanted) {
+	ks.PrefetchElements(w.elements)
+
+	w.scores = w.scores[:0]
+	for i, request := range w.requests {
+		if ranked, newScore := guessScores(request); ranked {
+			places := ks.PrefetchScores(w.elements[i].Place, newScore)
+			w.scores = append(w.scores, places[0], places[1])
 		}
 	}
-	for i := 0; scored && i < len(elements); i++ {
-		for _, place := range elements[i].scores {
-			ks.PrefetchScoreLeaf(place)
-		}
+	for _, place := range w.scores {
+		ks.PrefetchScoreLeaf(place)
 	}
 }
 

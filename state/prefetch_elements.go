@@ -1,0 +1,163 @@
+package state
+
+import (
+	"slices"
+
+	"github.com/kevydb/kevy/internal/arena"
+)
+
+// Finding an element of a large collection waits for memory three times: for the two lowest levels
+// of its tree, then for the element. So elements are prefetched in three steps.
+
+const (
+	// prefetchedItem is how many bytes of an element are prefetched. They reach into a second cache
+	// line if the element does not begin with one.
+	prefetchedItem = 65
+	prefetchedPack = 512 // bytes of a packed collection, after those of its record
+	aroundGuess    = 64  // bytes of a node on each side of the place where a search begins
+)
+
+// Place is where an element of a large collection belongs. The zero value is no place. A Place is
+// valid while the shard's lock is held without a break.
+type Place struct {
+	path   hashedPath
+	root   arena.Ref
+	scores arena.Ref // of a sorted set: the root of its tree of scores
+}
+
+// Wanted is an element that a command is about to look up.
+type Wanted struct {
+	Hash  uint64 // of the collection's key
+	Name  []byte
+	Place Place // set by PrefetchElements
+}
+
+// PrefetchElements does PrefetchBranch, PrefetchBelow and PrefetchElement for many elements, whose
+// waits for memory then overlap. REQUIRES: the shard's lock.
+func (ks *Keyspace) PrefetchElements(wanted []Wanted) {
+	for some := range slices.Chunk(wanted, arena.MaxPlaces) {
+		for i := range some {
+			ks.askBranch(&some[i].Place, some[i].Hash, some[i].Name)
+		}
+		ks.prefetchNodes()
+		for i := range some {
+			ks.askBelow(&some[i].Place)
+		}
+		ks.prefetchNodes()
+		for i := range some {
+			ks.askElement(&some[i].Place)
+		}
+		ks.places.Prefetch(prefetchedItem)
+	}
+}
+
+// PrefetchLeaf is PrefetchBranch and PrefetchBelow in one step.
+func (ks *Keyspace) PrefetchLeaf(h uint64, element []byte) Place {
+	return ks.PrefetchBelow(ks.PrefetchBranch(h, element))
+}
+
+// PrefetchBranch looks at the value of the key with hash h, and prefetches the node above the leaf
+// where the element with this name belongs. It returns the zero Place if the value has no such
+// tree. Of a packed collection it prefetches what PrefetchRecord has left. REQUIRES: the shard's
+// lock.
+func (ks *Keyspace) PrefetchBranch(h uint64, element []byte) (p Place) {
+	ks.askBranch(&p, h, element)
+	ks.prefetchNodes()
+	return p
+}
+
+// PrefetchBelow prefetches the leaf below a place that PrefetchBranch has returned, and returns the
+// place in that leaf.
+func (ks *Keyspace) PrefetchBelow(p Place) Place {
+	ks.askBelow(&p)
+	ks.prefetchNodes()
+	return p
+}
+
+// PrefetchElement prefetches the element at a place in a leaf. If the element is missing, it
+// prefetches the entries that an insert moves.
+func (ks *Keyspace) PrefetchElement(p Place) {
+	ks.askElement(&p)
+	ks.places.Prefetch(prefetchedItem)
+}
+
+// askBranch is PrefetchBranch, but only collects the node for prefetchNodes.
+func (ks *Keyspace) askBranch(p *Place, h uint64, element []byte) {
+	*p = Place{}
+	r := ks.idx.guess(h)
+	if r == 0 {
+		return
+	}
+	var v value
+	v.load(ks.a, r)
+	if v.head == 0 {
+		ks.a.Prefetch(r, prefetched, prefetched+min(len(v.flat), prefetchedPack))
+		return
+	}
+	o := v.kind.ops()
+	if o.names == 0 {
+		return
+	}
+	root := arena.Ref(v.words(o.headWords)[o.names])
+	if root == 0 {
+		return
+	}
+
+	if v.kind == TypeZSet {
+		p.scores = arena.Ref(v.words(zsetHeadWords)[zsetScores])
+	}
+
+	// The upper levels have few nodes, which stay in the processor's cache.
+	p.root, p.path = root, newHashedPath(root, hashedKey(ks.seed, element))
+	for above := level(ks.a.Words(root, nodeWords)); above > 1; above-- {
+		p.path.down(ks.a.Words(p.path.node, nodeWords))
+	}
+	const usual = nodeWords / innerStride * 7 / 10 // entries of a node after random inserts
+	ks.askNode(&p.path, usual, innerStride)
+}
+
+// askBelow is PrefetchBelow, but only collects the leaf for prefetchNodes.
+func (ks *Keyspace) askBelow(p *Place) {
+	if p.path.node == 0 {
+		return
+	}
+	if w := ks.a.Words(p.path.node, nodeWords); level(w) > 0 {
+		elements := w[2+p.path.down(w)*innerStride]
+		ks.askNode(&p.path, int(elements), leafStride)
+	}
+}
+
+// askNode collects what a search will read in the path's node, if the node has n entries of s
+// words: its header, and the entries around the guess.
+func (ks *Keyspace) askNode(p *hashedPath, n, s int) {
+	ks.headers.Add(ks.a, p.node, 0)
+	ks.places.Add(ks.a, p.node, max(8*s*p.guess(n)-aroundGuess, 0))
+}
+
+// prefetchNodes prefetches what askNode has collected.
+func (ks *Keyspace) prefetchNodes() {
+	ks.headers.Prefetch(1)
+	ks.places.Prefetch(2*aroundGuess + 1)
+}
+
+// askElement is PrefetchElement, but only adds the element to ks.places.
+func (ks *Keyspace) askElement(p *Place) {
+	if p.path.node == 0 {
+		return
+	}
+	w := ks.a.Words(p.path.node, nodeWords)
+	at, end := leafRef+p.path.search(w, leafStride, leafRef), leafRef+entries(w)
+	if at == end || w[at]&hashedKeyBits != p.path.key {
+		ks.a.Prefetch(p.path.node, 8*at, 8*(end+1))
+		return
+	}
+	ks.lastPlace.met.add(ks.a, p.root, w[at])
+
+	// The next element may have the same key.
+	for i := at; i < min(at+2, end) && w[i]&hashedKeyBits == p.path.key; i++ {
+		if ks.places.Full() {
+			ks.places.Prefetch(prefetchedItem)
+		}
+		ks.places.Add(ks.a, refOf(w[i]), 0)
+	}
+}
