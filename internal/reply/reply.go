@@ -23,18 +23,23 @@ type Part struct {
 
 // Line reads a line of a reply, without its line end. The text belongs to the line.
 func Line(line []byte) (p Part, err error) {
+	err = p.readLine(line)
+	return p, err
+}
+
+func (p *Part) readLine(line []byte) error {
 	if len(line) == 0 {
-		return p, fmt.Errorf("%w: an empty line", ErrMalformed)
+		return fmt.Errorf("%w: an empty line", ErrMalformed)
 	}
-	p.Kind, p.Text = line[0], line[1:]
+	p.Kind, p.N, p.Text = line[0], 0, line[1:]
 	switch p.Kind {
 	case ':', '$', '*', '=', '!', '~', '>', '%', '|':
 		var ok bool
 		if p.N, ok = number(p.Text); !ok {
-			err = fmt.Errorf("%w: %.40q", ErrMalformed, line)
+			return fmt.Errorf("%w: %.40q", ErrMalformed, line)
 		}
 	}
-	return p, err
+	return nil
 }
 
 // number reads a decimal number of 64 bits.
@@ -67,31 +72,38 @@ func number(text []byte) (n int64, ok bool) {
 // Next reads the first part of the replies in b and returns the rest. For a string the part has the
 // whole content.
 func Next(b []byte) (p Part, rest []byte, err error) {
+	rest, err = p.Take(b)
+	return p, rest, err
+}
+
+// Take is Next into p. That is quicker, because a processor stalls when it copies a struct whose
+// fields were just written.
+func (p *Part) Take(b []byte) (rest []byte, err error) {
 	end := bytes.IndexByte(b, '\r')
 	if end < 0 || len(b) < end+2 {
-		return p, nil, fmt.Errorf("%w: a line without an end", ErrMalformed)
+		return nil, fmt.Errorf("%w: a line without an end", ErrMalformed)
 	}
 	rest = b[end+2:]
-	if p, err = Line(b[:end]); err != nil {
-		return p, rest, err
+	if err = p.readLine(b[:end]); err != nil {
+		return rest, err
 	}
 	switch p.Kind {
 	case '$', '=', '!':
 		if p.N < 0 {
 			p.Text = nil
-			return p, rest, nil
+			return rest, nil
 		}
 		if p.N > int64(len(rest)-2) {
-			return p, nil, fmt.Errorf("%w: a string of %d bytes has only %d", ErrMalformed, p.N, len(rest))
+			return nil, fmt.Errorf("%w: a string of %d bytes has only %d", ErrMalformed, p.N, len(rest))
 		}
 		p.Text, rest = rest[:p.N], rest[p.N+2:]
 	case '*', '~', '>', '%', '|':
 		const least = len("_\r\n") // the shortest element
 		if p.N > int64(len(rest)/least) {
-			return p, nil, fmt.Errorf("%w: %d bytes for %d elements", ErrMalformed, len(rest), p.N)
+			return nil, fmt.Errorf("%w: %d bytes for %d elements", ErrMalformed, len(rest), p.N)
 		}
 	}
-	return p, rest, nil
+	return rest, nil
 }
 
 // Elements returns how many replies follow as elements of this part.

@@ -20,15 +20,9 @@ type reader struct {
 	b  []byte
 }
 
-// next returns the next part of the reply and skips it.
-func (r *reader) next() reply.Part {
-	p, rest, _ := reply.Next(r.b)
-	r.b = rest
-	return p
-}
-
 func (r *reader) value() lua.Value {
-	p := r.next()
+	var p reply.Part
+	r.b, _ = p.Take(r.b)
 	switch p.Kind {
 	case ':':
 		return lua.Int(p.N)
