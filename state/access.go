@@ -110,8 +110,8 @@ func (ks *Keyspace) RandomVolatile(rnd uint64) (Entry, bool) {
 // random returns a record of the deadline index: rnd chooses a point in time, then an entry of the
 // leaf for that time. REQUIRES: the index is not empty.
 func (d *deadlines) random(rnd uint64) arena.Ref {
-	last, _ := d.t.Max()
-	w := d.words(last.leaf)
+	d.apply()
+	w := d.words(d.t.last().leaf)
 	at := due{ms: d.next}
 	if span := uint64(dueAt(w, int(w[0])-1).ms-d.next) + 1; span > 1 {
 		at.ms += int64(rnd >> 8 % span)

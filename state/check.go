@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/kevydb/kevy/internal/arena"
@@ -12,6 +13,8 @@ import (
 // arena must agree. It reads every record. REQUIRES: no bulk load.
 func (ks *Keyspace) Check() error {
 	ks.ord.apply()
+	ks.dl.apply()
+	ks.fields.apply()
 	c := checker{ks: ks}
 	for _, step := range []func() error{c.index, c.order, c.deadlines, c.fields, c.memory} {
 		if err := step(); err != nil {
@@ -185,21 +188,19 @@ func (c *checker) fields() error {
 // dueIndex checks the deadline index d. It must have want records, each at the deadline that the
 // function of returns.
 func (c *checker) dueIndex(d *deadlines, want int, of func(arena.Ref) int64) error {
-	var bounds []bound
-	d.t.Ascend(func(b bound) bool { bounds = append(bounds, b); return true })
-
-	n, last := 0, lowest
-	for i, b := range bounds {
-		c.live = append(c.live, b.leaf)
-		w := d.words(b.leaf)
-		if (i == 0) != (b.due == lowest) || w[0] == 0 && len(bounds) > 1 {
-			return fmt.Errorf("deadlines: leaf %d of %d at %v has %d pairs", i, len(bounds), b.due, w[0])
+	fences := slices.Collect(d.t.from(""))
+	n, last := 0, due{ms: math.MinInt64}
+	for i, f := range fences {
+		c.live = append(c.live, f.leaf)
+		w := d.words(f.leaf)
+		if (i == 0) != (f.sep == "") || w[0] == 0 && len(fences) > 1 {
+			return fmt.Errorf("deadlines: leaf %d of %d at %x has %d pairs", i, len(fences), f.sep, w[0])
 		}
 
 		for k := range int(w[0]) {
 			p := dueAt(w, k)
-			if !last.less(p) || p.less(b.due) || i+1 < len(bounds) && !p.less(bounds[i+1].due) {
-				return fmt.Errorf("deadlines: %v after %v in leaf at %v", p, last, b.due)
+			if !last.less(p) || d.floor(p) != f {
+				return fmt.Errorf("deadlines: %v after %v in leaf at %x", p, last, f.sep)
 			}
 			key := keyOf(c.ks.a, p.ref)
 			if c.ks.idx.find(Hash(c.ks.seed, key), key) != p.ref || of(p.ref) != p.ms {

@@ -35,7 +35,8 @@
 //     a block that a view may see also applies to a block of a value during a hold.
 //   - Deadlines have an index of their own (deadline.go), so finding what is due costs only as much
 //     as is due. Hashes with fields that have deadlines are in a second index of the same form, by
-//     the earliest deadline.
+//     the earliest deadline. Changes of the order and of these indexes are applied in batches, and
+//     before anything reads the leaves (order_pending.go, deadline_pending.go).
 //   - Check verifies all structures against each other.
 //
 // # Types

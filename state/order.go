@@ -11,7 +11,7 @@ import (
 // order is the ordered keyspace: a B-tree whose last level lies in the arena.
 //
 // A leaf has the records of a range of keys (order_leaf.go). The levels above hold one fence for
-// each leaf (order_fences.go). So Go's garbage collector sees one small object for about 180 keys,
+// each leaf (fences.go). So Go's garbage collector sees one small object for about 180 keys,
 // and these levels stay in the processor's cache.
 //
 // Keys are created far more often than they are read in order. So a leaf is not kept sorted: a

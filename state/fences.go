@@ -16,8 +16,9 @@ type fence struct {
 	leaf arena.Ref
 }
 
-// fences has the fences of an order in two levels: a list of pages, and up to pageFences fences in
-// each page. No page is empty. Frozen copies share both levels until a change copies them.
+// fences are the upper levels of the order of keys, and of an index of deadlines: a list of pages,
+// and up to pageFences fences in each page. No page is empty. Frozen copies share both levels until
+// a change copies them.
 type fences struct {
 	pages   sepList[*fencePage] // by the sep of their first fence
 	version uint64              // how many frozen copies were made
@@ -27,7 +28,7 @@ type fencePage = sepList[arena.Ref]
 
 const pageFences = 256
 
-// newFences returns the fences of an order with one leaf.
+// newFences returns the fences of a tree with one leaf.
 func newFences(leaf arena.Ref) (t fences) {
 	page := &fencePage{}
 	page.insert(0, "", leaf)
@@ -47,7 +48,7 @@ func (t *fences) find(key string) (p, i int) {
 	return p, t.pages.items[p].floor(key)
 }
 
-// leavesOf finds the leaves of up to maxPending keys. The pages of a large order are not in the
+// leavesOf finds the leaves of up to maxPending keys. The pages of a large tree are not in the
 // processor's cache. So the searches take their steps in turns, and their waits for memory overlap.
 func (t *fences) leavesOf(keys []string, leaves []arena.Ref) {
 	var pages [maxPending]*fencePage
@@ -81,6 +82,12 @@ func (t *fences) setLeaf(p, i int, leaf arena.Ref) { t.own(p).items[i] = leaf }
 
 // floor returns the last fence at or before key.
 func (t *fences) floor(key string) fence { return t.at(t.find(key)) }
+
+// last returns the last fence.
+func (t *fences) last() fence {
+	p := len(t.pages.items) - 1
+	return t.at(p, len(t.pages.items[p].items)-1)
+}
 
 // from returns the fences in order, from the floor of key on.
 func (t *fences) from(key string) iter.Seq[fence] {

@@ -1,0 +1,114 @@
+package state
+
+import "github.com/kevydb/kevy/internal/arena"
+
+// A key that gets another deadline leaves a leaf that is seldom in the processor's cache. So
+// changes are collected and applied together, as those of the order are. The index's count and its
+// earliest deadline always include the collected changes.
+
+// pendingDues has the changes that no leaf shows yet. Each is about another pair.
+type pendingDues struct {
+	n     int
+	pairs [maxPending]due
+	added [maxPending]bool // false: the pair is removed
+}
+
+// insert adds a pair. REQUIRES: the pair is not in the index.
+func (d *deadlines) insert(p due) {
+	d.n++
+	if d.next == NoDeadline || p.ms < d.next {
+		d.next = p.ms
+	}
+	d.collect(p, true)
+}
+
+// remove removes a pair. REQUIRES: the pair is in the index.
+func (d *deadlines) remove(p due) {
+	d.n--
+	if p.ms != d.next {
+		d.collect(p, false)
+		return
+	}
+
+	// Only the leaves can say which deadline is the earliest now.
+	d.apply()
+	f := d.floor(p)
+	removeDue(d.words(f.leaf), p)
+	d.merge(f)
+	if d.next = NoDeadline; d.n > 0 {
+		d.next = dueAt(d.words(d.t.leafAt(0, 0)), 0).ms
+	}
+}
+
+// collect records a change. If the opposite change of the same pair is pending, both are dropped.
+func (d *deadlines) collect(p due, added bool) {
+	q := &d.pending
+	for i, other := range q.pairs[:q.n] {
+		if other.ref == p.ref && other.ms == p.ms { // refs differ more often than deadlines
+			q.n--
+			q.pairs[i], q.added[i] = q.pairs[q.n], q.added[q.n]
+			return
+		}
+	}
+	q.pairs[q.n], q.added[q.n] = p, added
+	if q.n++; q.n == maxPending {
+		d.apply()
+	}
+}
+
+// apply makes the leaves show the pending changes.
+func (d *deadlines) apply() {
+	q := &d.pending
+	if q.n == 0 {
+		return
+	}
+	pairs := q.pairs[:q.n]
+	q.n = 0
+	var leaves [maxPending]arena.Ref
+	d.prefetchLeaves(pairs, leaves[:len(pairs)])
+
+	// Splits and merges come last, because afterwards a pair may belong to another leaf.
+	crowded, sparse := make([]due, 0, maxPending), make([]due, 0, maxPending)
+	for i, p := range pairs {
+		switch w := d.words(leaves[i]); {
+		case !q.added[i]:
+			if removeDue(w, p); w[0] < dueSparse {
+				sparse = append(sparse, p)
+			}
+		case w[0] == dueMax:
+			crowded = append(crowded, p)
+		default:
+			insertDue(w, p)
+		}
+	}
+	for _, p := range sparse {
+		d.merge(d.floor(p))
+	}
+	for _, p := range crowded {
+		insertDue(d.roomFor(p), p)
+	}
+}
+
+// prefetchLeaves finds the leaves of some pairs, and prefetches the pairs that these leaves have.
+func (d *deadlines) prefetchLeaves(pairs []due, leaves []arena.Ref) {
+	var room [maxPending]dueKey
+	var keys [maxPending]string
+	for i, p := range pairs {
+		keys[i] = room[i].of(p)
+	}
+	d.t.leavesOf(keys[:len(pairs)], leaves)
+
+	var places arena.Places
+	for _, r := range leaves {
+		places.Add(d.a, r, 0)
+	}
+	places.Prefetch(1)
+
+	// Most new deadlines are the latest ones, so the last leaf is in the cache.
+	last := d.t.last().leaf
+	for _, r := range leaves {
+		if r != last {
+			d.a.Prefetch(r, 0, 8+16*int(d.words(r)[0]))
+		}
+	}
+}
