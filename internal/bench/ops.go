@@ -30,6 +30,10 @@ const (
 	XAdd   Op = "xadd"
 	Eval   Op = "eval" // of a script that reads one key
 
+	// Commands that give a string a deadline in an hour.
+	SetEx  Op = "set-ex"
+	Expire Op = "expire"
+
 	// Commands on many small collections: small.go has them.
 	HGetSmall    Op = "hget-small"
 	HGetAllSmall Op = "hgetall-small"
@@ -106,6 +110,9 @@ var ops = map[Op]op{
 	ZRank:  {requests: one("ZRANK", "rankzset", "element:"+KeyNumber), fill: fillZset("rankzset")},
 	XAdd:   {requests: withValue("XADD", "mystream", "*", "field")},
 	Eval:   {requests: one("EVAL", "return redis.call('get', KEYS[1])", "1", numbered)},
+
+	SetEx:  {requests: func(value string) [][]string { return [][]string{{"SET", numbered, value, "EX", "3600"}} }},
+	Expire: {requests: one("EXPIRE", numbered, "3600")},
 
 	HGetSmall:    {small: SmallHash, requests: one("HGET", SmallHash.key(), "field:3")},
 	HGetAllSmall: {small: SmallHash, requests: one("HGETALL", SmallHash.key())},

@@ -75,6 +75,9 @@ var types = []bench.Op{
 	bench.ScriptGet, bench.ScriptSet, bench.ScriptJob, bench.ScriptLimit,
 }
 
+// expiring are the operations that leave deadlines on the keys. So they come last in their setting.
+var expiring = []bench.Op{bench.SetEx, bench.Expire}
+
 // long are the operations that take about a millisecond. Few clients send them, without a pipeline.
 var long = []bench.Op{bench.SInter, bench.ScriptFib, bench.ScriptText, bench.ScriptSort}
 
@@ -96,6 +99,9 @@ func quickCells() []cell {
 		{snapshots, bench.Set, u, 16, 50},
 		{setting{logAlways, 64, million}, bench.Set, u, 1, 50},
 		{setting{logAlways, 64, million}, bench.Set, u, 16, 50},
+	}
+	for _, op := range expiring {
+		cells = append(cells, cell{base, op, u, 16, 50})
 	}
 	for _, op := range types {
 		cells = append(cells, cell{typed, op, u, 16, 50})
@@ -133,6 +139,7 @@ func fullCells() []cell {
 	add(setting{logEverySec, 64, 10 * million}, getSet, bench.Uniform, []int{1, 16}, []int{50})
 	add(setting{logOff, 64, million}, writes, bench.Uniform, pipelines, []int{50})
 	add(setting{logAlways, 64, million}, writes, bench.Uniform, []int{1, 16}, []int{1, 50})
+	add(base, expiring, bench.Uniform, []int{16}, []int{50})
 	add(typed, append([]bench.Op{bench.Eval}, types...), bench.Uniform, []int{16}, []int{50})
 	add(typed, long, bench.Uniform, []int{1}, []int{8})
 	return out
