@@ -71,12 +71,15 @@ func (e *Engine) Exec(c *command.Ctx, queue []Queued, w *Watch, t *Ticket, local
 // begins the next.
 type stopwatch struct {
 	took func(*command.Command, [][]byte, int64) // nil: nothing is measured
-	at   time.Time
+	at   time.Duration                           // since processStart
 }
+
+// processStart lets a stopwatch read only the monotonic clock. time.Now reads two clocks.
+var processStart = time.Now()
 
 func (s *stopwatch) start() {
 	if s.took != nil {
-		s.at = time.Now()
+		s.at = time.Since(processStart)
 	}
 }
 
@@ -86,9 +89,9 @@ func (s *stopwatch) lap(q *Queued) {
 		return
 	}
 	before := s.at
-	s.at = time.Now()
+	s.at = time.Since(processStart)
 	if q.Cmd.Plan != nil {
-		s.took(q.Cmd, q.Args, int64(s.at.Sub(before)))
+		s.took(q.Cmd, q.Args, int64(s.at-before))
 	}
 }
 

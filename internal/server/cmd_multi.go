@@ -17,6 +17,7 @@ type multi struct {
 	doomed  bool // a command was refused, so EXEC will abort
 	running bool // EXEC runs the queue
 	queue   []engine.Queued
+	room    *queueRoom    // nil until a command is queued
 	bytes   int           // size of the queued arguments
 	flags   command.Flags // of all queued commands
 	scripts bool          // a script is queued
@@ -40,11 +41,35 @@ func (m *multi) immediate(cmd *command.Command) bool {
 	return false
 }
 
+// add appends a copy of a request to the queue.
+func (m *multi) add(cmd *command.Command, args [][]byte) {
+	if m.room == nil {
+		m.room = queueRooms.Get().(*queueRoom)
+		m.queue = m.room.queue[:0]
+	}
+	size := 0
+	for _, a := range args {
+		size += len(a)
+	}
+	m.bytes += size
+
+	// A command of the server itself may use its arguments after the transaction: see onLoop.
+	if cmd.Plan == nil {
+		args = cloneArgs(args)
+	} else {
+		args = m.room.keep(args, size)
+	}
+	m.queue = append(m.queue, engine.Queued{Cmd: cmd, Args: args})
+}
+
 // discard ends the transaction and forgets the watched keys.
 func (s *session) discard() {
 	m := &s.multi
 	if m.watch != nil {
 		m.watch.Clear()
+	}
+	if m.room != nil {
+		m.room.release()
 	}
 	*m = multi{watch: m.watch}
 	s.gate &^= gateMulti
@@ -55,11 +80,7 @@ func (s *session) discard() {
 func (s *session) enqueue(cmd *command.Command, args [][]byte) {
 	m := &s.multi
 	if !m.doomed && (m.watch == nil || !m.watch.Dirty()) {
-		own := cloneArgs(args)
-		for _, a := range own {
-			m.bytes += len(a)
-		}
-		m.queue = append(m.queue, engine.Queued{Cmd: cmd, Args: own})
+		m.add(cmd, args)
 		m.flags |= s.flagsOf(cmd, args)
 		m.scripts = m.scripts || cmd.Group == "scripting"
 		m.tracks = m.tracks || cmd.Name == "client|tracking"

@@ -123,6 +123,30 @@ func TestMulti(t *testing.T) {
 	}
 }
 
+// TestQueuedArguments: each client's queue keeps its own arguments, within a queueRoom and beyond,
+// while the other client's transactions begin and end.
+func TestQueuedArguments(t *testing.T) {
+	s := start(t, testOptions{})
+	c, other := s.client(), s.client()
+	for _, size := range []int{1, 100, 700, 3000} {
+		for _, commands := range []int{1, 16, 17, 40} {
+			var want []string
+			c.want("MULTI", "+OK")
+			for i := range commands {
+				want = append(want, strings.Repeat(string(rune('a'+i%26)), size))
+				c.want("RPUSH list "+want[i], "+QUEUED")
+				other.want("MULTI", "+OK")
+				other.want("SET k "+strings.Repeat("X", size), "+QUEUED")
+				other.want("EXEC", "*[+OK]")
+			}
+			c.do("EXEC")
+			if got := c.do("LPOP list 100"); got != "*["+strings.Join(want, " ")+"]" {
+				t.Fatalf("%d commands of %d bytes: %.200s", commands, size, got)
+			}
+		}
+	}
+}
+
 // TestTimeStandsStill checks that TIME replies the same throughout a transaction and a script.
 func TestTimeStandsStill(t *testing.T) {
 	c := start(t, testOptions{set: map[string]string{"enable-debug-command": "yes"}}).client()
