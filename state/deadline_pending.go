@@ -40,7 +40,8 @@ func (d *deadlines) remove(p due) {
 	}
 }
 
-// collect records a change. If the opposite change of the same pair is pending, both are dropped.
+// collect records a change, or applies it if that is cheap. If the opposite change of the same
+// pair is pending, both are dropped.
 func (d *deadlines) collect(p due, added bool) {
 	q := &d.pending
 	for i, other := range q.pairs[:q.n] {
@@ -50,6 +51,16 @@ func (d *deadlines) collect(p due, added bool) {
 			return
 		}
 	}
+
+	// Most new deadlines are the latest ones. Their leaf needs no search, and is in the cache.
+	if w := d.words(d.t.last().leaf); added && w[0] > 0 && dueAt(w, 0).less(p) {
+		if w[0] == dueMax {
+			w = d.roomFor(p)
+		}
+		insertDue(w, p)
+		return
+	}
+
 	q.pairs[q.n], q.added[q.n] = p, added
 	if q.n++; q.n == maxPending {
 		d.apply()
@@ -103,12 +114,7 @@ func (d *deadlines) prefetchLeaves(pairs []due, leaves []arena.Ref) {
 		places.Add(d.a, r, 0)
 	}
 	places.Prefetch(1)
-
-	// Most new deadlines are the latest ones, so the last leaf is in the cache.
-	last := d.t.last().leaf
 	for _, r := range leaves {
-		if r != last {
-			d.a.Prefetch(r, 0, 8+16*int(d.words(r)[0]))
-		}
+		d.a.Prefetch(r, 0, 8+16*int(d.words(r)[0]))
 	}
 }
