@@ -222,10 +222,12 @@ func TestKills(t *testing.T) {
 	b.follow(a)
 	b.up(t)
 	l := startLoad(t, proc.Loopback, target{a, 1}, 0, 4, 0)
-	for range flags.Rounds(8) {
+	for round := range flags.Rounds(8) {
 		time.Sleep(time.Duration(100+rand.IntN(500)) * time.Millisecond) // of load
+
+		// The replica is killed at least once. Until then its counter has the first full copy.
 		victim := a
-		if rand.IntN(2) == 0 {
+		if round == 0 || rand.IntN(2) == 0 {
 			victim = b
 		}
 		_ = victim.Kill()
