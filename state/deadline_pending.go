@@ -19,14 +19,29 @@ func (d *deadlines) insert(p due) {
 	if d.next == NoDeadline || p.ms < d.next {
 		d.next = p.ms
 	}
-	d.collect(p, true)
+	if d.pending.cancel(p) {
+		return
+	}
+
+	// Most new deadlines are the latest ones. Their leaf needs no search, and is in the cache.
+	w := d.words(d.t.last().leaf)
+	if w[0] == 0 || p.less(dueAt(w, 0)) {
+		d.collect(p, true)
+		return
+	}
+	if w[0] == dueMax {
+		w = d.roomFor(p)
+	}
+	insertDue(w, p)
 }
 
 // remove removes a pair. REQUIRES: the pair is in the index.
 func (d *deadlines) remove(p due) {
 	d.n--
 	if p.ms != d.next {
-		d.collect(p, false)
+		if !d.pending.cancel(p) {
+			d.collect(p, false)
+		}
 		return
 	}
 
@@ -40,27 +55,22 @@ func (d *deadlines) remove(p due) {
 	}
 }
 
-// collect records a change, or applies it if that is cheap. If the opposite change of the same
-// pair is pending, both are dropped.
-func (d *deadlines) collect(p due, added bool) {
-	q := &d.pending
+// cancel drops the pending change of a pair, and reports whether there was one. The caller is about
+// to make the opposite change, so neither has to reach a leaf.
+func (q *pendingDues) cancel(p due) bool {
 	for i, other := range q.pairs[:q.n] {
 		if other.ref == p.ref && other.ms == p.ms { // refs differ more often than deadlines
 			q.n--
 			q.pairs[i], q.added[i] = q.pairs[q.n], q.added[q.n]
-			return
+			return true
 		}
 	}
+	return false
+}
 
-	// Most new deadlines are the latest ones. Their leaf needs no search, and is in the cache.
-	if w := d.words(d.t.last().leaf); added && w[0] > 0 && dueAt(w, 0).less(p) {
-		if w[0] == dueMax {
-			w = d.roomFor(p)
-		}
-		insertDue(w, p)
-		return
-	}
-
+// collect records a change. REQUIRES: no change of the pair is pending.
+func (d *deadlines) collect(p due, added bool) {
+	q := &d.pending
 	q.pairs[q.n], q.added[q.n] = p, added
 	if q.n++; q.n == maxPending {
 		d.apply()
@@ -107,13 +117,7 @@ func (d *deadlines) prefetchLeaves(pairs []due, leaves []arena.Ref) {
 	for i, p := range pairs {
 		keys[i] = room[i].of(p)
 	}
-	d.t.leavesOf(keys[:len(pairs)], leaves)
-
-	var places arena.Places
-	for _, r := range leaves {
-		places.Add(d.a, r, 0)
-	}
-	places.Prefetch(1)
+	d.t.prefetchLeaves(d.a, keys[:len(pairs)], leaves)
 	for _, r := range leaves {
 		d.a.Prefetch(r, 0, 8+16*int(d.words(r)[0]))
 	}

@@ -71,6 +71,16 @@ func (t *fences) leavesOf(keys []string, leaves []arena.Ref) {
 	}
 }
 
+// prefetchLeaves does what leavesOf does, and prefetches the start of each leaf.
+func (t *fences) prefetchLeaves(a *arena.Arena, keys []string, leaves []arena.Ref) {
+	t.leavesOf(keys, leaves)
+	var places arena.Places
+	for _, r := range leaves {
+		places.Add(a, r, 0)
+	}
+	places.Prefetch(1)
+}
+
 func (t *fences) at(p, i int) fence {
 	page := t.pages.items[p]
 	return fence{page.seps[i], page.items[i]}

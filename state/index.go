@@ -32,8 +32,8 @@ type index struct {
 	// for its key up to three times: to prefetch, to plan and to fold. An entry is the top 24 bits of
 	// the hash and the ref of a record in the index, or 0.
 	recent [256]uint64
-	// absent does the same for a new key. It is the last hash for which find saw no record, with the
-	// lowest bit set. An insert resets absent to 0.
+	// absent saves the repeated searches for a new key. It is the last hash whose tag find saw in no
+	// slot, with the lowest bit set. An insert resets absent to 0.
 	absent uint64
 }
 

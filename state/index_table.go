@@ -7,8 +7,9 @@ import (
 )
 
 // table is one table of the index: a sorted array with gaps. A slot holds a tag and a ref. Slots
-// are ordered by tag, none lies before its home, and there is no gap between a slot and its home.
-// The home grows with the tag and never wraps.
+// are ordered by tag. Each tag has a home position, where its search begins. A record lies at its
+// home position or after it, with no empty slot in between. A greater tag never has an earlier
+// home position, so no search wraps around.
 //
 // A stored slot has three bytes for the tag. Then it has as many for the ref as the arena's refs
 // needed when the table was made: three, four or five. Methods take and return a slot as a word:

@@ -24,8 +24,8 @@ type order struct {
 	t       fences
 	pending pending // empty in a frozen copy
 
-	// refBytes is the width of the refs in new leaves. It follows the arena's only when records are
-	// added, so that no leaf becomes too narrow in the middle of a change.
+	// refBytes is the width of the refs in new leaves. Only apply and build raise it, at their
+	// start, so that no leaf becomes too narrow in the middle of a change.
 	refBytes int
 }
 

@@ -70,12 +70,7 @@ func (o *order) remove(r arena.Ref) {
 
 // ownLeaves does what own does, for up to maxPending keys.
 func (o *order) ownLeaves(keys []string, leaves []arena.Ref) {
-	o.t.leavesOf(keys, leaves)
-	var places arena.Places
-	for _, r := range leaves {
-		places.Add(o.a, r, 0)
-	}
-	places.Prefetch(1)
+	o.t.prefetchLeaves(o.a, keys, leaves)
 
 	// A leaf that was replaced for one key must not be read for another.
 	replaced := false

@@ -17,8 +17,8 @@ const (
 	aroundGuess    = 64  // bytes of a node on each side of the place where a search begins
 )
 
-// Place is where an element of a large collection belongs. The zero value is no place. A Place is
-// valid while the shard's lock is held without a break.
+// Place is the position of an element in the tree of a large collection. The zero value means that
+// there is nothing to prefetch. A Place becomes invalid when the shard's lock is released.
 type Place struct {
 	path   hashedPath
 	root   arena.Ref

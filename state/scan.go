@@ -76,9 +76,11 @@ func (ks *Keyspace) Random(rnd uint64) (Entry, bool) {
 func (t table) random(rnd uint64) arena.Ref {
 	i, last := 0, t.slots()-1
 	for probe := 0; ; probe++ {
-		if i = (i + 1) & last; probe < randomProbes {
+		if probe < randomProbes {
 			rnd = rnd*6364136223846793005 + 1442695040888963407
 			i = int(rnd>>32) & last
+		} else {
+			i = (i + 1) & last
 		}
 		if i != last && t.at(i) != 0 {
 			return refOf(t.at(i))
