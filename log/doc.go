@@ -182,6 +182,7 @@
 //	open.go, recover.go, groups.go      opening a directory and recovering it
 //	truncate.go, quarantine.go          truncating a tail, and the quarantine directory "cut"
 //	skipdamage.go                       damage before the newest snapshot
+//	lostend.go                          what tools can read of a log that has lost its end
 //	readonly.go, livescan.go            opening without a lock, also while another process writes
 //	standby.go                          opening for reading while the disk is full
 //	dir.go, options.go, stats.go        the directory: its manifest, Close

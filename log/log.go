@@ -190,6 +190,9 @@ func (l *Log) Oldest() Cursor {
 func (l *Log) Segments() int {
 	l.segMu.RLock()
 	defer l.segMu.RUnlock()
+	if l.segs[0].absent {
+		return 0
+	}
 	return len(l.segs)
 }
 

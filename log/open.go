@@ -272,7 +272,7 @@ func checkEnds(m *manifest, shards []*shardScan) (clean bool, err error) {
 			}
 			clean = clean && ok
 		}
-		if err := s.checkMark(); err != nil {
+		if err := s.checkDurable(s.mark.cursor); err != nil {
 			return false, err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
+	"slices"
 	"syscall"
 
 	"github.com/kevydb/kevy/internal/vfs"
@@ -25,8 +26,11 @@ func OpenReadOnly(fsys vfs.FS, dir string) (*Dir, *Recovery, error) {
 
 // Examine is OpenReadOnly for tools that look at a directory in any state. Where Open would refuse
 // the directory, Examine notes the damage in Recovery and opens what is left. A reader that comes
-// to missing or damaged frames fails there with a *CorruptError, as always. Only a directory
-// without a readable manifest, or a shard without any segment, can't be opened.
+// to missing or damaged frames fails there with a *CorruptError, as always. A directory without
+// a readable manifest can't be opened.
+//
+// If a shard has lost the end of its log (ShardRecovery.Lost), the other shards are not shortened.
+// So their logs may have groups that lack a part.
 func Examine(fsys vfs.FS, dir string) (*Dir, *Recovery, error) {
 	return tryReadOnly(fsys, dir, true)
 }
@@ -77,6 +81,7 @@ func (d *Dir) openReadOnly(tolerant bool) (*Recovery, error) {
 		c := Cursor{s.generation(), s.end.off}
 		r := ShardRecovery{
 			Generation: c.Generation, Found: c, Tail: c, CutBytes: s.size - s.end.pos, Damage: s.damage, Lost: s.lost,
+			LostLineage: s.lostLineage,
 		}
 		if len(s.damage) == 0 {
 			r.Stray = s.strayErr
@@ -130,12 +135,12 @@ func (d *Dir) scanReadOnly(tolerant bool) (shards []*shardScan, err error) {
 			return nil, err
 		}
 
-		if tolerant {
-			noteEnds(d.man, shards)
-		}
-
-		if err := cutGroups(shards); err != nil {
-			return nil, err
+		// Parts of groups that damage has taken away were once there, and a snapshot may have them.
+		// So the other shards keep their frames.
+		if lost := tolerant && noteEnds(d.man, shards); !lost {
+			if err := cutGroups(shards); err != nil {
+				return nil, err
+			}
 		}
 
 		// Recovery would publish m and scan again. Here m is only used in memory.
@@ -148,22 +153,6 @@ func (d *Dir) scanReadOnly(tolerant bool) (shards []*shardScan, err error) {
 			return shards, err
 		}
 		d.setManifest(m)
-	}
-}
-
-// noteEnds notes for each shard why checkEnds would refuse it.
-func noteEnds(m *manifest, shards []*shardScan) {
-	for _, s := range shards {
-		var err error
-		if m.Clean {
-			_, err = s.checkClean()
-		}
-		if err == nil {
-			err = s.checkMark()
-		}
-		if err != nil {
-			s.damage, s.lost = append(s.damage, err), err
-		}
 	}
 }
 
@@ -199,8 +188,9 @@ type SegmentInfo struct {
 // LastMS is the time before the segment.
 //
 // The file of a segment that has ended may be replaced by a sealed one, or dropped, at any time.
+// The list is empty only after Examine, for a shard without any readable segment.
 func (l *Log) SegmentList() []SegmentInfo {
-	segs := l.segments()
+	segs := slices.DeleteFunc(l.segments(), func(s *segment) bool { return s.absent })
 	list := make([]SegmentInfo, len(segs))
 
 	for i, s := range segs {
@@ -220,6 +210,9 @@ func (l *Log) SegmentList() []SegmentInfo {
 		prev.End, prev.LastMS, prev.LastTxn = s.parentOff, s.lastTimeMS, s.lastTxn
 	}
 
+	if len(list) == 0 {
+		return list
+	}
 	last := &list[len(list)-1]
 	l.wmu.Lock()
 	tail := l.w.tail

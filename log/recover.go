@@ -40,6 +40,9 @@ type ShardRecovery struct {
 	// Lost is set by Examine. It is the damage that makes frames after Tail unreadable, or nil if
 	// no such damage is known.
 	Lost error
+	// LostLineage is set by Examine. It has the generations after that of Tail, oldest first. They
+	// are on record, but none of their segments can be read.
+	LostLineage []Lineage
 }
 
 // shardScan is what recovery has found in the directory of one shard.
@@ -74,6 +77,8 @@ type shardScan struct {
 	tolerant bool    // damage is noted in damage, not returned
 	damage   []error // the damage noted so far
 	lost     error   // the one that made frames after the end unreadable
+
+	lostLineage []Lineage // the generations after the end: see lostend.go
 }
 
 // broken returns err, which is damage. A tolerant scan notes err and returns nil instead.
@@ -113,8 +118,8 @@ func (s *shardScan) listAll() error {
 		}
 	}
 
-	if len(s.segs) == 0 { // without any segment a tolerant scan fails too
-		return errors.Join(s.damage...)
+	if len(s.segs) == 0 { // only a tolerant scan comes this far
+		return s.endAtStart()
 	}
 
 	// A tolerant scan has noted damage above. If the newest segment is missing from the list, that
@@ -159,19 +164,6 @@ func (s *shardScan) missing(number uint64, more string) error {
 		File: path.Join(s.dir, segmentName(number)), Position: -1,
 		Err: corruptf("segment is missing%s", more),
 	}
-}
-
-// endAt makes g the current generation of a shard that has lost all segments of later ones.
-func (s *shardScan) endAt(g uint64) error {
-	man := *s.man
-	for i, l := range man.Lineage {
-		if l.Generation == g {
-			man.Lineage = slices.Clip(man.Lineage[:i+1])
-			s.man = &man
-			return nil
-		}
-	}
-	return &CorruptError{File: s.newest().path(), Position: 0, Err: corruptf("generation %d is not in the manifest", g)}
 }
 
 // addSegment reads the header of segment n and appends the segment to s.segs. newest says that n is
@@ -359,6 +351,9 @@ func forgetAhead(prev, next *segment) error {
 // scan reads the newest segment up to its last whole group (step 3).
 func (s *shardScan) scan() error {
 	seg := s.newest()
+	if seg.absent {
+		return nil
+	}
 	f, err := s.fs.Open(seg.path())
 	if err != nil {
 		return err
@@ -436,10 +431,8 @@ func (s *shardScan) checkClean() (clean bool, err error) {
 	return s.size == end.Size, nil
 }
 
-// checkMark returns a *CorruptError if the log ends before the durable mark: frames that were
-// durable are missing.
-func (s *shardScan) checkMark() error {
-	m := s.mark.cursor
+// checkDurable returns a *CorruptError if the log ends before m. The frames before m were durable.
+func (s *shardScan) checkDurable(m Cursor) error {
 	if m.Generation != s.generation() || m.Offset <= s.end.off {
 		return nil
 	}

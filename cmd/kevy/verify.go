@@ -108,7 +108,7 @@ func describeVerified(place string, v *history.Verified) []byte {
 		return append(out, "sound\n"...)
 	}
 	out = fmt.Appendf(out, "damaged places: %d\n", len(v.Damage))
-	if v.Segments > 0 { // it could be opened
+	if v.Segments > 0 || len(v.Sets) > 0 { // something is left to restore
 		out = fmt.Appendf(out, "kevy restore --from %s --to NEWDIR --before-damage makes a new directory with "+
 			"the newest undamaged state\n", shellWord(place))
 	}

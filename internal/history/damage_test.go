@@ -122,6 +122,9 @@ func (w *wounded) check(what string, f vfs.FS, noticed bool, named ...string) {
 	}
 	defer h.Close()
 	h.List()
+	if !slices.ContainsFunc(named, func(n string) bool { return !strings.HasPrefix(n, "shard-") }) {
+		w.keepsSnapshot(what, h)
+	}
 	points := []history.Point{history.Latest(), history.BeforeDamage(), history.AtTime(w.latest.ms)}
 	for range 4 {
 		at := &w.p.instants[w.p.rng.IntN(len(w.p.instants))]
@@ -129,6 +132,20 @@ func (w *wounded) check(what string, f vfs.FS, noticed bool, named ...string) {
 	}
 	for _, pt := range points {
 		w.point(what, h, pt)
+	}
+}
+
+// keepsSnapshot checks that damage in segments loses nothing of the newest snapshot.
+func (w *wounded) keepsSnapshot(what string, h *history.History) {
+	sets := w.whole.List().Sets
+	if len(sets) == 0 {
+		return
+	}
+	pl, err := h.Plan(history.BeforeDamage(), nil)
+	switch want := sets[len(sets)-1].ID; {
+	case errors.Is(err, fs.ErrPermission):
+	case err != nil || pl.Set != want:
+		w.p.t.Errorf("%s: before the damage: %+v, %v; want to start from %s", what, pl, err, want)
 	}
 }
 

@@ -39,8 +39,8 @@
 // for incomplete groups. A segment that ended between the looks at two shards could have groups
 // that the other shard lacks. The durable marks are read first of all.
 //
-// A shard without any segment cannot be opened, even if a complete snapshot set has the state of
-// all shards.
+// Damage can take the end of a shard's log away, or all of the log. A snapshot set after that end
+// is still a base: the shard's chain goes on to the set's cursor, without frames.
 //
 // # What restore refuses
 //

@@ -32,11 +32,16 @@ type Dumped struct {
 // Dump calls f with the frames in an order that leads a server without shards to the same state. A
 // group over several shards comes when everything before each of its parts has come, and all its
 // parts come together. Other groups come in the order of their times.
+//
+// If a log has lost frames at its end, Dump passes on the frames that are left, and then returns an
+// error that matches ErrDamaged.
 func (h *History) Dump(o DumpOptions, f func(*Dumped) error) error {
 	d := &dumper{f: f, prefix: o.Prefix, heads: make([]*head, h.Shards()), t: tick{m: o.Meter}}
 	o.Meter.Begin("dumping", 0)
 	defer d.close()
 	defer d.t.end()
+
+	var lost []error
 	for i := range h.chains {
 		if o.Shard >= 0 && o.Shard != i {
 			continue
@@ -44,11 +49,16 @@ func (h *History) Dump(o DumpOptions, f func(*Dumped) error) error {
 		if err := d.open(h, i, &o); err != nil {
 			return fmt.Errorf("shard %d: %w", i, err)
 		}
+		if err := h.lost(i); err != nil && o.To == nil {
+			lost = append(lost, fmt.Errorf("shard %d: changes after %s are missing (%w): %w", i, h.rec.Shards[i].Tail,
+				ErrDamaged, err))
+		}
 	}
+
 	for {
 		i := d.next()
 		if i < 0 {
-			return nil
+			return errors.Join(lost...)
 		}
 		if err := d.group(i); err != nil {
 			return err

@@ -151,8 +151,9 @@ func bytesFrom(segments []log.SegmentInfo, c log.Cursor) (n int64) {
 
 // listShard describes the log of one shard.
 func (h *History) listShard(i int) ShardListing {
-	lg, rec := h.dir.Log(i), h.rec.Shards[i]
-	s := ShardListing{Shard: i, Tail: h.chains[i].tail(), Segments: lg.SegmentList()}
+	s := ShardListing{
+		Shard: i, Tail: h.chains[i].tail(), Segments: h.dir.Log(i).SegmentList(), UncleanTail: h.uncleanTail(i),
+	}
 	for _, seg := range s.Segments {
 		s.Bytes += seg.Bytes
 		s.TailMS = max(s.TailMS, seg.LastMS)
@@ -160,10 +161,7 @@ func (h *History) listShard(i int) ShardListing {
 	s.Generations = h.generations(i, s.Segments)
 	s.Windows, s.Gaps = h.cursorWindows(i)
 	s.Windows, s.Gaps = listed(s.Windows), listed(s.Gaps)
-	if rec.CutBytes > 0 && rec.Reason != "" {
-		s.UncleanTail = h.uncleanTail(i)
-	}
-	for _, err := range rec.Damage {
+	for _, err := range h.rec.Shards[i].Damage {
 		s.Damage = append(s.Damage, err.Error())
 	}
 	return s
@@ -214,7 +212,9 @@ func (h *History) reach(i int, b *base) reach {
 		return s.Start.Generation == c.Generation && s.Start.Offset <= c.Offset && c.Offset <= s.End
 	})
 	if at < 0 {
-		r.why = log.ErrGone
+		if r.why = log.ErrGone; len(list) == 0 || h.afterLostEnd(i, c) {
+			r.why = h.lost(i)
+		}
 		return r
 	}
 
@@ -307,8 +307,9 @@ func (h *History) timeWindows() (windows, gaps []TimeWindow) {
 	if n := len(windows); n == 0 || !windows[n-1].Latest {
 		end := last
 		for i := range h.chains {
-			list := h.dir.Log(i).SegmentList()
-			end = max(end, list[len(list)-1].LastMS)
+			if list := h.segments(i); len(list) > 0 {
+				end = max(end, list[len(list)-1].LastMS)
+			}
 		}
 		gaps = append(gaps, TimeWindow{FromMS: last, ToMS: end})
 	}

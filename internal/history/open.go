@@ -123,17 +123,18 @@ func (h *History) FromFirst() bool {
 
 // findBases lists the bases. These are the empty store, if no frames are missing after it, and the
 // snapshot sets whose headers match their SET file. Each shard's cursor in a set must be part of
-// the history.
+// the history. The empty store is no base if no segment is left: it would only hide the loss.
 func (h *History) findBases() error {
-	first := base{timeMS: h.chains[0][0].TimeMS}
+	first, segments := base{timeMS: h.chains[0][0].TimeMS}, 0
 	for i, c := range h.chains {
+		segments += h.dir.Log(i).Segments()
 		if !c.complete() || h.dir.Log(i).Oldest() != (log.Cursor{Generation: c[0].Generation}) {
 			first.cursors = nil
 			break
 		}
 		first.cursors = append(first.cursors, log.Cursor{Generation: c[0].Generation})
 	}
-	if first.cursors != nil {
+	if first.cursors != nil && segments > 0 {
 		h.bases = append(h.bases, first)
 	}
 
@@ -184,7 +185,7 @@ func (h *History) readSet(id string) (*snapshot.Set, error) {
 		if err := set.Check(&hd, i, h.dir.HashSeed()); err != nil {
 			return nil, fmt.Errorf("%s: %w", p, err)
 		}
-		h.chains[i] = h.chains[i].reaching(c, set.TimeMS)
+		h.chains[i] = h.chainWith(i, c).reaching(c, set.TimeMS)
 		if _, err := h.chains[i].pos(c); err != nil {
 			return nil, fmt.Errorf("%s: shard %d: %w", p, i, err)
 		}
@@ -199,9 +200,35 @@ func (h *History) shardFile(set *snapshot.Set, shard int) string {
 // lost returns why the end of a shard's log is known to be missing, or nil.
 func (h *History) lost(shard int) error { return h.rec.Shards[shard].Lost }
 
-// uncleanTail describes the bytes after the end of a shard's log that form no complete group.
+// afterLostEnd reports whether a cursor is in the part of a shard's history that damage has taken
+// from the end of the log.
+func (h *History) afterLostEnd(shard int, c log.Cursor) bool {
+	return h.lost(shard) != nil && later(c, h.rec.Shards[shard].Tail)
+}
+
+// chainWith returns the chain of a shard. If the cursor of a snapshot set is after the lost end of
+// the log, the chain goes on to that cursor: the set has the state that the lost frames led to.
+func (h *History) chainWith(shard int, at log.Cursor) chain {
+	if h.lost(shard) == nil || !later(at, h.chains[shard].tail()) {
+		return h.chains[shard]
+	}
+	lineage := slices.Concat(h.dir.Lineage(shard), h.rec.Shards[shard].LostLineage)
+	whole := newChain(lineage, at.Offset)
+	if _, err := whole.pos(at); err != nil {
+		return h.chains[shard]
+	}
+	whole = whole[:whole.index(at.Generation)+1]
+	whole[len(whole)-1].End = at.Offset
+	return whole
+}
+
+// uncleanTail describes the bytes after the end of a shard's log that form no complete group. It
+// returns "" if there are none, or if they are damage.
 func (h *History) uncleanTail(shard int) string {
 	rec := h.rec.Shards[shard]
+	if rec.CutBytes <= 0 || rec.Reason == "" || rec.Lost != nil {
+		return ""
+	}
 	return fmt.Sprintf("%d bytes after %s are an incomplete end of the log: a server is using it, or it was not closed "+
 		"cleanly (the next start moves them to the folder cut): %s", rec.CutBytes, rec.Tail, rec.Reason)
 }

@@ -71,8 +71,11 @@ func (h *History) plan(p Point, without []string, m *Meter) (*Plan, error) {
 		pl.Windows, _ = h.timeWindows()
 	}
 	for i, s := range pl.Shards {
-		if rec := h.rec.Shards[i]; rec.CutBytes > 0 && rec.Reason != "" && rec.Lost == nil && s.To == h.chains[i].tail() {
-			pl.Notes = append(pl.Notes, fmt.Sprintf("shard %d: %s", i, h.uncleanTail(i)))
+		if tail := h.uncleanTail(i); tail != "" && s.To == h.chains[i].tail() {
+			pl.Notes = append(pl.Notes, fmt.Sprintf("shard %d: %s", i, tail))
+		}
+		if err := h.lost(i); err != nil && p.kind == beforeDamage {
+			pl.Notes = append(pl.Notes, fmt.Sprintf("shard %d: changes after %s are not in this state: %v", i, s.To, err))
 		}
 	}
 	for _, b := range h.bad {
@@ -210,6 +213,9 @@ func (h *History) planShard(i int, from, to log.Cursor, end uint64) (ShardPlan, 
 
 	if err := h.checkOneHistory(i, start, end); err != nil {
 		return s, err
+	}
+	if h.afterLostEnd(i, to) {
+		return s, fmt.Errorf("%s can't be reached from %s: %w: %w", to, from, log.ErrGone, h.lost(i))
 	}
 	r, err := h.reader(i, from, to, nil)
 	if err != nil {

@@ -57,6 +57,9 @@ type stopFunc func(f *log.Frame) bool
 // scan reads a shard from a cursor to the first group that is outside. With salvage, the first
 // damage ends the region too.
 func (h *History) scan(shard int, from log.Cursor, stop stopFunc, salvage bool, m *Meter) (region, error) {
+	if h.afterLostEnd(shard, from) {
+		return region{end: from, open: true}, nil
+	}
 	g := region{end: from}
 	r, err := h.dir.Log(shard).NewReader(from, log.ReaderOptions{Limit: log.LimitWritten, Follow: true})
 	if salvage && errors.Is(err, log.ErrGone) {

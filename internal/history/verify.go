@@ -154,8 +154,8 @@ func (h *History) verifyLogs(v *Verified, m *Meter) {
 		for _, err := range slices.Concat(rec.Damage, r.errs) {
 			v.found(i, err)
 		}
-		if rec.CutBytes > 0 && rec.Reason != "" && rec.Lost == nil {
-			v.Notes = append(v.Notes, fmt.Sprintf("shard %d: %s", i, h.uncleanTail(i)))
+		if tail := h.uncleanTail(i); tail != "" {
+			v.Notes = append(v.Notes, fmt.Sprintf("shard %d: %s", i, tail))
 		}
 		if rec.Stray != nil {
 			v.Notes = append(v.Notes, fmt.Sprintf("shard %d: the newest segment was being made when the log ended, and has "+

@@ -1,0 +1,70 @@
+package log
+
+import (
+	"errors"
+	"slices"
+)
+
+// Damage can take the end of a shard's log away, or all of the log. Open refuses such a directory.
+// Examine opens what is left, because the snapshots and the other shards may be undamaged.
+
+// endAt makes g the current generation of a shard that has lost all segments of later ones.
+func (s *shardScan) endAt(g uint64) error {
+	man := *s.man
+	for i, l := range man.Lineage {
+		if l.Generation == g {
+			man.Lineage, s.lostLineage = slices.Clip(man.Lineage[:i+1]), slices.Clone(man.Lineage[i+1:])
+			s.man = &man
+			return nil
+		}
+	}
+	return &CorruptError{File: s.newest().path(), Position: 0, Err: corruptf("generation %d is not in the manifest", g)}
+}
+
+// endAtStart gives a shard without any readable segment a log without frames. That log ends where
+// the oldest generation on record begins. endAtStart fails if a file is not damaged but can't be
+// reached, or is of an unknown version.
+//
+// REQUIRES: a tolerant scan, which has noted why there is no segment.
+func (s *shardScan) endAtStart() error {
+	if !allDamage(s.damage) {
+		return errors.Join(s.damage...)
+	}
+	first := s.man.Lineage[0]
+	seg := &segment{
+		segmentHeader: segmentHeader{shard: s.shard, number: s.man.FirstLive, generation: first.Generation},
+		fs:            s.fs, dir: s.dir, absent: true,
+	}
+	s.segs, s.size, s.end = []*segment{seg}, headerBytes, tailState{pos: headerBytes}
+	s.lost = s.damage[len(s.damage)-1]
+	return s.endAt(first.Generation)
+}
+
+// noteEnds notes for each shard why a start would refuse the end of its log. It reports whether a
+// shard has lost its end.
+func noteEnds(m *manifest, shards []*shardScan) (lost bool) {
+	for _, s := range shards {
+		if err := s.checkEnd(m.Clean); err != nil {
+			s.damage, s.lost = append(s.damage, err), err
+		}
+		lost = lost || s.lost != nil
+	}
+	return lost
+}
+
+// checkEnd returns a *CorruptError if the manifest or the durable mark shows that frames are
+// missing at the end of the log. clean says that the manifest has the end on record.
+func (s *shardScan) checkEnd(clean bool) error {
+	if s.newest().absent {
+		return nil // the damage is noted already
+	}
+	if clean {
+		if _, err := s.checkClean(); err != nil {
+			return err
+		}
+	}
+	if err := s.checkDurable(s.mark.cursor); err != nil || clean || s.snapshot == nil {
+		return err
+	}
+	return s.checkDurable(*s.snapshot) // a snapshot is published after its frames are durable
+}
