@@ -109,4 +109,7 @@ func TestCut(t *testing.T) {
 	if len(got) == 0 || len(got) >= 20_000 || err == nil {
 		t.Errorf("%d bytes of 20000 have come, %v", len(got), err)
 	}
+	if !n.Down(a, b) || n.Down(b, a) {
+		t.Errorf("down from a: %v, from b: %v; want only from a", n.Down(a, b), n.Down(b, a))
+	}
 }

@@ -104,6 +104,14 @@ func (n *Network) Both(a, b *Host, f Fault) {
 	n.Set(b, a, f)
 }
 
+// Down reports whether all packets from one host to another are lost.
+func (n *Network) Down(from, to *Host) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	f := n.faults[direction{from.addr, to.addr}]
+	return f != nil && f.Down
+}
+
 // Heal ends all faults.
 func (n *Network) Heal() {
 	n.mu.Lock()

@@ -42,39 +42,46 @@ func TestCopyOverCuts(t *testing.T) {
 		}
 		a.ok("SET", "big"+strconv.Itoa(i), string(value))
 	}
-	b.follow(a)
-	syncing := func(want string) {
-		eventually(t, "a copy is under way: "+want, func() string {
-			got := b.info("replication", "master_sync_in_progress")
-			if got == want || b.info("replication", "master_link_status") == "up" {
+
+	// The link never carries more than 3 of the 8 MiB at a time. So only a copy that continues can
+	// end. The test waits only for states that last until it repairs the link.
+	cutSoon := func() { net.Set(hosts[0], hosts[1], netns.Fault{CutAfter: 3 << 20}) }
+	copied := func() bool { return b.info("replication", "repl_full_copies") == "1" }
+	await := func(what string, holds func() bool) {
+		eventually(t, what, func() string {
+			if holds() || copied() {
 				return ""
 			}
-			return got + ", " + b.info("replication", "repl_error")
+			return "not yet: " + b.info("replication", "repl_error")
 		})
 	}
-	resumed, had := 0, 0
-	for cut := 0; ; cut++ {
-		syncing("1")
-		if b.info("replication", "master_link_status") == "up" {
-			break
-		}
+	cutSoon()
+	b.follow(a)
+
+	cuts, had := 0, 0
+	for ; ; cuts++ {
+		await("the link is cut", func() bool { return net.Down(hosts[0], hosts[1]) })
 		if have, err := strconv.Atoi(b.info("replication", "master_sync_read_bytes")); err == nil {
 			if have < had {
 				t.Fatalf("the copy had %d bytes and has %d", had, have)
 			}
-			if had > 0 {
-				resumed++
-			}
 			had = have
 		}
-		net.Both(hosts[0], hosts[1], netns.Fault{CutAfter: 3 << 20})
-		syncing("0")
-		a.ok("MSET", "x"+strconv.Itoa(cut), "1", "y"+strconv.Itoa(cut), "2")
-		net.Heal()
+		await("the replica notices the cut", func() bool { return b.info("replication", "master_sync_in_progress") == "0" })
+		if copied() {
+			break
+		}
+		if cuts == 10 {
+			t.Fatalf("the copy is not complete after %d cuts", cuts)
+		}
+		a.ok("MSET", "x"+strconv.Itoa(cuts), "1", "y"+strconv.Itoa(cuts), "2")
+		cutSoon()
 	}
+
+	net.Heal()
 	same(t, a, b)
 	b.want(t, "repl_full_copies", "1")
-	if resumed == 0 || !strings.Contains(b.Log(), "continuing the full copy") {
-		t.Error("no copy was interrupted: the test tests nothing")
+	if cuts < 2 || !strings.Contains(b.Log(), "continuing the full copy") {
+		t.Errorf("the copy was not continued, after %d cuts", cuts)
 	}
 }
