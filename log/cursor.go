@@ -7,11 +7,18 @@ import (
 )
 
 // Cursor is a position in the log of one shard: a generation, and the offset of the next frame to
-// read there. Cursors of different generations can't be compared by their numbers; the lineage says
-// how the generations are connected.
+// read there. The numbers do not say whether two cursors are in one history: the lineage says how
+// the generations are connected.
 type Cursor struct {
 	Generation uint64 `json:"generation"`
 	Offset     uint64 `json:"offset"`
+}
+
+// Less reports whether c is before other. A later generation has a greater number.
+//
+// REQUIRES: both cursors are in one history.
+func (c Cursor) Less(other Cursor) bool {
+	return c.Generation < other.Generation || c.Generation == other.Generation && c.Offset < other.Offset
 }
 
 // String returns "generation:offset" in decimal, the form that ParseCursor reads.

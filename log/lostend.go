@@ -21,11 +21,11 @@ func (s *shardScan) endAt(g uint64) error {
 	return &CorruptError{File: s.newest().path(), Position: 0, Err: corruptf("generation %d is not in the manifest", g)}
 }
 
-// endAtStart gives a shard without any readable segment a log without frames. That log ends where
-// the oldest generation on record begins. endAtStart fails if a file is not damaged but can't be
-// reached, or is of an unknown version.
+// endAtStart gives an empty log to a shard that has no readable segment. The log consists of one
+// placeholder segment, at the start of the oldest generation on record. endAtStart fails if a
+// segment is unreadable for another reason than damage, such as permissions or an unknown version.
 //
-// REQUIRES: a tolerant scan, which has noted why there is no segment.
+// REQUIRES: s.tolerant is set. s.damage has at least one error.
 func (s *shardScan) endAtStart() error {
 	if !allDamage(s.damage) {
 		return errors.Join(s.damage...)
@@ -63,8 +63,11 @@ func (s *shardScan) checkEnd(clean bool) error {
 			return err
 		}
 	}
-	if err := s.checkDurable(s.mark.cursor); err != nil || clean || s.snapshot == nil {
+	if err := s.checkDurable(s.mark.cursor); err != nil {
 		return err
+	}
+	if clean || s.snapshot == nil {
+		return nil
 	}
 	return s.checkDurable(*s.snapshot) // a snapshot is published after its frames are durable
 }

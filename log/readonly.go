@@ -26,8 +26,9 @@ func OpenReadOnly(fsys vfs.FS, dir string) (*Dir, *Recovery, error) {
 
 // Examine is OpenReadOnly for tools that look at a directory in any state. Where Open would refuse
 // the directory, Examine notes the damage in Recovery and opens what is left. A reader that comes
-// to missing or damaged frames fails there with a *CorruptError, as always. A directory without
-// a readable manifest can't be opened.
+// to missing or damaged frames fails there with a *CorruptError, as always. Examine fails if
+// the manifest can't be read. It also fails if a shard has no readable segment for another reason
+// than damage.
 //
 // If a shard has lost the end of its log (ShardRecovery.Lost), the other shards are not shortened.
 // So their logs may have groups that lack a part.

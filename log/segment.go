@@ -26,7 +26,7 @@ type segment struct {
 	damage        atomic.Pointer[error] // the first damage that was found in it
 	lastCRC       uint32                // checksum of its last frame, 0: not known
 	genPos        int64                 // where its frames start, in bytes of the current generation (see window)
-	absent        bool                  // there is no file: the segment only marks the end (see lostend.go)
+	absent        bool                  // a placeholder without a file: see endAtStart
 
 	mu     sync.Mutex // guards the rest
 	open   *handle    // nil: not open

@@ -181,7 +181,7 @@ func (w *worker) follow(ctx context.Context) error {
 		w.tail, w.tailDue = tail, time.Now().Add(tailEvery)
 	}
 
-	if !w.told && !before(w.pos.cursor, w.tail) {
+	if !w.told && !w.pos.cursor.Less(w.tail) {
 		w.told = true
 		if w.m.Ready != nil {
 			w.m.Ready(w.shard)
@@ -306,7 +306,7 @@ func (w *worker) reach(ctx context.Context, to log.Cursor) (bool, error) {
 	block := time.Duration(0)
 	for w.pos.cursor != to {
 		at := w.pos.cursor
-		if before(to, at) {
+		if to.Less(at) {
 			return false, nil
 		}
 
@@ -328,11 +328,6 @@ func (w *worker) reach(ctx context.Context, to log.Cursor) (bool, error) {
 		}
 	}
 	return true, nil
-}
-
-// before reports whether cursor a is before b. Later generations have greater numbers.
-func before(a, b log.Cursor) bool {
-	return a.Generation < b.Generation || a.Generation == b.Generation && a.Offset < b.Offset
 }
 
 // until returns the part of b before the cursor c. c lies between two groups.

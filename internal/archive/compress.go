@@ -87,7 +87,7 @@ func (a *Archiver) uncompressed() (all []rawID) {
 
 // starting returns the segment that begins at c, or nil if there is none.
 func (s *shardPart) starting(c log.Cursor) *segment {
-	for i := len(s.Segments) - 1; i >= 0 && !less(s.Segments[i].Start, c); i-- {
+	for i := len(s.Segments) - 1; i >= 0 && !s.Segments[i].Start.Less(c); i-- {
 		if s.Segments[i].Start == c {
 			return &s.Segments[i]
 		}

@@ -219,11 +219,6 @@ func (s *shardPart) holds(c log.Cursor) bool {
 	})
 }
 
-// less reports whether cursor a is before b. REQUIRES: both are in one history.
-func less(a, b log.Cursor) bool {
-	return a.Generation < b.Generation || a.Generation == b.Generation && a.Offset < b.Offset
-}
-
 // within reports whether the cursor c is part of the history that ends at tail.
 func within(lineage []log.Lineage, tail, c log.Cursor) bool {
 	end := tail

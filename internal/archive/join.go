@@ -75,7 +75,7 @@ func isNew(dir *log.Dir) bool {
 // endsAfter reports whether h ends after than on some shard.
 func endsAfter(h, than *history) bool {
 	for i := range h.Shards {
-		if less(than.Shards[i].End, h.Shards[i].End) {
+		if than.Shards[i].End.Less(h.Shards[i].End) {
 			return true
 		}
 	}
@@ -255,7 +255,7 @@ func (a *Archiver) shared(ctx context.Context, h, old *history) (*history, error
 	c.Sets = slices.DeleteFunc(slices.Clone(old.Sets), func(s setPart) bool {
 		for i, at := range s.Cursors {
 			p := &c.Shards[i]
-			if less(p.End, at) || (len(p.Segments) == 0 || less(at, p.Segments[0].Start)) && !a.hasFramesAfter(i, at) {
+			if p.End.Less(at) || (len(p.Segments) == 0 || at.Less(p.Segments[0].Start)) && !a.hasFramesAfter(i, at) {
 				return true
 			}
 		}

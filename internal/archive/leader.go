@@ -157,7 +157,7 @@ func (a *Archiver) covers(h *history) bool {
 		return false
 	}
 	for i := range h.Shards {
-		if less(h.Shards[i].End, a.dir.Log(i).Tail()) {
+		if h.Shards[i].End.Less(a.dir.Log(i).Tail()) {
 			return false
 		}
 	}
@@ -194,13 +194,13 @@ func (a *Archiver) setPin(h *history) error {
 // keeps everything.
 func (a *Archiver) needed(shard int, p *shardPart) log.Cursor {
 	l := a.dir.Log(shard)
-	if less(l.Tail(), p.End) {
+	if l.Tail().Less(p.End) {
 		return log.Cursor{}
 	}
 	last := p.Segments[len(p.Segments)-1].Start
 	for _, info := range l.SegmentList() {
 		end := log.Cursor{Generation: info.Start.Generation, Offset: info.End}
-		if !info.Ended || less(last, end) || info.Start == last || a.toCompress(shard, p, info.Start) {
+		if !info.Ended || last.Less(end) || info.Start == last || a.toCompress(shard, p, info.Start) {
 			return info.Start
 		}
 	}

@@ -112,7 +112,7 @@ type rebuilding struct {
 func (b *rebuilding) segments(end log.Cursor) (all []segment, err error) {
 	var list []log.SegmentInfo
 	for _, info := range b.log.SegmentList() {
-		if s := info.Start; s.Generation < end.Generation || s.Generation == end.Generation && s.Offset <= end.Offset {
+		if !end.Less(info.Start) {
 			list = append(list, info)
 		}
 	}

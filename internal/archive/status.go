@@ -45,7 +45,7 @@ func (a *Archiver) Status() Status {
 		if i >= dir.Shards() {
 			break
 		}
-		if l := dir.Log(i); less(end, l.Tail()) && !isNew(dir) {
+		if l := dir.Log(i); end.Less(l.Tail()) && !isNew(dir) {
 			s.LagMS = max(1, a.src.Now()-s.CutMS)
 			s.LagBytes += behind(l, end)
 		}

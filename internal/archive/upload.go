@@ -127,11 +127,11 @@ func (s *shardUpload) follow(info *log.SegmentInfo, lineage []log.Lineage) (*seg
 	}
 
 	switch at, end := s.part.End, endOf(info); {
-	case !last.Whole && info.Start == last.Start && !less(end, at):
+	case !last.Whole && info.Start == last.Start && !end.Less(at):
 		return last, nil
-	case less(end, at) || last.Whole && end == at && info.Start != at:
+	case end.Less(at) || last.Whole && end == at && info.Start != at:
 		return nil, nil
-	case !last.Whole && less(info.Start, at):
+	case !last.Whole && info.Start.Less(at):
 		return last, nil
 	case !follows(lineage, at, info.Start):
 		return nil, fmt.Errorf("%w: the frames from %s on are not on disk any more", errMoved, at)

@@ -60,11 +60,6 @@ func (c chain) reaching(at log.Cursor, timeMS int64) chain {
 	return c
 }
 
-// later reports whether a is after b in a chain. The ids of generations grow along a chain.
-func later(a, b log.Cursor) bool {
-	return a.Generation > b.Generation || a.Generation == b.Generation && a.Offset > b.Offset
-}
-
 func (c chain) tail() log.Cursor {
 	last := c[len(c)-1]
 	return log.Cursor{Generation: last.Generation, Offset: last.End}

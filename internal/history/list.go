@@ -212,7 +212,8 @@ func (h *History) reach(i int, b *base) reach {
 		return s.Start.Generation == c.Generation && s.Start.Offset <= c.Offset && c.Offset <= s.End
 	})
 	if at < 0 {
-		if r.why = log.ErrGone; len(list) == 0 || h.afterLostEnd(i, c) {
+		r.why = log.ErrGone
+		if len(list) == 0 || h.afterLostEnd(i, c) {
 			r.why = h.lost(i)
 		}
 		return r

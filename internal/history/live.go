@@ -72,7 +72,7 @@ func (h *History) segments(shard int) []log.SegmentInfo {
 		return list
 	}
 	tail := h.chains[shard].tail()
-	list = slices.DeleteFunc(list, func(s log.SegmentInfo) bool { return later(s.Start, tail) })
+	list = slices.DeleteFunc(list, func(s log.SegmentInfo) bool { return tail.Less(s.Start) })
 	if n := len(list); n > 0 && list[n-1].Start.Generation == tail.Generation {
 		list[n-1].End = min(list[n-1].End, tail.Offset)
 	}

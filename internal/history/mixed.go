@@ -39,7 +39,7 @@ func (h *History) removeForeignSets() {
 	h.bases = slices.DeleteFunc(h.bases, func(b base) bool {
 		for i, c := range b.cursors {
 			at, ok := h.historyBreak(i)
-			if !ok || b.set == nil || c.Generation > at.Generation || c.Generation == at.Generation && c.Offset >= at.Offset {
+			if !ok || b.set == nil || !c.Less(at) {
 				continue
 			}
 			if ms, ok := h.timeBefore(i, at); ok && b.timeMS > ms {

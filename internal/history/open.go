@@ -123,7 +123,10 @@ func (h *History) FromFirst() bool {
 
 // findBases lists the bases. These are the empty store, if no frames are missing after it, and the
 // snapshot sets whose headers match their SET file. Each shard's cursor in a set must be part of
-// the history. The empty store is no base if no segment is left: it would only hide the loss.
+// the history.
+//
+// If no shard has a segment, the empty store is not listed. A restore then fails and does not
+// produce an empty directory.
 func (h *History) findBases() error {
 	first, segments := base{timeMS: h.chains[0][0].TimeMS}, 0
 	for i, c := range h.chains {
@@ -203,13 +206,13 @@ func (h *History) lost(shard int) error { return h.rec.Shards[shard].Lost }
 // afterLostEnd reports whether a cursor is in the part of a shard's history that damage has taken
 // from the end of the log.
 func (h *History) afterLostEnd(shard int, c log.Cursor) bool {
-	return h.lost(shard) != nil && later(c, h.rec.Shards[shard].Tail)
+	return h.lost(shard) != nil && h.rec.Shards[shard].Tail.Less(c)
 }
 
 // chainWith returns the chain of a shard. If the cursor of a snapshot set is after the lost end of
 // the log, the chain goes on to that cursor: the set has the state that the lost frames led to.
 func (h *History) chainWith(shard int, at log.Cursor) chain {
-	if h.lost(shard) == nil || !later(at, h.chains[shard].tail()) {
+	if h.lost(shard) == nil || !h.chains[shard].tail().Less(at) {
 		return h.chains[shard]
 	}
 	lineage := slices.Concat(h.dir.Lineage(shard), h.rec.Shards[shard].LostLineage)
@@ -223,7 +226,7 @@ func (h *History) chainWith(shard int, at log.Cursor) chain {
 }
 
 // uncleanTail describes the bytes after the end of a shard's log that form no complete group. It
-// returns "" if there are none, or if they are damage.
+// returns "" if there are no such bytes. It also returns "" if damage has ended the log early.
 func (h *History) uncleanTail(shard int) string {
 	rec := h.rec.Shards[shard]
 	if rec.CutBytes <= 0 || rec.Reason == "" || rec.Lost != nil {
