@@ -85,6 +85,7 @@ var depsRules = map[string][]string{
 		"internal/tracking", "internal/transfer", "internal/undo", "internal/units", "internal/vfs", "log",
 		"log/effect", "resp", "snapshot", "state",
 	},
+	"internal/cluster":    {},
 	"internal/feedclient": {"internal/client", "internal/feed", "log"},
 	"internal/relay":      {"internal/client", "internal/feed", "internal/feedclient", "log"},
 	"mirror":              {"internal/client", "internal/feed", "internal/feedclient", "log", "log/effect"},
