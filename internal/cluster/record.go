@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"context"
+	"encoding/json"
+	"fmt"
 	"net"
 	"slices"
 	"strconv"
@@ -95,3 +97,22 @@ type Store interface {
 
 // RecordKey returns the key of a group's record. name is the setting cluster-group.
 func RecordKey(name string) string { return "/kevy/groups/" + name }
+
+// DecodeRecord parses the value of a record's key. It refuses a version that it does not know.
+func DecodeRecord(value []byte) (*Record, error) {
+	var head struct {
+		Version int `json:"version"`
+	}
+	if err := json.Unmarshal(value, &head); err != nil {
+		return nil, fmt.Errorf("the group's record in etcd is damaged: %w", err)
+	}
+	if head.Version != RecordVersion {
+		return nil, fmt.Errorf("the group's record in etcd has version %d, and this kevy reads only version %d",
+			head.Version, RecordVersion)
+	}
+	var r Record
+	if err := json.Unmarshal(value, &r); err != nil {
+		return nil, fmt.Errorf("the group's record in etcd is damaged: %w", err)
+	}
+	return &r, nil
+}
