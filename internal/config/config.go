@@ -83,6 +83,7 @@ type Config struct {
 	ArchiveKeepTime time.Duration
 	ArchiveKeepSets int64
 
+	GroupSettings
 	RedisSettings
 
 	// File is the file from which the configuration was read, or "". It is not a setting.
@@ -127,6 +128,8 @@ func (c *Config) Clone() *Config {
 	d.Save = slices.Clone(c.Save)
 	d.Users = slices.Clone(c.Users)
 	d.ConsoleBind = slices.Clone(c.ConsoleBind)
+	d.ClusterNodes = slices.Clone(c.ClusterNodes)
+	d.ClusterEtcd = slices.Clone(c.ClusterEtcd)
 	d.LatencyPercentiles = slices.Clone(c.LatencyPercentiles)
 	d.ShutdownOnSigint = slices.Clone(c.ShutdownOnSigint)
 	d.ShutdownOnSigterm = slices.Clone(c.ShutdownOnSigterm)
@@ -199,5 +202,5 @@ func (c *Config) Validate() error {
 	if strings.ContainsRune(c.UnixSocket, 0) {
 		return fmt.Errorf("unixsocket: contains a zero byte")
 	}
-	return nil
+	return c.validateGroup()
 }

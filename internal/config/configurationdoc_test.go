@@ -42,6 +42,7 @@ func docSections() []struct {
 		{"Log and change feed", feedKeys()},
 		{"Archive", archiveKeys()},
 		{"Replication", redisReplicationKeys()},
+		{"Replica group and failover", groupKeys()},
 		{"Monitoring, scripts and signals", redisServerKeys()},
 		{"Eviction, encodings and client-side caching", redisStructureKeys()},
 		{"DUMP and copies for Redis", redisPersistenceKeys()},

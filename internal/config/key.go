@@ -27,6 +27,7 @@ type Key struct {
 	Most    int64
 	Unit    time.Duration // for an Int that counts time: what 1 means
 	Bytes   bool          // for an Int: it counts bytes, so it may be written as a size
+	Commas  bool          // for a List: commas separate its words too
 	Enum    []string
 	Help    string
 	Live    bool // CONFIG SET may change it
@@ -49,7 +50,7 @@ type index struct {
 
 var table = sync.OnceValue(func() *index {
 	ix := &index{byName: make(map[string]*Key)}
-	for _, rows := range [][]Key{ownKeys(), historyKeys(), redisKeys()} {
+	for _, rows := range [][]Key{ownKeys(), historyKeys(), groupKeys(), redisKeys()} {
 		for i := range rows {
 			k := &rows[i]
 			ix.keys = append(ix.keys, k)
@@ -131,6 +132,9 @@ func (k *Key) store(p any, text string) error {
 	case *[]string:
 		if len(k.Enum) > 0 {
 			return assign(p, text, k.parseWords)
+		}
+		if k.Commas {
+			text = strings.ReplaceAll(text, ",", " ")
 		}
 		words := strings.Fields(text)
 		if int64(len(words)) > k.max() {

@@ -63,6 +63,7 @@ func Load(args, environ []string, usage io.Writer) (*Config, error) {
 	if err := c.readRenames(all); err != nil {
 		return nil, err
 	}
+	c.settleGroup(all)
 	c.Daemonize = c.Daemonize && !supervised(all, environ)
 	c.warnOfLiteralHome()
 	if c.RedisFile {

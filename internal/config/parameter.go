@@ -185,7 +185,7 @@ var parametersByName = sync.OnceValue(func() map[string]*parameter {
 		for entry := range strings.FieldsSeq(group.names) {
 			name, same, _ := strings.Cut(entry, "=")
 			k, ok := Lookup(name)
-			if ok && !k.Compat && !k.Fixed {
+			if ok && !k.Compat && !k.Fixed && !actsInGroup(name) {
 				continue // a setting that has an effect
 			}
 			if ok {

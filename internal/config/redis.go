@@ -320,7 +320,6 @@ func redisFixedKeys() []Key {
 	return []Key{
 		fixed("cluster-enabled", "no"),
 		fixed("cluster-config-file", ""),
-		fixed("cluster-port", "0"),
 		fixed("supervised", "no"),
 		fixed("always-show-logo", "no"),
 		fixed("set-proc-title", "no"),

@@ -61,6 +61,9 @@ func (c *Config) readAgain(text string) (got *Config, included bool, err error) 
 	if err := got.apply(joinGiven(r.out)); err != nil {
 		return nil, false, err
 	}
+	if !c.InGroup() {
+		got.settleGroup(r.out)
+	}
 	got.anchor(r.out)
 	return got, r.included, nil
 }

@@ -46,7 +46,8 @@ func SourceShards(ctx context.Context, cfg *config.Config) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	n, err := replica.AskShards(nc, askLimit, cfg.MasterUser, cfg.MasterAuth)
+	user, password := cfg.ReplicationLogin()
+	n, err := replica.AskShards(nc, askLimit, user, password)
 	if refused, ok := errors.AsType[peer.Error](err); ok && strings.HasPrefix(string(refused), "ERR unknown command") {
 		return 0, nil
 	}

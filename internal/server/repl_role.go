@@ -44,7 +44,7 @@ func (srv *Server) newRole() *role.Machine {
 		Dial: srv.dialPrimary, Announce: srv.announced, Timeout: srv.replTimeout,
 		Login: func() (user, password string) {
 			cfg := srv.config()
-			return cfg.MasterUser, cfg.MasterAuth
+			return cfg.ReplicationLogin()
 		},
 		OnChange: srv.restrict,
 	})
