@@ -191,6 +191,11 @@ func LaunchKevy(dir string, flags ...string) (*Server, error) {
 	return launch(Loopback, dir, port, kevyCommand(bin, Loopback, port, dir, flags))
 }
 
+// LaunchBinaryOn starts a build of kevy on a host and a port, and does not wait until it answers.
+func LaunchBinaryOn(binary string, host Host, port int, dir string, flags ...string) (*Server, error) {
+	return launch(host, dir, port, kevyCommand(binary, host, port, dir, flags))
+}
+
 func start(host Host, dir string, port int, cmd *exec.Cmd) (*Server, error) {
 	s, err := launch(host, dir, port, cmd)
 	if err != nil {
