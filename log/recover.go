@@ -29,6 +29,9 @@ type ShardRecovery struct {
 	CutFile    string // the copy of these bytes in the quarantine directory; "": there were only zeros
 	CutFrames  uint64 // whole valid frames among them: parts of groups that were not complete
 	Reason     string // why the tail was truncated; "": it was not
+	// CutDamage says that the end of a process can't explain the truncated bytes. A power failure or a
+	// fault of the disk has damaged a frame that was completely written.
+	CutDamage bool
 	// Stray is set by OpenReadOnly and Examine. It says that the newest segment file has a bad
 	// header and no frames. The process ended while it was making the file, and Open would remove
 	// it. nil: there is no such file.
@@ -62,6 +65,7 @@ type shardScan struct {
 	size      int64     // length of the newest segment's file
 	end       tailState // end of the log
 	read      uint64    // offset up to which whole valid frames were found
+	badAt     int64     // position of the frame at which the scan has stopped; 0: it has reached the end of the file
 	reason    error     // why the log ends before its file does; nil: it does not
 	maxTxn    uint64    // highest transaction id found, also in frames that will be truncated
 	needs     needs     // transaction ids that other shards must have, from the groups found
@@ -403,7 +407,7 @@ func (s *shardScan) ended(st *Stream, err error) error {
 	case err == io.EOF: //nolint:errorlint // the stream's own, never wrapped
 		s.reason = corruptf("the last transaction is incomplete")
 	case errors.Is(err, ErrCorrupt):
-		s.reason = err
+		s.reason, s.badAt = err, st.pos
 	case s.tolerant && errors.Is(err, syscall.EIO): // EIO: a bad sector
 		s.damage, s.lost, s.reason = append(s.damage, err), err, err
 	default:

@@ -58,6 +58,9 @@ func (s *shardScan) truncateFile(f vfs.File, r *ShardRecovery) error {
 	}
 	if kept {
 		r.CutFile = name
+		if r.CutDamage, err = s.damagedTail(f); err != nil {
+			return err
+		}
 	}
 
 	// The log may end below the durable mark, because a group is not complete on other shards. If
@@ -77,6 +80,19 @@ func (s *shardScan) truncateFile(f vfs.File, r *ShardRecovery) error {
 	seg.end.Store(s.end.pos)
 	s.size = s.end.pos
 	return nil
+}
+
+// damagedTail reports whether the scan has stopped at a frame that a killed process can't have left.
+// The kernel interrupts a write only between two pages, and only zeros follow.
+func (s *shardScan) damagedTail(f vfs.File) (bool, error) {
+	const page = 4096 // larger pages are multiples
+	if s.badAt == 0 {
+		return false, nil
+	}
+	buf := buffers.Get().(*[]byte)
+	defer buffers.Put(buf)
+	end, err := trimZeros(f, s.badAt, s.size, *buf)
+	return end > s.badAt && end%page != 0, err
 }
 
 // quarantine copies the bytes [from, to) of f to the new file name in dir, durably. It leaves out

@@ -27,10 +27,10 @@ func (c *Config) ReplicationLogin() (user, password string) {
 
 // Ports are the TCP ports of a node of a replica group. A port that is closed is 0.
 type Ports struct {
-	Port                 int // for clients and replication: tls-port with tls-replication, else port
-	Primary, Sentinel    int
-	Cluster              int
-	EtcdPeer, EtcdClient int // 0 with an external etcd; only founders open them
+	Port              int // for clients and replication: tls-port with tls-replication, else port
+	Primary, Sentinel int
+	Cluster           int
+	Etcd              int // 0 with an external etcd; only founders open it
 }
 
 // Ports returns the ports of this node. Outside a replica group all are 0.
@@ -55,25 +55,23 @@ func (c *Config) Ports() Ports {
 		Cluster:  choose(c.ClusterPort, 0, ClusterPortOffset),
 	}
 	if len(c.ClusterEtcd) == 0 {
-		p.EtcdPeer = choose(c.EtcdPeerPort, 0, EtcdPeerPortOffset)
-		p.EtcdClient = choose(c.EtcdClientPort, 0, EtcdClientPortOffset)
+		p.Etcd = choose(c.ClusterEtcdPort, 0, EtcdPortOffset)
 	}
 	return p
 }
 
-// Founder is an entry of cluster-nodes. The list has only the ordinary port. The other ports have
+// Founder is an entry of cluster-nodes. The list has only the ordinary port. The cluster port has
 // the same distance from it as on this node.
 type Founder struct {
-	Host                          string // a name in lower case, or an IP address without brackets
-	Port                          int
-	Cluster, EtcdPeer, EtcdClient int // see Ports
+	Host          string // a name in lower case, or an IP address without brackets
+	Port, Cluster int
 }
 
 // Addr returns the founder's ordinary address, by which people know it.
-func (f Founder) Addr() string { return f.At(f.Port) }
+func (f Founder) Addr() string { return net.JoinHostPort(f.Host, strconv.Itoa(f.Port)) }
 
-// At returns the address of one of the founder's ports.
-func (f Founder) At(port int) string { return net.JoinHostPort(f.Host, strconv.Itoa(port)) }
+// ClusterAddr returns the founder's address for other nodes.
+func (f Founder) ClusterAddr() string { return net.JoinHostPort(f.Host, strconv.Itoa(f.Cluster)) }
 
 // Founders returns the entries of cluster-nodes, in their order. An entry without a port has the
 // port of this node. REQUIRES: Validate has accepted c.
@@ -91,16 +89,10 @@ func (c *Config) parseFounders() ([]Founder, error) {
 			return nil, fmt.Errorf("cluster-nodes: %q: %w", entry, err)
 		}
 
-		shift := port - own.Port
-		f := Founder{Host: host, Port: port, Cluster: own.Cluster + shift}
-		derived := []int{f.Cluster}
-		if len(c.ClusterEtcd) == 0 {
-			f.EtcdPeer, f.EtcdClient = own.EtcdPeer+shift, own.EtcdClient+shift
-			derived = append(derived, f.EtcdPeer, f.EtcdClient)
-		}
-		if slices.Min(derived) < 1 || slices.Max(derived) > 65535 {
-			return nil, fmt.Errorf("cluster-nodes: %q: its ports for other nodes would be %v, but ports range from 1 to "+
-				"65535: give that node another port", entry, derived)
+		f := Founder{Host: host, Port: port, Cluster: port + own.Cluster - own.Port}
+		if f.Cluster < 1 || f.Cluster > 65535 {
+			return nil, fmt.Errorf("cluster-nodes: %q: its cluster-port would be %d, but ports range from 1 to 65535: "+
+				"give that node another port", entry, f.Cluster)
 		}
 		if slices.Contains(founders, f) {
 			return nil, fmt.Errorf("cluster-nodes: %s is listed twice", f.Addr())
@@ -187,7 +179,7 @@ func (c *Config) validatePorts() error {
 	}{
 		{"port", int(c.Port)}, {"tls-port", int(c.TLSPort)}, {"metrics-port", int(c.MetricsPort)},
 		{"console-port", int(c.ConsolePort)}, {"primary-port", p.Primary}, {"cluster-port", p.Cluster},
-		{"cluster-etcd-peer-port", p.EtcdPeer}, {"cluster-etcd-client-port", p.EtcdClient}, {"sentinel-port", p.Sentinel},
+		{"cluster-etcd-port", p.Etcd}, {"sentinel-port", p.Sentinel},
 	} {
 		switch {
 		case s.port > 65535:

@@ -11,7 +11,7 @@ type GroupSettings struct {
 
 	// The ports as they are set. Ports returns the ports in effect.
 	ClusterPort, PrimaryPort, SentinelPort int64
-	EtcdClientPort, EtcdPeerPort           int64
+	ClusterEtcdPort                        int64
 
 	ClusterAnnounceIP, ClusterAnnounceHostname string
 
@@ -22,11 +22,10 @@ type GroupSettings struct {
 
 // The distance of each port of a node from its ordinary port, unless the port is set.
 const (
-	PrimaryPortOffset    = 1000
-	ClusterPortOffset    = 10000
-	EtcdPeerPortOffset   = 11000
-	EtcdClientPortOffset = 12000
-	SentinelPortOffset   = 20000
+	PrimaryPortOffset  = 1000
+	ClusterPortOffset  = 10000
+	EtcdPortOffset     = 11000
+	SentinelPortOffset = 20000
 )
 
 // groupKeys are the settings for a replica group.
@@ -74,18 +73,14 @@ func groupPortKeys() []Key {
 		},
 		{
 			Name: "cluster-port", Kind: Int, Default: "0", Max: 65535,
-			Help:  "port on which the nodes talk to each other; 0: port + 10000",
+			Help: "port on which the nodes talk to each other, at the same distance from port on all founders; " +
+				"0: port + 10000",
 			field: func(c *Config) any { return &c.ClusterPort },
 		},
 		{
-			Name: "cluster-etcd-peer-port", Kind: Int, Default: "0", Max: 65535,
-			Help:  "port on which the founders' built-in etcd members talk to each other; 0: port + 11000",
-			field: func(c *Config) any { return &c.EtcdPeerPort },
-		},
-		{
-			Name: "cluster-etcd-client-port", Kind: Int, Default: "0", Max: 65535,
-			Help:  "port on which a founder's built-in etcd serves the other nodes; 0: port + 12000",
-			field: func(c *Config) any { return &c.EtcdClientPort },
+			Name: "cluster-etcd-port", Kind: Int, Default: "0", Max: 65535,
+			Help:  "port on which the built-in etcd of a founder talks to the others; 0: port + 11000",
+			field: func(c *Config) any { return &c.ClusterEtcdPort },
 		},
 	}
 }

@@ -18,6 +18,11 @@ const (
 	filesPerLoop  = 3
 )
 
+// groupFiles is how many more descriptors a node of a replica group needs. They are for etcd's files
+// and connections, for several connections to each other node, and for the 64 peers that may be
+// logging in on cluster-port.
+const groupFiles = 256
+
 // rlimit is unix.Rlimit with the same types on every system. On FreeBSD its fields are signed.
 type rlimit struct{ Cur, Max uint64 }
 
@@ -56,6 +61,9 @@ func LimitClients(cfg *config.Config, shards int, logger *slog.Logger) error {
 // limitClients is LimitClients for a limit that tests can replace.
 func (f fileLimit) limitClients(cfg *config.Config, shards int, logger *slog.Logger) error {
 	reserved := uint64(reservedFiles + filesPerShard*shards + filesPerLoop*cfg.LoopCount())
+	if cfg.InGroup() {
+		reserved += groupFiles
+	}
 	want := uint64(cfg.MaxClients) + reserved
 	limit, err := f.get()
 	if err != nil {

@@ -163,3 +163,20 @@ func Explain(addr, flag string, err error) error {
 	}
 	return fmt.Errorf("cannot listen on %s: %w", addr, err)
 }
+
+// TCP opens a port that never moves, on hosts as the setting bind names them. flag is the flag that
+// sets the port. After an error nothing is open.
+func TCP(hosts []string, number int, flag string, logger *slog.Logger) ([]net.Listener, error) {
+	var listeners []net.Listener
+	p := Port{flag: flag, log: logger, opener: func(network, addr string) (func(), error) {
+		l, err := net.Listen(network, addr)
+		if err == nil {
+			listeners = append(listeners, l)
+		}
+		return func() { _ = l.Close() }, err
+	}}
+	if err := p.move(hosts, int64(number)); err != nil {
+		return nil, err
+	}
+	return listeners, nil
+}

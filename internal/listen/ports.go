@@ -69,6 +69,10 @@ func (p *Ports) Open(cfg *config.Config) error {
 	return nil
 }
 
+// TLSConfig returns the configuration of the TLS port, for further ports. It follows CONFIG SET and
+// renewed files. REQUIRES: tls-port is set.
+func (p *Ports) TLSConfig() *tls.Config { return p.certificates.forListener(p.log) }
+
 // ServesClients reports whether RESP clients can connect on any address.
 func (p *Ports) ServesClients() bool { return len(p.Plain.open)+len(p.TLS.open) > 0 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/acl"
+	"github.com/kevydb/kevy/internal/cluster/nodeport"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/pubsub"
@@ -21,12 +22,17 @@ type access struct {
 	users  *acl.Users
 	log    acl.Log
 	denied [acl.DeniedChannel + 1]atomic.Uint64 // denials, by reason
+	nodes  atomic.Pointer[nodeport.Port]        // nil outside a replica group
 }
 
 func (a *access) init(srv *Server) { a.srv, a.users = srv, acl.NewUsers() }
 
-// changed switches the checks of commands on or off, as the users now need them.
-func (a *access) changed() { a.srv.setGate(gateACL, a.users.Restricted()) }
+// changed switches the checks of commands on or off, as the users now need them. Nodes whose
+// login has become invalid lose their connections.
+func (a *access) changed() {
+	a.srv.setGate(gateACL, a.users.Restricted())
+	a.recheckNodes()
+}
 
 // apply puts a setting about users into force.
 func (a *access) apply(cfg *config.Config, name string) {

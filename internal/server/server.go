@@ -24,6 +24,7 @@ import (
 	"github.com/kevydb/kevy/internal/toredis"
 	"github.com/kevydb/kevy/internal/tracking"
 	"github.com/kevydb/kevy/internal/undo"
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -43,6 +44,9 @@ type Options struct {
 	// changed archive settings into force. Both functions may be nil.
 	Archive    func() *archive.Status
 	SetArchive func(*config.Config) error
+	// BeforeFsyncPolicy, if set, is called before a value of appendfsync is put into force. An error
+	// keeps the old value.
+	BeforeFsyncPolicy func(log.Policy) error
 	// EarlierStarts are the times at which servers were started on the engine's directory, oldest
 	// first. PAST.INFO lists them.
 	EarlierStarts []time.Time

@@ -1,0 +1,38 @@
+package acl
+
+import (
+	"strings"
+
+	"github.com/kevydb/kevy/internal/command"
+)
+
+// nodeCommands stand for what a node of a replica group can do to the others: it copies all data,
+// takes over as the primary, and so decides what clients read.
+var nodeCommands = strings.Fields("repl.hello repl.check repl.snapshot repl.fetch repl.pull repl.ack repl.takeover " +
+	"failover config|set acl|setuser")
+
+// LacksForNode returns a rule that the user needs to log in as a node of a replica group, or "" if
+// none is missing. Only the root selector counts.
+func (u *User) LacksForNode() string {
+	if u.Unrestricted {
+		return ""
+	}
+	root := u.selectors[0]
+	for _, name := range nodeCommands {
+		top, sub, _ := strings.Cut(name, "|")
+		row := command.Lookup([]byte(top))
+		if row != nil && sub != "" {
+			row = row.Subcommand([]byte(sub))
+		}
+		if row != nil && !root.mayRun(row, nil) {
+			return "+" + name
+		}
+	}
+	switch {
+	case !root.allKeys:
+		return "~*"
+	case !root.allChannels:
+		return "&*"
+	}
+	return ""
+}

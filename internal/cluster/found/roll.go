@@ -1,0 +1,82 @@
+package found
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kevydb/kevy/internal/cluster"
+)
+
+// Without cluster-nodes, the nodes that find no record enter their cluster ports in the roll: an
+// etcd key with addresses, separated by spaces. The founders are the nodes of the roll that answer.
+// There must be cluster-copies of them, and they must have stayed the same for settleTimes failover
+// times. So nodes that are started together hear each other.
+const (
+	settleTimes = 3
+	maxRoll     = 64 // older entries are dropped
+)
+
+func rollKey(name string) string { return "/kevy/founders/" + name }
+
+// roll is the last result of a roll call.
+type roll struct {
+	present []string
+	since   time.Time
+}
+
+// enter adds this node to the roll, and returns the roll.
+func (j *Joiner) enter(ctx context.Context, store cluster.Store) ([]string, error) {
+	key, self := rollKey(j.o.Name), j.o.Self.ClusterAddr()
+	stored, err := store.Read(ctx, key)
+	for err == nil {
+		addrs := strings.Fields(string(stored.Value))
+		if slices.Contains(addrs, self) {
+			return addrs, nil
+		}
+		addrs = append(addrs[max(0, len(addrs)-maxRoll+1):], self)
+		stored, _, err = store.Swap(ctx, key, stored.Revision, []byte(strings.Join(addrs, " ")))
+	}
+	return nil, waitFor("etcd: %w", err)
+}
+
+// rollCall returns the cluster ports of the founders, or what to wait for.
+func (j *Joiner) rollCall(ctx context.Context, store cluster.Store) ([]string, error) {
+	addrs, err := j.enter(ctx, store)
+	if err != nil {
+		return nil, err
+	}
+	reports, silent := askAll(ctx, j.o.Network, addrs, nil)
+	var present []string
+	for _, r := range reports {
+		present = append(present, r.Node.ClusterAddr())
+	}
+	slices.Sort(present)
+	if present = slices.Compact(present); !slices.Equal(present, j.roll.present) {
+		j.roll = roll{present, time.Now()}
+	}
+
+	switch {
+	case len(present) < j.o.Copies && silent != nil:
+		return nil, waitFor("a new replica group needs %d nodes, and %d answer: %w", j.o.Copies, len(present), silent)
+	case len(present) < j.o.Copies:
+		return nil, waitFor("a new replica group needs %d nodes, and %d have started", j.o.Copies, len(present))
+	case time.Since(j.roll.since) < settleTimes*j.o.FailoverTime:
+		return nil, waitFor("further founders may still start")
+	}
+	return present, nil
+}
+
+// testify enters this node in the roll whenever the record is missing, until ctx ends. New nodes
+// then hear that the group has existed, and do not found it again.
+func (j *Joiner) testify(ctx context.Context, store cluster.Store) {
+	store.Watch(ctx, cluster.RecordKey(j.o.Name), func(record cluster.Stored) {
+		for record.Revision == 0 && ctx.Err() == nil {
+			if _, err := j.enter(ctx, store); err == nil {
+				return
+			}
+			pause(ctx, retryPause)
+		}
+	})
+}

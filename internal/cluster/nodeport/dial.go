@@ -1,0 +1,76 @@
+package nodeport
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"syscall"
+	"time"
+
+	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/listen"
+)
+
+// Dialer connects to other nodes. It returns the configuration in force, so a changed password or
+// certificate applies to the next connection. It needs no open port.
+type Dialer func() *config.Config
+
+// Dial connects to a service of the node whose cluster port is at addr. ctx limits only the
+// connecting. Go enables TCP_NODELAY and keep-alive probes on the connection.
+func (d Dialer) Dial(ctx context.Context, addr, service string) (net.Conn, error) {
+	cfg := d()
+	ctx, cancel := context.WithTimeout(ctx, handshakeLimit)
+	defer cancel()
+	raw, err := client.DialFrom(ctx, cfg.BindSourceAddr, addr)
+	if err != nil {
+		return nil, err
+	}
+
+	// A deadline in the past interrupts the handshake.
+	stop := context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Unix(1, 0)) })
+	conn, err := introduce(raw, cfg, service)
+	if !stop() {
+		err = fmt.Errorf("no answer to the handshake: %w", ctx.Err())
+	}
+	if err != nil {
+		_ = raw.Close()
+		return nil, fmt.Errorf("node at %s: %w", addr, err)
+	}
+	return conn, nil
+}
+
+// introduce runs the handshake of the side that dials.
+func introduce(conn net.Conn, cfg *config.Config, service string) (net.Conn, error) {
+	if cfg.TLSReplication {
+		settings, err := listen.TLSFiles(cfg).ToPrimary()
+		if err != nil {
+			return nil, err
+		}
+		secure := tls.Client(conn, settings)
+		if err := secure.Handshake(); err != nil {
+			return nil, fmt.Errorf("TLS: %w (all nodes need tls-replication yes, and certificates of the same CA)", err)
+		}
+		conn = secure
+	}
+
+	err := exchange(conn, greeting, greeting)
+	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
+		err = fmt.Errorf("the connection was closed during the handshake: the node is stopping, or %w", errNoNode)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	user, password := cfg.ReplicationLogin()
+	line, err := json.Marshal(request{cfg.ClusterGroup, service, cmp.Or(user, "default"), []byte(password)})
+	if err != nil {
+		return nil, err
+	}
+	return conn, exchange(conn, string(line), accepted)
+}

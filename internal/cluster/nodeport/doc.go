@@ -1,0 +1,24 @@
+// Package nodeport connects the nodes of a replica group on cluster-port. It implements
+// cluster.Network. TLS and the login are those of replication.
+//
+// # Handshake
+//
+// The node that dials sends two lines, and gets one line for each:
+//
+//	KEVY-NODE 1
+//	  -> +KEVY-NODE 1
+//	{"group":"kevy","service":"rounds","user":"default","password":"<base64>"}
+//	  -> +OK
+//
+// A refusal is a line that begins with "-", and ends the connection. It is an error in RESP too, so
+// a Redis client on the wrong port shows it. The first exchange names the protocol version, and
+// keeps the password from a server that is no node.
+//
+// After the handshake the connection belongs to the service, with no buffer and no framing.
+//
+// # Limits
+//
+// A peer that has not logged in gets handshakeLimit and lines of maxLine bytes. At most MaxPending
+// such peers are connected. A further one replaces the oldest, so idle connections can't lock the
+// nodes out.
+package nodeport

@@ -1,0 +1,104 @@
+package server
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/kevydb/kevy/internal/acl"
+	"github.com/kevydb/kevy/internal/clientinfo"
+	"github.com/kevydb/kevy/internal/cluster/nodeport"
+)
+
+// NodePort returns the cluster port of a node. It admits the server's administrators, and does not
+// listen yet. Call NodePort once.
+func (srv *Server) NodePort() *nodeport.Port {
+	port := nodeport.New(nodeport.Options{
+		Dialer: srv.config, Guard: nodeGuard{srv}, TLS: srv.nodeTLS(), Logger: srv.log,
+	})
+	srv.access.nodes.Store(port)
+	return port
+}
+
+func (srv *Server) nodeTLS() *tls.Config {
+	if !srv.config().TLSReplication {
+		return nil
+	}
+	return srv.ports.TLSConfig()
+}
+
+// CheckNodeLogin returns the error that a node with this server's settings would get from this
+// server. remote says that the node is on another machine.
+func (srv *Server) CheckNodeLogin(remote bool) error {
+	user, password := srv.config().ReplicationLogin()
+	if user == "" {
+		user = acl.Default
+	}
+	return nodeGuard{srv}.check(user, []byte(password), remote)
+}
+
+// recheckNodes closes the connections of nodes that could not log in now.
+func (a *access) recheckNodes() {
+	if port := a.nodes.Load(); port != nil {
+		port.Recheck()
+	}
+}
+
+// ErrProtected refuses a node of another machine in protected mode.
+var ErrProtected = errors.New("protected mode refuses other machines while the default user has no password: " +
+	"give all nodes the same --requirepass, or --protected-mode no on a trusted network")
+
+var errNodePassword = errors.New("wrong user or password, or the user is disabled: a node logs in with masteruser " +
+	"and masterauth, or else with requirepass")
+
+// notAdministrator refuses a user who lacks a permission that a node needs.
+type notAdministrator struct{ user, lacks string }
+
+func (e notAdministrator) Error() string {
+	return fmt.Sprintf("the user %q lacks the permission %s: a node needs ~* &* +@admin", e.user, e.lacks)
+}
+
+// nodeGuard implements nodeport.Guard with the server's protected mode and users.
+type nodeGuard struct{ srv *Server }
+
+// Check returns nil if the peer may be a node.
+func (g nodeGuard) Check(l nodeport.Login) error {
+	return g.check(l.User, l.Password, !localAddress(l.Local.String(), l.Remote.String()))
+}
+
+func (g nodeGuard) check(user string, password []byte, remote bool) error {
+	users := g.srv.access.users
+	if remote && g.srv.config().ProtectedMode && users.Default().User().NoPassword {
+		return ErrProtected
+	}
+	account := users.Authenticate(user, password)
+	if account == nil {
+		return errNodePassword
+	}
+	if lacks := account.User().LacksForNode(); lacks != "" {
+		return notAdministrator{user, lacks}
+	}
+	return nil
+}
+
+// Denied counts a refused login, and adds it to ACL LOG.
+func (g nodeGuard) Denied(l nodeport.Login, err error) {
+	now := time.Now()
+	info := clientinfo.Info{
+		Addr: l.Remote.String(), LocalAddr: l.Local.String(), FD: -1, Created: now, Active: now, Name: "cluster-port",
+		User: acl.Default, Proto: 2, Queued: -1,
+	}
+	e := acl.Entry{Context: acl.TopLevel, Username: l.User, Client: info.Line(now), Updated: now.UnixMilli()}
+	if denial, ok := errors.AsType[notAdministrator](err); ok {
+		e.Reason, e.Object = acl.DeniedCommand, strings.TrimPrefix(denial.lacks, "+")
+	} else if errors.Is(err, errNodePassword) {
+		e.Reason, e.Object = acl.DeniedAuth, "AUTH"
+		g.srv.stats.AuthFailed()
+	} else {
+		return // protected mode is no matter of the ACL
+	}
+	g.srv.access.denied[e.Reason].Add(1)
+	g.srv.access.log.Add(e)
+}
