@@ -59,15 +59,14 @@ var depsRules = map[string][]string{
 	"internal/client":   {"internal/reply"},
 	"internal/toredis":  {"internal/command", "internal/engine", "internal/rdb", "internal/vfs", "log/effect", "state"},
 	"internal/replica": {
-		"internal/client", "internal/command", "internal/engine", "internal/rdb", "internal/toredis", "internal/vfs",
-		"log", "log/effect", "resp",
-		"snapshot", "state",
+		"internal/client", "internal/cluster", "internal/command", "internal/engine", "internal/rdb", "internal/toredis",
+		"internal/vfs", "log", "log/effect", "resp", "snapshot", "state",
 	},
 	// Parts of the server that need no session. They must not import internal/server.
 	"internal/tracking": {"resp"},
 	"internal/standin":  {},
 	"internal/stats":    {"internal/command"},
-	"internal/role":     {"internal/engine", "internal/fromredis", "internal/replica", "log"},
+	"internal/role":     {"internal/cluster", "internal/engine", "internal/fromredis", "internal/replica", "log"},
 	"internal/listen":   {"internal/client", "internal/config"},
 	"internal/metrics": {
 		"internal/archive", "internal/command", "internal/engine", "internal/replica", "internal/stats", "resp",
@@ -77,7 +76,8 @@ var depsRules = map[string][]string{
 	"internal/pause":      {},
 	"internal/clientinfo": {"internal/command", "internal/pubsub", "internal/tracking"},
 	"internal/server": {
-		"internal/acl", "internal/archive", "internal/client", "internal/clientinfo", "internal/command",
+		"internal/acl", "internal/archive", "internal/client", "internal/clientinfo", "internal/cluster",
+		"internal/command",
 		"internal/config", "internal/console", "internal/engine", "internal/feed", "internal/fromredis",
 		"internal/history", "internal/listen", "internal/memory", "internal/metrics", "internal/past",
 		"internal/pause", "internal/pubsub", "internal/rdb", "internal/replica", "internal/reply", "internal/role",

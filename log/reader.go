@@ -149,6 +149,9 @@ func (r *Reader) gone() error {
 	return ErrGone
 }
 
+// MoveEnd lets a reader with LimitEnd continue up to a later end. It is for kevy's own engine.
+func (r *Reader) MoveEnd(end Cursor) { r.o.End = end }
+
 // Cursor returns the cursor of the next frame.
 func (r *Reader) Cursor() Cursor {
 	if r.seg != nil {

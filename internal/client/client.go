@@ -171,12 +171,17 @@ func (c *Conn) Queue(args ...[]byte) {
 	}
 }
 
-// Detach returns the connection and the reader with the data already received, for a protocol other
-// than RESP replies. A read fails when no data arrives for the duration silence. No other deadline
-// is set.
-func (c *Conn) Detach(silence time.Duration) (net.Conn, *bufio.Reader, error) {
+// Listen prepares for replies that come without requests. A read fails when no data arrives for
+// the duration silence. No other deadline is set.
+func (c *Conn) Listen(silence time.Duration) error {
 	c.nc.silence = silence
-	return c.nc, c.in, c.nc.SetDeadline(time.Time{})
+	return c.nc.SetDeadline(time.Time{})
+}
+
+// Detach returns the connection and the reader with the data already received, for a protocol other
+// than RESP replies. silence is as for Listen.
+func (c *Conn) Detach(silence time.Duration) (net.Conn, *bufio.Reader, error) {
+	return c.nc, c.in, c.Listen(silence)
 }
 
 // line reads a line. Its text is valid until the next read.

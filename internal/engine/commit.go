@@ -212,6 +212,9 @@ func causeOf(p *command.Planned, cause log.FrameCause) log.FrameCause {
 // apply appends one frame to the open group and, with fold, folds it. If an effect does not fold,
 // its planner has a bug. Then the process ends before the group can reach the file.
 func (sh *shard) apply(ef *effect.Effect, cause log.FrameCause, fold bool) {
+	if sh.changes != nil {
+		sh.changes.add(ef)
+	}
 	sh.log().SetCause(cause)
 	sh.log().Append(ef)
 	if !fold {
@@ -311,6 +314,7 @@ func (e *Engine) beginGeneration(begin func(d *log.Dir, appended func()) error) 
 		}
 	}
 	note()
+	e.changeAll(e.all())
 	if err := begin(e.Dir(), note); err != nil {
 		_ = e.brokenErr() // notices a log that has failed
 		return err

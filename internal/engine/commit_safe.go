@@ -4,13 +4,15 @@ import (
 	"errors"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/kevydb/kevy/log"
 )
 
 // safety is the one definition of "safe to show". A frame is safe when it survives what appendfsync
 // promises: under always it is durable, and otherwise it is written to the log's file. Replies,
-// transactions and notifications ask safety, and never look at the policy themselves.
+// transactions and notifications ask safety, and never look at the policy themselves. In a replica
+// group a frame must be committed too: see commit_rounds.go.
 type safety struct{ policy atomic.Int32 }
 
 // waits reports whether frames become safe in the background. If not, a flush by the caller makes
@@ -65,6 +67,10 @@ func (e *Engine) hurryAll() {
 func (e *Engine) noteRead(mask log.ShardSet, t *Ticket) {
 	for m := mask; m != 0; m = m.Rest() {
 		sh := e.shards[m.First()]
+		if sh.changes != nil {
+			e.rounds.note(t, sh.changes.any)
+			continue
+		}
 		if l := sh.log(); e.safe.tail(l) >= l.Appended() && sh.lastTxn <= e.txns.settled.Load() {
 			continue
 		}
@@ -81,7 +87,9 @@ func (e *Engine) noteRead(mask log.ShardSet, t *Ticket) {
 // Lost reports whether an error of Settle, Await or OnSafe means that unsafe writes are lost. Then
 // a reply that may show them must not leave. A full disk only delays the writes, so reads still get
 // their replies.
-func Lost(err error) bool { return err != nil && !errors.Is(err, log.ErrDiskFull) }
+func Lost(err error) bool {
+	return err != nil && (!errors.Is(err, log.ErrDiskFull) || errors.Is(err, ErrUncommitted))
+}
 
 // Await returns when everything that t depends on is safe. An error means that this has failed.
 func (e *Engine) Await(t *Ticket) error {
@@ -97,6 +105,15 @@ func (e *Engine) Await(t *Ticket) error {
 // OnSafe calls fn exactly once, from any goroutine. It passes nil when everything that t depends on
 // is safe, or an error when that can no longer happen. fn must not block. t is copied.
 func (e *Engine) OnSafe(t *Ticket, fn func(error)) {
+	if e.rounds.on {
+		e.rounds.onCommit(t.rounds, time.Now(), fn)
+		return
+	}
+	e.onDurable(t, fn)
+}
+
+// onDurable is OnSafe for the disk alone.
+func (e *Engine) onDurable(t *Ticket, fn func(error)) {
 	w := *t
 	mask := w.mask | e.txns.dependencies(&w)
 

@@ -17,6 +17,8 @@ type Ticket struct {
 	txn   uint64       // newest transaction that the replies depend on
 	count Count
 
+	rounds roundSpan // in a replica group: what must be committed
+
 	// Client is the id of the client that sends the commands, for listeners. 0 means no client.
 	// Reset keeps it.
 	Client uint64
@@ -37,10 +39,10 @@ type Count struct {
 type mark struct{ gen, off uint64 }
 
 // Reset empties t.
-func (t *Ticket) Reset() { t.mask, t.txn, t.count = 0, 0, Count{} }
+func (t *Ticket) Reset() { t.mask, t.txn, t.count, t.rounds = 0, 0, Count{}, roundSpan{} }
 
 // Empty reports whether t depends on nothing.
-func (t *Ticket) Empty() bool { return t.mask == 0 }
+func (t *Ticket) Empty() bool { return t.mask == 0 && t.rounds.last == 0 }
 
 // Writes returns how many commands have logged something since Reset.
 func (t *Ticket) Writes() int { return int(t.count.Writes) }
@@ -55,6 +57,7 @@ func (t *Ticket) Merge(o *Ticket) {
 		t.mark(i, o.marks[i])
 	}
 	t.txn = max(t.txn, o.txn)
+	t.rounds.add(o.rounds)
 	t.count.Writes += o.count.Writes
 }
 
@@ -72,6 +75,9 @@ func (t *Ticket) mark(shard int, m mark) {
 func (t *Ticket) note(sh *shard) {
 	t.mark(sh.id, mark{gen: sh.log().Generation(), off: sh.log().Appended()})
 	t.txn = max(t.txn, sh.lastTxn)
+	if c := sh.changes; c != nil {
+		c.rounds.note(t, c.any)
+	}
 }
 
 // Settle makes everything that t depends on safe, unless that takes a long wait. Under everysec and
@@ -80,16 +86,22 @@ func (t *Ticket) note(sh *shard) {
 // false, and OnSafe reports the end. While the disk has little space left, Settle also slows
 // writers down.
 //
-// An error means that writes of t did not reach the log and must not be acknowledged.
+// In a replica group, Settle returns false until the rounds of t are committed.
+//
+// An error means that writes of t must not be acknowledged. They did not reach the log, unless the
+// error matches ErrUncommitted.
 //
 // Safe for concurrent use, each call with its own ticket.
 func (e *Engine) Settle(t *Ticket) (done bool, err error) {
-	if t.mask == 0 {
+	if t.Empty() {
 		return true, nil
 	}
 	if t.count.Writes > 0 && e.space.counted.Load() {
 		e.space.awaitLook(e.checkpoint.trigger)
 		e.space.pause()
+	}
+	if e.rounds.on {
+		return e.settleRounds(t)
 	}
 	if e.safe.waits() {
 		done, err = e.settleDurable(t)

@@ -40,6 +40,9 @@ type Options struct {
 	// Collect, if set, is called on a goroutine of its own when much of the Go heap has become
 	// garbage: after the state was loaded, and after each try to write a snapshot set.
 	Collect func()
+	// Rounds makes the store a node of a replica group. Nothing is then safe before its round is
+	// committed: see EndRound and Commit.
+	Rounds bool
 	// Loading, if set, shows the progress of Open and can stop it.
 	Loading *Loading
 	// Logger gets what operators should know. nil drops it.
@@ -58,6 +61,7 @@ type Engine struct {
 	keyspaces []*state.Keyspace // of database 0, by shard; element i is guarded by shard i's lock
 	txns      txns
 	safe      safety
+	rounds    rounds
 	maxBulk   atomic.Int64
 	limits    atomic.Pointer[state.Limits]
 	bursts    atomic.Int32 // calls of Burst that have not ended
@@ -211,6 +215,12 @@ func (e *Engine) start(rep *Report) error {
 	}
 
 	e.loaded = rep.Keys
+	if e.opt.Rounds {
+		e.startRounds()
+		if err := e.BecomeReplica(); err != nil { // the group decides who is the primary
+			return err
+		}
+	}
 	if e.isReplica.Load() {
 		if err := e.loadPoint(); err != nil {
 			return err
@@ -239,6 +249,8 @@ func (e *Engine) start(rep *Report) error {
 // afterwards.
 func (e *Engine) Close(clean bool) (err error) {
 	e.closeOnce.Do(func() {
+		e.OnRoundWanted(nil)
+		e.SetCommitPatience(0)
 		e.expirer.close()
 		e.checkpoint.close()
 		e.forgetter.close()

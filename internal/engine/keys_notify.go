@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
@@ -21,8 +22,8 @@ type Changes struct {
 }
 
 // Listener is called for every group after it is logged and folded, before the locks of its shards
-// are released. Under always Committed is called later, when the group is durable. Committed must
-// not block and must not use the engine.
+// are released. Under always and in a replica group, Committed is called later, when the group is
+// safe. Committed must not block and must not use the engine.
 type Listener interface {
 	Committed(*Changes)
 	// Touched is called after each command of a group that changed keys, before the next command
@@ -227,9 +228,10 @@ func (n *notes) abandon() {
 	}
 }
 
-// tell calls Committed: at once or, under always, when the logs of the shards in mask are durable.
+// tell calls Committed: at once or, under always and in a replica group, when the frames of the
+// shards in mask are safe.
 func (e *Engine) tell(c *Changes, mask log.ShardSet) {
-	if !e.safe.waits() {
+	if !e.safe.waits() && !e.rounds.on {
 		e.listener.Committed(c)
 		return
 	}
@@ -238,7 +240,19 @@ func (e *Engine) tell(c *Changes, mask log.ShardSet) {
 		t.note(e.shards[i])
 	}
 	n := e.notifications.add(c)
-	e.OnSafe(&t, func(err error) { e.notifications.settle(n, err == nil, e.listener) })
+	settle := func(err error) { e.notifications.settle(n, err == nil, e.listener) }
+	if e.rounds.on {
+		e.rounds.onCommit(t.rounds, time.Time{}, settle) // a late commit must still invalidate caches
+		return
+	}
+	e.OnSafe(&t, settle)
+}
+
+// tellFlushed tells the listener that any key may have changed.
+func (e *Engine) tellFlushed() {
+	if e.listener != nil && e.wanted.Load()&WantKeys != 0 {
+		e.listener.Committed(&Changes{Flushed: true})
+	}
 }
 
 // pendingNotifications holds the groups that are not safe yet, in the order in which they were

@@ -146,6 +146,7 @@ func (g *LargeGroup) commit() error {
 	}
 
 	n := e.newNotes(g.ticket.Client)
+	e.changeAll(mask)
 	g.apply(mask, now, n)
 	n.deliver(mask)
 	e.noteWrite(mask, g.ticket)

@@ -34,6 +34,9 @@ func (e *Engine) BecomeReplica() error {
 func (e *Engine) becomeReplica() (done []*Waiter, err error) {
 	e.lock(e.all())
 	defer e.unlock(e.all())
+	if !e.isReplica.Load() {
+		e.abandonRounds()
+	}
 	if err := e.brokenErr(); err != nil {
 		return nil, err
 	}
@@ -65,6 +68,13 @@ func (e *Engine) Promote() error {
 	}
 	if err := e.beginGeneration(func(d *log.Dir, _ func()) error { return d.Promote() }); err != nil {
 		return err
+	}
+
+	// A node of a replica group starts as a replica, so a crash must not end its generation.
+	if e.rounds.on {
+		if err := e.Dir().Follow(); err != nil {
+			return err
+		}
 	}
 
 	e.txns.restart(e.Dir().LastTxn())
@@ -137,6 +147,7 @@ func (e *Engine) replaceLog(
 		defer endIfPanicked()
 		e.replacing.Store(true)
 		defer e.replacing.Store(false)
+		e.abandonRounds()
 		if next, kept, err = replace(e.Dir()); err != nil {
 			releaseAll(fresh)
 			return
@@ -191,9 +202,7 @@ func (e *Engine) switchTo(next *log.Dir, fresh []*Keyspaces, since []logSize) {
 	e.txns.restart(next.LastTxn())
 
 	e.measure(e.all())
-	if e.listener != nil && e.wanted.Load()&WantKeys != 0 {
-		e.listener.Committed(&Changes{Flushed: true})
-	}
+	e.tellFlushed()
 }
 
 // DirAfter returns the open log directory. If the caller has found the directory closed, DirAfter

@@ -42,10 +42,13 @@ func (e *Engine) plan(c *command.Ctx, mask log.ShardSet, t *Ticket) {
 	if c.DB != 0 {
 		e.bind(c, mask)
 	}
-	if due(c, mask) && e.mayExpire(c) {
+	if due(c, mask) {
 		if err := e.expireKeys(c, t); err != nil {
 			e.refuse(c, len(c.W.Buf), err)
 			return
+		}
+		if e.rounds.on {
+			e.showDue(c, mask)
 		}
 	}
 
@@ -56,7 +59,11 @@ func (e *Engine) plan(c *command.Ctx, mask log.ShardSet, t *Ticket) {
 
 	if len(c.Planned()) == 0 {
 		e.dropPast(c, t)
-		e.noteRead(mask, t)
+		if e.rounds.on {
+			e.noteKeys(c, mask, t)
+		} else {
+			e.noteRead(mask, t)
+		}
 		return
 	}
 	if err := e.commit(c.Planned(), c.Now, log.ByClient, t); err != nil {
@@ -94,6 +101,9 @@ func (e *Engine) keyMask(c *command.Ctx, positions []int) (mask log.ShardSet) {
 // refuses that, a write gets the error, but for a read the key just stays hidden. REQUIRES: the
 // locks of the keys' shards are held.
 func (e *Engine) expireKeys(c *command.Ctx, t *Ticket) error {
+	if !e.mayExpire(c) {
+		return nil
+	}
 	for _, i := range command.KeyPositions(c.Cmd, c.Args, nil) {
 		if err := e.expireKey(c.DB, c.Args[i], c.Now, t); err != nil && c.Cmd.Flags&command.Write != 0 {
 			return err
@@ -177,7 +187,7 @@ func Misconf(err error) string {
 		errors.Is(err, errMaxMemory) {
 		return err.Error()
 	}
-	if errors.Is(err, errOvertaken) {
+	if errors.Is(err, errOvertaken) || errors.Is(err, ErrUncommitted) {
 		return "ERR " + err.Error()
 	}
 	if _, ok := errors.AsType[*log.WaitError](err); ok {

@@ -211,6 +211,9 @@ func (g *group) run(c *command.Ctx, local func(*command.Ctx) error) error {
 		g.e.bind(c, g.e.maskOf(c))
 	}
 	g.expire(c)
+	if g.e.rounds.on && due(c, g.e.maskOf(c)) {
+		g.e.showDue(c, g.e.maskOf(c))
+	}
 	g.e.noteMisses(c)
 	start := len(c.W.Buf)
 	c.Cmd.Plan(c)

@@ -18,8 +18,9 @@ type shard struct {
 	first     []*state.Keyspace       // Engine.keyspaces
 	lg        atomic.Pointer[log.Log] // append side guarded by mu; replaced with all shard locks held
 	watched   map[dbKey][]*Watch
-	lastTxn   uint64 // newest transaction with a part here
-	dirty     uint64 // effects since the last snapshot
+	changes   *shardChanges // nil outside a replica group
+	lastTxn   uint64        // newest transaction with a part here
+	dirty     uint64        // effects since the last snapshot
 
 	grownBefore int64  // what grown returned when the log had grownMark bytes
 	grownMark   int64  // see grownBefore

@@ -3,19 +3,31 @@ package engine
 import "github.com/kevydb/kevy/log"
 
 // ConsistentPoint returns a consistent point: the cursors of all shards at one instant, which split
-// no group. The logs are durable up to there. ConsistentPoint holds the locks of all shards only to
-// read the cursors, without I/O.
+// no group. The logs are durable up to there, and committed in a replica group. ConsistentPoint
+// holds the locks of all shards only to read the cursors, without I/O.
 func (e *Engine) ConsistentPoint() ([]log.Cursor, error) {
 	if err := e.brokenErr(); err != nil {
 		return nil, err
 	}
-	_, point := e.Tails()
+	point, err := e.committedTails()
+	if err != nil {
+		return nil, err
+	}
 	for _, sh := range e.shards {
 		if err := sh.log().Sync(); err != nil {
 			return nil, err
 		}
 	}
 	return point, nil
+}
+
+// committedTails returns the tails of the logs at one instant, when they are committed.
+func (e *Engine) committedTails() ([]log.Cursor, error) {
+	var t Ticket
+	e.NoteAll(&t) // fails the wait if a rewind comes after the tails
+	_, tails := e.Tails()
+	e.NoteAll(&t)
+	return tails, e.Await(&t)
 }
 
 // Tails returns the log directory and the tails of its logs at one instant. The tails are a

@@ -15,16 +15,20 @@ import (
 // Save writes and publishes a snapshot set. Then it removes the old sets and log segments that the
 // policy and the feed window don't need. It returns when the set is durable. Writers continue
 // meanwhile.
-func (e *Engine) Save() error { return e.saveNow(false) }
+func (e *Engine) Save() error { return e.saveNow(false, true) }
 
 // SaveAfter is Save, but first waits for a snapshot that is being written.
-func (e *Engine) SaveAfter() error { return e.saveNow(true) }
+func (e *Engine) SaveAfter() error { return e.saveNow(true, true) }
 
-func (e *Engine) saveNow(wait bool) error {
+// SaveForNode is SaveAfter for the full copy of another node of the replica group. The set may have
+// frames that are not committed, because their commit may need that very node.
+func (e *Engine) SaveForNode() error { return e.saveNow(true, false) }
+
+func (e *Engine) saveNow(wait, committed bool) error {
 	if err := e.checkpoint.begin(SaveData, wait); err != nil {
 		return err
 	}
-	return e.save()
+	return e.save(committed)
 }
 
 // BGSave starts a snapshot and does not wait for its end. While sets are being removed, it waits
@@ -33,13 +37,14 @@ func (e *Engine) BGSave(kind SaveKind) error {
 	if err := e.checkpoint.begin(kind, false); err != nil {
 		return err
 	}
-	go func() { _ = e.save() }() // an error is logged and is in SaveStatus
+	go func() { _ = e.save(true) }() // an error is logged and is in SaveStatus
 	return nil
 }
 
-// save writes a set and records the result. REQUIRES: checkpoint.begin has succeeded.
-func (e *Engine) save() error {
-	set, err := e.writeSetSafely()
+// save writes a set and records the result. With committed, it writes only a committed state.
+// REQUIRES: checkpoint.begin has succeeded.
+func (e *Engine) save(committed bool) error {
+	set, err := e.writeSetSafely(committed)
 	e.checkpoint.end(&set, err)
 	e.collect()
 	s := e.SaveStatus()
@@ -55,14 +60,14 @@ func (e *Engine) save() error {
 
 // writeSetSafely is writeSet with a panic turned into an error. Writing a set only reads, so the
 // state is intact.
-func (e *Engine) writeSetSafely() (set snapshot.Set, err error) {
+func (e *Engine) writeSetSafely(committed bool) (set snapshot.Set, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("engine: panic while a snapshot was written: %v", p)
 			e.logger.Error("panic while a snapshot was written", "panic", p, "stack", string(debug.Stack()))
 		}
 	}()
-	return e.writeSet()
+	return e.writeSet(committed)
 }
 
 // frozen is one shard at the instant of a snapshot.
@@ -98,7 +103,7 @@ func (c *checkpointer) noteLocked(d time.Duration) {
 }
 
 // writeSet writes a snapshot set of all shards, publishes it and makes recovery start from it.
-func (e *Engine) writeSet() (set snapshot.Set, err error) {
+func (e *Engine) writeSet(committed bool) (set snapshot.Set, err error) {
 	if err := e.brokenErr(); err != nil {
 		return set, err
 	}
@@ -108,6 +113,12 @@ func (e *Engine) writeSet() (set snapshot.Set, err error) {
 			e.closeView(i, &fs[i]) // closing twice is allowed
 		}
 	}()
+
+	if committed {
+		if err := e.AwaitCommit(); err != nil {
+			return set, err
+		}
+	}
 
 	total := 0
 	for i := range fs {

@@ -205,7 +205,9 @@ func (c *checkpointer) end(set *snapshot.Set, err error) {
 		}
 	} else {
 		s.Failures++
-		k.Failures++
+		if !errors.Is(err, ErrUncommitted) { // that is no reason for stop-writes-on-bgsave-error
+			k.Failures++
+		}
 		s.RetryMS = now + backoff(s.Failures).Milliseconds()
 	}
 

@@ -15,6 +15,7 @@ type Views struct {
 	shards  []views
 	cursors []log.Cursor
 	safe    Ticket
+	now     int64
 }
 
 // FreezeAll freezes all shards, in constant time under their locks. The caller must close the
@@ -26,7 +27,7 @@ func (e *Engine) FreezeAll() (*Views, error) {
 		// The state may be ahead of the log until it is repaired.
 		return nil, misconf(err)
 	}
-	v := &Views{e: e}
+	v := &Views{e: e, now: e.viewClock()}
 	for _, sh := range e.shards {
 		v.shards = append(v.shards, sh.view())
 		v.cursors = append(v.cursors, sh.log().Tail())
@@ -34,6 +35,9 @@ func (e *Engine) FreezeAll() (*Views, error) {
 	}
 	return v, nil
 }
+
+// Now returns the time, in unix ms, by which a reply hides the keys whose TTL has passed.
+func (v *Views) Now() int64 { return v.now }
 
 // Cursors returns the cursor of each shard: the first frame that the views do not show. Read-only.
 func (v *Views) Cursors() []log.Cursor { return v.cursors }

@@ -43,7 +43,11 @@ func document(c *client.Conn, limit time.Duration, to any, args ...string) error
 func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 	// Primaries that don't know the capability ignore it. If the user may not send it, the primary
 	// says later whether it is needed.
-	if _, err := c.Do(r.o.Timeout(), "REPLCONF", "capa", CapaDatabases, "capa", CapaAuthors); err != nil {
+	capa := []string{"REPLCONF", "capa", CapaDatabases, "capa", CapaAuthors}
+	if r.o.Node != nil {
+		capa = append(capa, "capa", CapaRounds)
+	}
+	if _, err := c.Do(r.o.Timeout(), capa...); err != nil {
 		if _, reply := errors.AsType[client.Error](err); !reply {
 			return nil, err
 		}
@@ -61,6 +65,11 @@ func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 		return nil, fmt.Errorf("the source speaks format %d and has %d shards, this kevy format %d and %d shards: it "+
 			"can't be followed", h.Format, h.Shards, Format, n)
 	}
+
+	// A node gives up frames only for the history of the primary that the record names.
+	if node := r.o.Node; node != nil && h.Term != node.Term {
+		return nil, fmt.Errorf("it is not the primary of epoch %d", node.Term.Epoch)
+	}
 	return h, nil
 }
 
@@ -68,6 +77,7 @@ func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 // cursor for each shard: the frames after it are first copied to the quarantine folder.
 func (r *Replica) copyAll(ctx context.Context, c *client.Conn, aside []log.Cursor) error {
 	// The copy is stored beside this store's own newest set, so it must have another id.
+	r.copied = true
 	o := new(Offer)
 	args := []string{"REPL.SNAPSHOT"}
 	if id, _ := r.o.Engine.Dir().Snapshot(); id != "" {
@@ -105,6 +115,12 @@ func (r *Replica) copyAll(ctx context.Context, c *client.Conn, aside []log.Curso
 	boot := r.boot.boot
 	if err := r.boot.close(); err != nil {
 		return errors.Join(err, r.abandon())
+	}
+	if node := r.o.Node; node != nil {
+		r.tear()
+		if err := node.BeforeCopy(); err != nil {
+			return errors.Join(err, r.abandon())
+		}
 	}
 	kept, err := boot.Finish(engine.Origin{HashSeed: o.Seed, LastTxn: o.LastTxn, Lineage: o.Lineage}, aside)
 	if err != nil {

@@ -41,6 +41,8 @@ type Primary struct {
 
 	linger time.Duration // lingerTime, except in tests
 
+	rounds atomic.Pointer[Rounds] // nil unless the store leads a replica group
+
 	pointMu sync.Mutex // held while a consistent point is taken
 
 	mu      sync.Mutex
@@ -74,6 +76,9 @@ func NewPrimary(eng *engine.Engine, fs vfs.FS, id func() string, onAck func()) *
 	return p
 }
 
+// Rounds returns the rounds of the term that the store leads in a replica group, or nil.
+func (p *Primary) Rounds() *Rounds { return p.rounds.Load() }
+
 // Counters returns three numbers: full copies that were begun, streams that were continued without
 // a copy, and Redis replicas that asked to continue a stream but needed a full copy.
 func (p *Primary) Counters() (full, resumed, refused uint64) {
@@ -95,6 +100,7 @@ type Link struct {
 	full      bool         // a snapshot set was fetched since HELLO
 	onClose   func()       // may be nil
 	isRedis   bool         // it is a Redis replica
+	inRounds  bool         // its readers stop at the ends of rounds, which split no transaction
 	begun     bool         // frames have been requested
 	knows     Capabilities // of a kevy replica
 	lastPoint []log.Cursor // consistent point in the last reply
@@ -140,6 +146,7 @@ func (p *Primary) Hello(args [][]byte, remote string, knows Capabilities, closeC
 	}
 
 	// The replica may truncate its log at these tails, so they must lie between groups.
+	led := p.rounds.Load()
 	dir, tails := p.eng.Tails()
 	l := &Link{
 		primary: p, id: id, addr: net.JoinHostPort(ip, port), dir: dir, closeConn: closeConn, heard: time.Now(),
@@ -153,6 +160,9 @@ func (p *Primary) Hello(args [][]byte, remote string, knows Capabilities, closeC
 	h := Hello{Format: Format, Shards: p.eng.Shards(), Seed: dir.HashSeed(), ID: l.history, Tails: tails}
 	for i := range h.Shards {
 		h.Lineage = append(h.Lineage, dir.Log(i).Lineage())
+	}
+	if led != nil && led == p.rounds.Load() { // only then is all of this from one term
+		h.Term = led.term
 	}
 	b, err := json.Marshal(h)
 	if err != nil {
@@ -298,8 +308,12 @@ func (l *Link) chooseOffer(args [][]byte) (*Offer, error) {
 
 	// A set that was just written is offered whatever has been written since, or a busy primary would
 	// write sets for ever. The second try is for a set that a newer one has replaced meanwhile.
+	save := l.primary.eng.SaveAfter
+	if l.knows.Rounds {
+		save = l.primary.eng.SaveForNode
+	}
 	for range 2 {
-		if err := l.primary.eng.SaveAfter(); err != nil {
+		if err := save(); err != nil {
 			return nil, fmt.Errorf("ERR writing a snapshot for the replica: %w", err)
 		}
 		if dir, set, ok := l.newestSet(args); ok {

@@ -214,7 +214,7 @@ func (l *Link) gather(i int, at uint64, most int) (size int, err error) {
 	}
 
 	// The replica must also learn of a new generation that has no frames yet, such as after FLUSHALL.
-	if c := r.Cursor(); c.Generation != at && !l.hasHiddenFrames(i, c) {
+	if c := r.Cursor(); c.Generation != at && (l.inRounds || !l.hasHiddenFrames(i, c)) {
 		l.beginPart(i, at, c)
 	}
 	return size, nil
@@ -326,8 +326,12 @@ func (l *Link) write(w *resp.Writer, dir *log.Dir) {
 		w.Uint(c.Offset)
 	}
 
-	// Each part repeats its generation's lineage, so that the replica can begin the generation from
-	// any part.
+	l.writeParts(w)
+}
+
+// writeParts writes the gathered parts. Each part repeats its generation's lineage, so that the
+// replica can begin the generation from any part.
+func (l *Link) writeParts(w *resp.Writer) {
 	w.Array(len(l.parts))
 	for i := range l.parts {
 		p := &l.parts[i]

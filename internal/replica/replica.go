@@ -56,6 +56,8 @@ type Options struct {
 	Logger    *slog.Logger
 	// TakeOver, if not nil, first makes the other server the primary.
 	TakeOver *TakeOver
+	// Node, if not nil, says that both servers are nodes of a replica group.
+	Node *Node
 	// OnChange, if not nil, is called when the connection begins to work or breaks. It must not
 	// block.
 	OnChange func()
@@ -99,6 +101,7 @@ type Replica struct {
 	retry chan struct{}       // has an element when a pause should end at once
 
 	boot     *fetch // a full copy that is being received; owned by the goroutine run
+	copied   bool   // the last connection has asked for a full copy; owned by the goroutine run
 	tookOver bool   // the other server has become the primary; owned by the goroutine run
 
 	forgetErr string // what followForget has logged last; owned by the goroutine that acknowledges
@@ -224,6 +227,9 @@ func (r *Replica) run(ctx context.Context) {
 		if ctx.Err() != nil || errors.Is(err, errTakeOverRefused) { // after a refusal this server is the primary again
 			return
 		}
+		if errors.Is(err, errNear) {
+			continue
+		}
 
 		// A pause after a useless copy can last an hour. So INFO tells the operator how to end it.
 		wait, costly := backoff.after(r.attempt(&was, err))
@@ -232,8 +238,15 @@ func (r *Replica) run(ctx context.Context) {
 			why += fmt.Sprintf(" (the next try is in %s; REPLICAOF tries at once)", wait)
 		}
 		r.down(why)
-		r.o.Logger.Warn("replication: the link is down", "source", r.addr(), "error", err,
-			"retry", wait.Round(time.Millisecond).String())
+
+		// A node tries often, because commits may wait for it. So it logs only a new reason.
+		if r.o.Node != nil && !r.copied {
+			wait = nodePause + min(time.Since(r.Status().DownSince)/20, nodeDial/4)
+		}
+		if r.o.Node == nil || r.copied || why != was.Err {
+			r.o.Logger.Warn("replication: the link is down", "source", r.addr(), "error", err,
+				"retry", wait.Round(time.Millisecond).String())
+		}
 
 		select {
 		case <-time.After(wait):
@@ -283,7 +296,13 @@ func (r *Replica) addr() string { return net.JoinHostPort(r.o.Host, r.o.Port) }
 
 // dial connects to the primary and logs in. The connection closes when ctx ends.
 func (r *Replica) dial(ctx context.Context) (*client.Conn, error) {
-	nc, err := r.o.Dial(ctx, r.addr())
+	dialing := ctx
+	if r.o.Node != nil {
+		var cancel context.CancelFunc
+		dialing, cancel = context.WithTimeout(ctx, nodeDial)
+		defer cancel()
+	}
+	nc, err := r.o.Dial(dialing, r.addr())
 	if err != nil {
 		return nil, err
 	}
@@ -301,6 +320,7 @@ func (r *Replica) dial(ctx context.Context) (*client.Conn, error) {
 func (r *Replica) connect(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	r.copied = false
 	c, err := r.dial(ctx)
 	if err != nil {
 		return err
@@ -335,6 +355,12 @@ func (r *Replica) connect(ctx context.Context) error {
 	}
 	defer acks.Close()
 
+	// After a full copy the link keeps the log from the copy's cursors on, until it is closed.
+	if r.o.Node != nil && !r.copied {
+		if err := r.followRounds(ctx, c, acks); !errors.Is(err, errBehind) {
+			return err
+		}
+	}
 	err = r.stream(ctx, c, acks)
 
 	// The primary has deleted the next frames from its log: only a full copy helps.
@@ -399,6 +425,7 @@ func (r *Replica) joinHistory(ctx context.Context, c *client.Conn, h *Hello) err
 	}
 
 	// The log has frames that the primary lacks. Rewind the log to the last common cursor.
+	r.tear()
 	kept, err := eng.Rewind(common)
 	if errors.Is(err, engine.ErrCannotRewind) {
 		r.o.Logger.Warn("replication: this server has writes that its primary lacks, and can't remove them: taking a full "+

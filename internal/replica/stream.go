@@ -27,14 +27,11 @@ type pulled struct {
 func (r *Replica) stream(ctx context.Context, c, acks *client.Conn) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	eng := r.o.Engine
-	at := make([]log.Cursor, eng.Shards())
-	for i := range at {
-		at[i] = eng.Dir().Log(i).Tail()
-	}
+	at := r.tails()
+	r.tear()
 
 	// One goroutine pulls frames, so that the network and the applying overlap.
-	a := eng.NewApplier()
+	a := r.o.Engine.NewApplier()
 	replies := make(chan *pulled, 1)
 	go func() {
 		defer close(replies)
@@ -88,6 +85,7 @@ func (r *Replica) stream(ctx context.Context, c, acks *client.Conn) error {
 func (r *Replica) applyAll(ctx context.Context, a *engine.Applier, replies <-chan *pulled, kick chan<- struct{}) error {
 	begun, counted := false, uint64(0)
 	var points pendingPoints
+	var goal []log.Cursor // of a node that catches up
 	for {
 		var reply *pulled
 		var ok bool
@@ -116,9 +114,15 @@ func (r *Replica) applyAll(ctx context.Context, a *engine.Applier, replies <-cha
 		// One pending kick is enough: an acknowledgement reads the logs as they are then.
 		r.progress(reply, a.Frames()-counted, !begun)
 		begun, counted = true, a.Frames()
-		select {
-		case kick <- struct{}{}:
-		default:
+		signal(kick)
+
+		if r.o.Node != nil {
+			if goal == nil {
+				goal = reply.tails
+			}
+			if err := r.catchingUp(goal); err != nil {
+				return err
+			}
 		}
 	}
 }
@@ -257,6 +261,15 @@ func (r *Replica) pull(c *client.Conn, at []log.Cursor, a *engine.Applier, wait 
 	}
 
 	// The next request continues after what has arrived, not after what is applied.
+	var err error
+	reply.parts, err = readParts(c, at, a, nil)
+	return reply, err
+}
+
+// readParts reads an array of parts, appends them to parts, and moves the cursors in at past them.
+func readParts(
+	c *client.Conn, at []log.Cursor, a *engine.Applier, parts []engine.PrimaryFrames,
+) ([]engine.PrimaryFrames, error) {
 	n, err := c.Array()
 	if err != nil {
 		return nil, err
@@ -267,9 +280,9 @@ func (r *Replica) pull(c *client.Conn, at []log.Cursor, a *engine.Applier, wait 
 			return nil, err
 		}
 		at[part.Shard] = log.Cursor{Generation: part.Generation.Generation, Offset: next}
-		reply.parts = append(reply.parts, part)
+		parts = append(parts, part)
 	}
-	return reply, nil
+	return parts, nil
 }
 
 // reader reads numbers until one cannot be read. Then it keeps the error.
@@ -383,10 +396,7 @@ func notifyDurable(l *log.Log, to log.Cursor, before chan struct{}, kick chan<- 
 	done := make(chan struct{})
 	l.OnDurableTo(to, func() {
 		close(done)
-		select {
-		case kick <- struct{}{}:
-		default:
-		}
+		signal(kick)
 	})
 	return done
 }

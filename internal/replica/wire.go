@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -23,8 +24,11 @@ const CapaDatabases = "databases"
 // CapaAuthors is announced like CapaDatabases: the replica reads frames that name their author.
 const CapaAuthors = "authors"
 
+// CapaRounds is announced like CapaDatabases: the replica is a node of the primary's replica group.
+const CapaRounds = "rounds"
+
 // Capabilities says which capabilities a kevy replica has announced.
-type Capabilities struct{ Databases, Authors bool }
+type Capabilities struct{ Databases, Authors, Rounds bool }
 
 // Hello is what a primary says about itself.
 type Hello struct {
@@ -34,6 +38,7 @@ type Hello struct {
 	ID      string          `json:"id"` // id of the replication history, 40 hex digits
 	Lineage [][]log.Lineage `json:"lineage"`
 	Tails   []log.Cursor    `json:"tails"`
+	Term    cluster.Term    `json:"term,omitzero"` // that it leads in a replica group
 }
 
 // Offer describes a snapshot set that a replica can fetch, and what the replica must know to

@@ -59,6 +59,9 @@ type Machine struct {
 	primary  atomic.Pointer[Addr]            // as configured, even if no link could be started
 	readOnly atomic.Bool
 
+	unconfirmed atomic.Bool // see Restrictions
+
+	started      time.Time
 	runID        string
 	history      atomic.Pointer[history]
 	handover     handover
@@ -67,7 +70,7 @@ type Machine struct {
 
 // New returns the machine of an engine. It connects to nobody before Start.
 func New(o Options) *Machine {
-	m := &Machine{opt: o, eng: o.Engine, log: o.Logger, runID: NewID()}
+	m := &Machine{opt: o, eng: o.Engine, log: o.Logger, runID: NewID(), started: time.Now()}
 	m.ctx, m.stop = context.WithCancelCause(context.Background())
 	m.primary.Store(&o.Primary)
 	m.history.Store(&history{id: NewID()})
@@ -76,6 +79,7 @@ func New(o Options) *Machine {
 	if err := m.replicas.LoadStreams(); err != nil {
 		m.log.Warn("replication: can't read the saved positions of Redis replicas: they need a full copy", "error", err)
 	}
+	m.unconfirmed.Store(m.eng.InGroup())
 	m.setReadOnly(m.eng.IsReplica())
 	return m
 }
@@ -113,14 +117,26 @@ func (m *Machine) Follow(primary Addr) (already bool, err error) {
 // follow starts a link to primary. With over, the link first asks the other server to become the
 // primary. REQUIRES: m.mu held, and no link is running.
 func (m *Machine) follow(primary Addr, over *replica.TakeOver) error {
+	o := m.linkOptions(primary)
+	o.TakeOver = over
+	return m.startLink(o)
+}
+
+// linkOptions returns the options for a link to primary.
+func (m *Machine) linkOptions(primary Addr) *replica.Options {
+	o := &m.opt
+	return &replica.Options{
+		Engine: m.eng, Host: primary.Host, Port: primary.Port, ID: m.runID, Logger: m.log, OnChange: m.refresh,
+		Dial: o.Dial, Login: o.Login, Announce: o.Announce, Timeout: o.Timeout, FromRedis: m.fromRedis.Replicate,
+	}
+}
+
+// startLink starts a link. REQUIRES: m.mu held, and no link is running.
+func (m *Machine) startLink(o *replica.Options) error {
 	// Clients get READONLY before the engine itself begins to refuse their writes.
 	m.setReadOnly(true)
-	o := &m.opt
-	link, err := replica.Start(replica.Options{
-		Engine: m.eng, Host: primary.Host, Port: primary.Port, ID: m.runID, Logger: m.log, OnChange: m.refresh,
-		Dial: o.Dial, Login: o.Login, Announce: o.Announce, Timeout: o.Timeout,
-		FromRedis: m.fromRedis.Replicate, TakeOver: over,
-	})
+	primary := Addr{o.Host, o.Port}
+	link, err := replica.Start(*o)
 	if err != nil {
 		m.setReadOnly(m.eng.IsReplica())
 		return err
@@ -154,12 +170,19 @@ func (m *Machine) promote() error {
 		link.Stop()
 	}
 
+	err := m.becomePrimary()
+	if err != nil && link != nil { // a stopped link can't be started again
+		err = errors.Join(err, m.follow(m.Primary(), nil))
+	}
+	return err
+}
+
+// becomePrimary begins a new generation and a new history. REQUIRES: m.mu held, and no link is
+// running.
+func (m *Machine) becomePrimary() error {
 	// The old history's id and offset come from the link, so they are read before the link is gone.
 	next := &history{id: NewID(), formerID: m.historyID(), formerEnd: m.offsetAt(m.replicas.Tails())}
 	if err := m.eng.Promote(); err != nil {
-		if link != nil { // a stopped link can't be started again
-			err = errors.Join(err, m.follow(m.Primary(), nil))
-		}
 		return err
 	}
 

@@ -11,6 +11,7 @@ type Restrictions struct {
 	FewReplicas bool // fewer replicas are in step than Limits.MinReplicas: refuse writes
 	Stale       bool // the link to the primary is down, and Limits.RefuseStale is set: refuse reads
 	HoldWrites  bool // a failover is running: delay writes
+	Unconfirmed bool // a node of a replica group does not know how much of its log is committed: delay reads
 }
 
 // Limits are the settings behind Restrictions. The zero value restricts nothing.
@@ -48,7 +49,9 @@ func (m *Machine) refresh() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	next := Restrictions{ReadOnly: m.readOnly.Load(), HoldWrites: m.Phase() != NoFailover}
+	next := Restrictions{
+		ReadOnly: m.readOnly.Load(), HoldWrites: m.Phase() != NoFailover, Unconfirmed: m.unconfirmed.Load(),
+	}
 	if link := m.link.Load(); link != nil {
 		next.Stale = r.limits.RefuseStale && !link.Status().Up
 	} else if r.limits.MinReplicas > 0 && r.limits.MaxLag > 0 {

@@ -33,6 +33,8 @@ func (m *Machine) Status() Status {
 	st := Status{Phase: m.Phase(), ID: m.historyID(), Offset: m.Offset(), FormerID: h.formerID, FormerEnd: h.formerEnd}
 	if link := m.link.Load(); link != nil {
 		st.Link = new(link.Status())
+	} else if m.eng.InGroup() && m.eng.IsReplica() {
+		st.Link = &replica.Status{Host: "?", Port: "0", Err: "the replica group has no primary", DownSince: m.started}
 	}
 	return st
 }
@@ -47,7 +49,10 @@ func (m *Machine) Link() *replica.Replica { return m.link.Load() }
 // LinkDown reports whether the server is a replica without a working link to its primary.
 func (m *Machine) LinkDown() bool {
 	link := m.link.Load()
-	return link != nil && (link.Stopped() || !link.Status().Up)
+	if link == nil {
+		return m.eng.InGroup() && m.eng.IsReplica()
+	}
+	return link.Stopped() || !link.Status().Up
 }
 
 // Replicas returns the side that serves the server's own replicas. A replica can have some too.

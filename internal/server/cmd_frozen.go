@@ -34,7 +34,7 @@ func (s *session) frozenAll(args [][]byte, read func(v *engine.Views, args [][]b
 			return
 		}
 		defer v.Release(&j.ticket)
-		read(v, args, s.srv.eng.Now(), &j.w)
+		read(v, args, v.Now(), &j.w)
 	})
 }
 

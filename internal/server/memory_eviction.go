@@ -14,7 +14,7 @@ import (
 func (srv *Server) newMeter() *memory.Meter {
 	return memory.NewMeter(memory.Options{
 		Engine: srv.eng, Clients: &srv.clientMemory, Logger: srv.log, ProcessLimit: config.MemoryLimit(),
-		Paused:     func() bool { return srv.gate.Load()&gatePause != 0 },
+		Paused:     func() bool { return srv.gate.Load()&(gatePause|gateOutage) != 0 },
 		ScriptRuns: func() bool { return srv.gate.Load()&gateScript != 0 },
 	})
 }

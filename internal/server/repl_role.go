@@ -57,6 +57,9 @@ func (srv *Server) restrict(r role.Restrictions) {
 	srv.setGate(gateFewReplicas, r.FewReplicas)
 	srv.setGate(gateStale, r.Stale)
 	srv.pause.Hold(r.HoldWrites)
+	if g := &srv.group; g.on {
+		g.change(func() { g.unconfirmed = r.Unconfirmed })
+	}
 }
 
 // applyReplication puts settings of replication into force. The other ones are read when they are

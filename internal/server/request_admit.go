@@ -20,6 +20,7 @@ const (
 	gateReplica                       // this server is a replica
 	gateStale                         // it has no link to its primary, and replica-serve-stale-data is no
 	gateClaims                        // a large command has claimed keys
+	gateOutage                        // the replica group can't serve writes
 
 	gatePause    = gatePauseWrite | gatePauseAll
 	gateNoWrites = gateSnapshot | gateFewReplicas | gateReplica // reasons to refuse writes
@@ -113,6 +114,7 @@ func (s *session) stopped(cmd *command.Command, args [][]byte, gate uint32) bool
 		s.gate&gateMulti != 0 && s.forbiddenInMulti(cmd) ||
 		gate&gateACL != 0 && !s.permitted(cmd, args) ||
 		gate&gateScript != 0 && s.stoppedByScript(cmd, args) ||
+		gate&gateOutage != 0 && s.awaitsGroup(cmd, args) ||
 		gate&gateMemory != 0 && s.lacksMemory(cmd, args, gate) ||
 		gate&gateNoWrites != 0 && s.writeRefused(cmd, args, gate) ||
 		gate&gateStale != 0 && s.staleRefused(cmd, args) ||

@@ -109,6 +109,7 @@ func (s *session) unblocked(w *engine.Waiter, muted, refused bool) {
 		out.Raw(w.W.Buf)
 	}
 	s.adoptReply(start, &w.Ticket)
+	s.noteShown(s.cmd)
 }
 
 // claim reports whether the client can still take a reply. If so, the connection stays open for

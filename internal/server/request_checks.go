@@ -225,6 +225,11 @@ func (s *session) paused(cmd *command.Command, args [][]byte, gate uint32) bool 
 	if gate&gatePauseAll != 0 {
 		return true
 	}
+	return s.mayWrite(cmd, args)
+}
+
+// mayWrite reports whether a command, or a command of its transaction, may have to be replicated.
+func (s *session) mayWrite(cmd *command.Command, args [][]byte) bool {
 	flags := s.flagsOf(cmd, args)
 	if cmd.Name == "exec" {
 		flags |= s.multi.flags

@@ -35,6 +35,7 @@ func (h handler) Closed(c *resp.Conn, _ error) {
 
 	h.srv.clients.remove(s)
 	h.srv.pause.Forget(s.id)
+	h.srv.group.outage.Forget(s.id)
 	h.srv.scripts.gate.Forget(s.id)
 	s.loop.connClosed()
 
@@ -140,6 +141,9 @@ func (s *session) execute(cmd *command.Command, args [][]byte) {
 		}
 		s.loop.tally.Count(cmd.ID)
 		s.handle(cmd, args)
+		if !s.conn.Parked() {
+			s.noteShown(cmd)
+		}
 		return
 	}
 

@@ -94,7 +94,12 @@ func (s *session) startJob(kind int, fn func(*job)) {
 		s.setReplyMode(replyOn)
 	}
 
+	// A handover of a replica group waits for the job, unless the job waits itself.
+	running := int64(bit(kind != jobWaits && s.showsData(cmd)))
+	s.srv.group.jobs.Add(running)
+
 	s.srv.jobs.Go(func() {
+		defer s.srv.group.jobs.Add(-running)
 		if kind == jobWaits {
 			s.srv.blocked.Add(1)
 			defer s.srv.blocked.Add(-1)
@@ -170,5 +175,6 @@ func (s *session) deliver(j *job, muted bool) {
 		j.giveReply(s.conn)
 	}
 	s.adoptReply(start, &j.ticket)
+	s.noteShown(s.cmd)
 	s.runAfter()
 }

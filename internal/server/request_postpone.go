@@ -17,9 +17,16 @@ func (srv *Server) initPauses() {
 	srv.pause.OnChange = func(writes, all bool) {
 		srv.setGate(gatePauseWrite, writes)
 		srv.setGate(gatePauseAll, all)
-		srv.eng.PauseExpiry(writes) // an expiry is a write too
+		srv.pauseExpiry()
 	}
 	srv.scripts.gate.OnChange = func(closed bool) { srv.setGate(gateScript, closed) }
+}
+
+// pauseExpiry stops expiry while writes wait, and else resumes it. An expiry is a write too.
+func (srv *Server) pauseExpiry() {
+	srv.expiry.Lock()
+	defer srv.expiry.Unlock()
+	srv.eng.PauseExpiry(srv.gate.Load()&(gatePauseWrite|gateOutage) != 0)
 }
 
 // busyLimit returns the time after which a script counts as busy, 0 for never.

@@ -43,6 +43,9 @@ func (h handler) EndTurn(touched []*resp.Conn) {
 	l.tally.AddTo(h.srv.stats)
 	l.ctx.Turn, l.markedBy, l.boundTo = 0, nil, nil
 	l.turn.Reset()
+	if h.srv.group.on && l.used > 0 {
+		h.srv.checkLease(touched)
+	}
 
 	// Collect what the replies of all sessions wait for.
 	for _, c := range touched {
@@ -121,8 +124,13 @@ func (s *session) forgetSpans() {
 }
 
 // unacknowledge replaces the replies that depend on unsafe frames with an error, because the log
-// has not taken these frames. Reads keep their replies if the frames are only delayed.
+// has not taken these frames. Reads keep their replies if the frames are only delayed. In a replica
+// group another node may have the frames, so the connection is closed instead.
 func (s *session) unacknowledge(cause error) {
+	if s.srv.group.on {
+		s.abandon()
+		return
+	}
 	if !engine.Lost(cause) {
 		s.spans = slices.DeleteFunc(s.spans, func(p span) bool { return !p.wrote })
 	}

@@ -71,6 +71,8 @@ type Server struct {
 	clients clients
 	access  access
 	role    *role.Machine
+	group   group
+	expiry  sync.Mutex // one pauseExpiry at a time
 	pause   pause.Clients
 	scripts scripts
 	undoer  undo.Undoer
@@ -137,6 +139,7 @@ func New(o Options) (*Server, error) {
 	srv.eng.Listen(notifier{srv})
 	srv.clients.byID = make(map[uint64]*session)
 	srv.initPauses()
+	srv.initGroup()
 	srv.scripts.init(srv)
 	srv.netBase.Store(&resp.Stats{})
 	srv.role = srv.newRole()

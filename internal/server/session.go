@@ -10,6 +10,7 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/memory"
+	"github.com/kevydb/kevy/internal/pause"
 	"github.com/kevydb/kevy/internal/pubsub"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/script"
@@ -67,6 +68,9 @@ type session struct {
 	redisReplica redisReplica  // what a Redis replica has said about itself
 	replica      bool          // one of a replica's connections
 
+	patience pause.Patience // with an outage of the replica group
+	deposals uint64         // group.deposals when the connection was opened
+
 	multi      multi
 	spans      []span         // places of this turn's replies that depend on unsafe frames
 	turnTicket *engine.Ticket // what this turn's replies wait for, or nil; borrowed from the loop
@@ -109,7 +113,7 @@ type work struct {
 }
 
 func newSession(srv *Server, c *resp.Conn, l *loop) *session {
-	s := &session{srv: srv, conn: c, loop: l, id: c.ID(), user: defaultUser}
+	s := &session{srv: srv, conn: c, loop: l, id: c.ID(), user: defaultUser, deposals: srv.group.deposals.Load()}
 	s.w = &c.W
 	c.W.Proto = srv.defaultProto()
 	s.subs = srv.hub.Of(s)

@@ -1,0 +1,258 @@
+package replica
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"time"
+
+	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/log"
+)
+
+// Node makes a Replica a node of a replica group, which gets rounds.
+type Node struct {
+	cluster.Following
+	Network cluster.Network
+	// OnState is called when the state of the log changes, on the goroutine that applies frames.
+	OnState func(LogState)
+}
+
+// LogState says what a node knows of the end of its log.
+type LogState int
+
+// The states, in the order in which a log reaches them.
+const (
+	Torn      LogState = iota // it may end inside a round
+	Whole                     // it ends with a round
+	Confirmed                 // a round in it is committed, so most keys can be read without a wait
+)
+
+const (
+	// nodePause is the pause between two connections of a node. Commits wait meanwhile.
+	nodePause = 20 * time.Millisecond
+	// nodeDial limits the time for connecting. After a partition a new attempt is faster than TCP's
+	// own retries.
+	nodeDial = time.Second
+)
+
+// errNear ends the catching up of a node, which then connects again for rounds.
+var errNear = errors.New("the log is near the primary's")
+
+// receiver applies the rounds of one connection. It belongs to one goroutine.
+type receiver struct {
+	r       *Replica
+	conn    net.Conn
+	in      *client.Conn
+	applier *engine.Applier
+	kick    chan struct{} // makes the link send a REPL.ACK
+
+	at      []log.Cursor           // after the frames that have arrived
+	parts   []engine.PrimaryFrames // of a round that is not whole yet
+	applied []appliedRound         // not committed yet, oldest first
+	state   LogState
+
+	reported time.Time // when the status was last updated; zero if never
+	counted  uint64    // frames in the status
+}
+
+// appliedRound has the number of a round at the primary, and in this node's engine.
+type appliedRound struct{ theirs, own uint64 }
+
+// followRounds applies and acknowledges rounds until something fails. It returns errBehind if the
+// node must catch up first. c is the link, and acks its connection for REPL.ACK.
+func (r *Replica) followRounds(ctx context.Context, c, acks *client.Conn) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	x := &receiver{r: r, at: r.tails(), kick: make(chan struct{}, 1)}
+	if err := x.greet(ctx); err != nil {
+		return err
+	}
+
+	// INFO, WAITAOF and PAST.FORGET use the acknowledgements of the link, as for any replica.
+	acked := make(chan struct{})
+	go func() {
+		defer close(acked)
+		cancel(r.acknowledge(ctx, acks, x.kick))
+	}()
+
+	x.applier = r.o.Engine.NewApplier()
+	var err error
+	for err == nil {
+		if err = x.receive(ctx); err == nil {
+			err = x.report(c)
+		}
+	}
+	cancel(err)
+	acks.Close()
+	x.applier.Close(fmt.Errorf("ERR the link to the source has ended: %w", err))
+	<-acked
+	return context.Cause(ctx)
+}
+
+// greet connects to the primary's cluster port and asks for rounds. The connection closes when ctx
+// ends.
+func (x *receiver) greet(ctx context.Context) (err error) {
+	node := x.r.o.Node
+	limited, cancel := context.WithTimeout(ctx, roundsSilence)
+	defer cancel()
+	if x.conn, err = node.Network.Dial(limited, node.Primary.ClusterAddr(), RoundsService); err != nil {
+		return err
+	}
+	context.AfterFunc(ctx, func() { _ = x.conn.Close() })
+
+	x.in = client.New(x.conn)
+	text, err := json.Marshal(greeting{Term: node.Term, Member: node.Self(), Link: x.r.o.ID, Tails: x.at})
+	if err == nil {
+		err = x.in.Listen(roundsSilence)
+	}
+	if err == nil {
+		_, err = x.conn.Write(text)
+	}
+	if err == nil {
+		_, err = x.in.Line()
+	}
+	if replied(err, "BEHIND ") {
+		return errBehind
+	}
+	return err
+}
+
+// receive handles one message. doc.go has its layout.
+func (x *receiver) receive(ctx context.Context) error {
+	if err := x.in.Tuple(3); err != nil {
+		return err
+	}
+	numbers := reader{c: x.in}
+	number, committed := numbers.uint(), numbers.uint()
+	err := numbers.err
+	if err == nil {
+		x.parts, err = readParts(x.in, x.at, x.applier, x.parts)
+	}
+	if err != nil {
+		return err
+	}
+
+	x.commit(committed)
+	if number == 0 {
+		return nil
+	}
+	// A node that was told to stop leaves the round alone, or its successor would have to rewind it.
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
+	if err := x.apply(number); err != nil {
+		return fmt.Errorf("applying round %d: %w", number, err)
+	}
+	x.commit(committed)
+	return nil
+}
+
+// apply applies a whole round, and acknowledges it when it is as safe as appendfsync says.
+func (x *receiver) apply(number uint64) error {
+	eng := x.r.o.Engine
+	if err := x.applier.Apply(x.parts); err != nil {
+		x.setState(Torn)
+		return err
+	}
+	clear(x.parts)
+	x.parts = x.parts[:0]
+
+	own, ends, err := eng.EndRound()
+	if err == nil && !slices.Equal(ends, x.at) {
+		x.setState(Torn)
+		err = fmt.Errorf("the round ends at %v, the log at %v", x.at, ends)
+	}
+	if err == nil {
+		err = eng.SecureRound(ends)
+	}
+	if err != nil {
+		return err
+	}
+
+	x.applied = append(x.applied, appliedRound{number, own})
+	x.setState(max(x.state, Whole))
+	var b [8]byte
+	binary.LittleEndian.PutUint64(b[:], number)
+	_, err = x.conn.Write(b[:])
+	return err
+}
+
+// commit passes the primary's commit point on to the engine.
+func (x *receiver) commit(theirs uint64) {
+	n := 0
+	for n < len(x.applied) && x.applied[n].theirs <= theirs {
+		n++
+	}
+	if n > 0 {
+		x.r.o.Engine.Commit(x.applied[n-1].own)
+		x.applied = slices.Delete(x.applied, 0, n)
+		x.setState(Confirmed)
+	}
+}
+
+func (x *receiver) setState(s LogState) {
+	if x.state != s || s == Torn {
+		x.state = s
+		x.r.o.Node.OnState(s)
+	}
+}
+
+// report does what need not be done for each round: it updates the status and the recorded point,
+// and takes a request for a digest. c is the link.
+func (x *receiver) report(c *client.Conn) error {
+	now := time.Now()
+	if x.state == Torn || len(x.parts) > 0 || now.Sub(x.reported) < roundsTick/2 {
+		return nil
+	}
+	r := x.r
+	if _, err := r.o.Engine.RecordPrimaryPoint(slices.Clone(x.at)); err != nil {
+		return fmt.Errorf("recording the primary's point: %w", err)
+	}
+	r.progress(&pulled{asked: now.Add(-roundsTick), tails: x.at}, x.applier.Frames()-x.counted, x.reported.IsZero())
+	x.reported, x.counted = now, x.applier.Frames()
+	signal(x.kick)
+
+	q, err := r.freeze(c)
+	if q != nil {
+		x.applier.FreezeAt(q.at, q.answer)
+		return x.applier.Apply(nil) // the log may be at these cursors already
+	}
+	return err
+}
+
+// tails returns the ends of the logs.
+func (r *Replica) tails() []log.Cursor {
+	dir := r.o.Engine.Dir()
+	at := make([]log.Cursor, dir.Shards())
+	for i := range at {
+		at[i] = dir.Log(i).Tail()
+	}
+	return at
+}
+
+// tear tells a node that its log is about to change outside of a round.
+func (r *Replica) tear() {
+	if node := r.o.Node; node != nil {
+		node.OnState(Torn)
+	}
+}
+
+// catchingUp is called after a node has applied a reply of REPL.PULL. It returns errNear when the
+// logs have reached goal, the primary's tails at the first reply.
+func (r *Replica) catchingUp(goal []log.Cursor) error {
+	eng := r.o.Engine
+	eng.SkipRound() // no commit comes for a long time, and notifications would pile up
+	for i, tail := range r.tails() {
+		if !eng.Dir().Log(i).Before(goal[i], tail) {
+			return nil
+		}
+	}
+	return errNear
+}

@@ -1,0 +1,297 @@
+package replica
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"sync/atomic"
+	"time"
+
+	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/resp"
+)
+
+// RoundsService is the name of the service on the cluster port that sends rounds.
+const RoundsService = "rounds"
+
+const (
+	// roundsSilence is how long a connection for rounds may stall before either side closes it.
+	roundsSilence = 3 * time.Second
+	// commitDelay is how long the news of a commit waits for the next round, to travel with it.
+	commitDelay = time.Millisecond
+	// A node holds a round in memory until it is whole. So a node that is not awaited gets rounds
+	// only while it lacks less than this, and else catches up with REPL.PULL.
+	farFrames = 200_000
+	farBytes  = 128 << 20
+	farTime   = 2 * time.Second
+	// maxGreeting bounds the JSON of a greeting.
+	maxGreeting = 16 << 10
+)
+
+// errBehind tells a node to catch up with REPL.PULL before it asks for rounds.
+var errBehind = errors.New("BEHIND catch up first")
+
+// greeting is what a node says first on a connection for rounds.
+type greeting struct {
+	Term   cluster.Term   `json:"term"`
+	Member cluster.Member `json:"member"`
+	Link   string         `json:"link"` // the id in its REPL.HELLO
+	Tails  []log.Cursor   `json:"tails"`
+}
+
+// roundSender sends rounds to one node. It belongs to the goroutine of its connection, except for
+// wake, conn and sent.
+type roundSender struct {
+	rounds *Rounds
+	to     *follower
+	conn   net.Conn
+	wake   chan struct{} // has an element when there may be something to send
+	frames Link          // reads the log; it is not one of Primary.links
+	w      resp.Writer
+
+	first    uint64        // the node's log may be ahead of earlier rounds
+	sent     atomic.Uint64 // newest round that was sent
+	previous uint64        // the round that was sent before that one
+	told     uint64        // commit point in the last message
+}
+
+// ServeRounds serves a connection to RoundsService until it fails or the term ends.
+func (p *Primary) ServeRounds(conn net.Conn) {
+	var g greeting
+	_ = conn.SetDeadline(time.Now().Add(roundsSilence)) // a closed connection fails the read too
+	if json.NewDecoder(io.LimitReader(conn, maxGreeting)).Decode(&g) != nil {
+		return
+	}
+
+	s := &roundSender{rounds: p.rounds.Load(), conn: conn, wake: make(chan struct{}, 1)}
+	defer s.frames.closeReaders()
+	if err := s.admit(&g); err != nil {
+		s.w.Error(err.Error())
+		_ = s.flush() // the connection ends either way
+		return
+	}
+	defer s.leave()
+
+	// The link of the node is idle now. It ends with this connection, or INFO would list a dead node.
+	p.mu.Lock()
+	link := p.links[g.Link]
+	p.mu.Unlock()
+	if link != nil {
+		defer link.closeConn()
+	}
+
+	ctx, cancel := context.WithCancel(s.rounds.ctx)
+	defer cancel()
+	context.AfterFunc(ctx, func() { _ = conn.Close() })
+	go func() {
+		defer cancel()
+		s.readAcks()
+	}()
+	s.w.OK()
+	if s.flush() == nil {
+		s.run(ctx)
+	}
+}
+
+// admit makes s the sender of the node that has sent g, or returns the error to reply.
+func (s *roundSender) admit(g *greeting) error {
+	r := s.rounds
+	switch {
+	case r == nil || r.term != g.Term:
+		return fmt.Errorf("ERR this node is not the primary of epoch %d", g.Term.Epoch)
+	case len(g.Tails) != r.eng.Shards():
+		return fmt.Errorf("ERR %d cursors for %d shards", len(g.Tails), r.eng.Shards())
+	}
+
+	dir := r.eng.Dir()
+	s.frames = Link{primary: r.primary, dir: dir, inRounds: true}
+	for i, at := range g.Tails {
+		reader, err := dir.Log(i).NewReader(at, log.ReaderOptions{Limit: log.LimitEnd, End: at, Follow: true})
+		if err != nil {
+			return errBehind // REPL.PULL knows what to do about missing frames
+		}
+		s.frames.readers = append(s.frames.readers, reader)
+	}
+	far := isFar(dir, g.Tails)
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if far && !r.awaitsLocked(g.Member) {
+		return errBehind
+	}
+	s.to = r.followerLocked(g.Member)
+	if old := s.to.sender; old != nil {
+		_ = old.conn.Close() // the node has given up that connection
+	}
+	s.to.sender, s.first = s, r.eng.OpenRound()
+	signal(r.wanted)
+	signal(r.changed)
+	return nil
+}
+
+// isFar reports whether a log that ends at the cursors lacks too much for one round.
+func isFar(dir *log.Dir, at []log.Cursor) bool {
+	frames, bytes := uint64(0), int64(0)
+	for i, c := range at {
+		l := dir.Log(i)
+		tail := l.Tail()
+		lineage := l.Lineage()
+		n, _ := l.BytesFrom(c)
+		frames, bytes = frames+Position(lineage, tail)-Position(lineage, c), bytes+n
+	}
+	return frames > farFrames || bytes > farBytes
+}
+
+// awaitsLocked reports whether commits wait for a member. REQUIRES: r.mu held.
+func (r *Rounds) awaitsLocked(m cluster.Member) bool {
+	for _, f := range r.awaited {
+		if f.member == m {
+			return true
+		}
+	}
+	return false
+}
+
+// leave records that the node is not connected, unless it has connected again.
+func (s *roundSender) leave() {
+	r := s.rounds
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if s.to.sender == s {
+		s.to.sender = nil
+		r.forgetLocked()
+		signal(r.changed)
+	}
+}
+
+// readAcks reads the numbers of acknowledged rounds, until the connection fails.
+func (s *roundSender) readAcks() {
+	if s.conn.SetReadDeadline(time.Time{}) != nil {
+		return
+	}
+	var b [8]byte
+	for {
+		if _, err := io.ReadFull(s.conn, b[:]); err != nil {
+			return
+		}
+		number := binary.LittleEndian.Uint64(b[:])
+		if number > s.sent.Load() {
+			return
+		}
+		s.rounds.acknowledged(s.to, number)
+		signal(s.wake)
+	}
+}
+
+// run sends rounds and commits until ctx ends or the connection fails.
+func (s *roundSender) run(ctx context.Context) {
+	r := s.rounds
+	timer := time.NewTimer(roundsTick)
+	defer timer.Stop()
+	for soon := false; ; {
+		due := false
+		select {
+		case <-ctx.Done():
+			return
+		case <-s.wake:
+		case <-timer.C:
+			due = true
+		}
+
+		r.mu.Lock()
+		next, committed, acked := r.newest, r.committed, s.to.acked
+		slow := !r.awaitsLocked(s.to.member) && r.behindLocked(s.to) > farTime
+		r.mu.Unlock()
+
+		// Two messages are under way at most: one is applied while the next one travels. Later rounds
+		// wait, and then share a message.
+		var err error
+		switch {
+		case slow:
+			return
+		case next.number >= max(s.first, s.sent.Load()+1) && acked >= s.previous:
+			err = s.sendRound(next, committed)
+		case due:
+			s.frames.parts = s.frames.parts[:0]
+			err = s.send(0, committed)
+		default:
+			if committed > s.told && !soon {
+				soon = true
+				timer.Reset(commitDelay)
+			}
+			continue
+		}
+		if err != nil {
+			return
+		}
+		soon = false
+		timer.Reset(roundsTick)
+	}
+}
+
+// sendRound sends all frames up to the end of a round. If these are many, they take several
+// messages, and only the last one names the round.
+func (s *roundSender) sendRound(next round, committed uint64) error {
+	l := &s.frames
+	for i, reader := range l.readers {
+		reader.MoveEnd(next.ends[i])
+	}
+	for {
+		l.parts = l.parts[:0]
+		whole := true
+		for i, reader := range l.readers {
+			if _, err := l.gather(i, reader.Cursor().Generation, pullBytes); err != nil {
+				return err
+			}
+			whole = whole && reader.Cursor() == next.ends[i]
+		}
+		if whole {
+			s.previous = s.sent.Swap(next.number)
+			return s.send(next.number, committed)
+		}
+		if len(l.parts) == 0 {
+			return fmt.Errorf("the log ends before round %d", next.number)
+		}
+		if err := s.send(0, committed); err != nil {
+			return err
+		}
+	}
+}
+
+// send sends a message with the gathered parts. number is the round that they complete, or 0.
+func (s *roundSender) send(number, committed uint64) error {
+	s.w.Array(3)
+	s.w.Uint(number)
+	s.w.Uint(committed)
+	s.frames.writeParts(&s.w)
+	s.told = committed
+	return s.flush()
+}
+
+// flush writes the message in s.w. Each piece has its own time limit, so a slow network works.
+func (s *roundSender) flush() error {
+	const piece = 256 << 10
+	b := s.w.Buf
+	if s.w.Buf = b[:0]; cap(b) > maxPiece {
+		s.w.Buf = nil
+	}
+	for len(b) > 0 {
+		if err := s.conn.SetWriteDeadline(time.Now().Add(stalledWrite)); err != nil {
+			return err
+		}
+		n, err := s.conn.Write(b[:min(len(b), piece)])
+		if err != nil {
+			return err
+		}
+		b = b[n:]
+	}
+	return nil
+}
+
+// stalledWrite is how long a node may read nothing, for instance while it applies a large round.
+const stalledWrite = time.Minute

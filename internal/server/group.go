@@ -1,0 +1,117 @@
+package server
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/pause"
+	"github.com/kevydb/kevy/internal/role"
+)
+
+// group is the server's state as a node of a replica group. Package cluster decides, and the server
+// turns the decisions into gate bits.
+type group struct {
+	on     bool // the server is a node; never changes
+	node   atomic.Pointer[cluster.Node]
+	outage pause.Outage
+
+	deposals atomic.Uint64 // how often the clients were disconnected without a plan
+	jobs     atomic.Int64  // commands that show keys and run on goroutines
+
+	mu          sync.Mutex // guards the two reasons for an outage
+	hold        cluster.Hold
+	unconfirmed bool
+}
+
+// Commands wait this many times cluster-failover-time for the group. A reply waits a little longer
+// for its commit, because the primary first tries to drop a member that is so far behind.
+const (
+	outagePatience = 5
+	commitPatience = 6
+)
+
+// initGroup makes a node hold commands until its group lets it serve them.
+func (srv *Server) initGroup() {
+	g := &srv.group
+	if g.on = srv.eng.InGroup(); !g.on {
+		return
+	}
+	g.outage.OnChange = func(on bool) {
+		srv.setGate(gateOutage, on)
+		srv.pauseExpiry()
+	}
+	srv.eng.SetCommitPatience(commitPatience * srv.config().ClusterFailoverTime)
+	g.change(func() { g.hold = cluster.HoldAll })
+}
+
+// change calls set, which changes a reason for an outage, and puts the result into force.
+func (g *group) change(set func()) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	set()
+	all := g.hold == cluster.HoldAll || g.unconfirmed
+	g.outage.Set(all || g.hold == cluster.HoldWrites, all)
+}
+
+// SetNode tells the server its node. It must be called before the node starts.
+func (srv *Server) SetNode(n *cluster.Node) { srv.group.node.Store(n) }
+
+// node returns the server's node. It is nil outside a replica group, and until SetNode is called.
+func (srv *Server) node() *cluster.Node { return srv.group.node.Load() }
+
+// Host returns the server as its node sees it. It must be called once.
+func (srv *Server) Host(network cluster.Network) cluster.Host {
+	return groupHost{srv.role.Group(network), srv}
+}
+
+// groupHost implements cluster.Host. The role takes care of the log.
+type groupHost struct {
+	*role.Group
+	srv *Server
+}
+
+// Hold implements cluster.Host.
+func (h groupHost) Hold(what cluster.Hold) {
+	g := &h.srv.group
+	g.change(func() { g.hold = what })
+}
+
+// Disconnect implements cluster.Host.
+func (h groupHost) Disconnect(planned bool) {
+	if !planned {
+		h.srv.group.deposals.Add(1)
+	}
+	h.srv.disconnectClients(planned)
+}
+
+// Lead implements cluster.Host.
+func (h groupHost) Lead(term cluster.Term, awaited []cluster.Member) (cluster.Rounds, error) {
+	rounds, err := h.Group.Lead(term, awaited)
+	if err != nil {
+		return nil, err
+	}
+	return groupRounds{rounds, h.srv}, nil
+}
+
+// groupRounds adds the server's commands to what Drain waits for.
+type groupRounds struct {
+	cluster.Rounds
+	srv *Server
+}
+
+// runningPatience is how long a handover waits for commands that have begun. The connection of a
+// command that takes longer is closed.
+const runningPatience = 200 * time.Millisecond
+
+// Drain implements cluster.Rounds. It first lets the commands end that began before the hold.
+func (r groupRounds) Drain(ctx context.Context) error {
+	end := time.Now().Add(runningPatience)
+	r.srv.scripts.gate.LetPass(runningPatience)
+	for time.Now().Before(end) && (r.srv.group.jobs.Load() > 0 || r.srv.gate.Load()&gateScript != 0) {
+		time.Sleep(time.Millisecond)
+	}
+	return r.Rounds.Drain(ctx)
+}
