@@ -1,0 +1,79 @@
+package etcd
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"go.etcd.io/etcd/client/pkg/v3/fileutil"
+	"go.etcd.io/etcd/server/v3/storage/datadir"
+)
+
+// folder is the directory of a founder's etcd files. Each member gets a new subdirectory, because a
+// member that has failed may still hold the locks of its files.
+type folder string
+
+const memberPrefix = "member-"
+
+func (f folder) path(name string) string { return filepath.Join(string(f), name) }
+
+// memberDirs returns the subdirectories of members. It creates the folder if necessary.
+func (f folder) memberDirs() (dirs []string, err error) {
+	if err := os.MkdirAll(string(f), 0o700); err != nil {
+		return nil, fmt.Errorf("etcd: %w", err)
+	}
+	entries, err := os.ReadDir(string(f))
+	if err != nil {
+		return nil, fmt.Errorf("etcd: %w", err)
+	}
+	for _, e := range entries {
+		if strings.HasPrefix(e.Name(), memberPrefix) {
+			dirs = append(dirs, f.path(e.Name()))
+		}
+	}
+	return dirs, nil
+}
+
+// find returns the directory of the member that has a Raft log, or "".
+func (f folder) find() (string, error) {
+	dirs, err := f.memberDirs()
+	for _, dir := range dirs {
+		_, err := os.Stat(datadir.ToWALDir(dir))
+		if err == nil {
+			return dir, nil
+		}
+		if !errors.Is(err, fs.ErrNotExist) {
+			return "", fmt.Errorf("etcd: %w", err)
+		}
+	}
+	return "", err
+}
+
+// renew deletes the files of all members, and returns an empty directory for the next one.
+func (f folder) renew() (string, error) {
+	old, err := f.memberDirs()
+	for _, dir := range old {
+		err = errors.Join(err, os.RemoveAll(dir))
+	}
+	if err != nil {
+		return "", err
+	}
+	dir := f.path(memberPrefix + strings.ToLower(rand.Text()[:8]))
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		return "", err
+	}
+	return dir, errors.Join(syncDir(string(f)), syncDir(filepath.Dir(string(f))))
+}
+
+func syncDir(path string) error {
+	dir, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return fileutil.Fsync(dir)
+}

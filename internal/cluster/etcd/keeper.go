@@ -1,0 +1,296 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	tendEvery = 100 * time.Millisecond
+	// A new member serves once all founders vote, so that a group does not begin with an etcd that
+	// one failure stops. It waits no longer than this for them.
+	gatherTimeout = 3 * time.Second
+	// A problem is logged when it has lasted this long. Most end by themselves during a start.
+	quietTime = 3 * time.Second
+	// The pause after a failure of the member doubles up to this.
+	longestRestartPause = 30 * time.Second
+)
+
+// keeper is the goroutine that starts a founder's member, and starts it again.
+type keeper struct {
+	*founder
+	joinID  uint64  // the id to join with, until a member has run with it
+	failed  *member // the last member, if it has failed
+	forcing bool    // a rebuild was asked for
+
+	troubled time.Time // since when there is a problem
+	logged   string    // the problem that was logged last
+}
+
+// run keeps a member running until ctx ends.
+func (f *founder) run(ctx context.Context) {
+	defer close(f.done)
+	k := &keeper{founder: f}
+	backoff := tendEvery
+	for ctx.Err() == nil {
+		pause := tendEvery
+		how, err := k.prepare(ctx)
+		if err == nil {
+			began := time.Now()
+			err = k.runMember(ctx, how)
+			if time.Since(began) > longestRestartPause {
+				backoff = tendEvery
+			}
+			pause, backoff = backoff, min(2*backoff, longestRestartPause)
+		}
+		if err == nil {
+			continue
+		}
+
+		k.report(nil, false, err.Error())
+		if time.Since(k.troubled) > quietTime {
+			pause = max(pause, electionTimeout)
+		}
+		select {
+		case <-time.After(pause):
+		case <-k.rebuild:
+			k.forcing = true
+		case <-ctx.Done():
+		}
+	}
+}
+
+// report publishes the member and its problem, and logs a problem that lasts.
+func (k *keeper) report(m *member, serving bool, problem string) {
+	k.set(m, serving, problem)
+	switch {
+	case problem == "":
+		k.troubled, k.logged = time.Time{}, ""
+	case k.troubled.IsZero():
+		k.troubled = time.Now()
+	case problem != k.logged && time.Since(k.troubled) > quietTime:
+		k.logged = problem
+		k.log.Warn("etcd has a problem", "problem", problem)
+	}
+}
+
+// prepare decides how the next member starts.
+func (k *keeper) prepare(ctx context.Context) (launch, error) {
+	dir, err := k.folder.find()
+	if err == nil {
+		err = k.port.writeKey(k.folder)
+	}
+	if err != nil {
+		return launch{}, err
+	}
+	if k.joinID == 0 {
+		k.joinID = rand.Uint64() | 1
+	}
+	self := k.self
+	self.ID = k.joinID
+
+	forcing := k.forcing
+	k.forcing = false
+	switch {
+	case forcing && (dir == "" || k.failed != nil):
+		k.log.Warn("founding an empty etcd, as recover has asked")
+		return k.afresh([]memberInfo{self})
+	case dir != "" && k.failed == nil:
+		return launch{dir: dir, force: forcing}, nil
+	}
+
+	// The files are missing or may be damaged. If the others have a quorum, they are not needed.
+	states, errs := k.founders.states(ctx, k.founders.addrs)
+	if !slices.ContainsFunc(states, func(s state) bool { return s.HasData }) {
+		if err := k.mayFound(states, errs); err != nil {
+			return launch{}, err
+		}
+		k.log.Info("founding etcd", "founders", strings.Join(k.founders.addrs, ","))
+		return k.afresh([]memberInfo{self})
+	}
+	members, err := k.join(ctx, self, states)
+	switch {
+	case err == nil:
+		return k.afresh(members)
+	case dir == "":
+		return launch{}, err
+	case isClosed(k.failed.stopped):
+		return launch{dir: dir}, nil // the failure may have passed, as that of a full disk can
+	}
+	return launch{}, fmt.Errorf("the etcd member has failed (%w), and %w", context.Cause(k.failed.ctx), err)
+}
+
+// afresh deletes the files of former members, and returns the launch of a new one.
+func (k *keeper) afresh(members []memberInfo) (launch, error) {
+	dir, err := k.folder.renew()
+	return launch{dir: dir, members: members}, err
+}
+
+// mayFound returns nil if it is for this founder to found etcd. No founder in states has data.
+func (k *keeper) mayFound(states []state, errs []error) error {
+	for i, addr := range k.founders.addrs {
+		if errs[i] != nil {
+			return fmt.Errorf("etcd is founded when all founders answer, and %s does not: %s", addr, reason(errs[i]))
+		}
+		if !slices.Equal(states[i].Founders, k.founders.addrs) {
+			return fmt.Errorf("etcd is not founded, because %s has other cluster-nodes: %s",
+				addr, strings.Join(states[i].Founders, ","))
+		}
+	}
+	if first := k.founders.addrs[0]; first != k.self.Addr {
+		return fmt.Errorf("waiting for %s to found etcd", first)
+	}
+	return nil
+}
+
+// join asks the other founders with data, one after the other, to admit this one. It returns the
+// members of etcd.
+func (k *keeper) join(ctx context.Context, self memberInfo, states []state) ([]memberInfo, error) {
+	why := "no other founder with etcd's data answers"
+	for i, addr := range k.founders.addrs {
+		if addr == self.Addr || !states[i].HasData {
+			continue
+		}
+		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
+		rep, err := k.founders.at(addr).do(attempt, request{Op: opAdmit, Member: self, Founders: k.founders.addrs})
+		cancel()
+		if err == nil {
+			return rep.Members, nil
+		}
+		why = addr + ": " + reason(err)
+	}
+	return nil, fmt.Errorf("this founder cannot join etcd (%s)", why)
+}
+
+// runMember runs a member until it fails, a rebuild is asked for, or ctx ends. It returns the
+// failure.
+func (k *keeper) runMember(ctx context.Context, how launch) error {
+	self := k.self
+	self.ID = k.joinID
+	cfg, err := serverConfig(self, how, k.port.clientTLS(k.folder))
+	if err != nil {
+		return err
+	}
+	m := startMember(cfg, k.log)
+	select {
+	case <-m.started:
+		k.tend(ctx, m, how)
+	case <-m.ctx.Done():
+	case <-ctx.Done():
+	}
+
+	// A member that is stopped here has errStopped as its cause. Any other has failed.
+	k.set(nil, false, "")
+	m.fail(errStopped)
+	err = context.Cause(m.ctx)
+	if errors.Is(err, errStopped) && k.forcing {
+		<-m.stopped // the next member needs the files
+	}
+	select {
+	case <-m.stopped:
+	case <-time.After(stopTimeout):
+	}
+	return k.bury(m, err)
+}
+
+// bury draws the consequences of the end of a member.
+func (k *keeper) bury(m *member, cause error) error {
+	// Raft never accepts an id again once it has had a log. A start can fail earlier, for example
+	// because another founder has joined meanwhile.
+	dir, err := k.folder.find()
+	if dir != "" || err != nil {
+		k.joinID = 0
+	}
+
+	k.failed = nil
+	switch {
+	case errors.Is(cause, errStopped):
+		return nil
+	case errors.Is(cause, errRemoved):
+		// With the old files, founders that a rebuild has removed could elect a leader of their own.
+		k.log.Warn("this founder was removed from etcd, and joins again")
+		_, err := k.folder.renew()
+		if err != nil {
+			k.failed = m
+		}
+		return err
+	case dir == "" && err == nil:
+		return fmt.Errorf("this founder cannot join etcd (%w)", cause)
+	}
+	k.failed = m
+	k.log.Error("the etcd member has failed", "dir", dir, "error", cause)
+	return fmt.Errorf("the etcd member has failed (%w)", cause)
+}
+
+// tend looks after a running member until it ends, a rebuild is asked for, or ctx ends.
+func (k *keeper) tend(ctx context.Context, m *member, how launch) {
+	go k.keepEnrolling(m)
+	began, serving := time.Now(), how.members == nil
+	var leader uint64
+	for {
+		members := m.known()
+		if !serving {
+			complete := countVoters(members) == len(members) && len(members) >= len(k.founders.addrs)
+			serving = complete && isClosed(m.srv.ReadyNotify()) || time.Since(began) > gatherTimeout
+		}
+		now := m.srv.Lead()
+		if i := slices.IndexFunc(members, func(i memberInfo) bool { return i.ID == now }); i >= 0 && now != leader {
+			leader = now
+			k.log.Info("etcd has a new leader", "leader", members[i].Addr)
+		}
+		k.report(m, serving, k.diagnose(members, now != 0, serving))
+
+		select {
+		case <-time.After(tendEvery):
+		case <-m.ctx.Done():
+			return
+		case <-k.rebuild:
+			k.log.Warn("making this founder the only member of etcd, as recover has asked")
+			k.forcing = true
+			return
+		case <-ctx.Done():
+			m.handOver()
+			return
+		}
+	}
+}
+
+// keepEnrolling returns when the member is a voter with the right URL, or has ended.
+func (f *founder) keepEnrolling(m *member) {
+	for pause := firstPause; sleep(m.ctx, pause); pause = min(2*pause, tendEvery) {
+		ctx, cancel := context.WithTimeout(m.ctx, requestTimeout)
+		err := m.enrol(ctx, f.self.PeerURL)
+		cancel()
+		if err == nil {
+			return
+		}
+	}
+}
+
+// diagnose returns the worst problem of a running member, or "".
+func (f *founder) diagnose(members []memberInfo, hasLeader, serving bool) string {
+	if !hasLeader {
+		return "etcd has no leader: most founders must run and reach each other's cluster-etcd-port"
+	}
+	if !serving {
+		return "the founders are joining etcd"
+	}
+	if voters := countVoters(members); voters < len(f.founders.addrs) {
+		return fmt.Sprintf("etcd has %d voting members for the %d founders in cluster-nodes", voters, len(f.founders.addrs))
+	}
+	return ""
+}
+
+func isClosed(c <-chan struct{}) bool {
+	select {
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
