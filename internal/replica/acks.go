@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -63,8 +62,9 @@ func (p *Primary) Ack(args [][]byte) error {
 	return nil
 }
 
-// wakeLocked wakes everybody who waits for acknowledgements. REQUIRES: p.mu.
+// wakeLocked ends the waits that are fulfilled, and wakes InStep. REQUIRES: p.mu.
 func (p *Primary) wakeLocked() {
+	p.endReachedLocked()
 	close(p.moved)
 	p.moved = make(chan struct{})
 }
@@ -117,8 +117,9 @@ func (p *Primary) Good(within time.Duration) (n int) {
 // Tails returns the current end of each shard's log.
 func (p *Primary) Tails() (out []log.Cursor) {
 	dir := p.eng.Dir()
-	for i := range dir.Shards() {
-		out = append(out, dir.Log(i).Tail())
+	out = make([]log.Cursor, dir.Shards())
+	for i := range out {
+		out[i] = dir.Log(i).Tail()
 	}
 	return out
 }
@@ -127,21 +128,19 @@ func (p *Primary) Tails() (out []log.Cursor) {
 // the cursors lie before a consistent point that it has reached. With durable, the replica must
 // also have synced these frames.
 func (p *Primary) Reached(to []log.Cursor, durable bool) int {
-	n, _ := p.reached(to, durable)
-	return n
-}
-
-// reached does the same as Reached. It also returns a channel that is closed when the number may
-// have changed.
-func (p *Primary) reached(to []log.Cursor, durable bool) (n int, moved <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	return p.reachedLocked(to, durable)
+}
+
+// reachedLocked is Reached. REQUIRES: p.mu.
+func (p *Primary) reachedLocked(to []log.Cursor, durable bool) (n int) {
 	for _, l := range p.links {
 		if p.covers(l.acks, to, durable) {
 			n++
 		}
 	}
-	return n, p.moved
+	return n
 }
 
 // covers reports whether the acknowledged point includes everything before the cursors. With
@@ -158,78 +157,4 @@ func (p *Primary) covers(acks []Ack, to []log.Cursor, durable bool) bool {
 		}
 	}
 	return true
-}
-
-// Await waits until the given number of replicas have reached the cursors, and returns their
-// number. If ctx ends first, it returns how many have. If dismissed is closed, ok is false.
-func (p *Primary) Await(
-	ctx context.Context, dismissed <-chan struct{}, replicas int, to []log.Cursor, durable bool,
-) (n int, ok bool) {
-	defer p.urge()()
-
-	// Redis replicas are asked once. They never say what is durable, so WAITAOF does not ask them.
-	for asked := durable; ; asked = true {
-		n, moved := p.reached(to, durable)
-		if n >= replicas {
-			return n, true
-		}
-		if !asked {
-			p.askAcks(to)
-		}
-
-		select {
-		case <-moved:
-		case <-dismissed:
-			return n, false
-		case <-ctx.Done():
-			return p.Reached(to, durable), true
-		}
-	}
-}
-
-// urge makes replies to REPL.PULL leave without lingering for more frames, until done is called.
-// The caller waits for replicas to have the frames that are there.
-func (p *Primary) urge() (done func()) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.awaited++
-	close(p.urged)
-	p.urged = make(chan struct{})
-	return func() {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.awaited--
-	}
-}
-
-// askAcks asks Redis replicas to acknowledge everything before the cursors as soon as they have it.
-// On their own they acknowledge once a second.
-func (p *Primary) askAcks(to []log.Cursor) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, st := range p.streams {
-		if r := st.server; r != nil {
-			r.asked = to // this includes everything asked for earlier
-			select {
-			case r.kick <- struct{}{}:
-			default:
-			}
-		}
-	}
-}
-
-// Dismissed returns a channel that the next Dismiss closes.
-func (p *Primary) Dismissed() <-chan struct{} {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.dismissed
-}
-
-// Dismiss ends all waiting for acknowledgements. The store has become a replica, and its last
-// writes may soon no longer be part of its history.
-func (p *Primary) Dismiss() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	close(p.dismissed)
-	p.dismissed = make(chan struct{})
 }

@@ -143,18 +143,9 @@ func TestLinger(t *testing.T) {
 	s.linger = time.Hour
 	k := s.link(t)
 	run(t, e, "SET", "x", "1")
-	to := s.Tails()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	await := func() (done func()) {
-		ctx, cancel := context.WithCancel(ctx)
-		ended := make(chan struct{})
-		go func() {
-			defer close(ended)
-			s.Await(ctx, nil, 1, to, false)
-		}()
-		return func() { cancel(); <-ended }
-	}
+	await := func() (done func()) { return s.BeginWait(Goal{Replicas: 1}, 0, s.Dismissed(), func(int, bool) {}).End }
 	for _, first := range []bool{true, false} {
 		var done func()
 		if first {

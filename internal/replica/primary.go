@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"container/list"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -57,8 +58,8 @@ type Primary struct {
 	digests []*requestedDigest // requested digests, newest last
 	views   int                // number of digests being computed
 	onAck   func()
-	awaited int           // number of waiting callers of Await
-	urged   chan struct{} // closed and replaced when another caller begins to wait
+	waits   map[Goal]*list.List // of *Wait, oldest first; no queue is empty
+	urged   chan struct{}       // closed and replaced when waits gets its first entry
 
 	dismissed chan struct{} // see Dismiss
 }
@@ -70,7 +71,7 @@ func NewPrimary(eng *engine.Engine, fs vfs.FS, id func() string, onAck func()) *
 		eng: eng, fs: fs, id: id, onAck: onAck, linger: lingerTime, links: make(map[string]*Link),
 		streams: make(map[string]*stream), refusals: make(map[string]*refused), pause: pauseFrom,
 		warned: make(map[string]bool), moved: make(chan struct{}), urged: make(chan struct{}),
-		dismissed: make(chan struct{}),
+		dismissed: make(chan struct{}), waits: make(map[Goal]*list.List),
 	}
 	eng.SetReplicasReached(p.allReached)
 	return p

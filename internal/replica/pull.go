@@ -285,7 +285,7 @@ const lingerTime = time.Millisecond
 // linger waits for more frames, unless somebody waits for replicas to have the first ones.
 func (l *Link) linger(ctx context.Context) {
 	l.primary.mu.Lock()
-	awaited, urged := l.primary.awaited, l.primary.urged
+	awaited, urged := len(l.primary.waits), l.primary.urged
 	l.primary.mu.Unlock()
 	if awaited > 0 {
 		return

@@ -454,12 +454,8 @@ func TestRedisIsAsked(t *testing.T) {
 	p.copied(t, "a new one")
 	for n := range 3 {
 		x.write(r)
-		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 		reached := make(chan int, 1)
-		go func() {
-			n, _ := x.s.Await(ctx, x.s.Dismissed(), 1, x.s.Tails(), false)
-			reached <- n
-		}()
+		w := x.s.BeginWait(Goal{Replicas: 1}, 20*time.Second, x.s.Dismissed(), func(n int, _ bool) { reached <- n })
 		count := func(sent []byte) int { return bytes.Count(sent, []byte(words[sayGetAck])) }
 		sent := p.until(t, func(sent []byte) bool { return count(sent) == n+1 })
 		before, _ := bytes.CutSuffix(sent, []byte(words[sayGetAck]))
@@ -478,7 +474,7 @@ func TestRedisIsAsked(t *testing.T) {
 		if got := <-reached; got != 1 {
 			t.Errorf("%d replicas have all", got)
 		}
-		cancel()
+		w.End()
 		if p.mu.Lock(); count(p.sent) != n+1 {
 			t.Errorf("asked %d times", count(p.sent)-n)
 		}

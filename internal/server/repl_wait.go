@@ -2,10 +2,13 @@ package server
 
 import (
 	"context"
+	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -33,15 +36,45 @@ func waitCommand(s *session, args [][]byte) {
 		return
 	}
 
-	s.parkWait(func(ctx context.Context, w *resp.Writer) {
-		ctx, cancel := withTimeout(ctx, timeout)
-		defer cancel()
-		n, ok := src.Await(ctx, dismissed, int(replicas), to, false)
-		if !ok {
-			w.Error(engine.Unblocked)
-			return
-		}
+	s.awaitReplicas(replica.Goal{Replicas: int(replicas)}, timeout, dismissed, func(w *resp.Writer, n int) {
 		w.Int(int64(n))
+	})
+}
+
+// awaitReplicas parks the connection until the goal is reached or timeout ms have passed, and then
+// calls reply on the loop. No goroutine waits meanwhile.
+func (s *session) awaitReplicas(
+	goal replica.Goal, timeout int64, dismissed <-chan struct{}, reply func(w *resp.Writer, n int),
+) {
+	cmd, args, muted, worked := s.cmd, cloneArgs(s.args), s.muted(), time.Since(s.began)
+	if s.args = nil; s.reply == replySkip {
+		s.setReplyMode(replyOn)
+	}
+	s.conn.Park()
+	s.srv.blocked.Add(1)
+
+	var refused atomic.Bool // by CLIENT UNBLOCK ... ERROR
+	wait := s.srv.role.Replicas().BeginWait(goal, milliseconds(timeout), dismissed, func(n int, ok bool) {
+		s.srv.blocked.Add(-1)
+		s.conn.Resume(func() {
+			s.work.setCancel(nil)
+			j := job{w: resp.Writer{Proto: s.conn.W.Proto}}
+			switch {
+			case !ok:
+				j.w.Error(engine.Unblocked)
+			case refused.Load():
+				j.w.Error(errUnblockError.Error())
+			default:
+				reply(&j.w, n)
+			}
+			s.recordCall(cmd, args, worked, len(j.w.Buf))
+			s.countFailure(cmd, j.w.Buf)
+			s.deliver(&j, muted)
+		})
+	})
+	s.work.setCancel(func(cause error) {
+		refused.Store(errors.Is(cause, errUnblockError))
+		wait.End()
 	})
 }
 
@@ -79,9 +112,12 @@ func waitaofCommand(s *session, args [][]byte) {
 	s.parkWait(func(ctx context.Context, w *resp.Writer) {
 		ctx, cancel := withTimeout(ctx, timeout)
 		defer cancel()
+		reached := make(chan bool, 1)
+		goal := replica.Goal{Replicas: int(replicas), Durable: true}
+		wait := src.BeginWait(goal, 0, dismissed, func(have int, ok bool) { n = have; reached <- ok })
+		defer context.AfterFunc(ctx, wait.End)()
 		synced := waitDurable(ctx, logs)
-		n, ok := src.Await(ctx, dismissed, int(replicas), to, true)
-		if !ok {
+		if !<-reached {
 			w.Error(engine.Unblocked)
 			return
 		}
@@ -94,8 +130,11 @@ func withTimeout(ctx context.Context, ms int64) (context.Context, context.Cancel
 	if ms == 0 {
 		return context.WithCancel(ctx)
 	}
-	return context.WithTimeout(ctx, time.Duration(min(ms, 1<<43))*time.Millisecond)
+	return context.WithTimeout(ctx, milliseconds(ms))
 }
+
+// milliseconds returns a client's timeout as a duration that does not overflow.
+func milliseconds(ms int64) time.Duration { return time.Duration(min(ms, 1<<43)) * time.Millisecond }
 
 // logPosition is a position in a log.
 type logPosition struct {

@@ -205,6 +205,13 @@ func (k *work) begin(cancel func(error)) {
 	k.running, k.cancel = true, cancel
 }
 
+// setCancel sets the function that ends a command which waits without a goroutine, nil for none.
+func (k *work) setCancel(cancel func(error)) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.cancel = cancel
+}
+
 // end records that the goroutine has ended, and reports whether the connection has closed
 // meanwhile.
 func (k *work) end() (gone bool) {
