@@ -25,9 +25,9 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"strings"
 	"sync"
 
-	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feedclient"
 	"github.com/kevydb/kevy/log"
@@ -114,7 +114,9 @@ type Store interface{ MirrorSource() feed.Source }
 //     SET, DEL, HSET, SADD and ZADD. APPEND and RPUSH must not be applied twice. If your data has
 //     them, return "" from Load to begin with a new copy.
 type Mirror struct {
-	// Addr is the host:port of a server. Set either Addr or Store.
+	// Addr is the host:port of a server. It may be a list, separated by commas, such as the nodes of
+	// a replica group. The mirror then reads from the primary, and finds the next one after a
+	// failover. Set either Addr or Store.
 	Addr string
 	// Store is an open *kevy.Store with the change feed enabled.
 	Store Store
@@ -256,23 +258,15 @@ func (m *Mirror) ask() int {
 	return defaultCount
 }
 
-// connect connects to the server and logs in.
-func (m *Mirror) connect(ctx context.Context) (*client.Conn, error) {
-	dial := m.Dial
-	if dial == nil {
-		dial = client.DialTCP
+// servers returns the servers of Addr.
+func (m *Mirror) servers() *feedclient.Servers {
+	s := new(feedclient.Servers)
+	for addr := range strings.SplitSeq(m.Addr, ",") {
+		s.List = append(s.List, feedclient.Server{
+			Addr: strings.TrimSpace(addr), User: m.User, Password: m.Password, Dial: m.Dial,
+		})
 	}
-	nc, err := dial(ctx, m.Addr)
-	if err != nil {
-		return nil, err
-	}
-	conn := client.New(nc)
-	defer context.AfterFunc(ctx, conn.Close)()
-	if err := conn.Login(feedclient.ReplyLimit, m.User, m.Password); err != nil {
-		conn.Close()
-		return nil, err
-	}
-	return conn, nil
+	return s
 }
 
 // Run mirrors the store until ctx ends, until Apply, Load or Save returns an error, or until the

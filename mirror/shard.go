@@ -48,7 +48,7 @@ func (m *Mirror) worker(shard, shards int) *worker {
 	if m.Store != nil {
 		w.src = m.Store.MirrorSource()
 	} else {
-		w.src = &feedclient.Client{Dial: m.connect, WantShards: shards}
+		w.src = &feedclient.Client{Dial: m.servers().Dial, WantShards: shards}
 	}
 	return w
 }

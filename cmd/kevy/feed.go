@@ -13,6 +13,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/kevydb/kevy/internal/feedclient"
+	"github.com/kevydb/kevy/internal/relay/settings"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -33,7 +35,7 @@ exit code 3. With --continue it skips to the server's next change instead.
 // feedOptions are the flags of kevy feed tail.
 type feedOptions struct {
 	flags    serverFlags
-	server   serverAddr
+	servers  feedclient.Servers
 	prefixes []string
 	json     bool
 	from     string
@@ -73,7 +75,7 @@ func feedFlags(o *feedOptions) *pflag.FlagSet {
 	fs.Usage = func() {}
 	fs.SortFlags = false
 	fs.SetOutput(io.Discard)
-	o.flags.add(fs, "127.0.0.1:6379", "server to follow")
+	o.flags.add(fs, "127.0.0.1:6379", "server to follow; of several, separated by commas, the primary")
 	fs.StringArrayVar(&o.prefixes, "prefix", nil, "only changes of keys with this prefix; can be given several times")
 	fs.BoolVar(&o.json, "json", false, "print JSON objects")
 	fs.StringVar(&o.from, "from", "", "cursor to begin at, GENERATION:OFFSET[:SUM]; needs --shard if there are several")
@@ -93,9 +95,14 @@ func parseFeed(args []string) (*feedOptions, error) {
 		return nil, errors.New("name a subcommand: kevy feed tail or kevy feed relay (--help lists its flags)")
 	}
 
-	var err error
-	if o.server, err = o.flags.server(fs); err != nil {
-		return nil, err
+	for _, addr := range settings.SplitServers(o.flags.addr) {
+		one := o.flags
+		one.addr = addr
+		a, err := one.server(fs)
+		if err != nil {
+			return nil, err
+		}
+		o.servers.List = append(o.servers.List, a.feedServer())
 	}
 	if o.shard != "all" {
 		if _, err := strconv.ParseUint(o.shard, 10, 16); err != nil {
@@ -123,4 +130,9 @@ func parseFrom(text string) (c log.Cursor, sum uint32, err error) {
 	}
 	c, err = log.ParseCursor(text)
 	return c, sum, err
+}
+
+// feedServer returns the server as package feedclient takes it.
+func (a *serverAddr) feedServer() feedclient.Server {
+	return feedclient.Server{Addr: a.addr, User: a.user, Password: a.password, Dial: a.dial}
 }

@@ -18,7 +18,7 @@ import (
 
 const (
 	// tailBlock is the longest wait of one request, so that a dead connection is noticed.
-	tailBlock = 5 * time.Second
+	tailBlock = 2 * time.Second
 	tailCount = 4096
 	// quietStart is how long kevy feed tail waits for a starting server before it says so.
 	quietStart = 5 * time.Second
@@ -52,7 +52,7 @@ func tailFeed(ctx context.Context, o *feedOptions, stdout, stderr io.Writer) int
 // run uses FEED.FOLLOW. --shard and --from name a cursor of one shard, so they need FEED.READ, as a
 // server without FEED.FOLLOW does.
 func (t *tailer) run(ctx context.Context) error {
-	c := &feedclient.Client{Dial: t.o.server.connect}
+	c := &feedclient.Client{Dial: t.o.servers.Dial}
 	defer c.Close()
 	if err := t.awaitServer(ctx, c); err != nil {
 		return err
@@ -99,7 +99,7 @@ func (t *tailer) awaitServer(ctx context.Context, c *feedclient.Client) error {
 			return err
 		}
 		if !said && ctx.Err() == nil && time.Since(t.o.started) > quietStart {
-			t.note("%s: %v; trying again until it answers", t.o.server.addr, err)
+			t.note("%s: %v; trying again until it answers", &t.o.servers, err)
 			said = true
 		}
 	}
@@ -113,7 +113,7 @@ func (t *tailer) persist(ctx context.Context, c *feedclient.Client, request func
 		var err error
 		if backoff.Failing() { // the request may block, and the user should hear of the connection first
 			if _, err = c.Time(ctx); err == nil {
-				t.note("connected to %s again", t.o.server.addr)
+				t.note("connected to %s again", &t.o.servers)
 			}
 		}
 		if err == nil {
@@ -123,7 +123,7 @@ func (t *tailer) persist(ctx context.Context, c *feedclient.Client, request func
 			return errors.Join(ctx.Err(), err)
 		}
 		if !backoff.Failing() {
-			t.note("%s: %v; trying again until it answers", t.o.server.addr, err)
+			t.note("%s: %v; trying again until it answers", &t.o.servers, err)
 		}
 	}
 }
@@ -189,7 +189,7 @@ func (t *tailer) shards(ctx context.Context, c *feedclient.Client) (shards []int
 // readShard prints the frames of FEED.READ until an error. Without a cursor in req, it begins with
 // the frames since kevy feed tail was started.
 func (t *tailer) readShard(ctx context.Context, req *feed.Request) error {
-	c := &feedclient.Client{Dial: t.o.server.connect}
+	c := &feedclient.Client{Dial: t.o.servers.Dial}
 	defer c.Close()
 
 	// FEED.READ can't begin at a time. So begin some frames before the tail, and skip the older ones.

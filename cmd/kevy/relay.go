@@ -86,14 +86,14 @@ func openRelay(s *settings.Settings, stdout, stderr io.Writer) (sink.Sink, error
 		return nil, err
 	}
 	logger := newLogger(stderr, s.LogFormat, slog.LevelInfo)
-	s.Relay.Dial, s.Relay.Log = from.dial, logger
+	s.Relay.Dial, s.Relay.Log = from.Dial, logger
 	s.Target.Stdout, s.Target.Log = stdout, logger
 
 	to, err := s.Kind.Open(s.Target)
 	if err != nil {
 		return nil, fmt.Errorf("--to: %w", err)
 	}
-	s.From = from.addresses()
+	s.From = strings.Split(from.String(), ",") // without passwords
 	return to, nil
 }
 

@@ -40,6 +40,10 @@ var ErrProtocol = errors.New("client: unreadable reply")
 
 // Conn is a connection to a server. It is not safe for concurrent use, except Close.
 type Conn struct {
+	// Unavailable may be set by whoever has chosen the server. The user of the connection calls it
+	// when the server says that another one should be asked.
+	Unavailable func()
+
 	nc  *patient
 	in  *bufio.Reader
 	out []byte

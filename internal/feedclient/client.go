@@ -6,6 +6,8 @@
 //	reply.go    reads their replies, into the memory of memory.go
 //	info.go     FEED.INFO
 //	retry.go    says when to try again
+//	servers.go  chooses among several servers
+//	watch.go    notices a server that has fallen silent
 package feedclient
 
 import (
@@ -86,7 +88,7 @@ func (s *Client) ready(ctx context.Context) error {
 		return s.connect(ctx)
 	}
 	err := s.receiveAhead(ctx, new(Reply).Read)
-	if _, isReply := errors.AsType[client.Error](err); isReply && s.conn != nil {
+	if _, replied := errors.AsType[client.Error](err); replied && s.conn != nil {
 		return nil
 	}
 	return err
@@ -115,10 +117,18 @@ func (s *Client) outcome(ctx context.Context, err error) error {
 		s.Close()
 		return ctx.Err()
 	case Temporary(err):
-		s.Close()
+		s.drop(err)
 		return err
 	}
 	return classified(err)
+}
+
+// drop closes the connection after an error.
+func (s *Client) drop(err error) {
+	if s.conn != nil && s.conn.Unavailable != nil && isReply(err, unavailableReplies) {
+		s.conn.Unavailable()
+	}
+	s.Close()
 }
 
 // classified adds to an error reply of a FEED command what the reply means.
@@ -340,7 +350,7 @@ func (s *Client) Exchange(ctx context.Context, talk func(c *client.Conn) error) 
 	}
 	defer context.AfterFunc(ctx, s.conn.Close)()
 	if err = talk(s.conn); err != nil {
-		s.Close()
+		s.drop(err)
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
+	"github.com/kevydb/kevy/log"
 )
 
 // One transaction reads at most so many keys, and about so many bytes. Other clients wait for it.
@@ -43,6 +44,9 @@ type documents struct {
 	list   []document
 	index  map[dbKey]int // in list
 	values values
+	// after is the end of the reply that had the changes. The keys must not be read from an older
+	// state. It is nil for a copy.
+	after []log.Cursor
 }
 
 type dbKey struct {
@@ -66,7 +70,7 @@ func (d *documents) want(e *feedclient.Event, at id) {
 func (d *documents) forget() {
 	clear(d.index)
 	clear(d.list)
-	d.list = d.list[:0]
+	d.list, d.after = d.list[:0], nil
 }
 
 // sendDocuments reads the keys that are wanted, and adds them to the batch.
@@ -74,10 +78,10 @@ func (d *documents) forget() {
 // It first asks for their types and sizes. The type says which command reads a key, and the sizes
 // keep each transaction and the relay's memory small.
 func (r *reader) sendDocuments(ctx context.Context) error {
+	defer r.documents.forget()
 	if len(r.documents.list) == 0 {
 		return nil
 	}
-	defer r.documents.forget()
 	list := slices.DeleteFunc(r.documents.list, func(d document) bool { return d.stale })
 	if err := r.server.Exchange(ctx, func(c *client.Conn) error { return r.describe(c, list) }); err != nil {
 		return ofServer("TYPE and MEMORY USAGE", err)
@@ -180,7 +184,7 @@ func (r *reader) readDocuments(ctx context.Context, list []document) error {
 	if err := r.checkHistory(ctx, cursors); err != nil {
 		return err
 	}
-	if behind(cursors, r.state.reach()) {
+	if after := r.documents.after; behind(cursors, r.state.reach()) || after != nil && behind(cursors, after) {
 		return ofServer("reading keys", errBehind)
 	}
 	r.state.Read = position

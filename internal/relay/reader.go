@@ -232,6 +232,7 @@ func (r *reader) takeReply(ctx context.Context, cursors []log.Cursor) error {
 		if e.Op == feed.OpReset {
 			take = r.takeReset
 		}
+		r.documents.after = cursors
 		if err := take(ctx, e, at); err != nil {
 			return err
 		}

@@ -29,17 +29,22 @@ var (
 	nextURL   = regexp.MustCompile(`,\s*(\w+://)`)
 )
 
-// addServers adds the servers of a text. Commas divide them, but a password can have commas too.
 func addServers(s *Settings, text string) error {
+	s.From = append(s.From, SplitServers(text)...)
+	return nil
+}
+
+// SplitServers splits a list of servers at its commas. A password can have commas too.
+func SplitServers(text string) (servers []string) {
 	if strings.Contains(text, "@") {
 		text = nextURL.ReplaceAllString(text, "\n$1")
 	} else {
 		text = strings.ReplaceAll(text, ",", "\n")
 	}
 	for server := range strings.SplitSeq(text, "\n") {
-		s.From = append(s.From, strings.TrimSpace(server))
+		servers = append(servers, strings.TrimSpace(server))
 	}
-	return nil
+	return servers
 }
 
 // setSink parses the sink's URL. The errors of url.Parse can quote a password, so none is returned.
