@@ -116,7 +116,8 @@ var depsRules = map[string][]string{
 		"internal/cluster", "internal/cluster/etcd", "internal/cluster/found", "internal/cluster/identity",
 		"internal/cluster/nodeport",
 	},
-	"internal/relay/settings": {"internal/client", "internal/config", "internal/relay", "internal/units"},
+	"internal/cluster/catchup": {"internal/cluster", "log"},
+	"internal/relay/settings":  {"internal/client", "internal/config", "internal/relay", "internal/units"},
 }
 
 // bannedImports lists external packages that a package must not import, with the reason.

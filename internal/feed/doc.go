@@ -9,6 +9,7 @@
 //	follow.go                       FEED.FOLLOW: the request, waiting, gaps
 //	position.go, start.go           a position as text; the position of now or of a time
 //	merge.go, merge_group.go        the order of groups from several shards; a group's events
+//	group.go                        positions that a node of a replica group does not know yet
 //	event.go                        an event, and the reply
 //	source.go                       the feed as package mirror reads it
 package feed

@@ -99,8 +99,11 @@ type Caller struct {
 	DB       int  // see Filter.DB
 	// Usable is Filter.Usable.
 	Usable func(db int) bool
+	// CatchUp is set on a node of a replica group. It waits until the store has everything that the
+	// group has committed so far, and reports whether it has. It gives up when ctx ends.
+	CatchUp func(ctx context.Context) bool
 
-	// Only FEED.FOLLOW uses the next two.
+	// Only FEED.FOLLOW uses the next three.
 
 	// Tails returns the directory and the tails of its logs, under the locks of all shards. It is nil
 	// if the caller holds these locks, as a transaction does.
@@ -108,6 +111,9 @@ type Caller struct {
 	// MayLack reports whether the store is a replica that may still lack frames which its primary had
 	// at time t. It may be nil. Otherwise a position after the end of the log is of another history.
 	MayLack func(t time.Time) bool
+	// AwaitCommit is set on a node of a replica group, unless the caller holds locks. It returns when
+	// everything in the logs is committed.
+	AwaitCommit func() error
 }
 
 // limit restricts a filter to what the caller may see.
@@ -117,7 +123,11 @@ func (by *Caller) limit(f *Filter) { f.Only, f.DB, f.Usable = by.Only, by.DB, by
 // 4.
 func (f *Feed) Read(ctx context.Context, args [][]byte, w *resp.Writer, by Caller) {
 	start := len(w.Buf)
-	if err := f.read(ctx, args, w, by); err != nil {
+	err := f.caughtUp(ctx, &by, func() error {
+		w.Buf = w.Buf[:start]
+		return f.read(ctx, args, w, by)
+	})
+	if err != nil {
 		w.Buf = w.Buf[:start]
 		w.Error(f.reply(err))
 	}

@@ -77,10 +77,18 @@ func (f *Feed) Events(ctx context.Context, req *FollowRequest, by Caller, sink E
 		req.Block = -1
 	}
 
-	at, err := f.start(req.Position, &by)
-	if err == nil && (req.Position != Now || req.Block >= 0) {
-		at, err = f.await(ctx, req, &by, at, sink)
-	}
+	// A second attempt begins where the first one began. That one may have skipped frames of other
+	// keys which the group has not committed.
+	var from, at position
+	err := f.caughtUp(ctx, &by, func() (err error) {
+		if from.shards == nil {
+			from, err = f.start(req.Position, &by)
+		}
+		if at = from; err == nil && (req.Position != Now || req.Block >= 0) {
+			at, err = f.await(ctx, req, &by, from, sink)
+		}
+		return err
+	})
 
 	// The consumer reads the keys again after this reply, so it needs the changes from now on.
 	if isLost(err) {
@@ -92,12 +100,6 @@ func (f *Feed) Events(ctx context.Context, req *FollowRequest, by Caller, sink E
 		return "", err
 	}
 	return at.String(), nil
-}
-
-// isLost reports whether err says that the store can't continue from a position.
-func isLost(err error) bool {
-	_, resync := errors.AsType[*log.ResyncError](err)
-	return resync || errors.Is(err, log.ErrGone) || errors.Is(err, log.ErrAhead)
 }
 
 // await merges the shards from a position on, again and again, until the sink has events or the

@@ -19,7 +19,11 @@ func AtTime(ms int64) string { return "@" + strconv.FormatInt(ms, 10) }
 // start returns the position that a request names: Now, a time, or the position of a reply.
 func (f *Feed) start(text string, by *Caller) (position, error) {
 	if text == Now {
-		return f.positionOf(f.tails(by)), nil
+		dir, tails, err := f.committedTails(by)
+		if err != nil {
+			return position{}, err
+		}
+		return f.positionOf(dir, tails), nil
 	}
 	digits, isTime := strings.CutPrefix(text, "@")
 	if !isTime {
@@ -32,7 +36,10 @@ func (f *Feed) start(text string, by *Caller) (position, error) {
 
 	// The parts of a group have the same time, unless the group waited for a lock while another one
 	// with a later time was appended. So only a group that was running at that time can be split.
-	dir, cursors := f.tails(by)
+	dir, cursors, err := f.committedTails(by)
+	if err != nil {
+		return position{}, err
+	}
 	for i, tail := range cursors {
 		if cursors[i], err = cursorAt(dir.Log(i), int64(ms), tail); err != nil {
 			return position{}, err
