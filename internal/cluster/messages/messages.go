@@ -1,0 +1,113 @@
+package messages
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/kevydb/kevy/internal/cluster"
+)
+
+const service = "messages"
+
+// Node is a cluster.Node, as far as this package needs it.
+type Node interface {
+	Status() cluster.Status
+	Changed() <-chan struct{}
+}
+
+// Options configure an Exchange. The functions are called by any goroutine.
+type Options struct {
+	Network cluster.Network
+	Node    Node
+	Logger  *slog.Logger
+
+	// Receive takes a message of another node. The message is valid until Receive returns.
+	Receive func(Message)
+	// Scripts returns the scripts that SCRIPT LOAD has loaded.
+	Scripts func() []string
+	// Users returns the rules of the ACL users, by name.
+	Users func() map[string]string
+}
+
+// Exchange sends and receives the messages of one node. It is safe for concurrent use.
+type Exchange struct {
+	o       Options
+	senders atomic.Pointer[[]*sender]
+
+	mu       sync.Mutex
+	incoming map[string]*incoming // the newest connection of each node, by id
+	users    map[string]userSums  // as each node has sent them last, by id
+}
+
+// New returns an Exchange, which begins to receive. Run makes it send.
+func New(o Options) *Exchange {
+	x := &Exchange{o: o, incoming: map[string]*incoming{}, users: map[string]userSums{}}
+	x.senders.Store(new([]*sender))
+	o.Network.Handle(service, x.receive)
+	return x
+}
+
+// Send queues a copy of a message for all other nodes. It never waits.
+func (x *Exchange) Send(m Message) {
+	encoded := m.encode()
+	for _, s := range *x.senders.Load() {
+		s.add(encoded)
+	}
+}
+
+// UsersChanged makes the node send its users again. It never waits.
+func (x *Exchange) UsersChanged() {
+	for _, s := range *x.senders.Load() {
+		s.usersChanged()
+	}
+}
+
+// Run keeps a sender for each other node of the record, until ctx ends.
+func (x *Exchange) Run(ctx context.Context) {
+	var running sync.WaitGroup
+	defer running.Wait()
+	byAddr := map[string]*sender{}
+	for {
+		changed := x.o.Node.Changed()
+		status := x.o.Node.Status()
+
+		wanted := map[string]bool{}
+		for _, p := range others(&status) {
+			addr := p.ClusterAddr()
+			if wanted[addr] = true; byAddr[addr] == nil {
+				s := newSender(ctx, &x.o, status.Self.ID, addr)
+				byAddr[addr] = s
+				running.Go(s.run)
+			}
+		}
+		for addr, s := range byAddr {
+			if !wanted[addr] {
+				s.stop()
+				delete(byAddr, addr)
+			}
+		}
+		x.senders.Store(new(slices.Collect(maps.Values(byAddr))))
+
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// others returns the other nodes of the record. A node that this one has replaced at the same
+// address is not among them.
+func others(status *cluster.Status) []cluster.Peer {
+	if status.Record == nil {
+		return nil
+	}
+	self, _ := status.Record.Node(status.Self.ID)
+	return slices.DeleteFunc(slices.Clone(status.Record.Nodes), func(p cluster.Peer) bool {
+		return p.ClusterAddr() == self.ClusterAddr()
+	})
+}

@@ -1,0 +1,69 @@
+package messages
+
+import (
+	"bufio"
+	"net"
+	"time"
+)
+
+// incoming is a connection on which another node sends.
+type incoming struct {
+	conn net.Conn
+	done chan struct{} // closed when nothing more is received
+}
+
+// receive serves the connection of another node.
+func (x *Exchange) receive(c net.Conn) {
+	d := decoder{in: bufio.NewReaderSize(c, 64<<10)}
+	_ = c.SetReadDeadline(time.Now().Add(silenceTime)) // an error shows in the read
+	m, err := d.next()
+	if err != nil || m.Kind != hello || c.SetReadDeadline(time.Time{}) != nil {
+		return
+	}
+	node := string(m.Name)
+
+	in := &incoming{c, make(chan struct{})}
+	defer close(in.done)
+	x.replace(node, in)
+	go in.beat()
+
+	for {
+		m, err := d.next()
+		switch {
+		case err != nil:
+			return
+		case m.Kind == users:
+			x.noteUsers(node, m.Body)
+		default:
+			x.o.Receive(m)
+		}
+	}
+}
+
+// replace makes in the connection of a node. It returns when the one before has ended, so that the
+// node's messages keep their order.
+func (x *Exchange) replace(node string, in *incoming) {
+	x.mu.Lock()
+	old := x.incoming[node]
+	x.incoming[node] = in
+	x.mu.Unlock()
+	if old != nil {
+		_ = old.conn.Close() // it may be closed already
+		<-old.done
+	}
+}
+
+// beat shows the sender that the connection works, until it ends.
+func (in *incoming) beat() {
+	for {
+		if _, err := in.conn.Write([]byte{0}); err != nil {
+			_ = in.conn.Close() // ends the read
+			return
+		}
+		select {
+		case <-time.After(beatTime):
+		case <-in.done:
+			return
+		}
+	}
+}
