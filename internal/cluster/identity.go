@@ -2,6 +2,7 @@ package cluster
 
 // Identity is what a node remembers of itself over restarts. All methods are safe for concurrent
 // use. Those that return an error have made their change durable if they return nil.
+// Member and Term do not wait for the disk.
 type Identity interface {
 	// Member returns the node's id and its present incarnation.
 	Member() Member

@@ -3,10 +3,12 @@ package cluster
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -19,6 +21,12 @@ type Record struct {
 	Version int    `json:"version"`
 	ID      string `json:"id"` // random, from the founding; tells groups of the same name apart
 
+	// Serial grows by one with each write. Unlike etcd's revision, it can be compared with that of a
+	// record from before etcd was wiped or restored.
+	Serial uint64 `json:"serial"`
+	// Former has the ids that the group had before it was recovered.
+	Former []string `json:"former_ids"`
+
 	// Epoch grows with each change of the primary. It is 0, and Primary is empty, until the first
 	// member has claimed.
 	Epoch   uint64   `json:"epoch"`
@@ -26,8 +34,13 @@ type Record struct {
 	InSync  []Member `json:"in_sync"` // with the primary
 	Nodes   []Peer   `json:"nodes"`   // all nodes, also those that are not in sync
 
+	// HandedOver says that the previous primary gave up its lease and named this one.
+	HandedOver bool `json:"handed_over"`
+
 	Copies       int           `json:"copies"`        // least size of InSync
 	FailoverTime time.Duration `json:"failover_time"` // changes only together with Epoch
+	// LongestFailoverTime covers all earlier epochs. A node that starts may have echoed any of them.
+	LongestFailoverTime time.Duration `json:"longest_failover_time"`
 
 	// A log can continue the group's history only if it has these.
 	Shards int    `json:"shards"`
@@ -45,6 +58,56 @@ func (r *Record) Node(id string) (Peer, bool) {
 
 // Term returns the record's epoch, with the group that it belongs to.
 func (r *Record) Term() Term { return Term{r.ID, r.Epoch} }
+
+// inSync reports whether any incarnation of a node is in the in-sync set.
+func (r *Record) inSync(id string) bool {
+	return slices.ContainsFunc(r.InSync, func(m Member) bool { return m.ID == id })
+}
+
+// name returns a node's address, or its id if the record does not have the node.
+func (r *Record) name(id string) string {
+	if p, ok := r.Node(id); ok {
+		return p.Addr()
+	}
+	return id
+}
+
+// names returns the addresses of members, for messages.
+func (r *Record) names(members []Member) string {
+	names := make([]string, len(members))
+	for i, m := range members {
+		names[i] = r.name(m.ID)
+	}
+	return strings.Join(names, ", ")
+}
+
+// continues reports whether a node that has been part of a term may use the record.
+func (r *Record) continues(t Term) bool {
+	return t == Term{} || t.Group == r.ID && t.Epoch <= r.Epoch || slices.Contains(r.Former, t.Group)
+}
+
+// newerThan reports whether r was written after the record with the given id and serial.
+func (r *Record) newerThan(id string, serial uint64) bool {
+	return r.ID == id && r.Serial > serial || slices.Contains(r.Former, id)
+}
+
+// next returns a copy of r that may be changed and then written in its place.
+func (r *Record) next() *Record {
+	next := *r
+	next.Serial++
+	next.InSync, next.Nodes = slices.Clone(r.InSync), slices.Clone(r.Nodes)
+	return &next
+}
+
+// nextEpoch is like next, and makes a node the primary. The epoch has that node's settings.
+func (r *Record) nextEpoch(primary *report) *Record {
+	next := r.next()
+	next.Epoch++
+	next.Primary, next.HandedOver = primary.Member.ID, false
+	next.Copies, next.FailoverTime = primary.Copies, primary.FailoverTime
+	next.LongestFailoverTime = max(r.LongestFailoverTime, r.FailoverTime)
+	return next
+}
 
 // Term is one epoch of one group. At most one node ever leads a term.
 type Term struct {
@@ -98,21 +161,36 @@ type Store interface {
 // RecordKey returns the key of a group's record. name is the setting cluster-group.
 func RecordKey(name string) string { return "/kevy/groups/" + name }
 
+// errRecordVersion marks a record that another version of kevy has written.
+var errRecordVersion = errors.New("upgrade kevy on this node")
+
 // DecodeRecord parses the value of a record's key. It refuses a version that it does not know.
 func DecodeRecord(value []byte) (*Record, error) {
-	var head struct {
-		Version int `json:"version"`
-	}
-	if err := json.Unmarshal(value, &head); err != nil {
-		return nil, fmt.Errorf("the group's record in etcd is damaged: %w", err)
-	}
-	if head.Version != RecordVersion {
-		return nil, fmt.Errorf("the group's record in etcd has version %d, and this kevy reads only version %d",
-			head.Version, RecordVersion)
-	}
 	var r Record
-	if err := json.Unmarshal(value, &r); err != nil {
+	err := json.Unmarshal(value, &r)
+	if r.Version != 0 && r.Version != RecordVersion {
+		return nil, fmt.Errorf("the group's record in etcd has version %d, and this kevy reads only version %d; %w",
+			r.Version, RecordVersion, errRecordVersion)
+	}
+	if err == nil && (r.Version == 0 || r.ID == "" || r.Copies < 1 || r.FailoverTime <= 0) {
+		err = errors.New("it lacks the version, the id, the copies or the failover time")
+	}
+	if err != nil {
 		return nil, fmt.Errorf("the group's record in etcd is damaged: %w", err)
 	}
 	return &r, nil
+}
+
+// encode returns r as JSON. It keeps the fields of previous that this version of kevy does not
+// know. Unknown fields of a Peer are lost, and the node that they describe writes them again.
+func (r *Record) encode(previous []byte) ([]byte, error) {
+	known, err := json.Marshal(r)
+	if err != nil || previous == nil {
+		return known, err
+	}
+	var fields map[string]json.RawMessage
+	if err := errors.Join(json.Unmarshal(previous, &fields), json.Unmarshal(known, &fields)); err != nil {
+		return nil, err
+	}
+	return json.Marshal(fields)
 }
