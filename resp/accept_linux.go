@@ -177,10 +177,10 @@ func (l *loop) acceptOne(a *acceptor) bool {
 	to.count.Add(1)
 	c := l.srv.newConn(&to.turn, fd, sockaddrText(sa, a.path), sockaddrText(local, a.path))
 	if to == l {
-		l.add(c)
+		l.add(c, nil)
 		return true
 	}
-	if !to.mb.put(task{kind: taskLoop, fn: func() { to.add(c) }}) {
+	if !to.mb.put(task{kind: taskLoop, fn: func() { to.add(c, nil) }}) {
 		to.refuseLate(c)
 	}
 	return true

@@ -2,6 +2,7 @@ package resp
 
 import (
 	"errors"
+	"net"
 	"sync/atomic"
 	"time"
 )
@@ -115,6 +116,7 @@ type Conn struct {
 	remote  string
 	local   string
 	created time.Time
+	detach  func(nc net.Conn, input []byte) // set by Detach
 }
 
 // ID returns a number that no other connection of the server has. It may be called by any

@@ -32,6 +32,9 @@
 // goroutines for each connection. The backend with goroutines serves TLS, and all connections on
 // systems without epoll.
 //
+// A socket can change hands between two requests: Conn.Detach takes it from the server with the
+// input that has not run, and Server.Adopt gives one to the server.
+//
 // # Why this package has its own loops
 //
 // The change log is written once for each turn, for all connections together, and the replies leave

@@ -43,6 +43,9 @@ type routine struct {
 	output  sync.Cond // signalled when the writer has something to do
 	tasking bool      // a goroutine for tasks has been started; guarded by mb.mu
 	timed   bool      // a read deadline is set; owned by the reader
+
+	reading sync.WaitGroup // the reader
+	late    []byte         // what the reader has got after the connection was detached
 }
 
 // accept implements backend.
@@ -53,7 +56,7 @@ func (b *routines) accept(l *listener) error {
 			nc, err := l.nl.Accept()
 			if err == nil {
 				pause = 0
-				b.serveFrom(nc, l)
+				b.serveFrom(nc, l, nil, nil)
 				continue
 			}
 			if errors.Is(err, net.ErrClosed) {
@@ -67,10 +70,14 @@ func (b *routines) accept(l *listener) error {
 	return nil
 }
 
-func (b *routines) serve(nc net.Conn) { b.serveFrom(nc, &listener{}) }
+// adopt implements backend.
+func (b *routines) adopt(nc net.Conn, input []byte, data any) bool {
+	b.serveFrom(nc, &listener{}, input, data)
+	return true
+}
 
-// serveFrom starts a connection that was accepted from l.
-func (b *routines) serveFrom(nc net.Conn, l *listener) {
+// serveFrom starts a connection that was accepted from l. See Server.Adopt for input and data.
+func (b *routines) serveFrom(nc net.Conn, l *listener, input []byte, data any) {
 	if !b.srv.admit() {
 		nc.SetWriteDeadline(time.Now().Add(time.Second))
 		if l.opt.TLS == nil {
@@ -95,6 +102,7 @@ func (b *routines) serveFrom(nc net.Conn, l *listener) {
 	remote, local := addrText(nc.RemoteAddr(), l.path), addrText(nc.LocalAddr(), l.path)
 	r.nc = wrapTLS(nc, l.opt.TLS)
 	r.c = b.srv.newConn(&r.turn, -1, remote, local)
+	r.c.Data = data
 
 	// A server that shuts down takes no new connections.
 	b.mu.Lock()
@@ -106,8 +114,9 @@ func (b *routines) serveFrom(nc net.Conn, l *listener) {
 	}
 	b.all[r] = struct{}{}
 	b.wg.Add(2)
+	r.reading.Add(1)
 	b.mu.Unlock()
-	go r.read()
+	go r.read(input)
 	go r.write()
 }
 
@@ -137,13 +146,13 @@ func (r *routine) on(fn func()) {
 	r.input.Signal()
 }
 
-// read is the goroutine that reads input.
-func (r *routine) read() {
+// read is the goroutine that reads input. first has been read from the socket already.
+func (r *routine) read(first []byte) {
 	defer r.b.wg.Done()
-	r.on(func() { r.open(r.c) })
+	defer r.reading.Done()
+	r.on(func() { r.begin(r.c, first) })
 	buf := make([]byte, routineBuffer)
 	for r.mayRead() {
-		r.deadline()
 		n, err := r.nc.Read(buf)
 		r.handshake(err)
 		r.on(func() { r.arrived(buf[:n], err) })
@@ -169,7 +178,8 @@ func (r *routine) handshake(err error) {
 	r.srv.cfg.Logger.Warn("TLS: a client is not accepted", "client", r.c.RemoteAddr(), "error", err)
 }
 
-// mayRead waits until more input is needed. It returns false if none will be needed any more.
+// mayRead waits until more input is needed, and sets the deadline of the next read. It returns
+// false if no input will be needed any more.
 func (r *routine) mayRead() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -177,7 +187,11 @@ func (r *routine) mayRead() bool {
 	for c.state&(closed|closing) == 0 && c.state&stopped != 0 && c.rd.Buffered() > readAhead {
 		r.input.Wait()
 	}
-	return c.state&(closed|closing) == 0 && !r.draining
+	if c.state&(closed|closing) != 0 || r.draining {
+		return false
+	}
+	r.deadline() // under the lock, so that it can't replace the deadline of release
+	return true
 }
 
 // deadline makes the next read return when it is time to check whether the connection is idle.
@@ -201,6 +215,9 @@ func isTimeout(err error) bool {
 func (r *routine) arrived(p []byte, err error) {
 	c := r.c
 	if c.state&closed != 0 {
+		if c.detach != nil {
+			r.late = append(r.late, p...)
+		}
 		return
 	}
 	if len(p) > 0 {
@@ -297,6 +314,22 @@ func (r *routine) requeue(c *Conn) { c.state |= queued }
 // drop implements transport.
 func (r *routine) drop(c *Conn) {
 	go hangUp(r.nc, isProtocolError(c.reason) && c.state&ended == 0)
+	r.end()
+}
+
+// release implements transport. A deadline in the past ends the read that is under way.
+func (r *routine) release(c *Conn, input []byte) {
+	r.nc.SetReadDeadline(time.Unix(1, 0))
+	go func() {
+		r.reading.Wait()
+		r.nc.SetReadDeadline(time.Time{})
+		c.detach(r.nc, append(input, r.late...))
+	}()
+	r.end()
+}
+
+// end wakes the reader and the writer of a closed connection, and removes it from the backend.
+func (r *routine) end() {
 	r.output.Signal()
 	r.input.Signal()
 	r.b.mu.Lock()

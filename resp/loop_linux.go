@@ -408,8 +408,8 @@ func (l *loop) arm(c *Conn, events uint32) {
 	}
 }
 
-// add starts a connection on this loop.
-func (l *loop) add(c *Conn) {
+// add starts a connection on this loop. input has been read from its socket already.
+func (l *loop) add(c *Conn, input []byte) {
 	if l.draining {
 		l.refuseLate(c)
 		return
@@ -428,7 +428,7 @@ func (l *loop) add(c *Conn) {
 		l.close(c, err)
 		return
 	}
-	l.open(c)
+	l.begin(c, input)
 }
 
 // refuseLate closes a connection that was accepted while the server shuts down.
@@ -438,15 +438,19 @@ func (l *loop) refuseLate(c *Conn) {
 	l.srv.clients.Add(-1)
 }
 
-// drop implements transport.
-func (l *loop) drop(c *Conn) {
+// remove takes c out of the loop's list of connections.
+func (l *loop) remove(c *Conn) {
 	last := len(l.conns) - 1
 	l.conns[c.index] = l.conns[last]
 	l.conns[c.index].index = c.index
 	l.conns[last] = nil
 	l.conns = l.conns[:last]
 	l.count.Add(-1)
+}
 
+// drop implements transport.
+func (l *loop) drop(c *Conn) {
+	l.remove(c)
 	if l.lingers(c) {
 		return
 	}

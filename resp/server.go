@@ -72,6 +72,8 @@ func (cfg *Config) ensureDefaults() {
 type backend interface {
 	// accept begins to accept connections from l, until l.stop.
 	accept(l *listener) error
+	// adopt is Server.Adopt. It returns false, and leaves nc open, if it can't serve nc.
+	adopt(nc net.Conn, input []byte, data any) bool
 	// each runs fn on every loop with the loop's connections. It calls done when all have finished.
 	// It may be called by any goroutine.
 	each(fn func(conns []*Conn), done func())
@@ -98,7 +100,7 @@ type Server struct {
 	maxClients, idle        atomic.Int64
 	alive                   atomic.Int64 // Config.KeepAlive
 	nextID, total, rejected atomic.Uint64
-	clients                 atomic.Int64
+	clients, reserved       atomic.Int64
 	bytesIn, bytesOut       atomic.Uint64
 
 	mu        sync.Mutex
@@ -158,22 +160,40 @@ func (s *Server) Listen(network, addr string, opt ListenOptions) (net.Addr, erro
 	if err != nil {
 		return nil, err
 	}
+	if err := s.add(l); err != nil {
+		return nil, err
+	}
+	return l.addr, nil
+}
 
+// AdoptListener is Listen for a TCP socket that listens already. Its clients speak TLS if secure is
+// not nil. The server closes nl, also after an error.
+func (s *Server) AdoptListener(nl net.Listener, secure *tls.Config) error {
+	l := &listener{nl: nl, addr: nl.Addr(), opt: ListenOptions{TLS: secure}}
+	if err := l.prepare(s.keepAlive()); err != nil {
+		l.stop()
+		return err
+	}
+	return s.add(l)
+}
+
+// add makes l one of the server's listeners. After an error l is stopped.
+func (s *Server) add(l *listener) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.stopping {
 		l.stop()
-		return nil, ErrServerClosed
+		return ErrServerClosed
 	}
 
 	if s.serving {
 		if err := s.acceptFrom(l); err != nil {
 			l.stop()
-			return nil, err
+			return err
 		}
 	}
 	s.listeners = append(s.listeners, l)
-	return l.addr, nil
+	return nil
 }
 
 // Unlisten stops listening on an address that Listen has returned. The address is free when
@@ -220,7 +240,7 @@ func (s *Server) Serve() error {
 
 // ServeConn serves a connection that was accepted elsewhere, with goroutines of its own. It returns
 // at once.
-func (s *Server) ServeConn(nc net.Conn) { s.routines.serve(nc) }
+func (s *Server) ServeConn(nc net.Conn) { s.routines.adopt(nc, nil, nil) }
 
 // Shutdown stops the server. It accepts no more connections, lets running commands finish, sends
 // their replies and closes all connections. Connections that wait in Park are closed at once.
@@ -350,7 +370,7 @@ const tooMany = "-ERR max number of clients reached\r\n"
 
 // admit counts a new connection. It returns false if there are too many.
 func (s *Server) admit() bool {
-	if s.clients.Add(1) > s.maxClients.Load() {
+	if s.clients.Add(1)+s.reserved.Load() > s.maxClients.Load() {
 		s.clients.Add(-1)
 		s.rejected.Add(1)
 		return false

@@ -31,6 +31,8 @@ type transport interface {
 	requeue(c *Conn)
 	// drop closes the socket. Afterwards c is not used any more.
 	drop(c *Conn)
+	// release passes the open socket and the input to c.detach. Afterwards c is not used any more.
+	release(c *Conn, input []byte)
 }
 
 // turn is the part of a loop that does not depend on how bytes are moved. Each turn has these
@@ -300,7 +302,7 @@ func (t *turn) close(c *Conn, err error) {
 		return
 	}
 	c.state |= closed
-	t.tr.drop(c)
+	t.endSocket(c, err)
 	c.rd.Close()
 	if c.W.Buf != nil {
 		t.sc.pool.put(c.W.Buf)
