@@ -12,8 +12,6 @@ import (
 	"github.com/kevydb/kevy/resp"
 )
 
-const msgBadName = "ERR Client names cannot contain spaces, newlines or special characters."
-
 // listOnLoop is the largest number of clients that a loop lists itself. Longer lists are made on a
 // goroutine.
 const listOnLoop = 256
@@ -60,20 +58,9 @@ func clientGetName(s *session, _ [][]byte) {
 	s.w.Null()
 }
 
-// validAttr reports whether b, a name or a library attribute, has only printable characters and no
-// spaces.
-func validAttr(b []byte) bool {
-	for _, c := range b {
-		if c < '!' || c > '~' {
-			return false
-		}
-	}
-	return true
-}
-
 func clientSetName(s *session, args [][]byte) {
-	if !validAttr(args[2]) {
-		s.w.Error(msgBadName)
+	if !clientinfo.ValidAttr(args[2]) {
+		s.w.Error(clientinfo.MsgBadName)
 		return
 	}
 	s.setName(string(args[2]))
@@ -92,7 +79,7 @@ func clientSetInfo(s *session, args [][]byte) {
 		s.w.Error("ERR Unrecognized option '" + string(args[2]) + "'")
 		return
 	}
-	if !validAttr(args[3]) {
+	if !clientinfo.ValidAttr(args[3]) {
 		s.w.Error("ERR " + string(args[2]) + " cannot contain spaces, newlines or special characters.")
 		return
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/acl"
+	"github.com/kevydb/kevy/internal/clientinfo"
 	"github.com/kevydb/kevy/internal/command"
 )
 
@@ -18,9 +19,6 @@ const (
 	msgWrongPass = "WRONGPASS invalid username-password pair or user is disabled."
 	msgNoPass    = "ERR AUTH <password> called without any password configured for the default user. " +
 		"Are you sure your configuration is correct?"
-	msgHelloAuth = "NOAUTH HELLO must be called with the client already authenticated, otherwise the " +
-		"HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the " +
-		"RESP protocol version at the same time"
 	msgNoDatabase = "ERR DB index is out of range"
 	msgNotInteger = "ERR value is not an integer or out of range"
 )
@@ -141,67 +139,25 @@ func authCommand(s *session, args [][]byte) {
 	}
 }
 
-// hello is a parsed HELLO.
-type hello struct {
-	proto          int // 0 keeps the current protocol
-	user, password []byte
-	auth, named    bool
-	name           []byte
-}
-
-// parseHello reads HELLO [version [AUTH user password] [SETNAME name]]. It only parses, so that an
-// error in a later option leaves the connection as it was. The result aliases args.
-func parseHello(args [][]byte) (h hello, bad string) {
-	// Options are allowed only after a version. Clients fall back to RESP2 on the code NOPROTO.
-	if len(args) >= 2 {
-		n, ok := command.ParseInt(args[1])
-		if !ok {
-			return h, "ERR Protocol version is not an integer or out of range"
-		}
-		if n < 2 || n > 3 {
-			return h, "NOPROTO unsupported protocol version"
-		}
-		h.proto = int(n)
-	}
-
-	for i := 2; i < len(args); i++ {
-		more := len(args) - 1 - i
-		switch {
-		case isName(args[i], "auth") && more >= 2:
-			h.auth, h.user, h.password = true, args[i+1], args[i+2]
-			i += 2
-		case isName(args[i], "setname") && more >= 1:
-			if !validAttr(args[i+1]) {
-				return h, msgBadName
-			}
-			h.named, h.name = true, args[i+1]
-			i++
-		default:
-			return h, "ERR Syntax error in HELLO option '" + string(args[i]) + "'"
-		}
-	}
-	return h, ""
-}
-
 // helloCommand is HELLO. The login comes first: without it nothing else changes.
 func helloCommand(s *session, args [][]byte) {
-	h, bad := parseHello(args)
+	h, bad := clientinfo.ParseHello(args)
 	if bad != "" {
 		s.w.Error(bad)
 		return
 	}
-	if h.auth && !s.login(h.user, h.password) {
+	if h.Auth && !s.login(h.User, h.Password) {
 		return
 	}
 	if s.mustLogin() {
-		s.w.Error(msgHelloAuth)
+		s.w.Error(clientinfo.MsgHelloAuth)
 		return
 	}
-	if h.named {
-		s.setName(string(h.name))
+	if h.Named {
+		s.setName(string(h.Name))
 	}
-	if h.proto != 0 {
-		s.w.Proto = h.proto
+	if h.Proto != 0 {
+		s.w.Proto = h.Proto
 	}
 	s.writeHello()
 }
