@@ -118,6 +118,12 @@ var depsRules = map[string][]string{
 	},
 	"internal/cluster/catchup": {"internal/cluster", "log"},
 	"internal/relay/settings":  {"internal/client", "internal/config", "internal/relay", "internal/units"},
+	"internal/cluster/sentinel": {
+		"internal/acl", "internal/clientinfo", "internal/cluster", "internal/command", "internal/pubsub", "resp",
+	},
+	"internal/cluster/primaryport": {"internal/cluster"},
+
+	"internal/relay/settings": {"internal/client", "internal/config", "internal/relay", "internal/units"},
 }
 
 // bannedImports lists external packages that a package must not import, with the reason.

@@ -1,0 +1,38 @@
+// Package primaryport serves primary-port, which leads to the primary on every node of a replica
+// group. No request is parsed here, and none is sent twice.
+//
+// # The path of a connection
+//
+// The node that accepts a connection does the TLS handshake and applies its protected mode. If the
+// node is the primary, its event loop takes the socket. Any other node becomes the connection's
+// relay: it opens a link to the primary's cluster port, names the client's address, and copies
+// bytes in both directions. The cluster port admits only administrators. The session on the primary
+// starts logged out, like that of any new connection.
+//
+// # A change of the primary
+//
+// After a failover the relays close their connections, because nobody knows which commands have
+// run. In a planned handover the old primary knows. It sends the replies that it owes, and returns
+// the Session and the input that has not run to the node that has the client's socket. That node
+// continues with the successor. The client sees only a pause.
+//
+// # A node that stops
+//
+// A relay that stops can't keep its connections. It closes each one together with its next reply,
+// and after all that the primary has run is answered. So a client that waits for each reply notices
+// the end before it sends another command, and no client repeats a command that has run.
+//
+// # The link
+//
+// Both directions of a link are frames: a byte for the kind, the payload's length in four bytes
+// (big endian), and the payload.
+//
+//	relay                       primary
+//	hello (Client, in JSON) ->
+//	                         <- accepted, or refused if it does not serve
+//	data                   <->  data
+//	end                    <->  end: the client has stopped sending; the session is over
+//
+// In a handover the primary sends "returned" in place of "end". The relay answers "end". The
+// primary then sends all input that has not run as data, an "end", and a "hello" with the session.
+package primaryport

@@ -1,0 +1,87 @@
+package sentinel
+
+import (
+	"bufio"
+	"context"
+	"io"
+	"net"
+	"time"
+
+	"github.com/kevydb/kevy/internal/acl"
+	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/resp"
+)
+
+// failoverService is the service of the cluster port that makes a primary hand over. The caller
+// sends one byte. The answer is the reply for the client.
+const failoverService = "sentinel-failover"
+
+// failoverLimit is the time for a SENTINEL FAILOVER.
+const failoverLimit = 10 * time.Second
+
+// failover is SENTINEL FAILOVER name: a planned handover, asked for on any node.
+func (s *session) failover(args [][]byte) {
+	user, request := s.account.User(), [][]byte{[]byte("failover")}
+	if why, _ := user.Check(command.Lookup(request[0]), request); why != acl.Granted {
+		s.opts.Server.NoteDenied(why, user.Name, "sentinel|failover", s.current())
+		s.w.Error("NOPERM User " + user.Name + " has no permissions to run the 'sentinel|failover' command")
+		return
+	}
+
+	switch v := s.look(); {
+	case v.Name != string(args[2]):
+		s.w.Error(msgNoMaster)
+	case v.unknown() != "":
+		s.w.Error(v.unknown())
+	case v.Leading:
+		s.later(s.handOver)
+	default:
+		s.later(func(w *resp.Writer) {
+			reply, err := s.askPrimary(v.primary.ClusterAddr())
+			if err != nil {
+				w.Error("ERR The primary " + v.primary.Addr() + " does not answer: " + err.Error())
+				return
+			}
+			w.Raw(reply)
+		})
+	}
+}
+
+// handOver makes this node name a successor, and writes the reply.
+func (s *Sentinel) handOver(w *resp.Writer) {
+	ctx, cancel := context.WithTimeout(s.ctx, failoverLimit)
+	defer cancel()
+	if err := s.opts.Group.HandOver(ctx, ""); err != nil {
+		w.Error("NOGOODSLAVE No suitable replica to promote: " + err.Error())
+		return
+	}
+	w.OK()
+}
+
+// askPrimary asks the node at a cluster port to hand over, and returns its reply.
+func (s *Sentinel) askPrimary(addr string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(s.ctx, failoverLimit+time.Second)
+	defer cancel()
+	nc, err := s.opts.Network.Dial(ctx, addr, failoverService)
+	if err != nil {
+		return nil, err
+	}
+	defer nc.Close()
+	defer context.AfterFunc(ctx, func() { nc.Close() })()
+
+	if _, err := nc.Write([]byte{'\n'}); err != nil {
+		return nil, err
+	}
+	return bufio.NewReader(nc).ReadSlice('\n')
+}
+
+// serveFailover answers askPrimary.
+func (s *Sentinel) serveFailover(nc net.Conn) {
+	nc.SetReadDeadline(time.Now().Add(failoverLimit))
+	if _, err := io.ReadFull(nc, make([]byte, 1)); err != nil {
+		return
+	}
+	var w resp.Writer
+	s.handOver(&w)
+	_, _ = nc.Write(w.Buf) // the caller reports a missing answer
+}
