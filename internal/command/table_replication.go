@@ -72,4 +72,22 @@ var replicationCommands = []*Command{
 		Flags: Admin | NoScript | NoMulti | SkipSlowlog | Fast, Scope: ScopeNone,
 		Categories: "admin fast dangerous",
 	},
+
+	// These administer a replica group. They must answer while the group is down.
+	{
+		Name: "cluster.status", Arity: 1, Group: "server",
+		Flags: Admin | NoScript | Loading | Stale | AllowBusy, Scope: ScopeNone,
+		Categories: "admin slow dangerous",
+		Tips:       []string{"nondeterministic_output"},
+	},
+	{
+		Name: "cluster.forget", Arity: -2, Group: "server",
+		Flags: Admin | NoScript | NoMulti | Loading | Stale | AllowBusy, Scope: ScopeNone,
+		Categories: "admin slow dangerous",
+	},
+	{
+		Name: "cluster.recover", Arity: -1, Group: "server",
+		Flags: Admin | NoScript | NoMulti | Loading | Stale | AllowBusy, Scope: ScopeNone,
+		Categories: "admin slow dangerous",
+	},
 }

@@ -37,6 +37,7 @@ var sections = []section{
 	{"persistence", "Persistence", (*report).persistence, true, true},
 	{"stats", "Stats", (*report).counters, true, true},
 	{"replication", "Replication", (*report).replication, true, true},
+	{"group", "Group", (*report).group, true, true}, // only in a replica group
 	{"cpu", "CPU", (*report).cpu, true, true},
 	{"modules", "Modules", func(*report) {}, true, true},
 	{"commandstats", "Commandstats", (*report).commandStats, false, true},
@@ -49,7 +50,7 @@ var sections = []section{
 }
 
 // chosen returns the sections that the arguments of INFO name. Unknown names are ignored.
-func chosen(args [][]byte) []section {
+func chosen(args [][]byte, inGroup bool) []section {
 	want := make(map[string]bool)
 	byDefault, all := len(args) == 0, false
 	for _, a := range args {
@@ -64,7 +65,7 @@ func chosen(args [][]byte) []section {
 	}
 	return slices.DeleteFunc(slices.Clone(sections), func(s section) bool {
 		shown := want[s.name] || (byDefault && s.byDefault) || (all && s.inAll)
-		return !shown
+		return !shown || (s.name == "group" && !inGroup)
 	})
 }
 
@@ -84,7 +85,7 @@ func infoCommand(s *session, args [][]byte) {
 	} else {
 		r.stats = s.srv.eng.Stats()
 	}
-	for i, part := range chosen(args[1:]) {
+	for i, part := range chosen(args[1:], r.cfg.InGroup()) {
 		if i > 0 {
 			r.b.WriteString("\r\n")
 		}

@@ -56,6 +56,10 @@ func failoverCommand(s *session, args [][]byte) {
 		s.w.Error(bad)
 		return
 	}
+	if s.srv.config().InGroup() {
+		s.groupFailover(f)
+		return
+	}
 	if err := s.srv.role.HandOver(f); err != nil {
 		s.w.Error(errorReply(err))
 		return
@@ -65,6 +69,10 @@ func failoverCommand(s *session, args [][]byte) {
 
 // abortFailover is FAILOVER ABORT. It replies when the server is a primary again.
 func (s *session) abortFailover() {
+	if s.srv.config().InGroup() {
+		s.w.Error("ERR FAILOVER ABORT is not allowed in a replica group. Use FAILOVER TIMEOUT to limit a failover")
+		return
+	}
 	done := s.srv.role.Abort()
 	switch {
 	case done == nil:
@@ -82,6 +90,9 @@ func (s *session) abortFailover() {
 // replTakeOverCommand is REPL.TAKEOVER. A primary sends it to the replica that is to be the new
 // primary.
 func replTakeOverCommand(s *session, args [][]byte) {
+	if s.refusedInGroup("REPL.TAKEOVER") {
+		return
+	}
 	o, err := replica.ParseTakeOver(args, s.srv.eng.Shards())
 	if err != nil {
 		s.w.Error(errorReply(err))

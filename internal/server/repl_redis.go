@@ -165,7 +165,9 @@ func psyncCommand(s *session, args [][]byte) {
 	switch {
 	case s.redisReplica.stream != nil: // no reply, as in Redis: the replica is being served
 	case len(args) > 3 && isName(args[3], "failover"):
-		s.w.Error(failoverRefusal(s.srv.role.Link() != nil))
+		if !s.refusedInGroup("PSYNC FAILOVER") {
+			s.w.Error(failoverRefusal(s.srv.role.Link() != nil))
+		}
 	case s.srv.role.LinkDown():
 		s.w.Error(msgNoMasterLink)
 	case !ok:

@@ -2,6 +2,7 @@ package server
 
 import (
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
@@ -104,6 +105,9 @@ func (srv *Server) announced() (host, port string) {
 // replicaofCommand is REPLICAOF host port, or REPLICAOF NO ONE. The data is copied after the reply.
 func replicaofCommand(s *session, args [][]byte) {
 	srv := s.srv
+	if s.refusedInGroup(strings.ToUpper(string(args[0]))) {
+		return
+	}
 	if srv.role.Phase() != role.NoFailover {
 		s.w.Error("ERR REPLICAOF not allowed while failing over.")
 		return

@@ -29,6 +29,7 @@ func handlers() []handlerFunc {
 	registerModule(r)
 	registerACL(r)
 	registerReplication(r)
+	registerGroup(r)
 	registerFrozen(r)
 	r["monitor"] = monitorCommand
 	r["migrate"] = migrateCommand

@@ -1,0 +1,192 @@
+package server
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/role"
+	"github.com/kevydb/kevy/resp"
+)
+
+// The commands that administer a replica group.
+
+const (
+	msgNoGroup = "ERR This server is not in a replica group: start it with cluster-nodes or cluster-etcd"
+
+	// whyStarting explains why a server in a replica group has no node yet.
+	whyStarting = "This node is starting: it waits for etcd and for the group's record. Its log has the details."
+
+	// whyNoReplicaOf explains why a node does not change its role on request.
+	whyNoReplicaOf = "not allowed in a replica group, which chooses its primary itself. " +
+		"Use FAILOVER on the primary, or kevy cluster recover if the group is down"
+)
+
+// recordLimit bounds a command that reads or changes the record, because etcd may be down.
+const recordLimit = 10 * time.Second
+
+func registerGroup(r registry) {
+	r["cluster.status"] = clusterStatusCommand
+	r["cluster.forget"] = clusterForgetCommand
+	r["cluster.recover"] = clusterRecoverCommand
+}
+
+// groupStatus returns the replica group as this node sees it, or nil outside a group.
+func (srv *Server) groupStatus() *cluster.Status {
+	cfg := srv.config()
+	if !cfg.InGroup() {
+		return nil
+	}
+	if n := srv.node(); n != nil {
+		status := n.Status()
+		return &status
+	}
+	return &cluster.Status{Name: cfg.ClusterGroup, Problems: []string{whyStarting}}
+}
+
+// groupNode returns the server's node. If there is none, it replies an error and returns nil.
+func (s *session) groupNode() *cluster.Node {
+	n := s.srv.node()
+	switch {
+	case !s.srv.config().InGroup():
+		s.w.Error(msgNoGroup)
+	case n == nil:
+		s.w.Error("CLUSTERDOWN " + whyStarting)
+	}
+	return n
+}
+
+// refusedInGroup refuses a command that would change the role of a node, and reports whether it
+// did.
+func (s *session) refusedInGroup(name string) bool {
+	if !s.srv.config().InGroup() {
+		return false
+	}
+	s.w.Error("ERR " + name + " is " + whyNoReplicaOf)
+	return true
+}
+
+// clusterStatusCommand is CLUSTER.STATUS. It answers from memory, also while etcd is down.
+func clusterStatusCommand(s *session, _ [][]byte) {
+	status := s.srv.groupStatus()
+	if status == nil {
+		s.w.Error(msgNoGroup)
+		return
+	}
+	replyJSON(s.w, status, nil)
+}
+
+// clusterForgetCommand is CLUSTER.FORGET node [revision].
+func clusterForgetCommand(s *session, args [][]byte) {
+	if n := s.groupNode(); n != nil {
+		name := string(args[1])
+		s.planOrChange(args[2:],
+			func(ctx context.Context) (cluster.Plan, error) { return n.PlanForget(ctx, name) },
+			func(ctx context.Context, revision int64) error { return n.Forget(ctx, name, revision) })
+	}
+}
+
+// clusterRecoverCommand is CLUSTER.RECOVER [revision].
+func clusterRecoverCommand(s *session, args [][]byte) {
+	if n := s.groupNode(); n != nil {
+		s.planOrChange(args[1:], n.PlanRecover, n.Recover)
+	}
+}
+
+// planOrChange replies the plan for a change of the record. If rest has the revision of that plan,
+// it makes the change instead.
+func (s *session) planOrChange(
+	rest [][]byte, plan func(context.Context) (cluster.Plan, error), change func(context.Context, int64) error,
+) {
+	if len(rest) == 0 {
+		s.parkRun(func(w *resp.Writer) {
+			ctx, cancel := context.WithTimeout(s.srv.ctx, recordLimit)
+			defer cancel()
+			p, err := plan(ctx)
+			replyJSON(w, p, err)
+		})
+		return
+	}
+
+	switch revision, ok := command.ParseInt(rest[0]); {
+	case len(rest) > 1:
+		s.w.Error(msgSyntax)
+	case !ok || revision < 0:
+		s.w.Error(msgNotInteger)
+	default:
+		s.changeRecord(recordLimit, func(ctx context.Context) error { return change(ctx, revision) })
+	}
+}
+
+// changeRecord runs change on a goroutine, and replies OK or its error. The change continues if the
+// client disconnects.
+func (s *session) changeRecord(limit time.Duration, change func(context.Context) error) {
+	s.parkRun(func(w *resp.Writer) {
+		ctx, cancel := context.WithTimeout(s.srv.ctx, limit)
+		defer cancel()
+		if err := change(ctx); err != nil {
+			w.Error(errorReply(fmt.Errorf("ERR %w", err)))
+			return
+		}
+		w.OK()
+	})
+}
+
+// replyJSON replies v as a string of JSON, or the error if there is one.
+func replyJSON[T any](w *resp.Writer, v T, err error) {
+	var text []byte
+	if err == nil {
+		text, err = json.Marshal(v)
+	}
+	if err != nil {
+		w.Error(errorReply(fmt.Errorf("ERR %w", err)))
+		return
+	}
+	w.BulkString(string(text))
+}
+
+// groupFailover is FAILOVER in a replica group. It replies when the successor is named.
+func (s *session) groupFailover(f role.Failover) {
+	n := s.groupNode()
+	if n == nil {
+		return
+	}
+	to, err := successor(n.Status().Nodes, f.To)
+	if f.Timeout == 0 {
+		f.Timeout = recordLimit
+	}
+
+	switch {
+	case f.Force:
+		s.w.Error("ERR FAILOVER FORCE is not allowed in a replica group: " +
+			"a node that is not in sync lacks acknowledged writes. Use FAILOVER without FORCE")
+	case s.multi.running: // the transaction could commit only after the handover
+		s.w.Error("ERR FAILOVER is not allowed inside a transaction in a replica group")
+	case err != nil:
+		s.w.Error(errorReply(err))
+	default:
+		s.changeRecord(f.Timeout, func(ctx context.Context) error { return n.HandOver(ctx, to) })
+	}
+}
+
+// successor returns the id of the node that FAILOVER TO names, or "" if the command has no TO.
+func successor(nodes []cluster.NodeStatus, to role.Addr) (id string, err error) {
+	if to.Port == "" {
+		return "", nil
+	}
+	want := net.JoinHostPort(to.Host, to.Port)
+	var known []string
+	for _, n := range nodes {
+		if strings.EqualFold(n.Addr(), want) {
+			return n.ID, nil
+		}
+		known = append(known, n.Addr())
+	}
+	return "", fmt.Errorf("ERR FAILOVER target HOST and PORT is not a node of the group. The nodes are: %s",
+		strings.Join(known, ", "))
+}

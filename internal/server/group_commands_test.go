@@ -1,0 +1,46 @@
+package server
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/role"
+)
+
+func TestGroupCommandsOnASingleServer(t *testing.T) {
+	c := start(t, testOptions{}).client()
+	for _, line := range []string{"CLUSTER.STATUS", "CLUSTER.FORGET a:1", "CLUSTER.RECOVER", "CLUSTER.RECOVER 1"} {
+		if got := c.do(line); !strings.Contains(got, msgNoGroup) {
+			t.Errorf("%s: %s", line, got)
+		}
+	}
+	for _, line := range []string{"INFO", "INFO everything", "INFO group"} {
+		if got := c.do(line); strings.Contains(got, "# Group") || strings.Contains(got, "group_name") {
+			t.Errorf("%s: %s", line, got)
+		}
+	}
+}
+
+func TestSuccessor(t *testing.T) {
+	nodes := []cluster.NodeStatus{
+		{Peer: cluster.Peer{ID: "1", Host: "a", Port: 6379}}, {Peer: cluster.Peer{ID: "2", Host: "::1", Port: 6380}},
+	}
+	for to, want := range map[role.Addr]string{
+		{}: "", {Host: "A", Port: "6379"}: "1", {Host: "::1", Port: "6380"}: "2",
+	} {
+		if id, err := successor(nodes, to); id != want || err != nil {
+			t.Errorf("%v: %q, %v", to, id, err)
+		}
+	}
+	_, err := successor(nodes, role.Addr{Host: "a", Port: "6380"})
+	if err == nil || !strings.HasSuffix(err.Error(), "a:6379, [::1]:6380") {
+		t.Error(err)
+	}
+}
+
+func TestInfoWord(t *testing.T) {
+	if got := infoWord("a,in_sync=1\r\nrole:master"); got != "a_in_sync_1__role:master" {
+		t.Error(got)
+	}
+}
