@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -30,6 +31,7 @@ directory, and stops that kevy afterwards. The benchmarks write keys: do not use
   feed latency  from a write's reply to its frame, delivered by FEED.READ BLOCK
   feed writers  SET with 0, 1 and 16 consumers following, and without the feed (starts its servers)
   replica       SET with 0 and 1 replica, catching up, lag, full copies; also on redis-server (starts its servers)
+  group         SET and GET on a replica group, against asynchronous replicas and WAIT (starts its servers)
   view          SET while a snapshot is being written (BGSAVE), and while none is
   past          PAST.AT and PAST.LOG of one key in a long log, and SET at the same time
   undo          PAST.UNDO of a FLUSHALL with writers, a replica, Sentinel and a consumer (starts its servers)
@@ -47,6 +49,7 @@ type benchOptions struct {
 	dist    string
 	load    bench.LoadOptions
 	feed    bench.FeedOptions
+	group   bench.GroupOptions
 	compare compare.Options
 }
 
@@ -64,6 +67,7 @@ var benchTools = map[string]benchTool{
 	"feed latency": {latencyFlags, onTarget(bench.Latency), false},
 	"feed writers": {writersFlags, runStarted(bench.Writers), false},
 	"replica":      {writersFlags, runStarted(bench.Replica), false},
+	"group":        {groupBenchFlags, runGroupBench, false},
 	"view":         {viewFlags, onTarget(bench.View), false},
 	"past":         {pastFlags, onTarget(bench.Past), false},
 	"undo":         {undoFlags, runStarted(bench.Undo), false},
@@ -278,6 +282,25 @@ func runStarted[R any](
 		}
 		return measure(ctx, path, o.feed)
 	}
+}
+
+func groupBenchFlags(fs *pflag.FlagSet, o *benchOptions) {
+	g := &o.group
+	fs.StringSliceVar(&g.Cases, "cases", nil, "some of "+strings.Join(bench.GroupCases(), ", ")+"; default: all")
+	fs.StringVar(&g.Kevy, "kevy", "", "kevy binary to measure; default: this one")
+	fs.StringVar(&g.Redis, "redis", "", "redis-server to measure; default: the newest that is installed")
+	fs.StringArrayVar(&g.Flags, "server-flag", nil, "flag for each kevy, such as --appendfsync=always; may be repeated")
+	writersFlags(fs, o)
+}
+
+func runGroupBench(ctx context.Context, o *benchOptions, _ []string) (any, error) {
+	path, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	g := o.group
+	g.FeedOptions, g.Kevy, g.Redis = o.feed, cmp.Or(g.Kevy, path), cmp.Or(g.Redis, compare.NewestRedis())
+	return bench.Group(ctx, g)
 }
 
 func compareFlags(fs *pflag.FlagSet, o *benchOptions) {

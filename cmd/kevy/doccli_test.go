@@ -50,6 +50,10 @@ var jsonOutputs = map[string][]jsonOutput{
 	"verify":   {{"for a directory or an archive", history.Verified{}}, {"with --replica", comparison{}}},
 	"snapshot": {{"of list", []listedSet{}}, {"of create", createdSet{}}, {"of prune", []snapshot.Decision{}}},
 	"ping":     {{"", pingAnswer{}}},
+
+	"cluster status":  {{"", groupStatus{}}},
+	"cluster forget":  {{"", plannedChange{}}},
+	"cluster recover": {{"", plannedChange{}}},
 }
 
 // TestCLIDoc compares docs/cli.md with the help of every command. REWRITE=1 writes the page.

@@ -25,6 +25,9 @@ const (
 	exitGap      = 3 // feed relay: changes are missing
 	exitFenced   = 4 // feed relay: another relay has taken over
 	exitRejected = 5 // feed relay: an event was rejected
+
+	exitDegraded = 3 // cluster status: the group takes writes, but has a problem
+	exitDown     = 4 // cluster status: the group takes no writes
 )
 
 const usage = `kevy is a Redis-compatible server that keeps its history.
@@ -37,8 +40,10 @@ Exit codes:
   0  done, or the server stopped cleanly
   1  not done, or the server could not start or stop cleanly
   2  a wrong flag, environment variable or configuration file
-  3  feed tail can't continue after the last change (FEEDRESYNC); feed relay has found a gap
-  4  verify has found damage, or diff has found differences; another feed relay has taken over
+  3  feed tail can't continue after the last change (FEEDRESYNC); feed relay has found a gap;
+     cluster status has found a problem
+  4  verify has found damage, or diff has found differences; another feed relay has taken over;
+     cluster status has found that the group takes no writes
   5  feed relay has stopped at a rejected event
 `
 
@@ -68,6 +73,9 @@ func subcommands() []subcommand {
 		{"log dump", "print the changes in the log", logCommand},
 		{"verify", "look for damage, or compare a replica with its primary", verify},
 		{"snapshot", "list, create and delete snapshots", snapshotCommand},
+		{"cluster status", "show the primary, the nodes and the problems of a replica group", clusterCommand},
+		{"cluster forget", "remove a node that is gone from its replica group", clusterCommand},
+		{"cluster recover", "give a primary to a replica group that can't choose one", clusterCommand},
 		{"bench", "measure a server, or compare servers", benchCommand},
 		{"ping", "ask whether a server answers, for health checks", ping},
 		{"version", "print the version", versionCommand},
@@ -80,7 +88,7 @@ func commandList() string {
 	var b strings.Builder
 	b.WriteString("Commands:\n")
 	for _, c := range subcommands() {
-		fmt.Fprintf(&b, "  %-10s %s\n", c.name, c.summary)
+		fmt.Fprintf(&b, "  %-15s %s\n", c.name, c.summary)
 	}
 	return b.String() + "\nkevy help COMMAND describes a command and lists its flags.\n"
 }

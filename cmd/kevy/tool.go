@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -96,6 +97,19 @@ func (t *tool) print(v any, text func() []byte) int {
 		return t.fail(err)
 	}
 	return exitOK
+}
+
+var errNotConfirmed = errors.New("not confirmed: nothing was changed (--yes skips the question)")
+
+// confirmed asks a question, and reports whether the answer on stdin is yes.
+func (t *tool) confirmed(stdin io.Reader, question string) bool {
+	fmt.Fprintf(t.stderr, "%s [y/N] ", question)
+	line, err := bufio.NewReader(stdin).ReadString('\n')
+	if err != nil {
+		fmt.Fprintln(t.stderr)
+	}
+	answer := strings.ToLower(strings.TrimSpace(line))
+	return answer == "y" || answer == "yes"
 }
 
 // terminal returns w as a file, if it is a terminal.

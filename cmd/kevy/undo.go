@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -9,7 +8,6 @@ import (
 	"maps"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -84,7 +82,7 @@ func runUndo(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 			return code
 		}
 		if !u.yes && !u.confirm(plan) {
-			return u.fail(errors.New("not confirmed: nothing was changed (--yes skips the question)"))
+			return u.fail(errNotConfirmed)
 		}
 		u.pin(plan)
 	}
@@ -147,12 +145,7 @@ func (u *undoTool) localTimes() error {
 
 // confirm asks whether to go ahead.
 func (u *undoTool) confirm(plan *undoReply) bool {
-	fmt.Fprintf(u.stderr, "Change %s on %s? [y/N] ", counted(plan.Keys, "key"), u.server.addr)
-	line, err := bufio.NewReader(u.stdin).ReadString('\n')
-	if err != nil {
-		fmt.Fprintln(u.stderr)
-	}
-	return slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(line)))
+	return u.confirmed(u.stdin, fmt.Sprintf("Change %s on %s?", counted(plan.Keys, "key"), u.server.addr))
 }
 
 // pin replaces the points by those that the user has seen. Otherwise "the newest FLUSHALL" could be

@@ -297,15 +297,19 @@ const kevyName = "kevy"
 func copiers(path, appendOnly string) []copier {
 	programs := []copier{{kevyName, path, KevyCommand(NoSnapshots...)}}
 	if redis, err := exec.LookPath("redis-server"); err == nil {
-		programs = append(programs, copier{"redis-server", redis, func(port int, dir string) []string {
-			return append([]string{
-				"--bind", "127.0.0.1", "--port", strconv.Itoa(port), "--dir", dir, "--save", "", "--appendonly", appendOnly,
-				"--repl-diskless-sync-delay", "0", // it would wait for more replicas
-				"--repl-backlog-size", "1gb",
-			}, NoSnapshots...)
-		}})
+		programs = append(programs, redisCopier(redis, appendOnly))
 	}
 	return programs
+}
+
+func redisCopier(path, appendOnly string) copier {
+	return copier{"redis-server", path, func(port int, dir string) []string {
+		return append([]string{
+			"--bind", "127.0.0.1", "--port", strconv.Itoa(port), "--dir", dir, "--save", "", "--appendonly", appendOnly,
+			"--repl-diskless-sync-delay", "0", // it would wait for more replicas
+			"--repl-backlog-size", "1gb",
+		}, NoSnapshots...)
+	}}
 }
 
 // start starts a source, filled, and an empty replica that does not follow it yet, with their data

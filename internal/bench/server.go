@@ -59,8 +59,13 @@ func Start(name, path, dir string, command Command) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
+	return startOn(port, name, path, dir, command)
+}
+
+// startOn is Start on a given port.
+func startOn(port int, name, path, dir string, command Command) (*Server, error) {
 	s := &Server{
-		Name: name, Addr: net.JoinHostPort("127.0.0.1", strconv.Itoa(port)),
+		Name: name, Addr: loopback(port),
 		path: path, command: command, dir: filepath.Join(dir, "data"), port: port,
 		log: filepath.Join(dir, "server.log"),
 	}
@@ -69,6 +74,8 @@ func Start(name, path, dir string, command Command) (*Server, error) {
 	}
 	return s, s.launch()
 }
+
+func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
 
 func freePort() (int, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -141,6 +148,15 @@ func (s *Server) Stop() error {
 		<-s.ended
 		return fmt.Errorf("bench: %s did not stop within %s", s.Name, stopLimit)
 	}
+}
+
+// kill ends the server at once.
+func (s *Server) kill() error {
+	if err := s.cmd.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
+		return err
+	}
+	<-s.ended
+	return nil
 }
 
 // Restart stops the server and starts it again on the same data. It returns the time from the start

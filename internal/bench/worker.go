@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"strconv"
 	"strings"
 	"time"
 )
@@ -92,6 +93,15 @@ func (w *worker) request(out []byte) []byte {
 // workers begin one after the other.
 func (w *worker) run(l *loader, i int) error {
 	pace := newPace(l.begin, w.o, i)
+
+	// WAIT has no timeout, so its reply always means that the replicas have the writes. It does not
+	// count as a command.
+	var wait []byte
+	waits := 0
+	if w.o.Wait > 0 {
+		wait, waits = appendCommand(nil, "WAIT", strconv.Itoa(w.o.Wait), "0"), 1
+	}
+
 	for {
 		start := pace.wait()
 		n := l.take(w.o.Pipeline)
@@ -101,6 +111,7 @@ func (w *worker) run(l *loader, i int) error {
 		for range n {
 			w.conn.out = w.request(w.conn.out)
 		}
+		w.conn.out = append(w.conn.out, wait...)
 		now := time.Now()
 		if start.IsZero() {
 			start = now
@@ -111,7 +122,7 @@ func (w *worker) run(l *loader, i int) error {
 		if err := w.conn.send(); err != nil {
 			return err
 		}
-		for range n {
+		for range n + waits {
 			if err := w.conn.skip(); err != nil {
 				return err
 			}

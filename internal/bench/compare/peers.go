@@ -66,6 +66,16 @@ func installed() (peers []peer) {
 	return peers
 }
 
+// NewestRedis returns the path of the newest redis-server that is installed, or "".
+func NewestRedis() string {
+	for _, p := range installed() {
+		if strings.HasPrefix(p.name, "redis") {
+			return p.path
+		}
+	}
+	return ""
+}
+
 // command makes the peer's command line: its own; kevy's, if the name begins with kevy; or that of
 // redis-server, which valkey-server shares.
 func (p peer) command(log string) bench.Command {

@@ -1,0 +1,173 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// layout is an arrangement of servers that Group measures.
+type layout int
+
+const (
+	layoutSingle layout = iota // one kevy
+	layoutKevy                 // kevy with two asynchronous replicas
+	layoutRedis                // Redis with two replicas
+	layoutGroup                // a replica group of three
+)
+
+// teamSize counts a primary and its replicas.
+const teamSize = 3
+
+// team is the running servers of a layout.
+type team struct {
+	servers  []*Server
+	primary  *Target
+	replicas []*Target
+}
+
+// start starts the servers with their data in dir, and writes each key once. The caller must call
+// stop, also after an error.
+func (t *team) start(ctx context.Context, l layout, dir string, o *GroupOptions) (err error) {
+	flags := slices.Concat(NoSnapshots, o.Flags)
+	switch l {
+	case layoutSingle:
+		err = t.startReplicas(copier{kevyName, o.Kevy, KevyCommand(flags...)}, 1, dir)
+	case layoutKevy:
+		err = t.startReplicas(copier{kevyName, o.Kevy, KevyCommand(flags...)}, teamSize, dir)
+	case layoutRedis:
+		err = t.startReplicas(redisCopier(o.Redis, "yes"), teamSize, dir)
+	case layoutGroup:
+		err = t.startGroup(ctx, o.Kevy, flags, dir)
+	}
+	if err != nil {
+		return err
+	}
+	if err := Fill(ctx, t.primary, o.Frames, o.Size, o.Progress); err != nil {
+		return err
+	}
+	return t.catchUp(ctx)
+}
+
+// startReplicas starts n servers, of which the first is the primary.
+func (t *team) startReplicas(p copier, n int, dir string) error {
+	for i := range n {
+		s, err := Start(p.name, p.path, filepath.Join(dir, strconv.Itoa(i)), p.command)
+		if err != nil {
+			return err
+		}
+		t.servers = append(t.servers, s)
+	}
+	t.setPrimary(t.servers[0])
+	for _, r := range t.replicas {
+		if err := replicaOf(r, t.primary); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *team) setPrimary(primary *Server) {
+	for _, s := range t.servers {
+		if target := (&Target{Addr: s.Addr, PID: s.PID()}); s == primary {
+			t.primary = target
+		} else {
+			t.replicas = append(t.replicas, target)
+		}
+	}
+}
+
+// startGroup starts a replica group, and waits until all nodes are in sync.
+func (t *team) startGroup(ctx context.Context, path string, flags []string, dir string) error {
+	ports, err := nodePorts(teamSize)
+	if err != nil {
+		return err
+	}
+	var addrs []string
+	for _, port := range ports {
+		addrs = append(addrs, loopback(port))
+	}
+	command := KevyCommand(append(flags, "--cluster-nodes", strings.Join(addrs, ","))...)
+	for i, port := range ports {
+		s, err := startOn(port, kevyName, path, filepath.Join(dir, strconv.Itoa(i)), command)
+		if err != nil {
+			return err
+		}
+		t.servers = append(t.servers, s)
+	}
+
+	for end := time.Now().Add(startLimit); time.Now().Before(end) && ctx.Err() == nil; {
+		for _, s := range t.servers {
+			v, err := Ask(s.Addr, "INFO", "group")
+			if err != nil {
+				return err
+			}
+			text, _ := v.(string)
+			has := func(line string) bool { return strings.Contains(text, line+"\r\n") }
+			if has("group_leading:1") && has("group_serving:1") && has("group_in_sync:"+strconv.Itoa(teamSize)) {
+				t.setPrimary(s)
+				return nil
+			}
+		}
+		time.Sleep(20 * time.Millisecond)
+	}
+	return errors.Join(ctx.Err(), errors.New("bench: the nodes did not form a replica group"))
+}
+
+// A node opens further ports at multiples of portStep above its own, up to maxPortOffset. Nodes get
+// ports from firstNodePort on, so that all stay below those that Linux gives to clients.
+const (
+	portStep      = 1000
+	maxPortOffset = 20_000
+	firstNodePort = 9000
+)
+
+// nodePorts returns the ports for n nodes.
+func nodePorts(n int) (ports []int, err error) {
+	for _, i := range rand.Perm(portStep) {
+		if err = freeWithOffsets(firstNodePort + i); err == nil {
+			ports = append(ports, firstNodePort+i)
+		}
+		if len(ports) == n {
+			return ports, nil
+		}
+	}
+	return nil, fmt.Errorf("bench: no free ports for a replica group: %w", err)
+}
+
+// freeWithOffsets returns an error if a port is taken that a node at the given port may open.
+func freeWithOffsets(port int) error {
+	for offset := 0; offset <= maxPortOffset; offset += portStep {
+		l, err := net.Listen("tcp", loopback(port+offset))
+		if err != nil {
+			return err
+		}
+		_ = l.Close()
+	}
+	return nil
+}
+
+// catchUp waits until the replicas have everything.
+func (t *team) catchUp(ctx context.Context) error {
+	for _, r := range t.replicas {
+		if err := inStep(ctx, t.primary, r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stop kills the servers. Their data is thrown away, so they need not hand over or write snapshots.
+func (t *team) stop() (err error) {
+	for _, s := range t.servers {
+		err = errors.Join(err, s.kill())
+	}
+	return err
+}
