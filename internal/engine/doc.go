@@ -48,6 +48,24 @@
 // its shards depend on (commit_txns.go). So what recovery may truncate was never acknowledged or
 // shown.
 //
+// # Replica groups
+//
+// With Options.Rounds the store is a node of a replica group, and a frame is safe only when all
+// members have it. The frames are divided into numbered rounds (commit_rounds.go). A round ends
+// under all shard locks, so it splits no group, and its number orders frames over shards and
+// generations. A ticket names the rounds that its replies have seen, and Commit releases them.
+//
+// Each shard has a table from the hash of a key to the round of its last change
+// (commit_changes.go). So a read of an unchanged key waits for nothing. Readers of the log are not
+// limited: whoever passes frames on notes everything in the log afterwards (NoteAll), and waits.
+//
+// A replica ends a round of its own after each round of its primary, and commits it when the
+// primary has. A wait fails with ErrUncommitted if it lasts too long, if the store stops being the
+// primary, or if its log is replaced. The writes may survive all the same.
+//
+// Only a committed deletion may hide a key. A read that can't delete a key past its TTL, such as
+// one on a replica, shows the key (showDue).
+//
 // # Transactions and scripts
 //
 // MULTI/EXEC, Update and scripts fold each command's effects at once, because the next command must

@@ -1,10 +1,11 @@
-// Package pause makes requests wait without blocking their event loop. There are two reasons to
-// wait:
+// Package pause makes requests wait without blocking their event loop. There are three reasons
+// to wait:
 //
 //   - Clients is CLIENT PAUSE, and the pause of writes during a failover.
 //   - Scripts keeps the loops away from the shard locks while a script holds them.
+//   - Outage is the time in which a replica group can't serve commands.
 //
-// Both report through a callback when a pause begins or ends. The server keeps that in one atomic
+// All report through a callback when a pause begins or ends. The server keeps that in one atomic
 // word, so requests cost nothing here while there is no pause. During a pause the server decides
 // which requests must wait, and passes them to Postpone. They are tried again in the order of their
 // arrival, and may then be postponed again.

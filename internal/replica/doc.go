@@ -73,6 +73,27 @@
 // one order. After a promotion a server takes its own points again. The first one contains
 // everything it has, and so also the last point it had reached.
 //
+// # Rounds
+//
+// A node of a replica group announces the capability "rounds". It joins the primary's history like
+// any replica, but only if REPL.HELLO names the term that the node is to follow. If the node is far
+// behind, it catches up with REPL.PULL. Then it connects to the service "rounds" on the primary's
+// cluster port. That connection bypasses the event loops, and the primary sends without being
+// asked:
+//
+//	node     JSON of greeting: term, member, the tails of its logs
+//	primary  +OK, or -BEHIND
+//	primary  *3 round, commit point, parts as in REPL.PULL
+//	node     the number of a round that it has applied: 8 bytes, little endian
+//
+// A message has all frames up to the end of its round, also those of earlier rounds that were not
+// sent. A message with round 0 has a piece of a large round, or only the commit point. A node
+// applies nothing of a round before all of it has arrived. So its log is a prefix of the primary's
+// writes over all shards, and it can become the primary as it is.
+//
+// Nodes get frames before their commit, and hold their own replies. All other replicas get only
+// committed frames, because the server holds the replies to their requests.
+//
 // # Where a replica continues
 //
 // A replica compares the lineages of both sides for each shard (compare). There are three cases:

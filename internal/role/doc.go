@@ -14,6 +14,8 @@
 // The machine knows nothing of clients. It tells the server through one callback which requests
 // must be refused or delayed: see Restrictions.
 //
+// In a replica group, package cluster drives the machine through a Group instead.
+//
 // # A failover loses no write
 //
 // HandOver holds writes back only to make the wait for the replica short. Engine.BecomeReplica

@@ -30,6 +30,7 @@
 //	script_                how scripts run alongside other commands
 //	memory_                the settings of maxmemory and of encodings
 //	repl_                  REPLICAOF, FAILOVER, WAIT, and the commands of replicas
+//	group_                 the server as a node of a replica group
 //	info_                  INFO, LATENCY, SLOWLOG, HOTKEYS, and the sample for the metrics
 //	net_                   what the ports serve, the console, protected mode
 //
@@ -52,6 +53,9 @@
 //     done.
 //  3. If the log has failed, every reply in a span is replaced by MISCONF before anything leaves:
 //     nothing is acknowledged or shown that did not reach the log.
+//
+// In a replica group the replies are withheld until their round is committed. EndTurn also checks
+// the primary's lease. If a commit fails, the connection is closed: see group_replies.go.
 //
 // # Access
 //

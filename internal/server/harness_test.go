@@ -33,6 +33,7 @@ type testOptions struct {
 	set      map[string]string // keys of the configuration
 	file     string
 	portable bool
+	node     bool          // of a replica group, which the test drives
 	random   func() uint64 // for the log
 
 	databases int                    // 0 means 1
@@ -77,7 +78,7 @@ func start(t testing.TB, o testOptions) *testServer {
 		t.Fatal(err)
 	}
 	eng, _, err := engine.Open(engine.Options{
-		Databases: o.databases,
+		Databases: o.databases, Rounds: o.node,
 		Log: log.Options{
 			FS: o.fs, Dir: "data", Shards: int(cmp.Or(cfg.Shards, 2)), Policy: policy, SegmentBytes: 1 << 20,
 			Rand: o.random, Window: o.window,
