@@ -122,8 +122,6 @@ var depsRules = map[string][]string{
 		"internal/acl", "internal/clientinfo", "internal/cluster", "internal/command", "internal/pubsub", "resp",
 	},
 	"internal/cluster/primaryport": {"internal/cluster"},
-
-	"internal/relay/settings": {"internal/client", "internal/config", "internal/relay", "internal/units"},
 }
 
 // bannedImports lists external packages that a package must not import, with the reason.
