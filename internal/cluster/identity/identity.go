@@ -58,8 +58,11 @@ func Open(o Options) (*File, error) {
 		o.Logger.Warn("the data directory is a copy of another node's: this server joins as a new node",
 			"original", old.Addr)
 	default:
-		if why := old.mayHaveLost(&o); why != "" {
+		why := old.mayHaveLost(&o)
+		if why != "" {
 			next.renew()
+		}
+		if why != "" && old.Term != (cluster.Term{}) { // without a term it has acknowledged nothing
 			o.Logger.Warn("this node may lack writes that it has acknowledged: it can't become the primary until it "+
 				"has caught up", "reason", why)
 		}
