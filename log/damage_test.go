@@ -463,3 +463,43 @@ func TestHalfMadeSegment(t *testing.T) {
 	setBytes(t, fsys, segmentPath(3), make([]byte, 129))
 	mustRefuse(t, fsys, ErrCorrupt)
 }
+
+// TestCutDamage tells the tails that a kill leaves from those that only a fault can leave.
+func TestCutDamage(t *testing.T) {
+	killed, items := build(t, []int{3, 200})
+	whole := fileBytes(t, killed, segmentPath(1))
+	flipped := bytes.Clone(whole)
+	flipped[len(whole)/2] ^= 1
+	for name, c := range map[string]struct {
+		data   []byte
+		damage bool
+	}{
+		"reserved space":      {append(bytes.Clone(whole), make([]byte, 100)...), false},
+		"a write in progress": {append(bytes.Clone(whole[:4096]), make([]byte, 4096)...), false},
+		"a flipped bit":       {flipped, true},
+	} {
+		fsys := killed.KillClone()
+		setBytes(t, fsys, segmentPath(1), c.data)
+		if r := reopen(t, fsys, items, 3).Shards[0]; r.CutBytes == 0 || r.CutDamage != c.damage {
+			t.Errorf("%s: %+v", name, r)
+		}
+	}
+}
+
+// TestDemoteAfterACrash wants no generation of the cause crash in a primary that returns as a
+// follower. If it becomes a primary after all, its generation must end.
+func TestDemoteAfterACrash(t *testing.T) {
+	killed, _ := build(t, []int{3})
+	o := testOptions(killed)
+	o.Follower, o.Demote = true, true
+	d, rec := mustOpen(t, o)
+	if r := rec.Shards[0]; rec.Clean || r.Tail != r.Found || !d.Follower() {
+		t.Errorf("%+v; a follower: %v", r, d.Follower())
+	}
+	if err := d.Close(true); err != nil {
+		t.Fatal(err)
+	}
+	if _, rec = mustOpen(t, testOptions(killed)); rec.Shards[0].Tail == rec.Shards[0].Found {
+		t.Errorf("the generation continues: %+v", rec.Shards[0])
+	}
+}

@@ -15,7 +15,7 @@ import (
 // lost. An unclean tail is truncated as in any other directory.
 
 // follows reports whether the directory continues as a follower.
-func (d *Dir) follows() bool { return d.man.Follower && d.o.Follower }
+func (d *Dir) follows() bool { return d.o.Follower && (d.man.Follower || d.o.Demote) }
 
 // Follower reports whether the manifest says that the directory is a follower.
 func (d *Dir) Follower() bool {

@@ -34,6 +34,9 @@ type Options struct {
 	// Without Follower, such a directory begins a new generation with the cause promotion, because
 	// from now on it may have a history of its own.
 	Follower bool
+	// Demote, with Follower, makes the directory of a primary a follower already in Open. It then
+	// begins no generation after a crash, which it would have to rewind to follow its successor.
+	Demote bool
 
 	SegmentBytes int64 // a new segment begins when the newest one is this long; 0: 64 MiB
 	Window       int64 // how many bytes before the tail the feed serves, per shard; 0: 64 MiB

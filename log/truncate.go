@@ -85,14 +85,17 @@ func (s *shardScan) truncateFile(f vfs.File, r *ShardRecovery) error {
 // damagedTail reports whether the scan has stopped at a frame that a killed process can't have left.
 // The kernel interrupts a write only between two pages, and only zeros follow.
 func (s *shardScan) damagedTail(f vfs.File) (bool, error) {
-	const page = 4096 // larger pages are multiples
+	const (
+		page  = 4096 // larger pages are multiples
+		slack = 16   // the bytes that were written may end with zeros too
+	)
 	if s.badAt == 0 {
 		return false, nil
 	}
 	buf := buffers.Get().(*[]byte)
 	defer buffers.Put(buf)
 	end, err := trimZeros(f, s.badAt, s.size, *buf)
-	return end > s.badAt && end%page != 0, err
+	return end > s.badAt && (end+slack)%page > slack, err
 }
 
 // quarantine copies the bytes [from, to) of f to the new file name in dir, durably. It leaves out

@@ -14,10 +14,12 @@ import (
 	"runtime/debug"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
 	"github.com/kevydb/kevy/internal/archive"
+	"github.com/kevydb/kevy/internal/cluster/found"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/listen"
@@ -138,36 +140,67 @@ func serveConfig(
 		return false, err
 	}
 
-	eng, report, err := loadStore(cfg, engineOptions(cfg, logger), signals)
+	g, err := locateNode(cfg, logger, signals)
+	ready = sync.OnceFunc(ready)
+	for err == nil {
+		started, err = serveStore(cfg, g, logger, level, signals, ready)
+
+		// A new node may learn only from its group how many shards it needs.
+		shards, wrong := errors.AsType[found.WrongShards](err)
+		if !wrong {
+			break
+		}
+		logger.Info("the empty data directory is created again with the replica group's number of shards",
+			"shards", int(shards))
+		err = g.discardEmptyLog()
+		g = g.again(int(shards))
+	}
 	if errors.Is(err, engine.ErrLoadStopped) {
 		logger.Info("stopped while loading")
 		return false, nil
 	}
+	return started, err
+}
+
+// serveStore opens the data directory and serves it. g is nil outside a replica group. The results
+// are those of serveConfig.
+func serveStore(
+	cfg *config.Config, g *groupNode, logger *slog.Logger, level *slog.LevelVar, signals <-chan os.Signal, ready func(),
+) (started bool, err error) {
+	eng, report, err := loadStore(cfg, g.adjust(engineOptions(cfg, logger)), signals)
 	if err != nil {
 		return false, explain(cfg, err)
 	}
 
-	if err := listen.LimitClients(cfg, eng.Shards(), logger); err != nil {
-		return false, errors.Join(err, eng.Close(true))
+	err = g.claim(cfg, eng, report, logger)
+	if err == nil {
+		err = listen.LimitClients(cfg, eng.Shards(), logger)
+	}
+	if err != nil {
+		return false, errors.Join(err, closeStore(eng, g))
 	}
 
 	shipping, err := startArchiving(cfg, eng, logger)
 	if err != nil {
-		return false, errors.Join(err, eng.Close(true))
+		return false, errors.Join(err, closeStore(eng, g))
 	}
 
 	starts, build := readStarts(cfg.Dir), thisBuild()
 	srv, err := server.New(server.Options{
 		Config: cfg, Engine: eng, Logger: logger, LogLevel: level, Version: build.version, Commit: build.commit,
 		Archive: shipping.status, SetArchive: shipping.configure, EarlierStarts: starts,
+		BeforeFsyncPolicy: g.beforeFsyncPolicy,
 	})
 	if err == nil {
 		err = srv.Listen()
 	}
+	if err == nil {
+		err = g.open(srv)
+	}
 
 	if err != nil {
 		shipping.end()
-		return false, errors.Join(err, eng.Close(true))
+		return false, errors.Join(err, closeStore(eng, g))
 	}
 
 	writeStarts(cfg.Dir, append(starts, time.Now()), logger)
@@ -175,7 +208,7 @@ func serveConfig(
 	logReady(logger, cfg, report)
 	defer writePID(cfg.PIDFile, logger)()
 	ready()
-	return true, serveUntilStopped(srv, eng, shipping, cfg, logger, signals)
+	return true, serveUntilStopped(srv, eng, shipping, g, cfg, logger, signals)
 }
 
 // spareProcessors lets the Go runtime use two more threads than there are event loops. So a
@@ -250,6 +283,8 @@ func logReady(logger *slog.Logger, cfg *config.Config, r *engine.Report) {
 		recovery = "new data directory"
 	case r.Log.Clean:
 		recovery = "clean stop: the cursors stay valid"
+	case cfg.InGroup():
+		recovery = "unclean stop: the node catches up with its replica group"
 	}
 
 	dir, err := filepath.Abs(cfg.Dir)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -73,8 +74,8 @@ func giveUp(logger *slog.Logger) {
 // serveUntilStopped serves clients until a signal, SHUTDOWN or a failure ends that. Then it closes
 // the engine.
 func serveUntilStopped(
-	srv *server.Server, eng *engine.Engine, shipping *archiving, cfg *config.Config, logger *slog.Logger,
-	signals <-chan os.Signal,
+	srv *server.Server, eng *engine.Engine, shipping *archiving, g *groupNode, cfg *config.Config,
+	logger *slog.Logger, signals <-chan os.Signal,
 ) error {
 	served := make(chan error, 1)
 	go func() { served <- srv.Serve() }()
@@ -83,6 +84,7 @@ func serveUntilStopped(
 		case sig := <-signals:
 			logger.Info("stopping", "signal", sig.String())
 			cancel := limitStop(srv.ShutdownTimeout(), savedKeys(eng), func() { giveUp(logger) })
+			g.handOver()
 			if srv.SaveAtSignal(sig) != nil {
 				cancel()
 				continue // as in Redis: the server continues if the requested snapshot has failed
@@ -90,11 +92,15 @@ func serveUntilStopped(
 		case <-srv.StopRequested():
 			limitStop(srv.ShutdownTimeout(), savedKeys(eng), func() { giveUp(logger) })
 			logger.Info("stopping", "signal", "SHUTDOWN")
+			g.handOver()
+		case refusal := <-g.refusal():
+			defer limitStop(srv.ShutdownTimeout(), savedKeys(eng), func() { giveUp(logger) })()
+			return cmp.Or(closeServer(srv, eng, shipping, g, cfg, logger), refusal)
 		case err := <-served:
 			shipping.end()
-			return errors.Join(err, eng.Close(true))
+			return errors.Join(err, closeStore(eng, g))
 		}
-		return stop(srv, eng, shipping, cfg, logger, signals)
+		return stop(srv, eng, shipping, g, cfg, logger, signals)
 	}
 }
 
@@ -104,8 +110,8 @@ func serveUntilStopped(
 // A SIGINT during the stop ends the process at once, as in Redis: somebody at a terminal does not
 // want to wait. Further SIGTERMs are ignored, because supervisors may send several.
 func stop(
-	srv *server.Server, eng *engine.Engine, shipping *archiving, cfg *config.Config, logger *slog.Logger,
-	signals <-chan os.Signal,
+	srv *server.Server, eng *engine.Engine, shipping *archiving, g *groupNode, cfg *config.Config,
+	logger *slog.Logger, signals <-chan os.Signal,
 ) error {
 	notify(logger, "STOPPING=1")
 	go func() {
@@ -118,21 +124,32 @@ func stop(
 		}
 	}()
 
+	if err := closeServer(srv, eng, shipping, g, cfg, logger); err != nil {
+		return err
+	}
+	logger.Info("stopped cleanly")
+	return nil
+}
+
+// closeServer stops the node, the server and the archiver, and closes the engine.
+func closeServer(
+	srv *server.Server, eng *engine.Engine, shipping *archiving, g *groupNode, cfg *config.Config, logger *slog.Logger,
+) error {
 	limit := srv.ShutdownTimeout()
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	defer shipping.end()
 
+	g.stop()
 	if err := srv.Shutdown(ctx); err != nil {
 		return fmt.Errorf("commands still ran after shutdown-timeout (%s): nothing is lost, but the "+
 			"next start begins a new generation: %w", limit, err)
 	}
 
 	shipping.finish(ctx, logger)
-	if err := eng.Close(true); err != nil {
+	if err := closeStore(eng, g); err != nil {
 		return fmt.Errorf("closing the log: %w (what was acknowledged is safe as far as appendfsync %s promises)",
 			err, cfg.AppendFsync)
 	}
-	logger.Info("stopped cleanly")
 	return nil
 }

@@ -75,7 +75,7 @@ func stopStuck(t *testing.T, dir string) {
 	<-held
 	signals := make(chan os.Signal, 1)
 	signals <- syscall.SIGTERM
-	err = serveUntilStopped(srv, eng, shipping, cfg, logger, signals)
+	err = serveUntilStopped(srv, eng, shipping, nil, cfg, logger, signals)
 	t.Error("it has ended by itself:", err)
 }
 

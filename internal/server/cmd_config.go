@@ -67,6 +67,7 @@ func configSet(s *session, args [][]byte) {
 	}
 
 	srv.cfg.Store(next)
+	srv.access.recheckNodes() // for protected-mode
 	srv.warnUnits(pairs)
 	s.onLoop(func() { srv.applyToShards(next, changed) })
 	s.w.OK()
@@ -118,6 +119,9 @@ func (srv *Server) apply(cfg *config.Config, keys []*config.Key) error {
 		switch k.Name {
 		case "appendfsync":
 			p, err := log.ParsePolicy(cfg.AppendFsync)
+			if err == nil && srv.opt.BeforeFsyncPolicy != nil {
+				err = srv.opt.BeforeFsyncPolicy(p)
+			}
 			if err != nil {
 				return config.SetFailed(k.Name, err)
 			}

@@ -204,6 +204,9 @@ func (j *Joiner) found(ctx context.Context, store cluster.Store) error {
 func (j *Joiner) check(ctx context.Context, value []byte) error {
 	var record cluster.Record
 	if err := json.Unmarshal(value, &record); err != nil || record.Shards < 1 {
+		if j.report().inGroup() {
+			return nil // the node reports the damaged record, and can recover it
+		}
 		return fmt.Errorf("the etcd key %s is not the record of a replica group", cluster.RecordKey(j.o.Name))
 	}
 	own := j.o.Log()

@@ -1,0 +1,308 @@
+package founding
+
+import (
+	"cmp"
+	"fmt"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/cluster/identity"
+	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/testkit/group"
+	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
+)
+
+func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// alone starts a server without the group's settings on a node's port and directory.
+func alone(t *testing.T, n *group.Node, flags ...string) *proc.Server {
+	t.Helper()
+	s, err := proc.StartKevyOn(proc.Loopback, n.Port, n.Dir, flags...)
+	must(t, err)
+	t.Cleanup(func() { _ = s.Kill() })
+	return s
+}
+
+// fill gives a node's directory a history of its own, in which k has a value.
+func fill(t *testing.T, n *group.Node, value string) {
+	t.Helper()
+	s := alone(t, n)
+	n.Must("SET", "k", value)
+	must(t, s.Stop())
+}
+
+func waitLog(g *group.Group, n *group.Node, text string) {
+	g.Wait("the log of node "+n.Name, func() error {
+		if !strings.Contains(n.Log(), text) {
+			return fmt.Errorf("it lacks %q", text)
+		}
+		return nil
+	})
+}
+
+// waitExit waits until a node has ended by itself, and returns that node.
+func waitExit(t *testing.T, g *group.Group) *group.Node {
+	t.Helper()
+	for end := time.Now().Add(group.Patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+		for _, n := range g.Nodes {
+			if n.Process() != nil && !n.Running() {
+				n.Kill()
+				return n
+			}
+		}
+	}
+	t.Fatal("no node has ended")
+	return nil
+}
+
+func wantLogged(t *testing.T, n *group.Node, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(n.Log(), text) {
+			t.Errorf("the log of node %s lacks %q", n.Name, text)
+		}
+	}
+}
+
+// wantValue waits until k has the value on all nodes that run.
+func wantValue(g *group.Group, value string) {
+	g.Wait("k to be "+value, func() error {
+		for _, n := range g.Nodes {
+			if !n.Running() {
+				continue
+			}
+			if r, err := n.Do("GET", "k"); err != nil || r.Text() != value {
+				return fmt.Errorf("node %s has %q, %v", n.Name, r.Text(), err) //nolint:errorlint // err may be nil
+			}
+		}
+		return nil
+	})
+}
+
+// The founders differ in their number of shards, as machines with different CPUs do. Only b has data.
+func TestStartOrders(t *testing.T) {
+	for i, order := range []string{"cab", "abc", "acb", "bac", "bca", "cba"} {
+		t.Run(order, func(t *testing.T) {
+			if i > 0 {
+				tier.Long(t)
+			}
+			g := group.New(t, group.Options{})
+			s := alone(t, g.Nodes[1], "--shards", "3")
+			g.Nodes[1].Must("SET", "k", "old")
+			must(t, s.Stop())
+
+			for _, name := range order {
+				n := g.Nodes[name-'a']
+				n.Flags = []string{"--shards", strconv.Itoa(int(name-'a') + 1)}
+				n.Start()
+			}
+			g.WaitInSync()
+			wantValue(g, "old")
+			wantLogged(t, g.Nodes[1], "it begins with this node's data")
+		})
+	}
+}
+
+func TestPrimaryAndReplicasBecomeFounders(t *testing.T) {
+	tier.Long(t)
+	g := group.New(t, group.Options{})
+	behind, replica, primary := g.Nodes[0], g.Nodes[1], g.Nodes[2]
+	of := []string{"--replicaof", "127.0.0.1", strconv.Itoa(primary.Port)}
+	servers := []*proc.Server{alone(t, primary), alone(t, behind, of...), alone(t, replica, of...)}
+	for i, value := range []string{"1", "2"} {
+		primary.Must("SET", "k", value)
+		g.Wait("the replica", func() error {
+			if r, err := g.Nodes[i].Do("GET", "k"); err != nil || r.Text() != value {
+				return fmt.Errorf("it has %q", r.Text())
+			}
+			return nil
+		})
+		must(t, servers[i+1].Stop())
+	}
+	primary.Must("SET", "k", "3")
+	must(t, servers[0].Kill())
+
+	g.StartAll()
+	g.WaitInSync()
+	wantValue(g, "3")
+	if strings.Contains(replica.Log()+primary.Log(), "full copy") {
+		t.Error("a node with the group's history has taken a full copy")
+	}
+}
+
+func TestUnrelatedDataIsRefused(t *testing.T) {
+	tier.Long(t)
+	g := group.New(t, group.Options{})
+	a, b := g.Nodes[0], g.Nodes[1]
+	fill(t, a, "of a")
+	fill(t, b, "of b")
+	a.Launch()
+	b.Launch()
+	wantLogged(t, waitExit(t, g), "have unrelated data", a.Addr(), b.Addr())
+	a.Kill()
+	b.Kill()
+
+	// The data of b moves to a fourth node, which meets an existing group.
+	d := g.Add(proc.Loopback)
+	must(t, os.Rename(b.Dir, d.Dir))
+	for _, n := range g.Others(d) {
+		n.Start()
+	}
+	g.WaitInSync()
+	wantValue(g, "of a")
+	d.Launch()
+	wantLogged(t, waitExit(t, g), "is unrelated to that of the replica group", d.Addr())
+	alone(t, d)
+	if got := d.Must("GET", "k").Text(); got != "of b" {
+		t.Errorf("the refused node has %q", got)
+	}
+}
+
+// TestLifeOfNodes takes one group through the work of an administrator.
+func TestLifeOfNodes(t *testing.T) {
+	tier.Long(t)
+	g := group.Start(t, group.Options{Password: "secret"})
+	writes := 0
+	check := func() {
+		t.Helper()
+		writes++
+		g.WaitInSync()
+		g.Wait("a write", func() error {
+			r, err := g.WaitPrimary().Do("SET", "k", strconv.Itoa(writes))
+			return cmp.Or(err, r.Err())
+		})
+		wantValue(g, strconv.Itoa(writes))
+	}
+	member := func(n *group.Node) cluster.Member {
+		t.Helper()
+		g.WaitInSync()
+		s, err := n.Status()
+		must(t, err)
+		return s.Self
+	}
+	check()
+
+	// A rolling restart, and a kill, keep the members.
+	for i, n := range g.Nodes {
+		was := member(n)
+		if i == 0 {
+			n.Kill()
+		} else {
+			n.Stop()
+		}
+		n.Start()
+		if now := member(n); now != was {
+			t.Errorf("node %s was %v, and is %v", n.Name, was, now)
+		}
+		check()
+	}
+
+	// A directory that has run alone loses what it has written meanwhile.
+	a, b, c := g.Nodes[0], g.Nodes[1], g.Nodes[2]
+	was := member(a)
+	a.Stop()
+	s := alone(t, a)
+	conn, err := s.Dial()
+	must(t, err)
+	_, err = conn.Must("SET", "k", "alone")
+	must(t, err)
+	conn.Close()
+	must(t, s.Stop())
+	if !strings.Contains(s.Log(), "belongs to a replica group") {
+		t.Errorf("no warning:\n%s", s.Log())
+	}
+	a.Start()
+	if now := member(a); now.ID != was.ID || now == was {
+		t.Errorf("after running alone: was %v, is %v", was, now)
+	}
+	wantValue(g, strconv.Itoa(writes))
+
+	// A copy of a directory becomes a fourth node, and a founder gets an empty disk.
+	d := g.Add(proc.Loopback)
+	b.Stop()
+	must(t, os.CopyFS(d.Dir, os.DirFS(b.Dir)))
+	g.StartAll()
+	if member(d).ID == member(b).ID {
+		t.Error("the copy has the id of the original")
+	}
+	c.Kill()
+	must(t, os.RemoveAll(c.Dir))
+	c.Flags = []string{"--shards", "7"}
+	c.Start()
+	check()
+}
+
+func TestNodesLogInWithTLSAndAUser(t *testing.T) {
+	tier.Long(t)
+	cert, key := proc.Certificate(t)
+	g := group.New(t, group.Options{Flags: []string{
+		"--tls-cert-file", cert, "--tls-key-file", key, "--tls-ca-cert-file", cert, "--tls-replication", "yes",
+		"--user", "node on >p ~* &* +@admin", "--masteruser", "node", "--masterauth", "p",
+	}})
+
+	// The nodes know each other by their TLS ports. The test uses the plain ones.
+	var founders []string
+	for _, n := range g.Nodes {
+		founders = append(founders, "127.0.0.1:"+strconv.Itoa(n.Port+1))
+	}
+	for _, n := range g.Nodes {
+		n.Flags = []string{"--tls-port", strconv.Itoa(n.Port + 1), "--cluster-nodes", strings.Join(founders, ",")}
+	}
+	a, c := g.Nodes[0], g.Nodes[2]
+	c.Flags = append(c.Flags, "--masterauth", "wrong")
+	g.StartAll()
+	waitLog(g, c, "wrong user or password")
+	if log := a.Must("ACL", "LOG"); len(log.Elems) == 0 {
+		t.Error("ACL LOG is empty")
+	}
+
+	c.Must("CONFIG", "SET", "masterauth", "p")
+	g.WaitInSync().Must("SET", "k", "v")
+	wantValue(g, "v")
+}
+
+// A node that waits for the other founders answers, and stops at a signal or SHUTDOWN.
+func TestWaitingNodeStops(t *testing.T) {
+	g := group.New(t, group.Options{})
+	a := g.Nodes[0]
+	a.Start()
+	a.Stop()
+	a.Start()
+	_, _ = a.Do("SHUTDOWN") // has no reply
+	waitExit(t, g)
+	if n := strings.Count(a.Log(), "stopped cleanly"); n != 2 {
+		t.Errorf("%d clean stops", n)
+	}
+}
+
+func TestSingleServerOpensNoFurtherPort(t *testing.T) {
+	g := group.New(t, group.Options{})
+	a := g.Nodes[0]
+	alone(t, a, "--cluster-port", strconv.Itoa(a.Port+config.ClusterPortOffset), "--cluster-copies", "3")
+	for _, offset := range []int{
+		config.PrimaryPortOffset, config.ClusterPortOffset, config.EtcdPortOffset, config.SentinelPortOffset,
+	} {
+		l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(a.Port+offset))
+		must(t, err)
+		must(t, l.Close())
+	}
+	for _, name := range []string{identity.FileName, "etcd"} {
+		if _, err := os.Stat(filepath.Join(a.Dir, name)); err == nil {
+			t.Errorf("the data directory has %s", name)
+		}
+	}
+}
