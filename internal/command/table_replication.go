@@ -69,7 +69,7 @@ var replicationCommands = []*Command{
 	},
 	{
 		Name: "repl.ack", Arity: -7, Group: "server",
-		Flags: Admin | NoScript | NoMulti | SkipSlowlog | Fast, Scope: ScopeNone,
+		Flags: Admin | NoScript | NoMulti | SkipSlowlog | Fast | AllowBusy, Scope: ScopeNone,
 		Categories: "admin fast dangerous",
 	},
 

@@ -47,7 +47,7 @@ func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 	if r.o.Node != nil {
 		capa = append(capa, "capa", CapaRounds)
 	}
-	if _, err := c.Do(r.o.Timeout(), capa...); err != nil {
+	if _, err := c.Do(r.greetingTime(), capa...); err != nil {
 		if _, reply := errors.AsType[client.Error](err); !reply {
 			return nil, err
 		}
@@ -57,7 +57,7 @@ func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 	// cannot follow.
 	host, port := r.o.Announce()
 	h, n := new(Hello), r.o.Engine.Shards()
-	err := document(c, r.o.Timeout(), h, "REPL.HELLO", strconv.Itoa(Format), strconv.Itoa(n), r.o.ID, port, host)
+	err := document(c, r.greetingTime(), h, "REPL.HELLO", strconv.Itoa(Format), strconv.Itoa(n), r.o.ID, port, host)
 	if err != nil {
 		return nil, err
 	}

@@ -61,7 +61,7 @@ func (r *Replica) differingShards(c *client.Conn, at []log.Cursor) (shards []int
 	for _, cur := range at {
 		args = append(args, strconv.AppendUint(nil, cur.Generation, 10), strconv.AppendUint(nil, cur.Offset, 10))
 	}
-	if err := c.Send(r.o.Timeout(), args...); err != nil {
+	if err := c.Send(r.greetingTime(), args...); err != nil {
 		return nil, err
 	}
 

@@ -294,6 +294,15 @@ func isUnknown(err error) bool { return replied(err, "ERR unknown command") }
 
 func (r *Replica) addr() string { return net.JoinHostPort(r.o.Host, r.o.Port) }
 
+// greetingTime limits each request before the first frames. A node does not wait long, because a
+// new connection is faster than TCP's retries after a partition.
+func (r *Replica) greetingTime() time.Duration {
+	if r.o.Node != nil {
+		return min(r.o.Timeout(), roundsSilence)
+	}
+	return r.o.Timeout()
+}
+
 // dial connects to the primary and logs in. The connection closes when ctx ends.
 func (r *Replica) dial(ctx context.Context) (*client.Conn, error) {
 	dialing := ctx
@@ -309,7 +318,7 @@ func (r *Replica) dial(ctx context.Context) (*client.Conn, error) {
 	c := client.New(nc)
 	context.AfterFunc(ctx, c.Close)
 	user, password := r.o.Login()
-	if err := c.Login(r.o.Timeout(), user, password); err != nil {
+	if err := c.Login(r.greetingTime(), user, password); err != nil {
 		c.Close()
 		return nil, fmt.Errorf("logging in: %w", err)
 	}

@@ -195,6 +195,9 @@ func (srv *Server) saveAtEnd(o shutdownOptions) error {
 	switch {
 	case err == nil || errors.Is(err, engine.ErrNoDirectory):
 		return nil
+	case errors.Is(err, engine.ErrUncommitted): // a node must be able to stop while its group is down
+		srv.log.Warn("no snapshot before the shutdown: the log has all data", "error", err)
+		return nil
 	case o.force:
 		srv.log.Warn("snapshot before the shutdown failed; it was forced", "error", err)
 		return nil

@@ -23,7 +23,7 @@ func showsData(cmd *command.Command) bool {
 	switch name {
 	case "exec", "eval", "eval_ro", "evalsha", "evalsha_ro", "fcall", "fcall_ro":
 		return true
-	case "ping", "lolwut", "asking", "memory", "hotkeys", "module", "script", "feed.shards", "past.progress", "repl.ack":
+	case "ping", "lolwut", "asking", "memory", "hotkeys", "module", "script", "feed.shards", "past.progress":
 		return false
 	}
 	return cmd.Flags&(command.Stale|command.AllowBusy) == 0

@@ -3,6 +3,7 @@ package server
 import (
 	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -287,5 +288,40 @@ func TestLargeRoundsAndLateNodes(t *testing.T) {
 	}
 	if n := late.role.Link().Status().Connects; n < 2 {
 		t.Errorf("the late node has used %d connections: it has not caught up first", n)
+	}
+}
+
+func TestNodeStopsWithoutItsGroup(t *testing.T) {
+	s := start(t, testOptions{node: true, set: map[string]string{"save": "3600 1"}})
+	s.eng.SetCommitPatience(time.Millisecond)
+	if err := s.SaveAtSignal(syscall.SIGTERM); err != nil {
+		t.Errorf("the server continues: %v", err)
+	}
+	if s.checkSnapshots(); s.gate.Load()&gateSnapshot != 0 {
+		t.Error("writes are refused because of the snapshot")
+	}
+}
+
+func TestBusyScriptKeepsTheMembers(t *testing.T) {
+	g := startGroup(t, 2, testOptions{set: map[string]string{"cluster-failover-time": "1m", "busy-reply-threshold": "1"}})
+	primary, link := g.nodes[0], g.nodes[1].role.Link()
+	connects := link.Status().Connects
+	script := primary.client()
+	script.Queue(wire.Bytes("EVAL", "while true do end", "0"))
+	if err := script.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	other := primary.client()
+	eventually(t, "the script is busy", func() bool { return fits(other.do("GET k"), "-BUSY *") })
+
+	for range 3 {
+		last := link.Status().LastIO
+		eventually(t, "the node hears its primary", func() bool { return link.Status().LastIO != last })
+	}
+	other.want("SCRIPT KILL", "+OK")
+	script.read()
+	other.want("SET k v", "+OK")
+	if now := link.Status().Connects; now != connects {
+		t.Errorf("the node has connected %d times more", now-connects)
 	}
 }
