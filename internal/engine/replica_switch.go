@@ -70,13 +70,6 @@ func (e *Engine) Promote() error {
 		return err
 	}
 
-	// A node of a replica group starts as a replica, so a crash must not end its generation.
-	if e.rounds.on {
-		if err := e.Dir().Follow(); err != nil {
-			return err
-		}
-	}
-
 	e.txns.restart(e.Dir().LastTxn())
 	e.isReplica.Store(false)
 	e.primaryPoint.set(nil)
