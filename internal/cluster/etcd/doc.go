@@ -18,7 +18,7 @@
 // # Who can reach etcd
 //
 // The members have no client port, and no metrics, debug or gateway handlers. Requests of other
-// nodes arrive over cluster.Network, where both ends are administrators.
+// nodes arrive over cluster.Network, which admits only administrators.
 //
 // etcd dials its peers itself, so Raft needs one port per founder. That port has mutual TLS, but
 // uses neither kevy's certificates, which ordinary clients may have too, nor a shared key, which
@@ -32,7 +32,8 @@
 //  3. B presents that certificate, and A accepts only certificates that it has signed. B accepts
 //     only A's certificate.
 //
-// So each connection to the port needs a login at that moment, by the rules of kevy at that moment.
+// So a client is admitted only if it has the key of a running founder, and a founder's etcd talks
+// only to a server that has just logged in to that founder. No secret leaves a node.
 //
 // # Founding and joining
 //

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"strings"
 	"sync"
 	"time"
 
@@ -16,11 +15,12 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/grpclog"
 	"google.golang.org/grpc/status"
 )
 
-// External describes an etcd that runs outside kevy.
+// External describes an etcd that runs outside kevy. Package config has checked the values.
 type External struct {
 	URLs           []string // http://host:port or https://host:port
 	User, Password string
@@ -29,23 +29,21 @@ type External struct {
 	CAFile, CertFile, KeyFile string
 }
 
-// rewatchEvery is the life of one watch. A wiped etcd keeps a watch for a revision that it has not
-// reached, and says nothing. So each new watch causes a read.
-const rewatchEvery = 2 * time.Second
+const (
+	// pollEvery is the time between the reads of a watch. They find what etcd does not report, for
+	// example that it was wiped behind a proxy.
+	pollEvery = 2 * time.Second
+	// loginPause follows a refused login, which costs etcd a password hash.
+	loginPause = time.Second
+)
 
 // silenceGRPC runs before the first client is made. gRPC logs to stderr by default.
 var silenceGRPC = sync.OnceFunc(func() {
 	grpclog.SetLoggerV2(grpclog.NewLoggerV2(io.Discard, io.Discard, io.Discard))
 })
 
-// endpoints checks e, and returns a source for each URL.
+// endpoints returns a source for each URL.
 func (e External) endpoints() ([]source, error) {
-	if (e.User == "") != (e.Password == "") {
-		return nil, errors.New("cluster-etcd-user and cluster-etcd-password must be set together")
-	}
-	if (e.CertFile == "") != (e.KeyFile == "") {
-		return nil, errors.New("cluster-etcd-cert-file and cluster-etcd-key-file must be set together")
-	}
 	files := transport.TLSInfo{TrustedCAFile: e.CAFile, CertFile: e.CertFile, KeyFile: e.KeyFile}
 	tls, err := files.ClientConfig()
 	if err != nil {
@@ -54,18 +52,12 @@ func (e External) endpoints() ([]source, error) {
 
 	silenceGRPC()
 	var sources []source
-	for i, raw := range e.URLs {
-		u, err := url.Parse(strings.TrimSuffix(raw, "/"))
-		switch {
-		case strings.Contains(raw, "@"):
-			return nil, errors.New("cluster-etcd: a URL must not have a user or a password: " +
-				"use cluster-etcd-user and cluster-etcd-password")
-		case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Port() == "" || u.Path+u.RawQuery != "":
-			return nil, fmt.Errorf("cluster-etcd: URL %d is not http://host:port or https://host:port", i+1)
-		case u.Scheme == "http" && e.CAFile+e.CertFile != "":
-			return nil, fmt.Errorf("cluster-etcd: TLS files are set, but %s is not https", u)
+	for _, raw := range e.URLs {
+		u, err := url.Parse(raw)
+		if err != nil {
+			return nil, errors.New("cluster-etcd: a URL is not valid") // err quotes it, perhaps with a password
 		}
-		ep := &endpoint{config: clientConfig(u.String(), e), turn: make(chan struct{}, 1)}
+		ep := &endpoint{config: clientConfig(u.Scheme+"://"+u.Host, e), turn: make(chan struct{}, 1)}
 		if u.Scheme == "https" {
 			ep.config.TLS = tls.Clone()
 		}
@@ -109,8 +101,10 @@ type endpoint struct {
 	config clientv3.Config
 	cancel context.CancelFunc // ends config.Context
 
-	turn   chan struct{} // has an element while client is read or made
-	client *clientv3.Client
+	turn     chan struct{} // has an element while the following fields are used
+	client   *clientv3.Client
+	failure  error // why there is no client
+	failedAt time.Time
 }
 
 func (e *endpoint) String() string { return e.config.Endpoints[0] }
@@ -123,11 +117,14 @@ func (e *endpoint) connect(ctx context.Context) (*clientv3.Client, error) {
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	err := e.config.Context.Err()
-	if err == nil && e.client == nil {
-		e.client, err = clientv3.New(e.config)
+	if err := e.config.Context.Err(); err != nil {
+		return nil, err
 	}
-	return e.client, err
+	if e.client == nil && time.Since(e.failedAt) > loginPause {
+		e.client, e.failure = clientv3.New(e.config)
+		e.failedAt = time.Now()
+	}
+	return e.client, e.failure
 }
 
 func (e *endpoint) close() {
@@ -135,7 +132,7 @@ func (e *endpoint) close() {
 	e.turn <- struct{}{}
 	defer func() { <-e.turn }()
 	if e.client != nil {
-		e.client.Close()
+		_ = e.client.Close() // it reports only that the context has ended
 	}
 }
 
@@ -156,23 +153,34 @@ func (e *endpoint) do(ctx context.Context, req request) (reply, error) {
 	})
 }
 
-// watch begins each watch before it ends the previous one, so that no change falls between them.
+// watch ends with the connection. etcd's client would continue at the last revision, and a wiped
+// etcd would say nothing until it has reached that revision again.
 func (e *endpoint) watch(ctx context.Context, key string, wake func()) {
 	client, err := e.connect(ctx)
 	if err != nil {
 		return
 	}
-	var watches sync.WaitGroup
-	defer watches.Wait()
-	for ok := true; ok; ok = sleep(ctx, rewatchEvery) {
-		watches.Go(func() {
-			ctx, cancel := context.WithTimeout(ctx, rewatchEvery+headStart)
-			defer cancel()
-			watcher := clientv3.NewWatcher(client) // a stream of its own, with the present login
-			defer watcher.Close()
-			for range watcher.Watch(ctx, key, clientv3.WithCreatedNotify()) {
-				wake()
-			}
-		})
+	conn := client.ActiveConnection()
+	if conn.GetState() != connectivity.Ready {
+		conn.Connect()
+		return
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		defer cancel()
+		conn.WaitForStateChange(ctx, connectivity.Ready)
+	}()
+
+	go func() {
+		defer cancel()
+		for range client.Watch(ctx, key, clientv3.WithCreatedNotify()) {
+			wake()
+		}
+		sleep(ctx, pollEvery) // etcd has ended the watch, and may refuse the next one too
+	}()
+	for ok := true; ok; {
+		ok = sleep(ctx, pollEvery)
+		wake()
 	}
 }

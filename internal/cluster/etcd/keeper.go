@@ -14,7 +14,7 @@ const (
 	tendEvery = 100 * time.Millisecond
 	// A new member serves once all founders vote, so that a group does not begin with an etcd that
 	// one failure stops. It waits no longer than this for them.
-	gatherTimeout = 3 * time.Second
+	gatherTimeout = 20 * time.Second
 	// A problem is logged when it has lasted this long. Most end by themselves during a start.
 	quietTime = 3 * time.Second
 	// The pause after a failure of the member doubles up to this.
@@ -28,8 +28,9 @@ type keeper struct {
 	failed  *member // the last member, if it has failed
 	forcing bool    // a rebuild was asked for
 
-	troubled time.Time // since when there is a problem
-	logged   string    // the problem that was logged last
+	lasting string    // the problem that was reported last
+	since   time.Time // when it was first reported
+	logged  bool
 }
 
 // run keeps a member running until ctx ends.
@@ -53,7 +54,7 @@ func (f *founder) run(ctx context.Context) {
 		}
 
 		k.report(nil, false, err.Error())
-		if time.Since(k.troubled) > quietTime {
+		if k.logged {
 			pause = max(pause, electionTimeout)
 		}
 		select {
@@ -69,12 +70,10 @@ func (f *founder) run(ctx context.Context) {
 func (k *keeper) report(m *member, serving bool, problem string) {
 	k.set(m, serving, problem)
 	switch {
-	case problem == "":
-		k.troubled, k.logged = time.Time{}, ""
-	case k.troubled.IsZero():
-		k.troubled = time.Now()
-	case problem != k.logged && time.Since(k.troubled) > quietTime:
-		k.logged = problem
+	case problem != k.lasting:
+		k.lasting, k.since, k.logged = problem, time.Now(), false
+	case problem != "" && !k.logged && time.Since(k.since) > quietTime:
+		k.logged = true
 		k.log.Warn("etcd has a problem", "problem", problem)
 	}
 }
@@ -99,7 +98,8 @@ func (k *keeper) prepare(ctx context.Context) (launch, error) {
 	switch {
 	case forcing && (dir == "" || k.failed != nil):
 		k.log.Warn("founding an empty etcd, as recover has asked")
-		return k.afresh([]memberInfo{self})
+		dir, err = k.folder.renew()
+		return launch{dir: dir, members: []memberInfo{self}, force: true}, err
 	case dir != "" && k.failed == nil:
 		return launch{dir: dir, force: forcing}, nil
 	}
@@ -230,7 +230,7 @@ func (k *keeper) bury(m *member, cause error) error {
 // tend looks after a running member until it ends, a rebuild is asked for, or ctx ends.
 func (k *keeper) tend(ctx context.Context, m *member, how launch) {
 	go k.keepEnrolling(m)
-	began, serving := time.Now(), how.members == nil
+	began, serving := time.Now(), how.members == nil || how.force
 	var leader uint64
 	for {
 		members := m.known()
@@ -279,6 +279,11 @@ func (f *founder) diagnose(members []memberInfo, hasLeader, serving bool) string
 	}
 	if !serving {
 		return "the founders are joining etcd"
+	}
+	for _, m := range members {
+		if !slices.Contains(f.founders.addrs, m.Addr) {
+			return m.Addr + " is a member of etcd, but not in this node's cluster-nodes: add it there, or forget that node"
+		}
 	}
 	if voters := countVoters(members); voters < len(f.founders.addrs) {
 		return fmt.Sprintf("etcd has %d voting members for the %d founders in cluster-nodes", voters, len(f.founders.addrs))

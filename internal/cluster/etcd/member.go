@@ -68,7 +68,7 @@ func serverConfig(self memberInfo, how launch, tls transport.TLSInfo) (config.Se
 		InitialPeerURLsMap:  peers,
 		InitialClusterToken: fmt.Sprint(self.ID), // gives each founding other ids
 		NewCluster:          len(how.members) == 1,
-		ForceNewCluster:     how.force,
+		ForceNewCluster:     how.force && how.members == nil,
 		MaxLearners:         64,
 
 		TickMs:        uint(heartbeat.Milliseconds()),
@@ -149,7 +149,7 @@ func (m *member) handOver() {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		m.srv.TryTransferLeadershipOnShutdown() // if this fails, the others hold an election
+		_ = m.srv.TryTransferLeadershipOnShutdown() // if this fails, the others hold an election
 	}()
 	select {
 	case <-done:
@@ -212,7 +212,7 @@ func (m *member) txn(ctx context.Context, t *pb.TxnRequest) (*pb.TxnResponse, er
 
 // watch calls wake once it is watching, and after each change of key in the member's data.
 func (m *member) watch(ctx context.Context, key string, wake func()) {
-	call(ctx, m, func(ctx context.Context) (struct{}, error) {
+	_, _ = call(ctx, m, func(ctx context.Context) (struct{}, error) {
 		stream := m.srv.Watchable().NewWatchStream()
 		defer stream.Close()
 		_, err := stream.Watch(ctx, 0, []byte(key), nil, 0)

@@ -155,12 +155,12 @@ func (p *peerPort) serve(listeners []net.Listener, handler http.Handler) {
 	p.server.Handler, p.opened = handler, listeners
 	config := &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: p.configFor}
 	for _, l := range listeners {
-		go p.server.Serve(tls.NewListener(impatientListener{l}, config))
+		go func() { _ = p.server.Serve(tls.NewListener(impatientListener{l}, config)) }() // until close
 	}
 }
 
 func (p *peerPort) close() {
-	p.server.Close()
+	_ = p.server.Close()
 	for _, l := range p.opened {
 		l.Close() // the server does not know a listener whose goroutine has not run yet
 	}
@@ -181,6 +181,6 @@ func (l impatientListener) Accept() (net.Conn, error) {
 type impatientConn struct{ net.Conn }
 
 func (c impatientConn) Write(b []byte) (int, error) {
-	c.SetWriteDeadline(time.Now().Add(rafthttp.DefaultConnWriteTimeout))
+	c.Conn.SetWriteDeadline(time.Now().Add(rafthttp.DefaultConnWriteTimeout))
 	return c.Conn.Write(b)
 }

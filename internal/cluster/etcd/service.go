@@ -81,12 +81,12 @@ type state struct {
 // serve answers the request of another node.
 func (f *founder) serve(conn net.Conn) {
 	var req request
-	conn.SetDeadline(time.Now().Add(requestTimeout))
+	conn.SetReadDeadline(time.Now().Add(requestTimeout))
 	if json.NewDecoder(io.LimitReader(conn, maxMessage)).Decode(&req) != nil {
 		return
 	}
 	send := func(rep reply) error {
-		conn.SetDeadline(time.Now().Add(requestTimeout))
+		conn.SetWriteDeadline(time.Now().Add(requestTimeout))
 		return json.NewEncoder(conn).Encode(rep)
 	}
 	if req.Op == opWatch {
@@ -100,7 +100,7 @@ func (f *founder) serve(conn net.Conn) {
 	if err != nil {
 		rep = reply{Error: reason(err), Unsent: isUnsent(err)}
 	}
-	send(rep)
+	_ = send(rep) // the node may have got its answer from another founder
 }
 
 func (f *founder) serveWatch(key string, send func(reply) error) {
