@@ -12,9 +12,14 @@ import (
 	"github.com/kevydb/kevy/log"
 )
 
-// roundsTick is how often an idle primary tells its nodes that it is there. It then also ends a
-// round for frames that nobody waits for.
-const roundsTick = 100 * time.Millisecond
+const (
+	// idleTick is how often an idle primary tells its nodes that it is there. It also ends a round so
+	// often for frames that nobody waits for.
+	idleTick = 500 * time.Millisecond
+	// reportTick is how often a busy node updates its status. The primary sends one more message so
+	// long after the last round, so that the status shows that round.
+	reportTick = 50 * time.Millisecond
+)
 
 // Rounds commits the writes of one term on the primary of a replica group. It ends the engine's
 // rounds, sends them to the other nodes, and commits each round that all members have acknowledged.
@@ -91,7 +96,7 @@ func (r *Rounds) Close() {
 // run ends a round whenever one is wanted. Writes that come meanwhile share the next round.
 func (r *Rounds) run() {
 	defer close(r.ended)
-	tick := time.NewTicker(roundsTick)
+	tick := time.NewTicker(idleTick)
 	defer tick.Stop()
 	for {
 		select {

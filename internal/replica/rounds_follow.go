@@ -208,14 +208,14 @@ func (x *receiver) setState(s LogState) {
 // and takes a request for a digest. c is the link.
 func (x *receiver) report(c *client.Conn) error {
 	now := time.Now()
-	if x.state == Torn || len(x.parts) > 0 || now.Sub(x.reported) < roundsTick/2 {
+	if x.state == Torn || len(x.parts) > 0 || now.Sub(x.reported) < reportTick*4/5 {
 		return nil
 	}
 	r := x.r
 	if _, err := r.o.Engine.RecordPrimaryPoint(slices.Clone(x.at)); err != nil {
 		return fmt.Errorf("recording the primary's point: %w", err)
 	}
-	r.progress(&pulled{asked: now.Add(-roundsTick), tails: x.at}, x.applier.Frames()-x.counted, x.reported.IsZero())
+	r.progress(&pulled{asked: now.Add(-reportTick), tails: x.at}, x.applier.Frames()-x.counted, x.reported.IsZero())
 	x.reported, x.counted = now, x.applier.Frames()
 	signal(x.kick)
 

@@ -191,7 +191,7 @@ func (s *roundSender) readAcks() {
 // run sends rounds and commits until ctx ends or the connection fails.
 func (s *roundSender) run(ctx context.Context) {
 	r := s.rounds
-	timer := time.NewTimer(roundsTick)
+	timer := time.NewTimer(idleTick)
 	defer timer.Stop()
 	for soon := false; ; {
 		due := false
@@ -211,12 +211,16 @@ func (s *roundSender) run(ctx context.Context) {
 		// Two messages are under way at most: one is applied while the next one travels. Later rounds
 		// wait, and then share a message.
 		var err error
+		pause := reportTick
 		switch {
 		case slow:
 			return
 		case next.number >= max(s.first, s.sent.Load()+1) && acked >= s.previous:
 			err = s.sendRound(next, committed)
 		case due:
+			if committed == s.told {
+				pause = idleTick
+			}
 			s.frames.parts = s.frames.parts[:0]
 			err = s.send(0, committed)
 		default:
@@ -230,7 +234,7 @@ func (s *roundSender) run(ctx context.Context) {
 			return
 		}
 		soon = false
-		timer.Reset(roundsTick)
+		timer.Reset(pause)
 	}
 }
 
