@@ -53,7 +53,7 @@ func (t *turn) begin(c *Conn, input []byte) {
 // endSocket closes the socket of a connection that ends for the given reason, or passes the socket
 // to the function of Detach.
 func (t *turn) endSocket(c *Conn, reason error) {
-	if c.detach != nil && errors.Is(reason, ErrDetached) {
+	if c.detach != nil && errors.Is(reason, ErrDetached) && !c.kill.Load() {
 		t.tr.release(c, bytes.Clone(c.rd.buf[c.rd.pos:]))
 		return
 	}

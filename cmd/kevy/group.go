@@ -46,6 +46,9 @@ type groupNode struct {
 	srv     *server.Server
 	network *nodeport.Port
 	node    atomic.Pointer[cluster.Node] // nil until the node has joined
+	ports   clientPorts
+
+	handedOver bool // before the stop
 
 	cancel  context.CancelFunc // ends jobs
 	jobs    sync.WaitGroup
@@ -83,6 +86,9 @@ func (g *groupNode) open(srv *server.Server) error {
 	})
 	g.network.Serve(listeners...)
 	g.onStop(g.network.Close)
+	if err := g.openClientPorts(); err != nil {
+		return err
+	}
 
 	etcdOptions, err := g.etcdOptions()
 	if err != nil {
@@ -126,6 +132,7 @@ func (g *groupNode) join(ctx context.Context, joiner *found.Joiner, etcdOptions 
 	node.Start()
 	g.onStop(node.Stop)
 	g.node.Store(node)
+	close(g.ports.attached)
 
 	// Parts that need the node start here, and register their end with onStop.
 	return nil
@@ -188,7 +195,8 @@ func (g *groupNode) handOver() {
 	limit := min(handOverTimes*g.cfg.ClusterFailoverTime, max(g.srv.ShutdownTimeout()/2, stopGrace/2))
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
-	if err := node.HandOver(ctx, ""); err != nil {
+	err := node.HandOver(ctx, "")
+	if g.handedOver = err == nil; err != nil {
 		g.logger.Warn("no other node takes over as the primary: stopping anyway", "reason", err)
 	}
 }
@@ -203,6 +211,7 @@ func (g *groupNode) stop() {
 		g.cancel()
 	}
 	g.jobs.Wait()
+	g.closeClientPorts()
 	for _, stop := range slices.Backward(g.stops) {
 		stop()
 	}

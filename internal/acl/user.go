@@ -208,6 +208,13 @@ func (u *User) accepts(password []byte) bool {
 	return ok == 1
 }
 
+// PasswordDigest returns a text that is the same for two users exactly if they accept the same
+// passwords.
+func (u *User) PasswordDigest() string {
+	sum := sha256.Sum256(fmt.Append(nil, u.NoPassword, slices.Sorted(slices.Values(u.Passwords))))
+	return hex.EncodeToString(sum[:])
+}
+
 // Open reports whether connections may be this user without a password.
 func (u *User) Open() bool { return u.Enabled && u.NoPassword }
 

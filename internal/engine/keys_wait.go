@@ -419,6 +419,10 @@ func (w *Waiter) Timeout() bool { return w.answer(func(r *resp.Writer) { r.NullA
 // Fail ends the wait with an error. It returns false if the wait was over already.
 func (w *Waiter) Fail(text string) bool { return w.answer(func(r *resp.Writer) { r.Error(text) }) }
 
+// Request returns the command that waits, in a form that waits for the same if it is run again. In
+// XREAD, for example, an id stands in place of $.
+func (w *Waiter) Request() [][]byte { return w.args }
+
 // Cancel ends the wait without a reply, because the client has gone. When Cancel returns, the
 // command has either been executed before or never will be. Cancel returns false if the wait was
 // over already.

@@ -33,6 +33,9 @@ func (e *Engine) NewWatch() *Watch { return &Watch{e: e} }
 // Dirty reports whether a watched key has changed since it was added.
 func (w *Watch) Dirty() bool { return w.dirty.Load() }
 
+// Spoil makes the next EXEC refuse, as if a watched key had changed.
+func (w *Watch) Spoil() { w.dirty.Store(true) }
+
 // Empty reports whether no key is watched.
 func (w *Watch) Empty() bool { return len(w.keys) == 0 }
 

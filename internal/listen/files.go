@@ -61,10 +61,12 @@ func LimitClients(cfg *config.Config, shards int, logger *slog.Logger) error {
 // limitClients is LimitClients for a limit that tests can replace.
 func (f fileLimit) limitClients(cfg *config.Config, shards int, logger *slog.Logger) error {
 	reserved := uint64(reservedFiles + filesPerShard*shards + filesPerLoop*cfg.LoopCount())
+	perClient := uint64(1)
 	if cfg.InGroup() {
 		reserved += groupFiles
+		perClient = 2 // a client of primary-port also has a connection to the primary
 	}
-	want := uint64(cfg.MaxClients) + reserved
+	want := uint64(cfg.MaxClients)*perClient + reserved
 	limit, err := f.get()
 	if err != nil {
 		logger.Warn(fmt.Sprintf("Unable to obtain the current NOFILE limit (%v), assuming 1024 and setting the max "+
@@ -83,13 +85,13 @@ func (f fileLimit) limitClients(cfg *config.Config, shards int, logger *slog.Log
 		logger.Info(fmt.Sprintf("Increased maximum number of open files to %d (it was originally set to %d).", want, had))
 		return nil
 	}
-	if best <= reserved {
+	if best < reserved+perClient {
 		return fmt.Errorf("maxclients: your current 'ulimit -n' of %d is not enough for the server to start: increase "+
 			"your open file limit to at least %d", had, want)
 	}
 
 	asked := cfg.MaxClients
-	cfg.MaxClients = int64(best - reserved)
+	cfg.MaxClients = int64((best - reserved) / perClient)
 	logger.Warn(fmt.Sprintf("You requested maxclients of %d requiring at least %d max file descriptors.", asked, want))
 	logger.Warn(fmt.Sprintf("Server can't set maximum open files to %d because of OS error: %v.", want, refused))
 	logger.Warn(fmt.Sprintf("Current maximum open files is %d. maxclients has been reduced to %d to compensate for low "+

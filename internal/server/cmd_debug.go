@@ -87,7 +87,7 @@ func (s *session) debugAllowed() bool {
 	case "no":
 		return false
 	}
-	return isLocal(s.conn)
+	return s.isLocal()
 }
 
 func debugHelpCommand(s *session, args [][]byte) { command.ReplyHelp(s.w, args[0], debugHelp) }

@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/cluster/primaryport"
 	"github.com/kevydb/kevy/internal/pause"
 	"github.com/kevydb/kevy/internal/role"
+	"github.com/kevydb/kevy/resp"
 )
 
 // group is the server's state as a node of a replica group. Package cluster decides, and the server
@@ -16,6 +18,7 @@ import (
 type group struct {
 	on     bool // the server is a node; never changes
 	node   atomic.Pointer[cluster.Node]
+	port   atomic.Pointer[primaryport.Port]
 	outage pause.Outage
 
 	deposals atomic.Uint64 // how often the clients were disconnected without a plan
@@ -109,7 +112,12 @@ const runningPatience = 200 * time.Millisecond
 // Drain implements cluster.Rounds. It first lets the commands end that began before the hold.
 func (r groupRounds) Drain(ctx context.Context) error {
 	end := time.Now().Add(runningPatience)
-	r.srv.scripts.gate.LetPass(runningPatience)
+	turned := make(chan struct{})
+	r.srv.rs.DoAsync(func([]*resp.Conn) {}, func() { close(turned) })
+	select {
+	case <-turned:
+	case <-time.After(runningPatience):
+	}
 	for time.Now().Before(end) && (r.srv.group.jobs.Load() > 0 || r.srv.gate.Load()&gateScript != 0) {
 		time.Sleep(time.Millisecond)
 	}

@@ -1,19 +1,213 @@
 package server
 
-// disconnectClients ends the connections of all clients, which may take this server for the
-// primary. After a planned handover they first get the replies of the commands that have run.
+import (
+	"context"
+	"net"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/kevydb/kevy/internal/clientinfo"
+	"github.com/kevydb/kevy/internal/cluster/primaryport"
+	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/pubsub"
+	"github.com/kevydb/kevy/resp"
+)
+
+// What happens to sessions when a node stops being the primary. After a planned handover each
+// session leaves between two requests, when all that has run is answered. A client of the primary
+// port continues on the successor. A client of the ordinary port is disconnected, and asks a
+// Sentinel. It can't continue like the others: when it learns of the successor, it would close the
+// connection by itself and repeat the commands that are under way.
+
+// passage is what a session needs to leave this server.
+type passage struct {
+	primaryPort bool // the client has come through a primary port
+	remote      bool // that port is on another machine
+
+	leaving atomic.Bool // the session leaves at the end of its next turn, unless a command runs
+	unrun   [][]byte    // the request for which the connection is parked, if it has not run
+	// underway says that the session has begun to run its input in this turn, before any outage.
+	// It finishes that input, because clients repeat all of a pipeline that is answered in part.
+	underway bool
+}
+
+// disconnectClients ends the sessions of all clients, which may take this server for the primary.
+// planned says that a successor is named and everything is committed.
 func (srv *Server) disconnectClients(planned bool) {
 	for _, s := range srv.clients.all() {
-		if planned {
-			s.conn.Post(s.conn.CloseAfterReply)
-			s.conn.Post(func() {
-				if s.conn.Parked() && !s.conn.Held() {
-					s.conn.Close()
-				}
-			})
-		} else {
-			s.conn.Close()
+		if planned && srv.group.port.Load() != nil {
+			s.askToLeave()
+			continue
 		}
+		s.conn.Close()
 		s.work.stopWaiting()
+	}
+}
+
+// AwaitHandOver returns when the sessions have left for the successor, or when ctx ends. It is for
+// a server that stops after it has handed over.
+func (srv *Server) AwaitHandOver(ctx context.Context) {
+	srv.disconnectClients(true) // the node may not have got that far yet
+	for ctx.Err() == nil && slices.ContainsFunc(srv.clients.all(), func(s *session) bool { return s.leaving.Load() }) {
+		time.Sleep(time.Millisecond)
+	}
+}
+
+// askToLeave makes the session leave soon. Any goroutine may call it.
+func (s *session) askToLeave() {
+	s.leaving.Store(true)
+
+	// A blocked command begins again on the successor. Other waits end as by their timeouts.
+	if w := s.work.waiting(); w != nil && w.Cancel() {
+		s.conn.Resume(func() {
+			s.endWait()
+			s.keepUnrun(w.Request())
+		})
+	}
+	s.work.interrupt(errUnblockTimeout)
+	s.conn.Post(func() {}) // gives the session a turn
+}
+
+// keepUnrun stops a leaving session at a request that must not run here.
+func (s *session) keepUnrun(args [][]byte) {
+	s.unrun = args
+	s.conn.ParkRunning()
+}
+
+// leave gives the connection to the primary port, unless a command is still running. It runs at the
+// end of a turn.
+func (s *session) leave() {
+	if s.conn.IsClosed() || s.conn.Parked() && s.unrun == nil {
+		return
+	}
+
+	// redis-py in Sentinel mode repeats no command by default, and never gives up a connection that
+	// is in use. So it gets one more reply from the successor, and then reconnects.
+	port, lib := s.srv.group.port.Load(), s.info().LibName
+	once := !s.primaryPort && (strings.HasPrefix(lib, "redis-py") || strings.HasPrefix(lib, "valkey-py"))
+
+	// The successor knows neither what a client has cached, nor what MONITOR has missed.
+	var receive primaryport.Receiver
+	if (s.primaryPort || once) && !s.track.On() && !s.monitor && !s.replica {
+		receive = port.Move(s.export(), once)
+	} else {
+		receive = port.Dismiss()
+	}
+
+	var unrun resp.Writer
+	if s.unrun != nil {
+		unrun.Array(len(s.unrun))
+		for _, arg := range s.unrun {
+			unrun.Bulk(arg)
+		}
+	}
+	s.stopMessages()
+	s.conn.Detach(func(nc net.Conn, input []byte) { receive(nc, append(unrun.Buf, input...)) })
+}
+
+// export returns the state of the session for the successor.
+func (s *session) export() *primaryport.Session {
+	info, m := s.info(), &s.multi
+	out := &primaryport.Session{
+		Name: info.Name, LibName: info.LibName, LibVersion: info.LibVersion, DB: s.db, Proto: s.conn.W.Proto,
+		ReplyMode: s.reply, NoTouch: s.noTouch, NoEvict: s.noEvict,
+		Watches: m.watch != nil && (!m.watch.Empty() || m.watch.Dirty()), Multi: m.on, Doomed: m.doomed,
+	}
+	if s.gate&gateAuth == 0 {
+		user := s.account.Load().User()
+		out.User, out.Passwords = []byte(user.Name), user.PasswordDigest()
+	}
+	for k := range out.Subscriptions {
+		for _, name := range s.subs.Names(pubsub.Kind(k)) {
+			out.Subscriptions[k] = append(out.Subscriptions[k], []byte(name))
+		}
+	}
+	for _, q := range m.queue {
+		out.Queue = append(out.Queue, cloneArgs(q.Args))
+	}
+	return out
+}
+
+// arrive begins the session of a client of the primary port.
+func (s *session) arrive(c *primaryport.Client) {
+	if c.Session != nil && !s.restore(c.Session) {
+		s.srv.log.Warn("connection closed: its user or its database is not the same as on the former primary",
+			"client", s.conn.RemoteAddr(), "user", string(c.Session.User), "database", c.Session.DB)
+		s.conn.Close()
+		return
+	}
+
+	// The session is in the registry. So either this check sees the end of the lead, or
+	// disconnectClients sees the session.
+	if !s.srv.node().Status().Leading {
+		s.leaving.Store(true)
+	}
+}
+
+// restore gives a new session the state that it had on the former primary. It returns false if the
+// client could not have got that state here.
+func (s *session) restore(from *primaryport.Session) bool {
+	if len(from.User) > 0 {
+		account := s.srv.access.users.Find(string(from.User))
+		if account == nil || !account.User().Enabled || account.User().PasswordDigest() != from.Passwords {
+			return false
+		}
+		s.setAccount(account)
+		s.gate &^= gateAuth
+		s.conn.SetAuthenticated(true)
+	}
+	user := s.account.Load().User()
+	if from.DB < 0 || from.DB >= s.srv.eng.Databases() || from.DB != 0 && !user.MaySelect(from.DB) {
+		return false
+	}
+
+	s.db, s.conn.W.Proto, s.noTouch, s.noEvict = from.DB, from.Proto, from.NoTouch, from.NoEvict
+	s.setReplyMode(from.ReplyMode)
+	s.setInfo(func(i *clientinfo.Info) { i.LibName, i.LibVersion = from.LibName, from.LibVersion })
+	s.setName(from.Name)
+
+	var names [len(from.Subscriptions)][]string
+	for k, list := range from.Subscriptions {
+		for _, name := range list {
+			names[k] = append(names[k], string(name))
+		}
+	}
+	if !user.MayKeep(slices.Concat(names[pubsub.Channel], names[pubsub.Shard]), names[pubsub.Pattern]) {
+		return false
+	}
+	for k, list := range from.Subscriptions {
+		for _, name := range list {
+			s.subs.Add(pubsub.Kind(k), name)
+		}
+	}
+	s.subscriptionsChanged()
+	s.restoreTransaction(from)
+	return true
+}
+
+// restoreTransaction queues the commands of a transaction again. EXEC checks their permissions.
+func (s *session) restoreTransaction(from *primaryport.Session) {
+	if from.Watches { // the keys may have changed while nobody watched them
+		s.multi.watch = s.srv.eng.NewWatch()
+		s.multi.watch.Spoil()
+	}
+	if !from.Multi {
+		return
+	}
+
+	s.multi.on, s.multi.doomed = true, from.Doomed
+	s.gate |= gateMulti
+	s.w = &resp.Writer{} // the client has had its replies
+	defer func() { s.w = &s.conn.W }()
+	for _, args := range from.Queue {
+		if len(args) == 0 {
+			s.multi.doom()
+		} else if cmd, _ := command.Resolve(args); cmd == nil {
+			s.multi.doom()
+		} else {
+			s.enqueue(cmd, args)
+		}
 	}
 }

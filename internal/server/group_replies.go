@@ -38,7 +38,9 @@ func (s *session) showsData(cmd *command.Command) bool {
 // awaitsGroup delays a command while the replica group can't serve it, and refuses the command if
 // that takes too long.
 func (s *session) awaitsGroup(cmd *command.Command, args [][]byte) bool {
-	if !s.showsData(cmd) {
+	// MULTI waits too, so that a transaction sent as one pipeline is not answered in part. It is
+	// never refused, or its commands could run one by one.
+	if s.underway || !s.showsData(cmd) && cmd.Name != "multi" {
 		return false
 	}
 	limit := outagePatience * s.srv.config().ClusterFailoverTime
@@ -46,6 +48,9 @@ func (s *session) awaitsGroup(cmd *command.Command, args [][]byte) bool {
 	case pause.Over:
 		return false
 	case pause.TooLong:
+		if cmd.Name == "multi" {
+			return false
+		}
 		s.refuse(cmd, msgGroupDown)
 	case pause.Parked:
 	}

@@ -3,8 +3,6 @@ package server
 import (
 	"net/netip"
 	"strings"
-
-	"github.com/kevydb/kevy/resp"
 )
 
 // msgDenied is the reply to a client of another machine in protected mode.
@@ -19,14 +17,16 @@ const msgDenied = "DENIED Redis is running in protected mode because protected m
 	"4) Setup a an authentication password for the default user. NOTE: You only need to do one of the above things in " +
 	"order for the server to start accepting connections from the outside."
 
-// denied reports whether protected mode refuses a new connection. It refuses clients of other
-// machines while the default user needs no password.
-func (srv *Server) denied(c *resp.Conn) bool {
-	return srv.config().ProtectedMode && srv.access.users.Default().User().NoPassword && !isLocal(c)
+// protected reports whether protected mode refuses new clients of other machines. It does while the
+// default user needs no password.
+func (srv *Server) protected() bool {
+	return srv.config().ProtectedMode && srv.access.users.Default().User().NoPassword
 }
 
 // isLocal reports whether the client runs on this machine, judged by its address.
-func isLocal(c *resp.Conn) bool { return localAddress(c.LocalAddr(), c.RemoteAddr()) }
+func (s *session) isLocal() bool {
+	return !s.remote && localAddress(s.conn.LocalAddr(), s.conn.RemoteAddr())
+}
 
 func localAddress(local, remote string) bool {
 	if strings.HasSuffix(local, ":0") {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/acl"
+	"github.com/kevydb/kevy/internal/clientinfo"
 	"github.com/kevydb/kevy/internal/cluster/nodeport"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
@@ -71,10 +72,14 @@ func (s *session) mustLogin() bool {
 
 // noteDenied counts a denial and adds it to ACL LOG.
 func (s *session) noteDenied(why acl.Reason, where acl.Context, user, object string) {
-	a := &s.srv.access
+	i := s.own()
+	s.srv.access.note(why, where, user, object, &i)
+}
+
+// note is noteDenied for a client that may have no session.
+func (a *access) note(why acl.Reason, where acl.Context, user, object string, i *clientinfo.Info) {
 	a.denied[why].Add(1)
 	now := time.Now()
-	i := s.own()
 	a.log.Add(acl.Entry{
 		Reason: why, Context: where, Object: object, Username: user, Client: i.Line(now), Updated: now.UnixMilli(),
 	})

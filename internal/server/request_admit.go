@@ -83,6 +83,10 @@ func (s *session) admit(cmd *command.Command, args [][]byte, bad string) {
 		}()
 	}
 
+	if s.leaving.Load() {
+		s.keepUnrun(cloneArgs(args))
+		return
+	}
 	if cmd == nil {
 		s.rejectRequest(args, bad)
 		return

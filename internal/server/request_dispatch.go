@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/cluster/primaryport"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/stats"
@@ -18,11 +19,15 @@ type handler struct{ srv *Server }
 // connection if protected mode says so.
 func (h handler) Opened(c *resp.Conn) {
 	s := newSession(h.srv, c, h.srv.loopOf(c))
+	client, _ := c.Data.(*primaryport.Client)
+	s.primaryPort, s.remote = client != nil, client != nil && client.Remote
 	c.Data = s
 	s.loop.connOpened()
 	h.srv.clients.add(s)
-	if h.srv.denied(c) {
+	if h.srv.protected() && !s.isLocal() {
 		c.Refuse(msgDenied)
+	} else if client != nil {
+		s.arrive(client)
 	}
 }
 
@@ -66,6 +71,7 @@ func (h handler) Pipeline(c *resp.Conn, p *resp.Pipeline) {
 	s.loop.gate.Enter()
 	defer s.loop.gate.Leave()
 
+	s.underway = s.underway || h.srv.gate.Load()&gateOutage == 0
 	if coming := p.Coming(); len(coming) > 1 {
 		s.loop.prefetch(coming)
 	}

@@ -51,6 +51,7 @@ func (p *postponed) Client() uint64 { return p.s.id }
 // Park implements pause.Request. It runs on the loop.
 func (p *postponed) Park() {
 	p.args = cloneArgs(p.args) // a parked connection continues to read into its buffer
+	p.s.unrun = p.args
 	if p.brief {
 		p.s.conn.ParkRunning()
 	} else {
@@ -71,6 +72,10 @@ func (p *postponed) Drop() { p.s.srv.blocked.Add(-1) }
 // again runs a command that was postponed. It passes all checks again, because the role or the
 // client's permissions may have changed meanwhile. So it may also be postponed again.
 func (s *session) again(cmd *command.Command, args [][]byte) {
+	if s.conn.IsClosed() {
+		return // the request may have left for another primary
+	}
+	s.unrun = nil
 	s.loop.gate.Enter()
 	defer s.loop.gate.Leave()
 	s.slowPath(cmd, args, "")

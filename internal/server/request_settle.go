@@ -65,9 +65,12 @@ func (h handler) EndTurn(touched []*resp.Conn) {
 	// fail.
 	for _, c := range touched {
 		s := c.Data.(*session)
-		s.turnTicket = nil
+		s.turnTicket, s.underway = nil, false
 		if !c.Held() {
 			s.forgetSpans()
+			if s.leaving.Load() {
+				s.leave()
+			}
 		}
 	}
 	l.used = 0

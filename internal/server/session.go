@@ -70,6 +70,7 @@ type session struct {
 
 	patience pause.Patience // with an outage of the replica group
 	deposals uint64         // group.deposals when the connection was opened
+	passage
 
 	multi      multi
 	spans      []span         // places of this turn's replies that depend on unsafe frames
