@@ -13,11 +13,14 @@ PITR_TIME ?= 30m
 PITR_POINTS ?= 200
 RELAY_CHANGES ?= 1000000
 RELAY_KILLS ?= 50
+FAILOVERS ?= 200
+LOAD_TIME ?= 1h
 FUZZ_TIME ?= 60s
 # Which architecture of Linux make dist builds for. Without it: all, and macOS too.
 ARCH ?=
 
 .PHONY: all build dist profile test lint fuzz oracle kill pitr relay relay-kill tour drill clients examples packages bench compare ci clean
+.PHONY: failover failover-long failover-random failover-resume failover-load
 
 all: build
 
@@ -44,6 +47,7 @@ lint:
 	$(GO) vet ./...
 	golangci-lint run
 	cd test/relay && golangci-lint run
+	cd test/failover && golangci-lint run
 
 # random commands and scripts on kevy and on redis-server, whose replies are compared
 oracle:
@@ -66,6 +70,27 @@ relay:
 relay-kill:
 	$(GO) -C test/relay test -count=1 -timeout 3h -p 1 -parallel 1 -run TestKill -v $(PACKAGES) \
 		-kill.changes $(RELAY_CHANGES) -kill.kills $(RELAY_KILLS) -kill.seed 0
+
+# replica groups in network namespaces, under kills, pauses, partitions, stuck disks and wrong clocks; needs root
+failover:
+	$(GO) -C test/failover test -count=1 -timeout 20m
+
+# the same with full sizes and times, and a new seed
+failover-long:
+	$(GO) -C test/failover test -count=1 -timeout 2h -parallel 2 -failover.long -failover.seed 0
+
+# random failovers under load, with a consumer of the feed and a relay
+failover-random:
+	$(GO) -C test/failover test -count=1 -timeout 2h -run TestRandomFailovers -v \
+		-failover.long -failover.count $(FAILOVERS) -failover.seed 0
+
+# how long writes pause after a kill of the primary, with few keys and with 10M keys
+failover-resume:
+	$(GO) -C test/failover test -timeout 1h -run '^$$' -bench Resume -benchtime 1x -v
+
+# full load, which must cause no failover
+failover-load:
+	$(GO) -C test/failover test -timeout 0 -run '^$$' -bench FullLoad -benchtime 1x -failover.time $(LOAD_TIME)
 
 fuzz:
 	bash .ci/fuzz $(FUZZ_TIME)

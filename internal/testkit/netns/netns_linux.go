@@ -79,6 +79,23 @@ func configure(h *Host) error {
 	return nil
 }
 
+// SetMTU sets the size of the host's largest packet, at most 65535. Large packets cost less CPU.
+func (h *Host) SetMTU(size uint32) error {
+	return h.Do(func() error {
+		s, err := unix.Socket(unix.AF_INET, unix.SOCK_DGRAM|unix.SOCK_CLOEXEC, 0)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = unix.Close(s) }() // it has only carried the request
+		ifr, err := unix.NewIfreq(device)
+		if err != nil {
+			return err
+		}
+		ifr.SetUint32(size)
+		return unix.IoctlIfreq(s, unix.SIOCSIFMTU, ifr)
+	})
+}
+
 func up(r *unix.Ifreq) error {
 	r.SetUint16(unix.IFF_UP | unix.IFF_RUNNING)
 	return nil

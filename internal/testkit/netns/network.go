@@ -1,6 +1,7 @@
 package netns
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -44,6 +45,9 @@ type Fault struct {
 	Jitter time.Duration // and up to so much later again, so some overtake others
 	// CutAfter, if it is not 0, is how many bytes pass before Down is true.
 	CutAfter int
+	// Stall, if it is not empty, loses the packets that contain this text. A TCP connection stops
+	// before the text, and all others continue.
+	Stall string
 }
 
 type direction struct{ from, to netip.Addr }
@@ -152,7 +156,7 @@ func (n *Network) serve(h *Host) {
 		if !ok {
 			continue
 		}
-		switch later, passes := n.decide(direction{h.addr, to.addr}, size); {
+		switch later, passes := n.decide(direction{h.addr, to.addr}, p); {
 		case !passes:
 		case later > 0:
 			late := append([]byte(nil), p...)
@@ -164,7 +168,7 @@ func (n *Network) serve(h *Host) {
 }
 
 // decide says what becomes of a packet.
-func (n *Network) decide(d direction, size int) (later time.Duration, passes bool) {
+func (n *Network) decide(d direction, packet []byte) (later time.Duration, passes bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	f := n.faults[d]
@@ -173,8 +177,10 @@ func (n *Network) decide(d direction, size int) (later time.Duration, passes boo
 		return 0, true
 	case f.Down || f.Loss > 0 && n.rng.Float64() < f.Loss:
 		return 0, false
+	case f.Stall != "" && bytes.Contains(packet, []byte(f.Stall)):
+		return 0, false
 	case f.CutAfter > 0:
-		if f.CutAfter -= size; f.CutAfter <= 0 {
+		if f.CutAfter -= len(packet); f.CutAfter <= 0 {
 			f.Down = true
 		}
 	}

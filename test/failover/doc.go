@@ -1,0 +1,14 @@
+// Package failover tests replica groups as a whole: real processes of kevy, each in a network
+// namespace of its own, under kills, pauses, partitions, stuck disks and wrong clocks. It is a
+// module of its own, so the checker for linearizability stays out of kevy's go.mod.
+//
+//	linearizable_test.go   histories of clients, checked by porcupine; also without parts of the protocol
+//	shown_test.go          nothing leaves a node before it is committed
+//	members_test.go        only a node that has all committed frames becomes the primary
+//	progress_test.go       a failover happens when it should, and only then
+//	random_test.go         random failovers, with a consumer of the feed and a relay
+//	bench_test.go          the time until writes resume; a long run of full load
+//
+// The tests assert safety and eventual progress, never a time. Where a test sleeps, the sleep is
+// the duration of a fault: a slow machine makes such a test weaker, but does not make it fail.
+package failover

@@ -1,0 +1,53 @@
+package failover
+
+import (
+	"flag"
+	"math/rand/v2"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/proc"
+)
+
+var (
+	seedFlag = flag.Uint64("failover.seed", 1, "seed of the random choices; 0: a new one")
+	longFlag = flag.Bool("failover.long", false, "full sizes and times, with the default cluster-failover-time")
+)
+
+func TestMain(m *testing.M) {
+	// The tests mostly wait, so more of them run at once than there are CPUs.
+	if err := flag.Set("test.parallel", "8"); err != nil {
+		panic(err)
+	}
+	flag.Parse()
+	if *seedFlag == 0 {
+		*seedFlag = rand.Uint64()
+	}
+	code := proc.Main(m)
+	removePatched()
+	os.Exit(code)
+}
+
+// pick returns the value for the short form of a test, or with -failover.long the other one.
+func pick[T any](short, long T) T {
+	if *longFlag {
+		return long
+	}
+	return short
+}
+
+// steadyTime is a cluster-failover-time that the load of other tests does not reach.
+func steadyTime() time.Duration { return pick(4*time.Second, time.Second) }
+
+// newRand returns one of several independent sequences of the run's seed.
+func newRand(stream int) *rand.Rand { return rand.New(rand.NewPCG(*seedFlag, uint64(stream))) }
+
+func oneOf[T any](rng *rand.Rand, choices []T) T { return choices[rng.IntN(len(choices))] }
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,101 @@
+package failover
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+)
+
+// patches connect kevy to package faults. Each text must occur exactly once in its file.
+var patches = []struct{ file, text, replacement string }{
+	{
+		"cmd/kevy/load.go", "o.Loading = &loading",
+		"o.Loading, o.Now, o.Log.FS = &loading, faults.UnixMilli, faults.Disk(o.Log.FS)",
+	},
+	{"internal/cluster/clock_linux.go", "time.Duration(ts.Nano())", "faults.Drift(time.Duration(ts.Nano()))"},
+	{"internal/cluster/identity/system.go", "strings.TrimSpace(string(id))", "strings.TrimSpace(string(id)) + faults.Current().BootID"},
+	{
+		"internal/cluster/lease.go", "l.leaseEnd = min(l.leaseEnd, e.sent+n.scaled(leaseTime))",
+		"if !faults.Current().NoLease { l.leaseEnd = min(l.leaseEnd, e.sent+n.scaled(leaseTime)) }",
+	},
+	{
+		"internal/replica/rounds.go", "point = min(point, f.acked)",
+		"if !faults.Current().NoWait { point = min(point, f.acked) }",
+	},
+}
+
+const root = "../.."
+
+var patchedDir string
+
+var buildPatched = sync.OnceValues(func() (binary string, err error) {
+	if patchedDir, err = os.MkdirTemp("", "kevy-patched-"); err != nil {
+		return "", err
+	}
+	overlay, err := writeOverlay(patchedDir)
+	if err != nil {
+		return "", err
+	}
+	binary = filepath.Join(patchedDir, "kevy")
+	out, err := exec.Command("go", "-C", root, "build", "-overlay", overlay, "-o", binary, "./cmd/kevy").CombinedOutput()
+	if err != nil {
+		return "", fmt.Errorf("building kevy with patches: %w\n%s", err, out)
+	}
+	return binary, nil
+})
+
+// patchedKevy returns the path of a binary with the patches. It behaves like the real one until a
+// test gives it faults.
+func patchedKevy(t testing.TB) string {
+	t.Helper()
+	binary, err := buildPatched()
+	must(t, err)
+	return binary
+}
+
+func removePatched() {
+	if patchedDir != "" {
+		_ = os.RemoveAll(patchedDir)
+	}
+}
+
+var packageClause = regexp.MustCompile(`(?m)^package \w+$`)
+
+// writeOverlay writes the patched files to dir, and returns the file that lists them for go build.
+func writeOverlay(dir string) (string, error) {
+	sources := make(map[string]string)
+	for _, p := range patches {
+		if sources[p.file] == "" {
+			text, err := os.ReadFile(filepath.Join(root, p.file))
+			if err != nil {
+				return "", err
+			}
+			sources[p.file] = packageClause.ReplaceAllString(string(text),
+				`$0; import "github.com/kevydb/kevy/internal/testkit/faults"`)
+		}
+		if n := strings.Count(sources[p.file], p.text); n != 1 {
+			return "", fmt.Errorf("%s has %q %d times, not once: update the patches", p.file, p.text, n)
+		}
+		sources[p.file] = strings.Replace(sources[p.file], p.text, p.replacement, 1)
+	}
+
+	replace := make(map[string]string)
+	for file, source := range sources {
+		replace[file] = filepath.Join(dir, strings.ReplaceAll(file, "/", "_"))
+		if err := os.WriteFile(replace[file], []byte(source), 0o600); err != nil {
+			return "", err
+		}
+	}
+	list, err := json.Marshal(map[string]map[string]string{"Replace": replace})
+	if err != nil {
+		return "", err
+	}
+	overlay := filepath.Join(dir, "overlay.json")
+	return overlay, os.WriteFile(overlay, list, 0o600)
+}

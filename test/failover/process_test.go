@@ -1,0 +1,59 @@
+package failover
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/netns"
+)
+
+// process is a program other than a node: etcd or a relay.
+type process struct {
+	cmd    *exec.Cmd
+	output string        // the name of a file
+	done   chan struct{} // closed when the process has ended
+}
+
+// startProcess starts a program on a host. It ends with the test, and a failed test shows its output.
+func startProcess(t testing.TB, host *netns.Host, program string, args ...string) *process {
+	t.Helper()
+	output, err := os.Create(filepath.Join(t.TempDir(), "output"))
+	must(t, err)
+	defer output.Close()
+	p := &process{exec.Command(program, args...), output.Name(), make(chan struct{})}
+	p.cmd.Stdout, p.cmd.Stderr = output, output
+	p.cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "KEVY_") })
+	must(t, host.Do(p.cmd.Start))
+	go func() { _ = p.cmd.Wait(); close(p.done) }()
+
+	t.Cleanup(func() {
+		p.kill()
+		if text, _ := os.ReadFile(output.Name()); t.Failed() {
+			t.Logf("output of %s:\n%s", filepath.Base(program), text[max(0, len(text)-4096):])
+		}
+	})
+	return p
+}
+
+func (p *process) kill() {
+	_ = p.cmd.Process.Kill() // it may have ended by itself
+	<-p.done
+}
+
+func (p *process) exited() bool {
+	select {
+	case <-p.done:
+		return true
+	default:
+		return false
+	}
+}
+
+func (p *process) hasPrinted(text string) bool {
+	output, _ := os.ReadFile(p.output) // the test has created the file
+	return strings.Contains(string(output), text)
+}

@@ -1,0 +1,213 @@
+package failover
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/testkit/faults"
+	"github.com/kevydb/kevy/internal/testkit/group"
+	"github.com/kevydb/kevy/internal/testkit/wire"
+)
+
+// Trap 4. A node is named by its role when the cut begins: p is the primary, x and y are the
+// replicas. "p>x" loses the packets from p to x, and "p=x" those in both directions. Cases that
+// differ only in the names of the replicas are left out.
+func TestWritesResumeAfterAnyCut(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		etcdLeader rune
+		cuts       []string
+	}{
+		{'p', []string{"p>x", "x>p", "p=x", "x>y", "x=y"}},
+		{'x', []string{"p>x", "x>p", "p=x", "x>y"}},
+		{'x', []string{"p>y", "y>p", "p=y", "y>x", "x=y"}},
+	} {
+		t.Run(fmt.Sprintf("%c leads etcd, %s", c.etcdLeader, strings.Join(c.cuts, ",")), func(t *testing.T) {
+			t.Parallel()
+			w, _, _, _ := startWorld(t, setup{})
+			l := startLoad(w, false)
+			for _, cut := range c.cuts {
+				nodes := w.arrange(c.etcdLeader)
+				from, to := nodes[cut[0]], nodes[cut[2]]
+				w.step("cut %s: nodes %s and %s; node %s is the primary", cut, from.Name, to.Name, nodes['p'].Name)
+				w.cut(from, to)
+				if cut[1] == '=' {
+					w.cut(to, from)
+				}
+				w.waitSteady(l)
+				w.net.Heal()
+			}
+			l.stop()
+			w.converge()
+			l.check()
+		})
+	}
+}
+
+// arrange moves the primary so that the node with the given role leads etcd. It returns the nodes
+// by their roles.
+func (w *world) arrange(etcdLeader rune) map[byte]*group.Node {
+	w.t.Helper()
+	primary, _, _ := w.roles()
+	leader := w.etcdLeader()
+	if etcdLeader == 'p' {
+		w.handOver(leader)
+		return map[byte]*group.Node{'p': leader, 'x': w.Others(leader)[0], 'y': w.Others(leader)[1]}
+	}
+	if primary == leader {
+		primary = w.Others(leader)[0]
+		w.handOver(primary)
+	}
+	return map[byte]*group.Node{'p': primary, 'x': leader, 'y': w.Others(primary, leader)[0]}
+}
+
+var newLeader = regexp.MustCompile(`etcd has a new leader.*leader=([\d.]+)`)
+
+// etcdLeader waits until all nodes have logged the same leader of the built-in etcd.
+func (w *world) etcdLeader() (leader *group.Node) {
+	w.t.Helper()
+	w.Wait("a leader of etcd", func() error {
+		var hosts []string
+		for _, n := range w.Nodes {
+			lines := newLeader.FindAllStringSubmatch(n.Log(), -1)
+			if len(lines) == 0 {
+				return fmt.Errorf("node %s has logged none", n.Name)
+			}
+			hosts = append(hosts, lines[len(lines)-1][1])
+		}
+		if hosts = slices.Compact(hosts); len(hosts) > 1 {
+			return fmt.Errorf("the nodes have logged %q", hosts)
+		}
+		leader = w.Nodes[slices.IndexFunc(w.Nodes, func(n *group.Node) bool { return n.Host.IP() == hosts[0] })]
+		return nil
+	})
+	return leader
+}
+
+// waitSteady waits until writes are acknowledged, and the epoch then stays for three failover times.
+func (w *world) waitSteady(l *load) {
+	w.t.Helper()
+	newest := func() (epoch uint64) {
+		for _, n := range w.Nodes {
+			epoch = max(epoch, w.epoch(n))
+		}
+		return epoch
+	}
+	w.Wait("a steady epoch", func() error {
+		before := newest()
+		l.waitWrites()
+		w.endure(3)
+		l.waitWrites()
+		if now := newest(); now != before {
+			return fmt.Errorf("it has risen from %d to %d", before, now)
+		}
+		return nil
+	})
+	w.step("epoch %d; writes paused for %s", newest(), l.takePause().Round(time.Millisecond))
+}
+
+// Trap 8; BenchmarkResume has the times. A replica that is ahead of the successor must load all its
+// keys again, so the replica with the latest round should take over.
+func TestReplicaThatIsAheadTakesOver(t *testing.T) {
+	t.Parallel()
+	w, _, _, _ := startWorld(t, setup{failoverTime: 2 * time.Second, externalEtcd: true})
+	w.fill(w.dial(w.WaitPrimary().Addr()), 20_000)
+
+	// The order of the replicas depends on timing, so a slow machine gets further tries.
+	for place := range 2 {
+		w.Wait("a failover without a rewind", func() error {
+			primary, _, _ := w.roles()
+			ahead, behind := w.Others(primary)[place], w.Others(primary)[1-place]
+			rewinds := w.number(behind, "repl_rewinds")
+			w.reachEtcd(false, primary)
+			w.stall(behind, marker)
+			w.send(w.dial(primary.Addr()), []string{"INCR", marker})
+			w.waitStatus(ahead, "the write", func(s cluster.Status) bool { return frames(s) > frames(w.status(behind)) })
+			primary.Kill()
+			w.net.Heal()
+
+			successor := w.WaitPrimary()
+			rewinds = w.number(behind, "repl_rewinds") - rewinds
+			primary.Start()
+			if successor != ahead || rewinds > 0 {
+				w.step("node %s was ahead, node %s has taken over; %d rewinds", ahead.Name, successor.Name, rewinds)
+				return fmt.Errorf("node %s has taken over", successor.Name)
+			}
+			return nil
+		})
+	}
+	w.converge()
+}
+
+// fill writes keys of 64 bytes.
+func (w *world) fill(c *wire.Conn, keys int) {
+	w.t.Helper()
+	const batch = 1000
+	value := bytes.Repeat([]byte("v"), 64)
+	for i := 0; i < keys; i += batch {
+		args := wire.Bytes("MSET")
+		for j := range batch {
+			args = append(args, strconv.AppendInt([]byte("key:"), int64(i+j), 10), value)
+		}
+		r, err := c.DoBytes(args)
+		must(w.t, err)
+		must(w.t, r.Err())
+	}
+}
+
+// busyScript computes for ARGV[1] seconds, between two writes.
+const busyScript = `redis.call('SET', KEYS[1], 'begun')
+local began = os.clock()
+while os.clock() - began < tonumber(ARGV[1]) do end
+return redis.call('SET', KEYS[1], 'done')`
+
+// Trap 9.
+func TestBusyPrimaryStays(t *testing.T) {
+	t.Parallel()
+	w, primary, first, second := startWorld(t, setup{failoverTime: steadyTime()})
+	epoch, c := w.epoch(primary), w.dial(primary.Addr())
+	for _, args := range [][]string{
+		{"EVAL", busyScript, "1", "script", pick("6", "10")},
+		{"SET", "large", strings.Repeat("v", pick(32<<20, 512<<20))},
+		{"SET", "k", "last"},
+	} {
+		w.step("%s", args[0])
+		r, err := c.Do(args...)
+		must(t, err)
+		must(t, r.Err())
+	}
+	w.waitValue("k", "last", first, second)
+	w.converge()
+	if s := w.status(primary); s.Record.Epoch != epoch || !s.Leading {
+		t.Errorf("the epoch was %d:\n%s", epoch, w.Describe())
+	}
+}
+
+// Trap 9. Heartbeats need no disk, so the primary itself must notice that its log is stuck.
+func TestPrimaryWithAStuckDiskIsReplaced(t *testing.T) {
+	t.Parallel()
+	for _, policy := range []string{"everysec", "always"} {
+		t.Run(policy, func(t *testing.T) {
+			t.Parallel()
+			w, primary, first, second := startWorld(t, setup{patched: true, flags: []string{"--appendfsync", policy}})
+			l := startLoad(w, false)
+			l.waitWrites()
+			w.setFaults(primary, faults.Set{StuckDisk: true})
+			w.WaitPrimary(first, second)
+			l.waitWrites()
+			w.step("writes paused for %s", l.takePause().Round(time.Millisecond))
+
+			w.setFaults(primary, faults.Set{})
+			l.stop()
+			w.converge()
+			l.check()
+		})
+	}
+}
