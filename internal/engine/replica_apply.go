@@ -43,6 +43,7 @@ type Applier struct {
 	spare        chan []byte   // buffers of parts that are applied
 	ahead        Lookahead
 	freezePoints []freezePoint // see FreezeAt
+	atOnce       bool          // ApplyAtOnce holds the locks of all shards
 }
 
 // shardQueue holds what has arrived for a shard and is not applied yet.
@@ -127,18 +128,20 @@ func (a *Applier) Full(shard int) bool { return a.full[shard].Load() }
 // Apply takes parts and applies all complete groups that can be applied. The rest waits for more
 // parts. When Apply returns, what it has applied is in the log files. It returns an error if a part
 // does not fit the log, or if the log fails.
-func (a *Applier) Apply(parts []PrimaryFrames) error {
+func (a *Applier) Apply(parts []PrimaryFrames) error { return a.apply(parts, false) }
+
+// ApplyAtOnce is Apply, but holds the locks of all shards throughout. So no reader sees the new
+// frames of one shard without those of another.
+func (a *Applier) ApplyAtOnce(parts []PrimaryFrames) error { return a.apply(parts, true) }
+
+func (a *Applier) apply(parts []PrimaryFrames, atOnce bool) error {
 	for i := range parts {
 		if err := a.enqueue(&parts[i]); err != nil {
 			return err
 		}
 	}
-
-	for more := true; more; {
-		var err error
-		if more, err = a.step(); err != nil {
-			return err
-		}
+	if err := a.steps(atOnce); err != nil {
+		return err
 	}
 
 	// Reuse buffers, and say which shards have too much waiting.
@@ -155,6 +158,27 @@ func (a *Applier) Apply(parts []PrimaryFrames) error {
 	e.txns.settle()
 	e.hurryAll()
 	return nil
+}
+
+// steps applies all that can be applied.
+func (a *Applier) steps(atOnce bool) (err error) {
+	if atOnce {
+		a.e.lock(a.e.all())
+		defer func() { a.e.finish(a.e.all(), a.e.now()) }()
+	}
+	a.atOnce = atOnce
+	for more := true; more && err == nil; {
+		more, err = a.step()
+	}
+	return err
+}
+
+// lockWide is Engine.lockWide, but locks nothing if ApplyAtOnce holds the locks.
+func (a *Applier) lockWide(mask log.ShardSet) log.ShardSet {
+	if a.atOnce {
+		return 0
+	}
+	return a.e.lockWide(mask)
 }
 
 // enqueue adds a part after those that its shard has.
@@ -209,8 +233,8 @@ func (a *Applier) step() (more bool, err error) {
 		return true, nil
 	}
 	if forks == len(a.shards) {
-		a.e.lock(a.e.all())
-		defer a.e.unlock(a.e.all())
+		locked := a.lockWide(a.e.all())
+		defer a.e.unlock(locked)
 		return true, a.generations()
 	}
 
@@ -252,10 +276,10 @@ func (a *Applier) batch(i int) (more bool, err error) {
 		return false, err
 	}
 
-	if in.large() {
+	if in.large() && !a.atOnce {
 		defer a.prepare(log.OneShard(i))()
 	}
-	locked := e.lockWide(log.OneShard(i))
+	locked := a.lockWide(log.OneShard(i))
 	now := e.now()
 	defer func() { e.finish(locked, now) }()
 
@@ -303,10 +327,10 @@ func (a *Applier) applyTransaction(txn uint64) (done bool, err error) {
 		}
 	}
 
-	if a.someLarge(mask) {
+	if a.someLarge(mask) && !a.atOnce {
 		defer a.prepare(mask)()
 	}
-	locked := e.lockWide(mask)
+	locked := a.lockWide(mask)
 	now := e.now()
 	defer func() { e.finish(locked, now) }()
 

@@ -44,9 +44,9 @@ func (a *Applier) flush() (done bool, err error) {
 	}
 
 	e := a.e
-	e.lock(e.all())
+	locked := a.lockWide(e.all())
 	now := e.now()
-	defer func() { e.finish(e.all(), now) }()
+	defer func() { e.finish(locked, now) }()
 	if err := a.bridge(&rest); err != nil {
 		return false, err
 	}

@@ -23,6 +23,11 @@ type Views struct {
 func (e *Engine) FreezeAll() (*Views, error) {
 	e.lock(e.all())
 	defer e.unlock(e.all())
+	return e.freezeAllLocked()
+}
+
+// freezeAllLocked is FreezeAll. REQUIRES: all shard locks are held.
+func (e *Engine) freezeAllLocked() (*Views, error) {
 	if err := e.brokenErr(); err != nil {
 		// The state may be ahead of the log until it is repaired.
 		return nil, misconf(err)
@@ -142,6 +147,10 @@ func (a *Applier) freeze() bool {
 	}
 	s := a.freezePoints[0]
 	a.freezePoints = slices.Delete(a.freezePoints, 0, 1)
-	s.then(a.e.FreezeAll())
+	if a.atOnce {
+		s.then(a.e.freezeAllLocked())
+	} else {
+		s.then(a.e.FreezeAll())
+	}
 	return true
 }

@@ -89,7 +89,8 @@
 // A message has all frames up to the end of its round, also those of earlier rounds that were not
 // sent. A message with round 0 has a piece of a large round, or only the commit point. A node
 // applies nothing of a round before all of it has arrived. So its log is a prefix of the primary's
-// writes over all shards, and it can become the primary as it is.
+// writes over all shards, and it can become the primary as it is. Its readers see no half round
+// either.
 //
 // Nodes get frames before their commit, and hold their own replies. All other replicas get only
 // committed frames, because the server holds the replies to their requests.

@@ -40,6 +40,8 @@ const (
 	// nodeDial limits the time for connecting. After a partition a new attempt is faster than TCP's
 	// own retries.
 	nodeDial = time.Second
+	// largeRound is the size in bytes from which a round is applied in steps.
+	largeRound = 8 << 20
 )
 
 // errNear ends the catching up of a node, which then connects again for rounds.
@@ -157,7 +159,18 @@ func (x *receiver) receive(ctx context.Context) error {
 // apply applies a whole round, and acknowledges it when it is as safe as appendfsync says.
 func (x *receiver) apply(number uint64) error {
 	eng := x.r.o.Engine
-	if err := x.applier.Apply(x.parts); err != nil {
+
+	// Readers must not see half a round. Locks keep them from an ordinary one. A large one would
+	// stop the event loops, so the server delays reads instead.
+	apply, size := x.applier.ApplyAtOnce, 0
+	for i := range x.parts {
+		size += len(x.parts[i].Raw)
+	}
+	if size >= largeRound {
+		apply = x.applier.Apply
+		x.setState(Torn)
+	}
+	if err := apply(x.parts); err != nil {
 		x.setState(Torn)
 		return err
 	}

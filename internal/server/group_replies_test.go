@@ -2,7 +2,10 @@ package server
 
 import (
 	"fmt"
+	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -209,30 +212,7 @@ func TestNodesApplyWholeRounds(t *testing.T) {
 	g := startGroup(t, 2, patientGroup)
 	primary, node := g.nodes[0], g.nodes[1]
 	g.await()
-	const keys = 8
-	stop, stopped := make(chan struct{}), make(chan struct{})
-	writer := primary.client()
-	go func() {
-		defer close(stopped)
-		for n := 0; ; {
-			var batch [][][]byte
-			for range 200 {
-				batch = append(batch, wire.Bytes("INCR", fmt.Sprint("k", n%keys)))
-				n++
-			}
-			_, err := writer.Pipeline(batch)
-			select {
-			case <-stop:
-				return
-			default:
-			}
-			if err != nil {
-				t.Error(err)
-				return
-			}
-		}
-	}()
-	defer func() { close(stop); <-stopped }()
+	defer countInTurn(t, primary.client())()
 
 	for range 10 {
 		before := node.role.Frames()
@@ -246,23 +226,62 @@ func TestNodesApplyWholeRounds(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		var counts []int
+		counts := make([]int, 8)
 		for _, v := range views.Database(0) {
 			v.AscendPrefix(nil, func(key, value []byte, _ int64) bool {
-				var i, n int
-				fmt.Sscanf(string(key)+" "+string(value), "k%d %d", &i, &n)
-				counts = append(counts, make([]int, max(0, i+1-len(counts)))...)
-				counts[i] = n
+				counts[key[1]-'0'], _ = strconv.Atoi(string(value))
 				return true
 			})
 		}
 		views.Release(new(engine.Ticket))
-		for i := 1; i < len(counts); i++ {
-			if counts[i] > counts[i-1] || counts[i] < counts[0]-1 {
-				t.Fatalf("the counters are %v", counts)
+		checkInTurn(t, counts)
+		g.follow(primary, node)
+	}
+}
+
+func TestReadersSeeWholeRounds(t *testing.T) {
+	g := startGroup(t, 2, patientGroup)
+	defer countInTurn(t, g.nodes[0].client())()
+	reader, last := g.nodes[1].client(), ""
+	for changes := 0; changes < 200; {
+		got := reader.do("MGET k0 k1 k2 k3 k4 k5 k6 k7")
+		var counts []int
+		for word := range strings.FieldsSeq(strings.Trim(got, "*[]")) {
+			n, _ := strconv.Atoi(word) // 0 for a missing key
+			counts = append(counts, n)
+		}
+		checkInTurn(t, counts)
+		changes, last = changes+bit(got != last), got
+	}
+}
+
+// countInTurn increments the keys k0 to k7 in turn, in pipelines, until stop is called.
+func countInTurn(t *testing.T, c *client) (stop func()) {
+	var stopping atomic.Bool
+	var writer sync.WaitGroup
+	writer.Go(func() {
+		for n := 0; !stopping.Load(); {
+			var batch [][][]byte
+			for range 201 {
+				batch = append(batch, wire.Bytes("INCR", fmt.Sprint("k", n%8)))
+				n++
+			}
+			if _, err := c.Pipeline(batch); err != nil {
+				t.Error(err)
+				return
 			}
 		}
-		g.follow(primary, node)
+	})
+	return func() { stopping.Store(true); writer.Wait() }
+}
+
+// checkInTurn checks that the counters of countInTurn had these values at one time.
+func checkInTurn(t *testing.T, counts []int) {
+	t.Helper()
+	for i := 1; i < len(counts); i++ {
+		if counts[i] > counts[i-1] || counts[i] < counts[0]-1 {
+			t.Fatalf("the counters are %v", counts)
+		}
 	}
 }
 
