@@ -124,7 +124,7 @@ func (n *Node) takeLead(l *leadership) error {
 			if !l.fenced {
 				wait = n.fenceEnd - n.now()
 			}
-			deposed = n.lead != l
+			deposed = n.lead != l || n.ctx.Err() != nil
 			ready = !deposed && wait <= 0
 			n.host.leads, awaited = ready, l.awaited
 		})
@@ -132,7 +132,7 @@ func (n *Node) takeLead(l *leadership) error {
 			return nil
 		}
 		if !ready {
-			sleep(n.ctx, min(wait, n.scaled(tickTime)), nil)
+			sleep(n.ctx, min(wait+time.Millisecond, n.scaled(tickTime)), nil)
 		}
 	}
 
