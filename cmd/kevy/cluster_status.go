@@ -91,7 +91,7 @@ func (s *groupStatus) text() []byte {
 			primary = harmless(p.Addr())
 		}
 		fmt.Fprintf(&b, "Primary: %s, epoch %d. In sync: %d of %d, at least %d needed.\n\n",
-			primary, r.Epoch, len(r.InSync), len(r.Nodes), r.Copies)
+			primary, r.Epoch, s.NodesInSync(), len(s.Nodes), r.Copies)
 		s.writeNodes(&b)
 	}
 
@@ -102,15 +102,13 @@ func (s *groupStatus) text() []byte {
 	return b.Bytes()
 }
 
-// shortID is the number of digits of a node's id that the table shows.
-const shortID = 8
-
 // writeNodes writes the table of the nodes.
 func (s *groupStatus) writeNodes(b *bytes.Buffer) {
 	var table strings.Builder
 	w := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "NODE\tID\tROLE\tIN SYNC\tHEARD\tCHANGES\tVERSION\tNOTE")
-	for _, n := range s.Nodes {
+	byAddress := func(a, b cluster.NodeStatus) int { return strings.Compare(a.Addr(), b.Addr()) }
+	for _, n := range slices.SortedStableFunc(slices.Values(s.Nodes), byAddress) {
 		role, inSync := "replica", "no"
 		if n.Primary {
 			role = "primary"
@@ -133,7 +131,8 @@ func (s *groupStatus) writeNodes(b *bytes.Buffer) {
 		}
 
 		cells := []string{
-			n.Addr(), n.ID[:min(len(n.ID), shortID)], role, inSync, heard, strconv.FormatUint(n.Frames, 10), n.Version, note,
+			n.Addr(), n.ID[:min(len(n.ID), cluster.ShortID)], role, inSync, heard,
+			strconv.FormatUint(n.Frames, 10), n.Version, note,
 		}
 		for i := range cells {
 			cells[i] = harmless(cells[i])

@@ -5,9 +5,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 )
 
-// PlanForget says what Forget would do. node is an id, an address or a host.
+// PlanForget says what Forget would do. node is an id or its first digits, an address or a host.
 func (n *Node) PlanForget(ctx context.Context, node string) (Plan, error) {
 	f, err := n.planForget(ctx, node)
 	return f.plan, err
@@ -79,7 +80,8 @@ func (n *Node) planForget(ctx context.Context, node string) (forgetting, error) 
 func (n *Node) forgettable(node string) (Peer, error) {
 	r := n.record
 	matches := slices.DeleteFunc(slices.Clone(r.Nodes), func(p Peer) bool {
-		return node != p.ID && node != p.Addr() && node != p.Host
+		isID := node == p.ID || len(node) >= ShortID && strings.HasPrefix(p.ID, node)
+		return !isID && node != p.Addr() && node != p.Host
 	})
 	if len(matches) == 0 {
 		return Peer{}, fmt.Errorf("the group has no node %q; kevy cluster status lists the nodes", node)

@@ -23,6 +23,20 @@ type Status struct {
 	LeaseEnds uint64 `json:"lease_ends"` // how often its lease has run out
 }
 
+// NodesInSync counts the nodes that are in sync. A member of the record whose log may have lost
+// frames does not count.
+func (s *Status) NodesInSync() (n int) {
+	for i := range s.Nodes {
+		if s.Nodes[i].InSync {
+			n++
+		}
+	}
+	return n
+}
+
+// ShortID is the least number of digits of a node's id that name the node.
+const ShortID = 8
+
 // NodeStatus is one node of a Status.
 type NodeStatus struct {
 	Peer

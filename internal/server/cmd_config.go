@@ -44,6 +44,9 @@ func configSet(s *session, args [][]byte) {
 	}
 	var pairs []config.Pair
 	for i := 2; i < len(args); i += 2 {
+		if (isName(args[i], "replicaof") || isName(args[i], "slaveof")) && s.refusedInGroup("CONFIG SET replicaof") {
+			return
+		}
 		pairs = append(pairs, config.Pair{Name: string(args[i]), Value: string(args[i+1])})
 	}
 

@@ -27,8 +27,9 @@ const (
 		"Use FAILOVER on the primary, or kevy cluster recover if the group is down"
 )
 
-// recordLimit bounds a command that reads or changes the record, because etcd may be down.
-const recordLimit = 10 * time.Second
+// recordLimit bounds a command that reads or changes the record, because etcd may be down. It
+// leaves time to rebuild etcd.
+const recordLimit = 25 * time.Second
 
 func registerGroup(r registry) {
 	r["cluster.status"] = clusterStatusCommand
@@ -116,7 +117,7 @@ func (s *session) planOrChange(
 	switch revision, ok := command.ParseInt(rest[0]); {
 	case len(rest) > 1:
 		s.w.Error(msgSyntax)
-	case !ok || revision < 0:
+	case !ok:
 		s.w.Error(msgNotInteger)
 	default:
 		s.changeRecord(recordLimit, func(ctx context.Context) error { return change(ctx, revision) })

@@ -26,7 +26,7 @@ func (r *report) group() {
 	r.fields(
 		"group_name", infoWord(st.Name), "group_node_id", st.Self.ID, "group_epoch", record.Epoch,
 		"group_primary", infoWord(primary), "group_leading", bit(st.Leading), "group_serving", bit(st.Serving),
-		"group_etcd_status", etcd, "group_copies", record.Copies, "group_in_sync", len(record.InSync),
+		"group_etcd_status", etcd, "group_copies", record.Copies, "group_in_sync", st.NodesInSync(),
 		"group_claims", st.Claims, "group_drops", st.Drops, "group_lease_ends", st.LeaseEnds,
 		"group_nodes", len(st.Nodes), "group_problems", len(st.Problems),
 	)
