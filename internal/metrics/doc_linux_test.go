@@ -29,7 +29,7 @@ const docHead = `# Metrics and alerts
 <!-- Generated: REWRITE=1 go test ./internal/metrics -run TestMetricsDoc -->
 
 With the setting 'metrics-port', kevy serves Prometheus metrics over HTTP at '/metrics'. The port has no password and no
-TLS. It shows no keys or values, but it shows the addresses of replicas and the names of consumers.
+TLS. It shows no keys or values, but it shows the addresses of replicas and nodes, and the names of consumers.
 
 For a server with 'metrics-port 9121', add this to 'prometheus.yml':
 

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/kevydb/kevy/internal/archive"
+	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/stats"
@@ -38,6 +39,7 @@ type Sample struct {
 	IsReplica bool
 	Link      *replica.Status // to the primary, nil without one
 	Replicas  []Replica
+	Group     *cluster.Status // nil outside a replica group
 }
 
 // Consumer is a connection that reads the change feed.

@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/kevydb/kevy/internal/archive"
+	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replica"
@@ -25,6 +26,13 @@ func fullSample() *Sample {
 		Consumers: []Consumer{{Name: "c"}}, Engine: engine.Stats{Shards: make([]engine.ShardStats, 2)},
 	}
 	x.Engine.Save.Space.HistoryFromMS = 30_000
+	x.Group = &cluster.Status{
+		Name: "kevy", Serving: true, Record: &cluster.Record{Epoch: 7, Copies: 2},
+		Nodes: []cluster.NodeStatus{
+			{Peer: cluster.Peer{Host: "a", Port: 1, Priority: 100}, InSync: true},
+			{Peer: cluster.Peer{Host: "never-in-sync", Port: 1}, Reachable: true},
+		},
+	}
 	get := command.Lookup([]byte("get")).ID
 	x.Counters.Count(get)
 	x.Counters.Time(get, 1500*time.Millisecond)
@@ -94,5 +102,27 @@ func TestLabelsFromClients(t *testing.T) {
 		`kevy_feed_consumer_lag_frames{consumer="twice"} 13`)
 	if n := strings.Count(body, "kevy_feed_consumer_lag_frames{"); n != maxConsumers {
 		t.Errorf("%d consumers", n)
+	}
+}
+
+func TestReplicaGroup(t *testing.T) {
+	x := fullSample()
+	body := scrape(t, x)
+	wantLines(t, body, "kevy_group_serving 1", "kevy_group_leading 0", "kevy_group_etcd_up 1", "kevy_group_epoch 7",
+		`kevy_group_node_in_sync{node="a:1"} 1`, `kevy_group_node_reachable{node="never-in-sync:1"} 1`)
+	if strings.Contains(body, `in_sync{node="never-in-sync:1"}`) {
+		t.Error("a node with replica-priority 0 would raise the alert KevyGroupNodeOutOfSync")
+	}
+
+	x.Group = &cluster.Status{Problems: []string{"starting"}}
+	body = scrape(t, x)
+	wantLines(t, body, "kevy_group_serving 0", "kevy_group_etcd_up 0", "kevy_group_problems 1")
+	if strings.Contains(body, "kevy_group_epoch") {
+		t.Error("a node without a record shows an epoch")
+	}
+
+	x.Group = nil
+	if strings.Contains(scrape(t, x), "kevy_group_") {
+		t.Error("a single server has metrics of a group")
 	}
 }

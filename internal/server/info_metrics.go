@@ -15,7 +15,7 @@ func (srv *Server) sample() *metrics.Sample {
 		Version: srv.opt.Version, Counters: srv.stats, Engine: srv.eng.Stats(), Net: srv.rs.Stats(), Archive: srv.archived(),
 		Clients: int64(srv.clients.len()), BlockedClients: srv.blocked.Load(), MaxClients: cfg.MaxClients,
 		MaxMemory: cfg.MaxMemory, MemoryResident: memory.Resident(), EvictedKeys: srv.eng.Evicted(),
-		IsReplica: srv.eng.IsReplica(), Link: srv.role.Status().Link,
+		IsReplica: srv.eng.IsReplica(), Link: srv.role.Status().Link, Group: srv.groupStatus(),
 	}
 	x.Now = time.Now() // after Stats, which waits while a script runs
 	x.MemoryUsed = srv.memory.Measure(x.Engine.UsedBytes).Used

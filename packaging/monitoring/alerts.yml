@@ -70,6 +70,37 @@ groups:
           summary: A replica is more than 30 seconds behind its primary.
           description: Check the replica's CPU and disk, and the network. A failover now would lose these writes.
 
+      - alert: KevyGroupDown
+        expr: kevy_group_serving == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: A node knows of no primary that takes writes.
+          description: If only one node says so, that node is cut off. kevy cluster status on the node says what to do.
+
+      - alert: KevyGroupNodeOutOfSync
+        expr: kevy_group_node_in_sync == 0 and on (instance, job) kevy_group_leading == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A node of a replica group is not in sync, so one more failure may stop the group.
+          description: Start or replace the node. If the node is gone for good, run kevy cluster forget.
+
+      - alert: KevyGroupEtcdDown
+        expr: kevy_group_etcd_up == 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: A node can't reach etcd. Without etcd, the failure of any node stops the group.
+          description: kevy cluster status on the node has the error. The built-in etcd needs a majority of the founders.
+
+      - alert: KevyGroupUnstable
+        expr: changes(kevy_group_epoch[30m]) > 4 or increase(kevy_group_drops_total[30m]) > 4
+        labels: {severity: warning}
+        annotations:
+          summary: The primary changes often, or nodes often fall out of sync.
+          description: Look for a slow disk, a lossy network or too little CPU. Otherwise raise cluster-failover-time.
+
       - alert: KevyConsumerLag
         expr: kevy_feed_consumer_lag_frames > 100000
         for: 10m

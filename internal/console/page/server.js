@@ -81,6 +81,32 @@ const replicas = (info) => section('Replicas', ['replica', 'state', 'last heard 
     `${seconds(r.get('lag'))} ago`, r.has('frames_behind') ? behind(r.get('frames_behind')) : '–',
   ]), 'No replica is connected.');
 
+// group shows the replica group of a node. Other servers have no such section in INFO.
+function group(info) {
+  if (!info.has('group_name')) return [];
+  const nodes = numbered(info, 'group_node');
+  const problems = Array.from({ length: Number(info.get('group_problems')) }, (_, i) => info.get(`group_problem${i}`));
+  const serving = info.get('group_serving') === '1';
+  const etcd = info.get('group_etcd_status') === 'ok';
+  const flag = (on) => (on === '1' ? 'yes' : el('span', { className: 'bad' }, 'no'));
+  return [
+    el('h3', {}, `Replica group ${show(info.get('group_name'))}`),
+    facts([
+      ['Writes', serving ? 'accepted' : 'not accepted', serving ? '' : 'bad'],
+      ['Primary', show(info.get('group_primary')) || 'none'],
+      ['In sync', `${info.get('group_in_sync')} of ${nodes.length}, at least ${info.get('group_copies')} needed`],
+      ['Epoch', amount(info.get('group_epoch'))],
+      ['etcd', etcd ? 'reachable' : 'not reachable', etcd ? '' : 'bad'],
+    ]),
+    table(['node', 'role', 'in sync', 'reachable', 'version'], nodes.map((n) => [
+      `${show(n.get('addr'))}${n.get('id') === info.get('group_node_id') ? ' (this node)' : ''}`,
+      n.get('primary') === '1' ? 'primary' : 'replica',
+      flag(n.get('in_sync')), flag(n.get('reachable')), show(n.get('version')),
+    ])),
+    ...problems.map((text) => el('p', { className: 'note' }, show(text, 1000))),
+  ];
+}
+
 // This page is a consumer too, and is left out.
 const consumers = (info) => section('Consumers of the change feed', ['consumer', 'user', 'last read', 'behind by'],
   numbered(info, 'consumer').filter((c) => c.get('name') !== 'console').map((c) => [
@@ -102,5 +128,5 @@ export async function load() {
   noteKeys(new Map([...info].filter(([name]) => /^db\d+$/.test(name))
     .map(([name, value]) => [Number(name.slice(2)), Number(pairs(value).get('keys'))])));
   $('where').textContent = info.get('role') === 'master' ? 'primary' : 'replica';
-  fill($('state'), overview(info), ...slowLog(slow), ...replicas(info), ...consumers(info), ...shards(info));
+  fill($('state'), overview(info), ...group(info), ...slowLog(slow), ...replicas(info), ...consumers(info), ...shards(info));
 }
