@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/s3"
 	"github.com/kevydb/kevy/internal/testkit/tier"
@@ -61,6 +63,7 @@ func newDocPage(t *testing.T) *docPage {
 feed*"--addr "*|"feed relay"*) exec %s "$@";;
 feed*) exec %[1]s "$@" --addr 127.0.0.1:%d;;
 diff*|verify*) %[1]s "$@" || [ $? = 4 ]; exit;; # 4: there are differences, or damage
+"cluster status"*) %[1]s "$@" || [ $? -ge 3 ]; exit;; # 3 and 4: a problem, which a busy machine can cause
 [a-z]*|--help*|--version*|*"--port "*) exec %[1]s "$@";;
 *) exec %[1]s "$@" --port %[2]d;;
 esac`, kevy, port))
@@ -174,6 +177,9 @@ func (p *docPage) walk(name string) {
 		}
 		ports = append(ports, other, fmt.Sprint(port))
 	}
+	if strings.Contains(string(text), "--port 7001") {
+		ports = append(ports, p.nodePorts()...)
+	}
 
 	sections := slices.DeleteFunc(strings.Split(string(text), "\n## "), func(section string) bool {
 		return strings.Contains(section, needsSink)
@@ -196,6 +202,17 @@ func (p *docPage) walk(name string) {
 			p.t.Errorf("%s\nprints:\n%s\nthe page shows:\n%s", s.commands, got, s.output)
 		}
 	}
+}
+
+// nodePorts returns pairs: a port of the nodes 7001 to 7004 on a page, and the port in the test.
+func (p *docPage) nodePorts() (pairs []string) {
+	for shown := 7001; shown <= 7004; shown++ {
+		port := group.ReservePort(p.t)
+		for _, offset := range []int{0, config.PrimaryPortOffset, config.SentinelPortOffset} {
+			pairs = append(pairs, fmt.Sprint(shown+offset), fmt.Sprint(port+offset))
+		}
+	}
+	return pairs
 }
 
 var (

@@ -48,5 +48,10 @@ cat /tmp/printed
 bash /srv/2.sh
 cat /tmp/printed
 timeout 30 sh -c 'until kubectl get pod -l app=kevy-relay -o name | grep pod/; do sleep 0.2; done'
+
+bash /srv/3.sh
+cat /tmp/printed
+timeout 30 sh -c 'until kubectl get pod kevy-group-2 -o name 2>/dev/null; do sleep 0.2; done' # while no pod is ready
+
 kubectl apply --dry-run=server --validate=strict -f /srv/kevy/packaging/kubernetes.yaml \
-  -f /srv/kevy/packaging/kubernetes-relay.yaml >/dev/null
+  -f /srv/kevy/packaging/kubernetes-relay.yaml -f /srv/kevy/packaging/kubernetes-group.yaml >/dev/null
