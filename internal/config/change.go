@@ -66,8 +66,8 @@ func (c *Config) Change(pairs []Pair) (next *Config, changed []*Key, err error) 
 		if err := next.Set(k, pairs[i].Value); err != nil {
 			return nil, nil, SetFailed(strings.ToLower(pairs[i].Name), err)
 		}
-		if c.movesNode(next) {
-			return nil, nil, SetFailed(strings.ToLower(pairs[i].Name), errNodeAddress)
+		if c.changesNode(next) {
+			return nil, nil, SetFailed(strings.ToLower(pairs[i].Name), errKnownToGroup)
 		}
 		if next.text(k) != c.text(k) || k.Again {
 			changed = append(changed, k)

@@ -242,12 +242,12 @@ func (c *Config) settleGroup(all []given) {
 	}))
 }
 
-// errNodeAddress is the error of CONFIG SET for a setting that decides where other nodes connect.
-var errNodeAddress = errors.New("the other nodes of the replica group depend on it: restart this node to change it")
+// errKnownToGroup is the error of CONFIG SET for a setting that other nodes know of.
+var errKnownToGroup = errors.New("the other nodes of the replica group depend on it: restart this node to change it")
 
-// movesNode reports whether next gives a node of a replica group another address.
-func (c *Config) movesNode(next *Config) bool {
+// changesNode reports whether next gives a node of a replica group another address or priority.
+func (c *Config) changesNode(next *Config) bool {
 	return c.InGroup() && (next.Ports() != c.Ports() || next.TLSReplication != c.TLSReplication ||
 		!slices.Equal(next.Bind, c.Bind) || next.ClusterAnnounceIP != c.ClusterAnnounceIP ||
-		next.ClusterAnnounceHostname != c.ClusterAnnounceHostname)
+		next.ClusterAnnounceHostname != c.ClusterAnnounceHostname || next.ReplicaPriority != c.ReplicaPriority)
 }

@@ -134,30 +134,33 @@ func (j *Joiner) checkShards(want int) error {
 // one that a new group begins with. ctx should last as long as the node runs.
 func (j *Joiner) Join(ctx context.Context, store cluster.Store) error {
 	own := j.report()
-	if own.inGroup() && len(j.o.Founders) == 0 {
-		go j.testify(ctx, store)
-	}
 
 	// A node of the group does not wait for etcd here, unless it has lost its log.
-	if own.inGroup() && (!own.Log.Empty() || len(own.Log.Shards[0].Lineage) > 1) {
-		return nil
+	if !own.inGroup() || own.Log.Empty() && len(own.Log.Shards[0].Lineage) == 1 {
+		if err := j.awaitRecord(ctx, store); err != nil {
+			return err
+		}
 	}
-	err := j.retry(ctx, func() error {
+	if len(j.o.Founders) == 0 {
+		go j.testify(ctx, store)
+	}
+	return nil
+}
+
+// awaitRecord waits until there is a record, and checks that the node's log fits it.
+func (j *Joiner) awaitRecord(ctx context.Context, store cluster.Store) error {
+	return j.retry(ctx, func() error {
 		stored, err := store.Read(ctx, cluster.RecordKey(j.o.Name))
 		switch {
 		case err != nil:
 			return waitFor("etcd: %w", err)
 		case stored.Revision != 0:
 			return j.check(ctx, stored.Value)
-		case own.inGroup():
+		case j.report().inGroup():
 			return nil // the node reports the missing record
 		}
 		return j.found(ctx, store)
 	})
-	if err == nil && !own.inGroup() && len(j.o.Founders) == 0 {
-		go j.testify(ctx, store)
-	}
-	return err
 }
 
 // found creates the record if that is this node's task. Otherwise it returns what to wait for.
@@ -210,7 +213,8 @@ func (j *Joiner) check(ctx context.Context, value []byte) error {
 		return fmt.Errorf("the etcd key %s is not the record of a replica group", cluster.RecordKey(j.o.Name))
 	}
 	own := j.o.Log()
-	if own.Empty() || slices.Contains(record.InSync, j.o.Identity.Member()) {
+	isSelf := func(m cluster.Member) bool { return m.ID == j.o.Self.ID }
+	if own.Empty() || slices.ContainsFunc(record.InSync, isSelf) {
 		return j.checkShards(record.Shards)
 	}
 
@@ -221,15 +225,13 @@ func (j *Joiner) check(ctx context.Context, value []byte) error {
 			members, names = append(members, p.ClusterAddr()), append(names, p.Addr())
 		}
 	}
-	if own.Seed == record.Seed && len(own.Shards) == record.Shards {
-		related := func(r *report) bool { return r.Node.ID != j.o.Self.ID && own.related(&r.Log) }
-		reports, silent := askAll(ctx, j.o.Network, members, related)
-		if slices.ContainsFunc(reports, related) {
-			return nil
-		}
-		if silent != nil {
-			return waitFor("this node's data must be compared with that of a member: %w", silent)
-		}
+	related := func(r *report) bool { return own.related(&r.Log) }
+	reports, silent := askAll(ctx, j.o.Network, members, related)
+	if slices.ContainsFunc(reports, related) {
+		return nil
+	}
+	if silent != nil && (len(reports) == 0 || own.Seed == record.Seed) {
+		return waitFor("this node's data must be compared with that of a member: %w", silent)
 	}
 	return fmt.Errorf("the data of this node (%s) is unrelated to that of the replica group %q (%s), and joining would "+
 		"replace it. Nothing was changed: start this node with an empty data directory, or without the group's settings",

@@ -234,6 +234,16 @@ func TestLostRecordIsNotCreatedAgain(t *testing.T) {
 	}
 }
 
+// The first member restarts with a new incarnation before it has led a term.
+func TestFirstMemberReturns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld("a")
+		value, _ := json.Marshal(cluster.Record{InSync: []cluster.Member{{ID: "a", Incarnation: 7}}, Shards: 1, Seed: 1})
+		w.keys[cluster.RecordKey("kevy")] = cluster.Stored{Value: value, Revision: 1}
+		w.start(t, "a", history(1, 5), noTerm).want(t, "joined")
+	})
+}
+
 func TestFoundingWithoutAList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newWorld()

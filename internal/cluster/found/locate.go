@@ -195,6 +195,12 @@ func (l *locator) checkAccess(p *Place) error {
 		advice = append(advice, fmt.Sprintf("bind is %s: add --bind 0.0.0.0 (or --bind 0.0.0.0 :: for IPv6 too)",
 			strings.Join(l.cfg.Bind, " ")))
 	}
+	if p.Founder >= 0 && !p.Remote {
+		f := l.founders[p.Founder]
+		if addrs := l.addrs[f.Host]; allLoopback(addrs) && !l.isBound(f) {
+			advice = append(advice, fmt.Sprintf("%s is %s, which bind lacks: add --bind %[2]s", f.Host, addrs[0]))
+		}
+	}
 	cfg := l.cfg
 	if p.Remote && cfg.ProtectedMode && cfg.RequirePass == "" && cfg.ACLFile == "" && len(cfg.Users) == 0 {
 		advice = append(advice, "protected mode needs a password: add the same --requirepass PASSWORD on all nodes "+

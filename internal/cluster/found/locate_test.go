@@ -64,6 +64,7 @@ func TestLocate(t *testing.T) {
 
 		nodes + "a,b,c":                  "add --bind 0.0.0.0 (or --bind 0.0.0.0 :: for IPv6 too); protected mode needs",
 		nodes + "a,b,c --bind 0.0.0.0":   "add the same --requirepass",
+		nodes + "b,b:7000":               "b is 127.0.1.1, which bind lacks: add --bind 127.0.1.1",
 		"--cluster-etcd http://a:2379":   "add --bind",
 		nodes + "db2,10.0.0.2" + open:    "db2:6379 and 10.0.0.2:6379 could each be this node",
 		nodes + "fd00::7,fd00::8" + open: "add --cluster-announce-ip",

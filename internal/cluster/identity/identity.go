@@ -91,8 +91,10 @@ func (c *content) mayHaveLost(o *Options) string {
 		return "the data directory was copied or restored from a backup"
 	case c.Alone:
 		return "the data directory was used without cluster-nodes or cluster-etcd"
-	case stopped && !slices.Equal(ends, c.Ends), !stopped && rec.Clean:
+	case stopped && !slices.Equal(ends, c.Ends):
 		return "another program has changed the log"
+	case !stopped && rec.Clean:
+		return "after an unclean stop, another program or an interrupted start has recovered the log"
 	case stopped:
 		return ""
 	case damaged:
