@@ -111,6 +111,9 @@ type Base struct {
 	// to the shards' quarantine directories, segment by segment. If a cursor is the shard's tail,
 	// nothing is copied.
 	Aside []Cursor
+	// Sums has for each shard the checksum of the frame before its cursor, or 0 if that is not known.
+	// It may be nil. With it the log can prove which history it continues.
+	Sums []uint32
 }
 
 func (b *Base) validate(shards int) error {
@@ -231,6 +234,9 @@ func (d *Dir) makeBase(shard int, number uint64, b *Base) error {
 	h := segmentHeader{
 		shard: shard, number: number, generation: c.Generation, base: c.Offset, parent: c.Generation, parentOff: c.Offset,
 		prev: number - 1, prevSize: headerBytes, cause: lin[len(lin)-1].Cause, createdMS: d.o.Now(), lastTimeMS: b.TimeMS,
+	}
+	if shard < len(b.Sums) {
+		h.prevCRC = b.Sums[shard]
 	}
 	if err := vfs.RemoveIfThere(d.o.FS, path.Join(dir, segmentName(number))); err != nil {
 		return err

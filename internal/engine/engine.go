@@ -95,7 +95,9 @@ type Engine struct {
 	loaded     int // number of keys at start
 	checkpoint checkpointer
 	forgetter  forgetter
-	closeOnce  sync.Once
+
+	archiveEnds atomic.Pointer[func() ([]log.Cursor, bool)] // see SetArchiveEnds
+	closeOnce   sync.Once
 }
 
 // Report says what Open found and did.

@@ -102,6 +102,7 @@ type Origin struct {
 	HashSeed uint64
 	LastTxn  uint64
 	Lineage  [][]log.Lineage // of each shard
+	Sums     []uint32        // as in log.Base
 }
 
 // Finish folds the set, checks all of it and makes it the state of the store. From there the store
@@ -155,6 +156,7 @@ func (b *Bootstrap) load(shard int, seed uint64) (*Keyspaces, error) {
 func baseOf(set *snapshot.Set, o Origin, aside []log.Cursor) *log.Base {
 	base := &log.Base{
 		HashSeed: o.HashSeed, LastTxn: o.LastTxn, Set: set.ID, TimeMS: set.TimeMS, Cursors: set.Cursors(), Aside: aside,
+		Sums: o.Sums,
 	}
 	for i, c := range base.Cursors {
 		base.Lineage = append(base.Lineage, upTo(o.Lineage[i], c.Generation))

@@ -31,6 +31,8 @@ type SnapshotPolicy struct {
 	// all shards. If HistoryBytes is 0, the limit is a fifth of the disk, but no more than 10 GiB.
 	History      time.Duration
 	HistoryBytes int64
+
+	noCopyBase bool // the disk is too full to keep a set for nodes that join: see snapshot_copy.go
 }
 
 // SaveRule is met when at least Changes effects were logged since the newest set and more than

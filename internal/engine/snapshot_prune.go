@@ -82,6 +82,8 @@ func PlanPrune(
 
 // prunePlan says what stays in a directory.
 type prunePlan struct {
+	candidates []snapshot.Candidate // what the plan was made for
+
 	sets   []snapshot.Decision
 	hold   []log.Cursor // from there on the log is needed for its window; nil if there is none
 	fromMS int64        // when that window begins, unix ms
@@ -90,7 +92,11 @@ type prunePlan struct {
 // plan decides what stays in the engine's directory.
 func (c *checkpointer) plan(p SnapshotPolicy) (w prunePlan, unreadable, err error) {
 	e := c.e
-	return planPrune(e.fs, e.Dir(), p, e.now(), func(sets []snapshot.Candidate) { c.flushes.mark(e, sets) })
+	w, unreadable, err = planPrune(e.fs, e.Dir(), p, e.now(), func(sets []snapshot.Candidate) { c.flushes.mark(e, sets) })
+	if e.InGroup() && !p.noCopyBase {
+		e.keepCopyBase(&w)
+	}
+	return w, unreadable, err
 }
 
 // planPrune decides what stays in a directory. markFlushes sets BeforeFlush where that is known.
@@ -115,7 +121,7 @@ func planPrune(
 		}
 	}
 	plan, window, _ := snapshot.Plan(sets, keep, nowMS)
-	w.sets = plan
+	w.candidates, w.sets = sets, plan
 	if window >= 0 {
 		w.hold, w.fromMS = sets[window].Cursors(), sets[window].TimeMS
 	}

@@ -214,7 +214,7 @@ func (c *checkpointer) giveUp(f *spaceFacts, p *spacePlan) (freed int64) {
 
 	urgent := func() int64 { return p.wanted/2 + p.wanted/8 - p.room - freed }
 	if urgent() > 0 {
-		policy.History, policy.Keep, policy.KeepTime = 0, 1, 0
+		policy.History, policy.Keep, policy.KeepTime, policy.noCopyBase = 0, 1, 0, true
 		freed += c.giveUpOne(GivenSets, policy, 0)
 	}
 	if n := urgent(); n > 0 {

@@ -122,7 +122,7 @@ func (r *Replica) copyAll(ctx context.Context, c *client.Conn, aside []log.Curso
 			return errors.Join(err, r.abandon())
 		}
 	}
-	kept, err := boot.Finish(engine.Origin{HashSeed: o.Seed, LastTxn: o.LastTxn, Lineage: o.Lineage}, aside)
+	kept, err := boot.Finish(engine.Origin{HashSeed: o.Seed, LastTxn: o.LastTxn, Lineage: o.Lineage, Sums: o.Sums}, aside)
 	if err != nil {
 		return errors.Join(err, r.abandon())
 	}

@@ -83,7 +83,7 @@
 //
 //	node     JSON of greeting: term, member, the tails of its logs
 //	primary  +OK, or -BEHIND
-//	primary  *3 round, commit point, parts as in REPL.PULL
+//	primary  *4 round, commit point, 1 if a WAIT needs a REPL.ACK at once, parts as in REPL.PULL
 //	node     the number of a round that it has applied: 8 bytes, little endian
 //
 // A message has all frames up to the end of its round, also those of earlier rounds that were not
@@ -93,7 +93,11 @@
 // either.
 //
 // Nodes get frames before their commit, and hold their own replies. All other replicas get only
-// committed frames, because the server holds the replies to their requests.
+// committed frames, because the server holds the replies to their requests. A stream to a Redis
+// replica waits for the commit before each send.
+//
+// A node's full copy begins with an older snapshot set, so that the node has the feed's window and
+// can continue the archive (offer_node.go).
 //
 // # Where a replica continues
 //

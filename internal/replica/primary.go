@@ -60,6 +60,7 @@ type Primary struct {
 	onAck   func()
 	waits   map[Goal]*list.List // of *Wait, oldest first; no queue is empty
 	urged   chan struct{}       // closed and replaced when waits gets its first entry
+	awaited atomic.Bool         // waits has an entry; may be read without mu
 
 	dismissed chan struct{} // see Dismiss
 }
@@ -297,6 +298,11 @@ func (l *Link) Offer(args [][]byte) ([]byte, error) {
 // name the sets that the replica has begun to fetch, and its own newest set. That set is never
 // offered, because the copy is stored next to it and needs another id.
 func (l *Link) chooseOffer(args [][]byte) (*Offer, error) {
+	if l.knows.Rounds {
+		if o, err := l.nodeOffer(args); o != nil || err != nil {
+			return o, err
+		}
+	}
 	if o := l.resumeOffer(args); o != nil {
 		return o, nil
 	}
@@ -370,11 +376,17 @@ func nearTail(dir *log.Dir, set *snapshot.Set) bool {
 // offer describes a set to the replica. Each lineage ends with the set's generation: later ones
 // arrive with their frames.
 func (l *Link) offer(dir *log.Dir, set snapshot.Set) *Offer {
-	o := &Offer{Set: set, Seed: dir.HashSeed(), LastTxn: dir.LastTxn()}
+	o := &Offer{Set: set, Seed: dir.HashSeed(), LastTxn: dir.LastTxn(), files: l.primary.fs}
 	for i, c := range set.Cursors() {
 		lineage := dir.Lineage(i)
 		at := slices.IndexFunc(lineage, func(g log.Lineage) bool { return g.Generation == c.Generation })
 		o.Lineage = append(o.Lineage, lineage[:at+1])
+
+		var sum uint32
+		if c.Offset > 0 {
+			sum, _ = dir.Log(i).SumBefore(c) // a copy works without it
+		}
+		o.Sums = append(o.Sums, sum)
 	}
 	return o
 }
@@ -384,7 +396,7 @@ func (l *Link) open(o *Offer) error {
 	dir := l.primary.eng.Dir()
 	at := snapshot.Dir(dir.Path(), o.Set.ID)
 	for i := range o.Set.Shards {
-		f, err := l.primary.fs.Open(snapshot.ShardPath(at, i))
+		f, err := o.files.Open(snapshot.ShardPath(at, i))
 		if err != nil {
 			l.closeFiles()
 			return err

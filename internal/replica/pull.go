@@ -285,9 +285,9 @@ const lingerTime = time.Millisecond
 // linger waits for more frames, unless somebody waits for replicas to have the first ones.
 func (l *Link) linger(ctx context.Context) {
 	l.primary.mu.Lock()
-	awaited, urged := len(l.primary.waits), l.primary.urged
+	awaited, urged := l.primary.awaited.Load(), l.primary.urged
 	l.primary.mu.Unlock()
-	if awaited > 0 {
+	if awaited {
 		return
 	}
 	t := time.NewTimer(l.primary.linger)

@@ -314,6 +314,9 @@ func (s sender) Write(b []byte) (int, error) { return len(b), s(slices.Clone(b))
 
 // flush sends the gathered commands, and records the positions in the logs after them.
 func (r *RedisReplica) flush() error {
+	if err := r.awaitCommit(); err != nil {
+		return err
+	}
 	r.offset += int64(len(r.buf))
 	m := streamMark{
 		offset: r.offset, order: r.order.done(), at: make([]log.Cursor, len(r.shards)), selected: r.selected,
@@ -325,6 +328,19 @@ func (r *RedisReplica) flush() error {
 	b := r.buf
 	r.buf = nil
 	return r.o.Send(b)
+}
+
+// awaitCommit returns when the gathered frames are committed in a replica group. After a rewind or
+// a full copy, a commit says nothing about frames that were read before.
+func (r *RedisReplica) awaitCommit() error {
+	eng := r.link.primary.eng
+	if err := eng.AwaitCommit(); err != nil {
+		return err
+	}
+	if eng.InGroup() && eng.Dir() != r.stream.dir {
+		return errReplaced
+	}
+	return nil
 }
 
 // Ack processes an acknowledgement of everything before an offset of the stream. It may be called

@@ -141,6 +141,18 @@ func (r *Rounds) endRound() {
 	r.commitLocked()
 }
 
+// askAcks makes the nodes send a REPL.ACK soon, also if no round follows.
+func (r *Rounds) askAcks() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, f := range r.followers {
+		if f.sender != nil {
+			f.sender.asked.Store(true)
+		}
+	}
+	r.wakeSendersLocked()
+}
+
 func (r *Rounds) wakeSendersLocked() {
 	for _, f := range r.followers {
 		if f.sender != nil {

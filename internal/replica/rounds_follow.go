@@ -60,6 +60,7 @@ type receiver struct {
 	applied []appliedRound         // not committed yet, oldest first
 	state   LogState
 
+	wanted   bool      // a WAIT at the primary needs a REPL.ACK
 	reported time.Time // when the status was last updated; zero if never
 	counted  uint64    // frames in the status
 }
@@ -128,11 +129,12 @@ func (x *receiver) greet(ctx context.Context) (err error) {
 
 // receive handles one message. doc.go has its layout.
 func (x *receiver) receive(ctx context.Context) error {
-	if err := x.in.Tuple(3); err != nil {
+	if err := x.in.Tuple(4); err != nil {
 		return err
 	}
 	numbers := reader{c: x.in}
 	number, committed := numbers.uint(), numbers.uint()
+	x.wanted = numbers.uint() != 0
 	err := numbers.err
 	if err == nil {
 		x.parts, err = readParts(x.in, x.at, x.applier, x.parts)
@@ -221,7 +223,7 @@ func (x *receiver) setState(s LogState) {
 // and takes a request for a digest. c is the link.
 func (x *receiver) report(c *client.Conn) error {
 	now := time.Now()
-	if x.state == Torn || len(x.parts) > 0 || now.Sub(x.reported) < reportTick*4/5 {
+	if x.state == Torn || len(x.parts) > 0 || !x.wanted && now.Sub(x.reported) < reportTick*4/5 {
 		return nil
 	}
 	r := x.r

@@ -45,7 +45,7 @@ type greeting struct {
 }
 
 // roundSender sends rounds to one node. It belongs to the goroutine of its connection, except for
-// wake, conn and sent.
+// wake, conn, sent and asked.
 type roundSender struct {
 	rounds *Rounds
 	to     *follower
@@ -58,6 +58,7 @@ type roundSender struct {
 	sent     atomic.Uint64 // newest round that was sent
 	previous uint64        // the round that was sent before that one
 	told     uint64        // commit point in the last message
+	asked    atomic.Bool   // a WAIT has begun since the last message
 }
 
 // ServeRounds serves a connection to RoundsService until it fails or the term ends.
@@ -217,7 +218,7 @@ func (s *roundSender) run(ctx context.Context) {
 			return
 		case next.number >= max(s.first, s.sent.Load()+1) && acked >= s.previous:
 			err = s.sendRound(next, committed)
-		case due:
+		case due || s.asked.Load():
 			if committed == s.told {
 				pause = idleTick
 			}
@@ -269,9 +270,15 @@ func (s *roundSender) sendRound(next round, committed uint64) error {
 
 // send sends a message with the gathered parts. number is the round that they complete, or 0.
 func (s *roundSender) send(number, committed uint64) error {
-	s.w.Array(3)
+	s.asked.Store(false)
+	wanted := uint64(0)
+	if s.rounds.primary.awaited.Load() {
+		wanted = 1
+	}
+	s.w.Array(4)
 	s.w.Uint(number)
 	s.w.Uint(committed)
+	s.w.Uint(wanted)
 	s.frames.writeParts(&s.w)
 	s.told = committed
 	return s.flush()

@@ -47,12 +47,9 @@ func (p *Primary) BeginWait(
 
 	queue := p.waits[goal]
 	if queue == nil {
-		if len(p.waits) == 0 { // replies to REPL.PULL that linger for more frames leave now
-			close(p.urged)
-			p.urged = make(chan struct{})
-		}
 		queue = list.New()
 		p.waits[goal] = queue
+		p.urgeLocked()
 	}
 	w.place = queue.PushBack(w)
 	if timeout > 0 {
@@ -64,6 +61,19 @@ func (p *Primary) BeginWait(
 		p.askAcksLocked(w.to)
 	}
 	return w
+}
+
+// urgeLocked makes the replicas acknowledge at once, as long as somebody waits. Replies to
+// REPL.PULL stop lingering for more frames, and nodes that get rounds are asked. REQUIRES: p.mu.
+func (p *Primary) urgeLocked() {
+	if p.awaited.Swap(true) {
+		return
+	}
+	close(p.urged)
+	p.urged = make(chan struct{})
+	if r := p.rounds.Load(); r != nil {
+		r.askAcks()
+	}
 }
 
 // End ends the wait as its timeout does, unless it has ended already.
@@ -81,6 +91,7 @@ func (w *Wait) endLocked(n int, ok bool) {
 	waits := w.primary.waits
 	if waits[w.goal].Remove(w.place); waits[w.goal].Len() == 0 {
 		delete(waits, w.goal)
+		w.primary.awaited.Store(len(waits) > 0)
 	}
 	if w.place = nil; w.timer != nil {
 		w.timer.Stop()

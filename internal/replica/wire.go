@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -48,6 +49,9 @@ type Offer struct {
 	Seed    uint64          `json:"hash_seed"`
 	LastTxn uint64          `json:"last_transaction"`
 	Lineage [][]log.Lineage `json:"lineage"`
+	Sums    []uint32        `json:"sums,omitempty"` // of the frames before the set's cursors; 0 if not known
+
+	files vfs.FS // has the set's files
 }
 
 // Ack is the progress of a replica on one shard.
