@@ -33,6 +33,43 @@ func Live(ctx context.Context, e *engine.Engine) (*History, error) {
 	return h, h.findBases()
 }
 
+// Within returns the history with a context that ends what it is doing. Do not close it.
+func (h *History) Within(ctx context.Context) *History {
+	bound := *h
+	bound.ctx = ctx
+	return &bound
+}
+
+// Continues reports whether the log of h has the frames after an older part of its history, such as
+// its archive. ends are the cursors where that part ends.
+func (h *History) Continues(older *History) (ends []log.Cursor, ok bool) {
+	if older.Seed() != h.Seed() || older.Shards() != h.Shards() {
+		return nil, false
+	}
+	for i, c := range older.chains {
+		end, l := c.tail(), h.dir.Log(i)
+		if _, reaches := l.BytesFrom(end); !reaches {
+			return nil, false
+		}
+
+		// A directory that was replaced by an older copy has other frames at the same cursors.
+		if end.Offset > 0 {
+			own, err := l.SumBefore(end)
+			theirs, err2 := older.dir.Log(i).SumBefore(end)
+			if err != nil || err2 != nil || own != theirs {
+				return nil, false
+			}
+		}
+		ends = append(ends, end)
+	}
+	return ends, true
+}
+
+// NewReader returns a reader of a shard's log. It can read beyond the end of a live history.
+func (h *History) NewReader(shard int, from log.Cursor, o log.ReaderOptions) (*log.Reader, error) {
+	return h.dir.Log(shard).NewReader(from, o)
+}
+
 // CheckPrefix returns an error if a prefix has a * and no key of a running store has that prefix.
 // Call it when a prefix has selected nothing. db may be AllDatabases.
 func CheckPrefix(e *engine.Engine, db int, prefix []byte) error {
@@ -93,11 +130,11 @@ func (h *History) eachShard(f func(shard int) error) error {
 	return nil
 }
 
-// segments describes the segments of a shard that are on disk, oldest first. Those of a live
-// history end where the history ends.
+// segments describes the segments of a shard that are on disk, oldest first. They end where the
+// history ends.
 func (h *History) segments(shard int) []log.SegmentInfo {
 	list := h.dir.Log(shard).SegmentList()
-	if !h.live {
+	if !h.live && !h.shortened {
 		return list
 	}
 	tail := h.chains[shard].tail()

@@ -55,7 +55,9 @@ type History struct {
 	bad    []BadSet
 	notes  []string        // Source.Notes
 	live   bool            // the directory belongs to a running store
-	ctx    context.Context // of a live history: ends what it is doing; else nil
+	ctx    context.Context // ends what the history is doing; nil unless it is live or from Within
+
+	shortened bool // see Until
 
 	doubtful bool         // Source.Doubtful
 	joints   []log.Cursor // Source.Joints

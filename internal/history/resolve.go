@@ -119,14 +119,19 @@ func (h *History) isLastFrame(shard int, end log.Cursor, x *match) (is bool) {
 	return is && err == nil
 }
 
-// Until returns the history that ends at the cursors. Do not close it. REQUIRES: h is live, and the
-// cursors are part of it.
+// Until returns the history that ends at the cursors, or at its own end if that comes first. Do not
+// close it. REQUIRES: the cursors and h are of one history.
 func (h *History) Until(ends []log.Cursor) *History {
 	short := *h
-	short.chains = nil
+	short.chains, short.shortened = nil, true
 	for i, c := range h.chains {
-		c = slices.Clone(c[:c.index(ends[i].Generation)+1])
-		c[len(c)-1].End = ends[i].Offset
+		switch end := ends[i]; {
+		case end.Generation < c[0].Generation: // nothing of this shard is left
+			c = chain{{Lineage: c[0].Lineage}}
+		case end.Less(c.tail()):
+			c = slices.Clone(c[:c.index(end.Generation)+1])
+			c[len(c)-1].End = end.Offset
+		}
 		short.chains = append(short.chains, c)
 	}
 	return &short

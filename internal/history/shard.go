@@ -16,7 +16,7 @@ import (
 // BuildShard builds one shard as it was at a cursor. only reduces an effect to the wanted keys, all
 // of which have the prefix, and reports whether to fold it. progress is called now and then with
 // the number of effects since the last call, and with the memory of the keys so far. Its error ends
-// the build. The caller releases the result. REQUIRES: h is live.
+// the build. The caller releases the result. REQUIRES: h is live, or a result of Within.
 func (h *History) BuildShard(
 	shard int, at log.Cursor, prefix []byte, only func(*effect.Effect) bool, progress func(effects, bytes int64) error,
 ) (*engine.Keyspaces, error) {

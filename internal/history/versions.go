@@ -63,6 +63,14 @@ func (h *History) Versions(db int, key []byte, before log.Cursor, count int) (li
 	return list, nil
 }
 
+// Reached returns a cursor of a key's shard, or the shard's end if the history ends before it.
+func (h *History) Reached(key []byte, c log.Cursor) log.Cursor {
+	if tail := h.chains[h.ShardOf(key)].tail(); tail.Less(c) {
+		return tail
+	}
+	return c
+}
+
 // ShardOf returns the shard of a key.
 func (h *History) ShardOf(key []byte) int {
 	for i := range h.chains {

@@ -8,6 +8,8 @@ import (
 	"github.com/kevydb/kevy/log"
 )
 
+var errNoOlder = errors.New("the data directory has no older change of the key")
+
 // Log returns the changes of a key before a cursor of its shard, newest first; see
 // history.Versions.
 func (p *Past) Log(
@@ -17,6 +19,20 @@ func (p *Past) Log(
 		list, err = h.Versions(db, key, before, count)
 		return err
 	})
+
+	// A node may have joined its replica group a moment ago. A search of the archive can take long, so
+	// only a request that names a cursor gets one.
+	if err == nil && len(list) == 0 && before != (log.Cursor{}) && p.Engine.InGroup() {
+		err = p.archived(ctx, errNoOlder, func(h *history.History) error {
+			if h.Seed() == p.Engine.Seed() {
+				list, err = h.Within(ctx).Versions(db, key, h.Reached(key, before), count)
+			}
+			return err
+		})
+		if err == errNoOlder { //nolint:errorlint // wrapped, it says that the archive can't be read
+			err = nil
+		}
+	}
 	return list, err
 }
 

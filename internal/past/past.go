@@ -37,7 +37,16 @@ type Past struct {
 // with calls f again with the archive.
 func (p *Past) with(ctx context.Context, f func(*history.History) error) error {
 	err := p.live(ctx, f)
-	if !errors.Is(err, history.ErrNoPoint) || p.Archive == nil {
+	if !errors.Is(err, history.ErrNoPoint) {
+		return err
+	}
+	return p.archived(ctx, err, f)
+}
+
+// archived calls f with the history in the archive. If there is no archive, it returns err, which
+// says why the data directory won't do.
+func (p *Past) archived(ctx context.Context, err error, f func(*history.History) error) error {
+	if p.Archive == nil {
 		return err
 	}
 	src, done, openErr := p.Archive(ctx)

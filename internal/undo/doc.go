@@ -40,6 +40,9 @@
 //     arrived meanwhile, so no write of another client is missed. outcome.go decides about a key.
 //     write_large.go builds a large deleted key without the lock.
 //
+// If the data directory does not go back far enough, the older frames and keys come from the
+// archive (source.go). That is the case on a node that has joined its replica group since.
+//
 // A matching flush turns the copy into the keyspace of deleted keys, without any work for each key.
 // So undoing a FLUSHALL needs memory for one copy of the keys. The copy of a shard's database is
 // freed as soon as its keys are written.

@@ -21,7 +21,7 @@ type replay struct {
 	databases map[int]*database
 	claimed   int64 // the number of claimed keys when the replay first reached the tail
 
-	reader *log.Reader
+	reader *reader
 	next   uint64 // the number of the reader's next frame
 	own    int    // the next so many frames are the undo's own
 	more   bool   // the frame that is being replayed or a later one matches
@@ -30,12 +30,12 @@ type replay struct {
 
 // start builds the concerned keys as they were before the first matching frame, and replays the log
 // up to its tail.
-func (p *replay) start(h *history.History) (err error) {
-	p.reader, err = p.dir.Log(p.shard).NewReader(p.from, log.ReaderOptions{Limit: log.LimitWritten, Follow: true})
+func (p *replay) start(src *source) (err error) {
+	p.reader, err = src.newReader(p.shard, p.from, log.ReaderOptions{Limit: log.LimitWritten, Follow: true})
 	if err != nil {
 		return fmt.Errorf("shard %d: %w", p.shard, err)
 	}
-	keys, err := p.build(h)
+	keys, err := either(src, p.build)
 	if err != nil {
 		return fmt.Errorf("shard %d: %w", p.shard, err)
 	}

@@ -54,7 +54,7 @@ func (q *Request) check() error {
 }
 
 // span finds the two points of the request.
-func (q *Request) span(h *history.History) (since, until history.Resolved, err error) {
+func (q *Request) span(src *source) (since, until history.Resolved, err error) {
 	point := q.Since
 	if q.ID != "" {
 		text, _, _ := strings.Cut(q.ID, "-")
@@ -64,10 +64,10 @@ func (q *Request) span(h *history.History) (since, until history.Resolved, err e
 		}
 		point = new(history.AtTime(ms - 1))
 	}
-	if since, err = h.ResolveSince(*point); err != nil {
+	if since, err = src.resolve(*point); err != nil {
 		return since, until, err
 	}
-	if until, err = h.ResolveSince(q.Until); err != nil {
+	if until, err = src.resolve(q.Until); err != nil {
 		return since, until, err
 	}
 

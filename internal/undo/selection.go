@@ -64,11 +64,11 @@ func newSelection(r *run, shard int) *selection {
 func (s *selection) release() { s.names.release() }
 
 // read selects from the frames between two cursors.
-func (s *selection) read(from, to log.Cursor) error {
+func (s *selection) read(src *source, from, to log.Cursor) error {
 	if from == to {
 		return nil
 	}
-	r, err := s.dir.Log(s.shard).NewReader(from, log.ReaderOptions{Limit: log.LimitEnd, End: to, Follow: true})
+	r, err := src.newReader(s.shard, from, log.ReaderOptions{Limit: log.LimitEnd, End: to, Follow: true})
 	if err != nil {
 		return fmt.Errorf("shard %d: %w", s.shard, err)
 	}

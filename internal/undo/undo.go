@@ -26,6 +26,8 @@ type Host struct {
 	Fits func(grow int64) error
 	// Spare returns an error if the process can't spare so many bytes beside its keys. It may be nil.
 	Spare func(bytes int64) error
+	// Archive is as in package past. It may be nil.
+	Archive func(ctx context.Context) (src history.Source, done func(), err error)
 }
 
 // Undoer runs the undos of one store, one at a time. The zero value is ready for use. It is safe
@@ -75,6 +77,7 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	r.begin("searching", 0)
 	u.running.Store(r)
 	defer u.running.Store(nil)
+	defer r.closeArchive()
 	defer r.release()
 
 	if err := r.prepare(); err != nil {
@@ -101,6 +104,7 @@ type run struct {
 
 	dir     *log.Dir
 	replays []*replay // by shard; nil where nothing matches
+	closers []func()  // see closeArchive
 
 	phase  atomic.Pointer[phase]
 	copied atomic.Int64 // bytes of the keys that the replays have built
@@ -121,6 +125,11 @@ func (r *run) advance(n int64) { r.phase.Load().done.Add(n) }
 
 // prepare finds the matching changes and replays the log. It changes nothing.
 func (r *run) prepare() (err error) {
+	prepare := r.prepareSpan
+	if r.req.Since == nil && r.req.ID == "" {
+		prepare = r.prepareNewest
+	}
+
 	// Files may be dropped from the log while it is read. Then other files have the same state.
 	for range 4 {
 		r.release()
@@ -129,10 +138,8 @@ func (r *run) prepare() (err error) {
 		if h, err = history.Live(r.ctx, r.Engine); err != nil {
 			return err
 		}
-		if r.req.Since == nil && r.req.ID == "" {
-			err = r.prepareNewest(h)
-		} else {
-			err = r.prepareSpan(h)
+		if err = prepare(&source{live: h}); errors.Is(err, history.ErrNoPoint) && r.Archive != nil && !h.FromFirst() {
+			err = r.withArchive(h, err, prepare)
 		}
 		if !errors.Is(err, log.ErrGone) && !errors.Is(err, fs.ErrNotExist) {
 			break
@@ -148,13 +155,13 @@ func (r *run) prepare() (err error) {
 }
 
 // prepareSpan prepares the undo of the matching changes between two points.
-func (r *run) prepareSpan(h *history.History) error {
-	since, until, err := r.req.span(h)
+func (r *run) prepareSpan(src *source) error {
+	since, until, err := r.req.span(src)
 	if err != nil {
 		return err
 	}
 	r.result.setSpan(&since, &until, r.Engine.Now())
-	if err := r.replay(h, since.Cursors, until.Cursors); err != nil {
+	if err := r.replay(src, since.Cursors, until.Cursors); err != nil {
 		return err
 	}
 	if r.req.ID != "" && r.claimed() == 0 {
@@ -164,8 +171,8 @@ func (r *run) prepareSpan(h *history.History) error {
 }
 
 // prepareNewest prepares the undo of the newest matching command that has changed something.
-func (r *run) prepareNewest(h *history.History) error {
-	until, err := h.Resolve(r.req.Until)
+func (r *run) prepareNewest(src *source) error {
+	until, err := either(src, func(h *history.History) (history.Resolved, error) { return h.Resolve(r.req.Until) })
 	if err != nil {
 		return err
 	}
@@ -173,11 +180,11 @@ func (r *run) prepareNewest(h *history.History) error {
 		if ends == nil { // the point "empty"
 			return errReversed
 		}
-		before, after, err := h.Until(ends).Newest(r.req.pattern())
+		before, after, err := src.newest(r.req.pattern(), ends)
 		if err != nil {
 			return err
 		}
-		if err := r.replay(h, before.Cursors, after); err != nil {
+		if err := r.replay(src, before.Cursors, after); err != nil {
 			return err
 		}
 		if r.claimed() > 0 {
@@ -192,26 +199,26 @@ func (r *run) prepareNewest(h *history.History) error {
 }
 
 // replay selects the matching frames between two points, and replays each shard that has some.
-func (r *run) replay(h *history.History, from, to []log.Cursor) error {
+func (r *run) replay(src *source, from, to []log.Cursor) error {
 	r.begin("searching", 0)
-	selections := make([]*selection, h.Shards())
+	selections := make([]*selection, len(from))
 	for i := range selections {
 		selections[i] = newSelection(r, i)
 		defer selections[i].release()
 	}
-	if err := eachShard(h.Shards(), func(i int) error { return selections[i].read(from[i], to[i]) }); err != nil {
+	if err := eachShard(len(from), func(i int) error { return selections[i].read(src, from[i], to[i]) }); err != nil {
 		return err
 	}
 	joinGroups(selections)
 
 	r.begin("reading", 0)
-	r.replays = make([]*replay, h.Shards())
-	return eachShard(h.Shards(), func(i int) error {
+	r.replays = make([]*replay, len(from))
+	return eachShard(len(from), func(i int) error {
 		if len(selections[i].matching) == 0 {
 			return nil
 		}
 		r.replays[i] = &replay{selection: selections[i], databases: map[int]*database{}}
-		return r.replays[i].start(h)
+		return r.replays[i].start(src)
 	})
 }
 
