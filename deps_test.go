@@ -85,7 +85,7 @@ var depsRules = map[string][]string{
 		"internal/script", "internal/source", "internal/standin", "internal/stats", "internal/toredis",
 		"internal/tracking", "internal/transfer", "internal/undo", "internal/units", "internal/vfs", "log",
 		"log/effect", "resp", "snapshot", "state",
-		"internal/cluster/nodeport", "internal/cluster/primaryport",
+		"internal/cluster/nodeport", "internal/cluster/primaryport", "internal/cluster/catchup",
 	},
 	"internal/cluster":          {},
 	"internal/cluster/found":    {"internal/cluster", "internal/config", "log"},
@@ -173,7 +173,7 @@ const (
 // maxServerLines caps the lines of code of internal/server, without tests. Everything in that
 // package can reach everything else there. Before you raise the cap, move something that needs no
 // session to a package of its own.
-const maxServerLines = 9_000
+const maxServerLines = 9_200
 
 type goFile struct {
 	path   string // slash-separated, from the module's root

@@ -10,10 +10,12 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/archive"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
@@ -22,6 +24,7 @@ import (
 type archiving struct {
 	eng    *engine.Engine
 	logger *slog.Logger
+	server atomic.Pointer[server.Server] // nil until it is made
 
 	mu  sync.Mutex
 	now *runningArchiver // nil if there has been no archive since the start
@@ -59,6 +62,7 @@ func within(dir, parent string) bool { return strings.HasPrefix(dir+"/", parent+
 // startArchiving starts the archiver, if an archive is configured.
 func startArchiving(cfg *config.Config, eng *engine.Engine, logger *slog.Logger) (*archiving, error) {
 	a := &archiving{eng: eng, logger: logger}
+	eng.SetArchiveEnds(a.ends)
 	if cfg.ArchiveURL == "" { // release the log that was kept for an earlier archive
 		return a, eng.Dir().ClearPin(archive.Pin)
 	}
@@ -106,7 +110,7 @@ func (a *archiving) configure(cfg *config.Config) error {
 
 // source describes the data directory to the archiver.
 func (a *archiving) source() archive.Source {
-	return archive.Source{
+	src := archive.Source{
 		FS: vfs.OS(), Dir: a.eng.DirAfter, ConsistentPoint: a.eng.ConsistentPoint, Now: a.eng.Now, IsReplica: a.eng.IsReplica,
 		AwaitHorizon: a.eng.AwaitHorizon, SaveAtNewSegments: a.eng.SaveAtNewSegments,
 		Forgotten: func() ([]log.Cursor, <-chan struct{}) {
@@ -114,6 +118,22 @@ func (a *archiving) source() archive.Source {
 			return s.Before, s.Changed
 		},
 	}
+	if a.eng.InGroup() {
+		src.Leads = func() bool {
+			srv := a.server.Load()
+			return srv != nil && srv.Leads()
+		}
+	}
+	return src
+}
+
+// ends returns where the archive ends, for Engine.SetArchiveEnds.
+func (a *archiving) ends() (ends []log.Cursor, archived bool) {
+	status := a.status()
+	if status == nil {
+		return nil, false
+	}
+	return status.Ends, true
 }
 
 // writerName returns the name of this server in its archive: host and directory.

@@ -192,6 +192,7 @@ func serveStore(
 		BeforeFsyncPolicy: g.beforeFsyncPolicy,
 	})
 	if err == nil {
+		shipping.server.Store(srv)
 		err = srv.Listen()
 	}
 	if err == nil {

@@ -210,6 +210,15 @@ func (us *Users) Lines() []string {
 	return out
 }
 
+// Rules returns the rules of each user, by name.
+func (us *Users) Rules() map[string]string {
+	rules := map[string]string{}
+	for _, u := range us.All() {
+		rules[u.Name] = u.String()
+	}
+	return rules
+}
+
 // osReason returns the operating system's text for an error.
 func osReason(err error) string {
 	if no, ok := errors.AsType[syscall.Errno](err); ok {

@@ -38,6 +38,9 @@ type Source struct {
 	// IsReplica reports whether the directory belongs to a replica. nil means that it does not. A
 	// replica leaves the archive to its primary, as long as somebody keeps the archive up to date.
 	IsReplica func() bool
+	// Leads is set on a node of a replica group, and replaces IsReplica. It reports whether the node
+	// is the primary and has a lease. Only that node writes the archive.
+	Leads func() bool
 	// Forgotten returns the point before which the archive must keep nothing, or nil. changed is
 	// closed when there is a new point. Forgotten may be nil.
 	Forgotten func() (before []log.Cursor, changed <-chan struct{})
@@ -121,12 +124,14 @@ func (a *Archiver) Run(ctx context.Context) {
 	defer timer.Stop()
 	retry := firstRetry
 	var forget <-chan struct{}
+	promoted := a.watchLead(ctx)
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-timer.C:
 		case <-forget:
+		case <-promoted:
 		}
 
 		_, forget = a.forgottenPoint()
@@ -189,7 +194,8 @@ func (a *Archiver) pass(ctx context.Context) error {
 	}
 
 	// A replica that stands by sends nothing. It only keeps the log that the archive lacks, in case
-	// it is promoted.
+	// it is promoted. The lease is checked after the manifest was read. So a primary that was replaced
+	// never takes the frames of its successor for another history.
 	if h := a.followed(); a.standsBy(h, changed) {
 		a.own = nil
 		a.noteManifest()

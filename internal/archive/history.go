@@ -215,7 +215,8 @@ func (s *shardPart) validate() error {
 
 // holds reports whether the archive has the frame at c, or ends there.
 func (s *shardPart) holds(c log.Cursor) bool {
-	if c.Generation == s.End.Generation && c.Offset > s.End.Offset {
+	// A cursor after a fork is of frames that a failover has removed.
+	if end, known := endOfGeneration(s.Lineage, s.End, c.Generation); known && c.Offset > end {
 		return false
 	}
 	return slices.ContainsFunc(s.Segments, func(g segment) bool {

@@ -15,6 +15,8 @@ const (
 	// patience is how many passes a replica waits while nobody updates the archive, before it does
 	// so itself.
 	patience = 3
+	// leadPoll is how often a node of a replica group looks whether it has become the primary.
+	leadPoll = 100 * time.Millisecond
 )
 
 // current returns the history that is read by default, or nil if there is none.
@@ -81,6 +83,8 @@ func (a *Archiver) leads(m *manifest, h *history) bool {
 		return true
 	case !h.startable() || !related(now, h):
 		return false
+	case a.fresh && a.src.Leads != nil:
+		return true // the replica group has decided which history counts, whatever the clocks say
 	case now.mixed() || a.src.Now()-now.CutMS > silence.Milliseconds():
 		return true // the current history is unusable, or its writer is gone
 	}
@@ -115,6 +119,9 @@ func (a *Archiver) keepCurrent(ctx context.Context) error {
 // updated the archive for some passes although there are new frames. now is the history that the
 // directory follows.
 func (a *Archiver) standsBy(now *history, changed bool) bool {
+	if a.src.Leads != nil {
+		return a.nodeStandsBy(now, changed)
+	}
 	if a.src.IsReplica == nil || !a.src.IsReplica() {
 		a.idle = 0
 		return false
@@ -128,6 +135,38 @@ func (a *Archiver) standsBy(now *history, changed bool) bool {
 	}
 	a.idle++
 	return a.idle <= patience
+}
+
+// nodeStandsBy is standsBy in a replica group, where only the primary writes.
+func (a *Archiver) nodeStandsBy(now *history, changed bool) bool {
+	leads := a.src.Leads()
+	if a.idle++; leads || changed || now != nil && a.covers(now) {
+		a.idle = 0
+	}
+	if a.idle == patience+1 {
+		a.o.Logger.Warn("the primary does not update this archive, so this node keeps its log. Do all nodes of the "+
+			"replica group have the same archive-url?", "archive", a.o.Store.String())
+	}
+	return !leads
+}
+
+// watchLead returns a channel that gets an element whenever a node of a replica group becomes the
+// primary, until ctx ends. Outside a group the channel is nil.
+func (a *Archiver) watchLead(ctx context.Context) <-chan struct{} {
+	if a.src.Leads == nil {
+		return nil
+	}
+	promoted := make(chan struct{}, 1)
+	go func() {
+		for led := false; ctx.Err() == nil; time.Sleep(leadPoll) {
+			leads := a.src.Leads()
+			if leads && !led && len(promoted) == 0 {
+				promoted <- struct{}{}
+			}
+			led = leads
+		}
+	}()
+	return promoted
 }
 
 // followed returns the history that the directory's log continues, or that continues this log. Of
@@ -173,10 +212,11 @@ func (a *Archiver) covers(h *history) bool {
 
 // pinStandby sets the retention pin of a replica that stands by. The log keeps what the history h,
 // which the replica follows, does not have. If the archive has only unrelated histories, and others
-// write them, nothing is kept: the archive may never take it.
+// write them, nothing is kept: the archive may never take it. A node of a replica group keeps its
+// log all the same, because it may be waiting for its first copy.
 func (a *Archiver) pinStandby(h *history, changed bool) error {
 	switch {
-	case h != nil || len(a.man.Histories) == 0:
+	case h != nil || len(a.man.Histories) == 0 || a.src.Leads != nil:
 		return a.setPin(h)
 	case changed:
 		return a.dir.ClearPin(Pin)

@@ -239,13 +239,18 @@ func (e *Engine) tell(c *Changes, mask log.ShardSet) {
 	for i := range mask.Each() {
 		t.note(e.shards[i])
 	}
+	e.tellAfter(&t, c)
+}
+
+// tellAfter calls Committed when everything that t depends on is safe.
+func (e *Engine) tellAfter(t *Ticket, c *Changes) {
 	n := e.notifications.add(c)
 	settle := func(err error) { e.notifications.settle(n, err == nil, e.listener) }
 	if e.rounds.on {
 		e.rounds.onCommit(t.rounds, time.Time{}, settle) // a late commit must still invalidate caches
 		return
 	}
-	e.OnSafe(&t, settle)
+	e.OnSafe(t, settle)
 }
 
 // tellFlushed tells the listener that any key may have changed.
@@ -299,7 +304,15 @@ func (e *Engine) missed(c *command.Ctx, t *Ticket) {
 	}
 	n := notes{e: e, want: uint32(command.EventMiss), changes: Changes{Client: t.Client}}
 	n.missed(c)
-	e.listener.Committed(&n.changes)
+	if !e.rounds.on {
+		e.listener.Committed(&n.changes)
+		return
+	}
+
+	// The key may be missing because of a deletion that is not committed.
+	var seen Ticket
+	e.NoteAll(&seen)
+	e.tellAfter(&seen, &n.changes)
 }
 
 // missed notes the keys that a command of the group has not found.

@@ -76,6 +76,9 @@ func (f *Feed) Events(ctx context.Context, req *FollowRequest, by Caller, sink E
 	if !by.MayBlock {
 		req.Block = -1
 	}
+	if req.Position == Now && req.Block < 0 {
+		by.AwaitCommit = nil // the reply itself waits for the commit
+	}
 
 	// A second attempt begins where the first one began. That one may have skipped frames of other
 	// keys which the group has not committed.

@@ -158,6 +158,22 @@ func (h *Hub) Audience(k Kind, name []byte) int {
 	return len(a.list)
 }
 
+// Receivers returns the result that Publish would have, or for the kind Shard that of PublishShard.
+func (h *Hub) Receivers(k Kind, channel []byte) int {
+	n := h.Audience(k, channel)
+	if k == Shard || h.patterns.Load() == 0 {
+		return n
+	}
+	h.mu.RLock()
+	defer h.mu.RUnlock()
+	for pattern, a := range h.names[Pattern] {
+		if h.match([]byte(pattern), channel) {
+			n += len(a.list)
+		}
+	}
+	return n
+}
+
 // Len returns the number of names of a kind that have subscribers.
 func (h *Hub) Len(k Kind) int {
 	h.mu.RLock()

@@ -128,6 +128,18 @@ func (rt *Runtime) Load(w *resp.Writer, body []byte) {
 	w.BulkString(p.sha)
 }
 
+// Loaded returns the scripts that SCRIPT LOAD has loaded. Safe at any time.
+func (rt *Runtime) Loaded() (texts []string) {
+	rt.cache.mu.Lock()
+	defer rt.cache.mu.Unlock()
+	for text, p := range rt.cache.byText {
+		if p.place == nil {
+			texts = append(texts, text)
+		}
+	}
+	return texts
+}
+
 // Show is SCRIPT SHOW, a command of Valkey. Safe at any time.
 func (rt *Runtime) Show(w *resp.Writer, sha []byte) {
 	if text, ok := rt.cache.text(sha); ok {

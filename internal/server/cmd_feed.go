@@ -43,7 +43,11 @@ func feedReadCommand(s *session, args [][]byte) {
 // feedFollowCommand is FEED.FOLLOW. It runs as FEED.READ does.
 func feedFollowCommand(s *session, args [][]byte) {
 	by := s.feedCaller(args)
-	by.MayLack = s.srv.mayLack
+	if !s.srv.group.on {
+		by.MayLack = s.srv.mayLack
+	} else if !s.multi.running {
+		by.AwaitCommit = s.srv.eng.AwaitCommit
+	}
 	if !s.multi.running { // a transaction holds the locks already
 		by.Tails = s.srv.eng.Tails
 		s.noteFollower(args[1])
@@ -61,10 +65,20 @@ func (srv *Server) mayLack(t time.Time) bool {
 // feedCaller returns what the session may do with a request to the feed. A user who may not read
 // every key sees only the prefixes that the request names.
 func (s *session) feedCaller(args [][]byte) feed.Caller {
-	return feed.Caller{
+	by := feed.Caller{
 		MayBlock: !s.multi.running, Only: !s.account.Load().User().ReadsAll(s.cmd, args),
 		DB: s.db, Usable: s.usableDBs(),
 	}
+	if s.srv.group.on {
+		by.CatchUp = s.srv.catchUp
+	}
+	return by
+}
+
+// catchUp is feed.Caller.CatchUp.
+func (srv *Server) catchUp(ctx context.Context) bool {
+	p := srv.group.peers.Load()
+	return p != nil && p.catchUp.Await(ctx)
 }
 
 // feedScanCommand is FEED.SCAN. It runs on a goroutine, because large keys take long.

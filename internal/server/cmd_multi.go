@@ -231,6 +231,9 @@ func (s *session) execQueue(c *command.Ctx, t *engine.Ticket) {
 	ran := s.srv.eng.Exec(c, m.queue, m.watch, t, s.execLocal)
 
 	m.running = false
+	if s.w.Buf[start] == '-' { // the log has refused the transaction
+		s.outbox.staged = nil
+	}
 	c.Hits, c.Misses = 0, 0 // not counted: reads and writes are mixed
 	if ran {
 		s.countExec(s.w.Buf[start:])

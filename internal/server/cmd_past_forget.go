@@ -52,7 +52,7 @@ func pastForgetCommand(s *session, args [][]byte) {
 		}
 		var pending []string
 		if !dry {
-			pending = srv.awaitForgotten(ctx)
+			pending = append(srv.awaitForgotten(ctx), srv.absentNodes()...)
 		}
 
 		w.Map(4)
@@ -91,6 +91,18 @@ func (srv *Server) awaitForgotten(ctx context.Context) []string {
 		case <-time.After(forgetPoll):
 		}
 	}
+}
+
+// absentNodes names the nodes of the replica group that are down. They forget when they return.
+func (srv *Server) absentNodes() (places []string) {
+	if status := srv.groupStatus(); status != nil {
+		for i := range status.Nodes {
+			if n := &status.Nodes[i]; !n.Reachable {
+				places = append(places, "node="+n.Addr())
+			}
+		}
+	}
+	return places
 }
 
 // forgetPending names the places that may still have history from before the forgotten point.

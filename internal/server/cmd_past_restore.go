@@ -104,14 +104,15 @@ func (srv *Server) admitRestore(ctx context.Context, adds bool, t *engine.Ticket
 	return nil
 }
 
-// awaitUnpause returns when writes are not paused, or when ctx ends.
+// awaitUnpause returns when writes are neither paused nor held by a replica group, or when ctx
+// ends.
 func (srv *Server) awaitUnpause(ctx context.Context) error {
-	if srv.gate.Load()&gatePause == 0 {
+	if srv.gate.Load()&(gatePause|gateOutage) == 0 {
 		return nil
 	}
 	srv.blocked.Add(1)
 	defer srv.blocked.Add(-1)
-	for srv.gate.Load()&gatePause != 0 && ctx.Err() == nil {
+	for srv.gate.Load()&(gatePause|gateOutage) != 0 && ctx.Err() == nil {
 		time.Sleep(10 * time.Millisecond)
 	}
 	return context.Cause(ctx)

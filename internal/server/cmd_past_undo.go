@@ -26,7 +26,9 @@ func pastUndoCommand(s *session, args [][]byte) {
 	req.ByUser, req.ByClient, req.MayUse = s.user, s.info().Name, s.usableDBs()
 
 	srv := s.srv
-	host := undo.Host{Engine: srv.eng, Admit: srv.admitRestore, Fits: srv.fits, Spare: srv.spare}
+	host := undo.Host{
+		Engine: srv.eng, Admit: srv.admitRestore, Fits: srv.fits, Spare: srv.spare, Archive: srv.past().Archive,
+	}
 	s.startJob(jobSeeks, func(j *job) {
 		result, err := srv.undoer.Undo(j.ctx, host, req, &j.ticket)
 		if err != nil {

@@ -3,6 +3,7 @@ package server
 import (
 	"strings"
 
+	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/pubsub"
 )
@@ -31,8 +32,8 @@ func registerPubSub(r registry) {
 		r[words[0]] = func(s *session, args [][]byte) { s.subscribe(kind, args[1:]) }
 		r[words[1]] = func(s *session, args [][]byte) { s.unsubscribe(kind, args[1:]) }
 	}
-	r["publish"] = func(s *session, args [][]byte) { s.w.Int(int64(s.srv.hub.Publish(args[1], args[2]))) }
-	r["spublish"] = func(s *session, args [][]byte) { s.w.Int(int64(s.srv.hub.PublishShard(args[1], args[2]))) }
+	r["publish"] = publishCommand(messages.Publish, pubsub.Channel)
+	r["spublish"] = publishCommand(messages.PublishShard, pubsub.Shard)
 	r["pubsub|help"] = func(s *session, args [][]byte) { command.ReplyHelp(s.w, args[0], pubsubHelp) }
 	r["pubsub|channels"] = pubsubNames(pubsub.Channel)
 	r["pubsub|shardchannels"] = pubsubNames(pubsub.Shard)

@@ -21,6 +21,9 @@ type group struct {
 	port   atomic.Pointer[primaryport.Port]
 	outage pause.Outage
 
+	network cluster.Network
+	peers   atomic.Pointer[peers] // nil until SetNode
+
 	deposals atomic.Uint64 // how often the clients were disconnected without a plan
 	jobs     atomic.Int64  // commands that show keys and run on goroutines
 
@@ -59,14 +62,24 @@ func (g *group) change(set func()) {
 	g.outage.Set(all || g.hold == cluster.HoldWrites, all)
 }
 
-// SetNode tells the server its node. It must be called before the node starts.
-func (srv *Server) SetNode(n *cluster.Node) { srv.group.node.Store(n) }
+// SetNode tells the server its node. It must be called after Host, and before the node starts.
+func (srv *Server) SetNode(n *cluster.Node) {
+	srv.group.node.Store(n)
+	srv.meetPeers(srv.group.network, n)
+}
+
+// Leads reports whether the server is the primary of its replica group and has a lease.
+func (srv *Server) Leads() bool {
+	n := srv.node()
+	return n != nil && n.Leased() && n.Status().Leading && !srv.eng.IsReplica()
+}
 
 // node returns the server's node. It is nil outside a replica group, and until SetNode is called.
 func (srv *Server) node() *cluster.Node { return srv.group.node.Load() }
 
 // Host returns the server as its node sees it. It must be called once.
 func (srv *Server) Host(network cluster.Network) cluster.Host {
+	srv.group.network = network
 	return groupHost{srv.role.Group(network), srv}
 }
 

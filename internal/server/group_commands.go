@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 	"time"
 
@@ -45,6 +46,9 @@ func (srv *Server) groupStatus() *cluster.Status {
 	}
 	if n := srv.node(); n != nil {
 		status := n.Status()
+		if p := srv.group.peers.Load(); p != nil {
+			status.Problems = append(slices.Clip(status.Problems), p.messages.Problems()...)
+		}
 		return &status
 	}
 	return &cluster.Status{Name: cfg.ClusterGroup, Problems: []string{whyStarting}}

@@ -25,6 +25,8 @@ func showsData(cmd *command.Command) bool {
 		return true
 	case "ping", "lolwut", "asking", "memory", "hotkeys", "module", "script", "feed.shards", "past.progress":
 		return false
+	case "wait", "waitaof": // they count replicas, and would wait for the writes after their own
+		return false
 	}
 	return cmd.Flags&(command.Stale|command.AllowBusy) == 0
 }

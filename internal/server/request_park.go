@@ -9,6 +9,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -34,6 +35,7 @@ type job struct {
 	ticket engine.Ticket
 	ctx    context.Context // set for jobWaits and jobSeeks
 	err    error           // set if the command has panicked
+	dir    *log.Dir        // at the start, if the command may show frames in a replica group
 }
 
 // parkRun runs fn on a goroutine, for commands of the server that would keep the loop from its
@@ -97,6 +99,9 @@ func (s *session) startJob(kind int, fn func(*job)) {
 	// A handover of a replica group waits for the job, unless the job waits itself.
 	running := int64(bit(kind != jobWaits && s.showsData(cmd)))
 	s.srv.group.jobs.Add(running)
+	if s.showsData(cmd) {
+		j.dir = s.srv.eng.Dir()
+	}
 
 	s.srv.jobs.Go(func() {
 		defer s.srv.group.jobs.Add(-running)
@@ -176,5 +181,8 @@ func (s *session) deliver(j *job, muted bool) {
 	}
 	s.adoptReply(start, &j.ticket)
 	s.noteShown(s.cmd)
+	if j.dir != nil && j.dir != s.srv.eng.Dir() { // a rewind may have removed what the job has read
+		s.abandon()
+	}
 	s.runAfter()
 }

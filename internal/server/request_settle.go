@@ -51,6 +51,9 @@ func (h handler) EndTurn(touched []*resp.Conn) {
 	for _, c := range touched {
 		s := c.Data.(*session)
 		s.publish()
+		if s.outbox.ready != nil {
+			s.sendOutbox()
+		}
 		if s.turnTicket != nil && !s.turnTicket.Empty() {
 			l.turn.Merge(s.turnTicket)
 		}

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/pause"
@@ -55,10 +56,14 @@ func registerScripting(r registry) {
 	r["function|stats"] = func(s *session, _ [][]byte) { s.srv.scripts.rt.Stats(s.w) }
 	r["script|debug"] = scriptDebug
 	r["script|exists"] = func(s *session, args [][]byte) { s.srv.scripts.rt.Exists(s.w, args[2:]) }
-	r["script|flush"] = func(s *session, args [][]byte) { s.srv.scripts.rt.Flush(s.w, args[2:]) }
+	r["script|flush"] = shareScripts(messages.FlushScripts, func(s *session, args [][]byte) {
+		s.srv.scripts.rt.Flush(s.w, args[2:])
+	})
 	r["script|help"] = func(s *session, args [][]byte) { command.ReplyHelp(s.w, args[0], scriptHelp) }
 	r["script|kill"] = func(s *session, _ [][]byte) { s.srv.scripts.rt.Kill(s.w, true) }
-	r["script|load"] = func(s *session, args [][]byte) { s.srv.scripts.rt.Load(s.w, args[2]) }
+	r["script|load"] = shareScripts(messages.LoadScript, func(s *session, args [][]byte) {
+		s.srv.scripts.rt.Load(s.w, args[2])
+	})
 	r["script|show"] = func(s *session, args [][]byte) { s.srv.scripts.rt.Show(s.w, args[2]) }
 }
 
@@ -172,8 +177,8 @@ func (s *session) runScript(r *scriptRoutine) {
 	h := s.scriptHost()
 	h.GiveWay, h.Clock = r.maybeGiveWay, r.clock
 	err := s.srv.eng.Script(c, &j.ticket, func() error { return x.rt.Run(c, h) })
-	if err != nil { // the script's reply must not leave if its group has failed
-		j.w.Buf = j.w.Buf[:0]
+	if err != nil { // neither the script's reply nor its messages may leave if its group has failed
+		j.w.Buf, s.outbox.staged = j.w.Buf[:0], nil
 		j.w.Error(err.Error())
 	}
 }

@@ -78,6 +78,7 @@ type session struct {
 
 	subs    pubsub.Subscriptions
 	inbox   inbox
+	outbox  outbox
 	track   tracking.Client
 	claimed atomic.Bool            // the engine serves the waiting command: other messages come after its reply
 	monitor bool                   // gets the lines of MONITOR
