@@ -56,7 +56,9 @@
 //     watch, and a node that cannot reach etcd can still be a member.
 //
 // If etcd has no record, or an older one than a node has read, that node writes nothing. Recover
-// writes a record with a new id, so no epoch of an id is ever used twice.
+// writes a record with a new id, so no epoch of an id is ever used twice. Over a restart a node
+// remembers only the epoch. So if all nodes restart with an etcd from a backup of the same epoch,
+// an outdated in-sync set goes unnoticed. Delete the record after such a restore, and recover.
 //
 // # Goroutines
 //

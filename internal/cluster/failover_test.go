@@ -114,10 +114,12 @@ func TestStarvedNodesDecideNothing(t *testing.T) {
 				w.pause(m)
 			}
 			time.Sleep(d)
+			w.do(func() { w.machines[2].fault = errors.New("no frame has reached the disk meanwhile") })
 			for _, m := range slices.Backward(w.machines) {
 				w.resume(m)
 				time.Sleep(50 * time.Millisecond)
 			}
+			w.do(func() { w.machines[2].fault = nil })
 			w.writesResume(time.Second)
 			time.Sleep(time.Second)
 		}

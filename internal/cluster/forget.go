@@ -94,6 +94,8 @@ func (n *Node) forgettable(node string) (Peer, error) {
 	switch {
 	case n.reportOf(p.ID) != nil:
 		return p, fmt.Errorf("%s is running; stop it first", p.Addr())
+	case n.peers[p.ID] != nil && !n.passed(silenceTime, n.peers[p.ID].heard):
+		return p, fmt.Errorf("this node does not know yet whether %s is running; try again", p.Addr())
 	case p.ID == r.Primary:
 		return p, fmt.Errorf("%s is the primary; wait for the failover, or run kevy cluster recover", p.Addr())
 	case r.inSync(p.ID) && len(r.InSync) <= r.Copies:

@@ -127,7 +127,7 @@ func (n *Node) fitMembers() (fit []Member, reasons []string) {
 // unless enough fit ones remain: the group would still be stopped, with fewer nodes that may claim.
 func (n *Node) proposeMembers() *proposal {
 	l := n.lead
-	if l.rounds == nil || n.fault != nil {
+	if n.fault != nil {
 		return nil
 	}
 	members, reasons := n.fitMembers()

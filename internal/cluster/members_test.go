@@ -75,6 +75,18 @@ func TestPriorityZeroIsNeverInSync(t *testing.T) {
 	})
 }
 
+func TestSetPriority(t *testing.T) {
+	simulate(t, 3, 1, func(w *world) {
+		a, _, c := w.three()
+		c.node.SetPriority(0)
+		w.within(time.Second, "c is dropped", func() bool { return !w.inSync(c) })
+		c.node.SetPriority(1)
+		w.settle()
+		w.must(a.node.HandOver(w.t.Context(), ""))
+		w.wantPrimary(c)
+	})
+}
+
 func TestWritesWaitForEnoughCopies(t *testing.T) {
 	simulate(t, 3, 1, func(w *world) {
 		a, b, c := w.three()

@@ -53,6 +53,7 @@ type Node struct {
 	// Unexported methods expect it to be held, unless they take a context or run as a goroutine.
 	mu    sync.Locker
 	clock awakeClock
+	self  Peer // Options.Self with the present priority
 
 	record        *Record
 	encoded       []byte // of record
@@ -82,7 +83,7 @@ type Node struct {
 // New returns a node that does nothing until Start.
 func New(opts Options) *Node {
 	n := &Node{
-		opts: opts, log: opts.Logger, now: steadyNow, mu: new(sync.Mutex),
+		opts: opts, self: opts.Self, log: opts.Logger, now: steadyNow, mu: new(sync.Mutex),
 		wakeTicker: newSignal(), wakeDecider: newSignal(), wakeHost: newSignal(), wakeReader: newSignal(),
 		peers: map[string]*peer{}, replaced: map[string]bool{}, changed: make(chan struct{}),
 	}
@@ -119,6 +120,9 @@ func (n *Node) Stop() {
 	})
 	n.workers.Wait()
 }
+
+// SetPriority changes the node's replica-priority.
+func (n *Node) SetPriority(priority int64) { n.update(func() { n.self.Priority = priority }) }
 
 // Leased returns false while the server leads without a lease. It takes no lock.
 func (n *Node) Leased() bool {

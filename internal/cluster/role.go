@@ -93,6 +93,9 @@ func (n *Node) checkFault() {
 	}
 	fault := errors.Join(n.opts.Host.Fault(n.scaled(patienceTime)), n.host.err)
 	if fault != nil && n.fault == nil {
+		if n.host.err == nil && n.clock.stalled != 0 && !n.passed(turnTime, n.clock.stalled) {
+			return // the log may have stood still only because the process has
+		}
 		n.log.Error("this node can be neither the primary nor in sync", "err", fault)
 	}
 	n.fault = fault
