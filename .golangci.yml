@@ -1,7 +1,7 @@
 version: "2"
 
 run:
-  timeout: 15m
+  timeout: 1h # in CI it gets only the CPU time that the tests leave
   tests: true
 
 linters:
