@@ -98,6 +98,7 @@ type Server struct {
 	start          time.Time
 
 	maxClients, idle        atomic.Int64
+	maxFiles                atomic.Int64 // 0 means no limit
 	alive                   atomic.Int64 // Config.KeepAlive
 	nextID, total, rejected atomic.Uint64
 	clients, reserved       atomic.Int64
@@ -370,7 +371,7 @@ const tooMany = "-ERR max number of clients reached\r\n"
 
 // admit counts a new connection. It returns false if there are too many.
 func (s *Server) admit() bool {
-	if s.clients.Add(1)+s.reserved.Load() > s.maxClients.Load() {
+	if s.tooMany(s.clients.Add(1), s.reserved.Load()) {
 		s.clients.Add(-1)
 		s.rejected.Add(1)
 		return false

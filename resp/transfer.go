@@ -30,7 +30,7 @@ func (c *Conn) Detach(to func(nc net.Conn, input []byte)) {
 // Reserve counts a connection that is served elsewhere towards MaxClients, until Unreserve. It
 // returns false if there are too many.
 func (s *Server) Reserve() bool {
-	if s.reserved.Add(1)+s.clients.Load() > s.maxClients.Load() {
+	if reserved := s.reserved.Add(1); s.tooMany(s.clients.Load(), reserved) {
 		s.reserved.Add(-1)
 		s.rejected.Add(1)
 		return false
@@ -40,6 +40,16 @@ func (s *Server) Reserve() bool {
 
 // Unreserve ends a Reserve that has returned true.
 func (s *Server) Unreserve() { s.reserved.Add(-1) }
+
+// SetMaxFiles limits the file descriptors of all connections. One that Reserve counts is taken to
+// need two, as in a proxy. 0 means no limit.
+func (s *Server) SetMaxFiles(n int) { s.maxFiles.Store(int64(n)) }
+
+// tooMany reports whether so many connections exceed a limit.
+func (s *Server) tooMany(served, reserved int64) bool {
+	files := s.maxFiles.Load()
+	return served+reserved > s.maxClients.Load() || files > 0 && served+2*reserved > files
+}
 
 // begin opens a connection, and runs the requests in the input that it has brought along.
 func (t *turn) begin(c *Conn, input []byte) {

@@ -121,5 +121,12 @@ func TestReserve(t *testing.T) {
 		c = dial()
 		c.send("B\r\n")
 		c.want("+B 0\r\n")
+
+		// Two connections are served, and a reserved one needs two descriptors.
+		m.srv.SetMaxClients(10)
+		m.srv.SetMaxFiles(5)
+		if !m.srv.Reserve() || m.srv.Reserve() {
+			t.Fatal("want descriptors for exactly one reserved connection")
+		}
 	})
 }

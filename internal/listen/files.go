@@ -3,6 +3,7 @@ package listen
 import (
 	"fmt"
 	"log/slog"
+	"math"
 
 	"golang.org/x/sys/unix"
 
@@ -58,15 +59,29 @@ func LimitClients(cfg *config.Config, shards int, logger *slog.Logger) error {
 	return systemFiles.limitClients(cfg, shards, logger)
 }
 
+// ClientFiles returns how many file descriptors all clients together may use. That is at least
+// maxclients. A client that a node relays to the primary needs two.
+func ClientFiles(cfg *config.Config, shards int) int {
+	limit, err := systemFiles.get()
+	if err != nil {
+		return int(cfg.MaxClients)
+	}
+	return max(int(cfg.MaxClients), int(min(limit.Cur, math.MaxInt32))-int(ownFiles(cfg, shards)))
+}
+
+// ownFiles returns how many file descriptors clients must leave free.
+func ownFiles(cfg *config.Config, shards int) uint64 {
+	n := uint64(reservedFiles + filesPerShard*shards + filesPerLoop*cfg.LoopCount())
+	if cfg.InGroup() {
+		n += groupFiles
+	}
+	return n
+}
+
 // limitClients is LimitClients for a limit that tests can replace.
 func (f fileLimit) limitClients(cfg *config.Config, shards int, logger *slog.Logger) error {
-	reserved := uint64(reservedFiles + filesPerShard*shards + filesPerLoop*cfg.LoopCount())
-	perClient := uint64(1)
-	if cfg.InGroup() {
-		reserved += groupFiles
-		perClient = 2 // a client of primary-port also has a connection to the primary
-	}
-	want := uint64(cfg.MaxClients)*perClient + reserved
+	reserved := ownFiles(cfg, shards)
+	want := uint64(cfg.MaxClients) + reserved
 	limit, err := f.get()
 	if err != nil {
 		logger.Warn(fmt.Sprintf("Unable to obtain the current NOFILE limit (%v), assuming 1024 and setting the max "+
@@ -85,13 +100,13 @@ func (f fileLimit) limitClients(cfg *config.Config, shards int, logger *slog.Log
 		logger.Info(fmt.Sprintf("Increased maximum number of open files to %d (it was originally set to %d).", want, had))
 		return nil
 	}
-	if best < reserved+perClient {
+	if best <= reserved {
 		return fmt.Errorf("maxclients: your current 'ulimit -n' of %d is not enough for the server to start: increase "+
 			"your open file limit to at least %d", had, want)
 	}
 
 	asked := cfg.MaxClients
-	cfg.MaxClients = int64((best - reserved) / perClient)
+	cfg.MaxClients = int64(best - reserved)
 	logger.Warn(fmt.Sprintf("You requested maxclients of %d requiring at least %d max file descriptors.", asked, want))
 	logger.Warn(fmt.Sprintf("Server can't set maximum open files to %d because of OS error: %v.", want, refused))
 	logger.Warn(fmt.Sprintf("Current maximum open files is %d. maxclients has been reduced to %d to compensate for low "+

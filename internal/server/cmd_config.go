@@ -8,6 +8,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/listen"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -131,6 +132,7 @@ func (srv *Server) apply(cfg *config.Config, keys []*config.Key) error {
 			srv.eng.SetPolicy(p)
 		case "maxclients":
 			srv.rs.SetMaxClients(int(cfg.MaxClients))
+			srv.rs.SetMaxFiles(listen.ClientFiles(cfg, srv.eng.Shards()))
 		case "timeout":
 			srv.rs.SetIdleTimeout(time.Duration(cfg.Timeout) * time.Second)
 		case "tcp-keepalive":
