@@ -77,7 +77,7 @@ func (g *groupNode) closeClientPorts() {
 	ctx, cancel := context.WithTimeout(context.Background(), min(portsStopLimit, g.srv.ShutdownTimeout()/4))
 	defer cancel()
 	if g.handedOver {
-		g.srv.AwaitHandOver(ctx)
+		g.srv.Front().AwaitHandOver(ctx, p.Status().Record.Epoch)
 	}
 	p.primary.Close(ctx)
 	p.sentinel.Close(ctx)

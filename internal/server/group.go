@@ -24,6 +24,9 @@ type group struct {
 	network cluster.Network
 	peers   atomic.Pointer[peers] // nil until SetNode
 
+	left atomic.Uint64 // the record's epoch at the last planned disconnect
+	owed atomic.Int64  // clients of the ordinary port whose transaction the successor is running
+
 	deposals atomic.Uint64 // how often the clients were disconnected without a plan
 	jobs     atomic.Int64  // commands that show keys and run on goroutines
 

@@ -1,12 +1,10 @@
 package server
 
 import (
-	"context"
 	"net"
 	"slices"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"github.com/kevydb/kevy/internal/clientinfo"
 	"github.com/kevydb/kevy/internal/cluster/primaryport"
@@ -44,14 +42,8 @@ func (srv *Server) disconnectClients(planned bool) {
 		s.conn.Close()
 		s.work.stopWaiting()
 	}
-}
-
-// AwaitHandOver returns when the sessions have left for the successor, or when ctx ends. It is for
-// a server that stops after it has handed over.
-func (srv *Server) AwaitHandOver(ctx context.Context) {
-	srv.disconnectClients(true) // the node may not have got that far yet
-	for ctx.Err() == nil && slices.ContainsFunc(srv.clients.all(), func(s *session) bool { return s.leaving.Load() }) {
-		time.Sleep(time.Millisecond)
+	if node := srv.node(); planned && node != nil {
+		srv.group.left.Store(node.Status().Record.Epoch)
 	}
 }
 
@@ -83,17 +75,21 @@ func (s *session) leave() {
 		return
 	}
 
-	// redis-py in Sentinel mode repeats no command by default, and never gives up a connection that
-	// is in use. So it gets one more reply from the successor, and then reconnects.
-	port, lib := s.srv.group.port.Load(), s.info().LibName
-	once := !s.primaryPort && (strings.HasPrefix(lib, "redis-py") || strings.HasPrefix(lib, "valkey-py"))
+	// Some clients of the ordinary port would pass the end of the connection to the application. They
+	// get one more reply, from the successor. redis-py in Sentinel mode repeats nothing by default,
+	// and never closes a connection that is in use. go-redis does not repeat a transaction, and the
+	// Sentinels keep it from closing the connection until the reply is there.
+	g, lib := &s.srv.group, s.info().LibName
+	owed := !s.primaryPort && strings.HasPrefix(lib, "go-redis") && s.unrun != nil &&
+		(s.multi.on || isName(s.unrun[0], "multi"))
+	once := owed || !s.primaryPort && (strings.HasPrefix(lib, "redis-py") || strings.HasPrefix(lib, "valkey-py"))
 
 	// The successor knows neither what a client has cached, nor what MONITOR has missed.
 	var receive primaryport.Receiver
 	if (s.primaryPort || once) && !s.track.On() && !s.monitor && !s.replica {
-		receive = port.Move(s.export(), once)
+		receive = g.port.Load().Move(s.export(), once)
 	} else {
-		receive = port.Dismiss()
+		receive = g.port.Load().Dismiss()
 	}
 
 	var unrun resp.Writer
@@ -104,7 +100,11 @@ func (s *session) leave() {
 		}
 	}
 	s.stopMessages()
-	s.conn.Detach(func(nc net.Conn, input []byte) { receive(nc, append(unrun.Buf, input...)) })
+	g.owed.Add(int64(bit(owed)))
+	s.conn.Detach(func(nc net.Conn, input []byte) {
+		defer g.owed.Add(-int64(bit(owed)))
+		receive(nc, append(unrun.Buf, input...))
+	})
 }
 
 // export returns the state of the session for the successor.

@@ -1,8 +1,10 @@
 package server
 
 import (
+	"context"
 	"crypto/tls"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/kevydb/kevy/internal/acl"
@@ -42,6 +44,16 @@ func (f Front) KeepAlive() time.Duration { return keepAlive(f.srv.config()) }
 
 // Serve starts the session of a client of the primary port.
 func (f Front) Serve(nc net.Conn, input []byte, c primaryport.Client) { f.srv.rs.Adopt(nc, input, &c) }
+
+// AwaitHandOver returns when the server has finished with the clients that it had as the primary
+// before an epoch, or when ctx ends.
+func (f Front) AwaitHandOver(ctx context.Context, epoch uint64) {
+	g, leaving := &f.srv.group, func(s *session) bool { return s.leaving.Load() }
+	for ctx.Err() == nil && (g.left.Load() < epoch || slices.ContainsFunc(f.srv.clients.all(), leaving) ||
+		g.owed.Load() > 0) {
+		time.Sleep(time.Millisecond)
+	}
+}
 
 // Users returns the users who may log in.
 func (f Front) Users() *acl.Users { return f.srv.access.users }

@@ -9,6 +9,7 @@
 //
 //   - While the primary changes, a question for its address waits for the new one. Clients try only
 //     a few times, and would use up their tries on the old address.
-//   - In a planned handover +switch-master is published a moment late. Clients close their
-//     connections at that message, and repeat the commands whose replies they have not read yet.
+//   - After a planned handover the successor is named only when the old primary has sent its last
+//     replies, and +switch-master follows a moment later. Clients close their connections when they
+//     learn of a new primary. They would repeat or fail the commands that are still under way.
 package sentinel

@@ -27,6 +27,9 @@ func (s *Sentinel) watch(old view, changed <-chan struct{}) {
 		}
 
 		if old.primary != nil {
+			if now.settling != nil {
+				<-now.settling
+			}
 			if now.Record.HandedOver && now.Record.Epoch != old.Record.Epoch {
 				time.Sleep(switchDelay)
 			}

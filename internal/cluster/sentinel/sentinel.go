@@ -39,6 +39,9 @@ type Server interface {
 	Users() *acl.Users
 	// NoteDenied adds a denial to ACL LOG. object is the command that was denied.
 	NoteDenied(why acl.Reason, user, object string, client *clientinfo.Info)
+	// AwaitHandOver returns when the server has finished with the clients that it had as the primary
+	// before an epoch, or when ctx ends.
+	AwaitHandOver(ctx context.Context, epoch uint64)
 }
 
 // Options configure a Sentinel.
@@ -65,6 +68,7 @@ type Sentinel struct {
 	jobs   sync.WaitGroup
 
 	mu   sync.Mutex
+	last view      // the newest view with a primary
 	lost time.Time // since when the group does not serve; zero while it does
 }
 
@@ -90,6 +94,7 @@ func New(o Options) (*Sentinel, error) {
 
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	o.Network.Handle(failoverService, s.serveFailover)
+	o.Network.Handle(handOverService, s.serveHandOver)
 	changed := o.Group.Changed()
 	first := s.look()
 	s.jobs.Go(func() { s.watch(first, changed) })
@@ -121,8 +126,28 @@ func (s *Sentinel) look() view {
 	case s.lost.IsZero():
 		s.lost = time.Now()
 	}
-	if !v.Serving && v.primary != nil {
+	if v.primary == nil {
+		return v
+	}
+
+	// After a planned handover the successor stays a secret until the old primary has finished.
+	if old := &s.last; old.primary != nil && old.Record.Epoch == v.Record.Epoch {
+		v.settling = old.settling
+	} else if old.primary != nil && v.Record.HandedOver {
+		v.settling = s.awaitOldPrimary(old.primary.ClusterAddr(), v.Record.Epoch)
+	}
+	select {
+	case <-v.settling:
+		v.settling = nil
+	default:
+	}
+	s.last = v
+
+	switch {
+	case !v.Serving:
 		v.wait = s.opts.Patience - time.Since(s.lost)
+	case v.settling != nil:
+		v.wait = s.opts.Patience
 	}
 	return v
 }
@@ -137,6 +162,7 @@ func (s *Sentinel) awaitPrimary() view {
 		}
 		select {
 		case <-changed:
+		case <-v.settling:
 		case <-time.After(v.wait):
 		case <-s.ctx.Done():
 			return v

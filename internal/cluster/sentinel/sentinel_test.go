@@ -27,7 +27,8 @@ type fake struct {
 	sentinel *Sentinel
 	addr     string
 	users    *acl.Users
-	serve    func(net.Conn)
+	services map[string]func(net.Conn)
+	finish   chan uint64 // AwaitHandOver waits until its epoch is taken from here
 
 	room      atomic.Int64
 	protected atomic.Bool
@@ -41,6 +42,7 @@ type fake struct {
 
 func start(t *testing.T, patience time.Duration) *fake {
 	f := &fake{t: t, users: acl.NewUsers(), changed: make(chan struct{})}
+	f.services, f.finish = make(map[string]func(net.Conn)), make(chan uint64)
 	f.room.Store(100)
 	f.status = cluster.Status{
 		Name: "kevy", Self: cluster.Member{ID: "idb"}, Serving: true,
@@ -108,13 +110,15 @@ func (f *fake) HandOver(context.Context, string) error {
 	return nil
 }
 
-func (f *fake) Handle(_ string, serve func(net.Conn)) { f.serve = serve }
+func (f *fake) AwaitHandOver(_ context.Context, epoch uint64) { f.finish <- epoch }
 
-func (f *fake) Dial(context.Context, string, string) (net.Conn, error) {
+func (f *fake) Handle(service string, serve func(net.Conn)) { f.services[service] = serve }
+
+func (f *fake) Dial(_ context.Context, _, service string) (net.Conn, error) {
 	near, far := net.Pipe()
 	go func() {
 		defer far.Close()
-		f.serve(far)
+		f.services[service](far)
 	}()
 	return near, nil
 }
@@ -311,6 +315,26 @@ func TestQuestionsWaitForTheNewPrimary(t *testing.T) {
 	c.ask("PING\r\nSENTINEL GET-MASTER-ADDR-BY-NAME kevy\r\nPING", "+PONG")
 	f.change(failOver)
 	c.want("*2|$1|c|$4|6379|+PONG")
+}
+
+func TestSuccessorIsNamedAfterTheLastReplies(t *testing.T) {
+	f := start(t, time.Hour)
+	c, subscriber := f.connect(), f.connect()
+	subscriber.ask("SUBSCRIBE +switch-master", "*3|$9|subscribe|$14|+switch-master|:1")
+	f.change(func(s *cluster.Status) {
+		failOver(s)
+		s.Record.HandedOver = true
+	})
+
+	// An answer that did not wait would name c.
+	c.ask("PING\r\nSENTINEL GET-MASTER-ADDR-BY-NAME kevy", "+PONG")
+	subscriber.ask("PING", "*2|$4|pong|$0|")
+	f.change(func(s *cluster.Status) { s.Nodes[2].Host = "d" })
+	if epoch := <-f.finish; epoch != 5 {
+		t.Errorf("the old primary waits for epoch %d", epoch)
+	}
+	c.want("*2|$1|d|$4|6379")
+	subscriber.want(bulks("*3", "message", "+switch-master"))
 }
 
 func TestNodeThatIsCutOff(t *testing.T) {

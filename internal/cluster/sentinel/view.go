@@ -17,6 +17,7 @@ type view struct {
 	replicas  []*cluster.NodeStatus // all other nodes
 	sentinels []*cluster.NodeStatus // the nodes with a sentinel-port, except this one
 	wait      time.Duration         // how much longer a question for the primary waits
+	settling  <-chan struct{}       // closed when the old primary has finished; nil if it has
 }
 
 func viewOf(status cluster.Status) view {
