@@ -45,6 +45,7 @@ type groupNode struct {
 
 	srv     *server.Server
 	network *nodeport.Port
+	joiner  *found.Joiner
 	node    atomic.Pointer[cluster.Node] // nil until the node has joined
 	ports   clientPorts
 
@@ -79,7 +80,7 @@ func (g *groupNode) open(srv *server.Server) error {
 		return err
 	}
 	g.network = srv.NodePort()
-	joiner := found.New(found.Options{
+	g.joiner = found.New(found.Options{
 		Name: g.cfg.ClusterGroup, Self: g.self(), Founders: founderAddrs(g.cfg), Identity: g.identity, Network: g.network,
 		Log:    func() found.Log { return found.Describe(g.eng.Dir(), g.keys) },
 		Copies: int(g.cfg.ClusterCopies), FailoverTime: g.cfg.ClusterFailoverTime, Logger: g.logger,
@@ -102,7 +103,7 @@ func (g *groupNode) open(srv *server.Server) error {
 		"cluster-port", ports.Cluster)
 	g.jobs.Go(func() { g.watchLog(ctx) })
 	g.jobs.Go(func() {
-		if err := g.join(ctx, joiner, etcdOptions); err != nil && ctx.Err() == nil {
+		if err := g.join(ctx, etcdOptions); err != nil && ctx.Err() == nil {
 			g.refused <- err
 		}
 	})
@@ -110,8 +111,8 @@ func (g *groupNode) open(srv *server.Server) error {
 }
 
 // join waits for the other nodes and for etcd, and starts the node.
-func (g *groupNode) join(ctx context.Context, joiner *found.Joiner, etcdOptions etcd.Options) error {
-	if err := joiner.Meet(ctx); err != nil {
+func (g *groupNode) join(ctx context.Context, etcdOptions etcd.Options) error {
+	if err := g.joiner.Meet(ctx); err != nil {
 		return err
 	}
 	store, err := etcd.Open(etcdOptions)
@@ -119,7 +120,7 @@ func (g *groupNode) join(ctx context.Context, joiner *found.Joiner, etcdOptions 
 		return err
 	}
 	g.onStop(store.Close)
-	if err := joiner.Join(ctx, store); err != nil {
+	if err := g.joiner.Join(ctx, store); err != nil {
 		return err
 	}
 
@@ -169,6 +170,9 @@ func (g *groupNode) self() cluster.Peer {
 		SentinelPort: p.Sentinel, Priority: g.cfg.ReplicaPriority, Version: thisBuild().version,
 	}
 }
+
+// joining implements server.Options.Joining. The server asks only on a node, and only after open.
+func (g *groupNode) joining() string { return g.joiner.Waiting() }
 
 // refusal returns the channel that gets the reason why the node can't join its group.
 func (g *groupNode) refusal() <-chan error {

@@ -189,7 +189,7 @@ func serveStore(
 	srv, err := server.New(server.Options{
 		Config: cfg, Engine: eng, Logger: logger, LogLevel: level, Version: build.version, Commit: build.commit,
 		Archive: shipping.status, SetArchive: shipping.configure, EarlierStarts: starts,
-		BeforeFsyncPolicy: g.beforeFsyncPolicy,
+		BeforeFsyncPolicy: g.beforeFsyncPolicy, Joining: g.joining,
 	})
 	if err == nil {
 		shipping.server.Store(srv)

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -19,9 +20,6 @@ import (
 
 const (
 	msgNoGroup = "ERR This server is not in a replica group: start it with cluster-nodes or cluster-etcd"
-
-	// whyStarting explains why a server in a replica group has no node yet.
-	whyStarting = "This node is starting: it waits for etcd and for the group's record. Its log has the details."
 
 	// whyNoReplicaOf explains why a node does not change its role on request.
 	whyNoReplicaOf = "not allowed in a replica group, which chooses its primary itself. " +
@@ -51,7 +49,16 @@ func (srv *Server) groupStatus() *cluster.Status {
 		}
 		return &status
 	}
-	return &cluster.Status{Name: cfg.ClusterGroup, Problems: []string{whyStarting}}
+	return &cluster.Status{Name: cfg.ClusterGroup, Problems: []string{srv.whyStarting()}}
+}
+
+// whyStarting explains why a server in a replica group has no node yet.
+func (srv *Server) whyStarting() string {
+	why := "it waits for the other founders and for etcd"
+	if joining := srv.opt.Joining; joining != nil {
+		why = cmp.Or(joining(), why)
+	}
+	return "This node is starting: " + why + "."
 }
 
 // groupNode returns the server's node. If there is none, it replies an error and returns nil.
@@ -61,7 +68,7 @@ func (s *session) groupNode() *cluster.Node {
 	case !s.srv.config().InGroup():
 		s.w.Error(msgNoGroup)
 	case n == nil:
-		s.w.Error("CLUSTERDOWN " + whyStarting)
+		s.w.Error("CLUSTERDOWN " + s.srv.whyStarting())
 	}
 	return n
 }

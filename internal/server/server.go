@@ -47,6 +47,8 @@ type Options struct {
 	// BeforeFsyncPolicy, if set, is called before a value of appendfsync is put into force. An error
 	// keeps the old value.
 	BeforeFsyncPolicy func(log.Policy) error
+	// Joining, if set, returns what a node waits for before it takes part in its group, or "".
+	Joining func() string
 	// EarlierStarts are the times at which servers were started on the engine's directory, oldest
 	// first. PAST.INFO lists them.
 	EarlierStarts []time.Time

@@ -98,13 +98,18 @@ func (p *Port) Close() {
 func (p *Port) Recheck() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	var why error
+	before := len(p.peers)
 	for conn, login := range p.peers {
 		if err := p.o.Guard.Check(login); err != nil {
-			p.o.Logger.Warn("a node's login is no longer valid: closing its connection", "from", login.Remote.String(),
-				"error", err)
+			why = err
 			delete(p.peers, conn)
 			_ = conn.Close()
 		}
+	}
+	if why != nil {
+		p.o.Logger.Warn("closed connections of other nodes, which must log in again", "connections", before-len(p.peers),
+			"reason", why)
 	}
 }
 

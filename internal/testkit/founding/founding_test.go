@@ -2,6 +2,7 @@ package founding
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -45,12 +46,14 @@ func fill(t *testing.T, n *group.Node, value string) {
 	must(t, s.Stop())
 }
 
-func waitLog(g *group.Group, n *group.Node, text string) {
-	g.Wait("the log of node "+n.Name, func() error {
-		if !strings.Contains(n.Log(), text) {
-			return fmt.Errorf("it lacks %q", text)
+// waitProblem waits until a node's status has a problem with the text.
+func waitProblem(g *group.Group, n *group.Node, text string) {
+	g.Wait("node "+n.Name+" to report "+text, func() error {
+		s, err := n.Status()
+		if err == nil && !strings.Contains(strings.Join(s.Problems, " "), text) {
+			err = fmt.Errorf("it reports %q", s.Problems)
 		}
-		return nil
+		return err
 	})
 }
 
@@ -91,6 +94,15 @@ func wantValue(g *group.Group, value string) {
 		}
 		return nil
 	})
+}
+
+// write sets k once all nodes are in sync, and waits until all have the value.
+func write(g *group.Group, value string) {
+	g.Wait("a write", func() error {
+		r, err := g.WaitInSync().Do("SET", "k", value)
+		return cmp.Or(err, r.Err())
+	})
+	wantValue(g, value)
 }
 
 // The founders differ in their number of shards, as machines with different CPUs do. Only b has data.
@@ -180,12 +192,7 @@ func TestLifeOfNodes(t *testing.T) {
 	check := func() {
 		t.Helper()
 		writes++
-		g.WaitInSync()
-		g.Wait("a write", func() error {
-			r, err := g.WaitPrimary().Do("SET", "k", strconv.Itoa(writes))
-			return cmp.Or(err, r.Err())
-		})
-		wantValue(g, strconv.Itoa(writes))
+		write(g, strconv.Itoa(writes))
 	}
 	member := func(n *group.Node) cluster.Member {
 		t.Helper()
@@ -265,14 +272,16 @@ func TestNodesLogInWithTLSAndAUser(t *testing.T) {
 	a, c := g.Nodes[0], g.Nodes[2]
 	c.Flags = append(c.Flags, "--masterauth", "wrong")
 	g.StartAll()
-	waitLog(g, c, "wrong user or password")
-	if log := a.Must("ACL", "LOG"); len(log.Elems) == 0 {
-		t.Error("ACL LOG is empty")
-	}
+	waitProblem(g, c, "wrong user or password")
+	g.Wait("an entry in ACL LOG", func() error {
+		if len(a.Must("ACL", "LOG").Elems) == 0 {
+			return errors.New("there is none")
+		}
+		return nil
+	})
 
 	c.Must("CONFIG", "SET", "masterauth", "p")
-	g.WaitInSync().Must("SET", "k", "v")
-	wantValue(g, "v")
+	write(g, "v")
 }
 
 // A node that waits for the other founders answers, and stops at a signal or SHUTDOWN.
@@ -280,6 +289,7 @@ func TestWaitingNodeStops(t *testing.T) {
 	g := group.New(t, group.Options{})
 	a := g.Nodes[0]
 	a.Start()
+	waitProblem(g, a, "needs all founders")
 	a.Stop()
 	a.Start()
 	_, _ = a.Do("SHUTDOWN") // has no reply
