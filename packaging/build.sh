@@ -15,6 +15,7 @@ export VERSION SOURCE_DATE_EPOCH
 
 rm -rf dist
 mkdir dist
+bash packaging/notices.sh >dist/LICENSES.txt
 
 # binary SYSTEM ARCH: builds a static binary
 binary() {
@@ -27,7 +28,7 @@ for ARCH in ${*:-amd64 arm64}; do
   ARCH=$ARCH go tool -modfile=packaging/tools.mod nfpm package --config packaging/nfpm.yaml --packager deb \
     --target "dist/kevy_$ARCH.deb"
   go run -modfile=packaging/tools.mod packaging/image.go -binary "dist/kevy-linux-$ARCH" -arch "$ARCH" \
-    -version "$VERSION" -out "dist/kevy-image-$ARCH.tar"
+    -version "$VERSION" -licenses dist/LICENSES.txt -out "dist/kevy-image-$ARCH.tar"
 done
 if [ $# = 0 ]; then
   binary darwin amd64

@@ -35,19 +35,20 @@ const user = 999
 
 func main() {
 	binary := flag.String("binary", "", "path of a static kevy for Linux")
+	licenses := flag.String("licenses", "", "path of the licenses of kevy and its libraries")
 	arch := flag.String("arch", "amd64", "its architecture, as Go calls it")
 	version := flag.String("version", "", "its version")
 	out := flag.String("out", "", "file to write")
 	flag.Parse()
-	if err := write(*out, *binary, *arch, *version); err != nil {
+	if err := write(*out, *binary, *licenses, *arch, *version); err != nil {
 		fmt.Fprintln(os.Stderr, "image:", err)
 		os.Exit(1)
 	}
 }
 
 // write writes the image into the file out.
-func write(out, binary, arch, version string) error {
-	files, err := rootFiles(binary)
+func write(out, binary, licenses, arch, version string) error {
+	files, err := rootFiles(binary, licenses)
 	if err != nil {
 		return err
 	}
@@ -118,8 +119,12 @@ func config(image v1.Image, arch, version string) *v1.ConfigFile {
 }
 
 // rootFiles returns the files of the image as a tar archive.
-func rootFiles(binary string) ([]byte, error) {
+func rootFiles(binary, licenses string) ([]byte, error) {
 	program, err := os.ReadFile(binary)
+	if err != nil {
+		return nil, err
+	}
+	notices, err := os.ReadFile(licenses)
 	if err != nil {
 		return nil, err
 	}
@@ -150,6 +155,10 @@ func rootFiles(binary string) ([]byte, error) {
 		{"usr/local/", 0o755, 0, nil},
 		{"usr/local/bin/", 0o755, 0, nil},
 		{"usr/local/bin/kevy", 0o755, 0, program},
+		{"usr/share/", 0o755, 0, nil},
+		{"usr/share/doc/", 0o755, 0, nil},
+		{"usr/share/doc/kevy/", 0o755, 0, nil},
+		{"usr/share/doc/kevy/copyright", 0o644, 0, notices},
 	} {
 		header := &tar.Header{
 			Name: f.name, Mode: f.mode, Uid: f.owner, Gid: f.owner, Size: int64(len(f.data)), Typeflag: tar.TypeReg,

@@ -33,7 +33,7 @@ contents:
   - src: packaging/relay.toml
     dst: /usr/share/kevy/relay.toml
     file_info: {mode: 0644}
-  - src: LICENSE
+  - src: dist/LICENSES.txt
     dst: /usr/share/doc/kevy/copyright
     file_info: {mode: 0644}
 scripts:
