@@ -88,6 +88,7 @@ var depsRules = map[string][]string{
 		"internal/cluster/nodeport", "internal/cluster/primaryport", "internal/cluster/catchup",
 	},
 	"internal/cluster":          {},
+	"internal/cluster/etcd":     {"internal/cluster"},
 	"internal/cluster/found":    {"internal/cluster", "internal/config", "log"},
 	"internal/cluster/identity": {"internal/cluster", "internal/vfs", "log"},
 	"internal/cluster/nodeport": {"internal/client", "internal/config", "internal/listen"},
@@ -352,16 +353,19 @@ func TestRequiredLibraries(t *testing.T) {
 	}
 }
 
-// TestPublicPackagesLinkNoSink checks that a program which uses kevy as a library links neither the
-// relay nor the libraries of its sinks, also not through another module.
-func TestPublicPackagesLinkNoSink(t *testing.T) {
-	public := []string{".", "./mirror", "./kevytest", "./log/...", "./state", "./snapshot", "./resp"}
+// TestPublicPackagesLinkNoServerLibrary checks that a program which uses kevy as a library links
+// neither etcd, gRPC, the relay nor the libraries of its sinks, also not through another module.
+func TestPublicPackagesLinkNoServerLibrary(t *testing.T) {
+	public := []string{
+		".", "./mirror", "./kevytest", "./log/...", "./state", "./snapshot", "./resp", "./internal/server",
+	}
 	out, err := exec.Command("go", append([]string{"list", "-deps"}, public...)...).Output()
 	linked := strings.Fields(string(out))
 	if err != nil || !slices.Contains(linked, "github.com/klauspost/compress/zstd") {
 		t.Fatalf("go list: %v\n%s", err, out)
 	}
 	for _, banned := range []string{
+		"go.etcd.io/", "google.golang.org/grpc",
 		modulePath + "/internal/relay", "github.com/jackc/", "github.com/twmb/franz-go", "github.com/nats-io/",
 	} {
 		if i := slices.IndexFunc(linked, func(p string) bool { return strings.HasPrefix(p, banned) }); i >= 0 {
