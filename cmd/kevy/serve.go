@@ -69,6 +69,7 @@ func serveAs(asRedis bool, args []string, stdout, stderr io.Writer) int {
 	level.Set(server.SlogLevel(cfg.LogLevel))
 	logger := newLogger(stderr, cfg.LogFormat, level)
 	logWarnings(logger, cfg)
+	releaseProgramPages()
 	started, err := serveConfig(cfg, logger, level, func() {
 		if asRedis {
 			announceAsRedis(cfg, logger, stdout)
