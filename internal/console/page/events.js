@@ -10,7 +10,7 @@ import { nameOf } from './writer.js';
 const happened = {
   create: 'The store was created',
   crash: 'Restart after a crash',
-  promotion: 'Failover: this server became the primary',
+  promotion: 'Failover: a replica became the primary',
   restore: 'The state was replaced by a restore or a full copy',
   repair: 'The log was repaired',
   started: 'The server started',

@@ -84,7 +84,7 @@ const replicas = (info) => section('Replicas', ['replica', 'state', 'last heard 
 // group shows the replica group of a node. Other servers have no such section in INFO.
 function group(info) {
   if (!info.has('group_name')) return [];
-  const nodes = numbered(info, 'group_node');
+  const nodes = numbered(info, 'group_node').sort((a, b) => a.get('addr').localeCompare(b.get('addr')));
   const problems = Array.from({ length: Number(info.get('group_problems')) }, (_, i) => info.get(`group_problem${i}`));
   const serving = info.get('group_serving') === '1';
   const etcd = info.get('group_etcd_status') === 'ok';
