@@ -139,8 +139,8 @@ func TestGroupSettings(t *testing.T) {
 	}
 }
 
-// TestKubernetesGroup starts three servers with the environments of the pods, and runs the readiness
-// probe. Ports on this machine stand for the names of the pods.
+// TestKubernetesGroup starts three servers with the environments of the pods, and runs the
+// readiness probe. Ports on this machine stand for the names of the pods.
 func TestKubernetesGroup(t *testing.T) {
 	tier.Long(t)
 	kevy, err := proc.Kevy()
