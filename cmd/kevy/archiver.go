@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/kevydb/kevy/internal/archive"
 	"github.com/kevydb/kevy/internal/config"
@@ -119,10 +120,7 @@ func (a *archiving) source() archive.Source {
 		},
 	}
 	if a.eng.InGroup() {
-		src.Leads = func() bool {
-			srv := a.server.Load()
-			return srv != nil && srv.Leads()
-		}
+		src.Leads = a.leads
 	}
 	return src
 }
@@ -176,6 +174,28 @@ func (a *archiving) end() *runningArchiver {
 		now.end()
 	}
 	return now
+}
+
+// flushTime is how long the primary of a replica group delays its stop for the archive.
+const flushTime = 2 * time.Second
+
+// flushAsPrimary sends the newest frames, if the server is the primary of a replica group. After
+// its handover it may not write the archive, and the other nodes may be stopping too.
+func (a *archiving) flushAsPrimary() {
+	a.mu.Lock()
+	now := a.now
+	a.mu.Unlock()
+	if now != nil && now.Archiver != nil && a.leads() {
+		ctx, cancel := context.WithTimeout(context.Background(), flushTime)
+		defer cancel()
+		now.Flush(ctx)
+	}
+}
+
+// leads reports whether the server is the primary of a replica group and has a lease.
+func (a *archiving) leads() bool {
+	srv := a.server.Load()
+	return srv != nil && srv.Leads()
 }
 
 // finish stops the archiver after it has sent the newest frames. It gives up when ctx ends.

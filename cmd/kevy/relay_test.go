@@ -195,17 +195,20 @@ func TestRelayFollowsThePrimary(t *testing.T) {
 	replicate("first")
 	r := startRelay(t, "--from", replica.Addr, "--from", primary.Addr, "--to", "-", "--name", "both")
 	single := startRelay(t, "--from", replica.Addr, "--to", "-", "--name", "single")
+	tail := startTail(t, primary, "--addr", replica.Addr+","+primary.Addr)
 	if clients := replyText(t, c, "CLIENT", "LIST"); strings.Contains(clients, "name=relay-both") ||
 		!strings.Contains(clients, "name=relay-single") {
 		t.Errorf("the replica has the clients\n%s", clients)
 	}
 
 	replicate("before")
+	tail.await(t, "before")
 	if err := primary.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	r.awaitText(&r.errs, "no primary: ")
 	sendLines(t, c, "REPLICAOF NO ONE", "SET after v")
+	tail.await(t, "after")
 	for _, r := range []*relayProcess{r, single} {
 		r.awaitText(&r.out, `"key":"after"`)
 		r.awaitText(&r.out, `"key":"before"`)

@@ -84,6 +84,7 @@ func serveUntilStopped(
 		case sig := <-signals:
 			logger.Info("stopping", "signal", sig.String())
 			cancel := limitStop(srv.ShutdownTimeout(), savedKeys(eng), func() { giveUp(logger) })
+			shipping.flushAsPrimary()
 			g.handOver()
 			if srv.SaveAtSignal(sig) != nil {
 				cancel()
@@ -92,6 +93,7 @@ func serveUntilStopped(
 		case <-srv.StopRequested():
 			limitStop(srv.ShutdownTimeout(), savedKeys(eng), func() { giveUp(logger) })
 			logger.Info("stopping", "signal", "SHUTDOWN")
+			shipping.flushAsPrimary()
 			g.handOver()
 		case refusal := <-g.refusal():
 			defer limitStop(srv.ShutdownTimeout(), savedKeys(eng), func() { giveUp(logger) })()

@@ -65,8 +65,8 @@ type Options struct {
 	Logger *slog.Logger
 }
 
-// Archiver copies a directory's history to a store. Status may be called by any goroutine. The
-// other methods must not be called at the same time.
+// Archiver copies a directory's history to a store. Status and Flush may be called by any
+// goroutine. The other methods must not be called at the same time.
 type Archiver struct {
 	src      Source
 	o        Options
@@ -88,7 +88,8 @@ type Archiver struct {
 	sweepAt time.Time                // when to look again for objects of interrupted writers
 	logsAt  time.Time                // when uploadLogs last began
 
-	stalled func() error // reports a call of the store that hangs
+	stalled func() error  // reports a call of the store that hangs
+	due     chan struct{} // has an element when Run should begin a pass at once
 
 	mu     sync.Mutex
 	status Status
@@ -112,7 +113,7 @@ func New(src Source, o Options) *Archiver {
 	}
 	watched := &watchedStore{Store: o.Store, now: src.Now}
 	o.Store = watched
-	a := &Archiver{src: src, o: o, stalled: watched.stalled}
+	a := &Archiver{src: src, o: o, stalled: watched.stalled, due: make(chan struct{}, 1)}
 	a.status.Place = o.Store.String()
 	return a
 }
@@ -124,14 +125,16 @@ func (a *Archiver) Run(ctx context.Context) {
 	defer timer.Stop()
 	retry := firstRetry
 	var forget <-chan struct{}
-	promoted := a.watchLead(ctx)
+	if a.src.Leads != nil {
+		go a.watchLead(ctx)
+	}
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case <-timer.C:
 		case <-forget:
-		case <-promoted:
+		case <-a.due:
 		}
 
 		_, forget = a.forgottenPoint()
@@ -174,6 +177,28 @@ func (a *Archiver) Pass(ctx context.Context) error {
 func (a *Archiver) Finish(ctx context.Context) error {
 	a.stopping = true
 	return a.Pass(ctx)
+}
+
+// Flush makes Run begin a pass. It returns when the archive has all frames up to now, or when ctx
+// ends.
+func (a *Archiver) Flush(ctx context.Context) {
+	now := a.src.Now()
+	time.Sleep(time.Millisecond) // the pass must begin in a later millisecond
+	a.hurry()
+	for ctx.Err() == nil {
+		if s := a.Status(); s.LagMS == 0 || s.CutMS > now {
+			return
+		}
+		time.Sleep(5 * time.Millisecond)
+	}
+}
+
+// hurry makes Run begin a pass as soon as it can.
+func (a *Archiver) hurry() {
+	select {
+	case a.due <- struct{}{}:
+	default:
+	}
 }
 
 // errMoved ends a pass that is based on an outdated manifest. The next pass reads the manifest

@@ -53,6 +53,12 @@
 // only with the logarithm of the number of passes. Then segments that have ended are compressed one
 // by one, and the compressed files replace the parts.
 //
+// # Replica groups
+//
+// Only the primary writes, and only while it has a lease (Source.Leads). Its consistent points are
+// committed, so every later primary continues the same history. The other nodes keep the log that
+// the archive lacks.
+//
 // # Forgetting
 //
 // After a PAST.FORGET the archive needs a horizon: a snapshot set whose segments begin at or after

@@ -150,23 +150,15 @@ func (a *Archiver) nodeStandsBy(now *history, changed bool) bool {
 	return !leads
 }
 
-// watchLead returns a channel that gets an element whenever a node of a replica group becomes the
-// primary, until ctx ends. Outside a group the channel is nil.
-func (a *Archiver) watchLead(ctx context.Context) <-chan struct{} {
-	if a.src.Leads == nil {
-		return nil
-	}
-	promoted := make(chan struct{}, 1)
-	go func() {
-		for led := false; ctx.Err() == nil; time.Sleep(leadPoll) {
-			leads := a.src.Leads()
-			if leads && !led && len(promoted) == 0 {
-				promoted <- struct{}{}
-			}
-			led = leads
+// watchLead begins a pass whenever a node of a replica group becomes the primary, until ctx ends.
+func (a *Archiver) watchLead(ctx context.Context) {
+	for led := false; ctx.Err() == nil; time.Sleep(leadPoll) {
+		leads := a.src.Leads()
+		if leads && !led {
+			a.hurry()
 		}
-	}()
-	return promoted
+		led = leads
+	}
 }
 
 // followed returns the history that the directory's log continues, or that continues this log. Of

@@ -1,9 +1,12 @@
 package archive_test
 
 import (
+	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/kevydb/kevy/internal/archive"
 	"github.com/kevydb/kevy/internal/engine"
@@ -62,4 +65,83 @@ func TestInTurns(t *testing.T) {
 			t.Errorf("seed %d: %+v\n%+v", seed, x, y)
 		}
 	}
+}
+
+// asNode gives a life the archiver of a node of a replica group.
+func (l *life) asNode(leads *atomic.Bool) {
+	e := l.s.E
+	l.a = archive.New(archive.Source{
+		FS: l.fs, Dir: e.DirAfter, ConsistentPoint: e.ConsistentPoint, Now: l.s.Clock.Now, Leads: leads.Load,
+	}, archive.Options{Store: l.store, Interval: time.Hour})
+}
+
+// TestOnlyTheLeaderOfAGroupWrites: a node never takes the archive over by itself, and a primary
+// that was replaced begins no second history.
+func TestOnlyTheLeaderOfAGroupWrites(t *testing.T) {
+	old := newLife(t, 440, archive.NewFileStore(vfs.NewMem(), place))
+	old.fill(0, 10, "x")
+	next := replicaOf(t, old)
+	var oldLeads, nextLeads atomic.Bool
+	old.asNode(&oldLeads)
+	next.asNode(&nextLeads)
+	oldLeads.Store(true)
+	old.pass()
+	archived := latestOf(t, old, 0)
+
+	old.fill(10, 20, "y")
+	must(t, next.s.E.NewApplier().Apply(old.s.FramesFor(next.s)))
+	for range 10 {
+		next.pass()
+	}
+	if got := latestOf(t, old, 0); got != archived {
+		t.Fatal("a node that does not lead has written")
+	}
+
+	// The successor does not wait for its interval, neither at its promotion nor for Flush.
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	ended := make(chan struct{})
+	go func() { defer close(ended); next.a.Run(ctx) }()
+	oldLeads.Store(false)
+	must(t, next.s.E.Promote())
+	nextLeads.Store(true)
+	for s := next.a.Status(); (s.Standby || s.LagMS != 0) && ctx.Err() == nil; s = next.a.Status() {
+		time.Sleep(time.Millisecond)
+	}
+	next.fill(20, 30, "z")
+	next.a.Flush(ctx)
+	cancel()
+	<-ended
+
+	old.fill(20, 30, "lost")
+	for range 10 {
+		old.pass()
+	}
+	if got := latestOf(t, old, 0); !strings.Contains(next.s.Digest(), got) || next.a.Status().History != 1 {
+		t.Errorf("the archive ends with %s, the successor is %s: %+v", got, next.s.Digest(), next.a.Status())
+	}
+	if _, _, err := archive.OpenHistory(t.Context(), old.store, 2); err == nil {
+		t.Error("the archive has a second history")
+	}
+}
+
+// TestSetOfRewoundFramesIsNotArchived: a primary writes a set for a joining node before its frames
+// are committed. The set stays on disk if a failover removes these frames.
+func TestSetOfRewoundFramesIsNotArchived(t *testing.T) {
+	l := newLife(t, 441, archive.NewFileStore(vfs.NewMem(), place))
+	l.s.E.SetSnapshotPolicy(engine.SnapshotPolicy{Keep: 5})
+	l.fill(0, 10, "x")
+	committed := l.s.Cursors()
+	l.fill(10, 20, "lost")
+	l.save()
+
+	must(t, l.s.E.BecomeReplica())
+	_, err := l.s.E.Rewind(committed)
+	must(t, err)
+	must(t, l.s.E.Promote())
+	l.fill(10, 20, "kept")
+	l.pass()
+	if s := l.a.Status(); s.Sets != 0 {
+		t.Errorf("the archive has set %s", s.LastSet)
+	}
+	l.sound()
 }

@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"net"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -197,4 +198,57 @@ func TestDocumentsAtMaxmemory(t *testing.T) {
 	g.do("SET k v", "CONFIG SET maxmemory 1")
 	g.start()
 	g.expectTable(`0 k "v"`)
+}
+
+// fallback is a connection whose server falls back to an older state when the relay asks for types,
+// as after a full copy. older is a connection to a server with that state.
+type fallback struct {
+	net.Conn
+
+	older net.Conn
+}
+
+func (c *fallback) Write(b []byte) (int, error) {
+	if c.older != nil && strings.Contains(string(b), "TYPE") {
+		_ = c.Close()
+		c.Conn, c.older = c.older, nil
+	}
+	return c.Conn.Write(b)
+}
+
+// TestDocumentsAreNeverOlderThanTheirChanges: no later change would correct such a document.
+func TestDocumentsAreNeverOlderThanTheirChanges(t *testing.T) {
+	g := newRig(t, sink.Documents)
+	g.do("SET k old")
+	g.start()
+	g.stop()
+
+	// The replica stays at this state, because its next primary never answers.
+	replica := kevytest.Start(t, "--shards", "3")
+	c := dial(t, replica)
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+	for _, addr := range []string{g.server.Addr, silent.Addr().String()} {
+		host, port, _ := strings.Cut(addr, ":")
+		if _, err := c.Must("REPLICAOF", host, port); err != nil {
+			t.Fatal(err)
+		}
+		g.until("the replica has everything", func() bool { return slices.Equal(tails(c), tails(g.conn)) })
+	}
+
+	g.do("SET k new")
+	var fell atomic.Bool
+	g.cfg.Dial = func(ctx context.Context) (*client.Conn, error) {
+		var conn fallback
+		nc, err := client.DialTCP(ctx, g.server.Addr)
+		if conn.Conn = nc; err == nil && !fell.Swap(true) {
+			conn.older, err = client.DialTCP(ctx, replica.Addr)
+		}
+		return client.New(&conn), err
+	}
+	g.start()
+	g.expectTable(`0 k "new"`)
 }

@@ -246,13 +246,6 @@ func (r *Rounds) Replicas() (out []cluster.Replica) {
 
 func (r *Rounds) behindLocked(f *follower) time.Duration { return r.ages.of(max(f.from, f.acked+1)) }
 
-// Members returns how many other nodes have everything that is committed from now on.
-func (r *Rounds) Members() int {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return len(r.awaited)
-}
-
 // Begun implements cluster.Rounds.
 func (r *Rounds) Begun() bool {
 	r.mu.Lock()

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kevydb/kevy/internal/cluster"
 )
 
 // The tests here are about the ways other than replies by which state leaves a node.
@@ -204,4 +206,33 @@ func TestFeedContinuesOnANewNode(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestUndoOverAFailover: an undo writes nothing while the group holds writes. Its connection ends
+// without a reply, and the same command does the job on the successor.
+func TestUndoOverAFailover(t *testing.T) {
+	t.Parallel()
+	g := startGroup(t, 3, patientGroup)
+	primary, successor := g.nodes[0], g.nodes[1]
+	c := primary.client()
+	c.want("MSET a 1 b 2 c 3", "+OK")
+	c.want("DEL a b c", ":3")
+
+	// The undo has begun, and waits for the commit of an earlier write.
+	g.nodes[2].holdAcks()
+	primary.uncommitted("SET other v")
+	undo := primary.sendEach("PAST.UNDO COMMAND DEL")[0]
+	eventually(t, "the undo runs", func() bool { _, runs := primary.undoer.Progress(); return runs })
+	primary.host.Hold(cluster.HoldWrites)
+	g.nodes[2].unmute()
+	eventually(t, "the undo waits", func() bool { return primary.blocked.Load() > 0 })
+	c.want("EXISTS a b c", ":0")
+
+	primary.host.Halt()
+	primary.host.Disconnect(true)
+	undo.closedSilently()
+	g.failOver(successor, g.nodes[2])
+	c = successor.client()
+	c.do("PAST.UNDO COMMAND DEL")
+	c.want("MGET a b c", "*[1 2 3]")
 }
