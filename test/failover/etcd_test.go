@@ -76,7 +76,7 @@ func (e *etcd) url() string { return "http://" + e.host.IP() + ":2379" }
 func (e *etcd) start() {
 	e.t.Helper()
 	const peer = "http://127.0.0.1:2380"
-	e.process = startProcess(e.t, e.host, etcdBinary(e.t), "--data-dir", e.dir,
+	e.process = startProcess(e.t, e.host, etcdBinary(e.t), "--data-dir", e.dir, "--logger", "zap", "--log-level", "error",
 		"--listen-client-urls", "http://"+etcdAddr, "--advertise-client-urls", e.url(),
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer)
 }

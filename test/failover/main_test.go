@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 )
 
@@ -20,6 +21,7 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", "8"); err != nil {
 		panic(err)
 	}
+	flag.DurationVar(&group.Patience, "failover.patience", group.Patience, "how long a test waits for progress")
 	flag.Parse()
 	if *seedFlag == 0 {
 		*seedFlag = rand.Uint64()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -124,25 +125,31 @@ func TestHalfDoneFullCopyCannotClaim(t *testing.T) {
 	t.Parallel()
 	w, primary, member, copier := startWorld(t, setup{externalEtcd: true, flags: []string{
 		"--history-keep-time", "0", "--snapshot-keep", "1", "--feed-buffer-size", "64kb", "--log-segment-size", "64kb",
+		"--feed-retention", "log",
 	}})
 	w.reachEtcd(false, member)
 	before := w.status(copier).Self
 	copier.Kill()
 
 	// Random values do not compress, so the copy is several times larger than what passes.
-	rng, value := newRand(0), make([]byte, 32<<10)
-	for i := range 128 {
-		for j := range value {
-			value[j] = byte(rng.Uint32())
-		}
-		w.ask("SET", "key"+strconv.Itoa(i), string(value))
+	const keys = 64
+	random, fill := rand.NewChaCha8([32]byte{}), []string{"MSET"}
+	for i := range keys {
+		value := make([]byte, 32<<10)
+		_, _ = random.Read(value) // it never fails
+		fill = append(fill, "key"+strconv.Itoa(i), string(value))
 	}
-	w.ask("SAVE")
-	w.ask("SNAPSHOT.PRUNE")
-	w.net.Set(hostOf(primary), hostOf(copier), netns.Fault{CutAfter: 1 << 20})
+	w.waitFor("the log to be pruned", func() bool {
+		w.ask(fill...)
+		w.ask("SAVE")
+		base, _ := w.ask("FEED.INFO", "0").Field("base")
+		return base.Text() != "0"
+	})
+	copies := w.number(primary, "sync_full")
+	w.net.Set(hostOf(primary), hostOf(copier), netns.Fault{CutAfter: 512 << 10})
 	copier.Start()
 	w.waitFor("a part of the copy", func() bool { return w.net.Down(hostOf(primary), hostOf(copier)) })
-	if w.number(primary, "sync_full") == 0 {
+	if w.number(primary, "sync_full") == copies {
 		t.Fatal("the replica has caught up without a full copy")
 	}
 
@@ -153,7 +160,7 @@ func TestHalfDoneFullCopyCannotClaim(t *testing.T) {
 	if w.status(copier).Self == before {
 		t.Errorf("the node is still %v after a full copy", before)
 	}
-	if n, _ := w.ask("DBSIZE").Int(); n != 128 {
+	if n, _ := w.ask("DBSIZE").Int(); n != keys {
 		t.Errorf("%d keys are left", n)
 	}
 }

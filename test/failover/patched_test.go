@@ -99,3 +99,6 @@ func writeOverlay(dir string) (string, error) {
 	overlay := filepath.Join(dir, "overlay.json")
 	return overlay, os.WriteFile(overlay, list, 0o600)
 }
+
+// TestPatchesFitTheSource is not parallel, so the build ends before the other tests need the CPUs.
+func TestPatchesFitTheSource(t *testing.T) { patchedKevy(t) }

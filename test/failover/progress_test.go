@@ -130,11 +130,11 @@ func TestReplicaThatIsAheadTakesOver(t *testing.T) {
 			w.stall(behind, marker)
 			w.send(w.dial(primary.Addr()), []string{"INCR", marker})
 			w.waitStatus(ahead, "the write", func(s cluster.Status) bool { return frames(s) > frames(w.status(behind)) })
-			primary.Kill()
-			w.net.Heal()
+			w.lose(primary)
 
 			successor := w.WaitPrimary()
 			rewinds = w.number(behind, "repl_rewinds") - rewinds
+			w.net.Heal()
 			primary.Start()
 			if successor != ahead || rewinds > 0 {
 				w.step("node %s was ahead, node %s has taken over; %d rewinds", ahead.Name, successor.Name, rewinds)

@@ -87,7 +87,7 @@ func (c *tally) pause(planned bool) (median, worst time.Duration) {
 func TestRandomFailovers(t *testing.T) {
 	t.Parallel()
 	t.Logf("seed %d", *seedFlag)
-	w, _, _, _ := startWorld(t, setup{flags: []string{"--feed-retention", "log"}})
+	w, _, _, _ := startWorld(t, setup{flags: []string{"--feed-retention", "log", "--log-keep-time", "24h"}})
 	sink := startRelay(w)
 	l := startLoad(w, *longFlag)
 	consumer := startConsumer(w, l.start)
@@ -205,8 +205,11 @@ func (s *sink) compare(logged changes) error {
 	defer f.Close()
 	got := make(changes)
 	for lines := bufio.NewScanner(f); lines.Scan(); {
-		var event struct{ Cmd []string }
-		if err = json.Unmarshal(lines.Bytes(), &event); err == nil {
+		var event struct {
+			Op  string
+			Cmd []string
+		}
+		if err = json.Unmarshal(lines.Bytes(), &event); err == nil && event.Op != "position" {
 			err = got.add(event.Cmd)
 		}
 		if err != nil {

@@ -381,9 +381,13 @@ func testExpiredKey(t *testing.T, stalled bool) {
 		return err
 	})
 
-	shown := w.replies(primary, 1500*time.Millisecond, reads)
-	primary.Kill()
-	w.net.Heal()
+	within := group.Patience
+	if stalled {
+		within = 1500 * time.Millisecond
+	}
+	shown := w.replies(primary, within, reads)
+	w.step("the primary has answered %d of %d reads", len(shown), len(reads))
+	w.lose(primary)
 	for command, r := range shown {
 		i := slices.IndexFunc(reads, func(args []string) bool { return strings.Join(args, " ") == command })
 		expired := live[command] != nil && r.String() != live[command].String()

@@ -121,6 +121,16 @@ func (w *world) stall(to *group.Node, text string) {
 	}
 }
 
+// lose kills a node, and ends the faults between the other two. What the node has sent never
+// arrives, although its kernel tries again.
+func (w *world) lose(n *group.Node) {
+	w.t.Helper()
+	w.isolate(n)
+	n.Kill()
+	others := w.Others(n)
+	w.net.Both(hostOf(others[0]), hostOf(others[1]), netns.Fault{})
+}
+
 // reachEtcd connects nodes to the external etcd, or cuts them off.
 func (w *world) reachEtcd(reach bool, nodes ...*group.Node) {
 	for _, n := range nodes {

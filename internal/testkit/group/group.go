@@ -29,7 +29,7 @@ import (
 )
 
 // Patience bounds every wait. It is long, so that only a group that makes no progress fails a test.
-const Patience = 90 * time.Second
+var Patience = 90 * time.Second
 
 // Options describe a group. The zero value is three founders on the loopback address.
 type Options struct {
