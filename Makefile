@@ -77,7 +77,7 @@ failover:
 
 # the same with full sizes and times, and a new seed
 failover-long:
-	$(GO) -C test/failover test -count=1 -timeout 2h -parallel 2 -failover.long -failover.seed 0
+	$(GO) -C test/failover test -count=1 -timeout 2h -parallel 2 -failover.long -failover.gusts 300 -failover.seed 0
 
 # random failovers under load, with a consumer of the feed and a relay
 failover-random:

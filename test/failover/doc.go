@@ -7,6 +7,7 @@
 //	members_test.go        only a node that has all committed frames becomes the primary
 //	progress_test.go       a failover happens when it should, and only then
 //	random_test.go         random failovers, with a consumer of the feed and a relay
+//	storm_test.go          random faults that overlap, with all kinds of clients
 //	bench_test.go          the time until writes resume; a long run of full load
 //
 // The tests assert safety and eventual progress, never a time. Where a test sleeps, the sleep is

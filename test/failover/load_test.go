@@ -206,7 +206,7 @@ func (l *load) takePause() time.Duration {
 	defer l.mu.Unlock()
 	longest := max(l.longestPause, time.Since(l.lastAck))
 	l.longestPause = 0
-	return longest
+	return longest.Round(time.Millisecond)
 }
 
 // check compares the primary's log and keys with what the clients know, and returns the changes in

@@ -139,11 +139,16 @@ func TestHalfDoneFullCopyCannotClaim(t *testing.T) {
 		_, _ = random.Read(value) // it never fails
 		fill = append(fill, "key"+strconv.Itoa(i), string(value))
 	}
-	w.waitFor("the log to be pruned", func() bool {
+	w.Wait("the logs to be pruned", func() (err error) {
 		w.ask(fill...)
-		w.ask("SAVE")
-		base, _ := w.ask("FEED.INFO", "0").Field("base")
-		return base.Text() != "0"
+		for _, n := range []*group.Node{primary, member} {
+			_, _ = n.Do("SAVE") // the base shows whether it has worked
+			r, _ := n.Do("FEED.INFO", "0")
+			if base, ok := r.Field("base"); !ok || base.Text() == "0" {
+				err = fmt.Errorf("node %s has %s", n.Name, flatten(&r))
+			}
+		}
+		return err
 	})
 	copies := w.number(primary, "sync_full")
 	w.net.Set(hostOf(primary), hostOf(copier), netns.Fault{CutAfter: 512 << 10})

@@ -19,7 +19,7 @@ var patches = []struct{ file, text, replacement string }{
 		"o.Loading, o.Now, o.Log.FS = &loading, faults.UnixMilli, faults.Disk(o.Log.FS)",
 	},
 	{"internal/cluster/clock_linux.go", "time.Duration(ts.Nano())", "faults.Drift(time.Duration(ts.Nano()))"},
-	{"internal/cluster/identity/system.go", "strings.TrimSpace(string(id))", "strings.TrimSpace(string(id)) + faults.Current().BootID"},
+	{"internal/cluster/identity/system.go", "TrimSpace(string(id))", "TrimSpace(string(id)) + faults.Current().BootID"},
 	{
 		"internal/cluster/lease.go", "l.leaseEnd = min(l.leaseEnd, e.sent+n.scaled(leaseTime))",
 		"if !faults.Current().NoLease { l.leaseEnd = min(l.leaseEnd, e.sent+n.scaled(leaseTime)) }",

@@ -110,7 +110,7 @@ func (w *world) waitSteady(l *load) {
 		}
 		return nil
 	})
-	w.step("epoch %d; writes paused for %s", newest(), l.takePause().Round(time.Millisecond))
+	w.step("epoch %d; writes paused for %s", newest(), l.takePause())
 }
 
 // Trap 8; BenchmarkResume has the times. A replica that is ahead of the successor must load all its
@@ -202,7 +202,7 @@ func TestPrimaryWithAStuckDiskIsReplaced(t *testing.T) {
 			w.setFaults(primary, faults.Set{StuckDisk: true})
 			w.WaitPrimary(first, second)
 			l.waitWrites()
-			w.step("writes paused for %s", l.takePause().Round(time.Millisecond))
+			w.step("writes paused for %s", l.takePause())
 
 			w.setFaults(primary, faults.Set{})
 			l.stop()

@@ -21,6 +21,9 @@ import (
 
 var countFlag = flag.Int("failover.count", 10, "how many failovers TestRandomFailovers and BenchmarkResume cause")
 
+// wholeFeed makes every node serve all changes of a run.
+var wholeFeed = []string{"--feed-retention", "log", "--log-keep-time", "24h"}
+
 // An accident takes the primary away. planned says that the primary hands over.
 type accident struct {
 	name       string
@@ -63,7 +66,7 @@ func (c *tally) failOver(l *load, a accident) {
 	l.waitWrites()
 	pause, other := l.takePause(), w.Others(primary, successor)[0]
 	rewound := max(0, w.number(other, "repl_rewinds")-rewinds[other])
-	w.step("node %s has taken over; writes paused for %s; %d rewinds", successor.Name, pause.Round(time.Millisecond), rewound)
+	w.step("node %s has taken over; writes paused for %s; %d rewinds", successor.Name, pause, rewound)
 	a.end(w, primary)
 
 	if c.pauses == nil {
@@ -79,7 +82,7 @@ func (c *tally) pause(planned bool) (median, worst time.Duration) {
 	if len(sorted) == 0 {
 		return 0, 0
 	}
-	return sorted[len(sorted)/2].Round(time.Millisecond), sorted[len(sorted)-1].Round(time.Millisecond)
+	return sorted[len(sorted)/2], sorted[len(sorted)-1]
 }
 
 // Trap 12, and more: random failovers under load, with a consumer that changes nodes and a relay.
@@ -87,7 +90,7 @@ func (c *tally) pause(planned bool) (median, worst time.Duration) {
 func TestRandomFailovers(t *testing.T) {
 	t.Parallel()
 	t.Logf("seed %d", *seedFlag)
-	w, _, _, _ := startWorld(t, setup{flags: []string{"--feed-retention", "log", "--log-keep-time", "24h"}})
+	w, _, _, _ := startWorld(t, setup{flags: wholeFeed})
 	sink := startRelay(w)
 	l := startLoad(w, *longFlag)
 	consumer := startConsumer(w, l.start)
@@ -95,6 +98,8 @@ func TestRandomFailovers(t *testing.T) {
 	var cost tally
 	rng := newRand(0)
 	for range *countFlag {
+		w.roles()
+		w.endure(pick(0.2, 1.2) * rng.Float64()) // of load
 		cost.failOver(l, oneOf(rng, accidents))
 		if t.Failed() {
 			return
@@ -104,8 +109,8 @@ func TestRandomFailovers(t *testing.T) {
 	l.stop()
 	w.converge()
 	logged := l.check()
-	w.Wait("the consumer to have the changes of the log", func() error { return consumer.compare(logged) })
-	w.Wait("the sink to have the changes of the log", func() error { return sink.compare(logged) })
+	consumer.check(logged)
+	sink.check(logged)
 	for planned, name := range map[bool]string{false: "failovers", true: "handovers"} {
 		median, worst := cost.pause(planned)
 		t.Logf("%d %s: writes resume after %s in the median, %s at worst", len(cost.pauses[planned]), name, median, worst)
@@ -141,7 +146,8 @@ func (c *consumer) run(ctx context.Context, rng *rand.Rand) {
 		err = c.follow(conn, 1+rng.IntN(10))
 		conn.Close()
 		if err != nil {
-			c.w.t.Errorf("%s the consumer at node %s, position %s: %v", time.Now().Format("15:04:05.000"), n.Name, c.position, err)
+			c.w.step("the consumer fails")
+			c.w.t.Errorf("the consumer at node %s, position %s: %v", n.Name, c.position, err)
 			return
 		}
 	}
@@ -168,10 +174,14 @@ func (c *consumer) follow(conn *wire.Conn, replies int) error {
 	return nil
 }
 
-func (c *consumer) compare(logged changes) error {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.seen.differences(logged)
+// check waits until the consumer has exactly the changes of the log.
+func (c *consumer) check(logged changes) {
+	c.w.t.Helper()
+	c.w.Wait("the consumer to have the changes of the log", func() error {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		return c.seen.differences(logged)
+	})
 }
 
 // sink is the file of a relay that follows the group.
@@ -192,6 +202,12 @@ func startRelay(w *world) *sink {
 	s.relay = startProcess(w.t, w.clients, w.Nodes[0].Binary, args...)
 	w.waitFor("the relay to run", func() bool { return s.relay.hasPrinted("the relay is running") })
 	return s
+}
+
+// check waits until the file has exactly the changes of the log.
+func (s *sink) check(logged changes) {
+	s.w.t.Helper()
+	s.w.Wait("the sink to have the changes of the log", func() error { return s.compare(logged) })
 }
 
 func (s *sink) compare(logged changes) error {
