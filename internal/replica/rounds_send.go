@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -45,7 +46,7 @@ type greeting struct {
 }
 
 // roundSender sends rounds to one node. It belongs to the goroutine of its connection, except for
-// wake, conn, sent and asked.
+// wake, conn, the atomic fields and what writing guards.
 type roundSender struct {
 	rounds *Rounds
 	to     *follower
@@ -53,6 +54,9 @@ type roundSender struct {
 	wake   chan struct{} // has an element when there may be something to send
 	frames Link          // reads the log; it is not one of Primary.links
 	w      resp.Writer
+
+	writing sync.Mutex // held while a message is written; guards wrote
+	wrote   bool       // a message was written since keepAlive last looked
 
 	first    uint64        // the node's log may be ahead of earlier rounds
 	sent     atomic.Uint64 // newest round that was sent
@@ -95,6 +99,7 @@ func (p *Primary) ServeRounds(conn net.Conn) {
 	}()
 	s.w.OK()
 	if s.flush() == nil {
+		go s.keepAlive(ctx)
 		s.run(ctx)
 	}
 }
@@ -284,13 +289,45 @@ func (s *roundSender) send(number, committed uint64) error {
 	return s.flush()
 }
 
-// flush writes the message in s.w. Each piece has its own time limit, so a slow network works.
+// emptyMessage has no round, no commit point and no parts.
+const emptyMessage = "*3\r\n:0\r\n:0\r\n*0\r\n"
+
+// keepAlive sends messages while run sends none. Reading one large frame from the log can take
+// longer than the node waits, and the node would then ask for that frame again and again.
+func (s *roundSender) keepAlive(ctx context.Context) {
+	tick := time.NewTicker(roundsSilence / 3)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		s.writing.Lock()
+		if !s.wrote {
+			_ = s.write([]byte(emptyMessage)) // the next write of run fails too
+		}
+		s.wrote = false
+		s.writing.Unlock()
+	}
+}
+
+// flush writes the message in s.w.
 func (s *roundSender) flush() error {
-	const piece = 256 << 10
 	b := s.w.Buf
 	if s.w.Buf = b[:0]; cap(b) > maxPiece {
 		s.w.Buf = nil
 	}
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	s.wrote = true
+	return s.write(b)
+}
+
+// write writes a message. Each piece has its own time limit, so a slow network works.
+// REQUIRES: s.writing held.
+func (s *roundSender) write(b []byte) error {
+	const piece = 256 << 10
 	for len(b) > 0 {
 		if err := s.conn.SetWriteDeadline(time.Now().Add(stalledWrite)); err != nil {
 			return err

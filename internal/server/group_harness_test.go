@@ -33,7 +33,7 @@ type testNode struct {
 	mute chan struct{} // its writes to other nodes wait until this is closed; nil if they do not wait
 }
 
-// startGroup starts n nodes. The first one is the primary, and all are members.
+// startGroup starts n nodes. All are members. The first one is the primary, and has o.fs.
 func startGroup(t *testing.T, n int, o testOptions) *testGroup {
 	t.Helper()
 	g := &testGroup{t: t, term: cluster.Term{Group: "test"}}
@@ -42,7 +42,7 @@ func startGroup(t *testing.T, n int, o testOptions) *testGroup {
 		node := &testNode{testServer: start(t, o), group: g, id: fmt.Sprint(i), services: map[string]func(net.Conn){}}
 		node.host = node.Host(node)
 		t.Cleanup(func() { node.unmute(); node.host.Halt() })
-		g.nodes = append(g.nodes, node)
+		g.nodes, o.fs = append(g.nodes, node), nil
 	}
 	g.lead(g.nodes[0])
 	g.follow(g.nodes[0], g.nodes[1:]...)

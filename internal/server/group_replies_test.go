@@ -12,8 +12,10 @@ import (
 
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
+	"github.com/kevydb/kevy/internal/vfs"
 )
 
 // patientGroup has settings under which no time limit ends during a test.
@@ -307,6 +309,37 @@ func TestLargeRoundsAndLateNodes(t *testing.T) {
 	}
 	if n := late.role.Link().Status().Connects; n < 2 {
 		t.Errorf("the late node has used %d connections: it has not caught up first", n)
+	}
+}
+
+func TestNodeWaitsForASlowRound(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	o, fs := patientGroup, faultfs.New(vfs.NewMem())
+	o.fs = fs
+	g := startGroup(t, 2, o)
+	link := g.nodes[1].role.Link()
+
+	// The primary takes long to read the round from its log.
+	reading, proceed := make(chan struct{}), make(chan struct{})
+	begin, end := sync.OnceFunc(func() { close(reading) }), sync.OnceFunc(func() { close(proceed) })
+	defer end()
+	fs.Inject(faultfs.OnPath(".seg", func(op faultfs.Op) error {
+		if op.Kind == faultfs.OpReadAt {
+			begin()
+			<-proceed
+		}
+		return nil
+	}))
+	writer := g.nodes[0].uncommitted("SET k v")
+	<-reading
+	for range 2 {
+		last := link.Status().LastIO
+		eventually(t, "the node hears its primary", func() bool { return link.Status().LastIO != last })
+	}
+	end()
+	if got := writer.read(); got != "+OK" {
+		t.Errorf("SET: %s", got)
 	}
 }
 
