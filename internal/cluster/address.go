@@ -31,7 +31,7 @@ func (n *Node) proposeAddress() *proposal {
 			next.Nodes = slices.Delete(next.Nodes, i, i+1)
 			return &proposal{
 				next: next, what: "removed the node " + old.ID, why: "this node has its address",
-				before: func() { n.replaced[old.ID] = true },
+				won: func() { n.replaced[old.ID] = true },
 			}
 		}
 	}

@@ -20,6 +20,7 @@ type proposal struct {
 	why    string        // for the log
 	delay  time.Duration // how long the proposal must stand, with etcd answering, before it is sent
 	before func()        // if not nil, called with the lock before the CAS is sent
+	won    func()        // if not nil, called with the lock after the CAS has succeeded
 }
 
 // propose returns the change that this node wants to make now, or nil. It changes nothing.
@@ -174,6 +175,9 @@ func (n *Node) swap(ctx context.Context, read Stored, p *proposal) error {
 	n.update(func() {
 		if n.noteStore(err); err == nil {
 			n.adoptHint(now.Value)
+		}
+		if err == nil && swapped && p.won != nil {
+			p.won()
 		}
 	})
 	if err != nil {
