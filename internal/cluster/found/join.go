@@ -153,7 +153,7 @@ func (j *Joiner) awaitRecord(ctx context.Context, store cluster.Store) error {
 		stored, err := store.Read(ctx, cluster.RecordKey(j.o.Name))
 		switch {
 		case err != nil:
-			return waitFor("etcd: %w", err)
+			return waiting{err}
 		case stored.Revision != 0:
 			return j.check(ctx, stored.Value)
 		case j.report().inGroup():
@@ -194,7 +194,7 @@ func (j *Joiner) found(ctx context.Context, store cluster.Store) error {
 	now, swapped, err := store.Swap(ctx, cluster.RecordKey(j.o.Name), 0, value)
 	switch {
 	case err != nil:
-		return waitFor("etcd: %w", err)
+		return waiting{err}
 	case !swapped:
 		return j.check(ctx, now.Value)
 	}

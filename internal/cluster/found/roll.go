@@ -38,7 +38,7 @@ func (j *Joiner) enter(ctx context.Context, store cluster.Store) ([]string, erro
 		addrs = append(addrs[max(0, len(addrs)-maxRoll+1):], self)
 		stored, _, err = store.Swap(ctx, key, stored.Revision, []byte(strings.Join(addrs, " ")))
 	}
-	return nil, waitFor("etcd: %w", err)
+	return nil, waiting{err}
 }
 
 // rollCall returns the cluster ports of the founders, or what to wait for.
