@@ -82,8 +82,8 @@ func (s *shardScan) truncateFile(f vfs.File, r *ShardRecovery) error {
 	return nil
 }
 
-// damagedTail reports whether the scan has stopped at a frame that a killed process can't have left.
-// The kernel interrupts a write only between two pages, and only zeros follow.
+// damagedTail reports whether the scan has stopped at a frame that a killed process can't have
+// left. The kernel interrupts a write only between two pages, and only zeros follow.
 func (s *shardScan) damagedTail(f vfs.File) (bool, error) {
 	const (
 		page  = 4096 // larger pages are multiples

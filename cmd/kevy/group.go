@@ -205,8 +205,8 @@ func (g *groupNode) handOver() {
 	}
 }
 
-// stop ends the node's part in the group. It comes before the end of the server, so that a node that
-// is stopping can't become the primary. Further calls do nothing.
+// stop ends the node's part in the group. It comes before the end of the server, so that a node
+// that is stopping can't become the primary. Further calls do nothing.
 func (g *groupNode) stop() {
 	if g == nil {
 		return

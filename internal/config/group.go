@@ -225,7 +225,8 @@ func (c *Config) validateEtcd() error {
 	return nil
 }
 
-// actsInGroup reports whether a parameter of Redis has an effect in a replica group, and only there.
+// actsInGroup reports whether a parameter of Redis has an effect in a replica group, and only
+// there.
 func actsInGroup(name string) bool {
 	return name == "cluster-port" || name == "cluster-announce-ip" || name == "cluster-announce-hostname"
 }

@@ -42,7 +42,9 @@ func TestPortsOfANode(t *testing.T) {
 		"--port 7000":                  {},
 		"--cluster-nodes a,b":          {6379, 7379, 26379, 16379, 17379},
 		"--cluster-etcd http://e:2379": {6379, 7379, 26379, 16379, 0},
-		"--cluster-nodes a,b --port 0 --tls-port 7000 --tls-replication yes":                            {7000, 8000, 27000, 17000, 18000},
+
+		"--cluster-nodes a,b --port 0 --tls-port 7000 --tls-replication yes": {7000, 8000, 27000, 17000, 18000},
+
 		"--cluster-nodes a,b --primary-port 0 --sentinel-port 1 --cluster-port 2 --cluster-etcd-port 3": {6379, 0, 1, 2, 3},
 	} {
 		if got := load(t, strings.Fields(args), nil).Ports(); got != want {

@@ -42,8 +42,8 @@ type Options struct {
 	FailoverTime time.Duration
 }
 
-// WrongShards is the error for an empty log with another number of shards than the group's, which is
-// the value. Create the log again with that number, and start again.
+// WrongShards is the error for an empty log with another number of shards than the group's, which
+// is the value. Create the log again with that number, and start again.
 type WrongShards int
 
 func (n WrongShards) Error() string { return fmt.Sprintf("the replica group has %d shards", int(n)) }

@@ -177,7 +177,9 @@ func TestChoose(t *testing.T) {
 		b := &report{Node: cluster.Peer{Host: "b"}, Log: c.b}
 		for _, reports := range [][]*report{{a, b}, {b, a}} {
 			first, err := choose(reports)
-			if err == nil && first.Node.Host != c.want || err != nil && (len(c.want) == 1 || !strings.Contains(err.Error(), c.want)) {
+			chosen := err == nil && first.Node.Host == c.want
+			refused := err != nil && len(c.want) > 1 && strings.Contains(err.Error(), c.want)
+			if !chosen && !refused {
 				t.Errorf("%s: %+v, %v", name, first, err)
 			}
 		}

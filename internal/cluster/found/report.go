@@ -56,8 +56,8 @@ func ask(ctx context.Context, d Dialer, addr string) (*report, error) {
 	return &r, nil
 }
 
-// askAll asks several nodes at once. It returns the reports that have arrived, and the errors of the
-// other nodes. It does not wait for further reports once enough, which may be nil, accepts one.
+// askAll asks several nodes at once. It returns the reports that have arrived, and the errors of
+// the other nodes. It does not wait for further reports once enough, which may be nil, accepts one.
 func askAll(ctx context.Context, d Dialer, addrs []string, enough func(*report) bool) ([]*report, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

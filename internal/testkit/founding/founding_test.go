@@ -105,7 +105,8 @@ func write(g *group.Group, value string) {
 	wantValue(g, value)
 }
 
-// The founders differ in their number of shards, as machines with different CPUs do. Only b has data.
+// The founders differ in their number of shards, as machines with different CPUs do. Only b has
+// data.
 func TestStartOrders(t *testing.T) {
 	for i, order := range []string{"cab", "abc", "acb", "bac", "bca", "cba"} {
 		t.Run(order, func(t *testing.T) {
@@ -184,6 +185,15 @@ func TestUnrelatedDataIsRefused(t *testing.T) {
 	}
 }
 
+// member returns what a node is once all nodes are in sync.
+func member(t *testing.T, g *group.Group, n *group.Node) cluster.Member {
+	t.Helper()
+	g.WaitInSync()
+	s, err := n.Status()
+	must(t, err)
+	return s.Self
+}
+
 // TestLifeOfNodes takes one group through the work of an administrator.
 func TestLifeOfNodes(t *testing.T) {
 	tier.Long(t)
@@ -194,25 +204,18 @@ func TestLifeOfNodes(t *testing.T) {
 		writes++
 		write(g, strconv.Itoa(writes))
 	}
-	member := func(n *group.Node) cluster.Member {
-		t.Helper()
-		g.WaitInSync()
-		s, err := n.Status()
-		must(t, err)
-		return s.Self
-	}
 	check()
 
 	// A rolling restart, and a kill, keep the members.
 	for i, n := range g.Nodes {
-		was := member(n)
+		was := member(t, g, n)
 		if i == 0 {
 			n.Kill()
 		} else {
 			n.Stop()
 		}
 		n.Start()
-		if now := member(n); now != was {
+		if now := member(t, g, n); now != was {
 			t.Errorf("node %s was %v, and is %v", n.Name, was, now)
 		}
 		check()
@@ -220,7 +223,7 @@ func TestLifeOfNodes(t *testing.T) {
 
 	// A directory that has run alone loses what it has written meanwhile.
 	a, b, c := g.Nodes[0], g.Nodes[1], g.Nodes[2]
-	was := member(a)
+	was := member(t, g, a)
 	a.Stop()
 	s := alone(t, a)
 	conn, err := s.Dial()
@@ -233,7 +236,7 @@ func TestLifeOfNodes(t *testing.T) {
 		t.Errorf("no warning:\n%s", s.Log())
 	}
 	a.Start()
-	if now := member(a); now.ID != was.ID || now == was {
+	if now := member(t, g, a); now.ID != was.ID || now == was {
 		t.Errorf("after running alone: was %v, is %v", was, now)
 	}
 	wantValue(g, strconv.Itoa(writes))
@@ -243,7 +246,7 @@ func TestLifeOfNodes(t *testing.T) {
 	b.Stop()
 	must(t, os.CopyFS(d.Dir, os.DirFS(b.Dir)))
 	g.StartAll()
-	if member(d).ID == member(b).ID {
+	if member(t, g, d).ID == member(t, g, b).ID {
 		t.Error("the copy has the id of the original")
 	}
 	c.Kill()
