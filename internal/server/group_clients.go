@@ -87,7 +87,7 @@ func (s *session) leave() {
 	// The successor knows neither what a client has cached, nor what MONITOR has missed.
 	var receive primaryport.Receiver
 	if (s.primaryPort || once) && !s.track.On() && !s.monitor && !s.replica {
-		receive = g.port.Load().Move(s.export(), once)
+		receive = g.port.Load().Move(s.export(), once && !s.subs.Any()) // a message is no last reply
 	} else {
 		receive = g.port.Load().Dismiss()
 	}

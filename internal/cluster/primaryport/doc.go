@@ -12,9 +12,11 @@
 // # A change of the primary
 //
 // After a failover the relays close their connections, because nobody knows which commands have
-// run. In a planned handover the old primary knows. It sends the replies that it owes, and returns
-// the Session and the input that has not run to the node that has the client's socket. That node
-// continues with the successor. The client sees only a pause.
+// run. So does a relay that has not heard the primary for Options.Patience.
+//
+// In a planned handover the old primary knows which commands have run. It sends their replies. Then
+// it returns the Session and the rest of the input to the node that has the client's socket. That
+// node continues with the successor, and the client sees only a pause.
 //
 // # A node that stops
 //

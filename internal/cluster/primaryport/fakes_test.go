@@ -28,6 +28,7 @@ type fakeGroup struct {
 
 	mu      sync.Mutex
 	record  cluster.Record
+	silent  bool // no node hears the primary
 	changed chan struct{}
 }
 
@@ -89,10 +90,16 @@ func listen(t *testing.T) net.Listener {
 
 // name makes a node the primary.
 func (g *fakeGroup) name(n *fakeNode, handedOver bool) {
+	g.change(func() {
+		g.record.Epoch++
+		g.record.Primary, g.record.HandedOver = n.id, handedOver
+	})
+}
+
+func (g *fakeGroup) change(edit func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.record.Epoch++
-	g.record.Primary, g.record.HandedOver = n.id, handedOver
+	edit()
 	close(g.changed)
 	g.changed = make(chan struct{})
 }
@@ -117,7 +124,10 @@ func (n *fakeNode) Status() cluster.Status {
 	n.g.mu.Lock()
 	defer n.g.mu.Unlock()
 	r := n.g.record
-	return cluster.Status{Self: cluster.Member{ID: n.id}, Record: &r, Leading: r.Primary == n.id, Serving: r.Primary != ""}
+	return cluster.Status{
+		Self: cluster.Member{ID: n.id}, Record: &r, Leading: r.Primary == n.id, Serving: r.Primary != "",
+		Nodes: []cluster.NodeStatus{{Primary: true, Reachable: !n.g.silent}},
+	}
 }
 
 func (n *fakeNode) Changed() <-chan struct{} {

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kevydb/kevy/internal/cluster"
@@ -58,17 +59,19 @@ type Options struct {
 // Port passes connections to the primary. Every node has one, also with primary-port 0, because
 // other nodes relay their clients to it. All methods are safe for concurrent use.
 type Port struct {
-	opts Options
+	opts    Options
+	dialing chan struct{} // has an element for each link that is being opened
+	linked  atomic.Uint64 // counts the links that a primary has accepted
 
 	closing context.Context // ends when Close begins
 	closed  context.Context // ends when Close stops waiting
 	drain   func()          // ends closing
 	abort   func()          // ends closed
 
-	mu    sync.Mutex
-	reign reign         // of the newest primary
-	busy  int           // connections that the port has, or is about to get from the server
-	idle  chan struct{} // closed when busy falls to 0; nil unless Close waits for that
+	mu   sync.Mutex
+	view view          // see look
+	busy int           // connections that the port has, or is about to get from the server
+	idle chan struct{} // closed when busy falls to 0; nil unless Close waits for that
 }
 
 // New returns a port that takes the links of other nodes. Listen lets clients connect.
@@ -76,7 +79,7 @@ func New(o Options) *Port {
 	if o.Patience == 0 {
 		o.Patience = 5 * time.Second
 	}
-	p := &Port{opts: o}
+	p := &Port{opts: o, dialing: make(chan struct{}, maxDialing)}
 	p.closed, p.abort = context.WithCancel(context.Background())
 	p.closing, p.drain = context.WithCancel(p.closed)
 	o.Network.Handle(service, p.serveLink)

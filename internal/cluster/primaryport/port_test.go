@@ -85,18 +85,25 @@ func TestFailover(t *testing.T) {
 	waiting.want("+c")
 }
 
-func TestOldPrimaryDoesNotReturnTheSession(t *testing.T) {
-	g := newGroup(t, 200*time.Millisecond)
-	g.name(g.nodes[0], false)
-	var c *testClient
-	eventually(t, "a session begins within the short patience", func() bool {
-		c = g.nodes[1].connect()
-		c.send("NODE")
-		reply, _ := c.in.ReadString('\n')
-		return reply == "+a\r\n"
-	})
-	g.name(g.nodes[2], true)
-	c.wantEnd()
+func TestRelayGivesUp(t *testing.T) {
+	for name, happen := range map[string]func(*fakeGroup){
+		"the old primary does not return the session": func(g *fakeGroup) { g.name(g.nodes[2], true) },
+		"the relay is cut off":                        func(g *fakeGroup) { g.change(func() { g.silent = true }) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newGroup(t, 100*time.Millisecond)
+			g.name(g.nodes[0], false)
+			var c *testClient
+			eventually(t, "a session begins within the short patience", func() bool {
+				c = g.nodes[1].connect()
+				c.send("NODE")
+				reply, _ := c.in.ReadString('\n')
+				return reply == "+a\r\n"
+			})
+			happen(g)
+			c.wantEnd()
+		})
+	}
 }
 
 // Each node is in turn the primary, a relay, and the successor of the connection.
@@ -246,7 +253,7 @@ func TestLinks(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			server := recorder{clients: make(chan Client, 1)}
-			p := &Port{opts: Options{Group: tc.to, Server: server, Logger: a.port.opts.Logger}}
+			p := &Port{opts: Options{Group: tc.to, Server: server, Logger: a.port.opts.Logger}, closed: t.Context()}
 			near, far := net.Pipe()
 			defer near.Close()
 			go func() {

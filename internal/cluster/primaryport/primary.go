@@ -38,7 +38,7 @@ func (p *Port) serveLink(nc net.Conn) {
 		p.opts.Logger.Debug("primary-port: a link is not accepted", "node", nc.RemoteAddr().String(), "error", err)
 		return
 	}
-	if status := p.opts.Group.Status(); !status.Leading || !status.Serving {
+	if !p.look().serves {
 		_ = l.send(frameRefused, nil) // the relay tries again in any case
 		return
 	}

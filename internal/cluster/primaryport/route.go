@@ -5,14 +5,14 @@ import (
 	"errors"
 	"net"
 	"time"
-
-	"github.com/kevydb/kevy/internal/cluster"
 )
 
-// The pause between two tries to reach the primary doubles from firstRetry to lastRetry.
 const (
-	firstRetry = 2 * time.Millisecond
-	lastRetry  = 50 * time.Millisecond
+	// retryPause is the time between two tries to reach the primary, unless the group changes.
+	retryPause = 20 * time.Millisecond
+	// maxDialing is how many links a node opens at a time. The cluster port limits the logins of all
+	// nodes together, and a crowd of clients must leave room for replication.
+	maxDialing = 12
 )
 
 var errNotServing = errors.New("no node serves as the primary")
@@ -23,49 +23,6 @@ type conn struct {
 	client Client
 	input  []byte // read from the socket, and neither run nor sent to a primary
 	once   bool   // the connection ends with its next reply
-}
-
-// reign is the time in which the record names one primary.
-type reign struct {
-	term cluster.Term
-	ctx  context.Context // ends when the links to that primary must be closed
-	end  func()
-}
-
-// watch ends the reign of each primary that the record replaces.
-func (p *Port) watch() {
-	for {
-		changed := p.opts.Group.Changed()
-		p.look()
-		select {
-		case <-changed:
-		case <-p.closed.Done():
-			return
-		}
-	}
-}
-
-// look returns the state of the group, and the context of its primary's reign.
-func (p *Port) look() (cluster.Status, context.Context) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	status := p.opts.Group.Status() // under the lock, so that reigns follow in their order
-	r, old := status.Record, p.reign
-	if r == nil || old.ctx != nil && old.term == r.Term() {
-		return status, old.ctx
-	}
-
-	// A primary that has handed over is alive, and returns the sessions. Any other may be dead.
-	switch {
-	case old.ctx == nil:
-	case r.HandedOver && r.Epoch == old.term.Epoch+1:
-		time.AfterFunc(p.opts.Patience, old.end)
-	default:
-		old.end()
-	}
-	p.reign.term = r.Term()
-	p.reign.ctx, p.reign.end = context.WithCancel(p.closed)
-	return status, p.reign.ctx
 }
 
 // route passes a connection to each primary in turn, until the connection ends or this node is the
@@ -94,34 +51,60 @@ func (p *Port) route(c *conn) {
 // findPrimary waits for a primary that accepts the client. It returns a link to that primary and
 // the context of its reign. The link is nil if this node is the primary.
 func (p *Port) findPrimary(c Client) (*link, context.Context, error) {
-	limit := time.Now().Add(p.opts.Patience)
-	for pause := firstRetry; ; pause = min(2*pause, lastRetry) {
-		changed := p.opts.Group.Changed()
-		status, reign := p.look()
-		if status.Leading && status.Serving {
+	limit, linked := time.Now().Add(p.opts.Patience), p.linked.Load()
+	for err, first := errNotServing, true; ; first = false {
+		v := p.look()
+		if v.serves {
 			return nil, nil, nil
 		}
 
 		// Another primary knows better than this node whether it serves, so it is asked in any case.
-		err := errNotServing
-		if r := status.Record; r != nil && r.Primary != status.Self.ID {
-			if peer, ok := r.Node(r.Primary); ok {
-				var l *link
-				if l, err = p.dial(reign, limit, peer.ClusterAddr(), c); err == nil {
-					return l, reign, nil
-				}
-			}
+		turn := p.dialing
+		if v.primary == "" {
+			turn = nil
 		}
 
-		// A node that stops does not wait for a primary on behalf of new clients.
-		if !time.Now().Before(limit) || p.closed.Err() != nil || p.closing.Err() != nil && c.Session == nil {
-			return nil, nil, err
+		// A node that stops gives a new client one try, and waits only on behalf of sessions.
+		stop := p.closed.Done()
+		if c.Session == nil && (!first || turn == nil) {
+			stop = p.closing.Done()
 		}
 		select {
-		case <-changed:
-		case <-time.After(pause):
+		case turn <- struct{}{}:
+			var l *link
+			if l, err = p.try(v, limit, c); err == nil {
+				return l, v.reign, nil
+			}
+		case <-v.changed:
+		case <-time.After(time.Until(limit)):
+		case <-stop:
+			return nil, nil, err
+		}
+
+		// If other clients have reached a primary meanwhile, this one has only waited for its turn.
+		if !time.Now().Before(limit) {
+			if linked == p.linked.Load() {
+				return nil, nil, err
+			}
+			limit, linked = time.Now().Add(p.opts.Patience), p.linked.Load()
 		}
 	}
+}
+
+// try is dial for a caller that has put an element into p.dialing. It takes the element out again.
+// After a failure it pauses first, so that many waiting clients don't make more tries than a few.
+func (p *Port) try(v view, limit time.Time, c Client) (*link, error) {
+	defer func() { <-p.dialing }()
+	l, err := p.dial(v.reign, limit, v.primary, c)
+	if err == nil {
+		p.linked.Add(1)
+		return l, nil
+	}
+	select {
+	case <-v.changed:
+	case <-time.After(retryPause):
+	}
+	return nil, err
 }
 
 // dial opens a link for a client. The primary gets no input before it has accepted the client, so

@@ -11,7 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
-// The subtests share a group. Each leaves all nodes in sync.
+// The subtests share a group. Only the last one stops a node.
 func TestHandOver(t *testing.T) {
 	tier.Long(t)
 	g := group.Start(t, group.Options{
@@ -24,6 +24,7 @@ func TestHandOver(t *testing.T) {
 		{"sessions continue", sessionsContinue},
 		{"sessions that can't continue", sessionsEnd},
 		{"clients of the ordinary port", ordinaryClients},
+		{"maxclients", maxClients},
 		{"each write runs once", eachWriteOnce},
 	} {
 		old := g.WaitInSync()
@@ -156,6 +157,19 @@ func ordinaryClients(t *testing.T, g *group.Group, old, next, third *group.Node)
 	for _, n := range g.Nodes {
 		login(t, n.SentinelAddr()).ask("SENTINEL GET-MASTER-ADDR-BY-NAME kevy", "127.0.0.1 "+strconv.Itoa(next.Port))
 	}
+}
+
+// The connections of all of a node's ports count towards its maxclients.
+func maxClients(t *testing.T, _ *group.Group, _, relay, _ *group.Node) {
+	admin := dial(t, relay.Addr())
+	admin.ask("AUTH secret", "OK")
+	login(t, relay.PrimaryAddr())
+	login(t, relay.SentinelAddr())
+	admin.ask("CONFIG SET maxclients 3", "OK")
+	for _, addr := range []string{relay.Addr(), relay.PrimaryAddr(), relay.SentinelAddr()} {
+		dial(t, addr).want("max number of clients reached")
+	}
+	admin.ask("CONFIG SET maxclients 1000", "OK")
 }
 
 // incrementAll sends pipelines of INCR until stop is closed or the connection ends. It returns the
