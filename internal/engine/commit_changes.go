@@ -23,8 +23,8 @@ type shardChanges struct {
 
 func slotOf(key []byte) uint64 { return state.Hash(0, key) % changeSlots }
 
-// begin records a change of the shard, and returns its round.
-func (c *shardChanges) begin() uint64 {
+// touch records a change of the shard, and returns its round.
+func (c *shardChanges) touch() uint64 {
 	open := c.rounds.open.Load()
 	if c.any != open {
 		c.any = open
@@ -35,7 +35,7 @@ func (c *shardChanges) begin() uint64 {
 
 // add records an effect.
 func (c *shardChanges) add(ef *effect.Effect) {
-	round, keys := c.begin(), 0
+	round, keys := c.touch(), 0
 	ef.EachKey(func(key []byte) {
 		c.keys[slotOf(key)] = uint32(round) //nolint:gosec // roundOf restores the high bits
 		keys++
@@ -55,7 +55,7 @@ func (c *shardChanges) roundOf(key []byte) uint64 {
 func (e *Engine) changeAll(mask log.ShardSet) {
 	for i := range mask.Each() {
 		if c := e.shards[i].changes; c != nil {
-			c.all = c.begin()
+			c.all = c.touch()
 		}
 	}
 }

@@ -280,21 +280,31 @@ func (s *roundSender) send(number, committed uint64) error {
 	if s.rounds.primary.awaited.Load() {
 		wanted = 1
 	}
-	s.w.Array(4)
-	s.w.Uint(number)
-	s.w.Uint(committed)
-	s.w.Uint(wanted)
+	writeHeader(&s.w, number, committed, s.asked.Swap(false))
 	s.frames.writeParts(&s.w)
 	s.told = committed
 	return s.flush()
 }
 
-// emptyMessage has no round, no commit point and no parts.
-const emptyMessage = "*3\r\n:0\r\n:0\r\n*0\r\n"
+// writeHeader writes what a message has before its parts. doc.go has the layout.
+func writeHeader(w *resp.Writer, number, committed uint64, asked bool) {
+	w.Array(4)
+	w.Uint(number)
+	w.Uint(committed)
+	if asked {
+		w.Uint(1)
+	} else {
+		w.Uint(0)
+	}
+}
 
 // keepAlive sends messages while run sends none. Reading one large frame from the log can take
 // longer than the node waits, and the node would then ask for that frame again and again.
 func (s *roundSender) keepAlive(ctx context.Context) {
+	var empty resp.Writer
+	writeHeader(&empty, 0, 0, false)
+	empty.Array(0)
+
 	tick := time.NewTicker(roundsSilence / 3)
 	defer tick.Stop()
 	for {
@@ -305,7 +315,7 @@ func (s *roundSender) keepAlive(ctx context.Context) {
 		}
 		s.writing.Lock()
 		if !s.wrote {
-			_ = s.write([]byte(emptyMessage)) // the next write of run fails too
+			_ = s.write(empty.Buf) // the next write of run fails too
 		}
 		s.wrote = false
 		s.writing.Unlock()

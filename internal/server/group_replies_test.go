@@ -319,6 +319,7 @@ func TestNodeWaitsForASlowRound(t *testing.T) {
 	o.fs = fs
 	g := startGroup(t, 2, o)
 	link := g.nodes[1].role.Link()
+	connects := link.Status().Connects
 
 	// The primary takes long to read the round from its log.
 	reading, proceed := make(chan struct{}), make(chan struct{})
@@ -340,6 +341,9 @@ func TestNodeWaitsForASlowRound(t *testing.T) {
 	end()
 	if got := writer.read(); got != "+OK" {
 		t.Errorf("SET: %s", got)
+	}
+	if st := link.Status(); !st.Up || st.Connects != connects {
+		t.Errorf("the node has lost its connection: %+v", st)
 	}
 }
 
