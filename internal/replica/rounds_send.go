@@ -276,22 +276,18 @@ func (s *roundSender) sendRound(next round, committed uint64) error {
 // send sends a message with the gathered parts. number is the round that they complete, or 0.
 func (s *roundSender) send(number, committed uint64) error {
 	s.asked.Store(false)
-	wanted := uint64(0)
-	if s.rounds.primary.awaited.Load() {
-		wanted = 1
-	}
-	writeHeader(&s.w, number, committed, s.asked.Swap(false))
+	writeHeader(&s.w, number, committed, s.rounds.primary.awaited.Load())
 	s.frames.writeParts(&s.w)
 	s.told = committed
 	return s.flush()
 }
 
 // writeHeader writes what a message has before its parts. doc.go has the layout.
-func writeHeader(w *resp.Writer, number, committed uint64, asked bool) {
+func writeHeader(w *resp.Writer, number, committed uint64, ackWanted bool) {
 	w.Array(4)
 	w.Uint(number)
 	w.Uint(committed)
-	if asked {
+	if ackWanted {
 		w.Uint(1)
 	} else {
 		w.Uint(0)
