@@ -30,9 +30,10 @@ func (r *relayed) Close() error {
 }
 
 // serveLink gives the client of a link to the server, and returns when the session is over.
+// Setting a deadline fails only on a closed socket, which the next read or write reports.
 func (p *Port) serveLink(nc net.Conn) {
 	l := newLink(nc)
-	nc.SetDeadline(time.Now().Add(handshakeLimit))
+	_ = nc.SetDeadline(time.Now().Add(handshakeLimit))
 	c, err := l.readHello()
 	if err != nil {
 		p.opts.Logger.Debug("primary-port: a link is not accepted", "node", nc.RemoteAddr().String(), "error", err)
@@ -45,7 +46,7 @@ func (p *Port) serveLink(nc net.Conn) {
 	if l.send(frameAccepted, nil) != nil {
 		return
 	}
-	nc.SetDeadline(time.Time{})
+	_ = nc.SetDeadline(time.Time{})
 
 	c.Remote = !addrPort(nc.RemoteAddr()).Addr().IsLoopback()
 	r := &relayed{link: l, client: c, closed: make(chan struct{})}
@@ -53,7 +54,7 @@ func (p *Port) serveLink(nc net.Conn) {
 	<-r.closed
 
 	// The relay closes first, for the reason given at hangUp.
-	nc.SetDeadline(time.Now().Add(lingerTime))
+	_ = nc.SetDeadline(time.Now().Add(lingerTime))
 	if l.send(frameEnd, nil) == nil {
 		_, _ = io.Copy(io.Discard, nc) // whatever the result, nc is closed next
 	}
@@ -68,9 +69,9 @@ type Receiver func(nc net.Conn, input []byte)
 func (p *Port) Move(s *Session, once bool) Receiver {
 	return p.receiver(func(nc net.Conn, input []byte) {
 		if r, ok := nc.(*relayed); ok {
-			r.SetDeadline(time.Now().Add(p.opts.Patience))
+			_ = r.SetDeadline(time.Now().Add(p.opts.Patience))
 			_ = r.giveBack(s, input) // the relay closes the client's connection after an error
-			r.Close()
+			_ = r.Close()
 			return
 		}
 
