@@ -94,7 +94,7 @@ func (s *Servers) connect(ctx context.Context, i int, limit time.Duration) (*cli
 	c.Unavailable = avoid
 
 	stop := context.AfterFunc(ctx, c.Close)
-	err = s.greet(c, server, limit)
+	err = s.greet(c, server)
 	if !stop() {
 		err = fmt.Errorf("%s does not answer", server.Addr)
 	}
@@ -106,9 +106,9 @@ func (s *Servers) connect(ctx context.Context, i int, limit time.Duration) (*cli
 }
 
 // greet logs in and names the connection. One of several servers must be a primary. HELLO sets the
-// name and returns the role, and needs no permission.
-func (s *Servers) greet(c *client.Conn, server *Server, limit time.Duration) error {
-	if err := c.Login(limit, server.User, server.Password); err != nil {
+// name and returns the role, and needs no permission. The caller limits the time.
+func (s *Servers) greet(c *client.Conn, server *Server) error {
+	if err := c.Login(0, server.User, server.Password); err != nil {
 		return fmt.Errorf("%s: logging in: %w", server.Addr, err)
 	}
 	several, hello := len(s.List) > 1, []string{"HELLO", "2"}
@@ -118,7 +118,7 @@ func (s *Servers) greet(c *client.Conn, server *Server, limit time.Duration) err
 		return nil
 	}
 
-	reply, err := c.Do(limit, hello...)
+	reply, err := c.Do(0, hello...)
 	if err != nil {
 		return fmt.Errorf("%s: %w", server.Addr, err)
 	}
