@@ -2,6 +2,7 @@ package failover
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -12,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
@@ -209,12 +211,22 @@ func (l *load) takePause() time.Duration {
 	return longest.Round(time.Millisecond)
 }
 
-// check compares the primary's log and keys with what the clients know, and returns the changes in
-// the log. REQUIRES: the load has stopped.
+// check compares the nodes' logs and the primary's keys with what the clients know, and returns the changes in
+// the log. REQUIRES: the load has stopped, and the nodes have converged.
 func (l *load) check() changes {
 	t := l.w.t
 	t.Helper()
-	logged := l.readLog()
+	var logged changes
+	l.w.Wait("all nodes to have the same log", func() error {
+		logged = l.readLog(l.w.WaitPrimary())
+		for _, n := range l.w.Nodes {
+			if err := l.readLog(n).differences(logged); err != nil {
+				return fmt.Errorf("node %s: %w", n.Name, err)
+			}
+		}
+		return nil
+	})
+
 	times := make([]int, len(l.fates))
 	keys, last := []string{"MGET"}, []string{}
 	for key, values := range logged {
@@ -251,13 +263,22 @@ func (l *load) check() changes {
 	return logged
 }
 
-// readLog returns all changes that the load has made.
-func (l *load) readLog() changes {
+// readLog returns all changes that the load has made, from the feed of a node.
+func (l *load) readLog(n *group.Node) changes {
 	l.w.t.Helper()
 	logged := make(changes)
 	for position := l.start; ; {
-		r := l.w.ask("FEED.FOLLOW", position, "COUNT", "4096", "PREFIX", loadPrefix)
-		must(l.w.t, logged.addEvents(r))
+		var r wire.Reply
+		l.w.Wait("the feed of node "+n.Name, func() (err error) {
+			r, err = n.Do("FEED.FOLLOW", position, "COUNT", "1000", "PREFIX", loadPrefix)
+			return errors.Join(err, r.Err())
+		})
+		if err := logged.addEvents(&r); err != nil {
+			for shard := range shards {
+				l.w.t.Log(flatten(n.Must("FEED.INFO", strconv.Itoa(shard))))
+			}
+			l.w.t.Fatalf("node %s, after %d changes, at position %s: %v", n.Name, logged.count(), position, err)
+		}
 		if r.Elems[0].Text() == position {
 			return logged
 		}

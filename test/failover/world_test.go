@@ -321,6 +321,6 @@ func (w *world) tryTool(args ...string) (string, error) {
 // refused reports whether a reply is an error that invites a retry. Nothing was written then.
 func refused(r *wire.Reply) bool {
 	code, _, _ := strings.Cut(r.Text(), " ")
-	return r.IsError() &&
-		slices.Contains([]string{"CLUSTERDOWN", "READONLY", "TRYAGAIN", "LOADING", "MASTERDOWN", "EXECABORT"}, code)
+	codes := []string{"CLUSTERDOWN", "READONLY", "TRYAGAIN", "LOADING", "MASTERDOWN", "EXECABORT"}
+	return r.IsError() && (slices.Contains(codes, code) || r.Text() == "ERR the store is closing")
 }
