@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
@@ -233,4 +234,39 @@ func (s *sink) compare(logged changes) error {
 		}
 	}
 	return got.differences(logged)
+}
+
+// Trap 12. The position is in a generation whose frames were all uncommitted, so a rewind has left
+// it empty.
+func TestPositionInARewoundGenerationStaysValid(t *testing.T) {
+	t.Parallel()
+	w, primary, first, second := startWorld(t, setup{flags: wholeFeed})
+	position := w.ask("FEED.FOLLOW", "$").Elems[0].Text()
+	w.isolate(primary)
+	lost := []string{"MSET"}
+	for i := range 10 * shards {
+		lost = append(lost, fmt.Sprint("lost", i), "0")
+	}
+	w.send(w.dial(primary.Addr()), lost)
+	w.WaitPrimary(first, second)
+	w.ask("SET", "k", "1")
+	w.converge()
+
+	for _, step := range []string{"a rewind", "a snapshot", "another snapshot", "a restart"} {
+		for _, n := range w.Nodes {
+			w.Wait("the feed of node "+n.Name, func() error {
+				r, err := n.Do("FEED.FOLLOW", position, "PREFIX", "k")
+				if err == nil && !r.IsError() && flatten(&r.Elems[1]) != "op,change,key,k,cmd,SET,k,1" {
+					t.Fatalf("after %s node %s answers %s\n%s", step, n.Name, flatten(&r), flatten(n.Must("FEED.INFO", "0")))
+				}
+				return errors.Join(err, r.Err())
+			})
+			n.Must("SAVE")
+		}
+		w.ask(lost...)
+		if step == "another snapshot" {
+			primary.Start()
+			w.converge()
+		}
+	}
 }
