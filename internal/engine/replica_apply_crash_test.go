@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
@@ -191,6 +192,38 @@ func TestRewindCrash(t *testing.T) {
 		takeBack(t, r, points[i])
 	}
 	r.Close()
+}
+
+// TestRewindKeepsHistory: the log before the newest snapshot set is the history that restores and
+// PAST read. A rewind removes only the end of the log.
+func TestRewindKeepsHistory(t *testing.T) {
+	clock := &gate.Clock{MS: 1_800_000_000_000}
+	source := gate.Open(t, crashfs.New(), 2, clock)
+	defer source.Close()
+	r := followOn(t, crashfs.New(), source, clock, 1<<10)
+	defer r.Close()
+	r.E.SetSnapshotPolicy(engine.SnapshotPolicy{Keep: 2, History: time.Hour, HistoryBytes: 1 << 30})
+	var saved point
+	for round := range 3 {
+		saved = point{source.Cursors(), source.Digest() + source.Libraries()}
+		if err := r.E.Save(); err != nil {
+			t.Fatal(err)
+		}
+		source.Do("FLUSHALL") // the feed's window keeps only the newest generation
+		for i := range 200 {
+			source.Do(fmt.Sprintf("SET k%d %d", i, round))
+		}
+		apply(t, source, r)
+	}
+
+	oldest := r.E.Dir().Log(0).Oldest()
+	takeBack(t, r, saved)
+	if _, err := r.E.Dir().DropUnneeded(); err != nil {
+		t.Fatal(err)
+	}
+	if now := r.E.Dir().Log(0).Oldest(); now != oldest {
+		t.Errorf("the log began at %v, and begins at %v after the rewind", oldest, now)
+	}
 }
 
 // point is a state and its cursors.

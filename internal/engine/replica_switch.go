@@ -159,13 +159,11 @@ func (e *Engine) replaceLog(
 		return kept, err
 	}
 
+	// Each pin keeps the whole log until its owner moves it. Without windowPin, the log would drop
+	// the history before the newest snapshot set.
 	for name := range held {
-		// The next snapshot set places this pin again.
-		if name == windowPin {
-			continue
-		}
 		if err := next.SetPin(name, make([]log.Cursor, len(e.shards))); err != nil {
-			e.logger.Error("after the full copy, log can't be kept as before", "for", name, "error", err)
+			e.logger.Error("after a rewind or a full copy, log can't be kept as before", "for", name, "error", err)
 		}
 	}
 
