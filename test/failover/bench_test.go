@@ -22,8 +22,8 @@ var timeFlag = flag.Duration("failover.time", time.Minute, "how long BenchmarkFu
 
 // BenchmarkResume kills the primary under load, and reports how long no write is acknowledged.
 func BenchmarkResume(b *testing.B) {
-	for name, keys := range map[string]int{"keys=0": 0, "keys=10M": tier.BenchmarkSize(10_000_000)} {
-		b.Run(name, func(b *testing.B) {
+	for _, keys := range []int{0, tier.BenchmarkSize(10_000_000)} {
+		b.Run(fmt.Sprint("keys=", keys), func(b *testing.B) {
 			w, primary, _, _ := startWorld(b, setup{})
 			w.fill(w.dial(primary.Addr()), keys)
 			l := startLoad(w, true)

@@ -2,6 +2,7 @@ package failover
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -173,8 +174,20 @@ func TestBusyPrimaryStays(t *testing.T) {
 	t.Parallel()
 	w, primary, first, second := startWorld(t, setup{failoverTime: steadyTime()})
 	epoch, c := w.epoch(primary), w.dial(primary.Addr())
+
+	// os.clock counts CPU time, which other tests can make very slow. So the long script of the
+	// short form only reads, and the test ends it.
+	w.send(c, []string{"EVAL", "redis.call('GET', KEYS[1]) while true do end", "1", "script"})
+	w.endure(1.5)
+	w.Wait("SCRIPT KILL", func() error {
+		r, err := primary.Do("SCRIPT", "KILL")
+		return errors.Join(err, r.Err())
+	})
+	_, err := c.Read()
+	must(t, err)
+
 	for _, args := range [][]string{
-		{"EVAL", busyScript, "1", "script", pick("6", "10")},
+		{"EVAL", busyScript, "1", "script", pick("0.3", "10")},
 		{"SET", "large", strings.Repeat("v", pick(32<<20, 512<<20))},
 		{"SET", "k", "last"},
 	} {
