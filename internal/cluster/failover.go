@@ -38,10 +38,21 @@ func (n *Node) witnesses() (have, need int) {
 	return have, min(n.opts.Copies, len(n.record.InSync))
 }
 
+// laterEpochAt returns a node that remembers a later epoch than the record has, or nil. Unless a
+// newer record is about to arrive, etcd has lost changes, and the record's members may lack frames.
+func (n *Node) laterEpochAt() *report {
+	for _, p := range n.record.Nodes {
+		if r := n.reportOf(p.ID); r != nil && r.Remembered.Group == n.record.ID && r.Remembered.Epoch > n.record.Epoch {
+			return r
+		}
+	}
+	return nil
+}
+
 // proposeClaim makes this node the primary of the next epoch. Any member could do that safely at
 // any time. The conditions only keep failovers rare and quick.
 func (n *Node) proposeClaim() *proposal {
-	if !n.placed() || !n.lost() || n.fault != nil || n.leaving {
+	if !n.placed() || !n.lost() || n.fault != nil || n.leaving || n.laterEpochAt() != nil {
 		return nil
 	}
 	if !n.isMember() {

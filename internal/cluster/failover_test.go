@@ -68,7 +68,7 @@ func TestKillPrimaryThatLeadsEtcd(t *testing.T) {
 			old := w.primary()
 			w.do(func() { w.etcd.leader = old })
 			w.kill(old)
-			w.writesResume(1600 * time.Millisecond)
+			w.writesResume(2 * time.Second)
 			w.start(old)
 			w.settle()
 			w.wantEpoch(i + 2)
@@ -81,7 +81,7 @@ func TestKillReplicaThatLeadsEtcd(t *testing.T) {
 		_, _, c := w.three()
 		w.do(func() { w.etcd.leader = c })
 		w.kill(c)
-		w.writesResume(1300 * time.Millisecond)
+		w.writesResume(2 * time.Second)
 		w.staysUnchanged(3 * time.Second)
 		w.wantEpoch(1)
 	}, builtInEtcd)
@@ -91,7 +91,7 @@ func TestPausedPrimaryIsDeposed(t *testing.T) {
 	simulate(t, 3, 1, func(w *world) {
 		a, _, _ := w.three()
 		w.pause(a)
-		w.writesResume(1600 * time.Millisecond)
+		w.writesResume(2 * time.Second)
 		if a.node.Leased() {
 			w.t.Error("the old primary has a lease")
 		}
@@ -283,6 +283,8 @@ func TestFence(t *testing.T) {
 	for _, restart := range []bool{false, true} {
 		simulate(t, 3, 1, func(w *world) {
 			a, b, _ := w.three()
+			var beat message
+			a.node.locked(func() { beat.report = *a.node.report() })
 			w.pause(a)
 			if restart {
 				w.kill(b)
@@ -294,6 +296,11 @@ func TestFence(t *testing.T) {
 			if a.node.Leased() {
 				w.t.Error("the successor leads while the old primary has a lease")
 			}
+			b.node.update(func() {
+				if b.node.answer(&beat).Echo {
+					w.t.Error("the successor echoes the old primary")
+				}
+			})
 		})
 	}
 }

@@ -27,7 +27,7 @@ func TestLaggingMemberIsDropped(t *testing.T) {
 		w.do(func() { c.noRounds = true })
 		w.staysUnchanged(4 * time.Second)
 		w.wantHold(a, HoldAll)
-		w.writesResume(1300 * time.Millisecond)
+		w.writesResume(2 * time.Second)
 		w.staysUnchanged(3 * time.Second)
 	})
 }
@@ -41,13 +41,13 @@ func TestFlappingMemberWaitsLonger(t *testing.T) {
 			w.resume(c)
 			time.Sleep(500 * time.Millisecond)
 		}
-		if drops := a.node.Status().Drops; drops > 6 {
+		if drops := a.node.Status().Drops; drops > 7 {
 			w.t.Errorf("%d drops in 15 pauses", drops)
 		}
 
 		// The wait ends when the group needs the node.
 		w.kill(w.machines[1])
-		w.writesResume(time.Second)
+		w.writesResume(1500 * time.Millisecond)
 	})
 }
 

@@ -129,7 +129,10 @@ func (n *Node) primaryProblems(s *Status) {
 func (n *Node) failoverProblems(s *Status) {
 	r := n.record
 	have, need := n.witnesses()
-	switch {
+	switch later := n.laterEpochAt(); {
+	case later != nil:
+		s.problem("No failover is possible: the record in etcd is older than one that %s has read; "+
+			"run kevy cluster recover.", later.Peer.Addr())
 	case !slices.ContainsFunc(r.InSync, func(m Member) bool { return n.able(m) != nil }):
 		s.problem("There is no primary, and no node that is known to have every write can take over; "+
 			"start %s, or run kevy cluster recover.", r.names(r.InSync))

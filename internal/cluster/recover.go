@@ -135,6 +135,9 @@ func (r *recovery) survey(nodes []Peer, reports []*report) {
 			r.silent = append(r.silent, nodes[i])
 		case l.Remembered.Group == "" || slices.Contains(r.ids, l.Remembered.Group):
 			r.logs = append(r.logs, l)
+			if r.unusable == nil && !r.known.continues(l.Remembered) {
+				r.unusable = fmt.Errorf("the record in etcd is older than one that %s has read", l.Peer.Addr())
+			}
 		default:
 			r.foreign = append(r.foreign, l)
 		}

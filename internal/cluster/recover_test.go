@@ -152,8 +152,13 @@ func TestOlderRecordAllowsNoClaim(t *testing.T) {
 		w.kill(c)
 		w.heal()
 		w.hasProblem(b, "(epoch 1) is older than one that this node has read (epoch 2)")
+
+		// To a, the record looks right, and with a new node it has enough witnesses.
+		w.start(w.addMachine())
+		w.hasProblem(a, "the record in etcd is older than one that")
 		w.staysUnchanged(3 * time.Second)
-		w.recoverAt(b)
+		w.wantEpoch(1)
+		w.recoverAt(a)
 		w.settle()
 		w.wantEpoch(3)
 	})
