@@ -5,7 +5,7 @@ import "slices"
 // proposeAddress keeps this node's entry in the record up to date. It also removes the entry of a
 // node that had the same address, once that node is not in sync.
 func (n *Node) proposeAddress() *proposal {
-	self := n.self
+	self := n.opts.Self
 	if n.leaving || n.twin() != nil {
 		return nil
 	}

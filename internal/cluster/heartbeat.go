@@ -88,7 +88,7 @@ func (n *Node) reportOf(id string) *report {
 func (n *Node) report() *report {
 	progress := n.opts.Host.Progress()
 	r := &report{
-		Peer: n.self, Member: n.opts.Identity.Member(), InSync: n.isMember(),
+		Peer: n.opts.Self, Member: n.opts.Identity.Member(), InSync: n.isMember(),
 		Leads: n.lead != nil && n.fault == nil, Serving: n.serving(), Stranded: n.stranded(strandedTime),
 		Lost: n.lost(), Leaving: n.leaving, NoStore: n.storeErr != nil,
 		Remembered: n.opts.Identity.Term(), Frames: progress.Frames, Whole: progress.Whole,

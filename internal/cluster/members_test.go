@@ -75,12 +75,17 @@ func TestPriorityZeroIsNeverInSync(t *testing.T) {
 	})
 }
 
-func TestSetPriority(t *testing.T) {
+func TestRestartWithAnotherPriority(t *testing.T) {
 	simulate(t, 3, 1, func(w *world) {
 		a, _, c := w.three()
-		c.node.SetPriority(0)
+		restart := func(priority int64) {
+			w.kill(c)
+			w.do(func() { c.peer.Priority = priority })
+			w.start(c)
+		}
+		restart(0)
 		w.within(time.Second, "c is dropped", func() bool { return !w.inSync(c) })
-		c.node.SetPriority(1)
+		restart(1)
 		w.settle()
 		w.must(a.node.HandOver(w.t.Context(), ""))
 		w.wantPrimary(c)

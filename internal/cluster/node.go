@@ -53,7 +53,6 @@ type Node struct {
 	// Unexported methods expect it to be held, unless they take a context or run as a goroutine.
 	mu    sync.Locker
 	clock awakeClock
-	self  Peer // Options.Self with the present priority
 
 	record        *Record
 	encoded       []byte // of record
@@ -83,7 +82,7 @@ type Node struct {
 // New returns a node that does nothing until Start.
 func New(opts Options) *Node {
 	n := &Node{
-		opts: opts, self: opts.Self, log: opts.Logger, now: steadyNow, mu: new(sync.Mutex),
+		opts: opts, log: opts.Logger, now: steadyNow, mu: new(sync.Mutex),
 		wakeTicker: newSignal(), wakeDecider: newSignal(), wakeHost: newSignal(), wakeReader: newSignal(),
 		peers: map[string]*peer{}, replaced: map[string]bool{}, changed: make(chan struct{}),
 	}
@@ -120,9 +119,6 @@ func (n *Node) Stop() {
 	})
 	n.workers.Wait()
 }
-
-// SetPriority changes the node's replica-priority.
-func (n *Node) SetPriority(priority int64) { n.update(func() { n.self.Priority = priority }) }
 
 // Leased returns false while the server leads without a lease. It takes no lock.
 func (n *Node) Leased() bool {
@@ -230,19 +226,20 @@ func (n *Node) announce() {
 
 // await waits until done returns true, or until ctx ends or the node stops. It calls done with the
 // lock, after each change that Changed reports.
-func (n *Node) await(ctx context.Context, done func() bool) (ok bool) {
+func (n *Node) await(ctx context.Context, done func() bool) {
 	for {
+		var ok bool
 		var changed <-chan struct{}
 		n.locked(func() { ok, changed = done(), n.changed })
 		if ok {
-			return true
+			return
 		}
 		select {
 		case <-changed:
 		case <-ctx.Done():
-			return false
+			return
 		case <-n.ctx.Done():
-			return false
+			return
 		}
 	}
 }
