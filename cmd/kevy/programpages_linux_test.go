@@ -24,7 +24,8 @@ func TestOnlyUnchangedPagesOfTheProgramAreReleased(t *testing.T) {
 		smaps += fmt.Sprintf("%08x-%08x %s 00000000 fe:00 12   %s\nAnonymous:   %d kB\nSwap:   %d kB\nSwapPss:   0 kB\n",
 			i<<12, (i+1)<<12, m.mode, m.file, m.anonymous, m.swap)
 	}
-	if got, want := unchangedMappings(smaps, "/opt/my kevy"), []mapping{{0, 4096}, {4096, 8192}}; !slices.Equal(got, want) {
+	want := []mapping{{0, 4096}, {4096, 8192}}
+	if got := unchangedMappings(smaps, "/opt/my kevy"); !slices.Equal(got, want) {
 		t.Errorf("the mappings are %v, want %v", got, want)
 	}
 	if got := unchangedMappings(smaps, ""); got != nil {
