@@ -275,7 +275,8 @@ func (f *founder) keepEnrolling(m *member) {
 // diagnose returns the worst problem of a running member, or "".
 func (f *founder) diagnose(members []memberInfo, hasLeader, serving bool) string {
 	if !hasLeader {
-		return "etcd has no leader: most founders must run and reach each other's cluster-etcd-port"
+		return "etcd has no leader: most founders must run and reach each other's cluster-etcd-port; " +
+			"if they or their disks are gone for good, run kevy cluster recover"
 	}
 	if !serving {
 		return "the founders are joining etcd"
