@@ -69,6 +69,19 @@ func (f folder) renew() (string, error) {
 	return dir, errors.Join(syncDir(string(f)), syncDir(filepath.Dir(string(f))))
 }
 
+// checkSpace returns an error if the disk has no room for the files of a new member.
+func (f folder) checkSpace() error {
+	probe, err := os.Create(f.path("space.tmp"))
+	if err != nil {
+		return err
+	}
+	defer probe.Close()
+	if err := errors.Join(os.Remove(probe.Name()), fileutil.Preallocate(probe, 3*walFileSize, true)); err != nil {
+		return fmt.Errorf("%s: %w", f, err)
+	}
+	return nil
+}
+
 func syncDir(path string) error {
 	dir, err := os.Open(path)
 	if err != nil {

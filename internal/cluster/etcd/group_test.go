@@ -3,6 +3,7 @@ package etcd
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"log/slog"
 	"net"
@@ -21,9 +22,15 @@ const (
 	patience = time.Minute
 )
 
+// The tests mostly wait for elections, so more of them run at once than there are cores.
+func TestMain(m *testing.M) {
+	flag.Set("test.parallel", "6")
+	m.Run()
+}
+
 // group is some nodes in this process. Their Network is in memory, and their etcd ports are real.
 type group struct {
-	t *testing.T
+	t testing.TB
 
 	mu       sync.Mutex
 	nodes    map[string]*node
@@ -42,8 +49,10 @@ type node struct {
 }
 
 // newGroup makes founders with the given addresses, but does not start them.
-func newGroup(t *testing.T, founders ...string) *group {
-	t.Parallel()
+func newGroup(t testing.TB, founders ...string) *group {
+	if test, ok := t.(*testing.T); ok {
+		test.Parallel()
+	}
 	g := &group{t: t, nodes: map[string]*node{}, services: map[string]func(net.Conn){}, blocked: map[[2]string]bool{}}
 	for _, addr := range founders {
 		g.add(addr, founders...)
@@ -52,7 +61,7 @@ func newGroup(t *testing.T, founders ...string) *group {
 }
 
 // startGroup returns three founders that all vote, and have the value "first".
-func startGroup(t *testing.T) (g *group, a, b, c *node) {
+func startGroup(t testing.TB) (g *group, a, b, c *node) {
 	g = newGroup(t, "a", "b", "c")
 	a, b, c = g.nodes["a"].start(), g.nodes["b"].start(), g.nodes["c"].start()
 	g.awaitVoters(a, b, c)
@@ -202,7 +211,7 @@ func (n *node) awaitProblem(text string) {
 	})
 }
 
-func eventually(t *testing.T, check func() error) {
+func eventually(t testing.TB, check func() error) {
 	t.Helper()
 	for end := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
 		err := check()
@@ -215,13 +224,13 @@ func eventually(t *testing.T, check func() error) {
 	}
 }
 
-func within(t *testing.T, d time.Duration) context.Context {
+func within(t testing.TB, d time.Duration) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-func get(t *testing.T, s *Store) (now cluster.Stored) {
+func get(t testing.TB, s *Store) (now cluster.Stored) {
 	t.Helper()
 	eventually(t, func() (err error) {
 		now, err = s.Read(t.Context(), key)
@@ -230,14 +239,14 @@ func get(t *testing.T, s *Store) (now cluster.Stored) {
 	return now
 }
 
-func expect(t *testing.T, s *Store, value string) {
+func expect(t testing.TB, s *Store, value string) {
 	t.Helper()
 	if now := get(t, s); string(now.Value) != value {
 		t.Fatalf("the value is %q, want %q", now.Value, value)
 	}
 }
 
-func put(t *testing.T, s *Store, value string) {
+func put(t testing.TB, s *Store, value string) {
 	t.Helper()
 	eventually(t, func() error {
 		_, swapped, err := s.Swap(t.Context(), key, get(t, s).Revision, []byte(value))
@@ -249,7 +258,7 @@ func put(t *testing.T, s *Store, value string) {
 }
 
 // watch begins a watch. The function that it returns waits until the watch has shown a value.
-func watch(t *testing.T, s *Store) (await func(value string)) {
+func watch(t testing.TB, s *Store) (await func(value string)) {
 	values := make(chan string, 10_000)
 	go s.Watch(t.Context(), key, func(now cluster.Stored) { values <- string(now.Value) })
 	return func(want string) {
@@ -268,7 +277,7 @@ func watch(t *testing.T, s *Store) (await func(value string)) {
 }
 
 // testLogger returns a logger whose lines are shown if the test fails, or with -v.
-func testLogger(t *testing.T) *slog.Logger {
+func testLogger(t testing.TB) *slog.Logger {
 	lines := &syncBuffer{}
 	t.Cleanup(func() {
 		if t.Failed() || testing.Verbose() {
@@ -310,7 +319,7 @@ type portUse struct {
 	cancel context.CancelFunc
 }
 
-func newPort(t *testing.T) *sharedPort {
+func newPort(t testing.TB) *sharedPort {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

@@ -17,8 +17,10 @@ const (
 	gatherTimeout = 20 * time.Second
 	// A problem is logged when it has lasted this long. Most end by themselves during a start.
 	quietTime = 3 * time.Second
-	// The pause after a failure of the member doubles up to this.
-	longestRestartPause = 30 * time.Second
+	// The pause after a failure of the member doubles, unless the member has run for steadyTime. The
+	// pause gets long, because each failure can leave files open.
+	steadyTime          = 30 * time.Second
+	longestRestartPause = 10 * time.Minute
 )
 
 // keeper is the goroutine that starts a founder's member, and starts it again.
@@ -44,7 +46,7 @@ func (f *founder) run(ctx context.Context) {
 		if err == nil {
 			began := time.Now()
 			err = k.runMember(ctx, how)
-			if time.Since(began) > longestRestartPause {
+			if time.Since(began) > steadyTime {
 				backoff = tendEvery
 			}
 			pause, backoff = backoff, min(2*backoff, longestRestartPause)
@@ -145,12 +147,15 @@ func (k *keeper) mayFound(states []state, errs []error) error {
 	if first := k.founders.addrs[0]; first != k.self.Addr {
 		return fmt.Errorf("waiting for %s to found etcd", first)
 	}
-	return nil
+	return k.folder.checkSpace()
 }
 
 // join asks the other founders with data, one after the other, to admit this one. It returns the
 // members of etcd.
 func (k *keeper) join(ctx context.Context, self memberInfo, states []state) ([]memberInfo, error) {
+	if err := k.folder.checkSpace(); err != nil {
+		return nil, fmt.Errorf("this founder cannot join etcd (%w)", err)
+	}
 	why := "no other founder with etcd's data answers"
 	for i, addr := range k.founders.addrs {
 		if addr == self.Addr || !states[i].HasData {

@@ -37,9 +37,11 @@ var (
 	errLeaderChanged = errors.New("etcd's leader has changed")
 )
 
-// shrinkWAL runs before the first member starts. etcd allocates two files of this size in advance,
-// and its default is 64 MB.
-var shrinkWAL = sync.OnceFunc(func() { wal.SegmentSizeBytes = 1 << 20 })
+// walFileSize replaces etcd's default of 64 MB. etcd allocates two such files in advance.
+const walFileSize = 1 << 20
+
+// shrinkWAL runs before the first member starts.
+var shrinkWAL = sync.OnceFunc(func() { wal.SegmentSizeBytes = walFileSize })
 
 // launch says how a member starts.
 type launch struct {
