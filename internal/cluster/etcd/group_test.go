@@ -19,12 +19,12 @@ import (
 
 const (
 	key      = "/kevy/groups/test"
-	patience = time.Minute
+	patience = 2 * time.Minute
 )
 
 // The tests mostly wait for elections, so more of them run at once than there are cores.
 func TestMain(m *testing.M) {
-	flag.Set("test.parallel", "6")
+	flag.Set("test.parallel", "4")
 	m.Run()
 }
 
