@@ -84,7 +84,7 @@ func BenchmarkFullLoad(b *testing.B) {
 	}
 }
 
-// watch prints a line for each change of the group and for each minute, and returns the last status.
+// watch prints a line for each change of the group and for each minute. It returns the last status.
 func watch(n *group.Node, s cluster.Status, written *atomic.Int64) cluster.Status {
 	var printed string
 	for began := time.Now(); time.Since(began) < *timeFlag; time.Sleep(250 * time.Millisecond) {

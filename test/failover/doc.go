@@ -2,7 +2,7 @@
 // namespace of its own, under kills, pauses, partitions, stuck disks and wrong clocks. It is a
 // module of its own, so the checker for linearizability stays out of kevy's go.mod.
 //
-//	linearizable_test.go   histories of clients, checked by porcupine; also without parts of the protocol
+//	linearizable_test.go   histories of clients, checked by porcupine
 //	shown_test.go          nothing leaves a node before it is committed
 //	members_test.go        only a node that has all committed frames becomes the primary
 //	progress_test.go       a failover happens when it should, and only then

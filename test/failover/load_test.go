@@ -211,8 +211,8 @@ func (l *load) takePause() time.Duration {
 	return longest.Round(time.Millisecond)
 }
 
-// check compares the nodes' logs and the primary's keys with what the clients know, and returns the changes in
-// the log. REQUIRES: the load has stopped, and the nodes have converged.
+// check compares the nodes' logs and the primary's keys with what the clients know. It returns
+// the changes in the log. REQUIRES: the load has stopped, and the nodes have converged.
 func (l *load) check() changes {
 	t := l.w.t
 	t.Helper()

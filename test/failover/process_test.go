@@ -18,7 +18,7 @@ type process struct {
 	done   chan struct{} // closed when the process has ended
 }
 
-// startProcess starts a program on a host. It ends with the test, and a failed test shows its output.
+// startProcess starts a program on a host. It ends with the test. A failed test shows its output.
 func startProcess(t testing.TB, host *netns.Host, program string, args ...string) *process {
 	t.Helper()
 	output, err := os.Create(filepath.Join(t.TempDir(), "output"))

@@ -92,7 +92,7 @@ func (w *world) etcdLeader() (leader *group.Node) {
 	return leader
 }
 
-// waitSteady waits until writes are acknowledged, and the epoch then stays for three failover times.
+// waitSteady waits until writes are acknowledged, and the epoch stays for three failover times.
 func (w *world) waitSteady(l *load) {
 	w.t.Helper()
 	newest := func() (epoch uint64) {

@@ -268,7 +268,7 @@ func (w *world) handOver(to *group.Node) {
 	})
 }
 
-// converge ends all faults of the network, starts all nodes, and waits until they have the same keys.
+// converge heals the network, starts all nodes, and waits until they have the same keys.
 func (w *world) converge() {
 	w.t.Helper()
 	w.net.Heal()
