@@ -21,9 +21,9 @@ func TestHandOver(t *testing.T) {
 		name string
 		run  func(t *testing.T, g *group.Group, old, next, third *group.Node)
 	}{
+		{"clients of the ordinary port", ordinaryClients}, // first: it must get no event of another handover
 		{"sessions continue", sessionsContinue},
 		{"sessions that can't continue", sessionsEnd},
-		{"clients of the ordinary port", ordinaryClients},
 		{"maxclients", maxClients},
 		{"each write runs once", eachWriteOnce},
 	} {
