@@ -39,6 +39,9 @@ func (srv *Server) disconnectClients(planned bool) {
 			s.askToLeave()
 			continue
 		}
+		if s.administers.Load() {
+			continue
+		}
 		s.conn.Close()
 		s.work.stopWaiting()
 	}

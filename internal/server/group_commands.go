@@ -116,9 +116,7 @@ func (s *session) planOrChange(
 	rest [][]byte, plan func(context.Context) (cluster.Plan, error), change func(context.Context, int64) error,
 ) {
 	if len(rest) == 0 {
-		s.parkRun(func(w *resp.Writer) {
-			ctx, cancel := context.WithTimeout(s.srv.ctx, recordLimit)
-			defer cancel()
+		s.administer(recordLimit, func(ctx context.Context, w *resp.Writer) {
 			p, err := plan(ctx)
 			replyJSON(w, p, err)
 		})
@@ -135,12 +133,23 @@ func (s *session) planOrChange(
 	}
 }
 
-// changeRecord runs change on a goroutine, and replies OK or its error. The change continues if the
-// client disconnects.
-func (s *session) changeRecord(limit time.Duration, change func(context.Context) error) {
+// administer runs fn on a goroutine. A primary that loses its lease meanwhile keeps the connection,
+// because an administrator needs the reply most when the group is down. A client that caches keys
+// must be disconnected in any case.
+func (s *session) administer(limit time.Duration, fn func(context.Context, *resp.Writer)) {
+	s.administers.Store(!s.track.On())
 	s.parkRun(func(w *resp.Writer) {
+		defer s.administers.Store(false)
 		ctx, cancel := context.WithTimeout(s.srv.ctx, limit)
 		defer cancel()
+		fn(ctx, w)
+	})
+}
+
+// changeRecord runs change, and replies OK or its error. The change continues if the client
+// disconnects.
+func (s *session) changeRecord(limit time.Duration, change func(context.Context) error) {
+	s.administer(limit, func(ctx context.Context, w *resp.Writer) {
 		if err := change(ctx); err != nil {
 			w.Error(errorReply(fmt.Errorf("ERR %w", err)))
 			return

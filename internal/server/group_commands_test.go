@@ -1,8 +1,10 @@
 package server
 
 import (
+	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/role"
@@ -19,6 +21,31 @@ func TestGroupCommandsOnASingleServer(t *testing.T) {
 		if got := c.do(line); strings.Contains(got, "# Group") || strings.Contains(got, "group_name") {
 			t.Errorf("%s: %s", line, got)
 		}
+	}
+}
+
+// A primary without a lease closes its connections. That may happen during kevy cluster recover.
+func TestAdministratorOutlastsTheLease(t *testing.T) {
+	entered, release := make(chan struct{}), make(chan struct{})
+	s := start(t, testOptions{node: true, handlers: map[string]handlerFunc{
+		"cluster.recover": func(s *session, _ [][]byte) {
+			s.changeRecord(time.Minute, func(context.Context) error {
+				close(entered)
+				<-release
+				return nil
+			})
+		},
+	}})
+	admin, other := s.client(), s.client()
+	other.want("PING", "+PONG")
+	admin.send("CLUSTER.RECOVER")
+	<-entered
+	groupHost{srv: s.Server}.Disconnect(false)
+	close(release)
+
+	other.gone()
+	if got := admin.read(); got != "+OK" {
+		t.Error(got)
 	}
 }
 

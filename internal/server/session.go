@@ -68,8 +68,9 @@ type session struct {
 	redisReplica redisReplica  // what a Redis replica has said about itself
 	replica      bool          // one of a replica's connections
 
-	patience pause.Patience // with an outage of the replica group
-	deposals uint64         // group.deposals when the connection was opened
+	patience    pause.Patience // with an outage of the replica group
+	administers atomic.Bool    // a command reads or changes the record of the replica group
+	deposals    uint64         // group.deposals when the connection was opened
 	passage
 
 	multi      multi
