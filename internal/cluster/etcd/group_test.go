@@ -176,7 +176,7 @@ func (g *group) awaitVoters(nodes ...*node) {
 			if err != nil {
 				return err
 			}
-			members, err := m.members(within(g.t, time.Second))
+			members, err := m.members(within(g.t, requestTimeout))
 			unwanted := func(i memberInfo) bool { return i.Learner || !slices.Contains(want, i.ID) }
 			if len(members) != len(want) || slices.ContainsFunc(members, unwanted) {
 				return fmt.Errorf("%s has the members %v: %v", n.addr, members, err)

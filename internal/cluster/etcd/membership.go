@@ -29,8 +29,8 @@ func (m *member) changeMembers(ctx context.Context, change func([]memberInfo) er
 func (m *member) propose(
 	ctx context.Context, done error, change func(context.Context) ([]*membership.Member, error),
 ) error {
-	for {
-		attempt, cancel := context.WithTimeout(ctx, electionTimeout)
+	for timeout := firstTimeout; ; timeout *= 2 {
+		attempt, cancel := context.WithTimeout(ctx, timeout)
 		_, err := call(attempt, m, change)
 		late := attempt.Err() != nil
 		cancel()
