@@ -147,7 +147,7 @@ func serveConfig(
 		started, err = serveStore(cfg, g, logger, level, signals, ready)
 
 		// A new node may learn only from its group how many shards it needs.
-		shards, wrong := errors.AsType[found.WrongShards](err)
+		shards, wrong := errors.AsType[found.ShardsError](err)
 		if !wrong {
 			break
 		}

@@ -177,9 +177,14 @@ func (c *Config) validatePorts() error {
 		name string
 		port int
 	}{
-		{"port", int(c.Port)}, {"tls-port", int(c.TLSPort)}, {"metrics-port", int(c.MetricsPort)},
-		{"console-port", int(c.ConsolePort)}, {"primary-port", p.Primary}, {"cluster-port", p.Cluster},
-		{"cluster-etcd-port", p.Etcd}, {"sentinel-port", p.Sentinel},
+		{"port", int(c.Port)},
+		{"tls-port", int(c.TLSPort)},
+		{"metrics-port", int(c.MetricsPort)},
+		{"console-port", int(c.ConsolePort)},
+		{"primary-port", p.Primary},
+		{"cluster-port", p.Cluster},
+		{"cluster-etcd-port", p.Etcd},
+		{"sentinel-port", p.Sentinel},
 	} {
 		switch {
 		case s.port > 65535:

@@ -109,7 +109,10 @@ func TestRedisClusterParameters(t *testing.T) {
 func TestNodeKeepsItsAddress(t *testing.T) {
 	node, alone := load(t, []string{"--cluster-nodes", "a,b"}, nil), Default()
 	for _, p := range []Pair{
-		{"port", "1"}, {"bind", "::1"}, {"tls-replication", "yes"}, {"cluster-announce-ip", "::2"},
+		{"port", "1"},
+		{"bind", "::1"},
+		{"tls-replication", "yes"},
+		{"cluster-announce-ip", "::2"},
 		{"replica-priority", "0"},
 	} {
 		if _, _, err := node.Change([]Pair{p}); err == nil || !strings.Contains(err.Error(), "restart this node") {

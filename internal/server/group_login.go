@@ -53,10 +53,10 @@ var ErrProtected = errors.New("protected mode refuses other machines while the d
 var errNodePassword = errors.New("wrong user or password, or the user is disabled: a node logs in with masteruser " +
 	"and masterauth, or else with requirepass")
 
-// notAdministrator refuses a user who lacks a permission that a node needs.
-type notAdministrator struct{ user, lacks string }
+// permissionError refuses a user who lacks a permission that a node needs.
+type permissionError struct{ user, lacks string }
 
-func (e notAdministrator) Error() string {
+func (e permissionError) Error() string {
 	return fmt.Sprintf("the user %q lacks the permission %s: a node needs ~* &* +@admin", e.user, e.lacks)
 }
 
@@ -78,7 +78,7 @@ func (g nodeGuard) check(user string, password []byte, remote bool) error {
 		return errNodePassword
 	}
 	if lacks := account.User().LacksForNode(); lacks != "" {
-		return notAdministrator{user, lacks}
+		return permissionError{user, lacks}
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func (g nodeGuard) Denied(l nodeport.Login, err error) {
 		User: acl.Default, Proto: 2, Queued: -1,
 	}
 	e := acl.Entry{Context: acl.TopLevel, Username: l.User, Client: info.Line(now), Updated: now.UnixMilli()}
-	if denial, ok := errors.AsType[notAdministrator](err); ok {
+	if denial, ok := errors.AsType[permissionError](err); ok {
 		e.Reason, e.Object = acl.DeniedCommand, strings.TrimPrefix(denial.lacks, "+")
 	} else if errors.Is(err, errNodePassword) {
 		e.Reason, e.Object = acl.DeniedAuth, "AUTH"

@@ -93,7 +93,7 @@ func failFast(
 ) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout) // the first login has no other limit
 	defer cancel()
-	return invoke(ctx, method, req, rep, conn, append(opts[:len(opts):len(opts)], grpc.WaitForReady(false))...)
+	return invoke(ctx, method, req, rep, conn, append(slices.Clip(opts), grpc.WaitForReady(false))...)
 }
 
 // endpoint is one URL of an external etcd as a source.

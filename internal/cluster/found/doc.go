@@ -18,5 +18,5 @@
 // # Joining
 //
 // A node that remembers no term may join if its log is empty, or shares history with the group's.
-// An empty log must have the group's number of shards: see WrongShards.
+// An empty log must have the group's number of shards: see ShardsError.
 package found

@@ -42,11 +42,11 @@ type Options struct {
 	FailoverTime time.Duration
 }
 
-// WrongShards is the error for an empty log with another number of shards than the group's, which
+// ShardsError is the error for an empty log with another number of shards than the group's, which
 // is the value. Create the log again with that number, and start again.
-type WrongShards int
+type ShardsError int
 
-func (n WrongShards) Error() string { return fmt.Sprintf("the replica group has %d shards", int(n)) }
+func (n ShardsError) Error() string { return fmt.Sprintf("the replica group has %d shards", int(n)) }
 
 // waiting is the error of a step that is tried again.
 type waiting struct{ error }
@@ -122,10 +122,10 @@ func (j *Joiner) hear(ctx context.Context, founders []string) (*report, error) {
 	return first, nil
 }
 
-// checkShards returns WrongShards if the log is empty and has another number of shards.
+// checkShards returns ShardsError if the log is empty and has another number of shards.
 func (j *Joiner) checkShards(want int) error {
 	if own := j.o.Log(); own.Empty() && len(own.Shards) != want {
-		return WrongShards(want)
+		return ShardsError(want)
 	}
 	return nil
 }

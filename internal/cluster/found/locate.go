@@ -27,7 +27,8 @@ func Locate(ctx context.Context, cfg *config.Config, m Machine, logger *slog.Log
 	l := locator{cfg: cfg, m: m, founders: cfg.Founders()}
 
 	// In a container, the name of this node may resolve only some seconds after its start.
-	self, err := -1, error(nil)
+	var self int
+	var err error
 	for end := time.Now().Add(m.Patience); ; pause(ctx, 5*retryPause) {
 		unknown := l.resolve(ctx)
 		if self, err = l.find(); err != nil || ctx.Err() != nil {

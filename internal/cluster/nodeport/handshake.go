@@ -25,10 +25,10 @@ type request struct {
 	Password []byte `json:"password"` // need not be UTF-8
 }
 
-// Refusal is the error of Dial if a node has answered, but does not accept the connection.
-type Refusal string
+// RefusedError is the error of Dial if a node has answered, but does not accept the connection.
+type RefusedError string
 
-func (r Refusal) Error() string { return string(r) }
+func (r RefusedError) Error() string { return string(r) }
 
 var errLongLine = fmt.Errorf("a line of the handshake is longer than %d bytes", maxLine)
 
@@ -64,7 +64,7 @@ func exchange(c io.ReadWriter, line, want string) error {
 	}
 	answer, err := readLine(c)
 	if why, refused := strings.CutPrefix(answer, "-"+protocolName+" "); refused {
-		return Refusal(why)
+		return RefusedError(why)
 	}
 	if err == nil && answer != "+"+want {
 		return errNoNode

@@ -96,7 +96,7 @@ func TestRefusals(t *testing.T) {
 		`lacks the service "x"`:                      {"kevy", password, "x"},
 	} {
 		_, err := dialer(c.group, c.password).Dial(t.Context(), addr, c.service)
-		if _, refused := errors.AsType[Refusal](err); !refused || !strings.Contains(err.Error(), want) {
+		if _, refused := errors.AsType[RefusedError](err); !refused || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
