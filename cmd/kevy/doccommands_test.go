@@ -27,6 +27,7 @@ var notOnPages = map[string]string{
 	"make pitr":                             ".ci/run",
 	"make relay":                            ".ci/run; relay-kill runs its kill tests for longer",
 	"make fuzz":                             ".ci/run",
+	"make failover":                         ".ci/run; its other targets run the same tests for longer",
 	"bench/peers.sh":                        ".ci/run",
 	"python3 follow.py":                     "test/clients/run",
 	"node follow.js":                        "test/clients/run",
