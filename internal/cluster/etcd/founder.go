@@ -145,13 +145,16 @@ func (f *founder) state() (state, error) {
 	return st, err
 }
 
-// peers returns the cluster addresses of the nodes that may use the etcd port.
+// peers returns the cluster addresses of the nodes that may use the etcd port. There are none while
+// no member runs, because the others dial many times a second, and a handshake costs CPU time.
 func (f *founder) peers() []string {
+	m := f.running()
+	if m == nil {
+		return nil
+	}
 	addrs := slices.Clone(f.founders.addrs)
-	if m := f.running(); m != nil {
-		for _, known := range m.known() {
-			addrs = append(addrs, known.Addr)
-		}
+	for _, known := range m.known() {
+		addrs = append(addrs, known.Addr)
 	}
 	return addrs
 }
