@@ -120,10 +120,10 @@ func hammer(ctx context.Context, g *group.Group, client int, written *atomic.Int
 
 	rng, value := newRand(client), bytes.Repeat([]byte("v"), 64)
 	request := wire.AppendCommand(nil, [][]byte{[]byte("SET"), []byte("key:1000000"), value})
-	number := request[bytes.Index(request, []byte("1000000")):][:0]
+	_, number, _ := bytes.Cut(request, []byte("key:"))
 	for ctx.Err() == nil {
 		for range depth {
-			_ = strconv.AppendInt(number, 1_000_000+rng.Int64N(1_000_000), 10) // changes the request in place
+			_ = strconv.AppendInt(number[:0], 1_000_000+rng.Int64N(1_000_000), 10) // changes the request in place
 			c.QueueRaw(request)
 		}
 		if err := c.Flush(); err != nil {

@@ -238,7 +238,7 @@ func (l *load) check() changes {
 
 	wrong := make(map[string][]int)
 	for write, fate := range l.fates {
-		problem := ""
+		var problem string
 		switch n := times[write]; {
 		case n > 1:
 			problem = "are in the log twice"

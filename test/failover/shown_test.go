@@ -2,6 +2,7 @@ package failover
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -154,9 +155,7 @@ func testUncommittedWrite(t *testing.T, write []string) {
 		if len(before[n]) != len(probes(position)) {
 			t.Fatalf("node %s answers only %v", n.Name, before[n])
 		}
-		for name, c := range w.listeners(n, position) {
-			listeners[name] = c
-		}
+		maps.Copy(listeners, w.listeners(n, position))
 	}
 	outsider, outsiderConn := w.startOutsider(primary)
 	snapshots := w.tool("snapshot", "list", primary.Dir)
