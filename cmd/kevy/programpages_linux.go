@@ -13,7 +13,7 @@ import (
 // libraries, which a server may never use again. The pages stay in the page cache, and the kernel
 // maps each one again when it is used.
 func releaseProgramPages() {
-	program, _ := os.Executable() // without /proc there is no mapping to find
+	program, _ := os.Executable() // without /proc, nothing is released
 	smaps, _ := os.ReadFile("/proc/self/smaps")
 	for _, m := range unchangedMappings(string(smaps), program) {
 		_, _, _ = unix.Syscall(unix.SYS_MADVISE, m.start, m.end-m.start, unix.MADV_DONTNEED) // fails for locked memory

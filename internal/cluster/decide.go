@@ -237,7 +237,7 @@ func (n *Node) adopt(r *Record, encoded []byte) {
 	n.connectPeers()
 
 	// A start counts as an echo. So does a recovery, whose primary may not have been a member. Before
-	// the first epoch there is no lease to wait for.
+	// the first epoch, no node has had a lease.
 	if (old == nil || old.ID != r.ID) && r.Epoch > 0 {
 		n.fenceEnd = max(n.fenceEnd, n.now()+scale(fenceTime, max(r.FailoverTime, r.LongestFailoverTime)))
 	}

@@ -174,8 +174,8 @@ func (e *Engine) abandonRounds() {
 	release(failed, ErrUncommitted)
 }
 
-// SkipRound gives up the replies and notifications that wait on a node that is catching up. Clients
-// that cache keys are told to forget them all.
+// SkipRound fails the replies and drops the notifications that wait on a node that is catching up.
+// It invalidates all client-side caches.
 func (e *Engine) SkipRound() {
 	e.lock(e.all())
 	defer e.unlock(e.all())

@@ -86,7 +86,7 @@ func clientConfig(url string, e External) clientv3.Config {
 	}
 }
 
-// failFast makes a call fail with the reason why there is no connection, such as an unknown CA.
+// failFast makes a call fail with the connection error, such as an unknown CA.
 // etcd's client would wait for a connection, and then report only a timeout.
 func failFast(
 	ctx context.Context, method string, req, rep any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
@@ -104,7 +104,7 @@ type endpoint struct {
 
 	turn     chan struct{} // has an element while the following fields are used
 	client   *clientv3.Client
-	failure  error // why there is no client
+	failure  error // of the last attempt to create the client
 	failedAt time.Time
 }
 

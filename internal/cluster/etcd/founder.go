@@ -145,8 +145,9 @@ func (f *founder) state() (state, error) {
 	return st, err
 }
 
-// peers returns the cluster addresses of the nodes that may use the etcd port. There are none while
-// no member runs, because the others dial many times a second, and a handshake costs CPU time.
+// peers returns the cluster addresses of the nodes that may use the etcd port. It returns nil while
+// the member is not running. The others dial many times a second, and each handshake costs CPU
+// time.
 func (f *founder) peers() []string {
 	m := f.running()
 	if m == nil {

@@ -12,8 +12,8 @@
 // A record that is missing although a node remembers a term is never created again. An empty node
 // would become the primary, and the others would copy it.
 //
-// With an external etcd and no cluster-nodes there is no list of founders. The nodes then enter
-// their addresses in a second key, and the founders are those that answer (roll.go).
+// With cluster-etcd, cluster-nodes may be empty. The nodes then register their addresses in a
+// second key. The founders are the registered nodes that answer (roll.go).
 //
 // # Joining
 //

@@ -56,7 +56,7 @@ func (w *world) Watch(ctx context.Context, key string, changed func(cluster.Stor
 	}
 }
 
-// first returns the node that the record begins with, or "" if there is no record.
+// first returns the node that the record begins with, or "" if the record is missing.
 func (w *world) first() string {
 	stored, _ := w.Read(context.Background(), cluster.RecordKey("kevy"))
 	var r cluster.Record

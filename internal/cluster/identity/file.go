@@ -45,7 +45,7 @@ func (s stamp) same(other stamp) bool {
 	return s.Inode == other.Inode && (s.Birth == other.Birth || s.Birth == 0 || other.Birth == 0)
 }
 
-// read returns the content of the file in dir, or nil if there is no such file.
+// read returns the content of the file in dir, or nil if the file does not exist.
 func read(dir string) (*content, error) {
 	path := filepath.Join(dir, FileName)
 	data, err := os.ReadFile(path)

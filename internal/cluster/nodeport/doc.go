@@ -11,8 +11,8 @@
 //	  -> +OK
 //
 // A refusal is a line that begins with "-", and ends the connection. It is an error in RESP too, so
-// a Redis client on the wrong port shows it. The first exchange names the protocol version, and
-// keeps the password from a server that is no node.
+// a Redis client on the wrong port shows it. The first exchange names the protocol version. The
+// password is sent only after the other side has answered as a node.
 //
 // After the handshake the connection belongs to the service, with no buffer and no framing.
 //
