@@ -118,12 +118,7 @@ func closeStore(eng *engine.Engine, g *groupNode) error {
 	case err != nil:
 		return errors.Join(err, g.identity.LogFailed())
 	}
-
-	var ends []log.Cursor
-	for i := range eng.Shards() {
-		ends = append(ends, eng.Dir().Log(i).Tail())
-	}
-	return g.identity.Close(ends)
+	return g.identity.Close(eng.LogTails())
 }
 
 // discardEmptyLog removes a log without frames, so that the next start creates one with the group's

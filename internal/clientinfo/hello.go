@@ -6,8 +6,11 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 )
 
-// Error replies of HELLO and CLIENT SETNAME.
+// Error replies of AUTH, HELLO and CLIENT SETNAME.
 const (
+	MsgWrongPass = "WRONGPASS invalid username-password pair or user is disabled."
+	MsgNoPass    = "ERR AUTH <password> called without any password configured for the default user. " +
+		"Are you sure your configuration is correct?"
 	MsgBadName   = "ERR Client names cannot contain spaces, newlines or special characters."
 	MsgHelloAuth = "NOAUTH HELLO must be called with the client already authenticated, otherwise the " +
 		"HELLO <proto> AUTH <user> <pass> option can be used to authenticate the client and select the " +

@@ -92,14 +92,10 @@ func (e *Engine) OpenRound() uint64 { return e.rounds.open.Load() }
 // EndRound ends the open round, and writes its frames to the log files. It returns the round's
 // number and the tails of all shards at its end, which are a consistent point.
 func (e *Engine) EndRound() (round uint64, ends []log.Cursor, err error) {
-	ends = make([]log.Cursor, len(e.shards))
 	func() {
 		e.lock(e.all())
 		defer e.unlock(e.all())
-		for i, sh := range e.shards {
-			ends[i] = sh.log().Tail()
-		}
-		round = e.rounds.open.Add(1) - 1
+		round, ends = e.rounds.open.Add(1)-1, e.LogTails()
 	}()
 	return round, ends, cmp.Or(e.flush(e.all()), e.brokenErr())
 }

@@ -35,11 +35,18 @@ func (e *Engine) committedTails() ([]log.Cursor, error) {
 func (e *Engine) Tails() (*log.Dir, []log.Cursor) {
 	e.lock(e.all())
 	defer e.unlock(e.all())
-	tails := make([]log.Cursor, len(e.shards))
-	for i, sh := range e.shards {
-		tails[i] = sh.log().Tail()
+	return e.Dir(), e.LogTails()
+}
+
+// LogTails returns the tail of each shard's log. It takes no lock, so the tails are a consistent
+// point only while nothing is appended.
+func (e *Engine) LogTails() []log.Cursor {
+	dir := e.Dir()
+	tails := make([]log.Cursor, dir.Shards())
+	for i := range tails {
+		tails[i] = dir.Log(i).Tail()
 	}
-	return e.Dir(), tails
+	return tails
 }
 
 // SafeTails is Tails, but returns only when the logs are as safe up to there as appendfsync

@@ -115,14 +115,7 @@ func (p *Primary) Good(within time.Duration) (n int) {
 }
 
 // Tails returns the current end of each shard's log.
-func (p *Primary) Tails() (out []log.Cursor) {
-	dir := p.eng.Dir()
-	out = make([]log.Cursor, dir.Shards())
-	for i := range out {
-		out[i] = dir.Log(i).Tail()
-	}
-	return out
-}
+func (p *Primary) Tails() []log.Cursor { return p.eng.LogTails() }
 
 // Reached returns how many replicas have everything before the cursors. A replica counts only if
 // the cursors lie before a consistent point that it has reached. With durable, the replica must

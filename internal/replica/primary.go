@@ -78,9 +78,6 @@ func NewPrimary(eng *engine.Engine, fs vfs.FS, id func() string, onAck func()) *
 	return p
 }
 
-// Rounds returns the rounds of the term that the store leads in a replica group, or nil.
-func (p *Primary) Rounds() *Rounds { return p.rounds.Load() }
-
 // Counters returns three numbers: full copies that were begun, streams that were continued without
 // a copy, and Redis replicas that asked to continue a stream but needed a full copy.
 func (p *Primary) Counters() (full, resumed, refused uint64) {

@@ -259,10 +259,7 @@ func (l *Link) wait(ctx context.Context, limit <-chan time.Time, at []log.Cursor
 			continue
 		}
 		defer r.OnAdvance(func() {
-			select {
-			case ready <- struct{}{}:
-			default:
-			}
+			signal(ready)
 		})()
 	}
 	select {

@@ -428,10 +428,7 @@ func (r *RedisReplica) wait(ctx context.Context, idle <-chan time.Time) bool {
 	ready := make(chan struct{}, 1)
 	for i := range r.shards {
 		defer r.shards[i].r.OnAdvance(func() {
-			select {
-			case ready <- struct{}{}:
-			default:
-			}
+			signal(ready)
 		})()
 	}
 

@@ -143,10 +143,7 @@ func (r *Replica) Stop() {
 
 // Retry ends the pause between two attempts to connect.
 func (r *Replica) Retry() {
-	select {
-	case r.retry <- struct{}{}:
-	default:
-	}
+	signal(r.retry)
 }
 
 // Stopped reports whether the replication has ended.

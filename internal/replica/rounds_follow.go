@@ -73,7 +73,7 @@ type appliedRound struct{ theirs, own uint64 }
 func (r *Replica) followRounds(ctx context.Context, c, acks *client.Conn) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	x := &receiver{r: r, at: r.tails(), kick: make(chan struct{}, 1)}
+	x := &receiver{r: r, at: r.o.Engine.LogTails(), kick: make(chan struct{}, 1)}
 	if err := x.greet(ctx); err != nil {
 		return err
 	}
@@ -242,16 +242,6 @@ func (x *receiver) report(c *client.Conn) error {
 	return err
 }
 
-// tails returns the ends of the logs.
-func (r *Replica) tails() []log.Cursor {
-	dir := r.o.Engine.Dir()
-	at := make([]log.Cursor, dir.Shards())
-	for i := range at {
-		at[i] = dir.Log(i).Tail()
-	}
-	return at
-}
-
 // tear tells a node that its log is about to change outside of a round.
 func (r *Replica) tear() {
 	if node := r.o.Node; node != nil {
@@ -264,7 +254,7 @@ func (r *Replica) tear() {
 func (r *Replica) catchingUp(goal []log.Cursor) error {
 	eng := r.o.Engine
 	eng.SkipRound() // no commit comes for a long time, and notifications would pile up
-	for i, tail := range r.tails() {
+	for i, tail := range eng.LogTails() {
 		if !eng.Dir().Log(i).Before(goal[i], tail) {
 			return nil
 		}

@@ -27,7 +27,7 @@ type pulled struct {
 func (r *Replica) stream(ctx context.Context, c, acks *client.Conn) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	at := r.tails()
+	at := r.o.Engine.LogTails()
 	r.tear()
 
 	// One goroutine pulls frames, so that the network and the applying overlap.

@@ -39,10 +39,8 @@ func (r *Replica) handOver(c *client.Conn) error {
 	}
 
 	// The log takes no writes any more, so a repeated order names the same cursors.
-	ends := make([]log.Cursor, r.o.Engine.Shards())
-	for i := range ends {
-		at := r.o.Engine.Dir().Log(i).Tail()
-		ends[i] = at
+	ends := r.o.Engine.LogTails()
+	for _, at := range ends {
 		args = append(args, strconv.FormatUint(at.Generation, 10), strconv.FormatUint(at.Offset, 10))
 	}
 

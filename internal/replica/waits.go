@@ -119,10 +119,7 @@ func (p *Primary) askAcksLocked(to []log.Cursor) {
 	for _, st := range p.streams {
 		if r := st.server; r != nil {
 			r.asked = to // this includes everything asked for earlier
-			select {
-			case r.kick <- struct{}{}:
-			default:
-			}
+			signal(r.kick)
 		}
 	}
 }

@@ -15,10 +15,7 @@ const (
 	// RedisVersion is the version of Redis whose commands and replies kevy follows.
 	RedisVersion = "7.2.4"
 
-	msgSyntax    = "ERR syntax error"
-	msgWrongPass = "WRONGPASS invalid username-password pair or user is disabled."
-	msgNoPass    = "ERR AUTH <password> called without any password configured for the default user. " +
-		"Are you sure your configuration is correct?"
+	msgSyntax     = "ERR syntax error"
 	msgNoDatabase = "ERR DB index is out of range"
 	msgNotInteger = "ERR value is not an integer or out of range"
 )
@@ -113,7 +110,7 @@ func (s *session) login(user, password []byte) bool {
 	if account == nil {
 		s.srv.stats.AuthFailed()
 		s.noteDenied(acl.DeniedAuth, s.context(), string(user), string(s.args[0]))
-		s.w.Error(msgWrongPass)
+		s.w.Error(clientinfo.MsgWrongPass)
 		return false
 	}
 	s.setAccount(account)
@@ -131,7 +128,7 @@ func authCommand(s *session, args [][]byte) {
 	if len(args) == 3 {
 		user, password = args[1], args[2]
 	} else if s.srv.access.users.Default().User().NoPassword {
-		s.w.Error(msgNoPass)
+		s.w.Error(clientinfo.MsgNoPass)
 		return
 	}
 	if s.login(user, password) {

@@ -36,7 +36,7 @@ func (s *session) login(by, user, password []byte) bool {
 	account := s.opts.Server.Users().Authenticate(string(user), password)
 	if account == nil {
 		s.opts.Server.NoteDenied(acl.DeniedAuth, string(user), string(by), s.current())
-		s.w.Error("WRONGPASS invalid username-password pair or user is disabled.")
+		s.w.Error(clientinfo.MsgWrongPass)
 		return false
 	}
 	s.account = account
@@ -53,8 +53,7 @@ func (s *session) auth(args [][]byte) {
 	case len(args) == 3:
 		user = args[1]
 	case s.opts.Server.Users().Default().User().NoPassword:
-		s.w.Error("ERR AUTH <password> called without any password configured for the default user. " +
-			"Are you sure your configuration is correct?")
+		s.w.Error(clientinfo.MsgNoPass)
 		return
 	}
 	if s.login(args[0], user, args[len(args)-1]) {
