@@ -1,0 +1,112 @@
+package slot
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+)
+
+// Channel is the channel of markers. A marker is logged as "PUBLISH __kevy__:slots <JSON>", which
+// a Redis replica accepts.
+const Channel = "__kevy__:slots"
+
+// Event says what has happened to the slots of a marker.
+type Event string
+
+// The events. A move logs these, from top to bottom:
+//
+//	source      target        after an abort: source   target
+//	            importing                     kept     abandoned
+//	released                                           cleaned
+//	            acquired
+//	ceded
+//	cleaned
+const (
+	Joined    Event = "joined"    // the group has become part of a cluster, with these slots
+	Importing Event = "importing" // the keys are being copied here, and are hidden
+	Released  Event = "released"  // the keys do not change any more; commands wait
+	Acquired  Event = "acquired"  // the group has all keys, and serves the slots
+	Ceded     Event = "ceded"     // the target serves the slots; the keys here are being deleted
+	Kept      Event = "kept"      // the group serves the released slots again
+	Abandoned Event = "abandoned" // the import has ended; the copied keys are being deleted
+	Cleaned   Event = "cleaned"   // the keys of the slots are deleted
+)
+
+var events = []Event{Joined, Importing, Released, Acquired, Ceded, Kept, Abandoned, Cleaned}
+
+// Marker records in a replica group's log which slots the group has. It is one group of frames, with
+// the same frame on every shard. A replica group takes part in one move at a time, so the newest
+// marker has the whole state. A Marker is never changed in place.
+type Marker struct {
+	Event Event  `json:"event"`
+	Move  uint64 `json:"move,omitzero"`  // the number of the move; it grows within a cluster
+	Slots Set    `json:"slots"`          // that the event concerns
+	Other string `json:"other,omitzero"` // the name of the move's other group
+	// Cursors are those of the source's shards right after its marker Released. Only Acquired has them.
+	Cursors []string `json:"cursors,omitzero"`
+
+	Cluster string `json:"cluster"` // the id of the cluster
+	Group   string `json:"group"`   // the name of this group
+	Owned   Set    `json:"owned"`   // the slots that the group serves from here on
+	// Arrivals says where earlier states of the keys are. The oldest is first.
+	Arrivals []Arrival `json:"arrivals,omitzero"`
+}
+
+// Arrival records that a group has acquired slots.
+type Arrival struct {
+	Move   uint64 `json:"move"`
+	Slots  Set    `json:"slots"`
+	From   string `json:"from"`    // the name of the source
+	TimeMS int64  `json:"time_ms"` // of the marker Acquired
+}
+
+// maxArrivals limits the size of a marker. Older arrivals are dropped.
+const maxArrivals = 256
+
+// Next returns the marker that follows m when an event of a move happens at the given time. The
+// caller adds the cursors of Acquired.
+func (m *Marker) Next(event Event, move uint64, slots Set, other string, timeMS int64) *Marker {
+	next := &Marker{
+		Event: event, Move: move, Slots: slots, Other: other,
+		Cluster: m.Cluster, Group: m.Group, Owned: m.Owned, Arrivals: m.Arrivals,
+	}
+	switch event {
+	case Released:
+		next.Owned = m.Owned.Without(slots)
+	case Kept:
+		next.Owned = m.Owned.Union(slots)
+	case Acquired:
+		next.Owned = m.Owned.Union(slots)
+		earlier := m.Arrivals[max(0, len(m.Arrivals)-maxArrivals+1):]
+		next.Arrivals = append(slices.Clip(earlier), Arrival{move, slots, other, timeMS})
+	default:
+	}
+	return next
+}
+
+// Holds reports whether commands for a slot have to wait for the end of a move.
+func (m *Marker) Holds(slot int) bool { return m.Event == Released && m.Slots.Has(slot) }
+
+// Moving reports whether the group may have keys of slots that it does not serve. These are the
+// keys of m.Slots.
+func (m *Marker) Moving() bool {
+	return m.Event == Importing || m.Event == Released || m.Event == Ceded || m.Event == Abandoned
+}
+
+// Encode returns the message of m's frame.
+func (m *Marker) Encode() []byte {
+	text, _ := json.Marshal(m) // no field can fail
+	return text
+}
+
+// DecodeMarker parses the message of a marker's frame. It refuses an event that it does not know.
+func DecodeMarker(text []byte) (*Marker, error) {
+	var m Marker
+	if err := json.Unmarshal(text, &m); err != nil {
+		return nil, fmt.Errorf("marker of slots: %w", err)
+	}
+	if !slices.Contains(events, m.Event) {
+		return nil, fmt.Errorf("marker of slots: unknown event %.40q", m.Event)
+	}
+	return &m, nil
+}
