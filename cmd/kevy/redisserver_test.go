@@ -135,7 +135,7 @@ func listenForStates(t *testing.T, socket string) (next func() string) {
 // cannot be met.
 func TestProgramNames(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "redis.conf")
-	if err := os.WriteFile(file, []byte("port 1\ncluster-enabled yes\n"), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte("port 1\nloadmodule a.so\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, tc := range []struct {
@@ -149,8 +149,8 @@ func TestProgramNames(t *testing.T) {
 		{"redis-server", []string{"--sentinel"}, exitUsage, "kevy is no Sentinel"},
 		{"redis-sentinel", []string{file}, exitUsage, "kevy is no Sentinel"},
 		{"kevy", []string{"-v"}, exitOK, "kevy dev"},
-		{"kevy", []string{file}, exitUsage, file + ":2: cluster-enabled: "},
-		{"redis-server", []string{file}, exitUsage, file + ":2: cluster-enabled: "},
+		{"kevy", []string{file}, exitUsage, file + ":2: loadmodule: "},
+		{"redis-server", []string{file}, exitUsage, file + ":2: loadmodule: "},
 		{"redis-server", []string{"version"}, exitUsage, `configuration file "version"`},
 		{"kevy", []string{"./none.toml"}, exitUsage, "none.toml: no such file"},
 	} {

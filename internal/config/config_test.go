@@ -183,8 +183,12 @@ var strictCases = map[string]struct {
 		"'yes' or 'no'"},
 	"bad number": {args: []string{"--port", "+1"}, want: "flag --port"},
 	"fixed key as flag": {
-		args: []string{"--cluster-enabled", "yes"},
-		want: "flag --cluster-enabled: kevy has no cluster mode: remove the line",
+		args: []string{"--loadmodule", "a.so"},
+		want: "flag --loadmodule: kevy loads no modules: remove the line",
+	},
+	"replica in a cluster": {
+		args: []string{"--cluster-enabled", "yes", "--replicaof", "host", "1"},
+		want: "replicaof: cannot be given together with cluster-enabled",
 	},
 	"fixed key in file": {file: "syslog_ident = 'x'", want: `syslog-ident is always "redis"`},
 	"Redis's file":      {file: "port 6379", want: "not valid TOML"},

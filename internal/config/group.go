@@ -135,6 +135,9 @@ func splitNode(entry string, defaultPort int) (host string, port int, err error)
 // validateGroup checks the settings of a replica group.
 func (c *Config) validateGroup() error {
 	switch {
+	case !c.InGroup() && c.ClusterEnabled && !c.ReplicaOf.IsZero():
+		return errors.New("replicaof: cannot be given together with cluster-enabled: replicas in a cluster are " +
+			"nodes of a replica group; use cluster-nodes")
 	case !c.InGroup():
 		return nil
 	case !c.ReplicaOf.IsZero():

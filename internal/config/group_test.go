@@ -68,7 +68,6 @@ func TestWrongGroupSettings(t *testing.T) {
 		"a,b --metrics-port 7379":          "primary-port: 7379 is also the port of metrics-port",
 		"a,b --cluster-group a/b":          "cluster-group: want 1 to 64",
 		"a,b --cluster-failover-time 1000": "a number without a unit means seconds",
-		"a,b --cluster-enabled yes":        "kevy has no cluster mode",
 
 		"a,b --cluster-etcd e:2379":                                 "want http://HOST:PORT",
 		"a,b --cluster-etcd http://u:secret@e:1":                    "a URL has a login",

@@ -4,6 +4,9 @@ import "time"
 
 // GroupSettings make a server a node of a replica group.
 type GroupSettings struct {
+	// ClusterEnabled turns on the protocol of Redis Cluster. It needs no replica group.
+	ClusterEnabled bool
+
 	ClusterNodes        []string // the founders, as host or host:port; see Founders
 	ClusterGroup        string
 	ClusterCopies       int64
@@ -35,6 +38,12 @@ func groupKeys() []Key {
 
 func membershipKeys() []Key {
 	return []Key{
+		{
+			Name: "cluster-enabled", Kind: Bool, Default: "no",
+			Help: "speak the protocol of Redis Cluster; replica groups that share an etcd divide the slots, and a " +
+				"single server has all",
+			field: func(c *Config) any { return &c.ClusterEnabled },
+		},
 		{
 			Name: "cluster-nodes", Kind: List, Commas: true,
 			Help: "founders of the replica group, as HOST or HOST:PORT, the same list on every node; they run etcd; " +

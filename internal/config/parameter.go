@@ -20,11 +20,6 @@ var parameters = []struct {
 }{
 	{
 		refuse: true,
-		reason: "kevy has no cluster mode: remove the line, and one server holds all keys",
-		names:  "cluster-enabled",
-	},
-	{
-		refuse: true,
 		reason: "kevy loads no modules: remove the line",
 		names:  "loadmodule",
 	},
@@ -133,7 +128,7 @@ var parameters = []struct {
 			"repl-mptcp=no mptcp=no",
 	},
 	{
-		reason: "kevy has no cluster mode",
+		reason: "a cluster of kevy keeps its state in etcd, and has no cluster bus",
 		names: "cluster-config-file cluster-port cluster-require-full-coverage cluster-replica-no-failover " +
 			"cluster-allow-reads-when-down cluster-allow-pubsubshard-when-down cluster-allow-replica-migration " +
 			"cluster-replica-validity-factor cluster-migration-barrier cluster-node-timeout " +

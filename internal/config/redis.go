@@ -272,7 +272,7 @@ func redisReplicationKeys() []Key {
 	}
 }
 
-// redisClusterKeys are stored; there is no cluster mode.
+// redisClusterKeys are stored. Most of them adjust the cluster bus of Redis, which kevy does not have.
 func redisClusterKeys() []Key {
 	return []Key{
 		flag("cluster-require-full-coverage", "yes"),
@@ -318,7 +318,6 @@ func redisTLSKeys() []Key {
 // redisFixedKeys describe facts about this server under the names that Redis uses.
 func redisFixedKeys() []Key {
 	return []Key{
-		fixed("cluster-enabled", "no"),
 		fixed("cluster-config-file", ""),
 		fixed("supervised", "no"),
 		fixed("always-show-logo", "no"),

@@ -134,7 +134,7 @@ func TestRedisFileErrors(t *testing.T) {
 		"port x\nmaxmemory y":                ":2: maxmemory: argument must be a memory value",
 		"requirepass \"x":                    ":1: unbalanced quotes",
 		"requirepass hunter2 hunter2":        ":1: requirepass takes one value",
-		"port x\n\ncluster-enabled yes":      ":3: cluster-enabled: kevy has no cluster mode: remove the line",
+		"port x\n\nloadmodule a.so":          ":3: loadmodule: kevy loads no modules: remove the line",
 		"loadmodule a.so\nloadmodule b.so x": ":1: loadmodule: kevy loads no modules",
 		"rename-command FLUSHALL":            ":1: rename-command takes the name of a command, and its new name",
 		"search.workers 1":                   ":1: search.workers is a parameter of a module",
