@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/s3"
@@ -222,7 +221,7 @@ func TestArchiveLateReplica(t *testing.T) {
 	archived(t, ca)
 	want := digestNow(t, ca)
 	await(t, "the replica is as its source", func() bool { return digestNow(t, cb) == want })
-	if err := syscall.Kill(b.Pid(), syscall.SIGSTOP); err != nil {
+	if err := b.Freeze(); err != nil {
 		t.Fatal(err)
 	}
 	for n := range 5 {
@@ -230,7 +229,7 @@ func TestArchiveLateReplica(t *testing.T) {
 		archived(t, ca)
 	}
 	lost := digestNow(t, ca)
-	if err := errors.Join(a.Kill(), syscall.Kill(b.Pid(), syscall.SIGCONT)); err != nil {
+	if err := errors.Join(a.Kill(), b.Thaw()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := cb.Must("REPLICAOF", "NO", "ONE"); err != nil {

@@ -134,7 +134,7 @@ func (s *testServer) client() *client {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	c.Timeout = 10 * time.Second
+	c.Timeout = time.Minute // the race detector and a busy machine make a long script 50 times slower
 	s.t.Cleanup(c.Close)
 	return &client{c, s.t}
 }

@@ -288,8 +288,8 @@ func (s *Server) Kill() error {
 	return nil
 }
 
-// Freeze stops the server's process where it is, and Thaw lets it go on.
-func (s *Server) Freeze() error { return s.cmd.Process.Signal(syscall.SIGSTOP) }
+// Freeze stops the server's process where it is, and waits until it has stopped.
+func (s *Server) Freeze() error { return Freeze(s.Pid()) }
 
 // Thaw ends a Freeze.
 func (s *Server) Thaw() error { return s.cmd.Process.Signal(syscall.SIGCONT) }
