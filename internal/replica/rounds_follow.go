@@ -22,6 +22,9 @@ type Node struct {
 	Network cluster.Network
 	// OnState is called when the state of the log changes, on the goroutine that applies frames.
 	OnState func(LogState)
+	// ReadsEnded waits a short time for the reads that began before the state Torn, and reports
+	// whether all have ended.
+	ReadsEnded func() bool
 }
 
 // LogState says what a node knows of the end of its log.
@@ -169,8 +172,10 @@ func (x *receiver) apply(number uint64) error {
 		size += len(x.parts[i].Raw)
 	}
 	if size >= largeRound {
-		apply = x.applier.Apply
 		x.setState(Torn)
+		if x.r.o.Node.ReadsEnded() {
+			apply = x.applier.Apply
+		}
 	}
 	if err := apply(x.parts); err != nil {
 		x.setState(Torn)

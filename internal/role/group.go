@@ -21,6 +21,8 @@ type Group struct {
 	rounds  *replica.Rounds // nil unless the server leads; guarded by Machine.mu
 	whole   atomic.Bool
 
+	readsEnded func() bool
+
 	mu     sync.Mutex
 	stalls []stall // by shard
 }
@@ -31,11 +33,11 @@ type stall struct {
 	since time.Time // zero if no frame waits
 }
 
-// Group returns the machine's side of a replica group. REQUIRES: one call, and the engine was
-// opened for a replica group.
-func (m *Machine) Group(network cluster.Network) *Group {
+// Group returns the machine's side of a replica group. For readsEnded see replica.Node.
+// REQUIRES: one call, and the engine was opened for a replica group.
+func (m *Machine) Group(network cluster.Network, readsEnded func() bool) *Group {
 	network.Handle(replica.RoundsService, m.replicas.ServeRounds)
-	return &Group{m: m, network: network, stalls: make([]stall, m.eng.Shards())}
+	return &Group{m: m, network: network, readsEnded: readsEnded, stalls: make([]stall, m.eng.Shards())}
 }
 
 // Halt implements cluster.Host.
@@ -79,7 +81,8 @@ func (g *Group) Follow(f cluster.Following) error {
 		return err
 	}
 	o := m.linkOptions(Addr{f.Primary.Host, strconv.Itoa(f.Primary.Port)})
-	o.FromRedis, o.Node = nil, &replica.Node{Following: f, Network: g.network, OnState: g.setState}
+	o.FromRedis = nil
+	o.Node = &replica.Node{Following: f, Network: g.network, OnState: g.setState, ReadsEnded: g.readsEnded}
 	return m.startLink(o)
 }
 

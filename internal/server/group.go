@@ -83,7 +83,7 @@ func (srv *Server) node() *cluster.Node { return srv.group.node.Load() }
 // Host returns the server as its node sees it. It must be called once.
 func (srv *Server) Host(network cluster.Network) cluster.Host {
 	srv.group.network = network
-	return groupHost{srv.role.Group(network), srv}
+	return groupHost{srv.role.Group(network, srv.runningEnded), srv}
 }
 
 // groupHost implements cluster.Host. The role takes care of the log.
@@ -121,21 +121,35 @@ type groupRounds struct {
 	srv *Server
 }
 
-// runningPatience is how long a handover waits for commands that have begun. The connection of a
-// command that takes longer is closed.
+// Drain implements cluster.Rounds. It first lets the commands end that began before the hold. The
+// connection of a command that takes too long is closed by the handover.
+func (r groupRounds) Drain(ctx context.Context) error {
+	r.srv.runningEnded()
+	return r.Rounds.Drain(ctx)
+}
+
+// runningPatience is how long runningEnded waits.
 const runningPatience = 200 * time.Millisecond
 
-// Drain implements cluster.Rounds. It first lets the commands end that began before the hold.
-func (r groupRounds) Drain(ctx context.Context) error {
+// runningEnded waits for the commands that began before an outage, and reports whether all have
+// ended. A pipeline that has begun runs until the end of its loop's turn, so it waits for two
+// visits to each loop: the second one is in a later turn.
+func (srv *Server) runningEnded() bool {
 	end := time.Now().Add(runningPatience)
-	turned := make(chan struct{})
-	r.srv.rs.DoAsync(func([]*resp.Conn) {}, func() { close(turned) })
-	select {
-	case <-turned:
-	case <-time.After(runningPatience):
+	for range 2 {
+		turned := make(chan struct{})
+		srv.rs.DoAsync(func([]*resp.Conn) {}, func() { close(turned) })
+		select {
+		case <-turned:
+		case <-time.After(time.Until(end)):
+			return false
+		}
 	}
-	for time.Now().Before(end) && (r.srv.group.jobs.Load() > 0 || r.srv.gate.Load()&gateScript != 0) {
+	for srv.group.jobs.Load() > 0 || srv.gate.Load()&gateScript != 0 {
+		if time.Now().After(end) {
+			return false
+		}
 		time.Sleep(time.Millisecond)
 	}
-	return r.Rounds.Drain(ctx)
+	return true
 }

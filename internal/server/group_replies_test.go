@@ -16,6 +16,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/resp"
 )
 
 // patientGroup has settings under which no time limit ends during a test.
@@ -255,6 +256,21 @@ func TestReadersSeeWholeRounds(t *testing.T) {
 		checkInTurn(t, counts)
 		changes, last = changes+bit(got != last), got
 	}
+}
+
+// A large round is applied in steps only if no read is under way, which could see half of it.
+func TestLargeRoundWaitsForRunningReads(t *testing.T) {
+	g := startGroup(t, 2, patientGroup)
+	node := g.nodes[1]
+	node.client().want("GET k", "nil")
+
+	release := make(chan struct{})
+	node.rs.DoAsync(func([]*resp.Conn) { <-release }, nil)
+	if node.runningEnded() {
+		t.Error("a loop is in the middle of a turn, and all reads count as ended")
+	}
+	close(release)
+	eventually(t, "the reads have ended", node.runningEnded)
 }
 
 // countInTurn increments the keys k0 to k7 in turn, in pipelines, until stop is called.
