@@ -50,14 +50,24 @@ type Move struct {
 	Slots slot.Set  `json:"slots"`
 	State MoveState `json:"state"`
 	Why   string    `json:"why,omitzero"` // the reason of an abort
+
+	// Cancelled says that an administrator or a flush has aborted the move.
+	Cancelled bool `json:"cancelled,omitzero"`
+	// CreatedMS and UpdatedMS are for people. They come from the clocks of different nodes.
+	CreatedMS int64 `json:"created_ms,omitzero"`
+	UpdatedMS int64 `json:"updated_ms,omitzero"`
+
+	Release    Release `json:"release,omitzero"`     // from the switch on
+	AcquiredMS int64   `json:"acquired_ms,omitzero"` // the time of the target's marker acquired
 }
 
-// MoveState says how far a move is. A move goes from Copying either to Switched and Done, or to
-// Aborted and Failed.
+// MoveState says how far a move is. A move goes from Queued to Copying, and then either to
+// Switched and Done, or to Aborted and Failed. moves.go has the rules.
 type MoveState string
 
 // The states of a move.
 const (
+	Queued   MoveState = "queued" // one of the groups has an earlier move
 	Copying  MoveState = "copying"
 	Switched MoveState = "switched" // the target owns the slots
 	Done     MoveState = "done"     // and the source has deleted their keys
