@@ -80,8 +80,10 @@ func (g *groupNode) open(srv *server.Server) error {
 		return err
 	}
 	g.network = srv.NodePort()
+	g.network.Share(clusterServices...)
 	g.joiner = found.New(found.Options{
 		Name: g.cfg.ClusterGroup, Self: g.self(), Founders: founderAddrs(g.cfg), Identity: g.identity, Network: g.network,
+		Later: g.place.Founder < 0, MustBeEmpty: g.mustBeEmpty,
 		Log:    func() found.Log { return found.Describe(g.eng.Dir(), g.keys) },
 		Copies: int(g.cfg.ClusterCopies), FailoverTime: g.cfg.ClusterFailoverTime, Logger: g.logger,
 	})
@@ -129,6 +131,7 @@ func (g *groupNode) join(ctx context.Context, etcdOptions etcd.Options) error {
 		Host: g.srv.Host(g.network), Copies: int(g.cfg.ClusterCopies), FailoverTime: g.cfg.ClusterFailoverTime,
 		Shards: g.eng.Shards(), Seed: g.eng.Seed(), Logger: g.logger,
 	})
+	g.watchTopology(store, node)
 	g.srv.SetNode(node)
 	node.Start()
 	g.onStop(node.Stop)
@@ -168,6 +171,7 @@ func (g *groupNode) self() cluster.Peer {
 	return cluster.Peer{
 		ID: g.identity.Member().ID, Host: g.place.Host, Port: p.Port, ClusterPort: p.Cluster, PrimaryPort: p.Primary,
 		SentinelPort: p.Sentinel, Priority: g.cfg.ReplicaPriority, Version: thisBuild().version,
+		ClusterEnabled: g.cfg.ClusterEnabled,
 	}
 }
 

@@ -45,7 +45,7 @@ func (g *groupNode) locate(ctx context.Context) (err error) {
 	if _, err := os.Stat(filepath.Join(g.cfg.Dir, "MANIFEST")); err != nil {
 		ctx, cancel := context.WithTimeout(ctx, askFoundersLimit)
 		defer cancel()
-		g.shards = found.AskShards(ctx, g.dialer(), founderAddrs(g.cfg))
+		g.shards = found.AskShards(ctx, g.dialer(), g.cfg.ClusterGroup, founderAddrs(g.cfg))
 	}
 	return nil
 }

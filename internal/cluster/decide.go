@@ -233,6 +233,7 @@ func (n *Node) adopt(r *Record, encoded []byte) {
 		return
 	}
 	n.record, n.encoded = r, encoded
+	n.newest.Store(r)
 	n.failoverTime.Store(int64(r.FailoverTime))
 	n.connectPeers()
 

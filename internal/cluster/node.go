@@ -46,8 +46,9 @@ type Node struct {
 
 	wakeTicker, wakeDecider, wakeHost, wakeReader signal
 
-	leaseEnd     atomic.Int64 // what Leased compares the clock with
-	failoverTime atomic.Int64 // of the record, or the setting until there is one
+	leaseEnd     atomic.Int64           // what Leased compares the clock with
+	failoverTime atomic.Int64           // of the record, or the setting until there is one
+	newest       atomic.Pointer[Record] // record, for readers without the lock
 
 	// mu guards the rest. Nobody holds it while waiting for the disk, etcd or another node.
 	// Unexported methods expect it to be held, unless they take a context or run as a goroutine.
@@ -125,6 +126,9 @@ func (n *Node) Leased() bool {
 	end := time.Duration(n.leaseEnd.Load())
 	return end == forever || n.now() < end
 }
+
+// Record returns the newest record that the node has read, or nil. It takes no lock.
+func (n *Node) Record() *Record { return n.newest.Load() }
 
 // Changed returns a channel that is closed when the record, Leading, Serving or a node's Reachable
 // changes. Call it before Status.

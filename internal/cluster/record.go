@@ -132,6 +132,8 @@ type Peer struct {
 	SentinelPort int    `json:"sentinel_port"`
 	Priority     int64  `json:"priority"` // replica-priority; with 0 the node is never in sync
 	Version      string `json:"version"`  // of kevy
+
+	ClusterEnabled bool `json:"cluster_enabled,omitzero"` // the node's setting cluster-enabled
 }
 
 // Addr returns the node's address for clients, by which people know the node.
@@ -158,8 +160,31 @@ type Store interface {
 	Watch(ctx context.Context, key string, changed func(Stored))
 }
 
+// PrefixStore is etcd, as far as a cluster of several groups needs it.
+type PrefixStore interface {
+	Store
+	// List returns the keys with a prefix. The read is linearizable.
+	List(ctx context.Context, prefix string) (map[string]Stored, error)
+	// WatchPrefix calls changed with all keys that have a prefix, even if there are none, and then
+	// with those that have changed, until ctx ends. A deleted key has the revision 0. WatchPrefix may
+	// skip values, and it continues after failures of etcd.
+	WatchPrefix(ctx context.Context, prefix string, changed func(map[string]Stored))
+	// Delete removes a key if it still has the given revision, and reports whether the key is gone.
+	Delete(ctx context.Context, key string, revision int64) (bool, error)
+}
+
+// KeyPrefix is the prefix of all keys that kevy has in etcd.
+const KeyPrefix = "/kevy/"
+
 // RecordKey returns the key of a group's record. name is the setting cluster-group.
-func RecordKey(name string) string { return "/kevy/groups/" + name }
+func RecordKey(name string) string { return KeyPrefix + "groups/" + name }
+
+// RollKey returns the key under which the nodes of a new group find each other.
+func RollKey(name string) string { return KeyPrefix + "founders/" + name }
+
+// StraysKey returns the key under which nodes without a usable record list themselves. Recover
+// could not find them otherwise.
+func StraysKey(name string) string { return KeyPrefix + "strays/" + name }
 
 // errRecordVersion marks a record that another version of kevy has written.
 var errRecordVersion = errors.New("upgrade kevy on this node")

@@ -214,9 +214,7 @@ func (r *recovery) plan() Plan {
 	return p
 }
 
-// straysKey returns the key under which nodes without a usable record list themselves. Recover
-// could not find them otherwise.
-func (n *Node) straysKey() string { return "/kevy/strays/" + n.opts.Name }
+func (n *Node) straysKey() string { return StraysKey(n.opts.Name) }
 
 func (n *Node) readStrays(ctx context.Context) (strays []Peer, revision int64, err error) {
 	ctx, cancel := n.request(ctx, pollTime)

@@ -12,6 +12,8 @@ type Status struct {
 	// Serving says that the group takes writes, as far as this node knows: it is the primary and has
 	// a lease, or it hears such a primary.
 	Serving bool `json:"serving"`
+	// Joined says that the node has cluster-enabled, and that its log has a marker of slots.
+	Joined bool `json:"joined,omitzero"`
 
 	StoreError string       `json:"etcd_error"` // why the last request to etcd failed, or empty
 	Nodes      []NodeStatus `json:"nodes"`      // in the order of Record.Nodes

@@ -81,6 +81,12 @@ var replicationCommands = []*Command{
 		Tips:       []string{"nondeterministic_output"},
 	},
 	{
+		Name: "cluster.map", Arity: 1, Group: "server",
+		Flags: NoScript | Loading | Stale | AllowBusy, Scope: ScopeNone,
+		Categories: "slow",
+		Tips:       []string{"nondeterministic_output"},
+	},
+	{
 		Name: "cluster.forget", Arity: -2, Group: "server",
 		Flags: Admin | NoScript | NoMulti | Loading | Stale | AllowBusy, Scope: ScopeNone,
 		Categories: "admin slow dangerous",

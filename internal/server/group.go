@@ -23,6 +23,7 @@ type group struct {
 
 	network cluster.Network
 	peers   atomic.Pointer[peers] // nil until SetNode
+	cluster clusterNode
 
 	left atomic.Uint64 // the record's epoch at the last planned disconnect
 	owed atomic.Int64  // clients of the ordinary port whose transaction the successor is running

@@ -32,6 +32,7 @@ const recordLimit = 25 * time.Second
 
 func registerGroup(r registry) {
 	r["cluster.status"] = clusterStatusCommand
+	r["cluster.map"] = clusterMapCommand
 	r["cluster.forget"] = clusterForgetCommand
 	r["cluster.recover"] = clusterRecoverCommand
 }
@@ -46,6 +47,9 @@ func (srv *Server) groupStatus() *cluster.Status {
 		status := n.Status()
 		if p := srv.group.peers.Load(); p != nil {
 			status.Problems = append(slices.Clip(status.Problems), p.messages.Problems()...)
+		}
+		if m := srv.group.cluster.membership.Load(); m != nil {
+			status.Joined, status.Problems = m.Joined(), append(slices.Clip(status.Problems), m.Problems()...)
 		}
 		return &status
 	}
@@ -93,13 +97,14 @@ func clusterStatusCommand(s *session, _ [][]byte) {
 	replyJSON(s.w, status, nil)
 }
 
-// clusterForgetCommand is CLUSTER.FORGET node [revision].
+// clusterForgetCommand is CLUSTER.FORGET node|group [revision].
 func clusterForgetCommand(s *session, args [][]byte) {
 	if n := s.groupNode(); n != nil {
 		name := string(args[1])
+		f := s.srv.forgetterOf(n, name)
 		s.planOrChange(args[2:],
-			func(ctx context.Context) (cluster.Plan, error) { return n.PlanForget(ctx, name) },
-			func(ctx context.Context, revision int64) error { return n.Forget(ctx, name, revision) })
+			func(ctx context.Context) (cluster.Plan, error) { return f.PlanForget(ctx, name) },
+			func(ctx context.Context, revision int64) error { return f.Forget(ctx, name, revision) })
 	}
 }
 

@@ -15,6 +15,11 @@
 // A watch listens to all sources, but takes their events only as a signal to read. It therefore
 // needs no revision to continue from, and survives compaction and a wiped etcd.
 //
+// A watch of a prefix serves a cluster, in which every node needs every record. It takes the values
+// from the events, so a change costs etcd no read. When a source connects, the watch lists the
+// revisions of the keys, and reads only the newer values. If an older key is not as the watch knows
+// it, etcd may have been wiped, and the watch reads all values.
+//
 // # Who can reach etcd
 //
 // The members have no client port, and no metrics, debug or gateway handlers. Requests of other

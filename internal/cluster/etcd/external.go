@@ -156,7 +156,7 @@ func (e *endpoint) do(ctx context.Context, req request) (reply, error) {
 
 // watch ends with the connection. etcd's client would continue at the last revision, and a wiped
 // etcd would say nothing until it has reached that revision again.
-func (e *endpoint) watch(ctx context.Context, key string, wake func()) {
+func (e *endpoint) watch(ctx context.Context, req request, notify func([]entry)) {
 	client, err := e.connect(ctx)
 	if err != nil {
 		return
@@ -175,13 +175,25 @@ func (e *endpoint) watch(ctx context.Context, key string, wake func()) {
 
 	go func() {
 		defer cancel()
-		for range client.Watch(ctx, key, clientv3.WithCreatedNotify()) {
-			wake()
+		options := []clientv3.OpOption{clientv3.WithCreatedNotify()}
+		if req.Op == opWatchPrefix {
+			options = append(options, clientv3.WithPrefix())
+		}
+		for resp := range client.Watch(ctx, req.Key, options...) {
+			var events []entry
+			for _, event := range resp.Events {
+				events = append(events, entryOf(event.Kv, event.Type))
+			}
+			notify(events)
 		}
 		sleep(ctx, pollEvery) // etcd has ended the watch, and may refuse the next one too
 	}()
+	if req.Op == opWatchPrefix { // it has a cheaper check of its own
+		<-ctx.Done()
+		return
+	}
 	for ok := true; ok; {
 		ok = sleep(ctx, pollEvery)
-		wake()
+		notify(nil)
 	}
 }

@@ -53,7 +53,7 @@ func startFounder(o Options, all *founders) (*founder, error) {
 	var ctx context.Context
 	ctx, f.stop = context.WithCancel(context.Background())
 	f.port.serve(o.Listeners, http.HandlerFunc(f.servePeer))
-	o.Network.Handle(service, f.serve)
+	o.Network.Handle(Service, f.serve)
 	go f.run(ctx)
 	return f, nil
 }
@@ -115,7 +115,7 @@ func (f *founder) do(ctx context.Context, req request) (rep reply, err error) {
 		return rep, err
 	}
 	switch req.Op {
-	case opRead, opSwap:
+	case opRead, opSwap, opDelete, opList:
 		return transact(ctx, req, m.txn)
 	case opAdmit:
 		rep.Members, err = f.admit(ctx, m, req.Member, req.Founders)
@@ -126,9 +126,9 @@ func (f *founder) do(ctx context.Context, req request) (rep reply, err error) {
 	return rep, unsentError{fmt.Errorf("unknown request %q", req.Op)}
 }
 
-func (f *founder) watch(ctx context.Context, key string, wake func()) {
+func (f *founder) watch(ctx context.Context, req request, notify func([]entry)) {
 	if m := f.running(); m != nil {
-		m.watch(ctx, key, wake)
+		m.watch(ctx, req, notify)
 	}
 }
 

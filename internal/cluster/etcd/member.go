@@ -212,14 +212,22 @@ func (m *member) txn(ctx context.Context, t *pb.TxnRequest) (*pb.TxnResponse, er
 	return resp, err
 }
 
-// watch calls wake once it is watching, and after each change of key in the member's data.
-func (m *member) watch(ctx context.Context, key string, wake func()) {
+// watch calls notify once it is watching, and with the events in the member's data.
+func (m *member) watch(ctx context.Context, req request, notify func([]entry)) {
+	var end []byte
+	if req.Op == opWatchPrefix {
+		end = prefixEnd(req.Key)
+	}
 	_, _ = call(ctx, m, func(ctx context.Context) (struct{}, error) {
 		stream := m.srv.Watchable().NewWatchStream()
 		defer stream.Close()
-		_, err := stream.Watch(ctx, 0, []byte(key), nil, 0)
+		_, err := stream.Watch(ctx, 0, []byte(req.Key), end, 0)
 		for event := (mvcc.WatchResponse{}); err == nil && event.CompactRevision == 0; {
-			wake()
+			var events []entry
+			for i := range event.Events {
+				events = append(events, entryOf(event.Events[i].Kv, event.Events[i].Type))
+			}
+			notify(events)
 			select {
 			case event = <-stream.Chan():
 			case <-ctx.Done():

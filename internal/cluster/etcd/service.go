@@ -13,9 +13,9 @@ import (
 	"github.com/kevydb/kevy/internal/cluster"
 )
 
-// service is the name under which a founder answers on cluster.Network. A connection carries one
+// Service is the name under which a founder answers on cluster.Network. A connection carries one
 // request and its reply, in JSON. A watch gets a reply for each event.
-const service = "etcd"
+const Service = "etcd"
 
 const (
 	maxMessage = 4 << 20
@@ -26,14 +26,17 @@ type op string
 
 // The operations, each with the fields of request and reply that it uses.
 const (
-	opRead    op = "read"    // Key -> Stored
-	opSwap    op = "swap"    // Key, Revision, Value -> Stored, Swapped
-	opWatch   op = "watch"   // Key -> Changed, ...
-	opState   op = "state"   // -> State
-	opVouch   op = "vouch"   // PublicKey -> Voucher
-	opAdmit   op = "admit"   // Member, Founders -> Members
-	opForget  op = "forget"  // Member.Addr ->
-	opRebuild op = "rebuild" // ->
+	opRead        op = "read"         // Key -> Stored, Revision
+	opSwap        op = "swap"         // Key, Revision, Value -> Stored, Swapped
+	opWatch       op = "watch"        // Key -> Changed, ...
+	opDelete      op = "delete"       // Key, Revision -> Stored
+	opList        op = "list"         // Key, Revision -> Entries, Revision
+	opWatchPrefix op = "watch_prefix" // Key -> Changed, Entries, ...
+	opState       op = "state"        // -> State
+	opVouch       op = "vouch"        // PublicKey -> Voucher
+	opAdmit       op = "admit"        // Member, Founders -> Members
+	opForget      op = "forget"       // Member.Addr ->
+	opRebuild     op = "rebuild"      // ->
 )
 
 type request struct {
@@ -52,12 +55,14 @@ type reply struct {
 	Error  string `json:"error,omitzero"`
 	Unsent bool   `json:"unsent,omitzero"` // Error is an unsentError
 
-	Stored  cluster.Stored `json:"stored,omitzero"`
-	Swapped bool           `json:"swapped,omitzero"`
-	Changed bool           `json:"changed,omitzero"`
-	State   state          `json:"state,omitzero"`
-	Voucher voucher        `json:"voucher,omitzero"`
-	Members []memberInfo   `json:"members,omitzero"`
+	Stored   cluster.Stored `json:"stored,omitzero"`
+	Swapped  bool           `json:"swapped,omitzero"`
+	Revision int64          `json:"revision,omitzero"` // of etcd
+	Changed  bool           `json:"changed,omitzero"`  // in a way that Entries do not describe
+	Entries  []entry        `json:"entries,omitzero"`
+	State    state          `json:"state,omitzero"`
+	Voucher  voucher        `json:"voucher,omitzero"`
+	Members  []memberInfo   `json:"members,omitzero"`
 }
 
 // memberInfo describes a member of etcd.
@@ -89,8 +94,8 @@ func (f *founder) serve(conn net.Conn) {
 		conn.SetWriteDeadline(time.Now().Add(requestTimeout))
 		return json.NewEncoder(conn).Encode(rep)
 	}
-	if req.Op == opWatch {
-		f.serveWatch(req.Key, send)
+	if req.Op == opWatch || req.Op == opWatchPrefix {
+		f.serveWatch(req, send)
 		return
 	}
 
@@ -103,18 +108,22 @@ func (f *founder) serve(conn net.Conn) {
 	_ = send(rep) // the node may have got its answer from another founder
 }
 
-func (f *founder) serveWatch(key string, send func(reply) error) {
+func (f *founder) serveWatch(req request, send func(reply) error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	woken := make(chan struct{}, 1)
+	news := newInbox()
 	go func() {
 		defer cancel()
-		f.watch(ctx, key, func() { signal(woken) })
+		f.watch(ctx, req, news.add)
 	}()
 	for err := error(nil); err == nil; {
 		select {
-		case <-woken:
-			err = send(reply{Changed: true})
+		case <-news.filled:
+			rep := reply{Changed: true}
+			if events, gap := news.take(); req.Op == opWatchPrefix {
+				rep = reply{Entries: events, Changed: gap}
+			}
+			err = send(rep)
 		case <-time.After(keepAlive):
 			err = send(reply{})
 		case <-ctx.Done():
@@ -163,7 +172,7 @@ func (r remote) close()         {}
 func (r remote) send(ctx context.Context, req request) (net.Conn, error) {
 	dialing, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	conn, err := r.network.Dial(dialing, r.addr, service)
+	conn, err := r.network.Dial(dialing, r.addr, Service)
 	if err != nil {
 		return nil, unsentError{errors.New(reason(err))}
 	}
@@ -198,10 +207,10 @@ func (r remote) do(ctx context.Context, req request) (rep reply, err error) {
 	return rep, nil
 }
 
-func (r remote) watch(ctx context.Context, key string, wake func()) {
+func (r remote) watch(ctx context.Context, req request, notify func([]entry)) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	conn, err := r.send(ctx, request{Op: opWatch, Key: key})
+	conn, err := r.send(ctx, req)
 	if err != nil {
 		return
 	}
@@ -212,7 +221,10 @@ func (r remote) watch(ctx context.Context, key string, wake func()) {
 			return
 		}
 		if rep.Changed {
-			wake()
+			notify(nil)
+		}
+		if len(rep.Entries) > 0 {
+			notify(rep.Entries)
 		}
 	}
 }

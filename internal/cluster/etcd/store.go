@@ -50,8 +50,8 @@ type Store struct {
 }
 
 var (
-	_ cluster.Store    = (*Store)(nil)
-	_ cluster.Founders = (*Store)(nil)
+	_ cluster.PrefixStore = (*Store)(nil)
+	_ cluster.Founders    = (*Store)(nil)
 )
 
 // source is one way to etcd: the node's own member, another founder, or a URL.
@@ -59,9 +59,9 @@ type source interface {
 	fmt.Stringer
 	// do makes one attempt at a request.
 	do(ctx context.Context, req request) (reply, error)
-	// watch calls wake once it is watching, and whenever key may have changed. It returns when
-	// ctx ends or the source fails.
-	watch(ctx context.Context, key string, wake func())
+	// watch passes the events of a key or prefix to notify. It calls notify without events once it
+	// is watching, and when it may have missed some. It returns when ctx ends or the source fails.
+	watch(ctx context.Context, req request, notify func([]entry))
 	close()
 }
 
@@ -147,27 +147,15 @@ func (s *Store) Swap(ctx context.Context, key string, revision int64, value []by
 // Watch calls changed with the key's value, and again after changes, until ctx ends or the Store
 // is closed. It may skip values. The revision falls if etcd loses data.
 func (s *Store) Watch(ctx context.Context, key string, changed func(cluster.Stored)) {
-	var watchers sync.WaitGroup
-	defer watchers.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(s.ctx, cancel)()
-
 	woken := make(chan struct{}, 1)
-	wake := func() { signal(woken) }
-	for _, src := range s.sources {
-		watchers.Go(func() {
-			for ok := true; ok; ok = sleep(ctx, longestPause) {
-				src.watch(ctx, key, wake)
-			}
-		})
-	}
+	ctx, stop := s.listen(ctx, request{Op: opWatch, Key: key}, func([]entry) { signal(woken) })
+	defer stop()
 
 	last := cluster.Stored{Revision: -1}
 	for {
 		now, err := s.Read(ctx, key)
 		if err != nil {
-			wake()
+			signal(woken)
 		} else if now.Revision != last.Revision || !bytes.Equal(now.Value, last.Value) {
 			last = now
 			changed(now)
@@ -177,6 +165,26 @@ func (s *Store) Watch(ctx context.Context, key string, changed func(cluster.Stor
 		case <-ctx.Done():
 			return
 		}
+	}
+}
+
+// listen keeps a watch running at each source, until stop is called or the returned context ends.
+// That context also ends when the Store is closed.
+func (s *Store) listen(parent context.Context, req request, notify func([]entry)) (ctx context.Context, stop func()) {
+	ctx, cancel := context.WithCancel(parent)
+	detach := context.AfterFunc(s.ctx, cancel)
+	var watchers sync.WaitGroup
+	for _, src := range s.sources {
+		watchers.Go(func() {
+			for ok := true; ok; ok = sleep(ctx, longestPause) {
+				src.watch(ctx, req, notify)
+			}
+		})
+	}
+	return ctx, func() {
+		detach()
+		cancel()
+		watchers.Wait()
 	}
 }
 

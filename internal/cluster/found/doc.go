@@ -15,6 +15,9 @@
 // With cluster-etcd, cluster-nodes may be empty. The nodes then register their addresses in a
 // second key. The founders are the registered nodes that answer (roll.go).
 //
+// In a cluster, the nodes of cluster-nodes may belong to any group. A group is founded by those
+// that have its name. If there are none, the group uses the second key too.
+//
 // # Joining
 //
 // A node that remembers no term may join if its log is empty, or shares history with the group's.

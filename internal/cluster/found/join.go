@@ -31,11 +31,15 @@ type Options struct {
 	Name     string // cluster-group
 	Self     cluster.Peer
 	Founders []string // the cluster ports of cluster-nodes; empty with only cluster-etcd
+	Later    bool     // this node is not among them
 
 	Identity cluster.Identity
 	Network  cluster.Network
 	Log      func() Log // describes this node's log as it is now
 	Logger   *slog.Logger
+
+	// MustBeEmpty, if not nil, reports whether a cluster would refuse a new group that has keys.
+	MustBeEmpty func(context.Context, cluster.Store) bool
 
 	// For the first record.
 	Copies       int
@@ -63,14 +67,14 @@ type Joiner struct {
 // New returns a Joiner, which answers the questions of other nodes from now on.
 func New(o Options) *Joiner {
 	j := &Joiner{o: o}
-	o.Network.Handle(service, func(conn net.Conn) {
+	o.Network.Handle(Service, func(conn net.Conn) {
 		_ = conn.SetDeadline(time.Now().Add(askLimit))
 		_ = json.NewEncoder(conn).Encode(j.report()) // the peer asks again
 	})
 	return j
 }
 
-func (j *Joiner) report() *report { return &report{j.o.Self, j.o.Identity.Term(), j.o.Log()} }
+func (j *Joiner) report() *report { return &report{j.o.Self, j.o.Identity.Term(), j.o.Log(), j.o.Name} }
 
 // Waiting returns what Meet or Join is waiting for, or "". Any goroutine may call it.
 func (j *Joiner) Waiting() string {
@@ -87,7 +91,11 @@ func (j *Joiner) Meet(ctx context.Context) error {
 		return nil
 	}
 	return j.retry(ctx, func() error {
-		first, err := j.hear(ctx, j.o.Founders)
+		own, others, silent := askGroup(ctx, j.o.Network, j.o.Name, j.o.Founders)
+		if len(others) > 0 && firstInGroup(own) == nil && (j.o.Later || firstInGroup(others) != nil) {
+			return nil // the founders run etcd for other groups, and only etcd knows more of this one
+		}
+		first, err := j.judge(ctx, own, silent)
 		if err != nil {
 			return err
 		}
@@ -95,10 +103,9 @@ func (j *Joiner) Meet(ctx context.Context) error {
 	})
 }
 
-// hear asks the founders. It returns the report of one that has been in the group, or else of the
-// one that the group begins with.
-func (j *Joiner) hear(ctx context.Context, founders []string) (*report, error) {
-	reports, silent := askAll(ctx, j.o.Network, founders, (*report).inGroup)
+// judge returns the report of a founder that has been in the group, or else of the one that the
+// group begins with. silent has the errors of the founders that have not answered.
+func (j *Joiner) judge(ctx context.Context, reports []*report, silent error) (*report, error) {
 	if r := firstInGroup(reports); r != nil {
 		return r, nil
 	}
@@ -115,6 +122,8 @@ func (j *Joiner) hear(ctx context.Context, founders []string) (*report, error) {
 	switch {
 	case silent != nil:
 		return nil, waitFor("a new replica group needs all founders: %w", silent)
+	case err != nil:
+		return nil, waiting{err}
 	case first.Node.Priority == 0:
 		return nil, waitFor("%s must become the first primary, but its replica-priority is 0: restart it with "+
 			"another value", first.Node.Addr())
@@ -141,7 +150,7 @@ func (j *Joiner) Join(ctx context.Context, store cluster.Store) error {
 			return err
 		}
 	}
-	if len(j.o.Founders) == 0 {
+	if len(j.o.Founders) == 0 || j.o.Later && j.o.Self.ClusterEnabled {
 		go j.testify(ctx, store)
 	}
 	return nil
@@ -163,16 +172,47 @@ func (j *Joiner) awaitRecord(ctx context.Context, store cluster.Store) error {
 	})
 }
 
-// found creates the record if that is this node's task. Otherwise it returns what to wait for.
-func (j *Joiner) found(ctx context.Context, store cluster.Store) error {
-	founders := j.o.Founders
-	if len(founders) == 0 {
-		var err error
-		if founders, err = j.rollCall(ctx, store); err != nil {
-			return err
+// hear asks the group's founders, and returns what judge does. They are the nodes of cluster-nodes
+// that have this cluster-group. If there are none, they are the nodes of the roll.
+func (j *Joiner) hear(ctx context.Context, store cluster.Store) (*report, error) {
+	listed, err := j.unclaimed(ctx, store)
+	if err != nil {
+		return nil, waiting{err}
+	}
+	reports, _, silent := askGroup(ctx, j.o.Network, j.o.Name, listed)
+	if len(reports) == 0 && silent == nil {
+		present, err := j.rollCall(ctx, store)
+		if err != nil {
+			return nil, err
+		}
+		reports, _, silent = askGroup(ctx, j.o.Network, j.o.Name, present)
+	}
+	return j.judge(ctx, reports, silent)
+}
+
+// unclaimed returns cluster-nodes without the nodes of other groups' records. A new group of a
+// cluster does not wait for these.
+func (j *Joiner) unclaimed(ctx context.Context, store cluster.Store) ([]string, error) {
+	lister, ok := store.(cluster.PrefixStore)
+	if !ok || !j.o.Self.ClusterEnabled || len(j.o.Founders) == 0 {
+		return j.o.Founders, nil
+	}
+	records, err := lister.List(ctx, cluster.RecordKey(""))
+	delete(records, cluster.RecordKey(j.o.Name))
+	claimed := map[string]bool{}
+	for _, stored := range records {
+		if r, err := cluster.DecodeRecord(stored.Value); err == nil {
+			for _, p := range r.Nodes {
+				claimed[p.ClusterAddr()] = p.ClusterAddr() != j.o.Self.ClusterAddr()
+			}
 		}
 	}
-	first, err := j.hear(ctx, founders)
+	return slices.DeleteFunc(slices.Clone(j.o.Founders), func(addr string) bool { return claimed[addr] }), err
+}
+
+// found creates the record if that is this node's task. Otherwise it returns what to wait for.
+func (j *Joiner) found(ctx context.Context, store cluster.Store) error {
+	first, err := j.hear(ctx, store)
 	switch {
 	case err != nil:
 		return err

@@ -13,8 +13,8 @@ import (
 	"github.com/kevydb/kevy/internal/cluster"
 )
 
-// service is the name of the service of cluster.Network that answers with a report.
-const service = "found"
+// Service is the name of the service of cluster.Network that answers with a report.
+const Service = "found"
 
 const (
 	askLimit  = 2 * time.Second // for one report
@@ -26,6 +26,27 @@ type report struct {
 	Node cluster.Peer `json:"node"`
 	Term cluster.Term `json:"term"`
 	Log  Log          `json:"log"`
+
+	// Group is the node's cluster-group. A version without clusters leaves it empty, and answers only
+	// its own group.
+	Group string `json:"group,omitzero"`
+}
+
+// of reports whether the node has the given cluster-group.
+func (r *report) of(group string) bool { return r.Group == "" || r.Group == group }
+
+// askGroup asks several nodes at once, until one answers that has been part of the given group. It
+// returns the reports of that group's nodes, those of other groups, and the errors of the rest.
+func askGroup(ctx context.Context, d Dialer, group string, addrs []string) (own, others []*report, silent error) {
+	reports, silent := askAll(ctx, d, addrs, func(r *report) bool { return r.of(group) && r.inGroup() })
+	for _, r := range reports {
+		if r.of(group) {
+			own = append(own, r)
+		} else {
+			others = append(others, r)
+		}
+	}
+	return own, others, silent
 }
 
 // inGroup reports whether the node has been part of a group.
@@ -40,7 +61,7 @@ type Dialer interface {
 func ask(ctx context.Context, d Dialer, addr string) (*report, error) {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
-	conn, err := d.Dial(ctx, addr, service)
+	conn, err := d.Dial(ctx, addr, Service)
 	if err != nil {
 		return nil, err
 	}
@@ -82,9 +103,9 @@ func askAll(ctx context.Context, d Dialer, addrs []string, enough func(*report) 
 }
 
 // AskShards returns the number of shards that a new data directory most likely needs. It asks the
-// founders at these cluster ports once, and returns 0 if none answers.
-func AskShards(ctx context.Context, d Dialer, founders []string) int {
-	reports, _ := askAll(ctx, d, founders, (*report).inGroup) // a wrong guess is corrected later
+// founders at these cluster ports once, and returns 0 if none of the group answers.
+func AskShards(ctx context.Context, d Dialer, group string, founders []string) int {
+	reports, _, _ := askGroup(ctx, d, group, founders) // a wrong guess is corrected later
 	if r := firstInGroup(reports); r != nil {
 		return len(r.Log.Shards)
 	}

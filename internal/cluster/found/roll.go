@@ -9,16 +9,15 @@ import (
 	"github.com/kevydb/kevy/internal/cluster"
 )
 
-// Without cluster-nodes, the nodes that find no record enter their cluster ports in the roll: an
-// etcd key with addresses, separated by spaces. The founders are the nodes of the roll that answer.
-// There must be cluster-copies of them, and they must have stayed the same for settleTimes failover
-// times. So nodes that are started together hear each other.
+// If cluster-nodes has no node of the group, the nodes that find no record enter their cluster
+// ports in the roll: an etcd key with addresses, separated by spaces. The founders are the nodes of
+// the roll that answer. There must be cluster-copies of them, and they must have stayed the same
+// for settleTimes failover times. So nodes that are started together hear the one that has data.
+// A group that must be empty has no such node to wait for.
 const (
 	settleTimes = 3
 	maxRoll     = 64 // older entries are dropped
 )
-
-func rollKey(name string) string { return "/kevy/founders/" + name }
 
 // roll is the last result of a roll call.
 type roll struct {
@@ -28,7 +27,7 @@ type roll struct {
 
 // enter adds this node to the roll, and returns the roll.
 func (j *Joiner) enter(ctx context.Context, store cluster.Store) ([]string, error) {
-	key, self := rollKey(j.o.Name), j.o.Self.ClusterAddr()
+	key, self := cluster.RollKey(j.o.Name), j.o.Self.ClusterAddr()
 	stored, err := store.Read(ctx, key)
 	for err == nil {
 		addrs := strings.Fields(string(stored.Value))
@@ -50,7 +49,9 @@ func (j *Joiner) rollCall(ctx context.Context, store cluster.Store) ([]string, e
 	reports, silent := askAll(ctx, j.o.Network, addrs, nil)
 	var present []string
 	for _, r := range reports {
-		present = append(present, r.Node.ClusterAddr())
+		if r.of(j.o.Name) {
+			present = append(present, r.Node.ClusterAddr())
+		}
 	}
 	slices.Sort(present)
 	if present = slices.Compact(present); !slices.Equal(present, j.roll.present) {
@@ -62,7 +63,8 @@ func (j *Joiner) rollCall(ctx context.Context, store cluster.Store) ([]string, e
 		return nil, waitFor("a new replica group needs %d nodes, and %d answer: %w", j.o.Copies, len(present), silent)
 	case len(present) < j.o.Copies:
 		return nil, waitFor("a new replica group needs %d nodes, and %d have started", j.o.Copies, len(present))
-	case time.Since(j.roll.since) < settleTimes*j.o.FailoverTime:
+	case time.Since(j.roll.since) < settleTimes*j.o.FailoverTime &&
+		(j.o.MustBeEmpty == nil || !j.o.MustBeEmpty(ctx, store)):
 		return nil, waitFor("further founders may still start")
 	}
 	return present, nil

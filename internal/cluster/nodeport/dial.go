@@ -68,7 +68,7 @@ func introduce(conn net.Conn, cfg *config.Config, service string) (net.Conn, err
 	}
 
 	user, password := cfg.ReplicationLogin()
-	line, err := json.Marshal(request{cfg.ClusterGroup, service, cmp.Or(user, "default"), []byte(password)})
+	line, err := json.Marshal(request{cfg.ClusterGroup, service, cmp.Or(user, "default"), []byte(password), cfg.ClusterEnabled})
 	if err != nil {
 		return nil, err
 	}

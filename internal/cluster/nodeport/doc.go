@@ -16,6 +16,11 @@
 //
 // After the handshake the connection belongs to the service, with no buffer and no framing.
 //
+// # Other groups
+//
+// A node of another group is admitted only to the services that Share has named, and only if both
+// nodes have cluster-enabled. So no frame, heartbeat or client ever reaches the wrong group.
+//
 // # Limits
 //
 // A peer that has not logged in gets handshakeLimit and lines of maxLine bytes. At most MaxPending

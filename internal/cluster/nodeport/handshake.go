@@ -23,6 +23,7 @@ type request struct {
 	Service  string `json:"service"`
 	User     string `json:"user"`
 	Password []byte `json:"password"` // need not be UTF-8
+	Cluster  bool   `json:"cluster_enabled,omitzero"`
 }
 
 // RefusedError is the error of Dial if a node has answered, but does not accept the connection.

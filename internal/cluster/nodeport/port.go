@@ -51,6 +51,7 @@ type Port struct {
 
 	mu        sync.Mutex
 	services  map[string]func(net.Conn)
+	shared    []string // the services for nodes of other groups
 	listeners []net.Listener
 	pending   []net.Conn         // in the handshake, oldest first
 	peers     map[net.Conn]Login // logged in; the keys are the connections below TLS
@@ -68,6 +69,13 @@ func (p *Port) Handle(service string, serve func(net.Conn)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.services[service] = serve
+}
+
+// Share opens services to the nodes of other groups, if both nodes have cluster-enabled.
+func (p *Port) Share(services ...string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.shared = append(p.shared, services...)
 }
 
 // Serve accepts the connections of plain TCP listeners in the background, until Close.
@@ -211,8 +219,8 @@ func (p *Port) admit(raw net.Conn, req request) (func(net.Conn), error) {
 		p.o.Guard.Denied(login, err)
 		return nil, err
 	}
-	if own := p.Dialer().ClusterGroup; req.Group != own {
-		return nil, fmt.Errorf("cluster-group is %q there, not %.64q", own, req.Group)
+	if err := p.checkGroup(req); err != nil {
+		return nil, err
 	}
 	service := p.services[req.Service]
 	if service == nil {
@@ -221,4 +229,18 @@ func (p *Port) admit(raw net.Conn, req request) (func(net.Conn), error) {
 	p.pending = slices.DeleteFunc(p.pending, func(c net.Conn) bool { return c == raw })
 	p.peers[raw] = login
 	return service, nil
+}
+
+// checkGroup refuses a node of another group, unless it asks for a service of the whole cluster.
+func (p *Port) checkGroup(req request) error {
+	cfg := p.Dialer()
+	shared := slices.Contains(p.shared, req.Service)
+	if req.Group == cfg.ClusterGroup || shared && req.Cluster && cfg.ClusterEnabled {
+		return nil
+	}
+	err := fmt.Errorf("cluster-group is %q there, not %.64q", cfg.ClusterGroup, req.Group)
+	if shared {
+		return fmt.Errorf("%w; nodes of different groups need cluster-enabled yes on both sides", err)
+	}
+	return err
 }

@@ -1,13 +1,8 @@
-// Package topology says which replica group owns which slots. The Topology is one key in etcd, and
-// changes only by compare-and-swap. Each node keeps a Map: the topology with the records of all
-// groups.
-//
-// The topology tells clients where to go. Whether a group serves a slot is decided by the newest
-// marker in its own log (package slot). So no request waits for etcd.
 package topology
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	"github.com/kevydb/kevy/internal/cluster"
@@ -15,7 +10,7 @@ import (
 )
 
 // Key is the key of the topology in etcd. One etcd has one cluster.
-const Key = "/kevy/cluster"
+const Key = cluster.KeyPrefix + "cluster"
 
 // Version is the format version of the topology.
 const Version = 1
@@ -109,6 +104,23 @@ func (m *Map) Primary(group string) (cluster.Peer, bool) {
 		return r.Node(r.Primary)
 	}
 	return cluster.Peer{}, false
+}
+
+// CanMove returns nil if a group can take part in a move. A node without cluster-enabled could not
+// serve a part of the slots.
+func (m *Map) CanMove(group string) error {
+	if r := m.Records[group]; r != nil {
+		return allEnabled(group, r)
+	}
+	return fmt.Errorf("etcd has no record of the group %s", group)
+}
+
+func allEnabled(group string, r *cluster.Record) error {
+	if i := slices.IndexFunc(r.Nodes, func(p cluster.Peer) bool { return !p.ClusterEnabled }); i >= 0 {
+		return fmt.Errorf("the node %s of the group %s runs without cluster-enabled; restart it with "+
+			"cluster-enabled yes, or forget it", r.Nodes[i].Addr(), group)
+	}
+	return nil
 }
 
 // Source keeps a node's Map up to date. All methods are safe for concurrent use.

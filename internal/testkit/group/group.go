@@ -10,11 +10,14 @@
 // A busy machine can cause a failover at any time. A test that needs a steady primary sets a long
 // cluster-failover-time in Options.Flags.
 //
+// StartCluster runs several groups as a cluster.
+//
 // The nodes end with the test. If the test has failed, their logs are printed. Packages that use
 // this one call proc.Main from TestMain.
 package group
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -41,14 +44,35 @@ type Options struct {
 	Password string      // of the default user, for clients and between the nodes
 }
 
+func (o Options) withBinary(t testing.TB) Options {
+	t.Helper()
+	if o.Binary == "" {
+		var err error
+		if o.Binary, err = proc.Kevy(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return o
+}
+
+// hosts returns the host of each founder.
+func (o Options) hosts() []proc.Host {
+	if len(o.Hosts) > 0 {
+		return o.Hosts
+	}
+	return slices.Repeat([]proc.Host{proc.Loopback}, cmp.Or(o.Nodes, 3))
+}
+
 // Group is the nodes of one replica group. Methods that wait fail the test after Patience, so they
 // are for the test's goroutine.
 type Group struct {
+	Name  string // cluster-group; empty outside a cluster
 	Nodes []*Node
 
 	t        testing.TB
 	options  Options
 	founders []string
+	cluster  *Cluster // or nil
 }
 
 // Start starts a group and waits until all nodes are in sync.
@@ -63,22 +87,8 @@ func Start(t testing.TB, o Options) *Group {
 // New prepares a group and starts nothing. The test may then change a node's flags or directory.
 func New(t testing.TB, o Options) *Group {
 	t.Helper()
-	if o.Binary == "" {
-		var err error
-		if o.Binary, err = proc.Kevy(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	hosts := o.Hosts
-	if len(hosts) == 0 {
-		if o.Nodes == 0 {
-			o.Nodes = 3
-		}
-		hosts = slices.Repeat([]proc.Host{proc.Loopback}, o.Nodes)
-	}
-
-	g := &Group{t: t, options: o}
-	for _, host := range hosts {
+	g := &Group{t: t, options: o.withBinary(t)}
+	for _, host := range o.hosts() {
 		g.founders = append(g.founders, g.Add(host).Addr())
 	}
 	return g
@@ -87,7 +97,12 @@ func New(t testing.TB, o Options) *Group {
 // Add prepares one more node, which is no founder, and does not start it.
 func (g *Group) Add(host proc.Host) *Node {
 	g.t.Helper()
-	n := &Node{Name: string(rune('a' + len(g.Nodes))), Host: host, Port: 6379, Binary: g.options.Binary, group: g}
+	index := len(g.Nodes)
+	if c := g.cluster; c != nil {
+		index = c.nodes
+		c.nodes++
+	}
+	n := &Node{Name: string(rune('a' + index)), Host: host, Port: 6379, Binary: g.options.Binary, group: g}
 	if host == proc.Loopback {
 		n.Port = ReservePort(g.t)
 	}
@@ -101,7 +116,12 @@ func (g *Group) Add(host proc.Host) *Node {
 }
 
 // Founders returns the value of cluster-nodes.
-func (g *Group) Founders() string { return strings.Join(g.founders, ",") }
+func (g *Group) Founders() string {
+	if g.cluster != nil {
+		return strings.Join(g.cluster.founders, ",")
+	}
+	return strings.Join(g.founders, ",")
+}
 
 // flags returns the flags that all nodes on a host have.
 func (g *Group) flags(host proc.Host) []string {

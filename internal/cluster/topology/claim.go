@@ -1,0 +1,132 @@
+package topology
+
+import (
+	"cmp"
+	"crypto/rand"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kevydb/kevy/internal/slot"
+)
+
+// claim is what a group's primary knows when it registers the group.
+type claim struct {
+	group  string
+	marker *slot.Marker // the newest of the log, or nil
+	keys   int          // only counted if there is no marker
+
+	// These are reasons to wait, or nil.
+	notFirst error // why the group must not found a cluster
+	notLater error // why it must not join with less than all slots
+}
+
+// register returns the topology that has the group as the claim describes it. That is old itself if
+// nothing changes. old is nil if etcd has no topology. If only a part of the claim is refused,
+// register returns both a topology and an error.
+func (c *claim) register(old *Topology) (*Topology, error) {
+	if c.marker != nil {
+		return c.restore(old)
+	}
+	if old == nil {
+		if c.notFirst != nil {
+			return nil, c.notFirst
+		}
+		first := Group{Name: c.group, Slots: slot.All()}
+		return &Topology{Version: Version, ID: strings.ToLower(rand.Text()), Serial: 1, Groups: []Group{first}}, nil
+	}
+
+	// An earlier primary may have written the entry, and failed before the marker.
+	g := old.Group(c.group)
+	switch {
+	case g != nil && g.Slots == slot.All():
+		return old, nil
+	case c.keys > 0:
+		return nil, fmt.Errorf("it has keys (%d), and only the first group of a cluster may bring keys. Nothing was "+
+			"changed: copy the keys with kevy import and then run FLUSHALL on this group, or start its nodes without "+
+			"cluster-enabled", c.keys)
+	case c.notLater != nil:
+		return nil, c.notLater
+	case g != nil:
+		return old, nil
+	}
+	next := old.next()
+	next.Groups = append(next.Groups, Group{Name: c.group})
+	return next, nil
+}
+
+// restore is register for a log that has a marker. The log is right, because it decides which slots
+// the group serves.
+func (c *claim) restore(old *Topology) (*Topology, error) {
+	m := c.marker
+	t := cmp.Or(old, &Topology{Version: Version, ID: m.Cluster})
+	g := t.Group(c.group)
+	switch {
+	case t.ID != m.Cluster:
+		return nil, fmt.Errorf("its data belongs to the cluster %s, and this etcd has the cluster %s. "+
+			"Check cluster-nodes and cluster-etcd, or start its nodes with empty data directories", m.Cluster, t.ID)
+	case m.Group != c.group && (m.Moving() || t.Group(m.Group) != nil):
+		return nil, fmt.Errorf("its data is that of the group %s. Check cluster-group, or start its nodes with "+
+			"empty data directories", m.Group)
+	case g != nil && slices.ContainsFunc(t.Moves, c.takesPart):
+		return old, nil // the move changes the topology and the log in its own order
+	}
+
+	// The marker of a move may lag behind the move's end in the topology.
+	want := m.Owned
+	if g != nil && (m.Event == slot.Released || m.Event == slot.Importing) {
+		want = want.Union(g.Slots.Intersect(m.Slots))
+	}
+	taken, conflict := t.conflicts(c.group, want)
+	if g == nil && conflict != nil {
+		return nil, conflict
+	}
+
+	// A group that is registered still gives up what it lacks, which may end another group's conflict.
+	if want = want.Without(taken); g != nil && g.Slots == want {
+		return old, conflict
+	}
+	next := t.next()
+	if g == nil {
+		next.Groups = append(next.Groups, Group{Name: c.group})
+	}
+	next.Group(c.group).Slots = want
+
+	// Later moves must get higher numbers and times than those in the log.
+	next.Serial = max(next.Serial, m.Move)
+	for i := range m.Arrivals {
+		next.Serial, next.ClockMS = max(next.Serial, m.Arrivals[i].Move), max(next.ClockMS, m.Arrivals[i].TimeMS)
+	}
+	return next, conflict
+}
+
+func (c *claim) takesPart(m Move) bool { return !m.Ended() && (m.From == c.group || m.To == c.group) }
+
+// conflicts returns those of a group's slots that other groups have, and an error that names them.
+func (t *Topology) conflicts(group string, slots slot.Set) (taken slot.Set, err error) {
+	var owners []string
+	for i := range t.Groups {
+		g := &t.Groups[i]
+		if both := g.Slots.Intersect(slots); g.Name != group && !both.Empty() {
+			taken, owners = taken.Union(both), append(owners, g.Name)
+		}
+	}
+	if owners == nil {
+		return taken, nil
+	}
+	return taken, fmt.Errorf("its log has the slots %s, which the topology gives to %s. Stop the group that has the "+
+		"wrong data; restore all groups to one time with kevy restore --cluster", taken, strings.Join(owners, " and "))
+}
+
+// joined returns the marker that the log needs once t has the group, or nil.
+func (c *claim) joined(t *Topology) *slot.Marker {
+	if c.marker != nil && c.marker.Group == c.group {
+		return nil
+	}
+	slots := t.Group(c.group).Slots
+	next := &slot.Marker{Event: slot.Joined, Slots: slots, Cluster: t.ID, Group: c.group, Owned: slots}
+	if m := c.marker; m != nil { // the group has a new name
+		next.Move, next.Slots, next.Owned, next.Arrivals = m.Move, m.Owned, m.Owned, m.Arrivals
+	}
+	return next
+}
