@@ -23,19 +23,23 @@ const modulePath = "github.com/kevydb/kevy"
 // depsRules lists for each package which other packages of this module it may import. This is a
 // policy (DESIGN.md section 2): do not change it just to make the build pass.
 var depsRules = map[string][]string{
-	"log/effect":       {},
-	"internal/vfs":     {"internal/vfs/tree"},
-	"log":              {"internal/vfs", "log/effect"},
-	"internal/arena":   {},
-	"internal/words":   {},
-	"internal/units":   {},
-	"internal/slot":    {},
-	"state":            {"log/effect", "internal/arena", "internal/words"},
-	"snapshot":         {"log", "log/effect", "state", "internal/vfs"},
-	"resp":             {},
-	"internal/rdb":     {},
-	"internal/command": {"state", "log/effect", "resp", "internal/rdb"},
-	"internal/engine":  {"internal/command", "internal/vfs", "log", "log/effect", "resp", "snapshot", "state"},
+	"log/effect":     {"internal/slot"},
+	"internal/vfs":   {"internal/vfs/tree"},
+	"log":            {"internal/vfs", "log/effect"},
+	"internal/arena": {},
+	"internal/words": {},
+	"internal/units": {},
+	"internal/slot":  {},
+	"state":          {"log/effect", "internal/arena", "internal/slot", "internal/words"},
+	"snapshot":       {"log", "log/effect", "state", "internal/vfs"},
+	"resp":           {},
+	"internal/rdb":   {},
+	"internal/command": {
+		"state", "log/effect", "resp", "internal/rdb", "internal/slot",
+	},
+	"internal/engine": {
+		"internal/command", "internal/vfs", "log", "log/effect", "resp", "snapshot", "state", "internal/slot",
+	},
 	"internal/archive": {"internal/vfs", "log", "snapshot"},
 	"internal/history": {
 		"internal/command", "internal/engine", "internal/units", "internal/vfs", "log", "log/effect", "snapshot", "state",

@@ -12,7 +12,7 @@ type Change struct {
 	Offset uint64   // position in the generation
 	Argv   [][]byte // the command and its arguments
 	TimeMS int64    // milliseconds since 1970, never decreasing
-	Cause  string   // why it happened: "client", "expired", "evicted", "script" or "restore"
+	Cause  string   // why it happened: "client", "expired", "evicted", "script", "restore" or "moved"
 	Group  uint64   // offset of the first change of the same command, transaction or script
 	Txn    uint64   // the same number on each shard of a group over several shards; 0 for other groups
 	Sum    uint32   // checksum of this change at this position

@@ -11,6 +11,13 @@ package log
 // segment begins.
 const clockSlack = 1000
 
+// NewestMS returns the time, in unix ms, that the next frame has at least.
+func (l *Log) NewestMS() int64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.enc.time
+}
+
 // noteClock asks the committer for a new segment if timeMS, the clock's time, is more than
 // clockSlack behind the newest frame.
 //

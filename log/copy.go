@@ -112,6 +112,7 @@ type Outline struct {
 	LastTxn   uint64   // at least the highest transaction id in the frames
 	Databases bool     // the frames and the set may have keys in other databases than 0
 	Authors   bool     // the frames may name their authors
+	Markers   bool     // the frames and the set may have the markers of a cluster
 	Set       string   // newest snapshot set; "": none
 	SetCursor []Cursor // cursors of that set
 	Shards    []ShardOutline
@@ -134,6 +135,9 @@ func (o *Outline) Manifest() ([]byte, error) {
 	}
 	if o.Authors {
 		m.Version = authorsVersion
+	}
+	if o.Markers {
+		m.Version = markersVersion
 	}
 	if o.Set != "" {
 		m.Snapshot = &snapshotRef{o.Set, o.SetCursor}

@@ -90,14 +90,15 @@ const (
 	ByEviction FrameCause = 2 // maxmemory
 	ByScript   FrameCause = 3 // EVAL, FCALL
 	ByRestore  FrameCause = 4 // a restore
+	ByMove     FrameCause = 5 // a key arrives from another replica group of a cluster, or has left
 	// -- add new causes here --
 )
 
 // String returns the name that FEED.READ shows with WITHMETA.
 func (c FrameCause) String() string { return name(frameCauseNames[:], int(c), "cause") }
 
-// FrameCauses is the number of causes.
-const FrameCauses = len(frameCauseNames)
+// FrameCauses is the number of the causes that change what clients see. These are all but ByMove.
+const FrameCauses = int(ByMove)
 
 var frameCauseNames = [...]string{
 	ByClient:   "client",
@@ -105,6 +106,7 @@ var frameCauseNames = [...]string{
 	ByEviction: "evicted",
 	ByScript:   "script",
 	ByRestore:  "restore",
+	ByMove:     "moved",
 }
 
 // Policy says when appended frames are made durable. It also decides what an acknowledgement means

@@ -156,6 +156,14 @@ func (d *Dir) HasDatabases() bool { return d.version.Load() >= databasesVersion 
 // another database is appended, and before a snapshot set with keys of one is published.
 func (d *Dir) AllowDatabases() error { return d.raiseVersion(databasesVersion) }
 
+// HasMarkers reports whether the directory may have the markers of a cluster.
+func (d *Dir) HasMarkers() bool { return d.version.Load() >= markersVersion }
+
+// AllowMarkers lets the directory have markers and frames of the cause ByMove. It changes the
+// manifest durably the first time, and then does nothing. Call it before the first marker is
+// appended, and before a snapshot set with a marker is published.
+func (d *Dir) AllowMarkers() error { return d.raiseVersion(markersVersion) }
+
 // raiseVersion gives the manifest at least the given version, durably.
 func (d *Dir) raiseVersion(version int) error {
 	if d.version.Load() >= int64(version) {

@@ -73,7 +73,7 @@ type Frame struct {
 }
 
 // Database returns the number of the database to select before the effect's command is run. It is 0
-// for effects that belong to no database: FLUSHALL, SWAPDB and FUNCTION.
+// for effects that belong to no database: FLUSHALL, SWAPDB, FUNCTION and markers.
 func (f *Frame) Database() int {
 	if f.Op == effect.SwapDB || f.Op == effect.FlushAll {
 		return 0

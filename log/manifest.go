@@ -23,6 +23,9 @@ const (
 	// authorsVersion is the version of a directory whose frames may also name their author. Programs
 	// that do not know this version would take such a frame for damage.
 	authorsVersion = 3
+	// markersVersion is the version of a directory that may also have the markers of a cluster, and
+	// frames of the cause ByMove. Programs that do not know markers would serve keys of other groups.
+	markersVersion = 4
 	maxManifest    = 64 << 20
 )
 
@@ -158,8 +161,8 @@ func decodeManifest(b []byte) (*manifest, error) {
 	if err := json.Unmarshal(doc, &v); err != nil {
 		return nil, corruptf("manifest: %v", err)
 	}
-	if v.Version < manifestVersion || v.Version > authorsVersion {
-		return nil, fmt.Errorf("%w: manifest version %d, newest known is %d", ErrVersion, v.Version, authorsVersion)
+	if v.Version < manifestVersion || v.Version > markersVersion {
+		return nil, fmt.Errorf("%w: manifest version %d, newest known is %d", ErrVersion, v.Version, markersVersion)
 	}
 	m := &manifest{}
 	if err := json.Unmarshal(doc, m); err != nil {

@@ -19,8 +19,11 @@ const (
 	// differ from the others only in the database numbers of their frames, which programs that know
 	// only version would ignore.
 	databasesVersion = 3
-	headerSize       = 128
-	footerSize       = 40
+	// markersVersion is the version of files and sets with the marker of a cluster. They may have
+	// keys of any database.
+	markersVersion = 4
+	headerSize     = 128
+	footerSize     = 40
 )
 
 var (
@@ -42,13 +45,17 @@ type Header struct {
 	Cursor        log.Cursor // of the first frame that is not in the snapshot
 	TimeMS        int64      // unix ms at which the view was frozen
 	HashSeed      uint64
-	Databases     bool // the set has keys of other databases than 0
+	Databases     bool // the set has keys of other databases than 0, or may have them
+	Marker        bool // the file begins with the marker of a cluster
 }
 
-// versionOf returns the format version of a set, which depends on whether it has keys of other
-// databases than 0.
-func versionOf(databases bool) uint32 {
-	if databases {
+// versionOf returns the lowest format version for a set with keys of other databases than 0, or
+// with a marker.
+func versionOf(databases, marker bool) uint32 {
+	switch {
+	case marker:
+		return markersVersion
+	case databases:
 		return databasesVersion
 	}
 	return version
@@ -68,7 +75,7 @@ func (h *Header) Validate() error {
 func (h *Header) encode() []byte {
 	b := make([]byte, headerSize)
 	copy(b, magic)
-	le.PutUint32(b[8:], versionOf(h.Databases))
+	le.PutUint32(b[8:], versionOf(h.Databases, h.Marker))
 	le.PutUint32(b[12:], uint32(h.Shard))
 	le.PutUint32(b[16:], uint32(h.Shards))
 	le.PutUint64(b[24:], h.Set)
@@ -93,8 +100,8 @@ func decodeHeader(b []byte) (h Header, err error) {
 		return h, fmt.Errorf("%w: checksum of the header", ErrCorrupt)
 	}
 	v := le.Uint32(b[8:])
-	if v != version && v != databasesVersion {
-		return h, fmt.Errorf("%w %d: this kevy reads versions %d and %d", ErrVersion, v, version, databasesVersion)
+	if v < version || v > markersVersion {
+		return h, fmt.Errorf("%w %d: this kevy reads versions %d to %d", ErrVersion, v, version, markersVersion)
 	}
 	h = Header{
 		Shard:    int(le.Uint32(b[12:])),
@@ -102,7 +109,7 @@ func decodeHeader(b []byte) (h Header, err error) {
 		Set:      le.Uint64(b[24:]),
 		Cursor:   log.Cursor{Generation: le.Uint64(b[32:]), Offset: le.Uint64(b[40:])},
 		TimeMS:   int64(le.Uint64(b[48:])),
-		HashSeed: le.Uint64(b[56:]), Databases: v == databasesVersion,
+		HashSeed: le.Uint64(b[56:]), Databases: v >= databasesVersion, Marker: v == markersVersion,
 	}
 	return h, h.Validate()
 }

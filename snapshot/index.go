@@ -51,7 +51,7 @@ func (x *indexer) begin(pos int64, frame uint64, e *effect.Effect) {
 	}
 	key, ok := e.SingleKey()
 	if !ok {
-		return // libraries of functions, before all keys
+		return // a marker or libraries of functions, before all keys
 	}
 	x.found, x.at, x.frame, x.db = true, pos, frame, e.DB
 	x.key = append(x.key[:0], key[:min(len(key), maxIndexKey)]...)

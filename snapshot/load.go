@@ -69,7 +69,7 @@ func load(f vfs.File, path string, fold func(*effect.Effect, []byte) error) (h H
 			return h, info, fmt.Errorf("frame %d: %w", fr.Cursor.Offset, err)
 		}
 		info.Frames++
-		if fr.GroupLast {
+		if fr.GroupLast && fr.Op != effect.Marker {
 			info.Keys++
 		}
 	}

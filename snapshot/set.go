@@ -35,6 +35,8 @@ type Set struct {
 	Digest string `json:"digest,omitempty"`
 	// Databases says that the set has keys of other databases than 0.
 	Databases bool `json:"databases,omitempty"`
+	// Marker says that each shard's file begins with the marker of a cluster.
+	Marker bool `json:"marker,omitempty"`
 }
 
 // ShardSet is one shard's part of a set.
@@ -121,7 +123,7 @@ func Left(fsys vfs.FS, data string) (ids []string, err error) {
 // Publish gives a set its final name, so that it counts as complete. tmp is the directory that
 // Begin returned. All shard files must be written and synced.
 func Publish(fsys vfs.FS, data, tmp string, set Set) error {
-	set.Version = int(versionOf(set.Databases))
+	set.Version = int(versionOf(set.Databases, set.Marker))
 	b, err := json.MarshalIndent(set, "", "  ")
 	if err != nil {
 		return err
@@ -152,9 +154,9 @@ func ReadSet(fsys vfs.FS, data, id string) (Set, error) {
 		return s, fmt.Errorf("snapshot: set %s: %w", id, err)
 	}
 	doc, whole := vfs.CutChecksum(b)
-	if err := json.Unmarshal(doc, &s); err == nil && s.Version != int(versionOf(s.Databases)) {
-		return s, fmt.Errorf("%s: %w %d: this kevy reads versions %d and %d", name, ErrVersion, s.Version, version,
-			databasesVersion)
+	if err := json.Unmarshal(doc, &s); err == nil && s.Version != int(versionOf(s.Databases, s.Marker)) {
+		return s, fmt.Errorf("%s: %w %d: this kevy reads versions %d to %d", name, ErrVersion, s.Version, version,
+			markersVersion)
 	}
 	if !whole {
 		return s, fmt.Errorf("%s: %w: wrong checksum", name, ErrCorrupt)

@@ -65,6 +65,7 @@ type writer struct {
 	h      Header
 	frames *log.Encoder
 	open   bool // a group is open
+	marker bool // that group is a marker, which does not count as a key
 	keys   uint64
 	raw    int64 // bytes of frames written
 
@@ -98,7 +99,7 @@ func (w *writer) emit(e *effect.Effect) error {
 	if !w.open {
 		w.index.begin(w.raw+int64(len(w.frames.Buf)), w.frames.Next(), e)
 		w.frames.Begin(w.h.TimeMS, log.ByClient, 0, 0)
-		w.open = true
+		w.open, w.marker = true, e.Op == effect.Marker
 	}
 	w.frames.Append(e)
 	return w.flush(blockBytes)
@@ -107,7 +108,9 @@ func (w *writer) emit(e *effect.Effect) error {
 func (w *writer) done() error {
 	w.frames.End()
 	w.open = false
-	w.keys++
+	if !w.marker {
+		w.keys++
+	}
 	return w.flush(blockBytes)
 }
 

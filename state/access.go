@@ -120,9 +120,10 @@ func (d *deadlines) random(rnd uint64) arena.Ref {
 	return dueAt(w, int((rnd*0x9e3779b97f4a7c15)>>33)%int(w[0])).ref
 }
 
-// Soonest returns the key with the earliest deadline.
+// Soonest returns the key with the earliest deadline. It leaves out hidden keys, and may find
+// nothing after many of them.
 func (ks *Keyspace) Soonest() (e Entry, ok bool) {
-	ks.dl.ascend(func(d due) bool {
+	ks.dl.ascendShown(func(d due) bool {
 		e, ok = Entry{ks.a, d.ref}, true
 		return false
 	})

@@ -88,6 +88,8 @@ func (ks *Keyspace) EndBulk() {
 	}
 	ks.dl.build(dues)
 	ks.fields.build(fields)
+	ks.recount()
+	ks.hideDeadlines()
 }
 
 // items returns the records, and calls f with each.

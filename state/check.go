@@ -16,7 +16,7 @@ func (ks *Keyspace) Check() error {
 	ks.dl.apply()
 	ks.fields.apply()
 	c := checker{ks: ks}
-	for _, step := range []func() error{c.index, c.order, c.deadlines, c.fields, c.memory} {
+	for _, step := range []func() error{c.index, c.order, c.deadlines, c.fields, c.slots, c.memory} {
 		if err := step(); err != nil {
 			return fmt.Errorf("state: %w", err)
 		}

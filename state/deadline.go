@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/slot"
 )
 
 // deadlines is the index of the records that have a deadline, by deadline. The index is exact: it
@@ -19,6 +20,10 @@ type deadlines struct {
 	n       int
 	next    int64 // the earliest deadline, or NoDeadline
 	pending pendingDues
+
+	// See deadline_hidden.go. Both are zero outside a move.
+	hidden *slot.Set
+	shown  due // all pairs before this one are of hidden keys
 }
 
 // due is a record with its deadline.

@@ -19,6 +19,9 @@ func (d *deadlines) insert(p due) {
 	if d.next == NoDeadline || p.ms < d.next {
 		d.next = p.ms
 	}
+	if d.hidden != nil && p.less(d.shown) && !d.hides(p) {
+		d.shown = p
+	}
 	if d.pending.cancel(p) {
 		return
 	}

@@ -40,6 +40,19 @@ func digestOf(o *order, prefix []byte, now int64) (keys int, digest uint64) {
 	return keys, digest
 }
 
+// DigestWhere returns the number and the digest of the keys for which keep returns true, including
+// those whose deadline has passed.
+func (v *View) DigestWhere(keep func(key []byte) bool) (keys int, digest uint64) {
+	a := v.ord.a
+	v.ord.eachPrefix(nil, func(r arena.Ref) {
+		if key := keyOf(a, r); keep(key) {
+			keys++
+			digest += digestRecord(key, valueAt(a, r), deadlineOf(a.Tail(r)))
+		}
+	})
+	return keys, digest
+}
+
 // Digest returns a hash of the entry's type and value. The key, the deadline and the way of storing
 // do not count.
 func (e Entry) Digest() uint64 { return digestRecord(nil, valueAt(e.a, e.ref), NoDeadline) }

@@ -43,6 +43,8 @@ func (ks *Keyspace) fold(e *effect.Effect) (Change, error) {
 		return ks.foldFlushAll(), nil
 	case effect.Function:
 		return ks.foldFunction(e)
+	case effect.Marker:
+		return ks.foldMarker(e)
 	}
 	return ks.foldCollection(e)
 }
@@ -268,6 +270,7 @@ func (ks *Keyspace) drop(h uint64, r arena.Ref) {
 	} else {
 		ks.ord.remove(r)
 		ks.dl.change(deadlineOf(b), r, NoDeadline, 0)
+		ks.count(r, -1, -dated(deadlineOf(b)))
 	}
 	kind, block := Type(b[offFlags]&typeMask), ks.detach(r, b)
 	if kind == TypeHash {

@@ -30,6 +30,7 @@ type Keyspace struct {
 	idle      idleIndexes // not state
 	trash     []trash     // large values that lost their record and are still to be freed
 	libs      *Libraries
+	slots     slots
 
 	places, headers arena.Places // memory for prefetching; empty between calls
 }
@@ -69,6 +70,8 @@ func (ks *Keyspace) reset(a *arena.Arena) {
 	ks.fields = newDeadlines(ks.a)
 	ks.bytes, ks.trash, ks.lastPlace, ks.idle = 0, nil, lastPlace{}, idleIndexes{}
 	ks.arrived = arrivals{sorted: true}
+	ks.recount()
+	ks.hideDeadlines()
 }
 
 // Release frees the memory in the background, after the last view is closed. The keyspace must not
@@ -110,22 +113,23 @@ func (ks *Keyspace) UsedBytes() int64 {
 // Memory returns the sizes of the arena's memory.
 func (ks *Keyspace) Memory() arena.Stats { return ks.a.Stats() }
 
-// NextDeadline returns the earliest deadline of all keys and all fields of hashes.
+// NextDeadline returns the earliest deadline of all keys and all fields of hashes. Hidden keys
+// don't count. While there are some, the result may be too early until Due and DueFields are called.
 func (ks *Keyspace) NextDeadline() (ms int64, ok bool) {
-	ms = ks.dl.next
-	if f := ks.fields.next; f != NoDeadline && (ms == NoDeadline || f < ms) {
+	ms = ks.dl.nextShown()
+	if f := ks.fields.nextShown(); f != NoDeadline && (ms == NoDeadline || f < ms) {
 		ms = f
 	}
 	return ms, ms != NoDeadline
 }
 
-// Due calls f with up to limit keys whose deadline is at or before nowMS, in deadline order. f must
-// not fold.
+// Due calls f with up to limit keys whose deadline is at or before nowMS, in deadline order. It
+// leaves out hidden keys, and may end early after many of them. f must not fold.
 func (ks *Keyspace) Due(nowMS int64, limit int, f func(key []byte)) {
 	if ks.dl.next == NoDeadline || ks.dl.next > nowMS || limit <= 0 {
 		return
 	}
-	ks.dl.ascend(func(d due) bool {
+	ks.dl.ascendShown(func(d due) bool {
 		if d.ms > nowMS {
 			return false
 		}
@@ -136,12 +140,13 @@ func (ks *Keyspace) Due(nowMS int64, limit int, f func(key []byte)) {
 }
 
 // DueFields calls f with up to limit fields whose deadline is at or before nowMS. Each call has the
-// fields of one hash. Hashes come in the order of their earliest deadlines. f must not fold.
+// fields of one hash. Hashes come in the order of their earliest deadlines. Hidden keys
+// are left out, as by Due. f must not fold.
 func (ks *Keyspace) DueFields(nowMS int64, limit int, f func(key []byte, names [][]byte)) {
 	if ks.fields.next == NoDeadline || ks.fields.next > nowMS {
 		return
 	}
-	ks.fields.ascend(func(d due) bool {
+	ks.fields.ascendShown(func(d due) bool {
 		if d.ms > nowMS || limit <= 0 {
 			return false
 		}
@@ -164,21 +169,22 @@ func (ks *Keyspace) AscendFrom(start []byte, f func(Entry) bool) {
 	ks.ord.ascend(start, func(r arena.Ref) bool { return f(Entry{ks.a, r}) })
 }
 
-// Stats counts the keys that start with prefix and are live at now. The cost grows with the number
-// of keys that have the prefix. For the empty prefix the cost grows only with the number of expired
-// keys.
+// Stats counts the keys that start with prefix, are live at now and are not hidden. The cost grows
+// with the number of keys that have the prefix. For the empty prefix, outside a move, the cost grows
+// only with the number of expired keys.
 func (ks *Keyspace) Stats(prefix []byte, now int64) PrefixStats {
-	if len(prefix) > 0 {
-		return stats(&ks.ord, prefix, now)
+	if len(prefix) > 0 || ks.Hidden() > 0 {
+		return stats(&ks.ord, prefix, now, ks.Hides)
 	}
 	s := PrefixStats{Keys: ks.Len(), WithDeadline: ks.LenWithDeadline()}
 	ks.Due(now, ks.Len(), func([]byte) { s.Keys--; s.WithDeadline-- })
 	return s
 }
 
-func stats(o *order, prefix []byte, now int64) (s PrefixStats) {
+func stats(o *order, prefix []byte, now int64, hides func(key []byte) bool) (s PrefixStats) {
 	o.eachPrefix(prefix, func(r arena.Ref) {
 		switch ms := deadlineOf(o.a.Tail(r)); {
+		case hides(keyOf(o.a, r)):
 		case ms == NoDeadline:
 			s.Keys++
 		case ms > now:

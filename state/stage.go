@@ -80,6 +80,7 @@ func (s *Stage) Publish(v Staged) {
 	ks.idx.insert(h, r)
 	ks.ord.insert(r)
 	ks.dl.change(NoDeadline, 0, deadlineOf(b), r)
+	ks.count(r, 1, dated(deadlineOf(b)))
 	ks.moveFields(NoDeadline, 0, fieldDeadline(ks.a, r), r)
 }
 

@@ -2,24 +2,29 @@ package state
 
 import (
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log/effect"
 )
 
 // View is a keyspace frozen at the time when it was taken. Several goroutines may use all methods
 // except Close without the lock.
 type View struct {
-	ord   order
-	n     int
-	epoch uint64
-	libs  *Libraries
-	dated bool // at least one field of a hash has a deadline
+	ord    order
+	n      int
+	epoch  uint64
+	libs   *Libraries
+	marker *slot.Marker
+	dated  bool // at least one field of a hash has a deadline
 }
 
 // View freezes the present keyspace, in constant time. Close the view when done: until then it
 // keeps the memory of everything it shows. REQUIRES: no bulk load.
 func (ks *Keyspace) View() *View {
 	ord := ks.ord.frozen() // before the pin, because it may allocate
-	return &View{ord: ord, n: ks.Len(), epoch: ks.a.Pin(), libs: ks.libs, dated: ks.fields.next != NoDeadline}
+	return &View{
+		ord: ord, n: ks.Len(), epoch: ks.a.Pin(), libs: ks.libs, marker: ks.Marker(),
+		dated: ks.fields.next != NoDeadline,
+	}
 }
 
 // Close ends the view. REQUIRES: the keyspace's lock, and no reader of the view. Closing twice is
@@ -56,7 +61,9 @@ func (v *View) AscendFrom(start []byte, f func(key, value []byte, deadline int64
 
 // Stats does what Keyspace.Stats does, for the frozen state. Its cost always grows with the number
 // of keys that have the prefix.
-func (v *View) Stats(prefix []byte, now int64) PrefixStats { return stats(&v.ord, prefix, now) }
+func (v *View) Stats(prefix []byte, now int64) PrefixStats {
+	return stats(&v.ord, prefix, now, v.Hides)
+}
 
 // Digest does what Keyspace.Digest does, for the frozen state.
 func (v *View) Digest(prefix []byte, now int64) (keys int, digest uint64) {

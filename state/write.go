@@ -107,6 +107,7 @@ func (ks *Keyspace) add(h uint64, c *content) arena.Ref {
 	} else {
 		ks.ord.insert(r)
 		ks.dl.change(NoDeadline, 0, c.deadline, r)
+		ks.count(r, 1, dated(c.deadline))
 	}
 	return r
 }
@@ -139,6 +140,7 @@ func (ks *Keyspace) rewriteRoom(h uint64, r arena.Ref, b []byte, c *content, roo
 		ks.putInPlace(r, b, c)
 		if !ks.bulk {
 			ks.dl.change(oldMS, r, c.deadline, r)
+			ks.count(r, 0, dated(c.deadline)-dated(oldMS))
 		}
 		return r
 	}
@@ -159,6 +161,7 @@ func (ks *Keyspace) rewriteRoom(h uint64, r arena.Ref, b []byte, c *content, roo
 	} else {
 		ks.ord.replace(r, n)
 		ks.dl.change(oldMS, r, c.deadline, n)
+		ks.count(n, 0, dated(c.deadline)-dated(oldMS))
 	}
 
 	ks.bytes -= int64(have)

@@ -27,6 +27,8 @@ type history struct {
 	Databases bool `json:"databases,omitempty"`
 	// Authors says that frames of the history may name their authors.
 	Authors bool `json:"authors,omitempty"`
+	// Markers says that the history may have the markers of a cluster.
+	Markers bool `json:"markers,omitempty"`
 	// Forgotten, if not nil, says what PAST.FORGET has removed. It is never changed in place.
 	Forgotten *forgotten `json:"forgotten,omitempty"`
 }

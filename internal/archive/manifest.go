@@ -24,7 +24,9 @@ const (
 	// forgottenVersion is the version of manifests with a record of PAST.FORGET. An older kevy would
 	// drop that record, and with it the knowledge that objects are still to be deleted.
 	forgottenVersion = 5
-	maxManifest      = 256 << 20
+	// markersVersion is the version of manifests with a history that may have the markers of a cluster.
+	markersVersion = 6
+	maxManifest    = 256 << 20
 )
 
 var (
@@ -172,6 +174,9 @@ func (m *manifest) encode() ([]byte, error) {
 	if slices.ContainsFunc(m.Histories, func(h history) bool { return h.Forgotten != nil }) {
 		m.Version = forgottenVersion
 	}
+	if slices.ContainsFunc(m.Histories, func(h history) bool { return h.Markers }) {
+		m.Version = markersVersion
+	}
 	if err := m.validate(); err != nil {
 		return nil, err
 	}
@@ -187,8 +192,8 @@ func decodeManifest(b []byte) (*manifest, error) {
 	// Look at the version before the checksum: a newer format must not be reported as damage.
 	doc, whole := vfs.CutChecksum(b)
 	var v struct{ Version int }
-	if err := json.Unmarshal(doc, &v); err == nil && v.Version > forgottenVersion {
-		return nil, fmt.Errorf("%w: archive version %d, newest known is %d", ErrVersion, v.Version, forgottenVersion)
+	if err := json.Unmarshal(doc, &v); err == nil && v.Version > markersVersion {
+		return nil, fmt.Errorf("%w: archive version %d, newest known is %d", ErrVersion, v.Version, markersVersion)
 	}
 	if !whole {
 		return nil, fmt.Errorf("%w: wrong checksum", ErrCorrupt)

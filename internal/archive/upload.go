@@ -46,7 +46,7 @@ func (a *Archiver) uploadLogs(ctx context.Context) error {
 	}
 
 	h.CutMS, h.LastTxn, h.Databases = now, a.dir.LastTxn(), h.Databases || a.dir.HasDatabases()
-	h.Authors = h.Authors || a.dir.HasAuthors()
+	h.Authors, h.Markers = h.Authors || a.dir.HasAuthors(), h.Markers || a.dir.HasMarkers()
 	if err := a.publish(ctx, h, gone); err != nil {
 		return err
 	}

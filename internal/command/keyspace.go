@@ -15,7 +15,15 @@ func keyCount(c *Ctx) int {
 	return n
 }
 
-func planDBSize(c *Ctx) { c.W.Int(int64(keyCount(c))) }
+func planDBSize(c *Ctx) { c.W.Int(int64(keyCount(c) - hiddenCount(c))) }
+
+// hiddenCount returns the number of keys in the client's database that a move hides.
+func hiddenCount(c *Ctx) (n int) {
+	for _, ks := range c.Shards {
+		n += ks.Hidden()
+	}
+	return n
+}
 
 // planFlushAll plans FLUSHALL [ASYNC|SYNC]. An empty store is flushed too, because a flush begins a
 // new generation.
@@ -41,7 +49,7 @@ const randomTries = 100
 
 func planRandomKey(c *Ctx) {
 	total := keyCount(c)
-	if total == 0 {
+	if total == hiddenCount(c) {
 		c.W.Null()
 		return
 	}
@@ -54,7 +62,7 @@ func planRandomKey(c *Ctx) {
 		draw = mix(draw)
 	}
 
-	// Nearly all keys have expired. Take the first live one.
+	// Nearly all keys have expired or are hidden. Take the first live one.
 	for _, ks := range c.Shards {
 		if e, ok := firstLive(c, ks); ok {
 			c.W.Bulk(e.Key())
@@ -69,17 +77,18 @@ func drawKey(c *Ctx, draw uint64, total int) (state.Entry, bool) {
 	n := int(draw % uint64(total))
 	for _, ks := range c.Shards {
 		if n < ks.Len() {
-			return ks.Random(mix(draw))
+			e, ok := ks.Random(mix(draw))
+			return e, ok && !ks.Hides(e.Key())
 		}
 		n -= ks.Len()
 	}
 	return state.Entry{}, false
 }
 
-// firstLive returns the first key of a keyspace whose deadline has not passed.
+// firstLive returns the first key of a keyspace that is neither past its deadline nor hidden.
 func firstLive(c *Ctx, ks *state.Keyspace) (first state.Entry, ok bool) {
 	ks.AscendPrefix(nil, func(e state.Entry) bool {
-		if !c.due(e) {
+		if !c.due(e) && !ks.Hides(e.Key()) {
 			first, ok = e, true
 		}
 		return !ok

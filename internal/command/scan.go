@@ -111,7 +111,7 @@ func runScan(c *Ctx, o *scanOptions, f func(state.Entry)) uint64 {
 	for {
 		position = c.Shards[shard].Scan(position, int(left), func(e state.Entry) {
 			left--
-			if !c.dueMet(e) && o.matches(e) {
+			if !c.Shards[shard].Hides(e.Key()) && !c.dueMet(e) && o.matches(e) {
 				f(e)
 			}
 		})
@@ -150,7 +150,7 @@ func planKeys(c *Ctx) {
 	pattern := c.Args[1]
 	prefix, match := KeysLike(pattern)
 	if match == nil {
-		if _, ok := c.Peek(pattern); ok {
+		if _, ok := c.Peek(pattern); ok && !c.shard(pattern).Hides(pattern) {
 			c.W.Array(1)
 			c.W.Bulk(pattern)
 			return
@@ -161,7 +161,7 @@ func planKeys(c *Ctx) {
 	var found [][]byte
 	for _, ks := range c.Shards {
 		ks.AscendPrefix(prefix, func(e state.Entry) bool {
-			if !c.due(e) && match(e.Key()) {
+			if !c.due(e) && match(e.Key()) && !ks.Hides(e.Key()) {
 				found = append(found, e.Key())
 			}
 			return true

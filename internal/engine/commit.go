@@ -186,7 +186,7 @@ func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by or
 func (sh *shard) beginGroup(by origin, id uint64, mask log.ShardSet) {
 	sh.setClock(by.now)
 	l := sh.log()
-	l.Begin(by.now, by.cause, id, uint64(mask))
+	l.Begin(max(by.now, sh.markedMS), by.cause, id, uint64(mask))
 	l.SetAuthor(by.author)
 }
 
@@ -291,7 +291,7 @@ func (e *Engine) encode(enc *log.Encoder, planned []command.Planned, shard int, 
 	if mask.Several() {
 		id = e.txns.last.Load() + 1
 	}
-	enc.Begin(by.now, by.cause, id, uint64(mask))
+	enc.Begin(max(by.now, e.shards[shard].markedMS), by.cause, id, uint64(mask))
 	enc.SetAuthor(by.author)
 	for i := range planned {
 		if p := &planned[i]; p.Shard == shard || p.Shard == command.AllShards {

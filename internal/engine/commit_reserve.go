@@ -96,7 +96,7 @@ func (g *primaryGroup) room(e *Engine, sh *shard) error {
 	if err := e.roomFor(nil, log.OneShard(sh.id), len(g.raw)+log.Overhead); err != nil {
 		return err
 	}
-	if err := g.allowAuthors(e); err != nil {
+	if err := g.raiseVersion(e); err != nil {
 		return err
 	}
 	n, later := state.Need{Bytes: len(g.raw)}, false
@@ -119,12 +119,16 @@ func (g *primaryGroup) room(e *Engine, sh *shard) error {
 	return nil
 }
 
-// allowAuthors raises the directory's version if a frame of the group names its author.
-func (g *primaryGroup) allowAuthors(e *Engine) error {
-	if !g.authors {
-		return nil
+// raiseVersion raises the directory's version if a frame of the group is a marker or names its
+// author.
+func (g *primaryGroup) raiseVersion(e *Engine) error {
+	switch {
+	case g.marker:
+		return e.Dir().AllowMarkers()
+	case g.authors:
+		return e.Dir().AllowAuthors()
 	}
-	return e.Dir().AllowAuthors()
+	return nil
 }
 
 // noMemory returns the error reply for a write that got no memory.

@@ -81,6 +81,7 @@ func (k *Keyspaces) open(db int) (*state.Keyspace, error) {
 		k.more = append(k.more, nil)
 	}
 	k.more[db-1] = k.adopt(ks)
+	ks.Inherit(k.ks)
 	return ks, nil
 }
 
@@ -160,6 +161,14 @@ func (k *Keyspaces) foldAmong(e *effect.Effect) error {
 		}
 	case effect.SwapDB:
 		return k.swap(e)
+	case effect.Marker:
+		_, err := k.ks.Fold(e)
+		for db, ks := range k.All() {
+			if db != 0 {
+				ks.Inherit(k.ks)
+			}
+		}
+		return err
 	}
 	ks, err := k.open(int(e.DB))
 	if err != nil {
@@ -236,7 +245,7 @@ func Concerns(e *effect.Effect, db uint16) bool {
 	switch e.Op {
 	case effect.FlushAll:
 		return true
-	case effect.Function:
+	case effect.Function, effect.Marker:
 		return false
 	case effect.SwapDB:
 		_, swapped := SwappedWith(e, db)

@@ -62,6 +62,7 @@ type Engine struct {
 	txns      txns
 	safe      safety
 	rounds    rounds
+	markers   markers
 	maxBulk   atomic.Int64
 	limits    atomic.Pointer[state.Limits]
 	bursts    atomic.Int32 // calls of Burst that have not ended
@@ -209,7 +210,9 @@ func (e *Engine) start(rep *Report) error {
 
 	e.keyspaces = make([]*state.Keyspace, e.Dir().Shards())
 	for i := range e.keyspaces {
-		e.shards = append(e.shards, &shard{id: i, cap: ^uint64(0), readyClock: &e.readyClock, first: e.keyspaces})
+		e.shards = append(e.shards, &shard{
+			id: i, cap: ^uint64(0), readyClock: &e.readyClock, first: e.keyspaces, markers: &e.markers,
+		})
 		e.shards[i].lg.Store(e.Dir().Log(i))
 	}
 	if err := e.load(rep, log.LimitWritten, e.opt.Loading); err != nil {

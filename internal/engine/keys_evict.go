@@ -41,12 +41,16 @@ type settings struct {
 	limits state.Limits
 	evict  Eviction
 	now    uint32 // clock for the times of access, unix seconds; 0 if there is none
+	slots  bool   // keys are counted by slot
 }
 
 func (s settings) applyTo(ks *state.Keyspace) {
 	ks.Limits = s.limits
 	ks.SetLFU(s.evict.By == EvictFrequency, s.evict.LogFactor, s.evict.DecayTime)
 	ks.SetAccessClock(s.now)
+	if s.slots {
+		ks.CountSlots()
+	}
 }
 
 func (e *Engine) settings() settings {
@@ -54,6 +58,7 @@ func (e *Engine) settings() settings {
 	if p := e.evictor.by.Load(); p != nil {
 		s.evict = *p
 	}
+	s.slots = e.markers.counted.Load()
 	return s
 }
 
@@ -226,7 +231,11 @@ func (e *Engine) direct(p *Eviction) (v victim, ok bool) {
 	for _, sh := range e.shards {
 		sh.locked(func() {
 			for db, ks := range sh.All() {
-				if entry, has := ks.Soonest(); has {
+				entry, has := ks.Soonest()
+				if !has && ks.Hidden() > 0 {
+					entry, has = sample(ks, p)
+				}
+				if has {
 					if ms, _ := entry.Deadline(); !ok || ms < v.score {
 						v, ok = victim{shard: sh.id, db: db, key: bytes.Clone(entry.Key()), score: ms}, true
 					}
@@ -257,12 +266,22 @@ func (k *Keyspaces) draw() (db int, ks *state.Keyspace) {
 	return db, ks
 }
 
-// sample returns a random key that p allows to delete.
+// hiddenDraws is how many keys sample draws if they are hidden.
+const hiddenDraws = 256
+
+// sample returns a random key that p allows to delete. Hidden keys are never deleted.
 func sample(ks *state.Keyspace, p *Eviction) (state.Entry, bool) {
+	draw := ks.Random
+	shown, withDeadline := ks.Shown()
 	if p.Volatile {
-		return ks.RandomVolatile(rand.Uint64())
+		draw, shown = ks.RandomVolatile, withDeadline
 	}
-	return ks.Random(rand.Uint64())
+	for range min(shown, 1) * hiddenDraws {
+		if entry, ok := draw(rand.Uint64()); !ok || !ks.Hides(entry.Key()) {
+			return entry, ok
+		}
+	}
+	return state.Entry{}, false
 }
 
 // fill adds samples of the next shard to the pool, of each of its databases.
@@ -313,7 +332,7 @@ func (e *Engine) evictKey(v victim, p *Eviction, t *Ticket) bool {
 	locked := e.lockWide(log.OneShard(sh.id))
 	defer e.finish(locked, now)
 	entry, ok := sh.In(v.db).Lookup(v.key)
-	if !ok {
+	if !ok || sh.ks.Hides(v.key) {
 		return false
 	}
 	if _, has := entry.Deadline(); p.Volatile && !has {

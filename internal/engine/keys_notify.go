@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -69,6 +70,12 @@ func (n *notes) observe(sh *shard, p *command.Planned, cause log.FrameCause, fol
 		return
 	}
 
+	if key, single := p.Effect.SingleKey(); single && sh.ks.Hides(key) {
+		n.hidden(sh.ks.Marker(), key)
+		fold()
+		return
+	}
+
 	at, db := len(n.touches), int(p.Effect.DB)
 	n.whole = p.Whole
 	p.Effect.EachKey(func(key []byte) {
@@ -105,6 +112,15 @@ func (n *notes) observe(sh *shard, p *command.Planned, cause log.FrameCause, fol
 		if entry, t.After = sh.In(db).Lookup([]byte(t.Key)); t.After {
 			t.To = entry.Type()
 		}
+	}
+}
+
+// hidden notes the change of a hidden key, which has no events. As in Redis, the deletion of a ceded
+// key invalidates the caches of clients, which would not hear of the key again.
+func (n *notes) hidden(m *slot.Marker, key []byte) {
+	if m.Event == slot.Ceded && n.want&WantKeys != 0 {
+		n.changes.Keys = append(n.changes.Keys, string(key))
+		n.e.listener.Touched(&n.changes, len(n.changes.Keys)-1)
 	}
 }
 

@@ -111,22 +111,27 @@ func (e *Engine) firstReady(mask log.ShardSet) (first *shard) {
 
 // serveKey serves the waiters that stand in q now, as long as the key has something for them.
 func (e *Engine) serveKey(sh *shard, q *waitQueue, now int64, done []*Waiter) []*Waiter {
-	p := q.first
+	// Waiters of a released slot stay. Those of a ceded slot end, whatever the key has.
+	p, key := q.first, []byte(q.key.key)
+	gone := !e.Serves(key)
+	if gone && e.holds(key) {
+		return done
+	}
 
 	// A waiter that gets nothing joins the end of q again. The count keeps the loop from meeting it
 	// twice.
 	for n := q.n; n > 0 && p != nil; n-- {
 		next := p.next
 		kind := state.TypeNone
-		if entry, ok := sh.In(int(q.key.db)).Lookup([]byte(q.key.key)); ok {
+		if entry, ok := sh.In(int(q.key.db)).Lookup(key); ok {
 			if ms, has := entry.Deadline(); !has || ms > now {
 				kind = entry.Type()
 			}
 		}
-		if kind == state.TypeNone && q.anyChange == 0 {
+		if kind == state.TypeNone && q.anyChange == 0 && !gone {
 			break
 		}
-		if (kind == p.w.kind || p.w.anyChange) && e.serve(p.w, now) {
+		if (kind == p.w.kind || p.w.anyChange || gone) && e.serve(p.w, now) {
 			done = append(done, p.w)
 		}
 		p = next
@@ -228,7 +233,8 @@ func (w *Waiter) retry() {
 		}
 	}()
 
-	if e.expiryPaused.Load() || e.isReplica.Load() { // the log must not grow by itself
+	// The log must not grow by itself, and the keys of a released slot must not change.
+	if e.expiryPaused.Load() || e.isReplica.Load() || e.holds([]byte(w.places[0].q.key.key)) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.retryAt(now, now+pausedRetry)

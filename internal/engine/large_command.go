@@ -141,6 +141,9 @@ func (x *largeCommand) freeze(g *LargeGroup, c *command.Ctx, v *excerpts) error 
 	if e.isReplica.Load() {
 		return ErrReplica
 	}
+	if unserved(e.markers.limit.Load(), x.cmd, x.args) != "" {
+		return ErrSlotGone
+	}
 	if g.overtaken() { // the keys may belong to other shards now
 		return errOvertaken
 	}

@@ -117,6 +117,9 @@ func (g *LargeGroup) commit() error {
 	if e.isReplica.Load() {
 		return ErrReplica
 	}
+	if !g.served() {
+		return ErrSlotGone
+	}
 	if g.overtaken() || g.read != nil && g.read.dirtyAt(now) {
 		return errOvertaken
 	}
@@ -294,7 +297,7 @@ func (g *LargeGroup) apply(mask log.ShardSet, now int64, n *notes) {
 	}
 	for _, p := range g.parts {
 		if mask.Has(p.sh.id) {
-			p.sh.log().AppendPrepared(p.frames, now, id, uint64(mask))
+			p.sh.log().AppendPrepared(p.frames, max(now, p.sh.markedMS), id, uint64(mask))
 		}
 	}
 	if id != 0 {

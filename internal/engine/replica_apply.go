@@ -68,6 +68,7 @@ type primaryGroup struct {
 	effects []effect.Effect // the first n are the group's; they point into raw
 	n       int
 	authors bool // a frame names its author
+	marker  bool // a frame is a marker
 	// The number of effects in the first group. Each of the other groups has one.
 	first  int
 	staged *stagedRun // see large_replica.go; nil for most groups
@@ -509,7 +510,7 @@ func (a *Applier) extend(i int) (end int64) {
 // group reads the next group of a shard's frames into g, except g.raw, and reports whether the
 // group is complete.
 func (a *Applier) group(shard int, st *log.Stream, g *primaryGroup) (whole bool, err error) {
-	g.start, g.n, g.txn, g.mask, g.authors = st.Cursor(), 0, 0, 0, false
+	g.start, g.n, g.txn, g.mask, g.authors, g.marker = st.Cursor(), 0, 0, 0, false, false
 	for {
 		f, err := st.Next()
 		if errors.Is(err, io.EOF) {
@@ -549,6 +550,13 @@ func (g *primaryGroup) addFrame(f *log.Frame) error {
 	}
 	if ef.Op != f.Op {
 		return fmt.Errorf("engine: frame %s, from the store that is followed: a %s is marked as %s", f.Cursor, ef.Op, f.Op)
+	}
+	if ef.Op == effect.Marker {
+		// A marker of a newer version is an error here. In the fold it would end the process.
+		if _, err := ef.Marker(); err != nil {
+			return fmt.Errorf("engine: frame %s, from the store that is followed: %w", f.Cursor, err)
+		}
+		g.marker = true
 	}
 	g.n++
 	return nil

@@ -119,10 +119,7 @@ func (b *Bootstrap) Finish(o Origin, aside []log.Cursor) (kept []string, err err
 		}
 	}
 
-	if b.set.Databases {
-		err = e.Dir().AllowDatabases()
-	}
-	if err == nil {
+	if err = e.allowSet(&b.set); err == nil {
 		err = snapshot.Publish(e.fs, e.Dir().Path(), b.tmp, b.set)
 	}
 	if err != nil {

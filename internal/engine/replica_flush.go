@@ -95,7 +95,7 @@ func (a *Applier) bridge(rest *afterFlush) error {
 		if err := e.room(log.OneShard(i), len(in.head.raw)+len(rest.parts[i].raw)+2*log.Overhead); err != nil {
 			return err
 		}
-		if err := cmp.Or(in.head.allowAuthors(e), rest.parts[i].allowAuthors(e)); err != nil {
+		if err := cmp.Or(in.head.raiseVersion(e), rest.parts[i].raiseVersion(e)); err != nil {
 			return err
 		}
 		if in.head.elsewhere() || rest.parts[i].elsewhere() {

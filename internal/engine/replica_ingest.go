@@ -44,37 +44,41 @@ func (g *group) addEffect(ef *effect.Effect) error {
 	if err := ef.Validate(); err != nil {
 		return err
 	}
-	on := func(key []byte, own effect.Effect) error {
+	switch ef.Op {
+	case effect.Marker: // it is about the other store's slots
+		return nil
+	case effect.Function:
+		return g.tryFold(&command.Planned{Effect: *ef})
+	}
+	return splitByKey(ef, func(key []byte, own effect.Effect) error {
 		planned := [1]command.Planned{{Shard: g.e.shardOf(key), Effect: own}}
 		if err := g.memory(planned[:]); err != nil {
 			return err
 		}
 		return g.tryFold(&planned[0])
-	}
+	})
+}
 
+// splitByKey calls f with one effect for each key of ef, until f returns an error. An effect without
+// keys is an error.
+func splitByKey(ef *effect.Effect, f func(key []byte, own effect.Effect) error) error {
 	if key, single := ef.SingleKey(); single {
-		return on(key, *ef)
+		return f(key, *ef)
 	}
-
+	op, step := ef.Op, 1
 	switch ef.Op.Keys() {
-	case effect.Keyless:
-		return g.tryFold(&command.Planned{Effect: *ef})
 	case effect.AllKeys:
-		for i := range ef.Args {
-			if err := on(ef.Args[i], effect.Effect{Op: ef.Op, DB: ef.DB, Args: ef.Args[i : i+1]}); err != nil {
-				return err
-			}
-		}
-		return nil
 	case effect.PairKeys: // MSET
-		for i := 0; i < len(ef.Args); i += 2 {
-			if err := on(ef.Args[i], effect.Effect{Op: effect.Set, DB: ef.DB, Args: ef.Args[i : i+2]}); err != nil {
-				return err
-			}
-		}
-		return nil
+		op, step = effect.Set, 2
+	default:
+		return errors.New(ef.Op.String() + " is not accepted")
 	}
-	return errors.New(ef.Op.String() + " is not accepted")
+	for i := 0; i < len(ef.Args); i += step {
+		if err := f(ef.Args[i], effect.Effect{Op: op, DB: ef.DB, Args: ef.Args[i : i+step]}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Digest returns the number of keys in all databases, with those past their deadline, and their

@@ -39,6 +39,9 @@ func (e *Engine) begin(c *command.Ctx) (mask, locked log.ShardSet) {
 // plan plans a command, logs its effects and folds them. REQUIRES: the locks of mask, the shards
 // that the command touches, are held.
 func (e *Engine) plan(c *command.Ctx, mask log.ShardSet, t *Ticket) {
+	if m := e.markers.limit.Load(); m != nil && e.turnsAway(m, c, t) {
+		return
+	}
 	if c.DB != 0 {
 		e.bind(c, mask)
 	}
@@ -184,7 +187,7 @@ func Misconf(err error) string {
 		return ReadOnly
 	}
 	if _, refused := errors.AsType[replyError](err); refused || errors.Is(err, errTooLarge) ||
-		errors.Is(err, errMaxMemory) {
+		errors.Is(err, errMaxMemory) || errors.Is(err, ErrSlotGone) {
 		return err.Error()
 	}
 	if errors.Is(err, errOvertaken) || errors.Is(err, ErrUncommitted) {

@@ -37,6 +37,9 @@ func (e *Engine) Write(mask log.ShardSet, cause log.FrameCause, t *Ticket, b *Ba
 	if err := plan(); err != nil || len(b.planned) == 0 {
 		return err
 	}
+	if !e.servesAll(b.planned) {
+		return ErrSlotGone
+	}
 	return misconf(e.commit(b.planned, b.Now, cause, t))
 }
 

@@ -21,7 +21,8 @@ type Queued struct {
 // planner and appends their replies.
 //
 // Exec appends the whole EXEC reply to c.W. If w is dirty, the reply is a null array and Exec
-// returns false. If the log refuses the group, the reply is an error. Otherwise it is an array.
+// returns false. If a slot is not served or the log refuses the group, the reply is an error.
+// Otherwise it is an array.
 func (e *Engine) Exec(c *command.Ctx, queue []Queued, w *Watch, t *Ticket, local func(*command.Ctx)) bool {
 	var mask log.ShardSet
 	_, locked := e.lockFor(c, true, func() log.ShardSet {
@@ -34,6 +35,9 @@ func (e *Engine) Exec(c *command.Ctx, queue []Queued, w *Watch, t *Ticket, local
 
 	c.Now = e.now()
 	defer e.finish(locked, c.Now)
+	if e.replyUnserved(c, unservedIn(e.markers.limit.Load(), queue), t) {
+		return true
+	}
 	if w != nil && w.dirtyAt(c.Now) {
 		c.W.NullArray()
 		e.noteRead(w.mask(), t) // the reply shows that a watched key has changed
@@ -205,6 +209,9 @@ func (g *group) run(c *command.Ctx, local func(*command.Ctx) error) error {
 	}
 	if c.Cmd.Plan == nil {
 		return local(c)
+	}
+	if m := g.e.markers.limit.Load(); m != nil && g.turnsAway(m, c) {
+		return nil
 	}
 
 	if c.DB != 0 {

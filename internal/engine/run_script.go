@@ -19,6 +19,9 @@ func (e *Engine) Script(c *command.Ctx, t *Ticket, fn func() error) error {
 		c.Now = e.now()
 	}
 	defer e.finish(e.all(), c.Now)
+	if m := e.markers.limit.Load(); m != nil && c.Cmd != nil && e.turnsAway(m, c, t) {
+		return nil
+	}
 
 	start, w := len(c.W.Buf), c.W
 	var failure error

@@ -101,6 +101,9 @@ func (w *Watch) dirtyAt(now int64) bool {
 		return true
 	}
 	for name, k := range w.keys {
+		if !w.e.Serves([]byte(name.key)) {
+			return true // the target of a move may have changed the key
+		}
 		if k.expired {
 			continue
 		}

@@ -20,6 +20,7 @@ type shard struct {
 	watched   map[dbKey][]*Watch
 	changes   *shardChanges // nil outside a replica group
 	lastTxn   uint64        // newest transaction with a part here
+	markedMS  int64         // time of the newest marker; no later frame is older, whatever the clock says
 	dirty     uint64        // effects since the last snapshot
 
 	grownBefore int64  // what grown returned when the log had grownMark bytes
@@ -29,6 +30,7 @@ type shard struct {
 
 	waits      waits          // clients that wait for keys
 	readyClock *atomic.Uint64 // the engine's clock that orders ready keys over all shards
+	markers    *markers       // the engine's
 
 	used atomic.Int64 // UsedBytes after the last change; see Engine.UsedNow
 
@@ -52,6 +54,7 @@ type dbKey struct {
 func (sh *shard) use(k *Keyspaces) {
 	sh.Keyspaces = *k
 	sh.first[sh.id] = sh.ks
+	sh.showMarker()
 }
 
 // fold applies one effect to the keyspaces. Before that it marks the watches of the effect's keys,
@@ -65,10 +68,13 @@ func (sh *shard) fold(e *effect.Effect) error {
 	}
 	sh.dirty++
 	err := sh.Fold(e)
-	if e.Op == effect.SwapDB {
+	switch {
+	case e.Op == effect.SwapDB:
 		sh.first[sh.id] = sh.ks
-	} else if isFlush(e.Op) {
+	case isFlush(e.Op):
 		sh.flushed.Store(true)
+	case e.Op == effect.Marker && err == nil:
+		sh.marked()
 	}
 	return err
 }

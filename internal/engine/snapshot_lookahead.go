@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -54,6 +55,17 @@ func (l *Lookahead) askEffects(effects []effect.Effect, k *Keyspaces) {
 		if key, ok := effects[i].SingleKey(); ok {
 			l.hashes = append(l.hashes, ks.Hash(key))
 		}
+	}
+	l.bring(ks)
+}
+
+// askPlanned is askEffects for planned effects that have one key each.
+func (l *Lookahead) askPlanned(planned []command.Planned, k *Keyspaces) {
+	ks := k.In(int(planned[0].Effect.DB))
+	l.hashes = l.hashes[:0]
+	for i := range min(len(planned), keysAhead) {
+		ef := &planned[i].Effect
+		l.hashes = append(l.hashes, ks.Hash(ef.Args[ef.Op.KeyAt()]))
 	}
 	l.bring(ks)
 }

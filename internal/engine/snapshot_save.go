@@ -183,10 +183,9 @@ func (e *Engine) writeShards(set *snapshot.Set, id uint64, fs []frozen) error {
 	for i := range fs {
 		set.Databases = set.Databases || len(fs[i].view) > 1
 	}
-	if set.Databases { // a store that was restored or copied may have had no such frame yet
-		if err := e.Dir().AllowDatabases(); err != nil {
-			return err
-		}
+	set.Marker = fs[0].view[0].Marker() != nil
+	if err := e.allowSet(set); err != nil {
+		return err
 	}
 
 	fsys, data := e.fs, e.Dir().Path()
@@ -198,7 +197,7 @@ func (e *Engine) writeShards(set *snapshot.Set, id uint64, fs []frozen) error {
 		f := &fs[i]
 		h := snapshot.Header{
 			Shard: i, Shards: len(fs), Set: id, Cursor: f.cursor, TimeMS: set.TimeMS, HashSeed: e.Dir().HashSeed(),
-			Databases: set.Databases,
+			Databases: set.Databases, Marker: set.Marker,
 		}
 		var info snapshot.Info
 		var err error
@@ -229,13 +228,32 @@ func (e *Engine) writeShards(set *snapshot.Set, id uint64, fs []frozen) error {
 	return snapshot.Publish(fsys, data, tmp, *set)
 }
 
+// allowSet raises the directory's version for what a set has. A store that was restored or copied
+// may have had no such frame yet.
+func (e *Engine) allowSet(set *snapshot.Set) error {
+	switch {
+	case set.Marker:
+		return e.Dir().AllowMarkers()
+	case set.Databases:
+		return e.Dir().AllowDatabases()
+	}
+	return nil
+}
+
 // giveWayEvery is how many effects of a snapshot are written before the thread gives way.
 const giveWayEvery = 16
 
-// source emits the effects that rebuild the keys of a view. It stops with an error when the engine
-// closes.
+// source emits the effects that rebuild the marker and the keys of a view. It stops with an error
+// when the engine closes.
 func (c *checkpointer) source(v views, giveWay func()) snapshot.Source {
 	return func(emit func(*effect.Effect) error, done func() error) (err error) {
+		if m := v[0].Marker(); m != nil {
+			ef := effect.OfMarker(m)
+			if err := errors.Join(emit(&ef), done()); err != nil {
+				return err
+			}
+		}
+
 		n := 0
 		v.rebuild(func(ef *effect.Effect, last bool) bool {
 			if n++; n%giveWayEvery == 0 {

@@ -91,8 +91,8 @@ func (sh *shard) freeze(db int) *Frozen {
 }
 
 func misconf(err error) error {
-	if err == nil {
-		return nil
+	if err == nil || errors.Is(err, ErrSlotGone) {
+		return err
 	}
 	return errors.New(Misconf(err))
 }

@@ -9,6 +9,7 @@ import (
 // Stats is a picture of the engine for INFO.
 type Stats struct {
 	Keys, Expires int
+	Hidden        int    // keys of slots that are being moved; no other count of keys has them
 	Loaded        int    // keys at start
 	Expired       uint64 // keys deleted at their deadline since start or ResetStats
 	Dirty         uint64 // effects since the last snapshot
@@ -94,9 +95,11 @@ func (s *Stats) add(sh *shard) ShardStats {
 	for db, ks := range sh.All() {
 		s.ViewBytes += ks.Memory().Deferred
 		s.LazyPending += uint64(ks.Trash())
-		s.Databases = s.Databases.with(DatabaseStats{db, ks.Len(), ks.LenWithDeadline()})
-		x.Keys += ks.Len()
-		x.Expires += ks.LenWithDeadline()
+		keys, expires := ks.Shown()
+		s.Databases = s.Databases.with(DatabaseStats{db, keys, expires})
+		s.Hidden += ks.Hidden()
+		x.Keys += keys
+		x.Expires += expires
 	}
 	s.LazyFreed += sh.tidied
 	s.UsedBytes += sh.usedBytes()

@@ -43,7 +43,7 @@ func document(c *client.Conn, limit time.Duration, to any, args ...string) error
 func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 	// Primaries that don't know the capability ignore it. If the user may not send it, the primary
 	// says later whether it is needed.
-	capa := []string{"REPLCONF", "capa", CapaDatabases, "capa", CapaAuthors}
+	capa := []string{"REPLCONF", "capa", CapaDatabases, "capa", CapaAuthors, "capa", CapaMarkers}
 	if r.o.Node != nil {
 		capa = append(capa, "capa", CapaRounds)
 	}

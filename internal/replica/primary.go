@@ -175,8 +175,12 @@ func (p *Primary) Hello(args [][]byte, remote string, knows Capabilities, closeC
 }
 
 // mayCopy returns an error if the replica's version of kevy is too old for this log. Such a replica
-// would put the keys of all databases into database 0, or report frames with an author as damage.
+// would put the keys of all databases into database 0, or report authors and markers as damage.
 func (l *Link) mayCopy() error {
+	if !l.knows.Markers && l.dir.HasMarkers() {
+		return errors.New("ERR this server is part of a cluster, and the replica's version of kevy can't read " +
+			"such a log: upgrade the replica")
+	}
 	if !l.knows.Authors && l.dir.HasAuthors() {
 		return errors.New("ERR this server's log names users and clients, and the replica's version of kevy " +
 			"can't read such a log: upgrade the replica")

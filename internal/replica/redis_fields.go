@@ -79,7 +79,7 @@ func (r *RedisReplica) sayUndated() {
 
 // add adds a frame to the group that is being read, unless the replica does not know such commands.
 func (r *RedisReplica) add(o *outbound, f *log.Frame) {
-	b := batch{n: 1, db: int(f.DB), shared: f.Op.Keys() == effect.NoKeys}
+	b := batch{n: 1, db: int(f.DB), shared: f.Op.Keys() == effect.NoKeys || f.Op == effect.Marker}
 	switch f.Op {
 	case effect.XCfgSet, effect.XIDMPRecord:
 		return // only Redis 8.6 and later know these; an unknown command would undo the whole transaction
@@ -92,7 +92,7 @@ func (r *RedisReplica) add(o *outbound, f *log.Frame) {
 		// A Redis before 8.0 does not send its version, so it may not know this command. Inside the
 		// transaction, an unknown command would abort all of it.
 		b.alone = r.stream.apart
-	case effect.SwapDB, effect.Function:
+	case effect.SwapDB, effect.Function, effect.Marker:
 		b.db = anyDatabase
 	}
 	o.payload = append(o.payload, f.Payload...)

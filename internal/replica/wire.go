@@ -25,11 +25,14 @@ const CapaDatabases = "databases"
 // CapaAuthors is announced like CapaDatabases: the replica reads frames that name their author.
 const CapaAuthors = "authors"
 
+// CapaMarkers is announced like CapaDatabases: the replica reads the markers of a cluster.
+const CapaMarkers = "markers"
+
 // CapaRounds is announced like CapaDatabases: the replica is a node of the primary's replica group.
 const CapaRounds = "rounds"
 
 // Capabilities says which capabilities a kevy replica has announced.
-type Capabilities struct{ Databases, Authors, Rounds bool }
+type Capabilities struct{ Databases, Authors, Markers, Rounds bool }
 
 // Hello is what a primary says about itself.
 type Hello struct {

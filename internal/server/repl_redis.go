@@ -116,6 +116,7 @@ func (r *redisReplica) can(capa []byte) {
 	r.psync2 = r.psync2 || isName(capa, "psync2")
 	r.kevy.Databases = r.kevy.Databases || isName(capa, replica.CapaDatabases)
 	r.kevy.Authors = r.kevy.Authors || isName(capa, replica.CapaAuthors)
+	r.kevy.Markers = r.kevy.Markers || isName(capa, replica.CapaMarkers)
 	r.kevy.Rounds = r.kevy.Rounds || isName(capa, replica.CapaRounds)
 	r.redis8 = r.redis8 || isName(capa, "rdb-channel-repl")
 }

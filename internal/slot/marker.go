@@ -42,6 +42,8 @@ type Marker struct {
 	Move  uint64 `json:"move,omitzero"`  // the number of the move; it grows within a cluster
 	Slots Set    `json:"slots"`          // that the event concerns
 	Other string `json:"other,omitzero"` // the name of the move's other group
+	// TimeMS is the time of the marker's frames, in unix ms. The engine sets it when it logs them.
+	TimeMS int64 `json:"time_ms,omitzero"`
 	// Cursors are those of the source's shards right after its marker Released. Only Acquired has them.
 	Cursors []string `json:"cursors,omitzero"`
 

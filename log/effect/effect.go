@@ -14,7 +14,7 @@ type Op uint8
 
 // The effects. The numbers are in ranges: 1 to 15 strings, keys, expiry and databases, 16 to 23
 // hashes, 24 to 35 lists, 36 to 39 sets, 40 to 43 sorted sets, 44 to 59 streams, 60 to 67 bits and
-// HyperLogLog, 68 to 71 functions.
+// HyperLogLog, 68 to 71 functions, 72 to 75 clusters.
 const (
 	Invalid   Op = 0
 	Set       Op = 1  // SET key value [PXAT ms]
@@ -61,6 +61,8 @@ const (
 	SetBit   Op = 60 // SETBIT key offset bit
 	BitField Op = 61 // BITFIELD key SET type offset value...
 	PFAdd    Op = 62 // PFADD key element...
+	// PUBLISH __kevy__:slots json: no key; every shard logs which slots of a cluster the store has
+	Marker Op = 72
 	// -- add new effects here --
 )
 
@@ -73,7 +75,7 @@ const (
 	FirstKey                   // the first argument
 	AllKeys                    // every argument
 	PairKeys                   // every second argument, starting with the first
-	Keyless                    // FUNCTION: it concerns no key; shard 0 logs it
+	Keyless                    // it concerns no key: FUNCTION, which shard 0 logs, and markers
 	SecondKey                  // the second argument; the first is a subcommand
 )
 
@@ -124,6 +126,7 @@ var specs = [...]spec{
 	XCfgSet:     {"XCFGSET", FirstKey, 5, 5},
 	XIDMPRecord: {"XIDMPRECORD", FirstKey, 4, 4},
 	Function:    {"FUNCTION", Keyless, 1, 3},
+	Marker:      {"PUBLISH", Keyless, 2, 2},
 }
 
 var byVerb = func() map[string]Op {
@@ -194,8 +197,9 @@ func (op Op) KeyAt() int {
 type Effect struct {
 	Op Op
 	// DB is the number of the database whose keys the effect changes. It is in the frame's header,
-	// not in the payload: Decode leaves it as it is, and log.Frame.Effect sets it. FUNCTION has 0.
-	// FLUSHALL empties all databases; its number is the one that the client had selected.
+	// not in the payload: Decode leaves it as it is, and log.Frame.Effect sets it. FUNCTION and
+	// markers have 0. FLUSHALL empties all databases; its number is the one that the client had
+	// selected.
 	DB   uint16
 	Args [][]byte
 }
