@@ -131,7 +131,7 @@ func (g *groupNode) join(ctx context.Context, etcdOptions etcd.Options) error {
 		Host: g.srv.Host(g.network), Copies: int(g.cfg.ClusterCopies), FailoverTime: g.cfg.ClusterFailoverTime,
 		Shards: g.eng.Shards(), Seed: g.eng.Seed(), Logger: g.logger,
 	})
-	g.watchTopology(store, node)
+	watcher := g.watchTopology(store, node)
 	g.srv.SetNode(node)
 	node.Start()
 	g.onStop(node.Stop)
@@ -139,6 +139,7 @@ func (g *groupNode) join(ctx context.Context, etcdOptions etcd.Options) error {
 	close(g.ports.attached)
 
 	// Parts that need the node start here, and register their end with onStop.
+	g.joinCluster(watcher)
 	return nil
 }
 

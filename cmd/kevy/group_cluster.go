@@ -2,18 +2,22 @@ package main
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"sync"
 
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/etcd"
 	"github.com/kevydb/kevy/internal/cluster/found"
+	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/slot"
 )
 
 // What a node has in addition with cluster-enabled.
 
 // clusterServices are the services of the cluster port that nodes of other groups may use.
-var clusterServices = []string{etcd.Service, found.Service, "move"}
+var clusterServices = []string{etcd.Service, found.Service, messages.FarService, "move"}
 
 // watchTopology gives the server its map of the cluster. It returns nil without cluster-enabled.
 func (g *groupNode) watchTopology(store cluster.PrefixStore, node *cluster.Node) *topology.Watcher {
@@ -24,6 +28,56 @@ func (g *groupNode) watchTopology(store cluster.PrefixStore, node *cluster.Node)
 	g.srv.SetTopology(w)
 	g.runUntilStop(w.Run)
 	return w
+}
+
+// joinCluster makes the node register its group whenever it is the primary. w is nil without
+// cluster-enabled.
+func (g *groupNode) joinCluster(w *topology.Watcher) {
+	if w == nil {
+		g.runUntilStop(g.refuseFewerSlots)
+		return
+	}
+	membership := topology.NewMembership(w, clusterHost{g})
+	g.srv.SetMembership(membership)
+	g.runUntilStop(membership.Run)
+}
+
+// refuseFewerSlots stops a node without cluster-enabled when its group no longer has all slots. The
+// node could not redirect clients.
+func (g *groupNode) refuseFewerSlots(ctx context.Context) {
+	for ctx.Err() == nil {
+		changed := g.eng.MarkerChanged()
+		if m := g.eng.Marker(); m != nil && m.Owned != slot.All() {
+			g.refused <- fmt.Errorf("the replica group %s is part of a cluster, and has %d of the %d slots: start this "+
+				"node with --cluster-enabled yes", g.cfg.ClusterGroup, m.Owned.Len(), slot.Count)
+			return
+		}
+		select {
+		case <-changed:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// clusterHost implements topology.Host.
+type clusterHost struct{ g *groupNode }
+
+func (h clusterHost) Leads() bool          { return h.g.srv.Leads() }
+func (h clusterHost) Marker() *slot.Marker { return h.g.eng.Marker() }
+func (h clusterHost) Keys() int            { return h.g.eng.Stats().Keys }
+
+func (h clusterHost) Mark(previous, next *slot.Marker) error {
+	_, err := h.g.eng.Mark(func(now *slot.Marker, _ int64) (*slot.Marker, error) {
+		if now != previous {
+			return nil, errors.New("the log has got another marker")
+		}
+		return next, nil
+	}, 0)
+	return err
+}
+
+func (h clusterHost) Runs(ctx context.Context, node cluster.Peer) bool {
+	return found.Runs(ctx, h.g.network, node.ID, node.ClusterAddr())
 }
 
 // runUntilStop runs a part of the node on a goroutine. Only open and join may call it.

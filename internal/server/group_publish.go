@@ -20,7 +20,7 @@ type peers struct {
 // meetPeers begins to talk to the other nodes.
 func (srv *Server) meetPeers(network cluster.Network, node *cluster.Node) {
 	exchange := messages.New(messages.Options{
-		Network: network, Node: node, Logger: srv.log,
+		Network: network, Node: node, Cluster: srv.topology(), Logger: srv.log,
 		Receive: func(m messages.Message) { srv.receive(m) }, Scripts: srv.scripts.rt.Loaded, Users: srv.access.users.Rules,
 	})
 	srv.group.peers.Store(&peers{exchange, catchup.New(network, node, srv.eng.Dir)})

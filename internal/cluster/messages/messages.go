@@ -4,11 +4,13 @@ import (
 	"context"
 	"log/slog"
 	"maps"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/cluster/topology"
 )
 
 const service = "messages"
@@ -23,6 +25,7 @@ type Node interface {
 type Options struct {
 	Network cluster.Network
 	Node    Node
+	Cluster topology.Source // nil without cluster-enabled
 	Logger  *slog.Logger
 
 	// Receive takes a message of another node. The message is valid until Receive returns.
@@ -36,7 +39,12 @@ type Options struct {
 // Exchange sends and receives the messages of one node. It is safe for concurrent use.
 type Exchange struct {
 	o       Options
+	ctx     context.Context // ends with Run
+	stop    context.CancelFunc
 	senders atomic.Pointer[[]*sender]
+
+	far   atomic.Pointer[farNodes]
+	farMu sync.Mutex // one change of far at a time
 
 	mu       sync.Mutex
 	incoming map[string]*incoming // the newest connection of each node, by id
@@ -47,15 +55,26 @@ type Exchange struct {
 func New(o Options) *Exchange {
 	x := &Exchange{o: o, incoming: map[string]*incoming{}, users: map[string]userSums{}}
 	x.senders.Store(new([]*sender))
-	o.Network.Handle(service, x.receive)
+	x.far.Store(new(farNodes))
+	x.ctx, x.stop = context.WithCancel(context.Background())
+	o.Network.Handle(service, func(c net.Conn) { x.receive(c, false) })
+	if o.Cluster != nil {
+		o.Network.Handle(FarService, func(c net.Conn) { x.receive(c, true) })
+	}
 	return x
 }
 
-// Send queues a copy of a message for all other nodes. It never waits.
+// Send queues a copy of a message for the other nodes of the group. A message of the kind Publish
+// also goes to the nodes of all other groups. Send never waits.
 func (x *Exchange) Send(m Message) {
 	encoded := m.encode()
 	for _, s := range *x.senders.Load() {
 		s.add(encoded)
+	}
+	if m.Kind == Publish {
+		for _, s := range x.farSenders() {
+			s.add(encoded)
+		}
 	}
 }
 
@@ -70,6 +89,7 @@ func (x *Exchange) UsersChanged() {
 func (x *Exchange) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
+	defer x.stop()
 	byAddr := map[string]*sender{}
 	for {
 		changed := x.o.Node.Changed()

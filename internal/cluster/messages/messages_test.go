@@ -17,17 +17,19 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/cluster/topology"
 )
 
-// node is a node of a test, with its network: pipes to the nodes of its group.
+// node is a node of a test, with its network: pipes to the other nodes.
 type node struct {
 	*Exchange
 
 	peer  cluster.Peer
-	group *[]*node
+	name  string   // of its group
+	group *[]*node // with the nodes of other groups
 
 	mu      sync.Mutex
-	serve   func(net.Conn)
+	serve   map[string]func(net.Conn)
 	conns   []net.Conn
 	down    bool
 	stalled chan struct{} // Receive waits until it is closed; may be nil
@@ -45,16 +47,18 @@ func (n *node) with(f func()) {
 func (n *node) Changed() <-chan struct{} { return nil }
 
 func (n *node) Status() cluster.Status {
-	s := cluster.Status{Self: cluster.Member{ID: n.peer.ID}, Record: new(cluster.Record)}
+	s := cluster.Status{Name: n.name, Self: cluster.Member{ID: n.peer.ID}, Record: new(cluster.Record)}
 	for _, other := range *n.group {
-		s.Record.Nodes = append(s.Record.Nodes, other.peer)
+		if other.name == n.name {
+			s.Record.Nodes = append(s.Record.Nodes, other.peer)
+		}
 	}
 	return s
 }
 
-func (n *node) Handle(_ string, serve func(net.Conn)) { n.serve = serve }
+func (n *node) Handle(service string, serve func(net.Conn)) { n.serve[service] = serve }
 
-func (n *node) Dial(_ context.Context, addr, _ string) (net.Conn, error) {
+func (n *node) Dial(_ context.Context, addr, service string) (net.Conn, error) {
 	to := (*n.group)[slices.IndexFunc(*n.group, func(o *node) bool { return o.peer.ClusterAddr() == addr })]
 	to.mu.Lock()
 	defer to.mu.Unlock()
@@ -63,7 +67,7 @@ func (n *node) Dial(_ context.Context, addr, _ string) (net.Conn, error) {
 	}
 	near, far := net.Pipe()
 	to.conns = append(to.conns, far)
-	go func() { to.serve(far); _ = far.Close() }()
+	go func() { to.serve[service](far); _ = far.Close() }()
 	return near, nil
 }
 
@@ -103,18 +107,27 @@ func (n *node) want(t *testing.T, want ...string) {
 // settle lets the nodes connect and send.
 func settle() { time.Sleep(2 * retryTime); synctest.Wait() }
 
+// addNode adds a node of the group with the given name. source may be nil.
+func addNode(all *[]*node, name, id string, source topology.Source) *node {
+	n := &node{
+		peer: cluster.Peer{ID: id, Host: id}, name: name, group: all, users: map[string]string{"default": "on"},
+		serve: map[string]func(net.Conn){},
+	}
+	n.Exchange = New(Options{
+		Network: n, Node: n, Cluster: source, Logger: slog.New(slog.DiscardHandler), Receive: n.receive,
+		Scripts: func() (s []string) { n.with(func() { s = n.scripts }); return s },
+		Users:   func() (u map[string]string) { n.with(func() { u = maps.Clone(n.users) }); return u },
+	})
+	*all = append(*all, n)
+	return n
+}
+
 func inGroup(t *testing.T, test func(t *testing.T, a, b, c *node)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		var group []*node
 		for _, id := range []string{"a", "b", "c"} {
-			n := &node{peer: cluster.Peer{ID: id, Host: id}, group: &group, users: map[string]string{"default": "on"}}
-			n.Exchange = New(Options{
-				Network: n, Node: n, Logger: slog.New(slog.DiscardHandler), Receive: n.receive,
-				Scripts: func() (s []string) { n.with(func() { s = n.scripts }); return s },
-				Users:   func() (u map[string]string) { n.with(func() { u = maps.Clone(n.users) }); return u },
-			})
-			group = append(group, n)
+			addNode(&group, "", id, nil)
 		}
 		for _, n := range group {
 			go n.Run(t.Context())

@@ -12,9 +12,13 @@ type incoming struct {
 	done chan struct{} // closed when nothing more is received
 }
 
-// receive serves the connection of another node.
-func (x *Exchange) receive(c net.Conn) {
-	d := decoder{in: bufio.NewReaderSize(c, 64<<10)}
+// receive serves the connection of another node. far says that the node is in another group.
+func (x *Exchange) receive(c net.Conn, far bool) {
+	buffer := nearBuffer
+	if far {
+		buffer = farBuffer
+	}
+	d := decoder{in: bufio.NewReaderSize(c, buffer)}
 	_ = c.SetReadDeadline(time.Now().Add(silenceTime)) // an error shows in the read
 	m, err := d.next()
 	if err != nil || m.Kind != hello || c.SetReadDeadline(time.Time{}) != nil {
@@ -25,6 +29,7 @@ func (x *Exchange) receive(c net.Conn) {
 	in := &incoming{c, make(chan struct{})}
 	defer close(in.done)
 	x.replace(node, in)
+	defer x.remove(node, in)
 	go in.beat()
 
 	for {
@@ -32,6 +37,7 @@ func (x *Exchange) receive(c net.Conn) {
 		switch {
 		case err != nil:
 			return
+		case far && m.Kind != Publish:
 		case m.Kind == users:
 			x.noteUsers(node, m.Body)
 		default:
@@ -50,6 +56,15 @@ func (x *Exchange) replace(node string, in *incoming) {
 	if old != nil {
 		_ = old.conn.Close() // it may be closed already
 		<-old.done
+	}
+}
+
+// remove forgets a connection that has ended.
+func (x *Exchange) remove(node string, in *incoming) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.incoming[node] == in {
+		delete(x.incoming, node)
 	}
 }
 

@@ -14,6 +14,8 @@ const (
 	queueBytes = 32 << 20
 	// queueEntry is what a queued message takes besides its bytes.
 	queueEntry = 32
+	// nearBuffer is the buffer of a connection within the group.
+	nearBuffer = 64 << 10
 
 	beatTime    = time.Second            // between two bytes of the receiver
 	silenceTime = 5 * time.Second        // after which a connection counts as dead
@@ -28,7 +30,10 @@ type sender struct {
 	stop       context.CancelFunc
 	wake       chan struct{} // has an element when there is something to send
 
+	far bool // the node is in another group
+
 	mu       sync.Mutex
+	busy     bool     // runFar is running
 	queue    [][]byte // encoded messages, shared with other senders
 	bytes    int
 	dropped  int  // messages that found the queue full
@@ -48,6 +53,10 @@ func (s *sender) add(encoded []byte) {
 		s.queue, s.bytes = append(s.queue, encoded), size
 	} else {
 		s.dropped++
+	}
+	if s.far && !s.busy {
+		s.busy = true
+		go s.runFar()
 	}
 	s.mu.Unlock()
 	s.signal()
@@ -78,15 +87,20 @@ func (s *sender) take() (queue [][]byte, dropped int, newUsers bool) {
 
 // run connects again and again, until the sender is stopped.
 func (s *sender) run() {
-	for {
-		err := s.connect()
-		s.o.Logger.Debug("replica group: no connection for published messages", "node", s.addr, "error", err)
-		s.take() // a node that returns must not get old messages
-		select {
-		case <-time.After(retryTime):
-		case <-s.ctx.Done():
-			return
-		}
+	for again := true; again; {
+		again = s.backOff(s.connect())
+	}
+}
+
+// backOff follows a failed connection. It returns false if the sender is stopped.
+func (s *sender) backOff(err error) bool {
+	s.o.Logger.Debug("no connection for published messages", "node", s.addr, "error", err)
+	s.take() // a node that returns must not get old messages
+	select {
+	case <-time.After(retryTime):
+		return true
+	case <-s.ctx.Done():
+		return false
 	}
 }
 
@@ -94,7 +108,11 @@ func (s *sender) run() {
 func (s *sender) connect() error {
 	dialing, cancel := context.WithTimeout(s.ctx, silenceTime)
 	defer cancel()
-	c, err := s.o.Network.Dial(dialing, s.addr, service)
+	name, buffer := service, nearBuffer
+	if s.far {
+		name, buffer = FarService, farBuffer
+	}
+	c, err := s.o.Network.Dial(dialing, s.addr, name)
 	if err != nil {
 		return err
 	}
@@ -117,7 +135,7 @@ func (s *sender) connect() error {
 		}
 		end(err)
 	}()
-	return s.send(ctx, bufio.NewWriterSize(c, 64<<10))
+	return s.send(ctx, bufio.NewWriterSize(c, buffer))
 }
 
 func awaitBeat(c net.Conn) error {
@@ -131,7 +149,8 @@ func awaitBeat(c net.Conn) error {
 // send writes what is queued, until an error or the end of ctx. w keeps its first error for Flush.
 func (s *sender) send(ctx context.Context, w *bufio.Writer) error {
 	var warned time.Time
-	for first := true; ; first = false {
+	var idle <-chan time.Time
+	for first := !s.far; ; first = false {
 		queue, dropped, newUsers := s.take()
 		if first || newUsers {
 			_, _ = w.Write(sumsOf(s.o.Users()).message().encode())
@@ -141,7 +160,7 @@ func (s *sender) send(ctx context.Context, w *bufio.Writer) error {
 		}
 
 		// The node may have missed scripts. They come after the queue, which may have a SCRIPT FLUSH.
-		if first || dropped > 0 {
+		if first || dropped > 0 && !s.far {
 			for _, script := range s.o.Scripts() {
 				_, _ = w.Write(Message{Kind: LoadScript, Body: []byte(script)}.encode())
 			}
@@ -155,8 +174,13 @@ func (s *sender) send(ctx context.Context, w *bufio.Writer) error {
 		if err := w.Flush(); err != nil {
 			return err
 		}
+		if s.far {
+			idle = time.After(idleTime)
+		}
 		select {
 		case <-s.wake:
+		case <-idle:
+			return errIdle
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
