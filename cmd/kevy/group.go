@@ -169,11 +169,15 @@ func (g *groupNode) etcdOptions() (o etcd.Options, err error) {
 // self returns what the record says of this node.
 func (g *groupNode) self() cluster.Peer {
 	p := g.cfg.Ports()
-	return cluster.Peer{
+	self := cluster.Peer{
 		ID: g.identity.Member().ID, Host: g.place.Host, Port: p.Port, ClusterPort: p.Cluster, PrimaryPort: p.Primary,
 		SentinelPort: p.Sentinel, Priority: g.cfg.ReplicaPriority, Version: thisBuild().version,
 		ClusterEnabled: g.cfg.ClusterEnabled,
 	}
+	if g.cfg.ClusterEnabled && g.cfg.TLSPort != 0 {
+		self.PlainPort, self.TLSPort = int(g.cfg.Port), int(g.cfg.TLSPort)
+	}
+	return self
 }
 
 // joining implements server.Options.Joining. The server asks only on a node, and only after open.

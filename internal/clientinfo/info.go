@@ -37,6 +37,7 @@ type Info struct {
 	Extra                int // watched keys, subscriptions and the like
 
 	NoEvict, NoTouch bool
+	ReadOnly         bool // the client has sent READONLY
 	Monitor, Replica bool
 	WatchDirty       bool // a watched key has changed
 	Blocked, Closing bool
@@ -114,6 +115,7 @@ func (i *Info) flags() string {
 		{i.Tracking.On, 't'},
 		{i.Tracking.Broken, 'R'},
 		{i.Tracking.Bcast, 'B'},
+		{i.ReadOnly, 'r'},
 		{i.NoEvict, 'e'},
 		{i.NoTouch, 'T'},
 	} {

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -134,6 +135,27 @@ type Peer struct {
 	Version      string `json:"version"`  // of kevy
 
 	ClusterEnabled bool `json:"cluster_enabled,omitzero"` // the node's setting cluster-enabled
+
+	// Both ports for clients, in cluster mode. Redirects name the one of the client's kind.
+	PlainPort int `json:"plain_port,omitzero"`
+	TLSPort   int `json:"tls_port,omitzero"`
+}
+
+// PortKind says whether a port for clients has TLS.
+type PortKind bool
+
+// The kinds of ports.
+const (
+	PlainPort PortKind = false
+	TLSPort   PortKind = true
+)
+
+// PortFor returns the node's port of the given kind, or Port if it has none.
+func (p *Peer) PortFor(kind PortKind) int {
+	if kind == TLSPort {
+		return cmp.Or(p.TLSPort, p.Port)
+	}
+	return cmp.Or(p.PlainPort, p.Port)
 }
 
 // Addr returns the node's address for clients, by which people know the node.

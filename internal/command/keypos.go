@@ -50,6 +50,9 @@ func keyRange(specs []KeySpec) (first, last, step int) {
 // HasKeys reports whether requests of c may name keys.
 func (c *Command) HasKeys() bool { return c.FirstKey > 0 || c.Keys != nil }
 
+// HasOneKey reports whether c is a data command whose requests all have exactly one key.
+func (c *Command) HasOneKey() bool { return c.onlyKey != 0 && c.Plan != nil }
+
 // KeyFlagsAt returns the flags of the key at position pos, in the words of key specifications, such
 // as RO or delete.
 func (c *Command) KeyFlagsAt(args [][]byte, pos int) []string { return c.keyFlags(args, pos) }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"iter"
 	"math"
 	"slices"
 
@@ -81,6 +82,32 @@ func sortKeys(args [][]byte, pos []int) ([]int, bool) {
 		pos = append(pos, store)
 	}
 	return pos, true
+}
+
+// SortPatterns returns the patterns with which a request of SORT or SORT_RO forms further keys,
+// each with its option: "BY" or "GET". It stops at a syntax error.
+func SortPatterns(cmd *Command, args [][]byte) iter.Seq2[string, []byte] {
+	return func(yield func(string, []byte) bool) {
+		for i := 2; i < len(args); {
+			// The shortest list of words that parses is one option.
+			n := 1
+			for ; n <= 3 && i+n <= len(args); n++ {
+				if _, bad := parseSort(args[i:i+n], cmd.Flags&ReadOnly != 0); bad == "" {
+					break
+				}
+			}
+			if n > 3 || i+n > len(args) {
+				return
+			}
+
+			switch word, value := args[i], args[i+n-1]; {
+			case isWord(word, "by") && bytes.IndexByte(value, '*') >= 0 && !yield("BY", value),
+				isWord(word, "get") && string(value) != "#" && !yield("GET", value):
+				return
+			}
+			i += n
+		}
+	}
 }
 
 // window returns the first element and the end of what LIMIT selects of n elements.

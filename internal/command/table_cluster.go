@@ -36,7 +36,7 @@ var clusterCommands = []*Command{
 			},
 			{
 				Name: "cluster|countkeysinslot", Arity: 3, Group: "cluster",
-				Flags: Stale, Scope: ScopeNone,
+				Flags: Stale, Scope: ScopeAll,
 				Categories: "slow",
 			},
 			{
@@ -66,7 +66,7 @@ var clusterCommands = []*Command{
 			},
 			{
 				Name: "cluster|getkeysinslot", Arity: 4, Group: "cluster",
-				Flags: Stale, Scope: ScopeNone,
+				Flags: Stale, Scope: ScopeAll,
 				Categories: "slow",
 				Tips:       []string{"nondeterministic_output"},
 			},

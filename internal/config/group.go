@@ -239,11 +239,13 @@ func actsInGroup(name string) bool {
 	return name == "cluster-port" || name == "cluster-announce-ip" || name == "cluster-announce-hostname"
 }
 
-// settleGroup decides about the parameters that act only in a replica group, once all values are
-// stored. Outside a group no cluster port is open, so CONFIG GET shows 0.
+// settleGroup decides about the parameters that act only in a replica group or a cluster, once all
+// values are stored. Outside a group no cluster port is open, so CONFIG GET shows 0.
 func (c *Config) settleGroup(all []given) {
 	if !c.InGroup() {
 		c.ClusterPort = 0
+	}
+	if !c.InGroup() && !c.ClusterEnabled {
 		return
 	}
 	c.Ignored, _ = judge(slices.DeleteFunc(slices.Clone(all), func(g given) bool {
@@ -257,6 +259,7 @@ var errKnownToGroup = errors.New("the other nodes of the replica group depend on
 // changesNode reports whether next gives a node of a replica group another address or priority.
 func (c *Config) changesNode(next *Config) bool {
 	return c.InGroup() && (next.Ports() != c.Ports() || next.TLSReplication != c.TLSReplication ||
+		c.ClusterEnabled && (next.Port != c.Port || next.TLSPort != c.TLSPort) ||
 		!slices.Equal(next.Bind, c.Bind) || next.ClusterAnnounceIP != c.ClusterAnnounceIP ||
 		next.ClusterAnnounceHostname != c.ClusterAnnounceHostname || next.ReplicaPriority != c.ReplicaPriority)
 }

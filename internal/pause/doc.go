@@ -1,12 +1,13 @@
-// Package pause makes requests wait without blocking their event loop. There are three reasons
+// Package pause makes requests wait without blocking their event loop. There are four reasons
 // to wait:
 //
 //   - Clients is CLIENT PAUSE, and the pause of writes during a failover.
 //   - Scripts keeps the loops away from the shard locks while a script holds them.
 //   - Outage is the time in which a replica group can't serve commands.
+//   - Slots is the time in which a node of a cluster can neither serve a slot nor name its owner.
 //
-// All report through a callback when a pause begins or ends. The server keeps that in one atomic
-// word, so requests cost nothing here while there is no pause. During a pause the server decides
-// which requests must wait, and passes them to Postpone. They are tried again in the order of their
-// arrival, and may then be postponed again.
+// The first three report through a callback when a pause begins or ends. The server keeps that in
+// one atomic word, so requests cost nothing here while there is no pause. During a pause the server
+// decides which requests must wait, and passes them to Postpone. They are tried again in the order
+// of their arrival, and may then be postponed again.
 package pause

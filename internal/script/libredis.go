@@ -184,11 +184,29 @@ func (c *call) admit(args [][]byte) (cmd *command.Command, bad string) {
 			return cmd, bad
 		}
 	}
+	if c.host.Slot != nil {
+		if bad := c.checkSlot(cmd, args); bad != "" {
+			return cmd, bad
+		}
+	}
 	if cmd.Flags&write != 0 && !c.dirty {
 		c.dirty = true
 		c.running.wrote()
 	}
 	return cmd, ""
+}
+
+// checkSlot returns the error for a call with keys that the script may not use in a cluster, or "".
+func (c *call) checkSlot(cmd *command.Command, args [][]byte) string {
+	slot, bad := c.host.Slot(cmd, args)
+	if bad != "" || slot < 0 || !c.oneSlot {
+		return bad
+	}
+	if c.slot >= 0 && c.slot != slot {
+		return "Script attempted to access keys that do not hash to the same slot"
+	}
+	c.slot = slot
+	return ""
 }
 
 // run runs a command as a part of the script's group and returns its reply, valid until the next

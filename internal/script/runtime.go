@@ -57,6 +57,9 @@ type Host struct {
 	NoWrites string
 	// Allowed, if set, checks permissions; it returns an error, or "".
 	Allowed func(cmd *command.Command, args [][]byte) string
+	// Slot is set in cluster mode. It returns the slot of a request's keys, or a negative number if
+	// there is no key. bad is an error if this node can't run the request, else "".
+	Slot func(cmd *command.Command, args [][]byte) (slot int, bad string)
 	// May, if set, answers redis.acl_check_cmd.
 	May func(cmd *command.Command, args [][]byte) bool
 	// Called, if set, is told about each command that has run, and how long; args and reply are valid
@@ -88,6 +91,9 @@ type call struct {
 	readOnly bool
 	allowOOM bool
 	anything bool // NoScript does not count
+
+	oneSlot bool // all keys must be in one slot
+	slot    int  // of the keys so far, negative if there was none
 
 	w    resp.Writer // the reply of the command that the script has called
 	args [][]byte    // of that command
@@ -125,6 +131,9 @@ func (rt *Runtime) execute(ctx *command.Ctx, h *Host, ip *interp, j *job) {
 		readOnly: j.ro || j.flags&compat == 0 && j.flags&noWrites != 0,
 		allowOOM: j.flags&compat == 0 && j.flags&allowOOM != 0,
 		anything: rt.allowAll.Load(),
+	}
+	if c.oneSlot = h.Slot != nil && j.flags&(compat|allowCrossSlot) == 0; c.oneSlot {
+		c.slot, _ = h.Slot(cmd, args)
 	}
 	ip.call = c
 	rt.running.begin(r)
@@ -235,6 +244,8 @@ func (j *job) refused(h *Host) string {
 		return ""
 	}
 	switch {
+	case h.Slot != nil && j.flags&noCluster != 0:
+		return "ERR Can not run script on cluster, 'no-cluster' flag is set."
 	case j.ro && j.flags&noWrites == 0:
 		return "ERR Can not execute a script with write flag using *_ro command."
 	case h.OutOfMemory && j.flags&(allowOOM|noWrites) == 0:

@@ -111,7 +111,7 @@ func (s *session) publishState(i *clientinfo.Info) {
 	if s.outer != nil {
 		i.Cmd = s.outer
 	}
-	i.NoEvict, i.NoTouch = s.noEvict, s.noTouch
+	i.NoEvict, i.NoTouch, i.ReadOnly = s.noEvict, s.noTouch, s.readsReplica
 	i.Monitor = s.monitor
 	i.Tracking = s.srv.tracking.State(&s.track)
 	for k := range i.Subs {

@@ -33,13 +33,11 @@ func (srv *Server) topology() topology.Source {
 
 // clusterMapCommand is CLUSTER.MAP. It answers from memory, also while etcd is down.
 func clusterMapCommand(s *session, _ [][]byte) {
-	var m *topology.Map
-	if source := s.srv.topology(); source != nil {
-		m = source.Map()
-	}
-	switch {
-	case !s.srv.config().ClusterEnabled:
-		s.w.Error("ERR This instance has cluster support disabled")
+	switch m := s.srv.clusterMap(); {
+	case !s.srv.routing.on:
+		s.w.Error(msgNoCluster)
+	case !s.srv.group.on:
+		replyJSON(s.w, s.srv.mapOfOne(s.conn.LocalAddr()), nil)
 	case m == nil:
 		s.w.Error("CLUSTERDOWN This node has not read the cluster's topology from etcd yet")
 	default:

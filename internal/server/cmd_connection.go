@@ -84,7 +84,7 @@ func (srv *Server) defaultProto() int { return int(srv.config().DefaultRESP) }
 func resetCommand(s *session, _ [][]byte) {
 	s.discard()
 	s.stopMessages()
-	s.noTouch, s.noEvict, s.db = false, false, 0
+	s.noTouch, s.noEvict, s.readsReplica, s.db = false, false, false, 0
 	s.setReplyMode(replyOn)
 	s.conn.W.Proto = s.srv.defaultProto()
 	s.beginAs()
@@ -178,7 +178,7 @@ func (s *session) writeHello() {
 	w.BulkString("id")
 	w.Uint(s.id)
 	w.BulkString("mode")
-	w.BulkString("standalone")
+	w.BulkString(s.srv.mode())
 	w.BulkString("role")
 	if s.srv.eng.IsReplica() {
 		w.BulkString("replica")

@@ -143,7 +143,7 @@ func (s *session) abortExec(cause string) {
 }
 
 // execCommand is EXEC.
-func execCommand(s *session, _ [][]byte) {
+func execCommand(s *session, args [][]byte) {
 	m := &s.multi
 	switch {
 	case !m.on:
@@ -173,6 +173,11 @@ func execCommand(s *session, _ [][]byte) {
 	c, t, w := s.loop.ctx, s.ticket(), s.w
 	before, start := t.Count(), len(w.Buf)
 	s.execQueue(c, t)
+	if isSlotGone(w.Buf[start:]) { // the transaction stays queued
+		s.dropReply(start)
+		s.reroute(s.cmd, args)
+		return
+	}
 	s.guardReply(start, before)
 	s.discard()
 	s.runAfter()
@@ -190,7 +195,11 @@ func (s *session) execOffLoop() {
 		}
 		c := s.srv.takeCtx()
 		defer s.srv.giveCtx(c)
-		defer s.discard()
+		defer func() {
+			if !isSlotGone(j.w.Buf) {
+				s.discard()
+			}
+		}()
 		s.execQueue(c, &j.ticket)
 	})
 }
@@ -223,7 +232,9 @@ func (s *session) execQueue(c *command.Ctx, t *engine.Ticket) {
 		s.recordCall(cmd, args, time.Duration(ns), len(s.w.Buf)-replied)
 		replied = len(s.w.Buf)
 	}
-	if s.srv.access.users.Restricted() {
+	if s.srv.routing.on {
+		c.Permit = s.queuedInCluster
+	} else if s.srv.access.users.Restricted() {
 		c.Permit = s.queuedPermitted
 	}
 	defer func() { c.Before, c.Permit, c.Took = nil, nil, nil }()

@@ -35,6 +35,10 @@ type passage struct {
 // planned says that a successor is named and everything is committed.
 func (srv *Server) disconnectClients(planned bool) {
 	for _, s := range srv.clients.all() {
+		if planned && srv.routing.on && srv.group.port.Load() != nil && !s.primaryPort {
+			s.conn.Post(s.afterHandover)
+			continue
+		}
 		if planned && srv.group.port.Load() != nil {
 			s.askToLeave()
 			continue

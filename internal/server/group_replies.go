@@ -23,6 +23,8 @@ func showsData(cmd *command.Command) bool {
 	switch name {
 	case "exec", "eval", "eval_ro", "evalsha", "evalsha_ro", "fcall", "fcall_ro":
 		return true
+	case "cluster":
+		return cmd.Scope != command.ScopeNone
 	case "ping", "lolwut", "asking", "memory", "hotkeys", "module", "script", "feed.shards", "past.progress":
 		return false
 	case "wait", "waitaof": // they count replicas, and would wait for the writes after their own

@@ -20,7 +20,7 @@ func (r *report) server() {
 	executable, _ := os.Executable()
 	r.fields(
 		"redis_version", cfg.RedisVersion, "redis_git_sha1", "00000000", "redis_git_dirty", 0,
-		"redis_build_id", buildID(srv.opt.Commit), "redis_mode", "standalone",
+		"redis_build_id", buildID(srv.opt.Commit), "redis_mode", srv.mode(),
 		"kevy_version", srv.opt.Version, "os", osName(), "arch_bits", 32<<(^uint(0)>>63),
 		"monotonic_clock", "POSIX clock_gettime", "multiplexing_api", pollAPI(),
 		"atomicvar_api", "go", "gcc_version", "0.0.0", "go_version", runtime.Version(),
@@ -143,7 +143,7 @@ func (r *report) cpu() {
 	)
 }
 
-func (r *report) cluster() { r.field("cluster_enabled", 0) }
+func (r *report) cluster() { r.field("cluster_enabled", bit(r.srv.routing.on)) }
 
 func (r *report) keyspace() {
 	for _, d := range r.stats.Databases {

@@ -47,6 +47,10 @@ func parseFailover(args [][]byte) (o role.Failover, bad string) {
 
 // failoverCommand is FAILOVER. It replies when the failover has begun.
 func failoverCommand(s *session, args [][]byte) {
+	if s.srv.routing.on && !s.srv.group.on {
+		s.w.Error("ERR FAILOVER not allowed in cluster mode. Use CLUSTER FAILOVER command instead.")
+		return
+	}
 	if len(args) == 2 && isName(args[1], "abort") {
 		s.abortFailover()
 		return

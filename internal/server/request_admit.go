@@ -21,6 +21,8 @@ const (
 	gateStale                         // it has no link to its primary, and replica-serve-stale-data is no
 	gateClaims                        // a large command has claimed keys
 	gateOutage                        // the replica group can't serve writes
+	gateCluster                       // cluster-enabled is set
+	gateNoMarker                      // the node's group has not joined the cluster yet
 
 	gatePause    = gatePauseWrite | gatePauseAll
 	gateNoWrites = gateSnapshot | gateFewReplicas | gateReplica // reasons to refuse writes
@@ -46,8 +48,7 @@ func (s *session) slowPath(cmd *command.Command, args [][]byte, bad string) {
 	}
 
 	if s.muted() && !repliesByPush(cmd) {
-		s.conn.W.Buf = s.conn.W.Buf[:start]
-		s.dropSpans(start)
+		s.dropReply(start)
 	}
 	if s.reply == replySkip {
 		s.setReplyMode(replyOn)
@@ -66,8 +67,9 @@ func (s *session) setReplyMode(mode uint8) {
 	}
 }
 
-// dropSpans removes the spans from start on, because their replies have been removed.
-func (s *session) dropSpans(start int) {
+// dropReply removes the replies from start on, with their spans.
+func (s *session) dropReply(start int) {
+	s.conn.W.Buf = s.conn.W.Buf[:start]
 	for n := len(s.spans); n > 0 && s.spans[n-1].start >= start; n-- {
 		s.spans = s.spans[:n-1]
 	}
@@ -117,6 +119,7 @@ func (s *session) stopped(cmd *command.Command, args [][]byte, gate uint32) bool
 		s.gate&gateAuth != 0 && s.lacksLogin(cmd) ||
 		s.gate&gateMulti != 0 && s.forbiddenInMulti(cmd) ||
 		gate&gateACL != 0 && !s.permitted(cmd, args) ||
+		gate&gateCluster != 0 && s.misrouted(cmd, args) ||
 		gate&gateScript != 0 && s.stoppedByScript(cmd, args) ||
 		gate&gateOutage != 0 && s.awaitsGroup(cmd, args) ||
 		gate&gateMemory != 0 && s.lacksMemory(cmd, args, gate) ||

@@ -32,6 +32,12 @@ func (s *session) runBlocking(c *command.Ctx, t *engine.Ticket) (waits bool) {
 			},
 			Done: func(w *engine.Waiter) {
 				s.conn.Resume(func() {
+					if isSlotGone(w.W.Buf) {
+						s.endWait()
+						s.unclaim()
+						s.rerouteLate(cmd, args, muted)
+						return
+					}
 					if refused.why != acl.Granted {
 						s.refusedLate(cmd, refused)
 					} else {

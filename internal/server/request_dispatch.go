@@ -41,6 +41,7 @@ func (h handler) Closed(c *resp.Conn, _ error) {
 	h.srv.clients.remove(s)
 	h.srv.pause.Forget(s.id)
 	h.srv.group.outage.Forget(s.id)
+	h.srv.routing.held.Forget(s.id)
 	h.srv.scripts.gate.Forget(s.id)
 	s.loop.connClosed()
 
@@ -100,7 +101,9 @@ func (h handler) PreviewBatch(c *resp.Conn, requests [][][]byte) {
 // loop is inside its gate.
 func (s *session) dispatch(args [][]byte) {
 	cmd, bad := command.Resolve(args)
-	if s.gate|s.srv.gate.Load() != 0 {
+
+	// Cluster mode alone is no reason for a data command with one key: the engine checks its slot.
+	if gate := s.gate | s.srv.gate.Load(); gate != 0 && (gate != gateCluster || cmd == nil || !cmd.HasOneKey()) {
 		if s.gate&gateMessages != 0 {
 			s.drainInbox() // messages from before this command are sent before its reply
 		}
@@ -207,6 +210,11 @@ func (s *session) runData(cmd *command.Command, args [][]byte) {
 	c.Hits, c.Misses = 0, 0
 
 	if start < len(w.Buf) && w.Buf[start] == '-' {
+		if isSlotGone(w.Buf[start:]) {
+			s.dropReply(start)
+			s.reroute(cmd, args)
+			return
+		}
 		s.srv.stats.Failed(cmd.ID, w.Buf[start:])
 	}
 }

@@ -36,6 +36,8 @@ type job struct {
 	ctx    context.Context // set for jobWaits and jobSeeks
 	err    error           // set if the command has panicked
 	dir    *log.Dir        // at the start, if the command may show frames in a replica group
+	// again is the request if the engine has refused its slot. The job then has no reply.
+	again [][]byte
 }
 
 // parkRun runs fn on a goroutine, for commands of the server that would keep the loop from its
@@ -115,7 +117,9 @@ func (s *session) startJob(kind int, fn func(*job)) {
 
 		j.run(s, fn)
 
-		if cmd != nil {
+		if isSlotGone(j.w.Buf) {
+			j.again = args
+		} else if cmd != nil {
 			s.recordCall(cmd, args, time.Since(began), len(j.w.Buf))
 			if len(j.w.Buf) > 0 && j.w.Buf[0] == '-' {
 				s.srv.stats.Failed(cmd.ID, j.w.Buf)
@@ -163,6 +167,12 @@ func (s *session) deliver(j *job, muted bool) {
 	w := &s.conn.W
 	s.w, s.offLoop, s.jobRuns = w, false, false
 	defer s.drainInbox()
+
+	if args := j.again; args != nil {
+		j.again = nil
+		s.rerouteLate(s.cmd, args, muted)
+		return
+	}
 
 	s.commandOver(s.cmd)
 	w.Proto = j.w.Proto // a transaction may have run HELLO

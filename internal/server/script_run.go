@@ -130,8 +130,14 @@ func (s *session) startScript(cmd *command.Command, args [][]byte) {
 		})
 	}
 
+	// The request is routed again in a later step of the loop, which is outside its gate then.
 	l.gate.Enter()
-	if ended {
+	if ended && r.job.again != nil {
+		j := &job{again: r.job.again}
+		r.job.again = nil
+		s.conn.ParkRunning()
+		s.conn.Resume(func() { s.deliver(j, muted) })
+	} else if ended {
 		s.deliver(&r.job, muted)
 	}
 }
@@ -176,7 +182,11 @@ func (s *session) runScript(r *scriptRoutine) {
 	c.Before = s.watcher()
 	h := s.scriptHost()
 	h.GiveWay, h.Clock = r.maybeGiveWay, r.clock
-	err := s.srv.eng.Script(c, &j.ticket, func() error { return x.rt.Run(c, h) })
+	ran := false // a script that has run may reply any text
+	err := s.srv.eng.Script(c, &j.ticket, func() error { ran = true; return x.rt.Run(c, h) })
+	if !ran && isSlotGone(j.w.Buf) {
+		j.again = cloneArgs(r.args)
+	}
 	if err != nil { // neither the script's reply nor its messages may leave if its group has failed
 		j.w.Buf, s.outbox.staged = j.w.Buf[:0], nil
 		j.w.Error(err.Error())
@@ -222,6 +232,9 @@ func (s *session) scriptHost() *script.Host {
 				st.ErrorReply(text[1:])
 			},
 			Counted: func() { s.scriptFailed = false },
+		}
+		if s.srv.routing.on {
+			s.host.Slot = s.scriptSlot
 		}
 	}
 

@@ -74,6 +74,7 @@ type Server struct {
 	access  access
 	role    *role.Machine
 	group   group
+	routing routing
 	expiry  sync.Mutex // one pauseExpiry at a time
 	pause   pause.Clients
 	scripts scripts
@@ -142,6 +143,7 @@ func New(o Options) (*Server, error) {
 	srv.clients.byID = make(map[uint64]*session)
 	srv.initPauses()
 	srv.initGroup()
+	srv.initRouting()
 	srv.scripts.init(srv)
 	srv.netBase.Store(&resp.Stats{})
 	srv.role = srv.newRole()
@@ -207,6 +209,9 @@ func (srv *Server) Serve() error {
 	srv.started.Do(func() {
 		srv.role.Start()
 		srv.jobs.Go(srv.cron)
+		if srv.routing.on && srv.group.on {
+			srv.jobs.Go(srv.watchRoutes)
+		}
 		srv.jobs.Go(func() { srv.memory.Run(srv.ctx) })
 	})
 	err := srv.rs.Serve()

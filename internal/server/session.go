@@ -27,6 +27,7 @@ const (
 	gateReply                  // CLIENT REPLY OFF or SKIP
 	gateSubscriber             // has subscriptions
 	gateTracking               // has CLIENT TRACKING on
+	gateAsking                 // the last command was ASKING
 
 	// gateMessages are the reasons of sessions that get messages other than replies.
 	gateMessages = gateSubscriber | gateTracking
@@ -72,6 +73,7 @@ type session struct {
 	administers atomic.Bool    // a command reads or changes the record of the replica group
 	deposals    uint64         // group.deposals when the connection was opened
 	passage
+	routed
 
 	multi      multi
 	spans      []span         // places of this turn's replies that depend on unsafe frames
