@@ -47,7 +47,7 @@ var depsRules = map[string][]string{
 	"internal/past":   {"internal/command", "internal/engine", "internal/history", "log", "log/effect", "resp"},
 	"internal/undo":   {"internal/engine", "internal/history", "log", "log/effect", "state"},
 	"internal/source": {"internal/archive", "internal/history", "internal/vfs"},
-	"internal/feed":   {"log", "log/effect", "resp"},
+	"internal/feed":   {"internal/slot", "log", "log/effect", "resp"},
 	"internal/lua":    {}, // an interpreter: it knows nothing of kevy
 	"internal/script": {
 		"internal/command", "internal/engine", "internal/lua", "internal/rdb", "internal/reply", "log/effect",
@@ -102,9 +102,18 @@ var depsRules = map[string][]string{
 	"internal/cluster/found":    {"internal/cluster", "internal/config", "log"},
 	"internal/cluster/identity": {"internal/cluster", "internal/vfs", "log"},
 	"internal/cluster/nodeport": {"internal/client", "internal/config", "internal/listen"},
-	"internal/feedclient":       {"internal/client", "internal/feed", "log"},
-	"internal/relay":            {"internal/client", "internal/feed", "internal/feedclient", "log"},
-	"mirror":                    {"internal/client", "internal/feed", "internal/feedclient", "log", "log/effect"},
+	"internal/feedclient": {
+		"internal/client", "internal/cluster", "internal/cluster/topology", "internal/feed", "internal/slot", "log",
+		"log/effect",
+	},
+	"internal/clusterfeed": {"internal/client", "internal/feed", "internal/feedclient", "internal/slot", "log"},
+	"internal/relay": {
+		"internal/client", "internal/clusterfeed", "internal/feed", "internal/feedclient", "internal/slot", "log",
+	},
+	"mirror": {
+		"internal/client", "internal/clusterfeed", "internal/feed", "internal/feedclient", "internal/slot", "log",
+		"log/effect",
+	},
 	"": {
 		"internal/client", "internal/command", "internal/engine", "internal/feed",
 		"internal/history", "internal/past", "internal/replica", "internal/undo",

@@ -30,6 +30,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feedclient"
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -130,6 +131,10 @@ type Mirror struct {
 	// are mirrored. If the prefixes are not those of the position that Load returns, Run makes a
 	// new copy.
 	Prefixes []string
+	// Slots restricts the mirror to the keys of some hash slots, such as "0-99,200", and to the one
+	// replica group that Addr names. The mirror then has the keys that this group has, so a move of
+	// slots shows as new or deleted keys. "0-16383" mirrors one whole group of a cluster.
+	Slots string
 	// AllDBs mirrors all databases that the user may select. Without it only database 0 is mirrored.
 	// Logger gets a warning if that may leave keys out. See "Several databases".
 	AllDBs bool
@@ -235,10 +240,13 @@ func (m *Mirror) setStatus(shard int, f func(s *Status)) {
 	f(&m.status[shard])
 }
 
-// validate checks that exactly one of Addr and Store is set.
+// validate checks Slots, and that exactly one of Addr and Store is set.
 func (m *Mirror) validate() error {
 	if (m.Store == nil) == (m.Addr == "") {
 		return errors.New("mirror: set either Addr or Store")
+	}
+	if _, err := slot.ParseSet(m.Slots); err != nil {
+		return fmt.Errorf("mirror: Slots: %w", err)
 	}
 	return nil
 }

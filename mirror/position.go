@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -107,15 +108,20 @@ func parsePosition(text string) (p position, err error) {
 
 // scope is the selection of keys that a mirror copies.
 type scope struct {
-	prefixes  [][]byte // sorted; none means all keys
+	prefixes  [][]byte  // sorted; none means all keys
+	slots     *slot.Set // nil means all
 	functions bool
 	allDBs    bool
 }
 
-func newScope(prefixes []string, functions, allDBs bool) (s scope) {
-	s.functions, s.allDBs = functions, allDBs
-	for _, p := range slices.Sorted(slices.Values(prefixes)) {
+// scope returns the mirror's selection. REQUIRES: validate has returned nil.
+func (m *Mirror) scope() (s scope) {
+	s.functions, s.allDBs = m.Functions, m.AllDBs
+	for _, p := range slices.Sorted(slices.Values(m.Prefixes)) {
 		s.prefixes = append(s.prefixes, []byte(p))
+	}
+	if slots, _ := slot.ParseSet(m.Slots); m.Slots != "" && slots != slot.All() {
+		s.slots = &slots
 	}
 	return s
 }
@@ -129,6 +135,9 @@ func (s *scope) sum() uint32 {
 	}
 	if s.allDBs {
 		fmt.Fprint(h, " all databases")
+	}
+	if s.slots != nil {
+		fmt.Fprint(h, " slots ", s.slots)
 	}
 	return h.Sum32()
 }
@@ -149,6 +158,9 @@ func (s *scope) extend(p *position) bool {
 
 // has reports whether key is mirrored.
 func (s *scope) has(key []byte) bool {
+	if s.slots != nil && !s.slots.HasKey(key) {
+		return false
+	}
 	return len(s.prefixes) == 0 || slices.ContainsFunc(s.prefixes, func(p []byte) bool { return bytes.HasPrefix(key, p) })
 }
 
@@ -162,7 +174,7 @@ func (s *scope) cut(argv [][]byte, keep func(key []byte) bool) ([][]byte, error)
 	if e.Op.Keys() == effect.NoKeys {
 		return nil, fmt.Errorf("%s in the middle of a generation", e.Op)
 	}
-	if e.Op.Keys() == effect.Keyless && !s.functions {
+	if e.Op == effect.Marker || e.Op == effect.Function && !s.functions {
 		return nil, nil
 	}
 

@@ -44,7 +44,7 @@ type worker struct {
 
 // worker returns the mirror of one shard.
 func (m *Mirror) worker(shard, shards int) *worker {
-	w := &worker{m: m, shard: shard, shards: shards, scope: newScope(m.Prefixes, m.Functions, m.AllDBs)}
+	w := &worker{m: m, shard: shard, shards: shards, scope: m.scope()}
 	if m.Store != nil {
 		w.src = m.Store.MirrorSource()
 	} else {
@@ -62,7 +62,7 @@ func (w *worker) close() {
 
 // filter returns the filter for reads of the feed.
 func (w *worker) filter() feed.Filter {
-	return feed.Filter{Count: w.m.ask(), Prefixes: w.scope.prefixes, AllDBs: w.scope.allDBs}
+	return feed.Filter{Count: w.m.ask(), Prefixes: w.scope.prefixes, AllDBs: w.scope.allDBs, Slots: w.scope.slots}
 }
 
 // read reads whole groups from the worker's position on, all of the same generation. It waits up to

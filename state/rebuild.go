@@ -33,6 +33,18 @@ func (v *View) RebuildFrom(start []byte, f func(e *effect.Effect, last bool) boo
 	v.ord.ascend(start, b.rebuild)
 }
 
+// RebuildWhere does what RebuildFrom does, for the keys that choose takes. It ends when choose
+// wants no more keys. The values of the other keys are not read.
+func (v *View) RebuildWhere(
+	start []byte, choose func(key []byte) (take, more bool), f func(e *effect.Effect, last bool) bool,
+) {
+	b := rebuilder{a: v.ord.a, f: f}
+	v.ord.ascend(start, func(r arena.Ref) bool {
+		take, more := choose(keyOf(b.a, r))
+		return (!take || b.rebuild(r)) && more
+	})
+}
+
 // RebuildLibraries calls f with the effects that create the view's libraries of functions, until f
 // returns false.
 func (v *View) RebuildLibraries(f func(*effect.Effect) bool) bool { return v.libs.RebuildLibraries(f) }

@@ -12,6 +12,7 @@ const (
 	OpChange   = "change"   // an effect on one key
 	OpReset    = "reset"    // the consumer has to forget the keys that it knows
 	OpFunction = "function" // a change of the function libraries; only with FollowRequest.Functions
+	OpMarker   = "marker"   // a marker of a cluster; only with Filter.Markers
 )
 
 // The reasons of a reset.
@@ -33,7 +34,8 @@ type Event struct {
 	DB      int
 	More    bool // the transaction continues in the next reply
 
-	// These are set only with WithMeta, and not for a gap. A reset has those of the lowest shard.
+	// These are set only with WithMeta, and not for a gap or the marker of Now. A reset or a marker
+	// has those of the lowest shard.
 	Shard  int
 	Cursor log.Cursor // of the frame; the events of an MSET or DEL share it
 	Meta   Meta
@@ -166,12 +168,12 @@ func writeEventsHeader(w *resp.Writer, position string, events int) {
 // Add implements EventSink.
 func (r *eventReply) Add(e *Event) {
 	w := r.w
-	withDB, withMeta := r.req.AllDBs && e.DB != NoDB, r.req.WithMeta && e.Reason != ReasonGap
+	withDB, withMeta := r.req.AllDBs && e.DB != NoDB, r.req.WithMeta && e.Cursor.Generation != 0
 	short, withSum := r.req.ShortMeta && r.repeats(e), !r.req.ShortMeta
 	if short {
 		withDB, withMeta = false, false
 	}
-	fields := 1 + bit(e.Op != OpFunction) + bit(e.Payload != nil) + bit(withDB) + bit(short) + bit(e.More)
+	fields := 1 + bit(e.Op == OpChange || e.Op == OpReset) + bit(e.Payload != nil) + bit(withDB) + bit(short) + bit(e.More)
 	size := eventRoom + len(e.Key) + len(e.Payload)
 	if withMeta {
 		fields, size = fields+3+e.Meta.fields(withSum), size+e.Meta.room()

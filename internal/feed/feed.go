@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -103,7 +104,7 @@ type Caller struct {
 	// group has committed so far, and reports whether it has. It gives up when ctx ends.
 	CatchUp func(ctx context.Context) bool
 
-	// Only FEED.FOLLOW uses the next three.
+	// Only FEED.FOLLOW uses the next four.
 
 	// Tails returns the directory and the tails of its logs, under the locks of all shards. It is nil
 	// if the caller holds these locks, as a transaction does.
@@ -114,6 +115,9 @@ type Caller struct {
 	// AwaitCommit is set on a node of a replica group, unless the caller holds locks. It returns when
 	// everything in the logs is committed.
 	AwaitCommit func() error
+	// Marker returns the newest marker in the logs, or nil. It changes only under the locks of all
+	// shards. Marker may be nil.
+	Marker func() *slot.Marker
 }
 
 // limit restricts a filter to what the caller may see.
@@ -217,7 +221,7 @@ func (f *Feed) since(ctx context.Context, l *log.Log, req *Request, sink Sink) (
 		f.flush(int(req.Shard))
 	}
 	r, err := l.NewReader(req.Cursor, log.ReaderOptions{
-		Feed: true, Follow: req.Lineage, Prefixes: req.Prefixes, Groups: req.WithMeta,
+		Feed: !req.WholeLog, Follow: req.Lineage, Prefixes: req.Prefixes, Groups: req.WithMeta,
 	})
 	if err != nil {
 		return next, err

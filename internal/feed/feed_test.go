@@ -21,6 +21,8 @@ type bed struct {
 	l   *log.Log
 	f   *Feed
 	gen uint64
+
+	cause log.FrameCause // of the next groups
 }
 
 func newBed(t testing.TB, o log.Options, enabled bool) *bed {
@@ -32,7 +34,7 @@ func newBed(t testing.TB, o log.Options, enabled bool) *bed {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = dir.Close(false) })
-	b := &bed{t: t, dir: dir, l: dir.Log(0)}
+	b := &bed{t: t, dir: dir, l: dir.Log(0), cause: log.ByClient}
 	b.f = New(func(*log.Dir) *log.Dir { return dir }, enabled, func(int) { _ = b.l.Flush() })
 	b.gen = b.l.Generation()
 	return b
@@ -56,7 +58,7 @@ func (b *bed) part(l *log.Log, txn uint64, mask log.ShardSet, lines ...string) {
 	if err := l.Reserve(64 << 10); err != nil {
 		b.t.Fatal(err)
 	}
-	l.Begin(1_800_000_000_000, log.ByClient, txn, uint64(mask))
+	l.Begin(1_800_000_000_000, b.cause, txn, uint64(mask))
 	for _, line := range lines {
 		db := 0
 		if rest, ok := strings.CutPrefix(line, "@"); ok {

@@ -79,6 +79,12 @@ func (f *Feed) Events(ctx context.Context, req *FollowRequest, by Caller, sink E
 	if req.Position == Now && req.Block < 0 {
 		by.AwaitCommit = nil // the reply itself waits for the commit
 	}
+	if req.Position == Now && req.Markers {
+		return f.nowWithMarker(&by, sink)
+	}
+
+	// A consumer of markers must know where it begins, so a time is only turned into a position.
+	onlyStart := req.Position == Now && req.Block < 0 || req.Markers && strings.HasPrefix(req.Position, "@")
 
 	// A second attempt begins where the first one began. That one may have skipped frames of other
 	// keys which the group has not committed.
@@ -87,7 +93,7 @@ func (f *Feed) Events(ctx context.Context, req *FollowRequest, by Caller, sink E
 		if from.shards == nil {
 			from, err = f.start(req.Position, &by)
 		}
-		if at = from; err == nil && (req.Position != Now || req.Block >= 0) {
+		if at = from; err == nil && !onlyStart {
 			at, err = f.await(ctx, req, &by, from, sink)
 		}
 		return err

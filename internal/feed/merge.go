@@ -11,12 +11,13 @@ import (
 //
 // Order. Each shard is read in its own order, so each key keeps its order. The parts of a group
 // over several shards are delivered together, when each is the next group of its shard. Transaction
-// ids grow on every shard, so the shards never wait for each other in a circle. FLUSHALL, FLUSHDB
-// and SWAPDB are groups over all shards. So they come after all earlier changes and before all
-// later ones.
+// ids grow on every shard, so the shards never wait for each other in a circle. FLUSHALL, FLUSHDB,
+// SWAPDB and markers are groups over all shards. So they come after all earlier changes and before
+// all later ones.
 //
 // Ends. A reply ends between transactions, and has at most Count events. A larger transaction comes
-// alone. It is split only if it has more than maxCount events or replyBytes bytes.
+// alone. It is split only if it has more than maxCount events or replyBytes bytes. A marker comes
+// alone too, so a consumer has a position right before it and one right after it.
 type merge struct {
 	f    *Feed
 	dir  *log.Dir
@@ -30,8 +31,9 @@ type merge struct {
 	first  int    // as in position
 	open   log.ShardSet
 
-	events, bytes int // passed to the sink
-	*group            // the transaction under way
+	events, bytes int  // passed to the sink
+	marked        bool // the sink has got a marker
+	*group             // the transaction under way
 }
 
 // source is the log of one shard.
@@ -94,7 +96,7 @@ func ignoreFull(err error) error {
 	return err
 }
 
-func (m *merge) full() bool { return m.events >= m.req.Count || m.bytes >= replyBytes }
+func (m *merge) full() bool { return m.events >= m.req.Count || m.bytes >= replyBytes || m.marked }
 
 // openShards opens a reader on every shard. It checks all of them before anything is delivered, so
 // no event of another history comes before the gap.
@@ -219,7 +221,7 @@ func (m *merge) drain(shard int) error {
 		// Most groups are one frame about one key. They always fit, so they need no copy.
 		i := parts.First()
 		if f := m.shards[i].head; f.Single && f.GroupFirst && f.GroupLast && !parts.Several() {
-			if m.req.shows(int(f.DB)) && f.Wanted(m.req.Prefixes) {
+			if m.req.wants(f) {
 				m.change(&e, i, f.Key, f.Payload)
 				m.sink.Add(&e)
 				m.events++

@@ -132,8 +132,8 @@ func (m *merge) keep(b []byte) []byte {
 
 // holdGroup holds the events of the group whose parts begin at the heads of these shards.
 //
-// A FLUSHALL, FLUSHDB or SWAPDB is in every part. So the parts are read up to it one after the
-// other, and then it becomes one event.
+// A FLUSHALL, FLUSHDB, SWAPDB or marker is in every part. So the parts are read up to it one after
+// the other, and then it becomes one event.
 func (m *merge) holdGroup(parts log.ShardSet) (err error) {
 	if m.last == nil {
 		m.last = make([]uint64, len(m.shards))
@@ -143,7 +143,11 @@ func (m *merge) holdGroup(parts log.ShardSet) (err error) {
 		for rest := parts; rest != 0 && err == nil; rest = rest.Rest() {
 			err = m.holdKeys(rest.First(), &parts)
 		}
-		if parts != 0 && err == nil {
+		switch {
+		case parts == 0 || err != nil:
+		case m.shards[parts.First()].head.Op == effect.Marker:
+			err = m.holdMarker(&parts)
+		default:
 			err = m.holdReset(&parts)
 		}
 	}
@@ -181,7 +185,7 @@ func (m *merge) takeInGroup(shard int, parts *log.ShardSet) {
 func (m *merge) holdKeys(shard int, parts *log.ShardSet) error {
 	for parts.Has(shard) {
 		f, err := m.peekInGroup(shard)
-		if err != nil || f.Op == effect.FlushAll || f.Op == effect.FlushDB || f.Op == effect.SwapDB {
+		if err != nil || f.Op.Keys() == effect.NoKeys || f.Op == effect.Marker {
 			return err
 		}
 		if err := m.holdFrame(shard, f); err != nil {
@@ -204,7 +208,7 @@ func (m *merge) holdFrame(shard int, f *log.Frame) error {
 		m.describe(&e, shard)
 		e.DB = NoDB
 		return m.hold(&e)
-	case !m.req.shows(int(f.DB)) || !f.Wanted(m.req.Prefixes):
+	case !m.req.wants(f):
 		return nil
 	case f.Single:
 		m.change(&e, shard, f.Key, f.Payload)
@@ -281,6 +285,25 @@ func (m *merge) holdReset(parts *log.ShardSet) error {
 	return nil
 }
 
+// holdMarker holds the marker at the heads of all parts, if the consumer wants markers.
+func (m *merge) holdMarker(parts *log.ShardSet) error {
+	if m.req.Markers {
+		if m.events > 0 {
+			return errFull
+		}
+		e := Event{Op: OpMarker}
+		m.describe(&e, parts.First())
+		e.DB, e.Payload, m.marked = NoDB, m.shards[parts.First()].head.Payload, true
+		if err := m.hold(&e); err != nil {
+			return err
+		}
+	}
+	for i := range parts.Each() {
+		m.takeInGroup(i, parts)
+	}
+	return nil
+}
+
 // holdAfterFlush holds what a transaction did after its FLUSHALL. That is a group of its own, at
 // the beginning of the next generation (log.Bridge). The log does not link the two. So, as a
 // replica does, this takes the first groups that have the FLUSHALL's time. An independent command
@@ -302,7 +325,7 @@ func (m *merge) holdAfterFlush() error {
 		if err != nil {
 			return err
 		}
-		if f == nil || f.Group != 0 || f.TimeMS != times[i] {
+		if f == nil || f.Group != 0 || f.TimeMS != times[i] || f.Op == effect.Marker {
 			i++
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -34,6 +35,7 @@ const (
 	ErrPosition    Error = "ERR invalid position: want $, @<unix ms> or the position of a reply"
 	errCount       Error = "ERR invalid COUNT"
 	errPrefix      Error = "ERR PREFIX requires a value"
+	errSlots       Error = "ERR invalid SLOTS: want slots from 0 to 16383, such as 0-99,200"
 	errBlock       Error = "ERR invalid BLOCK"
 	errSum         Error = "ERR invalid SUM"
 	errSyntax      Error = "ERR syntax error"
@@ -58,6 +60,8 @@ type Request struct {
 	// has none. The log must have the same frame there. Since replaces Sum by the checksum of the
 	// frame before the cursor that it returns.
 	Sum *uint32
+	// WholeLog reads frames before the feed's window too. No client can ask for this.
+	WholeLog bool
 	// seed is a secret of the directory; see masked.
 	seed uint64
 }
@@ -137,6 +141,16 @@ type Filter struct {
 	// Only hides everything about other keys, because the consumer may not know more. Effects on
 	// several keys are reduced to those with one of the prefixes, and functions are left out.
 	Only bool
+
+	// Slots, if not nil, limits the keys to those of some slots. Effects on several keys are reduced
+	// to these.
+	Slots *slot.Set
+	// NoMoves leaves out the changes that copy or delete keys because their slots move.
+	NoMoves bool
+	// Markers shows the markers of a cluster. They are hidden by default, because a consumer that
+	// knows nothing of clusters would take them for an unknown change. FEED.READ also shows them with
+	// Slots or NoMoves.
+	Markers bool
 }
 
 // Count returns the Filter.Count for a program that asks for n: the default if n is not positive.
@@ -147,7 +161,7 @@ func Count(n int) int {
 	return min(n, maxCount)
 }
 
-// option parses COUNT, PREFIX or ALLDBS and returns what follows it. rest[0] is the option's name.
+// option parses an option of the filter and returns what follows it. rest[0] is the option's name.
 func (f *Filter) option(name string, rest [][]byte) ([][]byte, error) {
 	switch name {
 	case "COUNT":
@@ -165,6 +179,22 @@ func (f *Filter) option(name string, rest [][]byte) ([][]byte, error) {
 		return rest[2:], nil
 	case "ALLDBS":
 		f.AllDBs = true
+		return rest[1:], nil
+	case "SLOTS":
+		if len(rest) < 2 {
+			return nil, errSlots
+		}
+		slots, err := slot.ParseSet(string(rest[1]))
+		if err != nil {
+			return nil, errSlots
+		}
+		f.Slots = &slots
+		return rest[2:], nil
+	case "NOMOVES":
+		f.NoMoves = true
+		return rest[1:], nil
+	case "WITHMARKERS":
+		f.Markers = true
 		return rest[1:], nil
 	}
 	return nil, errSyntax
@@ -190,8 +220,17 @@ func (f *Filter) shows(db int) bool {
 // hasKey reports whether the consumer wants a key. With Only, it wants none but those of its
 // prefixes.
 func (f *Filter) hasKey(key []byte) bool {
-	return len(f.Prefixes) == 0 && !f.Only ||
-		slices.ContainsFunc(f.Prefixes, func(p []byte) bool { return bytes.HasPrefix(key, p) })
+	return f.inSlots(key) && (len(f.Prefixes) == 0 && !f.Only ||
+		slices.ContainsFunc(f.Prefixes, func(p []byte) bool { return bytes.HasPrefix(key, p) }))
+}
+
+func (f *Filter) inSlots(key []byte) bool { return f.Slots == nil || f.Slots.HasKey(key) }
+
+// wants reports whether a frame about keys passes the filter. One with several keys passes whatever
+// its keys are.
+func (f *Filter) wants(frame *log.Frame) bool {
+	return (!f.NoMoves || frame.Cause != log.ByMove) && f.shows(int(frame.DB)) && frame.Wanted(f.Prefixes) &&
+		(!frame.Single || f.inSlots(frame.Key))
 }
 
 // swapped returns how many of the two databases of a SWAPDB the consumer sees. A frame that can't
@@ -217,8 +256,10 @@ func (r *Request) Matches(f *log.Frame) bool {
 		return true
 	case effect.SwapDB:
 		return r.swapped(f) == 2
+	case effect.Marker:
+		return r.Markers || r.NoMoves || r.Slots != nil
 	}
-	return f.Wanted(r.Prefixes) && r.shows(int(f.DB))
+	return r.wants(f)
 }
 
 // replaced reports whether the frame is a SWAPDB of a database that the consumer sees with one that
@@ -231,20 +272,23 @@ func (r *Request) payload(f *log.Frame) ([]byte, bool) {
 	switch {
 	case !r.Matches(f):
 		return nil, false
+	case f.Op == effect.Marker:
 	case r.Only:
-		return r.restricted(f)
+		return restricted(f, r.hasKey)
+	case r.Slots != nil && !f.Single && f.Op != effect.Function:
+		return restricted(f, r.inSlots)
 	}
 	return f.Payload, true
 }
 
-// restricted returns a frame's payload without the keys that the consumer may not know. A frame
-// that can't be decoded is hidden.
-func (r *Request) restricted(f *log.Frame) ([]byte, bool) {
+// restricted returns a frame's payload with only the keys for which keep returns true. A frame
+// that can't be decoded is hidden, and so are function libraries.
+func restricted(f *log.Frame, keep func(key []byte) bool) ([]byte, bool) {
 	var e effect.Effect
 	if err := f.Effect(&e); err != nil || e.Op.Keys() == effect.Keyless {
 		return nil, false
 	}
-	if !e.Restrict(r.hasKey) {
+	if !e.Restrict(keep) {
 		return nil, false
 	}
 	payload, _ := effect.AppendPayload(nil, &e)

@@ -17,10 +17,11 @@ type Frozen interface {
 	Cursor() log.Cursor
 	// RebuildLibraries calls f with the effects that rebuild the shard's libraries of functions.
 	RebuildLibraries(f func(*effect.Effect) bool) bool
-	// RebuildFrom calls f with the effects that rebuild the keys from start on, in key order, until
+	// RebuildWhere calls choose with the keys from start on, in key order, until choose wants no
+	// more. For a key that choose takes, it calls f with the effects that rebuild the key, and ends if
 	// f returns false. last marks the last effect of a key. An effect concerns one key and is valid
 	// until f returns.
-	RebuildFrom(start []byte, f func(e *effect.Effect, last bool) bool)
+	RebuildWhere(start []byte, choose func(key []byte) (take, more bool), f func(e *effect.Effect, last bool) bool)
 	// NextDatabase returns the next database that has keys on the shard, or 0 if there is none.
 	NextDatabase() int
 	// Close ends the use of the state. Nothing that the state showed may leave before Close has
@@ -93,8 +94,10 @@ type KeySink interface {
 
 // Keys passes the effects that rebuild req's keys to the sink. The keys are as they were at the
 // cursor at. There are at most req.Count keys and about 4 MiB, but at least one key if the database
-// has one. next is the key to continue with, or empty if there are no more. With req.AllDBs it is a
-// Place: each call has keys of one database, and the next call may have those of another.
+// has one. With req.Slots there may be none, because a call skips at most maxSkipped keys.
+//
+// next is the key to continue with, or empty if there are no more. With req.AllDBs it is a Place:
+// each call has keys of one database, and the next call may have those of another.
 //
 // If req.Start is empty, the libraries of functions come first, whatever the prefixes are. Only
 // shard 0 has any. With req.Only they are left out.
@@ -167,6 +170,10 @@ func ranges(prefixes [][]byte) (out [][]byte) {
 	return out
 }
 
+// maxSkipped is how many keys of other slots one FEED.SCAN looks at. That takes a few milliseconds,
+// which matters in a transaction, where the scan holds the locks.
+const maxSkipped = 1 << 16
+
 // scan is the progress of a FEED.SCAN.
 type scan struct {
 	req   *ScanRequest
@@ -176,7 +183,8 @@ type scan struct {
 	keys  int
 	next  []byte // the first key that was not taken
 	over  bool
-	open  bool // a key has begun and more effects of it follow
+
+	skipped int // keys of other slots
 }
 
 // place returns where a scan of all databases continues. nextDB is the next database, or 0.
@@ -193,23 +201,26 @@ func (s *scan) scan(state Frozen, prefix []byte) {
 	if bytes.Compare(start, prefix) < 0 {
 		start = prefix
 	}
-	state.RebuildFrom(start, func(e *effect.Effect, last bool) bool {
-		key := e.Args[e.Op.KeyAt()]
-		if !bytes.HasPrefix(key, prefix) {
-			return false
+	choose := func(key []byte) (take, more bool) {
+		switch {
+		case !bytes.HasPrefix(key, prefix):
+			return false, false
+		case s.keys == s.req.Count, s.keys > 0 && s.sink.Size() >= replyBytes, s.skipped == maxSkipped:
+			return false, s.end(key)
+		case !s.req.inSlots(key):
+			s.skipped++
+			return false, true
 		}
+		return true, true
+	}
 
-		if !s.open && (s.keys == s.req.Count || s.keys > 0 && s.sink.Size() >= replyBytes) {
-			return s.end(key)
-		}
-
+	state.RebuildWhere(start, choose, func(e *effect.Effect, last bool) bool {
 		e.DB = s.db
 		s.sink.Add(e)
-		s.open = !last
 		if s.keys > 0 && s.sink.Size() > replyBytes+replyBytes/8 {
 			// This key is large. It comes alone in the next reply.
 			s.sink.Undo()
-			return s.end(key)
+			return s.end(e.Args[e.Op.KeyAt()])
 		}
 		if last {
 			s.keys++

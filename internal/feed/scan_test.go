@@ -31,13 +31,14 @@ func (s *fakeShard) NextDatabase() int {
 	return 0
 }
 
-func (s *fakeShard) RebuildFrom(start []byte, f func(e *effect.Effect, last bool) bool) {
+func (s *fakeShard) RebuildWhere(start []byte, choose func([]byte) (bool, bool), f func(*effect.Effect, bool) bool) {
 	for _, k := range s.keys {
 		if k < string(start) {
 			continue
 		}
 		s.visited++
-		if !f(&effect.Effect{Op: effect.Set, Args: [][]byte{[]byte(k), []byte("v")}}, true) {
+		take, more := choose([]byte(k))
+		if take && !f(&effect.Effect{Op: effect.Set, Args: [][]byte{[]byte(k), []byte("v")}}, true) || !more {
 			return
 		}
 	}
@@ -46,7 +47,9 @@ func (s *fakeShard) RebuildFrom(start []byte, f func(e *effect.Effect, last bool
 // brokenShard panics.
 type brokenShard struct{ fakeShard }
 
-func (s *brokenShard) RebuildFrom([]byte, func(*effect.Effect, bool) bool) { panic("broken") }
+func (s *brokenShard) RebuildWhere([]byte, func([]byte) (bool, bool), func(*effect.Effect, bool) bool) {
+	panic("broken")
+}
 
 // TestScanClosesAfterPanic: a view must be closed after a panic. If it stayed open, it would keep
 // the old memory of everything that changes from then on.

@@ -7,7 +7,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/log/effect"
 )
 
 // Now is the position that stands for the next change.
@@ -46,6 +48,31 @@ func (f *Feed) start(text string, by *Caller) (position, error) {
 		}
 	}
 	return f.positionOf(dir, cursors), nil
+}
+
+// nowWithMarker returns the position of now. It passes the last marker before that position to the
+// sink, if there is a marker.
+func (f *Feed) nowWithMarker(by *Caller, sink EventSink) (string, error) {
+	newest := by.Marker
+	if newest == nil {
+		newest = func() *slot.Marker { return nil }
+	}
+	for {
+		marker := newest()
+		at, err := f.start(Now, by)
+		if err != nil {
+			return "", err
+		}
+		if marker != newest() {
+			continue
+		}
+		if marker != nil {
+			logged := effect.OfMarker(marker)
+			payload, _ := effect.AppendPayload(nil, &logged)
+			sink.Add(&Event{Op: OpMarker, Payload: payload, DB: NoDB})
+		}
+		return at.String(), nil
+	}
 }
 
 // tails returns the tails of all logs at one instant, and flushes the logs up to there.

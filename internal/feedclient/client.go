@@ -7,6 +7,7 @@
 //	info.go     FEED.INFO
 //	retry.go    says when to try again
 //	servers.go  chooses among several servers
+//	cluster.go  finds the primaries of a cluster's groups
 //	watch.go    notices a server that has fallen silent
 package feedclient
 
@@ -226,6 +227,15 @@ func (s *Client) withFilter(f *feed.Filter, args ...[]byte) [][]byte {
 	args = append(args, word("COUNT"), num(int64(f.Count)))
 	for _, p := range f.Prefixes {
 		args = append(args, word("PREFIX"), p)
+	}
+	if f.Slots != nil {
+		args = append(args, word("SLOTS"), word(f.Slots.String()))
+	}
+	if f.NoMoves {
+		args = append(args, word("NOMOVES"))
+	}
+	if f.Markers {
+		args = append(args, word("WITHMARKERS"))
 	}
 	return args
 }

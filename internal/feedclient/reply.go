@@ -3,7 +3,9 @@ package feedclient
 import (
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/log/effect"
 )
 
 // Event is an event of FEED.FOLLOW, or a frame of FEED.READ. A frame has no Op.
@@ -16,6 +18,16 @@ type Event struct {
 	Shard      int
 	Generation uint64
 	GroupLast  uint64 // offset of the last change of the group
+	More       bool   // the transaction continues in the next reply
+}
+
+// Marker returns the marker of an event with the Op feed.OpMarker.
+func (e *Event) Marker() (*slot.Marker, error) {
+	logged, err := effect.FromArgv(e.Argv)
+	if err != nil {
+		return nil, err
+	}
+	return logged.Marker()
 }
 
 // Reply is a reply of FEED.FOLLOW.
@@ -149,9 +161,9 @@ func (e *Event) inherit(previous *Event) {
 	if previous.Generation == 0 { // the reply has no metadata
 		return
 	}
-	key, argv, offset := e.Key, e.Argv, e.Offset
+	key, argv, offset, more := e.Key, e.Argv, e.Offset, e.More
 	*e = *previous
-	e.Key, e.Argv, e.Offset = key, argv, offset
+	e.Key, e.Argv, e.Offset, e.More = key, argv, offset, more
 	if e.Group == e.GroupLast {
 		e.Group, e.GroupLast = offset, offset
 	}
@@ -201,6 +213,9 @@ func (m *memory) readField(c *client.Conn, name []byte, e *Event) (err error) {
 		e.Txn, err = c.Uint()
 	case "sum":
 		e.Sum, err = readNumber[uint32](c)
+	case "more":
+		e.More = true
+		_, err = c.Uint()
 	case "group":
 		if err = c.Tuple(2); err == nil {
 			e.Group, err = c.Uint()

@@ -43,6 +43,7 @@ func feedReadCommand(s *session, args [][]byte) {
 // feedFollowCommand is FEED.FOLLOW. It runs as FEED.READ does.
 func feedFollowCommand(s *session, args [][]byte) {
 	by := s.feedCaller(args)
+	by.Marker = s.srv.eng.Marker
 	if !s.srv.group.on {
 		by.MayLack = s.srv.mayLack
 	} else if !s.multi.running {
