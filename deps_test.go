@@ -125,8 +125,13 @@ var depsRules = map[string][]string{
 	"internal/fromredis": {
 		"internal/client", "internal/command", "internal/engine", "internal/history",
 		"internal/rdb", "internal/replica",
-		"internal/script", "internal/toredis", "internal/vfs",
+		"internal/script", "internal/slotclient", "internal/toredis", "internal/vfs",
 		"log", "log/effect", "resp",
+	},
+	"internal/slotclient": {"internal/client", "internal/slot"},
+	"internal/clustercopy": {
+		"internal/client", "internal/command", "internal/fromredis", "internal/rdb", "internal/slot",
+		"internal/slotclient",
 	},
 	"cmd/kevy": {
 		"", "internal/archive", "internal/bench", "internal/client", "internal/config", "internal/engine",
@@ -134,6 +139,7 @@ var depsRules = map[string][]string{
 		"internal/procargs", "internal/safefile", "internal/server", "internal/source", "internal/toredis",
 		"internal/units", "internal/vfs", "log", "log/effect", "mirror", "resp", "snapshot", "state",
 		"internal/feedclient", "internal/relay", "internal/relay/settings",
+		"internal/clustercopy", "internal/slotclient",
 		"internal/cluster", "internal/cluster/etcd", "internal/cluster/found", "internal/cluster/identity",
 		"internal/cluster/nodeport", "internal/cluster/primaryport", "internal/cluster/sentinel",
 		"internal/cluster/topology", "internal/cluster/messages", "internal/slot",

@@ -165,3 +165,10 @@ func (a *serverAddr) connect(ctx context.Context) (c *client.Conn, err error) {
 	}
 	return c, nil
 }
+
+// connectTo connects to another node of the server's cluster, with the same login.
+func (a *serverAddr) connectTo(ctx context.Context, addr string) (*client.Conn, error) {
+	node := *a
+	node.addr = addr
+	return node.connect(ctx)
+}

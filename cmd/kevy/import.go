@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,7 +20,7 @@ import (
 )
 
 const importUsage = `Usage: kevy import FILE --to NEWDIR | --addr HOST:PORT  [flags]
-       kevy import --from redis://HOST:PORT --to NEWDIR [--follow]
+       kevy import --from redis://HOST:PORT --to NEWDIR | --addr HOST:PORT  [--follow]
 
 Copies the data of Redis or Valkey into a new data directory, or with --addr into a running kevy. FILE is
 an RDB file, an append-only file, or the directory of one.
@@ -30,23 +31,27 @@ have. An import that fails leaves no directory.
 With --from it copies a running server, while clients write there. With --follow it then keeps the copy up
 to date until it is interrupted.
 
+With --from and --addr, each side may be a single server or any node of a cluster: Redis, Valkey or kevy.
+To switch, stop the writes at the source, wait for the line "in sync", and interrupt the import. --compare
+checks that both sides are equal.
+
 ` + loginUsage + `
 All databases keep their numbers, unless --db chooses one. What kevy does not have, such as data of modules,
 is refused: see --leave-out.
 
 Flags:
 %s
-Exit codes: 0 imported or checked, 1 not imported, 2 a wrong flag.
+Exit codes: 0 imported or checked, 1 not imported, 2 a wrong flag, 4 --compare has found differences.
 `
 
 // importFlags defines the flags of kevy import.
 func importFlags(o *fromredis.Options, from *string) *pflag.FlagSet {
 	fs := newFlags("import")
 	fs.StringVar(&o.AOF, "aof", "", "append-only file, its manifest or its directory, if it is not recognized as one")
-	fs.StringVar(from, "from", "", "URL of a running server")
+	fs.StringVar(from, "from", "", "URL of a running server; with --addr, of any node of a cluster")
 	fs.StringVar(&o.To, "to", "", "data directory to make; must not exist or be empty")
 	fs.IntVar(&o.Shards, "shards", 0, "shards of the new directory (0: as many as CPUs, at most 16)")
-	fs.StringVar(&o.Addr, "addr", "", "running kevy to copy to, instead of a new directory")
+	fs.StringVar(&o.Addr, "addr", "", "running server, or any node of a cluster, to copy to instead of a new directory")
 	fs.BoolVar(&o.Replace, "replace", false, "with --addr: also if it has keys; keys with the same name are replaced")
 	fs.IntVar(&o.DB, "db", 0, "copy only this database, as database 0")
 	fs.BoolVar(&o.Truncated, "truncated", false, "accept an append-only file that ends within a command or "+
@@ -97,15 +102,15 @@ func checkImport(o *fromredis.Options, fs *pflag.FlagSet, from string) error {
 	}
 
 	o.To = slashed(o.To)
-	if from != "" && (o.DryRun || o.Addr != "") {
-		return errors.New("--from goes with --to")
+	if from != "" && o.DryRun {
+		return errors.New("--dry-run goes with a file")
 	}
 	if o.Addr != "" {
 		a, err := parseHostPort(o.Addr)
 		if err != nil {
 			return fmt.Errorf("--addr %w", err)
 		}
-		o.Addr, o.Connect = a.addr, a.connect
+		o.Addr, o.ConnectTo = a.addr, a.connectTo
 	}
 
 	if from == "" {
@@ -128,12 +133,19 @@ func importCommand(args []string, stdout, stderr io.Writer) int {
 	var from string
 	t := &tool{name: "kevy import", usage: importUsage, stdout: stdout, stderr: stderr}
 	fs := importFlags(&o, &from)
-	if done, code := t.parse(fs, args, func() error { return checkImport(&o, fs, from) }); done {
+	var servers serverImport
+	servers.addFlags(fs)
+	check := func() error { return cmp.Or(checkImport(&o, fs, from), servers.check(&o, from)) }
+	if done, code := t.parse(fs, args, check); done {
 		return code
 	}
 
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
+	if servers.copy != nil {
+		context.AfterFunc(ctx, stop) // a second interrupt ends the last round too
+		return servers.run(ctx, t)
+	}
 	o.Meter, o.Logger = &t.meter, slog.New(slog.NewTextHandler(t.stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 
 	stopWatch := t.watch()
@@ -143,6 +155,8 @@ func importCommand(args []string, stdout, stderr io.Writer) int {
 	o.Based = func(r *fromredis.Result) {
 		stopWatch()
 		stopWatch = func() {}
+		source := serverAddr{addr: o.From.Addr, user: o.From.User, password: o.From.Password, dial: o.From.Dial}
+		t.noteOneGroup(ctx, source, "With --addr in place of --to, kevy import copies all of them.")
 		if !o.Follow {
 			close(said)
 			return

@@ -23,19 +23,22 @@ func TestImportFlags(t *testing.T) {
 		t.Fatal(err)
 	}
 	for line, want := range map[string]string{
-		"":                                 "name one source",
-		"FILE":                             "name one target",
-		"FILE --aof x --to d":              "name one source",
-		"FILE --to d --addr x":             "name one target",
-		"FILE --to d --follow":             "--follow goes with",
-		"FILE --to d --truncated":          "--truncated goes with --aof",
-		"FILE --to d --replace":            "--replace goes with --addr",
-		"FILE --to d --db -1":              "--db -1",
-		"FILE --to d --shards 33":          "--shards 33",
-		"--from redis://h --addr x":        "--from goes with --to",
-		"--from http://h --to d":           "--from: want redis://",
-		"--from redis://h/1 --to d":        "--from: redis://h/1: want",
-		"--from redis://h --to d --nought": "unknown flag",
+		"":                                      "name one source",
+		"FILE":                                  "name one target",
+		"FILE --aof x --to d":                   "name one source",
+		"FILE --to d --addr x":                  "name one target",
+		"FILE --to d --follow":                  "--follow goes with",
+		"FILE --to d --truncated":               "--truncated goes with --aof",
+		"FILE --to d --replace":                 "--replace goes with --addr",
+		"FILE --to d --db -1":                   "--db -1",
+		"FILE --to d --shards 33":               "--shards 33",
+		"--from redis://h --dry-run":            "--dry-run goes with a file",
+		"--from redis://h --to d --compare":     "go with --from and --addr",
+		"--from redis://h --addr x:1 --replace": "takes --overwrite",
+		"--from redis://h --addr x:1 --compare --follow": "--compare only reads",
+		"--from http://h --to d":                         "--from: want redis://",
+		"--from redis://h/1 --to d":                      "--from: redis://h/1: want",
+		"--from redis://h --to d --nought":               "unknown flag",
 	} {
 		code, _, errs := kevy(append([]string{"import"}, strings.Fields(strings.ReplaceAll(line, "FILE", file))...)...)
 		if code != exitUsage || !strings.Contains(errs, want) {

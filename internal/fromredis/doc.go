@@ -13,7 +13,9 @@
 //	primary the same; only the primary's DEL removes expired keys
 //
 // Files are read twice. The first pass checks everything and changes nothing. A running server gets
-// only RESTORE commands: an append-only file is first replayed in memory (server.go).
+// only RESTORE commands: an append-only file is first replayed in memory (server.go). In a cluster
+// each of them goes to the owner of its key (cluster.go). Package clustercopy copies from running
+// servers into running servers, and reads their streams with a Watch (watch.go).
 //
 // A new directory begins with generations of cause restore. Their parent is 1:0, which is never a
 // cursor of kevy's own. Such a directory cannot be opened until it has a snapshot, and the first

@@ -7,8 +7,8 @@ import (
 	"runtime"
 	"time"
 
-	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/slotclient"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
@@ -24,9 +24,9 @@ type Options struct {
 	To     string // new data directory; must be empty or not exist
 	Shards int    // shards of To; 0: one for each CPU, up to 16
 
-	Addr    string                                          // host:port of a running server
-	Connect func(ctx context.Context) (*client.Conn, error) // connects to Addr and logs in
-	Replace bool                                            // allow keys there, and replace those with the same name
+	Addr      string             // host:port of a running server, or of any node of a cluster
+	ConnectTo slotclient.Connect // connects to Addr or another node, and logs in
+	Replace   bool               // allow keys there, and replace those with the same name
 
 	// Chosen imports only the database with the number DB, as database 0. Otherwise all databases
 	// keep their numbers.

@@ -71,6 +71,9 @@ func openLink(c *client.Conn, silence time.Duration, host, port, replid string, 
 	if err != nil {
 		return nil, err
 	}
+	if refusal, ok := strings.CutPrefix(line, "-"); ok {
+		return nil, fmt.Errorf("PSYNC: %w", client.Error(refusal))
+	}
 	text, ok := strings.CutPrefix(line, "+")
 	words := strings.Fields(text)
 	if !ok || len(words) == 0 {

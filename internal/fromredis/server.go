@@ -24,7 +24,7 @@ func fillServer(ctx context.Context, o *Options, r *Result, load func(target) er
 	if err != nil {
 		return err
 	}
-	defer to.c.Close()
+	defer to.close()
 
 	// A server expires keys by its own clock. It would delete a key at a PEXPIREAT of last week,
 	// although the file's next command extends the TTL. So the commands run here, and the server gets
@@ -98,13 +98,34 @@ type server struct {
 	bytes int        // size of these commands
 }
 
-// newServer connects to the server, which must have as many databases as the data needs. Unless
-// Replace is set, the server must be empty.
-func newServer(ctx context.Context, o *Options, databases int) (*server, error) {
-	c, err := o.Connect(ctx)
+// remote is a target with connections.
+type remote interface {
+	target
+	close()
+}
+
+// newServer connects to the server, or to its cluster.
+func newServer(ctx context.Context, o *Options, databases int) (remote, error) {
+	c, err := o.ConnectTo(ctx, o.Addr)
 	if err != nil {
 		return nil, err
 	}
+	if inCluster(c) {
+		c.Close()
+		return newCluster(ctx, o, databases)
+	}
+	if err := checkServer(c, o.Addr, o, databases); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return &server{c: c}, nil
+}
+
+func (s *server) close() { s.c.Close() }
+
+// checkServer checks that a server has as many databases as the data needs. Unless Replace is set,
+// the server must be empty.
+func checkServer(c *client.Conn, addr string, o *Options, databases int) (err error) {
 	if !o.Replace {
 		err = checkNoKeys(c)
 	}
@@ -112,10 +133,9 @@ func newServer(ctx context.Context, o *Options, databases int) (*server, error) 
 		err = checkDatabases(c, databases)
 	}
 	if err != nil {
-		c.Close()
-		return nil, fmt.Errorf("%s: %w", o.Addr, err)
+		return fmt.Errorf("%s: %w", addr, err)
 	}
-	return &server{c: c}, nil
+	return nil
 }
 
 // checkNoKeys returns an error if a server has keys in any database.
