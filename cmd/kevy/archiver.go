@@ -74,6 +74,10 @@ func startArchiving(cfg *config.Config, eng *engine.Engine, logger *slog.Logger)
 // archiver continues. Otherwise the old one is stopped in the background before the new one starts.
 func (a *archiving) configure(cfg *config.Config) error {
 	store, err := archiveStore(cfg)
+	var folder archive.Store
+	if store != nil && cfg.ClusterEnabled && cfg.InGroup() {
+		folder, err = archive.OpenStore(archive.GroupURL(cfg.ArchiveURL, cfg.ClusterGroup))
+	}
 	if err == nil && cfg.ArchiveInterval <= 0 {
 		err = errors.New("archive-interval must be more than 0")
 	}
@@ -91,7 +95,7 @@ func (a *archiving) configure(cfg *config.Config) error {
 	if store != nil {
 		next.Archiver = archive.New(a.source(), archive.Options{
 			Store: store, Interval: cfg.ArchiveInterval, KeepTime: cfg.ArchiveKeepTime, KeepSets: int(cfg.ArchiveKeepSets),
-			Writer: writerName(cfg), Logger: a.logger,
+			Folder: folder, Writer: writerName(cfg), Logger: a.logger,
 		})
 	}
 

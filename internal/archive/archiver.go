@@ -51,7 +51,10 @@ type Source struct {
 
 // Options configure an Archiver. For most fields zero means the default.
 type Options struct {
-	Store    Store
+	Store Store
+	// Folder is set in a cluster. It is the store of GroupURL, and is used instead of Store unless
+	// the directory continues a history in Store.
+	Folder   Store
 	Interval time.Duration // time between passes; 0 means one minute
 	// KeepTime is the age up to which every point stays restorable. KeepSets is the smallest number
 	// of snapshot sets to keep. If both are 0, nothing is removed.
@@ -78,6 +81,8 @@ type Archiver struct {
 	stopping bool      // see Finish
 	guarded  bool      // warnUnguarded has asked the store
 	idle     int       // number of passes in which a replica saw that nobody updates the archive
+
+	top, folder Store // Options.Store and Options.Folder; o.Store is one of them
 
 	before []log.Cursor // Source.Forgotten at the start of the current pass
 
@@ -113,8 +118,13 @@ func New(src Source, o Options) *Archiver {
 	}
 	watched := &watchedStore{Store: o.Store, now: src.Now}
 	o.Store = watched
-	a := &Archiver{src: src, o: o, stalled: watched.stalled, due: make(chan struct{}, 1)}
-	a.status.Place = o.Store.String()
+	a := &Archiver{src: src, o: o, top: watched, stalled: watched.stalled, due: make(chan struct{}, 1)}
+	if o.Folder != nil {
+		folder := &watchedStore{Store: o.Folder, now: src.Now}
+		a.folder, a.o.Store = folder, folder
+		a.stalled = func() error { return errors.Join(folder.stalled(), watched.stalled()) }
+	}
+	a.status.Place = a.o.Store.String()
 	return a
 }
 
@@ -212,6 +222,9 @@ func (a *Archiver) pass(ctx context.Context) error {
 		a.dir, a.own, a.skipped, a.raw, a.shifts = dir, nil, make(map[string]bool), make(map[rawID]bool), make(map[int]shift)
 	}
 
+	if err := a.choosePlace(ctx); err != nil {
+		return err
+	}
 	a.before, _ = a.forgottenPoint()
 	changed, err := a.refresh(ctx)
 	if err != nil {

@@ -59,6 +59,12 @@
 // committed, so every later primary continues the same history. The other nodes keep the log that
 // the archive lacks.
 //
+// # Clusters
+//
+// Each replica group of a cluster has an archive of its own, in the folder group-<name> below the
+// configured URL. A store that was archived before it became the first group continues its archive
+// at the URL itself. In a cluster each pass publishes its time, even without new frames.
+//
 // # Forgetting
 //
 // After a PAST.FORGET the archive needs a horizon: a snapshot set whose segments begin at or after
@@ -79,6 +85,7 @@
 //	leader.go                      which history is the current one; replicas that stand by
 //	upload.go, window.go, compress.go, sets.go, keep.go
 //	                               one pass: segments, compression, snapshot sets, retention
+//	cluster.go                     the places of a cluster's groups
 //	forget.go                      removing everything before a point
 //	fs.go, cache.go                reading an archive
 //	lost.go, rebuild.go            an archive that has lost its manifest

@@ -26,6 +26,8 @@ type FS struct {
 	// Joints has a cursor for each shard of a mixed history: the frames from there on belong to
 	// another history. It is zero if the shard is not mixed.
 	Joints []log.Cursor
+	// CutMS is the time up to which the history has all frames, in unix ms.
+	CutMS int64
 
 	dir   string
 	files map[string]*entry
@@ -78,6 +80,7 @@ func OpenHistory(ctx context.Context, s Store, id int) (fsys *FS, dir string, er
 
 	// A directory has no place for these facts, so the tools get them next to the files.
 	f.Notes, f.Unproven, f.Joints = m.notes(h), h.Unproven, make([]log.Cursor, len(h.Shards))
+	f.CutMS = h.CutMS
 	for i := range h.Shards {
 		if at := h.Shards[i].Joint; at != nil {
 			f.Joints[i] = *at
@@ -162,10 +165,14 @@ func noManifest(ctx context.Context, s Store) error {
 	switch {
 	case err != nil:
 		return err
-	case n == 0:
-		return fmt.Errorf("%s is not an archive: it has no object %s", s, manifestName)
+	case n > 0:
+		return lostManifest(s, n)
 	}
-	return lostManifest(s, n)
+	if groups, err := Groups(ctx, s); err == nil && len(groups) > 0 {
+		return fmt.Errorf("%s has the archives of a cluster, with the groups %s: use kevy restore --cluster, or name one "+
+			"of them by adding /%s%s", s, strings.Join(groups, ", "), groupFolder, groups[0])
+	}
+	return fmt.Errorf("%s is not an archive: it has no object %s", s, manifestName)
 }
 
 // lostManifest returns the error for an archive that has n objects but no manifest.

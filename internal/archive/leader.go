@@ -99,8 +99,11 @@ func (a *Archiver) leads(m *manifest, h *history) bool {
 }
 
 // keepCurrent keeps this archiver's history the current one while there are no new frames. Another
-// server may have replaced it or be about to.
-func (a *Archiver) keepCurrent(ctx context.Context) error {
+// server may have replaced it or be about to. The archive has all frames up to the time now.
+func (a *Archiver) keepCurrent(ctx context.Context, now int64) error {
+	if a.folder != nil {
+		return a.publishIdle(ctx, now)
+	}
 	m := a.man
 
 	// Publishing only advances CutMS. That is needed if a newer rival could take this history for

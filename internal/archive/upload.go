@@ -22,7 +22,7 @@ func (a *Archiver) uploadLogs(ctx context.Context) error {
 	now := a.src.Now()
 	if a.upToDate() {
 		a.noteComplete(now)
-		if err := a.keepCurrent(ctx); err != nil {
+		if err := a.keepCurrent(ctx, now); err != nil {
 			return err
 		}
 		return a.setPin(a.own)

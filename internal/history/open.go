@@ -42,6 +42,8 @@ type Source struct {
 	// Joints has, by shard, the cursor of the first frame that does not continue those before. The
 	// zero cursor means that there is none.
 	Joints []log.Cursor
+	// CutMS is the time up to which an archive has all changes. It is 0 for a data directory.
+	CutMS int64
 }
 
 // History is an open data directory. It shows what was there when it was opened. It is safe for

@@ -32,6 +32,6 @@ func Open(ctx context.Context, place string) (src history.Source, done func(), e
 		return src, nil, err
 	}
 	return history.Source{
-		FS: fsys, Dir: dir, Notes: fsys.Notes, Doubtful: fsys.Unproven, Joints: fsys.Joints,
+		FS: fsys, Dir: dir, Notes: fsys.Notes, Doubtful: fsys.Unproven, Joints: fsys.Joints, CutMS: fsys.CutMS,
 	}, fsys.Close, nil
 }

@@ -1,0 +1,84 @@
+package archive
+
+import (
+	"context"
+	"slices"
+	"strings"
+)
+
+// All nodes of a cluster may have the same archive URL. Each replica group then has an archive of
+// its own in a folder below that URL. The exception is a store that was archived before it became
+// the first group: it continues its archive at the URL itself.
+
+// groupFolder begins the name of a group's folder. No object of an archive has such a name.
+const groupFolder = "group-"
+
+// GroupURL returns the URL of a group's folder below the archive URL of a cluster.
+func GroupURL(url, group string) string {
+	place, query, hasQuery := strings.Cut(url, "?")
+	place = strings.TrimRight(place, "/") + "/" + groupFolder + group
+	if hasQuery {
+		return place + "?" + query
+	}
+	return place
+}
+
+// Groups returns the names of the groups that have an archive below a store, in order.
+func Groups(ctx context.Context, s Store) (groups []string, err error) {
+	err = s.List(ctx, groupFolder, func(name string, _ int64) {
+		if folder, object, _ := strings.Cut(name, "/"); object == manifestName {
+			groups = append(groups, strings.TrimPrefix(folder, groupFolder))
+		}
+	})
+	slices.Sort(groups)
+	return groups, err
+}
+
+// Exists reports whether a store has an archive.
+func Exists(ctx context.Context, s Store) (bool, error) {
+	version, err := s.Version(ctx, manifestName)
+	return version != "", err
+}
+
+// choosePlace decides between the group's folder and the URL itself, and sets a.o.Store. The choice
+// is final once the directory has a history there.
+func (a *Archiver) choosePlace(ctx context.Context) error {
+	if a.folder == nil || a.own != nil || a.man != nil && a.followed() != nil {
+		return nil
+	}
+	place := a.folder
+	inFolder, err := Exists(ctx, a.folder)
+	if err != nil {
+		return err
+	}
+	if !inFolder {
+		m, err := readManifest(ctx, a.top)
+		if err != nil {
+			return err
+		}
+		if m != nil && slices.ContainsFunc(m.Histories, func(h history) bool { return a.continues(&h) }) {
+			place = a.top
+		}
+	}
+
+	if place != a.o.Store {
+		a.o.Store, a.man, a.version = place, nil, ""
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.status.Place = place.String()
+	return nil
+}
+
+// publishIdle records that the archive has all frames up to now, although there are no new ones. A
+// restore of a cluster needs a time that all groups have reached, so an idle group must not hold
+// it back.
+func (a *Archiver) publishIdle(ctx context.Context, now int64) error {
+	// A primary that has lost its lease since it read the clock may have a successor that writes.
+	if now <= a.own.CutMS || a.src.Leads != nil && !a.src.Leads() {
+		return nil
+	}
+	h := a.own.clone()
+	h.CutMS = now
+	return a.publish(ctx, h, nil)
+}
