@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -16,6 +17,7 @@ import (
 
 const restoreUsage = `Usage: kevy restore --from DIR --to NEWDIR [point] [flags]
        kevy restore --from redis://HOST:PORT --to NEWDIR [--follow] [--prefix P]
+       kevy restore --cluster --from URL... --to NEWDIR [--time T] [flags]
        kevy restore --from URL --rebuild-manifest [--dry-run]
 
 Makes a new data directory with the state that DIR had at a point in time. DIR is only read, so a server
@@ -33,6 +35,10 @@ Points:
 ` + timeUsage + `
 A transaction is in the state completely or not at all.
 
+With --cluster it makes NEWDIR/GROUP for each replica group of a cluster, all at one time. URL is the
+archive-url of the nodes. Or repeat --from, with the archive or a data directory of each group. Without
+--time it takes the newest time that all archives have reached.
+
 From a running server it copies the keys as they are now. With --follow it then keeps the copy up to date
 until it is interrupted. Run the same command again to continue.
 
@@ -47,7 +53,9 @@ Exit codes: 0 restored and checked, or planned; 1 not restored; 2 a wrong flag.
 
 // restoreOptions are the flags of kevy restore.
 type restoreOptions struct {
-	from, to     string
+	places       []string // each --from
+	from, to     string   // from is the last of places
+	cluster      bool
 	latest       bool
 	time, before string
 	since        string
@@ -64,7 +72,8 @@ type restoreOptions struct {
 
 func restoreFlags(o *restoreOptions) *pflag.FlagSet {
 	fs := newFlags("restore")
-	fs.StringVar(&o.from, "from", "", "data directory to restore from, or URL of a server")
+	fs.StringArrayVar(&o.places, "from", nil, "data `directory` to restore from, or URL of an archive or a server")
+	fs.BoolVar(&o.cluster, "cluster", false, "restore all replica groups of a cluster")
 	fs.StringVar(&o.to, "to", "", "data directory to make; must not exist or be empty")
 	fs.BoolVar(&o.latest, "latest", false, "the newest state")
 	fs.StringVar(&o.time, "time", "", "point in time")
@@ -152,6 +161,12 @@ func cursorPoint(flag string, lists ...string) (history.Point, error) {
 
 // check refuses flags that contradict each other, and returns the point.
 func (o *restoreOptions) check(fs *pflag.FlagSet) (point history.Point, err error) {
+	if slices.Contains(o.places, "") {
+		return point, errors.New("--from is empty")
+	}
+	if len(o.places) > 0 {
+		o.from = o.places[len(o.places)-1]
+	}
 	switch {
 	case fs.NArg() > 0:
 		return point, fmt.Errorf("unexpected argument %q", fs.Arg(0))
@@ -166,6 +181,12 @@ func (o *restoreOptions) check(fs *pflag.FlagSet) (point history.Point, err erro
 		return point, fmt.Errorf("--to %s: name a data directory to make", o.to)
 	}
 
+	if o.cluster {
+		if point, err = o.point(time.Now()); err == nil {
+			err = o.checkCluster(point)
+		}
+		return point, err
+	}
 	if err := o.checkServer(); err != nil {
 		return point, err
 	}
@@ -189,6 +210,9 @@ func restore(args []string, stdout, stderr io.Writer) int {
 		return code
 	}
 
+	if o.cluster {
+		return t.restoreCluster(&o, point)
+	}
 	if isServer(o.from) {
 		return restoreServer(t, &o)
 	}
@@ -287,7 +311,7 @@ func keyCount(n int) string {
 // describeRestored says first what was restored. The details follow, with the plan.
 func describeRestored(o *restoreOptions, plan []byte, res *history.Restored) []byte {
 	if res.DryRun {
-		out := describePlan(o, res.Plan)
+		out := append(describePlan(o, res.Plan), notes(&history.Plan{Notes: res.Found})...)
 		if res.Digest != "" {
 			out = fmt.Appendf(out, "%d keys, digest %s\n", res.Keys, res.Digest)
 		}
@@ -299,12 +323,17 @@ func describeRestored(o *restoreOptions, plan []byte, res *history.Restored) []b
 		out = fmt.Appendf(out, "shard %d continues as %s\n", i, c)
 	}
 	out = fmt.Appendf(out, "%d keys, digest %s, verified\n", res.Keys, res.Digest)
+	return fmt.Appendf(out, "%sStart it with: kevy --dir %s\n", describeOverdue(res.Overdue, res.Kept), shellWord(o.to))
+}
+
+// describeOverdue returns a line about the n keys and fields that have expired, or "" for none.
+func describeOverdue(n int, kept bool) string {
 	switch {
-	case res.Overdue > 0 && res.Kept:
-		out = fmt.Appendf(out, "%d keys or fields that have expired were restored without a TTL\n", res.Overdue)
-	case res.Overdue > 0:
-		out = fmt.Appendf(out, "%d keys or fields have expired, and are gone when a server starts with this directory "+
-			"(--keep-expired keeps them)\n", res.Overdue)
+	case n == 0:
+		return ""
+	case kept:
+		return fmt.Sprintf("%d keys or fields that have expired were restored without a TTL\n", n)
 	}
-	return fmt.Appendf(out, "Start it with: kevy --dir %s\n", shellWord(o.to))
+	return fmt.Sprintf("%d keys or fields have expired, and are gone when a server starts with this directory "+
+		"(--keep-expired keeps them)\n", n)
 }

@@ -29,6 +29,9 @@ func (b *Built) Release() {
 	release(b.Shards)
 }
 
+// Seed returns the hash seed of the keyspaces.
+func (b *Built) Seed() uint64 { return b.seed }
+
 // HasKeys reports whether a database, or with AllDatabases any of them, has a key with the prefix.
 func (b *Built) HasKeys(db int, prefix []byte) (found bool) {
 	for n, ks := range b.keyspaces() {
@@ -110,13 +113,7 @@ func (h *History) Build(p Point, prefix []byte, m *Meter) (*Built, error) {
 }
 
 // emptyState returns the empty point.
-func (h *History) emptyState() *Built {
-	b := &Built{Plan: &Plan{Point: Empty().String()}, seed: h.dir.HashSeed()}
-	for range h.chains {
-		b.Shards = append(b.Shards, engine.NewKeyspaces(b.seed))
-	}
-	return b
-}
+func (h *History) emptyState() *Built { return NewBuilt(h.Seed(), h.Shards()) }
 
 // build is Build. It calls planned, if that is not nil, with each plan before it carries the plan
 // out.
@@ -185,8 +182,8 @@ func (h *History) executeOnly(pl *Plan, prefix []byte, keep func(key []byte) boo
 		b.Shards[i] = ks
 		ks.BeginBulk()
 		f := folder{h: h, ks: ks, prefix: prefix, t: tick{m: m}}
-		if keep != nil {
-			f.only = func(e *effect.Effect) bool { return e.Restrict(keep) }
+		if keep != nil || h.slots != nil {
+			f.only = func(e *effect.Effect) bool { return h.keeps(e) && (keep == nil || e.Restrict(keep)) }
 		}
 		defer f.t.end()
 

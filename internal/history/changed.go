@@ -9,6 +9,7 @@ import (
 	"github.com/google/btree"
 
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/snapshot"
@@ -45,6 +46,7 @@ func (h *History) BuildBoth(from, to Point, db int, prefix []byte, count int, m 
 	}
 	for ; most <= mostCandidates; most *= 16 {
 		c := newCandidates(prefix, most, count == 0)
+		c.slots = h.slots
 		if h.findCandidates(c, plans, db) != nil {
 			break // a complete build gets past a damaged snapshot set, or says what is wrong
 		}
@@ -92,6 +94,7 @@ func DiffIn(db int, a, b *Built, prefix []byte) []Change {
 // candidates are the first keys with a prefix that may differ between two points.
 type candidates struct {
 	prefix  []byte
+	slots   *slot.Set // of the keys; nil: any
 	most    int
 	needAll bool // the candidates are of no use if one is dropped
 	keys    *btree.BTreeG[string]
@@ -107,7 +110,7 @@ func newCandidates(prefix []byte, most int, needAll bool) *candidates {
 // add adds a key if it has the prefix, and drops the greatest key if there are too many.
 func (c *candidates) add(key []byte) {
 	switch {
-	case !bytes.HasPrefix(key, c.prefix):
+	case !bytes.HasPrefix(key, c.prefix), c.slots != nil && !c.slots.HasKey(key):
 	case c.beyond(key):
 		c.dropped = true
 	default:

@@ -72,6 +72,13 @@
 // database. A diff builds only the keys that may differ, and with a count only the first of them
 // (changed.go).
 //
+// # Clusters
+//
+// The log of a replica group also has keys that are arriving, or have left. Its markers say which
+// slots it has at a point (slots.go). The state of a time has exactly the markers up to that time.
+// The markers of a move have rising times, so at any time one group has all keys of a slot: the one
+// that owns the slot, or else the one that has released it (restore_cluster.go).
+//
 // # Files
 //
 //	open.go, live.go        a directory, its bases and its damage; a store in use
@@ -93,7 +100,8 @@
 //	activity.go             when there were writes, crashes and FLUSHALLs
 //	mixed.go                a directory that may have frames of two histories
 //	rebuilt.go              a directory that has lost its MANIFEST
+//	slots.go                markers, and the history of some slots
 //	meter.go                how far an operation is
-//	restore.go, copy.go, list.go, dump.go, verify.go, diff.go
+//	restore.go, restore_cluster.go, copy.go, list.go, dump.go, verify.go, diff.go
 //	                        the tools
 package history

@@ -147,7 +147,10 @@ func (s *search) segment(shard int, seg *log.SegmentInfo) (found bool, err error
 			if err := f.Effect(&e); err != nil {
 				return false, err
 			}
-			parts := s.pattern.match(f, &e, s.allowRare)
+			var parts uint
+			if s.h.keeps(&e) {
+				parts = s.pattern.match(f, &e, s.allowRare)
+			}
 			if group.parts == 0 && parts != 0 {
 				group.frame = f.Cursor
 			}

@@ -6,12 +6,10 @@ import (
 	"io"
 	"slices"
 
-	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/snapshot"
-	"github.com/kevydb/kevy/state"
 )
 
 // ManyKeys is the number of keys up to which the indexes of the log and of a snapshot always pay.
@@ -126,7 +124,7 @@ func (h *History) TimeOf(p Point, b *Built, keys [][]byte, nowMS int64) (ms int6
 func (h *History) keysIn(shard int, keys [][]byte) map[string]uint64 {
 	in := make(map[string]uint64)
 	for _, k := range keys {
-		if command.ShardOfHash(state.Hash(h.dir.HashSeed(), k), h.Shards()) == shard {
+		if h.ShardOf(k) == shard && h.hasKey(k) {
 			in[string(k)] = 0
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
@@ -59,7 +60,8 @@ type History struct {
 	live   bool            // the directory belongs to a running store
 	ctx    context.Context // ends what the history is doing; nil unless it is live or from Within
 
-	shortened bool // see Until
+	shortened bool      // see Until
+	slots     *slot.Set // see OnlySlots; nil: all keys
 
 	doubtful bool         // Source.Doubtful
 	joints   []log.Cursor // Source.Joints

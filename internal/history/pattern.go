@@ -84,6 +84,9 @@ func (p *Pattern) Parts() uint {
 // match returns the parts that a frame can be. With rare, it may also be a rare outcome of the
 // command, or have another cause, such as a deadline. match may remove keys from e.
 func (p *Pattern) match(f *log.Frame, e *effect.Effect, rare bool) uint {
+	if f.Cause == log.ByMove || f.Op == effect.Marker { // no client has sent them
+		return 0
+	}
 	if v := p.viewer; v != nil && v.Wrote != nil && !v.Wrote(f) {
 		return 0
 	}

@@ -64,6 +64,26 @@ func (p Point) SeenBy(v Viewer) Point {
 // IsLatest reports whether the point is the newest state.
 func (p Point) IsLatest() bool { return p.kind == latest }
 
+// IsEmpty reports whether the point is the state without keys.
+func (p Point) IsEmpty() bool { return p.kind == empty }
+
+// Time returns the time of a point that AtTime has made. ok is false for other points.
+func (p Point) Time() (ms int64, ok bool) {
+	if p.kind != atTime {
+		return 0, false
+	}
+	return p.timeMS, true
+}
+
+// Command reports whether the point is the state before a command. sinceMS is that of BeforeSince,
+// or 0.
+func (p Point) Command() (sinceMS int64, ok bool) {
+	if p.kind != beforeFrame {
+		return 0, false
+	}
+	return p.timeMS, true
+}
+
 // BeforeFlush reports whether the point is the state before the newest FLUSHALL or FLUSHDB.
 func (p Point) BeforeFlush() bool {
 	return p.kind == beforeFrame && p.timeMS == 0 && p.before.flushes()

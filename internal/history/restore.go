@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -64,10 +65,7 @@ func Restore(o RestoreOptions) (*Restored, error) {
 	}
 
 	// The target is checked first, because reading the source can take minutes.
-	if within(o.To, o.From.Dir) {
-		return nil, fmt.Errorf("%s is inside %s, which is only read: name another directory", o.To, o.From.Dir)
-	}
-	if err := engine.CheckEmpty(o.FS, o.To); err != nil {
+	if err := checkTarget(o.FS, o.To, o.From); err != nil {
 		return nil, err
 	}
 
@@ -85,6 +83,14 @@ func Restore(o RestoreOptions) (*Restored, error) {
 	return r, nil
 }
 
+// checkTarget returns an error if a restore can't write to a directory.
+func checkTarget(fsys vfs.FS, to string, from Source) error {
+	if within(to, from.Dir) {
+		return fmt.Errorf("%s is inside %s, which is only read: name another directory", to, from.Dir)
+	}
+	return engine.CheckEmpty(fsys, to)
+}
+
 // within reports whether dir is parent or below it, judged only by the names.
 func within(dir, parent string) bool {
 	return strings.HasPrefix(path.Clean(dir)+"/", path.Clean(parent)+"/")
@@ -98,9 +104,25 @@ func (o *RestoreOptions) read() (r *Restored, b *Built, err error) {
 	}
 	defer h.Close()
 
+	// One group of a cluster becomes a store of its own.
+	served, marker, err := h.Served(o.Point, o.Meter)
+	if err != nil {
+		return nil, nil, err
+	}
+	if r, b, err = o.readFrom(served); err == nil && marker != nil {
+		r.Found = append(r.Found, fmt.Sprintf("this is group %s of a cluster, with the keys of %d of the %d slots. The "+
+			"new directory is in no cluster; kevy restore --cluster restores all groups", marker.Group,
+			served.slots.Len(), slot.Count))
+	}
+	return r, b, err
+}
+
+// readFrom is read for an open history.
+func (o *RestoreOptions) readFrom(h *History) (r *Restored, b *Built, err error) {
 	r = &Restored{To: o.To, DryRun: o.DryRun}
 	if o.DryRun {
-		if r.Plan, err = h.Plan(o.Point, o.Meter); err == nil && len(o.Prefix) == 0 && o.DB == nil && !o.KeepExpired {
+		all := len(o.Prefix) == 0 && o.DB == nil && h.slots == nil
+		if r.Plan, err = h.Plan(o.Point, o.Meter); err == nil && all && !o.KeepExpired {
 			r.Keys, r.Digest = r.known()
 		}
 		return r, nil, err

@@ -1,11 +1,15 @@
 package history
 
 import (
+	"errors"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
 )
 
 // maxVersions is the number of bytes of effects after which Versions adds no further effect.
@@ -24,8 +28,53 @@ type Version struct {
 
 // Versions returns the changes of a key before a cursor of its shard, newest first. The zero cursor
 // stands for now. It returns at most count changes, and fewer if they are large. A SWAPDB of the
-// database is listed as a change. The changes before it are those that this database had then.
+// database is listed as a change. The changes before it are those that this database had then. A
+// move to another group is no change.
 func (h *History) Versions(db int, key []byte, before log.Cursor, count int) (list []Version, err error) {
+	return h.versions(db, key, h.dir.Log(h.ShardOf(key)).Oldest(), before, count)
+}
+
+// Span is the time for which a group of a cluster has had a key.
+type Span struct {
+	Arrival *slot.Arrival // with which the span begins; nil if the key's slot was there at first
+	ToMS    int64         // when another group acquired the slot; 0 if the group still has it
+}
+
+// VersionsIn is Versions for the changes within a span. whole reports that the result has the
+// oldest of them. If the cursor is not in the span, the error matches ErrNoPoint.
+func (h *History) VersionsIn(
+	s Span, db int, key []byte, before log.Cursor, count int,
+) (list []Version, whole bool, err error) {
+	shard := h.ShardOf(key)
+	from, end := h.dir.Log(shard).Oldest(), h.chains[shard].tail()
+	if whole = h.FromFirst(); s.Arrival != nil {
+		switch at, err := h.afterArrival(shard, s.Arrival); {
+		case err == nil:
+			from, whole = at, true
+		case !errors.Is(err, ErrNoPoint) || h.oldestMS() < s.Arrival.TimeMS: // the history ends before the span
+			return nil, false, err
+		}
+	}
+	if s.ToMS != 0 {
+		r, err := h.Resolve(AtTime(s.ToMS))
+		if err != nil {
+			return nil, false, err
+		}
+		end = r.Cursors[shard]
+	}
+
+	if before == (log.Cursor{}) {
+		before = end
+	}
+	if before.Less(from) || end.Less(before) {
+		return nil, false, noPointf("cursor %s is not among the changes of the key that are kept", before)
+	}
+	list, err = h.versions(db, key, from, before, count)
+	return list, whole && len(list) < count && size(list) < maxVersions, err
+}
+
+// versions is Versions for the frames from a cursor on.
+func (h *History) versions(db int, key []byte, from, before log.Cursor, count int) (list []Version, err error) {
 	shard := h.ShardOf(key)
 	if before == (log.Cursor{}) {
 		before = h.chains[shard].tail()
@@ -35,7 +84,7 @@ func (h *History) Versions(db int, key []byte, before log.Cursor, count int) (li
 	}
 
 	k := keysOf{h: h, shard: shard, db: uint16(db), begins: map[string]uint64{string(key): 0}}
-	parts, err := h.parts(shard, h.dir.Log(shard).Oldest(), before)
+	parts, err := h.parts(shard, from, before)
 	if err != nil {
 		return nil, err
 	}
@@ -72,13 +121,10 @@ func (h *History) Reached(key []byte, c log.Cursor) log.Cursor {
 }
 
 // ShardOf returns the shard of a key.
-func (h *History) ShardOf(key []byte) int {
-	for i := range h.chains {
-		if len(h.keysIn(i, [][]byte{key})) > 0 {
-			return i
-		}
-	}
-	return 0
+func (h *History) ShardOf(key []byte) int { return shardOf(h.Seed(), h.Shards(), key) }
+
+func shardOf(seed uint64, shards int, key []byte) int {
+	return command.ShardOfHash(state.Hash(seed, key), shards)
 }
 
 // newestIn returns the newest changes in a part of the log, oldest first. It returns at most count
@@ -87,6 +133,9 @@ func (h *History) ShardOf(key []byte) int {
 func (k *keysOf) newestIn(p part, count, bytes int) (list []Version, more bool, err error) {
 	held := 0 // bytes of the effects in list
 	err = k.each(p.from, p.to, func(f *log.Frame, e *effect.Effect) error {
+		if f.Cause == log.ByMove {
+			return nil
+		}
 		payload, _ := effect.AppendPayload(nil, e)
 		argv, err := effect.DecodeArgv(payload, nil)
 		if err != nil {
