@@ -43,9 +43,18 @@ var depsRules = map[string][]string{
 	"internal/archive": {"internal/vfs", "log", "snapshot"},
 	"internal/history": {
 		"internal/command", "internal/engine", "internal/units", "internal/vfs", "log", "log/effect", "snapshot", "state",
+		"internal/slot",
 	},
-	"internal/past":   {"internal/command", "internal/engine", "internal/history", "log", "log/effect", "resp"},
-	"internal/undo":   {"internal/engine", "internal/history", "log", "log/effect", "state"},
+	"internal/past": {
+		"internal/command", "internal/engine", "internal/former", "internal/history", "internal/slot", "log", "log/effect",
+		"resp",
+	},
+	"internal/undo": {
+		"internal/engine", "internal/former", "internal/history", "internal/slot", "log", "log/effect", "state",
+	},
+	"internal/cluster/remotedir": {"internal/slot", "internal/vfs"},
+
+	"internal/former": {"internal/history", "internal/slot"},
 	"internal/source": {"internal/archive", "internal/history", "internal/vfs"},
 	"internal/feed":   {"internal/slot", "log", "log/effect", "resp"},
 	"internal/lua":    {}, // an interpreter: it knows nothing of kevy

@@ -15,6 +15,9 @@ var errNoOlder = errors.New("the data directory has no older change of the key")
 func (p *Past) Log(
 	ctx context.Context, db int, key []byte, before log.Cursor, count int,
 ) (list []history.Version, err error) {
+	if c := p.inCluster(ctx, Selection{DB: db, Keys: [][]byte{key}}); c != nil && c.hasArrived() {
+		return c.log(before, count)
+	}
 	err = p.with(ctx, func(h *history.History) error {
 		list, err = h.Versions(db, key, before, count)
 		return err
@@ -73,6 +76,9 @@ type Selection struct {
 func (p *Past) buildBoth(
 	ctx context.Context, from, to history.Point, which Selection,
 ) (a, b *history.Built, err error) {
+	if c := p.inCluster(ctx, which); c != nil {
+		return c.buildBoth(from, to)
+	}
 	if len(which.Keys) == 0 {
 		// Both points are mostly in the data directory. Then only what lies between them is read.
 		err = p.live(ctx, func(h *history.History) error {
@@ -84,25 +90,20 @@ func (p *Past) buildBoth(
 		}
 	}
 
-	if a, err = p.build(ctx, from, which); err != nil {
+	if a, _, err = p.state(ctx, from, which); err != nil {
 		return nil, nil, err
 	}
-	if b, err = p.build(ctx, to, which); err != nil {
+	if b, _, err = p.state(ctx, to, which); err != nil {
 		a.Release()
 		return nil, nil, err
 	}
 	return a, b, nil
 }
 
-// build returns the selected keys as they were at a point.
-func (p *Past) build(ctx context.Context, pt history.Point, which Selection) (b *history.Built, err error) {
-	err = p.with(ctx, func(h *history.History) error {
-		if len(which.Keys) > 0 {
-			b, err = h.BuildKeys(pt, which.DB, which.Keys, nil)
-		} else {
-			b, err = h.Build(pt, which.Prefix, nil)
-		}
-		return err
-	})
-	return b, err
+// build returns the selected keys as they were at a point of a history.
+func (s *Selection) build(h *history.History, point history.Point) (*history.Built, error) {
+	if len(s.Keys) > 0 {
+		return h.BuildKeys(point, s.DB, s.Keys, nil)
+	}
+	return h.Build(point, s.Prefix, nil)
 }

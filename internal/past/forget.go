@@ -11,6 +11,10 @@ import (
 // Forget removes all states before a point for good, and returns the oldest state that stays. With
 // dry it changes nothing. See engine.Engine.Forget.
 func (p *Past) Forget(ctx context.Context, before history.Point, dry bool) (engine.Horizon, error) {
+	// The state that stays would have copies of keys that another group deletes and forgets.
+	if m := p.Engine.Marker(); m != nil && m.Moving() {
+		return engine.Horizon{}, errors.New("TRYAGAIN slots are moving: send PAST.FORGET again when the move has ended")
+	}
 	r, err := p.Resolve(ctx, before)
 	if err != nil {
 		return engine.Horizon{}, err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/former"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -26,6 +27,8 @@ type Past struct {
 	// second result closes the archive. It may be nil, and may return a nil func if there is no
 	// archive.
 	Archive func(ctx context.Context) (src history.Source, done func(), err error)
+	// Former reaches the other groups of a cluster. It may be nil.
+	Former *former.Groups
 	// Admit is called before each group that Restore writes. It may wait, and its error ends Restore.
 	// adds reports that the restore does more than remove keys. Restore needs Admit.
 	Admit func(ctx context.Context, adds bool, t *engine.Ticket) error
@@ -114,31 +117,37 @@ func (p *Past) At(
 	for _, i := range command.KeyPositions(cmd, args, nil) {
 		keys = append(keys, args[i])
 	}
-	return p.with(ctx, func(h *history.History) (err error) {
-		var b *history.Built
-		if len(keys) > 0 {
-			b, err = h.BuildKeys(point, db, keys, nil)
-		} else {
-			b, err = h.Build(point, nil, nil)
-		}
-		if err != nil {
+	b, now, err := p.state(ctx, point, Selection{DB: db, Keys: keys})
+	if err != nil {
+		return err
+	}
+	defer b.Release()
+	if len(keys) == 0 { // DBSIZE would count expired keys
+		if err := b.Expire(now); err != nil {
 			return err
 		}
-		defer b.Release()
-		now := h.TimeOf(point, b, keys, p.Engine.Now())
-		if len(keys) == 0 { // DBSIZE would count expired keys
-			if err := b.Expire(now); err != nil {
-				return err
-			}
+	}
+	c := command.Ctx{Args: args, Cmd: cmd, W: w, Now: now, Seed: b.Seed(), NoTouch: true}
+	for _, shard := range b.Shards {
+		c.Shards = append(c.Shards, shard.In(db))
+	}
+	*c.Limits() = p.Engine.Limits() // DUMP follows the present dump-format
+	cmd.Plan(&c)
+	return nil
+}
+
+// state returns the selected keys as they were at a point, and the time of that state.
+func (p *Past) state(ctx context.Context, point history.Point, which Selection) (b *history.Built, ms int64, err error) {
+	if c := p.inCluster(ctx, which); c != nil {
+		return c.state(point)
+	}
+	err = p.with(ctx, func(h *history.History) error {
+		if b, err = which.build(h, point); err == nil {
+			ms = h.TimeOf(point, b, which.Keys, p.Engine.Now())
 		}
-		c := command.Ctx{Args: args, Cmd: cmd, W: w, Now: now, Seed: h.Seed(), NoTouch: true}
-		for _, shard := range b.Shards {
-			c.Shards = append(c.Shards, shard.In(db))
-		}
-		*c.Limits() = p.Engine.Limits() // DUMP follows the present dump-format
-		cmd.Plan(&c)
-		return nil
+		return err
 	})
+	return b, ms, err
 }
 
 // readsDatabase has the commands that read a whole database and can run on an earlier state.

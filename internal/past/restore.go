@@ -65,7 +65,9 @@ func (p *Past) Restore(
 	if o.InParts {
 		write = r.writeInParts
 	}
-	keys, err = write(ctx)
+	if keys, err = write(ctx); errors.Is(err, engine.ErrSlotGone) {
+		err = which.gone()
+	}
 	return Restored{Keys: keys}, err
 }
 

@@ -112,3 +112,6 @@ func DecodeMarker(text []byte) (*Marker, error) {
 	}
 	return &m, nil
 }
+
+// HasAllArrivals reports whether no arrival can have been dropped from the marker.
+func (m *Marker) HasAllArrivals() bool { return len(m.Arrivals) < maxArrivals }

@@ -1,0 +1,16 @@
+// Package former finds the past of a cluster's slots in the replica groups that had them before. It
+// serves packages past and undo.
+//
+// A move copies keys, and not their history. So the past of a slot is a chain of stays, each in the
+// log of one group. The newest marker of a group lists the arrivals of its slots, and each arrival
+// names the source. A stay begins right after the marker acquired, and ends when the next group
+// acquires the slot. A group has all keys of the slot during the whole stay, and no frame of the
+// cause moved touches them.
+//
+// Another group's past is read as a history.History: from the data directory of one of its nodes,
+// or else from its archive. All searching and folding happens on the node that the client has
+// asked. So the client's permissions apply as they do to the node's own log.
+//
+// Points have to mean something in every group. A time does. Cursors and a point before a command
+// are found in one group, and stand for their time in all others (Moment).
+package former
