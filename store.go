@@ -52,6 +52,9 @@ func Open(cfg Config) (*Store, error) {
 	if err != nil {
 		return nil, failed("opening "+cfg.Dir, err)
 	}
+	if err := e.CheckAllSlots(); err != nil && cfg.ReplicaOf == "" {
+		return nil, failed("opening "+cfg.Dir, errors.Join(err, e.Close(true)))
+	}
 	s := &Store{cfg: cfg, e: e, scripts: script.New(e)}
 	s.closing, s.stop = context.WithCancel(context.Background())
 	s.feed = feed.New(e.DirAfter, cfg.Feed, func(shard int) { _ = e.Flush(shard) })

@@ -9,11 +9,12 @@
 // fails with [ErrCorrupt] or [ErrVersion] if the header can't be used. The other names are exported
 // for kevy's own packages. To take or restore a snapshot, use package kevy.
 //
-// # File of one shard (little-endian), version 2 or 3
+// # File of one shard (little-endian), version 2, 3 or 4
 //
 //	off size header (128 bytes)
 //	  0   8  magic "kevysnap"
-//	  8   4  format version = 2; 3 if the set has keys of other databases than 0
+//	  8   4  format version = 2; 3 if the set has keys of other databases than 0; 4 if it has the
+//	         marker of a cluster, which is then the first frame of each file
 //	 12   4  shard
 //	 16   4  shards of the set
 //	 20   4  zero

@@ -171,11 +171,11 @@ func TestUnknownVersionIsNotCorrupt(t *testing.T) {
 	fs := vfs.NewMem()
 	b := bytesOf(t, fs, write(t, fs, 1))
 	h := testHeader.encode()
-	le.PutUint32(h[8:], databasesVersion+1)
+	le.PutUint32(h[8:], markersVersion+1)
 	copy(b, fixHeader(h))
 	fs2, name := fileOf(t, b)
 	if _, _, err := loadLines(fs2, name); !errors.Is(err, ErrVersion) || errors.Is(err, ErrCorrupt) {
-		t.Errorf("version %d: %v", databasesVersion+1, err)
+		t.Errorf("version %d: %v", markersVersion+1, err)
 	}
 }
 

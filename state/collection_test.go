@@ -128,6 +128,7 @@ type openView struct {
 
 func testCollection(t *testing.T, c *collection, seed uint64) {
 	r := &collectionRun{t: t, c: c, rng: rand.New(rand.NewPCG(seed, 3)), ks: New(seed), model: map[string][]string{}}
+	r.ks.CountSlots()
 	defer r.ks.Release()
 	for step := range 4000 {
 		mustFold(t, r.ks, r.effect())

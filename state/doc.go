@@ -92,4 +92,17 @@
 // 0. So filters by key prefix always pass them, and WATCH does not see them. They are not in the
 // digest, which is about keys, and FLUSHALL keeps them. A view keeps the set of libraries that it
 // was taken with. Rebuild of shard 0 emits that set first, so snapshots and restores have it.
+//
+// # Slots
+//
+// The newest marker of a cluster is state too (slots.go). Every keyspace of every shard has it. It
+// is not in the digest, and flushes keep it. Rebuild leaves it out: the engine writes it first into
+// each snapshot file.
+//
+// During a move the marker hides the keys of the moving slots. Hides says which keys these are.
+// Shown, Stats and everything that finds due keys leave them out, so they never expire. Lookups,
+// scans, views and digests have them, because the move copies and compares them. Folding a marker
+// touches no key: the keys are counted by slot (CountSlots), and the deadline indexes pass hidden
+// keys when they come to them (deadline_hidden.go). There is no index by slot, which would cost
+// every key memory. To find the keys of a slot is to read all keys.
 package state

@@ -170,14 +170,21 @@ func (ks *Keyspace) AscendFrom(start []byte, f func(Entry) bool) {
 }
 
 // Stats counts the keys that start with prefix, are live at now and are not hidden. The cost grows
-// with the number of keys that have the prefix. For the empty prefix, outside a move, the cost grows
-// only with the number of expired keys.
+// with the number of keys that have the prefix. For the empty prefix the cost grows only with the
+// number of expired keys.
 func (ks *Keyspace) Stats(prefix []byte, now int64) PrefixStats {
-	if len(prefix) > 0 || ks.Hidden() > 0 {
+	if len(prefix) > 0 {
 		return stats(&ks.ord, prefix, now, ks.Hides)
 	}
-	s := PrefixStats{Keys: ks.Len(), WithDeadline: ks.LenWithDeadline()}
-	ks.Due(now, ks.Len(), func([]byte) { s.Keys--; s.WithDeadline-- })
+	var s PrefixStats
+	s.Keys, s.WithDeadline = ks.Shown()
+	ks.dl.ascend(func(d due) bool {
+		if d.ms <= now && !ks.Hides(keyOf(ks.a, d.ref)) {
+			s.Keys--
+			s.WithDeadline--
+		}
+		return d.ms <= now
+	})
 	return s
 }
 

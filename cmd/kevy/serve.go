@@ -181,6 +181,10 @@ func serveStore(
 		return false, errors.Join(err, closeStore(eng, g))
 	}
 
+	// A node of a replica group checks its slots when it has caught up.
+	if err := eng.CheckAllSlots(); err != nil && !cfg.InGroup() && !cfg.ClusterEnabled && !follows(cfg) {
+		return false, errors.Join(fmt.Errorf("%s: %w", cfg.Dir, err), closeStore(eng, g))
+	}
 	shipping, err := startArchiving(cfg, eng, logger)
 	if err != nil {
 		return false, errors.Join(err, closeStore(eng, g))

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"strconv"
 
-	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
@@ -51,10 +50,6 @@ type Ctx struct {
 	// MaxBulk is the longest string that a command may build, in bytes (proto-max-bulk-len). 0
 	// means state.MaxValue.
 	MaxBulk int64
-
-	// RoutedBy is the marker by which the caller has found all keys of this request served. While
-	// that marker is the newest, the engine does not compute their slots again. The engine clears it.
-	RoutedBy *slot.Marker
 
 	// CanBlock says that the client may wait (see Block). Waited says that the command has already
 	// waited and is now planned again.

@@ -1,6 +1,9 @@
 package engine
 
-import "fmt"
+import (
+	"fmt"
+	"time"
+)
 
 // AutoSnapshot begins a snapshot if one is due. It reports whether it did so or a snapshot is being
 // written.
@@ -24,8 +27,11 @@ func (e *Engine) StopExpirer() {
 // StartExpirer starts the expirer's goroutine again after StopExpirer.
 func (e *Engine) StartExpirer() { go e.expirer.run() }
 
-// ExpireRound runs one round of the expirer.
-func (e *Engine) ExpireRound() { e.expirer.deleteDue() }
+// ExpireIdle is how long the expirer sleeps if no key is due.
+const ExpireIdle = expireIdle
+
+// ExpireRound runs one round of the expirer, and returns how long the expirer would sleep.
+func (e *Engine) ExpireRound() time.Duration { return e.expirer.deleteDue() }
 
 // ExpirerWoken reports whether the expirer was woken and has not run since.
 func (e *Engine) ExpirerWoken() bool { return len(e.expirer.wake) > 0 }

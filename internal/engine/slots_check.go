@@ -2,15 +2,15 @@ package engine
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/slot"
 )
 
-// The server routes a request when it arrives. A marker may be logged before the request gets its
-// shard locks, so the engine checks again under these locks. Both replies mean that nothing has
-// changed. The server handles them. Their texts suit a client all the same, because a script or an
-// undo can meet them halfway.
+// A marker may be logged between the arrival of a request and its shard locks. So the engine checks
+// the slots under these locks. Both replies mean that nothing has changed. The server handles them.
+// Their texts suit a client all the same, because a script or an undo can meet them halfway.
 const (
 	// MsgSlotGone is the error reply for a key whose slot this store does not serve.
 	MsgSlotGone = "TRYAGAIN The slot of a key has been moved, or is being moved, to another replica group"
@@ -29,6 +29,18 @@ var ErrSlotGone = errors.New(MsgSlotGone)
 func (e *Engine) Serves(key []byte) bool {
 	m := e.markers.limit.Load()
 	return m == nil || m.Owned.HasKey(key)
+}
+
+// CheckAllSlots returns an error unless the store serves all slots. It is for programs that can't
+// redirect clients to other replica groups.
+func (e *Engine) CheckAllSlots() error {
+	m := e.markers.limit.Load()
+	if m == nil {
+		return nil
+	}
+	return fmt.Errorf("the directory belongs to the replica group %q of a cluster, and has %d of the %d slots: start "+
+		"it as a node of that cluster, or copy its keys to a new directory with kevy restore",
+		m.Group, m.Owned.Len(), slot.Count)
 }
 
 // holds reports whether the slot of a key is released, so that its commands wait.
@@ -57,8 +69,7 @@ func unserved(m *slot.Marker, cmd *command.Command, args [][]byte) string {
 // turnsAway replies an error and returns true if the marker m forbids the command of c. REQUIRES:
 // the command's shard locks are held.
 func (e *Engine) turnsAway(m *slot.Marker, c *command.Ctx, t *Ticket) bool {
-	routed := c.RoutedBy == m && c.Cmd.Scope == command.ScopeKeys
-	if c.RoutedBy = nil; routed {
+	if at := c.OnlyKey(); at != 0 && m.Owned.HasKey(c.Args[at]) {
 		return false
 	}
 	return e.replyUnserved(c, unserved(m, c.Cmd, c.Args), t)
@@ -84,6 +95,9 @@ func unservedIn(m *slot.Marker, queue []Queued) (bad string) {
 
 // turnsAway is Engine.turnsAway for a command within the group.
 func (g *group) turnsAway(m *slot.Marker, c *command.Ctx) bool {
+	if at := c.OnlyKey(); at != 0 && m.Owned.HasKey(c.Args[at]) {
+		return false
+	}
 	bad := unserved(m, c.Cmd, c.Args)
 	if bad == MsgSlotGone && g.script {
 		bad = msgNotLocal

@@ -176,6 +176,7 @@ func (e *Engine) DropMoved(ctx context.Context) error {
 	if m == nil || m.Event != slot.Ceded && m.Event != slot.Abandoned {
 		return errNotLeft
 	}
+	defer e.Burst(e.all())()
 	d := dropper{e: e, marker: m}
 	for _, d.sh = range e.shards {
 		d.db, d.from = 0, nil

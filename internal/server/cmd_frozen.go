@@ -76,7 +76,7 @@ func keysCommand(s *session, args [][]byte) {
 		var found [][]byte
 		for _, v := range shards {
 			v.AscendPrefix(prefix, func(key, _ []byte, deadline int64) bool {
-				if (deadline == state.NoDeadline || deadline > now) && match(key) {
+				if (deadline == state.NoDeadline || deadline > now) && match(key) && !v.Hides(key) {
 					found = append(found, key)
 				}
 				return true

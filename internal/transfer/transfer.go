@@ -27,6 +27,8 @@ const (
 	msgIO      = "IOERR error or timeout talking to target instance"
 	msgBusy    = "ERR the keys changed again and again while they were sent: the target instance may have older " +
 		"values, nothing was deleted here"
+	msgSlotGone = "ERR the slot of the keys is being moved: the target instance may have some of the keys, " +
+		"nothing was deleted here"
 )
 
 // tries is how often keys are sent that change meanwhile.
@@ -145,7 +147,11 @@ func (m *move) send(key []byte) (there bool, err error) {
 	// These are two reads. If the key changes between them, the watch notices.
 	var seen engine.Ticket
 	deadline := strings.Trim(string(m.read(&seen, "pexpiretime", key)), ":\r\n")
-	payload, there := bulkBytes(m.read(&seen, "dump", key))
+	dump := m.read(&seen, "dump", key)
+	if deadline == "-"+engine.MsgSlotGone || string(dump) == "-"+engine.MsgSlotGone+"\r\n" {
+		return false, localError(msgSlotGone)
+	}
+	payload, there := bulkBytes(dump)
 
 	// The target must not get a value that this server may still lose.
 	if err := m.eng.Await(&seen); engine.Lost(err) {
@@ -240,6 +246,9 @@ func (m *move) remove(keys [][]byte, watch *engine.Watch, t *engine.Ticket) (don
 	// become a replica.
 	if text, bad := bytes.CutPrefix(bytes.TrimPrefix(w.Buf, []byte("*1\r\n")), []byte("-")); bad {
 		err = localError(bytes.TrimRight(text, "\r\n"))
+	}
+	if errors.Is(err, localError(engine.MsgSlotGone)) { // that text promises that nothing was done
+		err = localError(msgSlotGone)
 	}
 	return done, err
 }

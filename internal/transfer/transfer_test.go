@@ -12,6 +12,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -108,5 +109,25 @@ func TestRenamedCommands(t *testing.T) {
 	}
 	if eng, reply, _ := migrate(t, func(*engine.Engine, int) {}); reply != "+OK" || do(eng, "DBSIZE") != ":0" {
 		t.Error(reply)
+	}
+}
+
+// TestSlotReleased checks that MIGRATE neither deletes a key nor reports it as missing if its slot
+// is released meanwhile: before the second key is read, or before the keys are deleted.
+func TestSlotReleased(t *testing.T) {
+	for at, want := range map[int]string{1: "SELECT 3, RESTORE a", 2: "SELECT 3, RESTORE a, RESTORE b"} {
+		eng, reply, requests := migrate(t, func(eng *engine.Engine, n int) {
+			if n != at {
+				return
+			}
+			if _, err := eng.Mark(func(*slot.Marker, int64) (*slot.Marker, error) {
+				return &slot.Marker{Event: slot.Released, Slots: slot.All()}, nil
+			}, 0); err != nil {
+				t.Error(err)
+			}
+		})
+		if keys, _ := eng.Digest(); reply != "-"+msgSlotGone || requests != want || keys != 2 {
+			t.Errorf("released at RESTORE %d: %q after %q; %d keys", at, reply, requests, keys)
+		}
 	}
 }
