@@ -18,7 +18,7 @@ import (
 )
 
 // startEtcd starts an empty etcd that serves clients on port.
-func startEtcd(t *testing.T, port *sharedPort, secure *tls.Config) (srv *etcdserver.EtcdServer, stop func()) {
+func startEtcd(t testing.TB, port *sharedPort, secure *tls.Config) (srv *etcdserver.EtcdServer, stop func()) {
 	self := memberInfo{Addr: "external", PeerURL: "http://" + port.Addr().String()}
 	cfg, err := serverConfig(self, launch{dir: t.TempDir(), members: []memberInfo{self}}, transport.TLSInfo{})
 	if err != nil {
@@ -41,7 +41,7 @@ func startEtcd(t *testing.T, port *sharedPort, secure *tls.Config) (srv *etcdser
 	return m.srv, stop
 }
 
-func openExternal(t *testing.T, e External) *Store {
+func openExternal(t testing.TB, e External) *Store {
 	s, err := Open(Options{External: e})
 	if err != nil {
 		t.Fatal(err)
@@ -75,14 +75,18 @@ func TestExternalEtcdIsStoppedAndWiped(t *testing.T) {
 	writer, other := openExternal(t, e), openExternal(t, e)
 	_, stop := startEtcd(t, port, nil)
 	checkStore(t, writer, other)
+	awaitKeys := checkPrefixStore(t, writer, other)
 
 	await := watch(t, other)
 	await("three")
 	stop()
 	startEtcd(t, port, nil)
 	await("")
+	awaitKeys(nil)
 	put(t, writer, "after the wipe")
 	await("after the wipe")
+	write(t, writer, "/p/c", "1")
+	awaitKeys(map[string]string{"/p/c": "1"})
 }
 
 func TestExternalEtcdWithTLSAndLogin(t *testing.T) {

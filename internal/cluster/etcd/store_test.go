@@ -52,6 +52,7 @@ func TestFoundersAndALaterNode(t *testing.T) {
 	later := g.add("d", "a", "b", "c").start()
 	c, b, a := g.nodes["c"].start(), g.nodes["b"].start(), g.nodes["a"].start()
 	checkStore(t, b.Store, later.Store)
+	checkPrefixStore(t, b.Store, later.Store)
 
 	g.awaitVoters(a, b, c)
 	eventually(t, func() error {

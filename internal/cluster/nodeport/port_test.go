@@ -3,6 +3,7 @@ package nodeport
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -102,6 +103,33 @@ func TestRefusals(t *testing.T) {
 	}
 	if n := g.denied.Load(); n != 1 {
 		t.Errorf("%d denials", n)
+	}
+}
+
+func TestOtherGroupsReachOnlySharedServices(t *testing.T) {
+	p, _, addr := start(t)
+	p.Handle("shared", func(net.Conn) {})
+	p.Share("shared")
+	for _, c := range []struct {
+		here, there   bool // cluster-enabled
+		service, want string
+	}{
+		{true, true, "shared", "<nil>"},
+		{true, true, "echo", `cluster-group is "kevy" there`},
+		{true, false, "shared", "need cluster-enabled yes on both sides"},
+		{false, true, "shared", "need cluster-enabled yes on both sides"},
+	} {
+		other := dialer("other", password)
+		p.mu.Lock()
+		other().ClusterEnabled, p.Dialer().ClusterEnabled = c.here, c.there
+		p.mu.Unlock()
+		conn, err := other.Dial(t.Context(), addr, c.service)
+		if err == nil {
+			_ = conn.Close()
+		}
+		if !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("%+v: %v", c, err)
+		}
 	}
 }
 
