@@ -1,6 +1,7 @@
 package found
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -23,6 +24,8 @@ type world struct {
 	keys     map[string]cluster.Stored
 	services map[string]func(net.Conn) // by address
 	founders []string
+	groups   map[string]string // of the nodes that are not in "kevy"
+	complete bool              // the cluster takes only empty groups
 }
 
 func newWorld(founders ...string) *world {
@@ -100,7 +103,9 @@ func (n *node) Dial(_ context.Context, addr, _ string) (net.Conn, error) {
 func (w *world) start(t *testing.T, name string, l Log, term cluster.Term) *node {
 	n := &node{w: w, name: name, term: term, done: make(chan error, 1)}
 	n.joiner = New(Options{
-		Name: "kevy", Self: cluster.Peer{ID: name, Host: name, Port: 1, ClusterPort: 2, Priority: 100},
+		Later:       !slices.Contains(w.founders, name+":2"),
+		MustBeEmpty: func(context.Context, cluster.Store) bool { return w.complete },
+		Name:        cmp.Or(w.groups[name], "kevy"), Self: cluster.Peer{ID: name, Host: name, Port: 1, ClusterPort: 2, Priority: 100},
 		Founders: w.founders, Identity: n, Network: n, Log: func() Log { return l }, Copies: 2, FailoverTime: time.Second,
 		Logger: slog.New(slog.DiscardHandler),
 	})
@@ -243,6 +248,41 @@ func TestFirstMemberReturns(t *testing.T) {
 		value, _ := json.Marshal(cluster.Record{InSync: []cluster.Member{{ID: "a", Incarnation: 7}}, Shards: 1, Seed: 1})
 		w.keys[cluster.RecordKey("kevy")] = cluster.Stored{Value: value, Revision: 1}
 		w.start(t, "a", history(1, 5), noTerm).want(t, "joined")
+	})
+}
+
+func TestSeveralGroupsOnTheSameFounders(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld("a", "b", "c")
+		w.groups = map[string]string{"b": "second", "x": "third", "y": "third"}
+
+		// The data and the shards of another group's founder do not count.
+		a, b := w.start(t, "a", history(1, 0), noTerm), w.start(t, "b", history(2, 9, 9), noTerm)
+		b.want(t, "c:2 is down")
+		c := w.start(t, "c", history(3, 5), noTerm)
+		for _, n := range []*node{a, b, c} {
+			n.want(t, "joined")
+		}
+		if got := w.first(); got != "c" {
+			t.Errorf("the group begins with %q", got)
+		}
+
+		// A group without founders needs cluster-copies nodes.
+		x := w.start(t, "x", history(4, 0), noTerm)
+		x.want(t, "needs 2 nodes, and 1 have started")
+		w.start(t, "y", history(5, 0), noTerm).want(t, "joined")
+		x.want(t, "joined")
+	})
+}
+
+func TestGroupThatMustBeEmptyDoesNotWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w, began := newWorld(), time.Now()
+		w.complete = true
+		a, b := w.start(t, "a", history(1, 0), noTerm), w.start(t, "b", history(2, 0), noTerm)
+		if err := errors.Join(<-a.done, <-b.done); err != nil || time.Since(began) > time.Second {
+			t.Errorf("joined after %v: %v", time.Since(began), err)
+		}
 	})
 }
 

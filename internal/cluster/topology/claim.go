@@ -68,7 +68,7 @@ func (c *claim) restore(old *Topology) (*Topology, error) {
 	case m.Group != c.group && (m.Moving() || t.Group(m.Group) != nil):
 		return nil, fmt.Errorf("its data is that of the group %s. Check cluster-group, or start its nodes with "+
 			"empty data directories", m.Group)
-	case g != nil && slices.ContainsFunc(t.Moves, c.takesPart):
+	case g != nil && t.moving(c.group):
 		return old, nil // the move changes the topology and the log in its own order
 	}
 
@@ -100,7 +100,10 @@ func (c *claim) restore(old *Topology) (*Topology, error) {
 	return next, conflict
 }
 
-func (c *claim) takesPart(m Move) bool { return !m.Ended() && (m.From == c.group || m.To == c.group) }
+// moving reports whether a group takes part in a move that has not ended.
+func (t *Topology) moving(group string) bool {
+	return slices.ContainsFunc(t.Moves, func(m Move) bool { return !m.Ended() && (m.From == group || m.To == group) })
+}
 
 // conflicts returns those of a group's slots that other groups have, and an error that names them.
 func (t *Topology) conflicts(group string, slots slot.Set) (taken slot.Set, err error) {

@@ -22,30 +22,35 @@ func (ms *Membership) Knows(name string) bool {
 
 // PlanForget says what Forget would do.
 func (ms *Membership) PlanForget(ctx context.Context, group string) (cluster.Plan, error) {
-	plan, _, err := ms.planForget(ctx, group)
-	return plan, err
+	f, err := ms.planForget(ctx, group)
+	return f.plan, err
 }
 
-// Forget removes a group from the cluster and from etcd. The group must have no slots, and its
-// nodes must be stopped. Forget acts only if the group's record still has the plan's revision.
+// Forget removes a group whose nodes are stopped from etcd. A group that has slots or an unfinished
+// move keeps its entry in the topology, so that new nodes can take its place. Forget acts only if
+// the group's record still has the plan's revision.
 func (ms *Membership) Forget(ctx context.Context, group string, revision int64) error {
-	plan, nodes, err := ms.planForget(ctx, group)
+	f, err := ms.planForget(ctx, group)
 	if err != nil {
 		return err
 	}
-	if plan.Revision != revision {
+	if f.plan.Revision != revision {
 		return errChanged
 	}
 
 	// The record goes last, so that the command can be repeated after a failure.
-	_, err = ms.w.Update(ctx, func(t *Topology) error {
-		err := t.dispensable(group)
-		t.Groups = slices.DeleteFunc(t.Groups, func(g Group) bool { return g.Name == group })
-		return err
-	})
+	if !f.keepEntry {
+		_, err = ms.w.Update(ctx, func(t *Topology) error {
+			if t.needs(group) != "" {
+				return errChanged
+			}
+			t.Groups = slices.DeleteFunc(t.Groups, func(g Group) bool { return g.Name == group })
+			return nil
+		})
+	}
 	if founders, ok := ms.w.o.Store.(cluster.Founders); ok {
-		for i := 0; i < len(nodes) && err == nil; i++ {
-			err = founders.Forget(ctx, nodes[i].ClusterAddr())
+		for i := 0; i < len(f.addrs) && err == nil; i++ {
+			err = founders.Forget(ctx, f.addrs[i])
 		}
 	}
 	for _, key := range []string{cluster.RollKey(group), cluster.StraysKey(group), cluster.RecordKey(group)} {
@@ -54,7 +59,7 @@ func (ms *Membership) Forget(ctx context.Context, group string, revision int64) 
 		}
 	}
 	if err == nil {
-		ms.w.o.Logger.Info("removed a group from the cluster", "group", group)
+		ms.w.o.Logger.Info("forgot a group", "group", group, "stays_in_topology", f.keepEntry)
 	}
 	return err
 }
@@ -70,46 +75,75 @@ func (ms *Membership) delete(ctx context.Context, key string) error {
 	return errChanged
 }
 
-// planForget also returns the nodes that etcd must lose if they are founders.
-func (ms *Membership) planForget(ctx context.Context, group string) (plan cluster.Plan, _ []cluster.Peer, _ error) {
+// forgetting is a plan with what Forget needs to carry it out.
+type forgetting struct {
+	plan      cluster.Plan
+	keepEntry bool
+	addrs     []string // the cluster ports that etcd loses if they are those of founders
+}
+
+func (ms *Membership) planForget(ctx context.Context, group string) (f forgetting, err error) {
 	m, err := ms.w.Read(ctx)
 	if err != nil {
-		return plan, nil, err
-	}
-	if err := m.Topology.dispensable(group); err != nil {
-		return plan, nil, err
+		return f, err
 	}
 	stored, err := ms.w.o.Store.Read(ctx, cluster.RecordKey(group))
-	if err != nil {
-		return plan, nil, err
-	}
 	record := new(cluster.Record)
-	if stored.Revision != 0 {
-		if record, err = cluster.DecodeRecord(stored.Value); err != nil {
-			return plan, nil, err
-		}
+	if err == nil && stored.Revision != 0 {
+		record, err = cluster.DecodeRecord(stored.Value)
 	}
-	if addr := ms.running(ctx, record.Nodes); addr != "" {
-		return plan, nil, fmt.Errorf("the node %s of the group %s is running; stop all nodes of the group first", addr, group)
+	if err != nil {
+		return f, err
 	}
 
-	plan = cluster.Plan{Revision: stored.Revision, Steps: []string{
-		fmt.Sprintf("The group %s is removed from the cluster, and its record from etcd.", group),
-		"Founders among its nodes are removed from the built-in etcd.",
-		"A new group may then take the name. Its nodes need empty data directories.",
-	}}
+	needed := m.Topology.needs(group)
+	switch addr := ms.running(ctx, record.Nodes); {
+	case addr != "" && needed != "":
+		return f, fmt.Errorf("the group %s %s; run kevy cluster drain %[1]s, and then stop its nodes", group, needed)
+	case addr != "":
+		return f, fmt.Errorf("the node %s of the group %s is running; stop all nodes of the group first", addr, group)
+	}
 
 	// A node of another group may have taken an address over.
-	return plan, slices.DeleteFunc(record.Nodes, func(p cluster.Peer) bool {
-		for name, r := range m.Records {
-			if name != group && slices.ContainsFunc(r.Nodes, func(o cluster.Peer) bool {
-				return o.ClusterAddr() == p.ClusterAddr()
-			}) {
-				return true
-			}
+	for i := range record.Nodes {
+		if addr := record.Nodes[i].ClusterAddr(); !m.usedOutside(group, addr) {
+			f.addrs = append(f.addrs, addr)
 		}
-		return false
-	}), nil
+	}
+	f.keepEntry, f.plan = needed != "", describeForget(group, needed)
+	f.plan.Revision = stored.Revision
+	if _, builtIn := ms.w.o.Store.(cluster.Founders); builtIn {
+		f.plan.Steps = append(f.plan.Steps, "Founders among the group's nodes are removed from the built-in etcd.")
+	}
+	return f, nil
+}
+
+// describeForget returns the steps and risks. needed is the result of Topology.needs.
+func describeForget(group, needed string) cluster.Plan {
+	if needed == "" {
+		return cluster.Plan{Steps: []string{
+			fmt.Sprintf("The group %s is removed from the cluster, and its record from etcd.", group),
+			"A new group may then take the name. Its nodes need empty data directories.",
+		}}
+	}
+	return cluster.Plan{Steps: []string{
+		fmt.Sprintf("The record of the group %s is removed from etcd.", group),
+		fmt.Sprintf("The group %s, so it stays in the topology. New nodes with its name take its place: "+
+			"with a restored data directory, or with empty ones.", needed),
+	}, Risks: []string{
+		"The group's keys are lost, unless you restore them. To keep them, start its nodes and drain the group instead.",
+		"If a node of the group still runs, two groups may serve the same slots. Make sure that all are stopped.",
+	}}
+}
+
+// usedOutside reports whether a node of another group has a cluster address.
+func (m *Map) usedOutside(group, addr string) bool {
+	for name, r := range m.Records {
+		if name != group && slices.ContainsFunc(r.Nodes, func(p cluster.Peer) bool { return p.ClusterAddr() == addr }) {
+			return true
+		}
+	}
+	return false
 }
 
 // running returns the address of one of the nodes that answers, or "".
@@ -126,14 +160,13 @@ func (ms *Membership) running(ctx context.Context, nodes []cluster.Peer) string 
 	return ""
 }
 
-// dispensable returns nil if the cluster can do without a group.
-func (t *Topology) dispensable(group string) error {
+// needs says why the cluster can't do without a group, as the end of a sentence, or returns "".
+func (t *Topology) needs(group string) string {
 	if g := t.Group(group); g != nil && !g.Slots.Empty() {
-		return fmt.Errorf("the group %s has %d slots; run kevy cluster drain %[1]s first", group, g.Slots.Len())
+		return fmt.Sprintf("has %d slots", g.Slots.Len())
 	}
-	if slices.ContainsFunc(t.Moves, (&claim{group: group}).takesPart) {
-		return fmt.Errorf("the group %s takes part in a move that has not ended; start its nodes, and let the move end",
-			group)
+	if t.moving(group) {
+		return "takes part in a move that has not ended"
 	}
-	return nil
+	return ""
 }

@@ -196,13 +196,14 @@ func TestForgetAGroup(t *testing.T) {
 		now.Moves = []topology.Move{{From: "g4", To: "g2", State: topology.Switched}}
 		etcd.PutTopology(now)
 		etcd.PutRecord("g3", cluster.Peer{ID: "stopped"}, cluster.Peer{ID: "runs"})
+		etcd.PutRecord("g2", cluster.Peer{ID: "runs"})
 		etcd.PutRecord("plain", cluster.Peer{ID: "stopped"})
 		etcd.Put(cluster.RollKey("g3"), []byte("h:1"))
 		p := restored(t, etcd, "g1", "0-99")
 		if synctest.Wait(); !p.Knows("g3") || p.Knows("plain") {
 			t.Error("only groups of the cluster may be forgotten")
 		}
-		for group, want := range map[string]string{"g2": "has 16284 slots", "g3": "is running", "g4": "has not ended"} {
+		for group, want := range map[string]string{"g2": "has 16284 slots", "g3": "is running"} {
 			if _, err := p.PlanForget(t.Context(), group); !strings.Contains(fmt.Sprint(err), want) {
 				t.Errorf("%s: got %v, want %q", group, err, want)
 			}
@@ -216,7 +217,19 @@ func TestForgetAGroup(t *testing.T) {
 		if err := p.Forget(t.Context(), "g3", plan.Revision); err != nil {
 			t.Fatal(err)
 		}
-		p.register("", "g1=0-99 g2=100-16383 g4=")
+
+		// Groups that are lost keep their slots and moves for their replacements.
+		etcd.PutRecord("g2", cluster.Peer{ID: "stopped"})
+		for _, group := range []string{"g2", "g4"} {
+			plan, err := p.PlanForget(t.Context(), group)
+			if err != nil || len(plan.Risks) == 0 || p.Forget(t.Context(), group, plan.Revision) != nil {
+				t.Fatalf("%s: %v, %v", group, plan, err)
+			}
+		}
+		replacement := newPrimary(t, etcd, "g2")
+		if replacement.register("", "g1=0-99 g2=100-16383 g4="); replacement.marker.Owned != slotsOf("100-16383") {
+			t.Errorf("the marker is %+v", replacement.marker)
+		}
 		if keys, _ := etcd.List(t.Context(), cluster.KeyPrefix); len(keys) != 2 {
 			t.Errorf("etcd has %v", keys)
 		}
