@@ -100,7 +100,7 @@ var depsRules = map[string][]string{
 		"internal/tracking", "internal/transfer", "internal/undo", "internal/units", "internal/vfs", "log",
 		"log/effect", "resp", "snapshot", "state",
 		"internal/cluster/nodeport", "internal/cluster/primaryport", "internal/cluster/catchup",
-		"internal/cluster/route", "internal/cluster/slotinfo",
+		"internal/cluster/route", "internal/cluster/slotinfo", "internal/cluster/move",
 		"internal/cluster/topology",
 	},
 	"internal/cluster":          {},
@@ -152,7 +152,15 @@ var depsRules = map[string][]string{
 		"internal/cluster", "internal/cluster/etcd", "internal/cluster/found", "internal/cluster/identity",
 		"internal/cluster/nodeport", "internal/cluster/primaryport", "internal/cluster/sentinel",
 		"internal/cluster/topology", "internal/cluster/messages", "internal/slot",
+		"internal/cluster/move", "internal/cluster/rebalance",
 	},
+	"internal/cluster/move": {
+		"internal/cluster", "internal/cluster/topology", "internal/command", "internal/engine", "internal/feed",
+		"internal/slot", "log", "log/effect", "mirror", "resp",
+	},
+	// A client: it sends only commands.
+	"internal/cluster/rebalance": {"internal/client", "internal/cluster", "internal/cluster/topology", "internal/slot"},
+
 	"internal/cluster/catchup": {"internal/cluster", "log"},
 	"internal/relay/settings":  {"internal/client", "internal/config", "internal/relay", "internal/units"},
 	"internal/cluster/sentinel": {

@@ -16,13 +16,15 @@ import (
 	"github.com/kevydb/kevy/internal/cluster"
 )
 
-const clusterUsage = `Usage: kevy cluster status|forget|recover [flags]
+const clusterUsage = `Usage: kevy cluster status|forget|recover|rebalance|drain [flags]
 
-Administers a replica group through any of its nodes.
+Administers a replica group or a cluster through any of its nodes.
 
   status       shows who is the primary, who is in sync, and what is wrong
   forget NODE  removes a node that is gone for good
   recover      gives a primary to a group that is down and can't choose one
+  rebalance    moves slots so that all groups of a cluster have as many
+  drain GROUP  moves all slots of a group to the other groups
 
 kevy cluster COMMAND --help lists the flags.
 `
@@ -73,25 +75,31 @@ func runCluster(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 		return c.status(args[1:])
 	case "forget":
 		c.usage = forgetUsage
-		return c.change(args[1:], "CLUSTER.FORGET", true, "Forget this node?")
+		return c.change(args[1:], "CLUSTER.FORGET", "the node, by its HOST:PORT or its id", "Forget this node?")
 	case "recover":
 		c.usage = recoverUsage
-		return c.change(args[1:], "CLUSTER.RECOVER", false, "Recover the group?")
+		return c.change(args[1:], "CLUSTER.RECOVER", "", "Recover the group?")
+	case "rebalance":
+		c.usage = rebalanceUsage
+		return c.moveSlots(args[1:], false)
+	case "drain":
+		c.usage = drainUsage
+		return c.moveSlots(args[1:], true)
 	}
 	fmt.Fprintf(stderr, "kevy cluster: unknown command %q\n\n%s", args[0], clusterUsage)
 	return exitUsage
 }
 
-// parseFlags adds the flags that name the node to fs, and reads the command line. If done is true,
-// the command ends with the exit code.
-func (c *clusterTool) parseFlags(fs *pflag.FlagSet, args []string, takesNode bool) (done bool, code int) {
+// parseFlags adds the flags that name the node to fs, and reads the command line. operand describes
+// the command's one argument, if it has one. If done is true, the command ends with the exit code.
+func (c *clusterTool) parseFlags(fs *pflag.FlagSet, args []string, operand string) (done bool, code int) {
 	var flags serverFlags
 	flags.add(fs, "127.0.0.1:6379", "any `node` of the group")
 	return c.parse(fs, args, func() (err error) {
 		extra := fs.Args()
-		if takesNode {
+		if operand != "" {
 			if fs.Arg(0) == "" {
-				return errors.New("name the node, by its HOST:PORT or its id")
+				return errors.New("name " + operand)
 			}
 			extra = extra[1:]
 		}
@@ -101,6 +109,17 @@ func (c *clusterTool) parseFlags(fs *pflag.FlagSet, args []string, takesNode boo
 		c.server, err = flags.server(fs)
 		return err
 	})
+}
+
+// parseChange is parseFlags for a command that shows a plan and asks before it changes anything.
+func (c *clusterTool) parseChange(fs *pflag.FlagSet, args []string, operand string) (dryRun, yes, done bool, code int) {
+	fs.BoolVar(&dryRun, "dry-run", false, "only show what would happen")
+	fs.BoolVarP(&yes, "yes", "y", false, "do not ask")
+	if done, code = c.parseFlags(fs, args, operand); !done && c.json && !yes && !dryRun {
+		fmt.Fprintf(c.stderr, "%s: --json needs --yes or --dry-run\n", c.name)
+		done, code = true, exitUsage
+	}
+	return dryRun, yes, done, code
 }
 
 // fail prints err, which may have text from a node, and returns the exit code of a failed command.
@@ -143,16 +162,11 @@ type plannedChange struct {
 
 // change runs forget or recover: it shows the plan, asks, and confirms the plan by its revision.
 // The node refuses the change if the group has changed since the plan.
-func (c *clusterTool) change(args []string, command string, takesNode bool, question string) int {
+func (c *clusterTool) change(args []string, command, operand, question string) int {
 	fs := newFlags(c.name)
-	dryRun := fs.Bool("dry-run", false, "only show what would happen")
-	yes := fs.BoolP("yes", "y", false, "do not ask")
-	if done, code := c.parseFlags(fs, args, takesNode); done {
+	dryRun, yes, done, code := c.parseChange(fs, args, operand)
+	if done {
 		return code
-	}
-	if c.json && !*yes && !*dryRun {
-		fmt.Fprintf(c.stderr, "%s: --json needs --yes or --dry-run\n", c.name)
-		return exitUsage
 	}
 
 	request := append([]string{command}, fs.Args()...)
@@ -160,13 +174,13 @@ func (c *clusterTool) change(args []string, command string, takesNode bool, ques
 	if err != nil {
 		return c.fail(err)
 	}
-	if *dryRun || !c.json {
+	if dryRun || !c.json {
 		code := c.print(plannedChange{Plan: plan}, func() []byte { return planText(plan) })
-		if code != exitOK || *dryRun {
+		if code != exitOK || dryRun {
 			return code
 		}
 	}
-	if !*yes && !c.confirmed(c.stdin, question) {
+	if !yes && !c.confirmed(c.stdin, question) {
 		return c.fail(errNotConfirmed)
 	}
 

@@ -43,7 +43,7 @@ func (c *clusterTool) status(args []string) int {
 	fs := newFlags(c.name)
 	readyOnly := fs.Bool("ready", false, "for readiness probes: succeed if the group takes writes and this node is "+
 		"in sync, whatever is wrong with other nodes")
-	if done, code := c.parseFlags(fs, args, false); done {
+	if done, code := c.parseFlags(fs, args, ""); done {
 		return code
 	}
 	status, err := askNode[cluster.Status](c, "CLUSTER.STATUS")

@@ -140,6 +140,9 @@ func (g *groupNode) join(ctx context.Context, etcdOptions etcd.Options) error {
 
 	// Parts that need the node start here, and register their end with onStop.
 	g.joinCluster(watcher)
+	if g.cfg.ClusterEnabled {
+		g.onStop(g.srv.StartMover())
+	}
 	return nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/kevydb/kevy/internal/cluster/etcd"
 	"github.com/kevydb/kevy/internal/cluster/found"
 	"github.com/kevydb/kevy/internal/cluster/messages"
+	"github.com/kevydb/kevy/internal/cluster/move"
 	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/slot"
 )
@@ -17,7 +18,7 @@ import (
 // What a node has in addition with cluster-enabled.
 
 // clusterServices are the services of the cluster port that nodes of other groups may use.
-var clusterServices = []string{etcd.Service, found.Service, messages.FarService, "move"}
+var clusterServices = []string{etcd.Service, found.Service, messages.FarService, move.Service}
 
 // watchTopology gives the server its map of the cluster. It returns nil without cluster-enabled.
 func (g *groupNode) watchTopology(store cluster.PrefixStore, node *cluster.Node) *topology.Watcher {

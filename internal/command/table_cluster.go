@@ -29,6 +29,11 @@ var clusterCommands = []*Command{
 				Tips:       []string{"nondeterministic_output"},
 			},
 			{
+				Name: "cluster|cancelslotmigrations", Arity: 2, Group: "cluster",
+				Flags: Admin | Stale | NoAsyncLoading, Scope: ScopeNone,
+				Categories: "admin slow dangerous",
+			},
+			{
 				Name: "cluster|count-failure-reports", Arity: 3, Group: "cluster",
 				Flags: Admin | Stale, Scope: ScopeNone,
 				Categories: "admin slow dangerous",
@@ -71,6 +76,11 @@ var clusterCommands = []*Command{
 				Tips:       []string{"nondeterministic_output"},
 			},
 			{
+				Name: "cluster|getslotmigrations", Arity: 2, Group: "cluster",
+				Flags: Admin | Stale | NoAsyncLoading, Scope: ScopeNone,
+				Categories: "admin slow dangerous",
+			},
+			{
 				Name: "cluster|help", Arity: 2, Group: "cluster",
 				Flags: Loading | Stale, Scope: ScopeNone,
 				Categories: "slow",
@@ -94,6 +104,11 @@ var clusterCommands = []*Command{
 			},
 			{
 				Name: "cluster|meet", Arity: -4, Group: "cluster",
+				Flags: Admin | Stale | NoAsyncLoading, Scope: ScopeNone,
+				Categories: "admin slow dangerous",
+			},
+			{
+				Name: "cluster|migrateslots", Arity: -4, Group: "cluster",
 				Flags: Admin | Stale | NoAsyncLoading, Scope: ScopeNone,
 				Categories: "admin slow dangerous",
 			},

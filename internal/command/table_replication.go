@@ -87,6 +87,11 @@ var replicationCommands = []*Command{
 		Tips:       []string{"nondeterministic_output"},
 	},
 	{
+		Name: "cluster.drain", Arity: 3, Group: "server",
+		Flags: Admin | NoScript | NoMulti | Loading | Stale | AllowBusy, Scope: ScopeNone,
+		Categories: "admin slow dangerous",
+	},
+	{
 		Name: "cluster.forget", Arity: -2, Group: "server",
 		Flags: Admin | NoScript | NoMulti | Loading | Stale | AllowBusy, Scope: ScopeNone,
 		Categories: "admin slow dangerous",

@@ -83,8 +83,8 @@ func (t *Ticket) note(sh *shard) {
 // Settle makes everything that t depends on safe, unless that takes a long wait. Under everysec and
 // no, it flushes the logs and returns true. Under always, it returns true if everything is durable,
 // perhaps after a short wait (see syncQuickly). Otherwise it starts the group commit and returns
-// false, and OnSafe reports the end. While the disk has little space left, Settle also slows
-// writers down.
+// false, and OnSafe reports the end. While the disk has little space left, and after SlowWriters,
+// Settle also slows writers down.
 //
 // In a replica group, Settle returns false until the rounds of t are committed.
 //
@@ -100,6 +100,7 @@ func (e *Engine) Settle(t *Ticket) (done bool, err error) {
 		e.space.awaitLook(e.checkpoint.trigger)
 		e.space.pause()
 	}
+	e.brake.apply(t.count.Writes)
 	if e.rounds.on {
 		return e.settleRounds(t)
 	}

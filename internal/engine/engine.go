@@ -92,6 +92,7 @@ type Engine struct {
 	large   largeGroups
 	quick   quickSyncs
 	space   space
+	brake   brake
 
 	loaded     int // number of keys at start
 	checkpoint checkpointer

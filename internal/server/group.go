@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/cluster/move"
 	"github.com/kevydb/kevy/internal/cluster/primaryport"
 	"github.com/kevydb/kevy/internal/pause"
 	"github.com/kevydb/kevy/internal/role"
@@ -19,6 +20,7 @@ type group struct {
 	on     bool // the server is a node; never changes
 	node   atomic.Pointer[cluster.Node]
 	port   atomic.Pointer[primaryport.Port]
+	mover  atomic.Pointer[move.Mover]
 	outage pause.Outage
 
 	network cluster.Network

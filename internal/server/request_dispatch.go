@@ -240,8 +240,10 @@ func (s *session) runSlow(cmd *command.Command, args [][]byte) {
 		if cmd.Name == "flushall" || cmd.Name == "flushdb" {
 			s.srv.eng.PrepareFlush()
 		}
-		if d := s.srv.eng.RunOrDefer(c, &j.ticket); d != nil {
-			d.Write(&j.w, &j.ticket)
+		for again := true; again; again = s.srv.madeWayForFlush(&j.w) {
+			if d := s.srv.eng.RunOrDefer(c, &j.ticket); d != nil {
+				d.Write(&j.w, &j.ticket)
+			}
 		}
 	})
 }

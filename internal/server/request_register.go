@@ -30,6 +30,7 @@ func handlers() []handlerFunc {
 	registerACL(r)
 	registerReplication(r)
 	registerGroup(r)
+	registerMoves(r)
 	registerFrozen(r)
 	r["monitor"] = monitorCommand
 	r["migrate"] = migrateCommand

@@ -46,7 +46,7 @@ type Move struct {
 	State MoveState `json:"state"`
 	Why   string    `json:"why,omitzero"` // the reason of an abort
 
-	// Cancelled says that an administrator or a flush has aborted the move.
+	// Cancelled says that an administrator has aborted the move.
 	Cancelled bool `json:"cancelled,omitzero"`
 	// CreatedMS and UpdatedMS are for people. They come from the clocks of different nodes.
 	CreatedMS int64 `json:"created_ms,omitzero"`

@@ -1,0 +1,220 @@
+package move
+
+import (
+	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/slot"
+)
+
+// action is a kind of step.
+type action int
+
+const (
+	wait action = iota // for a change of the topology
+
+	// These take part in a copy, and last until it ends.
+	doImport
+	doExport
+
+	// These log a marker.
+	doRelease
+	doAcquire
+	doCede
+	doKeep
+	doAbandon
+	doClean // deletes the leftovers first
+
+	// These change the topology.
+	doAbort
+	doReport // that the target has acquired the slots
+	doRevoke
+	doEnd
+	doReclaim // slots that have no owner
+)
+
+// step is what a primary has to do next.
+type step struct {
+	action action
+	move   topology.Move
+	why    string // of an abort
+}
+
+// Reasons for an abort that no copy has given.
+const (
+	whyTargetChanged = "the target's primary has changed or restarted"
+	whySourceChanged = "the source's primary has changed or restarted"
+	whyNotOwned      = "the source does not serve all of the slots"
+	whyImportLost    = "the target has lost the keys that it had copied"
+)
+
+// next returns the next step of the group whose newest marker is m. hidden returns how many keys
+// the group has in the marker's slots. REQUIRES: m is committed, and t was read afterwards.
+func next(t *topology.Topology, m *slot.Marker, hidden func() int) step {
+	if m.Moving() {
+		return continueMarker(t, m, hidden)
+	}
+
+	// Moves are in the order in which they run, and an earlier one may need a last step.
+	for i := range t.Moves {
+		mv := &t.Moves[i]
+		s := step{move: *mv}
+		switch m.Group {
+		case mv.From:
+			s.action, s.why = asSource(t, mv, m)
+		case mv.To:
+			s.action, s.why = asTarget(t, mv, m)
+		}
+		if s.action != wait {
+			return s
+		}
+	}
+	return step{}
+}
+
+// continueMarker returns the next step for a marker that is not the last one of its move.
+func continueMarker(t *topology.Topology, m *slot.Marker, hidden func() int) step {
+	s := step{move: topology.Move{ID: m.Move, Slots: m.Slots, From: m.Group, To: m.Other}}
+	if m.Event == slot.Importing || m.Event == slot.Abandoned {
+		s.move.From, s.move.To = m.Other, m.Group
+	}
+	// The topology drops old moves, and all of them if etcd is wiped. The state is then empty.
+	if mv := t.Move(m.Move); mv != nil && mv.From == s.move.From && mv.To == s.move.To && mv.Slots == m.Slots {
+		s.move = *mv
+	}
+
+	switch m.Event {
+	case slot.Importing:
+		s.action, s.why = afterImporting(&s.move, hidden), whyTargetChanged
+	case slot.Released:
+		s.action, s.why = afterReleased(t, &s.move), whySourceChanged
+	default:
+		s.action = doClean
+	}
+	return s
+}
+
+func afterImporting(mv *topology.Move, hidden func() int) action {
+	switch {
+	case mv.State == topology.Copying:
+		return doAbort
+	case ceded(mv):
+		return doAcquire // the log has lost acquired, and the source may have no keys to go back to
+	case mv.State == topology.Switched && hidden() == mv.Release.Keys:
+		return doAcquire
+	}
+	return doAbandon
+}
+
+func afterReleased(t *topology.Topology, mv *topology.Move) action {
+	switch mv.State {
+	case topology.Copying:
+		return doAbort
+	case topology.Switched, topology.Done:
+		if ceded(mv) {
+			return doCede
+		}
+		return wait
+	case topology.Aborted, topology.Failed:
+		return doKeep
+	default:
+	}
+
+	// The move is forgotten, so the owner of its slots tells how it has ended. After a wipe of etcd
+	// the target registers them if it has acquired them.
+	for i := range t.Groups {
+		if g := &t.Groups[i]; !g.Slots.Intersect(mv.Slots).Empty() {
+			if g.Name == mv.From {
+				return doKeep
+			}
+			return doCede
+		}
+	}
+	if t.Group(mv.To) == nil {
+		return wait
+	}
+	return doReclaim
+}
+
+// The next two functions also cover a log that has lost markers, as after kevy cluster recover.
+// A deposed primary sees the same, so the first step is a marker: only the real one commits it.
+
+// asSource returns the next step of a move's source, whose marker is the last one of some move.
+func asSource(t *topology.Topology, mv *topology.Move, m *slot.Marker) (action, string) {
+	serves, cleaned := hasAll(m.Owned, mv.Slots), m.Move == mv.ID && m.Event == slot.Cleaned
+	switch {
+	case mv.State == topology.Copying && serves:
+		return doExport, ""
+	case mv.State == topology.Copying:
+		return doAbort, whyNotOwned
+	case mv.State == topology.Switched && cleaned:
+		return doEnd, ""
+	case mv.State == topology.Switched, mv.State == topology.Done && m.Move < mv.ID && serves && !owns(t, m.Group, mv):
+		return doRelease, "" // the log has lost released
+	case cleaned && (mv.State == topology.Aborted || mv.State == topology.Failed):
+		return doKeep, "" // the target's log has lost acquired, and somebody must serve the slots
+	}
+	return wait, ""
+}
+
+// asTarget returns the next step of a move's target, whose marker is the last one of some move.
+func asTarget(t *topology.Topology, mv *topology.Move, m *slot.Marker) (action, string) {
+	switch {
+	case mv.State == topology.Copying:
+		return doImport, ""
+	case mv.State == topology.Aborted:
+		return doEnd, ""
+	case ceded(mv) && m.Move <= mv.ID && !hasAll(m.Owned, mv.Slots) && owns(t, m.Group, mv):
+		return doAcquire, "" // the log has lost acquired, and somebody must serve the slots
+	case mv.State != topology.Switched || ceded(mv):
+		return wait, ""
+	case m.Move == mv.ID && m.Event == slot.Acquired:
+		return doReport, ""
+	case m.Move == mv.ID:
+		return doRevoke, whyImportLost
+	}
+	return doAbandon, "" // the log has lost importing
+}
+
+// ceded reports whether the source may delete its keys, because the target has acquired them.
+func ceded(mv *topology.Move) bool {
+	return mv.State == topology.Done || mv.State == topology.Switched && mv.AcquiredMS != 0
+}
+
+// owns reports whether the topology gives all slots of a move to a group.
+func owns(t *topology.Topology, group string, mv *topology.Move) bool {
+	g := t.Group(group)
+	return g != nil && hasAll(g.Slots, mv.Slots)
+}
+
+func hasAll(s, of slot.Set) bool { return of.Without(s).Empty() }
+
+// event returns the marker that a step logs, or "".
+func (s *step) event() slot.Event {
+	return map[action]slot.Event{
+		doRelease: slot.Released, doAcquire: slot.Acquired, doCede: slot.Ceded, doKeep: slot.Kept,
+		doAbandon: slot.Abandoned, doClean: slot.Cleaned,
+	}[s.action]
+}
+
+// apply makes the change of a step that changes the topology. It returns false if the topology has
+// moved on. markerMS is the time of the group's newest marker.
+func (s *step) apply(t *topology.Topology, markerMS, nowMS int64) bool {
+	switch id := s.move.ID; s.action {
+	case doAbort:
+		return t.Abort(id, s.why, false, nowMS)
+	case doReport:
+		return t.Acquire(id, markerMS, nowMS)
+	case doRevoke:
+		return t.Revoke(id, s.why, nowMS)
+	case doEnd:
+		return t.End(id, s.move.State, markerMS, nowMS)
+	case doReclaim:
+		if afterReleased(t, &s.move) != doReclaim || t.Group(s.move.From) == nil {
+			return false
+		}
+		g := t.Group(s.move.From)
+		g.Slots = g.Slots.Union(s.move.Slots)
+		return true
+	default:
+		return false
+	}
+}

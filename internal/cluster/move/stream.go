@@ -1,0 +1,143 @@
+package move
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/log/effect"
+)
+
+// The size of a reply. The target imports a reply at once, and then sends it to its replicas.
+const (
+	scanKeys   = 4096
+	readFrames = 8192 // also of other slots
+	readBytes  = 1 << 20
+)
+
+var errFlushed = errors.New("a database was flushed")
+
+// stream serves the scan and the feed of one shard. They are those of FEED.SCAN and FEED.READ, but
+// depend neither on a user's permissions nor on the settings of the feed.
+type stream struct {
+	*export
+	shard int
+	feed  *feed.Feed
+	pin   *log.Reader // keeps the frames that the target has not read
+	body  body
+}
+
+// serveStream answers the requests of a connection until it ends. The target reports a failure.
+func (x *export) serveStream(l *link, shard int) {
+	_ = l.SetDeadline(time.Time{}) // the connection that controls the move notices silence
+	s := &stream{export: x, shard: shard}
+	s.feed = feed.New(x.eng.DirAfter, true, func(shard int) { _ = x.eng.Flush(shard) })
+	defer s.unpin()
+
+	var r reply
+	err := fmt.Errorf("there is no shard %d", shard)
+	if tails := x.eng.LogTails(); shard >= 0 && shard < len(tails) {
+		err = s.pinAt(tails[shard])
+	}
+	for l.answer(&r, s.body.buf, err) == nil {
+		req, gone := receive[request](l)
+		if gone != nil {
+			return
+		}
+		s.body.reset()
+		if req.Verb == verbScan {
+			r, err = s.scan(req.Start)
+		} else {
+			r, err = s.read(&req)
+		}
+		r.Effects = s.body.effects
+	}
+}
+
+func (s *stream) pinAt(c log.Cursor) error {
+	pin, err := s.eng.Dir().Log(s.shard).NewReader(c, log.ReaderOptions{})
+	if err == nil {
+		s.unpin()
+		s.pin = pin
+	}
+	return err
+}
+
+func (s *stream) unpin() {
+	if s.pin != nil {
+		s.pin.Close()
+	}
+}
+
+// scan collects the keys from a place on. It returns when they are committed.
+func (s *stream) scan(start []byte) (r reply, err error) {
+	req := feed.ScanRequest{Shard: uint64(s.shard), Start: start}
+	req.Filter = feed.Filter{Count: scanKeys, AllDBs: true, Slots: &s.move.Slots}
+	freeze := func(db, shard int) (feed.Frozen, error) { return s.eng.Freeze(nil, db, shard) }
+	r.Cursor, r.Next, err = s.feed.Keys(&req, freeze, &keySink{body: &s.body})
+	return r, err
+}
+
+// keySink implements feed.KeySink. It leaves out the function libraries.
+type keySink struct {
+	*body
+	kept body
+}
+
+func (k *keySink) Add(e *effect.Effect) {
+	if e.Op.Keys() != effect.Keyless {
+		k.add(0, e)
+	}
+}
+
+func (k *keySink) Size() int { return len(k.buf) }
+
+func (k *keySink) Keep() { k.kept = *k.body }
+
+func (k *keySink) Undo() { k.buf, k.effects = k.buf[:len(k.kept.buf)], k.kept.effects }
+
+// read collects the changes from a cursor on. It returns when they are committed.
+func (s *stream) read(req *request) (r reply, err error) {
+	if err := s.pinAt(req.Cursor); err != nil {
+		return r, err
+	}
+	sink := frameSink{body: &s.body, slots: &s.move.Slots, until: req.Until}
+	r.Cursor, err = s.feed.Since(s.ctx, &feed.Request{
+		Shard: uint64(s.shard), Cursor: req.Cursor, Block: req.Block, WholeLog: true, Filter: feed.Filter{AllDBs: true},
+	}, &sink)
+	if err = cmp.Or(sink.err, err); err == nil && s.body.effects > 0 && !s.released.Load() {
+		err = s.eng.AwaitCommit()
+	}
+	return r, err
+}
+
+// frameSink implements feed.Sink. It takes what concerns the slots, whatever the cause is.
+type frameSink struct {
+	*body
+	slots  *slot.Set
+	until  log.Cursor // the first frame that is not wanted; zero if there is none
+	effect effect.Effect
+	seen   int
+	err    error
+}
+
+func (k *frameSink) Add(f *log.Frame) (full bool) {
+	k.seen++
+	switch {
+	case f.Op == effect.FlushAll || f.Op == effect.FlushDB || f.Op == effect.SwapDB:
+		k.err = errFlushed
+	case f.Op == effect.Function || f.Op == effect.Marker || f.Single && !k.slots.HasKey(f.Key):
+	default:
+		if k.err = f.Effect(&k.effect); k.err == nil && (f.Single || k.effect.Restrict(k.slots.HasKey)) {
+			k.add(f.Cursor.Offset, &k.effect)
+		}
+	}
+	return k.err != nil || f.Cursor.Offset+1 == k.until.Offset || k.seen >= readFrames || len(k.buf) >= readBytes
+}
+
+// Frames also counts frames of other slots, so that the target's cursor follows the tail.
+func (k *frameSink) Frames() int { return k.seen }
