@@ -15,15 +15,16 @@ import (
 //
 //	leaf = count, then up to dueMax pairs (deadline, ref), ascending
 type deadlines struct {
-	a       *arena.Arena
-	t       fences // their separators are dueKeys
-	n       int
-	next    int64 // the earliest deadline, or NoDeadline
-	pending pendingDues
+	a    *arena.Arena
+	t    fences // their separators are dueKeys
+	n    int
+	next int64 // the earliest deadline, or NoDeadline
 
 	// See deadline_hidden.go. Both are zero outside a move.
 	hidden *slot.Set
 	shown  due // all pairs before this one are of hidden keys
+
+	pending pendingDues
 }
 
 // due is a record with its deadline.

@@ -16,18 +16,6 @@ const hiddenPerCall = 4096
 // never is after all pairs.
 var never = due{ms: math.MaxInt64, ref: 1<<arena.RefBits - 1}
 
-// nextShown returns a time that is not after the earliest deadline of the keys that are not hidden,
-// or NoDeadline if there is none.
-func (d *deadlines) nextShown() int64 {
-	if d.shown.ms == 0 || d.next == NoDeadline {
-		return d.next
-	}
-	if d.shown == never {
-		return NoDeadline
-	}
-	return max(d.next, d.shown.ms)
-}
-
 // hides reports whether the key of a pair is hidden.
 func (d *deadlines) hides(p due) bool { return d.hidden.HasKey(keyOf(d.a, p.ref)) }
 

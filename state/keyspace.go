@@ -113,14 +113,17 @@ func (ks *Keyspace) UsedBytes() int64 {
 // Memory returns the sizes of the arena's memory.
 func (ks *Keyspace) Memory() arena.Stats { return ks.a.Stats() }
 
-// NextDeadline returns the earliest deadline of all keys and all fields of hashes. Hidden keys
-// don't count. While there are some, the result may be too early until Due and DueFields are called.
+// NextDeadline returns the earliest deadline of all keys and all fields of hashes. During a move it
+// leaves out the hidden keys that Due and DueFields have passed, and may be any time before the
+// earliest deadline of the other keys.
 func (ks *Keyspace) NextDeadline() (ms int64, ok bool) {
-	ms = ks.dl.nextShown()
-	if f := ks.fields.nextShown(); f != NoDeadline && (ms == NoDeadline || f < ms) {
-		ms = f
+	if ks.dl.next != NoDeadline {
+		ms, ok = max(ks.dl.next, ks.dl.shown.ms), true
 	}
-	return ms, ms != NoDeadline
+	if f := max(ks.fields.next, ks.fields.shown.ms); ks.fields.next != NoDeadline && (!ok || f < ms) {
+		return f, true
+	}
+	return ms, ok
 }
 
 // Due calls f with up to limit keys whose deadline is at or before nowMS, in deadline order. It

@@ -186,7 +186,9 @@ const remedy = "kevy restore --from URL --rebuild-manifest makes it again if eve
 
 // outline returns the MANIFEST of the directory as which the history is shown.
 func (h *history) outline() ([]byte, error) {
-	o := log.Outline{HashSeed: h.HashSeed, LastTxn: h.LastTxn, Databases: h.Databases, Authors: h.Authors, Markers: h.Markers}
+	o := log.Outline{
+		HashSeed: h.HashSeed, LastTxn: h.LastTxn, Databases: h.Databases, Authors: h.Authors, Markers: h.Markers,
+	}
 	if n := len(h.Sets); n > 0 {
 		o.Set, o.SetCursor = h.Sets[n-1].ID, h.Sets[n-1].Cursors
 	}

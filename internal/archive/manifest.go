@@ -24,7 +24,7 @@ const (
 	// forgottenVersion is the version of manifests with a record of PAST.FORGET. An older kevy would
 	// drop that record, and with it the knowledge that objects are still to be deleted.
 	forgottenVersion = 5
-	// markersVersion is the version of manifests with a history that may have the markers of a cluster.
+	// markersVersion is the version of manifests with a history that may have a cluster's markers.
 	markersVersion = 6
 	maxManifest    = 256 << 20
 )

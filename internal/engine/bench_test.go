@@ -7,6 +7,8 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/internal/testkit/gate"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -81,5 +83,50 @@ func BenchmarkCommand(b *testing.B) {
 		}
 		run("GET", get, [][]byte{[]byte("GET"), nil})
 		run("SET", set, [][]byte{[]byte("SET"), nil, value})
+	}
+}
+
+// BenchmarkCommandInCluster is BenchmarkCommand for a store that is in no cluster, has all slots,
+// or lacks one. The keys are few, so that no cache miss hides the work on their slots. NEW creates
+// a key and deletes it.
+func BenchmarkCommandInCluster(b *testing.B) {
+	for _, slots := range []int{0, slot.Count, slot.Count - 1} {
+		for _, name := range []string{"GET", "SET", "NEW"} {
+			b.Run(fmt.Sprintf("%s/slots=%d", name, slots), func(b *testing.B) { benchInCluster(b, name, slots) })
+		}
+	}
+}
+
+func benchInCluster(b *testing.B, name string, slots int) {
+	e, _, err := engine.Open(engine.Options{Log: log.Options{Dir: b.TempDir(), Shards: 2}})
+	if err != nil {
+		b.Fatal(err)
+	}
+	s := &slotStore{panicStore{Store: gate.Over(b, e, nil, nil)}}
+	defer s.Close()
+	if slots > 0 {
+		s.join(slot.SetOf(slot.Range{Last: slots - 1}))
+	}
+
+	c, set, get, del := newClient(e), words("set k value"), words("get k"), words("del k")
+	cmdSet, cmdGet, cmdDel := command.Lookup(set[0]), command.Lookup(get[0]), command.Lookup(del[0])
+	var keys [1024][]byte
+	for i := range keys {
+		keys[i] = fmt.Appendf(nil, "key:%012d", i)
+		set[1] = keys[i]
+		c.do(cmdSet, set)
+	}
+	for i := 0; b.Loop(); i++ {
+		key := keys[i%len(keys)]
+		set[1], get[1], del[1] = key, key, key
+		switch name {
+		case "GET":
+			c.do(cmdGet, get)
+		case "NEW":
+			c.do(cmdDel, del)
+			fallthrough
+		default:
+			c.do(cmdSet, set)
+		}
 	}
 }

@@ -21,10 +21,10 @@
 // A large command takes its claim, a slot and largeGroups.turn before shard locks, in that order.
 //
 // A command waits for no fsync while it holds a shard lock, except FLUSHALL, which begins a new
-// generation, and the first write that needs a newer format, which changes MANIFEST. It
-// may extend a log file under the lock (log.Log.Reserve). These hold the locks of all shards while
-// they use the disk: BecomeReplica, Promote, a full copy, a rewind, the return of space to a full
-// disk, and the repair after a failed write.
+// generation, and the first write that needs a newer format, which changes MANIFEST. It may extend
+// a log file under the lock (log.Log.Reserve). These hold the locks of all shards while they use
+// the disk: BecomeReplica, Promote, a full copy, a rewind, the return of space to a full disk, and
+// the repair after a failed write.
 //
 // # The life of a write
 //
@@ -70,10 +70,9 @@
 //
 // MULTI/EXEC, Update and scripts fold each command's effects at once, because the next command must
 // see them. The whole group is appended before a lock is released. commit_undo.go keeps the former
-// values. If the log refuses the group, they are folded back. So here folding
-// comes before appending. Nobody can see the difference, because all locks are held. The former
-// value of a large key is a view of its shard, so a transaction on it costs only what its commands
-// cost.
+// values. If the log refuses the group, they are folded back. So here folding comes before
+// appending. Nobody can see the difference, because all locks are held. The former value of a large
+// key is a view of its shard, so a transaction on it costs only what its commands cost.
 //
 // An effect that is larger than a frame, or that has an argument of more than 512 MiB, is refused
 // before anything is appended or folded (commit.go, tooLarge). The requests of clients are bounded
@@ -279,10 +278,10 @@
 //
 // # Clusters
 //
-// In a cluster the log says which slots the store serves: the newest slot.Marker. Mark logs a marker
-// as one group on all shards. So it changes only while all locks are held, and whoever holds one
-// lock can rely on it. No later frame is older than the marker, whatever the clock says: a restore
-// compares the times of several groups. A store without a marker serves all slots.
+// In a cluster the log says which slots the store serves: the newest slot.Marker. Mark logs a
+// marker as one group on all shards. So it changes only while all locks are held, and whoever holds
+// one lock can rely on it. No later frame is older than the marker, whatever the clock says: a
+// restore compares the times of several groups. A store without a marker serves all slots.
 //
 // The engine checks the slots of a command, transaction, script, batch or large group under its
 // locks (slots_check.go). While the store serves all slots, that is one atomic load. A marker
@@ -291,11 +290,12 @@
 // EXEC fails if another group may have changed a watched key. Flushes are refused during a move,
 // because they would also remove keys that another group is about to serve.
 //
-// The keys of a move are hidden while the store does not serve their slots (package state, "Slots").
-// Their frames have the cause moved, and make no keyspace notifications. Import and DropMoved work
-// in short steps, each a group on one shard. A large key takes many steps, which nobody can see.
-// Import folds an effect before it appends the frame, because the effect comes from another process
-// and may not fold. Imported keys count as used memory. At maxmemory Import fails, and evicts nothing.
+// The keys of a move are hidden while the store does not serve their slots (package state,
+// "Slots"). Their frames have the cause moved, and make no keyspace notifications. Import and
+// DropMoved work in short steps, each a group on one shard. A large key takes many steps, which
+// nobody can see. Import folds an effect before it appends the frame, because the effect comes from
+// another process and may not fold. Imported keys count as used memory. At maxmemory Import fails,
+// and evicts nothing.
 //
 // # Files
 //

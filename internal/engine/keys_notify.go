@@ -115,8 +115,8 @@ func (n *notes) observe(sh *shard, p *command.Planned, cause log.FrameCause, fol
 	}
 }
 
-// hidden notes the change of a hidden key, which has no events. As in Redis, the deletion of a ceded
-// key invalidates the caches of clients, which would not hear of the key again.
+// hidden notes the change of a hidden key, which has no events. As in Redis, the deletion of a
+// ceded key invalidates the caches of clients, which would not hear of the key again.
 func (n *notes) hidden(m *slot.Marker, key []byte) {
 	if m.Event == slot.Ceded && n.want&WantKeys != 0 {
 		n.changes.Keys = append(n.changes.Keys, string(key))

@@ -59,8 +59,8 @@ func (g *group) addEffect(ef *effect.Effect) error {
 	})
 }
 
-// splitByKey calls f with one effect for each key of ef, until f returns an error. An effect without
-// keys is an error.
+// splitByKey calls f with one effect for each key of ef, until f returns an error. An effect
+// without keys is an error.
 func splitByKey(ef *effect.Effect, f func(key []byte, own effect.Effect) error) error {
 	if key, single := ef.SingleKey(); single {
 		return f(key, *ef)

@@ -134,6 +134,13 @@ func TestMark(t *testing.T) {
 			t.Errorf("shard %d: %+v", shard, frames)
 		}
 	}
+	if err := s.E.Save(); err != nil {
+		t.Fatal(err)
+	}
+	id, _ := s.E.Dir().Snapshot()
+	if set, err := snapshot.ReadSet(s.FS, gate.Dir, id); err != nil || set.TimeMS != marked.TimeMS {
+		t.Errorf("a snapshot at %d after a marker at %d: %v", set.TimeMS, marked.TimeMS, err)
+	}
 	if next := s.mark(slot.Released); next.TimeMS != marked.TimeMS+1 {
 		t.Errorf("the next marker is at %d, after %d", next.TimeMS, marked.TimeMS)
 	}

@@ -79,7 +79,8 @@ type frozen struct {
 }
 
 // freeze takes the views and cursors of all shards at one instant. No append runs then, so a group
-// over several shards is in all of them or in none.
+// over several shards is in all of them or in none. Like a frame, a set is not older than the
+// marker before it.
 func (e *Engine) freeze() (fs []frozen, nowMS int64) {
 	e.lock(e.all())
 	defer e.unlock(e.all())
@@ -88,7 +89,7 @@ func (e *Engine) freeze() (fs []frozen, nowMS int64) {
 	for _, sh := range e.shards {
 		fs = append(fs, frozen{cursor: sh.log().Tail(), view: sh.view(), dirty: sh.dirty, grown: sh.grown()})
 	}
-	return fs, e.now()
+	return fs, max(e.now(), e.shards[0].markedMS)
 }
 
 func (e *Engine) closeView(i int, f *frozen) {

@@ -34,9 +34,9 @@ const (
 
 var events = []Event{Joined, Importing, Released, Acquired, Ceded, Kept, Abandoned, Cleaned}
 
-// Marker records in a replica group's log which slots the group has. It is one group of frames, with
-// the same frame on every shard. A replica group takes part in one move at a time, so the newest
-// marker has the whole state. A Marker is never changed in place.
+// Marker records in a replica group's log which slots the group has. It is one group of frames,
+// with the same frame on every shard. A replica group takes part in one move at a time, so the
+// newest marker has the whole state. A Marker is never changed in place.
 type Marker struct {
 	Event Event  `json:"event"`
 	Move  uint64 `json:"move,omitzero"`  // the number of the move; it grows within a cluster
@@ -44,7 +44,7 @@ type Marker struct {
 	Other string `json:"other,omitzero"` // the name of the move's other group
 	// TimeMS is the time of the marker's frames, in unix ms. The engine sets it when it logs them.
 	TimeMS int64 `json:"time_ms,omitzero"`
-	// Cursors are those of the source's shards right after its marker Released. Only Acquired has them.
+	// Cursors are those of the source's shards right after its marker Released. Only in Acquired.
 	Cursors []string `json:"cursors,omitzero"`
 
 	Cluster string `json:"cluster"` // the id of the cluster
