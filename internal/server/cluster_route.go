@@ -143,6 +143,10 @@ func isSlotGone(reply []byte) bool {
 func (s *session) reroute(cmd *command.Command, args [][]byte) {
 	s.loop.tally.AddTo(s.srv.stats)
 	s.srv.stats.Uncount(cmd.ID)
+	if !s.srv.routing.on { // a plain replica of a replica group knows no other group
+		s.refuseRoute(cmd, "ERR the key is in another replica group of the cluster than this server's data")
+		return
+	}
 	s.slotGone = true
 	s.slowPath(cmd, args, "")
 	s.slotGone = false
