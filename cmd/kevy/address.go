@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/url"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/slotclient"
 )
 
 // loginUsage is the part about servers in the help of the tools.
@@ -171,4 +173,15 @@ func (a *serverAddr) connectTo(ctx context.Context, addr string) (*client.Conn, 
 	node := *a
 	node.addr = addr
 	return node.connect(ctx)
+}
+
+// noteOneGroup warns that a tool sees only a part of the keys, if the server is a node of a cluster
+// with several primaries. advice says what to do for all keys.
+func noteOneGroup(ctx context.Context, stderr io.Writer, name string, a serverAddr, advice string) {
+	c := slotclient.New(a.addr, a.connectTo)
+	defer c.Close()
+	if n, err := c.CountOwners(ctx); err == nil && n > 1 { // the tool itself reports a server that fails
+		fmt.Fprintf(stderr, "%s: warning: %s has only a part of the keys of a cluster with %d primaries. %s\n",
+			name, a.addr, n, advice)
+	}
 }

@@ -134,6 +134,10 @@ func runBench(name string, tool benchTool, o *benchOptions, args []string, stdou
 		o.load.Progress, o.feed.Progress, o.compare.Progress = p, p, p
 	}
 
+	if server, err := parseHostPort(o.addr); err == nil {
+		noteOneGroup(ctx, stderr, "kevy bench", server, "Other keys get MOVED. redis-benchmark --cluster measures all.")
+	}
+
 	result, err := tool.run(ctx, o, args)
 	if err == nil && result != nil {
 		if o.json {

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/cluster"
 )
 
@@ -17,6 +19,9 @@ const statusUsage = `Usage: kevy cluster status [flags]
 
 Shows a replica group as one node sees it: who is the primary, who is in sync, and what is wrong. The
 node answers also while the group or etcd is down.
+
+In a cluster it asks a node of each group, and shows the groups with their slots, keys and memory, the
+moves, and what is wrong. The exit code is then that of the whole cluster.
 
 ` + loginUsage + `
 Flags:
@@ -36,17 +41,29 @@ const (
 type groupStatus struct {
 	Health string `json:"health"`
 	cluster.Status
+	Cluster *clusterStatus `json:"cluster,omitempty"` // Health is then that of the cluster
 }
 
 // status runs kevy cluster status.
 func (c *clusterTool) status(args []string) int {
 	fs := newFlags(c.name)
+	groupOnly := fs.Bool("group", false, "in a cluster: show only the group of this node, with its nodes")
 	readyOnly := fs.Bool("ready", false, "for readiness probes: succeed if the group takes writes and this node is "+
 		"in sync, whatever is wrong with other nodes")
 	if done, code := c.parseFlags(fs, args, ""); done {
 		return code
 	}
 	status, err := askNode[cluster.Status](c, "CLUSTER.STATUS")
+
+	// A single server with cluster-enabled is in no group, but has a map.
+	_, refused := errors.AsType[client.Error](err)
+	if (status.Joined || refused) && !*groupOnly && !*readyOnly {
+		if m := c.clusterMap(); m != nil {
+			s := c.askGroups(m)
+			code := map[string]int{healthy: exitOK, degraded: exitDegraded, down: exitDown}[s.health]
+			return cmp.Or(c.print(groupStatus{s.health, status, s}, s.text), code)
+		}
+	}
 	if err != nil {
 		return c.fail(err)
 	}
@@ -104,9 +121,7 @@ func (s *groupStatus) text() []byte {
 
 // writeNodes writes the table of the nodes.
 func (s *groupStatus) writeNodes(b *bytes.Buffer) {
-	var table strings.Builder
-	w := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "NODE\tID\tROLE\tIN SYNC\tHEARD\tCHANGES\tVERSION\tNOTE")
+	rows := [][]string{{"NODE", "ID", "ROLE", "IN SYNC", "HEARD", "CHANGES", "VERSION", "NOTE"}}
 	byAddress := func(a, b cluster.NodeStatus) int { return strings.Compare(a.Addr(), b.Addr()) }
 	for _, n := range slices.SortedStableFunc(slices.Values(s.Nodes), byAddress) {
 		role, inSync := "replica", "no"
@@ -130,10 +145,19 @@ func (s *groupStatus) writeNodes(b *bytes.Buffer) {
 			note = strings.TrimSuffix(n.Behind.Round(time.Second).String()+" behind; "+note, "; ")
 		}
 
-		cells := []string{
+		rows = append(rows, []string{
 			n.Addr(), n.ID[:min(len(n.ID), cluster.ShortID)], role, inSync, heard,
 			strconv.FormatUint(n.Frames, 10), n.Version, note,
-		}
+		})
+	}
+	writeTable(b, rows)
+}
+
+// writeTable writes rows of text from nodes in columns.
+func writeTable(b *bytes.Buffer, rows [][]string) {
+	var table strings.Builder
+	w := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
+	for _, cells := range rows {
 		for i := range cells {
 			cells[i] = harmless(cells[i])
 		}

@@ -156,7 +156,7 @@ func importCommand(args []string, stdout, stderr io.Writer) int {
 		stopWatch()
 		stopWatch = func() {}
 		source := serverAddr{addr: o.From.Addr, user: o.From.User, password: o.From.Password, dial: o.From.Dial}
-		t.noteOneGroup(ctx, source, "With --addr in place of --to, kevy import copies all of them.")
+		noteOneGroup(ctx, t.stderr, t.name, source, "With --addr in place of --to, all keys are copied.")
 		if !o.Follow {
 			close(said)
 			return

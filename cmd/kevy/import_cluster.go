@@ -12,7 +12,6 @@ import (
 
 	"github.com/kevydb/kevy/internal/clustercopy"
 	"github.com/kevydb/kevy/internal/fromredis"
-	"github.com/kevydb/kevy/internal/slotclient"
 )
 
 // serverImport has the flags of an import from running servers into running servers.
@@ -154,15 +153,4 @@ func (t *tool) compareServers(ctx context.Context, o *clustercopy.Options) int {
 		return exitFound
 	}
 	return code
-}
-
-// noteOneGroup warns that a tool sees only a part of the keys, if the server is a node of a cluster
-// with several primaries. advice says what to do for all keys.
-func (t *tool) noteOneGroup(ctx context.Context, a serverAddr, advice string) {
-	c := slotclient.New(a.addr, a.connectTo)
-	defer c.Close()
-	if n, err := c.CountOwners(ctx); err == nil && n > 1 { // the tool itself reports a server that fails
-		fmt.Fprintf(t.stderr, "%s: warning: %s has only a part of the keys of a cluster with %d primaries. %s\n",
-			t.name, a.addr, n, advice)
-	}
 }

@@ -73,7 +73,7 @@ func subcommands() []subcommand {
 		{"log dump", "print the changes in the log", logCommand},
 		{"verify", "look for damage, or compare a replica with its primary", verify},
 		{"snapshot", "list, create and delete snapshots", snapshotCommand},
-		{"cluster status", "show the primary, the nodes and the problems of a replica group", clusterCommand},
+		{"cluster status", "show the state and the problems of a replica group or a cluster", clusterCommand},
 		{"cluster forget", "remove a node that is gone from its replica group", clusterCommand},
 		{"cluster recover", "give a primary to a replica group that can't choose one", clusterCommand},
 		{"bench", "measure a server, or compare servers", benchCommand},

@@ -96,6 +96,10 @@ func snapshotCommand(args []string, stdout, stderr io.Writer) int {
 		return code
 	}
 
+	if o.addr != "" {
+		noteOneGroup(context.Background(), stderr, t.name, o.server, "Each node has its own snapshots.")
+	}
+
 	keep := 0
 	if fs.Changed("keep") {
 		keep = o.policy.Keep

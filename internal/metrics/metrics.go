@@ -14,6 +14,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/archive"
 	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/cluster/overview"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/stats"
@@ -40,6 +41,9 @@ type Sample struct {
 	Link      *replica.Status // to the primary, nil without one
 	Replicas  []Replica
 	Group     *cluster.Status // nil outside a replica group
+
+	Cluster               *overview.Overview // nil outside a cluster
+	OwnedSlots, HeldSlots int                // of the node's group
 }
 
 // Consumer is a connection that reads the change feed.

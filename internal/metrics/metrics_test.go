@@ -12,6 +12,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/archive"
 	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/cluster/overview"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replica"
@@ -26,6 +27,7 @@ func fullSample() *Sample {
 		Consumers: []Consumer{{Name: "c"}}, Engine: engine.Stats{Shards: make([]engine.ShardStats, 2)},
 	}
 	x.Engine.Save.Space.HistoryFromMS = 30_000
+	x.Cluster = &overview.Overview{}
 	x.Group = &cluster.Status{
 		Name: "kevy", Serving: true, Record: &cluster.Record{Epoch: 7, Copies: 2},
 		Nodes: []cluster.NodeStatus{

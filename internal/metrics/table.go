@@ -11,7 +11,7 @@ import (
 //	REWRITE=1 go test ./internal/metrics -run TestMetricsDoc
 var table = []group{
 	serverGroup, commandsGroup, keysGroup, logGroup, snapshotsGroup, diskGroup, archiveGroup,
-	replicasGroup, linkGroup, failoverGroup, feedGroup,
+	replicasGroup, linkGroup, failoverGroup, clusterGroup, feedGroup,
 }
 
 var serverGroup = group{title: "Server and clients", metrics: []metric{

@@ -44,13 +44,14 @@ var sections = []section{
 	{"errorstats", "Errorstats", (*report).errorStats, true, true},
 	{"latencystats", "Latencystats", (*report).latencyStats, false, true},
 	{"cluster", "Cluster", (*report).cluster, true, true},
+	{"topology", "Topology", (*report).topology, false, true}, // only with cluster-enabled
 	{"feed", "Feed", (*report).feed, true, true},
 	{"disk", "Disk", (*report).space, true, true},
 	{"keyspace", "Keyspace", (*report).keyspace, true, true},
 }
 
 // chosen returns the sections that the arguments of INFO name. Unknown names are ignored.
-func chosen(args [][]byte, inGroup bool) []section {
+func chosen(args [][]byte, cfg *config.Config) []section {
 	want := make(map[string]bool)
 	byDefault, all := len(args) == 0, false
 	for _, a := range args {
@@ -65,7 +66,7 @@ func chosen(args [][]byte, inGroup bool) []section {
 	}
 	return slices.DeleteFunc(slices.Clone(sections), func(s section) bool {
 		shown := want[s.name] || (byDefault && s.byDefault) || (all && s.inAll)
-		return !shown || (s.name == "group" && !inGroup)
+		return !shown || (s.name == "group" && !cfg.InGroup()) || (s.name == "topology" && !cfg.ClusterEnabled)
 	})
 }
 
@@ -85,7 +86,7 @@ func infoCommand(s *session, args [][]byte) {
 	} else {
 		r.stats = s.srv.eng.Stats()
 	}
-	for i, part := range chosen(args[1:], r.cfg.InGroup()) {
+	for i, part := range chosen(args[1:], r.cfg) {
 		if i > 0 {
 			r.b.WriteString("\r\n")
 		}

@@ -4,6 +4,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/kevydb/kevy/internal/cluster/overview"
 	"github.com/kevydb/kevy/internal/memory"
 	"github.com/kevydb/kevy/internal/metrics"
 )
@@ -18,6 +19,9 @@ func (srv *Server) sample() *metrics.Sample {
 		IsReplica: srv.eng.IsReplica(), Link: srv.role.Status().Link, Group: srv.groupStatus(),
 	}
 	x.Now = time.Now() // after Stats, which waits while a script runs
+	if x.Cluster = overview.Of(srv.clusterMap(), x.Now); x.Cluster != nil {
+		x.OwnedSlots, x.HeldSlots = x.Cluster.SlotsOf(cfg.ClusterGroup), overview.Held(srv.eng.Marker())
+	}
 	x.MemoryUsed = srv.memory.Measure(x.Engine.UsedBytes).Used
 	_, _, x.FeedFrames, x.FeedResyncs = srv.feed.Counters()
 

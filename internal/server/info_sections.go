@@ -143,8 +143,6 @@ func (r *report) cpu() {
 	)
 }
 
-func (r *report) cluster() { r.field("cluster_enabled", bit(r.srv.routing.on)) }
-
 func (r *report) keyspace() {
 	for _, d := range r.stats.Databases {
 		fmt.Fprintf(&r.b, "db%d:keys=%d,expires=%d,avg_ttl=0\r\n", d.DB, d.Keys, d.Expires)

@@ -101,6 +101,22 @@ groups:
           summary: The primary changes often, or nodes often fall out of sync.
           description: Look for a slow disk, a lossy network or too little CPU. Otherwise raise cluster-failover-time.
 
+      - alert: KevyClusterSlotsClosed
+        expr: kevy_cluster_unassigned_slots > 0 or min_over_time(kevy_cluster_held_slots[1m]) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Some slots have no group, or a move holds their commands and does not end.
+          description: kevy cluster status names the slots. A move needs etcd and the primaries of both groups to end.
+
+      - alert: KevyClusterProblem
+        expr: kevy_cluster_problems > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A move does not end, or etcd names no primary for a group.
+          description: kevy cluster status says which group is needed.
+
       - alert: KevyConsumerLag
         expr: kevy_feed_consumer_lag_frames > 100000
         for: 10m

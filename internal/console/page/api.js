@@ -29,15 +29,27 @@ export const logout = () => post('logout', {});
 // loggedIn is the name of the user who has logged in, empty if nobody has.
 export let loggedIn = '';
 
+// A replica in a cluster answers reads only after READONLY.
+let readOnly = [];
+export function noteCluster(enabled) {
+  readOnly = enabled ? [['READONLY']] : [];
+}
+
+// errorOf turns an error reply into an Error. A redirect becomes a sentence.
+function errorOf(text) {
+  const [, node] = /^MOVED \d+ (.*)/.exec(text) ?? [];
+  return new Error(show(node ? `This key is served by ${node}. Use the console of that node.` : text, 1000));
+}
+
 // runAll runs commands on one connection and returns their replies. An error reply is an Error.
 // The options are the database, and the limits longest and most of json.go.
 export async function runAll(commands, { db = view.db, ...limits } = {}) {
-  const before = db ? [['SELECT', String(db)]] : [];
+  const before = [...(db ? [['SELECT', String(db)]] : []), ...readOnly];
   // If SELECT is refused, the commands run in database 0. So a write must not follow it unchecked.
   if (db && commands.some(([name]) => name === 'PAST.RESTORE')) await run(before[0], { db: 0 });
   const answer = await post('run', { commands: [...before, ...commands], ...limits });
   loggedIn = answer.login;
-  const replies = answer.replies.map((r) => (r?.error === undefined ? r : new Error(show(r.error, 1000))));
+  const replies = answer.replies.map((r) => (r?.error === undefined ? r : errorOf(r.error)));
   if (db && replies[0] instanceof Error) throw replies[0];
   return replies.slice(before.length);
 }

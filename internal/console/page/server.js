@@ -1,5 +1,6 @@
 // The state of the server, from INFO and SLOWLOG.
-import { runAll } from './api.js';
+import { noteCluster, runAll } from './api.js';
+import * as cluster from './cluster.js';
 import { noteKeys } from './databases.js';
 import { $, el, facts, failure, fill, table } from './dom.js';
 import { amount, commandLine, count, show, size } from './text.js';
@@ -128,5 +129,8 @@ export async function load() {
   noteKeys(new Map([...info].filter(([name]) => /^db\d+$/.test(name))
     .map(([name, value]) => [Number(name.slice(2)), Number(pairs(value).get('keys'))])));
   $('where').textContent = info.get('role') === 'master' ? 'primary' : 'replica';
-  fill($('state'), overview(info), ...group(info), ...slowLog(slow), ...replicas(info), ...consumers(info), ...shards(info));
+  noteCluster(info.get('cluster_enabled') === '1');
+  cluster.scope(info);
+  fill($('state'), overview(info), ...cluster.sections(info, numbered(info, 'cluster_group'), numbered(info, 'cluster_move')),
+    ...group(info), ...slowLog(slow), ...replicas(info), ...consumers(info), ...shards(info));
 }
