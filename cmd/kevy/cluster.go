@@ -21,7 +21,7 @@ const clusterUsage = `Usage: kevy cluster status|forget|recover|rebalance|drain 
 Administers a replica group or a cluster through any of its nodes.
 
   status       shows who is the primary, who is in sync, and what is wrong
-  forget NODE  removes a node that is gone for good
+  forget NODE  removes a node, or a group of a cluster, that is gone for good
   recover      gives a primary to a group that is down and can't choose one
   rebalance    moves slots so that all groups of a cluster have as many
   drain GROUP  moves all slots of a group to the other groups
@@ -33,6 +33,9 @@ const forgetUsage = `Usage: kevy cluster forget NODE [flags]
 
 Removes a node that is gone for good from its replica group. NODE is its HOST:PORT or its id, as
 kevy cluster status shows them. The command shows what will happen, and asks before it changes anything.
+
+In a cluster, the name of a stopped group in place of NODE removes that group. --addr is then a node of
+another group.
 
 ` + loginUsage + changeFlagsUsage
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/archive"
+	"github.com/kevydb/kevy/internal/clustercopy"
 	"github.com/kevydb/kevy/internal/fromredis"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/livecopy"
@@ -42,9 +43,13 @@ var jsonOutputs = map[string][]jsonOutput{
 		{"from a server", livecopy.Result{}},
 		{"with --rebuild-manifest for an archive", archive.Rebuilt{}},
 	},
-	"undo":     {{"", undoReply{}}},
-	"diff":     {{"", []changeJSON{}}},
-	"import":   {{"", fromredis.Result{}}},
+	"undo": {{"", undoReply{}}},
+	"diff": {{"", []changeJSON{}}},
+	"import": {
+		{"from files, or into a directory", fromredis.Result{}},
+		{"with --from and --addr", clustercopy.Result{}},
+		{"with --compare", clustercopy.Comparison{}},
+	},
 	"log list": {{"", history.Listing{}}},
 	"log dump": {{"one line for each change", change{}}},
 	"verify":   {{"for a directory or an archive", history.Verified{}}, {"with --replica", comparison{}}},

@@ -122,7 +122,8 @@ func describeCopy(r *clustercopy.Result) (out []byte) {
 		out = fmt.Appendf(out, "left out: %d more\n", n)
 	}
 	out = fmt.Appendf(out, "the target has %s, %d function libraries, and every write that the source acknowledged "+
-		"before %s\n", counted(int64(r.Keys), "key"), r.Libraries, r.Complete.UTC().Format("2006-01-02T15:04:05.000Z"))
+		"before %s\n", counted(int64(r.Keys), "key"), r.Libraries,
+		time.UnixMilli(r.CompleteMS).UTC().Format("2006-01-02T15:04:05.000Z"))
 	if r.Writing {
 		out = append(out, "WARNING: the source still gets writes, and the target does not have them\n"...)
 	}

@@ -65,11 +65,11 @@ type Status struct {
 
 // Result describes a copy that has ended.
 type Result struct {
-	SourcePrimaries int       `json:"source_primaries"`
-	TargetPrimaries int       `json:"target_primaries"`
-	Keys            uint64    `json:"keys"` // in the target
-	Libraries       int       `json:"libraries"`
-	Complete        time.Time `json:"complete"` // all writes of the source before this time were copied
+	SourcePrimaries int    `json:"source_primaries"`
+	TargetPrimaries int    `json:"target_primaries"`
+	Keys            uint64 `json:"keys"` // in the target
+	Libraries       int    `json:"libraries"`
+	CompleteMS      int64  `json:"complete_ms"` // all writes of the source before this time were copied
 	// Writing says that the source was written to during the last round. Such writes may be missing.
 	Writing bool     `json:"writing"`
 	LeftOut []string `json:"left_out_names,omitempty"`
@@ -121,11 +121,8 @@ func (c *Copy) Run(ctx context.Context) (*Result, error) {
 	if err == nil {
 		err = c.completeRound(ctx, true)
 	}
-	if err != nil && c.Status().Copied > 0 {
-		err = fmt.Errorf("%w; the target is not equal to the source (--overwrite copies into it again)", err)
-	}
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w; the target may have only a part (--overwrite copies into it again)", err)
 	}
 	return c.result(ctx)
 }
@@ -374,7 +371,7 @@ func (c *Copy) result(ctx context.Context) (*Result, error) {
 	s := c.Status()
 	r := &Result{
 		SourcePrimaries: len(c.source.Primaries), TargetPrimaries: len(c.target.Primaries),
-		Keys: keys, Libraries: s.libraries, Complete: s.Complete, Writing: s.Quiet.IsZero(),
+		Keys: keys, Libraries: s.libraries, CompleteMS: s.Complete.UnixMilli(), Writing: s.Quiet.IsZero(),
 	}
 	for k, why := range c.leftOut {
 		r.LeftOut = append(r.LeftOut, fmt.Sprintf("%s: %s", k, why))
