@@ -85,7 +85,7 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // offered are the commands that the page may run. None of them changes what later replies mean, as
 // SUBSCRIBE does.
 var offered = strings.Fields(`
-	acl|whoami feed.follow feed.shards info select slowlog|get
+	acl|whoami feed.follow feed.shards info readonly select slowlog|get
 	past.at past.diff past.info past.log past.progress past.restore past.undo
 	scan type pttl pexpiretime memory|usage
 	strlen getrange hlen hscan llen lrange scard sscan zcard zrange xlen xrange`)
