@@ -1,5 +1,5 @@
 'use strict';
-// What the programs load.js share. test/clients/failover describes their arguments and their output.
+// What the programs load.js share. test/clients/counters.sh describes their arguments and their output.
 const { setTimeout: sleep } = require('node:timers/promises');
 
 const [mode, list, prefix] = process.argv.slice(2);

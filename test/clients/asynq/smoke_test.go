@@ -15,17 +15,21 @@ import (
 
 const tasks = 50
 
-// queue empties the server and returns a client and an inspector of it.
-func queue(t *testing.T) (asynq.RedisClientOpt, *asynq.Client, *asynq.Inspector) {
+// queue returns a client and an inspector of a server or cluster that has no tasks.
+func queue(t *testing.T) (asynq.RedisConnOpt, *asynq.Client, *asynq.Inspector) {
 	t.Helper()
-	opt := asynq.RedisClientOpt{Addr: os.Getenv("KEVY_ADDR")}
-	if opt.Addr == "" {
+	addr := os.Getenv("KEVY_ADDR")
+	if addr == "" {
 		t.Fatal("KEVY_ADDR is not set: run test/clients/run")
 	}
-	r := opt.MakeRedisClient().(redis.UniversalClient)
-	defer func() { _ = r.Close() }()
-	if err := r.FlushAll(t.Context()).Err(); err != nil {
-		t.Fatal(err)
+	var opt asynq.RedisConnOpt = asynq.RedisClusterClientOpt{Addrs: []string{addr}}
+	if os.Getenv("KEVY_CLUSTER") == "" { // other tests have used the server
+		opt = asynq.RedisClientOpt{Addr: addr}
+		r := opt.MakeRedisClient().(redis.UniversalClient)
+		defer func() { _ = r.Close() }()
+		if err := r.FlushAll(t.Context()).Err(); err != nil {
+			t.Fatal(err)
+		}
 	}
 	c, i := asynq.NewClient(opt), asynq.NewInspector(opt)
 	t.Cleanup(func() { _, _ = c.Close(), i.Close() })
@@ -33,7 +37,7 @@ func queue(t *testing.T) (asynq.RedisClientOpt, *asynq.Client, *asynq.Inspector)
 }
 
 // start runs a server until the test ends.
-func start(t *testing.T, opt asynq.RedisClientOpt, h asynq.HandlerFunc) {
+func start(t *testing.T, opt asynq.RedisConnOpt, h asynq.HandlerFunc) {
 	t.Helper()
 	s := asynq.NewServer(opt, asynq.Config{
 		Concurrency: 4, LogLevel: asynq.ErrorLevel, ShutdownTimeout: time.Second,

@@ -1,20 +1,23 @@
 'use strict';
 // Checks that BullMQ, whose queues are Lua scripts, works with kevy. test/clients/run starts the server
-// and sets KEVY_ADDR.
+// and sets KEVY_ADDR. test/clients/cluster also sets KEVY_CLUSTER.
 const test = require('node:test');
 const assert = require('node:assert');
 const { Queue, Worker, QueueEvents, FlowProducer } = require('bullmq');
+const { Cluster } = require('ioredis'); // the version that BullMQ brings
 
 const [host, port] = (process.env.KEVY_ADDR || '').split(':');
 assert.ok(port, 'KEVY_ADDR is not set: run test/clients/run');
-const connection = { host, port: Number(port) };
+const address = { host, port: Number(port) };
+const connection = process.env.KEVY_CLUSTER ? new Cluster([address]) : address;
+test.after(() => connection.quit?.());
 
 /** Runs f with a queue and its events; use() registers what is closed at the end. */
 function withQueue(name, f) {
   test(name, { timeout: 15000 }, async () => {
     const open = [];
     const use = (thing) => open.unshift(thing) && thing;
-    const queue = use(new Queue(name.replaceAll(' ', '-'), { connection }));
+    const queue = use(new Queue(`{${name.replaceAll(' ', '-')}}`, { connection })); // all its keys in one slot
     queue.setMaxListeners(0); // each job that a test waits for adds a listener
     const events = use(new QueueEvents(queue.name, { connection }));
     try {

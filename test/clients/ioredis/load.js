@@ -1,9 +1,13 @@
 'use strict';
-// Counts with ioredis while the primary changes. test/clients/failover runs it.
+// Counts with ioredis while primaries change and slots move. See test/clients/counters.sh.
 const Redis = require('ioredis');
 const { mode, addrs, run } = require('../count');
 
-const client = new Redis(mode === 'sentinel' ? { name: 'kevy', sentinels: addrs, db: 1 } : { ...addrs[0], db: 1 });
+const client = {
+  plain: () => new Redis({ ...addrs[0], db: 1 }),
+  sentinel: () => new Redis({ name: 'kevy', sentinels: addrs, db: 1 }),
+  cluster: () => new Redis.Cluster(addrs),
+}[mode]();
 client.on('error', (err) => console.log('event', err.message));
 
 async function incrAndGet(batch, key) {

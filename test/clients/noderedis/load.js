@@ -1,12 +1,13 @@
 'use strict';
-// Counts with node-redis while the primary changes. test/clients/failover runs it.
-const { createClient, createSentinel } = require('redis');
+// Counts with node-redis while primaries change and slots move. See test/clients/counters.sh.
+const { createClient, createCluster, createSentinel } = require('redis');
 const { mode, addrs, run } = require('../count');
 
-const client =
-  mode === 'sentinel'
-    ? createSentinel({ name: 'kevy', sentinelRootNodes: addrs, nodeClientOptions: { database: 1 } })
-    : createClient({ socket: addrs[0], database: 1 });
+const client = {
+  plain: () => createClient({ socket: addrs[0], database: 1 }),
+  sentinel: () => createSentinel({ name: 'kevy', sentinelRootNodes: addrs, nodeClientOptions: { database: 1 } }),
+  cluster: () => createCluster({ rootNodes: addrs.map((socket) => ({ socket })) }),
+}[mode]();
 client.on('error', (err) => console.log('event', err.message ?? err));
 
 client.connect().then(() =>

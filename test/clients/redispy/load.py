@@ -1,6 +1,6 @@
-"""Counts with redis-py while the primary changes.
+"""Counts with redis-py while primaries change and slots move.
 
-test/clients/failover runs it, and describes its arguments and its output.
+test/clients/counters.sh describes its arguments and its output.
 """
 
 import sys
@@ -11,7 +11,9 @@ import redis
 
 mode, addresses, prefix = sys.argv[1:]
 addresses = [(host, int(port)) for host, port in (a.split(":") for a in addresses.split(","))]
-if mode == "sentinel":
+if mode == "cluster":
+    client = redis.RedisCluster(startup_nodes=[redis.cluster.ClusterNode(*a) for a in addresses])
+elif mode == "sentinel":
     client = redis.Sentinel(addresses).master_for("kevy", db=1)
 else:
     client = redis.Redis(*addresses[0], db=1)
@@ -28,7 +30,7 @@ def count(key, incr):
     while True:
         try:
             n = incr(key)
-        except redis.RedisError as err:
+        except (redis.RedisError, redis.exceptions.RedisClusterException) as err:
             report("error", err)
             time.sleep(0.01)
             continue

@@ -1,5 +1,5 @@
-// Load counts with go-redis while the primary changes. test/clients/failover runs it, and describes
-// its arguments and its output.
+// Load counts with go-redis while primaries change and slots move. test/clients/counters.sh
+// describes its arguments and its output.
 package main
 
 import (
@@ -14,10 +14,13 @@ import (
 
 func main() {
 	mode, addrs, prefix := os.Args[1], strings.Split(os.Args[2], ","), os.Args[3]
-	var client *redis.Client
-	if mode == "sentinel" {
+	var client redis.UniversalClient
+	switch mode {
+	case "cluster":
+		client = redis.NewClusterClient(&redis.ClusterOptions{Addrs: addrs})
+	case "sentinel":
 		client = redis.NewFailoverClient(&redis.FailoverOptions{MasterName: "kevy", SentinelAddrs: addrs, DB: 1})
-	} else {
+	default:
 		client = redis.NewClient(&redis.Options{Addr: addrs[0], DB: 1})
 	}
 
