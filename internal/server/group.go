@@ -33,6 +33,8 @@ type group struct {
 	deposals atomic.Uint64 // how often the clients were disconnected without a plan
 	jobs     atomic.Int64  // commands that show keys and run on goroutines
 
+	afterHalt func() // from Disconnect until Halt, which one goroutine calls
+
 	mu          sync.Mutex // guards the two reasons for an outage
 	hold        cluster.Hold
 	unconfirmed bool
@@ -103,10 +105,24 @@ func (h groupHost) Hold(what cluster.Hold) {
 
 // Disconnect implements cluster.Host.
 func (h groupHost) Disconnect(planned bool) {
-	if !planned {
-		h.srv.group.deposals.Add(1)
+	disconnect := func() {
+		if !planned {
+			h.srv.group.deposals.Add(1)
+		}
+		h.srv.disconnectClients(planned)
 	}
-	h.srv.disconnectClients(planned)
+	disconnect()
+	h.srv.group.afterHalt = disconnect
+}
+
+// Halt implements cluster.Host. After a Disconnect it disconnects the clients again: one that has
+// connected in between may have asked ROLE, and would take a replica's reads for the primary's.
+func (h groupHost) Halt() {
+	h.Group.Halt()
+	if g := &h.srv.group; g.afterHalt != nil {
+		g.afterHalt()
+		g.afterHalt = nil
+	}
 }
 
 // Lead implements cluster.Host.

@@ -273,6 +273,18 @@ func TestLargeRoundWaitsForRunningReads(t *testing.T) {
 	eventually(t, "the reads have ended", node.runningEnded)
 }
 
+func TestClientThatConnectsDuringADeposalIsDisconnected(t *testing.T) {
+	g := startGroup(t, 2, patientGroup)
+	old := g.nodes[0]
+	old.host.Disconnect(false)
+	late := old.client()
+	if role := late.do("ROLE"); !strings.Contains(role, "master") {
+		t.Fatalf("ROLE: %s", role)
+	}
+	old.host.Halt()
+	late.closedSilently()
+}
+
 // countInTurn increments the keys k0 to k7 in turn, in pipelines, until stop is called.
 func countInTurn(t *testing.T, c *client) (stop func()) {
 	var stopping atomic.Bool
