@@ -3,6 +3,7 @@ package log
 import (
 	"fmt"
 
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -61,7 +62,7 @@ func (e *Encoder) AppendRaw(raw []byte) error {
 	if raw[posFlags]&flagTxn != 0 {
 		e.txn, e.mask = le.Uint64(raw[posTxn:]), le.Uint64(raw[posTxnMask:])
 	}
-	e.Buf = append(e.Buf, raw...)
+	e.Buf = longcopy.Append(e.Buf, raw)
 	return nil
 }
 

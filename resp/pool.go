@@ -3,6 +3,8 @@ package resp
 import (
 	"math/bits"
 	"sync"
+
+	"github.com/kevydb/kevy/internal/longcopy"
 )
 
 // Sizes of buffers, in bytes.
@@ -89,7 +91,7 @@ func grown(b []byte, n int) []byte {
 			return append(takeHuge(size), b...)
 		}
 	}
-	return append(make([]byte, 0, need+min(len(b), mostAhead)), b...)
+	return longcopy.Append(make([]byte, 0, need+min(len(b), mostAhead)), b)
 }
 
 // takeHuge returns an empty buffer for n bytes, from hugeBuffer on.
@@ -144,7 +146,7 @@ func ReturnBuffer(b []byte) {
 func (c *Conn) Give(b []byte) {
 	switch {
 	case len(c.W.Buf) > 0 || len(b) < chunkSize:
-		c.W.Buf = append(c.W.Buf, b...)
+		c.W.Buf = longcopy.Append(c.W.Buf, b)
 		ReturnBuffer(b)
 	default:
 		c.t.sc.pool.put(c.W.Buf)

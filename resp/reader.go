@@ -1,5 +1,7 @@
 package resp
 
+import "github.com/kevydb/kevy/internal/longcopy"
+
 // How a Reader keeps bytes between reads.
 const (
 	// carry is the greatest length of an unfinished request that is copied in front of the next
@@ -226,7 +228,7 @@ func (r *Reader) reserve(n int) {
 		return
 	}
 
-	b := append(r.sc.pool.get(size), r.buf[r.pos:]...)
+	b := longcopy.Append(r.sc.pool.get(size), r.buf[r.pos:])
 	r.release()
 	r.buf, r.own = b, true
 }

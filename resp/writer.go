@@ -6,6 +6,8 @@ import (
 	"strconv"
 
 	"github.com/tidwall/redcon"
+
+	"github.com/kevydb/kevy/internal/longcopy"
 )
 
 // Writer builds replies in RESP2 or RESP3 by appending to Buf. The zero value writes RESP2. A
@@ -58,7 +60,7 @@ func (w *Writer) Bulk(b []byte) {
 		buf = grown(buf, need)
 	}
 	buf = appendInt(buf, '$', int64(len(b)))
-	buf = append(buf, b...)
+	buf = longcopy.Append(buf, b)
 	buf = append(buf, '\r', '\n')
 	w.Buf = buf
 }
@@ -162,7 +164,7 @@ func (w *Writer) Verbatim(format, text string) {
 }
 
 // Raw appends bytes that are already encoded.
-func (w *Writer) Raw(b []byte) { w.Buf = append(w.Buf, b...) }
+func (w *Writer) Raw(b []byte) { w.Buf = longcopy.Append(w.Buf, b) }
 
 func appendInt(dst []byte, kind byte, n int64) []byte {
 	if n >= 0 && n < 10 {

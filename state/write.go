@@ -1,6 +1,9 @@
 package state
 
-import "github.com/kevydb/kevy/internal/arena"
+import (
+	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/longcopy"
+)
 
 // The functions of this file change one record. They decide whether to write in place or to move
 // it:
@@ -60,7 +63,7 @@ func (ks *Keyspace) overwrite(h uint64, r arena.Ref, b, value []byte, deadline i
 		if c.own == 0 {
 			c.own = ks.newValue(len(value))
 		}
-		copy(ks.a.Bytes(c.own, len(value)), value)
+		longcopy.Copy(ks.a.Bytes(c.own, len(value)), value)
 	}
 
 	n := ks.rewrite(h, r, b, &c)
@@ -75,7 +78,7 @@ func (ks *Keyspace) overwrite(h uint64, r arena.Ref, b, value []byte, deadline i
 func (ks *Keyspace) overwriteCollection(h uint64, r arena.Ref, b []byte, kind Type, block arena.Ref, c *content) {
 	if v := c.value; len(v) > maxInline {
 		c.value, c.own, c.ownLen = nil, ks.newValue(len(v)), len(v)
-		copy(ks.a.Bytes(c.own, len(v)), v)
+		longcopy.Copy(ks.a.Bytes(c.own, len(v)), v)
 	}
 	if kind == TypeHash {
 		ks.moveFields(fieldDeadline(ks.a, r), r, NoDeadline, 0)
@@ -92,7 +95,7 @@ func (ks *Keyspace) create(h uint64, key, value []byte, deadline int64, kind byt
 	c := content{kind: kind, deadline: deadline, key: key, value: value}
 	if len(value) > maxInline {
 		c.value, c.own, c.ownLen = nil, ks.newValue(len(value)), len(value)
-		copy(ks.a.Bytes(c.own, len(value)), value)
+		longcopy.Copy(ks.a.Bytes(c.own, len(value)), value)
 	}
 	return ks.add(h, &c)
 }
@@ -229,7 +232,7 @@ func (ks *Keyspace) patch(h uint64, r arena.Ref, off int, data []byte) {
 		c.own, c.ownLen = block, n
 		if n > ks.a.Capacity(block) || off < len(old) && ks.a.Shared(block) {
 			c.own = ks.newValue(n + n/4*min(1, n-len(old)))
-			copy(ks.a.Bytes(c.own, n), old)
+			longcopy.Copy(ks.a.Bytes(c.own, n), old)
 		}
 		patchBytes(ks.a.Bytes(c.own, n), len(old), off, data)
 		ks.rewrite(h, r, b, &c)
@@ -243,7 +246,7 @@ func (ks *Keyspace) patch(h uint64, r arena.Ref, off int, data []byte) {
 	if n > maxInline {
 		c.own, c.ownLen = ks.newValue(n+n/4), n
 		v := ks.a.Bytes(c.own, n)
-		copy(v, old)
+		longcopy.Copy(v, old)
 		patchBytes(v, len(old), off, data)
 		ks.rewrite(h, r, b, &c)
 		return
@@ -279,7 +282,7 @@ func patchBytes(v []byte, old, off int, data []byte) {
 	if old < off {
 		clear(v[old:off])
 	}
-	copy(v[off:], data)
+	longcopy.Copy(v[off:], data)
 }
 
 // own returns the value's own block and the value's length. REQUIRES: the record has flagOwn.

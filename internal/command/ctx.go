@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strconv"
 
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
@@ -356,7 +357,7 @@ func (c *Ctx) Int(n int64) []byte {
 func (c *Ctx) Copy(b []byte) []byte {
 	const most = 1 << 10
 	if len(b) > most {
-		return append([]byte(nil), b...)
+		return longcopy.Append(nil, b)
 	}
 	if cap(c.scratch)-len(c.scratch) < len(b) {
 		c.scratch = make([]byte, 0, max(256, 2*cap(c.scratch), len(b)))

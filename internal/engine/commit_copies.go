@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -18,7 +19,7 @@ func (c *copies) effect(e *effect.Effect) effect.Effect {
 	text, args, first := c.text, c.args, len(c.args)
 	for _, a := range e.Args {
 		from := len(text)
-		text = append(text, a...)
+		text = longcopy.Append(text, a)
 		args = append(args, slices.Clip(text[from:]))
 	}
 	c.text, c.args = text, args

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -202,7 +203,7 @@ func (a *Applier) enqueue(p *PrimaryFrames) error {
 	if len(last.Raw) == 0 {
 		last.Offset, last.Raw = p.Offset, p.Raw
 	} else {
-		last.Raw = append(last.Raw, p.Raw...)
+		last.Raw = longcopy.Append(last.Raw, p.Raw)
 	}
 	return nil
 }

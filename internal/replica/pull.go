@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -202,7 +203,7 @@ func (l *Link) gather(i int, at uint64, most int) (size int, err error) {
 		}
 
 		p := &l.parts[len(l.parts)-1]
-		p.raw = append(p.raw, raw...)
+		p.raw = longcopy.Append(p.raw, raw)
 		p.next = r.Cursor().Offset
 		size += len(raw)
 

@@ -7,6 +7,7 @@ import (
 	"github.com/kevydb/kevy/internal/cluster/primaryport"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/stats"
 	"github.com/kevydb/kevy/resp"
 )
@@ -334,7 +335,7 @@ func (k *keptArgs) keep(args [][]byte) [][]byte {
 	k.args = slices.Grow(k.args[:0], len(args))[:len(args)]
 	free, kept := k.buf[:n], k.args
 	for i, a := range args {
-		end := copy(free, a)
+		end := longcopy.Copy(free, a)
 		kept[i], free = free[:end:end], free[end:]
 	}
 	return kept

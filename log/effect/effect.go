@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+
+	"github.com/kevydb/kevy/internal/longcopy"
 )
 
 // Op is the code of an effect's verb in a frame header. The numbers are stored: never change or
@@ -299,7 +301,7 @@ func AppendPayload(dst []byte, e *Effect) (out []byte, keyPos int) {
 		if i == at && single {
 			keyPos = len(dst) - start
 		}
-		dst = append(dst, a...)
+		dst = longcopy.Append(dst, a)
 		dst = append(dst, '\r', '\n')
 	}
 	return dst, keyPos
