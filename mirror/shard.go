@@ -249,6 +249,7 @@ func (w *worker) warn(ctx context.Context) {
 // first. The key may be left over from another shard of an earlier server, and then the reset did
 // not remove it.
 func (w *worker) rebuild(got *feed.Keys) (changes []log.Change, err error) {
+	changes = slices.Grow(changes, len(got.Frames))
 	add := func(argv ...[]byte) {
 		changes = append(changes, log.Change{
 			Offset: got.Cursor.Offset, Group: got.Cursor.Offset, Argv: argv, Cause: "rebuild", DB: w.pos.edge.DB,

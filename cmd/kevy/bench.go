@@ -32,6 +32,7 @@ directory, and stops that kevy afterwards. The benchmarks write keys: do not use
   feed writers  SET with 0, 1 and 16 consumers following, and without the feed (starts its servers)
   replica       SET with 0 and 1 replica, catching up, lag, full copies; also on redis-server (starts its servers)
   group         SET and GET on a replica group, against asynchronous replicas and WAIT (starts its servers)
+  move          a move of slots between two primaries, also on Valkey, while clients write (starts its servers)
   view          SET while a snapshot is being written (BGSAVE), and while none is
   past          PAST.AT and PAST.LOG of one key in a long log, and SET at the same time
   undo          PAST.UNDO of a FLUSHALL with writers, a replica, Sentinel and a consumer (starts its servers)
@@ -50,6 +51,7 @@ type benchOptions struct {
 	load    bench.LoadOptions
 	feed    bench.FeedOptions
 	group   bench.GroupOptions
+	move    bench.MoveOptions
 	compare compare.Options
 }
 
@@ -68,6 +70,7 @@ var benchTools = map[string]benchTool{
 	"feed writers": {writersFlags, runStarted(bench.Writers), false},
 	"replica":      {writersFlags, runStarted(bench.Replica), false},
 	"group":        {groupBenchFlags, runGroupBench, false},
+	"move":         {moveBenchFlags, runMoveBench, false},
 	"view":         {viewFlags, onTarget(bench.View), false},
 	"past":         {pastFlags, onTarget(bench.Past), false},
 	"undo":         {undoFlags, runStarted(bench.Undo), false},
@@ -305,6 +308,34 @@ func runGroupBench(ctx context.Context, o *benchOptions, _ []string) (any, error
 	g := o.group
 	g.FeedOptions, g.Kevy, g.Redis = o.feed, cmp.Or(g.Kevy, path), cmp.Or(g.Redis, compare.NewestRedis())
 	return bench.Group(ctx, g)
+}
+
+func moveBenchFlags(fs *pflag.FlagSet, o *benchOptions) {
+	m := &o.move
+	fs.Uint64Var(&o.feed.Frames, "keys", 1_000_000, "number of keys that move; as many stay")
+	fs.Uint64Var(&m.Scale, "scale", 10, "also move so many times the keys on kevy; 1: do not")
+	fs.IntVar(&m.Replicas, "replicas", 1, "replicas of each primary")
+	fs.IntVar(&o.feed.Rounds, "rounds", 3, "rounds over all cases")
+	fs.IntVar(&o.feed.Size, "size", 64, "bytes of a value")
+	fs.Float64Var(&o.feed.Rate, "rate", 2000, "writes a second during the move; 0: as fast as possible")
+	fs.IntVarP(&o.feed.Clients, "clients", "c", 4, "writing connections")
+	fs.IntVarP(&o.feed.Pipeline, "pipeline", "P", 1, "commands sent at once")
+	fs.StringVar(&m.Kevy, "kevy", "", "kevy binary to measure; default: this one")
+	fs.StringVar(&m.Valkey, "valkey", "", "valkey-server to measure, or none; default: the newest that is installed")
+	fs.StringArrayVar(&m.Flags, "server-flag", nil, "flag for each kevy, such as --appendfsync=always; may be repeated")
+}
+
+func runMoveBench(ctx context.Context, o *benchOptions, _ []string) (any, error) {
+	path, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	m := o.move
+	m.FeedOptions, m.Kevy, m.Valkey = o.feed, cmp.Or(m.Kevy, path), cmp.Or(m.Valkey, compare.NewestValkey())
+	if m.Valkey == "none" {
+		m.Valkey = ""
+	}
+	return bench.Move(ctx, m)
 }
 
 func compareFlags(fs *pflag.FlagSet, o *benchOptions) {

@@ -102,7 +102,11 @@ func (t *team) startGroup(ctx context.Context, path string, flags []string, dir 
 		}
 		t.servers = append(t.servers, s)
 	}
+	return t.awaitGroup(ctx)
+}
 
+// awaitGroup waits until the servers are a replica group with all nodes in sync.
+func (t *team) awaitGroup(ctx context.Context) error {
 	for end := time.Now().Add(startLimit); time.Now().Before(end) && ctx.Err() == nil; {
 		for _, s := range t.servers {
 			v, err := Ask(s.Addr, "INFO", "group")
@@ -111,7 +115,7 @@ func (t *team) startGroup(ctx context.Context, path string, flags []string, dir 
 			}
 			text, _ := v.(string)
 			has := func(line string) bool { return strings.Contains(text, line+"\r\n") }
-			if has("group_leading:1") && has("group_serving:1") && has("group_in_sync:"+strconv.Itoa(teamSize)) {
+			if has("group_leading:1") && has("group_serving:1") && has("group_in_sync:"+strconv.Itoa(len(t.servers))) {
 				t.setPrimary(s)
 				return nil
 			}

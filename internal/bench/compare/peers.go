@@ -67,9 +67,14 @@ func installed() (peers []peer) {
 }
 
 // NewestRedis returns the path of the newest redis-server that is installed, or "".
-func NewestRedis() string {
+func NewestRedis() string { return newest("redis") }
+
+// NewestValkey returns the path of the newest valkey-server that is installed, or "".
+func NewestValkey() string { return newest("valkey") }
+
+func newest(kind string) string {
 	for _, p := range installed() {
-		if strings.HasPrefix(p.name, "redis") {
+		if strings.HasPrefix(p.name, kind) {
 			return p.path
 		}
 	}

@@ -79,6 +79,8 @@ func (s *shardStream) request(ctx context.Context, req *request) (reply, error) 
 
 // run copies until ctx ends or something fails.
 func (c *copier) run(ctx context.Context) error {
+	// The copy must not push the target's own consumers out of the feed's window.
+	defer c.eng.Burst(log.OneShard(c.eng.Shards()) - 1)()
 	m := mirror.Mirror{Store: c, AllDBs: true, Apply: c.apply}
 	return m.Run(ctx)
 }

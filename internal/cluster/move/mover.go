@@ -171,7 +171,10 @@ func (m *Mover) advance(ctx context.Context) (idle bool, err error) {
 	if copies && m.broken.move.ID == s.move.ID {
 		s = m.broken
 	}
-	if err := m.take(ctx, &s, marker, fresh.Topology.ClockMS); err != nil && !errors.Is(err, errOvertaken) {
+	switch err := m.take(ctx, &s, marker, fresh.Topology.ClockMS); {
+	case errors.Is(err, errOvertaken):
+		return true, nil // the change that has overtaken the step wakes the loop
+	case err != nil:
 		return false, fmt.Errorf("move %d: %w", s.move.ID, err)
 	}
 	return false, nil

@@ -134,7 +134,7 @@ func (im *importer) tell(req *request) {
 // copyAll returns when the target has committed all changes up to the source's marker released.
 func (im *importer) copyAll(ctx context.Context) error {
 	shards := len(im.copier.streams)
-	scanned := func(s *copyState) bool { return s.scanned == log.ShardSet(1<<shards-1) }
+	scanned := func(s *copyState) bool { return s.scanned == log.OneShard(shards)-1 }
 	if err := im.follow(ctx, scanned); err != nil {
 		return err
 	}

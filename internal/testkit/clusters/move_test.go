@@ -63,7 +63,7 @@ func TestRebalanceAndDrain(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 	c := group.StartCluster(t, group.Options{Nodes: 1, Password: "secret", Flags: []string{
-		"--cluster-failover-time", "10s", "--feed-enabled", "no",
+		"--cluster-failover-time", "10s", "--cluster-copies", "1", "--feed-enabled", "no",
 	}})
 	first := c.Groups[0].Nodes[0]
 	c.AddGroup("g2", 2)
