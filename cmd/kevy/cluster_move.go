@@ -155,8 +155,8 @@ func moveTitle(from, to string, slots slot.Set) string {
 	return harmless(fmt.Sprintf("%d slots from %s to %s", slots.Len(), from, to))
 }
 
-// moveDisplay shows the progress of moves. On a terminal it rewrites a line for each move. Elsewhere
-// it adds these lines every few seconds.
+// moveDisplay shows the progress of moves. On a terminal it rewrites a line for each move.
+// Elsewhere it adds these lines every few seconds.
 type moveDisplay struct {
 	w       io.Writer
 	inPlace bool

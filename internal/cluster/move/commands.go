@@ -149,7 +149,7 @@ func parseTarget(id string, m *topology.Map, group string) (string, error) {
 	return "", refusedf("Unknown node name: %s", id)
 }
 
-// Migrate records the moves of CLUSTER MIGRATESLOTS. Moves to several targets run one after another.
+// Migrate records the moves of CLUSTER MIGRATESLOTS. They run one after another.
 func (m *Mover) Migrate(ctx context.Context, args [][]byte) error {
 	return m.administer(ctx, func(t *topology.Topology, nowMS int64) error {
 		now := &topology.Map{Topology: t, Records: m.o.Topology.Map().Records}

@@ -144,7 +144,7 @@ func (c *copier) Read(ctx context.Context, req *feed.Request) (feed.Changes, err
 	return c.untilStop(ctx, req, feed.Changes{Changes: s.changes, Next: r.Cursor})
 }
 
-// untilStop cuts changes off at the stop. If the copy is there already, it waits for the stop's end.
+// untilStop cuts changes off at the stop. If the copy is there already, it waits for proceed.
 func (c *copier) untilStop(ctx context.Context, req *feed.Request, got feed.Changes) (feed.Changes, error) {
 	c.gate.RLock()
 	stop, resume := c.stop, c.resume

@@ -33,8 +33,8 @@
 //     the CAS. While etcd is down, the slots stay closed.
 //   - Switch and abort are a CAS on the same key, so only one succeeds. A CAS that has timed out
 //     may succeed later. So after an error a group tries to abort, and does what etcd then says.
-//   - A deposed primary commits no marker. It may abort a move, which is always safe. It may switch,
-//     but only for keys that it has committed, which its successor has too.
+//   - A deposed primary commits no marker. It may abort a move, which is always safe. It may
+//     switch, but only for keys that it has committed, which its successor has too.
 //
 // # Why no key is lost
 //
@@ -47,6 +47,7 @@
 //	next.go      the next step, as a pure function; model_test.go searches all its interleavings
 //	mover.go     the loop that takes the steps
 //	target.go    steps 2 to 5; copy.go has its copy, which package mirror makes
+//	pace.go      when the source's writers are slowed down, and when the slots are released
 //	source.go    the other end of those steps; stream.go serves the scan and the feed
 //	wire.go      the messages between both
 //	commands.go  starting and cancelling moves; status.go describes them

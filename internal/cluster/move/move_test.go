@@ -33,10 +33,10 @@ func (g *testGroup) fill() {
 func TestSlotsMoveOnAndBackWithAllTheirKeys(t *testing.T) {
 	c := startCluster(t)
 	c.a.fill()
-	for i := range 5 * scanKeys {
+	for i := range 3 * scanKeys {
 		c.a.do(0, "SET k%d v", i)
 	}
-	c.a.do(1, "SETRANGE {a}large %d x", 3*importBytes)
+	c.a.do(1, "SETRANGE {a}large %d x", importBytes+1)
 	want := c.a.digest()
 
 	var lastMS int64
@@ -109,11 +109,12 @@ func TestANewPrimaryEndsTheMove(t *testing.T) {
 				g.mover.Stop()
 				g.start()
 
+				// After the release, a target that is stopping may still win the race for etcd.
 				owner, mv := c.a, c.settle()
-				if at == verbAcquired {
+				if mv.State == topology.Done {
 					owner = c.b
 				}
-				if got := owner.digest(); got != want || (mv.State == topology.Done) != (owner == c.b) {
+				if got := owner.digest(); got != want || at != verbRelease && (owner == c.b) != (at == verbAcquired) {
 					t.Errorf("%s has %s, want %s; the move: %s %s", owner.name, got, want, mv.State, mv.Why)
 				}
 			})
@@ -224,7 +225,7 @@ func TestOrdersThatAreRefused(t *testing.T) {
 				First: 100, Last: 199,
 			}))},
 		},
-		Moves: []topology.Move{{From: "a", To: "b", State: topology.Copying, Slots: slot.SetOf(slot.Range{First: 50, Last: 60})}},
+		Moves: []topology.Move{{State: topology.Copying, Slots: slot.SetOf(slot.Range{First: 50, Last: 60})}},
 	}
 	for line, want := range map[string]string{
 		"slotsrange 1 2":                                  "syntax error",

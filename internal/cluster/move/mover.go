@@ -143,7 +143,7 @@ func (m *Mover) lead(ctx context.Context) {
 // errOvertaken says that the marker or the topology has changed since a step was derived.
 var errOvertaken = errors.New("the move has changed meanwhile")
 
-// advance takes the next step. idle says that there is none until the topology or the marker changes.
+// advance takes the next step. idle says that there is none until the map or the marker changes.
 func (m *Mover) advance(ctx context.Context) (idle bool, err error) {
 	marker, known := m.eng.Marker(), m.o.Topology.Map()
 	if marker == nil || known == nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/kevydb/kevy/internal/slot"
 )
 
-// groupsOf returns a topology whose groups a, b, ... have the given slots. A "!" marks a drained one.
+// groupsOf returns a topology whose groups a, b, ... have the given slots. "!" means drained.
 func groupsOf(slots ...string) *topology.Topology {
 	t := new(topology.Topology)
 	for i, text := range slots {

@@ -118,8 +118,8 @@ func TestRebalanceAndDrain(t *testing.T) {
 	// A target without room fails each try, and the tool says why.
 	third.Must("SET", "{a}value", strings.Repeat("x", 1<<20))
 	first.Must("CONFIG", "SET", "maxmemory", "1")
-	if out, err := moveTool(t, third, "", "drain", "g3", "--yes"); err == nil || !strings.Contains(out, "failed 5 times") ||
-		!strings.Contains(out, "maxmemory") {
+	out, err := moveTool(t, third, "", "drain", "g3", "--yes")
+	if err == nil || !strings.Contains(out, "failed 5 times") || !strings.Contains(out, "maxmemory") {
 		t.Errorf("%v\n%s", err, out)
 	}
 	newest := third.Must("CLUSTER", "GETSLOTMIGRATIONS").Elems[0]
