@@ -35,9 +35,9 @@ type export struct {
 }
 
 // runExport answers the target's requests until the slots are ceded.
-func (m *Mover) runExport(ctx context.Context, mv *topology.Move, marker *slot.Marker, clockMS int64) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+func (m *Mover) runExport(ctx context.Context, mv *topology.Move, marker *slot.Marker, clockMS int64) (err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer func() { cancel(err) }() // the streams pass it on to the target
 	x := &export{Mover: m, move: mv, clockMS: clockMS, ctx: ctx, control: make(chan *link), marker: marker}
 	m.setExport(x)
 	defer m.setExport(nil)

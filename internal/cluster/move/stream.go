@@ -43,7 +43,7 @@ func (x *export) serveStream(l *link, shard int) {
 	if tails := x.eng.LogTails(); shard >= 0 && shard < len(tails) {
 		err = s.pinAt(tails[shard])
 	}
-	for l.answer(&r, s.body.buf, err) == nil {
+	for l.answer(&r, s.body.buf, orCause(x.ctx, err)) == nil {
 		req, gone := receive[request](l)
 		if gone != nil {
 			return
