@@ -108,7 +108,9 @@ func simulate(t testing.TB, groups int, open func() *Store) *simulation {
 		w := topologytest.Run(t, topology.Options{Store: store, Group: g.Name})
 		s.nodes = append(s.nodes, w)
 		s.await([]*topology.Watcher{w}, func(m *topology.Map) bool { return len(m.Records) == groups })
-		go store.Watch(t.Context(), cluster.RecordKey(g.Name), func(cluster.Stored) {})
+		for range 2 { // those of the cluster.Node and of the found.Joiner
+			go store.Watch(t.Context(), cluster.RecordKey(g.Name), func(cluster.Stored) {})
+		}
 		go func() {
 			for sleep(t.Context(), time.Second) {
 				store.Read(t.Context(), cluster.RecordKey(g.Name))
