@@ -205,7 +205,7 @@ func RecordKey(name string) string { return KeyPrefix + "groups/" + name }
 func RollKey(name string) string { return KeyPrefix + "founders/" + name }
 
 // StraysKey returns the key under which nodes without a usable record list themselves. Recover
-// could not find them otherwise.
+// and new nodes could not find them otherwise.
 func StraysKey(name string) string { return KeyPrefix + "strays/" + name }
 
 // errRecordVersion marks a record that another version of kevy has written.

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"slices"
 	"syscall"
@@ -103,16 +104,19 @@ func simulate(t testing.TB, groups int, open func() *Store) *simulation {
 	value, _ := json.Marshal(whole)
 	write(t, s.admin, topology.Key, string(value))
 
+	started := make(chan struct{})
+	defer close(started)
 	for i := range 3 * groups {
 		g, store := &whole.Groups[i/3], open()
 		w := topologytest.Run(t, topology.Options{Store: store, Group: g.Name})
 		s.nodes = append(s.nodes, w)
 		s.await([]*topology.Watcher{w}, func(m *topology.Map) bool { return len(m.Records) == groups })
-		for range 2 { // those of the cluster.Node and of the found.Joiner
-			go store.Watch(t.Context(), cluster.RecordKey(g.Name), func(cluster.Stored) {})
-		}
+
+		// The watch and the reads of the cluster.Node. The reads are spread over the second.
+		go store.Watch(t.Context(), cluster.RecordKey(g.Name), func(cluster.Stored) {})
 		go func() {
-			for sleep(t.Context(), time.Second) {
+			<-started
+			for pause := rand.N(time.Second); sleep(t.Context(), pause); pause = time.Second {
 				store.Read(t.Context(), cluster.RecordKey(g.Name))
 			}
 		}()
@@ -143,12 +147,12 @@ func (s *simulation) writeRecord(group int, epoch uint64) {
 func (s *simulation) await(nodes []*topology.Watcher, wanted func(*topology.Map) bool) {
 	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
 	defer cancel()
-	for i, w := range nodes {
+	for _, w := range nodes {
 		for changed := w.Changed(); w.Map() == nil || !wanted(w.Map()); changed = w.Changed() {
 			select {
 			case <-changed:
 			case <-ctx.Done():
-				s.t.Fatalf("node %d has not got the change: %q", i, w.Problems())
+				s.t.Fatalf("a node of %d has not got the change: %q", len(s.nodes), w.Problems())
 			}
 		}
 	}
@@ -202,7 +206,9 @@ func TestChangesReachAllNodesOfACluster(t *testing.T) {
 func BenchmarkCluster(b *testing.B) {
 	for name, start := range map[string]func(testing.TB) func() *Store{"built-in": builtIn, "external": external} {
 		b.Run(name, func(b *testing.B) {
+			began := time.Now()
 			s := simulate(b, *simGroups, start(b))
+			fmt.Printf("%d nodes have started in %v\n", len(s.nodes), time.Since(began).Round(time.Second))
 			took := map[string][]time.Duration{}
 			for n := uint64(2); b.Loop(); n++ {
 				for what, change := range map[string]func(uint64){"topology": s.changeTopology, "record": s.changeRecord} {

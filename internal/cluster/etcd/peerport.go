@@ -131,7 +131,7 @@ func (p *peerPort) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	ctx, cancel := context.WithTimeout(hello.Context(), requestTimeout)
 	defer cancel()
 	public := p.key.Public().(ed25519.PublicKey)
-	rep, err := remote{p.network, peers[i]}.do(ctx, request{Op: opVouch, PublicKey: public})
+	rep, err := remote{network: p.network, addr: peers[i]}.do(ctx, request{Op: opVouch, PublicKey: public})
 	if err != nil {
 		return nil, fmt.Errorf("%s does not vouch for the client: %w", peers[i], err)
 	}

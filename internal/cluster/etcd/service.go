@@ -3,8 +3,6 @@ package etcd
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"io"
 	"net"
 	"sync"
@@ -13,13 +11,14 @@ import (
 	"github.com/kevydb/kevy/internal/cluster"
 )
 
-// Service is the name under which a founder answers on cluster.Network. A connection carries one
-// request and its reply, in JSON. A watch gets a reply for each event.
+// Service is the name under which a founder answers on cluster.Network. A connection carries
+// requests and their replies, one at a time, in JSON. A watch gets a reply for each event.
 const Service = "etcd"
 
 const (
 	maxMessage = 4 << 20
-	keepAlive  = time.Second // between the replies to a watch of a key that does not change
+	keepAlive  = time.Second      // between the replies to a watch of a key that does not change
+	idleLimit  = 30 * time.Second // between two requests on one connection
 )
 
 type op string
@@ -83,29 +82,39 @@ type state struct {
 	Voters  int    `json:"voters"`  // how many it knows of
 }
 
-// serve answers the request of another node.
+// serve answers the requests of another node.
 func (f *founder) serve(conn net.Conn) {
-	var req request
-	conn.SetReadDeadline(time.Now().Add(requestTimeout))
-	if json.NewDecoder(io.LimitReader(conn, maxMessage)).Decode(&req) != nil {
-		return
-	}
+	limited := &io.LimitedReader{R: conn}
+	requests := json.NewDecoder(limited)
 	send := func(rep reply) error {
 		conn.SetWriteDeadline(time.Now().Add(requestTimeout))
 		return json.NewEncoder(conn).Encode(rep)
 	}
-	if req.Op == opWatch || req.Op == opWatchPrefix {
-		f.serveWatch(req, send)
-		return
+	for {
+		var req request
+		limited.N = maxMessage
+		conn.SetReadDeadline(time.Now().Add(idleLimit))
+		if requests.Decode(&req) != nil {
+			return
+		}
+		if req.Op == opWatch || req.Op == opWatchPrefix {
+			f.serveWatch(req, send)
+			return
+		}
+		if send(f.answer(req)) != nil {
+			return // the node may have got its answer from another founder
+		}
 	}
+}
 
+func (f *founder) answer(req request) reply {
 	ctx, cancel := context.WithTimeout(context.Background(), req.Timeout)
 	defer cancel()
 	rep, err := f.do(ctx, req)
 	if err != nil {
-		rep = reply{Error: reason(err), Unsent: isUnsent(err)}
+		return reply{Error: reason(err), Unsent: isUnsent(err)}
 	}
-	_ = send(rep) // the node may have got its answer from another founder
+	return rep
 }
 
 func (f *founder) serveWatch(req request, send func(reply) error) {
@@ -138,7 +147,7 @@ type founders struct {
 	addrs   []string // sorted
 }
 
-func (fs *founders) at(addr string) remote { return remote{fs.network, addr} }
+func (fs *founders) at(addr string) remote { return remote{network: fs.network, addr: addr} }
 
 // states asks the given founders at once. An element of errs is nil if that founder has answered.
 func (fs *founders) states(ctx context.Context, addrs []string) (states []state, errs []error) {
@@ -158,73 +167,3 @@ func (fs *founders) states(ctx context.Context, addrs []string) (states []state,
 
 // stateTimeout is how long a founder may take to answer before it counts as down.
 const stateTimeout = 2 * time.Second
-
-// remote is a founder as a source.
-type remote struct {
-	network cluster.Network
-	addr    string
-}
-
-func (r remote) String() string { return r.addr }
-func (r remote) close()         {}
-
-// send connects and sends req. The connection is closed when ctx ends.
-func (r remote) send(ctx context.Context, req request) (net.Conn, error) {
-	dialing, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
-	conn, err := r.network.Dial(dialing, r.addr, Service)
-	if err != nil {
-		return nil, unsentError{errors.New(reason(err))}
-	}
-	context.AfterFunc(ctx, func() { conn.Close() })
-
-	// The founder gives up a little earlier than this node, so that its reason arrives.
-	req.Timeout = requestTimeout
-	if end, ok := ctx.Deadline(); ok {
-		req.Timeout = time.Until(end) * 9 / 10
-	}
-	return conn, json.NewEncoder(conn).Encode(req)
-}
-
-func (r remote) do(ctx context.Context, req request) (rep reply, err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	conn, err := r.send(ctx, req)
-	if err != nil {
-		return reply{}, err
-	}
-	err = json.NewDecoder(io.LimitReader(conn, maxMessage)).Decode(&rep)
-	switch {
-	case err != nil && ctx.Err() != nil:
-		return reply{}, ctx.Err()
-	case err != nil:
-		return reply{}, fmt.Errorf("the connection has ended: %w", err)
-	case rep.Unsent:
-		return reply{}, unsentError{errors.New(rep.Error)}
-	case rep.Error != "":
-		return reply{}, errors.New(rep.Error)
-	}
-	return rep, nil
-}
-
-func (r remote) watch(ctx context.Context, req request, notify func([]entry)) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	conn, err := r.send(ctx, req)
-	if err != nil {
-		return
-	}
-	for replies := json.NewDecoder(conn); ; {
-		var rep reply
-		conn.SetReadDeadline(time.Now().Add(3 * keepAlive))
-		if replies.Decode(&rep) != nil {
-			return
-		}
-		if rep.Changed {
-			notify(nil)
-		}
-		if len(rep.Entries) > 0 {
-			notify(rep.Entries)
-		}
-	}
-}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
 	"net"
 	"slices"
 	"sync"
@@ -103,8 +104,11 @@ func (s *Store) openFounders(o Options) (err error) {
 	}
 	for _, addr := range s.founders.addrs {
 		if addr != o.Self {
-			s.sources = append(s.sources, s.founders.at(addr))
+			s.sources = append(s.sources, remote{o.Network, addr, make(chan net.Conn, 1)})
 		}
+	}
+	if s.own == nil { // the later nodes of a cluster must not all ask the same founder
+		s.first.Store(rand.Int32N(int32(len(s.sources))))
 	}
 	return nil
 }

@@ -140,18 +140,13 @@ func (j *Joiner) checkShards(want int) error {
 }
 
 // Join returns when the node may take part in the group. It creates the record if this node is the
-// one that a new group begins with. ctx should last as long as the node runs.
+// one that a new group begins with.
 func (j *Joiner) Join(ctx context.Context, store cluster.Store) error {
 	own := j.report()
 
 	// A node of the group does not wait for etcd here, unless it has lost its log.
 	if !own.inGroup() || own.Log.Empty() && len(own.Log.Shards[0].Lineage) == 1 {
-		if err := j.awaitRecord(ctx, store); err != nil {
-			return err
-		}
-	}
-	if len(j.o.Founders) == 0 || j.o.Later && j.o.Self.ClusterEnabled {
-		go j.testify(ctx, store)
+		return j.awaitRecord(ctx, store)
 	}
 	return nil
 }

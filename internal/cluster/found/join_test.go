@@ -52,12 +52,7 @@ func (w *world) Swap(_ context.Context, key string, revision int64, value []byte
 	return w.keys[key], swapped, nil
 }
 
-func (w *world) Watch(ctx context.Context, key string, changed func(cluster.Stored)) {
-	for ; ctx.Err() == nil; pause(ctx, time.Second) {
-		now, _ := w.Read(ctx, key)
-		changed(now)
-	}
-}
+func (w *world) Watch(context.Context, string, func(cluster.Stored)) {}
 
 // first returns the node that the record begins with, or "" if the record is missing.
 func (w *world) first() string {
@@ -227,10 +222,16 @@ func TestUnrelatedFounders(t *testing.T) {
 }
 
 func TestLostRecordIsNotCreatedAgain(t *testing.T) {
-	for _, founders := range [][]string{{"a", "b", "c"}, nil} {
+	for _, founders := range [][]string{{"a", "b", "c"}, nil, {"x"}} {
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(founders...)
-			w.start(t, "c", history(3, 5), someTerm).want(t, "joined")
+			w.groups = map[string]string{"x": "other"}
+			w.start(t, "x", history(4, 5), someTerm)
+			c := w.start(t, "c", history(3, 5), someTerm)
+			c.want(t, "joined")
+			strays, _ := json.Marshal([]cluster.Peer{c.joiner.o.Self}) // as its cluster.Node writes them
+			w.Swap(t.Context(), cluster.StraysKey("kevy"), 0, strays)
+
 			a, b := w.start(t, "a", history(1, 0), noTerm), w.start(t, "b", history(2, 0), noTerm)
 			a.want(t, "waits: etcd has no record of the replica group, but c:1 has been part of it")
 			b.want(t, "waits: etcd has no record")

@@ -2,6 +2,7 @@ package found
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 	"strings"
 	"time"
@@ -46,6 +47,9 @@ func (j *Joiner) rollCall(ctx context.Context, store cluster.Store) ([]string, e
 	if err != nil {
 		return nil, err
 	}
+	if addrs, err = j.withStrays(ctx, store, addrs); err != nil {
+		return nil, err
+	}
 	reports, silent := askAll(ctx, j.o.Network, addrs, nil)
 	var present []string
 	for _, r := range reports {
@@ -70,15 +74,17 @@ func (j *Joiner) rollCall(ctx context.Context, store cluster.Store) ([]string, e
 	return present, nil
 }
 
-// testify enters this node in the roll whenever the record is missing, until ctx ends. New nodes
-// then hear that the group has existed, and do not found it again.
-func (j *Joiner) testify(ctx context.Context, store cluster.Store) {
-	store.Watch(ctx, cluster.RecordKey(j.o.Name), func(record cluster.Stored) {
-		for record.Revision == 0 && ctx.Err() == nil {
-			if _, err := j.enter(ctx, store); err == nil {
-				return
-			}
-			pause(ctx, retryPause)
-		}
-	})
+// withStrays adds the running nodes that have lost the group's record. New nodes then hear that the
+// group has existed, and do not found it again.
+func (j *Joiner) withStrays(ctx context.Context, store cluster.Store, addrs []string) ([]string, error) {
+	stored, err := store.Read(ctx, cluster.StraysKey(j.o.Name))
+	if err != nil {
+		return nil, waiting{err}
+	}
+	var strays []cluster.Peer
+	_ = json.Unmarshal(stored.Value, &strays) // if the list is missing or damaged, the nodes write it again
+	for i := range strays {
+		addrs = append(addrs, strays[i].ClusterAddr())
+	}
+	return addrs, nil
 }
