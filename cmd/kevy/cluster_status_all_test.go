@@ -69,7 +69,8 @@ func TestStatusOfACluster(t *testing.T) {
 		if err := json.Unmarshal([]byte(out), &got); err != nil || got.Name != "a" || got.Cluster.Groups[0].Keys != 7 {
 			t.Errorf("%v: %s", err, out)
 		}
-		if code, out, _ := kevyCluster(asked.addr, "", "status", "--group"); code != exitOK || out != "Group a is healthy.\n" {
+		code, out, _ := kevyCluster(asked.addr, "", "status", "--group")
+		if code != exitOK || out != "Group a is healthy.\n" {
 			t.Errorf("--group: exit code %d: %s", code, out)
 		}
 	}
