@@ -34,6 +34,8 @@ var groupCases = []groupCase{
 	{"redis", "SET, WAIT 2, Redis", layoutRedis, Set, 2},
 	{"get-group", "GET, group of three", layoutGroup, Get, 0},
 	{"get-single", "GET, single server", layoutSingle, Get, 0},
+	{"cluster", "SET, group of three in a cluster", layoutCluster, Set, 0},
+	{"get-cluster", "GET, group of three in a cluster", layoutCluster, Get, 0},
 }
 
 // groupRatios names the pairs of cases that are compared.
@@ -45,6 +47,8 @@ var groupRatios = []struct {
 	{"group", "redis", false},
 	{"wait", "redis", false},
 	{"get-group", "get-single", true},
+	{"cluster", "group", true},
+	{"get-cluster", "get-group", true},
 }
 
 // GroupCases returns the names of the cases.
@@ -113,7 +117,8 @@ func (o *GroupOptions) chosen() ([]groupCase, error) {
 }
 
 // Group measures what a replica group costs, against asynchronous replicas, WAIT and a single
-// server. It starts all servers first, and then runs the cases in turns.
+// server, and what cluster mode adds. It starts all servers first, and then runs the cases in
+// turns.
 func Group(ctx context.Context, o GroupOptions) (r GroupResult, err error) {
 	o.EnsureDefaults()
 	cases, err := o.chosen()
@@ -162,7 +167,7 @@ func (c groupCase) measure(ctx context.Context, t *team, o *FeedOptions) (GroupR
 	}
 	res, err := Load(ctx, t.primary, LoadOptions{
 		Op: c.op, Wait: c.wait, Keys: o.Frames, Size: o.Size, Clients: o.Clients, Pipeline: o.Pipeline, Time: o.Time,
-		Progress: o.Progress,
+		Progress: o.Progress, Moved: c.layout == layoutCluster,
 	})
 	if err != nil {
 		return GroupRow{}, err

@@ -17,10 +17,11 @@ import (
 type layout int
 
 const (
-	layoutSingle layout = iota // one kevy
-	layoutKevy                 // kevy with two asynchronous replicas
-	layoutRedis                // Redis with two replicas
-	layoutGroup                // a replica group of three
+	layoutSingle  layout = iota // one kevy
+	layoutKevy                  // kevy with two asynchronous replicas
+	layoutRedis                 // Redis with two replicas
+	layoutGroup                 // a replica group of three
+	layoutCluster               // the same in a cluster, in which another group has one slot
 )
 
 // teamSize counts a primary and its replicas.
@@ -46,12 +47,20 @@ func (t *team) start(ctx context.Context, l layout, dir string, o *GroupOptions)
 		err = t.startReplicas(redisCopier(o.Redis, "yes"), teamSize, dir)
 	case layoutGroup:
 		err = t.startGroup(ctx, o.Kevy, flags, dir)
+	case layoutCluster:
+		flags = append(flags, "--cluster-enabled", "yes")
+		err = t.startGroup(ctx, o.Kevy, flags, dir)
 	}
 	if err != nil {
 		return err
 	}
 	if err := Fill(ctx, t.primary, o.Frames, o.Size, o.Progress); err != nil {
 		return err
+	}
+	if l == layoutCluster {
+		if err := t.giveSlotAway(ctx, o.Kevy, flags, dir); err != nil {
+			return err
+		}
 	}
 	return t.catchUp(ctx)
 }

@@ -24,6 +24,7 @@ type LoadOptions struct {
 	Rate     float64 // commands a second over all clients; 0: as fast as it goes
 	Every    uint64  // each Every-th key begins with hit: instead of key:; 0: none
 	Wait     int     // replicas to WAIT for after each pipeline; 0: no WAIT
+	Moved    bool    // the reply MOVED is no error; the command is not sent again
 	Name     string  // client name of every connection; empty: none
 	Seed     uint64
 	Progress *Progress

@@ -123,7 +123,7 @@ func (w *worker) run(l *loader, i int) error {
 			return err
 		}
 		for range n + waits {
-			if err := w.conn.skip(); err != nil {
+			if err := w.conn.skip(); err != nil && (!w.o.Moved || !isMoved(err)) {
 				return err
 			}
 		}

@@ -272,7 +272,7 @@ func redisReplicationKeys() []Key {
 	}
 }
 
-// redisClusterKeys are stored. Most of them adjust the cluster bus of Redis, which kevy does not have.
+// redisClusterKeys are stored. Most of them adjust the cluster bus, which kevy does not have.
 func redisClusterKeys() []Key {
 	return []Key{
 		flag("cluster-require-full-coverage", "yes"),

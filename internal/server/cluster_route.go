@@ -27,7 +27,6 @@ type routing struct {
 // routed is a session's state in cluster mode.
 type routed struct {
 	readsReplica bool // the client has sent READONLY
-	slotGone     bool // the engine has refused the current request
 	slotPatience pause.SlotPatience
 }
 
@@ -61,7 +60,7 @@ func (s *session) misrouted(cmd *command.Command, args [][]byte) bool {
 	case at == route.CrossSlot:
 		s.refuseRoute(cmd, route.MsgCrossSlot)
 		return true
-	case (at != route.NoSlot && !asking || s.slotGone) && s.notServed(cmd, args, at):
+	case (at != route.NoSlot && !asking || s.gate&gateSlotGone != 0) && s.notServed(cmd, args, at):
 		return true
 	}
 
@@ -86,7 +85,7 @@ func (s *session) notServed(cmd *command.Command, args [][]byte, at int) bool {
 		}
 
 		// The engine has just refused what could run now. A short wait rules out a busy loop.
-		if d.Action == route.Run && s.slotGone {
+		if d.Action == route.Run && s.gate&gateSlotGone != 0 {
 			d = route.Decision{Action: route.Hold, Error: route.MsgMoving}
 		}
 
@@ -105,7 +104,7 @@ func (s *session) notServed(cmd *command.Command, args [][]byte, at int) bool {
 			case pause.Parked:
 				return true
 			case pause.Over:
-				s.slotGone = false
+				s.gate &^= gateSlotGone
 				continue
 			case pause.TooLong:
 			}
@@ -147,9 +146,9 @@ func (s *session) reroute(cmd *command.Command, args [][]byte) {
 		s.refuseRoute(cmd, "ERR the key is in another replica group of the cluster than this server's data")
 		return
 	}
-	s.slotGone = true
+	s.gate |= gateSlotGone
 	s.slowPath(cmd, args, "")
-	s.slotGone = false
+	s.gate &^= gateSlotGone
 }
 
 // rerouteLate is reroute for a request that has waited, or has run on a goroutine. muted is the

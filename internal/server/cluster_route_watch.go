@@ -45,7 +45,7 @@ func (srv *Server) watchRoutes() {
 			srv.setGate(gateNoMarker, m == nil)
 			if marker = m; m != nil && m.Event != slot.Released {
 				for _, s := range srv.clients.all() {
-					s.conn.Post(s.endShardSubscriptions)
+					s.whenOnLoop(s.endShardSubscriptions)
 				}
 			}
 		}
@@ -78,14 +78,9 @@ func servingPrimary(status cluster.Status) *cluster.Peer {
 // up. The client gets sunsubscribe, and subscribes again at the new owner. It runs on the loop.
 func (s *session) endShardSubscriptions() {
 	m := s.srv.eng.Marker()
-	if m == nil || s.conn.IsClosed() {
+	if m == nil {
 		return
 	}
-	if s.offLoop || s.jobRuns || s.claimed.Load() { // the reply of the running command comes first
-		time.AfterFunc(routePoll, func() { s.conn.Post(s.endShardSubscriptions) })
-		return
-	}
-
 	var lost [][]byte
 	for _, name := range s.subs.Names(pubsub.Shard) {
 		if at := slot.Of([]byte(name)); !m.Owned.Has(at) && !m.Holds(at) {
@@ -97,20 +92,11 @@ func (s *session) endShardSubscriptions() {
 	}
 }
 
-// afterHandover keeps the session of a cluster client on a node that has handed over its lead. The
-// client learns of the successor by MOVED. Replicas and clients that cache keys leave, as without
-// cluster mode. It runs on the loop.
-func (s *session) afterHandover() {
-	if s.offLoop {
-		time.AfterFunc(routePoll, func() { s.conn.Post(s.afterHandover) })
-		return
-	}
-	if s.replica || s.track.On() {
-		s.askToLeave()
-		return
-	}
-
-	// A blocked command is routed again. Other waits end as by their timeouts.
+// stayAfterHandover keeps the session of a cluster client on a node that has handed over its lead.
+// The client learns of the successor by MOVED. Any goroutine may call it.
+func (s *session) stayAfterHandover() {
+	// A blocked command is routed again, before the change of the role can end it with an error.
+	// Other waits end as by their timeouts.
 	if w := s.work.waiting(); w != nil && w.Cancel() {
 		s.conn.Resume(func() {
 			s.endWait()
@@ -119,4 +105,25 @@ func (s *session) afterHandover() {
 		})
 	}
 	s.work.interrupt(errUnblockTimeout)
+
+	// Replicas and clients that cache keys leave, as without cluster mode.
+	s.whenOnLoop(func() {
+		if s.replica || s.track.On() {
+			s.askToLeave()
+		}
+	})
+}
+
+// whenOnLoop runs fn on the session's loop, when no command of the session runs elsewhere. Any
+// goroutine may call it.
+func (s *session) whenOnLoop(fn func()) {
+	s.conn.Post(func() {
+		switch {
+		case s.conn.IsClosed():
+		case s.offLoop || s.jobRuns || s.claimed.Load():
+			time.AfterFunc(routePoll, func() { s.whenOnLoop(fn) })
+		default:
+			fn()
+		}
+	})
 }

@@ -95,8 +95,10 @@ func (srv *Server) mapOfOne(local string) *topology.Map {
 	self := cluster.Peer{
 		ID:   slotinfo.ID(strconv.FormatUint(srv.eng.Dir().HashSeed(), 10)), // stays over restarts
 		Host: cmp.Or(cfg.ClusterAnnounceHostname, cfg.ClusterAnnounceIP, host, "127.0.0.1"),
-		Port: cmp.Or(port, int(cfg.Port), int(cfg.TLSPort)), PlainPort: int(cfg.Port), TLSPort: int(cfg.TLSPort),
-		Version: srv.opt.Version,
+		Port: cmp.Or(port, int(cfg.Port), int(cfg.TLSPort)), Version: srv.opt.Version,
+	}
+	if cfg.TLSPort != 0 {
+		self.PlainPort, self.TLSPort = int(cfg.Port), int(cfg.TLSPort)
 	}
 	slots := slot.All()
 	if m := srv.eng.Marker(); m != nil {

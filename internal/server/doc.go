@@ -31,6 +31,7 @@
 //	memory_                the settings of maxmemory and of encodings
 //	repl_                  REPLICAOF, FAILOVER, WAIT, and the commands of replicas
 //	group_                 the server as a node of a replica group
+//	cluster_               the server as a node of a cluster: routing, moves of slots
 //	info_                  INFO, LATENCY, SLOWLOG, HOTKEYS, and the sample for the metrics
 //	net_                   what the ports serve, the console, protected mode
 //

@@ -17,7 +17,8 @@ import (
 // session leaves between two requests, when all that has run is answered. A client of the primary
 // port continues on the successor. A client of the ordinary port is disconnected, and asks a
 // Sentinel. It can't continue like the others: when it learns of the successor, it would close the
-// connection by itself and repeat the commands that are under way.
+// connection by itself and repeat the commands that are under way. In cluster
+// mode that client stays instead, and gets MOVED.
 
 // passage is what a session needs to leave this server.
 type passage struct {
@@ -36,7 +37,7 @@ type passage struct {
 func (srv *Server) disconnectClients(planned bool) {
 	for _, s := range srv.clients.all() {
 		if planned && srv.routing.on && srv.group.port.Load() != nil && !s.primaryPort {
-			s.conn.Post(s.afterHandover)
+			s.stayAfterHandover()
 			continue
 		}
 		if planned && srv.group.port.Load() != nil {

@@ -55,11 +55,16 @@ func registerHotKeys(r registry) {
 	r["hotkeys|get"] = hotKeysGet
 }
 
+const msgHotKeysSlots = "ERR SLOTS parameter cannot be used in non-cluster mode"
+
 // hotKeysStart is HOTKEYS START. As in Redis, a running measurement is reported before an error in
 // the options.
 func hotKeysStart(s *session, args [][]byte) {
 	h := &s.srv.outliers.HotKeys
 	o, bad := parseHotKeys(args)
+	if bad == msgHotKeysSlots && s.srv.routing.on {
+		bad = "ERR SLOTS parameter is not supported: HOTKEYS measures all slots of this node"
+	}
 	switch {
 	case bad != "" && !h.Running():
 		s.w.Error(bad)
@@ -127,7 +132,7 @@ func parseHotOptions(o *stats.HotOptions, args [][]byte) (bad string) {
 			}
 			o.Ratio = n
 		case isName(args[0], "slots"):
-			return "ERR SLOTS parameter cannot be used in non-cluster mode"
+			return msgHotKeysSlots
 		default:
 			return msgSyntax
 		}
@@ -162,7 +167,7 @@ func hotKeysGet(s *session, _ [][]byte) {
 	w.Map(7 + 3*bit(r.CPU) + 2*bit(r.Net))
 	number("tracking-active", int64(bit(r.Running)))
 	number("sample-ratio", r.Ratio)
-	w.BulkString("selected-slots") // all, because there is no cluster
+	w.BulkString("selected-slots") // all, because SLOTS is refused
 	w.Array(1)
 	w.Array(2)
 	w.Int(0)

@@ -119,7 +119,7 @@ func (s *session) stopped(cmd *command.Command, args [][]byte, gate uint32) bool
 		s.gate&gateAuth != 0 && s.lacksLogin(cmd) ||
 		s.gate&gateMulti != 0 && s.forbiddenInMulti(cmd) ||
 		gate&gateACL != 0 && !s.permitted(cmd, args) ||
-		gate&gateCluster != 0 && s.misrouted(cmd, args) ||
+		gate&gateCluster|s.gate&gateSlotGone != 0 && s.misrouted(cmd, args) ||
 		gate&gateScript != 0 && s.stoppedByScript(cmd, args) ||
 		gate&gateOutage != 0 && s.awaitsGroup(cmd, args) ||
 		gate&gateMemory != 0 && s.lacksMemory(cmd, args, gate) ||

@@ -28,6 +28,7 @@ const (
 	gateSubscriber             // has subscriptions
 	gateTracking               // has CLIENT TRACKING on
 	gateAsking                 // the last command was ASKING
+	gateSlotGone               // the engine has refused the slot of the current request
 
 	// gateMessages are the reasons of sessions that get messages other than replies.
 	gateMessages = gateSubscriber | gateTracking

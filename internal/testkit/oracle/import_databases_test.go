@@ -1,7 +1,6 @@
 package oracle
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -45,7 +44,7 @@ func TestImportIntoDatabases(t *testing.T) {
 			}
 		}
 		o := fromredis.Options{AOF: path, Addr: srv.Addr}
-		o.Connect = func(ctx context.Context) (*client.Conn, error) { return client.Dial(ctx, o.Addr) }
+		o.ConnectTo = client.Dial
 		_, err = fromredis.Run(t.Context(), o)
 		if (err == nil) != (c.fails == "") || err != nil && !strings.Contains(err.Error(), c.fails) {
 			t.Errorf("%+v: %v", c, err)

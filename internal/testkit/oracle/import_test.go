@@ -418,7 +418,7 @@ func TestImportIntoServer(t *testing.T) {
 	srv := proc.ForTest(t)
 	c := dial(t, srv)
 	o := fromredis.Options{AOF: filepath.Join(t.TempDir(), "a.aof"), Addr: srv.Addr}
-	o.Connect = func(ctx context.Context) (*client.Conn, error) { return client.Dial(ctx, o.Addr) }
+	o.ConnectTo = client.Dial
 	run := func(want string, lines ...string) {
 		t.Helper()
 		var file []byte

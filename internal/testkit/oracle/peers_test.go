@@ -1,7 +1,6 @@
 package oracle
 
 import (
-	"context"
 	"fmt"
 	"path/filepath"
 	"strconv"
@@ -107,7 +106,7 @@ func (m *meeting) imports(o *fromredis.Options) {
 	m.t.Helper()
 	m.kevy.lines("FLUSHALL\nFUNCTION FLUSH")
 	o.Addr = m.kevy.s.Addr
-	o.Connect = func(ctx context.Context) (*client.Conn, error) { return client.Dial(ctx, o.Addr) }
+	o.ConnectTo = client.Dial
 	if _, err := fromredis.Run(m.t.Context(), *o); err != nil {
 		m.t.Fatal(err)
 	}
