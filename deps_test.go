@@ -118,7 +118,7 @@ var depsRules = map[string][]string{
 		"internal/client", "internal/cluster", "internal/cluster/topology", "internal/feed", "internal/slot", "log",
 		"log/effect",
 	},
-	"internal/clusterfeed": {"internal/client", "internal/feed", "internal/feedclient", "internal/slot", "log"},
+	"internal/clusterfeed": {"internal/cluster/topology", "internal/feed", "internal/feedclient", "internal/slot", "log"},
 	"internal/relay": {
 		"internal/client", "internal/clusterfeed", "internal/feed", "internal/feedclient", "internal/slot", "log",
 	},
@@ -150,7 +150,7 @@ var depsRules = map[string][]string{
 		"internal/feed", "internal/fromredis", "internal/history", "internal/listen", "internal/livecopy",
 		"internal/procargs", "internal/safefile", "internal/server", "internal/source", "internal/toredis",
 		"internal/units", "internal/vfs", "log", "log/effect", "mirror", "resp", "snapshot", "state",
-		"internal/feedclient", "internal/relay", "internal/relay/settings",
+		"internal/clusterfeed", "internal/feedclient", "internal/relay", "internal/relay/settings",
 		"internal/clustercopy", "internal/slotclient", "internal/cluster/overview",
 		"internal/cluster", "internal/cluster/etcd", "internal/cluster/found", "internal/cluster/identity",
 		"internal/cluster/nodeport", "internal/cluster/primaryport", "internal/cluster/sentinel",

@@ -16,6 +16,7 @@
 // # Files
 //
 // shard.go has the steps of copying and following. position.go records the progress of a shard.
+// cluster.go, cluster_copy.go and cluster_position.go have the same for a cluster.
 package mirror
 
 import (
@@ -27,6 +28,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feedclient"
@@ -105,6 +107,20 @@ type Store interface{ MirrorSource() feed.Source }
 // A FLUSHDB is a Reset of the keys of one database. After a SWAPDB, Run copies the lower of the two
 // databases again, and all databases with a higher number.
 //
+// # A cluster
+//
+// If Addr names any node of a cluster, Run mirrors all replica groups as the one shard 0, with one
+// position. A key whose slot moves keeps the order of its changes, and the move itself makes no
+// change. After a flush or a gap in one group, Run copies the keys of all groups again; the old
+// keys stay until their Reset. Function libraries are those of one group.
+//
+// A cursor of a cluster stands for a time on this program's clock. It can only be compared with the
+// cursors of Tails and Status. The offsets of changes are those of their groups' shards.
+//
+// The positions of a single server stay valid when it becomes the first group. From then on its
+// keys change in batches of shard 0. A later copy also resets the former shards, in batches without
+// a position.
+//
 // # At least once
 //
 // Batch.Position is an opaque string. Return it from Load to continue after that batch. There
@@ -117,7 +133,7 @@ type Store interface{ MirrorSource() feed.Source }
 type Mirror struct {
 	// Addr is the host:port of a server. It may be a list, separated by commas, such as the nodes of
 	// a replica group. The mirror then reads from the primary, and finds the next one after a
-	// failover. Set either Addr or Store.
+	// failover. One node of a cluster is enough for all its groups. Set either Addr or Store.
 	Addr string
 	// Store is an open *kevy.Store with the change feed enabled.
 	Store Store
@@ -163,7 +179,8 @@ type Mirror struct {
 	count    int // tests only: how many keys or frames to request at a time
 	applying sync.Mutex
 	mu       sync.Mutex
-	status   []Status // guarded by mu
+	status   []Status   // guarded by mu
+	wanted   log.Cursor // guarded by mu: what Tails has last returned for a cluster
 }
 
 // KeyRange is the range of keys from From (inclusive) to To (exclusive). If To is empty, the range
@@ -287,11 +304,15 @@ func (m *Mirror) Run(ctx context.Context) error {
 	if err := m.validate(); err != nil {
 		return err
 	}
+	var reached []position
 	for had := 0; ; {
 		n, err := m.countShards(ctx)
 		if err == nil {
-			err = m.runShards(ctx, n, had)
+			reached, err = m.runShards(ctx, n, had)
 			had = max(had, n)
+		}
+		if errors.Is(err, errCluster) {
+			err = m.runCluster(ctx, reached)
 		}
 
 		if own, ok := errors.AsType[*applyError](err); ok {
@@ -324,6 +345,12 @@ func (m *Mirror) Tails(ctx context.Context) ([]log.Cursor, error) {
 	w := m.worker(0, 0)
 	defer w.close()
 	n, err := w.src.Shards(ctx)
+	if errors.Is(err, errCluster) {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.wanted = timeCursor(time.Now())
+		return []log.Cursor{m.wanted}, nil
+	}
 	tails := make([]log.Cursor, n)
 	for i := 0; i < n && err == nil; i++ {
 		tails[i], err = w.src.Tail(ctx, i)
@@ -331,9 +358,16 @@ func (m *Mirror) Tails(ctx context.Context) ([]log.Cursor, error) {
 	return tails, err
 }
 
-// runShards mirrors n shards until one of them ends. had is the number of shards before, in this
-// Run.
-func (m *Mirror) runShards(ctx context.Context, n, had int) error {
+// awaited returns the cursor of a cluster for which a caller of Tails may be waiting.
+func (m *Mirror) awaited() log.Cursor {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.wanted
+}
+
+// runShards mirrors n shards until one of them ends, and returns their positions. had is the number
+// of shards before, in this Run.
+func (m *Mirror) runShards(ctx context.Context, n, had int) (reached []position, err error) {
 	m.mu.Lock()
 	m.status = make([]Status, n)
 	m.mu.Unlock()
@@ -343,7 +377,7 @@ func (m *Mirror) runShards(ctx context.Context, n, had int) error {
 		workers[i] = m.worker(i, n)
 	}
 	if err := m.load(ctx, workers, had); err != nil {
-		return err
+		return nil, err
 	}
 
 	// The first shard that ends stops the others.
@@ -354,7 +388,10 @@ func (m *Mirror) runShards(ctx context.Context, n, had int) error {
 		wg.Go(func() { cancel(w.run(ctx)) })
 	}
 	wg.Wait()
-	return context.Cause(ctx)
+	for _, w := range workers {
+		reached = append(reached, w.pos)
+	}
+	return reached, context.Cause(ctx)
 }
 
 // load reads the stored positions into the workers. It also resets shards that no longer exist.

@@ -72,8 +72,15 @@ func parsePosition(text string) (p position, err error) {
 		return p, nil
 	}
 
-	bad := fmt.Errorf("unreadable position %.80q: want what a batch had, or nothing", text)
+	// The keys of a cluster's mirror are copied again from a single server.
+	if of, err := parseClusterPosition(text); of != nil || err != nil {
+		if of != nil {
+			p.shards = of.Shards
+		}
+		return p, err
+	}
 
+	bad := unreadable(text)
 	f := strings.Split(text, " ")
 	if len(f) == 6 {
 		if _, err := fmt.Sscanf(f[5], "%x", &p.sum); err != nil {
@@ -104,6 +111,10 @@ func parsePosition(text string) (p position, err error) {
 		}
 	}
 	return p, nil
+}
+
+func unreadable(position string) error {
+	return fmt.Errorf("unreadable position %.80q: want what a batch had, or nothing", position)
 }
 
 // scope is the selection of keys that a mirror copies.

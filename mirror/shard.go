@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feedclient"
 	"github.com/kevydb/kevy/log"
@@ -25,6 +26,8 @@ const (
 	settlePause = 5 * time.Millisecond
 	// tailEvery is the time between two requests of the tail.
 	tailEvery = time.Second
+	// leastShare is how many keys a scan asks for at least, however many shards a cluster has.
+	leastShare = 128
 )
 
 // worker mirrors one shard.
@@ -35,6 +38,7 @@ type worker struct {
 	src    feed.Source
 	scope  scope
 	pos    position
+	share  int // in a cluster: among how many shards the keys of one part are divided
 
 	backoff feedclient.Backoff
 	tail    log.Cursor // newest position of the shard, as last reported
@@ -48,7 +52,9 @@ func (m *Mirror) worker(shard, shards int) *worker {
 	if m.Store != nil {
 		w.src = m.Store.MirrorSource()
 	} else {
-		w.src = &feedclient.Client{Dial: m.servers().Dial, WantShards: shards}
+		servers := m.servers()
+		dial := func(ctx context.Context) (*client.Conn, error) { return m.dial(ctx, servers) }
+		w.src = &feedclient.Client{Dial: dial, WantShards: shards}
 	}
 	return w
 }
@@ -136,7 +142,7 @@ func (w *worker) note(f func(s *Status)) {
 // passing reports whether an error of a step may disappear by itself.
 func passing(err error) bool {
 	_, own := errors.AsType[*applyError](err)
-	return !own && !errors.Is(err, errMirror) && feedclient.Temporary(err)
+	return !own && !errors.Is(err, errMirror) && !errors.Is(err, errCluster) && feedclient.Temporary(err)
 }
 
 // errMirror is the class of errors for data that this version cannot mirror.
@@ -205,6 +211,7 @@ func (w *worker) copy(ctx context.Context) error {
 // there are no more keys.
 func (w *worker) scan(ctx context.Context, from feed.Place) (got feed.Keys, next feed.Place, err error) {
 	req := feed.ScanRequest{Filter: w.filter(), Shard: uint64(w.shard), Start: from.Key}
+	req.Count = max(req.Count/max(w.share, 1), min(req.Count, leastShare))
 	if w.scope.allDBs {
 		req.Start = from.Text()
 	}

@@ -11,6 +11,8 @@ import (
 
 // change is one line in the output of kevy feed tail and kevy log dump.
 type change struct {
+	ReplicaGroup string `json:"replica_group,omitempty"` // only of a cluster
+
 	Shard      int      `json:"shard"`
 	Generation uint64   `json:"generation"`
 	Offset     int64    `json:"offset"`
@@ -49,6 +51,9 @@ func (c *change) line(asJSON bool) (string, error) {
 // cause is left out if it is "client", the database if it is 0, and a name if it is empty.
 func (c *change) text() string {
 	var b strings.Builder
+	if c.ReplicaGroup != "" {
+		b.WriteString(c.ReplicaGroup + "/")
+	}
 	fmt.Fprintf(&b, "%d %d:%d %s", c.Shard, c.Generation, c.Offset,
 		time.UnixMilli(c.Time).UTC().Format("2006-01-02T15:04:05.000Z"))
 	if c.Cause != "client" {

@@ -24,6 +24,9 @@ Prints each change of a running server as it happens, one on a line, beginning w
 its own start. It waits for a server that does not answer yet. It continues where it was after a lost
 connection, a FLUSHALL, a crash of the server and a failover.
 
+Given any node of a cluster, it prints the changes of all replica groups, each after its group's name.
+--shard and --from read only the node's own group, and also show the keys that a move copies or deletes.
+
 ` + loginUsage + `
 Flags:
 %s

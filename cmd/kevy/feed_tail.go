@@ -30,6 +30,7 @@ var errResync = errors.New("the feed cannot be resumed")
 type tailer struct {
 	o       *feedOptions
 	sinceMS int64 // when kevy feed tail was started, by the server's clock
+	cluster *feedclient.Cluster
 
 	mu       sync.Mutex // lets the goroutines of several shards print whole lines
 	out, err io.Writer
@@ -37,7 +38,7 @@ type tailer struct {
 
 // tailFeed prints changes until ctx ends or it cannot continue, and returns the exit code.
 func tailFeed(ctx context.Context, o *feedOptions, stdout, stderr io.Writer) int {
-	t := &tailer{o: o, out: stdout, err: stderr}
+	t := &tailer{o: o, cluster: feedclient.NewCluster(&o.servers), out: stdout, err: stderr}
 	switch err := t.run(ctx); {
 	case errors.Is(err, errResync):
 		return exitResync
@@ -61,6 +62,9 @@ func (t *tailer) run(ctx context.Context) error {
 	var cursors []log.Cursor
 	if t.o.shard == "all" && t.o.from == "" {
 		position, err := t.follow(ctx, c)
+		if errors.Is(err, errCluster) {
+			return t.followCluster(ctx, c, position)
+		}
 		if !errors.Is(err, feedclient.ErrNoFollow) {
 			return err
 		}
@@ -119,7 +123,7 @@ func (t *tailer) persist(ctx context.Context, c *feedclient.Client, request func
 		if err == nil {
 			backoff, err = feedclient.Backoff{}, request()
 		}
-		if ctx.Err() != nil || !feedclient.Temporary(err) {
+		if ctx.Err() != nil || !feedclient.Temporary(err) || errors.Is(err, errCluster) {
 			return errors.Join(ctx.Err(), err)
 		}
 		if !backoff.Failing() {
@@ -141,11 +145,17 @@ func (t *tailer) follow(ctx context.Context, c *feedclient.Client) (string, erro
 	req := feed.FollowRequest{
 		Filter: t.filter(), Position: feed.AtTime(t.sinceMS), Block: tailBlock, WithMeta: true, Functions: true,
 	}
-	for {
+	for single := false; ; {
 		var events []feedclient.Event
 		var next string
 		err := t.persist(ctx, c, func() (err error) {
-			events, next, err = c.Follow(ctx, &req)
+			if !single { // a server can come back as a node of a cluster
+				err = t.checkSingle(ctx, c)
+			}
+			if err == nil {
+				events, next, err = c.Follow(ctx, &req)
+			}
+			single = err == nil
 			return err
 		})
 		if err != nil {
@@ -157,7 +167,7 @@ func (t *tailer) follow(ctx context.Context, c *feedclient.Client) (string, erro
 		if len(events) == 1 && events[0].Reason == feed.ReasonGap {
 			err = t.gap(0, feed.Cursors([]byte(req.Position)), feed.Cursors([]byte(next)))
 		} else {
-			err = t.print(events)
+			err = t.print("", events)
 		}
 		if err != nil {
 			return req.Position, err
@@ -221,7 +231,7 @@ func (t *tailer) readShard(ctx context.Context, req *feed.Request) error {
 			got = feedclient.Frames{Next: log.Cursor{Generation: resync.Generation, Offset: resync.Tail}}
 			err = t.gap(int(req.Shard), []log.Cursor{req.Cursor}, []log.Cursor{got.Next})
 		case err == nil:
-			err = t.print(slices.DeleteFunc(got.Frames, older))
+			err = t.print("", slices.DeleteFunc(got.Frames, older))
 		}
 		if err != nil {
 			return err
@@ -260,14 +270,15 @@ func (t *tailer) gap(first int, from, to []log.Cursor) error {
 	return nil
 }
 
-// print prints a line for each event.
-func (t *tailer) print(events []feedclient.Event) error {
+// print prints a line for each event. group is empty for a single server.
+func (t *tailer) print(group string, events []feedclient.Event) error {
 	var lines []byte
 	for i := range events {
 		e := &events[i]
 		c := change{
 			Shard: e.Shard, Generation: e.Generation, Offset: int64(e.Offset), DB: e.DB, Time: e.TimeMS, Cause: e.Cause,
 			User: e.User, Client: e.Client, Group: []int64{int64(e.Group), int64(e.GroupLast)}, Sum: int64(e.Sum),
+			ReplicaGroup: group,
 		}
 		for _, a := range e.Argv {
 			c.Argv = append(c.Argv, string(a))

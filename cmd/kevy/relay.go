@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/kevydb/kevy/internal/feedclient"
 	"github.com/kevydb/kevy/internal/listen"
 	"github.com/kevydb/kevy/internal/relay"
 	"github.com/kevydb/kevy/internal/relay/settings"
@@ -25,6 +26,7 @@ const relayUsage = `Usage: kevy feed relay --from SERVER --to URL [flags]
 
 Sends the changes of a server to another system, the sink. The relay commits its position together
 with the events, and continues there after a restart. It waits for a server or a sink that is down.
+Given any node of a cluster, it sends the changes of all replica groups.
 
 ` + loginUsage + `
 A setting can be given as a flag, as an environment variable (KEVY_RELAY_ON_GAP=copy), or in the file
@@ -86,7 +88,7 @@ func openRelay(s *settings.Settings, stdout, stderr io.Writer) (sink.Sink, error
 		return nil, err
 	}
 	logger := newLogger(stderr, s.LogFormat, slog.LevelInfo)
-	s.Relay.Dial, s.Relay.Log = from.Dial, logger
+	s.Relay.Dial, s.Relay.Cluster, s.Relay.Log = from.Dial, feedclient.NewCluster(from), logger
 	s.Target.Stdout, s.Target.Log = stdout, logger
 
 	to, err := s.Kind.Open(s.Target)

@@ -10,7 +10,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kevydb/kevy/internal/feedclient"
 	"github.com/kevydb/kevy/internal/livecopy"
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/mirror"
 )
 
@@ -63,6 +65,7 @@ func (o *restoreOptions) mirror() (*mirror.Mirror, error) {
 		return nil, fmt.Errorf("--from: %w", err)
 	}
 	m := &mirror.Mirror{Addr: a.addr, User: a.user, Password: a.password}
+	m.Slots = slot.All().String() // a data directory is of one replica group
 	if o.prefix != "" {
 		m.Prefixes = []string{o.prefix}
 	}
@@ -81,6 +84,8 @@ func restoreServer(t *tool, o *restoreOptions) int {
 	m.Logger = slog.New(slog.NewTextHandler(t.stderr, nil))
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
+
+	t.sayGroup(ctx, o.from)
 
 	based := make(chan struct{})
 	said := make(chan struct{})
@@ -108,6 +113,20 @@ func restoreServer(t *tool, o *restoreOptions) int {
 		return t.fail(err)
 	}
 	return t.print(res, func() []byte { return describeCopied(o, res) })
+}
+
+// sayGroup warns if the server has only a part of a cluster's keys. Errors are left to the copy.
+func (t *tool) sayGroup(ctx context.Context, from string) {
+	a, err := parseServer(from)
+	if err != nil {
+		return
+	}
+	m, err := feedclient.NewCluster(&feedclient.Servers{List: []feedclient.Server{a.feedServer()}}).Map(ctx)
+	if err == nil && len(m.Topology.Groups) > 1 {
+		fmt.Fprintf(t.stderr, "warning: %s is a node of a cluster with %d replica groups. The copy gets only the keys of "+
+			"this node's group, with those that a move is copying to it. kevy restore --cluster restores all groups\n",
+			a.addr, len(m.Topology.Groups))
+	}
 }
 
 func describeCopied(o *restoreOptions, res *livecopy.Result) []byte {

@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
+	"strconv"
 	"sync"
 
 	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/topology"
 )
 
@@ -28,6 +31,8 @@ type Cluster struct {
 	known  *topology.Map       // the last one that a node has sent
 	asked  string              // the address of that node
 	groups map[string]*Servers // they remember which node was the primary
+
+	portKind cluster.PortKind // of the ports to connect to
 }
 
 // NewCluster returns the cluster of some nodes. It does not connect.
@@ -42,7 +47,7 @@ func (c *Cluster) Map(ctx context.Context) (m *topology.Map, err error) {
 		m, failure := c.askMap(ctx, server)
 		if failure == nil {
 			c.mu.Lock()
-			c.known, c.asked = m, server.Addr
+			c.known, c.asked, c.portKind = m, server.Addr, portKindOf(&c.seeds.List[0], m)
 			c.mu.Unlock()
 			return m, nil
 		}
@@ -163,8 +168,9 @@ func (c *Cluster) servers(group string) *Servers {
 	s := c.groups[group]
 	if s == nil || !slices.EqualFunc(s.List, list, func(a, b Server) bool { return a.Addr == b.Addr }) {
 		s = c.of(list...)
-		primary, _ := c.known.Primary(group)
-		s.first.Store(int32(max(0, slices.IndexFunc(list, func(n Server) bool { return n.Addr == primary.Addr() }))))
+		record := c.known.Records[group]
+		primary := slices.IndexFunc(record.Nodes, func(p cluster.Peer) bool { return p.ID == record.Primary })
+		s.first.Store(int32(max(0, primary)))
 		c.groups[group] = s
 	}
 	return s
@@ -176,9 +182,23 @@ func (c *Cluster) nodes(group string) (list []Server) {
 		return nil
 	}
 	for _, peer := range c.known.Records[group].Nodes {
-		list = append(list, c.node(peer.Addr()))
+		list = append(list, c.node(net.JoinHostPort(peer.Host, strconv.Itoa(peer.PortFor(c.portKind)))))
 	}
 	return list
+}
+
+// portKindOf returns whether the first address is that of a TLS port. If no node has its port, as
+// behind a proxy, a function for dialing stands for TLS.
+func portKindOf(seed *Server, m *topology.Map) cluster.PortKind {
+	_, port, _ := net.SplitHostPort(seed.Addr)
+	for _, record := range m.Records {
+		for _, peer := range record.Nodes {
+			if port == strconv.Itoa(peer.TLSPort) || port == strconv.Itoa(peer.PlainPort) {
+				return port == strconv.Itoa(peer.TLSPort)
+			}
+		}
+	}
+	return seed.Dial != nil
 }
 
 // node returns the server at an address, with the login.

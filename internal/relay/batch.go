@@ -20,6 +20,14 @@ type batch struct {
 	from, to state
 	steps    []step // how from became to, apart from the position in the feed
 	read     bool   // the batch has documents
+
+	free chan *batch // where the writer returns the batch; nil if it is used once
+
+	// These are set only in a cluster.
+	group string // whose events and state the batch has
+	tag   []byte // the end of the ids of that group's events
+	// shared, if not nil, takes the place of the state. Such a batch has at most one event.
+	shared *clusterState
 }
 
 // step is a change of the state.

@@ -3,8 +3,11 @@ package relay
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed"
@@ -14,9 +17,10 @@ import (
 
 // Summary is what a sink's position says, for people.
 type Summary struct {
-	Options    string       // the flags that the position was written with
-	Position   string       // of FEED.FOLLOW
-	Cursors    []log.Cursor // of that position, for each shard
+	Options    string                  // the flags that the position was written with
+	Position   string                  // of FEED.FOLLOW
+	Cursors    []log.Cursor            // of that position, for each shard
+	Groups     map[string][]log.Cursor // in place of Cursors, for each group of a cluster
 	Copying    bool
 	CopiedKeys uint64
 }
@@ -27,11 +31,21 @@ func Describe(position string) (Summary, error) {
 		return Summary{}, nil
 	}
 	s, err := parseState(position)
-	sum := Summary{Options: s.Options, Position: s.Feed, Cursors: s.cursors(), Copying: s.Copy != nil}
-	if sum.Copying {
-		sum.CopiedKeys = s.Copy.Keys
-	}
+	sum := Summary{Options: s.Options, Position: s.describe(), Cursors: s.cursors(), Groups: s.groupCursors()}
+	sum.Copying, sum.CopiedKeys = s.copied()
 	return sum, err
+}
+
+// describe returns the position of FEED.FOLLOW. For a cluster it returns that of each group.
+func (s *state) describe() string {
+	if s.Cluster == nil {
+		return s.Feed
+	}
+	var parts []string
+	for _, group := range slices.Sorted(maps.Keys(s.Cluster.Parts)) {
+		parts = append(parts, group+"="+s.Cluster.Parts[group].Feed)
+	}
+	return strings.Join(parts, " ")
 }
 
 // Check tests the sink, and tries each command that Run would send to the server. It changes
@@ -41,18 +55,65 @@ func (r *Relay) Check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	rd := newReader(r)
-	defer rd.server.Close()
-	if rd.state, err = r.cfg.stateFor(position); err != nil {
+	from, err := r.cfg.stateFor(position)
+	if err != nil {
 		return err
 	}
-	if err := rd.tryCommands(ctx); err != nil {
+	if err = errCluster; from.Cluster == nil {
+		err = newReader(r, from, nil, "").check(ctx)
+	}
+	if errors.Is(err, errCluster) {
+		return r.checkCluster(ctx, from)
+	}
+	return err
+}
+
+// checkCluster is Check for each group that has slots, or of which the sink has a position.
+func (r *Relay) checkCluster(ctx context.Context, from state) error {
+	m, err := r.cfg.Cluster.Map(ctx)
+	if err != nil {
+		return ofServer("the map of the cluster", err)
+	}
+	g, parts := r.newGroups(nil), map[string]state{}
+	for _, group := range m.Topology.Groups {
+		if !group.Slots.Empty() {
+			parts[group.Name] = state{}
+		}
+	}
+	if from.Cluster != nil {
+		maps.Copy(parts, from.Cluster.Parts)
+	} else if from.started() {
+		_, group, err := g.follower.Adopt(ctx, from.Feed)
+		if err != nil || group == "" {
+			return cmp.Or(ofServer("FEED.FOLLOW", err), ErrGap)
+		}
+		parts[group] = from
+	}
+
+	for _, group := range slices.Sorted(maps.Keys(parts)) {
+		if m.Topology.Group(group) == nil {
+			return fmt.Errorf("%w: the group %s has left the cluster", ErrGap, group)
+		}
+		if err := g.newReader(group, parts[group]).check(ctx); err != nil {
+			return fmt.Errorf("group %s: %w", group, err)
+		}
+	}
+	return nil
+}
+
+// check is Check for one server.
+func (r *reader) check(ctx context.Context) error {
+	defer r.close()
+	if err := r.identify(ctx); err != nil {
 		return err
 	}
-	if _, err := rd.probe(ctx, cmp.Or(rd.state.Feed, feed.Now)); err != nil || position == "" {
+	if err := r.tryCommands(ctx); err != nil {
 		return err
 	}
-	return rd.checkHistory(ctx, rd.state.cursors())
+	if _, err := r.probe(ctx, cmp.Or(r.state.Feed, feed.Now)); err != nil || r.state.Feed == "" {
+		return err
+	}
+	return r.checkHistory(ctx, r.state.cursors())
 }
 
 // tryCommands sends the commands that the relay needs only later, and drops the replies.

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 
 	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
 )
 
@@ -30,6 +31,8 @@ const (
 type Config struct {
 	// Dial connects to the server and logs in. The relay calls it again after each failure.
 	Dial func(ctx context.Context) (*client.Conn, error)
+	// Cluster reaches the other nodes, if the server is a node of a cluster. It may be nil.
+	Cluster *feedclient.Cluster
 
 	Emit     sink.Emit
 	Prefixes []string // none: all keys
@@ -54,4 +57,9 @@ func (c *Config) Check() error {
 		return errors.New("--emit outbox needs --prefix with the key of the outbox, or every stream would be published")
 	}
 	return nil
+}
+
+// stopsAtGap reports whether missing changes end the relay.
+func (c *Config) stopsAtGap() bool {
+	return c.Emit != sink.Documents && c.OnGap != GapContinue && c.OnGap != GapCopy
 }

@@ -43,6 +43,9 @@ func (r *reader) beginCopy() {
 
 // copied reports whether the sink has the key of a change, or needs no copy of it.
 func (r *reader) copied(e *feedclient.Event) bool {
+	if pass := r.state.Pass; r.groups != nil && (pass == nil || !pass.HasKey(e.Key)) {
+		return !r.uncopied.HasKey(e.Key)
+	}
 	p := r.state.Copy
 	if p == nil || e.Shard != p.Shard {
 		return p == nil || e.Shard < p.Shard
@@ -61,9 +64,11 @@ func (r *reader) copyChunk(ctx context.Context) error {
 	case r.chunk != nil:
 		return nil
 	case p.Reset:
-		r.batch.addCopyReset(id{Cursor: cursors[0]}, r.cfg.DB, r.state.Epoch)
+		r.batch.addCopyReset(id{Cursor: cursors[0]}, r.cfg.DB, r.state.Epoch, r.state.Pass)
 		r.state.Copy = new(progress)
 		return r.flush(ctx)
+	case p.Shard == len(cursors) && r.groups != nil:
+		return r.endPass(ctx)
 	case p.Shard == len(cursors):
 		if r.cfg.Emit == sink.Documents {
 			r.batch.addSweep(id{Cursor: cursors[0]}, r.state.Epoch)
@@ -78,7 +83,7 @@ func (r *reader) copyChunk(ctx context.Context) error {
 		return nil
 	}
 	req := feed.ScanRequest{Filter: r.filter, Shard: uint64(p.Shard), Start: p.Key}
-	if r.filter.AllDBs {
+	if req.Slots = r.state.Pass; r.filter.AllDBs {
 		req.Start = p.place().Text()
 	}
 	if r.cfg.Emit == sink.Documents {

@@ -29,6 +29,15 @@
 // order. With sink.Changes a chunk waits until the feed has reached its cursor. Changes of keys
 // that are not copied yet are dropped: their chunk will contain them.
 //
+// # Clusters
+//
+// In a cluster each replica group has a reader, and all readers share the writer. Package
+// clusterfeed keeps the changes of a key in order while its slot moves. The state has that
+// package's ledger, a part for each group, and the slots that are not copied yet.
+//
+// A group copies its uncopied slots in a pass. Slots that leave the group during the pass stay
+// uncopied, so their next group scans them again.
+//
 //	relay.go, config.go, status.go   the loop that begins again; options; counters
 //	state.go, id.go                  what is stored in the sink; the ids of changes
 //	batch.go, writer.go              events with the state after each; commits and refused events
@@ -36,6 +45,8 @@
 //	documents.go, value.go           whole keys: how they are read, and their JSON
 //	copy.go, chunk.go                the keys that exist
 //	lost.go                          gaps, and changes that a failover has lost
+//	cluster.go, cluster_reader.go    the readers of a cluster; markers and passes
+//	cluster_documents.go             documents of keys that have moved
 //	encode.go                        the JSON of events
 //	check.go                         --check
 package relay

@@ -33,6 +33,9 @@ type document struct {
 	// stale says that a later change of the key will send it. So a hot key is read once for a reply.
 	stale bool
 
+	node  string // the address from the last MOVED, or ""
+	moved bool   // the last request has got MOVED
+
 	kind      *kind // nil if the key does not exist, or is a stream
 	size      int   // as MEMORY USAGE has it; after the read, that of the value
 	value     []byte
@@ -83,7 +86,8 @@ func (r *reader) sendDocuments(ctx context.Context) error {
 		return nil
 	}
 	list := slices.DeleteFunc(r.documents.list, func(d document) bool { return d.stale })
-	if err := r.server.Exchange(ctx, func(c *client.Conn) error { return r.describe(c, list) }); err != nil {
+	err := r.atOwners(ctx, list, func(c *client.Conn, list []document, _ bool) error { return r.describe(c, list) })
+	if err != nil {
 		return ofServer("TYPE and MEMORY USAGE", err)
 	}
 
@@ -148,12 +152,12 @@ func (r *reader) describe(c *client.Conn, list []document) error {
 			return err
 		}
 		name, err := c.Line()
-		if err != nil {
+		if err != nil && !d.redirected(err) {
 			return err
 		}
 		d.kind = kinds[string(name.Text)]
 		size, err := c.Line()
-		if err != nil {
+		if err != nil && !d.redirected(err) {
 			return err
 		}
 		d.size = max(int(size.N), 0)
@@ -170,11 +174,15 @@ func (r *reader) readable(d *document) bool {
 // readDocuments reads values and expiry times in one transaction, and records its position.
 func (r *reader) readDocuments(ctx context.Context, list []document) error {
 	var position string
-	err := r.server.Exchange(ctx, func(c *client.Conn) (err error) {
-		position, err = r.readValues(c, list)
+	r.documents.values.reuse()
+	err := r.atOwners(ctx, list, func(c *client.Conn, list []document, own bool) error {
+		at, err := r.readValues(c, list)
+		if own {
+			position = at
+		}
 		return err
 	})
-	if err != nil {
+	if err != nil || position == "" {
 		return ofServer("reading keys", err)
 	}
 
@@ -194,31 +202,27 @@ func (r *reader) readDocuments(ctx context.Context, list []document) error {
 // readValues reads the values and expiry times of the documents, and returns a position after all
 // changes that they contain.
 func (r *reader) readValues(c *client.Conn, list []document) (position string, err error) {
+	if r.slotted {
+		return r.readEach(c, list, true)
+	}
 	c.Queue([]byte("MULTI"))
-	commands := 1 + r.queueReads(c, list)
+	commands := 1 + r.queueReads(c, list, false)
 	c.Queue([]byte("EXEC"))
 	if err = c.Flush(feedclient.ReplyLimit); err != nil {
 		return "", err
 	}
-	var refusal error
-	for range commands {
-		if _, err = c.Line(); err != nil && !isReply(err, "") {
-			return "", err
-		}
-		refusal = cmp.Or(refusal, err)
-	}
-	_, err = c.Array()
+	refusal, err := openTransaction(c, commands)
 
 	// A server at maxmemory refuses transactions, but answers reads. A value and its expiry time may
 	// then be of two moments. The change between the two sends the key again.
-	if isReply(refusal, "OOM") && isReply(err, "EXECABORT") {
-		r.queueReads(c, list)
+	if isReply(refusal, "OOM") {
+		r.queueReads(c, list, false)
 		refusal, err = nil, c.Flush(feedclient.ReplyLimit)
 	}
 	if err = cmp.Or(refusal, err); err != nil {
 		return "", err
 	}
-	return r.takeReads(c, list)
+	return r.takeReads(c, list, func(*document) (bool, error) { return true, nil })
 }
 
 // isReply reports whether err is an error reply that begins with code.
@@ -227,16 +231,22 @@ func isReply(err error, code string) bool {
 	return ok && strings.HasPrefix(string(reply), code)
 }
 
-// queueReads queues the commands that read the documents, and returns how many they are.
-func (r *reader) queueReads(c *client.Conn, list []document) (commands int) {
+// queueReads queues the commands that read the documents, and returns how many they are. With each,
+// every document has a transaction of its own.
+func (r *reader) queueReads(c *client.Conn, list []document, each bool) (commands int) {
 	home := max(r.cfg.DB, 0)
 	in := selector{conn: c, db: home}
 	for i := range list {
 		if d := &list[i]; r.readable(d) {
 			in.queue(d.db)
+			if each {
+				c.Queue([]byte("MULTI"))
+			}
 			d.kind.queueRead(c, d.key)
 			c.Queue([]byte("PEXPIRETIME"), d.key)
-			commands += 2
+			if commands += 2; each {
+				c.Queue([]byte("EXEC"))
+			}
 		}
 	}
 	in.queue(home)
@@ -249,11 +259,13 @@ func (r *reader) queueReads(c *client.Conn, list []document) (commands int) {
 	return commands + in.queued + 1
 }
 
-// takeReads reads the replies to the commands of queueReads.
-func (r *reader) takeReads(c *client.Conn, list []document) (position string, err error) {
+// takeReads reads the replies to the commands of queueReads. open reads what comes before the value
+// of a document, and reports whether the value follows.
+func (r *reader) takeReads(
+	c *client.Conn, list []document, open func(*document) (bool, error),
+) (position string, err error) {
 	home := max(r.cfg.DB, 0)
 	in := selector{conn: c, db: home}
-	r.documents.values.reuse()
 	for i := range list {
 		d := &list[i]
 		if !r.readable(d) {
@@ -262,14 +274,19 @@ func (r *reader) takeReads(c *client.Conn, list []document) (position string, er
 		if err = in.read(d.db); err != nil {
 			return "", err
 		}
+		if follows, err := open(d); err != nil {
+			return "", err
+		} else if !follows {
+			continue
+		}
 
 		// A key that has got another type since has a later change in the feed.
 		d.value, d.size, err = r.documents.values.read(c, d.kind, r.cfg.MaxValue)
-		if d.stale = isReply(err, "WRONGTYPE"); err != nil && !d.stale {
+		if d.stale = isReply(err, "WRONGTYPE"); err != nil && !d.stale && !d.redirected(err) {
 			return "", err
 		}
 		expiry, err := c.Line()
-		if err != nil {
+		if err != nil && !d.redirected(err) {
 			return "", err
 		}
 		if d.expiresMS = max(expiry.N, 0); expiry.N == -2 {

@@ -8,8 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/zeebo/xxh3"
+
 	"github.com/kevydb/kevy/internal/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
+	"github.com/kevydb/kevy/internal/slot"
 )
 
 // The methods of this file add events to a batch. docs/relay-event.schema.json describes their
@@ -37,8 +40,12 @@ func (b *batch) open(name []byte, op sink.Op, db int, key []byte, timeMS int64) 
 	b.events = append(b.events, sink.Event{Op: op, DB: db, Key: b.keep(key), TimeMS: timeMS})
 	e := encoder{&b.events[len(b.events)-1], b, len(b.text)}
 	b.text = append(b.text, `{"id":"`...)
-	e.ID = b.keep(name)
+	b.text = append(append(b.text, name...), b.groupTag()...)
+	e.ID = b.since(e.start + len(`{"id":"`))
 	b.text = append(append(append(b.text, `","op":"`...), op...), '"')
+	if b.group != "" {
+		e.text(`,"replica_group":`, b.group)
+	}
 	if db != sink.NoDB {
 		e.number(`,"db":`, int64(db))
 	}
@@ -46,6 +53,15 @@ func (b *batch) open(name []byte, op sink.Op, db int, key []byte, timeMS int64) 
 		e.bytes(`,"key":`, key)
 	}
 	return e
+}
+
+// groupTag returns what tells the ids of a group from those of other groups, whose cursors may be
+// the same. The group's name can have characters that an id can't.
+func (b *batch) groupTag() []byte {
+	if b.tag == nil && b.group != "" {
+		b.tag = fmt.Appendf(nil, "-g%08x", uint32(xxh3.HashString(b.group)))
+	}
+	return b.tag
 }
 
 // In the following methods, field is the text before the value.
@@ -65,6 +81,13 @@ func (e encoder) raw(json string) { e.b.text = append(e.b.text, json...) }
 func (e encoder) command(argv [][]byte) {
 	if len(argv) > 0 {
 		e.b.text = appendArray(append(e.b.text, `,"cmd":`...), argv)
+	}
+}
+
+// slots writes the slots that an event concerns, unless it concerns all.
+func (e encoder) slots(slots *slot.Set) {
+	if slots != nil && *slots != slot.All() {
+		e.text(`,"slots":`, slots.String())
 	}
 }
 
@@ -113,13 +136,14 @@ func (b *batch) addCopied(at copyID, db int, key []byte, argv [][]byte, timeMS i
 }
 
 // addReset adds a FLUSHALL, FLUSHDB or SWAPDB.
-func (b *batch) addReset(c *feedclient.Event, at id) {
+func (b *batch) addReset(c *feedclient.Event, at id, slots *slot.Set) {
 	db := sink.NoDB
 	if c.NamesDB {
 		db = c.DB
 	}
 	e := b.open(at.append(nil), sink.OpReset, db, nil, c.TimeMS)
 	e.text(`,"reason":`, c.Reason)
+	e.slots(slots)
 	e.command(c.Argv)
 	e.meta(c)
 	e.close()
@@ -210,9 +234,10 @@ func (b *batch) openOwn(at id, word string, op sink.Op, db int) encoder {
 }
 
 // addCopyReset adds the reset that begins a copy of changes.
-func (b *batch) addCopyReset(at id, db int, epoch int64) {
+func (b *batch) addCopyReset(at id, db int, epoch int64, slots *slot.Set) {
 	e := b.openOwn(at, fmt.Sprint("copy", epoch), sink.OpReset, db)
 	e.raw(`,"reason":"copy"`)
+	e.slots(slots)
 	e.time()
 	e.close()
 }
@@ -225,8 +250,9 @@ func (b *batch) addSweep(at id, epoch int64) {
 	e.close()
 }
 
-func (b *batch) addGap(at id) {
-	e := b.openOwn(at, "gap", sink.OpGap, sink.NoDB)
+func (b *batch) addGap(at id, word string, slots *slot.Set) {
+	e := b.openOwn(at, word, sink.OpGap, sink.NoDB)
+	e.slots(slots)
 	e.time()
 	e.close()
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/clusterfeed"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
@@ -43,6 +44,9 @@ func (r *reader) recover(ctx context.Context, now string) error {
 	if err := r.flush(ctx); err != nil {
 		return err
 	}
+	if r.groups != nil {
+		return clusterfeed.ErrGap
+	}
 	const cause = "the feed no longer has the relay's position, or the server has another history"
 	if r.cfg.Emit == sink.Documents {
 		return r.gap(ctx, now, cause)
@@ -61,8 +65,8 @@ func (r *reader) recover(ctx context.Context, now string) error {
 // gap continues at the position now, if the configuration allows that.
 func (r *reader) gap(ctx context.Context, now, cause string) error {
 	documents := r.cfg.Emit == sink.Documents
-	if !documents && r.cfg.OnGap != GapContinue && r.cfg.OnGap != GapCopy {
-		return fmt.Errorf("%w: %s; --on-gap says how to continue", ErrGap, cause)
+	if r.cfg.stopsAtGap() {
+		return gapError(cause)
 	}
 	r.cfg.Log.Warn("changes are missing", "cause", cause)
 	r.tracker.update(func(s *Status) { s.Gaps++ })
@@ -70,12 +74,17 @@ func (r *reader) gap(ctx context.Context, now, cause string) error {
 	copying := r.state.Copy != nil
 	r.state = state{Version: stateVersion, Options: r.state.Options, Feed: now, Epoch: r.state.Epoch}
 	if !documents {
-		r.batch.addGap(id{Cursor: r.state.cursors()[0]})
+		r.batch.addGap(id{Cursor: r.state.cursors()[0]}, "gap", nil)
 	}
 	if documents || copying || r.cfg.OnGap == GapCopy {
 		r.beginCopy()
 	}
 	return r.flush(ctx)
+}
+
+// gapError returns the error that ends a relay at a gap.
+func gapError(cause string) error {
+	return fmt.Errorf("%w: %s; --on-gap says how to continue", ErrGap, cause)
 }
 
 // lostRange is frames of a shard that the sink has seen, and that the server's history lacks.

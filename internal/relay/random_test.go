@@ -75,9 +75,14 @@ func (g *rig) stumble(seed uint64) {
 
 func forSeeds(t *testing.T, test func(t *testing.T, seed uint64)) {
 	t.Helper()
-	seeds := uint64(4)
+	forSomeSeeds(t, 4, 30, test)
+}
+
+// forSomeSeeds runs a test with so many seeds, or with more if the long tests run.
+func forSomeSeeds(t *testing.T, seeds, more uint64, test func(t *testing.T, seed uint64)) {
+	t.Helper()
 	if tier.All() {
-		seeds = 30
+		seeds = more
 	}
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { test(t, seed) })

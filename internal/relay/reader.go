@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"time"
@@ -33,26 +34,50 @@ type reader struct {
 	generations []log.Cursor // the cursors at the last check of the history; see checkHistory
 	chunk       *chunk       // of a copy of changes: keys that wait for the feed to reach them
 	documents   documents
+
+	slotted bool                          // the server has cluster-enabled, so a transaction can have only one slot
+	others  map[string]*feedclient.Client // by address: the nodes to which keys have moved
+	member
 }
 
-func newReader(r *Relay) *reader {
+// newReader returns a reader that begins at a state, and passes its batches to full. group is empty
+// for a single server.
+func newReader(r *Relay, from state, full chan *batch, group string) *reader {
+	free := make(chan *batch, 2)
 	rd := &reader{
-		cfg: &r.cfg, tracker: &r.tracker, filter: r.cfg.filter(), state: r.committed.clone(),
-		batch: new(batch), full: make(chan *batch), free: make(chan *batch, 2),
-		wiped: r.wiped && r.committed.Feed == "", heartbeat: r.heartbeat,
+		cfg: &r.cfg, tracker: &r.tracker, filter: r.cfg.filter(), state: from.clone(),
+		batch: &batch{group: group, free: free}, full: full, free: free,
+		wiped: r.wiped && !from.started(), heartbeat: r.heartbeat, others: map[string]*feedclient.Client{},
 	}
-	rd.server.Dial = r.cfg.dial
+	rd.server.Dial = r.cfg.dialer(r.cfg.Dial)
 	rd.batch.begin(&rd.state)
-	rd.free <- new(batch)
+	rd.free <- &batch{group: group, free: free}
 	return rd
 }
 
-// dial connects to the server, and selects the database.
-func (c *Config) dial(ctx context.Context) (*client.Conn, error) {
-	conn, err := c.Dial(ctx)
-	if err != nil {
-		return nil, err
+func (r *reader) close() {
+	r.server.Close()
+	for _, other := range r.others {
+		other.Close()
 	}
+}
+
+// dialFunc connects to a server and logs in.
+type dialFunc = func(context.Context) (*client.Conn, error)
+
+// dialer returns a function that dials and prepares the connection.
+func (c *Config) dialer(dial dialFunc) dialFunc {
+	return func(ctx context.Context) (*client.Conn, error) {
+		conn, err := dial(ctx)
+		if err != nil {
+			return nil, err
+		}
+		return c.prepare(ctx, conn)
+	}
+}
+
+// prepare selects the database of a new connection.
+func (c *Config) prepare(ctx context.Context, conn *client.Conn) (*client.Conn, error) {
 	defer context.AfterFunc(ctx, conn.Close)()
 
 	// Reading a document must not protect its key from eviction. A user may lack this command.
@@ -104,7 +129,10 @@ func ofServer(command string, err error) error {
 
 // run fills batches until something fails.
 func (r *reader) run(ctx context.Context) error {
-	defer r.server.Close()
+	defer r.close()
+	if err := r.identify(ctx); err != nil {
+		return err
+	}
 	if r.state.Feed == "" {
 		if err := r.begin(ctx); err != nil {
 			return err
@@ -120,6 +148,26 @@ func (r *reader) run(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// identify returns errCluster if the reader of a single server has met a node of a cluster.
+func (r *reader) identify(ctx context.Context) error {
+	if r.groups != nil {
+		return nil
+	}
+	err := r.server.Exchange(ctx, func(c *client.Conn) (err error) {
+		r.slotted, err = feedclient.ClusterEnabled(c)
+		return err
+	})
+	if err != nil || !r.slotted || r.cfg.Cluster == nil {
+		return ofServer("HELLO", err)
+	}
+	if _, err = r.cfg.Cluster.Map(ctx); err == nil {
+		return errCluster
+	} else if errors.Is(err, feedclient.ErrNoCluster) {
+		return nil
+	}
+	return ofServer("the map of the cluster", err)
 }
 
 // begin commits the position of now. A relay that is killed before its first event must not begin
@@ -178,6 +226,11 @@ func followError(reply *feedclient.Reply, err error) error {
 
 // round handles one chunk of a copy, if there is a copy, and one reply of the feed.
 func (r *reader) round(ctx context.Context) error {
+	if r.groups != nil {
+		if err := r.beginPass(ctx); err != nil {
+			return err
+		}
+	}
 	if r.state.Copy != nil {
 		if err := r.copyChunk(ctx); err != nil {
 			return err
@@ -190,6 +243,12 @@ func (r *reader) round(ctx context.Context) error {
 	cursors := feed.Cursors([]byte(r.reply.Position))
 	if err := r.checkHistory(ctx, cursors); err != nil {
 		return err
+	}
+	if r.groups != nil {
+		r.look()
+		if len(r.reply.Events) == 1 && r.reply.Events[0].Op == feed.OpMarker {
+			return r.passMarker(ctx, &r.reply.Events[0])
+		}
 	}
 	if err := r.takeReply(ctx, cursors); err != nil {
 		return err
@@ -248,6 +307,9 @@ func (r *reader) takeReply(ctx context.Context, cursors []log.Cursor) error {
 
 // takeChange handles the change of a key.
 func (r *reader) takeChange(ctx context.Context, e *feedclient.Event, at id) error {
+	if !r.takes(e.Key) {
+		return nil
+	}
 	if r.cfg.Emit == sink.Documents {
 		r.documents.want(e, at)
 		return nil
@@ -285,13 +347,21 @@ func (r *reader) takeReset(ctx context.Context, e *feedclient.Event, at id) erro
 		return err
 	}
 
-	// Documents stay until the copy has replaced them. An outbox has no keys to forget.
-	swap, documents := e.Reason == feed.ReasonSwap, r.cfg.Emit == sink.Documents
-	if r.cfg.Emit != sink.Outbox && (!swap || !documents) {
-		r.batch.addReset(e, at)
+	// Documents stay until a copy has replaced them. A table can't find those of some slots, so the
+	// flush of a group needs a copy too. An outbox has no keys to forget.
+	swap, documents, slots := e.Reason == feed.ReasonSwap, r.cfg.Emit == sink.Documents, r.someSlots()
+	if slots != nil && slots.Empty() {
+		return nil
+	}
+	copies := swap && (r.cfg.Copy || r.state.Copy != nil) || documents && (swap || slots != nil)
+	if r.cfg.Emit != sink.Outbox && (!copies || !documents) {
+		r.batch.addReset(e, at, slots)
+	}
+	if copies && r.groups != nil {
+		return r.copyAgain(ctx, at.next())
 	}
 	r.step(at.next(), r.state.Copy)
-	if swap && (documents || r.cfg.Copy || r.state.Copy != nil) {
+	if copies {
 		r.beginCopy()
 		return r.flush(ctx)
 	}

@@ -12,7 +12,7 @@ import (
 // ErrGap says that the feed can't continue from the sink's position.
 var ErrGap = errors.New("changes are missing")
 
-// Relay sends the changes of one server to one sink.
+// Relay sends the changes of a server or a cluster to one sink.
 type Relay struct {
 	tracker
 
@@ -75,16 +75,21 @@ func (r *Relay) attempt(ctx context.Context) error {
 
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
-	rd := newReader(r)
+	from, full := r.committed.clone(), make(chan *batch)
 	var readErr error
 	go func() {
-		defer close(rd.full)
-		readErr = rd.run(reading)
+		defer close(full)
+		if readErr = errCluster; from.Cluster == nil {
+			readErr = newReader(r, from, full, "").run(reading)
+		}
+		if errors.Is(readErr, errCluster) {
+			readErr = r.readCluster(reading, from, full)
+		}
 	}()
 
 	// The batches that the reader has passed on are right, also if the reader has failed since.
 	var err error
-	for b := range rd.full {
+	for b := range full {
 		if err != nil {
 			continue
 		}
@@ -95,9 +100,11 @@ func (r *Relay) attempt(ctx context.Context) error {
 			continue
 		}
 		if recovering {
-			r.cfg.Log.Info("the relay is running", "position", r.committed.Feed)
+			r.cfg.Log.Info("the relay is running", "position", r.committed.describe())
 		}
-		rd.free <- b
+		if b.free != nil {
+			b.free <- b
+		}
 	}
 	if err != nil {
 		return err

@@ -168,7 +168,7 @@ func TestRestoredSink(t *testing.T) {
 		g.launch()
 		g.fails(nil, `with --emit changes --prefix a --prefix b\xff, and`, "--name")
 	}
-	for position, word := range map[string]string{"7": "can't be read", `{"version":2}`: "newer kevy"} {
+	for position, word := range map[string]string{"7": "can't be read", `{"version":3}`: "newer kevy"} {
 		g.sink.position = position
 		g.launch()
 		g.fails(nil, word)

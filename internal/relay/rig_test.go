@@ -41,6 +41,7 @@ func (t *text) UnmarshalJSON(b []byte) error {
 // event is the JSON of an event.
 type event struct {
 	ID, Op, Reason, Type string
+	Slots                string
 	DB                   *int
 	Key                  text
 	Cmd                  []text

@@ -11,20 +11,28 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 )
 
-// stateVersion is the version of the state's JSON. Sinks keep a state for years, so every later
-// version must read it.
-const stateVersion = 1
+// The versions of the state's JSON. Sinks keep a state for years, so every later version of kevy
+// must read them.
+const (
+	stateVersion   = 1 // of a single server
+	clusterVersion = 2
+)
 
 // state is all that a relay needs to continue. Its JSON is what a sink calls the position.
+//
+// The state of a cluster has only Version, Options and Cluster. Each group has a state with the
+// other fields, its part.
 type state struct {
-	Version int    `json:"version"`
-	Options string `json:"options"` // Config.options
+	Version int           `json:"version,omitempty"`
+	Options string        `json:"options,omitempty"` // Config.options
+	Cluster *clusterState `json:"cluster,omitempty"`
 
 	// Feed is the position of FEED.FOLLOW. It is empty before the first start.
-	Feed string `json:"feed"`
+	Feed string `json:"feed,omitempty"`
 	// Split is the id of the next change, if Feed is inside the frame of an MSET or DEL.
 	Split id `json:"split,omitzero"`
 	// Marks has an id for each shard of which changes after Feed are sent: the first that is not.
@@ -34,6 +42,62 @@ type state struct {
 
 	Epoch int64     `json:"epoch,omitempty"` // identifies the newest copy
 	Copy  *progress `json:"copy,omitempty"`  // nil unless a copy is under way
+	Pass  *slot.Set `json:"pass,omitempty"`  // in a part: the slots that Copy is of
+}
+
+// part returns the state of a group's reader. For "" it returns s, the state of a single server.
+func (s *state) part(group string) state {
+	if group == "" {
+		return *s
+	}
+	return s.Cluster.Parts[group]
+}
+
+// withPart returns s with another result of part.
+func (s *state) withPart(group string, part state) state {
+	if group == "" {
+		return part
+	}
+	return s.withShared(s.Cluster, map[string]state{group: part})
+}
+
+// withShared returns the state of a cluster with what the readers share, and with some new parts.
+func (s *state) withShared(shared *clusterState, parts map[string]state) state {
+	next := *shared
+	if next.Parts = nil; s.Cluster != nil {
+		next.Parts = s.Cluster.Parts
+	}
+	return state{Version: clusterVersion, Options: s.Options, Cluster: next.with(parts)}
+}
+
+// started reports whether a relay has committed s.
+func (s *state) started() bool { return s.Feed != "" || s.Cluster != nil }
+
+// copied reports whether a copy is under way, and how many keys the passes under way have sent.
+func (s *state) copied() (copying bool, keys uint64) {
+	if s.Copy != nil {
+		return true, s.Copy.Keys
+	}
+	if s.Cluster == nil {
+		return false, 0
+	}
+	for _, part := range s.Cluster.Parts {
+		_, n := part.copied()
+		keys += n
+	}
+	return !s.Cluster.Uncopied.Empty(), keys
+}
+
+// groupCursors returns the cursors of each group that is read, or nil for a single server.
+func (s *state) groupCursors() map[string][]log.Cursor {
+	if s.Cluster == nil {
+		return nil
+	}
+	groups := map[string][]log.Cursor{}
+	for name, part := range s.Cluster.Parts {
+		groups[name] = part.cursors()
+	}
+	return groups
 }
 
 // progress says how far a copy is. The keys before the place are copied. A progress is replaced,
@@ -58,7 +122,7 @@ func (s *state) String() string {
 
 // parseState reads the text of a sink.
 func parseState(text string) (s state, err error) {
-	if err = json.Unmarshal([]byte(text), &s); s.Version > stateVersion {
+	if err = json.Unmarshal([]byte(text), &s); s.Version > clusterVersion {
 		return s, fmt.Errorf("the sink's position has version %d: a newer kevy has written it", s.Version)
 	}
 	if err = cmp.Or(err, s.check()); err != nil {
@@ -69,11 +133,26 @@ func parseState(text string) (s state, err error) {
 
 // check returns an error if the parts of a state do not agree.
 func (s *state) check() error {
+	switch {
+	case s.Version == clusterVersion && s.Cluster != nil:
+		return s.Cluster.check()
+	case s.Version != stateVersion || s.Cluster != nil:
+		return errNoPosition
+	}
+	return s.checkPart()
+}
+
+var errNoPosition = errors.New("it has no position in the feed")
+
+// checkPart is check for the state of one reader.
+func (s *state) checkPart() error {
 	shards := len(s.cursors())
 	outside := func(i id) bool { return i.Shard < 0 || i.Shard >= shards }
 	switch {
-	case s.Version < 1 || shards == 0:
-		return errors.New("it has no position in the feed")
+	case shards == 0:
+		return errNoPosition
+	case s.Version == 0 && (s.Pass == nil) != (s.Copy == nil):
+		return errors.New("it has a copy without slots")
 	case slices.ContainsFunc(s.Marks, outside), s.Copy != nil && (s.Copy.Shard < 0 || s.Copy.Shard > shards),
 		s.Read != "" && len(feed.Cursors([]byte(s.Read))) != shards:
 		return fmt.Errorf("it does not fit %d shards", shards)

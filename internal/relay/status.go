@@ -12,6 +12,8 @@ type Status struct {
 	// Cursors has for each shard the cursor up to which the sink has everything. It is nil until
 	// the relay knows its position. The slice is never changed.
 	Cursors []log.Cursor
+	// Groups takes the place of Cursors in a cluster. It has the groups that have slots.
+	Groups map[string][]log.Cursor
 
 	Copying    bool
 	CopiedKeys uint64 // by the current copy, or the last one; it survives a restart

@@ -13,12 +13,17 @@ import (
 // commit commits the events of a batch from index from up to index to. If the sink refuses them, it
 // commits each half by itself, until the event that the sink refuses is found.
 func (r *Relay) commit(ctx context.Context, b *batch, from, to int) error {
-	if r.cfg.Partial && from < to {
+	if r.cfg.Partial && from < to && b.shared == nil {
 		if err := r.announce(ctx, b); err != nil {
 			return err
 		}
 	}
-	after := b.stateAfter(to)
+	var after state
+	if b.shared != nil {
+		after = r.committed.withShared(b.shared, b.shared.Parts)
+	} else {
+		after = r.committed.withPart(b.group, b.stateAfter(to))
+	}
 	err := r.store(ctx, b.events[from:to], after)
 	switch {
 	case !errors.Is(err, sink.ErrRejected) || from == to:
@@ -47,12 +52,12 @@ func (r *Relay) commit(ctx context.Context, b *batch, from, to int) error {
 // that fails halfway leaves documents that are ahead of the position. If a failover then loses
 // their writes, the relay learns from these cursors that it has to copy again.
 func (r *Relay) announce(ctx context.Context, b *batch) error {
-	reach := b.to.reach()
-	if !behind(r.committed.reach(), reach) {
+	reach, s := b.to.reach(), r.committed.part(b.group)
+	if !behind(s.reach(), reach) {
 		return nil
 	}
-	s := r.committed.clone()
 	s.Read = feed.PositionAt(reach)
+	s = r.committed.withPart(b.group, s)
 	if err := r.sink.Commit(ctx, nil, s.String()); err != nil {
 		return &sinkError{err}
 	}
@@ -96,9 +101,10 @@ func (r *Relay) store(ctx context.Context, events []sink.Event, after state) err
 func (r *Relay) reached(s state) {
 	r.committed = s
 	r.update(func(status *Status) {
-		status.Cursors, status.Copying = s.cursors(), s.Copy != nil
-		if s.Copy != nil {
-			status.CopiedKeys = s.Copy.Keys
+		var keys uint64
+		status.Cursors, status.Groups = s.cursors(), s.groupCursors()
+		if status.Copying, keys = s.copied(); status.Copying {
+			status.CopiedKeys = keys
 		}
 	})
 }

@@ -36,7 +36,7 @@ func clusterMapCommand(s *session, _ [][]byte) {
 	switch m := s.srv.clusterMap(); {
 	case !s.srv.routing.on:
 		s.w.Error(msgNoCluster)
-	case !s.srv.group.on:
+	case !s.srv.group.on && s.srv.topology() == nil:
 		replyJSON(s.w, s.srv.mapOfOne(s.conn.LocalAddr()), nil)
 	case m == nil:
 		s.w.Error("CLUSTERDOWN This node has not read the cluster's topology from etcd yet")

@@ -37,7 +37,7 @@ func (srv *Server) routeNode() route.Node {
 		Replica: srv.eng.IsReplica(), Primary: srv.routing.primary.Load(),
 	}
 	if source := srv.topology(); source != nil {
-		n.Map = source.Map()
+		n.Map, n.Alone = source.Map(), false
 	}
 	return n
 }

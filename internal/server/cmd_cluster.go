@@ -78,11 +78,11 @@ func (srv *Server) mode() string {
 // clusterMap returns the cluster as this node sees it. It is nil without cluster-enabled, and until
 // a node of a replica group has read the topology.
 func (srv *Server) clusterMap() *topology.Map {
-	if srv.routing.on && !srv.group.on {
-		return srv.mapOfOne("")
-	}
 	if source := srv.topology(); source != nil {
 		return source.Map()
+	}
+	if srv.routing.on && !srv.group.on {
+		return srv.mapOfOne("")
 	}
 	return nil
 }

@@ -50,9 +50,9 @@ func Check(ctx context.Context, cfg relay.Config, to sink.Sink, out io.Writer) e
 		line("position", "%s, which the feed does not have", summary.Position)
 		return err
 	default:
-		var behind uint64
-		for i := range min(len(shards), len(summary.Cursors)) {
-			behind += shards[i].framesAfter(summary.Cursors[i])
+		behind, err := framesBehind(ctx, &cfg, &summary)
+		if err != nil {
+			return err
 		}
 		line("position", "%s, which the feed has", summary.Position)
 		line("behind", "%d frames", behind)
@@ -64,6 +64,21 @@ func Check(ctx context.Context, cfg relay.Config, to sink.Sink, out io.Writer) e
 		line("warning", "%s", text)
 	}
 	return nil
+}
+
+// framesBehind counts the frames after a sink's position.
+func framesBehind(ctx context.Context, cfg *relay.Config, at *relay.Summary) (behind uint64, err error) {
+	for group, cursors := range byGroup(at.Cursors, at.Groups) {
+		s := newServer(cfg, group)
+		shards, err := readInfo(ctx, &s.Client)
+		if s.Close(); err != nil {
+			return 0, err
+		}
+		for i := range min(len(shards), len(cursors)) {
+			behind += shards[i].framesAfter(cursors[i])
+		}
+	}
+	return behind, nil
 }
 
 // checked is a sink whose Check has succeeded, and is not repeated.

@@ -16,6 +16,8 @@ const (
 
 // lag says how far the relay is behind in one shard.
 type lag struct {
+	shard string // the shard's number, in a cluster after the group's name and a slash
+
 	frames uint64
 	age    time.Duration // since the oldest frame that is not sent was first seen
 

@@ -3,7 +3,6 @@ package watch
 import (
 	"fmt"
 	"net/http"
-	"strconv"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -122,9 +121,9 @@ func (w *Watcher) collect(name string, ch chan<- prometheus.Metric) {
 			ch <- prometheus.MustNewConstMetric(desc, m.Type, m.value(x), name)
 			continue
 		}
-		for shard, l := range x.lags {
+		for _, l := range x.lags {
 			if value, exists := m.ofShards(l); exists {
-				ch <- prometheus.MustNewConstMetric(desc, m.Type, value, name, strconv.Itoa(shard))
+				ch <- prometheus.MustNewConstMetric(desc, m.Type, value, name, l.shard)
 			}
 		}
 	}

@@ -15,12 +15,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
 	"sync/atomic"
 	"time"
 
 	"github.com/kevydb/kevy/internal/feedclient"
 	"github.com/kevydb/kevy/internal/relay"
+	"github.com/kevydb/kevy/log"
 )
 
 const (
@@ -38,10 +41,31 @@ type Watcher struct {
 	view   atomic.Pointer[view]
 
 	// Only Run uses these.
-	server   feedclient.Client
+	servers map[string]*server // by the name of the group; "" is a single server
+	warned  bool
+	copied  copyReport
+}
+
+// server is a single server, or the primary of a cluster's group.
+type server struct {
+	feedclient.Client
+
 	trackers []lagTracker
-	warned   bool
-	copied   copyReport
+}
+
+func newServer(cfg *relay.Config, group string) *server {
+	if group == "" {
+		return &server{Client: feedclient.Client{Dial: cfg.Dial}}
+	}
+	return &server{Client: feedclient.Client{Dial: cfg.Cluster.Primary(group)}}
+}
+
+// byGroup returns the cursors of each group, or those of a single server under the name "".
+func byGroup(cursors []log.Cursor, groups map[string][]log.Cursor) map[string][]log.Cursor {
+	if groups == nil {
+		return map[string][]log.Cursor{"": cursors}
+	}
+	return groups
 }
 
 // view is the result of one poll. It is never changed.
@@ -58,14 +82,14 @@ type copyReport struct {
 
 // New returns a watcher of the relay that has this configuration and this status.
 func New(cfg relay.Config, status func() relay.Status) *Watcher {
-	w := &Watcher{cfg: cfg, status: status, began: time.Now(), server: feedclient.Client{Dial: cfg.Dial}}
+	w := &Watcher{cfg: cfg, status: status, began: time.Now(), servers: map[string]*server{}}
 	w.view.Store(new(view))
 	return w
 }
 
 // Run watches until ctx ends.
 func (w *Watcher) Run(ctx context.Context) {
-	defer w.server.Close()
+	defer w.keepServers(nil)
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()
 	for {
@@ -86,24 +110,54 @@ func (w *Watcher) poll(ctx context.Context, now time.Time) {
 	// A server that hangs must not leave an old view in place for long.
 	ctx, cancel := context.WithTimeout(ctx, stallLimit)
 	defer cancel()
-	shards, err := readInfo(ctx, &w.server)
+	groups := byGroup(status.Cursors, status.Groups)
+	w.keepServers(groups)
+	v := &view{serverUp: true}
+	for _, group := range slices.Sorted(maps.Keys(groups)) {
+		lags, err := w.observe(ctx, now, group, groups[group])
+		v.lags, v.serverUp = append(v.lags, lags...), v.serverUp && err == nil
+	}
+	w.view.Store(v)
+}
+
+// observe returns how far the relay is behind in each shard of a server.
+func (w *Watcher) observe(ctx context.Context, now time.Time, group string, at []log.Cursor) (lags []lag, err error) {
+	if w.servers[group] == nil {
+		w.servers[group] = newServer(&w.cfg, group)
+	}
+	s := w.servers[group]
+	shards, err := readInfo(ctx, &s.Client)
 	if err == nil && !w.warned {
 		w.warned = true
-		for _, text := range warnings(ctx, &w.cfg, &w.server, shards, now) {
+		for _, text := range warnings(ctx, &w.cfg, &s.Client, shards, now) {
 			w.cfg.Log.Warn(text)
 		}
 	}
+	if err != nil || len(shards) != len(at) {
+		return nil, err
+	}
 
-	v := &view{serverUp: err == nil}
-	if v.serverUp && len(shards) == len(status.Cursors) {
-		if len(w.trackers) != len(shards) {
-			w.trackers = make([]lagTracker, len(shards))
+	if len(s.trackers) != len(shards) {
+		s.trackers = make([]lagTracker, len(shards))
+	}
+	for i := range shards {
+		l := s.trackers[i].observe(now, &shards[i], at[i])
+		if l.shard = strconv.Itoa(i); group != "" {
+			l.shard = group + "/" + l.shard
 		}
-		for i := range shards {
-			v.lags = append(v.lags, w.trackers[i].observe(now, &shards[i], status.Cursors[i]))
+		lags = append(lags, l)
+	}
+	return lags, nil
+}
+
+// keepServers closes the connections to all but some groups.
+func (w *Watcher) keepServers(groups map[string][]log.Cursor) {
+	for group, s := range w.servers {
+		if _, keep := groups[group]; !keep {
+			s.Close()
+			delete(w.servers, group)
 		}
 	}
-	w.view.Store(v)
 }
 
 // logCopy logs the progress of a copy.

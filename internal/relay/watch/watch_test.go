@@ -37,7 +37,7 @@ func newBed(t *testing.T, flags ...string) *bed {
 	dial := func(ctx context.Context) (*client.Conn, error) { return client.Dial(ctx, b.kevy.Addr) }
 	cfg := relay.Config{Dial: dial, DB: relay.AllDBs, Log: slog.New(slog.NewTextHandler(&b.logged, nil))}
 	b.Watcher = New(cfg, func() relay.Status { return b.relay })
-	t.Cleanup(b.server.Close)
+	t.Cleanup(func() { b.keepServers(nil) })
 
 	var err error
 	if b.conn, err = dial(t.Context()); err != nil {

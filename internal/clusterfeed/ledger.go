@@ -1,0 +1,151 @@
+package clusterfeed
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/kevydb/kevy/internal/slot"
+)
+
+// Ledger says where each slot is, as far as a consumer has read. The consumer stores its JSON with
+// the positions of the groups, so every later version must read it. A Ledger is never changed in
+// place.
+type Ledger struct {
+	Groups  map[string]Group `json:"groups"`
+	Transit []Transit        `json:"transit,omitempty"`
+}
+
+// Group is a replica group in a ledger. A group that the ledger lacks is idle.
+type Group struct {
+	State State    `json:"state,omitzero"`
+	Slots slot.Set `json:"slots,omitzero"` // whose changes the consumer takes from this group
+	// Marker names the last marker that the consumer has passed, if that marker is known.
+	Marker string `json:"marker,omitzero"`
+	// Since is the lowest number that the group's next move can have. A group that is read has none.
+	Since uint64 `json:"since,omitzero"`
+}
+
+// State says whether a consumer reads a group.
+type State string
+
+// The states of a group.
+const (
+	Idle    State = ""        // it has no slots
+	Joining State = "joining" // it has got slots, and the consumer has no position in it yet
+	Reading State = "reading" // the consumer has a position in it
+	Lost    State = "lost"    // its feed can't continue from the consumer's position
+)
+
+// Transit is slots that the source has released, and the target has not acquired.
+type Transit struct {
+	Move  uint64   `json:"move"`
+	From  string   `json:"from"`
+	To    string   `json:"to"`
+	Slots slot.Set `json:"slots"`
+	Ceded bool     `json:"ceded,omitzero"` // the source will not keep the slots
+}
+
+// Reads reports whether the consumer has a position in a group.
+func (l *Ledger) Reads(group string) bool { return l.Groups[group].State == Reading }
+
+// Missing returns the slots that a gap has taken out of the ledger.
+func (l *Ledger) Missing() slot.Set {
+	missing := slot.All()
+	for _, g := range l.Groups {
+		missing = missing.Without(g.Slots)
+	}
+	for i := range l.Transit {
+		missing = missing.Without(l.Transit[i].Slots)
+	}
+	return missing
+}
+
+// damaged reports whether a gap has yet to be repaired.
+func (l *Ledger) damaged() bool {
+	for _, g := range l.Groups {
+		if g.State == Lost {
+			return true
+		}
+	}
+	return !l.Missing().Empty()
+}
+
+func (l *Ledger) clone() *Ledger {
+	c := &Ledger{Groups: map[string]Group{}, Transit: slices.Clone(l.Transit)}
+	maps.Copy(c.Groups, l.Groups)
+	return c
+}
+
+// nameOf returns what tells a marker from the others of its group.
+func nameOf(m *slot.Marker) string { return fmt.Sprint(m.Move, " ", m.Event) }
+
+// after returns the ledger after a marker of a group. It returns nil if the consumer has to wait,
+// because the marker acquires slots whose earlier changes are still ahead in other groups.
+func (l *Ledger) after(name string, m *slot.Marker) *Ledger {
+	l = l.clone()
+	g := l.Groups[name]
+	g.Marker = nameOf(m)
+	switch m.Event {
+	case slot.Released:
+		if slots := g.Slots.Intersect(m.Slots); !slots.Empty() {
+			l.Transit = append(l.Transit, Transit{Move: m.Move, From: name, To: m.Other, Slots: slots})
+		}
+	case slot.Kept:
+		g.Slots = g.Slots.Union(l.take(m.Move))
+	case slot.Acquired:
+		arrived := l.take(m.Move)
+		if !m.Slots.Without(g.Slots).Without(l.Missing()).Empty() {
+			return nil
+		}
+		g.Slots = g.Slots.Union(arrived)
+	case slot.Ceded:
+		l.cede(m.Move)
+	default:
+	}
+
+	g.Slots = g.Slots.Intersect(m.Owned)
+	awaited := slices.ContainsFunc(l.Transit, func(t Transit) bool { return t.To == name && t.Ceded })
+	if m.Event == slot.Ceded && m.Owned.Empty() && !awaited {
+		g = Group{State: Idle, Since: m.Move + 1}
+	}
+	l.Groups[name] = g
+	return l
+}
+
+// take removes the slots of a move from the transit, and returns them.
+func (l *Ledger) take(move uint64) (slots slot.Set) {
+	if i := slices.IndexFunc(l.Transit, func(t Transit) bool { return t.Move == move }); i >= 0 {
+		slots = l.Transit[i].Slots
+		l.Transit = slices.Delete(l.Transit, i, i+1)
+	}
+	return slots
+}
+
+// cede records that the target of a move has logged "acquired". An idle target must be read now.
+func (l *Ledger) cede(move uint64) {
+	i := slices.IndexFunc(l.Transit, func(t Transit) bool { return t.Move == move })
+	if i < 0 {
+		return
+	}
+	t := &l.Transit[i]
+	t.Ceded = true
+	switch target := l.Groups[t.To]; target.State {
+	case Idle:
+		l.Groups[t.To] = Group{State: Joining, Since: target.Since}
+	case Lost:
+		l.take(move)
+	default:
+	}
+}
+
+// without returns the ledger after a gap in a group. The slots whose next marker would have come
+// from that group are missing then.
+func (l *Ledger) without(name string) *Ledger {
+	l = l.clone()
+	l.Groups[name] = Group{State: Lost}
+	l.Transit = slices.DeleteFunc(l.Transit, func(t Transit) bool {
+		return t.From == name && !t.Ceded || t.To == name && t.Ceded
+	})
+	return l
+}

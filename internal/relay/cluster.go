@@ -1,0 +1,203 @@
+package relay
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"time"
+
+	"github.com/kevydb/kevy/internal/clusterfeed"
+	"github.com/kevydb/kevy/internal/feedclient"
+	"github.com/kevydb/kevy/internal/relay/sink"
+	"github.com/kevydb/kevy/internal/slot"
+)
+
+// errCluster says that the server is a node of a cluster, so that each group needs a reader.
+var errCluster = errors.New("the server is a node of a cluster")
+
+// clusterState is the state of a relay of a cluster. It is never changed in place.
+type clusterState struct {
+	Ledger *clusterfeed.Ledger `json:"ledger"`
+	Parts  map[string]state    `json:"parts"` // the state of the reader of each group that is read
+	// Uncopied has the slots whose keys the sink has yet to get.
+	Uncopied slot.Set `json:"uncopied,omitzero"`
+	Epoch    int64    `json:"epoch,omitempty"` // of the documents of all groups
+}
+
+// with returns c with other parts. It drops those of groups that are not read any more.
+func (c clusterState) with(parts map[string]state) *clusterState {
+	all := map[string]state{}
+	maps.Copy(all, c.Parts)
+	maps.Copy(all, parts)
+	maps.DeleteFunc(all, func(group string, _ state) bool { return !c.Ledger.Reads(group) })
+	c.Parts = all
+	return &c
+}
+
+// check returns an error if the parts do not fit the ledger.
+func (c *clusterState) check() error {
+	if c.Ledger == nil {
+		return errors.New("it has no ledger of slots")
+	}
+	for group := range c.Ledger.Groups {
+		if part := c.Parts[group]; c.Ledger.Reads(group) {
+			if err := part.checkPart(); err != nil {
+				return fmt.Errorf("group %s: %w", group, err)
+			}
+		}
+	}
+	return nil
+}
+
+// copyAgain makes the readers copy some slots. Documents are all copied again, because a sweep
+// can't tell slots apart.
+func (c *clusterState) copyAgain(slots slot.Set, emit sink.Emit) {
+	if c.Uncopied = c.Uncopied.Union(slots); emit == sink.Documents {
+		c.Uncopied, c.Epoch = slot.All(), max(time.Now().UnixMilli(), c.Epoch+1)
+	}
+}
+
+// groups runs a reader for each group of a cluster. It is their clusterfeed.Consumer.
+//
+// All readers pass their batches to the one writer. A change of what they share is passed on under
+// the follower's lock, so the sink gets these changes in the order in which the readers see them.
+type groups struct {
+	relay    *Relay
+	follower clusterfeed.Follower
+	full     chan *batch
+
+	// shared is guarded by the follower's lock. Its parts say where a reader begins.
+	shared *clusterState
+	waits  map[string]string // by group: the last error that was logged; guarded by that lock too
+}
+
+// readCluster fills batches until something fails. from is what the sink will hold before the first
+// of them.
+func (r *Relay) readCluster(ctx context.Context, from state, full chan *batch) error {
+	g := r.newGroups(full)
+	if from.Cluster == nil && from.Feed != "" {
+		if err := g.adopt(ctx, from); err != nil {
+			return err
+		}
+	} else if from.Cluster != nil {
+		g.shared = from.Cluster
+	}
+
+	err := g.follower.Run(ctx, g.shared.Ledger)
+	if errors.Is(err, feedclient.ErrNoCluster) {
+		return fmt.Errorf("the sink has the position of a cluster: %w", err)
+	}
+	return err
+}
+
+func (r *Relay) newGroups(full chan *batch) *groups {
+	g := &groups{relay: r, full: full, shared: new(clusterState), waits: map[string]string{}}
+	g.follower = clusterfeed.Follower{Cluster: r.cfg.Cluster, Consumer: g, Prefixes: r.cfg.filter().Prefixes}
+	return g
+}
+
+// adopt continues from the state of a single server that has become a group.
+func (g *groups) adopt(ctx context.Context, from state) error {
+	ledger, group, err := g.follower.Adopt(ctx, from.Feed)
+	if err != nil {
+		return ofServer("FEED.FOLLOW", err)
+	}
+	next := clusterState{Ledger: ledger, Epoch: from.Epoch}
+	if from.Version, from.Options = 0, ""; from.Copy != nil {
+		next.Uncopied = slot.All()
+		from.Pass = new(ledger.Groups[group].Slots)
+	}
+	return g.publish(new(batch), next, map[string]state{group: from})
+}
+
+// publish passes on a batch that changes what the readers share. parts replace those in the sink.
+// REQUIRES: the follower's lock is held, or the follower does not run.
+func (g *groups) publish(b *batch, next clusterState, parts map[string]state) error {
+	if missing := next.Ledger.Missing(); !missing.Empty() && g.relay.cfg.stopsAtGap() {
+		return gapError("the feed of a replica group no longer has the changes of the slots " + missing.String())
+	}
+	g.shared = next.with(parts)
+	next.Parts = parts
+	b.shared = &next
+	g.full <- b // the writer receives until all readers have ended
+	return nil
+}
+
+// Update implements clusterfeed.Consumer.
+func (g *groups) Update(_ context.Context, u *clusterfeed.Update) error {
+	cfg, next, b := &g.relay.cfg, *g.shared, new(batch)
+	next.Ledger = u.Ledger
+	parts := map[string]state{}
+	for group, position := range u.Positions {
+		parts[group] = state{Feed: position}
+	}
+
+	gap, cause := u.Gap, "the feed of a replica group no longer has the relay's position, or has another history"
+	if u.First && g.relay.wiped {
+		gap, cause = slot.All(), "the sink has lost its position"
+	}
+	documents := cfg.Emit == sink.Documents
+	if !gap.Empty() {
+		if cfg.stopsAtGap() {
+			return gapError(cause)
+		}
+		cfg.Log.Warn("changes are missing", "cause", cause, "slots", gap.String())
+		g.relay.update(func(s *Status) { s.Gaps++ })
+		if !documents {
+			b.addGap(id{}, fmt.Sprint("gap", time.Now().UnixMicro()), &gap)
+		}
+	}
+
+	// As for a single server, a gap during a copy begins that copy again.
+	copies := documents || cfg.OnGap == GapCopy || !next.Uncopied.Empty()
+	if u.First && (documents || cfg.Copy) {
+		gap, copies = slot.All(), true
+	}
+	if copies && !gap.Empty() {
+		next.copyAgain(gap, cfg.Emit)
+		g.relay.update(func(s *Status) { s.Copies++ })
+	}
+	return g.publish(b, next, parts)
+}
+
+// Read implements clusterfeed.Consumer.
+func (g *groups) Read(ctx context.Context, group string) error {
+	var from state
+	_ = g.follower.Locked(func(*clusterfeed.Ledger) error { from = g.shared.Parts[group]; return nil })
+	rd := g.newReader(group, from)
+	err := rd.run(ctx)
+	if !temporary(err) {
+		return err
+	}
+
+	// The next reader of the group begins after the last batch that this one has passed on.
+	_ = g.follower.Locked(func(*clusterfeed.Ledger) error {
+		g.shared = g.shared.with(map[string]state{group: rd.batch.from})
+		return nil
+	})
+	return err
+}
+
+// newReader returns the reader of a group.
+func (g *groups) newReader(group string, from state) *reader {
+	rd := newReader(g.relay, from, g.full, group)
+	rd.groups, rd.slotted, rd.filter = g, true, clusterfeed.Filter(rd.filter)
+	rd.server.Dial = rd.cfg.dialer(rd.cfg.Cluster.Primary(group))
+	return rd
+}
+
+// Retry implements clusterfeed.Consumer.
+func (g *groups) Retry(err error) bool { return temporary(err) }
+
+// Waiting implements clusterfeed.Consumer. It logs an outage once, unless its cause changes.
+func (g *groups) Waiting(group string, err error) {
+	_ = g.follower.Locked(func(*clusterfeed.Ledger) error {
+		if g.waits[group] != err.Error() {
+			g.waits[group] = err.Error()
+			g.relay.cfg.Log.Warn("the relay waits and tries again", "group", group, "error", err)
+		}
+		return nil
+	})
+	g.relay.update(func(s *Status) { s.Retries++ })
+}
