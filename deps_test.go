@@ -56,9 +56,12 @@ var depsRules = map[string][]string{
 	"internal/cluster/remotedir": {"internal/slot", "internal/vfs"},
 
 	"internal/former": {"internal/history", "internal/slot"},
-	"internal/source": {"internal/archive", "internal/history", "internal/vfs"},
-	"internal/feed":   {"internal/slot", "log", "log/effect", "resp"},
-	"internal/lua":    {}, // an interpreter: it knows nothing of kevy
+	"internal/source": {
+		"internal/archive", "internal/cluster", "internal/cluster/remotedir", "internal/cluster/topology", "internal/engine",
+		"internal/former", "internal/history", "internal/vfs",
+	},
+	"internal/feed": {"internal/slot", "log", "log/effect", "resp"},
+	"internal/lua":  {}, // an interpreter: it knows nothing of kevy
 	"internal/script": {
 		"internal/command", "internal/engine", "internal/lua", "internal/rdb", "internal/reply", "log/effect",
 		"resp", "state",
@@ -92,6 +95,7 @@ var depsRules = map[string][]string{
 	"internal/pause":      {},
 	"internal/clientinfo": {"internal/command", "internal/pubsub", "internal/tracking"},
 	"internal/server": {
+		"internal/former",
 		"internal/acl", "internal/archive", "internal/client", "internal/clientinfo", "internal/cluster",
 		"internal/command",
 		"internal/config", "internal/console", "internal/engine", "internal/feed", "internal/fromredis",
@@ -146,6 +150,7 @@ var depsRules = map[string][]string{
 		"internal/slotclient",
 	},
 	"cmd/kevy": {
+		"internal/cluster/remotedir", "internal/undo",
 		"", "internal/archive", "internal/bench", "internal/client", "internal/config", "internal/engine",
 		"internal/feed", "internal/fromredis", "internal/history", "internal/listen", "internal/livecopy",
 		"internal/procargs", "internal/safefile", "internal/server", "internal/source", "internal/toredis",

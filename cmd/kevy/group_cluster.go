@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/cluster/found"
 	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/cluster/move"
+	"github.com/kevydb/kevy/internal/cluster/remotedir"
 	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/slot"
 )
@@ -18,7 +19,7 @@ import (
 // What a node has in addition with cluster-enabled.
 
 // clusterServices are the services of the cluster port that nodes of other groups may use.
-var clusterServices = []string{etcd.Service, found.Service, messages.FarService, move.Service}
+var clusterServices = []string{remotedir.Service, etcd.Service, found.Service, messages.FarService, move.Service}
 
 // watchTopology gives the server its map of the cluster. It returns nil without cluster-enabled.
 func (g *groupNode) watchTopology(store cluster.PrefixStore, node *cluster.Node) *topology.Watcher {
@@ -27,6 +28,7 @@ func (g *groupNode) watchTopology(store cluster.PrefixStore, node *cluster.Node)
 	}
 	w := topology.NewWatcher(topology.Options{Store: store, Group: g.cfg.ClusterGroup, Node: node, Logger: g.logger})
 	g.srv.SetTopology(w)
+	g.srv.SharePast(g.network)
 	g.runUntilStop(w.Run)
 	return w
 }

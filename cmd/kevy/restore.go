@@ -53,9 +53,10 @@ Exit codes: 0 restored and checked, or planned; 1 not restored; 2 a wrong flag.
 
 // restoreOptions are the flags of kevy restore.
 type restoreOptions struct {
-	places       []string // each --from
-	from, to     string   // from is the last of places
+	places       places // each --from
+	from, to     string // from is the last of places
 	cluster      bool
+	sameCluster  bool
 	latest       bool
 	time, before string
 	since        string
@@ -70,10 +71,24 @@ type restoreOptions struct {
 	follow       bool
 }
 
+// places is a flag that may be repeated. Its value is the last one.
+type places []string
+
+func (p *places) Set(place string) error { *p = append(*p, place); return nil }
+func (p *places) Type() string           { return "string" }
+
+func (p *places) String() string {
+	if len(*p) == 0 {
+		return ""
+	}
+	return (*p)[len(*p)-1]
+}
+
 func restoreFlags(o *restoreOptions) *pflag.FlagSet {
 	fs := newFlags("restore")
-	fs.StringArrayVar(&o.places, "from", nil, "data `directory` to restore from, or URL of an archive or a server")
+	fs.Var(&o.places, "from", "data directory to restore from, or URL of an archive or a server")
 	fs.BoolVar(&o.cluster, "cluster", false, "restore all replica groups of a cluster")
+	fs.BoolVar(&o.sameCluster, "same-cluster", false, "restore one group with its slots, to replace it in its cluster")
 	fs.StringVar(&o.to, "to", "", "data directory to make; must not exist or be empty")
 	fs.BoolVar(&o.latest, "latest", false, "the newest state")
 	fs.StringVar(&o.time, "time", "", "point in time")
@@ -164,16 +179,15 @@ func (o *restoreOptions) check(fs *pflag.FlagSet) (point history.Point, err erro
 	if slices.Contains(o.places, "") {
 		return point, errors.New("--from is empty")
 	}
-	if len(o.places) > 0 {
-		o.from = o.places[len(o.places)-1]
-	}
-	switch {
+	switch o.from = o.places.String(); {
 	case fs.NArg() > 0:
 		return point, fmt.Errorf("unexpected argument %q", fs.Arg(0))
 	case o.from == "":
 		return point, errors.New("--from is missing: name the data directory to restore from")
 	case o.to == "" && !o.dryRun && !o.rebuildsArchive():
 		return point, errors.New("--to is missing: name the data directory to make")
+	case o.sameCluster && (o.cluster || isServer(o.from)):
+		return point, errors.New("--same-cluster goes with the archive or a data directory of one group, without --cluster")
 	case archive.IsURL(o.to):
 		return point, errors.New("--to is the URL of an archive: name a data directory to make; a server that uses it " +
 			"archives it")
@@ -243,7 +257,7 @@ func (t *tool) restoreDirectory(o *restoreOptions, point history.Point) int {
 	var plan []byte
 	res, err := history.Restore(history.RestoreOptions{
 		From: src, Point: point, To: slashed(o.to), Prefix: []byte(o.prefix), DB: o.db.n,
-		KeepExpired: o.keepExpired, DryRun: o.dryRun, Meter: &t.meter,
+		KeepExpired: o.keepExpired, SameCluster: o.sameCluster, DryRun: o.dryRun, Meter: &t.meter,
 		Planned: func(p *history.Plan) {
 			plan = describePlan(o, p)
 			if f, ok := terminal(t.stderr); ok {
@@ -323,7 +337,11 @@ func describeRestored(o *restoreOptions, plan []byte, res *history.Restored) []b
 		out = fmt.Appendf(out, "shard %d continues as %s\n", i, c)
 	}
 	out = fmt.Appendf(out, "%d keys, digest %s, verified\n", res.Keys, res.Digest)
-	return fmt.Appendf(out, "%sStart it with: kevy --dir %s\n", describeOverdue(res.Overdue, res.Kept), shellWord(o.to))
+	out = append(out, describeOverdue(res.Overdue, res.Kept)...)
+	if o.sameCluster {
+		return fmt.Appendf(out, "Start a node of the group with its usual settings and --dir %s\n", shellWord(o.to))
+	}
+	return fmt.Appendf(out, "Start it with: kevy --dir %s\n", shellWord(o.to))
 }
 
 // describeOverdue returns a line about the n keys and fields that have expired, or "" for none.

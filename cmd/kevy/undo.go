@@ -27,6 +27,7 @@ other changes. It shows what will change, and asks before it changes anything.
 
 A field, member, value or TTL that another client has changed since is a conflict, and stays as it is.
 The server finishes an undo even if this command is interrupted. To log in as a user, name it in --addr.
+In a cluster --addr is any node, and all replica groups undo their part, each by itself.
 
 ` + loginUsage + `
 Flags:
@@ -71,6 +72,11 @@ func runUndo(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 		return u.fail(err)
 	}
 	defer c.Close()
+	if cluster, m, err := u.findCluster(c); err != nil {
+		return u.fail(err)
+	} else if m != nil {
+		return (&clusterUndo{u, cluster}).run(m)
+	}
 
 	// Show what will change, unless only the result is wanted.
 	if u.dryRun || !u.json {
@@ -162,25 +168,29 @@ func (u *undoTool) pin(plan *undoReply) {
 
 // send sends PAST.UNDO, and shows its progress while it waits for the reply.
 func (u *undoTool) send(c *client.Conn, dry bool) (*undoReply, error) {
-	args := []string{"PAST.UNDO"}
-	for _, name := range slices.Sorted(maps.Keys(u.options)) {
-		args = append(args, name, u.options[name])
-	}
-	if dry {
-		args = append(args, "DRYRUN")
-	}
-
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
 	if _, ok := terminal(u.stderr); ok {
 		wg.Go(func() { u.followProgress(ctx, dry) })
 	}
 	stop := u.watch()
-	reply, err := c.Do(0, args...)
+	reply, err := askUndo(c, u.options, dry)
 	cancel()
 	wg.Wait()
 	stop()
+	return reply, err
+}
 
+// askUndo sends PAST.UNDO and returns its reply.
+func askUndo(c *client.Conn, options map[string]string, dry bool) (*undoReply, error) {
+	args := []string{"PAST.UNDO"}
+	for _, name := range slices.Sorted(maps.Keys(options)) {
+		args = append(args, name, options[name])
+	}
+	if dry {
+		args = append(args, "DRYRUN")
+	}
+	reply, err := c.Do(0, args...)
 	if _, refused := errors.AsType[client.Error](err); err != nil && !refused && !dry {
 		return nil, fmt.Errorf("%w; the undo may be incomplete: run the same command again to finish it", err)
 	}

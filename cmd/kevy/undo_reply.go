@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"text/tabwriter"
+
+	"github.com/kevydb/kevy/internal/slot"
 )
 
 // undoReply is the reply of PAST.UNDO.
@@ -19,6 +21,11 @@ type undoReply struct {
 	FirstConflicts []undoPart `json:"first_conflicts"`
 	SinceCursors   string     `json:"since_cursors"`
 	UntilCursors   string     `json:"until_cursors"`
+
+	// Only a node of a cluster sends these.
+	NoMatch          string `json:"no_match,omitempty"`
+	slots            slot.Set
+	nowMS, commandMS int64
 }
 
 // undoPart is a part of a key in the reply of PAST.UNDO.
@@ -74,7 +81,9 @@ func parseUndoReply(reply any) *undoReply {
 		}
 		return parts
 	}
+	slots, _ := slot.ParseSet(f.text("slots")) // without them the undo counts as incomplete
 	return &undoReply{
+		NoMatch: f.text("no-match"), slots: slots, nowMS: f.number("time"), commandMS: f.number("command-time"),
 		ID: f.text("id"), Since: f.text("since"), Until: f.text("until"),
 		Keys: f.number("keys"), Conflicts: f.number("conflicts"),
 		FirstKeys: parts("first-keys"), FirstConflicts: parts("first-conflicts"),

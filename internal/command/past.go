@@ -55,7 +55,7 @@ func pastRestoreKeys(args [][]byte, pos []int) ([]int, bool) {
 }
 
 // undoOptions are the options of PAST.UNDO that have a value.
-var undoOptions = []string{"since", "until", "client", "user", "command", "id", "prefix", "key", "db"}
+var undoOptions = []string{"since", "until", "client", "user", "command", "id", "prefix", "key", "db", "newid"}
 
 // UndoOptions returns the options of a PAST.UNDO by their names in lower case. wrong is the
 // position in args of an option that is unknown, is repeated, or lacks its value. wrong is 0 if all

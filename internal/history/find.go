@@ -10,6 +10,9 @@ import (
 	"github.com/kevydb/kevy/log/effect"
 )
 
+// NoMatch begins the error for a command that is not in the log. Tools look for it in replies.
+const NoMatch = "no change in the log matches"
+
 // match is a group that a pattern matches.
 type match struct {
 	shard  int

@@ -312,7 +312,7 @@ func (h *History) planBefore(bases []base, p Point, m *Meter) (*Plan, error) {
 		return nil, err
 	}
 	if x == nil {
-		return nil, noPointf("no change in the log matches %s: the log goes back to %s, an archive may go further%s",
+		return nil, noPointf(NoMatch+" %s: the log goes back to %s, an archive may go further%s",
 			p.before, FormatMS(h.oldestMS()), h.blockingDamage())
 	}
 

@@ -58,7 +58,7 @@ func (h *History) Newest(p Pattern) (before Resolved, after []log.Cursor, err er
 	}
 	x := s.best
 	if x == nil {
-		return before, nil, noPointf("no change in the log matches %s: the log goes back to %s", p, FormatMS(h.oldestMS()))
+		return before, nil, noPointf(NoMatch+" %s: the log goes back to %s", p, FormatMS(h.oldestMS()))
 	}
 
 	before = Resolved{TimeMS: x.timeMS, Change: h.describeMatch(&p, x)}

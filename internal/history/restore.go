@@ -29,6 +29,9 @@ type RestoreOptions struct {
 	// KeepExpired keeps the keys and fields whose deadline has passed by now, without their
 	// deadlines.
 	KeepExpired bool
+	// SameCluster keeps the marker of a cluster's group, so that the new directory can replace those
+	// that the group has lost. Otherwise the new directory is in no cluster.
+	SameCluster bool
 	// DryRun only plans the restore.
 	DryRun bool
 	// Now is the clock in unix ms; nil means the system's.
@@ -109,10 +112,16 @@ func (o *RestoreOptions) read() (r *Restored, b *Built, err error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	if o.SameCluster && marker == nil {
+		return nil, nil, fmt.Errorf("%s is not of a group of a cluster at that point: leave out --same-cluster", o.From.Dir)
+	}
+	if o.SameCluster {
+		return o.readFrom(h)
+	}
 	if r, b, err = o.readFrom(served); err == nil && marker != nil {
 		r.Found = append(r.Found, fmt.Sprintf("this is group %s of a cluster, with the keys of %d of the %d slots. The "+
-			"new directory is in no cluster; kevy restore --cluster restores all groups", marker.Group,
-			served.slots.Len(), slot.Count))
+			"new directory is in no cluster: --same-cluster keeps it in this one, and --cluster restores all groups",
+			marker.Group, served.slots.Len(), slot.Count))
 	}
 	return r, b, err
 }

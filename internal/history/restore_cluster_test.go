@@ -186,6 +186,14 @@ func TestRestoreOneGroup(t *testing.T) {
 			got[name] = slices.Compact(append(got[name], strings.Join(keys, "")))
 		}
 	})
+	fsys := vfs.NewMem()
+	_, err := history.Restore(history.RestoreOptions{From: sourceOf(c, "two", 0), FS: fsys, To: "new", SameCluster: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if keys, m := keysOf(t, fsys, "new"); len(keys) != 3 || m.Cluster != "c" || m.Owned != lowSlots {
+		t.Errorf("for the same cluster: keys %v, marker %+v", keys, m)
+	}
 	if want := "map[one:[abcdef ade] two:[ bcf]]"; fmt.Sprint(got) != want {
 		t.Errorf("%v, want %s", got, want)
 	}

@@ -65,6 +65,9 @@ func (p *Past) archived(ctx context.Context, err error, f func(*history.History)
 		return fmt.Errorf("%w; the archive can't be read either: %w", err, openErr)
 	}
 	defer h.Close()
+	if p.Engine.Marker() != nil && h.Seed() != p.Engine.Seed() { // it is that of another group
+		return err
+	}
 	return f(h)
 }
 

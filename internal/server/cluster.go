@@ -7,6 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/former"
 )
 
 // The server as a node of a cluster of replica groups.
@@ -15,6 +16,7 @@ import (
 type clusterNode struct {
 	source     atomic.Pointer[topology.Source]
 	membership atomic.Pointer[topology.Membership]
+	former     atomic.Pointer[former.Groups]
 }
 
 // SetTopology tells the server where its map of the cluster comes from. Call it before SetNode.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/past"
@@ -28,12 +29,24 @@ func registerPast(r registry) {
 // past returns the past of the store, with its archive.
 func (srv *Server) past() *past.Past {
 	archive := func(ctx context.Context) (src history.Source, done func(), err error) {
-		if url := srv.config().ArchiveURL; url != "" {
-			return source.Open(ctx, url)
+		switch cfg := srv.config(); {
+		case cfg.ArchiveURL == "":
+			return src, nil, nil
+		case cfg.ClusterEnabled && cfg.InGroup():
+			return source.OpenGroup(ctx, cfg.ArchiveURL, cfg.ClusterGroup)
+		default:
+			return source.Open(ctx, cfg.ArchiveURL)
 		}
-		return src, nil, nil
 	}
-	return &past.Past{Engine: srv.eng, Archive: archive, Admit: srv.admitRestore, Fits: srv.fits}
+	return &past.Past{
+		Engine: srv.eng, Archive: archive, Former: srv.group.cluster.former.Load(), Admit: srv.admitRestore, Fits: srv.fits,
+	}
+}
+
+// SharePast connects the node's past with that of the other groups. Call it after SetTopology.
+func (srv *Server) SharePast(network cluster.Network) {
+	archiveURL := func() string { return srv.config().ArchiveURL }
+	srv.group.cluster.former.Store(source.SharePast(srv.eng, network, srv.topology(), archiveURL))
 }
 
 // pastAtCommand is PAST.AT point command [arg ...].

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -53,6 +54,7 @@ func pastForgetCommand(s *session, args [][]byte) {
 		var pending []string
 		if !dry {
 			pending = append(srv.awaitForgotten(ctx), srv.absentNodes()...)
+			pending = append(pending, srv.otherGroups()...)
 		}
 
 		w.Map(4)
@@ -103,6 +105,23 @@ func (srv *Server) absentNodes() (places []string) {
 		}
 	}
 	return places
+}
+
+// otherGroups names the other groups of a cluster, and the former groups of this one's slots. Each
+// may have earlier states of the keys, and forgets only by a PAST.FORGET of its own.
+func (srv *Server) otherGroups() (places []string) {
+	marker, source := srv.eng.Marker(), srv.topology()
+	if marker == nil || source == nil || source.Map() == nil {
+		return nil
+	}
+	for _, g := range source.Map().Topology.Groups {
+		places = append(places, "group="+g.Name)
+	}
+	for _, a := range marker.Arrivals {
+		places = append(places, "group="+a.From)
+	}
+	slices.Sort(places)
+	return slices.DeleteFunc(slices.Compact(places), func(p string) bool { return p == "group="+marker.Group })
 }
 
 // forgetPending names the places that may still have history from before the forgotten point.

@@ -13,7 +13,7 @@ import (
 )
 
 // pastUndoCommand is PAST.UNDO [SINCE point] [UNTIL point] [CLIENT name] [USER name] [COMMAND verb]
-// [ID id] [PREFIX p | KEY k] [DB n] [DRYRUN].
+// [ID id] [PREFIX p | KEY k] [DB n] [NEWID id] [DRYRUN].
 func pastUndoCommand(s *session, args [][]byte) {
 	req, bad := s.parseUndo(cloneArgs(args))
 	if bad != "" {
@@ -28,6 +28,7 @@ func pastUndoCommand(s *session, args [][]byte) {
 	srv := s.srv
 	host := undo.Host{
 		Engine: srv.eng, Admit: srv.admitRestore, Fits: srv.fits, Spare: srv.spare, Archive: srv.past().Archive,
+		Former: srv.past().Former,
 	}
 	s.startJob(jobSeeks, func(j *job) {
 		result, err := srv.undoer.Undo(j.ctx, host, req, &j.ticket)
@@ -39,7 +40,7 @@ func pastUndoCommand(s *session, args [][]byte) {
 			srv.log.Info("changes were undone", "id", result.ID, "user", req.ByUser, "since", result.From,
 				"keys", result.Keys, "conflicts", result.Conflicts)
 		}
-		replyUndo(&j.w, result)
+		replyUndo(&j.w, result, srv.eng.Now())
 	})
 }
 
@@ -57,6 +58,7 @@ func (s *session) parseUndo(args [][]byte) (req undo.Request, bad string) {
 	}
 	req = undo.Request{
 		Client: text("client"), User: text("user"), ID: text("id"), Prefix: options["prefix"], DB: history.AllDatabases,
+		NewID: text("newid"),
 	}
 	_, req.DryRun = options["dryrun"]
 	if key, given := options["key"]; given {
@@ -121,8 +123,8 @@ func (srv *Server) spare(bytes int64) error {
 }
 
 // replyUndo appends the reply of PAST.UNDO.
-func replyUndo(w *resp.Writer, r *undo.Result) {
-	w.Map(9)
+func replyUndo(w *resp.Writer, r *undo.Result, nowMS int64) {
+	w.Map(9 + 4*bit(r.Slots != nil))
 	w.BulkString("id")
 	replyText(w, r.ID, r.ID != "")
 	w.BulkString("since")
@@ -138,9 +140,22 @@ func replyUndo(w *resp.Writer, r *undo.Result) {
 	w.BulkString("first-conflicts")
 	replyParts(w, r.FirstConflicts)
 	w.BulkString("since-cursors")
-	w.BulkString(history.FormatCursors(r.From))
+	w.BulkString(cmp.Or(r.FromText, history.FormatCursors(r.From)))
 	w.BulkString("until-cursors")
-	w.BulkString(history.FormatCursors(r.To))
+	w.BulkString(cmp.Or(r.ToText, history.FormatCursors(r.To)))
+	if r.Slots == nil {
+		return
+	}
+
+	// With these fields kevy undo joins the replies of all groups of a cluster.
+	w.BulkString("slots")
+	w.BulkString(r.Slots.String())
+	w.BulkString("time")
+	w.Int(nowMS)
+	w.BulkString("command-time")
+	w.Int(r.CommandMS)
+	w.BulkString("no-match")
+	replyText(w, r.NoMatch, r.NoMatch != "")
 }
 
 // replyParts replies a map for each part of a key.

@@ -47,6 +47,10 @@
 // So undoing a FLUSHALL needs memory for one copy of the keys. The copy of a shard's database is
 // freed as soon as its keys are written.
 //
+// In a cluster a group undoes the changes of the slots that it serves (cluster.go). Slots that have
+// moved since the first point have a leg in the log of each group that had them. The replays of one
+// leg hand their claims to those of the next, so the result is the same as without a move.
+//
 // The frames of an undo have the cause "restore", and their client name begins with "undo:" and
 // the undo's ID. That is all that is needed to find them again, on any server with this log.
 package undo

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/former"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -21,6 +22,8 @@ type replay struct {
 	databases map[int]*database
 	claimed   int64 // the number of claimed keys when the replay first reached the tail
 
+	end *log.Cursor // where the keys have left for another group; nil if they are still here
+
 	reader *reader
 	next   uint64 // the number of the reader's next frame
 	own    int    // the next so many frames are the undo's own
@@ -28,10 +31,14 @@ type replay struct {
 	effect effect.Effect
 }
 
-// start builds the concerned keys as they were before the first matching frame, and replays the log
-// up to its tail.
-func (p *replay) start(src *source) (err error) {
-	p.reader, err = src.newReader(p.shard, p.from, log.ReaderOptions{Limit: log.LimitWritten, Follow: true})
+// open builds the concerned keys as they were before the first matching frame, and opens the log
+// there.
+func (p *replay) open(src *source) (err error) {
+	o := log.ReaderOptions{Limit: log.LimitWritten, Follow: true}
+	if p.end != nil {
+		o.Limit, o.End = log.LimitEnd, *p.end
+	}
+	p.reader, err = src.newReader(p.shard, p.from, o)
 	if err != nil {
 		return fmt.Errorf("shard %d: %w", p.shard, err)
 	}
@@ -41,13 +48,6 @@ func (p *replay) start(src *source) (err error) {
 	}
 	for db, ks := range keys.All() {
 		p.databases[db] = newDatabase(db, ks, p.dir.HashSeed())
-	}
-
-	if err := p.catchUp(p.step); err != nil {
-		return err
-	}
-	for _, d := range p.databases {
-		p.claimed += d.left()
 	}
 	return nil
 }
@@ -66,7 +66,7 @@ func (p *replay) build(h *history.History) (*engine.Keyspaces, error) {
 		swapped, counted := p.swapped, int64(0)
 		only := func(e *effect.Effect) bool {
 			p.swapped = p.swapped || e.Op == effect.SwapDB
-			return e.Op != effect.Function && e.Restrict(func(key []byte) bool { return p.concerns(int(e.DB), key) })
+			return e.Op.Keys() != effect.Keyless && e.Restrict(func(key []byte) bool { return p.concerns(int(e.DB), key) })
 		}
 		keys, err := h.BuildShard(p.shard, p.from, p.req.Prefix, only, func(frames, bytes int64) error {
 			p.advance(frames)
@@ -86,7 +86,7 @@ func (p *replay) build(h *history.History) (*engine.Keyspaces, error) {
 
 // release frees the replay. Calling it again does nothing.
 func (p *replay) release() {
-	if p.reader != nil {
+	if p.selection.release(); p.reader != nil {
 		p.reader.Close()
 	}
 	for _, d := range p.databases {
@@ -106,7 +106,9 @@ func (p *replay) catchUp(step func() error) error {
 		if err != nil {
 			return fmt.Errorf("shard %d: %w", p.shard, err)
 		}
-		if err := p.frame(f); err != nil {
+		if err := p.frame(f); errors.Is(err, former.ErrMoved) {
+			return err
+		} else if err != nil {
 			return fmt.Errorf("shard %d: frame %s: %w", p.shard, f.Cursor, err)
 		}
 		if p.next++; p.next%progressStep == 0 {
@@ -125,8 +127,11 @@ func (p *replay) frame(f *log.Frame) error {
 	}
 	var matches bool
 	matches, p.more = p.matching.from(p.next)
-	if f.Op == effect.Function || f.Single && !p.follows(int(f.DB), f.Key) {
+	if f.Op.Keys() == effect.Keyless || f.Single && !p.follows(int(f.DB), f.Key) {
 		return nil
+	}
+	if f.Cause == log.ByMove { // such a frame has one key, which has left since the undo began
+		return former.ErrMoved
 	}
 	e := &p.effect
 	if err := f.Effect(e); err != nil {
@@ -184,7 +189,7 @@ func (p *replay) change(e *effect.Effect, by role) error {
 			continue
 		}
 		d := p.database(db)
-		if !p.more && d.noteRecreated(key) {
+		if !p.more && p.end == nil && d.noteRecreated(key) {
 			continue
 		}
 		if err := d.change(&one, by); err != nil {

@@ -5,11 +5,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -37,14 +39,24 @@ type Request struct {
 	// MayUse reports whether the caller may use a database. It is asked about the database that a
 	// SWAPDB has moved the selected keys to. nil allows all.
 	MayUse func(db int) bool
+	// NewID is the ID that the undo gets, so that the undos of several groups can share one. Its time
+	// must not be later than the store's clock. "" makes a new one.
+	NewID string
+
+	slots *slot.Set // of the keys; nil: any
 }
 
 var errReversed = errors.New("the point of UNTIL is before that of SINCE")
+
+// idForm matches the results of NewID.
+var idForm = regexp.MustCompile(`^[1-9]\d{0,15}-[0-9a-f]{4}$`)
 
 // check returns an error if the conditions do not go together.
 func (q *Request) check() error {
 	others := q.Since != nil || !q.Until.IsLatest() || q.Command != nil || q.Client != "" || q.User != ""
 	switch {
+	case q.NewID != "" && !idForm.MatchString(q.NewID):
+		return fmt.Errorf("NEWID %.64q: want unix milliseconds, a hyphen and four hex digits", q.NewID)
 	case q.ID != "" && others:
 		return errors.New("an ID goes only with PREFIX, KEY, DB and DRYRUN")
 	case q.ID == "" && q.Since == nil && q.Command == nil:
@@ -53,18 +65,26 @@ func (q *Request) check() error {
 	return nil
 }
 
+// since returns the point after which changes match. REQUIRES: the request has Since or an ID.
+func (q *Request) since() (history.Point, error) {
+	if q.ID == "" {
+		return *q.Since, nil
+	}
+	text, _, _ := strings.Cut(q.ID, "-")
+	ms, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || ms < 1 {
+		return history.Point{}, fmt.Errorf("%.64q is not the ID of an undo", q.ID)
+	}
+	return history.AtTime(ms - 1), nil
+}
+
 // span finds the two points of the request.
 func (q *Request) span(src *source) (since, until history.Resolved, err error) {
-	point := q.Since
-	if q.ID != "" {
-		text, _, _ := strings.Cut(q.ID, "-")
-		ms, err := strconv.ParseInt(text, 10, 64)
-		if err != nil || ms < 1 {
-			return since, until, fmt.Errorf("%.64q is not the ID of an undo", q.ID)
-		}
-		point = new(history.AtTime(ms - 1))
+	point, err := q.since()
+	if err != nil {
+		return since, until, err
 	}
-	if since, err = src.resolve(*point); err != nil {
+	if since, err = src.resolve(point); err != nil {
 		return since, until, err
 	}
 	if until, err = src.resolve(q.Until); err != nil {
@@ -92,7 +112,8 @@ func (q *Request) pattern() history.Pattern {
 
 // hasKey reports whether a key is among those that the request covers.
 func (q *Request) hasKey(key []byte) bool {
-	return bytes.HasPrefix(key, q.Prefix) && (!q.OneKey || len(key) == len(q.Prefix))
+	return bytes.HasPrefix(key, q.Prefix) && (!q.OneKey || len(key) == len(q.Prefix)) &&
+		(q.slots == nil || q.slots.HasKey(key))
 }
 
 // hasDB reports whether the request covers a database.
@@ -104,7 +125,7 @@ const idMark = "undo:"
 // wrote reports whether the request selects the cause and the author of a frame.
 func (q *Request) wrote(f *log.Frame) bool {
 	switch {
-	case f.Cause == log.ByExpiry || f.Cause == log.ByEviction:
+	case f.Cause == log.ByExpiry || f.Cause == log.ByEviction || f.Cause == log.ByMove:
 		return false
 	case q.ID != "":
 		return undoOf(f) == q.ID

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/state"
 )
@@ -21,6 +22,12 @@ type Result struct {
 	Conflicts int64 // parts that stay as they are
 
 	FirstKeys, FirstConflicts Sample
+
+	// The other fields are set only in a cluster.
+	Slots            *slot.Set // that the group serves; the undo covers no others
+	FromText, ToText string    // the points as times, if From or To is nil
+	CommandMS        int64     // the time of the newest command, if the request means that
+	NoMatch          string    // why there is nothing to undo; outside a cluster this is an error
 }
 
 // Part describes a part of a key that was changed, or that is a conflict.

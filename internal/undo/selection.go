@@ -17,6 +17,7 @@ import (
 // numbered from the cursor from on.
 type selection struct {
 	*run
+	req     Request // that of the run, for the slots of a leg
 	shard   int
 	command *history.Pattern // nil: any command
 
@@ -52,11 +53,14 @@ type keyedFrame struct {
 	n uint64
 }
 
-func newSelection(r *run, shard int) *selection {
-	s := &selection{run: r, shard: shard, named: map[int]bool{}, flushed: map[int]bool{}}
-	if r.req.Command != nil {
-		s.command = new(r.req.pattern())
+func newSelection(r *run, shard int, l *leg) *selection {
+	s := &selection{run: r, req: r.req, shard: shard, named: map[int]bool{}, flushed: map[int]bool{}}
+	if s.req.slots = l.slots; s.req.Command != nil {
+		s.command = new(s.req.pattern())
 	}
+
+	// Inherited claims need all frames of the leg.
+	s.from, s.anything = l.from[shard], len(l.inherited) > 0
 	return s
 }
 
@@ -65,7 +69,7 @@ func (s *selection) release() { s.names.release() }
 
 // read selects from the frames between two cursors.
 func (s *selection) read(src *source, from, to log.Cursor) error {
-	if from == to {
+	if !from.Less(to) {
 		return nil
 	}
 	r, err := src.newReader(s.shard, from, log.ReaderOptions{Limit: log.LimitEnd, End: to, Follow: true})
@@ -104,7 +108,7 @@ func (s *selection) read(src *source, from, to log.Cursor) error {
 
 // frame notes frame number n if it matches. It uses the memory of e.
 func (s *selection) frame(f *log.Frame, n uint64, e *effect.Effect) error {
-	if f.Op == effect.Function || f.Single && !s.req.hasKey(f.Key) || !s.req.wrote(f) {
+	if f.Op.Keys() == effect.Keyless || f.Single && !s.req.hasKey(f.Key) || !s.req.wrote(f) {
 		return nil
 	}
 	if err := f.Effect(e); err != nil {

@@ -12,7 +12,9 @@ import (
 	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/former"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -28,6 +30,8 @@ type Host struct {
 	Spare func(bytes int64) error
 	// Archive is as in package past. It may be nil.
 	Archive func(ctx context.Context) (src history.Source, done func(), err error)
+	// Former reaches the other groups of a cluster. It may be nil.
+	Former *former.Groups
 }
 
 // Undoer runs the undos of one store, one at a time. The zero value is ready for use. It is safe
@@ -72,7 +76,7 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 
 	r := &run{Host: host, ctx: ctx, req: req, ticket: t}
 	if !req.DryRun {
-		r.result.ID = fmt.Sprintf("%d-%04x", host.Engine.Now(), rand.N(1<<16))
+		r.result.ID = cmp.Or(req.NewID, NewID(host.Engine.Now()))
 	}
 	r.begin("searching", 0)
 	u.running.Store(r)
@@ -80,10 +84,18 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	defer r.closeArchive()
 	defer r.release()
 
-	if err := r.prepare(); err != nil {
+	// In a cluster it is normal that only some groups have matching changes.
+	err := r.prepare()
+	if none, ok := errors.AsType[noMatchError](err); ok && r.result.Slots != nil {
+		r.result.NoMatch = string(none)
+		return &r.result, nil
+	}
+	if err != nil {
 		return nil, err
 	}
-	err := r.write()
+	if err = r.write(); errors.Is(err, engine.ErrSlotGone) {
+		err = former.ErrMoved
+	}
 	if err != nil && r.result.Keys > 0 && !req.DryRun {
 		err = fmt.Errorf("%w (undo %s has stopped after %d keys: send the same command again to finish it)",
 			err, r.result.ID, r.result.Keys)
@@ -92,6 +104,18 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 		return nil, err
 	}
 	return &r.result, nil
+}
+
+// NewID returns an ID for an undo that begins at a time, in unix ms.
+func NewID(nowMS int64) string { return fmt.Sprintf("%d-%04x", nowMS, rand.N(1<<16)) }
+
+// noMatchError says that the log has nothing to undo.
+type noMatchError string
+
+func (e noMatchError) Error() string { return string(e) }
+
+func errNoID(id string) error {
+	return noMatchError("the log has no change of an undo with the ID " + id)
 }
 
 // run is one undo.
@@ -103,7 +127,7 @@ type run struct {
 	result Result
 
 	dir     *log.Dir
-	replays []*replay // by shard; nil where nothing matches
+	replays []*replay // of the shards where something matches
 	closers []func()  // see closeArchive
 
 	phase  atomic.Pointer[phase]
@@ -129,6 +153,9 @@ func (r *run) prepare() (err error) {
 	if r.req.Since == nil && r.req.ID == "" {
 		prepare = r.prepareNewest
 	}
+	if m := r.Engine.Marker(); m != nil {
+		prepare = func(src *source) error { return r.prepareInCluster(src, m) }
+	}
 
 	// Files may be dropped from the log while it is read. Then other files have the same state.
 	for range 4 {
@@ -149,7 +176,7 @@ func (r *run) prepare() (err error) {
 		return err
 	}
 	if wrong := history.CheckPrefix(r.Engine, r.req.DB, r.req.Prefix); wrong != nil {
-		return wrong
+		return noMatchError(wrong.Error())
 	}
 	return err
 }
@@ -165,7 +192,7 @@ func (r *run) prepareSpan(src *source) error {
 		return err
 	}
 	if r.req.ID != "" && r.claimed() == 0 {
-		return fmt.Errorf("the log has no change of an undo with the ID %s", r.req.ID)
+		return errNoID(r.req.ID)
 	}
 	return nil
 }
@@ -198,27 +225,66 @@ func (r *run) prepareNewest(src *source) error {
 	}
 }
 
+// leg is the part of one log that an undo replays. Outside a cluster there is one leg.
+type leg struct {
+	from, to []log.Cursor // frames between them can match
+	end      []log.Cursor // where the keys have left for another group; nil if they are still here
+
+	slots     *slot.Set // of the keys; nil: any
+	inherited []*replay // those of the leg before, in the group that had the keys
+}
+
 // replay selects the matching frames between two points, and replays each shard that has some.
-func (r *run) replay(src *source, from, to []log.Cursor) error {
-	r.begin("searching", 0)
-	selections := make([]*selection, len(from))
-	for i := range selections {
-		selections[i] = newSelection(r, i)
-		defer selections[i].release()
-	}
-	if err := eachShard(len(from), func(i int) error { return selections[i].read(src, from[i], to[i]) }); err != nil {
+func (r *run) replay(src *source, from, to []log.Cursor) (err error) {
+	if r.replays, err = r.build(src, &leg{from: from, to: to}); err != nil {
 		return err
 	}
+	return catchUpAll(r.replays, src, nil)
+}
+
+// build selects the matching frames of a leg. It returns a replay for each shard that has some, or
+// that may inherit claims. The caller releases the replays, also after an error.
+func (r *run) build(src *source, l *leg) (replays []*replay, err error) {
+	r.begin("searching", 0)
+	selections := make([]*selection, len(l.from))
+	for i := range selections {
+		selections[i] = newSelection(r, i, l)
+	}
+	err = eachShard(len(l.from), func(i int) error { return selections[i].read(src, l.from[i], l.to[i]) })
 	joinGroups(selections)
+	for _, s := range selections {
+		if len(s.matching) == 0 && len(l.inherited) == 0 {
+			s.release()
+			continue
+		}
+		p := &replay{selection: s, databases: map[int]*database{}}
+		if replays = append(replays, p); l.end != nil {
+			p.end = &l.end[s.shard]
+		}
+	}
+	if err != nil {
+		return replays, err
+	}
 
 	r.begin("reading", 0)
-	r.replays = make([]*replay, len(from))
-	return eachShard(len(from), func(i int) error {
-		if len(selections[i].matching) == 0 {
-			return nil
+	return replays, eachShard(len(replays), func(i int) error { return replays[i].open(src) })
+}
+
+// catchUpAll lets new replays inherit the claims of older ones, and replays their frames.
+func catchUpAll(replays []*replay, src *source, inherited []*replay) error {
+	for _, old := range inherited {
+		if err := old.handOn(replays, src.live); err != nil {
+			return err
 		}
-		r.replays[i] = &replay{selection: selections[i], databases: map[int]*database{}}
-		return r.replays[i].start(src)
+	}
+	return eachShard(len(replays), func(i int) error {
+		p := replays[i]
+		defer p.selection.release()
+		err := p.catchUp(p.step)
+		for _, d := range p.databases {
+			p.claimed += d.left()
+		}
+		return err
 	})
 }
 
@@ -242,22 +308,22 @@ func eachShard(n int, f func(shard int) error) error {
 // claimed returns the number of keys that matching changes have touched.
 func (r *run) claimed() (n int64) {
 	for _, p := range r.replays {
-		if p != nil {
-			n += p.claimed
-		}
+		n += p.claimed
 	}
 	return n
 }
 
 // release frees the memory of the replays.
 func (r *run) release() {
-	for _, p := range r.replays {
-		if p != nil {
-			p.release()
-		}
-	}
+	releaseAll(r.replays)
 	r.replays = nil
 	r.copied.Store(0)
+}
+
+func releaseAll(replays []*replay) {
+	for _, p := range replays {
+		p.release()
+	}
 }
 
 // progressStep is the number of frames after which progress is counted and the context is checked.

@@ -35,9 +35,6 @@ func (r *run) write() error {
 
 	r.begin("writing", keys)
 	for _, p := range r.replays {
-		if p == nil {
-			continue
-		}
 		w := writer{replay: p, adds: grow > 0, author: r.req.author(r.result.ID), evictor: author}
 		r.ticket.Author = w.author
 		if err := w.writeShard(); err != nil {
@@ -52,9 +49,6 @@ func (r *run) write() error {
 func (r *run) measure() (grow, keys int64, err error) {
 	now := r.Engine.Now()
 	for _, p := range r.replays {
-		if p == nil {
-			continue
-		}
 		for _, d := range p.databases {
 			if err := cmp.Or(history.Expire(d.deleted, now), r.permit(d)); err != nil {
 				return 0, 0, err

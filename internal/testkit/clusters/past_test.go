@@ -1,0 +1,127 @@
+package clusters
+
+import (
+	"encoding/json"
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/group"
+	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
+)
+
+// pastTool runs kevy with arguments, answers its question with yes, and returns what it has printed.
+func pastTool(t *testing.T, args ...string) (out string, err error) {
+	t.Helper()
+	binary, err := proc.Kevy()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), binary, args...)
+	cmd.Stdin = strings.NewReader("y\n")
+	text, err := cmd.CombinedOutput()
+	return string(text), err
+}
+
+// endOfMillisecond returns a time after all earlier writes and before all later ones.
+func endOfMillisecond() string {
+	now := time.Now().UnixMilli()
+	for time.Now().UnixMilli() <= now {
+		time.Sleep(time.Millisecond)
+	}
+	return strconv.FormatInt(now, 10)
+}
+
+func TestPastOfACluster(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	archive, restored := "file://"+t.TempDir(), filepath.Join(t.TempDir(), "new")
+	c := group.StartCluster(t, group.Options{Nodes: 1, Flags: []string{
+		"--cluster-failover-time", "10s", "--archive-url", archive, "--archive-interval", "200ms",
+	}})
+	first, second := c.Groups[0].Nodes[0], c.AddGroup("g2", 1).Nodes[0]
+	run := func(want string, args ...string) string {
+		t.Helper()
+		out, err := pastTool(t, args...)
+		if err != nil || !strings.Contains(out, want) {
+			t.Fatalf("%q: %v\n%s", args, err, out)
+		}
+		return out
+	}
+	expect := func(n *group.Node, want string, args ...string) {
+		t.Helper()
+		if r, err := n.Do(args...); err != nil || !strings.HasPrefix(r.Text(), want) {
+			t.Errorf("%q: %q, %v; want %q", args, r.Text(), err, want)
+		}
+	}
+
+	// Key b stays in the first group, and key a moves to the second.
+	first.Must("SET", "a", "good")
+	first.Must("SET", "b", "good")
+	good := endOfMillisecond()
+	first.Must("SET", "a", "bad")
+	first.Must("DEL", "b")
+	run("moved", "cluster", "rebalance", "--addr", first.Addr())
+	expect(first, "MOVED", "PAST.AT", good, "GET", "a")
+	expect(second, "good", "PAST.AT", good, "GET", "a")
+	if got := second.Must("PAST.LOG", "a", "TEXT").Elems; len(got) != 2 || !strings.HasSuffix(got[1].Text(), "SET a good") {
+		t.Errorf("PAST.LOG: %v", got)
+	}
+
+	// An undo covers both groups, and so does its ID.
+	out := run("Changed 2 keys", "undo", "--addr", second.Addr(), "--since", good)
+	expect(second, "good", "GET", "a")
+	expect(first, "good", "GET", "b")
+	undone := endOfMillisecond()
+	run("Changed 2 keys", "undo", "--addr", first.Addr(), "--id", strings.TrimSpace(out[strings.LastIndex(out, " "):]))
+	expect(second, "bad", "GET", "a")
+	first.Must("SET", "b", "again")
+	first.Must("FLUSHALL")
+	second.Must("FLUSHALL")
+	run("Changed 2 keys", "undo", "--addr", first.Addr(), "--command", "FLUSHALL")
+	run("Changed 1 key", "undo", "--addr", first.Addr(), "--command", "SET")
+
+	// The archives reach later times although nobody writes.
+	idle := endOfMillisecond()
+	c.Wait("the archives", func() error {
+		if out, err := pastTool(t, "restore", "--cluster", "--from", archive, "--time", idle, "--dry-run"); err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
+	})
+	out = run("", "restore", "--cluster", "--from", archive, "--time", undone, "--to", restored, "--json")
+	var result struct{ Groups []struct{ Group, To string } }
+	if err := json.Unmarshal([]byte(out), &result); err != nil || len(result.Groups) != 2 {
+		t.Fatalf("%v\n%s", err, out)
+	}
+
+	// The past of a group that is gone is in its archive.
+	run("moved", "cluster", "drain", "g2", "--addr", first.Addr())
+	second.Stop()
+	expect(first, "good", "PAST.AT", undone, "GET", "a")
+	first.Stop()
+
+	// A new cluster starts from the restored directories.
+	next := group.NewCluster(t, group.Options{Flags: []string{"--cluster-failover-time", "10s"}})
+	for i, dir := range result.Groups {
+		g := next.NewGroup(dir.Group, proc.Loopback)
+		if g.Nodes[0].Dir = dir.To; i == 0 {
+			g.Found()
+		}
+		g.Join()
+	}
+	for i, key := range []string{"b", "a"} {
+		next.Wait("key "+key, func() error {
+			r, err := next.Groups[i].Nodes[0].Do("GET", key)
+			if err == nil && r.Text() != "good" {
+				err = fmt.Errorf("it is %q", r.Text())
+			}
+			return err
+		})
+	}
+}
