@@ -20,7 +20,7 @@ FUZZ_TIME ?= 60s
 ARCH ?=
 
 .PHONY: all build dist profile test lint fuzz oracle kill pitr relay relay-kill tour drill clients examples packages bench compare ci clean
-.PHONY: failover failover-long failover-random failover-resume failover-load
+.PHONY: failover failover-long failover-random failover-resume failover-load cluster-long
 
 all: build
 
@@ -71,7 +71,8 @@ relay-kill:
 	$(GO) -C test/relay test -count=1 -timeout 3h -p 1 -parallel 1 -run TestKill -v $(PACKAGES) \
 		-kill.changes $(RELAY_CHANGES) -kill.kills $(RELAY_KILLS) -kill.seed 0
 
-# replica groups in network namespaces, under kills, pauses, partitions, stuck disks and wrong clocks; needs root
+# replica groups in network namespaces, under kills, pauses, partitions, stuck disks and wrong clocks; needs root.
+# Also a cluster that grows and shrinks, with a failure at each step of a move
 failover:
 	$(GO) -C test/failover test -count=1 -timeout 20m
 
@@ -91,6 +92,11 @@ failover-resume:
 # full load, which must cause no failover
 failover-load:
 	$(GO) -C test/failover test -timeout 0 -run '^$$' -bench FullLoad -benchtime 1x -failover.time $(LOAD_TIME)
+
+# the cluster with every failure at every step of a move, restores to 50 random times, and a new seed
+cluster-long:
+	$(GO) -C test/failover test -count=1 -timeout 1h -parallel 1 -run 'TestCluster|TestCheckCatchesABrokenMove' -v \
+		-failover.long -failover.seed 0
 
 fuzz:
 	bash .ci/fuzz $(FUZZ_TIME)

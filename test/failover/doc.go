@@ -10,6 +10,17 @@
 //	storm_test.go          random faults that overlap, with all kinds of clients
 //	bench_test.go          the time until writes resume; a long run of full load
 //
+// The files cluster_*_test.go test a cluster of several groups, on the loopback address:
+//
+//	moves       from one group to three and back to two, with a mishap at each step of a move
+//	world       the groups, etcd and the archive
+//	client      a client that follows MOVED, and its histories
+//	ledger      numbered writes in several databases
+//	logs        the groups' logs, and the owner of each slot at any time
+//	consumers   relays and kevy feed tail
+//	end         the keys and the digests at the end of the run
+//	restore     restores to random times of the run
+//
 // The tests assert safety and eventual progress, never a time. Where a test sleeps, the sleep is
 // the duration of a fault: a slow machine makes such a test weaker, but does not make it fail.
 package failover

@@ -7,20 +7,20 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/testkit/netns"
+	"github.com/kevydb/kevy/internal/testkit/proc"
 )
-
-const etcdAddr = "127.0.0.1:2379" // on its own host
 
 // etcd is an external etcd of one member. The nodes reach it through a proxy, which can delay one
 // request beyond the life of its connection.
 type etcd struct {
 	t       testing.TB
-	host    *netns.Host
+	host    proc.Host
+	port    int // of the proxy; etcd has the next two, on its host's loopback address
 	dir     string
 	process *process
 	trap    atomic.Pointer[trap]
@@ -51,13 +51,13 @@ func etcdBinary(t testing.TB) string {
 	return ""
 }
 
-func startEtcd(t testing.TB, host *netns.Host) *etcd {
+func startEtcd(t testing.TB, host proc.Host, port int) *etcd {
 	t.Helper()
-	e := &etcd{t: t, host: host, dir: filepath.Join(t.TempDir(), "etcd")}
+	e := &etcd{t: t, host: host, port: port, dir: filepath.Join(t.TempDir(), "etcd")}
 	e.start()
 
 	var l net.Listener
-	must(t, host.Do(func() (err error) { l, err = net.Listen("tcp", host.IP()+":2379"); return err }))
+	must(t, host.Do(func() (err error) { l, err = net.Listen("tcp", e.addr()); return err }))
 	t.Cleanup(func() { _ = l.Close() })
 	go func() {
 		for {
@@ -71,13 +71,18 @@ func startEtcd(t testing.TB, host *netns.Host) *etcd {
 	return e
 }
 
-func (e *etcd) url() string { return "http://" + e.host.IP() + ":2379" }
+func (e *etcd) addr() string { return net.JoinHostPort(e.host.IP(), strconv.Itoa(e.port)) }
+
+func (e *etcd) url() string { return "http://" + e.addr() }
+
+// localAddr returns the address of etcd's port for clients (1) or for peers (2).
+func (e *etcd) localAddr(offset int) string { return "127.0.0.1:" + strconv.Itoa(e.port+offset) }
 
 func (e *etcd) start() {
 	e.t.Helper()
-	const peer = "http://127.0.0.1:2380"
+	peer := "http://" + e.localAddr(2)
 	e.process = startProcess(e.t, e.host, etcdBinary(e.t), "--data-dir", e.dir, "--logger", "zap", "--log-level", "error",
-		"--listen-client-urls", "http://"+etcdAddr, "--advertise-client-urls", e.url(),
+		"--listen-client-urls", "http://"+e.localAddr(1), "--advertise-client-urls", e.url(),
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer)
 }
 
@@ -87,7 +92,7 @@ func (e *etcd) stop() { e.process.kill() }
 func (e *etcd) serve(client net.Conn) {
 	defer client.Close()
 	var server net.Conn
-	if e.host.Do(func() (err error) { server, err = net.Dial("tcp", etcdAddr); return err }) != nil {
+	if e.host.Do(func() (err error) { server, err = net.Dial("tcp", e.localAddr(1)); return err }) != nil {
 		return
 	}
 	defer server.Close()

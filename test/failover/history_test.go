@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"testing"
 	"time"
 
 	"github.com/anishathalye/porcupine"
@@ -25,9 +26,22 @@ const (
 	clientTimeout = 3 * time.Second
 )
 
-// history records what clients send and get. They never repeat a request.
-type history struct {
-	w       *world
+// service is a replica group or a cluster.
+type service interface {
+	Wait(what string, check func() error)
+	ask(args ...string) *wire.Reply
+}
+
+// A sender sends commands that concern one key or one hash tag, and returns the last reply. After
+// an error the outcome is unknown.
+type sender func(key string, commands [][]string) (*wire.Reply, error)
+
+// recorder records what clients send and get. They never repeat a request whose outcome is unknown.
+type recorder struct {
+	t       testing.TB
+	service service
+	kinds   []*kind
+	prefix  func() string // of the keys of a new object
 	began   time.Time
 	unique  atomic.Int64
 	written atomic.Int64              // writes that were acknowledged
@@ -38,6 +52,18 @@ type history struct {
 
 	mu         sync.Mutex
 	operations map[*object][]porcupine.Operation
+}
+
+func newRecorder(t testing.TB, s service, kinds []*kind) *recorder {
+	h := &recorder{t: t, service: s, kinds: kinds, prefix: func() string { return "" }, began: time.Now()}
+	h.operations = make(map[*object][]porcupine.Operation)
+	return h
+}
+
+// history is the recorder of a replica group.
+type history struct {
+	*recorder
+	w *world
 }
 
 // client is one connection at a time, to one port of one node.
@@ -51,7 +77,7 @@ type client struct {
 // record starts clients for each node. One of them only reads: a primary that is cut off keeps its
 // writers waiting, so only that client can see old values.
 func record(w *world) *history {
-	h := &history{w: w, began: time.Now(), operations: make(map[*object][]porcupine.Operation)}
+	h := &history{newRecorder(w.t, w, kinds), w}
 	h.freshObjects()
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -71,20 +97,20 @@ func record(w *world) *history {
 }
 
 // freshObjects moves the clients to new keys, which keeps the history of each object short.
-func (h *history) freshObjects() {
+func (h *recorder) freshObjects() {
 	var fresh []*object
-	for _, k := range slices.Repeat(kinds, 2) {
-		fresh = append(fresh, &object{name: fmt.Sprint(k.name, len(h.objects)+len(fresh)), kind: k})
+	for _, k := range slices.Repeat(h.kinds, 2) {
+		fresh = append(fresh, &object{name: fmt.Sprint(h.prefix(), k.name, len(h.objects)+len(fresh)), kind: k})
 	}
 	h.objects = append(h.objects, fresh...)
 	h.current.Store(&fresh)
 }
 
 // waitWrites waits until some more writes are acknowledged.
-func (h *history) waitWrites() {
-	h.w.t.Helper()
+func (h *recorder) waitWrites() {
+	h.t.Helper()
 	want := h.written.Load() + 30
-	h.w.Wait("writes to be acknowledged", func() error {
+	h.service.Wait("writes to be acknowledged", func() error {
 		writable := func(o *object) bool { return o.open.Load() < maxOpenWrites }
 		if !slices.ContainsFunc(*h.current.Load(), writable) {
 			h.freshObjects()
@@ -105,8 +131,9 @@ func (h *history) run(ctx context.Context, c client) {
 		}
 		conn.Timeout = clientTimeout
 		interrupt := context.AfterFunc(ctx, conn.Close)
+		send := func(_ string, commands [][]string) (*wire.Reply, error) { return lastReply(conn, commands) }
 		for ok := !c.direct || checkPrimary(conn) == nil; ok; {
-			ok = h.operate(conn, c, rng)
+			ok = h.operate(send, c, rng)
 			time.Sleep(time.Duration(rng.Int64N(int64(clientPause))))
 		}
 		interrupt()
@@ -114,21 +141,35 @@ func (h *history) run(ctx context.Context, c client) {
 	}
 }
 
+// lastReply sends a pipeline. It returns the reply to the last command, or an earlier MOVED, which
+// is the reason why a transaction fails.
+func lastReply(conn *wire.Conn, commands [][]string) (*wire.Reply, error) {
+	var pipeline [][][]byte
+	for _, args := range commands {
+		pipeline = append(pipeline, wire.Bytes(args...))
+	}
+	replies, err := conn.Pipeline(pipeline)
+	if err != nil {
+		return nil, err
+	}
+	last := &replies[len(replies)-1]
+	if i := slices.IndexFunc(replies, func(r wire.Reply) bool { return movedTo(&r) != "" }); i >= 0 && last.IsError() {
+		return &replies[i], nil
+	}
+	return last, nil
+}
+
 // operate runs one random operation, and reports whether the connection is still usable.
-func (h *history) operate(conn *wire.Conn, c client, rng *rand.Rand) bool {
+func (h *recorder) operate(send sender, c client, rng *rand.Rand) bool {
 	o := oneOf(rng, *h.current.Load())
 	input, writes := o.kind.read(o.name), rng.Float64() < c.writes && o.open.Load() < maxOpenWrites
 	if writes = writes && h.writing.TryRLock(); writes {
 		defer h.writing.RUnlock()
 		input = o.kind.write(o.name, rng, h.unique.Add(1))
 	}
-	var commands [][][]byte
-	for _, args := range input.commands {
-		commands = append(commands, wire.Bytes(args...))
-	}
 
 	op := porcupine.Operation{ClientId: c.id, Input: input, Call: h.now()}
-	replies, err := conn.Pipeline(commands)
+	reply, err := send(o.name, input.commands)
 	op.Return = h.now()
 	if err != nil {
 		if writes {
@@ -140,10 +181,9 @@ func (h *history) operate(conn *wire.Conn, c client, rng *rand.Rand) bool {
 	}
 
 	// A refused write is left out. If it has happened all the same, its unique value shows.
-	reply := &replies[len(replies)-1]
 	if reply.IsError() {
 		if !refused(reply) {
-			h.w.t.Errorf("%s answers %q with %s", c.addr, input.commands, reply)
+			h.t.Errorf("client %d sends %q and gets %s", c.id, input.commands, reply)
 		}
 		return true
 	}
@@ -155,9 +195,9 @@ func (h *history) operate(conn *wire.Conn, c client, rng *rand.Rand) bool {
 	return true
 }
 
-func (h *history) now() int64 { return int64(time.Since(h.began)) }
+func (h *recorder) now() int64 { return int64(time.Since(h.began)) }
 
-func (h *history) add(o *object, op porcupine.Operation) {
+func (h *recorder) add(o *object, op porcupine.Operation) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.operations[o] = append(h.operations[o], op)
@@ -165,13 +205,13 @@ func (h *history) add(o *object, op porcupine.Operation) {
 
 // check stops the clients, reads each object once more, and returns a description of each object
 // whose history is not linearizable.
-func (h *history) check() (violations []string) {
-	h.w.t.Helper()
+func (h *recorder) check() (violations []string) {
+	h.t.Helper()
 	h.stop()
 	total, open := 0, 0
 	for _, o := range h.objects {
-		last := porcupine.Operation{ClientId: 4 * len(h.w.Nodes), Input: o.kind.read(o.name), Call: h.now()}
-		last.Output = outcome{reply: flatten(h.w.ask(last.Input.(call).commands[0]...))}
+		last := porcupine.Operation{Input: o.kind.read(o.name), Call: h.now()}
+		last.Output = outcome{reply: flatten(h.service.ask(last.Input.(call).commands[0]...))}
 		last.Return = h.now()
 		operations := append(h.operations[o], last)
 		total, open = total+len(operations), open+int(o.open.Load())
@@ -180,15 +220,15 @@ func (h *history) check() (violations []string) {
 		case porcupine.Illegal:
 			violations = append(violations, o.name+" is not linearizable:\n"+h.explain(operations, info))
 		case porcupine.Unknown:
-			h.w.t.Errorf("the check of %s has not ended: %d operations, %d open", o.name, len(operations), o.open.Load())
+			h.t.Errorf("the check of %s has not ended: %d operations, %d open", o.name, len(operations), o.open.Load())
 		}
 	}
-	h.w.t.Logf("%d operations on %d objects, of which %d never returned", total, len(h.objects), open)
+	h.t.Logf("%d operations on %d objects, of which %d never returned", total, len(h.objects), open)
 	return violations
 }
 
 // explain lists the end of the longest legal order, and the first operations that do not fit it.
-func (h *history) explain(operations []porcupine.Operation, info porcupine.LinearizationInfo) string {
+func (h *recorder) explain(operations []porcupine.Operation, info porcupine.LinearizationInfo) string {
 	const shown = 6
 	var legal []int
 	for _, order := range info.PartialLinearizations()[0] {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"testing"
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/group"
@@ -227,17 +228,30 @@ func (l *load) check() changes {
 		return nil
 	})
 
-	times := make([]int, len(l.fates))
+	checkFates(t, l.fates, logged)
 	keys, last := []string{"MGET"}, []string{}
 	for key, values := range logged {
-		for _, write := range values {
-			times[write]++
-		}
 		keys, last = append(keys, key), append(last, strconv.FormatInt(values[len(values)-1], 10))
+	}
+	if flatten(l.w.ask(keys...)) != strings.Join(last, ",") {
+		t.Error("the keys do not have the last values in the log")
+	}
+	t.Logf("%d writes sent, %d acknowledged, %d in the log", len(l.fates), l.written.Load(), logged.count())
+	return logged
+}
+
+// checkFates compares how often each write is in the log with what the clients know of the write.
+func checkFates(t testing.TB, fates []fate, logged changes) {
+	t.Helper()
+	times := make(map[int]int)
+	for _, values := range logged {
+		for _, write := range values {
+			times[int(write)]++
+		}
 	}
 
 	wrong := make(map[string][]int)
-	for write, fate := range l.fates {
+	for write, fate := range fates {
 		var problem string
 		switch n := times[write]; {
 		case n > 1:
@@ -256,11 +270,6 @@ func (l *load) check() changes {
 	for problem, writes := range wrong {
 		t.Errorf("%d writes %s, first %v", len(writes), problem, writes[:min(len(writes), 10)])
 	}
-	if flatten(l.w.ask(keys...)) != strings.Join(last, ",") {
-		t.Error("the keys do not have the last values in the log")
-	}
-	t.Logf("%d writes sent, %d acknowledged, %d in the log", len(l.fates), l.written.Load(), logged.count())
-	return logged
 }
 
 // readLog returns all changes that the load has made, from the feed of a node.

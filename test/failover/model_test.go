@@ -49,10 +49,12 @@ func wholeState(state string) (next, reply string) { return state, state }
 
 func get(key string) call { return command(wholeState, "GET", key) }
 
+func readList(key string) call { return command(wholeState, "LRANGE", key, "0", "-1") }
+
 var kinds = []*kind{
 	{"register", get, writeRegister},
 	{"counter", get, writeCounter},
-	{"list", func(key string) call { return command(wholeState, "LRANGE", key, "0", "-1") }, writeList},
+	{"list", readList, writeList},
 	{"transaction", readFields, writeFields},
 }
 
@@ -89,6 +91,24 @@ func writeList(key string, rng *rand.Rand, unique int64) call {
 			return rest, first
 		}, "LPOP", key)
 	}
+	return push(key, unique)
+}
+
+// queue is a list that is often empty, so that its pops block.
+var queue = &kind{"queue", readList, func(key string, rng *rand.Rand, unique int64) call {
+	if rng.IntN(2) == 0 {
+		return push(key, unique)
+	}
+	return command(func(s string) (string, string) {
+		if s == "" {
+			return "", "" // the time is over
+		}
+		first, rest, _ := strings.Cut(s, ",")
+		return rest, key + "," + first
+	}, "BLPOP", key, "0.3")
+}}
+
+func push(key string, unique int64) call {
 	v := strconv.FormatInt(unique, 10)
 	return command(func(s string) (string, string) {
 		s = strings.TrimPrefix(s+","+v, ",")

@@ -12,8 +12,15 @@ import (
 	"testing"
 )
 
-// patches connect kevy to package faults. Each text must occur exactly once in its file.
-var patches = []struct{ file, text, replacement string }{
+// patch replaces a text, which must occur exactly once in its file.
+type patch struct{ file, text, replacement string }
+
+// before returns a patch that puts a statement before a text.
+func before(file, text, statement string) patch { return patch{file, text, statement + "; " + text} }
+
+// patches connect kevy to package faults. They leave the engine and the packages below it alone,
+// because all packages above a patched one are compiled again.
+var patches = []patch{
 	{
 		"cmd/kevy/load.go", "o.Loading = &loading",
 		"o.Loading, o.Now, o.Log.FS = &loading, faults.UnixMilli, faults.Disk(o.Log.FS)",
@@ -28,6 +35,25 @@ var patches = []struct{ file, text, replacement string }{
 		"internal/replica/rounds.go", "point = min(point, f.acked)",
 		"if !faults.Current().NoWait { point = min(point, f.acked) }",
 	},
+
+	// The steps of a move: see moveSteps.
+	before("internal/cluster/move/target.go", "if err := im.connect(ctx)", `faults.Reach("recorded", mv.ID)`),
+	before("internal/cluster/move/copy.go", "c.earlier = t", `faults.Reach("copying", c.eng.Marker().Move)`),
+	before("internal/cluster/move/source.go", "x.released.Store(true)", `faults.Reach("released", x.move.ID)`),
+	before("internal/cluster/move/target.go", "err := im.update(", `faults.Reach("applied", mv.ID)`),
+	before("internal/cluster/move/target.go", "acquired, err := im.mark(", `faults.Reach("switched", mv.ID)`),
+	before("internal/cluster/move/target.go", "im.tell(&request{Verb: verbAcquired", `faults.Reach("acquired", mv.ID)`),
+	before("internal/cluster/move/mover.go", "if err := m.eng.DropMoved(", `if marker.Event == slot.Ceded {
+		faults.Reach("ceded", marker.Move)
+		all := m.eng.CountInSlots(marker.Slots)
+		ctx = faults.OnErr(ctx, func() {
+			if m.eng.CountInSlots(marker.Slots) < all { faults.Reach("deleting", marker.Move) }
+		})
+	}`),
+	before("internal/cluster/move/mover.go", "return marker, nil", `if faults.Current().NoClose {
+		if event == slot.Released { marker.Owned = now.Owned }
+		if event == slot.Ceded { marker.Owned = now.Owned.Without(mv.Slots) }
+	}`),
 }
 
 const root = "../.."

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/testkit/netns"
+	"github.com/kevydb/kevy/internal/testkit/proc"
 )
 
-// process is a program other than a node: etcd or a relay.
+// process is a program other than a node: etcd, a relay or another tool.
 type process struct {
 	cmd    *exec.Cmd
 	output string        // the name of a file
@@ -19,7 +19,7 @@ type process struct {
 }
 
 // startProcess starts a program on a host. It ends with the test. A failed test shows its output.
-func startProcess(t testing.TB, host *netns.Host, program string, args ...string) *process {
+func startProcess(t testing.TB, host proc.Host, program string, args ...string) *process {
 	t.Helper()
 	output, err := os.Create(filepath.Join(t.TempDir(), "output"))
 	must(t, err)
@@ -53,7 +53,9 @@ func (p *process) exited() bool {
 	}
 }
 
-func (p *process) hasPrinted(text string) bool {
+func (p *process) printed() string {
 	output, _ := os.ReadFile(p.output) // the test has created the file
-	return strings.Contains(string(output), text)
+	return string(output)
 }
+
+func (p *process) hasPrinted(text string) bool { return strings.Contains(p.printed(), text) }

@@ -74,7 +74,7 @@ func newWorld(t testing.TB, s setup) *world {
 		o.Binary = patchedKevy(t)
 	}
 	if s.externalEtcd {
-		w.etcd = startEtcd(t, hosts[4])
+		w.etcd = startEtcd(t, hosts[4], 2379)
 		o.Etcd = w.etcd.url()
 	}
 	w.Group = group.New(t, o)
@@ -92,7 +92,12 @@ func (w *world) roles() (primary, first, second *group.Node) {
 // step logs what the test does, with the time of day that the nodes' logs have too.
 func (w *world) step(format string, args ...any) {
 	w.t.Helper()
-	w.t.Logf("%s %s", time.Now().Format("15:04:05.000"), fmt.Sprintf(format, args...))
+	logStep(w.t, format, args...)
+}
+
+func logStep(t testing.TB, format string, args ...any) {
+	t.Helper()
+	t.Logf("%s %s", time.Now().Format("15:04:05.000"), fmt.Sprintf(format, args...))
 }
 
 // endure lets the present faults last for some multiple of the failover time.
@@ -134,7 +139,7 @@ func (w *world) lose(n *group.Node) {
 // reachEtcd connects nodes to the external etcd, or cuts them off.
 func (w *world) reachEtcd(reach bool, nodes ...*group.Node) {
 	for _, n := range nodes {
-		w.net.Both(hostOf(n), w.etcd.host, netns.Fault{Down: !reach})
+		w.net.Both(hostOf(n), w.etcd.host.(*netns.Host), netns.Fault{Down: !reach})
 	}
 }
 
@@ -274,20 +279,23 @@ func (w *world) converge() {
 	w.net.Heal()
 	w.StartAll()
 	w.roles()
-	w.Wait("equal digests", func() error {
-		var digests []string
-		for _, n := range w.Nodes {
-			r, err := n.Do("DEBUG", "DIGEST")
-			if err = errors.Join(err, r.Err()); err != nil {
-				return err
-			}
-			digests = append(digests, r.Text())
+	w.Wait("equal digests", func() error { return compareDigests(w.Nodes) })
+}
+
+// compareDigests returns nil if the nodes have the same keys.
+func compareDigests(nodes []*group.Node) error {
+	var digests []string
+	for _, n := range nodes {
+		r, err := n.Do("DEBUG", "DIGEST")
+		if err = errors.Join(err, r.Err()); err != nil {
+			return err
 		}
-		if len(slices.Compact(slices.Clone(digests))) > 1 {
-			return fmt.Errorf("they are %q", digests)
-		}
-		return nil
-	})
+		digests = append(digests, r.Text())
+	}
+	if len(slices.Compact(slices.Clone(digests))) > 1 {
+		return fmt.Errorf("they are %q", digests)
+	}
+	return nil
 }
 
 // number returns a counter of INFO.

@@ -6,7 +6,9 @@
 package faults
 
 import (
+	"context"
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"sync"
@@ -22,14 +24,17 @@ type Set struct {
 	ClockShift time.Duration // is added to the time of day
 	ClockDrift float64       // 0.1 makes the clock of leases a tenth faster; only read at the start
 	BootID     string        // is appended to the boot id of the machine
+	StopAt     string        // the step of a move at which Reach waits
 
 	// These remove parts of the protocol, to show that the tests notice.
 	NoLease bool // the primary's lease never ends
 	NoWait  bool // a round is committed without the members
+	NoClose bool // the source of a move still serves the slots that it has released
 }
 
 const (
 	fileName     = "faults.json"
+	stopName     = "stopped" // has the move and the step at which Reach has last waited
 	pollInterval = 20 * time.Millisecond
 )
 
@@ -72,6 +77,44 @@ var (
 
 // Current returns the faults of this process.
 func Current() *Set { return current().Load() }
+
+// Reach waits for as long as StopAt names the step. Only the calling goroutine waits.
+func Reach(step string, move uint64) {
+	if read().StopAt != step {
+		return
+	}
+	if err := os.WriteFile(stopName, fmt.Appendln(nil, move, step), 0o600); err != nil {
+		panic(err)
+	}
+	for read().StopAt == step {
+		time.Sleep(pollInterval)
+	}
+}
+
+// Stopped returns the last move that the process which works in dir has stopped, if it was at the
+// given step. Else it returns 0.
+func Stopped(dir, step string) (move uint64) {
+	text, _ := os.ReadFile(filepath.Join(dir, stopName)) // it is missing until the first stop
+	var at string
+	if _, err := fmt.Sscanln(string(text), &move, &at); err != nil || at != step {
+		return 0
+	}
+	return move
+}
+
+// OnErr returns a context whose method Err calls f first. So f runs between the steps of a loop
+// that checks its context.
+func OnErr(ctx context.Context, f func()) context.Context { return hooked{ctx, f} }
+
+type hooked struct {
+	context.Context
+	hook func()
+}
+
+func (c hooked) Err() error {
+	c.hook()
+	return c.Context.Err()
+}
 
 // UnixMilli returns the shifted time of day.
 func UnixMilli() int64 { return time.Now().Add(Current().ClockShift).UnixMilli() }
