@@ -162,11 +162,6 @@ func (row *MoveRow) timeMove(ctx context.Context, p *pair) error {
 	return err
 }
 
-func isMoved(err error) bool {
-	reply, _ := errors.AsType[ReplyError](err)
-	return strings.HasPrefix(string(reply), "MOVED ")
-}
-
 // movingWriter is a client that sets random keys on the source, and follows MOVED to the target.
 type movingWriter struct {
 	writes  int
