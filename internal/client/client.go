@@ -3,6 +3,7 @@ package client
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/tidwall/redcon"
@@ -164,7 +166,20 @@ func (c *Conn) Flush(limit time.Duration) error {
 	}
 	_, err := c.nc.Write(c.out)
 	c.out = c.out[:0]
+	if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) {
+		return cmp.Or(c.alert(), err)
+	}
 	return err
+}
+
+// alert returns the TLS alert with which the server has closed the connection, or nil. A server
+// refuses a client's certificate in this way, after the client's handshake has ended.
+func (c *Conn) alert() error {
+	_, err := c.in.Peek(1)
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "remote error" {
+		return err
+	}
+	return nil
 }
 
 // Queue adds a command to those that the next Flush sends. It copies the arguments.
