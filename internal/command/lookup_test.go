@@ -44,7 +44,7 @@ func TestLookupDoesNotAllocate(t *testing.T) {
 }
 
 // runByServer has the rows without a planner that run while the shards are locked: scripts,
-// libraries and reads of the feed. Their effects describe what these rows run.
+// libraries, and reads of the feed and of slots. Their effects describe what these rows run.
 var runByServer = map[string]struct{ effects, writes bool }{
 	"eval": {effects: true}, "evalsha": {effects: true}, "fcall": {effects: true},
 	"eval_ro": {}, "evalsha_ro": {}, "fcall_ro": {},
@@ -52,6 +52,7 @@ var runByServer = map[string]struct{ effects, writes bool }{
 	"function|restore": {true, true},
 	"function|dump":    {}, "function|list": {},
 	"feed.scan": {}, "feed.follow": {},
+	"cluster|countkeysinslot": {}, "cluster|getkeysinslot": {},
 }
 
 // TestTableOfScripts checks that the rows run by the server have exactly the expected properties,

@@ -226,8 +226,8 @@ func (w *Walk) withGroup(a *slot.Arrival, f func(*group) error) error {
 	return nil
 }
 
-// tryDirectory calls try with the data directory of a group. A directory that an earlier request has
-// opened may be out of date, so after an error it is opened again.
+// tryDirectory calls try with the data directory of a group. A directory that an earlier request
+// has opened may be out of date, so after an error it is opened again.
 func (w *Walk) tryDirectory(name string, try func(opened) error) error {
 	key := opening{group: name}
 	if _, ok := w.opened[key]; !ok {

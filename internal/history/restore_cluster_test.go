@@ -53,8 +53,8 @@ func keysOf(t *testing.T, fsys vfs.FS, dir string) (keys []string, m *slot.Marke
 	return keys, b.Shards[0].In(0).Marker()
 }
 
-// restoredOwners restores a cluster, checks that each key and each slot is in one group, and returns
-// the group of key b.
+// restoredOwners restores a cluster, checks that each key and each slot is in one group, and
+// returns the group of key b.
 func restoredOwners(t *testing.T, ms int64, from ...history.Source) (ownerOfB string, r *history.RestoredCluster) {
 	t.Helper()
 	fsys := vfs.NewMem()

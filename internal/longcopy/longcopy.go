@@ -1,8 +1,8 @@
 // Package longcopy copies byte slices that may have hundreds of megabytes.
 //
 // The runtime can't interrupt a copy. Into new memory, a copy of 512 MB takes seconds, most of them
-// for page faults. If the garbage collector needs a pause meanwhile, all goroutines stand still until
-// the copy ends. A primary would miss its heartbeats, and be replaced.
+// for page faults. If the garbage collector needs a pause meanwhile, all goroutines stand still
+// until the copy ends. A primary would miss its heartbeats, and be replaced.
 package longcopy
 
 import "runtime"

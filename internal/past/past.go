@@ -140,7 +140,9 @@ func (p *Past) At(
 }
 
 // state returns the selected keys as they were at a point, and the time of that state.
-func (p *Past) state(ctx context.Context, point history.Point, which Selection) (b *history.Built, ms int64, err error) {
+func (p *Past) state(
+	ctx context.Context, point history.Point, which Selection,
+) (b *history.Built, ms int64, err error) {
 	if c := p.inCluster(ctx, which); c != nil {
 		return c.state(point)
 	}

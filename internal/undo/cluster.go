@@ -145,7 +145,8 @@ func (x *match) span(_ *source, _ *former.Stay, begin, _ []log.Cursor) (from, to
 	return x.before.Cursors, x.after, nil
 }
 
-// prepareNewest prepares the undo of the newest matching command that has changed keys of the slots.
+// prepareNewest prepares the undo of the newest matching command that has changed keys of the
+// slots.
 func (c *inCluster) prepareNewest(until *former.Moment) error {
 	skipped := map[string][]log.Cursor{} // by group: where the flushes without keys to delete begin
 	for {

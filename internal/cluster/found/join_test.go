@@ -100,8 +100,9 @@ func (w *world) start(t *testing.T, name string, l Log, term cluster.Term) *node
 	n.joiner = New(Options{
 		Later:       !slices.Contains(w.founders, name+":2"),
 		MustBeEmpty: func(context.Context, cluster.Store) bool { return w.complete },
-		Name:        cmp.Or(w.groups[name], "kevy"), Self: cluster.Peer{ID: name, Host: name, Port: 1, ClusterPort: 2, Priority: 100},
-		Founders: w.founders, Identity: n, Network: n, Log: func() Log { return l }, Copies: 2, FailoverTime: time.Second,
+		Name:        cmp.Or(w.groups[name], "kevy"),
+		Self:        cluster.Peer{ID: name, Host: name, Port: 1, ClusterPort: 2, Priority: 100},
+		Founders:    w.founders, Identity: n, Network: n, Log: func() Log { return l }, Copies: 2, FailoverTime: time.Second,
 		Logger: slog.New(slog.DiscardHandler),
 	})
 	go func() {

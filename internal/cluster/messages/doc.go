@@ -9,8 +9,8 @@
 // # Other groups
 //
 // In a cluster, PUBLISH also goes to each node of every other group, by the same protocol on
-// another service. Such a connection opens with the first message, and closes after a minute without
-// one. Each node has a queue and a goroutine of its own, so a dead node delays no other.
+// another service. Such a connection opens with the first message, and closes after a minute
+// without one. Each node has a queue and a goroutine of its own, so a dead node delays no other.
 // SPUBLISH, scripts and users stay within the group.
 //
 // # Protocol

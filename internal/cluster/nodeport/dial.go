@@ -68,7 +68,10 @@ func introduce(conn net.Conn, cfg *config.Config, service string) (net.Conn, err
 	}
 
 	user, password := cfg.ReplicationLogin()
-	line, err := json.Marshal(request{cfg.ClusterGroup, service, cmp.Or(user, "default"), []byte(password), cfg.ClusterEnabled})
+	line, err := json.Marshal(request{
+		Group: cfg.ClusterGroup, Service: service, Cluster: cfg.ClusterEnabled,
+		User: cmp.Or(user, "default"), Password: []byte(password),
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -18,8 +18,8 @@
 // # Joining
 //
 // A group's primary keeps the group's entry in step with its log (Membership). It first writes the
-// topology, and then logs the marker "joined". After a crash between the two, the next primary finds
-// the entry, and logs the marker.
+// topology, and then logs the marker "joined". After a crash between the two, the next primary
+// finds the entry, and logs the marker.
 //
 //   - The first group founds the cluster. It takes all slots, with the keys that it has.
 //   - A later group joins without slots. It must have no keys, which nobody could reach.

@@ -114,8 +114,12 @@ func TestRebalanceAndDrain(t *testing.T) {
 	if !bytes.Equal(third.Must("DUMP", "{a}large").Str, dump) {
 		t.Error("the large key has changed")
 	}
+	checkDrainWithoutRoom(t, third, first)
+}
 
-	// A target without room fails each try, and the tool says why.
+// checkDrainWithoutRoom drains the group of third into that of first, which is at maxmemory. Each
+// try fails, and the tool says why.
+func checkDrainWithoutRoom(t *testing.T, third, first *group.Node) {
 	third.Must("SET", "{a}value", strings.Repeat("x", 1<<20))
 	first.Must("CONFIG", "SET", "maxmemory", "1")
 	out, err := moveTool(t, third, "", "drain", "g3", "--yes")

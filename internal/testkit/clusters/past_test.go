@@ -15,7 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
-// pastTool runs kevy with arguments, answers its question with yes, and returns what it has printed.
+// pastTool runs kevy with arguments, answers its question with yes, and returns its output.
 func pastTool(t *testing.T, args ...string) (out string, err error) {
 	t.Helper()
 	binary, err := proc.Kevy()
@@ -69,7 +69,8 @@ func TestPastOfACluster(t *testing.T) {
 	run("moved", "cluster", "rebalance", "--addr", first.Addr())
 	expect(first, "MOVED", "PAST.AT", good, "GET", "a")
 	expect(second, "good", "PAST.AT", good, "GET", "a")
-	if got := second.Must("PAST.LOG", "a", "TEXT").Elems; len(got) != 2 || !strings.HasSuffix(got[1].Text(), "SET a good") {
+	got := second.Must("PAST.LOG", "a", "TEXT").Elems
+	if len(got) != 2 || !strings.HasSuffix(got[1].Text(), "SET a good") {
 		t.Errorf("PAST.LOG: %v", got)
 	}
 
@@ -95,18 +96,22 @@ func TestPastOfACluster(t *testing.T) {
 		return nil
 	})
 	out = run("", "restore", "--cluster", "--from", archive, "--time", undone, "--to", restored, "--json")
-	var result struct{ Groups []struct{ Group, To string } }
-	if err := json.Unmarshal([]byte(out), &result); err != nil || len(result.Groups) != 2 {
-		t.Fatalf("%v\n%s", err, out)
-	}
 
 	// The past of a group that is gone is in its archive.
 	run("moved", "cluster", "drain", "g2", "--addr", first.Addr())
 	second.Stop()
 	expect(first, "good", "PAST.AT", undone, "GET", "a")
 	first.Stop()
+	checkRestoredCluster(t, out)
+}
 
-	// A new cluster starts from the restored directories.
+// checkRestoredCluster starts a new cluster from the directories that the output of
+// `kevy restore --json` names, and reads a key of each group.
+func checkRestoredCluster(t *testing.T, out string) {
+	var result struct{ Groups []struct{ Group, To string } }
+	if err := json.Unmarshal([]byte(out), &result); err != nil || len(result.Groups) != 2 {
+		t.Fatalf("%v\n%s", err, out)
+	}
 	next := group.NewCluster(t, group.Options{Flags: []string{"--cluster-failover-time", "10s"}})
 	for i, dir := range result.Groups {
 		g := next.NewGroup(dir.Group, proc.Loopback)
