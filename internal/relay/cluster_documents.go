@@ -106,7 +106,7 @@ func (r *reader) readEach(c *client.Conn, list []document, atomic bool) (positio
 }
 
 // openTransaction reads the replies to MULTI and the queued commands, which are so many together,
-// and the beginning of the reply to EXEC. refusal is the first error reply among them.
+// and the beginning of the reply to EXEC. refusal is the first error reply after that to MULTI.
 func openTransaction(c *client.Conn, commands int) (refusal, err error) {
 	for i := 0; i <= commands; i++ {
 		if i < commands {
@@ -114,7 +114,7 @@ func openTransaction(c *client.Conn, commands int) (refusal, err error) {
 		} else {
 			_, err = c.Array()
 		}
-		if err != nil && !isReply(err, "") {
+		if err != nil && (i == 0 || !isReply(err, "")) { // without MULTI the other replies are values
 			return nil, err
 		}
 		refusal = cmp.Or(refusal, err)
