@@ -10,15 +10,16 @@ const client = {
 }[mode]();
 client.on('error', (err) => console.log('event', err.message));
 
-async function incrAndGet(batch, key) {
-  const results = await batch.incr(key).get(key).exec();
+// The write is last: in a cluster, ioredis follows the redirect of a pipeline only if no write of it has run.
+async function getAndIncr(batch, key) {
+  const results = await batch.get(key).incr(key).exec();
   for (const [err] of results) if (err) throw err;
-  return results[0][1];
+  return results[1][1];
 }
 
 run([
   (key) => client.incr(key),
   (key) => client.incr(key),
-  (key) => incrAndGet(client.pipeline(), key),
-  (key) => incrAndGet(client.multi(), key),
+  (key) => getAndIncr(client.pipeline(), key),
+  (key) => getAndIncr(client.multi(), key),
 ]);

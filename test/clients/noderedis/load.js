@@ -10,11 +10,21 @@ const client = {
 }[mode]();
 client.on('error', (err) => console.log('event', err.message ?? err));
 
+// In a cluster, node-redis leaves the redirect of a pipeline to the application. The write is last, so it has not run.
+async function pipeline(key) {
+  try {
+    return (await client.multi().get(key).incr(key).execAsPipeline())[1];
+  } catch (err) {
+    if (!err.message.startsWith('MOVED')) throw err;
+    return pipeline(key);
+  }
+}
+
 client.connect().then(() =>
   run([
     (key) => client.incr(key),
     (key) => client.incr(key),
-    async (key) => (await client.multi().incr(key).get(key).execAsPipeline())[0],
+    pipeline,
     async (key) => (await client.multi().incr(key).get(key).exec())[0],
   ]),
 );
