@@ -28,6 +28,7 @@ var notOnPages = map[string]string{
 	"make relay":                            ".ci/run; relay-kill runs its kill tests for longer",
 	"make fuzz":                             ".ci/run",
 	"make failover":                         ".ci/run; its other targets run the same tests for longer",
+	"make cluster-long":                     "it is the long form of a test that make failover runs",
 	"bench/peers.sh":                        ".ci/run",
 	"python3 follow.py":                     "test/clients/run",
 	"node follow.js":                        "test/clients/run",
