@@ -149,6 +149,7 @@ func (c *Config) validateGroup() error {
 	case c.ClusterFailoverTime < 100*time.Millisecond || c.ClusterFailoverTime > time.Minute:
 		return fmt.Errorf("cluster-failover-time: must be from 100ms to 1m (given: %s; a number without a unit "+
 			"means seconds)", c.ClusterFailoverTime)
+	case c.ClusterEnabled: // the founders may be of other groups
 	case len(c.ClusterNodes) > 0 && c.ClusterCopies > int64(len(c.ClusterNodes)):
 		return fmt.Errorf("cluster-copies: is %d, but cluster-nodes lists only %d: list more nodes, or lower "+
 			"cluster-copies", c.ClusterCopies, len(c.ClusterNodes))

@@ -53,6 +53,13 @@ func TestPortsOfANode(t *testing.T) {
 	}
 }
 
+func TestGroupOfAClusterMayOutnumberTheFounders(t *testing.T) {
+	c := load(t, strings.Fields("--cluster-nodes a --cluster-copies 3 --cluster-enabled yes"), nil)
+	if c.ClusterCopies != 3 {
+		t.Errorf("cluster-copies is %d", c.ClusterCopies)
+	}
+}
+
 func TestWrongGroupSettings(t *testing.T) {
 	for args, want := range map[string]string{
 		"a,b --replicaof x 1":              "replicaof: cannot be given together",
