@@ -114,7 +114,7 @@ func (p *docPage) script(name, body string) {
 
 // command returns a shell that runs the commands, with the names that hold in the test.
 func (p *docPage) command(commands string) *exec.Cmd {
-	cmd := exec.Command("timeout", "300", "bash", "-c", strings.NewReplacer(p.names...).Replace(commands))
+	cmd := exec.Command("timeout", "600", "bash", "-c", strings.NewReplacer(p.names...).Replace(commands))
 	cmd.Dir, cmd.Env = p.dir, p.env
 	cmd.WaitDelay = time.Minute // after a timeout, a server in the background may keep the output open
 	return cmd

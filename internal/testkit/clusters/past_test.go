@@ -85,7 +85,14 @@ func TestPastOfACluster(t *testing.T) {
 	first.Must("FLUSHALL")
 	second.Must("FLUSHALL")
 	run("Changed 2 keys", "undo", "--addr", first.Addr(), "--command", "FLUSHALL")
+
+	// The newest command is that of all groups.
+	first.Must("SET", "b", "older")
+	endOfMillisecond()
+	second.Must("SET", "a", "newer")
 	run("Changed 1 key", "undo", "--addr", first.Addr(), "--command", "SET")
+	expect(first, "older", "GET", "b")
+	expect(second, "bad", "GET", "a")
 
 	// The archives reach later times although nobody writes.
 	idle := endOfMillisecond()
