@@ -14,10 +14,11 @@ import (
 func clusterRows(databases bool) []row {
 	keys := []string{"a", "b", "{a}1", "{a}2", "{a}3", "{}a", "{b}1"}
 	words := map[string][]string{
-		"key":     keys,
-		"pattern": {"#", "w*", "{a}*", "{a}*->f", "*{a}", "{a*}", "{b}*", "a", "nosort", "{}*", "{a}?*", `\{a}*`},
-		"slot":    {"15495", "3300", "0", "-1", "16384", "x"},
-		"db":      {"0"},
+		"key":      keys,
+		"pattern":  {"#", "w*", "{a}*", "{a}*->f", "*{a}", "{a*}", "{b}*", "a", "nosort", "{}*", "{a}?*", `\{a}*`},
+		"slot":     {"15495", "3300", "0", "-1", "16384", "x"},
+		"db":       {"0"},
+		"declared": {"return redis.pcall('exists', KEYS[1])", "#!lua\nreturn redis.pcall('exists', KEYS[1])"},
 		// Valkey names a script differently in its errors, so these raise none.
 		"script": {
 			"return redis.pcall('incr', ARGV[1])", "return redis.pcall('mget', ARGV[1], ARGV[2])",
@@ -29,14 +30,18 @@ func clusterRows(databases bool) []row {
 		},
 	}
 	forms := []string{
+		"EVAL script 0 key key", "EVAL script 1 key key key", "EVAL script 2 key key key key", // see clusterStream
 		"MSET key 1 key 2", "MGET key key", "RENAME key key", "RPUSH key 2 1", "DEL key key", "LMPOP 2 key key LEFT",
 		"SORT key BY pattern", "SORT key GET pattern BY pattern", "SORT_RO key LIMIT 0 x GET pattern",
-		"SORT key GET pattern STORE key", "EVAL script 0 key key", "EVAL script 1 key key key",
-		"EVAL script 2 key key key key", "SPUBLISH key x", "PUBLISH key x", "CLUSTER KEYSLOT key",
+		"SORT key GET pattern STORE key", "EVAL declared 1 key", "EVAL declared 2 key key",
+		"SPUBLISH key x", "PUBLISH key x", "CLUSTER KEYSLOT key",
 		"CLUSTER COUNTKEYSINSLOT slot", "CLUSTER GETKEYSINSLOT slot 0", "CLUSTER REPLICAS key", "READONLY",
 		"READWRITE", "ASKING", "SWAPDB db db", "REPLICAOF NO ONE", "CLUSTER FAILOVER", "CLUSTER LINKS",
 	}
 	if databases {
+		// Only Valkey has databases in a cluster. Its errors for keys of several slots in a
+		// transaction or script differ from those of Redis, which kevy follows.
+		words["key"] = []string{"a", "{a}1", "{a}2", "{a}3"}
 		words["db"] = []string{"0", "1", "2"}
 		forms = append(forms, "SELECT db", "MOVE key db", "COPY key key DB db")
 	}
@@ -54,6 +59,22 @@ func clusterRows(databases bool) []row {
 		}})
 	}
 	return rows
+}
+
+// clusterStream returns pipelines and transactions of clusterRows, and of no other commands.
+func clusterStream(seed uint64, databases bool) (steps []Step) {
+	g, rows := NewGen(seed), clusterRows(databases)
+	use := func(rows []row) { g.table, g.total = rows, len(rows)*rows[0].weight }
+	for range 25 {
+		use(rows)
+		steps = append(steps, g.pipeline())
+
+		// In Redis, the commands before a script in its transaction decide which undeclared keys the
+		// script may use. So the first three rows are left out.
+		use(rows[3:])
+		steps = append(steps, g.transaction()...)
+	}
+	return steps
 }
 
 // clusterPeer starts a real server as a cluster of one.
@@ -90,13 +111,7 @@ func TestClusterModeSameAsPeers(t *testing.T) {
 			kevy := proc.ForTest(t, "--cluster-enabled", "yes", "--shards", "4", "--appendfsync", "no")
 			p := &Pair{Want: target(name, peer), Got: target("kevy", kevy)}
 			t.Cleanup(p.Close)
-			runStreamsOf(t, p, *timeFlag/10, func(seed uint64) []Step {
-				g := NewGen(seed)
-				g.table = clusterRows(flags != nil)
-				g.total = len(g.table) * g.table[0].weight
-				steps := g.Stream(streamLen)
-				return steps[:len(steps)-len(closing())]
-			})
+			runStreamsOf(t, p, *timeFlag/10, func(seed uint64) []Step { return clusterStream(seed, flags != nil) })
 		})
 	}
 }
