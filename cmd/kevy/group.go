@@ -17,6 +17,7 @@ import (
 	"github.com/kevydb/kevy/internal/cluster/found"
 	"github.com/kevydb/kevy/internal/cluster/identity"
 	"github.com/kevydb/kevy/internal/cluster/nodeport"
+	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/listen"
@@ -126,12 +127,14 @@ func (g *groupNode) join(ctx context.Context, etcdOptions etcd.Options) error {
 		return err
 	}
 
+	var watcher *topology.Watcher
 	node := cluster.New(cluster.Options{
 		Name: g.cfg.ClusterGroup, Self: g.self(), Identity: g.identity, Store: store, Network: g.network,
 		Host: g.srv.Host(g.network), Copies: int(g.cfg.ClusterCopies), FailoverTime: g.cfg.ClusterFailoverTime,
-		Shards: g.eng.Shards(), Seed: g.eng.Seed(), Logger: g.logger,
+		Shards: g.eng.Shards(), Seed: g.eng.Seed(), Groups: func() int { return countGroups(watcher) },
+		Logger: g.logger,
 	})
-	watcher := g.watchTopology(store, node)
+	watcher = g.watchTopology(store, node)
 	g.srv.SetNode(node)
 	node.Start()
 	g.onStop(node.Stop)

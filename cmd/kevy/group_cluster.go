@@ -33,6 +33,14 @@ func (g *groupNode) watchTopology(store cluster.PrefixStore, node *cluster.Node)
 	return w
 }
 
+// countGroups returns the number of groups in the node's map. w is nil without cluster-enabled.
+func countGroups(w *topology.Watcher) int {
+	if w == nil || w.Map() == nil {
+		return 1
+	}
+	return len(w.Map().Topology.Groups)
+}
+
 // joinCluster makes the node register its group whenever it is the primary. w is nil without
 // cluster-enabled.
 func (g *groupNode) joinCluster(w *topology.Watcher) {

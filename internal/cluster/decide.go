@@ -198,10 +198,19 @@ func (n *Node) runReader() {
 		} else {
 			n.enlist(n.ctx)
 		}
+		if n.opts.Groups != nil {
+			pause = ReadPause(pause, n.opts.Groups())
+		}
 		if !sleep(n.ctx, n.scaled(pause), n.wakeReader) {
 			return
 		}
 	}
+}
+
+// ReadPause lengthens the pause between a node's routine reads in a large cluster, so that they do
+// not overload etcd. No failover waits for these reads.
+func ReadPause(usual time.Duration, groups int) time.Duration {
+	return usual * time.Duration(min(max(groups/10, 1), 10))
 }
 
 func (n *Node) runWatch() {

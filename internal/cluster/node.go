@@ -28,6 +28,9 @@ type Options struct {
 	Shards int
 	Seed   uint64
 
+	// Groups returns how many groups share etcd. It may be nil.
+	Groups func() int
+
 	Logger *slog.Logger
 }
 

@@ -82,7 +82,7 @@ func (w *Walk) Serves(now *slot.Marker, slots slot.Set) bool {
 		return false
 	}
 	for i := range now.Arrivals {
-		if a := &now.Arrivals[i]; a.TimeMS > w.marker.TimeMS && !a.Slots.Intersect(slots).Empty() {
+		if a := &now.Arrivals[i]; a.TimeMS > w.marker.TimeMS && a.Slots.Overlaps(&slots) {
 			return false
 		}
 	}

@@ -100,7 +100,22 @@ func (s Set) Without(other Set) Set {
 }
 
 // Intersect returns the slots that are in s and in other.
-func (s Set) Intersect(other Set) Set { return s.Without(s.Without(other)) }
+func (s Set) Intersect(other Set) Set {
+	for i := range s.words {
+		s.words[i] &= other.words[i]
+	}
+	return s
+}
+
+// Overlaps reports whether a slot is in both sets. It copies neither of them.
+func (s *Set) Overlaps(other *Set) bool {
+	for i := range s.words {
+		if s.words[i]&other.words[i] != 0 {
+			return true
+		}
+	}
+	return false
+}
 
 // Slots returns the slots of s in ascending order.
 func (s Set) Slots() iter.Seq[int] {

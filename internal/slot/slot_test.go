@@ -63,6 +63,9 @@ func TestSetsAgainstAModel(t *testing.T) {
 				t.Fatalf("slot %d of %v and %v", i, a, b)
 			}
 		}
+		if a.Overlaps(&b) == both.Empty() || a.Overlaps(&Set{}) || without.Overlaps(&b) {
+			t.Fatalf("Overlaps is wrong for %v and %v", a, b)
+		}
 		if parsed, err := ParseSet(a.String()); err != nil || parsed != a || a.Len() != len(slices.Collect(a.Slots())) {
 			t.Fatalf("%v is parsed as %v, %v", a, parsed, err)
 		}

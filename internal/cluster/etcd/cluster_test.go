@@ -112,11 +112,12 @@ func simulate(t testing.TB, groups int, open func() *Store) *simulation {
 		s.nodes = append(s.nodes, w)
 		s.await([]*topology.Watcher{w}, func(m *topology.Map) bool { return len(m.Records) == groups })
 
-		// The watch and the reads of the cluster.Node. The reads are spread over the second.
+		// The watch and the reads of the cluster.Node. The reads are spread over their pause.
 		go store.Watch(t.Context(), cluster.RecordKey(g.Name), func(cluster.Stored) {})
 		go func() {
 			<-started
-			for pause := rand.N(time.Second); sleep(t.Context(), pause); pause = time.Second {
+			every := cluster.ReadPause(time.Second, groups)
+			for pause := rand.N(every); sleep(t.Context(), pause); pause = every {
 				store.Read(t.Context(), cluster.RecordKey(g.Name))
 			}
 		}()

@@ -34,8 +34,9 @@ func isUnsent(err error) bool {
 
 // race is one request that is sent to several sources.
 type race struct {
-	req request
-	won chan result
+	req   request
+	won   chan result
+	store context.Context // ends when the Store is closed
 
 	mu       sync.Mutex
 	sent     int              // attempts that have or may have reached etcd
@@ -52,7 +53,7 @@ type result struct {
 func (s *Store) race(ctx context.Context, req request) (rep reply, repeated bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	r := &race{req: req, won: make(chan result, len(s.sources)), failures: map[source]error{}}
+	r := &race{req: req, won: make(chan result, len(s.sources)), store: s.ctx, failures: map[source]error{}}
 
 	first := int(s.first.Load())
 	for n := 0; ; n++ {
@@ -86,7 +87,7 @@ func (r *race) run(ctx context.Context, src source, index int, failed chan<- str
 	for ctx.Err() == nil {
 		r.count(+1)
 		began := time.Now()
-		attempt, cancel := context.WithTimeout(ctx, timeout)
+		attempt, cancel := context.WithTimeout(r.parent(ctx), timeout)
 		rep, err := src.do(attempt, r.req)
 		cancel()
 		if err == nil {
@@ -110,6 +111,16 @@ func (r *race) run(ctx context.Context, src source, index int, failed chan<- str
 		sleep(ctx, pause)
 		pause = min(2*pause, longestPause)
 	}
+}
+
+// parent returns the context that an attempt ends with. A read continues when another source has
+// won, because its end would close its connection. The next read would need a login, and so a slow
+// etcd would get more and more work.
+func (r *race) parent(ctx context.Context) context.Context {
+	if r.req.Op == opRead {
+		return r.store
+	}
+	return ctx
 }
 
 // count adds to the number of attempts that may have reached etcd, and returns the sum.

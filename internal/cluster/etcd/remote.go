@@ -16,7 +16,7 @@ import (
 type remote struct {
 	network cluster.Network
 	addr    string
-	// idle keeps a connection for the next read. Each node of a cluster reads once a second, and a
+	// idle keeps a connection for the next read. Each node of a cluster reads all the time, and a
 	// login costs the founder much more than a read. With a nil channel no connection is kept.
 	idle chan net.Conn
 }

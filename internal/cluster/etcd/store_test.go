@@ -218,6 +218,31 @@ func (s *scripted) do(context.Context, request) (reply, error) {
 	return reply{Stored: s.then}, err
 }
 
+// slow is a source that answers when the test lets it. It then reports whether it was interrupted.
+type slow struct {
+	source
+	interrupted chan error
+	proceed     chan struct{}
+}
+
+func (s slow) do(ctx context.Context, _ request) (reply, error) {
+	<-s.proceed
+	s.interrupted <- ctx.Err()
+	return reply{}, nil
+}
+
+func TestAReadThatHasLostItsRaceContinues(t *testing.T) {
+	loser := slow{interrupted: make(chan error), proceed: make(chan struct{})}
+	s := &Store{sources: []source{loser, &scripted{}}, ctx: t.Context()}
+	if _, err := s.Read(t.Context(), key); err != nil {
+		t.Fatal(err)
+	}
+	close(loser.proceed)
+	if err := <-loser.interrupted; errors.Is(err, context.Canceled) {
+		t.Error("the slower read was interrupted, which closes its connection")
+	}
+}
+
 func TestARepeatedSwapThatFindsAnotherRevision(t *testing.T) {
 	unsent := unsentError{errNoLeader}
 	for name, c := range map[string]struct {

@@ -59,7 +59,7 @@ func ParseOrders(args [][]byte, m *topology.Map, group string) (orders []Order, 
 				}
 			}
 		}
-		if !ordered.Intersect(o.Slots).Empty() {
+		if ordered.Overlaps(&o.Slots) {
 			return nil, RefusedError("Slot ranges in migrations overlap")
 		}
 

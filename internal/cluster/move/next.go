@@ -121,7 +121,7 @@ func afterReleased(t *topology.Topology, mv *topology.Move) action {
 	// The move is forgotten, so the owner of its slots tells how it has ended. After a wipe of etcd
 	// the target registers them if it has acquired them.
 	for i := range t.Groups {
-		if g := &t.Groups[i]; !g.Slots.Intersect(mv.Slots).Empty() {
+		if g := &t.Groups[i]; g.Slots.Overlaps(&mv.Slots) {
 			if g.Name == mv.From {
 				return doKeep
 			}

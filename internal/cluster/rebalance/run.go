@@ -208,7 +208,7 @@ func (r *run) reportEnds(t *topology.Topology) error {
 			continue
 		}
 		r.reported[mv.ID] = true
-		if !slices.ContainsFunc(r.plan.Moves, func(t Transfer) bool { return !t.Slots.Intersect(mv.Slots).Empty() }) {
+		if !slices.ContainsFunc(r.plan.Moves, func(t Transfer) bool { return t.Slots.Overlaps(&mv.Slots) }) {
 			continue
 		}
 		r.observer.Ended(mv)

@@ -110,8 +110,8 @@ func (t *Topology) conflicts(group string, slots slot.Set) (taken slot.Set, err 
 	var owners []string
 	for i := range t.Groups {
 		g := &t.Groups[i]
-		if both := g.Slots.Intersect(slots); g.Name != group && !both.Empty() {
-			taken, owners = taken.Union(both), append(owners, g.Name)
+		if g.Name != group && g.Slots.Overlaps(&slots) {
+			taken, owners = taken.Union(g.Slots.Intersect(slots)), append(owners, g.Name)
 		}
 	}
 	if owners == nil {

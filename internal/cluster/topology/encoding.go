@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,7 +23,8 @@ func Decode(text []byte) (*Map, error) {
 
 // decodeTopology parses the value of Key.
 func decodeTopology(value []byte) (*Topology, error) {
-	var t Topology
+	// A group takes 2 KiB, so a list that grows step by step would cost more than the parsing.
+	t := Topology{Groups: make([]Group, 0, min(bytes.Count(value, []byte(`"name"`)), slot.Count))}
 	if err := t.check(json.Unmarshal(value, &t)); err != nil {
 		return nil, fmt.Errorf("the cluster's topology in etcd (key %s) %w", Key, err)
 	}
@@ -48,8 +50,8 @@ func (t *Topology) check(parsing error) error {
 		if i > 0 && g.Name == t.Groups[i-1].Name {
 			return fmt.Errorf("is damaged: it has the group %q twice", g.Name)
 		}
-		if twice := taken.Intersect(g.Slots); !twice.Empty() {
-			return fmt.Errorf("is damaged: the slots %s of the group %q have two owners", twice, g.Name)
+		if taken.Overlaps(&g.Slots) {
+			return fmt.Errorf("is damaged: the slots %s of the group %q have two owners", taken.Intersect(g.Slots), g.Name)
 		}
 		taken = taken.Union(g.Slots)
 	}

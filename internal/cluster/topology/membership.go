@@ -40,6 +40,13 @@ type Membership struct {
 	w       *Watcher
 	host    Host
 	refusal atomic.Pointer[string] // why the last attempt has failed, or nil
+	agreed  atomic.Pointer[agreement]
+}
+
+// agreement is a topology and a marker that agree. Comparing them reads the slots of all groups.
+type agreement struct {
+	topology *Topology
+	marker   *slot.Marker
 }
 
 // NewMembership returns the Membership of the Watcher's node. It does nothing until Run.
@@ -135,8 +142,15 @@ func (ms *Membership) registered() bool {
 	if c.marker == nil || c.marker.Group != c.group || t == nil {
 		return false
 	}
-	next, err := c.register(t)
-	return next == t && err == nil
+	now := agreement{t, c.marker}
+	if last := ms.agreed.Load(); last != nil && *last == now {
+		return true
+	}
+	if next, err := c.register(t); next != t || err != nil {
+		return false
+	}
+	ms.agreed.Store(&now)
+	return true
 }
 
 // claim describes the group. old is the topology in etcd, or nil.

@@ -168,11 +168,11 @@ func TestLogsCorrectAnOldTopology(t *testing.T) {
 		g1, g2 := restored(t, etcd, "g1", "0-49"), restored(t, etcd, "g2", "0-99")
 		g1.register("", "g1=0-99 g2=100-16383")
 		etcd.PutTopology(twoGroups(2))
-		g1.marker.Event, g1.marker.Slots = slot.Released, slotsOf("50-99")
+		g1.marker = g1.marker.Next(slot.Released, 0, slotsOf("50-99"), "g2", 0)
 		g1.register("", "g1=0-99 g2=100-16383")
 
 		// The groups have exchanged their slots since etcd's backup.
-		g1.marker.Event, g1.marker.Owned = slot.Acquired, slotsOf("100-16383")
+		g1.marker = &slot.Marker{Event: slot.Acquired, Cluster: "c", Group: "g1", Owned: slotsOf("100-16383")}
 		g1.register("gives to g2", "g1= g2=100-16383")
 		g2.register("", "g1= g2=0-99")
 		g1.register("", "g1=100-16383 g2=0-99")
