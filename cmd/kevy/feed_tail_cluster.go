@@ -73,20 +73,20 @@ func (t *clusterTailer) Read(ctx context.Context, group string) error {
 	for {
 		_ = t.follower.Locked(func(*clusterfeed.Ledger) error { req.Position = t.positions[group]; return nil })
 		events, next, err := c.Follow(ctx, &req)
-		advance := func(*clusterfeed.Ledger) error {
-			t.positions[group] = next
-			return nil
-		}
 		switch {
 		case err != nil:
 		case len(events) == 1 && events[0].Reason == feed.ReasonGap:
 			err = clusterfeed.ErrGap
 		case len(events) == 1 && events[0].Op == feed.OpMarker:
-			err = t.follower.Pass(ctx, group, &events[0], advance)
+			err = t.follower.Pass(ctx, group, &events[0], func(*clusterfeed.Ledger) error {
+				t.positions[group] = next
+				return nil
+			})
 		default:
 			err = t.follower.Locked(func(l *clusterfeed.Ledger) error {
 				delete(t.waiting, group)
-				return errors.Join(advance(l), t.printOf(group, l, events))
+				t.positions[group] = next
+				return t.printOf(group, l, events)
 			})
 		}
 		if err != nil {

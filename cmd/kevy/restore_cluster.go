@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"text/tabwriter"
 
 	"github.com/kevydb/kevy/internal/history"
@@ -20,10 +21,8 @@ func (o *restoreOptions) checkCluster(point history.Point) error {
 	if o.rebuild || o.follow {
 		return errors.New("--cluster does not go with --rebuild-manifest or --follow")
 	}
-	for _, place := range o.places {
-		if isServer(place) {
-			return errors.New("--cluster restores from archives or data directories, not from a server")
-		}
+	if slices.ContainsFunc(o.places, isServer) {
+		return errors.New("--cluster restores from archives or data directories, not from a server")
 	}
 	return nil
 }

@@ -208,7 +208,7 @@ func typeOf(op effect.Op) state.Type {
 		effect.XCfgSet, effect.XIDMPRecord:
 		return state.TypeStream
 	case effect.Invalid, effect.Del, effect.PExpireAt, effect.Persist, effect.FlushAll, effect.FlushDB, effect.SwapDB,
-		effect.Function:
+		effect.Function, effect.Marker:
 	}
 	return state.TypeNone
 }

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -142,7 +143,7 @@ func (c *Cluster) Owner(slot int) *Group {
 		for _, n := range c.all().awake() {
 			m, err := n.Map()
 			if err != nil || m.Owner(slot) == nil {
-				return fmt.Errorf("node %s knows no owner (%v)", n.Name, err)
+				return errors.Join(fmt.Errorf("node %s knows no owner", n.Name), err)
 			}
 			owners = append(owners, m.Owner(slot).Name)
 		}
@@ -161,7 +162,7 @@ func (g *Group) WaitJoined() {
 	g.Wait("the marker of the group "+g.Name, func() error {
 		for _, n := range g.awake() {
 			if s, err := n.Status(); err != nil || !s.Joined {
-				return fmt.Errorf("node %s: %q, %v", n.Name, s.Problems, err)
+				return errors.Join(fmt.Errorf("node %s: %q", n.Name, s.Problems), err)
 			}
 		}
 		return nil
