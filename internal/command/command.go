@@ -30,8 +30,8 @@ const (
 	NoAsyncLoading
 	TouchesArbitraryKeys
 	// Slow marks a command whose work grows with more than its arguments, such as KEYS, FEED.READ
-	// or SAVE. An event loop gives such a command to a goroutine. COMMAND INFO does not show this
-	// flag.
+	// or SAVE. An event loop gives such a command to a goroutine, unless Command.Work finds that
+	// the request is quick. COMMAND INFO does not show this flag.
 	Slow
 )
 
@@ -61,6 +61,9 @@ type Command struct {
 	// Plan is the planner of a data command. It runs while the shards are locked. Commands without
 	// a planner touch no keys, and the server's session handles them (by ID).
 	Plan func(*Ctx)
+	// Work, if set, estimates how many elements a request of a Slow command handles. It must not
+	// count as an access to a key. See Ctx.TakeTooLong.
+	Work func(*Ctx) int64
 	// Keys, if set, finds the positions of the request's keys when KeySpecs do not say enough. It
 	// returns false for a request with a syntax error, which the planner will report.
 	Keys func(args [][]byte, pos []int) ([]int, bool)

@@ -58,6 +58,9 @@ type Ctx struct {
 	// CanDefer says that a long reply or a large write may be left for later (see Deferred). Reset
 	// clears it.
 	CanDefer bool
+	// OnLoop says that an event loop runs the command. With CanDefer, a command that has a Work may
+	// then refuse to run (see TakeTooLong).
+	OnLoop bool
 	// Spill, if set, takes the effects of a large write while the planner still runs. They are valid
 	// until it returns. Planned has the remaining ones.
 	Spill func([]Planned)
@@ -104,6 +107,7 @@ type Ctx struct {
 	scratch     []byte // memory of formatted numbers and copies; replaced when full, so that older slices stay valid
 	wait        Wait   // what the planner asked to wait for; valid if waits is set
 	waits       bool
+	tooLong     bool // see TakeTooLong
 	deferred    *Deferred
 	missed      [][]byte // keys that Missed returns
 	expiredSeen [][]byte // keys that ExpiredSeen returns

@@ -16,6 +16,7 @@
 //   - A command that reads a value and writes it back keeps the key's deadline, in the same effect.
 //   - A long reply about one key may be left for later, with Ctx.deferReply.
 //   - A large write of whole keys may be left for later too, with Ctx.defersWrite.
+//   - A Slow command whose row has a Work runs on the event loop if its keys are small (work.go).
 //   - Replies, error texts and the order in which errors are found are those of Redis 7.2. Where
 //     they differ, "differences" in docs/GROUP.json says so.
 //

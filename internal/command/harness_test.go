@@ -138,8 +138,8 @@ func showEffects(planned []Planned) string {
 	var all []string
 	for _, p := range planned {
 		line := p.Effect.Op.String()
-		for _, a := range p.Effect.Args {
-			line += " " + string(a)
+		if len(p.Effect.Args) > 0 {
+			line += " " + string(bytes.Join(p.Effect.Args, []byte(" ")))
 		}
 		if p.Expired {
 			line += " (expired)"

@@ -56,6 +56,9 @@ func (t *commandTable) add(c *Command) {
 	if c.Scope == ScopeKeys && c.Keys == nil && c.LastKey == c.FirstKey {
 		c.onlyKey = c.FirstKey
 	}
+	if c.Work != nil {
+		c.Plan = unlessTooLong(c.Work, c.Plan)
+	}
 	t.rows = append(t.rows, c)
 }
 

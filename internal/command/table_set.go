@@ -79,6 +79,7 @@ var setCommands = []*Command{
 		Tips:       []string{"nondeterministic_output_order"},
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, LastKey: -1, Step: 1}},
 		Plan:       planSInter,
+		Work:       opInter.work,
 	},
 	{
 		Name: "sintercard", Arity: -3, Group: "set",
@@ -87,6 +88,7 @@ var setCommands = []*Command{
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, NumKeys: true}},
 		Keys:       numberedKeys(1),
 		Plan:       planSInterCard,
+		Work:       opInter.work,
 	},
 	{
 		Name: "sunioncard", Arity: -3, Group: "set",
@@ -95,6 +97,7 @@ var setCommands = []*Command{
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, NumKeys: true}},
 		Keys:       numberedKeys(1),
 		Plan:       planSUnionCard,
+		Work:       opUnion.work,
 	},
 	{
 		Name: "sdiffcard", Arity: -3, Group: "set",
@@ -103,6 +106,7 @@ var setCommands = []*Command{
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, NumKeys: true}},
 		Keys:       numberedKeys(1),
 		Plan:       planSDiffCard,
+		Work:       opDiff.work,
 	},
 	{
 		Name: "sinterstore", Arity: -3, Group: "set",
@@ -114,6 +118,7 @@ var setCommands = []*Command{
 			Flags: []string{"RO", "access"}, BeginIndex: 2, LastKey: -1, Step: 1,
 		}},
 		Plan: planSInterStore,
+		Work: opInter.work,
 	},
 	{
 		Name: "sunion", Arity: -2, Group: "set",
@@ -122,6 +127,7 @@ var setCommands = []*Command{
 		Tips:       []string{"nondeterministic_output_order"},
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, LastKey: -1, Step: 1}},
 		Plan:       planSUnion,
+		Work:       opUnion.work,
 	},
 	{
 		Name: "sunionstore", Arity: -3, Group: "set",
@@ -133,6 +139,7 @@ var setCommands = []*Command{
 			Flags: []string{"RO", "access"}, BeginIndex: 2, LastKey: -1, Step: 1,
 		}},
 		Plan: planSUnionStore,
+		Work: opUnion.work,
 	},
 	{
 		Name: "sdiff", Arity: -2, Group: "set",
@@ -141,6 +148,7 @@ var setCommands = []*Command{
 		Tips:       []string{"nondeterministic_output_order"},
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, LastKey: -1, Step: 1}},
 		Plan:       planSDiff,
+		Work:       opDiff.work,
 	},
 	{
 		Name: "sdiffstore", Arity: -3, Group: "set",
@@ -152,6 +160,7 @@ var setCommands = []*Command{
 			Flags: []string{"RO", "access"}, BeginIndex: 2, LastKey: -1, Step: 1,
 		}},
 		Plan: planSDiffStore,
+		Work: opDiff.work,
 	},
 	{
 		Name: "sscan", Arity: -3, Group: "set",

@@ -20,6 +20,7 @@ var sortCommands = []*Command{
 		}},
 		Keys: sortKeys,
 		Plan: planSort,
+		Work: sortWork,
 	},
 	{
 		Name: "sort_ro", Arity: -2, Group: "generic",
@@ -33,5 +34,6 @@ var sortCommands = []*Command{
 				"because the key names derive from the content of the key we sort",
 		}},
 		Plan: planSortRO,
+		Work: sortWork,
 	},
 }

@@ -164,5 +164,6 @@ var stringCommands = []*Command{
 		Categories: "read string slow",
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, LastKey: 1, Step: 1}},
 		Plan:       planLCS,
+		Work:       lcsWork,
 	},
 }

@@ -62,6 +62,7 @@ var zsetRangeCommands = []*Command{
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, NumKeys: true}},
 		Keys:       numberedKeys(1),
 		Plan:       planZUnion,
+		Work:       opUnion.work,
 	},
 	{
 		Name: "zinter", Arity: -3, Group: "sorted-set",
@@ -70,6 +71,7 @@ var zsetRangeCommands = []*Command{
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, NumKeys: true}},
 		Keys:       numberedKeys(1),
 		Plan:       planZInter,
+		Work:       opInter.work,
 	},
 	{
 		Name: "zdiff", Arity: -3, Group: "sorted-set",
@@ -78,6 +80,7 @@ var zsetRangeCommands = []*Command{
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, NumKeys: true}},
 		Keys:       numberedKeys(1),
 		Plan:       planZDiff,
+		Work:       opDiff.work,
 	},
 	{
 		Name: "zintercard", Arity: -3, Group: "sorted-set",
@@ -86,6 +89,7 @@ var zsetRangeCommands = []*Command{
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, NumKeys: true}},
 		Keys:       numberedKeys(1),
 		Plan:       planZInterCard,
+		Work:       opInter.work,
 	},
 	{
 		Name: "zunionstore", Arity: -4, Group: "sorted-set",
@@ -98,6 +102,7 @@ var zsetRangeCommands = []*Command{
 		}},
 		Keys: numberedKeys(2, 1),
 		Plan: planZUnionStore,
+		Work: opUnion.work,
 	},
 	{
 		Name: "zinterstore", Arity: -4, Group: "sorted-set",
@@ -110,6 +115,7 @@ var zsetRangeCommands = []*Command{
 		}},
 		Keys: numberedKeys(2, 1),
 		Plan: planZInterStore,
+		Work: opInter.work,
 	},
 	{
 		Name: "zdiffstore", Arity: -4, Group: "sorted-set",
@@ -122,5 +128,6 @@ var zsetRangeCommands = []*Command{
 		}},
 		Keys: numberedKeys(2, 1),
 		Plan: planZDiffStore,
+		Work: opDiff.work,
 	},
 }

@@ -46,9 +46,10 @@
 // # A turn
 //
 //  1. The loop runs the commands that have arrived. Data commands run at once under the shard
-//     locks. A Slow one parks its connection and runs on a goroutine. Each session has a ticket,
-//     which collects what its replies must wait for. It also has spans: the places in the reply
-//     buffer of the replies that depend on frames that are not safe yet, also those of reads.
+//     locks. A Slow one parks its connection and runs on a goroutine, unless it finds that its keys
+//     are small. Each session has a ticket, which collects what its replies must wait for. It also
+//     has spans: the places in the reply buffer of the replies that depend on frames that are not
+//     safe yet, also those of reads.
 //  2. EndTurn settles all tickets at once. Under appendfsync everysec and no, that writes the log,
 //     and then the replies leave. Under always, the replies are withheld until the group commit is
 //     done.

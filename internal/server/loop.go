@@ -39,9 +39,11 @@ type loop struct {
 }
 
 func newLoop(srv *Server) *loop {
+	ctx := srv.newCtx()
+	ctx.OnLoop = true
 	return &loop{
 		srv:   srv,
-		ctx:   srv.newCtx(),
+		ctx:   ctx,
 		tally: stats.NewTally(),
 		watch: stats.NewStopwatch(srv.stats.Start),
 		rng:   *rand.NewPCG(rand.Uint64(), rand.Uint64()),

@@ -157,8 +157,9 @@ func (s *session) execute(cmd *command.Command, args [][]byte) {
 		return
 	}
 
-	// A slow command leaves the loop to the other clients.
-	if cmd.Flags&command.Slow != 0 {
+	// A slow command leaves the loop to the other clients. One that can estimate its work is tried
+	// on the loop first.
+	if cmd.Flags&command.Slow != 0 && cmd.Work == nil {
 		s.loop.tally.Count(cmd.ID)
 		if s.srv.handlers[cmd.ID] != nil { // the handler decides whether the planner is needed
 			s.handle(cmd, args)
@@ -192,6 +193,11 @@ func (s *session) runData(cmd *command.Command, args [][]byte) {
 		began := l.clock(s)
 		if d := s.srv.eng.RunOrDefer(c, t); d != nil {
 			s.writeDeferred(d, args)
+			break
+		}
+		if c.TakeTooLong() {
+			l.tally.Count(cmd.ID)
+			s.runSlow(cmd, args)
 			break
 		}
 		l.mark(s)
@@ -245,6 +251,9 @@ func (s *session) runSlow(cmd *command.Command, args [][]byte) {
 			if d := s.srv.eng.RunOrDefer(c, &j.ticket); d != nil {
 				d.Write(&j.w, &j.ticket)
 			}
+		}
+		if cmd.Flags&command.ReadOnly != 0 {
+			s.srv.stats.Lookups(c.Hits, c.Misses)
 		}
 	})
 }

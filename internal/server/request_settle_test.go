@@ -325,6 +325,7 @@ func TestHeldReadsOfALostWrite(t *testing.T) {
 		{"DBSIZE"},
 		{"KEYS *"},
 		{"SORT fresh"},
+		{tooLongForLoop("fresh")},
 		{"MGET long k"},
 		{"MULTI", "GET k", "EXEC"},
 		{"EVAL return(redis.call('GET','k')) 0"},

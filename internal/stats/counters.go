@@ -86,6 +86,12 @@ func (c *Counters) histogramFor(id int) *Histogram {
 	return kept.Load()
 }
 
+// Lookups counts keys that a read found, and did not find. An event loop uses its Tally instead.
+func (c *Counters) Lookups(hits, misses uint64) {
+	c.hits.Add(hits)
+	c.misses.Add(misses)
+}
+
 // Rejected counts a command that was refused before it ran.
 func (c *Counters) Rejected(id int) { c.rows[id].rejected.Add(1) }
 

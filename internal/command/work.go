@@ -1,0 +1,73 @@
+package command
+
+import "github.com/kevydb/kevy/state"
+
+// Most requests of a Slow command such as SUNION are about small keys, and take less time than the
+// way to a goroutine and back. So an event loop tries a command that can estimate its Work. Work is
+// counted in elements that are read, compared or written.
+const (
+	mostLoopWork = 10_000 // as much as the longest reply that a loop writes
+	workPerKey   = 128    // a packed value is searched from its start
+	lcsCells     = 16     // cells of the table of LCS that take as long as one element
+)
+
+// TakeTooLong reports whether the planner has refused to run on an event loop. Such a planner has
+// written no reply and planned nothing. The caller must run the command again on a goroutine.
+func (c *Ctx) TakeTooLong() (refused bool) {
+	refused, c.tooLong = c.tooLong, false
+	return refused
+}
+
+// unlessTooLong returns a planner that refuses much work on an event loop, and otherwise calls
+// plan.
+func unlessTooLong(work func(*Ctx) int64, plan func(*Ctx)) func(*Ctx) {
+	return func(c *Ctx) {
+		if c.OnLoop && c.CanDefer && work(c) > mostLoopWork {
+			c.tooLong = true
+			return
+		}
+		plan(c)
+	}
+}
+
+// elementsOf returns the number of elements of a live key, or 0.
+func (c *Ctx) elementsOf(key []byte) int {
+	if e, ok := c.Peek(key); ok {
+		return e.Elements()
+	}
+	return 0
+}
+
+// work is the Work of an operation on sets or sorted sets. Each possible member of the result is
+// searched in each source.
+func (op setOp) work(c *Ctx) int64 {
+	var room [8]int
+	sources := KeyPositions(c.Cmd, c.Args, room[:0])
+	if len(sources) > 0 && c.Cmd.Flags&Write != 0 {
+		sources = sources[1:] // the first key is the destination
+	}
+	keys := int64(len(sources))
+	if keys == 0 || keys*workPerKey > mostLoopWork {
+		return keys * workPerKey
+	}
+
+	most := c.elementsOf(c.Args[sources[0]])
+	for _, at := range sources[1:] {
+		most = op.most(most, c.elementsOf(c.Args[at]))
+	}
+	return keys * (int64(most) + workPerKey)
+}
+
+// sortWork is the Work of SORT. Each option may be a pattern that reads a key for each element.
+func sortWork(c *Ctx) int64 { return int64(c.elementsOf(c.Args[1])) * int64(len(c.Args)-1) }
+
+// lcsWork is the Work of LCS.
+func lcsWork(c *Ctx) int64 {
+	cells := int64(1)
+	for _, key := range c.Args[1:3] {
+		if e, ok := c.Peek(key); ok && e.Type() == state.TypeString {
+			cells *= int64(len(e.Value()) + 1)
+		}
+	}
+	return cells / lcsCells
+}
