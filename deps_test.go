@@ -28,15 +28,16 @@ var depsRules = map[string][]string{
 	"log":               {"internal/vfs", "log/effect"},
 	"internal/longcopy": {},
 	"internal/arena":    {},
+	"internal/vector":   {},
 	"internal/words":    {},
 	"internal/units":    {},
 	"internal/slot":     {},
-	"state":             {"log/effect", "internal/arena", "internal/slot", "internal/words"},
+	"state":             {"log/effect", "internal/arena", "internal/slot", "internal/vector", "internal/words"},
 	"snapshot":          {"log", "log/effect", "state", "internal/vfs"},
 	"resp":              {},
 	"internal/rdb":      {},
 	"internal/command": {
-		"state", "log/effect", "resp", "internal/rdb", "internal/slot",
+		"state", "log/effect", "resp", "internal/rdb", "internal/slot", "internal/vector",
 	},
 	"internal/engine": {
 		"internal/command", "internal/vfs", "log", "log/effect", "resp", "snapshot", "state", "internal/slot",

@@ -1,9 +1,9 @@
 package command
 
 import (
-	"encoding/binary"
 	"math/bits"
 
+	"github.com/kevydb/kevy/internal/vector"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -192,7 +192,7 @@ func planBitCount(c *Ctx) {
 }
 
 // countBits counts the ones in the bits from first to last.
-func countBits(b []byte, first, last int64) (n int64) {
+func countBits(b []byte, first, last int64) int64 {
 	if last < first {
 		return 0
 	}
@@ -201,15 +201,7 @@ func countBits(b []byte, first, last int64) (n int64) {
 	if i == end {
 		return int64(bits.OnesCount8(b[i] & head & tail))
 	}
-	n = int64(bits.OnesCount8(b[i]&head) + bits.OnesCount8(b[end]&tail))
-	b = b[i+1 : end]
-	for ; len(b) >= 8; b = b[8:] {
-		n += int64(bits.OnesCount64(binary.LittleEndian.Uint64(b)))
-	}
-	for _, x := range b {
-		n += int64(bits.OnesCount8(x))
-	}
-	return n
+	return int64(bits.OnesCount8(b[i]&head)+bits.OnesCount8(b[end]&tail)) + vector.OnesCount(b[i+1:end])
 }
 
 func planBitPos(c *Ctx) {
@@ -255,14 +247,9 @@ func findBit(b []byte, bit bool, first, last int64) int64 {
 	i, end := first>>3, last>>3
 	x := (b[i] ^ flip) & (0xff >> (first & 7))
 
-	// Skip whole words, then whole bytes, without a match.
+	// Skip whole bytes without a match.
 	if x == 0 && i < end {
-		word := uint64(flip) * 0x0101010101010101
-		for i++; i+8 <= end && binary.LittleEndian.Uint64(b[i:]) == word; i += 8 {
-		}
-		for i < end && b[i] == flip {
-			i++
-		}
+		i += 1 + int64(vector.Run(b[i+1:end], flip))
 		x = b[i] ^ flip
 	}
 	if i == end {

@@ -1,9 +1,7 @@
 package command
 
 import (
-	"crypto/subtle"
-	"encoding/binary"
-
+	"github.com/kevydb/kevy/internal/vector"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -75,88 +73,68 @@ func bitOp(c *Ctx, op int) (out []byte, ok bool) {
 	}
 
 	out = make([]byte, most)
+	first, others := sources[0], sources[1:]
 	switch op {
+	case bitAnd:
+		combineAll(vector.And, out, sources)
+	case bitOr:
+		combineAll(vector.Or, out, sources)
+	case bitXor:
+		combineAll(vector.Xor, out, sources)
+	case bitNot:
+		combineBits(vector.Nor, out, first, first)
+	case bitDiff:
+		combineBits(vector.AndNot, out, first, combineAll(vector.Or, out, others))
+	case bitDiff1:
+		combineBits(vector.AndNot, out, combineAll(vector.Or, out, others), first)
+	case bitAndOr:
+		combineBits(vector.And, out, first, combineAll(vector.Or, out, others))
 	case bitOne:
 		onlyOnce(out, sources)
-	case bitDiff, bitDiff1, bitAndOr:
-		for _, b := range sources[1:] {
-			combineBits(out, b, bitOr)
-		}
-		besideFirst(out, sources[0], op)
-	default:
-		copy(out, sources[0])
-		for _, b := range sources[1:] {
-			combineBits(out, b, op)
-		}
-	}
-	if op == bitNot {
-		negateBits(out)
 	}
 	return out, true
 }
 
-// besideFirst combines out with the first string. out has the bits that are set in any of the other
-// strings.
-func besideFirst(out, first []byte, op int) {
-	n := len(first)
-	for i := range out {
-		x := byte(0)
-		if i < n {
-			x = first[i]
-		}
-		switch op {
-		case bitDiff:
-			out[i] = x &^ out[i]
-		case bitDiff1:
-			out[i] &^= x
-		default:
-			out[i] &= x
-		}
+// combineAll sets out to the combination of all strings, and returns out.
+func combineAll(op vector.Op, out []byte, strings [][]byte) []byte {
+	if len(strings) == 1 {
+		combineBits(vector.Or, out, strings[0], nil)
 	}
+	x := strings[0]
+	for _, y := range strings[1:] {
+		combineBits(op, out, x, y)
+		x = out
+	}
+	return out
 }
 
 // onlyOnce sets out to the bits that are set in exactly one of the strings. REQUIRES: out is zero.
-func onlyOnce(out []byte, sources [][]byte) {
-	again := make([]byte, len(out)) // bits that are set in more than one string
-	for _, b := range sources {
-		for i, x := range b {
-			again[i] |= out[i] & x
-			out[i] = (out[i] | x) &^ again[i]
+func onlyOnce(out []byte, strings [][]byte) {
+	again, both := make([]byte, len(out)), make([]byte, 4096) // again: bits of more than one string
+	for _, b := range strings {
+		for at := 0; at < len(b); at += len(both) {
+			n := min(len(both), len(b)-at)
+			vector.Combine(vector.And, both[:n], out[at:], b[at:])
+			vector.Combine(vector.Or, again[at:at+n], again[at:], both)
 		}
+		vector.Combine(vector.Or, out[:len(b)], out, b)
 	}
+	vector.Combine(vector.AndNot, out, out, again)
 }
 
-// combineBits sets out to the combination of out and b. b counts as followed by zeros.
-func combineBits(out, b []byte, op int) {
-	n := len(b)
-	if op == bitXor {
-		subtle.XORBytes(out, out[:n], b)
-		return
-	}
-	i := 0
-	if op == bitOr {
-		for ; i+8 <= n; i += 8 {
-			binary.LittleEndian.PutUint64(out[i:], binary.LittleEndian.Uint64(out[i:])|binary.LittleEndian.Uint64(b[i:]))
-		}
-		for ; i < n; i++ {
-			out[i] |= b[i]
-		}
-		return
-	}
-	for ; i+8 <= n; i += 8 {
-		binary.LittleEndian.PutUint64(out[i:], binary.LittleEndian.Uint64(out[i:])&binary.LittleEndian.Uint64(b[i:]))
-	}
-	for ; i < n; i++ {
-		out[i] &= b[i]
+// combineBits sets out to the combination of x and y, which count as followed by zeros. REQUIRES:
+// out is not shorter than x and y. For Nor, all three have the same length.
+func combineBits(op vector.Op, out, x, y []byte) {
+	n := min(len(x), len(y))
+	vector.Combine(op, out[:n], x, y)
+
+	// Combined with zeros, the rest of the longer string stays as it is or becomes zeros.
+	switch {
+	case op == vector.And:
+	case len(x) > n:
+		n += copy(out[n:], x[n:])
+	case op != vector.AndNot:
+		n += copy(out[n:], y[n:])
 	}
 	clear(out[n:])
-}
-
-func negateBits(b []byte) {
-	for ; len(b) >= 8; b = b[8:] {
-		binary.LittleEndian.PutUint64(b, ^binary.LittleEndian.Uint64(b))
-	}
-	for i := range b {
-		b[i] = ^b[i]
-	}
 }

@@ -1,0 +1,10 @@
+//go:build !amd64
+
+package vector
+
+// hasAVX2 is false: only the portable loops run.
+var hasAVX2 = false
+
+func onesCountBlocks([]byte) (n int64, done int)    { return 0, 0 }
+func combineBlocks(_ Op, _, _, _ []byte) (done int) { return 0 }
+func maxSixesBlocks(_, _ []byte) (done int)         { return 0 }
