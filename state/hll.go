@@ -7,6 +7,8 @@ import (
 	"math"
 	"math/bits"
 	"slices"
+
+	"github.com/kevydb/kevy/internal/vector"
 )
 
 // HLL is a HyperLogLog in the format that Redis keeps in a string, byte for byte. Redis's
@@ -22,7 +24,15 @@ import (
 type HLL struct {
 	b     []byte
 	limit int // longest sparse form in bytes; 0: HLLSparseMax
+
+	// last is the start of a run before the register that was raised last. A search for a later
+	// register begins there, so raising registers in their order reads the runs once.
+	last runStart
 }
+
+// runStart is where a run of the sparse form begins: after this many bytes of runs, and with this
+// register.
+type runStart struct{ at, first int }
 
 const (
 	hllP         = 14
@@ -65,10 +75,10 @@ func ParseHLL(b []byte) (h HLL, ok bool) {
 }
 
 // Clone returns a copy that may be changed.
-func (h HLL) Clone() HLL { return HLL{bytes.Clone(h.b), h.limit} }
+func (h HLL) Clone() HLL { return HLL{b: bytes.Clone(h.b), limit: h.limit} }
 
 // Limit returns h with another limit for its sparse form: n bytes instead of HLLSparseMax.
-func (h HLL) Limit(n int) HLL { return HLL{h.b, n} }
+func (h HLL) Limit(n int) HLL { return HLL{b: h.b, limit: n} }
 
 // sparseMax returns the longest sparse form in bytes.
 func (h *HLL) sparseMax() int {
@@ -125,14 +135,6 @@ func denseAt(regs []byte, i int) byte {
 		v |= uint(regs[at+1]) << (8 - shift)
 	}
 	return byte(v & 63)
-}
-
-// denseFour returns four registers, beginning with i, a multiple of 4. Four registers fill three
-// bytes.
-func denseFour(regs []byte, i int) [4]byte {
-	b := regs[i/4*3 : i/4*3+3]
-	x := uint32(b[0]) | uint32(b[1])<<8 | uint32(b[2])<<16
-	return [4]byte{byte(x & 63), byte(x >> 6 & 63), byte(x >> 12 & 63), byte(x >> 18)}
 }
 
 func setDense(regs []byte, i int, v byte) { setSix(regs[i*6/8:], uint(i*6&7), v) }
@@ -195,23 +197,13 @@ func (h *HLL) raiseSparse(register int, value byte) (changed, valid bool) {
 		return h.promote(register, value)
 	}
 
-	// Find the run that has the register.
-	at, prev, first := hllHeader, -1, 0
-	var r hllRun
-	for {
-		if at >= len(h.b) {
-			return false, false
-		}
-		var ok bool
-		if r, ok = runAt(h.b[at:]); !ok {
-			return false, false
-		}
-		if register < first+r.n {
-			break
-		}
-		prev, first, at = at, first+r.n, at+r.size
+	run, prev, ok := h.findRun(register)
+	if !ok {
+		return false, false
 	}
-
+	h.last = prev // nothing before this run changes below
+	at, first := hllHeader+run.at, run.first
+	r, _ := runAt(h.b[at:])
 	if r.value >= value {
 		return false, true
 	}
@@ -226,12 +218,47 @@ func (h *HLL) raiseSparse(register int, value byte) (changed, valid bool) {
 	}
 
 	h.b = slices.Replace(h.b, at, at+r.size, runs...)
-	if prev < 0 {
-		prev = hllHeader
-	}
-	h.b = joinRuns(h.b, prev)
+	h.b = joinRuns(h.b, hllHeader+prev.at)
 	return true, true
 }
+
+// findRun returns the run that has a register, and the run before. The first run counts as its own
+// predecessor. ok is false if the runs end too early.
+func (h *HLL) findRun(register int) (run, prev runStart, ok bool) {
+	runs := h.b[hllHeader:]
+	if h.last.at > 0 {
+		if r, _ := runAt(runs[h.last.at:]); register >= h.last.first+r.n {
+			run = h.last
+		}
+	}
+	for prev = run; run.at < len(runs); {
+		c := runs[run.at]
+		next := runStart{run.at + 1, run.first + int(runLengths[c])}
+		if runLengths[c] == 0 {
+			r, ok := runAt(runs[run.at:])
+			if !ok {
+				break
+			}
+			next = runStart{run.at + r.size, run.first + r.n}
+		}
+		if register < next.first {
+			return run, prev, true
+		}
+		prev, run = run, next
+	}
+	return run, prev, false
+}
+
+// runLengths has the number of registers of each run of one byte, and 0 for the first byte of a
+// longer run. With it, a search has no branch on the two kinds of short runs, which alternate
+// irregularly.
+var runLengths = func() (lengths [256]byte) {
+	for c := range lengths {
+		r, _ := runAt([]byte{byte(c)})
+		lengths[c] = byte(r.n)
+	}
+	return lengths
+}()
 
 // joinRuns joins neighbouring runs with the same value, from offset at on. Like Redis, it looks at
 // five runs at most.
@@ -283,11 +310,9 @@ func (h *HLL) ToDense() bool {
 // Each calls f with every register that is not 0. It returns false if the runs are damaged.
 func (h HLL) Each(f func(register int, value byte)) bool {
 	if !h.Sparse() {
-		for i := 0; i < hllRegisters; i += 4 {
-			for k, v := range denseFour(h.b[hllHeader:], i) {
-				if v > 0 {
-					f(i+k, v)
-				}
+		for i := range hllRegisters {
+			if v := denseAt(h.b[hllHeader:], i); v > 0 {
+				f(i, v)
 			}
 		}
 		return true
@@ -299,10 +324,8 @@ func (h HLL) Each(f func(register int, value byte)) bool {
 		if !ok || first+r.n > hllRegisters {
 			return false
 		}
-		for i := range r.n {
-			if r.value > 0 {
-				f(first+i, r.value)
-			}
+		for i := 0; r.value > 0 && i < r.n; i++ {
+			f(first+i, r.value)
 		}
 		first += r.n
 		b = b[r.size:]
@@ -318,69 +341,98 @@ func (r *Registers) Merge(h HLL) bool {
 	if h.Sparse() {
 		return h.Each(func(register int, value byte) { r[register] = max(r[register], value) })
 	}
-	for i := 0; i < hllRegisters; i += 4 {
-		for k, v := range denseFour(h.b[hllHeader:], i) {
-			r[i+k] = max(r[i+k], v)
-		}
-	}
+	vector.MaxSixes(r[:], h.b[hllHeader:])
 	return true
 }
 
 // Raise raises each register of h to that of r if r's is greater. changed reports whether a
 // register changed. valid is false if h is damaged.
 func (h *HLL) Raise(r *Registers) (changed, valid bool) {
-	for register, value := range r {
-		if value == 0 {
-			continue
-		}
-		raised, valid := h.raise(register, value)
+	// Raise one register at a time while the form is sparse: the runs must become those of Redis.
+	for register := vector.Run(r[:], 0); register < hllRegisters && h.Sparse(); {
+		raised, valid := h.raise(register, r[register])
 		if !valid {
 			return changed, false
 		}
 		changed = changed || raised
+		register += 1 + vector.Run(r[register+1:], 0)
+	}
+	if !h.Sparse() {
+		changed = h.raiseAllDense(r) || changed
 	}
 	h.b[hllHeader-1] |= hllStale
 	return changed, true
 }
 
-// Count estimates the number of different elements. It returns false if the runs are damaged.
-func (h HLL) Count() (uint64, bool) {
-	var histogram [hllValues]int
-	if !h.Sparse() {
-		countDense(&histogram, h.b[hllHeader:])
-		return estimate(&histogram), true
+// raiseAllDense does what Raise does, for the dense form.
+func (h *HLL) raiseAllDense(r *Registers) (changed bool) {
+	var have Registers
+	have.Merge(*h)
+	want := *r
+	want.Merge(*h)
+	if have == want {
+		return false
 	}
-	histogram[0] = hllRegisters
-	ok := h.Each(func(_ int, value byte) {
-		histogram[value]++
-		histogram[0]--
-	})
-	return estimate(&histogram), ok
+
+	// Four registers fill three bytes.
+	for i, b := 0, h.b[hllHeader:]; i < hllRegisters; i, b = i+4, b[3:] {
+		x := uint32(want[i]) | uint32(want[i+1])<<6 | uint32(want[i+2])<<12 | uint32(want[i+3])<<18
+		b[0], b[1], b[2] = byte(x), byte(x>>8), byte(x>>16)
+	}
+	return true
 }
 
-// countDense counts how many registers have each value. It uses four tables: neighbouring registers
-// often have equal values, and in a single table each increment would wait for the one before.
-func countDense(histogram *[hllValues]int, regs []byte) {
-	var t [4][hllValues]int32
-	for ; len(regs) >= 3; regs = regs[3:] {
-		x := uint32(regs[0]) | uint32(regs[1])<<8 | uint32(regs[2])<<16
-		t[0][x&63]++
-		t[1][x>>6&63]++
-		t[2][x>>12&63]++
-		t[3][x>>18&63]++
+// Count estimates the number of different elements. It returns false if the runs are damaged.
+func (h HLL) Count() (uint64, bool) {
+	var t tallies
+	if !h.Sparse() {
+		for b := h.b[hllHeader:]; len(b) >= 3; b = b[3:] {
+			x := uint32(b[0]) | uint32(b[1])<<8 | uint32(b[2])<<16
+			t.add(byte(x), byte(x>>6), byte(x>>12), byte(x>>18))
+		}
+		return t.estimate(), true
 	}
+	zeros := int32(hllRegisters)
+	ok := h.Each(func(_ int, value byte) {
+		t[0][value]++
+		zeros--
+	})
+	t[0][0] = zeros
+	return t.estimate(), ok
+}
+
+// tallies counts how many registers have each value. It has four tables: neighbouring registers
+// often have equal values, and in a single table each increment would wait for the one before.
+type tallies [4][hllValues]int32
+
+// add counts four registers, given by the low six bits of each byte.
+func (t *tallies) add(a, b, c, d byte) {
+	t[0][a%hllValues]++
+	t[1][b%hllValues]++
+	t[2][c%hllValues]++
+	t[3][d%hllValues]++
+}
+
+func (t *tallies) estimate() uint64 {
+	var histogram [hllValues]int
 	for v := range histogram {
 		histogram[v] = int(t[0][v] + t[1][v] + t[2][v] + t[3][v])
 	}
+	return estimate(&histogram)
 }
 
 // Count estimates the number of different elements in the union.
 func (r *Registers) Count() uint64 {
-	var histogram [hllValues]int
-	for _, value := range r {
-		histogram[value&(hllValues-1)]++
+	var t tallies
+	for b := r[:]; len(b) >= 8; b = b[8:] {
+		if le.Uint64(b) == 0 { // frequent in a union of sparse HyperLogLogs
+			t[0][0] += 8
+			continue
+		}
+		t.add(b[0], b[1], b[2], b[3])
+		t.add(b[4], b[5], b[6], b[7])
 	}
-	return estimate(&histogram)
+	return t.estimate()
 }
 
 // estimate computes the estimate from how many registers have each value. Like Redis, it uses the

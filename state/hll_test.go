@@ -69,6 +69,36 @@ func TestHLLForms(t *testing.T) {
 	}
 }
 
+// TestHLLRaise compares Raise with raising one register after the other, each with a search from
+// the first run. The bytes must be equal, because clients can read them.
+func TestHLLRaise(t *testing.T) {
+	r := rand.New(rand.NewPCG(3, 4))
+	for round := range 60 {
+		got, want := NewHLL(), NewHLL()
+		for range 3 {
+			var union Registers
+			width := []int{30, 1000, hllRegisters}[round%3]
+			for range r.IntN([]int{20, 300, 3000}[r.IntN(3)]) {
+				union[r.IntN(width)] = byte(1 + r.IntN(2+round%4/3*r.IntN(62)))
+			}
+
+			wantChange := false
+			for register, value := range union {
+				if want.last = (runStart{}); value > 0 {
+					raised, _ := want.raise(register, value)
+					wantChange = wantChange || raised
+				}
+			}
+			if changed, valid := got.Raise(&union); changed != wantChange || !valid || !bytes.Equal(got.b, want.b) {
+				t.Fatalf("round %d: changed %v, valid %v, or the bytes differ", round, changed, valid)
+			}
+			if changed, _ := got.Raise(&union); changed {
+				t.Fatalf("round %d: the same registers are raised twice", round)
+			}
+		}
+	}
+}
+
 // FuzzHLL passes arbitrary bytes to every method that takes bytes of a client.
 func FuzzHLL(f *testing.F) {
 	h := NewHLL()
@@ -118,6 +148,23 @@ func BenchmarkHLLCount(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		h.Count()
+	}
+}
+
+func BenchmarkHLLMerge(b *testing.B) {
+	for _, n := range []int{1000, 100_000} {
+		h := NewHLL()
+		for i := range n {
+			h.Add(fmt.Append(nil, i))
+		}
+		b.Run(strconv.Itoa(n), func(b *testing.B) {
+			for b.Loop() {
+				var r Registers
+				r.Merge(h)
+				c := h.Clone()
+				c.Raise(&r)
+			}
+		})
 	}
 }
 

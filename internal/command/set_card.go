@@ -99,6 +99,10 @@ func replyCard(c *Ctx, o setCard, op setOp) {
 	c.W.Int(int64(n))
 }
 
+// sparseMembers is how many members are added to a sparse HyperLogLog faster than a dense one is
+// made and counted.
+const sparseMembers = 100
+
 // estimateUnion replies with what PFCOUNT would, if the members of all sets had been added with
 // PFADD. It needs 12 KB, however large the sets are.
 func estimateUnion(c *Ctx, o setCard) {
@@ -108,6 +112,9 @@ func estimateUnion(c *Ctx, o setCard) {
 	}
 	h := state.NewHLL()
 	for _, s := range sets {
+		if s.Len() > sparseMembers {
+			h.ToDense()
+		}
 		s.Each(func(m []byte) bool {
 			h.Add(m)
 			return true
