@@ -111,6 +111,8 @@ type Ctx struct {
 	deferred    *Deferred
 	missed      [][]byte // keys that Missed returns
 	expiredSeen [][]byte // keys that ExpiredSeen returns
+
+	counts *countCache // nil until the first PFCOUNT
 }
 
 // Planned is one effect and the shard that logs it. Shard is AllShards for an effect that every

@@ -100,27 +100,44 @@ func union(c *Ctx, keys [][]byte, r *state.Registers) (dense, ok bool) {
 }
 
 func planPFCount(c *Ctx) {
-	if len(c.Args) > 2 {
-		var r state.Registers
-		if _, ok := union(c, c.Args[1:], &r); ok {
-			c.W.Uint(r.Count())
+	keys := c.Args[1:]
+	place, content := c.cachedCount(keys)
+	if place != nil && place.content == content {
+		for _, key := range keys {
+			c.Lookup(key) // counts the access
 		}
+		c.W.Uint(place.count)
 		return
 	}
-	h, exists, ok := hllOf(c, c.Args[1])
-	switch {
-	case !ok:
-		return
-	case !exists:
-		c.W.Int(0)
-		return
-	}
-	n, ok := h.Count()
+
+	n, ok := countUnion(c, keys)
 	if !ok {
-		c.W.Error(msgCorruptHLL)
 		return
+	}
+	if place != nil {
+		*place = cachedCount{content, n}
 	}
 	c.W.Uint(n)
+}
+
+// countUnion estimates the number of elements in the HyperLogLogs of keys. ok is false if
+// countUnion has replied an error.
+func countUnion(c *Ctx, keys [][]byte) (n uint64, ok bool) {
+	if len(keys) > 1 {
+		var r state.Registers
+		if _, ok := union(c, keys, &r); !ok {
+			return 0, false
+		}
+		return r.Count(), true
+	}
+	h, exists, ok := hllOf(c, keys[0])
+	if !ok || !exists {
+		return 0, ok
+	}
+	if n, ok = h.Count(); !ok {
+		c.W.Error(msgCorruptHLL)
+	}
+	return n, ok
 }
 
 func planPFMerge(c *Ctx) {
