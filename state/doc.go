@@ -64,6 +64,9 @@
 // not the RoaringBitmap library. They live in the arena and share their blocks with views.
 // DESIGN.md, section 7, compares the two.
 //
+// An effect with many elements searches neither for a name that is certainly new, nor for a place
+// at the end of a tree (many.go).
+//
 // The bounds between small and large are constants, because folding must not depend on settings.
 // OBJECT ENCODING derives Redis's names from the configured thresholds and a hint in the record.
 // The hint is not state.

@@ -24,7 +24,8 @@ type hashEdit struct {
 	w     []uint64 // head of a large hash; nil: the hash is packed
 	tree  tree
 	dues  tree
-	bytes int64 // ks.bytes when the trees were opened
+	last  treeEnd // of tree
+	bytes int64   // ks.bytes when the trees were opened
 }
 
 // begin opens the hash of key. ok is false if the key has another type.
@@ -78,11 +79,12 @@ func (x *hashEdit) enlarge() {
 	ks.scratch = x.flat[:0]
 }
 
-// put sets a field with its name, value and deadline.
-func (x *hashEdit) put(f *Field) {
+// put sets a field with its name, value and deadline. It reports whether it has appended the field
+// to a packed hash.
+func (x *hashEdit) put(f *Field) (appended bool) {
 	if x.large() {
 		x.putLarge(f)
-		return
+		return false
 	}
 	at, end, found := findField(x.flat, f.Name)
 	size := f.size()
@@ -92,14 +94,48 @@ func (x *hashEdit) put(f *Field) {
 		len(x.flat)-(end-at)+size > maxInline {
 		x.enlarge()
 		x.putLarge(f)
-		return
+		return false
 	}
 	if !found {
 		x.flat = f.append(x.flat)
-		return
+		return true
 	}
 	x.flat = resize(x.flat, at, end, size)
 	f.append(x.flat[: at : at+size])
+	return false
+}
+
+// putAll sets fields without deadlines. pairs has their names and values.
+func (x *hashEdit) putAll(pairs [][]byte) {
+	x.last = x.ks.treeEnd(len(pairs) / 2)
+	if !x.large() && len(pairs)/2 >= manyElements {
+		pairs = x.putPacked(pairs)
+	}
+	for i := 0; i < len(pairs); i += 2 {
+		x.put(&Field{Name: pairs[i], Value: pairs[i+1]})
+	}
+}
+
+// putPacked does what putAll does for as long as the hash is packed. It returns the other pairs.
+func (x *hashEdit) putPacked(pairs [][]byte) [][]byte {
+	var names nameFilter
+	n := 0
+	for at := 0; at < len(x.flat); n++ {
+		var from, to int
+		from, to, at = fieldEnds(x.flat, at)
+		names.add(x.flat[from:to])
+	}
+
+	for ; len(pairs) > 0 && !x.large(); pairs = pairs[2:] {
+		f := Field{Name: pairs[0], Value: pairs[1]}
+		if names.add(f.Name) && n < maxPacked && len(x.flat)+f.size() <= maxInline {
+			x.flat = f.append(x.flat)
+			n++
+		} else if x.put(&f) {
+			n++
+		}
+	}
+	return pairs
 }
 
 // resize makes b[at:end] size bytes long. The content of the resized part is undefined.
@@ -122,9 +158,12 @@ func (x *hashEdit) putLarge(f *Field) {
 	ks, size := x.ks, f.size()
 	h := hashedKey(ks.seed, f.Name)
 	c := treeCursor{t: &x.tree}
-	r := ks.lastPlace.met.find(&x.tree, h, f.Name, blockString)
-	if r == 0 || !ks.rewritable(r, size) { // only a change of the tree needs the cursor
-		r = ks.seekNamed(&c, h, f.Name, blockString)
+	var r arena.Ref
+	if !x.last.seek(&c, h) {
+		r = ks.lastPlace.met.find(&x.tree, h, f.Name, blockString)
+		if r == 0 || !ks.rewritable(r, size) { // only a change of the tree needs the cursor
+			r = ks.seekNamed(&c, h, f.Name, blockString)
+		}
 	}
 	if r == 0 {
 		r = ks.newField(f, size)
@@ -342,9 +381,7 @@ func (ks *Keyspace) foldHSet(e *effect.Effect) (c Change, err error) {
 		return c, fail(e, wrongType)
 	}
 	created := x.r == 0
-	for i := 0; i < len(pairs); i += 2 {
-		x.put(&Field{Name: pairs[i], Value: pairs[i+1]})
-	}
+	x.putAll(pairs)
 	c = x.end(hint)
 	if created {
 		c.Created = 1

@@ -66,34 +66,49 @@ func (ks *Keyspace) packMembers(r arena.Ref, members [][]byte) (flat []byte, n i
 	}
 
 	// The set stays an intPack until the first member that is not an integer.
+	for ; ints && len(members) > 0; members = members[1:] {
+		x, isInt := parseInt(members[0])
+		if !isInt {
+			if flat, fits = p.strings(); !fits {
+				return flat, 0, false
+			}
+			break
+		}
+		p, fits = p.add(x)
+		if flat = p; !fits {
+			return flat, 0, false
+		}
+	}
+	if ints && len(members) == 0 {
+		return flat, p.len(), true
+	}
+	return packStrings(flat, members)
+}
+
+// packStrings does what packMembers does, for a run of strings.
+func packStrings(flat []byte, members [][]byte) (_ []byte, n int, fits bool) {
+	var names *nameFilter
+	if len(members) >= manyElements {
+		names = new(nameFilter)
+		for b := flat; len(b) > 0; n++ {
+			var m []byte
+			m, b = cutString(b)
+			names.add(m)
+		}
+	}
+
 	for _, m := range members {
-		if ints {
-			if x, isInt := parseInt(m); isInt {
-				p, fits = p.add(x)
-				if flat = p; !fits {
-					return flat, n, false
-				}
+		if !names.add(m) {
+			var found bool
+			if n, found = countStrings(flat, m); found {
 				continue
 			}
-
-			ints = false
-			if flat, fits = p.strings(); !fits {
-				return flat, n, false
-			}
-		}
-
-		var found bool
-		if n, found = countStrings(flat, m); found {
-			continue
 		}
 		if n == maxPacked || len(flat)+stringSize(len(m)) > maxInline {
 			return flat, n, false
 		}
 		flat = appendString(flat, m)
 		n++
-	}
-	if ints {
-		n = p.len()
 	}
 	return flat, n, true
 }
@@ -139,6 +154,7 @@ func (ks *Keyspace) addMembers(h uint64, r arena.Ref, members [][]byte) arena.Re
 	r, w := ks.headForWrite(h, r, TypeSet)
 	before := ks.bytes
 	t, ints := ks.trees(w)
+	last := ks.treeEnd(len(members))
 	for _, m := range members {
 		if n, ok := parseInt(m); ok {
 			if ks.addInt(&ints, n) {
@@ -148,7 +164,7 @@ func (ks *Keyspace) addMembers(h uint64, r arena.Ref, members [][]byte) arena.Re
 		}
 		mh := hashedKey(ks.seed, m)
 		c := treeCursor{t: &t}
-		if ks.seekNamed(&c, mh, m, blockString) != 0 {
+		if !last.seek(&c, mh) && ks.seekNamed(&c, mh, m, blockString) != 0 {
 			continue
 		}
 		c.insert(ks.newString(m), 1, mh)

@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"math"
 	"slices"
 
 	"github.com/kevydb/kevy/internal/arena"
@@ -67,23 +68,33 @@ func (ks *Keyspace) packScored(r arena.Ref, pairs [][]byte) (flat []byte, n int,
 	}
 	flat = ks.scratch[:0]
 	defer func() { ks.scratch = flat[:0] }()
+	var names *nameFilter
+	if len(pairs)/2 >= manyElements {
+		names = new(nameFilter)
+	}
+
+	// No element comes after top, so a greater one is appended without a search.
+	topScore, top := math.Inf(-1), []byte(nil)
 	if r != 0 {
-		var z ZSet
-		z.v.load(ks.a, r)
-		flat, n = append(flat, z.v.flat...), z.Len()
+		old := valueOf(ks.a, r)
+		for flat = append(flat, old...); len(old) > 0; n++ {
+			topScore, top, old = cutScored(old)
+			names.add(top)
+		}
 	}
 
 	var buf [9]byte
 	for i := 0; i < len(pairs); i += 2 {
 		score, _ := parseScore(pairs[i])
 		m := pairs[i+1]
-		from, end, old, found := findScored(flat, m)
-		if found && old == score {
-			continue
-		}
-		if found {
-			flat = slices.Delete(flat, from, end)
-			n--
+		if !names.add(m) {
+			if from, end, old, found := findScored(flat, m); found {
+				if old == score {
+					continue
+				}
+				flat = slices.Delete(flat, from, end)
+				n--
+			}
 		}
 
 		text := appendPackedScore(buf[:0], score)
@@ -92,7 +103,12 @@ func (ks *Keyspace) packScored(r arena.Ref, pairs [][]byte) (flat []byte, n int,
 			return flat, n, false
 		}
 
-		at := placeScored(flat, score, m)
+		at := len(flat)
+		if score > topScore || score == topScore && bytes.Compare(m, top) > 0 {
+			topScore, top = score, m
+		} else {
+			at = placeScored(flat, score, m)
+		}
 		flat = slices.Grow(flat, size)[:len(flat)+size]
 		copy(flat[at+size:], flat[at:len(flat)-size])
 		appendString(append(flat[:at], text...), m)
@@ -149,7 +165,8 @@ type zsetWriter struct {
 	ks            *Keyspace
 	w             []uint64
 	names, scores tree
-	before        int64 // bytes of the keyspace before the first change
+	last          treeEnd // of scores
+	before        int64   // bytes of the keyspace before the first change
 }
 
 func (ks *Keyspace) zsetWriter(w []uint64) zsetWriter {
@@ -213,7 +230,10 @@ func (z *zsetWriter) set(m []byte, score float64) {
 // place adds an element to the tree of scores.
 func (z *zsetWriter) place(r arena.Ref, score float64, m []byte) {
 	key := scoreKey(score)
-	c := seekScored(&z.scores, key, m)
+	c := treeCursor{t: &z.scores}
+	if !z.last.seek(&c, key) {
+		c = seekScored(&z.scores, key, m)
+	}
 	c.insert(r, 1, key)
 }
 
@@ -235,6 +255,7 @@ func (z *zsetWriter) remove(m []byte) {
 func (ks *Keyspace) addScored(h uint64, r arena.Ref, pairs [][]byte) arena.Ref {
 	r, w := ks.headForWrite(h, r, TypeZSet)
 	z := ks.zsetWriter(w)
+	z.last = ks.treeEnd(len(pairs) / 2)
 	for i := 0; i < len(pairs); i += 2 {
 		score, _ := parseScore(pairs[i])
 		z.set(pairs[i+1], score)
