@@ -35,16 +35,16 @@ func InterCard(sets []*Set, limit int) (n int) {
 // other members. If one of the sets is small, all members go to each.
 func inter(sets []*Set, ints func(hi uint64, c container) bool, each func([]byte) bool) bool {
 	d := driver(sets)
-	others := make([]*Set, 0, len(sets))
+	others := make([]SetFinder, 0, len(sets))
 	for _, s := range sets {
 		if s != sets[d] {
-			others = append(others, s)
+			others = append(others, s.Finder())
 		}
 	}
 
 	everywhere := func(m []byte) bool {
-		for _, s := range others {
-			if !s.Has(m) {
+		for i := range others {
+			if !others[i].Has(m) {
 				return true
 			}
 		}
@@ -56,8 +56,8 @@ func inter(sets []*Set, ints func(hi uint64, c container) bool, each func([]byte
 
 	var ws workspace
 	return eachContainer(&sets[d].ints, func(hi uint64, c container) bool {
-		for _, s := range others {
-			o, ok := containerOf(&s.ints, hi)
+		for i := range others {
+			o, ok := containerOf(&others[i].set.ints, hi)
 			if !ok {
 				return true
 			}
@@ -269,8 +269,8 @@ func Diff(s *Set, others []*Set, f func(member []byte) bool) bool {
 	listed, probed := split(s, others)
 
 	nowhere := func(m []byte) bool {
-		for _, o := range probed {
-			if o.Has(m) {
+		for i := range probed {
+			if probed[i].Has(m) {
 				return true
 			}
 		}
@@ -309,7 +309,7 @@ func Diff(s *Set, others []*Set, f func(member []byte) bool) bool {
 // split divides the sets to subtract from s. Each listed set is read once as a whole. Each probed
 // set is asked for every member of s. Only large sets are probed, and only if that is less work
 // than reading them.
-func split(s *Set, others []*Set) (listed, probed []*Set) {
+func split(s *Set, others []*Set) (listed []*Set, probed []SetFinder) {
 	total := 0
 	for _, o := range others {
 		total += o.Len()
@@ -317,7 +317,7 @@ func split(s *Set, others []*Set) (listed, probed []*Set) {
 	probe := s.Len()*len(others) <= 4*total
 	for _, o := range others {
 		if probe && o.large() {
-			probed = append(probed, o)
+			probed = append(probed, o.Finder())
 		} else {
 			listed = append(listed, o)
 		}
@@ -326,7 +326,7 @@ func split(s *Set, others []*Set) (listed, probed []*Set) {
 }
 
 // diffInts does what Diff does, for the integers of a large set. groups come from the listed sets.
-func diffInts(t *tree, groups []group, probed []*Set, f func(member []byte) bool) bool {
+func diffInts(t *tree, groups []group, probed []SetFinder, f func(member []byte) bool) bool {
 	var ws workspace
 	var w numbers
 	return eachContainer(t, func(hi uint64, c container) bool {
@@ -338,7 +338,7 @@ func diffInts(t *tree, groups []group, probed []*Set, f func(member []byte) bool
 			groups = groups[1:]
 		}
 		for _, o := range probed {
-			if oc, ok := containerOf(&o.ints, hi); ok && c.n > 0 {
+			if oc, ok := containerOf(&o.set.ints, hi); ok && c.n > 0 {
 				c = ws.andNot(c, oc)
 			}
 		}

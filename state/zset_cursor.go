@@ -75,6 +75,20 @@ func keyScore(a *arena.Arena, key uint64, r arena.Ref) float64 {
 	return scoreOf(key)
 }
 
+// EachByHash calls f with every element until f returns false. The elements of a large sorted set
+// come in the order of their members' hashes.
+func (z *ZSet) EachByHash(f func(m []byte, score float64) bool) {
+	if a := z.v.a; z.v.head != 0 {
+		z.names.each(func(r arena.Ref, _, _ uint64) bool { return f(memberAt(a, r), scoreAt(a, r)) })
+	}
+	for b := z.v.flat; len(b) > 0; {
+		score, m, rest := cutScored(b)
+		if b = rest; !f(m, score) {
+			return
+		}
+	}
+}
+
 // Scan calls f with elements in the order of their members' hashes, beginning at the 48-bit
 // position cursor. It returns the position at which to continue, or 0 at the end. One call visits
 // about count elements, and never stops between elements of the same position. A packed sorted set

@@ -63,37 +63,41 @@ type source struct {
 	n      int
 	weight float64
 	count  bool // AGGREGATE COUNT: every element has the score 1
+
+	scores  state.ZSetFinder
+	members state.SetFinder
 }
 
 func (s *source) score(m []byte) (float64, bool) {
 	if s.kind == state.TypeZSet {
-		score, ok := s.zset.Score(m)
+		score, ok := s.scores.Score(m)
 		if s.count {
 			score = 1
 		}
 		return score, ok
 	}
-	return 1, s.kind == state.TypeSet && s.set.Has(m)
+	return 1, s.kind == state.TypeSet && s.members.Has(m)
 }
 
-// each calls f with every element until f returns false. A member of a set is valid only until f
-// returns.
+// each calls f with every element until f returns false, in the order in which other sources find
+// them fastest. A member of a set is valid only until f returns.
 func (s *source) each(f func(m []byte, score float64) bool) {
-	if s.kind == state.TypeSet {
+	switch {
+	case s.kind == state.TypeSet:
 		s.set.Each(func(m []byte) bool { return f(m, 1) })
+	case s.kind != state.TypeZSet:
+	case s.count:
+		s.zset.EachByHash(func(m []byte, _ float64) bool { return f(m, 1) })
+	default:
+		s.zset.EachByHash(f)
 	}
-	if s.kind != state.TypeZSet {
-		return
-	}
-	cur := s.zset.At(0)
-	for {
-		score, m, ok := cur.Next()
-		if s.count {
-			score = 1
-		}
-		if !ok || !f(m, score) {
-			return
-		}
+}
+
+// openFinders prepares the sources for score. They must stay in their places afterwards.
+func (a *algebra) openFinders() {
+	for i := range a.sources {
+		s := &a.sources[i]
+		s.scores, s.members = s.zset.Finder(), s.set.Finder()
 	}
 }
 
@@ -110,6 +114,7 @@ func (a *algebra) parse(c *Ctx, args [][]byte, store bool) (bad errorText) {
 		return msgSyntax
 	}
 
+	a.sources = make([]source, 0, n)
 	for _, key := range args[1 : 1+n] {
 		s := source{weight: 1}
 		if e, ok := c.Lookup(key); ok {
@@ -265,6 +270,7 @@ func (a *algebra) union() (out []scored) {
 
 func (a *algebra) inter(keep func(m []byte, score float64) bool) {
 	a.bySize()
+	a.openFinders()
 	first := &a.sources[0]
 	first.each(func(m []byte, score float64) bool {
 		score = noNaN(score * first.weight)
@@ -281,6 +287,7 @@ func (a *algebra) inter(keep func(m []byte, score float64) bool) {
 }
 
 func (a *algebra) diff(keep func(m []byte, score float64) bool) {
+	a.openFinders()
 	a.sources[0].each(func(m []byte, score float64) bool {
 		for i := range a.sources[1:] {
 			if _, ok := a.sources[1+i].score(m); ok {
