@@ -1,11 +1,6 @@
 package command
 
-import (
-	"cmp"
-	"slices"
-
-	"github.com/kevydb/kevy/state"
-)
+import "github.com/kevydb/kevy/state"
 
 // geoForm says which kind of search command runs.
 type geoForm uint8
@@ -279,21 +274,28 @@ func (q *geoQuery) arrange(points []geoPoint) []geoPoint {
 	if q.count != 0 && q.order == geoUnsorted && !q.any {
 		q.order = geoNearest
 	}
-	switch q.order {
-	case geoUnsorted:
-	case geoNearest:
-		slices.SortStableFunc(points, func(a, b geoPoint) int { return cmp.Compare(a.dist, b.dist) })
-	case geoFarthest:
-		slices.SortStableFunc(points, func(a, b geoPoint) int { return cmp.Compare(b.dist, a.dist) })
+	n := len(points)
+	if q.count != 0 {
+		n = int(min(int64(n), q.count))
+	}
+	if q.order == geoUnsorted {
+		points = points[:n]
+	} else {
+		points = sortedBy(points, 0, n, q.rank, func(_, _ *geoPoint) int { return 0 })
 	}
 
-	if q.count != 0 {
-		points = points[:min(int64(len(points)), q.count)]
-	}
 	for i := range points {
 		points[i].dist /= q.shape.unit
 	}
 	return points
+}
+
+// rank returns a number that is ordered as the points of the result are.
+func (q *geoQuery) rank(p *geoPoint) uint64 {
+	if q.order == geoFarthest {
+		return ^floatRank(p.dist)
+	}
+	return floatRank(p.dist)
 }
 
 // inCells returns the members in a circle or box, up to limit of them unless limit is 0.

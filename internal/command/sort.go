@@ -310,28 +310,12 @@ func sortScore(b []byte) (float64, bool) {
 
 // sorted returns the items that LIMIT selects, in order. Equal items keep their order.
 func (o *sortOptions) sorted(items []sortItem) []sortItem {
-	// Small handles are sorted instead of the items. Their ranks decide most comparisons.
-	type handle struct {
-		rank uint64
-		item int
-	}
-	handles, sign := make([]handle, len(items)), 1-2*boolInt(o.desc)
-	for i := range items {
-		handles[i] = handle{o.rank(&items[i]), i}
-	}
-	slices.SortFunc(handles, func(x, y handle) int {
-		if x.rank != y.rank {
-			return sign * cmp.Compare(x.rank, y.rank)
-		}
-		return cmp.Or(sign*o.breakTie(&items[x.item], &items[y.item]), x.item-y.item)
-	})
-
 	from, to := o.window(len(items))
-	selected := make([]sortItem, to-from)
-	for i, h := range handles[from:to] {
-		selected[i] = items[h.item]
+	if !o.desc {
+		return sortedBy(items, from, to, o.rank, o.breakTie)
 	}
-	return selected
+	return sortedBy(items, from, to,
+		func(it *sortItem) uint64 { return ^o.rank(it) }, func(x, y *sortItem) int { return o.breakTie(y, x) })
 }
 
 // rank returns a number that is ordered as the item's score is, or as the start of its text.
@@ -341,10 +325,7 @@ func (o *sortOptions) rank(it *sortItem) uint64 {
 		copy(start[:], it.by)
 		return binary.BigEndian.Uint64(start[:])
 	}
-	if it.score < 0 {
-		return ^math.Float64bits(it.score)
-	}
-	return math.Float64bits(it.score) | 1<<63 // the same for 0 and -0
+	return floatRank(it.score)
 }
 
 // breakTie compares two items of equal rank.

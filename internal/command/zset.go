@@ -69,15 +69,10 @@ type scored struct {
 	score  float64
 }
 
-// byScore compares elements in the order of a sorted set.
-func byScore(a, b scored) int {
-	switch {
-	case a.score < b.score:
-		return -1
-	case a.score > b.score:
-		return 1
-	}
-	return bytes.Compare(a.member, b.member)
+// byScore returns the elements in the order of a sorted set.
+func byScore(items []scored) []scored {
+	return sortedBy(items, 0, len(items), func(s *scored) uint64 { return floatRank(s.score) },
+		func(x, y *scored) int { return bytes.Compare(x.member, y.member) })
 }
 
 // emitScored plans ZADDs of bounded size that set the elements' scores.

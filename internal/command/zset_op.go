@@ -218,8 +218,7 @@ func (a *algebra) run() []scored {
 	default:
 		a.inter(keep)
 	}
-	slices.SortFunc(out, byScore)
-	return out
+	return byScore(out)
 }
 
 // own returns a copy of a set's member, which is valid only until the callback returns. It returns
