@@ -1,7 +1,9 @@
 package command
 
 import (
+	"bytes"
 	"math"
+	"math/bits"
 	"slices"
 
 	"github.com/kevydb/kevy/state"
@@ -15,6 +17,7 @@ type algebra struct {
 	count   bool   // AGGREGATE COUNT: every element has the score 1, and the scores are added
 	scores  bool   // WITHSCORES
 	limit   int64  // LIMIT of ZINTERCARD; 0: no limit
+	seed    uint64 // of hashes
 	chunk   []byte // memory of copied members
 }
 
@@ -114,7 +117,7 @@ func (a *algebra) parse(c *Ctx, args [][]byte, store bool) (bad errorText) {
 		return msgSyntax
 	}
 
-	a.sources = make([]source, 0, n)
+	a.sources, a.seed = make([]source, 0, n), c.Seed
 	for _, key := range args[1 : 1+n] {
 		s := source{weight: 1}
 		if e, ok := c.Lookup(key); ok {
@@ -241,30 +244,62 @@ func (a *algebra) bySize() {
 	slices.SortStableFunc(a.sources, func(x, y source) int { return x.n - y.n })
 }
 
-func (a *algebra) union() (out []scored) {
+func (a *algebra) union() []scored {
 	a.bySize()
-	if len(a.sources) == 1 {
-		a.sources[0].each(func(m []byte, score float64) bool {
-			out = append(out, scored{a.own(&a.sources[0], m), noNaN(score * a.sources[0].weight)})
-			return true
-		})
-		return out
+
+	// Sources often overlap, so the table begins with room for the two largest.
+	n := 0
+	for i := max(0, len(a.sources)-2); i < len(a.sources); i++ {
+		n += a.sources[i].n
 	}
-	index := make(map[string]int, a.sources[len(a.sources)-1].n)
+	t := memberTable{seed: a.seed, items: make([]scored, 0, n)}
 	for i := range a.sources {
 		s := &a.sources[i]
 		s.each(func(m []byte, score float64) bool {
 			score = noNaN(score * s.weight)
-			if k, ok := index[string(m)]; ok {
-				out[k].score = a.merge.apply(out[k].score, score)
-				return true
+			if it, isNew := t.place(m); isNew {
+				*it = scored{a.own(s, m), score}
+			} else {
+				it.score = a.merge.apply(it.score, score)
 			}
-			index[string(m)] = len(out)
-			out = append(out, scored{a.own(s, m), score})
 			return true
 		})
 	}
-	return out
+	return t.items
+}
+
+// memberTable finds elements by their members. Unlike a map, it does not copy the members.
+type memberTable struct {
+	seed  uint64
+	items []scored
+	slots []int // index in items plus 1, or 0; open addressing, at most half full
+}
+
+// place returns the element with the member m. If it is new, the caller must set its member before
+// the next call.
+func (t *memberTable) place(m []byte) (it *scored, isNew bool) {
+	if 2*len(t.items) >= len(t.slots) {
+		t.slots = make([]int, 2<<bits.Len(uint(cap(t.items))))
+		for i := range t.items {
+			*t.slot(t.items[i].member) = i + 1
+		}
+	}
+	slot := t.slot(m)
+	if isNew = *slot == 0; isNew {
+		t.items = append(t.items, scored{})
+		*slot = len(t.items)
+	}
+	return &t.items[*slot-1], isNew
+}
+
+// slot returns the slot that has the member m, or the free one where m belongs.
+func (t *memberTable) slot(m []byte) *int {
+	for i := state.Hash(t.seed, m); ; i++ {
+		slot := &t.slots[i&uint64(len(t.slots)-1)]
+		if *slot == 0 || bytes.Equal(t.items[*slot-1].member, m) {
+			return slot
+		}
+	}
 }
 
 func (a *algebra) inter(keep func(m []byte, score float64) bool) {
