@@ -1,6 +1,11 @@
 package command
 
-import "github.com/kevydb/kevy/state"
+import (
+	"math/bits"
+	"slices"
+
+	"github.com/kevydb/kevy/state"
+)
 
 // lcsOptions are the options of LCS.
 type lcsOptions struct {
@@ -52,7 +57,7 @@ func planLCS(c *Ctx) {
 		c.W.Error(msgLCSMemory)
 		return
 	case o.length:
-		c.W.Int(int64(lcsLength(a, b)))
+		c.W.Int(int64(lcsLength(a, b, nil)))
 		return
 	}
 	t := newLCSTable(a, b)
@@ -102,7 +107,7 @@ func replyMatches(c *Ctx, t *lcsTable, o *lcsOptions) {
 		}
 	}
 	c.W.BulkString("len")
-	c.W.Int(int64(t.at(len(t.a), len(t.b))))
+	c.W.Int(int64(t.length))
 }
 
 func replyRange(c *Ctx, start, n int) {
@@ -111,43 +116,58 @@ func replyRange(c *Ctx, start, n int) {
 	c.W.Int(int64(start + n - 1))
 }
 
-// lcsTable has the length of the longest common subsequence for every pair of prefixes of a and b.
+// lcsTable describes the length of the longest common subsequence for every pair of prefixes of a
+// and b. With one more byte of b, that length stays the same or grows by one. So a pair needs one
+// bit.
 type lcsTable struct {
-	a, b  []byte
-	cells []uint32
+	a, b   []byte
+	length int      // of the subsequence of all of a and b
+	same   []uint64 // for each 64 bytes of b, a word for each byte of a; a bit is 0 if the length grows
 }
 
 func newLCSTable(a, b []byte) *lcsTable {
-	t := &lcsTable{a: a, b: b, cells: make([]uint32, (len(a)+1)*(len(b)+1))}
-	width := len(b) + 1
-	for i := 1; i <= len(a); i++ {
-		lcsRow(t.cells[(i-1)*width:i*width], t.cells[i*width:(i+1)*width], a[i-1], b)
-	}
+	t := &lcsTable{a: a, b: b, same: make([]uint64, len(a)*((len(b)+63)/64))}
+	t.length = lcsLength(a, b, t.same)
 	return t
 }
 
-// lcsRow computes the row of a prefix that ends in ch. above is the row of the prefix without ch.
-func lcsRow(above, row []uint32, ch byte, b []byte) {
-	for j := 1; j <= len(b); j++ {
-		if b[j-1] == ch {
-			row[j] = above[j-1] + 1
-		} else {
-			row[j] = max(above[j], row[j-1])
+// lcsLength returns the length of the longest common subsequence. It fills the bits of an lcsTable,
+// unless same is nil.
+//
+// The method is bit-parallel: one addition computes 64 bits of the table. In each run of ones that
+// has a matching byte, the carry moves the next 0 down to the first match.
+func lcsLength(a, b []byte, same []uint64) (length int) {
+	var places [256]uint64          // where each byte is in the present part of b
+	carries := make([]byte, len(a)) // from the part before, for each byte of a
+	for part := range slices.Chunk(b, 64) {
+		for j, ch := range part {
+			places[ch] |= 1 << j
+		}
+
+		row := ^uint64(0)
+		for i, ch := range a {
+			sum, carry := bits.Add64(row, row&places[ch], uint64(carries[i]))
+			row, carries[i] = sum|row&^places[ch], byte(carry)
+			if same != nil {
+				same[i] = row
+			}
+		}
+		length += bits.OnesCount64(^row)
+
+		for _, ch := range part {
+			places[ch] = 0
+		}
+		if same != nil {
+			same = same[len(a):]
 		}
 	}
+	return length
 }
 
-// lcsLength computes only the length. It needs just two rows.
-func lcsLength(a, b []byte) uint32 {
-	above, row := make([]uint32, len(b)+1), make([]uint32, len(b)+1)
-	for _, ch := range a {
-		lcsRow(above, row, ch, b)
-		above, row = row, above
-	}
-	return above[len(b)]
+// grows reports whether a[:i] has a longer common subsequence with b[:j] than with b[:j-1].
+func (t *lcsTable) grows(i, j int) bool {
+	return t.same[(j-1)/64*len(t.a)+i-1]>>((j-1)%64)&1 == 0
 }
-
-func (t *lcsTable) at(i, j int) uint32 { return t.cells[i*(len(t.b)+1)+j] }
 
 // walk follows the subsequence from the end to the start. It calls match for every pair of matching
 // bytes, and gap for every step without a match.
@@ -157,7 +177,7 @@ func (t *lcsTable) walk(match func(i, j int), gap func()) {
 		case t.a[i-1] == t.b[j-1]:
 			i, j = i-1, j-1
 			match(i, j)
-		case t.at(i-1, j) > t.at(i, j-1):
+		case t.grows(i, j):
 			i--
 			gap()
 		default:
@@ -169,7 +189,7 @@ func (t *lcsTable) walk(match func(i, j int), gap func()) {
 
 // common returns the longest common subsequence.
 func (t *lcsTable) common() []byte {
-	n := t.at(len(t.a), len(t.b))
+	n := t.length
 	out := make([]byte, n)
 	t.walk(func(i, _ int) {
 		n--

@@ -8,7 +8,7 @@ import "github.com/kevydb/kevy/state"
 const (
 	mostLoopWork = 10_000 // as much as the longest reply that a loop writes
 	workPerKey   = 128    // a packed value is searched from its start
-	lcsCells     = 16     // cells of the table of LCS that take as long as one element
+	lcsCells     = 512    // cells of the table of LCS that take as long as one element
 )
 
 // TakeTooLong reports whether the planner has refused to run on an event loop. Such a planner has
@@ -61,13 +61,13 @@ func (op setOp) work(c *Ctx) int64 {
 // sortWork is the Work of SORT. Each option may be a pattern that reads a key for each element.
 func sortWork(c *Ctx) int64 { return int64(c.elementsOf(c.Args[1])) * int64(len(c.Args)-1) }
 
-// lcsWork is the Work of LCS.
+// lcsWork is the Work of LCS. It walks through both strings, and fills a table.
 func lcsWork(c *Ctx) int64 {
-	cells := int64(1)
-	for _, key := range c.Args[1:3] {
-		if e, ok := c.Peek(key); ok && e.Type() == state.TypeString {
-			cells *= int64(len(e.Value()) + 1)
+	var n [2]int64
+	for i := range n {
+		if e, ok := c.Peek(c.Args[1+i]); ok && e.Type() == state.TypeString {
+			n[i] = int64(len(e.Value()))
 		}
 	}
-	return cells / lcsCells
+	return n[0] + n[1] + n[0]*n[1]/lcsCells
 }

@@ -17,7 +17,7 @@ func TestWorkOnALoop(t *testing.T) {
 	h.run(members...)
 	h.run("SADD", "small", "1", "2")
 	h.run("ZADD", "z", "1", "2")
-	h.run("MSET", "word", "abc", "text", strings.Repeat("abc", 200))
+	h.run("MSET", "word", "abc", "text", strings.Repeat("abc", 1000))
 
 	for request, refuses := range map[string]bool{
 		"SUNION small none": false, "SUNION small big": true, "SUNION" + strings.Repeat(" small", 100): true,
