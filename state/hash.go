@@ -267,10 +267,11 @@ func (h *Fields) At(i int) Field {
 
 // Scan visits fields as Keyspace.Scan visits keys. It starts at the 48-bit position cursor and
 // visits about count fields. It returns the position at which to continue, or 0 at the end. A
-// packed hash is visited as a whole.
+// packed hash is visited as a whole. The Field is valid until f returns.
 func (h *Fields) Scan(cursor uint64, count int, f func(*Field)) (next uint64) {
+	var x Field
 	if h.v.head == 0 {
-		h.Each(func(x *Field) bool { f(x); return true })
+		h.Visit(func(next Field) bool { x = next; f(&x); return true })
 		return 0
 	}
 
@@ -284,10 +285,10 @@ func (h *Fields) Scan(cursor uint64, count int, f func(*Field)) (next uint64) {
 		if n >= count && n > 0 && key>>positionShift != last {
 			return key >> positionShift
 		}
-		x := fieldAt(h.v.a, r)
+		x = fieldAt(h.v.a, r)
 		f(&x)
 		last = key >> positionShift
-		c.next()
+		c.skip()
 	}
 }
 

@@ -7,7 +7,15 @@ func Match(pattern, s []byte) bool { return glob(pattern, s) }
 // corner cases. Patterns have *, ?, [abc], [^a-z] and \x. After a mismatch only the last * is tried
 // again, so the work is at most len(pattern) times len(s).
 func glob(pattern, s []byte) bool {
-	p, i := 0, 0
+	// Most patterns begin with plain text, and most strings differ there.
+	p := 0
+	for ; p < min(len(pattern), len(s)-1) && !globSpecial[pattern[p]]; p++ {
+		if pattern[p] != s[p] {
+			return false
+		}
+	}
+
+	i := p
 	star, mark := -1, 0 // the pattern after the last *, and where in s it is tried
 	for p < len(pattern) && i < len(s) || star >= 0 && i < len(s) {
 		if p < len(pattern) && pattern[p] == '*' {
@@ -15,7 +23,8 @@ func glob(pattern, s []byte) bool {
 			if p == len(pattern) {
 				return true
 			}
-			star, mark = p, i
+			star, mark = p, nextStart(pattern, p, s, i)
+			i = mark
 			continue
 		}
 		if p < len(pattern) {
@@ -32,10 +41,23 @@ func glob(pattern, s []byte) bool {
 		if star < 0 {
 			return false
 		}
-		mark++
+		mark = nextStart(pattern, star, s, mark+1)
 		p, i = star, mark
 	}
 	return p == len(pattern) && i == len(s)
+}
+
+// globSpecial has the bytes of a pattern that do not stand for themselves.
+var globSpecial = [256]bool{'*': true, '?': true, '[': true, '\\': true}
+
+// nextStart returns the first position from i on where s may match pattern[p:], or len(s).
+func nextStart(pattern []byte, p int, s []byte, i int) int {
+	if b := pattern[p]; !globSpecial[b] {
+		for i < len(s) && s[i] != b {
+			i++
+		}
+	}
+	return i
 }
 
 func skipStars(pattern []byte, p int) int {
@@ -92,8 +114,7 @@ func matchClass(pattern []byte, p int, b byte) (next int, ok bool) {
 // the pattern has nothing else.
 func literalPrefix(pattern []byte) (prefix []byte, whole bool) {
 	for i, b := range pattern {
-		switch b {
-		case '*', '?', '[', '\\':
+		if globSpecial[b] {
 			return pattern[:i], false
 		}
 	}

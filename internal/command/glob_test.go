@@ -1,6 +1,7 @@
 package command
 
 import (
+	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -143,5 +144,22 @@ func TestLiteralPrefix(t *testing.T) {
 		if string(got) != want || whole != (pattern == want) {
 			t.Errorf("literalPrefix(%q) = %q, %v", pattern, got, whole)
 		}
+	}
+}
+
+func BenchmarkScan(b *testing.B) {
+	h := newHarness(b, 2)
+	for i := range 1000 {
+		h.run("SET", fmt.Sprint("session:", i), "v")
+		h.run("HSET", "h", fmt.Sprint("field:", i), "v")
+	}
+	for _, request := range []string{"SCAN 0 MATCH session:1*", "SCAN 0 MATCH *77", "HSCAN h 0"} {
+		b.Run(request, func(b *testing.B) {
+			args := fields(request + " COUNT 100")
+			b.ReportAllocs()
+			for b.Loop() {
+				h.plan(args)
+			}
+		})
 	}
 }

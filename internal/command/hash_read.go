@@ -2,7 +2,6 @@ package command
 
 import (
 	"math"
-	"strconv"
 
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
@@ -177,28 +176,17 @@ func planHScan(c *Ctx) {
 		}
 	}
 
-	var shown []state.Field
-	next := uint64(0)
-	if found && cursor <= positionMask {
-		next = h.Scan(cursor, int(min(o.count, math.MaxInt32)), func(f *state.Field) {
-			if h.live(f) && (o.pattern == nil || glob(o.pattern, f.Name)) {
-				shown = append(shown, *f)
+	writeScan(c, func(write func([]byte)) uint64 {
+		if !found || cursor > positionMask {
+			return 0
+		}
+		return h.Scan(cursor, int(min(o.count, math.MaxInt32)), func(f *state.Field) {
+			if !h.live(f) || o.pattern != nil && !glob(o.pattern, f.Name) {
+				return
+			}
+			if write(f.Name); !o.noValues {
+				write(f.Value)
 			}
 		})
-	}
-
-	c.W.Array(2)
-	var text [20]byte
-	c.W.Bulk(strconv.AppendUint(text[:0], next, 10))
-	if o.noValues {
-		c.W.Array(len(shown))
-	} else {
-		c.W.Array(2 * len(shown))
-	}
-	for i := range shown {
-		c.W.Bulk(shown[i].Name)
-		if !o.noValues {
-			c.W.Bulk(shown[i].Value)
-		}
-	}
+	})
 }

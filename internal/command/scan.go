@@ -2,7 +2,6 @@ package command
 
 import (
 	"math"
-	"strconv"
 
 	"github.com/kevydb/kevy/state"
 )
@@ -89,20 +88,12 @@ func planScan(c *Ctx) {
 		c.W.Error(bad)
 		return
 	}
-	var found [][]byte
-	next := runScan(c, &o, func(e state.Entry) { found = append(found, e.Key()) })
-	c.W.Array(2)
-	var text [20]byte
-	c.W.Bulk(strconv.AppendUint(text[:0], next, 10))
-	c.W.Array(len(found))
-	for _, key := range found {
-		c.W.Bulk(key)
-	}
+	writeScan(c, func(write func([]byte)) uint64 { return runScan(c, &o, write) })
 }
 
 // runScan calls f with the matching keys from the cursor on. It examines about o.count keys and
 // returns the next cursor. For a cursor that no scan returns, it ends the scan.
-func runScan(c *Ctx, o *scanOptions, f func(state.Entry)) uint64 {
+func runScan(c *Ctx, o *scanOptions, f func(key []byte)) uint64 {
 	if o.cursor>>positionBits >= uint64(len(c.Shards)) {
 		return 0
 	}
@@ -111,8 +102,8 @@ func runScan(c *Ctx, o *scanOptions, f func(state.Entry)) uint64 {
 	for {
 		position = c.Shards[shard].Scan(position, int(left), func(e state.Entry) {
 			left--
-			if !c.Shards[shard].Hides(e.Key()) && !c.dueMet(e) && o.matches(e) {
-				f(e)
+			if key := e.Key(); !c.Shards[shard].Hides(key) && !c.dueMet(e) && o.matches(e, key) {
+				f(key)
 			}
 		})
 		if position == 0 {
@@ -126,11 +117,11 @@ func runScan(c *Ctx, o *scanOptions, f func(state.Entry)) uint64 {
 	}
 }
 
-func (o *scanOptions) matches(e state.Entry) bool {
+func (o *scanOptions) matches(e state.Entry, key []byte) bool {
 	if o.typed && !isWord(o.typeName, e.Type().String()) {
 		return false
 	}
-	return o.pattern == nil || glob(o.pattern, e.Key())
+	return o.pattern == nil || glob(o.pattern, key)
 }
 
 // KeysLike prepares a search for the keys that match a pattern. All of them start with prefix, and
