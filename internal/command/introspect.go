@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"sync"
 
 	"github.com/kevydb/kevy/resp"
 )
@@ -67,7 +68,27 @@ func named(name []byte) *Command {
 	return c.Subcommand(sub)
 }
 
+// allInfo has the reply to COMMAND in RESP2 and in RESP3, as long as no command is renamed. Many
+// clients ask for it each time they connect.
+var allInfo = [2]func() []byte{encodeAllInfo(2), encodeAllInfo(3)}
+
+func encodeAllInfo(proto int) func() []byte {
+	return sync.OnceValue(func() []byte {
+		w := resp.Writer{Proto: proto}
+		writeAllInfo(&w)
+		return w.Buf
+	})
+}
+
 func infoAll(w *resp.Writer) {
+	if renamed != nil {
+		writeAllInfo(w)
+		return
+	}
+	w.Raw(allInfo[boolInt(w.RESP3())]())
+}
+
+func writeAllInfo(w *resp.Writer) {
 	rows := offered(TopLevel())
 	w.Array(len(rows))
 	for _, c := range rows {
