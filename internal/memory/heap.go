@@ -12,18 +12,23 @@ type Heap struct {
 
 // ReadHeap returns the current size of the Go heap.
 func ReadHeap() (h Heap) {
-	h.Allocated = readMetric("/memory/classes/heap/objects:bytes")
-	h.Active = h.Allocated + readMetric("/memory/classes/heap/unused:bytes")
-	h.Resident = h.Active + readMetric("/memory/classes/heap/free:bytes")
+	// One call reads all three at the same instant, and takes as long as for one.
+	samples := []metrics.Sample{
+		{Name: "/memory/classes/heap/objects:bytes"},
+		{Name: "/memory/classes/heap/unused:bytes"},
+		{Name: "/memory/classes/heap/free:bytes"},
+	}
+	metrics.Read(samples)
+	h.Allocated = bytesOf(samples[0])
+	h.Active = h.Allocated + bytesOf(samples[1])
+	h.Resident = h.Active + bytesOf(samples[2])
 	return h
 }
 
-// readMetric returns a metric of the Go runtime, or 0 if this version of Go lacks it.
-func readMetric(name string) int64 {
-	sample := []metrics.Sample{{Name: name}}
-	metrics.Read(sample)
-	if sample[0].Value.Kind() != metrics.KindUint64 {
+// bytesOf returns a metric of the Go runtime, or 0 if this version of Go lacks it.
+func bytesOf(s metrics.Sample) int64 {
+	if s.Value.Kind() != metrics.KindUint64 {
 		return 0
 	}
-	return int64(sample[0].Value.Uint64())
+	return int64(s.Value.Uint64())
 }

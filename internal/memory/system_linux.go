@@ -5,15 +5,25 @@ import (
 	"os"
 	"strconv"
 	"strings"
+
+	"golang.org/x/sys/unix"
 )
 
 // Resident returns the process's resident memory, 0 if unknown.
 func Resident() int64 {
-	data, err := os.ReadFile("/proc/self/statm")
+	// Every INFO comes here. os.ReadFile would make three times as many system calls.
+	fd, err := unix.Open("/proc/self/statm", unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return 0
 	}
-	fields := strings.Fields(string(data))
+	defer unix.Close(fd) //nolint:errcheck // opened for reading
+	var data [64]byte    // enough for the first two numbers
+	n, err := unix.Read(fd, data[:])
+	if err != nil {
+		return 0
+	}
+
+	fields := strings.Fields(string(data[:n]))
 	if len(fields) < 2 {
 		return 0
 	}

@@ -2,9 +2,15 @@
 
 package memory
 
+import "runtime/metrics"
+
 // Resident returns the memory that the Go runtime has from the system. Without /proc there is no
 // better number.
-func Resident() int64 { return readMetric("/memory/classes/total:bytes") }
+func Resident() int64 {
+	samples := []metrics.Sample{{Name: "/memory/classes/total:bytes"}}
+	metrics.Read(samples)
+	return bytesOf(samples[0])
+}
 
 // systemMemory returns the machine's memory, 0 if unknown.
 func systemMemory() int64 { return 0 }

@@ -3,6 +3,7 @@ package server
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -81,12 +82,12 @@ func (s *session) heldStats() engine.Stats {
 
 func infoCommand(s *session, args [][]byte) {
 	r := &report{srv: s.srv, cfg: s.srv.config(), now: time.Now(), net: s.srv.rs.Stats()}
-	if s.multi.running {
-		r.stats = s.heldStats()
-	} else {
-		r.stats = s.srv.eng.Stats()
-	}
-	for i, part := range chosen(args[1:], r.cfg) {
+	r.stats = s.engineStats()
+
+	const usualSection = 512 // bytes
+	parts := chosen(args[1:], r.cfg)
+	r.b.Grow(usualSection * (1 + len(parts)))
+	for i, part := range parts {
 		if i > 0 {
 			r.b.WriteString("\r\n")
 		}
@@ -96,13 +97,32 @@ func infoCommand(s *session, args [][]byte) {
 	s.w.Verbatim("txt", r.b.String())
 }
 
-// field writes one line.
-func (r *report) field(name string, value any) { fmt.Fprintf(&r.b, "%s:%v\r\n", name, value) }
+// field writes one line. It shows the value as fmt's %v does.
+func (r *report) field(name string, value any) {
+	r.b.WriteString(name)
+	r.b.WriteByte(':')
+
+	// INFO has some hundred fields, and fmt would take most of its time.
+	var digits [20]byte
+	switch v := value.(type) {
+	case string:
+		r.b.WriteString(v)
+	case int:
+		r.b.Write(strconv.AppendInt(digits[:0], int64(v), 10))
+	case int64:
+		r.b.Write(strconv.AppendInt(digits[:0], v, 10))
+	case uint64:
+		r.b.Write(strconv.AppendUint(digits[:0], v, 10))
+	default:
+		fmt.Fprint(&r.b, v)
+	}
+	r.b.WriteString("\r\n")
+}
 
 // fields writes name, value pairs.
 func (r *report) fields(pairs ...any) {
 	for i := 0; i+1 < len(pairs); i += 2 {
-		fmt.Fprintf(&r.b, "%s:%v\r\n", pairs[i], pairs[i+1])
+		r.field(pairs[i].(string), pairs[i+1])
 	}
 }
 
@@ -113,7 +133,7 @@ func (r *report) zeros(names ...string) {
 	}
 }
 
-func fixed2(f float64) string { return fmt.Sprintf("%.2f", f) }
+func fixed2(f float64) string { return strconv.FormatFloat(f, 'f', 2, 64) }
 
 func percent(part, whole int64) string {
 	if whole <= 0 {
@@ -133,7 +153,7 @@ func ratio(a, b int64) string {
 func human(n int64) string {
 	units := []string{"B", "K", "M", "G", "T", "P"}
 	if n < 1024 {
-		return fmt.Sprintf("%dB", n)
+		return strconv.FormatInt(n, 10) + "B"
 	}
 	f, unit := float64(n), 0
 	for f >= 1024 && unit < len(units)-1 {

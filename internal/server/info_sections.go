@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -17,7 +18,6 @@ import (
 func (r *report) server() {
 	srv, cfg := r.srv, r.cfg
 	up := int64(r.now.Sub(srv.stats.Start) / time.Second)
-	executable, _ := os.Executable()
 	r.fields(
 		"redis_version", cfg.RedisVersion, "redis_git_sha1", "00000000", "redis_git_dirty", 0,
 		"redis_build_id", buildID(srv.opt.Commit), "redis_mode", srv.mode(),
@@ -28,7 +28,7 @@ func (r *report) server() {
 		"tcp_port", cmp.Or(cfg.Port, cfg.TLSPort), "server_time_usec", r.now.UnixMicro(),
 		"uptime_in_seconds", up, "uptime_in_days", up/86400,
 		"hz", cfg.Hz, "configured_hz", cfg.Hz, "lru_clock", r.now.Unix()&(1<<24-1),
-		"executable", executable, "config_file", cfg.File, "io_threads_active", 0,
+		"executable", executable(), "config_file", cfg.File, "io_threads_active", 0,
 		"event_loops", srv.rs.Loops(), "shards", srv.eng.Shards(),
 	)
 
@@ -59,14 +59,20 @@ func buildID(commit string) string {
 	return commit
 }
 
-func osName() string {
+// executable returns the path of the program, or "" if it is not known.
+var executable = sync.OnceValue(func() string {
+	path, _ := os.Executable()
+	return path
+})
+
+var osName = sync.OnceValue(func() string {
 	var u unix.Utsname
 	if err := unix.Uname(&u); err != nil {
 		return runtime.GOOS
 	}
 	return unix.ByteSliceToString(u.Sysname[:]) + " " + unix.ByteSliceToString(u.Release[:]) + " " +
 		unix.ByteSliceToString(u.Machine[:])
-}
+})
 
 func (r *report) clients() {
 	var in, out int

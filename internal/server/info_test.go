@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -251,4 +252,23 @@ func TestMaxClients(t *testing.T) {
 	}
 	c.want("CONFIG SET maxclients 3", "+OK")
 	s.client().want("PING", "+PONG")
+}
+
+// TestFieldsLookAsWithFmt covers the types that field formats itself, and some that it does not.
+func TestFieldsLookAsWithFmt(t *testing.T) {
+	for _, v := range []any{
+		"", "text", 0, -7, int64(math.MinInt64), uint64(math.MaxUint64), uint32(3), 1.5, true, time.Second, nil,
+	} {
+		var r report
+		if r.fields("name", v); r.b.String() != fmt.Sprintf("name:%v\r\n", v) {
+			t.Errorf("%T: %q", v, r.b.String())
+		}
+	}
+}
+
+func BenchmarkInfo(b *testing.B) {
+	c := start(b, testOptions{}).client()
+	for b.Loop() {
+		c.do("INFO")
+	}
 }
