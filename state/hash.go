@@ -353,7 +353,7 @@ func digestHash(v value) (lo, hi uint64) {
 // rebuildHash emits effects that set all fields, then effects that set the deadlines.
 func rebuildHash(v value, key []byte, emit func(*effect.Effect) bool) bool {
 	h := hashValue(v)
-	p := pieces{op: effect.HSet, key: key, emit: emit}
+	p := pieces{op: effect.HSet, key: key, total: h.Len(), emit: emit}
 	if !h.Visit(func(f Field) bool { return p.add(f.Name, f.Value) }) || !p.flush() {
 		return false
 	}

@@ -208,6 +208,11 @@ func stats(o *order, prefix []byte, now int64, hides func(key []byte) bool) (s P
 // Rebuild emits the effects that create the key with its value and deadline on a keyspace without
 // the key.
 func (ks *Keyspace) Rebuild(e Entry, emit func(effect.Effect)) {
+	// Nobody asks which effect is the last, so a collection's pieces need not be held back.
+	if o := e.Type().ops(); o != nil && deadlineOf(e.a.Tail(e.ref)) == NoDeadline {
+		o.rebuild(valueAt(e.a, e.ref), e.Key(), func(x *effect.Effect) bool { emit(*x); return true })
+		return
+	}
 	rebuild(e.a, e.ref, func(x *effect.Effect, _ bool) bool { emit(*x); return true })
 }
 

@@ -284,8 +284,8 @@ func digestList(v value) (lo, hi uint64) {
 }
 
 func rebuildList(v value, key []byte, emit func(*effect.Effect) bool) bool {
-	p := pieces{op: effect.RPush, key: key, emit: emit}
 	l, ok := listValue(v), true
+	p := pieces{op: effect.RPush, key: key, total: l.n, emit: emit}
 	l.Range(0, l.n, false, func(e []byte) bool { ok = p.add(e); return ok })
 	return ok && p.flush()
 }

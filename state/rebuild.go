@@ -12,7 +12,6 @@ import (
 // steps of a snapshot small.
 const (
 	rebuildElements = 512
-	usualElements   = 8 // there is room for these from the beginning
 	rebuildBytes    = 1 << 20
 )
 
@@ -140,12 +139,13 @@ func rebuildCollection(o *kindOps, key []byte, v value, ms int64, f func(e *effe
 // pieces collects the elements of a collection into effects of bounded size. An effect has the
 // verb, the key and whole elements.
 type pieces struct {
-	op   effect.Op
-	key  []byte
-	emit func(*effect.Effect) bool
-	args [][]byte
-	n    int
-	size int
+	op    effect.Op
+	key   []byte
+	total int // elements of the collection
+	emit  func(*effect.Effect) bool
+	args  [][]byte
+	n     int
+	size  int
 }
 
 // add adds one element, which may have several arguments. They must not change until the whole
@@ -157,13 +157,13 @@ func (p *pieces) add(args ...[]byte) bool {
 		}
 	}
 	if p.args == nil {
-		p.args = make([][]byte, 0, 1+usualElements*len(args))
+		p.args = make([][]byte, 0, 1+min(p.total, rebuildElements)*len(args))
 	}
 	if p.n == 0 {
 		p.args = append(p.args[:0], p.key)
 	}
-	p.args = append(p.args, args...)
 	for _, a := range args {
+		p.args = append(p.args, a)
 		p.size += len(a)
 	}
 	p.n++

@@ -206,8 +206,8 @@ func digestSet(v value) (lo, hi uint64) {
 }
 
 func rebuildSet(v value, key []byte, emit func(*effect.Effect) bool) bool {
-	p := pieces{op: effect.SAdd, key: key, emit: emit}
 	s := setValue(v)
+	p := pieces{op: effect.SAdd, key: key, total: s.Len(), emit: emit}
 	if _, ints := packedInts(v.flat); !ints && v.head == 0 {
 		return s.eachPacked(func(m []byte) bool { return p.add(m) }) && p.flush()
 	}
@@ -216,7 +216,7 @@ func rebuildSet(v value, key []byte, emit func(*effect.Effect) bool) bool {
 	var digits []byte
 	number := func(m []byte) bool {
 		if cap(digits)-len(digits) < len(m) {
-			digits = make([]byte, 0, 4096)
+			digits = make([]byte, 0, min(4096, len(numbers{}.b)*p.total))
 		}
 		at := len(digits)
 		digits = append(digits, m...)

@@ -285,7 +285,7 @@ func digestZSet(v value) (lo, hi uint64) {
 func rebuildZSet(v value, key []byte, emit func(*effect.Effect) bool) bool {
 	const chunk, most = 4096, 32
 	z := zsetValue(v)
-	p := pieces{op: effect.ZAdd, key: key, emit: emit}
+	p := pieces{op: effect.ZAdd, key: key, total: z.Len(), emit: emit}
 	var text []byte
 	c := z.At(0)
 	for {
@@ -297,7 +297,7 @@ func rebuildZSet(v value, key []byte, emit func(*effect.Effect) bool) bool {
 		// The texts must not change until the whole sorted set is rebuilt (see pieces.add). So a
 		// full buffer is replaced and not moved.
 		if cap(text)-len(text) < most {
-			text = make([]byte, 0, chunk)
+			text = make([]byte, 0, min(chunk, most*p.total))
 		}
 		start := len(text)
 		text = AppendScore(text, score)

@@ -17,7 +17,7 @@ func planDump(c *Ctx) {
 		c.W.Null()
 		return
 	}
-	var d dump
+	d := dump{elements: e.Elements()}
 	ks := c.Shards[c.ShardOf(c.Args[1])]
 	ks.Rebuild(e, d.add)
 	d.dropDue(c.Now)
@@ -25,8 +25,11 @@ func planDump(c *Ctx) {
 		d.keepShown(ks.Stream(e))
 	}
 	l := c.Limits()
-	c.W.Bulk(rdb.Append(nil, d.value(), dumpForm(l.ValkeyDump), l.PlainDump))
+	c.W.Bulk(rdb.Append(make([]byte, 0, d.size+dumpFrame), d.value(), dumpForm(l.ValkeyDump), l.PlainDump))
 }
+
+// dumpFrame is enough for the type, the length and the footer of most payloads.
+const dumpFrame = 32
 
 // dumpForm returns the form of the payload for a Valkey or a Redis server.
 func dumpForm(valkey bool) rdb.Form {
@@ -78,32 +81,71 @@ func (d *Dump) Value() *rdb.Value { return d.d.value() }
 type dump struct {
 	v      rdb.Value
 	fields map[string]int // for a hash: the index of each field in v.Deadlines
+
+	elements int      // of the value, if known: memory for them is allocated at once
+	size     int      // roughly the bytes of the payload
+	spare    [][]byte // memory for the fields of a stream's entries
+}
+
+// addItems adds elements of a collection. Each has width items.
+func (d *dump) addItems(kind rdb.Kind, width int, items ...[]byte) {
+	if d.v.Items == nil {
+		d.v.Items = make([][]byte, 0, width*d.elements)
+	}
+	d.v.Kind, d.v.Items = kind, append(d.v.Items, items...)
+}
+
+// addEntry adds an entry of a stream. It copies the slice fields, but not its bytes.
+func (d *dump) addEntry(id rdb.ID, fields [][]byte) {
+	s, n := d.v.Stream, len(fields)
+	if s.Entries == nil {
+		s.Entries = make([]rdb.Entry, 0, d.elements)
+	}
+	if len(d.spare) < n {
+		const most = 1024
+		d.spare = make([][]byte, max(n, min(n*d.elements, most)))
+	}
+	copy(d.spare, fields)
+	s.Entries, d.spare = append(s.Entries, rdb.Entry{ID: id, Fields: d.spare[:n:n]}), d.spare[n:]
 }
 
 // add adds an effect. The effects must be those that rebuild a single key.
 func (d *dump) add(e effect.Effect) {
 	a := e.Args[1:]
+	for _, b := range a {
+		d.size += 1 + len(b)
+	}
+
 	switch e.Op {
 	case effect.Set:
 		d.v = rdb.Value{Kind: rdb.String, Text: a[0]}
 	case effect.RPush:
-		d.v.Kind, d.v.Items = rdb.List, append(d.v.Items, a...)
+		d.addItems(rdb.List, 1, a...)
 	case effect.SAdd:
-		d.v.Kind, d.v.Items = rdb.Set, append(d.v.Items, a...)
+		d.addItems(rdb.Set, 1, a...)
 	case effect.HSet:
-		d.v.Kind, d.v.Items = rdb.Hash, append(d.v.Items, a...)
+		d.addItems(rdb.Hash, 2, a...)
 	case effect.HPExpireAt:
 		d.addDeadlines(a)
 	case effect.ZAdd:
-		d.v.Kind = rdb.ZSet
+		d.v.Scores = slices.Grow(d.v.Scores, max(0, d.elements-len(d.v.Scores)))
 		for i := 0; i+1 < len(a); i += 2 {
-			score, _ := strconv.ParseFloat(string(a[i]), 64)
-			d.v.Scores = append(d.v.Scores, score)
-			d.v.Items = append(d.v.Items, a[i+1])
+			d.v.Scores = append(d.v.Scores, effectScore(a[i]))
+			d.addItems(rdb.ZSet, 1, a[i+1])
 		}
+		d.size += 4 * len(a) // a score takes eight bytes
 	case effect.XAdd, effect.XTrim, effect.XDel, effect.XSetID, effect.XGroup, effect.XClaim:
 		d.addStream(e)
 	}
+}
+
+// effectScore parses a score as effects spell it.
+func effectScore(b []byte) float64 {
+	if n, ok := ParseInt(b); ok {
+		return float64(n)
+	}
+	score, _ := strconv.ParseFloat(string(b), 64)
+	return score
 }
 
 // addDeadlines adds the effect HPEXPIREAT key ms FIELDS n field... a are its arguments after the
@@ -136,7 +178,7 @@ func (d *dump) addStream(e effect.Effect) {
 	s, a := d.v.Stream, e.Args[1:]
 	switch e.Op {
 	case effect.XAdd:
-		s.Entries = append(s.Entries, rdb.Entry{ID: dumpID(a[0]), Fields: slices.Clone(a[1:])})
+		d.addEntry(dumpID(a[0]), a[1:])
 	case effect.XTrim, effect.XDel:
 		removePlaceholders(s, &e)
 	case effect.XSetID:

@@ -318,3 +318,18 @@ func FuzzRestore(f *testing.F) {
 		}
 	})
 }
+
+func BenchmarkDump(b *testing.B) {
+	for _, add := range []string{"RPUSH k e%d", "HSET k f%d v", "ZADD k %[1]d m%[1]d", "XADD k 1-%d f v"} {
+		b.Run(add[:strings.IndexByte(add, ' ')], func(b *testing.B) {
+			h, args := newHarness(b, 1), fields("DUMP k")
+			for i := range 1000 {
+				h.exec(fields(fmt.Sprintf(add, i)))
+			}
+			b.ReportAllocs()
+			for b.Loop() {
+				h.plan(args)
+			}
+		})
+	}
+}
