@@ -49,6 +49,7 @@ var genericCommands = []*Command{
 		Categories: "keyspace read slow dangerous",
 		Tips:       []string{"request_policy:all_shards", "nondeterministic_output_order"},
 		Plan:       planKeys,
+		Work:       keysWork,
 	},
 	{
 		Name: "scan", Arity: -2, Group: "generic",

@@ -8,6 +8,7 @@ import "github.com/kevydb/kevy/state"
 const (
 	mostLoopWork = 10_000 // as much as the longest reply that a loop writes
 	workPerKey   = 128    // a packed value is searched from its start
+	workPerMatch = 4      // of a key with a short pattern
 	lcsCells     = 512    // cells of the table of LCS that take as long as one element
 )
 
@@ -60,6 +61,29 @@ func (op setOp) work(c *Ctx) int64 {
 
 // sortWork is the Work of SORT. Each option may be a pattern that reads a key for each element.
 func sortWork(c *Ctx) int64 { return int64(c.elementsOf(c.Args[1])) * int64(len(c.Args)-1) }
+
+// keysWork is the Work of KEYS. Only the keys with the pattern's prefix are sorted and matched.
+func keysWork(c *Ctx) int64 {
+	pattern := c.Args[1]
+	prefix, whole := literalPrefix(pattern)
+	if whole {
+		return 0
+	}
+	each := int64(workPerMatch + len(pattern)/8)
+	work := each * int64(keyCount(c))
+	if work <= mostLoopWork || len(prefix) == 0 {
+		return work
+	}
+
+	work = 0
+	for i := 0; i < len(c.Shards) && work <= mostLoopWork; i++ {
+		c.Shards[i].AscendPrefix(prefix, func(state.Entry) bool {
+			work += 2 * each // the planner will search again
+			return work <= mostLoopWork
+		})
+	}
+	return work
+}
 
 // lcsWork is the Work of LCS. It walks through both strings, and fills a table.
 func lcsWork(c *Ctx) int64 {

@@ -15,6 +15,9 @@ func TestWorkOnALoop(t *testing.T) {
 		members = append(members, fmt.Sprint(i))
 	}
 	h.run(members...)
+	for i := range mostLoopWork / workPerMatch {
+		h.run("SET", fmt.Sprint("key:", i), "")
+	}
 	h.run("SADD", "small", "1", "2")
 	h.run("ZADD", "z", "1", "2")
 	h.run("MSET", "word", "abc", "text", strings.Repeat("abc", 1000))
@@ -28,6 +31,7 @@ func TestWorkOnALoop(t *testing.T) {
 		"ZDIFF 2 big z": true, "ZINTERCARD 1 big": true, "ZUNIONSTORE big 1 z": false, "ZUNIONSTORE d 1 big": true,
 		"ZINTERSTORE d 1 big": true, "ZDIFFSTORE d 1 big": true, "ZUNION x big": false, "ZUNIONSTORE d 9 big": false,
 		"SORT small": false, "SORT big": true, "SORT_RO big BY *": true, "SORT text": false,
+		"KEYS *": true, "KEYS k*": true, "KEYS key:7*": false, "KEYS key:7": false, "KEYS none*": false,
 		"LCS word text": false, "LCS text text": true, "LCS big big": false,
 	} {
 		args := fields(request)

@@ -65,12 +65,8 @@ func statsCommand(s *session, args [][]byte) {
 	})
 }
 
-// keysCommand is KEYS pattern.
+// keysCommand is KEYS pattern, if there are too many keys for the planner to run on the loop.
 func keysCommand(s *session, args [][]byte) {
-	if _, match := command.KeysLike(args[1]); match == nil {
-		s.runSlow(s.cmd, args) // only one key can match
-		return
-	}
 	s.frozen(args, func(shards []*state.View, args [][]byte, now int64, w *resp.Writer) {
 		prefix, match := command.KeysLike(args[1])
 		var found [][]byte

@@ -160,15 +160,20 @@ func (s *session) execute(cmd *command.Command, args [][]byte) {
 	// A slow command leaves the loop to the other clients. One that can estimate its work is tried
 	// on the loop first.
 	if cmd.Flags&command.Slow != 0 && cmd.Work == nil {
-		s.loop.tally.Count(cmd.ID)
-		if s.srv.handlers[cmd.ID] != nil { // the handler decides whether the planner is needed
-			s.handle(cmd, args)
-			return
-		}
-		s.runSlow(cmd, args)
+		s.leaveLoop(cmd, args)
 		return
 	}
 	s.runData(cmd, args)
+}
+
+// leaveLoop runs a Slow command that has a planner.
+func (s *session) leaveLoop(cmd *command.Command, args [][]byte) {
+	s.loop.tally.Count(cmd.ID)
+	if s.srv.handlers[cmd.ID] != nil { // the handler decides whether the planner is needed
+		s.handle(cmd, args)
+		return
+	}
+	s.runSlow(cmd, args)
 }
 
 // runData runs a data command on the loop and appends its reply.
@@ -196,8 +201,7 @@ func (s *session) runData(cmd *command.Command, args [][]byte) {
 			break
 		}
 		if c.TakeTooLong() {
-			l.tally.Count(cmd.ID)
-			s.runSlow(cmd, args)
+			s.leaveLoop(cmd, args)
 			break
 		}
 		l.mark(s)

@@ -8,6 +8,9 @@ import (
 // tooLongForLoop returns a request that names one key so often that it runs on a goroutine.
 func tooLongForLoop(key string) string { return "SUNION" + strings.Repeat(" "+key, 100) }
 
+// keysOffTheLoop is KEYS * with a pattern so long that a single key makes it read frozen views.
+var keysOffTheLoop = "KEYS " + strings.Repeat("*", 100_000)
+
 // A Slow command gives the same replies and statistics on the loop and on a goroutine.
 func TestSlowCommandOnAndOffTheLoop(t *testing.T) {
 	s := start(t, testOptions{databases: 4})
@@ -15,6 +18,7 @@ func TestSlowCommandOnAndOffTheLoop(t *testing.T) {
 	c.want("SELECT 3", "+OK")
 	c.want("SADD s x", ":1")
 	c.want("SET text x", "+OK")
+	c.want(keysOffTheLoop, c.do("KEYS *"))
 	c.want("CONFIG RESETSTAT", "+OK")
 
 	short, long := "SUNION s none", tooLongForLoop("s")+" none"

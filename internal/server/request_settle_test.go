@@ -324,6 +324,7 @@ func TestHeldReadsOfALostWrite(t *testing.T) {
 		{"BLPOP fresh 0"},
 		{"DBSIZE"},
 		{"KEYS *"},
+		{keysOffTheLoop},
 		{"SORT fresh"},
 		{tooLongForLoop("fresh")},
 		{"MGET long k"},
