@@ -26,7 +26,7 @@ func TestOtherSlotsOutsideClusterMode(t *testing.T) {
 	if got := waiter.read(); !fits(got, refused) {
 		t.Errorf("the waiting client gets %q", got)
 	}
-	for _, line := range []string{"GET a", "MGET b a", "SORT a", "EVAL return(1) 1 a"} {
+	for _, line := range []string{"GET a", "MGET b a", "SORT a", tooLongForLoop("a"), "EVAL return(1) 1 a"} {
 		c.want(line, refused)
 	}
 	c.want("MULTI", "+OK")
@@ -34,4 +34,5 @@ func TestOtherSlotsOutsideClusterMode(t *testing.T) {
 	c.want("EXEC", refused)
 	c.want("GET b", "2")
 	c.want("KEYS *", "*[b]")
+	c.want(keysOffTheLoop, "*[b]")
 }

@@ -106,6 +106,7 @@ func TestRequestsWaitForReleasedSlots(t *testing.T) {
 		{"", "MSET {a}1 x {a}2 y", "+OK"},
 		{"", "EVAL return(redis.call('incr',KEYS[1])) 1 {a}3", ":1"},
 		{"", "SORT {a}4", "*[]"},
+		{"", tooLongForLoop("{a}4"), "*[]"},
 		{"", "WATCH {a}5", "+OK"},
 		{"", "SPUBLISH a x", ":0"},
 		{"", "PAST.LOG {a}6", "*"},
@@ -159,7 +160,7 @@ func TestEngineHasTheLastWord(t *testing.T) {
 	c := s.client()
 	s.setGate(gateCluster, false)
 	for _, line := range []string{
-		"MGET a {a}1", "SORT a", "BLPOP a {a}1 0", "EVAL return(1) 1 a",
+		"MGET a {a}1", "SORT a", tooLongForLoop("a"), "BLPOP a {a}1 0", "EVAL return(1) 1 a",
 		"MULTI,INCR a,EXEC", "MULTI,SORT a,EXEC", "MULTI,EVAL return(1) 1 a,EXEC",
 	} {
 		var got string

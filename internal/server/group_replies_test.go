@@ -52,6 +52,7 @@ func allSilent(t *testing.T, lines []string, clients []*client) {
 // readsOfK are requests whose replies can show a write to the key k.
 var readsOfK = []string{
 	"GET k", "MGET a k", "EXISTS k", "LLEN k", "DBSIZE", "KEYS *", "SCAN 0", "RANDOMKEY", "MULTI;GET k;EXEC",
+	keysOffTheLoop,
 	"EVAL_RO return(redis.call('GET','k')) 0", "FEED.TAIL 0", "FEED.FOLLOW $", "FEED.SCAN 0 0", "PAST.LOG k",
 	"PREFIX.DIGEST k", "MULTI;FEED.TAIL 1;EXEC",
 }

@@ -28,6 +28,24 @@ func pastTool(t *testing.T, args ...string) (out string, err error) {
 	return string(text), err
 }
 
+// mustPrint runs a tool, which must succeed and print want. It returns the output.
+func mustPrint(t *testing.T, want string, args ...string) string {
+	t.Helper()
+	out, err := pastTool(t, args...)
+	if err != nil || !strings.Contains(out, want) {
+		t.Fatalf("%q: %v\n%s", args, err, out)
+	}
+	return out
+}
+
+// expectReply checks that a node's reply begins with want.
+func expectReply(t *testing.T, n *group.Node, want string, args ...string) {
+	t.Helper()
+	if r, err := n.Do(args...); err != nil || !strings.HasPrefix(r.Text(), want) {
+		t.Errorf("%q: %q, %v; want %q", args, r.Text(), err, want)
+	}
+}
+
 // endOfMillisecond returns a time after all earlier writes and before all later ones.
 func endOfMillisecond() string {
 	now := time.Now().UnixMilli()
@@ -45,20 +63,6 @@ func TestPastOfACluster(t *testing.T) {
 		"--cluster-failover-time", "10s", "--archive-url", archive, "--archive-interval", "200ms",
 	}})
 	first, second := c.Groups[0].Nodes[0], c.AddGroup("g2", 1).Nodes[0]
-	run := func(want string, args ...string) string {
-		t.Helper()
-		out, err := pastTool(t, args...)
-		if err != nil || !strings.Contains(out, want) {
-			t.Fatalf("%q: %v\n%s", args, err, out)
-		}
-		return out
-	}
-	expect := func(n *group.Node, want string, args ...string) {
-		t.Helper()
-		if r, err := n.Do(args...); err != nil || !strings.HasPrefix(r.Text(), want) {
-			t.Errorf("%q: %q, %v; want %q", args, r.Text(), err, want)
-		}
-	}
 
 	// Key b stays in the first group, and key a moves to the second.
 	first.Must("SET", "a", "good")
@@ -66,33 +70,34 @@ func TestPastOfACluster(t *testing.T) {
 	good := endOfMillisecond()
 	first.Must("SET", "a", "bad")
 	first.Must("DEL", "b")
-	run("moved", "cluster", "rebalance", "--addr", first.Addr())
-	expect(first, "MOVED", "PAST.AT", good, "GET", "a")
-	expect(second, "good", "PAST.AT", good, "GET", "a")
+	mustPrint(t, "moved", "cluster", "rebalance", "--addr", first.Addr())
+	expectReply(t, first, "MOVED", "PAST.AT", good, "GET", "a")
+	expectReply(t, second, "good", "PAST.AT", good, "GET", "a")
 	got := second.Must("PAST.LOG", "a", "TEXT").Elems
 	if len(got) != 2 || !strings.HasSuffix(got[1].Text(), "SET a good") {
 		t.Errorf("PAST.LOG: %v", got)
 	}
 
 	// An undo covers both groups, and so does its ID.
-	out := run("Changed 2 keys", "undo", "--addr", second.Addr(), "--since", good)
-	expect(second, "good", "GET", "a")
-	expect(first, "good", "GET", "b")
+	out := mustPrint(t, "Changed 2 keys", "undo", "--addr", second.Addr(), "--since", good)
+	expectReply(t, second, "good", "GET", "a")
+	expectReply(t, first, "good", "GET", "b")
 	undone := endOfMillisecond()
-	run("Changed 2 keys", "undo", "--addr", first.Addr(), "--id", strings.TrimSpace(out[strings.LastIndex(out, " "):]))
-	expect(second, "bad", "GET", "a")
+	id := strings.TrimSpace(out[strings.LastIndex(out, " "):])
+	mustPrint(t, "Changed 2 keys", "undo", "--addr", first.Addr(), "--id", id)
+	expectReply(t, second, "bad", "GET", "a")
 	first.Must("SET", "b", "again")
 	first.Must("FLUSHALL")
 	second.Must("FLUSHALL")
-	run("Changed 2 keys", "undo", "--addr", first.Addr(), "--command", "FLUSHALL")
+	mustPrint(t, "Changed 2 keys", "undo", "--addr", first.Addr(), "--command", "FLUSHALL")
 
 	// The newest command is that of all groups.
 	first.Must("SET", "b", "older")
 	endOfMillisecond()
 	second.Must("SET", "a", "newer")
-	run("Changed 1 key", "undo", "--addr", first.Addr(), "--command", "SET")
-	expect(first, "older", "GET", "b")
-	expect(second, "bad", "GET", "a")
+	mustPrint(t, "Changed 1 key", "undo", "--addr", first.Addr(), "--command", "SET")
+	expectReply(t, first, "older", "GET", "b")
+	expectReply(t, second, "bad", "GET", "a")
 
 	// The archives reach later times although nobody writes.
 	idle := endOfMillisecond()
@@ -102,12 +107,12 @@ func TestPastOfACluster(t *testing.T) {
 		}
 		return nil
 	})
-	out = run("", "restore", "--cluster", "--from", archive, "--time", undone, "--to", restored, "--json")
+	out = mustPrint(t, "", "restore", "--cluster", "--from", archive, "--time", undone, "--to", restored, "--json")
 
 	// The past of a group that is gone is in its archive.
-	run("moved", "cluster", "drain", "g2", "--addr", first.Addr())
+	mustPrint(t, "moved", "cluster", "drain", "g2", "--addr", first.Addr())
 	second.Stop()
-	expect(first, "good", "PAST.AT", undone, "GET", "a")
+	expectReply(t, first, "good", "PAST.AT", undone, "GET", "a")
 	first.Stop()
 	checkRestoredCluster(t, out)
 }
