@@ -18,6 +18,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/bench"
 	"github.com/kevydb/kevy/internal/bench/compare"
+	"github.com/kevydb/kevy/internal/bench/sweep"
 )
 
 const benchUsage = `Usage: kevy bench <what> [flags]
@@ -37,6 +38,7 @@ directory, and stops that kevy afterwards. The benchmarks write keys: do not use
   past          PAST.AT and PAST.LOG of one key in a long log, and SET at the same time
   undo          PAST.UNDO of a FLUSHALL with writers, a replica, Sentinel and a consumer (starts its servers)
   compare       kevy, Redis and Valkey in turn; arguments are further servers, name=path
+  sweep         every command at three sizes, and whole loads, on the servers of compare; worst ratios first
 
 kevy bench <what> --help lists the flags. BENCH_SHORT=1 in the environment lowers their defaults, so that
 each benchmark ends within seconds. That shows whether it works; its results mean nothing.
@@ -53,6 +55,7 @@ type benchOptions struct {
 	group   bench.GroupOptions
 	move    bench.MoveOptions
 	compare compare.Options
+	sweep   sweep.Options
 }
 
 // benchTool is one benchmark.
@@ -75,6 +78,7 @@ var benchTools = map[string]benchTool{
 	"past":         {pastFlags, onTarget(bench.Past), false},
 	"undo":         {undoFlags, runStarted(bench.Undo), false},
 	"compare":      {compareFlags, runCompare, true},
+	"sweep":        {sweepFlags, runSweep, true},
 }
 
 // benchCommand runs kevy bench.
@@ -120,7 +124,8 @@ func benchCommand(args []string, stdout, stderr io.Writer) int {
 
 // shorten lowers the defaults of the flags that say how long a benchmark takes.
 func shorten(fs *pflag.FlagSet) {
-	for name, value := range map[string]string{"rounds": "1", "time": "50ms", "keys": "1000", "frames": "1000"} {
+	short := map[string]string{"rounds": "1", "time": "50ms", "keys": "1000", "frames": "1000", "limit": "1"}
+	for name, value := range short {
 		if f := fs.Lookup(name); f != nil {
 			_ = f.Value.Set(value) // each value suits its flag
 			f.DefValue = value
@@ -134,7 +139,7 @@ func runBench(name string, tool benchTool, o *benchOptions, args []string, stdou
 	defer stop()
 	if f, ok := stderr.(*os.File); ok {
 		p := bench.NewProgress(f)
-		o.load.Progress, o.feed.Progress, o.compare.Progress = p, p, p
+		o.load.Progress, o.feed.Progress, o.compare.Progress, o.sweep.Progress = p, p, p, p
 	}
 
 	if server, err := parseHostPort(o.addr); err == nil {

@@ -25,8 +25,11 @@ type conn struct {
 func dial(addr string) (*conn, error) { return dialSize(addr, 16<<10) }
 
 // dialAs connects and sets the client name, unless the name is empty.
-func dialAs(addr, name string) (*conn, error) {
-	c, err := dial(addr)
+func (t *Target) dialAs(name string) (*conn, error) {
+	c, err := dial(t.Addr)
+	if err == nil && t.tls != nil {
+		err = c.startTLS(t.tls)
+	}
 	if err != nil || name == "" {
 		return c, err
 	}
@@ -76,6 +79,21 @@ func Ask(addr string, args ...string) (any, error) {
 	defer c.close()
 	return c.do(args...)
 }
+
+// Client is a connection for many commands, one at a time.
+type Client struct{ conn *conn }
+
+// Connect returns a client of the server at addr.
+func Connect(addr string) (Client, error) {
+	c, err := dial(addr)
+	return Client{c}, err
+}
+
+// Ask runs one command.
+func (c Client) Ask(args ...string) (any, error) { return c.conn.do(args...) }
+
+// Close ends the connection.
+func (c Client) Close() { c.conn.close() }
 
 func appendCommand(out []byte, args ...string) []byte {
 	out = redcon.AppendArray(out, len(args))

@@ -5,7 +5,7 @@
 // It is a client only: it speaks RESP over loopback TCP to kevy or any other Redis-compatible
 // server and imports nothing of kevy, so that no shortcut can creep into a comparison.
 //
-//	Load     GET, SET, INCR, MSET or a mix; uniform, Zipf or each key in turn
+//	Load     GET, SET, INCR, MSET or a mix; uniform, Zipf or each key in turn; or a Script
 //	Drain    FEED.READ as fast as it goes, with a probe of what the socket allows
 //	Latency  from the write's reply to the frame's arrival
 //	Filter   FEED.READ PREFIX with few frames that match

@@ -13,6 +13,7 @@ import (
 // LoadOptions say what Load does. Zero values stand for the defaults of EnsureDefaults.
 type LoadOptions struct {
 	Op       Op           // default SET
+	Script   *Script      // if set, it is sent in place of Op
 	Keys     uint64       // default 1M
 	Dist     Distribution // default Uniform
 	Size     int          // bytes of a value; default 64
@@ -28,6 +29,8 @@ type LoadOptions struct {
 	Name     string  // client name of every connection; empty: none
 	Seed     uint64
 	Progress *Progress
+	// Consumers receive what Script produces. The load ends when they have all of it.
+	Consumers Consumers
 }
 
 // defaultTime bounds a load that has neither a count nor a time.
@@ -83,6 +86,7 @@ type LoadResult struct {
 	Seconds float64     `json:"seconds"`
 	Rate    float64     `json:"per_second"`
 	Latency Percentiles `json:"latency"`
+	Bytes   int64       `json:"-"` // of requests and replies
 	Usage               // for each command
 }
 
@@ -93,6 +97,8 @@ type loader struct {
 	done  atomic.Uint64
 	begin time.Time
 	end   time.Time // zero: no bound
+
+	consumers *audience
 }
 
 // Load runs commands until the count or the time is reached, ctx ends or one fails.
@@ -101,11 +107,16 @@ func Load(ctx context.Context, t *Target, o LoadOptions) (LoadResult, error) {
 	if err := o.Validate(); err != nil {
 		return LoadResult{}, err
 	}
-	workers, err := newWorkers(t.Addr, &o)
+	consumers, err := o.Consumers.start(t.Addr)
 	if err != nil {
 		return LoadResult{}, err
 	}
-	l := &loader{o: o}
+	defer consumers.close()
+	workers, err := newWorkers(t, &o)
+	if err != nil {
+		return LoadResult{}, err
+	}
+	l := &loader{o: o, consumers: consumers}
 	l.left.Store(math.MaxInt64)
 	if o.Count > 0 {
 		l.left.Store(int64(o.Count))
@@ -148,18 +159,23 @@ func (l *loader) run(ctx context.Context, pid int, workers []*worker) (LoadResul
 		})
 	}
 	wg.Wait()
+	n := l.done.Load()
+	if err := l.consumers.await(ctx, n/uint64(len(workers[0].reqs))); err != nil {
+		return LoadResult{}, err
+	}
 	took := time.Since(l.begin)
 	if err := context.Cause(ctx); err != nil {
 		return LoadResult{}, err
 	}
 	total := new(Histogram)
+	var bytes int64
 	for _, w := range workers {
 		total.Merge(&w.hist)
+		bytes += w.written + w.conn.total
 	}
-	n := l.done.Load()
 	return LoadResult{
 		Ops: n, Seconds: took.Seconds(), Rate: float64(n) / took.Seconds(),
-		Latency: total.Percentiles(), Usage: cpu.per(n),
+		Latency: total.Percentiles(), Bytes: bytes, Usage: cpu.per(n),
 	}, nil
 }
 

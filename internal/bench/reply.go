@@ -145,11 +145,20 @@ func (r *replies) take(n int) ([]byte, error) {
 
 // skip passes over one reply; an error reply, also inside an array, is returned as ReplyError.
 func (r *replies) skip() error {
+	_, err := r.skim()
+	return err
+}
+
+// skim is skip. It also returns the emptiest part of the reply.
+func (r *replies) skim() (least Content, err error) {
 	for left := int64(1); left > 0; left-- {
 		kind, n, text, err := r.header()
+		if n <= 0 {
+			least = max(least, contentOf(kind, n))
+		}
 		switch {
 		case err != nil:
-			return err
+			return least, err
 		case kind == '$' && n >= 0:
 			err = r.discard(int(n) + 2)
 		case kind == '*' && n > 0:
@@ -160,10 +169,10 @@ func (r *replies) skip() error {
 			err = fmt.Errorf("%w: kind %q", errReply, kind)
 		}
 		if err != nil {
-			return err
+			return least, err
 		}
 	}
-	return nil
+	return least, nil
 }
 
 // value reads one reply: string, int64, nil or []any. An error reply is the error.

@@ -11,6 +11,8 @@ import (
 type Table struct {
 	Head []string
 	Rows [][]string
+	// Labelled says that the last column is text of any length. It begins at the left.
+	Labelled bool
 }
 
 // Add adds a row.
@@ -24,7 +26,11 @@ func (t *Table) Write(w io.Writer) error {
 		width = max(width, len(r[0]))
 	}
 	for _, r := range append([][]string{t.Head}, t.Rows...) {
-		fmt.Fprintf(tw, "%-*s\t%s\t\n", width, r[0], strings.Join(r[1:], "\t"))
+		label := ""
+		if t.Labelled {
+			r, label = r[:len(r)-1], "  "+r[len(r)-1]
+		}
+		fmt.Fprintf(tw, "%-*s\t%s\t%s\n", width, r[0], strings.Join(r[1:], "\t"), label)
 	}
 	return tw.Flush()
 }

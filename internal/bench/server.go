@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -177,6 +178,7 @@ type Target struct {
 
 	server *Server // not nil: started for this benchmark
 	dir    string
+	tls    *tls.Config // not nil: Load connects with TLS
 }
 
 // Open returns the server at addr or, if addr is empty, starts kevy (the binary at path) with the

@@ -56,7 +56,7 @@ func (u *undoRun) write(ctx context.Context) error {
 	}
 	o := LoadOptions{Keys: 10_000, Size: u.o.Size, Clients: undoWriters}
 	o.EnsureDefaults()
-	workers, err := newWorkers(u.primary.Addr, &o)
+	workers, err := newWorkers(&Target{Addr: u.primary.Addr}, &o)
 	if err != nil {
 		return err
 	}

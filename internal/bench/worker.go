@@ -1,8 +1,8 @@
 package bench
 
 import (
+	"bytes"
 	"strconv"
-	"strings"
 	"time"
 )
 
@@ -17,6 +17,9 @@ type worker struct {
 	sent int        // requests so far
 	reqs []template // sent in turn; of Mix: GET, SET
 	hist Histogram
+
+	written int64 // bytes
+	pass    pass  // of a Script
 }
 
 // template is a request with the places of its keys' numbers.
@@ -28,14 +31,26 @@ type template struct {
 // newTemplate makes a template of args in which each key is given as placeholder.
 func newTemplate(args ...string) template {
 	text := appendCommand(nil, args...)
-	t := template{text: text}
+	return template{text: text, keys: places(text, KeyNumber)}
+}
+
+// places returns the offsets of a placeholder in text.
+func places(text []byte, placeholder string) (offsets []int) {
 	for at := 0; ; at += keyDigits {
-		i := strings.Index(string(text[at:]), KeyNumber)
+		i := bytes.Index(text[at:], []byte(placeholder))
 		if i < 0 {
-			return t
+			return offsets
 		}
 		at += i
-		t.keys = append(t.keys, at)
+		offsets = append(offsets, at)
+	}
+}
+
+// putNumber overwrites the placeholder at the start of b with n.
+func putNumber(b []byte, n uint64) {
+	for i := keyDigits - 1; i >= 0; i-- {
+		b[i] = '0' + byte(n%10)
+		n /= 10
 	}
 }
 
@@ -51,20 +66,20 @@ func (t *template) appendTo(out []byte, next func() uint64, every uint64) []byte
 		if every > 0 && n%every == 0 {
 			copy(out[at+k-4:], "hit")
 		}
-		for i := at + k + keyDigits - 1; i >= at+k; i-- {
-			out[i] = '0' + byte(n%10)
-			n /= 10
-		}
+		putNumber(out[at+k:], n)
 	}
 	return out
 }
 
-func newWorkers(addr string, o *LoadOptions) ([]*worker, error) {
+func newWorkers(t *Target, o *LoadOptions) ([]*worker, error) {
 	reqs := o.Op.templates(o.Size)
+	if o.Script != nil {
+		reqs = o.Script.templates
+	}
 	choosers := newChoosers(o.Clients, o.Keys, o.Dist, o.Seed)
 	var out []*worker
 	for i := range o.Clients {
-		c, err := dialAs(addr, o.Name)
+		c, err := t.dialAs(o.Name)
 		if err != nil {
 			for _, w := range out {
 				w.conn.close()
@@ -80,6 +95,9 @@ func newWorkers(addr string, o *LoadOptions) ([]*worker, error) {
 func (w *worker) request(out []byte) []byte {
 	i := w.sent % len(w.reqs)
 	w.sent++
+	if w.o.Script != nil {
+		return w.o.Script.appendRequest(out, i, &w.pass, w.keys)
+	}
 	if w.o.Op == Mix {
 		i = 1
 		if w.keys.rng.Float64() < w.o.ReadPart {
@@ -87,6 +105,14 @@ func (w *worker) request(out []byte) []byte {
 		}
 	}
 	return w.reqs[i].appendTo(out, w.keys.key, w.o.Every)
+}
+
+// reply reads the reply to the worker's request with the given number.
+func (w *worker) reply(request int) error {
+	if w.o.Script == nil {
+		return w.conn.skip()
+	}
+	return w.o.Script.checkReply(w.conn, request%len(w.reqs))
 }
 
 // run sends pipelines until the loader has no more. i is the worker's number: at a given rate the
@@ -112,6 +138,7 @@ func (w *worker) run(l *loader, i int) error {
 			w.conn.out = w.request(w.conn.out)
 		}
 		w.conn.out = append(w.conn.out, wait...)
+		w.written += int64(len(w.conn.out))
 		now := time.Now()
 		if start.IsZero() {
 			start = now
@@ -122,8 +149,8 @@ func (w *worker) run(l *loader, i int) error {
 		if err := w.conn.send(); err != nil {
 			return err
 		}
-		for range n + waits {
-			if err := w.conn.skip(); err != nil && (!w.o.Moved || !isMoved(err)) {
+		for at := range n + waits {
+			if err := w.reply(w.sent - n + at); err != nil && (!w.o.Moved || !isMoved(err)) {
 				return err
 			}
 		}

@@ -11,9 +11,9 @@ import (
 // Policies of the log. kevy cannot switch its log off: appendfsync no stands in for logOff.
 const (
 	logOff      = "off"
-	logEverySec = "everysec"
+	LogEverySec = "everysec"
 	logAlways   = "always"
-	// logSnapshots is logEverySec with the snapshots and rewrites that a server takes by default.
+	// logSnapshots is LogEverySec with the snapshots and rewrites that a server takes by default.
 	logSnapshots = "snapshots"
 )
 
@@ -55,17 +55,17 @@ const (
 const million = 1_000_000
 
 // base is the setting that most cells have.
-var base = setting{logEverySec, 64, million}
+var base = setting{LogEverySec, 64, million}
 
 // large has values of 4 KiB, and snapshots has the servers' default snapshots.
 var (
-	large     = setting{logEverySec, 4 << 10, 50_000}
+	large     = setting{LogEverySec, 4 << 10, 50_000}
 	snapshots = setting{logSnapshots, 64, million}
 )
 
 // typed is the setting of the other data types: fewer fields, members and elements than keys
 // elsewhere.
-var typed = setting{logEverySec, 16, 100_000}
+var typed = setting{LogEverySec, 16, 100_000}
 
 // types are the operations on other data types than strings, and scripts.
 var types = []bench.Op{
@@ -131,12 +131,13 @@ func fullCells() []cell {
 	add(base, all, bench.Uniform, pipelines, clients)
 	add(base, []bench.Op{bench.Get, bench.Set, bench.Mix}, bench.Zipfian, pipelines, []int{50})
 	for _, size := range []int{8, 1 << 10} {
-		add(setting{logEverySec, size, million}, getSet, bench.Uniform, []int{1, 16}, []int{50})
+		add(setting{LogEverySec, size, million}, getSet, bench.Uniform, []int{1, 16}, []int{50})
 	}
 	add(large, getSet, bench.Uniform, []int{16}, []int{50})
 	add(snapshots, []bench.Op{bench.Set}, bench.Uniform, []int{16}, []int{50})
-	add(setting{logEverySec, 100 << 10, 2000}, getSet, bench.Uniform, []int{1, 16}, []int{50})
-	add(setting{logEverySec, 64, 10 * million}, getSet, bench.Uniform, []int{1, 16}, []int{50})
+	add(setting{logSnapshots, 100 << 10, 2000}, []bench.Op{bench.Set}, bench.Uniform, []int{16}, []int{50})
+	add(setting{LogEverySec, 100 << 10, 2000}, getSet, bench.Uniform, []int{1, 16}, []int{50})
+	add(setting{LogEverySec, 64, 10 * million}, getSet, bench.Uniform, []int{1, 16}, []int{50})
 	add(setting{logOff, 64, million}, writes, bench.Uniform, pipelines, []int{50})
 	add(setting{logAlways, 64, million}, writes, bench.Uniform, []int{1, 16}, []int{1, 50})
 	add(base, expiring, bench.Uniform, []int{16}, []int{50})

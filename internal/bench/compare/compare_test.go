@@ -83,7 +83,7 @@ func TestParseCSV(t *testing.T) {
 
 func TestPeers(t *testing.T) {
 	t.Setenv("TESTKIT_PEERS", t.TempDir())
-	peers, err := findPeers("/k", []string{
+	peers, err := FindPeers("/k", []string{
 		"redis-server=/bin/true", "other=/bin/true --p {port} --d={dir}", "/bin/false", "kevy-old=/bin/true",
 		"kevy=/bin/false",
 	})
@@ -112,7 +112,7 @@ func TestPeers(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{"x=", "x=/no/such/file"} {
-		if _, err := findPeers("/k", []string{bad}); err == nil {
+		if _, err := FindPeers("/k", []string{bad}); err == nil {
 			t.Errorf("%q: no error", bad)
 		}
 	}
@@ -126,10 +126,10 @@ func TestCompareKevyWithItself(t *testing.T) {
 	}
 	r := &runner{
 		o:      Options{Rounds: 2, Time: 20 * time.Millisecond},
-		peers:  []peer{{name: "kevy", path: path}, {name: "kevy-too", path: path}},
+		peers:  []Peer{{name: "kevy", path: path}, {name: "kevy-too", path: path}},
 		driver: newDriver(),
 	}
-	small := setting{logEverySec, 32, 1000}
+	small := setting{LogEverySec, 32, 1000}
 	cells := []cell{{small, bench.Set, bench.Uniform, 4, 2}, {small, bench.Mix, bench.Zipfian, 4, 2}}
 	if err := r.group(context.Background(), cells); err != nil {
 		t.Fatal(err)
@@ -160,21 +160,21 @@ func TestEveryDriver(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f, err := startFleet([]peer{{name: "kevy", path: path}}, logEverySec)
+	f, err := StartFleet([]Peer{{name: "kevy", path: path}}, LogEverySec)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() {
-		if err := f.stop(); err != nil {
+		if err := f.Stop(); err != nil {
 			t.Error(err)
 		}
 	}()
 	for _, op := range bench.Ops() {
-		if err := bench.Prepare(context.Background(), f.targets[0], op); err != nil {
+		if err := bench.Prepare(context.Background(), f.Targets[0], op); err != nil {
 			t.Fatal(err)
 		}
-		c := cell{setting{logEverySec, 32, 100}, op, bench.Uniform, 4, 2}
-		s, err := newDriver().run(context.Background(), f.targets[0], c, 400)
+		c := cell{setting{LogEverySec, 32, 100}, op, bench.Uniform, 4, 2}
+		s, err := newDriver().run(context.Background(), f.Targets[0], c, 400)
 		if err != nil || s.rate == 0 {
 			t.Errorf("%s: %+v, %v", c, s, err)
 		}

@@ -154,7 +154,7 @@ const (
 
 // calibrate returns how many commands of the cell take kevy about the given time. It runs the cell
 // on every server, which warms them up as well.
-func (d *driver) calibrate(ctx context.Context, f *fleet, c cell, run time.Duration) (uint64, error) {
+func (d *driver) calibrate(ctx context.Context, f *Fleet, c cell, run time.Duration) (uint64, error) {
 	if c.size >= bigValue {
 		run /= 4
 	}
@@ -166,14 +166,14 @@ func (d *driver) calibrate(ctx context.Context, f *fleet, c cell, run time.Durat
 	batch := uint64(c.clients * c.pipeline)
 	for n := 2 * batch; ; n *= growth {
 		begin := time.Now()
-		if _, err := d.run(ctx, f.targets[0], c, n); err != nil {
+		if _, err := d.run(ctx, f.Targets[0], c, n); err != nil {
 			return 0, err
 		}
 		took := time.Since(begin)
 		if took < enough && n < maxCommands/growth {
 			continue
 		}
-		for _, t := range f.targets[1:] {
+		for _, t := range f.Targets[1:] {
 			if _, err := d.run(ctx, t, c, n); err != nil {
 				return 0, err
 			}

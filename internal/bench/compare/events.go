@@ -57,12 +57,12 @@ var events = []event{
 // so that no work is left over from the run before.
 func (r *runner) event(ctx context.Context, e event) error {
 	samples, err := r.inTurns(e.name, func(i, _ int) (s sample, err error) {
-		f, err := startFleet(r.peers[i:i+1], base.log)
+		f, err := StartFleet(r.peers[i:i+1], base.log)
 		if err != nil {
 			return s, err
 		}
-		defer func() { err = errors.Join(err, f.stop()) }()
-		return e.run(ctx, f.targets[0], &r.o)
+		defer func() { err = errors.Join(err, f.Stop()) }()
+		return e.run(ctx, f.Targets[0], &r.o)
 	})
 	if err == nil {
 		r.report(e.name, samples)

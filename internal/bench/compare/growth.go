@@ -28,12 +28,12 @@ func (g growthCell) String() string { return fmt.Sprintf("growth: %s at %dM", g.
 func (r *runner) growth(ctx context.Context, g growthCell) (err error) {
 	tenth := r.peers[0]
 	tenth.name = "kevy-tenth"
-	pair := runner{o: r.o, peers: []peer{r.peers[0], tenth}, driver: r.driver}
-	f, err := startFleet(pair.peers, base.log)
+	pair := runner{o: r.o, peers: []Peer{r.peers[0], tenth}, driver: r.driver}
+	f, err := StartFleet(pair.peers, base.log)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, f.stop()) }()
+	defer func() { err = errors.Join(err, f.Stop()) }()
 
 	// Every key or element that the load draws exists, so the data keeps its size. The counts are
 	// odd, so that a request that draws two numbers reaches every element too.
@@ -41,7 +41,7 @@ func (r *runner) growth(ctx context.Context, g growthCell) (err error) {
 	count := r.o.keys(setting{keys: g.count})
 	for i, n := range []uint64{count | 1, count/10 | 1} {
 		cells = append(cells, cell{setting{base.log, base.size, n}, g.op, bench.Uniform, 16, 50})
-		_, err := bench.Load(ctx, f.targets[i], bench.LoadOptions{
+		_, err := bench.Load(ctx, f.Targets[i], bench.LoadOptions{
 			Op: g.fill, Keys: n, Count: n, Dist: bench.Sequential, Clients: 1, Pipeline: 1000, Progress: r.o.Progress,
 		})
 		if err != nil {
@@ -55,7 +55,7 @@ func (r *runner) growth(ctx context.Context, g growthCell) (err error) {
 
 	samples, err := pair.inTurns(g.String(), func(i, round int) (sample, error) {
 		r.driver.seed = uint64(1 + round)
-		return r.driver.run(ctx, f.targets[i], cells[i], n)
+		return r.driver.run(ctx, f.Targets[i], cells[i], n)
 	})
 	if err != nil {
 		return err

@@ -14,18 +14,24 @@ import (
 	"github.com/kevydb/kevy/internal/bench"
 )
 
-// peer is a server program.
-type peer struct {
+// Peer is a server program.
+type Peer struct {
 	name string
 	path string
 	args []string // further words: all of the command line, with {port} and {dir}
 }
 
-// findPeers returns kevy and the others: those given as name=path or just a path, "name=path
+// Name returns the name of the server in results.
+func (p Peer) Name() string { return p.name }
+
+// IsKevy reports whether the server is a build of kevy.
+func (p Peer) IsKevy() bool { return strings.HasPrefix(p.name, "kevy") }
+
+// FindPeers returns kevy and the others: those given as name=path or just a path, "name=path
 // word..." with {port} and {dir} for a command line of its own, and the newest servers that are
 // installed. One given as kevy or redis-server takes that one's place.
-func findPeers(kevy string, given []string) ([]peer, error) {
-	peers := append([]peer{{name: "kevy", path: kevy}}, installed()...)
+func FindPeers(kevy string, given []string) ([]Peer, error) {
+	peers := append([]Peer{{name: "kevy", path: kevy}}, installed()...)
 	for _, g := range given {
 		name, command, ok := strings.Cut(g, "=")
 		if !ok {
@@ -39,8 +45,8 @@ func findPeers(kevy string, given []string) ([]peer, error) {
 		if err != nil {
 			return nil, err
 		}
-		peers = slices.DeleteFunc(peers, func(p peer) bool { return p.name == name && name != "kevy" })
-		p := peer{name: name, path: path, args: words[1:]}
+		peers = slices.DeleteFunc(peers, func(p Peer) bool { return p.name == name && name != "kevy" })
+		p := Peer{name: name, path: path, args: words[1:]}
 		if name == "kevy" {
 			peers[0] = p
 			continue
@@ -52,16 +58,16 @@ func findPeers(kevy string, given []string) ([]peer, error) {
 
 // installed returns the newest servers that bench/peers.sh has installed, or else the redis-server
 // in PATH.
-func installed() (peers []peer) {
+func installed() (peers []Peer) {
 	dir := cmp.Or(os.Getenv("TESTKIT_PEERS"), "/opt/peers")
 	for name, program := range map[string]string{"redis88": "redis-server", "valkey91": "valkey-server"} {
 		if path, err := exec.LookPath(filepath.Join(dir, name, "bin", program)); err == nil {
-			peers = append(peers, peer{name: name, path: path})
+			peers = append(peers, Peer{name: name, path: path})
 		}
 	}
-	slices.SortFunc(peers, func(a, b peer) int { return strings.Compare(a.name, b.name) })
+	slices.SortFunc(peers, func(a, b Peer) int { return strings.Compare(a.name, b.name) })
 	if path, err := exec.LookPath("redis-server"); err == nil && len(peers) == 0 {
-		peers = append(peers, peer{name: "redis-server", path: path})
+		peers = append(peers, Peer{name: "redis-server", path: path})
 	}
 	return peers
 }
@@ -83,10 +89,10 @@ func newest(kind string) string {
 
 // command makes the peer's command line: its own; kevy's, if the name begins with kevy; or that of
 // redis-server, which valkey-server shares.
-func (p peer) command(log string) bench.Command {
+func (p Peer) command(log string) bench.Command {
 	snapshots := bench.NoSnapshots
 	if log == logSnapshots {
-		log, snapshots = logEverySec, nil
+		log, snapshots = LogEverySec, nil
 	}
 	switch {
 	case len(p.args) > 0:
@@ -98,7 +104,7 @@ func (p peer) command(log string) bench.Command {
 			}
 			return out
 		}
-	case strings.HasPrefix(p.name, "kevy"):
+	case p.IsKevy():
 		if log == logOff {
 			log = "no"
 		}
@@ -116,33 +122,33 @@ func (p peer) command(log string) bench.Command {
 	}
 }
 
-// fleet is one running server of each peer.
-type fleet struct {
+// Fleet is one running server of each peer.
+type Fleet struct {
 	dir     string
 	servers []*bench.Server
-	targets []*bench.Target
+	Targets []*bench.Target
 }
 
-// startFleet starts every peer with an empty directory below a temporary one.
-func startFleet(peers []peer, log string) (*fleet, error) {
+// StartFleet starts every peer with an empty directory below a temporary one.
+func StartFleet(peers []Peer, log string) (*Fleet, error) {
 	dir, err := os.MkdirTemp("", "kevy-compare-")
 	if err != nil {
 		return nil, err
 	}
-	f := &fleet{dir: dir}
+	f := &Fleet{dir: dir}
 	for _, p := range peers {
 		s, err := bench.Start(p.name, p.path, filepath.Join(dir, p.name), p.command(log))
 		if err != nil {
-			return nil, errors.Join(err, f.stop())
+			return nil, errors.Join(err, f.Stop())
 		}
 		f.servers = append(f.servers, s)
-		f.targets = append(f.targets, &bench.Target{Addr: s.Addr, PID: s.PID()})
+		f.Targets = append(f.Targets, &bench.Target{Addr: s.Addr, PID: s.PID()})
 	}
 	return f, nil
 }
 
-// stop ends the servers and removes their data.
-func (f *fleet) stop() error {
+// Stop ends the servers and removes their data.
+func (f *Fleet) Stop() error {
 	var errs []error
 	for _, s := range f.servers {
 		errs = append(errs, s.Stop())

@@ -71,7 +71,7 @@ func (l List) Table() *bench.Table {
 // runner is a running Run.
 type runner struct {
 	o      Options
-	peers  []peer
+	peers  []Peer
 	driver *driver
 	result Result
 }
@@ -89,7 +89,7 @@ func Run(ctx context.Context, o Options, given []string) (any, error) {
 	for i := range s.cells {
 		s.cells[i].keys = o.keys(s.cells[i].setting)
 	}
-	peers, err := findPeers(o.Kevy, given)
+	peers, err := FindPeers(o.Kevy, given)
 	if err != nil {
 		return nil, err
 	}
@@ -154,12 +154,12 @@ func (s *selection) list() List {
 // group measures cells of one setting.
 func (r *runner) group(ctx context.Context, cells []cell) (err error) {
 	set := cells[0].setting
-	f, err := startFleet(r.peers, set.log)
+	f, err := StartFleet(r.peers, set.log)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, f.stop()) }()
-	for _, t := range f.targets {
+	defer func() { err = errors.Join(err, f.Stop()) }()
+	for _, t := range f.Targets {
 		if err := bench.Fill(ctx, t, set.keys, set.size, r.o.Progress); err != nil {
 			return err
 		}
@@ -172,9 +172,9 @@ func (r *runner) group(ctx context.Context, cells []cell) (err error) {
 	return nil
 }
 
-func (r *runner) cell(ctx context.Context, f *fleet, c cell) error {
+func (r *runner) cell(ctx context.Context, f *Fleet, c cell) error {
 	r.o.Progress.Say("%s: warming up", c)
-	for _, t := range f.targets {
+	for _, t := range f.Targets {
 		if err := bench.Prepare(ctx, t, c.op); err != nil {
 			return err
 		}
@@ -185,7 +185,7 @@ func (r *runner) cell(ctx context.Context, f *fleet, c cell) error {
 	}
 	samples, err := r.inTurns(c.String(), func(i, round int) (sample, error) {
 		r.driver.seed = uint64(1 + round)
-		return r.driver.run(ctx, f.targets[i], c, n)
+		return r.driver.run(ctx, f.Targets[i], c, n)
 	})
 	if err != nil {
 		return err

@@ -44,11 +44,11 @@ func (r *runner) smallMemory(ctx context.Context) error {
 // memoryOf starts empty servers. After each stage it reports by how much their resident memory has
 // grown since the start, for each key.
 func (r *runner) memoryOf(ctx context.Context, stages ...stage) (err error) {
-	f, err := startFleet(r.peers, base.log)
+	f, err := StartFleet(r.peers, base.log)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, f.stop()) }()
+	defer func() { err = errors.Join(err, f.Stop()) }()
 	empty, err := r.restingRSS(f)
 	if err != nil {
 		return err
@@ -57,7 +57,7 @@ func (r *runner) memoryOf(ctx context.Context, stages ...stage) (err error) {
 	keys := r.o.keys(setting{keys: memoryKeys})
 	for _, s := range stages {
 		rows := r.newRows(s.what)
-		for i, t := range f.targets {
+		for i, t := range f.Targets {
 			r.o.Progress.Say("%s: %s", s.what, rows[i].Server)
 			if err := s.load(ctx, t, keys); err != nil {
 				return err
@@ -77,9 +77,9 @@ func (r *runner) memoryOf(ctx context.Context, stages ...stage) (err error) {
 }
 
 // restingRSS lets the servers rest, and returns their resident bytes.
-func (r *runner) restingRSS(f *fleet) (rss []int64, err error) {
+func (r *runner) restingRSS(f *Fleet) (rss []int64, err error) {
 	time.Sleep(min(2*time.Second, 5*r.o.Time))
-	for _, t := range f.targets {
+	for _, t := range f.Targets {
 		n, err := bench.RSS(t.PID)
 		if err != nil {
 			return nil, err
@@ -92,13 +92,13 @@ func (r *runner) restingRSS(f *fleet) (rss []int64, err error) {
 // restart measures the time from the start of a process to its first PONG, with the keys in the
 // log.
 func (r *runner) restart(ctx context.Context) (err error) {
-	f, err := startFleet(r.peers, base.log)
+	f, err := StartFleet(r.peers, base.log)
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, f.stop()) }()
+	defer func() { err = errors.Join(err, f.Stop()) }()
 	keys := r.o.keys(base)
-	for _, t := range f.targets {
+	for _, t := range f.Targets {
 		if err := bench.Fill(ctx, t, keys, base.size, r.o.Progress); err != nil {
 			return err
 		}
