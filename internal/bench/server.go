@@ -21,6 +21,9 @@ const (
 	stopLimit  = 30 * time.Second
 )
 
+// startTries is the number of ports that Start tries.
+const startTries = 3
+
 // Command makes the command line, without the binary, of a server on a port of 127.0.0.1 with its
 // data in dir.
 type Command func(port int, dir string) []string
@@ -56,11 +59,18 @@ type Server struct {
 // Start starts the binary at path with its data in dir/data on a free port and waits until it
 // answers.
 func Start(name, path, dir string, command Command) (*Server, error) {
-	port, err := freePort()
-	if err != nil {
-		return nil, err
+	for try := 1; ; try++ {
+		port, err := freePort()
+		if err != nil {
+			return nil, err
+		}
+
+		// Another process may take the port before the server listens on it.
+		s, err := startOn(port, name, path, dir, command)
+		if err == nil || try == startTries || !strings.Contains(err.Error(), "already in use") {
+			return s, err
+		}
 	}
-	return startOn(port, name, path, dir, command)
 }
 
 // startOn is Start on a given port.

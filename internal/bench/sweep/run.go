@@ -8,6 +8,7 @@ import (
 	"os"
 	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/kevydb/kevy/internal/bench"
@@ -121,6 +122,11 @@ func (r *runner) measureGroup(ctx context.Context, cells []cell) (err error) {
 			return err
 		}
 		defer s.client.Close()
+
+		// The sweep flushes its servers, so it must not mistake another one on the port for its own.
+		if pid, err := s.info("process_id"); err != nil || pid != strconv.Itoa(t.PID) {
+			return errors.Join(fmt.Errorf("%s: the server at %s is not process %d", s.name, t.Addr, t.PID), err)
+		}
 		if cells[0].tls {
 			if s.target, err = bench.OpenTLS(t, r.dir); err != nil {
 				return fmt.Errorf("%s: TLS: %w", s.name, err)

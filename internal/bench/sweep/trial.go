@@ -35,9 +35,9 @@ func (s *server) ask(text string) (any, error) {
 	return s.client.Ask(strings.Fields(text)...)
 }
 
-// info returns a field of the sections persistence and stats of INFO.
+// info returns a field of the sections server, persistence and stats of INFO.
 func (s *server) info(field string) (string, error) {
-	reply, err := s.ask("INFO persistence stats")
+	reply, err := s.ask("INFO server persistence stats")
 	_, rest, ok := strings.Cut(fmt.Sprint(reply), "\n"+field+":")
 	if err == nil && !ok {
 		err = fmt.Errorf("INFO has no field %s", field)
