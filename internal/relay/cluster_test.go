@@ -71,10 +71,13 @@ func (g *clusterRig) lists() memcluster.Lists {
 	return lists
 }
 
-// begin starts a relay, and waits until it has a position.
+// begin starts a relay, and waits until it has a position. It does not wait for a relay that may
+// have to read a document of a closed slot first.
 func (g *clusterRig) begin() {
 	g.launch()
-	g.until("the relay has a position", func() bool { return g.relay.Status().Commits > 0 })
+	g.until("the relay has a position", func() bool {
+		return g.relay.Status().Commits > 0 || g.cfg.Emit == sink.Documents && g.Closed()
+	})
 }
 
 // churn moves slots while relays come and go. The sink refuses commits, and loses replies.

@@ -206,6 +206,19 @@ func (c *Cluster) Owner(key string) *Group {
 	return nil
 }
 
+// Closed reports whether a move has released slots that no group serves yet.
+func (c *Cluster) Closed() bool {
+	served := 0
+	for _, g := range c.Groups {
+		m := g.Engine.Marker()
+		if m == nil {
+			return false
+		}
+		served += m.Owned.Len()
+	}
+	return served < slot.Count
+}
+
 // Write makes about n changes.
 func (c *Cluster) Write(n int) {
 	for range n {
