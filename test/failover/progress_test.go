@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"regexp"
 	"slices"
 	"strconv"
@@ -186,15 +187,21 @@ func TestBusyPrimaryStays(t *testing.T) {
 	_, err := c.Read()
 	must(t, err)
 
-	for _, args := range [][]string{
-		{"EVAL", busyScript, "1", "script", pick("0.3", "10")},
-		{"SET", "large", strings.Repeat("v", pick(32<<20, 512<<20))},
-		{"SET", "k", "last"},
-	} {
-		w.step("%s", args[0])
-		r, err := c.Do(args...)
-		must(t, err)
-		must(t, r.Err())
+	w.step("EVAL")
+	r, err := c.Do("EVAL", busyScript, "1", "script", pick("0.3", "10"))
+	must(t, errors.Join(err, r.Err()))
+
+	// The primary closes the connection if the members need more than 6 s to confirm the value. The
+	// write must still take effect.
+	w.step("SET")
+	size := pick(32<<20, 512<<20)
+	if r, err = c.Do("SET", "large", strings.Repeat("v", size)); !errors.Is(err, io.EOF) {
+		must(t, errors.Join(err, r.Err()))
+	}
+	w.step("the reply is %q, %v", r.Text(), err)
+	w.ask("SET", "k", "last")
+	if got := w.ask("STRLEN", "large").Text(); got != strconv.Itoa(size) {
+		t.Errorf("the large value has %s bytes", got)
 	}
 	w.waitValue("k", "last", first, second)
 	w.converge()
