@@ -1,4 +1,4 @@
-package mirror_test
+package mirror
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"reflect"
 	"sync"
 	"testing"
 	"time"
@@ -52,6 +53,13 @@ func (g *listTarget) now() memcluster.Lists {
 	return maps.Clone(g.lists)
 }
 
+// setCount sets how many keys or frames a mirror requests at a time. These tests can't be in
+// package mirror, because `go mod tidy` would then fetch the server's libraries for each of its
+// users.
+func setCount(m *mirror.Mirror, n int) {
+	*(*int)(reflect.ValueOf(m).Elem().FieldByName("count").Addr().UnsafePointer()) = n
+}
+
 // run starts a mirror. ready gets the shards that have caught up.
 func (g *listTarget) run(t *testing.T, addr string) (m *mirror.Mirror, ready chan int, stop func()) {
 	ready = make(chan int, 1000)
@@ -59,7 +67,7 @@ func (g *listTarget) run(t *testing.T, addr string) (m *mirror.Mirror, ready cha
 		Addr: addr, AllDBs: true, Apply: g.apply, Ready: func(shard int) { ready <- shard },
 		Load: func(_ context.Context, shard int) (string, error) { return g.positions[shard], nil },
 	}
-	m.SetCountForTesting(3)
+	setCount(m, 3)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan struct{})
 	go func() {
