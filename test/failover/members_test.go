@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -177,6 +178,7 @@ func TestEmptyFoundersReturn(t *testing.T) {
 	l := startLoad(w, false)
 	for _, n := range w.Nodes {
 		l.waitWrites()
+		w.waitVoters()
 		w.step("node %s loses its disk", n.Name)
 		n.Kill()
 		must(t, os.RemoveAll(n.Dir))
@@ -186,6 +188,21 @@ func TestEmptyFoundersReturn(t *testing.T) {
 	l.stop()
 	w.converge()
 	l.check()
+}
+
+// waitVoters waits until no node has a problem with etcd. A founder can be in sync before it votes
+// in etcd, which would then not survive the loss of another founder.
+func (w *world) waitVoters() {
+	w.t.Helper()
+	for _, n := range w.Nodes {
+		w.Wait("a complete etcd on node "+n.Name, func() error {
+			s, err := n.Status()
+			if err == nil && strings.Contains(strings.Join(s.Problems, " "), "etcd") {
+				err = fmt.Errorf("%q", s.Problems)
+			}
+			return err
+		})
+	}
 }
 
 // Trap 10.
