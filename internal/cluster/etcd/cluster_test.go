@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"net"
+	"runtime"
 	"slices"
 	"syscall"
 	"testing"
@@ -210,9 +211,14 @@ func BenchmarkCluster(b *testing.B) {
 			began := time.Now()
 			s := simulate(b, *simGroups, start(b))
 			fmt.Printf("%d nodes have started in %v\n", len(s.nodes), time.Since(began).Round(time.Second))
+
+			// A change replaces the maps of all nodes, which are hundreds of megabytes in this one heap.
+			// So the heap grows to that size first, and is collected between the changes.
+			s.changeTopology(1)
 			took := map[string][]time.Duration{}
 			for n := uint64(2); b.Loop(); n++ {
 				for what, change := range map[string]func(uint64){"topology": s.changeTopology, "record": s.changeRecord} {
+					runtime.GC()
 					began := time.Now()
 					change(n)
 					took[what] = append(took[what], time.Since(began))
