@@ -25,7 +25,7 @@ type LoadOptions struct {
 	Rate     float64 // commands a second over all clients; 0: as fast as it goes
 	Every    uint64  // each Every-th key begins with hit: instead of key:; 0: none
 	Wait     int     // replicas to WAIT for after each pipeline; 0: no WAIT
-	Moved    bool    // the reply MOVED is no error; the command is not sent again
+	Moved    bool    // accept the reply MOVED, and do not send the command again
 	Name     string  // client name of every connection; empty: none
 	Seed     uint64
 	Progress *Progress

@@ -18,7 +18,8 @@ type cachedCount struct {
 }
 
 // cachedCount returns the place in the cache for the union of keys, and the hash of their content.
-// The place has the union's count if it has the same hash. It is nil if a key is no HyperLogLog.
+// The place has the union's count if its hash is the same. The place is nil if a key is not a
+// HyperLogLog.
 func (c *Ctx) cachedCount(keys [][]byte) (place *cachedCount, content xxh3.Uint128) {
 	content.Hi = 1 // an unused place must not match
 	for _, key := range keys {

@@ -69,7 +69,7 @@ func (s *server) allowance(name string) (requests []bench.Request, err error) {
 }
 
 // removeScratch deletes what allowances have written. It runs between measurements: freeing the
-// elements is no part of an allowance.
+// elements is not part of an allowance.
 func (s *server) removeScratch() error {
 	keys, err := s.ask("KEYS " + scratch + "*")
 	if del := flatten([]string{"DEL"}, keys); err == nil && len(del) > 1 {

@@ -2,7 +2,7 @@ package sweep
 
 import "github.com/kevydb/kevy/internal/bench"
 
-// loadGroups are whole loads. Their clients send no longer pipelines than applications do.
+// loadGroups are whole loads. Their clients use short pipelines, as applications do.
 var loadGroups = []*group{
 	{
 		// The keys take about twice the memory that the server may use.

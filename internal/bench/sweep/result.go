@@ -12,7 +12,7 @@ import (
 // Row is what was measured in one cell.
 type Row struct {
 	Cell string `json:"cell"`
-	// Ratio is kevy's CPU time divided by that of the best server that is no kevy. It is 0 if no
+	// Ratio is kevy's CPU time divided by that of the best server other than kevy. It is 0 if no
 	// such server has the commands.
 	Ratio float64 `json:"ratio,omitempty"`
 	// CPU has the median microseconds for each command, by the name of the server.
