@@ -17,6 +17,9 @@ func (l *Log) Sync() error {
 	if full != nil && !errors.Is(full, ErrDiskFull) {
 		return full
 	}
+	if err := l.dir.syncGenerations(); err != nil {
+		return err
+	}
 	if g.durable.Load() >= target {
 		return nil
 	}
@@ -43,6 +46,9 @@ func (l *Log) Sync() error {
 // REQUIRES: smu.
 func (l *Log) sync() error {
 	if err := l.Err(); err != nil {
+		return err
+	}
+	if err := l.dir.syncGenerations(); err != nil {
 		return err
 	}
 
@@ -105,6 +111,22 @@ func (l *Log) SyncThrough(off uint64) {
 	}
 }
 
+// SyncTo makes everything before c durable in the background, also the earlier generations. It
+// calls fn once when that is done or the log has failed. fn must not block.
+func (l *Log) SyncTo(c Cursor, fn func()) {
+	l.OnDurableTo(c, func() {
+		if l.durableEarlier.Load() == nil {
+			fn()
+			return
+		}
+		go func() {
+			_ = l.dir.syncGenerations() // an error is sticky
+			fn()
+		}()
+	})
+	l.SyncThrough(c.Offset)
+}
+
 // kick wakes the committer. Several calls while the committer works wake it once.
 func (l *Log) kick() {
 	select {
@@ -151,6 +173,9 @@ func (l *Log) maintain(second bool) {
 		}
 		l.releaseCache()
 		l.housekeep(second)
+		if l.shard == 0 {
+			l.dir.maintainGenerations(second)
+		}
 		if policy != Always || err != nil || !behind() {
 			return
 		}
@@ -186,7 +211,7 @@ func (l *Log) housekeep(second bool) {
 
 	size := l.w.seg.end.Load()
 	mayTry := l.Err() == nil && time.Now().After(l.w.retryAt)
-	if mayTry && (l.w.alloc-size < l.step/2 || l.refusing.Load() != nil && l.suspect.Load() == nil) {
+	if mayTry && (l.needsSpace() || l.refusing.Load() != nil && l.suspect.Load() == nil) {
 		_ = l.grow(0) // an error is sticky, or Reserve will find the same one
 	}
 	if mayTry && l.needsZeros() {
@@ -251,7 +276,12 @@ func (l *Log) roll() error {
 	}
 	err = l.use(next, l.w.seg.genPos+l.w.seg.end.Load()-headerBytes)
 	l.resumeClock()
-	return err
+	if err != nil {
+		return err
+	}
+
+	// With this mark, recovery does not mistake a damaged header for that of an unsynced generation.
+	return l.writeMark(mark{next.seg.start(), next.seg.number})
 }
 
 // syncSiblings makes all parts durable of the groups over several shards that the groups written
@@ -350,8 +380,13 @@ func (l *Log) createNext(h segmentHeader) (*nextSegment, error) {
 //
 // REQUIRES: wmu.
 func (l *Log) openNext() (*nextSegment, error) {
+	return l.openNextWith(headerBytes + max(l.step, l.w.alloc-l.w.seg.end.Load()))
+}
+
+// openNextWith is openNext with the given bytes of reserved space.
+func (l *Log) openNextWith(alloc int64) (*nextSegment, error) {
 	number := l.w.seg.number + 1
-	next, err := openSegment(l.fs, l.path, number, headerBytes+max(l.step, l.w.alloc-l.w.seg.end.Load()))
+	next, err := openSegment(l.fs, l.path, number, alloc)
 	switch {
 	case err == nil:
 		return next, nil
@@ -424,12 +459,9 @@ func openSegment(fsys vfs.FS, dir string, number uint64, alloc int64) (*nextSegm
 // Nothing refers to the file yet. So if the sync fails for lack of space, nothing is lost: the file
 // can be removed and another one made.
 func (n *nextSegment) complete(h segmentHeader) error {
-	err := h.validate()
-	if err == nil {
-		_, err = n.file.WriteAt(h.encode(), 0)
-	}
+	err := n.writeHeader(h)
 	if err != nil {
-		return errors.Join(err, n.file.Close())
+		return err
 	}
 	if err = n.file.Sync(); err != nil && !passes(err) {
 		err = &syncError{n.seg.path(), err}
@@ -441,7 +473,18 @@ func (n *nextSegment) complete(h segmentHeader) error {
 	}
 	if err != nil {
 		_ = n.file.Close() // the failed sync is what the caller must know
-		return err
+	}
+	return err
+}
+
+// writeHeader writes the segment's header. After an error the file is closed.
+func (n *nextSegment) writeHeader(h segmentHeader) error {
+	err := h.validate()
+	if err == nil {
+		_, err = n.file.WriteAt(h.encode(), 0)
+	}
+	if err != nil {
+		return errors.Join(err, n.file.Close())
 	}
 	n.seg.segmentHeader = h
 	n.seg.end.Store(headerBytes)
@@ -451,10 +494,11 @@ func (n *nextSegment) complete(h segmentHeader) error {
 // use makes next the newest segment of the log. genPos is where its frames start in the
 // generation's bytes.
 //
-// REQUIRES: smu and wmu, everything synced.
+// REQUIRES: smu and wmu; everything is synced, or recorded as unsynced.
 func (l *Log) use(next *nextSegment, genPos int64) error {
 	w := &l.w
 	old, oldHandle, end := w.seg, w.handle, w.seg.end.Load()
+	little := w.alloc == firstAlloc && w.zeroed == 0
 
 	handle := next.seg.adopt(next.file)
 	next.seg.genPos, next.seg.cache = genPos, &l.dir.cache
@@ -471,9 +515,11 @@ func (l *Log) use(next *nextSegment, genPos int64) error {
 
 	// Give back the space reserved ahead in the old segment. If that fails for now, it only costs
 	// space.
-	err := oldHandle.file.Truncate(end)
-	oldHandle.release()
-	if err != nil && !passes(err) {
+	defer oldHandle.release()
+	if little {
+		return nil
+	}
+	if err := oldHandle.file.Truncate(end); err != nil && !passes(err) {
 		return l.fail("truncation of "+old.path(), err)
 	}
 	return nil

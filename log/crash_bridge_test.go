@@ -98,3 +98,26 @@ func (m *model) bridge(d *Dir) error {
 	}
 	return nil
 }
+
+// flush ends the generations with a group on all shards, as a FLUSHALL does.
+func (m *model) flush(d *Dir) error {
+	if m.starts == nil {
+		for range m.shards {
+			m.starts = append(m.starts, map[uint64]int{})
+		}
+	}
+	for i := range m.shards {
+		if err := d.Log(i).Reserve(1000); err != nil {
+			return err
+		}
+		m.starts[i][d.Log(i).Generation()] = m.forks[i]
+	}
+
+	b, forks := m.newBridged(), make([]int, m.shards)
+	b.mask = 0
+	err := d.BeginAfterFlush(&Bridge{Before: func() { m.before(d, b, forks) }})
+	if err == nil {
+		m.forks = forks
+	}
+	return err
+}

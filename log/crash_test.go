@@ -43,6 +43,9 @@ type model struct {
 	// first part and that of the second.
 	bridged [][2]string
 	amid    bool // the process ends before the second part of the last one is appended
+
+	flushes bool             // the history has many calls of BeginAfterFlush
+	starts  []map[uint64]int // by shard and generation: where in hist the parents of these begin
 }
 
 func newModel(t *testing.T, seed uint64, shards int) *model {
@@ -95,6 +98,8 @@ func (m *model) step(d *Dir) error {
 	l := d.Log(i)
 	var err error
 	switch r := m.rng.IntN(100); {
+	case r < 12 && m.flushes:
+		err = m.flush(d)
 	case r < 45:
 		err = m.group(d, 1<<i, 0)
 	case r < 65 && m.shards > 1:
@@ -166,6 +171,7 @@ func (m *model) forget(i int, got []item, lower int) (n int) {
 	m.hist[i] = h[n:]
 	m.snap[i] -= n
 	m.forks[i] -= n
+	m.starts = nil
 	return n
 }
 
@@ -304,6 +310,7 @@ func TestCrashHistories(t *testing.T) {
 
 func crashHistory(t *testing.T, seed uint64) {
 	m := newModel(t, seed, 1+int(seed%3))
+	m.flushes = seed%2 == 1
 	fsys := crashfs.New()
 	for range 6 {
 		faulty := faultfs.New(fsys)
@@ -315,12 +322,12 @@ func crashHistory(t *testing.T, seed uint64) {
 		if m.rng.IntN(3) == 0 {
 			faulty.Inject(stopAfter(m.rng.IntN(150), errStop))
 		}
-		written, durable := m.safe(d, (*Log).Written), m.safe(d, (*Log).Durable)
+		written, durable := m.safe(d, (*Log).WrittenTail), m.safe(d, (*Log).DurableTail)
 		for range m.rng.IntN(120) {
 			if err = m.step(d); err != nil {
 				break
 			}
-			written, durable = m.safe(d, (*Log).Written), m.safe(d, (*Log).Durable)
+			written, durable = m.safe(d, (*Log).WrittenTail), m.safe(d, (*Log).DurableTail)
 		}
 		if err != nil && !errors.Is(err, errStop) {
 			t.Fatal(err)
@@ -366,10 +373,14 @@ func (m *model) end(d *Dir, fsys *crashfs.FS, written, durable []int) *crashfs.F
 }
 
 // safe returns how many frames of each shard are below a watermark.
-func (m *model) safe(d *Dir, mark func(*Log) uint64) []int {
+func (m *model) safe(d *Dir, mark func(*Log) Cursor) []int {
 	safe := make([]int, m.shards)
 	for i := range safe {
-		safe[i] = m.forks[i] + int(mark(d.Log(i)))
+		c, start := mark(d.Log(i)), m.forks[i]
+		if c.Generation != d.Log(i).Generation() {
+			start = m.starts[i][c.Generation]
+		}
+		safe[i] = start + int(c.Offset)
 	}
 	return m.survivors(safe)
 }

@@ -451,16 +451,23 @@ func TestCleanEndMustBeThere(t *testing.T) {
 }
 
 // TestHalfMadeSegment: if a crash has destroyed the header of the newest segment, the file is
-// removed. If the file has frames, the directory is refused.
+// removed. A file with frames is removed only if it can be an unsynced generation.
 func TestHalfMadeSegment(t *testing.T) {
 	killed, items := build(t, []int{3, 2, 1}, 1)
-	for _, size := range []int{0, 1, 100, 128} {
+	for _, size := range []int{0, 1, 100, 128, 129} {
 		fsys := killed.KillClone()
 		setBytes(t, fsys, segmentPath(3), make([]byte, size))
 		reopen(t, fsys, items, len(items))
 	}
 	fsys := killed.KillClone()
-	setBytes(t, fsys, segmentPath(3), make([]byte, 129))
+	setBytes(t, fsys, segmentPath(3), bytes.Repeat([]byte{1}, 129))
+	mustRefuse(t, fsys, ErrCorrupt)
+
+	// The header of segment 2 was durable.
+	fsys = killed.KillClone()
+	b := fileBytes(t, fsys, segmentPath(2))
+	clear(b[:headerBytes])
+	setBytes(t, fsys, segmentPath(2), b)
 	mustRefuse(t, fsys, ErrCorrupt)
 }
 

@@ -29,6 +29,8 @@ type Dir struct {
 	keepBytes atomic.Int64 // see Options
 	keepTime  atomic.Int64 // nanoseconds
 
+	unsynced unsynced
+
 	maintenance maintenance
 	sealing     sync.Mutex           // held while segments are sealed; taken before any other lock
 	blocks      func() *BlockEncoder // makes the encoder for sealing when it is first needed
@@ -128,10 +130,16 @@ func (d *Dir) publish(m *manifest) error {
 
 // publishIn is publish with a file that reserveManifest or createTemp has made.
 func (d *Dir) publishIn(f vfs.File, m *manifest) (replaced, error) {
+	if err := d.syncGenerations(); err != nil {
+		return untouched, errors.Join(err, f.Close())
+	}
 	m.LastTxn = d.LastTxn()
 	state, err := replaceManifest(d.o.FS, d.o.Dir, f, m)
 	if err == nil {
 		d.setManifest(m)
+		if d.unsynced.unpublished.Swap(0) > 0 {
+			d.kickMaintenance()
+		}
 		return state, nil
 	}
 	if state == untouched && passes(err) {
@@ -258,6 +266,7 @@ func (d *Dir) Close(clean bool) error {
 	for _, l := range d.logs {
 		err = errors.Join(err, l.close())
 	}
+	d.closeUnsynced()
 	d.closeDirs()
 	if d.lock != nil {
 		err = errors.Join(err, d.lock.Close())

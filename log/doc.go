@@ -53,7 +53,8 @@
 //	    recovery check all of this: damage is an error with a place, never a gap.
 //	L2  Only the newest segment of a shard can have an unclean tail, and recovery truncates no other.
 //	    A segment ends only after it is durable, and after every group over several shards that it
-//	    depends on is durable on all of them.
+//	    depends on is durable on all of them. A FLUSHALL may end a segment before that (unsynced.go).
+//	    For recovery, the log then ends in that segment unless it is complete on all shards.
 //	L3  Nothing is visible before the policy allows it: durable under always, written otherwise.
 //	    A cap (SetCap) also hides a group over several shards until it is equally safe on all of
 //	    them. Watermarks never fall within a generation.
@@ -109,9 +110,8 @@
 //     truncate it, and clear the durable mark.
 //  2. List the segments from the first live one on, and check their headers and links. A missing,
 //     swapped or foreign segment is refused with its name, unless all damage lies before the newest
-//     snapshot (skipdamage.go). A newest segment is removed if a crash interrupted its creation: it
-//     has no frames and the manifest does not know its generation, or it has at most a header, and
-//     a bad one.
+//     snapshot (skipdamage.go). Files at the end are set aside as strays if a crash interrupted their
+//     creation, or if a FLUSHALL began them and the manifest does not know that yet (stray.go).
 //  3. Scan the newest segment of each shard to its last whole group. After a clean shutdown the log
 //     must end exactly where the manifest says. If there are other bytes after that place, a later
 //     process has used the log and did not shut down cleanly. Damage before the durable mark is
@@ -119,12 +119,11 @@
 //     read.
 //  4. Truncate incomplete groups over several shards (groups.go). A segment's header has the last
 //     transaction id before it. So the newest segment is enough for this, even if it is empty.
-//     Segments of a generation that the manifest does not know may have frames. If they continue
-//     the log of every shard, they are the second part of a group that a FLUSHALL divides
-//     (bridge.go): publish a manifest with them, and continue with step 3. If the log of a shard
-//     ends before them, truncate the group and move those segments to the quarantine. Anything else
-//     is refused. So is an incomplete group in an older segment, which a copy of a directory in use
-//     can have (torncopy.go).
+//     If the first strays continue the log of every shard after a FLUSHALL, sync them, publish a
+//     manifest with their generation, and continue with step 2. If a shard's log ends before its
+//     stray, or that stray is missing, move the frames of all strays to the quarantine. Anything
+//     else is refused. So is an incomplete group in an older segment, which a copy of a directory
+//     in use can have (torncopy.go).
 //  5. Copy the truncated bytes to the quarantine and sync them. If they include bytes before the
 //     durable mark, clear the mark and sync that. Then truncate and sync the newest segment. It is
 //     synced even if nothing is truncated: a killed process may have written it without an fsync,
@@ -212,6 +211,7 @@
 //	standby.go                          opening for reading while the disk is full
 //	dir.go, options.go, stats.go        the directory: its manifest, Close
 //	generation.go                       beginning a new generation on all shards
+//	unsynced.go, stray.go               a generation that begins without an fsync, and its recovery
 //	bridge.go                           a group that a new generation divides in two
 //	follow.go, rewind.go                logs that copy a primary, or return to an earlier point
 //	copy.go, relink.go, rebuild.go      copying segments, moving them, making a lost manifest again

@@ -19,9 +19,15 @@ func (d *Dir) NewGeneration(cause Cause) error { return d.BridgeGeneration(cause
 // BridgeGeneration is NewGeneration at the end of a group, or in the middle of one: see Bridge. If
 // it returns ErrDiskFull and no shard has a sticky error, b.Before was not called.
 func (d *Dir) BridgeGeneration(cause Cause, b *Bridge) error {
-	return d.begin(b, func(_ int, l *Log, current uint64) (Lineage, error) {
-		return d.next(current, cause, l.Tail()), nil
-	}, nil)
+	return d.begin(b, d.childAtTail(cause), nil)
+}
+
+// lineageFunc returns the next generation of shard i, whose log is l.
+type lineageFunc func(i int, l *Log, current uint64) (Lineage, error)
+
+// childAtTail returns a function that makes new generations, which fork off at the tails.
+func (d *Dir) childAtTail(cause Cause) lineageFunc {
+	return func(_ int, l *Log, current uint64) (Lineage, error) { return d.next(current, cause, l.Tail()), nil }
 }
 
 // next returns a new generation that forks off at the cursor at. Its id is greater than current.
@@ -35,9 +41,12 @@ func (d *Dir) next(current uint64, cause Cause, at Cursor) Lineage {
 
 // begin begins a new generation on every shard. lineage returns the generation of one shard. change
 // may be nil; else it is applied to the manifest that names the new generations.
-func (d *Dir) begin(
-	b *Bridge, lineage func(i int, l *Log, current uint64) (Lineage, error), change func(*manifest),
-) error {
+func (d *Dir) begin(b *Bridge, lineage lineageFunc, change func(*manifest)) error {
+	return d.withoutWriters(func() error { return d.newGeneration(b, lineage, change) })
+}
+
+// withoutWriters calls f while nobody else writes or syncs a segment or the manifest.
+func (d *Dir) withoutWriters(f func() error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err := d.writable(); err != nil {
@@ -49,7 +58,7 @@ func (d *Dir) begin(
 		l.smu.Lock()
 		l.wmu.Lock()
 	}
-	err := d.newGeneration(b, lineage, change)
+	err := f()
 	for _, l := range d.logs {
 		l.wmu.Unlock()
 		l.smu.Unlock()
@@ -58,7 +67,7 @@ func (d *Dir) begin(
 }
 
 // newGeneration is begin with all locks held.
-func (d *Dir) newGeneration(b *Bridge, lineage func(int, *Log, uint64) (Lineage, error), change func(*manifest)) error {
+func (d *Dir) newGeneration(b *Bridge, lineage lineageFunc, change func(*manifest)) error {
 	m := d.man.clone()
 
 	// Take disk space and files before anything is changed. So a full disk is found while all of
@@ -123,12 +132,17 @@ func (d *Dir) newGeneration(b *Bridge, lineage func(int, *Log, uint64) (Lineage,
 		return d.failAll("new generation", err)
 	}
 
+	defer d.kickMaintenance()
+	return d.useGenerations(made, m)
+}
+
+// useGenerations makes the logs continue in the given segments, whose generations m names.
+func (d *Dir) useGenerations(made []*nextSegment, m *manifest) error {
 	for i, l := range d.logs {
 		if err := l.beginGeneration(made[i], m.Shards[i].Lineage); err != nil {
 			return d.failAll("new generation", err)
 		}
 	}
-	d.kickMaintenance()
 	return nil
 }
 
@@ -186,7 +200,7 @@ func (d *Dir) failAll(op string, err error) error {
 
 // beginGeneration makes next the first segment of the new current generation.
 //
-// REQUIRES: smu and wmu, everything durable, the manifest published.
+// REQUIRES: smu and wmu; the generation is published, or recorded as unsynced.
 func (l *Log) beginGeneration(next *nextSegment, lineage []Lineage) error {
 	lin := append([]Lineage(nil), lineage...)
 	l.lineage.Store(&lin)

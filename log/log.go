@@ -42,6 +42,8 @@ type Log struct {
 	writtenTxn atomic.Uint64 // highest transaction id written; stored under wmu, before the watermark
 	durableTxn atomic.Uint64 // highest transaction id known to be durable; stored under smu
 
+	durableEarlier atomic.Pointer[Cursor] // the durable tail while a generation is unsynced, else nil
+
 	mu      sync.Mutex // guards the append side; locked while a group is open
 	enc     Encoder
 	win     window

@@ -119,14 +119,14 @@ func (d *Dir) recovered(rec *Recovery) (shards []*shardScan, err error) {
 			return nil, err
 		}
 
-		// A crash may have interrupted the beginning of a generation when all of its parts were
-		// already written. Then the manifest gets that generation, and the scan starts again.
+		// A generation may have begun that the manifest does not name yet. Then the manifest gets that
+		// generation, and the scan starts again.
 		m, err := rollForward(d.man, shards)
 		if err != nil || m == nil {
 			return shards, err
 		}
 		for _, s := range shards {
-			if err := s.syncNewest(); err != nil {
+			if err := s.syncAhead(); err != nil {
 				return nil, err
 			}
 		}
@@ -316,10 +316,8 @@ func (d *Dir) settleShards(shards []*shardScan, rec *Recovery) error {
 // newest segment may have been made by a process that died before it synced the directory. It must
 // not be missing when there is a segment after it.
 func (s *shardScan) tidy(r *ShardRecovery) error {
-	if s.stray != "" {
-		if err := s.removeStray(r); err != nil {
-			return err
-		}
+	if err := s.removeStrays(r); err != nil {
+		return err
 	}
 	return s.fs.SyncDir(s.dir)
 }

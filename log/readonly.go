@@ -85,7 +85,7 @@ func (d *Dir) openReadOnly(tolerant bool) (*Recovery, error) {
 			LostLineage: s.lostLineage,
 		}
 		if len(s.damage) == 0 {
-			r.Stray = s.strayErr
+			r.Stray = s.strayErr()
 		}
 
 		if s.reason != nil {

@@ -50,27 +50,23 @@ type ShardRecovery struct {
 
 // shardScan is what recovery has found in the directory of one shard.
 type shardScan struct {
-	fs       vfs.FS
-	shard    int
-	dir      string
-	man      *shardManifest
-	sealed   []uint64 // numbers of the segments that have a sealed file, ascending
-	stray    string   // name of the newest file if it is not part of the log: a crash interrupted its creation
-	strayErr error    // what is wrong with the header of stray; nil: nothing
-	ahead    *segment // the segment in stray if its header is good; see Bridge
-	// aheadSize is the length of ahead's file.
-	aheadSize int64
-	segs      []*segment // the segments of the log, ascending
-	mark      mark
-	size      int64     // length of the newest segment's file
-	end       tailState // end of the log
-	read      uint64    // offset up to which whole valid frames were found
-	badAt     int64     // position of the frame at which the scan has stopped; 0: it has reached the end of the file
-	reason    error     // why the log ends before its file does; nil: it does not
-	maxTxn    uint64    // highest transaction id found, also in frames that will be truncated
-	needs     needs     // transaction ids that other shards must have, from the groups found
-	win       *window   // if not nil, gets the frames of the newest segment
-	index     seekIndex // index of the newest segment
+	fs     vfs.FS
+	shard  int
+	dir    string
+	man    *shardManifest
+	sealed []uint64   // numbers of the segments that have a sealed file, ascending
+	strays []stray    // the files after the log, ascending
+	segs   []*segment // the segments of the log, ascending
+	mark   mark
+	size   int64     // length of the newest segment's file
+	end    tailState // end of the log
+	read   uint64    // offset up to which whole valid frames were found
+	badAt  int64     // position of the frame at which the scan has stopped; 0: it has reached the end of the file
+	reason error     // why the log ends before its file does; nil: it does not
+	maxTxn uint64    // highest transaction id found, also in frames that will be truncated
+	needs  needs     // transaction ids that other shards must have, from the groups found
+	win    *window   // if not nil, gets the frames of the newest segment
+	index  seekIndex // index of the newest segment
 
 	liveLimit *liveLimit // how far files are read; nil: to their ends
 
@@ -111,13 +107,14 @@ func (s *shardScan) listAll() error {
 		}
 	}
 
+	numbers = s.takeStrays(numbers)
 	for i, n := range numbers {
 		if i > 0 && n != numbers[i-1]+1 {
 			if err := s.broken(s.missing(numbers[i-1]+1, ": there is one after it")); err != nil {
 				return err
 			}
 		}
-		if err := s.addSegment(n, i > 0 && i == len(numbers)-1); err != nil {
+		if err := s.addSegment(n); err != nil {
 			return err
 		}
 	}
@@ -128,7 +125,7 @@ func (s *shardScan) listAll() error {
 
 	// A tolerant scan has noted damage above. If the newest segment is missing from the list, that
 	// damage has taken its frames away.
-	if n := numbers[len(numbers)-1]; s.newest().number != n && s.stray == "" {
+	if n := numbers[len(numbers)-1]; s.newest().number != n {
 		s.lost = s.damage[len(s.damage)-1]
 	}
 
@@ -142,7 +139,7 @@ func (s *shardScan) listAll() error {
 
 	// The newest segment must be of the generation that the manifest calls current.
 	if g := s.newest().generation; g != s.generation() {
-		err := s.strayErr // the manifest knows the generation, so this file was no leftover
+		err := s.strayErr() // the manifest knows the generation, so this file was no leftover
 		switch {
 		case err != nil:
 		case g < s.generation():
@@ -170,17 +167,12 @@ func (s *shardScan) missing(number uint64, more string) error {
 	}
 }
 
-// addSegment reads the header of segment n and appends the segment to s.segs. newest says that n is
-// the newest file. That one may be a leftover of a crash during its creation; addSegment then
-// records it as stray.
-func (s *shardScan) addSegment(n uint64, newest bool) error {
+// addSegment reads the header of segment n and appends the segment to s.segs.
+func (s *shardScan) addSegment(n uint64) error {
 	name, err := s.fileOf(n)
 	if err != nil {
 		return err
 	}
-
-	// Only a raw file can be such a leftover.
-	newest = newest && path.Base(name) == segmentName(n)
 
 	seg, size, err := s.openHeader(name, n)
 
@@ -191,16 +183,7 @@ func (s *shardScan) addSegment(n uint64, newest bool) error {
 	}
 
 	if err != nil {
-		if newest && size <= headerBytes && errors.Is(err, ErrCorrupt) {
-			s.stray, s.strayErr = name, err // the crash came before the header was written
-			return nil
-		}
 		return s.broken(err)
-	}
-
-	if newest && seg.generation > s.generation() && (size <= headerBytes || seg.begins() && seg.cause == CauseFlush) {
-		s.stray, s.ahead, s.aheadSize = name, seg, size // the crash came before the manifest was published
-		return nil
 	}
 
 	if len(s.segs) > 0 {
@@ -423,12 +406,12 @@ func (s *shardScan) checkClean() (clean bool, err error) {
 	end := s.man.End
 	found := shardEnd{s.newest().number, s.end.pos, Cursor{s.generation(), s.end.off}}
 	switch {
-	case s.strayErr != nil:
-		return false, s.strayErr
-	case s.stray == "" && found.Segment < end.Segment:
+	case s.strayErr() != nil:
+		return false, s.strayErr()
+	case len(s.strays) == 0 && found.Segment < end.Segment:
 		return false, s.missing(found.Segment+1, fmt.Sprintf(": the log was closed cleanly in segment %d", end.Segment))
 	}
-	if s.stray != "" || found != *end {
+	if len(s.strays) > 0 || found != *end {
 		return false, &CorruptError{File: s.newest().path(), Position: s.end.pos, Cursor: found.Cursor, Err: corruptf(
 			"the log was closed at %v, byte %d of segment %d, but now ends earlier", end.Cursor, end.Size, end.Segment)}
 	}

@@ -113,7 +113,11 @@ func (d *Dir) seal(before int64) (sealed int, err error) {
 				continue
 			}
 
-			e := d.sealSegment(l, s)
+			// Recovery looks for generations that the manifest lacks only in raw segments.
+			e := d.publishGenerations()
+			if e == nil {
+				e = d.sealSegment(l, s)
+			}
 			if e == nil {
 				sealed++
 				continue

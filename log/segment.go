@@ -164,6 +164,14 @@ func (s *segment) openView(f vfs.File, name string, cache *chunkCache) (*sealedV
 	return v, nil
 }
 
+// share adds one use of the handle, which needs a release.
+func (h *handle) share() *handle {
+	h.seg.mu.Lock()
+	defer h.seg.mu.Unlock()
+	h.refs++
+	return h
+}
+
 // release ends one use of the handle. The last one closes the file.
 func (h *handle) release() {
 	h.seg.mu.Lock()

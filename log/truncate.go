@@ -25,16 +25,6 @@ func (s *shardScan) truncate(r *ShardRecovery) error {
 	return errors.Join(err, f.Close())
 }
 
-// syncNewest makes the newest segment durable as it was found, because another segment is about to
-// follow it. A killed process may have written the first part of a Bridge without an fsync.
-func (s *shardScan) syncNewest() error {
-	f, err := s.fs.OpenReadWrite(s.newest().path())
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
-}
-
 // truncateFile is truncate for the open file f of the newest segment.
 func (s *shardScan) truncateFile(f vfs.File, r *ShardRecovery) error {
 	seg := s.newest()

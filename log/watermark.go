@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 )
 
-// generation holds the watermarks of one generation. When the next generation begins, all of them
-// stand at the end of this one.
+// generation holds the watermarks of one generation. When the next generation begins, all but
+// durable stand at the end of this one.
 //
 // Invariant: written <= appended, durable <= written, visible <= written.
 type generation struct {
@@ -168,7 +168,8 @@ func (l *Log) OnDurable(off uint64, fn func()) (cancel func()) {
 }
 
 // OnDurableTo is OnDurable for an offset in c's generation. If that generation is not current, fn
-// is called at once: a new generation begins only after all of the old one is durable.
+// is called at once: a new generation begins only after all of the old one is durable. The
+// exception is Dir.BeginAfterFlush under another policy than Always; SyncTo covers that case too.
 func (l *Log) OnDurableTo(c Cursor, fn func()) (cancel func()) {
 	return l.wait(c.Generation, fn, func(g *generation) *waiter {
 		if g.durable.Load() >= c.Offset {
@@ -239,9 +240,13 @@ func (l *Log) Tail() Cursor {
 	return Cursor{g.id, g.appended.Load()}
 }
 
-// DurableTail returns the current generation and its durable watermark.
+// DurableTail returns the cursor before which everything survives a power failure. Shortly after
+// Dir.BeginAfterFlush that cursor lies in an earlier generation.
 func (l *Log) DurableTail() Cursor {
 	g := l.gen.Load()
+	if c := l.durableEarlier.Load(); c != nil {
+		return *c
+	}
 	return Cursor{g.id, g.durable.Load()}
 }
 

@@ -252,7 +252,7 @@ func (l *Log) writeOut() error {
 	l.marks.advance(g)
 
 	// Wake the committer if the segment is long enough, or if space, zeros or disk writes are due.
-	if w.tail.pos >= l.segmentBytes || w.alloc-w.tail.pos < l.step/2 || l.needsZeros() || l.needsWriteBack() {
+	if w.tail.pos >= l.segmentBytes || l.needsSpace() || l.needsZeros() || l.needsWriteBack() {
 		l.kick()
 	}
 	return nil
@@ -356,6 +356,11 @@ func (l *Log) grow(n int64) error {
 	l.admit()
 	return nil
 }
+
+// needsSpace reports whether half of the space that was reserved ahead is used.
+//
+// REQUIRES: wmu.
+func (l *Log) needsSpace() bool { return l.w.alloc-l.w.seg.end.Load() < min(l.step, l.w.alloc)/2 }
 
 // zeros is the most that writeAhead keeps written ahead of the segment's end.
 var zeros [512 << 10]byte

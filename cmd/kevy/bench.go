@@ -34,6 +34,7 @@ directory, and stops that kevy afterwards. The benchmarks write keys: do not use
   replica       SET with 0 and 1 replica, catching up, lag, full copies; also on redis-server (starts its servers)
   group         SET and GET on a replica group, against asynchronous replicas and WAIT (starts its servers)
   move          a move of slots between two primaries, also on Valkey, while clients write (starts its servers)
+  flush         the time to the reply of FLUSHDB, and the files that many flushes leave (starts its server)
   view          SET while a snapshot is being written (BGSAVE), and while none is
   past          PAST.AT and PAST.LOG of one key in a long log, and SET at the same time
   undo          PAST.UNDO of a FLUSHALL with writers, a replica, Sentinel and a consumer (starts its servers)
@@ -74,6 +75,7 @@ var benchTools = map[string]benchTool{
 	"replica":      {writersFlags, runStarted(bench.Replica), false},
 	"group":        {groupBenchFlags, runGroupBench, false},
 	"move":         {moveBenchFlags, runMoveBench, false},
+	"flush":        {flushFlags, runStarted(bench.Flush), false},
 	"view":         {viewFlags, onTarget(bench.View), false},
 	"past":         {pastFlags, onTarget(bench.Past), false},
 	"undo":         {undoFlags, runStarted(bench.Undo), false},
@@ -275,6 +277,10 @@ func pastFlags(fs *pflag.FlagSet, o *benchOptions) {
 	fs.Float64Var(&o.feed.Rate, "rate", 100_000, "writes a second; 0: as fast as possible")
 	sizeFlags(fs, o, 1)
 	writeFlags(fs, o, 50)
+}
+
+func flushFlags(fs *pflag.FlagSet, o *benchOptions) {
+	fs.IntVar(&o.feed.Rounds, "rounds", 10_000, "number of flushes, each of one key")
 }
 
 func undoFlags(fs *pflag.FlagSet, o *benchOptions) {

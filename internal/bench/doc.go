@@ -11,6 +11,7 @@
 //	Filter   FEED.READ PREFIX with few frames that match
 //	Writers  the write rate with consumers following, and without the feed
 //	View     write latency while a snapshot is being written
+//	Flush    the time to the reply of FLUSHDB, and the files that many flushes leave
 //	Group    a replica group of three, against asynchronous replicas, WAIT and a single server
 //	Undo     PAST.UNDO of a FLUSHALL, with writers, a replica, Sentinel and a consumer
 //

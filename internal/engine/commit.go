@@ -225,13 +225,9 @@ func (sh *shard) apply(ef *effect.Effect, cause log.FrameCause, fold bool) {
 	}
 }
 
-// PrepareFlush makes the logs durable, without a shard's lock. A new generation must do that with
-// all locks held, so a FLUSHALL right after PrepareFlush stops other clients for a shorter time.
-func (e *Engine) PrepareFlush() {
-	for _, sh := range e.shards {
-		_ = sh.log().Sync() // the FLUSHALL meets the same error
-	}
-}
+// PrepareFlush does the syncs that a FLUSHALL needs, without a shard's lock. So a FLUSHALL right
+// after PrepareFlush stops other clients for a shorter time.
+func (e *Engine) PrepareFlush() { e.Dir().PrepareFlush() }
 
 // commitFlush logs a FLUSHALL, and what the same command planned before it, as the last group of
 // every shard's generation. Then it begins a new generation. REQUIRES: all shard locks are held.
@@ -276,7 +272,10 @@ func (e *Engine) appendFlush(head, rest []command.Planned, by origin, fold bool,
 			e.appendGroup(head, e.all(), by, fold, n)
 			appended()
 		}
-		return d.BridgeGeneration(log.CauseFlush, b)
+		if e.space.tight.Load() { // a deferred fsync could fail, and would stop the log
+			return d.BridgeGeneration(log.CauseFlush, b)
+		}
+		return d.BeginAfterFlush(b)
 	})
 	if err == nil && len(rest) > 0 {
 		e.appendGroup(rest, mask, by, false, nil)

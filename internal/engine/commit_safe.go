@@ -27,8 +27,8 @@ func (s *safety) tail(l *log.Log) uint64 {
 	return l.Written()
 }
 
-// reached reports whether all frames of l before m are safe. An earlier generation is safe, because
-// it was synced before the next one began.
+// reached reports whether all frames of l before m are safe. An earlier generation was safe before
+// the next one began.
 func (s *safety) reached(l *log.Log, m mark) bool {
 	return l.Generation() != m.gen || s.tail(l) >= m.off
 }

@@ -20,8 +20,8 @@
 //
 // A large command takes its claim, a slot and largeGroups.turn before shard locks, in that order.
 //
-// A command waits for no fsync while it holds a shard lock, except FLUSHALL, which begins a new
-// generation, and the first write that needs a newer format, which changes MANIFEST. It may extend
+// A command waits for no fsync while it holds a shard lock, except in some cases FLUSHALL (see
+// below), and the first write that needs a newer format, which changes MANIFEST. It may extend
 // a log file under the lock (log.Log.Reserve). These hold the locks of all shards while they use
 // the disk: BecomeReplica, Promote, a full copy, a rewind, the return of space to a full disk, and
 // the repair after a failed write.
@@ -117,9 +117,11 @@
 //
 // # FLUSHALL
 //
-// A FLUSHALL is one group on all shards. Then all shards begin a new generation under their locks,
-// which takes a few fsyncs. The disk space is taken before anything is appended, so a full disk
-// refuses the command and nothing has changed.
+// A FLUSHALL is one group on all shards. Then all shards begin a new generation under their locks.
+// The disk space is taken before anything is appended, so a full disk refuses the command and
+// nothing has changed. The fsyncs follow in the background (log.Dir.BeginAfterFlush). They are done
+// under the locks if appendfsync is always, if the disk is nearly full, if the same transaction
+// writes after the FLUSHALL, and on a replica.
 //
 // Inside a transaction or script, the group lies in two generations and is still one unit
 // (log.Bridge). Of two FLUSHALLs in one group, the first is left out, with everything between them.

@@ -218,7 +218,7 @@ func flushCrashed(t *testing.T, c *crashfs.FS, s *gate.Store, step, before, afte
 	return found
 }
 
-// TestFlushThenCrashOnReplica: a primary was killed after its FLUSHALL, before the next generation
+// TestFlushThenCrashOnReplica: a primary lost power after its FLUSHALL, before the next generation
 // began, so its restart has begun one with the cause crash. The first group of that generation has
 // the FLUSHALL's time but does not belong to the FLUSHALL. A replica that is killed while it
 // applies both continues afterwards.
@@ -231,6 +231,11 @@ func TestFlushThenCrashOnReplica(t *testing.T) {
 	beforeFlush(s)
 	full, killed := s.Digest(), (*crashfs.FS)(nil)
 	for _, x := range crashesOf(ffs, base, 0, nil, func() { s.Do("FLUSHALL") }) {
+		// The manifest is not replaced yet, so a power failure can take the new segment away.
+		if _, err := x.fs.Stat(gate.Dir + "/MANIFEST.tmp"); err != nil {
+			continue
+		}
+		_ = x.fs.Remove(gate.Dir + "/shard-00/00000000000000000002.seg") // earlier steps have no such file
 		c := gate.Open(t, x.fs.KillClone(), 2, clock)
 		if lin := c.E.Dir().Lineage(0); lin[len(lin)-1].Cause == log.CauseCrash && lin[len(lin)-2].Cause == log.CauseCreate &&
 			c.Digest() != full {

@@ -50,7 +50,7 @@ const (
 	ageEvery = time.Minute
 	// manyGenerations is how many generations may begin after the newest set before another set is
 	// due, however little they hold. Each generation is a file in every shard and a line in the
-	// manifest, which is rewritten at each FLUSHALL.
+	// manifest, which is rewritten after flushes.
 	manyGenerations = 256
 	// After a set, none is taken for the log's growth for restTimes as long as that set took. So
 	// such sets take at most a fifth of the time. The pause ends early if the log grows by

@@ -158,8 +158,7 @@ func (srv *Server) notDurable() (out []logPosition) {
 func waitDurable(ctx context.Context, marks []logPosition) bool {
 	for _, m := range marks {
 		done := make(chan struct{})
-		m.log.OnDurableTo(m.to, func() { close(done) })
-		m.log.SyncThrough(m.to.Offset)
+		m.log.SyncTo(m.to, func() { close(done) })
 		select {
 		case <-done:
 		case <-ctx.Done():
