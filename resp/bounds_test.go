@@ -2,7 +2,6 @@ package resp
 
 import (
 	"fmt"
-	"net"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +12,7 @@ import (
 func TestSoftBound(t *testing.T) {
 	bounds := &OutputBounds{}
 	bounds.Set(0, 1<<20, 0)
-	onBoth(t, Config{Output: bounds, Loops: 1}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{Output: bounds, Loops: 1}, func(t *testing.T, s *testServer) {
 		c := s.dial(t)
 		c.send("BIG 40000000\r\n") // more than the sockets take
 		s.h.wantClosed(t, ErrOutputLimit)
@@ -24,7 +23,7 @@ func TestSoftBound(t *testing.T) {
 func TestBoundsOfOneTurn(t *testing.T) {
 	bounds := &OutputBounds{}
 	bounds.Set(100000, 0, 0)
-	onBoth(t, Config{Output: bounds, Loops: 1}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{Output: bounds, Loops: 1}, func(t *testing.T, s *testServer) {
 		c := s.dial(t)
 		c.send("BIG 90000\r\n")
 		c.want("$90000\r\n" + string(make([]byte, 90000)) + "\r\n")
@@ -71,10 +70,10 @@ func TestSoftState(t *testing.T) {
 // if it has stopped sending.
 func TestUnreadReplies(t *testing.T) {
 	const requests, size = 100, 1_000_000
-	onBoth(t, Config{Output: &OutputBounds{}, Loops: 1}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{Output: &OutputBounds{}, Loops: 1}, func(t *testing.T, s *testServer) {
 		c := s.dial(t)
 		c.send(strings.Repeat(fmt.Sprintf("BIG %d\r\n", size), requests) + "PING\r\n")
-		if err := c.Conn.(*net.TCPConn).CloseWrite(); err != nil {
+		if err := c.closeWrite(); err != nil {
 			t.Fatal(err)
 		}
 		for last := int64(-1); s.h.executed.Load() != last; time.Sleep(50 * time.Millisecond) {
@@ -95,7 +94,7 @@ func TestUnreadReplies(t *testing.T) {
 // All its commands run.
 func TestUnreadPipeline(t *testing.T) {
 	const requests, size = 20000, 2000
-	onBoth(t, Config{Output: &OutputBounds{}, QueryBuffer: 1 << 20, Loops: 1}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{Output: &OutputBounds{}, QueryBuffer: 1 << 20, Loops: 1}, func(t *testing.T, s *testServer) {
 		c := s.dial(t)
 		c.send(strings.Repeat(fmt.Sprintf("BIG %d%s\r\n", size, strings.Repeat(" ", 500)), requests) + "PING\r\n")
 		reply := fmt.Sprintf("$%d\r\n", size) + string(make([]byte, size)) + "\r\n"

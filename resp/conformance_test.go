@@ -16,7 +16,7 @@ import (
 )
 
 func TestPipelineAndErrors(t *testing.T) {
-	onBoth(t, Config{Loops: 2}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{Loops: 2}, func(t *testing.T, s *testServer) {
 		for _, tt := range protocolErrors {
 			if tt.want == "" {
 				continue
@@ -34,7 +34,7 @@ func TestPipelineAndErrors(t *testing.T) {
 
 func TestRandomPipelineOverSocket(t *testing.T) {
 	in, want := randomPipeline(rand.New(rand.NewPCG(7, 7)), 10<<20)
-	onBoth(t, Config{}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{}, func(t *testing.T, s *testServer) {
 		c := s.dial(t)
 		go func() {
 			rng := rand.New(rand.NewPCG(8, 8))
@@ -62,11 +62,11 @@ func TestRandomPipelineOverSocket(t *testing.T) {
 }
 
 func TestHalfClose(t *testing.T) {
-	onBoth(t, Config{}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{}, func(t *testing.T, s *testServer) {
 		for _, n := range []int{1, 20000} {
 			c := s.dial(t)
 			c.send(strings.Repeat("PING\r\n", n) + "LATER x\r\nPING\r\nBIG 3000000\r\nPING\r\nincomplete")
-			c.Conn.(*net.TCPConn).CloseWrite()
+			c.closeWrite()
 			time.Sleep(time.Duration(n) * time.Microsecond)
 			c.wantEnd(strings.Repeat("+PONG\r\n", n) + "+x\r\n+PONG\r\n$3000000\r\n" + string(make([]byte, 3000000)) +
 				"\r\n+PONG\r\n")
@@ -77,10 +77,10 @@ func TestHalfClose(t *testing.T) {
 }
 
 func TestHalfCloseWhileHeld(t *testing.T) {
-	onBoth(t, Config{}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{}, func(t *testing.T, s *testServer) {
 		c := s.dial(t)
 		c.send("PING\r\nHOLD a\r\nPING\r\n")
-		c.Conn.(*net.TCPConn).CloseWrite()
+		c.closeWrite()
 		cs := s.h.takeHeld(t, 1)
 		c.wantNothing()
 		cs[0].Release(func() {
@@ -91,7 +91,7 @@ func TestHalfCloseWhileHeld(t *testing.T) {
 }
 
 func TestParkResume(t *testing.T) {
-	onBoth(t, Config{}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{}, func(t *testing.T, s *testServer) {
 		c := s.dial(t)
 		c.send("PING\r\nPARK a\r\nPING\r\n")
 		c.want("+PONG\r\n")
@@ -114,7 +114,7 @@ func TestParkResume(t *testing.T) {
 
 // TestManyWakeUps wakes a sleeping loop from outside more often than a byte can count.
 func TestManyWakeUps(t *testing.T) {
-	onBoth(t, Config{}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{}, func(t *testing.T, s *testServer) {
 		c := s.dial(t)
 		c.send("PARK a\r\n")
 		p := s.h.take(t, "a")
@@ -127,7 +127,7 @@ func TestManyWakeUps(t *testing.T) {
 }
 
 func TestHoldRelease(t *testing.T) {
-	onBoth(t, Config{}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{}, func(t *testing.T, s *testServer) {
 		c, other := s.dial(t), s.dial(t)
 		c.send("PING\r\nHOLD a\r\n")
 		h := s.h.takeHeld(t, 1)[0]
@@ -144,7 +144,7 @@ func TestHoldRelease(t *testing.T) {
 // TestReplyWhileReleased lets a parked command reply in the same turn in which the reply before it
 // is released. The second reply must wait for the decision of EndTurn.
 func TestReplyWhileReleased(t *testing.T) {
-	onBoth(t, Config{}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{}, func(t *testing.T, s *testServer) {
 		c := s.dial(t)
 		c.send("HOLD a\r\nPARK p\r\n")
 		p := s.h.take(t, "p")
@@ -165,7 +165,7 @@ func TestReplyWhileReleased(t *testing.T) {
 
 // TestPanicWhileHeld checks that a panic does not release withheld replies.
 func TestPanicWhileHeld(t *testing.T) {
-	onBoth(t, Config{}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{}, func(t *testing.T, s *testServer) {
 		c := s.dial(t)
 		c.send("HOLD a\r\nHOLD b\r\n")
 		h := s.h.takeHeld(t, 1)[0]
@@ -182,7 +182,7 @@ func TestPanicWhileHeld(t *testing.T) {
 func TestReleaseAfterPanicInEndTurn(t *testing.T) {
 	panicked := make(chan struct{}, 1)
 	hook := func(*Conn, any, []byte) { panicked <- struct{}{} }
-	onBoth(t, Config{OnPanic: hook}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{OnPanic: hook}, func(t *testing.T, s *testServer) {
 		// More than the sockets take: the connection stays open until the client has read
 		// everything.
 		const big = 20 << 20
@@ -207,7 +207,7 @@ func TestReleaseAfterPanicInEndTurn(t *testing.T) {
 // TestOrderUnderLoad checks the order of replies for many clients whose commands park and hold at
 // random.
 func TestOrderUnderLoad(t *testing.T) {
-	onBoth(t, Config{Loops: 2}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{Loops: 2}, func(t *testing.T, s *testServer) {
 		stop := make(chan struct{})
 		var wg, releaser sync.WaitGroup
 		releaser.Go(func() {
@@ -259,7 +259,7 @@ func TestOrderUnderLoad(t *testing.T) {
 func TestPanicIsContained(t *testing.T) {
 	hooked := make(chan any, 2)
 	hook := func(_ *Conn, v any, _ []byte) { hooked <- v }
-	onBoth(t, Config{OnPanic: hook}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{OnPanic: hook}, func(t *testing.T, s *testServer) {
 		c, other := s.dial(t), s.dial(t)
 		c.send("PING\r\nPANIC\r\nPING\r\n")
 		c.wantEnd("+PONG\r\n-ERR internal error\r\n")
@@ -298,9 +298,9 @@ func TestMaxClients(t *testing.T) {
 func TestClientThatNeverReads(t *testing.T) {
 	bounds := &OutputBounds{}
 	bounds.Set(32<<20, 0, 0)
-	onBoth(t, Config{Output: bounds, Loops: 1}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{Output: bounds, Loops: 1}, func(t *testing.T, s *testServer) {
 		c, other := s.dial(t), s.dial(t)
-		c.Conn.(*net.TCPConn).SetReadBuffer(4096)
+		c.socket().SetReadBuffer(4096)
 		go func() {
 			for range 100 {
 				if _, err := io.WriteString(c, strings.Repeat("BIG 100000\r\n", 20)); err != nil {
@@ -322,7 +322,7 @@ func TestClientThatNeverReads(t *testing.T) {
 
 // TestSlowReader checks that a slow client gets large replies completely.
 func TestSlowReader(t *testing.T) {
-	onBoth(t, Config{}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{}, func(t *testing.T, s *testServer) {
 		c := s.dial(t)
 		c.send(strings.Repeat("BIG 1000000\r\nPING\r\n", 30))
 		time.Sleep(50 * time.Millisecond)
@@ -343,7 +343,7 @@ func TestSlowReader(t *testing.T) {
 }
 
 func TestKill(t *testing.T) {
-	onBoth(t, Config{Loops: 2}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{Loops: 2}, func(t *testing.T, s *testServer) {
 		c := s.dial(t)
 		c.send("PING\r\n")
 		c.want("+PONG\r\n")
@@ -360,7 +360,7 @@ func TestKill(t *testing.T) {
 }
 
 func TestIdleTimeout(t *testing.T) {
-	onBoth(t, Config{IdleTimeout: 300 * time.Millisecond}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{IdleTimeout: 300 * time.Millisecond}, func(t *testing.T, s *testServer) {
 		parked, idle := s.dial(t), s.dial(t)
 		parked.send("PARK a\r\n")
 		p := s.h.take(t, "a")
@@ -375,7 +375,7 @@ func TestIdleTimeout(t *testing.T) {
 // TestUnlisten checks that a loop can stop a listener. The address is free at once, and connections
 // stay open.
 func TestUnlisten(t *testing.T) {
-	onBoth(t, Config{Loops: 2}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{Loops: 2}, func(t *testing.T, s *testServer) {
 		addr, err := s.Listen("tcp", "127.0.0.1:0", ListenOptions{})
 		if err != nil {
 			t.Fatal(err)
@@ -416,7 +416,7 @@ func TestUnlisten(t *testing.T) {
 }
 
 func TestUnixSocket(t *testing.T) {
-	onBoth(t, Config{}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{}, func(t *testing.T, s *testServer) {
 		path := filepath.Join(t.TempDir(), "s")
 		if _, err := s.Listen("unix", path, ListenOptions{Mode: 0o600}); err != nil {
 			t.Fatal(err)
@@ -448,7 +448,7 @@ func TestUnixSocket(t *testing.T) {
 }
 
 func TestShutdown(t *testing.T) {
-	onBoth(t, Config{Loops: 2}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{Loops: 2}, func(t *testing.T, s *testServer) {
 		idle, blocked, running, held := s.dial(t), s.dial(t), s.dial(t), s.dial(t)
 		idle.send("PING\r\n")
 		idle.want("+PONG\r\n")
@@ -482,7 +482,7 @@ func TestShutdown(t *testing.T) {
 }
 
 func TestShutdownInTime(t *testing.T) {
-	onBoth(t, Config{}, func(t *testing.T, s *testServer) {
+	onEach(t, Config{}, func(t *testing.T, s *testServer) {
 		c := s.dial(t)
 		c.send("PARKRUN r\r\n")
 		s.h.take(t, "r")

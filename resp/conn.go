@@ -32,6 +32,7 @@ const (
 	touched                // in this turn's list of connections
 	queued                 // in the loop's list of connections with more work
 	readable               // the socket may have more bytes (epoll)
+	emptied                // with TLS: the socket has no more bytes for the read that is under way (epoll)
 	blocked                // the socket accepts no bytes; the loop waits for EPOLLOUT (epoll)
 	lingering              // closed for the handler; the socket stays open until the client hangs up (epoll)
 	hungup                 // the kernel reported that the client has stopped sending (epoll)
@@ -99,6 +100,7 @@ type Conn struct {
 	t       *turn
 	rd      Reader
 	out     output
+	secure  *secure // TLS on an event loop; nil: none
 	state   uint32
 	hint    uint32 // size of recent outputs, used as the first size of the next buffer
 	bounds  *OutputBounds

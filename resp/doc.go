@@ -29,8 +29,8 @@
 // A Handler gets one request at a time. A Pipeliner gets the requests that have arrived together.
 //
 // Two backends move the bytes and share everything else: event loops over epoll, and a pair of
-// goroutines for each connection. The backend with goroutines serves TLS, and all connections on
-// systems without epoll.
+// goroutines for each connection. The backend with goroutines serves systems without epoll. It
+// also does the handshake of TLS; an event loop then takes the connection over (tls.go).
 //
 // A socket can change hands between two requests: Conn.Detach takes it from the server with the
 // input that has not run, and Server.Adopt gives one to the server.

@@ -1,7 +1,7 @@
 package resp
 
 import (
-	"crypto/tls"
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -15,10 +15,14 @@ const (
 )
 
 // routines is the backend that serves each connection with goroutines of its own: every connection
-// is a loop of one. It serves TLS, and all connections on systems without epoll.
+// is a loop of one. It does the handshakes of TLS, and serves all connections on systems without
+// epoll.
 type routines struct {
 	srv *Server
 	wg  sync.WaitGroup // the goroutines that accept, read and write
+
+	alive context.Context // ends when the server shuts down
+	end   context.CancelFunc
 
 	mu    sync.Mutex
 	all   map[*routine]struct{} // guarded by mu
@@ -26,7 +30,9 @@ type routines struct {
 }
 
 func newRoutines(s *Server) *routines {
-	return &routines{srv: s, all: make(map[*routine]struct{})}
+	b := &routines{srv: s, all: make(map[*routine]struct{})}
+	b.alive, b.end = context.WithCancel(context.Background())
+	return b
 }
 
 // routine is the loop of one connection. A goroutine that holds mu acts as the loop. Three
@@ -76,6 +82,9 @@ func (b *routines) adopt(nc net.Conn, input []byte, data any) bool {
 	return true
 }
 
+// adoptTLS implements backend.
+func (b *routines) adoptTLS(*secure) bool { return false }
+
 // serveFrom starts a connection that was accepted from l. See Server.Adopt for input and data.
 func (b *routines) serveFrom(nc net.Conn, l *listener, input []byte, data any) {
 	if !b.srv.admit() {
@@ -93,14 +102,22 @@ func (b *routines) serveFrom(nc net.Conn, l *listener, input []byte, data any) {
 		_ = tc.SetKeepAliveConfig(net.KeepAliveConfig{Enable: d > 0, Idle: d, Interval: d / 3, Count: 3})
 	}
 
-	r := &routine{b: b}
+	if l.opt.TLS != nil {
+		b.wg.Go(func() { b.handshake(nc, l) })
+		return
+	}
+	b.start(nc, l.path, input, data)
+}
+
+// start serves an admitted connection. path is that of its unix socket, if it has one.
+func (b *routines) start(nc net.Conn, path string, input []byte, data any) {
+	r := &routine{b: b, nc: nc}
 	r.input.L, r.output.L = &r.mu, &r.mu
 	r.srv, r.tr, r.sc = b.srv, r, newScratch(routineBuffer)
 	r.sc.pool.limit = 64 << 10
 	r.mb.wake = r.wake
 
-	remote, local := addrText(nc.RemoteAddr(), l.path), addrText(nc.LocalAddr(), l.path)
-	r.nc = wrapTLS(nc, l.opt.TLS)
+	remote, local := addrText(nc.RemoteAddr(), path), addrText(nc.LocalAddr(), path)
 	r.c = b.srv.newConn(&r.turn, -1, remote, local)
 	r.c.Data = data
 
@@ -154,7 +171,6 @@ func (r *routine) read(first []byte) {
 	buf := make([]byte, routineBuffer)
 	for r.mayRead() {
 		n, err := r.nc.Read(buf)
-		r.handshake(err)
 		r.on(func() { r.arrived(buf[:n], err) })
 		if err != nil && !isTimeout(err) {
 			return
@@ -165,17 +181,6 @@ func (r *routine) read(first []byte) {
 			buf = make([]byte, 2*n)
 		}
 	}
-}
-
-// handshake logs why a TLS client could not connect. err is the error of a read. A client that only
-// checks whether the port is open is not logged.
-func (r *routine) handshake(err error) {
-	secure, ok := r.nc.(*tls.Conn)
-	if err == nil || !ok || secure.ConnectionState().HandshakeComplete || errors.Is(err, io.EOF) ||
-		errors.Is(err, net.ErrClosed) || isTimeout(err) {
-		return
-	}
-	r.srv.cfg.Logger.Warn("TLS: a client is not accepted", "client", r.c.RemoteAddr(), "error", err)
 }
 
 // mayRead waits until more input is needed, and sets the deadline of the next read. It returns
@@ -373,6 +378,7 @@ func (b *routines) each(fn func(conns []*Conn), done func()) {
 
 // drain implements backend.
 func (b *routines) drain(now bool) {
+	b.end()
 	b.mu.Lock()
 	b.drawn = true
 	list := make([]*routine, 0, len(b.all))

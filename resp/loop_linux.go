@@ -288,30 +288,41 @@ func (l *loop) readOnce(c *Conn) (full bool) {
 // receive reads from a connection's socket into dst, and returns the number of bytes. It returns 0
 // if there are none, and handles errors and the end of the input.
 func (l *loop) receive(c *Conn, dst []byte) int {
+	if c.secure != nil {
+		return l.receiveTLS(c, dst)
+	}
 	n, errno := sysRead(c.fd, dst)
 	switch {
 	case errno == syscall.EAGAIN:
-		c.state &^= readable
-		c.rd.EndTurn()
+		l.noInput(c)
 	case errno != 0:
 		l.close(c, errno)
 	case n == 0:
-		c.state &^= readable
-		c.rd.EndTurn()
+		l.noInput(c)
 		l.hangup(c)
 	default:
-		l.in += uint64(n)
-		c.active = l.now
-
 		// A read that was not full has emptied the socket, so the next bytes cause a new event.
-		if n < len(dst) && c.state&hungup == 0 {
-			c.state &^= readable
-		} else {
-			l.requeue(c)
-		}
+		l.received(c, n, n == len(dst) || c.state&hungup != 0)
 		return n
 	}
 	return 0
+}
+
+// received records a read of n bytes. more says that another read may find something.
+func (l *loop) received(c *Conn, n int, more bool) {
+	l.in += uint64(n)
+	c.active = l.now
+	if more {
+		l.requeue(c)
+	} else {
+		c.state &^= readable
+	}
+}
+
+// noInput records a read that has found nothing.
+func (l *loop) noInput(c *Conn) {
+	c.state &^= readable
+	c.rd.EndTurn()
 }
 
 // requeue implements transport.
@@ -319,92 +330,6 @@ func (l *loop) requeue(c *Conn) {
 	if c.state&queued == 0 {
 		c.state |= queued
 		l.work = append(l.work, c)
-	}
-}
-
-// flush implements transport.
-func (l *loop) flush(c *Conn) {
-	if c.out.size > 0 {
-		l.push(c, 0)
-		if c.state&(blocked|queued) == 0 {
-			l.drainOutput(c)
-		}
-		return
-	}
-
-	// Usually one write sends everything, and nothing has to be queued.
-	b := c.W.Buf
-	n, errno := sysWrite(c.fd, b)
-	switch {
-	case errno == 0:
-		l.out += uint64(n)
-		if n == len(b) {
-			l.recycle(c)
-			return
-		}
-		l.push(c, n)
-	case errno == syscall.EAGAIN:
-		l.push(c, 0)
-	default:
-		l.close(c, errno)
-		return
-	}
-	l.drainOutput(c)
-}
-
-// push queues W.Buf[n:] for later. REQUIRES: n is 0, or nothing is queued.
-func (l *loop) push(c *Conn, n int) {
-	if len(c.W.Buf) > n {
-		// The queue gets the whole buffer, which so returns to the pool with its full size.
-		taken := c.out.push(c.W.Buf, &l.sc.pool)
-		if n > 0 {
-			c.out.pop(n)
-		}
-		if taken {
-			c.W.Buf = nil
-		}
-	}
-	if c.W.Buf != nil {
-		l.recycle(c)
-	}
-}
-
-// drainOutput sends queued output until the socket is full or the connection has used its part of
-// the turn.
-func (l *loop) drainOutput(c *Conn) {
-	for budget := writeLimit; c.out.size > 0; {
-		if budget <= 0 {
-			l.requeue(c)
-			return
-		}
-
-		b := c.out.front()
-		n, errno := sysWrite(c.fd, b[:min(len(b), writeLimit)])
-		if errno == syscall.EAGAIN {
-			l.arm(c, baseEvents|unix.EPOLLOUT)
-			c.state |= blocked
-			return
-		}
-		if errno != 0 {
-			l.close(c, errno)
-			return
-		}
-
-		budget -= n
-		l.out += uint64(n)
-		if chunk := c.out.pop(n); chunk != nil {
-			l.sc.pool.put(chunk)
-		}
-	}
-	l.arm(c, baseEvents)
-}
-
-// arm sets the events that the kernel reports for a connection. Those that are true already are
-// reported at once.
-func (l *loop) arm(c *Conn, events uint32) {
-	ev := unix.EpollEvent{Events: events, Fd: int32(c.fd), Pad: c.gen}
-	if err := unix.EpollCtl(l.ep, unix.EPOLL_CTL_MOD, c.fd, &ev); err != nil {
-		l.srv.cfg.Logger.Error("epoll", "id", c.id, "error", err)
 	}
 }
 
@@ -451,6 +376,9 @@ func (l *loop) remove(c *Conn) {
 // drop implements transport.
 func (l *loop) drop(c *Conn) {
 	l.remove(c)
+	if c.secure != nil {
+		c.secure.goodbye(c.fd)
+	}
 	if l.lingers(c) {
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -193,9 +194,16 @@ type testServer struct {
 	*Server
 	h    *testHandler
 	addr string
+	tls  bool // addr speaks TLS
 }
 
-// onBoth runs a test with event loops and with goroutines.
+// onEach runs a test with event loops, with goroutines, and with TLS on event loops.
+func onEach(t *testing.T, cfg Config, test func(t *testing.T, s *testServer)) {
+	onBoth(t, cfg, test)
+	t.Run("TLS", func(t *testing.T) { test(t, startTLS(t, cfg)) })
+}
+
+// onBoth runs a test with event loops and with goroutines, without TLS.
 func onBoth(t *testing.T, cfg Config, test func(t *testing.T, s *testServer)) {
 	for name, portable := range map[string]bool{"events": false, "goroutines": true} {
 		t.Run(name, func(t *testing.T) {
@@ -236,7 +244,7 @@ func startServer(t *testing.T, cfg Config) *testServer {
 			t.Errorf("Opened %d times, Closed %d times", n, len(h.closed))
 		}
 	})
-	return &testServer{s, h, addr.String()}
+	return &testServer{Server: s, h: h, addr: addr.String()}
 }
 
 // client is a connection whose reads have a time limit.
@@ -252,7 +260,25 @@ func (s *testServer) dial(t *testing.T) *client {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if s.tls {
+		nc = secured(t, nc)
+	}
 	return newClient(t, nc)
+}
+
+// closeWrite ends the client's sending side.
+func (c *client) closeWrite() error {
+	if secure, ok := c.Conn.(*tls.Conn); ok {
+		return errors.Join(secure.CloseWrite(), c.socket().CloseWrite())
+	}
+	return c.socket().CloseWrite()
+}
+
+func (c *client) socket() *net.TCPConn {
+	if secure, ok := c.Conn.(*tls.Conn); ok {
+		return secure.NetConn().(*net.TCPConn)
+	}
+	return c.Conn.(*net.TCPConn)
 }
 
 func newClient(t *testing.T, nc net.Conn) *client {

@@ -74,6 +74,9 @@ type backend interface {
 	accept(l *listener) error
 	// adopt is Server.Adopt. It returns false, and leaves nc open, if it can't serve nc.
 	adopt(nc net.Conn, input []byte, data any) bool
+	// adoptTLS takes over an admitted connection after its handshake. It returns false, and changes
+	// nothing, if the connection needs goroutines of its own.
+	adoptTLS(s *secure) bool
 	// each runs fn on every loop with the loop's connections. It calls done when all have finished.
 	// It may be called by any goroutine.
 	each(fn func(conns []*Conn), done func())
@@ -212,7 +215,7 @@ func (s *Server) Unlisten(a net.Addr) {
 	}
 }
 
-// acceptFrom begins to accept connections from l, with the backend that can serve them.
+// acceptFrom begins to accept connections from l, with the backend that can start them.
 func (s *Server) acceptFrom(l *listener) error {
 	if l.opt.TLS != nil {
 		return s.routines.accept(l)

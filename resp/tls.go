@@ -2,14 +2,84 @@ package resp
 
 import (
 	"crypto/tls"
+	"errors"
+	"io"
 	"net"
+	"time"
 )
 
-// wrapTLS returns nc with TLS, if there is a configuration for it. The first read does the
-// handshake.
-func wrapTLS(nc net.Conn, cfg *tls.Config) net.Conn {
-	if cfg == nil {
-		return nc
+// secure is the TLS layer of a connection. The handshake runs on a goroutine, because it waits for
+// the client and takes long. Then an event loop takes the connection over, if there is one.
+type secure struct {
+	tls  *tls.Conn
+	wire wire
+
+	// covered is the number of bytes at the front of the connection's output that wire.out has in
+	// encrypted form. They count as unsent until all of wire.out is sent.
+	covered int
+}
+
+// wire is what package tls reads from and writes to. While an event loop owns the socket, no method
+// waits: Read fails with errNoInput, and Write only collects the bytes. Else wire passes all calls
+// on.
+type wire struct {
+	net.Conn
+
+	// read reads from the loop's socket. It is nil while no loop owns the socket.
+	read func(p []byte) (int, error)
+	pool *bufPool
+	out  []byte // records that have not been sent completely
+	sent int    // how many bytes of out have been sent
+}
+
+// errNoInput says that a socket has no bytes at present. It is a timeout, because tls.Conn.Read may
+// be called again only after such an error.
+var errNoInput net.Error = noInput{}
+
+type noInput struct{}
+
+func (noInput) Error() string   { return "resp: no input" }
+func (noInput) Timeout() bool   { return true }
+func (noInput) Temporary() bool { return true }
+
+func (w *wire) Read(p []byte) (int, error) {
+	if w.read == nil {
+		return w.Conn.Read(p)
 	}
-	return tls.Server(nc, cfg)
+	return w.read(p)
+}
+
+func (w *wire) Write(p []byte) (int, error) {
+	if w.read == nil {
+		return w.Conn.Write(p)
+	}
+	if w.out == nil {
+		w.out = w.pool.get(len(p))
+	}
+	w.out = append(w.out, p...)
+	return len(p), nil
+}
+
+// handshake does the TLS handshake of an admitted connection, and then starts the connection.
+func (b *routines) handshake(nc net.Conn, l *listener) {
+	s := &secure{wire: wire{Conn: nc}}
+	s.tls = tls.Server(&s.wire, l.opt.TLS)
+	if idle := time.Duration(b.srv.idle.Load()); idle > 0 {
+		nc.SetDeadline(time.Now().Add(idle))
+	}
+	err := s.tls.HandshakeContext(b.alive)
+	if err == nil {
+		nc.SetDeadline(time.Time{})
+		if !b.srv.events.adoptTLS(s) {
+			b.start(s.tls, l.path, nil, nil)
+		}
+		return
+	}
+
+	// A client that only checks whether the port is open is not logged.
+	if !errors.Is(err, io.EOF) && !isTimeout(err) && b.alive.Err() == nil {
+		b.srv.cfg.Logger.Warn("TLS: a client is not accepted", "client", addrText(nc.RemoteAddr(), l.path), "error", err)
+	}
+	b.srv.clients.Add(-1)
+	nc.Close()
 }

@@ -43,17 +43,21 @@ func (m *mover) Command(c *Conn, args [][]byte) {
 	}
 }
 
-// onMovers runs a test with both backends.
+// onMovers runs a test with both backends, and with TLS on each.
 func onMovers(t *testing.T, cfg Config, test func(t *testing.T, m *mover, dial func() *client)) {
-	for _, portable := range []bool{false, true} {
-		t.Run(fmt.Sprint("portable=", portable), func(t *testing.T) {
+	for _, kind := range []string{"events", "goroutines", "events TLS", "goroutines TLS"} {
+		t.Run(kind, func(t *testing.T) {
 			m := &mover{failed: make(chan struct{}, 1)}
-			cfg.Portable = portable
+			cfg.Portable = strings.HasPrefix(kind, "goroutines")
+			var opt ListenOptions
+			if strings.HasSuffix(kind, "TLS") {
+				opt.TLS = serverTLS(t)
+			}
 			var err error
 			if m.srv, err = NewServer(m, cfg); err != nil {
 				t.Fatal(err)
 			}
-			addr, err := m.srv.Listen("tcp", "127.0.0.1:0", ListenOptions{})
+			addr, err := m.srv.Listen("tcp", "127.0.0.1:0", opt)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -68,6 +72,9 @@ func onMovers(t *testing.T, cfg Config, test func(t *testing.T, m *mover, dial f
 				nc, err := net.Dial("tcp", addr.String())
 				if err != nil {
 					t.Fatal(err)
+				}
+				if opt.TLS != nil {
+					nc = secured(t, nc)
 				}
 				return newClient(t, nc)
 			})
@@ -88,7 +95,7 @@ func TestDetachAndAdopt(t *testing.T) {
 		sent := make(chan error, 1)
 		go func() {
 			_, err := c.Write([]byte(requests.String() + "LAST\r\n"))
-			sent <- errors.Join(err, c.Conn.(*net.TCPConn).CloseWrite())
+			sent <- errors.Join(err, c.closeWrite())
 		}()
 		c.wantEnd(replies.String() + "+LAST 200\r\n")
 		if err := <-sent; err != nil {
@@ -115,7 +122,13 @@ func TestReserve(t *testing.T) {
 		if !m.srv.Reserve() || m.srv.Reserve() {
 			t.Fatal("want room for exactly one more connection")
 		}
-		dial().wantEnd(tooMany)
+		if strings.HasSuffix(t.Name(), "TLS") { // there is no handshake, and so no message
+			if b, err := dial().r.ReadByte(); err == nil {
+				t.Fatalf("got %q", b)
+			}
+		} else {
+			dial().wantEnd(tooMany)
+		}
 
 		m.srv.Unreserve()
 		c = dial()
