@@ -126,7 +126,7 @@ func (s *Store) runWaiting(ctx context.Context, db int, args [][]byte, read func
 
 	done := make(chan struct{})
 	w := s.e.RunBlocking(c.ctx, &c.ticket, func() *engine.Waiter {
-		return &engine.Waiter{Done: func(*engine.Waiter) { close(done) }}
+		return &engine.Waiter{Client: engine.Client{Done: func(*engine.Waiter) { close(done) }}}
 	})
 	if w == nil { // there was something
 		return s.answer(&c.ticket, c.w.Buf, read)

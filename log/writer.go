@@ -9,6 +9,8 @@ import (
 const (
 	preallocStep   = 4 << 20
 	keepBuffer     = 4 << 20                // a larger append buffer is not kept
+	largeAppend    = 16 << 10               // before a group of this size, the append buffer is written
+	writeEarly     = 256 << 10              // if it has this many bytes
 	fullPause      = 100 * time.Millisecond // how long after a refusal the disk is tried again
 	zeroPause      = time.Second            // how long after a refusal zeros are written ahead again
 	writeBackEvery = 512 << 10              // after this many bytes the system is asked to begin writing to the disk
@@ -26,14 +28,24 @@ const Overhead = frameHeader + txnExtension
 //
 // REQUIRES: the shard's lock.
 func (l *Log) Reserve(n int) error {
-	if l.bytes.Load()+int64(n) <= l.limit.Load() {
+	if n < largeAppend && l.bytes.Load()+int64(n) <= l.limit.Load() {
 		return nil
 	}
 	return l.reserveSlow(int64(n))
 }
 
-// reserveSlow is Reserve for when the reserved disk space is used up or writes are refused.
+// reserveSlow is Reserve for a large group, or for when the reserved disk space is used up or
+// writes are refused.
 func (l *Log) reserveSlow(n int64) error {
+	// A pipeline of large values is written in parts, while they are in the processor's cache. So the
+	// buffer stays small enough to be kept. The caller's Flush meets the same error.
+	if l.unwritten() >= writeEarly {
+		_ = l.Flush()
+	}
+	if l.bytes.Load()+n <= l.limit.Load() {
+		return nil
+	}
+
 	l.wmu.Lock()
 	defer l.wmu.Unlock()
 	if err := l.Err(); err != nil {
@@ -56,6 +68,13 @@ func (l *Log) reserveSlow(n int64) error {
 	}
 
 	return l.grow(n)
+}
+
+// unwritten returns the bytes in the encoder's buffer.
+func (l *Log) unwritten() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return len(l.enc.Buf)
 }
 
 // Begin opens a group. No reader sees its frames before End. timeMS is the group's time in unix ms;

@@ -67,6 +67,9 @@ func (ks *Keyspace) PrefetchIndex(h uint64) { ks.PrefetchIndexes([]uint64{h}) }
 // PrefetchRecord is PrefetchRecords for one key.
 func (ks *Keyspace) PrefetchRecord(h uint64) { ks.PrefetchRecords([]uint64{h}) }
 
+// Prefetch prefetches the header and the key of the entry's record.
+func (e Entry) Prefetch() { e.a.Prefetch(e.ref, 0, prefetchedKey) }
+
 // ValueToCopy is Value for a caller that reads all of the value next. It prefetches the start of a
 // long value, because the processor notices a long read only after it has waited several times.
 func (e Entry) ValueToCopy() []byte {

@@ -27,8 +27,8 @@ func (r FlushResult) Table() *Table {
 	return t
 }
 
-// Flush sends SET and FLUSHDB in turn, o.Rounds times and without a pause. It starts its server from
-// the binary at path, with default settings.
+// Flush sends SET and FLUSHDB in turn, o.Rounds times and without a pause. It starts its server
+// from the binary at path, with default settings.
 func Flush(ctx context.Context, path string, o FeedOptions) (r FlushResult, err error) {
 	const countEvery = 500 // flushes
 

@@ -78,9 +78,8 @@ type Ctx struct {
 	// returns the error reply.
 	Permit func(*Command, [][]byte) string
 
-	// Took is called after each command of a transaction that has a planner. ns is how many
-	// nanoseconds the command took.
-	Took func(cmd *Command, args [][]byte, ns int64)
+	// After is called after each command of a transaction.
+	After func(cmd *Command, args [][]byte)
 
 	// Pending returns how many frames the earlier commands of the transaction have planned for a
 	// shard. FEED.TAIL counts them. Pending is nil outside of transactions.
@@ -103,6 +102,7 @@ type Ctx struct {
 	open        int      // start of the present effect's arguments in args
 	routed      []byte   // the argument that Route has hashed since Reset
 	routedHash  uint64
+	positions   []int  // memory of KeyPositions
 	homes       []int  // scratch: the shard of each key of a command with many keys
 	scratch     []byte // memory of formatted numbers and copies; replaced when full, so that older slices stay valid
 	wait        Wait   // what the planner asked to wait for; valid if waits is set

@@ -25,6 +25,16 @@ func KeyPositions(c *Command, args [][]byte, buf []int) []int {
 	return buf
 }
 
+// KeyPositions returns the positions of the keys in c.Args. The slice is valid until the next call.
+func (c *Ctx) KeyPositions() []int {
+	const most = 1 << 10 // the memory of more positions is not kept
+	positions := KeyPositions(c.Cmd, c.Args, c.positions[:0])
+	if len(positions) <= most {
+		c.positions = positions
+	}
+	return positions
+}
+
 // keyRange returns the key positions that COMMAND INFO shows before the key specifications: those
 // of the specifications that are a plain range, as far as the ranges follow each other. Three zeros
 // mean that there is no such range.

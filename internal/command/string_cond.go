@@ -191,13 +191,10 @@ func planMSetEx(c *Ctx) {
 	}
 
 	// A deadline needs one SET for each key. Of a repeated key, only the last value counts.
-	last := make(map[string]int, len(pairs)/2)
+	repeated := repeatedLater(pairs)
 	for i := 0; i < len(pairs); i += 2 {
-		last[string(pairs[i])] = i
-	}
-	for i := 0; i < len(pairs); i += 2 {
-		if last[string(pairs[i])] != i {
-			continue // a later pair has the same key
+		if repeated != nil && repeated[i/2] {
+			continue
 		}
 		at := deadline
 		if e, there := c.Peek(pairs[i]); there && o.keepTTL {
@@ -208,4 +205,25 @@ func planMSetEx(c *Ctx) {
 	if o.keepTTL {
 		c.nameEvent("set")
 	}
+}
+
+// repeatedLater reports for each pair of a key and a value whether a later pair has the same key.
+// It may return nil if no key is repeated.
+func repeatedLater(pairs [][]byte) []bool {
+	const fewPairs = 8 // so few are compared without a map
+	distinct := len(pairs) <= 2*fewPairs
+	for i := 0; i < len(pairs) && distinct; i += 2 {
+		for j := 0; j < i && distinct; j += 2 {
+			distinct = string(pairs[i]) != string(pairs[j])
+		}
+	}
+	if distinct {
+		return nil
+	}
+
+	repeated, seen := make([]bool, len(pairs)/2), make(map[string]bool, len(pairs)/2)
+	for i := len(pairs) - 2; i >= 0; i -= 2 {
+		repeated[i/2], seen[string(pairs[i])] = seen[string(pairs[i])], true
+	}
+	return repeated
 }

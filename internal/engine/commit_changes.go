@@ -71,7 +71,7 @@ func (e *Engine) noteKeys(c *command.Ctx, mask log.ShardSet, t *Ticket) {
 	case at != 0:
 		r.note(t, e.shards[mask.First()].changes.roundOf(c.Args[at]))
 	default:
-		for _, i := range command.KeyPositions(c.Cmd, c.Args, nil) {
+		for _, i := range c.KeyPositions() {
 			r.note(t, e.shards[c.ShardOf(c.Args[i])].changes.roundOf(c.Args[i]))
 		}
 	}
@@ -93,7 +93,7 @@ func (e *Engine) showDue(c *command.Ctx, mask log.ShardSet) {
 			before(c.Shards[i].NextDeadline())
 		}
 	default:
-		for _, i := range command.KeyPositions(c.Cmd, c.Args, nil) {
+		for _, i := range c.KeyPositions() {
 			if entry, ok := c.Shards[c.ShardOf(c.Args[i])].Lookup(c.Args[i]); ok {
 				before(entry.Deadline())
 				before(entry.FieldDeadline())

@@ -22,9 +22,9 @@
 //
 // A command waits for no fsync while it holds a shard lock, except in some cases FLUSHALL (see
 // below), and the first write that needs a newer format, which changes MANIFEST. It may extend
-// a log file under the lock (log.Log.Reserve). These hold the locks of all shards while they use
-// the disk: BecomeReplica, Promote, a full copy, a rewind, the return of space to a full disk, and
-// the repair after a failed write.
+// and write a log file under the lock (log.Log.Reserve). These hold the locks of all shards while
+// they use the disk: BecomeReplica, Promote, a full copy, a rewind, the return of space to a full
+// disk, and the repair after a failed write.
 //
 // # The life of a write
 //

@@ -132,9 +132,10 @@ const (
 // evictor chooses keys. Lock order: mu, then shard locks. So nobody may evict who holds a shard's
 // lock.
 type evictor struct {
-	mu   sync.Mutex
-	pool []victim // ascending by score
-	next int      // shard that was sampled last
+	mu    sync.Mutex
+	pool  []victim // ascending by score
+	spare []byte   // memory for the key of the next candidate
+	next  int      // shard that was sampled last
 
 	by       atomic.Pointer[Eviction]
 	measured atomic.Bool // UsedNow is up to date
@@ -206,7 +207,7 @@ func (e *Engine) evictOne(p *Eviction, t *Ticket) bool {
 		for len(e.evictor.pool) > 0 {
 			last := len(e.evictor.pool) - 1
 			v := e.evictor.pool[last]
-			e.evictor.pool = e.evictor.pool[:last]
+			e.evictor.pool, e.evictor.spare = e.evictor.pool[:last], v.key
 			if e.evictKey(v, p, t) {
 				return true
 			}
@@ -277,7 +278,7 @@ func sample(ks *state.Keyspace, p *Eviction) (state.Entry, bool) {
 		draw, shown = ks.RandomVolatile, withDeadline
 	}
 	for range min(shown, 1) * hiddenDraws {
-		if entry, ok := draw(rand.Uint64()); !ok || !ks.Hides(entry.Key()) {
+		if entry, ok := draw(rand.Uint64()); !ok || ks.Hidden() == 0 || !ks.Hides(entry.Key()) {
 			return entry, ok
 		}
 	}
@@ -291,11 +292,15 @@ func (e *Engine) fill(p *Eviction) {
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
 	for db, ks := range sh.All() {
+		// The records are seldom in the processor's cache. So all are drawn before the first is read.
+		samples := make([]state.Entry, 0, 16)
 		for range p.Samples {
-			entry, ok := sample(ks, p)
-			if !ok {
-				break
+			if entry, ok := sample(ks, p); ok {
+				entry.Prefetch()
+				samples = append(samples, entry)
 			}
+		}
+		for _, entry := range samples {
 			score := max(0, now-int64(entry.Access()))
 			if p.By == EvictFrequency {
 				score = 255 - int64(ks.Freq(entry, uint32(now))) // a clock of 32 bits
@@ -308,20 +313,27 @@ func (e *Engine) fill(p *Eviction) {
 // add puts a candidate into the pool, unless the pool has it already or is full of better ones. It
 // copies the key.
 func (v *evictor) add(c victim) {
-	at, _ := slices.BinarySearchFunc(v.pool, c.score, func(x victim, s int64) int { return int(x.score - s) })
+	if len(v.pool) == poolSize && c.score <= v.pool[0].score {
+		return
+	}
+	at := 0
 	for i := range v.pool {
-		if x := &v.pool[i]; x.shard == c.shard && x.db == c.db && bytes.Equal(x.key, c.key) {
+		x := &v.pool[i]
+		if x.shard == c.shard && x.db == c.db && bytes.Equal(x.key, c.key) {
 			return
+		}
+		if x.score < c.score {
+			at++
 		}
 	}
+
+	// The candidate takes the memory of the one that has left the pool last.
 	if len(v.pool) == poolSize {
-		if at == 0 {
-			return
-		}
+		v.spare = v.pool[0].key
 		v.pool = slices.Delete(v.pool, 0, 1)
 		at--
 	}
-	c.key = bytes.Clone(c.key)
+	c.key, v.spare = append(v.spare[:0], c.key...), nil
 	v.pool = slices.Insert(v.pool, at, c)
 }
 

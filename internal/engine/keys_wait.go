@@ -26,18 +26,7 @@ type Waiter struct {
 	W resp.Writer
 	// Ticket holds what must be safe before the reply leaves.
 	Ticket Ticket
-	// Claim, if set, reports whether the client is there to take a reply. After that the client
-	// gets the reply that follows: Done is called, or Unclaim if there is no reply yet. Claim and
-	// Unclaim are called with shard locks held.
-	Claim   func() bool
-	Unclaim func()
-	// Permit, if set, is called before the command is planned again. If the command must not run
-	// any more, Permit returns the text of its error reply, otherwise "". It is called with shard
-	// locks held.
-	Permit func(cmd *command.Command, args [][]byte) string
-	// Done is called once when there is a reply, from any goroutine, without locks.
-	// It must not block.
-	Done func(*Waiter)
+	Client
 
 	e         *Engine
 	cmd       *command.Command
@@ -53,14 +42,31 @@ type Waiter struct {
 	over  bool        // guarded by mu
 	again *time.Timer // calls retry; guarded by mu
 
-	places []*place // guarded by the locks of mask
+	places []place // guarded by the locks of mask
+}
+
+// Client is what a Waiter needs of its client.
+type Client struct {
+	// Claim, if set, reports whether the client is there to take a reply. After that the client
+	// gets the reply that follows: Done is called, or Unclaim if there is no reply yet. Claim and
+	// Unclaim are called with shard locks held.
+	Claim   func() bool
+	Unclaim func()
+	// Permit, if set, is called before the command is planned again. If the command must not run
+	// any more, Permit returns the text of its error reply, otherwise "". It is called with shard
+	// locks held.
+	Permit func(cmd *command.Command, args [][]byte) string
+	// Done is called once when there is a reply, from any goroutine, without locks.
+	// It must not block.
+	Done func(*Waiter)
 }
 
 // place is a waiter's place in the queue of a key.
 type place struct {
 	w          *Waiter
 	sh         *shard
-	q          *waitQueue
+	key        dbKey
+	q          *waitQueue // nil while the place is in no queue
 	prev, next *place
 }
 
@@ -234,7 +240,7 @@ func (w *Waiter) retry() {
 	}()
 
 	// The log must not grow by itself, and the keys of a released slot must not change.
-	if e.expiryPaused.Load() || e.isReplica.Load() || e.holds([]byte(w.places[0].q.key.key)) {
+	if e.expiryPaused.Load() || e.isReplica.Load() || e.holds([]byte(w.places[0].key.key)) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.retryAt(now, now+pausedRetry)
@@ -253,6 +259,7 @@ func (e *Engine) beginWait(w *Waiter, c *command.Ctx, mask log.ShardSet) {
 	w.e, w.cmd, w.args, w.db, w.noTouch, w.mask = e, c.Cmd, copyArgs(args), c.DB, c.NoTouch, mask
 	w.kind, w.anyChange = x.Kind, x.AnyChange
 
+	w.places = make([]place, 0, len(x.Keys))
 	for _, key := range x.Keys {
 		w.addPlace(key)
 	}
@@ -284,28 +291,31 @@ func copyArgs(args [][]byte) [][]byte {
 
 // addPlace prepares w's place in the queue of key, once for each key.
 func (w *Waiter) addPlace(key []byte) {
-	for _, p := range w.places {
-		if p.q.key.key == string(key) {
+	for i := range w.places {
+		if w.places[i].key.key == string(key) {
 			return
 		}
 	}
-	sh := w.e.shards[w.e.shardOf(key)]
-	w.places = append(w.places, &place{w: w, sh: sh, q: &waitQueue{key: dbKey{uint16(w.db), string(key)}}})
+	p := place{w: w, sh: w.e.shards[w.e.shardOf(key)]}
+	if q := p.sh.waits.queues[dbKey{uint16(w.db), string(key)}]; q != nil {
+		p.key = q.key // saves a copy
+	} else {
+		p.key = dbKey{uint16(w.db), string(key)}
+	}
+	w.places = append(w.places, p)
 }
 
 // join puts w at the end of all its queues. REQUIRES: the locks of w.mask are held.
 func (w *Waiter) join() {
-	for _, p := range w.places {
+	for i := range w.places {
+		p := &w.places[i]
 		x := &p.sh.waits
-		// leave deletes empty queues, so the key may have a new one by now.
-		if have := x.queues[p.q.key]; have != nil {
-			p.q = have
-		} else {
+		if p.q = x.queues[p.key]; p.q == nil {
 			if x.queues == nil {
 				x.queues = make(map[dbKey]*waitQueue)
 			}
-			p.q = &waitQueue{key: p.q.key}
-			x.queues[p.q.key] = p.q
+			p.q = &waitQueue{key: p.key}
+			x.queues[p.key] = p.q
 		}
 
 		// Append the place to the list.
@@ -329,10 +339,11 @@ func (w *Waiter) join() {
 
 // leave removes w from all queues that it is in. REQUIRES: the locks of w.mask are held.
 func (w *Waiter) leave() {
-	for _, p := range w.places {
+	for i := range w.places {
+		p := &w.places[i]
 		q := p.q
-		if p.prev == nil && q.first != p {
-			continue // not in the queue
+		if q == nil {
+			continue
 		}
 
 		if p.prev == nil {
@@ -346,7 +357,7 @@ func (w *Waiter) leave() {
 			p.next.prev = p.prev
 		}
 
-		p.prev, p.next = nil, nil
+		p.q, p.prev, p.next = nil, nil, nil
 		q.n--
 		if w.anyChange {
 			q.anyChange--
@@ -356,6 +367,18 @@ func (w *Waiter) leave() {
 		}
 		p.sh.waits.need(w.mask, -1)
 	}
+}
+
+// takeReady removes the queue of the key that became ready first from the list, and returns it.
+func (x *waits) takeReady() *waitQueue {
+	q := x.ready[0]
+	q.ready, x.ready[0] = false, nil
+	if len(x.ready) == 1 {
+		x.ready = x.ready[:0] // keeps the memory in the usual case
+	} else {
+		x.ready = x.ready[1:]
+	}
+	return q
 }
 
 // need adds n to the number of waiters that need the shards of mask.

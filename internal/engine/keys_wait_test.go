@@ -16,7 +16,7 @@ func TestWaiterAfterLongGroup(t *testing.T) {
 		clock := &gate.Clock{MS: 1_800_000_000_000}
 		s := &panicStore{Store: openDatabases(t, crashfs.New(), 1, clock)}
 		w := s.E.RunBlocking(s.ctx("blpop k 0", nil), new(engine.Ticket), func() *engine.Waiter {
-			return &engine.Waiter{Done: func(*engine.Waiter) {}}
+			return &engine.Waiter{Client: engine.Client{Done: func(*engine.Waiter) {}}}
 		})
 		var queue []engine.Queued
 		for _, line := range []string{"rpush k v", "pexpire k 100", "debug sleep 0"} {

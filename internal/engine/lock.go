@@ -103,7 +103,7 @@ func (e *Engine) serveAndUnlock(mask log.ShardSet, now int64) {
 		mask = e.lockWide(mask)
 	}
 
-	var done []*Waiter
+	done := make([]*Waiter, 0, 4)
 	defer func() {
 		e.unlock(mask)
 		for _, w := range done {
@@ -116,9 +116,7 @@ func (e *Engine) serveAndUnlock(mask log.ShardSet, now int64) {
 		if sh == nil {
 			return
 		}
-		q := sh.waits.ready[0]
-		sh.waits.ready = sh.waits.ready[1:]
-		q.ready = false
+		q := sh.waits.takeReady()
 		// A transaction or script may have taken so long that the key is past its deadline.
 		done = e.serveKey(sh, q, max(now, e.now()), done)
 	}

@@ -181,8 +181,8 @@ func (e *Engine) replaceLog(
 func (e *Engine) switchTo(next *log.Dir, fresh []*Keyspaces, since []logSize) {
 	e.dir.Store(next)
 	for i, sh := range e.shards {
-		for key, list := range sh.watched {
-			markDirty(list, key, false)
+		for _, list := range sh.watched {
+			list.markDirty(false)
 		}
 		sh.Release()
 		sh.lg.Store(next.Log(i))

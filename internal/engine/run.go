@@ -24,16 +24,21 @@ func (e *Engine) Run(c *command.Ctx, t *Ticket) {
 // touches, and all that it has locked. finish releases these.
 func (e *Engine) begin(c *command.Ctx) (mask, locked log.ShardSet) {
 	c.Reset()
-	c.Now, c.MaxBulk = c.Turn, e.maxBulk.Load()
-	if c.Now == 0 {
-		c.Now = e.now()
-	}
+	e.setNow(c)
+	c.MaxBulk = e.maxBulk.Load()
 	c.CanBlock, c.Waited = false, false
 	if one := e.lockOne(c); one != 0 {
 		return one, one
 	}
 	wide := c.Cmd.Flags&command.Write != 0
 	return e.lockFor(c, wide, func() log.ShardSet { return e.maskOf(c) })
+}
+
+// setNow gives c the time of its turn, or reads the clock if c has no turn.
+func (e *Engine) setNow(c *command.Ctx) {
+	if c.Now = c.Turn; c.Now == 0 {
+		c.Now = e.now()
+	}
 }
 
 // plan plans a command, logs its effects and folds them. REQUIRES: the locks of mask, the shards
@@ -90,7 +95,7 @@ func (e *Engine) maskOf(c *command.Ctx) log.ShardSet {
 	if at := c.OnlyKey(); at != 0 {
 		return log.OneShard(c.Route(at))
 	}
-	return e.keyMask(c, command.KeyPositions(c.Cmd, c.Args, nil))
+	return e.keyMask(c, c.KeyPositions())
 }
 
 func (e *Engine) keyMask(c *command.Ctx, positions []int) (mask log.ShardSet) {
@@ -107,7 +112,7 @@ func (e *Engine) expireKeys(c *command.Ctx, t *Ticket) error {
 	if !e.mayExpire(c) {
 		return nil
 	}
-	for _, i := range command.KeyPositions(c.Cmd, c.Args, nil) {
+	for _, i := range c.KeyPositions() {
 		if err := e.expireKey(c.DB, c.Args[i], c.Now, t); err != nil && c.Cmd.Flags&command.Write != 0 {
 			return err
 		}

@@ -3,7 +3,6 @@ package engine
 import (
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
@@ -33,7 +32,7 @@ func (e *Engine) Exec(c *command.Ctx, queue []Queued, w *Watch, t *Ticket, local
 		return mask | w.mask()
 	})
 
-	c.Now = e.now()
+	e.setNow(c)
 	defer e.finish(locked, c.Now)
 	if e.replyUnserved(c, unservedIn(e.markers.limit.Load(), queue), t) {
 		return true
@@ -47,8 +46,6 @@ func (e *Engine) Exec(c *command.Ctx, queue []Queued, w *Watch, t *Ticket, local
 	start := len(c.W.Buf)
 	c.W.Array(len(queue))
 	err := e.inGroup(c, t, func(g *group) error {
-		watch := stopwatch{took: c.Took}
-		watch.start()
 		for i := range queue {
 			c.Cmd, c.Args = queue[i].Cmd, queue[i].Args
 			if c.Permit != nil {
@@ -60,7 +57,9 @@ func (e *Engine) Exec(c *command.Ctx, queue []Queued, w *Watch, t *Ticket, local
 			if err := g.run(c, func(c *command.Ctx) error { local(c); return nil }); err != nil {
 				return err
 			}
-			watch.lap(&queue[i])
+			if c.After != nil {
+				c.After(queue[i].Cmd, queue[i].Args)
+			}
 		}
 		return nil
 	})
@@ -70,34 +69,6 @@ func (e *Engine) Exec(c *command.Ctx, queue []Queued, w *Watch, t *Ticket, local
 	}
 	e.noteRead(mask, t)
 	return true
-}
-
-// stopwatch measures the commands of a transaction. Each reading of the clock ends one command and
-// begins the next.
-type stopwatch struct {
-	took func(*command.Command, [][]byte, int64) // nil: nothing is measured
-	at   time.Duration                           // since processStart
-}
-
-// processStart lets a stopwatch read only the monotonic clock. time.Now reads two clocks.
-var processStart = time.Now()
-
-func (s *stopwatch) start() {
-	if s.took != nil {
-		s.at = time.Since(processStart)
-	}
-}
-
-// lap reports how long q took, if q has a planner.
-func (s *stopwatch) lap(q *Queued) {
-	if s.took == nil {
-		return
-	}
-	before := s.at
-	s.at = time.Since(processStart)
-	if q.Cmd.Plan != nil {
-		s.took(q.Cmd, q.Args, int64(s.at-before))
-	}
 }
 
 // inGroup runs fn with a new group, whose clock is c.Now, and commits the group. If fn or the
@@ -271,7 +242,7 @@ func (g *group) expire(c *command.Ctx) {
 	if !g.e.mayExpire(c) || !due(c, g.e.maskOf(c)) {
 		return
 	}
-	for _, i := range command.KeyPositions(c.Cmd, c.Args, nil) {
+	for _, i := range c.KeyPositions() {
 		g.expireKey(c.DB, c.Args[i])
 	}
 	g.notes.commandEnds() // the events of the command follow from its own effects alone

@@ -1,8 +1,6 @@
 package engine
 
 import (
-	"slices"
-	"sync"
 	"sync/atomic"
 
 	"github.com/kevydb/kevy/log"
@@ -14,17 +12,19 @@ import (
 type Watch struct {
 	e     *Engine
 	dirty atomic.Bool
-
-	mu   sync.Mutex // taken after a shard lock
-	keys map[dbKey]*watchedKey
-	size int // bytes of the keys' names
+	keys  []*watchedKey
+	size  int // bytes of the keys' names
 }
 
+// watchedKey is one key of one Watch. It is in a list with all others of the same key. The shard's
+// lock guards expired and the links.
 type watchedKey struct {
+	w     *Watch
+	name  dbKey
 	shard int
 	// The key was past its deadline when it was watched, so its removal does not count as a change.
-	// Guarded by the shard's lock.
-	expired bool
+	expired    bool
+	prev, next *watchedKey
 }
 
 // NewWatch returns an empty watch.
@@ -51,47 +51,52 @@ func (w *Watch) Add(db int, key []byte) {
 
 // add watches a key from the time now on. REQUIRES: sh is the key's shard, and its lock is held.
 func (w *Watch) add(sh *shard, db int, key []byte, now int64) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
 	name := dbKey{uint16(db), string(key)}
-	if _, has := w.keys[name]; has {
-		return
+	first := sh.watched[name]
+	for k := first; k != nil && len(w.keys) > 0; k = k.next {
+		if k.w == w {
+			return
+		}
 	}
-	k := &watchedKey{shard: sh.id}
+	k := &watchedKey{w: w, name: name, shard: sh.id, next: first}
 	if e, ok := sh.In(db).Lookup(key); ok {
 		ms, has := e.Deadline()
 		k.expired = has && ms <= now
 	}
 
-	if sh.watched == nil {
-		sh.watched = make(map[dbKey][]*Watch)
+	if first != nil {
+		first.prev = k
+	} else if sh.watched == nil {
+		sh.watched = make(map[dbKey]*watchedKey)
 	}
-	sh.watched[name] = append(sh.watched[name], w)
-	if w.keys == nil {
-		w.keys = make(map[dbKey]*watchedKey)
-	}
-	w.keys[name] = k
+	sh.watched[name] = k
+	w.keys = append(w.keys, k)
 	w.size += len(key)
 }
 
 // Clear forgets all keys and the dirty mark (UNWATCH, EXEC, DISCARD, disconnect).
 func (w *Watch) Clear() {
-	w.mu.Lock()
-	keys := w.keys
-	w.keys, w.size = nil, 0
-	w.mu.Unlock()
-	for name, k := range keys {
+	for _, k := range w.keys {
 		sh := w.e.shards[k.shard]
-		sh.locked(func() {
-			list := slices.DeleteFunc(sh.watched[name], func(o *Watch) bool { return o == w })
-			if len(list) == 0 {
-				delete(sh.watched, name)
-			} else {
-				sh.watched[name] = list
-			}
-		})
+		sh.locked(func() { sh.unwatch(k) })
 	}
+	w.keys, w.size = emptied(w.keys), 0
 	w.dirty.Store(false)
+}
+
+// unwatch takes k out of the list of its key. REQUIRES: sh.mu held.
+func (sh *shard) unwatch(k *watchedKey) {
+	if k.next != nil {
+		k.next.prev = k.prev
+	}
+	switch {
+	case k.prev != nil:
+		k.prev.next = k.next
+	case k.next != nil:
+		sh.watched[k.name] = k.next
+	default:
+		delete(sh.watched, k.name)
+	}
 }
 
 // dirtyAt reports whether EXEC must refuse, because a key has changed or passed its deadline since
@@ -100,7 +105,8 @@ func (w *Watch) dirtyAt(now int64) bool {
 	if w.dirty.Load() {
 		return true
 	}
-	for name, k := range w.keys {
+	for _, k := range w.keys {
+		name := k.name
 		if !w.e.Serves([]byte(name.key)) {
 			return true // the target of a move may have changed the key
 		}
@@ -131,65 +137,48 @@ func (sh *shard) touchWatched(e *effect.Effect) {
 			if other, ok := SwappedWith(e, key.db); ok {
 				sh.touchSwapped(key, list, int(other))
 			} else if _, there := sh.In(int(key.db)).Lookup([]byte(key.key)); there && flushes(e, key.db) {
-				markDirty(list, key, true)
+				list.markDirty(true)
 			}
 		}
 		return
 	}
 	e.EachKey(func(key []byte) {
-		if list := sh.watched[dbKey{e.DB, string(key)}]; len(list) > 0 {
-			markDirty(list, dbKey{e.DB, string(key)}, e.Op == effect.Del)
-		}
+		sh.watched[dbKey{e.DB, string(key)}].markDirty(e.Op == effect.Del)
 	})
 }
 
 // touchSwapped marks the watches of a key whose database is about to get the keys of the database
 // other. A key that neither of them has does not change. Neither does one that clients don't see
 // before and after, because its deadline has passed. REQUIRES: sh.mu held.
-func (sh *shard) touchSwapped(key dbKey, list []*Watch, other int) {
+func (sh *shard) touchSwapped(key dbKey, list *watchedKey, other int) {
 	_, was := sh.In(int(key.db)).Lookup([]byte(key.key))
 	next, is := sh.In(other).Lookup([]byte(key.key))
 	if !was && !is {
 		return
 	}
-	for _, w := range list {
+	for k := list; k != nil; k = k.next {
 		past := false
 		if is {
 			ms, has := next.Deadline()
-			past = has && ms <= w.e.now()
+			past = has && ms <= k.w.e.now()
 		}
-		w.mu.Lock()
-		k := w.keys[key]
 		if unseen := k.expired || !was; unseen && (!is || past) {
 			k.expired = past
 		} else {
-			w.dirty.Store(true)
+			k.w.dirty.Store(true)
 		}
-		w.mu.Unlock()
 	}
 }
 
-// markDirty marks the watches in list, those of key. removed says that the key is being removed:
-// then a watch that saw the key expired already is not marked, but later changes of the key will
-// mark it.
-func markDirty(list []*Watch, key dbKey, removed bool) {
-	for _, w := range list {
-		if removed && w.forgetExpired(key) {
-			continue
+// markDirty marks the watches in the list that begins with k, which may be nil. removed says that
+// the key is being removed. A watch that saw the key expired is then not marked, and treats the key
+// as absent from now on. REQUIRES: the key's shard lock is held.
+func (k *watchedKey) markDirty(removed bool) {
+	for ; k != nil; k = k.next {
+		if removed && k.expired {
+			k.expired = false
+		} else {
+			k.w.dirty.Store(true)
 		}
-		w.dirty.Store(true)
 	}
-}
-
-// forgetExpired reports whether key was past its deadline when it was watched. From now on the
-// watch treats the key as absent. REQUIRES: the key's shard lock is held.
-func (w *Watch) forgetExpired(key dbKey) bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	k := w.keys[key]
-	if k == nil || !k.expired {
-		return false
-	}
-	k.expired = false
-	return true
 }

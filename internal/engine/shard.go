@@ -17,7 +17,7 @@ type shard struct {
 	Keyspaces                         // guarded by mu; replaced when the state is loaded again
 	first     []*state.Keyspace       // Engine.keyspaces
 	lg        atomic.Pointer[log.Log] // append side guarded by mu; replaced with all shard locks held
-	watched   map[dbKey][]*Watch
+	watched   map[dbKey]*watchedKey
 	changes   *shardChanges // nil outside a replica group
 	lastTxn   uint64        // newest transaction with a part here
 	markedMS  int64         // time of the newest marker; no later frame is older, whatever the clock says

@@ -151,7 +151,7 @@ func (sh *shard) marked() {
 	// The other group may have changed the keys of these slots, or may do so from now on.
 	for key, list := range sh.watched {
 		if m.Slots.HasKey([]byte(key.key)) {
-			markDirty(list, key, false)
+			list.markDirty(false)
 		}
 	}
 	for key, q := range sh.waits.queues {

@@ -34,6 +34,7 @@ type Meter struct {
 	limit   atomic.Int64 // maxmemory, 0 for none
 	clients atomic.Int64 // memory of the clients at the last Check
 	full    atomic.Bool  // the last try to make room failed
+	over    atomic.Bool  // it failed or is not finished
 
 	mu   sync.Mutex
 	used int64 // at the last measurement
@@ -168,9 +169,13 @@ func (m *Meter) Full() bool { return m.full.Load() }
 
 // record keeps the outcome of an eviction, for Full and Exceeded.
 func (m *Meter) record(out engine.Outcome) {
-	m.full.Store(out == engine.EvictFailed)
+	if out == engine.EvictDone && !m.over.Load() {
+		return // nothing changes; this is the way of most commands
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	m.full.Store(out == engine.EvictFailed)
+	m.over.Store(out != engine.EvictDone)
 	switch {
 	case out != engine.EvictDone && m.exceeded.IsZero():
 		m.exceeded = time.Now()

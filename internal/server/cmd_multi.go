@@ -20,11 +20,15 @@ type multi struct {
 	room    *queueRoom    // nil until a command is queued
 	bytes   int           // size of the queued arguments
 	flags   command.Flags // of all queued commands
+	local   bool          // a command of the server itself is queued
 	scripts bool          // a script is queued
 	roles   bool          // a command that changes the server's role is queued
 	tracks  bool          // CLIENT TRACKING is queued
 	locks   bool          // a queued command, or a watched key, needs shard locks
 	watch   *engine.Watch // nil until the first WATCH
+
+	lapAt   time.Duration // when the last command of the queue has ended, since the server's start
+	replied int           // where its reply ends
 
 	stats *engine.Stats // statistics for INFO, taken before EXEC locks the shards
 }
@@ -55,7 +59,7 @@ func (m *multi) add(cmd *command.Command, args [][]byte) {
 
 	// A command of the server itself may use its arguments after the transaction: see onLoop.
 	if cmd.Plan == nil {
-		args = cloneArgs(args)
+		args, m.local = cloneArgs(args), true
 	} else {
 		args = m.room.keep(args, size)
 	}
@@ -155,6 +159,10 @@ func execCommand(s *session, args [][]byte) {
 		return
 	}
 
+	if m.local {
+		s.loop.tally.AddTo(s.srv.stats)
+	}
+
 	// Stats takes every shard's lock, which a queued INFO could not do while EXEC holds some.
 	if s.needsStats() {
 		stats := s.srv.eng.Stats()
@@ -170,6 +178,7 @@ func execCommand(s *session, args [][]byte) {
 		return
 	}
 
+	s.loop.readTurn()
 	c, t, w := s.loop.ctx, s.ticket(), s.w
 	before, start := t.Count(), len(w.Buf)
 	s.execQueue(c, t)
@@ -227,19 +236,16 @@ func (s *session) execQueue(c *command.Ctx, t *engine.Ticket) {
 	m.running = true
 	c.Select(s.db)
 	c.Before = s.watcher()
-	replied := start // where the replies that are recorded end
-	c.Took = func(cmd *command.Command, args [][]byte, ns int64) {
-		s.recordCall(cmd, args, time.Duration(ns), len(s.w.Buf)-replied)
-		replied = len(s.w.Buf)
-	}
+	m.lapAt, m.replied = s.clock(s.offLoop), start
+	c.After = s.hooks().lap
 	if s.srv.routing.on {
 		c.Permit = s.queuedInCluster
 	} else if s.srv.access.users.Restricted() {
 		c.Permit = s.queuedPermitted
 	}
-	defer func() { c.Before, c.Permit, c.Took = nil, nil, nil }()
+	defer func() { c.Before, c.Permit, c.After = nil, nil, nil }()
 
-	ran := s.srv.eng.Exec(c, m.queue, m.watch, t, s.execLocal)
+	ran := s.srv.eng.Exec(c, m.queue, m.watch, t, s.hooks().execLocal)
 
 	m.running = false
 	if s.w.Buf[start] == '-' { // the log has refused the transaction
@@ -249,6 +255,17 @@ func (s *session) execQueue(c *command.Ctx, t *engine.Ticket) {
 	if ran {
 		s.countExec(s.w.Buf[start:])
 	}
+}
+
+// lap records the duration of a queued command. Each reading of the clock ends one command and
+// begins the next. A command without a planner has recorded its own duration.
+func (s *session) lap(cmd *command.Command, args [][]byte) {
+	m := &s.multi
+	now := s.mark(s.offLoop)
+	if cmd.Plan != nil {
+		s.recordCall(cmd, args, max(0, now-m.lapAt), len(s.w.Buf)-m.replied)
+	}
+	m.lapAt, m.replied = now, len(s.w.Buf)
 }
 
 // execLocal runs a command of the server itself inside a transaction or script. It stops a panic

@@ -109,18 +109,17 @@ func (l *loop) clock(s *session) time.Duration {
 // mark records the end of a command of s.
 func (l *loop) mark(s *session) { l.marked, l.markedBy = l.watch.Now(), s }
 
-// clock is the loop's clock. Commands of a transaction or script (inExec) may run off the loop, so
-// they read the time themselves.
-func (s *session) clock(inExec bool) time.Duration {
-	if inExec {
+// clock is the loop's clock. Commands that may run off the loop read the time themselves.
+func (s *session) clock(mayBeOffLoop bool) time.Duration {
+	if mayBeOffLoop {
 		return time.Since(s.srv.stats.Start)
 	}
 	return s.loop.clock(s)
 }
 
-// mark is the loop's mark, and returns the time. Commands of a transaction or script only read it.
-func (s *session) mark(inExec bool) time.Duration {
-	if inExec {
+// mark is the loop's mark, and returns the time. Commands that may run off the loop only read it.
+func (s *session) mark(mayBeOffLoop bool) time.Duration {
+	if mayBeOffLoop {
 		return time.Since(s.srv.stats.Start)
 	}
 	s.loop.mark(s)

@@ -10,46 +10,38 @@ import (
 	"github.com/kevydb/kevy/resp"
 )
 
+// keptOfWait is the most bytes of a request and its reply that a session keeps for its next wait.
+const keptOfWait = 4 << 10
+
+// blocked is the data command in which a session waits.
+type blocked struct {
+	cmd     *command.Command
+	args    [][]byte
+	room    keptArgs      // memory of args
+	reply   []byte        // memory of the reply
+	muted   bool          // by CLIENT REPLY
+	worked  time.Duration // before the wait; the time of waiting does not count
+	refused refusal       // set by whoever serves the client
+}
+
 // runBlocking runs a data command that may have to wait, and reports whether it waits. If so, the
 // connection is parked. No goroutine waits with it: the engine calls Done when there is a reply.
 func (s *session) runBlocking(c *command.Ctx, t *engine.Ticket) (waits bool) {
-	muted := s.muted()
-	cmd, began, start := s.cmd, time.Now(), len(c.W.Buf)
+	cmd, began, start := s.cmd, s.loop.clock(s), len(c.W.Buf)
 
-	// The engine calls this function only if the command has to wait. The waiter's callbacks run on
-	// the goroutine of whoever serves the client, so they leave the session to the loop. Permit
-	// checks again because the user's permissions may change during the wait.
+	// The engine calls this function only if the command has to wait.
 	w := s.srv.eng.RunBlocking(c, t, func() *engine.Waiter {
-		args, refused := cloneArgs(c.Args), &refusal{}
-		worked := time.Since(began) // the time of waiting does not count
+		b := &s.hooks().blocked
+		b.cmd, b.args, b.muted, b.refused = cmd, b.room.keep(c.Args), s.muted(), refusal{}
+		b.worked = max(0, s.mark(false)-began)
 		s.srv.blocked.Add(1)
 		return &engine.Waiter{
-			W:      resp.Writer{Proto: s.conn.W.Proto},
+			Client: s.bound.waiter, W: resp.Writer{Proto: s.conn.W.Proto, Buf: b.reply[:0]},
 			Ticket: engine.Ticket{Client: s.id, Author: s.author},
-			Claim:  s.claim, Unclaim: s.unclaim,
-			Permit: func(cmd *command.Command, args [][]byte) string {
-				return refused.decide(s.account.Load().User(), cmd, args)
-			},
-			Done: func(w *engine.Waiter) {
-				s.conn.Resume(func() {
-					if isSlotGone(w.W.Buf) {
-						s.endWait()
-						s.unclaim()
-						s.rerouteLate(cmd, args, muted)
-						return
-					}
-					if refused.why != acl.Granted {
-						s.refusedLate(cmd, refused)
-					} else {
-						s.recordCall(cmd, args, worked, len(w.W.Buf))
-					}
-					s.unblocked(w, muted, refused.why != acl.Granted)
-				})
-			},
 		}
 	})
 	if w == nil {
-		s.recordCall(cmd, c.Args, time.Since(began), len(c.W.Buf)-start)
+		s.recordCall(cmd, c.Args, max(0, s.mark(false)-began), len(c.W.Buf)-start)
 		return false
 	}
 
@@ -63,6 +55,36 @@ func (s *session) runBlocking(c *command.Ctx, t *engine.Ticket) (waits bool) {
 		s.setReplyMode(replyOn)
 	}
 	return true
+}
+
+// permitLate checks a waiting command again, because the user's permissions may change during the
+// wait. Like waitDone, it runs on the goroutine of whoever serves the client.
+func (s *session) permitLate(cmd *command.Command, args [][]byte) string {
+	return s.bound.blocked.refused.decide(s.account.Load().User(), cmd, args)
+}
+
+func (s *session) waitDone(*engine.Waiter) { s.conn.Resume(s.bound.resume) }
+
+// waitOver ends a wait that has a reply. It runs on the loop.
+func (s *session) waitOver() {
+	w, b := s.work.waiting(), s.bound.blocked
+	s.bound.blocked.reply = w.W.Buf
+	if cap(b.room.buf)+cap(b.room.args)+cap(w.W.Buf) > keptOfWait {
+		s.bound.blocked = blocked{}
+	}
+	if isSlotGone(w.W.Buf) {
+		s.endWait()
+		s.unclaim()
+		s.rerouteLate(b.cmd, cloneArgs(b.args), b.muted)
+		return
+	}
+	refused := b.refused.why != acl.Granted
+	if refused {
+		s.refusedLate(b.cmd, &b.refused)
+	} else {
+		s.recordCall(b.cmd, b.args, b.worked, len(w.W.Buf))
+	}
+	s.unblocked(w, b.muted, refused)
 }
 
 // refusal says why a command that has waited may not run any more.

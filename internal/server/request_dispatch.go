@@ -145,8 +145,9 @@ func (s *session) execute(cmd *command.Command, args [][]byte) {
 	if cmd.Plan == nil {
 		s.loop.boundTo = nil // the command may change the session, the settings or the loop's context
 
-		// The command may show or reset the stats. Scripts are too frequent for this step.
-		if cmd.Group != "scripting" {
+		// The command may show or reset the stats. Scripts and transactions are too frequent for
+		// this step: EXEC does it only if it has a command of the server itself.
+		if cmd.Group != "scripting" && cmd.Group != "transactions" {
 			s.loop.tally.AddTo(s.srv.stats)
 		}
 		s.loop.tally.Count(cmd.ID)

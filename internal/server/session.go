@@ -96,6 +96,8 @@ type session struct {
 	routine      *scriptRoutine // runs the present script; nil if there is none, or if it is part of a transaction
 	scriptFailed bool           // the running script's error is its own, not that of a command it called
 
+	bound *hooks // nil until the first transaction or wait
+
 	pub  published
 	work work
 }
@@ -248,4 +250,25 @@ func (k *work) interrupt(cause error) bool {
 	}
 	k.cancel(cause)
 	return true
+}
+
+// hooks has methods of a session as function values for the engine. Each value is an allocation, so
+// they are made once.
+type hooks struct {
+	lap       func(*command.Command, [][]byte)
+	execLocal func(*command.Ctx)
+	waiter    engine.Client
+	resume    func()
+
+	blocked blocked // what waiter and resume work on
+}
+
+func (s *session) hooks() *hooks {
+	if s.bound == nil {
+		s.bound = &hooks{
+			lap: s.lap, execLocal: s.execLocal, resume: s.waitOver,
+			waiter: engine.Client{Claim: s.claim, Unclaim: s.unclaim, Permit: s.permitLate, Done: s.waitDone},
+		}
+	}
+	return s.bound
 }
