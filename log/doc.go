@@ -110,8 +110,9 @@
 //     truncate it, and clear the durable mark.
 //  2. List the segments from the first live one on, and check their headers and links. A missing,
 //     swapped or foreign segment is refused with its name, unless all damage lies before the newest
-//     snapshot (skipdamage.go). Files at the end are set aside as strays if a crash interrupted their
-//     creation, or if a FLUSHALL began them and the manifest does not know that yet (stray.go).
+//     snapshot (skipdamage.go). Files at the end are set aside as strays if a crash interrupted
+//     their creation, or if a FLUSHALL began them and the manifest does not know that yet
+//     (stray.go).
 //  3. Scan the newest segment of each shard to its last whole group. After a clean shutdown the log
 //     must end exactly where the manifest says. If there are other bytes after that place, a later
 //     process has used the log and did not shut down cleanly. Damage before the durable mark is

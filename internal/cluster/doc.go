@@ -16,18 +16,15 @@
 //
 //   - To drop a member, the primary first changes the record, and then stops waiting.
 //   - To add a node, the primary first waits for it. The CAS follows when the node has acknowledged
-//     a
-//     round that was taken since.
+//     a round that was taken since.
 //   - A CAS that has timed out may still succeed. The primary waits for both sets until the record
-//     has
-//     changed, and rewrites the record to make it change.
+//     has changed, and rewrites the record to make it change.
 //   - A member is a node's id and an incarnation. A node that may have lost frames gets a new
 //     incarnation, which the record does not name.
 //   - A successor stops following before it leads. The old primary waits for the successor, so it
 //     commits nothing more.
 //   - A successor's log may end with frames that only the successor has. It shows nothing before
-//     its
-//     first round is committed.
+//     its first round is committed.
 //
 // # Why no read is stale
 //
@@ -45,12 +42,10 @@
 // The other rules only make failovers quick and rare. A mistake in them loses no data.
 //
 //   - A member claims when it has not heard the primary for 1 s, and enough nodes to take writes
-//     say
-//     the same. A primary with neither lease nor etcd counts as unheard. The longest log goes
+//     say the same. A primary with neither lease nor etcd counts as unheard. The longest log goes
 //     first.
 //   - The primary drops a member only if enough working members remain. A node that is dropped
-//     again
-//     and again stays out longer each time.
+//     again and again stays out longer each time.
 //   - Silence is measured on a clock that stands still while the process does.
 //   - A heartbeat carries the record to a node that has an older one, so nobody waits for etcd's
 //     watch, and a node that cannot reach etcd can still be a member.
