@@ -54,7 +54,7 @@ func (l *Log) sync() error {
 
 	g := l.gen.Load()
 	// Load written first: then txn is not older than written.
-	written, txn := g.written.Load(), l.writtenTxn.Load()
+	written, txn, bytes := g.written.Load(), l.writtenTxn.Load(), l.writtenBytes.Load()
 	if g.durable.Load() >= written {
 		return nil
 	}
@@ -77,6 +77,7 @@ func (l *Log) sync() error {
 	// syncTime is a moving average: the new value counts one eighth.
 	l.syncTime.Store((7*l.syncTime.Load() + int64(time.Since(began))) / 8)
 	l.durableTxn.Store(txn)
+	l.durableBytes.Store(bytes)
 	g.durable.Store(written)
 	l.marks.advance(g)
 	return l.writeMark(mark{Cursor{g.id, written}, l.w.seg.number})

@@ -214,7 +214,7 @@ func (l *Log) beginGeneration(next *nextSegment, lineage []Lineage) error {
 
 	l.mu.Lock()
 	l.w.bytes = 0
-	l.bytes.Store(0)
+	l.resetBytes(0)
 	l.win.begin(indexEntry{}, indexEntry{})
 	l.enc.reset(l.shard, Cursor{next.seg.generation, 0}, l.enc.time)
 	l.w.tail.off = 0

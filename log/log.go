@@ -42,6 +42,8 @@ type Log struct {
 	writtenTxn atomic.Uint64 // highest transaction id written; stored under wmu, before the watermark
 	durableTxn atomic.Uint64 // highest transaction id known to be durable; stored under smu
 
+	writtenBytes, durableBytes atomic.Int64 // as bytes, up to these watermarks
+
 	durableEarlier atomic.Pointer[Cursor] // the durable tail while a generation is unsynced, else nil
 
 	mu      sync.Mutex // guards the append side; locked while a group is open
@@ -178,6 +180,23 @@ func (l *Log) shut(err error) {
 // counts from the oldest frame of the generation that was on disk at Open. It grows with each frame
 // until the next generation begins.
 func (l *Log) Bytes() int64 { return l.bytes.Load() }
+
+// resetBytes sets the size of the current generation, all of which is on disk.
+func (l *Log) resetBytes(n int64) {
+	l.bytes.Store(n)
+	l.writtenBytes.Store(n)
+	l.durableBytes.Store(n)
+}
+
+// Backlog returns about how many bytes of frames wait for the disk: those that are not durable, or
+// under the policy No those that are not written.
+func (l *Log) Backlog() int64 {
+	done := l.durableBytes.Load()
+	if l.Policy() == No {
+		done = l.writtenBytes.Load()
+	}
+	return max(0, l.bytes.Load()-done)
+}
 
 // LastTxn returns the highest transaction id in the log.
 func (l *Log) LastTxn() uint64 { return l.lastTxn.Load() }

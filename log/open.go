@@ -422,7 +422,7 @@ func (d *Dir) newLog(s *shardScan) *Log {
 		l.win.begin(indexEntry{}, indexEntry{})
 	}
 
-	l.bytes.Store(bytes)
+	l.resetBytes(bytes)
 	l.enc.reset(s.shard, Cursor{s.generation(), s.end.off}, s.end.timeMS)
 
 	// The scan's index may have entries after the end, of groups that were truncated.

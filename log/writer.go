@@ -251,6 +251,7 @@ func (l *Log) writeOut() error {
 	}
 	l.indexOut(pos)
 	w.bytes += w.tail.pos - pos
+	l.writtenBytes.Store(w.bytes)
 	w.seg.end.Store(w.tail.pos)
 	l.writtenTxn.Store(w.tail.txn)
 	g.written.Store(w.outNext)

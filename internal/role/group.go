@@ -27,12 +27,6 @@ type Group struct {
 	stalls []stall // by shard
 }
 
-// stall is since when a log has had frames that wait for the disk, without any progress.
-type stall struct {
-	at    log.Cursor
-	since time.Time // zero if no frame waits
-}
-
 // Group returns the machine's side of a replica group. For readsEnded see replica.Node.
 // REQUIRES: one call, and the engine was opened for a replica group.
 func (m *Machine) Group(network cluster.Network, readsEnded func() bool) *Group {
@@ -150,16 +144,13 @@ func (g *Group) Fault(stuck time.Duration) error {
 			return err
 		}
 
-		at, limit := l.DurableTail(), stuck+time.Second // under everysec a sync begins within a second
+		at := l.DurableTail()
 		if l.Policy() == log.No {
 			at = l.WrittenTail()
 		}
-		switch {
-		case at == l.Tail():
+		if at == l.Tail() {
 			*s = stall{}
-		case at != s.at || s.since.IsZero():
-			*s = stall{at, now}
-		case now.Sub(s.since) > limit:
+		} else if s.exceeds(stuck, now, at, l.Backlog()) {
 			fault = fmt.Errorf("the disk has taken nothing of shard %d for %s", i, now.Sub(s.since).Round(time.Second))
 		}
 	}

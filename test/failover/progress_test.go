@@ -210,6 +210,25 @@ func TestBusyPrimaryStays(t *testing.T) {
 	}
 }
 
+// Trap 9. A disk that needs long for a large value is not stuck.
+func TestSlowDiskWithALargeValue(t *testing.T) {
+	if !*longFlag {
+		t.Skip("only with -failover.long")
+	}
+	w, primary, first, second := startWorld(t, setup{patched: true, failoverTime: steadyTime()})
+	epoch := w.epoch(primary)
+	w.setFaults(primary, faults.Set{SlowDisk: 20 << 20})
+	w.send(w.dial(primary.Addr()), []string{"SET", "large", strings.Repeat("v", 200<<20)})
+	w.endure(15)
+	w.setFaults(primary, faults.Set{})
+
+	w.ask("SET", "k", "last")
+	w.waitValue("k", "last", first, second)
+	if s := w.status(primary); s.Record.Epoch != epoch || !s.Leading {
+		t.Errorf("the epoch was %d:\n%s", epoch, w.Describe())
+	}
+}
+
 // Trap 9. Heartbeats need no disk, so the primary itself must notice that its log is stuck.
 func TestPrimaryWithAStuckDiskIsReplaced(t *testing.T) {
 	t.Parallel()

@@ -21,6 +21,7 @@ import (
 // Set is the faults of one process. The zero value has none.
 type Set struct {
 	StuckDisk  bool          // writes and fsyncs of the store wait
+	SlowDisk   int           // bytes a second that the store can write; 0: no limit
 	ClockShift time.Duration // is added to the time of day
 	ClockDrift float64       // 0.1 makes the clock of leases a tenth faster; only read at the start
 	BootID     string        // is appended to the boot id of the machine
@@ -124,7 +125,7 @@ func Drift(d time.Duration) time.Duration {
 	return d + time.Duration(float64(d)*first().ClockDrift)
 }
 
-// Disk returns fsys with files that obey StuckDisk.
+// Disk returns fsys with files that obey StuckDisk and SlowDisk.
 func Disk(fsys vfs.FS) vfs.FS { return disk{fsys} }
 
 type disk struct{ vfs.FS }
@@ -143,6 +144,9 @@ type file struct{ vfs.File }
 
 func (f file) WriteAt(p []byte, off int64) (int, error) {
 	waitForDisk()
+	if rate := Current().SlowDisk; rate > 0 {
+		time.Sleep(time.Duration(len(p)) * time.Second / time.Duration(rate))
+	}
 	return f.File.WriteAt(p, off)
 }
 
