@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/bench"
+	"github.com/kevydb/kevy/internal/bench/sweep"
 )
 
 // BenchmarkMix runs all kinds of commands that internal/bench knows, one kind after the other. With
@@ -30,6 +31,9 @@ func BenchmarkMix(b *testing.B) {
 		for _, op := range []bench.Op{bench.Get, bench.Set, bench.Mix} { // most servers do little else
 			run(bench.LoadOptions{Op: op})
 			run(bench.LoadOptions{Op: op, Pipeline: 1})
+		}
+		if err := sweep.Train(b.Context(), func() string { return startBench(b) }, 25*time.Millisecond); err != nil {
+			b.Fatal(err)
 		}
 	}
 }
