@@ -63,7 +63,7 @@ func (t *Ticket) Merge(o *Ticket) {
 
 func (t *Ticket) mark(shard int, m mark) {
 	have := t.marks[shard]
-	// A later generation covers all of an earlier one: NewGeneration made the earlier one durable.
+	// A later generation covers all of an earlier one: that one was safe before the later one began.
 	if !t.mask.Has(shard) || have.gen < m.gen || have.gen == m.gen && have.off < m.off {
 		t.marks[shard] = m
 	}
