@@ -2,6 +2,7 @@ package state
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -121,8 +122,10 @@ func (ks *Keyspace) foldPFAdd(e *effect.Effect) (c Change, err error) {
 		return c, fail(e, wrongType)
 	}
 
-	hll := NewHLL()
-	if r != 0 {
+	var hll HLL
+	if r == 0 {
+		hll = NewHLL()
+	} else {
 		if hll, ok = ParseHLL(valueOf(ks.a, r)); !ok {
 			return c, fail(e, "no HyperLogLog")
 		}
@@ -132,7 +135,8 @@ func (ks *Keyspace) foldPFAdd(e *effect.Effect) (c Change, err error) {
 			ks.patchHLL(key, e.Args[1:])
 			return c, nil
 		}
-		hll = hll.Clone()
+		ks.scratch = slices.Grow(ks.scratch[:0], maxInline)
+		hll.b = append(ks.scratch, hll.b...)
 	}
 
 	for _, element := range e.Args[1:] {

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
-	"math"
 	"math/bits"
 	"slices"
 
@@ -53,6 +52,9 @@ const (
 // HLLSparseMax is Redis's default of hll-sparse-max-bytes. Folds always use it, because they depend
 // on no setting.
 const HLLSparseMax = 3000
+
+// HLLDenseSize is the length of a HyperLogLog in the dense form.
+const HLLDenseSize = hllDenseSize
 
 // NewHLL returns an empty HyperLogLog in the sparse form.
 func NewHLL() HLL {
@@ -107,11 +109,31 @@ func (h *HLL) Add(element []byte) (changed, valid bool) {
 	return h.raise(register, value)
 }
 
-// Raises reports whether adding an element would change a register. REQUIRES: the registers are in
-// the dense form.
+// Raises reports whether adding an element would change a register or find damaged runs.
 func (h HLL) Raises(element []byte) bool {
 	register, value := hllPlace(element)
-	return denseAt(h.b[hllHeader:], register) < value
+	if !h.Sparse() {
+		return denseAt(h.b[hllHeader:], register) < value
+	}
+	run, _, ok := h.findRun(register)
+	if !ok {
+		return true
+	}
+	r, _ := runAt(h.b[hllHeader+run.at:])
+	return r.value < value
+}
+
+// Intact reports whether h has each register exactly once. Then no change of h finds damage.
+func (h HLL) Intact() bool {
+	if !h.Sparse() {
+		return true
+	}
+	last, _, ok := h.findRun(hllRegisters - 1)
+	if !ok {
+		return false
+	}
+	r, _ := runAt(h.b[hllHeader+last.at:])
+	return last.first+r.n == hllRegisters && hllHeader+last.at+r.size == len(h.b)
 }
 
 // raise sets a register to value if it is lower.
@@ -232,6 +254,12 @@ func (h *HLL) findRun(register int) (run, prev runStart, ok bool) {
 		}
 	}
 	for prev = run; run.at < len(runs); {
+		if n := eightRuns(runs[run.at:]); n > 0 && register >= run.first+n {
+			run = runStart{run.at + 8, run.first + n}
+			prev = runStart{run.at - 1, run.first - int(runLengths[runs[run.at-1]])}
+			continue
+		}
+
 		c := runs[run.at]
 		next := runStart{run.at + 1, run.first + int(runLengths[c])}
 		if runLengths[c] == 0 {
@@ -247,6 +275,21 @@ func (h *HLL) findRun(register int) (run, prev runStart, ok bool) {
 		prev, run = run, next
 	}
 	return run, prev, false
+}
+
+// eightRuns returns the number of registers in the first eight runs of b. It returns 0 unless there
+// are eight runs of one byte each.
+func eightRuns(b []byte) int {
+	const ones, evenOnes = 0x0101010101010101, 0x0001000100010001
+	if len(b) < 8 {
+		return 0
+	}
+	w := le.Uint64(b)
+	if w<<1&^w&(0x80*ones) != 0 {
+		return 0
+	}
+	w &= 0x3f*ones - w>>7&ones*0x3c // only the lengths: two bits in a run with a value, else six
+	return 8 + int((w+w>>8)&(0xff*evenOnes)*evenOnes>>48)
 }
 
 // runLengths has the number of registers of each run of one byte, and 0 for the first byte of a
@@ -373,110 +416,21 @@ func (h *HLL) raiseAllDense(r *Registers) (changed bool) {
 	if have == want {
 		return false
 	}
-
-	// Four registers fill three bytes.
-	for i, b := 0, h.b[hllHeader:]; i < hllRegisters; i, b = i+4, b[3:] {
-		x := uint32(want[i]) | uint32(want[i+1])<<6 | uint32(want[i+2])<<12 | uint32(want[i+3])<<18
-		b[0], b[1], b[2] = byte(x), byte(x>>8), byte(x>>16)
-	}
+	vector.PackSixes(h.b[hllHeader:], want[:])
 	return true
 }
 
-// Count estimates the number of different elements. It returns false if the runs are damaged.
-func (h HLL) Count() (uint64, bool) {
-	var t tallies
-	if !h.Sparse() {
-		for b := h.b[hllHeader:]; len(b) >= 3; b = b[3:] {
-			x := uint32(b[0]) | uint32(b[1])<<8 | uint32(b[2])<<16
-			t.add(byte(x), byte(x>>6), byte(x>>12), byte(x>>18))
-		}
-		return t.estimate(), true
-	}
-	zeros := int32(hllRegisters)
-	ok := h.Each(func(_ int, value byte) {
-		t[0][value]++
-		zeros--
-	})
-	t[0][0] = zeros
-	return t.estimate(), ok
-}
-
-// tallies counts how many registers have each value. It has four tables: neighbouring registers
-// often have equal values, and in a single table each increment would wait for the one before.
-type tallies [4][hllValues]int32
-
-// add counts four registers, given by the low six bits of each byte.
-func (t *tallies) add(a, b, c, d byte) {
-	t[0][a%hllValues]++
-	t[1][b%hllValues]++
-	t[2][c%hllValues]++
-	t[3][d%hllValues]++
-}
-
-func (t *tallies) estimate() uint64 {
-	var histogram [hllValues]int
-	for v := range histogram {
-		histogram[v] = int(t[0][v] + t[1][v] + t[2][v] + t[3][v])
-	}
-	return estimate(&histogram)
-}
-
-// Count estimates the number of different elements in the union.
-func (r *Registers) Count() uint64 {
-	var t tallies
-	for b := r[:]; len(b) >= 8; b = b[8:] {
-		if le.Uint64(b) == 0 { // frequent in a union of sparse HyperLogLogs
-			t[0][0] += 8
-			continue
-		}
-		t.add(b[0], b[1], b[2], b[3])
-		t.add(b[4], b[5], b[6], b[7])
-	}
-	return t.estimate()
-}
-
-// estimate computes the estimate from how many registers have each value. Like Redis, it uses the
-// estimator of O. Ertl, "New cardinality estimation algorithms for HyperLogLog sketches".
-func estimate(histogram *[hllValues]int) uint64 {
-	const m = float64(hllRegisters)
-	z := m * hllTau((m-float64(histogram[hllQ+1]))/m)
-	for j := hllQ; j >= 1; j-- {
-		z = (z + float64(histogram[j])) * 0.5
-	}
-	z += m * hllSigma(float64(histogram[0])/m)
-	return uint64(math.Round(0.721347520444481703680 * m * m / z))
-}
-
-func hllTau(x float64) float64 {
-	if x == 0 || x == 1 {
-		return 0
-	}
-	y, z := 1.0, 1-x
-	for {
-		x = math.Sqrt(x)
-		last := z
-		y *= 0.5
-		z -= (1 - x) * (1 - x) * y
-		if last == z {
-			return z / 3
-		}
-	}
-}
-
-func hllSigma(x float64) float64 {
-	if x == 1 {
-		return math.Inf(1)
-	}
-	y, z := 1.0, x
-	for {
-		x *= x
-		last := z
-		z += x * y
-		y += y
-		if last == z {
-			return z
-		}
-	}
+// Dense writes a dense HyperLogLog with the registers r to dst, which has HLLDenseSize bytes. old
+// gives the header, and may be the zero HLL. changed reports whether old has another form or other
+// registers.
+func (r *Registers) Dense(dst []byte, old HLL) (changed bool) {
+	clear(dst[:hllHeader])
+	copy(dst, "HYLL")
+	copy(dst[:hllHeader], old.b)
+	dst[4] = hllDense
+	dst[hllHeader-1] |= hllStale
+	vector.PackSixes(dst[hllHeader:], r[:])
+	return old.b == nil || old.Sparse() || !bytes.Equal(old.b[hllHeader:], dst[hllHeader:])
 }
 
 // murmur64 returns the hash MurmurHash64A of key, read as little-endian words.

@@ -99,6 +99,39 @@ func TestHLLRaise(t *testing.T) {
 	}
 }
 
+// TestHLLFindRun compares the search with a walk through the runs of random bytes. Such bytes
+// seldom have the right number of registers, and may end within a run.
+func TestHLLFindRun(t *testing.T) {
+	r := rand.New(rand.NewPCG(5, 6))
+	for round := range 200 {
+		h := HLL{b: NewHLL().b[:hllHeader]}
+		for range r.IntN(300) {
+			c := byte(r.Uint32())
+			if c>>6 == 1 && r.IntN(1+round) > 0 { // few runs of two bytes
+				c &^= 0x40
+			}
+			h.b = append(h.b, c)
+		}
+
+		var run, prev runStart
+		for hllHeader+run.at < len(h.b) {
+			x, ok := runAt(h.b[hllHeader+run.at:])
+			if !ok {
+				break
+			}
+			for _, register := range []int{run.first, run.first + x.n - 1} {
+				if got, before, ok := h.findRun(register); !ok || got != run || before != prev {
+					t.Fatalf("round %d, register %d: %v after %v, want %v after %v", round, register, got, before, run, prev)
+				}
+			}
+			prev, run = run, runStart{run.at + x.size, run.first + x.n}
+		}
+		if _, _, ok := h.findRun(run.first); ok {
+			t.Fatalf("round %d: a register after the last run is found", round)
+		}
+	}
+}
+
 // FuzzHLL passes arbitrary bytes to every method that takes bytes of a client.
 func FuzzHLL(f *testing.F) {
 	h := NewHLL()
@@ -120,9 +153,15 @@ func FuzzHLL(f *testing.F) {
 		if r.Merge(h) != whole {
 			t.Fatal("Merge and Count differ about damage")
 		}
+		if h.Intact() != whole {
+			t.Fatal("Intact and Count differ about damage")
+		}
 		h.Decode()
 		c := h.Clone()
-		_, valid := c.Add(element)
+		raised, valid := c.Add(element)
+		if h.Raises(element) != (raised || !valid) {
+			t.Fatal("Raises and Add differ")
+		}
 		if whole && !valid {
 			t.Fatal("Add finds damage that Count does not")
 		}

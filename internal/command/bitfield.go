@@ -24,13 +24,14 @@ const (
 type fieldOp struct {
 	verb     byte // 'g' GET, 's' SET, 'i' INCRBY
 	t        state.BitType
+	typeName []byte // such as u8; each type has only one spelling
 	off      int64
 	value    int64
 	overflow int
 }
 
-// parseBitField parses the operations of BITFIELD. With readOnly it refuses all but GET.
-func parseBitField(c *Ctx, readOnly bool) (ops []fieldOp, bad errorText) {
+// parseBitField appends the operations of BITFIELD to ops. With readOnly it refuses all but GET.
+func parseBitField(c *Ctx, ops []fieldOp, readOnly bool) (_ []fieldOp, bad errorText) {
 	overflow, writes := overflowWrap, false
 	for args := c.Args[2:]; len(args) > 0; {
 		op := fieldOp{overflow: overflow}
@@ -53,6 +54,7 @@ func parseBitField(c *Ctx, readOnly bool) (ops []fieldOp, bad errorText) {
 		}
 
 		var ok bool
+		op.typeName = args[1]
 		if op.t, ok = state.ParseBitType(args[1]); !ok {
 			return nil, msgBitType
 		}
@@ -131,25 +133,22 @@ type bitWork struct {
 	size    int64 // size of the string after the operations so far
 }
 
-// window returns nine bytes, beginning with the one that contains bit off. at is the position of
-// the bit within them.
-func (w *bitWork) window(off int64) (part [9]byte, at int64) {
-	first := off >> 3
+// window returns the bytes of a field, and the position of its first bit within them.
+func (w *bitWork) window(t state.BitType, off int64) (part [9]byte, at int64) {
+	first, last := off>>3, (off+int64(t.Bits)-1)>>3
 	if first < int64(len(w.base)) {
 		copy(part[:], w.base[first:])
 	}
-	if len(w.changed) > 0 {
-		for i := range part {
-			if x, ok := w.changed[first+int64(i)]; ok {
-				part[i] = x
-			}
+	for i := first; i <= last && len(w.changed) > 0; i++ {
+		if x, ok := w.changed[i]; ok {
+			part[i-first] = x
 		}
 	}
 	return part, off & 7
 }
 
 func (w *bitWork) get(t state.BitType, off int64) int64 {
-	part, at := w.window(off)
+	part, at := w.window(t, off)
 	return state.BitField(part[:], t, at)
 }
 
@@ -160,19 +159,18 @@ func (w *bitWork) set(t state.BitType, off, value int64, keep bool) {
 	if !keep {
 		return
 	}
-	if w.changed == nil {
-		w.changed = map[int64]byte{}
-	}
-	part, at := w.window(off)
+	part, at := w.window(t, off)
 	state.SetBitField(&part, t, at, value)
 	for i := off >> 3; i <= last; i++ {
 		w.changed[i] = part[i-off>>3]
 	}
 }
 
+var wordSetField, wordOneBit = []byte("SET"), []byte("u1")
+
 // planBitField plans BITFIELD and BITFIELD_RO.
 func planBitField(c *Ctx) {
-	ops, bad := parseBitField(c, c.Cmd.Name == "bitfield_ro")
+	ops, bad := parseBitField(c, make([]fieldOp, 0, 4), c.Cmd.Name == "bitfield_ro")
 	if bad != "" {
 		c.W.Error(bad)
 		return
@@ -181,8 +179,8 @@ func planBitField(c *Ctx) {
 	if !ok {
 		return
 	}
-	work := bitWork{base: b, size: int64(len(b))}
-	args := [][]byte{c.Args[1]}
+	work := bitWork{base: b, changed: map[int64]byte{}, size: int64(len(b))}
+	args := append(make([][]byte, 0, 17), c.Args[1])
 	highest := int64(-1) // highest bit that a write names, even if it fails
 
 	c.W.Array(len(ops))
@@ -201,13 +199,13 @@ func planBitField(c *Ctx) {
 		}
 		c.W.Int(reply)
 		if value != old {
-			args = append(args, []byte("SET"), o.typeName(c), c.Int(o.off), c.Int(value))
+			args = append(args, wordSetField, o.typeName, c.Int(o.off), c.Int(value))
 			work.set(o.t, o.off, value, i < len(ops)-1)
 		}
 	}
 	// As in Redis, the string grows to this bit even if no value changed.
 	if highest>>3 >= work.size {
-		args = append(args, []byte("SET"), []byte("u1"), c.Int(highest), c.Int(0))
+		args = append(args, wordSetField, wordOneBit, c.Int(highest), c.Int(0))
 	}
 	if len(args) > 1 {
 		if !exists {
@@ -226,15 +224,6 @@ func (o *fieldOp) apply(old int64) (value, reply int64, fits bool) {
 	}
 	value, fits = o.fit(o.value, 0)
 	return value, old, fits
-}
-
-// typeName returns the field's type as BITFIELD spells it, such as u8.
-func (o *fieldOp) typeName(c *Ctx) []byte {
-	kind := byte('u')
-	if o.t.Signed {
-		kind = 'i'
-	}
-	return append([]byte{kind}, c.Int(int64(o.t.Bits))...)
 }
 
 // bitfieldKeyFlags returns the flags of BITFIELD's key. A request with only GET and OVERFLOW reads

@@ -17,16 +17,16 @@ const (
 	bitOne   // set in exactly one string
 )
 
-// bitOps has the operations by name.
-var bitOps = map[string]int{
-	"and": bitAnd, "or": bitOr, "xor": bitXor, "not": bitNot, "diff": bitDiff, "diff1": bitDiff1, "andor": bitAndOr,
-	"one": bitOne,
+// bitOps has the names of the operations.
+var bitOps = [...]string{
+	bitAnd: "and", bitOr: "or", bitXor: "xor", bitNot: "not", bitDiff: "diff", bitDiff1: "diff1", bitAndOr: "andor",
+	bitOne: "one",
 }
 
 // bitOpArg parses the operation of a BITOP, and checks the number of source strings.
 func bitOpArg(args [][]byte) (op int, bad errorText) {
 	sources := len(args) - 3
-	for name, op := range bitOps {
+	for op, name := range &bitOps {
 		switch {
 		case !isWord(args[1], name):
 			continue
@@ -61,8 +61,7 @@ func planBitOp(c *Ctx) {
 
 // bitOp combines the source strings. Shorter strings count as followed by zeros.
 func bitOp(c *Ctx, op int) (out []byte, ok bool) {
-	sources := make([][]byte, 0, len(c.Args)-3)
-	most := 0
+	sources, most := make([][]byte, 0, 8), 0
 	for _, key := range c.Args[3:] {
 		b, _, ok := stringOf(c, key)
 		if !ok {
@@ -72,7 +71,7 @@ func bitOp(c *Ctx, op int) (out []byte, ok bool) {
 		most = max(most, len(b))
 	}
 
-	out = make([]byte, most)
+	out = c.buffer(most)
 	first, others := sources[0], sources[1:]
 	switch op {
 	case bitAnd:
@@ -90,7 +89,7 @@ func bitOp(c *Ctx, op int) (out []byte, ok bool) {
 	case bitAndOr:
 		combineBits(vector.And, out, first, combineAll(vector.Or, out, others))
 	case bitOne:
-		onlyOnce(out, sources)
+		onlyOnce(out, c.buffer(most), sources)
 	}
 	return out, true
 }
@@ -108,9 +107,12 @@ func combineAll(op vector.Op, out []byte, strings [][]byte) []byte {
 	return out
 }
 
-// onlyOnce sets out to the bits that are set in exactly one of the strings. REQUIRES: out is zero.
-func onlyOnce(out []byte, strings [][]byte) {
-	again, both := make([]byte, len(out)), make([]byte, 4096) // again: bits of more than one string
+// onlyOnce sets out to the bits that are set in exactly one of the strings. again is as long as
+// out, and gets the bits that are set in more than one string.
+func onlyOnce(out, again []byte, strings [][]byte) {
+	clear(out)
+	clear(again)
+	both := make([]byte, 4096)
 	for _, b := range strings {
 		for at := 0; at < len(b); at += len(both) {
 			n := min(len(both), len(b)-at)

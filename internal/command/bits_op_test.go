@@ -50,3 +50,20 @@ func TestBitOpBitByBit(t *testing.T) {
 		}
 	}
 }
+
+func TestBitPlannersDoNotAllocate(t *testing.T) {
+	h := newHarness(t, 2)
+	h.run("SET", "bits", strings.Repeat("x", 100_000))
+	h.run("PFADD", "sparse", "a", "b")
+	h.run("PFADD", "dense", "c")
+	h.run("PFDEBUG", "TODENSE", "dense")
+	for _, request := range []string{
+		"BITOP AND out bits bits", "BITFIELD bits INCRBY u16 8 3 GET u8 8",
+		"PFADD sparse a", "PFADD sparse new", "PFMERGE out sparse dense",
+	} {
+		args := fields(request)
+		if n := testing.AllocsPerRun(200, func() { h.plan(args) }); n > 0 {
+			t.Errorf("%s: %v allocations", request, n)
+		}
+	}
+}

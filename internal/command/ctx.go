@@ -112,7 +112,8 @@ type Ctx struct {
 	missed      [][]byte // keys that Missed returns
 	expiredSeen [][]byte // keys that ExpiredSeen returns
 
-	counts *countCache // nil until the first PFCOUNT
+	counts  *countCache // nil until the first PFCOUNT
+	buffers []*[]byte   // what buffer has returned since Reset
 }
 
 // Planned is one effect and the shard that logs it. Shard is AllShards for an effect that every
@@ -167,6 +168,9 @@ func (c *Ctx) Reset() {
 	c.scratch = c.scratch[:0]
 	c.waits, c.CanDefer, c.routed = false, false, nil
 	c.missed, c.expiredSeen = c.missed[:0], c.expiredSeen[:0]
+	if len(c.buffers) > 0 {
+		c.releaseBuffers()
+	}
 }
 
 // ExpiredSeen returns the keys past their deadline that the command found but does not name. They

@@ -34,12 +34,21 @@ func planPFAdd(c *Ctx) {
 	if !ok {
 		return
 	}
-	if exists && !h.Sparse() {
-		addDense(c, h)
-		return
-	}
 
-	changed := !exists
+	switch {
+	case exists && !slices.ContainsFunc(c.Args[2:], h.Raises):
+		c.W.Int(0)
+	case exists && (!h.Sparse() || c.sparseMax() == state.HLLSparseMax && h.Intact()):
+		c.Emit(effect.PFAdd, c.Args[1:]...)
+		c.W.Int(1)
+	default:
+		addToCopy(c, h, exists)
+	}
+}
+
+// addToCopy plans a PFADD that creates the key or changes a sparse HyperLogLog. It adds the
+// elements to a copy, to find damage and to have the result.
+func addToCopy(c *Ctx, h state.HLL, exists bool) {
 	if exists {
 		h = h.Clone()
 	} else {
@@ -47,37 +56,19 @@ func planPFAdd(c *Ctx) {
 	}
 	h = h.Limit(c.sparseMax())
 	for _, element := range c.Args[2:] {
-		raised, valid := h.Add(element)
-		if !valid {
+		if _, valid := h.Add(element); !valid {
 			c.W.Error(msgCorruptHLL)
 			return
 		}
-		changed = changed || raised
 	}
 
-	switch {
-	case !changed:
-		c.W.Int(0)
-		return
-	case c.sparseMax() != state.HLLSparseMax: // a fold uses the default, so log the result
+	if c.sparseMax() != state.HLLSparseMax { // a fold uses the default, so log the result
 		setKeepingDeadline(c, c.Args[1], h.Bytes())
-	default:
-		if !exists {
-			c.DropExpired(c.Args[1])
-		}
+	} else {
+		c.DropExpired(c.Args[1])
 		c.Emit(effect.PFAdd, c.Args[1:]...)
 	}
 	c.W.Int(1)
-}
-
-// addDense plans PFADD to a HyperLogLog in the dense form. It does not copy the registers.
-func addDense(c *Ctx, h state.HLL) {
-	if slices.ContainsFunc(c.Args[2:], h.Raises) {
-		c.Emit(effect.PFAdd, c.Args[1:]...)
-		c.W.Int(1)
-		return
-	}
-	c.W.Int(0)
 }
 
 // union merges the HyperLogLogs of keys into r. dense says that at least one has the dense form. ok
@@ -151,26 +142,29 @@ func planPFMerge(c *Ctx) {
 	missed := c.missed
 	h, exists, _ := hllOf(c, dst)
 	c.missed = missed
+
+	// As in Redis, the result is dense if one of the sources is.
+	if dense {
+		if out := c.buffer(state.HLLDenseSize); r.Dense(out, h) {
+			setKeepingDeadline(c, dst, out)
+		}
+		c.W.OK()
+		return
+	}
+
 	if exists {
 		h = h.Clone()
 	} else {
 		h = state.NewHLL()
 	}
 	h = h.Limit(c.sparseMax())
-
-	// As in Redis, the result is dense if one of the sources is.
-	toDense := dense && h.Sparse()
-	if toDense && !h.ToDense() {
-		c.W.Error(msgCorruptHLL)
-		return
-	}
 	raised, valid := h.Raise(&r)
 	if !valid {
 		c.W.Error(msgCorruptHLL)
 		return
 	}
 
-	if raised || toDense || !exists {
+	if raised || !exists {
 		setKeepingDeadline(c, dst, h.Bytes())
 	}
 	c.W.OK()

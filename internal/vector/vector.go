@@ -102,3 +102,14 @@ func MaxSixes(dst, packed []byte) {
 		dst[3] = max(dst[3], byte(x>>18))
 	}
 }
+
+// PackSixes writes the numbers in src to packed, in the form that MaxSixes reads. REQUIRES:
+// len(src) is a multiple of 4, each number is below 64, and packed has room for all.
+func PackSixes(packed, src []byte) {
+	packed = packed[:len(src)/4*3]
+	done := packSixesBlocks(packed, src)
+	for src, packed = src[done:], packed[done/4*3:]; len(src) >= 4; src, packed = src[4:], packed[3:] {
+		x := uint32(src[0]) | uint32(src[1])<<6 | uint32(src[2])<<12 | uint32(src[3])<<18
+		packed[0], packed[1], packed[2] = byte(x), byte(x>>8), byte(x>>16)
+	}
+}

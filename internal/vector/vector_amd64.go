@@ -54,6 +54,17 @@ func maxSixesBlocks(dst, packed []byte) (done int) {
 	return 32 * rounds
 }
 
+// packSixesBlocks does what PackSixes does, for the first done bytes of src.
+func packSixesBlocks(packed, src []byte) (done int) {
+	// A round writes 28 bytes, of which 24 count. So the last numbers are left to the caller.
+	rounds := (len(packed) - 4) / 24
+	if !hasAVX2 || rounds <= 0 {
+		return 0
+	}
+	packSixesAVX2(&packed[0], &src[0], rounds)
+	return 32 * rounds
+}
+
 // REQUIRES: n is a positive multiple of block.
 //
 //go:noescape
@@ -68,3 +79,8 @@ func combineAVX2(op Op, dst, x, y *byte, n int)
 //
 //go:noescape
 func maxSixesAVX2(dst, packed *byte, rounds int)
+
+// REQUIRES: rounds is positive.
+//
+//go:noescape
+func packSixesAVX2(packed, src *byte, rounds int)

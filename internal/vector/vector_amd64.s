@@ -11,6 +11,11 @@ DATA triples<>+0(SB)/8, $0x8005040380020100
 DATA triples<>+8(SB)/8, $0x800b0a0980080706
 GLOBL triples<>(SB), RODATA|NOPTR, $16
 
+// The places of the three low bytes of four 32-bit words.
+DATA lowBytes<>+0(SB)/8, $0x0908060504020100
+DATA lowBytes<>+8(SB)/8, $0x808080800e0d0c0a
+GLOBL lowBytes<>(SB), RODATA|NOPTR, $16
+
 // FILL sets each 32-bit word of y to a constant. x is the lower half of y.
 #define FILL(value, x, y) \
 	MOVL         $value, AX \
@@ -135,6 +140,29 @@ round:
 	ADDQ        $32, DI
 	DECQ        CX
 	JNZ         round
+
+	VZEROUPPER
+	RET
+
+// func packSixesAVX2(packed, src *byte, rounds int)
+TEXT ·packSixesAVX2(SB), NOSPLIT, $0-24
+	MOVQ           packed+0(FP), DI
+	MOVQ           src+8(FP), SI
+	MOVQ           rounds+16(FP), CX
+	VBROADCASTI128 lowBytes<>(SB), Y7
+	FILL(0x40014001, X8, Y8)          // joins two bytes: x + y<<6
+	FILL(0x10000001, X9, Y9)          // joins two 16-bit words: x + y<<12
+
+round:
+	VPMADDUBSW   (SI), Y8, Y0
+	VPMADDWD     Y9, Y0, Y0
+	VPSHUFB      Y7, Y0, Y0
+	VMOVDQU      X0, (DI)
+	VEXTRACTI128 $1, Y0, 12(DI)
+	ADDQ         $32, SI
+	ADDQ         $24, DI
+	DECQ         CX
+	JNZ          round
 
 	VZEROUPPER
 	RET

@@ -8,3 +8,4 @@ var hasAVX2 = false
 func onesCountBlocks([]byte) (n int64, done int)    { return 0, 0 }
 func combineBlocks(_ Op, _, _, _ []byte) (done int) { return 0 }
 func maxSixesBlocks(_, _ []byte) (done int)         { return 0 }
+func packSixesBlocks(_, _ []byte) (done int)        { return 0 }

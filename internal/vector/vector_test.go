@@ -106,6 +106,19 @@ func TestMaxSixes(t *testing.T) {
 	})
 }
 
+func TestPackSixes(t *testing.T) {
+	bothWays(t, func(t *testing.T, random func(int) []byte) {
+		for n := 0; n < 600; n += 4 {
+			want, numbers := random(n/4*3+8), make([]byte, n)
+			MaxSixes(numbers, want)
+			got := append(random(n/4*3), want[n/4*3:]...) // the last bytes must stay
+			if PackSixes(got, numbers); !bytes.Equal(got, want) {
+				t.Fatalf("%d numbers: %v, want %v", n, got, want)
+			}
+		}
+	})
+}
+
 func BenchmarkVector(b *testing.B) {
 	const n = 120_000
 	dst, x, y := make([]byte, n), bytes.Repeat([]byte{1}, n), bytes.Repeat([]byte{2}, n)
