@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/kevydb/kevy/state"
@@ -80,40 +79,6 @@ func (h *hash) each(f func(state.Field)) {
 		}
 		return true
 	})
-}
-
-// repeats finds repeated fields of one request. The fields are every step-th element of args. It
-// compares a few fields directly and hashes many.
-type repeats struct {
-	args [][]byte
-	step int
-	seen map[string]int // index in args where each field comes first
-}
-
-func newRepeats(args [][]byte, step int) repeats {
-	r := repeats{args: args, step: step}
-	if len(args)/step > 16 {
-		r.seen = make(map[string]int, len(args)/step)
-	}
-	return r
-}
-
-// first reports whether args[i] comes for the first time. REQUIRES with more than 16 fields: first
-// was called for the earlier arguments with the same name.
-func (r *repeats) first(i int) bool {
-	if r.seen != nil {
-		_, again := r.seen[string(r.args[i])]
-		if !again {
-			r.seen[string(r.args[i])] = i
-		}
-		return !again
-	}
-	for k := 0; k < i; k += r.step {
-		if bytes.Equal(r.args[k], r.args[i]) {
-			return false
-		}
-	}
-	return true
 }
 
 // parseFields parses FIELDS n field..., which follow a command's other arguments. badNumber is the

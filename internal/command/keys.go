@@ -20,12 +20,12 @@ func planDel(c *Ctx) {
 	}
 
 	keys := c.Args[1:]
-	seen := newKeySet(keys)
+	seen := newRepeats(keys, 1)
 	c.homes = c.homes[:0]
 	removed := 0
 	for i, key := range keys {
 		home := -1
-		if _, ok := c.Peek(key); ok && seen.add(i) {
+		if _, ok := c.Peek(key); ok && seen.first(i) {
 			home = c.ShardOf(key)
 			removed++
 		}
@@ -62,37 +62,6 @@ func (c *Ctx) eachHome(f func(shard int)) {
 			planned[i].Whole = c.Args
 		}
 	}
-}
-
-// keySet finds repeated keys of one request. It compares a few keys directly and hashes many.
-type keySet struct {
-	keys [][]byte
-	m    map[string]struct{}
-}
-
-func newKeySet(keys [][]byte) *keySet {
-	s := &keySet{keys: keys}
-	if len(keys) > 16 {
-		s.m = make(map[string]struct{}, len(keys))
-	}
-	return s
-}
-
-// add reports whether key i is new. Without a map it compares key i with all keys before it, with a
-// map only with those that were added.
-func (s *keySet) add(i int) bool {
-	key := s.keys[i]
-	if s.m != nil {
-		n := len(s.m)
-		s.m[string(key)] = struct{}{}
-		return len(s.m) > n
-	}
-	for _, k := range s.keys[:i] {
-		if bytes.Equal(k, key) {
-			return false
-		}
-	}
-	return true
 }
 
 func planExists(c *Ctx) {

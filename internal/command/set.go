@@ -57,11 +57,11 @@ func emitMembers(c *Ctx, op effect.Op, key []byte, members [][]byte, wanted func
 		c.Emit(op, key, members[0])
 		return 1
 	}
-	seen := newKeySet(members)
+	seen := newRepeats(members, 1)
 	c.beginEffect()
 	c.addArg(key)
 	for i, m := range members {
-		if wanted(m) && seen.add(i) {
+		if wanted(m) && seen.first(i) {
 			c.addArg(m)
 			n++
 		}

@@ -73,6 +73,9 @@ func planZIncrBy(c *Ctx) {
 func planScores(c *Ctx, o zaddOptions, pairs [][]byte) {
 	var few [8]scored
 	items := few[:0]
+	if len(pairs)/2 > len(few) {
+		items = make([]scored, 0, len(pairs)/2)
+	}
 	for i := 0; i < len(pairs); i += 2 {
 		f, ok := parseDouble(pairs[i])
 		if !ok {
@@ -95,6 +98,9 @@ func runZAdd(c *Ctx, o zaddOptions, items []scored) {
 	p := zaddPlan{o: o, z: &z, found: found}
 	if !found && o.xx {
 		items = nil
+	}
+	if len(items) > fewNames {
+		p.seen = newNameTable(len(items))
 	}
 	for i := range items {
 		if !p.add(items, i) {
@@ -135,22 +141,18 @@ type zaddPlan struct {
 	o     zaddOptions
 	z     *state.ZSet
 	found bool
-	seen  map[string]int // last item of each member, if the command has many items
+	seen  nameTable // last item of each member, if the command has many items
 
 	added, updated, processed int
 	changed                   int // number of items whose score must be logged
 	last                      float64
 }
 
-// manyItems is the number of items above which a map finds repeated members faster than comparing
-// them.
-const manyItems = 16
-
 // add decides about item i, after all items before it. It returns false if the new score would be
 // NaN.
 func (p *zaddPlan) add(items []scored, i int) bool {
 	it := &items[i]
-	before := p.before(items, i)
+	before, slot := p.before(items, i)
 	cur, exists := 0.0, false
 	stored, inState := 0.0, false
 	if p.found {
@@ -196,30 +198,29 @@ func (p *zaddPlan) add(items []scored, i int) bool {
 		it.score = score
 		p.changed++
 	}
-	if p.seen != nil {
-		p.seen[string(it.member)] = i
+	if slot != nil {
+		slot.item = uint32(i + 1)
 	}
 	return true
 }
 
-// before returns the last item before i that sets the score of the same member, or -1.
-func (p *zaddPlan) before(items []scored, i int) int {
+// before returns the last item before i that sets the score of the same member, or -1. slot is the
+// member's slot in p.seen, or nil if there is no such table.
+func (p *zaddPlan) before(items []scored, i int) (k int, slot *nameSlot) {
 	m := items[i].member
-	if len(items) > manyItems {
-		if p.seen == nil {
-			p.seen = make(map[string]int, len(items))
+	if p.seen != nil {
+		slot = p.seen.slot(m, func(k int) []byte { return items[k].member })
+		if k = int(slot.item) - 1; k >= 0 && !math.IsNaN(items[k].score) {
+			return k, slot
 		}
-		if k, ok := p.seen[string(m)]; ok && !math.IsNaN(items[k].score) {
-			return k
-		}
-		return -1
+		return -1, slot
 	}
 	for k := i - 1; k >= 0; k-- {
 		if !math.IsNaN(items[k].score) && string(items[k].member) == string(m) {
-			return k
+			return k, nil
 		}
 	}
-	return -1
+	return -1, nil
 }
 
 func planZRem(c *Ctx) {
@@ -233,11 +234,11 @@ func planZRem(c *Ctx) {
 		return
 	}
 	members := c.Args[2:]
-	seen := newKeySet(members)
+	seen := newRepeats(members, 1)
 	p := zsetPieces{c: c, key: key, op: effect.ZRem}
 	n := 0
 	for i, m := range members {
-		if _, there := z.Score(m); there && seen.add(i) {
+		if _, there := z.Score(m); there && seen.first(i) {
 			p.add(m)
 			n++
 		}

@@ -1,9 +1,7 @@
 package command
 
 import (
-	"bytes"
 	"math"
-	"math/bits"
 	"slices"
 
 	"github.com/kevydb/kevy/state"
@@ -17,7 +15,6 @@ type algebra struct {
 	count   bool   // AGGREGATE COUNT: every element has the score 1, and the scores are added
 	scores  bool   // WITHSCORES
 	limit   int64  // LIMIT of ZINTERCARD; 0: no limit
-	seed    uint64 // of hashes
 	chunk   []byte // memory of copied members
 }
 
@@ -117,7 +114,7 @@ func (a *algebra) parse(c *Ctx, args [][]byte, store bool) (bad errorText) {
 		return msgSyntax
 	}
 
-	a.sources, a.seed = make([]source, 0, n), c.Seed
+	a.sources = make([]source, 0, n)
 	for _, key := range args[1 : 1+n] {
 		s := source{weight: 1}
 		if e, ok := c.Lookup(key); ok {
@@ -252,7 +249,7 @@ func (a *algebra) union() []scored {
 	for i := max(0, len(a.sources)-2); i < len(a.sources); i++ {
 		n += a.sources[i].n
 	}
-	t := memberTable{seed: a.seed, items: make([]scored, 0, n)}
+	t := memberTable{items: make([]scored, 0, n)}
 	for i := range a.sources {
 		s := &a.sources[i]
 		s.each(func(m []byte, score float64) bool {
@@ -268,38 +265,28 @@ func (a *algebra) union() []scored {
 	return t.items
 }
 
-// memberTable finds elements by their members. Unlike a map, it does not copy the members.
+// memberTable is a list of elements that finds them by their members.
 type memberTable struct {
-	seed  uint64
 	items []scored
-	slots []int // index in items plus 1, or 0; open addressing, at most half full
+	names nameTable
 }
 
 // place returns the element with the member m. If it is new, the caller must set its member before
 // the next call.
 func (t *memberTable) place(m []byte) (it *scored, isNew bool) {
-	if 2*len(t.items) >= len(t.slots) {
-		t.slots = make([]int, 2<<bits.Len(uint(cap(t.items))))
+	member := func(i int) []byte { return t.items[i].member }
+	if 2*len(t.items) >= len(t.names) {
+		t.names = newNameTable(cap(t.items))
 		for i := range t.items {
-			*t.slot(t.items[i].member) = i + 1
+			t.names.slot(member(i), member).item = uint32(i + 1)
 		}
 	}
-	slot := t.slot(m)
-	if isNew = *slot == 0; isNew {
+	slot := t.names.slot(m, member)
+	if isNew = slot.item == 0; isNew {
 		t.items = append(t.items, scored{})
-		*slot = len(t.items)
+		slot.item = uint32(len(t.items))
 	}
-	return &t.items[*slot-1], isNew
-}
-
-// slot returns the slot that has the member m, or the free one where m belongs.
-func (t *memberTable) slot(m []byte) *int {
-	for i := state.Hash(t.seed, m); ; i++ {
-		slot := &t.slots[i&uint64(len(t.slots)-1)]
-		if *slot == 0 || bytes.Equal(t.items[*slot-1].member, m) {
-			return slot
-		}
-	}
+	return &t.items[slot.item-1], isNew
 }
 
 func (a *algebra) inter(keep func(m []byte, score float64) bool) {

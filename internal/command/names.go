@@ -1,0 +1,73 @@
+package command
+
+import (
+	"bytes"
+	"hash/maphash"
+	"math/bits"
+)
+
+// nameTable finds the items of a list by their names. Unlike a map, it does not copy the names. It
+// uses open addressing, and must stay at most half full.
+type nameTable []nameSlot
+
+type nameSlot struct {
+	tag  uint32 // a part of the name's hash
+	item uint32 // position in the list plus 1; 0: the slot is free
+}
+
+var nameSeed = maphash.MakeSeed()
+
+// fewNames is the number of names up to which comparing all of them is faster than a nameTable.
+const fewNames = 16
+
+// newNameTable returns a table with room for n items.
+func newNameTable(n int) nameTable { return make(nameTable, 2<<bits.Len(uint(n))) }
+
+// slot returns the slot of a name. If the slot is free, the caller may set its item. nameOf returns
+// the name at a position of the list.
+func (t nameTable) slot(name []byte, nameOf func(i int) []byte) *nameSlot {
+	h := maphash.Bytes(nameSeed, name)
+	for tag := uint32(h >> 32); ; h++ {
+		s := &t[h&uint64(len(t)-1)]
+		if s.item == 0 {
+			s.tag = tag
+			return s
+		}
+		if s.tag == tag && bytes.Equal(nameOf(int(s.item-1)), name) {
+			return s
+		}
+	}
+}
+
+// repeats finds the repeated keys, fields or members of one request. These names are every step-th
+// element of args.
+type repeats struct {
+	args [][]byte
+	step int
+	seen nameTable // nil for few names
+}
+
+func newRepeats(args [][]byte, step int) repeats {
+	r := repeats{args: args, step: step}
+	if len(args) > fewNames*step {
+		r.seen = newNameTable(len(args) / step)
+	}
+	return r
+}
+
+// first reports whether args[i] comes for the first time. REQUIRES: first was called for the
+// earlier arguments with the same name.
+func (r *repeats) first(i int) bool {
+	if r.seen != nil {
+		s := r.seen.slot(r.args[i], func(k int) []byte { return r.args[k] })
+		again := s.item != 0
+		s.item = uint32(i + 1)
+		return !again
+	}
+	for k := 0; k < i; k += r.step {
+		if bytes.Equal(r.args[k], r.args[i]) {
+			return false
+		}
+	}
+	return true
+}
