@@ -73,8 +73,8 @@
 //
 // HSCAN, SSCAN and a random choice of uniform probability use the trees that are ordered by hash.
 // SINTER and similar commands compare blocks of 65,536 possible integers at a time
-// (set_algebra.go). For other members they walk through the trees of both sets in the order of the
-// hashes (tree_finger.go).
+// (set_algebra.go). For other members they walk through the trees of all sets in the order of the
+// hashes (set_merge.go, tree_finger.go).
 //
 // SETBIT and BITFIELD change at most nine bytes in place. The fields of one BITFIELD see each
 // other's changes through an overlay, so none of them copies the string. Folding PFADD uses the

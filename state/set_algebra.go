@@ -9,12 +9,12 @@ import (
 
 // Set algebra works on whole containers where two large sets meet, and on single members elsewhere.
 // Callbacks get members as Set.Each passes them: read-only, and valid until the callback returns.
+// The sets of one operation must come from keyspaces with the same hash seed.
 
 // Inter calls f with the members that are in all sets, until f returns false. REQUIRES: at least
 // one set.
 func Inter(sets []*Set, f func(member []byte) bool) bool {
-	var w numbers
-	return inter(sets, func(hi uint64, c container) bool { return w.each(hi, c, f) }, f)
+	return inter(sets, func(hi uint64, c container) bool { return new(numbers).each(hi, c, f) }, f)
 }
 
 // InterCard counts the members that are in all sets. It stops at limit, unless limit is 0.
@@ -35,23 +35,15 @@ func InterCard(sets []*Set, limit int) (n int) {
 // other members. If one of the sets is small, all members go to each.
 func inter(sets []*Set, ints func(hi uint64, c container) bool, each func([]byte) bool) bool {
 	d := driver(sets)
-	others := make([]SetFinder, 0, len(sets))
+	others := make([]SetFinder, 0, 4)
 	for _, s := range sets {
 		if s != sets[d] {
 			others = append(others, s.Finder())
 		}
 	}
 
-	everywhere := func(m []byte) bool {
-		for i := range others {
-			if !others[i].Has(m) {
-				return true
-			}
-		}
-		return each(m)
-	}
 	if !sets[d].large() {
-		return sets[d].eachPacked(everywhere)
+		return interSmall(sets[d], others, each)
 	}
 
 	var ws workspace
@@ -66,7 +58,45 @@ func inter(sets []*Set, ints func(hi uint64, c container) bool, each func([]byte
 			}
 		}
 		return ints(hi, c)
-	}) && sets[d].eachString(everywhere)
+	}) && interStrings(sets[d], others, each)
+}
+
+// interSmall calls f with the members of the small set s that all others have too.
+func interSmall(s *Set, others []SetFinder, f func(member []byte) bool) bool {
+	p, ints := packedInts(s.v.flat)
+	if !ints {
+		return s.eachPacked(func(m []byte) bool {
+			for i := range others {
+				if !others[i].Has(m) {
+					return true
+				}
+			}
+			return f(m)
+		})
+	}
+
+	var w numbers
+	for i := range p.len() {
+		n := p.at(i)
+		lacks := func(o SetFinder) bool { return !o.set.hasNumber(n) }
+		if !slices.ContainsFunc(others, lacks) && !f(w.format(n)) {
+			return false
+		}
+	}
+	return true
+}
+
+// hasNumber reports whether the integer n is a member.
+func (s *Set) hasNumber(n int64) bool {
+	if s.large() {
+		return hasInt(&s.ints, n)
+	}
+	if p, ok := packedInts(s.v.flat); ok {
+		return p.has(n)
+	}
+	var w numbers
+	_, found := countStrings(s.v.flat, w.format(n))
+	return found
 }
 
 // driver returns the index of the set whose members are looked up in the others. It is the smallest
@@ -181,11 +211,15 @@ func Union(sets []*Set, f func(member []byte) bool) bool {
 	if len(sets) == 1 {
 		return sets[0].Each(f)
 	}
+	groups := gather(sets)
+	return (len(groups) == 0 || unionInts(groups, f)) && unionTexts(sets, f)
+}
+
+// unionInts does what Union does, for the integers. It unites the containers that have the same
+// upper bits.
+func unionInts(groups []group, f func(member []byte) bool) bool {
 	var ws workspace
 	var w numbers
-
-	// Unite the containers that have the same upper bits.
-	groups := gather(sets)
 	for from := 0; from < len(groups); {
 		to := from + 1
 		for to < len(groups) && groups[to].hi == groups[from].hi {
@@ -196,33 +230,53 @@ func Union(sets []*Set, f func(member []byte) bool) bool {
 		}
 		from = to
 	}
-	return unionTexts(sets, f)
+	return true
 }
+
+// fewMembers is the number of members that are searched in small sets faster than a map is made.
+const fewMembers = 32
 
 // unionTexts does what Union does, for the members that are not integers.
 func unionTexts(sets []*Set, f func(member []byte) bool) bool {
-	var with []*Set
-	n := 0
+	done, rest := make([]SetFinder, 0, 4), make([]*Set, 0, 4)
 	for _, s := range sets {
-		if s.hasTexts() {
-			with = append(with, s)
-			n = max(n, s.Len())
+		switch {
+		case !s.hasTexts():
+		case s.large() && len(sets) <= mostMerged:
+			done = append(done, s.Finder())
+		default:
+			rest = append(rest, s)
 		}
 	}
-	if len(with) == 1 {
-		return with[0].eachText(f)
+	if !mergeStrings(done, f) {
+		return false
 	}
 
-	seen := make(map[string]struct{}, n)
-	for _, s := range with {
-		if !s.eachText(func(m []byte) bool {
-			if _, had := seen[arena.String(m)]; had {
+	// A member of the other sets is new if it is neither in a set that is done nor in seen.
+	total, most := 0, 0
+	for _, s := range rest {
+		n := s.Len()
+		total, most = total+n, max(most, n)
+	}
+	var seen map[string]struct{}
+	if len(rest) > 1 && total > fewMembers {
+		seen = make(map[string]struct{}, min(total, 2*most))
+	}
+	ifNew := func(m []byte) bool {
+		if seen != nil {
+			n := len(seen)
+			if seen[arena.String(m)] = struct{}{}; len(seen) == n {
 				return true
 			}
-			seen[arena.String(m)] = struct{}{}
-			return f(m)
-		}) {
+		}
+		return anyHas(done, m) || f(m)
+	}
+	for _, s := range rest {
+		if !s.eachText(ifNew) {
 			return false
+		}
+		if seen == nil {
+			done = append(done, s.Finder())
 		}
 	}
 	return true
@@ -267,15 +321,7 @@ func Diff(s *Set, others []*Set, f func(member []byte) bool) bool {
 		return s.Each(f)
 	}
 	listed, probed := split(s, others)
-
-	nowhere := func(m []byte) bool {
-		for i := range probed {
-			if probed[i].Has(m) {
-				return true
-			}
-		}
-		return f(m)
-	}
+	nowhere := func(m []byte) bool { return anyHas(probed, m) || f(m) }
 
 	names := texts(listed)
 	text := func(m []byte) bool {
@@ -307,16 +353,16 @@ func Diff(s *Set, others []*Set, f func(member []byte) bool) bool {
 }
 
 // split divides the sets to subtract from s. Each listed set is read once as a whole. Each probed
-// set is asked for every member of s. Only large sets are probed, and only if that is less work
-// than reading them.
+// set is asked for every member of s. Large sets are probed if that is less work than reading them,
+// and small sets if s is small and has few members.
 func split(s *Set, others []*Set) (listed []*Set, probed []SetFinder) {
-	total := 0
+	n, total := s.Len(), 0
 	for _, o := range others {
 		total += o.Len()
 	}
-	probe := s.Len()*len(others) <= 4*total
+	probe := n*len(others) <= 4*total
 	for _, o := range others {
-		if probe && o.large() {
+		if probe && (o.large() || !s.large() && n <= fewMembers/2) {
 			probed = append(probed, o.Finder())
 		} else {
 			listed = append(listed, o)

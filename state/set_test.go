@@ -317,3 +317,33 @@ func TestSetEncoding(t *testing.T) {
 		}
 	}
 }
+
+// TestSetAlgebraWithEqualKeys has large sets in which different members share their keys, and more
+// sets than are merged.
+func TestSetAlgebraWithEqualKeys(t *testing.T) {
+	ks := New(1)
+	defer ks.Release()
+	var members []string // pairs with the same key
+	byKey := map[uint64]string{}
+	for i := 0; len(members) < 300; i++ {
+		m := fmt.Sprint("m", i)
+		key := hashedKey(ks.seed, []byte(m))
+		if other, ok := byKey[key]; ok {
+			members = append(members, other, m)
+		}
+		byKey[key] = m
+	}
+
+	rng := rand.New(rand.NewPCG(8, 3))
+	var sets []*Set
+	var models []map[string]bool
+	for i := range mostMerged + 2 {
+		own := slices.DeleteFunc(slices.Clone(members), func(string) bool { return rng.IntN(3) == 0 })
+		model := map[string]bool{}
+		for _, m := range own {
+			model[m] = true
+		}
+		sets, models = append(sets, setOf(t, ks, fmt.Sprint("s", i), own...)), append(models, model)
+		checkAlgebra(t, i, sets, models)
+	}
+}

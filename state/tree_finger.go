@@ -14,30 +14,72 @@ type finger struct {
 	rest []uint64 // the entries of a leaf, from the tree's first entry with at least that key on
 }
 
-// find returns the block of the element called name, or 0. key is the hashedKey of name.
-func (f *finger) find(t *tree, key uint64, name []byte, at nameAt) arena.Ref {
-	// Entries with the leaf's last key may continue in the next leaf.
+// seek returns the tree's first entry whose key is at least key, or 0.
+func (f *finger) seek(t *tree, key uint64) (entry uint64) {
 	rest := f.rest
-	if key < f.key || len(rest) == 0 || key >= rest[len(rest)-1]&hashedKeyBits {
+	if key < f.key || len(rest) == 0 || key > rest[len(rest)-1] {
 		c := treeCursor{t: t}
-		c.seekHash(key)
-		if f.key, f.rest = key, nil; c.settle() {
-			w := c.leaf()
-			f.rest = w[1+c.pos[c.depth-1] : 1+entries(w)]
+		if c.seekHash(key); !c.settle() {
+			return 0
 		}
-		return c.named(key, name, at)
+		w := c.leaf()
+		rest = w[1+c.pos[c.depth-1] : 1+entries(w)]
 	}
-
 	for rest[0] < key {
 		rest = rest[1:]
 	}
 	f.key, f.rest = key, rest
-	for ; rest[0]&hashedKeyBits == key; rest = rest[1:] {
-		if r := refOf(rest[0]); bytes.Equal(at(t.a, r), name) {
+	return rest[0]
+}
+
+// find returns the block of the element called name, or 0. key is the hashedKey of name.
+func (f *finger) find(t *tree, key uint64, name []byte, at nameAt) arena.Ref {
+	if f.seek(t, key) == 0 {
+		return 0
+	}
+	for _, entry := range f.rest {
+		if entry&hashedKeyBits != key {
+			return 0
+		}
+		if r := refOf(entry); bytes.Equal(at(t.a, r), name) {
 			return r
 		}
 	}
-	return 0
+
+	// Entries with the leaf's last key may continue in the next leaf.
+	c := treeCursor{t: t}
+	c.seekHash(key)
+	return c.named(key, name, at)
+}
+
+// keepShared filters the entries of a leaf of another set, whose arena is a. It keeps the members
+// that t has too. Only members with equal keys are read, and their waits for memory overlap.
+func (f *finger) keepShared(t *tree, a *arena.Arena, leaf []uint64) []uint64 {
+	var partners [nodeWords]arena.Ref
+	var places arena.Places
+	n := 0
+	for _, entry := range leaf {
+		key := entry & hashedKeyBits
+		if other := f.seek(t, key); other != 0 && other&hashedKeyBits == key {
+			leaf[n], partners[n] = entry, refOf(other)
+			n++
+			places.Add(a, refOf(entry), 0)
+			if places.Add(t.a, refOf(other), 0); places.Full() {
+				places.Prefetch(1)
+			}
+		}
+	}
+	places.Prefetch(1)
+
+	kept := leaf[:0]
+	var again finger // for different members with the same key
+	for i, entry := range leaf[:n] {
+		m := blockString(a, refOf(entry))
+		if bytes.Equal(m, blockString(t.a, partners[i])) || again.find(t, entry&hashedKeyBits, m, blockString) != 0 {
+			kept = append(kept, entry)
+		}
+	}
+	return kept
 }
 
 // SetFinder looks up many members of a set. That is quickest in the order of Set.Each or
@@ -60,6 +102,16 @@ func (f *SetFinder) Has(m []byte) bool {
 		return hasInt(&s.ints, n)
 	}
 	return f.find(&s.tree, hashedKey(s.seed, m), m, blockString) != 0
+}
+
+// anyHas reports whether one of the sets has the member m.
+func anyHas(sets []SetFinder, m []byte) bool {
+	for i := range sets {
+		if sets[i].Has(m) {
+			return true
+		}
+	}
+	return false
 }
 
 // ZSetFinder is a SetFinder for a sorted set.

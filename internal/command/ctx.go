@@ -112,8 +112,9 @@ type Ctx struct {
 	missed      [][]byte // keys that Missed returns
 	expiredSeen [][]byte // keys that ExpiredSeen returns
 
-	counts  *countCache // nil until the first PFCOUNT
-	buffers []*[]byte   // what buffer has returned since Reset
+	counts   *countCache // nil until the first PFCOUNT
+	operands *operands   // nil until the first operation on sets or sorted sets
+	buffers  []*[]byte   // what buffer has returned since Reset
 }
 
 // Planned is one effect and the shard that logs it. Shard is AllShards for an effect that every

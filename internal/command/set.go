@@ -179,13 +179,14 @@ func planSScan(c *Ctx) {
 		c.W.Error(bad)
 		return
 	}
-	writeScan(c, func(write func([]byte)) uint64 {
-		return s.Scan(cursor, int(min(o.count, math.MaxInt32)), func(m []byte) {
-			if o.pattern == nil || glob(o.pattern, m) {
-				write(m)
-			}
-		})
+	n, start := 0, len(c.W.Buf)
+	next := s.Scan(cursor, int(min(o.count, math.MaxInt32)), func(m []byte) {
+		if o.pattern == nil || glob(o.pattern, m) {
+			c.W.Bulk(m)
+			n++
+		}
 	})
+	endScan(c, start, n, next)
 }
 
 // emptyScan is the reply to a scan of a key that does not exist.

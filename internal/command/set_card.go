@@ -92,7 +92,7 @@ func replyCard(c *Ctx, o setCard, op setOp) {
 		return
 	}
 	n := 0
-	combineSets(op, sets, missing)(func([]byte) bool {
+	combineSets(op, sets, missing, func([]byte) bool {
 		n++
 		return n != o.limit
 	})

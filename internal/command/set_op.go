@@ -1,42 +1,55 @@
 package command
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
 
-// setResult calls f with each member of a result, until f returns false.
-type setResult func(f func(m []byte) bool) bool
+// operands is memory for the sources of an operation on a few sets or sorted sets.
+type operands struct {
+	sets     [4]state.Set
+	pointers [4]*state.Set
+	sources  [4]source
+}
+
+// operandMemory returns the memory that all commands of c use for their operands.
+func (c *Ctx) operandMemory() *operands {
+	if c.operands == nil {
+		c.operands = new(operands)
+	}
+	return c.operands
+}
 
 // loadSets returns the sets of keys. A missing key counts as an empty set. If a key has another
 // type, loadSets replies WRONGTYPE and ok is false.
 func loadSets(c *Ctx, keys [][]byte) (sets []*state.Set, missing, ok bool) {
-	all := make([]state.Set, len(keys))
-	sets = make([]*state.Set, len(keys))
+	room := c.operandMemory()
+	all, sets := slices.Grow(room.sets[:0], len(keys)), slices.Grow(room.pointers[:0], len(keys))
 	for i, key := range keys {
 		s, found, ok := lookupSet(c, key)
 		if !ok {
 			return nil, false, false
 		}
 		missing = missing || !found
-		all[i], sets[i] = s, &all[i]
+		all = append(all, s)
+		sets = append(sets, &all[i])
 	}
 	return sets, missing, true
 }
 
-// combineSets returns the result of op. missing says that one of the keys does not exist.
-func combineSets(op setOp, sets []*state.Set, missing bool) setResult {
-	return func(f func([]byte) bool) bool {
-		switch op {
-		case opUnion:
-			return state.Union(sets, f)
-		case opDiff:
-			return state.Diff(sets[0], sets[1:], f)
-		default:
-			return missing || state.Inter(sets, f)
-		}
+// combineSets calls f with each member of the result of op, until f returns false. missing says
+// that one of the keys does not exist.
+func combineSets(op setOp, sets []*state.Set, missing bool, f func(m []byte) bool) {
+	switch {
+	case op == opUnion:
+		state.Union(sets, f)
+	case op == opDiff:
+		state.Diff(sets[0], sets[1:], f)
+	case !missing:
+		state.Inter(sets, f)
 	}
 }
 
@@ -56,7 +69,7 @@ func replyMembers(c *Ctx, op setOp) {
 		return
 	}
 	n, start := 0, len(c.W.Buf)
-	combineSets(op, sets, missing)(func(m []byte) bool {
+	combineSets(op, sets, missing, func(m []byte) bool {
 		c.W.Bulk(m)
 		n++
 		return true
@@ -90,7 +103,7 @@ func storeMembers(c *Ctx, op setOp) {
 		return
 	}
 	p := storePieces{c: c, key: dst, op: effect.SAdd, drop: true}
-	combineSets(op, sets, missing)(func(m []byte) bool { p.add(m); return true })
+	combineSets(op, sets, missing, func(m []byte) bool { p.add(m); return true })
 	p.finish()
 }
 
@@ -181,6 +194,11 @@ func writeScan(c *Ctx, scan func(write func([]byte)) uint64) {
 		c.W.Bulk(m)
 		n++
 	})
+	endScan(c, start, n, next)
+}
+
+// endScan puts the header of a scan's reply before its n strings, which begin at start.
+func endScan(c *Ctx, start, n int, next uint64) {
 	body := len(c.W.Buf)
 	var text [20]byte
 	c.W.Array(2)

@@ -2,7 +2,9 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/kevydb/kevy/log/effect"
@@ -69,8 +71,17 @@ type scored struct {
 	score  float64
 }
 
-// byScore returns the elements in the order of a sorted set.
+// byScore returns the elements in the order of a sorted set. It may reorder items.
 func byScore(items []scored) []scored {
+	if len(items) <= 12 { // sorted in place faster than ranked
+		slices.SortFunc(items, func(x, y scored) int {
+			if x.score == y.score {
+				return bytes.Compare(x.member, y.member)
+			}
+			return cmp.Compare(x.score, y.score)
+		})
+		return items
+	}
 	return sortedBy(items, 0, len(items), func(s *scored) uint64 { return floatRank(s.score) },
 		func(x, y *scored) int { return bytes.Compare(x.member, y.member) })
 }

@@ -114,9 +114,10 @@ func (a *algebra) parse(c *Ctx, args [][]byte, store bool) (bad errorText) {
 		return msgSyntax
 	}
 
-	a.sources = make([]source, 0, n)
-	for _, key := range args[1 : 1+n] {
-		s := source{weight: 1}
+	a.sources = slices.Grow(c.operandMemory().sources[:0], int(n))[:n]
+	for i, key := range args[1 : 1+n] {
+		s := &a.sources[i]
+		*s = source{weight: 1}
 		if e, ok := c.Lookup(key); ok {
 			ks := c.Shards[c.ShardOf(key)]
 			switch s.kind = e.Type(); s.kind {
@@ -130,7 +131,6 @@ func (a *algebra) parse(c *Ctx, args [][]byte, store bool) (bad errorText) {
 				return msgWrongType
 			}
 		}
-		a.sources = append(a.sources, s)
 	}
 	return a.parseOptions(args[1+n:], store)
 }
@@ -207,6 +207,9 @@ func (a *algebra) run() []scored {
 	}
 	var out []scored
 	keep := func(m []byte, score float64) bool {
+		if out == nil {
+			out = make([]scored, 0, min(a.most(), 128))
+		}
 		out = append(out, scored{a.own(&a.sources[0], m), score})
 		return true
 	}

@@ -238,7 +238,7 @@ func planZScan(c *Ctx) {
 
 	o := scanOptions{count: 10}
 	if !found {
-		writeScanEnd(c.W)
+		c.W.Raw(emptyScan)
 		return
 	}
 	noScores, bad := o.parseZScan(c.Args[3:])
@@ -249,31 +249,25 @@ func planZScan(c *Ctx) {
 
 	// As in Redis, scores have another text format in a large sorted set.
 	large := c.Shards[c.ShardOf(c.Args[1])].Encoding(e) == "skiplist"
-	var items []scored
+	n, start := 0, len(c.W.Buf)
 	next := z.Scan(cursor, int(min(o.count, math.MaxInt32)), func(score float64, m []byte) {
-		if o.pattern == nil || glob(o.pattern, m) {
-			items = append(items, scored{m, score})
+		if o.pattern != nil && !glob(o.pattern, m) {
+			return
 		}
-	})
-
-	c.W.Array(2)
-	var text [40]byte
-	c.W.Bulk(strconv.AppendUint(text[:0], next, 10))
-	if noScores {
-		c.W.Array(len(items))
-	} else {
-		c.W.Array(2 * len(items))
-	}
-	for _, it := range items {
-		c.W.Bulk(it.member)
+		c.W.Bulk(m)
+		n++
+		var text [40]byte
 		switch {
 		case noScores:
+			return
 		case large:
-			c.W.Bulk(appendLongDigits(text[:0], it.score))
+			c.W.Bulk(appendLongDigits(text[:0], score))
 		default:
-			c.W.Bulk(resp.AppendDouble(text[:0], it.score))
+			c.W.Bulk(resp.AppendDouble(text[:0], score))
 		}
-	}
+		n++
+	})
+	endScan(c, start, n, next)
 }
 
 // parseZScan parses the options of ZSCAN.
@@ -302,18 +296,14 @@ func (o *scanOptions) parseZScan(args [][]byte) (noScores bool, bad errorText) {
 	return noScores, ""
 }
 
-// writeScanEnd writes the reply of a scan that ends without elements.
-func writeScanEnd(w *resp.Writer) {
-	w.Array(2)
-	w.BulkString("0")
-	w.Array(0)
-}
-
 // appendLongDigits formats a score with 17 digits, as C's %.17g does. ZSCAN replies so for large
 // sorted sets.
 func appendLongDigits(dst []byte, f float64) []byte {
-	if math.IsInf(f, 0) {
+	switch n := int64(f); {
+	case math.IsInf(f, 0):
 		return resp.AppendDouble(dst, f)
+	case float64(n) == f && n != 0 && math.Abs(f) < 1e17:
+		return strconv.AppendInt(dst, n, 10)
 	}
 	return strconv.AppendFloat(dst, f, 'g', 17, 64)
 }
