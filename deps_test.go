@@ -29,15 +29,18 @@ var depsRules = map[string][]string{
 	"internal/longcopy": {},
 	"internal/arena":    {},
 	"internal/vector":   {},
+	"internal/decimal":  {},
 	"internal/words":    {},
 	"internal/units":    {},
 	"internal/slot":     {},
-	"state":             {"log/effect", "internal/arena", "internal/slot", "internal/vector", "internal/words"},
-	"snapshot":          {"log", "log/effect", "state", "internal/vfs"},
-	"resp":              {},
-	"internal/rdb":      {},
+	"state": {
+		"log/effect", "internal/arena", "internal/decimal", "internal/slot", "internal/vector", "internal/words",
+	},
+	"snapshot":     {"log", "log/effect", "state", "internal/vfs"},
+	"resp":         {},
+	"internal/rdb": {},
 	"internal/command": {
-		"state", "log/effect", "resp", "internal/rdb", "internal/slot", "internal/vector",
+		"state", "log/effect", "resp", "internal/decimal", "internal/rdb", "internal/slot", "internal/vector",
 	},
 	"internal/engine": {
 		"internal/command", "internal/vfs", "log", "log/effect", "resp", "snapshot", "state", "internal/slot",

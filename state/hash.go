@@ -110,17 +110,18 @@ const minField = 2
 // fieldEnds returns where the name of the field at b[at:] begins and ends, and where the field
 // ends.
 func fieldEnds(b []byte, at int) (name, nameEnd, end int) {
-	n, w := int(b[at]), 1
-	if n >= 0x80 {
-		n, w = uvarint(b[at:])
+	n := int(b[at])
+	if n >= 0x80 { // no length in a packed hash needs more than two bytes
+		at++
+		n += int(b[at])<<7 - 0x80
 	}
-	name = at + w
-	nameEnd = name + n
-	n, w = int(b[nameEnd]), 1
-	if n >= 0x80 {
-		n, w = uvarint(b[nameEnd:])
+	name, nameEnd = at+1, at+1+n
+	at = nameEnd
+	if n = int(b[at]); n >= 0x80 {
+		at++
+		n += int(b[at])<<7 - 0x80
 	}
-	return name, nameEnd, nameEnd + w + n>>1 + n&1*deadlineLen
+	return name, nameEnd, at + 1 + n>>1 + n&1*deadlineLen
 }
 
 // findField returns where the field with this name begins and ends in a packed hash. If the field
@@ -128,7 +129,7 @@ func fieldEnds(b []byte, at int) (name, nameEnd, end int) {
 func findField(flat, name []byte) (at, end int, found bool) {
 	for at < len(flat) {
 		from, to, end := fieldEnds(flat, at)
-		if string(flat[from:to]) == string(name) {
+		if equalNames(flat[from:to], name) {
 			return at, end, true
 		}
 		at = end
@@ -148,7 +149,11 @@ func countFields(flat []byte) (n int) {
 func fieldAt(a *arena.Arena, r arena.Ref) Field {
 	name := blockString(a, r)
 	at := stringSize(len(name))
-	n, w := uvarint(a.Bytes(r, at+binary.MaxVarintLen64)[at:]) // uvarint reads no further than the length
+	length := a.Bytes(r, at+binary.MaxVarintLen64)[at:] // uvarint reads no further than the length
+	n, w := int(length[0]), 1
+	if n >= 0x80 {
+		n, w = uvarint(length)
+	}
 	at += w
 	end := at + n>>1
 	if n&1 == 0 {
@@ -302,11 +307,13 @@ func (h *Fields) NextDeadline() int64 {
 
 // nextOf returns the earliest deadline in a packed hash, or NoDeadline.
 func nextOf(flat []byte) (next int64) {
-	for len(flat) > 0 {
-		var f Field
-		f, flat = cutField(flat)
-		if f.Deadline != NoDeadline && (next == NoDeadline || f.Deadline < next) {
-			next = f.Deadline
+	for at := 0; at < len(flat); {
+		var value int
+		if _, value, at = fieldEnds(flat, at); flat[value]&1 == 0 {
+			continue
+		}
+		if ms := int64(le.Uint64(flat[at-deadlineLen:])); next == NoDeadline || ms < next {
+			next = ms
 		}
 	}
 	return next

@@ -200,16 +200,17 @@ func (ks *Keyspace) newField(f *Field, size int) arena.Ref {
 	return r
 }
 
-// seekDue returns a cursor at the place of the field in block r with deadline ms. Fields with equal
-// deadlines are ordered by block.
-func (x *hashEdit) seekDue(ms int64, r arena.Ref) treeCursor {
-	return x.dues.seek(uint64(ms), func(have arena.Ref) int { return cmp.Compare(have, r) })
+// seekDue moves a cursor in the tree of deadlines to the place of the field in block r with
+// deadline ms. Fields with equal deadlines are ordered by block.
+func (c *treeCursor) seekDue(ms int64, r arena.Ref) {
+	c.seek(uint64(ms), func(have arena.Ref) int { return cmp.Compare(have, r) })
 }
 
 // addDue adds the field in block r to the tree of deadlines, if it has one.
 func (x *hashEdit) addDue(ms int64, r arena.Ref) {
 	if ms != NoDeadline {
-		c := x.seekDue(ms, r)
+		c := treeCursor{t: &x.dues}
+		c.seekDue(ms, r)
 		c.insert(r, 1, uint64(ms))
 	}
 }
@@ -217,7 +218,8 @@ func (x *hashEdit) addDue(ms int64, r arena.Ref) {
 // dropDue removes the field in block r from the tree of deadlines, if it has one.
 func (x *hashEdit) dropDue(ms int64, r arena.Ref) {
 	if ms != NoDeadline {
-		c := x.seekDue(ms, r)
+		c := treeCursor{t: &x.dues}
+		c.seekDue(ms, r)
 		c.remove()
 	}
 }
@@ -225,13 +227,7 @@ func (x *hashEdit) dropDue(ms int64, r arena.Ref) {
 // setDeadline changes or removes the deadline of a field. A missing field is no error.
 func (x *hashEdit) setDeadline(name []byte, ms int64) {
 	if x.large() {
-		c := treeCursor{t: &x.tree}
-		if r := x.ks.seekNamed(&c, hashedKey(x.ks.seed, name), name, blockString); r != 0 {
-			if f := fieldAt(x.ks.a, r); f.Deadline != ms {
-				f.Deadline = ms
-				x.putLarge(&f)
-			}
-		}
+		x.setLargeDeadline(name, ms)
 		return
 	}
 
@@ -251,6 +247,32 @@ func (x *hashEdit) setDeadline(name []byte, ms int64) {
 	} else {
 		x.flat = resize(x.flat, at, end, size)
 		overwriteDeadline(x.flat[at:at+size], &f)
+	}
+}
+
+// setLargeDeadline does what setDeadline does, in a large hash. If the field can stay in its block,
+// its value is not copied.
+func (x *hashEdit) setLargeDeadline(name []byte, ms int64) {
+	ks, h := x.ks, hashedKey(x.ks.seed, name)
+	r := ks.lastPlace.met.find(&x.tree, h, name, blockString)
+	if r == 0 {
+		c := treeCursor{t: &x.tree}
+		if r = ks.seekNamed(&c, h, name, blockString); r == 0 {
+			return
+		}
+	}
+
+	f := fieldAt(ks.a, r)
+	old := f.Deadline
+	f.Deadline = ms
+	switch size := f.size(); {
+	case old == ms:
+	case ks.rewritable(r, size):
+		x.dropDue(old, r)
+		overwriteDeadline(ks.a.Bytes(r, size), &f)
+		x.addDue(ms, r)
+	default:
+		x.putLarge(&f)
 	}
 }
 
@@ -292,9 +314,7 @@ func (x *hashEdit) end(hint byte) (c Change) {
 
 	if x.large() {
 		if x.dues.root != 0 {
-			c := x.dues.begin()
-			_, _, ms, _ := c.item()
-			next = int64(ms)
+			next = int64(x.dues.firstKey())
 		}
 		x.w[hashRoot], x.w[hashDues] = uint64(x.tree.root), uint64(x.dues.root)
 		x.w[hashBytes] += uint64(ks.bytes - x.bytes)

@@ -226,7 +226,8 @@ func TestPrefetchScores(t *testing.T) {
 	for i := range n {
 		for k, p := range places(fmt.Sprint("m", i), fmt.Sprint(n-i, ".5")) {
 			ks.PrefetchScoreLeaf(p)
-			c := z.seek(scoreKey([]float64{float64(i), float64(n-i) + 0.5}[k]), nil)
+			c := treeCursor{t: &z.scores}
+			c.seekScored([]float64{float64(i), float64(n-i) + 0.5}[k], nil)
 			if p.node != 0 && p.child(ks.a) == c.node[c.depth-1] {
 				right++
 			}

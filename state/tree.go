@@ -80,6 +80,9 @@ func (t *tree) putItem(w []uint64, i int, ref arena.Ref, weight, key uint64) {
 // capacity returns how many entries fit into node w.
 func (t *tree) capacity(w []uint64) int { return (nodeWords - 1) / stride(w) }
 
+// full reports whether node w has no room for another entry.
+func full(w []uint64) bool { return (entries(w)+1)*stride(w) >= nodeWords }
+
 // weightAt returns the weight of entry i.
 func (t *tree) weightAt(w []uint64, i int) uint64 {
 	if level(w) == 0 {
@@ -97,6 +100,14 @@ func (t *tree) firstOf(w []uint64, i int) (key uint64, ref arena.Ref) {
 	}
 	at := 1 + i*stride(w)
 	return w[at+2], arena.Ref(w[at+3])
+}
+
+// firstKey returns the key of the first item, or 0 if there is none. REQUIRES: the tree is keyed.
+func (t *tree) firstKey() (key uint64) {
+	if t.root != 0 {
+		key, _ = t.firstOf(t.words(t.root), 0)
+	}
+	return key
 }
 
 // sumOf returns the weight of a node's first n entries.

@@ -1,6 +1,10 @@
 package state
 
-import "github.com/kevydb/kevy/internal/arena"
+import (
+	"sort"
+
+	"github.com/kevydb/kevy/internal/arena"
+)
 
 // own makes all nodes of the path writable: it replaces those that an open view may see by copies.
 func (c *treeCursor) own() {
@@ -68,8 +72,11 @@ func (c *treeCursor) insert(ref arena.Ref, weight, key uint64) {
 		c.node[0], c.pos[0], c.depth = t.root, 0, 1
 	}
 	c.own()
-	c.makeRoom()
 	w := c.leaf()
+	if full(w) {
+		c.makeRoom()
+		w = c.leaf()
+	}
 	i := c.pos[c.depth-1]
 	t.openGap(w, i)
 	t.putItem(w, i, ref, weight, key)
@@ -80,8 +87,7 @@ func (c *treeCursor) insert(ref arena.Ref, weight, key uint64) {
 func (c *treeCursor) makeRoom() {
 	t := c.t
 	for d := 0; d < c.depth; d++ {
-		w := t.words(c.node[d])
-		if entries(w) < t.capacity(w) {
+		if !full(t.words(c.node[d])) {
 			continue
 		}
 		if d == 0 {
@@ -149,6 +155,39 @@ func (c *treeCursor) replace(ref arena.Ref, weight, key uint64) {
 	c.adjust(weight - old)
 }
 
+// move replaces the item at the cursor by one with another key, and puts that item in its place in
+// the order. cmp is as for seek. The cursor is invalid afterwards. REQUIRES: the tree is keyed but
+// not hashed, all weights are 1, and there is an item at the cursor.
+func (c *treeCursor) move(ref arena.Ref, key uint64, cmp func(arena.Ref) int) {
+	const s = 2 // words of an entry
+	c.settle()
+	w, from := c.leaf(), c.pos[c.depth-1]
+	n := entries(w)
+	if from == 0 || key <= w[leafKey] || key >= w[leafKey+(n-1)*s] {
+		c.remove()
+		c.seek(key, cmp)
+		c.insert(ref, 1, key)
+		return
+	}
+
+	// The item stays in its leaf, after the first item. So no node above changes.
+	to := firstAtLeast(w, s, leafKey, key)
+	if w[leafKey+to*s] == key {
+		to += sort.Search(n-to, func(i int) bool {
+			return w[leafKey+(to+i)*s] != key || cmp(refOf(w[leafRef+(to+i)*s])) >= 0
+		})
+	}
+	c.own()
+	w = c.leaf()
+	if to > from {
+		to--
+		copy(w[1+from*s:], w[1+(from+1)*s:1+(to+1)*s])
+	} else {
+		copy(w[1+(to+1)*s:], w[1+to*s:1+from*s])
+	}
+	c.t.putItem(w, to, ref, 1, key)
+}
+
 // remove removes the item at the cursor. The cursor is invalid afterwards. REQUIRES: there is an
 // item at the cursor.
 func (c *treeCursor) remove() {
@@ -183,7 +222,7 @@ func (c *treeCursor) remove() {
 func (c *treeCursor) merge(d int) {
 	t := c.t
 	w := t.words(c.node[d])
-	if entries(w) > t.capacity(w)/4 {
+	if 4*entries(w)*stride(w) >= nodeWords {
 		return
 	}
 	p := t.words(c.node[d-1])

@@ -9,6 +9,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -84,8 +85,8 @@ func (z *ZSet) Len() int {
 		return int(z.v.words(zsetHeadWords)[zsetCount])
 	}
 	n := 0
-	for b := z.v.flat; len(b) > 0; n++ {
-		_, _, b = cutScored(b)
+	for at := 0; at < len(z.v.flat); n++ {
+		_, at = memberSpan(z.v.flat, at)
 	}
 	return n
 }
@@ -99,13 +100,8 @@ func (z *ZSet) Score(m []byte) (score float64, ok bool) {
 		}
 		return scoreAt(z.v.a, r), true
 	}
-	for b := z.v.flat; len(b) > 0; {
-		var have []byte
-		if score, have, b = cutScored(b); equalNames(have, m) {
-			return score, true
-		}
-	}
-	return 0, false
+	_, _, score, ok = findScored(z.v.flat, m)
+	return score, ok
 }
 
 // Rank returns the rank and the score of a member.
@@ -114,7 +110,8 @@ func (z *ZSet) Rank(m []byte) (rank int, score float64, ok bool) {
 		if score, ok = z.Score(m); !ok {
 			return 0, 0, false
 		}
-		c := z.seek(scoreKey(score), m)
+		c := treeCursor{t: &z.scores}
+		c.seekScored(score, m)
 		return int(c.rank()), score, true
 	}
 	for b := z.v.flat; len(b) > 0; rank++ {
@@ -126,12 +123,10 @@ func (z *ZSet) Rank(m []byte) (rank int, score float64, ok bool) {
 	return 0, 0, false
 }
 
-// seek returns a cursor before the first element of a large sorted set that is at or after the
-// given score key and member.
-func (z *ZSet) seek(key uint64, m []byte) treeCursor { return seekScored(&z.scores, key, m) }
-
-func seekScored(t *tree, key uint64, m []byte) treeCursor {
-	return t.seek(key, func(r arena.Ref) int { return bytes.Compare(memberAt(t.a, r), m) })
+// seekScored moves a cursor in a tree of scores before the first element that is at or after the
+// given score and member.
+func (c *treeCursor) seekScored(score float64, m []byte) {
+	c.seek(scoreKey(score), func(r arena.Ref) int { return bytes.Compare(memberAt(c.t.a, r), m) })
 }
 
 // RankOfScore returns how many elements have a lower score. With above, it counts equal scores too.
@@ -149,7 +144,8 @@ func (z *ZSet) RankOfScore(score float64, above bool) (rank int) {
 	if above {
 		key++
 	}
-	c := z.scores.seek(key, func(arena.Ref) int { return 0 })
+	c := treeCursor{t: &z.scores}
+	c.seek(key, func(arena.Ref) int { return 0 })
 	return int(c.rank())
 }
 
@@ -166,9 +162,8 @@ func (z *ZSet) RankOfMember(m []byte, above bool) (rank int) {
 		}
 		return rank
 	}
-	first := z.scores.begin()
-	_, _, key, _ := first.item()
-	c := z.scores.seek(key, func(r arena.Ref) int {
+	c := treeCursor{t: &z.scores}
+	c.seek(z.scores.firstKey(), func(r arena.Ref) int {
 		if c := bytes.Compare(memberAt(z.v.a, r), m); c != 0 || !above {
 			return c
 		}
@@ -244,6 +239,24 @@ func cutScored(b []byte) (score float64, m, rest []byte) {
 	return score, m, rest
 }
 
+// memberSpan returns where the member of the element at flat[at:] begins and ends. The element ends
+// there too. memberSpan does not decode the score.
+func memberSpan(flat []byte, at int) (from, end int) {
+	if flat[at]&1 != 0 {
+		at += 8
+	} else {
+		for flat[at] >= 0x80 {
+			at++
+		}
+	}
+	n := int(flat[at+1])
+	if n >= 0x80 { // no member is longer than maxInline
+		at++
+		n += int(flat[at+1])<<7 - 0x80
+	}
+	return at + 2, at + 2 + n
+}
+
 // AppendScore appends a score as effects spell it. The text is parsed to exactly the same number.
 func AppendScore(dst []byte, f float64) []byte {
 	switch {
@@ -259,8 +272,8 @@ func AppendScore(dst []byte, f float64) []byte {
 
 // parseScore parses a score of an effect. It refuses NaN.
 func parseScore(b []byte) (float64, bool) {
-	if n, ok := parseInt(b); ok {
-		return float64(n), true
+	if f, ok := decimal.Short(b); ok {
+		return f, true
 	}
 	f, err := strconv.ParseFloat(arena.String(b), 64)
 	return f, err == nil && f == f

@@ -16,12 +16,17 @@ type ZCursor struct {
 func (z *ZSet) At(rank int) (c ZCursor) {
 	c.z = z
 	if z.v.head != 0 {
-		c.tc, _ = z.scores.seekWeight(uint64(rank))
+		c.tc.t = &z.scores
+		if rank == 0 || rank >= z.Len() {
+			c.tc.toEdge(rank != 0)
+		} else {
+			c.tc, _ = z.scores.seekWeight(uint64(rank))
+		}
 		return c
 	}
-	for b := z.v.flat; len(b) > 0; c.n++ {
-		c.at[c.n] = uint16(len(z.v.flat) - len(b))
-		_, _, b = cutScored(b)
+	for at := 0; at < len(z.v.flat); c.n++ {
+		c.at[c.n] = uint16(at)
+		_, at = memberSpan(z.v.flat, at)
 	}
 	c.i = rank
 	return c

@@ -119,12 +119,12 @@ func (ks *Keyspace) packScored(r arena.Ref, pairs [][]byte) (flat []byte, n int,
 
 // findScored finds a member in a packed sorted set. Its element is flat[from:end].
 func findScored(flat, m []byte) (from, end int, score float64, found bool) {
-	for b := flat; len(b) > 0; {
-		s, have, rest := cutScored(b)
-		if equalNames(have, m) {
-			return len(flat) - len(b), len(flat) - len(rest), s, true
+	for ; from < len(flat); from = end {
+		var member int
+		if member, end = memberSpan(flat, from); equalNames(flat[member:end], m) {
+			score, _ = cutScore(flat[from:])
+			return from, end, score, true
 		}
-		b = rest
 	}
 	return 0, 0, 0, false
 }
@@ -214,17 +214,17 @@ func (z *zsetWriter) set(m []byte, score float64) {
 	}
 
 	// The score is part of the key in scores, so the element moves there.
-	oc := seekScored(&z.scores, scoreKey(old), m)
-	oc.remove()
+	oc := treeCursor{t: &z.scores}
+	oc.seekScored(old, m)
 	if z.ks.a.Shared(r) {
 		fresh := z.newElement(score, m)
 		c.replace(fresh, 1, h)
-		z.ks.freeValue(r)
+		z.ks.freeValue(r) // deferred, because the block is shared
 		r = fresh
 	} else {
 		putScore(z.ks.a.Bytes(r, 8), score)
 	}
-	z.place(r, score, m)
+	oc.move(r, scoreKey(score), func(have arena.Ref) int { return bytes.Compare(memberAt(z.ks.a, have), m) })
 }
 
 // place adds an element to the tree of scores.
@@ -232,7 +232,7 @@ func (z *zsetWriter) place(r arena.Ref, score float64, m []byte) {
 	key := scoreKey(score)
 	c := treeCursor{t: &z.scores}
 	if !z.last.seek(&c, key) {
-		c = seekScored(&z.scores, key, m)
+		c.seekScored(score, m)
 	}
 	c.insert(r, 1, key)
 }
@@ -244,7 +244,8 @@ func (z *zsetWriter) remove(m []byte) {
 	if r == 0 {
 		return
 	}
-	oc := seekScored(&z.scores, scoreKey(scoreAt(z.ks.a, r)), m)
+	oc := treeCursor{t: &z.scores}
+	oc.seekScored(scoreAt(z.ks.a, r), m)
 	oc.remove()
 	c.remove()
 	z.ks.freeValue(r)

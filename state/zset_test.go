@@ -158,6 +158,62 @@ func TestZSetReads(t *testing.T) {
 	}
 }
 
+// TestZSetSmallMoves changes scores a little, so that most elements stay in their leaves and meet
+// equal scores there. An open view must keep the old order.
+func TestZSetSmallMoves(t *testing.T) {
+	ks, members, scores := zsetOf(t, 400)
+	rng := rand.New(rand.NewPCG(6, 6))
+	for round := range 20 {
+		view := ks.View()
+		_, before := view.Digest(nil, 0)
+		for range 200 {
+			i := rng.IntN(len(members))
+			scores[i] += float64(rng.IntN(9)-4) / 2
+			mustFold(t, ks, eff(effect.ZAdd, "z", string(AppendScore(nil, scores[i])), members[i]))
+		}
+		if _, after := view.Digest(nil, 0); after != before {
+			t.Fatalf("round %d: the view has changed", round)
+		}
+		view.Close()
+
+		e, _ := ks.Lookup([]byte("z"))
+		z := ks.ZSet(e)
+		for i, m := range members {
+			want := 0
+			for k := range members {
+				if scores[k] < scores[i] || scores[k] == scores[i] && members[k] < m {
+					want++
+				}
+			}
+			c := z.At(want)
+			score, at, _ := c.Next()
+			if rank, _, _ := z.Rank([]byte(m)); rank != want || string(at) != m || score != scores[i] {
+				t.Fatalf("round %d: %s has rank %d, want %d, where %s is", round, m, rank, want, at)
+			}
+		}
+	}
+}
+
+// TestPackedSpans covers each width of a packed score and of a length.
+func TestPackedSpans(t *testing.T) {
+	for _, n := range []int{0, 1, 63, 64, 127, 128, 129, 255, 256, maxInline} {
+		name := make([]byte, n)
+		for _, score := range []float64{0, 31, 32, -1e6, 1 << 47, 0.5} {
+			flat := appendString(appendPackedScore([]byte{0xff}, score), name)
+			if from, end := memberSpan(flat, 1); end != len(flat) || end-from != n {
+				t.Errorf("member of %d bytes with score %v: from %d to %d", n, score, from, end)
+			}
+		}
+		for _, ms := range []int64{NoDeadline, 7} {
+			f := Field{Name: name, Value: name, Deadline: ms}
+			flat := f.append(nil)
+			if from, to, end := fieldEnds(flat, 0); end != len(flat) || to-from != n || nextOf(flat) != ms {
+				t.Errorf("field of %d bytes with deadline %d: name from %d to %d, end %d", n, ms, from, to, end)
+			}
+		}
+	}
+}
+
 func testZSetScan(t *testing.T, z ZSet, n int) {
 	seen := map[string]int{}
 	for cursor := uint64(0); ; {

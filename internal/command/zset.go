@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
@@ -151,15 +152,14 @@ func dropForStore(c *Ctx, key []byte) {
 	c.planned[len(c.planned)-1].Expired = c.due(e)
 }
 
-// emitZRem plans the removal of the elements with the ranks lo to hi-1.
-func emitZRem(c *Ctx, key []byte, z *state.ZSet, lo, hi int) {
-	if hi-lo > pieceElements && hi-lo == z.Len() {
+// emitZRem plans the removal of the n elements after a cursor in z.
+func emitZRem(c *Ctx, key []byte, z *state.ZSet, cur *state.ZCursor, n int) {
+	if n > pieceElements && n == z.Len() {
 		c.Emit(effect.Del, key)
 		return
 	}
 	p := zsetPieces{c: c, key: key, op: effect.ZRem}
-	cur := z.At(lo)
-	for ; lo < hi; lo++ {
+	for range n {
 		_, m, _ := cur.Next()
 		p.add(m)
 	}
@@ -170,8 +170,8 @@ func emitZRem(c *Ctx, key []byte, z *state.ZSet, lo, hi int) {
 // without spaces before it. It may be infinite, but not NaN. Numbers that overflow, or underflow to
 // zero, are refused.
 func parseDouble(b []byte) (float64, bool) {
-	if n, ok := ParseInt(b); ok {
-		return float64(n), true
+	if f, ok := decimal.Short(b); ok {
+		return f, true
 	}
 	if len(b) == 0 || len(b) >= maxFloatText {
 		return 0, false
@@ -231,11 +231,7 @@ func parseScoreBound(b []byte) (s scoreBound, ok bool) {
 	if len(b) > 0 && b[0] == '(' {
 		s.open, b = true, b[1:]
 	}
-	if n, isInt := ParseInt(b); isInt {
-		s.score = float64(n)
-		return s, true
-	}
-	if len(b) == 0 {
+	if s.score, ok = decimal.Short(b); ok || len(b) == 0 {
 		return s, true
 	}
 	s.score, _ = strtod(bytes.TrimLeft(b, " \t\n\v\f\r"))

@@ -45,32 +45,32 @@ func planZPop(c *Ctx, fromTop bool) {
 
 // popElements plans the removal of n elements from one end, and writes them to the reply.
 func popElements(c *Ctx, key []byte, z *state.ZSet, n int, fromTop, nested bool) {
-	write := func(score float64, m []byte) {
+	first, event := 0, "zpopmin"
+	if fromTop {
+		first, event = z.Len(), "zpopmax"
+	}
+	cur := z.At(first)
+	for range n {
+		var score float64
+		var m []byte
+		if fromTop {
+			score, m, _ = cur.Prev()
+		} else {
+			score, m, _ = cur.Next()
+		}
 		if nested {
 			c.W.Array(2)
 		}
 		c.W.Bulk(m)
 		c.W.Double(score)
 	}
-	if !fromTop {
-		cur := z.At(0)
-		for range n {
-			score, m, _ := cur.Next()
-			write(score, m)
-		}
-		emitZRem(c, key, z, 0, n)
-		c.nameEvent("zpopmin")
-		return
-	}
 
-	size := z.Len()
-	cur := z.At(size)
-	for range n {
-		score, m, _ := cur.Prev()
-		write(score, m)
+	// The effect has the members in ascending order.
+	if !fromTop {
+		cur = z.At(0)
 	}
-	emitZRem(c, key, z, size-n, size)
-	c.nameEvent("zpopmax")
+	emitZRem(c, key, z, &cur, n)
+	c.nameEvent(event)
 }
 
 // mpop has the arguments of ZMPOP and BZMPOP.

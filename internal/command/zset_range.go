@@ -236,6 +236,7 @@ func planRemRange(c *Ctx, r zrange) {
 		return
 	}
 	lo, hi := r.bounds(&z)
-	emitZRem(c, c.Args[1], &z, lo, hi)
+	cur := z.At(lo)
+	emitZRem(c, c.Args[1], &z, &cur, hi-lo)
 	c.W.Int(int64(hi - lo))
 }

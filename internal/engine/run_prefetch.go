@@ -110,9 +110,11 @@ func guessKeys(args [][]byte) (keys [][]byte, step int, element []byte) {
 	}
 	switch second := args[0][1] | 0x20; args[0][0] | 0x20 {
 	case 'h':
-		element = args[2] // HSET key field value
+		element = guessField(args)
 	case 's':
-		if second != 'e' { // SADD key member, but not SET
+		if second == 'm' && len(args[0]) == len("smove") {
+			element = args[len(args)-1]
+		} else if second != 'e' { // SADD key member, but not SET
 			element = args[2]
 		}
 	case 'z':
@@ -128,6 +130,17 @@ func guessKeys(args [][]byte) (keys [][]byte, step int, element []byte) {
 		}
 	}
 	return keys, 1, element
+}
+
+// guessField guesses the first field of a command on a hash. REQUIRES: len(args) > 2.
+func guessField(args [][]byte) []byte {
+	const last = 6 // the position of FIELDS in HSETEX key XX FXX EX 60 FIELDS 1 field value
+	for i := 2; i <= last && i+2 < len(args); i++ {
+		if string(args[i]) == "FIELDS" || string(args[i]) == "fields" {
+			return args[i+2]
+		}
+	}
+	return args[2] // HSET key field value
 }
 
 // each calls step with what is wanted of each shard in mask, with the shard's lock held.
