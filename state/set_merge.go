@@ -90,7 +90,7 @@ func (w *stringWalk) next() {
 func (w *stringWalk) nextLeaf() {
 	if c := &w.c; c.settle() {
 		leaf := c.leaf()
-		c.t.prefetchItems(leaf, 1)
+		c.t.prefetchItems(leaf)
 		c.pos[c.depth-1] = entries(leaf)
 		w.rest = leaf[1 : 1+entries(leaf)]
 	}

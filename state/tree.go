@@ -191,7 +191,7 @@ func (t *tree) drain(free func(arena.Ref)) (more bool) {
 	c := t.end()
 	c.own()
 	leaf := c.leaf()
-	t.prefetchItems(leaf, 1)
+	t.prefetchItems(leaf)
 	for i := range entries(leaf) {
 		free(refOf(leaf[1+i*stride(leaf)]))
 	}
@@ -216,15 +216,15 @@ func (t *tree) drain(free func(arena.Ref)) (more bool) {
 	return true
 }
 
-// prefetchItems prefetches the first n bytes of all items of a leaf. Each is a likely cache miss.
-func (t *tree) prefetchItems(leaf []uint64, n int) {
+// prefetchItems prefetches the start of all items of a leaf. Each is a likely cache miss.
+func (t *tree) prefetchItems(leaf []uint64) {
 	var places arena.Places
 	for i := range entries(leaf) {
 		if places.Add(t.a, refOf(leaf[1+i*stride(leaf)]), 0); places.Full() {
-			places.Prefetch(n)
+			places.Prefetch(1)
 		}
 	}
-	places.Prefetch(n)
+	places.Prefetch(1)
 }
 
 // nodes calls f with every node.
@@ -245,12 +245,20 @@ func (t *tree) nodesBelow(n arena.Ref, f func(arena.Ref)) {
 	}
 }
 
-// each calls f with every item, in order, until f returns false.
+// each calls f with every item, in order, until f returns false. It prefetches a few items ahead:
+// the processor can't wait for all items of a leaf at once.
 func (t *tree) each(f func(ref arena.Ref, weight, key uint64) bool) bool {
+	const step, usualItem = 8, 32
+	var places arena.Places
 	for c := t.begin(); c.settle(); {
-		w := c.leaf()
-		t.prefetchItems(w, prefetchedItem)
+		w, asked := c.leaf(), 0
 		for i := range entries(w) {
+			if i%step == 0 {
+				for ; asked < min(i+2*step, entries(w)); asked++ {
+					places.Add(t.a, refOf(w[1+asked*stride(w)]), 0)
+				}
+				places.Prefetch(usualItem)
+			}
 			if !f(t.itemAt(w, i)) {
 				return false
 			}
