@@ -115,6 +115,8 @@ type Ctx struct {
 	counts   *countCache // nil until the first PFCOUNT
 	operands *operands   // nil until the first operation on sets or sorted sets
 	buffers  []*[]byte   // what buffer has returned since Reset
+
+	wanted []state.Wanted // memory of prefetchNames
 }
 
 // Planned is one effect and the shard that logs it. Shard is AllShards for an effect that every

@@ -30,6 +30,7 @@ func planHMGet(c *Ctx) {
 	if !ok {
 		return
 	}
+	c.prefetchNames(c.Args[2:], 1)
 	c.W.Array(len(c.Args) - 2)
 	for _, name := range c.Args[2:] {
 		replyField(c, &h, found, name)

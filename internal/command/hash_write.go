@@ -31,6 +31,7 @@ func runHSet(c *Ctx) (created int64, ok bool) {
 	if !ok {
 		return 0, false
 	}
+	c.prefetchNames(pairs, 2)
 	r := newRepeats(pairs, 2)
 	for i := 0; i < len(pairs); i += 2 {
 		if r.first(i) && (!found || !h.has(pairs[i])) {

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"hash/maphash"
 	"math/bits"
+
+	"github.com/kevydb/kevy/state"
 )
 
 // nameTable finds the items of a list by their names. Unlike a map, it does not copy the names. It
@@ -70,4 +72,28 @@ func (r *repeats) first(i int) bool {
 		}
 	}
 	return true
+}
+
+// prefetchNames prefetches the elements that a request names in the collection of its key, so that
+// their waits for memory overlap. The names are every step-th element of args.
+func (c *Ctx) prefetchNames(args [][]byte, step int) {
+	const (
+		leastElements = 10_000 // a smaller collection stays in the processor's cache
+		mostNames     = 512    // more would push each other out of that cache
+	)
+	if len(args) <= 2*step {
+		return
+	}
+	key := c.Args[1]
+	ks, e, ok := c.find(key)
+	if !ok || !e.Large() || e.Elements() < leastElements {
+		return
+	}
+	wanted, h := c.wanted[:0], c.hash(key)
+	for i := 0; i < min(len(args), mostNames*step); i += step {
+		wanted = append(wanted, state.Wanted{Hash: h, Name: args[i]})
+	}
+	ks.PrefetchElements(wanted)
+	clear(wanted)
+	c.wanted = wanted
 }

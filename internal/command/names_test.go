@@ -37,3 +37,22 @@ func TestManyNames(t *testing.T) {
 		}
 	}
 }
+
+// TestNamesInLargeHash names present, missing and repeated fields of a hash that is large enough
+// for prefetchNames.
+func TestNamesInLargeHash(t *testing.T) {
+	h, fill := newHarness(t, 1), []string{"HSET", "h"}
+	for i := range 10_000 {
+		fill = append(fill, fmt.Sprint("f", i), "v")
+	}
+	h.run(fill...)
+	for _, c := range [][2]string{
+		{"HSET h f1 a f2 b new c f1 longer-than-its-block-was f2 d", ":1"},
+		{"HDEL h f3", ":1"},
+		{"HMGET h f1 f2 f3 f4 new", "*5 $25 longer-than-its-block-was $1 d $-1 $1 v $1 c"},
+	} {
+		if got := strings.Join(strings.Fields(h.exec(fields(c[0]))), " "); got != c[1] {
+			t.Errorf("%s: %s, want %s", c[0], got, c[1])
+		}
+	}
+}

@@ -57,6 +57,7 @@ func emitMembers(c *Ctx, op effect.Op, key []byte, members [][]byte, wanted func
 		c.Emit(op, key, members[0])
 		return 1
 	}
+	c.prefetchNames(members, 1)
 	seen := newRepeats(members, 1)
 	c.beginEffect()
 	c.addArg(key)
@@ -121,6 +122,7 @@ func planSMIsMember(c *Ctx) {
 	if !ok {
 		return
 	}
+	c.prefetchNames(c.Args[2:], 1)
 	c.W.Array(len(c.Args) - 2)
 	for _, m := range c.Args[2:] {
 		writeHas(c, &s, m)

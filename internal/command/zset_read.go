@@ -41,6 +41,7 @@ func replyScores(c *Ctx, show func(score float64), none func()) {
 	if !ok {
 		return
 	}
+	c.prefetchNames(c.Args[2:], 1)
 	c.W.Array(len(c.Args) - 2)
 	for _, m := range c.Args[2:] {
 		score, there := 0.0, false
