@@ -42,8 +42,7 @@ func (c *Ctx) elementsOf(key []byte) int {
 // work is the Work of an operation on sets or sorted sets. Each possible member of the result is
 // searched in each source.
 func (op setOp) work(c *Ctx) int64 {
-	var room [8]int
-	sources := KeyPositions(c.Cmd, c.Args, room[:0])
+	sources := c.KeyPositions()
 	if len(sources) > 0 && c.Cmd.Flags&Write != 0 {
 		sources = sources[1:] // the first key is the destination
 	}
