@@ -19,8 +19,17 @@ func (ks *Keyspace) Fold(e *effect.Effect) (Change, error) {
 	}
 	c, err := ks.fold(e)
 	ks.lastPlace.root = 0
+
+	// A client can fill and delete collections faster than the background frees them. So an effect
+	// with many elements frees at least as many, and the next one uses their memory.
+	if len(e.Args) >= argsPerSlice {
+		ks.Housekeep(len(e.Args) / argsPerSlice)
+	}
 	return c, err
 }
+
+// argsPerSlice is the number of an effect's arguments for which Fold frees one slice of trash.
+const argsPerSlice = 32
 
 func (ks *Keyspace) fold(e *effect.Effect) (Change, error) {
 	switch e.Op {
