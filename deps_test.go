@@ -97,7 +97,8 @@ var depsRules = map[string][]string{
 	"internal/transfer":   {"internal/client", "internal/command", "internal/engine", "resp"},
 	"internal/memory":     {"internal/engine"},
 	"internal/pause":      {},
-	"internal/clientinfo": {"internal/command", "internal/pubsub", "internal/tracking"},
+	"internal/infotext":   {},
+	"internal/clientinfo": {"internal/command", "internal/infotext", "internal/pubsub", "internal/tracking"},
 	"internal/server": {
 		"internal/acl", "internal/archive", "internal/client", "internal/clientinfo", "internal/cluster",
 		"internal/cluster/catchup", "internal/cluster/move", "internal/cluster/nodeport", "internal/cluster/overview",
@@ -108,6 +109,7 @@ var depsRules = map[string][]string{
 		"internal/replica", "internal/reply", "internal/role", "internal/script", "internal/slot", "internal/source",
 		"internal/standin", "internal/stats", "internal/toredis", "internal/tracking", "internal/transfer",
 		"internal/undo", "internal/units", "internal/vfs", "log", "log/effect", "resp", "snapshot", "state",
+		"internal/infotext",
 	},
 	"internal/cluster":          {},
 	"internal/cluster/topology": {"internal/cluster", "internal/slot"},

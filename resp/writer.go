@@ -163,6 +163,18 @@ func (w *Writer) Verbatim(format, text string) {
 	w.Buf = append(w.Buf, '\r', '\n')
 }
 
+// VerbatimFrom does what Verbatim does, for text that the caller has appended to Buf from position
+// start on.
+func (w *Writer) VerbatimFrom(format string, start int) {
+	var room [32]byte
+	size := int64(len(w.Buf) - start)
+	head := appendInt(room[:0], '$', size)
+	if w.RESP3() {
+		head = append(append(appendInt(room[:0], '=', size+4), format...), ':')
+	}
+	w.Buf = append(longcopy.Insert(w.Buf, start, head), '\r', '\n')
+}
+
 // Raw appends bytes that are already encoded.
 func (w *Writer) Raw(b []byte) { w.Buf = longcopy.Append(w.Buf, b) }
 

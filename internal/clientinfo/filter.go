@@ -127,7 +127,7 @@ func (p Parser) test(name string, values [][]byte) (test func(*Info) bool, bad s
 			return nil, "ERR Unknown flags found in the provided filter: " + value
 		}
 		return func(i *Info) bool {
-			has := i.flags()
+			has := string(i.appendFlags(nil))
 			return !strings.ContainsFunc(value, func(r rune) bool { return !strings.ContainsRune(has, r) })
 		}, ""
 	}

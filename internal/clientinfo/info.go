@@ -4,11 +4,11 @@
 package clientinfo
 
 import (
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/infotext"
 	"github.com/kevydb/kevy/internal/pubsub"
 	"github.com/kevydb/kevy/internal/tracking"
 )
@@ -97,9 +97,9 @@ func (i *Info) Type() Type {
 	return Normal
 }
 
-// flags returns the letters of the field flags, in Redis's order. N stands for none.
-func (i *Info) flags() string {
-	var b strings.Builder
+// appendFlags appends the letters of the field flags, in Redis's order. N stands for none.
+func (i *Info) appendFlags(dst []byte) []byte {
+	start := len(dst)
 	for _, f := range []struct {
 		on   bool
 		name byte
@@ -120,17 +120,20 @@ func (i *Info) flags() string {
 		{i.NoTouch, 'T'},
 	} {
 		if f.on {
-			b.WriteByte(f.name)
+			dst = append(dst, f.name)
 		}
 	}
-	if b.Len() == 0 {
-		return "N"
+	if len(dst) == start {
+		return append(dst, 'N')
 	}
-	return b.String()
+	return dst
 }
 
 // Line returns the client's line in CLIENT LIST, without the line break.
-func (i *Info) Line(now time.Time) string {
+func (i *Info) Line(now time.Time) string { return string(i.AppendLine(nil, now)) }
+
+// AppendLine appends what Line returns.
+func (i *Info) AppendLine(dst []byte, now time.Time) []byte {
 	cmd := "NULL"
 	if i.Cmd != nil {
 		cmd = i.Cmd.Name
@@ -143,13 +146,14 @@ func (i *Info) Line(now time.Time) string {
 		obl, oll, omem = 0, (i.Output+staticReply-1)/staticReply, i.Output
 	}
 
-	return fmt.Sprintf("id=%d addr=%s laddr=%s fd=%d name=%s age=%d idle=%d flags=%s db=%d sub=%d psub=%d "+
-		"ssub=%d multi=%d qbuf=%d qbuf-free=%d argv-mem=%d multi-mem=%d rbs=0 rbp=0 obl=%d oll=%d omem=%d "+
-		"tot-mem=%d events=r cmd=%s user=%s redir=%d resp=%d lib-name=%s lib-ver=%s",
-		i.ID, i.Addr, i.LocalAddr, i.FD, i.Name, seconds(now.Sub(i.Created)), seconds(now.Sub(i.Active)),
-		i.flags(), i.DB, i.Subs[pubsub.Channel], i.Subs[pubsub.Pattern], i.Subs[pubsub.Shard], i.Queued,
-		i.QueryUsed, i.QueryFree, i.ArgBytes, i.QueuedBytes, obl, oll, omem,
-		i.Memory(), cmd, i.User, i.Tracking.Target(), max(2, i.Proto), i.LibName, i.LibVersion)
+	dst = infotext.Append(dst, "id=", i.ID, " addr=", i.Addr, " laddr=", i.LocalAddr, " fd=", i.FD, " name=", i.Name,
+		" age=", seconds(now.Sub(i.Created)), " idle=", seconds(now.Sub(i.Active)), " flags=")
+	return infotext.Append(i.appendFlags(dst), " db=", i.DB,
+		" sub=", i.Subs[pubsub.Channel], " psub=", i.Subs[pubsub.Pattern], " ssub=", i.Subs[pubsub.Shard],
+		" multi=", i.Queued, " qbuf=", i.QueryUsed, " qbuf-free=", i.QueryFree, " argv-mem=", i.ArgBytes,
+		" multi-mem=", i.QueuedBytes, " rbs=0 rbp=0 obl=", obl, " oll=", oll, " omem=", omem, " tot-mem=", i.Memory(),
+		" events=r cmd=", cmd, " user=", i.User, " redir=", i.Tracking.Target(), " resp=", max(2, i.Proto),
+		" lib-name=", i.LibName, " lib-ver=", i.LibVersion)
 }
 
 func seconds(d time.Duration) int64 { return max(0, int64(d/time.Second)) }

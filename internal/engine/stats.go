@@ -82,6 +82,16 @@ func (e *Engine) ResetStats() {
 // Stats returns a picture of the engine. It takes each shard's lock for a moment.
 func (e *Engine) Stats() Stats { return e.stats(false) }
 
+// KeyStats is Stats without what concerns the disk: Policy, Err, Save, Disk and Shards are zero.
+// Its cost does not grow with the number of segments.
+func (e *Engine) KeyStats() (s Stats) {
+	s.Loaded, s.WaitTimed = e.loaded, int(e.waitTimed.Load())
+	for _, sh := range e.shards {
+		sh.locked(func() { s.add(sh) })
+	}
+	return s
+}
+
 // StatsInside is Stats for a command inside a group.
 // REQUIRES: the group holds the locks of all shards.
 func (e *Engine) StatsInside() Stats { return e.stats(true) }
@@ -101,6 +111,8 @@ func (s *Stats) add(sh *shard) ShardStats {
 		x.Keys += keys
 		x.Expires += expires
 	}
+	s.Keys += x.Keys
+	s.Expires += x.Expires
 	s.LazyFreed += sh.tidied
 	s.UsedBytes += sh.usedBytes()
 	s.WaitedKeys += len(sh.waits.queues)
@@ -114,6 +126,7 @@ func (s *Stats) add(sh *shard) ShardStats {
 func (e *Engine) stats(locked bool) Stats {
 	s := Stats{
 		Loaded: e.loaded, Policy: e.Policy(), Err: e.brokenErr(), Save: e.SaveStatus(), WaitTimed: int(e.waitTimed.Load()),
+		Shards: make([]ShardStats, 0, len(e.shards)),
 	}
 	for _, sh := range e.shards {
 		var x ShardStats
@@ -127,8 +140,6 @@ func (e *Engine) stats(locked bool) Stats {
 		disk := sh.log().Stats()
 		x.Retained, x.OldestMS = disk.Bytes, disk.OldestMS
 		s.Disk.Add(disk)
-		s.Keys += x.Keys
-		s.Expires += x.Expires
 		s.Shards = append(s.Shards, x)
 	}
 

@@ -47,3 +47,17 @@ func appendInSteps(dst, src []byte) []byte {
 	copyInSteps(dst[len(dst):n], src)
 	return dst[:n]
 }
+
+// Insert inserts a few bytes into b before position at. REQUIRES: few does not overlap b or its
+// spare capacity.
+func Insert(b []byte, at int, few []byte) []byte {
+	end := len(b)
+	b = Append(b, few)
+	for ; end-at > step; end -= step {
+		copy(b[end-step+len(few):], b[end-step:end])
+		runtime.Gosched()
+	}
+	copy(b[at+len(few):], b[at:end])
+	copy(b[at:], few)
+	return b
+}

@@ -29,6 +29,16 @@ func TestAgainstTheBuiltIns(t *testing.T) {
 	}
 }
 
+func TestInsert(t *testing.T) {
+	random, few := make([]byte, 2*step+5), []byte("head")
+	_, _ = rand.NewChaCha8([32]byte{}).Read(random)
+	for _, at := range []int{0, 4, 5, step + 4, step + 5, len(random)} {
+		if !bytes.Equal(Insert(bytes.Clone(random), at, few), slices.Concat(random[:at], few, random[at:])) {
+			t.Errorf("an insert at %d differs", at)
+		}
+	}
+}
+
 func TestOthersRunDuringACopy(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	dst, src := make([]byte, 8*step), make([]byte, 8*step)

@@ -43,6 +43,8 @@ type Meter struct {
 	// exceededFor is how long it was above before that.
 	exceeded    time.Time
 	exceededFor time.Duration
+
+	process atomic.Pointer[processSample] // nil until Process is called
 }
 
 // NewMeter returns a meter without a limit. What the Go heap has now counts as used from now on.

@@ -11,7 +11,7 @@ import (
 
 // Resident returns the process's resident memory, 0 if unknown.
 func Resident() int64 {
-	// Every INFO comes here. os.ReadFile would make three times as many system calls.
+	// INFO comes here. os.ReadFile would make three times as many system calls.
 	fd, err := unix.Open("/proc/self/statm", unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return 0

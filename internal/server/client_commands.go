@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/kevydb/kevy/internal/clientinfo"
@@ -87,10 +86,7 @@ func clientSetInfo(s *session, args [][]byte) {
 	s.w.OK()
 }
 
-func clientInfoCommand(s *session, _ [][]byte) {
-	i := s.own()
-	s.w.Verbatim("txt", i.Line(time.Now())+"\n")
-}
+func clientInfoCommand(s *session, _ [][]byte) { replyClients(s.w, []*session{s}, s, s.own()) }
 
 // clientList is CLIENT LIST with filters.
 func clientList(s *session, args [][]byte) {
@@ -148,28 +144,27 @@ func clientList(s *session, args [][]byte) {
 	}
 
 	if len(list) <= listOnLoop {
-		s.w.Verbatim("txt", lines(list, s, own))
+		replyClients(s.w, list, s, own)
 		return
 	}
-	s.parkRun(func(w *resp.Writer) { w.Verbatim("txt", lines(list, s, own)) })
+	s.parkRun(func(w *resp.Writer) { replyClients(w, list, s, own) })
 }
 
 // isWordOfFilter reports whether an argument after CLIENT LIST ID n is no further ID.
 func isWordOfFilter(arg []byte) bool { return len(arg) > 0 && (arg[0] < '0' || arg[0] > '9') }
 
-// lines returns the lines of CLIENT LIST. own is what is shown for self, the client that asks.
-func lines(list []*session, self *session, own clientinfo.Info) string {
-	var b strings.Builder
-	now := time.Now()
+// replyClients replies the lines of CLIENT LIST. own is what is shown for self, the client that
+// asks.
+func replyClients(w *resp.Writer, list []*session, self *session, own clientinfo.Info) {
+	start, now := len(w.Buf), time.Now()
 	for _, c := range list {
 		i := own
 		if c != self {
 			i = c.info()
 		}
-		b.WriteString(i.Line(now))
-		b.WriteByte('\n')
+		w.Buf = append(i.AppendLine(w.Buf, now), '\n')
 	}
-	return b.String()
+	w.VerbatimFrom("txt", start)
 }
 
 // clientReply is CLIENT REPLY ON|OFF|SKIP. OFF and SKIP get no reply themselves.

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
+	"strconv"
+	"time"
 
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/infotext"
 	"github.com/kevydb/kevy/internal/memory"
 	"github.com/kevydb/kevy/resp"
 )
@@ -30,15 +32,6 @@ func registerMemory(r registry) {
 	r["memory|stats"] = memoryStats
 }
 
-// engineStats returns the engine's statistics. Inside a transaction or script it takes no shard
-// locks.
-func (s *session) engineStats() engine.Stats {
-	if s.multi.running {
-		return s.heldStats()
-	}
-	return s.srv.eng.Stats()
-}
-
 func memoryDoctor(s *session, _ [][]byte) {
 	last := s.srv.memory.Last()
 	used, peak := last.Used, last.Peak
@@ -51,7 +44,7 @@ func memoryDoctor(s *session, _ [][]byte) {
 	case peak > used*3/2:
 		text = fmt.Sprintf("Sam, I detected a memory issue in this instance:\n\n * Peak memory: it used %s at its peak and "+
 			"uses %s now. What is free again is reused for new keys; MEMORY PURGE gives it back to the system.\n",
-			human(peak), human(used))
+			infotext.Size(peak), infotext.Size(used))
 	}
 	s.w.Verbatim("txt", text)
 }
@@ -66,9 +59,10 @@ func memoryMallocStats(s *session, _ [][]byte) {
 
 // memoryStats is MEMORY STATS, with Redis's field names.
 func memoryStats(s *session, _ [][]byte) {
-	st := s.engineStats()
-	u, h := s.srv.memory.Measure(st.UsedBytes), memory.ReadHeap()
-	used, peak, startup, rss := u.Used, u.Peak, u.Startup, memory.Resident()
+	st := s.engineStats(keyStats)
+	u := s.srv.memory.Measure(st.UsedBytes)
+	h, rss := s.srv.memory.Process(time.Now())
+	used, peak, startup := u.Used, u.Peak, u.Startup
 	heap, active, resident := h.Allocated, h.Active, h.Resident
 	perKey := int64(0)
 	if st.Keys > 0 {
@@ -92,7 +86,7 @@ func memoryStats(s *session, _ [][]byte) {
 		"clients.slaves", zero, "clients.normal", zero, "cluster.links", zero, "aof.buffer", zero, "lua.caches", zero,
 		"functions.caches", zero)
 	for _, d := range st.Databases {
-		w.BulkString(fmt.Sprint("db.", d.DB))
+		w.BulkString("db." + strconv.Itoa(d.DB))
 		w.Map(3)
 		ints("overhead.hashtable.main", zero, "overhead.hashtable.expires", zero, "overhead.hashtable.slot-to-keys", zero)
 	}

@@ -1,166 +1,138 @@
 package server
 
 import (
-	"fmt"
 	"slices"
-	"strconv"
-	"strings"
+	"sync"
 	"time"
 
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/infotext"
 	"github.com/kevydb/kevy/resp"
 )
 
 // report builds the text of INFO.
 type report struct {
-	b     strings.Builder
+	b     []byte // the client's replies, which end with the text
 	srv   *Server
 	cfg   *config.Config
 	now   time.Time
-	stats engine.Stats
+	stats engine.Stats // as far as the chosen sections need them
 	net   resp.Stats
 }
 
-// section is one part of INFO.
+// reports has unused reports, because a report is large.
+var reports = sync.Pool{New: func() any { return new(report) }}
+
+// statsNeed says which of the engine's statistics a reply shows.
+type statsNeed uint8
+
+const (
+	noStats  statsNeed = iota
+	keyStats           // see engine.Engine.KeyStats
+	allStats
+)
+
+// section is one part of INFO. INFO all shows every section.
 type section struct {
 	name, title string
 	write       func(*report)
+	needs       statsNeed
 	byDefault   bool
-	inAll       bool
 }
 
 // sections are in the order in which INFO shows them.
-var sections = []section{
-	{"server", "Server", (*report).server, true, true},
-	{"clients", "Clients", (*report).clients, true, true},
-	{"memory", "Memory", (*report).memory, true, true},
-	{"persistence", "Persistence", (*report).persistence, true, true},
-	{"stats", "Stats", (*report).counters, true, true},
-	{"replication", "Replication", (*report).replication, true, true},
-	{"group", "Group", (*report).group, true, true}, // only in a replica group
-	{"cpu", "CPU", (*report).cpu, true, true},
-	{"modules", "Modules", func(*report) {}, true, true},
-	{"commandstats", "Commandstats", (*report).commandStats, false, true},
-	{"errorstats", "Errorstats", (*report).errorStats, true, true},
-	{"latencystats", "Latencystats", (*report).latencyStats, false, true},
-	{"cluster", "Cluster", (*report).cluster, true, true},
-	{"topology", "Topology", (*report).topology, false, true}, // only with cluster-enabled
-	{"feed", "Feed", (*report).feed, true, true},
-	{"disk", "Disk", (*report).space, true, true},
-	{"keyspace", "Keyspace", (*report).keyspace, true, true},
+var sections = [...]section{
+	{"server", "Server", (*report).server, noStats, true},
+	{"clients", "Clients", (*report).clients, keyStats, true},
+	{"memory", "Memory", (*report).memory, keyStats, true},
+	{"persistence", "Persistence", (*report).persistence, allStats, true},
+	{"stats", "Stats", (*report).counters, allStats, true},
+	{"replication", "Replication", (*report).replication, noStats, true},
+	{"group", "Group", (*report).group, noStats, true}, // only in a replica group
+	{"cpu", "CPU", (*report).cpu, noStats, true},
+	{"modules", "Modules", func(*report) {}, noStats, true},
+	{"commandstats", "Commandstats", (*report).commandStats, noStats, false},
+	{"errorstats", "Errorstats", (*report).errorStats, noStats, true},
+	{"latencystats", "Latencystats", (*report).latencyStats, noStats, false},
+	{"cluster", "Cluster", (*report).cluster, keyStats, true},
+	{"topology", "Topology", (*report).topology, noStats, false}, // only with cluster-enabled
+	{"feed", "Feed", (*report).feed, allStats, true},
+	{"disk", "Disk", (*report).space, allStats, true},
+	{"keyspace", "Keyspace", (*report).keyspace, keyStats, true},
 }
 
-// chosen returns the sections that the arguments of INFO name. Unknown names are ignored.
-func chosen(args [][]byte, cfg *config.Config) []section {
-	want := make(map[string]bool)
-	byDefault, all := len(args) == 0, false
-	for _, a := range args {
-		switch name := strings.ToLower(string(a)); name {
-		case "default":
-			byDefault = true
-		case "all", "everything":
-			all = true
-		default:
-			want[name] = true
+// chosen reports for each section whether the arguments of INFO name it, and returns what these
+// sections need. Unknown names are ignored.
+func chosen(args [][]byte, cfg *config.Config) (shown [len(sections)]bool, needs statsNeed) {
+	named := func(name string) bool {
+		return slices.ContainsFunc(args, func(a []byte) bool { return isName(a, name) })
+	}
+	byDefault, all := len(args) == 0 || named("default"), named("all") || named("everything")
+	for i := range sections {
+		s := &sections[i]
+		if (all || byDefault && s.byDefault || named(s.name)) &&
+			(s.name != "group" || cfg.InGroup()) && (s.name != "topology" || cfg.ClusterEnabled) {
+			shown[i], needs = true, max(needs, s.needs)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(sections), func(s section) bool {
-		shown := want[s.name] || (byDefault && s.byDefault) || (all && s.inAll)
-		return !shown || (s.name == "group" && !cfg.InGroup()) || (s.name == "topology" && !cfg.ClusterEnabled)
-	})
+	return shown, needs
 }
 
-// heldStats returns the engine's statistics for a command inside a transaction or script. A
-// transaction with INFO has taken them before it locked the shards. A script holds all shard locks.
-func (s *session) heldStats() engine.Stats {
-	if s.multi.stats != nil {
+// engineStats returns at least the statistics that a reply needs. Inside a transaction or script it
+// takes no shard locks: a transaction has read the statistics before it locked the shards, and a
+// script holds all shard locks.
+func (s *session) engineStats(needs statsNeed) engine.Stats {
+	switch {
+	case needs == noStats:
+		return engine.Stats{}
+	case s.multi.running && s.multi.stats != nil:
 		return *s.multi.stats
+	case s.multi.running:
+		return s.srv.eng.StatsInside()
+	case needs == keyStats:
+		return s.srv.eng.KeyStats()
 	}
-	return s.srv.eng.StatsInside()
+	return s.srv.eng.Stats()
 }
 
 func infoCommand(s *session, args [][]byte) {
-	r := &report{srv: s.srv, cfg: s.srv.config(), now: time.Now(), net: s.srv.rs.Stats()}
-	r.stats = s.engineStats()
+	r := reports.Get().(*report)
+	r.srv, r.cfg, r.now, r.net = s.srv, s.srv.config(), time.Now(), s.srv.rs.Stats()
+	shown, needs := chosen(args[1:], r.cfg)
+	r.stats, r.b = s.engineStats(needs), s.w.Buf
 
-	const usualSection = 512 // bytes
-	parts := chosen(args[1:], r.cfg)
-	r.b.Grow(usualSection * (1 + len(parts)))
-	for i, part := range parts {
-		if i > 0 {
-			r.b.WriteString("\r\n")
+	start := len(r.b)
+	for i := range sections {
+		if !shown[i] {
+			continue
 		}
-		r.b.WriteString("# " + part.title + "\r\n")
-		part.write(r)
+		if len(r.b) > start {
+			r.text("\r\n")
+		}
+		r.text("# ", sections[i].title, "\r\n")
+		sections[i].write(r)
 	}
-	s.w.Verbatim("txt", r.b.String())
+	s.w.Buf = r.b
+	s.w.VerbatimFrom("txt", start)
+	*r = report{}
+	reports.Put(r)
 }
 
-// field writes one line. It shows the value as fmt's %v does.
-func (r *report) field(name string, value any) {
-	r.b.WriteString(name)
-	r.b.WriteByte(':')
+// text writes values without separators. See infotext.Append for their types.
+func (r *report) text(values ...any) { r.b = infotext.Append(r.b, values...) }
 
-	// INFO has some hundred fields, and fmt would take most of its time.
-	var digits [20]byte
-	switch v := value.(type) {
-	case string:
-		r.b.WriteString(v)
-	case int:
-		r.b.Write(strconv.AppendInt(digits[:0], int64(v), 10))
-	case int64:
-		r.b.Write(strconv.AppendInt(digits[:0], v, 10))
-	case uint64:
-		r.b.Write(strconv.AppendUint(digits[:0], v, 10))
-	default:
-		fmt.Fprint(&r.b, v)
-	}
-	r.b.WriteString("\r\n")
-}
+// field writes one line.
+func (r *report) field(name string, value any) { r.fields(name, value) }
 
-// fields writes name, value pairs.
-func (r *report) fields(pairs ...any) {
-	for i := 0; i+1 < len(pairs); i += 2 {
-		r.field(pairs[i].(string), pairs[i+1])
-	}
-}
+// fields writes a line for each pair of a name and a value.
+func (r *report) fields(pairs ...any) { r.b = infotext.AppendFields(r.b, pairs...) }
 
 // zeros writes fields of Redis that are always 0 in kevy.
 func (r *report) zeros(names ...string) {
 	for _, name := range names {
-		r.field(name, 0)
+		r.b = append(append(r.b, name...), ":0\r\n"...)
 	}
-}
-
-func fixed2(f float64) string { return strconv.FormatFloat(f, 'f', 2, 64) }
-
-func percent(part, whole int64) string {
-	if whole <= 0 {
-		return "0.00%"
-	}
-	return fixed2(float64(part)*100/float64(whole)) + "%"
-}
-
-func ratio(a, b int64) string {
-	if b <= 0 {
-		return "0.00"
-	}
-	return fixed2(float64(a) / float64(b))
-}
-
-// human writes a size as Redis does, for example 918.77K.
-func human(n int64) string {
-	units := []string{"B", "K", "M", "G", "T", "P"}
-	if n < 1024 {
-		return strconv.FormatInt(n, 10) + "B"
-	}
-	f, unit := float64(n), 0
-	for f >= 1024 && unit < len(units)-1 {
-		f /= 1024
-		unit++
-	}
-	return fixed2(f) + units[unit]
 }
 
 func bit(on bool) int {

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -76,9 +75,11 @@ func (s *session) feedLag() (behind []uint64, last time.Time) {
 	return behind, c.last
 }
 
+// plainValue replaces the characters that would end a value in a consumer's line.
+var plainValue = strings.NewReplacer(",", "_", "=", "_").Replace
+
 // consumers writes a line for each connected client that reads the change feed.
 func (r *report) consumers() {
-	plain := strings.NewReplacer(",", "_", "=", "_") // these would end a value
 	listed := 0
 	for _, s := range r.srv.clients.all() {
 		byShard, last := s.feedLag()
@@ -89,8 +90,8 @@ func (r *report) consumers() {
 		for _, n := range byShard {
 			behind += n
 		}
-		fmt.Fprintf(&r.b, "consumer%d:id=%d,addr=%s,name=%s,user=%s,frames_behind=%d,last_read=%d\r\n", listed, i.ID, i.Addr,
-			plain.Replace(i.Name), plain.Replace(i.User), behind, seconds(r.now.Sub(last)))
+		r.text("consumer", listed, ":id=", i.ID, ",addr=", i.Addr, ",name=", plainValue(i.Name), ",user=",
+			plainValue(i.User), ",frames_behind=", behind, ",last_read=", seconds(r.now.Sub(last)), "\r\n")
 		if listed++; listed == maxConsumers {
 			return
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/archive"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/infotext"
 )
 
 // persistence writes the section Persistence in Redis's words. The log appears as the append-only
@@ -24,7 +25,7 @@ func (r *report) persistence() {
 	r.zeros("loading", "async_loading")
 	r.fields(
 		"current_cow_peak", r.stats.ViewBytes, "current_cow_size", r.stats.ViewBytes, "current_cow_size_age", 0,
-		"current_fork_perc", fixed2(float64(processed)*100/float64(max(1, total))),
+		"current_fork_perc", infotext.Fixed2(float64(processed)*100/float64(max(1, total))),
 		"current_save_keys_processed", processed, "current_save_keys_total", total,
 		"rdb_changes_since_last_save", r.stats.Dirty, "rdb_bgsave_in_progress", bit(data.Running),
 		"rdb_last_save_time", data.LastMS/1000, "rdb_last_bgsave_status", okOrErr(data.Err),

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/kevydb/kevy/internal/memory"
+	"github.com/kevydb/kevy/internal/infotext"
 )
 
 // server writes the section Server. Redis's fields about its build have placeholders, because tools
@@ -34,13 +34,13 @@ func (r *report) server() {
 
 	// As in Redis, each kind of listener has a fixed number, also if the others are missing.
 	if at, ok := srv.ports.Plain.Shown(); ok {
-		fmt.Fprintf(&r.b, "listener0:name=tcp%s\r\n", at)
+		r.text("listener0:name=tcp", at, "\r\n")
 	}
 	if cfg.UnixSocket != "" {
-		fmt.Fprintf(&r.b, "listener1:name=unix,bind=%s\r\n", cfg.UnixSocket)
+		r.text("listener1:name=unix,bind=", cfg.UnixSocket, "\r\n")
 	}
 	if at, ok := srv.ports.TLS.Shown(); ok {
-		fmt.Fprintf(&r.b, "listener2:name=tls%s\r\n", at)
+		r.text("listener2:name=tls", at, "\r\n")
 	}
 }
 
@@ -94,41 +94,41 @@ func (r *report) clients() {
 // are there. The Go heap stands for Redis's allocator, and what kevy does not have is 0.
 func (r *report) memory() {
 	u, total := r.srv.memory.Measure(r.stats.UsedBytes), r.srv.memory.Total()
-	used, peak, startup, rss := u.Used, u.Peak, u.Startup, memory.Resident()
-	h := memory.ReadHeap()
+	h, rss := r.srv.memory.Process(r.now)
+	used, peak, startup := u.Used, u.Peak, u.Startup
 	heap, active, resident := h.Allocated, h.Active, h.Resident
 	overhead := max(0, used-r.stats.UsedBytes)
 
 	r.fields(
-		"used_memory", used, "used_memory_human", human(used),
-		"used_memory_rss", rss, "used_memory_rss_human", human(rss),
-		"used_memory_peak", peak, "used_memory_peak_human", human(peak),
-		"used_memory_peak_perc", percent(used, peak),
+		"used_memory", used, "used_memory_human", infotext.Size(used),
+		"used_memory_rss", rss, "used_memory_rss_human", infotext.Size(rss),
+		"used_memory_peak", peak, "used_memory_peak_human", infotext.Size(peak),
+		"used_memory_peak_perc", infotext.Percent(used, peak),
 		"used_memory_overhead", overhead, "used_memory_startup", startup,
 		"used_memory_dataset", r.stats.UsedBytes,
-		"used_memory_dataset_perc", percent(r.stats.UsedBytes, max(1, used-startup)),
+		"used_memory_dataset_perc", infotext.Percent(r.stats.UsedBytes, max(1, used-startup)),
 		"allocator_allocated", heap, "allocator_active", active, "allocator_resident", resident,
-		"total_system_memory", total, "total_system_memory_human", human(total),
+		"total_system_memory", total, "total_system_memory_human", infotext.Size(total),
 	)
 
 	// The interpreter's memory is part of the Go heap, and is not counted separately.
 	scripts, libraries, functions, cached := r.srv.scripts.rt.Memory()
 	r.zeros("used_memory_lua", "used_memory_vm_eval")
 	r.fields(
-		"used_memory_lua_human", human(0), "used_memory_scripts_eval", cached,
+		"used_memory_lua_human", infotext.Size(0), "used_memory_scripts_eval", cached,
 		"number_of_cached_scripts", scripts, "number_of_functions", functions, "number_of_libraries", libraries,
 	)
 	r.zeros("used_memory_vm_functions", "used_memory_vm_total")
-	r.field("used_memory_vm_total_human", human(0))
+	r.field("used_memory_vm_total_human", infotext.Size(0))
 	r.zeros("used_memory_functions")
 	r.fields(
-		"used_memory_scripts", cached, "used_memory_scripts_human", human(cached),
-		"maxmemory", r.cfg.MaxMemory, "maxmemory_human", human(r.cfg.MaxMemory),
+		"used_memory_scripts", cached, "used_memory_scripts_human", infotext.Size(cached),
+		"maxmemory", r.cfg.MaxMemory, "maxmemory_human", infotext.Size(r.cfg.MaxMemory),
 		"maxmemory_policy", r.cfg.MaxMemoryPolicy,
-		"allocator_frag_ratio", ratio(active, heap), "allocator_frag_bytes", active-heap,
-		"allocator_rss_ratio", ratio(resident, active), "allocator_rss_bytes", resident-active,
-		"rss_overhead_ratio", ratio(rss, resident), "rss_overhead_bytes", rss-resident,
-		"mem_fragmentation_ratio", ratio(rss, used), "mem_fragmentation_bytes", rss-used,
+		"allocator_frag_ratio", infotext.Ratio(active, heap), "allocator_frag_bytes", active-heap,
+		"allocator_rss_ratio", infotext.Ratio(resident, active), "allocator_rss_bytes", resident-active,
+		"rss_overhead_ratio", infotext.Ratio(rss, resident), "rss_overhead_bytes", rss-resident,
+		"mem_fragmentation_ratio", infotext.Ratio(rss, used), "mem_fragmentation_bytes", rss-used,
 	)
 	r.zeros("mem_not_counted_for_evict", "mem_replication_backlog", "mem_total_replication_buffers", "mem_clients_slaves")
 	r.field("mem_clients_normal", u.Clients)
@@ -151,6 +151,6 @@ func (r *report) cpu() {
 
 func (r *report) keyspace() {
 	for _, d := range r.stats.Databases {
-		fmt.Fprintf(&r.b, "db%d:keys=%d,expires=%d,avg_ttl=0\r\n", d.DB, d.Keys, d.Expires)
+		r.text("db", d.DB, ":keys=", d.Keys, ",expires=", d.Expires, ",avg_ttl=0\r\n")
 	}
 }

@@ -1,14 +1,13 @@
 package server
 
 import (
-	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/kevydb/kevy/internal/acl"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/infotext"
 	"github.com/kevydb/kevy/internal/pubsub"
 )
 
@@ -26,7 +25,7 @@ func (r *report) counters() {
 		"total_net_input_bytes", r.net.BytesIn-base.BytesIn,
 		"total_net_output_bytes", r.net.BytesOut-base.BytesOut,
 		"total_net_repl_input_bytes", 0, "total_net_repl_output_bytes", 0,
-		"instantaneous_input_kbps", fixed2(in/1024), "instantaneous_output_kbps", fixed2(out/1024),
+		"instantaneous_input_kbps", infotext.Fixed2(in/1024), "instantaneous_output_kbps", infotext.Fixed2(out/1024),
 		"instantaneous_input_repl_kbps", "0.00", "instantaneous_output_repl_kbps", "0.00",
 		"rejected_connections", r.net.Rejected-base.Rejected,
 		"sync_full", full, "sync_partial_ok", resumed, "sync_partial_err", refused,
@@ -65,20 +64,20 @@ func (r *report) counters() {
 }
 
 func (r *report) commandStats() {
-	for _, row := range command.All() {
-		c := r.srv.stats.Command(row.ID)
-		if c.Calls == 0 && c.Rejected == 0 && c.Failed == 0 {
+	for id, row := range command.All() {
+		if !r.srv.stats.Used(id) {
 			continue
 		}
-		fmt.Fprintf(&r.b, "cmdstat_%s:calls=%d,usec=%d,usec_per_call=%.2f,rejected_calls=%d,failed_calls=%d\r\n",
-			row.Name, c.Calls, c.Micros(), c.MicrosPerCall, c.Rejected, c.Failed)
+		c := r.srv.stats.Command(id)
+		r.text("cmdstat_", row.Name, ":calls=", c.Calls, ",usec=", c.Micros(), ",usec_per_call=",
+			infotext.Fixed2(c.MicrosPerCall), ",rejected_calls=", c.Rejected, ",failed_calls=", c.Failed, "\r\n")
 	}
 }
 
 func (r *report) errorStats() {
 	counts := r.srv.stats.Errors()
 	for _, code := range slices.Sorted(maps.Keys(counts)) {
-		fmt.Fprintf(&r.b, "errorstat_%s:count=%d\r\n", safeName(code), counts[code])
+		r.text("errorstat_", safeName(code), ":count=", counts[code], "\r\n")
 	}
 }
 
@@ -93,24 +92,25 @@ func safeName(s string) string {
 	}, s)
 }
 
-func oneLine(s string) string { return strings.NewReplacer("\r", " ", "\n", " ").Replace(s) }
+var oneLine = strings.NewReplacer("\r", " ", "\n", " ").Replace
 
 func (r *report) latencyStats() {
-	percentiles := r.cfg.LatencyPercentiles
 	if !r.cfg.LatencyTracking {
 		return
 	}
 
-	for _, row := range command.All() {
-		h := r.srv.stats.Command(row.ID).Latency
+	for id, row := range command.All() {
+		h := r.srv.stats.Latency(id)
 		if h == nil {
 			continue
 		}
-		parts := make([]string, 0, len(percentiles))
-		for _, p := range percentiles {
-			parts = append(parts, fmt.Sprintf("p%s=%.3f", strconv.FormatFloat(p, 'f', -1, 64), h.Percentile(p)))
+		r.text("latency_percentiles_usec_", row.Name, ":")
+		counts, comma := h.Counts(), ""
+		for _, p := range r.cfg.LatencyPercentiles {
+			r.text(comma, "p", p, "=", infotext.Fixed3(counts.Percentile(p)))
+			comma = ","
 		}
-		fmt.Fprintf(&r.b, "latency_percentiles_usec_%s:%s\r\n", row.Name, strings.Join(parts, ","))
+		r.text("\r\n")
 	}
 }
 
@@ -122,15 +122,14 @@ func (r *report) feed() {
 		"feed_enabled", bit(r.cfg.FeedEnabled), "feed_shards", len(r.stats.Shards),
 		"feed_buffer_size", r.cfg.FeedBufferSize, "feed_retention", r.cfg.FeedRetention,
 		"feed_reading", reading, "feed_blocked", blocked, "feed_frames_served", frames,
-		"feed_resyncs", resyncs, "appendfsync", r.stats.Policy,
+		"feed_resyncs", resyncs, "appendfsync", r.stats.Policy.String(),
 	)
 
 	for i := range r.stats.Shards {
 		sh := &r.stats.Shards[i]
-		fmt.Fprintf(&r.b, "shard%d:generation=%d,base=%d,tail=%d,written=%d,visible=%d,durable=%d,"+
-			"retained_bytes=%d,oldest_time=%d,keys=%d,expires=%d\r\n",
-			i, sh.Cursor.Generation, sh.Base, sh.Cursor.Offset, sh.Written, sh.Visible, sh.Durable,
-			sh.Retained, sh.OldestMS, sh.Keys, sh.Expires)
+		r.text("shard", i, ":generation=", sh.Cursor.Generation, ",base=", sh.Base, ",tail=", sh.Cursor.Offset,
+			",written=", sh.Written, ",visible=", sh.Visible, ",durable=", sh.Durable, ",retained_bytes=", sh.Retained,
+			",oldest_time=", sh.OldestMS, ",keys=", sh.Keys, ",expires=", sh.Expires, "\r\n")
 	}
 	r.consumers()
 }

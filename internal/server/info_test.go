@@ -2,7 +2,6 @@ package server
 
 import (
 	"fmt"
-	"math"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -254,15 +253,22 @@ func TestMaxClients(t *testing.T) {
 	s.client().want("PING", "+PONG")
 }
 
-// TestFieldsLookAsWithFmt covers the types that field formats itself, and some that it does not.
-func TestFieldsLookAsWithFmt(t *testing.T) {
-	for _, v := range []any{
-		"", "text", 0, -7, int64(math.MinInt64), uint64(math.MaxUint64), uint32(3), 1.5, true, time.Second, nil,
+// TestInfoSectionsAlone checks that a section has the same values alone as in INFO all, although
+// fewer statistics are read for it. It also finds values of a type that infotext does not know.
+func TestInfoSectionsAlone(t *testing.T) {
+	c := start(t, testOptions{}).client()
+	c.want("MSET a 1 b 2 c 3", "+OK")
+	c.want("SETEX d 1000 4", "+OK")
+	for section, name := range map[string]string{
+		"memory": "used_memory_dataset", "persistence": "rdb_changes_since_last_save", "keyspace": "db0",
+		"replication": "master_repl_offset", "feed": "feed_shards",
 	} {
-		var r report
-		if r.fields("name", v); r.b.String() != fmt.Sprintf("name:%v\r\n", v) {
-			t.Errorf("%T: %q", v, r.b.String())
+		if alone, all := c.field(section, name), c.field("all", name); alone != all || all == "" || all == "0" {
+			t.Errorf("%s: %q in INFO %s, %q in INFO all", name, alone, section, all)
 		}
+	}
+	if text := fmt.Sprint(c.do("INFO all"), c.do("CLIENT LIST")); strings.Contains(text, "%!") {
+		t.Errorf("a value has an unknown type:\n%s", text)
 	}
 }
 

@@ -1,10 +1,9 @@
 package server
 
 import (
-	"fmt"
 	"strconv"
-	"strings"
 
+	"github.com/kevydb/kevy/internal/infotext"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/log"
 )
@@ -60,15 +59,15 @@ func (r *report) replication() {
 	} else {
 		r.replicaOf(now.Link, now.Offset)
 	}
-	r.followers(srv.role.Frames())
+	r.followers()
 
 	// Redis shows these two values for a server that was never promoted.
-	former, at := strings.Repeat("0", 40), int64(-1)
+	former, at := "0000000000000000000000000000000000000000", int64(-1)
 	if now.FormerID != "" {
 		former, at = now.FormerID, int64(now.FormerEnd) //nolint:gosec // a count of frames
 	}
 	r.fields(
-		"master_failover_state", now.Phase, "master_replid", now.ID, "master_replid2", former,
+		"master_failover_state", now.Phase.String(), "master_replid", now.ID, "master_replid2", former,
 		"master_repl_offset", now.Offset, "second_repl_offset", at,
 	)
 
@@ -77,8 +76,8 @@ func (r *report) replication() {
 	for i := range dir.Shards() {
 		l := dir.Log(i)
 		c := l.Tail()
-		fmt.Fprintf(&r.b, "repl_shard%d:generation=%d,tail=%d,durable=%d,visible=%d\r\n", i, c.Generation, c.Offset,
-			l.Durable(), l.Visible())
+		r.text("repl_shard", i, ":generation=", c.Generation, ",tail=", c.Offset, ",durable=", l.Durable(),
+			",visible=", l.Visible(), "\r\n")
 	}
 }
 
@@ -127,10 +126,10 @@ func (r *report) replicaOf(st *replica.Status, offset uint64) {
 		source = "stock"
 	}
 	r.fields("repl_source", source, "repl_frames_behind", st.Behind,
-		"repl_seconds_behind", fixed2(st.Lag(r.now).Seconds()), "repl_frames_applied", st.Frames,
+		"repl_seconds_behind", infotext.Fixed2(st.Lag(r.now).Seconds()), "repl_frames_applied", st.Frames,
 		"repl_full_copies", st.FullCopies, "repl_bytes_resumed", st.Resumed, "repl_rewinds", st.Rewinds, "repl_connects",
 		st.Connects, "repl_kept_aside", len(st.Quarantined),
-		"repl_error", strings.NewReplacer("\r", " ", "\n", " ").Replace(st.Err))
+		"repl_error", oneLine(st.Err))
 }
 
 // replicas returns the connected replicas. Servers are those that others can reach. Embedded ones
@@ -148,33 +147,36 @@ func (srv *Server) replicas() (servers, embedded []replica.Info) {
 }
 
 // followers writes what a server shows about its replicas.
-func (r *report) followers(offset uint64) {
+func (r *report) followers() {
 	servers, embedded := r.srv.replicas()
 	r.field("connected_slaves", len(servers))
-	r.each("slave", servers, offset)
+	r.each("slave", servers)
 	if len(embedded) > 0 {
 		r.field("embedded_replicas", len(embedded))
-		r.each("embedded", embedded, offset)
+		r.each("embedded", embedded)
 	}
 }
 
 // each writes a line for each replica.
-func (r *report) each(name string, followers []replica.Info, offset uint64) {
-	dir := r.srv.eng.Dir()
+func (r *report) each(name string, followers []replica.Info) {
+	if len(followers) == 0 {
+		return
+	}
+	dir, offset := r.srv.eng.Dir(), r.srv.role.Frames()
 	for i := range followers {
 		f := &followers[i]
 		state, lag, at := "online", seconds(f.Since), r.srv.role.Acknowledged(f)
 		if !f.Online {
 			state, lag = "wait_bgsave", 0
 		}
-		fmt.Fprintf(&r.b, "%s%d:ip=%s,port=%s,state=%s,offset=%d,lag=%d", name, i, f.Host, f.Port, state, at, lag)
+		r.text(name, i, ":ip=", f.Host, ",port=", f.Port, ",state=", state, ",offset=", at, ",lag=", lag)
 		if f.Acks != nil {
-			fmt.Fprintf(&r.b, ",frames_behind=%d,bytes_behind=%d", offset-min(offset, at), bytesBehind(dir, f.Acks))
+			r.text(",frames_behind=", offset-min(offset, at), ",bytes_behind=", bytesBehind(dir, f.Acks))
 			for j, a := range f.Acks {
-				fmt.Fprintf(&r.b, ",shard%d=%d:%d:%d", j, a.Generation, a.Applied, a.Durable)
+				r.text(",shard", j, "=", a.Generation, ":", a.Applied, ":", a.Durable)
 			}
 		}
-		r.b.WriteString("\r\n")
+		r.text("\r\n")
 	}
 }
 

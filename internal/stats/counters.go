@@ -163,6 +163,15 @@ type Command struct {
 // Micros estimates the time that all calls together took.
 func (c *Command) Micros() uint64 { return uint64(c.MicrosPerCall * float64(c.Calls)) }
 
+// Used reports whether a command has been called, rejected or has failed. Most commands have not.
+func (c *Counters) Used(id int) bool {
+	r := &c.rows[id]
+	return r.calls.Load()|r.rejected.Load()|r.failed.Load() != 0
+}
+
+// Latency returns the histogram of a command, or nil if there are no samples.
+func (c *Counters) Latency(id int) *Histogram { return c.rows[id].latency.Load() }
+
 // Command returns the counters of one command.
 func (c *Counters) Command(id int) Command {
 	r := &c.rows[id]

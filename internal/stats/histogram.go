@@ -39,20 +39,30 @@ func bucketTop(i int) uint64 {
 
 func (h *Histogram) add(d time.Duration) { h.buckets[bucketOf(d)].Add(1) }
 
-// Percentile returns the duration in microseconds that p percent of the calls did not exceed.
-func (h *Histogram) Percentile(p float64) float64 {
-	// Copy the counts first: calls that end meanwhile must not change the total.
-	var total uint64
-	var counts [len(h.buckets)]uint64
-	for i := range h.buckets {
-		counts[i] = uint64(h.buckets[i].Load())
-		total += counts[i]
-	}
+// Counts is a copy of a histogram. Calls that end later do not change it.
+type Counts struct {
+	buckets [histogramBuckets]uint32
+	total   uint64
+}
 
-	want := uint64(max(1, p/100*float64(total)+0.5))
+// Counts returns a copy of the histogram.
+func (h *Histogram) Counts() (c Counts) {
+	var total uint64
+	for i := range h.buckets {
+		n := h.buckets[i].Load()
+		c.buckets[i] = n
+		total += uint64(n)
+	}
+	c.total = total
+	return c
+}
+
+// Percentile returns the duration in microseconds that p percent of the calls did not exceed.
+func (c *Counts) Percentile(p float64) float64 {
+	want := min(uint64(max(1, p/100*float64(c.total)+0.5)), c.total)
 	var seen uint64
-	for i, n := range counts {
-		if seen += n; n > 0 && seen >= min(want, total) {
+	for i, n := range &c.buckets {
+		if seen += uint64(n); n > 0 && seen >= want {
 			return float64(bucketTop(i)) / 1000
 		}
 	}

@@ -54,7 +54,7 @@ func TestTallyEqualsCounters(t *testing.T) {
 			t.Errorf("%+v", got)
 		}
 		for _, p := range []float64{1, 50, 99.9} {
-			if us := got.Latency.Percentile(p); us < p*10 || us > p*10*17/16 {
+			if us := new(got.Latency.Counts()).Percentile(p); us < p*10 || us > p*10*17/16 {
 				t.Errorf("percentile %v is %v µs", p, us)
 			}
 		}
@@ -159,7 +159,7 @@ func TestHistogram(t *testing.T) {
 		h.add(time.Duration(i) * time.Microsecond)
 	}
 	for p, want := range map[float64]float64{0: 0, 50: 500, 99: 990, 100: 999} {
-		if got := h.Percentile(p); got < want*0.93 || got > want*1.07+1 {
+		if got := new(h.Counts()).Percentile(p); got < want*0.93 || got > want*1.07+1 {
 			t.Errorf("p%v = %v, want about %v", p, got, want)
 		}
 	}
