@@ -3,7 +3,6 @@ package config
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -16,41 +15,39 @@ var (
 // Pair is a name and value of CONFIG GET or SET.
 type Pair struct{ Name, Value string }
 
-// Show returns the reply of CONFIG GET. It is the only way to read settings by name: all other code
-// reads the fields. match is Redis's glob matching that ignores case.
-func (c *Config) Show(patterns []string, match func(pattern, name string) bool) []Pair {
-	var pairs []Pair
-	for _, name := range matchNames(patterns, match) {
-		k, _ := Lookup(name)
-		pairs = append(pairs, Pair{name, c.text(k)})
-	}
-	return pairs
-}
-
-// matchNames returns the names that CONFIG GET shows for the patterns, each name once. A pattern
-// without glob characters is a name, and is shown as the client wrote it. Other patterns match
-// every name that is not hidden.
-func matchNames(patterns []string, match func(pattern, name string) bool) []string {
-	shown := make(map[string]string) // keyed by the setting's own name
-	show := func(name, as string) {
-		if shown[name] == "" {
-			shown[name] = as
+// Show returns the reply of CONFIG GET, sorted by name and with each name once. It is the only way
+// to read settings by name: all other code reads the fields.
+//
+// A pattern without glob characters is a name, and is shown as the client wrote it. Other patterns
+// match every name that is not hidden. match is Redis's glob matching that ignores case.
+func (c *Config) Show(patterns []string, match func(pattern, name string) bool) (pairs []Pair) {
+	shown := make(map[string]bool)
+	show := func(k *Key, name, as string) {
+		if len(patterns) > 1 { // one pattern finds no name twice
+			if shown[name] {
+				return
+			}
+			shown[name] = true
 		}
+		pairs = append(pairs, Pair{as, c.text(k)})
 	}
+
+	ix := table()
 	for _, p := range patterns {
 		if !strings.ContainsAny(p, "[*?") {
 			if k, ok := Lookup(p); ok && !k.Private {
-				show(strings.ToLower(p), p)
+				show(k, strings.ToLower(p), p)
 			}
 			continue
 		}
-		for name, k := range table().byName {
-			if !k.Hidden && !k.Private && match(p, name) {
-				show(name, name)
+		for _, name := range ix.listed {
+			if match(p, name) {
+				show(ix.byName[name], name, name)
 			}
 		}
 	}
-	return slices.Sorted(maps.Values(shown))
+	slices.SortFunc(pairs, func(a, b Pair) int { return strings.Compare(a.Name, b.Name) })
+	return pairs
 }
 
 // Change applies the pairs of CONFIG SET to a copy of c. If one pair is wrong, it returns an error

@@ -145,16 +145,22 @@ func TestChangeReports(t *testing.T) {
 
 func TestMatch(t *testing.T) {
 	match := func(p, n string) bool { ok, _ := path.Match(p, n); return ok }
+	matchNames := func(patterns []string) (names []string) {
+		for _, p := range Default().Show(patterns, match) {
+			names = append(names, p.Name)
+		}
+		return names
+	}
 	patterns := []string{"maxmemory", "*max-ziplist-entries", "MAXMEMORY", "nope", "key-load*", "slave-priority"}
-	got := matchNames(patterns, match)
-	if got := matchNames([]string{"MaxMemory", "maxmemor?"}, match); !slices.Equal(got, []string{"MaxMemory"}) {
+	got := matchNames(patterns)
+	if got := matchNames([]string{"MaxMemory", "maxmemor?"}); !slices.Equal(got, []string{"MaxMemory"}) {
 		t.Errorf("a name as it was asked for: %v", got)
 	}
 	want := []string{"hash-max-ziplist-entries", "maxmemory", "slave-priority", "zset-max-ziplist-entries"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %v", got)
 	}
-	if got := matchNames([]string{"key-load-delay"}, match); len(got) != 1 {
+	if got := matchNames([]string{"key-load-delay"}); len(got) != 1 {
 		t.Errorf("hidden by its name: %v", got)
 	}
 }

@@ -46,6 +46,7 @@ type Key struct {
 type index struct {
 	keys   []*Key
 	byName map[string]*Key
+	listed []string // the names that a pattern of CONFIG GET may match, sorted
 }
 
 var table = sync.OnceValue(func() *index {
@@ -59,9 +60,13 @@ var table = sync.OnceValue(func() *index {
 					panic("config: key twice: " + name) // invariant: table tested
 				}
 				ix.byName[name] = k
+				if !k.Hidden && !k.Private {
+					ix.listed = append(ix.listed, name)
+				}
 			}
 		}
 	}
+	slices.Sort(ix.listed)
 	return ix
 })
 

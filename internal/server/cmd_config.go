@@ -251,7 +251,7 @@ func configRewrite(s *session, _ [][]byte) {
 func (srv *Server) rewriteConfig() error {
 	srv.cfgMu.Lock()
 	defer srv.cfgMu.Unlock()
-	cfg := srv.shownConfig()
+	cfg := srv.shownConfig().Clone()
 	cfg.Users = srv.access.configured(cfg)
 	err := cfg.Rewrite()
 	if err != nil {

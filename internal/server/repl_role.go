@@ -73,11 +73,14 @@ func (srv *Server) applyReplication(cfg *config.Config) {
 	})
 }
 
-// shownConfig returns a copy of the configuration for CONFIG GET and CONFIG REWRITE. Its replicaof
+// shownConfig returns the configuration for CONFIG GET and CONFIG REWRITE, read-only. Its replicaof
 // names the current primary, which the role owns.
 func (srv *Server) shownConfig() *config.Config {
-	cfg := srv.config().Clone()
-	cfg.ReplicaOf = config.HostPort(srv.role.Primary())
+	cfg, primary := srv.config(), config.HostPort(srv.role.Primary())
+	if cfg.ReplicaOf != primary {
+		cfg = new(*cfg)
+		cfg.ReplicaOf = primary
+	}
 	return cfg
 }
 
