@@ -2,7 +2,6 @@ package state
 
 import (
 	"bytes"
-	"slices"
 	"strings"
 
 	"github.com/kevydb/kevy/internal/arena"
@@ -111,8 +110,10 @@ func (o *order) walk(keys keyRange, inOrder bool, f func(r arena.Ref) bool) {
 		}
 		items := o.leaf(g.leaf).within(o.a, &keys, inOrder, &room)
 
-		// Each record is a likely cache miss, so prefetch some of them at a time.
-		for some := range slices.Chunk(items, arena.MaxPlaces) {
+		// Each record is a likely cache miss, so prefetch some of them at a time. slices.Chunk would
+		// move room to the heap.
+		for at := 0; at < len(items); at += arena.MaxPlaces {
+			some := items[at:min(at+arena.MaxPlaces, len(items))]
 			prefetchItems(o.a, some, prefetched)
 			for _, it := range some {
 				if !f(it.ref) {

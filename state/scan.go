@@ -20,13 +20,16 @@ func (ks *Keyspace) Scan(cursor uint64, count int, f func(Entry)) (next uint64) 
 	for {
 		t, from := x.tableOf(h)
 		d := t.depth()
-		last := ^uint64(0)
+		last, sparse := ^uint64(0), t.len() < t.slots()/8
 
 		// Visit the table from the cursor's home on. Stop only between two tags, since a position
 		// cannot tell records of one tag apart.
 		for i := t.home(from); i < t.slots()-1; i++ {
 			s := t.at(i)
 			tag := s >> tagPos
+			if s == 0 && sparse {
+				i = t.lastEmpty(i)
+			}
 			if s == 0 || tag < from {
 				continue
 			}
@@ -47,6 +50,23 @@ func (ks *Keyspace) Scan(cursor uint64, count int, f func(Entry)) (next uint64) 
 			return h >> positionShift
 		}
 	}
+}
+
+// lastEmpty returns a slot near the end of the run of empty slots that begins at slot i. All slots
+// up to that one are empty. A small keyspace has a few records in a table of the ordinary size.
+func (t table) lastEmpty(i int) int {
+	at := i * t.width()
+	for ; at+64 <= len(t.b); at += 64 {
+		b := (*[64]byte)(t.b[at:])
+		if le.Uint64(b[:])|le.Uint64(b[8:])|le.Uint64(b[16:])|le.Uint64(b[24:])|
+			le.Uint64(b[32:])|le.Uint64(b[40:])|le.Uint64(b[48:])|le.Uint64(b[56:]) != 0 {
+			break
+		}
+	}
+	for at+8 <= len(t.b) && le.Uint64(t.b[at:]) == 0 {
+		at += 8
+	}
+	return max(i, int(uint32(at)/uint32(t.width()))-1)
 }
 
 // randomProbes is how many random slots Random tries in a table before it takes the next record

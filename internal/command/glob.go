@@ -23,6 +23,9 @@ func glob(pattern, s []byte) bool {
 			if p == len(pattern) {
 				return true
 			}
+			if n, last := fixedTail(pattern, p); last { // only the end of s can match
+				return len(s)-i >= n && matchEach(pattern, p, s[len(s)-n:])
+			}
 			star, mark = p, nextStart(pattern, p, s, i)
 			i = mark
 			continue
@@ -58,6 +61,32 @@ func nextStart(pattern []byte, p int, s []byte, i int) int {
 		}
 	}
 	return i
+}
+
+// fixedTail returns how many bytes pattern[p:] matches. ok is false if that part has a *.
+func fixedTail(pattern []byte, p int) (n int, ok bool) {
+	for ; p < len(pattern); n++ {
+		switch b := pattern[p]; {
+		case b == '*':
+			return 0, false
+		case globSpecial[b]:
+			p, _ = matchByte(pattern, p, 0)
+		default:
+			p++
+		}
+	}
+	return n, true
+}
+
+// matchEach reports whether each byte of s matches its element of pattern[p:]. REQUIRES: fixedTail
+// returns len(s) for that part.
+func matchEach(pattern []byte, p int, s []byte) (ok bool) {
+	for _, b := range s {
+		if p, ok = matchByte(pattern, p, b); !ok {
+			return false
+		}
+	}
+	return true
 }
 
 func skipStars(pattern []byte, p int) int {

@@ -3,6 +3,8 @@ package command
 import (
 	"math"
 
+	"github.com/kevydb/kevy/internal/longcopy"
+	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -124,14 +126,14 @@ func (o *scanOptions) matches(e state.Entry, key []byte) bool {
 	return o.pattern == nil || glob(o.pattern, key)
 }
 
-// KeysLike prepares a search for the keys that match a pattern. All of them start with prefix, and
+// keysLike prepares a search for the keys that match a pattern. All of them start with prefix, and
 // match reports whether such a key matches. match is nil if only the key named pattern can match.
-func KeysLike(pattern []byte) (prefix []byte, match func(key []byte) bool) {
+func keysLike(pattern []byte) (prefix []byte, match func(key []byte) bool) {
 	prefix, whole := literalPrefix(pattern)
 	switch {
 	case whole:
 		return prefix, nil
-	case len(pattern) == 1 && pattern[0] == '*':
+	case string(pattern[len(prefix):]) == "*":
 		return prefix, func([]byte) bool { return true }
 	}
 	return prefix, func(key []byte) bool { return glob(pattern, key) }
@@ -139,7 +141,7 @@ func KeysLike(pattern []byte) (prefix []byte, match func(key []byte) bool) {
 
 func planKeys(c *Ctx) {
 	pattern := c.Args[1]
-	prefix, match := KeysLike(pattern)
+	prefix, match := keysLike(pattern)
 	if match == nil {
 		if _, ok := c.Peek(pattern); ok && !c.shard(pattern).Hides(pattern) {
 			c.W.Array(1)
@@ -149,17 +151,39 @@ func planKeys(c *Ctx) {
 		c.W.Array(0)
 		return
 	}
-	var found [][]byte
+	n, start := 0, len(c.W.Buf)
 	for _, ks := range c.Shards {
 		ks.AscendPrefix(prefix, func(e state.Entry) bool {
-			if !c.due(e) && match(e.Key()) && !ks.Hides(e.Key()) {
-				found = append(found, e.Key())
+			if key := e.Key(); match(key) && !c.due(e) && !ks.Hides(key) {
+				c.W.Bulk(key)
+				n++
 			}
 			return true
 		})
 	}
-	c.W.Array(len(found))
-	for _, key := range found {
-		c.W.Bulk(key)
+	arrayFrom(c.W, start, n)
+}
+
+// ReplyKeys replies to KEYS from views of the shards. REQUIRES: the pattern has a wildcard.
+func ReplyKeys(w *resp.Writer, shards []*state.View, pattern []byte, now int64) {
+	prefix, match := keysLike(pattern)
+	n, start := 0, len(w.Buf)
+	for _, v := range shards {
+		v.AscendPrefix(prefix, func(key, _ []byte, deadline int64) bool {
+			if (deadline == state.NoDeadline || deadline > now) && match(key) && !v.Hides(key) {
+				w.Bulk(key)
+				n++
+			}
+			return true
+		})
 	}
+	arrayFrom(w, start, n)
+}
+
+// arrayFrom makes an array of the n replies that were written from position start on.
+func arrayFrom(w *resp.Writer, start, n int) {
+	var head [24]byte
+	end := len(w.Buf)
+	w.Array(n)
+	w.Buf = longcopy.Insert(w.Buf[:end], start, head[:copy(head[:], w.Buf[end:])])
 }

@@ -68,19 +68,6 @@ func statsCommand(s *session, args [][]byte) {
 // keysCommand is KEYS pattern, if there are too many keys for the planner to run on the loop.
 func keysCommand(s *session, args [][]byte) {
 	s.frozen(args, func(shards []*state.View, args [][]byte, now int64, w *resp.Writer) {
-		prefix, match := command.KeysLike(args[1])
-		var found [][]byte
-		for _, v := range shards {
-			v.AscendPrefix(prefix, func(key, _ []byte, deadline int64) bool {
-				if (deadline == state.NoDeadline || deadline > now) && match(key) && !v.Hides(key) {
-					found = append(found, key)
-				}
-				return true
-			})
-		}
-		w.Array(len(found))
-		for _, key := range found {
-			w.Bulk(key)
-		}
+		command.ReplyKeys(w, shards, args[1], now)
 	})
 }
