@@ -1,11 +1,9 @@
 package engine
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"iter"
-	"strconv"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
@@ -278,8 +276,8 @@ func SwappedWith(e *effect.Effect, db uint16) (other uint16, ok bool) {
 
 // databaseNumber parses the number of a database in an effect.
 func databaseNumber(b []byte) (int, bool) {
-	n, err := strconv.ParseUint(string(b), 10, 16)
-	return int(n), err == nil && bytes.Equal(strconv.AppendUint(nil, n, 10), b)
+	n, ok := command.ParseInt(b)
+	return int(n), ok && n >= 0 && n < MaxDatabases
 }
 
 // BeginBulk prepares all keyspaces for many new keys. EndBulk must follow before anything but Fold
