@@ -148,6 +148,39 @@ func isDigit(b byte, base int) bool {
 	return base == 16 && b|0x20 >= 'a' && b|0x20 <= 'f'
 }
 
+// checkFinite returns the error for an increment that is not a finite number, or "".
+func checkFinite(b []byte) errorText {
+	if _, ok := parsePlain(b); ok {
+		return ""
+	}
+	switch d := newLongDouble(); {
+	case !d.parse(b):
+		return msgNotFloat
+	case d.inf:
+		return msgInfinite
+	}
+	return ""
+}
+
+// addFloats returns the sum of a stored number and an increment as text, which stays valid as long
+// as the planned effects. badOld is the error if old is not a number.
+func addFloats(c *Ctx, old, by []byte, badOld errorText) (text []byte, bad errorText) {
+	var room [40]byte
+	if text, ok := appendPlainSum(room[:0], old, by); ok {
+		return c.Copy(text), ""
+	}
+	switch sum, other := newLongDouble(), newLongDouble(); {
+	case !sum.parse(old):
+		return nil, badOld
+	case !other.parse(by):
+		return nil, msgNotFloat
+	case !sum.add(other):
+		return nil, msgNaN
+	default:
+		return sum.format(), ""
+	}
+}
+
 // add adds other to d. It returns false if the sum is not finite.
 func (d *longDouble) add(other *longDouble) bool {
 	if d.inf || other.inf {

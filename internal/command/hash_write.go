@@ -175,13 +175,8 @@ func planHIncrBy(c *Ctx) {
 }
 
 func planHIncrByFloat(c *Ctx) {
-	by := newLongDouble()
-	switch {
-	case !by.parse(c.Args[3]):
-		c.W.Error(msgNotFloat)
-		return
-	case by.inf:
-		c.W.Error(msgInfinite)
+	if bad := checkFinite(c.Args[3]); bad != "" {
+		c.W.Error(bad)
 		return
 	}
 
@@ -190,19 +185,15 @@ func planHIncrByFloat(c *Ctx) {
 		return
 	}
 
-	sum := newLongDouble()
+	old := f.Value
 	if !there {
-		f.Deadline = state.NoDeadline
-	} else if !sum.parse(f.Value) {
-		c.W.Error(msgHashFloat)
+		old, f.Deadline = wordZero, state.NoDeadline
+	}
+	text, bad := addFloats(c, old, c.Args[3], msgHashFloat)
+	if bad != "" {
+		c.W.Error(bad)
 		return
 	}
-	if !sum.add(by) {
-		c.W.Error(msgNaN)
-		return
-	}
-
-	text := sum.format()
 	emitCounter(c, found, &f, text)
 	c.W.Bulk(text)
 }

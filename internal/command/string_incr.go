@@ -51,26 +51,18 @@ func incrBy(c *Ctx, by int64) {
 
 func planIncrByFloat(c *Ctx) {
 	e, ok := c.Lookup(c.Args[1])
-	sum := newLongDouble()
+	old := wordZero
 	if ok {
 		if !isString(c, e) {
 			return
 		}
-		if !sum.parse(e.Value()) {
-			c.W.Error(msgNotFloat)
-			return
-		}
+		old = e.Value()
 	}
-	by := newLongDouble()
-	if !by.parse(c.Args[2]) {
-		c.W.Error(msgNotFloat)
+	text, bad := addFloats(c, old, c.Args[2], msgNotFloat)
+	if bad != "" {
+		c.W.Error(bad)
 		return
 	}
-	if !sum.add(by) {
-		c.W.Error(msgNaN)
-		return
-	}
-	text := sum.format()
 	emitUpdate(c, c.Args[1], text, e, ok)
 	c.W.Bulk(text)
 }
