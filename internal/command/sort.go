@@ -7,6 +7,7 @@ import (
 	"iter"
 	"math"
 	"slices"
+	"sync"
 
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
@@ -165,7 +166,7 @@ func runSort(c *Ctx, readOnly bool) {
 
 	if o.store == nil {
 		replySorted(c, c.W, &v, &o)
-	} else if items, ok := v.sorted(c, &o); ok {
+	} else if items, ok := v.sorted(c, &o, new(sortMemory)); ok {
 		storeSorted(c, items, &o)
 	} else {
 		c.W.Error(msgSortScores)
@@ -210,21 +211,45 @@ func openSortValue(ks *state.Keyspace, e state.Entry, kind state.Type) (v sortVa
 	return v
 }
 
+// sortMemory is the memory of one SORT. The zero value is ready for use.
+type sortMemory struct {
+	items []sortItem
+	text  keeper // copies of a set's elements
+	sorter[sortItem]
+}
+
+// sortMemories has the memory of earlier commands that have replied.
+var sortMemories = sync.Pool{New: func() any { return new(sortMemory) }}
+
+// release gives the memory to later commands, unless it is large. Its items become invalid.
+func (m *sortMemory) release() {
+	if cap(m.items) <= mostPooledItems && cap(m.text.chunk) <= 64*mostPooledItems {
+		m.text.chunk = m.text.chunk[:0]
+		sortMemories.Put(m)
+	}
+}
+
+// emptyItems returns a slice with room for n items.
+func (m *sortMemory) emptyItems(n int) []sortItem {
+	m.items = slices.Grow(m.items[:0], n)
+	return m.items
+}
+
 // sorted returns the elements that LIMIT selects, in order. ok is false if an element must be
 // sorted by a number and has none. c may be nil without BY.
-func (v *sortValue) sorted(c *Ctx, o *sortOptions) (items []sortItem, ok bool) {
-	if items = v.elements(o); o.asIs {
+func (v *sortValue) sorted(c *Ctx, o *sortOptions, mem *sortMemory) (items []sortItem, ok bool) {
+	if items = v.elements(o, mem); o.asIs {
 		return items, true
 	}
 	if !weigh(c, items, o) {
 		return nil, false
 	}
-	return o.sorted(items), true
+	return o.sorted(items, &mem.sorter), true
 }
 
 // elements returns the elements. If they are not to be sorted, it returns only those that LIMIT
 // selects.
-func (v *sortValue) elements(o *sortOptions) (items []sortItem) {
+func (v *sortValue) elements(o *sortOptions, mem *sortMemory) (items []sortItem) {
 	add := func(m []byte) bool { items = append(items, sortItem{element: m}); return true }
 	switch v.kind {
 	case state.TypeList:
@@ -236,7 +261,7 @@ func (v *sortValue) elements(o *sortOptions) (items []sortItem) {
 		if from == to {
 			return nil
 		}
-		items = make([]sortItem, 0, to-from)
+		items = mem.emptyItems(to - from)
 		if o.asIs && o.desc {
 			l.Range(l.Len()-1-from, to-from, true, add)
 		} else {
@@ -248,20 +273,22 @@ func (v *sortValue) elements(o *sortOptions) (items []sortItem) {
 		if o.asIs {
 			from, to = o.window(z.Len())
 		}
-		items = make([]sortItem, 0, to-from)
-		cur, step := z.At(from), (*state.ZCursor).Next
-		if o.asIs && o.desc {
-			cur, step = z.At(z.Len()-from), (*state.ZCursor).Prev
+		items = mem.emptyItems(to - from)
+		backward := o.asIs && o.desc
+		if backward {
+			from, to = z.Len()-to, z.Len()-from
 		}
-		for range to - from {
-			_, m, _ := step(&cur)
+		for cur := z.At(from); len(items) < to-from; {
+			_, m, _ := cur.Next()
 			add(m)
+		}
+		if backward {
+			slices.Reverse(items)
 		}
 	case state.TypeSet:
 		s := &v.set
-		items = make([]sortItem, 0, s.Len())
-		var keep keeper
-		s.Each(func(m []byte) bool { return add(keep.copy(m)) })
+		items = mem.emptyItems(s.Len())
+		s.Each(func(m []byte) bool { return add(mem.text.copy(m)) })
 		if o.asIs {
 			from, to := o.window(len(items))
 			items = items[from:to]
@@ -309,23 +336,52 @@ func sortScore(b []byte) (float64, bool) {
 }
 
 // sorted returns the items that LIMIT selects, in order. Equal items keep their order.
-func (o *sortOptions) sorted(items []sortItem) []sortItem {
+func (o *sortOptions) sorted(items []sortItem, s *sorter[sortItem]) []sortItem {
 	from, to := o.window(len(items))
-	if !o.desc {
-		return sortedBy(items, from, to, o.rank, o.breakTie)
+	shared := 0
+	if o.alpha {
+		shared = sharedPrefix(items)
 	}
-	return sortedBy(items, from, to,
-		func(it *sortItem) uint64 { return ^o.rank(it) }, func(x, y *sortItem) int { return o.breakTie(y, x) })
+	if !o.desc {
+		return s.sorted(items, from, to, func(it *sortItem) uint64 { return o.rank(it, shared) }, o.breakTie)
+	}
+	return s.sorted(items, from, to,
+		func(it *sortItem) uint64 { return ^o.rank(it, shared) }, func(x, y *sortItem) int { return o.breakTie(y, x) })
 }
 
-// rank returns a number that is ordered as the item's score is, or as the start of its text.
-func (o *sortOptions) rank(it *sortItem) uint64 {
-	if o.alpha {
-		var start [8]byte
-		copy(start[:], it.by)
-		return binary.BigEndian.Uint64(start[:])
+// sharedPrefix returns the length of the prefix that the texts of all items have.
+func sharedPrefix(items []sortItem) int {
+	if len(items) == 0 {
+		return 0
 	}
-	return floatRank(it.score)
+	prefix := items[0].by
+	for i := 1; i < len(items) && len(prefix) > 0; i++ {
+		if by := items[i].by; !bytes.HasPrefix(by, prefix) {
+			n := 0
+			for n < len(by) && by[n] == prefix[n] {
+				n++
+			}
+			prefix = prefix[:n]
+		}
+	}
+	return len(prefix)
+}
+
+// rank returns a number that is ordered as the item's score is, or as the first bytes of its text
+// after the prefix that all items share.
+func (o *sortOptions) rank(it *sortItem, shared int) uint64 {
+	if !o.alpha {
+		return floatRank(it.score)
+	}
+	text := it.by[shared:]
+	if len(text) >= 8 {
+		return binary.BigEndian.Uint64(text)
+	}
+	var rank uint64
+	for i, b := range text {
+		rank |= uint64(b) << (56 - 8*i)
+	}
+	return rank
 }
 
 // breakTie compares two items of equal rank.
@@ -338,7 +394,9 @@ func (o *sortOptions) breakTie(x, y *sortItem) int {
 
 // replySorted sorts a value and writes the reply. c may be nil without BY and GET.
 func replySorted(c *Ctx, w *resp.Writer, v *sortValue, o *sortOptions) {
-	items, ok := v.sorted(c, o)
+	mem := sortMemories.Get().(*sortMemory)
+	defer mem.release()
+	items, ok := v.sorted(c, o, mem)
 	if !ok {
 		w.Error(msgSortScores)
 		return

@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -69,5 +70,29 @@ func TestSortStoresInPieces(t *testing.T) {
 	}
 	if got := h.run("LRANGE", "s", "-1", "-1"); got != "*1\r\n$4\r\n1999\r\n" {
 		t.Error(got)
+	}
+}
+
+// TestSortAlpha compares SORT ALPHA with a plain sort, for texts with long common prefixes.
+func TestSortAlpha(t *testing.T) {
+	r, h := rand.New(rand.NewPCG(1, 2)), newHarness(t, 1)
+	for round := range 60 {
+		texts := make([]string, 1+r.IntN(60))
+		for i := range texts {
+			texts[i] = "common prefix"[:round%14]
+			for range r.IntN(12) {
+				texts[i] += []string{"\x00", "a", "\xff"}[r.IntN(3)]
+			}
+		}
+		key := fmt.Sprint("list", round)
+		h.run(append([]string{"RPUSH", key}, texts...)...)
+
+		want := fmt.Sprintf("*%d\r\n", len(texts))
+		for _, text := range slices.Sorted(slices.Values(texts)) {
+			want += fmt.Sprintf("$%d\r\n%s\r\n", len(text), text)
+		}
+		if got := h.run("SORT", key, "ALPHA"); got != want {
+			t.Fatalf("got %q, want %q", got, want)
+		}
 	}
 }
