@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/big"
 	"math/bits"
+	"strconv"
 	"sync"
 )
 
@@ -58,7 +59,7 @@ var powers = sync.OnceValue(func() *[powerCount]scaled {
 func powerFor(e int) (k int, power scaled) {
 	const least, most = -60, -32
 	all := powers()
-	i := (int(-float64(e+powerCount)*math.Log10(2)) - firstPower) / powerStep
+	i := (int(-float64(e+powerCount)*(math.Ln2/math.Ln10)) - firstPower) / powerStep
 	for {
 		switch sum := e + all[i].e + 64; {
 		case sum < least:
@@ -99,26 +100,28 @@ func appendDigits(dst []byte, f float64) (digits []byte, last int) {
 	r := rounder{room: upper.f - lower.f, gap: upper.f - value.f}
 
 	// The digits of upper, until the rest of them makes no difference.
-	shift := -upper.e
+	shift := -upper.e & 63 // 32 to 60, so the whole part is not 0
 	one := uint64(1) << shift
 	whole, part := upper.f>>shift, upper.f&(one-1)
-	for unit, left := uint64(1e9), 9; left >= 0; unit, left = unit/10, left-1 {
-		if digit := whole / unit; digit > 0 || len(dst) > 0 {
-			dst = append(dst, '0'+byte(digit))
-		}
-		whole %= unit
-		if rest := whole<<shift + part; rest <= r.room {
-			r.round(dst, rest, unit<<shift)
-			return dst, left - k
+	if part > r.room { // the usual case: all digits of the whole part are needed
+		dst = strconv.AppendUint(dst, whole, 10)
+	} else {
+		for unit, left := uint64(1e9), 9; ; unit, left = unit/10, left-1 {
+			if digit := whole / unit; digit > 0 || len(dst) > 0 {
+				dst = append(dst, '0'+byte(digit))
+			}
+			whole %= unit
+			if rest := whole<<shift + part; rest <= r.room {
+				r.round(dst, rest, unit<<shift)
+				return dst, left - k
+			}
 		}
 	}
 	gap := r.gap
 	for unit, left := uint64(10), -1; ; unit, left = unit*10, left-1 {
 		part *= 10
 		r.room *= 10
-		if digit := part >> shift; digit > 0 || len(dst) > 0 {
-			dst = append(dst, '0'+byte(digit))
-		}
+		dst = append(dst, '0'+byte(part>>shift))
 		part &= one - 1
 		if part < r.room {
 			r.gap = gap * unit
