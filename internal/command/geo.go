@@ -101,16 +101,30 @@ scan:
 // writeDistance writes a distance with 4 decimals.
 func writeDistance(w *resp.Writer, d float64) {
 	var buf [40]byte
-	w.Bulk(strconv.AppendFloat(buf[:0], math.RoundToEven(d*10000)/10000, 'f', 4, 64))
+	n := math.RoundToEven(d * 10000)
+	if math.IsNaN(n) { // rounding can do that to opposite points of the earth
+		w.Bulk(strconv.AppendFloat(buf[:0], n, 'f', 4, 64))
+		return
+	}
+
+	// The leading 1 keeps the zeros of the decimals, and then makes room for the point.
+	text := strconv.AppendInt(buf[:0], int64(n)/10000, 10)
+	point := len(text)
+	text = strconv.AppendInt(text, 10000+int64(n)%10000, 10)
+	text[point] = '.'
+	w.Bulk(text)
+}
+
+// writePosition writes the longitude and the latitude of a score.
+func writePosition(w *resp.Writer, score float64) {
+	long, lat := geoPosition(score)
+	w.Array(2)
+	w.Double(long)
+	w.Double(lat)
 }
 
 func planGeoPos(c *Ctx) {
-	replyScores(c, func(score float64) {
-		long, lat := geoPosition(score)
-		c.W.Array(2)
-		c.W.Double(long)
-		c.W.Double(lat)
-	}, c.W.NullArray)
+	replyScores(c, func(score float64) { writePosition(c.W, score) }, c.W.NullArray)
 }
 
 func planGeoHash(c *Ctx) {

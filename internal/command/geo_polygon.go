@@ -67,8 +67,8 @@ func (p geoPolygon) has(long, lat float64) (inside bool) {
 
 // inPolygon returns the members in the polygon, up to limit of them unless limit is 0. It examines
 // every member.
-func (q *geoQuery) inPolygon(limit int) (points []geoPoint) {
-	cur := q.z.At(0)
+func (q *geoQuery) inPolygon(limit int) []geoPoint {
+	points, cur := q.mem.points, q.z.At(0)
 	for limit == 0 || len(points) < limit {
 		score, m, ok := cur.Next()
 		if !ok {
@@ -76,7 +76,7 @@ func (q *geoQuery) inPolygon(limit int) (points []geoPoint) {
 		}
 		long, lat := geoPosition(score)
 		if q.shape.corners.has(long, lat) {
-			points = append(points, geoPoint{scored{m, score}, long, lat, geoDistance(q.shape.long, q.shape.lat, long, lat)})
+			points = append(points, geoPoint{scored{m, score}, geoDistance(q.shape.long, q.shape.lat, long, lat)})
 		}
 	}
 	return points

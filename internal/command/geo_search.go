@@ -1,6 +1,10 @@
 package command
 
-import "github.com/kevydb/kevy/state"
+import (
+	"sync"
+
+	"github.com/kevydb/kevy/state"
+)
 
 // geoForm says which kind of search command runs.
 type geoForm uint8
@@ -36,6 +40,23 @@ type geoQuery struct {
 
 	z     state.ZSet
 	found bool
+	mem   *geoMemory
+}
+
+// geoMemory is the memory of one search.
+type geoMemory struct {
+	points []geoPoint // empty
+	sorter[geoPoint]
+}
+
+// geoMemories has the memory of earlier searches.
+var geoMemories = sync.Pool{New: func() any { return new(geoMemory) }}
+
+// release gives the memory to later searches, unless it is large. All points become invalid.
+func (m *geoMemory) release() {
+	if cap(m.points) <= mostPooledItems {
+		geoMemories.Put(m)
+	}
 }
 
 func planGeoRadius(c *Ctx)           { planGeo(c, geoQuery{form: geoByCenter}) }
@@ -84,7 +105,10 @@ func planGeo(c *Ctx, q geoQuery) {
 	if q.store != nil && c.CanDefer {
 		most = largeElements
 	}
+	q.mem = geoMemories.Get().(*geoMemory)
+	defer q.mem.release()
 	points := q.search(most)
+	q.mem.points = points[:0]
 	if q.store != nil && c.defersWrite(len(points)) {
 		return
 	}
@@ -253,12 +277,17 @@ func (q *geoQuery) conflicts(name string) errorText {
 // geoPoint is a member that a search found.
 type geoPoint struct {
 	scored
-	long, lat float64
-	dist      float64 // distance from the middle: in meters until search converts it to units
+	// dist is the distance from the middle, in meters until arrange converts it to units. It may be
+	// 0 if the query does not need it.
+	dist float64
 }
 
 // search returns the members inside the shape, up to limit of them unless limit is 0.
 func (q *geoQuery) search(limit int) []geoPoint {
+	// As in Redis, COUNT without ANY returns the nearest members.
+	if q.count != 0 && q.order == geoUnsorted && !q.any {
+		q.order = geoNearest
+	}
 	if q.any && (limit == 0 || q.count < int64(limit)) {
 		limit = int(q.count)
 	}
@@ -270,10 +299,6 @@ func (q *geoQuery) search(limit int) []geoPoint {
 
 // arrange sorts the points that search has found, and returns those that COUNT selects.
 func (q *geoQuery) arrange(points []geoPoint) []geoPoint {
-	// As in Redis, COUNT without ANY returns the nearest members.
-	if q.count != 0 && q.order == geoUnsorted && !q.any {
-		q.order = geoNearest
-	}
 	n := len(points)
 	if q.count != 0 {
 		n = int(min(int64(n), q.count))
@@ -281,13 +306,18 @@ func (q *geoQuery) arrange(points []geoPoint) []geoPoint {
 	if q.order == geoUnsorted {
 		points = points[:n]
 	} else {
-		points = sortedBy(points, 0, n, q.rank, func(_, _ *geoPoint) int { return 0 })
+		points = q.first(points, n)
 	}
 
 	for i := range points {
 		points[i].dist /= q.shape.unit
 	}
 	return points
+}
+
+// first returns the first n points in the order of the result.
+func (q *geoQuery) first(points []geoPoint, n int) []geoPoint {
+	return q.mem.sorted(points, 0, n, q.rank, func(_, _ *geoPoint) int { return 0 })
 }
 
 // rank returns a number that is ordered as the points of the result are.
@@ -299,9 +329,10 @@ func (q *geoQuery) rank(p *geoPoint) uint64 {
 }
 
 // inCells returns the members in a circle or box, up to limit of them unless limit is 0.
-func (q *geoQuery) inCells(limit int) (points []geoPoint) {
+func (q *geoQuery) inCells(limit int) []geoPoint {
 	var last geoCell
-	cells := q.shape.cells()
+	points := q.mem.points
+	cells, filter := q.shape.cells(), newGeoFilter(&q.shape)
 	for i, cell := range cells {
 		if cell == (geoCell{}) || last != (geoCell{}) && cell == last {
 			// In a huge search, two neighbours can be the same cell.
@@ -310,7 +341,7 @@ func (q *geoQuery) inCells(limit int) (points []geoPoint) {
 		if limit > 0 && len(points) >= limit {
 			break
 		}
-		points = q.collect(points, cell, limit)
+		points = q.collect(points, cell, &filter, limit)
 		if i > 0 {
 			last = cell
 		}
@@ -320,7 +351,8 @@ func (q *geoQuery) inCells(limit int) (points []geoPoint) {
 
 // collect appends the members of a cell that are inside the shape. It stops when there are limit
 // points.
-func (q *geoQuery) collect(points []geoPoint, cell geoCell, limit int) []geoPoint {
+func (q *geoQuery) collect(points []geoPoint, cell geoCell, filter *geoFilter, limit int) []geoPoint {
+	needsDistance := q.dist || q.storeDist || q.order != geoUnsorted
 	low := float64(cell.aligned())
 	cell.bits++
 	high := float64(cell.aligned())
@@ -331,13 +363,39 @@ func (q *geoQuery) collect(points []geoPoint, cell geoCell, limit int) []geoPoin
 			return points
 		}
 		long, lat := geoPosition(score)
-		if d, inside := q.shape.distance(long, lat); inside {
-			points = append(points, geoPoint{scored{m, score}, long, lat, d})
+		p := geoPoint{scored: scored{m, score}}
+		verdict := filter.judge(long, lat)
+		if verdict == geoOutside {
+			continue
 		}
-		if limit > 0 && len(points) >= limit {
+		if verdict == geoUnsure || needsDistance {
+			if p.dist, ok = q.shape.distance(long, lat); !ok {
+				continue
+			}
+		}
+
+		switch points = append(points, p); {
+		case limit > 0 && len(points) >= limit:
 			return points
+		case limit == 0 && q.count > 0 && int64(len(points)-leastLosers)/2 >= q.count:
+			points = q.dropLosers(points, filter)
 		}
 	}
+}
+
+// leastLosers is how many points beyond twice the COUNT are collected before dropLosers runs.
+const leastLosers = 24
+
+// dropLosers keeps only the points that COUNT selects so far. It makes the filter reject positions
+// that would come after all of these.
+func (q *geoQuery) dropLosers(points []geoPoint, filter *geoFilter) []geoPoint {
+	points = append(points[:0], q.first(points, int(q.count))...)
+	if last := points[len(points)-1].dist; q.order == geoFarthest {
+		filter.rejectNearer(last)
+	} else {
+		filter.rejectFarther(last)
+	}
+	return points
 }
 
 func (q *geoQuery) reply(c *Ctx, points []geoPoint) {
@@ -356,9 +414,7 @@ func (q *geoQuery) reply(c *Ctx, points []geoPoint) {
 			c.W.Int(int64(p.score))
 		}
 		if q.coord {
-			c.W.Array(2)
-			c.W.Double(p.long)
-			c.W.Double(p.lat)
+			writePosition(c.W, p.score)
 		}
 	}
 }

@@ -58,16 +58,17 @@ func geoEncode(long, lat, latMax float64, step uint8) geoCell {
 }
 
 // area returns the area of the cell.
-func (c geoCell) area() geoArea {
-	const longSize, latSize = 2 * geoLongMax, geoLatMax + geoLatMax
-	parts := float64(uint64(1) << c.step)
-	y, x := gather(c.bits), gather(c.bits>>1)
-	return geoArea{
-		minLong: -geoLongMax + float64(float64(x)/parts*longSize),
-		maxLong: -geoLongMax + float64(float64(x+1)/parts*longSize),
-		minLat:  -geoLatMax + float64(float64(y)/parts*latSize),
-		maxLat:  -geoLatMax + float64(float64(y+1)/parts*latSize),
-	}
+func (c geoCell) area() (a geoArea) {
+	a.minLong, a.maxLong = geoEdges(gather(c.bits>>1), geoLongMax, c.step)
+	a.minLat, a.maxLat = geoEdges(gather(c.bits), geoLatMax, c.step)
+	return a
+}
+
+// geoEdges divides the range from -limit to limit into 2^step parts, and returns the ends of part
+// n. A division by a power of two is exact, so it may come first.
+func geoEdges(n uint32, limit float64, step uint8) (low, high float64) {
+	size := 2 * limit / float64(uint64(1)<<step)
+	return -limit + float64(float64(n)*size), -limit + float64(float64(n+1)*size)
 }
 
 // aligned returns the cell's number shifted to that of step 26, the finest one.
@@ -116,9 +117,15 @@ func geoBits(score float64) uint64 {
 
 // geoPosition returns the position of a score, which is the middle of its cell.
 func geoPosition(score float64) (long, lat float64) {
-	a := geoCell{bits: geoBits(score), step: geoStepMax}.area()
-	clamp := func(x, limit float64) float64 { return max(-limit, min(limit, x)) }
-	return clamp((a.minLong+a.maxLong)/2, geoLongMax), clamp((a.minLat+a.maxLat)/2, geoLatMax)
+	middle := func(n uint32, limit float64) float64 {
+		low, high := geoEdges(n, limit, geoStepMax)
+		if mid := (low + high) / 2; mid < limit {
+			return mid
+		}
+		return limit // a score beyond the grid
+	}
+	bits := geoBits(score)
+	return middle(gather(bits>>1), geoLongMax), middle(gather(bits), geoLatMax)
 }
 
 // latDistance returns the distance between two latitudes in meters.
