@@ -48,8 +48,10 @@ func (rt *Runtime) Flags(cmd *command.Command, args [][]byte) command.Flags {
 			return p.flags.command(cmd.Flags)
 		}
 	case "fcall", "fcall_ro":
-		if f, ok := rt.declared.Load(strings.ToLower(string(args[1]))); ok {
-			return f.(flags).command(cmd.Flags)
+		if all := rt.declared.Load(); all != nil {
+			if f := all.find(args[1]); f != nil {
+				return f.flags.command(cmd.Flags)
+			}
 		}
 	}
 	return cmd.Flags

@@ -2,7 +2,6 @@ package script
 
 import (
 	"strings"
-	"sync"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log/effect"
@@ -63,17 +62,14 @@ func (rt *Runtime) sync() *functions {
 	rt.fns = rt.derive(libs, rt.fns)
 	rt.libraries.Store(int64(len(rt.fns.libs)))
 	rt.functions.Store(int64(len(rt.fns.byName)))
-	rt.declared.Clear()
-	for name, f := range rt.fns.byName {
-		rt.declared.Store(name, f.flags)
-	}
+	rt.declared.Store(&rt.fns.byName)
 	return rt.fns
 }
 
 // derive compiles libraries, except those that are compiled already. One that does not compile any
 // more is left out; it stays in the state.
 func (rt *Runtime) derive(libs *state.Libraries, old *functions) *functions {
-	fs := &functions{of: libs, libs: make(map[string]*library), byName: make(map[string]*function)}
+	fs := &functions{of: libs, libs: make(map[string]*library), byName: make(functionIndex)}
 	if old != nil {
 		fs.ip = old.ip
 	} else {
@@ -114,7 +110,7 @@ func (rt *Runtime) change(c *command.Ctx, args ...string) error {
 // runFcall is FCALL and FCALL_RO.
 func (rt *Runtime) runFcall(c *command.Ctx, h *Host) {
 	fs := rt.sync()
-	f := fs.byName[strings.ToLower(string(c.Args[1]))]
+	f := fs.byName.find(c.Args[1])
 	if f == nil {
 		c.W.Error("ERR Function not found")
 		return
@@ -283,6 +279,3 @@ func (l *library) show(w *resp.Writer, withCode bool) {
 		w.BulkString(l.code)
 	}
 }
-
-// declaredFlags are the flags of the functions, by name, for who does not hold the locks.
-type declaredFlags = sync.Map

@@ -41,7 +41,18 @@ type functions struct {
 	of     *state.Libraries // what they were made from
 	ip     *interp
 	libs   map[string]*library
-	byName map[string]*function // by name in lower case: FCALL does not tell cases apart
+	byName functionIndex // does not change after derive has returned
+}
+
+// functionIndex has functions by their names in lower case, because FCALL ignores case.
+type functionIndex map[string]*function
+
+// find returns the function with this name, or nil.
+func (x functionIndex) find(name []byte) *function {
+	if f := x[string(name)]; f != nil { // no allocation
+		return f
+	}
+	return x[strings.ToLower(string(name))]
 }
 
 // link adds a library's functions.

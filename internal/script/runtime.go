@@ -28,7 +28,9 @@ type Runtime struct {
 	stopped atomic.Bool
 
 	libraries, functions atomic.Int64 // counts, for FUNCTION STATS
-	declared             declaredFlags
+
+	// declared has the functions, for reading their flags without the shard locks.
+	declared atomic.Pointer[functionIndex]
 
 	scriptMemory int         // what the values of scripts may take, in bytes
 	allowAll     atomic.Bool // DEBUG SET-DISABLE-DENY-SCRIPTS
@@ -318,7 +320,7 @@ func (rt *Runtime) Kill(w *resp.Writer, eval bool) {
 
 // Stats is FUNCTION STATS. Safe at any time.
 func (rt *Runtime) Stats(w *resp.Writer) {
-	r, ok := rt.running.get()
+	r, ok := rt.running.getCopy()
 	if ok && r.eval {
 		w.Error(msgBusyEval)
 		return

@@ -4,6 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/kevydb/kevy/internal/longcopy"
 )
 
 // running is the script that runs, as other goroutines may see it. The zero value says that none
@@ -23,7 +25,7 @@ type running struct {
 type run struct {
 	name  string
 	eval  bool
-	args  [][]byte // of FCALL
+	args  [][]byte // of FCALL; valid only until the script ends
 	began time.Time
 	dirty bool // it has called a write command
 	ip    *interp
@@ -59,6 +61,18 @@ func (r *running) get() (x run, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.run, r.number.Load()&1 == 1
+}
+
+// getCopy is get with a copy of the arguments, which stays valid after the script has ended.
+func (r *running) getCopy() (x run, ok bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	x = r.run
+	x.args = nil
+	for _, a := range r.args {
+		x.args = append(x.args, longcopy.Append(nil, a))
+	}
+	return x, r.number.Load()&1 == 1
 }
 
 // wrote notes that the script has called a write command.

@@ -62,10 +62,10 @@ func newScriptRoutine(srv *Server) *scriptRoutine {
 // continues to read into its buffer.
 func (r *scriptRoutine) take(s *session, cmd *command.Command, args [][]byte) {
 	r.s, r.cmd = s, cmd
-	if strings.HasPrefix(cmd.Name, "eval") {
+	if strings.HasPrefix(cmd.Name, "eval") || strings.HasPrefix(cmd.Name, "fcall") {
 		r.args = r.kept.keep(args)
 	} else {
-		r.args = cloneArgs(args) // FUNCTION STATS shows them
+		r.args = cloneArgs(args)
 	}
 	j := &r.job
 	if cap(j.w.Buf) > keptMost {
