@@ -199,6 +199,9 @@ func (fn *function) variable(c *compiler, name string, inner bool) operand {
 			if inner {
 				fn.capture(reg)
 			}
+			if inner || c.tok.token != '[' && c.tok.token != '.' {
+				fn.p.locals[i].wholeUses++
+			}
 			return newOperand(inLocal, reg)
 		}
 	}

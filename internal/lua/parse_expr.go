@@ -67,6 +67,9 @@ func (c *compiler) unary(t token, e *operand) {
 	op := opUnm
 	if t == '#' {
 		op = opLen
+		if e.kind == inLocal { // the operand is only the name
+			c.fn.p.locals[c.fn.active[e.index]].wholeUses--
+		}
 	}
 	if op == opLen || !e.isNumeral() {
 		c.toAnyReg(e)

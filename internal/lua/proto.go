@@ -25,6 +25,10 @@ type proto struct {
 type localVar struct {
 	name       string
 	start, end int
+
+	// wholeUses counts the places that may pass the value on: all but v[k], v.k and #v in the
+	// variable's own function.
+	wholeUses int
 }
 
 // upvalDesc says where a new closure finds an upvalue: in a register of the enclosing function, or

@@ -35,3 +35,17 @@ type recycled struct {
 // Recycle lets the next scripts use the memory of the functions that earlier scripts have defined.
 // Only a program that knows that no script can reach these functions any more may call it.
 func (s *State) Recycle() { s.recycled.functions.used, s.recycled.upvalues.used = 0, 0 }
+
+// MayKeepArgument reports whether a script may still reach a table after the function fn has got it
+// as argument n, from 0, and has ended. That is impossible if the table has no metatable, and fn
+// only indexes the table or takes its length.
+func MayKeepArgument(fn Value, n int) bool {
+	f := fn.AsFunction()
+	switch {
+	case f == nil || f.code == nil:
+		return true
+	case n >= f.code.params:
+		return f.code.vararg
+	}
+	return f.code.locals[n].wholeUses > 0
+}

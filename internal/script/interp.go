@@ -22,7 +22,7 @@ type interp struct {
 	epoch    int64 // the runtime's when the state was made
 	look     func() error
 
-	keys, argv *lua.Table // the values of KEYS and ARGV, nil for functions
+	keys, argv *lua.Table // the values of KEYS and ARGV; for functions see argument
 	texts      []byte     // strings of replies, which the next script overwrites; nil for functions
 
 	// These are for functions only. Their globals are an empty table. Its metatable shows libraries

@@ -197,7 +197,7 @@ func (ip *interp) invoke(j *job) (lua.Value, error) {
 		}
 		results, err = ip.st.Call(j.fn)
 	} else {
-		results, err = ip.st.Call(j.fn, ip.strings(j.keys), ip.strings(j.argv))
+		results, err = ip.st.Call(j.fn, ip.argument(j.fn, 0, &ip.keys, j.keys), ip.argument(j.fn, 1, &ip.argv, j.argv))
 	}
 	if err != nil || len(results) == 0 {
 		return lua.Nil, err
@@ -218,8 +218,18 @@ func (ip *interp) setArguments(name string, table **lua.Table, items [][]byte) {
 	}
 }
 
-// strings makes a table of arguments. Short ones share one piece of memory.
-func (ip *interp) strings(items [][]byte) lua.Value {
+// argument returns argument n of a function, a table of items. Most functions only index their
+// arguments. These get the table of the previous call again, which is in spare.
+func (ip *interp) argument(fn lua.Value, n int, spare **lua.Table, items [][]byte) lua.Value {
+	if lua.MayKeepArgument(fn, n) {
+		return fillStrings(ip.list(len(items)), items)
+	}
+	*spare = ip.st.Renew(*spare, listSize(len(items)))
+	return fillStrings(*spare, items)
+}
+
+// fillStrings puts copies of items into an empty table. Short ones share one piece of memory.
+func fillStrings(t *lua.Table, items [][]byte) lua.Value {
 	const most = 1 << 10
 	size := 0
 	for _, b := range items {
@@ -227,7 +237,7 @@ func (ip *interp) strings(items [][]byte) lua.Value {
 			size += len(b)
 		}
 	}
-	t, text := ip.list(len(items)), make([]byte, 0, size)
+	text := make([]byte, 0, size)
 	for i, b := range items {
 		if len(b) > most {
 			t.SetInt(i+1, lua.Bytes(b))

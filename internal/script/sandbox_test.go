@@ -71,6 +71,27 @@ tostring(getmetatable(ARGV)), tostring(rawequal(KEYS, ARGV))}`
 	}
 }
 
+// TestArgumentsOfFunctions checks that a function may keep its arguments and their strings, and
+// finds its own arguments, although functions that only index these tables share them.
+func TestArgumentsOfFunctions(t *testing.T) {
+	s := open(t, vfs.NewMem())
+	defer s.close()
+	s.do("FUNCTION", "LOAD", `#!lua name=l
+local table, text, closure
+redis.register_function('keep', function(keys, args) table, text = keys, args[1] end)
+redis.register_function('capture', function(keys) closure = function() return keys[1] end end)
+redis.register_function('change', function(keys, args) keys.x, args[#args + 1] = 1, 'more' end)
+redis.register_function('look', function(keys, args)
+	return {table[1], text, closure(), keys[1], keys.x or 0, #args}
+end)`)
+	s.do("FCALL", "KEEP", "1", "a", "b")
+	s.do("FCALL", "capture", "1", "c")
+	s.do("FCALL", "change", "1", "d", "e", "f")
+	if got, want := s.do("FCALL", "look", "1", "g", "h"), "*6 $1 a $1 b $1 c $1 g :0 :1"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 // TestFunctionsAreNew checks that the functions of a script have their own variables, although they
 // take the memory of the last script's functions. A library's function keeps its variables.
 func TestFunctionsAreNew(t *testing.T) {
