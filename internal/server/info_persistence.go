@@ -69,10 +69,7 @@ func (r *report) snapshots() {
 
 	var durable []string
 	for i := range r.stats.Shards {
-		sh := &r.stats.Shards[i]
-		c := sh.Cursor
-		c.Offset = sh.Durable
-		durable = append(durable, c.String())
+		durable = append(durable, r.srv.eng.Dir().Log(i).DurableTail().String())
 	}
 
 	r.fields(
