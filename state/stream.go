@@ -12,7 +12,7 @@ import (
 //	       chunks, last chunk, root of the tree of groups, groups, greatest ID in the chunks,
 //	       then what stream_producers.go needs: root of the tree of producers, seconds and number
 //	       of IDs to remember (0: the defaults), ms of the newest recorded entry, position of the
-//	       sweep, IDs recorded and repeated (not state)
+//	       sweep, IDs recorded and repeated (not state), bytes of the chunks and their tree
 //
 // The greatest ID in the chunks may be that of an entry that XDEL removed. It is 0-0 if the stream
 // has no chunks. The chunks' keys are the milliseconds of their first IDs. The groups' keys are the
@@ -37,6 +37,7 @@ const (
 	streamSweep
 	streamRecorded
 	streamRepeated
+	streamChunkBytes
 	streamHeadWords
 )
 
@@ -82,23 +83,29 @@ func (s *Stream) Added() int64 { return int64(s.w[streamAdded]) }
 // FirstID returns the ID of the first entry, or 0-0 if the stream is empty.
 func (s *Stream) FirstID() StreamID {
 	t := s.chunks()
-	c := t.begin()
-	r, _, _, ok := c.item()
-	if !ok {
+	if t.root == 0 {
 		return StreamID{}
 	}
-	b := chunkAt(s.a, r)
+	b := chunkAt(s.a, t.edgeItem(false))
 	return b.entry(b.first()).id
 }
 
 // TopID returns the ID of the last entry, or 0-0 if the stream is empty.
-func (s *Stream) TopID() StreamID {
-	var it StreamIter
-	it.Seek(*s, StreamID{}, MaxStreamID, true)
-	if !it.Next() {
-		return StreamID{}
+func (s *Stream) TopID() (id StreamID) {
+	if s.Len() == 0 {
+		return id
 	}
-	return it.ID()
+	b := chunkAt(s.a, arena.Ref(s.w[streamTail]))
+	at := b.last()
+	if b[at]&entryDeleted != 0 {
+		at = b.first()
+	}
+	for e := (chunkEntry{next: at}); e.next < len(b); {
+		if e.load(b, e.next); e.flags&entryDeleted == 0 {
+			id = e.id
+		}
+	}
+	return id
 }
 
 // Chunks returns the number of blocks in which the entries are stored.
@@ -120,15 +127,41 @@ func seekChunk(t *tree, id StreamID) treeCursor {
 	return c
 }
 
-// Has reports whether the stream has an entry with this ID.
-func (s *Stream) Has(id StreamID) bool {
-	t := s.chunks()
-	c := seekChunk(&t, id)
-	r, _, _, ok := c.item()
-	if !ok {
-		return false
+// chunkFor returns the chunk that seekChunk finds, or nil if the stream is empty.
+func (s *Stream) chunkFor(id StreamID) chunk {
+	r, t := arena.Ref(s.w[streamTail]), s.chunks()
+	if r == 0 {
+		return nil
 	}
-	_, ok = chunkAt(s.a, r).find(id)
+	if id.Less(chunkKey(s.a, r)) {
+		if r = t.floor(id.Ms, func(r arena.Ref) int { return chunkKey(s.a, r).compare(id) }); r == 0 {
+			r = t.edgeItem(false)
+		}
+	}
+	return chunkAt(s.a, r)
+}
+
+// neighbour returns the chunk after b or, with before, the one before b. It is nil at either end.
+func (s *Stream) neighbour(b chunk, before bool) chunk {
+	if !before && b.key() == chunkKey(s.a, arena.Ref(s.w[streamTail])) {
+		return nil
+	}
+	t := s.chunks()
+	c := seekChunk(&t, b.key())
+	if !before {
+		c.next()
+	} else if !c.prev() {
+		return nil
+	}
+	r, _, _, _ := c.item()
+	return chunkAt(s.a, r)
+}
+
+// Has reports whether the stream has an entry with this ID.
+func (s *Stream) Has(id StreamID) (ok bool) {
+	if b := s.chunkFor(id); b != nil {
+		_, ok = b.find(id)
+	}
 	return ok
 }
 
@@ -210,10 +243,26 @@ func streamBlocks(v value, f func(arena.Ref)) {
 	}
 }
 
-func streamBytes(v value) (n int) {
-	streamBlocks(v, func(r arena.Ref) { n += v.a.Capacity(r) })
+// streamBytes takes time for each group and producer, but none for entries and consumers.
+func streamBytes(v value) int {
+	s := streamValue(v)
+	n := int(s.w[streamChunkBytes])
+	for _, root := range [...]int{streamGroups, streamProducers} {
+		t := tree{a: s.a, keyed: true, root: arena.Ref(s.w[root])}
+		t.nodes(func(node arena.Ref) {
+			n += nodeBytes
+			for i, w := 0, t.words(node); level(w) == 0 && i < entries(w); i++ {
+				r, _, _ := t.itemAt(w, i)
+				n += s.a.Capacity(r) + int(s.a.Words(r, groupWords)[groupBytes])
+			}
+		})
+	}
 	return n
 }
+
+// countSince adds to a value's count of bytes what was allocated and freed since ks.bytes was
+// before.
+func (ks *Keyspace) countSince(before int64, count *uint64) { *count += uint64(ks.bytes - before) }
 
 // drainStream frees one step's worth of a stream: first its chunks, leaf by leaf, then the last
 // group's parts, then that group. Producers follow the groups.

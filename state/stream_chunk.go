@@ -19,6 +19,7 @@ import (
 //	  8    2  live entries
 //	 10    2  entries, deleted ones included
 //	 12    2  entries before the first live one
+//	 14    2  where the last entry begins, live or not, counted from the first one
 //	 16    8  ID of the first entry there ever was: ms
 //	 24    8  and number: the key of the chunk
 //	 32    4  where the entries begin
@@ -42,6 +43,7 @@ const (
 	chunkLive   = 8
 	chunkTotal  = 10
 	chunkBefore = 12
+	chunkLast   = 14
 	chunkMs     = 16
 	chunkSeq    = 24
 	chunkBody   = 32
@@ -68,11 +70,13 @@ func (c chunk) total() int     { return int(le.Uint16(c[chunkTotal:])) }
 func (c chunk) before() int    { return int(le.Uint16(c[chunkBefore:])) }
 func (c chunk) first() int     { return int(le.Uint32(c[chunkFirst:])) }
 func (c chunk) body() int      { return int(le.Uint32(c[chunkBody:])) }
+func (c chunk) last() int      { return c.body() + int(le.Uint16(c[chunkLast:])) }
 func (c chunk) numFields() int { return int(le.Uint32(c[chunkFields:])) }
 
 func (c chunk) setLive(n int)   { le.PutUint16(c[chunkLive:], uint16(n)) }
 func (c chunk) setTotal(n int)  { le.PutUint16(c[chunkTotal:], uint16(n)) }
 func (c chunk) setBefore(n int) { le.PutUint16(c[chunkBefore:], uint16(n)) }
+func (c chunk) setLast(at int)  { le.PutUint16(c[chunkLast:], uint16(at-c.body())) }
 func (c chunk) setFirst(at int) { le.PutUint32(c[chunkFirst:], uint32(at)) }
 
 // chunkEntry is one entry of a chunk.
@@ -85,31 +89,78 @@ type chunkEntry struct {
 
 // entry returns the entry that begins at offset at.
 func (c chunk) entry(at int) (e chunkEntry) {
-	e.at, e.flags = at, c[at]
-	size, w := uvarint(c[at+1:])
-	b := c[at+1+w:]
-	e.next = at + 1 + w + size
-	b = b[:size:size]
-	ms, w := binary.Uvarint(b)
-	b = b[w:]
-	seq, w := binary.Uvarint(b)
-	e.rest = b[w:]
-	e.id = StreamID{le.Uint64(c[chunkMs:]) + ms, seq}
-	if ms == 0 {
-		e.id.Seq += le.Uint64(c[chunkSeq:])
-	}
+	e.load(c, at)
 	return e
+}
+
+// load makes e the entry that begins at offset at of c.
+func (e *chunkEntry) load(c chunk, at int) {
+	size, body := uvarintAt(c, at+1)
+	ms, i := uvarintAt(c, body)
+	seq, i := uvarintAt(c, i)
+	key, next := c.key(), body+int(size)
+	if ms == 0 {
+		seq += key.Seq
+	}
+	e.at, e.next, e.flags, e.rest = at, next, c[at], c[i:next:next]
+	e.id = StreamID{key.Ms + ms, seq}
+}
+
+// uvarintAt returns the number that begins at b[at], and where it ends.
+func uvarintAt(b []byte, at int) (n uint64, end int) {
+	for shift := 0; ; shift += 7 {
+		x := b[at]
+		at++
+		n |= uint64(x&0x7f) << (shift & 63)
+		if x < 0x80 {
+			return n, at
+		}
+	}
+}
+
+// lastID returns the ID of the last entry, live or not.
+func (c chunk) lastID() StreamID { return c.entry(c.last()).id }
+
+// seek returns where the first entry begins whose ID is at least id, or the end of the chunk. The
+// entry may be a deleted one. The search begins with the entry at offset at.
+func (c chunk) seek(at int, id StreamID) int {
+	key := c.key()
+	if !key.Less(id) {
+		return at
+	}
+
+	// Consumers mostly ask for the newest entry, or for what follows it.
+	switch last := c.lastID(); {
+	case last.Less(id):
+		return len(c)
+	case last == id:
+		return max(at, c.last())
+	}
+
+	// Compare the IDs as they are stored.
+	if id.Ms -= key.Ms; id.Ms == 0 {
+		id.Seq -= key.Seq
+	}
+	for at < len(c) {
+		size, body := uvarintAt(c, at+1)
+		if ms, i := uvarintAt(c, body); ms >= id.Ms {
+			if seq, _ := uvarintAt(c, i); ms > id.Ms || seq >= id.Seq {
+				break
+			}
+		}
+		at = body + int(size)
+	}
+	return at
 }
 
 // find returns the live entry with this ID. ok is false if the chunk does not have it.
 func (c chunk) find(id StreamID) (e chunkEntry, ok bool) {
-	for at := c.first(); at < len(c); at = e.next {
-		e = c.entry(at)
-		if !e.id.Less(id) {
-			return e, e.id == id && e.flags&entryDeleted == 0
-		}
+	at := c.seek(c.first(), id)
+	if at == len(c) {
+		return e, false
 	}
-	return e, false
+	e.load(c, at)
+	return e, e.id == id && e.flags&entryDeleted == 0
 }
 
 // settleFirst sets the chunk's first live entry. It searches from offset at on, where entry number
@@ -223,9 +274,9 @@ func appendItem(dst, s []byte) []byte {
 
 // cutItem returns the first item of b, and the rest. The item aliases b, or text if it is a number.
 func cutItem(b []byte, text *[20]byte) (s, rest []byte) {
-	h, w := uvarint(b)
+	h, w := uvarintAt(b, 0)
 	b = b[w:]
-	n := h >> 1
+	n := int(h >> 1)
 	if h&1 == 0 {
 		return b[:n:n], b[n:]
 	}

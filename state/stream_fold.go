@@ -58,6 +58,7 @@ func (ks *Keyspace) foldXAdd(e *effect.Effect) (c Change, err error) {
 
 // addEntry appends an entry to the last chunk, or to a new one.
 func (ks *Keyspace) addEntry(w []uint64, id StreamID, fields [][]byte) {
+	defer ks.countSince(ks.bytes, &w[streamChunkBytes])
 	tail := arena.Ref(w[streamTail])
 	if tail == 0 {
 		ks.newChunk(w, id, fields, 0)
@@ -81,6 +82,7 @@ func (ks *Keyspace) addEntry(w []uint64, id StreamID, fields [][]byte) {
 	b = ks.a.Bytes(tail, need)
 	copy(b[end:], enc)
 	le.PutUint32(b[chunkEnd:], uint32(need))
+	b.setLast(end)
 	b.setTotal(b.total() + 1)
 	b.setLive(b.live() + 1)
 }
@@ -187,6 +189,7 @@ func (ks *Keyspace) foldXDel(e *effect.Effect) (c Change, err error) {
 	if w == nil {
 		return c, err
 	}
+	defer ks.countSince(ks.bytes, &w[streamChunkBytes])
 	t := ks.treeAt(w[streamChunks])
 	for _, text := range e.Args[1:] {
 		id, _ := parseID(text)
@@ -245,6 +248,7 @@ func (ks *Keyspace) foldXTrim(e *effect.Effect) (c Change, err error) {
 	if w == nil {
 		return c, err
 	}
+	defer ks.countSince(ks.bytes, &w[streamChunkBytes])
 	t := ks.treeAt(w[streamChunks])
 	for t.root != 0 && ks.trimChunk(w, &t, cut, all) {
 	}

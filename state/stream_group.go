@@ -3,7 +3,6 @@ package state
 import (
 	"bytes"
 	"encoding/binary"
-	"math"
 
 	"github.com/kevydb/kevy/internal/arena"
 )
@@ -13,7 +12,8 @@ import (
 // of the block with its name. This block does not change for as long as the consumer exists.
 //
 //	group    = last ID, entries read, roots of pel, owned and consumers, entries pending,
-//	           consumers, number of the idle index (not state); name
+//	           consumers, number of the idle index (not state), bytes of the trees and their items;
+//	           name
 //	consumer = ref of the name, entries pending, seen and active (unix ms, not state)
 //	pending  = ID, delivered (unix ms), how often, ref of the consumer's name
 const (
@@ -26,6 +26,7 @@ const (
 	groupPending
 	groupConsumerCount
 	groupIdle
+	groupBytes
 	groupWords
 
 	consumerName  = 0
@@ -73,11 +74,16 @@ func groupName(a *arena.Arena, r arena.Ref) []byte {
 
 func (s *Stream) groups() tree { return tree{a: s.a, keyed: true, root: arena.Ref(s.w[streamGroups])} }
 
-// seekGroup returns a cursor before the group with this name, or where the group would be inserted.
-func seekGroup(t *tree, name []byte) (c treeCursor, r arena.Ref, found bool) {
-	c = t.seek(nameKey(name), func(r arena.Ref) int { return bytes.Compare(groupName(t.a, r), name) })
-	r, _, _, ok := c.item()
-	return c, r, ok && bytes.Equal(groupName(t.a, r), name)
+// seekGroup moves c before the group with this name, or to where the group would be inserted. It
+// returns the group, or 0.
+func (c *treeCursor) seekGroup(name []byte) arena.Ref {
+	a := c.t.a
+	return c.seekEqual(nameKey(name), func(r arena.Ref) int { return bytes.Compare(groupName(a, r), name) })
+}
+
+// findGroup returns the group with this name, or 0.
+func findGroup(t *tree, name []byte) arena.Ref {
+	return t.find(nameKey(name), func(r arena.Ref) int { return bytes.Compare(groupName(t.a, r), name) })
 }
 
 // NumGroups returns the number of groups.
@@ -86,8 +92,8 @@ func (s *Stream) NumGroups() int { return int(s.w[streamGroupCount]) }
 // Group returns the group with this name.
 func (s *Stream) Group(name []byte) (Group, bool) {
 	t := s.groups()
-	_, r, ok := seekGroup(&t, name)
-	if !ok {
+	r := findGroup(&t, name)
+	if r == 0 {
 		return Group{}, false
 	}
 	return groupAt(s.a, r), true
@@ -124,12 +130,16 @@ type Consumer struct {
 	w []uint64
 }
 
-// seekConsumer returns a cursor before the consumer with this name, or where the consumer would be
-// inserted.
-func seekConsumer(t *tree, name []byte) (c treeCursor, r arena.Ref, found bool) {
-	c = t.seek(nameKey(name), func(r arena.Ref) int { return bytes.Compare(nameOfConsumer(t.a, r), name) })
-	r, _, _, ok := c.item()
-	return c, r, ok && bytes.Equal(nameOfConsumer(t.a, r), name)
+// seekConsumer moves c before the consumer with this name, or to where the consumer would be
+// inserted. It returns the consumer, or 0.
+func (c *treeCursor) seekConsumer(name []byte) arena.Ref {
+	a := c.t.a
+	return c.seekEqual(nameKey(name), func(r arena.Ref) int { return bytes.Compare(nameOfConsumer(a, r), name) })
+}
+
+// findConsumer returns the consumer with this name, or 0.
+func findConsumer(t *tree, name []byte) arena.Ref {
+	return t.find(nameKey(name), func(r arena.Ref) int { return bytes.Compare(nameOfConsumer(t.a, r), name) })
 }
 
 func nameOfConsumer(a *arena.Arena, r arena.Ref) []byte {
@@ -139,8 +149,8 @@ func nameOfConsumer(a *arena.Arena, r arena.Ref) []byte {
 // Consumer returns the consumer with this name.
 func (g *Group) Consumer(name []byte) (Consumer, bool) {
 	t := g.tree(groupConsumers)
-	_, r, ok := seekConsumer(&t, name)
-	if !ok {
+	r := findConsumer(&t, name)
+	if r == 0 {
 		return Consumer{}, false
 	}
 	return Consumer{g.a, g.a.Words(r, consumerWords)}, true
@@ -209,65 +219,66 @@ func compareID(a *arena.Arena, r arena.Ref, id StreamID) int {
 	return 1
 }
 
-// seekPending returns a cursor before the first pending entry whose ID is at least id. found
-// reports whether the entry has exactly this ID.
-func seekPending(t *tree, id StreamID) (c treeCursor, r arena.Ref, found bool) {
-	c = t.seek(id.Ms, func(r arena.Ref) int { return compareID(t.a, r, id) })
-	r, _, _, ok := c.item()
-	return c, r, ok && nackID(t.a, r) == id
+// seekPending moves c before the first pending entry whose ID is at least id. It returns the entry
+// with exactly this ID, or 0.
+func (c *treeCursor) seekPending(id StreamID) arena.Ref {
+	a := c.t.a
+	return c.seekEqual(id.Ms, func(r arena.Ref) int { return compareID(a, r, id) })
 }
 
-// seekOwned returns a cursor before the first pending entry of a consumer whose ID is at least id.
-// name is the ref of the consumer's name.
-func seekOwned(t *tree, name uint64, id StreamID) treeCursor {
-	return t.seek(name, func(r arena.Ref) int { return compareID(t.a, r, id) })
+// seekOwned moves c before the first pending entry of a consumer whose ID is at least id. name is
+// the ref of the consumer's name.
+func (c *treeCursor) seekOwned(name uint64, id StreamID) {
+	a := c.t.a
+	c.seek(name, func(r arena.Ref) int { return compareID(a, r, id) })
 }
 
 // PendingEntry returns the pending entry with this ID.
 func (g *Group) PendingEntry(id StreamID) (Nack, bool) {
 	t := g.tree(groupPEL)
-	_, r, ok := seekPending(&t, id)
-	if !ok {
+	return findPending(&t, id)
+}
+
+func findPending(t *tree, id StreamID) (Nack, bool) {
+	r := t.find(id.Ms, func(r arena.Ref) int { return compareID(t.a, r, id) })
+	if r == 0 {
 		return Nack{}, false
 	}
-	return nackAt(g.a, r), true
+	return nackAt(t.a, r), true
 }
 
 // EachPending calls f with the pending entries from ID from on, until f returns false.
 func (g *Group) EachPending(from StreamID, f func(Nack) bool) {
 	t := g.tree(groupPEL)
-	c, _, _ := seekPending(&t, from)
+	c := treeCursor{t: &t}
+	c.seekPending(from)
 	for {
 		r, _, _, ok := c.item()
 		if !ok || !f(nackAt(g.a, r)) {
 			return
 		}
-		c.next()
+		c.skip()
 	}
 }
 
 // EachPendingOf does what EachPending does, for the entries of one consumer.
 func (g *Group) EachPendingOf(x Consumer, from StreamID, f func(Nack) bool) {
 	t := g.tree(groupOwned)
-	c := seekOwned(&t, x.w[consumerName], from)
+	c := treeCursor{t: &t}
+	c.seekOwned(x.w[consumerName], from)
 	for {
 		r, _, key, ok := c.item()
 		if !ok || key != x.w[consumerName] || !f(nackAt(g.a, r)) {
 			return
 		}
-		c.next()
+		c.skip()
 	}
 }
 
 // LastPending returns the greatest ID of a pending entry. REQUIRES: at least one entry is pending.
 func (g *Group) LastPending() StreamID {
 	t := g.tree(groupPEL)
-	c, _, _ := seekPending(&t, StreamID{math.MaxUint64, math.MaxUint64})
-	if _, _, _, ok := c.item(); !ok {
-		c.prev()
-	}
-	r, _, _, _ := c.item()
-	return nackID(g.a, r)
+	return nackID(g.a, t.edgeItem(true))
 }
 
 // blocks calls f with every block of the group except the group's own.

@@ -36,7 +36,8 @@ func (ks *Keyspace) foldXGroup(e *effect.Effect) (c Change, err error) {
 		if len(more) != 1 {
 			return c, fail(e, "arguments")
 		}
-		if x, ok := ks.editGroup(h, r, streamGroups, name); ok {
+		var x groupEdit
+		if x.open(ks, h, r, streamGroups, name) {
 			if sub[0] == 'C' {
 				if w := x.consumer(more[0]); w[consumerSeen] == 0 {
 					w[consumerSeen] = uint64(ks.clock)
@@ -75,7 +76,8 @@ func (ks *Keyspace) foldSetGroup(e *effect.Effect, h uint64, r arena.Ref, create
 		ks.createGroup(h, r, streamGroups, name, id, read)
 		return c, nil
 	}
-	if x, ok := ks.editGroup(h, r, streamGroups, name); ok {
+	var x groupEdit
+	if x.open(ks, h, r, streamGroups, name) {
 		x.g[groupLastMs], x.g[groupLastSeq], x.g[groupRead] = id.Ms, id.Seq, uint64(read)
 		x.done()
 	}
@@ -87,8 +89,8 @@ func (ks *Keyspace) foldSetGroup(e *effect.Effect, h uint64, r arena.Ref, create
 func (ks *Keyspace) createGroup(h uint64, r arena.Ref, root int, name []byte, id StreamID, read int64) {
 	_, w := ks.headForWrite(h, r, TypeStream)
 	t := ks.treeAt(w[root])
-	c, _, found := seekGroup(&t, name)
-	if found {
+	c := treeCursor{t: &t}
+	if c.seekGroup(name) != 0 {
 		return
 	}
 	size := 8*groupWords + stringSize(len(name))
@@ -116,10 +118,17 @@ func (ks *Keyspace) destroyGroup(h uint64, r arena.Ref, name []byte) {
 	}
 	_, w := ks.headForWrite(h, r, TypeStream)
 	t := ks.treeAt(w[streamGroups])
-	c, g, _ := seekGroup(&t, name)
+	c := treeCursor{t: &t}
+	g := c.seekGroup(name)
 	c.remove()
 	w[streamGroups] = uint64(t.root)
 	w[streamGroupCount]--
+
+	if gw := ks.a.Words(g, groupWords); gw[groupConsumers] == 0 { // then nothing is pending either
+		ks.idle.forget(gw)
+		ks.freeValue(g)
+		return
+	}
 
 	// Freeing a large group at once would take long. Make it the only group of a new stream head
 	// that has no record, and discard this head. Housekeep frees it in small steps.
@@ -149,47 +158,49 @@ func (ks *Keyspace) ownGroup(c *treeCursor, r arena.Ref) arena.Ref {
 // groupEdit is a group while it is being changed. The roots of its trees are written back by done.
 type groupEdit struct {
 	ks                    *Keyspace
-	root                  int      // word of the stream's head with the root of groups
 	w, g                  []uint64 // the stream's head, the group's words
-	groups                tree
 	pel, owned, consumers tree
 	idle                  *idleIndex // nil if the group has none
+	bytes                 int64      // ks.bytes when the group was opened
 }
 
-// editGroup opens a group for writing. ok is false if the group does not exist. root is as for
-// createGroup.
-func (ks *Keyspace) editGroup(h uint64, r arena.Ref, root int, name []byte) (x groupEdit, ok bool) {
+// open opens a group of the record r for writing. It returns false if the group does not exist.
+// root is as for createGroup.
+func (x *groupEdit) open(ks *Keyspace, h uint64, r arena.Ref, root int, name []byte) bool {
 	if r == 0 {
-		return x, false
+		return false
 	}
-	s := streamValue(valueAt(ks.a, r))
-	all := tree{a: ks.a, keyed: true, root: arena.Ref(s.w[root])}
-	if _, _, ok = seekGroup(&all, name); !ok {
-		return x, false
+	groups := ks.treeAt(ks.a.Words(headOf(ks.a, r), streamHeadWords)[root])
+	g := findGroup(&groups, name)
+	if g == 0 {
+		return false
 	}
 
-	_, w := ks.headForWrite(h, r, TypeStream)
-	x.ks, x.root, x.w, x.groups = ks, root, w, ks.treeAt(w[root])
-	c, g, _ := seekGroup(&x.groups, name)
-	x.g = ks.a.Words(ks.ownGroup(&c, g), groupWords)
+	_, x.w = ks.headForWrite(h, r, TypeStream)
+	if ks.a.Shared(g) {
+		c := treeCursor{t: &groups}
+		g = ks.ownGroup(&c, c.seekGroup(name))
+		x.w[root] = uint64(groups.root)
+	}
+	x.ks, x.g, x.bytes = ks, ks.a.Words(g, groupWords), ks.bytes
 	x.pel, x.owned = ks.treeAt(x.g[groupPEL]), ks.treeAt(x.g[groupOwned])
 	x.consumers = ks.treeAt(x.g[groupConsumers])
 	x.idle = ks.idle.byNumber[x.g[groupIdle]]
-	return x, true
+	return true
 }
 
-// done ends the change: it writes the trees' roots into the group and the stream's head.
+// done ends the change: it writes the trees' roots and their size into the group.
 func (x *groupEdit) done() {
-	x.w[x.root] = uint64(x.groups.root)
 	x.g[groupPEL], x.g[groupOwned] = uint64(x.pel.root), uint64(x.owned.root)
 	x.g[groupConsumers] = uint64(x.consumers.root)
+	x.ks.countSince(x.bytes, &x.g[groupBytes])
 }
 
 // consumer returns the words of a consumer for writing. If the consumer does not exist, it is
 // created.
 func (x *groupEdit) consumer(name []byte) []uint64 {
-	c, r, found := seekConsumer(&x.consumers, name)
-	if found {
+	c := treeCursor{t: &x.consumers}
+	if r := c.seekConsumer(name); r != 0 {
 		return x.ownConsumer(&c, r)
 	}
 	n := x.ks.newValue(8 * consumerWords)
@@ -218,19 +229,19 @@ func (x *groupEdit) ownConsumer(c *treeCursor, r arena.Ref) []uint64 {
 
 // deleteConsumer removes a consumer and its pending entries.
 func (x *groupEdit) deleteConsumer(name []byte) {
-	c, r, found := seekConsumer(&x.consumers, name)
-	if !found {
+	c := treeCursor{t: &x.consumers}
+	r := c.seekConsumer(name)
+	if r == 0 {
 		return
 	}
-	own := x.ks.a.Words(r, consumerWords)[consumerName]
-	for {
-		oc := seekOwned(&x.owned, own, StreamID{})
-		n, _, key, ok := oc.item()
-		if !ok || key != own {
-			break
-		}
+	w := x.ks.a.Words(r, consumerWords)
+	own := w[consumerName]
+	for range w[consumerCount] {
+		oc, pc := treeCursor{t: &x.owned}, treeCursor{t: &x.pel}
+		oc.seekOwned(own, StreamID{})
+		n, _, _, _ := oc.item()
 		oc.remove()
-		pc, _, _ := seekPending(&x.pel, nackID(x.ks.a, n))
+		pc.seekPending(nackID(x.ks.a, n))
 		pc.remove()
 		x.unindex(x.ks.a.Words(n, nackWords))
 		x.ks.freeValue(n)
@@ -244,34 +255,38 @@ func (x *groupEdit) deleteConsumer(name []byte) {
 
 // drop removes a pending entry. It is no error if the entry is not pending.
 func (x *groupEdit) drop(id StreamID) {
-	pc, r, found := seekPending(&x.pel, id)
-	if !found {
-		return
+	pc := treeCursor{t: &x.pel}
+	if r := pc.seekPending(id); r != 0 {
+		pc.remove()
+		x.disown(r)
+		x.ks.freeValue(r)
+		x.g[groupPending]--
 	}
+}
+
+// disown takes the pending entry r from its consumer and from the idle index.
+func (x *groupEdit) disown(r arena.Ref) {
 	w := x.ks.a.Words(r, nackWords)
-	own := w[nackName]
 	x.unindex(w)
-	pc.remove()
-	oc := seekOwned(&x.owned, own, id)
+	oc := treeCursor{t: &x.owned}
+	oc.seekOwned(w[nackName], nackID(x.ks.a, r))
 	oc.remove()
-	x.consumer(blockString(x.ks.a, arena.Ref(own)))[consumerCount]--
-	x.ks.freeValue(r)
-	x.g[groupPending]--
+	x.consumer(blockString(x.ks.a, arena.Ref(w[nackName])))[consumerCount]--
 }
 
 // claim makes an entry pending for the consumer to, with the given time and number of deliveries.
 func (x *groupEdit) claim(id StreamID, to []uint64, ms, count int64) {
 	a := x.ks.a
-	pc, r, found := seekPending(&x.pel, id)
-	if found {
-		if w := a.Words(r, nackWords); w[nackName] == to[consumerName] && !a.Shared(r) {
+	pc := treeCursor{t: &x.pel}
+	old := pc.seekPending(id)
+	if old != 0 {
+		if w := a.Words(old, nackWords); w[nackName] == to[consumerName] && !a.Shared(old) {
 			x.unindex(w)
 			w[nackTime], w[nackCount] = uint64(ms), uint64(count)
 			x.index(w)
 			return
 		}
-		x.drop(id)
-		pc, _, _ = seekPending(&x.pel, id)
+		x.disown(old)
 	}
 
 	n := x.ks.newValue(8 * nackWords)
@@ -279,11 +294,18 @@ func (x *groupEdit) claim(id StreamID, to []uint64, ms, count int64) {
 	w[nackMs], w[nackSeq], w[nackTime], w[nackCount] = id.Ms, id.Seq, uint64(ms), uint64(count)
 	w[nackName] = to[consumerName]
 	x.index(w)
-	pc.insert(n, 1, id.Ms)
-	oc := seekOwned(&x.owned, to[consumerName], id)
+	if old != 0 {
+		pc.replace(n, 1, id.Ms)
+		x.ks.freeValue(old)
+	} else {
+		pc.insert(n, 1, id.Ms)
+		x.g[groupPending]++
+	}
+
+	oc := treeCursor{t: &x.owned}
+	oc.seekOwned(to[consumerName], id)
 	oc.insert(n, 1, to[consumerName])
 	to[consumerCount]++
-	x.g[groupPending]++
 }
 
 // foldXAck folds XACK key group id...
@@ -297,7 +319,8 @@ func (ks *Keyspace) foldXAck(e *effect.Effect) (c Change, err error) {
 	if !ok {
 		return c, fail(e, wrongType)
 	}
-	if x, ok := ks.editGroup(h, r, streamGroups, e.Args[1]); ok {
+	var x groupEdit
+	if x.open(ks, h, r, streamGroups, e.Args[1]) {
 		for _, text := range e.Args[2:] {
 			id, _ := parseID(text)
 			x.drop(id)
@@ -337,8 +360,8 @@ func (ks *Keyspace) foldXClaim(e *effect.Effect) (c Change, err error) {
 	if !ok {
 		return c, fail(e, wrongType)
 	}
-	x, ok := ks.editGroup(h, r, streamGroups, e.Args[1])
-	if !ok {
+	var x groupEdit
+	if !x.open(ks, h, r, streamGroups, e.Args[1]) {
 		return c, nil
 	}
 

@@ -52,28 +52,35 @@ const maxIDText = 41
 
 // ParseUint64 parses a canonical decimal number: digits only, without leading zeros.
 func ParseUint64(b []byte) (n uint64, ok bool) {
-	if len(b) == 0 || len(b) > 20 || b[0] == '0' && len(b) > 1 {
+	n, size := cutUint64(b)
+	if size == 0 || size < len(b) {
 		return 0, false
-	}
-	for _, c := range b {
-		d := uint64(c - '0')
-		if d > 9 || n > (math.MaxUint64-d)/10 {
-			return 0, false
-		}
-		n = n*10 + d
 	}
 	return n, true
 }
 
-// parseID parses an ID as effects spell it, with both parts.
-func parseID(b []byte) (id StreamID, ok bool) {
+// cutUint64 parses the canonical decimal number at the beginning of b, and returns its length. It
+// stops before a digit that would make the number too great.
+func cutUint64(b []byte) (n uint64, size int) {
+	const tenth = math.MaxUint64 / 10
 	for i, c := range b {
-		if c == '-' {
-			var ok1, ok2 bool
-			id.Ms, ok1 = ParseUint64(b[:i])
-			id.Seq, ok2 = ParseUint64(b[i+1:])
-			return id, ok1 && ok2
+		d := uint64(c - '0')
+		if d > 9 || n >= tenth && (n > tenth || d > math.MaxUint64%10) {
+			return n, i
+		}
+		if n = n*10 + d; n == 0 {
+			return 0, 1
 		}
 	}
-	return id, false
+	return n, len(b)
+}
+
+// parseID parses an ID as effects spell it, with both parts.
+func parseID(b []byte) (id StreamID, ok bool) {
+	ms, size := cutUint64(b)
+	if size == 0 || size == len(b) || b[size] != '-' {
+		return id, false
+	}
+	seq, ok := ParseUint64(b[size+1:])
+	return StreamID{ms, seq}, ok
 }

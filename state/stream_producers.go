@@ -51,8 +51,8 @@ func (s *Stream) producers() tree {
 // Recorded returns the entry that a producer has added with this ID.
 func (s *Stream) Recorded(producer, id []byte) (entry StreamID, ok bool) {
 	t := s.producers()
-	_, r, ok := seekGroup(&t, producer)
-	if !ok {
+	r := findGroup(&t, producer)
+	if r == 0 {
 		return entry, false
 	}
 	g := groupAt(s.a, r)
@@ -139,10 +139,13 @@ func (ks *Keyspace) foldXIDMPRecord(e *effect.Effect) (c Change, err error) {
 		return c, nil
 	}
 
-	ks.createGroup(h, r, streamProducers, producer, StreamID{}, 0)
-	x, _ := ks.editGroup(h, r, streamProducers, producer)
+	var x groupEdit
+	if !x.open(ks, h, r, streamProducers, producer) {
+		ks.createGroup(h, r, streamProducers, producer, StreamID{}, 0)
+		x.open(ks, h, r, streamProducers, producer)
+	}
 	x.deleteConsumer(id)
-	if other, ok := x.oldest(entry); ok && other.ID == entry { // one ID for each entry
+	if other, ok := findPending(&x.pel, entry); ok { // one ID for each entry
 		x.deleteConsumer(other.Consumer)
 	}
 	x.claim(entry, x.consumer(id), 0, 0)
@@ -152,7 +155,7 @@ func (ks *Keyspace) foldXIDMPRecord(e *effect.Effect) (c Change, err error) {
 	// Drop what is too much or too old.
 	_, most := s.ProducerLimits()
 	for sweep := recordSweep; ; {
-		old, _ := x.oldest(StreamID{})
+		old := nackAt(ks.a, x.pel.edgeItem(false))
 		if x.g[groupPending] <= uint64(most) {
 			if s.remembers(old.ID) || sweep == 0 {
 				break
@@ -164,15 +167,6 @@ func (ks *Keyspace) foldXIDMPRecord(e *effect.Effect) (c Change, err error) {
 	x.done()
 	ks.sweepProducers(w)
 	return c, nil
-}
-
-// oldest returns the first pending entry from ID from on.
-func (x *groupEdit) oldest(from StreamID) (n Nack, ok bool) {
-	_, r, _ := seekPending(&x.pel, from)
-	if r == 0 {
-		return n, false
-	}
-	return nackAt(x.ks.a, r), true
 }
 
 // sweepProducers removes some producers of which nothing is remembered. It continues where the last

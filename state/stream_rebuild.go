@@ -13,7 +13,7 @@ type argTexts []byte
 // room makes room for n more bytes.
 func (t *argTexts) room(n int) {
 	if cap(*t)-len(*t) < n {
-		*t = make([]byte, 0, max(n, 4096))
+		*t = make([]byte, 0, max(n, min(2*cap(*t), 4096), 512))
 	}
 }
 

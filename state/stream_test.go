@@ -271,15 +271,10 @@ func streamValueText(rng *rand.Rand) string {
 // modelOf reads a stream into a model.
 func modelOf(s Stream) *streamModel {
 	m := &streamModel{last: s.LastID(), deleted: s.MaxDeletedID(), added: s.Added(), groups: map[string]*modelGroup{}}
-	var it StreamIter
-	for it.Seek(s, StreamID{}, MaxStreamID, false); it.Next(); {
-		var fields []string
-		for range it.NumFields() {
-			name, val := it.Field()
-			fields = append(fields, string(name), string(val))
-		}
-		m.entries = append(m.entries, modelEntry{it.ID(), fmt.Sprintf("%q", fields)})
-	}
+	s.EachEntry(func(id StreamID, fields [][]byte) bool {
+		m.entries = append(m.entries, modelEntry{id, fmt.Sprintf("%q", fields)})
+		return true
+	})
 	s.EachGroup(func(g Group) bool {
 		x := &modelGroup{last: g.LastID(), read: g.Read(), consumers: map[string]bool{}, pending: map[StreamID]string{}}
 		g.EachConsumer(func(c Consumer) bool { x.consumers[string(c.Name())] = true; return true })
@@ -385,6 +380,16 @@ func TestStreamRange(t *testing.T) {
 		}
 		if !slices.Equal(got, want) {
 			t.Fatalf("%v to %v: got %v, want %v", from, to, got, want)
+		}
+	}
+
+	// Find mostly continues from the ID before, and sometimes goes back or stays.
+	var it StreamIter
+	for ms := uint64(0); ms < 440; ms += rng.Uint64N(2) {
+		id := StreamID{ms, rng.Uint64N(9)}
+		want := slices.ContainsFunc(all, func(e modelEntry) bool { return e.id == id })
+		if got := it.Find(s, id); got != want || s.Has(id) != want || got && it.ID() != id {
+			t.Fatalf("Find of %v: %t at %v", id, got, it.ID())
 		}
 	}
 }

@@ -68,7 +68,7 @@ func (x *trimmer) chunk(b chunk, next arena.Ref) bool {
 		x.length -= b.live()
 		x.removed += b.live()
 		if next == 0 {
-			x.cut = lastEntry(b).after()
+			x.cut = b.lastID().after()
 		} else {
 			nb := chunkAt(x.a, next)
 			x.cut = nb.entry(nb.first()).id
@@ -144,15 +144,6 @@ func (x *trimmer) node(live int, first, last StreamID) bool {
 	x.removed += live
 	x.cut = last.after()
 	return true
-}
-
-// lastEntry returns the ID of the last entry of a chunk, live or not.
-func lastEntry(b chunk) (id StreamID) {
-	for at := b.first(); at < len(b); {
-		e := b.entry(at)
-		id, at = e.id, e.next
-	}
-	return id
 }
 
 // after returns the ID after x, or x itself if x is the greatest ID.

@@ -205,8 +205,7 @@ func replyEntryBody(w *resp.Writer, it *state.StreamIter) {
 // replyOne writes the entry with this ID. It returns false if the entry does not exist.
 func replyOne(w *resp.Writer, s state.Stream, id state.StreamID) bool {
 	var it state.StreamIter
-	it.Seek(s, id, id, false)
-	if !it.Next() {
+	if !it.Find(s, id) {
 		return false
 	}
 	replyEntry(w, &it)

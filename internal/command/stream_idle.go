@@ -67,8 +67,7 @@ func (o *streamRead) nextIdle(c *Ctx) int64 {
 // entry's idle time and its number of earlier deliveries.
 func (o *streamRead) claimIdle(c *Ctx, x *streamReadFrom, cl *streamClaims, p state.Nack) {
 	var it state.StreamIter
-	it.Seek(x.s, p.ID, p.ID, false)
-	it.Next()
+	it.Find(x.s, p.ID)
 	c.W.Array(4)
 	replyEntryBody(c.W, &it)
 	c.W.Int(c.Now - p.Time)

@@ -316,9 +316,11 @@ func (o *streamRead) serveHistory(c *Ctx, i int) {
 	if !more {
 		from = state.StreamID{}
 	}
+	var it state.StreamIter
 	start, n := len(c.W.Buf), 0
 	eachDelivered(&x.g, consumer, from, func(p state.Nack) bool {
-		if replyOne(c.W, x.s, p.ID) {
+		if it.Find(x.s, p.ID) {
+			replyEntry(c.W, &it)
 			cl.add(p.ID, c.Now, oneMore(p.Count))
 		} else {
 			c.W.Array(2)
