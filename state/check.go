@@ -99,7 +99,9 @@ func (c *checker) table(t table, prefix uint64) (n int, err error) {
 		if x.find(h, keyOf(c.ks.a, r)) != r {
 			return n, fmt.Errorf("slot %d: another record has the key", i)
 		}
-		c.record(r)
+		if err := c.record(r); err != nil {
+			return n, err
+		}
 	}
 
 	if n != t.len() {
@@ -108,8 +110,8 @@ func (c *checker) table(t table, prefix uint64) (n int, err error) {
 	return n, nil
 }
 
-func (c *checker) record(r arena.Ref) {
-	a := c.ks.a
+func (c *checker) record(r arena.Ref) error {
+	a, before := c.ks.a, c.bytes
 	b := a.Tail(r)
 	c.live = append(c.live, r)
 	c.bytes += int64(a.Capacity(r))
@@ -126,6 +128,10 @@ func (c *checker) record(r arena.Ref) {
 	if fieldDeadline(a, r) != NoDeadline {
 		c.hashes++
 	}
+	if size := c.ks.Size(Entry{a, r}); int64(size) != c.bytes-before {
+		return fmt.Errorf("%q has %d bytes, counted %d", keyOf(a, r), c.bytes-before, size)
+	}
+	return nil
 }
 
 func (c *checker) block(r arena.Ref) {

@@ -454,10 +454,7 @@ func (ks *Keyspace) Size(e Entry) int {
 	block, _ := ks.own(e.ref)
 	n += e.a.Capacity(block)
 	if v := valueAt(e.a, e.ref); v.head != 0 {
-		if o := v.kind.ops(); o.bytes != nil {
-			return n + o.bytes(v)
-		}
-		v.kind.ops().blocks(v, func(r arena.Ref) { n += e.a.Capacity(r) })
+		n += v.kind.ops().bytes(v)
 	}
 	return n
 }

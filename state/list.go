@@ -17,12 +17,13 @@ import (
 // A packed list is the number of elements (2 bytes) and a run of at most listPacked bytes. A large
 // list is a tree of chunks, ordered by position. A chunk's weight is the number of its elements:
 //
-//	head  = elements, bytes of all runs, root of the tree
+//	head  = elements, bytes of all runs, root of the tree, bytes of all blocks except the head
 //	chunk = where the run begins and ends in the block (4, 4), room, run, room
 const (
 	listCount = iota
 	listBytes
 	listRoot
+	listBlockBytes
 	listHeadWords
 
 	listPrefix = 2    // bytes before the run of a packed list
@@ -41,6 +42,7 @@ var listOps = kindOps{
 	digest:    digestList,
 	rebuild:   rebuildList,
 	blocks:    listBlocks,
+	bytes:     func(v value) int { return int(v.words(listHeadWords)[listBlockBytes]) },
 	drain:     drainList,
 	encoding: func(_ value, hint byte) string {
 		if hint&hintLarge != 0 {
@@ -103,8 +105,23 @@ func (l *List) Len() int { return l.n }
 
 // Index returns element i as a read-only alias. REQUIRES: 0 <= i < Len().
 func (l *List) Index(i int) (e []byte) {
-	l.Range(i, 1, false, func(x []byte) bool { e = x; return true })
+	switch i {
+	case 0:
+		e, _ = cutFirst(l.edgeRun(false))
+	case l.n - 1:
+		e, _ = cutLast(l.edgeRun(true))
+	default:
+		l.Range(i, 1, false, func(x []byte) bool { e = x; return true })
+	}
 	return e
+}
+
+// edgeRun returns the first run of the list or, with last, the last one.
+func (l *List) edgeRun(last bool) []byte {
+	if l.v.head == 0 {
+		return l.run
+	}
+	return listRunOf(l.v.a, l.tree.edgeItem(last))
 }
 
 // Range calls f with n elements, beginning with element from, until f returns false. With

@@ -75,6 +75,28 @@ func (f *listFold) pushInPlace(elements [][]byte, front bool) (n int) {
 	return n
 }
 
+// popInPlace removes the element at one end of a large list, as quickly as pushInPlace adds one. It
+// does nothing and returns false if the chunk has no other element. REQUIRES: no view or hold is
+// open.
+func (f *listFold) popInPlace(front bool) bool {
+	a, ref := f.ks.a, f.t.edgeItem(!front)
+	start, end := listSpan(a, ref)
+	run := a.Bytes(ref, end)[start:]
+	if front {
+		start += elementSize(run)
+	} else {
+		_, before := cutLast(run)
+		end = start + len(before)
+	}
+	if start == end {
+		return false
+	}
+	setListSpan(a, ref, start, end)
+	f.t.reweighEdge(!front, -1)
+	f.lose(1, len(run)-(end-start))
+	return true
+}
+
 // roomFor returns a chunk with room for size more bytes at one end: the chunk ref itself, or a copy
 // in a larger block. It returns 0 if a new chunk should be started.
 func (f *listFold) roomFor(ref arena.Ref, size int, front bool) arena.Ref {

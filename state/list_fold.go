@@ -12,12 +12,13 @@ import (
 // listFold is a list while an effect changes it. If the list is large, w is its head, which may be
 // changed. If it is packed, w is nil.
 type listFold struct {
-	ks  *Keyspace
-	h   uint64
-	r   arena.Ref // 0: the key does not exist yet
-	key []byte
-	w   []uint64 // head of a large list
-	t   tree
+	ks    *Keyspace
+	h     uint64
+	r     arena.Ref // 0: the key does not exist yet
+	key   []byte
+	w     []uint64 // head of a large list
+	t     tree
+	bytes int64 // ks.bytes when the large list was opened
 	// The size and the number of elements while LSET replaces an element. Redis inserts the new
 	// element before it removes the old one, and chooses the encoding by these peaks.
 	peakSize, peakCount int
@@ -53,6 +54,7 @@ func (f *listFold) read(l *List) {
 func (f *listFold) large() {
 	f.r, f.w = f.ks.headForWrite(f.h, f.r, TypeList)
 	f.t = tree{a: f.ks.a, root: arena.Ref(f.w[listRoot]), bytes: &f.ks.bytes}
+	f.bytes = f.ks.bytes
 }
 
 // pack makes run the content of a packed list with count elements. If count is 0 it removes the
@@ -81,6 +83,7 @@ func (f *listFold) setPacked(flat []byte) {
 // close ends the change of a large list. It removes an empty list and packs a short one.
 func (f *listFold) close() (c Change) {
 	f.w[listRoot] = uint64(f.t.root)
+	f.ks.countSince(f.bytes, &f.w[listBlockBytes])
 	switch n := f.w[listBytes]; {
 	case f.w[listCount] == 0:
 		f.ks.drop(f.h, f.r)
@@ -113,6 +116,7 @@ func (f *listFold) grow(l *List) {
 	f.r = ks.setHead(f.h, f.r, f.key, TypeList, head)
 	f.large()
 	if chunk != 0 {
+		w[listBlockBytes] = uint64(ks.a.Capacity(chunk))
 		c := f.t.begin()
 		c.insert(chunk, uint64(l.n), 0)
 	}
@@ -215,10 +219,17 @@ func (ks *Keyspace) foldPop(e *effect.Effect) (c Change, err error) {
 		}
 	}
 	var f listFold
-	var l List
-	if err := f.openExisting(ks, e, &l); f.r == 0 {
-		return c, err
+	switch {
+	case !f.find(ks, e.Args[0]):
+		return c, fail(e, wrongType)
+	case f.r == 0:
+		return c, nil
+	case n == 1 && f.w != nil && !ks.a.Pinned() && f.popInPlace(e.Op == effect.LPop):
+		return f.close(), nil
 	}
+
+	var l List
+	f.read(&l)
 	m := int(min(n, int64(l.n)))
 	if e.Op == effect.LPop {
 		return f.cut(&l, m, 0), nil

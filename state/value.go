@@ -73,8 +73,8 @@ type kindOps struct {
 	rebuild func(v value, key []byte, emit func(*effect.Effect) bool) bool
 	// blocks calls f with every block of a large value except the head.
 	blocks func(v value, f func(arena.Ref))
-	// bytes returns the size of all blocks of a large value except the head. nil: the type keeps no
-	// such count.
+	// bytes returns the size of all blocks of a large value except the head. It reads counts
+	// that the folds keep, and visits no element.
 	bytes func(v value) int
 	// drain frees some blocks of a large value that no longer belongs to a record, and reports
 	// whether there are more. w is a copy of the head's words. The caller frees the head last.
