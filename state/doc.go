@@ -82,8 +82,8 @@
 // instead.
 //
 // A large value that was deleted is freed in slices (Housekeep): in the background, and by effects
-// that add many elements. DUMP is made from the effects that rebuild a key, and RESTORE plans these
-// effects, so neither knows how a type is stored.
+// that add many elements. DUMP walks through a value with the reader of its type (entry_walk.go),
+// and RESTORE plans the effects that rebuild a key, so neither knows how a type is stored.
 //
 // Each type has a kindOps: its length, its digest, the effects that rebuild it in pieces of limited
 // size, its blocks for Check, and how it is freed. To add a type, write its kindOps, its fold in

@@ -1,35 +1,27 @@
 package command
 
 import (
-	"slices"
-	"strconv"
-
 	"github.com/kevydb/kevy/internal/rdb"
-	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )
 
-// planDump plans DUMP. It replies with the key's value in the format of an RDB file. The value is
-// built from the effects that would rebuild the key.
+// planDump plans DUMP. It replies with the key's value in the format of an RDB file.
 func planDump(c *Ctx) {
 	e, ok := c.Lookup(c.Args[1])
 	if !ok {
 		c.W.Null()
 		return
 	}
-	d := dump{elements: e.Elements()}
-	ks := c.Shards[c.ShardOf(c.Args[1])]
-	ks.Rebuild(e, d.add)
-	d.dropDue(c.Now)
-	if d.v.Stream != nil {
-		d.keepShown(ks.Stream(e))
-	}
-	l := c.Limits()
-	c.W.Bulk(rdb.Append(make([]byte, 0, d.size+dumpFrame), d.value(), dumpForm(l.ValkeyDump), l.PlainDump))
-}
 
-// dumpFrame is enough for the type, the length and the footer of most payloads.
-const dumpFrame = 32
+	// Most payloads are smaller than the value in memory. Compression needs a little more room.
+	size, l := c.shard(c.Args[1]).Size(e), c.Limits()
+	w := rdb.Writer{Buf: resp.TakeBuffer(size + size/16), Form: dumpForm(l.ValkeyDump), Plain: l.PlainDump}
+	dumpValue(&w, e, c.Now)
+	payload := w.Payload()
+	c.W.Bulk(payload)
+	resp.ReturnBuffer(payload)
+}
 
 // dumpForm returns the form of the payload for a Valkey or a Redis server.
 func dumpForm(valkey bool) rdb.Form {
@@ -42,228 +34,112 @@ func dumpForm(valkey bool) rdb.Form {
 // OtherDump converts a payload of DUMP from the form that Redis reads to the form that Valkey
 // reads, or the other way round. It returns nil if both servers can read the payload.
 func OtherDump(payload []byte) []byte {
+	if !rdb.HasDeadlines(payload) {
+		return nil
+	}
 	v, err := rdb.Decode(payload)
-	if err != nil || v.Deadlines == nil {
+	if err != nil {
 		return nil
 	}
 	return rdb.Append(nil, &v, dumpForm(!rdb.IsValkey(payload)), false)
 }
 
-// Dump builds the RDB record of a key from the effects that rebuild the key (state.View.Rebuild).
-// Use a new Dump for each key.
-type Dump struct {
-	Key      []byte
-	Deadline int64 // unix milliseconds; 0: none
-	d        dump
-}
+// frozenTime is the time at which a value of a view is written. No field has expired then, and
+// nothing is read that changes under a view.
+const frozenTime = 0
 
-// Add adds an effect. It copies what it keeps.
-func (d *Dump) Add(e *effect.Effect) {
-	own := effect.Effect{Op: e.Op, Args: make([][]byte, len(e.Args))}
-	for i, a := range e.Args {
-		own.Args[i] = append([]byte{}, a...)
-	}
-	a := own.Args
-	d.Key = a[e.Op.KeyAt()]
-	switch {
-	case e.Op == effect.PExpireAt:
-		d.Deadline, _ = ParseInt(a[1])
-	case e.Op == effect.Set && len(a) == 4: // key value PXAT ms
-		d.Deadline, _ = ParseInt(a[3])
-	}
-	d.d.add(own)
-}
+// WriteFrozen writes the value of a view's entry. The same entry always gives the same bytes.
+func WriteFrozen(w *rdb.Writer, e state.Entry) { dumpValue(w, e, frozenTime) }
 
-// Value returns the value that the effects build.
-func (d *Dump) Value() *rdb.Value { return d.d.value() }
+// dumpValue writes the value of an entry as it is at the time now.
+func dumpValue(w *rdb.Writer, e state.Entry, now int64) {
+	element := func(s []byte) bool { w.Element(s); return true }
 
-// dump collects the effects that rebuild a key into an RDB value.
-type dump struct {
-	v      rdb.Value
-	fields map[string]int // for a hash: the index of each field in v.Deadlines
-
-	elements int      // of the value, if known: memory for them is allocated at once
-	size     int      // roughly the bytes of the payload
-	spare    [][]byte // memory for the fields of a stream's entries
-}
-
-// addItems adds elements of a collection. Each has width items.
-func (d *dump) addItems(kind rdb.Kind, width int, items ...[]byte) {
-	if d.v.Items == nil {
-		d.v.Items = make([][]byte, 0, width*d.elements)
-	}
-	d.v.Kind, d.v.Items = kind, append(d.v.Items, items...)
-}
-
-// addEntry adds an entry of a stream. It copies the slice fields, but not its bytes.
-func (d *dump) addEntry(id rdb.ID, fields [][]byte) {
-	s, n := d.v.Stream, len(fields)
-	if s.Entries == nil {
-		s.Entries = make([]rdb.Entry, 0, d.elements)
-	}
-	if len(d.spare) < n {
-		const most = 1024
-		d.spare = make([][]byte, max(n, min(n*d.elements, most)))
-	}
-	copy(d.spare, fields)
-	s.Entries, d.spare = append(s.Entries, rdb.Entry{ID: id, Fields: d.spare[:n:n]}), d.spare[n:]
-}
-
-// add adds an effect. The effects must be those that rebuild a single key.
-func (d *dump) add(e effect.Effect) {
-	a := e.Args[1:]
-	for _, b := range a {
-		d.size += 1 + len(b)
-	}
-
-	switch e.Op {
-	case effect.Set:
-		d.v = rdb.Value{Kind: rdb.String, Text: a[0]}
-	case effect.RPush:
-		d.addItems(rdb.List, 1, a...)
-	case effect.SAdd:
-		d.addItems(rdb.Set, 1, a...)
-	case effect.HSet:
-		d.addItems(rdb.Hash, 2, a...)
-	case effect.HPExpireAt:
-		d.addDeadlines(a)
-	case effect.ZAdd:
-		d.v.Scores = slices.Grow(d.v.Scores, max(0, d.elements-len(d.v.Scores)))
-		for i := 0; i+1 < len(a); i += 2 {
-			d.v.Scores = append(d.v.Scores, effectScore(a[i]))
-			d.addItems(rdb.ZSet, 1, a[i+1])
+	//exhaustive:enforce
+	switch e.Type() {
+	case state.TypeNone, state.TypeString:
+		w.String(e.Value())
+	case state.TypeList:
+		l := e.WalkList()
+		w.BeginList(l.Len())
+		l.Range(0, l.Len(), false, element)
+	case state.TypeSet:
+		s := e.WalkSet()
+		w.BeginSet(s.Len())
+		s.Each(element)
+	case state.TypeZSet:
+		z := e.WalkZSet()
+		w.BeginZSet(z.Len())
+		c := z.At(0)
+		for score, m, ok := c.Next(); ok; score, m, ok = c.Next() {
+			w.Member(m, score)
 		}
-		d.size += 4 * len(a) // a score takes eight bytes
-	case effect.XAdd, effect.XTrim, effect.XDel, effect.XSetID, effect.XGroup, effect.XClaim:
-		d.addStream(e)
+	case state.TypeHash:
+		dumpHash(w, e, now)
+	case state.TypeStream:
+		dumpStream(w, e.WalkStream(), now)
 	}
 }
 
-// effectScore parses a score as effects spell it.
-func effectScore(b []byte) float64 {
-	if n, ok := ParseInt(b); ok {
-		return float64(n)
+// dumpHash writes the fields that have not expired.
+func dumpHash(w *rdb.Writer, e state.Entry, now int64) {
+	h := e.WalkFields()
+	n := h.Len()
+	earliest, dated := e.FieldDeadline()
+	if dated && earliest <= now {
+		earliest = state.NoDeadline
+		h.Visit(func(f state.Field) bool {
+			if !f.Live(now) {
+				n--
+			} else if f.Deadline != state.NoDeadline && (earliest == state.NoDeadline || f.Deadline < earliest) {
+				earliest = f.Deadline
+			}
+			return true
+		})
 	}
-	score, _ := strconv.ParseFloat(string(b), 64)
-	return score
-}
 
-// addDeadlines adds the effect HPEXPIREAT key ms FIELDS n field... a are its arguments after the
-// key.
-func (d *dump) addDeadlines(a [][]byte) {
-	if d.fields == nil {
-		d.fields = make(map[string]int, len(d.v.Items)/2)
-		for i := 0; i < len(d.v.Items); i += 2 {
-			d.fields[string(d.v.Items[i])] = i / 2
+	w.BeginHash(n, earliest)
+	h.Visit(func(f state.Field) bool {
+		if f.Live(now) {
+			w.Field(f.Name, f.Value, f.Deadline)
 		}
-		d.v.Deadlines = make([]int64, len(d.v.Items)/2)
-	}
-	ms, _ := ParseInt(a[0])
-	for _, name := range a[3:] {
-		d.v.Deadlines[d.fields[string(name)]] = ms
-	}
+		return true
+	})
 }
 
-func dumpID(b []byte) rdb.ID {
-	id, _ := streamIDArg(b, 0)
-	return rdb.ID(id)
+func dumpStream(w *rdb.Writer, s state.Stream, now int64) {
+	w.BeginStream()
+	s.EachEntry(func(id state.StreamID, fields [][]byte) bool {
+		w.Entry(rdb.ID(id), fields)
+		return true
+	})
+
+	v := rdb.StreamValue{
+		Last: rdb.ID(s.LastID()), First: rdb.ID(s.FirstID()), Gone: rdb.ID(s.MaxDeletedID()), Added: s.Added(),
+	}
+	s.EachGroup(func(g state.Group) bool {
+		v.Groups = append(v.Groups, dumpGroup(&g, now))
+		return true
+	})
+	w.EndStream(&v)
 }
 
-// addStream adds an effect that rebuilds a part of a stream.
-func (d *dump) addStream(e effect.Effect) {
-	d.v.Kind = rdb.Stream
-	if d.v.Stream == nil {
-		d.v.Stream = &rdb.StreamValue{}
-	}
-	s, a := d.v.Stream, e.Args[1:]
-	switch e.Op {
-	case effect.XAdd:
-		d.addEntry(dumpID(a[0]), a[1:])
-	case effect.XTrim, effect.XDel:
-		removePlaceholders(s, &e)
-	case effect.XSetID:
-		s.Last, s.Gone = dumpID(a[0]), dumpID(a[4])
-		s.Added, _ = ParseInt(a[2])
-	case effect.XGroup:
-		a = a[1:] // skip the key
-		if string(e.Args[0]) == "CREATE" {
-			g := rdb.Group{Name: a[0], Last: dumpID(a[1])}
-			g.Read, _ = ParseInt(a[3])
-			s.Groups = append(s.Groups, g)
-			return
+// dumpGroup returns a consumer group as RDB has it. A consumer counts as seen at its last delivery
+// that is still pending.
+func dumpGroup(g *state.Group, now int64) rdb.Group {
+	to := rdb.Group{Name: g.Name(), Last: rdb.ID(g.LastID()), Read: g.Read()}
+	g.EachConsumer(func(x state.Consumer) bool {
+		k := rdb.Consumer{Name: x.Name(), Pending: make([]rdb.Pending, 0, x.Pending())}
+		if len(k.Name) == 0 && now != frozenTime {
+			k.Seen = x.Seen() // without this time RESTORE would hide the consumer: see shown
 		}
-		g := &s.Groups[len(s.Groups)-1]
-		g.Consumers = append(g.Consumers, rdb.Consumer{Name: a[1]})
-	case effect.XClaim:
-		g := &s.Groups[len(s.Groups)-1]
-		k := &g.Consumers[len(g.Consumers)-1]
-		n := len(a) - 8 // where the options begin
-		ms, _ := ParseInt(a[n+1])
-		count, _ := ParseInt(a[n+3])
-		for _, id := range a[3:n] {
-			k.Pending = append(k.Pending, rdb.Pending{ID: dumpID(id), Time: ms, Count: count})
-		}
-		k.Seen = max(k.Seen, ms)
-	}
-}
-
-// keepShown copies when the consumers with the empty name were last seen. Effects don't have this
-// time, and without it RESTORE would hide such a consumer.
-func (d *dump) keepShown(s state.Stream) {
-	for _, to := range d.v.Stream.Groups {
-		g, _ := s.Group(to.Name)
-		if x, ok := g.Consumer(nobody); ok {
-			k := &to.Consumers[slices.IndexFunc(to.Consumers, func(k rdb.Consumer) bool { return len(k.Name) == 0 })]
-			k.Seen = max(k.Seen, x.Seen())
-		}
-	}
-}
-
-// removePlaceholders applies an XTRIM or XDEL of a rebuild. These remove entries that only served
-// to create an empty stream, or to make a deleted entry pending. XDEL only takes away the fields,
-// so that value can close all gaps in one pass.
-func removePlaceholders(s *rdb.StreamValue, e *effect.Effect) {
-	find := func(id []byte) int {
-		at, _ := slices.BinarySearchFunc(s.Entries, dumpID(id), compareEntry)
-		return at
-	}
-	switch {
-	case e.Op == effect.XDel:
-		for _, id := range e.Args[1:] {
-			s.Entries[find(id)].Fields = nil
-		}
-	case isWord(e.Args[1], "minid"): // XTRIM key MINID = id
-		s.Entries = s.Entries[find(e.Args[3]):]
-	default: // XTRIM key MAXLEN = 0
-		s.Entries = nil
-	}
-}
-
-func compareEntry(e rdb.Entry, id rdb.ID) int { return e.ID.Compare(id) }
-
-// value returns the value after all effects have been added.
-func (d *dump) value() *rdb.Value {
-	if s := d.v.Stream; s != nil {
-		s.Entries = slices.DeleteFunc(s.Entries, func(e rdb.Entry) bool { return e.Fields == nil })
-		if len(s.Entries) > 0 {
-			s.First = s.Entries[0].ID
-		}
-	}
-	return &d.v
-}
-
-// dropDue removes the fields whose deadline has passed.
-func (d *dump) dropDue(now int64) {
-	n := 0
-	for i, ms := range d.v.Deadlines {
-		if ms > 0 && ms <= now {
-			continue
-		}
-		d.v.Deadlines[n] = ms
-		d.v.Items[2*n], d.v.Items[2*n+1] = d.v.Items[2*i], d.v.Items[2*i+1]
-		n++
-	}
-	if d.v.Deadlines != nil {
-		d.v.Deadlines, d.v.Items = d.v.Deadlines[:n], d.v.Items[:2*n]
-	}
+		g.EachPendingOf(x, state.StreamID{}, func(p state.Nack) bool {
+			k.Pending = append(k.Pending, rdb.Pending{ID: rdb.ID(p.ID), Time: p.Time, Count: p.Count})
+			k.Seen = max(k.Seen, p.Time)
+			return true
+		})
+		to.Consumers = append(to.Consumers, k)
+		return true
+	})
+	return to
 }

@@ -285,6 +285,27 @@ func TestDumpForms(t *testing.T) {
 	}
 }
 
+// TestDumpExpiredFields checks that DUMP leaves out fields that have expired and are not yet
+// removed, as on a replica.
+func TestDumpExpiredFields(t *testing.T) {
+	h := newHarness(t, 1)
+	h.run("HSET", "h", "a", "1", "b", "2", "c", "3", "d", "4")
+	for field, ms := range map[string]int{"a": 100, "b": 300, "c": 200} {
+		h.run("HPEXPIREAT", "h", strconv.Itoa(testNow+ms), "FIELDS", "1", field)
+	}
+	for after, want := range map[int64]rdb.Value{
+		100: {
+			Kind: rdb.Hash, Items: words("b", "2", "c", "3", "d", "4"), Deadlines: []int64{testNow + 300, testNow + 200, 0},
+		},
+		300: {Kind: rdb.Hash, Items: words("d", "4")},
+	} {
+		h.ctx.Now = testNow + after
+		if got, want := bulk(t, h.run("DUMP", "h")), rdb.Append(nil, &want, rdb.Redis, false); got != string(want) {
+			t.Errorf("after %d ms: %q, want %q", after, got, want)
+		}
+	}
+}
+
 // FuzzRestore restores payloads with arbitrary content and the right checksum.
 func FuzzRestore(f *testing.F) {
 	for name, fill := range dumpMakers {

@@ -263,19 +263,18 @@ func (r *restore) zset(v *rdb.Value) {
 // hash plans the fields whose deadline has not passed, then the deadlines. It returns false if no
 // field is left.
 func (r *restore) hash(v *rdb.Value) bool {
-	d := dump{v: *v}
 	if !r.c.KeepExpired {
-		d.dropDue(r.c.Now)
+		dropDue(v, r.c.Now)
 	}
-	if len(d.v.Items) == 0 {
+	if len(v.Items) == 0 {
 		return false
 	}
-	r.pieces(effect.HSet, d.v.Items, 2)
+	r.pieces(effect.HSet, v.Items, 2)
 
 	due := map[int64][][]byte{}
-	for i, ms := range d.v.Deadlines {
+	for i, ms := range v.Deadlines {
 		if ms > 0 {
-			due[ms] = append(due[ms], d.v.Items[2*i])
+			due[ms] = append(due[ms], v.Items[2*i])
 		}
 	}
 	for _, ms := range sortedKeys(due) {
@@ -288,4 +287,20 @@ func (r *restore) hash(v *rdb.Value) bool {
 		}
 	}
 	return true
+}
+
+// dropDue removes the fields of a hash whose deadline has passed.
+func dropDue(v *rdb.Value, now int64) {
+	n := 0
+	for i, ms := range v.Deadlines {
+		if ms > 0 && ms <= now {
+			continue
+		}
+		v.Deadlines[n] = ms
+		v.Items[2*n], v.Items[2*n+1] = v.Items[2*i], v.Items[2*i+1]
+		n++
+	}
+	if v.Deadlines != nil {
+		v.Deadlines, v.Items = v.Deadlines[:n], v.Items[:2*n]
+	}
 }

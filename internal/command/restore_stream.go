@@ -68,6 +68,8 @@ func deletedPending(s *rdb.StreamValue) (ids []rdb.ID) {
 	return ids
 }
 
+func compareEntry(e rdb.Entry, id rdb.ID) int { return e.ID.Compare(id) }
+
 // withPlaceholders returns the entries and a placeholder for each of the IDs, in order.
 func withPlaceholders(entries []rdb.Entry, ids []rdb.ID) []rdb.Entry {
 	if len(ids) == 0 {

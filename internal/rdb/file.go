@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc64"
 	"io"
 	"slices"
 	"strconv"
@@ -320,7 +319,7 @@ func (f *File) end() {
 		f.err = io.EOF
 		return
 	}
-	want := ^f.src.crc
+	want := f.src.crc
 	sum := f.r.uint64()
 	if f.check("the checksum"); f.err != nil {
 		return
@@ -369,7 +368,7 @@ func (f *File) refuse(class error, reason string) {
 type source struct {
 	in   *bufio.Reader
 	at   int64  // bytes read
-	crc  uint64 // CRC64 of these bytes, inverted
+	crc  uint64 // CRC64 of these bytes
 	err  error
 	key  []byte  // key of the record being read
 	tee  *[]byte // receives a copy of everything read; nil: no copy
@@ -377,20 +376,12 @@ type source struct {
 }
 
 // next makes the memory of the last record available again.
-func (s *source) next() {
-	if s.at == 0 {
-		s.crc = ^uint64(0)
-	}
-	s.slab = s.slab[:0]
-}
+func (s *source) next() { s.slab = s.slab[:0] }
 
 // take returns the next n bytes, or nil if the file has fewer. The slice is valid until next.
 func (s *source) take(n uint64) []byte {
 	if s.err != nil || n > maxStringBytes {
 		return nil
-	}
-	if s.at == 0 {
-		s.crc = ^uint64(0)
 	}
 
 	var out []byte
@@ -419,7 +410,7 @@ func (s *source) take(n uint64) []byte {
 	}
 
 	s.at += int64(n)
-	s.crc = crc64.Update(s.crc, jones, out)
+	s.crc = updateCRC(s.crc, out)
 	if s.tee != nil {
 		*s.tee = append(*s.tee, out...)
 	}

@@ -179,7 +179,7 @@ func TestFileWriter(t *testing.T) {
 	w := NewFileWriter(&out, Redis, false, "redis-ver", "7.2.0", "n", "12")
 	err := w.Function([]byte("code"))
 	for i := range values {
-		err = errors.Join(err, w.Key(fmt.Append(nil, "key", i), int64(i)*1000, &values[i]))
+		err = errors.Join(err, w.Key(fmt.Append(nil, "key", i), int64(i)*1000, values[i].Write))
 	}
 	if err = errors.Join(err, w.End()); err != nil {
 		t.Fatal(err)

@@ -12,11 +12,17 @@ var (
 // AppendFunctions appends a payload with libraries of functions, as FUNCTION DUMP returns it. plain
 // has the same meaning as for Append.
 func AppendFunctions(dst []byte, codes [][]byte, plain bool) []byte {
-	start := len(dst)
+	w := Writer{Buf: dst, Plain: plain}
 	for _, code := range codes {
-		dst = writer{plain: plain}.raw(append(dst, opFunction), code)
+		w.function(code)
 	}
-	return appendFooter(dst, start, versionPlain)
+	return appendFooter(w.Buf, len(dst), versionPlain)
+}
+
+// function writes a library of functions.
+func (w *Writer) function(code []byte) {
+	w.Buf = append(w.Buf, opFunction)
+	w.raw(code)
 }
 
 // DecodeFunctions returns the code of each library in a payload. The error is ErrVersion or one of

@@ -1,6 +1,11 @@
 package rdb
 
-import "sync"
+import (
+	"encoding/binary"
+	"math/bits"
+	"slices"
+	"sync"
+)
 
 // LZF compresses a string to literals and references. A byte below 32 is followed by literals, one
 // more than its value. Any other byte begins a reference: 3 bits of length (7 means that another
@@ -24,141 +29,124 @@ type lzfMatcher struct {
 
 var lzfMatchers = sync.Pool{New: func() any { return &lzfMatcher{base: 1} }}
 
-// pack compresses in. It returns nil if the result is not at least five bytes shorter.
-func pack(in []byte) []byte {
+// appendPacked appends in to dst in compressed form. ok is false if the result is not at least five
+// bytes shorter. Then the appended bytes mean nothing.
+func appendPacked(dst, in []byte) (out []byte, ok bool) {
 	if len(in) <= 4 || len(in) > 1<<31 {
-		return nil
+		return dst, false
 	}
 	m := lzfMatchers.Get().(*lzfMatcher)
-	defer lzfMatchers.Put(m)
 	if uint64(m.base)+uint64(len(in)) >= 1<<32 {
 		*m = lzfMatcher{base: 1}
 	}
-	p := packer{m: m, in: in, room: len(in) - 4, out: make([]byte, 1, len(in))}
-	ok := p.run()
+	dst = slices.Grow(dst, len(in)+len(in)/lzfLiterals+2*lzfLiterals) // if there are only literals
+	n, ok := m.pack(dst[len(dst):cap(dst)], in)
 	m.base += uint32(len(in))
-	if !ok {
-		return nil
-	}
-	return p.out
+	lzfMatchers.Put(m)
+	return dst[:len(dst)+n], ok
 }
 
-// packer compresses one string. out always ends with an open run: a byte for its length, and the
-// literals so far.
-type packer struct {
-	m        *lzfMatcher
-	in, out  []byte
-	at       int // position in in
-	literals int // literals in the open run
-	room     int // longest out that is worth the compression
-}
+// pack compresses in to out, and returns the length of the result.
+func (m *lzfMatcher) pack(out, in []byte) (n int, ok bool) {
+	in, out = slices.Clip(in), slices.Clip(out) // saves the compiler two registers
 
-// run compresses the string. It returns false if the result would be too long.
-func (p *packer) run() bool {
-	last := len(p.in) - 2
-	for p.at < last {
-		ref := p.note(p.at)
-		if ref <= 0 || p.at-ref-1 >= lzfDistance || string(p.in[ref:ref+3]) != string(p.in[p.at:p.at+3]) {
-			if len(p.out) >= p.room {
-				return false
-			}
-			p.literal()
-			continue
-		}
-
-		need := 4 + len(p.out)
-		if p.literals == 0 {
-			need--
-		}
-		if need >= p.room {
-			return false
-		}
-
-		p.reference(ref)
-		if p.at >= last {
+	// The bytes from written to at are literals. As in Redis, no reference leads to the first byte.
+	at, written := 1, 0
+	for {
+		var distance int
+		if at, distance = m.next(in, at); distance == 0 {
 			break
 		}
-		p.note(p.at - 2)
-		p.note(p.at - 1)
+
+		// Most runs are short. Writing them with a fixed length needs no call and no branch.
+		if run := at - written; run <= 16 && written+16 <= len(in) {
+			to := out[n : n+17]
+			to[0] = byte(run - 1)
+			*(*[16]byte)(to[1:]) = [16]byte(in[written : written+16])
+			n += run + min(run, 1)
+		} else {
+			n = putLiterals(out, n, in[written:at])
+		}
+
+		length := matchLength(in, at-distance, at)
+		n += putReference((*[3]byte)(out[n:n+3]), distance-1, length-2)
+		at += length
+		if written = at; at+2 >= len(in) {
+			break
+		}
+
+		// Only the last two positions of a match are recorded.
+		last, now := binary.BigEndian.Uint32(in[at-2:at+2]), m.base+uint32(at)
+		*m.slot(last >> 8), *m.slot(last) = now-2, now-1
 	}
 
-	if len(p.out)+3 > p.room {
-		return false
+	// Redis gives up unless three more bytes fit after the open run.
+	if run := at - written; n+run+run/lzfLiterals+1+3 > len(in)-4 {
+		return 0, false
 	}
-	for p.at < len(p.in) {
-		p.literal()
-	}
-	p.endRun()
-	return true
+	return putLiterals(out, n, in[written:]), true
 }
 
-// note records the position of the three bytes that begin at in[at]. It returns where these bytes,
-// or others with the same hash, were last seen, or -1.
-func (p *packer) note(at int) (before int) {
-	h := uint32(p.in[at])<<16 | uint32(p.in[at+1])<<8 | uint32(p.in[at+2])
-	slot := &p.m.seen[(h>>8-h*5)%lzfTable]
-	before = -1
-	if *slot >= p.m.base {
-		before = int(*slot - p.m.base)
-	}
-	*slot = p.m.base + uint32(at)
-	return before
-}
+// next finds the first position from at on whose three bytes were seen before, and returns how far
+// back. It records the positions up to there. distance is 0 if there is no such position.
+func (m *lzfMatcher) next(in []byte, at int) (found, distance int) {
+	three := uint32(in[at])<<8 | uint32(in[at+1])
+	base := m.base - 2 // the loop counts the last of the three bytes
+	for end := uint(at + 2); end < uint(len(in)); end++ {
+		three = three<<8 | uint32(in[end])
+		slot, now := m.slot(three), base+uint32(end)
+		back := uint(now - *slot)
+		*slot = now
 
-// literal adds the next byte to the open run.
-func (p *packer) literal() {
-	p.out = append(p.out, p.in[p.at])
-	p.at++
-	if p.literals++; p.literals == lzfLiterals {
-		p.endRun()
-		p.begin()
-	}
-}
-
-// endRun writes the length of the open run. It removes a run without literals.
-func (p *packer) endRun() {
-	if p.literals == 0 {
-		p.out = p.out[:len(p.out)-1]
-		return
-	}
-	p.out[len(p.out)-p.literals-1] = byte(p.literals - 1)
-}
-
-// begin opens a run.
-func (p *packer) begin() {
-	p.literals = 0
-	p.out = append(p.out, 0)
-}
-
-// reference writes a reference to ref, for as many bytes as match there.
-func (p *packer) reference(ref int) {
-	distance, n := p.at-ref-1, p.matching(ref)-2
-	p.endRun()
-	high := byte(distance >> 8)
-	if n < 7 {
-		p.out = append(p.out, high|byte(n)<<5, byte(distance))
-	} else {
-		p.out = append(p.out, high|7<<5, byte(n-7), byte(distance))
-	}
-	p.begin()
-	p.at += n + 2
-}
-
-// matching counts the bytes that are equal at ref and at the present position. At least three are.
-// As in Redis, if more than 18 bytes are left, the first 18 are compared without regard to the
-// bound.
-func (p *packer) matching(ref int) int {
-	bound := min(len(p.in)-p.at-2, lzfMatch)
-	n := 2
-	if bound > 16 {
-		for n < 18 {
-			if n++; p.in[ref+n] != p.in[p.at+n] {
-				return n
-			}
+		// If the hash and the last byte are equal, all three bytes are. Both bounds of the distance
+		// are tested at once, because the processor can't predict the outcome.
+		if back <= min(end-3, lzfDistance) && in[end-back] == byte(three) {
+			return int(end - 2), int(back)
 		}
 	}
-	for n++; n < bound && p.in[ref+n] == p.in[p.at+n]; {
+	return len(in) - 2, 0
+}
+
+// slot returns the table's entry for the three lowest bytes of a number.
+func (m *lzfMatcher) slot(three uint32) *uint32 { return &m.seen[uint16(three>>8-5*three)] }
+
+// matchLength returns how many bytes a reference to in[ref:] takes from in[at:]. The first three
+// are equal. As in Redis, a match leaves the last two bytes of the input alone, unless it has 3 or
+// 19 bytes.
+func matchLength(in []byte, ref, at int) int {
+	most := min(len(in)-at-2, lzfMatch)
+	if most > 16 {
+		most = max(most, 19)
+	}
+	n := 3
+	for ; n+8 <= most; n += 8 {
+		x, y := in[ref+n:ref+n+8], in[at+n:at+n+8]
+		if differ := binary.LittleEndian.Uint64(x) ^ binary.LittleEndian.Uint64(y); differ != 0 {
+			return n + bits.TrailingZeros64(differ)/8
+		}
+	}
+	for n < most && in[ref+n] == in[at+n] {
 		n++
 	}
 	return n
+}
+
+// putLiterals writes runs of literals at out[n:], and returns where they end.
+func putLiterals(out []byte, n int, literals []byte) int {
+	for len(literals) > 0 {
+		run := copy(out[n+1:][:lzfLiterals], literals)
+		out[n] = byte(run - 1)
+		n, literals = n+1+run, literals[run:]
+	}
+	return n
+}
+
+// putReference writes a reference with the numbers that the format has, and returns its size.
+func putReference(out *[3]byte, distance, length int) int {
+	if length < 7 {
+		out[0], out[1] = byte(distance>>8)|byte(length)<<5, byte(distance)
+		return 2
+	}
+	out[0], out[1], out[2] = byte(distance>>8)|7<<5, byte(length-7), byte(distance)
+	return 3
 }

@@ -2,6 +2,7 @@ package rdb
 
 import (
 	"bytes"
+	"fmt"
 	"math/rand/v2"
 	"testing"
 )
@@ -21,6 +22,14 @@ func compressible(rng *rand.Rand, n int) []byte {
 		}
 	}
 	return out[:n]
+}
+
+// pack returns in compressed, or nil if that is not shorter.
+func pack(in []byte) []byte {
+	if out, ok := appendPacked(nil, in); ok {
+		return out
+	}
+	return nil
 }
 
 // TestPack checks that a compressed string is shorter and expands to the original, whatever was
@@ -75,4 +84,24 @@ func FuzzPack(f *testing.F) {
 			}
 		}
 	})
+}
+
+func BenchmarkPack(b *testing.B) {
+	rng := rand.New(rand.NewPCG(1, 1))
+	letters, records := make([]byte, 100_000), []byte(nil)
+	for i := range letters {
+		letters[i] = 'a' + byte(rng.IntN(26))
+	}
+	for i := range 100 {
+		records = fmt.Appendf(records, "\x02\x01%c\x01\x00\x01\x92value:%012d\x13\x04\x01", i, i)
+	}
+	for name, in := range map[string][]byte{"short": letters[:1000], "long": letters, "records": records} {
+		b.Run(name, func(b *testing.B) {
+			b.SetBytes(int64(len(in)))
+			var out []byte
+			for b.Loop() {
+				out, _ = appendPacked(out[:0], in)
+			}
+		})
+	}
 }

@@ -3,6 +3,7 @@ package rdb
 import (
 	"bytes"
 	"encoding/binary"
+	"strconv"
 )
 
 // unpack decompresses a string. LZF makes at most 264 bytes from 3, so a greater size is refused
@@ -41,33 +42,82 @@ func unpack(in []byte, size uint64) ([]byte, bool) {
 		if at < 0 || uint64(len(out)+n+2) > size {
 			return nil, false
 		}
-		for range n + 2 { // one byte at a time, because a reference may overlap its own output
-			out = append(out, out[at])
-			at++
+		for n += 2; n > 0; { // in parts, because a reference may overlap its own output
+			part := out[at:min(at+n, len(out))]
+			out, n = append(out, part...), n-len(part)
 		}
 	}
 	return out, uint64(len(out)) == size
 }
 
-// listpack appends the elements of a listpack to items.
+// listpackReader reads the elements of a listpack.
 //
 //	listpack = bytes in all (4) | elements (2) | elements | 0xff
 //	element  = encoding and data | their length, backwards in 7 bits a byte
+type listpackReader struct {
+	reader
+	said, read int // elements according to the header, and so far
+}
+
+// listpackHead is the size of a listpack's header.
+const listpackHead = 6
+
+func openListpack(b []byte) (p listpackReader) {
+	if len(b) <= listpackHead || uint64(binary.LittleEndian.Uint32(b)) != uint64(len(b)) {
+		p.fail()
+		return p
+	}
+	p.b, p.said = b[listpackHead:], int(binary.LittleEndian.Uint16(b[4:]))
+	return p
+}
+
+// more reports whether an element follows. At the end it checks the number of elements.
+func (p *listpackReader) more() bool {
+	end := len(p.b) == 1 && p.b[0] == 0xff
+	if end && p.said != p.read && p.said != 0xffff {
+		p.fail()
+	}
+	return !end && !p.bad
+}
+
+// next reads an element. If text is nil, the element is the number n.
+func (p *listpackReader) next() (text []byte, n int64) {
+	before := len(p.b)
+	text, n = p.element()
+	p.take(uint64(backLength(before - len(p.b))))
+	p.read++
+	return text, n
+}
+
+// nextText reads an element as a string.
+func (p *listpackReader) nextText() []byte {
+	text, n := p.next()
+	if text == nil {
+		return decimal(n)
+	}
+	return text
+}
+
+// nextNumber reads an element that must be a number, or spell one.
+func (p *listpackReader) nextNumber() int64 {
+	text, n := p.next()
+	if text == nil {
+		return n
+	}
+	n, err := strconv.ParseInt(string(text), 10, 64)
+	if err != nil {
+		p.fail()
+	}
+	return n
+}
+
+// listpack appends the elements of a listpack to items.
 func (r *reader) listpack(items [][]byte, b []byte) [][]byte {
-	if len(b) < 7 || uint64(binary.LittleEndian.Uint32(b)) != uint64(len(b)) {
-		r.fail()
-		return nil
+	p := openListpack(b)
+	for p.more() {
+		items = append(items, p.nextText())
 	}
-	n, said := 0, int(binary.LittleEndian.Uint16(b[4:]))
-	p := reader{b: b[6:]}
-	for !p.bad && !(len(p.b) == 1 && p.b[0] == 0xff) {
-		before := len(p.b)
-		items = append(items, p.element())
-		used := before - len(p.b)
-		p.take(uint64(backLength(used)))
-		n++
-	}
-	if p.bad || said != n && said != 0xffff {
+	if p.bad {
 		r.fail()
 		return nil
 	}
@@ -91,33 +141,31 @@ func backLength(n int) int {
 	return 5
 }
 
-// element reads an element of a listpack, without the length at its end.
-func (r *reader) element() []byte {
-	c := r.byte()
+// element does what next does, but does not read the length at the element's end.
+func (p *listpackReader) element() (text []byte, n int64) {
+	c := p.byte()
 	switch {
-	case r.bad:
 	case c < 0x80:
-		return decimal(int64(c))
+		return nil, int64(c)
 	case c < 0xc0:
-		return r.take(uint64(c & 63))
+		return p.take(uint64(c & 63)), 0
 	case c < 0xe0:
-		n := int64(c&31)<<8 | int64(r.byte())
-		return decimal(n << 51 >> 51)
+		n = int64(c&31)<<8 | int64(p.byte())
+		return nil, n << 51 >> 51
 	case c < 0xf0:
-		return r.take(uint64(c&15)<<8 | uint64(r.byte()))
+		return p.take(uint64(c&15)<<8 | uint64(p.byte())), 0
 	case c == 0xf0:
-		if b := r.take(4); b != nil {
-			return r.take(uint64(binary.LittleEndian.Uint32(b)))
+		if b := p.take(4); b != nil {
+			return p.take(uint64(binary.LittleEndian.Uint32(b))), 0
 		}
 	case c <= 0xf4:
-		size := [...]uint64{2, 3, 4, 8}[c-0xf1]
-		if b := r.take(size); b != nil {
-			return decimal(signedLE(b))
+		if b := p.take([...]uint64{2, 3, 4, 8}[c-0xf1]); b != nil {
+			return nil, signedLE(b)
 		}
 	default:
-		r.fail()
+		p.fail()
 	}
-	return nil
+	return nil, 0
 }
 
 // ziplist appends the elements of a ziplist to items.

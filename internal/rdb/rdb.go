@@ -1,5 +1,6 @@
 // Package rdb reads and writes values in the format of DUMP and RESTORE: the type and the value as
-// in an RDB file, then a footer. File reads whole RDB files, and FileWriter writes them.
+// in an RDB file, then a footer. Decode reads a value, and Writer writes one. File reads whole
+// RDB files, and FileWriter writes them.
 //
 //	payload = type (1) | value | version (2, little-endian) | CRC64 of all bytes before
 //	          (8, little-endian; 0: not computed)
@@ -21,7 +22,6 @@ import (
 	"cmp"
 	"encoding/binary"
 	"errors"
-	"hash/crc64"
 	"slices"
 )
 
@@ -135,11 +135,6 @@ type Pending struct {
 	Count int64
 }
 
-// jones is the polynomial of Redis's CRC64, reflected.
-var jones = crc64.MakeTable(0x95ac9329ac4bc9b5)
-
-func checksum(b []byte) uint64 { return ^crc64.Update(^uint64(0), jones, b) }
-
 // Decode reads a payload. The memory that it allocates is at most a multiple of the payload's size.
 // The error is ErrVersion, ErrFormat, or a *TypeError for a value that kevy cannot store.
 func Decode(payload []byte) (v Value, err error) {
@@ -175,12 +170,16 @@ func IsValkey(payload []byte) bool {
 	return at >= 0 && binary.LittleEndian.Uint16(payload[at:]) >= versionValkey
 }
 
-// Append appends the payload of a value to dst, in the given form. Strings longer than 20 bytes are
-// compressed if that makes them shorter, unless plain is set.
+// HasDeadlines reports whether a payload has one of the types for a hash with deadlines of fields.
+func HasDeadlines(payload []byte) bool {
+	return len(payload) > 0 && payload[0] >= typeHashValkey && payload[0] <= typeHashFieldsListpack
+}
+
+// Append appends the payload of a value to dst, in the given form. plain is as in Writer.
 func Append(dst []byte, v *Value, form Form, plain bool) []byte {
-	start := len(dst)
-	dst = writer{plain, form}.value(dst, v)
-	return appendFooter(dst, start, versionOf(dst[start], form == Valkey))
+	w := Writer{Buf: dst, Form: form, Plain: plain}
+	v.Write(&w)
+	return w.footer(len(dst))
 }
 
 // versionOf returns the oldest version that has the given type, so that as many servers as possible

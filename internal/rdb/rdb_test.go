@@ -38,6 +38,13 @@ func listpackOf(n int, elements ...string) string {
 	return string(b) + body + "\xff"
 }
 
+// bodyOf returns the payload of a value without its footer.
+func bodyOf(v *Value) []byte {
+	var w Writer
+	v.Write(&w)
+	return w.Buf
+}
+
 func text(s string) string { return string(appendLength(nil, uint64(len(s)))) + s }
 
 var everyZiplist = ziplistOf(9, "\x00\x01a", "\x03\xf1", "\x02\xfd", "\x02\xfe\xff", "\x03\xc0\x00\x80",
@@ -257,7 +264,7 @@ func TestStreamCounts(t *testing.T) {
 	s := StreamValue{
 		Entries: []Entry{{ID{1, 1}, texts("a", "b")}, {ID{1, 2}, texts("c", "d")}}, Last: ID{1, 2}, First: ID{1, 1}, Added: 2,
 	}
-	body := writer{}.value(nil, &Value{Kind: Stream, Stream: &s})
+	body := bodyOf(&Value{Kind: Stream, Stream: &s})
 	node := bytes.Index(body, []byte("\x02\x01\x00\x01\x01\x01")) // live entries, and the length of the element
 	if node < 0 {
 		t.Fatalf("%x", body)
@@ -301,7 +308,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add([]byte("\x0a" + text(everyZiplist)))
 	f.Add([]byte("\x14" + text(everyListpack)))
 	f.Add([]byte("\x09" + text("\x02\x03foo\x03\x00bar\xff")))
-	f.Add(writer{}.value(nil, &Value{Kind: Stream, Stream: &StreamValue{
+	f.Add(bodyOf(&Value{Kind: Stream, Stream: &StreamValue{
 		Entries: []Entry{{ID{1, 1}, texts("a", "b")}, {ID{1, 2}, texts("c", "-5")}}, Last: ID{1, 2},
 		First: ID{1, 1}, Added: 2,
 		Groups: []Group{

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"maps"
-	"math"
 	"slices"
-	"strconv"
 )
 
 // The format of a stream's value follows. Numbers are written like lengths unless a size is given.
@@ -112,84 +110,66 @@ func (r *reader) producers() {
 func (r *reader) node(s *StreamValue) {
 	key := reader{b: r.text()}
 	base := key.rawID()
-	p := items{all: r.listpack(nil, r.text())}
+	p := openListpack(r.text())
 	if key.bad || len(key.b) > 0 {
 		r.fail()
 	}
-	p.number() // live entries
-	p.number() // deleted entries
-	names := p.take(p.number())
-	if p.number() != 0 {
+	live := p.nextNumber()
+	p.nextNumber() // deleted entries
+	names := p.nextTexts(nil, p.nextCount())
+	if p.nextNumber() != 0 {
 		p.fail()
 	}
 
-	for len(p.all) > 0 && !p.bad {
-		flags := p.number()
-		id := ID{base.Ms + uint64(p.number()), base.Seq + uint64(p.number())}
-		fields := p.fields(flags&entrySame != 0, names)
-		p.number() // number of elements, which is for reading backwards
+	// The fields of all entries share one slice. Its size is a guess, because live may be wrong.
+	all := make([][]byte, 0, min(2*len(names)*int(min(uint64(live), nodeEntries)), len(p.b)))
+	for p.more() {
+		flags := p.nextNumber()
+		id := ID{base.Ms + uint64(p.nextNumber()), base.Seq + uint64(p.nextNumber())}
+		start := len(all)
+		if flags&entrySame == 0 {
+			all = p.nextTexts(all, 2*p.nextCount())
+		} else {
+			for _, name := range names {
+				all = append(all, name, p.nextText())
+			}
+		}
+		p.nextNumber() // number of elements, which is for reading backwards
 		if flags&entryDeleted != 0 {
+			all = all[:start]
 			continue
 		}
+
 		last := ID{}
 		if n := len(s.Entries); n > 0 {
 			last = s.Entries[n-1].ID
 		}
-		if !last.Less(id) || len(fields) == 0 {
+		if !last.Less(id) || len(all) == start {
 			p.fail()
 		}
-		s.Entries = append(s.Entries, Entry{ID: id, Fields: fields})
+		s.Entries = append(s.Entries, Entry{ID: id, Fields: slices.Clip(all[start:])})
 	}
 	if p.bad {
 		r.fail()
 	}
 }
 
-// items are the elements of a listpack that are not yet read.
-type items struct {
-	all [][]byte
-	bad bool
-}
-
-func (p *items) fail() { p.all, p.bad = nil, true }
-
-func (p *items) take(n int64) [][]byte {
-	if n < 0 || n > int64(len(p.all)) {
+// nextCount reads the number of fields that follow. A number that cannot be right is refused.
+func (p *listpackReader) nextCount() int {
+	n := p.nextNumber()
+	if n < 0 || n > int64(len(p.b)) {
 		p.fail()
-		return nil
-	}
-	out := p.all[:n]
-	p.all = p.all[n:]
-	return out
-}
-
-func (p *items) number() int64 {
-	b := p.take(1)
-	if b == nil {
 		return 0
 	}
-	n, err := strconv.ParseInt(string(b[0]), 10, 64)
-	if err != nil {
-		p.fail()
-	}
-	return n
+	return int(n)
 }
 
-// fields reads the fields and values of an entry.
-func (p *items) fields(same bool, names [][]byte) [][]byte {
-	if !same {
-		n := p.number()
-		if n < 0 || n > math.MaxInt32 {
-			p.fail()
-			return nil
-		}
-		return p.take(2 * n)
+// nextTexts appends the next n elements to dst.
+func (p *listpackReader) nextTexts(dst [][]byte, n int) [][]byte {
+	for ; n > 0 && !p.bad; n-- {
+		dst = append(dst, p.nextText())
 	}
-	out := make([][]byte, 0, min(2*len(names), 2*len(p.all)))
-	for i, value := range p.take(int64(len(names))) {
-		out = append(out, names[i], value)
-	}
-	return out
+	return dst
 }
 
 // readUpTo returns how many entries were ever added up to an ID, or -1 if this cannot be

@@ -48,24 +48,20 @@ func HasFieldTTLs(views *engine.Views) bool {
 	})
 }
 
-// writeView writes what one shard has in one database. A view gives its function libraries before
-// its keys.
+// writeView writes what one shard has in one database: the function libraries, then the keys.
 func writeView(f *rdb.FileWriter, v *state.View, o *Options) (err error) {
-	d := &command.Dump{}
-	v.Rebuild(func(e *effect.Effect, last bool) bool {
-		if e.Op == effect.Function { // FUNCTION LOAD REPLACE code
-			if !o.NoFunctions {
-				err = f.Function(e.Args[2])
-			}
+	if !o.NoFunctions {
+		v.RebuildLibraries(func(e *effect.Effect) bool { // FUNCTION LOAD REPLACE code
+			err = f.Function(e.Args[2])
 			return err == nil
-		}
-		if o.NoKeys {
-			return false
-		}
-		if d.Add(e); last {
-			err = f.Key(d.Key, d.Deadline, d.Value())
-			d = &command.Dump{}
-		}
+		})
+	}
+	if err != nil || o.NoKeys {
+		return err
+	}
+	v.Ascend(func(e state.Entry) bool {
+		deadline, _ := e.Deadline()
+		err = f.Key(e.Key(), deadline, func(w *rdb.Writer) { command.WriteFrozen(w, e) })
 		return err == nil
 	})
 	return err

@@ -72,7 +72,7 @@ func fileWithKeys(t *testing.T, keys ...string) (path string) {
 	var b strings.Builder
 	w := rdb.NewFileWriter(&b, rdb.Redis, false)
 	for _, key := range keys {
-		w.Key([]byte(key), 0, &rdb.Value{Kind: rdb.String, Text: []byte("v")})
+		w.Key([]byte(key), 0, func(w *rdb.Writer) { w.String([]byte("v")) })
 	}
 	w.End()
 	path = filepath.Join(t.TempDir(), "dump.rdb")
