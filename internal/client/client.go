@@ -150,21 +150,48 @@ func (c *Conn) Do(limit time.Duration, args ...string) (any, error) {
 // Send sends one command. The caller must read the reply within limit, with methods such as Array,
 // Uint and Bulk. 0 means no limit.
 func (c *Conn) Send(limit time.Duration, args ...[]byte) error {
-	c.Queue(args...)
-	return c.Flush(limit)
+	if err := c.setLimit(limit); err != nil {
+		return err
+	}
+	c.out = redcon.AppendArray(c.out, len(args))
+	for _, a := range args {
+		if len(a) <= bufferSize {
+			c.out = redcon.AppendBulk(c.out, a)
+			continue
+		}
+
+		// A long argument is not copied, so the connection keeps no buffer of its size.
+		if err := c.write(fmt.Appendf(c.out, "$%d\r\n", len(a))); err != nil {
+			return err
+		}
+		if err := c.write(a); err != nil {
+			return err
+		}
+		c.out = append(c.out, "\r\n"...)
+	}
+	return c.write(c.out)
 }
 
 // Flush sends the queued commands. The caller must read a reply for each, with Skip or a similar
 // method, within limit. 0 means no limit.
 func (c *Conn) Flush(limit time.Duration) error {
+	if err := c.setLimit(limit); err != nil {
+		return err
+	}
+	return c.write(c.out)
+}
+
+func (c *Conn) setLimit(limit time.Duration) error {
 	deadline := time.Time{}
 	if limit > 0 {
 		deadline = time.Now().Add(limit)
 	}
-	if err := c.nc.SetDeadline(deadline); err != nil {
-		return err
-	}
-	_, err := c.nc.Write(c.out)
+	return c.nc.SetDeadline(deadline)
+}
+
+// write sends b and empties the queue. REQUIRES: b begins with the queued bytes.
+func (c *Conn) write(b []byte) error {
+	_, err := c.nc.Write(b)
 	c.out = c.out[:0]
 	if errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ECONNRESET) {
 		return cmp.Or(c.alert(), err)

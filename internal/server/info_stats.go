@@ -44,7 +44,8 @@ func (r *report) counters() {
 	r.fields("pubsub_channels", hub.Len(pubsub.Channel), "pubsub_patterns", hub.Len(pubsub.Pattern),
 		"pubsubshard_channels", hub.Len(pubsub.Shard), "latest_fork_usec", r.stats.Save.Locked.Microseconds())
 	r.field("total_forks", r.stats.Save.Count)
-	r.zeros("migrate_cached_sockets", "slave_expires_tracked_keys", "active_defrag_hits",
+	r.field("migrate_cached_sockets", r.srv.targets.Len())
+	r.zeros("slave_expires_tracked_keys", "active_defrag_hits",
 		"active_defrag_misses", "active_defrag_key_hits", "active_defrag_key_misses",
 		"total_active_defrag_time", "current_active_defrag_time")
 

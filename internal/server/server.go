@@ -23,6 +23,7 @@ import (
 	"github.com/kevydb/kevy/internal/stats"
 	"github.com/kevydb/kevy/internal/toredis"
 	"github.com/kevydb/kevy/internal/tracking"
+	"github.com/kevydb/kevy/internal/transfer"
 	"github.com/kevydb/kevy/internal/undo"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -80,6 +81,7 @@ type Server struct {
 	scripts scripts
 	undoer  undo.Undoer
 	rdbFile *toredis.DumpFile
+	targets transfer.Targets // of MIGRATE
 
 	// What clients get besides replies.
 	hub      *pubsub.Hub
@@ -239,7 +241,7 @@ func (srv *Server) Shutdown(ctx context.Context) error {
 	// Positions are saved only if no goroutine can still append to the log. Otherwise they might be
 	// wrong, and without them replicas just take a full copy.
 	done := make(chan struct{})
-	go func() { srv.jobs.Wait(); close(done) }()
+	go func() { srv.jobs.Wait(); srv.targets.Close(); close(done) }()
 	select {
 	case <-done:
 		srv.role.Close()
@@ -285,6 +287,7 @@ func (srv *Server) cron() {
 			srv.stats.SampleRates(now, net.BytesIn, net.BytesOut)
 			srv.memory.Check()
 			srv.checkSnapshots()
+			srv.targets.Expire(now)
 			srv.role.Tick(time.Duration(srv.config().ReplBacklogTTL) * time.Second)
 		case <-srv.ctx.Done():
 			return

@@ -3,6 +3,8 @@
 // Redis stops all clients while MIGRATE waits for the target. Here no lock is held meanwhile.
 // Instead the keys are watched, as by WATCH. They are deleted only if none has changed since it was
 // read, and are sent again otherwise.
+//
+// Tools that move many keys call MIGRATE again and again, so connections are kept (targets.go).
 package transfer
 
 import (
@@ -11,8 +13,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/kevydb/kevy/internal/client"
@@ -52,10 +54,12 @@ type move struct {
 	ctx   context.Context
 	eng   *engine.Engine
 	local *command.Ctx // for the commands on this server
+	reply resp.Writer  // of the last of these commands
 
-	target *client.Conn    // nil until the target has accepted the login and the database
-	sent   map[string]bool // keys that the target has got from here
-	other  bool            // the target reads the form that DUMP does not return
+	targets *Targets
+	target  *client.Conn    // nil until the target has accepted the login and the database, and after a failure
+	sent    map[string]bool // keys that the target has got from here
+	other   bool            // the target reads the form that DUMP does not return
 }
 
 // localError is the reply if this server has failed: it has lost a value, or can't delete the
@@ -68,15 +72,12 @@ var errConnect = errors.New("transfer: the target can't be reached")
 
 // Run moves the keys and writes MIGRATE's reply to w. t gets what the deletions must wait for. ctx
 // limits only the time for connecting. REQUIRES: no shard lock is held.
-func Run(ctx context.Context, eng *engine.Engine, r Request, w *resp.Writer, t *engine.Ticket) {
-	m := &move{Request: r, ctx: ctx, eng: eng, local: eng.NewCtx(), sent: make(map[string]bool)}
-	m.local.NoTouch = true
+func (ts *Targets) Run(ctx context.Context, eng *engine.Engine, r Request, w *resp.Writer, t *engine.Ticket) {
+	m := &move{Request: r, ctx: ctx, eng: eng, local: eng.NewCtx(), targets: ts, sent: make(map[string]bool)}
+	m.local.NoTouch, m.local.W = true, &m.reply
 	m.local.Select(r.FromDB)
-	defer func() {
-		if m.target != nil {
-			m.target.Close()
-		}
-	}()
+	m.reply.Buf = resp.TakeBuffer(0)
+	defer m.end()
 
 	// Only a changed key leads to another try. After an error the client decides what to do.
 	for range tries {
@@ -94,6 +95,16 @@ func Run(ctx context.Context, eng *engine.Engine, r Request, w *resp.Writer, t *
 	}
 	w.Error(msgBusy)
 }
+
+// end gives back the connection and the buffer.
+func (m *move) end() {
+	resp.ReturnBuffer(m.reply.Buf)
+	if m.target != nil {
+		m.targets.put(m.route(), m.target)
+	}
+}
+
+func (r *Request) route() route { return route{r.Addr, r.User, r.Password, r.ToDB} }
 
 func errorReply(err error) string {
 	if local, ok := errors.AsType[localError](err); ok {
@@ -114,8 +125,10 @@ func (m *move) try(t *engine.Ticket) (done bool, err error) {
 	// The watch begins before the first read, so it sees every change that the target has missed.
 	watch := m.eng.NewWatch()
 	defer watch.Clear()
-	for _, key := range m.Keys {
-		watch.Add(m.FromDB, key)
+	if !m.Copy {
+		for _, key := range m.Keys {
+			watch.Add(m.FromDB, key)
+		}
 	}
 
 	// An error reply concerns one key. Any other failure, or a refused login, ends the sending.
@@ -146,7 +159,7 @@ func (m *move) try(t *engine.Ticket) (done bool, err error) {
 func (m *move) send(key []byte) (there bool, err error) {
 	// These are two reads. If the key changes between them, the watch notices.
 	var seen engine.Ticket
-	deadline := strings.Trim(string(m.read(&seen, "pexpiretime", key)), ":\r\n")
+	deadline := string(bytes.Trim(m.read(&seen, "pexpiretime", key), ":\r\n"))
 	dump := m.read(&seen, "dump", key)
 	if deadline == "-"+engine.MsgSlotGone || string(dump) == "-"+engine.MsgSlotGone+"\r\n" {
 		return false, localError(msgSlotGone)
@@ -200,19 +213,53 @@ func (m *move) restore(args [][]byte) error {
 	return nil
 }
 
-// do runs a command at the target. It connects first if there is no connection yet.
+// do runs a command at the target. The first command takes an idle connection, or connects.
 func (m *move) do(args ...[]byte) error {
-	if m.target == nil {
-		if err := m.connect(); err != nil {
+	if m.target != nil {
+		return m.ask(args)
+	}
+
+	// The target may have closed an idle connection. Then a new one is tried, as in Redis. Each
+	// call logs in, so that a password which the target has withdrawn stops working.
+	if m.target = m.targets.take(m.route()); m.target != nil {
+		err := m.target.Login(m.Timeout, m.User, m.Password)
+		if err != nil {
+			m.disconnect()
+		} else {
+			err = m.ask(args)
+		}
+		if err == nil || errors.As(err, new(client.Error)) || errors.Is(err, os.ErrDeadlineExceeded) {
 			return err
 		}
 	}
-	text := make([]string, len(args))
-	for i, a := range args {
-		text[i] = string(a)
+
+	if err := m.connect(); err != nil {
+		return err
 	}
-	_, err := m.target.Do(m.Timeout, text...)
-	return err
+	return m.ask(args)
+}
+
+// ask sends a command and reads its reply. After any failure but an error reply it disconnects,
+// because the reply may still come.
+func (m *move) ask(args [][]byte) error {
+	var reply any
+	err := m.target.Send(m.Timeout, args...)
+	if err == nil {
+		reply, err = m.target.Skip()
+	}
+	if err != nil {
+		m.disconnect()
+		return err
+	}
+	if refused, ok := reply.(client.Error); ok {
+		return refused
+	}
+	return nil
+}
+
+func (m *move) disconnect() {
+	m.target.Close()
+	m.target = nil
 }
 
 // connect connects to the target, logs in and selects the database.
@@ -236,9 +283,8 @@ func (m *move) connect() error {
 
 // remove deletes the keys unless a watched key has changed, and reports whether none has.
 func (m *move) remove(keys [][]byte, watch *engine.Watch, t *engine.Ticket) (done bool, err error) {
-	var w resp.Writer
-	c := m.local
-	c.W = &w
+	c, w := m.local, &m.reply
+	w.Buf = w.Buf[:0]
 	queue := []engine.Queued{{Cmd: command.Lookup([]byte("del")), Args: append([][]byte{[]byte("DEL")}, keys...)}}
 
 	done = m.eng.Exec(c, queue, watch, t, func(*command.Ctx) {})
@@ -253,14 +299,14 @@ func (m *move) remove(keys [][]byte, watch *engine.Watch, t *engine.Ticket) (don
 	return done, err
 }
 
-// read runs a command on one key, and returns its encoded reply. t gets what the reply depends on.
+// read runs a command on one key, and returns its encoded reply, which is valid until the next
+// read. t gets what the reply depends on.
 func (m *move) read(t *engine.Ticket, name string, key []byte) []byte {
-	var w resp.Writer
 	c := m.local
-	c.W, c.Args = &w, [][]byte{[]byte(name), key}
+	m.reply.Buf, c.Args = m.reply.Buf[:0], append(c.Args[:0], []byte(name), key)
 	c.Cmd = command.Lookup(c.Args[0]) // not by the client's name, which rename-command may have changed
 	m.eng.Run(c, t)
-	return w.Buf
+	return m.reply.Buf
 }
 
 // bulkBytes returns the bytes of a bulk reply. ok is false for null and for other replies.

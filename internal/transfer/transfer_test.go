@@ -27,10 +27,8 @@ func do(eng *engine.Engine, line string) string {
 	return strings.Join(strings.Fields(string(c.W.Buf)), " ")
 }
 
-// migrate moves the keys a and b of a new engine to a target that accepts everything. The target
-// calls during before it answers its nth RESTORE. migrate returns the reply and the target's
-// requests, each with its key and with whether it has REPLACE.
-func migrate(t *testing.T, during func(eng *engine.Engine, n int)) (eng *engine.Engine, reply, requests string) {
+// newEngine returns an engine with the keys a and b.
+func newEngine(t *testing.T) *engine.Engine {
 	o := log.Options{FS: vfs.NewMem(), Dir: "d", Shards: 2, SegmentBytes: 1 << 20}
 	eng, _, err := engine.Open(engine.Options{Log: o})
 	if err != nil {
@@ -38,16 +36,29 @@ func migrate(t *testing.T, during func(eng *engine.Engine, n int)) (eng *engine.
 	}
 	t.Cleanup(func() { _ = eng.Close(true) })
 	do(eng, "MSET a 1 b 1")
+	return eng
+}
 
+// serve starts a target and returns its address.
+func serve(t *testing.T, handle func(redcon.Conn, redcon.Command)) (addr string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
+	t.Cleanup(func() { _ = l.Close() })
+	go redcon.Serve(l, handle, nil, nil) //nolint:errcheck // ends with the listener
+	return l.Addr().String()
+}
+
+// migrate moves the keys a and b of a new engine to a target that accepts everything. The target
+// calls during before it answers its nth RESTORE. migrate returns the reply and the target's
+// requests, each with its key and with whether it has REPLACE.
+func migrate(t *testing.T, during func(eng *engine.Engine, n int)) (eng *engine.Engine, reply, requests string) {
+	eng = newEngine(t)
 	var mu sync.Mutex
 	var seen []string
 	restores := 0
-	go redcon.Serve(l, func(c redcon.Conn, cmd redcon.Command) { //nolint:errcheck // ends with the listener
+	addr := serve(t, func(c redcon.Conn, cmd redcon.Command) {
 		mu.Lock()
 		defer mu.Unlock()
 		line := string(cmd.Args[0]) + " " + string(cmd.Args[1])
@@ -59,11 +70,13 @@ func migrate(t *testing.T, during func(eng *engine.Engine, n int)) (eng *engine.
 			during(eng, restores)
 		}
 		c.WriteString("OK")
-	}, nil, nil)
+	})
 
 	var w resp.Writer
-	r := Request{Keys: bytes.Fields([]byte("a b")), ToDB: 3, Addr: l.Addr().String(), Timeout: time.Minute}
-	Run(t.Context(), eng, r, &w, new(engine.Ticket))
+	r := Request{Keys: bytes.Fields([]byte("a b")), ToDB: 3, Addr: addr, Timeout: time.Minute}
+	var targets Targets
+	defer targets.Close()
+	targets.Run(t.Context(), eng, r, &w, new(engine.Ticket))
 	mu.Lock()
 	defer mu.Unlock()
 	return eng, strings.TrimSpace(string(w.Buf)), strings.Join(seen, ", ")
