@@ -278,5 +278,5 @@ func slowly(entered, release chan struct{}) func(*resp.Writer) {
 
 // startBench starts a server with one loop for a benchmark.
 func startBench(b *testing.B) (addr string) {
-	return start(b, testOptions{set: map[string]string{"loops": "1"}}).addr
+	return start(b, testOptions{set: map[string]string{"loops": "1"}, databases: 16}).addr
 }
