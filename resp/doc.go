@@ -17,7 +17,7 @@
 // A loop works in turns. In each turn it does these steps:
 //
 //  1. Run the commands of all connections that have input.
-//  2. Run the tasks that other goroutines have posted.
+//  2. Run the tasks that other goroutines have posted. Many of them take several turns.
 //  3. Call Handler.EndTurn.
 //  4. Send all replies.
 //

@@ -152,7 +152,7 @@ func (r *routine) on(fn func()) {
 			r.execute(r.c)
 		}
 		r.finish()
-		if r.c.state&closed != 0 || r.c.state&queued == 0 && !r.mb.waiting.Load() {
+		if r.c.state&closed != 0 || r.c.state&queued == 0 && !r.mb.pending() {
 			break
 		}
 	}

@@ -100,7 +100,7 @@ func (l *loop) run() {
 			}
 		}
 		l.runBatch()
-		if l.mb.waiting.Load() {
+		if l.mb.pending() {
 			l.tasks()
 		}
 
@@ -138,7 +138,7 @@ func (l *loop) publish() {
 // wait takes events from the kernel and returns their number. It sleeps only if there is nothing
 // else to do.
 func (l *loop) wait() int {
-	if len(l.work) > 0 || l.mb.waiting.Load() {
+	if len(l.work) > 0 || l.mb.pending() {
 		return epollPoll(l.ep, l.events[:])
 	}
 

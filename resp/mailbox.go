@@ -30,7 +30,10 @@ type mailbox struct {
 	mu     sync.Mutex
 	tasks  []task // guarded by mu
 	closed bool   // guarded by mu
-	spare  []task // reused memory; owned by the loop
+
+	// The loop owns these.
+	taken []task // those from next on have not run
+	next  int
 }
 
 // put adds a task and wakes the loop. It returns false if the loop has ended.
@@ -46,27 +49,39 @@ func (m *mailbox) put(t task) bool {
 	return true
 }
 
-// take returns all tasks and empties the mailbox. The slice is valid until the next take.
-func (m *mailbox) take() []task {
-	if !m.waiting.Load() {
-		return nil
+// pending reports whether pop has a task, or will have one after refill.
+func (m *mailbox) pending() bool { return m.next < len(m.taken) || m.waiting.Load() }
+
+// refill gives pop the tasks that have been put, unless it has some left. It reports whether
+// there are new tasks.
+func (m *mailbox) refill() bool {
+	if m.next < len(m.taken) || !m.waiting.Load() {
+		return false
 	}
-	clear(m.spare)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	got := m.tasks
-	m.tasks, m.spare = m.spare[:0], got
+	m.tasks, m.taken, m.next = m.taken[:0], m.tasks, 0
 	m.waiting.Store(false)
-	return got
+	return true
 }
 
-// close refuses further tasks and returns those that were not taken.
+// pop returns the next task, up to the last refill.
+func (m *mailbox) pop() (k task, ok bool) {
+	if m.next == len(m.taken) {
+		return k, false
+	}
+	k, m.taken[m.next] = m.taken[m.next], task{}
+	m.next++
+	return k, true
+}
+
+// close refuses further tasks and returns those that have not run.
 func (m *mailbox) close() []task {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.closed = true
-	got := m.tasks
-	m.tasks = nil
+	got := append(m.taken[m.next:], m.tasks...)
+	m.tasks, m.taken, m.next = nil, nil, 0
 	m.waiting.Store(false)
 	return got
 }

@@ -14,6 +14,12 @@ const (
 	pipelined    = 32       // requests in a Pipeline
 )
 
+// Limits for the functions of Conn.Post: see tasks.
+const (
+	turnPosts     = 128     // functions in one turn
+	overtakeBytes = 8 << 10 // of requests that may run before the other functions
+)
+
 // After a protocol error the socket stays open for lingerTime, so that the client can read the
 // reason. Up to lingerBytes of its input are thrown away meanwhile.
 const (
@@ -45,16 +51,17 @@ type transport interface {
 //
 // The goroutine of the loop owns a turn. Only post may be called by others.
 type turn struct {
-	srv      *Server
-	tr       transport
-	sc       *scratch
-	mb       mailbox
-	touched  []*Conn
-	replied  int      // bytes of replies that the commands of this turn have made
-	now      int64    // unix nanoseconds at the start of the turn
-	draining bool     // the server is shutting down: no other command runs
-	pipeline Pipeline // of the connection whose commands run
-	data     any      // belongs to the handler: see Conn.LoopData
+	srv       *Server
+	tr        transport
+	sc        *scratch
+	mb        mailbox
+	touched   []*Conn
+	replied   int      // bytes of replies that the commands of this turn have made
+	overtaken int      // bytes of requests that have run since the mailbox was refilled
+	now       int64    // unix nanoseconds at the start of the turn
+	draining  bool     // the server is shutting down: no other command runs
+	pipeline  Pipeline // of the connection whose commands run
+	data      any      // belongs to the handler: see Conn.LoopData
 }
 
 // post passes a task to the loop. It may be called by any goroutine.
@@ -98,8 +105,9 @@ func (t *turn) execute(c *Conn) {
 	}
 
 	t.touch(c)
-	before := len(c.W.Buf)
+	before, input := len(c.W.Buf), c.rd.Buffered()
 	more := t.commands(c)
+	t.overtaken += input - c.rd.Buffered()
 	t.replied += len(c.W.Buf) - before
 	c.rd.EndTurn()
 	if more {
@@ -154,9 +162,23 @@ func (t *turn) open(c *Conn) {
 	t.call(c, func() { t.srv.h.Opened(c) })
 }
 
-// tasks runs the tasks in the mailbox. Tasks that arrive meanwhile wait for the next turn.
+// tasks runs tasks of the mailbox. Tasks that arrive meanwhile wait for the next turn.
+//
+// A message for many subscribers takes several turns. So other clients wait less, and the messages
+// that are published meanwhile leave with the same system call. Publishers must not
+// get far ahead, so after overtakeBytes of requests the remaining tasks run at once.
 func (t *turn) tasks() {
-	for _, k := range t.mb.take() {
+	if t.mb.refill() {
+		t.overtaken = 0
+	}
+	for posts := 0; posts < turnPosts || t.overtaken > overtakeBytes; {
+		k, ok := t.mb.pop()
+		if !ok {
+			return
+		}
+		if k.kind == taskPost {
+			posts++
+		}
 		t.task(k)
 	}
 }

@@ -12,8 +12,12 @@ type inbox struct {
 	mu    sync.Mutex
 	items []item
 	bytes int
+	spare []item // memory for the next items; owned by the loop
 	drain func() // session.drainInbox; kept here so that it is made only once
 }
+
+// keptItems is the most items whose memory an inbox keeps.
+const keptItems = 32
 
 // item is one thing to send.
 type item struct {
@@ -81,10 +85,14 @@ func (s *session) drainInbox() {
 	b := &s.inbox
 	b.mu.Lock()
 	items := b.items
-	b.items, b.bytes = nil, 0
+	b.items, b.bytes, b.spare = b.spare, 0, nil
 	b.mu.Unlock()
 	for i := range items {
 		s.sendItem(&items[i])
+	}
+	if cap(items) <= keptItems {
+		clear(items)
+		b.spare = items[:0]
 	}
 }
 
