@@ -348,9 +348,10 @@ func (ks *Keyspace) foldXClaim(e *effect.Effect) (c Change, err error) {
 	ms, ok1 := parseInt(tail[1])
 	count, ok2 := parseInt(tail[3])
 	last, ok3 := parseID(tail[7])
+	claimed := make([]StreamID, 0, 16)
 	for _, text := range ids {
-		_, ok := parseID(text)
-		ok3 = ok3 && ok
+		id, ok := parseID(text)
+		claimed, ok3 = append(claimed, id), ok3 && ok
 	}
 	if !ok1 || !ok2 || !ok3 || len(e.Args[2]) > MaxValue {
 		return c, fail(e, "arguments")
@@ -371,8 +372,7 @@ func (ks *Keyspace) foldXClaim(e *effect.Effect) (c Change, err error) {
 		to[consumerSeen] = max(to[consumerSeen], uint64(ks.clock))
 		to[consumerTime] = max(to[consumerTime], uint64(ks.clock), uint64(max(ms, 0)))
 	}
-	for _, text := range ids {
-		id, _ := parseID(text)
+	for _, id := range claimed {
 		x.claim(id, to, ms, count)
 	}
 	if (StreamID{x.g[groupLastMs], x.g[groupLastSeq]}).Less(last) {

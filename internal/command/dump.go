@@ -1,6 +1,8 @@
 package command
 
 import (
+	"sync"
+
 	"github.com/kevydb/kevy/internal/rdb"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
@@ -16,12 +18,18 @@ func planDump(c *Ctx) {
 
 	// Most payloads are smaller than the value in memory. Compression needs a little more room.
 	size, l := c.shard(c.Args[1]).Size(e), c.Limits()
-	w := rdb.Writer{Buf: resp.TakeBuffer(size + size/16), Form: dumpForm(l.ValkeyDump), Plain: l.PlainDump}
-	dumpValue(&w, e, c.Now)
+	w := dumpWriters.Get().(*rdb.Writer)
+	w.Buf, w.Form, w.Plain = resp.TakeBuffer(size+size/16), dumpForm(l.ValkeyDump), l.PlainDump
+	dumpValue(w, e, c.Now)
 	payload := w.Payload()
 	c.W.Bulk(payload)
 	resp.ReturnBuffer(payload)
+	w.Buf = nil
+	dumpWriters.Put(w)
 }
+
+// dumpWriters has writers with their memory for the nodes of streams.
+var dumpWriters = sync.Pool{New: func() any { return new(rdb.Writer) }}
 
 // dumpForm returns the form of the payload for a Valkey or a Redis server.
 func dumpForm(valkey bool) rdb.Form {

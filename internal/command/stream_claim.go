@@ -27,6 +27,10 @@ type streamClaims struct {
 	last                 state.StreamID // the group's last ID
 	time, count          int64
 	n                    int // entries in the present effect
+
+	// The effects of one command mostly repeat these two arguments.
+	timeText, lastText []byte
+	lastOfText         state.StreamID
 }
 
 func newClaims(c *Ctx, key, group, consumer []byte, last state.StreamID) streamClaims {
@@ -40,6 +44,9 @@ func (x *streamClaims) add(id state.StreamID, time, count int64) {
 		x.flush()
 	}
 	if x.n == 0 {
+		if x.timeText == nil || x.time != time {
+			x.timeText = x.c.Int(time)
+		}
 		x.time, x.count = time, count
 		x.c.beginEffect()
 		x.c.args = append(x.c.args, x.key, x.group, x.consumer, wordZero)
@@ -54,8 +61,11 @@ func (x *streamClaims) flush() {
 		return
 	}
 	c := x.c
-	c.args = append(c.args, wordTime, c.Int(x.time), wordRetryCount, c.Int(x.count), wordForce, wordJustID,
-		wordLastID, c.idText(x.last))
+	if x.lastText == nil || x.lastOfText != x.last {
+		x.lastText, x.lastOfText = c.idText(x.last), x.last
+	}
+	c.args = append(c.args, wordTime, x.timeText, wordRetryCount, c.Int(x.count), wordForce, wordJustID,
+		wordLastID, x.lastText)
 	c.emitOpen(c.ShardOf(x.key), effect.XClaim)
 	x.n = 0
 }

@@ -3,6 +3,7 @@ package rdb
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 	"strconv"
 )
 
@@ -12,42 +13,46 @@ func unpack(in []byte, size uint64) ([]byte, bool) {
 	if in == nil || size > 88*uint64(len(in)) {
 		return nil, false
 	}
-	out := make([]byte, 0, size)
-	for len(in) > 0 {
-		c := int(in[0])
-		in = in[1:]
-		if c < 32 { // c+1 literals
-			if c+1 > len(in) {
+
+	// Most runs and references are short. They are copied with a fixed length, which needs no call.
+	const short = 8
+	out := make([]byte, 0, size+short)
+	for len(in) > 0 && uint64(len(out)) < size {
+		c, end := int(in[0]), len(out)
+		if in = in[1:]; c < 32 { // c+1 literals
+			switch {
+			case c < short && len(in) >= short:
+				out = binary.LittleEndian.AppendUint64(out, binary.LittleEndian.Uint64(in))[:end+c+1]
+			case c < len(in):
+				out = append(out, in[:c+1]...)
+			default:
 				return nil, false
 			}
-			out = append(out, in[:c+1]...)
 			in = in[c+1:]
 			continue
 		}
 
-		n := c >> 5
-		if n == 7 {
-			if len(in) == 0 {
-				return nil, false
-			}
-			n += int(in[0])
-			in = in[1:]
+		n := c>>5 + 2
+		if c>>5 == 7 && len(in) > 0 {
+			n, in = n+int(in[0]), in[1:]
 		}
 		if len(in) == 0 {
 			return nil, false
 		}
-
-		at := len(out) - c&31<<8 - 1 - int(in[0])
-		in = in[1:]
-		if at < 0 || uint64(len(out)+n+2) > size {
+		at := end - c&31<<8 - 1 - int(in[0])
+		if in = in[1:]; at < 0 || uint64(end+n) > size {
 			return nil, false
 		}
-		for n += 2; n > 0; { // in parts, because a reference may overlap its own output
+		if n <= short && at+short <= end {
+			out = binary.LittleEndian.AppendUint64(out, binary.LittleEndian.Uint64(out[at:]))[:end+n]
+			continue
+		}
+		for n > 0 { // in parts, because a reference may overlap its own output
 			part := out[at:min(at+n, len(out))]
 			out, n = append(out, part...), n-len(part)
 		}
 	}
-	return out, uint64(len(out)) == size
+	return slices.Clip(out), len(in) == 0 && uint64(len(out)) == size
 }
 
 // listpackReader reads the elements of a listpack.

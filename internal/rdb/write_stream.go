@@ -19,7 +19,7 @@ type streamWriter struct {
 	count    int // entries; 0: no node is open
 	size     int // bytes of their names and values
 	id       ID
-	names    []string
+	names    [][]byte // copies, whose memory serves the next node too
 }
 
 // BeginStream begins a stream. Calls of Entry follow in the order of the IDs, then EndStream.
@@ -38,7 +38,7 @@ func (w *Writer) Entry(id ID, fields [][]byte) {
 	// An entry with the names of its node has only values.
 	same := len(fields) == 2*len(s.names)
 	for i := 0; i < len(fields); i += 2 {
-		same = same && string(fields[i]) == s.names[i/2]
+		same = same && string(fields[i]) == string(s.names[i/2])
 		s.size += len(fields[i]) + len(fields[i+1])
 	}
 	flags, elements, step := int64(0), 4+len(fields), 1
@@ -66,14 +66,15 @@ func (w *Writer) Entry(id ID, fields [][]byte) {
 // open begins a node with the ID and the names of its first entry.
 func (s *streamWriter) open(id ID, fields [][]byte) {
 	const likely = 512 // bytes of a short stream's listpack
-	s.id, s.size, s.elements, s.names = id, 0, 4+len(fields)/2, s.names[:0]
+	s.id, s.size, s.elements = id, 0, 4+len(fields)/2
+	s.names = slices.Grow(s.names[:0], len(fields)/2)[:len(fields)/2]
 
 	b := slices.Grow(s.listpack[:0], likely)[:listpackHead]
 	b = appendNumber(b, 0) // live entries: see closeNode
 	b = appendNumber(b, 0) // deleted entries
 	b = appendNumber(b, int64(len(fields)/2))
 	for i := 0; i < len(fields); i += 2 {
-		s.names = append(s.names, string(fields[i]))
+		s.names[i/2] = append(s.names[i/2][:0], fields[i]...)
 		b = appendElement(b, fields[i])
 	}
 	s.listpack = appendNumber(b, 0)

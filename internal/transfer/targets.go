@@ -19,6 +19,8 @@ const (
 type Targets struct {
 	mu   sync.Mutex
 	idle []idleConn // the oldest first
+
+	moves sync.Pool // of *move: the memory of earlier calls
 }
 
 // route is what calls must have in common to share a connection. So no call gets a connection that

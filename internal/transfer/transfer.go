@@ -71,12 +71,16 @@ func (e localError) Error() string { return string(e) }
 var errConnect = errors.New("transfer: the target can't be reached")
 
 // Run moves the keys and writes MIGRATE's reply to w. t gets what the deletions must wait for. ctx
-// limits only the time for connecting. REQUIRES: no shard lock is held.
+// limits only the time for connecting. REQUIRES: no shard lock is held; eng is the same in all
+// calls.
 func (ts *Targets) Run(ctx context.Context, eng *engine.Engine, r Request, w *resp.Writer, t *engine.Ticket) {
-	m := &move{Request: r, ctx: ctx, eng: eng, local: eng.NewCtx(), targets: ts, sent: make(map[string]bool)}
-	m.local.NoTouch, m.local.W = true, &m.reply
+	m, _ := ts.moves.Get().(*move)
+	if m == nil {
+		m = &move{local: eng.NewCtx(), targets: ts, sent: make(map[string]bool)}
+		m.local.NoTouch, m.local.W = true, &m.reply
+	}
+	m.Request, m.ctx, m.eng = r, ctx, eng
 	m.local.Select(r.FromDB)
-	m.reply.Buf = resp.TakeBuffer(0)
 	defer m.end()
 
 	// Only a changed key leads to another try. After an error the client decides what to do.
@@ -96,11 +100,16 @@ func (ts *Targets) Run(ctx context.Context, eng *engine.Engine, r Request, w *re
 	w.Error(msgBusy)
 }
 
-// end gives back the connection and the buffer.
+// end gives back the connection, and the memory unless it is large.
 func (m *move) end() {
-	resp.ReturnBuffer(m.reply.Buf)
+	const mostBytes, mostKeys = 1 << 20, 1 << 10
 	if m.target != nil {
 		m.targets.put(m.route(), m.target)
+	}
+	if cap(m.reply.Buf) <= mostBytes && len(m.sent) <= mostKeys {
+		clear(m.sent)
+		m.Request, m.target, m.other = Request{}, nil, false
+		m.targets.moves.Put(m)
 	}
 }
 
