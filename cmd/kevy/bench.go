@@ -281,6 +281,7 @@ func pastFlags(fs *pflag.FlagSet, o *benchOptions) {
 
 func flushFlags(fs *pflag.FlagSet, o *benchOptions) {
 	fs.IntVar(&o.feed.Rounds, "rounds", 10_000, "number of flushes, each of one key")
+	fs.Float64Var(&o.feed.Rate, "rate", 0, "flushes a second; 0: as fast as possible")
 }
 
 func undoFlags(fs *pflag.FlagSet, o *benchOptions) {

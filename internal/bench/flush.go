@@ -27,8 +27,8 @@ func (r FlushResult) Table() *Table {
 	return t
 }
 
-// Flush sends SET and FLUSHDB in turn, o.Rounds times and without a pause. It starts its server
-// from the binary at path, with default settings.
+// Flush sends SET and FLUSHDB in turn, o.Rounds times. o.Rate limits the flushes a second. Flush
+// starts its server from the binary at path, with default settings.
 func Flush(ctx context.Context, path string, o FeedOptions) (r FlushResult, err error) {
 	const countEvery = 500 // flushes
 
@@ -44,7 +44,11 @@ func Flush(ctx context.Context, path string, o FeedOptions) (r FlushResult, err 
 	defer c.Close()
 
 	var replies Histogram
+	start := time.Now()
 	for n := 1; n <= o.Rounds; n++ {
+		if o.Rate > 0 {
+			time.Sleep(time.Until(start.Add(time.Duration(float64(n) / o.Rate * float64(time.Second)))))
+		}
 		_, setErr := c.Ask("SET", "key", "value")
 		began := time.Now()
 		_, flushErr := c.Ask("FLUSHDB")

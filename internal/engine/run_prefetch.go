@@ -8,7 +8,16 @@ import (
 
 // Prefetcher brings what the next commands will read into the processor's caches. See
 // state.Keyspace.PrefetchIndexes. The zero value is ready. It is not safe for concurrent use.
-type Prefetcher struct{ shards [MaxShards]wanted }
+type Prefetcher struct {
+	shards [MaxShards]wanted
+	calls  int
+	cached bool // all keys fit the processor's cache
+}
+
+const (
+	cachedBytes = 512 << 10 // of keys that stay in the processor's cache
+	sizeEvery   = 256       // calls after which the size of the keys is read again
+)
 
 // wanted is what the next commands will look up in one shard.
 type wanted struct {
@@ -21,6 +30,13 @@ type wanted struct {
 // Prefetch prefetches what requests will look up: the records of their keys, and elements of large
 // collections. It guesses from the form of common commands. A wrong guess does no harm.
 func (p *Prefetcher) Prefetch(e *Engine, requests [][][]byte) {
+	if p.calls++; p.calls%sizeEvery == 0 {
+		p.cached = e.UsedBytes() < cachedBytes
+	}
+	if p.cached {
+		return
+	}
+
 	var mask, elements log.ShardSet
 	seed, shards := e.Seed(), p.shards[:len(e.shards)]
 	for i := range shards {
