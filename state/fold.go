@@ -2,6 +2,7 @@ package state
 
 import (
 	"fmt"
+	"math"
 
 	"github.com/kevydb/kevy/internal/arena"
 	"github.com/kevydb/kevy/log/effect"
@@ -221,14 +222,36 @@ func (ks *Keyspace) foldSetRange(e *effect.Effect) (Change, error) {
 	return Change{Created: 1}, nil
 }
 
-// foldFlushAll replaces the keyspace by an empty one. The old memory is freed in the background,
+// foldFlushAll empties the keyspace. Unless it is tiny, the old memory is freed in the background,
 // after the last view is closed.
 func (ks *Keyspace) foldFlushAll() Change {
 	c := Change{Removed: ks.Len(), Flushed: true}
+	if ks.isTiny() {
+		ks.dropAll()
+		return c
+	}
 	old := ks.a
 	ks.reset(old.Successor())
 	old.Retire()
 	return c
+}
+
+// isTiny reports whether deleting each key is quicker than mapping a new arena. An arena that has
+// grown is never tiny, so that a flush returns its memory.
+func (ks *Keyspace) isTiny() bool {
+	const mostKeys, mostBytes, mostMapped = 128, 64 << 10, 4 << 20
+	return ks.Len() <= mostKeys && ks.bytes <= mostBytes && ks.a.Stats().Mapped <= mostMapped &&
+		!ks.bulk && !ks.a.Pinned()
+}
+
+// dropAll deletes all keys, and frees their values.
+func (ks *Keyspace) dropAll() {
+	var all []arena.Ref
+	ks.Scan(0, 1<<20, func(e Entry) { all = append(all, e.ref) }) // one call covers a tiny index
+	for _, r := range all {
+		ks.drop(ks.Hash(keyOf(ks.a, r)), r)
+	}
+	ks.Housekeep(math.MaxInt)
 }
 
 const wrongType = "the key has another type"

@@ -84,13 +84,11 @@ func planFlushDB(c *Ctx) {
 
 // planSwapDB plans SWAPDB.
 func planSwapDB(c *Ctx) {
-	first, bad := int32Arg(c.Args[1])
-	if bad != "" {
+	if _, bad := int32Arg(c.Args[1]); bad != "" {
 		c.W.Error("ERR invalid first DB index")
 		return
 	}
-	second, bad := int32Arg(c.Args[2])
-	if bad != "" {
+	if _, bad := int32Arg(c.Args[2]); bad != "" {
 		c.W.Error("ERR invalid second DB index")
 		return
 	}
@@ -108,7 +106,7 @@ func planSwapDB(c *Ctx) {
 		}
 	}
 	if keys > 0 {
-		c.Emit(effect.SwapDB, c.Int(first), c.Int(second))
+		c.Emit(effect.SwapDB, c.Args[1], c.Args[2])
 		c.planned[len(c.planned)-1].Effect.DB = uint16(max(a, b))
 	}
 	c.W.OK()
