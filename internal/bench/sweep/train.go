@@ -11,8 +11,8 @@ import (
 )
 
 // Train sends the commands of the small and medium cells, each cell for about the given time. It
-// measures nothing: its purpose is a CPU profile for the compiler. start returns the address of a new
-// server.
+// measures nothing: its purpose is a CPU profile for the compiler. start returns the address of a
+// new server.
 func Train(ctx context.Context, start func() string, each time.Duration) error {
 	var s *server
 	var last cell
