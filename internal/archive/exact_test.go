@@ -107,7 +107,8 @@ func (l *life) has(x *instant) bool {
 	for i, c := range x.cursors {
 		lineage := l.s.E.Dir().Lineage(i)
 		at := slices.IndexFunc(lineage, func(g log.Lineage) bool { return g.Generation == c.Generation })
-		if at >= 0 && at+1 < len(lineage) && c.Offset > lineage[at+1].ParentOffset {
+		lostWhole := at < 0 && c.Generation > lineage[0].Generation // with the FLUSHALL that began it
+		if lostWhole || at >= 0 && at+1 < len(lineage) && c.Offset > lineage[at+1].ParentOffset {
 			return false
 		}
 	}
