@@ -218,17 +218,19 @@ func (p *docPage) nodePorts() (pairs []string) {
 var (
 	inBackground = regexp.MustCompile(`(?m)^(.*) &$`)
 	portFlag     = regexp.MustCompile(`--port (\d+)`)
+	cliPassword  = regexp.MustCompile(`REDISCLI_AUTH=\S+ `)
 )
 
-// awaited lets the commands after one in the background wait until the server listens.
+// awaited lets the commands after one in the background wait until the server listens and has loaded its data.
 func (p *docPage) awaited(block string) string {
 	return inBackground.ReplaceAllStringFunc(block, func(line string) string {
 		port := fmt.Sprint(p.port)
 		if m := portFlag.FindStringSubmatch(line); m != nil {
 			port = m[1]
 		}
-		return fmt.Sprintf("%s\nfor i in $(seq 200); do (exec 3<>/dev/tcp/127.0.0.1/%s) 2>/dev/null && break; sleep 0.05; "+
-			"done", line, port)
+		listens := fmt.Sprintf("(exec 3<>/dev/tcp/127.0.0.1/%s) 2>/dev/null", port)
+		loads := fmt.Sprintf("%sredis-cli -p %s PING 2>&1 | grep -q LOADING", cliPassword.FindString(block), port)
+		return fmt.Sprintf("%s\nfor i in $(seq 200); do %s && ! %s && break; sleep 0.05; done", line, listens, loads)
 	})
 }
 
