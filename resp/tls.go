@@ -34,13 +34,13 @@ type wire struct {
 
 // errNoInput says that a socket has no bytes at present. It is a timeout, because tls.Conn.Read may
 // be called again only after such an error.
-var errNoInput net.Error = noInput{}
+var errNoInput net.Error = noInputError{}
 
-type noInput struct{}
+type noInputError struct{}
 
-func (noInput) Error() string   { return "resp: no input" }
-func (noInput) Timeout() bool   { return true }
-func (noInput) Temporary() bool { return true }
+func (noInputError) Error() string   { return "resp: no input" }
+func (noInputError) Timeout() bool   { return true }
+func (noInputError) Temporary() bool { return true }
 
 func (w *wire) Read(p []byte) (int, error) {
 	if w.read == nil {
@@ -65,11 +65,11 @@ func (b *routines) handshake(nc net.Conn, l *listener) {
 	s := &secure{wire: wire{Conn: nc}}
 	s.tls = tls.Server(&s.wire, l.opt.TLS)
 	if idle := time.Duration(b.srv.idle.Load()); idle > 0 {
-		nc.SetDeadline(time.Now().Add(idle))
+		_ = nc.SetDeadline(time.Now().Add(idle))
 	}
 	err := s.tls.HandshakeContext(b.alive)
 	if err == nil {
-		nc.SetDeadline(time.Time{})
+		_ = nc.SetDeadline(time.Time{})
 		if !b.srv.events.adoptTLS(s) {
 			b.start(s.tls, l.path, nil, nil)
 		}
