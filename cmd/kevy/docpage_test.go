@@ -221,7 +221,8 @@ var (
 	cliPassword  = regexp.MustCompile(`REDISCLI_AUTH=\S+ `)
 )
 
-// awaited lets the commands after one in the background wait until the server listens and has loaded its data.
+// awaited lets the commands after one in the background wait until the server listens and has
+// loaded its data.
 func (p *docPage) awaited(block string) string {
 	return inBackground.ReplaceAllStringFunc(block, func(line string) string {
 		port := fmt.Sprint(p.port)
