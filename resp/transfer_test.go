@@ -122,7 +122,8 @@ func TestReserve(t *testing.T) {
 		if !m.srv.Reserve() || m.srv.Reserve() {
 			t.Fatal("want room for exactly one more connection")
 		}
-		if strings.HasSuffix(t.Name(), "TLS") { // there is no handshake, and so no message
+		if strings.HasSuffix(t.Name(), "TLS") {
+			// The server closes the connection before the TLS handshake, so it sends no error.
 			if b, err := dial().r.ReadByte(); err == nil {
 				t.Fatalf("got %q", b)
 			}

@@ -205,7 +205,7 @@ func (p *zaddPlan) add(items []scored, i int) bool {
 }
 
 // before returns the last item before i that sets the score of the same member, or -1. slot is the
-// member's slot in p.seen, or nil if there is no such table.
+// member's slot in the hash table p.seen. slot is nil if p.seen is nil.
 func (p *zaddPlan) before(items []scored, i int) (k int, slot *nameSlot) {
 	m := items[i].member
 	if p.seen != nil {

@@ -47,9 +47,9 @@ type Waiter struct {
 
 // Client is what a Waiter needs of its client.
 type Client struct {
-	// Claim, if set, reports whether the client is there to take a reply. After that the client
-	// gets the reply that follows: Done is called, or Unclaim if there is no reply yet. Claim and
-	// Unclaim are called with shard locks held.
+	// Claim, if set, reports whether the client is still there to take a reply. If Claim returns
+	// true, the engine calls Done with the reply. If the command has no reply yet, the engine calls
+	// Unclaim instead. Claim and Unclaim are called with shard locks held.
 	Claim   func() bool
 	Unclaim func()
 	// Permit, if set, is called before the command is planned again. If the command must not run

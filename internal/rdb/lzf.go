@@ -87,8 +87,9 @@ func (m *lzfMatcher) pack(out, in []byte) (n int, ok bool) {
 	return putLiterals(out, n, in[written:]), true
 }
 
-// next finds the first position from at on whose three bytes were seen before, and returns how far
-// back. It records the positions up to there. distance is 0 if there is no such position.
+// next returns the first match of three bytes at or after the position at. distance is the number
+// of bytes back to their earlier occurrence, or 0 if there is no match. next adds each position
+// that it scans to the hash table.
 func (m *lzfMatcher) next(in []byte, at int) (found, distance int) {
 	three := uint32(in[at])<<8 | uint32(in[at+1])
 	base := m.base - 2 // the loop counts the last of the three bytes
