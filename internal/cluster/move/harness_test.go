@@ -165,16 +165,22 @@ func words(line string) (args [][]byte) {
 
 // do runs a command in a database, and returns its reply in one line.
 func (g *testGroup) do(db int, format string, args ...any) string {
-	var w resp.Writer
 	var t engine.Ticket
-	c := g.eng.NewCtx()
-	c.Args, c.W = words(fmt.Sprintf(format, args...)), &w
-	c.Cmd, _ = command.Resolve(c.Args)
-	c.Select(db)
-	g.eng.RunToEnd(c, &t)
+	reply := g.run(db, fmt.Sprintf(format, args...), &t)
 	if err := g.eng.Await(&t); err != nil {
 		return err.Error()
 	}
+	return reply
+}
+
+// run is do without the wait. The command's frames stay in memory.
+func (g *testGroup) run(db int, line string, t *engine.Ticket) string {
+	var w resp.Writer
+	c := g.eng.NewCtx()
+	c.Args, c.W = words(line), &w
+	c.Cmd, _ = command.Resolve(c.Args)
+	c.Select(db)
+	g.eng.RunToEnd(c, t)
 	return strings.Join(strings.Fields(string(w.Buf)), " ")
 }
 

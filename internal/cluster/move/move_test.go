@@ -2,7 +2,9 @@ package move
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"sync"
 	"testing"
@@ -176,6 +178,44 @@ func TestWhatAbortsAMove(t *testing.T) {
 				t.Errorf("the move: %s %s", mv.State, mv.Why)
 			}
 		})
+	}
+}
+
+// A busy source has frames in memory that its log files do not have yet.
+func TestAMoveBeginsWhileFramesAreUnwritten(t *testing.T) {
+	c := startCluster(t)
+	c.a.fill()
+	write := func(v verb) {
+		if v == verbStream {
+			c.a.run(0, "SET {a}unwritten v", new(engine.Ticket))
+		}
+	}
+	c.before.Store(&write)
+	c.a.migrate(c.b)
+	if mv := c.settle(); mv.State != topology.Done {
+		t.Fatal(mv.Why)
+	}
+	if got := c.b.do(0, "GET {a}unwritten"); got != "$1 v" {
+		t.Errorf("GET on the target: %s", got)
+	}
+}
+
+func TestARefusedStreamGivesTheReasonOfTheAbort(t *testing.T) {
+	c := startCluster(t)
+	refuse := func(conn net.Conn) {
+		l := newLink(conn)
+		_, _ = receive[request](l)
+		_ = l.answer(nil, nil, errors.New("no further stream"))
+	}
+	refuseLaterStreams := func(v verb) {
+		if v == verbStream {
+			c.a.serve.Store(&refuse)
+		}
+	}
+	c.before.Store(&refuseLaterStreams)
+	c.a.migrate(c.b)
+	if mv := c.settle(); mv.State != topology.Failed || mv.Why != "on the source: no further stream" {
+		t.Errorf("the move: %s %s", mv.State, mv.Why)
 	}
 }
 

@@ -39,10 +39,7 @@ func (x *export) serveStream(l *link, shard int) {
 	defer s.unpin()
 
 	var r reply
-	err := fmt.Errorf("there is no shard %d", shard)
-	if tails := x.eng.LogTails(); shard >= 0 && shard < len(tails) {
-		err = s.pinAt(tails[shard])
-	}
+	err := s.pinAtTail()
 	for l.answer(&r, s.body.buf, orCause(x.ctx, err)) == nil {
 		req, gone := receive[request](l)
 		if gone != nil {
@@ -56,6 +53,18 @@ func (x *export) serveStream(l *link, shard int) {
 		}
 		r.Effects = s.body.effects
 	}
+}
+
+func (s *stream) pinAtTail() error {
+	tails := s.eng.LogTails()
+	if s.shard < 0 || s.shard >= len(tails) {
+		return fmt.Errorf("there is no shard %d", s.shard)
+	}
+	// A reader can't begin behind a frame that is still in memory.
+	if err := s.eng.Flush(s.shard); err != nil {
+		return err
+	}
+	return s.pinAt(tails[s.shard])
 }
 
 func (s *stream) pinAt(c log.Cursor) error {

@@ -34,11 +34,16 @@ func (m *Mover) runImport(ctx context.Context, mv *topology.Move, marker *slot.M
 	defer fail(nil)
 
 	term, im := m.term(), &importer{Mover: m, move: mv, phase: Scanning}
-	if err := im.connect(ctx); err != nil {
+	addr, began, err := im.connect(ctx)
+	if err != nil {
 		return err
 	}
 	defer im.control.Close()
-	importing, err := m.mark(marker, slot.Importing, mv, clockMS)
+
+	var importing engine.Marked
+	if err = im.openStreams(ctx, addr, &began); err == nil {
+		importing, err = m.mark(marker, slot.Importing, mv, clockMS)
+	}
 	if err == nil {
 		copying.Go(func() { fail(im.copier.run(ctx)) })
 		err = im.copyAll(ctx)
@@ -57,36 +62,34 @@ func (m *Mover) runImport(ctx context.Context, mv *topology.Move, marker *slot.M
 	return err
 }
 
-// connect connects to the source's primary. It tries for a while, because the map may be stale, and
-// the source may be busy with the end of another move.
-func (im *importer) connect(ctx context.Context) error {
-	var addr string
-	var began reply
-	for end := time.Now().Add(im.patience(meetPatience)); im.control == nil; {
-		err := errors.New("the source has no primary")
+// connect makes the connection that controls the move. It returns the address and the first reply
+// of the source's primary. It tries for a while, because the map may be stale, and the source may
+// be busy with the end of another move.
+func (im *importer) connect(ctx context.Context) (addr string, began reply, err error) {
+	for end := time.Now().Add(im.patience(meetPatience)); ; {
+		err = errors.New("the source has no primary")
 		if p, ok := im.o.Topology.Map().Primary(im.move.From); ok {
 			addr = p.ClusterAddr()
 			im.control, began, err = im.dial(ctx, addr, &request{Verb: verbBegin})
 		}
-		if err == nil {
-			break
-		}
-		if time.Now().After(end) {
-			return err
+		if err == nil || time.Now().After(end) {
+			return addr, began, err
 		}
 		select {
 		case <-time.After(retryPause):
 		case <-ctx.Done():
-			return context.Cause(ctx)
+			return addr, began, context.Cause(ctx)
 		}
 	}
+}
 
+// openStreams makes the copier, with a connection for each shard of the source.
+func (im *importer) openStreams(ctx context.Context, addr string, began *reply) error {
 	im.totalKeys = int64(began.Keys)
 	im.copier = &copier{eng: im.eng, changed: make(chan struct{}, 1), state: copyState{at: slices.Clone(began.Cursors)}}
 	for shard, tail := range began.Cursors {
 		l, _, err := im.dial(ctx, addr, &request{Verb: verbStream, Shard: shard})
 		if err != nil {
-			im.control.Close()
 			return err
 		}
 		context.AfterFunc(ctx, func() { l.Close() })
