@@ -94,10 +94,16 @@ func (d *Dir) LastTxn() uint64 {
 // Lineage returns the generations of a shard that are on record, oldest first.
 func (d *Dir) Lineage(shard int) []Lineage { return d.logs[shard].Lineage() }
 
-// SetPolicy changes the policy of all shards.
+// SetPolicy changes the policy of all shards. For Always it also syncs the generations that began
+// without a sync, because no reply would wait for them.
 func (d *Dir) SetPolicy(p Policy) {
+	d.mu.Lock() // no generation begins meanwhile
 	for _, l := range d.logs {
 		l.SetPolicy(p)
+	}
+	d.mu.Unlock()
+	if p == Always {
+		_ = d.syncGenerations() // the error is sticky
 	}
 }
 

@@ -83,7 +83,8 @@ func TestUnsyncedGenerationsBecomeDurable(t *testing.T) {
 			<-done
 			return nil
 		},
-		"always": func(d *Dir) error { d.SetPolicy(Always); flushOnce(t, d); return nil },
+		"always":               func(d *Dir) error { d.SetPolicy(Always); return nil },
+		"a flush under always": func(d *Dir) error { d.SetPolicy(Always); flushOnce(t, d); return nil },
 	} {
 		d, disk, _ := openQuiet(t)
 		flushOnce(t, d)

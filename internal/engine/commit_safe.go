@@ -46,9 +46,7 @@ func (e *Engine) Policy() log.Policy { return log.Policy(e.safe.policy.Load()) }
 // SetPolicy changes when writes are acknowledged, from the next command on.
 func (e *Engine) SetPolicy(p log.Policy) {
 	e.safe.policy.Store(int32(p))
-	for _, sh := range e.shards {
-		sh.log().SetPolicy(p)
-	}
+	e.Dir().SetPolicy(p)
 	e.hurryAll()
 }
 
