@@ -101,6 +101,7 @@ type Server struct {
 	start          time.Time
 
 	maxClients, idle        atomic.Int64
+	handshakeLimit          atomic.Int64
 	maxFiles                atomic.Int64 // 0 means no limit
 	alive                   atomic.Int64 // Config.KeepAlive
 	nextID, total, rejected atomic.Uint64
@@ -129,6 +130,7 @@ func NewServer(h Handler, cfg Config) (*Server, error) {
 	s.lim.QueryBuffer.Store(cfg.QueryBuffer)
 	s.maxClients.Store(int64(cfg.MaxClients))
 	s.idle.Store(int64(cfg.IdleTimeout))
+	s.handshakeLimit.Store(int64(handshakeLimit))
 	s.alive.Store(int64(cfg.KeepAlive))
 
 	s.routines = newRoutines(s)

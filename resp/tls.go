@@ -60,13 +60,19 @@ func (w *wire) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// handshakeLimit is the time that a client has for its handshake. Meanwhile the client counts
+// against the limit of clients, but the Handler does not know it and can't close it.
+const handshakeLimit = 30 * time.Second
+
 // handshake does the TLS handshake of an admitted connection, and then starts the connection.
 func (b *routines) handshake(nc net.Conn, l *listener) {
 	s := &secure{wire: wire{Conn: nc}}
 	s.tls = tls.Server(&s.wire, l.opt.TLS)
-	if idle := time.Duration(b.srv.idle.Load()); idle > 0 {
-		_ = nc.SetDeadline(time.Now().Add(idle))
+	limit := b.srv.handshakeLimit.Load()
+	if idle := b.srv.idle.Load(); idle > 0 {
+		limit = min(limit, idle)
 	}
+	_ = nc.SetDeadline(time.Now().Add(time.Duration(limit)))
 	err := s.tls.HandshakeContext(b.alive)
 	if err == nil {
 		_ = nc.SetDeadline(time.Time{})

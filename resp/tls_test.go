@@ -101,3 +101,11 @@ func TestUnfinishedHandshake(t *testing.T) {
 	}
 	c.wantEnd("")
 }
+
+func TestHandshakeHasALimitWithoutAnIdleTimeout(t *testing.T) {
+	s := startTLS(t, Config{})
+	s.tls = false
+	s.handshakeLimit.Store(int64(time.Millisecond))
+	s.dial(t).wantEnd("")
+	eventually(t, "no longer counted", func() bool { return s.Stats().Clients == 0 })
+}
