@@ -289,13 +289,8 @@ func copyArgs(args [][]byte) [][]byte {
 	return e.Args
 }
 
-// addPlace prepares w's place in the queue of key, once for each key.
+// addPlace prepares w's place in the queue of key.
 func (w *Waiter) addPlace(key []byte) {
-	for i := range w.places {
-		if w.places[i].key.key == string(key) {
-			return
-		}
-	}
 	p := place{w: w, sh: w.e.shards[w.e.shardOf(key)]}
 	if q := p.sh.waits.queues[dbKey{uint16(w.db), string(key)}]; q != nil {
 		p.key = q.key // saves a copy
@@ -310,17 +305,19 @@ func (w *Waiter) join() {
 	for i := range w.places {
 		p := &w.places[i]
 		x := &p.sh.waits
-		if p.q = x.queues[p.key]; p.q == nil {
+		q := x.queues[p.key]
+		if q == nil {
 			if x.queues == nil {
 				x.queues = make(map[dbKey]*waitQueue)
 			}
-			p.q = &waitQueue{key: p.key}
-			x.queues[p.key] = p.q
+			q = &waitQueue{key: p.key}
+			x.queues[p.key] = q
+		} else if q.last.w == w { // the command names the key twice
+			continue
 		}
 
 		// Append the place to the list.
-		q := p.q
-		p.prev, p.next = q.last, nil
+		p.q, p.prev, p.next = q, q.last, nil
 		if q.last == nil {
 			q.first = p
 		} else {

@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/command"
@@ -29,5 +30,24 @@ func TestWaiterAfterLongGroup(t *testing.T) {
 		}
 		w.Cancel()
 		s.Close()
+	}
+}
+
+// With a comparison of all pairs of keys this test would take many minutes.
+func TestWaiterOnVeryManyKeysWithRepeats(t *testing.T) {
+	s := &panicStore{Store: openDatabases(t, crashfs.New(), 2, &gate.Clock{MS: 1_800_000_000_000})}
+	defer s.Close()
+	var keys []byte
+	for i := range 300_000 {
+		keys = fmt.Appendf(keys, "key:%06d key:000007 ", i)
+	}
+	w := s.E.RunBlocking(s.ctx("blpop "+string(keys)+"0", nil), new(engine.Ticket), func() *engine.Waiter {
+		return &engine.Waiter{Client: engine.Client{Done: func(*engine.Waiter) {}}}
+	})
+	s.E.Run(s.ctx("rpush key:000007 a b", nil), new(engine.Ticket))
+	left := s.ctx("llen key:000007", nil)
+	s.E.Run(left, new(engine.Ticket))
+	if got := string(w.W.Buf) + string(left.W.Buf); got != "*2\r\n$10\r\nkey:000007\r\n$1\r\na\r\n:1\r\n" {
+		t.Errorf("the waiter's reply, and the length of the list: %q", got)
 	}
 }
