@@ -31,7 +31,7 @@ type wanted struct {
 // collections. It guesses from the form of common commands. A wrong guess does no harm.
 func (p *Prefetcher) Prefetch(e *Engine, requests [][][]byte) {
 	if p.calls++; p.calls%sizeEvery == 0 {
-		p.cached = e.UsedBytes() < cachedBytes
+		p.cached = e.fitsCache()
 	}
 	if p.cached {
 		return
@@ -69,6 +69,19 @@ func (p *Prefetcher) Prefetch(e *Engine, requests [][][]byte) {
 	p.each(e, mask, func(ks *state.Keyspace, w *wanted) { ks.PrefetchIndexes(w.hashes) })
 	p.each(e, mask, func(ks *state.Keyspace, w *wanted) { ks.PrefetchRecords(w.hashes) })
 	p.each(e, elements, prefetchElements)
+}
+
+// fitsCache reports whether all keys fit the processor's cache. It waits for no lock, because a
+// long command may hold a shard that the requests do not need. A busy shard counts as empty.
+func (e *Engine) fitsCache() bool {
+	var used int64
+	for _, sh := range e.shards {
+		if sh.mu.TryLock() {
+			used += sh.usedBytes()
+			sh.mu.Unlock()
+		}
+	}
+	return used < cachedBytes
 }
 
 // addElement adds an element of the collection whose key has the hash h.
@@ -128,9 +141,12 @@ func guessKeys(args [][]byte) (keys [][]byte, step int, element []byte) {
 	case 'h':
 		element = guessField(args)
 	case 's':
-		if second == 'm' && len(args[0]) == len("smove") {
+		switch {
+		case second == 'w': // SWAPDB
+			return nil, 1, nil
+		case second == 'm' && len(args[0]) == len("smove"):
 			element = args[len(args)-1]
-		} else if second != 'e' { // SADD key member, but not SET
+		case second != 'e': // SADD key member, but not SET
 			element = args[2]
 		}
 	case 'z':

@@ -4,11 +4,15 @@ import (
 	"bytes"
 	"fmt"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/log"
 )
 
 // TestGuessKeys also has requests that are wrong: the guess comes before any check.
 func TestGuessKeys(t *testing.T) {
 	for request, want := range map[string]string{
+		"SWAPDB 0 1":                 "[] 1 ",
 		"PING":                       "[] 1 ",
 		"SET k v":                    "[k] 1 ",
 		"hset k f v":                 "[k] 1 f",
@@ -30,4 +34,23 @@ func TestGuessKeys(t *testing.T) {
 			t.Errorf("%q: %q, want %q", request, got, want)
 		}
 	}
+}
+
+// If Prefetch waited for the locked shard, this test would never end.
+func TestPrefetchWaitsForNoOtherShard(t *testing.T) {
+	e, _, err := Open(Options{Log: log.Options{FS: vfs.NewMem(), Dir: "data", Shards: 2}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer e.Close(true)
+	key := []byte("k")
+	e.shards[1-e.shardOf(key)].locked(func() {
+		var p Prefetcher
+		for range sizeEvery {
+			p.Prefetch(e, [][][]byte{{[]byte("GET"), key}})
+		}
+		if !p.cached {
+			t.Error("an empty store does not fit the cache")
+		}
+	})
 }
