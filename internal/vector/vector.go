@@ -1,7 +1,7 @@
 // Package vector has the loops over long byte slices that bitmaps and HyperLogLogs need.
 //
-// On amd64 with AVX2, assembly routines handle whole blocks. Portable loops handle the rest of a
-// slice, and everything on other processors.
+// On amd64 with AVX2 or AVX-512, assembly routines handle whole blocks. Portable loops handle the
+// rest of a slice, and everything on other processors.
 package vector
 
 import (

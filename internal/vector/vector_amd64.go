@@ -6,11 +6,14 @@ import (
 	"golang.org/x/sys/cpu"
 )
 
-// hasAVX2 says that the assembly routines can run. Tests turn it off.
-var hasAVX2 = cpu.X86.HasAVX2
+// These say which assembly routines can run. Tests turn them off.
+var (
+	hasAVX2   = cpu.X86.HasAVX2
+	hasAVX512 = cpu.X86.HasAVX512 && cpu.X86.HasAVX512VPOPCNTDQ
+)
 
 const (
-	block = 128 // bytes that onesCountAVX2 and combineAVX2 handle in one round
+	block = 128 // bytes that the routines for OnesCount and Combine handle in one round
 
 	// The runtime can't interrupt an assembly routine. So other goroutines may run after this many
 	// bytes.
@@ -34,7 +37,13 @@ func inSteps(n int, f func(from, to int)) (done int) {
 
 // onesCountBlocks does what OnesCount does, for the first done bytes.
 func onesCountBlocks(b []byte) (n int64, done int) {
-	done = inSteps(len(b), func(from, to int) { n += onesCountAVX2(&b[from], to-from) })
+	done = inSteps(len(b), func(from, to int) {
+		if hasAVX512 {
+			n += onesCountAVX512(&b[from], to-from)
+		} else {
+			n += onesCountAVX2(&b[from], to-from)
+		}
+	})
 	return n, done
 }
 
@@ -69,6 +78,11 @@ func packSixesBlocks(packed, src []byte) (done int) {
 //
 //go:noescape
 func onesCountAVX2(b *byte, n int) int64
+
+// REQUIRES: n is a positive multiple of block.
+//
+//go:noescape
+func onesCountAVX512(b *byte, n int) int64
 
 // REQUIRES: n is a positive multiple of block.
 //

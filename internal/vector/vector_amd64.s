@@ -33,6 +33,14 @@ GLOBL lowBytes<>(SB), RODATA|NOPTR, $16
 	VPSHUFB Y4, Y8, Y4 \
 	VPADDB  Y4, y, y
 
+// TOTAL sets AX to the total of the four sums in Y11.
+#define TOTAL \
+	VEXTRACTI128 $1, Y11, X0 \
+	VPADDQ       X11, X0, X0 \
+	VMOVQ        X0, AX      \
+	VPEXTRQ      $1, X0, BX  \
+	ADDQ         BX, AX
+
 // func onesCountAVX2(b *byte, n int) int64
 TEXT ·onesCountAVX2(SB), NOSPLIT, $0-24
 	MOVQ           b+0(FP), SI
@@ -56,12 +64,30 @@ round:
 	SUBQ    $const_block, CX
 	JNZ     round
 
-	VEXTRACTI128 $1, Y11, X0
-	VPADDQ       X11, X0, X0
-	VMOVQ        X0, AX
-	VPEXTRQ      $1, X0, BX
-	ADDQ         BX, AX
-	MOVQ         AX, ret+16(FP)
+	TOTAL
+	MOVQ AX, ret+16(FP)
+	VZEROUPPER
+	RET
+
+// func onesCountAVX512(b *byte, n int) int64
+TEXT ·onesCountAVX512(SB), NOSPLIT, $0-24
+	MOVQ   b+0(FP), SI
+	MOVQ   n+8(FP), CX
+	VPXORQ Z11, Z11, Z11 // eight sums
+
+round:
+	VPOPCNTQ (SI), Z0
+	VPOPCNTQ 64(SI), Z1
+	VPADDQ   Z1, Z0, Z0
+	VPADDQ   Z0, Z11, Z11
+	ADDQ     $const_block, SI
+	SUBQ     $const_block, CX
+	JNZ      round
+
+	VEXTRACTI64X4 $1, Z11, Y0
+	VPADDQ        Y0, Y11, Y11
+	TOTAL
+	MOVQ          AX, ret+16(FP)
 	VZEROUPPER
 	RET
 

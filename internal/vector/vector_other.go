@@ -2,8 +2,8 @@
 
 package vector
 
-// hasAVX2 is false: only the portable loops run.
-var hasAVX2 = false
+// Only the portable loops run.
+var hasAVX2, hasAVX512 = false, false
 
 func onesCountBlocks([]byte) (n int64, done int)    { return 0, 0 }
 func combineBlocks(_ Op, _, _, _ []byte) (done int) { return 0 }

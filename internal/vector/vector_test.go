@@ -7,10 +7,12 @@ import (
 	"testing"
 )
 
-// bothWays runs a test with the assembly routines, if the processor has them, and without.
-func bothWays(t *testing.T, test func(t *testing.T, random func(n int) []byte)) {
-	defer func(had bool) { hasAVX2 = had }(hasAVX2)
-	for _, name := range []string{"fastest", "portable"} {
+// everyWay runs a test with each set of assembly routines that the processor has, and with none.
+func everyWay(t *testing.T, test func(t *testing.T, random func(n int) []byte)) {
+	avx2, avx512 := hasAVX2, hasAVX512
+	defer func() { hasAVX2, hasAVX512 = avx2, avx512 }()
+	for _, name := range []string{"AVX-512", "AVX2", "portable"} {
+		hasAVX2, hasAVX512 = avx2 && name != "portable", avx512 && name == "AVX-512"
 		r := rand.NewChaCha8([32]byte{1})
 		t.Run(name, func(t *testing.T) {
 			test(t, func(n int) []byte {
@@ -19,7 +21,6 @@ func bothWays(t *testing.T, test func(t *testing.T, random func(n int) []byte)) 
 				return b[n%7:] // at any alignment
 			})
 		})
-		hasAVX2 = false
 	}
 }
 
@@ -32,7 +33,7 @@ func sizes() (all []int) {
 }
 
 func TestOnesCount(t *testing.T) {
-	bothWays(t, func(t *testing.T, random func(int) []byte) {
+	everyWay(t, func(t *testing.T, random func(int) []byte) {
 		for _, n := range sizes() {
 			b, want := random(n), int64(0)
 			for _, x := range b {
@@ -49,7 +50,7 @@ func TestOnesCount(t *testing.T) {
 }
 
 func TestCombine(t *testing.T) {
-	bothWays(t, func(t *testing.T, random func(int) []byte) {
+	everyWay(t, func(t *testing.T, random func(int) []byte) {
 		for i, n := range sizes() {
 			x, y := random(n+1), random(n+2)
 			for op := And; op <= Nor && (n < 1000 || op == And); op++ {
@@ -84,7 +85,7 @@ func TestRun(t *testing.T) {
 }
 
 func TestMaxSixes(t *testing.T) {
-	bothWays(t, func(t *testing.T, random func(int) []byte) {
+	everyWay(t, func(t *testing.T, random func(int) []byte) {
 		for n := 0; n < 600; n += 4 {
 			dst, packed := random(n+1), random(n/4*3)
 			for i := range dst {
@@ -107,7 +108,7 @@ func TestMaxSixes(t *testing.T) {
 }
 
 func TestPackSixes(t *testing.T) {
-	bothWays(t, func(t *testing.T, random func(int) []byte) {
+	everyWay(t, func(t *testing.T, random func(int) []byte) {
 		for n := 0; n < 600; n += 4 {
 			want, numbers := random(n/4*3+8), make([]byte, n)
 			MaxSixes(numbers, want)
