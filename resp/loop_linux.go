@@ -263,11 +263,11 @@ func (l *loop) serve(c *Conn) {
 }
 
 // read reads from a connection and runs the requests. It reads once, or a few times if an argument
-// is larger than the buffer.
+// is larger than the buffer. A large reply is sent before the next read.
 func (l *loop) read(c *Conn) {
 	for range turnReads {
 		full := l.readOnce(c)
-		if !full || c.state&(stopped|waiting) != 0 || c.rd.Buffered() <= carry {
+		if !full || c.state&(stopped|waiting) != 0 || c.rd.Buffered() <= carry || len(c.W.Buf) >= turnReplies {
 			return
 		}
 	}

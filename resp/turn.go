@@ -84,7 +84,9 @@ func (t *turn) recycle(c *Conn) {
 	c.W.Buf = nil
 	// The hint grows quickly and shrinks slowly. Each connection has its own, because one
 	// connection's large replies say nothing about another's.
-	c.hint = max(uint32(min(len(b), turnReplies)), c.hint-c.hint>>4)
+	if len(b) > 0 {
+		c.hint = max(uint32(min(len(b), turnReplies)), c.hint-c.hint>>4)
+	}
 	t.sc.pool.put(b)
 }
 
