@@ -20,14 +20,15 @@ const (
 	lzfMatch    = 264     // longest match of a reference, in bytes
 )
 
-// lzfMatcher records where each sequence of three bytes was last seen. Entries below base belong to
-// earlier strings.
+// lzfMatcher records where each sequence of three bytes was last seen. An entry is a position plus
+// base. Each string's base is more than lzfDistance above all earlier entries, so the table need not
+// be cleared.
 type lzfMatcher struct {
 	seen [lzfTable]uint32
 	base uint32
 }
 
-var lzfMatchers = sync.Pool{New: func() any { return &lzfMatcher{base: 1} }}
+var lzfMatchers = sync.Pool{New: func() any { return new(lzfMatcher) }}
 
 // appendPacked appends in to dst in compressed form. ok is false if the result is not at least five
 // bytes shorter. Then the appended bytes mean nothing.
@@ -36,9 +37,10 @@ func appendPacked(dst, in []byte) (out []byte, ok bool) {
 		return dst, false
 	}
 	m := lzfMatchers.Get().(*lzfMatcher)
-	if uint64(m.base)+uint64(len(in)) >= 1<<32 {
-		*m = lzfMatcher{base: 1}
+	if uint64(m.base)+lzfDistance+uint64(len(in)) >= 1<<32 {
+		*m = lzfMatcher{}
 	}
+	m.base += lzfDistance
 	dst = slices.Grow(dst, len(in)+len(in)/lzfLiterals+2*lzfLiterals) // if there are only literals
 	n, ok := m.pack(dst[len(dst):cap(dst)], in)
 	m.base += uint32(len(in))
@@ -68,7 +70,11 @@ func (m *lzfMatcher) pack(out, in []byte) (n int, ok bool) {
 			n = putLiterals(out, n, in[written:at])
 		}
 
-		length := matchLength(in, at-distance, at)
+		// With this test the processor can guess the length, and go on before the bytes are compared.
+		length := 3
+		if at+3 < len(in) && in[at+3] == in[at+3-distance] {
+			length = matchLength(in, at-distance, at)
+		}
 		n += putReference((*[3]byte)(out[n:n+3]), distance-1, length-2)
 		at += length
 		if written = at; at+2 >= len(in) {
@@ -91,17 +97,15 @@ func (m *lzfMatcher) pack(out, in []byte) (n int, ok bool) {
 // of bytes back to their earlier occurrence, or 0 if there is no match. next adds each position
 // that it scans to the hash table.
 func (m *lzfMatcher) next(in []byte, at int) (found, distance int) {
-	three := uint32(in[at])<<8 | uint32(in[at+1])
-	base := m.base - 2 // the loop counts the last of the three bytes
-	for end := uint(at + 2); end < uint(len(in)); end++ {
+	three, now := uint32(in[at])<<8|uint32(in[at+1]), m.base+uint32(at)
+	for end := uint(at + 2); end < uint(len(in)); end, now = end+1, now+1 {
 		three = three<<8 | uint32(in[end])
-		slot, now := m.slot(three), base+uint32(end)
+		slot := m.slot(three)
 		back := uint(now - *slot)
 		*slot = now
 
-		// If the hash and the last byte are equal, all three bytes are. Both bounds of the distance
-		// are tested at once, because the processor can't predict the outcome.
-		if back <= min(end-3, lzfDistance) && in[end-back] == byte(three) {
+		// If the hash and the last byte are equal, all three bytes are.
+		if back <= lzfDistance && in[end-back] == byte(three) {
 			return int(end - 2), int(back)
 		}
 	}
