@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -21,7 +22,7 @@ func ParseBitType(b []byte) (t BitType, ok bool) {
 	if len(b) < 2 || b[0] != 'i' && b[0] != 'u' {
 		return t, false
 	}
-	n, ok := parseInt(b[1:])
+	n, ok := decimal.Int(b[1:])
 	t = BitType{Signed: b[0] == 'i', Bits: int(n)}
 	if !ok || n < 1 || n > 64 || n == 64 && !t.Signed {
 		return t, false
@@ -77,8 +78,8 @@ func (ks *Keyspace) foldBits(e *effect.Effect) (c Change, err error) {
 	// Check everything before the first change: a fold that fails must change nothing.
 	for i := 0; i < len(ops); i += 4 {
 		t, tok := ParseBitType(ops[i+1])
-		off, ook := parseInt(ops[i+2])
-		_, vok := parseInt(ops[i+3])
+		off, ook := decimal.Int(ops[i+2])
+		_, vok := decimal.Int(ops[i+3])
 		if string(ops[i]) != "SET" || !tok || !ook || !vok || off < 0 || off+int64(t.Bits) > MaxBits {
 			return c, fail(e, "field")
 		}
@@ -95,8 +96,8 @@ func (ks *Keyspace) foldBits(e *effect.Effect) (c Change, err error) {
 
 	for i := 0; i < len(ops); i += 4 {
 		t, _ := ParseBitType(ops[i+1])
-		off, _ := parseInt(ops[i+2])
-		value, _ := parseInt(ops[i+3])
+		off, _ := decimal.Int(ops[i+2])
+		value, _ := decimal.Int(ops[i+3])
 		ks.patchBits(h, key, t, off, value)
 	}
 	return c, nil

@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -203,7 +204,7 @@ func (ks *Keyspace) foldAppend(e *effect.Effect) (Change, error) {
 
 func (ks *Keyspace) foldSetRange(e *effect.Effect) (Change, error) {
 	key, data := e.Args[0], e.Args[2]
-	off, ok := parseInt(e.Args[1])
+	off, ok := decimal.Int(e.Args[1])
 	if !ok || off < 0 || off > MaxValue || !fits(key, int(off)+len(data)) {
 		return Change{}, fail(e, "offset")
 	}
@@ -266,31 +267,8 @@ func isPXAT(b []byte) bool {
 
 // parseDeadline parses a deadline in unix milliseconds, which must be greater than zero.
 func parseDeadline(b []byte) (ms int64, ok bool) {
-	ms, ok = parseInt(b)
+	ms, ok = decimal.Int(b)
 	return ms, ok && ms > 0
-}
-
-// parseInt parses an int64 in canonical decimal form, which is exactly the text that formatting the
-// number gives.
-func parseInt(b []byte) (int64, bool) {
-	neg := len(b) > 0 && b[0] == '-'
-	if neg {
-		b = b[1:]
-	}
-	if len(b) == 0 || len(b) > 19 || b[0] == '0' && (len(b) > 1 || neg) {
-		return 0, false
-	}
-	var n uint64
-	for _, c := range b {
-		if c < '0' || c > '9' {
-			return 0, false
-		}
-		n = n*10 + uint64(c-'0')
-	}
-	if neg {
-		return -int64(n), n <= 1<<63
-	}
-	return int64(n), n < 1<<63
 }
 
 // drop removes a record from the index, the order and the deadlines, and frees its blocks.

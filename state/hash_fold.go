@@ -5,6 +5,7 @@ import (
 	"cmp"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -425,7 +426,7 @@ func (ks *Keyspace) foldHDel(e *effect.Effect) (c Change, err error) {
 
 // fieldsArg returns the names after "FIELDS n".
 func fieldsArg(args [][]byte) (names [][]byte, ok bool) {
-	n, ok := parseInt(args[1])
+	n, ok := decimal.Int(args[1])
 	const word = "fields"
 	return args[2:], ok && n == int64(len(args)-2) && bytes.EqualFold(args[0], []byte(word))
 }

@@ -2,6 +2,7 @@ package state
 
 import (
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -228,7 +229,7 @@ func (ks *Keyspace) Encoding(e Entry) string {
 		return "raw"
 	}
 	v := e.Value()
-	if _, ok := parseInt(v); ok {
+	if _, ok := decimal.Int(v); ok {
 		return "int"
 	}
 	if len(v) <= maxEmbedded {

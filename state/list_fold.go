@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -214,7 +215,7 @@ func (ks *Keyspace) foldPop(e *effect.Effect) (c Change, err error) {
 	n := int64(1)
 	if len(e.Args) == 2 {
 		var ok bool
-		if n, ok = parseInt(e.Args[1]); !ok || n < 0 {
+		if n, ok = decimal.Int(e.Args[1]); !ok || n < 0 {
 			return c, fail(e, "count")
 		}
 	}
@@ -238,8 +239,8 @@ func (ks *Keyspace) foldPop(e *effect.Effect) (c Change, err error) {
 }
 
 func (ks *Keyspace) foldLTrim(e *effect.Effect) (c Change, err error) {
-	start, ok1 := parseInt(e.Args[1])
-	stop, ok2 := parseInt(e.Args[2])
+	start, ok1 := decimal.Int(e.Args[1])
+	stop, ok2 := decimal.Int(e.Args[2])
 	if !ok1 || !ok2 {
 		return c, fail(e, "range")
 	}
@@ -289,7 +290,7 @@ func (f *listFold) cut(l *List, front, back int) Change {
 }
 
 func (ks *Keyspace) foldLSet(e *effect.Effect) (c Change, err error) {
-	i, ok := parseInt(e.Args[1])
+	i, ok := decimal.Int(e.Args[1])
 	if !ok || len(e.Args[2]) > MaxValue {
 		return c, fail(e, "arguments")
 	}
@@ -368,7 +369,7 @@ func (f *listFold) splice(l *List, i, n int, x []byte) {
 }
 
 func (ks *Keyspace) foldLRem(e *effect.Effect) (c Change, err error) {
-	count, ok := parseInt(e.Args[1])
+	count, ok := decimal.Int(e.Args[1])
 	if !ok {
 		return c, fail(e, "count")
 	}

@@ -23,6 +23,8 @@ type Place struct {
 	path   hashedPath
 	root   arena.Ref
 	scores arena.Ref // of a sorted set: the root of its tree of scores
+
+	missing bool // the tree has no element with the key of the path
 }
 
 // Wanted is an element that a command is about to look up.
@@ -148,6 +150,7 @@ func (ks *Keyspace) askElement(p *Place) {
 	w := ks.a.Words(p.path.node, nodeWords)
 	at, end := leafRef+p.path.search(w, leafStride, leafRef), leafRef+entries(w)
 	if at == end || w[at]&hashedKeyBits != p.path.key {
+		p.missing = at < end // else the next leaf may begin with the key
 		ks.a.Prefetch(p.path.node, 8*at, 8*(end+1))
 		return
 	}

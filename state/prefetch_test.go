@@ -200,7 +200,8 @@ func TestPrefetchManyElements(t *testing.T) {
 		}
 		ks.PrefetchElements(wanted)
 		for i, w := range wanted {
-			if want := ks.PrefetchLeaf(w.Hash, w.Name); w.Place != want || (want != Place{}) != (i%len(keys) == 0) {
+			want := ks.PrefetchLeaf(w.Hash, w.Name)
+			if ks.askElement(&want); w.Place != want || (want != Place{}) != (i%len(keys) == 0) {
 				t.Fatalf("element %d of %q: place %v, alone %v", i, keys, w.Place, want)
 			}
 		}

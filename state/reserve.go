@@ -2,6 +2,7 @@ package state
 
 import (
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -64,14 +65,14 @@ func (ks *Keyspace) growth(e *effect.Effect) int {
 	case effect.Append:
 		end = len(e.Args[1])
 	case effect.SetRange:
-		off, _ := parseInt(e.Args[1])
+		off, _ := decimal.Int(e.Args[1])
 		end = int(off) + len(e.Args[2])
 	case effect.SetBit:
-		off, _ := parseInt(e.Args[1])
+		off, _ := decimal.Int(e.Args[1])
 		end = int(off>>3) + 1
 	case effect.BitField:
 		for i := 3; i < len(e.Args); i += 4 {
-			off, _ := parseInt(e.Args[i])
+			off, _ := decimal.Int(e.Args[i])
 			end = max(end, int(off>>3)+9)
 		}
 	default:

@@ -6,6 +6,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -136,7 +137,7 @@ func (w *numbers) each(hi uint64, c container, f func(member []byte) bool) bool 
 
 // Has reports whether m is a member.
 func (s *Set) Has(m []byte) bool {
-	n, isInt := parseInt(m)
+	n, isInt := decimal.Int(m)
 	switch p, packed := packedInts(s.v.flat); {
 	case s.large() && isInt:
 		return hasInt(&s.ints, n)
@@ -148,6 +149,17 @@ func (s *Set) Has(m []byte) bool {
 	}
 	_, found := countStrings(s.v.flat, m)
 	return found
+}
+
+// HasAt does what Has does. p is the place that PrefetchElements has found for m since the last
+// Fold, or the zero Place. If the member was missing there, HasAt needs no second search.
+func (s *Set) HasAt(m []byte, p *Place) bool {
+	if p.missing && p.root == s.tree.root {
+		if _, isInt := decimal.Int(m); !isInt { // integers are in another tree
+			return false
+		}
+	}
+	return s.Has(m)
 }
 
 // At returns the member with the given rank. Each member has its own rank below Len. The result is

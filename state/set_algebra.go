@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/decimal"
 )
 
 // Set algebra works on whole containers where two large sets meet, and on single members elsewhere.
@@ -144,7 +145,7 @@ func gather(sets []*Set) []group {
 			continue
 		}
 		s.eachPacked(func(m []byte) bool {
-			if n, ok := parseInt(m); ok {
+			if n, ok := decimal.Int(m); ok {
 				small = append(small, ordinal(n))
 			}
 			return true
@@ -176,7 +177,7 @@ func (s *Set) eachText(f func(member []byte) bool) bool {
 		return true
 	}
 	return s.eachPacked(func(m []byte) bool {
-		_, isInt := parseInt(m)
+		_, isInt := decimal.Int(m)
 		return isInt || f(m)
 	})
 }
@@ -335,7 +336,7 @@ func Diff(s *Set, others []*Set, f func(member []byte) bool) bool {
 		return diffInts(&s.ints, groups, probed, f) && s.eachString(text)
 	}
 	return s.eachPacked(func(m []byte) bool {
-		n, isInt := parseInt(m)
+		n, isInt := decimal.Int(m)
 		if !isInt {
 			return text(m)
 		}

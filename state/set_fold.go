@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -40,7 +41,7 @@ func (ks *Keyspace) noteSet(r arena.Ref, members [][]byte, n int) {
 	ints, short := hint&hintPacked == 0, true
 	for _, m := range members {
 		if ints {
-			_, ints = parseInt(m)
+			_, ints = decimal.Int(m)
 		}
 		short = short && len(m) <= ks.Limits.SetValue
 	}
@@ -67,7 +68,7 @@ func (ks *Keyspace) packMembers(r arena.Ref, members [][]byte) (flat []byte, n i
 
 	// The set stays an intPack until the first member that is not an integer.
 	for ; ints && len(members) > 0; members = members[1:] {
-		x, isInt := parseInt(members[0])
+		x, isInt := decimal.Int(members[0])
 		if !isInt {
 			if flat, fits = p.strings(); !fits {
 				return flat, 0, false
@@ -154,16 +155,15 @@ func (ks *Keyspace) addMembers(h uint64, r arena.Ref, members [][]byte) arena.Re
 	r, w := ks.headForWrite(h, r, TypeSet)
 	before := ks.bytes
 	t, ints := ks.trees(w)
-	last := ks.treeEnd(len(members))
+	last, c := ks.treeEnd(len(members)), treeCursor{t: &t}
 	for _, m := range members {
-		if n, ok := parseInt(m); ok {
+		if n, ok := decimal.Int(m); ok {
 			if ks.addInt(&ints, n) {
 				w[setCount]++
 			}
 			continue
 		}
 		mh := hashedKey(ks.seed, m)
-		c := treeCursor{t: &t}
 		if !last.seek(&c, mh) && ks.seekNamed(&c, mh, m, blockString) != 0 {
 			continue
 		}
@@ -204,7 +204,7 @@ func (ks *Keyspace) unpackMembers(r arena.Ref, members [][]byte) (flat []byte) {
 	if _, ints := packedInts(v.flat); ints {
 		p := intPack(append(flat, v.flat...))
 		for _, m := range members {
-			if n, ok := parseInt(m); ok {
+			if n, ok := decimal.Int(m); ok {
 				p = p.remove(n)
 			}
 		}
@@ -231,7 +231,7 @@ func (ks *Keyspace) removeMembers(h uint64, r arena.Ref, members [][]byte) arena
 	t, ints := ks.trees(w)
 
 	for _, m := range members {
-		if n, ok := parseInt(m); ok {
+		if n, ok := decimal.Int(m); ok {
 			if ks.removeInt(&ints, n) {
 				w[setCount]--
 			}

@@ -27,8 +27,8 @@ func (ks *Keyspace) Stage() *Stage {
 	}}
 }
 
-// Usable reports whether the stage still exists. A flush or Release of the keyspace ends its stages
-// and frees their memory.
+// Usable reports whether the stage still exists. Release of the keyspace ends its stages and frees
+// their memory. So does a flush that replaces the arena.
 func (s *Stage) Usable() bool { return s.owner.idx.a == s.ks.a }
 
 // Keyspace returns the keyspace that the stage belongs to.

@@ -134,7 +134,7 @@ func (s *Stream) chunkFor(id StreamID) chunk {
 		return nil
 	}
 	if id.Less(chunkKey(s.a, r)) {
-		if r = t.floor(id.Ms, func(r arena.Ref) int { return chunkKey(s.a, r).compare(id) }); r == 0 {
+		if r, _ = t.floor(id.Ms, func(r arena.Ref) int { return chunkKey(s.a, r).compare(id) }); r == 0 {
 			r = t.edgeItem(false)
 		}
 	}

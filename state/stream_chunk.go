@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/decimal"
 )
 
 // A stream's entries are stored in chunks. A chunk has at most chunkEntries entries and at most
@@ -240,7 +241,7 @@ func numberSize(s []byte) (n int64, size int) {
 	if len(s) == 0 || len(s) > 20 || s[0] > '9' {
 		return 0, 0
 	}
-	n, ok := parseInt(s)
+	n, ok := decimal.Int(s)
 	if !ok {
 		return 0, 0
 	}

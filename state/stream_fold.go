@@ -2,6 +2,7 @@ package state
 
 import (
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -306,7 +307,7 @@ func (ks *Keyspace) cutChunk(w []uint64, c *treeCursor, at, gone, live int) {
 func (ks *Keyspace) foldXSetID(e *effect.Effect) (c Change, err error) {
 	a := e.Args
 	last, ok1 := parseID(a[1])
-	added, ok2 := parseInt(a[3])
+	added, ok2 := decimal.Int(a[3])
 	deleted, ok3 := parseID(a[5])
 	if !ok1 || !ok2 || !ok3 || added < 0 || string(a[2]) != "ENTRIESADDED" || string(a[4]) != "MAXDELETEDID" {
 		return c, fail(e, "arguments")

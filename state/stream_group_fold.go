@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -60,7 +61,7 @@ func (ks *Keyspace) foldSetGroup(e *effect.Effect, h uint64, r arena.Ref, create
 		return c, fail(e, "arguments")
 	}
 	id, ok1 := parseID(more[0])
-	read, ok2 := parseInt(more[2])
+	read, ok2 := decimal.Int(more[2])
 	if !ok1 || !ok2 || read < -1 || !fits(key, len(name)) {
 		return c, fail(e, "arguments")
 	}
@@ -199,9 +200,17 @@ func (x *groupEdit) done() {
 // consumer returns the words of a consumer for writing. If the consumer does not exist, it is
 // created.
 func (x *groupEdit) consumer(name []byte) []uint64 {
+	if r := findConsumer(&x.consumers, name); r != 0 && !x.ks.a.Shared(r) {
+		return x.ks.a.Words(r, consumerWords)
+	}
+	return x.placeConsumer(name)
+}
+
+// placeConsumer is consumer for one that is new, or that a view may see. It changes the tree.
+func (x *groupEdit) placeConsumer(name []byte) []uint64 {
 	c := treeCursor{t: &x.consumers}
 	if r := c.seekConsumer(name); r != 0 {
-		return x.ownConsumer(&c, r)
+		return x.copyConsumer(&c, r)
 	}
 	n := x.ks.newValue(8 * consumerWords)
 	w := x.ks.a.Words(n, consumerWords)
@@ -212,13 +221,9 @@ func (x *groupEdit) consumer(name []byte) []uint64 {
 	return w
 }
 
-// ownConsumer returns the words of the consumer at the cursor for writing. If a view may see them,
-// a copy takes their place.
-func (x *groupEdit) ownConsumer(c *treeCursor, r arena.Ref) []uint64 {
+// copyConsumer replaces the consumer at the cursor by a copy, and returns the copy's words.
+func (x *groupEdit) copyConsumer(c *treeCursor, r arena.Ref) []uint64 {
 	a := x.ks.a
-	if !a.Shared(r) {
-		return a.Words(r, consumerWords)
-	}
 	n := x.ks.newValue(8 * consumerWords)
 	w := a.Words(n, consumerWords)
 	copy(w, a.Words(r, consumerWords))
@@ -345,8 +350,8 @@ func (ks *Keyspace) foldXClaim(e *effect.Effect) (c Change, err error) {
 			return c, fail(e, "options")
 		}
 	}
-	ms, ok1 := parseInt(tail[1])
-	count, ok2 := parseInt(tail[3])
+	ms, ok1 := decimal.Int(tail[1])
+	count, ok2 := decimal.Int(tail[3])
 	last, ok3 := parseID(tail[7])
 	claimed := make([]StreamID, 0, 16)
 	for _, text := range ids {

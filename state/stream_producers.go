@@ -2,6 +2,7 @@ package state
 
 import (
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -50,6 +51,12 @@ func (s *Stream) producers() tree {
 
 // Recorded returns the entry that a producer has added with this ID.
 func (s *Stream) Recorded(producer, id []byte) (entry StreamID, ok bool) {
+	entry, ok = s.findRecord(producer, id)
+	return entry, ok && s.remembers(entry)
+}
+
+// findRecord is Recorded, but also finds an ID that is forgotten by age.
+func (s *Stream) findRecord(producer, id []byte) (entry StreamID, ok bool) {
 	t := s.producers()
 	r := findGroup(&t, producer)
 	if r == 0 {
@@ -61,7 +68,7 @@ func (s *Stream) Recorded(producer, id []byte) (entry StreamID, ok bool) {
 		return entry, false
 	}
 	g.EachPendingOf(x, StreamID{}, func(n Nack) bool { entry = n.ID; return false })
-	return entry, s.remembers(entry)
+	return entry, true
 }
 
 // EachRecorded calls f with the IDs that the stream remembers: by producer, the oldest first. It
@@ -90,8 +97,8 @@ func (s *Stream) CountRepeated() { s.w[streamRepeated]++ }
 // foldXCfgSet folds XCFGSET key IDMP-DURATION seconds IDMP-MAXSIZE ids. If the limits change, the
 // stream forgets the IDs of all producers, as in Redis.
 func (ks *Keyspace) foldXCfgSet(e *effect.Effect) (c Change, err error) {
-	seconds, ok1 := parseInt(e.Args[2])
-	ids, ok2 := parseInt(e.Args[4])
+	seconds, ok1 := decimal.Int(e.Args[2])
+	ids, ok2 := decimal.Int(e.Args[4])
 	if !ok1 || !ok2 || seconds < 1 || seconds > MaxProducerSeconds || ids < 1 || ids > MaxProducerIDs ||
 		string(e.Args[1]) != "IDMP-DURATION" || string(e.Args[3]) != "IDMP-MAXSIZE" {
 		return c, fail(e, "arguments")
@@ -135,7 +142,8 @@ func (ks *Keyspace) foldXIDMPRecord(e *effect.Effect) (c Change, err error) {
 	}
 	r, w := ks.headForWrite(h, r, TypeStream)
 	s := Stream{a: ks.a, w: w}
-	if old, ok := s.Recorded(producer, id); ok && !old.Less(entry) || !s.remembers(entry) {
+	old, used := s.findRecord(producer, id)
+	if used && s.remembers(old) && !old.Less(entry) || !s.remembers(entry) {
 		return c, nil
 	}
 
@@ -144,25 +152,27 @@ func (ks *Keyspace) foldXIDMPRecord(e *effect.Effect) (c Change, err error) {
 		ks.createGroup(h, r, streamProducers, producer, StreamID{}, 0)
 		x.open(ks, h, r, streamProducers, producer)
 	}
-	x.deleteConsumer(id)
+	if used {
+		x.deleteConsumer(id)
+	}
 	if other, ok := findPending(&x.pel, entry); ok { // one ID for each entry
 		x.deleteConsumer(other.Consumer)
 	}
-	x.claim(entry, x.consumer(id), 0, 0)
+	x.claim(entry, x.placeConsumer(id), 0, 0)
 	x.w[streamRecordMs] = max(x.w[streamRecordMs], entry.Ms)
 	x.w[streamRecorded]++
 
 	// Drop what is too much or too old.
 	_, most := s.ProducerLimits()
 	for sweep := recordSweep; ; {
-		old := nackAt(ks.a, x.pel.edgeItem(false))
+		oldest := nackAt(ks.a, x.pel.edgeItem(false))
 		if x.g[groupPending] <= uint64(most) {
-			if s.remembers(old.ID) || sweep == 0 {
+			if s.remembers(oldest.ID) || sweep == 0 {
 				break
 			}
 			sweep--
 		}
-		x.deleteConsumer(old.Consumer)
+		x.deleteConsumer(oldest.Consumer)
 	}
 	x.done()
 	ks.sweepProducers(w)
@@ -174,7 +184,7 @@ func (ks *Keyspace) foldXIDMPRecord(e *effect.Effect) (c Change, err error) {
 func (ks *Keyspace) sweepProducers(w []uint64) {
 	s := Stream{a: ks.a, w: w}
 	t := ks.treeAt(w[streamProducers])
-	for range recordSweep {
+	for range min(recordSweep, t.weight()-1) { // one producer has just recorded an ID
 		c, _ := t.seekWeight(w[streamSweep])
 		r, _, _, ok := c.item()
 		if !ok { // the end: begin again

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -106,7 +107,7 @@ func testID(b []byte) (id StreamID) {
 }
 
 func testInt(b []byte) int64 {
-	n, ok := parseInt(b)
+	n, ok := decimal.Int(b)
 	if !ok {
 		panic(string(b))
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/decimal"
 )
 
 // finger finds many names in one hashed tree. It is quickest if their keys ascend, as they do when
@@ -98,7 +99,7 @@ func (f *SetFinder) Has(m []byte) bool {
 	if !s.large() {
 		return s.Has(m)
 	}
-	if n, isInt := parseInt(m); isInt {
+	if n, isInt := decimal.Int(m); isInt {
 		return hasInt(&s.ints, n)
 	}
 	return f.find(&s.tree, hashedKey(s.seed, m), m, blockString) != 0

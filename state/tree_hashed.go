@@ -36,8 +36,9 @@ func newHashedPath(root arena.Ref, key uint64) hashedPath {
 
 // guess returns where the key probably is among n entries of the node: from 0 to n.
 func (p *hashedPath) guess(n int) int {
-	const drop = 11 // the other bits fit a float64
-	return int(float64(int64((p.key-p.lo)>>drop)) / float64(int64((p.hi-p.lo)>>drop)+1) * float64(n))
+	// A key has 24 bits and n has 7, so a quick division of 32 bits is enough.
+	offset, width := uint32((p.key-p.lo)>>arena.RefBits), uint32((p.hi-p.lo)>>arena.RefBits)
+	return int(offset * uint32(n) / (width + 1))
 }
 
 // search does what firstAtLeast does. w are the words of the node.

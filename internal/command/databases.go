@@ -84,30 +84,27 @@ func planFlushDB(c *Ctx) {
 
 // planSwapDB plans SWAPDB.
 func planSwapDB(c *Ctx) {
-	if _, bad := int32Arg(c.Args[1]); bad != "" {
+	a, badA := c.database(c.Args[1])
+	b, badB := c.database(c.Args[2])
+	switch {
+	case badA != "" && badA != msgDBRange:
 		c.W.Error("ERR invalid first DB index")
 		return
-	}
-	if _, bad := int32Arg(c.Args[2]); bad != "" {
+	case badB != "" && badB != msgDBRange:
 		c.W.Error("ERR invalid second DB index")
 		return
-	}
-	a, bad := c.database(c.Args[1])
-	b, bad2 := c.database(c.Args[2])
-	if bad != "" || bad2 != "" {
+	case badA != "" || badB != "":
 		c.W.Error(msgDBRange)
 		return
 	}
 
-	keys := 0
+	// A swap of empty databases changes nothing.
 	for i := range c.Shards {
-		if a != b {
-			keys += c.Databases.Keyspace(a, i).Len() + c.Databases.Keyspace(b, i).Len()
+		if a != b && c.Databases.Keyspace(a, i).Len()+c.Databases.Keyspace(b, i).Len() > 0 {
+			c.Emit(effect.SwapDB, c.Args[1], c.Args[2])
+			c.planned[len(c.planned)-1].Effect.DB = uint16(max(a, b))
+			break
 		}
-	}
-	if keys > 0 {
-		c.Emit(effect.SwapDB, c.Args[1], c.Args[2])
-		c.planned[len(c.planned)-1].Effect.DB = uint16(max(a, b))
 	}
 	c.W.OK()
 }

@@ -75,25 +75,40 @@ func (r *repeats) first(i int) bool {
 }
 
 // prefetchNames prefetches the elements that a request names in the collection of its key, so that
-// their waits for memory overlap. The names are every step-th element of args.
-func (c *Ctx) prefetchNames(args [][]byte, step int) {
+// their waits for memory overlap. The names are every step-th element of args. The result is valid
+// until the next call.
+func (c *Ctx) prefetchNames(args [][]byte, step int) prefetched {
 	const (
 		leastElements = 10_000 // a smaller collection stays in the processor's cache
 		mostNames     = 512    // more would push each other out of that cache
 	)
 	if len(args) <= 2*step {
-		return
+		return nil
 	}
 	key := c.Args[1]
 	ks, e, ok := c.find(key)
 	if !ok || !e.Large() || e.Elements() < leastElements {
-		return
+		return nil
 	}
 	wanted, h := c.wanted[:0], c.hash(key)
 	for i := 0; i < min(len(args), mostNames*step); i += step {
 		wanted = append(wanted, state.Wanted{Hash: h, Name: args[i]})
 	}
 	ks.PrefetchElements(wanted)
-	clear(wanted)
+	for i := range wanted {
+		wanted[i].Name = nil // c must not keep the request alive
+	}
 	c.wanted = wanted
+	return wanted
+}
+
+// prefetched has the places of the first names of a request.
+type prefetched []state.Wanted
+
+// has reports whether s has m, which is name i of the request.
+func (p prefetched) has(s *state.Set, i int, m []byte) bool {
+	if i < len(p) {
+		return s.HasAt(m, &p[i].Place)
+	}
+	return s.Has(m)
 }

@@ -3,6 +3,7 @@ package command
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -53,6 +54,36 @@ func TestNamesInLargeHash(t *testing.T) {
 	} {
 		if got := strings.Join(strings.Fields(h.exec(fields(c[0]))), " "); got != c[1] {
 			t.Errorf("%s: %s, want %s", c[0], got, c[1])
+		}
+	}
+}
+
+// TestNamesInLargeSet is TestNamesInLargeHash for a set. Its integers are not where prefetchNames
+// looks for them.
+func TestNamesInLargeSet(t *testing.T) {
+	h, fill := newHarness(t, 1), []string{"SADD", "s", "7", "8"}
+	for i := range 20_000 {
+		fill = append(fill, fmt.Sprint("m", i))
+	}
+	h.run(fill...)
+	for _, c := range [][2]string{
+		{"SADD s m1 7 new 9 new m2", ":2"},
+		{"SREM s m3 8 missing 10 new m3", ":3"},
+		{"SMISMEMBER s m1 m3 7 8 9 new", "*6 :1 :0 :1 :0 :1 :0"},
+	} {
+		if got := strings.Join(strings.Fields(h.exec(fields(c[0]))), " "); got != c[1] {
+			t.Errorf("%s: %s, want %s", c[0], got, c[1])
+		}
+	}
+
+	// Some members are the first of their leaf.
+	for members := range slices.Chunk(fill[4:], 500) {
+		want := ":0\r\n"
+		if members[0] == "m0" {
+			want = ":1\r\n" // m3
+		}
+		if got := h.exec(fields("SADD s " + strings.Join(members, " "))); got != want {
+			t.Fatalf("SADD from %s on: %q", members[0], got)
 		}
 	}
 }

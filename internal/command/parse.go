@@ -1,35 +1,14 @@
 package command
 
-import "math"
+import (
+	"math"
+
+	"github.com/kevydb/kevy/internal/decimal"
+)
 
 // ParseInt parses a decimal integer as strictly as Redis does. It accepts no plus sign, no leading
 // zeros, no "-0" and no spaces.
-func ParseInt(b []byte) (int64, bool) {
-	if len(b) == 1 && b[0] == '0' {
-		return 0, true
-	}
-	neg := len(b) > 0 && b[0] == '-'
-	if neg {
-		b = b[1:]
-	}
-	if len(b) == 0 || len(b) > 19 || b[0] < '1' || b[0] > '9' {
-		return 0, false
-	}
-	var v uint64 // 19 digits fit
-	for _, d := range b {
-		if d < '0' || d > '9' {
-			return 0, false
-		}
-		v = v*10 + uint64(d-'0')
-	}
-	switch {
-	case neg && v <= 1<<63:
-		return -int64(v), true
-	case !neg && v <= math.MaxInt64:
-		return int64(v), true
-	}
-	return 0, false
-}
+func ParseInt(b []byte) (int64, bool) { return decimal.Int(b) }
 
 // isWord reports whether an argument is the given word, in upper or lower case. lower is the word
 // in lower case.

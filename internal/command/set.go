@@ -32,7 +32,7 @@ func planSAdd(c *Ctx) {
 	if !found {
 		c.DropExpired(key)
 	}
-	c.W.Int(emitMembers(c, effect.SAdd, key, members, func(m []byte) bool { return !s.Has(m) }))
+	c.W.Int(emitMembers(c, effect.SAdd, key, members, &s))
 }
 
 func planSRem(c *Ctx) {
@@ -43,26 +43,26 @@ func planSRem(c *Ctx) {
 	case !found:
 		c.W.Int(0)
 	default:
-		c.W.Int(emitMembers(c, effect.SRem, key, members, s.Has))
+		c.W.Int(emitMembers(c, effect.SRem, key, members, &s))
 	}
 }
 
-// emitMembers plans op with the members for which wanted returns true, each once, and returns their
-// number. If there are none, it plans nothing.
-func emitMembers(c *Ctx, op effect.Op, key []byte, members [][]byte, wanted func([]byte) bool) (n int64) {
+// emitMembers plans SADD of the members that s lacks, or SREM of those that s has. It names each
+// member once, and returns their number. If there are none, it plans nothing.
+func emitMembers(c *Ctx, op effect.Op, key []byte, members [][]byte, s *state.Set) (n int64) {
+	present := op == effect.SRem
 	if len(members) == 1 {
-		if !wanted(members[0]) {
+		if s.Has(members[0]) != present {
 			return 0
 		}
 		c.Emit(op, key, members[0])
 		return 1
 	}
-	c.prefetchNames(members, 1)
-	seen := newRepeats(members, 1)
+	places, seen := c.prefetchNames(members, 1), newRepeats(members, 1)
 	c.beginEffect()
 	c.addArg(key)
 	for i, m := range members {
-		if wanted(m) && seen.first(i) {
+		if places.has(s, i, m) == present && seen.first(i) {
 			c.addArg(m)
 			n++
 		}

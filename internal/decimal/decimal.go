@@ -1,7 +1,7 @@
-// Package decimal parses the numbers that most scores are, faster than strconv does.
+// Package decimal parses integers and the numbers that most scores are, faster than strconv does.
 package decimal
 
-// mostBytes is the longest text that Short reads, without its sign. So many digits fit a uint64.
+// mostBytes is the longest text that is read, without its sign. So many digits fit a uint64.
 const mostBytes = 19
 
 // powers has powers of ten. A float64 holds each exactly.
