@@ -31,7 +31,7 @@ build:
 	CGO_ENABLED=0 $(GO) build -trimpath -pgo=cmd/kevy/server.pgo -o kevy ./cmd/kevy
 
 profile:
-	$(GO) test ./internal/server -run '^$$' -bench Mix -benchtime 2x -cpuprofile cmd/kevy/server.pgo -o /dev/null
+	$(GO) test ./internal/server -run '^$$' -bench Mix -benchtime 1x -cpuprofile cmd/kevy/server.pgo -o /dev/null
 
 dist:
 	bash packaging/build.sh $(ARCH)

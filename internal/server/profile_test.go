@@ -32,7 +32,7 @@ func BenchmarkMix(b *testing.B) {
 			run(bench.LoadOptions{Op: op})
 			run(bench.LoadOptions{Op: op, Pipeline: 1})
 		}
-		if err := sweep.Train(b.Context(), func() string { return startBench(b) }, 25*time.Millisecond); err != nil {
+		if err := sweep.Train(b.Context(), func() string { return startBench(b) }, 150*time.Millisecond); err != nil {
 			b.Fatal(err)
 		}
 	}
