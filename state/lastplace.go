@@ -13,9 +13,17 @@ type nameAt func(a *arena.Arena, r arena.Ref) []byte
 // name. It moves the cursor before the element, or to where the element would be inserted. It
 // returns the element's block, or 0 if there is none. REQUIRES: c is where seekHash(h) puts it.
 func (c *treeCursor) named(h uint64, name []byte, at nameAt) arena.Ref {
-	a := c.t.a
+	// A missing element mostly shows in the leaf alone.
+	if c.depth == 0 {
+		return 0
+	}
+	if w, i := c.leaf(), c.pos[c.depth-1]; i < entries(w) && w[leafRef+i]&hashedKeyBits != h {
+		return 0
+	}
+
 	// Other names may have the same key. They are in order, and seldom more than a few.
 	const few = 8
+	a := c.t.a
 	for range few {
 		r, _, key, ok := c.item()
 		if !ok || key != h {

@@ -8,6 +8,13 @@ import (
 
 // own makes all nodes of the path writable: it replaces those that an open view may see by copies.
 func (c *treeCursor) own() {
+	if c.t.a.Pinned() {
+		c.copyShared()
+	}
+}
+
+// copyShared is the rare part of own. It is apart so that the compiler inlines own.
+func (c *treeCursor) copyShared() {
 	t := c.t
 	for d := range c.depth {
 		if !t.a.Shared(c.node[d]) {

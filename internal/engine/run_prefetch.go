@@ -150,7 +150,9 @@ func guessKeys(args [][]byte) (keys [][]byte, step int, element []byte) {
 			element = args[2]
 		}
 	case 'z':
-		element = args[len(args)-1] // ZADD key score member
+		if len(args[0]) <= len("zrevrank") { // ZADD key score member, but not ZRANGEBYSCORE
+			element = args[len(args)-1]
+		}
 	case 'm':
 		if second == 's' { // MSET key value key value
 			return args[1:], 2, nil

@@ -21,6 +21,7 @@ func TestGuessKeys(t *testing.T) {
 		"hsetex k ex 9 fields 1 f v": "[k] 1 f",
 		"SMOVE a b m":                "[a] 1 m",
 		"ZADD k 1 m":                 "[k] 1 m",
+		"ZRANGEBYLEX k [a [b":        "[k] 1 ",
 		"MGET a b":                   "[a b] 1 ",
 		"MSET a 1 b 2":               "[a 1 b 2] 2 ",
 		"EVALSHA x 2 a b c":          "[a b] 1 ",
