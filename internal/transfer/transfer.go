@@ -166,32 +166,25 @@ func (m *move) try(t *engine.Ticket) (done bool, err error) {
 
 // send gives the target the current value of the key. there is false if the key does not exist.
 func (m *move) send(key []byte) (there bool, err error) {
-	// These are two reads. If the key changes between them, the watch notices.
 	var seen engine.Ticket
-	deadline := string(bytes.Trim(m.read(&seen, "pexpiretime", key), ":\r\n"))
-	dump := m.read(&seen, "dump", key)
-	if deadline == "-"+engine.MsgSlotGone || string(dump) == "-"+engine.MsgSlotGone+"\r\n" {
-		return false, localError(msgSlotGone)
+	deadline, payload, err := m.read(&seen, key)
+	if err != nil {
+		return false, err
 	}
-	payload, there := bulkBytes(dump)
 
 	// The target must not get a value that this server may still lose.
 	if err := m.eng.Await(&seen); engine.Lost(err) {
 		return false, localError(engine.Misconf(err))
 	}
-	if !there {
+	if payload == nil {
 		if m.sent[string(key)] { // the key was deleted after it had been sent
 			return false, m.do([]byte("DEL"), key)
 		}
 		return false, nil
 	}
 
-	if deadline == "-1" || deadline == "-2" { // no deadline, or the key was created between the two reads
-		deadline = "0"
-	}
-
 	// An earlier try may have sent an older value, which must be replaced even without REPLACE.
-	args := [][]byte{[]byte("RESTORE"), key, []byte(deadline), payload, []byte("ABSTTL")}
+	args := [][]byte{[]byte("RESTORE"), key, deadline, payload, []byte("ABSTTL")}
 	if m.Replace || m.sent[string(key)] {
 		args = append(args, []byte("REPLACE"))
 	}
@@ -292,37 +285,56 @@ func (m *move) connect() error {
 
 // remove deletes the keys unless a watched key has changed, and reports whether none has.
 func (m *move) remove(keys [][]byte, watch *engine.Watch, t *engine.Ticket) (done bool, err error) {
-	c, w := m.local, &m.reply
-	w.Buf = w.Buf[:0]
-	queue := []engine.Queued{{Cmd: command.Lookup([]byte("del")), Args: append([][]byte{[]byte("DEL")}, keys...)}}
-
-	done = m.eng.Exec(c, queue, watch, t, func(*command.Ctx) {})
-	// EXEC or the DEL in it replies an error if the log takes no writes, or if this server has
-	// become a replica.
-	if text, bad := bytes.CutPrefix(bytes.TrimPrefix(w.Buf, []byte("*1\r\n")), []byte("-")); bad {
-		err = localError(bytes.TrimRight(text, "\r\n"))
-	}
-	if errors.Is(err, localError(engine.MsgSlotGone)) { // that text promises that nothing was done
-		err = localError(msgSlotGone)
-	}
-	return done, err
+	m.reply.Buf = m.reply.Buf[:0]
+	done = m.eng.Exec(m.local, []engine.Queued{queued("del", keys...)}, watch, t, nil)
+	return done, m.failure()
 }
 
-// read runs a command on one key, and returns its encoded reply, which is valid until the next
-// read. t gets what the reply depends on.
-func (m *move) read(t *engine.Ticket, name string, key []byte) []byte {
-	c := m.local
-	m.reply.Buf, c.Args = m.reply.Buf[:0], append(c.Args[:0], []byte(name), key)
-	c.Cmd = command.Lookup(c.Args[0]) // not by the client's name, which rename-command may have changed
-	m.eng.Run(c, t)
-	return m.reply.Buf
+var lineEnd = []byte("\r\n")
+
+// read returns the deadline of a key as RESTORE takes it, and the key's payload, from one instant.
+// The payload is nil if the key does not exist. Both are valid until the next command on this
+// server. t gets what they depend on.
+func (m *move) read(t *engine.Ticket, key []byte) (deadline, payload []byte, err error) {
+	m.reply.Buf = m.reply.Buf[:0]
+	m.eng.Exec(m.local, []engine.Queued{queued("pexpiretime", key), queued("dump", key)}, nil, t, nil)
+	if err := m.failure(); err != nil {
+		return nil, nil, err
+	}
+
+	// The reply is an array of an integer and a string.
+	lines := bytes.SplitN(m.reply.Buf, lineEnd, 4)
+	deadline, rest := lines[1][1:], lines[3]
+	if deadline[0] == '-' {
+		deadline = []byte("0")
+	}
+	if len(rest) == 0 {
+		return deadline, nil, nil
+	}
+	return deadline, rest[:len(rest)-2], nil
 }
 
-// bulkBytes returns the bytes of a bulk reply. ok is false for null and for other replies.
-func bulkBytes(reply []byte) (text []byte, ok bool) {
-	header, rest, _ := bytes.Cut(reply, []byte("\r\n"))
-	if len(header) < 2 || header[0] != '$' || header[1] == '-' {
-		return nil, false
+// queued returns a command on keys. It does not look for the client's name of the command, which
+// rename-command may have changed.
+func queued(name string, keys ...[]byte) engine.Queued {
+	args := append(make([][]byte, 0, 1+len(keys)), []byte(name))
+	return engine.Queued{Cmd: command.Lookup(args[0]), Args: append(args, keys...)}
+}
+
+// failure returns the error that the last transaction on this server has replied, or nil. The
+// error is that of EXEC or of the first command. A DEL fails if the log takes no writes, or if this
+// server has become a replica.
+func (m *move) failure() error {
+	first := m.reply.Buf
+	if first[0] == '*' {
+		_, first, _ = bytes.Cut(first, lineEnd)
 	}
-	return rest[:len(rest)-2], true
+	text, bad := bytes.CutPrefix(first, []byte("-"))
+	if !bad {
+		return nil
+	}
+	if text, _, _ = bytes.Cut(text, lineEnd); string(text) == engine.MsgSlotGone {
+		return localError(msgSlotGone) // the engine's text promises that nothing was done
+	}
+	return localError(text)
 }

@@ -2,7 +2,9 @@ package transfer
 
 import (
 	"bytes"
+	"context"
 	"net"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -141,6 +143,39 @@ func TestSlotReleased(t *testing.T) {
 		})
 		if keys, _ := eng.Digest(); reply != "-"+msgSlotGone || requests != want || keys != 2 {
 			t.Errorf("released at RESTORE %d: %q after %q; %d keys", at, reply, requests, keys)
+		}
+	}
+}
+
+// COPY watches no key, so a value and its deadline must come from one read.
+func TestCopySendsAValueWithItsOwnDeadline(t *testing.T) {
+	addr := serve(t, func(c redcon.Conn, cmd redcon.Command) {
+		if len(cmd.Args) > 3 && bytes.Contains(cmd.Args[3], []byte("timed")) == (string(cmd.Args[2]) == "0") {
+			c.WriteError("the deadline " + string(cmd.Args[2]) + " belongs to another value")
+			return
+		}
+		c.WriteString("OK")
+	})
+	eng := newEngine(t)
+	ctx, stop := context.WithCancel(t.Context())
+	var writer sync.WaitGroup
+	defer writer.Wait()
+	defer stop()
+	writer.Go(func() {
+		for ctx.Err() == nil {
+			do(eng, "SET a timed EX 1000")
+			do(eng, "SET a plain")
+			runtime.Gosched()
+		}
+	})
+
+	var targets Targets
+	defer targets.Close()
+	for range 3000 {
+		var w resp.Writer
+		targets.Run(ctx, eng, Request{Keys: [][]byte{{'a'}}, Addr: addr, Timeout: time.Minute, Copy: true}, &w, new(engine.Ticket))
+		if string(w.Buf) != "+OK\r\n" {
+			t.Fatalf("%s", w.Buf)
 		}
 	}
 }
