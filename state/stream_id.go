@@ -3,6 +3,8 @@ package state
 import (
 	"math"
 	"strconv"
+
+	"github.com/kevydb/kevy/internal/decimal"
 )
 
 // StreamID is the ID of a stream's entry: a time in milliseconds and a number within that
@@ -62,17 +64,16 @@ func ParseUint64(b []byte) (n uint64, ok bool) {
 // cutUint64 parses the canonical decimal number at the beginning of b, and returns its length. It
 // stops before a digit that would make the number too great.
 func cutUint64(b []byte) (n uint64, size int) {
-	const tenth = math.MaxUint64 / 10
-	for i, c := range b {
-		d := uint64(c - '0')
-		if d > 9 || n >= tenth && (n > tenth || d > math.MaxUint64%10) {
-			return n, i
-		}
-		if n = n*10 + d; n == 0 {
-			return 0, 1
+	if len(b) > 0 && b[0] == '0' {
+		return 0, 1
+	}
+	n, size = decimal.Digits(b)
+	if size < len(b) { // a twentieth digit may fit
+		if d := uint64(b[size] - '0'); d <= 9 && n <= (math.MaxUint64-d)/10 {
+			return 10*n + d, size + 1
 		}
 	}
-	return n, len(b)
+	return n, size
 }
 
 // parseID parses an ID as effects spell it, with both parts.

@@ -108,14 +108,15 @@ func (c *treeCursor) seek(key uint64, cmp func(arena.Ref) int) {
 		}
 
 		lo, hi := firstAtLeast(w, s, keyAt, key), entries(w)
-		if lo < hi && w[lo*s+keyAt]&keyBits == key && cmp(refOf(w[lo*s+refAt])) < 0 {
-			for lo++; lo < hi; {
-				m := int(uint(lo+hi) >> 1)
-				if w[m*s+keyAt]&keyBits == key && cmp(refOf(w[m*s+refAt])) < 0 {
-					lo = m + 1
-				} else {
-					hi = m
-				}
+		if lo+1 < hi && w[(lo+1)*s+keyAt]&keyBits != key { // most keys are unique
+			hi = lo + 1
+		}
+		for lo < hi {
+			m := int(uint(lo+hi) >> 1)
+			if w[m*s+keyAt]&keyBits == key && cmp(refOf(w[m*s+refAt])) < 0 {
+				lo = m + 1
+			} else {
+				hi = m
 			}
 		}
 		if !leaf {
