@@ -3,7 +3,6 @@ package command
 import (
 	"math"
 
-	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )
@@ -178,12 +177,4 @@ func ReplyKeys(w *resp.Writer, shards []*state.View, pattern []byte, now int64) 
 		})
 	}
 	arrayFrom(w, start, n)
-}
-
-// arrayFrom makes an array of the n replies that were written from position start on.
-func arrayFrom(w *resp.Writer, start, n int) {
-	var head [24]byte
-	end := len(w.Buf)
-	w.Array(n)
-	w.Buf = longcopy.Insert(w.Buf[:end], start, head[:copy(head[:], w.Buf[end:])])
 }

@@ -76,16 +76,7 @@ func replyMembers(c *Ctx, op setOp) {
 	})
 	body := len(c.W.Buf)
 	c.W.Set(n)
-	headerFirst(c.W.Buf, start, body)
-}
-
-// headerFirst swaps two neighbouring parts of b: the header, which begins at body, moves before the
-// part that begins at start.
-func headerFirst(b []byte, start, body int) {
-	var head [64]byte
-	n := copy(head[:], b[body:])
-	copy(b[start+n:], b[start:body])
-	copy(b[start:], head[:n])
+	headerFirst(c.W, start, body)
 }
 
 // storeMembers plans to replace the destination by a set of the result, whatever type it had.
@@ -204,5 +195,5 @@ func endScan(c *Ctx, start, n int, next uint64) {
 	c.W.Array(2)
 	c.W.Bulk(strconv.AppendUint(text[:0], next, 10))
 	c.W.Array(n)
-	headerFirst(c.W.Buf, start, body)
+	headerFirst(c.W, start, body)
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"math"
 	"slices"
-	"strconv"
 
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
@@ -222,23 +221,7 @@ func replyEntries(w *resp.Writer, s state.Stream, from, to state.StreamID, count
 			break
 		}
 	}
-	insertCount(w, start, '*', n)
-}
-
-// insertCount inserts the header of an array or map with n elements before everything that was
-// written since start. kind is the header's first byte.
-func insertCount(w *resp.Writer, start int, kind byte, n int) {
-	var head [24]byte
-	text := append(strconv.AppendInt(append(head[:0], kind), int64(n), 10), '\r', '\n')
-	w.Buf = slices.Insert(w.Buf, start, text...)
-}
-
-// insertID inserts an ID before everything that was written since start.
-func insertID(w *resp.Writer, start int, id state.StreamID) {
-	end := len(w.Buf)
-	replyID(w, id)
-	text := slices.Clone(w.Buf[end:])
-	w.Buf = slices.Insert(w.Buf[:end], start, text...)
+	arrayFrom(w, start, n)
 }
 
 func planXLen(c *Ctx) {

@@ -274,7 +274,7 @@ func planXClaim(c *Ctx) {
 		r.claim(id, mine.Time, mine.Count)
 	}
 
-	insertCount(c.W, start, '*', r.n)
+	arrayFrom(c.W, start, r.n)
 	r.finish()
 	if last != g.LastID() && !r.any {
 		c.Emit(effect.XGroup, wordSetID, r.key, r.group, c.idText(last), wordEntriesRead, c.Int(g.Read()))
@@ -354,7 +354,7 @@ func planXAutoClaim(c *Ctx) {
 		return true
 	})
 
-	insertCount(c.W, start, '*', r.n)
+	arrayFrom(c.W, start, r.n)
 	insertID(c.W, start, next)
 	c.W.Array(len(r.gone))
 	for _, id := range r.gone {

@@ -373,7 +373,7 @@ func planXPending(c *Ctx) {
 	} else if x, ok := g.Consumer(o.consumer); ok {
 		eachDelivered(&g, x, o.from, reply)
 	}
-	insertCount(c.W, start, '*', int(max(o.count, 0)-left))
+	arrayFrom(c.W, start, int(max(o.count, 0)-left))
 }
 
 // replyPending writes a summary of all pending entries of a group.
@@ -400,5 +400,5 @@ func replyPending(w *resp.Writer, g state.Group) {
 			n++
 		}
 	})
-	insertCount(w, start, '*', n)
+	arrayFrom(w, start, n)
 }

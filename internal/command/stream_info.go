@@ -188,7 +188,7 @@ func replyGroupFull(c *Ctx, s *state.Stream, g *state.Group, count int64) {
 		n++
 		return int64(n) != count
 	})
-	insertCount(c.W, start, '*', n)
+	arrayFrom(c.W, start, n)
 
 	c.W.BulkString("consumers")
 	c.W.Array(consumerCount(g))
@@ -219,5 +219,5 @@ func replyConsumerFull(c *Ctx, g *state.Group, x state.Consumer, pending int, co
 		n++
 		return int64(n) != count
 	})
-	insertCount(c.W, start, '*', n)
+	arrayFrom(c.W, start, n)
 }

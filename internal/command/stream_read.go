@@ -215,9 +215,9 @@ func runStreamRead(c *Ctx, o streamRead) {
 	}
 	if served > 0 {
 		if c.W.RESP3() {
-			insertCount(c.W, start, '%', served)
+			mapFrom(c.W, start, served)
 		} else {
-			insertCount(c.W, start, '*', served)
+			arrayFrom(c.W, start, served)
 		}
 		o.createMissing(c)
 		return
@@ -295,7 +295,7 @@ func (o *streamRead) serveNew(c *Ctx, i int, from state.StreamID, idle []state.N
 	}
 
 	cl.flush()
-	insertCount(c.W, start, '*', n)
+	arrayFrom(c.W, start, n)
 	if o.noAck && n > len(idle) || x.read != x.g.Read() {
 		c.Emit(effect.XGroup, wordSetID, key, o.name, c.idText(x.after), wordEntriesRead, c.Int(x.read))
 	}
@@ -331,7 +331,7 @@ func (o *streamRead) serveHistory(c *Ctx, i int) {
 		return int64(n) != o.count
 	})
 	cl.flush()
-	insertCount(c.W, start, '*', n)
+	arrayFrom(c.W, start, n)
 }
 
 // createMissing updates the time when the consumer was last seen. It plans the creation of a new
