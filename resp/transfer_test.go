@@ -14,6 +14,7 @@ import (
 // request MOVE detaches the connection, and gives it to the server again.
 type mover struct {
 	srv    *Server
+	tls    bool
 	failed chan struct{} // gets an element for each Detach that has ended without a socket
 }
 
@@ -47,10 +48,10 @@ func (m *mover) Command(c *Conn, args [][]byte) {
 func onMovers(t *testing.T, cfg Config, test func(t *testing.T, m *mover, dial func() *client)) {
 	for _, kind := range []string{"events", "goroutines", "events TLS", "goroutines TLS"} {
 		t.Run(kind, func(t *testing.T) {
-			m := &mover{failed: make(chan struct{}, 1)}
+			m := &mover{failed: make(chan struct{}, 1), tls: strings.HasSuffix(kind, "TLS")}
 			cfg.Portable = strings.HasPrefix(kind, "goroutines")
 			var opt ListenOptions
-			if strings.HasSuffix(kind, "TLS") {
+			if m.tls {
 				opt.TLS = serverTLS(t)
 			}
 			var err error
@@ -122,7 +123,7 @@ func TestReserve(t *testing.T) {
 		if !m.srv.Reserve() || m.srv.Reserve() {
 			t.Fatal("want room for exactly one more connection")
 		}
-		if strings.HasSuffix(t.Name(), "TLS") {
+		if m.tls {
 			// The server closes the connection before the TLS handshake, so it sends no error.
 			if b, err := dial().r.ReadByte(); err == nil {
 				t.Fatalf("got %q", b)
