@@ -37,7 +37,7 @@ var patches = []patch{
 	},
 
 	// The steps of a move: see moveSteps.
-	before("internal/cluster/move/target.go", "if err := im.connect(ctx)", `faults.Reach("recorded", mv.ID)`),
+	before("internal/cluster/move/target.go", "addr, began, err := im.connect(ctx)", `faults.Reach("recorded", mv.ID)`),
 	before("internal/cluster/move/copy.go", "c.earlier = t", `faults.Reach("copying", c.eng.Marker().Move)`),
 	before("internal/cluster/move/source.go", "x.released.Store(true)", `faults.Reach("released", x.move.ID)`),
 	before("internal/cluster/move/target.go", "err := im.update(", `faults.Reach("applied", mv.ID)`),
