@@ -365,7 +365,10 @@ func TestDamageInTheWay(t *testing.T) {
 			t.Fatal(err)
 		}
 		if before == "" {
-			before = time.Now().Format(time.RFC3339Nano)
+			// A time includes all changes of its millisecond.
+			now := time.Now()
+			before = now.Format(time.RFC3339Nano)
+			await(t, "the clock moves", func() bool { return time.Now().UnixMilli() > now.UnixMilli() })
 		}
 	}
 	oldest := filepath.Join(dir, "shard-00", "00000000000000000001.seg")
