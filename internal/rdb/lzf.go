@@ -21,8 +21,8 @@ const (
 )
 
 // lzfMatcher records where each sequence of three bytes was last seen. An entry is a position plus
-// base. Each string's base is more than lzfDistance above all earlier entries, so the table need not
-// be cleared.
+// base. Each string's base is more than lzfDistance above all earlier entries, so the table need
+// not be cleared.
 type lzfMatcher struct {
 	seen [lzfTable]uint32
 	base uint32

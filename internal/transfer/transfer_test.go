@@ -171,9 +171,10 @@ func TestCopySendsAValueWithItsOwnDeadline(t *testing.T) {
 
 	var targets Targets
 	defer targets.Close()
+	request := Request{Keys: [][]byte{{'a'}}, Addr: addr, Timeout: time.Minute, Copy: true}
 	for range 3000 {
 		var w resp.Writer
-		targets.Run(ctx, eng, Request{Keys: [][]byte{{'a'}}, Addr: addr, Timeout: time.Minute, Copy: true}, &w, new(engine.Ticket))
+		targets.Run(ctx, eng, request, &w, new(engine.Ticket))
 		if string(w.Buf) != "+OK\r\n" {
 			t.Fatalf("%s", w.Buf)
 		}
