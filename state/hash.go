@@ -147,7 +147,13 @@ func countFields(flat []byte) (n int) {
 
 // fieldAt returns the field in a block of a large hash. The slices alias the block.
 func fieldAt(a *arena.Arena, r arena.Ref) Field {
-	name := blockString(a, r)
+	name, value, deadline := fieldPartsAt(a, r)
+	return Field{name, value, deadline}
+}
+
+// fieldPartsAt does what fieldAt does, and returns the parts in registers.
+func fieldPartsAt(a *arena.Arena, r arena.Ref) (name, value []byte, deadline int64) {
+	name = blockString(a, r)
 	at := stringSize(len(name))
 	length := a.Bytes(r, at+binary.MaxVarintLen64)[at:] // uvarint reads no further than the length
 	n, w := int(length[0]), 1
@@ -156,12 +162,10 @@ func fieldAt(a *arena.Arena, r arena.Ref) Field {
 	}
 	at += w
 	end := at + n>>1
-	if n&1 == 0 {
-		b := a.Bytes(r, end)
-		return Field{Name: name, Value: b[at:end:end]}
+	if n&1 != 0 {
+		deadline = int64(le.Uint64(a.Bytes(r, end+deadlineLen)[end:]))
 	}
-	b := a.Bytes(r, end+deadlineLen)
-	return Field{Name: name, Value: b[at:end:end], Deadline: int64(le.Uint64(b[end:]))}
+	return name, a.Bytes(r, end)[at:], deadline
 }
 
 // Fields reads the fields of a hash. Fields whose deadline has passed are included until they are
@@ -241,12 +245,20 @@ func (h *Fields) Each(f func(*Field) bool) bool {
 
 // Visit calls f with every field until f returns false.
 func (h *Fields) Visit(f func(Field) bool) bool {
+	return h.VisitParts(func(name, value []byte, deadline int64) bool {
+		return f(Field{name, value, deadline})
+	})
+}
+
+// VisitParts does what Visit does. It is faster, because Go copies a Field through memory in each
+// call.
+func (h *Fields) VisitParts(f func(name, value []byte, deadline int64) bool) bool {
 	if h.v.head != 0 {
-		return h.tree.each(func(r arena.Ref, _, _ uint64) bool { return f(fieldAt(h.v.a, r)) })
+		return h.tree.each(func(r arena.Ref, _, _ uint64) bool { return f(fieldPartsAt(h.v.a, r)) })
 	}
 	for b := h.v.flat; len(b) > 0; {
 		var x Field
-		if x, b = cutField(b); !f(x) {
+		if x, b = cutField(b); !f(x.Name, x.Value, x.Deadline) {
 			return false
 		}
 	}
@@ -361,7 +373,7 @@ func digestHash(v value) (lo, hi uint64) {
 func rebuildHash(v value, key []byte, emit func(*effect.Effect) bool) bool {
 	h := hashValue(v)
 	p := pieces{op: effect.HSet, key: key, total: h.Len(), emit: emit}
-	if !h.Visit(func(f Field) bool { return p.add(f.Name, f.Value) }) || !p.flush() {
+	if !h.VisitParts(func(name, value []byte, _ int64) bool { return p.add(name, value) }) || !p.flush() {
 		return false
 	}
 	if h.NextDeadline() == NoDeadline {

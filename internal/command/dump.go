@@ -107,9 +107,9 @@ func dumpHash(w *rdb.Writer, e state.Entry, now int64) {
 	}
 
 	w.BeginHash(n, earliest)
-	h.Visit(func(f state.Field) bool {
-		if f.Live(now) {
-			w.Field(f.Name, f.Value, f.Deadline)
+	h.VisitParts(func(name, value []byte, deadline int64) bool {
+		if deadline == state.NoDeadline || deadline > now {
+			w.Field(name, value, deadline)
 		}
 		return true
 	})

@@ -111,13 +111,17 @@ func (p fieldParts) write(w *resp.Writer, h *hash, n int) {
 	if n == 0 {
 		return
 	}
-	h.each(func(f state.Field) {
+	h.VisitParts(func(name, value []byte, deadline int64) bool {
+		if h.hiding && deadline != state.NoDeadline && deadline <= h.now {
+			return true
+		}
 		if p.names {
-			w.Bulk(f.Name)
+			w.Bulk(name)
 		}
 		if p.values {
-			w.Bulk(f.Value)
+			w.Bulk(value)
 		}
+		return true
 	})
 }
 
