@@ -37,7 +37,7 @@ var depsRules = map[string][]string{
 		"log/effect", "internal/arena", "internal/decimal", "internal/slot", "internal/vector", "internal/words",
 	},
 	"snapshot":     {"log", "log/effect", "state", "internal/vfs"},
-	"resp":         {},
+	"resp":         {"internal/decimal"},
 	"internal/rdb": {},
 	"internal/command": {
 		"state", "log/effect", "resp", "internal/decimal", "internal/rdb", "internal/slot", "internal/vector",

@@ -2,7 +2,8 @@ package resp
 
 import (
 	"math"
-	"strconv"
+
+	"github.com/kevydb/kevy/internal/decimal"
 )
 
 // AppendDouble appends a double as Redis 7.2 writes it. Integers have no fraction. Other numbers
@@ -19,7 +20,7 @@ func AppendDouble(dst []byte, f float64) []byte {
 		return append(dst, "-0"...)
 	}
 	if n := int64(f); math.Abs(f) <= 1<<62 && float64(n) == f {
-		return strconv.AppendInt(dst, n, 10)
+		return decimal.AppendInt(dst, n)
 	}
 	return appendShortest(dst, f)
 }
@@ -59,7 +60,7 @@ func appendShortest(dst []byte, f float64) []byte {
 	if exp >= 0 {
 		dst = append(dst, '+')
 	}
-	return strconv.AppendInt(dst, int64(exp), 10)
+	return decimal.AppendInt(dst, int64(exp))
 }
 
 func appendZeros(dst []byte, n int) []byte {

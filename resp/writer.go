@@ -1,12 +1,9 @@
 package resp
 
 import (
-	"encoding/binary"
-	"math/bits"
-	"strconv"
-
 	"github.com/tidwall/redcon"
 
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/internal/longcopy"
 )
 
@@ -49,7 +46,7 @@ func (w *Writer) Int(n int64) { w.Buf = appendInt(w.Buf, ':', n) }
 // Uint appends an unsigned integer.
 func (w *Writer) Uint(n uint64) {
 	w.Buf = append(w.Buf, ':')
-	w.Buf = strconv.AppendUint(w.Buf, n, 10)
+	w.Buf = decimal.AppendUint(w.Buf, n)
 	w.Buf = append(w.Buf, '\r', '\n')
 }
 
@@ -185,24 +182,5 @@ func appendInt(dst []byte, kind byte, n int64) []byte {
 	if n >= 10 && n < 100 {
 		return append(dst, kind, byte('0'+n/10), byte('0'+n%10), '\r', '\n')
 	}
-	dst = append(dst, kind)
-	if n > 0 && n < 1e8 {
-		digits := eightDigits(uint64(n))
-		zeros := bits.TrailingZeros64(digits) / 8
-		dst = binary.LittleEndian.AppendUint64(dst, (digits|0x3030303030303030)>>(8*zeros))
-		dst = dst[:len(dst)-zeros]
-	} else {
-		dst = strconv.AppendInt(dst, n, 10)
-	}
-	return append(dst, '\r', '\n')
-}
-
-// eightDigits returns the decimal digits of n, one in each byte, with the first in the lowest byte.
-// Each step divides all parts of the word at once, by a multiplication. REQUIRES: n < 1e8.
-func eightDigits(n uint64) uint64 {
-	fours := n/1e4 | n%1e4<<32
-	hundreds := fours * 10486 >> 20 & 0x0000007f0000007f
-	twos := hundreds | (fours-100*hundreds)<<16
-	tens := twos * 103 >> 10 & 0x000f000f000f000f
-	return tens | (twos-10*tens)<<8
+	return append(decimal.AppendInt(append(dst, kind), n), '\r', '\n')
 }

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestIntDigits compares integers with strconv: all values of each half of eightDigits, and the
-// neighbours of every power of ten.
+// TestIntDigits compares integers with strconv: many of up to eight digits, and the neighbours of
+// every power of ten.
 func TestIntDigits(t *testing.T) {
 	var numbers []int64
 	for i := range int64(1e4) {

@@ -1,8 +1,6 @@
 package state
 
 import (
-	"strconv"
-
 	"github.com/zeebo/xxh3"
 
 	"github.com/kevydb/kevy/internal/arena"
@@ -128,7 +126,7 @@ func (s *Set) eachPacked(f func(member []byte) bool) bool {
 // numbers formats integers into one buffer. Each result overwrites the one before.
 type numbers struct{ b [20]byte }
 
-func (w *numbers) format(n int64) []byte { return strconv.AppendInt(w.b[:0], n, 10) }
+func (w *numbers) format(n int64) []byte { return decimal.AppendInt(w.b[:0], n) }
 
 // each calls f with the members of a container. hi are their upper bits.
 func (w *numbers) each(hi uint64, c container, f func(member []byte) bool) bool {
@@ -166,7 +164,7 @@ func (s *Set) HasAt(m []byte, p *Place) bool {
 // appended to dst, or is a read-only alias and dst is not used.
 func (s *Set) At(rank int, dst []byte) []byte {
 	if p, ok := packedInts(s.v.flat); ok {
-		return strconv.AppendInt(dst, p.at(rank), 10)
+		return decimal.AppendInt(dst, p.at(rank))
 	}
 	if !s.large() {
 		b := s.v.flat
@@ -181,7 +179,7 @@ func (s *Set) At(rank int, dst []byte) []byte {
 		c, rest := s.ints.seekWeight(uint64(rank))
 		r, weight, key, _ := c.item()
 		x := containerAt(s.v.a, r, weight, key).at(int(rest))
-		return strconv.AppendInt(dst, integer(key&^lowMask|uint64(x)), 10)
+		return decimal.AppendInt(dst, integer(key&^lowMask|uint64(x)))
 	}
 	c, _ := s.tree.seekWeight(uint64(rank) - n)
 	r, _, _, _ := c.item()

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math/bits"
-	"strconv"
 
 	"github.com/kevydb/kevy/internal/arena"
 	"github.com/kevydb/kevy/internal/decimal"
@@ -286,5 +285,5 @@ func cutItem(b []byte, text *[20]byte) (s, rest []byte) {
 		x |= uint64(b[i]) << (8 * i)
 	}
 	shift := 64 - 8*n
-	return strconv.AppendInt(text[:0], int64(x<<shift)>>shift, 10), b[n:]
+	return decimal.AppendInt(text[:0], int64(x<<shift)>>shift), b[n:]
 }

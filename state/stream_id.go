@@ -2,7 +2,6 @@ package state
 
 import (
 	"math"
-	"strconv"
 
 	"github.com/kevydb/kevy/internal/decimal"
 )
@@ -44,9 +43,9 @@ func (x StreamID) Prev() (prev StreamID, ok bool) {
 
 // Append appends the ID as text, such as 1700000000000-0.
 func (x StreamID) Append(dst []byte) []byte {
-	dst = strconv.AppendUint(dst, x.Ms, 10)
+	dst = decimal.AppendUint(dst, x.Ms)
 	dst = append(dst, '-')
-	return strconv.AppendUint(dst, x.Seq, 10)
+	return decimal.AppendUint(dst, x.Seq)
 }
 
 // maxIDText is the length of the longest ID's text.

@@ -1,8 +1,7 @@
 package state
 
 import (
-	"strconv"
-
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -27,7 +26,7 @@ func (t *argTexts) id(id StreamID) []byte {
 func (t *argTexts) int(n int64) []byte {
 	t.room(20)
 	at := len(*t)
-	*t = strconv.AppendInt(*t, n, 10)
+	*t = decimal.AppendInt(*t, n)
 	return (*t)[at:len(*t):len(*t)]
 }
 

@@ -265,7 +265,7 @@ func AppendScore(dst []byte, f float64) []byte {
 	case math.IsInf(f, -1):
 		return append(dst, "-inf"...)
 	case f == math.Trunc(f) && math.Abs(f) < 1<<62 && (f != 0 || !math.Signbit(f)):
-		return strconv.AppendInt(dst, int64(f), 10)
+		return decimal.AppendInt(dst, int64(f))
 	}
 	return strconv.AppendFloat(dst, f, 'g', -1, 64)
 }

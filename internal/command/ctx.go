@@ -2,8 +2,8 @@ package command
 
 import (
 	"bytes"
-	"strconv"
 
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
@@ -362,7 +362,7 @@ func (c *Ctx) Int(n int64) []byte {
 		c.scratch = make([]byte, 0, max(256, 2*cap(c.scratch)))
 	}
 	start := len(c.scratch)
-	c.scratch = strconv.AppendInt(c.scratch, n, 10)
+	c.scratch = decimal.AppendInt(c.scratch, n)
 	return c.scratch[start:len(c.scratch):len(c.scratch)]
 }
 

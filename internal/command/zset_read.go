@@ -4,6 +4,7 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/kevydb/kevy/internal/decimal"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )
@@ -304,7 +305,7 @@ func appendLongDigits(dst []byte, f float64) []byte {
 	case math.IsInf(f, 0):
 		return resp.AppendDouble(dst, f)
 	case float64(n) == f && n != 0 && math.Abs(f) < 1e17:
-		return strconv.AppendInt(dst, n, 10)
+		return decimal.AppendInt(dst, n)
 	}
 	return strconv.AppendFloat(dst, f, 'g', 17, 64)
 }

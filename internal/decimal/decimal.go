@@ -1,4 +1,5 @@
-// Package decimal parses integers and the numbers that most scores are, faster than strconv does.
+// Package decimal parses and formats integers, and parses the numbers that most scores are. It is
+// faster than strconv.
 package decimal
 
 // mostBytes is the longest text that is read, without its sign. So many digits fit a uint64.
