@@ -20,11 +20,15 @@ const (
 // Place is the position of an element in the tree of a large collection. The zero value means that
 // there is nothing to prefetch. A Place becomes invalid when the shard's lock is released.
 type Place struct {
-	path   hashedPath
-	root   arena.Ref
-	scores arena.Ref // of a sorted set: the root of its tree of scores
-
+	treeRoots
+	path    hashedPath
 	missing bool // the tree has no element with the key of the path
+}
+
+// treeRoots has the roots of a large collection's trees.
+type treeRoots struct {
+	root   arena.Ref // of the tree of names; 0: the value has no such tree
+	scores arena.Ref // of a sorted set's tree of scores
 }
 
 // Wanted is an element that a command is about to look up.
@@ -38,8 +42,12 @@ type Wanted struct {
 // waits for memory then overlap. REQUIRES: the shard's lock.
 func (ks *Keyspace) PrefetchElements(wanted []Wanted) {
 	for some := range slices.Chunk(wanted, arena.MaxPlaces) {
+		var roots treeRoots
 		for i := range some {
-			ks.askBranch(&some[i].Place, some[i].Hash, some[i].Name)
+			if i == 0 || some[i].Hash != some[i-1].Hash {
+				roots = ks.rootsOf(some[i].Hash)
+			}
+			ks.askBranch(&some[i].Place, roots, some[i].Name)
 		}
 		ks.prefetchNodes()
 		for i := range some {
@@ -63,7 +71,7 @@ func (ks *Keyspace) PrefetchLeaf(h uint64, element []byte) Place {
 // tree. Of a packed collection it prefetches what PrefetchRecord has left. REQUIRES: the shard's
 // lock.
 func (ks *Keyspace) PrefetchBranch(h uint64, element []byte) (p Place) {
-	ks.askBranch(&p, h, element)
+	ks.askBranch(&p, ks.rootsOf(h), element)
 	ks.prefetchNodes()
 	return p
 }
@@ -83,35 +91,38 @@ func (ks *Keyspace) PrefetchElement(p Place) {
 	ks.places.Prefetch(prefetchedItem)
 }
 
-// askBranch is PrefetchBranch, but only collects the node for prefetchNodes.
-func (ks *Keyspace) askBranch(p *Place, h uint64, element []byte) {
-	*p = Place{}
+// rootsOf returns the roots of the value of the key with hash h. Of a packed collection it
+// prefetches what PrefetchRecord has left.
+func (ks *Keyspace) rootsOf(h uint64) (roots treeRoots) {
 	r := ks.idx.guess(h)
 	if r == 0 {
-		return
+		return roots
 	}
 	var v value
 	v.load(ks.a, r)
 	if v.head == 0 {
 		ks.a.Prefetch(r, prefetched, prefetched+min(len(v.flat), prefetchedPack))
-		return
+		return roots
 	}
-	o := v.kind.ops()
-	if o.names == 0 {
-		return
+	if o := v.kind.ops(); o.names != 0 {
+		roots.root = arena.Ref(v.words(o.headWords)[o.names])
 	}
-	root := arena.Ref(v.words(o.headWords)[o.names])
-	if root == 0 {
-		return
-	}
-
 	if v.kind == TypeZSet {
-		p.scores = arena.Ref(v.words(zsetHeadWords)[zsetScores])
+		roots.scores = arena.Ref(v.words(zsetHeadWords)[zsetScores])
+	}
+	return roots
+}
+
+// askBranch is PrefetchBranch, but only collects the node for prefetchNodes.
+func (ks *Keyspace) askBranch(p *Place, roots treeRoots, element []byte) {
+	if roots.root == 0 {
+		*p = Place{}
+		return
 	}
 
 	// The upper levels have few nodes, which stay in the processor's cache.
-	p.root, p.path = root, newHashedPath(root, hashedKey(ks.seed, element))
-	for above := level(ks.a.Words(root, nodeWords)); above > 1; above-- {
+	p.treeRoots, p.path, p.missing = roots, newHashedPath(roots.root, hashedKey(ks.seed, element)), false
+	for above := level(ks.a.Words(roots.root, nodeWords)); above > 1; above-- {
 		p.path.down(ks.a.Words(p.path.node, nodeWords))
 	}
 	const usual = nodeWords / innerStride * 7 / 10 // entries of a node after random inserts

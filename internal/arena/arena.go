@@ -221,6 +221,9 @@ func (a *Arena) allocClass(c Class) Ref {
 	if p.head != 0 {
 		at = p.head - 1
 		p.head = uint32(a.Words(spanRef(id, at), 1)[0])
+		if p.head != 0 { // the next call reads this block, which has seldom stayed in the cache
+			a.Prefetch(spanRef(id, p.head-1), 0, 1)
+		}
 	} else {
 		at = p.bump
 		p.bump += units
