@@ -154,7 +154,8 @@ type selection struct {
 	memory, small, restart bool
 }
 
-// mainCells matches the rows of the main table in docs/benchmarks.md. --cells main stands for it.
+// mainCells matches the most important rows of the table in docs/benchmarks.md. --cells main stands
+// for it.
 const mainCells = `^(get|set) -P (1|16) -c 50 64B 1.00M uniform everysec|^set -P 16 -c 50 .* always` +
 	`|^(mset|set-ex|hset|lpush|zadd|xadd|script-job) -P 16 -c 50 .* uniform everysec|^memory 1.5M keys|^restart`
 

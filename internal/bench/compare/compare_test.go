@@ -181,18 +181,31 @@ func TestEveryDriver(t *testing.T) {
 	}
 }
 
-// TestMainCells checks that --cells main measures as many things as the main table of the manual
-// has rows.
-func TestMainCells(t *testing.T) {
+// TestTableRows checks that the table of the manual has a row for each cell of CPU time and for
+// each event.
+func TestTableRows(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/benchmarks.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(page), "\n## Main results\n")
-	table, _, _ = strings.Cut(table, "\n## ")
-	rows := strings.Count(table, "\n| ") - strings.Count(table, "\n| **") - 1 // without headings
-	s, err := choose(false, "main")
-	if err != nil || len(s.list()) != rows {
-		t.Errorf("the table has %d rows, the cells are %q (%v)", rows, s.list(), err)
+	_, table, _ := strings.Cut(string(page), "\n## Commands, memory and latency\n")
+	rows := map[string]int{} // by the first word of the heading above them
+	for _, part := range strings.Split(table, "\n| **")[1:] {
+		part, _, last := strings.Cut(part, "\n\n")
+		rows[strings.Fields(part)[0]] += strings.Count(part, "\n| ")
+		if last {
+			break
+		}
+	}
+	if rows["CPU"] != len(quickCells()) || rows["p99"] != len(events) {
+		t.Errorf("the table has the rows %v, for %d cells and %d events", rows, len(quickCells()), len(events))
+	}
+}
+
+// TestMainCells checks that each part of mainCells selects something.
+func TestMainCells(t *testing.T) {
+	const want = 4 + 1 + 7 + 1 + 1 // GET and SET, always, other commands, memory, restart
+	if s, err := choose(false, "main"); err != nil || len(s.list()) != want {
+		t.Errorf("want %d cells, got %q (%v)", want, s.list(), err)
 	}
 }
