@@ -19,11 +19,12 @@
 // earlier. Times never decrease within a segment; future.go says what happens if the clock was
 // wrong.
 //
-// The point before a named frame has what was before that frame's group, in the frame's own shard
-// and in the shards that have a part of the group. In other shards it has the frames of earlier
-// milliseconds.
+// The point before a named frame has all that was before that frame's group, in the frame's own
+// shard and in the shards that have a part of the group. In other shards it has the frames of
+// earlier milliseconds. It also has their parts of the groups that come before the named frame, and
+// all that comes before these parts.
 //
-// In both cases a group over several shards is left out completely if one of its parts is outside,
+// Any other group over several shards is left out completely if one of its parts is outside,
 // together with what follows the group in its shards. Cursors that the user names are taken as they
 // are, and the groups that they split are reported. Frames of one group can have different times in
 // different shards, because times never decrease within a segment.

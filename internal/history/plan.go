@@ -280,7 +280,7 @@ func (h *History) planTime(bases []base, ms int64, m *Meter) (*Plan, error) {
 
 	// The time of a set is not enough to judge it: the clock may have been set back since its
 	// newest frame.
-	pl, err := h.planRules(bases, rules, m, func(b *base) bool {
+	pl, err := h.planRules(bases, rules, 0, m, func(b *base) bool {
 		if b.timeMS > ms {
 			return false
 		}
@@ -316,15 +316,16 @@ func (h *History) planBefore(bases []base, p Point, m *Meter) (*Plan, error) {
 			p.before, FormatMS(h.oldestMS()), h.blockingDamage())
 	}
 
-	// The frame's group is outside in all its shards. Elsewhere the frames from its time on are
-	// outside.
-	rules := make([]stopFunc, h.Shards())
+	// The frame's group is outside in all its shards, and all that comes before the group there is
+	// inside. Elsewhere the frames from its time on are outside.
+	rules, exact := make([]stopFunc, h.Shards()), log.OneShard(x.shard)
 	for i := range rules {
 		switch {
 		case i == x.shard:
 			rules[i] = func(f *log.Frame) bool { return f.Cursor == x.at }
 		case x.txn != 0 && x.mask.Has(i):
 			rules[i] = func(f *log.Frame) bool { return f.Txn >= x.txn }
+			exact.Add(i)
 		default:
 			rules[i] = func(f *log.Frame) bool { return f.TimeMS >= x.timeMS }
 		}
@@ -336,12 +337,12 @@ func (h *History) planBefore(bases []base, p Point, m *Meter) (*Plan, error) {
 	}
 
 	// A base suits if it has nothing that the rules put outside.
-	pl, err := h.planRules(bases, rules, m, func(b *base) bool {
+	pl, err := h.planRules(bases, rules, exact, m, func(b *base) bool {
 		if pos, err := h.chains[x.shard].pos(b.cursors[x.shard]); err != nil || pos > at {
 			return false
 		}
 		for i, c := range b.cursors {
-			if i == x.shard || x.mask.Has(i) {
+			if exact.Has(i) {
 				continue // a set has either all parts of a group or none
 			}
 			if t, ok := h.timeBefore(i, c); ok && t >= x.timeMS {
@@ -358,8 +359,10 @@ func (h *History) planBefore(bases []base, p Point, m *Meter) (*Plan, error) {
 }
 
 // planRules plans to start from the newest base that suits, and to fold the frames before the first
-// one that the rules put outside.
-func (h *History) planRules(bases []base, rules []stopFunc, m *Meter, suits func(*base) bool) (*Plan, error) {
+// one that the rules put outside. For exact, see findExactRegions.
+func (h *History) planRules(
+	bases []base, rules []stopFunc, exact log.ShardSet, m *Meter, suits func(*base) bool,
+) (*Plan, error) {
 	var why []error
 	for _, b := range slices.Backward(bases) {
 		if !suits(&b) {
@@ -368,7 +371,7 @@ func (h *History) planRules(bases []base, rules []stopFunc, m *Meter, suits func
 
 		// If frames are gone, the error says for each base why it does not lead to the point.
 		// Damage ends the search: an older base would have to read over the same place.
-		regions, err := h.findRegions(&b, rules, false, m)
+		regions, err := h.findExactRegions(&b, rules, exact, m)
 		if errors.Is(err, log.ErrGone) {
 			why = append(why, fmt.Errorf("from %s: %w", b.name(), err))
 			continue

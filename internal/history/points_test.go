@@ -3,7 +3,9 @@ package history_test
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/log"
@@ -82,6 +84,47 @@ func TestBefore(t *testing.T) {
 		}
 	}
 	p.s.Close()
+}
+
+// TestBeforeKeepsEarlierChanges: the state before a command has every earlier change of the
+// command's shard, also if groups over several shards were logged in the same millisecond.
+func TestBeforeKeepsEarlierChanges(t *testing.T) {
+	for name, jump := range map[string]int{"one millisecond": 0, "a clock that jumps": 20} {
+		t.Run(name, func(t *testing.T) {
+			p := live(t, 12, 1)
+			defer p.s.Close()
+			p.s.Clock.Advance(100)
+			const rounds = 40
+			for i := range rounds {
+				for _, line := range []string{"MSET aN 1 bN 1", "SET kN 1", "MSET cN 1 dN 1", "DEL kN"} {
+					p.s.Clock.Advance(int64(p.rng.IntN(2*jump+1) - jump))
+					p.s.Do(strings.ReplaceAll(line, "N", fmt.Sprintf("%02d", i)))
+				}
+			}
+
+			h := p.open()
+			for i := range rounds {
+				point, err := history.ParsePoint(fmt.Sprintf("before:DEL k%02d", i), time.Now())
+				if err != nil {
+					t.Fatal(err)
+				}
+				b, err := h.Build(point, nil, nil)
+				if err != nil {
+					t.Fatal(err)
+				}
+				has := func(key string, n int) bool { return b.HasKeys(0, fmt.Appendf(nil, "%s%02d", key, n)) }
+				if !has("k", i) {
+					t.Errorf("%s lacks the key", point)
+				}
+				for n := range rounds {
+					if has("a", n) != has("b", n) || has("c", n) != has("d", n) {
+						t.Errorf("%s has a part of an MSET of round %d", point, n)
+					}
+				}
+				b.Release()
+			}
+		})
+	}
 }
 
 // part is what one shard has of a group over several shards.

@@ -3,6 +3,7 @@ package history
 import (
 	"errors"
 	"io"
+	"slices"
 	"sync"
 	"syscall"
 
@@ -11,10 +12,10 @@ import (
 
 // region is the part of a shard's history that belongs to a point.
 type region struct {
-	end    log.Cursor // first frame outside
-	open   bool       // the log ended before a frame outside was found
-	timeMS int64      // time of the newest frame inside that was read; 0 if there was none
-	groups groups
+	end       log.Cursor // first frame outside
+	open      bool       // the log ended before a frame outside was found
+	shortened bool       // it ends earlier than its rule says, so that no group is split
+	groups    groups
 }
 
 // groups is what is known about the groups over several shards in a run of frames.
@@ -95,7 +96,6 @@ func (h *History) scan(shard int, from log.Cursor, stop stopFunc, salvage bool, 
 			}
 		}
 
-		g.timeMS = f.TimeMS
 		if f.GroupLast {
 			g.end = log.Cursor{Generation: f.Cursor.Generation, Offset: f.Cursor.Offset + 1}
 		}
@@ -131,9 +131,66 @@ func (h *History) findRegions(b *base, rules []stopFunc, salvage bool, m *Meter)
 			if err != nil {
 				break
 			}
+			regions[i].shortened = true
 		}
 	}
 	return regions, err
+}
+
+// findExactRegions is findRegions, but the regions of the shards in exact end where their rules
+// say. The other regions grow until they have their parts of all groups in the exact ones. Only a
+// group of which the log lacks a part still shortens an exact region.
+func (h *History) findExactRegions(b *base, rules []stopFunc, exact log.ShardSet, m *Meter) ([]region, error) {
+	regions, err := h.findRegions(b, rules, false, m)
+	shortened := false
+	for i := range exact.Each() {
+		shortened = shortened || regions[i].shortened
+	}
+	if err != nil || !shortened {
+		return regions, err
+	}
+
+	// require puts a shard's frames inside, up to where stop says. Their groups need other shards.
+	rules = slices.Clone(rules)
+	needs := make([]uint64, len(rules)) // by shard: id of the newest group that must be inside
+	required := exact
+	require := func(shard int, stop stopFunc) error {
+		g, err := h.scan(shard, b.cursors[shard], stop, false, m)
+		rule := rules[shard]
+		rules[shard] = func(f *log.Frame) bool { return !f.Cursor.Less(g.end) && rule(f) }
+		required.Add(shard)
+		needs[shard] = 0
+		for i := range needs {
+			if !required.Has(i) {
+				needs[i] = max(needs[i], g.groups.needs[i])
+			}
+		}
+		return err
+	}
+	for i := range exact.Each() {
+		if err := require(i, rules[i]); err != nil {
+			return nil, err
+		}
+	}
+
+	// The frames before a group need only older groups. So with the newest need first, no shard's
+	// need grows after the shard was read.
+	for id := slices.Max(needs); id != 0; id = slices.Max(needs) {
+		if err := require(slices.Index(needs, id), stopAfter(id)); err != nil {
+			return nil, err
+		}
+	}
+	return h.findRegions(b, rules, false, m)
+}
+
+// stopAfter returns a rule for one scan. The rule puts all outside that follows the group with an id.
+func stopAfter(id uint64) stopFunc {
+	passed := false
+	return func(f *log.Frame) bool {
+		stop := passed || f.Txn > id
+		passed = f.Txn == id
+		return stop
+	}
 }
 
 // parallel runs f for every shard at once and returns the first error in their order.
