@@ -238,6 +238,11 @@ func (h *Fields) Has(name []byte) (found bool) {
 	return found
 }
 
+// HasAt does what Has does. For p, see Set.HasAt.
+func (h *Fields) HasAt(name []byte, p *Place) bool {
+	return !(p.missing && p.root == h.tree.root) && h.Has(name)
+}
+
 // Each calls f with every field until f returns false. It allocates each field; Visit does not.
 func (h *Fields) Each(f func(*Field) bool) bool {
 	return h.Visit(func(x Field) bool { return f(&x) })

@@ -3,6 +3,7 @@ package state
 import (
 	"bytes"
 	"cmp"
+	"slices"
 
 	"github.com/kevydb/kevy/internal/arena"
 	"github.com/kevydb/kevy/internal/decimal"
@@ -25,8 +26,7 @@ type hashEdit struct {
 	w     []uint64 // head of a large hash; nil: the hash is packed
 	tree  tree
 	dues  tree
-	last  treeEnd // of tree
-	bytes int64   // ks.bytes when the trees were opened
+	bytes int64 // ks.bytes when the trees were opened
 }
 
 // begin opens the hash of key. ok is false if the key has another type.
@@ -108,12 +108,30 @@ func (x *hashEdit) put(f *Field) (appended bool) {
 
 // putAll sets fields without deadlines. pairs has their names and values.
 func (x *hashEdit) putAll(pairs [][]byte) {
-	x.last = x.ks.treeEnd(len(pairs) / 2)
-	if !x.large() && len(pairs)/2 >= manyElements {
+	if len(pairs)/2 < manyElements {
+		for i := 0; i < len(pairs); i += 2 {
+			x.put(&Field{Name: pairs[i], Value: pairs[i+1]})
+		}
+		return
+	}
+
+	if !x.large() {
 		pairs = x.putPacked(pairs)
 	}
-	for i := 0; i < len(pairs); i += 2 {
-		x.put(&Field{Name: pairs[i], Value: pairs[i+1]})
+	ks := x.ks
+	last, c := ks.treeEnd(len(pairs)/2), treeCursor{t: &x.tree}
+	for some := range slices.Chunk(pairs, 2*orderedNames) {
+		for i := 0; i < len(some); i += 2 {
+			ks.ordered.add(hashedKey(ks.seed, some[i]), i)
+		}
+		for _, name := range ks.ordered.take() {
+			i := name.position()
+			if f := (Field{Name: some[i], Value: some[i+1]}); last.seek(&c, name.key()) {
+				x.insert(&c, name.key(), &f)
+			} else {
+				x.putFrom(&c, name.key(), &f)
+			}
+		}
 	}
 }
 
@@ -153,24 +171,21 @@ func resize(b []byte, at, end, size int) []byte {
 	return b
 }
 
-// putLarge sets a field of a large hash. It writes in place if no view sees the block and the new
-// field suits its size.
+// putLarge sets a field of a large hash.
 func (x *hashEdit) putLarge(f *Field) {
+	x.putFrom(&treeCursor{t: &x.tree}, hashedKey(x.ks.seed, f.Name), f)
+}
+
+// putFrom is putLarge, with a search that begins at a cursor. h is the hashedKey of the field's
+// name. putFrom writes in place if no view sees the block and the new field suits its size.
+func (x *hashEdit) putFrom(c *treeCursor, h uint64, f *Field) {
 	ks, size := x.ks, f.size()
-	h := hashedKey(ks.seed, f.Name)
-	c := treeCursor{t: &x.tree}
-	var r arena.Ref
-	if !x.last.seek(&c, h) {
-		r = ks.lastPlace.met.find(&x.tree, h, f.Name, blockString)
-		if r == 0 || !ks.rewritable(r, size) { // only a change of the tree needs the cursor
-			r = ks.seekNamed(&c, h, f.Name, blockString)
-		}
+	r := ks.lastPlace.met.find(&x.tree, h, f.Name, blockString)
+	if r == 0 || !ks.rewritable(r, size) { // only a change of the tree needs the cursor
+		r = ks.seekNamed(c, h, f.Name, blockString)
 	}
 	if r == 0 {
-		r = ks.newField(f, size)
-		c.insert(r, 1, h)
-		x.w[hashCount]++
-		x.addDue(f.Deadline, r)
+		x.insert(c, h, f)
 		return
 	}
 
@@ -185,6 +200,14 @@ func (x *hashEdit) putLarge(f *Field) {
 		c.replace(r, 1, h)
 		ks.freeValue(old)
 	}
+	x.addDue(f.Deadline, r)
+}
+
+// insert adds a new field at the cursor. h is the hashedKey of its name.
+func (x *hashEdit) insert(c *treeCursor, h uint64, f *Field) {
+	r := x.ks.newField(f, f.size())
+	c.insert(r, 1, h)
+	x.w[hashCount]++
 	x.addDue(f.Deadline, r)
 }
 

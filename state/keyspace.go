@@ -25,6 +25,7 @@ type Keyspace struct {
 	bulk      bool
 	arrived   arrivals // records created since BeginBulk
 	scratch   []byte
+	ordered   hashOrder   // of the effect that is being folded
 	lastPlace lastPlace   // where elements were found last
 	clock     int64       // set by SetClock; not state
 	access    access      // not state

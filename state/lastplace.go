@@ -100,10 +100,10 @@ func (s *lastPlace) seekNamed(t *tree, h uint64, name []byte, at nameAt) (r aren
 }
 
 // seekNamed finds name as treeCursor.named does. It first tries the place that a planner recorded.
-// Folds call it.
+// Otherwise it searches from the cursor's place on, if the cursor has one. Folds call it.
 func (ks *Keyspace) seekNamed(c *treeCursor, h uint64, name []byte, at nameAt) arena.Ref {
 	if !ks.lastPlace.take(c, h) {
-		c.seekHash(h)
+		c.seekHashNear(h)
 	}
 	return c.named(h, name, at)
 }

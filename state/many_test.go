@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -51,7 +52,11 @@ func TestManyElements(t *testing.T) {
 		names := []int{10, 120, 135, 2000}[r.IntN(4)]
 		for step := range 4 {
 			// A ZADD of more than maxPacked elements never leaves a packed set.
-			ids := make([]int, 1+r.IntN(maxPacked))
+			most := maxPacked
+			if op != effect.ZAdd && names > 2*maxPacked {
+				most = 3 * orderedNames
+			}
+			ids := make([]int, 1+r.IntN(most))
 			for k := range ids {
 				ids[k] = r.IntN(names)
 			}
@@ -108,6 +113,40 @@ func BenchmarkRebuildAndFold(b *testing.B) {
 					to.Housekeep(100)
 				}
 			})
+		}
+	}
+}
+
+// BenchmarkFill fills a collection with 500 elements for each effect, as a client or COPY does.
+func BenchmarkFill(b *testing.B) {
+	for op, element := range manyOps {
+		for _, n := range []int{1000, 100_000} {
+			for _, order := range []string{"random", "hashed"} {
+				b.Run(fmt.Sprint(op, "/", n, "/", order), func(b *testing.B) {
+					ks, key, ids := New(1), [][]byte{[]byte("k")}, rand.New(rand.NewPCG(1, 1)).Perm(n)
+					defer ks.Release()
+					if order == "hashed" {
+						slices.SortFunc(ids, func(x, y int) int { return cmp.Compare(Hash(1, manyName(x)), Hash(1, manyName(y))) })
+					}
+					var effects []effect.Effect
+					for some := range slices.Chunk(ids, 500) {
+						e := effect.Effect{Op: op, Args: key[:1:1]}
+						for _, id := range some {
+							e.Args = append(e.Args, element(id, id)...)
+						}
+						effects = append(effects, e)
+					}
+					effects = append(effects, effect.Effect{Op: effect.Del, Args: key})
+
+					for b.Loop() {
+						for i := range effects {
+							_, _ = ks.Fold(&effects[i])
+						}
+						for ks.Housekeep(100) {
+						}
+					}
+				})
+			}
 		}
 	}
 }

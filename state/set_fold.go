@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"slices"
 
 	"github.com/kevydb/kevy/internal/arena"
 	"github.com/kevydb/kevy/internal/decimal"
@@ -156,19 +157,20 @@ func (ks *Keyspace) addMembers(h uint64, r arena.Ref, members [][]byte) arena.Re
 	before := ks.bytes
 	t, ints := ks.trees(w)
 	last, c := ks.treeEnd(len(members)), treeCursor{t: &t}
-	for _, m := range members {
-		if n, ok := decimal.Int(m); ok {
-			if ks.addInt(&ints, n) {
+	for some := range slices.Chunk(members, orderedNames) {
+		for i, m := range some {
+			if n, isInt := decimal.Int(m); !isInt {
+				ks.ordered.add(hashedKey(ks.seed, m), i)
+			} else if ks.addInt(&ints, n) {
 				w[setCount]++
 			}
-			continue
 		}
-		mh := hashedKey(ks.seed, m)
-		if !last.seek(&c, mh) && ks.seekNamed(&c, mh, m, blockString) != 0 {
-			continue
+		for _, name := range ks.ordered.take() {
+			if m, mh := some[name.position()], name.key(); last.seek(&c, mh) || ks.seekNamed(&c, mh, m, blockString) == 0 {
+				c.insert(ks.newString(m), 1, mh)
+				w[setCount]++
+			}
 		}
-		c.insert(ks.newString(m), 1, mh)
-		w[setCount]++
 	}
 	w[setRoot], w[setInts] = uint64(t.root), uint64(ints.root)
 	w[setBytes] += uint64(ks.bytes - before)

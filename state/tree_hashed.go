@@ -43,8 +43,12 @@ func (p *hashedPath) guess(n int) int {
 
 // search does what firstAtLeast does. w are the words of the node.
 func (p *hashedPath) search(w []uint64, s, keyAt int) int {
+	return p.searchFrom(w, s, keyAt, p.guess(entries(w)))
+}
+
+// searchFrom is search, and begins at entry i. REQUIRES: i is at most the number of entries.
+func (p *hashedPath) searchFrom(w []uint64, s, keyAt, i int) int {
 	n, key := entries(w), p.key
-	i := p.guess(n)
 	for i > 0 && w[(i-1)*s+keyAt] >= key {
 		i--
 	}
@@ -56,8 +60,11 @@ func (p *hashedPath) search(w []uint64, s, keyAt int) int {
 
 // down continues in the last child that begins before the key, and returns that child's entry. w
 // are the words of an inner node.
-func (p *hashedPath) down(w []uint64) int {
-	i := max(p.search(w, innerStride, innerKey)-1, 0)
+func (p *hashedPath) down(w []uint64) int { return p.downFrom(w, p.guess(entries(w))) }
+
+// downFrom is down, with a search that begins at entry i.
+func (p *hashedPath) downFrom(w []uint64, i int) int {
+	i = max(p.searchFrom(w, innerStride, innerKey, i)-1, 0)
 	if i > 0 {
 		p.lo = w[i*innerStride+innerKey]
 	}
@@ -81,5 +88,33 @@ func (c *treeCursor) seekHash(key uint64) {
 			return
 		}
 		c.pos[d] = p.down(w)
+	}
+}
+
+// seekHashNear does what seekHash does. It is quicker if the cursor is shortly before the key.
+// REQUIRES: the cursor is new or valid.
+func (c *treeCursor) seekHashNear(key uint64) {
+	known := c.depth
+	if known > 0 {
+		if w, at := c.leaf(), &c.pos[known-1]; w[leafRef] < key && key <= w[entries(w)] {
+			*at = (&hashedPath{key: key}).searchFrom(w, leafStride, leafRef, min(*at+1, entries(w)))
+			return
+		}
+	}
+
+	// As long as the path stays the same, each search begins where the last one has ended.
+	c.depth = 0
+	for p := newHashedPath(c.t.root, key); p.node != 0; {
+		w, d := c.t.words(p.node), c.depth
+		from := min(c.pos[d]+1, entries(w))
+		if d >= known || c.node[d] != p.node {
+			c.node[d], from = p.node, p.guess(entries(w))
+		}
+		c.depth++
+		if level(w) == 0 {
+			c.pos[d] = p.searchFrom(w, leafStride, leafRef, from)
+			return
+		}
+		c.pos[d] = p.downFrom(w, from)
 	}
 }

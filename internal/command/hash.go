@@ -50,10 +50,10 @@ func (h *hash) get(name []byte) (f state.Field, ok bool) {
 	return f, ok && h.live(&f)
 }
 
-// has reports whether there is a live field with this name.
-func (h *hash) has(name []byte) bool {
+// has reports whether there is a live field with this name. p is the name's prefetched place.
+func (h *hash) has(name []byte, p *state.Place) bool {
 	if !h.hiding {
-		return h.Has(name)
+		return h.HasAt(name, p)
 	}
 	_, ok := h.get(name)
 	return ok

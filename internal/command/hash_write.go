@@ -31,10 +31,9 @@ func runHSet(c *Ctx) (created int64, ok bool) {
 	if !ok {
 		return 0, false
 	}
-	c.prefetchNames(pairs, 2)
-	r := newRepeats(pairs, 2)
+	places, r := c.prefetchNames(pairs, 2), newRepeats(pairs, 2)
 	for i := 0; i < len(pairs); i += 2 {
-		if r.first(i) && (!found || !h.has(pairs[i])) {
+		if r.first(i) && (!found || !h.has(pairs[i], places.of(i/2))) {
 			created++
 		}
 	}

@@ -105,10 +105,13 @@ func (c *Ctx) prefetchNames(args [][]byte, step int) prefetched {
 // prefetched has the places of the first names of a request.
 type prefetched []state.Wanted
 
-// has reports whether s has m, which is name i of the request.
-func (p prefetched) has(s *state.Set, i int, m []byte) bool {
+// nowhere is the place of a name that was not prefetched. Nobody writes to it.
+var nowhere state.Place
+
+// of returns the place of name i of the request.
+func (p prefetched) of(i int) *state.Place {
 	if i < len(p) {
-		return s.HasAt(m, &p[i].Place)
+		return &p[i].Place
 	}
-	return s.Has(m)
+	return &nowhere
 }

@@ -62,7 +62,7 @@ func emitMembers(c *Ctx, op effect.Op, key []byte, members [][]byte, s *state.Se
 	c.beginEffect()
 	c.addArg(key)
 	for i, m := range members {
-		if places.has(s, i, m) == present && seen.first(i) {
+		if s.HasAt(m, places.of(i)) == present && seen.first(i) {
 			c.addArg(m)
 			n++
 		}
