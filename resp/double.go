@@ -7,7 +7,8 @@ import (
 )
 
 // AppendDouble appends a double as Redis 7.2 writes it. Integers have no fraction. Other numbers
-// have few digits, but enough to give the same number when they are read.
+// have few digits, but enough to give the same number when they are read. AppendDouble may
+// overwrite up to six bytes of dst's capacity after the text.
 func AppendDouble(dst []byte, f float64) []byte {
 	switch {
 	case math.IsInf(f, 1):

@@ -161,7 +161,8 @@ func (s *Set) HasAt(m []byte, p *Place) bool {
 }
 
 // At returns the member with the given rank. Each member has its own rank below Len. The result is
-// appended to dst, or is a read-only alias and dst is not used.
+// appended to dst, or is a read-only alias and dst is not used. At may overwrite up to six bytes of
+// dst's capacity after the result.
 func (s *Set) At(rank int, dst []byte) []byte {
 	if p, ok := packedInts(s.v.flat); ok {
 		return decimal.AppendInt(dst, p.at(rank))

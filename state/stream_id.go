@@ -41,7 +41,8 @@ func (x StreamID) Prev() (prev StreamID, ok bool) {
 	return MaxStreamID, false
 }
 
-// Append appends the ID as text, such as 1700000000000-0.
+// Append appends the ID as text, such as 1700000000000-0. It may overwrite up to six bytes of dst's
+// capacity after the text.
 func (x StreamID) Append(dst []byte) []byte {
 	dst = decimal.AppendUint(dst, x.Ms)
 	dst = append(dst, '-')

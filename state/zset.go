@@ -258,6 +258,7 @@ func memberSpan(flat []byte, at int) (from, end int) {
 }
 
 // AppendScore appends a score as effects spell it. The text is parsed to exactly the same number.
+// AppendScore may overwrite up to six bytes of dst's capacity after the text.
 func AppendScore(dst []byte, f float64) []byte {
 	switch {
 	case math.IsInf(f, 1):
