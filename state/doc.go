@@ -65,7 +65,8 @@
 // DESIGN.md, section 7, compares the two.
 //
 // An effect with many elements searches neither for a name that is certainly new, nor for a place
-// at the end of a tree (many.go).
+// at the end of a tree (many.go). It adds the names of a set or a hash in the order of their tree
+// (hash_order.go).
 //
 // The bounds between small and large are constants, because folding must not depend on settings.
 // OBJECT ENCODING derives Redis's names from the configured thresholds and a hint in the record.

@@ -183,7 +183,7 @@ func (h *History) findExactRegions(b *base, rules []stopFunc, exact log.ShardSet
 	return h.findRegions(b, rules, false, m)
 }
 
-// stopAfter returns a rule for one scan. The rule puts all outside that follows the group with an id.
+// stopAfter returns a rule that ends a region after the group with an id. It serves only one scan.
 func stopAfter(id uint64) stopFunc {
 	passed := false
 	return func(f *log.Frame) bool {
