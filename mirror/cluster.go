@@ -287,7 +287,7 @@ func (c *clusterMirror) Update(ctx context.Context, u *clusterfeed.Update) error
 // store saves a new ledger, with new positions of some groups.
 func (c *clusterMirror) store(ctx context.Context, l *clusterfeed.Ledger, positions map[string]string) error {
 	if old := c.pos.Ledger; old == nil || !maps.EqualFunc(old.Groups, l.Groups, func(a, b clusterfeed.Group) bool {
-		return a.Slots == b.Slots
+		return a.Slots == b.Slots && a.State == b.State
 	}) {
 		c.dropPart()
 	}

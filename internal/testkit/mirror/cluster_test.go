@@ -82,6 +82,18 @@ func (g *listTarget) run(t *testing.T, addr string) (m *mirror.Mirror, ready cha
 	return m, ready, stop
 }
 
+// await waits until a shard has caught up. If none does, it fails with the mirror's position.
+func (g *listTarget) await(t *testing.T, ready chan int) {
+	t.Helper()
+	select {
+	case <-ready:
+	case <-time.After(time.Minute):
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		t.Fatalf("the mirror has not caught up: its position is %s", g.positions[0])
+	}
+}
+
 func newListTarget() *listTarget {
 	return &listTarget{lists: memcluster.Lists{}, shards: map[memcluster.Key]int{}, positions: map[int]string{}}
 }
@@ -148,13 +160,13 @@ func TestRandomCluster(t *testing.T) {
 				_, ready, stop := target.run(t, c.Groups[i%2].Addr)
 				if c.Churn(rng.IntN(40), seed%3 == 1); i == 1 {
 					c.Settle()
-					<-ready
+					target.await(t, ready)
 				}
 				stop()
 			}
 			c.Settle()
 			_, ready, _ := target.run(t, c.Groups[0].Addr)
-			<-ready
+			target.await(t, ready)
 			if diff := target.now().Diff(c.Want); diff != "" {
 				t.Error(diff)
 			}
