@@ -20,8 +20,10 @@ var errBehind = errors.New("the mirror has changes that the server has not got y
 // part is the keys of all groups from the edge up to a place. Each shard was scanned at a cursor of
 // its own. The part is applied when all feeds have come so far, with the changes since the scans.
 //
-// A part is dropped if slots move meanwhile, because a scan may have missed their keys. It is also
-// dropped if a group is no longer read, because that group's feed would never reach the part.
+// A part is dropped if slots move meanwhile, because a scan may have missed their keys.
+//
+// A part is also dropped if the mirror stops reading the feed of a group. The mirror's position in
+// that feed no longer advances, so the part would wait forever.
 type part struct {
 	to      feed.Place              // the first place if the part has the last keys
 	cursors map[string][]log.Cursor // of the scans of each group
