@@ -14,7 +14,7 @@ PITR_POINTS ?= 200
 RELAY_CHANGES ?= 1000000
 RELAY_KILLS ?= 50
 FAILOVERS ?= 200
-LOAD_TIME ?= 1h
+LOAD_TIME ?= $(if $(BENCH_SHORT),5s,1h)
 FUZZ_TIME ?= 60s
 # Which architecture of Linux make dist builds for. Without it: all, and macOS too.
 ARCH ?=
@@ -89,7 +89,7 @@ failover-random:
 failover-resume:
 	$(GO) -C test/failover test -timeout 1h -run '^$$' -bench Resume -benchtime 1x -v
 
-# full load, which must cause no failover
+# full load, which must cause no failover; BENCH_SHORT=1 runs it for a few seconds
 failover-load:
 	$(GO) -C test/failover test -timeout 0 -run '^$$' -bench FullLoad -benchtime 1x -failover.time $(LOAD_TIME)
 
