@@ -36,10 +36,12 @@ type Waiter struct {
 	kind      state.Type
 	anyChange bool
 	mask      log.ShardSet // shards of all keys of the command
-	timer     *time.Timer
+	room      copies       // memory of args
 
 	mu    sync.Mutex
 	over  bool        // guarded by mu
+	timer *time.Timer // calls timeout; guarded by mu
+	timed bool        // timer was set, and was not stopped in time; guarded by mu
 	again *time.Timer // calls retry; guarded by mu
 
 	places []place // guarded by the locks of mask
@@ -61,36 +63,9 @@ type Client struct {
 	Done func(*Waiter)
 }
 
-// place is a waiter's place in the queue of a key.
-type place struct {
-	w          *Waiter
-	sh         *shard
-	key        dbKey
-	q          *waitQueue // nil while the place is in no queue
-	prev, next *place
-}
-
-// waitQueue holds the waiters of one key, first come first served. Guarded by its shard's lock.
-type waitQueue struct {
-	key         dbKey
-	first, last *place
-	n           int
-	anyChange   int    // waiters that are served after any change, also after a deletion
-	ready       bool   // in the shard's list of ready keys
-	since       uint64 // when the key became ready, by shard.readyClock
-}
-
-// waits holds the waiters of a shard's keys. Guarded by the shard's lock.
-type waits struct {
-	queues map[dbKey]*waitQueue
-	ready  []*waitQueue
-	needs  [MaxShards]int // by shard: how many waiters here have commands that need that shard
-	mask   log.ShardSet   // shards with a count above 0 in needs
-}
-
 // RunBlocking is Run for a command that may have to wait. If the client must wait, RunBlocking
-// returns the waiter that newWaiter made. Then there is no reply yet; Done is called when there is
-// one. Otherwise RunBlocking returns nil.
+// returns the waiter that newWaiter gave: a new one, or one that is Reusable. Then there is no
+// reply yet; Done is called when there is one. Otherwise RunBlocking returns nil.
 func (e *Engine) RunBlocking(c *command.Ctx, t *Ticket, newWaiter func() *Waiter) *Waiter {
 	mask, locked := e.begin(c)
 	c.CanBlock = true
@@ -102,17 +77,6 @@ func (e *Engine) RunBlocking(c *command.Ctx, t *Ticket, newWaiter func() *Waiter
 	w := newWaiter()
 	e.beginWait(w, c, mask)
 	return w
-}
-
-// firstReady returns the shard with the key that became ready first, or nil if no key is ready.
-func (e *Engine) firstReady(mask log.ShardSet) (first *shard) {
-	for m := mask; m != 0; m = m.Rest() {
-		sh := e.shards[m.First()]
-		if len(sh.waits.ready) > 0 && (first == nil || sh.waits.ready[0].since < first.waits.ready[0].since) {
-			first = sh
-		}
-	}
-	return first
 }
 
 // serveKey serves the waiters that stand in q now, as long as the key has something for them.
@@ -203,8 +167,8 @@ func (e *Engine) serve(w *Waiter, now int64) (served bool) {
 
 // end marks the wait as over. REQUIRES: w.mu held.
 func (w *Waiter) end() {
-	if !w.over && w.timer != nil {
-		w.timer.Stop()
+	if !w.over && w.timed {
+		w.timed = !w.timer.Stop()
 		w.e.waitTimed.Add(-1)
 	}
 	if w.again != nil {
@@ -256,25 +220,39 @@ func (e *Engine) beginWait(w *Waiter, c *command.Ctx, mask log.ShardSet) {
 	if args == nil {
 		args = c.Args
 	}
-	w.e, w.cmd, w.args, w.db, w.noTouch, w.mask = e, c.Cmd, copyArgs(args), c.DB, c.NoTouch, mask
+	w.room = w.room.emptied()
+	w.args = w.room.effect(&effect.Effect{Args: args}).Args
+	w.e, w.cmd, w.db, w.noTouch, w.mask = e, c.Cmd, c.DB, c.NoTouch, mask
 	w.kind, w.anyChange = x.Kind, x.AnyChange
-
-	w.places = make([]place, 0, len(x.Keys))
-	for _, key := range x.Keys {
-		w.addPlace(key)
-	}
+	w.setPlaces(x.Keys)
 	w.join()
 
-	if x.Deadline != 0 {
-		e.waitTimed.Add(1)
-		w.mu.Lock()
-		w.timer = time.AfterFunc(untilMS(c.Now, x.Deadline), w.timeout)
-		w.mu.Unlock()
+	// The wait begins last, because a Cancel that was meant for the previous wait may come any time.
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.over = false
+	w.timeoutAt(c.Now, x.Deadline)
+	w.retryAt(c.Now, x.Retry)
+}
+
+// Reusable reports whether RunBlocking may use w for another wait of its client. It returns false
+// if a timer of the last wait can still call w. REQUIRES: Done has been called.
+func (w *Waiter) Reusable() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return !w.timed && w.again == nil
+}
+
+// timeoutAt has the wait end at a time, or never if at is 0. REQUIRES: w.mu held.
+func (w *Waiter) timeoutAt(now, at int64) {
+	if w.timed = at != 0; !w.timed {
+		return
 	}
-	if x.Retry != 0 {
-		w.mu.Lock()
-		w.retryAt(c.Now, x.Retry)
-		w.mu.Unlock()
+	w.e.waitTimed.Add(1)
+	if w.timer == nil {
+		w.timer = time.AfterFunc(untilMS(now, at), w.timeout)
+	} else {
+		w.timer.Reset(untilMS(now, at))
 	}
 }
 
@@ -282,158 +260,6 @@ func (e *Engine) beginWait(w *Waiter, c *command.Ctx, mask log.ShardSet) {
 func untilMS(now, deadline int64) time.Duration {
 	const most = 1 << 43 // ms: this fits a Duration
 	return time.Duration(min(max(deadline-now, 1), most)) * time.Millisecond
-}
-
-func copyArgs(args [][]byte) [][]byte {
-	e := copyEffect(&effect.Effect{Args: args})
-	return e.Args
-}
-
-// addPlace prepares w's place in the queue of key.
-func (w *Waiter) addPlace(key []byte) {
-	p := place{w: w, sh: w.e.shards[w.e.shardOf(key)]}
-	if q := p.sh.waits.queues[dbKey{uint16(w.db), string(key)}]; q != nil {
-		p.key = q.key // saves a copy
-	} else {
-		p.key = dbKey{uint16(w.db), string(key)}
-	}
-	w.places = append(w.places, p)
-}
-
-// join puts w at the end of all its queues. REQUIRES: the locks of w.mask are held.
-func (w *Waiter) join() {
-	for i := range w.places {
-		p := &w.places[i]
-		x := &p.sh.waits
-		q := x.queues[p.key]
-		if q == nil {
-			if x.queues == nil {
-				x.queues = make(map[dbKey]*waitQueue)
-			}
-			q = &waitQueue{key: p.key}
-			x.queues[p.key] = q
-		} else if q.last.w == w { // the command names the key twice
-			continue
-		}
-
-		// Append the place to the list.
-		p.q, p.prev, p.next = q, q.last, nil
-		if q.last == nil {
-			q.first = p
-		} else {
-			q.last.next = p
-		}
-		q.last = p
-		q.n++
-
-		// Count what waits here.
-		if w.anyChange {
-			q.anyChange++
-		}
-		x.need(w.mask, 1)
-	}
-}
-
-// leave removes w from all queues that it is in. REQUIRES: the locks of w.mask are held.
-func (w *Waiter) leave() {
-	for i := range w.places {
-		p := &w.places[i]
-		q := p.q
-		if q == nil {
-			continue
-		}
-
-		if p.prev == nil {
-			q.first = p.next
-		} else {
-			p.prev.next = p.next
-		}
-		if p.next == nil {
-			q.last = p.prev
-		} else {
-			p.next.prev = p.prev
-		}
-
-		p.q, p.prev, p.next = nil, nil, nil
-		q.n--
-		if w.anyChange {
-			q.anyChange--
-		}
-		if q.n == 0 {
-			delete(p.sh.waits.queues, q.key)
-		}
-		p.sh.waits.need(w.mask, -1)
-	}
-}
-
-// takeReady removes the queue of the key that became ready first from the list, and returns it.
-func (x *waits) takeReady() *waitQueue {
-	q := x.ready[0]
-	q.ready, x.ready[0] = false, nil
-	if len(x.ready) == 1 {
-		x.ready = x.ready[:0] // keeps the memory in the usual case
-	} else {
-		x.ready = x.ready[1:]
-	}
-	return q
-}
-
-// need adds n to the number of waiters that need the shards of mask.
-func (x *waits) need(mask log.ShardSet, n int) {
-	for m := mask; m != 0; m = m.Rest() {
-		i := m.First()
-		if x.needs[i] += n; x.needs[i] > 0 {
-			x.mask.Add(i)
-		} else {
-			x.mask.Remove(i)
-		}
-	}
-}
-
-// makesReady reports whether an effect can make a key ready. The effects left out here add no
-// element. Planning the waiters' commands again after them would only move the waiters to the ends
-// of their queues.
-func makesReady(e *effect.Effect) bool {
-	switch e.Op {
-	case effect.XAck, effect.XDel, effect.XTrim, effect.XSetID, effect.XCfgSet, effect.XIDMPRecord,
-		effect.PExpireAt, effect.Persist:
-		return false
-	// XNACK gives entries to the consumer without a name. Readers with CLAIM can take them at once.
-	case effect.XClaim:
-		return len(e.Args[2]) == 0
-	// Readers of a deleted group get an error.
-	case effect.XGroup:
-		sub := string(e.Args[0])
-		return sub == "CREATE" || sub == "DESTROY"
-	}
-	return true
-}
-
-// noteReady marks the keys of an effect as ready if clients wait for them. REQUIRES: sh.mu held.
-func (sh *shard) noteReady(e *effect.Effect) {
-	if !makesReady(e) {
-		return
-	}
-	if e.Op.Keys() == effect.NoKeys {
-		for key, q := range sh.waits.queues {
-			if _, swapped := SwappedWith(e, key.db); swapped || q.anyChange > 0 && flushes(e, key.db) {
-				sh.markReady(q)
-			}
-		}
-		return
-	}
-	e.EachKey(func(key []byte) {
-		if q := sh.waits.queues[dbKey{e.DB, string(key)}]; q != nil && (e.Op != effect.Del || q.anyChange > 0) {
-			sh.markReady(q)
-		}
-	})
-}
-
-func (sh *shard) markReady(q *waitQueue) {
-	if !q.ready {
-		q.ready, q.since = true, sh.readyClock.Add(1)
-		sh.waits.ready = append(sh.waits.ready, q)
-	}
 }
 
 func (w *Waiter) timeout() { w.answer(func(r *resp.Writer) { r.NullArray() }) }

@@ -51,3 +51,25 @@ func TestWaiterOnVeryManyKeysWithRepeats(t *testing.T) {
 		t.Errorf("the waiter's reply, and the length of the list: %q", got)
 	}
 }
+
+// TestWaiterIsNotReusedAfterItsTimer: a timer that has fired may still be on its way to the waiter.
+// It would end the next wait.
+func TestWaiterIsNotReusedAfterItsTimer(t *testing.T) {
+	s := &panicStore{Store: openDatabases(t, crashfs.New(), 1, &gate.Clock{MS: 1_800_000_000_000})}
+	defer s.Close()
+	done := make(chan struct{}, 1)
+	w := &engine.Waiter{Client: engine.Client{Done: func(*engine.Waiter) { done <- struct{}{} }}}
+	wait := func(line string) {
+		s.E.RunBlocking(s.ctx(line, nil), new(engine.Ticket), func() *engine.Waiter { return w })
+	}
+
+	wait("blpop k 1000")
+	s.E.Run(s.ctx("rpush k v", nil), new(engine.Ticket))
+	if <-done; !w.Reusable() {
+		t.Fatal("a waiter that was served in time is not reusable")
+	}
+	wait("blpop k 0.001")
+	if <-done; w.Reusable() {
+		t.Error("a waiter is reusable although its timer has fired")
+	}
+}

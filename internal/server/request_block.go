@@ -10,18 +10,21 @@ import (
 	"github.com/kevydb/kevy/resp"
 )
 
-// keptOfWait is the most bytes of a request and its reply that a session keeps for its next wait.
-const keptOfWait = 4 << 10
+// A session keeps the memory of a wait for its next wait, up to these sizes.
+const (
+	keptOfWait     = 4 << 10 // bytes of the request and its reply
+	keptArgsOfWait = 32
+)
 
 // blocked is the data command in which a session waits.
 type blocked struct {
 	cmd     *command.Command
 	args    [][]byte
-	room    keptArgs      // memory of args
-	reply   []byte        // memory of the reply
-	muted   bool          // by CLIENT REPLY
-	worked  time.Duration // before the wait; the time of waiting does not count
-	refused refusal       // set by whoever serves the client
+	room    keptArgs       // memory of args
+	spare   *engine.Waiter // of the last wait, or nil
+	muted   bool           // by CLIENT REPLY
+	worked  time.Duration  // before the wait; the time of waiting does not count
+	refused refusal        // set by whoever serves the client
 }
 
 // runBlocking runs a data command that may have to wait, and reports whether it waits. If so, the
@@ -35,10 +38,7 @@ func (s *session) runBlocking(c *command.Ctx, t *engine.Ticket) (waits bool) {
 		b.cmd, b.args, b.muted, b.refused = cmd, b.room.keep(c.Args), s.muted(), refusal{}
 		b.worked = max(0, s.mark(false)-began)
 		s.srv.blocked.Add(1)
-		return &engine.Waiter{
-			Client: s.bound.waiter, W: resp.Writer{Proto: s.conn.W.Proto, Buf: b.reply[:0]},
-			Ticket: engine.Ticket{Client: s.id, Author: s.author},
-		}
+		return s.nextWaiter()
 	})
 	if w == nil {
 		s.recordCall(cmd, c.Args, max(0, s.mark(false)-began), len(c.W.Buf)-start)
@@ -57,6 +57,19 @@ func (s *session) runBlocking(c *command.Ctx, t *engine.Ticket) (waits bool) {
 	return true
 }
 
+// nextWaiter returns the engine's waiter for a wait that begins.
+func (s *session) nextWaiter() *engine.Waiter {
+	w := s.bound.blocked.spare
+	if w == nil {
+		w = &engine.Waiter{Client: s.bound.waiter}
+	}
+	s.bound.blocked.spare = nil
+	w.W = resp.Writer{Proto: s.conn.W.Proto, Buf: w.W.Buf[:0]}
+	w.Ticket.Reset()
+	w.Ticket.Client, w.Ticket.Author = s.id, s.author
+	return w
+}
+
 // permitLate checks a waiting command again, because the user's permissions may change during the
 // wait. Like waitDone, it runs on the goroutine of whoever serves the client.
 func (s *session) permitLate(cmd *command.Command, args [][]byte) string {
@@ -68,9 +81,10 @@ func (s *session) waitDone(*engine.Waiter) { s.conn.Resume(s.bound.resume) }
 // waitOver ends a wait that has a reply. It runs on the loop.
 func (s *session) waitOver() {
 	w, b := s.work.waiting(), s.bound.blocked
-	s.bound.blocked.reply = w.W.Buf
-	if cap(b.room.buf)+cap(b.room.args)+cap(w.W.Buf) > keptOfWait {
+	if cap(b.room.buf)+cap(w.W.Buf) > keptOfWait || cap(b.room.args) > keptArgsOfWait {
 		s.bound.blocked = blocked{}
+	} else if w.Reusable() {
+		s.bound.blocked.spare = w
 	}
 	if isSlotGone(w.W.Buf) {
 		s.endWait()

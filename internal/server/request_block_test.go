@@ -347,3 +347,45 @@ func TestBlockedClaimInPause(t *testing.T) {
 		t.Errorf("got %s, want the entry", got)
 	}
 }
+
+// TestWaitsOfOneClient checks that a wait keeps nothing of the client's previous wait: neither its
+// timeout, nor its keys, nor its database.
+func TestWaitsOfOneClient(t *testing.T) {
+	s := start(t, testOptions{databases: 4})
+	c, w := s.client(), s.client()
+	wait := func(line string) {
+		t.Helper()
+		c.send(line)
+		s.waitBlocked(1)
+	}
+	push := func(key string) {
+		t.Helper()
+		w.want("RPUSH "+key+" v", ":1")
+		if got, want := c.read(), "*["+key+" v]"; got != want {
+			t.Fatalf("got %s, want %s", got, want)
+		}
+	}
+
+	wait("BLPOP a b c 1000")
+	push("c")
+	wait("BLPOP b 0")
+	if got := w.field("clients", "clients_in_timeout_table"); got != "0" {
+		t.Errorf("clients_in_timeout_table:%s for a wait without a timeout", got)
+	}
+	w.want("RPUSH a v", ":1")
+	w.want("LLEN a", ":1")
+	push("b")
+
+	c.want("SELECT 3", "+OK")
+	wait("BLPOP b 1000")
+	w.want("RPUSH b v", ":1")
+	w.want("LLEN b", ":1")
+	w.want("SELECT 3", "+OK")
+	push("b")
+
+	if r, err := c.Do("BLPOP", "b", "0.01"); err != nil || !r.Null {
+		t.Fatalf("a short wait after a long one: %s, %v", show(&r), err)
+	}
+	wait("BLPOP b 1000")
+	push("b")
+}
