@@ -12,12 +12,21 @@ import (
 // byte of length follows) and 13 bits of distance.
 //
 // This implementation finds the same references as Redis, so compressed strings are equal byte for
-// byte.
+// byte. Unlike Redis, it leaves a long string uncompressed if samples of the string hardly shrink.
 const (
 	lzfTable    = 1 << 16
 	lzfLiterals = 32      // most literals of one run
 	lzfDistance = 1 << 13 // greatest distance of a reference
 	lzfMatch    = 264     // longest match of a reference, in bytes
+)
+
+// LZF is slowest on bytes that it can't compress, such as images and encrypted values. So a long
+// string is first judged by samples.
+const (
+	sampledFrom = 64 << 10        // bytes of the shortest such string
+	sampleEvery = 128 << 10       // bytes for which one sample stands
+	sampleBytes = 2 * lzfDistance // so the sample has references of every distance
+	sampleGain  = sampleBytes / 8 // bytes that a sample must lose
 )
 
 // lzfMatcher records where each sequence of three bytes was last seen. An entry is a position plus
@@ -31,21 +40,45 @@ type lzfMatcher struct {
 var lzfMatchers = sync.Pool{New: func() any { return new(lzfMatcher) }}
 
 // appendPacked appends in to dst in compressed form. ok is false if the result is not at least five
-// bytes shorter. Then the appended bytes mean nothing.
+// bytes shorter, or if samples show that the gain is small. Then the appended bytes mean nothing.
 func appendPacked(dst, in []byte) (out []byte, ok bool) {
 	if len(in) <= 4 || len(in) > 1<<31 {
 		return dst, false
 	}
 	m := lzfMatchers.Get().(*lzfMatcher)
+	defer lzfMatchers.Put(m)
+	dst = slices.Grow(dst, len(in)+len(in)/lzfLiterals+2*lzfLiterals) // if there are only literals
+	room := dst[len(dst):cap(dst)]
+	if len(in) >= sampledFrom && !m.samplesShrink(room, in) {
+		return dst, false
+	}
+	n, ok := m.packAnew(room, in)
+	return dst[:len(dst)+n], ok
+}
+
+// samplesShrink reports whether any sample of in gets shorter by sampleGain. It overwrites room.
+func (m *lzfMatcher) samplesShrink(room, in []byte) bool {
+	for part := range slices.Chunk(in, sampleEvery) {
+		if len(part) < sampleBytes {
+			break
+		}
+		middle := part[(len(part)-sampleBytes)/2:][:sampleBytes]
+		if n, ok := m.packAnew(room, middle); ok && n <= sampleBytes-sampleGain {
+			return true
+		}
+	}
+	return false
+}
+
+// packAnew is pack, after which m has forgotten the string.
+func (m *lzfMatcher) packAnew(out, in []byte) (n int, ok bool) {
 	if uint64(m.base)+lzfDistance+uint64(len(in)) >= 1<<32 {
 		*m = lzfMatcher{}
 	}
 	m.base += lzfDistance
-	dst = slices.Grow(dst, len(in)+len(in)/lzfLiterals+2*lzfLiterals) // if there are only literals
-	n, ok := m.pack(dst[len(dst):cap(dst)], in)
+	n, ok = m.pack(out, in)
 	m.base += uint32(len(in))
-	lzfMatchers.Put(m)
-	return dst[:len(dst)+n], ok
+	return n, ok
 }
 
 // pack compresses in to out, and returns the length of the result.

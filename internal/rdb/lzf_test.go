@@ -56,6 +56,31 @@ func TestPack(t *testing.T) {
 	}
 }
 
+// TestPackSamples checks which long strings are compressed: not one that would hardly shrink, but
+// one whose compressible part comes late, and one with only distant repeats.
+func TestPackSamples(t *testing.T) {
+	rng := rand.New(rand.NewPCG(1, 1))
+	letters := make([]byte, 1<<20)
+	for i := range letters {
+		letters[i] = 'a' + byte(rng.IntN(26))
+	}
+	if b := pack(letters[:sampledFrom-1]); b == nil || len(b) < sampledFrom*7/8 {
+		t.Errorf("%d random letters become %d bytes, want a small gain", sampledFrom-1, len(b))
+	}
+	if b := pack(letters); b != nil {
+		t.Errorf("%d random letters were compressed to %d bytes", len(letters), len(b))
+	}
+
+	for name, in := range map[string][]byte{
+		"late zeros":      append(bytes.Clone(letters), make([]byte, sampleEvery)...),
+		"distant repeats": bytes.Repeat(letters[:lzfDistance-100], 20),
+	} {
+		if out, ok := unpack(pack(in), uint64(len(in))); !ok || !bytes.Equal(out, in) {
+			t.Errorf("%s: not compressed, or not to the same bytes", name)
+		}
+	}
+}
+
 // TestPackForgets checks that positions of earlier strings are forgotten after 4 GiB.
 func TestPackForgets(t *testing.T) {
 	m := lzfMatchers.Get().(*lzfMatcher)
