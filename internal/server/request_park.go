@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"runtime"
 	"runtime/debug"
 	"time"
 
@@ -110,6 +111,8 @@ func (s *session) startJob(kind int, fn func(*job)) {
 		if kind == jobWaits {
 			s.srv.blocked.Add(1)
 			defer s.srv.blocked.Add(-1)
+		} else {
+			growStack()
 		}
 		if cancel != nil {
 			defer cancel(nil)
@@ -133,6 +136,15 @@ func (s *session) startJob(kind int, fn func(*job)) {
 		}
 		s.conn.Resume(func() { s.deliver(j, muted) })
 	})
+}
+
+// growStack makes the stack of a new goroutine large enough for the engine. The runtime would do so
+// in several steps, and adjust all open calls in each. That costs a short job a tenth of its time.
+//
+//go:noinline
+func growStack() {
+	var room [10 << 10]byte
+	runtime.KeepAlive(&room)
 }
 
 // run calls fn. A panic of fn is kept in j.err and does not end the process. That is safe: the
