@@ -170,13 +170,14 @@
 // # Clients that wait for a key
 //
 // When the planner of a command such as BLPOP finds nothing, it calls Ctx.Block, and the client
-// becomes a Waiter. It has no goroutine. Whoever folds an effect on a key serves that key's queue
-// before it unlocks, and after a transaction or script as a whole (keys_wait.go). A write locks
-// beforehand the shards that the waiters on its shards need. Before anything is popped, the
-// connection is claimed (resp.Conn.Claim): its socket is asked whether the client is still there,
-// and a hang-up after that does not close the connection before the reply is sent. The ACL is asked
-// again before the command is planned again (Waiter.Permit). This may happen on another session's
-// goroutine, so Permit only decides, and the loop of the waiter's session counts and logs.
+// becomes a Waiter (keys_wait.go). It has no goroutine, and a client may use it again for its next
+// wait. Whoever folds an effect on a key serves that key's queue (keys_wait_queue.go) before it
+// unlocks, and after a transaction or script as a whole. A write locks beforehand the shards that
+// the waiters on its shards need. Before anything is popped, the connection is claimed
+// (resp.Conn.Claim): its socket is asked whether the client is still there, and a hang-up after
+// that does not close the connection before the reply is sent. The ACL is asked again before the
+// command is planned again (Waiter.Permit). This may happen on another session's goroutine, so
+// Permit only decides, and the loop of the waiter's session counts and logs.
 //
 // # Reads of many keys
 //

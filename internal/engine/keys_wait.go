@@ -6,7 +6,6 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
-	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )
@@ -220,9 +219,7 @@ func (e *Engine) beginWait(w *Waiter, c *command.Ctx, mask log.ShardSet) {
 	if args == nil {
 		args = c.Args
 	}
-	w.room = w.room.emptied()
-	w.args = w.room.effect(&effect.Effect{Args: args}).Args
-	w.e, w.cmd, w.db, w.noTouch, w.mask = e, c.Cmd, c.DB, c.NoTouch, mask
+	w.e, w.cmd, w.args, w.db, w.noTouch, w.mask = e, c.Cmd, w.room.only(args), c.DB, c.NoTouch, mask
 	w.kind, w.anyChange = x.Kind, x.AnyChange
 	w.setPlaces(x.Keys)
 	w.join()

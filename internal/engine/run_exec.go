@@ -422,10 +422,5 @@ func (g *group) rollback() {
 
 // copyEffect returns a copy of e that shares no memory with it.
 func copyEffect(e *effect.Effect) effect.Effect {
-	size := 0
-	for _, a := range e.Args {
-		size += len(a)
-	}
-	c := copies{text: make([]byte, 0, size), args: make([][]byte, 0, len(e.Args))}
-	return c.effect(e)
+	return effect.Effect{Op: e.Op, DB: e.DB, Args: new(copies).only(e.Args)}
 }
