@@ -7,8 +7,8 @@ import (
 	"github.com/kevydb/kevy/log/effect"
 )
 
-// copies has copies of the arguments of a group's effects, or of a request. Its memory is used
-// again for the next one.
+// copies has copies of the arguments of a group's effects. Its memory is used again for the next
+// group.
 type copies struct {
 	text []byte
 	args [][]byte
@@ -24,20 +24,6 @@ func (c *copies) effect(e *effect.Effect) effect.Effect {
 	}
 	c.text, c.args = text, args
 	return effect.Effect{Op: e.Op, DB: e.DB, Args: slices.Clip(args[first:])}
-}
-
-// only returns copies of args, which take the place of all earlier copies. Memory that is too small
-// is replaced by just enough.
-func (c *copies) only(args [][]byte) [][]byte {
-	size := 0
-	for _, a := range args {
-		size += len(a)
-	}
-	if c.text == nil || cap(c.text) < size {
-		c.text = make([]byte, 0, size)
-	}
-	c.text, c.args = c.text[:0], slices.Grow(c.args[:0], len(args))
-	return c.effect(&effect.Effect{Args: args}).Args
 }
 
 // emptied returns the memory without the copies, or nothing if it is large.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
@@ -34,8 +35,8 @@ type Waiter struct {
 	noTouch   bool
 	kind      state.Type
 	anyChange bool
-	mask      log.ShardSet // shards of all keys of the command
-	room      copies       // memory of args
+	mask      log.ShardSet  // shards of all keys of the command
+	room      longcopy.Kept // memory of args
 
 	mu    sync.Mutex
 	over  bool        // guarded by mu
@@ -219,7 +220,7 @@ func (e *Engine) beginWait(w *Waiter, c *command.Ctx, mask log.ShardSet) {
 	if args == nil {
 		args = c.Args
 	}
-	w.e, w.cmd, w.args, w.db, w.noTouch, w.mask = e, c.Cmd, w.room.only(args), c.DB, c.NoTouch, mask
+	w.e, w.cmd, w.args, w.db, w.noTouch, w.mask = e, c.Cmd, w.room.Keep(args), c.DB, c.NoTouch, mask
 	w.kind, w.anyChange = x.Kind, x.AnyChange
 	w.setPlaces(x.Keys)
 	w.join()

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
@@ -32,7 +33,7 @@ type largeCommand struct {
 // newLargeCommand returns the command of c, which writes to the database target.
 func (e *Engine) newLargeCommand(c *command.Ctx, target int) *largeCommand {
 	x := &largeCommand{
-		e: e, cmd: c.Cmd, args: new(copies).only(c.Args), dbs: slices.Compact([]int{c.DB, target}),
+		e: e, cmd: c.Cmd, args: longcopy.CloneArgs(c.Args), dbs: slices.Compact([]int{c.DB, target}),
 		lfu: c.LFU, keep: c.KeepExpired,
 	}
 	for _, i := range command.KeyPositions(x.cmd, x.args, nil) {

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -422,5 +423,5 @@ func (g *group) rollback() {
 
 // copyEffect returns a copy of e that shares no memory with it.
 func copyEffect(e *effect.Effect) effect.Effect {
-	return effect.Effect{Op: e.Op, DB: e.DB, Args: new(copies).only(e.Args)}
+	return effect.Effect{Op: e.Op, DB: e.DB, Args: longcopy.CloneArgs(e.Args)}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -122,14 +123,7 @@ func (s *stream) admit(args [][]byte) error {
 	}
 
 	// The arguments lie in the reader's buffer, which the rest of a transaction overwrites.
-	own := make([][]byte, len(args))
-	for i, a := range args {
-		own[i] = bytes.Clone(a)
-		if own[i] == nil {
-			own[i] = []byte{}
-		}
-	}
-	s.queue = append(s.queue, request{db, own})
+	s.queue = append(s.queue, request{db, longcopy.CloneArgs(args)})
 	return nil
 }
 

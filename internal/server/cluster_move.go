@@ -7,6 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/cluster/move"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -42,7 +43,7 @@ func migrateSlotsCommand(s *session, args [][]byte) {
 	case s.srv.eng.IsReplica():
 		s.w.Error("ERR " + move.ErrNotPrimary.Error())
 	default:
-		orders := cloneArgs(args[2:])
+		orders := longcopy.CloneArgs(args[2:])
 		s.changeTopology(func(ctx context.Context, m *move.Mover) error { return m.Migrate(ctx, orders) })
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/units"
 	"github.com/kevydb/kevy/resp"
 )
@@ -188,7 +189,7 @@ func bulkText(reply []byte) string {
 // debugObject is DEBUG OBJECT key, in Redis's format as far as that has a meaning here. It also
 // shows a key that is past its deadline but not deleted yet.
 func debugObject(s *session, args [][]byte) {
-	key, db := cloneArgs(args[2:])[0], s.db
+	key, db := longcopy.CloneArgs(args[2:])[0], s.db
 	s.parkRun(func(w *resp.Writer) {
 		encoding := s.srv.inspect(db, []byte("object"), []byte("encoding"), key)
 		if encoding[0] == '-' || string(encoding) == "$-1\r\n" {
@@ -221,7 +222,7 @@ func debugDigest(s *session, _ [][]byte) {
 
 // debugDigestValue is DEBUG DIGEST-VALUE key ...: a digest for each key's value.
 func debugDigestValue(s *session, args [][]byte) {
-	keys, db := cloneArgs(args[2:]), s.db
+	keys, db := longcopy.CloneArgs(args[2:]), s.db
 	s.parkRun(func(w *resp.Writer) {
 		w.Array(len(keys))
 		for _, key := range keys {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -35,7 +36,7 @@ func feedReadCommand(s *session, args [][]byte) {
 	by := s.feedCaller(args)
 	if by.MayBlock {
 		s.noteConsumer(args)
-		args = cloneArgs(args)
+		args = longcopy.CloneArgs(args)
 	}
 	s.parkWait(func(ctx context.Context, w *resp.Writer) { s.srv.feed.Read(ctx, args, w, by) })
 }
@@ -52,7 +53,7 @@ func feedFollowCommand(s *session, args [][]byte) {
 	if !s.multi.running { // a transaction holds the locks already
 		by.Tails = s.srv.eng.Tails
 		s.noteFollower(args[1])
-		args = cloneArgs(args)
+		args = longcopy.CloneArgs(args)
 	}
 	s.parkWait(func(ctx context.Context, w *resp.Writer) { s.srv.feed.Follow(ctx, args, w, by) })
 }
@@ -86,7 +87,7 @@ func (srv *Server) catchUp(ctx context.Context) bool {
 func feedScanCommand(s *session, args [][]byte) {
 	in := s.inGroup
 	if !s.multi.running {
-		args, in = cloneArgs(args), nil
+		args, in = longcopy.CloneArgs(args), nil
 	}
 	by := s.feedCaller(args)
 	s.parkRun(func(w *resp.Writer) {

@@ -3,6 +3,7 @@ package server
 import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )
@@ -26,7 +27,7 @@ func (s *session) frozenAll(args [][]byte, read func(v *engine.Views, args [][]b
 		s.runSlow(s.cmd, args)
 		return
 	}
-	args = cloneArgs(args)
+	args = longcopy.CloneArgs(args)
 	s.startJob(jobRuns, func(j *job) {
 		v, err := s.srv.eng.FreezeAll()
 		if err != nil {

@@ -1,12 +1,15 @@
 package server
 
-import "github.com/kevydb/kevy/internal/transfer"
+import (
+	"github.com/kevydb/kevy/internal/longcopy"
+	"github.com/kevydb/kevy/internal/transfer"
+)
 
 const msgMigrateGroup = "ERR MIGRATE is not allowed in a transaction: it waits for another server"
 
 // migrateCommand is MIGRATE. It runs on a goroutine, because it waits for another server.
 func migrateCommand(s *session, args [][]byte) {
-	m, bad := transfer.Parse(cloneArgs(args))
+	m, bad := transfer.Parse(longcopy.CloneArgs(args))
 	switch {
 	case bad != "":
 		s.w.Error(bad)

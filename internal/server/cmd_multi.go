@@ -7,6 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/longcopy"
 )
 
 const msgExecAbort = "EXECABORT Transaction discarded because of previous errors."
@@ -59,7 +60,7 @@ func (m *multi) add(cmd *command.Command, args [][]byte) {
 
 	// A command of the server itself may use its arguments after the transaction: see onLoop.
 	if cmd.Plan == nil {
-		args, m.local = cloneArgs(args), true
+		args, m.local = longcopy.CloneArgs(args), true
 	} else {
 		args = m.room.keep(args, size)
 	}

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/longcopy"
 )
 
 // queueRoom is memory for the first commands of a transaction. Most transactions fit into it, and
@@ -21,12 +22,12 @@ var queueRooms = sync.Pool{New: func() any { return new(queueRoom) }}
 // keep returns a copy of args, which have size bytes together. The copy is valid until release.
 func (r *queueRoom) keep(args [][]byte, size int) [][]byte {
 	if len(args) > len(r.args)-r.usedArgs || size > len(r.bytes)-r.usedBytes {
-		return cloneArgs(args)
+		return longcopy.CloneArgs(args)
 	}
 	end := r.usedArgs + len(args)
-	k := keptArgs{args: r.args[r.usedArgs:end:end], buf: r.bytes[r.usedBytes:]}
+	k := longcopy.Kept{Args: r.args[r.usedArgs:end:end], Text: r.bytes[r.usedBytes:]}
 	r.usedArgs, r.usedBytes = end, r.usedBytes+size
-	return k.keep(args)
+	return k.Keep(args)
 }
 
 // release returns the room to the pool.

@@ -8,6 +8,7 @@ import (
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/past"
 	"github.com/kevydb/kevy/internal/source"
 	"github.com/kevydb/kevy/resp"
@@ -68,7 +69,7 @@ func pastAtCommand(s *session, args [][]byte) {
 	if !ok {
 		return
 	}
-	args, db := cloneArgs(args[2:]), s.db
+	args, db := longcopy.CloneArgs(args[2:]), s.db
 	s.askPast(func(ctx context.Context, w *resp.Writer) error {
 		return s.srv.past().At(ctx, points[0], db, cmd, args, w)
 	})

@@ -10,13 +10,14 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/past"
 )
 
 // pastRestoreCommand is PAST.RESTORE point KEY key... | KEYS n key... | PREFIX p [MISSING] [ALLDBS]
 // [INPARTS] [DRYRUN].
 func pastRestoreCommand(s *session, args [][]byte) {
-	args = cloneArgs(args)
+	args = longcopy.CloneArgs(args)
 	which, o, bad := parseRestore(args, s.db)
 	if bad != "" {
 		s.w.Error(cmp.Or(s.unquotedPoint(args, 1), bad))

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/undo"
 	"github.com/kevydb/kevy/resp"
 )
@@ -15,7 +16,7 @@ import (
 // pastUndoCommand is PAST.UNDO [SINCE point] [UNTIL point] [CLIENT name] [USER name] [COMMAND verb]
 // [ID id] [PREFIX p | KEY k] [DB n] [NEWID id] [DRYRUN].
 func pastUndoCommand(s *session, args [][]byte) {
-	req, bad := s.parseUndo(cloneArgs(args))
+	req, bad := s.parseUndo(longcopy.CloneArgs(args))
 	if bad != "" {
 		s.w.Error(bad)
 		return

@@ -9,6 +9,7 @@ import (
 	"github.com/kevydb/kevy/internal/clientinfo"
 	"github.com/kevydb/kevy/internal/cluster/primaryport"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/pubsub"
 	"github.com/kevydb/kevy/resp"
 )
@@ -133,7 +134,7 @@ func (s *session) export() *primaryport.Session {
 		}
 	}
 	for _, q := range m.queue {
-		out.Queue = append(out.Queue, cloneArgs(q.Args))
+		out.Queue = append(out.Queue, longcopy.CloneArgs(q.Args))
 	}
 	return out
 }

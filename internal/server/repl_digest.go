@@ -6,6 +6,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
@@ -33,7 +34,7 @@ func digestCommand(s *session, args [][]byte) {
 	// The other forms run on a goroutine, which outlives the request's buffer. SOURCE and AT may wait
 	// for another server.
 	srv := s.srv
-	args = cloneArgs(args)
+	args = longcopy.CloneArgs(args)
 	prefix := args[1]
 	if s.hiddenKeys() {
 		s.w.Error(msgDatabaseDenied)
@@ -98,7 +99,7 @@ func (s *session) parkDigest(get func(context.Context) (replica.Digest, error)) 
 
 // replFreezeCommand is REPL.FREEZE. The digest is computed after the reply.
 func replFreezeCommand(s *session, args [][]byte) {
-	args = cloneArgs(args)
+	args = longcopy.CloneArgs(args)
 	s.onLink(func(w *resp.Writer, k *replica.Link) {
 		at, run, err := k.Freeze(args[1])
 		if err != nil {

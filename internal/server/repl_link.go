@@ -5,6 +5,7 @@ import (
 	"net"
 
 	"github.com/kevydb/kevy/internal/clientinfo"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/resp"
 )
@@ -12,12 +13,12 @@ import (
 // The commands that a kevy replica sends to its primary. Package replica describes the protocol.
 
 func replSnapshotCommand(s *session, args [][]byte) {
-	args = cloneArgs(args)
+	args = longcopy.CloneArgs(args)
 	s.onLink(func(w *resp.Writer, k *replica.Link) { replyDocument(w)(k.Offer(args[1:])) })
 }
 
 func replFetchCommand(s *session, args [][]byte) {
-	args = cloneArgs(args)
+	args = longcopy.CloneArgs(args)
 	s.onLink(func(w *resp.Writer, k *replica.Link) { replyDocument(w)(k.Fetch(args[1:])) })
 }
 
@@ -95,7 +96,7 @@ func (s *session) servesReplica() {
 }
 
 func replCheckCommand(s *session, args [][]byte) {
-	args = cloneArgs(args)
+	args = longcopy.CloneArgs(args)
 	s.onLink(func(w *resp.Writer, _ *replica.Link) {
 		sums, err := s.srv.role.Replicas().Check(args[1:])
 		if err != nil {
@@ -115,6 +116,6 @@ func replPullCommand(s *session, args [][]byte) {
 		s.w.Error(msgNoLink)
 		return
 	}
-	args = cloneArgs(args)
+	args = longcopy.CloneArgs(args)
 	s.parkWait(func(ctx context.Context, w *resp.Writer) { k.Serve(true, func() { k.Pull(ctx, args[1:], w) }) })
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -46,7 +47,7 @@ func waitCommand(s *session, args [][]byte) {
 func (s *session) awaitReplicas(
 	goal replica.Goal, timeout int64, dismissed <-chan struct{}, reply func(w *resp.Writer, n int),
 ) {
-	cmd, args, muted, worked := s.cmd, cloneArgs(s.args), s.muted(), time.Since(s.began)
+	cmd, args, muted, worked := s.cmd, longcopy.CloneArgs(s.args), s.muted(), time.Since(s.began)
 	if s.args = nil; s.reply == replySkip {
 		s.setReplyMode(replyOn)
 	}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/longcopy"
 )
 
 // Reasons of the whole server to send requests through slowPath. Those of one session are in
@@ -86,7 +87,7 @@ func (s *session) admit(cmd *command.Command, args [][]byte, bad string) {
 	}
 
 	if s.leaving.Load() {
-		s.keepUnrun(cloneArgs(args))
+		s.keepUnrun(longcopy.CloneArgs(args))
 		return
 	}
 	if cmd == nil {

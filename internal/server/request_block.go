@@ -7,6 +7,7 @@ import (
 	"github.com/kevydb/kevy/internal/acl"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -20,7 +21,7 @@ const (
 type blocked struct {
 	cmd     *command.Command
 	args    [][]byte
-	room    keptArgs       // memory of args
+	room    longcopy.Kept  // memory of args
 	spare   *engine.Waiter // of the last wait, or nil
 	muted   bool           // by CLIENT REPLY
 	worked  time.Duration  // before the wait; the time of waiting does not count
@@ -35,7 +36,7 @@ func (s *session) runBlocking(c *command.Ctx, t *engine.Ticket) (waits bool) {
 	// The engine calls this function only if the command has to wait.
 	w := s.srv.eng.RunBlocking(c, t, func() *engine.Waiter {
 		b := &s.hooks().blocked
-		b.cmd, b.args, b.muted, b.refused = cmd, b.room.keep(c.Args), s.muted(), refusal{}
+		b.cmd, b.args, b.muted, b.refused = cmd, b.room.Keep(c.Args), s.muted(), refusal{}
 		b.worked = max(0, s.mark(false)-began)
 		s.srv.blocked.Add(1)
 		return s.nextWaiter()
@@ -81,7 +82,7 @@ func (s *session) waitDone(*engine.Waiter) { s.conn.Resume(s.bound.resume) }
 // waitOver ends a wait that has a reply. It runs on the loop.
 func (s *session) waitOver() {
 	w, b := s.work.waiting(), s.bound.blocked
-	if cap(b.room.buf)+cap(w.W.Buf) > keptOfWait || cap(b.room.args) > keptArgsOfWait {
+	if cap(b.room.Text)+cap(w.W.Buf) > keptOfWait || cap(b.room.Args) > keptArgsOfWait {
 		s.bound.blocked = blocked{}
 	} else if w.Reusable() {
 		s.bound.blocked.spare = w
@@ -89,7 +90,7 @@ func (s *session) waitOver() {
 	if isSlotGone(w.W.Buf) {
 		s.endWait()
 		s.unclaim()
-		s.rerouteLate(b.cmd, cloneArgs(b.args), b.muted)
+		s.rerouteLate(b.cmd, longcopy.CloneArgs(b.args), b.muted)
 		return
 	}
 	refused := b.refused.why != acl.Granted

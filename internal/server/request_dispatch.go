@@ -1,7 +1,6 @@
 package server
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/kevydb/kevy/internal/cluster/primaryport"
@@ -130,7 +129,7 @@ func (s *session) execute(cmd *command.Command, args [][]byte) {
 		// EXEC is shown after the commands of its transaction. A client of MONITOR gets the line of
 		// its own command after the reply. It gets no line for the RESET or QUIT that ends MONITOR.
 		if cmd.Name == "exec" || s.monitor {
-			defer func(args [][]byte) { s.srv.monitors.Show(cmd, args, s.db, s.monitorAddr()) }(cloneArgs(args))
+			defer func(args [][]byte) { s.srv.monitors.Show(cmd, args, s.db, s.monitorAddr()) }(longcopy.CloneArgs(args))
 		} else {
 			s.srv.monitors.Show(cmd, args, s.databaseAfter(cmd, args), s.monitorAddr())
 		}
@@ -241,7 +240,7 @@ func (s *session) writeDeferred(d *engine.Deferred, args [][]byte) {
 
 // runSlow runs a data command on a goroutine while the connection is parked.
 func (s *session) runSlow(cmd *command.Command, args [][]byte) {
-	args, db := cloneArgs(args), s.db
+	args, db := longcopy.CloneArgs(args), s.db
 	s.args = args
 	s.startJob(jobRuns, func(j *job) {
 		c := s.srv.takeCtx()
@@ -323,34 +322,4 @@ func (s *session) reject(text string) {
 	s.multi.doom()
 	s.srv.stats.ErrorReply(text)
 	s.w.Error(text)
-}
-
-// cloneArgs returns a copy of args that shares no memory with them.
-func cloneArgs(args [][]byte) [][]byte {
-	var k keptArgs
-	return k.keep(args)
-}
-
-// keptArgs is reusable memory for copies of a request's arguments.
-type keptArgs struct {
-	args [][]byte
-	buf  []byte
-}
-
-// keep returns copies of args, valid until the next call.
-func (k *keptArgs) keep(args [][]byte) [][]byte {
-	n := 0
-	for _, a := range args {
-		n += len(a)
-	}
-	if k.buf == nil || cap(k.buf) < n {
-		k.buf = make([]byte, 0, n)
-	}
-	k.args = slices.Grow(k.args[:0], len(args))[:len(args)]
-	free, kept := k.buf[:n], k.args
-	for i, a := range args {
-		end := longcopy.Copy(free, a)
-		kept[i], free = free[:end:end], free[end:]
-	}
-	return kept
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/longcopy"
 )
 
 // A command that writes much runs on a goroutine: see "Large groups" in package engine. This file
@@ -78,7 +79,7 @@ func (s *session) awaitsClaim(cmd *command.Command, args [][]byte) bool {
 	}
 
 	// A client that sends a write and hangs up does not lose the write.
-	args = cloneArgs(args)
+	args = longcopy.CloneArgs(args)
 	s.conn.ParkRunning()
 	claim.After(func() { s.conn.Resume(func() { s.again(cmd, args) }) })
 	return true

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -91,7 +92,7 @@ func (s *session) startJob(kind int, fn func(*job)) {
 
 	// The goroutine needs the request for SLOWLOG, and the connection reuses the request's buffer.
 	cmd, muted, began := s.cmd, s.muted(), time.Now()
-	args := cloneArgs(s.args)
+	args := longcopy.CloneArgs(s.args)
 	s.args = nil
 
 	// CLIENT REPLY SKIP is for this command only, and muted remembers it.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/longcopy"
 )
 
 // The server's side of package pause: the gate bits, and the requests that wait.
@@ -50,7 +51,7 @@ func (p *postponed) Client() uint64 { return p.s.id }
 
 // Park implements pause.Request. It runs on the loop.
 func (p *postponed) Park() {
-	p.args = cloneArgs(p.args) // a parked connection continues to read into its buffer
+	p.args = longcopy.CloneArgs(p.args) // a parked connection continues to read into its buffer
 	p.s.unrun = p.args
 	if p.brief {
 		p.s.conn.ParkRunning()

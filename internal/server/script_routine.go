@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/stats"
 	"github.com/kevydb/kevy/resp"
 )
@@ -26,7 +27,7 @@ type scriptRoutine struct {
 	s     *session
 	cmd   *command.Command
 	args  [][]byte
-	kept  keptArgs
+	kept  longcopy.Kept
 	job   job
 	now   int64     // when the script began, unix ms; not used if it has to wait for another script
 	began time.Time // when the command began
@@ -63,9 +64,9 @@ func newScriptRoutine(srv *Server) *scriptRoutine {
 func (r *scriptRoutine) take(s *session, cmd *command.Command, args [][]byte) {
 	r.s, r.cmd = s, cmd
 	if strings.HasPrefix(cmd.Name, "eval") || strings.HasPrefix(cmd.Name, "fcall") {
-		r.args = r.kept.keep(args)
+		r.args = r.kept.Keep(args)
 	} else {
-		r.args = cloneArgs(args)
+		r.args = longcopy.CloneArgs(args)
 	}
 	j := &r.job
 	if cap(j.w.Buf) > keptMost {
@@ -79,8 +80,8 @@ func (r *scriptRoutine) take(s *session, cmd *command.Command, args [][]byte) {
 // leave drops what the script used, except the job, whose reply has yet to be delivered.
 func (r *scriptRoutine) leave() {
 	r.s, r.cmd, r.args = nil, nil, nil
-	if cap(r.kept.buf) > keptMost || cap(r.kept.args) > keptMost/32 {
-		r.kept = keptArgs{}
+	if cap(r.kept.Text) > keptMost || cap(r.kept.Args) > keptMost/32 {
+		r.kept = longcopy.Kept{}
 	}
 }
 

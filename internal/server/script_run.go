@@ -7,6 +7,7 @@ import (
 	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/pause"
 	"github.com/kevydb/kevy/internal/script"
 	"github.com/kevydb/kevy/internal/stats"
@@ -185,7 +186,7 @@ func (s *session) runScript(r *scriptRoutine) {
 	ran := false // a script that has run may reply any text
 	err := s.srv.eng.Script(c, &j.ticket, func() error { ran = true; return x.rt.Run(c, h) })
 	if !ran && isSlotGone(j.w.Buf) {
-		j.again = cloneArgs(r.args)
+		j.again = longcopy.CloneArgs(r.args)
 	}
 	if err != nil { // neither the script's reply nor its messages may leave if its group has failed
 		j.w.Buf, s.outbox.staged = j.w.Buf[:0], nil

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"iter"
 
+	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -216,9 +217,5 @@ func move(k keyState, to *state.Keyspace) error {
 
 // cloneEffect returns a copy of e that shares no memory with it.
 func cloneEffect(e *effect.Effect) effect.Effect {
-	args := make([][]byte, len(e.Args))
-	for i, a := range e.Args {
-		args[i] = bytes.Clone(a)
-	}
-	return effect.Effect{Op: e.Op, Args: args}
+	return effect.Effect{Op: e.Op, Args: longcopy.CloneArgs(e.Args)}
 }
