@@ -7,9 +7,11 @@ import (
 	"hash/crc32"
 	"io"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -96,6 +98,35 @@ func TestHeaderRefuses(t *testing.T) {
 	b[8] = sealedVersion + 1
 	if _, err := decodeHeader(b); !errors.Is(err, ErrVersion) || errors.Is(err, ErrCorrupt) {
 		t.Error(err)
+	}
+}
+
+// TestLongManifest: a store that keeps all of its log has a line for each FLUSHALL in each shard.
+// The manifest can still be read after 30,000 of them.
+func TestLongManifest(t *testing.T) {
+	tier.Long(t)
+	const flushes, shards = 30_000, 16
+	lineage := []Lineage{{Generation: newGeneration(1_800_000_000_000, 0, 0), Cause: CauseCreate}}
+	for n := range flushes {
+		last, now := lineage[n].Generation, 1_800_000_000_000+int64(n)
+		next := Lineage{Generation: newGeneration(now, 0, last), Cause: CauseFlush, Parent: last, TimeMS: now}
+		lineage = append(lineage, next)
+	}
+	m := &manifest{Version: manifestVersion}
+	for range shards {
+		m.Shards = append(m.Shards, shardManifest{FirstLive: 1, Lineage: lineage})
+	}
+
+	dir := t.TempDir()
+	if err := writeManifest(vfs.OS(), dir, m); err != nil {
+		t.Fatal(err)
+	}
+	got, err := readManifest(vfs.OS(), dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !slices.Equal(got.Shards[shards-1].Lineage, lineage) {
+		t.Error("the generations differ")
 	}
 }
 

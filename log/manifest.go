@@ -26,8 +26,11 @@ const (
 	// markersVersion is the version of a directory that may also have the markers of a cluster, and
 	// frames of the cause ByMove. Programs that do not know markers would serve keys of other groups.
 	markersVersion = 4
-	maxManifest    = 64 << 20
 )
+
+// maxManifest only keeps a stray file out of memory. A manifest grows with each generation that is
+// kept, by about 190 bytes a shard, and must stay readable however many there are.
+const maxManifest = 4 << 30
 
 // MaxShards is the largest number of shards. A group over several shards names them in 64 bits.
 const MaxShards = 64

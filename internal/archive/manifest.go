@@ -161,7 +161,7 @@ func (m *manifest) validate() error {
 	return nil
 }
 
-// encode returns the manifest as JSON with a checksum.
+// encode returns the manifest as JSON with a checksum. It fails if the result is too long to read.
 func (m *manifest) encode() ([]byte, error) {
 	// Use the lowest version that fits, so that older kevy versions read as many archives as possible.
 	m.Version = manifestVersion
@@ -180,11 +180,16 @@ func (m *manifest) encode() ([]byte, error) {
 	if err := m.validate(); err != nil {
 		return nil, err
 	}
+
 	b, err := json.Marshal(m)
 	if err != nil {
 		return nil, err
 	}
-	return vfs.AddChecksum(append(b, '\n')), nil
+	if b = vfs.AddChecksum(append(b, '\n')); len(b) > maxManifest {
+		return nil, fmt.Errorf("%s would have %d bytes, and at most %d can be read: begin another archive with archive-url",
+			manifestName, len(b), maxManifest)
+	}
+	return b, nil
 }
 
 // decodeManifest decodes and checks a manifest of any version.

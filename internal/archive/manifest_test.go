@@ -1,8 +1,11 @@
 package archive
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
@@ -50,6 +53,17 @@ func TestManifestRules(t *testing.T) {
 		if _, err := m.encode(); err == nil {
 			t.Errorf("%s: accepted", what)
 		}
+	}
+}
+
+// TestManifestBeyondLimit: a manifest that no reader would accept does not replace the stored one.
+func TestManifestBeyondLimit(t *testing.T) {
+	tier.Long(t)
+	m := sample()
+	retiree := retired{m.Histories[0].Shards[0].Segments[1].Parts[1].Name, 1}
+	m.Retired = slices.Repeat([]retired{retiree}, maxManifest/len(retiree.Name))
+	if _, err := m.encode(); err == nil || !strings.Contains(err.Error(), "archive-url") {
+		t.Errorf("got %v, want an error that names the remedy", err)
 	}
 }
 
