@@ -16,16 +16,50 @@ func planDump(c *Ctx) {
 		return
 	}
 
+	l := c.Limits()
+	d := dump{e: e, size: c.shard(c.Args[1]).Size(e), now: c.Now, form: dumpForm(l.ValkeyDump), plain: l.PlainDump}
+	if n := max(e.Elements(), d.size/dumpElement); c.defers(n) && !hasNamelessConsumer(e) {
+		c.deferReply(n, d.write)
+		return
+	}
+	d.write(c.W)
+}
+
+// dumpElement is how many bytes of a value count as an element. So the reply is also deferred for a
+// long string, or for a few long elements.
+const dumpElement = 100
+
+// dump is the reply of a DUMP.
+type dump struct {
+	e     state.Entry
+	size  int // of the value in memory
+	now   int64
+	form  rdb.Form
+	plain bool // strings are not compressed
+}
+
+func (d dump) write(reply *resp.Writer) {
 	// Most payloads are smaller than the value in memory. Compression needs a little more room.
-	size, l := c.shard(c.Args[1]).Size(e), c.Limits()
 	w := dumpWriters.Get().(*rdb.Writer)
-	w.Buf, w.Form, w.Plain = resp.TakeBuffer(size+size/16), dumpForm(l.ValkeyDump), l.PlainDump
-	dumpValue(w, e, c.Now)
+	w.Buf, w.Form, w.Plain = resp.TakeBuffer(d.size+d.size/16), d.form, d.plain
+	dumpValue(w, d.e, d.now)
 	payload := w.Payload()
-	c.W.Bulk(payload)
+	reply.Bulk(payload)
 	resp.ReturnBuffer(payload)
 	w.Buf = nil
 	dumpWriters.Put(w)
+}
+
+// hasNamelessConsumer reports whether e is a stream with a consumer whose name is empty. DUMP
+// writes when that consumer was seen, and this time may be read only under the shard's lock.
+func hasNamelessConsumer(e state.Entry) bool {
+	if e.Type() != state.TypeStream {
+		return false
+	}
+	s := e.WalkStream()
+	return !s.EachGroup(func(g state.Group) bool {
+		return g.EachConsumer(func(x state.Consumer) bool { return len(x.Name()) > 0 })
+	})
 }
 
 // dumpWriters has writers with their memory for the nodes of streams.

@@ -15,7 +15,7 @@ import (
 )
 
 // longValues has for each type: the command that adds element #, commands that change the value,
-// and commands with long replies.
+// and commands with long replies. DUMP is such a command for each type.
 var longValues = []struct {
 	add            string
 	changes, reads []string
@@ -65,7 +65,7 @@ func TestDeferredReplies(t *testing.T) {
 
 		// Half of the replies are written beside the writer, and half after the value is gone.
 		var checks []func()
-		for _, line := range v.reads {
+		for _, line := range append(v.reads, "DUMP k") {
 			checks = append(checks, deferred(t, s.E, line, 2), deferred(t, s.E, line, 3))
 		}
 		change()
@@ -87,6 +87,35 @@ func TestDeferredReplies(t *testing.T) {
 			t.Errorf("%s: %v", v.add, err)
 		}
 		s.Close()
+	}
+}
+
+// TestDeferredDump covers what DUMP has beyond elements: a long string, and consumer groups.
+func TestDeferredDump(t *testing.T) {
+	s := gate.Open(t, crashfs.New(), 2, &gate.Clock{MS: 1_800_000_000_000})
+	defer s.Close()
+	s.Do("SETRANGE text 2000000 end")
+	for range 12_000 {
+		s.Do("XADD jobs * f v")
+	}
+	s.Do("XGROUP CREATE jobs g 0")
+	s.Do("XREADGROUP GROUP g worker COUNT 500 STREAMS jobs >")
+
+	text, jobs := deferred(t, s.E, "DUMP text", 2), deferred(t, s.E, "DUMP jobs", 2)
+	s.Do("SETRANGE text 7 changed")
+	s.Do("XREADGROUP GROUP g worker COUNT 500 STREAMS jobs >")
+	s.Do("XAUTOCLAIM jobs g other 0 0")
+	text()
+	jobs()
+
+	// XNACK gives an entry to the consumer with the empty name, whose clock a view does not keep.
+	s.Do("XNACK jobs g FAIL IDS 1 1800000000000-0")
+	c := s.E.NewCtx()
+	c.Args, c.W = bytes.Fields([]byte("DUMP jobs")), new(resp.Writer)
+	c.Cmd, _ = command.Resolve(c.Args)
+	if d := s.E.RunOrDefer(c, new(engine.Ticket)); d != nil {
+		d.Write(c.W, new(engine.Ticket))
+		t.Error("DUMP was deferred, although it reads a consumer's clock")
 	}
 }
 
