@@ -53,10 +53,10 @@ func (f *finger) find(t *tree, key uint64, name []byte, at nameAt) arena.Ref {
 	return c.named(key, name, at)
 }
 
-// keepShared filters the entries of a leaf of another set, whose arena is a. It keeps the members
-// that t has too. Only members with equal keys are read, and their waits for memory overlap.
-func (f *finger) keepShared(t *tree, a *arena.Arena, leaf []uint64) []uint64 {
-	var partners [nodeWords]arena.Ref
+// keepEqualKeys filters the entries of a leaf of another hashed tree, whose arena is a. It keeps
+// those whose key t has too, and stores t's first element with that key in partners. It reads no
+// element, but prefetches each pair, so that their waits for memory overlap.
+func (f *finger) keepEqualKeys(t *tree, a *arena.Arena, leaf []uint64, partners *[nodeWords]arena.Ref) []uint64 {
 	var places arena.Places
 	n := 0
 	for _, entry := range leaf {
@@ -71,10 +71,16 @@ func (f *finger) keepShared(t *tree, a *arena.Arena, leaf []uint64) []uint64 {
 		}
 	}
 	places.Prefetch(1)
+	return leaf[:n]
+}
 
-	kept := leaf[:0]
+// keepShared filters the entries of a leaf of another set, whose arena is a. It keeps the members
+// that t has too.
+func (f *finger) keepShared(t *tree, a *arena.Arena, leaf []uint64) []uint64 {
+	var partners [nodeWords]arena.Ref
 	var again finger // for different members with the same key
-	for i, entry := range leaf[:n] {
+	kept := leaf[:0]
+	for i, entry := range f.keepEqualKeys(t, a, leaf, &partners) {
 		m := blockString(a, refOf(entry))
 		if bytes.Equal(m, blockString(t.a, partners[i])) || again.find(t, entry&hashedKeyBits, m, blockString) != 0 {
 			kept = append(kept, entry)

@@ -7,9 +7,10 @@ type ZCursor struct {
 	z  *ZSet
 	tc treeCursor // of a large sorted set
 
-	// For a packed sorted set: the offsets of its elements, their number, and the cursor's place.
-	at   [maxPacked]uint16
-	n, i int
+	// For a packed sorted set: the cursor is before element i, which begins at the offset at[i]. The
+	// offsets of the earlier elements are known too.
+	at [maxPacked + 1]uint16
+	i  int
 }
 
 // At returns a cursor before the element with this rank. A rank of Len gives the end.
@@ -24,22 +25,23 @@ func (z *ZSet) At(rank int) (c ZCursor) {
 		}
 		return c
 	}
-	for at := 0; at < len(z.v.flat); c.n++ {
-		c.at[c.n] = uint16(at)
+	for at := 0; c.i < rank && at < len(z.v.flat); c.i++ {
 		_, at = memberSpan(z.v.flat, at)
+		c.at[c.i+1] = uint16(at)
 	}
-	c.i = rank
 	return c
 }
 
 // Next returns the element after the cursor and moves past it. ok is false at the end.
 func (c *ZCursor) Next() (score float64, m []byte, ok bool) {
 	if c.z.v.head == 0 {
-		if c.i == c.n {
+		rest := c.z.v.flat[c.at[c.i]:]
+		if len(rest) == 0 {
 			return 0, nil, false
 		}
-		score, m, _ = cutScored(c.z.v.flat[c.at[c.i]:])
+		score, m, rest = cutScored(rest)
 		c.i++
+		c.at[c.i] = uint16(len(c.z.v.flat) - len(rest))
 		return score, m, true
 	}
 	if score, m, ok = c.element(); ok {
@@ -90,6 +92,29 @@ func (z *ZSet) EachByHash(f func(m []byte, score float64) bool) {
 		score, m, rest := cutScored(b)
 		if b = rest; !f(m, score) {
 			return
+		}
+	}
+}
+
+// EachMaybeIn does what EachByHash does, but may leave out members that other lacks. If both sorted
+// sets are large, it leaves out nearly all of these by their hashes, and does not read them.
+func (z *ZSet) EachMaybeIn(other *ZSet, f func(m []byte, score float64) bool) {
+	if z.v.head == 0 || other.v.head == 0 || z.seed != other.seed {
+		z.EachByHash(f)
+		return
+	}
+
+	var room [nodeWords]uint64
+	var partners [nodeWords]arena.Ref
+	var theirs finger
+	for a, c := z.v.a, z.names.begin(); c.settle(); {
+		w := c.leaf()
+		c.pos[c.depth-1] = entries(w)
+		leaf := append(room[:0], w[1:1+entries(w)]...)
+		for _, entry := range theirs.keepEqualKeys(&other.names, a, leaf, &partners) {
+			if r := refOf(entry); !f(memberAt(a, r), scoreAt(a, r)) {
+				return
+			}
 		}
 	}
 }

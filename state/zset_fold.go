@@ -76,11 +76,14 @@ func (ks *Keyspace) packScored(r arena.Ref, pairs [][]byte) (flat []byte, n int,
 	// No element comes after top, so a greater one is appended without a search.
 	topScore, top := math.Inf(-1), []byte(nil)
 	if r != 0 {
-		old := valueOf(ks.a, r)
-		for flat = append(flat, old...); len(old) > 0; n++ {
-			topScore, top, old = cutScored(old)
-			names.add(top)
+		old, last := valueOf(ks.a, r), 0
+		for at := 0; at < len(old); n++ {
+			from, end := memberSpan(old, at)
+			names.add(old[from:end])
+			last, at = at, end
 		}
+		flat = append(flat, old...)
+		topScore, top, _ = cutScored(old[last:])
 	}
 
 	var buf [9]byte

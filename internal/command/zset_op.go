@@ -93,6 +93,15 @@ func (s *source) each(f func(m []byte, score float64) bool) {
 	}
 }
 
+// eachMaybeIn does what each does, but may leave out members that other lacks.
+func (s *source) eachMaybeIn(other *source, f func(m []byte, score float64) bool) {
+	if s.kind == state.TypeZSet && other.kind == state.TypeZSet && !s.count {
+		s.zset.EachMaybeIn(&other.zset, f)
+	} else {
+		s.each(f)
+	}
+}
+
 // openFinders prepares the sources for score. They must stay in their places afterwards.
 func (a *algebra) openFinders() {
 	for i := range a.sources {
@@ -295,8 +304,8 @@ func (t *memberTable) place(m []byte) (it *scored, isNew bool) {
 func (a *algebra) inter(keep func(m []byte, score float64) bool) {
 	a.bySize()
 	a.openFinders()
-	first := &a.sources[0]
-	first.each(func(m []byte, score float64) bool {
+	first, second := &a.sources[0], &a.sources[min(1, len(a.sources)-1)]
+	first.eachMaybeIn(second, func(m []byte, score float64) bool {
 		score = noNaN(score * first.weight)
 		for i := range a.sources[1:] {
 			s := &a.sources[1+i]

@@ -26,8 +26,8 @@ func fillSource(h *harness, r *rand.Rand, key string, n int, sorted bool) map[st
 	return scores
 }
 
-// TestAlgebraAgainstMaps compares ZUNION, ZINTER and ZDIFF with a model, on sets and sorted sets of
-// all forms.
+// TestAlgebraAgainstMaps compares ZUNION, ZINTER, ZINTERCARD and ZDIFF with a model, on sets and
+// sorted sets of all forms.
 func TestAlgebraAgainstMaps(t *testing.T) {
 	r, h := rand.New(rand.NewPCG(9, 9)), newHarness(t, 2)
 	for round := range 40 {
@@ -55,6 +55,14 @@ func TestAlgebraAgainstMaps(t *testing.T) {
 			request := fmt.Sprint(name, " ", len(keys), " ", strings.Join(keys, " "), " WITHSCORES")
 			if h.exec(fields(request)) != fmt.Sprintf("*%d\r\n%s", n, want) {
 				t.Fatalf("round %d: %s is wrong", round, request)
+			}
+			if name != "ZINTER" {
+				continue
+			}
+
+			request = fmt.Sprint("ZINTERCARD ", len(keys), " ", strings.Join(keys, " "), " LIMIT 100")
+			if got := h.exec(fields(request)); got != fmt.Sprintf(":%d\r\n", min(n/2, 100)) {
+				t.Fatalf("round %d: %s is %q, of %d shared members", round, request, got, n/2)
 			}
 		}
 	}

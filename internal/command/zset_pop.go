@@ -34,13 +34,22 @@ func planZPop(c *Ctx, fromTop bool) {
 		return
 	}
 
-	n := int(min(count, int64(z.Len())))
+	n := poppable(&z, count)
 	if nested {
 		c.W.Array(n)
 	} else {
 		c.W.Array(2 * n)
 	}
 	popElements(c, c.Args[1], &z, n, fromTop, nested)
+}
+
+// poppable returns how many of count elements z has. The usual count of 1 needs no walk through a
+// packed sorted set, because no sorted set is empty.
+func poppable(z *state.ZSet, count int64) int {
+	if count == 1 {
+		return 1
+	}
+	return int(min(count, int64(z.Len())))
 }
 
 // popElements plans the removal of n elements from one end, and writes them to the reply.
@@ -131,7 +140,7 @@ func runMPop(c *Ctx, p *mpop) (replied bool) {
 		if !found {
 			continue
 		}
-		n := int(min(p.count, int64(z.Len()), math.MaxInt32))
+		n := poppable(&z, min(p.count, math.MaxInt32))
 		c.W.Array(2)
 		c.W.Bulk(key)
 		c.W.Array(n)
