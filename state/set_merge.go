@@ -14,9 +14,7 @@ import (
 func interStrings(s *Set, others []SetFinder, f func(member []byte) bool) bool {
 	var room [nodeWords]uint64
 	for c := s.tree.begin(); c.settle(); {
-		w := c.leaf()
-		c.pos[c.depth-1] = entries(w)
-		shared := append(room[:0], w[1:1+entries(w)]...)
+		shared := c.takeLeaf(&room)
 		for i := range others {
 			shared = others[i].keepShared(&others[i].set.tree, s.v.a, shared)
 		}

@@ -53,6 +53,14 @@ func (f *finger) find(t *tree, key uint64, name []byte, at nameAt) arena.Ref {
 	return c.named(key, name, at)
 }
 
+// takeLeaf copies the entries of the cursor's leaf to room, where they may be filtered, and moves
+// past them. REQUIRES: the tree is hashed, and the cursor is settled.
+func (c *treeCursor) takeLeaf(room *[nodeWords]uint64) []uint64 {
+	w := c.leaf()
+	c.pos[c.depth-1] = entries(w)
+	return append(room[:0], w[1:1+entries(w)]...)
+}
+
 // keepEqualKeys filters the entries of a leaf of another hashed tree, whose arena is a. It keeps
 // those whose key t has too, and stores t's first element with that key in partners. It reads no
 // element, but prefetches each pair, so that their waits for memory overlap.

@@ -108,9 +108,7 @@ func (z *ZSet) EachMaybeIn(other *ZSet, f func(m []byte, score float64) bool) {
 	var partners [nodeWords]arena.Ref
 	var theirs finger
 	for a, c := z.v.a, z.names.begin(); c.settle(); {
-		w := c.leaf()
-		c.pos[c.depth-1] = entries(w)
-		leaf := append(room[:0], w[1:1+entries(w)]...)
+		leaf := c.takeLeaf(&room)
 		for _, entry := range theirs.keepEqualKeys(&other.names, a, leaf, &partners) {
 			if r := refOf(entry); !f(memberAt(a, r), scoreAt(a, r)) {
 				return

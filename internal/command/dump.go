@@ -18,9 +18,11 @@ func planDump(c *Ctx) {
 
 	l := c.Limits()
 	d := dump{e: e, size: c.shard(c.Args[1]).Size(e), now: c.Now, form: dumpForm(l.ValkeyDump), plain: l.PlainDump}
-	if n := max(e.Elements(), d.size/dumpElement); c.defers(n) && !hasNamelessConsumer(e) {
-		c.deferReply(n, d.write)
-		return
+	if e.Large() { // a packed value is short, and counting its elements would read all of them
+		if n := max(e.Elements(), d.size/dumpElement); c.defers(n) && !hasNamelessConsumer(e) {
+			c.deferReply(n, d.write)
+			return
+		}
 	}
 	d.write(c.W)
 }

@@ -95,7 +95,7 @@ func (s *source) each(f func(m []byte, score float64) bool) {
 
 // eachMaybeIn does what each does, but may leave out members that other lacks.
 func (s *source) eachMaybeIn(other *source, f func(m []byte, score float64) bool) {
-	if s.kind == state.TypeZSet && other.kind == state.TypeZSet && !s.count {
+	if s != other && s.kind == state.TypeZSet && other.kind == state.TypeZSet && !s.count {
 		s.zset.EachMaybeIn(&other.zset, f)
 	} else {
 		s.each(f)
