@@ -86,9 +86,9 @@
 //	chain.go                positions
 //	point.go, point_zone.go, pattern.go
 //	                        points as people name them
-//	clock.go, calendar.go   times as people and programs write them
+//	clock.go                times as people and programs write them
 //	resolve.go, viewer.go   how a point was understood; what a client may find with a point
-//	find.go                 the group that a typed command has logged
+//	find.go, find_script.go the group that a typed command has logged
 //	scan.go, ends.go, future.go
 //	                        which frames belong to a point
 //	plan.go                 from which base, over which frames
@@ -98,11 +98,12 @@
 //	versions.go, changed.go the changes of a key; the keys that have changed
 //	parts.go, parts_types.go
 //	                        what differs within the value of a key
-//	activity.go             when there were writes, crashes and FLUSHALLs
+//	activity.go, activity_writers.go
+//	                        when there were writes, crashes and FLUSHALLs; who has written
 //	mixed.go                a directory that may have frames of two histories
 //	rebuilt.go              a directory that has lost its MANIFEST
 //	slots.go                markers, and the history of some slots
 //	meter.go                how far an operation is
-//	restore.go, restore_cluster.go, copy.go, list.go, dump.go, verify.go, diff.go
+//	restore.go, restore_cluster.go, copy.go, list.go, dump.go, verify.go, diff.go, differences.go
 //	                        the tools
 package history

@@ -53,12 +53,22 @@ func (h *History) find(p Pattern, sinceMS int64, m *Meter) (*match, error) {
 	// Unusual outcomes of the command match only in a second pass, if the first finds nothing.
 	for _, rare := range []bool{false, true} {
 		m.Begin("looking for "+p.String(), 0)
-		s := &search{h: h, pattern: &p, sinceMS: sinceMS, allowRare: rare, m: m, divided: map[uint64]*match{}}
-		if err := h.parallel(s.shard); err != nil || s.best != nil {
-			return s.best, err
+		s := &search{h: h, pattern: &p, sinceMS: sinceMS, allowRare: rare, m: m}
+		if x, err := s.run(); err != nil || x != nil {
+			return x, err
 		}
 	}
 	return nil, nil
+}
+
+// run searches all shards. It returns nil if no group matches.
+func (s *search) run() (*match, error) {
+	s.divided = map[uint64]*match{}
+	if err := s.h.parallel(s.shard); err != nil || s.best == nil {
+		return nil, err
+	}
+	s.h.fromFirstGroup(s.best)
+	return s.best, nil
 }
 
 // shard searches the segments of a shard from the newest back or, with sinceMS > 0, forward from

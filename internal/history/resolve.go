@@ -52,11 +52,11 @@ func (h *History) ResolveSince(p Point) (Resolved, error) {
 // Newest finds the newest group that a pattern matches. It returns the points before and after the
 // group. In shards without a part of the group, both are the end of the history.
 func (h *History) Newest(p Pattern) (before Resolved, after []log.Cursor, err error) {
-	s := &search{h: h, pattern: &p, divided: map[uint64]*match{}}
-	if err := h.parallel(s.shard); err != nil {
+	s := &search{h: h, pattern: &p}
+	x, err := s.run()
+	if err != nil {
 		return before, nil, err
 	}
-	x := s.best
 	if x == nil {
 		return before, nil, noPointf(NoMatch+" %s: the log goes back to %s", p, FormatMS(h.oldestMS()))
 	}
@@ -68,6 +68,7 @@ func (h *History) Newest(p Pattern) (before Resolved, after []log.Cursor, err er
 			if from, to, err = h.partOfGroup(i, x); err != nil {
 				return before, nil, err
 			}
+			to = h.afterSecondGroup(i, to)
 		}
 		before.Cursors, after = append(before.Cursors, from), append(after, to)
 	}

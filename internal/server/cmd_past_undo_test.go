@@ -102,6 +102,19 @@ func TestUndoCommands(t *testing.T) {
 	c.want("EXISTS set", ":0")
 }
 
+// TestUndoFlushingScript: a script is undone with its FLUSHALL and with what it wrote afterwards,
+// in whichever shards that is.
+func TestUndoFlushingScript(t *testing.T) {
+	c := start(t, testOptions{}).client()
+	c.fill("k", 12, 1)
+	want := c.do("DEBUG DIGEST")
+	for i := range 12 {
+		c.all("EVAL redis.call('FLUSHALL');redis.call('SET','k" + strconv.Itoa(i) + "','x');redis.call('SET','new','x') 0")
+		c.undo(13, 0, "COMMAND", "EVAL")
+		c.want("DEBUG DIGEST", want)
+	}
+}
+
 // TestUndoFollowsSwap: keys that another client's SWAPDB has moved are undone where they are now.
 func TestUndoFollowsSwap(t *testing.T) {
 	s := start(t, testOptions{databases: 3})

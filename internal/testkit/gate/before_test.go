@@ -209,6 +209,35 @@ func TestBeforeNotLater(t *testing.T) {
 	}
 }
 
+// TestBeforeFlushingScript: the point before a write of a script is before the script's FLUSHALL
+// too, in whichever shards the keys are. The FLUSHALL of another command stays in the state.
+func TestBeforeFlushingScript(t *testing.T) {
+	const flush, set1, set2 = ` redis.call("FLUSHALL")`, ` redis.call("SET", KEYS[1], 1)`, ` redis.call("SET", KEYS[2], 2)`
+	eval := func(body string) string { return "EVAL '" + body + "' 2 aN bN" }
+	for _, script := range [][]string{
+		// The earlier commands, and the command that is looked for.
+		{"SET c 1", "tick 1", eval(flush + set2)},
+		{"SET c 1", "tick 1", eval(set1 + flush + set2)},
+		{"SET c 1", "tick 1", eval(set2 + set2 + flush + set1 + set2)},
+		{"FLUSHALL", eval(set1 + set2)},
+		{eval(flush), "tick 1", eval(set1 + set2)},
+		{eval(flush), eval(set2 + flush)},
+	} {
+		s := openSeveral(t)
+		for n := range 12 {
+			numbered := strings.NewReplacer("aN", fmt.Sprint("a", n), "bN", fmt.Sprint("b", n))
+			var want []log.Cursor
+			s.Clock.Advance(1)
+			for _, line := range script {
+				want = s.Cursors()
+				s.step(numbered.Replace(line))
+			}
+			s.finds(script, want, numbered.Replace("SET bN"), numbered.Replace("EVAL * 1 bN"))
+		}
+		s.Close()
+	}
+}
+
 // TestBeforeOnlyOther: if nothing else matches, an effect with another cause is found, or one that
 // the command has only with further arguments.
 func TestBeforeOnlyOther(t *testing.T) {
