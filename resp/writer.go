@@ -52,6 +52,16 @@ func (w *Writer) Uint(n uint64) {
 
 // Bulk appends a bulk string.
 func (w *Writer) Bulk(b []byte) {
+	// Long replies consist of short strings. One check for room is cheaper than three appends.
+	if at, n := len(w.Buf), len(b); n < 100 && cap(w.Buf)-at >= n+bulkSlack {
+		head := len(appendSmallInt(w.Buf[at:at], '$', n))
+		w.Buf = w.Buf[:at+head+n+2]
+		body := w.Buf[at+head:]
+		body[n], body[n+1] = '\r', '\n'
+		copy(body, b)
+		return
+	}
+
 	buf := w.Buf
 	if need := len(b) + bulkSlack; cap(buf)-len(buf) < need && len(buf)+need > turnReplies {
 		buf = grown(buf, need)
@@ -176,11 +186,16 @@ func (w *Writer) VerbatimFrom(format string, start int) {
 func (w *Writer) Raw(b []byte) { w.Buf = longcopy.Append(w.Buf, b) }
 
 func appendInt(dst []byte, kind byte, n int64) []byte {
-	if n >= 0 && n < 10 {
-		return append(dst, kind, byte('0'+n), '\r', '\n')
-	}
-	if n >= 10 && n < 100 {
-		return append(dst, kind, byte('0'+n/10), byte('0'+n%10), '\r', '\n')
+	if n >= 0 && n < 100 {
+		return appendSmallInt(dst, kind, int(n))
 	}
 	return append(decimal.AppendInt(append(dst, kind), n), '\r', '\n')
+}
+
+// appendSmallInt is appendInt for the numbers 0 to 99.
+func appendSmallInt(dst []byte, kind byte, n int) []byte {
+	if n < 10 {
+		return append(dst, kind, byte('0'+n), '\r', '\n')
+	}
+	return append(dst, kind, '0'+byte(n)/10, '0'+byte(n)%10, '\r', '\n')
 }

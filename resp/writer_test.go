@@ -2,6 +2,7 @@ package resp
 
 import (
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -20,6 +21,21 @@ func TestIntDigits(t *testing.T) {
 		w.Int(n)
 		if want := ":" + strconv.FormatInt(n, 10) + "\r\n"; string(w.Buf) != want {
 			t.Fatalf("Int(%d) = %q", n, w.Buf)
+		}
+	}
+}
+
+// TestBulkLengths: a bulk string is the same whatever room the buffer has.
+func TestBulkLengths(t *testing.T) {
+	for n := range 130 {
+		value := strings.Repeat("abcdefghijklm", 10)[:n]
+		want := "+OK\r\n$" + strconv.Itoa(n) + "\r\n" + value + "\r\n"
+		for room := range n + 2*bulkSlack {
+			w := Writer{Buf: make([]byte, 0, room)}
+			w.OK()
+			if w.Bulk([]byte(value)); string(w.Buf) != want {
+				t.Fatalf("with room for %d bytes: %q, want %q", room, w.Buf, want)
+			}
 		}
 	}
 }

@@ -217,11 +217,8 @@ func runSize(n int) int {
 
 // elementSize returns how many bytes the first element of a run takes.
 func elementSize(b []byte) int {
-	if n := int(b[0]); n < 0x80 {
-		return n + 2
-	}
-	n, _ := uvarint(b)
-	return runSize(n)
+	n, w := uvarintAt(b, 0)
+	return int(n) + 2*w
 }
 
 // appendElement appends an element to a run.
@@ -243,31 +240,21 @@ func appendElement(dst, e []byte) []byte {
 
 // cutFirst returns the first element of a run, and the rest. REQUIRES: the run is not empty.
 func cutFirst(b []byte) (e, rest []byte) {
-	if n := int(b[0]); n < 0x80 {
-		return b[1 : 1+n : 1+n], b[2+n:]
-	}
-	n, w := uvarint(b)
-	return b[w : w+n : w+n], b[2*w+n:]
+	n, w := uvarintAt(b, 0)
+	end := w + int(n)
+	return b[w:end:end], b[end+w:]
 }
 
 // cutLast returns the last element of a run, and everything before it. REQUIRES: the run is not
 // empty.
 func cutLast(b []byte) (e, before []byte) {
-	end := len(b) - 1
-	n, w := int(b[end]), 1
-	if n >= 0x80 {
-		n &= 0x7f
-		for shift := 7; ; shift += 7 {
-			x := int(b[end-w])
-			w++
-			n |= x & 0x7f << shift
-			if x < 0x80 {
-				break
-			}
+	n, end := 0, len(b)
+	for shift := 0; ; shift += 7 {
+		end--
+		if n |= int(b[end]&0x7f) << shift; b[end] < 0x80 {
+			return b[end-n : end : end], b[:end-n-(len(b)-end)]
 		}
 	}
-	end = len(b) - w
-	return b[end-n : end : end], b[:end-n-w]
 }
 
 // listSpan returns where the run of a chunk begins and ends in its block.

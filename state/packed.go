@@ -62,3 +62,16 @@ func uvarint(b []byte) (n, width int) {
 	x, w := binary.Uvarint(b)
 	return int(x), w
 }
+
+// uvarintAt returns the number that begins at b[at], and where it ends. Unlike uvarint, it is
+// small enough to be inlined.
+func uvarintAt(b []byte, at int) (n uint64, end int) {
+	for shift := 0; ; shift += 7 {
+		x := b[at]
+		at++
+		n |= uint64(x&0x7f) << (shift & 63)
+		if x < 0x80 {
+			return n, at
+		}
+	}
+}

@@ -106,18 +106,6 @@ func (e *chunkEntry) load(c chunk, at int) {
 	e.id = StreamID{key.Ms + ms, seq}
 }
 
-// uvarintAt returns the number that begins at b[at], and where it ends.
-func uvarintAt(b []byte, at int) (n uint64, end int) {
-	for shift := 0; ; shift += 7 {
-		x := b[at]
-		at++
-		n |= uint64(x&0x7f) << (shift & 63)
-		if x < 0x80 {
-			return n, at
-		}
-	}
-}
-
 // lastID returns the ID of the last entry, live or not.
 func (c chunk) lastID() StreamID { return c.entry(c.last()).id }
 
