@@ -56,7 +56,7 @@ func TestApplyHeldBack(t *testing.T) {
 	defer s.Close()
 	s.Do(gate.Wide("v"))
 	big := strings.Repeat("x", 1<<20)
-	for i := range 50 {
+	for i, enough := 0, s.Cursors()[0].Offset+20; s.Cursors()[0].Offset < enough; i++ { // a key's shard is random
 		s.Do(fmt.Sprintf("SET k%d %s", i, big))
 	}
 	r := followOf(t, s, clock)
