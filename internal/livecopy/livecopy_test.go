@@ -355,11 +355,11 @@ func TestCopyGoesOn(t *testing.T) {
 	started(t, to, digest(t, c))
 }
 
-// overrun writes more than the feed's window.
+// overrun writes more than the feed's window in every shard, also if the keys are spread unevenly.
 func overrun(t *testing.T, c *wire.Conn) {
 	t.Helper()
 	v := strings.Repeat("v", 50_000)
-	for i := range 120 {
+	for i := range 200 {
 		do(t, c, fmt.Sprintf("SET big%d %s", i, v))
 	}
 }
