@@ -98,8 +98,8 @@
 //	versions.go, changed.go the changes of a key; the keys that have changed
 //	parts.go, parts_types.go
 //	                        what differs within the value of a key
-//	activity.go, activity_writers.go
-//	                        when there were writes, crashes and FLUSHALLs; who has written
+//	activity.go             the times of writes, crashes and FLUSHALLs
+//	activity_writers.go     the number of writes of each user and client
 //	mixed.go                a directory that may have frames of two histories
 //	rebuilt.go              a directory that has lost its MANIFEST
 //	slots.go                markers, and the history of some slots

@@ -1,8 +1,6 @@
 package history
 
 import (
-	"slices"
-
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -36,7 +34,8 @@ type dividedScript struct {
 }
 
 // scriptInto returns the script whose second group begins generation number n of a shard's chain.
-// ok is false if there is no such script, or if its frames can't be read.
+// The result ok is false if the generation begins with no such group. A read error makes ok false
+// too.
 func (h *History) scriptInto(shard, n int) (s dividedScript, ok bool) {
 	c := h.chains[shard]
 	if n < 1 || n >= len(c) || c[n].Cause != log.CauseFlush || c[n].End == 0 || c[n-1].End == 0 {
@@ -82,10 +81,11 @@ func (h *History) fromFirstGroup(x *match) {
 // afterSecondGroup takes the cursor after a group. It returns the cursor after the second group of
 // the same script, or the same cursor if the shard has no such group.
 func (h *History) afterSecondGroup(shard int, after log.Cursor) log.Cursor {
-	n := slices.IndexFunc(h.chains[shard], func(s span) bool {
-		return s.Parent == after.Generation && s.ParentOffset == after.Offset
-	})
-	if s, ok := h.scriptInto(shard, n); ok {
+	n := h.chains[shard].index(after.Generation)
+	if n < 0 || after.Offset != h.chains[shard][n].End {
+		return after
+	}
+	if s, ok := h.scriptInto(shard, n+1); ok {
 		return s.end
 	}
 	return after
