@@ -23,65 +23,72 @@ const modulePath = "github.com/kevydb/kevy"
 // depsRules lists for each package which other packages of this module it may import. This is a
 // policy (DESIGN.md section 2): do not change it just to make the build pass.
 var depsRules = map[string][]string{
-	"log/effect":        {"internal/slot"},
-	"internal/vfs":      {"internal/vfs/tree"},
-	"log":               {"internal/vfs", "log/effect"},
-	"internal/longcopy": {},
-	"internal/arena":    {},
-	"internal/vector":   {},
-	"internal/decimal":  {},
-	"internal/words":    {},
-	"internal/units":    {},
-	"internal/slot":     {},
+	"log/effect":             {"internal/base/slot"},
+	"internal/vfs":           {"internal/vfs/tree"},
+	"log":                    {"internal/vfs", "log/effect"},
+	"internal/base/longcopy": {},
+	"internal/arena":         {},
+	"internal/base/vector":   {},
+	"internal/base/decimal":  {},
+	"internal/base/words":    {},
+	"internal/base/units":    {},
+	"internal/base/slot":     {},
 	"state": {
-		"log/effect", "internal/arena", "internal/decimal", "internal/slot", "internal/vector", "internal/words",
+		"log/effect", "internal/arena", "internal/base/decimal", "internal/base/slot",
+		"internal/base/vector", "internal/base/words",
 	},
 	"snapshot":     {"log", "log/effect", "state", "internal/vfs"},
-	"resp":         {"internal/decimal"},
+	"resp":         {"internal/base/decimal"},
 	"internal/rdb": {},
 	"internal/command": {
-		"state", "log/effect", "resp", "internal/decimal", "internal/rdb", "internal/slot", "internal/vector",
+		"state", "log/effect", "resp", "internal/base/decimal", "internal/rdb", "internal/base/slot",
+		"internal/base/vector",
 	},
 	"internal/engine": {
-		"internal/command", "internal/vfs", "log", "log/effect", "resp", "snapshot", "state", "internal/slot",
+		"internal/command", "internal/vfs", "log", "log/effect", "resp", "snapshot", "state", "internal/base/slot",
 	},
 	"internal/archive": {"internal/vfs", "log", "snapshot"},
 	"internal/history": {
-		"internal/command", "internal/engine", "internal/units", "internal/vfs", "log", "log/effect", "snapshot", "state",
-		"internal/slot",
+		"internal/command", "internal/engine", "internal/base/units", "internal/vfs", "log", "log/effect",
+		"snapshot", "state",
+		"internal/base/slot",
 	},
 	"internal/past": {
-		"internal/command", "internal/engine", "internal/former", "internal/history", "internal/slot", "log", "log/effect",
+		"internal/command", "internal/engine", "internal/former", "internal/history", "internal/base/slot",
+		"log", "log/effect",
 		"resp",
 	},
 	"internal/undo": {
-		"internal/engine", "internal/former", "internal/history", "internal/slot", "log", "log/effect", "state",
+		"internal/engine", "internal/former", "internal/history", "internal/base/slot", "log", "log/effect", "state",
 	},
-	"internal/cluster/remotedir": {"internal/slot", "internal/vfs"},
+	"internal/cluster/remotedir": {"internal/base/slot", "internal/vfs"},
 
-	"internal/former": {"internal/history", "internal/slot"},
+	"internal/former": {"internal/history", "internal/base/slot"},
 	"internal/source": {
-		"internal/archive", "internal/cluster", "internal/cluster/remotedir", "internal/cluster/topology", "internal/engine",
+		"internal/archive", "internal/cluster", "internal/cluster/remotedir", "internal/cluster/topology",
+		"internal/engine",
 		"internal/former", "internal/history", "internal/vfs",
 	},
-	"internal/feed": {"internal/slot", "log", "log/effect", "resp"},
+	"internal/feed": {"internal/base/slot", "log", "log/effect", "resp"},
 	"internal/lua":  {}, // an interpreter: it knows nothing of kevy
 	"internal/script": {
 		"internal/command", "internal/engine", "internal/lua", "internal/rdb", "internal/reply", "log/effect",
 		"resp", "state",
 	},
-	"internal/config":   {"internal/safefile", "internal/units", "internal/words"},
-	"internal/safefile": {},
-	"internal/procargs": {},
-	"internal/pubsub":   {"resp"},
-	"internal/acl":      {"internal/command", "internal/safefile", "internal/words"},
-	"internal/reply":    {},
-	"internal/console":  {"internal/reply"}, // a client with a page: it knows nothing of the store
-	"internal/bench":    {"internal/reply"}, // a client: it knows nothing of kevy
-	"internal/client":   {"internal/reply"},
-	"internal/toredis":  {"internal/command", "internal/engine", "internal/rdb", "internal/vfs", "log/effect", "state"},
+	"internal/config":        {"internal/base/safefile", "internal/base/units", "internal/base/words"},
+	"internal/base/safefile": {},
+	"internal/base/procargs": {},
+	"internal/pubsub":        {"resp"},
+	"internal/acl":           {"internal/command", "internal/base/safefile", "internal/base/words"},
+	"internal/reply":         {},
+	"internal/console":       {"internal/reply"}, // a client with a page: it knows nothing of the store
+	"internal/bench":         {"internal/reply"}, // a client: it knows nothing of kevy
+	"internal/client":        {"internal/reply"},
+	"internal/toredis": {"internal/command", "internal/engine", "internal/rdb", "internal/vfs",
+		"log/effect", "state"},
 	"internal/replica": {
-		"internal/client", "internal/cluster", "internal/command", "internal/engine", "internal/rdb", "internal/toredis",
+		"internal/client", "internal/cluster", "internal/command", "internal/engine", "internal/rdb",
+		"internal/toredis",
 		"internal/vfs", "log", "log/effect", "resp", "snapshot", "state",
 	},
 	// Parts of the server that need no session. They must not import internal/server.
@@ -106,30 +113,36 @@ var depsRules = map[string][]string{
 		"internal/cluster/topology", "internal/command", "internal/config", "internal/console", "internal/engine",
 		"internal/feed", "internal/former", "internal/fromredis", "internal/history", "internal/listen",
 		"internal/memory", "internal/metrics", "internal/past", "internal/pause", "internal/pubsub", "internal/rdb",
-		"internal/replica", "internal/reply", "internal/role", "internal/script", "internal/slot", "internal/source",
+		"internal/replica", "internal/reply", "internal/role", "internal/script", "internal/base/slot",
+		"internal/source",
 		"internal/standin", "internal/stats", "internal/toredis", "internal/tracking", "internal/transfer",
-		"internal/undo", "internal/units", "internal/vfs", "log", "log/effect", "resp", "snapshot", "state",
+		"internal/undo", "internal/base/units", "internal/vfs", "log", "log/effect", "resp", "snapshot", "state",
 		"internal/infotext",
 	},
 	"internal/cluster":          {},
-	"internal/cluster/topology": {"internal/cluster", "internal/slot"},
-	"internal/cluster/route":    {"internal/cluster", "internal/cluster/topology", "internal/command", "internal/slot"},
-	"internal/cluster/slotinfo": {"internal/cluster", "internal/cluster/topology", "internal/slot", "resp"},
-	"internal/cluster/overview": {"internal/cluster/topology", "internal/slot"},
+	"internal/cluster/topology": {"internal/cluster", "internal/base/slot"},
+	"internal/cluster/route": {"internal/cluster", "internal/cluster/topology", "internal/command",
+		"internal/base/slot"},
+	"internal/cluster/slotinfo": {"internal/cluster", "internal/cluster/topology", "internal/base/slot", "resp"},
+	"internal/cluster/overview": {"internal/cluster/topology", "internal/base/slot"},
 	"internal/cluster/etcd":     {"internal/cluster"},
 	"internal/cluster/found":    {"internal/cluster", "internal/config", "log"},
 	"internal/cluster/identity": {"internal/cluster", "internal/vfs", "log"},
 	"internal/cluster/nodeport": {"internal/client", "internal/config", "internal/listen"},
 	"internal/feedclient": {
-		"internal/client", "internal/cluster", "internal/cluster/topology", "internal/feed", "internal/slot", "log",
+		"internal/client", "internal/cluster", "internal/cluster/topology", "internal/feed",
+		"internal/base/slot", "log",
 		"log/effect",
 	},
-	"internal/clusterfeed": {"internal/cluster/topology", "internal/feed", "internal/feedclient", "internal/slot", "log"},
+	"internal/clusterfeed": {"internal/cluster/topology", "internal/feed", "internal/feedclient",
+		"internal/base/slot", "log"},
 	"internal/relay": {
-		"internal/client", "internal/clusterfeed", "internal/feed", "internal/feedclient", "internal/slot", "log",
+		"internal/client", "internal/clusterfeed", "internal/feed", "internal/feedclient",
+		"internal/base/slot", "log",
 	},
 	"mirror": {
-		"internal/client", "internal/clusterfeed", "internal/feed", "internal/feedclient", "internal/slot", "log",
+		"internal/client", "internal/clusterfeed", "internal/feed", "internal/feedclient",
+		"internal/base/slot", "log",
 		"log/effect",
 	},
 	"": {
@@ -138,17 +151,18 @@ var depsRules = map[string][]string{
 		"internal/reply", "internal/script", "internal/vfs",
 		"log", "log/effect", "mirror", "resp", "snapshot", "state",
 	},
-	"kevytest":          {"internal/config", "internal/engine", "internal/server", "internal/vfs", "log"},
-	"internal/livecopy": {"mirror", "internal/engine", "internal/history", "internal/vfs", "log", "log/effect", "state"},
+	"kevytest": {"internal/config", "internal/engine", "internal/server", "internal/vfs", "log"},
+	"internal/livecopy": {"mirror", "internal/engine", "internal/history", "internal/vfs", "log",
+		"log/effect", "state"},
 	"internal/fromredis": {
 		"internal/client", "internal/command", "internal/engine", "internal/history",
 		"internal/rdb", "internal/replica",
 		"internal/script", "internal/slotclient", "internal/toredis", "internal/vfs",
 		"log", "log/effect", "resp",
 	},
-	"internal/slotclient": {"internal/client", "internal/slot"},
+	"internal/slotclient": {"internal/client", "internal/base/slot"},
 	"internal/clustercopy": {
-		"internal/client", "internal/command", "internal/fromredis", "internal/rdb", "internal/slot",
+		"internal/client", "internal/command", "internal/fromredis", "internal/rdb", "internal/base/slot",
 		"internal/slotclient",
 	},
 	"cmd/kevy": {
@@ -158,20 +172,22 @@ var depsRules = map[string][]string{
 		"internal/cluster/rebalance", "internal/cluster/remotedir", "internal/cluster/sentinel",
 		"internal/cluster/topology", "internal/clustercopy", "internal/clusterfeed", "internal/config",
 		"internal/engine", "internal/feed", "internal/feedclient", "internal/fromredis", "internal/history",
-		"internal/listen", "internal/livecopy", "internal/procargs", "internal/relay", "internal/relay/settings",
-		"internal/safefile", "internal/server", "internal/slot", "internal/slotclient", "internal/source",
-		"internal/toredis", "internal/undo", "internal/units", "internal/vfs", "log", "log/effect", "mirror", "resp",
+		"internal/listen", "internal/livecopy", "internal/base/procargs", "internal/relay", "internal/relay/settings",
+		"internal/base/safefile", "internal/server", "internal/base/slot", "internal/slotclient", "internal/source",
+		"internal/toredis", "internal/undo", "internal/base/units", "internal/vfs", "log", "log/effect",
+		"mirror", "resp",
 		"snapshot", "state",
 	},
 	"internal/cluster/move": {
 		"internal/cluster", "internal/cluster/topology", "internal/command", "internal/engine", "internal/feed",
-		"internal/slot", "log", "log/effect", "mirror", "resp",
+		"internal/base/slot", "log", "log/effect", "mirror", "resp",
 	},
 	// A client: it sends only commands.
-	"internal/cluster/rebalance": {"internal/client", "internal/cluster", "internal/cluster/topology", "internal/slot"},
+	"internal/cluster/rebalance": {"internal/client", "internal/cluster", "internal/cluster/topology",
+		"internal/base/slot"},
 
 	"internal/cluster/catchup": {"internal/cluster", "log"},
-	"internal/relay/settings":  {"internal/client", "internal/config", "internal/relay", "internal/units"},
+	"internal/relay/settings":  {"internal/client", "internal/config", "internal/relay", "internal/base/units"},
 	"internal/cluster/sentinel": {
 		"internal/acl", "internal/clientinfo", "internal/cluster", "internal/command", "internal/pubsub", "resp",
 	},
@@ -179,7 +195,7 @@ var depsRules = map[string][]string{
 }
 
 // everyoneMayImport lists the packages that need no entry in depsRules to be imported.
-var everyoneMayImport = []string{"internal/longcopy"}
+var everyoneMayImport = []string{"internal/base/longcopy"}
 
 // bannedImports lists external packages that a package must not import, with the reason.
 var bannedImports = map[string]map[string]string{
@@ -214,7 +230,7 @@ var requiredLibraries = map[string][]string{
 // unsafeAllowed lists the packages that may import unsafe. They use it for mapped memory, for raw
 // system calls, and for the values of Lua, which take 16 bytes and need no allocation for a number
 // or a string.
-var unsafeAllowed = []string{"internal/arena", "internal/lua", "internal/procargs", "resp"}
+var unsafeAllowed = []string{"internal/arena", "internal/lua", "internal/base/procargs", "resp"}
 
 // Limits of style. Files and functions are measured in lines of code: comments and blank lines
 // don't count, so an explanation costs nothing. A longer file or function carries a comment

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy"
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 )
 

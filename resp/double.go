@@ -3,7 +3,7 @@ package resp
 import (
 	"math"
 
-	"github.com/kevydb/kevy/internal/decimal"
+	"github.com/kevydb/kevy/internal/base/decimal"
 )
 
 // AppendDouble appends a double as Redis 7.2 writes it. Integers have no fraction. Other numbers

@@ -1,6 +1,6 @@
 package resp
 
-import "github.com/kevydb/kevy/internal/longcopy"
+import "github.com/kevydb/kevy/internal/base/longcopy"
 
 // How a Reader keeps bytes between reads.
 const (

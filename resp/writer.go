@@ -3,8 +3,8 @@ package resp
 import (
 	"github.com/tidwall/redcon"
 
-	"github.com/kevydb/kevy/internal/decimal"
-	"github.com/kevydb/kevy/internal/longcopy"
+	"github.com/kevydb/kevy/internal/base/decimal"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 )
 
 // Writer builds replies in RESP2 or RESP3 by appending to Buf. The zero value writes RESP2. A

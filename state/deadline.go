@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/arena"
-	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/internal/base/slot"
 )
 
 // deadlines is the index of the records that have a deadline, by deadline. The index is exact: it

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/words"
+	"github.com/kevydb/kevy/internal/base/words"
 	"github.com/kevydb/kevy/log/effect"
 )
 

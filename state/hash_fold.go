@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/arena"
-	"github.com/kevydb/kevy/internal/decimal"
+	"github.com/kevydb/kevy/internal/base/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 

@@ -7,7 +7,7 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/kevydb/kevy/internal/vector"
+	"github.com/kevydb/kevy/internal/base/vector"
 )
 
 // HLL is a HyperLogLog in the format that Redis keeps in a string, byte for byte. Redis's

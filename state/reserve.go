@@ -2,7 +2,7 @@ package state
 
 import (
 	"github.com/kevydb/kevy/internal/arena"
-	"github.com/kevydb/kevy/internal/decimal"
+	"github.com/kevydb/kevy/internal/base/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 

@@ -6,7 +6,7 @@ import (
 	"math/bits"
 
 	"github.com/kevydb/kevy/internal/arena"
-	"github.com/kevydb/kevy/internal/decimal"
+	"github.com/kevydb/kevy/internal/base/decimal"
 )
 
 // A stream's entries are stored in chunks. A chunk has at most chunkEntries entries and at most

@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"github.com/kevydb/kevy/internal/arena"
-	"github.com/kevydb/kevy/internal/decimal"
+	"github.com/kevydb/kevy/internal/base/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 

@@ -3,7 +3,7 @@ package state
 import (
 	"math"
 
-	"github.com/kevydb/kevy/internal/decimal"
+	"github.com/kevydb/kevy/internal/base/decimal"
 )
 
 // StreamID is the ID of a stream's entry: a time in milliseconds and a number within that

@@ -1,7 +1,7 @@
 package state
 
 import (
-	"github.com/kevydb/kevy/internal/decimal"
+	"github.com/kevydb/kevy/internal/base/decimal"
 	"github.com/kevydb/kevy/log/effect"
 )
 

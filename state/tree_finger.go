@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"github.com/kevydb/kevy/internal/arena"
-	"github.com/kevydb/kevy/internal/decimal"
+	"github.com/kevydb/kevy/internal/base/decimal"
 )
 
 // finger finds many names in one hashed tree. It is quickest if their keys ascend, as they do when

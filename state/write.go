@@ -2,7 +2,7 @@ package state
 
 import (
 	"github.com/kevydb/kevy/internal/arena"
-	"github.com/kevydb/kevy/internal/longcopy"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 )
 
 // The functions of this file change one record. They decide whether to write in place or to move

@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/kevydb/kevy/internal/base/units"
 	"github.com/kevydb/kevy/internal/config"
-	"github.com/kevydb/kevy/internal/units"
 )
 
 // parseFlags is fs.Parse for the tools. It reads durations, sizes and paths as the server's

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/etcd"
 	"github.com/kevydb/kevy/internal/cluster/found"
@@ -13,7 +14,6 @@ import (
 	"github.com/kevydb/kevy/internal/cluster/move"
 	"github.com/kevydb/kevy/internal/cluster/remotedir"
 	"github.com/kevydb/kevy/internal/cluster/topology"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // What a node has in addition with cluster-enabled.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/procargs"
 	"github.com/kevydb/kevy/internal/config"
-	"github.com/kevydb/kevy/internal/procargs"
 	"github.com/kevydb/kevy/internal/relay/settings"
 )
 

@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/feedclient"
 	"github.com/kevydb/kevy/internal/livecopy"
-	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/mirror"
 )
 

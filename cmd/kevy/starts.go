@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kevydb/kevy/internal/safefile"
+	"github.com/kevydb/kevy/internal/base/safefile"
 )
 
 // A start after a clean stop leaves no trace in the log. So the server lists its starts in a file

@@ -12,11 +12,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/feedclient"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/internal/undo"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"text/tabwriter"
 
-	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/internal/base/slot"
 )
 
 // undoReply is the reply of PAST.UNDO.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/words"
+	"github.com/kevydb/kevy/internal/base/words"
 )
 
 // Declaration is a user as an ACL file or the configuration declares it.

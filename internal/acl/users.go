@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
-	"github.com/kevydb/kevy/internal/safefile"
+	"github.com/kevydb/kevy/internal/base/safefile"
 )
 
 // Default is the name of the user that new connections have.

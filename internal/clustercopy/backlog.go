@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // key is a key of the source.

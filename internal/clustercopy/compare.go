@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/internal/base/slot"
 )
 
 const (

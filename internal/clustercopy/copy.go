@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/fromredis"
-	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/internal/slotclient"
 )
 

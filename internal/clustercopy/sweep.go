@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/slotclient"
 )
 

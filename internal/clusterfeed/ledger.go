@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/internal/base/slot"
 )
 
 // Ledger says where each slot is, as far as a consumer has read. The consumer stores its JSON with

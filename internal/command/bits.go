@@ -3,7 +3,7 @@ package command
 import (
 	"math/bits"
 
-	"github.com/kevydb/kevy/internal/vector"
+	"github.com/kevydb/kevy/internal/base/vector"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )

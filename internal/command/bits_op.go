@@ -1,7 +1,7 @@
 package command
 
 import (
-	"github.com/kevydb/kevy/internal/vector"
+	"github.com/kevydb/kevy/internal/base/vector"
 	"github.com/kevydb/kevy/log/effect"
 )
 

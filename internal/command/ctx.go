@@ -3,8 +3,8 @@ package command
 import (
 	"bytes"
 
-	"github.com/kevydb/kevy/internal/decimal"
-	"github.com/kevydb/kevy/internal/longcopy"
+	"github.com/kevydb/kevy/internal/base/decimal"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"

@@ -1,7 +1,7 @@
 package command
 
 import (
-	"github.com/kevydb/kevy/internal/longcopy"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )

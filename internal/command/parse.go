@@ -3,7 +3,7 @@ package command
 import (
 	"math"
 
-	"github.com/kevydb/kevy/internal/decimal"
+	"github.com/kevydb/kevy/internal/base/decimal"
 )
 
 // ParseInt parses a decimal integer as strictly as Redis does. It accepts no plus sign, no leading

@@ -4,7 +4,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/kevydb/kevy/internal/decimal"
+	"github.com/kevydb/kevy/internal/base/decimal"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )

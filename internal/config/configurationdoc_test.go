@@ -12,7 +12,7 @@ import (
 	"time"
 	_ "time/tzdata" // the page names a zone
 
-	"github.com/kevydb/kevy/internal/units"
+	"github.com/kevydb/kevy/internal/base/units"
 )
 
 const docFile = "../../docs/configuration.md"

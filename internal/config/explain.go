@@ -8,7 +8,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"github.com/kevydb/kevy/internal/words"
+	"github.com/kevydb/kevy/internal/base/words"
 )
 
 // This file finds the likely cause of a mistake. No explanation repeats what may be a password.

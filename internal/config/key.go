@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/kevydb/kevy/internal/units"
+	"github.com/kevydb/kevy/internal/base/units"
 )
 
 // Key is one row of the table: a setting.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/kevydb/kevy/internal/words"
+	"github.com/kevydb/kevy/internal/base/words"
 )
 
 // ErrHelp is returned by Load after --help was asked for and written.

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/words"
+	"github.com/kevydb/kevy/internal/base/words"
 )
 
 // maxFaults is how many wrong lines of a redis.conf are reported.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/safefile"
+	"github.com/kevydb/kevy/internal/base/safefile"
 )
 
 // Rewrite updates the file from which c was read, for CONFIG REWRITE. It replaces changed values in

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/words"
+	"github.com/kevydb/kevy/internal/base/words"
 )
 
 // rewriteMark is the comment above the lines that CONFIG REWRITE adds to a redis.conf, as in Redis.

@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/kevydb/kevy/internal/units"
+	"github.com/kevydb/kevy/internal/base/units"
 )
 
 // Kind is the type of a setting's value.

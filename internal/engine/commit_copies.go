@@ -3,7 +3,7 @@ package engine
 import (
 	"slices"
 
-	"github.com/kevydb/kevy/internal/longcopy"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/log/effect"
 )
 

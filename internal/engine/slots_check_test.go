@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )

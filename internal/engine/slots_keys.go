@@ -3,8 +3,8 @@ package engine
 import (
 	"bytes"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/state"
 )

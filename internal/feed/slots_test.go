@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/log"
 )
 

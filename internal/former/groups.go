@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // Place is the data directory or the archive of another group.

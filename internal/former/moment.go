@@ -4,8 +4,8 @@ import (
 	"errors"
 	"math"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // Moment is a point as all groups understand it.

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // ErrMoved ends a request whose slots have left the group, or are about to.

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/log"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/kevydb/kevy/internal/units"
+	"github.com/kevydb/kevy/internal/base/units"
 )
 
 // ParseTime reads a time of the past, in the grammar of package units. The result is truncated to

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kevydb/kevy/internal/units"
+	"github.com/kevydb/kevy/internal/base/units"
 	"github.com/kevydb/kevy/log"
 )
 

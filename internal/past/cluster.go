@@ -5,10 +5,10 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/former"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 )
 

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 
-	"github.com/kevydb/kevy/internal/longcopy"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 )
 
 // maxUnpacked is the length up to which strings are never compressed, as in Redis.

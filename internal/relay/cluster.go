@@ -7,10 +7,10 @@ import (
 	"maps"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/clusterfeed"
 	"github.com/kevydb/kevy/internal/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // errCluster says that the server is a node of a cluster, so that each group needs a reader.

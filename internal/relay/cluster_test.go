@@ -11,9 +11,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
-	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/internal/testkit/memcluster"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // The methods of this file add events to a batch. docs/relay-event.schema.json describes their

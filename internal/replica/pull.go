@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kevydb/kevy/internal/longcopy"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )

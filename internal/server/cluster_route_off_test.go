@@ -3,7 +3,7 @@ package server
 import (
 	"testing"
 
-	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/internal/base/slot"
 )
 
 // A server without cluster-enabled gets markers as a replica of a replica group. It can't redirect,

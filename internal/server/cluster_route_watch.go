@@ -3,9 +3,9 @@ package server
 import (
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/pubsub"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // routePoll is how often the server looks for something that announces no change.

@@ -9,13 +9,13 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	peer "github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/route"
 	"github.com/kevydb/kevy/internal/cluster/slotinfo"
 	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
+	"github.com/kevydb/kevy/internal/base/units"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/longcopy"
-	"github.com/kevydb/kevy/internal/units"
 	"github.com/kevydb/kevy/resp"
 )
 

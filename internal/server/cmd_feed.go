@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/feed"
-	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -1,7 +1,7 @@
 package server
 
 import (
-	"github.com/kevydb/kevy/internal/longcopy"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/transfer"
 )
 

@@ -3,8 +3,8 @@ package server
 import (
 	"sync"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/longcopy"
 )
 
 // queueRoom is memory for the first commands of a transaction. Most transactions fit into it, and

@@ -5,10 +5,10 @@ import (
 	"context"
 	"errors"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/past"
 	"github.com/kevydb/kevy/internal/source"
 	"github.com/kevydb/kevy/resp"

@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/past"
 )
 

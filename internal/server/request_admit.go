@@ -3,8 +3,8 @@ package server
 import (
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/longcopy"
 )
 
 // Reasons of the whole server to send requests through slowPath. Those of one session are in

@@ -3,10 +3,10 @@ package server
 import (
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/cluster/primaryport"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/stats"
 	"github.com/kevydb/kevy/resp"
 )

@@ -4,9 +4,9 @@ import (
 	"errors"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/longcopy"
 )
 
 // A command that writes much runs on a goroutine: see "Large groups" in package engine. This file

@@ -3,8 +3,8 @@ package server
 import (
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/longcopy"
 )
 
 // The server's side of package pause: the gate bits, and the requests that wait.

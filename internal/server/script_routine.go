@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/stats"
 	"github.com/kevydb/kevy/resp"
 )

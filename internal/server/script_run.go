@@ -4,10 +4,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/longcopy"
 	"github.com/kevydb/kevy/internal/pause"
 	"github.com/kevydb/kevy/internal/script"
 	"github.com/kevydb/kevy/internal/stats"

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 const (

@@ -5,9 +5,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/former"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/state"
 )

@@ -7,7 +7,7 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/kevydb/kevy/internal/longcopy"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 )
 
 // Op is the code of an effect's verb in a frame header. The numbers are stored: never change or

@@ -3,7 +3,7 @@ package effect
 import (
 	"fmt"
 
-	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/internal/base/slot"
 )
 
 // OfMarker returns the effect that logs a marker.

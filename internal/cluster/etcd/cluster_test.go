@@ -14,12 +14,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/nodeport"
 	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/cluster/topology/topologytest"
 	"github.com/kevydb/kevy/internal/config"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 var (

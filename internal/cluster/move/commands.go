@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // RefusedError says why a request was refused. Nothing has changed. Where Valkey refuses the same

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster/topology"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // How long the sides of a move wait for each other, in failover times.

@@ -8,9 +8,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/log"
 )
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster/topology"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // stuckAfter is how long a move may need for what follows its decision, before that is a problem.

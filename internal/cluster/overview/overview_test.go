@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/topology"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 func TestProblems(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster/topology"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // Options say what to plan.

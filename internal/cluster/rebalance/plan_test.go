@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster/topology"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // groupsOf returns a topology whose groups a, b, ... have the given slots. "!" means drained.

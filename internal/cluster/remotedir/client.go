@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 

@@ -16,7 +16,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 

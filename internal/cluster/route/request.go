@@ -3,8 +3,8 @@ package route
 import (
 	"bytes"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // Values that stand in for the slot of a request.

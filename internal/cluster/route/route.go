@@ -7,9 +7,9 @@
 package route
 
 import (
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/topology"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // Error replies. A client may repeat a request after CLUSTERDOWN or TRYAGAIN, because it was not

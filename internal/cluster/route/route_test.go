@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // mapWith returns a map in which a group owns all slots. A primary's id is its group's name.

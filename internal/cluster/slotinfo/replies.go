@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/topology"
-	"github.com/kevydb/kevy/internal/slot"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -7,9 +7,9 @@ import (
 	"encoding/hex"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/topology"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // View is a cluster as one node shows it to one client.

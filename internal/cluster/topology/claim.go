@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/internal/base/slot"
 )
 
 // claim is what a group's primary knows when it registers the group.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/internal/base/slot"
 )
 
 // Decode parses the reply of CLUSTER.MAP. It refuses a version that it does not know.

@@ -10,8 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // retryTime is the time between two attempts to register a group. An attempt that has nothing to do

@@ -9,10 +9,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/cluster/topology/topologytest"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // primary is the primary of a group, with a log that has only a marker.

@@ -3,7 +3,7 @@ package topology
 import (
 	"slices"
 
-	"github.com/kevydb/kevy/internal/slot"
+	"github.com/kevydb/kevy/internal/base/slot"
 )
 
 // The changes of a move. Each is made on the copy that Source.Update passes, and reports whether

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // Key is the key of the topology in etcd. One etcd has one cluster.

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/cluster/topology/topologytest"
-	"github.com/kevydb/kevy/internal/slot"
 )
 
 // ownNode is a cluster.Node whose record a test sets.

@@ -13,9 +13,9 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/kevydb/kevy/internal/base/units"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/relay"
-	"github.com/kevydb/kevy/internal/units"
 )
 
 const (

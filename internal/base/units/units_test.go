@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/units"
+	"github.com/kevydb/kevy/internal/base/units"
 )
 
 func TestParseSize(t *testing.T) {
