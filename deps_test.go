@@ -72,7 +72,7 @@ var depsRules = map[string][]string{
 	"internal/feed": {"internal/base/slot", "log", "log/effect", "resp"},
 	"internal/lua":  {}, // an interpreter: it knows nothing of kevy
 	"internal/script": {
-		"internal/command", "internal/engine", "internal/lua", "internal/rdb", "internal/reply", "log/effect",
+		"internal/command", "internal/engine", "internal/lua", "internal/rdb", "internal/client/reply", "log/effect",
 		"resp", "state",
 	},
 	"internal/config":        {"internal/base/safefile", "internal/base/units", "internal/base/words"},
@@ -80,10 +80,10 @@ var depsRules = map[string][]string{
 	"internal/base/procargs": {},
 	"internal/pubsub":        {"resp"},
 	"internal/acl":           {"internal/command", "internal/base/safefile", "internal/base/words"},
-	"internal/reply":         {},
-	"internal/console":       {"internal/reply"}, // a client with a page: it knows nothing of the store
-	"internal/bench":         {"internal/reply"}, // a client: it knows nothing of kevy
-	"internal/client":        {"internal/reply"},
+	"internal/client/reply":  {},
+	"internal/console":       {"internal/client/reply"}, // a client with a page: it knows nothing of the store
+	"internal/bench":         {"internal/client/reply"}, // a client: it knows nothing of kevy
+	"internal/client":        {"internal/client/reply"},
 	"internal/toredis": {"internal/command", "internal/engine", "internal/rdb", "internal/vfs",
 		"log/effect", "state"},
 	"internal/replica": {
@@ -113,7 +113,7 @@ var depsRules = map[string][]string{
 		"internal/cluster/topology", "internal/command", "internal/config", "internal/console", "internal/engine",
 		"internal/feed", "internal/former", "internal/fromredis", "internal/history", "internal/listen",
 		"internal/memory", "internal/metrics", "internal/past", "internal/pause", "internal/pubsub", "internal/rdb",
-		"internal/replica", "internal/reply", "internal/role", "internal/script", "internal/base/slot",
+		"internal/replica", "internal/client/reply", "internal/role", "internal/script", "internal/base/slot",
 		"internal/source",
 		"internal/standin", "internal/stats", "internal/toredis", "internal/tracking", "internal/transfer",
 		"internal/undo", "internal/base/units", "internal/vfs", "log", "log/effect", "resp", "snapshot", "state",
@@ -148,7 +148,7 @@ var depsRules = map[string][]string{
 	"": {
 		"internal/client", "internal/command", "internal/engine", "internal/feed",
 		"internal/history", "internal/past", "internal/replica", "internal/undo",
-		"internal/reply", "internal/script", "internal/vfs",
+		"internal/client/reply", "internal/script", "internal/vfs",
 		"log", "log/effect", "mirror", "resp", "snapshot", "state",
 	},
 	"kevytest": {"internal/config", "internal/engine", "internal/server", "internal/vfs", "log"},
@@ -157,13 +157,13 @@ var depsRules = map[string][]string{
 	"internal/fromredis": {
 		"internal/client", "internal/command", "internal/engine", "internal/history",
 		"internal/rdb", "internal/replica",
-		"internal/script", "internal/slotclient", "internal/toredis", "internal/vfs",
+		"internal/script", "internal/client/slotclient", "internal/toredis", "internal/vfs",
 		"log", "log/effect", "resp",
 	},
-	"internal/slotclient": {"internal/client", "internal/base/slot"},
+	"internal/client/slotclient": {"internal/client", "internal/base/slot"},
 	"internal/clustercopy": {
 		"internal/client", "internal/command", "internal/fromredis", "internal/rdb", "internal/base/slot",
-		"internal/slotclient",
+		"internal/client/slotclient",
 	},
 	"cmd/kevy": {
 		"", "internal/archive", "internal/bench", "internal/client", "internal/cluster", "internal/cluster/etcd",
@@ -173,7 +173,8 @@ var depsRules = map[string][]string{
 		"internal/cluster/topology", "internal/clustercopy", "internal/clusterfeed", "internal/config",
 		"internal/engine", "internal/feed", "internal/feedclient", "internal/fromredis", "internal/history",
 		"internal/listen", "internal/livecopy", "internal/base/procargs", "internal/relay", "internal/relay/settings",
-		"internal/base/safefile", "internal/server", "internal/base/slot", "internal/slotclient", "internal/source",
+		"internal/base/safefile", "internal/server", "internal/base/slot", "internal/client/slotclient",
+		"internal/source",
 		"internal/toredis", "internal/undo", "internal/base/units", "internal/vfs", "log", "log/effect",
 		"mirror", "resp",
 		"snapshot", "state",

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strconv"
 
-	"github.com/kevydb/kevy/internal/reply"
+	"github.com/kevydb/kevy/internal/client/reply"
 )
 
 var errReply = fmt.Errorf("kevy: %w", reply.ErrMalformed)

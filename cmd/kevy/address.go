@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/slotclient"
+	"github.com/kevydb/kevy/internal/client/slotclient"
 )
 
 // loginUsage is the part about servers in the help of the tools.

@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/client/slotclient"
 	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/overview"
 	"github.com/kevydb/kevy/internal/cluster/topology"
-	"github.com/kevydb/kevy/internal/slotclient"
 )
 
 // The part of kevy cluster status that asks all groups of a cluster.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/kevydb/kevy/internal/reply"
+	"github.com/kevydb/kevy/internal/client/reply"
 )
 
 // ReplyError is an error reply of the server.

@@ -16,7 +16,7 @@ import (
 
 	"github.com/tidwall/redcon"
 
-	"github.com/kevydb/kevy/internal/reply"
+	"github.com/kevydb/kevy/internal/client/reply"
 )
 
 const (

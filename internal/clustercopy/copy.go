@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/client/slotclient"
 	"github.com/kevydb/kevy/internal/fromredis"
-	"github.com/kevydb/kevy/internal/slotclient"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"maps"
 
+	"github.com/kevydb/kevy/internal/client/slotclient"
 	"github.com/kevydb/kevy/internal/rdb"
-	"github.com/kevydb/kevy/internal/slotclient"
 )
 
 // libraries has the code of function libraries by their names.

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kevydb/kevy/internal/client/slotclient"
 	"github.com/kevydb/kevy/internal/rdb"
-	"github.com/kevydb/kevy/internal/slotclient"
 )
 
 // value is the state of a key.

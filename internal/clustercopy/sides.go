@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/slotclient"
+	"github.com/kevydb/kevy/internal/client/slotclient"
 )
 
 // Side is any node of a cluster, or a single server.

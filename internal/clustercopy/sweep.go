@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/slotclient"
+	"github.com/kevydb/kevy/internal/client/slotclient"
 )
 
 const (

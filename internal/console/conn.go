@@ -12,7 +12,7 @@ import (
 
 	"github.com/tidwall/redcon"
 
-	"github.com/kevydb/kevy/internal/reply"
+	"github.com/kevydb/kevy/internal/client/reply"
 )
 
 // errLogin says that the server wants a login first.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/slotclient"
+	"github.com/kevydb/kevy/internal/client/slotclient"
 	"github.com/kevydb/kevy/log"
 )
 

@@ -7,8 +7,8 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/kevydb/kevy/internal/client/slotclient"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/slotclient"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )

@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/client/reply"
 	"github.com/kevydb/kevy/internal/lua"
-	"github.com/kevydb/kevy/internal/reply"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -3,7 +3,7 @@ package server
 import (
 	"strings"
 
-	"github.com/kevydb/kevy/internal/reply"
+	"github.com/kevydb/kevy/internal/client/reply"
 )
 
 // eachReply calls fn with each element of an array reply, in its encoded form. REQUIRES: all begins

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/client/slotclient"
 	"github.com/kevydb/kevy/internal/clustercopy"
-	"github.com/kevydb/kevy/internal/slotclient"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/kevytest"
 )
