@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 )
 
 const clusterUsage = `Usage: kevy cluster status|forget|recover|rebalance|drain [flags]
@@ -159,7 +159,7 @@ func askNode[T any](c *clusterTool, args ...string) (v T, err error) {
 
 // plannedChange is the output of forget and recover with --json.
 type plannedChange struct {
-	cluster.Plan
+	replgroup.Plan
 	Done bool `json:"done"`
 }
 
@@ -173,7 +173,7 @@ func (c *clusterTool) change(args []string, command, operand, question string) i
 	}
 
 	request := append([]string{command}, fs.Args()...)
-	plan, err := askNode[cluster.Plan](c, request...)
+	plan, err := askNode[replgroup.Plan](c, request...)
 	if err != nil {
 		return c.fail(err)
 	}
@@ -197,7 +197,7 @@ func (c *clusterTool) change(args []string, command, operand, question string) i
 }
 
 // planText describes a plan.
-func planText(plan cluster.Plan) []byte {
+func planText(plan replgroup.Plan) []byte {
 	var b bytes.Buffer
 	writeList(&b, "What will happen:", plan.Steps)
 	if len(plan.Risks) == 0 {

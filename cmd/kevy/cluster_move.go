@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/rebalance"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 const rebalanceUsage = `Usage: kevy cluster rebalance [flags]
@@ -63,9 +63,9 @@ func (c *clusterTool) moveSlots(args []string, drain bool) int {
 	}
 	o.Drain = fs.Arg(0)
 
-	nodes := &rebalance.Cluster{Addr: c.server.addr, Ports: cluster.PlainPort, Do: c.sendTo}
+	nodes := &rebalance.Cluster{Addr: c.server.addr, Ports: replgroup.PlainPort, Do: c.sendTo}
 	if c.server.dial != nil {
-		nodes.Ports = cluster.TLSPort
+		nodes.Ports = replgroup.TLSPort
 	}
 	m, err := nodes.Map(context.Background())
 	if err != nil {

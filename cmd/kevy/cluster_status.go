@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 )
 
 const statusUsage = `Usage: kevy cluster status [flags]
@@ -40,7 +40,7 @@ const (
 // groupStatus is the output of kevy cluster status --json.
 type groupStatus struct {
 	Health string `json:"health"`
-	cluster.Status
+	replgroup.Status
 	Cluster *clusterStatus `json:"cluster,omitempty"` // Health is then that of the cluster
 }
 
@@ -53,7 +53,7 @@ func (c *clusterTool) status(args []string) int {
 	if done, code := c.parseFlags(fs, args, ""); done {
 		return code
 	}
-	status, err := askNode[cluster.Status](c, "CLUSTER.STATUS")
+	status, err := askNode[replgroup.Status](c, "CLUSTER.STATUS")
 
 	// A single server with cluster-enabled is in no group, but has a map.
 	_, refused := errors.AsType[client.Error](err)
@@ -87,7 +87,7 @@ func (c *clusterTool) status(args []string) int {
 // ready reports whether the node that was asked is in sync. A node with replica-priority 0 never
 // is, so it counts as ready.
 func (s *groupStatus) ready() bool {
-	return slices.ContainsFunc(s.Nodes, func(n cluster.NodeStatus) bool {
+	return slices.ContainsFunc(s.Nodes, func(n replgroup.NodeStatus) bool {
 		return n.ID == s.Self.ID && (n.InSync || n.Priority == 0)
 	})
 }
@@ -122,7 +122,7 @@ func (s *groupStatus) text() []byte {
 // writeNodes writes the table of the nodes.
 func (s *groupStatus) writeNodes(b *bytes.Buffer) {
 	rows := [][]string{{"NODE", "ID", "ROLE", "IN SYNC", "HEARD", "CHANGES", "VERSION", "NOTE"}}
-	byAddress := func(a, b cluster.NodeStatus) int { return strings.Compare(a.Addr(), b.Addr()) }
+	byAddress := func(a, b replgroup.NodeStatus) int { return strings.Compare(a.Addr(), b.Addr()) }
 	for _, n := range slices.SortedStableFunc(slices.Values(s.Nodes), byAddress) {
 		role, inSync := "replica", "no"
 		if n.Primary {
@@ -146,7 +146,7 @@ func (s *groupStatus) writeNodes(b *bytes.Buffer) {
 		}
 
 		rows = append(rows, []string{
-			n.Addr(), n.ID[:min(len(n.ID), cluster.ShortID)], role, inSync, heard,
+			n.Addr(), n.ID[:min(len(n.ID), replgroup.ShortID)], role, inSync, heard,
 			strconv.FormatUint(n.Frames, 10), n.Version, note,
 		})
 	}

@@ -15,9 +15,9 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/client/slotclient"
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/overview"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // The part of kevy cluster status that asks all groups of a cluster.
@@ -44,7 +44,7 @@ type groupReport struct {
 	Memory    int64  `json:"memory"`
 	MaxMemory int64  `json:"maxmemory"`
 	// Status is nil if no node has answered, and for a single server.
-	Status *cluster.Status `json:"status"`
+	Status *replgroup.Status `json:"status"`
 
 	problems []string
 	answered bool
@@ -102,13 +102,13 @@ func (c *clusterTool) askGroup(m *topology.Map, g *overview.Group) groupReport {
 		return r
 	}
 	nodes := slices.Clone(record.Nodes)
-	if i := slices.IndexFunc(nodes, func(p cluster.Peer) bool { return p.ID == record.Primary }); i > 0 {
+	if i := slices.IndexFunc(nodes, func(p replgroup.Peer) bool { return p.ID == record.Primary }); i > 0 {
 		nodes[0], nodes[i] = nodes[i], nodes[0]
 	}
 
 	var first error
 	for i := range nodes {
-		port := nodes[i].PortFor(cluster.PortKind(c.server.dial != nil))
+		port := nodes[i].PortFor(replgroup.PortKind(c.server.dial != nil))
 		err := c.askGroupNode(net.JoinHostPort(nodes[i].Host, strconv.Itoa(port)), &r)
 		if err == nil {
 			return r
@@ -136,7 +136,7 @@ func (c *clusterTool) askGroupNode(addr string, r *groupReport) error {
 
 	// A single server has no status of a group.
 	if _, inGroup := info["group_name"]; inGroup {
-		var status cluster.Status
+		var status replgroup.Status
 		if reply, err = conn.Do(nodeLimit, "CLUSTER.STATUS"); err == nil {
 			err = json.Unmarshal(fmt.Append(nil, reply), &status)
 		}

@@ -7,33 +7,33 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // recordAt returns the record of a group with a node at each address. The last one is the primary.
-func recordAt(addrs ...string) *cluster.Record {
-	r := &cluster.Record{}
+func recordAt(addrs ...string) *replgroup.Record {
+	r := &replgroup.Record{}
 	for _, addr := range addrs {
 		r.Primary = addr
-		r.Nodes = append(r.Nodes, cluster.Peer{ID: addr, Host: "127.0.0.1", Port: int(netip.MustParseAddrPort(addr).Port())})
+		r.Nodes = append(r.Nodes, replgroup.Peer{ID: addr, Host: "127.0.0.1", Port: int(netip.MustParseAddrPort(addr).Port())})
 	}
 	return r
 }
 
 func TestStatusOfACluster(t *testing.T) {
 	const info = "INFO memory keyspace cluster group"
-	node := func(fields string, s cluster.Status) string {
+	node := func(fields string, s replgroup.Status) string {
 		return newScriptedNode(t, map[string]string{info: "group_name:x\r\n" + fields, "CLUSTER.STATUS": toJSON(t, s)}).addr
 	}
-	well := node("db0:keys=3,expires=1\r\ndb5:keys=4,expires=0", cluster.Status{Serving: true})
-	full := node("used_memory:95\r\nmaxmemory:100\r\nmaxmemory_policy:noeviction", cluster.Status{Serving: true})
-	orphan := node("", cluster.Status{Problems: []string{"No primary.\x1b[2J"}})
+	well := node("db0:keys=3,expires=1\r\ndb5:keys=4,expires=0", replgroup.Status{Serving: true})
+	full := node("used_memory:95\r\nmaxmemory:100\r\nmaxmemory_policy:noeviction", replgroup.Status{Serving: true})
+	orphan := node("", replgroup.Status{Problems: []string{"No primary.\x1b[2J"}})
 	silent := newScriptedNode(t, nil).addr
 
 	low := slot.SetOf(slot.Range{First: 0, Last: 99})
 	for _, c := range []struct {
-		second *cluster.Record
+		second *replgroup.Record
 		slots  slot.Set // of the second group
 		code   int
 		want   string
@@ -52,13 +52,13 @@ func TestStatusOfACluster(t *testing.T) {
 				Groups: []topology.Group{{Name: "a", Slots: slot.All().Without(c.slots)}, {Name: "b", Slots: c.slots}},
 				Moves:  []topology.Move{{ID: 7, From: "a", To: "b", State: topology.Copying}},
 			},
-			Records: map[string]*cluster.Record{"a": recordAt(well)},
+			Records: map[string]*replgroup.Record{"a": recordAt(well)},
 		}
 		if c.second != nil {
 			m.Records["b"] = c.second
 		}
 		asked := newScriptedNode(t, map[string]string{
-			"CLUSTER.STATUS": toJSON(t, cluster.Status{Name: "a", Serving: true, Joined: true}), "CLUSTER.MAP": toJSON(t, m),
+			"CLUSTER.STATUS": toJSON(t, replgroup.Status{Name: "a", Serving: true, Joined: true}), "CLUSTER.MAP": toJSON(t, m),
 		})
 		if code, out, errs := kevyCluster(asked.addr, "", "status"); code != c.code || !strings.Contains(out, c.want) {
 			t.Errorf("exit code %d, want %d and %q:\n%s%s", code, c.code, c.want, out, errs)

@@ -12,7 +12,7 @@ import (
 
 	"github.com/tidwall/redcon"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 )
 
 // scriptedNode is a server that gives prepared replies.
@@ -73,17 +73,17 @@ func toJSON[T any](t *testing.T, v T) string {
 }
 
 // degradedStatus returns a group as its primary a sees it, while b is behind and c is down.
-func degradedStatus() cluster.Status {
-	peer := func(name string) cluster.Peer {
-		return cluster.Peer{ID: strings.Repeat(name, 40), Host: name, Port: 6379, Priority: 100, Version: "1.0"}
+func degradedStatus() replgroup.Status {
+	peer := func(name string) replgroup.Peer {
+		return replgroup.Peer{ID: strings.Repeat(name, 40), Host: name, Port: 6379, Priority: 100, Version: "1.0"}
 	}
 	a, b, c := peer("a"), peer("b"), peer("c")
-	return cluster.Status{
-		Name: "kevy", Self: cluster.Member{ID: a.ID}, Leading: true, Serving: true,
-		Record: &cluster.Record{
-			Epoch: 3, Primary: a.ID, Copies: 2, InSync: []cluster.Member{{ID: a.ID}, {ID: b.ID}}, Nodes: []cluster.Peer{a, b, c},
+	return replgroup.Status{
+		Name: "kevy", Self: replgroup.Member{ID: a.ID}, Leading: true, Serving: true,
+		Record: &replgroup.Record{
+			Epoch: 3, Primary: a.ID, Copies: 2, InSync: []replgroup.Member{{ID: a.ID}, {ID: b.ID}}, Nodes: []replgroup.Peer{a, b, c},
 		},
-		Nodes: []cluster.NodeStatus{
+		Nodes: []replgroup.NodeStatus{
 			{Peer: a, Primary: true, InSync: true, Reachable: true, Frames: 120},
 			{Peer: b, InSync: true, Reachable: true, Frames: 100, Behind: 2 * time.Second},
 			{Peer: c, Silent: 95 * time.Second, Frames: 7, Note: "is down"},
@@ -92,7 +92,7 @@ func degradedStatus() cluster.Status {
 	}
 }
 
-func statusOf(t *testing.T, s cluster.Status, args ...string) (code int, stdout string) {
+func statusOf(t *testing.T, s replgroup.Status, args ...string) (code int, stdout string) {
 	t.Helper()
 	n := newScriptedNode(t, map[string]string{"CLUSTER.STATUS": toJSON(t, s)})
 	code, stdout, _ = kevyCluster(n.addr, "", append([]string{"status"}, args...)...)
@@ -130,19 +130,19 @@ Problems:
 func TestClusterStatusExitCodes(t *testing.T) {
 	for _, tc := range []struct {
 		name        string
-		change      func(*cluster.Status)
+		change      func(*replgroup.Status)
 		health      string
 		code, ready int
 	}{
-		{"healthy", func(s *cluster.Status) { s.Problems = nil }, healthy, exitOK, exitOK},
-		{"another node is down", func(*cluster.Status) {}, degraded, exitDegraded, exitOK},
-		{"not in sync", func(s *cluster.Status) { s.Self.ID = s.Nodes[2].ID }, degraded, exitDegraded, exitDegraded},
+		{"healthy", func(s *replgroup.Status) { s.Problems = nil }, healthy, exitOK, exitOK},
+		{"another node is down", func(*replgroup.Status) {}, degraded, exitDegraded, exitOK},
+		{"not in sync", func(s *replgroup.Status) { s.Self.ID = s.Nodes[2].ID }, degraded, exitDegraded, exitDegraded},
 		{
-			"never in sync", func(s *cluster.Status) { s.Self.ID, s.Nodes[2].Priority = s.Nodes[2].ID, 0 },
+			"never in sync", func(s *replgroup.Status) { s.Self.ID, s.Nodes[2].Priority = s.Nodes[2].ID, 0 },
 			degraded, exitDegraded, exitOK,
 		},
-		{"no primary", func(s *cluster.Status) { s.Serving, s.Problems = false, nil }, down, exitDown, exitDown},
-		{"no record", func(s *cluster.Status) { *s = cluster.Status{} }, down, exitDown, exitDown},
+		{"no primary", func(s *replgroup.Status) { s.Serving, s.Problems = false, nil }, down, exitDown, exitDown},
+		{"no record", func(s *replgroup.Status) { *s = replgroup.Status{} }, down, exitDown, exitDown},
 	} {
 		s := degradedStatus()
 		tc.change(&s)
@@ -159,7 +159,7 @@ func TestClusterStatusExitCodes(t *testing.T) {
 // TestClusterChanges checks that forget and recover change only what the administrator has
 // confirmed.
 func TestClusterChanges(t *testing.T) {
-	plan := toJSON(t, cluster.Plan{Revision: 12, Steps: []string{"A step."}, Risks: []string{"A risk."}})
+	plan := toJSON(t, replgroup.Plan{Revision: 12, Steps: []string{"A step."}, Risks: []string{"A risk."}})
 	const shown = "What will happen:\n  * A step.\nWhat may be lost:\n  * A risk.\n"
 	for _, tc := range []struct {
 		line, answer, reply string // reply is that to the confirmed command

@@ -12,15 +12,15 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/etcd"
-	"github.com/kevydb/kevy/internal/cluster/found"
-	"github.com/kevydb/kevy/internal/cluster/identity"
 	"github.com/kevydb/kevy/internal/cluster/nodeport"
-	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/listen"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/etcd"
+	"github.com/kevydb/kevy/internal/replgroup/found"
+	"github.com/kevydb/kevy/internal/replgroup/identity"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/internal/server"
 )
 
@@ -30,7 +30,7 @@ import (
 //	locate   the node's address                    group_place.go
 //	claim    its identity, once the log is open    group_dir.go
 //	open     its ports, once the server listens
-//	join     in the background: the founders, etcd, the record, the cluster.Node
+//	join     in the background: the founders, etcd, the record, the replgroup.Node
 //
 // The server answers PING and INFO while the node joins, and holds data commands. A server outside
 // a group has a nil *groupNode, on which the methods that serve.go and stop.go call do nothing.
@@ -47,7 +47,7 @@ type groupNode struct {
 	srv     *server.Server
 	network *nodeport.Port
 	joiner  *found.Joiner
-	node    atomic.Pointer[cluster.Node] // nil until the node has joined
+	node    atomic.Pointer[replgroup.Node] // nil until the node has joined
 	ports   clientPorts
 
 	handedOver bool // before the stop
@@ -128,7 +128,7 @@ func (g *groupNode) join(ctx context.Context, etcdOptions etcd.Options) error {
 	}
 
 	var watcher *topology.Watcher
-	node := cluster.New(cluster.Options{
+	node := replgroup.New(replgroup.Options{
 		Name: g.cfg.ClusterGroup, Self: g.self(), Identity: g.identity, Store: store, Network: g.network,
 		Host: g.srv.Host(g.network), Copies: int(g.cfg.ClusterCopies), FailoverTime: g.cfg.ClusterFailoverTime,
 		Shards: g.eng.Shards(), Seed: g.eng.Seed(), Groups: func() int { return countGroups(watcher) },
@@ -173,9 +173,9 @@ func (g *groupNode) etcdOptions() (o etcd.Options, err error) {
 }
 
 // self returns what the record says of this node.
-func (g *groupNode) self() cluster.Peer {
+func (g *groupNode) self() replgroup.Peer {
 	p := g.cfg.Ports()
-	self := cluster.Peer{
+	self := replgroup.Peer{
 		ID: g.identity.Member().ID, Host: g.place.Host, Port: p.Port, ClusterPort: p.Cluster, PrimaryPort: p.Primary,
 		SentinelPort: p.Sentinel, Priority: g.cfg.ReplicaPriority, Version: thisBuild().version,
 		ClusterEnabled: g.cfg.ClusterEnabled,

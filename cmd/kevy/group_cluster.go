@@ -7,13 +7,13 @@ import (
 	"sync"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/etcd"
-	"github.com/kevydb/kevy/internal/cluster/found"
 	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/cluster/move"
 	"github.com/kevydb/kevy/internal/cluster/remotedir"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/etcd"
+	"github.com/kevydb/kevy/internal/replgroup/found"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // What a node has in addition with cluster-enabled.
@@ -22,7 +22,7 @@ import (
 var clusterServices = []string{remotedir.Service, etcd.Service, found.Service, messages.FarService, move.Service}
 
 // watchTopology gives the server its map of the cluster. It returns nil without cluster-enabled.
-func (g *groupNode) watchTopology(store cluster.PrefixStore, node *cluster.Node) *topology.Watcher {
+func (g *groupNode) watchTopology(store replgroup.PrefixStore, node *replgroup.Node) *topology.Watcher {
 	if !g.cfg.ClusterEnabled {
 		return nil
 	}
@@ -87,7 +87,7 @@ func (h clusterHost) Mark(previous, next *slot.Marker) error {
 	return err
 }
 
-func (h clusterHost) Runs(ctx context.Context, node cluster.Peer) bool {
+func (h clusterHost) Runs(ctx context.Context, node replgroup.Peer) bool {
 	return found.Runs(ctx, h.g.network, node.ID, node.ClusterAddr())
 }
 
@@ -103,6 +103,6 @@ func (g *groupNode) runUntilStop(run func(context.Context)) {
 }
 
 // mustBeEmpty implements found.Options.MustBeEmpty.
-func (g *groupNode) mustBeEmpty(ctx context.Context, store cluster.Store) bool {
+func (g *groupNode) mustBeEmpty(ctx context.Context, store replgroup.Store) bool {
 	return g.cfg.ClusterEnabled && topology.Complete(ctx, store, g.cfg.ClusterGroup)
 }

@@ -12,11 +12,11 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/found"
-	"github.com/kevydb/kevy/internal/cluster/identity"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/found"
+	"github.com/kevydb/kevy/internal/replgroup/identity"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
@@ -51,7 +51,7 @@ func (g *groupNode) claim(cfg *config.Config, eng *engine.Engine, r *engine.Repo
 		return err
 	}
 
-	if own := found.Describe(eng.Dir(), r.Keys); g.identity.Term() == (cluster.Term{}) && !own.Empty() {
+	if own := found.Describe(eng.Dir(), r.Keys); g.identity.Term() == (replgroup.Term{}) && !own.Empty() {
 		logger.Info("this data directory has not been in a replica group: a new group begins with its data, and an "+
 			"existing group accepts it only if they share their history", "keys", r.Keys)
 	}

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/identity"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/identity"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -18,7 +18,7 @@ import (
 )
 
 // memberAfterKill returns what the node of a directory is after an unclean stop.
-func memberAfterKill(t *testing.T, dir, addr, bootID string) cluster.Member {
+func memberAfterKill(t *testing.T, dir, addr, bootID string) replgroup.Member {
 	t.Helper()
 	f, err := identity.Open(identity.Options{
 		Dir: dir, Addr: addr, BootID: bootID, Always: true, Recovery: &log.Recovery{},

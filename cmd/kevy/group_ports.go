@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/primaryport"
 	"github.com/kevydb/kevy/internal/cluster/sentinel"
 	"github.com/kevydb/kevy/internal/listen"
+	"github.com/kevydb/kevy/internal/replgroup"
 )
 
 // portsStopLimit is how long a node that stops waits for the clients of its ports.
@@ -22,8 +22,8 @@ type clientPorts struct {
 	primary  *primaryport.Port
 	sentinel *sentinel.Sentinel
 
-	alone    cluster.Status
-	node     *atomic.Pointer[cluster.Node]
+	alone    replgroup.Status
+	node     *atomic.Pointer[replgroup.Node]
 	attached chan struct{} // closed when node is set
 }
 
@@ -31,7 +31,7 @@ type clientPorts struct {
 func (g *groupNode) openClientPorts() (err error) {
 	p, front := &g.ports, g.srv.Front()
 	p.node = &g.node
-	p.alone, p.attached = cluster.Status{Name: g.cfg.ClusterGroup, Self: g.identity.Member()}, make(chan struct{})
+	p.alone, p.attached = replgroup.Status{Name: g.cfg.ClusterGroup, Self: g.identity.Member()}, make(chan struct{})
 	p.sentinel, err = sentinel.New(sentinel.Options{
 		Group: p, Network: g.network, Server: front, RedisVersion: g.cfg.RedisVersion, Logger: g.logger,
 		Patience: 3 * g.cfg.ClusterFailoverTime,
@@ -85,7 +85,7 @@ func (g *groupNode) closeClientPorts() {
 }
 
 // Status implements the Group of both ports.
-func (p *clientPorts) Status() cluster.Status {
+func (p *clientPorts) Status() replgroup.Status {
 	if node := p.node.Load(); node != nil {
 		return node.Status()
 	}

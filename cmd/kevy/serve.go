@@ -19,10 +19,10 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/archive"
-	"github.com/kevydb/kevy/internal/cluster/found"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/listen"
+	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"

@@ -9,9 +9,9 @@ import (
 	"sync"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feedclient"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/log"
 )
 

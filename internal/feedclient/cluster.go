@@ -11,8 +11,8 @@ import (
 	"sync"
 
 	"github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 var (
@@ -32,7 +32,7 @@ type Cluster struct {
 	asked  string              // the address of that node
 	groups map[string]*Servers // they remember which node was the primary
 
-	portKind cluster.PortKind // of the ports to connect to
+	portKind replgroup.PortKind // of the ports to connect to
 }
 
 // NewCluster returns the cluster of some nodes. It does not connect.
@@ -169,7 +169,7 @@ func (c *Cluster) servers(group string) *Servers {
 	if s == nil || !slices.EqualFunc(s.List, list, func(a, b Server) bool { return a.Addr == b.Addr }) {
 		s = c.of(list...)
 		record := c.known.Records[group]
-		primary := slices.IndexFunc(record.Nodes, func(p cluster.Peer) bool { return p.ID == record.Primary })
+		primary := slices.IndexFunc(record.Nodes, func(p replgroup.Peer) bool { return p.ID == record.Primary })
 		s.first.Store(int32(max(0, primary)))
 		c.groups[group] = s
 	}
@@ -189,7 +189,7 @@ func (c *Cluster) nodes(group string) (list []Server) {
 
 // portKindOf returns whether the first address is that of a TLS port. If no node has its port, as
 // behind a proxy, a function for dialing stands for TLS.
-func portKindOf(seed *Server, m *topology.Map) cluster.PortKind {
+func portKindOf(seed *Server, m *topology.Map) replgroup.PortKind {
 	_, port, _ := net.SplitHostPort(seed.Addr)
 	for _, record := range m.Records {
 		for _, peer := range record.Nodes {

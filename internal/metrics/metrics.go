@@ -13,9 +13,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/kevydb/kevy/internal/archive"
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/overview"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/stats"
 	"github.com/kevydb/kevy/resp"
@@ -40,7 +40,7 @@ type Sample struct {
 	IsReplica bool
 	Link      *replica.Status // to the primary, nil without one
 	Replicas  []Replica
-	Group     *cluster.Status // nil outside a replica group
+	Group     *replgroup.Status // nil outside a replica group
 
 	Cluster               *overview.Overview // nil outside a cluster
 	OwnedSlots, HeldSlots int                // of the node's group

@@ -11,10 +11,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/kevydb/kevy/internal/archive"
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/overview"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/stats"
 )
@@ -28,11 +28,11 @@ func fullSample() *Sample {
 	}
 	x.Engine.Save.Space.HistoryFromMS = 30_000
 	x.Cluster = &overview.Overview{}
-	x.Group = &cluster.Status{
-		Name: "kevy", Serving: true, Record: &cluster.Record{Epoch: 7, Copies: 2},
-		Nodes: []cluster.NodeStatus{
-			{Peer: cluster.Peer{Host: "a", Port: 1, Priority: 100}, InSync: true},
-			{Peer: cluster.Peer{Host: "never-in-sync", Port: 1}, Reachable: true},
+	x.Group = &replgroup.Status{
+		Name: "kevy", Serving: true, Record: &replgroup.Record{Epoch: 7, Copies: 2},
+		Nodes: []replgroup.NodeStatus{
+			{Peer: replgroup.Peer{Host: "a", Port: 1, Priority: 100}, InSync: true},
+			{Peer: replgroup.Peer{Host: "never-in-sync", Port: 1}, Reachable: true},
 		},
 	}
 	get := command.Lookup([]byte("get")).ID
@@ -116,7 +116,7 @@ func TestReplicaGroup(t *testing.T) {
 		t.Error("a node with replica-priority 0 would raise the alert KevyGroupNodeOutOfSync")
 	}
 
-	x.Group = &cluster.Status{Problems: []string{"starting"}}
+	x.Group = &replgroup.Status{Problems: []string{"starting"}}
 	body = scrape(t, x)
 	wantLines(t, body, "kevy_group_serving 0", "kevy_group_etcd_up 0", "kevy_group_problems 1")
 	if strings.Contains(body, "kevy_group_epoch") {

@@ -1,6 +1,6 @@
 package metrics
 
-import "github.com/kevydb/kevy/internal/cluster"
+import "github.com/kevydb/kevy/internal/replgroup"
 
 var failoverGroup = group{
 	title: "Replica group and failover",
@@ -19,20 +19,20 @@ var failoverGroup = group{
 		gauge("group_problems", "Problems that `kevy cluster status` shows for this node.",
 			func(x *Sample) int { return len(x.Group.Problems) }),
 		ofRecord("group_epoch", "Grows with each change of the primary.",
-			func(r *cluster.Record) uint64 { return r.Epoch }),
+			func(r *replgroup.Record) uint64 { return r.Epoch }),
 		ofRecord("group_nodes", "Nodes of the group, also those that are down.",
-			func(r *cluster.Record) int { return len(r.Nodes) }),
+			func(r *replgroup.Record) int { return len(r.Nodes) }),
 		gauge("group_in_sync_nodes", "Nodes that have every acknowledged write, including the primary.",
 			func(x *Sample) int { return x.Group.NodesInSync() }),
 		ofRecord("group_required_copies", "Least number of nodes in sync (cluster-copies).",
-			func(r *cluster.Record) int { return r.Copies }),
+			func(r *replgroup.Record) int { return r.Copies }),
 		perNode("group_node_in_sync", "1 if the node is in sync. Nodes with replica-priority 0 have no series.",
-			func(n *cluster.NodeStatus) (float64, bool) { return bit(n.InSync), n.Priority != 0 }),
+			func(n *replgroup.NodeStatus) (float64, bool) { return bit(n.InSync), n.Priority != 0 }),
 		perNode("group_node_reachable", "1 if the node was heard within cluster-failover-time.",
-			func(n *cluster.NodeStatus) (float64, bool) { return bit(n.Reachable), true }),
+			func(n *replgroup.NodeStatus) (float64, bool) { return bit(n.Reachable), true }),
 		perNode("group_node_lag_seconds", "Age of the oldest write that the node has not acknowledged. "+
 			"It is 0 except in the metrics of the primary.",
-			func(n *cluster.NodeStatus) (float64, bool) { return n.Behind.Seconds(), true }),
+			func(n *replgroup.NodeStatus) (float64, bool) { return n.Behind.Seconds(), true }),
 		counter("group_promotions_total", "Times that this node has claimed the role of primary.",
 			func(x *Sample) uint64 { return x.Group.Claims }),
 		counter("group_drops_total", "Nodes that this node, as the primary, has dropped from the in-sync set.",
@@ -43,7 +43,7 @@ var failoverGroup = group{
 }
 
 // ofRecord returns a gauge from the group's record. It has no series until the node has a record.
-func ofRecord[N number](name, help string, value func(*cluster.Record) N) metric {
+func ofRecord[N number](name, help string, value func(*replgroup.Record) N) metric {
 	return gauges(name, help, nil, func(x *Sample, emit emitter) {
 		if r := x.Group.Record; r != nil {
 			emit(float64(value(r)))
@@ -52,7 +52,7 @@ func ofRecord[N number](name, help string, value func(*cluster.Record) N) metric
 }
 
 // perNode returns a gauge with a series for each node that has a value.
-func perNode(name, help string, value func(*cluster.NodeStatus) (v float64, ok bool)) metric {
+func perNode(name, help string, value func(*replgroup.NodeStatus) (v float64, ok bool)) metric {
 	return gauges(name, help, []string{"node"}, func(x *Sample, emit emitter) {
 		for i := range x.Group.Nodes {
 			if v, ok := value(&x.Group.Nodes[i]); ok {

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -23,11 +23,11 @@ const (
 
 // Rounds commits the writes of one term on the primary of a replica group. It ends the engine's
 // rounds, sends them to the other nodes, and commits each round that all members have acknowledged.
-// It implements cluster.Rounds.
+// It implements replgroup.Rounds.
 type Rounds struct {
 	primary *Primary
 	eng     *engine.Engine
-	term    cluster.Term
+	term    replgroup.Term
 
 	ctx     context.Context // ends with Close
 	cancel  context.CancelFunc
@@ -42,7 +42,7 @@ type Rounds struct {
 	first     uint64 // of the term
 	probe     uint64 // what the last Await has returned
 	awaited   []*follower
-	followers map[cluster.Member]*follower
+	followers map[replgroup.Member]*follower
 	ages      roundAges
 }
 
@@ -54,7 +54,7 @@ type round struct {
 
 // follower is a node that gets rounds or is awaited. It is guarded by Rounds.mu.
 type follower struct {
-	member cluster.Member
+	member replgroup.Member
 	from   uint64       // the first round that it is expected to acknowledge
 	acked  uint64       // it keeps what it has acknowledged, also between connections
 	sender *roundSender // nil while it is not connected
@@ -62,9 +62,9 @@ type follower struct {
 
 // Lead begins to commit the rounds of a term. REQUIRES: the engine is the primary, and the Rounds
 // of an earlier term are closed.
-func (p *Primary) Lead(term cluster.Term, awaited []cluster.Member) *Rounds {
+func (p *Primary) Lead(term replgroup.Term, awaited []replgroup.Member) *Rounds {
 	r := &Rounds{
-		primary: p, eng: p.eng, term: term, first: p.eng.OpenRound(), followers: make(map[cluster.Member]*follower),
+		primary: p, eng: p.eng, term: term, first: p.eng.OpenRound(), followers: make(map[replgroup.Member]*follower),
 		ended: make(chan struct{}), wanted: make(chan struct{}, 1), changed: make(chan struct{}, 1),
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
@@ -197,7 +197,7 @@ func (r *Rounds) acknowledged(f *follower, number uint64) {
 }
 
 // followerLocked returns the state of a member, and makes it if there is none. REQUIRES: r.mu held.
-func (r *Rounds) followerLocked(m cluster.Member) *follower {
+func (r *Rounds) followerLocked(m replgroup.Member) *follower {
 	f := r.followers[m]
 	if f == nil {
 		f = &follower{member: m, from: r.eng.OpenRound()}
@@ -215,8 +215,8 @@ func (r *Rounds) forgetLocked() {
 	}
 }
 
-// Await implements cluster.Rounds. members must not contain this node.
-func (r *Rounds) Await(members []cluster.Member) uint64 {
+// Await implements replgroup.Rounds. members must not contain this node.
+func (r *Rounds) Await(members []replgroup.Member) uint64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.awaited = r.awaited[:0]
@@ -231,39 +231,39 @@ func (r *Rounds) Await(members []cluster.Member) uint64 {
 	return r.probe
 }
 
-// Replicas implements cluster.Rounds.
-func (r *Rounds) Replicas() (out []cluster.Replica) {
+// Replicas implements replgroup.Rounds.
+func (r *Rounds) Replicas() (out []replgroup.Replica) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, f := range r.followers {
-		out = append(out, cluster.Replica{
+		out = append(out, replgroup.Replica{
 			Member: f.member, Connected: f.sender != nil, Round: f.acked, Behind: r.behindLocked(f),
 		})
 	}
-	slices.SortFunc(out, func(a, b cluster.Replica) int { return cmp.Compare(a.Member.ID, b.Member.ID) })
+	slices.SortFunc(out, func(a, b replgroup.Replica) int { return cmp.Compare(a.Member.ID, b.Member.ID) })
 	return out
 }
 
 func (r *Rounds) behindLocked(f *follower) time.Duration { return r.ages.of(max(f.from, f.acked+1)) }
 
-// Begun implements cluster.Rounds.
+// Begun implements replgroup.Rounds.
 func (r *Rounds) Begun() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.committed != 0
 }
 
-// Overdue implements cluster.Rounds.
+// Overdue implements replgroup.Rounds.
 func (r *Rounds) Overdue() time.Duration {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.ages.of(max(r.first, r.committed+1))
 }
 
-// Changed implements cluster.Rounds.
+// Changed implements replgroup.Rounds.
 func (r *Rounds) Changed() <-chan struct{} { return r.changed }
 
-// Drain implements cluster.Rounds.
+// Drain implements replgroup.Rounds.
 func (r *Rounds) Drain(ctx context.Context) error {
 	for {
 		var t engine.Ticket

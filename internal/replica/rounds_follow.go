@@ -11,15 +11,15 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/log"
 )
 
 // Node makes a Replica a node of a replica group, which gets rounds.
 type Node struct {
-	cluster.Following
-	Network cluster.Network
+	replgroup.Following
+	Network replgroup.Network
 	// OnState is called when the state of the log changes, on the goroutine that applies frames.
 	OnState func(LogState)
 	// ReadsEnded waits a short time for the reads that began before the state Torn, and reports

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -39,10 +39,10 @@ var errBehind = errors.New("BEHIND catch up first")
 
 // greeting is what a node says first on a connection for rounds.
 type greeting struct {
-	Term   cluster.Term   `json:"term"`
-	Member cluster.Member `json:"member"`
-	Link   string         `json:"link"` // the id in its REPL.HELLO
-	Tails  []log.Cursor   `json:"tails"`
+	Term   replgroup.Term   `json:"term"`
+	Member replgroup.Member `json:"member"`
+	Link   string           `json:"link"` // the id in its REPL.HELLO
+	Tails  []log.Cursor     `json:"tails"`
 }
 
 // roundSender sends rounds to one node. It belongs to the goroutine of its connection, except for
@@ -154,7 +154,7 @@ func isFar(dir *log.Dir, at []log.Cursor) bool {
 }
 
 // awaitsLocked reports whether commits wait for a member. REQUIRES: r.mu held.
-func (r *Rounds) awaitsLocked(m cluster.Member) bool {
+func (r *Rounds) awaitsLocked(m replgroup.Member) bool {
 	for _, f := range r.awaited {
 		if f.member == m {
 			return true

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
@@ -42,7 +42,7 @@ type Hello struct {
 	ID      string          `json:"id"` // id of the replication history, 40 hex digits
 	Lineage [][]log.Lineage `json:"lineage"`
 	Tails   []log.Cursor    `json:"tails"`
-	Term    cluster.Term    `json:"term,omitzero"` // that it leads in a replica group
+	Term    replgroup.Term  `json:"term,omitzero"` // that it leads in a replica group
 }
 
 // Offer describes a snapshot set that a replica can fetch, and what the replica must know to

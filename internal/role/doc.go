@@ -14,7 +14,7 @@
 // The machine knows nothing of clients. It tells the server through one callback which requests
 // must be refused or delayed: see Restrictions.
 //
-// In a replica group, package cluster drives the machine through a Group instead.
+// In a replica group, package replgroup drives the machine through a Group instead.
 //
 // # A failover loses no write
 //

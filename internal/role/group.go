@@ -8,16 +8,16 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/log"
 )
 
 // Group changes the role of a server as its replica group decides. It implements the part of
-// cluster.Host that concerns the log.
+// replgroup.Host that concerns the log.
 type Group struct {
 	m       *Machine
-	network cluster.Network
+	network replgroup.Network
 	rounds  *replica.Rounds // nil unless the server leads; guarded by Machine.mu
 	whole   atomic.Bool
 
@@ -29,12 +29,12 @@ type Group struct {
 
 // Group returns the machine's side of a replica group. For readsEnded see replica.Node.
 // REQUIRES: one call, and the engine was opened for a replica group.
-func (m *Machine) Group(network cluster.Network, readsEnded func() bool) *Group {
+func (m *Machine) Group(network replgroup.Network, readsEnded func() bool) *Group {
 	network.Handle(replica.RoundsService, m.replicas.ServeRounds)
 	return &Group{m: m, network: network, readsEnded: readsEnded, stalls: make([]stall, m.eng.Shards())}
 }
 
-// Halt implements cluster.Host.
+// Halt implements replgroup.Host.
 func (g *Group) Halt() {
 	g.m.mu.Lock()
 	defer g.m.mu.Unlock()
@@ -63,8 +63,8 @@ func (g *Group) halt() error {
 	return m.eng.BecomeReplica()
 }
 
-// Follow implements cluster.Host.
-func (g *Group) Follow(f cluster.Following) error {
+// Follow implements replgroup.Host.
+func (g *Group) Follow(f replgroup.Following) error {
 	m := g.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -90,8 +90,8 @@ func (g *Group) setState(s replica.LogState) {
 	}
 }
 
-// Lead implements cluster.Host.
-func (g *Group) Lead(term cluster.Term, awaited []cluster.Member) (cluster.Rounds, error) {
+// Lead implements replgroup.Host.
+func (g *Group) Lead(term replgroup.Term, awaited []replgroup.Member) (replgroup.Rounds, error) {
 	m := g.m
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -111,9 +111,9 @@ func (g *Group) Lead(term cluster.Term, awaited []cluster.Member) (cluster.Round
 	return g.rounds, nil
 }
 
-// Progress implements cluster.Host.
-func (g *Group) Progress() cluster.Progress {
-	p := cluster.Progress{Frames: g.m.Frames(), Whole: g.whole.Load()}
+// Progress implements replgroup.Host.
+func (g *Group) Progress() replgroup.Progress {
+	p := replgroup.Progress{Frames: g.m.Frames(), Whole: g.whole.Load()}
 	link := g.m.link.Load()
 	if link == nil {
 		return p
@@ -131,7 +131,7 @@ func (g *Group) Progress() cluster.Progress {
 	return p
 }
 
-// Fault implements cluster.Host. A log is stuck if it has frames to write or to sync, and has made
+// Fault implements replgroup.Host. A log is stuck if it has frames to write or to sync, and has made
 // no progress with them.
 func (g *Group) Fault(stuck time.Duration) error {
 	g.mu.Lock()

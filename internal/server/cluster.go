@@ -5,9 +5,9 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/former"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // The server as a node of a cluster of replica groups.
@@ -47,17 +47,17 @@ func clusterMapCommand(s *session, _ [][]byte) {
 	}
 }
 
-// forgetter is a cluster.Node, which forgets nodes, or a topology.Membership, which forgets groups.
+// forgetter is a replgroup.Node, which forgets nodes, or a topology.Membership, which forgets groups.
 type forgetter interface {
-	PlanForget(ctx context.Context, name string) (cluster.Plan, error)
+	PlanForget(ctx context.Context, name string) (replgroup.Plan, error)
 	Forget(ctx context.Context, name string, revision int64) error
 }
 
 // forgetterOf returns who can forget a name. A host of the node's own group hides a group of the
 // same name.
-func (srv *Server) forgetterOf(n *cluster.Node, name string) forgetter {
+func (srv *Server) forgetterOf(n *replgroup.Node, name string) forgetter {
 	m, r := srv.group.cluster.membership.Load(), n.Record()
-	isHost := r != nil && slices.ContainsFunc(r.Nodes, func(p cluster.Peer) bool { return p.Host == name })
+	isHost := r != nil && slices.ContainsFunc(r.Nodes, func(p replgroup.Peer) bool { return p.Host == name })
 	if m != nil && !isHost && m.Knows(name) {
 		return m
 	}

@@ -5,11 +5,11 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/route"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/pause"
+	"github.com/kevydb/kevy/internal/replgroup"
 )
 
 // In cluster mode a request is checked twice. misrouted checks it before it runs, without locks.
@@ -21,7 +21,7 @@ import (
 type routing struct {
 	on      bool // cluster-enabled; never changes
 	held    pause.Slots
-	primary atomic.Pointer[cluster.Peer] // see route.Node.Primary
+	primary atomic.Pointer[replgroup.Peer] // see route.Node.Primary
 }
 
 // routed is a session's state in cluster mode.

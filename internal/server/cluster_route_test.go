@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/route"
-	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // The key a is in the slot that the tests move, and b stays.
@@ -38,8 +38,8 @@ func startRouted(t *testing.T, nodes int, failoverTime string) *testGroup {
 	for _, n := range g.nodes {
 		n.SetTopology(fixedMap{m: &topology.Map{
 			Topology: &topology.Topology{Groups: []topology.Group{{Name: "kevy", Slots: slot.All()}, {Name: "other"}}},
-			Records: map[string]*cluster.Record{
-				"other": {Primary: "x", Nodes: []cluster.Peer{{ID: "x", Host: "there", Port: 1}}},
+			Records: map[string]*replgroup.Record{
+				"other": {Primary: "x", Nodes: []replgroup.Peer{{ID: "x", Host: "there", Port: 1}}},
 			},
 		}})
 	}
@@ -222,7 +222,7 @@ func TestReplicasRedirect(t *testing.T) {
 	// Without a primary that serves there is nobody to name.
 	c.send("GET a")
 	replica.awaitBlocked(1)
-	replica.routing.primary.Store(&cluster.Peer{Host: "primary", Port: 2})
+	replica.routing.primary.Store(&replgroup.Peer{Host: "primary", Port: 2})
 	if got := c.read(); got != moved {
 		t.Errorf("GET: %s", got)
 	}

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/pubsub"
+	"github.com/kevydb/kevy/internal/replgroup"
 )
 
 // routePoll is how often the server looks for something that announces no change.
@@ -64,7 +64,7 @@ func (srv *Server) watchRoutes() {
 
 // servingPrimary returns the primary of a node's group, if that is another node and serves. A new
 // primary serves only after it has taken its role, so it sends no client back to the former one.
-func servingPrimary(status cluster.Status) *cluster.Peer {
+func servingPrimary(status replgroup.Status) *replgroup.Peer {
 	if !status.Serving || status.Record == nil || status.Record.Primary == status.Self.ID {
 		return nil
 	}

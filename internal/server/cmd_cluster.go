@@ -11,11 +11,11 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	peer "github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/route"
 	"github.com/kevydb/kevy/internal/cluster/slotinfo"
-	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -92,7 +92,7 @@ func (srv *Server) clusterMap() *topology.Map {
 func (srv *Server) mapOfOne(local string) *topology.Map {
 	cfg := srv.config()
 	host, port := splitAddr(local)
-	self := cluster.Peer{
+	self := replgroup.Peer{
 		ID:   slotinfo.ID(strconv.FormatUint(srv.eng.Dir().HashSeed(), 10)), // stays over restarts
 		Host: cmp.Or(cfg.ClusterAnnounceHostname, cfg.ClusterAnnounceIP, host, "127.0.0.1"),
 		Port: cmp.Or(port, int(cfg.Port), int(cfg.TLSPort)), Version: srv.opt.Version,
@@ -117,13 +117,13 @@ func splitAddr(addr string) (host string, port int) {
 }
 
 // portKind returns the kind of port that the client has connected to.
-func (s *session) portKind() cluster.PortKind {
+func (s *session) portKind() replgroup.PortKind {
 	cfg := s.srv.config()
 	_, port := splitAddr(s.conn.LocalAddr())
 	if cfg.TLSPort != 0 && (port == int(cfg.TLSPort) || cfg.Port == 0 || s.primaryPort && cfg.TLSReplication) {
-		return cluster.TLSPort
+		return replgroup.TLSPort
 	}
-	return cluster.PlainPort
+	return replgroup.PlainPort
 }
 
 // clusterView returns the cluster as this client is to see it. A node that is starting shows a
@@ -148,7 +148,7 @@ func (s *session) clusterView() *slotinfo.View {
 
 	// A node learns of a failover in its own group before its map does.
 	if status.Record != nil {
-		records := make(map[string]*cluster.Record)
+		records := make(map[string]*replgroup.Record)
 		maps.Copy(records, v.Map.Records)
 		records[name] = status.Record
 		v.Map = &topology.Map{Topology: v.Map.Topology, Records: records}
@@ -249,7 +249,7 @@ func clusterFailover(s *session, args [][]byte) {
 }
 
 // askForHandover sends FAILOVER TO to a primary.
-func (srv *Server) askForHandover(ctx context.Context, primary, to *cluster.Peer) error {
+func (srv *Server) askForHandover(ctx context.Context, primary, to *replgroup.Peer) error {
 	nc, err := srv.dialPrimary(ctx, primary.Addr())
 	if err != nil {
 		return err

@@ -6,10 +6,10 @@ import (
 	"errors"
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/past"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/source"
 	"github.com/kevydb/kevy/resp"
 )
@@ -45,7 +45,7 @@ func (srv *Server) past() *past.Past {
 }
 
 // SharePast connects the node's past with that of the other groups. Call it after SetTopology.
-func (srv *Server) SharePast(network cluster.Network) {
+func (srv *Server) SharePast(network replgroup.Network) {
 	archiveURL := func() string { return srv.config().ArchiveURL }
 	srv.group.cluster.former.Store(source.SharePast(srv.eng, network, srv.topology(), archiveURL))
 }

@@ -6,10 +6,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/move"
 	"github.com/kevydb/kevy/internal/cluster/primaryport"
 	"github.com/kevydb/kevy/internal/pause"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/role"
 	"github.com/kevydb/kevy/resp"
 )
@@ -18,12 +18,12 @@ import (
 // turns the decisions into gate bits.
 type group struct {
 	on     bool // the server is a node; never changes
-	node   atomic.Pointer[cluster.Node]
+	node   atomic.Pointer[replgroup.Node]
 	port   atomic.Pointer[primaryport.Port]
 	mover  atomic.Pointer[move.Mover]
 	outage pause.Outage
 
-	network cluster.Network
+	network replgroup.Network
 	peers   atomic.Pointer[peers] // nil until SetNode
 	cluster clusterNode
 
@@ -36,7 +36,7 @@ type group struct {
 	afterHalt func() // from Disconnect until Halt, which one goroutine calls
 
 	mu          sync.Mutex // guards the two reasons for an outage
-	hold        cluster.Hold
+	hold        replgroup.Hold
 	unconfirmed bool
 }
 
@@ -58,7 +58,7 @@ func (srv *Server) initGroup() {
 		srv.pauseExpiry()
 	}
 	srv.eng.SetCommitPatience(commitPatience * srv.config().ClusterFailoverTime)
-	g.change(func() { g.hold = cluster.HoldAll })
+	g.change(func() { g.hold = replgroup.HoldAll })
 }
 
 // change calls set, which changes a reason for an outage, and puts the result into force.
@@ -66,12 +66,12 @@ func (g *group) change(set func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	set()
-	all := g.hold == cluster.HoldAll || g.unconfirmed
-	g.outage.Set(all || g.hold == cluster.HoldWrites, all)
+	all := g.hold == replgroup.HoldAll || g.unconfirmed
+	g.outage.Set(all || g.hold == replgroup.HoldWrites, all)
 }
 
 // SetNode tells the server its node. It must be called after Host, and before the node starts.
-func (srv *Server) SetNode(n *cluster.Node) {
+func (srv *Server) SetNode(n *replgroup.Node) {
 	srv.group.node.Store(n)
 	srv.meetPeers(srv.group.network, n)
 }
@@ -83,27 +83,27 @@ func (srv *Server) Leads() bool {
 }
 
 // node returns the server's node. It is nil outside a replica group, and until SetNode is called.
-func (srv *Server) node() *cluster.Node { return srv.group.node.Load() }
+func (srv *Server) node() *replgroup.Node { return srv.group.node.Load() }
 
 // Host returns the server as its node sees it. It must be called once.
-func (srv *Server) Host(network cluster.Network) cluster.Host {
+func (srv *Server) Host(network replgroup.Network) replgroup.Host {
 	srv.group.network = network
 	return groupHost{srv.role.Group(network, srv.runningEnded), srv}
 }
 
-// groupHost implements cluster.Host. The role takes care of the log.
+// groupHost implements replgroup.Host. The role takes care of the log.
 type groupHost struct {
 	*role.Group
 	srv *Server
 }
 
-// Hold implements cluster.Host.
-func (h groupHost) Hold(what cluster.Hold) {
+// Hold implements replgroup.Host.
+func (h groupHost) Hold(what replgroup.Hold) {
 	g := &h.srv.group
 	g.change(func() { g.hold = what })
 }
 
-// Disconnect implements cluster.Host.
+// Disconnect implements replgroup.Host.
 func (h groupHost) Disconnect(planned bool) {
 	disconnect := func() {
 		if !planned {
@@ -115,7 +115,7 @@ func (h groupHost) Disconnect(planned bool) {
 	h.srv.group.afterHalt = disconnect
 }
 
-// Halt implements cluster.Host. After a Disconnect it disconnects the clients again: one that has
+// Halt implements replgroup.Host. After a Disconnect it disconnects the clients again: one that has
 // connected in between may have asked ROLE, and would take a replica's reads for the primary's.
 func (h groupHost) Halt() {
 	h.Group.Halt()
@@ -125,8 +125,8 @@ func (h groupHost) Halt() {
 	}
 }
 
-// Lead implements cluster.Host.
-func (h groupHost) Lead(term cluster.Term, awaited []cluster.Member) (cluster.Rounds, error) {
+// Lead implements replgroup.Host.
+func (h groupHost) Lead(term replgroup.Term, awaited []replgroup.Member) (replgroup.Rounds, error) {
 	rounds, err := h.Group.Lead(term, awaited)
 	if err != nil {
 		return nil, err
@@ -136,11 +136,11 @@ func (h groupHost) Lead(term cluster.Term, awaited []cluster.Member) (cluster.Ro
 
 // groupRounds adds the server's commands to what Drain waits for.
 type groupRounds struct {
-	cluster.Rounds
+	replgroup.Rounds
 	srv *Server
 }
 
-// Drain implements cluster.Rounds. It first lets the commands end that began before the hold. The
+// Drain implements replgroup.Rounds. It first lets the commands end that began before the hold. The
 // connection of a command that takes too long is closed by the handover.
 func (r groupRounds) Drain(ctx context.Context) error {
 	r.srv.runningEnded()

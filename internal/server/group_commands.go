@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/role"
 	"github.com/kevydb/kevy/resp"
 )
@@ -38,7 +38,7 @@ func registerGroup(r registry) {
 }
 
 // groupStatus returns the replica group as this node sees it, or nil outside a group.
-func (srv *Server) groupStatus() *cluster.Status {
+func (srv *Server) groupStatus() *replgroup.Status {
 	cfg := srv.config()
 	if !cfg.InGroup() {
 		return nil
@@ -53,7 +53,7 @@ func (srv *Server) groupStatus() *cluster.Status {
 		}
 		return &status
 	}
-	return &cluster.Status{Name: cfg.ClusterGroup, Problems: []string{srv.whyStarting()}}
+	return &replgroup.Status{Name: cfg.ClusterGroup, Problems: []string{srv.whyStarting()}}
 }
 
 // whyStarting explains why a server in a replica group has no node yet.
@@ -66,7 +66,7 @@ func (srv *Server) whyStarting() string {
 }
 
 // groupNode returns the server's node. If there is none, it replies an error and returns nil.
-func (s *session) groupNode() *cluster.Node {
+func (s *session) groupNode() *replgroup.Node {
 	n := s.srv.node()
 	switch {
 	case !s.srv.config().InGroup():
@@ -103,7 +103,7 @@ func clusterForgetCommand(s *session, args [][]byte) {
 		name := string(args[1])
 		f := s.srv.forgetterOf(n, name)
 		s.planOrChange(args[2:],
-			func(ctx context.Context) (cluster.Plan, error) { return f.PlanForget(ctx, name) },
+			func(ctx context.Context) (replgroup.Plan, error) { return f.PlanForget(ctx, name) },
 			func(ctx context.Context, revision int64) error { return f.Forget(ctx, name, revision) })
 	}
 }
@@ -118,7 +118,7 @@ func clusterRecoverCommand(s *session, args [][]byte) {
 // planOrChange replies the plan for a change of the record. If rest has the revision of that plan,
 // it makes the change instead.
 func (s *session) planOrChange(
-	rest [][]byte, plan func(context.Context) (cluster.Plan, error), change func(context.Context, int64) error,
+	rest [][]byte, plan func(context.Context) (replgroup.Plan, error), change func(context.Context, int64) error,
 ) {
 	if len(rest) == 0 {
 		s.administer(recordLimit, func(ctx context.Context, w *resp.Writer) {
@@ -201,7 +201,7 @@ func (s *session) groupFailover(f role.Failover) {
 }
 
 // successor returns the id of the node that FAILOVER TO names, or "" if the command has no TO.
-func successor(nodes []cluster.NodeStatus, to role.Addr) (id string, err error) {
+func successor(nodes []replgroup.NodeStatus, to role.Addr) (id string, err error) {
 	if to.Port == "" {
 		return "", nil
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/role"
 )
 
@@ -50,8 +50,8 @@ func TestAdministratorOutlastsTheLease(t *testing.T) {
 }
 
 func TestSuccessor(t *testing.T) {
-	nodes := []cluster.NodeStatus{
-		{Peer: cluster.Peer{ID: "1", Host: "a", Port: 6379}}, {Peer: cluster.Peer{ID: "2", Host: "::1", Port: 6380}},
+	nodes := []replgroup.NodeStatus{
+		{Peer: replgroup.Peer{ID: "1", Host: "a", Port: 6379}}, {Peer: replgroup.Peer{ID: "2", Host: "::1", Port: 6380}},
 	}
 	for to, want := range map[role.Addr]string{
 		{}: "", {Host: "A", Port: "6379"}: "1", {Host: "::1", Port: "6380"}: "2",

@@ -9,22 +9,22 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 )
 
-// testGroup is a replica group in this process. The test makes the decisions of package cluster.
+// testGroup is a replica group in this process. The test makes the decisions of package replgroup.
 type testGroup struct {
 	t      *testing.T
 	nodes  []*testNode
-	term   cluster.Term
-	rounds cluster.Rounds // of the newest primary
+	term   replgroup.Term
+	rounds replgroup.Rounds // of the newest primary
 }
 
-// testNode is a server of a testGroup. It implements cluster.Network.
+// testNode is a server of a testGroup. It implements replgroup.Network.
 type testNode struct {
 	*testServer
 	group       *testGroup
-	host        cluster.Host
+	host        replgroup.Host
 	id          string
 	incarnation atomic.Uint64
 	services    map[string]func(net.Conn)
@@ -36,7 +36,7 @@ type testNode struct {
 // startGroup starts n nodes. All are members. The first one is the primary, and has o.fs.
 func startGroup(t *testing.T, n int, o testOptions) *testGroup {
 	t.Helper()
-	g := &testGroup{t: t, term: cluster.Term{Group: "test"}}
+	g := &testGroup{t: t, term: replgroup.Term{Group: "test"}}
 	o.node = true
 	for i := range n {
 		node := &testNode{testServer: start(t, o), group: g, id: fmt.Sprint(i), services: map[string]func(net.Conn){}}
@@ -47,7 +47,7 @@ func startGroup(t *testing.T, n int, o testOptions) *testGroup {
 	g.lead(g.nodes[0])
 	g.follow(g.nodes[0], g.nodes[1:]...)
 	g.await(g.nodes[1:]...)
-	g.nodes[0].host.Hold(cluster.HoldNothing)
+	g.nodes[0].host.Hold(replgroup.HoldNothing)
 	return g
 }
 
@@ -55,7 +55,7 @@ func startGroup(t *testing.T, n int, o testOptions) *testGroup {
 func (g *testGroup) lead(primary *testNode, awaited ...*testNode) {
 	g.t.Helper()
 	g.term.Epoch++
-	primary.host.Hold(cluster.HoldAll)
+	primary.host.Hold(replgroup.HoldAll)
 	rounds, err := primary.host.Lead(g.term, membersOf(awaited))
 	if err != nil {
 		g.t.Fatal(err)
@@ -67,16 +67,16 @@ func (g *testGroup) lead(primary *testNode, awaited ...*testNode) {
 func (g *testGroup) follow(primary *testNode, nodes ...*testNode) {
 	g.t.Helper()
 	host, port, _ := net.SplitHostPort(primary.addr)
-	peer := cluster.Peer{ID: primary.id, Host: host}
+	peer := replgroup.Peer{ID: primary.id, Host: host}
 	peer.Port, _ = strconv.Atoi(port)
 	peer.ClusterPort = peer.Port
 	for _, n := range nodes {
 		renew := func() error { n.incarnation.Add(1); return nil }
-		link := cluster.Following{Term: g.term, Primary: peer, Self: n.member, BeforeCopy: renew}
+		link := replgroup.Following{Term: g.term, Primary: peer, Self: n.member, BeforeCopy: renew}
 		if err := n.host.Follow(link); err != nil {
 			g.t.Fatal(err)
 		}
-		n.host.Hold(cluster.HoldNothing)
+		n.host.Hold(replgroup.HoldNothing)
 	}
 	for _, n := range nodes {
 		eventually(g.t, "node "+n.id+" gets rounds", func() bool { return n.host.Progress().Linked })
@@ -98,24 +98,24 @@ func (g *testGroup) failOver(successor *testNode, others ...*testNode) {
 	g.lead(successor, others...)
 	g.follow(successor, others...)
 	eventually(g.t, "the first round is committed", g.rounds.Begun)
-	successor.host.Hold(cluster.HoldNothing)
+	successor.host.Hold(replgroup.HoldNothing)
 }
 
-func membersOf(nodes []*testNode) (members []cluster.Member) {
+func membersOf(nodes []*testNode) (members []replgroup.Member) {
 	for _, n := range nodes {
 		members = append(members, n.member())
 	}
 	return members
 }
 
-func (n *testNode) member() cluster.Member {
-	return cluster.Member{ID: n.id, Incarnation: n.incarnation.Load()}
+func (n *testNode) member() replgroup.Member {
+	return replgroup.Member{ID: n.id, Incarnation: n.incarnation.Load()}
 }
 
-// Handle implements cluster.Network.
+// Handle implements replgroup.Network.
 func (n *testNode) Handle(service string, serve func(net.Conn)) { n.services[service] = serve }
 
-// Dial implements cluster.Network.
+// Dial implements replgroup.Network.
 func (n *testNode) Dial(_ context.Context, addr, service string) (net.Conn, error) {
 	for _, to := range n.group.nodes {
 		if to.addr == addr {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 )
 
 // group writes the section of INFO about the replica group.
@@ -14,7 +14,7 @@ func (r *report) group() {
 	st := r.srv.groupStatus()
 	record := st.Record
 	if record == nil {
-		record = &cluster.Record{}
+		record = &replgroup.Record{}
 	}
 	primary, etcd := "", "ok"
 	if p, ok := record.Node(record.Primary); ok {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 )
 
 // The tests here are about the ways other than replies by which state leaves a node.
@@ -223,7 +223,7 @@ func TestUndoOverAFailover(t *testing.T) {
 	primary.uncommitted("SET other v")
 	undo := primary.sendEach("PAST.UNDO COMMAND DEL")[0]
 	eventually(t, "the undo runs", func() bool { _, runs := primary.undoer.Progress(); return runs })
-	primary.host.Hold(cluster.HoldWrites)
+	primary.host.Hold(replgroup.HoldWrites)
 	g.nodes[2].unmute()
 	eventually(t, "the undo waits", func() bool { return primary.blocked.Load() > 0 })
 	c.want("EXISTS a b c", ":0")

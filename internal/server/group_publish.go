@@ -3,11 +3,11 @@ package server
 import (
 	"bytes"
 
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/catchup"
 	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/pubsub"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/catchup"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -18,7 +18,7 @@ type peers struct {
 }
 
 // meetPeers begins to talk to the other nodes.
-func (srv *Server) meetPeers(network cluster.Network, node *cluster.Node) {
+func (srv *Server) meetPeers(network replgroup.Network, node *replgroup.Node) {
 	exchange := messages.New(messages.Options{
 		Network: network, Node: node, Cluster: srv.topology(), Logger: srv.log,
 		Receive: func(m messages.Message) { srv.receive(m) }, Scripts: srv.scripts.rt.Loaded, Users: srv.access.users.Rules,

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
@@ -160,7 +160,7 @@ func TestCommandsWaitForTheGroup(t *testing.T) {
 	old.client().want("SET k 1", "+OK")
 
 	// A replica that has lost its primary still reads. Its writes run if it becomes the primary.
-	successor.host.Hold(cluster.HoldWrites)
+	successor.host.Hold(replgroup.HoldWrites)
 	successor.client().want("GET k", "1")
 	lines := []string{"INCR k", "EVAL return(redis.call('INCR','k')) 0"}
 	writers := successor.sendEach(lines...)

@@ -6,18 +6,18 @@ import (
 	"fmt"
 	"net"
 
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/cluster/remotedir"
-	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/former"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // SharePast lets the nodes of other groups read the history of a store, and returns the way to
 // theirs. archiveURL returns the node's setting, which may be "".
 func SharePast(
-	e *engine.Engine, network cluster.Network, maps topology.Source, archiveURL func() string,
+	e *engine.Engine, network replgroup.Network, maps topology.Source, archiveURL func() string,
 ) *former.Groups {
 	network.Handle(remotedir.Service, func(conn net.Conn) {
 		// The files must have all frames up to the marker.
@@ -41,11 +41,11 @@ func SharePast(
 
 // openNode opens the data directory of a group's primary, or else that of another of its nodes. m
 // may be nil.
-func openNode(ctx context.Context, network cluster.Network, m *topology.Map, group string) (former.Place, error) {
+func openNode(ctx context.Context, network replgroup.Network, m *topology.Map, group string) (former.Place, error) {
 	if m == nil || m.Records[group] == nil {
 		return former.Place{}, errors.New("the group is not in the cluster's topology")
 	}
-	var nodes []cluster.Peer
+	var nodes []replgroup.Peer
 	if primary, ok := m.Primary(group); ok {
 		nodes = append(nodes, primary)
 	}

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
@@ -85,7 +85,7 @@ func BenchmarkFullLoad(b *testing.B) {
 }
 
 // watch prints a line for each change of the group and for each minute. It returns the last status.
-func watch(n *group.Node, s cluster.Status, written *atomic.Int64) cluster.Status {
+func watch(n *group.Node, s replgroup.Status, written *atomic.Int64) replgroup.Status {
 	var printed string
 	for began := time.Now(); time.Since(began) < *timeFlag; time.Sleep(250 * time.Millisecond) {
 		now, err := n.Status()

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/testkit/faults"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/netns"
@@ -30,7 +30,7 @@ func TestLateAddLosesNothing(t *testing.T) {
 			w.reachEtcd(false, member)
 			l := startLoad(w, false)
 			added.Kill()
-			w.waitStatus(primary, "a drop", func(s cluster.Status) bool { return len(s.Record.InSync) == 2 })
+			w.waitStatus(primary, "a drop", func(s replgroup.Status) bool { return len(s.Record.InSync) == 2 })
 
 			late := &trap{
 				matches: func(request []byte) bool { return bytes.Count(request, []byte(`"incarnation"`)) == 3 },
@@ -111,7 +111,7 @@ func TestMemberThatLostFramesCannotClaim(t *testing.T) {
 func (w *world) expectNoClaim(nodes ...*group.Node) {
 	w.t.Helper()
 	for _, n := range nodes {
-		w.waitStatus(n, "the record", func(cluster.Status) bool { return true })
+		w.waitStatus(n, "the record", func(replgroup.Status) bool { return true })
 	}
 	w.endure(4)
 	for _, n := range nodes {
@@ -215,11 +215,11 @@ func TestServiceContinuesWithoutEtcd(t *testing.T) {
 		_, err := c.Must("INCR", "n")
 		must(t, err)
 	}
-	w.waitStatus(primary, "a report of the failure", func(s cluster.Status) bool { return s.StoreError != "" })
+	w.waitStatus(primary, "a report of the failure", func(s replgroup.Status) bool { return s.StoreError != "" })
 
 	// With etcd back, the group can fail over again.
 	w.etcd.start()
-	w.waitStatus(primary, "etcd", func(s cluster.Status) bool { return s.StoreError == "" })
+	w.waitStatus(primary, "etcd", func(s replgroup.Status) bool { return s.StoreError == "" })
 	if now := w.epoch(primary); now != epoch {
 		t.Errorf("the epoch was %d and is %d", epoch, now)
 	}
@@ -257,7 +257,7 @@ func TestWipedEtcdReplacesNoData(t *testing.T) {
 		}
 	}
 
-	var plan cluster.Plan
+	var plan replgroup.Plan
 	must(t, json.Unmarshal(primary.Must("CLUSTER.RECOVER").Str, &plan))
 	w.step("recover: %+v", plan)
 	primary.Must("CLUSTER.RECOVER", fmt.Sprint(plan.Revision))

@@ -25,10 +25,10 @@ var patches = []patch{
 		"cmd/kevy/load.go", "o.Loading = &loading",
 		"o.Loading, o.Now, o.Log.FS = &loading, faults.UnixMilli, faults.Disk(o.Log.FS)",
 	},
-	{"internal/cluster/clock_linux.go", "time.Duration(ts.Nano())", "faults.Drift(time.Duration(ts.Nano()))"},
-	{"internal/cluster/identity/system.go", "TrimSpace(string(id))", "TrimSpace(string(id)) + faults.Current().BootID"},
+	{"internal/replgroup/clock_linux.go", "time.Duration(ts.Nano())", "faults.Drift(time.Duration(ts.Nano()))"},
+	{"internal/replgroup/identity/system.go", "TrimSpace(string(id))", "TrimSpace(string(id)) + faults.Current().BootID"},
 	{
-		"internal/cluster/lease.go", "l.leaseEnd = min(l.leaseEnd, e.sent+n.scaled(leaseTime))",
+		"internal/replgroup/lease.go", "l.leaseEnd = min(l.leaseEnd, e.sent+n.scaled(leaseTime))",
 		"if !faults.Current().NoLease { l.leaseEnd = min(l.leaseEnd, e.sent+n.scaled(leaseTime)) }",
 	},
 	{

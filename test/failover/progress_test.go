@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/testkit/faults"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/wire"
@@ -131,7 +131,7 @@ func TestReplicaThatIsAheadTakesOver(t *testing.T) {
 			w.reachEtcd(false, primary)
 			w.stall(behind, marker)
 			w.send(w.dial(primary.Addr()), []string{"INCR", marker})
-			w.waitStatus(ahead, "the write", func(s cluster.Status) bool { return frames(s) > frames(w.status(behind)) })
+			w.waitStatus(ahead, "the write", func(s replgroup.Status) bool { return frames(s) > frames(w.status(behind)) })
 			w.lose(primary)
 
 			successor := w.WaitPrimary()

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/testkit/faults"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
@@ -166,7 +166,7 @@ func testUncommittedWrite(t *testing.T, write []string) {
 	writer.Queue(wire.Bytes("MULTI"))
 	w.send(writer, []string{"SET", marker, "1"}, write, []string{"SET", marker, "2"},
 		[]string{"PUBLISH", "channel", "written"}, []string{"EXEC"})
-	w.waitStatus(ahead, "the write", func(s cluster.Status) bool { return frames(s) > had })
+	w.waitStatus(ahead, "the write", func(s replgroup.Status) bool { return frames(s) > had })
 	w.send(w.dial(primary.Addr()), []string{"BGSAVE"})
 	for n, old := range before {
 		for command, r := range w.replies(n, 1500*time.Millisecond, probes(position)) {
@@ -250,10 +250,10 @@ func TestSuccessorShowsNothingBeforeItsFirstCommit(t *testing.T) {
 	w.stall(last, marker)
 	had := frames(w.status(successor))
 	w.send(w.dial(primary.Addr()), []string{"SET", "k", marker})
-	w.waitStatus(successor, "the write", func(s cluster.Status) bool { return frames(s) > had })
+	w.waitStatus(successor, "the write", func(s replgroup.Status) bool { return frames(s) > had })
 	primary.Kill()
 	w.reachEtcd(true, successor)
-	w.waitStatus(successor, "its term", func(s cluster.Status) bool { return s.Leading })
+	w.waitStatus(successor, "its term", func(s replgroup.Status) bool { return s.Leading })
 
 	for command, r := range w.replies(successor, 1500*time.Millisecond, probes(position)) {
 		if strings.Contains(r.String(), marker) {

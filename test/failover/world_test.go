@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/testkit/faults"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/netns"
@@ -149,7 +149,7 @@ func (w *world) setFaults(n *group.Node, s faults.Set) {
 	must(w.t, faults.Write(filepath.Dir(n.Dir), s))
 }
 
-func (w *world) status(n *group.Node) cluster.Status {
+func (w *world) status(n *group.Node) replgroup.Status {
 	w.t.Helper()
 	s, err := n.Status()
 	must(w.t, err)
@@ -172,7 +172,7 @@ func (w *world) waitFor(what string, condition func() bool) {
 }
 
 // waitStatus waits until the status of a node meets a condition.
-func (w *world) waitStatus(n *group.Node, what string, condition func(cluster.Status) bool) {
+func (w *world) waitStatus(n *group.Node, what string, condition func(replgroup.Status) bool) {
 	w.t.Helper()
 	w.Wait(fmt.Sprintf("node %s: %s", n.Name, what), func() error {
 		s, err := n.Status()
@@ -184,8 +184,8 @@ func (w *world) waitStatus(n *group.Node, what string, condition func(cluster.St
 }
 
 // frames returns how many frames a node has in its log, whether they are committed or not.
-func frames(s cluster.Status) uint64 {
-	i := slices.IndexFunc(s.Nodes, func(n cluster.NodeStatus) bool { return n.ID == s.Self.ID })
+func frames(s replgroup.Status) uint64 {
+	i := slices.IndexFunc(s.Nodes, func(n replgroup.NodeStatus) bool { return n.ID == s.Self.ID })
 	if i < 0 {
 		return 0
 	}
@@ -193,10 +193,10 @@ func frames(s cluster.Status) uint64 {
 }
 
 // isPrimary reports whether the record names the node as the primary.
-func isPrimary(s cluster.Status) bool { return s.Record.Primary == s.Self.ID }
+func isPrimary(s replgroup.Status) bool { return s.Record.Primary == s.Self.ID }
 
 // isMember reports whether the record has the node in the in-sync set.
-func isMember(s cluster.Status) bool { return slices.Contains(s.Record.InSync, s.Self) }
+func isMember(s replgroup.Status) bool { return slices.Contains(s.Record.InSync, s.Self) }
 
 // dial connects from the host of the clients, until the test ends.
 func (w *world) dial(addr string) *wire.Conn {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // FarService is the service on which the nodes of other groups send. It takes only PUBLISH.

@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster/topology"
-	"github.com/kevydb/kevy/internal/cluster/topology/topologytest"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
+	"github.com/kevydb/kevy/internal/replgroup/topology/topologytest"
 )
 
 // inCluster runs a test with a and b in one group, and c and d in another.

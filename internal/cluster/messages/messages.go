@@ -9,21 +9,21 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 const service = "messages"
 
-// Node is a cluster.Node, as far as this package needs it.
+// Node is a replgroup.Node, as far as this package needs it.
 type Node interface {
-	Status() cluster.Status
+	Status() replgroup.Status
 	Changed() <-chan struct{}
 }
 
 // Options configure an Exchange. The functions are called by any goroutine.
 type Options struct {
-	Network cluster.Network
+	Network replgroup.Network
 	Node    Node
 	Cluster topology.Source // nil without cluster-enabled
 	Logger  *slog.Logger
@@ -122,12 +122,12 @@ func (x *Exchange) Run(ctx context.Context) {
 
 // others returns the other nodes of the record. A node that this one has replaced at the same
 // address is not among them.
-func others(status *cluster.Status) []cluster.Peer {
+func others(status *replgroup.Status) []replgroup.Peer {
 	if status.Record == nil {
 		return nil
 	}
 	self, _ := status.Record.Node(status.Self.ID)
-	return slices.DeleteFunc(slices.Clone(status.Record.Nodes), func(p cluster.Peer) bool {
+	return slices.DeleteFunc(slices.Clone(status.Record.Nodes), func(p replgroup.Peer) bool {
 		return p.ClusterAddr() == self.ClusterAddr()
 	})
 }

@@ -16,15 +16,15 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // node is a node of a test, with its network: pipes to the other nodes.
 type node struct {
 	*Exchange
 
-	peer  cluster.Peer
+	peer  replgroup.Peer
 	name  string   // of its group
 	group *[]*node // with the nodes of other groups
 
@@ -46,8 +46,8 @@ func (n *node) with(f func()) {
 
 func (n *node) Changed() <-chan struct{} { return nil }
 
-func (n *node) Status() cluster.Status {
-	s := cluster.Status{Name: n.name, Self: cluster.Member{ID: n.peer.ID}, Record: new(cluster.Record)}
+func (n *node) Status() replgroup.Status {
+	s := replgroup.Status{Name: n.name, Self: replgroup.Member{ID: n.peer.ID}, Record: new(replgroup.Record)}
 	for _, other := range *n.group {
 		if other.name == n.name {
 			s.Record.Nodes = append(s.Record.Nodes, other.peer)
@@ -110,7 +110,7 @@ func settle() { time.Sleep(2 * retryTime); synctest.Wait() }
 // addNode adds a node of the group with the given name. source may be nil.
 func addNode(all *[]*node, name, id string, source topology.Source) *node {
 	n := &node{
-		peer: cluster.Peer{ID: id, Host: id}, name: name, group: all, users: map[string]string{"default": "on"},
+		peer: replgroup.Peer{ID: id, Host: id}, name: name, group: all, users: map[string]string{"default": "on"},
 		serve: map[string]func(net.Conn){},
 	}
 	n.Exchange = New(Options{

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // RefusedError says why a request was refused. Nothing has changed. Where Valkey refuses the same

@@ -13,11 +13,11 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
-	"github.com/kevydb/kevy/internal/cluster/topology/topologytest"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
+	"github.com/kevydb/kevy/internal/replgroup/topology/topologytest"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -37,7 +37,7 @@ type testCluster struct {
 type testGroup struct {
 	*testCluster
 	name   string
-	peer   cluster.Peer
+	peer   replgroup.Peer
 	eng    *engine.Engine
 	source topology.Source
 	limit  atomic.Int64 // of the memory for keys
@@ -84,7 +84,7 @@ func (c *testCluster) startGroup(name string, shards int, slots slot.Set) *testG
 			go func() { defer conn.Close(); (*g.serve.Load())(conn) }()
 		}
 	}()
-	g.peer = cluster.Peer{
+	g.peer = replgroup.Peer{
 		ID: strings.Repeat(name, 40), Host: "127.0.0.1", ClusterPort: l.Addr().(*net.TCPAddr).Port, ClusterEnabled: true,
 	}
 	c.etcd.PutRecord(name, g.peer)
@@ -99,8 +99,8 @@ func (g *testGroup) start() {
 	})
 }
 
-func (g *testGroup) Status() cluster.Status {
-	return cluster.Status{Leading: true, Record: &cluster.Record{ID: g.name, Epoch: 1}}
+func (g *testGroup) Status() replgroup.Status {
+	return replgroup.Status{Leading: true, Record: &replgroup.Record{ID: g.name, Epoch: 1}}
 }
 
 func (g *testGroup) Changed() <-chan struct{} { return nil }

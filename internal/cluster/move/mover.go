@@ -9,14 +9,14 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
-// Node is the node of a replica group that a Mover runs on. *cluster.Node implements it.
+// Node is the node of a replica group that a Mover runs on. *replgroup.Node implements it.
 type Node interface {
-	Status() cluster.Status
+	Status() replgroup.Status
 	Changed() <-chan struct{}
 }
 
@@ -26,7 +26,7 @@ type Options struct {
 	Node     Node
 	Engine   *engine.Engine
 	Topology topology.Source
-	Network  cluster.Network
+	Network  replgroup.Network
 	// FailoverTime is cluster-failover-time. The limits of a move's waits scale with it.
 	FailoverTime time.Duration
 	Logger       *slog.Logger
@@ -81,11 +81,11 @@ func (m *Mover) patience(n time.Duration) time.Duration {
 }
 
 // term returns the term that this node leads, or the zero term.
-func (m *Mover) term() cluster.Term {
+func (m *Mover) term() replgroup.Term {
 	if s := m.o.Node.Status(); s.Leading && s.Record != nil {
 		return s.Record.Term()
 	}
-	return cluster.Term{}
+	return replgroup.Term{}
 }
 
 var errDeposed = errors.New("the node has stopped being the primary")
@@ -96,7 +96,7 @@ func (m *Mover) run(ctx context.Context) {
 		changed, term := m.o.Node.Changed(), m.term()
 		leading, depose := context.WithCancelCause(ctx)
 		var steps sync.WaitGroup
-		if term != (cluster.Term{}) {
+		if term != (replgroup.Term{}) {
 			steps.Go(func() { m.lead(leading) })
 		}
 

@@ -2,7 +2,7 @@ package move
 
 import (
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // action is a kind of step.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -1,5 +1,5 @@
 // Package nodeport connects the nodes of a replica group on cluster-port. It implements
-// cluster.Network. TLS and the login are those of replication.
+// replgroup.Network. TLS and the login are those of replication.
 //
 // # Handshake
 //

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 func TestProblems(t *testing.T) {
@@ -21,8 +21,8 @@ func TestProblems(t *testing.T) {
 			{ID: 5, From: "a", To: "b", State: topology.Copying},
 		},
 	}
-	m := &topology.Map{Topology: top, Records: map[string]*cluster.Record{
-		"a": {Primary: "1", Nodes: []cluster.Peer{{ID: "1", Host: "h", Port: 1}}},
+	m := &topology.Map{Topology: top, Records: map[string]*replgroup.Record{
+		"a": {Primary: "1", Nodes: []replgroup.Peer{{ID: "1", Host: "h", Port: 1}}},
 	}}
 	o := Of(m, time.Unix(600, 0))
 	want := []string{

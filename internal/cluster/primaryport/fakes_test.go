@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -27,12 +27,12 @@ type fakeGroup struct {
 	counter atomic.Int64
 
 	mu      sync.Mutex
-	record  cluster.Record
+	record  replgroup.Record
 	silent  bool // no node hears the primary
 	changed chan struct{}
 }
 
-// fakeNode is a Port with a small server. It implements Group, Server, cluster.Network and
+// fakeNode is a Port with a small server. It implements Group, Server, replgroup.Network and
 // resp.Handler.
 type fakeNode struct {
 	g      *fakeGroup
@@ -58,7 +58,7 @@ func newGroup(t *testing.T, wait time.Duration) *fakeGroup {
 		n := &fakeNode{g: g, id: id, nodes: listen(t)}
 		g.nodes = append(g.nodes, n)
 		g.record.Nodes = append(g.record.Nodes,
-			cluster.Peer{ID: id, Host: "127.0.0.1", ClusterPort: n.nodes.Addr().(*net.TCPAddr).Port})
+			replgroup.Peer{ID: id, Host: "127.0.0.1", ClusterPort: n.nodes.Addr().(*net.TCPAddr).Port})
 	}
 	for _, n := range g.nodes {
 		var err error
@@ -120,13 +120,13 @@ func (n *fakeNode) move(c *resp.Conn) {
 	}
 }
 
-func (n *fakeNode) Status() cluster.Status {
+func (n *fakeNode) Status() replgroup.Status {
 	n.g.mu.Lock()
 	defer n.g.mu.Unlock()
 	r := n.g.record
-	return cluster.Status{
-		Self: cluster.Member{ID: n.id}, Record: &r, Leading: r.Primary == n.id, Serving: r.Primary != "",
-		Nodes: []cluster.NodeStatus{{Primary: true, Reachable: !n.g.silent}},
+	return replgroup.Status{
+		Self: replgroup.Member{ID: n.id}, Record: &r, Leading: r.Primary == n.id, Serving: r.Primary != "",
+		Nodes: []replgroup.NodeStatus{{Primary: true, Reachable: !n.g.silent}},
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 )
 
 const (
@@ -24,9 +24,9 @@ const (
 	lingerTime = 500 * time.Millisecond
 )
 
-// Group is this node's view of its replica group. *cluster.Node implements it.
+// Group is this node's view of its replica group. *replgroup.Node implements it.
 type Group interface {
-	Status() cluster.Status
+	Status() replgroup.Status
 	Changed() <-chan struct{}
 }
 
@@ -48,7 +48,7 @@ type Server interface {
 // Options configure a Port.
 type Options struct {
 	Group   Group
-	Network cluster.Network
+	Network replgroup.Network
 	Server  Server
 	Logger  *slog.Logger
 	// Patience is how long a connection waits for a primary, and for an old primary to return its

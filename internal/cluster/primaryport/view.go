@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 )
 
 // view is what the port needs to know of the group. Thousands of connections ask at once when the
@@ -17,7 +17,7 @@ type view struct {
 	silent  bool            // this node does not hear the primary
 
 	// The reign is the time in which the links to one primary may stay open.
-	term     cluster.Term
+	term     replgroup.Term
 	reign    context.Context
 	endReign func()
 }
@@ -38,7 +38,7 @@ func (p *Port) look() view {
 	v.changed = p.opts.Group.Changed()
 	status := p.opts.Group.Status()
 	v.serves, v.primary = status.Leading && status.Serving, ""
-	v.silent = slices.ContainsFunc(status.Nodes, func(n cluster.NodeStatus) bool { return n.Primary && !n.Reachable })
+	v.silent = slices.ContainsFunc(status.Nodes, func(n replgroup.NodeStatus) bool { return n.Primary && !n.Reachable })
 	r := status.Record
 	if r == nil {
 		return *v

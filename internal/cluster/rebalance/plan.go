@@ -13,7 +13,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // Options say what to plan.

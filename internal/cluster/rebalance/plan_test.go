@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // groupsOf returns a topology whose groups a, b, ... have the given slots. "!" means drained.

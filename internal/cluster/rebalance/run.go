@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 const (
@@ -29,7 +29,7 @@ type Cluster struct {
 	// Addr is any node. When it does not answer, the other nodes are asked.
 	Addr string
 	// Ports says which port of the other nodes is used.
-	Ports cluster.PortKind
+	Ports replgroup.PortKind
 	// Do runs a command on a node. An error reply is a client.Error.
 	Do func(ctx context.Context, addr string, args ...string) (any, error)
 
@@ -70,12 +70,12 @@ func (c *Cluster) readMap(ctx context.Context, addr string) error {
 	return nil
 }
 
-func (c *Cluster) addr(p *cluster.Peer) string {
+func (c *Cluster) addr(p *replgroup.Peer) string {
 	return net.JoinHostPort(p.Host, strconv.Itoa(p.PortFor(c.Ports)))
 }
 
 // primary returns the primary of a group.
-func (c *Cluster) primary(group string) (cluster.Peer, error) {
+func (c *Cluster) primary(group string) (replgroup.Peer, error) {
 	p, ok := c.newest.Primary(group)
 	if !ok {
 		return p, fmt.Errorf("the replica group %s has no primary", group)

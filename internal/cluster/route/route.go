@@ -8,8 +8,8 @@ package route
 
 import (
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // Error replies. A client may repeat a request after CLUSTERDOWN or TRYAGAIN, because it was not
@@ -29,7 +29,7 @@ type Node struct {
 	Alone   bool // a single server, without a replica group
 	Replica bool
 	// Primary is the primary of the node's group, if that is another node and serves. Else it is nil.
-	Primary *cluster.Peer
+	Primary *replgroup.Peer
 }
 
 // Action is what to do with a request.
@@ -46,8 +46,8 @@ const (
 // Decision is an action with what it needs.
 type Decision struct {
 	Action Action
-	To     cluster.Peer // of Redirect
-	Error  string       // of Hold and Refuse
+	To     replgroup.Peer // of Redirect
+	Error  string         // of Hold and Refuse
 }
 
 // Owns reports whether the node's group serves a slot.

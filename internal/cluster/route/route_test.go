@@ -5,19 +5,19 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // mapWith returns a map in which a group owns all slots. A primary's id is its group's name.
 func mapWith(owner string) *topology.Map {
 	m := &topology.Map{
 		Topology: &topology.Topology{Groups: []topology.Group{{Name: owner, Slots: slot.All()}}},
-		Records:  map[string]*cluster.Record{},
+		Records:  map[string]*replgroup.Record{},
 	}
 	for _, name := range []string{"source", "target"} {
-		m.Records[name] = &cluster.Record{Primary: name, Nodes: []cluster.Peer{{ID: name}}}
+		m.Records[name] = &replgroup.Record{Primary: name, Nodes: []replgroup.Peer{{ID: name}}}
 	}
 	return m
 }
@@ -69,7 +69,7 @@ func TestNoRedirectBounces(t *testing.T) {
 
 func TestDecide(t *testing.T) {
 	all, none := &slot.Marker{Group: "source", Owned: slot.All()}, &slot.Marker{Group: "target"}
-	primary, noRecords := &cluster.Peer{ID: "source"}, &topology.Map{Topology: mapWith("source").Topology}
+	primary, noRecords := &replgroup.Peer{ID: "source"}, &topology.Map{Topology: mapWith("source").Topology}
 	for name, c := range map[string]struct {
 		node    Node
 		anyCopy bool

@@ -11,18 +11,18 @@ import (
 
 	"github.com/kevydb/kevy/internal/acl"
 	"github.com/kevydb/kevy/internal/clientinfo"
-	"github.com/kevydb/kevy/internal/cluster"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/pubsub"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/resp"
 )
 
 // bufferLimit limits a client's request, and the replies that it leaves unread, in bytes.
 const bufferLimit = 1 << 20
 
-// Group is this node's part in its replica group. *cluster.Node implements it.
+// Group is this node's part in its replica group. *replgroup.Node implements it.
 type Group interface {
-	Status() cluster.Status
+	Status() replgroup.Status
 	Changed() <-chan struct{}
 	HandOver(ctx context.Context, to string) error
 }
@@ -47,7 +47,7 @@ type Server interface {
 // Options configure a Sentinel.
 type Options struct {
 	Group        Group
-	Network      cluster.Network
+	Network      replgroup.Network
 	Server       Server
 	RedisVersion string // for HELLO and INFO
 	Logger       *slog.Logger

@@ -17,10 +17,10 @@ import (
 
 	"github.com/kevydb/kevy/internal/acl"
 	"github.com/kevydb/kevy/internal/clientinfo"
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 )
 
-// fake is node b of a group of a, b and c. It implements Group, Server and cluster.Network. Its
+// fake is node b of a group of a, b and c. It implements Group, Server and replgroup.Network. Its
 // network leads back to the node itself.
 type fake struct {
 	t        *testing.T
@@ -35,7 +35,7 @@ type fake struct {
 	handOvers atomic.Int64
 
 	mu      sync.Mutex
-	status  cluster.Status
+	status  replgroup.Status
 	changed chan struct{}
 	denials []string
 }
@@ -44,13 +44,13 @@ func start(t *testing.T, patience time.Duration) *fake {
 	f := &fake{t: t, users: acl.NewUsers(), changed: make(chan struct{})}
 	f.services, f.finish = make(map[string]func(net.Conn)), make(chan uint64)
 	f.room.Store(100)
-	f.status = cluster.Status{
-		Name: "kevy", Self: cluster.Member{ID: "idb"}, Serving: true,
-		Record: &cluster.Record{Epoch: 4, Copies: 2, FailoverTime: time.Second},
+	f.status = replgroup.Status{
+		Name: "kevy", Self: replgroup.Member{ID: "idb"}, Serving: true,
+		Record: &replgroup.Record{Epoch: 4, Copies: 2, FailoverTime: time.Second},
 	}
 	for _, host := range []string{"a", "b", "c"} {
-		f.status.Nodes = append(f.status.Nodes, cluster.NodeStatus{
-			Peer:    cluster.Peer{ID: "id" + host, Host: host, Port: 6379, SentinelPort: 26379, Priority: 100},
+		f.status.Nodes = append(f.status.Nodes, replgroup.NodeStatus{
+			Peer:    replgroup.Peer{ID: "id" + host, Host: host, Port: 6379, SentinelPort: 26379, Priority: 100},
 			Primary: host == "a", InSync: true, Reachable: true, Silent: 7 * time.Millisecond, Frames: 9,
 		})
 	}
@@ -75,7 +75,7 @@ func start(t *testing.T, patience time.Duration) *fake {
 }
 
 // change changes a copy of the status, and makes it the node's.
-func (f *fake) change(edit func(*cluster.Status)) {
+func (f *fake) change(edit func(*replgroup.Status)) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	record := *f.status.Record
@@ -86,12 +86,12 @@ func (f *fake) change(edit func(*cluster.Status)) {
 }
 
 // failOver makes c the primary in place of a.
-func failOver(s *cluster.Status) {
+func failOver(s *replgroup.Status) {
 	s.Record.Epoch++
 	s.Nodes[0].Primary, s.Nodes[2].Primary, s.Serving = false, true, true
 }
 
-func (f *fake) Status() cluster.Status {
+func (f *fake) Status() replgroup.Status {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.status
@@ -290,7 +290,7 @@ func TestEvents(t *testing.T) {
 		all.want(bulks("*4", "pmessage", "*", channel, text))
 	}
 
-	f.change(func(s *cluster.Status) { s.Nodes[0].Reachable, s.Serving = false, false })
+	f.change(func(s *replgroup.Status) { s.Nodes[0].Reachable, s.Serving = false, false })
 	want("+sdown", "master kevy a 6379")
 	want("+sdown", "sentinel ida a 26379 @ kevy a 6379")
 
@@ -303,14 +303,14 @@ func TestEvents(t *testing.T) {
 	f.connect().ask("SENTINEL REPLICAS kevy", bulks("*2|*44",
 		"name", "a:6379", "ip", "a", "port", "6379", "runid", "ida", "flags", "s_down,slave,disconnected"))
 
-	f.change(func(s *cluster.Status) { s.Nodes[0].Reachable = true })
+	f.change(func(s *replgroup.Status) { s.Nodes[0].Reachable = true })
 	want("-sdown", "slave a:6379 a 6379 @ kevy c 6379")
 	want("-sdown", "sentinel ida a 26379 @ kevy c 6379")
 }
 
 func TestQuestionsWaitForTheNewPrimary(t *testing.T) {
 	f := start(t, time.Minute)
-	f.change(func(s *cluster.Status) { s.Serving = false })
+	f.change(func(s *replgroup.Status) { s.Serving = false })
 	c := f.connect()
 	c.ask("PING\r\nSENTINEL GET-MASTER-ADDR-BY-NAME kevy\r\nPING", "+PONG")
 	f.change(failOver)
@@ -321,7 +321,7 @@ func TestSuccessorIsNamedAfterTheLastReplies(t *testing.T) {
 	f := start(t, time.Hour)
 	c, subscriber := f.connect(), f.connect()
 	subscriber.ask("SUBSCRIBE +switch-master", "*3|$9|subscribe|$14|+switch-master|:1")
-	f.change(func(s *cluster.Status) {
+	f.change(func(s *replgroup.Status) {
 		failOver(s)
 		s.Record.HandedOver = true
 	})
@@ -329,7 +329,7 @@ func TestSuccessorIsNamedAfterTheLastReplies(t *testing.T) {
 	// An answer that did not wait would name c.
 	c.ask("PING\r\nSENTINEL GET-MASTER-ADDR-BY-NAME kevy", "+PONG")
 	subscriber.ask("PING", "*2|$4|pong|$0|")
-	f.change(func(s *cluster.Status) { s.Nodes[2].Host = "d" })
+	f.change(func(s *replgroup.Status) { s.Nodes[2].Host = "d" })
 	if epoch := <-f.finish; epoch != 5 {
 		t.Errorf("the old primary waits for epoch %d", epoch)
 	}
@@ -340,13 +340,13 @@ func TestSuccessorIsNamedAfterTheLastReplies(t *testing.T) {
 func TestNodeThatIsCutOff(t *testing.T) {
 	f := start(t, time.Millisecond)
 	c := f.connect()
-	f.change(func(s *cluster.Status) { s.StoreError = "timeout" })
+	f.change(func(s *replgroup.Status) { s.StoreError = "timeout" })
 	c.ask("SENTINEL GET-MASTER-ADDR-BY-NAME kevy", "*2|$1|a|$4|6379")
-	f.change(func(s *cluster.Status) { s.Serving = false })
+	f.change(func(s *replgroup.Status) { s.Serving = false })
 	for _, request := range []string{"GET-MASTER-ADDR-BY-NAME kevy", "MASTERS", "MASTER kevy", "REPLICAS kevy"} {
 		c.ask("SENTINEL "+request, "-LOADING This node reaches neither etcd nor a primary")
 	}
-	f.change(func(s *cluster.Status) { s.Record, s.Nodes = nil, nil })
+	f.change(func(s *replgroup.Status) { s.Record, s.Nodes = nil, nil })
 	c.ask("SENTINEL MASTERS", "-LOADING This node knows no primary yet")
 }
 

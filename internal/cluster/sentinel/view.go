@@ -6,21 +6,21 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/resp"
 )
 
 // view is a Status in Sentinel's terms.
 type view struct {
-	cluster.Status
-	primary   *cluster.NodeStatus   // nil if the node knows none
-	replicas  []*cluster.NodeStatus // all other nodes
-	sentinels []*cluster.NodeStatus // the nodes with a sentinel-port, except this one
-	wait      time.Duration         // how much longer a question for the primary waits
-	settling  <-chan struct{}       // closed when the old primary has finished; nil if it has
+	replgroup.Status
+	primary   *replgroup.NodeStatus   // nil if the node knows none
+	replicas  []*replgroup.NodeStatus // all other nodes
+	sentinels []*replgroup.NodeStatus // the nodes with a sentinel-port, except this one
+	wait      time.Duration           // how much longer a question for the primary waits
+	settling  <-chan struct{}         // closed when the old primary has finished; nil if it has
 }
 
-func viewOf(status cluster.Status) view {
+func viewOf(status replgroup.Status) view {
 	v := view{Status: status}
 	for i := range status.Nodes {
 		n := &status.Nodes[i]
@@ -50,16 +50,16 @@ func (v *view) unknown() string {
 
 // instance is a node in one of its parts: master, slave or sentinel.
 type instance struct {
-	*cluster.NodeStatus
+	*replgroup.NodeStatus
 	kind, name string
 	port       int
 }
 
 func (v *view) master() instance { return instance{v.primary, "master", v.Name, v.primary.Port} }
 
-func replica(n *cluster.NodeStatus) instance { return instance{n, "slave", n.Addr(), n.Port} }
+func replica(n *replgroup.NodeStatus) instance { return instance{n, "slave", n.Addr(), n.Port} }
 
-func sentinel(n *cluster.NodeStatus) instance { return instance{n, "sentinel", n.ID, n.SentinelPort} }
+func sentinel(n *replgroup.NodeStatus) instance { return instance{n, "sentinel", n.ID, n.SentinelPort} }
 
 // instances returns all that a real Sentinel would watch.
 func (v *view) instances() []instance {
@@ -116,7 +116,7 @@ func (v *view) writeMaster(w *resp.Writer) {
 	))
 }
 
-func (v *view) writeReplica(w *resp.Writer, n *cluster.NodeStatus) {
+func (v *view) writeReplica(w *resp.Writer, n *replgroup.NodeStatus) {
 	link := "err"
 	if n.Reachable && (n.InSync || n.Priority == 0) {
 		link = "ok"
@@ -130,7 +130,7 @@ func (v *view) writeReplica(w *resp.Writer, n *cluster.NodeStatus) {
 	))
 }
 
-func (v *view) writeSentinel(w *resp.Writer, n *cluster.NodeStatus) {
+func (v *view) writeSentinel(w *resp.Writer, n *replgroup.NodeStatus) {
 	writeMap(w, append(v.fields(sentinel(n)),
 		"last-hello-message", millis(n.Silent), "voted-leader", "?", "voted-leader-epoch", "0"))
 }

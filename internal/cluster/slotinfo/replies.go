@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -84,14 +84,14 @@ func (v *View) shardNode(w *resp.Writer, n *node) {
 	}
 
 	// A node has a port without TLS, one with TLS, or both.
-	plain, tls := n.PortFor(cluster.PlainPort), n.PortFor(cluster.TLSPort)
+	plain, tls := n.PortFor(replgroup.PlainPort), n.PortFor(replgroup.TLSPort)
 	switch {
 	case plain != tls:
 		w.Map(8)
 		text("id", n.ID)
 		number("port", uint64(plain))
 		number("tls-port", uint64(tls))
-	case v.Kind == cluster.TLSPort:
+	case v.Kind == replgroup.TLSPort:
 		w.Map(7)
 		text("id", n.ID)
 		number("tls-port", uint64(tls))

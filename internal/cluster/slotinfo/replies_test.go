@@ -5,16 +5,16 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/resp"
 )
 
 // The node c is not in sync, the group g3 has no primary yet, and only b has both kinds of ports.
 func testView() *View {
 	middle := slot.SetOf(slot.Range{First: 5, Last: 5})
-	peer := func(id string, port int) cluster.Peer {
-		return cluster.Peer{ID: id, Host: "h", Port: port, ClusterPort: 10 + port, Priority: 100}
+	peer := func(id string, port int) replgroup.Peer {
+		return replgroup.Peer{ID: id, Host: "h", Port: port, ClusterPort: 10 + port, Priority: 100}
 	}
 	b := peer("b", 2)
 	b.PlainPort, b.TLSPort = 2, 22
@@ -22,12 +22,12 @@ func testView() *View {
 		Topology: &topology.Topology{Groups: []topology.Group{
 			{Name: "g1", Slots: slot.All().Without(middle)}, {Name: "g2", Slots: middle}, {Name: "g3"},
 		}},
-		Records: map[string]*cluster.Record{
+		Records: map[string]*replgroup.Record{
 			"g1": {
-				Epoch: 3, Primary: "b", InSync: []cluster.Member{{ID: "a"}, {ID: "b"}},
-				Nodes: []cluster.Peer{peer("a", 1), b, peer("c", 3)},
+				Epoch: 3, Primary: "b", InSync: []replgroup.Member{{ID: "a"}, {ID: "b"}},
+				Nodes: []replgroup.Peer{peer("a", 1), b, peer("c", 3)},
 			},
-			"g2": {Epoch: 7, Primary: "d", Nodes: []cluster.Peer{peer("d", 4)}},
+			"g2": {Epoch: 7, Primary: "d", Nodes: []replgroup.Peer{peer("d", 4)}},
 		},
 	}}
 }
@@ -47,7 +47,7 @@ func words(write func(*resp.Writer)) string {
 
 func TestReplies(t *testing.T) {
 	v, tls := testView(), testView()
-	tls.Kind = cluster.TLSPort
+	tls.Kind = replgroup.TLSPort
 	const g1 = "*4 h :2 b %0 *4 h :1 a %0"
 	for _, c := range []struct{ got, want string }{
 		{words(v.Slots), "*3 *4 :0 :4 " + g1 + " *3 :5 :5 *4 h :4 d %0 *4 :6 :16383 " + g1},

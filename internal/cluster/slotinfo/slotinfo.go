@@ -8,15 +8,15 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // View is a cluster as one node shows it to one client.
 type View struct {
 	Map  *topology.Map
 	Self string // the node's id
-	Kind cluster.PortKind
+	Kind replgroup.PortKind
 	// Offsets has the replication offsets that the node knows, by node id.
 	Offsets map[string]uint64
 }
@@ -28,14 +28,14 @@ func ID(text string) string {
 }
 
 // Alone returns the map of a single server with the given slots.
-func Alone(group string, self cluster.Peer, slots slot.Set) *topology.Map {
+func Alone(group string, self replgroup.Peer, slots slot.Set) *topology.Map {
 	return &topology.Map{
 		Topology: &topology.Topology{
 			Version: topology.Version, ID: self.ID, Groups: []topology.Group{{Name: group, Slots: slots}},
 		},
-		Records: map[string]*cluster.Record{group: {
-			Version: cluster.RecordVersion, ID: self.ID, Primary: self.ID, Copies: 1,
-			InSync: []cluster.Member{{ID: self.ID}}, Nodes: []cluster.Peer{self},
+		Records: map[string]*replgroup.Record{group: {
+			Version: replgroup.RecordVersion, ID: self.ID, Primary: self.ID, Copies: 1,
+			InSync: []replgroup.Member{{ID: self.ID}}, Nodes: []replgroup.Peer{self},
 		}},
 	}
 }
@@ -49,7 +49,7 @@ type group struct {
 
 // node is a node of a group.
 type node struct {
-	cluster.Peer
+	replgroup.Peer
 	primary bool
 	// online says that clients may use the node. A node with replica-priority 0 is never in sync, so
 	// nothing is known against it.
@@ -69,7 +69,7 @@ func (v *View) groups() (groups []group) {
 		g.epoch, g.nodes = record.Epoch, []node{{primary, true, true}}
 		for _, p := range record.Nodes {
 			if p.ID != primary.ID {
-				inSync := slices.ContainsFunc(record.InSync, func(m cluster.Member) bool { return m.ID == p.ID })
+				inSync := slices.ContainsFunc(record.InSync, func(m replgroup.Member) bool { return m.ID == p.ID })
 				g.nodes = append(g.nodes, node{p, false, inSync || p.Priority == 0})
 			}
 		}

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
@@ -49,7 +49,7 @@ func forgetGroup(t *testing.T, at *group.Node, name string) string {
 	if r.Err() != nil {
 		return r.Err().Error()
 	}
-	var plan cluster.Plan
+	var plan replgroup.Plan
 	if err := json.Unmarshal(r.Str, &plan); err != nil {
 		t.Fatal(err)
 	}

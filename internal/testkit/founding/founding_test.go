@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/identity"
 	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/identity"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
@@ -186,7 +186,7 @@ func TestUnrelatedDataIsRefused(t *testing.T) {
 }
 
 // member returns what a node is once all nodes are in sync.
-func member(t *testing.T, g *group.Group, n *group.Node) cluster.Member {
+func member(t *testing.T, g *group.Group, n *group.Node) replgroup.Member {
 	t.Helper()
 	g.WaitInSync()
 	s, err := n.Status()

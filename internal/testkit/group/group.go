@@ -27,7 +27,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 )
 
@@ -193,7 +193,7 @@ func (g *Group) WaitPrimary(among ...*Node) (primary *Node) {
 	return primary
 }
 
-func findPrimary(among []*Node) (*Node, *cluster.Record, error) {
+func findPrimary(among []*Node) (*Node, *replgroup.Record, error) {
 	var errs []error
 	for _, n := range among {
 		s, err := n.Status()
@@ -214,7 +214,7 @@ func (g *Group) WaitInSync(nodes ...*Node) (primary *Node) {
 		nodes = g.awake()
 	}
 	g.Wait("the nodes to be in sync", func() (err error) {
-		var record *cluster.Record
+		var record *replgroup.Record
 		if primary, record, err = findPrimary(nodes); err != nil {
 			return err
 		}

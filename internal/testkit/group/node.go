@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 
-	"github.com/kevydb/kevy/internal/cluster"
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
@@ -196,8 +196,8 @@ func (n *Node) Must(args ...string) *wire.Reply {
 }
 
 // Status returns the group as the node sees it.
-func (n *Node) Status() (cluster.Status, error) {
-	var s cluster.Status
+func (n *Node) Status() (replgroup.Status, error) {
+	var s replgroup.Status
 	r, err := n.Do("CLUSTER.STATUS")
 	if err == nil {
 		err = r.Err()

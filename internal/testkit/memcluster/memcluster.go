@@ -21,10 +21,10 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/cluster"
-	"github.com/kevydb/kevy/internal/cluster/topology"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -177,12 +177,12 @@ func (c *Cluster) publish() {
 	c.topology.Serial++
 	t := c.topology
 	t.Groups, t.Moves = slices.Clone(t.Groups), nil
-	m := &topology.Map{Topology: &t, Records: map[string]*cluster.Record{}}
+	m := &topology.Map{Topology: &t, Records: map[string]*replgroup.Record{}}
 	for _, g := range c.Groups {
 		host, text, _ := net.SplitHostPort(g.Addr)
 		port, _ := strconv.Atoi(text)
-		node := cluster.Peer{ID: g.Name, Host: host, Port: port, ClusterPort: 1}
-		m.Records[g.Name] = &cluster.Record{Primary: g.Name, Nodes: []cluster.Peer{node}}
+		node := replgroup.Peer{ID: g.Name, Host: host, Port: port, ClusterPort: 1}
+		m.Records[g.Name] = &replgroup.Record{Primary: g.Name, Nodes: []replgroup.Peer{node}}
 		if g.move != nil && g.move.from == g {
 			t.Moves = append(t.Moves, g.move.Move)
 		}

@@ -1,0 +1,48 @@
+package replgroup
+
+import "slices"
+
+// proposeAddress keeps this node's entry in the record up to date. It also removes the entry of a
+// node that had the same address, once that node is not in sync.
+func (n *Node) proposeAddress() *proposal {
+	self := n.opts.Self
+	if n.leaving || n.twin() != nil {
+		return nil
+	}
+	if p := n.peers[self.ID]; p != nil && !p.answered && !n.passed(silenceTime, p.heard) {
+		return nil // a twin may still answer
+	}
+
+	i := slices.IndexFunc(n.record.Nodes, func(p Peer) bool { return p.ID == self.ID })
+	if i < 0 || n.record.Nodes[i] != self {
+		next := n.record.next()
+		if i < 0 {
+			next.Nodes = append(next.Nodes, self)
+		} else {
+			next.Nodes[i] = self
+		}
+		return &proposal{next: next, what: "registered this node", why: "the record did not describe it"}
+	}
+
+	// Each node is removed only once. Else two that announce one address would never stop writing.
+	for i, old := range n.record.Nodes {
+		if old.ID != self.ID && old.ClusterAddr() == self.ClusterAddr() && !n.record.inSync(old.ID) && !n.replaced[old.ID] {
+			next := n.record.next()
+			next.Nodes = slices.Delete(next.Nodes, i, i+1)
+			return &proposal{
+				next: next, what: "removed the node " + old.ID, why: "this node has its address",
+				won: func() { n.replaced[old.ID] = true },
+			}
+		}
+	}
+	return nil
+}
+
+// twin returns the running node that has this node's id at another address, or nil. That happens
+// when a data directory is copied. The node that is not in the record then takes no part.
+func (n *Node) twin() *Peer {
+	if p := n.peers[n.opts.Self.ID]; p != nil && p.answered && p.report.Peer.ClusterAddr() == p.addr {
+		return &p.report.Peer
+	}
+	return nil
+}

@@ -1,0 +1,58 @@
+package replgroup
+
+import "time"
+
+// The times of the protocol, at a failover time of one second. Node.scaled converts them.
+const (
+	tickTime      = 50 * time.Millisecond
+	heartbeatTime = 100 * time.Millisecond
+
+	// Fresh reads depend on these two. Their ratio is what the rates of two clocks may differ by.
+	leaseTime = 800 * time.Millisecond // from sending a heartbeat that all members have echoed
+	fenceTime = time.Second            // from a member's last echo until it may lead
+
+	dropTime     = heartbeatTime + 500*time.Millisecond // without an echo
+	silenceTime  = time.Second                          // until a node counts as lost
+	strandedTime = 300 * time.Millisecond               // with neither lease nor etcd
+	turnTime     = 300 * time.Millisecond               // between the claims of two members
+	overdueTime  = time.Second                          // of a round, until new commands wait
+	patienceTime = 5 * time.Second                      // with a stuck log, a lagging member, or no lease
+
+	requestTime = 500 * time.Millisecond // for a request to etcd; more after failures
+	pollTime    = time.Second            // between reads of the record
+)
+
+// scaled returns what one of the protocol's times is at the group's failover time.
+func (n *Node) scaled(d time.Duration) time.Duration {
+	return scale(d, time.Duration(n.failoverTime.Load()))
+}
+
+func scale(d, failoverTime time.Duration) time.Duration {
+	return d / time.Millisecond * failoverTime / 1000
+}
+
+// awakeClock stands still while the process is paused or starved. Silence is measured on it,
+// because a node that could not read its sockets knows nothing about the others. Leases and fences
+// never use it.
+type awakeClock struct {
+	ticked  time.Duration // the real time of the last tick
+	elapsed time.Duration // the clock's value at that tick
+	stalled time.Duration // the clock's value when it last stood still
+}
+
+// awake returns the time on the awake clock.
+func (n *Node) awake() time.Duration {
+	return n.clock.elapsed + min(n.now()-n.clock.ticked, 2*n.scaled(tickTime))
+}
+
+// tickClock lets the awake clock run for two more ticks.
+func (n *Node) tickClock() {
+	now, awake := n.now(), n.awake()
+	if now-n.clock.ticked > n.scaled(turnTime) {
+		n.clock.stalled = awake
+	}
+	n.clock.ticked, n.clock.elapsed = now, awake
+}
+
+// passed reports whether one of the protocol's times has passed on the awake clock.
+func (n *Node) passed(d, since time.Duration) bool { return n.awake()-since >= n.scaled(d) }

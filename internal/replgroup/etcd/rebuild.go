@@ -1,0 +1,123 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/kevydb/kevy/internal/replgroup"
+)
+
+// quorumTimeout is how long etcd must be silent before a rebuild. It allows for several elections.
+const quorumTimeout = 3 * time.Second
+
+// Problems returns what is wrong with this node's etcd member.
+func (s *Store) Problems() []string {
+	if s.own == nil {
+		return nil
+	}
+	s.own.mu.Lock()
+	defer s.own.mu.Unlock()
+	if s.own.problem == "" {
+		return nil
+	}
+	return []string{fmt.Sprintf("On %s: %s.", s.own, s.own.problem)}
+}
+
+// Forget removes the founder with the given cluster address from etcd. A founder that runs again
+// joins again.
+func (s *Store) Forget(ctx context.Context, clusterAddr string) error {
+	if s.founders == nil {
+		return nil
+	}
+	_, _, err := s.race(ctx, request{Op: opForget, Member: memberInfo{Addr: clusterAddr}})
+	return err
+}
+
+// PlanRebuild says what Rebuild would do. The plan has no steps if etcd has a quorum, or is
+// external.
+func (s *Store) PlanRebuild(ctx context.Context) (replgroup.Plan, error) {
+	plan, _, err := s.planRebuild(ctx)
+	return plan, err
+}
+
+// Rebuild makes a new etcd of the surviving founder with the newest data, and returns when that
+// etcd answers. The other founders join it. Rebuild does nothing if etcd has a quorum.
+func (s *Store) Rebuild(ctx context.Context) error {
+	plan, survivor, err := s.planRebuild(ctx)
+	if err != nil || len(plan.Steps) == 0 {
+		return err
+	}
+	if _, err := s.founders.at(survivor).do(ctx, request{Op: opRebuild}); err != nil {
+		return fmt.Errorf("%s: %w", survivor, err)
+	}
+	for range 3 {
+		if err = s.ping(ctx); err == nil {
+			break
+		}
+	}
+	return err
+}
+
+// ping returns nil if etcd has a quorum.
+func (s *Store) ping(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, quorumTimeout)
+	defer cancel()
+	_, err := s.Read(ctx, replgroup.RecordKey(""))
+	return err
+}
+
+// planRebuild also returns the address of the founder that would begin the new etcd.
+func (s *Store) planRebuild(ctx context.Context) (plan replgroup.Plan, survivor string, err error) {
+	if s.founders == nil || s.ping(ctx) == nil {
+		return replgroup.Plan{}, "", nil
+	}
+	states, errs := s.founders.states(ctx, s.founders.addrs)
+	if ctx.Err() != nil {
+		return replgroup.Plan{}, "", ctx.Err()
+	}
+	return rebuildPlan(s.founders.addrs, states, errs)
+}
+
+// rebuildPlan plans a rebuild from the answers of the founders.
+func rebuildPlan(addrs []string, states []state, errs []error) (plan replgroup.Plan, survivor string, err error) {
+	var best state
+	var voters, silent []string
+	for i, st := range states {
+		switch {
+		case errs[i] != nil:
+			silent = append(silent, addrs[i])
+			continue
+		case st.Voters > 0:
+			voters = append(voters, addrs[i])
+		}
+		if survivor == "" || st.Applied > best.Applied {
+			survivor, best = addrs[i], st
+		}
+	}
+	if survivor == "" {
+		return plan, "", errors.New("no founder answers: start one, or start a node with new cluster-nodes")
+	}
+	if len(voters) > best.Voters/2 {
+		return plan, "", fmt.Errorf("etcd does not answer, but enough founders have its data (%s): "+
+			"check their disks, and that they reach each other's cluster-etcd-port", strings.Join(voters, ", "))
+	}
+
+	plan.Revision = replgroup.RebuildRevision
+	if best.Voters > 0 {
+		plan.Steps = []string{fmt.Sprintf("etcd has no quorum. It starts again with the data of %s alone.", survivor)}
+		plan.Risks = []string{fmt.Sprintf("Changes of the record that have not reached %s are lost.", survivor)}
+	} else {
+		plan.Steps = []string{fmt.Sprintf("No founder that answers has etcd's data. %s founds an empty etcd.", survivor)}
+		plan.Risks = []string{"The record is lost. Run recover a second time to make a new one."}
+	}
+	plan.Steps = append(plan.Steps, "The other founders join the new etcd.")
+	if len(silent) > 0 {
+		plan.Risks = append(plan.Risks, fmt.Sprintf("These founders do not answer: %s. If they still run, "+
+			"there can be two primaries. Make sure that they are stopped, and delete the folder %s in their "+
+			"data directories before they start again.", strings.Join(silent, ", "), DirName))
+	}
+	return plan, survivor, nil
+}

@@ -1,0 +1,23 @@
+package replgroup
+
+import "context"
+
+// Founders looks after the etcd that runs inside the founding nodes. A Store may implement it. All
+// methods are safe for concurrent use.
+type Founders interface {
+	// Problems returns what is wrong with this node's etcd member, one sentence each. It does not
+	// wait.
+	Problems() []string
+	// Forget removes the founder with the given cluster address from etcd. It returns nil if etcd
+	// has no such member.
+	Forget(ctx context.Context, clusterAddr string) error
+	// PlanRebuild says what Rebuild would do. The plan has no steps if etcd has a quorum.
+	PlanRebuild(ctx context.Context) (Plan, error)
+	// Rebuild makes a new etcd of the surviving founder with the newest data, and returns when that
+	// etcd answers. The other founders join it. Rebuild does nothing if etcd has a quorum.
+	Rebuild(ctx context.Context) error
+}
+
+// RebuildRevision is the revision of a Plan that rebuilds etcd. Without a quorum the record's own
+// revision is unknown.
+const RebuildRevision = -1

@@ -1,0 +1,121 @@
+package replgroup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// handover is a running call of HandOver. While there is one, the primary holds all commands.
+type handover struct {
+	to      string // a node id, or empty
+	drained bool
+}
+
+// HandOver makes another member the primary. to is a node id, or empty for any member. HandOver
+// returns when the successor is named. After an error this node serves again, as soon as etcd shows
+// that no successor was named.
+func (n *Node) HandOver(ctx context.Context, to string) error {
+	ctx, cancel := context.WithTimeout(ctx, n.scaled(patienceTime))
+	defer cancel()
+
+	// Clients should not wait for a handover that cannot succeed.
+	var err error
+	if n.locked(func() { _, err = n.successor(to) }); err != nil {
+		return err
+	}
+	if _, err := n.read(ctx, pollTime); err != nil {
+		return err
+	}
+	var l *leadership
+	h := &handover{to: to}
+	n.update(func() {
+		if _, err = n.successor(to); err != nil {
+			return
+		}
+		if l = n.lead; l.handover != nil {
+			err = errors.New("a handover is already in progress")
+			return
+		}
+		l.handover = h
+	})
+	if err != nil {
+		return err
+	}
+	defer n.update(func() { l.handover = nil })
+
+	if err := l.rounds.Drain(ctx); err != nil {
+		return fmt.Errorf("the members have not acknowledged the last writes: %w", err)
+	}
+	n.update(func() { h.drained = true })
+	n.await(ctx, func() bool {
+		if n.lead != l {
+			err = nil
+			return true
+		}
+		_, err = n.successor(to)
+		if err == nil || l.gaveUp {
+			err = errors.New("etcd has not confirmed the successor")
+			return false
+		}
+		return true
+	})
+	return err
+}
+
+// successor returns the member that a handover would name.
+func (n *Node) successor(to string) (*report, error) {
+	switch {
+	case !n.leading():
+		return nil, errors.New("this node is not the primary")
+	case n.recordErr != nil:
+		return nil, n.recordErr
+	case to == n.opts.Self.ID:
+		return nil, errors.New("this node is the primary already")
+	}
+	var fit []*report
+	for _, m := range n.others(n.record.InSync) {
+		if to != "" && m.ID != to {
+			continue
+		}
+		why := n.unfit(m, patienceTime)
+		if r := n.able(m); why == "" && r != nil {
+			fit = append(fit, r)
+		} else if to != "" {
+			return nil, fmt.Errorf("%s cannot take over: %s", n.record.name(to), cmp.Or(why, "it has not answered yet"))
+		}
+	}
+	if len(fit) == 0 && to != "" {
+		return nil, fmt.Errorf("%s is not in sync", n.record.name(to))
+	}
+	if len(fit) == 0 {
+		return nil, errors.New("no other node is in sync and able to take over")
+	}
+
+	// All members have the same log by the time that the successor is named.
+	return slices.MinFunc(fit, func(a, b *report) int {
+		return cmp.Or(trueFirst(!a.NoStore, !b.NoStore), cmp.Compare(a.Peer.Priority, b.Peer.Priority),
+			cmp.Compare(a.Member.ID, b.Member.ID))
+	}), nil
+}
+
+// proposeSuccessor ends a handover. The lease is given up before the CAS is sent, because the
+// successor does not wait for it to end.
+func (n *Node) proposeSuccessor() *proposal {
+	l := n.lead
+	if l.handover == nil || !l.handover.drained {
+		return nil
+	}
+	to, err := n.successor(l.handover.to)
+	if err != nil {
+		return nil
+	}
+	next := n.record.nextEpoch(to)
+	next.HandedOver = true
+	return &proposal{
+		next: next, what: "handed over to " + to.Peer.Addr(), why: "a stop or FAILOVER",
+		before: func() { l.gaveUp = true },
+	}
+}

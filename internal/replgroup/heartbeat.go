@@ -1,0 +1,277 @@
+package replgroup
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"time"
+)
+
+const (
+	heartbeatService = "heartbeat"
+	maxMessage       = 1 << 20
+)
+
+// report is what a node says about itself, in each heartbeat and in each answer.
+type report struct {
+	Peer   Peer   `json:"peer"`
+	Member Member `json:"member"`
+
+	// The newest record that the node has read.
+	Term   Term   `json:"term"`
+	Serial uint64 `json:"serial"`
+	InSync bool   `json:"in_sync"`
+
+	Leads    bool `json:"leads"` // it is the primary of Term, and its log works
+	Serving  bool `json:"serving"`
+	Stranded bool `json:"stranded"` // it leads with neither lease nor etcd
+	Lost     bool `json:"lost"`     // it would follow a successor of Term's primary
+	Leaving  bool `json:"leaving"`
+	NoStore  bool `json:"no_etcd"`
+
+	// Its log.
+	Remembered Term   `json:"remembered"`
+	Frames     uint64 `json:"frames"`
+	Whole      bool   `json:"whole"`
+	Unlinked   string `json:"unlinked"` // Progress.Why
+	Fault      string `json:"fault"`
+
+	// Its settings.
+	Copies       int           `json:"copies"`
+	FailoverTime time.Duration `json:"failover_time"`
+	Shards       int           `json:"shards"`
+	Seed         uint64        `json:"hash_seed"`
+}
+
+// message is a heartbeat or its answer, as one line of JSON. Each node sends heartbeats to every
+// other one, and waits for the answer before it sends the next.
+type message struct {
+	report
+	Record []byte `json:"record,omitempty"` // for a receiver that may not have read it yet
+	Echo   bool   `json:"echo,omitempty"`   // in an answer: the heartbeat counts for the sender's lease
+}
+
+// peer is what a node knows of another one.
+type peer struct {
+	id, addr string
+	stop     context.CancelFunc
+	wake     signal // for a heartbeat ahead of time
+
+	report         report
+	answered       bool
+	heard          time.Duration // awake time of its last answer, or of the first attempt to get one
+	err            error         // why the last heartbeat got no answer
+	shownReachable bool
+}
+
+// reachable reports whether messages get to a node and back. p may be nil.
+func (n *Node) reachable(p *peer) bool {
+	return p != nil && p.answered && !n.passed(silenceTime, p.heard)
+}
+
+// reportOf returns the report of this node or of a reachable one, or else nil.
+func (n *Node) reportOf(id string) *report {
+	if id == n.opts.Self.ID {
+		return n.report()
+	}
+	if p := n.peers[id]; n.reachable(p) {
+		return &p.report
+	}
+	return nil
+}
+
+func (n *Node) report() *report {
+	progress := n.opts.Host.Progress()
+	r := &report{
+		Peer: n.opts.Self, Member: n.opts.Identity.Member(), InSync: n.isMember(),
+		Leads: n.lead != nil && n.fault == nil, Serving: n.serving(), Stranded: n.stranded(strandedTime),
+		Lost: n.lost(), Leaving: n.leaving, NoStore: n.storeErr != nil,
+		Remembered: n.opts.Identity.Term(), Frames: progress.Frames, Whole: progress.Whole,
+		Unlinked: progress.Why, Fault: errorText(n.fault),
+		Copies: n.opts.Copies, FailoverTime: n.opts.FailoverTime, Shards: n.opts.Shards, Seed: n.opts.Seed,
+	}
+	if n.record != nil {
+		r.Term, r.Serial = n.record.Term(), n.record.Serial
+	}
+	return r
+}
+
+// messageFor returns a message for the node that has last sent the given report.
+func (n *Node) messageFor(to *report) *message {
+	m := &message{report: *n.report()}
+	if n.record != nil && (to.Term.Group == "" || n.record.newerThan(to.Term.Group, to.Serial)) {
+		m.Record = n.encoded
+	}
+	return m
+}
+
+// connectPeers starts and stops heartbeats to match the record. If the record has this node's id at
+// another address, the node talks only to that address: see twin.
+func (n *Node) connectPeers() {
+	want := map[string]string{}
+	for _, p := range n.record.Nodes {
+		if p.ID != n.opts.Self.ID {
+			want[p.ID] = p.ClusterAddr()
+		} else if !n.placed() {
+			want = map[string]string{p.ID: p.ClusterAddr()}
+			break
+		}
+	}
+	for id, p := range n.peers {
+		if want[id] != p.addr {
+			p.stop()
+			delete(n.peers, id)
+		}
+	}
+	for id, addr := range want {
+		if n.peers[id] == nil {
+			ctx, stop := context.WithCancel(n.ctx)
+			p := &peer{id: id, addr: addr, stop: stop, wake: newSignal(), heard: n.awake()}
+			n.peers[id] = p
+			n.workers.Go(func() { n.runHeartbeats(ctx, p) })
+		}
+	}
+}
+
+// runHeartbeats keeps a connection to a peer. It replaces a silent connection, because after a
+// partition TCP would take much longer to send again.
+func (n *Node) runHeartbeats(ctx context.Context, p *peer) {
+	for {
+		err := n.converse(ctx, p.addr, func(w *wire) error { return n.sendHeartbeats(ctx, w, p) })
+		pause := heartbeatTime
+		n.locked(func() {
+			if p.err = err; n.passed(patienceTime, p.heard) {
+				pause = silenceTime / 2
+			}
+		})
+		if !sleep(ctx, n.scaled(pause), p.wake) {
+			return
+		}
+	}
+}
+
+// converse connects to a node and calls talk. The connection is closed when talk returns or ctx
+// ends.
+func (n *Node) converse(ctx context.Context, addr string, talk func(*wire) error) error {
+	dialing, cancel := context.WithTimeout(ctx, n.scaled(silenceTime))
+	defer cancel()
+	conn, err := n.opts.Network.Dial(dialing, addr, heartbeatService)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	return talk(newWire(conn))
+}
+
+func (n *Node) sendHeartbeats(ctx context.Context, w *wire, p *peer) error {
+	for {
+		var beat *message
+		var sent time.Duration
+		n.locked(func() { beat, sent = n.messageFor(&p.report), n.now() })
+		answer, err := w.exchange(beat, n.scaled(silenceTime))
+		if err != nil {
+			return err
+		}
+		if answer.Member.ID != p.id {
+			return fmt.Errorf("the node %s answers at its address", answer.Member.ID)
+		}
+
+		n.update(func() {
+			n.refresh() // a lease that has run out is seen to end before this echo renews it
+			p.report, p.answered, p.heard, p.err = answer.report, true, n.awake(), nil
+			n.adoptHint(answer.Record)
+			if l := n.lead; l != nil && answer.Echo && beat.Term == l.term {
+				l.echoes[answer.Member] = echo{sent: sent, heard: n.awake()}
+			}
+		})
+		if !sleep(ctx, n.scaled(heartbeatTime)-(n.now()-sent), p.wake) {
+			return ctx.Err()
+		}
+	}
+}
+
+// answerHeartbeats runs as a goroutine for each connection from another node.
+func (n *Node) answerHeartbeats(conn net.Conn) {
+	defer context.AfterFunc(n.ctx, func() { conn.Close() })()
+	w := newWire(conn)
+	for {
+		if conn.SetDeadline(time.Now().Add(n.scaled(patienceTime))) != nil {
+			return
+		}
+		beat, err := w.read()
+		if err != nil {
+			return
+		}
+		var answer *message
+		n.update(func() { answer = n.answer(beat) })
+		if w.write(answer) != nil {
+			return
+		}
+	}
+}
+
+func (n *Node) answer(beat *message) *message {
+	n.adoptHint(beat.Record)
+	if p := n.peers[beat.Member.ID]; p != nil && p.addr == beat.Peer.ClusterAddr() {
+		p.report = beat.report
+		if p.err != nil {
+			p.wake.send() // the node is back
+		}
+	}
+
+	// An echo promises not to lead for a while. Only the newest term gets one, so a node that has
+	// read that it is the successor has fenced the old primary.
+	echo := n.placed() && beat.Leads && beat.Term == n.record.Term() && beat.Member.ID == n.record.Primary
+	if echo {
+		n.fenceEnd = max(n.fenceEnd, n.now()+n.scaled(fenceTime))
+		n.primaryHeard, n.primaryServing, n.primaryStrands = n.awake(), beat.Serving, beat.Stranded
+	}
+	answer := n.messageFor(&beat.report)
+	answer.Echo = echo
+	return answer
+}
+
+// wire reads and writes the messages of one connection.
+type wire struct {
+	conn  net.Conn
+	lines *bufio.Scanner
+}
+
+func newWire(conn net.Conn) *wire {
+	lines := bufio.NewScanner(conn)
+	lines.Buffer(nil, maxMessage)
+	return &wire{conn, lines}
+}
+
+func (w *wire) write(m *message) error { return json.NewEncoder(w.conn).Encode(m) }
+
+func (w *wire) read() (*message, error) {
+	if !w.lines.Scan() {
+		return nil, cmp.Or(w.lines.Err(), io.EOF)
+	}
+	var m message
+	if err := json.Unmarshal(w.lines.Bytes(), &m); err != nil {
+		return nil, err
+	}
+	if m.Copies < 1 || m.FailoverTime <= 0 {
+		return nil, errors.New("the heartbeat lacks the node's settings")
+	}
+	return &m, nil
+}
+
+// exchange sends a heartbeat and returns the answer.
+func (w *wire) exchange(beat *message, timeout time.Duration) (*message, error) {
+	if err := w.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
+		return nil, err
+	}
+	if err := w.write(beat); err != nil {
+		return nil, err
+	}
+	return w.read()
+}

@@ -1,0 +1,156 @@
+package identity
+
+import (
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/log"
+)
+
+var (
+	end  = log.Cursor{Generation: 7, Offset: 100}
+	term = replgroup.Term{Group: "g", Epoch: 3}
+)
+
+func options(dir string) Options {
+	return Options{
+		Dir: dir, Addr: "a:1", BootID: "boot", Logger: slog.New(slog.DiscardHandler),
+		Recovery: &log.Recovery{Shards: []log.ShardRecovery{{Found: end}}},
+	}
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func open(t *testing.T, o Options) *File {
+	t.Helper()
+	f, err := Open(o)
+	must(t, err)
+	return f
+}
+
+// A step happens between two starts. It may change the options of the second one.
+type step func(t *testing.T, f *File, next *Options)
+
+var steps = map[string]step{
+	"stop": func(t *testing.T, f *File, next *Options) {
+		must(t, f.Close([]log.Cursor{end}))
+		next.Recovery.Clean = true
+	},
+	"reboot":  func(_ *testing.T, _ *File, next *Options) { next.BootID = "another" },
+	"relax":   func(t *testing.T, f *File, _ *Options) { must(t, f.Relax()) },
+	"fail":    func(t *testing.T, f *File, _ *Options) { must(t, f.LogFailed()) },
+	"nolog":   func(_ *testing.T, _ *File, next *Options) { next.Recovery.Created = true },
+	"shorter": func(_ *testing.T, _ *File, next *Options) { next.Recovery.Shards[0].Found.Offset-- },
+	"damage":  func(_ *testing.T, _ *File, next *Options) { next.Recovery.Shards[0].CutDamage = true },
+	"tool":    func(_ *testing.T, _ *File, next *Options) { next.Recovery.Clean = true },
+	"move":    func(_ *testing.T, _ *File, next *Options) { next.Addr = "b:1" },
+	"twin": func(_ *testing.T, f *File, next *Options) {
+		next.Runs = func(id, addr string) bool { return id == f.Member().ID && addr == "a:1" }
+	},
+	"chmod": func(t *testing.T, _ *File, next *Options) {
+		must(t, os.Chmod(filepath.Join(next.Dir, FileName), 0o660))
+	},
+	"alone": func(t *testing.T, _ *File, next *Options) {
+		if isNode, err := MarkAlone(next.Dir); !isNode || err != nil {
+			t.Fatal(isNode, err)
+		}
+	},
+	"copy": func(t *testing.T, _ *File, next *Options) {
+		to := t.TempDir()
+		must(t, os.CopyFS(to, os.DirFS(next.Dir)))
+		next.Dir = to
+	},
+}
+
+func TestIncarnations(t *testing.T) {
+	const same, renewed, newNode = "the same member", "a new incarnation", "a new node"
+	// Without "stop" the node is killed. "always" and "nobootid" apply to the first start too.
+	for story, want := range map[string]string{
+		"": same, "stop": same, "stop reboot": same, "always reboot": same, "nobootid stop": same,
+		"nobootid always": same, "stop chmod": same, "stop move": same, "relax": same,
+
+		"reboot": renewed, "always relax reboot": renewed, "nobootid": renewed, "fail": renewed,
+		"always fail": renewed, "nolog": renewed, "stop nolog": renewed, "stop shorter": renewed, "damage": renewed,
+		"tool": renewed, "stop alone": renewed, "alone": renewed, "stop copy": renewed, "always copy": renewed,
+
+		"stop copy move": newNode, "stop move twin": newNode, "stop copy alone": newNode,
+	} {
+		first := options(t.TempDir())
+		first.Always = strings.Contains(story, "always")
+		if strings.Contains(story, "nobootid") {
+			first.BootID = ""
+		}
+		f := open(t, first)
+		must(t, f.Remember(term))
+		was, next := f.Member(), first
+		for name := range strings.FieldsSeq(story) {
+			if do := steps[name]; do != nil {
+				do(t, f, &next)
+			}
+		}
+
+		f = open(t, next)
+		got := same
+		if now := f.Member(); now.ID != was.ID {
+			got = newNode
+		} else if now != was {
+			got = renewed
+		}
+		if got != want || f.Term() != term {
+			t.Errorf("%q: %s with term %v, want %s", story, got, f.Term(), want)
+		}
+	}
+}
+
+// An older copy must not arrive at an incarnation that the original has had.
+func TestOlderCopyRepeatsNoIncarnation(t *testing.T) {
+	dir, backup := t.TempDir(), t.TempDir()
+	f := open(t, options(dir))
+	must(t, os.CopyFS(backup, os.DirFS(dir)))
+	must(t, f.Renew())
+	if copied := open(t, options(backup)).Member(); copied == f.Member() {
+		t.Errorf("both are %v", copied)
+	}
+}
+
+func TestFailedChangeStaysInvisible(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "data")
+	must(t, os.Mkdir(dir, 0o700))
+	f := open(t, options(dir))
+	was := f.Member()
+	must(t, os.RemoveAll(dir))
+	if f.Renew() == nil || f.Remember(term) == nil || f.Member() != was || f.Term() == term {
+		t.Errorf("member %v, term %v", f.Member(), f.Term())
+	}
+}
+
+func TestUnreadableFile(t *testing.T) {
+	for want, data := range map[string][]byte{
+		"is damaged":       []byte(`{"version":1,"member":{"id":"a"}}`),
+		"format version 2": vfs.AddChecksum([]byte(`{"version":2,"member":7}` + "\n")),
+	} {
+		dir := t.TempDir()
+		must(t, os.WriteFile(filepath.Join(dir, FileName), data, 0o600))
+		if _, err := Open(options(dir)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %q", err, want)
+		}
+	}
+}
+
+func TestSingleServerGetsNoFile(t *testing.T) {
+	dir := t.TempDir()
+	isNode, err := MarkAlone(dir)
+	if files, _ := os.ReadDir(dir); isNode || err != nil || len(files) > 0 {
+		t.Error(isNode, err, files)
+	}
+}

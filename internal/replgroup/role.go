@@ -1,0 +1,175 @@
+package replgroup
+
+import (
+	"errors"
+	"fmt"
+	"time"
+)
+
+// role is what the server does. The zero role is to be halted.
+type role struct {
+	lead *leadership
+
+	term    Term // that it follows
+	primary Peer
+}
+
+// hostState is what the node has told its host.
+type hostState struct {
+	role    role          // the last one that runHost has begun to take
+	since   time.Duration // awake time at which Lead returned
+	leads   bool          // from before Lead until the next Halt has returned
+	follows bool
+	hold    Hold
+
+	err    error         // of the last change of role
+	failed time.Duration // awake time of err
+}
+
+func (n *Node) wantedRole() role {
+	if n.lead != nil {
+		return role{lead: n.lead}
+	}
+	if !n.placed() || n.ctx.Err() != nil || n.host.err != nil {
+		return role{}
+	}
+	if p, ok := n.record.Node(n.record.Primary); ok && p.ID != n.opts.Self.ID {
+		return role{term: n.record.Term(), primary: p}
+	}
+	return role{}
+}
+
+// runHost makes the server take the role that the record gives it. It is the only goroutine that
+// waits for the disk.
+func (n *Node) runHost() {
+	for running := true; running; {
+		running = sleep(n.ctx, forever, n.wakeHost)
+		var old hostState
+		var next role
+		n.locked(func() {
+			old, next = n.host, n.wantedRole()
+			n.host.role = next
+		})
+		if next == old.role {
+			continue
+		}
+
+		if old.leads {
+			var planned bool
+			n.locked(func() { planned = old.role.lead.handedOver })
+			n.opts.Host.Disconnect(planned)
+		}
+		if old.leads || old.follows && next.term == (Term{}) {
+			n.opts.Host.Halt()
+			n.update(func() { n.host.leads, n.host.follows = false, false })
+		}
+
+		var err error
+		if next.lead != nil {
+			err = n.takeLead(next.lead)
+		} else if next.term != (Term{}) {
+			err = n.follow(next)
+		}
+		if err != nil {
+			n.opts.Host.Halt()
+			n.update(func() { n.failRole(err) })
+		}
+	}
+}
+
+// failRole notes that the server could not take a role, and is halted. The error counts as a fault
+// for a while, so that another member takes over.
+func (n *Node) failRole(err error) {
+	n.host.leads, n.host.follows = false, false
+	n.host.err, n.host.failed = err, n.awake()
+	n.checkFault()
+	n.resign(err.Error())
+}
+
+// checkFault keeps fault up to date.
+func (n *Node) checkFault() {
+	if n.passed(patienceTime, n.host.failed) {
+		n.host.err = nil
+	}
+	fault := errors.Join(n.opts.Host.Fault(n.scaled(patienceTime)), n.host.err)
+	if fault != nil && n.fault == nil {
+		if n.host.err == nil && n.clock.stalled != 0 && !n.passed(turnTime, n.clock.stalled) {
+			return // the log may have stood still only because the process has
+		}
+		n.log.Error("this node can be neither the primary nor in sync", "err", fault)
+	}
+	n.fault = fault
+}
+
+// remember runs without the lock.
+func (n *Node) remember(term Term) error {
+	if n.opts.Identity.Term() == term {
+		return nil
+	}
+	if err := n.opts.Identity.Remember(term); err != nil {
+		return fmt.Errorf("storing epoch %d: %w", term.Epoch, err)
+	}
+	return nil
+}
+
+// takeLead waits for the fence and makes the halted server the primary. It runs without the lock.
+func (n *Node) takeLead(l *leadership) error {
+	if err := n.remember(l.term); err != nil {
+		return err
+	}
+
+	var awaited []Member
+	for ready := false; !ready; {
+		var deposed bool
+		var wait time.Duration
+		n.update(func() {
+			n.refresh() // a full copy may have begun just before the server halted
+			if !l.fenced {
+				wait = n.fenceEnd - n.now()
+			}
+			deposed = n.lead != l || n.ctx.Err() != nil
+			ready = !deposed && wait <= 0
+			n.host.leads, awaited = ready, l.awaited
+		})
+		if deposed {
+			return nil
+		}
+		if !ready {
+			sleep(n.ctx, min(wait+time.Millisecond, n.scaled(tickTime)), nil)
+		}
+	}
+
+	rounds, err := n.opts.Host.Lead(l.term, awaited)
+	if err != nil {
+		return fmt.Errorf("becoming the primary: %w", err)
+	}
+	n.log.Info("this node is the primary", "epoch", l.term.Epoch)
+	n.update(func() { l.rounds, l.awaited, n.host.since = rounds, awaited, n.awake() })
+	n.wakeTicker.send()
+	return nil
+}
+
+// follow runs without the lock.
+func (n *Node) follow(r role) error {
+	if err := n.remember(r.term); err != nil {
+		return err
+	}
+	err := n.opts.Host.Follow(Following{
+		Term: r.term, Primary: r.primary, Self: n.opts.Identity.Member, BeforeCopy: n.beforeCopy,
+	})
+	if err != nil {
+		return fmt.Errorf("following %s: %w", r.primary.Addr(), err)
+	}
+	n.log.Info("following the primary", "primary", r.primary.Addr(), "epoch", r.term.Epoch)
+	n.update(func() { n.host.follows = true })
+	return nil
+}
+
+// beforeCopy is Following.BeforeCopy. It runs without the lock.
+func (n *Node) beforeCopy() error {
+	var leads bool
+	if n.locked(func() { leads = n.lead != nil }); leads {
+		return errors.New("this node has become the primary")
+	}
+	return n.opts.Identity.Renew()
+}

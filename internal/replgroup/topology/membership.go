@@ -1,0 +1,210 @@
+package topology
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/replgroup"
+)
+
+// retryTime is the time between two attempts to register a group. An attempt that has nothing to do
+// does not ask etcd.
+const retryTime = 500 * time.Millisecond
+
+var errNotPrimary = errors.New("this node is not the primary")
+
+// Host is the server that a node runs in.
+type Host interface {
+	// Leads reports whether the server is its group's primary, and has a lease.
+	Leads() bool
+	// Marker returns the newest marker of the log, or nil.
+	Marker() *slot.Marker
+	// Mark logs next if the newest marker still is previous. It waits for the commit.
+	Mark(previous, next *slot.Marker) error
+	// Keys returns the number of keys in all databases.
+	Keys() int
+	// Runs reports whether a node of any group answers.
+	Runs(ctx context.Context, node replgroup.Peer) bool
+}
+
+// Membership is a node's part in adding groups to the cluster and removing them. Its methods are
+// safe for concurrent use.
+type Membership struct {
+	w       *Watcher
+	host    Host
+	refusal atomic.Pointer[string] // why the last attempt has failed, or nil
+	agreed  atomic.Pointer[agreement]
+}
+
+// agreement is a topology and a marker that agree. Comparing them reads the slots of all groups.
+type agreement struct {
+	topology *Topology
+	marker   *slot.Marker
+}
+
+// NewMembership returns the Membership of the Watcher's node. It does nothing until Run.
+func NewMembership(w *Watcher, host Host) *Membership { return &Membership{w: w, host: host} }
+
+// Run keeps the node's group registered while the node is its primary, until ctx ends.
+func (ms *Membership) Run(ctx context.Context) {
+	for ctx.Err() == nil {
+		var led <-chan struct{}
+		if node := ms.w.o.Node; node != nil {
+			led = node.Changed()
+		}
+		changed := ms.w.Changed()
+		if err := ms.Register(ctx); ctx.Err() == nil {
+			ms.note(err)
+		}
+		select {
+		case <-changed:
+		case <-led:
+		case <-time.After(retryTime):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// note records the result of an attempt, and logs a new reason for a failure.
+func (ms *Membership) note(err error) {
+	if err == nil || errors.Is(err, errNotPrimary) {
+		ms.refusal.Store(nil)
+		return
+	}
+	why := err.Error()
+	if old := ms.refusal.Swap(&why); old == nil || *old != why {
+		ms.w.o.Logger.Error("the group can't join the cluster", "group", ms.w.o.Group, "reason", why)
+	}
+}
+
+// Joined reports whether the node's log has a marker.
+func (ms *Membership) Joined() bool { return ms.host.Marker() != nil }
+
+// Problems returns what is wrong with the node's map and its group's entry, one sentence each.
+func (ms *Membership) Problems() []string {
+	group := ms.w.o.Group
+	if why := ms.refusal.Load(); why != nil {
+		return []string{fmt.Sprintf("The group %s can't join the cluster: %s.", group, *why)}
+	}
+	problems := ms.w.Problems()
+	if !ms.Joined() {
+		problems = append(problems, fmt.Sprintf("The group %s has not joined the cluster yet: its primary needs "+
+			"cluster-enabled yes, and kevy cluster status on that node says what else is missing.", group))
+	}
+	return problems
+}
+
+// Register makes one attempt to bring the topology and the log in step.
+func (ms *Membership) Register(ctx context.Context) error {
+	if !ms.host.Leads() {
+		return errNotPrimary
+	}
+	if ms.registered() {
+		return nil
+	}
+
+	// The log is read after the topology, and the lease after the log. So the claim is not older than
+	// the topology that the compare-and-swap replaces.
+	var c claim
+	var refused error
+	t, err := ms.w.replace(ctx, func(old *Topology) (next *Topology, _ error) {
+		if c = ms.claim(ctx, old); !ms.host.Leads() {
+			return nil, errNotPrimary
+		}
+		if next, refused = c.register(old); next == nil {
+			return nil, refused
+		}
+		return next, nil
+	})
+	if err != nil || refused != nil {
+		return errors.Join(err, refused)
+	}
+
+	if next := c.joined(t); next != nil {
+		if err := ms.host.Mark(c.marker, next); err != nil {
+			return fmt.Errorf("logging its slots: %w", err)
+		}
+		ms.w.o.Logger.Info("the group has joined the cluster", "group", c.group, "cluster", t.ID, "slots", next.Owned.Len())
+	}
+	return nil
+}
+
+// registered reports whether the node's map agrees with the log.
+func (ms *Membership) registered() bool {
+	c, t := claim{group: ms.w.o.Group, marker: ms.host.Marker()}, ms.w.current()
+	if c.marker == nil || c.marker.Group != c.group || t == nil {
+		return false
+	}
+	now := agreement{t, c.marker}
+	if last := ms.agreed.Load(); last != nil && *last == now {
+		return true
+	}
+	if next, err := c.register(t); next != t || err != nil {
+		return false
+	}
+	ms.agreed.Store(&now)
+	return true
+}
+
+// claim describes the group. old is the topology in etcd, or nil.
+func (ms *Membership) claim(ctx context.Context, old *Topology) claim {
+	c := claim{group: ms.w.o.Group, marker: ms.host.Marker()}
+	if c.marker != nil {
+		return c
+	}
+	c.keys = ms.host.Keys()
+	if own := ms.w.ownRecord(); own != nil {
+		c.notLater = allEnabled(c.group, own)
+	}
+	if old == nil {
+		c.notFirst = ms.mayFound(ctx, c.keys)
+	}
+	return c
+}
+
+// mayFound returns nil if a group without a marker may found the cluster, and take all slots.
+func (ms *Membership) mayFound(ctx context.Context, keys int) error {
+	if ms.w.Map() != nil {
+		return errors.New("etcd has lost the topology, and the groups that have slots must register first")
+	}
+	if keys > 0 {
+		return nil
+	}
+
+	// An empty group leaves the first place to one that is being restarted into cluster mode.
+	stored, err := ms.w.o.Store.List(ctx, replgroup.RecordKey(""))
+	for _, key := range slices.Sorted(maps.Keys(stored)) {
+		name := strings.TrimPrefix(key, replgroup.RecordKey(""))
+		r, err := replgroup.DecodeRecord(stored[key].Value)
+		if err == nil && name != ms.w.o.Group && anyEnabled(r) && allEnabled(name, r) != nil {
+			return fmt.Errorf("the group %s comes first, and %w", name, allEnabled(name, r))
+		}
+	}
+	return err
+}
+
+func anyEnabled(r *replgroup.Record) bool {
+	return slices.ContainsFunc(r.Nodes, func(p replgroup.Peer) bool { return p.ClusterEnabled })
+}
+
+// Complete reports whether etcd has a cluster in which other groups have all slots. A new group of
+// that name can then only be an empty one.
+func Complete(ctx context.Context, store replgroup.Store, group string) bool {
+	stored, err := store.Read(ctx, Key)
+	if err != nil {
+		return false
+	}
+	t, err := topologyOf(stored)
+	if err != nil {
+		return false
+	}
+	taken, _ := t.conflicts(group, slot.All()) // here the conflict is the answer
+	return taken == slot.All()
+}
