@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/clusterfeed"
 	"github.com/kevydb/kevy/internal/feed"
-	"github.com/kevydb/kevy/internal/feedclient"
+	"github.com/kevydb/kevy/internal/feed/clusterfeed"
+	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/log"
 )
 

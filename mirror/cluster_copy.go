@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kevydb/kevy/internal/clusterfeed"
 	"github.com/kevydb/kevy/internal/feed"
-	"github.com/kevydb/kevy/internal/feedclient"
+	"github.com/kevydb/kevy/internal/feed/clusterfeed"
+	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )

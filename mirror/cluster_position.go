@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/clusterfeed"
 	"github.com/kevydb/kevy/internal/feed"
-	"github.com/kevydb/kevy/internal/feedclient"
+	"github.com/kevydb/kevy/internal/feed/clusterfeed"
+	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/log"
 )
 

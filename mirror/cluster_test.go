@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/clusterfeed"
+	"github.com/kevydb/kevy/internal/feed/clusterfeed"
 	"github.com/kevydb/kevy/log"
 )
 

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/feed"
-	"github.com/kevydb/kevy/internal/feedclient"
+	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/log"
 )
 

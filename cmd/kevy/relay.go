@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/kevydb/kevy/internal/feedclient"
+	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/listen"
 	"github.com/kevydb/kevy/internal/relay"
 	"github.com/kevydb/kevy/internal/relay/settings"

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/feedclient"
+	"github.com/kevydb/kevy/internal/feed/feedclient"
 )
 
 // maxRedirects is how often the read of a document follows MOVED.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kevydb/kevy/internal/clusterfeed"
 	"github.com/kevydb/kevy/internal/feed"
-	"github.com/kevydb/kevy/internal/feedclient"
+	"github.com/kevydb/kevy/internal/feed/clusterfeed"
+	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
 	"github.com/kevydb/kevy/log"
 )

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/kevydb/kevy/internal/feedclient"
+	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
 )
 

@@ -8,7 +8,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/kevydb/kevy/internal/feedclient"
+	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/relay"
 	"github.com/kevydb/kevy/internal/relay/sink"
 )

@@ -6,7 +6,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/kevydb/kevy/internal/feedclient"
+	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/log"
 )
 
