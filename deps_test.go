@@ -37,11 +37,11 @@ var depsRules = map[string][]string{
 		"log/effect", "internal/arena", "internal/base/decimal", "internal/base/slot",
 		"internal/base/vector", "internal/base/words",
 	},
-	"snapshot":     {"log", "log/effect", "state", "internal/vfs"},
-	"resp":         {"internal/base/decimal"},
-	"internal/rdb": {},
+	"snapshot":             {"log", "log/effect", "state", "internal/vfs"},
+	"resp":                 {"internal/base/decimal"},
+	"internal/command/rdb": {},
 	"internal/command": {
-		"state", "log/effect", "resp", "internal/base/decimal", "internal/rdb", "internal/base/slot",
+		"state", "log/effect", "resp", "internal/base/decimal", "internal/command/rdb", "internal/base/slot",
 		"internal/base/vector",
 	},
 	"internal/engine": {
@@ -72,7 +72,8 @@ var depsRules = map[string][]string{
 	"internal/feed": {"internal/base/slot", "log", "log/effect", "resp"},
 	"internal/lua":  {}, // an interpreter: it knows nothing of kevy
 	"internal/script": {
-		"internal/command", "internal/engine", "internal/lua", "internal/rdb", "internal/client/reply", "log/effect",
+		"internal/command", "internal/engine", "internal/lua", "internal/command/rdb",
+		"internal/client/reply", "log/effect",
 		"resp", "state",
 	},
 	"internal/config":        {"internal/base/safefile", "internal/base/units", "internal/base/words"},
@@ -84,10 +85,10 @@ var depsRules = map[string][]string{
 	"internal/console":       {"internal/client/reply"}, // a client with a page: it knows nothing of the store
 	"internal/bench":         {"internal/client/reply"}, // a client: it knows nothing of kevy
 	"internal/client":        {"internal/client/reply"},
-	"internal/toredis": {"internal/command", "internal/engine", "internal/rdb", "internal/vfs",
+	"internal/toredis": {"internal/command", "internal/engine", "internal/command/rdb", "internal/vfs",
 		"log/effect", "state"},
 	"internal/replica": {
-		"internal/client", "internal/replgroup", "internal/command", "internal/engine", "internal/rdb",
+		"internal/client", "internal/replgroup", "internal/command", "internal/engine", "internal/command/rdb",
 		"internal/toredis",
 		"internal/vfs", "log", "log/effect", "resp", "snapshot", "state",
 	},
@@ -114,7 +115,8 @@ var depsRules = map[string][]string{
 		"internal/cluster/primaryport", "internal/cluster/route", "internal/cluster/slotinfo",
 		"internal/replgroup/topology", "internal/command", "internal/config", "internal/console", "internal/engine",
 		"internal/feed", "internal/former", "internal/fromredis", "internal/history", "internal/listen",
-		"internal/memory", "internal/metrics", "internal/past", "internal/pause", "internal/pubsub", "internal/rdb",
+		"internal/memory", "internal/metrics", "internal/past", "internal/pause", "internal/pubsub",
+		"internal/command/rdb",
 		"internal/replica", "internal/client/reply", "internal/role", "internal/script", "internal/base/slot",
 		"internal/source",
 		"internal/standin", "internal/stats", "internal/toredis", "internal/tracking", "internal/transfer",
@@ -159,13 +161,13 @@ var depsRules = map[string][]string{
 		"log/effect", "state"},
 	"internal/fromredis": {
 		"internal/client", "internal/command", "internal/engine", "internal/history",
-		"internal/rdb", "internal/replica",
+		"internal/command/rdb", "internal/replica",
 		"internal/script", "internal/client/slotclient", "internal/toredis", "internal/vfs",
 		"log", "log/effect", "resp",
 	},
 	"internal/client/slotclient": {"internal/client", "internal/base/slot"},
 	"internal/clustercopy": {
-		"internal/client", "internal/command", "internal/fromredis", "internal/rdb", "internal/base/slot",
+		"internal/client", "internal/command", "internal/fromredis", "internal/command/rdb", "internal/base/slot",
 		"internal/client/slotclient",
 	},
 	"cmd/kevy": {

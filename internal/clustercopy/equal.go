@@ -7,7 +7,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/kevydb/kevy/internal/rdb"
+	"github.com/kevydb/kevy/internal/command/rdb"
 )
 
 // estimateMS is how much two deadlines may differ if one of them is estimated.

@@ -6,7 +6,7 @@ import (
 	"maps"
 
 	"github.com/kevydb/kevy/internal/client/slotclient"
-	"github.com/kevydb/kevy/internal/rdb"
+	"github.com/kevydb/kevy/internal/command/rdb"
 )
 
 // libraries has the code of function libraries by their names.

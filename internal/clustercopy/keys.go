@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/client/slotclient"
-	"github.com/kevydb/kevy/internal/rdb"
+	"github.com/kevydb/kevy/internal/command/rdb"
 )
 
 // value is the state of a key.

@@ -3,7 +3,7 @@ package command
 import (
 	"sync"
 
-	"github.com/kevydb/kevy/internal/rdb"
+	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )

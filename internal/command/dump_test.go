@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/rdb"
+	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 

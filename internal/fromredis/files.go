@@ -10,7 +10,7 @@ import (
 	"os"
 	"strconv"
 
-	"github.com/kevydb/kevy/internal/rdb"
+	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/log"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/fromredis"
-	"github.com/kevydb/kevy/internal/rdb"
 )
 
 // TestStreamDatabase follows a server that is itself a replica. Its stream has no SELECT: only the

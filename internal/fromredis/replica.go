@@ -10,8 +10,8 @@ import (
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/rdb"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/script"
 	"github.com/kevydb/kevy/log"

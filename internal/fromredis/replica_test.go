@@ -6,7 +6,7 @@ import (
 	"io"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/rdb"
+	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/replica"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/rdb"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
 )

@@ -1,8 +1,8 @@
 package server
 
 import (
+	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/config"
-	"github.com/kevydb/kevy/internal/rdb"
 	"github.com/kevydb/kevy/state"
 )
 

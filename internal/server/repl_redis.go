@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/rdb"
+	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/role"
 	"github.com/kevydb/kevy/resp"

@@ -13,8 +13,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/rdb"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 

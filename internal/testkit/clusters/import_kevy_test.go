@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/fromredis"
-	"github.com/kevydb/kevy/internal/rdb"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/kevytest"

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/rdb"
+	"github.com/kevydb/kevy/internal/command/rdb"
 )
 
 func init() { maps.Copy(examples, dumpExamples) }

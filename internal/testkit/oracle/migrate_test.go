@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/rdb"
+	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/rounds"
 	"github.com/kevydb/kevy/internal/testkit/wire"
