@@ -69,10 +69,10 @@ var depsRules = map[string][]string{
 		"internal/engine",
 		"internal/former", "internal/history", "internal/vfs",
 	},
-	"internal/feed": {"internal/base/slot", "log", "log/effect", "resp"},
-	"internal/lua":  {}, // an interpreter: it knows nothing of kevy
+	"internal/feed":       {"internal/base/slot", "log", "log/effect", "resp"},
+	"internal/script/lua": {}, // an interpreter: it knows nothing of kevy
 	"internal/script": {
-		"internal/command", "internal/engine", "internal/lua", "internal/command/rdb",
+		"internal/command", "internal/engine", "internal/script/lua", "internal/command/rdb",
 		"internal/client/reply", "log/effect",
 		"resp", "state",
 	},
@@ -237,7 +237,7 @@ var requiredLibraries = map[string][]string{
 // unsafeAllowed lists the packages that may import unsafe. They use it for mapped memory, for raw
 // system calls, and for the values of Lua, which take 16 bytes and need no allocation for a number
 // or a string.
-var unsafeAllowed = []string{"internal/arena", "internal/lua", "internal/base/procargs", "resp"}
+var unsafeAllowed = []string{"internal/arena", "internal/script/lua", "internal/base/procargs", "resp"}
 
 // Limits of style. Files and functions are measured in lines of code: comments and blank lines
 // don't count, so an explanation costs nothing. A longer file or function carries a comment

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/kevydb/kevy/internal/lua"
+	"github.com/kevydb/kevy/internal/script/lua"
 )
 
 // program is a script in the cache. chunk is read-only. fn belongs to the holder of all shard

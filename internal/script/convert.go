@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/client/reply"
-	"github.com/kevydb/kevy/internal/lua"
+	"github.com/kevydb/kevy/internal/script/lua"
 	"github.com/kevydb/kevy/resp"
 )
 

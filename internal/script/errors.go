@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/lua"
+	"github.com/kevydb/kevy/internal/script/lua"
 )
 
 // errorTable makes what redis.call raises for text, in one of two forms: "-CODE message" or a

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kevydb/kevy/internal/lua"
+	"github.com/kevydb/kevy/internal/script/lua"
 )
 
 // scriptMemory is what the values of scripts may take, in bytes.

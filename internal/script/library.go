@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kevydb/kevy/internal/lua"
+	"github.com/kevydb/kevy/internal/script/lua"
 	"github.com/kevydb/kevy/state"
 )
 

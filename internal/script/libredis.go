@@ -10,7 +10,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/lua"
+	"github.com/kevydb/kevy/internal/script/lua"
 	"github.com/kevydb/kevy/resp"
 )
 
