@@ -85,11 +85,11 @@ var depsRules = map[string][]string{
 	"internal/console":       {"internal/client/reply"}, // a client with a page: it knows nothing of the store
 	"internal/bench":         {"internal/client/reply"}, // a client: it knows nothing of kevy
 	"internal/client":        {"internal/client/reply"},
-	"internal/toredis": {"internal/command", "internal/engine", "internal/command/rdb", "internal/vfs",
+	"internal/replica/toredis": {"internal/command", "internal/engine", "internal/command/rdb", "internal/vfs",
 		"log/effect", "state"},
 	"internal/replica": {
 		"internal/client", "internal/replgroup", "internal/command", "internal/engine", "internal/command/rdb",
-		"internal/toredis",
+		"internal/replica/toredis",
 		"internal/vfs", "log", "log/effect", "resp", "snapshot", "state",
 	},
 	// Parts of the server that need no session. They must not import internal/server.
@@ -119,7 +119,7 @@ var depsRules = map[string][]string{
 		"internal/command/rdb",
 		"internal/replica", "internal/client/reply", "internal/role", "internal/script", "internal/base/slot",
 		"internal/source",
-		"internal/standin", "internal/stats", "internal/toredis", "internal/tracking", "internal/transfer",
+		"internal/standin", "internal/stats", "internal/replica/toredis", "internal/tracking", "internal/transfer",
 		"internal/undo", "internal/base/units", "internal/vfs", "log", "log/effect", "resp", "snapshot", "state",
 		"internal/infotext",
 	},
@@ -162,7 +162,7 @@ var depsRules = map[string][]string{
 	"internal/fromredis": {
 		"internal/client", "internal/command", "internal/engine", "internal/history",
 		"internal/command/rdb", "internal/replica",
-		"internal/script", "internal/client/slotclient", "internal/toredis", "internal/vfs",
+		"internal/script", "internal/client/slotclient", "internal/replica/toredis", "internal/vfs",
 		"log", "log/effect", "resp",
 	},
 	"internal/client/slotclient": {"internal/client", "internal/base/slot"},
@@ -181,7 +181,7 @@ var depsRules = map[string][]string{
 		"internal/listen", "internal/livecopy", "internal/base/procargs", "internal/relay", "internal/relay/settings",
 		"internal/base/safefile", "internal/server", "internal/base/slot", "internal/client/slotclient",
 		"internal/source",
-		"internal/toredis", "internal/undo", "internal/base/units", "internal/vfs", "log", "log/effect",
+		"internal/replica/toredis", "internal/undo", "internal/base/units", "internal/vfs", "log", "log/effect",
 		"mirror", "resp",
 		"snapshot", "state",
 	},

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/toredis"
+	"github.com/kevydb/kevy/internal/replica/toredis"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/toredis"
+	"github.com/kevydb/kevy/internal/replica/toredis"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )

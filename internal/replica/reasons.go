@@ -76,7 +76,7 @@
 //	log/follow.go, rewind.go, raw.go, bridge.go   a log that copies another one, or is rewound
 //	internal/engine/replica_*.go                  applying frames, rewinding, full copies
 //	internal/replica                              the protocol, both ends; redis_*.go: Redis replicas
-//	internal/toredis                              the RDB file of a full copy
+//	internal/replica/toredis                              the RDB file of a full copy
 //	internal/role                                 primary or replica: promotion and failover
 //	internal/server/repl_*.go                     commands and INFO
 //	internal/fromredis/replica.go                 REPLICAOF a Redis or Valkey server

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/toredis"
+	"github.com/kevydb/kevy/internal/replica/toredis"
 	"github.com/kevydb/kevy/log"
 )
 

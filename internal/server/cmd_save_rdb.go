@@ -3,7 +3,7 @@ package server
 import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/toredis"
+	"github.com/kevydb/kevy/internal/replica/toredis"
 	"github.com/kevydb/kevy/resp"
 )
 
