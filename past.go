@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/past"
+	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )

@@ -10,9 +10,9 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/history/undo"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/script"
-	"github.com/kevydb/kevy/internal/undo"
 )
 
 // Store is an open store. All methods are safe for concurrent use.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/undo"
+	"github.com/kevydb/kevy/internal/history/undo"
 )
 
 // Undo selects the changes that Store.Undo takes back. A change must meet all conditions. At least

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/archive"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history/archive"
 )
 
 // TestArchiveEndedAndBegun stops archiving and starts it again at once, while a pass to the first

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/archive"
 	"github.com/kevydb/kevy/internal/clustercopy"
 	"github.com/kevydb/kevy/internal/fromredis"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/livecopy"
 	"github.com/kevydb/kevy/snapshot"
 )

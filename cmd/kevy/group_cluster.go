@@ -9,7 +9,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/cluster/move"
-	"github.com/kevydb/kevy/internal/cluster/remotedir"
+	"github.com/kevydb/kevy/internal/history/remotedir"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/etcd"
 	"github.com/kevydb/kevy/internal/replgroup/found"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/source"
+	"github.com/kevydb/kevy/internal/history/source"
 )
 
 // openPlace opens a place on the command line: a data directory or the URL of an archive. Call done

@@ -10,7 +10,7 @@ import (
 	"text/tabwriter"
 
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/source"
+	"github.com/kevydb/kevy/internal/history/source"
 )
 
 // checkCluster refuses flags that do not go with --cluster.

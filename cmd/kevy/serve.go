@@ -18,9 +18,9 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/kevydb/kevy/internal/archive"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/listen"
 	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/server"

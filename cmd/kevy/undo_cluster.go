@@ -16,8 +16,8 @@ import (
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/undo"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
-	"github.com/kevydb/kevy/internal/undo"
 )
 
 // clusterUndo is a kevy undo on all groups of a cluster. Each group undoes the changes of the slots

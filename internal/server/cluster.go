@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/kevydb/kevy/internal/former"
+	"github.com/kevydb/kevy/internal/history/former"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 )

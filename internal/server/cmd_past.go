@@ -8,9 +8,9 @@ import (
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/past"
+	"github.com/kevydb/kevy/internal/history/past"
+	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/replgroup"
-	"github.com/kevydb/kevy/internal/source"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -6,7 +6,7 @@ import (
 	"math"
 
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/past"
+	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"

@@ -11,7 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/past"
+	"github.com/kevydb/kevy/internal/history/past"
 )
 
 // pastRestoreCommand is PAST.RESTORE point KEY key... | KEYS n key... | PREFIX p [MISSING] [ALLDBS]

@@ -9,7 +9,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/undo"
+	"github.com/kevydb/kevy/internal/history/undo"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/archive"
+	"github.com/kevydb/kevy/internal/history/archive"
 )
 
 // TestMetrics scrapes a server as Prometheus does.

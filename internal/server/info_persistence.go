@@ -3,8 +3,8 @@ package server
 import (
 	"strings"
 
-	"github.com/kevydb/kevy/internal/archive"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/infotext"
 )
 

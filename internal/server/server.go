@@ -9,11 +9,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kevydb/kevy/internal/archive"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/undo"
 	"github.com/kevydb/kevy/internal/listen"
 	"github.com/kevydb/kevy/internal/memory"
 	"github.com/kevydb/kevy/internal/metrics"
@@ -24,7 +25,6 @@ import (
 	"github.com/kevydb/kevy/internal/stats"
 	"github.com/kevydb/kevy/internal/tracking"
 	"github.com/kevydb/kevy/internal/transfer"
-	"github.com/kevydb/kevy/internal/undo"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/archive"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"

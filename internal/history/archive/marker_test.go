@@ -1,0 +1,35 @@
+package archive_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/vfs"
+)
+
+// TestMarkerRaisesVersion: a manifest keeps its version until the history has the marker of a
+// cluster. The archive then restores the keys, from the log and from a snapshot set.
+func TestMarkerRaisesVersion(t *testing.T) {
+	l := newLife(t, 415, archive.NewFileStore(vfs.NewMem(), place))
+	passes := func(version string) {
+		t.Helper()
+		l.fill(0, 5, version)
+		l.pass()
+		if got := string(content(t, l.store, "ARCHIVE")); !strings.HasPrefix(got, `{"version":`+version+",") {
+			t.Errorf("%.20s, want version %s", got, version)
+		}
+		if got := latestOf(t, l, l.a.Status().History); !strings.Contains(l.s.Digest(), got) {
+			t.Errorf("the archive ends with %s, the directory is %s", got, l.s.Digest())
+		}
+	}
+	passes("2")
+	_, err := l.s.E.Mark(func(*slot.Marker, int64) (*slot.Marker, error) {
+		return &slot.Marker{Event: slot.Joined, Slots: slot.All(), Owned: slot.All()}, nil
+	}, 0)
+	must(t, err)
+	passes("6")
+	l.save()
+	passes("6")
+}

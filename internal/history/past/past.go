@@ -1,0 +1,193 @@
+// Package past answers questions about earlier states of a running store, and puts keys back as
+// they were. It serves the PAST commands and the embedded store. Package history finds the states.
+package past
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"time"
+
+	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/resp"
+)
+
+// Past is the past of a store. It is safe for concurrent use.
+type Past struct {
+	Engine *engine.Engine
+	// Archive opens the store's archive, for points that the data directory does not reach. Its
+	// second result closes the archive. It may be nil, and may return a nil func if there is no
+	// archive.
+	Archive func(ctx context.Context) (src history.Source, done func(), err error)
+	// Former reaches the other groups of a cluster. It may be nil.
+	Former *former.Groups
+	// Admit is called before each group that Restore writes. It may wait, and its error ends Restore.
+	// adds reports that the restore does more than remove keys. Restore needs Admit.
+	Admit func(ctx context.Context, adds bool, t *engine.Ticket) error
+	// Fits returns an error if the keys may not grow by so many bytes. Restore needs Fits.
+	Fits func(grow int64) error
+}
+
+// with calls f with the history of the store. If a point that f wants is not in the data directory,
+// with calls f again with the archive.
+func (p *Past) with(ctx context.Context, f func(*history.History) error) error {
+	err := p.live(ctx, f)
+	if !errors.Is(err, history.ErrNoPoint) {
+		return err
+	}
+	return p.archived(ctx, err, f)
+}
+
+// archived calls f with the history in the archive. If there is no archive, it returns err, which
+// says why the data directory won't do.
+func (p *Past) archived(ctx context.Context, err error, f func(*history.History) error) error {
+	if p.Archive == nil {
+		return err
+	}
+	src, done, openErr := p.Archive(ctx)
+	if openErr != nil {
+		return fmt.Errorf("%w; the archive can't be read either: %w", err, openErr)
+	}
+	if done == nil {
+		return err
+	}
+	defer done()
+	h, openErr := history.Open(src)
+	if openErr != nil {
+		return fmt.Errorf("%w; the archive can't be read either: %w", err, openErr)
+	}
+	defer h.Close()
+	if p.Engine.Marker() != nil && h.Seed() != p.Engine.Seed() { // it is that of another group
+		return err
+	}
+	return f(h)
+}
+
+// live calls f with the history in the data directory.
+func (p *Past) live(ctx context.Context, f func(*history.History) error) (err error) {
+	// Files may be dropped from the log while f reads them, and a replica may replace its log.
+	for range 4 {
+		var h *history.History
+		if h, err = history.Live(ctx, p.Engine); err != nil {
+			return err
+		}
+		err = f(h)
+		h.Close()
+		if !errors.Is(err, log.ErrGone) && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, log.ErrClosed) {
+			break
+		}
+	}
+	return err
+}
+
+// maxPoint is the length of the longest point in bytes. A point is parsed on an event loop.
+const maxPoint = 16 << 10
+
+// Point reads a point as a user names it.
+func (p *Past) Point(text string) (history.Point, error) {
+	if len(text) > maxPoint {
+		return history.Point{}, fmt.Errorf("the point has %d bytes, and may have %d: write a long value as its start and a *",
+			len(text), maxPoint)
+	}
+	return history.ParsePoint(text, time.UnixMilli(p.Engine.Now()))
+}
+
+// Resolve says how a point is understood.
+func (p *Past) Resolve(ctx context.Context, point history.Point) (r history.Resolved, err error) {
+	err = p.with(ctx, func(h *history.History) error {
+		r, err = h.Resolve(point)
+		return err
+	})
+	return r, err
+}
+
+// At runs a command that only reads, on the state of a database at a point. It appends the reply to
+// w.
+//
+// REQUIRES: Readable(cmd, args) == "".
+func (p *Past) At(
+	ctx context.Context, point history.Point, db int, cmd *command.Command, args [][]byte, w *resp.Writer,
+) error {
+	var keys [][]byte
+	for _, i := range command.KeyPositions(cmd, args, nil) {
+		keys = append(keys, args[i])
+	}
+	b, now, err := p.state(ctx, point, Selection{DB: db, Keys: keys})
+	if err != nil {
+		return err
+	}
+	defer b.Release()
+	if len(keys) == 0 { // DBSIZE would count expired keys
+		if err := b.Expire(now); err != nil {
+			return err
+		}
+	}
+	c := command.Ctx{Args: args, Cmd: cmd, W: w, Now: now, Seed: b.Seed(), NoTouch: true}
+	for _, shard := range b.Shards {
+		c.Shards = append(c.Shards, shard.In(db))
+	}
+	*c.Limits() = p.Engine.Limits() // DUMP follows the present dump-format
+	cmd.Plan(&c)
+	return nil
+}
+
+// state returns the selected keys as they were at a point, and the time of that state.
+func (p *Past) state(
+	ctx context.Context, point history.Point, which Selection,
+) (b *history.Built, ms int64, err error) {
+	if c := p.inCluster(ctx, which); c != nil {
+		return c.state(point)
+	}
+	err = p.with(ctx, func(h *history.History) error {
+		if b, err = which.build(h, point); err == nil {
+			ms = h.TimeOf(point, b, which.Keys, p.Engine.Now())
+		}
+		return err
+	})
+	return b, ms, err
+}
+
+// readsDatabase has the commands that read a whole database and can run on an earlier state.
+var readsDatabase = []string{"keys", "scan", "dbsize", "prefix.stats", "prefix.digest"}
+
+// Readable returns why a command can't be run on an earlier state, as an error reply, or "".
+func Readable(cmd *command.Command, args [][]byte) string {
+	if slices.Contains(readsDatabase, cmd.Name) {
+		return ""
+	}
+	if cmd.Flags&command.ReadOnly == 0 || cmd.Plan == nil || !namesKeys(cmd, args) ||
+		len(command.KeyPositions(cmd, args, nil)) == 0 {
+		return "ERR PAST.AT runs only commands that read the keys they name, and KEYS, SCAN, DBSIZE, PREFIX.STATS " +
+			"and PREFIX.DIGEST: not '" + cmd.Name + "'"
+	}
+	return ""
+}
+
+// namesKeys reports whether a command reads no keys but those in its arguments. SORT_RO reads other
+// keys if BY or GET have a pattern.
+func namesKeys(cmd *command.Command, args [][]byte) bool {
+	if cmd.Name == "sort_ro" {
+		return !slices.ContainsFunc(args[2:], func(a []byte) bool { return slices.Contains(a, '*') })
+	}
+	return cmd.Scope == command.ScopeKeys
+}
+
+// ReaderOf returns a command that shows the values that an effect writes.
+func ReaderOf(op effect.Op) *command.Command {
+	writer := command.Lookup([]byte(op.String()))
+	if op == effect.Function {
+		return writer.Subcommand([]byte("list"))
+	}
+	readers := map[string]string{
+		"hash": "hgetall", "list": "lrange", "set": "smembers", "sorted-set": "zrange", "stream": "xrange",
+	}
+	return command.Lookup([]byte(cmp.Or(readers[writer.Group], "get")))
+}

@@ -1,0 +1,71 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/internal/history/remotedir"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
+)
+
+// SharePast lets the nodes of other groups read the history of a store, and returns the way to
+// theirs. archiveURL returns the node's setting, which may be "".
+func SharePast(
+	e *engine.Engine, network replgroup.Network, maps topology.Source, archiveURL func() string,
+) *former.Groups {
+	network.Handle(remotedir.Service, func(conn net.Conn) {
+		// The files must have all frames up to the marker.
+		marker := e.Marker()
+		if dir, _, err := e.SafeTails(); err == nil {
+			remotedir.Serve(conn, e.FS(), dir.Path(), marker)
+		}
+	})
+	return &former.Groups{
+		Directory: func(ctx context.Context, group string) (former.Place, error) {
+			return openNode(ctx, network, maps.Map(), group)
+		},
+		Archive: func(ctx context.Context, group string) (p former.Place, err error) {
+			if url := archiveURL(); url != "" {
+				p.Source, p.Close, err = OpenGroup(ctx, url, group)
+			}
+			return p, err
+		},
+	}
+}
+
+// openNode opens the data directory of a group's primary, or else that of another of its nodes. m
+// may be nil.
+func openNode(ctx context.Context, network replgroup.Network, m *topology.Map, group string) (former.Place, error) {
+	if m == nil || m.Records[group] == nil {
+		return former.Place{}, errors.New("the group is not in the cluster's topology")
+	}
+	var nodes []replgroup.Peer
+	if primary, ok := m.Primary(group); ok {
+		nodes = append(nodes, primary)
+	}
+	for _, n := range m.Records[group].Nodes {
+		if n.ID != m.Records[group].Primary {
+			nodes = append(nodes, n)
+		}
+	}
+
+	failure := errors.New("the group has no node")
+	for _, n := range nodes {
+		conn, err := network.Dial(ctx, n.ClusterAddr(), remotedir.Service)
+		var dir *remotedir.FS
+		if err == nil {
+			dir, err = remotedir.Open(conn, n.Addr())
+		}
+		if err == nil {
+			return former.Place{Source: history.Source{FS: dir, Dir: dir.Dir}, Marker: dir.Marker, Close: dir.Close}, nil
+		}
+		failure = fmt.Errorf("no node of the group answers: %s: %w", n.Addr(), err)
+	}
+	return former.Place{}, failure
+}

@@ -1,0 +1,37 @@
+// Package source opens what users name to read a history from: a data directory or an archive.
+package source
+
+import (
+	"context"
+	"strings"
+
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/vfs"
+)
+
+// IsURL reports whether a place is the URL of an archive and not the name of a directory.
+func IsURL(place string) bool { return strings.Contains(place, "://") }
+
+// Open opens a data directory (slash-separated) or the URL of an archive. Call done after the
+// last use of src, to remove what was fetched.
+func Open(ctx context.Context, place string) (src history.Source, done func(), err error) {
+	if !IsURL(place) {
+		return history.Source{FS: vfs.OS(), Dir: place}, func() {}, nil
+	}
+	url, id, err := archive.SplitHistory(place)
+	if err != nil {
+		return src, nil, err
+	}
+	store, err := archive.OpenStore(url)
+	if err != nil {
+		return src, nil, err
+	}
+	fsys, dir, err := archive.OpenHistory(ctx, store, id)
+	if err != nil {
+		return src, nil, err
+	}
+	return history.Source{
+		FS: fsys, Dir: dir, Notes: fsys.Notes, Doubtful: fsys.Unproven, Joints: fsys.Joints, CutMS: fsys.CutMS,
+	}, fsys.Close, nil
+}

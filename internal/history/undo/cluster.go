@@ -1,0 +1,347 @@
+package undo
+
+import (
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/state"
+)
+
+// FlushSpread is the time in ms within which the flushes of several groups count as one command. A
+// cluster client sends a flush to one group after the other.
+const FlushSpread = 10_000
+
+// inCluster prepares an undo for the slots that a group serves.
+type inCluster struct {
+	*run
+	own  *source
+	walk *former.Walk
+}
+
+// prepareInCluster is prepareSpan or prepareNewest for the group with the given marker.
+func (r *run) prepareInCluster(own *source, m *slot.Marker) error {
+	if m.Event == slot.Released { // neither group could undo the changes of these slots
+		return former.ErrMoved
+	}
+	r.result.Slots = &m.Owned
+	c := &inCluster{run: r, own: own}
+	c.walk = former.NewWalk(r.ctx, r.Former, m, func(f func(*history.History) error) error {
+		_, err := either(own, func(h *history.History) (struct{}, error) { return struct{}{}, f(h) })
+		return err
+	})
+	defer c.walk.Close()
+
+	until, err := c.locate(r.req.Until)
+	switch {
+	case err != nil:
+		return err
+	case r.req.Since == nil && r.req.ID == "":
+		return c.prepareNewest(&until)
+	}
+	return c.prepareSpan(&until)
+}
+
+func (c *inCluster) locate(p history.Point) (former.Moment, error) {
+	if c.req.OneKey {
+		return c.walk.Locate(p, [][]byte{c.req.Prefix})
+	}
+	return c.walk.Locate(p, nil)
+}
+
+// slots returns the slots whose keys the undo can concern.
+func (c *inCluster) slots() (slots slot.Set) {
+	if !c.req.OneKey {
+		return *c.result.Slots
+	}
+	slots.Add(slot.Of(c.req.Prefix))
+	return slots.Intersect(*c.result.Slots)
+}
+
+// span returns the cursors between which frames of a stay can match. The stay is from begin to end.
+// begin is nil for the first stay of a route, and end for the last one.
+type span func(src *source, s *former.Stay, begin, end []log.Cursor) (from, to []log.Cursor, err error)
+
+// prepareSpan prepares the undo of the matching changes between two points.
+func (c *inCluster) prepareSpan(until *former.Moment) error {
+	point, err := c.req.since()
+	if err != nil {
+		return err
+	}
+	since, err := c.locate(point)
+	if err != nil {
+		return err
+	}
+	if until.MS < since.MS {
+		return errReversed
+	}
+	routes, err := c.walk.Routes(c.slots(), since.MS)
+	if err != nil {
+		return err
+	}
+	moved := slices.ContainsFunc(routes, func(r former.Route) bool { return len(r) > 1 })
+	c.result.setMoments(&since, until, moved, c.Engine.Now())
+
+	between := func(src *source, s *former.Stay, begin, end []log.Cursor) (from, to []log.Cursor, err error) {
+		if from = begin; begin == nil {
+			if from, err = cursorsOf(src, since.In(s.Group)); err != nil {
+				return nil, nil, err
+			}
+		}
+		switch {
+		case until.MS < s.FromMS():
+			return from, from, nil
+		case end != nil && until.MS >= s.ToMS:
+			return from, end, nil
+		}
+		to, err = cursorsOf(src, until.In(s.Group))
+		return from, to, err
+	}
+	for _, route := range joinUnmoved(routes) {
+		if err := c.follow(route, between); err != nil {
+			return err
+		}
+	}
+	if c.req.ID != "" && c.claimed() == 0 {
+		return errNoID(c.req.ID)
+	}
+	return nil
+}
+
+func cursorsOf(src *source, p history.Point) ([]log.Cursor, error) {
+	r, err := src.resolve(p)
+	return r.Cursors, err
+}
+
+// joinUnmoved makes one route of all slots that have stayed in the group. So the log is read once
+// for them.
+func joinUnmoved(routes []former.Route) (joined []former.Route) {
+	for _, r := range routes {
+		if i := slices.IndexFunc(joined, func(j former.Route) bool { return len(j) == 1 }); i >= 0 && len(r) == 1 {
+			joined[i][0].Slots = joined[i][0].Slots.Union(r[0].Slots)
+		} else {
+			joined = append(joined, r)
+		}
+	}
+	return joined
+}
+
+// match is a matching command in the first stay of a route.
+type match struct {
+	route  former.Route
+	before history.Resolved
+	after  []log.Cursor
+}
+
+// span is the span of the command.
+func (x *match) span(_ *source, _ *former.Stay, begin, _ []log.Cursor) (from, to []log.Cursor, err error) {
+	if begin != nil {
+		return begin, begin, nil
+	}
+	return x.before.Cursors, x.after, nil
+}
+
+// prepareNewest prepares the undo of the newest matching command that has changed keys of the
+// slots.
+func (c *inCluster) prepareNewest(until *former.Moment) error {
+	skipped := map[string][]log.Cursor{} // by group: where the flushes without keys to delete begin
+	for {
+		commands, err := c.newest(until, skipped)
+		if err != nil {
+			return err
+		}
+		for _, x := range commands {
+			if err := c.follow(x.route, x.span); err != nil {
+				return err
+			}
+		}
+		if c.claimed() > 0 {
+			c.result.setCommands(commands)
+			return nil
+		}
+		c.release()
+		skipped[commands[0].route[0].Group] = commands[0].before.Cursors
+	}
+}
+
+// newest finds the newest matching command. A flush has a part in each route, and the newest one is
+// first. ends has the cursors where the search begins in some groups.
+func (c *inCluster) newest(until *former.Moment, ends map[string][]log.Cursor) (found []match, err error) {
+	var spread int64
+	if history.Before(*c.req.Command).BeforeFlush() {
+		spread = FlushSpread
+	}
+	oldest := int64(math.MinInt64) // the time that a command needs to count
+	err = c.walk.Back(c.slots(), func(r former.Route) (further bool, err error) {
+		if r[0].FromMS() > until.MS {
+			return true, nil
+		}
+		x := match{route: r}
+		err = c.with(r[0], func(src *source) (err error) {
+			x.before, x.after, err = c.newestIn(src, &r[0], until, ends[r[0].Group])
+			return err
+		})
+		if err == nil && x.before.TimeMS >= r[0].FromMS() {
+			found, oldest = append(found, x), max(oldest, x.before.TimeMS-spread)
+			return false, nil
+		}
+		if errors.Is(err, history.ErrNoPoint) {
+			err = nil
+		}
+		return r[0].FromMS() > oldest, err
+	})
+	if len(found) == 0 && err == nil {
+		// With ErrNoPoint the archive is searched too.
+		err = errors.Join(noMatchError(history.NoMatch+" "+c.req.Command.String()), history.ErrNoPoint)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	slices.SortStableFunc(found, func(a, b match) int { return int(b.before.TimeMS - a.before.TimeMS) })
+	if spread == 0 {
+		return found[:1], nil
+	}
+	return slices.DeleteFunc(found, func(x match) bool { return x.before.TimeMS < oldest }), nil
+}
+
+// newestIn finds the newest matching command up to the end of a stay. skip may be nil.
+func (c *inCluster) newestIn(
+	src *source, s *former.Stay, until *former.Moment, skip []log.Cursor,
+) (before history.Resolved, after []log.Cursor, err error) {
+	last := until.In(s.Group)
+	if s.ToMS != 0 && s.ToMS <= until.MS {
+		last = history.AtTime(s.ToMS)
+	}
+	ends, err := cursorsOf(src, last)
+	if err != nil {
+		return before, nil, err
+	}
+	for i := range skip {
+		if skip[i].Less(ends[i]) {
+			ends[i] = skip[i]
+		}
+	}
+	req := c.req
+	req.slots = &s.Slots
+	return src.newest(req.pattern(), ends)
+}
+
+// with calls f with the history of a stay's group.
+func (c *inCluster) with(s former.Stay, f func(*source) error) error {
+	if s.Group == c.walk.Group() {
+		return f(c.own)
+	}
+	return c.walk.With(s, func(h *history.History) error { return f(&source{live: h}) })
+}
+
+// follow replays the stays of a route, and adds the replays of the last one to the run.
+func (c *inCluster) follow(route former.Route, between span) error {
+	l := leg{slots: &route[0].Slots}
+	defer func() { releaseAll(l.inherited) }()
+	for i := range route {
+		var replays []*replay
+		var spoiled error // a replay that has begun has changed the inherited claims
+		err := c.with(route[i], func(src *source) (err error) {
+			if spoiled != nil {
+				return spoiled
+			}
+			if err := l.place(src, &route[i], i == 0, between); err != nil {
+				return err
+			}
+			if replays, err = c.build(src, &l); err == nil {
+				err = catchUpAll(replays, src, l.inherited)
+				spoiled = err
+			}
+			if err != nil {
+				releaseAll(replays)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		releaseAll(l.inherited)
+		l.inherited = replays
+	}
+	c.replays, l.inherited = append(c.replays, l.inherited...), nil
+	return nil
+}
+
+// place sets the cursors of a leg to those of a stay.
+func (l *leg) place(src *source, s *former.Stay, first bool, between span) (err error) {
+	var begin []log.Cursor
+	if l.end = nil; !first {
+		begin, err = either(src, func(h *history.History) ([]log.Cursor, error) { return h.AfterArrival(s.Arrival) })
+	}
+	if s.ToMS != 0 && err == nil {
+		l.end, err = cursorsOf(src, history.AtTime(s.ToMS))
+	}
+	if err == nil {
+		l.from, l.to, err = between(src, s, begin, l.end)
+	}
+	return err
+}
+
+// handOn copies the replay's claims to the replays of the next leg, which are one for each shard of
+// h. It must not run in parallel, because reading a keyspace in order may sort it.
+func (p *replay) handOn(next []*replay, h *history.History) (err error) {
+	for db, d := range p.databases {
+		heir := func(key []byte) *database { return next[h.ShardOf(key)].database(db) }
+		d.deleted.AscendFrom(nil, func(entry state.Entry) bool {
+			err = copyKey(keyState{d.deleted, entry, true}, heir(entry.Key()).deleted)
+			return err == nil
+		})
+		for keys := range d.claims.keys() {
+			for i := 0; i < len(keys) && err == nil; i++ {
+				err = heir(keys[i]).inheritClaim(d, keys[i])
+			}
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// inheritClaim copies the claim on a key from another database, with the key's present value.
+func (d *database) inheritClaim(from *database, key []byte) error {
+	if k := lookup(from.present, key); k.exists && !lookup(d.present, key).exists {
+		if err := copyKey(k, d.present); err != nil {
+			return err
+		}
+	}
+	return d.claims.put(key, from.claims.get(key))
+}
+
+// setMoments records the points of an undo in a cluster. If slots have moved, they are recorded as
+// times, because cursors say nothing about the logs of other groups.
+func (r *Result) setMoments(since, until *former.Moment, moved bool, now int64) {
+	if r.setSpan(&since.Found, &until.Found, now); moved {
+		r.From, r.To = nil, nil
+	}
+	if r.From == nil {
+		r.FromText = "empty"
+	}
+	if r.From == nil && since.MS > 0 {
+		r.FromText = history.FormatMS(since.MS)
+	}
+	if r.To == nil {
+		r.ToText = history.FormatMS(min(until.MS, now))
+	}
+}
+
+// setCommands records the points of an undo of one command in a cluster.
+func (r *Result) setCommands(found []match) {
+	newest, oldest := &found[0], &found[len(found)-1]
+	r.setCommand(&newest.before, newest.after)
+	r.CommandMS, r.Since = newest.before.TimeMS, describePoint(&oldest.before)
+	if len(found) > 1 || len(newest.route) > 1 {
+		r.From, r.FromText = nil, history.FormatMS(oldest.before.TimeMS-1)
+		r.To, r.ToText = nil, history.FormatMS(newest.before.TimeMS)
+	}
+}
