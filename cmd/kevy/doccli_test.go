@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/clustercopy"
-	"github.com/kevydb/kevy/internal/fromredis"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
-	"github.com/kevydb/kevy/internal/livecopy"
+	"github.com/kevydb/kevy/internal/migrate/clustercopy"
+	"github.com/kevydb/kevy/internal/migrate/fromredis"
+	"github.com/kevydb/kevy/internal/migrate/livecopy"
 	"github.com/kevydb/kevy/snapshot"
 )
 

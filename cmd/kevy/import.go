@@ -16,7 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kevydb/kevy/internal/config"
-	"github.com/kevydb/kevy/internal/fromredis"
+	"github.com/kevydb/kevy/internal/migrate/fromredis"
 )
 
 const importUsage = `Usage: kevy import FILE --to NEWDIR | --addr HOST:PORT  [flags]

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/kevydb/kevy/internal/clustercopy"
-	"github.com/kevydb/kevy/internal/fromredis"
+	"github.com/kevydb/kevy/internal/migrate/clustercopy"
+	"github.com/kevydb/kevy/internal/migrate/fromredis"
 )
 
 // serverImport has the flags of an import from running servers into running servers.

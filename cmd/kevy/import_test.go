@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/command/rdb"
-	"github.com/kevydb/kevy/internal/fromredis"
+	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
-	"github.com/kevydb/kevy/internal/livecopy"
+	"github.com/kevydb/kevy/internal/migrate/livecopy"
 	"github.com/kevydb/kevy/mirror"
 )
 

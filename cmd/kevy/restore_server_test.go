@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/livecopy"
+	"github.com/kevydb/kevy/internal/migrate/livecopy"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/mirror"
 )

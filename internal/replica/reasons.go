@@ -79,10 +79,10 @@
 //	internal/replica/toredis                              the RDB file of a full copy
 //	internal/role                                 primary or replica: promotion and failover
 //	internal/server/repl_*.go                     commands and INFO
-//	internal/fromredis/replica.go                 REPLICAOF a Redis or Valkey server
+//	internal/migrate/fromredis/replica.go                 REPLICAOF a Redis or Valkey server
 //	replica.go (package kevy)                     options of the embedded store
 //
 // There are two other ways to copy a running store. mirror.Mirror reads FEED.SCAN and FEED.READ,
-// and keeps any other system in step; internal/livecopy makes a directory with it. Such a copy has
+// and keeps any other system in step; internal/migrate/livecopy makes a directory with it. Such a copy has
 // cursors of its own, so it cannot replace a replica.
 package replica

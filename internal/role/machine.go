@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/fromredis"
+	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/replica"
 )
 

@@ -2,7 +2,7 @@ package server
 
 import (
 	"github.com/kevydb/kevy/internal/base/longcopy"
-	"github.com/kevydb/kevy/internal/transfer"
+	"github.com/kevydb/kevy/internal/migrate/transfer"
 )
 
 const msgMigrateGroup = "ERR MIGRATE is not allowed in a transaction: it waits for another server"

@@ -11,7 +11,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/client/slotclient"
-	"github.com/kevydb/kevy/internal/clustercopy"
+	"github.com/kevydb/kevy/internal/migrate/clustercopy"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/kevytest"
 )

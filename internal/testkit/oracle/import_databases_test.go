@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/fromredis"
+	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )

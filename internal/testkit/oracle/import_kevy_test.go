@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/fromredis"
+	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 )
 

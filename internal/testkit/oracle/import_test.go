@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/fromredis"
+	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/livecopy"
+	"github.com/kevydb/kevy/internal/migrate/livecopy"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/command/rdb"
-	"github.com/kevydb/kevy/internal/fromredis"
+	"github.com/kevydb/kevy/internal/migrate/fromredis"
 )
 
 // TestStreamDatabase follows a server that is itself a replica. Its stream has no SELECT: only the

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy"
-	"github.com/kevydb/kevy/internal/fromredis"
+	"github.com/kevydb/kevy/internal/migrate/fromredis"
 )
 
 // aof returns the content of an append-only file with these commands, one on a line.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/client/slotclient"
-	"github.com/kevydb/kevy/internal/fromredis"
+	"github.com/kevydb/kevy/internal/migrate/fromredis"
 )
 
 const (

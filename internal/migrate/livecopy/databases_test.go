@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/livecopy"
+	"github.com/kevydb/kevy/internal/migrate/livecopy"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/mirror"
