@@ -12,16 +12,16 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/kevydb/kevy/internal/cluster/nodeport"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/listen"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/etcd"
 	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/replgroup/identity"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/internal/server"
+	"github.com/kevydb/kevy/internal/server/listen"
+	"github.com/kevydb/kevy/internal/server/nodeport"
 )
 
 // groupNode is what a server has in addition as a node of a replica group. The parts start in this

@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster/primaryport"
-	"github.com/kevydb/kevy/internal/cluster/sentinel"
-	"github.com/kevydb/kevy/internal/listen"
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/server/listen"
+	"github.com/kevydb/kevy/internal/server/primaryport"
+	"github.com/kevydb/kevy/internal/server/sentinel"
 )
 
 // portsStopLimit is how long a node that stops waits for the clients of its ports.

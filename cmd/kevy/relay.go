@@ -15,11 +15,11 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kevydb/kevy/internal/feed/feedclient"
-	"github.com/kevydb/kevy/internal/listen"
 	"github.com/kevydb/kevy/internal/relay"
 	"github.com/kevydb/kevy/internal/relay/settings"
 	"github.com/kevydb/kevy/internal/relay/sink"
 	"github.com/kevydb/kevy/internal/relay/watch"
+	"github.com/kevydb/kevy/internal/server/listen"
 )
 
 const relayUsage = `Usage: kevy feed relay --from SERVER --to URL [flags]

@@ -77,7 +77,7 @@
 //	internal/engine/replica_*.go                  applying frames, rewinding, full copies
 //	internal/replica                              the protocol, both ends; redis_*.go: Redis replicas
 //	internal/replica/toredis                              the RDB file of a full copy
-//	internal/role                                 primary or replica: promotion and failover
+//	internal/server/role                                 primary or replica: promotion and failover
 //	internal/server/repl_*.go                     commands and INFO
 //	internal/migrate/fromredis/replica.go                 REPLICAOF a Redis or Valkey server
 //	replica.go (package kevy)                     options of the embedded store

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/replica"
-	"github.com/kevydb/kevy/internal/role"
+	"github.com/kevydb/kevy/internal/server/role"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/kevydb/kevy/internal/clientinfo"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/server/clientinfo"
 	"github.com/kevydb/kevy/resp"
 )
 

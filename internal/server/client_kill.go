@@ -1,6 +1,6 @@
 package server
 
-import "github.com/kevydb/kevy/internal/clientinfo"
+import "github.com/kevydb/kevy/internal/server/clientinfo"
 
 // parseClientFilter parses the filters of CLIENT LIST or CLIENT KILL.
 func (srv *Server) parseClientFilter(args [][]byte) (f clientinfo.Filter, bad string) {

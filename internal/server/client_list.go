@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kevydb/kevy/internal/clientinfo"
-	"github.com/kevydb/kevy/internal/pubsub"
-	"github.com/kevydb/kevy/internal/stats"
-	"github.com/kevydb/kevy/internal/tracking"
+	"github.com/kevydb/kevy/internal/server/clientinfo"
+	"github.com/kevydb/kevy/internal/server/pubsub"
+	"github.com/kevydb/kevy/internal/server/stats"
+	"github.com/kevydb/kevy/internal/server/tracking"
 )
 
 // clients is the registry of open sessions.

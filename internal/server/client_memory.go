@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/config"
-	"github.com/kevydb/kevy/internal/memory"
+	"github.com/kevydb/kevy/internal/server/memory"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -7,7 +7,7 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/tracking"
+	"github.com/kevydb/kevy/internal/server/tracking"
 )
 
 // notifier tells clients what committed groups have changed. It publishes keyspace notifications,

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/tracking"
+	"github.com/kevydb/kevy/internal/server/tracking"
 )
 
 // Client-side caching: CLIENT TRACKING and its relatives. The table is in package tracking.

@@ -8,8 +8,8 @@ import (
 	"github.com/kevydb/kevy/internal/cluster/route"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/pause"
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/server/pause"
 )
 
 // In cluster mode a request is checked twice. misrouted checks it before it runs, without locks.

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/pubsub"
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/server/pubsub"
 )
 
 // routePoll is how often the server looks for something that announces no change.

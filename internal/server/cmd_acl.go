@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kevydb/kevy/internal/acl"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/resp"
 )
 

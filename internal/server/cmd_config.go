@@ -8,7 +8,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
-	"github.com/kevydb/kevy/internal/listen"
+	"github.com/kevydb/kevy/internal/server/listen"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kevydb/kevy/internal/acl"
-	"github.com/kevydb/kevy/internal/clientinfo"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/server/clientinfo"
 )
 
 const (

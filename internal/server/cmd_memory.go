@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/infotext"
-	"github.com/kevydb/kevy/internal/memory"
+	"github.com/kevydb/kevy/internal/server/infotext"
+	"github.com/kevydb/kevy/internal/server/memory"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/pubsub"
+	"github.com/kevydb/kevy/internal/server/pubsub"
 )
 
 var pubsubHelp = []string{

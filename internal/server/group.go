@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/cluster/move"
-	"github.com/kevydb/kevy/internal/cluster/primaryport"
-	"github.com/kevydb/kevy/internal/pause"
 	"github.com/kevydb/kevy/internal/replgroup"
-	"github.com/kevydb/kevy/internal/role"
+	"github.com/kevydb/kevy/internal/server/pause"
+	"github.com/kevydb/kevy/internal/server/primaryport"
+	"github.com/kevydb/kevy/internal/server/role"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -7,10 +7,10 @@ import (
 	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
-	"github.com/kevydb/kevy/internal/clientinfo"
-	"github.com/kevydb/kevy/internal/cluster/primaryport"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/pubsub"
+	"github.com/kevydb/kevy/internal/server/clientinfo"
+	"github.com/kevydb/kevy/internal/server/primaryport"
+	"github.com/kevydb/kevy/internal/server/pubsub"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/replgroup"
-	"github.com/kevydb/kevy/internal/role"
+	"github.com/kevydb/kevy/internal/server/role"
 	"github.com/kevydb/kevy/resp"
 )
 

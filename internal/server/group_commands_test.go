@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/replgroup"
-	"github.com/kevydb/kevy/internal/role"
+	"github.com/kevydb/kevy/internal/server/role"
 )
 
 func TestGroupCommandsOnASingleServer(t *testing.T) {

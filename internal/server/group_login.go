@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kevydb/kevy/internal/acl"
-	"github.com/kevydb/kevy/internal/clientinfo"
-	"github.com/kevydb/kevy/internal/cluster/nodeport"
+	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/server/clientinfo"
+	"github.com/kevydb/kevy/internal/server/nodeport"
 )
 
 // NodePort returns the cluster port of a node. It admits the server's administrators, and does not

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/cluster/nodeport"
 	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/server/nodeport"
 )
 
 // nodeLogin opens a server's cluster port, and returns a function that logs in there.

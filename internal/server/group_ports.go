@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/kevydb/kevy/internal/acl"
-	"github.com/kevydb/kevy/internal/clientinfo"
-	"github.com/kevydb/kevy/internal/cluster/primaryport"
+	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/server/clientinfo"
+	"github.com/kevydb/kevy/internal/server/primaryport"
 )
 
 // Front is the server as its primary port and its Sentinel port see it. It implements

@@ -5,9 +5,9 @@ import (
 
 	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/pubsub"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/catchup"
+	"github.com/kevydb/kevy/internal/server/pubsub"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/pause"
+	"github.com/kevydb/kevy/internal/server/pause"
 	"github.com/kevydb/kevy/resp"
 )
 

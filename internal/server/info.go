@@ -7,7 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/infotext"
+	"github.com/kevydb/kevy/internal/server/infotext"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/stats"
+	"github.com/kevydb/kevy/internal/server/stats"
 )
 
 // Limits of HOTKEYS START.

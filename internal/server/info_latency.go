@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/stats"
+	"github.com/kevydb/kevy/internal/server/stats"
 	"github.com/kevydb/kevy/resp"
 )
 

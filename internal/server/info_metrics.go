@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/cluster/overview"
-	"github.com/kevydb/kevy/internal/memory"
-	"github.com/kevydb/kevy/internal/metrics"
+	"github.com/kevydb/kevy/internal/server/memory"
+	"github.com/kevydb/kevy/internal/server/metrics"
 )
 
 // sample returns the server's state for one scrape of the metrics port.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
-	"github.com/kevydb/kevy/internal/infotext"
+	"github.com/kevydb/kevy/internal/server/infotext"
 )
 
 // persistence writes the section Persistence in Redis's words. The log appears as the append-only

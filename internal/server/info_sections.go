@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/kevydb/kevy/internal/infotext"
+	"github.com/kevydb/kevy/internal/server/infotext"
 )
 
 // server writes the section Server. Redis's fields about its build have placeholders, because tools

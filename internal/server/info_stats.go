@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/acl"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/infotext"
-	"github.com/kevydb/kevy/internal/pubsub"
+	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/server/infotext"
+	"github.com/kevydb/kevy/internal/server/pubsub"
 )
 
 // counters writes the section Stats. Exporters and dashboards read Redis's fields, so all of them

@@ -6,8 +6,8 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/pause"
-	"github.com/kevydb/kevy/internal/stats"
+	"github.com/kevydb/kevy/internal/server/pause"
+	"github.com/kevydb/kevy/internal/server/stats"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/memory"
+	"github.com/kevydb/kevy/internal/server/memory"
 )
 
 // newMeter returns the meter for maxmemory, without a limit yet.

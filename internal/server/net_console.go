@@ -3,8 +3,8 @@ package server
 import (
 	"net"
 
-	"github.com/kevydb/kevy/internal/console"
-	"github.com/kevydb/kevy/internal/listen"
+	"github.com/kevydb/kevy/internal/server/console"
+	"github.com/kevydb/kevy/internal/server/listen"
 )
 
 // newConsole returns the HTTP server of the console.

@@ -7,7 +7,7 @@ import (
 	"net"
 
 	"github.com/kevydb/kevy/internal/config"
-	"github.com/kevydb/kevy/internal/listen"
+	"github.com/kevydb/kevy/internal/server/listen"
 	"github.com/kevydb/kevy/resp"
 )
 

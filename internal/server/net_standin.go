@@ -8,11 +8,11 @@ import (
 	"os"
 	"time"
 
-	"github.com/kevydb/kevy/internal/acl"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
-	"github.com/kevydb/kevy/internal/listen"
-	"github.com/kevydb/kevy/internal/standin"
+	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/server/listen"
+	"github.com/kevydb/kevy/internal/server/standin"
 )
 
 // StandIn answers clients with -LOADING on the ports of cfg until stop is called. It applies the

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/config"
-	"github.com/kevydb/kevy/internal/listen"
+	"github.com/kevydb/kevy/internal/server/listen"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 )
 

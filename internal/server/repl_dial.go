@@ -9,8 +9,8 @@ import (
 
 	peer "github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/config"
-	"github.com/kevydb/kevy/internal/listen"
 	"github.com/kevydb/kevy/internal/replica"
+	"github.com/kevydb/kevy/internal/server/listen"
 )
 
 // dialPrimary connects to the primary.

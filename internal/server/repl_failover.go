@@ -8,7 +8,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/replica"
-	"github.com/kevydb/kevy/internal/role"
+	"github.com/kevydb/kevy/internal/server/role"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -3,8 +3,8 @@ package server
 import (
 	"strconv"
 
-	"github.com/kevydb/kevy/internal/infotext"
 	"github.com/kevydb/kevy/internal/replica"
+	"github.com/kevydb/kevy/internal/server/infotext"
 	"github.com/kevydb/kevy/log"
 )
 

@@ -5,8 +5,8 @@ import (
 	"net"
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
-	"github.com/kevydb/kevy/internal/clientinfo"
 	"github.com/kevydb/kevy/internal/replica"
+	"github.com/kevydb/kevy/internal/server/clientinfo"
 	"github.com/kevydb/kevy/resp"
 )
 

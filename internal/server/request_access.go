@@ -8,12 +8,12 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kevydb/kevy/internal/acl"
-	"github.com/kevydb/kevy/internal/clientinfo"
-	"github.com/kevydb/kevy/internal/cluster/nodeport"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
-	"github.com/kevydb/kevy/internal/pubsub"
+	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/server/clientinfo"
+	"github.com/kevydb/kevy/internal/server/nodeport"
+	"github.com/kevydb/kevy/internal/server/pubsub"
 )
 
 // access is the users with their permissions, and the log of denials. While every user may do

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"time"
 
-	"github.com/kevydb/kevy/internal/acl"
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/resp"
 )
 

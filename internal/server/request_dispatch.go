@@ -4,10 +4,10 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
-	"github.com/kevydb/kevy/internal/cluster/primaryport"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/stats"
+	"github.com/kevydb/kevy/internal/server/primaryport"
+	"github.com/kevydb/kevy/internal/server/stats"
 	"github.com/kevydb/kevy/resp"
 )
 

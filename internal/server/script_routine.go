@@ -7,7 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/stats"
+	"github.com/kevydb/kevy/internal/server/stats"
 	"github.com/kevydb/kevy/resp"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/stats"
+	"github.com/kevydb/kevy/internal/server/stats"
 )
 
 // perShard returns a gauge with a series for each shard.

@@ -15,9 +15,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/kevydb/kevy/internal/acl"
-	"github.com/kevydb/kevy/internal/clientinfo"
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/server/clientinfo"
 )
 
 // fake is node b of a group of a, b and c. It implements Group, Server and replgroup.Network. Its

@@ -2,13 +2,13 @@ package metrics
 
 import (
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/stats"
+	"github.com/kevydb/kevy/internal/server/stats"
 )
 
 // table has all metrics of kevy itself. Names and labels of a released version stay, because
 // dashboards and alerts depend on them. After a change, write docs/metrics.md again:
 //
-//	REWRITE=1 go test ./internal/metrics -run TestMetricsDoc
+//	REWRITE=1 go test ./internal/server/metrics -run TestMetricsDoc
 var table = []group{
 	serverGroup, commandsGroup, keysGroup, logGroup, snapshotsGroup, diskGroup, archiveGroup,
 	replicasGroup, linkGroup, failoverGroup, clusterGroup, feedGroup,

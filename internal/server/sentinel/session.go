@@ -5,10 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kevydb/kevy/internal/acl"
-	"github.com/kevydb/kevy/internal/clientinfo"
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/pubsub"
+	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/server/clientinfo"
+	"github.com/kevydb/kevy/internal/server/pubsub"
 	"github.com/kevydb/kevy/resp"
 )
 

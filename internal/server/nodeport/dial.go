@@ -14,7 +14,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/config"
-	"github.com/kevydb/kevy/internal/listen"
+	"github.com/kevydb/kevy/internal/server/listen"
 )
 
 // Dialer connects to other nodes. It returns the configuration in force, so a changed password or

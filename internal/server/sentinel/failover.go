@@ -7,8 +7,8 @@ import (
 	"net"
 	"time"
 
-	"github.com/kevydb/kevy/internal/acl"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/resp"
 )
 

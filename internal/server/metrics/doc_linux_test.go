@@ -19,14 +19,14 @@ import (
 )
 
 const (
-	docFile       = "../../docs/metrics.md"
-	alertsFile    = "../../packaging/monitoring/alerts.yml"
-	dashboardFile = "../../packaging/monitoring/dashboard.json"
+	docFile       = "../../../docs/metrics.md"
+	alertsFile    = "../../../packaging/monitoring/alerts.yml"
+	dashboardFile = "../../../packaging/monitoring/dashboard.json"
 )
 
 const docHead = `# Metrics and alerts
 
-<!-- Generated: REWRITE=1 go test ./internal/metrics -run TestMetricsDoc -->
+<!-- Generated: REWRITE=1 go test ./internal/server/metrics -run TestMetricsDoc -->
 
 With the setting 'metrics-port', kevy serves Prometheus metrics over HTTP at '/metrics'. The port has no password and no
 TLS. It shows no keys or values, but it shows the addresses of replicas and nodes, and the names of consumers.
@@ -141,7 +141,7 @@ func TestMetricsDoc(t *testing.T) {
 		}
 	}
 	if string(read(t, docFile)) != want {
-		t.Error("docs/metrics.md is stale: REWRITE=1 go test ./internal/metrics -run TestMetricsDoc")
+		t.Error("docs/metrics.md is stale: REWRITE=1 go test ./internal/server/metrics -run TestMetricsDoc")
 	}
 }
 

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/infotext"
-	"github.com/kevydb/kevy/internal/pubsub"
-	"github.com/kevydb/kevy/internal/tracking"
+	"github.com/kevydb/kevy/internal/server/infotext"
+	"github.com/kevydb/kevy/internal/server/pubsub"
+	"github.com/kevydb/kevy/internal/server/tracking"
 )
 
 // Info is the state of one connection.
