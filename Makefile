@@ -55,11 +55,11 @@ oracle:
 
 # SIGKILL under load, so many rounds for each appendfsync policy
 kill:
-	TESTS=all $(GO) test ./internal/testkit/killloop -count=1 -timeout 60m -kill.rounds $(KILL_ROUNDS) -v
+	TESTS=all $(GO) test ./test/e2e/killloop -count=1 -timeout 60m -kill.rounds $(KILL_ROUNDS) -v
 
 # restores to recorded cursors and times of a server under load
 pitr:
-	TESTS=all $(GO) test ./internal/testkit/pitr -count=1 -timeout 2h -pitr.time $(PITR_TIME) -pitr.points $(PITR_POINTS) \
+	TESTS=all $(GO) test ./test/e2e/pitr -count=1 -timeout 2h -pitr.time $(PITR_TIME) -pitr.points $(PITR_POINTS) \
 		-pitr.past $(PITR_POINTS) -v
 
 # the relay with a server for each sink (CONTRIBUTING.md lists them), and a short kill test for each

@@ -4,7 +4,7 @@
 // lineage says where it forked off, not before anything a consumer of the feed had seen. A clean
 // stop keeps generation and offset and serves the same frames again.
 //
-//	go test ./internal/testkit/killloop -kill.rounds 100
+//	go test ./test/e2e/killloop -kill.rounds 100
 //
 // runs 100 rounds for each appendfsync policy (KILL_ROUNDS in the environment is the default).
 package killloop

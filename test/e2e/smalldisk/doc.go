@@ -3,5 +3,5 @@
 //
 // The long form overwrites keys at random for an hour on a disk of three times the data and 256 MB:
 //
-//	go test ./internal/testkit/smalldisk -run TestSmallDisk -smalldisk.time 1h -timeout 2h -v
+//	go test ./test/e2e/smalldisk -run TestSmallDisk -smalldisk.time 1h -timeout 2h -v
 package smalldisk

@@ -5,9 +5,9 @@
 // that digest: some from the directory in use, all at the end, and all once more from the archive
 // alone.
 //
-//	go test ./internal/testkit/pitr -pitr.time 30m -pitr.points 200 -timeout 2h
+//	go test ./test/e2e/pitr -pitr.time 30m -pitr.points 200 -timeout 2h
 //
 // TestPastAt records single keys instead, and asks the server for them with PAST.AT:
 //
-//	go test ./internal/testkit/pitr -run TestPastAt -pitr.past 200 -timeout 2h -v
+//	go test ./test/e2e/pitr -run TestPastAt -pitr.past 200 -timeout 2h -v
 package pitr
