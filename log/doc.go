@@ -80,7 +80,7 @@
 //	                             has (internal/engine/replica_point.go)
 //	SOURCE, STREAMS, MIRROR      after a clean stop: where a copy from a Redis server, the streams
 //	                             to Redis replicas, and a kevy restore --follow continue
-//	STARTS                       when a server was started here (cmd/kevy/starts.go)
+//	STARTS                       when a server was started here (internal/daemon/starts.go)
 //	NODE, etcd/                  of a node of a replica group: its identity (internal/replgroup/
 //	                             identity), and its member of the built-in etcd
 //	FLUSHES                      which snapshot sets precede a flush; only retention reads it

@@ -22,7 +22,7 @@ func before(file, text, statement string) patch { return patch{file, text, state
 // because all packages above a patched one are compiled again.
 var patches = []patch{
 	{
-		"cmd/kevy/load.go", "o.Loading = &loading",
+		"internal/daemon/load.go", "o.Loading = &loading",
 		"o.Loading, o.Now, o.Log.FS = &loading, faults.UnixMilli, faults.Disk(o.Log.FS)",
 	},
 	{"internal/replgroup/clock_linux.go", "time.Duration(ts.Nano())", "faults.Drift(time.Duration(ts.Nano()))"},

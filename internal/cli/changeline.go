@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+// change is one line in the output of kevy feed tail and kevy log dump.
+type change struct {
+	ReplicaGroup string `json:"replica_group,omitempty"` // only of a cluster
+
+	Shard      int      `json:"shard"`
+	Generation uint64   `json:"generation"`
+	Offset     int64    `json:"offset"`
+	DB         int      `json:"db,omitempty"`
+	Time       int64    `json:"time"` // unix ms
+	Cause      string   `json:"cause"`
+	User       string   `json:"user,omitempty"`
+	Client     string   `json:"client,omitempty"`
+	Group      []int64  `json:"group,omitempty"`       // first and last offset
+	First      *uint64  `json:"group_first,omitempty"` // in a dump: first offset of the group
+	Txn        uint64   `json:"txn,omitempty"`
+	Sum        int64    `json:"sum,omitempty"` // checksum, for --from
+	Argv       []string `json:"argv"`
+	// Raw has the arguments as base64, if one of them is not valid UTF-8.
+	Raw [][]byte `json:"argv_base64,omitempty"`
+}
+
+// line formats the change for people or as a JSON object.
+func (c *change) line(asJSON bool) (string, error) {
+	if !asJSON {
+		return c.text(), nil
+	}
+	for _, a := range c.Argv {
+		if !utf8.ValidString(a) {
+			for _, a := range c.Argv {
+				c.Raw = append(c.Raw, []byte(a))
+			}
+			break
+		}
+	}
+	data, err := json.Marshal(c)
+	return string(data), err
+}
+
+// text formats the change for people: shard, cursor, time, cause, author, database and command. The
+// cause is left out if it is "client", the database if it is 0, and a name if it is empty.
+func (c *change) text() string {
+	var b strings.Builder
+	if c.ReplicaGroup != "" {
+		b.WriteString(c.ReplicaGroup + "/")
+	}
+	fmt.Fprintf(&b, "%d %d:%d %s", c.Shard, c.Generation, c.Offset,
+		time.UnixMilli(c.Time).UTC().Format("2006-01-02T15:04:05.000Z"))
+	if c.Cause != "client" {
+		b.WriteString(" (" + c.Cause + ")")
+	}
+	if c.User != "" {
+		fmt.Fprintf(&b, " (user %q)", c.User)
+	}
+	if c.Client != "" {
+		fmt.Fprintf(&b, " (client %q)", c.Client)
+	}
+	if c.DB != 0 {
+		fmt.Fprintf(&b, " (database %d)", c.DB)
+	}
+	for i, a := range c.Argv {
+		if i == 0 {
+			b.WriteString(" " + a)
+			continue
+		}
+		b.WriteString(" " + strconv.Quote(a))
+	}
+	return b.String()
+}

@@ -1,0 +1,185 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+	"time"
+
+	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/replgroup"
+)
+
+const statusUsage = `Usage: kevy cluster status [flags]
+
+Shows a replica group as one node sees it: who is the primary, who is in sync, and what is wrong. The
+node answers also while the group or etcd is down.
+
+In a cluster it asks a node of each group, and shows the groups with their slots, keys and memory, the
+moves, and what is wrong. The exit code is then that of the whole cluster.
+
+` + loginUsage + `
+Flags:
+%s
+Exit codes: 0 healthy, 1 the node does not answer or is in no group, 2 a wrong flag, 3 the group takes
+writes but has a problem, 4 it takes no writes. With --ready: 0 the node is ready, 3 or 4 it is not.
+`
+
+// The values of groupStatus.Health.
+const (
+	healthy  = "healthy"
+	degraded = "degraded"
+	down     = "down"
+)
+
+// groupStatus is the output of kevy cluster status --json.
+type groupStatus struct {
+	Health string `json:"health"`
+	replgroup.Status
+	Cluster *clusterStatus `json:"cluster,omitempty"` // Health is then that of the cluster
+}
+
+// status runs kevy cluster status.
+func (c *clusterTool) status(args []string) int {
+	fs := newFlags(c.name)
+	groupOnly := fs.Bool("group", false, "in a cluster: show only the group of this node, with its nodes")
+	readyOnly := fs.Bool("ready", false, "for readiness probes: succeed if the group takes writes and this node is "+
+		"in sync, whatever is wrong with other nodes")
+	if done, code := c.parseFlags(fs, args, ""); done {
+		return code
+	}
+	status, err := askNode[replgroup.Status](c, "CLUSTER.STATUS")
+
+	// A single server with cluster-enabled is in no group, but has a map.
+	_, refused := errors.AsType[client.Error](err)
+	if (status.Joined || refused) && !*groupOnly && !*readyOnly {
+		if m := c.clusterMap(); m != nil {
+			s := c.askGroups(m)
+			code := map[string]int{healthy: exitOK, degraded: exitDegraded, down: exitDown}[s.health]
+			return cmp.Or(c.print(groupStatus{s.health, status, s}, s.text), code)
+		}
+	}
+	if err != nil {
+		return c.fail(err)
+	}
+
+	s, code := groupStatus{Health: healthy, Status: status}, exitOK
+	switch {
+	case !s.Serving:
+		s.Health, code = down, exitDown
+	case len(s.Problems) > 0:
+		s.Health, code = degraded, exitDegraded
+	}
+	if *readyOnly && s.Serving {
+		code = exitDegraded
+		if s.ready() {
+			code = exitOK
+		}
+	}
+	return cmp.Or(c.print(s, s.text), code)
+}
+
+// ready reports whether the node that was asked is in sync. A node with replica-priority 0 never
+// is, so it counts as ready.
+func (s *groupStatus) ready() bool {
+	return slices.ContainsFunc(s.Nodes, func(n replgroup.NodeStatus) bool {
+		return n.ID == s.Self.ID && (n.InSync || n.Priority == 0)
+	})
+}
+
+// text returns the screen: the verdict, the nodes and the problems.
+func (s *groupStatus) text() []byte {
+	var b bytes.Buffer
+	verdict := map[string]string{
+		healthy:  "is healthy",
+		degraded: "takes writes, but has " + counted(int64(len(s.Problems)), "problem"),
+		down:     "takes no writes, as far as this node knows",
+	}
+	fmt.Fprintf(&b, "Group %s %s.\n", harmless(s.Name), verdict[s.Health])
+
+	if r := s.Record; r != nil {
+		primary := "none"
+		if p, ok := r.Node(r.Primary); ok {
+			primary = harmless(p.Addr())
+		}
+		fmt.Fprintf(&b, "Primary: %s, epoch %d. In sync: %d of %d, at least %d needed.\n\n",
+			primary, r.Epoch, s.NodesInSync(), len(s.Nodes), r.Copies)
+		s.writeNodes(&b)
+	}
+
+	if len(s.Problems) > 0 {
+		b.WriteString("\n")
+		writeList(&b, "Problems:", s.Problems)
+	}
+	return b.Bytes()
+}
+
+// writeNodes writes the table of the nodes.
+func (s *groupStatus) writeNodes(b *bytes.Buffer) {
+	rows := [][]string{{"NODE", "ID", "ROLE", "IN SYNC", "HEARD", "CHANGES", "VERSION", "NOTE"}}
+	byAddress := func(a, b replgroup.NodeStatus) int { return strings.Compare(a.Addr(), b.Addr()) }
+	for _, n := range slices.SortedStableFunc(slices.Values(s.Nodes), byAddress) {
+		role, inSync := "replica", "no"
+		if n.Primary {
+			role = "primary"
+		}
+		if n.InSync {
+			inSync = "yes"
+		}
+
+		heard := "now"
+		switch {
+		case n.ID == s.Self.ID:
+			heard = "this node"
+		case !n.Reachable:
+			heard = "not for " + max(n.Silent, time.Second).Round(time.Second).String()
+		}
+
+		note := n.Note
+		if n.Behind >= time.Second {
+			note = strings.TrimSuffix(n.Behind.Round(time.Second).String()+" behind; "+note, "; ")
+		}
+
+		rows = append(rows, []string{
+			n.Addr(), n.ID[:min(len(n.ID), replgroup.ShortID)], role, inSync, heard,
+			strconv.FormatUint(n.Frames, 10), n.Version, note,
+		})
+	}
+	writeTable(b, rows)
+}
+
+// writeTable writes rows of text from nodes in columns.
+func writeTable(b *bytes.Buffer, rows [][]string) {
+	var table strings.Builder
+	w := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
+	for _, cells := range rows {
+		for i := range cells {
+			cells[i] = harmless(cells[i])
+		}
+		fmt.Fprintln(w, strings.Join(cells, "\t"))
+	}
+	_ = w.Flush() // a Builder does not fail
+
+	for line := range strings.Lines(table.String()) {
+		b.WriteString(strings.TrimRight(line, " \n") + "\n")
+	}
+}
+
+// harmless returns text from a node with its control characters written as escapes, so that the
+// text can't add lines or command the terminal.
+func harmless(text string) string {
+	var b strings.Builder
+	for _, r := range text {
+		if strconv.IsPrint(r) {
+			b.WriteRune(r)
+		} else {
+			b.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,309 @@
+package cli
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/log/effect"
+)
+
+const diffUsage = `Usage: kevy diff DIR@POINT [DIR@]POINT [flags]
+
+Lists the keys that differ between two points in time of a data directory, or of two directories. DIR is
+only read, so a server may be using it. It can also be the URL of an archive: file:///dir or
+s3://bucket/prefix.
+
+  added, removed     the key exists only at the second point, or only at the first
+  changed            it has another value; strings of up to %d bytes are shown whole
+  deadline           it has the same value and another TTL (expiry time)
+
+The line of a key ends with what differs within its value: "plan: free -> pro" for a field of a hash, + and -
+for what was added or removed, and for a long string the bytes around the first difference.
+
+Points:
+  latest                      the newest state
+  before:COMMAND              before the newest such command, written as it was typed: before:FLUSHALL,
+                              "before:INCR hits", "before:DEL user:*"
+  since:TIME,before:COMMAND   before the first such command since a time
+  TIME                        see below
+  G:O,G:O                     cursors, GENERATION:OFFSET for each shard
+  empty                       no keys
+
+` + timeUsage + `
+It prints to the standard error how it has understood the points.
+
+--format resp prints the commands that lead from the first point to the second. On a kevy, kevy undo is the
+way to undo changes. For a Redis that kevy follows, this returns to POINT (--only added: only missing keys):
+  kevy diff DIR@latest DIR@POINT --format resp | redis-cli --pipe
+
+Flags:
+%%s
+Exit codes: 0 no difference, 1 a point can't be restored, 2 a wrong flag, 4 there are differences (not with
+--format resp).
+`
+
+// place is a point of a directory, as written on the command line.
+type place struct {
+	dir   string
+	point history.Point
+}
+
+// parsePlace parses DIR@POINT. Without DIR@ the directory is dir.
+func parsePlace(text, dir string, now time.Time) (p place, err error) {
+	point := text
+	at := strings.LastIndexByte(text, '@')
+	for _, word := range []string{"@before:", "@since:"} { // a command after before: may contain an @ too
+		if i := strings.Index(text, word); i >= 0 {
+			at = i
+			break
+		}
+	}
+
+	if at >= 0 {
+		point = text[at+1:]
+		if at > 0 {
+			dir = text[:at]
+		}
+	}
+	if dir == "" || point == "" {
+		return p, fmt.Errorf("%q: want DIR@POINT", text)
+	}
+	p.dir = dir
+	if p.point, err = history.ParsePoint(point, now); err != nil {
+		return p, fmt.Errorf("%q: %w", text, err)
+	}
+	return p, nil
+}
+
+// changeJSON is one difference in the output of --json.
+type changeJSON struct {
+	Kind string     `json:"change"`
+	DB   int        `json:"db,omitempty"`
+	Key  string     `json:"key"`                  // or the name of a function library
+	Raw  []byte     `json:"key_base64,omitempty"` // if the key is not valid UTF-8
+	Old  *valueJSON `json:"old,omitempty"`
+	New  *valueJSON `json:"new,omitempty"`
+
+	Parts      []partJSON `json:"parts,omitempty"`       // the first ones
+	PartsTotal int        `json:"parts_total,omitempty"` // how many differ in all
+}
+
+// partJSON is a difference within a value; see history.Part.
+type partJSON struct {
+	Kind    history.PartKind `json:"kind"`
+	Name    *string          `json:"name,omitempty"`
+	RawName []byte           `json:"name_base64,omitempty"`
+	Old     *string          `json:"old,omitempty"`
+	RawOld  []byte           `json:"old_base64,omitempty"`
+	New     *string          `json:"new,omitempty"`
+	RawNew  []byte           `json:"new_base64,omitempty"`
+	Skipped int              `json:"skipped_bytes,omitempty"`
+	Cut     bool             `json:"cut,omitempty"`
+}
+
+type valueJSON struct {
+	Type       string  `json:"type"`
+	DeadlineMS int64   `json:"deadline_ms,omitempty"`
+	Value      *string `json:"value,omitempty"`
+	Raw        []byte  `json:"value_base64,omitempty"` // if the value is not valid UTF-8
+	Len        int     `json:"bytes,omitempty"`
+}
+
+// diff runs kevy diff.
+func diff(args []string, stdout, stderr io.Writer) int {
+	var places [2]place
+	var prefix, format string
+	var only []string
+	var parts, db int
+	t := &tool{
+		name: "kevy diff", usage: fmt.Sprintf(diffUsage, history.ShortValue), stdout: stdout,
+		stderr: stderr,
+	}
+	fs := newFlags("diff")
+	fs.StringVar(&prefix, "prefix", "", "only keys with this prefix")
+	fs.StringVar(&format, "format", "text", "text, json (the same as --json) or resp")
+	fs.StringSliceVar(&only, "only", nil, "kinds of changes: added, removed, changed, deadline")
+	fs.IntVar(&parts, "parts", 5, "most fields, members or elements to show of each key")
+	fs.IntVar(&db, "db", history.AllDatabases, "only this database; -1: all")
+	if done, code := t.parse(fs, args, func() (err error) {
+		if fs.NArg() != 2 {
+			return errors.New("want two arguments: DIR@POINT [DIR@]POINT")
+		}
+		if err := checkDiffFlags(format, only, parts, db); err != nil {
+			return err
+		}
+		now := time.Now()
+		if places[0], err = parsePlace(fs.Arg(0), "", now); err != nil {
+			return err
+		}
+		places[1], err = parsePlace(fs.Arg(1), places[0].dir, now)
+		return err
+	}); done {
+		return code
+	}
+
+	var built [2]*history.Built
+	stop := t.watch()
+	for i, p := range places {
+		b, err := buildPlace(p, []byte(prefix), &t.meter)
+		if err != nil {
+			stop()
+			return t.fail(err)
+		}
+		defer b.Release()
+		built[i] = b
+	}
+
+	t.describePoints(built)
+	changes := slices.DeleteFunc(history.Diff(built[0], built[1], []byte(prefix)), func(c history.Change) bool {
+		return len(only) > 0 && !slices.Contains(only, c.Kind()) || db != history.AllDatabases && (c.DB != db || c.Library())
+	})
+	if parts > 0 && format != "resp" {
+		history.AddParts(built[0], built[1], changes, parts)
+	}
+	stop()
+
+	t.json = t.json || format == "json"
+	if code := t.printChanges(built[1], changes, format == "resp"); code != exitOK {
+		return code
+	}
+	if len(changes) > 0 && format != "resp" {
+		return exitFound
+	}
+	return exitOK
+}
+
+// describePoints says how the points were understood. It writes to the standard error, because what
+// is printed may go to another program.
+func (t *tool) describePoints(built [2]*history.Built) {
+	fmt.Fprintf(t.stderr, "from %s to %s\n", built[0].Plan.Point, built[1].Plan.Point)
+	for _, b := range built {
+		_, _ = t.stderr.Write(notes(b.Plan))
+	}
+}
+
+// checkDiffFlags checks --format, --only, --parts and --db.
+func checkDiffFlags(format string, only []string, parts, db int) error {
+	if parts < 0 || parts > history.MaxParts {
+		return fmt.Errorf("--parts %d: want 0 to %d", parts, history.MaxParts)
+	}
+	if db < history.AllDatabases {
+		return fmt.Errorf("--db %d: want the number of a database", db)
+	}
+	if format != "text" && format != "json" && format != "resp" {
+		return fmt.Errorf("--format %q: want text, json or resp", format)
+	}
+	for _, kind := range only {
+		if !slices.Contains([]string{"added", "removed", "changed", "deadline"}, kind) {
+			return fmt.Errorf("--only %q: want added, removed, changed or deadline", kind)
+		}
+	}
+	return nil
+}
+
+// printChanges prints the changes. b is the second point. With asCommands it prints the commands
+// that lead there.
+func (t *tool) printChanges(b *history.Built, changes []history.Change, asCommands bool) int {
+	if !asCommands {
+		list := make([]changeJSON, 0, len(changes))
+		for i := range changes {
+			list = append(list, jsonChange(&changes[i]))
+		}
+		return t.print(list, func() []byte { return describeChanges(changes) })
+	}
+
+	out := bufio.NewWriterSize(t.stdout, 64<<10)
+	var buf []byte
+	selected := uint16(0)
+	err := history.Patch(b, changes, func(e *effect.Effect) error {
+		buf = buf[:0]
+		if e.DB != selected {
+			selected = e.DB
+			number := strconv.Itoa(int(selected))
+			buf = fmt.Appendf(buf, "*2\r\n$6\r\nSELECT\r\n$%d\r\n%s\r\n", len(number), number)
+		}
+		buf, _ = effect.AppendPayload(buf, e)
+		_, err := out.Write(buf)
+		return err
+	})
+	if ferr := out.Flush(); err == nil { // a failed writer returns its first error again
+		err = ferr
+	}
+	if err != nil {
+		return t.fail(err)
+	}
+	return exitOK
+}
+
+func jsonChange(c *history.Change) changeJSON {
+	j := changeJSON{Kind: c.Kind(), DB: c.DB, Key: string(c.Key), Old: jsonValue(c.Old), New: jsonValue(c.New)}
+	if !utf8.Valid(c.Key) {
+		j.Raw = c.Key
+	}
+	j.PartsTotal = c.Parts.Total
+	for _, p := range c.Parts.First {
+		part := partJSON{Kind: p.Kind, Skipped: p.Skipped, Cut: p.Cut}
+		part.Name, part.RawName = jsonText(p.Name)
+		part.Old, part.RawOld = jsonText(p.Old)
+		part.New, part.RawNew = jsonText(p.New)
+		j.Parts = append(j.Parts, part)
+	}
+	return j
+}
+
+// jsonText returns b as a string, or nil for nil. If b is not valid UTF-8, the string has lost
+// bytes, and raw is b.
+func jsonText(b []byte) (text *string, raw []byte) {
+	if b == nil {
+		return nil, nil
+	}
+	if !utf8.Valid(b) {
+		raw = b
+	}
+	return new(string(b)), raw
+}
+
+func jsonValue(v *history.Value) *valueJSON {
+	if v == nil {
+		return nil
+	}
+	j := &valueJSON{Type: v.Type, DeadlineMS: v.DeadlineMS, Len: v.Len}
+	j.Value, j.Raw = jsonText(v.Text)
+	return j
+}
+
+func describeChanges(changes []history.Change) []byte {
+	var out []byte
+	counts := map[string]int{}
+	for i := range changes {
+		c := &changes[i]
+		counts[c.Kind()]++
+		out = fmt.Appendf(out, "%-8s %s", c.Kind(), strconv.Quote(string(c.Key)))
+		if c.DB != 0 {
+			out = fmt.Appendf(out, " in database %d", c.DB)
+		}
+		if c.Old != nil {
+			out = fmt.Appendf(out, "  %s", c.Old)
+		}
+		if c.Old != nil && c.New != nil {
+			out = append(out, "  ->"...)
+		}
+		if c.New != nil {
+			out = fmt.Appendf(out, "  %s", c.New)
+		}
+		if c.Parts.Total > 0 {
+			out = fmt.Appendf(out, "  (%s)", c.Parts)
+		}
+		out = append(out, '\n')
+	}
+	return fmt.Appendf(out, "%d added, %d removed, %d changed, %d with another deadline\n",
+		counts["added"], counts["removed"], counts["changed"], counts["deadline"])
+}

@@ -1,0 +1,40 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+)
+
+// TestDiffShowsParts checks that kevy diff names the fields that differ, as text and as JSON.
+func TestDiffShowsParts(t *testing.T) {
+	dir := t.TempDir()
+	s := startServer(t, dir, "--shards", "1")
+	c := dial(t, s.Addr)
+	for _, line := range []string{
+		"HSET user:1 plan free name Ada", "SELECT 2", "SADD tags a", "SADD tags \xff", "SELECT 0", "HSET user:1 plan pro",
+	} {
+		if _, err := c.Must(strings.Fields(line)...); err != nil {
+			t.Fatal(line, err)
+		}
+	}
+	if err := s.Stop(); err != nil {
+		t.Fatal(err)
+	}
+
+	for flags, want := range map[string]string{
+		"--db 0":           "changed  \"user:1\"  hash  ->  hash  (plan: free -> pro)\n0 added",
+		"--db 0 --parts 0": "changed  \"user:1\"  hash  ->  hash\n0 added",
+		"--db 2":           `(+a, +"\xff")` + "\n",
+		"--db 0 --json":    `"parts":[{"kind":"field","name":"plan","old":"free","new":"pro"}],"parts_total":1`,
+		"--db 2 --json":    `"name_base64":"/w=="`,
+	} {
+		args := []string{"diff", dir + "@before:SADD tags a", "@latest"}
+		code, out, errs := kevy(append(args, strings.Fields(flags)...)...)
+		if strings.Contains(flags, "json") {
+			out = strings.Join(strings.Fields(out), "")
+		}
+		if code != exitFound || !strings.Contains(out, want) {
+			t.Errorf("%s: exit code %d: %s%s\nwant %s", flags, code, out, errs, want)
+		}
+	}
+}

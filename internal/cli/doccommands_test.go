@@ -1,0 +1,174 @@
+package cli
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/testkit/tier"
+)
+
+// notOnPages lists the commands that pages mention in a sentence, a table or an indented block, and
+// that no block of a page runs. Each stands for all commands that begin with it. The second column
+// is the script that runs it, or the reason why nothing does. This list may only become shorter:
+// a new command belongs in a sh block of its page, or in a comment <!-- test ... --> beside it.
+var notOnPages = map[string]string{
+	"go test ./...":              ".ci/run",
+	"TESTS=all go test ./...":    ".ci/run",
+	"make lint":                  ".ci/run",
+	"make test":                  ".ci/run",
+	"make oracle":                ".ci/run",
+	"make kill":                  ".ci/run",
+	"make pitr":                  ".ci/run",
+	"make relay":                 ".ci/run; relay-kill runs its kill tests for longer",
+	"make fuzz":                  ".ci/run",
+	"make failover":              ".ci/run; its other targets run the same tests for longer",
+	"make cluster-long":          "it is the long form of a test that make failover runs",
+	"bench/peers.sh":             ".ci/run",
+	"python3 follow.py":          "test/clients/run",
+	"node follow.js":             "test/clients/run",
+	"make ci":                    "it runs .ci/run, which runs this test",
+	"go run . 127.0.0.1:6379":    "test/clients/run builds the program and runs it",
+	"npm install ioredis":        "test/clients/run installs a fixed version",
+	"apt install python3-redis":  "the step clients of .ci/run installs it without questions",
+	"go test ./PACKAGE -args -h": "PACKAGE stands for any package with flags",
+	"go test ./internal/cli -run TestSizing -v": "it is a test itself",
+	"kevy --maxmemory 4gb":                      "TestConfigurationExample",
+}
+
+// deployPage has commands that need systemd, Docker or Kubernetes. test/packages/run runs them.
+const deployPage = "docs/deploy.md"
+
+// benchmarksPage has commands that take an hour. TestBenchmarkCommands runs a short form.
+const benchmarksPage = "docs/benchmarks.md"
+
+var (
+	fenced   = regexp.MustCompile("(?s)```.*?```|<!--.*?-->")
+	inText   = regexp.MustCompile("(?m)`([^`\n]+)`|^ {4,}(\\S.*?)(?: +#.*)?$")
+	programs = regexp.MustCompile(`^([A-Z_]+=\S+ )*(\./)?((kevy|make|go|git|redis-cli|redis-benchmark|redis-server|python3|` +
+		`node|npm|apt|sudo|docker|kubectl|journalctl) \S|bench/\S+\.sh)`)
+	placeholder = regexp.MustCompile(`\b(DIR|FILE|PATH|URL)\b`)
+)
+
+// commandsInText returns the commands that the page mentions outside of its sh blocks.
+func commandsInText(t *testing.T, page string) (commands []string) {
+	t.Helper()
+	for _, m := range inText.FindAllStringSubmatch(fenced.ReplaceAllString(readPage(t, page), ""), -1) {
+		if command := m[1] + m[2]; programs.MatchString(command) && !slices.Contains(commands, command) {
+			commands = append(commands, command)
+		}
+	}
+	return commands
+}
+
+func readPage(t *testing.T, page string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("../..", page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+// TestEveryCommandRuns looks for commands in the manual that no test runs.
+func TestEveryCommandRuns(t *testing.T) {
+	pages := manualPages(t)
+
+	// What TestManual and the tests of single pages run.
+	var ran strings.Builder
+	for _, page := range pages {
+		for _, s := range steps(readPage(t, page)) {
+			ran.WriteString(strings.ReplaceAll(s.commands, "./kevy ", "kevy "))
+		}
+	}
+
+	used := map[string]bool{}
+	for _, page := range pages {
+		for _, command := range commandsInText(t, page) {
+			like := regexp.QuoteMeta(strings.TrimPrefix(command, "./"))
+			if page == benchmarksPage || regexp.MustCompile(placeholder.ReplaceAllString(like, `\S+`)).MatchString(ran.String()) {
+				continue
+			}
+			found := false
+			for begin := range notOnPages {
+				if strings.HasPrefix(command, begin) {
+					found, used[begin] = true, true
+				}
+			}
+			if !found {
+				t.Errorf("%s: no test runs %q", page, command)
+			}
+		}
+	}
+
+	for command, where := range notOnPages {
+		if !used[command] {
+			t.Errorf("no page mentions %q any more: remove it from notOnPages", command)
+		}
+		if strings.HasSuffix(where, "/run") && !strings.Contains(readPage(t, where), command) {
+			t.Errorf("%s does not run %q", where, command)
+		}
+	}
+}
+
+// TestBenchmarkCommands runs each command in docs/benchmarks.md. BENCH_SHORT=1 makes them short.
+func TestBenchmarkCommands(t *testing.T) {
+	tier.Long(t)
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	commands := commandsInText(t, benchmarksPage)
+	for _, s := range steps(readPage(t, benchmarksPage)) {
+		commands = append(commands, s.commands)
+	}
+	if len(commands) < 5 {
+		t.Errorf("%s has only the commands %q", benchmarksPage, commands)
+	}
+	for _, command := range commands {
+		t.Run(command, func(t *testing.T) {
+			t.Parallel()
+			p := newDocPage(t)
+			p.env = append(p.env, "BENCH_SHORT=1")
+			out, err := p.command(jobsEnd + p.awaited("./kevy 2>/dev/null &") + "\ncd " + root + "\n" + command).CombinedOutput()
+			if err != nil || !regexp.MustCompile(`\d`).Match(out) {
+				t.Errorf("%v\n%s", err, out)
+			}
+			t.Logf("%s", out)
+		})
+	}
+}
+
+// TestSettingsOnPages reads the configuration files that the pages show, as the server would.
+func TestSettingsOnPages(t *testing.T) {
+	pages, err := filepath.Glob("../../docs/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	shown := regexp.MustCompile("(?s)```toml\n(.*?)```")
+	read := 0
+	for _, page := range pages {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range shown.FindAllSubmatch(text, -1) {
+			file := filepath.Join(t.TempDir(), "kevy.toml")
+			if err := os.WriteFile(file, m[1], 0o600); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := config.Load([]string{"--config", file}, nil, io.Discard); err != nil {
+				t.Errorf("%s: %v\n%s", page, err, m[1])
+			}
+			read++
+		}
+	}
+	if read < 2 {
+		t.Errorf("%d configuration files on the pages, want at least 2", read)
+	}
+}

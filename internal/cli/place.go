@@ -1,0 +1,52 @@
+package cli
+
+import (
+	"context"
+
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/source"
+	"github.com/kevydb/kevy/internal/vfs"
+)
+
+// openPlace opens a place on the command line: a data directory or the URL of an archive. Call done
+// after the last use of src, to remove what was fetched.
+func openPlace(place string) (src history.Source, done func(), err error) {
+	if !isURL(place) {
+		place = vfs.AbsPath(place)
+	}
+	return source.Open(context.Background(), place)
+}
+
+// isURL reports whether a place is a URL and not the name of a directory.
+func isURL(place string) bool { return source.IsURL(place) }
+
+// buildPlace builds the state at a point.
+func buildPlace(p place, prefix []byte, m *history.Meter) (*history.Built, error) {
+	src, done, err := openPlace(p.dir)
+	if err != nil {
+		return nil, err
+	}
+	defer done()
+	return history.BuildFrom(src, p.point, prefix, m)
+}
+
+// openHistory opens the history of a place. Call done at the end.
+func openHistory(place string) (h *history.History, done func(), err error) {
+	src, gone, err := openPlace(place)
+	if err != nil {
+		return nil, nil, err
+	}
+	if h, err = history.Open(src); err != nil {
+		gone()
+		return nil, nil, err
+	}
+	return h, func() {
+		h.Close()
+		gone()
+	}, nil
+}
+
+// timeUsage describes times for --help.
+const timeUsage = `A time is 10:42 (today), yesterday 10:42, Friday 9am, 2026-03-01 10:42:05, -15m, 2 hours ago, or unix
+seconds or milliseconds. docs/configuration.md lists all forms. If a time names no time zone, that of
+your shell (TZ) applies.`

@@ -1,0 +1,208 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
+)
+
+// TestReadme runs the commands of README.md unchanged and in order, on default settings.
+func TestReadme(t *testing.T) {
+	sections := docBlocks(t, "../../README.md")
+	install, first := sections["Install and run"], sections["First steps"]
+	if len(install) != 1 || len(first) != 5 {
+		t.Fatalf("%d blocks of commands in Install and run, want 1; %d in First steps, want 5", len(install), len(first))
+	}
+	p := newDocPage(t)
+	_, serve, _ := strings.Cut(install[0], " && ./kevy") // TestReadmeBuild runs what comes before
+	p.background("./kevy"+serve, "ping", "PONG")
+	tail := p.background(strings.TrimSuffix(first[0], " &\n"), "client list", "cmd=feed.follow")
+	p.run(first[1])
+	if out := p.run(first[2]); !strings.HasSuffix(out, "\nAda\n") {
+		t.Errorf("after the FLUSHALL was undone:\n%s", out)
+	}
+	wait.For(t, "the feed shows the changes, the FLUSHALL and the undo", func() bool {
+		before, after, _ := strings.Cut(tail.String(), " FLUSHALL\n")
+		return !slices.ContainsFunc([]string{before, after}, func(text string) bool {
+			return !strings.Contains(text, `SET "user:1" "Ada"`) || !strings.Contains(text, `HSET "user:2" `)
+		})
+	})
+	if lines := strings.Count(tail.String(), "\n"); lines != 5 {
+		t.Errorf("the feed prints more than these five changes:\n%s", tail)
+	}
+
+	// Each time that PAST.LOG prints must work for --time.
+	out := p.run(first[3])
+	changes, restored, _ := strings.Cut(out, "Restored ")
+	times := regexp.MustCompile(`\d{4}-\d\d-\d\dT\S+`).FindAllString(changes, -1)
+	if len(times) != 3 || !strings.HasPrefix(restored, "2 keys") {
+		t.Errorf("want three changes of the key, and two restored keys:\n%s", out)
+	}
+	for i, when := range times {
+		p.run(fmt.Sprintf("./kevy restore --from ./kevy-data --to ./at-%d --time %s", i, when))
+	}
+
+	_, port := programAndPort(t)
+	p.run(strings.ReplaceAll(first[4], "6390", fmt.Sprint(port)))
+	page, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d", port))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := page.Body.Close(); err != nil || page.StatusCode != http.StatusOK {
+		t.Errorf("the console answers %s (%v)", page.Status, err)
+	}
+}
+
+// TestReadmeRecipe checks that the README shows a recipe of docs/relay.md, which test/relay runs.
+func TestReadmeRecipe(t *testing.T) {
+	shown := docBlocks(t, "../../README.md")["In other systems"]
+	recipe := docBlocks(t, "../../docs/relay.md")["Keep a SQL table"]
+	if len(shown) != 1 || shown[0] != strings.Join(recipe, "") {
+		t.Errorf("the README shows %q, and the recipe is %q", shown, recipe)
+	}
+}
+
+// TestReadmeBuild clones and builds kevy with the command in README.md.
+func TestReadmeBuild(t *testing.T) {
+	tier.Long(t)
+	build, _, _ := strings.Cut(docBlocks(t, "../../README.md")["Install and run"][0], " && ./kevy")
+
+	// With the flags of make, this test shares its compiled packages with the tests that run make.
+	const flags = `export CGO_ENABLED=0 GOFLAGS="$GOFLAGS -trimpath -pgo=cmd/kevy/server.pgo"; `
+	if out := newDocPage(t).run(flags + build + "\n$PWD/kevy version"); !strings.Contains(out, "(commit ") {
+		t.Errorf("kevy version prints\n%s", out)
+	}
+}
+
+// docBlocks returns the sh blocks of a document by section.
+func docBlocks(t *testing.T, name string) map[string][]string {
+	t.Helper()
+	text, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	blocks := map[string][]string{}
+	for part := range strings.SplitSeq(string(text), "\n## ") {
+		title, rest, _ := strings.Cut(part, "\n")
+		for {
+			var block string
+			var ok bool
+			if _, rest, ok = strings.Cut(rest, "```sh\n"); !ok {
+				break
+			}
+			block, rest, _ = strings.Cut(rest, "```\n")
+			blocks[title] = append(blocks[title], block)
+		}
+	}
+	return blocks
+}
+
+// background starts a command that runs until the test ends, and returns its output. As somebody
+// who types would, it waits until the command is ready: until redis-cli's answer to ask has want.
+func (p *docPage) background(line, ask, want string) *syncBuffer {
+	p.t.Helper()
+	out := new(syncBuffer)
+	cmd := p.command("exec " + line)
+	cmd.Stdout, cmd.Stderr = out, out
+	if err := cmd.Start(); err != nil {
+		p.t.Fatal(err)
+	}
+	p.t.Cleanup(func() {
+		_ = cmd.Process.Signal(os.Interrupt)
+		_ = cmd.Wait()
+	})
+	wait.For(p.t, line+" is ready", func() bool {
+		answer, _ := p.command("redis-cli " + ask).Output()
+		return strings.Contains(string(answer), want)
+	})
+	return out
+}
+
+// TestReadmeProgram compiles and runs the Go program in README.md.
+func TestReadmeProgram(t *testing.T) {
+	tier.Long(t)
+	cmd := exec.Command(buildShown(t, "../../README.md", ""))
+	cmd.Dir = t.TempDir()
+	out, err := cmd.CombinedOutput()
+	if err != nil || !strings.Contains(string(out), "[SET user:1 Ada]") {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+// TestMirrorProgram runs the Go program in docs/mirror.md next to a server.
+func TestMirrorProgram(t *testing.T) {
+	tier.Long(t)
+	s := startServer(t, t.TempDir())
+	c := dial(t, s.Addr)
+	if _, err := c.Must("SET", "user:1", "Ada"); err != nil {
+		t.Fatal(err)
+	}
+	var shown syncBuffer
+	cmd := exec.Command(buildShown(t, "../../docs/mirror.md", s.Addr))
+	cmd.Stdout, cmd.Stderr = &shown, &shown
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = cmd.Process.Kill()
+		_ = cmd.Wait()
+	})
+	wait.For(t, "the copy", func() bool { return strings.Contains(shown.String(), "[SET user:1 Ada]") })
+	if _, err := c.Must("HSET", "user:2", "name", "Grace"); err != nil {
+		t.Fatal(err)
+	}
+	wait.For(t, "the change", func() bool { return strings.Contains(shown.String(), "[HSET user:2 name Grace]") })
+}
+
+// buildShown builds the first Go program of a page in a module of its own, and returns the path of
+// the binary. It replaces the default address by addr.
+func buildShown(t *testing.T, page, addr string) string {
+	t.Helper()
+	text, err := os.ReadFile(page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, program, found := strings.Cut(string(text), "```go\n")
+	program, _, _ = strings.Cut(program, "```\n")
+	if addr != "" {
+		program = strings.ReplaceAll(program, "127.0.0.1:6379", addr)
+	}
+	root, err := filepath.Abs("../..")
+	if err != nil || !found {
+		t.Fatalf("no program in %s (%v)", page, err)
+	}
+	mod, err := os.ReadFile(filepath.Join(root, "go.mod"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	sum, err := os.ReadFile(filepath.Join(root, "go.sum"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, requires, _ := strings.Cut(string(mod), "\n")
+	dir := t.TempDir()
+	for name, data := range map[string]string{
+		"main.go": program, "go.sum": string(sum),
+		"go.mod": "module example\n" + requires + "\nrequire github.com/kevydb/kevy v0.0.0\nreplace " +
+			"github.com/kevydb/kevy => " + root + "\n",
+	} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(data), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cmd := exec.Command("go", "build", "-mod=mod", "-o", "example", ".")
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return filepath.Join(dir, "example")
+}

@@ -1,0 +1,347 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/kevydb/kevy/internal/base/words"
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/log"
+)
+
+const restoreUsage = `Usage: kevy restore --from DIR --to NEWDIR [point] [flags]
+       kevy restore --from redis://HOST:PORT --to NEWDIR [--follow] [--prefix P]
+       kevy restore --cluster --from URL... --to NEWDIR [--time T] [flags]
+       kevy restore --from URL --rebuild-manifest [--dry-run]
+
+Makes a new data directory with the state that DIR had at a point in time. DIR is only read, so a server
+may be using it. It can also be the URL of an archive: file:///dir or s3://bucket/prefix?region=...
+
+Points:
+  --latest           the newest state (the default)
+  --time T           the state at a time
+  --before COMMAND   the state before the newest such command: FLUSHALL, "INCR hits", "DEL user:*". Write
+                     it as it was typed; words at the end may be left out. With --since T it is the first
+                     one since then
+  --shard-cursors    the state at cursors, GENERATION:OFFSET for each shard, with commas; --at has one each
+  --before-damage    the newest state that needs no damaged or missing file
+
+` + timeUsage + `
+A transaction is in the state completely or not at all.
+
+With --cluster it makes NEWDIR/GROUP for each replica group of a cluster, all at one time. URL is the
+archive-url of the nodes. Or repeat --from, with the archive or a data directory of each group. Without
+--time it takes the newest time that all archives have reached.
+
+From a running server it copies the keys as they are now. With --follow it then keeps the copy up to date
+until it is interrupted. Run the same command again to continue.
+
+` + loginUsage + `
+With --rebuild-manifest it restores from a directory that has lost its file MANIFEST, or it repairs an
+archive that has lost its object ARCHIVE. All other files must be there and undamaged.
+
+Flags:
+%s
+Exit codes: 0 restored and checked, or planned; 1 not restored; 2 a wrong flag.
+`
+
+// restoreOptions are the flags of kevy restore.
+type restoreOptions struct {
+	places       places // each --from
+	from, to     string // from is the last of places
+	cluster      bool
+	sameCluster  bool
+	latest       bool
+	time, before string
+	since        string
+	at           []string
+	shardCursors string
+	beforeDamage bool
+	prefix       string
+	db           dbFlag
+	keepExpired  bool
+	dryRun       bool
+	rebuild      bool
+	follow       bool
+}
+
+// places is a flag that may be repeated. Its value is the last one.
+type places []string
+
+func (p *places) Set(place string) error { *p = append(*p, place); return nil }
+func (p *places) Type() string           { return "string" }
+
+func (p *places) String() string {
+	if len(*p) == 0 {
+		return ""
+	}
+	return (*p)[len(*p)-1]
+}
+
+func restoreFlags(o *restoreOptions) *pflag.FlagSet {
+	fs := newFlags("restore")
+	fs.Var(&o.places, "from", "data directory to restore from, or URL of an archive or a server")
+	fs.BoolVar(&o.cluster, "cluster", false, "restore all replica groups of a cluster")
+	fs.BoolVar(&o.sameCluster, "same-cluster", false, "restore one group with its slots, to replace it in its cluster")
+	fs.StringVar(&o.to, "to", "", "data directory to make; must not exist or be empty")
+	fs.BoolVar(&o.latest, "latest", false, "the newest state")
+	fs.StringVar(&o.time, "time", "", "point in time")
+	fs.StringVar(&o.before, "before", "", "the state before this command")
+	fs.StringVar(&o.since, "since", "", "with --before: the first such command since this time, not the newest")
+	fs.StringArrayVar(&o.at, "at", nil, "cursor of the first change to leave out; one for each shard, in their order")
+	fs.StringVar(&o.shardCursors, "shard-cursors", "", "these cursors in one list, separated by commas")
+	fs.BoolVar(&o.beforeDamage, "before-damage", false, "the newest state that needs no damaged or missing file")
+	fs.StringVar(&o.prefix, "prefix", "", "only keys with this prefix")
+	fs.Var(&o.db, "db", "only the keys of this database, which keeps its number")
+	fs.BoolVar(&o.keepExpired, "keep-expired", false, "restore keys and fields that have expired since then, without "+
+		"their TTL")
+	fs.BoolVar(&o.dryRun, "dry-run", false, "only print what would be done")
+	fs.BoolVar(&o.rebuild, "rebuild-manifest", false, "the directory has lost its file MANIFEST, or the archive its "+
+		"object ARCHIVE")
+	fs.BoolVar(&o.follow, "follow", false, "from a server: keep the copy up to date until interrupted")
+	return fs
+}
+
+// point returns the point that the flags name. Without such a flag it is the latest state.
+func (o *restoreOptions) point(now time.Time) (history.Point, error) {
+	var p history.Point
+	var err error
+	named := 0
+
+	for _, f := range []struct {
+		set  bool
+		read func() (history.Point, error)
+	}{
+		{o.latest, func() (history.Point, error) { return history.Latest(), nil }},
+		{o.beforeDamage, func() (history.Point, error) { return history.BeforeDamage(), nil }},
+		{o.time != "", func() (history.Point, error) { return timePoint("--time", o.time, now, history.AtTime) }},
+		{o.before != "", func() (history.Point, error) { return o.beforePoint(now) }},
+		{len(o.at) > 0, func() (history.Point, error) { return cursorPoint("--at", o.at...) }},
+		{o.shardCursors != "", func() (history.Point, error) { return cursorPoint("--shard-cursors", o.shardCursors) }},
+	} {
+		if !f.set {
+			continue
+		}
+		if named++; named > 1 {
+			return p, errors.New("--latest, --time, --before, --at, --shard-cursors and --before-damage exclude each other: " +
+				"name one point")
+		}
+		if p, err = f.read(); err != nil {
+			return p, err
+		}
+	}
+
+	if o.since != "" && o.before == "" {
+		return p, errors.New("--since goes with --before")
+	}
+	return p, nil
+}
+
+func timePoint(flag, text string, now time.Time, point func(ms int64) history.Point) (history.Point, error) {
+	t, err := history.ParseTime(text, now)
+	if err != nil {
+		return history.Point{}, fmt.Errorf("%s: %w", flag, err)
+	}
+	return point(t.UnixMilli()), nil
+}
+
+func (o *restoreOptions) beforePoint(now time.Time) (history.Point, error) {
+	p, err := history.ParsePattern(o.before)
+	if err != nil {
+		return history.Point{}, fmt.Errorf("--before: %w", err)
+	}
+	if o.since == "" {
+		return history.Before(p), nil
+	}
+	return timePoint("--since", o.since, now, func(ms int64) history.Point { return history.BeforeSince(p, ms) })
+}
+
+func cursorPoint(flag string, lists ...string) (history.Point, error) {
+	var all []log.Cursor
+	for _, l := range lists {
+		cs, err := history.ParseCursors(l)
+		if err != nil {
+			return history.Point{}, fmt.Errorf("%s: %w", flag, err)
+		}
+		all = append(all, cs...)
+	}
+	return history.At(all...), nil
+}
+
+// check refuses flags that contradict each other, and returns the point.
+func (o *restoreOptions) check(fs *pflag.FlagSet) (point history.Point, err error) {
+	if slices.Contains(o.places, "") {
+		return point, errors.New("--from is empty")
+	}
+	switch o.from = o.places.String(); {
+	case fs.NArg() > 0:
+		return point, fmt.Errorf("unexpected argument %q", fs.Arg(0))
+	case o.from == "":
+		return point, errors.New("--from is missing: name the data directory to restore from")
+	case o.to == "" && !o.dryRun && !o.rebuildsArchive():
+		return point, errors.New("--to is missing: name the data directory to make")
+	case o.sameCluster && (o.cluster || isServer(o.from)):
+		return point, errors.New("--same-cluster goes with the archive or a data directory of one group, without --cluster")
+	case archive.IsURL(o.to):
+		return point, errors.New("--to is the URL of an archive: name a data directory to make; a server that uses it " +
+			"archives it")
+	case isURL(o.to):
+		return point, fmt.Errorf("--to %s: name a data directory to make", o.to)
+	}
+
+	if o.cluster {
+		if point, err = o.point(time.Now()); err == nil {
+			err = o.checkCluster(point)
+		}
+		return point, err
+	}
+	if err := o.checkServer(); err != nil {
+		return point, err
+	}
+
+	if point, err = o.point(time.Now()); err == nil && o.rebuildsArchive() {
+		err = o.checkRebuild(point)
+	}
+	return point, err
+}
+
+// restore runs kevy restore.
+func restore(args []string, stdout, stderr io.Writer) int {
+	var o restoreOptions
+	var point history.Point
+	t := &tool{name: "kevy restore", usage: restoreUsage, stdout: stdout, stderr: stderr}
+	fs := restoreFlags(&o)
+	if done, code := t.parse(fs, args, func() (err error) {
+		point, err = o.check(fs)
+		return err
+	}); done {
+		return code
+	}
+
+	if o.cluster {
+		return t.restoreCluster(&o, point)
+	}
+	if isServer(o.from) {
+		return restoreServer(t, &o)
+	}
+	if o.rebuildsArchive() {
+		return t.rebuildArchive(&o)
+	}
+	return t.restoreDirectory(&o, point)
+}
+
+// restoreDirectory restores from a data directory or an archive.
+func (t *tool) restoreDirectory(o *restoreOptions, point history.Point) int {
+	src, done, err := openPlace(o.from)
+	if err != nil {
+		return t.fail(err)
+	}
+	defer done()
+
+	stop := t.watch()
+	if o.rebuild {
+		if src, err = history.Rebuilt(src, &t.meter); err != nil {
+			stop()
+			return t.fail(err)
+		}
+	}
+
+	// The plan is printed after the result. A terminal shows the point at once, so that a long
+	// restore to the wrong point can be interrupted.
+	var plan []byte
+	res, err := history.Restore(history.RestoreOptions{
+		From: src, Point: point, To: vfs.AbsPath(o.to), Prefix: []byte(o.prefix), DB: o.db.n,
+		KeepExpired: o.keepExpired, SameCluster: o.sameCluster, DryRun: o.dryRun, Meter: &t.meter,
+		Planned: func(p *history.Plan) {
+			plan = describePlan(o, p)
+			if f, ok := terminal(t.stderr); ok {
+				fmt.Fprintf(f, "\r\x1b[Krestoring: %s\n", p.Point)
+			}
+		},
+	})
+
+	stop()
+	if errors.Is(err, log.ErrCorrupt) && !o.beforeDamage {
+		err = log.Advise(err, words.ForShell(o.from))
+	}
+	if err != nil {
+		if !t.json {
+			_, _ = t.stdout.Write(plan) // the error of the restore matters more than one of this write
+		}
+		return t.fail(err)
+	}
+	return t.print(res, func() []byte { return describeRestored(o, plan, res) })
+}
+
+func describePlan(o *restoreOptions, p *history.Plan) []byte {
+	base := "the first frame"
+	if p.Set != "" {
+		base = fmt.Sprintf("snapshot set %s of %s (%d keys)", p.Set, history.FormatMS(p.SetTimeMS), p.SetKeys)
+	}
+	out := fmt.Appendf(nil, "from %s, %s\n", o.from, p.Point)
+	if len(p.Windows) > 0 {
+		out = fmt.Appendf(out, "restorable are %s\n", history.DescribeWindows(p.Windows))
+	}
+	out = fmt.Appendf(out, "starting with %s, %d frames in %d segments of %d bytes\n",
+		base, p.Frames, p.Segments, p.Bytes)
+	for i, s := range p.Shards {
+		out = fmt.Appendf(out, "shard %d: frames %s to %s: %d\n", i, s.From, s.To, s.Frames)
+	}
+	return append(out, notes(p)...)
+}
+
+func notes(p *history.Plan) (out []byte) {
+	for _, n := range p.Notes {
+		out = fmt.Appendf(out, "note: %s\n", n)
+	}
+	return out
+}
+
+// keyCount returns "1 key" or "2 keys".
+func keyCount(n int) string {
+	if n == 1 {
+		return "1 key"
+	}
+	return fmt.Sprintf("%d keys", n)
+}
+
+// describeRestored says first what was restored. The details follow, with the plan.
+func describeRestored(o *restoreOptions, plan []byte, res *history.Restored) []byte {
+	if res.DryRun {
+		out := append(describePlan(o, res.Plan), notes(&history.Plan{Notes: res.Found})...)
+		if res.Digest != "" {
+			out = fmt.Appendf(out, "%d keys, digest %s\n", res.Keys, res.Digest)
+		}
+		return append(out, "nothing was restored: --dry-run\n"...)
+	}
+	out := fmt.Appendf(nil, "Restored %s into %s.\n\n%s", keyCount(res.Keys), words.ForShell(o.to), plan)
+	out = append(out, notes(&history.Plan{Notes: res.Found})...)
+	for i, c := range res.New {
+		out = fmt.Appendf(out, "shard %d continues as %s\n", i, c)
+	}
+	out = fmt.Appendf(out, "%d keys, digest %s, verified\n", res.Keys, res.Digest)
+	out = append(out, describeOverdue(res.Overdue, res.Kept)...)
+	if o.sameCluster {
+		return fmt.Appendf(out, "Start a node of the group with its usual settings and --dir %s\n", words.ForShell(o.to))
+	}
+	return fmt.Appendf(out, "Start it with: kevy --dir %s\n", words.ForShell(o.to))
+}
+
+// describeOverdue returns a line about the n keys and fields that have expired, or "" for none.
+func describeOverdue(n int, kept bool) string {
+	switch {
+	case n == 0:
+		return ""
+	case kept:
+		return fmt.Sprintf("%d keys or fields that have expired were restored without a TTL\n", n)
+	}
+	return fmt.Sprintf("%d keys or fields have expired, and are gone when a server starts with this directory "+
+		"(--keep-expired keeps them)\n", n)
+}

@@ -1,0 +1,26 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+)
+
+// TestPasswordNotInErrors checks that no part of a password is printed, even if the password makes
+// the URL invalid.
+func TestPasswordNotInErrors(t *testing.T) {
+	for _, password := range []string{
+		"sec%ret", "sec/ret", "sec#ret", "sec?ret", "sec ret", "sec[ret", "sec:ret", "sec@ret", "%zz",
+	} {
+		for _, scheme := range []string{"redis", "rediss", "valkey"} {
+			_, err := parseServer(scheme + "://user:" + password + "@127.0.0.1:6379")
+			if err == nil {
+				continue
+			}
+			for _, part := range []string{"sec", "ret", "zz"} {
+				if strings.Contains(err.Error(), part) {
+					t.Errorf("%s, password %q: the error shows %q: %v", scheme, password, part, err)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,214 @@
+package daemon
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/server"
+	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/log"
+)
+
+// archiving runs the server's archiver. CONFIG SET can start, change and stop the archiver.
+type archiving struct {
+	eng    *engine.Engine
+	logger *slog.Logger
+	server atomic.Pointer[server.Server] // nil until it is made
+
+	mu  sync.Mutex
+	now *runningArchiver // nil if there has been no archive since the start
+}
+
+// runningArchiver is a running archiver. After archiving was turned off, Archiver is nil, and the
+// goroutine only releases the log that was kept for the last archive.
+type runningArchiver struct {
+	*archive.Archiver
+	quit context.CancelFunc
+	done chan struct{}
+}
+
+// archiveStore returns the store of the configured archive, or nil if there is none.
+func archiveStore(cfg *config.Config) (archive.Store, error) {
+	if cfg.ArchiveURL == "" {
+		return nil, nil
+	}
+	s, err := archive.OpenStore(cfg.ArchiveURL)
+	if err != nil {
+		return nil, fmt.Errorf("archive-url: %w", err)
+	}
+	if place, ok := strings.CutPrefix(cfg.ArchiveURL, "file://"); ok {
+		if within(vfs.AbsPath(cfg.Dir), path.Clean(place)) || within(path.Clean(place), vfs.AbsPath(cfg.Dir)) {
+			return nil, fmt.Errorf("archive-url: %s and the data directory %s are one in the other: name another place",
+				cfg.ArchiveURL, cfg.Dir)
+		}
+	}
+	return s, nil
+}
+
+// within reports whether dir is parent or lies below it. It compares only the names.
+func within(dir, parent string) bool { return strings.HasPrefix(dir+"/", parent+"/") }
+
+// startArchiving starts the archiver, if an archive is configured.
+func startArchiving(cfg *config.Config, eng *engine.Engine, logger *slog.Logger) (*archiving, error) {
+	a := &archiving{eng: eng, logger: logger}
+	eng.SetArchiveEnds(a.ends)
+	if cfg.ArchiveURL == "" { // release the log that was kept for an earlier archive
+		return a, eng.Dir().ClearPin(archive.Pin)
+	}
+	return a, a.configure(cfg)
+}
+
+// configure replaces the running archiver by one for the configuration cfg. After an error the old
+// archiver continues. Otherwise the old one is stopped in the background before the new one starts.
+func (a *archiving) configure(cfg *config.Config) error {
+	store, err := archiveStore(cfg)
+	var folder archive.Store
+	if store != nil && cfg.ClusterEnabled && cfg.InGroup() {
+		folder, err = archive.OpenStore(archive.GroupURL(cfg.ArchiveURL, cfg.ClusterGroup))
+	}
+	if err == nil && cfg.ArchiveInterval <= 0 {
+		err = errors.New("archive-interval must be more than 0")
+	}
+	if err != nil {
+		return err
+	}
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	ctx, quit := context.WithCancel(context.Background())
+	before, next := a.now, &runningArchiver{quit: quit, done: make(chan struct{})}
+	// Set even without an archive: the next archiver must wait until the kept log is released.
+	a.now = next
+
+	if store != nil {
+		next.Archiver = archive.New(a.source(), archive.Options{
+			Store: store, Interval: cfg.ArchiveInterval, KeepTime: cfg.ArchiveKeepTime, KeepSets: int(cfg.ArchiveKeepSets),
+			Folder: folder, Writer: writerName(cfg), Logger: a.logger,
+		})
+	}
+
+	go func() {
+		defer close(next.done)
+		if before != nil {
+			before.end()
+		}
+		if next.Archiver != nil {
+			next.Run(ctx)
+		} else if err := a.eng.Dir().ClearPin(archive.Pin); err != nil {
+			a.logger.Error("the log that was kept for the archive can't be released", "error", err)
+		}
+	}()
+	return nil
+}
+
+// source describes the data directory to the archiver.
+func (a *archiving) source() archive.Source {
+	src := archive.Source{
+		FS: vfs.OS(), Dir: a.eng.DirAfter, ConsistentPoint: a.eng.ConsistentPoint, Now: a.eng.Now, IsReplica: a.eng.IsReplica,
+		AwaitHorizon: a.eng.AwaitHorizon, SaveAtNewSegments: a.eng.SaveAtNewSegments,
+		Forgotten: func() ([]log.Cursor, <-chan struct{}) {
+			s := a.eng.ForgetStatus()
+			return s.Before, s.Changed
+		},
+	}
+	if a.eng.InGroup() {
+		src.Leads = a.leads
+	}
+	return src
+}
+
+// ends returns where the archive ends, for Engine.SetArchiveEnds.
+func (a *archiving) ends() (ends []log.Cursor, archived bool) {
+	status := a.status()
+	if status == nil {
+		return nil, false
+	}
+	return status.Ends, true
+}
+
+// writerName returns the name of this server in its archive: host and directory.
+func writerName(cfg *config.Config) string {
+	host, err := os.Hostname()
+	if err != nil {
+		host = "localhost"
+	}
+	dir, err := filepath.Abs(cfg.Dir)
+	if err != nil {
+		dir = cfg.Dir
+	}
+	return host + ":" + filepath.ToSlash(dir)
+}
+
+// status returns the archive's status for INFO, or nil if there is no archive.
+func (a *archiving) status() *archive.Status {
+	a.mu.Lock()
+	now := a.now
+	a.mu.Unlock()
+	if now == nil || now.Archiver == nil {
+		return nil
+	}
+	st := now.Status()
+	return &st
+}
+
+// end stops the archiver. New frames stay in the log for the next start.
+func (s *runningArchiver) end() {
+	s.quit()
+	<-s.done
+}
+
+// end stops the archiver and returns it, or nil if there has been none.
+func (a *archiving) end() *runningArchiver {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	now := a.now
+	if a.now = nil; now != nil {
+		now.end()
+	}
+	return now
+}
+
+// flushTime is how long the primary of a replica group delays its stop for the archive.
+const flushTime = 2 * time.Second
+
+// flushAsPrimary sends the newest frames, if the server is the primary of a replica group. After
+// its handover it may not write the archive, and the other nodes may be stopping too.
+func (a *archiving) flushAsPrimary() {
+	a.mu.Lock()
+	now := a.now
+	a.mu.Unlock()
+	if now != nil && now.Archiver != nil && a.leads() {
+		ctx, cancel := context.WithTimeout(context.Background(), flushTime)
+		defer cancel()
+		now.Flush(ctx)
+	}
+}
+
+// leads reports whether the server is the primary of a replica group and has a lease.
+func (a *archiving) leads() bool {
+	srv := a.server.Load()
+	return srv != nil && srv.Leads()
+}
+
+// finish stops the archiver after it has sent the newest frames. It gives up when ctx ends.
+func (a *archiving) finish(ctx context.Context, logger *slog.Logger) {
+	last := a.end()
+	if last == nil || last.Archiver == nil {
+		return
+	}
+	if err := last.Finish(ctx); err != nil {
+		logger.Warn("the archive does not have the newest frames: the next start sends them", "error", err)
+	}
+}

@@ -1,0 +1,62 @@
+package daemon
+
+import (
+	"io"
+	"log/slog"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/testkit/wait"
+)
+
+// TestArchiveEndedAndBegun stops archiving and starts it again at once, while a pass to the first
+// archive is still running. The log must be kept for the second archive.
+func TestArchiveEndedAndBegun(t *testing.T) {
+	cfg, err := config.Load([]string{
+		"--dir", filepath.Join(t.TempDir(), "d"), "--shards", "2", "--archive-interval", "1h",
+	}, nil, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	logger := slog.New(slog.DiscardHandler)
+	eng, _, err := engine.Open(engineOptions(cfg, logger))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = eng.Close(true) }()
+	pass := make(chan struct{}) // ends when the pass to the first archive does
+	a := &archiving{
+		eng: eng, logger: logger, now: &runningArchiver{Archiver: new(archive.Archiver), quit: func() {}, done: pass},
+	}
+	configure := func(url string) {
+		t.Helper()
+		cfg.ArchiveURL = url
+		if err := a.configure(cfg); err != nil {
+			t.Fatal(err)
+		}
+	}
+	configure("")
+	if st := a.status(); st != nil {
+		t.Errorf("there is no archive, and its status is %+v", st)
+	}
+	configure("file://" + filepath.Join(t.TempDir(), "archive"))
+	time.Sleep(100 * time.Millisecond)
+	if n := a.status().Passes; n > 0 {
+		t.Errorf("%d passes to the second archive before the first has ended", n)
+	}
+	close(pass)
+	wait.For(t, "the second archive is up to date", func() bool { return a.status().Passes > 0 })
+	time.Sleep(50 * time.Millisecond)
+	if eng.Dir().Pins()[archive.Pin] == nil {
+		t.Error("the log is not held for the second archive")
+	}
+	configure("")
+	a.finish(t.Context(), logger)
+	if eng.Dir().Pins()[archive.Pin] != nil {
+		t.Error("the log is held, and there is not an archive")
+	}
+}

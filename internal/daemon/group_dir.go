@@ -1,0 +1,139 @@
+package daemon
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/found"
+	"github.com/kevydb/kevy/internal/replgroup/identity"
+	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/log"
+)
+
+// adjust changes the engine's options to those of a node. A node always starts as a follower.
+func (g *groupNode) adjust(o engine.Options) engine.Options {
+	if g != nil {
+		o.Rounds, o.Log.Follower, o.Log.Demote = true, true, true
+		o.Log.Shards = cmp.Or(g.shards, o.Log.Shards)
+	}
+	return o
+}
+
+// claim opens the node's identity in the data directory that the engine has just opened. A server
+// outside a group only records there that it has used the directory of a node.
+func (g *groupNode) claim(cfg *config.Config, eng *engine.Engine, r *engine.Report, logger *slog.Logger) (err error) {
+	if g == nil {
+		markAlone(cfg, logger)
+		return nil
+	}
+	g.eng, g.keys = eng, r.Keys
+	g.identity, err = identity.Open(identity.Options{
+		Dir: cfg.Dir, Recovery: r.Log, BootID: identity.BootID(), Always: eng.Policy() == log.Always, Logger: logger,
+		Addr: net.JoinHostPort(g.place.Host, strconv.Itoa(cfg.Ports().Cluster)),
+		Runs: func(id, addr string) bool {
+			ctx, cancel := context.WithTimeout(context.Background(), askFoundersLimit)
+			defer cancel()
+			return found.Runs(ctx, g.dialer(), id, addr)
+		},
+	})
+	if err != nil {
+		return err
+	}
+
+	if own := found.Describe(eng.Dir(), r.Keys); g.identity.Term() == (replgroup.Term{}) && !own.Empty() {
+		logger.Info("this data directory has not been in a replica group: a new group begins with its data, and an "+
+			"existing group accepts it only if they share their history", "keys", r.Keys)
+	}
+	return nil
+}
+
+// markAlone warns if the directory is that of a node. An error does not stop the server: the node
+// also notices a changed log by its end.
+func markAlone(cfg *config.Config, logger *slog.Logger) {
+	isNode, err := identity.MarkAlone(cfg.Dir)
+	if isNode {
+		logger.Warn("this data directory belongs to a replica group, but cluster-nodes and cluster-etcd are not set: " +
+			"the server runs alone, without failover. If it rejoins the group, its writes since now are removed")
+	}
+	if err != nil {
+		logger.Warn("can't record that the server runs alone", "error", err)
+	}
+}
+
+// beforeFsyncPolicy implements server.Options.BeforeFsyncPolicy.
+func (g *groupNode) beforeFsyncPolicy(p log.Policy) error {
+	if g == nil || p == log.Always {
+		return nil
+	}
+	return g.identity.Relax()
+}
+
+// watchLogEvery is the time between two looks at whether the log has failed.
+const watchLogEvery = 20 * time.Millisecond
+
+// watchLog begins a new incarnation if the log fails. The kernel may then have dropped frames that
+// were acknowledged, although the machine has not restarted.
+func (g *groupNode) watchLog(ctx context.Context) {
+	tick := time.NewTicker(watchLogEvery)
+	defer tick.Stop()
+	for !logFailed(g.eng.Dir()) {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+	if err := g.identity.LogFailed(); err != nil {
+		g.logger.Error("can't record that the log has failed: delete the file "+identity.FileName+" before this node "+
+			"starts again", "error", err)
+	}
+}
+
+// logFailed reports whether a write or an fsync has failed for good. A log that is closed for a
+// rewind or a full copy has not failed.
+func logFailed(dir *log.Dir) bool {
+	err := dir.Err()
+	return err != nil && !errors.Is(err, log.ErrClosed)
+}
+
+// closeStore closes the engine cleanly. On a node it first ends the node's part in the group, and
+// afterwards records how the log has ended.
+func closeStore(eng *engine.Engine, g *groupNode) error {
+	g.stop()
+	err := eng.Close(true)
+	switch {
+	case g == nil || g.identity == nil:
+		return err
+	case err != nil:
+		return errors.Join(err, g.identity.LogFailed())
+	}
+	return g.identity.Close(eng.LogTails())
+}
+
+// discardEmptyLog removes a log without frames, so that the next start creates one with the group's
+// number of shards. REQUIRES: the engine is closed.
+func (g *groupNode) discardEmptyLog() error {
+	lock, err := vfs.OS().Lock(filepath.Join(g.cfg.Dir, "LOCK"))
+	if err != nil {
+		return err
+	}
+	names := []string{"MANIFEST", "snapshots", "CUT"}
+	for i := range g.eng.Shards() {
+		names = append(names, fmt.Sprintf("shard-%02d", i))
+	}
+	for _, name := range names {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(g.cfg.Dir, name)))
+	}
+	return errors.Join(err, lock.Close())
+}

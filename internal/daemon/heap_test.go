@@ -1,0 +1,26 @@
+package daemon
+
+import "testing"
+
+// TestWorthReleasing: garbage is released once after a burst, and not while the burst lasts.
+func TestWorthReleasing(t *testing.T) {
+	const mb = 1 << 20
+	released := heapUse{allocated: 100 * mb, live: 4 * mb, resident: 4 * mb}
+	for name, c := range map[string]struct {
+		now     heapUse
+		lately  uint64 // allocated since the reading before
+		release bool
+	}{
+		"after a burst":               {heapUse{150 * mb, 5 * mb, 20 * mb}, 0, true},
+		"during a burst":              {heapUse{150 * mb, 5 * mb, 20 * mb}, mb, false},
+		"idle":                        {heapUse{101 * mb, 4 * mb, 5 * mb}, 0, false},
+		"collected and released":      {heapUse{150 * mb, 4 * mb, 5 * mb}, 0, false},
+		"a large reply has been sent": {heapUse{600 * mb, 500 * mb, 505 * mb}, 0, true},
+	} {
+		before := c.now
+		before.allocated -= c.lately
+		if got := c.now.worthReleasing(before, released); got != c.release {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+}

@@ -1,0 +1,374 @@
+package daemon
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/replgroup/found"
+	"github.com/kevydb/kevy/internal/server"
+	"github.com/kevydb/kevy/internal/server/listen"
+	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/snapshot"
+)
+
+// ErrSettings says that a flag, an environment variable or the configuration file is wrong.
+var ErrSettings = errors.New("wrong settings")
+
+// Options are the arguments of Serve.
+type Options struct {
+	Args           []string // the command line, without the program's name and the word serve
+	AsRedis        bool     // the program was called redis-server or valkey-server
+	Stdout, Stderr io.Writer
+}
+
+// Serve runs the server until it is stopped. It has already printed or logged each error that it
+// returns. It returns config.ErrHelp after it has printed the help, and ErrSettings for wrong
+// settings.
+func Serve(o Options) error {
+	surviveHangup()
+	back := asBackground()
+	if back != nil {
+		o.Stdout, o.Stderr = back, back
+	}
+
+	// Wrong settings are reported before there is a log.
+	cfg, err := config.Load(o.Args, os.Environ(), o.Stdout)
+	if errors.Is(err, config.ErrHelp) {
+		return err
+	}
+	if err == nil {
+		err = server.RenameCommands(cfg.Renames)
+	}
+	if err != nil {
+		fmt.Fprintln(o.Stderr, "kevy:", err)
+		return ErrSettings
+	}
+
+	// With daemonize, this process only starts another one, which comes here again.
+	switch {
+	case back != nil:
+		cfg.PIDFile = cmp.Or(cfg.PIDFile, defaultPIDFile)
+	case cfg.Daemonize:
+		return startInBackground(o.Args, cfg, o.Stderr)
+	}
+	return serveWithLog(cfg, o, back)
+}
+
+// serveWithLog opens the server's log, runs the server, and logs why it has failed. back is nil if
+// the server runs in the foreground.
+func serveWithLog(cfg *config.Config, o Options, back *background) error {
+	output := o.Stderr
+	if cfg.LogFile != "" {
+		output = &logFile{path: cfg.LogFile}
+		if _, err := output.Write(nil); err != nil {
+			fmt.Fprintln(o.Stderr, "kevy: logfile:", err)
+			return err
+		}
+	}
+	level := new(slog.LevelVar)
+	level.Set(server.SlogLevel(cfg.LogLevel))
+	logger := NewLogger(output, cfg.LogFormat, level)
+	logWarnings(logger, cfg)
+
+	releaseProgramPages()
+	started, err := serveConfig(cfg, logger, level, func() {
+		if o.AsRedis {
+			announceAsRedis(cfg, logger, o.Stdout)
+		}
+		announceReady(logger, back)
+	})
+	if err == nil {
+		return nil
+	}
+	if started {
+		logger.Error("kevy stopped with an error", "error", err)
+		return err
+	}
+
+	// The parent of a server in the background does not see the log file.
+	logger.Error("kevy could not start", "error", err)
+	if back != nil && cfg.LogFile != "" {
+		fmt.Fprintln(o.Stderr, "kevy could not start:", err)
+	}
+	return err
+}
+
+// logWarnings logs what may not work as the user has meant it.
+func logWarnings(logger *slog.Logger, cfg *config.Config) {
+	for _, warning := range cfg.Warnings {
+		logger.Warn(warning)
+	}
+	for _, group := range cfg.Ignored {
+		logger.Warn("parameters without effect", "given", strings.Join(group.Given, ", "), "reason", group.Reason)
+	}
+	if err := CheckTimeZone(); err != nil {
+		logger.Warn(err.Error())
+	}
+}
+
+// announceReady tells systemd, and the parent of a server in the background, that clients can
+// connect. back is nil if the server runs in the foreground.
+func announceReady(logger *slog.Logger, back *background) {
+	notify(logger, "READY=1")
+	if back == nil {
+		return
+	}
+	if err := back.ready(); err != nil {
+		logger.Warn("can't tell the process that has started the server that it is ready", "error", err)
+	}
+}
+
+// NewLogger returns a logger for the setting log-format.
+func NewLogger(w io.Writer, format string, level slog.Leveler) *slog.Logger {
+	o := &slog.HandlerOptions{Level: level}
+	if format == "json" {
+		return slog.New(slog.NewJSONHandler(w, o))
+	}
+	return slog.New(slog.NewTextHandler(w, o))
+}
+
+// serveConfig runs a server until a signal, SHUTDOWN or a failure ends it. started reports whether
+// it has served clients. It calls ready when clients can connect.
+func serveConfig(
+	cfg *config.Config, logger *slog.Logger, level *slog.LevelVar, ready func(),
+) (started bool, err error) {
+	signals := make(chan os.Signal, 2)
+	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
+	defer signal.Stop(signals)
+
+	spareProcessors(cfg.LoopCount())
+	spareCollections(cfg)
+	defer releaseGarbage()()
+
+	// Check the archive's URL first: an error must not leave a new data directory.
+	if _, err := archiveStore(cfg); err != nil {
+		return false, err
+	}
+
+	g, err := locateNode(cfg, logger, signals)
+	ready = sync.OnceFunc(ready)
+	for err == nil {
+		started, err = serveStore(cfg, g, logger, level, signals, ready)
+
+		// A new node may learn only from its group how many shards it needs.
+		shards, wrong := errors.AsType[found.ShardsError](err)
+		if !wrong {
+			break
+		}
+		logger.Info("the empty data directory is created again with the replica group's number of shards",
+			"shards", int(shards))
+		err = g.discardEmptyLog()
+		g = g.again(int(shards))
+	}
+	if errors.Is(err, engine.ErrLoadStopped) {
+		logger.Info("stopped while loading")
+		return false, nil
+	}
+	return started, err
+}
+
+// serveStore opens the data directory and serves it. g is nil outside a replica group. The results
+// are those of serveConfig.
+func serveStore(
+	cfg *config.Config, g *groupNode, logger *slog.Logger, level *slog.LevelVar, signals <-chan os.Signal, ready func(),
+) (started bool, err error) {
+	eng, report, err := loadStore(cfg, g.adjust(engineOptions(cfg, logger)), signals)
+	if err != nil {
+		return false, explain(cfg, err)
+	}
+
+	err = g.claim(cfg, eng, report, logger)
+	if err == nil {
+		err = listen.LimitClients(cfg, eng.Shards(), logger)
+	}
+	if err != nil {
+		return false, errors.Join(err, closeStore(eng, g))
+	}
+
+	// A node of a replica group checks its slots when it has caught up.
+	if err := eng.CheckAllSlots(); err != nil && !cfg.InGroup() && !cfg.ClusterEnabled && !follows(cfg) {
+		return false, errors.Join(fmt.Errorf("%s: %w", cfg.Dir, err), closeStore(eng, g))
+	}
+	shipping, err := startArchiving(cfg, eng, logger)
+	if err != nil {
+		return false, errors.Join(err, closeStore(eng, g))
+	}
+
+	starts, build := readStarts(cfg.Dir), thisBuild()
+	srv, err := server.New(server.Options{
+		Config: cfg, Engine: eng, Logger: logger, LogLevel: level, Version: build.version, Commit: build.commit,
+		Archive: shipping.status, SetArchive: shipping.configure, EarlierStarts: starts,
+		BeforeFsyncPolicy: g.beforeFsyncPolicy, Joining: g.joining,
+	})
+	if err == nil {
+		shipping.server.Store(srv)
+		err = srv.Listen()
+	}
+	if err == nil {
+		err = g.open(srv)
+	}
+
+	if err != nil {
+		shipping.end()
+		return false, errors.Join(err, closeStore(eng, g))
+	}
+
+	writeStarts(cfg.Dir, append(starts, time.Now()), logger)
+	logUnreachable(logger, eng)
+	logReady(logger, cfg, report)
+	defer writePID(cfg.PIDFile, logger)()
+	ready()
+	return true, serveUntilStopped(srv, eng, shipping, g, cfg, logger, signals)
+}
+
+// spareProcessors lets the Go runtime use two more threads than there are event loops. So a
+// snapshot or a reader of the feed shares the CPUs with the loops as the operating system decides.
+// Its scheduler is finer than that of Go.
+//
+// If a control group allows fewer CPUs than the machine has, more threads would only use up the
+// allowed time sooner. Then the runtime's own choice stays. GOMAXPROCS in the environment always
+// takes precedence.
+func spareProcessors(loops int) {
+	if config.CPUs() == runtime.NumCPU() && os.Getenv("GOMAXPROCS") == "" && runtime.GOMAXPROCS(0) < loops+2 {
+		runtime.GOMAXPROCS(loops + 2)
+	}
+}
+
+// sealAfter translates log-seal-after. In the log's options 0 means the default, and a negative
+// value means at once.
+func sealAfter(cfg *config.Config) time.Duration {
+	if cfg.LogSealAfter == 0 {
+		return -time.Millisecond
+	}
+	return cfg.LogSealAfter
+}
+
+// engineOptions translates the configuration for the engine.
+func engineOptions(cfg *config.Config, logger *slog.Logger) engine.Options {
+	policy, err := log.ParsePolicy(cfg.AppendFsync)
+	if err != nil {
+		policy = log.Always // not reached: the configuration allows only known words
+	}
+	limits := server.Limits(cfg)
+	snapshots := server.SnapshotPolicy(cfg)
+	holdFor := ""
+	if cfg.ArchiveURL != "" {
+		holdFor = archive.Pin
+	}
+	return engine.Options{
+		Logger: logger, PinFor: holdFor, Databases: int(cfg.Databases),
+		Limits: &limits, Snapshots: &snapshots, Collect: debug.FreeOSMemory,
+		Log: log.Options{
+			FS: vfs.OS(), Dir: filepath.ToSlash(cfg.Dir), Shards: shardCount(cfg, logger),
+			SegmentBytes: cfg.LogSegmentSize, Window: cfg.FeedBufferSize, SealAfter: sealAfter(cfg),
+			ServeAll: cfg.FeedRetention == "log", Policy: policy, Follower: follows(cfg),
+		},
+	}
+}
+
+// follows reports whether the server is configured as a replica.
+func follows(cfg *config.Config) bool {
+	return !cfg.ReplicaOf.IsZero()
+}
+
+// logUnreachable warns of keys in databases that the setting databases leaves out.
+func logUnreachable(logger *slog.Logger, eng *engine.Engine) {
+	for _, d := range eng.Stats().Databases {
+		if d.DB >= eng.Databases() {
+			logger.Warn("clients can't select a database that has keys: raise the setting databases",
+				"database", d.DB, "keys", d.Keys, "databases", eng.Databases())
+		}
+	}
+}
+
+// logReady logs the line that says where the server runs and what recovery did.
+func logReady(logger *slog.Logger, cfg *config.Config, r *engine.Report) {
+	var generations []string
+	for _, sh := range r.Log.Shards {
+		generations = append(generations, sh.Tail.String())
+	}
+	recovery := "unclean stop: a new generation begins"
+	switch {
+	case r.Log.Created:
+		recovery = "new data directory"
+	case r.Log.Clean:
+		recovery = "clean stop: the cursors stay valid"
+	case cfg.InGroup():
+		recovery = "unclean stop: the node catches up with its replica group"
+	}
+
+	dir, err := filepath.Abs(cfg.Dir)
+	if err != nil {
+		dir = cfg.Dir
+	}
+
+	logger.Info("kevy is ready",
+		"version", thisBuild().version, "pid", os.Getpid(), "address", addresses(cfg), "dir", dir,
+		"shards", len(r.Log.Shards), "cursors", strings.Join(generations, " "), "recovery", recovery,
+		"snapshot", r.Snapshot, "keys", r.Keys, "frames", r.Frames, "took", r.Took.Round(time.Millisecond).String(),
+		"appendfsync", cfg.AppendFsync)
+	if cfg.ConsolePort != 0 && len(cfg.ConsoleBind) > 0 {
+		host := strings.TrimPrefix(cfg.ConsoleBind[0], "-")
+		if strings.HasSuffix(host, "*") {
+			host = "localhost"
+		}
+		logger.Info("the console is open", "url", "http://"+net.JoinHostPort(host, strconv.FormatInt(cfg.ConsolePort, 10)))
+	}
+	logRedisFiles(logger, dir, cfg.DBFilename)
+}
+
+// addresses returns the addresses on which the server listens.
+func addresses(cfg *config.Config) string {
+	var out []string
+	for _, at := range []struct {
+		port int64
+		kind string
+	}{{cfg.Port, ""}, {cfg.TLSPort, "tls://"}} {
+		for _, host := range cfg.Bind {
+			if at.port != 0 {
+				out = append(out, at.kind+net.JoinHostPort(strings.TrimPrefix(host, "-"), fmt.Sprint(at.port)))
+			}
+		}
+	}
+	if cfg.UnixSocket != "" {
+		out = append(out, cfg.UnixSocket)
+	}
+	return strings.Join(out, " ")
+}
+
+// explain adds to an error of opening the data directory what the user can do.
+func explain(cfg *config.Config, err error) error {
+	switch {
+	case errors.Is(err, vfs.ErrLocked):
+		return fmt.Errorf("data directory %s is in use by another kevy: stop that one, or choose another "+
+			"directory with --dir: %w", cfg.Dir, err)
+	case errors.Is(err, log.ErrVersion) || errors.Is(err, snapshot.ErrVersion):
+		return fmt.Errorf("data directory %s was written by another version of kevy: start that version: %w",
+			cfg.Dir, err)
+	case errors.Is(err, log.ErrCorrupt) || errors.Is(err, snapshot.ErrCorrupt):
+		return fmt.Errorf("data directory %s is damaged; nothing was changed: %w", cfg.Dir, err)
+	case errors.Is(err, log.ErrNoManifest):
+		return fmt.Errorf("data directory %s; nothing was changed: %w", cfg.Dir, err)
+	case errors.Is(err, os.ErrPermission):
+		return fmt.Errorf("data directory %s: not permitted for this user: %w", cfg.Dir, err)
+	}
+	return fmt.Errorf("data directory %s: %w", cfg.Dir, err)
+}

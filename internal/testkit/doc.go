@@ -1,0 +1,25 @@
+// Package testkit has what tests import. The product imports none of it. Suites that run whole
+// servers are in test/e2e.
+//
+// The packages in this folder:
+//
+//	tier        divides the tests into quick and long ones
+//	wait        polls for a condition
+//	rounds      has the flags of random tests
+//	wire        is a RESP client that shares no code with the product
+//	proc        starts kevy, its released versions and Redis
+//	group       starts replica groups
+//	netns       makes hosts with a bad network between them
+//	s3          starts an S3 server
+//	memcluster  is a cluster without etcd, inside the test's process
+//	crashfs     is a file system whose power can fail
+//	faultfs     is a file system whose operations can fail
+//	faults      makes a patched kevy process misbehave
+//	gate        checks that a replica, a restart and a restore come to the same keys
+//	oracle      compares replies with those of Redis
+//	luagen      makes random Lua programs
+//	feed        reads a feed, and checks its offsets
+//	twin        is a copy of a store that a mirror maintains
+//	traces      searches the files of a directory for a value
+//	compat      compares the offered names with those of the releases
+package testkit

@@ -1,0 +1,55 @@
+// Package wait polls for a condition in a test.
+//
+// A test that passes does not wait for the limit. So the limit is long enough for a busy machine,
+// and the same for all tests.
+package wait
+
+import (
+	"errors"
+	"testing"
+	"time"
+)
+
+// Limit is how long For and NoError wait.
+const Limit = time.Minute
+
+// The pause between two checks begins short, because most conditions hold soon. It grows, because
+// a check may be a request to a server.
+const (
+	firstPause   = time.Millisecond
+	longestPause = 20 * time.Millisecond
+)
+
+var errNotYet = errors.New("it has not happened")
+
+// For waits until holds returns true. It fails the test after Limit.
+func For(t testing.TB, what string, holds func() bool) {
+	t.Helper()
+	NoError(t, what, func() error {
+		if !holds() {
+			return errNotYet
+		}
+		return nil
+	})
+}
+
+// NoError waits until check returns nil. It fails the test after Limit, with the last error.
+func NoError(t testing.TB, what string, check func() error) {
+	t.Helper()
+	if err := Poll(Limit, check); err != nil {
+		t.Fatalf("waited %s for this: %s: %v", Limit, what, err)
+	}
+}
+
+// Poll calls check until it returns nil or the limit has passed, and returns the last result. It is
+// for code without a test, and for tests in which the limit is part of what they check.
+func Poll(limit time.Duration, check func() error) error {
+	end := time.Now().Add(limit)
+	for pause := firstPause; ; pause = min(2*pause, longestPause) {
+		err := check()
+		if err == nil || time.Now().After(end) {
+			return err
+		}
+		time.Sleep(pause)
+	}
+}
