@@ -20,4 +20,9 @@
 //
 // Server CPU is utime + stime of /proc/PID/stat, in steps of 10 ms: it survives a noisy machine
 // better than rates do, and runs should take a second or so.
+//
+// The packages in this folder:
+//
+//	compare  runs kevy, Redis and Valkey in turns, and prints the tables of the benchmarks page
+//	sweep    measures every command at three sizes, and whole loads
 package bench

@@ -1,4 +1,3 @@
-// Package client is a small RESP2 client for kevy's own tools and the Mirror.
 package client
 
 import (

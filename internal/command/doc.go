@@ -22,4 +22,8 @@
 //
 // The tests compare kevy with the redis-server in PATH, if there is one. They run the scripts in
 // testdata/oracle and random requests.
+//
+// The packages in this folder:
+//
+//	rdb  reads and writes the format of DUMP, RESTORE and RDB files
 package command

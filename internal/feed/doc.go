@@ -12,4 +12,9 @@
 //	group.go                        positions that a node of a replica group does not know yet
 //	event.go                        an event, and the reply
 //	source.go                       the feed as package mirror reads it
+//
+// The packages in this folder:
+//
+//	feedclient   reads the feed of one server over the network
+//	clusterfeed  follows the feeds of all groups of a cluster, in the order of each key
 package feed

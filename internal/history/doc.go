@@ -2,6 +2,15 @@
 // restored, builds keyspaces of them, and compares and checks them. The directory may be in use, a
 // copy, or on any other vfs.FS. Package history never writes to it and needs no lock.
 //
+// The packages in this folder:
+//
+//	archive    keeps a copy of the history in a folder or an object store
+//	source     opens a data directory or an archive by its name
+//	past       answers the PAST commands from the history of a running store
+//	undo       takes back some changes and keeps all others
+//	former     finds the past of a slot in the groups that had the slot before
+//	remotedir  reads the log and the snapshots of a node of another group
+//
 // # Model
 //
 // The history of a shard is a chain of generations. Each generation has frames up to the offset

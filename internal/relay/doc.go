@@ -1,6 +1,12 @@
 // Package relay sends the change feed of a server to another system: kevy feed relay. The systems
 // are in the packages below sink.
 //
+// The packages in this folder:
+//
+//	settings  reads the flags, the environment and the file of a relay
+//	sink      has the interface of a sink, its conformance test, and a package for each system
+//	watch     has the warnings, the metrics and the health check of a relay
+//
 // # Two goroutines
 //
 // The reader follows the feed and turns it into batches of events. The writer commits each batch to

@@ -3,6 +3,14 @@
 // gossip. A Node knows etcd, the network, its server and its data directory only as the interfaces
 // Store, Network, Host and Identity.
 //
+// The packages in this folder:
+//
+//	etcd      keeps the record in etcd, built in or external
+//	found     creates the first record of a group, or joins an existing group
+//	identity  keeps the id and the incarnation of a node
+//	catchup   waits until a node has all that its group has committed
+//	topology  says which group owns which slots, and keeps each node's copy of that
+//
 // # What must hold
 //
 // A frame is committed when all members of the in-sync set have it. Every later primary has it too.

@@ -5,6 +5,10 @@
 // Redis and Valkey servers can be replicas too: see RedisReplica. They are called Redis replicas
 // here.
 //
+// The packages in this folder:
+//
+//	toredis  writes RDB files for Redis and Valkey
+//
 // # Protocol
 //
 // The replica asks and the primary answers, over ordinary connections that are authenticated like

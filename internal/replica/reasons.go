@@ -83,6 +83,6 @@
 //	replica.go (package kevy)                     options of the embedded store
 //
 // There are two other ways to copy a running store. mirror.Mirror reads FEED.SCAN and FEED.READ,
-// and keeps any other system in step; internal/migrate/livecopy makes a directory with it. Such a copy has
-// cursors of its own, so it cannot replace a replica.
+// and keeps any other system in step; internal/migrate/livecopy makes a directory with it. Such a
+// copy has cursors of its own, so it cannot replace a replica.
 package replica

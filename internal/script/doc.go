@@ -1,6 +1,10 @@
 // Package script runs Lua scripts and functions: EVAL, SCRIPT, FUNCTION, FCALL and what Redis gives
 // to scripts. The interpreter and the libraries that know nothing of kevy are in package lua.
 //
+// The packages in this folder:
+//
+//	lua  is the Lua 5.1 interpreter
+//
 // # One path
 //
 // A script changes nothing itself: redis.call runs a row of the command table through Ctx.Nested,

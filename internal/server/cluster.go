@@ -47,7 +47,8 @@ func clusterMapCommand(s *session, _ [][]byte) {
 	}
 }
 
-// forgetter is a replgroup.Node, which forgets nodes, or a topology.Membership, which forgets groups.
+// forgetter is a replgroup.Node, which forgets nodes, or a topology.Membership, which forgets
+// groups.
 type forgetter interface {
 	PlanForget(ctx context.Context, name string) (replgroup.Plan, error)
 	Forget(ctx context.Context, name string, revision int64) error

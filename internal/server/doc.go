@@ -5,6 +5,25 @@
 // and listen. They do not import this one. They call back into Server, which mostly turns that into
 // a bit of Server.gate, or into a session through an interface of one or two methods.
 //
+// The packages in this folder:
+//
+//	acl          users and their permissions
+//	clientinfo   the lines and filters of CLIENT LIST and CLIENT KILL
+//	infotext     formats the values of INFO and CLIENT LIST without allocations
+//	pause        requests that wait without blocking their event loop
+//	pubsub       channels and their subscribers
+//	tracking     client-side caching: which clients may cache which keys
+//	listen       ports that change at run time, TLS files, and the limit of open files
+//	standin      answers -LOADING while the store loads
+//	console      the page of console-port
+//	nodeport     cluster-port: connections between nodes
+//	primaryport  primary-port: leads to the primary from every node
+//	sentinel     sentinel-port: tells clients who the primary is
+//	role         whether the server is a primary or a replica; promotion and FAILOVER
+//	memory       measures memory; maxmemory and maxmemory-clients
+//	stats        counters and latencies; the data of SLOWLOG, LATENCY, HOTKEYS and MONITOR
+//	metrics      the Prometheus metrics, in one table
+//
 // # The path of a request
 //
 //	handler.Pipeline    request_dispatch.go  called by the event loop; prefetches the requests' keys

@@ -1,5 +1,3 @@
-// Package vfs has the operations of a file system that kevy's log and snapshots need. Tests can
-// replace it by a file system that crashes, fails, or is only in memory.
 package vfs
 
 import (

@@ -22,7 +22,10 @@ type node struct {
 func (n *node) Leased() bool { return n.leased }
 
 func (n *node) Status() replgroup.Status {
-	return replgroup.Status{Leading: n.leading, Record: &replgroup.Record{Primary: "a", Nodes: []replgroup.Peer{{ID: "a"}}}}
+	return replgroup.Status{Leading: n.leading, Record: &replgroup.Record{
+		Primary: "a",
+		Nodes:   []replgroup.Peer{{ID: "a"}},
+	}}
 }
 
 func (n *node) Handle(_ string, serve func(net.Conn)) { n.serve = serve }

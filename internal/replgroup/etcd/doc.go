@@ -1,6 +1,6 @@
 // Package etcd keeps the record of a replica group in etcd. It implements replgroup.Store and
-// replgroup.Founders. Only cmd/kevy imports it, so programs that embed kevy link neither etcd nor
-// gRPC.
+// replgroup.Founders. Only package daemon imports it, so programs that embed kevy link neither etcd
+// nor gRPC.
 //
 // A founder, which is a node named in cluster-nodes, runs an etcd member in its process. Later
 // nodes use the members of the founders. With cluster-etcd all nodes use an external etcd.

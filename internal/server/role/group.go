@@ -131,8 +131,8 @@ func (g *Group) Progress() replgroup.Progress {
 	return p
 }
 
-// Fault implements replgroup.Host. A log is stuck if it has frames to write or to sync, and has made
-// no progress with them.
+// Fault implements replgroup.Host. A log is stuck if it has frames to write or to sync, and has
+// made no progress with them.
 func (g *Group) Fault(stuck time.Duration) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()

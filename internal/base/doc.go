@@ -1,0 +1,14 @@
+// Package base has small packages that every other folder may use. They know nothing of the log,
+// the keys or the server.
+//
+// The packages in this folder:
+//
+//	decimal   parses and formats integers and most scores, faster than strconv
+//	longcopy  copies very long byte slices, and lets other goroutines run meanwhile
+//	procargs  hides secrets of the command line from ps
+//	safefile  replaces a small file as a whole
+//	slot      the hash slot of a key, sets of slots, and markers
+//	units     the one grammar of times, durations and sizes
+//	vector    loops over bitmaps and HyperLogLogs, with AVX2 where the processor has it
+//	words     splits a line into words as Redis does, and quotes a word for a shell
+package base

@@ -1,0 +1,7 @@
+// Package client is a small RESP2 client for kevy's own tools and the Mirror.
+//
+// The packages in this folder:
+//
+//	reply       reads RESP replies
+//	slotclient  sends commands to the nodes of a cluster that own their keys
+package client

@@ -1,0 +1,9 @@
+// Package migrate has the packages that copy data into and out of other servers.
+//
+// The packages in this folder:
+//
+//	fromredis    reads the files of Redis and Valkey, or follows a running server as its replica
+//	clustercopy  copies one running cluster into another, and compares both
+//	livecopy     copies a running kevy into a new data directory
+//	transfer     moves keys to another server, for MIGRATE
+package migrate
