@@ -33,8 +33,8 @@
 //
 //  1. A names itself in the TLS server name. B refuses unless A is in its cluster-nodes or is a
 //     member of etcd.
-//  2. B connects to A over replgroup.Network. It gets A's certificate, and A signs a certificate for
-//     B's key that is valid for a minute.
+//  2. B connects to A over replgroup.Network. It gets A's certificate, and A signs a certificate
+//     for B's key that is valid for a minute.
 //  3. B presents that certificate, and A accepts only certificates that it has signed. B accepts
 //     only A's certificate.
 //
