@@ -180,6 +180,30 @@
 // left. A reader that begins between the plan and the removal keeps its segments until the next
 // time.
 //
+// # Decisions
+//
+// The log is written with one write(2) for each turn of an event loop, and is not mapped. A turn
+// has many frames, so a write costs less than page faults. Errors arrive as errors, not as signals,
+// and the code is portable.
+//
+// A log that grows fast syncs every 4 MiB and gives its cached pages back. The next writes use the
+// same pages, and the log does not push other files out of the cache. The price: later reads of
+// these frames go to the disk.
+//
+// All databases share the log of a shard, and each frame has the number. So transactions, cursors
+// and replicas see one order, and an unused database costs nothing.
+//
+// Each frame has its author's names, not a number from a table of names. So a frame is complete by
+// itself: no table has to be synced before it, sent to replicas and the archive, or pruned. The
+// price is the names' bytes in raw segments.
+//
+// Bloom filters in memory cover the keys of the newest frames (keyindex.go). They find one key's
+// past in raw segments, for one hash a write. Unlike an index file, they need no format on disk.
+//
+// A flush begins its generation in new files, and syncs them later. So segments, the archive and
+// all readers keep one generation for each file. The price: a flush creates a file for each shard,
+// and recovery looks for generations that the manifest lacks.
+//
 // # Files
 //
 //	frame.go, crc.go, encoder.go        the frame: its format and the only code that encodes it

@@ -13,6 +13,9 @@
 // A program that needs only the changes, and no copy, is simpler with FEED.FOLLOW or with
 // kevy.Store.Events.
 //
+// A cluster appears as one shard, because a key changes its group without a batch, and a reset
+// removes keys by shard. The price: a flush or a gap in one group copies all groups again.
+//
 // # Files
 //
 // shard.go has the steps of copying and following. position.go records the progress of a shard.

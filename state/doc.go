@@ -62,7 +62,8 @@
 //
 // The containers for integers follow the idea of roaring bitmaps, but are this package's own code,
 // not the RoaringBitmap library. They live in the arena and share their blocks with views.
-// DESIGN.md, section 7, compares the two.
+// The library's roaring64 takes 7 times the memory for small sets and 3 times for large ones, and
+// its first change after a snapshot copies every container.
 //
 // An effect with many elements searches neither for a name that is certainly new, nor for a place
 // at the end of a tree (many.go). It adds the names of a set or a hash in the order of their tree
@@ -90,6 +91,17 @@
 // size, its blocks for Check, and how it is freed. To add a type, write its kindOps, its fold in
 // <type>_fold.go, and an entry in collections in collection_test.go. That test compares the type
 // with a model, in views and rebuilt.
+//
+// # Decisions
+//
+// The order of the keys and the deadlines are in pages of this package (fences.go), not in
+// google/btree. A library compares whole keys through a function, one search at a time. The pages
+// compare numbers, for many keys together. Every new or moved key and every new deadline needs this
+// search.
+//
+// The leaves of the order are sorted by their readers, so a new key costs an append and 3 to 5
+// bytes. The order is always there: snapshots, FEED.SCAN and prefixes need it in every store, and
+// building it on demand would stall a large one.
 //
 // # Libraries of functions
 //

@@ -26,4 +26,16 @@
 // The packages in this folder:
 //
 //	rdb  reads and writes the format of DUMP, RESTORE and RDB files
+//
+// # Decisions
+//
+// RENAME is logged as commands that rebuild the key. If a consumer gets these commands twice, they
+// still lead to the same state.
+//
+// PFCOUNT finds earlier counts by a hash of the key's bytes. Redis keeps the count in the value,
+// but here a read must not write. No write can leave a stale count. The price: each call hashes up
+// to 12 KB a key.
+//
+// An event loop first tries SUNION, SORT and the like by itself. The way to a goroutine and back
+// takes many times as long as such a command on small keys.
 package command

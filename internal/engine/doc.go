@@ -300,6 +300,24 @@
 // another process and may not fold. Imported keys count as used memory. At maxmemory Import fails,
 // and evicts nothing.
 //
+// # Decisions
+//
+// There are no locks on single keys. A large command checks at its commit that its keys are
+// unchanged, and other writers wait only so that it need not begin again. So small commands check
+// nothing, and no result depends on who waits.
+//
+// In a replica group, replies wait for the commit of what they may show. The log has no watermark
+// for that. One rule then covers keys, the feed, PAST, outside replicas, and also a new generation,
+// which a watermark can't hide. The price: a reply of the feed waits for the round that is under
+// way.
+//
+// In a cluster a request is routed before it runs, and checked again under the shard locks. So
+// requests share no further lock with markers. A command with one key skips the first check, and
+// its slot is computed at most once.
+//
+// Engine is one large type, because its methods share the shard locks. A split would export the
+// locking. It takes no new job.
+//
 // # Files
 //
 // A file's prefix says what it is about. In reading order:

@@ -17,4 +17,11 @@
 //
 //	feedclient   reads the feed of one server over the network
 //	clusterfeed  follows the feeds of all groups of a cluster, in the order of each key
+//
+// # Decisions
+//
+// The feed's client is a package of its own, so that the server's side needs no network client.
+//
+// FEED.READ shows markers only on request. A consumer that knows no clusters would end at a command
+// that it does not know.
 package feed

@@ -35,6 +35,21 @@
 // order. With sink.Changes a chunk waits until the feed has reached its cursor. Changes of keys
 // that are not copied yet are dropped: their chunk will contain them.
 //
+// # Decisions
+//
+// A relay has one position and one commit at a time, not one for each shard. FEED.FOLLOW already
+// orders flushes and transactions over the shards. A sink then stores one string, and a flush needs
+// no shard column.
+//
+// A document is read after its change, as the key is now. That costs the server microseconds and
+// the relay no memory. In return, states between two commits are skipped.
+//
+// A new copy of documents ends with a sweep of the older ones, and does not empty the sink first.
+// So a table or a search index stays usable after a failover.
+//
+// The relay copies keys itself. Package mirror has a position for each shard that moves by whole
+// chunks, but the relay's position must be able to stop after any event.
+//
 // # Clusters
 //
 // In a cluster each replica group has a reader, and all readers share the writer. Package

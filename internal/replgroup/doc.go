@@ -63,6 +63,20 @@
 // remembers only the epoch. So if all nodes restart with an etcd from a backup of the same epoch,
 // an outdated in-sync set goes unnoticed. Delete the record after such a restore, and recover.
 //
+// # Decisions
+//
+// A commit waits for all members, not for a majority. So any member can take over without comparing
+// logs. The price: a member that stalls delays writes until it is dropped.
+//
+// The lease comes from the members' echoes. The leases of etcd last whole seconds, and start again
+// when etcd's leader changes.
+//
+// Rounds and heartbeats have a port of their own, because a script or a large request may keep an
+// event loop busy for seconds.
+//
+// A node that joins gets frames before their commit, and holds its own replies. When a member is
+// gone, the next commit may need that very node.
+//
 // # Goroutines
 //
 // All state is under one lock, which nobody holds while waiting. Each change ends in refresh, which

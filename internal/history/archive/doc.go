@@ -73,6 +73,15 @@
 // that. This is repeated if an old primary uploads forgotten frames again. A manifest with the
 // record has version 5.
 //
+// # Decisions
+//
+// The S3 client is minio-go, which has few small modules in pure Go. gocloud.dev, thanos/objstore
+// and aws-sdk-go-v2 bring the SDKs of three clouds, or some twenty modules. Its trailing CRC32C is
+// not used, because versitygw refuses it: parts carry an MD5, and objects are read back.
+//
+// Each group of a cluster has its own archive, because a manifest has one writer. An idle group
+// writes its manifest too, because a restore needs a time that all archives have reached.
+//
 // # Files
 //
 //	store.go, file.go, s3*.go      object stores

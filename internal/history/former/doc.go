@@ -13,4 +13,13 @@
 //
 // Points have to mean something in every group. A time does. Cursors and a point before a command
 // are found in one group, and stand for their time in all others (Moment).
+//
+// # Decisions
+//
+// The owner of a slot reads a former group's log as files, and forwards no PAST command. So a
+// directory and an archive are read the same way, and an undo can follow a key over a move. The
+// price: the first request reads that group's newest segments over the network.
+//
+// PAST.FORGET acts on one group, and names the others. A state that is hidden but not erased would
+// look erased.
 package former

@@ -1,4 +1,7 @@
 // Package source opens what users name to read a history from: a data directory or an archive.
+//
+// It is apart from package past because it imports the archive. The embedded store imports past,
+// and must not link the S3 client.
 package source
 
 import (

@@ -26,6 +26,9 @@
 // The members have no client port, and no metrics, debug or gateway handlers. Requests of other
 // nodes arrive over replgroup.Network, which admits only administrators.
 //
+// The members run as etcdserver. The package embed of etcd would open ports of its own, with
+// certificates from files.
+//
 // etcd dials its peers itself, so Raft needs one port per founder. That port has mutual TLS, but
 // uses neither kevy's certificates, which ordinary clients may have too, nor a shared key, which
 // would outlive a change of the password. Each founder makes a key when it starts, and never sends

@@ -1,6 +1,12 @@
 // Package metrics serves a server's state to Prometheus. For each scrape the server takes one
 // Sample, and the table in table.go turns it into metrics. The table is also the source of
 // docs/metrics.md, and tests check the files in packaging/monitoring against it.
+//
+// The text comes from client_golang, which negotiates the format, compresses, and checks names. The
+// price is 3.7 MB in the binary.
+//
+// A consumer is named by its CLIENT SETNAME, not by its connection. So a series survives a
+// reconnect, and the number of series stays small.
 package metrics
 
 import (

@@ -30,4 +30,13 @@
 // TakeOver and Stop must not be called with a shard lock held. All other methods may be.
 //
 // Lock order: Machine.mu, handover.mu, restrictions.mu, then the locks of the callback.
+//
+// # Decisions
+//
+// The Machine owns the primary's address, and CONFIG GET replicaof asks the Machine. CONFIG SET
+// calls the Machine under the configuration's lock, so a call in the other direction could
+// deadlock.
+//
+// The question for a primary's number of shards is in package replica. It is asked before an engine
+// exists, and the embedded store asks it too.
 package role

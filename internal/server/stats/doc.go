@@ -11,4 +11,7 @@
 //     goes to Outliers, which has the command logs, LATENCY and HOTKEYS.
 //
 // Commands that run on other goroutines go to Counters and Outliers directly.
+//
+// HOTKEYS keeps its keys in a heap. Only the smallest sum is ever needed, and every measured
+// command changes a sum. A heap does that in place, where a tree would delete and insert.
 package stats

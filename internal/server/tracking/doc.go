@@ -20,4 +20,8 @@
 // the replies that were begun earlier.
 //
 // Lock order: shard locks, then the table's lock, then the locks that receivers take.
+//
+// Each BCAST prefix points to its longest shorter prefix. So a write costs one search, however the
+// prefixes nest. In return, adding or removing a prefix visits the longer prefixes that begin with
+// it.
 package tracking
