@@ -6,6 +6,7 @@
 //	decimal   parses and formats integers and most scores, faster than strconv
 //	longcopy  copies very long byte slices, and lets other goroutines run meanwhile
 //	procargs  hides secrets of the command line from ps
+//	retry     pauses between attempts: exponential backoff, and a sleep that a context ends
 //	safefile  replaces a small file as a whole
 //	slot      the hash slot of a key, sets of slots, and markers
 //	units     the one grammar of times, durations and sizes

@@ -1,0 +1,60 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"time"
+)
+
+// loginLimit is how long a server may take to answer the AUTH of Endpoint.Connect.
+const loginLimit = 30 * time.Second
+
+// Endpoint is the address of a server, with the login.
+type Endpoint struct {
+	Addr           string // host:port
+	User, Password string // as for Conn.Login
+	// Dial opens the connection, for example with TLS. nil means plain TCP.
+	Dial func(ctx context.Context, addr string) (net.Conn, error)
+}
+
+// At returns the endpoint of another node, with the same login and the same way to dial.
+func (e Endpoint) At(addr string) Endpoint {
+	e.Addr = addr
+	return e
+}
+
+// Open opens a connection to the server, and sends nothing.
+func (e Endpoint) Open(ctx context.Context) (net.Conn, error) {
+	if e.Dial == nil {
+		return DialTCP(ctx, e.Addr)
+	}
+	return e.Dial(ctx, e.Addr)
+}
+
+// Connect connects to the server and logs in. ctx limits these two steps, and has no effect on the
+// returned connection. The error of a refused login wraps the server's Error.
+func (e Endpoint) Connect(ctx context.Context) (*Conn, error) {
+	nc, err := e.Open(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	// Only Close interrupts the wait for a reply.
+	c := New(nc)
+	stop := context.AfterFunc(ctx, c.Close)
+	err = c.Login(loginLimit, e.User, e.Password)
+	if !stop() {
+		return nil, fmt.Errorf("%s does not answer: %w", e.Addr, ctx.Err())
+	}
+	if err != nil {
+		c.Close()
+		return nil, fmt.Errorf("%s: logging in: %w", e.Addr, err)
+	}
+	return c, nil
+}
+
+// ConnectTo does what Connect does, for another node of the server's cluster.
+func (e Endpoint) ConnectTo(ctx context.Context, addr string) (*Conn, error) {
+	return e.At(addr).Connect(ctx)
+}
