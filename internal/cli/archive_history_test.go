@@ -6,6 +6,9 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // TestColdBackupPutBack replaces a directory by a copy from an earlier clean stop, and writes on.
@@ -15,10 +18,10 @@ func TestColdBackupPutBack(t *testing.T) {
 	dir, backup := filepath.Join(t.TempDir(), "d"), filepath.Join(t.TempDir(), "backup")
 	url := "file://" + filepath.Join(t.TempDir(), "archive")
 	serve := func(prefix string, keys int) (digest string) {
-		s := startServer(t, dir, "--shards", "1", "--archive-url", url, "--archive-interval", "50ms")
-		c := dial(t, s.Addr)
+		s := proc.StartIn(t, dir, "--shards", "1", "--archive-url", url, "--archive-interval", "50ms")
+		c := wire.DialT(t, s.Addr)
 		for i := range keys {
-			replyText(t, c, "SET", fmt.Sprintf("%s:%03d", prefix, i), "v")
+			wire.Text(t, c, "SET", fmt.Sprintf("%s:%03d", prefix, i), "v")
 		}
 		archived(t, c)
 		digest = digestNow(t, c)

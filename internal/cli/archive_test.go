@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/s3"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
@@ -34,9 +35,9 @@ func TestArchiveS3(t *testing.T) {
 	store := s3.Start(t)
 	url := store.URL("prod/kevy")
 	dir := filepath.Join(t.TempDir(), "data")
-	s := startServer(t, dir, "--shards", "2", "--archive-url", url, "--archive-interval", "50ms", "--log-segment-size",
+	s := proc.StartIn(t, dir, "--shards", "2", "--archive-url", url, "--archive-interval", "50ms", "--log-segment-size",
 		"64kb", "--snapshot-keep", "1")
-	c := dial(t, s.Addr)
+	c := wire.DialT(t, s.Addr)
 	must := func(args ...string) *wire.Reply {
 		t.Helper()
 		reply, err := c.Must(args...)
@@ -78,8 +79,8 @@ func TestArchiveS3(t *testing.T) {
 	expect(exitOK, before, "restore", "--from", url, "--to", dir+"-before", "--before", "FLUSHALL")
 	expect(exitOK, "FLUSHALL", "log", "dump", url, "--format", "resp")
 	expect(exitFound, "600 added, 3 removed", "diff", url+"@latest", "@before:FLUSHALL")
-	restored := startServer(t, dir, "--archive-url", url, "--archive-interval", "50ms")
-	c = dial(t, restored.Addr)
+	restored := proc.StartIn(t, dir, "--archive-url", url, "--archive-interval", "50ms")
+	c = wire.DialT(t, restored.Addr)
 	must("SET", "since", "1")
 	archived(t, c)
 	expect(exitOK, must("PREFIX.DIGEST", "").Elems[1].Text(), "restore", "--from", url, "--to", dir+"-again")
@@ -146,13 +147,13 @@ func TestArchiveReplicaSet(t *testing.T) {
 func replicaSetArchives(t *testing.T, url string) {
 	flags := []string{"--shards", "2", "--archive-url", url, "--archive-interval", "50ms"}
 	dir := filepath.Join(t.TempDir(), "a")
-	a := startServer(t, dir, append(flags, "--log-segment-size", "64kb")...)
-	ca := dial(t, a.Addr)
+	a := proc.StartIn(t, dir, append(flags, "--log-segment-size", "64kb")...)
+	ca := wire.DialT(t, a.Addr)
 	write(t, ca, "early", 30)
-	b := startServer(t, filepath.Join(t.TempDir(), "b"),
+	b := proc.StartIn(t, filepath.Join(t.TempDir(), "b"),
 		append(flags, "--log-segment-size", "100kb", "--archive-interval", "250ms", "--replicaof",
 			fmt.Sprintf("127.0.0.1 %d", a.Port))...)
-	cb := dial(t, b.Addr)
+	cb := wire.DialT(t, b.Addr)
 	linked(t, cb)
 	write(t, ca, "both", 300)
 	// On a slow machine the replica may have written the archive too. It stands by again when the
@@ -181,7 +182,7 @@ func replicaSetArchives(t *testing.T, url string) {
 		t.Errorf("the promoted replica does not go on with the history:\n%s", text)
 	}
 
-	ca = dial(t, startServer(t, dir, flags...).Addr)
+	ca = wire.DialT(t, proc.StartIn(t, dir, flags...).Addr)
 	write(t, ca, "lost", 10)
 	archived(t, ca)
 	write(t, cb, "after that", 10)
@@ -211,12 +212,12 @@ func endsWith(t *testing.T, url, want string) {
 func TestArchiveLateReplica(t *testing.T) {
 	url := "file://" + filepath.Join(t.TempDir(), "archive")
 	flags := []string{"--shards", "2", "--archive-url", url, "--archive-interval", "50ms"}
-	a := startServer(t, filepath.Join(t.TempDir(), "a"), append(flags, "--log-segment-size", "64kb")...)
-	ca := dial(t, a.Addr)
+	a := proc.StartIn(t, filepath.Join(t.TempDir(), "a"), append(flags, "--log-segment-size", "64kb")...)
+	ca := wire.DialT(t, a.Addr)
 	write(t, ca, "early", 60)
-	b := startServer(t, filepath.Join(t.TempDir(), "b"),
+	b := proc.StartIn(t, filepath.Join(t.TempDir(), "b"),
 		append(flags, "--log-segment-size", "100kb", "--replicaof", fmt.Sprintf("127.0.0.1 %d", a.Port))...)
-	cb := dial(t, b.Addr)
+	cb := wire.DialT(t, b.Addr)
 	linked(t, cb)
 	write(t, ca, "both", 150)
 	archived(t, ca)
@@ -280,7 +281,8 @@ func digestNow(t *testing.T, c *wire.Conn) string {
 
 // TestArchiveConfigSet starts, moves and stops archiving while the server runs.
 func TestArchiveConfigSet(t *testing.T) {
-	c := dial(t, startServer(t, filepath.Join(t.TempDir(), "d"), "--shards", "2", "--archive-interval", "50ms").Addr)
+	c := wire.DialT(t, proc.StartIn(t, filepath.Join(t.TempDir(), "d"), "--shards", "2", "--archive-interval",
+		"50ms").Addr)
 	set := func(name, value string) string {
 		t.Helper()
 		r, err := c.Do("CONFIG", "SET", name, value)
@@ -335,11 +337,11 @@ func TestArchivePlaces(t *testing.T) {
 // TestArchiveFullCopy makes a server a replica after CONFIG SET has started and stopped archiving.
 // After the full copy its log must be kept by the same retention pins as before.
 func TestArchiveFullCopy(t *testing.T) {
-	source := startServer(t, filepath.Join(t.TempDir(), "a"), "--shards", "2")
-	write(t, dial(t, source.Addr), "a", 3)
+	source := proc.StartIn(t, filepath.Join(t.TempDir(), "a"), "--shards", "2")
+	write(t, wire.DialT(t, source.Addr), "a", 3)
 	for _, archives := range []bool{true, false} {
 		dir := filepath.Join(t.TempDir(), "b")
-		c := dial(t, startServer(t, dir, "--shards", "2", "--archive-interval", "1h").Addr)
+		c := wire.DialT(t, proc.StartIn(t, dir, "--shards", "2", "--archive-interval", "1h").Addr)
 		must := func(args ...string) {
 			t.Helper()
 			if _, err := c.Must(args...); err != nil {

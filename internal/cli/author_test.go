@@ -6,6 +6,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // TestAuthorsInTools: the feed and the dump show who has made a change, after a kill and from the
@@ -13,8 +16,8 @@ import (
 func TestAuthorsInTools(t *testing.T) {
 	dir, folder := filepath.Join(t.TempDir(), "data"), t.TempDir()
 	url := "file://" + filepath.ToSlash(folder)
-	s := startServer(t, dir, "--shards", "1")
-	c := dial(t, s.Addr)
+	s := proc.StartIn(t, dir, "--shards", "1")
+	c := wire.DialT(t, s.Addr)
 	for _, line := range []string{
 		"SET k 1", "ACL SETUSER a\x1bn on >pw ~* +@all", "AUTH a\x1bn pw", `CLIENT SETNAME w"b`, "SET k 2",
 	} {
@@ -46,7 +49,7 @@ func TestAuthorsInTools(t *testing.T) {
 	if err := s.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	if err := startServer(t, dir, "--archive-url", url).Stop(); err != nil {
+	if err := proc.StartIn(t, dir, "--archive-url", url).Stop(); err != nil {
 		t.Fatal(err)
 	}
 	for _, from := range []string{dir, url} {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
@@ -30,9 +31,9 @@ func digests(t *testing.T, c *wire.Conn, prefix string) (all string) {
 // with a prefix.
 func checkDatabases(t *testing.T, dir, prefix, want, commands string) {
 	t.Helper()
-	s := startServer(t, dir, "--databases", "16")
+	s := proc.StartIn(t, dir, "--databases", "16")
 	defer s.Kill() //nolint:errcheck // the test is over
-	c := dial(t, s.Addr)
+	c := wire.DialT(t, s.Addr)
 	c.QueueRaw([]byte(commands + "*2\r\n$4\r\nECHO\r\n$3\r\nend\r\n"))
 	if err := c.Flush(); err != nil {
 		t.Fatal(err)
@@ -52,8 +53,8 @@ func checkDatabases(t *testing.T, dir, prefix, want, commands string) {
 // TestToolsDatabases: the tools keep the databases apart.
 func TestToolsDatabases(t *testing.T) {
 	dir, work := filepath.Join(t.TempDir(), "data"), t.TempDir()
-	s := startServer(t, dir, "--shards", "3", "--databases", "16")
-	c := dial(t, s.Addr)
+	s := proc.StartIn(t, dir, "--shards", "3", "--databases", "16")
+	c := wire.DialT(t, s.Addr)
 	run := func(lines ...string) {
 		t.Helper()
 		for _, line := range lines {
@@ -111,17 +112,17 @@ func TestToolsDatabases(t *testing.T) {
 // TestFewerDatabases checks that a start names the databases whose keys no client can reach.
 func TestFewerDatabases(t *testing.T) {
 	dir := t.TempDir()
-	s := startServer(t, dir, "--databases", "16")
-	c := dial(t, s.Addr)
+	s := proc.StartIn(t, dir, "--databases", "16")
+	c := wire.DialT(t, s.Addr)
 	for _, db := range []string{"3", "4"} {
-		replyText(t, c, "SELECT", db)
-		replyText(t, c, "SET", "k", "v")
+		wire.Text(t, c, "SELECT", db)
+		wire.Text(t, c, "SET", "k", "v")
 	}
 	if err := s.Stop(); err != nil {
 		t.Fatal(err)
 	}
 
-	s = startServer(t, dir, "--databases", "4")
+	s = proc.StartIn(t, dir, "--databases", "4")
 	if err := s.Stop(); err != nil {
 		t.Fatal(err)
 	}

@@ -3,13 +3,16 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // TestDiffShowsParts checks that kevy diff names the fields that differ, as text and as JSON.
 func TestDiffShowsParts(t *testing.T) {
 	dir := t.TempDir()
-	s := startServer(t, dir, "--shards", "1")
-	c := dial(t, s.Addr)
+	s := proc.StartIn(t, dir, "--shards", "1")
+	c := wire.DialT(t, s.Addr)
 	for _, line := range []string{
 		"HSET user:1 plan free name Ada", "SELECT 2", "SADD tags a", "SADD tags \xff", "SELECT 0", "HSET user:1 plan pro",
 	} {

@@ -154,3 +154,12 @@ func jsonFields(t reflect.Type, indent string) (fields []string) {
 	}
 	return fields
 }
+
+func readPage(t *testing.T, page string) string {
+	t.Helper()
+	text, err := os.ReadFile("../../" + page)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}

@@ -20,7 +20,7 @@ import (
 
 // tail is a kevy feed tail that runs in this process until the test ends or it ends by itself.
 type tail struct {
-	out, err syncBuffer
+	out, err proc.Output
 	code     chan int
 	stop     context.CancelFunc
 }
@@ -48,9 +48,9 @@ func (f *tail) await(t *testing.T, text string) {
 }
 
 func TestFeedTail(t *testing.T) {
-	s := startServer(t, t.TempDir(), "--shards", "2")
+	s := proc.StartIn(t, t.TempDir(), "--shards", "2")
 	defer s.Kill() //nolint:errcheck // the test is over
-	c := dial(t, s.Addr)
+	c := wire.DialT(t, s.Addr)
 	must := func(args ...string) {
 		t.Helper()
 		if r, err := c.Do(args...); err != nil || r.IsError() {
@@ -100,9 +100,9 @@ func TestFeedTail(t *testing.T) {
 // the same with FEED.FOLLOW and, for --from, with FEED.READ.
 func TestFeedTailReconnects(t *testing.T) {
 	dir := t.TempDir()
-	s := startServer(t, dir, "--shards", "1")
+	s := proc.StartIn(t, dir, "--shards", "1")
 	defer func() { _ = s.Kill() }()
-	cursor, err := dial(t, s.Addr).Must("FEED.TAIL", "0")
+	cursor, err := wire.DialT(t, s.Addr).Must("FEED.TAIL", "0")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,7 +111,7 @@ func TestFeedTailReconnects(t *testing.T) {
 	continues := []*tail{startTail(t, s, "--json", "--continue"), startTail(t, s, "--json", "--continue", "--from", from)}
 	write := func(tails []*tail, args ...string) {
 		t.Helper()
-		if _, err := dial(t, s.Addr).Must(args...); err != nil {
+		if _, err := wire.DialT(t, s.Addr).Must(args...); err != nil {
 			t.Fatal(err)
 		}
 		argv, _ := json.Marshal(args)
@@ -160,7 +160,7 @@ func TestFeedTailBeforeTheServer(t *testing.T) {
 	if err = errors.Join(err, err2); err != nil {
 		t.Fatal(err)
 	}
-	var out, errs syncBuffer
+	var out, errs proc.Output
 	began := time.Now()
 	cmd := exec.Command(binary, "feed", "tail", "--continue", "--addr", "127.0.0.1:"+strconv.Itoa(port))
 	cmd.Stdout, cmd.Stderr = &out, &errs
@@ -181,7 +181,7 @@ func TestFeedTailBeforeTheServer(t *testing.T) {
 		}
 		commands = append(commands, wire.Bytes("SET", "key"+strconv.Itoa(i), "v"))
 	}
-	if _, err := dial(t, s.Addr).Pipeline(commands); err != nil {
+	if _, err := wire.DialT(t, s.Addr).Pipeline(commands); err != nil {
 		t.Fatal(err)
 	}
 	wait.For(t, "2,001 lines", func() bool { return strings.Count(out.String(), "\n") >= 2001 })
@@ -196,8 +196,9 @@ func TestFeedTailBeforeTheServer(t *testing.T) {
 
 // TestFeedTailWithoutFollow follows servers that do not offer FEED.FOLLOW to the user.
 func TestFeedTailWithoutFollow(t *testing.T) {
-	s := startServer(t, t.TempDir(), "--shards", "2")
-	replyText(t, dial(t, s.Addr), "ACL", "SETUSER", "old", "on", ">x", "~*", "+feed.shards", "+feed.tail", "+feed.read",
+	s := proc.StartIn(t, t.TempDir(), "--shards", "2")
+	wire.Text(t, wire.DialT(t, s.Addr), "ACL", "SETUSER", "old", "on", ">x", "~*", "+feed.shards", "+feed.tail",
+		"+feed.read",
 		"-feed.follow")
 	checkTailByShard(t, s, "--user", "old", "--password", "x")
 }
@@ -216,19 +217,19 @@ func TestFeedTailOfReleases(t *testing.T) {
 // checkTailByShard checks kevy feed tail on a server with two shards, which it reads one by one.
 func checkTailByShard(t *testing.T, s *proc.Server, flags ...string) {
 	t.Helper()
-	c := dial(t, s.Addr)
-	replyText(t, c, "SET", "earlier", "1")
+	c := wire.DialT(t, s.Addr)
+	wire.Text(t, c, "SET", "earlier", "1")
 	written := time.Now().UnixMilli()
 	wait.For(t, "the clock moves", func() bool { return time.Now().UnixMilli() > written+1000 })
 
 	f := startTail(t, s, flags...)
-	replyText(t, c, "SET", "first", "1")
+	wire.Text(t, c, "SET", "first", "1")
 	f.await(t, `SET "first" "1"`)
 	wait.For(t, "both shards are read", func() bool {
-		return strings.Count(replyText(t, c, "CLIENT", "LIST"), "cmd=feed.read") == 2
+		return strings.Count(wire.Text(t, c, "CLIENT", "LIST"), "cmd=feed.read") == 2
 	})
-	replyText(t, c, "FLUSHALL")
-	replyText(t, c, "SET", "second", "2")
+	wire.Text(t, c, "FLUSHALL")
+	wire.Text(t, c, "SET", "second", "2")
 	wait.For(t, "the other changes", func() bool { return len(f.lines()) == 4 })
 	if text := f.out.String(); strings.Count(text, "FLUSHALL") != 2 || strings.Contains(text, "earlier") {
 		t.Errorf("it has printed:\n%s%s", text, f.err.String())

@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // TestHistoryByDefault undoes a FLUSHALL with each recipe of docs/recovery.md, on default settings
@@ -15,8 +18,8 @@ func TestHistoryByDefault(t *testing.T) {
 		t.Skip("redis-cli is not installed (apt-get install redis-tools)")
 	}
 	home := t.TempDir()
-	s := startServer(t, filepath.Join(home, "kevy-data"))
-	c := dial(t, s.Addr)
+	s := proc.StartIn(t, filepath.Join(home, "kevy-data"))
+	c := wire.DialT(t, s.Addr)
 	must := func(args ...string) string {
 		t.Helper()
 		r, err := c.Must(args...)
@@ -41,8 +44,8 @@ func TestHistoryByDefault(t *testing.T) {
 	if code != exitOK {
 		t.Fatalf("restore: exit code %d\n%s%s", code, restored, errs)
 	}
-	past := startServer(t, filepath.Join(home, "restored"))
-	r, err := dial(t, past.Addr).Must("PREFIX.DIGEST", "")
+	past := proc.StartIn(t, filepath.Join(home, "restored"))
+	r, err := wire.DialT(t, past.Addr).Must("PREFIX.DIGEST", "")
 	if err != nil || r.String() != want {
 		t.Errorf("restored: %v %v, want %s\n%s", r.String(), err, want, restored)
 	}

@@ -11,12 +11,13 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // TestPing asks servers that answer, that answer with an error, and that do not answer.
 func TestPing(t *testing.T) {
-	open, locked := startServer(t, t.TempDir()), startServer(t, t.TempDir())
-	admin := dial(t, locked.Addr)
+	open, locked := proc.StartIn(t, t.TempDir()), proc.StartIn(t, t.TempDir())
+	admin := wire.DialT(t, locked.Addr)
 	if _, err := admin.Must("CONFIG", "SET", "requirepass", "secret"); err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +76,7 @@ func TestPingFollowsEnvironment(t *testing.T) {
 		"TLS": "KEVY_PORT=0 KEVY_TLS_PORT=$port KEVY_TLS_CERT_FILE=" + cert + " KEVY_TLS_KEY_FILE=" + key +
 			" KEVY_TLS_CA_CERT_FILE=" + cert,
 	} {
-		kevy, port := programAndPort(t)
+		kevy, port := proc.KevyAndPort(t)
 		dir := t.TempDir()
 		if err := os.WriteFile(dir+"/kevy.toml", fmt.Appendf(nil, "port = %d\n", port), 0o600); err != nil {
 			t.Fatal(err)
@@ -83,7 +84,7 @@ func TestPingFollowsEnvironment(t *testing.T) {
 		server, check := exec.Command(kevy, "--dir", dir+"/data", "--shards", "1"), exec.Command(kevy, "ping")
 		server.Env = strings.Fields(strings.NewReplacer("$port", fmt.Sprint(port), "$dir", dir).Replace(env))
 		check.Env = server.Env
-		startAndAwait(t, server, func(w *os.File) { server.Stderr = w }, "kevy is ready")
+		proc.StartAndAwait(t, server, func(w *os.File) { server.Stderr = w }, "kevy is ready")
 		if out, err := check.CombinedOutput(); err != nil || string(out) != "PONG\n" {
 			t.Errorf("%s: %v: %s", name, err, out)
 		}

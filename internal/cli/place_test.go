@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // freshVolume returns a directory that looks like the top of a new ext4 file system.
@@ -24,7 +25,7 @@ func freshVolume(t *testing.T) string {
 // lost+found must stay, also after an error.
 func TestFreshVolume(t *testing.T) {
 	s := proc.ForTest(t, "--shards", "1")
-	c := dial(t, s.Addr)
+	c := wire.DialT(t, s.Addr)
 	if _, err := c.Must("SET", "a", "1"); err != nil {
 		t.Fatal(err)
 	}

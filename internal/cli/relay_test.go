@@ -25,7 +25,7 @@ import (
 type relayProcess struct {
 	t         *testing.T
 	cmd       *exec.Cmd
-	out, errs syncBuffer
+	out, errs proc.Output
 	ended     atomic.Bool
 }
 
@@ -114,7 +114,7 @@ func TestRelayUsage(t *testing.T) {
 func TestRelayExitCodes(t *testing.T) {
 	t.Parallel()
 	s := proc.ForTest(t, "--shards", "1", "--feed-buffer-size", "1kb")
-	c, dir := dial(t, s.Addr), t.TempDir()
+	c, dir := wire.DialT(t, s.Addr), t.TempDir()
 	flags := []string{"--from", s.Addr, "--to", "file://" + dir + "/a", "--emit", "documents", "--max-value", "10"}
 	checkRelay(t, flags, exitOK, "position: none", "warning:  the feed keeps only")
 	if files, _ := os.ReadDir(dir); len(files) > 0 {
@@ -148,7 +148,7 @@ func TestRelayPermissions(t *testing.T) {
 		rules = append(rules, strings.Fields(m[1]))
 	}
 	s := proc.ForTest(t, "--shards", "2")
-	c := dial(t, s.Addr)
+	c := wire.DialT(t, s.Addr)
 	sendLines(t, c, "SET user:s v", "HSET user:h f v", "RPUSH user:l v", "SET other v", "SELECT 5", "SADD user:t v")
 	grant := func(rules ...string) { sendLines(t, c, "ACL SETUSER relay reset "+strings.Join(rules, " ")) }
 	flags := func(more ...string) []string {
@@ -164,7 +164,7 @@ func TestRelayPermissions(t *testing.T) {
 		}
 		r.stop()
 	}
-	if denied := replyText(t, c, "ACL", "LOG"); strings.Contains(denied, "relay") {
+	if denied := wire.Text(t, c, "ACL", "LOG"); strings.Contains(denied, "relay") {
 		t.Errorf("the relay lacks a permission: %s", denied)
 	}
 
@@ -188,16 +188,16 @@ func TestRelayFollowsThePrimary(t *testing.T) {
 	t.Parallel()
 	primary := proc.ForTest(t, "--shards", "2")
 	replica := proc.ForTest(t, "--replicaof", fmt.Sprint("127.0.0.1 ", primary.Port))
-	p, c := dial(t, primary.Addr), dial(t, replica.Addr)
+	p, c := wire.DialT(t, primary.Addr), wire.DialT(t, replica.Addr)
 	replicate := func(key string) {
 		sendLines(t, p, "SET "+key+" v")
-		wait.For(t, "the replica has "+key, func() bool { return replyText(t, c, "GET", key) == "v" })
+		wait.For(t, "the replica has "+key, func() bool { return wire.Text(t, c, "GET", key) == "v" })
 	}
 	replicate("first")
 	r := startRelay(t, "--from", replica.Addr, "--from", primary.Addr, "--to", "-", "--name", "both")
 	single := startRelay(t, "--from", replica.Addr, "--to", "-", "--name", "single")
 	tail := startTail(t, primary, "--addr", replica.Addr+","+primary.Addr)
-	if clients := replyText(t, c, "CLIENT", "LIST"); strings.Contains(clients, "name=relay-both") ||
+	if clients := wire.Text(t, c, "CLIENT", "LIST"); strings.Contains(clients, "name=relay-both") ||
 		!strings.Contains(clients, "name=relay-single") {
 		t.Errorf("the replica has the clients\n%s", clients)
 	}
@@ -223,7 +223,7 @@ func TestRelayTLS(t *testing.T) {
 	t.Parallel()
 	cert, key := proc.Certificate(t)
 	other, _ := proc.Certificate(t)
-	_, port := programAndPort(t)
+	_, port := proc.KevyAndPort(t)
 	proc.ForTest(t, "--tls-port", strconv.Itoa(port), "--tls-cert-file", cert, "--tls-key-file", key,
 		"--tls-ca-cert-file", cert)
 	flags := func(scheme, ca string) []string {
@@ -241,7 +241,7 @@ func TestRelayTLS(t *testing.T) {
 func TestRelayWhileTheSinkIsDown(t *testing.T) {
 	t.Parallel()
 	s := proc.ForTest(t, "--shards", "1")
-	c := dial(t, s.Addr)
+	c := wire.DialT(t, s.Addr)
 	sendLines(t, c, "CONFIG SET requirepass sesame1")
 	var up atomic.Bool
 	receiver := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -250,7 +250,7 @@ func TestRelayWhileTheSinkIsDown(t *testing.T) {
 		}
 	}))
 	defer receiver.Close()
-	_, port := programAndPort(t)
+	_, port := proc.KevyAndPort(t)
 	flags := []string{
 		"--from", "redis://:sesame1@" + s.Addr, "--to", receiver.URL + "/sesame3?key=sesame4", "--to-password=sesame2",
 		"--signing-secret", strings.Repeat("sesame55", 4), "--state-dir", t.TempDir(), "--metrics-addr", strconv.Itoa(port),

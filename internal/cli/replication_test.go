@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
@@ -27,11 +28,11 @@ func linked(t *testing.T, c *wire.Conn) {
 // TestReplicaArchive checks a replica that archives. After a full copy it must archive the new
 // directory that has replaced the old one.
 func TestReplicaArchive(t *testing.T) {
-	a := startServer(t, filepath.Join(t.TempDir(), "a"), "--shards", "2")
+	a := proc.StartIn(t, filepath.Join(t.TempDir(), "a"), "--shards", "2")
 	place := filepath.Join(t.TempDir(), "archive")
-	b := startServer(t, filepath.Join(t.TempDir(), "b"), "--shards", "2", "--archive-url", "file://"+place,
+	b := proc.StartIn(t, filepath.Join(t.TempDir(), "b"), "--shards", "2", "--archive-url", "file://"+place,
 		"--archive-interval", "50ms")
-	ca, cb := dial(t, a.Addr), dial(t, b.Addr)
+	ca, cb := wire.DialT(t, a.Addr), wire.DialT(t, b.Addr)
 	archived(t, cb) // an empty store with its own hash seed
 	must := func(c *wire.Conn, args ...string) string {
 		t.Helper()
@@ -67,7 +68,7 @@ func TestReplicaArchive(t *testing.T) {
 	if code := restore([]string{"--from", "file://" + place, "--to", to, "--latest"}, &out, &errs); code != exitOK {
 		t.Fatalf("exit %d: %s%s", code, out.Bytes(), errs.Bytes())
 	}
-	if got := must(dial(t, startServer(t, to).Addr), "PREFIX.DIGEST", ""); got != want {
+	if got := must(wire.DialT(t, proc.StartIn(t, to).Addr), "PREFIX.DIGEST", ""); got != want {
 		t.Errorf("restored: %s, want %s", got, want)
 	}
 }
@@ -83,13 +84,13 @@ func verifyRun(args ...string) (code int, stdout, stderr string) {
 // for a server that cannot be asked.
 func TestVerifyReplica(t *testing.T) {
 	tier.Long(t)
-	a := startServer(t, filepath.Join(t.TempDir(), "a"), "--shards", "2")
-	b := startServer(t, filepath.Join(t.TempDir(), "b"), "--shards", "2", "--replicaof",
+	a := proc.StartIn(t, filepath.Join(t.TempDir(), "a"), "--shards", "2")
+	b := proc.StartIn(t, filepath.Join(t.TempDir(), "b"), "--shards", "2", "--replicaof",
 		fmt.Sprintf("127.0.0.1 %d", a.Port))
-	if _, err := dial(t, a.Addr).Must("MSET", "user:1", "1", "x", "2"); err != nil {
+	if _, err := wire.DialT(t, a.Addr).Must("MSET", "user:1", "1", "x", "2"); err != nil {
 		t.Fatal(err)
 	}
-	linked(t, dial(t, b.Addr))
+	linked(t, wire.DialT(t, b.Addr))
 	code, out, errs := verifyRun("--replica", "redis://"+b.Addr, "--prefix", "user:", "--json")
 	var c comparison
 	if err := json.Unmarshal([]byte(out), &c); err != nil || code != exitOK || !c.Equal || c.Keys != 1 ||

@@ -9,14 +9,16 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/migrate/livecopy"
+	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/mirror"
 )
 
 // TestRestoreFromServer copies a running server with a password, completely and by prefix.
 func TestRestoreFromServer(t *testing.T) {
-	s := startServer(t, filepath.Join(t.TempDir(), "d"), "--shards", "3")
-	c := dial(t, s.Addr)
+	s := proc.StartIn(t, filepath.Join(t.TempDir(), "d"), "--shards", "3")
+	c := wire.DialT(t, s.Addr)
 	must := func(args ...string) string {
 		t.Helper()
 		r, err := c.Must(args...)
@@ -103,10 +105,10 @@ func TestLagLine(t *testing.T) {
 // TestCopyWithoutSelect checks that a copy by a user who may not select every database warns, and
 // has only the permitted keys.
 func TestCopyWithoutSelect(t *testing.T) {
-	s := startServer(t, t.TempDir(), "--shards", "2")
-	c := dial(t, s.Addr)
+	s := proc.StartIn(t, t.TempDir(), "--shards", "2")
+	c := wire.DialT(t, s.Addr)
 	for _, line := range []string{"ACL SETUSER app on >x ~* +@all -select", "SET a 1", "SELECT 1", "MSET b 1 c 1"} {
-		replyText(t, c, strings.Fields(line)...)
+		wire.Text(t, c, strings.Fields(line)...)
 	}
 	for login, want := range map[string]string{"app:x@": "1 keys", "": "3 keys"} {
 		code, out, errs := kevy("restore", "--from", "redis://"+login+s.Addr, "--to", filepath.Join(t.TempDir(), "copy"))

@@ -24,3 +24,14 @@ func TestPasswordNotInErrors(t *testing.T) {
 		}
 	}
 }
+
+// TestPasswordNotInToolErrors checks that a tool does not print a part of a password that makes its
+// URL invalid.
+func TestPasswordNotInToolErrors(t *testing.T) {
+	for _, password := range []string{"sesame%zz", "sesame/zz", "sesame#zz"} {
+		code, out, errs := kevy("import", "--from", "redis://user:"+password+"@127.0.0.1:port", "--to", t.TempDir())
+		if code != exitUsage || strings.Contains(out+errs, "sesame") || strings.Contains(out+errs, "zz") {
+			t.Errorf("password %q: exit code %d: %s%s", password, code, out, errs)
+		}
+	}
+}

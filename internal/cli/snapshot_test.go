@@ -10,7 +10,9 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/snapshot"
 )
 
@@ -44,9 +46,9 @@ func sets(t *testing.T, dir string, code int) (out []listedSet) {
 
 func TestSnapshotCommand(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "d")
-	s := startServer(t, dir, "--shards", "2", "--snapshot-keep", "10", "--history-keep-time", "0")
+	s := proc.StartIn(t, dir, "--shards", "2", "--snapshot-keep", "10", "--history-keep-time", "0")
 	defer s.Kill() //nolint:errcheck // the test is over
-	c := dial(t, s.Addr)
+	c := wire.DialT(t, s.Addr)
 	for _, v := range []string{"1", "2", "3"} {
 		if r, err := c.Do("SET", "k", v); err != nil || r.IsError() {
 			t.Fatal(r.String(), err)
@@ -161,15 +163,15 @@ func TestSnapshotUsage(t *testing.T) {
 // TestSnapshotOfReplica checks that kevy snapshot create does not change the history of a replica's
 // directory.
 func TestSnapshotOfReplica(t *testing.T) {
-	source := startServer(t, filepath.Join(t.TempDir(), "source"), "--shards", "1")
+	source := proc.StartIn(t, filepath.Join(t.TempDir(), "source"), "--shards", "1")
 	host, port, _ := strings.Cut(source.Addr, ":")
 	dir := filepath.Join(t.TempDir(), "replica")
-	s := startServer(t, dir, "--shards", "1", "--replicaof", host+" "+port)
-	c := dial(t, source.Addr)
+	s := proc.StartIn(t, dir, "--shards", "1", "--replicaof", host+" "+port)
+	c := wire.DialT(t, source.Addr)
 	if _, err := c.Must("SET", "k", "v"); err != nil {
 		t.Fatal(err)
 	}
-	r := dial(t, s.Addr)
+	r := wire.DialT(t, s.Addr)
 	wait.For(t, "the replica has the key", func() bool {
 		reply, err := r.Do("GET", "k")
 		return err == nil && reply.Text() == "v"

@@ -13,14 +13,15 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/log"
 )
 
 // TestTools runs the tools on a directory in use, and on the same directory after it was damaged.
 func TestTools(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
-	s := startServer(t, dir, "--shards", "2")
-	c := dial(t, s.Addr)
+	s := proc.StartIn(t, dir, "--shards", "2")
+	c := wire.DialT(t, s.Addr)
 	for _, line := range []string{
 		"MSET a 1 b 2 c 3 d 4", "SAVE", "HSET h f \xff", "FLUSHALL", "SET e 5", "SET f 6 EX 5000",
 	} {
@@ -81,7 +82,7 @@ func TestTools(t *testing.T) {
 func emptyLists(t *testing.T, expect func(int, string, ...string) string) {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "empty")
-	if err := startServer(t, dir, "--shards", "1").Stop(); err != nil {
+	if err := proc.StartIn(t, dir, "--shards", "1").Stop(); err != nil {
 		t.Fatal(err)
 	}
 	for _, args := range [][]string{
@@ -176,7 +177,7 @@ func TestEmptyFlags(t *testing.T) {
 // created.
 func TestPlanPrintedOnce(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
-	if err := startServer(t, dir, "--shards", "1").Stop(); err != nil {
+	if err := proc.StartIn(t, dir, "--shards", "1").Stop(); err != nil {
 		t.Fatal(err)
 	}
 	code, out, errs := kevy("restore", "--from", dir, "--to", "/proc/none/x")
@@ -262,8 +263,8 @@ func TestProgressLine(t *testing.T) {
 // names the command that prints all keys.
 func TestDumpNotWhole(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
-	s := startServer(t, dir, "--shards", "1", "--history-keep-time", "0")
-	c := dial(t, s.Addr)
+	s := proc.StartIn(t, dir, "--shards", "1", "--history-keep-time", "0")
+	c := wire.DialT(t, s.Addr)
 	dump := func(flags ...string) string {
 		t.Helper()
 		code, out, errs := kevy(append([]string{"log", "dump", dir, "--format", "resp"}, flags...)...)
@@ -294,8 +295,8 @@ func TestDumpNotWhole(t *testing.T) {
 
 // TestPasswordHint checks that the error of a missing password says where to give it.
 func TestPasswordHint(t *testing.T) {
-	s := startServer(t, filepath.Join(t.TempDir(), "data"))
-	if _, err := dial(t, s.Addr).Must("CONFIG", "SET", "requirepass", "secret"); err != nil {
+	s := proc.StartIn(t, filepath.Join(t.TempDir(), "data"))
+	if _, err := wire.DialT(t, s.Addr).Must("CONFIG", "SET", "requirepass", "secret"); err != nil {
 		t.Fatal(err)
 	}
 	for _, args := range [][]string{{"snapshot", "create", "--addr", s.Addr}, {"feed", "tail", "--addr", s.Addr}} {
@@ -318,7 +319,7 @@ func TestToolsOverTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := startServer(t, filepath.Join(t.TempDir(), "data"), "--tls-port", fmt.Sprint(port),
+	s := proc.StartIn(t, filepath.Join(t.TempDir(), "data"), "--tls-port", fmt.Sprint(port),
 		"--tls-cert-file", cert, "--tls-key-file", key, "--tls-ca-cert-file", cert)
 	to := filepath.Join(t.TempDir(), "to")
 	url := fmt.Sprintf("rediss://127.0.0.1:%d", port)
@@ -358,8 +359,8 @@ func TestToolsOverTLS(t *testing.T) {
 // restore.
 func TestDamageInTheWay(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
-	s := startServer(t, dir, "--shards", "1", "--log-keep-time", "1d")
-	c := dial(t, s.Addr)
+	s := proc.StartIn(t, dir, "--shards", "1", "--log-keep-time", "1d")
+	c := wire.DialT(t, s.Addr)
 	var before string
 	for _, line := range []string{"SET a 1", "FLUSHALL", "SET b 2", "SAVE"} {
 		if _, err := c.Must(strings.Fields(line)...); err != nil {

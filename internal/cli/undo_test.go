@@ -6,6 +6,9 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // readerFunc is an io.Reader.
@@ -15,11 +18,11 @@ func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
 // TestUndoCommand: kevy undo shows what will change, and changes it only after a yes.
 func TestUndoCommand(t *testing.T) {
-	s := startServer(t, t.TempDir())
-	c := dial(t, s.Addr)
+	s := proc.StartIn(t, t.TempDir())
+	c := wire.DialT(t, s.Addr)
 	send := func(lines ...string) (last string) {
 		for _, line := range lines {
-			last = replyText(t, c, strings.Fields(line)...)
+			last = wire.Text(t, c, strings.Fields(line)...)
 		}
 		return last
 	}

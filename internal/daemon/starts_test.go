@@ -6,6 +6,9 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // TestStartsFile checks that the list passes over damaged lines, and keeps only the newest starts.
@@ -24,5 +27,29 @@ func TestStartsFile(t *testing.T) {
 	got := readStarts(dir)
 	if len(got) != mostStarts || !got[0].Equal(first.Add(time.Second)) || !got[len(got)-1].Equal(now) {
 		t.Errorf("%d starts, from %v to %v", len(got), got[0], got[len(got)-1])
+	}
+}
+
+// TestEarlierStarts checks that PAST.INFO lists each earlier start, also after clean stops.
+func TestEarlierStarts(t *testing.T) {
+	dir := t.TempDir()
+	for want := range 3 {
+		s := proc.StartIn(t, dir)
+		info, err := wire.DialT(t, s.Addr).Must("PAST.INFO")
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := -1
+		for i := 0; i < len(info.Elems); i += 2 {
+			if info.Elems[i].Text() == "earlier-starts" {
+				got = len(info.Elems[i+1].Elems)
+			}
+		}
+		if got != want {
+			t.Errorf("%d earlier starts, want %d", got, want)
+		}
+		if err := s.Stop(); err != nil {
+			t.Fatal(err)
+		}
 	}
 }

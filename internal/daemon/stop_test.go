@@ -5,9 +5,12 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -16,7 +19,9 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/server"
+	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -99,5 +104,38 @@ func TestLimitStop(t *testing.T) {
 	case <-ended:
 		t.Error("it was called off")
 	case <-time.After(stopGrace + stopGrace/5):
+	}
+}
+
+// TestStopTwice checks that a second SIGTERM does not disturb a clean stop. Supervisors may send
+// several.
+func TestStopTwice(t *testing.T) {
+	answer := make(chan struct{})
+	store := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { // the stop waits for it
+		select {
+		case <-answer:
+		case <-r.Context().Done():
+		}
+		w.WriteHeader(http.StatusForbidden)
+	}))
+	defer store.Close()
+	t.Setenv("AWS_ACCESS_KEY_ID", "id")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
+	s := proc.StartIn(t, filepath.Join(t.TempDir(), "d"), "--archive-url", "s3://bucket/kevy?region=us-east-1&endpoint="+
+		store.URL)
+	p, err := os.FindProcess(s.Pid())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, said := range []string{"msg=stopping", "already stopping"} {
+		if err := p.Signal(syscall.SIGTERM); err != nil {
+			t.Fatal(err)
+		}
+		wait.For(t, said, func() bool { return strings.Contains(s.Log(), said) })
+	}
+	close(answer)
+	wait.For(t, "the server ends", s.Exited)
+	if !strings.Contains(s.Log(), "stopped cleanly") {
+		t.Error(s.Log())
 	}
 }

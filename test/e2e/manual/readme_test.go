@@ -1,4 +1,4 @@
-package cli
+package manual
 
 import (
 	"fmt"
@@ -11,13 +11,15 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // TestReadme runs the commands of README.md unchanged and in order, on default settings.
 func TestReadme(t *testing.T) {
-	sections := docBlocks(t, "../../README.md")
+	sections := docBlocks(t, "../../../README.md")
 	install, first := sections["Install and run"], sections["First steps"]
 	if len(install) != 1 || len(first) != 5 {
 		t.Fatalf("%d blocks of commands in Install and run, want 1; %d in First steps, want 5", len(install), len(first))
@@ -51,7 +53,7 @@ func TestReadme(t *testing.T) {
 		p.run(fmt.Sprintf("./kevy restore --from ./kevy-data --to ./at-%d --time %s", i, when))
 	}
 
-	_, port := programAndPort(t)
+	_, port := proc.KevyAndPort(t)
 	p.run(strings.ReplaceAll(first[4], "6390", fmt.Sprint(port)))
 	page, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d", port))
 	if err != nil {
@@ -64,8 +66,8 @@ func TestReadme(t *testing.T) {
 
 // TestReadmeRecipe checks that the README shows a recipe of docs/relay.md, which test/relay runs.
 func TestReadmeRecipe(t *testing.T) {
-	shown := docBlocks(t, "../../README.md")["In other systems"]
-	recipe := docBlocks(t, "../../docs/relay.md")["Keep a SQL table"]
+	shown := docBlocks(t, "../../../README.md")["In other systems"]
+	recipe := docBlocks(t, "../../../docs/relay.md")["Keep a SQL table"]
 	if len(shown) != 1 || shown[0] != strings.Join(recipe, "") {
 		t.Errorf("the README shows %q, and the recipe is %q", shown, recipe)
 	}
@@ -74,7 +76,7 @@ func TestReadmeRecipe(t *testing.T) {
 // TestReadmeBuild clones and builds kevy with the command in README.md.
 func TestReadmeBuild(t *testing.T) {
 	tier.Long(t)
-	build, _, _ := strings.Cut(docBlocks(t, "../../README.md")["Install and run"][0], " && ./kevy")
+	build, _, _ := strings.Cut(docBlocks(t, "../../../README.md")["Install and run"][0], " && ./kevy")
 
 	// With the flags of make, this test shares its compiled packages with the tests that run make.
 	const flags = `export CGO_ENABLED=0 GOFLAGS="$GOFLAGS -trimpath -pgo=cmd/kevy/server.pgo"; `
@@ -108,9 +110,9 @@ func docBlocks(t *testing.T, name string) map[string][]string {
 
 // background starts a command that runs until the test ends, and returns its output. As somebody
 // who types would, it waits until the command is ready: until redis-cli's answer to ask has want.
-func (p *docPage) background(line, ask, want string) *syncBuffer {
+func (p *docPage) background(line, ask, want string) *proc.Output {
 	p.t.Helper()
-	out := new(syncBuffer)
+	out := new(proc.Output)
 	cmd := p.command("exec " + line)
 	cmd.Stdout, cmd.Stderr = out, out
 	if err := cmd.Start(); err != nil {
@@ -130,7 +132,7 @@ func (p *docPage) background(line, ask, want string) *syncBuffer {
 // TestReadmeProgram compiles and runs the Go program in README.md.
 func TestReadmeProgram(t *testing.T) {
 	tier.Long(t)
-	cmd := exec.Command(buildShown(t, "../../README.md", ""))
+	cmd := exec.Command(buildShown(t, "../../../README.md", ""))
 	cmd.Dir = t.TempDir()
 	out, err := cmd.CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "[SET user:1 Ada]") {
@@ -141,13 +143,13 @@ func TestReadmeProgram(t *testing.T) {
 // TestMirrorProgram runs the Go program in docs/mirror.md next to a server.
 func TestMirrorProgram(t *testing.T) {
 	tier.Long(t)
-	s := startServer(t, t.TempDir())
-	c := dial(t, s.Addr)
+	s := proc.StartIn(t, t.TempDir())
+	c := wire.DialT(t, s.Addr)
 	if _, err := c.Must("SET", "user:1", "Ada"); err != nil {
 		t.Fatal(err)
 	}
-	var shown syncBuffer
-	cmd := exec.Command(buildShown(t, "../../docs/mirror.md", s.Addr))
+	var shown proc.Output
+	cmd := exec.Command(buildShown(t, "../../../docs/mirror.md", s.Addr))
 	cmd.Stdout, cmd.Stderr = &shown, &shown
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -176,7 +178,7 @@ func buildShown(t *testing.T, page, addr string) string {
 	if addr != "" {
 		program = strings.ReplaceAll(program, "127.0.0.1:6379", addr)
 	}
-	root, err := filepath.Abs("../..")
+	root, err := filepath.Abs("../../..")
 	if err != nil || !found {
 		t.Fatalf("no program in %s (%v)", page, err)
 	}

@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
@@ -55,8 +56,8 @@ func fillFiles(t *testing.T, pid int, addr string) (clients []*wire.Conn) {
 // when segments end. Commands that need files fail with an error that names the reason, and work
 // again when there are descriptors.
 func TestNoDescriptorLeft(t *testing.T) {
-	s := startServer(t, filepath.Join(t.TempDir(), "d"), "--shards", "2", "--log-segment-size", "64kb")
-	c := dial(t, s.Addr)
+	s := proc.StartIn(t, filepath.Join(t.TempDir(), "d"), "--shards", "2", "--log-segment-size", "64kb")
+	c := wire.DialT(t, s.Addr)
 	if _, err := c.Must("SET", "k", "v"); err != nil {
 		t.Fatal(err)
 	}

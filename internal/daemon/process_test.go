@@ -1,7 +1,6 @@
-package cli
+package daemon
 
 import (
-	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -11,16 +10,17 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
+	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // serverCommand returns a command that runs a server under the given program name, and the
 // server's address.
 func serverCommand(t *testing.T, name string, flags ...string) (cmd *exec.Cmd, addr string) {
 	t.Helper()
-	kevy, port := programAndPort(t)
+	kevy, port := proc.KevyAndPort(t)
 	cmd = exec.Command(kevy, append([]string{
 		"--bind", "127.0.0.1", "--port", fmt.Sprint(port), "--dir", "data", "--shards", "1",
 	}, flags...)...)
@@ -33,29 +33,6 @@ func serverCommand(t *testing.T, name string, flags ...string) (cmd *exec.Cmd, a
 	return cmd, fmt.Sprintf("127.0.0.1:%d", port)
 }
 
-// startAndAwait starts cmd with the pipe that connect gets, and reads until a line contains text.
-// It returns the reading end.
-func startAndAwait(t *testing.T, cmd *exec.Cmd, connect func(*os.File), text string) *os.File {
-	t.Helper()
-	r, w, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = r.Close() })
-	connect(w)
-	if err := errors.Join(cmd.Start(), w.Close(), r.SetReadDeadline(time.Now().Add(20*time.Second))); err != nil {
-		t.Fatal(err)
-	}
-	lines := bufio.NewScanner(r)
-	for lines.Scan() {
-		if strings.Contains(lines.Text(), text) {
-			return r
-		}
-	}
-	t.Fatalf("no line with %q: %v", text, lines.Err())
-	return nil
-}
-
 // TestHangupAndClosedLog checks that a server outlives its terminal and the reader of its log.
 func TestHangupAndClosedLog(t *testing.T) {
 	for name, leave := range map[string]func(*exec.Cmd, *os.File) error{
@@ -64,11 +41,11 @@ func TestHangupAndClosedLog(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			cmd, addr := serverCommand(t, "kevy")
-			log := startAndAwait(t, cmd, func(w *os.File) { cmd.Stderr = w }, "kevy is ready")
+			log := proc.StartAndAwait(t, cmd, func(w *os.File) { cmd.Stderr = w }, "kevy is ready")
 			if err := leave(cmd, log); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := dial(t, addr).Must("SAVE"); err != nil { // SAVE writes to the log
+			if _, err := wire.DialT(t, addr).Must("SAVE"); err != nil { // SAVE writes to the log
 				t.Error(err)
 			}
 			if err := errors.Join(cmd.Process.Signal(syscall.SIGTERM), cmd.Wait()); err != nil {
@@ -82,7 +59,7 @@ func TestHangupAndClosedLog(t *testing.T) {
 // systemd unit does not restart the server.
 func TestCrashIsNoUsageError(t *testing.T) {
 	cmd, _ := serverCommand(t, "kevy")
-	log := startAndAwait(t, cmd, func(w *os.File) { cmd.Stderr = w }, "kevy is ready")
+	log := proc.StartAndAwait(t, cmd, func(w *os.File) { cmd.Stderr = w }, "kevy is ready")
 	var trace bytes.Buffer
 	if err := cmd.Process.Signal(syscall.SIGSEGV); err != nil {
 		t.Fatal(err)
@@ -90,7 +67,7 @@ func TestCrashIsNoUsageError(t *testing.T) {
 	if _, err := trace.ReadFrom(log); err != nil || !strings.Contains(trace.String(), "goroutine ") {
 		t.Errorf("no stack trace (%v): %s", err, &trace)
 	}
-	if err := cmd.Wait(); err == nil || cmd.ProcessState.ExitCode() == exitUsage {
+	if err := cmd.Wait(); err == nil || cmd.ProcessState.ExitCode() == 2 {
 		t.Errorf("the crash ended with %v", err)
 	}
 }
@@ -98,8 +75,8 @@ func TestCrashIsNoUsageError(t *testing.T) {
 // TestReadyLine checks the line for which test harnesses wait when they start redis-server.
 func TestReadyLine(t *testing.T) {
 	cmd, addr := serverCommand(t, "redis-server")
-	startAndAwait(t, cmd, func(w *os.File) { cmd.Stdout = w }, " * Ready to accept connections tcp")
-	if _, err := dial(t, addr).Must("PING"); err != nil {
+	proc.StartAndAwait(t, cmd, func(w *os.File) { cmd.Stdout = w }, " * Ready to accept connections tcp")
+	if _, err := wire.DialT(t, addr).Must("PING"); err != nil {
 		t.Error(err)
 	}
 
@@ -116,7 +93,7 @@ func TestReadyLine(t *testing.T) {
 // TestTimeZones checks that the binary needs no time zone files, and that a TZ which Go reads as
 // UTC is reported.
 func TestTimeZones(t *testing.T) {
-	kevy, _ := programAndPort(t)
+	kevy, _ := proc.KevyAndPort(t)
 	program, err := os.ReadFile(kevy)
 	if err != nil {
 		t.Fatal(err)
@@ -137,5 +114,5 @@ func TestTimeZones(t *testing.T) {
 
 	cmd, _ := serverCommand(t, "kevy")
 	cmd.Env = append(os.Environ(), "TZ=Europe/Berln")
-	startAndAwait(t, cmd, func(w *os.File) { cmd.Stderr = w }, "unknown time zone")
+	proc.StartAndAwait(t, cmd, func(w *os.File) { cmd.Stderr = w }, "unknown time zone")
 }

@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"bytes"
@@ -8,19 +8,22 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // TestMemoryRefused checks a server to which the system refuses memory. The write gets an error,
 // and everything else continues. After a restart all accepted writes are there.
 func TestMemoryRefused(t *testing.T) {
 	dir := t.TempDir()
-	s := startServer(t, dir, "--shards", "1")
+	s := proc.StartIn(t, dir, "--shards", "1")
 	var before unix.Rlimit
 	limit := unix.Rlimit{Cur: 700 << 20, Max: unix.RLIM_INFINITY}
 	if err := unix.Prlimit(s.Pid(), unix.RLIMIT_DATA, &limit, &before); err != nil {
 		t.Skip("the limit of memory can't be set:", err)
 	}
-	c := dial(t, s.Addr)
+	c := wire.DialT(t, s.Addr)
 	value := string(bytes.Repeat([]byte("x"), 32<<20))
 	taken := 0
 	for ; ; taken++ {
@@ -54,7 +57,7 @@ func TestMemoryRefused(t *testing.T) {
 	if err := s.Stop(); err != nil {
 		t.Fatal(err)
 	}
-	r, err := dial(t, startServer(t, dir).Addr).Must("DBSIZE")
+	r, err := wire.DialT(t, proc.StartIn(t, dir).Addr).Must("DBSIZE")
 	if n, _ := r.Int(); err != nil || n != int64(taken) { // without the deleted key, and with the small one
 		t.Errorf("after a restart %d keys, want %d: %v", n, taken, err)
 	}
@@ -78,13 +81,13 @@ func processBytes(t *testing.T, pid int, name string) uint64 {
 // TestMemoryRefusedUnderLock checks a short request that makes a large value. So the memory is
 // first refused while the shard is locked. Other clients must go on, and the server must stop.
 func TestMemoryRefusedUnderLock(t *testing.T) {
-	s := startServer(t, t.TempDir(), "--shards", "1")
+	s := proc.StartIn(t, t.TempDir(), "--shards", "1")
 	limit := unix.Rlimit{Cur: processBytes(t, s.Pid(), "VmData") + 300<<20, Max: unix.RLIM_INFINITY}
 	if err := unix.Prlimit(s.Pid(), unix.RLIMIT_DATA, &limit, nil); err != nil {
 		t.Skip("the limit of memory can't be set:", err)
 	}
 	for _, step := range [][2]string{{"SETRANGE large 500000000 x", "OOM "}, {"PING", "PONG"}, {"SET small 1", "OK"}} {
-		r, err := dial(t, s.Addr).Do(strings.Fields(step[0])...)
+		r, err := wire.DialT(t, s.Addr).Do(strings.Fields(step[0])...)
 		if err != nil || !strings.HasPrefix(r.Text(), step[1]) {
 			t.Errorf("%s: %q, %v", step[0], r.Text(), err)
 		}
@@ -97,16 +100,16 @@ func TestMemoryRefusedUnderLock(t *testing.T) {
 // TestMemoryOfDatabases uses one database after the other until the system refuses memory.
 func TestMemoryOfDatabases(t *testing.T) {
 	const room = 400 << 20
-	s := startServer(t, t.TempDir(), "--shards", "1", "--databases", "1000")
+	s := proc.StartIn(t, t.TempDir(), "--shards", "1", "--databases", "1000")
 	limit := unix.Rlimit{Cur: processBytes(t, s.Pid(), "VmData") + room, Max: unix.RLIM_INFINITY}
 	if err := unix.Prlimit(s.Pid(), unix.RLIMIT_DATA, &limit, nil); err != nil {
 		t.Skip("the limit of memory can't be set:", err)
 	}
-	c := dial(t, s.Addr)
+	c := wire.DialT(t, s.Addr)
 	used, reply := 0, "OK"
 	for ; reply == "OK"; used++ {
-		replyText(t, c, "SELECT", fmt.Sprint(used))
-		reply = replyText(t, c, "SET", "k", "v")
+		wire.Text(t, c, "SELECT", fmt.Sprint(used))
+		reply = wire.Text(t, c, "SET", "k", "v")
 	}
 	if !strings.HasPrefix(reply, "OOM ") || used < room/(8<<20) {
 		t.Fatalf("SET in database %d: %s", used-1, reply)
@@ -114,9 +117,9 @@ func TestMemoryOfDatabases(t *testing.T) {
 
 	// Refused writes must not use up the memory that is left.
 	for db := used; db < used+40; db += 2 {
-		replyText(t, c, "SELECT", fmt.Sprint(db))
+		wire.Text(t, c, "SELECT", fmt.Sprint(db))
 		for _, command := range []string{"SET k v", fmt.Sprint("SWAPDB 2 ", db+1)} {
-			if reply := replyText(t, c, strings.Fields(command)...); !strings.HasPrefix(reply, "OOM ") {
+			if reply := wire.Text(t, c, strings.Fields(command)...); !strings.HasPrefix(reply, "OOM ") {
 				t.Fatalf("%s in database %d: %s", command, db, reply)
 			}
 		}
@@ -124,7 +127,7 @@ func TestMemoryOfDatabases(t *testing.T) {
 	for _, step := range [][2]string{
 		{"EXISTS k", "0"}, {"SELECT 1", "OK"}, {"GET k", "v"}, {"SET k w", "OK"}, {"DEL k", "1"}, {"FLUSHALL", "OK"},
 	} {
-		if got := replyText(t, c, strings.Fields(step[0])...); got != step[1] {
+		if got := wire.Text(t, c, strings.Fields(step[0])...); got != step[1] {
 			t.Errorf("%s: %s", step[0], got)
 		}
 	}

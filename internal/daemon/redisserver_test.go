@@ -1,7 +1,6 @@
-package cli
+package daemon
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -14,14 +13,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // redisServer starts kevy under the name redis-server, as systemd starts Redis, and waits until it
 // is ready. dir is for files of the test.
 func redisServer(t *testing.T, dir, file string, flags ...string) (cmd *exec.Cmd, addr string, state func() string) {
 	t.Helper()
-	kevy, port := programAndPort(t)
+	kevy, port := proc.KevyAndPort(t)
 	program, socket := filepath.Join(dir, "redis-server"), filepath.Join(dir, "notify")
 	if err := os.Symlink(kevy, program); err != nil {
 		t.Fatal(err)
@@ -54,7 +55,7 @@ func TestInstalledFiles(t *testing.T) {
 		started++
 		dir := t.TempDir()
 		cmd, addr, _ := redisServer(t, dir, file, "--dir", dir, "--logfile", "log", "--pidfile", "", "--bind", "127.0.0.1")
-		if _, err := dial(t, addr).Must("SET", "k", "v"); err != nil {
+		if _, err := wire.DialT(t, addr).Must("SET", "k", "v"); err != nil {
 			t.Errorf("%s: %v", file, err)
 		}
 		if err := errors.Join(cmd.Process.Signal(syscall.SIGTERM), cmd.Wait()); err != nil {
@@ -79,7 +80,7 @@ func TestRedisServer(t *testing.T) {
 	if pid, err := os.ReadFile(filepath.Join(dir, "pid")); err != nil || string(pid) != fmt.Sprintln(cmd.Process.Pid) {
 		t.Errorf("process ID %q, %v", pid, err)
 	}
-	c := dial(t, addr)
+	c := wire.DialT(t, addr)
 	if _, err := c.Must("AUTH", "a b"); err != nil {
 		t.Error(err)
 	}
@@ -128,35 +129,5 @@ func listenForStates(t *testing.T, socket string) (next func() string) {
 			t.Error(err)
 		}
 		return string(b[:n])
-	}
-}
-
-// TestProgramNames checks how kevy behaves under the names of other servers, and with a file that
-// cannot be met.
-func TestProgramNames(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "redis.conf")
-	if err := os.WriteFile(file, []byte("port 1\nloadmodule a.so\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for _, tc := range []struct {
-		program string
-		args    []string
-		code    int
-		want    string
-	}{
-		{"/usr/bin/redis-server", []string{"--version"}, exitOK, "Redis server v=7.2.4 "},
-		{"valkey-server", []string{"-v"}, exitOK, "Valkey server v=7.2.4 "},
-		{"redis-server", []string{"--sentinel"}, exitUsage, "kevy is no Sentinel"},
-		{"redis-sentinel", []string{file}, exitUsage, "kevy is no Sentinel"},
-		{"kevy", []string{"-v"}, exitOK, "kevy dev"},
-		{"kevy", []string{file}, exitUsage, file + ":2: loadmodule: "},
-		{"redis-server", []string{file}, exitUsage, file + ":2: loadmodule: "},
-		{"redis-server", []string{"version"}, exitUsage, `configuration file "version"`},
-		{"kevy", []string{"./none.toml"}, exitUsage, "none.toml: no such file"},
-	} {
-		var out bytes.Buffer
-		if code := runAs(tc.program, tc.args, &out, &out); code != tc.code || !strings.Contains(out.String(), tc.want) {
-			t.Errorf("%s %q: exit code %d, %s", tc.program, tc.args, code, out.String())
-		}
 	}
 }

@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"os"
@@ -63,7 +63,7 @@ func startNaming(t *testing.T, old *proc.Server, dir, level string, flags ...str
 			t.Fatal(err)
 		}
 	}
-	s := startServer(t, dir, flags...)
+	s := proc.StartIn(t, dir, flags...)
 	for source, level := range map[string]string{dir + "/dump.rdb": level, "--aof " + dir + "/appendonlydir": "WARN"} {
 		wait.For(t, level+" about "+source, func() bool {
 			return slices.ContainsFunc(strings.Split(s.Log(), "\n"), func(line string) bool {

@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"bufio"
@@ -79,14 +79,14 @@ func TestNewerCommandsMigrate(t *testing.T) {
 		}
 		arrived := func(t *testing.T, s *proc.Server) {
 			t.Helper()
-			conn := dial(t, s.Addr)
+			conn := wire.DialT(t, s.Addr)
 			wait.For(t, "the last command arrives", func() bool {
-				if problem := infoField(t, conn, "repl_error"); problem != "" {
+				if problem := wire.InfoField(t, conn, "repl_error"); problem != "" {
 					t.Fatal(problem)
 				}
-				return replyText(t, conn, "GET", "last") == "1"
+				return wire.Text(t, conn, "GET", "last") == "1"
 			})
-			if got := replyText(t, conn, strings.Fields(c.read)...); got != c.want {
+			if got := wire.Text(t, conn, strings.Fields(c.read)...); got != c.want {
 				t.Errorf("%s: %q, want %q", c.read, got, c.want)
 			}
 		}
@@ -96,10 +96,10 @@ func TestNewerCommandsMigrate(t *testing.T) {
 			if err := os.WriteFile(file, commands, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if code, _, errs := kevy("import", "--aof", file, "--to", to, "--shards", "1"); code != exitOK {
+			if code, _, errs := proc.Run(t, "import", "--aof", file, "--to", to, "--shards", "1"); code != 0 {
 				t.Fatalf("exit code %d: %s", code, errs)
 			}
-			arrived(t, startServer(t, to))
+			arrived(t, proc.StartIn(t, to))
 		})
 		t.Run(name+" from a primary", func(t *testing.T) {
 			port, _ := cannedPrimary(t, "REDIS0004\xff", commands)
@@ -114,8 +114,11 @@ func TestUnreadablePrimaryIsSpared(t *testing.T) {
 	tier.Long(t)
 	const moduleValue = "\x07\x01m\x81\xbd\xe7\x2d\xa2\xbb\x1e\xb4\x00\x02\x05\x05\x01x\x00"
 	port, copies := cannedPrimary(t, "REDIS0010"+moduleValue+"\xff"+string(make([]byte, 8)), nil)
-	c := dial(t, proc.ForTest(t, "--shards", "1", "--replicaof", fmt.Sprint("127.0.0.1 ", port)).Addr)
-	wait.For(t, "the copy is refused", func() bool { return strings.Contains(infoField(t, c, "repl_error"), "module") })
+	c := wire.DialT(t, proc.ForTest(t, "--shards", "1", "--replicaof", fmt.Sprint("127.0.0.1 ", port)).Addr)
+	wait.For(t, "the copy is refused", func() bool {
+		return strings.Contains(wire.InfoField(t, c, "repl_error"),
+			"module")
+	})
 	time.Sleep(1500 * time.Millisecond) // enough for several attempts after a lost connection
 	if n := copies.Load(); n != 1 {
 		t.Errorf("the primary was asked for %d copies", n)

@@ -1,4 +1,4 @@
-package cli
+package manual
 
 import (
 	"encoding/json"
@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -105,8 +106,8 @@ func hoursOfHistory(rate, raw, sealed float64) float64 {
 // before and after compression, and those of a key in a snapshot.
 func (l *sizingLoad) measure(t *testing.T) (raw, sealed, snapshot float64) {
 	dir := t.TempDir()
-	s := startServer(t, dir, "--shards", "1", "--log-segment-size", "4mb")
-	c, r := dial(t, s.Addr), rand.New(rand.NewPCG(1, 2))
+	s := proc.StartIn(t, dir, "--shards", "1", "--log-segment-size", "4mb")
+	c, r := wire.DialT(t, s.Addr), rand.New(rand.NewPCG(1, 2))
 	for range l.writes / 1000 {
 		batch := make([][][]byte, 1000)
 		for i := range batch {
@@ -132,7 +133,7 @@ func (l *sizingLoad) measure(t *testing.T) (raw, sealed, snapshot float64) {
 	}
 
 	var list history.Listing
-	_, out, errs := kevy("log", "list", dir, "--json")
+	_, out, errs := proc.Run(t, "log", "list", dir, "--json")
 	if err := json.Unmarshal([]byte(out), &list); err != nil || !list.Shards[0].Segments[0].Sealed {
 		t.Fatal(err, out, errs)
 	}

@@ -1,4 +1,4 @@
-package cli
+package manual
 
 import (
 	"go/scanner"
@@ -33,7 +33,7 @@ func TestTroubleshooting(t *testing.T) {
 func stringsInCode(t *testing.T) string {
 	t.Helper()
 	var all strings.Builder
-	root := os.DirFS("../..")
+	root := os.DirFS("../../..")
 	err := fs.WalkDir(root, ".", func(name string, _ fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
@@ -78,7 +78,7 @@ func TestLinks(t *testing.T) {
 			if m[1] != "" {
 				target = path.Join(path.Dir(page), m[1])
 			}
-			if _, err := os.Stat("../../" + target); err != nil {
+			if _, err := os.Stat("../../../" + target); err != nil {
 				t.Errorf("%s links to %s, which does not exist", page, target)
 			} else if m[2] != "" && !slices.Contains(anchors(readPage(t, target)), m[2]) {
 				t.Errorf("%s links to the heading %s, which %s does not have", page, m[2], target)

@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"errors"
@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // container is a host whose processes see these files in place of their control groups. The real
@@ -91,9 +92,9 @@ func TestSizedByContainer(t *testing.T) {
 	}
 	defer s.KillAndCheck(t)
 
-	c := dial(t, s.Addr)
+	c := wire.DialT(t, s.Addr)
 	for name, want := range map[string]string{"shards": "1", "event_loops": "1", "total_system_memory": memory} {
-		if got := infoField(t, c, name); got != want {
+		if got := wire.InfoField(t, c, name); got != want {
 			t.Errorf("%s is %s, want %s", name, got, want)
 		}
 	}

@@ -1,4 +1,4 @@
-package cli
+package manual
 
 import (
 	"fmt"
@@ -30,22 +30,9 @@ type docPage struct {
 	names []string // pairs: what the page names, and what stands for it in the test
 }
 
-// programAndPort returns the path of a kevy binary, and a free port for it.
-func programAndPort(t *testing.T) (kevy string, port int) {
-	t.Helper()
-	kevy, err := proc.Kevy()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if port, err = proc.FreePort(); err != nil {
-		t.Fatal(err)
-	}
-	return kevy, port
-}
-
 func newDocPage(t *testing.T) *docPage {
 	t.Helper()
-	kevy, port := programAndPort(t)
+	kevy, port := proc.KevyAndPort(t)
 	root := t.TempDir()
 	p := &docPage{t: t, dir: filepath.Join(root, "work"), bin: filepath.Join(root, "bin"), port: port}
 	p.names = []string{
@@ -86,7 +73,7 @@ exec %s "$@"`, name, port, path))
 // nothing from a network.
 func gitConfig(t *testing.T) string {
 	t.Helper()
-	root, err := filepath.Abs("../..")
+	root, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -245,7 +232,7 @@ func sameEachTime(out string) string {
 // manualPages returns the pages of the manual, with paths from the root of the repository.
 func manualPages(t *testing.T) []string {
 	t.Helper()
-	pages, err := fs.Glob(os.DirFS("../.."), "docs/*.md")
+	pages, err := fs.Glob(os.DirFS("../../.."), "docs/*.md")
 	if err != nil || len(pages) < 10 {
 		t.Fatal(pages, err)
 	}
@@ -269,7 +256,7 @@ func TestManual(t *testing.T) {
 			if _, err := exec.LookPath("redis-server"); err != nil && strings.Contains(text, "\nredis-server ") {
 				t.Skip("redis-server is not installed (apt-get install redis-server)")
 			}
-			newDocPage(t).walk("../../" + name)
+			newDocPage(t).walk("../../../" + name)
 		})
 	}
 }
@@ -281,7 +268,7 @@ func TestBackupS3(t *testing.T) {
 	p.names = append([]string{
 		"file:///var/backups/kevy", "'" + store.URL("kevy") + "'", "/var/backups/kevy", store.Path("kevy", ""),
 	}, p.names...)
-	p.walk("../../docs/backup.md")
+	p.walk("../../../docs/backup.md")
 }
 
 // TestShownPrograms compares the programs in docs/clients.md and docs/feed.md with the files that
@@ -293,7 +280,7 @@ func TestShownPrograms(t *testing.T) {
 		t.Errorf("%d programs, want 4", len(shown))
 	}
 	for _, m := range shown {
-		program, err := os.ReadFile("../../" + m[1])
+		program, err := os.ReadFile("../../../" + m[1])
 		if err != nil || string(program) != m[2] {
 			t.Errorf("the manual does not show %s as it is (%v)", m[1], err)
 		}

@@ -1,4 +1,4 @@
-package cli
+package manual
 
 import (
 	"io"
@@ -37,8 +37,8 @@ var notOnPages = map[string]string{
 	"npm install ioredis":        "test/clients/run installs a fixed version",
 	"apt install python3-redis":  "the step clients of .ci/run installs it without questions",
 	"go test ./PACKAGE -args -h": "PACKAGE stands for any package with flags",
-	"go test ./internal/cli -run TestSizing -v": "it is a test itself",
-	"kevy --maxmemory 4gb":                      "TestConfigurationExample",
+	"go test ./test/e2e/manual -run TestSizing -v": "it is a test itself",
+	"kevy --maxmemory 4gb":                         "TestConfigurationExample",
 }
 
 // deployPage has commands that need systemd, Docker or Kubernetes. test/packages/run runs them.
@@ -68,7 +68,7 @@ func commandsInText(t *testing.T, page string) (commands []string) {
 
 func readPage(t *testing.T, page string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("../..", page))
+	text, err := os.ReadFile(filepath.Join("../../..", page))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,7 +119,7 @@ func TestEveryCommandRuns(t *testing.T) {
 // TestBenchmarkCommands runs each command in docs/benchmarks.md. BENCH_SHORT=1 makes them short.
 func TestBenchmarkCommands(t *testing.T) {
 	tier.Long(t)
-	root, err := filepath.Abs("../..")
+	root, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,7 +146,7 @@ func TestBenchmarkCommands(t *testing.T) {
 
 // TestSettingsOnPages reads the configuration files that the pages show, as the server would.
 func TestSettingsOnPages(t *testing.T) {
-	pages, err := filepath.Glob("../../docs/*.md")
+	pages, err := filepath.Glob("../../../docs/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}

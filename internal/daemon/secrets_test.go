@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"os"
@@ -25,8 +25,8 @@ func TestPasswordsNotInProcessList(t *testing.T) {
 	}
 	defer s.KillAndCheck(t)
 	wait.For(t, "the server is ready", func() bool { return strings.Contains(s.Log(), "kevy is ready") })
-	c := dial(t, s.Addr)
-	if got := replyText(t, c, "AUTH", "sesame1") + replyText(t, c, "AUTH", "app", "sesame2"); got != "OKOK" {
+	c := wire.DialT(t, s.Addr)
+	if got := wire.Text(t, c, "AUTH", "sesame1") + wire.Text(t, c, "AUTH", "app", "sesame2"); got != "OKOK" {
 		t.Errorf("AUTH: %s", got)
 	}
 	shown, err := exec.Command("ps", "-ww", "-o", "args=", "-p", strconv.Itoa(s.Pid())).Output()
@@ -41,7 +41,7 @@ func TestACLFileStaysPrivate(t *testing.T) {
 	if err := os.WriteFile(file, []byte("user default on nopass ~* +@all\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got := replyText(t, dial(t, proc.ForTest(t, "--aclfile", file).Addr), "ACL", "SAVE"); got != "OK" {
+	if got := wire.Text(t, wire.DialT(t, proc.ForTest(t, "--aclfile", file).Addr), "ACL", "SAVE"); got != "OK" {
 		t.Fatal(got)
 	}
 	fi, err := os.Stat(file)
@@ -80,35 +80,25 @@ func TestDebugIsOff(t *testing.T) {
 		_, err = c.Must("PING")
 		return err == nil
 	})
-	if got := replyText(t, dial(t, addr), "DEBUG", "DIGEST"); !strings.HasPrefix(got, "ERR DEBUG command not allowed") {
+	if got := wire.Text(t, wire.DialT(t, addr), "DEBUG", "DIGEST"); !strings.HasPrefix(got,
+		"ERR DEBUG command not allowed") {
 		t.Errorf("DEBUG DIGEST: %s", got)
 	}
 }
 
 // TestDebugKeepsToKeyRights checks that DEBUG answers only for keys that the user may read.
 func TestDebugKeepsToKeyRights(t *testing.T) {
-	c := dial(t, proc.ForTest(t, "--user", "app on >secret +@all ~app:*").Addr)
-	if got := replyText(t, c, "MSET", "app:1", "a", "other", "b"); got != "OK" {
+	c := wire.DialT(t, proc.ForTest(t, "--user", "app on >secret +@all ~app:*").Addr)
+	if got := wire.Text(t, c, "MSET", "app:1", "a", "other", "b"); got != "OK" {
 		t.Fatal(got)
 	}
-	if got := replyText(t, c, "AUTH", "app", "secret"); got != "OK" {
+	if got := wire.Text(t, c, "AUTH", "app", "secret"); got != "OK" {
 		t.Fatal(got)
 	}
 	for key, refused := range map[string]bool{"app:1": false, "other": true} {
 		r, err := c.Do("DEBUG", "DIGEST-VALUE", key)
 		if err != nil || strings.HasPrefix(r.Text(), "NOPERM") != refused || r.IsError() != refused {
 			t.Errorf("DEBUG DIGEST-VALUE %s: %q, %v", key, r.Raw, err)
-		}
-	}
-}
-
-// TestPasswordNotInToolErrors checks that a tool does not print a part of a password that makes its
-// URL invalid.
-func TestPasswordNotInToolErrors(t *testing.T) {
-	for _, password := range []string{"sesame%zz", "sesame/zz", "sesame#zz"} {
-		code, out, errs := kevy("import", "--from", "redis://user:"+password+"@127.0.0.1:port", "--to", t.TempDir())
-		if code != exitUsage || strings.Contains(out+errs, "sesame") || strings.Contains(out+errs, "zz") {
-			t.Errorf("password %q: exit code %d: %s%s", password, code, out, errs)
 		}
 	}
 }

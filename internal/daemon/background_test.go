@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"fmt"
@@ -11,13 +11,15 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // TestDaemonize checks that daemonize yes returns when the server serves clients, that the server
 // has a session of its own and a file with its process ID, and that it leaves the terminal alone.
 func TestDaemonize(t *testing.T) {
-	kevy, port := programAndPort(t)
+	kevy, port := proc.KevyAndPort(t)
 	dir := t.TempDir()
 	file := filepath.Join(dir, "redis.conf")
 	text := fmt.Sprintf("daemonize yes\nrequirepass sesame\nport %d\nbind 127.0.0.1\ndir %s\n", port, dir)
@@ -31,7 +33,7 @@ func TestDaemonize(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%q: %v\n%s", args, err, out)
 		}
-		c := dial(t, fmt.Sprint("127.0.0.1:", port))
+		c := wire.DialT(t, fmt.Sprint("127.0.0.1:", port))
 		if _, err := c.Must("AUTH", "sesame"); err != nil {
 			t.Error(err)
 		}
@@ -59,7 +61,7 @@ func TestDaemonize(t *testing.T) {
 // TestDaemonizeFails checks that the command fails with the server's own message if the server
 // can't start, also if the server has a file for its log.
 func TestDaemonizeFails(t *testing.T) {
-	kevy, _ := programAndPort(t)
+	kevy, _ := proc.KevyAndPort(t)
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -78,10 +80,10 @@ func TestDaemonizeFails(t *testing.T) {
 
 // TestRenamedCommands checks what rename-command does, and which lines stop the start.
 func TestRenamedCommands(t *testing.T) {
-	s := startServer(t, t.TempDir(), "--rename-command", "GET", "fetch", "--rename-command", "flushall", "",
+	s := proc.StartIn(t, t.TempDir(), "--rename-command", "GET", "fetch", "--rename-command", "flushall", "",
 		"--rename-command", "CONFIG", "9f3a", "--rename-command", "SET", "x", "--rename-command", "x", "GET",
 		"--rename-command", "DEL", "", "--rename-command", "OBJECT", "", "--enable-debug-command", "yes")
-	c := dial(t, s.Addr)
+	c := wire.DialT(t, s.Addr)
 	for _, step := range [][2]string{
 		{"GET k v", "OK"}, // SET
 		{"fetch k", "$v"},
@@ -111,7 +113,7 @@ func TestRenamedCommands(t *testing.T) {
 		}
 	}
 
-	kevy, _ := programAndPort(t)
+	kevy, _ := proc.KevyAndPort(t)
 	dir := t.TempDir()
 	for line, want := range map[string]string{
 		"FLUSHAL \"\"":    "there is no command FLUSHAL",

@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"errors"
@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // TestValkeyChart starts kevy with the settings that the Helm chart of Valkey writes for its
@@ -27,7 +29,7 @@ func TestValkeyChart(t *testing.T) {
 		}
 	}
 	cmd, addr, _ := redisServer(t, dir, file, "--bind", "127.0.0.1")
-	c := dial(t, addr)
+	c := wire.DialT(t, addr)
 	if _, err := c.Must("AUTH", "secret"); err != nil {
 		t.Error(err)
 	}

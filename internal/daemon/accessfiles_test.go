@@ -1,4 +1,4 @@
-package cli
+package daemon
 
 import (
 	"errors"
@@ -10,13 +10,14 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // wantReplies sends each request on one connection, and compares the beginning of its reply.
 // Requests and replies alternate. The words of a request are separated by commas.
 func wantReplies(t *testing.T, addr string, dialogue ...string) {
 	t.Helper()
-	c := dial(t, addr)
+	c := wire.DialT(t, addr)
 	for i := 0; i < len(dialogue); i += 2 {
 		r, err := c.Do(strings.Split(dialogue[i], ",")...)
 		if err != nil || !strings.HasPrefix(string(r.Raw), dialogue[i+1]) {
@@ -73,7 +74,7 @@ func TestFilesOfOtherServers(t *testing.T) {
 				}
 				writeFiles(t, dir, map[string]string{"redis.conf": text, "users.acl": ""})
 
-				peer := dial(t, proc.PeerWithFile(t, name, file).Addr)
+				peer := wire.DialT(t, proc.PeerWithFile(t, name, file).Addr)
 				rules := strings.Fields("ACL SETUSER app on >x ~app:* +@all (+get ~other:*)")
 				for prefix, request := range map[string]string{"-@": "ACL CAT", "-": "COMMAND LIST"} {
 					names, err := peer.Must(strings.Fields(request)...)
