@@ -21,6 +21,7 @@ func loadStore(
 ) (eng *engine.Engine, report *engine.Report, err error) {
 	var loading engine.Loading
 	o.Loading = &loading
+	// failpoint: store-options
 	began, loaded := time.Now(), make(chan struct{})
 	go func() {
 		defer close(loaded)

@@ -12,5 +12,6 @@ func steadyNow() time.Duration {
 	if err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &ts); err != nil {
 		panic("cluster: reading CLOCK_BOOTTIME: " + err.Error()) // every kernel that Go runs on has it
 	}
+	// failpoint: steady-clock
 	return time.Duration(ts.Nano())
 }

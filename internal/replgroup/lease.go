@@ -68,6 +68,7 @@ func (n *Node) renewLease() {
 	l.leaseEnd = forever
 	for _, m := range l.awaited {
 		if e, ok := l.echoes[m]; ok {
+			// failpoint: no-lease
 			l.leaseEnd = min(l.leaseEnd, e.sent+n.scaled(leaseTime))
 		} else {
 			l.leaseEnd = 0

@@ -166,6 +166,7 @@ func (r *Rounds) wakeSendersLocked() {
 func (r *Rounds) commitPoint() uint64 {
 	point := r.secured
 	for _, f := range r.awaited {
+		// failpoint: no-wait
 		point = min(point, f.acked)
 	}
 	return point

@@ -15,6 +15,7 @@
 //	crashfs     is a file system whose power can fail
 //	faultfs     is a file system whose operations can fail
 //	faults      makes a patched kevy process misbehave
+//	failpoint   patches the calls of package faults into a build
 //	gate        checks that a replica, a restart and a restore come to the same keys
 //	oracle      compares replies with those of Redis
 //	luagen      makes random Lua programs

@@ -163,8 +163,9 @@ func (r *clusterRun) idle() bool {
 	})
 }
 
-// stoppedMove returns the move that a node has stopped. The node's group must have the role that the
-// step says, and the move the state. A busy machine can have aborted a move that was not switched.
+// stoppedMove returns the move that a node has stopped. The node's group must have the role that
+// the step says, and the move the state. A busy machine can have aborted a move that was not
+// switched.
 func (r *clusterRun) stoppedMove(n *group.Node, id uint64, step moveStep) (move *topology.Move) {
 	r.t.Helper()
 	r.Wait(fmt.Sprintf("node %s to know move %d at the step %s", n.Name, id, step.name), func() error {
@@ -253,9 +254,10 @@ func (r *clusterRun) checkShares(want ...int) {
 	}
 }
 
-// Traps 13 and 14. A cluster grows from one group to three and shrinks to two, under load, with a
-// mishap in each move. Then the logs must explain all that clients and consumers have seen, and the
-// archive must restore the keys of any time.
+// A move must leave no slot with two owners, and no key lost or doubled. A cluster grows from one
+// group to three and shrinks to two, under load, with a mishap in each move. Then the logs must
+// explain all that clients and consumers have seen, and the archive must restore the keys of any
+// time.
 func TestClusterGrowsAndShrinks(t *testing.T) {
 	t.Parallel()
 	t.Logf("seed %d", *seedFlag)

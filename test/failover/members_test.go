@@ -19,8 +19,9 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/netns"
 )
 
-// Trap 5. The request that adds a node arrives after the primary has given up on it. Meanwhile the
-// node is cut off, so it lacks whatever the primary commits without it.
+// A late change of the members must lose no write. The request that adds a node arrives after the
+// primary has given up on it. Meanwhile the node is cut off, so it lacks whatever the primary
+// commits without it.
 func TestLateAddLosesNothing(t *testing.T) {
 	t.Parallel()
 	for name, reachesEtcd := range map[string]bool{"the primary reaches etcd": true, "etcd is cut off": false} {
@@ -64,8 +65,8 @@ func TestLateAddLosesNothing(t *testing.T) {
 	}
 }
 
-// Trap 6. Both replicas return without writes that they have acknowledged, while the primary is
-// down. The record still lists them.
+// A member without all committed frames must not become the primary. Both replicas return without
+// writes that they have acknowledged, while the primary is down. The record still lists them.
 func TestMemberThatLostFramesCannotClaim(t *testing.T) {
 	t.Parallel()
 	for name, lose := range map[string]func(w *world, n *group.Node, older string){
@@ -121,7 +122,8 @@ func (w *world) expectNoClaim(nodes ...*group.Node) {
 	}
 }
 
-// Trap 6. A replica has been away for so long that it needs a full copy, and dies during the copy.
+// A member with half a copy must not become the primary. A replica has been away for so long that
+// it needs a full copy, and dies during the copy.
 func TestHalfDoneFullCopyCannotClaim(t *testing.T) {
 	t.Parallel()
 	w, primary, member, copier := startWorld(t, setup{externalEtcd: true, flags: []string{
@@ -171,7 +173,8 @@ func TestHalfDoneFullCopyCannotClaim(t *testing.T) {
 	}
 }
 
-// Trap 6, with the built-in etcd: each founder in turn is replaced by an empty one.
+// An empty member must not become the primary, also with the built-in etcd. Each founder in turn is
+// replaced by an empty one.
 func TestEmptyFoundersReturn(t *testing.T) {
 	t.Parallel()
 	w, _, _, _ := startWorld(t, setup{})
@@ -205,7 +208,7 @@ func (w *world) waitVoters() {
 	}
 }
 
-// Trap 10.
+// An outage of an external etcd must give clients no error.
 func TestServiceContinuesWithoutEtcd(t *testing.T) {
 	t.Parallel()
 	w, primary, _, _ := startWorld(t, setup{failoverTime: steadyTime(), externalEtcd: true})
@@ -230,7 +233,8 @@ func TestServiceContinuesWithoutEtcd(t *testing.T) {
 	}
 }
 
-// Trap 10. The worst case is an empty node that finds the empty etcd first.
+// A wiped etcd must not make a node replace its data. The worst case is an empty node that finds
+// the empty etcd first.
 func TestWipedEtcdReplacesNoData(t *testing.T) {
 	t.Parallel()
 	w, primary, replica, empty := startWorld(t, setup{externalEtcd: true})

@@ -18,9 +18,10 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
-// Trap 4. A node is named by its role when the cut begins: p is the primary, x and y are the
-// replicas. "p>x" loses the packets from p to x, and "p=x" those in both directions. Cases that
-// differ only in the names of the replicas are left out.
+// A partial partition must cause neither an endless outage nor endless failovers. A node is named
+// by its role when the cut begins: p is the primary, x and y are the replicas. "p>x" loses the
+// packets from p to x, and "p=x" those in both directions. Cases that differ only in the names of
+// the replicas are left out.
 func TestWritesResumeAfterAnyCut(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -115,8 +116,8 @@ func (w *world) waitSteady(l *load) {
 	w.step("epoch %d; writes paused for %s", newest(), l.takePause())
 }
 
-// Trap 8; BenchmarkResume has the times. A replica that is ahead of the successor must load all its
-// keys again, so the replica with the latest round should take over.
+// A rewind makes a failover slow; BenchmarkResume has the times. A replica that is ahead of the
+// successor must load all its keys again, so the replica with the latest round should take over.
 func TestReplicaThatIsAheadTakesOver(t *testing.T) {
 	t.Parallel()
 	w, _, _, _ := startWorld(t, setup{failoverTime: 2 * time.Second, externalEtcd: true})
@@ -170,7 +171,7 @@ local began = os.clock()
 while os.clock() - began < tonumber(ARGV[1]) do end
 return redis.call('SET', KEYS[1], 'done')`
 
-// Trap 9.
+// A primary that is busy is not dead, and must cause no failover.
 func TestBusyPrimaryStays(t *testing.T) {
 	t.Parallel()
 	w, primary, first, second := startWorld(t, setup{failoverTime: steadyTime()})
@@ -210,7 +211,7 @@ func TestBusyPrimaryStays(t *testing.T) {
 	}
 }
 
-// Trap 9. A disk that needs long for a large value is not stuck.
+// A disk that needs long for a large value is not stuck, and must cause no failover.
 func TestSlowDiskWithALargeValue(t *testing.T) {
 	if !*longFlag {
 		t.Skip("only with -failover.long")
@@ -229,7 +230,8 @@ func TestSlowDiskWithALargeValue(t *testing.T) {
 	}
 }
 
-// Trap 9. Heartbeats need no disk, so the primary itself must notice that its log is stuck.
+// A stuck disk must cause a failover. Heartbeats need no disk, so the primary itself must notice
+// that its log is stuck.
 func TestPrimaryWithAStuckDiskIsReplaced(t *testing.T) {
 	t.Parallel()
 	for _, policy := range []string{"everysec", "always"} {

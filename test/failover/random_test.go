@@ -86,8 +86,9 @@ func (c *tally) pause(planned bool) (median, worst time.Duration) {
 	return sorted[len(sorted)/2], sorted[len(sorted)-1]
 }
 
-// Trap 12, and more: random failovers under load, with a consumer that changes nodes and a relay.
-// At the end the primary's log must explain everything that a client, the consumer or the sink has.
+// A failover must leave no gap in the feed. The test makes random failovers under load, with a
+// consumer that changes nodes and a relay. At the end the primary's log must explain everything
+// that a client, the consumer or the sink has.
 func TestRandomFailovers(t *testing.T) {
 	t.Parallel()
 	t.Logf("seed %d", *seedFlag)
@@ -236,8 +237,8 @@ func (s *sink) compare(logged changes) error {
 	return got.differences(logged)
 }
 
-// Trap 12. The position is in a generation whose frames were all uncommitted, so a rewind has left
-// it empty.
+// A failover must not force a consumer to start again. The position is in a generation whose frames
+// were all uncommitted, so a rewind has left it empty.
 func TestPositionInARewoundGenerationStaysValid(t *testing.T) {
 	t.Parallel()
 	w, primary, first, second := startWorld(t, setup{flags: wholeFeed})

@@ -44,8 +44,8 @@ func (w *world) replies(n *group.Node, within time.Duration, commands [][]string
 	return got
 }
 
-// Trap 1. The requests wait in the kernel while the primary is paused, so they are the first thing
-// that it sees afterwards.
+// A deposed primary must serve no stale read. The requests wait in the kernel while the primary is
+// paused, so they are the first thing that it sees afterwards.
 func TestResumedPrimaryShowsNoOldValue(t *testing.T) {
 	t.Parallel()
 	w, _, _, _ := startWorld(t, setup{})
@@ -125,7 +125,8 @@ func (w *world) listeners(n *group.Node, position string) map[string]*wire.Conn 
 	}
 }
 
-// Trap 2. The write reaches one replica, and never the other one, which then takes over.
+// Nobody must see a write that a failover takes back. The write reaches one replica, and never the
+// other one, which then takes over.
 func TestUncommittedWriteIsNeverShown(t *testing.T) {
 	t.Parallel()
 	for _, write := range [][]string{{"SET", "k", "a new value"}, {"FLUSHALL"}} {
@@ -238,7 +239,8 @@ func (w *world) checkBackup(archive string) error {
 	return err
 }
 
-// Trap 3. The successor has a write that the other member lacks, and dies before it can commit it.
+// A second failover must lose nothing that the first successor has shown. The successor has a write
+// that the other member lacks, and dies before it can commit it.
 func TestSuccessorShowsNothingBeforeItsFirstCommit(t *testing.T) {
 	t.Parallel()
 	w, primary, successor, last := startWorld(t, setup{failoverTime: steadyTime(), externalEtcd: true})
@@ -272,7 +274,8 @@ func TestSuccessorShowsNothingBeforeItsFirstCommit(t *testing.T) {
 	}
 }
 
-// Trap 7. Each connection writes n to all of its keys in turn. They are on several shards.
+// A failover must not keep a later write of a pipeline and lose an earlier one. Each connection
+// writes n to all of its keys in turn. They are on several shards.
 func TestPipelineKeepsItsOrderOverShards(t *testing.T) {
 	t.Parallel()
 	const keys, depth = 8, 20
@@ -330,7 +333,8 @@ func checkDescending(t *testing.T, who string, r *wire.Reply) {
 	}
 }
 
-// Trap 11. By the successor's clock the keys have not expired yet.
+// An expired key must not return after a failover. By the successor's clock the keys have not
+// expired yet.
 func TestExpiredKeyStaysGone(t *testing.T) {
 	t.Parallel()
 	for name, stalled := range map[string]bool{"the deletion is committed": false, "the deletion stalls": true} {
@@ -396,7 +400,7 @@ func testExpiredKey(t *testing.T, stalled bool) {
 	}
 }
 
-// Trap 11, on a replica: only the primary's clock makes a key expire.
+// A replica with a fast clock must hide no key: only the primary's clock makes a key expire.
 func TestReplicaHidesNothingByItsOwnClock(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, setup{patched: true})

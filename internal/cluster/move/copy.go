@@ -242,6 +242,7 @@ func (c *copier) flush() error {
 	if err == nil {
 		err = c.eng.Await(&c.earlier)
 	}
+	// failpoint: copying
 	c.earlier = t
 	return err
 }

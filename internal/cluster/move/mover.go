@@ -187,6 +187,7 @@ func (m *Mover) take(ctx context.Context, s *step, marker *slot.Marker, clockMS 
 		m.copy(ctx, s, marker, clockMS)
 		return nil
 	case doClean:
+		// failpoint: ceded
 		if err := m.eng.DropMoved(ctx); err != nil {
 			return err
 		}
@@ -250,6 +251,7 @@ func (m *Mover) mark(last *slot.Marker, event slot.Event, mv *topology.Move, aft
 		if event == slot.Acquired {
 			marker.Cursors = mv.Release.Cursors
 		}
+		// failpoint: no-close
 		return marker, nil
 	}, max(afterMS, mv.Release.TimeMS, mv.AcquiredMS))
 	if err == nil {

@@ -144,6 +144,7 @@ func (x *export) release() (reply, error) {
 		return reply{}, err
 	}
 	x.marker = marked.Marker
+	// failpoint: released
 	x.released.Store(true)
 	x.eng.SlowWriters(0)
 

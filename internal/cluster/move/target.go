@@ -34,6 +34,7 @@ func (m *Mover) runImport(ctx context.Context, mv *topology.Move, marker *slot.M
 	defer fail(nil)
 
 	term, im := m.term(), &importer{Mover: m, move: mv, phase: Scanning}
+	// failpoint: recorded
 	addr, began, err := im.connect(ctx)
 	if err != nil {
 		return err
@@ -166,12 +167,15 @@ func (im *importer) copyAll(ctx context.Context) error {
 // takeOver switches the slots in etcd, and serves them.
 func (im *importer) takeOver(ctx context.Context, importing *slot.Marker) error {
 	mv := im.move
+	// failpoint: applied
 	err := im.update(ctx, func(t *topology.Topology, nowMS int64) bool { return t.Switch(mv.ID, mv.Release, nowMS) })
 	if err != nil {
 		return fmt.Errorf("switching the slots in etcd: %w", err)
 	}
+	// failpoint: switched
 	acquired, err := im.mark(importing, slot.Acquired, mv, 0)
 	if err == nil {
+		// failpoint: acquired
 		im.tell(&request{Verb: verbAcquired, TimeMS: acquired.TimeMS})
 	}
 	return err

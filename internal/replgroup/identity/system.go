@@ -11,6 +11,7 @@ import (
 // BootID returns a text that changes whenever the kernel starts, or "" if the system has none.
 func BootID() string {
 	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id") // only Linux has the file
+	// failpoint: boot-id
 	return strings.TrimSpace(string(id))
 }
 

@@ -1,5 +1,5 @@
-// Package faults makes a kevy process misbehave. The product does not import it: the tests in
-// test/failover patch calls of it into a copy of the source, with go build -overlay.
+// Package faults makes a kevy process misbehave. The product does not import it: package
+// failpoint patches calls of it into a copy of the source, for the tests in test/failover.
 //
 // A process reads its faults from a file in its working directory, at its start and whenever the
 // file changes.
