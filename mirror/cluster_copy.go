@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feed/clusterfeed"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
@@ -74,7 +75,7 @@ func (c *clusterMirror) copy(ctx context.Context) error {
 	}
 	defer disconnect()
 
-	var backoff feedclient.Backoff
+	var backoff retry.Backoff
 	for {
 		err := c.locked(func() error {
 			if c.pos.Done {
@@ -88,12 +89,12 @@ func (c *clusterMirror) copy(ctx context.Context) error {
 
 		// The reader of a group reports that the group does not answer, or has other shards.
 		if ctx.Err() == nil && (passing(err) || errors.Is(err, feedclient.ErrShardsChanged)) {
-			backoff.Wait(ctx)
+			_ = backoff.Wait(ctx)
 			continue
 		} else if err != nil {
 			return err
 		}
-		backoff = feedclient.Backoff{}
+		backoff.Reset()
 		select {
 		case <-c.wake:
 		case <-ctx.Done():

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feed/clusterfeed"
-	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -115,7 +115,7 @@ func (c *clusterMirror) adopt(ctx context.Context, shards []position) error {
 	}
 	at := feed.PositionAt(cursors)
 
-	for backoff := (feedclient.Backoff{}); ctx.Err() == nil; backoff.Wait(ctx) {
+	for backoff := (retry.Backoff{}); ctx.Err() == nil; _ = backoff.Wait(ctx) {
 		ledger, group, err := c.follower.Adopt(ctx, at)
 		if err == nil && group != "" {
 			c.pos.Ledger, c.pos.Feeds[group], c.pos.Functions, c.pos.Done = ledger, at, group, true

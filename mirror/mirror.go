@@ -34,6 +34,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/log"
@@ -290,7 +291,7 @@ func (m *Mirror) ask() int {
 func (m *Mirror) servers() *feedclient.Servers {
 	s := new(feedclient.Servers)
 	for addr := range strings.SplitSeq(m.Addr, ",") {
-		s.List = append(s.List, feedclient.Server{
+		s.List = append(s.List, client.Endpoint{
 			Addr: strings.TrimSpace(addr), User: m.User, Password: m.Password, Dial: m.Dial,
 		})
 	}

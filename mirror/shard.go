@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
@@ -40,7 +41,7 @@ type worker struct {
 	pos    position
 	share  int // in a cluster: among how many shards the keys of one part are divided
 
-	backoff feedclient.Backoff
+	backoff retry.Backoff
 	tail    log.Cursor // newest position of the shard, as last reported
 	tailDue time.Time  // when to ask for the tail again
 	told    bool       // Ready has been called for this copy
@@ -119,7 +120,7 @@ func (w *worker) persist(ctx context.Context, f func() error) error {
 			if w.backoff.Failing() {
 				w.m.logger().Info("mirror: the store answers again", "shard", w.shard)
 			}
-			w.backoff = feedclient.Backoff{}
+			w.backoff.Reset()
 			w.note(func(s *Status) { s.Err = nil })
 			return err
 		}
@@ -128,7 +129,7 @@ func (w *worker) persist(ctx context.Context, f func() error) error {
 			w.m.logger().Warn("mirror: the store does not answer: trying again", "shard", w.shard, "error", err)
 		}
 		w.note(func(s *Status) { s.Err = err })
-		w.backoff.Wait(ctx)
+		_ = w.backoff.Wait(ctx)
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/kevydb/kevy/internal/base/retry"
 )
 
 const (
@@ -57,20 +59,19 @@ type routine struct {
 // accept implements backend.
 func (b *routines) accept(l *listener) error {
 	b.wg.Go(func() {
-		var pause time.Duration
+		backoff := retry.Backoff{Shortest: time.Millisecond, Longest: time.Second, Exact: true}
 		for {
 			nc, err := l.nl.Accept()
 			if err == nil {
-				pause = 0
+				backoff.Reset()
 				b.serveFrom(nc, l, nil, nil)
 				continue
 			}
 			if errors.Is(err, net.ErrClosed) {
 				return
 			}
-			pause = min(max(2*pause, time.Millisecond), time.Second)
 			b.srv.cfg.Logger.Warn("accept", "error", err)
-			time.Sleep(pause)
+			time.Sleep(backoff.Next())
 		}
 	})
 	return nil

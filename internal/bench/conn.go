@@ -3,10 +3,11 @@ package bench
 import (
 	"fmt"
 	"net"
-	"strings"
 	"time"
 
 	"github.com/tidwall/redcon"
+
+	"github.com/kevydb/kevy/internal/client"
 )
 
 // dialLimit bounds connecting, and ioLimit how long a server may be silent.
@@ -109,11 +110,8 @@ func (c *conn) info(section, field string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	text, _ := v.(string)
-	for line := range strings.SplitSeq(text, "\r\n") {
-		if s, ok := strings.CutPrefix(line, field+":"); ok {
-			return s, nil
-		}
+	if value, ok := client.ParseInfo(v)[field]; ok {
+		return value, nil
 	}
 	return "", fmt.Errorf("bench: INFO %s has no %s", section, field)
 }

@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/kevydb/kevy/internal/client"
 )
 
 // layout is an arrangement of servers that Group measures.
@@ -122,9 +124,8 @@ func (t *team) awaitGroup(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			text, _ := v.(string)
-			has := func(line string) bool { return strings.Contains(text, line+"\r\n") }
-			if has("group_leading:1") && has("group_serving:1") && has("group_in_sync:"+strconv.Itoa(len(t.servers))) {
+			info, all := client.ParseInfo(v), strconv.Itoa(len(t.servers))
+			if info["group_leading"] == "1" && info["group_serving"] == "1" && info["group_in_sync"] == all {
 				t.setPrimary(s)
 				return nil
 			}

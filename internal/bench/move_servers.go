@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/kevydb/kevy/internal/client"
 )
 
 // valkeyName is the name of the Valkey that is measured.
@@ -97,7 +99,7 @@ func (p *pair) awaitKnown(ctx context.Context, t *team) error {
 	knows := func(a, b *Target) bool {
 		info, _ := Ask(a.Addr, "CLUSTER", "INFO")
 		nodes, _ := Ask(a.Addr, "CLUSTER", "NODES")
-		return strings.Contains(fmt.Sprint(info), "cluster_state:ok") && strings.Contains(fmt.Sprint(nodes), b.Addr+"@") &&
+		return client.ParseInfo(info)["cluster_state"] == "ok" && strings.Contains(fmt.Sprint(nodes), b.Addr+"@") &&
 			!strings.Contains(fmt.Sprint(nodes), "handshake")
 	}
 	return until(ctx, "the cluster to form", func() (bool, error) {

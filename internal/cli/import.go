@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kevydb/kevy/internal/base/words"
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -125,7 +126,7 @@ func checkImport(o *fromredis.Options, fs *pflag.FlagSet, from string) error {
 	if err != nil {
 		return err
 	}
-	o.From = &fromredis.Source{Addr: m.Addr, User: m.User, Password: m.Password, Dial: m.Dial}
+	o.From = &fromredis.Source{Endpoint: client.Endpoint{Addr: m.Addr, User: m.User, Password: m.Password, Dial: m.Dial}}
 	return nil
 }
 

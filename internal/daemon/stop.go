@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/server"
@@ -46,10 +47,8 @@ func limitStop(limit time.Duration, progress func() int64, end func()) (cancel f
 				end()
 				return
 			}
-			select {
-			case <-ctx.Done():
+			if retry.Sleep(ctx, left) != nil {
 				return
-			case <-time.After(left):
 			}
 		}
 	}()

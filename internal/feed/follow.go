@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -165,12 +166,13 @@ type waiter struct {
 	block   time.Duration
 	mayWait bool
 	began   time.Time
-	timeout *time.Timer   // of BLOCK; nil if there is no limit
-	paused  time.Duration // length of the last pause
+	timeout *time.Timer // of BLOCK; nil if there is no limit
+	pauses  retry.Backoff
 }
 
 func newWaiter(ctx context.Context, f *Feed, block time.Duration, mayWait bool) *waiter {
 	w := &waiter{ctx: ctx, f: f, block: block, mayWait: mayWait, began: time.Now()}
+	w.pauses = retry.Backoff{Shortest: firstPause, Longest: lastPause, Exact: true}
 	if block > 0 {
 		w.timeout = time.NewTimer(block)
 	}
@@ -193,7 +195,7 @@ func (w *waiter) advance(dir *log.Dir, at *position) (bool, error) {
 	if w.timeout != nil {
 		timeout = w.timeout.C
 	}
-	w.paused = 0
+	w.pauses.Reset()
 	return w.f.wait(w.ctx, logs, cursors, timeout)
 }
 
@@ -202,11 +204,8 @@ func (w *waiter) pause(dir *log.Dir) (bool, error) {
 	if !w.mayWait || w.block != 0 && time.Since(w.began) >= max(w.block, patience) {
 		return false, nil
 	}
-	w.paused = min(max(2*w.paused, firstPause), lastPause)
-	select {
-	case <-time.After(w.paused):
-		return true, dir.Err()
-	case <-w.ctx.Done():
+	if w.pauses.Wait(w.ctx) != nil {
 		return false, ended(w.ctx)
 	}
+	return true, dir.Err()
 }

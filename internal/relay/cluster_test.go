@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
 	"github.com/kevydb/kevy/internal/testkit/memcluster"
@@ -27,7 +28,7 @@ type clusterRig struct {
 func newClusterRig(t *testing.T, seed uint64, emit sink.Emit) *clusterRig {
 	t.Parallel()
 	g := &clusterRig{&rig{t: t, sink: &memory{t: t}}, memcluster.Start(t, seed)}
-	servers := &feedclient.Servers{List: []feedclient.Server{{Addr: g.Groups[0].Addr}}}
+	servers := &feedclient.Servers{List: []client.Endpoint{{Addr: g.Groups[0].Addr}}}
 	g.cfg = Config{
 		Emit: emit, DB: AllDBs, OnGap: GapStop, MaxValue: DefaultMaxValue, Log: slog.New(slog.DiscardHandler),
 		Dial: servers.Dial, Cluster: feedclient.NewCluster(servers),

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
 )
@@ -35,7 +36,7 @@ func New(cfg Config, to sink.Sink) *Relay {
 // Run relays until ctx ends, and then returns nil. It waits for a server or a sink that is down.
 // Its error wraps ErrGap, sink.ErrFenced or sink.ErrRejected if that is the cause.
 func (r *Relay) Run(ctx context.Context) error {
-	var backoff feedclient.Backoff
+	var backoff retry.Backoff
 	for {
 		err := r.attempt(ctx)
 		if ctx.Err() != nil {
@@ -48,13 +49,13 @@ func (r *Relay) Run(ctx context.Context) error {
 		// A commit clears the failure. So an outage is logged once, unless its cause changes.
 		last := r.Status().Failure
 		if last == nil {
-			backoff = feedclient.Backoff{}
+			backoff.Reset()
 		}
 		if last == nil || last.Error() != err.Error() {
 			r.cfg.Log.Warn("the relay waits and tries again", "error", err)
 		}
 		r.update(func(s *Status) { s.Failure, s.Retries = err, s.Retries+1 })
-		backoff.Wait(ctx)
+		_ = backoff.Wait(ctx)
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"math/rand/v2"
 	"time"
+
+	"github.com/kevydb/kevy/internal/base/retry"
 )
 
 const (
@@ -22,8 +24,8 @@ const (
 
 // pauses decides how long a Replica waits before it connects again.
 type pauses struct {
-	lost   time.Duration // next pause after a lost connection
-	costly time.Duration // last pause after a useless copy; 0 if there was none
+	lost   retry.Backoff // after lost connections
+	costly retry.Backoff // after useless copies
 }
 
 // attempt is the result of one connection.
@@ -40,27 +42,25 @@ type attempt struct {
 func (p *pauses) after(a *attempt) (pause time.Duration, costly bool) {
 	// A connection that has worked starts the pauses from the beginning. For useless copies it must
 	// have worked for long: a refused command comes right after a good copy.
-	if a.progress || p.lost == 0 {
-		p.lost = firstPause
+	if a.progress || !p.lost.Failing() {
+		p.lost = retry.Backoff{Shortest: firstPause, Longest: longPause, Exact: true}
 	}
-	if a.up > costlyPause {
-		p.costly = 0
+	if a.up > costlyPause || !p.costly.Failing() {
+		p.costly = retry.Backoff{Longest: costlyPause, Exact: true}
 	}
 
 	// Refused data will be refused again until an operator acts. A lost copy may well arrive next
 	// time.
 	refused := errors.Is(a.err, ErrRefused)
 	if refused || a.copying {
-		first := lostCopyPause
+		p.costly.Shortest = lostCopyPause
 		if refused {
-			first = refusedPause
+			p.costly.Shortest = refusedPause
 		}
-		p.costly = min(max(2*p.costly, first), costlyPause)
-		return p.costly, true
+		return p.costly.Next(), true
 	}
 
-	pause = p.lost
-	p.lost = min(2*p.lost, longPause)
+	pause = p.lost.Next()
 	if replied(a.err, "NOMASTERLINK ") { // the primary answers, but is looking for its own primary
 		pause = min(pause, linkPause)
 	}

@@ -3,6 +3,8 @@ package replica
 import (
 	"context"
 	"time"
+
+	"github.com/kevydb/kevy/internal/base/retry"
 )
 
 // A Redis replica that cannot load its copy drops its data, disconnects and asks for the next copy
@@ -89,8 +91,9 @@ func (r *RedisReplica) pause(ctx context.Context) error {
 	}
 
 	// Every copy costs a pass over all keys, and the replica would ask for one each second.
-	for range n - 2 {
-		pause = min(2*pause, pauseMost)
+	backoff := retry.Backoff{Shortest: pause, Longest: pauseMost, Exact: true}
+	for range n - 1 {
+		pause = backoff.Next()
 	}
 
 	over := time.NewTimer(pause)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/log"
@@ -87,10 +88,8 @@ func (srv *Server) awaitForgotten(ctx context.Context) []string {
 		if len(pending) == 0 {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if retry.Sleep(ctx, forgetPoll) != nil {
 			return pending
-		case <-time.After(forgetPoll):
 		}
 	}
 }

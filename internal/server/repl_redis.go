@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/replica"
@@ -292,9 +293,7 @@ func (s *session) streamTo(ctx context.Context) func([]byte) error {
 				return fmt.Errorf("nothing was taken for %s", limit)
 			}
 
-			select {
-			case <-time.After(streamPoll):
-			case <-ctx.Done():
+			if retry.Sleep(ctx, streamPoll) != nil {
 				return context.Cause(ctx)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/bench"
+	"github.com/kevydb/kevy/internal/client"
 )
 
 // Bounds of a pipeline. With 64 commands on one connection, the system calls take about the same
@@ -38,11 +39,10 @@ func (s *server) ask(text string) (any, error) {
 // info returns a field of the sections server, persistence and stats of INFO.
 func (s *server) info(field string) (string, error) {
 	reply, err := s.ask("INFO server persistence stats")
-	_, rest, ok := strings.Cut(fmt.Sprint(reply), "\n"+field+":")
+	value, ok := client.ParseInfo(reply)[field]
 	if err == nil && !ok {
 		err = fmt.Errorf("INFO has no field %s", field)
 	}
-	value, _, _ := strings.Cut(rest, "\r")
 	return value, err
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/client"
 )
 
 // Primary is a primary as it describes itself.
@@ -96,7 +97,7 @@ func (c *Client) surveyFrom(ctx context.Context, addr string) (*Layout, error) {
 		return nil, err
 	}
 	major, _, _ := strings.Cut(info["redis_version"], ".")
-	l := &Layout{Cluster: InCluster(info), Before7: len(major) == 1 && major < "7"}
+	l := &Layout{Cluster: info.InCluster(), Before7: len(major) == 1 && major < "7"}
 	if !l.Cluster {
 		l.Primaries = []Primary{primaryOf(addr, info)}
 		l.Primaries[0].Slots = slot.All()
@@ -145,7 +146,7 @@ func (c *Client) describe(ctx context.Context, addr string) (Primary, error) {
 	return Primary{}, unsettled("%s is listed as a primary, but is a replica", addr)
 }
 
-func primaryOf(addr string, info map[string]string) Primary {
+func primaryOf(addr string, info client.Info) Primary {
 	return Primary{Addr: addr, RunID: cmp.Or(info["run_id"], addr), Valkey: info["valkey_version"] != ""}
 }
 
@@ -166,33 +167,19 @@ func (l *Layout) check() error {
 }
 
 // Info returns the fields of a section of a node's INFO.
-func (c *Client) Info(ctx context.Context, addr, section string) (map[string]string, error) {
+func (c *Client) Info(ctx context.Context, addr, section string) (client.Info, error) {
 	v, err := c.On(ctx, addr, 0, "INFO", section)
-	return InfoFields(v), err
+	return client.ParseInfo(v), err
 }
 
 // InfoFields returns the fields of a reply to INFO.
-func InfoFields(reply any) map[string]string {
-	text, _ := reply.(string)
-	fields := map[string]string{}
-	for line := range strings.Lines(text) {
-		if name, value, ok := strings.Cut(strings.TrimSpace(line), ":"); ok {
-			fields[name] = value
-		}
-	}
-	return fields
-}
-
-// InCluster reports whether the fields of INFO server are those of a node of a cluster.
-func InCluster(info map[string]string) bool {
-	return info["redis_mode"] == "cluster" || info["server_mode"] == "cluster"
-}
+func InfoFields(reply any) client.Info { return client.ParseInfo(reply) }
 
 // CountOwners returns how many primaries have slots, as the first node lists them. It asks no other
 // node.
 func (c *Client) CountOwners(ctx context.Context) (owners int, err error) {
 	info, err := c.Info(ctx, c.seed, "server")
-	if err != nil || !InCluster(info) {
+	if err != nil || !info.InCluster() {
 		return 1, err
 	}
 	nodes, err := c.nodes(ctx, c.seed)

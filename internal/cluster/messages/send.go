@@ -6,6 +6,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/kevydb/kevy/internal/base/retry"
 )
 
 const (
@@ -96,12 +98,7 @@ func (s *sender) run() {
 func (s *sender) backOff(err error) bool {
 	s.o.Logger.Debug("no connection for published messages", "node", s.addr, "error", err)
 	s.take() // a node that returns must not get old messages
-	select {
-	case <-time.After(retryTime):
-		return true
-	case <-s.ctx.Done():
-		return false
-	}
+	return retry.Sleep(s.ctx, retryTime) == nil
 }
 
 // connect sends over one connection until that fails.

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
@@ -76,9 +77,7 @@ func (im *importer) connect(ctx context.Context) (addr string, began reply, err 
 		if err == nil || time.Now().After(end) {
 			return addr, began, err
 		}
-		select {
-		case <-time.After(retryPause):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, retryPause) != nil {
 			return addr, began, context.Cause(ctx)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
@@ -130,9 +131,7 @@ func (c *Cluster) Run(ctx context.Context, p *Plan, o Observer) error {
 		case final || denied(err) || time.Since(worked) > errorLimit:
 			return err
 		}
-		select {
-		case <-time.After(pollEvery):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, pollEvery) != nil {
 			return context.Cause(ctx)
 		}
 	}

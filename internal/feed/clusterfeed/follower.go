@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
@@ -179,7 +180,7 @@ func (f *Follower) follow(ctx context.Context, group string) error {
 
 // outage is the failed attempts to read a group.
 type outage struct {
-	backoff feedclient.Backoff
+	backoff retry.Backoff
 	absent  time.Time // since when the map has lacked the group
 }
 
@@ -198,9 +199,9 @@ func (o *outage) gone(err error) bool {
 // wait pauses after an attempt. A long attempt has worked for a while, or has been a pause itself.
 func (o *outage) wait(ctx context.Context, began time.Time) {
 	if time.Since(began) > time.Second {
-		o.backoff = feedclient.Backoff{}
+		o.backoff.Reset()
 	}
-	o.backoff.Wait(ctx)
+	_ = o.backoff.Wait(ctx)
 }
 
 // repairGaps gives missing slots to the groups that have them, whenever slots are missing.
@@ -217,7 +218,7 @@ func (f *Follower) repairGaps(ctx context.Context) error {
 
 // persist calls try until it succeeds or fails for good.
 func (f *Follower) persist(ctx context.Context, try func(context.Context) error) error {
-	for backoff := (feedclient.Backoff{}); ; backoff.Wait(ctx) {
+	for backoff := (retry.Backoff{}); ; _ = backoff.Wait(ctx) {
 		err := try(ctx)
 		switch {
 		case ctx.Err() != nil:

@@ -61,7 +61,7 @@ func (c *Cluster) Map(ctx context.Context) (m *topology.Map, err error) {
 }
 
 // candidates returns the nodes to ask for the map. The one that answered last is first.
-func (c *Cluster) candidates() []Server {
+func (c *Cluster) candidates() []client.Endpoint {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	list := slices.Clone(c.seeds.List)
@@ -70,18 +70,18 @@ func (c *Cluster) candidates() []Server {
 			list = append(list, c.nodes(group)...)
 		}
 	}
-	if i := slices.IndexFunc(list, func(s Server) bool { return s.Addr == c.asked }); i > 0 {
+	if i := slices.IndexFunc(list, func(s client.Endpoint) bool { return s.Addr == c.asked }); i > 0 {
 		list[0], list[i] = list[i], list[0]
 	}
 	seen := map[string]bool{}
-	return slices.DeleteFunc(list, func(s Server) (again bool) {
+	return slices.DeleteFunc(list, func(s client.Endpoint) (again bool) {
 		again, seen[s.Addr] = seen[s.Addr], true
 		return again
 	})
 }
 
 // askMap sends CLUSTER.MAP to one node.
-func (c *Cluster) askMap(ctx context.Context, server Server) (*topology.Map, error) {
+func (c *Cluster) askMap(ctx context.Context, server client.Endpoint) (*topology.Map, error) {
 	ctx, cancel := context.WithTimeout(ctx, candidateLimit)
 	defer cancel()
 	conn, err := c.of(server).Dial(ctx)
@@ -154,7 +154,7 @@ func (c *Cluster) Dial(ctx context.Context, group string) (conn *client.Conn, er
 
 // DialNode connects to one node, such as that of a MOVED error.
 func (c *Cluster) DialNode(ctx context.Context, addr string) (*client.Conn, error) {
-	return c.of(c.node(addr)).Dial(ctx)
+	return c.of(c.seeds.List[0].At(addr)).Dial(ctx)
 }
 
 // servers returns the nodes of a group, or nil if the last map has none.
@@ -166,7 +166,7 @@ func (c *Cluster) servers(group string) *Servers {
 		return nil
 	}
 	s := c.groups[group]
-	if s == nil || !slices.EqualFunc(s.List, list, func(a, b Server) bool { return a.Addr == b.Addr }) {
+	if s == nil || !slices.EqualFunc(s.List, list, func(a, b client.Endpoint) bool { return a.Addr == b.Addr }) {
 		s = c.of(list...)
 		record := c.known.Records[group]
 		primary := slices.IndexFunc(record.Nodes, func(p replgroup.Peer) bool { return p.ID == record.Primary })
@@ -177,19 +177,20 @@ func (c *Cluster) servers(group string) *Servers {
 }
 
 // nodes returns the nodes of a group in the last map. REQUIRES: c.mu is held.
-func (c *Cluster) nodes(group string) (list []Server) {
+func (c *Cluster) nodes(group string) (list []client.Endpoint) {
 	if c.known == nil || c.known.Records[group] == nil {
 		return nil
 	}
 	for _, peer := range c.known.Records[group].Nodes {
-		list = append(list, c.node(net.JoinHostPort(peer.Host, strconv.Itoa(peer.PortFor(c.portKind)))))
+		addr := net.JoinHostPort(peer.Host, strconv.Itoa(peer.PortFor(c.portKind)))
+		list = append(list, c.seeds.List[0].At(addr))
 	}
 	return list
 }
 
 // portKindOf returns whether the first address is that of a TLS port. If no node has its port, as
 // behind a proxy, a function for dialing stands for TLS.
-func portKindOf(seed *Server, m *topology.Map) replgroup.PortKind {
+func portKindOf(seed *client.Endpoint, m *topology.Map) replgroup.PortKind {
 	_, port, _ := net.SplitHostPort(seed.Addr)
 	for _, record := range m.Records {
 		for _, peer := range record.Nodes {
@@ -199,13 +200,6 @@ func portKindOf(seed *Server, m *topology.Map) replgroup.PortKind {
 		}
 	}
 	return seed.Dial != nil
-}
-
-// node returns the server at an address, with the login.
-func (c *Cluster) node(addr string) Server {
-	s := c.seeds.List[0]
-	s.Addr = addr
-	return s
 }
 
 func (c *Cluster) of(list ...Server) *Servers {

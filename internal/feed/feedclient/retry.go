@@ -1,13 +1,11 @@
 package feedclient
 
 import (
-	"context"
 	"errors"
-	"math/rand/v2"
 	"slices"
 	"strings"
-	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed"
 )
@@ -39,23 +37,5 @@ func Temporary(err error) bool {
 		!errors.Is(err, ErrShardsChanged) && !errors.Is(err, ErrNoFollow) && !errors.Is(err, ErrNoCluster)
 }
 
-const (
-	minPause = 50 * time.Millisecond
-	maxPause = 5 * time.Second
-)
-
-// Backoff makes growing pauses between attempts. Set it to its zero value after a success.
-type Backoff struct{ pause time.Duration }
-
-// Failing reports whether Wait has been called.
-func (b *Backoff) Failing() bool { return b.pause > 0 }
-
-// Wait pauses before the next attempt, or until ctx ends. The length is random, so that many
-// clients do not return at the same moment.
-func (b *Backoff) Wait(ctx context.Context) {
-	b.pause = min(max(2*b.pause, minPause), maxPause)
-	select {
-	case <-time.After(b.pause/2 + rand.N(b.pause/2)):
-	case <-ctx.Done():
-	}
-}
+// Backoff is the name that package cli has for retry.Backoff.
+type Backoff = retry.Backoff

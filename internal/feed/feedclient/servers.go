@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -16,23 +15,12 @@ import (
 // candidateLimit is how long one of several servers may take to say whether it is the primary.
 const candidateLimit = 3 * time.Second
 
-// Server is the address of a server, with the login.
-type Server struct {
-	Addr           string // host:port
-	User, Password string
-	Dial           func(ctx context.Context, addr string) (net.Conn, error) // nil means plain TCP
-}
-
-func (s *Server) dial(ctx context.Context) (net.Conn, error) {
-	if s.Dial == nil {
-		return client.DialTCP(ctx, s.Addr)
-	}
-	return s.Dial(ctx, s.Addr)
-}
+// Server is the name that package cli has for client.Endpoint.
+type Server = client.Endpoint
 
 // Servers is one server, or a primary and its replicas. It is safe for concurrent use.
 type Servers struct {
-	List []Server
+	List []client.Endpoint
 	// ClientName, if not empty, names the connections for CLIENT LIST and INFO feed.
 	ClientName string
 
@@ -80,7 +68,7 @@ func (s *Servers) connect(ctx context.Context, i int, limit time.Duration) (*cli
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	server := &s.List[i]
-	nc, err := server.dial(ctx)
+	nc, err := server.Open(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +76,7 @@ func (s *Servers) connect(ctx context.Context, i int, limit time.Duration) (*cli
 	// Waiting long for a silent server makes sense only if there is no other one.
 	avoid := func() { s.first.CompareAndSwap(int32(i), int32((i+1)%len(s.List))) }
 	if len(s.List) > 1 {
-		nc = watch(nc, server.dial, avoid)
+		nc = watch(nc, server.Open, avoid)
 	}
 	c := client.New(nc)
 	c.Unavailable = avoid
@@ -107,7 +95,7 @@ func (s *Servers) connect(ctx context.Context, i int, limit time.Duration) (*cli
 
 // greet logs in and names the connection. One of several servers must be a primary. HELLO sets the
 // name and returns the role, and needs no permission. The caller limits the time.
-func (s *Servers) greet(c *client.Conn, server *Server) error {
+func (s *Servers) greet(c *client.Conn, server *client.Endpoint) error {
 	if err := c.Login(0, server.User, server.Password); err != nil {
 		return fmt.Errorf("%s: logging in: %w", server.Addr, err)
 	}

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
@@ -133,7 +133,7 @@ func New(src Source, o Options) *Archiver {
 func (a *Archiver) Run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	retry := firstRetry
+	backoff := retry.Backoff{Shortest: firstRetry, Longest: longestRetry}
 	var forget <-chan struct{}
 	if a.src.Leads != nil {
 		go a.watchLead(ctx)
@@ -153,12 +153,11 @@ func (a *Archiver) Run(ctx context.Context) {
 		case ctx.Err() != nil || errors.Is(err, log.ErrClosed) && a.src.Dir(a.dir) == a.dir:
 			return // a closed directory ends the archiver, unless a replica's full copy replaces it
 		case err == nil:
-			retry = firstRetry
+			backoff.Reset()
 			timer.Reset(a.o.Interval)
 		default:
 			// The pause is random, so that servers that share a store don't retry at the same moment.
-			wait := retry/2 + rand.N(retry/2)
-			retry = min(2*retry, longestRetry)
+			wait := backoff.Next()
 			a.o.Logger.Error("the archive can't be updated; the server keeps the log for it",
 				"archive", a.o.Store.String(), "error", err, "retry_in", wait.Round(time.Millisecond).String())
 			timer.Reset(wait)

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -83,10 +84,8 @@ func (s *fileStore) lock(ctx context.Context, name string) (io.Closer, error) {
 		if !errors.Is(err, vfs.ErrLocked) || time.Since(began) > lockWait {
 			return lock, err
 		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(5 * time.Millisecond):
+		if err := retry.Sleep(ctx, 5*time.Millisecond); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/base/slot"
 )
 
@@ -122,7 +123,7 @@ func (c *comparer) compare(ctx context.Context, s *sides, db int, names []string
 // recheck reads the suspects again.
 func (c *comparer) recheck(ctx context.Context, s *sides) error {
 	for n := 0; n < rechecks && len(c.suspects) > 0; n++ {
-		if err := sleep(ctx, recheckPause); err != nil {
+		if err := retry.Sleep(ctx, recheckPause); err != nil {
 			return err
 		}
 		if err := s.inBatches(ctx, maps.Keys(c.suspects), c.compare); err != nil {

@@ -10,7 +10,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/client/slotclient"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 )
@@ -111,7 +113,7 @@ func (c *Copy) Run(ctx context.Context) (*Result, error) {
 	// The first round copies all keys. The last one copies what has changed since the round before.
 	err = c.completeRound(ctx, !c.Follow)
 	if err == nil && c.Follow {
-		for err == nil && sleep(ctx, roundPause) == nil {
+		for err == nil && retry.Sleep(ctx, roundPause) == nil {
 			err = c.completeRound(ctx, false)
 		}
 		if ctx.Err() != nil {
@@ -179,7 +181,7 @@ func (c *Copy) completeRound(ctx context.Context, last bool) error {
 		if !temporary(err) && !errors.Is(err, errRearranged) || last && time.Since(failing) > patience {
 			return err
 		}
-		_ = sleep(ctx, retryPause) // the next round notices the end of ctx
+		_ = retry.Sleep(ctx, retryPause) // the next round notices the end of ctx
 	}
 }
 
@@ -285,9 +287,8 @@ func (c *Copy) startWatch(ctx context.Context, p *slotclient.Primary, old *fromr
 // catchUp waits until the backlog has all writes that the source has acknowledged by now.
 func (c *Copy) catchUp(ctx context.Context) error {
 	for _, p := range c.source.Primaries {
-		err := c.watches[p.RunID].CatchUp(ctx, func() (string, error) {
-			v, err := c.sides.source.On(ctx, p.Addr, 0, "INFO", "replication")
-			return fmt.Sprint(v), err
+		err := c.watches[p.RunID].CatchUp(ctx, func() (client.Info, error) {
+			return c.sides.source.Info(ctx, p.Addr, "replication")
 		})
 		if err != nil {
 			return fmt.Errorf("following %s: %w", p.Addr, err)

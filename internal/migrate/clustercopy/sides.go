@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/client/slotclient"
 )
@@ -106,19 +107,10 @@ func (s *sides) retry(ctx context.Context, try func() error) error {
 		if err == nil || !slotclient.Temporary(err) || time.Since(began) > patience {
 			return err
 		}
-		if stopped := sleep(ctx, retryPause); stopped != nil {
+		if stopped := retry.Sleep(ctx, retryPause); stopped != nil {
 			return stopped
 		}
 		_ = s.survey(ctx) // the next attempt shows what is wrong
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
 	}
 }
 

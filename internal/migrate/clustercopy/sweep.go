@@ -144,10 +144,10 @@ func scan(ctx context.Context, c *slotclient.Client, addr string, db int, cursor
 func databaseSizes(ctx context.Context, c *slotclient.Client, addr string) (map[int]uint64, error) {
 	info, err := c.Info(ctx, addr, "keyspace")
 	sizes := map[int]uint64{}
-	for name, value := range info { // db0:keys=3,expires=0,avg_ttl=0
+	for name := range info { // db0:keys=3,expires=0,avg_ttl=0
 		if db, err := strconv.Atoi(strings.TrimPrefix(name, "db")); err == nil {
-			count, _, _ := strings.Cut(strings.TrimPrefix(value, "keys="), ",")
-			sizes[db], _ = strconv.ParseUint(count, 10, 64)
+			keys, _ := info.Parts(name).Int("keys")
+			sizes[db] = uint64(keys)
 		}
 	}
 	return sizes, err

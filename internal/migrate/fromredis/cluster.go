@@ -19,7 +19,7 @@ type cluster struct {
 // inCluster reports whether a server says that it is a node of a cluster.
 func inCluster(c *client.Conn) bool {
 	v, _ := c.Do(serverLimit, "INFO", "server") // a user without this permission imports into one server
-	return slotclient.InCluster(slotclient.InfoFields(v))
+	return client.ParseInfo(v).InCluster()
 }
 
 // newCluster connects to the cluster of the node o.Addr, and checks each primary as newServer does.

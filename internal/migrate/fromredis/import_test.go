@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy"
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 )
 
@@ -248,7 +249,7 @@ func TestLiveRefuses(t *testing.T) {
 		to := filepath.Join(t.TempDir(), "new")
 		ctx, stop := context.WithCancel(t.Context())
 		r, err := fromredis.Run(ctx, fromredis.Options{
-			From: &fromredis.Source{Addr: primary(t, c.scripts...)}, To: to, Shards: 1, Follow: true,
+			From: &fromredis.Source{Endpoint: client.Endpoint{Addr: primary(t, c.scripts...)}}, To: to, Shards: 1, Follow: true,
 		})
 		stop()
 		if err == nil || !strings.Contains(err.Error(), c.want) {

@@ -4,23 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/client"
 )
 
 // Source is a running Redis or Valkey server to import from. The import connects as a replica. The
 // methods may be called while Run runs.
 type Source struct {
-	Addr           string // host:port
-	User, Password string
-	// Dial opens the connection. nil: use TCP.
-	Dial func(ctx context.Context, addr string) (net.Conn, error)
+	client.Endpoint
 
 	offset, commands atomic.Int64
 	resumed          atomic.Int64
@@ -37,11 +32,8 @@ func (s *Source) Status() (offset, commands, resumed int64) {
 // commands that come next, or it has a different history now.
 var ErrLost = errors.New("the server no longer has the data after the import's position")
 
-const (
-	silence    = 60 * time.Second // longest time without data; the server sends a PING every 10 s
-	firstPause = 50 * time.Millisecond
-	longPause  = 5 * time.Second
-)
+// silence is the longest time without data. The server sends a PING every 10 s.
+const silence = 60 * time.Second
 
 // live is an import from a running server.
 type live struct {
@@ -146,22 +138,13 @@ func (l *live) connect(ctx context.Context, replid string, offset int64) (*link,
 
 // client opens a connection to the server and logs in.
 func (s *Source) client(ctx context.Context) (*client.Conn, error) {
-	dial := s.Dial
-	if dial == nil {
-		dial = func(ctx context.Context, addr string) (net.Conn, error) {
-			return (&net.Dialer{Timeout: replyLimit}).DialContext(ctx, "tcp", addr)
-		}
+	ctx, cancel := context.WithTimeout(ctx, replyLimit)
+	defer cancel()
+	c, err := s.Connect(ctx)
+	if refusal, ok := errors.AsType[client.Error](err); ok {
+		return nil, refusal // the callers name the server
 	}
-	nc, err := dial(ctx, s.Addr)
-	if err != nil {
-		return nil, err
-	}
-	c := client.New(nc)
-	if err := c.Login(replyLimit, s.User, s.Password); err != nil {
-		c.Close()
-		return nil, err
-	}
-	return c, nil
+	return c, err
 }
 
 // base makes a full copy. It returns the link on which the commands after the copy arrive.
@@ -189,7 +172,7 @@ func (l *live) startAt(p *position) {
 
 // follow applies the commands. It reconnects whenever the connection is lost.
 func (l *live) follow(ctx context.Context, conn *link) error {
-	pause := firstPause
+	var backoff retry.Backoff
 	for {
 		// Only a lost connection is worth another attempt. A link that made progress starts the pauses
 		// from the beginning.
@@ -202,17 +185,14 @@ func (l *live) follow(ctx context.Context, conn *link) error {
 			}
 			l.o.Logger.Warn("the connection is lost", "server", l.src.Addr, "offset", l.src.offset.Load(), "error", err)
 			if l.src.offset.Load() > at {
-				pause = firstPause
+				backoff.Reset()
 			}
 		}
 
 		// Only ErrLost is final: the server may be restarting, or failing over.
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(pause/2 + rand.N(pause/2)):
+		if err := backoff.Wait(ctx); err != nil {
+			return err
 		}
-		pause = min(2*pause, longPause)
 		var err error
 		if conn, err = l.resume(ctx); errors.Is(err, ErrLost) {
 			return err
@@ -323,31 +303,21 @@ func (s *Source) info(ctx context.Context) (r replInfo, err error) {
 	if err != nil {
 		return r, err
 	}
-	text, _ := v.(string)
-	return parseInfo(text)
+	return replInfoOf(client.ParseInfo(v))
 }
 
-func parseInfo(text string) (r replInfo, err error) {
-	r.offset, r.behind = -1, -1
-	for line := range strings.Lines(text) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
-		switch {
-		case name == "master_repl_offset":
-			if r.offset, err = strconv.ParseInt(value, 10, 64); err != nil {
-				return r, err
-			}
-		case name == "repl_shard0":
-			r.kevy = true
-		case strings.HasPrefix(name, "slave") && strings.Contains(value, ",port=0,"):
-			_, behind, _ := strings.Cut(value, ",frames_behind=")
-			behind, _, _ = strings.Cut(behind, ",")
-			if n, err := strconv.ParseInt(behind, 10, 64); err == nil {
-				r.behind = max(r.behind, n)
-			}
-		}
+func replInfoOf(info client.Info) (replInfo, error) {
+	offset, ok := info.Int("master_repl_offset")
+	if !ok || offset < 0 {
+		return replInfo{}, errors.New("INFO replication has no master_repl_offset")
 	}
-	if r.offset < 0 {
-		return r, errors.New("INFO replication has no master_repl_offset")
+	_, kevy := info["repl_shard0"]
+	r := replInfo{offset: offset, kevy: kevy, behind: -1}
+	for name := range info {
+		replica := info.Parts(name)
+		if n, ok := replica.Int("frames_behind"); ok && strings.HasPrefix(name, "slave") && replica["port"] == "0" {
+			r.behind = max(r.behind, n)
+		}
 	}
 	return r, nil
 }

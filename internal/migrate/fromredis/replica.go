@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/command/rdb"
@@ -184,6 +185,7 @@ type nextState struct {
 
 // newNextState returns a new target. It waits while a snapshot is being written.
 func newNextState(ctx context.Context, e *engine.Engine) (*nextState, error) {
+	const loaderPoll = 50 * time.Millisecond
 	for {
 		l, err := e.NewLoader()
 		if err == nil {
@@ -194,10 +196,8 @@ func newNextState(ctx context.Context, e *engine.Engine) (*nextState, error) {
 		if !errors.Is(err, engine.ErrSaving) && !errors.Is(err, engine.ErrRewriting) {
 			return nil, err
 		}
-		select {
-		case <-time.After(firstPause):
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		if err := retry.Sleep(ctx, loaderPoll); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/kevydb/kevy/internal/client"
@@ -144,14 +143,7 @@ func checkNoKeys(c *client.Conn) error {
 	if err != nil {
 		return err
 	}
-	keys, text := 0, fmt.Sprint(v)
-	for line := range strings.Lines(text) { // db0:keys=3,expires=0,avg_ttl=0
-		_, count, _ := strings.Cut(line, ":keys=")
-		count, _, _ = strings.Cut(count, ",")
-		n, _ := strconv.Atoi(count) // other lines have no such number
-		keys += n
-	}
-	if keys > 0 {
+	if keys := client.ParseInfo(v).Keys(); keys > 0 {
 		return fmt.Errorf("it has %d keys already: --replace imports all the same, and replaces keys of the same name", keys)
 	}
 	return nil

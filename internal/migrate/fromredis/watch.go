@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/client"
 )
 
@@ -101,15 +102,15 @@ func (w *Watch) read(each func(db int, args [][]byte)) error {
 
 // CatchUp waits until all commands have been passed on that the primary has run by now. info
 // returns the primary's INFO replication.
-func (w *Watch) CatchUp(ctx context.Context, info func() (string, error)) error {
+func (w *Watch) CatchUp(ctx context.Context, info func() (client.Info, error)) error {
 	const every = 20 * time.Millisecond
 	for goal := int64(-1); ; {
 		_ = w.acks.send() // the stream begins only after an acknowledgement; read notices a lost link
-		text, err := info()
+		fields, err := info()
 		if err != nil {
 			return err
 		}
-		now, err := parseInfo(text)
+		now, err := replInfoOf(fields)
 		if err != nil {
 			return err
 		}
@@ -125,10 +126,8 @@ func (w *Watch) CatchUp(ctx context.Context, info func() (string, error)) error 
 		if err := w.Err(); err != nil || reached {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(every):
+		if err := retry.Sleep(ctx, every); err != nil {
+			return err
 		}
 	}
 }

@@ -57,7 +57,8 @@ func TestKeptConnections(t *testing.T) {
 		mu.Lock()
 		seen, fault = nil, step.fault
 		mu.Unlock()
-		r := Request{Keys: [][]byte{{'a'}}, Addr: addr, ToDB: step.db, Password: step.password, Copy: true}
+		r := Request{Keys: [][]byte{{'a'}}, ToDB: step.db, Copy: true}
+		r.Addr, r.Password = addr, step.password
 		if r.Timeout = time.Minute; step.fault == "silence" {
 			r.Timeout = time.Millisecond
 		}

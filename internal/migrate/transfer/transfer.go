@@ -38,14 +38,14 @@ const tries = 10
 
 // Request is a parsed MIGRATE.
 type Request struct {
-	Keys           [][]byte
-	FromDB         int
-	ToDB           int64
-	Addr           string
-	User, Password string
-	Timeout        time.Duration // for connecting, and for each command
-	Copy           bool          // keep the keys here
-	Replace        bool          // overwrite keys that the target has
+	client.Endpoint // of the target
+
+	Keys    [][]byte
+	FromDB  int
+	ToDB    int64
+	Timeout time.Duration // for connecting, and for each command
+	Copy    bool          // keep the keys here
+	Replace bool          // overwrite keys that the target has
 }
 
 // move is a running Request.
@@ -268,10 +268,13 @@ func (m *move) disconnect() {
 func (m *move) connect() error {
 	ctx, cancel := context.WithTimeout(m.ctx, m.Timeout)
 	defer cancel()
-	target, err := client.Dial(ctx, m.Addr)
+	nc, err := m.Open(ctx)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errConnect, err)
 	}
+
+	// The login has a timeout of its own, and MIGRATE has another reply for its failure.
+	target := client.New(nc)
 	if err = target.Login(m.Timeout, m.User, m.Password); err == nil {
 		_, err = target.Do(m.Timeout, "SELECT", strconv.FormatInt(m.ToDB, 10))
 	}

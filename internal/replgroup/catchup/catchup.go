@@ -11,6 +11,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/log"
 )
@@ -57,9 +58,7 @@ func (s *Service) Await(ctx context.Context) bool {
 				return true
 			}
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, pause) != nil {
 			return false
 		}
 	}

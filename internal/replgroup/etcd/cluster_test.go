@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/replgroup"
@@ -118,7 +119,7 @@ func simulate(t testing.TB, groups int, open func() *Store) *simulation {
 		go func() {
 			<-started
 			every := replgroup.ReadPause(time.Second, groups)
-			for pause := rand.N(every); sleep(t.Context(), pause); pause = every {
+			for pause := rand.N(every); retry.Sleep(t.Context(), pause) == nil; pause = every {
 				store.Read(t.Context(), replgroup.RecordKey(g.Name))
 			}
 		}()

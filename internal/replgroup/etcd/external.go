@@ -19,6 +19,8 @@ import (
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/grpclog"
 	"google.golang.org/grpc/status"
+
+	"github.com/kevydb/kevy/internal/base/retry"
 )
 
 // External describes an etcd that runs outside kevy. Package config has checked the values.
@@ -186,14 +188,14 @@ func (e *endpoint) watch(ctx context.Context, req request, notify func([]entry))
 			}
 			notify(events)
 		}
-		sleep(ctx, pollEvery) // etcd has ended the watch, and may refuse the next one too
+		_ = retry.Sleep(ctx, pollEvery) // etcd has ended the watch, and may refuse the next one too
 	}()
 	if req.Op == opWatchPrefix { // it has a cheaper check of its own
 		<-ctx.Done()
 		return
 	}
 	for ok := true; ok; {
-		ok = sleep(ctx, pollEvery)
+		ok = retry.Sleep(ctx, pollEvery) == nil
 		notify(nil)
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kevydb/kevy/internal/base/retry"
 )
 
 const (
@@ -39,7 +41,7 @@ type keeper struct {
 func (f *founder) run(ctx context.Context) {
 	defer close(f.done)
 	k := &keeper{founder: f}
-	backoff := tendEvery
+	backoff := retry.Backoff{Shortest: tendEvery, Longest: longestRestartPause, Exact: true}
 	for ctx.Err() == nil {
 		pause := tendEvery
 		how, err := k.prepare(ctx)
@@ -47,9 +49,9 @@ func (f *founder) run(ctx context.Context) {
 			began := time.Now()
 			err = k.runMember(ctx, how)
 			if time.Since(began) > steadyTime {
-				backoff = tendEvery
+				backoff.Reset()
 			}
-			pause, backoff = backoff, min(2*backoff, longestRestartPause)
+			pause = backoff.Next()
 		}
 		if err == nil {
 			continue
@@ -267,7 +269,8 @@ func (k *keeper) tend(ctx context.Context, m *member, how launch) {
 
 // keepEnrolling returns when the member is a voter with the right URL, or has ended.
 func (f *founder) keepEnrolling(m *member) {
-	for pause := firstPause; sleep(m.ctx, pause); pause = min(2*pause, tendEvery) {
+	backoff := retry.Backoff{Shortest: firstPause, Longest: tendEvery, Exact: true}
+	for backoff.Wait(m.ctx) == nil {
 		ctx, cancel := context.WithTimeout(m.ctx, requestTimeout)
 		err := m.enrol(ctx, f.self.PeerURL)
 		cancel()

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/kevydb/kevy/internal/base/retry"
 )
 
 const (
@@ -83,7 +85,8 @@ func (s *Store) race(ctx context.Context, req request) (rep reply, repeated bool
 
 // run repeats the request at one source until it is answered or ctx ends.
 func (r *race) run(ctx context.Context, src source, index int, failed chan<- struct{}) {
-	timeout, pause := firstTimeout, firstPause
+	timeout := firstTimeout
+	backoff := retry.Backoff{Shortest: firstPause, Longest: longestPause, Exact: true}
 	for ctx.Err() == nil {
 		r.count(+1)
 		began := time.Now()
@@ -108,8 +111,7 @@ func (r *race) run(ctx context.Context, src source, index int, failed chan<- str
 			timeout *= 2
 			continue
 		}
-		sleep(ctx, pause)
-		pause = min(2*pause, longestPause)
+		_ = backoff.Wait(ctx) // the loop notices the end of ctx
 	}
 }
 

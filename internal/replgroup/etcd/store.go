@@ -11,8 +11,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/replgroup"
 )
 
@@ -180,7 +180,7 @@ func (s *Store) listen(parent context.Context, req request, notify func([]entry)
 	var watchers sync.WaitGroup
 	for _, src := range s.sources {
 		watchers.Go(func() {
-			for ok := true; ok; ok = sleep(ctx, longestPause) {
+			for ok := true; ok; ok = retry.Sleep(ctx, longestPause) == nil {
 				src.watch(ctx, req, notify)
 			}
 		})
@@ -197,15 +197,5 @@ func signal(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:
 	default:
-	}
-}
-
-// sleep waits for d. It returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/replgroup"
 )
 
@@ -116,7 +117,7 @@ func (j *Joiner) judge(ctx context.Context, reports []*report, silent error) (*r
 		if c.a.Node.ID != j.o.Self.ID && c.b.Node.ID != j.o.Self.ID {
 			return nil, waiting{c}
 		}
-		pause(ctx, lingerFor)
+		_ = retry.Sleep(ctx, lingerFor)
 		return nil, c
 	}
 	switch {
@@ -292,13 +293,6 @@ func (j *Joiner) retry(ctx context.Context, step func() error) error {
 			j.o.Logger.Warn("waiting to join the replica group", "reason", why)
 			nextLog = time.Now().Add(remindEvery)
 		}
-		pause(ctx, retryPause)
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
+		_ = retry.Sleep(ctx, retryPause)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/config"
 )
 
@@ -29,7 +30,7 @@ func Locate(ctx context.Context, cfg *config.Config, m Machine, logger *slog.Log
 	// In a container, the name of this node may resolve only some seconds after its start.
 	var self int
 	var err error
-	for end := time.Now().Add(m.Patience); ; pause(ctx, 5*retryPause) {
+	for end := time.Now().Add(m.Patience); ; _ = retry.Sleep(ctx, 5*retryPause) {
 		unknown := l.resolve(ctx)
 		if self, err = l.find(); err != nil || ctx.Err() != nil {
 			return Place{}, cmp.Or(ctx.Err(), err)

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/replgroup"
 )
 
@@ -93,7 +94,7 @@ func (p *Port) Listen(l net.Listener, secure *tls.Config) {
 	stop := context.AfterFunc(p.closing, func() { l.Close() })
 	go func() {
 		defer stop()
-		var pause time.Duration
+		backoff := retry.Backoff{Shortest: time.Millisecond, Longest: time.Second, Exact: true}
 		for {
 			nc, err := l.Accept()
 			switch {
@@ -101,10 +102,9 @@ func (p *Port) Listen(l net.Listener, secure *tls.Config) {
 				return
 			case err != nil: // most likely the process is out of file descriptors
 				p.opts.Logger.Warn("primary-port: accept", "error", err)
-				pause = min(max(2*pause, time.Millisecond), time.Second)
-				time.Sleep(pause)
+				time.Sleep(backoff.Next())
 			default:
-				pause = 0
+				backoff.Reset()
 				p.accept(nc, secure)
 			}
 		}

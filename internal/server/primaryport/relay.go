@@ -6,6 +6,8 @@ import (
 	"io"
 	"os"
 	"time"
+
+	"github.com/kevydb/kevy/internal/base/retry"
 )
 
 const (
@@ -62,10 +64,8 @@ func (p *Port) forward(c *conn, l *link, first []byte) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	defer context.AfterFunc(p.closing, func() {
-		select {
-		case <-time.After(lastCall):
+		if retry.Sleep(ctx, lastCall) == nil {
 			c.stopReading()
-		case <-ctx.Done():
 		}
 	})()
 

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/replica"
 )
 
@@ -236,10 +237,8 @@ func (m *Machine) awaitOrder(ctx context.Context, link *replica.Replica, o *repl
 			return nil
 		}
 
-		select {
-		case <-ctx.Done():
+		if retry.Sleep(ctx, time.Millisecond) != nil {
 			return err
-		case <-time.After(time.Millisecond):
 		}
 	}
 }

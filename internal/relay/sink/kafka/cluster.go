@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/relay/sink"
 )
 
@@ -30,12 +31,7 @@ func connect(cfg *config) (*cluster, error) {
 
 // pause waits before a request is repeated.
 func pause(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(20 * time.Millisecond):
-		return nil
-	}
+	return retry.Sleep(ctx, 20*time.Millisecond)
 }
 
 // checkCoordinator tests that the cluster has transactions, and that the user has a permission for

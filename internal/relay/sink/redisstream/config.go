@@ -10,15 +10,15 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/relay/sink"
 )
 
 // config is what the URL says.
 type config struct {
-	addr           string
-	tls            *tls.Config // nil: no TLS
-	user, password string
-	db             int
+	server client.Endpoint
+	tls    *tls.Config // nil: no TLS
+	db     int
 
 	stream, positionKey string
 	maxLen              string // empty: no trimming
@@ -29,8 +29,9 @@ func parseTarget(t sink.Target) (config, error) {
 	if u.Hostname() == "" {
 		return config{}, errors.New("the URL has no host")
 	}
-	c := config{addr: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "6379")), user: u.User.Username(), stream: t.Name}
-	c.password, _ = u.User.Password()
+	c := config{stream: t.Name}
+	c.server.Addr, c.server.User = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "6379")), u.User.Username()
+	c.server.Password, _ = u.User.Password()
 
 	db, err := strconv.ParseUint(cmp.Or(strings.TrimPrefix(u.Path, "/"), "0"), 10, 31)
 	if err != nil {
@@ -42,6 +43,7 @@ func parseTarget(t sink.Target) (config, error) {
 	case u.Scheme == "rediss":
 		c.tls = cmp.Or(t.TLS, &tls.Config{}).Clone()
 		c.tls.ServerName = cmp.Or(c.tls.ServerName, u.Hostname())
+		c.server.Dial = dialTLS(c.tls)
 	case t.TLS != nil:
 		return config{}, errors.New("a CA or a client certificate needs the scheme rediss")
 	}

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,9 +33,11 @@ func (s *stream) Close() error {
 func (s *stream) connected(ctx context.Context, f func() error) (err error) {
 	fresh := s.conn == nil
 	if fresh {
-		if s.conn, err = s.dial(ctx); err != nil {
+		nc, err := s.server.Open(ctx)
+		if err != nil {
 			return err
 		}
+		s.conn = client.New(nc)
 	}
 
 	stop := context.AfterFunc(ctx, s.conn.Close)
@@ -53,21 +56,23 @@ func (s *stream) connected(ctx context.Context, f func() error) (err error) {
 	return nil
 }
 
-// dial leaves the TLS handshake to the first request, which has a timeout.
-func (s *stream) dial(ctx context.Context) (*client.Conn, error) {
-	nc, err := client.DialTCP(ctx, s.addr)
-	if err != nil {
-		return nil, err
+// dialTLS returns a function that connects over TLS. It leaves the handshake to the first request,
+// which has a timeout.
+func dialTLS(secure *tls.Config) func(context.Context, string) (net.Conn, error) {
+	return func(ctx context.Context, addr string) (net.Conn, error) {
+		nc, err := client.DialTCP(ctx, addr)
+		if err != nil {
+			return nil, err
+		}
+		return tls.Client(nc, secure), nil
 	}
-	if s.tls != nil {
-		nc = tls.Client(nc, s.tls)
-	}
-	return client.New(nc), nil
 }
 
+// login logs in and selects the database. Unlike Conn.Login it also logs in a user who has no
+// password.
 func (s *stream) login() error {
-	if s.user != "" || s.password != "" {
-		_, err := s.conn.Do(replyTimeout, "AUTH", cmp.Or(s.user, "default"), s.password)
+	if s.server.User != "" || s.server.Password != "" {
+		_, err := s.conn.Do(replyTimeout, "AUTH", cmp.Or(s.server.User, "default"), s.server.Password)
 		// A server without AUTH repeats the arguments in its error.
 		if text, ok := errors.AsType[client.Error](err); ok && strings.HasPrefix(string(text), unknownCommand) {
 			return client.Error(unknownCommand + " 'AUTH'")

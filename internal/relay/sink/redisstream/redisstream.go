@@ -134,7 +134,7 @@ func (s *stream) warnOfEviction() error {
 	if isReply(err, "") {
 		return nil // INFO is not among the permissions that the sink needs
 	}
-	if info, _ := reply.(string); strings.Contains(info, "maxmemory_policy:allkeys") {
+	if strings.HasPrefix(client.ParseInfo(reply)["maxmemory_policy"], "allkeys") {
 		s.log.Warn("the sink's maxmemory-policy can evict the stream and the relay's position; use noeviction")
 	}
 	return err

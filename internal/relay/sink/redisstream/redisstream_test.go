@@ -31,7 +31,7 @@ func TestURLs(t *testing.T) {
 			t.Fatal(err)
 		}
 		c, err := parseTarget(sink.Target{URL: u, Name: "r"})
-		got := fmt.Sprintf("%s %d %s %s", c.addr, c.db, c.stream, c.positionKey)
+		got := fmt.Sprintf("%s %d %s %s", c.server.Addr, c.db, c.stream, c.positionKey)
 		if c.tls != nil {
 			got += " TLS " + c.tls.ServerName
 		}
