@@ -36,15 +36,15 @@ func TestBlocking(t *testing.T) {
 	}
 }
 
-// wait is an operation that waits, a write that ends the wait, and the result.
-type wait struct {
+// blockedCall is an operation that waits, a write that ends the wait, and the result.
+type blockedCall struct {
 	wait  func() string
 	write func() error
 	want  string
 }
 
-func waits(ctx context.Context, s *kevy.Store) []wait {
-	return []wait{
+func waits(ctx context.Context, s *kevy.Store) []blockedCall {
+	return []blockedCall{
 		{
 			func() string { return show(s.BLPop(ctx, "none", "l")) },
 			func() error { _, err := s.RPush("l", b("1")); return err }, "l 1 <nil>",

@@ -5,11 +5,11 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/kevydb/kevy"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/state"
 )
@@ -86,10 +86,10 @@ func TestDiskFull(t *testing.T) {
 		t.Errorf("Open: %v", err)
 	}
 	fs.SetFull(false)
-	end := time.Now().Add(20 * time.Second)
-	for err = s.Set("k", nil); errors.Is(err, kevy.ErrDiskFull) && time.Now().Before(end); err = s.Set("k", nil) {
-		time.Sleep(10 * time.Millisecond)
-	}
+	wait.For(t, "space", func() bool {
+		err = s.Set("k", nil)
+		return !errors.Is(err, kevy.ErrDiskFull)
+	})
 	if err != nil {
 		t.Errorf("with space again: %v", err)
 	}

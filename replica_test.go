@@ -14,6 +14,7 @@ import (
 
 	"github.com/kevydb/kevy"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/log"
 )
@@ -313,18 +314,17 @@ func TestReplicaOfShards(t *testing.T) {
 // atTail waits until the replica has everything that the source has, on all shards.
 func (s *source) atTail(r *kevy.Store, shards int) {
 	s.t.Helper()
-	for i, end := 0, time.Now().Add(20*time.Second); i < shards; {
-		got, err := r.Shard(i).ChangesTail()
-		switch {
-		case err != nil:
-			s.t.Fatal(err)
-		case got == s.tailOf(i):
-			i++
-		case time.Now().After(end):
-			s.t.Fatalf("shard %d of the replica is at %v, the source at %v: %+v", i, got, s.tailOf(i), r.Replica())
-		default:
-			time.Sleep(2 * time.Millisecond)
-		}
+	for i := range shards {
+		wait.NoError(s.t, "the replica is at the tail", func() error {
+			got, err := r.Shard(i).ChangesTail()
+			if err != nil {
+				s.t.Fatal(err)
+			}
+			if got != s.tailOf(i) {
+				return fmt.Errorf("shard %d of the replica is at %v, the source at %v: %+v", i, got, s.tailOf(i), r.Replica())
+			}
+			return nil
+		})
 	}
 }
 

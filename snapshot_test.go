@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/kevydb/kevy"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // TestSnapshotsByThemselves checks that automatic snapshots limit the store's log, and that they
@@ -25,12 +25,7 @@ func TestSnapshotsByThemselves(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		for end := time.Now().Add(20 * time.Second); growth == 0 &&
-			s.SnapshotsForTesting() == 0; time.Sleep(time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatal("no snapshot was taken")
-			}
-		}
+		wait.For(t, "a snapshot", func() bool { return growth != 0 || s.SnapshotsForTesting() > 0 })
 		if err := s.Close(); err != nil {
 			t.Fatal(err)
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -54,7 +55,7 @@ func TestClockSetBack(t *testing.T) {
 	write()
 	now -= ahead
 	write()
-	waitFor(t, func() bool { return !l.setBack.Load() })
+	wait.For(t, "the clock has caught up", func() bool { return !l.setBack.Load() })
 	now += 10
 	write()
 	if err := d.Close(true); err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -189,8 +190,8 @@ func TestDiskFull(t *testing.T) {
 		t.Fatalf("roll: %v, sticky %v", err, l.Err())
 	}
 	fsys.SetFull(false)
-	waitFor(t, func() bool { return l.Reserve(8<<10) == nil })
-	waitFor(t, func() bool { return !l.Stats().DiskFull })
+	wait.For(t, "space", func() bool { return l.Reserve(8<<10) == nil })
+	wait.For(t, "the end of DiskFull", func() bool { return !l.Stats().DiskFull })
 	put(t, l, 1)
 	if err := d.NewGeneration(CauseFlush); err != nil {
 		t.Fatal(err)
@@ -219,7 +220,7 @@ func TestSpaceAgain(t *testing.T) {
 		t.Fatal("told no more although there is no space")
 	}
 	fsys.SetFull(false)
-	waitFor(t, func() bool { return !l.Stats().DiskFull })
+	wait.For(t, "the end of DiskFull", func() bool { return !l.Stats().DiskFull })
 }
 
 // TestDiskFullAtWrite: without preallocation a full disk shows at the write, which may be short.
@@ -260,7 +261,7 @@ func TestDiskFullAtWrite(t *testing.T) {
 		case <-time.After(5 * time.Second):
 			t.Fatal("did not go on by itself")
 		}
-		waitFor(t, func() bool { return l.Reserve(100) == nil })
+		wait.For(t, "space", func() bool { return l.Reserve(100) == nil })
 		put(t, l, 1)
 		if got, _ := readAll(t, l, start, ReaderOptions{}); got != 4 {
 			t.Fatalf("%d frames", got)
@@ -269,17 +270,6 @@ func TestDiskFullAtWrite(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-}
-
-func waitFor(t testing.TB, ok func() bool) {
-	t.Helper()
-	for range 500 {
-		if ok() {
-			return
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
-	t.Fatal("did not happen")
 }
 
 // TestFaultAtEveryStepOfOpen stops Open after every number of writes, crashes, and opens again.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -101,7 +102,7 @@ func TestCapAndPolicies(t *testing.T) {
 		t.Fatalf("visible %d", l.Visible())
 	}
 	d.SetPolicy(Always)
-	waitFor(t, func() bool { return l.Durable() == 6 })
+	wait.For(t, "a sync", func() bool { return l.Durable() == 6 })
 	l.Begin(1, ByClient, 0, 0)
 	l.Append(set("a", "b"))
 	next := l.End()
@@ -187,7 +188,7 @@ func TestEverySecond(t *testing.T) {
 	d, _ := mustOpen(t, testOptions(vfs.NewMem()))
 	l := d.Log(0)
 	put(t, l, 2)
-	waitFor(t, func() bool { return l.Durable() == 2 })
+	wait.For(t, "a sync", func() bool { return l.Durable() == 2 })
 	if c := l.DurableTail(); c != l.Tail() {
 		t.Fatal(c)
 	}

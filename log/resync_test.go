@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -51,8 +52,8 @@ func TestPassing(t *testing.T) {
 					t.Fatalf("%v, sticky %v", err, l.Err())
 				}
 				fsys.Inject(nil)
-				waitFor(t, func() bool { return step.act(l) == nil })
-				waitFor(t, func() bool { return l.Reserve(100) == nil && !l.Stats().DiskFull })
+				wait.For(t, "the step works", func() bool { return step.act(l) == nil })
+				wait.For(t, "space", func() bool { return l.Reserve(100) == nil && !l.Stats().DiskFull })
 				put(t, l, 1)
 				if n, end := readAll(t, l, start, ReaderOptions{Follow: true}); n != 4 {
 					t.Fatalf("%d frames up to %v", n, end)
@@ -88,14 +89,14 @@ func TestDurableWhileFull(t *testing.T) {
 	l.Begin(1, ByClient, 0, 0)
 	l.Append(set("a", "b"))
 	l.End()
-	waitFor(t, func() bool {
+	wait.For(t, "the log has noticed the fault", func() bool {
 		if err := l.Sync(); !errors.Is(err, ErrDiskFull) {
 			t.Fatal(err)
 		}
 		return l.Durable() == 2
 	})
 	fsys.Inject(nil)
-	waitFor(t, func() bool { return l.Sync() == nil && l.Durable() == 3 })
+	wait.For(t, "a sync", func() bool { return l.Sync() == nil && l.Durable() == 3 })
 }
 
 // forgetful is a file system that forgets, as Linux does, which pages a failed fsync could not
@@ -188,13 +189,13 @@ func TestFailedSync(t *testing.T) {
 		}
 		fsys.fail(nil, false)
 		if drop {
-			waitFor(t, func() bool { return l.Err() != nil })
+			wait.For(t, "the log fails", func() bool { return l.Err() != nil })
 			if err := l.Sync(); !errors.Is(err, ErrFailed) || l.Durable() != 3 {
 				t.Fatalf("%v, durable %d", err, l.Durable())
 			}
 			continue
 		}
-		waitFor(t, func() bool { return l.Reserve(1) == nil })
+		wait.For(t, "space", func() bool { return l.Reserve(1) == nil })
 		if err := l.Sync(); err != nil || l.Durable() != 53 {
 			t.Fatalf("%v, durable %d", err, l.Durable())
 		}

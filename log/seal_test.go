@@ -15,6 +15,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -260,7 +261,7 @@ func TestSealConcurrently(t *testing.T) {
 		}
 	}
 	wg.Wait()
-	waitFor(t, func() bool {
+	wait.For(t, "the sealer", func() bool {
 		d.kickMaintenance()
 		st := d.Log(0).Stats()
 		st.Add(d.Log(1).Stats())

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -268,7 +269,7 @@ func TestEphemeral(t *testing.T) {
 	for range 300 {
 		put(t, l, 3)
 	}
-	waitFor(t, func() bool { put(t, l, 1); return l.Segments() < 12 && l.Oldest().Offset > 0 })
+	wait.For(t, "old segments go", func() bool { put(t, l, 1); return l.Segments() < 12 && l.Oldest().Offset > 0 })
 	if n, _ := readAll(t, l, Cursor{l.Generation(), l.Base()}, ReaderOptions{Feed: true}); n < 20 {
 		t.Fatal(n)
 	}

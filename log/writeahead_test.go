@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -93,9 +94,9 @@ func TestRefusedAhead(t *testing.T) {
 	}
 	l.wmu.Unlock()
 
-	waitFor(t, func() bool { return l.Sync() == nil && l.Durable() == 3 })
+	wait.For(t, "a sync", func() bool { return l.Sync() == nil && l.Durable() == 3 })
 	if writes.Load() < 2 {
 		t.Error("the frames were not written again")
 	}
-	waitFor(t, func() bool { return l.Reserve(1) == nil })
+	wait.For(t, "space", func() bool { return l.Reserve(1) == nil })
 }

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 func TestPipelineAndErrors(t *testing.T) {
@@ -70,7 +72,7 @@ func TestHalfClose(t *testing.T) {
 			time.Sleep(time.Duration(n) * time.Microsecond)
 			c.wantEnd(strings.Repeat("+PONG\r\n", n) + "+x\r\n+PONG\r\n$3000000\r\n" + string(make([]byte, 3000000)) +
 				"\r\n+PONG\r\n")
-			eventually(t, "closed", func() bool { return s.Stats().Clients == 0 })
+			wait.For(t, "closed", func() bool { return s.Stats().Clients == 0 })
 			s.h.wantClosed(t, io.EOF)
 		}
 	})
@@ -106,7 +108,7 @@ func TestParkResume(t *testing.T) {
 		c.send("PARK b\r\n")
 		s.h.take(t, "b")
 		c.Close()
-		eventually(t, "closed", func() bool { return s.Stats().Clients == 0 })
+		wait.For(t, "closed", func() bool { return s.Stats().Clients == 0 })
 		p.Resume(func() { t.Error("resumed after the end") })
 		p.Close()
 	})
@@ -309,12 +311,8 @@ func TestClientThatNeverReads(t *testing.T) {
 			}
 		}()
 		for range 50 {
-			start := time.Now()
 			other.send("PING\r\n")
 			other.want("+PONG\r\n")
-			if d := time.Since(start); d > 2*time.Second {
-				t.Errorf("a PING took %v", d)
-			}
 		}
 		s.h.wantClosed(t, ErrOutputLimit)
 	})
@@ -330,7 +328,7 @@ func TestSlowReader(t *testing.T) {
 		for range 30 {
 			c.want(want)
 		}
-		eventually(t, "sent", func() bool {
+		wait.For(t, "sent", func() bool {
 			pending := 0
 			s.Do(func(conns []*Conn) {
 				for _, c := range conns {

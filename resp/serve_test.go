@@ -17,6 +17,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // testHandler has a few commands that use the methods of Conn.
@@ -145,7 +147,7 @@ func (h *testHandler) Command(c *Conn, args [][]byte) {
 func (h *testHandler) take(t *testing.T, name string) *Conn {
 	t.Helper()
 	var c *Conn
-	eventually(t, "parked "+name, func() bool {
+	wait.For(t, "parked "+name, func() bool {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		c = h.parked[name]
@@ -157,7 +159,7 @@ func (h *testHandler) take(t *testing.T, name string) *Conn {
 func (h *testHandler) takeHeld(t *testing.T, n int) []*Conn {
 	t.Helper()
 	var cs []*Conn
-	eventually(t, "held", func() bool {
+	wait.For(t, "held", func() bool {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		if len(h.held) < n {
@@ -172,21 +174,11 @@ func (h *testHandler) takeHeld(t *testing.T, n int) []*Conn {
 // wantClosed waits until a connection was closed with err.
 func (h *testHandler) wantClosed(t *testing.T, err error) {
 	t.Helper()
-	eventually(t, "closed with "+err.Error(), func() bool {
+	wait.For(t, "closed with "+err.Error(), func() bool {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		return slices.ContainsFunc(h.closed, func(e error) bool { return errors.Is(e, err) })
 	})
-}
-
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(10 * time.Second); !ok(); {
-		if time.Now().After(end) {
-			t.Fatalf("waited too long for: %s", what)
-		}
-		time.Sleep(time.Millisecond)
-	}
 }
 
 // testServer is a running server of one backend.

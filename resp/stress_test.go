@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // TestAnnouncements lets 1,000 clients announce 512 MiB each. The memory must not grow, and other
@@ -20,12 +22,12 @@ func TestAnnouncements(t *testing.T) {
 		for i := range conns {
 			conns[i] = s.dial(t)
 		}
-		eventually(t, "connected", func() bool { return s.Stats().Clients == n+1 })
+		wait.For(t, "connected", func() bool { return s.Stats().Clients == n+1 })
 		before := heap()
 		for _, c := range conns {
 			c.send("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$536870912\r\nx")
 		}
-		eventually(t, "received", func() bool {
+		wait.For(t, "received", func() bool {
 			var mu sync.Mutex
 			got := 0
 			s.Do(func(conns []*Conn) {
@@ -98,6 +100,6 @@ func TestCloseRaces(t *testing.T) {
 			})
 		}
 		wg.Wait()
-		eventually(t, "all closed", func() bool { return s.Stats().Clients == 0 })
+		wait.For(t, "all closed", func() bool { return s.Stats().Clients == 0 })
 	})
 }

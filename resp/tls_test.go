@@ -11,6 +11,8 @@ import (
 	"net"
 	"testing"
 	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // serverTLS returns a configuration with a new certificate.
@@ -95,7 +97,7 @@ func TestUnfinishedHandshake(t *testing.T) {
 	s := startTLS(t, Config{})
 	s.tls = false
 	c := s.dial(t)
-	eventually(t, "counted", func() bool { return s.Stats().Clients == 1 })
+	wait.For(t, "counted", func() bool { return s.Stats().Clients == 1 })
 	if err := s.Shutdown(context.Background()); err != nil {
 		t.Error(err)
 	}
@@ -107,5 +109,5 @@ func TestHandshakeHasALimitWithoutAnIdleTimeout(t *testing.T) {
 	s.tls = false
 	s.handshakeLimit.Store(int64(time.Millisecond))
 	s.dial(t).wantEnd("")
-	eventually(t, "no longer counted", func() bool { return s.Stats().Clients == 0 })
+	wait.For(t, "no longer counted", func() bool { return s.Stats().Clients == 0 })
 }

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // mover answers each request with its last argument and the number of the connection's moves. The
@@ -102,7 +104,7 @@ func TestDetachAndAdopt(t *testing.T) {
 		if err := <-sent; err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "no client is counted", func() bool { return m.srv.Stats().Clients == 0 })
+		wait.For(t, "no client is counted", func() bool { return m.srv.Stats().Clients == 0 })
 	})
 }
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // oracle is a real redis-server to compare replies with.
@@ -59,15 +60,10 @@ func startServer(t *testing.T, path string) *oracle {
 		_ = cmd.Wait()
 	})
 	o := &oracle{}
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(20 * time.Millisecond) {
+	wait.NoError(t, "Redis listens", func() (err error) {
 		o.conn, err = net.Dial("tcp", l.Addr().String())
-		if err == nil {
-			break
-		}
-		if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
-	}
+		return err
+	})
 	t.Cleanup(func() { o.conn.Close() })
 	o.r = bufio.NewReader(o.conn)
 	for line := range strings.SplitSeq(o.run(t, words("INFO", "server")), "\r\n") {

@@ -10,12 +10,12 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	embedded "github.com/kevydb/kevy"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/internal/vfs"
 )
@@ -82,13 +82,11 @@ func TestSlowLoad(t *testing.T) {
 
 func askWhileLoading(t *testing.T, addr string) {
 	t.Helper()
-	c, err := wire.Dial(addr)
-	for end := time.Now().Add(time.Minute); err != nil && time.Now().Before(end); c, err = wire.Dial(addr) {
-		time.Sleep(20 * time.Millisecond)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	var c *wire.Conn
+	wait.NoError(t, "the port is open", func() (err error) {
+		c, err = wire.Dial(addr)
+		return err
+	})
 	defer c.Close()
 	for _, step := range [][2]string{
 		{"PING", "-LOADING"},

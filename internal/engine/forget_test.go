@@ -16,6 +16,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/gate"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/traces"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
@@ -66,11 +67,12 @@ func withSecret(t *testing.T, fs vfs.FS) *gate.Store {
 // awaitForgotten waits until the directory has finished, and checks that the secret is gone.
 func awaitForgotten(t *testing.T, s *gate.Store, fs vfs.FS) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); !s.E.ForgetStatus().Done; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("not forgotten: %+v", s.E.ForgetStatus())
+	wait.NoError(t, "forgetting", func() error {
+		if status := s.E.ForgetStatus(); !status.Done {
+			return fmt.Errorf("%+v", status)
 		}
-	}
+		return nil
+	})
 	if files := traces.Find(t, fs, gate.Dir, secret); files != nil {
 		t.Errorf("the secret is in %q", files)
 	}

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -65,12 +65,7 @@ func TestFieldsExpire(t *testing.T) {
 	}
 	clock.Advance(1)
 	s.E.SetActiveExpire(true)
-	for deadline := time.Now().Add(10 * time.Second); s.Do("DBSIZE") != ":1\r\n"; {
-		if time.Now().After(deadline) {
-			t.Fatal("the expirer does not delete fields")
-		}
-		time.Sleep(time.Millisecond)
-	}
+	wait.For(t, "the expirer deletes fields", func() bool { return s.Do("DBSIZE") == ":1\r\n" })
 	s.Do("MULTI ; HSET h x 1 ; HPEXPIRE h 1 FIELDS 1 x")
 	clock.Advance(1)
 	s.E.SetActiveExpire(false)
@@ -106,10 +101,5 @@ func TestManyDueFields(t *testing.T) {
 	l := s.E.Dir().Log(0)
 	n := l.Appended()
 	s.E.SetActiveExpire(true)
-	for deadline := time.Now().Add(10 * time.Second); l.Appended() < n+(2000-512)/128; {
-		if time.Now().After(deadline) {
-			t.Fatal("the expirer does not delete fields")
-		}
-		time.Sleep(time.Millisecond)
-	}
+	wait.For(t, "the expirer deletes fields", func() bool { return l.Appended() >= n+(2000-512)/128 })
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -20,16 +21,14 @@ import (
 // until waits until the snapshots are in a certain state.
 func until(t *testing.T, s *gate.Store, what string, ok func(engine.SaveStatus) bool) engine.SaveStatus {
 	t.Helper()
-	for end := time.Now().Add(30 * time.Second); ; {
-		st := s.E.SaveStatus()
-		if ok(st) {
-			return st
+	var st engine.SaveStatus
+	wait.NoError(t, what, func() error {
+		if st = s.E.SaveStatus(); !ok(st) {
+			return fmt.Errorf("%+v", st)
 		}
-		if time.Now().After(end) {
-			t.Fatalf("never: %s: %+v", what, st)
-		}
-		time.Sleep(time.Millisecond)
-	}
+		return nil
+	})
+	return st
 }
 
 func count(n int) func(engine.SaveStatus) bool {

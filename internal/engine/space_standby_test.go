@@ -2,15 +2,16 @@ package engine_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -52,14 +53,12 @@ func TestFullDiskAtStart(t *testing.T) {
 					t.Error("SAVE on the full disk succeeded")
 				}
 				ffs.SetFull(false)
-				for end := time.Now().Add(10 * time.Second); ; time.Sleep(10 * time.Millisecond) {
-					if got, _ := s.Try("SET f 6"); got == "+OK\r\n" {
-						break
+				wait.NoError(t, "writes with space", func() error {
+					if got, _ := s.Try("SET f 6"); got != "+OK\r\n" {
+						return fmt.Errorf("%q, %+v", got, e.Stats().Disk)
 					}
-					if time.Now().After(end) {
-						t.Fatalf("no writes with space: %+v", e.Stats().Disk)
-					}
-				}
+					return nil
+				})
 				if e.Dir().Pins()["somebody"] == nil {
 					t.Error("the log is not held for who asked for it at the start")
 				}

@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
@@ -60,11 +61,7 @@ func TestOneRefusal(t *testing.T) {
 		t.Fatalf("the write was not refused: %.60q", got)
 	}
 	s.E.LookAtSpace()
-	for end := time.Now().Add(10 * time.Second); s.E.Dir().LacksSpace(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("the log still lacks space")
-		}
-	}
+	wait.For(t, "space for the log", func() bool { return !s.E.Dir().LacksSpace() })
 	if got := s.Do("SET a 1"); got != "+OK\r\n" {
 		t.Errorf("a write with space: %q", got)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -394,11 +395,7 @@ func TestSumWhereNothingIsLeft(t *testing.T) {
 	if err := b.l.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	for end := time.Now().Add(10 * time.Second); b.l.Segments() < 2; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("no segment ended")
-		}
-	}
+	wait.For(t, "a segment ends", func() bool { return b.l.Segments() >= 2 })
 	b.write("SET a 1")
 	if err := b.l.Flush(); err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -48,11 +49,7 @@ func TestClockAhead(t *testing.T) {
 	s.Do("SET b 1")
 	s.Clock.Advance(10 - year)
 	s.Do("SET c 1")
-	for end := time.Now().Add(10 * time.Second); s.E.Dir().Log(0).Segments() < 2; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("no segment with the clock's time began")
-		}
-	}
+	wait.For(t, "a segment with the clock's time", func() bool { return s.E.Dir().Log(0).Segments() >= 2 })
 	s.Clock.Advance(10)
 	s.Do("SET d 1")
 	then := s.Clock.Now()

@@ -19,6 +19,7 @@ import (
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/relay/sink"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/kevytest"
 	"github.com/kevydb/kevy/log"
@@ -260,14 +261,15 @@ func (g *rig) stop() {
 // until waits for a condition while the relay runs.
 func (g *rig) until(what string, holds func() bool) {
 	g.t.Helper()
-	for limit := time.Now().Add(time.Minute); !holds(); time.Sleep(2 * time.Millisecond) {
+	wait.NoError(g.t, what, func() error {
+		if holds() {
+			return nil
+		}
 		if len(g.ended) > 0 {
 			g.t.Fatalf("waiting until %s: the relay has ended: %v", what, <-g.ended)
 		}
-		if time.Now().After(limit) {
-			g.t.Fatalf("waiting until %s: %+v", what, g.relay.Status())
-		}
-	}
+		return fmt.Errorf("%+v", g.relay.Status())
+	})
 }
 
 // tails returns the cursors of a server's next changes, or nil if the server does not tell.

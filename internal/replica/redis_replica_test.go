@@ -14,6 +14,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -183,17 +184,17 @@ func (p *stockPeer) end() {
 // until waits until enough returns true for the bytes sent, and returns them.
 func (p *stockPeer) until(t *testing.T, enough func(sent []byte) bool) []byte {
 	t.Helper()
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(time.Millisecond) {
+	var sent []byte
+	wait.NoError(t, "enough bytes", func() error {
 		p.mu.Lock()
-		sent := bytes.Clone(p.sent)
+		sent = bytes.Clone(p.sent)
 		p.mu.Unlock()
-		if enough(sent) {
-			return sent
+		if !enough(sent) {
+			return fmt.Errorf("only %d bytes were sent: %.300q", len(sent), sent)
 		}
-		if time.Now().After(end) {
-			t.Fatalf("only %d bytes were sent: %.300q", len(sent), sent)
-		}
-	}
+		return nil
+	})
+	return sent
 }
 
 // online reports whether sent has the whole copy, and the primary counts the replica as online.

@@ -9,6 +9,7 @@ import (
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/server/role"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
@@ -50,16 +51,16 @@ func TestAuthors(t *testing.T) {
 	worker.want("CLIENT SETNAME "+long+long, "+OK")
 	worker.send("BLPOP jobs 0")
 	// The count of blocked clients would not do: it includes the replica while it waits for frames.
-	eventually(t, "BLPOP to wait", func() bool { return plain.field("clients", "total_blocking_keys") == "1" })
+	wait.For(t, "BLPOP to wait", func() bool { return plain.field("clients", "total_blocking_keys") == "1" })
 	ann.want("RPUSH jobs 1", ":1")
 	worker.read()
 
 	ann.want("SET brief 1 PX 1", "+OK")
-	eventually(t, "expiry", func() bool { return ann.do("GET brief") == "nil" })
+	wait.For(t, "expiry", func() bool { return ann.do("GET brief") == "nil" })
 
 	// The names change within one pipeline.
 	a.raw("INCR n\r\nCLIENT SETNAME one\r\nINCR n\r\nAUTH ann pw\r\nINCR n\r\nRESET\r\nINCR n\r\nQUIT\r\n")
-	eventually(t, "the pipeline", func() bool { return plain.do("GET n") == "4" })
+	wait.For(t, "the pipeline", func() bool { return plain.do("GET n") == "4" })
 
 	b.follows(a)
 	for _, s := range []*testServer{a, b} {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -169,13 +170,13 @@ func TestClientKillWhileBlocked(t *testing.T) {
 	c, v := s.client(), s.client()
 	id := v.do("CLIENT ID")[1:]
 	v.send("WAIT 1 0")
-	eventually(t, "the client is blocked", func() bool { return c.field("clients", "blocked_clients") == "1" })
+	wait.For(t, "the client is blocked", func() bool { return c.field("clients", "blocked_clients") == "1" })
 	if list := c.do("CLIENT LIST ID " + id); !strings.Contains(list, " flags=b ") {
 		t.Errorf("flags of a blocked client: %q", list)
 	}
 	c.want("CLIENT KILL ID "+id, ":1")
 	v.gone()
-	eventually(t, "nobody is blocked", func() bool { return c.field("clients", "blocked_clients") == "0" })
+	wait.For(t, "nobody is blocked", func() bool { return c.field("clients", "blocked_clients") == "0" })
 }
 
 func TestClientUnblock(t *testing.T) {
@@ -197,7 +198,7 @@ func TestClientUnblock(t *testing.T) {
 		{read, " ERROR", "-UNBLOCKED client unblocked via CLIENT UNBLOCK"},
 	} {
 		v.send(tc.waits)
-		eventually(t, "unblocked", func() bool { return c.do("CLIENT UNBLOCK "+id+tc.reason) == ":1" })
+		wait.For(t, "unblocked", func() bool { return c.do("CLIENT UNBLOCK "+id+tc.reason) == ":1" })
 		if got := v.read(); got != tc.want {
 			t.Errorf("%s%s: %s, want %s", tc.waits, tc.reason, got, tc.want)
 		}
@@ -251,7 +252,7 @@ func TestClientPause(t *testing.T) {
 	r.want("GET k", "nil")
 	w.send("SET k 1")
 	q.send("EXEC")
-	eventually(t, "blocked", func() bool { return c.field("clients", "blocked_clients") == "2" })
+	wait.For(t, "blocked", func() bool { return c.field("clients", "blocked_clients") == "2" })
 	w.silent()
 	q.silent()
 	c.want("GET k", "nil")
@@ -271,9 +272,9 @@ func TestClientPause(t *testing.T) {
 	}
 	c.want("CLIENT PAUSE 100000 WRITE", "+OK")
 	w.send("SET gone 1")
-	eventually(t, "blocked", func() bool { return c.field("clients", "blocked_clients") == "1" })
+	wait.For(t, "blocked", func() bool { return c.field("clients", "blocked_clients") == "1" })
 	w.Close()
-	eventually(t, "the paused client has gone", func() bool { return c.field("clients", "blocked_clients") == "0" })
+	wait.For(t, "the paused client has gone", func() bool { return c.field("clients", "blocked_clients") == "0" })
 	c.want("CLIENT UNPAUSE", "+OK")
 	c.want("GET gone", "nil")
 }
@@ -298,7 +299,7 @@ func TestPauseHoldsExpiry(t *testing.T) {
 	p.send("PFCOUNT hll")
 	q.send("PUBLISH ch msg")
 	for _, read := range []string{"GET k", "GET other", "HGET h f"} {
-		eventually(t, read, func() bool { return c.do(read) == "nil" })
+		wait.For(t, read, func() bool { return c.do(read) == "nil" })
 	}
 	c.want("MULTI", "+OK")
 	c.want("GET k", "+QUEUED")
@@ -309,12 +310,12 @@ func TestPauseHoldsExpiry(t *testing.T) {
 	if got := tails(); got != before {
 		t.Errorf("the log grew during the pause: %s, was %s", got, before)
 	}
-	eventually(t, "blocked", func() bool { return c.field("clients", "blocked_clients") == "2" })
+	wait.For(t, "blocked", func() bool { return c.field("clients", "blocked_clients") == "2" })
 	c.want("CLIENT UNPAUSE", "+OK")
 	if got := p.read() + q.read(); got != ":1:0" {
 		t.Errorf("PFCOUNT, PUBLISH: %s", got)
 	}
-	eventually(t, "expired", func() bool { return c.field("stats", "expired_keys") == "2" && c.do("EXISTS h") == ":0" })
+	wait.For(t, "expired", func() bool { return c.field("stats", "expired_keys") == "2" && c.do("EXISTS h") == ":0" })
 }
 
 func TestPausedPipelineKeepsItsOrder(t *testing.T) {

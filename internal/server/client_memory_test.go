@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -39,7 +40,7 @@ func (c *client) unfinished(by *client, name string, n int) {
 	if err := c.Flush(); err != nil {
 		c.t.Fatal(err)
 	}
-	eventually(c.t, "the argument arrives", func() bool {
+	wait.For(c.t, "the argument arrives", func() bool {
 		list := by.do("CLIENT LIST")
 		return strings.Contains(list, fmt.Sprintf("qbuf=%d ", n)) || !strings.Contains(list, " name="+name+" ")
 	})
@@ -262,7 +263,7 @@ func TestPermissionLostWhileWaiting(t *testing.T) {
 	c.want("ACL SETUSER alice on nopass +@all ~*", "+OK")
 	d.want("AUTH alice x", "+OK")
 	d.send("BLPOP list 0")
-	eventually(t, "it waits", func() bool { return c.field("clients", "blocked_clients") == "1" })
+	wait.For(t, "it waits", func() bool { return c.field("clients", "blocked_clients") == "1" })
 	c.want("ACL SETUSER alice resetkeys", "+OK")
 	c.want("RPUSH list a", ":1")
 	if got := d.read(); got != "-NOPERM No permissions to access a key" {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // A server without cluster-enabled gets markers as a replica of a replica group. It can't redirect,
@@ -14,7 +15,7 @@ func TestOtherSlotsOutsideClusterMode(t *testing.T) {
 	c, waiter := s.client(), s.client()
 	c.want("MSET a 1 b 2", "+OK")
 	waiter.send("XREAD BLOCK 0 STREAMS {a}s $")
-	eventually(t, "the client waits", func() bool { return s.eng.Stats().WaitedKeys == 1 })
+	wait.For(t, "the client waits", func() bool { return s.eng.Stats().WaitedKeys == 1 })
 
 	var a slot.Set
 	a.Add(slot.Of([]byte("a")))

@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // The key a is in the slot that the tests move, and b stays.
@@ -64,7 +65,7 @@ func (s *testServer) markSlotOfA(event slot.Event) {
 // awaitBlocked waits until n clients wait for something.
 func (s *testServer) awaitBlocked(n int) {
 	s.t.Helper()
-	eventually(s.t, fmt.Sprint(n, " clients wait"), func() bool { return s.blocked.Load() == int64(n) })
+	wait.For(s.t, fmt.Sprint(n, " clients wait"), func() bool { return s.blocked.Load() == int64(n) })
 }
 
 func TestClusterOfOne(t *testing.T) {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // longest runs a command while another client writes, and returns the share of its time that the
@@ -43,7 +45,7 @@ func TestWritersGoOn(t *testing.T) {
 	}
 	writer.want("SET k0 v PX 1", "+OK")
 	writer.want("SET k1 v EX 1000", "+OK")
-	eventually(t, "the key is gone", func() bool { return writer.do("GET k0") == "nil" })
+	wait.For(t, "the key is gone", func() bool { return writer.do("GET k0") == "nil" })
 	for _, line := range []string{"PREFIX.DIGEST k", "PREFIX.STATS k", "DEBUG DIGEST", "KEYS *9999*"} {
 		// Three times in a row can't be luck. More tries are for a busy machine.
 		free := 0
@@ -101,7 +103,7 @@ func TestLongReplies(t *testing.T) {
 	c.do("HELLO 3")
 	c.want("CLIENT TRACKING ON", "+OK")
 	c.send("LRANGE l 0 -1")
-	eventually(t, "the command has begun", func() bool {
+	wait.For(t, "the command has begun", func() bool {
 		return strings.HasPrefix(other.field("commandstats", "cmdstat_lrange"), "calls=3,")
 	})
 	other.want("DEL l", ":1")

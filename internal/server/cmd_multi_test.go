@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // multiCases has the cases of TestMulti.
@@ -164,7 +166,7 @@ func TestTimeStandsStill(t *testing.T) {
 		t.Errorf("in a script: %s", got)
 	}
 	before := c.do("TIME")
-	eventually(t, "time goes on", func() bool { return c.do("TIME") != before })
+	wait.For(t, "time goes on", func() bool { return c.do("TIME") != before })
 }
 
 func TestWatch(t *testing.T) {

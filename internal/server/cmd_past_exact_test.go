@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // all runs commands that must not fail.
@@ -71,7 +73,7 @@ func TestPastRestoresStreams(t *testing.T) {
 func TestPastDeadlines(t *testing.T) {
 	c := start(t, testOptions{}).client()
 	c.all("MULTI", "SET k v PX 20", "APPEND k w", "HSET h a 1 b 2", "HPEXPIRE h 20 FIELDS 1 a", "EXEC")
-	eventually(t, "the expiry is in the log", func() bool {
+	wait.For(t, "the expiry is in the log", func() bool {
 		c.all("EXISTS k", "HGET h a")
 		k, _ := c.pages("k", 10)
 		h, _ := c.pages("h", 10)
@@ -99,7 +101,7 @@ func TestPastDeadlines(t *testing.T) {
 func TestPastWithEqualCursors(t *testing.T) {
 	c := start(t, testOptions{random: func() uint64 { return 7 }}).client()
 	c.want("SET k v PX 5", "+OK")
-	eventually(t, "the key is gone", func() bool { return c.do("GET k") == "nil" })
+	wait.For(t, "the key is gone", func() bool { return c.do("GET k") == "nil" })
 	moment()
 
 	// The other shard gets one frame, so its tail is the cursor of the key's DEL.

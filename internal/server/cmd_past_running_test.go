@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -89,7 +90,7 @@ func TestPastRestoreKilled(t *testing.T) {
 	p.admin.want("CLIENT KILL ID "+id, ":1")
 	c.gone()
 	resume()
-	eventually(t, "the restore ends", func() bool {
+	wait.For(t, "the restore ends", func() bool {
 		return strings.Contains(p.admin.do("INFO commandstats"), "failed_calls=1")
 	})
 	p.admin.want("EXISTS k", ":0")
@@ -103,7 +104,7 @@ func TestPastRestoreAdmittedAgain(t *testing.T) {
 		c, _, resume := p.begin("PAST.RESTORE THEN KEY k")
 		p.admin.want("CLIENT PAUSE 100000 WRITE", "+OK")
 		resume()
-		eventually(t, "the restore waits or ends", func() bool {
+		wait.For(t, "the restore waits or ends", func() bool {
 			return strings.Contains(p.admin.do("INFO clients"), "blocked_clients:1") || p.admin.do("EXISTS k") == ":1"
 		})
 		p.admin.want("EXISTS k", ":0")

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // undo runs PAST.UNDO, compares the numbers of changed keys and conflicts, and returns the ID.
@@ -55,7 +57,7 @@ func TestUndoDeploy(t *testing.T) {
 	good.all("HSET u plan free name Ada city Rome", "SET n 1", "SET session x")
 	bad.all("CLIENT SETNAME v42", "HSET u plan pro city Oslo extra 1", "SET n 2", "PEXPIRE session 1", "SET made 1")
 	good.all("HSET u name Grace city Bern")
-	eventually(t, "the session has expired", func() bool { return good.do("EXISTS session") == ":0" })
+	wait.For(t, "the session has expired", func() bool { return good.do("EXISTS session") == ":0" })
 
 	good.has("PAST.UNDO SINCE -1h CLIENT v42", "keys :4 conflicts :1",
 		"*[db :0 key u part field name plan found pro former free]",
@@ -135,7 +137,7 @@ func TestUndoKeepsExpiry(t *testing.T) {
 	c.all("MULTI", "SET a 1 PXAT "+at, "SET b 1 PXAT "+at, "SET c 1 PXAT "+at, "HSET h f 1 g 1",
 		"HPEXPIREAT h "+at+" FIELDS 1 f", "EXEC")
 	c.all("CLIENT SETNAME bad", "DEL a h", "SET b 2 KEEPTTL", "PERSIST c")
-	eventually(t, "b has expired", func() bool { return c.do("EXISTS b") == ":0" })
+	wait.For(t, "b has expired", func() bool { return c.do("EXISTS b") == ":0" })
 	c.has("PAST.UNDO SINCE -1h CLIENT bad", "conflicts :0")
 	c.want("EXISTS a b c", ":0")
 	c.want("HGETALL h", "*[g 1]")

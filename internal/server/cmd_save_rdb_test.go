@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -19,7 +20,7 @@ func TestLastSaveWaitsForRDBFile(t *testing.T) {
 	c := s.client()
 	shows := func(running, saves, status string) {
 		t.Helper()
-		eventually(t, "in progress "+running+", saves "+saves+", status "+status, func() bool {
+		wait.For(t, "in progress "+running+", saves "+saves+", status "+status, func() bool {
 			return c.field("persistence", "rdb_bgsave_in_progress") == running &&
 				c.field("persistence", "rdb_saves") == saves && c.field("persistence", "rdb_last_bgsave_status") == status
 		})
@@ -44,7 +45,7 @@ func TestLastSaveWaitsForRDBFile(t *testing.T) {
 	c.want("BGSAVE", "+Background saving started")
 	c.want("BGSAVE", "-ERR Background save already in progress")
 	c.want("SAVE", "-ERR Background save already in progress")
-	eventually(t, "the next second", func() bool { return s.eng.Now()/1000 > started+1 })
+	wait.For(t, "the next second", func() bool { return s.eng.Now()/1000 > started+1 })
 	if err := s.eng.SaveAfter(); err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +56,7 @@ func TestLastSaveWaitsForRDBFile(t *testing.T) {
 	shows("1", "0", "ok")
 
 	release()
-	eventually(t, "LASTSAVE moves", func() bool { return c.do("LASTSAVE") != before })
+	wait.For(t, "LASTSAVE moves", func() bool { return c.do("LASTSAVE") != before })
 	if !has("first") {
 		t.Error("LASTSAVE has moved, and the file lacks the key")
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -57,7 +58,7 @@ func TestStopWritesOnSaveError(t *testing.T) {
 	c.want("SET k x", misconf)
 	ffs.Inject(nil)
 	c.want("BGSAVE", "+Background saving started")
-	eventually(t, "writes again", func() bool { return c.do("SET k x") == "+OK" })
+	wait.For(t, "writes again", func() bool { return c.do("SET k x") == "+OK" })
 	if got := c.field("persistence", "snapshot_last_age_sec"); got == "-1" {
 		t.Error("no age of the snapshot")
 	}
@@ -86,7 +87,7 @@ func TestSavesExclude(t *testing.T) {
 	c.want("SET k v", "+OK")
 	began, done := slowSnapshots(ffs)
 	c.want("BGREWRITEAOF", "+Background append only file rewriting started")
-	eventually(t, "a rewrite", began.Load)
+	wait.For(t, "a rewrite", began.Load)
 	c.want("BGREWRITEAOF", "-ERR Background append only file rewriting already in progress")
 	c.want("BGSAVE", "-ERR Another child process is active (AOF?): can't BGSAVE right now.*")
 	if got := c.field("persistence", "aof_rewrite_in_progress") + c.field("persistence",
@@ -101,10 +102,10 @@ func TestSavesExclude(t *testing.T) {
 	ended := func(n int) func() bool {
 		return func() bool { st := s.eng.SaveStatus(); return st.Count == n && !st.Running }
 	}
-	eventually(t, "both", ended(2))
+	wait.For(t, "both", ended(2))
 	began, done = slowSnapshots(ffs)
 	c.want("BGSAVE", "+Background saving started")
-	eventually(t, "a snapshot", began.Load)
+	wait.For(t, "a snapshot", began.Load)
 	for _, cmd := range []string{"BGSAVE", "SAVE", "BGSAVE SCHEDULE"} {
 		c.want(cmd, "-ERR Background save already in progress")
 	}
@@ -113,12 +114,12 @@ func TestSavesExclude(t *testing.T) {
 		t.Errorf("aof_rewrite_scheduled:%s", got)
 	}
 	done()
-	eventually(t, "four", ended(4))
+	wait.For(t, "four", ended(4))
 	c.want("MULTI", "+OK")
 	c.want("BGSAVE", "+QUEUED")
 	c.want("BGREWRITEAOF", "+QUEUED")
 	c.want("EXEC", "*[+Background saving scheduled +Background append only file rewriting scheduled]")
-	eventually(t, "six", ended(6))
+	wait.For(t, "six", ended(6))
 }
 
 // TestShutdownSaves checks that SHUTDOWN takes a snapshot if the client or the save rules ask for
@@ -195,12 +196,12 @@ func TestConfiguredSnapshots(t *testing.T) {
 	c.save("")
 	c.want("SET k "+strings.Repeat("x", 20<<10), "+OK")
 	c.want("CONFIG SET auto-aof-rewrite-min-size 10kb", "+OK")
-	eventually(t, "a snapshot by growth", func() bool { return s.eng.SaveStatus().ByKind[engine.RewriteLog].Count == 1 })
+	wait.For(t, "a snapshot by growth", func() bool { return s.eng.SaveStatus().ByKind[engine.RewriteLog].Count == 1 })
 	c.want("CONFIG SET snapshot-keep 0", "-ERR*")
 	c.want("SNAPSHOT.PRUNE KEEP 0", "-ERR invalid KEEP*")
 	c.want("SNAPSHOT.PRUNE KEEP", "-ERR syntax error")
 	c.want("SNAPSHOT.PRUNE DRYRUN", "*[*[id *")
 	c.save("1 1")
 	c.want("SET k v", "+OK")
-	eventually(t, "a snapshot by rule", func() bool { return s.eng.SaveStatus().ByKind[engine.SaveData].Count == 1 })
+	wait.For(t, "a snapshot by rule", func() bool { return s.eng.SaveStatus().ByKind[engine.SaveData].Count == 1 })
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // testGroup is a replica group in this process. The test makes the decisions of package replgroup.
@@ -79,7 +80,7 @@ func (g *testGroup) follow(primary *testNode, nodes ...*testNode) {
 		n.host.Hold(replgroup.HoldNothing)
 	}
 	for _, n := range nodes {
-		eventually(g.t, "node "+n.id+" gets rounds", func() bool { return n.host.Progress().Linked })
+		wait.For(g.t, "node "+n.id+" gets rounds", func() bool { return n.host.Progress().Linked })
 	}
 }
 
@@ -97,7 +98,7 @@ func (g *testGroup) failOver(successor *testNode, others ...*testNode) {
 	g.t.Helper()
 	g.lead(successor, others...)
 	g.follow(successor, others...)
-	eventually(g.t, "the first round is committed", g.rounds.Begun)
+	wait.For(g.t, "the first round is committed", g.rounds.Begun)
 	successor.host.Hold(replgroup.HoldNothing)
 }
 
@@ -178,7 +179,7 @@ func (n *testNode) uncommitted(line string) *client {
 	before := n.role.Frames()
 	c := n.client()
 	c.send(line)
-	eventually(n.t, line+" is logged", func() bool { return n.role.Frames() > before })
+	wait.For(n.t, line+" is logged", func() bool { return n.role.Frames() > before })
 	return c
 }
 

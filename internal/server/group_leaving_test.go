@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // The tests here are about the ways other than replies by which state leaves a node.
@@ -30,7 +31,7 @@ func publishUncommitted(t *testing.T) (g *testGroup, listener *client) {
 	watcher := primary.client()
 	for i, line := range publishAfterWrite {
 		primary.sendEach(line)
-		eventually(t, line+" has run", func() bool {
+		wait.For(t, line+" has run", func() bool {
 			return strings.HasPrefix(watcher.field("commandstats", "cmdstat_publish"), fmt.Sprintf("calls=%d,", i+1))
 		})
 	}
@@ -73,7 +74,7 @@ func TestPublishOfAnUncommittedWriteNeverArrives(t *testing.T) {
 func (c *client) readUntil(text string) {
 	c.t.Helper()
 	var all []byte
-	eventually(c.t, "the connection has "+text, func() bool {
+	wait.For(c.t, "the connection has "+text, func() bool {
 		data, _, _ := c.ReadAll(time.Millisecond)
 		all = append(all, data...)
 		return bytes.Contains(all, []byte(text))
@@ -96,7 +97,7 @@ func TestOtherServersGetOnlyCommittedWrites(t *testing.T) {
 		host, port, _ := net.SplitHostPort(from.addr)
 		c := replica.client()
 		c.want("REPLICAOF "+host+" "+port, "+OK")
-		eventually(t, "the replica has a copy", func() bool { return c.do("GET k") == "old" })
+		wait.For(t, "the replica has a copy", func() bool { return c.do("GET k") == "old" })
 		stream := from.sendEach("SYNC")[0]
 		stream.readUntil("old")
 
@@ -111,7 +112,7 @@ func TestOtherServersGetOnlyCommittedWrites(t *testing.T) {
 	slow.holdAcks()
 	primary.uncommitted("SET k secret")
 	primary.uncommitted("DEL gone")
-	eventually(t, "the node has the writes", func() bool { return node.role.Frames() == primary.role.Frames() })
+	wait.For(t, "the node has the writes", func() bool { return node.role.Frames() == primary.role.Frames() })
 	target := start(t, testOptions{})
 	host, port, _ := net.SplitHostPort(target.addr)
 	primary.sendEach("GET gone", "MIGRATE "+host+" "+port+" k 0 60000 COPY")
@@ -138,7 +139,7 @@ func TestOtherServersGetOnlyCommittedWrites(t *testing.T) {
 	}
 	for _, s := range append(outside, target) {
 		c := s.client()
-		eventually(t, "the write arrives", func() bool { return c.do("GET k") == "secret" })
+		wait.For(t, "the write arrives", func() bool { return c.do("GET k") == "secret" })
 	}
 }
 
@@ -222,10 +223,10 @@ func TestUndoOverAFailover(t *testing.T) {
 	g.nodes[2].holdAcks()
 	primary.uncommitted("SET other v")
 	undo := primary.sendEach("PAST.UNDO COMMAND DEL")[0]
-	eventually(t, "the undo runs", func() bool { _, runs := primary.undoer.Progress(); return runs })
+	wait.For(t, "the undo runs", func() bool { _, runs := primary.undoer.Progress(); return runs })
 	primary.host.Hold(replgroup.HoldWrites)
 	g.nodes[2].unmute()
-	eventually(t, "the undo waits", func() bool { return primary.blocked.Load() > 0 })
+	wait.For(t, "the undo waits", func() bool { return primary.blocked.Load() > 0 })
 	c.want("EXISTS a b c", ":0")
 
 	primary.host.Halt()

@@ -14,6 +14,7 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/resp"
@@ -74,7 +75,7 @@ func TestRepliesWaitForMembers(t *testing.T) {
 			// Nothing shows the write, neither on the primary nor on a replica that has it.
 			slow.holdAcks()
 			writer := primary.uncommitted(c.write)
-			eventually(t, "the replica has the write", func() bool { return replica.role.Frames() == primary.role.Frames() })
+			wait.For(t, "the replica has the write", func() bool { return replica.role.Frames() == primary.role.Frames() })
 			onPrimary, onReplica := primary.sendEach(readsOfK...), replica.sendEach(readsOfK...)
 			saver := primary.sendEach("SAVE")[0]
 			allSilent(t, readsOfK, onPrimary)
@@ -136,9 +137,9 @@ func TestUnknownOutcomeClosesTheConnection(t *testing.T) {
 		successor.host.Halt()
 		writer, reader := old.uncommitted("SET k lost"), old.client()
 		reader.send("GET k")
-		eventually(t, "the third node has the write", func() bool { return third.role.Frames() == old.role.Frames() })
+		wait.For(t, "the third node has the write", func() bool { return third.role.Frames() == old.role.Frames() })
 		other := third.sendEach("GET k")[0]
-		eventually(t, "both reads have run", func() bool {
+		wait.For(t, "both reads have run", func() bool {
 			return strings.Contains(third.client().do("INFO commandstats"), "cmdstat_get:") &&
 				strings.Contains(old.client().do("INFO commandstats"), "cmdstat_get:")
 		})
@@ -193,7 +194,7 @@ func TestOnlyADeletionHidesAKey(t *testing.T) {
 	primary.want("DEBUG SET-ACTIVE-EXPIRE 0", "+OK")
 	primary.want("SET k v PX 1", "+OK")
 	logged := g.nodes[0].eng.Now()
-	eventually(t, "the TTL passes", func() bool { return g.nodes[0].eng.Now() > logged+1 })
+	wait.For(t, "the TTL passes", func() bool { return g.nodes[0].eng.Now() > logged+1 })
 	for _, c := range []*client{primary, replica} {
 		c.want("KEYS *", "*[k]")
 		c.want("SCAN 0 COUNT 1000", "*[0 *[k]]")
@@ -220,7 +221,7 @@ func TestNodesApplyWholeRounds(t *testing.T) {
 
 	for range 10 {
 		before := node.role.Frames()
-		eventually(t, "the node applies writes", func() bool { return node.role.Frames() > before })
+		wait.For(t, "the node applies writes", func() bool { return node.role.Frames() > before })
 		node.host.Halt()
 		if !node.host.Progress().Whole {
 			g.follow(primary, node) // it was catching up
@@ -271,7 +272,7 @@ func TestLargeRoundWaitsForRunningReads(t *testing.T) {
 		t.Error("a loop is in the middle of a turn, and all reads count as ended")
 	}
 	close(release)
-	eventually(t, "the reads have ended", node.runningEnded)
+	wait.For(t, "the reads have ended", node.runningEnded)
 }
 
 func TestClientThatConnectsDuringADeposalIsDisconnected(t *testing.T) {
@@ -365,7 +366,7 @@ func TestNodeWaitsForASlowRound(t *testing.T) {
 	<-reading
 	for range 2 {
 		last := link.Status().LastIO
-		eventually(t, "the node hears its primary", func() bool { return link.Status().LastIO != last })
+		wait.For(t, "the node hears its primary", func() bool { return link.Status().LastIO != last })
 	}
 	end()
 	if got := writer.read(); got != "+OK" {
@@ -397,11 +398,11 @@ func TestBusyScriptKeepsTheMembers(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := primary.client()
-	eventually(t, "the script is busy", func() bool { return fits(other.do("GET k"), "-BUSY *") })
+	wait.For(t, "the script is busy", func() bool { return fits(other.do("GET k"), "-BUSY *") })
 
 	for range 3 {
 		last := link.Status().LastIO
-		eventually(t, "the node hears its primary", func() bool { return link.Status().LastIO != last })
+		wait.For(t, "the node hears its primary", func() bool { return link.Status().LastIO != last })
 	}
 	other.want("SCRIPT KILL", "+OK")
 	script.read()

@@ -229,17 +229,6 @@ func (c *client) field(section, name string) string {
 	return ""
 }
 
-// eventually waits until check is true.
-func eventually(t testing.TB, what string, check func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); time.Sleep(2 * time.Millisecond) {
-		if check() {
-			return
-		}
-	}
-	t.Fatal("did not happen: " + what)
-}
-
 // raw sends bytes over a plain connection and returns all that comes back until it is closed or
 // silent.
 func (s *testServer) raw(data string) (reply string, closed bool) {

@@ -3,7 +3,8 @@ package server
 import (
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // TestHotKeys checks what HOTKEYS counts of transactions and scripts, that SAMPLE leaves commands
@@ -23,13 +24,7 @@ func TestHotKeys(t *testing.T) {
 	if got := c.do("HOTKEYS GET"); !strings.Contains(got, "total-net-bytes :428 by-net-bytes *[hot :340 warm :60]") {
 		t.Error(got)
 	}
-	begin := time.Now()
-	for !strings.Contains(c.do("HOTKEYS GET"), "tracking-active :0") {
-		time.Sleep(20 * time.Millisecond)
-		if time.Since(begin) > 10*time.Second {
-			t.Fatal("the session does not end")
-		}
-	}
+	wait.For(t, "the session ends", func() bool { return strings.Contains(c.do("HOTKEYS GET"), "tracking-active :0") })
 	c.want("HOTKEYS START METRICS 1 NET SAMPLE 1000000000000", "+OK")
 	c.want("SET hot 1", "+OK")
 	if got := c.do("HOTKEYS GET"); !strings.Contains(got, "all-slots :34 ") || !strings.Contains(got, "by-net-bytes *[]") {

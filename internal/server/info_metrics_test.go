@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // TestMetrics scrapes a server as Prometheus does.
@@ -78,9 +79,9 @@ func TestMetricsOfReplication(t *testing.T) {
 	if len(x.Replicas) != 1 || x.Replicas[0].Addr != "127.0.0.1:7" || x.Replicas[0].Behind != 0 || x.Link != nil {
 		t.Errorf("replicas: %+v, link: %+v", x.Replicas, x.Link)
 	}
-	eventually(t, "the link is up", func() bool { return follower.sample().Link.Up })
+	wait.For(t, "the link is up", func() bool { return follower.sample().Link.Up })
 	primary.shutdown()
-	eventually(t, "the lag grows", func() bool {
+	wait.For(t, "the lag grows", func() bool {
 		x := follower.sample()
 		return !x.Link.Up && x.Link.Lag(x.Now) > 0
 	})

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // redisFields are the fields of INFO by section that libraries and Redis's own tests read.
@@ -171,12 +173,12 @@ func TestLazyFreed(t *testing.T) {
 		c.want("SADD set"+line.String(), ":500")
 	}
 	c.want("UNLINK small large set", ":3")
-	eventually(t, "freed", func() bool { return c.field("memory", "lazyfreed_objects") == "1" })
+	wait.For(t, "freed", func() bool { return c.field("memory", "lazyfreed_objects") == "1" })
 	if n := c.field("memory", "lazyfree_pending_objects"); n != "0" {
 		t.Errorf("pending: %s", n)
 	}
 	c.want("SET k v PX 1", "+OK")
-	eventually(t, "expired", func() bool { return c.field("stats", "expired_keys") == "1" })
+	wait.For(t, "expired", func() bool { return c.field("stats", "expired_keys") == "1" })
 	c.want("CONFIG RESETSTAT", "+OK")
 	if n := c.field("memory", "lazyfreed_objects") + c.field("stats", "expired_keys"); n != "00" {
 		t.Errorf("after RESETSTAT: %s", n)

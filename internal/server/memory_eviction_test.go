@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -51,7 +52,7 @@ func TestEviction(t *testing.T) {
 				c.want("EXISTS key:0 key:1 key:2 key:3 key:4", ":5")
 			}
 			c.want("CONFIG SET maxmemory 1", "+OK")
-			eventually(t, "background eviction", func() bool {
+			wait.For(t, "background eviction", func() bool {
 				return c.do("EXISTS key:0 key:1") == ":0" && (!volatile || c.do("DBSIZE") == ":20") // all evictable keys are gone
 			})
 			if volatile {
@@ -78,7 +79,7 @@ func TestEvictionChoice(t *testing.T) {
 	}
 	c.want("OBJECT FREQ key:0", ":15")
 	c.want(fmt.Sprintf("CONFIG SET maxmemory %d", c.number("memory", "used_memory")-4000), "+OK")
-	eventually(t, "eviction", func() bool { return c.number("stats", "evicted_keys") > 10 })
+	wait.For(t, "eviction", func() bool { return c.number("stats", "evicted_keys") > 10 })
 	c.want("EXISTS key:0", ":1")
 	c.want("CONFIG SET maxmemory 0 maxmemory-policy noeviction", "+OK")
 }
@@ -105,7 +106,7 @@ func TestAccessClock(t *testing.T) {
 	if got := c.do("OBJECT IDLETIME h"); got == ":0" {
 		t.Errorf("idle time %s", got)
 	}
-	eventually(t, "x is not idle", func() bool { // the next second may begin between the two commands
+	wait.For(t, "x is not idle", func() bool { // the next second may begin between the two commands
 		c.want("SET x 2", "+OK")
 		return c.do("OBJECT IDLETIME x") == ":0"
 	})

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -186,7 +187,7 @@ func TestPortAnnounced(t *testing.T) {
 	at, c := source.client(), replica.client()
 	shown := func(port string) {
 		t.Helper()
-		eventually(t, "port="+port, func() bool {
+		wait.For(t, "port="+port, func() bool {
 			return strings.Contains(at.field("replication", "slave0"), ",port="+port+",")
 		})
 	}
@@ -224,6 +225,6 @@ func TestSourceAddress(t *testing.T) {
 			t.Errorf("from %q: %s", from, got)
 		}
 		replica.shutdown()
-		eventually(t, "the replica is gone", func() bool { return at.field("replication", "connected_slaves") == "0" })
+		wait.For(t, "the replica is gone", func() bool { return at.field("replication", "connected_slaves") == "0" })
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/server/listen"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // startTLS starts a server with a TLS port. ping reports whether the server serves a client with
@@ -131,7 +132,7 @@ func TestTLSFilesRenewed(t *testing.T) {
 	}
 	renew()
 	third := load()
-	eventually(t, "the new files are loaded by themselves", func() bool { return served(third) })
+	wait.For(t, "the new files are loaded by themselves", func() bool { return served(third) })
 	if served(second) {
 		t.Error("a withdrawn certificate still gets in")
 	}

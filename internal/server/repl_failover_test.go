@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/replica"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -37,7 +38,7 @@ func startReplica(t *testing.T, of *testServer, o testOptions) *testServer {
 func (s *testServer) linked() {
 	s.t.Helper()
 	c := s.client()
-	eventually(s.t, "the link", func() bool { return c.field("replication", "master_link_status") == "up" })
+	wait.For(s.t, "the link", func() bool { return c.field("replication", "master_link_status") == "up" })
 }
 
 // TestRoleInTransaction sends what Sentinel sends. When EXEC replies, the role has changed, and the
@@ -107,10 +108,10 @@ func TestPausedSource(t *testing.T) {
 	c.want("SET x 1", "+OK")
 	c.want("CLIENT PAUSE 600000 ALL", "+OK")
 	d := b.client()
-	eventually(t, "the write at the replica", func() bool { return d.do("GET x") == "1" })
+	wait.For(t, "the write at the replica", func() bool { return d.do("GET x") == "1" })
 	before := d.field("replication", "repl_connects")
 	time.Sleep(2100 * time.Millisecond) // longer than earlier frames need to arrive
-	eventually(t, "signs of life", func() bool { return d.field("replication", "master_last_io_seconds_ago") == "0" })
+	wait.For(t, "signs of life", func() bool { return d.field("replication", "master_last_io_seconds_ago") == "0" })
 	if got := d.field("replication", "repl_connects"); got != before {
 		t.Errorf("%s connections, %s before the pause", got, before)
 	}
@@ -176,7 +177,7 @@ func (s *testServer) follower(host, port string) (c *client, ack string) {
 // failover waits until INFO shows a state.
 func (c *client) failover(want string) {
 	c.t.Helper()
-	eventually(c.t, want, func() bool { return c.field("replication", "master_failover_state") == want })
+	wait.For(c.t, want, func() bool { return c.field("replication", "master_failover_state") == want })
 }
 
 // TestFailoverGivenUp checks that nothing changes if the replica never has everything, or refuses
@@ -278,8 +279,8 @@ func TestFailover(t *testing.T) {
 		}
 		c, d := a.client(), b.client()
 		c.want(order, "+OK")
-		eventually(t, "the new primary", func() bool { return strings.HasPrefix(d.do("ROLE"), "*[master") })
-		eventually(t, "the end", func() bool { return c.field("replication", "master_failover_state") == "no-failover" })
+		wait.For(t, "the new primary", func() bool { return strings.HasPrefix(d.do("ROLE"), "*[master") })
+		wait.For(t, "the end", func() bool { return c.field("replication", "master_failover_state") == "no-failover" })
 		a.linked()
 		for _, name := range []string{"repl_rewinds", "repl_full_copies"} {
 			if got := c.field("replication", name); got != "0" {
@@ -342,7 +343,7 @@ func TestWaitersDismissed(t *testing.T) {
 		w.send(line)
 		waiters = append(waiters, w)
 	}
-	eventually(t, "all wait", func() bool { return c.field("clients", "blocked_clients") == "3" })
+	wait.For(t, "all wait", func() bool { return c.field("clients", "blocked_clients") == "3" })
 	c.want("REPLICAOF 127.0.0.1 "+a.port(), "+OK")
 	for _, w := range waiters {
 		if got := w.read(); got != "-UNBLOCKED force unblock from blocking operation, instance state changed (master -> "+
@@ -365,15 +366,15 @@ func TestFailoverOfPromoted(t *testing.T) {
 	of.want("REPLICAOF NO ONE", "+OK")
 	of.want("SET x 1", "+OK")
 	// The replica connects again to learn the new id. In that moment FAILOVER finds no replica.
-	eventually(t, "FAILOVER begins", func() bool { return of.do("FAILOVER TO 127.0.0.1 "+c.port()) == "+OK" })
-	eventually(t, "the new primary", func() bool { return strings.HasPrefix(d.do("ROLE"), "*[master") })
+	wait.For(t, "FAILOVER begins", func() bool { return of.do("FAILOVER TO 127.0.0.1 "+c.port()) == "+OK" })
+	wait.For(t, "the new primary", func() bool { return strings.HasPrefix(d.do("ROLE"), "*[master") })
 	of.failover("no-failover")
 	b.follows(c)
 	if x, y := id(of), id(d); x != y {
 		t.Errorf("replication ids %s and %s", x, y)
 	}
 	d.want("DEBUG CHANGE-REPL-ID", "+OK")
-	eventually(t, "the replica hears of the id", func() bool { return id(of) == id(d) })
+	wait.For(t, "the replica hears of the id", func() bool { return id(of) == id(d) })
 	d.want("SET x 2", "+OK")
 	b.follows(c)
 	if n := of.field("replication", "repl_full_copies"); n != "0" {

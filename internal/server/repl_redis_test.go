@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/replica"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // TestReplconf checks that what a replica says about itself is validated as in Redis, and that text
@@ -128,7 +129,7 @@ func (s *testServer) psync(id string, offset int) *redisPeer {
 // until waits until the given text has arrived.
 func (p *redisPeer) until(text string) {
 	p.t.Helper()
-	eventually(p.t, "the stream has "+text, func() bool {
+	wait.For(p.t, "the stream has "+text, func() bool {
 		data, _, err := p.ReadAll(time.Millisecond)
 		if p.got += string(data); err != nil {
 			p.t.Fatal(err)
@@ -223,7 +224,7 @@ func TestSyncOnce(t *testing.T) {
 	id, _, _ := strings.Cut(strings.TrimPrefix(tail.got, "$EOF:"), "\r\n")
 	for _, gone := range []string{mark, id} {
 		tail.Close()
-		eventually(t, "nobody is there", func() bool { return c.field("replication", "connected_slaves") == "0" })
+		wait.For(t, "nobody is there", func() bool { return c.field("replication", "connected_slaves") == "0" })
 		p := s.psync(gone, 1)
 		p.until("+FULLRESYNC ")
 		p.Close()

@@ -12,6 +12,7 @@ import (
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/internal/vfs"
 )
@@ -30,7 +31,7 @@ func (c *client) digest() string {
 func (s *testServer) follows(a *testServer) {
 	s.t.Helper()
 	c, of := s.client(), a.client()
-	eventually(s.t, "the replica is as its source", func() bool {
+	wait.For(s.t, "the replica is as its source", func() bool {
 		return c.field("replication", "master_link_status") == "up" && c.digest() == of.digest() &&
 			c.field("replication", "master_repl_offset") == of.field("replication", "master_repl_offset")
 	})
@@ -69,7 +70,7 @@ func TestGenerationOnFullDisk(t *testing.T) {
 	b.follows(a)
 	fs.SetFull(true)
 	ca.want("FLUSHALL", "+OK")
-	eventually(t, "the replica says that its disk is full", func() bool {
+	wait.For(t, "the replica says that its disk is full", func() bool {
 		return strings.Contains(cb.field("replication", "repl_error"), "no space left")
 	})
 	fs.SetFull(false)
@@ -263,7 +264,7 @@ func TestReplicaNotifies(t *testing.T) {
 			events++
 		}
 		if strings.Contains(x.run, " PX ") {
-			eventually(t, "the key is gone", func() bool { return ca.do("EXISTS t") == ":0" })
+			wait.For(t, "the key is gone", func() bool { return ca.do("EXISTS t") == ":0" })
 		}
 	}
 	got := make(map[string]string)
@@ -359,7 +360,7 @@ func TestCopyResumes(t *testing.T) {
 	}
 	fs.Inject(faultfs.OnPath("/tmp-", faultfs.FailFrom(faultfs.OpWriteAt, 3, nil)))
 	cb.want("REPLICAOF 127.0.0.1 "+a.port(), "+OK")
-	eventually(t, "the copy stops in the middle", func() bool {
+	wait.For(t, "the copy stops in the middle", func() bool {
 		return strings.Contains(cb.field("replication", "repl_error"), "injected")
 	})
 	b.shutdown()

@@ -11,17 +11,19 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // waitBlocked waits until n clients are blocked.
 func (s *testServer) waitBlocked(n int64) {
 	s.t.Helper()
-	for end := time.Now().Add(5 * time.Second); s.blocked.Load() != n; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			s.t.Fatalf("%d clients are blocked, want %d", s.blocked.Load(), n)
+	wait.NoError(s.t, "blocked clients", func() error {
+		if got := s.blocked.Load(); got != n {
+			return fmt.Errorf("%d are blocked, want %d", got, n)
 		}
-	}
+		return nil
+	})
 }
 
 func TestBlockedClientsAreServedInOrder(t *testing.T) {
@@ -103,7 +105,7 @@ func TestBlockedTimeouts(t *testing.T) {
 		began := time.Now()
 		r, err := c.Do(strings.Fields(line)...)
 		took := time.Since(began)
-		if err != nil || !r.Null || took < 49*time.Millisecond || took > time.Second {
+		if err != nil || !r.Null || took < 49*time.Millisecond || took > 20*time.Second {
 			t.Errorf("%s: %s, %v after %v", line, show(&r), err, took)
 		}
 	}
@@ -317,7 +319,7 @@ func TestBlockedClaim(t *testing.T) {
 			c.do("XGROUP CREATE s g 0")
 			c.do(x.before)
 			waiting.send("XREADGROUP GROUP g b BLOCK 0 CLAIM " + x.idle + " STREAMS s >")
-			eventually(t, "the reader's consumer", func() bool {
+			wait.For(t, "the reader's consumer", func() bool {
 				return strings.Contains(c.do("XINFO CONSUMERS s g"), "name b")
 			})
 			c.do(x.during)

@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // pushMany makes a list whose RENAME is a large command.
@@ -88,7 +90,7 @@ func TestLargeCommandWaitsForPause(t *testing.T) {
 	<-staged
 	c.want("CLIENT PAUSE 100000 WRITE", "+OK")
 	close(paused)
-	eventually(t, "the command waits", func() bool { return s.blocked.Load() == 1 })
+	wait.For(t, "the command waits", func() bool { return s.blocked.Load() == 1 })
 	c.want("EXISTS dst", ":0")
 	c.want("CLIENT UNPAUSE", "+OK")
 	if got := mover.read(); got != "+OK" {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
@@ -83,8 +84,8 @@ func TestFullDiskShows(t *testing.T) {
 		t.Error(got)
 	}
 	fs.SetFull(false)
-	eventually(t, "writes again", func() bool { return c.do("SET k "+big) == "+OK" })
-	eventually(t, "no shard is short of space", func() bool { return status() == "ok " })
+	wait.For(t, "writes again", func() bool { return c.do("SET k "+big) == "+OK" })
+	wait.For(t, "no shard is short of space", func() bool { return status() == "ok " })
 }
 
 // TestRepliesHeldUnderAlways checks that under appendfsync always a write is not answered before
@@ -182,12 +183,12 @@ func TestDiskFull(t *testing.T) {
 	c.want("SET a 1", "+OK")
 	fs.SetFull(true)
 	big := strings.Repeat("x", 1<<20)
-	eventually(t, "refused", func() bool {
+	wait.For(t, "refused", func() bool {
 		return strings.HasPrefix(c.do("SET big "+big), "-MISCONF The log's disk is full")
 	})
 	c.want("GET a", "1")
 	fs.SetFull(false)
-	eventually(t, "accepted again", func() bool {
+	wait.For(t, "accepted again", func() bool {
 		time.Sleep(20 * time.Millisecond)
 		return c.do("SET a 2") == "+OK"
 	})
@@ -279,7 +280,7 @@ func TestServedWhileReleased(t *testing.T) {
 			}, nil)
 			<-busy
 			b.send("RPUSH q x")
-			eventually(t, "served", own.claimed.Load)
+			wait.For(t, "served", own.claimed.Load)
 			time.Sleep(5 * time.Millisecond) // what the loop has to do with it is waiting
 			first <- nil
 			second := <-turns // now the release is waiting too

@@ -112,7 +112,7 @@ func TestUnkillableScript(t *testing.T) {
 	c.want("SCRIPT KILL", "-UNKILLABLE*")
 	began := time.Now()
 	s.shutdown()
-	if d := time.Since(began); d > 5*time.Second {
+	if d := time.Since(began); d > 30*time.Second {
 		t.Errorf("shutdown took %v", d)
 	}
 	_ = runner

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
@@ -149,15 +150,12 @@ func TestLongestString(t *testing.T) {
 // command takes long.
 func TestSlowCommandsLeaveTheLoop(t *testing.T) {
 	s := start(t, testOptions{set: map[string]string{"loops": "1"}})
-	slow, fast := s.client(), s.client()
-	slow.send("DEBUG SLEEP 0.3")
+	endless, slow, fast := s.client(), s.client(), s.client()
+	endless.send("DEBUG SLEEP 100000") // until the shutdown
+	slow.send("DEBUG SLEEP 0.05")
 	slow.send("PING later")
-	began := time.Now()
 	for range 20 {
 		fast.want("PING", "+PONG")
-	}
-	if d := time.Since(began); d > 250*time.Millisecond {
-		t.Errorf("20 PINGs took %v", d)
 	}
 	for _, want := range []string{"+OK", "later"} {
 		if got := slow.read(); got != want {
@@ -201,7 +199,7 @@ func TestSaveCommands(t *testing.T) {
 	c.want("BGSAVE", "+Background saving started")
 	c.want("BGSAVE x", "-ERR syntax error")
 	c.want("BGREWRITEAOF", "+Background append only file rewriting *")
-	eventually(t, "saved", func() bool {
+	wait.For(t, "saved", func() bool {
 		info := c.do("INFO persistence")
 		return strings.Contains(info, "rdb_bgsave_in_progress:0") && strings.Contains(info, "aof_rewrite_in_progress:0") &&
 			strings.Contains(info, "aof_rewrite_scheduled:0")

@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/relay/sink/jsonl/jsonltest"
 	"github.com/kevydb/kevy/internal/relay/sink/sinktest"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
@@ -89,10 +90,10 @@ func peakOfCopy(b *testing.B, server *proc.Server, emit sink.Emit) (megabytes fl
 	defer os.Remove(path)
 	p := startRelay(b, "--from", "redis://"+server.Addr, "--to", jsonltest.At(path).URL, "--emit", string(emit), "--copy")
 	defer p.kill()
-	within(patience, p.hasCommitted)
+	wait.Within(patience, p.hasCommitted)
 	fill(b, server, sink.Changes, 0, 500_000)
 	copied := func() bool { return p.exited() || bytes.Contains(p.log(), []byte("the keys are copied")) }
-	if !within(20*patience, copied) || p.exited() {
+	if !wait.Within(20*patience, copied) || p.exited() {
 		b.Fatalf("the copy has not ended:\n%s", p.log())
 	}
 

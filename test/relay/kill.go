@@ -17,6 +17,7 @@ import (
 	"github.com/kevydb/kevy/internal/relay/sink/sinktest"
 	"github.com/kevydb/kevy/internal/testkit/feed"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -168,7 +169,7 @@ func (r *run) write(addr string, changes int, progress func(done int)) error {
 func send(addr string, changes int, progress func(done int), next func() ([][][]byte, int)) (err error) {
 	var c *wire.Conn
 	for done, last := 0, time.Now(); done < changes; {
-		if c == nil && !within(patience, func() bool { c, err = wire.Dial(addr); return err == nil }) {
+		if c == nil && !wait.Within(patience, func() bool { c, err = wire.Dial(addr); return err == nil }) {
 			return err
 		}
 		c.Timeout = patience
@@ -275,7 +276,7 @@ func (r *run) takeOver() {
 	r.relay, r.lateClaim = startRelay(r, r.flags...), false
 
 	// With a file the new relay has to wait if the old one has the lock.
-	within(2*time.Second, r.relay.hasCommitted)
+	wait.Within(2*time.Second, r.relay.hasCommitted)
 	old.signal(syscall.SIGCONT)
 	r.await("the end of the old relay", func() bool {
 		_ = send(r.server.Addr, 1, nil, func() ([][][]byte, int) { // an idle relay notices later
@@ -300,7 +301,7 @@ func (r *run) watchRelay() {
 }
 
 func (r *run) await(what string, condition func() bool) {
-	if !within(patience, func() bool { r.watchRelay(); return condition() }) {
+	if !wait.Within(patience, func() bool { r.watchRelay(); return condition() }) {
 		r.Fatalf("waited %v for %s", patience, what)
 	}
 }

@@ -75,16 +75,6 @@ func (p *process) log() []byte {
 // hasCommitted reports whether the relay has made its first commit.
 func (p *process) hasCommitted() bool { return bytes.Contains(p.log(), []byte("the relay is running")) }
 
-// within reports whether a condition comes true within a time.
-func within(limit time.Duration, condition func() bool) bool {
-	for end := time.Now().Add(limit); !condition(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			return false
-		}
-	}
-	return true
-}
-
 func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 var codeBlock = regexp.MustCompile("(?s)```(?:sh|text)\n(.*?)```")
@@ -50,7 +51,7 @@ func Recipe(t *testing.T, heading, shown, actual string) {
 	t.Cleanup(func() { _ = relay.Wait() })
 
 	var got []byte
-	if !within(patience, func() bool {
+	if !wait.Within(patience, func() bool {
 		time.Sleep(100 * time.Millisecond)
 		got, err = shell(query).CombinedOutput()
 		return err == nil && strings.TrimSpace(string(got)) == strings.TrimSpace(want)

@@ -18,6 +18,7 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/internal/replgroup/topology/topologytest"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -54,7 +55,7 @@ func startCluster(t *testing.T) *testCluster {
 	})
 	c.a, c.b, c.c = c.startGroup("a", 2, slot.All()), c.startGroup("b", 3, slot.Set{}), c.startGroup("c", 1, slot.Set{})
 	for _, g := range []*testGroup{c.a, c.b, c.c} {
-		c.await("all records", func() bool { m := g.source.Map(); return m != nil && len(m.Records) == 3 })
+		wait.For(c.t, "all records", func() bool { m := g.source.Map(); return m != nil && len(m.Records) == 3 })
 	}
 	return c
 }
@@ -147,15 +148,6 @@ func (c *testCluster) must(err error) {
 	}
 }
 
-func (c *testCluster) await(what string, met func() bool) {
-	c.t.Helper()
-	for end := time.Now().Add(90 * time.Second); !met(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			c.t.Fatalf("waited in vain for %s", what)
-		}
-	}
-}
-
 func words(line string) (args [][]byte) {
 	for word := range strings.FieldsSeq(line) {
 		args = append(args, []byte(word))
@@ -197,7 +189,7 @@ var upperHalf = slot.SetOf(slot.Range{First: 8192, Last: 16383})
 func (c *testCluster) settle() topology.Move {
 	c.t.Helper()
 	var t *topology.Topology
-	c.await("the end of the moves", func() bool {
+	wait.For(c.t, "the end of the moves", func() bool {
 		m, err := c.a.source.Read(c.t.Context())
 		c.must(err)
 		t = m.Topology

@@ -131,7 +131,7 @@ func (m *model) derive(t *topology.Topology, marker *slot.Marker, value int8, br
 			s.action = doAbort
 		case m.flaw == keepsOnTimeout && s.action == doAbort && marker.Event == slot.Released:
 			s.action = doKeep
-		case m.flaw == cedesAtSwitch && s.action == wait && marker.Event == slot.Released:
+		case m.flaw == cedesAtSwitch && s.action == doWait && marker.Event == slot.Released:
 			s.action, s.move.ID = doCede, marker.Move
 		case m.flaw == revokesWithoutLog && s.action == doAbandon && s.move.State == topology.Switched:
 			s.action = doRevoke
@@ -149,7 +149,7 @@ func (m *model) advance(w *world, i int, p *process, leads bool) bool {
 			p.marker = g.marker
 		}
 		p.step = m.derive(w.etcd, p.marker, g.value, p.broken)
-		return p.step.action != wait
+		return p.step.action != doWait
 	}
 
 	switch s := p.step; {

@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -134,7 +135,7 @@ func TestReleasedSlotsWaitForEtcd(t *testing.T) {
 	c.etcd.SetDown(true)
 	proceed()
 
-	c.await("the source to give up", func() bool { return c.a.mover.currentExport() == nil })
+	wait.For(c.t, "the source to give up", func() bool { return c.a.mover.currentExport() == nil })
 	if a, b := c.a.eng.Marker(), c.b.eng.Marker(); a.Event != slot.Released || b.Event != slot.Importing {
 		t.Fatalf("without etcd the markers are %s and %s", a.Event, b.Event)
 	}
@@ -162,7 +163,7 @@ func TestWhatAbortsAMove(t *testing.T) {
 			ctx, cancel := context.WithCancel(c.t.Context())
 			defer cancel()
 			go c.b.mover.MakeWayForFlush(ctx)
-			c.await("the abort", func() bool { return !c.b.mover.Moves()[0].Undecided() })
+			wait.For(c.t, "the abort", func() bool { return !c.b.mover.Moves()[0].Undecided() })
 		},
 	} {
 		t.Run(why, func(t *testing.T) {
@@ -252,7 +253,7 @@ func TestAGroupThatIsGoneBlocksNoOther(t *testing.T) {
 	c.a.migrate(c.b)
 	c.must(c.a.mover.Cancel(t.Context()))
 	c.a.migrate(c.c)
-	c.await("the second move", func() bool { return c.c.eng.Marker().Owned == upperHalf })
+	wait.For(c.t, "the second move", func() bool { return c.c.eng.Marker().Owned == upperHalf })
 }
 
 // The texts are those of Valkey 9.1.

@@ -150,7 +150,7 @@ func (m *Mover) advance(ctx context.Context) (idle bool, err error) {
 		return true, nil
 	}
 	hidden := func() int { return m.eng.CountInSlots(marker.Slots) }
-	if next(known.Topology, marker, hidden).action == wait {
+	if next(known.Topology, marker, hidden).action == doWait {
 		return true, nil // an idle cluster asks etcd nothing
 	}
 
@@ -164,7 +164,7 @@ func (m *Mover) advance(ctx context.Context) (idle bool, err error) {
 	}
 
 	s := next(fresh.Topology, marker, hidden)
-	if s.action == wait {
+	if s.action == doWait {
 		return true, nil
 	}
 	copies := s.action == doImport || s.action == doExport || s.action == doAbort

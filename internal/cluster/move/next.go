@@ -9,7 +9,7 @@ import (
 type action int
 
 const (
-	wait action = iota // for a change of the topology
+	doWait action = iota // for a change of the topology
 
 	// These take part in a copy, and last until it ends.
 	doImport
@@ -63,7 +63,7 @@ func next(t *topology.Topology, m *slot.Marker, hidden func() int) step {
 		case mv.To:
 			s.action, s.why = asTarget(t, mv, m)
 		}
-		if s.action != wait {
+		if s.action != doWait {
 			return s
 		}
 	}
@@ -112,7 +112,7 @@ func afterReleased(t *topology.Topology, mv *topology.Move) action {
 		if ceded(mv) {
 			return doCede
 		}
-		return wait
+		return doWait
 	case topology.Aborted, topology.Failed:
 		return doKeep
 	default:
@@ -129,7 +129,7 @@ func afterReleased(t *topology.Topology, mv *topology.Move) action {
 		}
 	}
 	if t.Group(mv.To) == nil {
-		return wait
+		return doWait
 	}
 	return doReclaim
 }
@@ -152,7 +152,7 @@ func asSource(t *topology.Topology, mv *topology.Move, m *slot.Marker) (action, 
 	case cleaned && (mv.State == topology.Aborted || mv.State == topology.Failed):
 		return doKeep, "" // the target's log has lost acquired, and somebody must serve the slots
 	}
-	return wait, ""
+	return doWait, ""
 }
 
 // asTarget returns the next step of a move's target, whose marker is the last one of some move.
@@ -165,7 +165,7 @@ func asTarget(t *topology.Topology, mv *topology.Move, m *slot.Marker) (action, 
 	case ceded(mv) && m.Move <= mv.ID && !hasAll(m.Owned, mv.Slots) && owns(t, m.Group, mv):
 		return doAcquire, "" // the log has lost acquired, and somebody must serve the slots
 	case mv.State != topology.Switched || ceded(mv):
-		return wait, ""
+		return doWait, ""
 	case m.Move == mv.ID && m.Event == slot.Acquired:
 		return doReport, ""
 	case m.Move == mv.ID:

@@ -23,6 +23,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/testkit/s3"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -218,10 +219,10 @@ func TestS3Abandoned(t *testing.T) {
 	}
 	l.o.Stale = time.Millisecond
 	l.restart()
-	for deadline := time.Now().Add(10 * time.Second); len(left()) > 3 &&
-		time.Now().Before(deadline); time.Sleep(300 * time.Millisecond) {
-		l.pass() // the server tells whole seconds
-	}
+	wait.For(t, "the uploads are old by the server's whole seconds", func() bool {
+		l.pass()
+		return len(left()) <= 3
+	})
 	if got := strings.Join(left(), " "); got != "other"+ours+" prod/notes production"+ours {
 		t.Errorf("what is left: %s", got)
 	}

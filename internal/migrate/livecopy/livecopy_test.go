@@ -9,11 +9,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/kevydb/kevy/internal/migrate/livecopy"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/mirror"
 )
@@ -90,20 +90,15 @@ func await(t *testing.T, m *mirror.Mirror) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(time.Millisecond) {
-		there := 0
-		for i, s := range m.Status() {
-			if s.Cursor == tails[i] && !s.Rebuilding {
-				there++
+	wait.NoError(t, "the copy is at the tails", func() error {
+		status := m.Status()
+		for i, tail := range tails {
+			if i >= len(status) || status[i].Cursor != tail || status[i].Rebuilding {
+				return fmt.Errorf("%+v, tails %v", status, tails)
 			}
 		}
-		if there == len(tails) {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%+v, tails %v", m.Status(), tails)
-		}
-	}
+		return nil
+	})
 }
 
 // started opens the copy as a store and compares its digest with want.

@@ -21,6 +21,7 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/internal/replgroup/topology/topologytest"
 	"github.com/kevydb/kevy/internal/server/nodeport"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 var (
@@ -163,7 +164,7 @@ func (s *simulation) await(nodes []*topology.Watcher, wanted func(*topology.Map)
 
 // changeTopology returns when all nodes have a new topology.
 func (s *simulation) changeTopology(n uint64) {
-	eventually(s.t, func() error {
+	wait.NoError(s.t, "an update", func() error {
 		_, err := s.nodes[0].Update(s.t.Context(), func(t *topology.Topology) error {
 			t.ClockMS = int64(n)
 			return nil
@@ -180,7 +181,7 @@ func (s *simulation) changeRecord(n uint64) {
 }
 
 func (s *simulation) revision() (revision int64) {
-	eventually(s.t, func() error {
+	wait.NoError(s.t, "a read", func() error {
 		rep, _, err := s.admin.race(s.t.Context(), request{Op: opRead, Key: topology.Key})
 		revision = rep.Revision
 		return err
@@ -196,7 +197,7 @@ func TestChangesReachAllNodesOfACluster(t *testing.T) {
 
 	before := s.revision()
 	for _, ms := range s.primary {
-		eventually(t, func() error { return ms.Register(t.Context()) })
+		wait.NoError(t, "registering", func() error { return ms.Register(t.Context()) })
 	}
 	if after := s.revision(); after != before {
 		t.Errorf("groups that are registered have written to etcd %d times", after-before)

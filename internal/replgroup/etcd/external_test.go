@@ -15,6 +15,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // startEtcd starts an empty etcd that serves clients on port.
@@ -117,7 +118,7 @@ func TestExternalEtcdWithTLSAndLogin(t *testing.T) {
 		wrong := right
 		change(&wrong)
 		s := openExternal(t, wrong)
-		eventually(t, func() error {
+		wait.NoError(t, "a failed read", func() error {
 			_, err := s.Read(within(t, 200*time.Millisecond), key)
 			if err == nil || strings.Contains(err.Error(), "secret") {
 				t.Fatalf("the error is %v", err)

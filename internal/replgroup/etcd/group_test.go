@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 const (
@@ -162,7 +163,7 @@ func (g *group) block(from, to *node, blocked bool) {
 // awaitVoters waits until exactly these nodes are the members of etcd, and all of them serve.
 func (g *group) awaitVoters(nodes ...*node) {
 	g.t.Helper()
-	eventually(g.t, func() error {
+	wait.NoError(g.t, "the voters", func() error {
 		var want []uint64
 		for _, n := range nodes {
 			m, err := n.own.usable(opRead)
@@ -189,7 +190,7 @@ func (g *group) awaitVoters(nodes ...*node) {
 // byRole returns the node that leads etcd, and the others.
 func (g *group) byRole(nodes ...*node) (leader *node, others []*node) {
 	g.t.Helper()
-	eventually(g.t, func() error {
+	wait.NoError(g.t, "a leader", func() error {
 		i := slices.IndexFunc(nodes, func(n *node) bool { return n.own.running().srv.Lead() == n.memberID() })
 		if i < 0 {
 			return errNoLeader
@@ -203,25 +204,12 @@ func (g *group) byRole(nodes ...*node) (leader *node, others []*node) {
 // awaitProblem waits until the node reports a problem that contains text.
 func (n *node) awaitProblem(text string) {
 	n.g.t.Helper()
-	eventually(n.g.t, func() error {
+	wait.NoError(n.g.t, "a problem", func() error {
 		if all := strings.Join(n.Problems(), " "); !strings.Contains(all, text) {
 			return fmt.Errorf("the problems of %s are %q, want %q", n.addr, all, text)
 		}
 		return nil
 	})
-}
-
-func eventually(t testing.TB, check func() error) {
-	t.Helper()
-	for end := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
-		err := check()
-		if err == nil {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatal(err)
-		}
-	}
 }
 
 func within(t testing.TB, d time.Duration) context.Context {
@@ -232,7 +220,7 @@ func within(t testing.TB, d time.Duration) context.Context {
 
 func get(t testing.TB, s *Store) (now replgroup.Stored) {
 	t.Helper()
-	eventually(t, func() (err error) {
+	wait.NoError(t, "a read", func() (err error) {
 		now, err = s.Read(t.Context(), key)
 		return err
 	})
@@ -248,7 +236,7 @@ func expect(t testing.TB, s *Store, value string) {
 
 func put(t testing.TB, s *Store, value string) {
 	t.Helper()
-	eventually(t, func() error {
+	wait.NoError(t, "a write", func() error {
 		_, swapped, err := s.Swap(t.Context(), key, get(t, s).Revision, []byte(value))
 		if !swapped {
 			return fmt.Errorf("not swapped: %v", err)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 func TestAllFoundersRestart(t *testing.T) {
@@ -30,7 +31,7 @@ func TestAllFoundersRestart(t *testing.T) {
 	b.start()
 	expect(t, a.start().Store, "first")
 	g.awaitVoters(a, b, c.start())
-	eventually(t, func() error {
+	wait.NoError(t, "the new address", func() error {
 		if members := fmt.Sprint(c.own.running().known()); !strings.Contains(members, b.port.Addr().String()) {
 			return fmt.Errorf("b's new port is not in %s", members)
 		}
@@ -98,7 +99,7 @@ func TestOtherListsFoundNothing(t *testing.T) {
 func TestTwoEmptyDisksNeedARebuild(t *testing.T) {
 	tier.Long(t)
 	g, a, b, c := startGroup(t)
-	eventually(t, func() error {
+	wait.NoError(t, "an empty plan", func() error {
 		if plan, err := a.PlanRebuild(t.Context()); err != nil || len(plan.Steps) > 0 {
 			return fmt.Errorf("the plan with a quorum: %v, %v", plan, err)
 		}
@@ -117,14 +118,14 @@ func TestTwoEmptyDisksNeedARebuild(t *testing.T) {
 	a.awaitProblem("cannot join etcd")
 
 	await := watch(t, b.Store)
-	eventually(t, func() error {
+	wait.NoError(t, "a plan", func() error {
 		plan, err := a.PlanRebuild(t.Context())
 		if err != nil || plan.Revision != replgroup.RebuildRevision || !strings.Contains(plan.Steps[0], "data of c") {
 			return fmt.Errorf("the plan: %v, %v", plan, err)
 		}
 		return nil
 	})
-	eventually(t, func() error { return a.Rebuild(t.Context()) })
+	wait.NoError(t, "a rebuild", func() error { return a.Rebuild(t.Context()) })
 	await("first")
 	g.awaitVoters(a, b, c)
 }
@@ -135,7 +136,7 @@ func TestFoundersReturnAfterARebuild(t *testing.T) {
 	g, a, b, c := startGroup(t)
 	a.kill()
 	c.kill()
-	eventually(t, func() error { return b.Rebuild(t.Context()) })
+	wait.NoError(t, "a rebuild", func() error { return b.Rebuild(t.Context()) })
 	put(t, b.Store, "second")
 	b.awaitProblem("1 voting members for the 3 founders")
 
@@ -147,7 +148,7 @@ func TestARebuildWithoutData(t *testing.T) {
 	tier.Long(t)
 	g := newGroup(t, "a", "b", "c")
 	b, c := g.nodes["b"].start(), g.nodes["c"].start()
-	eventually(t, func() error { return c.Rebuild(t.Context()) })
+	wait.NoError(t, "a rebuild", func() error { return c.Rebuild(t.Context()) })
 	put(t, c.Store, "first")
 	g.awaitVoters(g.nodes["a"].start(), b, c)
 	expect(t, g.nodes["a"].Store, "first")
@@ -189,7 +190,7 @@ func TestReplacingAFounder(t *testing.T) {
 	g.awaitVoters(a, b, d, e)
 	a.stop()
 	for _, addr := range []string{"a", "a", "no founder"} {
-		eventually(t, func() error { return e.Forget(t.Context(), addr) })
+		wait.NoError(t, "forgetting", func() error { return e.Forget(t.Context(), addr) })
 	}
 	g.awaitVoters(b, d, e)
 	b.kill()
@@ -220,7 +221,7 @@ func TestAFounderCatchesUpFromASnapshot(t *testing.T) {
 	g.awaitVoters(a, b.wipe().start(), c)
 	a.kill()
 	c.kill()
-	eventually(t, func() error { return b.Rebuild(t.Context()) })
+	wait.NoError(t, "a rebuild", func() error { return b.Rebuild(t.Context()) })
 	expect(t, b.Store, "last")
 }
 

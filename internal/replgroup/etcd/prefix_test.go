@@ -9,12 +9,13 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // write sets any key.
 func write(t testing.TB, s *Store, key, value string) {
 	t.Helper()
-	eventually(t, func() error {
+	wait.NoError(t, "a write", func() error {
 		old, err := s.Read(t.Context(), key)
 		if err != nil {
 			return err
@@ -43,7 +44,7 @@ func watchPrefix(t *testing.T, s *Store) (await func(want map[string]string)) {
 	})
 	return func(want map[string]string) {
 		t.Helper()
-		eventually(t, func() error {
+		wait.NoError(t, "the changes", func() error {
 			mu.Lock()
 			defer mu.Unlock()
 			if !maps.Equal(keys, want) {
@@ -64,7 +65,7 @@ func checkPrefixStore(t *testing.T, writer, other *Store) (await func(map[string
 	write(t, writer, "/p/a", "2")
 	await(map[string]string{"/p/a": "2", "/p/b": "1"})
 
-	eventually(t, func() error {
+	wait.NoError(t, "a listing", func() error {
 		keys, err := other.List(t.Context(), "/p/")
 		if err != nil {
 			return err
@@ -109,7 +110,7 @@ func TestListingReadsOnlyWhatHasChanged(t *testing.T) {
 	w := prefixWatch{store: s, prefix: "/p/"}
 	check := func(want ...string) {
 		t.Helper()
-		eventually(t, func() error {
+		wait.NoError(t, "a listing", func() error {
 			changes, err := w.list(t.Context())
 			if got := slices.Sorted(maps.Keys(changes)); err == nil && !slices.Equal(got, want) {
 				t.Fatalf("the changes are %q, want %q", got, want)

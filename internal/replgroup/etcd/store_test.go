@@ -15,6 +15,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // checkStore checks what replgroup.Store promises, on an etcd without the key.
@@ -29,7 +30,7 @@ func checkStore(t *testing.T, writer, other *Store) {
 
 	one := get(t, other)
 	for _, stale := range []int64{0, one.Revision - 1, one.Revision + 1} {
-		eventually(t, func() error {
+		wait.NoError(t, "a stale swap", func() error {
 			now, swapped, err := other.Swap(t.Context(), key, stale, []byte("two"))
 			if swapped || err == nil && (now.Revision != one.Revision || string(now.Value) != "one") {
 				t.Fatalf("a swap at the revision %d returns %v, %v; the key has %v", stale, now, swapped, one)
@@ -55,7 +56,7 @@ func TestFoundersAndALaterNode(t *testing.T) {
 	checkPrefixStore(t, b.Store, later.Store)
 
 	g.awaitVoters(a, b, c)
-	eventually(t, func() error {
+	wait.NoError(t, "no problems", func() error {
 		if problems := append(a.Problems(), later.Problems()...); len(problems) > 0 {
 			return fmt.Errorf("problems: %q", problems)
 		}
@@ -111,7 +112,7 @@ func TestSwapsWhileTheLeaderIsKilled(t *testing.T) {
 	}
 	progress := func() {
 		goal := won.Load() + 20
-		eventually(t, func() error {
+		wait.NoError(t, "enough swaps", func() error {
 			if won.Load() < goal {
 				return errors.New("the swaps have stopped")
 			}
@@ -173,7 +174,7 @@ func TestAStoppingLeaderHandsOver(t *testing.T) {
 
 	// The old leader learns of its successor only if it has passed the leadership on. On a busy
 	// machine that can take too long, so there are several tries.
-	eventually(t, func() error {
+	wait.NoError(t, "a leader", func() error {
 		leader, _ := g.byRole(a, b, c)
 		srv := leader.own.running().srv
 		leader.stop()
@@ -189,7 +190,7 @@ func TestAStoppingLeaderHandsOver(t *testing.T) {
 func TestRequestsEndWithoutAQuorum(t *testing.T) {
 	a := newGroup(t, "a", "b", "c").nodes["a"].start()
 	a.awaitProblem("b does not: connection refused")
-	eventually(t, func() error {
+	wait.NoError(t, "a failed read", func() error {
 		_, err := a.Read(within(t, 100*time.Millisecond), key)
 		if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), "when all founders answer") {
 			return fmt.Errorf("the error is %v", err)

@@ -7,10 +7,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -84,11 +84,12 @@ func TestMeterEvicts(t *testing.T) {
 	var running sync.WaitGroup
 	running.Go(func() { m.Run(t.Context()) })
 	t.Cleanup(running.Wait)
-	for end := time.Now().Add(time.Minute); m.Measure(eng.UsedBytes()).Used > limit; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("%+v is above %d", m.Last(), limit)
+	wait.NoError(t, "eviction", func() error {
+		if m.Measure(eng.UsedBytes()).Used > limit {
+			return fmt.Errorf("%+v is above %d", m.Last(), limit)
 		}
-	}
+		return nil
+	})
 	if total, _ := m.Exceeded(); total <= 0 || m.Last().Peak != before.Used || eng.Evicted() > 400 {
 		t.Errorf("exceeded for %v, %+v, %d keys evicted", total, m.Last(), eng.Evicted())
 	}

@@ -260,12 +260,3 @@ func (c *testClient) wantEnd() {
 func echo(word string) string {
 	return "*2\r\n$4\r\nECHO\r\n$" + strconv.Itoa(len(word)) + "\r\n" + word
 }
-
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for limit := time.Now().Add(patience); !ok(); time.Sleep(time.Millisecond) {
-		if time.Now().After(limit) {
-			t.Fatal("timeout: " + what)
-		}
-	}
-}

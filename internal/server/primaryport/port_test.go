@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 func servingGroup(t *testing.T) (g *fakeGroup, a, b, c *fakeNode) {
@@ -40,7 +42,7 @@ func TestHalfClosedConnection(t *testing.T) {
 	c.want(":1")
 	c.want(":2")
 	c.wantEnd() // as on the ordinary port, the end of the input ends a blocked command
-	eventually(t, "the session ends", func() bool { return a.rs.Stats().Clients == 0 })
+	wait.For(t, "the session ends", func() bool { return a.rs.Stats().Clients == 0 })
 }
 
 func TestWaitForAPrimary(t *testing.T) {
@@ -94,7 +96,7 @@ func TestRelayGivesUp(t *testing.T) {
 			g := newGroup(t, 100*time.Millisecond)
 			g.name(g.nodes[0], false)
 			var c *testClient
-			eventually(t, "a session begins within the short patience", func() bool {
+			wait.For(t, "a session begins within the short patience", func() bool {
 				c = g.nodes[1].connect()
 				c.send("NODE")
 				reply, _ := c.in.ReadString('\n')
@@ -131,7 +133,7 @@ func TestHandOverUnderLoad(t *testing.T) {
 		if err := <-sent; err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "the successor answers", func() bool {
+		wait.For(t, "the successor answers", func() bool {
 			c.send("NODE")
 			reply, _ := c.in.ReadString('\n')
 			return reply == "+"+to.id+"\r\n"
@@ -197,7 +199,7 @@ func TestMaxClients(t *testing.T) {
 	a.connect().want("-" + msgTooMany)
 
 	first.Close()
-	eventually(t, "there is room again", func() bool {
+	wait.For(t, "there is room again", func() bool {
 		again := b.connect()
 		defer again.Close()
 		again.send("NODE")

@@ -16,6 +16,7 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replica"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -58,7 +59,7 @@ func newNodes(t *testing.T) (a, b *node) {
 		t.Fatal(already, err)
 	}
 	b.want(Restrictions{ReadOnly: true})
-	eventually(t, "b has the write", func() bool { return a.replicas.Reached(a.replicas.Tails(), false) == 1 })
+	wait.For(t, "b has the write", func() bool { return a.replicas.Reached(a.replicas.Tails(), false) == 1 })
 	return a, b
 }
 
@@ -170,16 +171,7 @@ func (n *node) want(r Restrictions) {
 
 func (n *node) await(r Restrictions) {
 	n.t.Helper()
-	eventually(n.t, "the restrictions change", func() bool { return *n.restricted.Load() == r })
-}
-
-func eventually(t *testing.T, what string, check func() bool) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); !check(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("did not happen: " + what)
-		}
-	}
+	wait.For(n.t, "the restrictions change", func() bool { return *n.restricted.Load() == r })
 }
 
 func TestFollowAndPromote(t *testing.T) {
@@ -239,7 +231,7 @@ func TestHandOver(t *testing.T) {
 	if a.Primary() != b.addr || b.set() != "+OK" {
 		t.Fatalf("a follows %v", a.Primary())
 	}
-	eventually(t, "a has b's write", func() bool { return a.Offset() == b.Offset() })
+	wait.For(t, "a has b's write", func() bool { return a.Offset() == b.Offset() })
 	if st := a.Status().Link; st.FullCopies != 0 || st.Rewinds != 0 {
 		t.Errorf("the former primary has lost frames: %+v", st)
 	}

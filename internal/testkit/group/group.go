@@ -29,6 +29,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // Patience bounds every wait. It is long, so that only a group that makes no progress fails a test.
@@ -163,19 +164,17 @@ func (g *Group) awake() []*Node {
 // Wait calls check until it returns nil.
 func (g *Group) Wait(what string, check func() error) {
 	g.t.Helper()
-	for end := time.Now().Add(Patience); ; time.Sleep(20 * time.Millisecond) {
+	err := wait.Poll(Patience, func() error {
 		err := check()
-		if err == nil {
-			return
-		}
 		for _, n := range g.Nodes {
-			if n.crashed() {
+			if err != nil && n.crashed() {
 				g.t.Fatalf("node %s ended while the test waited for %s: %v", n.Name, what, err)
 			}
 		}
-		if time.Now().After(end) {
-			g.t.Fatalf("waited %s for %s: %v\n%s", Patience, what, err, g.Describe())
-		}
+		return err
+	})
+	if err != nil {
+		g.t.Fatalf("waited %s for %s: %v\n%s", Patience, what, err, g.Describe())
 	}
 }
 

@@ -4,10 +4,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // clusterRows are commands that behave differently in cluster mode.
@@ -93,11 +93,10 @@ func clusterPeer(t *testing.T, name string, flags ...string) *proc.Server {
 	if _, err := c.Must("CLUSTER", "ADDSLOTSRANGE", "0", "16383"); err != nil {
 		t.Fatal(err)
 	}
-	for end := time.Now().Add(time.Minute); time.Now().Before(end); time.Sleep(10 * time.Millisecond) {
-		if r, err := c.Do("CLUSTER", "INFO"); err != nil || strings.Contains(r.Text(), "cluster_state:ok") {
-			break
-		}
-	}
+	wait.For(t, "the cluster is up", func() bool {
+		r, err := c.Do("CLUSTER", "INFO")
+		return err != nil || strings.Contains(r.Text(), "cluster_state:ok")
+	})
 	return s
 }
 

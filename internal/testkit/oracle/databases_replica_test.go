@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -62,7 +63,7 @@ func TestDatabasesReplicated(t *testing.T) {
 		if _, err := r.Must("REPLICAOF", "127.0.0.1", strconv.Itoa(servers[i].Port)); err != nil {
 			t.Fatal(err)
 		}
-		until(t, "the link", func() string {
+		wait.NoComplaint(t, "the link", func() string {
 			if got := field(t, r, "master_link_status"); got != "up" {
 				return got + " " + field(t, r, "repl_error")
 			}

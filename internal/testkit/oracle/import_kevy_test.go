@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // TestImportFromKevy: an import from a kevy ends, however many frames that has, and one that
@@ -81,7 +82,7 @@ func TestReplicaIsNotReady(t *testing.T) {
 	m := move(t, redis)
 	m.follow()
 	seen := 0
-	until(t, "the copy", func() string {
+	wait.NoComplaint(t, "the copy", func() string {
 		at, theirs := m.field("slave_repl_offset"), field(t, c, "master_repl_offset")
 		state := m.field("master_link_status") // the last look: if the link is down now, it was down before
 		if state == "up" {

@@ -15,6 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/rounds"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -83,22 +84,9 @@ func field(t *testing.T, c *wire.Conn, name string) string {
 	return ""
 }
 
-// until waits until check returns "".
-func until(t *testing.T, what string, check func() string) {
-	t.Helper()
-	end := time.Now().Add(30 * time.Second)
-	bad := check()
-	for ; bad != "" && time.Now().Before(end); bad = check() {
-		time.Sleep(5 * time.Millisecond) // there is no event to wait for in another process
-	}
-	if bad != "" {
-		t.Fatalf("%s: %s", what, bad)
-	}
-}
-
 func (m *moving) up() {
 	m.t.Helper()
-	until(m.t, "the link", func() string {
+	wait.NoComplaint(m.t, "the link", func() string {
 		if m.field("master_link_status") == "up" {
 			return ""
 		}
@@ -109,7 +97,7 @@ func (m *moving) up() {
 // caughtUp waits until kevy has all that the redis-server has sent.
 func (m *moving) caughtUp(source *wire.Conn) {
 	m.t.Helper()
-	until(m.t, "kevy's offset", func() string {
+	wait.NoComplaint(m.t, "kevy's offset", func() string {
 		if x, y := field(m.t, source, "master_repl_offset"), m.field("slave_repl_offset"); x != y {
 			return fmt.Sprint(y, " of ", x, " ", m.field("repl_error"))
 		}
@@ -210,7 +198,7 @@ func canonical(v *rdb.Value) {
 // equal waits until two lists are: keys may be about to expire.
 func equal(t *testing.T, what string, list func() (want, got []string)) {
 	t.Helper()
-	until(t, what, func() string {
+	wait.NoComplaint(t, what, func() string {
 		want, got := list()
 		for i := range max(len(want), len(got)) {
 			if i >= len(want) || i >= len(got) || want[i] != got[i] {
@@ -355,7 +343,7 @@ func TestMigrateRefuses(t *testing.T) {
 // refused waits until kevy says why it has no link.
 func (m *moving) refused(why string) {
 	m.t.Helper()
-	until(m.t, "the refusal", func() string {
+	wait.NoComplaint(m.t, "the refusal", func() string {
 		if got := m.field("repl_error"); !strings.Contains(got, why) {
 			return got
 		}
@@ -393,7 +381,7 @@ func TestStockReplica(t *testing.T) {
 	c := kevy.conns[1]
 	up := func(connects int) {
 		t.Helper()
-		until(t, "redis has a link", func() string {
+		wait.NoComplaint(t, "redis has a link", func() string {
 			if got := field(t, r, "master_link_status"); got != "up" {
 				return got
 			}
@@ -474,7 +462,7 @@ func TestStockReplicaOverRestart(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		until(t, "redis is served", func() string {
+		wait.NoComplaint(t, "redis is served", func() string {
 			got, err := c.Must("INFO", "stats")
 			if err != nil || !strings.Contains(got.Text(), counts) {
 				return fmt.Sprint(got.Text(), err)

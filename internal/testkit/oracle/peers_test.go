@@ -10,6 +10,7 @@ import (
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // peerNames are the servers of the matrix. "" is the redis-server on PATH.
@@ -82,13 +83,13 @@ func (m *meeting) files() {
 	m.peer.do("SAVE")
 	m.imports(&fromredis.Options{RDB: filepath.Join(m.peer.s.Dir, "peer.rdb")})
 	m.same("the dump file")
-	until(m.t, "a rewrite", func() string {
+	wait.NoComplaint(m.t, "a rewrite", func() string {
 		if r, err := m.peer.c.Do("BGREWRITEAOF"); err != nil || r.IsError() {
 			return r.String()
 		}
 		return ""
 	})
-	until(m.t, "the rewritten file", func() string {
+	wait.NoComplaint(m.t, "the rewritten file", func() string {
 		info := m.peer.do("INFO", "persistence").Text()
 		if strings.Contains(info, "aof_rewrite_in_progress:1") || strings.Contains(info, "aof_rewrite_scheduled:1") {
 			return "it is being written"
@@ -115,7 +116,7 @@ func (m *meeting) imports(o *fromredis.Options) {
 // up waits until a party's link to its primary is up.
 func (p *party) up() {
 	p.t.Helper()
-	until(p.t, "the link", func() string {
+	wait.NoComplaint(p.t, "the link", func() string {
 		if field(p.t, p.c, "master_link_status") == "up" {
 			return ""
 		}
@@ -262,7 +263,7 @@ func (m *meeting) follows() {
 	copies := counter(m.kevy, "sync_full")
 	m.kevy.do("CLIENT", "KILL", "TYPE", "replica")
 	m.kevy.lines("SET while away\nINCR while:n\nHSET hash3 while away\nSELECT 15\nSET while away\nSELECT 0")
-	until(m.t, "it goes on", func() string {
+	wait.NoComplaint(m.t, "it goes on", func() string {
 		if counter(m.kevy, "sync_partial_ok") > before {
 			return ""
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/rounds"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -146,7 +147,7 @@ func TestPropagatedWrites(t *testing.T) {
 
 			// A rewritten file has other commands. What the server loads from it is the measure.
 			send(t, c, "BGREWRITEAOF")
-			until(t, "the rewrite", func() string {
+			wait.NoComplaint(t, "the rewrite", func() string {
 				if r, err := c.Must("INFO", "persistence"); err != nil || !strings.Contains(r.Text(), "aof_rewrite_in_progress:0") {
 					return "is running"
 				}
@@ -175,7 +176,7 @@ func importedFrom(t *testing.T, file string) *wire.Conn {
 // does: some commands have another result there. ran are the last commands.
 func (m *moving) sameAsEither(primary, twin *wire.Conn, ran []string) {
 	m.t.Helper()
-	until(m.t, "the keys", func() string {
+	wait.NoComplaint(m.t, "the keys", func() string {
 		if why := m.field("repl_error"); why != "" {
 			m.t.Fatal(why)
 		}
@@ -227,7 +228,7 @@ func difference(want, got []string) (text string) {
 // sameKeys waits until two servers have the same keys in these databases, and at least one.
 func sameKeys(t *testing.T, want, got *wire.Conn, databases ...int) {
 	t.Helper()
-	until(t, "the keys", func() string {
+	wait.NoComplaint(t, "the keys", func() string {
 		keys := dumpsIn(t, want, databases...)
 		if len(keys) == 0 {
 			return "there are none"
@@ -249,7 +250,9 @@ func send(t *testing.T, c *wire.Conn, lines ...string) {
 // linkUp waits until a replica has a link to its primary.
 func linkUp(t *testing.T, replica *wire.Conn) {
 	t.Helper()
-	until(t, "the link", func() string { return strings.TrimPrefix(field(t, replica, "master_link_status"), "up") })
+	wait.NoComplaint(t, "the link", func() string {
+		return strings.TrimPrefix(field(t, replica, "master_link_status"), "up")
+	})
 }
 
 // TestPropagatedBeyondLimits checks that kevy's limits for clients do not apply to its primary.

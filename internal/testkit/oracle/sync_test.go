@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -53,7 +54,7 @@ func TestSync(t *testing.T) {
 		}
 	}
 	watchWrites(t, cli, srv.Port, c)
-	until(t, "the tools are gone", func() string {
+	wait.NoComplaint(t, "the tools are gone", func() string {
 		if got := field(t, c, "connected_slaves"); got != "0" {
 			return got
 		}

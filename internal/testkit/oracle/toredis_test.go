@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -87,7 +88,7 @@ func TestIdleRedisReplica(t *testing.T) {
 	srv := proc.ForTest(t)
 	redis := redisReplicaOf(t, srv, "--repl-timeout", "5")
 	const ping = len("*1\r\n$4\r\nPING\r\n")
-	until(t, "seven PINGs", func() string {
+	wait.NoComplaint(t, "seven PINGs", func() string {
 		offset := field(t, redis, "slave_repl_offset")
 		if n, _ := strconv.Atoi(offset); n < 7*ping {
 			return "offset " + offset
@@ -138,7 +139,7 @@ func TestSecondsBehindWithoutLink(t *testing.T) {
 		follow := "REPLICAOF 127.0.0.1 " + strconv.Itoa(primary.Port)
 		lags := func(want bool) {
 			t.Helper()
-			until(t, "repl_seconds_behind", func() string {
+			wait.NoComplaint(t, "repl_seconds_behind", func() string {
 				if got := field(t, c, "repl_seconds_behind"); (got != "0.00") != want {
 					return "is " + got
 				}

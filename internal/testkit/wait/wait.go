@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// Limit is how long For and NoError wait.
-const Limit = time.Minute
+// Limit is how long For, NoError and NoComplaint wait.
+const Limit = 2 * time.Minute
 
 // The pause between two checks begins short, because most conditions hold soon. It grows, because
 // a check may be a request to a server.
@@ -25,12 +25,7 @@ var errNotYet = errors.New("it has not happened")
 // For waits until holds returns true. It fails the test after Limit.
 func For(t testing.TB, what string, holds func() bool) {
 	t.Helper()
-	NoError(t, what, func() error {
-		if !holds() {
-			return errNotYet
-		}
-		return nil
-	})
+	NoError(t, what, asCheck(holds))
 }
 
 // NoError waits until check returns nil. It fails the test after Limit, with the last error.
@@ -38,6 +33,29 @@ func NoError(t testing.TB, what string, check func() error) {
 	t.Helper()
 	if err := Poll(Limit, check); err != nil {
 		t.Fatalf("waited %s for this: %s: %v", Limit, what, err)
+	}
+}
+
+// NoComplaint waits until check returns "". It fails the test after Limit, with the last text.
+func NoComplaint(t testing.TB, what string, check func() string) {
+	t.Helper()
+	NoError(t, what, func() error {
+		if complaint := check(); complaint != "" {
+			return errors.New(complaint)
+		}
+		return nil
+	})
+}
+
+// Within reports whether holds returns true before the limit has passed.
+func Within(limit time.Duration, holds func() bool) bool { return Poll(limit, asCheck(holds)) == nil }
+
+func asCheck(holds func() bool) func() error {
+	return func() error {
+		if !holds() {
+			return errNotYet
+		}
+		return nil
 	}
 }
 

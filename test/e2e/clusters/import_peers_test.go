@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -44,7 +45,7 @@ func (n *peerNode) ask(args ...string) string {
 // await waits until the reply to a command contains a text.
 func (n *peerNode) await(text string, args ...string) {
 	n.t.Helper()
-	awaitImport(n.t, fmt.Sprintf("%q in %q of %s", text, args, n.Addr), func() bool {
+	wait.For(n.t, fmt.Sprintf("%q in %q of %s", text, args, n.Addr), func() bool {
 		return strings.Contains(n.ask(args...), text)
 	})
 }
@@ -52,7 +53,7 @@ func (n *peerNode) await(text string, args ...string) {
 // owns waits until the node knows that it has exactly these slots.
 func (n *peerNode) owns(slots string) {
 	n.t.Helper()
-	awaitImport(n.t, n.Addr+" owns "+slots, func() bool {
+	wait.For(n.t, n.Addr+" owns "+slots, func() bool {
 		for line := range strings.Lines(n.ask("CLUSTER", "NODES")) {
 			if strings.Contains(line, "myself,master") {
 				return strings.HasSuffix(line, "connected "+slots+"\n")
@@ -60,16 +61,6 @@ func (n *peerNode) owns(slots string) {
 		}
 		return false
 	})
-}
-
-// awaitImport waits for a condition of a test of imports.
-func awaitImport(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(2 * time.Minute); !ok(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("still waiting for %s", what)
-		}
-	}
 }
 
 // startPeerCluster starts a cluster of Redis or Valkey. The primary a has the slots 0 to 8191, and

@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/client/slotclient"
 	"github.com/kevydb/kevy/internal/migrate/clustercopy"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/kevytest"
 )
 
@@ -36,7 +37,7 @@ type importClient struct {
 func newImportClient(t *testing.T, s clustercopy.Side) importClient {
 	c := slotclient.New(s.Addr, s.Connect)
 	t.Cleanup(c.Close)
-	awaitImport(t, "a layout", func() bool { _, err := c.Survey(t.Context()); return err == nil })
+	wait.For(t, "a layout", func() bool { _, err := c.Survey(t.Context()); return err == nil })
 	return importClient{c, t}
 }
 
@@ -125,7 +126,7 @@ func (f *following) catchUp() {
 			f.t.Logf("%+v", f.Status())
 		}
 	}()
-	awaitImport(f.t, "the import", func() bool {
+	wait.For(f.t, "the import", func() bool {
 		select {
 		case <-f.done:
 			f.t.Fatalf("the import has ended: %v", f.err)

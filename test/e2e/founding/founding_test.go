@@ -7,10 +7,10 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/replgroup"
@@ -18,6 +18,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
@@ -60,16 +61,13 @@ func waitProblem(g *group.Group, n *group.Node, text string) {
 // waitExit waits until a node has ended by itself, and returns that node.
 func waitExit(t *testing.T, g *group.Group) *group.Node {
 	t.Helper()
-	for end := time.Now().Add(group.Patience); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		for _, n := range g.Nodes {
-			if n.Process() != nil && !n.Running() {
-				n.Kill()
-				return n
-			}
-		}
-	}
-	t.Fatal("no node has ended")
-	return nil
+	i := -1
+	wait.For(t, "a node ends", func() bool {
+		i = slices.IndexFunc(g.Nodes, func(n *group.Node) bool { return n.Process() != nil && !n.Running() })
+		return i >= 0
+	})
+	g.Nodes[i].Kill()
+	return g.Nodes[i]
 }
 
 func wantLogged(t *testing.T, n *group.Node, texts ...string) {

@@ -14,6 +14,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/testkit/memcluster"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/mirror"
 )
 
@@ -121,11 +122,12 @@ func TestServerBecomesACluster(t *testing.T) {
 	if err != nil || len(tails) != 1 {
 		t.Fatal(tails, err)
 	}
-	for limit := time.Now().Add(time.Minute); len(m.Status()) == 0 || m.Status()[0].Cursor.Less(tails[0]); {
-		if time.Sleep(2 * time.Millisecond); time.Now().After(limit) {
-			t.Fatalf("%+v", m.Status())
+	wait.NoError(t, "the mirror is at the tail", func() error {
+		if status := m.Status(); len(status) == 0 || status[0].Cursor.Less(tails[0]) {
+			return fmt.Errorf("%+v", status)
 		}
-	}
+		return nil
+	})
 	stop()
 	if diff := target.now().Diff(c.Want); diff != "" || target.resets != resets {
 		t.Fatalf("%d more resets; %s", target.resets-resets, diff)

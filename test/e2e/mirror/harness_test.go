@@ -16,6 +16,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/mirror"
@@ -173,18 +174,16 @@ func (b *bed) run() (end func()) {
 // same waits until the mirror stands where the quiet server does and compares the keys.
 func (b *bed) same(c *wire.Conn) {
 	b.t.Helper()
-	var got, want string
-	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(2 * time.Millisecond) {
+	wait.NoError(b.t, "the same keys", func() error {
 		if !b.there() {
-			continue
+			return fmt.Errorf("the mirror is behind: %+v", b.m.Status())
 		}
 		r := b.do(c, "PREFIX.DIGEST", "")
-		want = string(r.Elems[0].Str) + " " + string(r.Elems[1].Str)
-		if got = b.digest(); got == want {
-			return
+		if got, want := b.digest(), string(r.Elems[0].Str)+" "+string(r.Elems[1].Str); got != want {
+			return fmt.Errorf("the mirror has %s, the server %s; %+v", got, want, b.m.Status())
 		}
-	}
-	b.t.Fatalf("the mirror has %s, the server %s; %+v", got, want, b.m.Status())
+		return nil
+	})
 }
 
 // there reports whether the mirror stands at the server's tail on every shard.

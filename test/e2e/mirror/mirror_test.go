@@ -10,6 +10,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/mirror"
 )
 
@@ -182,11 +183,7 @@ func TestIdleFilterAdvances(t *testing.T) {
 			b.do(c, "SET", "loud", strings.Repeat("x", 1000))
 		}
 		// The status follows the hook of the last batch.
-		for deadline := time.Now().Add(20 * time.Second); !b.there(); time.Sleep(5 * time.Millisecond) {
-			if time.Now().After(deadline) {
-				t.Fatal("the position does not move")
-			}
-		}
+		wait.For(t, "the position moves", b.there)
 	}
 	if n := b.copies(); n != 1 {
 		t.Errorf("%d copies", n)
@@ -216,17 +213,14 @@ func TestLag(t *testing.T) {
 	b.do(c, "FLUSHALL")
 	close(release)
 	b.same(c)
-	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(5 * time.Millisecond) {
+	wait.For(t, "the mirror is not behind", func() bool {
 		s := b.m.Status()[0]
-		if n, known := s.Behind(); known && n == 0 {
-			break
-		} else if known && n > 10_000 {
+		n, known := s.Behind()
+		if known && n > 10_000 {
 			t.Fatalf("behind by %d: %+v", n, s)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%+v", s)
-		}
-	}
+		return known && n == 0
+	})
 }
 
 // TestRefusals end Run; others are waited out.

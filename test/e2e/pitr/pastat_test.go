@@ -12,6 +12,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -62,7 +63,7 @@ func TestPastAt(t *testing.T) {
 			r.fillSegments()
 		}
 	}
-	r.await("a sealed segment", func() bool {
+	wait.For(r.t, "a sealed segment", func() bool {
 		sealed, _ := filepath.Glob(filepath.Join(r.dir, "shard-*", "*.sealed"))
 		return len(sealed) > 0
 	})
@@ -78,7 +79,7 @@ func TestPastAt(t *testing.T) {
 	r.restart()
 	r.crew.stop()
 	r.must("FLUSHALL")
-	r.await("a directory without the points", func() bool {
+	wait.For(r.t, "a directory without the points", func() bool {
 		r.save()
 		return r.inDirectory() == 0
 	})
@@ -93,25 +94,16 @@ func (r *run) fillSegments() {
 }
 
 func (r *run) save() {
-	r.await("a snapshot", func() bool {
+	wait.For(r.t, "a snapshot", func() bool {
 		_, err := r.conn.Must("SAVE") // refused while another snapshot is being written
 		return err == nil
 	})
 }
 
-func (r *run) await(what string, done func() bool) {
-	r.t.Helper()
-	for end := time.Now().Add(2 * time.Minute); !done(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(end) {
-			r.t.Fatalf("waited in vain for %s", what)
-		}
-	}
-}
-
 // inDirectory returns how many of the recorded points the data directory has.
 func (r *run) inDirectory() (n int) {
 	var h *history.History
-	r.await("the directory to open", func() bool {
+	wait.For(r.t, "the directory to open", func() bool {
 		var err error
 		h, err = history.Open(history.Source{Dir: filepath.ToSlash(r.dir)}) // the server may be removing files
 		return err == nil

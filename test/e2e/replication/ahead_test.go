@@ -12,6 +12,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -166,7 +167,7 @@ func TestAheadOnAShard(t *testing.T) {
 	}
 	p.Allow(4 << 20) // of 6.4 MB
 	end := a.feedInfo(1).Off
-	eventually(t, "b does not come to the end of shard 1", func() string {
+	wait.NoComplaint(t, "b does not come to the end of shard 1", func() string {
 		if off := b.feedInfo(1).Off; off != end {
 			return fmt.Sprintf("%d of %d", off, end)
 		}
@@ -210,7 +211,7 @@ func TestAheadUnderLoad(t *testing.T) {
 			wg.Go(func() { acked.load(a, id, rng, shard) })
 		}
 		enough := acked.count() + 20
-		eventually(t, "writes that a replica has", func() string {
+		wait.NoComplaint(t, "writes that a replica has", func() string {
 			if n := acked.count(); n < enough {
 				return strconv.Itoa(n)
 			}
@@ -225,7 +226,7 @@ func TestAheadUnderLoad(t *testing.T) {
 		wg.Wait()
 		for i, n := range []*node{b, c} {
 			links[i].Cut()
-			eventually(t, n.name+" applies what has come", func() string { return n.link("down") })
+			wait.NoComplaint(t, n.name+" applies what has come", func() string { return n.link("down") })
 		}
 		first, second := furthest(t, b, c)
 		acked.check(first)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -208,7 +209,7 @@ func followExact(t *testing.T, seed uint64, fsync string, transactions int) {
 	addUser(b)
 	b.follow(a)
 	inSync := func() {
-		eventually(t, "the replica is behind", func() string {
+		wait.NoComplaint(t, "the replica is behind", func() string {
 			x, y := a.ok("PREFIX.DIGEST", "", "CURSORS").String(), b.do("PREFIX.DIGEST", "", "CURSORS").String()
 			return map[bool]string{false: x + " " + y}[x == y]
 		})

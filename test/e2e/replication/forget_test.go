@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/traces"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -19,7 +20,7 @@ const secret = "secret-of-ada"
 // awaitForgotten waits until a server has learned of a PAST.FORGET, and has nothing pending.
 func awaitForgotten(t *testing.T, n, primary *node) {
 	t.Helper()
-	eventually(t, n.name+" has not forgotten", func() string {
+	wait.NoComplaint(t, n.name+" has not forgotten", func() string {
 		want := primary.info("persistence", "forget_before")
 		if got := n.info("persistence", "forget_before"); got == "" || got != want {
 			return "its point is " + got + ", want " + want
@@ -65,7 +66,7 @@ func TestForget(t *testing.T) {
 			}
 		} else {
 			writers := startLoad(t, proc.Loopback, target{a, 1}, 0, 3, 0)
-			eventually(t, "the writers", func() string {
+			wait.NoComplaint(t, "the writers", func() string {
 				if writers.checkFresh(t, a) == 0 {
 					return "no write is acknowledged"
 				}
@@ -114,7 +115,7 @@ func spreadSecret(t *testing.T, place string, a, b, c, d *node) {
 	}
 
 	// The archive seals a segment when it has a frame of the next one.
-	eventually(t, "the archive has no sealed segment", func() string {
+	wait.NoComplaint(t, "the archive has no sealed segment", func() string {
 		a.ok("SET", "user:1", secret)
 		return lacksSecret(t, place, ".sealed")
 	})
@@ -125,7 +126,7 @@ func spreadSecret(t *testing.T, place string, a, b, c, d *node) {
 	a.ok("DEL", "user:1")
 	same(t, a, c)
 	for _, dir := range []string{a.Dir, b.Dir, c.Dir, d.Dir, place} {
-		eventually(t, "before PAST.FORGET", func() string { return lacksSecret(t, dir, ".snap", ".seg") })
+		wait.NoComplaint(t, "before PAST.FORGET", func() string { return lacksSecret(t, dir, ".snap", ".seg") })
 	}
 }
 
@@ -146,7 +147,7 @@ func hasNoSecret(t *testing.T, n *node) {
 // restores checks that the archive in the directory place restores the present state of a server.
 func restores(t *testing.T, n *node, place string) {
 	t.Helper()
-	eventually(t, "the archive lags", func() string {
+	wait.NoComplaint(t, "the archive lags", func() string {
 		return strings.TrimPrefix(n.info("persistence", "archive_lag_sec"), "0")
 	})
 	kevy, err := proc.Kevy()

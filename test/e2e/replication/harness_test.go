@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -156,25 +157,11 @@ func (n *node) digest() string {
 	return r.String()
 }
 
-// eventually waits until check returns "".
-func eventually(t *testing.T, what string, check func() string) {
-	t.Helper()
-	end := time.Now().Add(patience)
-	bad := ""
-	for time.Now().Before(end) {
-		if bad = check(); bad == "" {
-			return
-		}
-		time.Sleep(5 * time.Millisecond) // there is no event to wait for in another process
-	}
-	t.Fatalf("%s: %s", what, bad)
-}
-
 // same waits until b is as a is: cursors, lineages, digest, and the offset by which replicas are
 // compared.
 func same(t *testing.T, a, b *node) {
 	t.Helper()
-	eventually(t, b.name+" is not as "+a.name, func() string {
+	wait.NoComplaint(t, b.name+" is not as "+a.name, func() string {
 		if x, y := a.cursors(), b.cursors(); x != y {
 			return "cursors:\n" + x + "\n" + y
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/netns"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // network makes hosts, or skips the test where that is not possible.
@@ -48,7 +49,7 @@ func TestCopyOverCuts(t *testing.T) {
 	cutSoon := func() { net.Set(hosts[0], hosts[1], netns.Fault{CutAfter: 3 << 20}) }
 	copied := func() bool { return b.info("replication", "repl_full_copies") == "1" }
 	await := func(what string, holds func() bool) {
-		eventually(t, what, func() string {
+		wait.NoComplaint(t, what, func() string {
 			if holds() || copied() {
 				return ""
 			}

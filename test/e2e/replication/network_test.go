@@ -12,6 +12,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/feed"
 	"github.com/kevydb/kevy/internal/testkit/netns"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // world is three servers and two hosts of clients on a network that somebody tampers with. Clients
@@ -351,7 +352,7 @@ func (w *world) promotion() {
 // isolated waits until a primary without replicas refuses writes; then it takes none.
 func (w *world) isolated(n *node) {
 	w.t.Helper()
-	eventually(w.t, n.name+" takes writes without replicas", func() string {
+	wait.NoComplaint(w.t, n.name+" takes writes without replicas", func() string {
 		if r := n.do("SET", "isolated", "1"); !strings.HasPrefix(r.Text(), "NOREPLICAS") {
 			return r.String()
 		}
@@ -418,7 +419,7 @@ func (w *world) caughtUp() {
 	w.t.Helper()
 	end := w.starts()
 	for _, c := range w.consumers {
-		eventually(w.t, c.name+" is not at the end", func() string {
+		wait.NoComplaint(w.t, c.name+" is not at the end", func() string {
 			if at, _ := c.state(); at != end[c.shard] {
 				return fmt.Sprintf("%v of shard %d at %s, which ends at %v", at, c.shard, c.at.Load().name, end[c.shard])
 			}

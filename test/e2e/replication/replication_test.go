@@ -14,6 +14,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/rounds"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -23,7 +24,7 @@ func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
 
 func (n *node) up(t *testing.T) {
 	t.Helper()
-	eventually(t, n.name+" has no link", func() string {
+	wait.NoComplaint(t, n.name+" has no link", func() string {
 		if n.info("replication", "master_link_status") == "up" {
 			return ""
 		}
@@ -169,7 +170,7 @@ func TestRefusals(t *testing.T) {
 	a, b := newNode(t, "a"), newNode(t, "b", "--shards", "3")
 	b.ok("SET", "mine", "1")
 	b.follow(a)
-	eventually(t, "unequal numbers of shards", func() string {
+	wait.NoComplaint(t, "unequal numbers of shards", func() string {
 		if e := b.info("replication", "repl_error"); !strings.Contains(e, "must be equal") {
 			return e
 		}
@@ -188,7 +189,7 @@ func TestRefusals(t *testing.T) {
 	}
 	c := newNode(t, "c")
 	c.follow(a)
-	eventually(t, "a write with a replica is refused", func() string {
+	wait.NoComplaint(t, "a write with a replica is refused", func() string {
 		r := a.do("SET", "x", "1")
 		if r.IsError() {
 			return r.Text()
@@ -334,7 +335,7 @@ func TestAccess(t *testing.T) {
 		"+repl.pull", "+repl.ack")
 	a.ok("ACL", "SETUSER", "default", "-@admin")
 	b.follow(a)
-	eventually(t, "the reason", func() string {
+	wait.NoComplaint(t, "the reason", func() string {
 		if e := b.info("replication", "repl_error"); !strings.Contains(e, "NOPERM") {
 			return e
 		}
@@ -353,7 +354,7 @@ func TestAccess(t *testing.T) {
 			t.Fatalf("%v: %s, %v", args, r.String(), err)
 		}
 	}
-	eventually(t, "promotion in a transaction", func() string {
+	wait.NoComplaint(t, "promotion in a transaction", func() string {
 		r := b.do("SET", "x", "2")
 		if r.IsError() {
 			return r.Text()

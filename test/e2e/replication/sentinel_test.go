@@ -14,6 +14,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -52,7 +53,7 @@ func startWatch(t *testing.T, primary *node, down int) watch {
 		})
 		ask(t, s, "SENTINEL", "DEBUG", "info-period", "1000", "ask-period", "200", "publish-period", "200")
 	}
-	eventually(t, "the sentinels know all", func() string {
+	wait.NoComplaint(t, "the sentinels know all", func() string {
 		for i := range w {
 			if got := w.counts(t, i); got != "2 replicas, 2 sentinels" {
 				return fmt.Sprintf("sentinel %d knows %s", i, got)
@@ -148,7 +149,7 @@ func TestSentinel(t *testing.T) {
 	now, slowest, acked := nodes[0], time.Duration(0), 0
 	for round := range *kills {
 		enough := acked + 100
-		eventually(t, "writes that a replica has", func() string {
+		wait.NoComplaint(t, "writes that a replica has", func() string {
 			if acked += l.checkFresh(t, now); acked < enough {
 				return strconv.Itoa(acked)
 			}
@@ -204,7 +205,7 @@ func dieAlone(t *testing.T, nodes []*node, n *node, key string) {
 func (w watch) promoted(t *testing.T, nodes []*node, old *node) (now *node, took time.Duration) {
 	t.Helper()
 	began := time.Now()
-	eventually(t, "a promotion", func() string {
+	wait.NoComplaint(t, "a promotion", func() string {
 		if now = w.agreed(nodes); now == nil || now == old {
 			return "none"
 		}
@@ -244,7 +245,7 @@ func (n *node) kept() int {
 // followed waits until the server follows another one.
 func (n *node) followed(t *testing.T, of *node) {
 	t.Helper()
-	eventually(t, n.name+" does not follow "+of.name, func() string {
+	wait.NoComplaint(t, n.name+" does not follow "+of.name, func() string {
 		if port, link := n.info("replication", "master_port"), n.info("replication",
 			"master_link_status"); port != strconv.Itoa(of.port) || link != "up" {
 			return fmt.Sprintf("port %q, link %q: %s", port, link, n.info("replication", "repl_error"))
@@ -263,7 +264,7 @@ func TestPlannedFailover(t *testing.T) {
 	acked := 0
 	for i := range flags.Rounds(6) {
 		enough := acked + 100
-		eventually(t, "writes", func() string {
+		wait.NoComplaint(t, "writes", func() string {
 			if acked += l.checkFresh(t, a); acked < enough {
 				return strconv.Itoa(acked)
 			}

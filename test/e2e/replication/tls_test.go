@@ -7,6 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // TestTLS: a kevy and a stock Redis are followed over TLS, with a certificate each way; a source
@@ -41,7 +42,7 @@ func TestTLS(t *testing.T) {
 	for _, s := range []struct{ at, source, name string }{{kevyAt, "kevy", "kevy"}, {redisAt, "stock", "redis"}} {
 		b.ok("REPLICAOF", "127.0.0.1", s.at)
 		b.up(t)
-		eventually(t, "the data of "+s.name, func() string {
+		wait.NoComplaint(t, "the data of "+s.name, func() string {
 			if got := b.ok("GET", "from").Text(); got != s.name {
 				return got
 			}
@@ -57,7 +58,7 @@ func TestTLS(t *testing.T) {
 		b.ok("CONFIG", "SET", bad.key, bad.value)
 		b.ok("REPLICAOF", "127.0.0.1", "1")
 		b.ok("REPLICAOF", "127.0.0.1", kevyAt)
-		eventually(t, "the refusal: "+bad.why, func() string {
+		wait.NoComplaint(t, "the refusal: "+bad.why, func() string {
 			if got := b.info("replication", "repl_error"); !strings.Contains(got, bad.why) {
 				return got
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/feed"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // info of a shard's feed.
@@ -157,7 +158,7 @@ func TestSourceWithoutLink(t *testing.T) {
 	b.follow(c) // which does not answer
 	a.source = b
 	a.restart()
-	eventually(t, "a server follows another that has no link", func() string {
+	wait.NoComplaint(t, "a server follows another that has no link", func() string {
 		if e := a.info("replication", "repl_error"); !strings.Contains(e, "NOMASTERLINK ") {
 			return "its error: " + e
 		}
@@ -265,7 +266,7 @@ func TestDamagedStream(t *testing.T) {
 		b.up(t)
 		connects := b.info("replication", "repl_connects")
 		p.Damage("k:")
-		eventually(t, "damage goes unnoticed", func() string {
+		wait.NoComplaint(t, "damage goes unnoticed", func() string {
 			if p.Damaged() && b.info("replication", "repl_connects") != connects {
 				return ""
 			}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -258,11 +259,12 @@ func TestFullReplicaAtStart(t *testing.T) {
 	has := func(s *proc.Server, want string) {
 		t.Helper()
 		c := dial(t, s)
-		for began := time.Now(); reply(t, c, "GET", "b") != want; time.Sleep(10 * time.Millisecond) {
-			if time.Since(began) > 10*time.Second {
-				t.Fatalf("the replica has not got b = %s\n%s", want, s.Log())
+		wait.NoError(t, "the replica has b = "+want, func() error {
+			if got := reply(t, c, "GET", "b"); got != want {
+				return fmt.Errorf("%s\n%s", got, s.Log())
 			}
-		}
+			return nil
+		})
 	}
 	s := start(t, dir, follow...)
 	has(s, "2")
@@ -304,12 +306,12 @@ func TestFullAtStart(t *testing.T) {
 			t.Logf("SET on the full disk: %s", reply(t, c, "SET", "b", strings.Repeat("x", mb)))
 			free()
 			began := time.Now()
-			for reply(t, c, "SET", "d", "4") != "OK" {
-				if time.Since(began) > 10*time.Second {
-					t.Fatalf("no writes after 10 s with space: %s", s.Log())
+			wait.NoError(t, "writes with space", func() error {
+				if got := reply(t, c, "SET", "d", "4"); got != "OK" {
+					return fmt.Errorf("%s\n%s", got, s.Log())
 				}
-				time.Sleep(10 * time.Millisecond)
-			}
+				return nil
+			})
 			t.Logf("writes go on %v after there was space", time.Since(began))
 			must(t, c, "SAVE")
 			if err := stop(s); err != nil {
@@ -370,10 +372,11 @@ func TestFullOfData(t *testing.T) {
 			t.Fatalf("DEL on the full disk: %s\n%s", got, s.Log())
 		}
 	}
-	for began := time.Now(); reply(t, c, "SET", "new", "1") != "OK"; time.Sleep(10 * time.Millisecond) {
-		if time.Since(began) > 10*time.Second {
-			t.Fatalf("no writes after half of the keys were deleted: free %s, reserved %s\n%s",
+	wait.NoError(t, "writes after half of the keys were deleted", func() error {
+		if reply(t, c, "SET", "new", "1") != "OK" {
+			return fmt.Errorf("free %s, reserved %s\n%s",
 				field(t, c, "disk_free"), field(t, c, "disk_reserved_for_snapshot"), s.Log())
 		}
-	}
+		return nil
+	})
 }

@@ -11,11 +11,11 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // TestOutboxRecipe runs the commands of a section of the manual. It changes only their ports, and
@@ -54,10 +54,8 @@ func TestOutboxRecipe(t *testing.T) {
 	defer log.Close()
 	logged := func() []byte { text, _ := os.ReadFile(log.Name()); return text }
 	await := func(condition func() bool) {
-		for began := time.Now(); !condition(); time.Sleep(10 * time.Millisecond) {
-			if time.Since(began) > time.Minute {
-				t.Fatalf("the relay makes no progress:\n%s", logged())
-			}
+		if !wait.Within(wait.Limit, condition) {
+			t.Fatalf("the relay makes no progress:\n%s", logged())
 		}
 	}
 

@@ -19,6 +19,7 @@ import (
 	"github.com/kevydb/kevy/internal/relay/sink"
 	natssink "github.com/kevydb/kevy/internal/relay/sink/nats"
 	"github.com/kevydb/kevy/internal/relay/sink/sinktest"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // The relay of these tests is called "shop", and so are its stream and its subject.
@@ -380,15 +381,13 @@ func TestOlderServerIsRefused(t *testing.T) {
 // retry repeats a call as a relay does, until it works.
 func retry(t testing.TB, call func() error) {
 	t.Helper()
-	for began := time.Now(); ; time.Sleep(50 * time.Millisecond) {
+	wait.NoError(t, "the call works", func() error {
 		err := call()
-		if err == nil {
-			return
+		if err != nil {
+			wantError(t, err, nil, "")
 		}
-		if wantError(t, err, nil, ""); time.Since(began) > 2*time.Minute {
-			t.Fatal(err)
-		}
-	}
+		return err
+	})
 }
 
 // startCluster starts three servers. Each has a route to the first.
