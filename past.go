@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -50,7 +51,7 @@ func (d DB) At(p Point) Commands {
 }
 
 func (s *Store) past() *past.Past {
-	return &past.Past{Engine: s.e, Admit: s.admitRestore, Fits: s.fits}
+	return &past.Past{Reach: history.Reach{Engine: s.e}, Admit: s.admitRestore, Fits: s.fits}
 }
 
 // admitRestore makes room for a group of a restore, as for any other write.

@@ -88,7 +88,7 @@ func (s *Store) undo(ctx context.Context, which Undo, db int) (*UndoResult, erro
 	defer context.AfterFunc(s.closing, func() { cancel(ErrClosed) })()
 
 	var t engine.Ticket
-	r, err := s.undoer.Undo(ctx, undo.Host{Engine: s.e, Admit: s.admitRestore, Fits: s.fits}, req, &t)
+	r, err := s.undoer.Undo(ctx, undo.Host{Past: s.past()}, req, &t)
 	if errors.Is(err, errMaxMemory) {
 		return nil, err
 	}

@@ -92,6 +92,7 @@
 // # Files
 //
 //	open.go, live.go        a directory, its bases and its damage; a store in use
+//	reach.go                the directory and the archive of a store in use
 //	chain.go                positions
 //	point.go, point_zone.go, pattern.go
 //	                        points as people name them

@@ -33,6 +33,9 @@ func Live(ctx context.Context, e *engine.Engine) (*History, error) {
 	return h, h.findBases()
 }
 
+// Dir returns the open data directory that the history reads.
+func (h *History) Dir() *log.Dir { return h.dir }
+
 // Within returns the history with a context that ends what it is doing. Do not close it.
 func (h *History) Within(ctx context.Context) *History {
 	bound := *h

@@ -45,6 +45,12 @@ type Source struct {
 	Joints []log.Cursor
 	// CutMS is the time up to which an archive has all changes. It is 0 for a data directory.
 	CutMS int64
+	// Shared says that the directory is a history of an archive whose current history is that of
+	// another store.
+	Shared bool
+	// Origin opens the history in the same archive that the directory was restored from. done closes
+	// it. Origin may be nil.
+	Origin func() (src Source, done func(), err error)
 }
 
 // History is an open data directory. It shows what was there when it was opened. It is safe for
@@ -58,7 +64,7 @@ type History struct {
 	bad    []BadSet
 	notes  []string        // Source.Notes
 	live   bool            // the directory belongs to a running store
-	ctx    context.Context // ends what the history is doing; nil unless it is live or from Within
+	ctx    context.Context // ends what the history is doing; nil unless it is from Live, Reach or Within
 
 	shortened bool      // see Until
 	slots     *slot.Set // see OnlySlots; nil: all keys

@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -25,26 +26,15 @@ const (
 
 // pastForgetCommand is PAST.FORGET BEFORE point [DRYRUN].
 func pastForgetCommand(s *session, args [][]byte) {
-	dry := len(args) > 3 && isName(args[3], "dryrun")
-	switch extra := args[3+bit(dry):]; {
-	case !isName(args[1], "before"):
-		s.w.Error(syntaxAt(args[1], "BEFORE"))
-		return
-	case len(extra) > 0:
-		s.w.Error(cmp.Or(s.unquotedPoint(args, 2), syntaxAt(extra[0], "one point and DRYRUN")))
-		return
-	case s.srv.eng.IsReplica():
+	srv, client := s.srv, s.pastClient()
+	before, dry, wrongArgs := client.Forget(args)
+	if wrongArgs == nil && srv.eng.IsReplica() {
 		s.w.Error(msgForgetOnReplica)
 		return
 	}
-	points, ok := s.points(s.db, args[2])
-	if !ok {
-		return
-	}
 
-	srv := s.srv
 	s.askPast(func(ctx context.Context, w *resp.Writer) error {
-		horizon, err := srv.past().Forget(ctx, points[0], dry)
+		horizon, err := client.Past.Forget(ctx, before, dry)
 		if errors.Is(err, engine.ErrReplica) {
 			w.Error(msgForgetOnReplica)
 			return nil
@@ -57,25 +47,9 @@ func pastForgetCommand(s *session, args [][]byte) {
 			pending = append(srv.awaitForgotten(ctx), srv.absentNodes()...)
 			pending = append(pending, srv.otherGroups()...)
 		}
-
-		w.Map(4)
-		w.BulkString("history-from")
-		w.BulkString(history.FormatMS(horizon.TimeMS))
-		w.BulkString("cursors")
-		w.BulkString(history.FormatCursors(horizon.Cursors))
-		w.BulkString("pending")
-		replyTexts(w, pending)
-		w.BulkString("rdb-files")
-		replyTexts(w, srv.rdbFile.Files(srv.config().DBFilename))
+		past.ReplyForgotten(w, horizon, pending, srv.rdbFile.Files(srv.config().DBFilename))
 		return nil
-	})
-}
-
-func replyTexts(w *resp.Writer, texts []string) {
-	w.Array(len(texts))
-	for _, text := range texts {
-		w.BulkString(text)
-	}
+	}, wrongArgs)
 }
 
 // awaitForgotten waits at most forgetWait until nothing is pending, and returns what still is.

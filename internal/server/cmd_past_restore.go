@@ -1,79 +1,31 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
-	"github.com/kevydb/kevy/internal/base/longcopy"
-	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
 )
 
-// pastRestoreCommand is PAST.RESTORE point KEY key... | KEYS n key... | PREFIX p [MISSING] [ALLDBS]
-// [INPARTS] [DRYRUN].
+// pastRestoreCommand is PAST.RESTORE.
 func pastRestoreCommand(s *session, args [][]byte) {
-	args = longcopy.CloneArgs(args)
-	which, o, bad := parseRestore(args, s.db)
-	if bad != "" {
-		s.w.Error(cmp.Or(s.unquotedPoint(args, 1), bad))
+	client := s.pastClient()
+	req, err := client.Restore(args)
+	if err != nil {
+		s.w.Error(errorReply(err))
 		return
 	}
-	if !s.mayUseDB(which.DB, "leave out ALLDBS") {
-		return
-	}
-	points, ok := s.points(which.DB, args[1])
-	if !ok {
+	if !s.mayUseDB(req.DB, "leave out ALLDBS") {
 		return
 	}
 	s.startJob(jobSeeks, func(j *job) {
-		done, err := s.srv.past().Restore(j.ctx, points[0], which, o, &j.ticket)
-		if o.DryRun {
-			replyChanges(&j.w, done.Changes, which.DB == history.AllDatabases)
-		} else {
-			j.w.Int(int64(done.Keys))
-		}
+		done, err := client.Past.Restore(j.ctx, req.Point, req.Selection, req.RestoreOptions, &j.ticket)
+		req.Reply(&j.w, done)
 		j.failPast(err)
 	})
-}
-
-// parseRestore reads the arguments of PAST.RESTORE after the point. bad is an error reply, or "".
-func parseRestore(args [][]byte, db int) (which past.Selection, o past.RestoreOptions, bad string) {
-	which.DB = db
-
-	// A key may be named like an option. RestoreKeys decides where the keys end, as it does for the
-	// permission check, so both see the same keys.
-	from, options, named := command.RestoreKeys(args)
-	switch {
-	case named:
-		which.Keys = args[from:options]
-	case isName(args[2], "prefix"):
-		which.Prefix, options = args[3], 4
-	case isName(args[2], "keys"):
-		return which, o, syntaxAt(args[3], "the number of keys, and then that many keys")
-	default:
-		return which, o, syntaxAt(args[2], "KEY, KEYS or PREFIX")
-	}
-
-	for _, word := range args[options:] {
-		switch command.RestoreOption(word) {
-		case "missing":
-			o.Missing = true
-		case "alldbs":
-			which.DB = history.AllDatabases
-		case "inparts":
-			o.InParts = true
-		case "dryrun":
-			o.DryRun = true
-		default:
-			return which, o, syntaxAt(word, "MISSING, ALLDBS, INPARTS or DRYRUN")
-		}
-	}
-	return which, o, ""
 }
 
 // fits refuses a large restore or undo that would evict keys.

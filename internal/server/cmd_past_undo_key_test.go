@@ -1,6 +1,9 @@
 package server
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 // TestUndoOneKey: KEY leaves alone the keys whose names only begin with that of the key.
 func TestUndoOneKey(t *testing.T) {
@@ -19,4 +22,21 @@ func TestUndoOneKey(t *testing.T) {
 	c.all("AUTH shop pw")
 	c.want("PAST.UNDO SINCE "+then+" KEY {u}1", "-NOPERM*")
 	c.undo(0, 0, "SINCE", then, "KEY", "cart:1")
+}
+
+// TestUndoOneKeyPermission: KEY needs the permission for that key only, and shows no other key.
+func TestUndoOneKeyPermission(t *testing.T) {
+	s := start(t, testOptions{})
+	admin, app := s.client(), s.client()
+	admin.all("MSET app:1 old app:10 secret", "ACL SETUSER app on >pw ~app:1 +@all", "DEL app:1 app:10")
+	app.all("AUTH app pw")
+	plan := app.do("PAST.UNDO COMMAND DEL KEY app:1 DRYRUN")
+	if !strings.Contains(plan, "keys :1 ") || strings.Contains(plan, "secret") || strings.Contains(plan, "app:10") {
+		t.Errorf("the plan is %s", plan)
+	}
+	app.undo(1, 0, "COMMAND", "DEL", "KEY", "app:1")
+	admin.want("MGET app:1 app:10", "*[old nil]")
+
+	app.want("PAST.UNDO COMMAND DEL KEY app:10", "-NOPERM*")
+	admin.has("ACL LOG 1", "object app:10")
 }

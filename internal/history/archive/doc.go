@@ -97,5 +97,6 @@
 //	cluster.go                     the places of a cluster's groups
 //	forget.go                      removing everything before a point
 //	fs.go, cache.go                reading an archive
+//	own.go                         which history a running store reads
 //	lost.go, rebuild.go            an archive that has lost its manifest
 package archive

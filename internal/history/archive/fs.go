@@ -28,6 +28,10 @@ type FS struct {
 	Joints []log.Cursor
 	// CutMS is the time up to which the history has all frames, in unix ms.
 	CutMS int64
+	// Shared says that the archive's current history is that of another store.
+	Shared bool
+	// Origin opens the history that the directory of this one was restored from. It may be nil.
+	Origin func() (fsys *FS, dir string, err error)
 
 	dir   string
 	files map[string]*entry
@@ -55,24 +59,35 @@ func OpenFS(ctx context.Context, s Store) (fsys *FS, dir string, err error) {
 
 // OpenHistory does the same as OpenFS, for the history with an id. 0 means the current one.
 func OpenHistory(ctx context.Context, s Store, id int) (fsys *FS, dir string, err error) {
-	m, err := readManifest(ctx, s)
-	if err == nil && m == nil {
-		err = noManifest(ctx, s)
-	}
-	switch {
-	case err != nil:
+	m, err := readableManifest(ctx, s)
+	if err != nil {
 		return nil, "", err
-	case len(m.Histories) == 0:
-		return nil, "", fmt.Errorf("%s: the archive was begun, and nothing is in it yet", s)
 	}
-
 	h := m.current()
 	if id != 0 {
 		if h = m.at(id); h == nil {
 			return nil, "", fmt.Errorf("%s has no history %d: it has %s", s, id, m.describe(0))
 		}
 	}
+	return m.open(ctx, s, h)
+}
 
+// readableManifest reads the manifest of an archive. It fails if the archive has no history.
+func readableManifest(ctx context.Context, s Store) (*manifest, error) {
+	m, err := readManifest(ctx, s)
+	switch {
+	case err != nil:
+		return nil, err
+	case m == nil:
+		return nil, noManifest(ctx, s)
+	case len(m.Histories) == 0:
+		return nil, fmt.Errorf("%s: the archive was begun, and nothing is in it yet", s)
+	}
+	return m, nil
+}
+
+// open shows one of the manifest's histories as a directory.
+func (m *manifest) open(ctx context.Context, s Store, h *history) (fsys *FS, dir string, err error) {
 	f := newFS(s, newCache(ctx, s))
 	if err := f.show(h); err != nil {
 		return nil, "", err
@@ -80,7 +95,10 @@ func OpenHistory(ctx context.Context, s Store, id int) (fsys *FS, dir string, er
 
 	// A directory has no place for these facts, so the tools get them next to the files.
 	f.Notes, f.Unproven, f.Joints = m.notes(h), h.Unproven, make([]log.Cursor, len(h.Shards))
-	f.CutMS = h.CutMS
+	f.CutMS, f.Shared = h.CutMS, h.HashSeed != m.current().HashSeed
+	if origin := m.origin(h); origin != nil {
+		f.Origin = func() (*FS, string, error) { return m.open(ctx, s, origin) }
+	}
 	for i := range h.Shards {
 		if at := h.Shards[i].Joint; at != nil {
 			f.Joints[i] = *at

@@ -107,7 +107,7 @@ func admit(context.Context, bool, *engine.Ticket) error { return nil }
 func fits(int64) error                                  { return nil }
 
 func (w *world) past(s *gate.Store) *past.Past {
-	return &past.Past{Engine: s.E, Former: w.groups, Admit: admit, Fits: fits}
+	return &past.Past{Reach: history.Reach{Engine: s.E}, Former: w.groups, Admit: admit, Fits: fits}
 }
 
 // at returns the reply of PAST.AT, or the error.
@@ -135,7 +135,7 @@ func (w *world) undo(req undo.Request) {
 	w.t.Helper()
 	run := func(s *gate.Store) *undo.Result {
 		var ticket engine.Ticket
-		host := undo.Host{Engine: s.E, Admit: admit, Fits: fits, Former: w.groups}
+		host := undo.Host{Past: w.past(s)}
 		r, err := new(undo.Undoer).Undo(w.t.Context(), host, req, &ticket)
 		w.must(err)
 		w.must(s.E.Await(&ticket))

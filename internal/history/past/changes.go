@@ -18,7 +18,7 @@ func (p *Past) Log(
 	if c := p.inCluster(ctx, Selection{DB: db, Keys: [][]byte{key}}); c != nil && c.hasArrived() {
 		return c.log(before, count)
 	}
-	err = p.with(ctx, func(h *history.History) error {
+	err = p.With(ctx, func(h *history.History) error {
 		list, err = h.Versions(db, key, before, count)
 		return err
 	})
@@ -26,13 +26,14 @@ func (p *Past) Log(
 	// A node may have joined its replica group a moment ago. A search of the archive can take long, so
 	// only a request that names a cursor gets one.
 	if err == nil && len(list) == 0 && before != (log.Cursor{}) && p.Engine.InGroup() {
-		err = p.archived(ctx, errNoOlder, func(h *history.History) error {
-			if h.Seed() == p.Engine.Seed() {
-				list, err = h.Within(ctx).Versions(db, key, h.Reached(key, before), count)
-			}
+		err = p.WithArchive(ctx, errNoOlder, func(h *history.History) error {
+			list, err = h.Versions(db, key, h.Reached(key, before), count)
 			return err
 		})
-		if err == errNoOlder { //nolint:errorlint // wrapped, it says that the archive can't be read
+
+		// Without an archive of this store the list has simply ended. Any other error that wraps
+		// errNoOlder says that the archive can't be read.
+		if err == errNoOlder || errors.Is(err, history.ErrOtherStore) { //nolint:errorlint // see above
 			err = nil
 		}
 	}
@@ -81,7 +82,7 @@ func (p *Past) buildBoth(
 	}
 	if len(which.Keys) == 0 {
 		// Both points are mostly in the data directory. Then only what lies between them is read.
-		err = p.live(ctx, func(h *history.History) error {
+		err = p.WithDirectory(ctx, func(h *history.History) error {
 			a, b, err = h.BuildBoth(from, to, which.DB, which.Prefix, which.First, nil)
 			return err
 		})

@@ -32,7 +32,7 @@ func (p *Past) inCluster(ctx context.Context, which Selection) *clustered {
 		return nil
 	}
 	c := &clustered{Past: p, ctx: ctx, which: which}
-	c.walk = former.NewWalk(ctx, p.Former, m, func(f func(*history.History) error) error { return p.with(ctx, f) })
+	c.walk = former.NewWalk(ctx, p.Former, m, func(f func(*history.History) error) error { return p.With(ctx, f) })
 	for _, key := range which.Keys {
 		c.slots.Add(slot.Of(key))
 	}
@@ -134,7 +134,7 @@ func (c *clustered) findBoth(from, to history.Point) (a, b *history.Built, err e
 	// If no slot has arrived since, only what lies between the points is read.
 	arrived := func(s former.Stay) bool { return s.FromMS() > min(x.MS, y.MS) }
 	if own := c.walk.Group(); len(c.which.Keys) == 0 && !slices.ContainsFunc(c.walk.Here(c.slots), arrived) {
-		err = c.live(c.ctx, func(h *history.History) error {
+		err = c.WithDirectory(c.ctx, func(h *history.History) error {
 			a, b, err = h.OnlySlots(c.slots).BuildBoth(x.In(own), y.In(own), c.which.DB, c.which.Prefix, c.which.First, nil)
 			return err
 		})

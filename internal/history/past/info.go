@@ -34,7 +34,7 @@ func (p *Past) Info(ctx context.Context, from, to string, q history.WritesQuery)
 		*end.ms = t.UnixMilli()
 	}
 
-	err := p.live(ctx, func(h *history.History) (err error) {
+	err := p.WithDirectory(ctx, func(h *history.History) (err error) {
 		l := h.List()
 		info.Windows, info.Snapshots, info.Events = l.Windows, l.Sets, h.Events()
 		if from != "" && q.FromMS < q.ToMS {

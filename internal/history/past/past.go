@@ -1,13 +1,14 @@
 // Package past answers questions about earlier states of a running store, and puts keys back as
 // they were. It serves the PAST commands and the embedded store. Package history finds the states.
+//
+// Past does the work. Client reads the arguments of the PAST commands (client*.go), and reply*.go
+// writes their replies.
 package past
 
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 	"time"
 
@@ -15,77 +16,20 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/former"
-	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
 )
 
 // Past is the past of a store. It is safe for concurrent use.
 type Past struct {
-	Engine *engine.Engine
-	// Archive opens the store's archive, for points that the data directory does not reach. Its
-	// second result closes the archive. It may be nil, and may return a nil func if there is no
-	// archive.
-	Archive func(ctx context.Context) (src history.Source, done func(), err error)
+	history.Reach
 	// Former reaches the other groups of a cluster. It may be nil.
 	Former *former.Groups
-	// Admit is called before each group that Restore writes. It may wait, and its error ends Restore.
-	// adds reports that the restore does more than remove keys. Restore needs Admit.
+	// Admit is called before each group that a restore or an undo writes. It may wait, and its error
+	// ends the work. adds reports that the work does more than remove keys. Reading needs no Admit.
 	Admit func(ctx context.Context, adds bool, t *engine.Ticket) error
-	// Fits returns an error if the keys may not grow by so many bytes. Restore needs Fits.
+	// Fits returns an error if the keys may not grow by so many bytes. Reading needs no Fits.
 	Fits func(grow int64) error
-}
-
-// with calls f with the history of the store. If a point that f wants is not in the data directory,
-// with calls f again with the archive.
-func (p *Past) with(ctx context.Context, f func(*history.History) error) error {
-	err := p.live(ctx, f)
-	if !errors.Is(err, history.ErrNoPoint) {
-		return err
-	}
-	return p.archived(ctx, err, f)
-}
-
-// archived calls f with the history in the archive. If there is no archive, it returns err, which
-// says why the data directory won't do.
-func (p *Past) archived(ctx context.Context, err error, f func(*history.History) error) error {
-	if p.Archive == nil {
-		return err
-	}
-	src, done, openErr := p.Archive(ctx)
-	if openErr != nil {
-		return fmt.Errorf("%w; the archive can't be read either: %w", err, openErr)
-	}
-	if done == nil {
-		return err
-	}
-	defer done()
-	h, openErr := history.Open(src)
-	if openErr != nil {
-		return fmt.Errorf("%w; the archive can't be read either: %w", err, openErr)
-	}
-	defer h.Close()
-	if p.Engine.Marker() != nil && h.Seed() != p.Engine.Seed() { // it is that of another group
-		return err
-	}
-	return f(h)
-}
-
-// live calls f with the history in the data directory.
-func (p *Past) live(ctx context.Context, f func(*history.History) error) (err error) {
-	// Files may be dropped from the log while f reads them, and a replica may replace its log.
-	for range 4 {
-		var h *history.History
-		if h, err = history.Live(ctx, p.Engine); err != nil {
-			return err
-		}
-		err = f(h)
-		h.Close()
-		if !errors.Is(err, log.ErrGone) && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, log.ErrClosed) {
-			break
-		}
-	}
-	return err
 }
 
 // maxPoint is the length of the longest point in bytes. A point is parsed on an event loop.
@@ -102,7 +46,7 @@ func (p *Past) Point(text string) (history.Point, error) {
 
 // Resolve says how a point is understood.
 func (p *Past) Resolve(ctx context.Context, point history.Point) (r history.Resolved, err error) {
-	err = p.with(ctx, func(h *history.History) error {
+	err = p.With(ctx, func(h *history.History) error {
 		r, err = h.Resolve(point)
 		return err
 	})
@@ -146,7 +90,7 @@ func (p *Past) state(
 	if c := p.inCluster(ctx, which); c != nil {
 		return c.state(point)
 	}
-	err = p.with(ctx, func(h *history.History) error {
+	err = p.With(ctx, func(h *history.History) error {
 		if b, err = which.build(h, point); err == nil {
 			ms = h.TimeOf(point, b, which.Keys, p.Engine.Now())
 		}

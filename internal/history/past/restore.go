@@ -123,7 +123,7 @@ func (p *Past) misread(
 	if !point.BeforeFlush() {
 		return nil
 	}
-	err := p.live(ctx, func(h *history.History) error { return earlierFlush(h, point, which) })
+	err := p.WithDirectory(ctx, func(h *history.History) error { return earlierFlush(h, point, which) })
 	if errors.Is(err, history.ErrNoPoint) {
 		return nil
 	}

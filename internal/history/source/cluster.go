@@ -81,20 +81,27 @@ func groupAt(ctx context.Context, url string) (string, error) {
 	return marker.Group, nil
 }
 
-// OpenGroup opens the archive of one group, given the archive URL of its cluster. If the group has
-// no folder, it opens the archive at the URL itself. The caller must check whose archive that is.
-func OpenGroup(ctx context.Context, url, group string) (src history.Source, done func(), err error) {
+// openGroup opens the current history in the archive of one group, given the archive URL of its
+// cluster. The caller must check whose history that is.
+func openGroup(ctx context.Context, url, group string) (src history.Source, done func(), err error) {
+	store, err := groupStore(ctx, url, group)
+	if err != nil {
+		return src, nil, err
+	}
+	return sourceOf(archive.OpenFS(ctx, store))
+}
+
+// groupStore returns the folder of a group below the archive URL of its cluster. If the group has
+// no folder, it returns the URL itself, where the first group may continue an older archive.
+func groupStore(ctx context.Context, url, group string) (archive.Store, error) {
 	for _, place := range []string{archive.GroupURL(url, group), url} {
 		store, err := archive.OpenStore(place)
 		if err != nil {
-			return src, nil, err
+			return nil, err
 		}
-		switch exists, err := archive.Exists(ctx, store); {
-		case err != nil:
-			return src, nil, err
-		case exists:
-			return Open(ctx, place)
+		if exists, err := archive.Exists(ctx, store); exists || err != nil {
+			return store, err
 		}
 	}
-	return src, nil, errors.New("there is no archive of group " + group)
+	return nil, errors.New("there is no archive of group " + group)
 }

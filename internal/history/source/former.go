@@ -32,7 +32,7 @@ func SharePast(
 		},
 		Archive: func(ctx context.Context, group string) (p former.Place, err error) {
 			if url := archiveURL(); url != "" {
-				p.Source, p.Close, err = OpenGroup(ctx, url, group)
+				p.Source, p.Close, err = openGroup(ctx, url, group)
 			}
 			return p, err
 		},

@@ -30,11 +30,38 @@ func Open(ctx context.Context, place string) (src history.Source, done func(), e
 	if err != nil {
 		return src, nil, err
 	}
-	fsys, dir, err := archive.OpenHistory(ctx, store, id)
+	return sourceOf(archive.OpenHistory(ctx, store, id))
+}
+
+// OpenOwn opens the archive of a running store, as history.Reach needs it. url is the store's
+// setting, which may be "". group is the name of its group in a cluster, or "".
+func OpenOwn(ctx context.Context, url, group string, seed uint64) (src history.Source, done func(), err error) {
+	var store archive.Store
+	switch {
+	case url == "":
+		return src, nil, nil
+	case group == "":
+		store, err = archive.OpenStore(url)
+	default:
+		store, err = groupStore(ctx, url, group)
+	}
 	if err != nil {
 		return src, nil, err
 	}
-	return history.Source{
+	return sourceOf(archive.OpenOwn(ctx, store, seed))
+}
+
+// sourceOf turns the results of opening an archive into those of Open.
+func sourceOf(fsys *archive.FS, dir string, err error) (history.Source, func(), error) {
+	if err != nil {
+		return history.Source{}, nil, err
+	}
+	src := history.Source{
 		FS: fsys, Dir: dir, Notes: fsys.Notes, Doubtful: fsys.Unproven, Joints: fsys.Joints, CutMS: fsys.CutMS,
-	}, fsys.Close, nil
+		Shared: fsys.Shared,
+	}
+	if fsys.Origin != nil {
+		src.Origin = func() (history.Source, func(), error) { return sourceOf(fsys.Origin()) }
+	}
+	return src, fsys.Close, nil
 }

@@ -21,26 +21,20 @@ type source struct {
 // withArchive calls prepare with a source that has the archive too. lacking is the error without
 // it, which stands if there is no archive of this store.
 func (r *run) withArchive(live *history.History, lacking error, prepare func(*source) error) error {
-	from, done, err := r.Archive(r.ctx)
-	if err == nil && done == nil {
-		return lacking
-	}
-	var archived *history.History
-	if err == nil {
-		r.closers = append(r.closers, done)
-		archived, err = history.Open(from)
-	}
+	archived, err := r.OpenArchive(r.ctx, lacking)
 	if err != nil {
-		return fmt.Errorf("%w; the archive can't be read either: %w", lacking, err)
+		return err
 	}
 	r.closers = append(r.closers, archived.Close)
 
-	ends, continued := live.Continues(archived)
+	// An undo replays every frame up to now. So unlike a restore it can't use the archive of a
+	// directory that was restored, or replaced by a copy.
+	ends, continued := live.Continues(archived.History)
 	if !continued {
 		return fmt.Errorf("%w; the archive is of no use, because the data directory does not continue it", lacking)
 	}
 	r.release()
-	return prepare(&source{live, archived.Within(r.ctx), ends})
+	return prepare(&source{live, archived.History, ends})
 }
 
 // closeArchive closes what withArchive has opened. REQUIRES: the replays are released.

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math/rand/v2"
 	"runtime"
 	"sync"
@@ -15,23 +14,15 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/log"
 )
 
 // Host is the server or embedded store that an undo runs in.
 type Host struct {
-	Engine *engine.Engine
-	// Admit is called before each group is written. It may wait, and its error ends the undo. adds
-	// reports that the undo makes the keys grow.
-	Admit func(ctx context.Context, adds bool, t *engine.Ticket) error
-	// Fits returns an error if the keys may not grow by so many bytes.
-	Fits func(grow int64) error
+	*past.Past
 	// Spare returns an error if the process can't spare so many bytes beside its keys. It may be nil.
 	Spare func(bytes int64) error
-	// Archive is as in package past. It may be nil.
-	Archive func(ctx context.Context) (src history.Source, done func(), err error)
-	// Former reaches the other groups of a cluster. It may be nil.
-	Former *former.Groups
 }
 
 // Undoer runs the undos of one store, one at a time. The zero value is ready for use. It is safe
@@ -157,21 +148,15 @@ func (r *run) prepare() (err error) {
 		prepare = func(src *source) error { return r.prepareInCluster(src, m) }
 	}
 
-	// Files may be dropped from the log while it is read. Then other files have the same state.
-	for range 4 {
-		r.release()
-		r.dir = r.Engine.Dir()
-		var h *history.History
-		if h, err = history.Live(r.ctx, r.Engine); err != nil {
-			return err
+	err = r.WithDirectory(r.ctx, func(h *history.History) error {
+		r.release() // what an earlier try has built
+		r.dir = h.Dir()
+		err := prepare(&source{live: h})
+		if errors.Is(err, history.ErrNoPoint) && !h.FromFirst() {
+			return r.withArchive(h, err, prepare)
 		}
-		if err = prepare(&source{live: h}); errors.Is(err, history.ErrNoPoint) && r.Archive != nil && !h.FromFirst() {
-			err = r.withArchive(h, err, prepare)
-		}
-		if !errors.Is(err, log.ErrGone) && !errors.Is(err, fs.ErrNotExist) {
-			break
-		}
-	}
+		return err
+	})
 	if r.claimed() > 0 || r.req.OneKey || err != nil && !errors.Is(err, history.ErrNoPoint) {
 		return err
 	}

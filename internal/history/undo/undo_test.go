@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -61,10 +62,10 @@ func (s *store) undo(since history.Point, verb string, before func(group int) er
 		s.t.Fatal(err)
 	}
 	group := 0
-	host := Host{
-		Engine: s.Engine, Fits: func(int64) error { return nil },
+	host := Host{Past: &past.Past{
+		Reach: history.Reach{Engine: s.Engine}, Fits: func(int64) error { return nil },
 		Admit: func(context.Context, bool, *engine.Ticket) error { group++; return before(group) },
-	}
+	}}
 	req := Request{Since: &since, Command: &pattern, DB: history.AllDatabases}
 	return s.Undo(s.t.Context(), host, req, new(engine.Ticket))
 }

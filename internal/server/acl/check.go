@@ -67,6 +67,9 @@ func (s *selector) check(row *command.Command, args [][]byte, keys []int) (Reaso
 				return DeniedKey, 1
 			}
 		}
+		if i := undoKey(row, args); i > 0 && !s.mayUse(args[i], reads|writes) {
+			return DeniedKey, i
+		}
 		if !s.mayUsePrefixes(row, args) {
 			return DeniedKey, min(1, len(args)-1)
 		}
@@ -139,8 +142,8 @@ func prefixesOf(row *command.Command, args [][]byte) []string {
 		options = 2
 	case row.Name == "past.undo":
 		given, _ := command.UndoOptions(args)
-		if key, ok := given["key"]; ok {
-			return []string{string(key)}
+		if _, oneKey := given["key"]; oneKey {
+			return nil // see undoKey
 		}
 		return []string{string(given["prefix"])}
 	case row.Name == "debug" && len(args) == 2 && strings.EqualFold(string(args[1]), "digest"):

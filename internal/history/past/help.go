@@ -1,9 +1,13 @@
-package server
+package past
 
-import "strings"
+import (
+	"strings"
 
-// pastHelp is the reply of PAST.HELP.
-const pastHelp = `The PAST commands read earlier states and undo changes:
+	"github.com/kevydb/kevy/resp"
+)
+
+// help is the reply of PAST.HELP.
+const help = `The PAST commands read earlier states and undo changes:
 PAST.UNDO [SINCE <point>] [UNTIL <point>] [CLIENT <name>] [USER <name>] [COMMAND <verb>]
           [PREFIX <prefix> | KEY <key>] [DB <n>] [DRYRUN]
     Revert the matching changes and keep all others. Example: PAST.UNDO COMMAND FLUSHALL
@@ -31,11 +35,11 @@ PAST.INFO [<from> <to> [COUNT <n>] [WRITERS] [EXACT]]
 A point is a time (10:42, -15m, 'yesterday 10:42'), 'before:<command>', latest, or cursors.
 Put a point with spaces in quotes. The time zone is that of the server.`
 
-// pastHelpCommand is PAST.HELP.
-func pastHelpCommand(s *session, _ [][]byte) {
-	lines := strings.Split(pastHelp, "\n")
-	s.w.Array(len(lines))
+// ReplyHelp appends the reply of PAST.HELP.
+func ReplyHelp(w *resp.Writer) {
+	lines := strings.Split(help, "\n")
+	w.Array(len(lines))
 	for _, line := range lines {
-		s.w.Simple(line)
+		w.Simple(line)
 	}
 }

@@ -1,68 +1,23 @@
-package server
+package past
 
 import (
-	"cmp"
-	"context"
 	"math"
 
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/log"
-	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
 )
 
-// maxTimeSpans is the most spans of time in which PAST.INFO counts writes.
-const maxTimeSpans = 1000
-
-// pastInfoCommand is PAST.INFO [from to [COUNT n] [WRITERS] [EXACT]].
-func pastInfoCommand(s *session, args [][]byte) {
-	o, bad := parsePast(args[min(3, len(args)):], "COUNT", "WRITERS", "EXACT")
-	if len(args) == 2 {
-		bad = syntaxAt(args[1], "two times or none")
-	}
-	if bad != "" {
-		s.w.Error(cmp.Or(s.unquotedPoint(args, 1), s.unquotedPoint(args, 2), bad))
-		return
-	}
-	q := history.WritesQuery{Spans: min(max(o.count, 1), maxTimeSpans), Exact: o.exact}
-	if o.writers {
-		q.Writers = s.mayKnowWriter()
-	}
-	from, to := "", ""
-	if len(args) > 2 {
-		from, to = string(args[1]), string(args[2])
-	}
-	s.askPast(func(ctx context.Context, w *resp.Writer) error {
-		info, err := s.srv.past().Info(ctx, from, to, q)
-		if err != nil {
-			return err
-		}
-		s.srv.replyPastInfo(w, info, o.writers)
-		return nil
-	})
-}
-
-// mayKnowWriter returns a func that reports whether the session's user may know who wrote a frame.
-// That takes the permission to read what the frame has written. The func is for one goroutine.
-func (s *session) mayKnowWriter() func(*log.Frame) bool {
-	viewer, usable := s.viewer(history.AllDatabases), s.usableDBs()
-	var e effect.Effect
-	return func(f *log.Frame) bool {
-		return (usable == nil || usable(int(f.DB))) && viewer.MaySee(f, &e)
-	}
-}
-
-// replyPastInfo appends the reply of PAST.INFO.
-func (srv *Server) replyPastInfo(w *resp.Writer, info *past.Info, withWriters bool) {
+// replyInfo appends the reply of PAST.INFO.
+func (p *Past) replyInfo(w *resp.Writer, info *Info, starts Starts, withWriters bool) {
 	w.Map(6 + bit(info.Writes != nil) + 2*bit(withWriters))
 	w.BulkString("time")
 	w.Int(info.NowMS)
 	w.BulkString("started")
-	w.Int(srv.stats.Start.UnixMilli())
+	w.Int(starts.Newest.UnixMilli())
 	w.BulkString("earlier-starts")
-	w.Array(len(srv.opt.EarlierStarts))
-	for _, t := range srv.opt.EarlierStarts {
+	w.Array(len(starts.Earlier))
+	for _, t := range starts.Earlier {
 		w.Int(t.UnixMilli())
 	}
 
@@ -101,7 +56,7 @@ func (srv *Server) replyPastInfo(w *resp.Writer, info *past.Info, withWriters bo
 	}
 	if withWriters {
 		w.BulkString("databases")
-		w.Int(int64(srv.eng.Databases()))
+		w.Int(int64(p.Engine.Databases()))
 		replyWriters(w, info.Writes)
 	}
 }

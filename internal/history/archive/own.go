@@ -1,0 +1,68 @@
+package archive
+
+import (
+	"context"
+	"slices"
+
+	"github.com/kevydb/kevy/log"
+)
+
+// OpenOwn does the same as OpenFS, for the store with a hash seed. If the current history is that
+// of another store, it opens the newest history that has the seed. If none has the seed, it opens
+// the current one.
+func OpenOwn(ctx context.Context, s Store, seed uint64) (fsys *FS, dir string, err error) {
+	m, err := readableManifest(ctx, s)
+	if err != nil {
+		return nil, "", err
+	}
+	own := m.best(func(h *history) bool { return h.HashSeed == seed })
+	if own == nil {
+		own = m.current()
+	}
+	return m.open(ctx, s, own)
+}
+
+// best returns the current history if it is suitable, or else the newest suitable one, or nil.
+func (m *manifest) best(suitable func(*history) bool) (best *history) {
+	for i := range m.Histories {
+		h := &m.Histories[i]
+		if !suitable(h) {
+			continue
+		}
+		if h.ID == m.Current {
+			return h
+		}
+		if best == nil || h.CutMS > best.CutMS {
+			best = h
+		}
+	}
+	return best
+}
+
+// origin returns the history that the directory of h was restored from, or nil.
+//
+// It also returns nil if h no longer has the state with which that directory began. A point that h
+// lacks may then be later than the restore, and the origin would show a wrong state for it.
+func (m *manifest) origin(h *history) *history {
+	if len(h.Sets) == 0 {
+		return nil
+	}
+	var from []log.Cursor // the point that was restored
+	for i, first := range h.Sets[0].Cursors {
+		lineage := h.Shards[i].Lineage
+		n := slices.IndexFunc(lineage, func(l log.Lineage) bool { return l.Generation == first.Generation })
+		if n < 0 || lineage[n].Cause != log.CauseRestore || first.Offset > 0 {
+			return nil
+		}
+		from = append(from, log.Cursor{Generation: lineage[n].Parent, Offset: lineage[n].ParentOffset})
+	}
+
+	// The origin is older than h, so a chain of origins always ends.
+	return m.best(func(o *history) bool {
+		leadsThere := o.ID < h.ID && o.HashSeed == h.HashSeed && len(o.Shards) == len(from)
+		for i := 0; leadsThere && i < len(from); i++ {
+			leadsThere = within(o.Shards[i].Lineage, o.Shards[i].End, from[i])
+		}
+		return leadsThere
+	})
+}

@@ -1,0 +1,42 @@
+package acl
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/past"
+	"github.com/kevydb/kevy/log/effect"
+)
+
+// Viewer returns what the user may find with a point in a database. The user may read a value if
+// the command that reads its type, or PAST.LOG, is allowed for the key.
+func (u *User) Viewer(db int) history.Viewer {
+	if u.Unrestricted {
+		return history.Viewer{DB: db}
+	}
+	allowed := func(cmd *command.Command, key []byte) bool {
+		why, _ := u.Check(cmd, [][]byte{[]byte(cmd.Name), key})
+		return why == Granted
+	}
+	pastLog := command.Lookup([]byte("past.log"))
+	return history.Viewer{DB: db, MayUse: u.MayRead, MayRead: func(op effect.Op, key []byte) bool {
+		return op != effect.Function && allowed(pastLog, key) || allowed(past.ReaderOf(op), key)
+	}}
+}
+
+// undoKey returns the position in args of the one key that a PAST.UNDO is limited to, or 0. The
+// command table does not list that key.
+func undoKey(row *command.Command, args [][]byte) int {
+	if row.Name != "past.undo" {
+		return 0
+	}
+	options, _ := command.UndoOptions(args)
+	key, given := options["key"]
+	if !given {
+		return 0
+	}
+	// Another argument with the same bytes will do as well.
+	return 1 + slices.IndexFunc(args[1:], func(arg []byte) bool { return bytes.Equal(arg, key) })
+}
