@@ -3,7 +3,6 @@ package mirror
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -17,23 +16,15 @@ import (
 	"github.com/kevydb/kevy/log"
 )
 
-// errCluster says that the server is a node of a cluster.
-var errCluster = errors.New("mirror: the server is a node of a cluster")
-
-// dial connects to the server. It returns errCluster if a whole cluster has to be mirrored.
+// dial connects to the server. It returns feedclient.ErrCluster if a whole cluster has to be
+// mirrored.
 func (m *Mirror) dial(ctx context.Context, servers *feedclient.Servers) (*client.Conn, error) {
 	conn, err := servers.Dial(ctx)
 	if err != nil || m.Slots != "" {
 		return conn, err
 	}
 	defer context.AfterFunc(ctx, conn.Close)()
-	on, err := feedclient.ClusterEnabled(conn)
-	if on {
-		if _, err = feedclient.NewCluster(servers).Map(ctx); err == nil {
-			err = errCluster
-		}
-	}
-	if err != nil && !errors.Is(err, feedclient.ErrNoCluster) {
+	if _, err := feedclient.CheckSingle(ctx, conn, feedclient.NewCluster(servers)); err != nil {
 		conn.Close()
 		return nil, err
 	}
@@ -104,101 +95,89 @@ func (c *clusterMirror) filter() feed.Filter {
 	return feed.Filter{Count: c.m.ask(), Prefixes: c.scope.prefixes, AllDBs: c.scope.allDBs}
 }
 
-// groupReader is the connection to one group.
+// groupReader is the state of the reader of one group.
 type groupReader struct {
-	feedclient.Client
-
 	name string
-	req  feed.FollowRequest
 
 	asked time.Time    // when tails was asked for
 	tails []log.Cursor // nil once the mirror has reached them
+	ready bool         // the last events have completed the copy, and Mirror.Ready has yet to hear of it
 }
 
 // Read implements clusterfeed.Consumer.
 func (c *clusterMirror) Read(ctx context.Context, group string) error {
 	g := &groupReader{name: group}
-	g.Dial = c.follower.Cluster.Primary(group)
-	defer g.Close()
-	g.req = feed.FollowRequest{Filter: clusterfeed.Filter(c.filter()), WithMeta: true, Functions: c.scope.functions}
-	for {
-		hurry := false
-		_ = c.locked(func() error {
-			g.req.Position = c.pos.Feeds[group]
-			asOf := c.progress[group].asOf
-			hurry = !c.pos.Done || asOf.Less(c.copiedAt) || asOf.Less(c.m.awaited())
-			return nil
-		})
-		events, err := g.read(ctx, hurry)
-		if err == nil {
-			err = c.take(ctx, g, events)
-		}
-		if err != nil {
-			return err
-		}
+	r := clusterfeed.GroupReader{
+		Request: feed.FollowRequest{Filter: c.filter(), WithMeta: true, Functions: c.scope.functions},
+		Whole:   true,
+		Prepare: func(conn *feedclient.Client, req *feed.FollowRequest) error { return c.prepare(ctx, g, conn, req) },
+		Take:    func(events []feedclient.Event, position string) error { return c.take(ctx, g, events, position) },
+		Pass: func(l *clusterfeed.Ledger, position string) error {
+			return c.store(ctx, l, map[string]string{group: position})
+		},
 	}
+	_ = c.locked(func() error { r.Request.Position = c.pos.Feeds[group]; return nil })
+	return c.follower.ReadGroup(ctx, group, &r)
 }
 
-// read returns the next whole transactions, and moves the request's position past them. With hurry
-// it hardly waits, because a copy or a caller of Tails waits for the position.
-func (g *groupReader) read(ctx context.Context, hurry bool) (all []feedclient.Event, err error) {
+// prepare does the work between two replies of a group, without the follower's lock.
+func (c *clusterMirror) prepare(
+	ctx context.Context, g *groupReader, conn *feedclient.Client, req *feed.FollowRequest,
+) error {
+	// The user's function may take long, so it runs here and not in take.
+	if g.ready && c.m.Ready != nil {
+		c.m.Ready(0)
+	}
+	g.ready = false
+
+	// The reader hurries while a copy or a caller of Tails waits for its position.
+	hurry := false
+	_ = c.locked(func() error {
+		asOf := c.progress[g.name].asOf
+		hurry = !c.pos.Done || asOf.Less(c.copiedAt) || asOf.Less(c.m.awaited())
+		return nil
+	})
+
+	// When the mirror has reached the tails, it has all writes from before the question.
 	if g.tails == nil && (hurry || time.Since(g.asked) >= tailEvery) {
 		g.asked = time.Now()
-		_, now, err := g.Follow(ctx, &feed.FollowRequest{Filter: g.req.Filter, Position: feed.Now})
+		_, now, err := conn.Follow(ctx, &feed.FollowRequest{Filter: req.Filter, Position: feed.Now})
 		if err != nil {
-			return nil, err
+			return err
 		}
 		g.tails = feed.Cursors([]byte(now))
 	}
 
-	if g.req.Block = tailEvery; hurry || g.tails != nil {
-		g.req.Block = 4 * settlePause
+	req.Block = tailEvery
+	if hurry || g.tails != nil {
+		req.Block = 4 * settlePause
 	}
-	for {
-		events, next, err := g.Follow(ctx, &g.req)
-		if err != nil {
-			return nil, err
-		}
-		if len(events) > 0 && events[0].Reason == feed.ReasonGap {
-			return nil, clusterfeed.ErrGap
-		}
-		if all, g.req.Position = append(all, events...), next; len(all) == 0 || !all[len(all)-1].More {
-			return all, nil
-		}
-	}
+	return nil
 }
 
-// take applies the events of a group.
-func (c *clusterMirror) take(ctx context.Context, g *groupReader, events []feedclient.Event) error {
-	if len(events) == 1 && events[0].Op == feed.OpMarker {
-		return c.follower.Pass(ctx, g.name, &events[0], func(l *clusterfeed.Ledger) error {
-			return c.store(ctx, l, map[string]string{g.name: g.req.Position})
-		})
+// take applies the events of a group. position is the one after them.
+func (c *clusterMirror) take(ctx context.Context, g *groupReader, events []feedclient.Event, position string) error {
+	before := c.pos.Feeds[g.name]
+	c.pos.Feeds[g.name] = position
+	if !sameGenerations(before, position) {
+		c.dropPart() // its keys may be of a history that is lost
 	}
 
-	ready := false
-	err := c.locked(func() error {
-		before := c.pos.Feeds[g.name]
-		c.pos.Feeds[g.name] = g.req.Position
-		if !sameGenerations(before, g.req.Position) {
-			c.dropPart() // its keys may be of a history that is lost
+	// A batch without changes is still needed for a new position, or for a caller of Tails.
+	changes := c.changes(g.name, events)
+	c.noteProgress(g)
+	if before != position || c.shown.Less(c.m.awaited()) && c.shown != c.cursor() {
+		if err := c.apply(ctx, &Batch{Changes: changes}); err != nil {
+			return err
 		}
-		changes := c.changes(g.name, events)
-		c.noteProgress(g)
-		if before != g.req.Position || c.shown.Less(c.m.awaited()) && c.shown != c.cursor() {
-			if err := c.apply(ctx, &Batch{Changes: changes}); err != nil {
-				return err
-			}
-		}
-		if ready = c.pos.Done && c.copiedAt != (log.Cursor{}) && !c.cursor().Less(c.copiedAt); ready {
-			c.copiedAt = log.Cursor{}
-		}
-		return c.finishPart(ctx)
-	})
-	if ready && err == nil && c.m.Ready != nil {
-		c.m.Ready(0)
 	}
-	return err
+
+	// The mirror is ready when all groups have come as far as the end of the copy.
+	g.ready = c.pos.Done && c.copiedAt != (log.Cursor{}) && !c.cursor().Less(c.copiedAt)
+	if g.ready {
+		c.copiedAt = log.Cursor{}
+	}
+	return c.finishPart(ctx)
 }
 
 func sameGenerations(a, b string) bool {
@@ -215,13 +194,13 @@ func (c *clusterMirror) changes(group string, events []feedclient.Event) (change
 			c.copyAgain(feed.Place{DB: e.DB})
 		}
 	}
-	slots := c.pos.Ledger.Groups[group].Slots
+
 	for i := range events {
 		e := &events[i]
 		at := feed.Place{DB: e.DB, Key: e.Key}
 		switch {
 		case e.Op == feed.OpFunction && group != c.pos.Functions, e.Op == feed.OpReset:
-		case e.Op == feed.OpChange && !slots.HasKey(e.Key):
+			// Only one group's libraries are mirrored, and the new copy replaces a reset.
 		case c.pos.covers(at):
 			changes = append(changes, e.Change)
 		case c.part != nil:
@@ -235,7 +214,7 @@ func (c *clusterMirror) changes(group string, events []feedclient.Event) (change
 func (c *clusterMirror) noteProgress(g *groupReader) {
 	p := c.progress[g.name]
 	p.err, p.behind = nil, 0
-	for i, at := range feed.Cursors([]byte(g.req.Position)) {
+	for i, at := range feed.Cursors([]byte(c.pos.Feeds[g.name])) {
 		if i < len(g.tails) && at.Less(g.tails[i]) {
 			p.behind += max(1, g.tails[i].Offset-min(at.Offset, g.tails[i].Offset))
 		}
@@ -321,21 +300,13 @@ func (c *clusterMirror) apply(ctx context.Context, b *Batch) error {
 	return nil
 }
 
-// Retry implements clusterfeed.Consumer.
-func (c *clusterMirror) Retry(err error) bool { return passing(err) }
-
 // Waiting implements clusterfeed.Consumer.
-func (c *clusterMirror) Waiting(group string, err error) {
-	_ = c.locked(func() error {
-		p := c.progress[group]
-		if p.err == nil {
-			c.m.logger().Warn("mirror: the cluster does not answer: trying again", "group", group, "error", err)
-		}
-		if p.err = err; group != "" {
-			p.err = fmt.Errorf("group %s: %w", group, err)
-		}
-		c.progress[group] = p
-		c.showStatus()
-		return nil
-	})
+func (c *clusterMirror) Waiting(o clusterfeed.Outage) {
+	if o.New {
+		c.m.logger().Warn("mirror: the cluster does not answer: trying again", "group", o.Group, "error", o.Err)
+	}
+	p := c.progress[o.Group]
+	p.err = o.Cause()
+	c.progress[o.Group] = p
+	c.showStatus()
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feed/clusterfeed"
 	"github.com/kevydb/kevy/log"
@@ -115,16 +114,12 @@ func (c *clusterMirror) adopt(ctx context.Context, shards []position) error {
 	}
 	at := feed.PositionAt(cursors)
 
-	for backoff := (retry.Backoff{}); ctx.Err() == nil; _ = backoff.Wait(ctx) {
+	defer delete(c.progress, "") // the outage is over
+	return c.follower.Persist(ctx, func(ctx context.Context) error {
 		ledger, group, err := c.follower.Adopt(ctx, at)
 		if err == nil && group != "" {
 			c.pos.Ledger, c.pos.Feeds[group], c.pos.Functions, c.pos.Done = ledger, at, group, true
 		}
-		if !passing(err) {
-			return err
-		}
-		c.Waiting("", err)
-		delete(c.progress, "")
-	}
-	return context.Cause(ctx)
+		return err
+	})
 }

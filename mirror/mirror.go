@@ -315,7 +315,7 @@ func (m *Mirror) Run(ctx context.Context) error {
 			reached, err = m.runShards(ctx, n, had)
 			had = max(had, n)
 		}
-		if errors.Is(err, errCluster) {
+		if errors.Is(err, feedclient.ErrCluster) {
 			err = m.runCluster(ctx, reached)
 		}
 
@@ -349,7 +349,7 @@ func (m *Mirror) Tails(ctx context.Context) ([]log.Cursor, error) {
 	w := m.worker(0, 0)
 	defer w.close()
 	n, err := w.src.Shards(ctx)
-	if errors.Is(err, errCluster) {
+	if errors.Is(err, feedclient.ErrCluster) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.wanted = timeCursor(time.Now())

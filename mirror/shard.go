@@ -143,7 +143,7 @@ func (w *worker) note(f func(s *Status)) {
 // passing reports whether an error of a step may disappear by itself.
 func passing(err error) bool {
 	_, own := errors.AsType[*applyError](err)
-	return !own && !errors.Is(err, errMirror) && !errors.Is(err, errCluster) && feedclient.Temporary(err)
+	return !own && !errors.Is(err, errMirror) && feedclient.Temporary(err)
 }
 
 // errMirror is the class of errors for data that this version cannot mirror.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
 	"github.com/kevydb/kevy/log"
 )
@@ -59,13 +60,14 @@ func (r *Relay) Check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err = errCluster; from.Cluster == nil {
-		err = newReader(r, from, nil, "").check(ctx)
+
+	// Without the position of a cluster, only the server can tell whether it belongs to one.
+	if from.Cluster == nil {
+		if err := newReader(r, from, nil, "").check(ctx); !errors.Is(err, feedclient.ErrCluster) {
+			return err
+		}
 	}
-	if errors.Is(err, errCluster) {
-		return r.checkCluster(ctx, from)
-	}
-	return err
+	return r.checkCluster(ctx, from)
 }
 
 // checkCluster is Check for each group that has slots, or of which the sink has a position.

@@ -13,9 +13,6 @@ import (
 	"github.com/kevydb/kevy/internal/relay/sink"
 )
 
-// errCluster says that the server is a node of a cluster, so that each group needs a reader.
-var errCluster = errors.New("the server is a node of a cluster")
-
 // clusterState is the state of a relay of a cluster. It is never changed in place.
 type clusterState struct {
 	Ledger *clusterfeed.Ledger `json:"ledger"`
@@ -69,7 +66,6 @@ type groups struct {
 
 	// shared is guarded by the follower's lock. Its parts say where a reader begins.
 	shared *clusterState
-	waits  map[string]string // by group: the last error that was logged; guarded by that lock too
 }
 
 // readCluster fills batches until something fails. from is what the sink will hold before the first
@@ -92,7 +88,7 @@ func (r *Relay) readCluster(ctx context.Context, from state, full chan *batch) e
 }
 
 func (r *Relay) newGroups(full chan *batch) *groups {
-	g := &groups{relay: r, full: full, shared: new(clusterState), waits: map[string]string{}}
+	g := &groups{relay: r, full: full, shared: new(clusterState)}
 	g.follower = clusterfeed.Follower{Cluster: r.cfg.Cluster, Consumer: g, Prefixes: r.cfg.filter().Prefixes}
 	return g
 }
@@ -168,7 +164,7 @@ func (g *groups) Read(ctx context.Context, group string) error {
 	rd := g.newReader(group, from)
 	err := rd.run(ctx)
 	if !temporary(err) {
-		return err
+		return clusterfeed.Final(err)
 	}
 
 	// The next reader of the group begins after the last batch that this one has passed on.
@@ -187,17 +183,10 @@ func (g *groups) newReader(group string, from state) *reader {
 	return rd
 }
 
-// Retry implements clusterfeed.Consumer.
-func (g *groups) Retry(err error) bool { return temporary(err) }
-
-// Waiting implements clusterfeed.Consumer. It logs an outage once, unless its cause changes.
-func (g *groups) Waiting(group string, err error) {
-	_ = g.follower.Locked(func(*clusterfeed.Ledger) error {
-		if g.waits[group] != err.Error() {
-			g.waits[group] = err.Error()
-			g.relay.cfg.Log.Warn("the relay waits and tries again", "group", group, "error", err)
-		}
-		return nil
-	})
+// Waiting implements clusterfeed.Consumer.
+func (g *groups) Waiting(o clusterfeed.Outage) {
+	if o.New {
+		g.relay.cfg.Log.Warn("the relay waits and tries again", "group", o.Group, "error", o.Err)
+	}
 	g.relay.update(func(s *Status) { s.Retries++ })
 }

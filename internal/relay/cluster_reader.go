@@ -28,7 +28,6 @@ type member struct {
 func (r *reader) look() {
 	_ = r.groups.follower.Locked(func(l *clusterfeed.Ledger) error {
 		r.slots, r.uncopied, r.epoch = l.Groups[r.batch.group].Slots, r.groups.shared.Uncopied, r.groups.shared.Epoch
-		delete(r.groups.waits, r.batch.group)
 		return nil
 	})
 }

@@ -1,11 +1,14 @@
 package relay
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
 	"math/rand/v2"
+	"net"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -202,6 +205,44 @@ func TestGapInOneGroup(t *testing.T) {
 	}
 	if want := []string{"gap 5461-10921", "reset 5461-10921"}; !slices.Equal(wide, want) {
 		t.Errorf("got %q, want %q", wide, want)
+	}
+}
+
+// warnings counts the records of a log that are warnings.
+type warnings struct{ atomic.Int32 }
+
+func (w *warnings) Write(line []byte) (int, error) {
+	w.Add(int32(strings.Count(string(line), "level=WARN")))
+	return len(line), nil
+}
+
+// TestOutageOfAGroupIsLoggedOnce: the relay tries often, and warns only the first time.
+func TestOutageOfAGroupIsLoggedOnce(t *testing.T) {
+	g := newClusterRig(t, 0, sink.Changes)
+	g.grow()
+	var down atomic.Bool
+	var logged warnings
+	cutOff := g.Groups[1].Addr
+	dial := func(ctx context.Context, addr string) (net.Conn, error) {
+		if addr == cutOff && down.Load() {
+			return nil, errors.New("no route")
+		}
+		return client.DialTCP(ctx, addr)
+	}
+	seeds := []client.Endpoint{{Addr: g.Groups[0].Addr, Dial: dial}}
+	g.cfg.Cluster = feedclient.NewCluster(&feedclient.Servers{List: seeds})
+	g.begin()
+	g.stop()
+
+	down.Store(true)
+	g.cfg.Log = slog.New(slog.NewTextHandler(&logged, nil))
+	g.launch()
+	g.until("three attempts", func() bool { return g.relay.Status().Retries >= 3 })
+	down.Store(false)
+	g.Write(30)
+	g.Await(g.lists)
+	if n := logged.Load(); n != 1 {
+		t.Errorf("%d warnings, want 1", n)
 	}
 }
 

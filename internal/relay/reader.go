@@ -2,7 +2,6 @@ package relay
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 	"time"
@@ -150,24 +149,20 @@ func (r *reader) run(ctx context.Context) error {
 	}
 }
 
-// identify returns errCluster if the reader of a single server has met a node of a cluster.
+// identify returns feedclient.ErrCluster if the reader of a single server has met a node of a
+// cluster.
 func (r *reader) identify(ctx context.Context) error {
 	if r.groups != nil {
 		return nil
 	}
 	err := r.server.Exchange(ctx, func(c *client.Conn) (err error) {
-		r.slotted, err = feedclient.ClusterEnabled(c)
+		r.slotted, err = feedclient.CheckSingle(ctx, c, r.cfg.Cluster)
 		return err
 	})
-	if err != nil || !r.slotted || r.cfg.Cluster == nil {
-		return ofServer("HELLO", err)
+	if r.slotted { // the server has answered HELLO
+		return ofServer("the map of the cluster", err)
 	}
-	if _, err = r.cfg.Cluster.Map(ctx); err == nil {
-		return errCluster
-	} else if errors.Is(err, feedclient.ErrNoCluster) {
-		return nil
-	}
-	return ofServer("the map of the cluster", err)
+	return ofServer("HELLO", err)
 }
 
 // begin commits the position of now. A relay that is killed before its first event must not begin
@@ -218,7 +213,7 @@ func (r *reader) follow(ctx context.Context) error {
 
 // followError returns what a reply of FEED.FOLLOW, or its error, means for the reader.
 func followError(reply *feedclient.Reply, err error) error {
-	if err == nil && len(reply.Events) > 0 && reply.Events[0].Reason == feed.ReasonGap {
+	if err == nil && feedclient.IsGap(reply.Events) {
 		return &lostError{now: reply.Position}
 	}
 	return ofServer("FEED.FOLLOW", err)
@@ -245,8 +240,9 @@ func (r *reader) round(ctx context.Context) error {
 		return err
 	}
 	if r.groups != nil {
+		r.groups.follower.Answered(r.batch.group)
 		r.look()
-		if len(r.reply.Events) == 1 && r.reply.Events[0].Op == feed.OpMarker {
+		if feedclient.IsMarker(r.reply.Events) {
 			return r.passMarker(ctx, &r.reply.Events[0])
 		}
 	}

@@ -80,12 +80,7 @@ func (r *Relay) attempt(ctx context.Context) error {
 	var readErr error
 	go func() {
 		defer close(full)
-		if readErr = errCluster; from.Cluster == nil {
-			readErr = newReader(r, from, full, "").run(reading)
-		}
-		if errors.Is(readErr, errCluster) {
-			readErr = r.readCluster(reading, from, full)
-		}
+		readErr = r.read(reading, from, full)
 	}()
 
 	// The batches that the reader has passed on are right, also if the reader has failed since.
@@ -111,6 +106,17 @@ func (r *Relay) attempt(ctx context.Context) error {
 		return err
 	}
 	return readErr
+}
+
+// read fills batches until something fails. from is what the sink holds.
+func (r *Relay) read(ctx context.Context, from state, full chan *batch) error {
+	// Without the position of a cluster, only the server can tell whether it belongs to one.
+	if from.Cluster == nil {
+		if err := newReader(r, from, full, "").run(ctx); !errors.Is(err, feedclient.ErrCluster) {
+			return err
+		}
+	}
+	return r.readCluster(ctx, from, full)
 }
 
 // claim reads the sink's position, unless it is known. A commit that failed may have been stored.

@@ -24,7 +24,18 @@
 // continue. When the consumer has passed all their markers, the missing slots go to the groups that
 // have them then. The consumer gets these slots as a gap.
 //
+// # Decisions
+//
+// Package mirror and kevy feed tail read a group with Follower.ReadGroup. The relay has a loop of
+// its own, which also serves a single server. The ids in the relay's stored position count all
+// events of a frame, so the relay must see those that ReadGroup drops. It also waits for its sink
+// between two events, which must not happen under the follower's lock.
+//
+// # Files
+//
 //	ledger.go     the ledger, and what a marker does to it
 //	follower.go   a goroutine for each group; the wait at "acquired"
+//	reader.go     the loop that reads one group
+//	outage.go     which errors are temporary, and how a consumer hears of them
 //	start.go      first positions: of the cluster, of a group that gets slots, after a gap
 package clusterfeed

@@ -7,7 +7,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
@@ -20,25 +19,19 @@ var (
 	errIdle = errors.New("the group has no slots left")
 )
 
-// goneAfter is how long the map must lack a group before its changes count as missing. A node hears
-// of a new group within a second.
-const goneAfter = 5 * time.Second
-
 // Consumer takes the changes of a cluster. It keeps a position for each group that the ledger
 // reads.
 type Consumer interface {
 	// Read reads a group from the consumer's position on, until something fails. It calls
-	// Follower.Pass for each marker, and returns that call's error. It takes only the changes of the
-	// group's slots in the ledger.
+	// Follower.ReadGroup, or has a loop of its own that does the same. The follower calls Read again
+	// after a temporary error; see Final.
 	Read(ctx context.Context, group string) error
 	// Update stores a change of the ledger that no marker has caused. It runs under the follower's
 	// lock. An error ends Run.
 	Update(ctx context.Context, u *Update) error
-	// Retry reports whether Read should be called again after an error.
-	Retry(err error) bool
-	// Waiting reports why a group can't be read at the moment. group is empty if no single one is the
-	// cause.
-	Waiting(group string, err error)
+	// Waiting hears of each failed attempt that the follower will repeat. It runs under the
+	// follower's lock.
+	Waiting(o Outage)
 }
 
 // Update is a change of the ledger.
@@ -59,7 +52,8 @@ type Follower struct {
 
 	mu      sync.Mutex
 	ledger  *Ledger
-	changed chan struct{} // closed when ledger is replaced
+	changed chan struct{}     // closed when ledger is replaced
+	causes  map[string]string // by group: the last error of its outage
 }
 
 // Filter returns f with the options that Consumer.Read needs.
@@ -71,15 +65,17 @@ func Filter(f feed.Filter) feed.Filter {
 // Run follows the cluster until ctx ends or something fails for good. from is the ledger that the
 // consumer has stored, or nil. No call of the consumer is under way when Run returns.
 func (f *Follower) Run(ctx context.Context, from *Ledger) error {
+	// A new consumer first needs a consistent position in all groups.
 	f.mu.Lock()
 	f.ledger, f.changed = from, make(chan struct{})
 	f.mu.Unlock()
 	if from == nil {
-		if err := f.persist(ctx, f.begin); err != nil {
+		if err := f.Persist(ctx, f.begin); err != nil {
 			return err
 		}
 	}
 
+	// The first goroutine that fails ends the others.
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -93,6 +89,7 @@ func (f *Follower) Run(ctx context.Context, from *Ledger) error {
 	}
 	run(func() error { return f.repairGaps(ctx) })
 
+	// Each group that appears in the ledger gets a goroutine, which stays while the group is idle.
 	started := map[string]bool{}
 	for ctx.Err() == nil {
 		l, changed := f.watch()
@@ -123,7 +120,9 @@ func (f *Follower) Pass(ctx context.Context, group string, e *feedclient.Event, 
 	if err != nil {
 		return fmt.Errorf("group %s: %w", group, err)
 	}
+
 	for ctx.Err() == nil {
+		// Without a next ledger, the reader of another group has yet to release the marker's slots.
 		f.mu.Lock()
 		next, changed := f.ledger.after(group, marker), f.changed
 		if next == nil {
@@ -131,10 +130,14 @@ func (f *Follower) Pass(ctx context.Context, group string, e *feedclient.Event, 
 			await(ctx, changed)
 			continue
 		}
+
+		// The other readers see the new ledger only when the consumer has stored it.
 		if err = store(next); err == nil {
 			f.set(next)
 		}
 		f.mu.Unlock()
+
+		// A group that has given away its last slots is not read any further.
 		if err == nil && !next.Reads(group) {
 			return errIdle
 		}
@@ -145,32 +148,33 @@ func (f *Follower) Pass(ctx context.Context, group string, e *feedclient.Event, 
 
 // follow reads a group whenever the ledger says so.
 func (f *Follower) follow(ctx context.Context, group string) error {
-	var trouble outage
+	var failed failures
 	for ctx.Err() == nil {
+		// An idle or lost group has no work until the ledger gives it slots.
 		var err error
-		var retry bool
 		began := time.Now()
 		switch l, changed := f.watch(); l.Groups[group].State {
 		case Reading:
 			err = f.Consumer.Read(ctx, group)
-			retry = f.Consumer.Retry(err)
 		case Joining:
 			err = f.join(ctx, group, l.Groups[group].Since)
-			retry = temporary(err)
 		default:
 			await(ctx, changed)
 		}
 
 		switch {
 		case err == nil, errors.Is(err, errIdle), ctx.Err() != nil:
-		case errors.Is(err, ErrGap), trouble.gone(err):
-			trouble = outage{}
+		// Nothing has failed: the group has another state now, or Run is ending.
+		case errors.Is(err, ErrGap), failed.gone(err):
+			// The group's slots leave the ledger, which wakes repairGaps.
+			failed = failures{}
+			f.Answered(group)
 			if err := f.update(ctx, func(l *Ledger) *Update { return &Update{Ledger: l.without(group)} }); err != nil {
 				return err
 			}
-		case retry:
-			f.Consumer.Waiting(group, err)
-			trouble.wait(ctx, began)
+		case temporary(err):
+			f.report(group, err)
+			failed.wait(ctx, began)
 		default:
 			return fmt.Errorf("group %s: %w", group, err)
 		}
@@ -178,68 +182,16 @@ func (f *Follower) follow(ctx context.Context, group string) error {
 	return nil
 }
 
-// outage is the failed attempts to read a group.
-type outage struct {
-	backoff retry.Backoff
-	absent  time.Time // since when the map has lacked the group
-}
-
-// gone reports whether err says that the group has left the cluster.
-func (o *outage) gone(err error) bool {
-	switch {
-	case !errors.Is(err, feedclient.ErrNoGroup):
-		o.absent = time.Time{}
-		return false
-	case o.absent.IsZero():
-		o.absent = time.Now()
-	}
-	return time.Since(o.absent) >= goneAfter
-}
-
-// wait pauses after an attempt. A long attempt has worked for a while, or has been a pause itself.
-func (o *outage) wait(ctx context.Context, began time.Time) {
-	if time.Since(began) > time.Second {
-		o.backoff.Reset()
-	}
-	_ = o.backoff.Wait(ctx)
-}
-
 // repairGaps gives missing slots to the groups that have them, whenever slots are missing.
 func (f *Follower) repairGaps(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if l, changed := f.watch(); !l.damaged() {
 			await(ctx, changed)
-		} else if err := f.persist(ctx, f.repair); err != nil {
+		} else if err := f.Persist(ctx, f.repair); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// persist calls try until it succeeds or fails for good.
-func (f *Follower) persist(ctx context.Context, try func(context.Context) error) error {
-	for backoff := (retry.Backoff{}); ; _ = backoff.Wait(ctx) {
-		err := try(ctx)
-		switch {
-		case ctx.Err() != nil:
-			return ctx.Err()
-		case !temporary(err):
-			return err
-		case !errors.Is(err, errMoving):
-			f.Consumer.Waiting("", err)
-		}
-	}
-}
-
-// updateError is an error of Consumer.Update.
-type updateError struct{ error }
-
-func (e *updateError) Unwrap() error { return e.error }
-
-// temporary reports whether an error of the follower's own work may disappear by itself.
-func temporary(err error) bool {
-	_, final := errors.AsType[*updateError](err)
-	return !final && feedclient.Temporary(err)
 }
 
 // update changes the ledger. If change returns nil, nothing changes, and the error is errMoving.
@@ -251,7 +203,7 @@ func (f *Follower) update(ctx context.Context, change func(*Ledger) *Update) err
 		return errMoving
 	}
 	if err := f.Consumer.Update(ctx, u); err != nil {
-		return &updateError{err}
+		return Final(err)
 	}
 	f.set(u.Ledger)
 	return nil

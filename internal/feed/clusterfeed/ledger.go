@@ -86,14 +86,19 @@ func (l *Ledger) after(name string, m *slot.Marker) *Ledger {
 	l = l.clone()
 	g := l.Groups[name]
 	g.Marker = nameOf(m)
+
+	// Released slots are in transit until the source keeps them or the target acquires them.
 	switch m.Event {
 	case slot.Released:
+		// Slots that a gap has taken from the group stay missing.
 		if slots := g.Slots.Intersect(m.Slots); !slots.Empty() {
 			l.Transit = append(l.Transit, Transit{Move: m.Move, From: name, To: m.Other, Slots: slots})
 		}
 	case slot.Kept:
 		g.Slots = g.Slots.Union(l.take(m.Move))
 	case slot.Acquired:
+		// Each acquired slot must come out of this move's transit, be here already, or be missing. Any
+		// other slot is still with an earlier owner.
 		arrived := l.take(m.Move)
 		if !m.Slots.Without(g.Slots).Without(l.Missing()).Empty() {
 			return nil
@@ -101,10 +106,13 @@ func (l *Ledger) after(name string, m *slot.Marker) *Ledger {
 		g.Slots = g.Slots.Union(arrived)
 	case slot.Ceded:
 		l.cede(m.Move)
-	default:
+	default: // the other markers move no slots
 	}
 
+	// The marker lists the slots that the group has after it. So released slots leave the group here.
 	g.Slots = g.Slots.Intersect(m.Owned)
+
+	// A group that has ceded its last slots becomes idle, unless other slots are on their way to it.
 	awaited := slices.ContainsFunc(l.Transit, func(t Transit) bool { return t.To == name && t.Ceded })
 	if m.Event == slot.Ceded && m.Owned.Empty() && !awaited {
 		g = Group{State: Idle, Since: m.Move + 1}
@@ -134,8 +142,8 @@ func (l *Ledger) cede(move uint64) {
 	case Idle:
 		l.Groups[t.To] = Group{State: Joining, Since: target.Since}
 	case Lost:
-		l.take(move)
-	default:
+		l.take(move) // nobody will read the target's "acquired", so the slots are missing
+	default: // the target's reader will come to "acquired" by itself
 	}
 }
 

@@ -49,11 +49,12 @@ func (f *Follower) probe(group string) *probe {
 // next returns the position after the next reply, and the reply's marker if it has one.
 func (p *probe) next(ctx context.Context, position string) (at point, err error) {
 	events, next, err := p.Follow(ctx, &feed.FollowRequest{Filter: p.filter, Position: position, Block: -1})
-	switch at.position = next; {
-	case err != nil || len(events) == 0:
-	case events[0].Reason == feed.ReasonGap:
+	at.position = next
+	switch {
+	case err != nil: // the caller gets the error
+	case feedclient.IsGap(events):
 		err = ErrGap
-	case events[0].Op == feed.OpMarker:
+	case feedclient.IsMarker(events):
 		at.marker, err = events[0].Marker()
 	}
 	return at, err
@@ -73,8 +74,9 @@ func (p *probe) now(ctx context.Context) (point, error) {
 func (p *probe) at(ctx context.Context, position string) (point, error) {
 	end, err := p.now(ctx)
 	for at := (point{position: position}); err == nil; {
-		switch at, err = p.next(ctx, at.position); {
-		case err != nil:
+		at, err = p.next(ctx, at.position)
+		switch {
+		case err != nil: // ends the loop
 		case at.marker != nil:
 			return point{position, before(at.marker), true}, nil
 		case Reached(at.position, feed.Cursors([]byte(end.position))):
@@ -100,7 +102,7 @@ func before(m *slot.Marker) *slot.Marker {
 		earlier.Owned = m.Owned.Without(m.Slots)
 	case slot.Kept, slot.Ceded:
 		earlier.Event, earlier.Owned = slot.Released, m.Owned.Without(m.Slots)
-	default:
+	default: // the marker has not changed the group's slots
 	}
 	return earlier
 }
@@ -127,6 +129,9 @@ func (f *Follower) takeCut(ctx context.Context, start string) (*cut, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// A group without slots may be stopped. Ask it only if it can matter: it takes part in a move, it
+	// may have had slots at an earlier start, or the consumer still reads it.
 	l, _ := f.watch()
 	probes := map[string]*probe{}
 	for _, g := range m.Topology.Groups {
@@ -139,6 +144,7 @@ func (f *Follower) takeCut(ctx context.Context, start string) (*cut, error) {
 		}
 	}
 
+	// If the first and the last round see the same markers, no slot has moved during the middle one.
 	var rounds [3]map[string]point
 	for i, from := range []string{feed.Now, start, feed.Now} {
 		if rounds[i], err = ask(ctx, m.Topology, probes, from); err != nil {
@@ -152,7 +158,8 @@ func (f *Follower) takeCut(ctx context.Context, start string) (*cut, error) {
 		if first, ok := rounds[0][name]; !ok || nameOf(first.marker) != nameOf(at.marker) {
 			return nil, errMoving
 		}
-		if found = found.Union(at.marker.Owned); at.marker.Event == slot.Released {
+		found = found.Union(at.marker.Owned)
+		if at.marker.Event == slot.Released {
 			found = found.Union(at.marker.Slots)
 		}
 	}
@@ -165,7 +172,8 @@ func (f *Follower) takeCut(ctx context.Context, start string) (*cut, error) {
 // ask asks all groups for their points at start. It drops the probe of a group that does not answer
 // and has no slots.
 func ask(ctx context.Context, t *topology.Topology, probes map[string]*probe, start string) (map[string]point, error) {
-	points, failures := map[string]point{}, map[string]error{}
+	// A group whose feed does not reach back to start gets no point, and is no failure.
+	points, failed := map[string]point{}, map[string]error{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for name, p := range probes {
@@ -176,13 +184,14 @@ func ask(ctx context.Context, t *topology.Topology, probes map[string]*probe, st
 			if err == nil {
 				points[name] = at
 			} else if !errors.Is(err, ErrGap) {
-				failures[name] = err
+				failed[name] = err
 			}
 		})
 	}
 	wg.Wait()
 
-	for name, err := range failures {
+	// The cut needs every group that has slots.
+	for name, err := range failed {
 		if !t.Group(name).Slots.Empty() {
 			return nil, fmt.Errorf("group %s: %w", name, err)
 		}
@@ -193,11 +202,14 @@ func ask(ctx context.Context, t *topology.Topology, probes map[string]*probe, st
 
 // nextMove returns the lowest number that the next move to a group without slots can have.
 func (c *cut) nextMove(group string) uint64 {
+	// The group's own marker is exact. "importing" says that the marker's move is still ahead.
 	if at, ok := c.points[group]; ok && at.marker.Event == slot.Importing {
 		return at.marker.Move
 	} else if ok {
 		return at.marker.Move + 1
 	}
+
+	// The group was not asked, so the map decides: a move that is under way, or any later one.
 	for i := range c.topology.Moves {
 		if m := &c.topology.Moves[i]; m.To == group && !m.Ended() {
 			return m.ID
@@ -208,13 +220,16 @@ func (c *cut) nextMove(group string) uint64 {
 
 // fits reports whether the ledger has come as far as the cut, so that the two can be combined.
 func (c *cut) fits(l *Ledger) bool {
-	missing := l.Missing()
+	// The consumer must have passed the newest marker of each group that it reads.
 	for name, g := range l.Groups {
 		at, asked := c.points[name]
 		if g.State == Joining || g.State == Reading && (!asked || g.Marker != nameOf(at.marker)) {
 			return false
 		}
 	}
+
+	// Each slot must be in the same group in the cut and in the ledger, or be missing from the ledger.
+	missing := l.Missing()
 	for name, at := range c.points {
 		if !at.marker.Owned.Without(l.Groups[name].Slots).Without(missing).Empty() {
 			return false
@@ -227,6 +242,9 @@ func (c *cut) fits(l *Ledger) bool {
 func (c *cut) fill(l *Ledger) *Update {
 	u := &Update{Ledger: &Ledger{Groups: map[string]Group{}, Transit: slices.Clone(l.Transit)}, Gap: l.Missing()}
 	u.Positions = map[string]string{}
+
+	// A group is read if it is read already, has slots, or may still keep slots that it has released.
+	// One that is read already continues at the consumer's own position.
 	for _, known := range c.topology.Groups {
 		name := known.Name
 		g := Group{State: Idle, Since: c.nextMove(name)}
@@ -295,11 +313,16 @@ func (f *Follower) join(ctx context.Context, group string, since uint64) error {
 	if err != nil {
 		return err
 	}
+
+	// The newest marker lists the last arrivals of slots. If older ones have left that list, the first
+	// listed one may not be the first that the consumer needs.
 	arrivals := at.marker.Arrivals
 	i := slices.IndexFunc(arrivals, func(a slot.Arrival) bool { return a.Move >= since })
 	if i < 0 || i == 0 && !at.marker.HasAllArrivals() {
 		return ErrGap
 	}
+
+	// The group begins without slots. It gets them when the consumer passes "acquired".
 	if at, err = p.next(ctx, feed.AtTime(arrivals[i].TimeMS)); err != nil {
 		return err
 	}
@@ -318,17 +341,22 @@ func (f *Follower) Adopt(ctx context.Context, position string) (l *Ledger, group
 	if err != nil {
 		return nil, "", err
 	}
+
+	// All groups but one answer a foreign position with a gap. A group with slots that does not
+	// answer may be the right one, so its error counts if no other group has the position.
 	var failure error
 	for _, g := range m.Topology.Groups {
 		p := f.probe(g.Name)
 		at, err := p.at(ctx, position)
-		if p.Close(); err != nil {
+		p.Close()
+		if err != nil {
 			if !errors.Is(err, ErrGap) && !g.Slots.Empty() {
 				failure = fmt.Errorf("group %s: %w", g.Name, err)
 			}
 			continue
 		}
 
+		// At the position the other groups had no slots yet. The markers ahead will give them some.
 		l = &Ledger{Groups: map[string]Group{}}
 		for _, other := range m.Topology.Groups {
 			l.Groups[other.Name] = Group{State: Idle, Since: at.marker.Move}

@@ -16,6 +16,8 @@ import (
 )
 
 var (
+	// ErrCluster says that a server is a node of a cluster, so its own feed has only some keys.
+	ErrCluster = errors.New("the server is a node of a cluster")
 	// ErrNoCluster says that a server runs without cluster-enabled, or is a cluster of one server.
 	ErrNoCluster = errors.New("the server is not a node of a cluster")
 	// ErrNoGroup says that the map lacks a group. It counts as temporary: the map may be old.
@@ -122,6 +124,25 @@ func ClusterEnabled(conn *client.Conn) (bool, error) {
 	fields, _ := reply.([]any)
 	mode := slices.Index(fields, any("mode")) + 1
 	return mode > 0 && mode < len(fields) && fields[mode] == "cluster", err
+}
+
+// CheckSingle returns ErrCluster if conn leads to a node of the cluster c. If c is nil, every
+// server counts as single. slotted says that the server has cluster-enabled, which a single server
+// may have too.
+func CheckSingle(ctx context.Context, conn *client.Conn, c *Cluster) (slotted bool, err error) {
+	slotted, err = ClusterEnabled(conn)
+	if err != nil || !slotted || c == nil {
+		return slotted, err
+	}
+
+	// Only the map tells a cluster of one server from a cluster with etcd.
+	switch _, err = c.Map(ctx); {
+	case err == nil:
+		return true, ErrCluster
+	case errors.Is(err, ErrNoCluster):
+		return true, nil
+	}
+	return true, err
 }
 
 // Primary returns a function that connects to the primary of a group, for Client.Dial. After a

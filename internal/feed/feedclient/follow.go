@@ -8,6 +8,13 @@ import (
 	"github.com/kevydb/kevy/internal/feed"
 )
 
+// IsGap reports whether a reply of FEED.FOLLOW is a gap. A gap is the only event of its reply.
+func IsGap(events []Event) bool { return len(events) > 0 && events[0].Reason == feed.ReasonGap }
+
+// IsMarker reports whether a reply of FEED.FOLLOW is a marker. A marker is the only event of its
+// reply.
+func IsMarker(events []Event) bool { return len(events) == 1 && events[0].Op == feed.OpMarker }
+
 // Follow sends FEED.FOLLOW, and returns the events and the position after them.
 func (s *Client) Follow(ctx context.Context, req *feed.FollowRequest) (events []Event, next string, err error) {
 	var r Reply

@@ -34,7 +34,8 @@ func Temporary(err error) bool {
 		return isReply(err, temporaryReplies) || isReply(err, unavailableReplies)
 	}
 	return err != nil && !errors.Is(err, feed.ErrLost) && !errors.Is(err, feed.ErrOff) &&
-		!errors.Is(err, ErrShardsChanged) && !errors.Is(err, ErrNoFollow) && !errors.Is(err, ErrNoCluster)
+		!errors.Is(err, ErrShardsChanged) && !errors.Is(err, ErrNoFollow) && !errors.Is(err, ErrNoCluster) &&
+		!errors.Is(err, ErrCluster)
 }
 
 // Backoff is the name that package cli has for retry.Backoff.
