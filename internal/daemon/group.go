@@ -18,7 +18,6 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup/etcd"
 	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/replgroup/identity"
-	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/server/listen"
 	"github.com/kevydb/kevy/internal/server/nodeport"
@@ -30,7 +29,7 @@ import (
 //	locate   the node's address                    group_place.go
 //	claim    its identity, once the log is open    group_dir.go
 //	open     its ports, once the server listens
-//	join     in the background: the founders, etcd, the record, the replgroup.Node
+//	join     in the background: the founders, etcd, the record, server.Join
 //
 // The server answers PING and INFO while the node joins, and holds data commands. A server outside
 // a group has a nil *groupNode, on which the methods that serve.go and stop.go call do nothing.
@@ -127,24 +126,12 @@ func (g *groupNode) join(ctx context.Context, etcdOptions etcd.Options) error {
 		return err
 	}
 
-	var watcher *topology.Watcher
-	node := replgroup.New(replgroup.Options{
-		Name: g.cfg.ClusterGroup, Self: g.self(), Identity: g.identity, Store: store, Network: g.network,
-		Host: g.srv.Host(g.network), Copies: int(g.cfg.ClusterCopies), FailoverTime: g.cfg.ClusterFailoverTime,
-		Shards: g.eng.Shards(), Seed: g.eng.Seed(), Groups: func() int { return countGroups(watcher) },
-		Logger: g.logger,
-	})
-	watcher = g.watchTopology(store, node)
-	g.srv.SetNode(node)
-	node.Start()
-	g.onStop(node.Stop)
+	node, stop := g.srv.Join(server.JoinOptions{Store: store, Identity: g.identity, Self: g.self(), Network: g.network})
+	g.onStop(stop)
 	g.node.Store(node)
 	close(g.ports.attached)
-
-	// Parts that need the node start here, and register their end with onStop.
-	g.joinCluster(watcher)
-	if g.cfg.ClusterEnabled {
-		g.onStop(g.srv.StartMover())
+	if !g.cfg.ClusterEnabled {
+		g.jobs.Go(func() { g.refuseFewerSlots(ctx) })
 	}
 	return nil
 }

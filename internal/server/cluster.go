@@ -2,35 +2,56 @@ package server
 
 import (
 	"context"
+	"errors"
 	"slices"
-	"sync/atomic"
 
-	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // The server as a node of a cluster of replica groups.
 
-// clusterNode has the parts that a node with cluster-enabled gets once it has joined its group.
-type clusterNode struct {
-	source     atomic.Pointer[topology.Source]
-	membership atomic.Pointer[topology.Membership]
-	former     atomic.Pointer[former.Groups]
+// SetTopology gives a map of the cluster to a server that never calls Join. With it, tests make a
+// cluster without etcd.
+func (srv *Server) SetTopology(source topology.Source) {
+	srv.group.joined.Store(&joined{topology: source})
 }
 
-// SetTopology tells the server where its map of the cluster comes from. Call it before SetNode.
-func (srv *Server) SetTopology(source topology.Source) { srv.group.cluster.source.Store(&source) }
+// topology returns the source of the map. It is nil until a node with cluster-enabled has joined.
+func (srv *Server) topology() topology.Source { return srv.joined().topology }
 
-// SetMembership lets the server report problems of the cluster, and forget groups.
-func (srv *Server) SetMembership(m *topology.Membership) { srv.group.cluster.membership.Store(m) }
-
-// topology returns the source of the map. It is nil until SetTopology is called.
-func (srv *Server) topology() topology.Source {
-	if source := srv.group.cluster.source.Load(); source != nil {
-		return *source
+// countGroups returns the number of groups in the node's map, or 1 if there is no map.
+func (srv *Server) countGroups() int {
+	if source := srv.topology(); source != nil && source.Map() != nil {
+		return len(source.Map().Topology.Groups)
 	}
-	return nil
+	return 1
+}
+
+// clusterHost implements topology.Host.
+type clusterHost struct {
+	srv     *Server
+	network replgroup.Network
+}
+
+func (h clusterHost) Leads() bool          { return h.srv.Leads() }
+func (h clusterHost) Marker() *slot.Marker { return h.srv.eng.Marker() }
+func (h clusterHost) Keys() int            { return h.srv.eng.Stats().Keys }
+
+func (h clusterHost) Mark(previous, next *slot.Marker) error {
+	_, err := h.srv.eng.Mark(func(now *slot.Marker, _ int64) (*slot.Marker, error) {
+		if now != previous {
+			return nil, errors.New("the log has got another marker")
+		}
+		return next, nil
+	}, 0)
+	return err
+}
+
+func (h clusterHost) Runs(ctx context.Context, node replgroup.Peer) bool {
+	return found.Runs(ctx, h.network, node.ID, node.ClusterAddr())
 }
 
 // clusterMapCommand is CLUSTER.MAP. It answers from memory, also while etcd is down.
@@ -57,7 +78,7 @@ type forgetter interface {
 // forgetterOf returns who can forget a name. A host of the node's own group hides a group of the
 // same name.
 func (srv *Server) forgetterOf(n *replgroup.Node, name string) forgetter {
-	m, r := srv.group.cluster.membership.Load(), n.Record()
+	m, r := srv.joined().membership, n.Record()
 	isHost := r != nil && slices.ContainsFunc(r.Nodes, func(p replgroup.Peer) bool { return p.Host == name })
 	if m != nil && !isHost && m.Knows(name) {
 		return m

@@ -20,19 +20,8 @@ func registerMoves(r registry) {
 	r["cluster.drain"] = inClusterMode(clusterDrainCommand)
 }
 
-// StartMover lets the node take part in moves of slots, until stop is called. Call it after
-// SetTopology and SetNode.
-func (srv *Server) StartMover() (stop func()) {
-	m := move.Start(move.Options{
-		Group: srv.config().ClusterGroup, Node: srv.node(), Engine: srv.eng, Topology: srv.topology(),
-		Network: srv.group.network, FailoverTime: srv.config().ClusterFailoverTime, Logger: srv.log,
-	})
-	srv.group.mover.Store(m)
-	return m.Stop
-}
-
-// mover returns the node's Mover. It is nil on a single server, and until StartMover is called.
-func (srv *Server) mover() *move.Mover { return srv.group.mover.Load() }
+// mover returns the node's Mover. It is nil on a single server, and until Join returns.
+func (srv *Server) mover() *move.Mover { return srv.joined().mover }
 
 // migrateSlotsCommand is CLUSTER MIGRATESLOTS. It replies when etcd has the moves.
 func migrateSlotsCommand(s *session, args [][]byte) {

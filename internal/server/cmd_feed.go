@@ -79,8 +79,8 @@ func (s *session) feedCaller(args [][]byte) feed.Caller {
 
 // catchUp is feed.Caller.CatchUp.
 func (srv *Server) catchUp(ctx context.Context) bool {
-	p := srv.group.peers.Load()
-	return p != nil && p.catchUp.Await(ctx)
+	service := srv.joined().catchUp
+	return service != nil && service.Await(ctx)
 }
 
 // feedScanCommand is FEED.SCAN. It runs on a goroutine, because large keys take long.

@@ -9,7 +9,6 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/history/source"
-	"github.com/kevydb/kevy/internal/replgroup"
 )
 
 func registerPast(r registry) {
@@ -36,14 +35,8 @@ func (srv *Server) past() *past.Past {
 	}
 	return &past.Past{
 		Reach:  history.Reach{Engine: srv.eng, Archive: archive},
-		Former: srv.group.cluster.former.Load(), Admit: srv.admitRestore, Fits: srv.fits,
+		Former: srv.joined().former, Admit: srv.admitRestore, Fits: srv.fits,
 	}
-}
-
-// SharePast connects the node's past with that of the other groups. Call it after SetTopology.
-func (srv *Server) SharePast(network replgroup.Network) {
-	archiveURL := func() string { return srv.config().ArchiveURL }
-	srv.group.cluster.former.Store(source.SharePast(srv.eng, network, srv.topology(), archiveURL))
 }
 
 // pastClient returns the session as the sender of a PAST command, with its present permissions.

@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kevydb/kevy/internal/cluster/move"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/server/pause"
 	"github.com/kevydb/kevy/internal/server/primaryport"
@@ -14,18 +13,13 @@ import (
 	"github.com/kevydb/kevy/resp"
 )
 
-// group is the server's state as a node of a replica group. Package cluster decides, and the server
-// turns the decisions into gate bits.
+// group is the server's state as a node of a replica group. Package replgroup decides, and the
+// server turns the decisions into gate bits.
 type group struct {
-	on     bool // the server is a node; never changes
-	node   atomic.Pointer[replgroup.Node]
+	on     bool                   // the server is a node; never changes
+	joined atomic.Pointer[joined] // nil until Join
 	port   atomic.Pointer[primaryport.Port]
-	mover  atomic.Pointer[move.Mover]
 	outage pause.Outage
-
-	network replgroup.Network
-	peers   atomic.Pointer[peers] // nil until SetNode
-	cluster clusterNode
 
 	left atomic.Uint64 // the record's epoch at the last planned disconnect
 	owed atomic.Int64  // clients of the ordinary port whose transaction the successor is running
@@ -70,24 +64,17 @@ func (g *group) change(set func()) {
 	g.outage.Set(all || g.hold == replgroup.HoldWrites, all)
 }
 
-// SetNode tells the server its node. It must be called after Host, and before the node starts.
-func (srv *Server) SetNode(n *replgroup.Node) {
-	srv.group.node.Store(n)
-	srv.meetPeers(srv.group.network, n)
-}
-
 // Leads reports whether the server is the primary of its replica group and has a lease.
 func (srv *Server) Leads() bool {
 	n := srv.node()
 	return n != nil && n.Leased() && n.Status().Leading && !srv.eng.IsReplica()
 }
 
-// node returns the server's node. It is nil outside a replica group, and until SetNode is called.
-func (srv *Server) node() *replgroup.Node { return srv.group.node.Load() }
+// node returns the server's node. It is nil outside a replica group, and until Join is called.
+func (srv *Server) node() *replgroup.Node { return srv.joined().node }
 
-// Host returns the server as its node sees it. It must be called once.
-func (srv *Server) Host(network replgroup.Network) replgroup.Host {
-	srv.group.network = network
+// hostOfNode returns the server as its node sees it. It must be called once.
+func (srv *Server) hostOfNode(network replgroup.Network) replgroup.Host {
 	return groupHost{srv.role.Group(network, srv.runningEnded), srv}
 }
 

@@ -43,17 +43,16 @@ func (srv *Server) groupStatus() *replgroup.Status {
 	if !cfg.InGroup() {
 		return nil
 	}
-	if n := srv.node(); n != nil {
-		status := n.Status()
-		if p := srv.group.peers.Load(); p != nil {
-			status.Problems = append(slices.Clip(status.Problems), p.messages.Problems()...)
-		}
-		if m := srv.group.cluster.membership.Load(); m != nil {
-			status.Joined, status.Problems = m.Joined(), append(slices.Clip(status.Problems), m.Problems()...)
-		}
-		return &status
+	j := srv.joined()
+	if j.node == nil {
+		return &replgroup.Status{Name: cfg.ClusterGroup, Problems: []string{srv.whyStarting()}}
 	}
-	return &replgroup.Status{Name: cfg.ClusterGroup, Problems: []string{srv.whyStarting()}}
+	status := j.node.Status()
+	status.Problems = append(slices.Clip(status.Problems), j.messages.Problems()...)
+	if m := j.membership; m != nil {
+		status.Joined, status.Problems = m.Joined(), append(status.Problems, m.Problems()...)
+	}
+	return &status
 }
 
 // whyStarting explains why a server in a replica group has no node yet.

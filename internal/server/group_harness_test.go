@@ -41,7 +41,7 @@ func startGroup(t *testing.T, n int, o testOptions) *testGroup {
 	o.node = true
 	for i := range n {
 		node := &testNode{testServer: start(t, o), group: g, id: fmt.Sprint(i), services: map[string]func(net.Conn){}}
-		node.host = node.Host(node)
+		node.host = node.hostOfNode(node)
 		t.Cleanup(func() { node.unmute(); node.host.Halt() })
 		g.nodes, o.fs = append(g.nodes, node), nil
 	}

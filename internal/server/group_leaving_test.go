@@ -193,7 +193,7 @@ func TestFeedContinuesOnANewNode(t *testing.T) {
 
 			joined := &testNode{testServer: start(t, testOptions{node: true}), group: g, id: "new"}
 			joined.services = map[string]func(net.Conn){}
-			joined.host = joined.Host(joined)
+			joined.host = joined.hostOfNode(joined)
 			t.Cleanup(joined.host.Halt)
 			g.follow(successor, joined)
 			for _, n := range []*testNode{successor, joined} {

@@ -5,27 +5,9 @@ import (
 
 	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/replgroup"
-	"github.com/kevydb/kevy/internal/replgroup/catchup"
 	"github.com/kevydb/kevy/internal/server/pubsub"
 	"github.com/kevydb/kevy/resp"
 )
-
-// peers is how a node talks to the other nodes of its replica group, apart from the log.
-type peers struct {
-	messages *messages.Exchange
-	catchUp  *catchup.Service
-}
-
-// meetPeers begins to talk to the other nodes.
-func (srv *Server) meetPeers(network replgroup.Network, node *replgroup.Node) {
-	exchange := messages.New(messages.Options{
-		Network: network, Node: node, Cluster: srv.topology(), Logger: srv.log,
-		Receive: func(m messages.Message) { srv.receive(m) }, Scripts: srv.scripts.rt.Loaded, Users: srv.access.users.Rules,
-	})
-	srv.group.peers.Store(&peers{exchange, catchup.New(network, node, srv.eng.Dir)})
-	srv.jobs.Go(func() { exchange.Run(srv.ctx) })
-}
 
 // receive carries out a message on this node, and returns how many subscribers have got it.
 func (srv *Server) receive(m messages.Message) int {
@@ -45,8 +27,8 @@ func (srv *Server) receive(m messages.Message) int {
 
 // forward sends a message to the other nodes, if there are any.
 func (srv *Server) forward(m messages.Message) {
-	if p := srv.group.peers.Load(); p != nil {
-		p.messages.Send(m)
+	if exchange := srv.joined().messages; exchange != nil {
+		exchange.Send(m)
 	}
 }
 

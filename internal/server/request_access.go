@@ -33,8 +33,8 @@ func (a *access) init(srv *Server) { a.srv, a.users = srv, acl.NewUsers() }
 func (a *access) changed() {
 	a.srv.setGate(gateACL, a.users.Restricted())
 	a.recheckNodes()
-	if p := a.srv.group.peers.Load(); p != nil {
-		p.messages.UsersChanged()
+	if exchange := a.srv.joined().messages; exchange != nil {
+		exchange.UsersChanged()
 	}
 }
 
