@@ -22,6 +22,7 @@
 //	role         whether the server is a primary or a replica; promotion and FAILOVER
 //	memory       measures memory; maxmemory and maxmemory-clients
 //	stats        counters and latencies; the data of SLOWLOG, LATENCY, HOTKEYS and MONITOR
+//	diagnose     the replies of SLOWLOG, COMMANDLOG, LATENCY, HOTKEYS and MEMORY
 //	metrics      the Prometheus metrics, in one table
 //
 // # The path of a request
@@ -51,7 +52,7 @@
 //	repl_                  REPLICAOF, FAILOVER, WAIT, and the commands of replicas
 //	group_                 the server as a node of a replica group
 //	cluster_               the server as a node of a cluster: routing, moves of slots
-//	info_                  INFO, LATENCY, SLOWLOG, HOTKEYS, and the sample for the metrics
+//	info_                  INFO, and what the metrics and package diagnose get to see
 //	net_                   what the ports serve, the console, protected mode
 //
 // # Ownership

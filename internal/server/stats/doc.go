@@ -1,6 +1,6 @@
 // Package stats records what a server's commands do. It has the data behind INFO's counters,
-// LATENCY, SLOWLOG, COMMANDLOG, HOTKEYS and MONITOR. The handlers of these commands, and their
-// replies, are in package server.
+// LATENCY, SLOWLOG, COMMANDLOG, HOTKEYS and MONITOR. The packages server and diagnose write the
+// replies of these commands.
 //
 // Every command is counted and timed, so the usual path must cost only a few nanoseconds:
 //

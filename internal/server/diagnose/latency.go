@@ -1,4 +1,4 @@
-package server
+package diagnose
 
 import (
 	"fmt"
@@ -22,9 +22,11 @@ var latencyHelp = []string{
 	"    If no commands are specified then all histograms are replied.",
 }
 
-func registerLatency(r registry) {
-	r["latency|help"] = func(s *session, args [][]byte) { command.ReplyHelp(s.w, args[0], latencyHelp) }
-	r["latency|reset"] = func(s *session, args [][]byte) { s.w.Int(int64(s.srv.outliers.Latency.Reset(args[2:]))) }
+func registerLatency(r map[string]Handler) {
+	r["latency|help"] = help(latencyHelp)
+	r["latency|reset"] = func(s *Server, w *resp.Writer, args [][]byte) {
+		w.Int(int64(s.Outliers.Latency.Reset(args[2:])))
+	}
 	r["latency|latest"] = latencyLatest
 	r["latency|history"] = latencyHistory
 	r["latency|graph"] = latencyGraph
@@ -32,8 +34,8 @@ func registerLatency(r registry) {
 	r["latency|histogram"] = latencyHistogram
 }
 
-func latencyLatest(s *session, _ [][]byte) {
-	events, w := s.srv.outliers.Latency.Events(), s.w
+func latencyLatest(s *Server, w *resp.Writer, _ [][]byte) {
+	events := s.Outliers.Latency.Events()
 	w.Array(len(events))
 	for _, e := range events {
 		last := e.Samples[len(e.Samples)-1]
@@ -45,22 +47,22 @@ func latencyLatest(s *session, _ [][]byte) {
 	}
 }
 
-func latencyHistory(s *session, args [][]byte) {
-	e, _ := s.srv.outliers.Latency.Event(string(args[2]))
-	s.w.Array(len(e.Samples))
+func latencyHistory(s *Server, w *resp.Writer, args [][]byte) {
+	e, _ := s.Outliers.Latency.Event(string(args[2]))
+	w.Array(len(e.Samples))
 	for _, p := range e.Samples {
-		s.w.Array(2)
-		s.w.Int(p.At)
-		s.w.Int(p.MS)
+		w.Array(2)
+		w.Int(p.At)
+		w.Int(p.MS)
 	}
 }
 
 // latencyGraph is LATENCY GRAPH. It draws a column of up to four lines for each sample. The last
 // line says how long ago the samples were.
-func latencyGraph(s *session, args [][]byte) {
-	e, ok := s.srv.outliers.Latency.Event(string(args[2]))
+func latencyGraph(s *Server, w *resp.Writer, args [][]byte) {
+	e, ok := s.Outliers.Latency.Event(string(args[2]))
 	if !ok {
-		s.w.Error("ERR No samples available for event '" + string(args[2]) + "'")
+		w.Error("ERR No samples available for event '" + string(args[2]) + "'")
 		return
 	}
 	low, high := e.Samples[0].MS, e.Samples[0].MS
@@ -92,12 +94,12 @@ func latencyGraph(s *session, args [][]byte) {
 	}
 
 	fmt.Fprintf(&b, "\nfrom %d to %d seconds ago\n", now-shown[0].At, now-shown[len(shown)-1].At)
-	s.w.Verbatim("txt", b.String())
+	w.Verbatim("txt", b.String())
 }
 
 // latencyDoctor is LATENCY DOCTOR. Each answer begins with Redis's words.
-func latencyDoctor(s *session, _ [][]byte) {
-	events, threshold := s.srv.outliers.Latency.Events(), s.srv.outliers.Latency.Threshold()
+func latencyDoctor(s *Server, w *resp.Writer, _ [][]byte) {
+	events, threshold := s.Outliers.Latency.Events(), s.Outliers.Latency.Threshold()
 	var b strings.Builder
 	switch {
 	case len(events) == 0 && threshold == 0:
@@ -118,12 +120,12 @@ func latencyDoctor(s *session, _ [][]byte) {
 		}
 		b.WriteString("\nSLOWLOG GET shows the commands that took long; look at the disk if appendfsync is always.\n")
 	}
-	s.w.Verbatim("txt", b.String())
+	w.Verbatim("txt", b.String())
 }
 
 // latencyHistogram is LATENCY HISTOGRAM [command ...]. Without names it shows all commands that
 // have samples.
-func latencyHistogram(s *session, args [][]byte) {
+func latencyHistogram(s *Server, w *resp.Writer, args [][]byte) {
 	var rows []*command.Command
 	if len(args) == 2 {
 		rows = command.All()
@@ -146,16 +148,16 @@ func latencyHistogram(s *session, args [][]byte) {
 	}
 
 	// Each histogram is read once, because CONFIG RESETSTAT on another loop may drop it.
-	body, shown := resp.Writer{Proto: s.w.Proto}, 0
+	body, shown := resp.Writer{Proto: w.Proto}, 0
 	for _, row := range rows {
-		if h := s.srv.stats.Command(row.ID).Latency; h != nil {
+		if h := s.Counters.Command(row.ID).Latency; h != nil {
 			body.BulkString(row.Name)
 			writeHistogram(&body, h)
 			shown++
 		}
 	}
-	s.w.Map(shown)
-	s.w.Raw(body.Buf)
+	w.Map(shown)
+	w.Raw(body.Buf)
 }
 
 func writeHistogram(w *resp.Writer, h *stats.Histogram) {

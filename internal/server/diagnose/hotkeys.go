@@ -1,10 +1,11 @@
-package server
+package diagnose
 
 import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/server/stats"
+	"github.com/kevydb/kevy/resp"
 )
 
 // Limits of HOTKEYS START.
@@ -35,22 +36,22 @@ var hotKeysHelp = []string{
 	"    Results will no longer be available after this command.",
 }
 
-func registerHotKeys(r registry) {
-	r["hotkeys|help"] = func(s *session, args [][]byte) { command.ReplyHelp(s.w, args[0], hotKeysHelp) }
+func registerHotKeys(r map[string]Handler) {
+	r["hotkeys|help"] = help(hotKeysHelp)
 	r["hotkeys|start"] = hotKeysStart
-	r["hotkeys|stop"] = func(s *session, _ [][]byte) {
-		if !s.srv.outliers.HotKeys.Stop() {
-			s.w.Null()
+	r["hotkeys|stop"] = func(s *Server, w *resp.Writer, _ [][]byte) {
+		if !s.Outliers.HotKeys.Stop() {
+			w.Null()
 			return
 		}
-		s.w.OK()
+		w.OK()
 	}
-	r["hotkeys|reset"] = func(s *session, _ [][]byte) {
-		if !s.srv.outliers.HotKeys.Reset() {
-			s.w.Error("ERR hotkey tracking session in progress, stop tracking first")
+	r["hotkeys|reset"] = func(s *Server, w *resp.Writer, _ [][]byte) {
+		if !s.Outliers.HotKeys.Reset() {
+			w.Error("ERR hotkey tracking session in progress, stop tracking first")
 			return
 		}
-		s.w.OK()
+		w.OK()
 	}
 	r["hotkeys|get"] = hotKeysGet
 }
@@ -59,19 +60,19 @@ const msgHotKeysSlots = "ERR SLOTS parameter cannot be used in non-cluster mode"
 
 // hotKeysStart is HOTKEYS START. As in Redis, a running measurement is reported before an error in
 // the options.
-func hotKeysStart(s *session, args [][]byte) {
-	h := &s.srv.outliers.HotKeys
+func hotKeysStart(s *Server, w *resp.Writer, args [][]byte) {
+	h := &s.Outliers.HotKeys
 	o, bad := parseHotKeys(args)
-	if bad == msgHotKeysSlots && s.srv.routing.on {
+	if bad == msgHotKeysSlots && s.InCluster {
 		bad = "ERR SLOTS parameter is not supported: HOTKEYS measures all slots of this node"
 	}
 	switch {
 	case bad != "" && !h.Running():
-		s.w.Error(bad)
+		w.Error(bad)
 	case bad != "" || !h.Start(o):
-		s.w.Error("ERR hotkey tracking session already in progress")
+		w.Error("ERR hotkey tracking session already in progress")
 	default:
-		s.w.OK()
+		w.OK()
 	}
 }
 
@@ -144,8 +145,8 @@ func parseHotOptions(o *stats.HotOptions, args [][]byte) (bad string) {
 }
 
 // hotKeysGet is HOTKEYS GET. It replies the result of the running or last measurement.
-func hotKeysGet(s *session, _ [][]byte) {
-	r, w := s.srv.outliers.HotKeys.Report(), s.w
+func hotKeysGet(s *Server, w *resp.Writer, _ [][]byte) {
+	r := s.Outliers.HotKeys.Report()
 	if r == nil {
 		w.Null()
 		return

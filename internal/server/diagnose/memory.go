@@ -1,13 +1,12 @@
-package server
+package diagnose
 
 import (
 	"fmt"
 	"runtime"
-	"runtime/debug"
 	"strconv"
 	"time"
 
-	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/server/infotext"
 	"github.com/kevydb/kevy/internal/server/memory"
 	"github.com/kevydb/kevy/resp"
@@ -22,18 +21,14 @@ var memoryHelp = []string{
 	"    sampled up to <count> times (default: 5, 0 means sample all).",
 }
 
-func registerMemory(r registry) {
-	r["memory|help"] = func(s *session, args [][]byte) { command.ReplyHelp(s.w, args[0], memoryHelp) }
+func registerMemory(r map[string]Handler) {
+	r["memory|help"] = help(memoryHelp)
 	r["memory|doctor"] = memoryDoctor
 	r["memory|malloc-stats"] = memoryMallocStats
-	r["memory|purge"] = func(s *session, _ [][]byte) {
-		s.parkRun(func(w *resp.Writer) { debug.FreeOSMemory(); w.OK() })
-	}
-	r["memory|stats"] = memoryStats
 }
 
-func memoryDoctor(s *session, _ [][]byte) {
-	last := s.srv.memory.Last()
+func memoryDoctor(s *Server, w *resp.Writer, _ [][]byte) {
+	last := s.Memory.Last()
 	used, peak := last.Used, last.Peak
 	text := "Hi Sam, I can't find any memory issue in your instance. I can only account for what occurs on this base.\n"
 	switch {
@@ -46,22 +41,21 @@ func memoryDoctor(s *session, _ [][]byte) {
 			"uses %s now. What is free again is reused for new keys; MEMORY PURGE gives it back to the system.\n",
 			infotext.Size(peak), infotext.Size(used))
 	}
-	s.w.Verbatim("txt", text)
+	w.Verbatim("txt", text)
 }
 
-func memoryMallocStats(s *session, _ [][]byte) {
+func memoryMallocStats(_ *Server, w *resp.Writer, _ [][]byte) {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
-	s.w.Verbatim("txt", fmt.Sprintf("Go heap: %d bytes in %d objects, %d idle, %d released, next collection at %d, "+
+	w.Verbatim("txt", fmt.Sprintf("Go heap: %d bytes in %d objects, %d idle, %d released, next collection at %d, "+
 		"%d collections\nResident: %d\n", m.HeapAlloc, m.HeapObjects, m.HeapIdle, m.HeapReleased, m.NextGC, m.NumGC,
 		memory.Resident()))
 }
 
-// memoryStats is MEMORY STATS, with Redis's field names.
-func memoryStats(s *session, _ [][]byte) {
-	st := s.engineStats(keyStats)
-	u := s.srv.memory.Measure(st.UsedBytes)
-	h, rss := s.srv.memory.Process(time.Now())
+// MemoryStats appends the reply of MEMORY STATS, with Redis's field names.
+func (s *Server) MemoryStats(w *resp.Writer, st *engine.Stats) {
+	u := s.Memory.Measure(st.UsedBytes)
+	h, rss := s.Memory.Process(time.Now())
 	used, peak, startup := u.Used, u.Peak, u.Startup
 	heap, active, resident := h.Allocated, h.Active, h.Resident
 	perKey := int64(0)
@@ -70,7 +64,6 @@ func memoryStats(s *session, _ [][]byte) {
 	}
 
 	// There are 27 fixed fields, and one for each database that has keys.
-	w := s.w
 	w.Map(27 + len(st.Databases))
 	ints := func(pairs ...any) {
 		for i := 0; i+1 < len(pairs); i += 2 {
