@@ -76,12 +76,16 @@ func (r *Relay) checkCluster(ctx context.Context, from state) error {
 	if err != nil {
 		return ofServer("the map of the cluster", err)
 	}
+
+	// A group with slots is checked also if the sink has no position in it.
 	g, parts := r.newGroups(nil), map[string]state{}
 	for _, group := range m.Topology.Groups {
 		if !group.Slots.Empty() {
 			parts[group.Name] = state{}
 		}
 	}
+
+	// The position of a single server is valid if that server has become one of the groups.
 	if from.Cluster != nil {
 		maps.Copy(parts, from.Cluster.Parts)
 	} else if from.started() {
@@ -92,6 +96,7 @@ func (r *Relay) checkCluster(ctx context.Context, from state) error {
 		parts[group] = from
 	}
 
+	// Each group must still exist, and pass the check of a single server.
 	for _, group := range slices.Sorted(maps.Keys(parts)) {
 		if m.Topology.Group(group) == nil {
 			return fmt.Errorf("%w: the group %s has left the cluster", ErrGap, group)
@@ -112,6 +117,8 @@ func (r *reader) check(ctx context.Context) error {
 	if err := r.tryCommands(ctx); err != nil {
 		return err
 	}
+
+	// The feed must have the position, and every later change that the sink has seen.
 	if _, err := r.probe(ctx, cmp.Or(r.state.Feed, feed.Now)); err != nil || r.state.Feed == "" {
 		return err
 	}
@@ -120,6 +127,7 @@ func (r *reader) check(ctx context.Context) error {
 
 // tryCommands sends the commands that the relay needs only later, and drops the replies.
 func (r *reader) tryCommands(ctx context.Context) error {
+	// FEED.INFO explains a gap, and FEED.SCAN makes a copy. A missing permission would show only then.
 	documents := r.cfg.Emit == sink.Documents
 	if _, err := r.server.Info(ctx); err != nil {
 		return ofServer("FEED.INFO", err)
@@ -141,6 +149,7 @@ func (r *reader) tryCommands(ctx context.Context) error {
 	for _, name := range slices.Sorted(maps.Keys(kinds)) {
 		list = append(list, document{db: max(r.cfg.DB, 0), key: key, kind: kinds[name]})
 	}
+
 	return ofServer("reading keys", r.server.Exchange(ctx, func(c *client.Conn) error {
 		_, err := r.readValues(c, list)
 		if err == nil {

@@ -50,7 +50,8 @@ func (c *clusterState) check() error {
 // copyAgain makes the readers copy some slots. Documents are all copied again, because a sweep
 // can't tell slots apart.
 func (c *clusterState) copyAgain(slots slot.Set, emit sink.Emit) {
-	if c.Uncopied = c.Uncopied.Union(slots); emit == sink.Documents {
+	c.Uncopied = c.Uncopied.Union(slots)
+	if emit == sink.Documents {
 		c.Uncopied, c.Epoch = slot.All(), max(time.Now().UnixMilli(), c.Epoch+1)
 	}
 }
@@ -71,6 +72,7 @@ type groups struct {
 // readCluster fills batches until something fails. from is what the sink will hold before the first
 // of them.
 func (r *Relay) readCluster(ctx context.Context, from state, full chan *batch) error {
+	// A sink with the position of a single server continues in the group that the server has become.
 	g := r.newGroups(full)
 	if from.Cluster == nil && from.Feed != "" {
 		if err := g.adopt(ctx, from); err != nil {
@@ -80,6 +82,7 @@ func (r *Relay) readCluster(ctx context.Context, from state, full chan *batch) e
 		g.shared = from.Cluster
 	}
 
+	// The follower runs a reader for each group, and makes the first ledger if there is none.
 	err := g.follower.Run(ctx, g.shared.Ledger)
 	if errors.Is(err, feedclient.ErrNoCluster) {
 		return fmt.Errorf("the sink has the position of a cluster: %w", err)
@@ -99,8 +102,13 @@ func (g *groups) adopt(ctx context.Context, from state) error {
 	if err != nil {
 		return ofServer("FEED.FOLLOW", err)
 	}
+
+	// The server's state becomes the part of its group. A part has no version and no options.
 	next := clusterState{Ledger: ledger, Epoch: from.Epoch}
-	if from.Version, from.Options = 0, ""; from.Copy != nil {
+	from.Version, from.Options = 0, ""
+
+	// A copy that was under way goes on as the group's pass.
+	if from.Copy != nil {
 		next.Uncopied = slot.All()
 		from.Pass = new(ledger.Groups[group].Slots)
 	}
@@ -110,9 +118,12 @@ func (g *groups) adopt(ctx context.Context, from state) error {
 // publish passes on a batch that changes what the readers share. parts replace those in the sink.
 // REQUIRES: the follower's lock is held, or the follower does not run.
 func (g *groups) publish(b *batch, next clusterState, parts map[string]state) error {
+	// With --on-gap stop, the sink must never get a state that has given up on some slots.
 	if missing := next.Ledger.Missing(); !missing.Empty() && g.relay.cfg.stopsAtGap() {
 		return gapError("the feed of a replica group no longer has the changes of the slots " + missing.String())
 	}
+
+	// The readers keep all parts, and the batch has only those that it replaces.
 	g.shared = next.with(parts)
 	next.Parts = parts
 	b.shared = &next
@@ -122,6 +133,7 @@ func (g *groups) publish(b *batch, next clusterState, parts map[string]state) er
 
 // Update implements clusterfeed.Consumer.
 func (g *groups) Update(_ context.Context, u *clusterfeed.Update) error {
+	// A group that the relay begins to read has a position and no other state.
 	cfg, next, b := &g.relay.cfg, *g.shared, new(batch)
 	next.Ledger = u.Ledger
 	parts := map[string]state{}
@@ -129,6 +141,8 @@ func (g *groups) Update(_ context.Context, u *clusterfeed.Update) error {
 		parts[group] = state{Feed: position}
 	}
 
+	// A sink that has lost its position may have lost changes of any slot. Documents get no gap event,
+	// because a copy repairs them.
 	gap, cause := u.Gap, "the feed of a replica group no longer has the relay's position, or has another history"
 	if u.First && g.relay.wiped {
 		gap, cause = slot.All(), "the sink has lost its position"
@@ -145,7 +159,8 @@ func (g *groups) Update(_ context.Context, u *clusterfeed.Update) error {
 		}
 	}
 
-	// As for a single server, a gap during a copy begins that copy again.
+	// The slots of a gap are copied if the options say so, or if a copy is under way, as for a single
+	// server. A new relay that begins with a copy treats all slots as a gap.
 	copies := documents || cfg.OnGap == GapCopy || !next.Uncopied.Empty()
 	if u.First && (documents || cfg.Copy) {
 		gap, copies = slot.All(), true
@@ -159,6 +174,7 @@ func (g *groups) Update(_ context.Context, u *clusterfeed.Update) error {
 
 // Read implements clusterfeed.Consumer.
 func (g *groups) Read(ctx context.Context, group string) error {
+	// Only a temporary error makes the follower call Read again.
 	var from state
 	_ = g.follower.Locked(func(*clusterfeed.Ledger) error { from = g.shared.Parts[group]; return nil })
 	rd := g.newReader(group, from)

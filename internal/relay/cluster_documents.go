@@ -34,9 +34,12 @@ func (d *document) redirected(err error) bool {
 func (r *reader) atOwners(
 	ctx context.Context, list []document, talk func(c *client.Conn, list []document, own bool) error,
 ) error {
+	// Without cluster-enabled no key moves.
 	if !r.slotted {
 		return r.server.Exchange(ctx, func(c *client.Conn) error { return talk(c, list, true) })
 	}
+
+	// The first round has all documents, and each later one those that have got MOVED.
 	for round := range maxRedirects {
 		byNode := map[string][]int{}
 		for i := range list {
@@ -48,6 +51,7 @@ func (r *reader) atOwners(
 			return nil
 		}
 
+		// talk takes a slice and changes its documents. So it gets copies, which are written back.
 		for node, indexes := range byNode {
 			part := make([]document, len(indexes))
 			for n, i := range indexes {
@@ -79,10 +83,13 @@ func (r *reader) node(addr string) *feedclient.Client {
 // readEach is readValues for a server with cluster-enabled, where a transaction has one slot. Each
 // document is read in a transaction of its own, unless the server is at maxmemory.
 func (r *reader) readEach(c *client.Conn, list []document, atomic bool) (position string, err error) {
+	// All transactions go out in one pipeline.
 	r.queueReads(c, list, atomic)
 	if err = c.Flush(feedclient.ReplyLimit); err != nil {
 		return "", err
 	}
+
+	// A refused transaction has no value to read. MOVED is noted in the document, for atOwners.
 	full := false
 	position, err = r.takeReads(c, list, func(d *document) (bool, error) {
 		if !atomic {
@@ -90,15 +97,19 @@ func (r *reader) readEach(c *client.Conn, list []document, atomic bool) (positio
 		}
 		refusal, err := openTransaction(c, 3)
 		switch {
-		case err != nil, refusal == nil:
-			return err == nil, err
+		case err != nil:
+			return false, err
+		case refusal == nil:
+			return true, nil
 		case isReply(refusal, "OOM"):
 			full = true
 		case !d.redirected(refusal):
 			return false, refusal
 		}
-		return false, nil
+		return false, nil // the document is read again: below, or at the node of MOVED
 	})
+
+	// A server at maxmemory refuses transactions, but answers plain reads.
 	if full && err == nil {
 		return r.readEach(c, list, false)
 	}

@@ -56,6 +56,7 @@ func (r *reader) publish(b *batch, next clusterState) error {
 
 // passMarker handles a reply that is a marker.
 func (r *reader) passMarker(ctx context.Context, e *feedclient.Event) error {
+	// The marker lets another group's reader continue, so the writer first needs the earlier events.
 	if err := r.flush(ctx); err != nil {
 		return err
 	}
@@ -82,6 +83,7 @@ func (r *reader) narrowPass(slots slot.Set) {
 	case slots.Empty():
 		r.dropPass()
 	case !slots.HasKey(p.Key):
+		// A key that was sent in part has left with its slot, so the next chunk must not delete it.
 		p.Begun, r.state.Copy = 0, &p
 	}
 }
@@ -90,18 +92,24 @@ func (r *reader) dropPass() { r.state.Copy, r.state.Pass, r.chunk, r.passEnd = n
 
 // beginPass begins to copy the group's uncopied slots, unless a pass is under way.
 func (r *reader) beginPass(ctx context.Context) error {
+	// A new epoch means that all documents are copied again, so a pass of the old epoch is useless.
 	r.look()
 	renewed := r.cfg.Emit == sink.Documents && r.state.Epoch != r.epoch
 	if renewed {
 		r.dropPass()
 		r.state.Epoch = r.epoch
 	}
+
+	// A pass of changes begins with a reset, and has an epoch of its own for the ids of its events.
 	if slots := r.slots.Intersect(r.uncopied); r.state.Copy == nil && !slots.Empty() {
 		r.state.Pass, r.state.Copy = &slots, &progress{Reset: r.cfg.Emit != sink.Documents}
-		if renewed = true; r.cfg.Emit != sink.Documents {
+		renewed = true
+		if r.cfg.Emit != sink.Documents {
 			r.state.Epoch = max(time.Now().UnixMilli(), r.state.Epoch+1)
 		}
 	}
+
+	// The new state gets a commit of its own, before the first key of the pass.
 	if renewed {
 		return r.flush(ctx)
 	}
@@ -113,6 +121,8 @@ func (r *reader) beginPass(ctx context.Context) error {
 // A scan misses the keys of slots that have left the group. So the pass ends only when the feed has
 // come as far as the scans, and has shown the markers of such moves.
 func (r *reader) endPass(ctx context.Context) error {
+	// The feed's end is asked for once, after the last scan. Until the reader is there, each round
+	// calls endPass again.
 	if r.passEnd == nil {
 		now, err := r.probe(ctx, feed.Now)
 		if err != nil {
@@ -127,6 +137,7 @@ func (r *reader) endPass(ctx context.Context) error {
 		return err
 	}
 
+	// A pass of documents counts only for the current epoch: another reader may have begun a new copy.
 	return r.groups.follower.Locked(func(*clusterfeed.Ledger) error {
 		next, b, documents := *r.groups.shared, &batch{group: r.batch.group}, r.cfg.Emit == sink.Documents
 		if !documents || next.Epoch == r.state.Epoch {
@@ -143,12 +154,15 @@ func (r *reader) endPass(ctx context.Context) error {
 
 // copyAgain takes the reader past the reset below mark, and has its slots copied again.
 func (r *reader) copyAgain(ctx context.Context, mark id) error {
+	// publish needs an empty batch.
 	if err := r.flush(ctx); err != nil {
 		return err
 	}
 	r.state.mark(mark)
 	r.dropPass()
 	r.tracker.update(func(s *Status) { s.Copies++ })
+
+	// The uncopied slots are shared. This reader, too, learns of them by look.
 	defer r.look()
 	return r.groups.follower.Locked(func(*clusterfeed.Ledger) error {
 		next := *r.groups.shared

@@ -43,9 +43,12 @@ func (r *reader) beginCopy() {
 
 // copied reports whether the sink has the key of a change, or needs no copy of it.
 func (r *reader) copied(e *feedclient.Event) bool {
+	// In a cluster, a slot outside the current pass is copied completely or not at all.
 	if pass := r.state.Pass; r.groups != nil && (pass == nil || !pass.HasKey(e.Key)) {
 		return !r.uncopied.HasKey(e.Key)
 	}
+
+	// A copy goes through the shards in turn, and through each shard by database and key.
 	p := r.state.Copy
 	if p == nil || e.Shard != p.Shard {
 		return p == nil || e.Shard < p.Shard
@@ -57,19 +60,19 @@ func (r *reader) copied(e *feedclient.Event) bool {
 	return at.Before(p.place())
 }
 
-// copyChunk takes the next step of the copy.
+// copyChunk takes the next step of the copy: its reset, the scan of one chunk, or its end.
 func (r *reader) copyChunk(ctx context.Context) error {
 	p, cursors := r.state.Copy, r.state.cursors()
 	switch {
-	case r.chunk != nil:
+	case r.chunk != nil: // the last chunk still waits for the feed
 		return nil
-	case p.Reset:
+	case p.Reset: // the consumer drops its keys before it gets the first copied one
 		r.batch.addCopyReset(id{Cursor: cursors[0]}, r.cfg.DB, r.state.Epoch, r.state.Pass)
 		r.state.Copy = new(progress)
 		return r.flush(ctx)
-	case p.Shard == len(cursors) && r.groups != nil:
+	case p.Shard == len(cursors) && r.groups != nil: // all shards of the group are scanned
 		return r.endPass(ctx)
-	case p.Shard == len(cursors):
+	case p.Shard == len(cursors): // all shards are scanned, so documents of an older epoch are gone
 		if r.cfg.Emit == sink.Documents {
 			r.batch.addSweep(id{Cursor: cursors[0]}, r.state.Epoch)
 		}
@@ -78,12 +81,14 @@ func (r *reader) copyChunk(ctx context.Context) error {
 		return r.flush(ctx)
 	}
 
-	// Another history may have another number of shards, and FEED.SCAN would not say so.
+	// Scan only after a reply of the feed has confirmed the history. Another history may have another
+	// number of shards, and FEED.SCAN would not say so.
 	if r.generations == nil {
 		return nil
 	}
 	req := feed.ScanRequest{Filter: r.filter, Shard: uint64(p.Shard), Start: p.Key}
-	if req.Slots = r.state.Pass; r.filter.AllDBs {
+	req.Slots = r.state.Pass
+	if r.filter.AllDBs {
 		req.Start = p.place().Text()
 	}
 	if r.cfg.Emit == sink.Documents {
@@ -135,6 +140,7 @@ func (r *reader) after(p *progress, got *feed.Keys, keys int) *progress {
 
 // copyDocuments sends the keys of the next chunk as they are now. It uses only their names.
 func (r *reader) copyDocuments(ctx context.Context, req *feed.ScanRequest) error {
+	// A key can take several commands, which come in a row.
 	p := r.state.Copy
 	var keys [][]byte
 	got, err := r.scan(ctx, req, func(argv [][]byte) {
@@ -146,6 +152,7 @@ func (r *reader) copyDocuments(ctx context.Context, req *feed.ScanRequest) error
 		return err
 	}
 
+	// Each document has the progress after its key, so that a commit can end at any of them.
 	db, now := max(got.DB, r.cfg.DB), time.Now().UnixMilli()
 	for i, key := range keys {
 		next := &progress{Shard: p.Shard, DB: p.DB, Key: keyAfter(key), Keys: p.Keys + uint64(i+1)}
@@ -155,6 +162,8 @@ func (r *reader) copyDocuments(ctx context.Context, req *feed.ScanRequest) error
 	if err := r.sendDocuments(ctx); err != nil {
 		return err
 	}
+
+	// The scan has also covered the places after the last key, perhaps up to the end of the shard.
 	r.step(id{}, r.after(p, &got, len(keys)))
 	return nil
 }
@@ -175,11 +184,13 @@ func (r *reader) reachChunk(ctx context.Context, at log.Cursor) error {
 
 // sendChunk sends the commands of a chunk.
 func (r *reader) sendChunk(ctx context.Context, c *chunk) error {
+	// The chunk contains all changes before its cursor, so these count as sent.
 	from, mark := r.state.Copy, id{Shard: c.shard, Cursor: c.Cursor}
 	db, now := max(c.DB, r.cfg.DB), time.Now().UnixMilli()
 
 	keys, index := 0, 0
 	for argv, last := range c.commands() {
+		// A key that was sent in part before gets other ids this time.
 		key, begun := keyOf(argv), 0
 		if bytes.Equal(key, from.Key) {
 			begun = from.Begun
@@ -193,13 +204,16 @@ func (r *reader) sendChunk(ctx context.Context, c *chunk) error {
 
 		// The progress stays at a key until its last command is sent.
 		p := &progress{Shard: c.shard, DB: from.DB, Key: key, Begun: begun + 1}
-		if index++; last {
+		index++
+		if last {
 			p.Key, p.Begun = keyAfter(key), 0
 			keys, index = keys+1, 0
 		}
 		p.Keys = from.Keys + uint64(keys)
 		r.step(mark, p)
 	}
+
+	// The scan has also covered the places after the last key, perhaps up to the end of the shard.
 	r.step(mark, r.after(from, &c.Keys, keys))
 	return nil
 }

@@ -85,12 +85,15 @@ func (r *reader) sendDocuments(ctx context.Context) error {
 	if len(r.documents.list) == 0 {
 		return nil
 	}
+
+	// A key that has changed several times is read once, for its last change.
 	list := slices.DeleteFunc(r.documents.list, func(d document) bool { return d.stale })
 	err := r.atOwners(ctx, list, func(c *client.Conn, list []document, _ bool) error { return r.describe(c, list) })
 	if err != nil {
 		return ofServer("TYPE and MEMORY USAGE", err)
 	}
 
+	// Each turn reads as many keys as fit one transaction, and at least one.
 	for len(list) > 0 {
 		n, size := 0, 0
 		for ; n < min(len(list), readKeys) && size < readBytes; n++ {
@@ -134,6 +137,7 @@ func (s *selector) read(db int) (err error) {
 
 // describe sets the kind and the size of each document.
 func (r *reader) describe(c *client.Conn, list []document) error {
+	// The questions about all keys go out in one pipeline.
 	home := max(r.cfg.DB, 0)
 	in := selector{conn: c, db: home}
 	for i := range list {
@@ -146,6 +150,7 @@ func (r *reader) describe(c *client.Conn, list []document) error {
 		return err
 	}
 
+	// A missing key and a stream get no kind. After MOVED the caller asks the other node.
 	for i := range list {
 		d := &list[i]
 		if err := in.read(d.db); err != nil {
@@ -173,6 +178,7 @@ func (r *reader) readable(d *document) bool {
 
 // readDocuments reads values and expiry times in one transaction, and records its position.
 func (r *reader) readDocuments(ctx context.Context, list []document) error {
+	// Only a position of the reader's own server can be compared with the reader's feed.
 	var position string
 	r.documents.values.reuse()
 	err := r.atOwners(ctx, list, func(c *client.Conn, list []document, own bool) error {
@@ -192,6 +198,8 @@ func (r *reader) readDocuments(ctx context.Context, list []document) error {
 	if err := r.checkHistory(ctx, cursors); err != nil {
 		return err
 	}
+
+	// A server that is behind the sink, or behind the changes, has given values that are too old.
 	if after := r.documents.after; behind(cursors, r.state.reach()) || after != nil && behind(cursors, after) {
 		return ofServer("reading keys", errBehind)
 	}
@@ -205,6 +213,8 @@ func (r *reader) readValues(c *client.Conn, list []document) (position string, e
 	if r.slotted {
 		return r.readEach(c, list, true)
 	}
+
+	// One transaction makes the values, their expiry times and the position be of one moment.
 	c.Queue([]byte("MULTI"))
 	commands := 1 + r.queueReads(c, list, false)
 	c.Queue([]byte("EXEC"))
@@ -231,8 +241,8 @@ func isReply(err error, code string) bool {
 	return ok && strings.HasPrefix(string(reply), code)
 }
 
-// queueReads queues the commands that read the documents, and returns how many they are. With each,
-// every document has a transaction of its own.
+// queueReads queues the commands that read the documents. With each, every document has a
+// transaction of its own. It returns how many commands it has queued, without MULTI and EXEC.
 func (r *reader) queueReads(c *client.Conn, list []document, each bool) (commands int) {
 	home := max(r.cfg.DB, 0)
 	in := selector{conn: c, db: home}
@@ -244,13 +254,16 @@ func (r *reader) queueReads(c *client.Conn, list []document, each bool) (command
 			}
 			d.kind.queueRead(c, d.key)
 			c.Queue([]byte("PEXPIRETIME"), d.key)
-			if commands += 2; each {
+			if each {
 				c.Queue([]byte("EXEC"))
 			}
+			commands += 2
 		}
 	}
 	in.queue(home)
 
+	// The last command returns the feed's position, which is after all changes that the values
+	// contain.
 	follow := [][]byte{[]byte("FEED.FOLLOW"), []byte(feed.Now)}
 	for _, p := range r.filter.Prefixes { // a user who may read only these keys has to name them
 		follow = append(follow, []byte("PREFIX"), p)
@@ -264,6 +277,7 @@ func (r *reader) queueReads(c *client.Conn, list []document, each bool) (command
 func (r *reader) takeReads(
 	c *client.Conn, list []document, open func(*document) (bool, error),
 ) (position string, err error) {
+	// The replies are in the order of queueReads, which has left out the same documents.
 	home := max(r.cfg.DB, 0)
 	in := selector{conn: c, db: home}
 	for i := range list {
@@ -274,26 +288,33 @@ func (r *reader) takeReads(
 		if err = in.read(d.db); err != nil {
 			return "", err
 		}
-		if follows, err := open(d); err != nil {
+		follows, err := open(d)
+		if err != nil {
 			return "", err
-		} else if !follows {
+		}
+		if !follows {
 			continue
 		}
 
 		// A key that has got another type since has a later change in the feed.
 		d.value, d.size, err = r.documents.values.read(c, d.kind, r.cfg.MaxValue)
-		if d.stale = isReply(err, "WRONGTYPE"); err != nil && !d.stale && !d.redirected(err) {
+		d.stale = isReply(err, "WRONGTYPE")
+		if err != nil && !d.stale && !d.redirected(err) {
 			return "", err
 		}
+
+		// PEXPIRETIME is negative for a key without an expiry time.
 		expiry, err := c.Line()
 		if err != nil && !d.redirected(err) {
 			return "", err
 		}
-		if d.expiresMS = max(expiry.N, 0); expiry.N == -2 {
+		d.expiresMS = max(expiry.N, 0)
+		if expiry.N == -2 { // the key does not exist any more
 			d.kind = nil
 		}
 	}
 
+	// The last reply is that of FEED.FOLLOW.
 	var follow feedclient.Reply
 	if err = in.read(home); err == nil {
 		err = follow.Read(c)
@@ -306,14 +327,18 @@ func (r *reader) sendDocument(ctx context.Context, d *document) error {
 	if err := r.makeRoom(ctx); err != nil {
 		return err
 	}
+
 	r.batch.read = true
 	switch {
-	case d.stale, d.kind == nil && d.copied != nil:
+	case d.stale: // a later change will send the key
+	case d.kind == nil && d.copied != nil: // a copy has nothing to say about a key that is gone
 	case d.kind == nil:
 		r.batch.addDelete(d)
 	case d.value != nil:
 		r.batch.addPut(d, r.state.Epoch)
 	default:
+		// The key exists, but its value is too large. A relay that stops here first commits the events
+		// before it.
 		e := sink.Event{ID: d.id.append(nil), Op: sink.OpPut, DB: d.db, Key: d.key, TimeMS: d.timeMS}
 		cause := tooLargeError(r.cfg.MaxValue)
 		if !r.cfg.SkipRejected {
@@ -325,6 +350,7 @@ func (r *reader) sendDocument(ctx context.Context, d *document) error {
 		r.batch.addRejected(&e, cause.Error())
 	}
 
+	// A copied key moves the copy on, and a changed key moves the mark of its shard.
 	if d.copied != nil {
 		r.step(id{}, d.copied)
 	} else {

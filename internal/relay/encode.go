@@ -37,12 +37,15 @@ type encoder struct {
 
 // open adds an event, and writes the fields that all events begin with.
 func (b *batch) open(name []byte, op sink.Op, db int, key []byte, timeMS int64) encoder {
+	// The event's ID is a slice of its JSON, so the id is stored once.
 	b.events = append(b.events, sink.Event{Op: op, DB: db, Key: b.keep(key), TimeMS: timeMS})
 	e := encoder{&b.events[len(b.events)-1], b, len(b.text)}
 	b.text = append(b.text, `{"id":"`...)
 	b.text = append(append(b.text, name...), b.groupTag()...)
 	e.ID = b.since(e.start + len(`{"id":"`))
 	b.text = append(append(append(b.text, `","op":"`...), op...), '"')
+
+	// The other fields are left out where they do not apply.
 	if b.group != "" {
 		e.text(`,"replica_group":`, b.group)
 	}
@@ -97,6 +100,8 @@ func (e encoder) time() { e.number(`,"time":`, e.TimeMS) }
 func (e encoder) meta(c *feedclient.Event) {
 	e.time()
 	e.text(`,"cause":`, c.Cause)
+
+	// A change that stands alone needs no range of offsets.
 	if c.Group != c.GroupLast {
 		e.number(`,"group":[`, int64(c.Group))
 		e.number(`,`, int64(c.GroupLast))
@@ -119,6 +124,7 @@ func (e encoder) close() {
 // idRoom is more than an id takes.
 const idRoom = 96
 
+// addChange adds the change of a key.
 func (b *batch) addChange(c *feedclient.Event, at id) {
 	e := b.open(at.append(make([]byte, 0, idRoom)), sink.OpChange, c.DB, c.Key, c.TimeMS)
 	e.command(c.Argv)
@@ -149,9 +155,11 @@ func (b *batch) addReset(c *feedclient.Event, at id, slots *slot.Set) {
 	e.close()
 }
 
-// addMessage adds an XADD of an outbox.
+// addMessage adds an XADD of an outbox. The entry's fields topic, key and value are those of the
+// message, and its other fields are headers.
 func (b *batch) addMessage(c *feedclient.Event, at id) {
-	// A field that comes twice is a header the second time.
+	// The entry's fields follow XADD, the key and the id. One that comes twice is a header the second
+	// time.
 	var m sink.Message
 	var topic []byte
 	var headers [][]byte
@@ -169,6 +177,7 @@ func (b *batch) addMessage(c *feedclient.Event, at id) {
 		}
 	}
 
+	// A field that the entry lacks is left out of the JSON.
 	e := b.open(at.append(make([]byte, 0, idRoom)), sink.OpMessage, c.DB, c.Key, c.TimeMS)
 	e.Message = m
 	if topic != nil {
@@ -180,7 +189,10 @@ func (b *batch) addMessage(c *feedclient.Event, at id) {
 	if m.Value != nil {
 		e.bytes(`,"value":`, m.Value)
 	}
-	if e.raw(`,"headers":`); repeatsName(m.Headers) {
+
+	// A JSON object can't have a name twice.
+	e.raw(`,"headers":`)
+	if repeatsName(m.Headers) {
 		b.text = appendPairs(b.text, headers)
 	} else {
 		b.text = appendObject(b.text, headers)
@@ -196,10 +208,13 @@ func repeatsName(headers []sink.Header) bool {
 	return len(slices.CompactFunc(sorted, func(a, b sink.Header) bool { return byName(a, b) == 0 })) < len(headers)
 }
 
+// addPut adds a key with its value. epoch identifies the newest copy.
 func (b *batch) addPut(d *document, epoch int64) {
 	e := b.open(d.id.append(make([]byte, 0, idRoom)), sink.OpPut, d.db, d.key, d.timeMS)
 	e.text(`,"type":`, d.kind.name)
 	e.raw(`,"value":`)
+
+	// keep appends the value to the JSON, so the event's field and its JSON share the bytes.
 	e.Document = sink.Document{Type: d.kind.name, Value: b.keep(d.value), ExpiresMS: d.expiresMS, Epoch: epoch}
 	if d.expiresMS == 0 {
 		e.raw(`,"expires":null`)
@@ -207,12 +222,14 @@ func (b *batch) addPut(d *document, epoch int64) {
 		e.number(`,"expires":`, d.expiresMS)
 	}
 	e.number(`,"epoch":`, epoch)
-	if e.time(); d.copied != nil {
+	e.time()
+	if d.copied != nil {
 		e.raw(`,"copy":true`)
 	}
 	e.close()
 }
 
+// addDelete adds a key that has no document any more.
 func (b *batch) addDelete(d *document) {
 	e := b.open(d.id.append(make([]byte, 0, idRoom)), sink.OpDelete, d.db, d.key, d.timeMS)
 	e.time()
@@ -242,6 +259,7 @@ func (b *batch) addCopyReset(at id, db int, epoch int64, slots *slot.Set) {
 	e.close()
 }
 
+// addSweep adds the end of a copy of documents. The sink then drops those of other epochs.
 func (b *batch) addSweep(at id, epoch int64) {
 	e := b.openOwn(at, fmt.Sprint("sweep", epoch), sink.OpSweep, sink.NoDB)
 	e.Document.Epoch = epoch
@@ -250,6 +268,7 @@ func (b *batch) addSweep(at id, epoch int64) {
 	e.close()
 }
 
+// addGap adds the event that says that changes are missing. slots is nil for a single server.
 func (b *batch) addGap(at id, word string, slots *slot.Set) {
 	e := b.openOwn(at, word, sink.OpGap, sink.NoDB)
 	e.slots(slots)
@@ -257,10 +276,13 @@ func (b *batch) addGap(at id, word string, slots *slot.Set) {
 	e.close()
 }
 
+// addRollback adds the event that lists the lost frames of each shard, from the first to the last.
 func (b *batch) addRollback(lost []lostRange) {
+	// The id has the generation that continues, so that each failover gives another id.
 	at := id{Shard: lost[0].shard}
 	at.Cursor.Generation = lost[0].next
 	e := b.openOwn(at, "rollback", sink.OpRollback, sink.NoDB)
+
 	before := `,"lost":[`
 	for _, l := range lost {
 		e.number(before+`{"shard":`, int64(l.shard))

@@ -39,11 +39,14 @@ func (r *reader) checkHistory(ctx context.Context, cursors []log.Cursor) error {
 
 // recover continues after a lostError. now is the position of the server's next change.
 func (r *reader) recover(ctx context.Context, now string) error {
+	// Keys that wait may be of the lost history. The events that are complete still go to the sink.
 	r.chunk, r.generations = nil, nil
 	r.documents.forget()
 	if err := r.flush(ctx); err != nil {
 		return err
 	}
+
+	// In a cluster the follower repairs the gap. For documents a new copy repairs any loss.
 	if r.groups != nil {
 		return clusterfeed.ErrGap
 	}
@@ -52,6 +55,8 @@ func (r *reader) recover(ctx context.Context, now string) error {
 		return r.gap(ctx, now, cause)
 	}
 
+	// The lineage tells whether a crash or a failover has lost only the last changes. These can be
+	// named to the sink, which is better than a gap.
 	shards, err := r.server.Info(ctx)
 	if err != nil {
 		return ofServer("FEED.INFO", err)
@@ -71,6 +76,8 @@ func (r *reader) gap(ctx context.Context, now, cause string) error {
 	r.cfg.Log.Warn("changes are missing", "cause", cause)
 	r.tracker.update(func(s *Status) { s.Gaps++ })
 
+	// Marks and progress mean nothing at the new position. So a copy that was under way begins again.
+	// Documents get no gap event, because the copy repairs them.
 	copying := r.state.Copy != nil
 	r.state = state{Version: stateVersion, Options: r.state.Options, Feed: now, Epoch: r.state.Epoch}
 	if !documents {
@@ -101,17 +108,21 @@ func lostRanges(cursors []log.Cursor, shards []feedclient.ShardInfo) (lost []los
 	if len(cursors) != len(shards) {
 		return nil
 	}
+
+	// In each shard, look for the generation that branches off the cursor's. Frames after that fork
+	// are lost.
 	for shard, c := range cursors {
 		lineage := shards[shard].Lineage
 		i := slices.IndexFunc(lineage, func(g feedclient.Generation) bool { return g.Parent.Generation == c.Generation })
 		switch {
 		case i < 0 && (len(lineage) == 0 || lineage[len(lineage)-1].Generation != c.Generation):
-			return nil
+			return nil // the cursor is of another history
 		case i < 0 || !lineage[i].Parent.Less(c):
+			// The cursor is in the current generation, or not past the fork. This shard has lost nothing.
 		case lineage[i].Cause == log.CauseCrash.String(), lineage[i].Cause == log.CausePromotion.String():
 			lost = append(lost, lostRange{shard, lineage[i].Parent, c.Offset, lineage[i].Generation})
 		default:
-			return nil
+			return nil // any other cause, such as a restore, counts as a gap
 		}
 	}
 	return lost
@@ -119,6 +130,8 @@ func lostRanges(cursors []log.Cursor, shards []feedclient.ShardInfo) (lost []los
 
 // rollback names the lost changes to the sink, and continues where the histories fork.
 func (r *reader) rollback(ctx context.Context, lost []lostRange) error {
+	// A position before the fork stays, with a mark: the changes up to the fork are sent. A position
+	// after the fork goes back to it.
 	cursors := r.state.cursors()
 	for _, l := range lost {
 		r.cfg.Log.Warn("a failover or a crash has lost changes that were sent", "shard", l.shard, "from", l.fork,

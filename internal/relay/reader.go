@@ -138,6 +138,7 @@ func (r *reader) run(ctx context.Context) error {
 		}
 	}
 
+	// A loss of changes ends the reader only if recover can't continue.
 	for {
 		err := r.round(ctx)
 		if lost, ok := err.(*lostError); ok { //nolint:errorlint // never wrapped
@@ -175,6 +176,7 @@ func (r *reader) begin(ctx context.Context) error {
 	if r.wiped {
 		return r.gap(ctx, now, "the sink has lost its position")
 	}
+
 	r.state.Feed = now
 	if r.cfg.Copy || r.cfg.Emit == sink.Documents {
 		r.beginCopy()
@@ -194,10 +196,13 @@ func (r *reader) probe(ctx context.Context, position string) (string, error) {
 
 // follow reads the next reply of the feed. A gap is returned as a lostError.
 func (r *reader) follow(ctx context.Context) error {
+	// Documents are read afterwards, so they need only the keys of the changes.
 	documents := r.cfg.Emit == sink.Documents
 	req := feed.FollowRequest{
 		Filter: r.filter, Position: r.state.Feed, ShortMeta: true, KeysOnly: documents || r.cfg.Emit == sink.Keys,
 	}
+
+	// The request must not block while a copy has work, or before the first commit.
 	if r.state.Copy == nil && !r.flushed.IsZero() {
 		req.Block = r.heartbeat / 3
 	}
@@ -221,6 +226,7 @@ func followError(reply *feedclient.Reply, err error) error {
 
 // round handles one chunk of a copy, if there is a copy, and one reply of the feed.
 func (r *reader) round(ctx context.Context) error {
+	// The copy and the feed take turns, so that a long copy does not fall out of the feed's window.
 	if r.groups != nil {
 		if err := r.beginPass(ctx); err != nil {
 			return err
@@ -232,6 +238,7 @@ func (r *reader) round(ctx context.Context) error {
 		}
 	}
 
+	// Nothing of a reply is used before its history is known to continue that of the sink.
 	if err := r.follow(ctx); err != nil {
 		return err
 	}
@@ -239,6 +246,8 @@ func (r *reader) round(ctx context.Context) error {
 	if err := r.checkHistory(ctx, cursors); err != nil {
 		return err
 	}
+
+	// In a cluster the reader's slots may have grown during the request. A marker changes them too.
 	if r.groups != nil {
 		r.groups.follower.Answered(r.batch.group)
 		r.look()
@@ -269,6 +278,8 @@ func (r *reader) round(ctx context.Context) error {
 
 // takeReply turns the events of a reply into those of the relay. cursors are those of its position.
 func (r *reader) takeReply(ctx context.Context, cursors []log.Cursor) error {
+	// The events of one frame are numbered. That count goes on if the last reply has ended inside a
+	// frame. Events below the marks were sent before a restart.
 	next := r.state.Split
 	for i := range r.reply.Events {
 		e := &r.reply.Events[i]
@@ -276,9 +287,12 @@ func (r *reader) takeReply(ctx context.Context, cursors []log.Cursor) error {
 		if at.Shard == next.Shard && at.Cursor == next.Cursor {
 			at.Index = next.Index
 		}
-		if next = at.next(); r.state.sent(at) {
+		next = at.next()
+		if r.state.sent(at) {
 			continue
 		}
+
+		// The feed of one database does not name it.
 		if r.cfg.DB != AllDBs {
 			e.DB, e.NamesDB = r.cfg.DB, true
 		}
@@ -293,6 +307,8 @@ func (r *reader) takeReply(ctx context.Context, cursors []log.Cursor) error {
 		}
 	}
 
+	// The position moves past the reply only after the documents of its changes. A chunk of a copy may
+	// be due at that position.
 	err := r.sendDocuments(ctx)
 	if err == nil && r.chunk != nil {
 		err = r.reachChunk(ctx, cursors[r.chunk.shard])
@@ -306,10 +322,14 @@ func (r *reader) takeChange(ctx context.Context, e *feedclient.Event, at id) err
 	if !r.takes(e.Key) {
 		return nil
 	}
+
+	// A document is read later, together with the others of the reply.
 	if r.cfg.Emit == sink.Documents {
 		r.documents.want(e, at)
 		return nil
 	}
+
+	// A chunk that was scanned before this change must reach the sink first.
 	if r.chunk != nil && r.chunk.shard == at.Shard {
 		if err := r.reachChunk(ctx, at.Cursor); err != nil {
 			return err
@@ -321,20 +341,25 @@ func (r *reader) takeChange(ctx context.Context, e *feedclient.Event, at id) err
 	}
 	switch {
 	case r.cfg.Emit != sink.Outbox:
+		// The change of a key that is not copied yet is dropped: its chunk will contain it.
 		if r.copied(e) {
 			r.batch.addChange(e, at)
 		}
-	// An entry that PAST.UNDO or PAST.RESTORE puts back was published when it was first added.
 	case string(e.Argv[0]) == "XADD" && e.Cause != log.ByRestore.String():
+		// An outbox publishes only new entries. One that PAST.UNDO or PAST.RESTORE puts back was
+		// published when it was first added.
 		r.batch.addMessage(e, at)
 	}
+
+	// A dropped change counts as sent too.
 	r.step(at.next(), r.state.Copy)
 	return nil
 }
 
 // takeReset handles a FLUSHALL, FLUSHDB or SWAPDB.
 func (r *reader) takeReset(ctx context.Context, e *feedclient.Event, at id) error {
-	// The event has the cursor of one shard. So it does not tell whether a chunk was scanned before.
+	// A waiting chunk is scanned again: the event has the cursor of only one shard, and so does not
+	// tell whether the chunk is older. The documents of earlier changes go before the reset.
 	r.chunk = nil
 	if err := r.sendDocuments(ctx); err != nil {
 		return err
@@ -343,16 +368,23 @@ func (r *reader) takeReset(ctx context.Context, e *feedclient.Event, at id) erro
 		return err
 	}
 
-	// Documents stay until a copy has replaced them. A table can't find those of some slots, so the
-	// flush of a group needs a copy too. An outbox has no keys to forget.
-	swap, documents, slots := e.Reason == feed.ReasonSwap, r.cfg.Emit == sink.Documents, r.someSlots()
+	// The flush of a group concerns only that group's slots, and it may have none.
+	slots := r.someSlots()
 	if slots != nil && slots.Empty() {
 		return nil
 	}
+
+	// SWAPDB brings keys without events, so a sink that is to have all keys needs a copy. A table
+	// can't find the documents of some slots, so for documents the flush of a group needs a copy too.
+	swap, documents := e.Reason == feed.ReasonSwap, r.cfg.Emit == sink.Documents
 	copies := swap && (r.cfg.Copy || r.state.Copy != nil) || documents && (swap || slots != nil)
+
+	// An outbox has no keys to forget. Documents stay until the copy has replaced them.
 	if r.cfg.Emit != sink.Outbox && (!copies || !documents) {
 		r.batch.addReset(e, at, slots)
 	}
+
+	// In a cluster the copy is a matter of all readers.
 	if copies && r.groups != nil {
 		return r.copyAgain(ctx, at.next())
 	}

@@ -74,6 +74,8 @@ func (r *Relay) attempt(ctx context.Context) error {
 		return err
 	}
 
+	// The reader gets a goroutine, and this one is the writer. readErr may be read when full is
+	// closed.
 	reading, stop := context.WithCancel(ctx)
 	defer stop()
 	from, full := r.committed.clone(), make(chan *batch)
@@ -87,14 +89,18 @@ func (r *Relay) attempt(ctx context.Context) error {
 	var err error
 	for b := range full {
 		if err != nil {
-			continue
+			continue // the reader may be blocked in passing on a batch
 		}
+
+		// A failed commit may have been stored, so the next attempt claims the position again.
 		recovering := r.Status().LastCommit.IsZero() || r.Status().Failure != nil
 		if err = r.commit(ctx, b, 0, len(b.events)); err != nil {
 			r.claimed = false
 			stop()
 			continue
 		}
+
+		// Only the first commit after a start or an outage is logged.
 		if recovering {
 			r.cfg.Log.Info("the relay is running", "position", r.committed.describe())
 		}
@@ -102,6 +108,8 @@ func (r *Relay) attempt(ctx context.Context) error {
 			b.free <- b
 		}
 	}
+
+	// The writer's error comes first: it has interrupted the reader.
 	if err != nil {
 		return err
 	}
@@ -124,6 +132,8 @@ func (r *Relay) claim(ctx context.Context) error {
 	if r.claimed {
 		return nil
 	}
+
+	// The first Claim fences any other relay of this name, so the options are checked before it.
 	if r.committed.Version == 0 {
 		if err := r.checkOptions(ctx); err != nil {
 			return err
@@ -137,6 +147,8 @@ func (r *Relay) claim(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	// A sink without a position is new, unless this process has committed to it before.
 	r.wiped = position == "" && r.Status().Commits > 0
 	r.claimed = true
 	r.reached(s)

@@ -64,7 +64,8 @@ func (s *state) withPart(group string, part state) state {
 // withShared returns the state of a cluster with what the readers share, and with some new parts.
 func (s *state) withShared(shared *clusterState, parts map[string]state) state {
 	next := *shared
-	if next.Parts = nil; s.Cluster != nil {
+	next.Parts = nil
+	if s.Cluster != nil {
 		next.Parts = s.Cluster.Parts
 	}
 	return state{Version: clusterVersion, Options: s.Options, Cluster: next.with(parts)}
@@ -122,7 +123,9 @@ func (s *state) String() string {
 
 // parseState reads the text of a sink.
 func parseState(text string) (s state, err error) {
-	if err = json.Unmarshal([]byte(text), &s); s.Version > clusterVersion {
+	// A newer version may not fit the fields, so its number counts before the error does.
+	err = json.Unmarshal([]byte(text), &s)
+	if s.Version > clusterVersion {
 		return s, fmt.Errorf("the sink's position has version %d: a newer kevy has written it", s.Version)
 	}
 	if err = cmp.Or(err, s.check()); err != nil {
@@ -151,7 +154,7 @@ func (s *state) checkPart() error {
 	switch {
 	case shards == 0:
 		return errNoPosition
-	case s.Version == 0 && (s.Pass == nil) != (s.Copy == nil):
+	case s.Version == 0 && (s.Pass == nil) != (s.Copy == nil): // version 0 is the part of a group
 		return errors.New("it has a copy without slots")
 	case slices.ContainsFunc(s.Marks, outside), s.Copy != nil && (s.Copy.Shard < 0 || s.Copy.Shard > shards),
 		s.Read != "" && len(feed.Cursors([]byte(s.Read))) != shards:
@@ -216,9 +219,13 @@ func (s *state) mark(below id) {
 func (s *state) advance(position string, next id) {
 	s.Feed, s.Split = position, id{}
 	cursors := s.cursors()
+
+	// A reply can end inside a frame, whose remaining events must keep their numbers.
 	if next.Index > 0 && cursors[next.Shard] == next.Cursor {
 		s.Split = next
 	}
+
+	// Marks and Read matter only while they are ahead of the position.
 	s.Marks = slices.DeleteFunc(s.Marks, func(m id) bool { return !cursors[m.Shard].Less(m.end()) })
 	if s.Read != "" && !behind(cursors, feed.Cursors([]byte(s.Read))) {
 		s.Read = ""
@@ -237,6 +244,8 @@ func (c *Config) options() string {
 	if c.DB != AllDBs {
 		text += " --db " + strconv.Itoa(c.DB)
 	}
+
+	// The order of the prefixes does not matter. A long list is cut, and a hash stands for the rest.
 	var prefixes strings.Builder
 	for _, p := range slices.Compact(slices.Sorted(slices.Values(c.Prefixes))) {
 		quoted := strconv.QuoteToASCII(p)

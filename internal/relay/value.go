@@ -46,6 +46,8 @@ func (v *values) reuse() { v.json = v.json[:0] }
 // read reads the reply to a kind's command, and returns the value with its size. The value is nil
 // if it is larger than limit. Then the rest of the reply is not kept.
 func (v *values) read(c *client.Conn, k *kind, limit int) (value []byte, size int, err error) {
+	// The whole reply must be read, also past the limit. size counts two quotes for each element, and
+	// is never more than the JSON will have.
 	n := 1
 	if k.shape != asString {
 		n, err = c.Array()
@@ -54,7 +56,8 @@ func (v *values) read(c *client.Conn, k *kind, limit int) (value []byte, size in
 	for i := 0; i < n && err == nil; i++ {
 		var b []byte
 		b, err = c.Borrow()
-		if size += len(b) + len(`""`); size <= limit {
+		size += len(b) + len(`""`)
+		if size <= limit {
 			v.bytes = append(v.bytes, b...)
 			v.elements = append(v.elements, v.bytes[len(v.bytes)-len(b):])
 		}
@@ -63,6 +66,7 @@ func (v *values) read(c *client.Conn, k *kind, limit int) (value []byte, size in
 		return nil, size, err
 	}
 
+	// Escapes and base64 can still take the JSON over the limit.
 	start := len(v.json)
 	switch k.shape {
 	case asString:
@@ -72,7 +76,8 @@ func (v *values) read(c *client.Conn, k *kind, limit int) (value []byte, size in
 	case asObject:
 		v.json = appendObject(v.json, v.elements)
 	}
-	if size = len(v.json) - start; size > limit {
+	size = len(v.json) - start
+	if size > limit {
 		v.json = v.json[:start]
 		return nil, size, nil
 	}

@@ -13,17 +13,23 @@ import (
 // commit commits the events of a batch from index from up to index to. If the sink refuses them, it
 // commits each half by itself, until the event that the sink refuses is found.
 func (r *Relay) commit(ctx context.Context, b *batch, from, to int) error {
+	// A sink without atomic commits may keep some of the events, so it first hears how far they reach.
 	if r.cfg.Partial && from < to && b.shared == nil {
 		if err := r.announce(ctx, b); err != nil {
 			return err
 		}
 	}
+
+	// The position that is stored with the events is the state after the last of them.
 	var after state
 	if b.shared != nil {
 		after = r.committed.withShared(b.shared, b.shared.Parts)
 	} else {
 		after = r.committed.withPart(b.group, b.stateAfter(to))
 	}
+
+	// A refusal does not say which event is the cause. Halving finds it, and commits the events before
+	// it.
 	err := r.store(ctx, b.events[from:to], after)
 	switch {
 	case !errors.Is(err, sink.ErrRejected) || from == to:
@@ -36,7 +42,8 @@ func (r *Relay) commit(ctx context.Context, b *batch, from, to int) error {
 		return r.commit(ctx, b, half, to)
 	}
 
-	// A reset or a gap is never skipped: everything after it would be wrong.
+	// One refused event is left. With --on-reject skip a rejected event takes its place. A reset or a
+	// gap is never skipped: everything after it would be wrong.
 	e := &b.events[from]
 	if r.cfg.SkipRejected && e.Op.HasKey() && e.Op != sink.OpRejected {
 		var instead batch
@@ -79,6 +86,7 @@ func (r *Relay) store(ctx context.Context, events []sink.Event, after state) err
 		return &sinkError{err}
 	}
 
+	// Skipped events are logged and counted only now, because a failed commit is repeated.
 	rejected := 0
 	for i := range events {
 		if e := &events[i]; e.Op == sink.OpRejected {
@@ -103,7 +111,8 @@ func (r *Relay) reached(s state) {
 	r.update(func(status *Status) {
 		var keys uint64
 		status.Cursors, status.Groups = s.cursors(), s.groupCursors()
-		if status.Copying, keys = s.copied(); status.Copying {
+		status.Copying, keys = s.copied()
+		if status.Copying {
 			status.CopiedKeys = keys
 		}
 	})

@@ -36,6 +36,7 @@ func (f *Follower) ReadGroup(ctx context.Context, group string, r *GroupReader) 
 	req.Filter = Filter(req.Filter)
 
 	for {
+		// The consumer's own requests share the connection. The lock is not held while a request waits.
 		if r.Prepare != nil {
 			if err := r.Prepare(conn, &req); err != nil {
 				return err

@@ -37,12 +37,14 @@ func plainPrefix(b []byte) (n int) {
 
 // AppendJSON appends bytes as a JSON string. If they are not text, it appends {"base64":"..."}.
 func AppendJSON(dst, b []byte) []byte {
+	// Most values are plain from end to end, and need neither the test for UTF-8 nor the loop below.
 	n := plainPrefix(b)
 	if n < len(b) && !IsText(b[n:]) {
 		dst = base64.StdEncoding.AppendEncode(append(dst, `{"base64":"`...), b)
 		return append(dst, `"}`...)
 	}
 
+	// JSON needs escapes only for quotes, backslashes and control characters.
 	const hex = "0123456789abcdef"
 	dst = append(append(dst, '"'), b[:n]...)
 	for _, c := range b[n:] {

@@ -33,6 +33,8 @@ func Check(ctx context.Context, cfg relay.Config, to sink.Sink, out io.Writer) e
 	if err := errors.Join(sinkErr, err); err != nil {
 		return err
 	}
+
+	// The relay tries its own commands. A gap is no fault of the server, and gets its line below.
 	summary, err := relay.Describe(position)
 	if err != nil {
 		return err
@@ -43,6 +45,7 @@ func Check(ctx context.Context, cfg relay.Config, to sink.Sink, out io.Writer) e
 	}
 	line("server", "ok")
 
+	// The rest of the report is about the position, and about what could make the relay miss changes.
 	switch {
 	case position == "":
 		line("position", "none: the relay has not run yet")
@@ -71,7 +74,8 @@ func framesBehind(ctx context.Context, cfg *relay.Config, at *relay.Summary) (be
 	for group, cursors := range byGroup(at.Cursors, at.Groups) {
 		s := newServer(cfg, group)
 		shards, err := readInfo(ctx, &s.Client)
-		if s.Close(); err != nil {
+		s.Close()
+		if err != nil {
 			return 0, err
 		}
 		for i := range min(len(shards), len(cursors)) {
@@ -107,12 +111,14 @@ func warnings(ctx context.Context, cfg *relay.Config, server *feedclient.Client,
 
 // describeWindow says how long the window of the busiest shard lasts. Without writes it returns "".
 func describeWindow(shards []shardInfo, now time.Time) string {
+	// The write rate of a shard is its average since its generation began.
 	left := math.Inf(1)
 	for i := range shards {
 		s := &shards[i]
 		left = min(left, s.windowLasts(0, float64(s.tail.Offset)/max(now.Sub(s.began).Seconds(), 1)))
 	}
 
+	// The text has the largest unit of which there are at least two.
 	const minute, hour, day = 60, 60 * 60, 24 * 60 * 60
 	unit := "seconds"
 	switch {

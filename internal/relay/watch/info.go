@@ -27,6 +27,7 @@ func readInfo(ctx context.Context, server *feedclient.Client) (shards []shardInf
 		return nil, fmt.Errorf("the server: FEED.INFO: %w", err)
 	}
 
+	// The lineage becomes a map, so that framesAfter can walk from each generation to its parent.
 	for _, info := range infos {
 		s := shardInfo{
 			tail: info.Tail, base: info.Base, parents: map[uint64]log.Cursor{},

@@ -42,12 +42,15 @@ type lagTracker struct {
 func (t *lagTracker) observe(now time.Time, s *shardInfo, cursor log.Cursor) lag {
 	l := lag{frames: s.framesAfter(cursor), hasWindow: s.windowSize > 0}
 
+	// The samples that the sink has reached go. The oldest other one says since when a frame has
+	// waited.
 	t.unsent = slices.DeleteFunc(t.unsent, func(old sample) bool { return s.framesAfter(old.tail) >= l.frames })
 	if l.frames > 0 {
 		t.addUnsent(sample{now, s.tail})
 		l.age = now.Sub(t.unsent[0].at)
 	}
 
+	// The write rate since the oldest recent sample says how long the window will last.
 	t.recent = append(t.recent[max(len(t.recent)-rateSamples, 0):], sample{now, s.tail})
 	if l.hasWindow {
 		rate, first := 0.0, t.recent[0]

@@ -113,6 +113,7 @@ func (w *Watcher) Handler(name string) http.Handler {
 }
 
 func (w *Watcher) collect(name string, ch chan<- prometheus.Metric) {
+	// All metrics of a scrape come from one status and one view.
 	x := &scrape{Status: w.status(), view: w.view.Load()}
 	x.healthy = w.health(time.Now(), &x.Status, x.view) == nil
 	for _, m := range Metrics {

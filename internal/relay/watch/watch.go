@@ -127,22 +127,29 @@ func (w *Watcher) observe(ctx context.Context, now time.Time, group string, at [
 	}
 	s := w.servers[group]
 	shards, err := readInfo(ctx, &s.Client)
+
+	// The warnings about the server's settings are logged once, at its first reply.
 	if err == nil && !w.warned {
 		w.warned = true
 		for _, text := range warnings(ctx, &w.cfg, &s.Client, shards, now) {
 			w.cfg.Log.Warn(text)
 		}
 	}
+
+	// The cursors can't be compared while the relay has no position, or one of another number of
+	// shards.
 	if err != nil || len(shards) != len(at) {
 		return nil, err
 	}
 
+	// The samples of a tracker are of no use after the number of shards has changed.
 	if len(s.trackers) != len(shards) {
 		s.trackers = make([]lagTracker, len(shards))
 	}
 	for i := range shards {
 		l := s.trackers[i].observe(now, &shards[i], at[i])
-		if l.shard = strconv.Itoa(i); group != "" {
+		l.shard = strconv.Itoa(i)
+		if group != "" {
 			l.shard = group + "/" + l.shard
 		}
 		lags = append(lags, l)
@@ -166,6 +173,7 @@ func (w *Watcher) logCopy(now time.Time, status *relay.Status) {
 	case !status.Copying:
 		w.copied = copyReport{}
 	case w.copied.at.IsZero() || status.CopiedKeys < w.copied.keys:
+		// A copy has begun, or begun again. Its rate is measured from here.
 		w.copied = copyReport{now, status.CopiedKeys}
 	case elapsed >= progressEvery:
 		rate := float64(status.CopiedKeys-w.copied.keys) / elapsed.Seconds()
@@ -177,11 +185,13 @@ func (w *Watcher) logCopy(now time.Time, status *relay.Status) {
 // health returns an error if nothing was committed for too long although changes wait, or may wait.
 // The error has no key or value, because anybody can ask for it.
 func (w *Watcher) health(now time.Time, status *relay.Status, v *view) error {
+	// A relay that has never committed counts from its start.
 	idle := now.Sub(w.began)
 	if !status.LastCommit.IsZero() {
 		idle = now.Sub(status.LastCommit)
 	}
 
+	// A long time without a commit is healthy only if it is certain that nothing waits.
 	var why error
 	switch {
 	case idle <= stallLimit:

@@ -32,6 +32,7 @@ func Parse(t sink.Target, defaultPort string, options ...string) (Address, error
 		return a, fmt.Errorf("the URL can't have a path or a fragment; its options are %s", strings.Join(options, ", "))
 	}
 
+	// url.Parse takes the whole list for one host, so each server is split here.
 	for server := range strings.SplitSeq(t.URL.Host, ",") {
 		u := url.URL{Host: server}
 		port := cmp.Or(u.Port(), defaultPort)
@@ -41,6 +42,8 @@ func Parse(t sink.Target, defaultPort string, options ...string) (Address, error
 		a.Servers = append(a.Servers, net.JoinHostPort(u.Hostname(), port))
 	}
 
+	// TLS files that the URL would not use are a mistake: the user believes that the traffic is
+	// encrypted.
 	switch {
 	case strings.HasSuffix(t.URL.Scheme, "+tls"):
 		a.TLS = cmp.Or(t.TLS, &tls.Config{MinVersion: tls.VersionTLS12})
@@ -53,6 +56,7 @@ func Parse(t sink.Target, defaultPort string, options ...string) (Address, error
 	return a, err
 }
 
+// parseOptions returns the options of a query. Each must be known, and have one value.
 func parseOptions(query string, known []string) (map[string]string, error) {
 	values, err := url.ParseQuery(query)
 	if err != nil {
@@ -61,6 +65,7 @@ func parseOptions(query string, known []string) (map[string]string, error) {
 	options := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if !slices.Contains(known, name) {
+			// A name that does not look like an option may be a part of a password.
 			if strings.Trim(name, "abcdefghijklmnopqrstuvwxyz-_.") != "" {
 				name = "..."
 			}

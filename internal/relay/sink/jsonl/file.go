@@ -43,7 +43,8 @@ func classify(err error) error {
 	return err
 }
 
-// resolve returns the file's real path, after it has checked that the relay can write there.
+// resolve returns the file's real path, after it has checked that the relay can write there. Like
+// Linux, it follows at most 40 links.
 func (s *file) resolve() (string, error) {
 	if info, err := os.Stat(s.given); err == nil && !info.Mode().IsRegular() {
 		return "", fmt.Errorf("%w: %s is not a regular file; for a pipe, use --to -", sink.ErrPermanent, s.given)
@@ -58,10 +59,11 @@ func (s *file) resolve() (string, error) {
 		}
 		path = filepath.Join(dir, filepath.Base(path))
 		target, err := os.Readlink(path)
-		if err != nil {
+		if err != nil { // not a link, or nothing is there yet
 			return path, errors.Join(checkWritable(path), checkWritable(path+ownerSuffix))
 		}
-		if path = target; !filepath.IsAbs(target) {
+		path = target
+		if !filepath.IsAbs(target) {
 			path = filepath.Join(dir, target)
 		}
 	}
@@ -97,6 +99,8 @@ func (s *file) inspect(path string) (position string, end int64, err error) {
 		last, end, err = lastCommit(f, size)
 		return err
 	})
+
+	// A file without a commit is new or rotated. Then the copy in PATH.position counts.
 	if err == nil && end == 0 {
 		err = withFile(path+ownerSuffix, func(f *os.File, _ int64) (err error) {
 			if last, err = readOwner(f); errors.Is(err, errDamagedOwner) {
@@ -105,6 +109,8 @@ func (s *file) inspect(path string) (position string, end int64, err error) {
 			return err
 		})
 	}
+
+	// The position of a relay with another name must not be taken over.
 	if err == nil && last.Name != "" && last.Name != s.name {
 		err = fmt.Errorf("%w: %s belongs to the relay %q, not to %q", sink.ErrPermanent, path, last.Name, s.name)
 	}
@@ -137,6 +143,7 @@ func (s *file) Claim(ctx context.Context) (string, error) {
 	return s.position, nil
 }
 
+// claim makes this relay the owner of the file, and reads the position.
 func (s *file) claim(ctx context.Context) (err error) {
 	if s.path, err = s.resolve(); err != nil {
 		return err
@@ -148,6 +155,9 @@ func (s *file) claim(ctx context.Context) (err error) {
 			return err
 		}
 	}
+
+	// Only a relay's first claim takes the file over. A later one is fenced if another relay has come
+	// since. A damaged PATH.position names no owner, and is written again below.
 	lock, err := lockOwner(ctx, s.path, s.log)
 	if err != nil {
 		return err
@@ -161,6 +171,7 @@ func (s *file) claim(ctx context.Context) (err error) {
 		return sink.ErrFenced
 	}
 
+	// Under the lock no commit is under way, so whatever follows the last position line can go.
 	position, end, err := s.inspect(s.path)
 	if err != nil {
 		return err
@@ -169,6 +180,8 @@ func (s *file) claim(ctx context.Context) (err error) {
 	if err := s.repair(end); err != nil {
 		return err
 	}
+
+	// The stored token fences the relay before this one.
 	if s.owner == "" {
 		s.owner = rand.Text()
 	}
@@ -188,6 +201,8 @@ func (s *file) repair(end int64) error {
 			return err
 		}
 	}
+
+	// A file always begins with a position line.
 	if min(size, end) == 0 {
 		return s.begin(f)
 	}
@@ -236,13 +251,17 @@ func (s *file) Commit(ctx context.Context, events []sink.Event, position string)
 	return classify(s.commit(ctx, events, position))
 }
 
+// commit appends the events and their position line, if this relay still owns the file.
 func (s *file) commit(ctx context.Context, events []sink.Event, position string) error {
 	if s.owner == "" {
 		return errors.New("the file is not claimed")
 	}
+
+	// The lines are ready before the lock is taken, so that it is held briefly.
 	last := mark{Name: s.name, Position: position}.line()
 	s.buf = append(lines(s.buf, events, len(last)), last...)
 
+	// The token is compared under the lock, so no claim can come between the test and the write.
 	lock, err := lockOwner(ctx, s.path, s.log)
 	if err != nil {
 		return err
@@ -257,6 +276,8 @@ func (s *file) commit(ctx context.Context, events []sink.Event, position string)
 		return sink.ErrFenced
 	}
 
+	// The file is opened for each commit, and must end where this relay has left it. An idle relay
+	// tests that too.
 	f, size, err := s.openForAppend()
 	if err != nil {
 		return err
@@ -270,6 +291,8 @@ func (s *file) commit(ctx context.Context, events []sink.Event, position string)
 	if err != nil || len(events) == 0 && position == s.position {
 		return err
 	}
+
+	// The fsync of the file commits. The copy of the position is needed only after a rotation.
 	if err := appendAll(f, s.buf); err != nil {
 		return err
 	}

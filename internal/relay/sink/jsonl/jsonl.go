@@ -40,11 +40,13 @@ var Kind = sink.Kind{
 	Open:    open,
 }
 
+// open returns the sink for standard output or for a file. It touches no file.
 func open(t sink.Target) (sink.Sink, error) {
 	u := t.URL
 	if u.RawQuery != "" || u.ForceQuery || u.Fragment != "" {
 		return nil, errors.New("JSON lines have no options; in a file name, write ? as %3F and # as %23")
 	}
+
 	if u.Scheme == "stdout" {
 		if u.Opaque+u.Host+u.Path != "" {
 			return nil, errors.New("standard output has no address: write - or stdout:, or file:PATH for a file")
@@ -64,11 +66,15 @@ func pathOf(u *url.URL) (path string, err error) {
 	if u.User != nil || u.Host != "" && u.Host != "localhost" {
 		return "", errors.New("a file has no host and no login: write file:PATH or file:///ABSOLUTE/PATH")
 	}
-	if path = u.Path; u.Opaque != "" {
+
+	// url.Parse leaves the relative path of file:PATH opaque, with its escapes.
+	path = u.Path
+	if u.Opaque != "" {
 		if path, err = url.PathUnescape(u.Opaque); err != nil {
 			return "", errors.New("in a file name, write % as %25")
 		}
 	}
+
 	if path == "" || strings.HasSuffix(path, "/") || strings.ContainsRune(path, 0) {
 		return "", errors.New("the URL names no file: write file:PATH or file:///ABSOLUTE/PATH")
 	}
@@ -85,7 +91,8 @@ func lines(buf []byte, events []sink.Event, more int) []byte {
 	for i := range events {
 		size += len(events[i].JSON)
 	}
-	if buf = buf[:0]; cap(buf) < size || cap(buf) > keepBytes {
+	buf = buf[:0]
+	if cap(buf) < size || cap(buf) > keepBytes {
 		buf = make([]byte, 0, size+min(size/4, 1<<20))
 	}
 	for i := range events {

@@ -33,6 +33,8 @@ func lockOwner(ctx context.Context, path string, log *slog.Logger) (*os.File, er
 		log.Warn("waiting for another relay to finish its commit; end that process if it is stopped", "lock", f.Name())
 	})
 	defer warning.Stop()
+
+	// flock can't be interrupted. If ctx ends first, a goroutine releases the lock when it comes.
 	select {
 	case <-locked:
 		if err != nil {

@@ -38,6 +38,7 @@ func (s *stream) Close() error                              { return nil }
 
 // Commit writes the events. A failure is permanent, because a part of a line may have gone out.
 func (s *stream) Commit(ctx context.Context, events []sink.Event, position string) error {
+	// The write of an interrupted Commit may still be using the buffer.
 	if _, err := s.wait(ctx); err != nil {
 		return err
 	}
@@ -46,6 +47,7 @@ func (s *stream) Commit(ctx context.Context, events []sink.Event, position strin
 		return nil
 	}
 
+	// The write has a goroutine, so that ctx can end the wait for a full pipe.
 	s.buf, s.written = lines(s.buf, events, 0), make(chan struct{})
 	go func() {
 		defer close(s.written)

@@ -48,6 +48,9 @@ func parseMark(line []byte) (m mark, ok bool) {
 // A killed relay leaves the first part of a commit. A power failure can also leave a commit whose
 // position line is on the disk while some of its events are zeros. Only the last commit can be so.
 func lastCommit(f io.ReaderAt, size int64) (last mark, end int64, err error) {
+	// Once end is set, the loop checks the events of that commit for zeros. dropped says that it has
+	// found some, so the commit before counts. precious says that the file has lines that must not be
+	// cut off unless a position line comes before them.
 	var precious, dropped bool
 	for r := (&reverseReader{f: f, offset: size}); r.offset > 0; {
 		l, err := r.previous()
@@ -58,13 +61,13 @@ func lastCommit(f io.ReaderAt, size int64) (last mark, end int64, err error) {
 		switch {
 		case err != nil:
 			return mark{}, 0, err
-		case isMark && end > 0:
+		case isMark && end > 0: // the last commit is whole
 			return last, end, nil
-		case isMark && dropped:
+		case isMark && dropped: // the commit before the torn one
 			return m, l.end, nil
-		case isMark:
+		case isMark: // the last position line
 			last, end = m, l.end
-		case end > 0 && l.hasZeros:
+		case end > 0 && l.hasZeros: // the last commit is torn
 			last, end, dropped, precious = mark{}, 0, true, true
 		case end > 0: // an event of the last commit
 		case l.mayBegin(markPrefix) || l.mayBegin(eventPrefix):
@@ -124,12 +127,15 @@ type reverseReader struct {
 func (r *reverseReader) previous() (line, error) {
 	l := line{end: r.offset}
 	for found := false; !found && r.offset > 0; {
+		// A line can span several blocks, which are read from the back.
 		if len(r.block) == 0 {
 			r.block = make([]byte, min(r.offset, blockBytes))
 			if _, err := r.f.ReadAt(r.block, r.offset-int64(len(r.block))); err != nil {
 				return l, err
 			}
 		}
+
+		// The line begins after the newline before it, or else in an earlier block.
 		search := r.block
 		if r.offset == l.end {
 			search = search[:len(search)-1] // the line's own newline
@@ -138,6 +144,7 @@ func (r *reverseReader) previous() (line, error) {
 		part := r.block[start:]
 		r.block, r.offset, found = r.block[:start], r.offset-int64(len(part)), start > 0
 
+		// Of a long line only the first bytes are kept. Each part comes before those read so far.
 		l.hasZeros = l.hasZeros || bytes.IndexByte(part, 0) >= 0
 		n := min(len(part), len(markPrefix))
 		l.head = append(part[:n:n], l.head[:min(len(l.head), len(markPrefix)-n)]...)

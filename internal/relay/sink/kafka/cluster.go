@@ -30,9 +30,7 @@ func connect(cfg *config) (*cluster, error) {
 }
 
 // pause waits before a request is repeated.
-func pause(ctx context.Context) error {
-	return retry.Sleep(ctx, 20*time.Millisecond)
-}
+func pause(ctx context.Context) error { return retry.Sleep(ctx, 20*time.Millisecond) }
 
 // checkCoordinator tests that the cluster has transactions, and that the user has a permission for
 // the transactional.id. A new cluster first has to create its topic __transaction_state.
@@ -48,6 +46,8 @@ func (c *cluster) checkCoordinator(ctx context.Context) error {
 		if err = replyError(resp.ErrorCode, resp.ErrorMessage); err == nil {
 			return nil
 		}
+
+		// A coordinator that stays unavailable usually means that the cluster can't create that topic.
 		if !errors.Is(err, kerr.CoordinatorNotAvailable) {
 			return fmt.Errorf("transactional.id %s: %w", c.id, err)
 		}
@@ -69,6 +69,8 @@ func (c *cluster) describe(ctx context.Context, name string) (*kmsg.MetadataResp
 	if len(resp.Topics) != 1 {
 		return nil, errIncompleteReply
 	}
+
+	// A topic that is being created may have no partitions yet.
 	topic := &resp.Topics[0]
 	err = kerr.ErrorForCode(topic.ErrorCode)
 	if err == nil && len(topic.Partitions) == 0 {
@@ -112,12 +114,15 @@ func (c *cluster) ensureTopic(ctx context.Context, name string) (*kmsg.MetadataR
 	return topic, err
 }
 
+// createRequest returns the request that creates a topic of events, or the position's topic.
 func (c *cluster) createRequest(name string) *kmsg.CreateTopicsRequest {
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, int32(c.partitions), int16(c.replicas)
 	set := func(name, value string) {
 		topic.Configs = append(topic.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: name, Value: &value})
 	}
+
+	// Compaction keeps the last record of each key for ever. The position and documents need that.
 	if name == c.id || c.emit == sink.Documents {
 		set("cleanup.policy", "compact")
 	}
@@ -126,11 +131,13 @@ func (c *cluster) createRequest(name string) *kmsg.CreateTopicsRequest {
 		set("segment.bytes", strconv.Itoa(64<<20))
 		topic.NumPartitions = positionTopicPartitions
 	}
+
 	req := kmsg.NewPtrCreateTopicsRequest()
 	req.Topics, req.TimeoutMillis = append(req.Topics, topic), int32(callTimeout.Milliseconds()/2)
 	return req
 }
 
+// create creates a topic. It is no error if another relay has been faster.
 func (c *cluster) create(ctx context.Context, req *kmsg.CreateTopicsRequest) error {
 	resp, err := req.RequestWith(ctx, c.client)
 	if err != nil {
@@ -156,6 +163,8 @@ func (c *cluster) setting(ctx context.Context, topic, name string) (string, erro
 	if err != nil {
 		return "", err
 	}
+
+	// The reply is a list, and has an error code for each topic.
 	for _, resource := range resp.Resources {
 		if err := replyError(resource.ErrorCode, resource.ErrorMessage); err != nil {
 			return "", fmt.Errorf("DescribeConfigs of topic %s: %w", topic, err)

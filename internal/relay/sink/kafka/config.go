@@ -36,6 +36,7 @@ type config struct {
 	partitions, replicas int
 }
 
+// parseConfig checks the target's URL. It does not connect.
 func parseConfig(t sink.Target) (config, error) {
 	a, err := broker.Parse(t, "9092", "topic", "partitions", "replicas", "sasl")
 	if err != nil {
@@ -45,6 +46,8 @@ func parseConfig(t sink.Target) (config, error) {
 		brokers: a.Servers, tls: a.TLS,
 		name: t.Name, id: idPrefix + t.Name, topic: cmp.Or(a.Options["topic"], t.Name), emit: t.Emit,
 	}
+
+	// A wrong option must show at the start, and not at the first commit.
 	if err := checkTopicName(c.topic); err != nil {
 		return c, fmt.Errorf("the URL's option topic: %w", err)
 	}
@@ -68,6 +71,8 @@ func parseLogin(login *url.Userinfo, mechanism string) (sasl.Mechanism, error) {
 	if user == "" || password == "" {
 		return nil, errors.New("SASL needs a user and a password")
 	}
+
+	// There is no default, because PLAIN sends the password as it is.
 	switch strings.ToLower(mechanism) {
 	case "plain":
 		return plain.Auth{User: user, Pass: password}.AsMechanism(), nil

@@ -88,22 +88,29 @@ func (s *kafkaSink) call(ctx context.Context, work func(context.Context) error) 
 	if err = work(ctx); err == nil {
 		return nil
 	}
+
+	// After refused events the relay commits again at once, and needs its producer for that.
 	if err = s.classify(err); !errors.Is(err, sink.ErrRejected) {
 		s.disconnect()
 	}
 	return fmt.Errorf("kafka: %w", err)
 }
 
+// Check tests the permissions, and reads the position. It creates no topic.
 func (s *kafkaSink) Check(ctx context.Context) (position string, err error) {
 	err = s.call(ctx, func(ctx context.Context) error {
 		if err := s.cluster.checkCoordinator(ctx); err != nil {
 			return err
 		}
+
+		// The topics of an outbox are known only from its entries.
 		if s.emit != sink.Outbox {
 			if _, err := s.cluster.checkTopic(ctx, s.topic); err != nil {
 				return err
 			}
 		}
+
+		// Without the position's topic the relay has not run yet.
 		exists, err := s.cluster.checkTopic(ctx, s.id)
 		if err != nil || !exists {
 			return err
@@ -123,6 +130,8 @@ func (s *kafkaSink) storedPosition(ctx context.Context) (string, error) {
 	if err != nil || position == "" || s.emit == sink.Outbox {
 		return position, err
 	}
+
+	// A new topic would lack all events before the position.
 	if _, err = s.cluster.describe(ctx, s.topic); errors.Is(err, kerr.UnknownTopicOrPartition) {
 		return "", fmt.Errorf("%w: topic %s was deleted; create it to continue, or also delete topic %s to start over",
 			sink.ErrPermanent, s.topic, s.id)
@@ -130,6 +139,8 @@ func (s *kafkaSink) storedPosition(ctx context.Context) (string, error) {
 	return position, err
 }
 
+// Claim returns the position under a new epoch. Only the first Claim takes the name from another
+// relay.
 func (s *kafkaSink) Claim(ctx context.Context) (string, error) {
 	err := s.call(ctx, func(ctx context.Context) (err error) {
 		if !s.claimed {
@@ -153,12 +164,15 @@ func (s *kafkaSink) announce(ctx context.Context) error {
 	if err := s.cluster.checkCoordinator(ctx); err != nil {
 		return err
 	}
+
 	if _, err := s.cluster.ensureTopic(ctx, s.id); err != nil {
 		return err
 	}
 	if _, err := s.storedPosition(ctx); err != nil {
 		return err
 	}
+
+	// The topic of the events is created only now, or storedPosition could not notice its deletion.
 	if s.emit != sink.Outbox {
 		if _, err := s.cluster.ensureTopic(ctx, s.topic); err != nil {
 			return err
@@ -186,15 +200,20 @@ func (s *kafkaSink) fence(ctx context.Context) (position string, err error) {
 	return s.cluster.readPosition(ctx, toEnd)
 }
 
+// Commit writes the events and the position in one transaction.
 func (s *kafkaSink) Commit(ctx context.Context, events []sink.Event, position string) error {
 	return s.call(ctx, func(ctx context.Context) error {
+		// Only Claim makes a producer, because a new epoch needs the position to be read again.
 		if s.producer == nil {
 			return cmp.Or(s.cluster.checkOwner(ctx, s.token), errors.New("the connection was lost"))
 		}
+
+		// An idle relay writes nothing, but must notice that it is fenced.
 		if len(events) == 0 && position == s.position {
 			return s.cluster.checkOwner(ctx, s.token)
 		}
 
+		// Close aborts a transaction that a failure has left open.
 		records, err := s.producer.encode(ctx, events, position)
 		if err != nil {
 			return err

@@ -111,6 +111,8 @@ func (c *cluster) lastRecord(ctx context.Context, partition int32, upTo isolatio
 	if err != nil {
 		return nil, err
 	}
+
+	// Kafka can't read backwards, so the search needs both ends of the partition.
 	start, err := c.offset(ctx, partition, earliest, upTo)
 	if err != nil {
 		return nil, err
@@ -128,6 +130,8 @@ func (c *cluster) lastRecord(ctx context.Context, partition int32, upTo isolatio
 		}
 		end = from
 	}
+
+	// No committed record is normal only in a partition that has never lost one.
 	if start > 0 {
 		return nil, fmt.Errorf("%w: the records of topic %s were deleted, so the position is lost; "+
 			"delete the topic to start over", sink.ErrPermanent, c.id)
@@ -135,13 +139,14 @@ func (c *cluster) lastRecord(ctx context.Context, partition int32, upTo isolatio
 	return nil, nil
 }
 
-// offset returns the first offset of a partition, or its end.
+// offset returns the first offset of a partition, or its end. timestamp says which.
 func (c *cluster) offset(ctx context.Context, partition int32, timestamp int64, upTo isolation) (int64, error) {
 	wanted := kmsg.NewListOffsetsRequestTopicPartition()
 	wanted.Partition, wanted.Timestamp = partition, timestamp
 	req := kmsg.NewPtrListOffsetsRequest()
 	req.IsolationLevel = int8(upTo)
 	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: c.id, Partitions: []kmsg.ListOffsetsRequestTopicPartition{wanted}}}
+
 	for {
 		resp, err := req.RequestWith(ctx, c.client)
 		if err != nil {
@@ -171,6 +176,8 @@ func (c *cluster) lastBetween(
 		if err != nil {
 			return nil, fmt.Errorf("can't read topic %s: %w", c.id, err)
 		}
+
+		// The library decodes the batches, and drops the records of aborted transactions.
 		options := kgo.ProcessFetchPartitionOpts{
 			Topic: c.id, Partition: partition, Offset: from, IsolationLevel: kgo.ReadCommitted(),
 		}
@@ -181,6 +188,8 @@ func (c *cluster) lastBetween(
 		if n := len(fetched.Records); n > 0 {
 			last = fetched.Records[n-1]
 		}
+
+		// A fetch stops at an open transaction, which may yet commit a newer record. So wait for its end.
 		if next == from && pause(ctx) != nil {
 			return nil, fmt.Errorf("topic %s has an open transaction at offset %d: %w", c.id, from, ctx.Err())
 		}
@@ -193,12 +202,15 @@ func (c *cluster) lastBetween(
 func (c *cluster) fetch(
 	ctx context.Context, topic *kmsg.MetadataResponseTopic, partition int32, offset int64,
 ) (*kmsg.FetchResponseTopicPartition, error) {
+	// The library does not route a raw fetch, so the leader is looked up here.
 	i := slices.IndexFunc(topic.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool {
 		return p.Partition == partition
 	})
 	if i < 0 || topic.Partitions[i].Leader < 0 {
 		return nil, kerr.LeaderNotAvailable
 	}
+
+	// Newer brokers know a topic by its id, and older ones by its name.
 	wanted := kmsg.NewFetchRequestTopicPartition()
 	wanted.Partition, wanted.FetchOffset, wanted.PartitionMaxBytes = partition, offset, 1<<20
 	req := kmsg.NewPtrFetchRequest()
@@ -213,6 +225,8 @@ func (c *cluster) fetch(
 	if err := kerr.ErrorForCode(resp.ErrorCode); err != nil {
 		return nil, err
 	}
+
+	// The partition's own error code is left to the caller.
 	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
 		return nil, errIncompleteReply
 	}

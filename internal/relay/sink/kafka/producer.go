@@ -55,6 +55,8 @@ func newProducer(ctx context.Context, cfg *config, c *cluster) (_ *producer, err
 	if err != nil {
 		return nil, err
 	}
+
+	// The first question for the epoch makes the broker grant a new one, which fences older producers.
 	if _, err := p.epoch(ctx); err != nil {
 		p.client.Close()
 		return nil, fmt.Errorf("transactional.id %s: %w", cfg.id, err)
@@ -91,6 +93,8 @@ func (p *producer) limits(ctx context.Context, topic string) (l topicLimits, err
 	if err != nil {
 		return l, err
 	}
+
+	// The limits are kept for the life of the producer.
 	l.partitions = len(metadata.Partitions)
 	if l.batchBytes, err = p.cluster.maxBatchBytes(ctx, topic); err != nil {
 		return l, err
@@ -131,6 +135,7 @@ func (p *producer) transact(ctx context.Context, records []kgo.Record) (unended 
 	} else if now != began {
 		return &now, fmt.Errorf("the epoch has changed during a transaction: %w", kerr.InvalidProducerEpoch)
 	}
+
 	if err := p.client.EndTransaction(ctx, kgo.TryCommit); err != nil {
 		return &began, err
 	}
@@ -139,6 +144,7 @@ func (p *producer) transact(ctx context.Context, records []kgo.Record) (unended 
 
 // send returns when the brokers have all records, or when one has failed.
 func (p *producer) send(ctx context.Context, records []kgo.Record) error {
+	// The first record that fails ends the wait, because the transaction is lost anyway.
 	flush, stop := context.WithCancel(ctx)
 	defer stop()
 	done := func(r *kgo.Record, err error) {

@@ -62,6 +62,8 @@ func (c *encoder) encode(ctx context.Context, events []sink.Event, position stri
 				sink.ErrRejected, size, r.Topic, limits.batchBytes)
 		}
 
+		// Each consumer of a partition needs the events about many keys. Messages without a key take the
+		// partitions in turn. All others go by their key, which keeps the order of a key.
 		switch {
 		case !events[i].Op.HasKey():
 			for r.Partition = range int32(limits.partitions) {
@@ -95,6 +97,8 @@ func (c *encoder) record(e *sink.Event) kgo.Record {
 		c.text = append(append(append(c.text, e.Op...), ':'), e.ID...)
 		r.Key = c.text[start:]
 	}
+
+	// A record without a value is a tombstone: compaction removes the key.
 	if e.Op == sink.OpDelete {
 		r.Value = nil
 	}
@@ -112,6 +116,8 @@ func (c *encoder) recordHeaders(e *sink.Event) []kgo.RecordHeader {
 		kgo.RecordHeader{Key: "ce_type", Value: c.join(broker.TypePrefix, string(e.Op))},
 		kgo.RecordHeader{Key: "ce_time", Value: c.join(c.clock.Format(e.TimeMS), "")},
 	)
+
+	// The value of a message is the user's, and a tombstone has none. All other values are JSON.
 	if e.Op != sink.OpMessage && e.Op != sink.OpDelete {
 		c.headers = append(c.headers, kgo.RecordHeader{Key: "content-type", Value: contentType})
 	}

@@ -33,6 +33,7 @@ type config struct {
 	replicas        int
 }
 
+// parseConfig checks the target's URL. It does not connect.
 func parseConfig(t sink.Target) (config, error) {
 	a, err := broker.Parse(t, "4222", "subject", "stream", "replicas", "creds", "nkey")
 	if err != nil {
@@ -45,9 +46,12 @@ func parseConfig(t sink.Target) (config, error) {
 	if err := checkSubject(c.subject); err != nil {
 		return c, fmt.Errorf("the URL's option subject: %w", err)
 	}
+
+	// The stream's name becomes one part of the API's subjects, and a directory on the server.
 	if checkSubject("s."+c.stream) != nil || len(c.stream) > 255 || strings.ContainsAny(c.stream, `./\`) {
 		return c, errors.New(`the URL's option stream: a name has at most 255 bytes, and no space, ".", "*", ">" or slash`)
 	}
+
 	if c.replicas, err = a.Count("replicas", 5, 1); err != nil {
 		return c, err
 	}
@@ -59,6 +63,9 @@ func parseConfig(t sink.Target) (config, error) {
 func parseLogin(login *url.Userinfo, creds, nkey string) (nats.Option, error) {
 	user := login.Username()
 	password, _ := login.Password()
+
+	// The ways to log in exclude each other. A file is tested now, so that a wrong one shows at the
+	// start.
 	switch inURL := user != "" || password != ""; {
 	case creds != "" && nkey != "", inURL && creds+nkey != "":
 		return nil, errors.New("the URL has more than one way to log in")

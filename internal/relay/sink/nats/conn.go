@@ -33,7 +33,8 @@ type dialer struct {
 
 func (d *dialer) Dial(network, address string) (net.Conn, error) {
 	socket, err := (&net.Dialer{Timeout: 5 * time.Second}).DialContext(d.ctx, network, address)
-	if d.err = err; err != nil {
+	d.err = err
+	if err != nil {
 		return nil, err
 	}
 	d.socket, d.stop = socket, context.AfterFunc(d.ctx, func() { _ = socket.Close() })
@@ -53,6 +54,8 @@ func connect(ctx context.Context, cfg *config) (*conn, error) {
 	if cfg.tls != nil {
 		options = append(options, nats.Secure(cfg.tls))
 	}
+
+	// ctx can interrupt the handshake. After that, d.stop lets the socket outlive ctx.
 	nc, err := nats.Connect("nats://"+strings.Join(cfg.servers, ",nats://"), options...)
 	if errors.Is(err, nats.ErrNoServers) && d.err != nil {
 		err = d.err // it has the address and the cause
@@ -84,6 +87,9 @@ func (c *conn) run(ctx context.Context, work func(context.Context) error) error 
 	if err == nil || hasClass(err) {
 		return err
 	}
+
+	// The error of work only says that the connection has failed. The cause is ctx, or what the server
+	// said last.
 	if ctx.Err() != nil {
 		return fmt.Errorf("NATS has not answered: %w", ctx.Err())
 	}
@@ -101,6 +107,8 @@ func (c *conn) request(ctx context.Context, m *nats.Msg, result any) error {
 	if err != nil {
 		return fmt.Errorf("no reply on subject %s: %w", m.Subject, err)
 	}
+
+	// JetStream refuses with a normal reply that has the field "error".
 	var refusal struct{ Error *apiError }
 	if err := json.Unmarshal(reply.Data, &refusal); err != nil {
 		return fmt.Errorf("the reply on subject %s is not from JetStream: %w", m.Subject, err)

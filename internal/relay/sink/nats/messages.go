@@ -65,6 +65,8 @@ func (c *encoder) check(e *sink.Event, limit int64) error {
 			return fmt.Errorf("topic %.300q: %w", topic, err)
 		}
 	}
+
+	// An upper estimate spares building the message. Escapes can triple the key.
 	payload, key, _ := content(e)
 	headers := ownHeaderBytes + len(e.ID) + 3*len(key)
 	for _, h := range e.Message.Headers {
@@ -109,6 +111,7 @@ func checkHeader(h sink.Header) error {
 
 // message returns an event's message at a place in a batch. It is valid until the next call.
 func (c *encoder) message(e *sink.Event, batch string, sequence int) *nats.Msg {
+	// The topic of an outbox entry stays below the sink's subject, and so inside the stream.
 	clear(c.msg.Header)
 	c.values = c.values[:0]
 	payload, key, hasKey := content(e)
@@ -126,6 +129,8 @@ func (c *encoder) message(e *sink.Event, batch string, sequence int) *nats.Msg {
 	c.offer("ce-source", c.source)
 	c.offer("ce-type", broker.TypePrefix+string(e.Op))
 	c.offer("ce-time", c.clock.Format(e.TimeMS))
+
+	// The payload of an outbox is the user's, so the sink does not know its type.
 	if e.Op != sink.OpMessage {
 		c.offer("ce-datacontenttype", broker.ContentType)
 		if e.DB != sink.NoDB {
@@ -135,6 +140,8 @@ func (c *encoder) message(e *sink.Event, batch string, sequence int) *nats.Msg {
 	if hasKey {
 		c.offer(headerKey, escape(key))
 	}
+
+	// These two make the server hold the message until the batch is complete.
 	c.offer(headerBatchID, batch)
 	c.offer(headerBatchSequence, strconv.Itoa(sequence))
 	return &c.msg

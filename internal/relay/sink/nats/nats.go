@@ -82,6 +82,8 @@ func open(t sink.Target) (sink.Sink, error) {
 func (s *natsSink) call(ctx context.Context, work func(context.Context) error) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
+
+	// The library does not reconnect, so a connection that has ended meanwhile is replaced here.
 	if s.conn != nil && s.conn.IsClosed() {
 		_ = s.Close()
 	}
@@ -90,6 +92,8 @@ func (s *natsSink) call(ctx context.Context, work func(context.Context) error) (
 			return classify(err)
 		}
 	}
+
+	// Refused events are no fault of the connection.
 	if err = s.conn.run(ctx, work); err == nil {
 		return nil
 	}
@@ -99,6 +103,8 @@ func (s *natsSink) call(ctx context.Context, work func(context.Context) error) (
 	return err
 }
 
+// Check tests the stream and the permission to publish, and reads the position. A missing stream
+// means that the relay has not run yet.
 func (s *natsSink) Check(ctx context.Context) (position string, err error) {
 	err = s.call(ctx, func(ctx context.Context) error {
 		if _, err := s.describeStream(ctx); hasCode(err, codeStreamNotFound) {
@@ -124,10 +130,14 @@ func (s *natsSink) Claim(ctx context.Context) (string, error) {
 	return s.last.position, nil
 }
 
+// claim writes the stored position again, with this relay's token. That moves the position's
+// subject on, so the next batch of any other relay is refused.
 func (s *natsSink) claim(ctx context.Context) error {
 	if err := s.ensureStream(ctx); err != nil {
 		return err
 	}
+
+	// A conflict means that another relay has committed between the read and the write.
 	for losses := 0; ; losses++ {
 		last, err := s.readOwnState(ctx)
 		if err != nil {
@@ -159,12 +169,16 @@ func (s *natsSink) readOwnState(ctx context.Context) (state, error) {
 	return last, sink.ErrFenced
 }
 
+// Commit publishes the events and the position as one batch.
 func (s *natsSink) Commit(ctx context.Context, events []sink.Event, position string) error {
 	return s.call(ctx, func(ctx context.Context) error {
+		// An idle relay writes nothing, but must notice that it is fenced.
 		if len(events) == 0 && position == s.last.position && !s.needsRefresh() {
 			_, err := s.readOwnState(ctx)
 			return err
 		}
+
+		// After a conflict, the last token tells whether a newer relay is the cause.
 		err := s.publish(ctx, events, position)
 		if isConflict(err) {
 			if _, err := s.readOwnState(ctx); err != nil {
@@ -207,6 +221,8 @@ func (s *natsSink) publish(ctx context.Context, events []sink.Event, position st
 		}
 	}
 
+	// The position is the last message of the batch. It commits the batch, unless the position's
+	// subject has moved on.
 	s.batches++
 	batch := s.token + "-" + strconv.Itoa(s.batches)
 	for i := range events {

@@ -55,6 +55,8 @@ func (s *natsSink) get(ctx context.Context, which selector) (*storedMessage, err
 	return reply.Message, nil
 }
 
+// readState reads the position and its owner. A stream that never had a message gives the zero
+// state.
 func (s *natsSink) readState(ctx context.Context) (state, error) {
 	newest := selector{LastOf: s.positionSubject}
 	last, err := s.get(ctx, newest)
@@ -74,6 +76,7 @@ func (s *natsSink) readState(ctx context.Context) (state, error) {
 		}
 	}
 
+	// An interrupt names the owner, but the position is in an earlier message.
 	found := last
 	if last != nil && last.header(headerInterrupt) != "" {
 		if found, err = s.findPosition(ctx, last); err != nil {
@@ -89,6 +92,7 @@ func (s *natsSink) readState(ctx context.Context) (state, error) {
 
 // findPosition returns the newest message with a position, when the last message is an interrupt.
 func (s *natsSink) findPosition(ctx context.Context, interrupt *storedMessage) (found *storedMessage, err error) {
+	// The API can't read backwards. So go forward from the sequence that the interrupt names.
 	from, _ := strconv.ParseUint(interrupt.header(headerInterrupt), 10, 64) // 0 only takes longer
 	for {
 		m, err := s.get(ctx, selector{NextOf: s.positionSubject, From: from})

@@ -40,6 +40,9 @@ type streamInfo struct {
 // ensureStream creates the stream if this relay is new to it, and reads its limits.
 func (s *natsSink) ensureStream(ctx context.Context) error {
 	info, err := s.describeStream(ctx)
+
+	// Only a new relay creates the stream. It reads the settings back, because another relay may have
+	// been faster.
 	if hasCode(err, codeStreamNotFound) && !s.claimed {
 		wanted := streamConfig{
 			Name: s.stream, Subjects: s.subjects(), Retention: "limits", Storage: "file", Replicas: s.replicas,
@@ -86,6 +89,9 @@ func (c *streamConfig) check(subjects []string) error {
 			return fmt.Errorf("lacks the subject %s: add it, or choose another stream", subject)
 		}
 	}
+
+	// A commit needs atomic batches and their replies. The position must outlast restarts, consumers
+	// and max_age.
 	switch {
 	case !c.AllowAtomic || c.NoAck:
 		return errors.New("needs allow_atomic, and can't have no_ack")

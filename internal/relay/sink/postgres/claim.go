@@ -76,6 +76,7 @@ func (d *database) inspect(ctx context.Context) (all []table, position string, e
 		}
 	}
 
+	// A new table of documents needs a copy, so the position of a dropped one does not count.
 	if !all[0].exists {
 		return all, "", nil
 	}
@@ -92,6 +93,8 @@ func (d *database) inspectTable(ctx context.Context, t table) (bool, error) {
 	if exists, err := d.ask(ctx, "SELECT to_regclass($1) IS NOT NULL", t.name); !exists {
 		return false, err
 	}
+
+	// Each privilege is asked for by itself, so that the error can name the missing one.
 	for _, privilege := range t.privileges {
 		has, err := d.ask(ctx, "SELECT has_table_privilege($1::text, $2::text)", t.name, privilege)
 		if err != nil {
@@ -101,25 +104,30 @@ func (d *database) inspectTable(ctx context.Context, t table) (bool, error) {
 			return false, fmt.Errorf("%w: the role lacks %s on table %s", sink.ErrPermanent, privilege, t.name)
 		}
 	}
+
+	// A query without rows tests that the columns exist.
 	if _, err := d.run(ctx, sql("SELECT "+t.columns+" FROM "+t.name+" LIMIT 0")); err != nil {
 		return false, fmt.Errorf("with this --emit, table %s needs the columns %s: %w", t.name, t.columns, err)
 	}
 	return true, nil
 }
 
-// Check implements sink.Sink.
+// Check implements sink.Sink. It finds out whether Claim and Commit would work, and writes nothing.
 func (d *database) Check(ctx context.Context) (position string, err error) {
 	err = d.connected(ctx, func() error {
 		var all []table
 		if all, position, err = d.inspect(ctx); err != nil {
 			return err
 		}
+
+		// A standby answers all questions above, and would refuse the first commit.
 		if readOnly, err := d.ask(ctx, "SELECT current_setting('transaction_read_only')::boolean"); err != nil {
 			return err
 		} else if readOnly {
 			return errors.New("the database is read-only, perhaps because the server is a standby")
 		}
 
+		// Claim creates the missing tables. All are in one schema, so one question is enough.
 		for _, t := range all {
 			if t.exists {
 				continue
@@ -137,7 +145,7 @@ func (d *database) Check(ctx context.Context) (position string, err error) {
 	return position, err
 }
 
-// Claim implements sink.Sink.
+// Claim implements sink.Sink. If an older relay is stuck inside a commit, Claim ends its session.
 func (d *database) Claim(ctx context.Context) (position string, err error) {
 	err = d.connected(ctx, func() error {
 		err := d.claim(ctx)
@@ -159,6 +167,8 @@ func (d *database) claim(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	// The timeout lets Claim notice a relay that is stuck with the row's lock.
 	statements := []statement{
 		sql("SELECT set_config('lock_timeout', $1, true)", lockPatience),
 	}
@@ -181,6 +191,8 @@ func (d *database) claim(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	// No row means that the WHERE has refused the claim.
 	if len(rows) == 0 {
 		return d.whyMoved(ctx)
 	}

@@ -15,6 +15,7 @@ const idleLimit = "30s"
 // Commit implements sink.Sink. It usually takes two round trips.
 func (d *database) Commit(ctx context.Context, events []sink.Event, position string) error {
 	return d.connected(ctx, func() error {
+		// An idle relay writes nothing, but must notice that it is fenced.
 		if len(events) == 0 && position == d.held.position {
 			row, err := d.readPosition(ctx)
 			if err == nil && row != d.held {
@@ -23,10 +24,13 @@ func (d *database) Commit(ctx context.Context, events []sink.Event, position str
 			return err
 		}
 
+		// The position comes first: its row lock keeps other relays out until the transaction ends.
 		if err := d.begin(ctx, position); err != nil {
 			return err
 		}
 		err := d.write(ctx, events)
+
+		// An error about the data makes the relay look for the event that causes it.
 		if len(events) > 0 && hasCode(err, aboutData...) {
 			return fmt.Errorf("%w: %w", sink.ErrRejected, err)
 		}
@@ -53,6 +57,7 @@ func (d *database) begin(ctx context.Context, position string) error {
 
 // write stores the events and commits the transaction.
 func (d *database) write(ctx context.Context, events []sink.Event) error {
+	// Rejected events are also listed in a table of their own.
 	var rejected []sink.Event
 	for i := range events {
 		if events[i].Op == sink.OpRejected {
@@ -65,6 +70,8 @@ func (d *database) write(ctx context.Context, events []sink.Event) error {
 		}
 	}
 
+	// The parameters of a statement last only until next is called again, so each is sent before that.
+	// The last one shares its round trip with COMMIT.
 	var last []statement
 	for len(events) > 0 {
 		if len(last) > 0 {
@@ -84,6 +91,8 @@ func (d *database) next(events []sink.Event) (s statement, n int) {
 	if !d.documents {
 		return d.insert(d.tables.data, events), len(events)
 	}
+
+	// One statement takes all documents up to the next event about many keys.
 	if n = slices.IndexFunc(events, func(e sink.Event) bool { return !e.Op.HasKey() }); n < 0 {
 		n = len(events)
 	}

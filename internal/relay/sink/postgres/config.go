@@ -43,6 +43,8 @@ func parseTarget(t sink.Target) (address, tables, error) {
 	if err != nil {
 		return address{}, tables{}, errors.New("the options of the URL are malformed: percent-encode % and ;")
 	}
+
+	// table and schema are the sink's own options.
 	table := t.Name
 	if options.Has("table") {
 		table = options.Get("table")
@@ -53,12 +55,16 @@ func parseTarget(t sink.Target) (address, tables, error) {
 	}
 	options.Del("table")
 	options.Del("schema")
+
+	// pgconn would send an unknown option to the server as a setting, so a typo is refused here.
 	for _, name := range slices.Sorted(maps.Keys(options)) {
 		if !slices.Contains(libpqOptions, name) {
 			return address{}, tables{}, fmt.Errorf("unknown option %q in the URL; the options are table, schema, %s",
 				name, strings.Join(libpqOptions, ", "))
 		}
 	}
+
+	// With TLS files, sslmode must be one that uses them.
 	if t.TLS != nil {
 		mode, err := sslModeFor(t.TLS, cmp.Or(options.Get("sslmode"), os.Getenv("PGSSLMODE")))
 		if err != nil {
@@ -67,6 +73,7 @@ func parseTarget(t sink.Target) (address, tables, error) {
 		options.Set("sslmode", mode)
 	}
 
+	// pgconn parses the remaining URL now, so that a mistake shows at the start.
 	u := url.URL{
 		Scheme: "postgres", User: t.URL.User, Host: t.URL.Host, Path: cmp.Or(t.URL.Path, "/"),
 		RawQuery: strings.ReplaceAll(options.Encode(), "+", "%20"),
@@ -99,10 +106,13 @@ func (a address) config() (*pgconn.Config, error) {
 		}
 		return nil, err
 	}
+
+	// Claim knows the sessions of other relays by their application_name.
 	cfg.ConnectTimeout = cmp.Or(cfg.ConnectTimeout, connectTimeout)
 	cfg.RuntimeParams["application_name"] = applicationName
 	cfg.RuntimeParams["client_encoding"] = "UTF8"
 
+	// Each host of the URL has TLS settings of its own.
 	a.addCertificates(cfg.TLSConfig)
 	for _, fallback := range cfg.Fallbacks {
 		a.addCertificates(fallback.TLSConfig)

@@ -58,7 +58,7 @@ func classifyConnect(err error) error {
 	for _, attempt := range attempts {
 		op, isNet := errors.AsType[*net.OpError](attempt)
 		switch {
-		case isNet && op.Op == "dial":
+		case isNet && op.Op == "dial": // this attempt has reached no server
 		case hasCode(attempt, aboutSetup...), hasCode(attempt, "22"), sink.TLSRefused(attempt), refusedByClient(attempt):
 			refused++
 		default:

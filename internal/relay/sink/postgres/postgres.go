@@ -67,6 +67,7 @@ func (d *database) Close() error {
 // connected runs f with a connection. If f fails, it closes the connection, so that the next call
 // finds the new primary after a failover. After refused data the connection stays.
 func (d *database) connected(ctx context.Context, f func() error) error {
+	// The settings are read for each connection, so that a new password file takes effect.
 	if d.conn == nil {
 		cfg, err := d.address.config()
 		if err != nil {
@@ -76,6 +77,9 @@ func (d *database) connected(ctx context.Context, f func() error) error {
 			return classifyConnect(err)
 		}
 	}
+
+	// The relay follows refused data with smaller commits. These need only the failed transaction to
+	// end.
 	err := f()
 	if errors.Is(err, sink.ErrRejected) {
 		if _, failed := d.run(ctx, sql("ROLLBACK")); failed == nil {
@@ -108,6 +112,7 @@ func sql(text string, params ...string) statement {
 // run sends statements in one round trip, and returns the rows of the last one as text. Outside a
 // transaction, they are one transaction.
 func (d *database) run(ctx context.Context, statements ...statement) ([][][]byte, error) {
+	// The batch gets the longest timeout of its statements. Format 0 is text, and 1 is binary.
 	var batch pgconn.Batch
 	timeout := replyTimeout
 	for _, s := range statements {

@@ -40,6 +40,7 @@ func keyText(key []byte) (text []byte, same bool) {
 // eventRows builds the parameters of appendEvents.
 type eventRows struct{ id, op, db, key, time, event array }
 
+// encode returns an array for each column, with an element for each event.
 func (r *eventRows) encode(events []sink.Event) [][]byte {
 	r.id.reset(oidText)
 	r.op.reset(oidText)
@@ -47,6 +48,8 @@ func (r *eventRows) encode(events []sink.Event) [][]byte {
 	r.key.reset(oidText)
 	r.time.reset(oidTimestamptz)
 	r.event.reset(oidJSONB)
+
+	// An event about many keys has NULL as its key, and perhaps as its database.
 	for i := range events {
 		e := &events[i]
 		r.id.bytes(e.ID)
@@ -97,6 +100,8 @@ func (r *documentRows) encode(events []sink.Event) [][]byte {
 	for i := range events {
 		r.order = append(r.order, i)
 	}
+
+	// Among the events of a key the last one sorts first, and only that one is taken.
 	slices.SortFunc(r.order, func(i, j int) int { return cmp.Or(byKey(i, j), j-i) })
 	for n, i := range r.order {
 		if n == 0 || byKey(r.order[n-1], i) != 0 {
@@ -106,7 +111,9 @@ func (r *documentRows) encode(events []sink.Event) [][]byte {
 	return parameters(&r.db, &r.key, &r.kind, &r.value, &r.expires, &r.epoch, &r.rawKey, &r.goneDB, &r.goneKey)
 }
 
+// add adds the last event of a key, as a row to write or as one to delete.
 func (r *documentRows) add(e *sink.Event) {
+	// A rejected document is deleted too, so that the table keeps no older value.
 	text, same := keyText(e.Key)
 	if e.Op != sink.OpPut {
 		r.goneDB.integer(e.DB)
@@ -114,6 +121,7 @@ func (r *documentRows) add(e *sink.Event) {
 		return
 	}
 
+	// A key without an expiry time has NULL there.
 	r.db.integer(e.DB)
 	r.key.bytes(text)
 	r.kind.text(e.Document.Type)
@@ -124,6 +132,8 @@ func (r *documentRows) add(e *sink.Event) {
 	} else {
 		r.expires.time(e.Document.ExpiresMS)
 	}
+
+	// raw_key has the exact key only where the column key can't.
 	if same {
 		r.rawKey.null()
 	} else {

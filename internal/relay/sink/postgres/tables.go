@@ -21,6 +21,8 @@ type tables struct {
 	data, rejected, position string
 }
 
+// newTables returns the quoted names of the three tables. It refuses a name that PostgreSQL would
+// cut, because two of the tables could then be one.
 func newTables(schema, table string) (tables, error) {
 	const maxTable = maxName - max(len(rejectedSuffix), len(positionSuffix))
 	if table == "" || len(table) > maxTable || !sink.IsText([]byte(table)) {
@@ -29,6 +31,8 @@ func newTables(schema, table string) (tables, error) {
 	if len(schema) > maxName || !sink.IsText([]byte(schema)) {
 		return tables{}, fmt.Errorf("schema %q: the name must be 1 to %d bytes of UTF-8 without NUL", schema, maxName)
 	}
+
+	// Without a schema, the search path decides.
 	prefix := ""
 	if schema != "" {
 		prefix = quote(schema) + "."

@@ -24,6 +24,7 @@ type config struct {
 	maxLen              string // empty: no trimming
 }
 
+// parseTarget checks the target's URL. It does not connect.
 func parseTarget(t sink.Target) (config, error) {
 	u := t.URL
 	if u.Hostname() == "" {
@@ -33,12 +34,15 @@ func parseTarget(t sink.Target) (config, error) {
 	c.server.Addr, c.server.User = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "6379")), u.User.Username()
 	c.server.Password, _ = u.User.Password()
 
+	// As in the URLs of Redis clients, the path is the database.
 	db, err := strconv.ParseUint(cmp.Or(strings.TrimPrefix(u.Path, "/"), "0"), 10, 31)
 	if err != nil {
 		return config{}, errors.New("the path of the URL must be the number of a database; name the stream with ?stream=")
 	}
 	c.db = int(db)
 
+	// TLS files that the URL would not use are a mistake: the user believes that the traffic is
+	// encrypted.
 	switch {
 	case u.Scheme == "rediss":
 		c.tls = cmp.Or(t.TLS, &tls.Config{}).Clone()
@@ -48,6 +52,7 @@ func parseTarget(t sink.Target) (config, error) {
 		return config{}, errors.New("a CA or a client certificate needs the scheme rediss")
 	}
 
+	// The position's key depends on the stream, which an option can name.
 	if err := c.setOptions(u.RawQuery); err != nil {
 		return config{}, err
 	}
@@ -55,6 +60,8 @@ func parseTarget(t sink.Target) (config, error) {
 	return c, err
 }
 
+// setOptions takes the options stream and maxlen from the URL's query. It refuses any other, so
+// that a typo does not pass.
 func (c *config) setOptions(query string) error {
 	options, err := url.ParseQuery(query)
 	if err != nil {

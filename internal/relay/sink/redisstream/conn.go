@@ -40,6 +40,8 @@ func (s *stream) connected(ctx context.Context, f func() error) (err error) {
 		s.conn = client.New(nc)
 	}
 
+	// Only Close interrupts a request. If ctx has closed the connection, it is dropped also after a
+	// success.
 	stop := context.AfterFunc(ctx, s.conn.Close)
 	if fresh {
 		err = s.login()

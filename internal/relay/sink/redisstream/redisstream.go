@@ -49,7 +49,8 @@ func open(t sink.Target) (sink.Sink, error) {
 	return &stream{config: c, log: t.Log, held: record{owner: rand.Text()}}, nil
 }
 
-// eval runs a script with the arguments and then the events.
+// eval runs a script with the arguments and then the events. It returns the record that the server
+// has afterwards.
 func (s *stream) eval(script string, events []sink.Event, args ...string) (record, error) {
 	s.args = s.args[:0]
 	for _, arg := range append([]string{"EVAL", script, "2", s.stream, s.positionKey}, args...) {
@@ -64,6 +65,7 @@ func (s *stream) eval(script string, events []sink.Event, args ...string) (recor
 		return record{}, err
 	}
 
+	// Any other reply means that the key holds something else.
 	if fields, _ := reply.([]any); len(fields) == 3 {
 		owner, _ := fields[0].(string)
 		number, _ := fields[1].(string)
@@ -111,6 +113,7 @@ func isReply(err error, prefix string) bool {
 // Claim implements sink.Sink.
 func (s *stream) Claim(ctx context.Context) (position string, err error) {
 	err = s.connected(ctx, func() error {
+		// The script leaves the record alone if a newer relay has claimed since this one did.
 		stored, err := s.eval(claimScript, nil, s.held.owner, strconv.FormatInt(s.held.claim, 10))
 		if err != nil {
 			return err
@@ -118,6 +121,7 @@ func (s *stream) Claim(ctx context.Context) (position string, err error) {
 		if stored.owner != s.held.owner {
 			return sink.ErrFenced
 		}
+
 		first := s.held.claim == 0
 		s.held = stored
 		if first {
@@ -148,6 +152,8 @@ func (s *stream) Commit(ctx context.Context, events []sink.Event, position strin
 			return err
 		}
 
+		// An idle relay only reads, to notice that it is fenced. The script of a commit writes only if
+		// the record is still the one that this relay holds.
 		var stored record
 		if len(events) == 0 && position == s.held.position {
 			stored, err = s.eval(readScript, nil)
@@ -155,6 +161,9 @@ func (s *stream) Commit(ctx context.Context, events []sink.Event, position strin
 			claim := strconv.FormatInt(s.held.claim, 10)
 			stored, err = s.eval(commitScript, events, s.held.owner, claim, s.held.position, position, s.maxLen)
 		}
+
+		// The record tells what has happened. A lower claim is an earlier relay's, and returns when a
+		// backup is restored.
 		switch {
 		case err != nil:
 			return err
@@ -181,8 +190,11 @@ func (s *stream) refuseLoop(events []sink.Event) error {
 		return nil
 	}
 
+	// Only a kevy can be the relay's source, and only a kevy knows FEED.TAIL. Any other error reply,
+	// such as NOPERM, comes from a server that knows the command.
 	_, err := s.conn.Do(replyTimeout, "FEED.TAIL", "0")
-	if s.noFeed = isReply(err, unknownCommand); s.noFeed {
+	s.noFeed = isReply(err, unknownCommand)
+	if s.noFeed {
 		return nil
 	}
 	if err != nil && !isReply(err, "") {

@@ -46,6 +46,8 @@ func (x *index) Claim(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+
+	// The first claim creates what is missing.
 	info, err := x.prepareIndex(ctx)
 	if err != nil {
 		return "", err
@@ -55,6 +57,8 @@ func (x *index) Claim(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
+
+	// The new claim must be above all that have written documents, because it leads their versions.
 	highest, err := x.highestClaim(ctx)
 	if err != nil {
 		return "", err
@@ -63,6 +67,9 @@ func (x *index) Claim(ctx context.Context) (string, error) {
 	if err := x.takePosition(ctx, info.uuid(), highest); err != nil {
 		return "", err
 	}
+
+	// Documents are written through the alias of a claim. Removing the older aliases fences those
+	// writers.
 	x.writes = 0
 	return x.held.Position, x.takeAlias(ctx)
 }
@@ -75,6 +82,8 @@ func (x *index) takePosition(ctx context.Context, uuid string, highest int64) er
 		if err != nil {
 			return err
 		}
+
+		// The position counts only for the index that it was written for. A new index needs a copy.
 		r := record{Name: x.name, Owner: x.owner, Claim: max(highest, now.Claim, x.held.Claim) + 1, IndexUUID: uuid}
 		if now.IndexUUID == uuid {
 			r.Position = now.Position
@@ -99,6 +108,8 @@ func (x *index) prepareIndex(ctx context.Context) (*description, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// The field "claim" shows that the index has the sink's mapping.
 	if _, has := info.Mappings.Properties["claim"]; !has {
 		err = x.do(ctx, request{method: http.MethodPut, index: x.index, path: "/_mapping", body: []byte(mapping)}, nil)
 	}
@@ -148,14 +159,18 @@ func (x *index) takeAlias(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	// The index may have been replaced since the position was taken.
 	if info.uuid() != x.held.IndexUUID {
 		return errMoved
 	}
+
 	x.fields = hashFields{}
 	for name := range info.Mappings.Properties["hash"].Properties {
 		x.fields[name] = true
 	}
 
+	// One request adds and removes the aliases, so the change is atomic.
 	actions := []aliasAction{x.aliasAction("add", x.alias())}
 	for alias := range info.Aliases {
 		number, isOurs := strings.CutPrefix(alias, x.aliasPrefix())

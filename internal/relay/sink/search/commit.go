@@ -20,6 +20,7 @@ const (
 
 // Commit implements sink.Sink.
 func (x *index) Commit(ctx context.Context, events []sink.Event, position string) error {
+	// An idle relay writes nothing, but must notice that it is fenced.
 	if len(events) == 0 && position == x.held.Position {
 		if err := x.stillHeld(ctx); err != nil {
 			return err
@@ -28,6 +29,7 @@ func (x *index) Commit(ctx context.Context, events []sink.Event, position string
 		return x.do(ctx, request{method: http.MethodHead, index: x.alias()}, nil)
 	}
 
+	// There are no transactions. The position comes last, so a failure only repeats events.
 	err := x.write(ctx, events)
 	if err == nil {
 		r := x.held.record
@@ -50,6 +52,8 @@ func (x *index) write(ctx context.Context, events []sink.Event) error {
 		if e.Op.HasKey() {
 			bulk = x.appendItems(bulk, e)
 		}
+
+		// A bulk leaves when it is full, at the end, and before an event that must see its documents.
 		if len(bulk) > 0 && (!e.Op.HasKey() || len(bulk) >= bulkSize || i == len(events)-1) {
 			if err := x.sendBulk(ctx, bulk); err != nil {
 				return err
@@ -76,6 +80,8 @@ func (x *index) appendItems(bulk []byte, e *sink.Event) []byte {
 	// missing alias.
 	bulk = sink.AppendJSON(append(bulk, `{"delete":{"_index":`...), []byte(x.index))
 	bulk = x.appendVersion(appendID(append(bulk, `,"_id":`...), e))
+
+	// A rejected event is also listed in the index of the position.
 	if e.Op == sink.OpRejected {
 		bulk = sink.AppendJSON(append(bulk, `{"index":{"_index":`...), []byte(x.stateIndex()))
 		bulk = append(appendID(append(bulk, `,"_id":`...), e), "}}\n"...)
@@ -117,7 +123,7 @@ func (x *index) sendBulk(ctx context.Context, bulk []byte) error {
 	for _, item := range reply.Items {
 		for action, result := range item {
 			switch {
-			case result.Cause.Type == "": // also the deletion of a missing document
+			case result.Cause.Type == "": // a success, also the deletion of a missing document
 			case result.Status != http.StatusBadRequest || result.passes() || action != "index":
 				return classify("bulk "+action, &result)
 			case rejected == nil:
@@ -130,6 +136,8 @@ func (x *index) sendBulk(ctx context.Context, bulk []byte) error {
 
 // removeMany removes the documents that a reset or a sweep is about.
 func (x *index) removeMany(ctx context.Context, e *sink.Event) error {
+	// The limit on the claim keeps a late request of this relay from deleting the documents of a newer
+	// one.
 	query := fmt.Sprintf(`"filter": {"range": {"claim": {"lte": %d}}}`, x.held.Claim)
 	if e.Op == sink.OpSweep {
 		query += fmt.Sprintf(`, "must_not": {"term": {"epoch": %d}}`, e.Document.Epoch)
@@ -150,6 +158,8 @@ func (x *index) removeMany(ctx context.Context, e *sink.Event) error {
 		method: http.MethodPost, index: x.alias(), path: "/_delete_by_query",
 		body: []byte(`{"query": {"bool": {` + query + `}}}`), timeout: deleteTimeout,
 	}, &reply)
+
+	// The status is 200 also if only some documents were deleted.
 	if err == nil && (reply.TimedOut || len(reply.Failures) > 0) {
 		return fmt.Errorf("the %s of %s is incomplete: %d failures", e.Op, x.index, len(reply.Failures))
 	}

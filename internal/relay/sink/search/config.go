@@ -23,6 +23,7 @@ type config struct {
 	index         string
 }
 
+// parseTarget checks the target's URL. It does not connect.
 func parseTarget(t sink.Target) (config, error) {
 	u := t.URL
 	if u.Hostname() == "" {
@@ -38,6 +39,7 @@ func parseTarget(t sink.Target) (config, error) {
 		}
 	}
 
+	// The base has neither the login nor the query, so errors may quote it.
 	base := url.URL{
 		Scheme: "http", Host: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "9200")),
 		Path: strings.TrimRight(u.Path, "/"),
@@ -48,6 +50,7 @@ func parseTarget(t sink.Target) (config, error) {
 		return config{}, fmt.Errorf("a CA or a client certificate needs the scheme %s+https", u.Scheme)
 	}
 
+	// A path without ?index= is most likely meant as the index, and would silently select another one.
 	c := config{base: base.String(), index: strings.ToLower(t.Name)}
 	if options.Has("index") {
 		c.index = options.Get("index")

@@ -60,6 +60,7 @@ type hashFields map[string]bool
 
 // appendDocument appends the document of a put.
 func (known hashFields) appendDocument(dst []byte, e *sink.Event, claim int64) []byte {
+	// A field has one type in the mapping, so a key that is not text gets a field of its own.
 	doc := &e.Document
 	dst = strconv.AppendInt(append(dst, `{"db":`...), int64(e.DB), 10)
 	if sink.IsText(e.Key) {
@@ -71,10 +72,13 @@ func (known hashFields) appendDocument(dst []byte, e *sink.Event, claim int64) [
 	if doc.ExpiresMS != 0 {
 		dst = strconv.AppendInt(append(dst, `,"expires":`...), doc.ExpiresMS, 10)
 	}
+
+	// A sweep finds documents by their epoch and their claim.
 	dst = strconv.AppendInt(append(dst, `,"epoch":`...), doc.Epoch, 10)
 	dst = strconv.AppendInt(append(dst, `,"claim":`...), claim, 10)
 	dst = append(append(dst, `,"value":`...), doc.Value...)
 
+	// "value" is not indexed. Searches use the copy of its text in "hash" and "text".
 	fields, text := known.searchable(doc)
 	separator := `,"hash":{`
 	for _, name := range slices.Sorted(maps.Keys(fields)) {
@@ -108,6 +112,7 @@ func (known hashFields) searchable(doc *sink.Document) (fields map[string][]stri
 	var value any
 	_ = json.Unmarshal(doc.Value, &value) // the server refuses a value that is not JSON
 
+	// The text of a hash is its values, and that of a sorted set is its members.
 	switch doc.Type {
 	case "hash":
 		fields = map[string][]string{}

@@ -57,6 +57,8 @@ func (x *index) do(ctx context.Context, r request, result any) error {
 		// The server reads "+" in a path as a space.
 		path = "/" + url.QueryEscape(r.index) + path
 	}
+
+	// A retry cures neither a refused certificate nor the wrong scheme.
 	status, body, err := x.send(ctx, r, path)
 	if err != nil {
 		if sink.TLSRefused(err) || errors.Is(err, http.ErrSchemeMismatch) {
@@ -80,6 +82,7 @@ func (x *index) do(ctx context.Context, r request, result any) error {
 	return nil
 }
 
+// send makes one HTTP request, and returns the status and the body of its reply.
 func (x *index) send(ctx context.Context, r request, path string) (status int, body []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(r.timeout, replyTimeout))
 	defer cancel()
@@ -87,6 +90,8 @@ func (x *index) send(ctx context.Context, r request, path string) (status int, b
 	if err != nil {
 		return 0, nil, err
 	}
+
+	// A bulk has one JSON value on each line, which is a media type of its own.
 	req.Header.Set("Content-Type", "application/json")
 	if strings.HasPrefix(r.path, "/_bulk") {
 		req.Header.Set("Content-Type", "application/x-ndjson")

@@ -164,6 +164,7 @@ func testRejected(f *fixture) {
 
 // testTypes gives each key each type in turn. One expiry is long past, and the document stays.
 func testTypes(f *fixture) {
+	// The values have what could confuse a sink with a schema: bytes, dates, dots and empty names.
 	docs := []sink.Document{
 		{Type: "hash", Value: []byte(`{"n":"6","name":"x"}`), ExpiresMS: 1001},
 		{Type: "string", Value: []byte(`"text"`), ExpiresMS: 4102444800123},

@@ -94,6 +94,8 @@ func (m *Maker) Message(db int, msg sink.Message) sink.Event {
 	if msg.Value != nil {
 		e.JSON = sink.AppendJSON(append(e.JSON, `,"value":`...), msg.Value)
 	}
+
+	// The headers are always an object here, so their names must be text.
 	var headers []byte
 	for i, h := range msg.Headers {
 		if i > 0 {

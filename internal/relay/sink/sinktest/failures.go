@@ -28,11 +28,14 @@ func testRefused(f *fixture) {
 		}
 	}
 
+	// A refused commit leaves the position alone. An atomic sink also keeps none of its events.
 	refuse(events)
 	f.wantPosition("Check")(f.open().Check(f.ctx()))
 	if !f.system.AtLeastOnce {
 		f.verify()
 	}
+
+	// The same sink then takes the halves, without a new claim.
 	f.commit(s, events[0])
 	refuse(events[1:2])
 	f.commit(s, f.Rejected(0, RefusedKey), events[2])
@@ -91,6 +94,8 @@ func (f *fixture) hold(s sink.Sink, skip int) *heldCommit {
 	ctx, cancel := context.WithCancel(f.ctx())
 	c := &heldCommit{f.Link.holdRequest(skip), f.batch(), f.nextPosition(), cancel, make(chan error, 1)}
 	go func() { c.result <- s.Commit(ctx, c.events, c.position) }()
+
+	// Either the link holds the commit, or the commit has fewer requests than skip.
 	select {
 	case <-c.struck:
 		return c
@@ -120,11 +125,14 @@ func testHeldCommit(f *fixture) {
 		if held == nil {
 			break
 		}
+
+		// The new relay continues from whatever the held commit has left.
 		old := s
 		s = f.open()
 		tookEffect := f.resume(s, held.position, held.events)
 		f.commit(s, f.batch()...)
 
+		// The old relay may succeed only if its commit had taken effect before the takeover.
 		close(held.release)
 		if err := <-held.result; !tookEffect && !isTemporary(err) {
 			f.wantFenced(fmt.Sprintf("Commit, held after %d half requests,", skip), err)
@@ -149,10 +157,13 @@ func testAbandonedCommit(f *fixture) {
 		if held == nil {
 			break
 		}
+
 		held.cancel()
 		if err := <-held.result; err != nil && !isTemporary(err) {
 			f.Fatalf("a canceled Commit returned %v, want a temporary error", err)
 		}
+
+		// What Claim returns must stay true when the late requests arrive.
 		position, err := f.claim(s)
 		close(held.release)
 		held.drain()
@@ -163,6 +174,8 @@ func testAbandonedCommit(f *fixture) {
 		checker := f.open()
 		f.wantPosition(fmt.Sprintf("Check after the late half request %d", skip))(checker.Check(f.ctx()))
 		_ = checker.Close()
+
+		// As a relay does, send again what has not taken effect.
 		if position != held.position {
 			f.commit(s, held.events...)
 		}
@@ -190,6 +203,8 @@ func testLostReply(f *fixture) {
 	f.needLink()
 	s := f.start()
 	f.commit(s, f.batch()...)
+
+	// The loop ends with the first commit that has too few replies to lose one.
 	for skip, struck := 0, true; struck; skip++ {
 		events, position := f.batch(), f.nextPosition()
 		fault := f.Link.loseReply(skip)
@@ -248,6 +263,8 @@ func (l *lockedText) Write(b []byte) (int, error) {
 func testSecrets(f *fixture) {
 	const secret = "hunter2secret"
 	var said lockedText
+
+	// try opens a sink with a wrong login and a further option, and collects all that the sink says.
 	try := func(query string) error {
 		target, u := f.target, *f.target.URL
 		u.User = url.UserPassword("nobody", secret)
@@ -269,6 +286,7 @@ func testSecrets(f *fixture) {
 		return nil
 	}
 
+	// Each way to fail has error texts of its own: the options, the login and the network.
 	if try("no-such-option=1") == nil && !f.system.AnyQuery {
 		f.Error("Open accepts an unknown option")
 	}
@@ -279,6 +297,7 @@ func testSecrets(f *fixture) {
 		_ = try("")
 		f.Link.SetDown(false)
 	}
+
 	said.Lock()
 	defer said.Unlock()
 	if strings.Contains(said.text.String(), secret) {

@@ -159,6 +159,8 @@ func (f *fixture) resume(s sink.Sink, position string, events []sink.Event) (too
 // verify checks that the destination holds what was committed.
 func (f *fixture) verify() {
 	f.Helper()
+
+	// A table has only the result of the events. A log of events has each of them.
 	var err error
 	if f.Emit == sink.Documents && f.Documents != nil {
 		records := make([]Record, len(f.sent))
@@ -173,6 +175,7 @@ func (f *fixture) verify() {
 		f.Fatal(err)
 	}
 
+	// A new relay must find the last position.
 	s := f.open()
 	defer func() { _ = s.Close() }()
 	f.wantPosition("Check")(s.Check(f.ctx()))

@@ -42,6 +42,8 @@ func NewLink(t testing.TB, server string) *Link {
 	}
 	l := &Link{Addr: listener.Addr().String(), pipes: map[*pipe]bool{}}
 	t.Cleanup(func() { _ = listener.Close(); l.SetDown(true) })
+
+	// Closing the listener ends this goroutine.
 	go func() {
 		for {
 			client, err := listener.Accept()
@@ -75,6 +77,7 @@ func (l *Link) cutLocked() {
 	}
 }
 
+// serve connects a client to the server, until the server's side ends.
 func (l *Link) serve(client net.Conn, addr string) {
 	defer client.Close()
 	server, err := net.Dial("tcp", addr)
@@ -85,6 +88,7 @@ func (l *Link) serve(client net.Conn, addr string) {
 	p := &pipe{client: client, server: server, ended: make(chan struct{})}
 	defer close(p.ended)
 
+	// The pipe is registered under the same lock that reads down, so SetDown can't miss it.
 	l.mu.Lock()
 	down := l.down
 	l.pipes[p] = true
@@ -104,6 +108,8 @@ func (l *Link) passRequests(p *pipe) {
 	buf := make([]byte, 256<<10)
 	for {
 		n, err := p.client.Read(buf)
+
+		// While a fault waits, a request passes in halves, so that it can be held in its middle.
 		for rest := buf[:n]; len(rest) > 0; {
 			size, held := l.admit(p, len(rest), n)
 			if held != nil {
@@ -128,9 +134,14 @@ func (l *Link) admit(p *pipe, left, whole int) (size int, held <-chan struct{}) 
 	if f == nil || f.onReply {
 		return left, p.held
 	}
-	if f.skip--; f.skip >= 0 {
+
+	// Until its turn the fault counts halves of requests.
+	f.skip--
+	if f.skip >= 0 {
 		return min(left, (whole+1)/2), p.held
 	}
+
+	// The turn has come. All connections are held, because a commit may use several.
 	for open := range l.pipes {
 		open.held = f.release
 		f.pipes = append(f.pipes, open)
@@ -160,7 +171,8 @@ func (l *Link) losesReply() bool {
 	if f == nil || !f.onReply {
 		return false
 	}
-	if f.skip--; f.skip >= 0 {
+	f.skip--
+	if f.skip >= 0 {
 		return false
 	}
 	l.fault = nil

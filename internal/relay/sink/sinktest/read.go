@@ -71,6 +71,8 @@ func Fold(t testing.TB, records []Record) []Document {
 		partition, db int
 		key           Text
 	}
+
+	// A reset or a sweep is in every partition, and concerns only the keys of its own.
 	puts := map[name]Fields{}
 	for _, r := range records {
 		f := r.Fields(t)
@@ -124,6 +126,8 @@ func CompareDocuments(got, want []Document) error {
 		}
 		held[name{d.DB, d.Key}] = d
 	}
+
+	// Each wanted document is taken out of held, so only those that are not wanted remain.
 	for _, w := range want {
 		g, ok := held[name{w.DB, w.Key}]
 		if !ok {
@@ -151,6 +155,8 @@ func compareEvents(t testing.TB, got []Record, sent []sink.Event, partitions int
 	}
 	holders := make([][]int, len(sent)) // the partitions that have each event
 	next, partitionOf := map[int]int{}, map[string]int{}
+
+	// Each record must be an event that was sent, and come in order. With repeats it may come again.
 	for _, r := range got {
 		id := r.Fields(t).ID
 		i, ok := index[id]
@@ -170,6 +176,7 @@ func compareEvents(t testing.TB, got []Record, sent []sink.Event, partitions int
 		}
 		holders[i], next[r.Partition] = append(holders[i], r.Partition), i+1
 
+		// The order of a key holds only if the key stays in one partition.
 		if key, ok := routingKey(sent[i]); ok {
 			if p, known := partitionOf[key]; known && p != r.Partition {
 				return fmt.Errorf("key %.100q is in the partitions %d and %d", key, p, r.Partition)
@@ -178,6 +185,7 @@ func compareEvents(t testing.TB, got []Record, sent []sink.Event, partitions int
 		}
 	}
 
+	// No event may be missing.
 	for i, e := range sent {
 		if n := len(holders[i]); n != 1 && e.Op.HasKey() || n != max(partitions, 1) && !e.Op.HasKey() {
 			return fmt.Errorf("event %d of %d is in %d partitions: %.300s", i+1, len(sent), n, e.JSON)
@@ -194,13 +202,17 @@ func routingKey(e sink.Event) (key string, ok bool) {
 	return fmt.Sprintf("%d %s", e.DB, e.Key), e.Op.HasKey()
 }
 
+// compareRecord returns how a record differs from the event that was sent, or nil.
 func compareRecord(r Record, e sink.Event) error {
+	// A sink may store the JSON in another form, such as with sorted fields.
 	if r.Message == nil {
 		if !bytes.Equal(r.JSON, e.JSON) && canonical(r.JSON) != canonical(e.JSON) {
 			return fmt.Errorf("got %.300s, want %.300s", r.JSON, e.JSON)
 		}
 		return nil
 	}
+
+	// A message may have more headers than were sent, because the sink adds its own.
 	got, want := r.Message, e.Message
 	if got.Topic != want.Topic || !bytes.Equal(got.Key, want.Key) || !bytes.Equal(got.Value, want.Value) {
 		return fmt.Errorf("got topic %q, key %.100q, value %.100q; want %q, %.100q, %.100q",

@@ -40,6 +40,7 @@ type receiver struct {
 	retryAt       time.Time         // from Retry-After
 }
 
+// newReceiver checks the target's URL and its signing secret. It does not connect.
 func newReceiver(t sink.Target) (*receiver, error) {
 	u := *t.URL
 	switch {
@@ -53,6 +54,7 @@ func newReceiver(t sink.Target) (*receiver, error) {
 		return nil, err
 	}
 
+	// The login moves from the URL into a header. A password without a user is a bearer token.
 	r := &receiver{host: u.Host, name: t.Name, keys: keys}
 	password, _ := u.User.Password()
 	switch user := u.User.Username(); {
@@ -66,6 +68,8 @@ func newReceiver(t sink.Target) (*receiver, error) {
 	u.User = nil
 	r.url, r.hideSecrets = u.String(), secretHider(&u, r.authorization, password)
 
+	// A redirect is not followed: it could turn the POST into a GET, and its 200 would lose the
+	// events.
 	transport := &http.Transport{
 		Proxy: http.ProxyFromEnvironment, TLSClientConfig: t.TLS.Clone(), ForceAttemptHTTP2: true,
 		HTTP2: &http.HTTP2Config{SendPingTimeout: requestLimit / 2}, IdleConnTimeout: time.Minute,
@@ -111,6 +115,8 @@ func (r *receiver) post(ctx context.Context, events []sink.Event, claim int64) e
 	}
 	r.setHeaders(req.Header, body, claim)
 
+	// A url.Error quotes the URL, which can have secrets, so only its cause is kept. A retry cures
+	// neither a refused certificate nor the wrong scheme.
 	answer, err := r.client.Do(req)
 	if withURL, ok := errors.AsType[*url.Error](err); ok {
 		err = withURL.Err
@@ -120,6 +126,7 @@ func (r *receiver) post(ctx context.Context, events []sink.Event, claim int64) e
 	} else if err != nil {
 		return fmt.Errorf("%s: %w", r.host, err)
 	}
+
 	defer answer.Body.Close()
 	text, _ := io.ReadAll(io.LimitReader(answer.Body, maxAnswer)) // only the status counts
 	return r.judge(answer, string(text))
@@ -178,6 +185,8 @@ func (r *receiver) judge(answer *http.Response, text string) error {
 	if code/100 == 2 {
 		return nil
 	}
+
+	// The error quotes the answer's body, without the secrets that the body may repeat.
 	said := fmt.Sprintf("%s answers %d %s", r.host, code, http.StatusText(code))
 	if code/100 == 3 {
 		return fmt.Errorf("%w: %s: the relay follows no redirects, so put the new URL into --to", sink.ErrPermanent, said)
@@ -186,15 +195,19 @@ func (r *receiver) judge(answer *http.Response, text string) error {
 		said += fmt.Sprintf(": %.*q", maxQuoted, r.hideSecrets.Replace(text))
 	}
 
+	// A server error may pass. So may four of the client errors. The others need a person.
 	switch code {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
 		return fmt.Errorf("%w: %s", sink.ErrRejected, said)
 	case http.StatusRequestTimeout, http.StatusConflict, http.StatusTooEarly, http.StatusTooManyRequests:
+		// The relay tries again.
 	default:
 		if code < http.StatusInternalServerError {
 			return fmt.Errorf("%w: %s", sink.ErrPermanent, said)
 		}
 	}
+
+	// The next Claim waits as long as the receiver has asked for.
 	now := time.Now()
 	r.retryAt = now.Add(retryAfter(answer.Header.Get("Retry-After"), now))
 	return errors.New(said)

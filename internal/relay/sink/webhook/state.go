@@ -71,6 +71,8 @@ func (f stateFile) claim(ctx context.Context, next func(stored state) (state, er
 		if s, err = next(stored); err != nil {
 			return "", err
 		}
+
+		// The lock is held, and the claim is granted. No relay can rename such a draft any more.
 		entries, _ := os.ReadDir(f.dir) // a draft that stays does no harm
 		for _, e := range entries {
 			if strings.HasPrefix(e.Name(), f.name+".position.") && strings.HasSuffix(e.Name(), draftEnd) {
@@ -111,6 +113,8 @@ func (f stateFile) update(ctx context.Context, choose func(stored state) (draft 
 	if err != nil {
 		return err
 	}
+
+	// The lock makes the read and the rename one step for other relays.
 	var draft string
 	stored, err := f.read()
 	if err == nil {
@@ -124,6 +128,7 @@ func (f stateFile) update(ctx context.Context, choose func(stored state) (draft 
 		return err
 	}
 
+	// The rename is durable only after the directory is synced.
 	dir, err := os.Open(f.dir)
 	if err != nil {
 		return err

@@ -74,6 +74,7 @@ func (w *webhook) Claim(ctx context.Context) (string, error) {
 		return "", err
 	}
 	claimed, err := w.file.claim(ctx, func(stored state) (state, error) {
+		// Only a relay's first claim takes the name from another relay.
 		if w.state.Claim != 0 {
 			if err := w.owns(stored); err != nil {
 				return stored, err
@@ -92,6 +93,7 @@ func (w *webhook) Claim(ctx context.Context) (string, error) {
 
 // Commit holds no lock during the request, so a receiver that hangs does not delay a newer relay.
 func (w *webhook) Commit(ctx context.Context, events []sink.Event, position string) error {
+	// A fenced relay must not send. The owner is tested again when the position is stored.
 	stored, err := w.file.read()
 	if err == nil {
 		err = w.owns(stored)

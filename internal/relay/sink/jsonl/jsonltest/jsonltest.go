@@ -36,6 +36,8 @@ func Read(t testing.TB, path string) []sinktest.Record {
 	if err != nil && !os.IsNotExist(err) {
 		t.Fatal(err)
 	}
+
+	// Lines after the last whole position line are not committed.
 	var records []sinktest.Record
 	committed := 0
 	for line := range bytes.Lines(data) {
