@@ -106,7 +106,7 @@
 //	shard.go                the same for one shard
 //	keys.go, seen.go        the same for single keys
 //	versions.go, changed.go the changes of a key; the keys that have changed
-//	parts.go, parts_types.go
+//	parts.go, parts_types.go, parts_named.go
 //	                        what differs within the value of a key
 //	activity.go             the times of writes, crashes and FLUSHALLs
 //	activity_writers.go     the number of writes of each user and client

@@ -72,7 +72,8 @@ func partsOf(a, b *Built, c *Change, most int) Parts {
 	if was.exists {
 		some = was
 	}
-	switch some.entry.Type() {
+	//exhaustive:enforce
+	switch typ := some.entry.Type(); typ {
 	case state.TypeString:
 		if before, after := was.text(), now.text(); max(len(before), len(after)) > ShortValue {
 			p.add(PartValue, nil, before, after)
@@ -81,9 +82,11 @@ func partsOf(a, b *Built, c *Change, most int) Parts {
 		p.compareLists(was.list(), now.list())
 	case state.TypeStream:
 		p.compareEntries(&was, &now)
-		p.compareNamed(was.groups(), now.groups())
-	default:
-		p.compareNamed(was.named(), now.named())
+		p.compareNamed(PartGroup, consumerGroups{&was}, consumerGroups{&now})
+	case state.TypeHash, state.TypeSet, state.TypeZSet:
+		p.compareNamed(KindOfParts(typ), was.named(), now.named())
+	case state.TypeNone:
+		// No stored key has this type.
 	}
 	return p.Parts
 }

@@ -30,119 +30,62 @@ func (v *value) text() []byte {
 	return present(v.entry.Value())
 }
 
-// namedParts reads a value whose parts have names. The zero value has no parts.
-type namedParts struct {
-	kind PartKind
-	each func(f func(name []byte))
-	get  func(name []byte) (value []byte, expiry int64) // nil: there is no such part
-}
-
-func (n *namedParts) lookup(name []byte) (value []byte, expiry int64) {
-	if n.get == nil {
-		return nil, state.NoDeadline
-	}
-	return n.get(name)
+// byName reads things that have names: the parts of a value, or the consumer groups of a stream.
+type byName interface {
+	Each(f func(name []byte))
+	Get(name []byte) (value []byte, expiry int64) // nil: nothing has this name
 }
 
 // named returns the fields of a hash, or the members of a set or sorted set.
-func (v *value) named() namedParts {
-	switch {
-	case !v.exists:
-		return namedParts{}
-	case v.entry.Type() == state.TypeHash:
-		return fieldsOf(v.ks.Fields(v.entry))
-	case v.entry.Type() == state.TypeSet:
-		return membersOf(v.ks.Set(v.entry))
-	}
-	return scoresOf(v.ks.ZSet(v.entry))
-}
-
-func fieldsOf(h state.Fields) namedParts {
-	return namedParts{
-		kind: PartField,
-		each: func(f func([]byte)) { h.Each(func(x *state.Field) bool { f(x.Name); return true }) },
-		get: func(name []byte) ([]byte, int64) {
-			if x, ok := h.Get(name); ok {
-				return present(x.Value), x.Deadline
-			}
-			return nil, state.NoDeadline
-		},
-	}
-}
-
-func membersOf(s state.Set) namedParts {
-	return namedParts{
-		kind: PartMember,
-		each: func(f func([]byte)) { s.Each(func(m []byte) bool { f(m); return true }) },
-		get: func(name []byte) ([]byte, int64) {
-			if s.Has(name) {
-				return []byte{}, state.NoDeadline
-			}
-			return nil, state.NoDeadline
-		},
-	}
-}
-
-func scoresOf(z state.ZSet) namedParts {
-	return namedParts{
-		kind: PartMember,
-		each: func(f func([]byte)) {
-			c := z.At(0)
-			for _, m, ok := c.Next(); ok; _, m, ok = c.Next() {
-				f(m)
-			}
-		},
-		get: func(name []byte) ([]byte, int64) {
-			if score, ok := z.Score(name); ok {
-				return state.AppendScore(nil, score), state.NoDeadline
-			}
-			return nil, state.NoDeadline
-		},
-	}
-}
-
-// groups returns the consumer groups of a stream.
-func (v *value) groups() namedParts {
+func (v *value) named() NamedParts {
 	if !v.exists {
-		return namedParts{}
+		return NamedParts{}
 	}
-	s := v.ks.Stream(v.entry)
-	return namedParts{
-		kind: PartGroup,
-		each: func(f func([]byte)) { s.EachGroup(func(g state.Group) bool { f(g.Name()); return true }) },
-		get: func(name []byte) ([]byte, int64) {
-			g, ok := s.Group(name)
-			if !ok {
-				return nil, state.NoDeadline
-			}
-			text := g.LastID().Append([]byte("at "))
-			return fmt.Appendf(text, ", %d pending, %d consumers", g.Pending(), g.NumConsumers()), state.NoDeadline
-		},
+	return NamedPartsOf(v.ks, v.entry)
+}
+
+// consumerGroups reads the consumer groups of a stream, which need not exist.
+type consumerGroups struct{ stream *value }
+
+// Each calls f with the name of each group.
+func (c consumerGroups) Each(f func(name []byte)) {
+	if v := c.stream; v.exists {
+		new(v.ks.Stream(v.entry)).EachGroup(func(g state.Group) bool { f(g.Name()); return true })
 	}
+}
+
+// Get describes a group.
+func (c consumerGroups) Get(name []byte) (text []byte, expiry int64) {
+	v := c.stream
+	if !v.exists {
+		return nil, state.NoDeadline
+	}
+	g, ok := new(v.ks.Stream(v.entry)).Group(name)
+	if !ok {
+		return nil, state.NoDeadline
+	}
+	text = g.LastID().Append([]byte("at "))
+	return fmt.Appendf(text, ", %d pending, %d consumers", g.Pending(), g.NumConsumers()), state.NoDeadline
 }
 
 // compareNamed adds the parts that differ, in the order of their names.
-func (p *partList) compareNamed(was, now namedParts) {
+func (p *partList) compareNamed(kind PartKind, was, now byName) {
 	from := len(p.First)
-	if was.each != nil {
-		was.each(func(name []byte) {
-			before, expired := was.get(name)
-			switch after, expires := now.lookup(name); {
-			case after == nil || !bytes.Equal(before, after):
-				p.addByName(from, was.kind, name, before, after)
-			case expired != expires:
-				p.addByName(from, PartFieldTTL, name, expiryText(expired), expiryText(expires))
-			}
-		})
-	}
-	if now.each != nil {
-		now.each(func(name []byte) {
-			if before, _ := was.lookup(name); before == nil {
-				after, _ := now.get(name)
-				p.addByName(from, now.kind, name, nil, after)
-			}
-		})
-	}
+	was.Each(func(name []byte) {
+		before, expired := was.Get(name)
+		switch after, expires := now.Get(name); {
+		case after == nil || !bytes.Equal(before, after):
+			p.addByName(from, kind, name, before, after)
+		case expired != expires:
+			p.addByName(from, PartFieldTTL, name, expiryText(expired), expiryText(expires))
+		}
+	})
+	now.Each(func(name []byte) {
+		if before, _ := was.Get(name); before == nil {
+			after, _ := now.Get(name)
+			p.addByName(from, kind, name, nil, after)
+		}
+	})
 }
 
 func expiryText(ms int64) []byte {
