@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
-	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // startNewest starts a newer server, such as redis88. If the server is not installed, the test is
@@ -32,32 +31,16 @@ type comparison struct {
 }
 
 func (x *comparison) run(t *testing.T) {
-	o := startNewest(t, x.server)
-	rounds := x.rounds
-	if !tier.All() {
-		rounds = max(1, rounds/10)
-	}
-	for round := range rounds {
-		r := rand.New(rand.NewPCG(uint64(round), x.seed))
-		h := newHarness(t, 1+round%3)
-		h.w.Proto = 2 + round%2
-		o.run(t, words("HELLO", strconv.Itoa(h.w.Proto)))
-		o.run(t, words("FLUSHALL"))
-		var trail []string
+	startNewest(t, x.server).rounds(t, x.rounds, x.seed, func(r *round) {
 		for range 200 {
-			args := x.request(r)
-			h.ctx.Now = time.Now().UnixMilli()
-			got, want := h.exec(words(args...)), o.run(t, words(args...))
-			trail = append(trail, fmt.Sprintf("%.300q -> %.200s", args, h.did))
+			args := x.request(r.Rand)
+			got, want := r.run(words(args...))
 			if x.mask != nil {
 				got, want = x.mask(args, got), x.mask(args, want)
 			}
-			if got != want {
-				t.Fatalf("round %d: %.300q\n got  %.600q\n want %.600q\n%s", round, args, got, want,
-					strings.Join(trail[max(0, len(trail)-12):], "\n"))
-			}
+			r.check(words(args...), got, want)
 		}
-	}
+	})
 }
 
 // spell replaces the letters of a shape by words from their pools. Other words are used as they

@@ -6,9 +6,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // bitShapes are request forms. k: key, o: bit offset, b: bit, r: range with or without a unit, O:
@@ -84,39 +81,16 @@ func bitRequest(r *rand.Rand, name string) [][]byte {
 // redis-server. It also compares the bytes of the HyperLogLogs. PFCOUNT is left out, because it
 // changes the value in Redis.
 func TestOracleRandomBits(t *testing.T) {
-	o := startOracle(t)
-	var names []string
-	for _, c := range TopLevel() {
-		if bitShapes[c.Name] != nil {
-			names = append(names, c.Name)
-		}
-	}
-	names = append(names, "setbit", "bitfield", "bitfield", "pfadd")
-	rounds := 100
-	if !tier.All() {
-		rounds = 10
-	}
-	for seed := range rounds {
-		r := rand.New(rand.NewPCG(uint64(seed), 60))
-		h := newHarness(t, 1+seed%3)
-		h.w.Proto = 2 + seed%2
-		o.run(t, words("HELLO", strconv.Itoa(h.w.Proto)))
-		o.run(t, words("FLUSHALL"))
-		var trail []string
+	names := append(commandsOf(bitShapes), "setbit", "bitfield", "bitfield", "pfadd")
+	startOracle(t).rounds(t, 100, 60, func(r *round) {
 		for i := range 250 {
-			args := bitRequest(r, names[r.IntN(len(names))])
+			args := bitRequest(r.Rand, r.pick(names...))
 			if i%10 == 9 {
-				args = words("GET", []string{"h", "i", "j", "a", "b", "c"}[r.IntN(6)])
+				args = words("GET", r.pick("h", "i", "j", "a", "b", "c"))
 			}
-			h.ctx.Now = time.Now().UnixMilli()
-			got, want := h.exec(args), o.run(t, args)
-			trail = append(trail, fmt.Sprintf("%.300q -> %.200q", args, h.did))
-			if got != want {
-				t.Fatalf("seed %d: %.300q\n%s\n%s", seed, args, firstDifference(got, want),
-					strings.Join(trail[max(0, len(trail)-12):], "\n"))
-			}
+			r.compare(args)
 		}
-	}
+	})
 }
 
 // TestOracleHyperLogLog lets HyperLogLogs grow from sparse to dense, and compares their bytes and

@@ -8,9 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 var (
@@ -58,38 +55,16 @@ func hashRequest(r *rand.Rand, name string) [][]byte {
 
 // TestOracleRandomHash compares long random sequences of commands for hashes with redis-server.
 func TestOracleRandomHash(t *testing.T) {
-	o := startOracle(t)
-	var names []string
-	for _, c := range TopLevel() {
-		if hashShapes[c.Name] != nil {
-			names = append(names, c.Name)
-		}
-	}
-	rounds := 100
-	if !tier.All() {
-		rounds = 10
-	}
-	for seed := range rounds {
-		r := rand.New(rand.NewPCG(uint64(seed), 8))
-		h := newHarness(t, 1+seed%3)
-		h.w.Proto = 2 + seed%2
-		o.run(t, words("HELLO", strconv.Itoa(h.w.Proto)))
-		o.run(t, words("FLUSHALL"))
-		var trail []string
+	names := commandsOf(hashShapes)
+	startOracle(t).rounds(t, 100, 8, func(r *round) {
 		for range 200 {
-			args := hashRequest(r, names[r.IntN(len(names))])
+			args := hashRequest(r.Rand, r.pick(names...))
 			if string(args[0]) == "hrandfield" { // whole hashes only
 				args[2] = []byte("1000000")
 			}
-			h.ctx.Now = time.Now().UnixMilli()
-			got, want := sortReply(h.exec(args)), sortReply(o.run(t, args))
-			trail = append(trail, fmt.Sprintf("%.300q -> %.300s", args, h.did))
-			if got != want && sortPairs(got) != sortPairs(want) {
-				t.Fatalf("seed %d: %.300q\n got  %.600q\n want %.600q\n%s", seed, args, got, want,
-					strings.Join(trail[max(0, len(trail)-12):], "\n"))
-			}
+			r.compare(args, sortReply, sortPairs)
 		}
-	}
+	})
 }
 
 // sortPairs sorts a RESP3 map, as sortReply sorts an array.
@@ -122,28 +97,23 @@ func TestOracleRandomFields(t *testing.T) {
 		"HSETNX": "kfv", "HMSET": "kfvfv",
 	}
 	names := slices.Sorted(maps.Keys(shapes))
-	for seed := range 60 {
-		r := rand.New(rand.NewPCG(uint64(seed), 9))
-		pick := func(s ...string) string { return s[r.IntN(len(s))] }
-		h := newHarness(t, 1+seed%3)
-		o.run(t, words("FLUSHALL"))
-		var trail []string
+	o.rounds(t, 60, 9, func(r *round) {
 		for range 300 {
-			args := []string{pick(names...)}
+			args := []string{r.pick(names...)}
 			for _, letter := range shapes[args[0]] {
 				switch letter {
 				case 'k':
-					args = append(args, pick("h", "i"))
+					args = append(args, r.pick("h", "i"))
 				case 'f':
-					args = append(args, pick(hashNames[:8]...))
+					args = append(args, r.pick(hashNames[:8]...))
 				case 'v':
-					args = append(args, pick("1", "2", "text"))
+					args = append(args, r.pick("1", "2", "text"))
 				case 'i':
-					args = append(args, pick("1", "-5"))
+					args = append(args, r.pick("1", "-5"))
 				case 'd':
-					args = append(args, pick("1", "0", "4000000000", "4000000001", "5000000000", "4000000000500", "-1", "x"))
+					args = append(args, r.pick("1", "0", "4000000000", "4000000001", "5000000000", "4000000000500", "-1", "x"))
 				case 'w':
-					if w := pick("", "NX", "XX", "GT", "LT"); w != "" {
+					if w := r.pick("", "NX", "XX", "GT", "LT"); w != "" {
 						args = append(args, w)
 					}
 				case 'r':
@@ -152,17 +122,11 @@ func TestOracleRandomFields(t *testing.T) {
 					n := 1 + r.IntN(4)
 					args = append(args, "FIELDS", strconv.Itoa(n))
 					for range n {
-						args = append(args, pick(hashNames[:8]...))
+						args = append(args, r.pick(hashNames[:8]...))
 					}
 				}
 			}
-			h.ctx.Now = time.Now().UnixMilli()
-			got, want := sortReply(h.exec(words(args...))), sortReply(o.run(t, words(args...)))
-			trail = append(trail, fmt.Sprintf("%q -> %s", args, h.did))
-			if got != want {
-				t.Fatalf("seed %d: %q\n got  %.600q\n want %.600q\n%s", seed, args, got, want,
-					strings.Join(trail[max(0, len(trail)-12):], "\n"))
-			}
+			r.compare(words(args...), sortReply, sortPairs)
 		}
-	}
+	})
 }

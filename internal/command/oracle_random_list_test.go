@@ -1,14 +1,10 @@
 package command
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 var (
@@ -65,34 +61,10 @@ func listRequest(r *rand.Rand, name string) [][]byte {
 
 // TestOracleRandomList compares long random sequences of commands for lists with redis-server.
 func TestOracleRandomList(t *testing.T) {
-	o := startOracle(t)
-	var names []string
-	for _, c := range TopLevel() {
-		if listShapes[c.Name] != nil {
-			names = append(names, c.Name)
-		}
-	}
-	names = append(names, "lpush", "rpush", "lpush", "rpush", "linsert", "lset")
-	rounds := 120
-	if !tier.All() {
-		rounds = 12
-	}
-	for seed := range rounds {
-		r := rand.New(rand.NewPCG(uint64(seed), 9))
-		h := newHarness(t, 1+seed%3)
-		h.w.Proto = 2 + seed%2
-		o.run(t, words("HELLO", strconv.Itoa(h.w.Proto)))
-		o.run(t, words("FLUSHALL"))
-		var trail []string
+	names := append(commandsOf(listShapes), "lpush", "rpush", "lpush", "rpush", "linsert", "lset")
+	startOracle(t).rounds(t, 120, 9, func(r *round) {
 		for range 200 {
-			args := listRequest(r, names[r.IntN(len(names))])
-			h.ctx.Now = time.Now().UnixMilli()
-			got, want := h.exec(args), o.run(t, args)
-			trail = append(trail, fmt.Sprintf("%.200q -> %.200s", args, h.did))
-			if !sameReply(got, want, clockSlack[string(args[0])]) {
-				t.Fatalf("seed %d: %.300q\n got  %.300q\n want %.300q\n%s", seed, args, got, want,
-					strings.Join(trail[max(0, len(trail)-12):], "\n"))
-			}
+			r.compare(listRequest(r.Rand, r.pick(names...)))
 		}
-	}
+	})
 }

@@ -1,15 +1,11 @@
 package command
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 var (
@@ -66,37 +62,17 @@ func setRequest(r *rand.Rand, name string) [][]byte {
 // TestOracleRandomSet compares long random sequences of commands for sets with redis-server.
 func TestOracleRandomSet(t *testing.T) {
 	o := startOracle(t)
-	var names []string
-	for _, c := range TopLevel() {
-		if setShapes[c.Name] != nil && (c.Name != "object" || !o.older("7.2")) {
-			names = append(names, c.Name)
-		}
-	}
-	names = append(names, "sadd", "sadd", "sadd", "sadd")
-	rounds := 150
-	if !tier.All() {
-		rounds = 15
-	}
-	for seed := range rounds {
-		r := rand.New(rand.NewPCG(uint64(seed), 9))
-		h := newHarness(t, 1+seed%3)
-		h.w.Proto = 2 + seed%2
-		o.run(t, words("HELLO", strconv.Itoa(h.w.Proto)))
-		o.run(t, words("FLUSHALL"))
-		var trail []string
+	names := append(commandsOf(setShapes), "sadd", "sadd", "sadd", "sadd")
+	names = slices.DeleteFunc(names, func(name string) bool { return name == "object" && o.older("7.2") })
+	o.rounds(t, 150, 9, func(r *round) {
 		for range 200 {
-			args := setRequest(r, names[r.IntN(len(names))])
-			h.ctx.Now = time.Now().UnixMilli()
-			h.ctx.Rand = r.Uint64()
-			got, want := h.exec(args), o.run(t, args)
-			trail = append(trail, fmt.Sprintf("%.300q -> %.300s", args, h.did))
-			if string(args[0]) != "sort" || slices.ContainsFunc(args, func(b []byte) bool { return string(b) == "nosort" }) {
-				got, want = sortReply(got), sortReply(want)
-			}
-			if !sameReply(got, want, clockSlack[string(args[0])]) {
-				t.Fatalf("seed %d: %.300q\n got  %.600q\n want %.600q\n%s", seed, args, got, want,
-					strings.Join(trail[max(0, len(trail)-12):], "\n"))
+			args := setRequest(r.Rand, r.pick(names...))
+			r.h.ctx.Rand = r.Uint64()
+			if string(args[0]) == "sort" && !slices.ContainsFunc(args, func(b []byte) bool { return string(b) == "nosort" }) {
+				r.compare(args)
+			} else {
+				r.compare(args, sortReply)
 			}
 		}
-	}
+	})
 }

@@ -4,12 +4,10 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // streamShapes are request forms. k: key, g: group, c: consumer, I: ID, N: ID of a new entry, e:
@@ -100,59 +98,36 @@ var radixTree = regexp.MustCompile(`(radix-tree-(keys|nodes)\r\n:)\d+`)
 // All consumers are created with their groups, because before 7.2 a read that returns nothing
 // creates none.
 func TestOracleRandomStream(t *testing.T) {
-	o := startOracle(t)
 	var names []string
-	for _, c := range TopLevel() {
-		weight := map[string]int{"xadd": 16, "xreadgroup": 5, "xgroup": 2, "xack": 2, "xclaim": 2}[c.Name]
-		for range max(weight, 1) {
-			if streamShapes[c.Name] != nil {
-				names = append(names, c.Name)
-			}
-		}
+	weights := map[string]int{"xadd": 16, "xreadgroup": 5, "xgroup": 2, "xack": 2, "xclaim": 2}
+	for _, name := range commandsOf(streamShapes) {
+		names = append(names, slices.Repeat([]string{name}, max(weights[name], 1))...)
 	}
-	rounds := 60
-	if !tier.All() {
-		rounds = 6
+	mask := func(s string) string {
+		return radixTree.ReplaceAllString(maskIdle(withoutCounters(withoutProducers(s))), "${1}0")
 	}
-	for seed := range rounds {
-		x := streamRandom{r: rand.New(rand.NewPCG(uint64(seed), 11))}
-		h := newHarness(t, 1+seed%3)
-		h.w.Proto = 2 + seed%2
-		o.run(t, words("HELLO", strconv.Itoa(h.w.Proto)))
-		o.run(t, words("FLUSHALL"))
-		var trail []string
-		both := func(args [][]byte) {
-			h.ctx.Now = time.Now().UnixMilli()
-			got, want := h.exec(args), o.run(t, args)
-			trail = append(trail, fmt.Sprintf("%.300q -> %.300s", args, h.did))
-			mask := func(s string) string {
-				return radixTree.ReplaceAllString(maskIdle(withoutCounters(withoutProducers(s))), "${1}0")
-			}
-			if got, want = mask(got), mask(want); got != want {
-				t.Fatalf("seed %d: %.300q\n got  %.1200q\n want %.1200q\n%s", seed, args, got, want,
-					strings.Join(trail[max(0, len(trail)-25):], "\n"))
-			}
-		}
+	startOracle(t).rounds(t, 60, 11, func(r *round) {
+		x := streamRandom{r: r.Rand}
 		for range 1000 {
-			args := x.request(names[x.r.IntN(len(names))])
+			args := x.request(r.pick(names...))
 			switch name := string(args[0]); name {
 			case "del", "rename", "copy":
-				if x.r.IntN(8) > 0 || name != "del" && seed%4 < 2 {
+				if r.IntN(8) > 0 || name != "del" && r.number%4 < 2 {
 					continue
 				}
 			case "xadd", "xtrim":
-				if seed%4 >= 2 && string(args[min(3, len(args)-1)]) == "~" {
+				if r.number%4 >= 2 && string(args[min(3, len(args)-1)]) == "~" {
 					continue // a copy has other nodes
 				}
 			}
-			both(args)
+			r.compare(args, mask)
 			if sub := string(args[1]); sub == "CREATE" || sub == "DELCONSUMER" {
 				for _, name := range []string{"alice", "bob", ""} {
-					both(words("xgroup", "CREATECONSUMER", string(args[2]), string(args[3]), name))
+					r.compare(words("xgroup", "CREATECONSUMER", string(args[2]), string(args[3]), name), mask)
 				}
 			}
 		}
-	}
+	})
 }
 
 var groupCounters = regexp.MustCompile(`(\r\n(entries-read|lag))\r\n[^\r]*`)

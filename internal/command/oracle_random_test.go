@@ -1,14 +1,10 @@
 package command
 
 import (
-	"fmt"
 	"math/rand/v2"
 	"strconv"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // These are the pools from which random requests are made: few keys, and extreme values.
@@ -81,51 +77,14 @@ func randomRequest(r *rand.Rand, names []string) [][]byte {
 	return words(args...)
 }
 
-// clockSlack is how much the replies of commands that show a time may differ. The clock advances
-// between the two executions.
-var clockSlack = map[string]int{"ttl": 1, "expiretime": 1, "pexpiretime": 1000}
-
-// sameReply compares replies. Integers may differ by slack.
-func sameReply(got, want string, slack int) bool {
-	if got == want || slack == 0 || got[0] != ':' || want[0] != ':' {
-		return got == want
-	}
-	g, _ := strconv.Atoi(strings.TrimSpace(got[1:]))
-	w, _ := strconv.Atoi(strings.TrimSpace(want[1:]))
-	return g >= 0 && w >= 0 && max(g-w, w-g) <= slack
-}
-
 // TestOracleRandom compares long random sequences with redis-server.
 func TestOracleRandom(t *testing.T) {
-	o := startOracle(t)
-	names := make([]string, 0, len(shapes))
-	for _, c := range TopLevel() {
-		if shapes[c.Name] != nil {
-			names = append(names, c.Name)
-		}
-	}
-	rounds := 200
-	if !tier.All() {
-		rounds = 20
-	}
-	for seed := range rounds {
-		r := rand.New(rand.NewPCG(uint64(seed), 1))
-		h := newHarness(t, 1+seed%4)
-		h.w.Proto = 2 + seed%2
-		o.run(t, words("HELLO", strconv.Itoa(h.w.Proto)))
-		o.run(t, words("FLUSHALL"))
-		var trail []string
+	names := commandsOf(shapes)
+	startOracle(t).rounds(t, 200, 1, func(r *round) {
 		for range 150 {
-			args := randomRequest(r, names)
-			h.ctx.Now = time.Now().UnixMilli()
-			got, want := h.exec(args), o.run(t, args)
-			trail = append(trail, fmt.Sprintf("%q -> %s", args, h.did))
-			if !sameReply(got, want, clockSlack[string(args[0])]) {
-				t.Fatalf("seed %d: %q\n got  %.300q\n want %.300q\n%s", seed, args, got, want,
-					strings.Join(trail[max(0, len(trail)-12):], "\n"))
-			}
+			r.compare(randomRequest(r.Rand, names))
 		}
-	}
+	})
 }
 
 // TestOracleGlob compares KEYS and SCAN MATCH over random patterns.

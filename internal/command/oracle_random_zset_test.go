@@ -6,9 +6,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
-
-	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // Scores are multiples of 1/8 within bounds that servers before 7.2 write in the same way.
@@ -88,40 +85,19 @@ func zsetRequest(r *rand.Rand, name string) [][]byte {
 // TestOracleRandomZSet compares long random sequences of commands for sorted sets with
 // redis-server.
 func TestOracleRandomZSet(t *testing.T) {
-	o := startOracle(t)
-	var names []string
-	for _, c := range TopLevel() {
-		if zsetShapes[c.Name] != nil {
-			names = append(names, c.Name)
-		}
-	}
-	rounds := 150
-	if !tier.All() {
-		rounds = 15
-	}
-	unordered := map[string]bool{"zscan": true, "zrandmember": true}
-	for seed := range rounds {
-		r := rand.New(rand.NewPCG(uint64(seed), 9))
-		h := newHarness(t, 1+seed%3)
-		h.w.Proto = 2 + seed%2
-		o.run(t, words("HELLO", strconv.Itoa(h.w.Proto)))
-		o.run(t, words("FLUSHALL"))
-		var trail []string
+	names := commandsOf(zsetShapes)
+	startOracle(t).rounds(t, 150, 9, func(r *round) {
 		for range 250 {
-			args := zsetRequest(r, names[r.IntN(len(names))])
-			h.ctx.Now = time.Now().UnixMilli()
-			got, want := h.exec(args), o.run(t, args)
-			trail = append(trail, fmt.Sprintf("%.300q -> %.300s", args, h.did))
-			if unordered[string(args[0])] {
+			name := r.pick(names...)
+			args := zsetRequest(r.Rand, name)
+			got, want := r.run(args)
+			if name == "zscan" || name == "zrandmember" {
 				got, want = sortReply(got), sortReply(want)
 			}
-			if string(args[0]) == "object" && strings.Contains(want, "hashtable") {
+			if name == "object" && strings.Contains(want, "hashtable") {
 				continue // a set: small ones have another form since 7.2
 			}
-			if got != want {
-				t.Fatalf("seed %d: %.300q\n got  %.600q\n want %.600q\n%s", seed, args, got, want,
-					strings.Join(trail[max(0, len(trail)-12):], "\n"))
-			}
+			r.check(args, got, want)
 		}
-	}
+	})
 }
