@@ -238,9 +238,7 @@ func TestUnknownOps(t *testing.T) {
 
 // TestNoAllocations: the paths that must not allocate do not.
 func TestNoAllocations(t *testing.T) {
-	if raceEnabled {
-		t.Skip("the race detector allocates")
-	}
+	tier.NoRace(t, "the detector allocates")
 	d, _ := mustOpen(t, testOptions(vfs.NewMem()))
 	l := d.Log(0)
 	x := set("key", "value")

@@ -55,7 +55,7 @@ func scatter(i, n uint64) uint64 { return i * 7368787 % n }
 
 func BenchmarkPoint(b *testing.B) {
 	for _, n := range []int{1000, 1000000, 10000000} {
-		if n > 1000000 && !tier.All() {
+		if n > 1000000 && !tier.All(b) {
 			continue
 		}
 		ks := loaded(b, n)
@@ -276,7 +276,7 @@ func BenchmarkDigest(b *testing.B) {
 // BenchmarkMemory reports the resident bytes per key, for keys of 16 bytes and values of 64 bytes.
 func BenchmarkMemory(b *testing.B) {
 	for _, n := range []int{1000000, 10000000} {
-		if n > 1000000 && !tier.All() {
+		if n > 1000000 && !tier.All(b) {
 			continue
 		}
 		b.Run(fmt.Sprintf("keys=%d", n), func(b *testing.B) {

@@ -149,7 +149,7 @@ func TestOracleDump(t *testing.T) {
 	o := startOracle(t)
 	theirs := func(args ...string) string { return o.run(t, words(args...)) }
 	rounds := 60
-	if !tier.All() {
+	if !tier.All(t) {
 		rounds = 8
 	}
 	for name, fill := range dumpMakers {

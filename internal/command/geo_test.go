@@ -62,7 +62,7 @@ func TestOracleGeoRandom(t *testing.T) {
 	num := func(f float64) string { return strconv.FormatFloat(f, 'f', 6, 64) }
 	pick := func(list ...string) string { return list[r.IntN(len(list))] }
 	rounds := 40
-	if !tier.All() {
+	if !tier.All(t) {
 		rounds = 8
 	}
 	for round := range rounds {

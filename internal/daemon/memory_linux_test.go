@@ -10,12 +10,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // TestMemoryRefused checks a server to which the system refuses memory. The write gets an error,
 // and everything else continues. After a restart all accepted writes are there.
 func TestMemoryRefused(t *testing.T) {
+	tier.NoRace(t, "the detector ends a process to which the system refuses memory")
 	dir := t.TempDir()
 	s := proc.StartIn(t, dir, "--shards", "1")
 	var before unix.Rlimit
@@ -81,6 +83,7 @@ func processBytes(t *testing.T, pid int, name string) uint64 {
 // TestMemoryRefusedUnderLock checks a short request that makes a large value. So the memory is
 // first refused while the shard is locked. Other clients must go on, and the server must stop.
 func TestMemoryRefusedUnderLock(t *testing.T) {
+	tier.NoRace(t, "the detector ends a process to which the system refuses memory")
 	s := proc.StartIn(t, t.TempDir(), "--shards", "1")
 	limit := unix.Rlimit{Cur: processBytes(t, s.Pid(), "VmData") + 300<<20, Max: unix.RLIM_INFINITY}
 	if err := unix.Prlimit(s.Pid(), unix.RLIMIT_DATA, &limit, nil); err != nil {
@@ -99,6 +102,7 @@ func TestMemoryRefusedUnderLock(t *testing.T) {
 
 // TestMemoryOfDatabases uses one database after the other until the system refuses memory.
 func TestMemoryOfDatabases(t *testing.T) {
+	tier.NoRace(t, "the detector ends a process to which the system refuses memory")
 	const room = 400 << 20
 	s := proc.StartIn(t, t.TempDir(), "--shards", "1", "--databases", "1000")
 	limit := unix.Rlimit{Cur: processBytes(t, s.Pid(), "VmData") + room, Max: unix.RLIM_INFINITY}

@@ -139,7 +139,7 @@ func rain(s *gate.Store, round, each int, stop chan struct{}) (*sync.WaitGroup, 
 // is not, and a restart gives the same counts.
 func TestConcurrentKilled(t *testing.T) {
 	rounds := 8
-	if !tier.All() {
+	if !tier.All(t) {
 		rounds = 3
 	}
 	for _, policy := range []log.Policy{log.EverySec, log.Always} {
@@ -213,7 +213,7 @@ func TestConcurrentSnapshot(t *testing.T) {
 	clock := &gate.Clock{MS: 1_800_000_000_000}
 	s := gate.Open(t, fs, 2, clock)
 	each := *stormFlag &^ 1
-	if !tier.All() {
+	if !tier.All(t) {
 		each = min(each, 300)
 	}
 	wg, _ := rain(s, 0, each, nil)

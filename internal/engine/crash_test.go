@@ -75,7 +75,7 @@ func value(reply string) (n int64) {
 // writers use it. Under everysec the process dies, under always the power fails.
 func TestCrashKeepsAcknowledgedGroups(t *testing.T) {
 	rounds := 30
-	if !tier.All() {
+	if !tier.All(t) {
 		rounds = 5
 	}
 	for _, policy := range []log.Policy{log.EverySec, log.Always} {

@@ -26,7 +26,7 @@ import (
 func TestCrashOfReplica(t *testing.T) {
 	tier.Long(t)
 	seeds := 3
-	if !tier.All() {
+	if !tier.All(t) {
 		seeds = 1
 	}
 	for _, policy := range []log.Policy{log.EverySec, log.Always} {

@@ -81,7 +81,7 @@ func forSeeds(t *testing.T, test func(t *testing.T, seed uint64)) {
 // forSomeSeeds runs a test with so many seeds, or with more if the long tests run.
 func forSomeSeeds(t *testing.T, seeds, more uint64, test func(t *testing.T, seed uint64)) {
 	t.Helper()
-	if tier.All() {
+	if tier.All(t) {
 		seeds = more
 	}
 	for seed := range seeds {

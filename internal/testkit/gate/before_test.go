@@ -43,7 +43,7 @@ func TestBeforeTyped(t *testing.T) {
 	found := map[string]int{}
 	for name, scripts := range examples {
 		for _, script := range slices.Concat(scripts, moreExamples[name]) {
-			if strings.HasPrefix(script[len(script)-1], "MULTI") || found[name] == 2 && !tier.All() {
+			if strings.HasPrefix(script[len(script)-1], "MULTI") || found[name] == 2 && !tier.All(t) {
 				continue
 			}
 			if before(t, script) {

@@ -42,7 +42,7 @@ var scriptRows = []string{
 func TestEqualityGate(t *testing.T) {
 	tier.Long(t)
 	counts := []int{1, 3}
-	if !tier.All() {
+	if !tier.All(t) {
 		counts = counts[1:]
 	}
 	for _, shards := range counts {
@@ -212,7 +212,7 @@ func feedFolded(t *testing.T, s *Store, points []point) {
 		}
 	}
 	for n, p := range points {
-		sameViews(t, s, views[n], p, n == len(points)-1 || n%3 == 0 && tier.All())
+		sameViews(t, s, views[n], p, n == len(points)-1 || n%3 == 0 && tier.All(t))
 	}
 }
 

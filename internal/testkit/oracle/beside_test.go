@@ -29,7 +29,7 @@ func (x *beside) run(t *testing.T) {
 	peer := proc.PeerForTest(t, x.peer)
 	kevy := proc.ForTest(t, "--appendfsync", "no")
 	rounds := x.rounds
-	if !tier.All() {
+	if !tier.All(t) {
 		rounds = max(1, rounds/10)
 	}
 	if x.mask == nil {

@@ -81,7 +81,7 @@ func TestNewestNotifications(t *testing.T) {
 		"n": {"1", "2"}, "T": {"HPEXPIRE", "HEXPIRE"}, "z": {"z", "y", "h"},
 	}
 	rounds := 20
-	if !tier.All() {
+	if !tier.All(t) {
 		rounds = 2
 	}
 	for round := range rounds {

@@ -144,7 +144,7 @@ func TestServerBecomesACluster(t *testing.T) {
 // TestRandomCluster: mirrors come and go, while slots move and groups are flushed or have gaps.
 func TestRandomCluster(t *testing.T) {
 	seeds := uint64(3)
-	if tier.All() {
+	if tier.All(t) {
 		seeds = 30
 	}
 	for seed := range seeds {
