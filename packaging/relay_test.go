@@ -46,7 +46,7 @@ func TestRelaySettings(t *testing.T) {
 	_, line, _ := strings.Cut(inDir.Replace(read("kevy-relay@.service")), "ExecStart=/usr/bin/kevy feed relay ")
 	line, _, _ = strings.Cut(line, "\n")
 	s, err := settings.Load(strings.Fields(line), nil, kinds)
-	if err != nil || s.Target.Name != "audit" || s.FromPassword != "a" || !s.Relay.SkipRejected {
+	if err != nil || s.Target.Name != "audit" || s.Login.Password != "a" || !s.Relay.SkipRejected {
 		t.Errorf("kevy feed relay %s: %+v, %v", line, s, err)
 	}
 }

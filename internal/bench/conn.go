@@ -43,11 +43,16 @@ func (t *Target) dialAs(name string) (*conn, error) {
 
 // dialSize connects with a read buffer of the given size.
 func dialSize(addr string, size int) (*conn, error) {
-	nc, err := net.DialTimeout("tcp", addr, dialLimit)
+	nc, server, err := open(addr)
 	if err != nil {
 		return nil, err
 	}
-	return &conn{replies: newReplies(nc, size), nc: nc}, nil
+	c := &conn{replies: newReplies(nc, size), nc: nc}
+	if err := c.login(server); err != nil {
+		c.close()
+		return nil, err
+	}
+	return c, nil
 }
 
 func (c *conn) close() { _ = c.nc.Close() }

@@ -6,123 +6,99 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"os"
 	"strconv"
-
-	"github.com/spf13/pflag"
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/replgroup"
 )
 
-const clusterUsage = `Usage: kevy cluster status|forget|recover|rebalance|drain [flags]
+const clusterHelp = `Usage: kevy cluster COMMAND [flags]
 
 Administers a replica group or a cluster through any of its nodes.
-
-  status       shows who is the primary, who is in sync, and what is wrong
-  forget NODE  removes a node, or a group of a cluster, that is gone for good
-  recover      gives a primary to a group that is down and can't choose one
-  rebalance    moves slots so that all groups of a cluster have as many
-  drain GROUP  moves all slots of a group to the other groups
-
-kevy cluster COMMAND --help lists the flags.
 `
 
-const forgetUsage = `Usage: kevy cluster forget NODE [flags]
+const forgetHelp = `Usage: kevy cluster forget NODE [flags]
 
 Removes a node that is gone for good from its replica group. NODE is its HOST:PORT or its id, as
 kevy cluster status shows them. The command shows what will happen, and asks before it changes anything.
 
 In a cluster, the name of a stopped group in place of NODE removes that group. --addr is then a node of
 another group.
+`
 
-` + loginUsage + changeFlagsUsage
-
-const recoverUsage = `Usage: kevy cluster recover [flags]
+const recoverHelp = `Usage: kevy cluster recover [flags]
 
 Gives a primary to a replica group that is down and can't choose one, because no node that was in sync
 has its log. Start all nodes that still exist first. Acknowledged writes may be lost. The command shows
 what will happen and what may be lost, and asks before it changes anything.
-
-` + loginUsage + changeFlagsUsage
-
-const changeFlagsUsage = `
-Flags:
-%s
-Exit codes: 0 done, 1 failed or not confirmed, 2 a wrong flag.
 `
+
+const changeExitCodes = "Exit codes: 0 done, 1 failed or not confirmed, 2 a wrong flag.\n"
+
+func clusterCommand() *command {
+	forget := &command{
+		name: "forget", summary: "remove a node, or a group of a cluster, that is gone for good",
+		help: forgetHelp, exitCodes: changeExitCodes, outputs: []jsonOutput{prints[plannedChange]("")},
+		define: func(t *tool) (func() error, func() int) {
+			c := newChangeTool(t, "the node, by its HOST:PORT or its id")
+			return c.check, func() int { return c.change("CLUSTER.FORGET", "Forget this node?") }
+		},
+	}
+	recoverGroup := &command{
+		name: "recover", summary: "give a primary to a group that is down and can't choose one",
+		help: recoverHelp, exitCodes: changeExitCodes, outputs: []jsonOutput{prints[plannedChange]("")},
+		define: func(t *tool) (func() error, func() int) {
+			c := newChangeTool(t, "")
+			return c.check, func() int { return c.change("CLUSTER.RECOVER", "Recover the group?") }
+		},
+	}
+	return &command{
+		name: "cluster", summary: "administer a cluster", help: clusterHelp, helpWithoutVerb: true,
+		verbs: []*command{statusCommand(), forget, recoverGroup, rebalanceCommand(), drainCommand()},
+	}
+}
 
 // clusterTool is a running kevy cluster.
 type clusterTool struct {
 	*tool
-	server serverAddr
-	stdin  io.Reader
+	server      client.Endpoint
+	operand     string // describes the command's one argument, if it has one
+	asks        bool   // the command shows a plan, and asks before it changes anything
+	dryRun, yes bool
 }
 
-// clusterCommand runs kevy cluster.
-func clusterCommand(args []string, stdout, stderr io.Writer) int {
-	return runCluster(args, os.Stdin, stdout, stderr)
+// newClusterTool declares the flags that name the node.
+func newClusterTool(t *tool) *clusterTool {
+	t.serverFlag("addr", defaultServer, "`server` to ask: any node of the group")
+	t.alias("user", "login-user")
+	return &clusterTool{tool: t}
 }
 
-// runCluster runs kevy cluster, which reads the answers to its questions from stdin.
-func runCluster(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	if len(args) == 0 || args[0] == "help" || args[0] == "-h" || args[0] == "--help" {
-		fmt.Fprint(stdout, clusterUsage)
-		return exitOK
+// newChangeTool does the same as newClusterTool, for a command that changes something.
+func newChangeTool(t *tool, operand string) *clusterTool {
+	c := newClusterTool(t)
+	c.operand, c.asks = operand, true
+	t.flags.BoolVar(&c.dryRun, "dry-run", false, "only show what would happen")
+	t.flags.BoolVarP(&c.yes, "yes", "y", false, "do not ask")
+	return c
+}
+
+// check checks the command line, and reads the node's address.
+func (c *clusterTool) check() (err error) {
+	switch {
+	case c.asks && c.json && !c.yes && !c.dryRun:
+		return errors.New("--json needs --yes or --dry-run")
+	case c.operand == "":
+		err = c.noArguments()
+	case c.flags.Arg(0) == "":
+		return errors.New("name " + c.operand)
+	default:
+		err = c.atMostArguments(1)
 	}
-	c := &clusterTool{tool: &tool{name: "kevy cluster " + args[0], stdout: stdout, stderr: stderr}, stdin: stdin}
-	switch args[0] {
-	case "status":
-		c.usage = statusUsage
-		return c.status(args[1:])
-	case "forget":
-		c.usage = forgetUsage
-		return c.change(args[1:], "CLUSTER.FORGET", "the node, by its HOST:PORT or its id", "Forget this node?")
-	case "recover":
-		c.usage = recoverUsage
-		return c.change(args[1:], "CLUSTER.RECOVER", "", "Recover the group?")
-	case "rebalance":
-		c.usage = rebalanceUsage
-		return c.moveSlots(args[1:], false)
-	case "drain":
-		c.usage = drainUsage
-		return c.moveSlots(args[1:], true)
+	if err == nil {
+		c.server, err = c.endpoint("addr")
 	}
-	fmt.Fprintf(stderr, "kevy cluster: unknown command %q\n\n%s", args[0], clusterUsage)
-	return exitUsage
-}
-
-// parseFlags adds the flags that name the node to fs, and reads the command line. operand describes
-// the command's one argument, if it has one. If done is true, the command ends with the exit code.
-func (c *clusterTool) parseFlags(fs *pflag.FlagSet, args []string, operand string) (done bool, code int) {
-	var flags serverFlags
-	flags.add(fs, "127.0.0.1:6379", "any `node` of the group")
-	return c.parse(fs, args, func() (err error) {
-		extra := fs.Args()
-		if operand != "" {
-			if fs.Arg(0) == "" {
-				return errors.New("name " + operand)
-			}
-			extra = extra[1:]
-		}
-		if len(extra) > 0 {
-			return fmt.Errorf("unexpected argument %q", extra[0])
-		}
-		c.server, err = flags.server(fs)
-		return err
-	})
-}
-
-// parseChange is parseFlags for a command that shows a plan and asks before it changes anything.
-func (c *clusterTool) parseChange(fs *pflag.FlagSet, args []string, operand string) (dryRun, yes, done bool, code int) {
-	fs.BoolVar(&dryRun, "dry-run", false, "only show what would happen")
-	fs.BoolVarP(&yes, "yes", "y", false, "do not ask")
-	if done, code = c.parseFlags(fs, args, operand); !done && c.json && !yes && !dryRun {
-		fmt.Fprintf(c.stderr, "%s: --json needs --yes or --dry-run\n", c.name)
-		done, code = true, exitUsage
-	}
-	return dryRun, yes, done, code
+	return err
 }
 
 // fail prints err, which may have text from a node, and returns the exit code of a failed command.
@@ -133,14 +109,14 @@ func (c *clusterTool) fail(err error) int { return c.tool.fail(errors.New(harmle
 func (c *clusterTool) send(args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), replyLimit)
 	defer cancel()
-	conn, err := c.server.connect(ctx)
+	conn, err := c.server.Connect(ctx)
 	if err != nil {
 		return "", err
 	}
 	defer conn.Close()
 	reply, err := conn.Do(replyLimit, args...)
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", c.server.addr, err)
+		return "", fmt.Errorf("%s: %w", c.server.Addr, err)
 	}
 	return fmt.Sprint(reply), nil
 }
@@ -152,7 +128,7 @@ func askNode[T any](c *clusterTool, args ...string) (v T, err error) {
 		return v, err
 	}
 	if err := json.Unmarshal([]byte(text), &v); err != nil {
-		return v, fmt.Errorf("%s: the reply to %s: %w", c.server.addr, args[0], err)
+		return v, fmt.Errorf("%s: the reply to %s: %w", c.server.Addr, args[0], err)
 	}
 	return v, nil
 }
@@ -165,25 +141,19 @@ type plannedChange struct {
 
 // change runs forget or recover: it shows the plan, asks, and confirms the plan by its revision.
 // The node refuses the change if the group has changed since the plan.
-func (c *clusterTool) change(args []string, command, operand, question string) int {
-	fs := newFlags(c.name)
-	dryRun, yes, done, code := c.parseChange(fs, args, operand)
-	if done {
-		return code
-	}
-
-	request := append([]string{command}, fs.Args()...)
+func (c *clusterTool) change(name, question string) int {
+	request := append([]string{name}, c.flags.Args()...)
 	plan, err := askNode[replgroup.Plan](c, request...)
 	if err != nil {
 		return c.fail(err)
 	}
-	if dryRun || !c.json {
+	if c.dryRun || !c.json {
 		code := c.print(plannedChange{Plan: plan}, func() []byte { return planText(plan) })
-		if code != exitOK || dryRun {
+		if code != exitOK || c.dryRun {
 			return code
 		}
 	}
-	if !yes && !c.confirmed(c.stdin, question) {
+	if !c.yes && !c.confirmed(question) {
 		return c.fail(errNotConfirmed)
 	}
 

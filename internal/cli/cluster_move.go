@@ -18,24 +18,23 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
-const rebalanceUsage = `Usage: kevy cluster rebalance [flags]
+const rebalanceHelp = `Usage: kevy cluster rebalance [flags]
 
 Moves slots so that all replica groups of a cluster have as many, while clients work. Groups that were
 drained get none.
-` + movesUsage
+` + movesHelp
 
-const drainUsage = `Usage: kevy cluster drain GROUP [flags]
+const drainHelp = `Usage: kevy cluster drain GROUP [flags]
 
 Moves all slots of a replica group to the other groups of the cluster, while clients work. A later
 rebalance gives the group no slots, unless --include names it.
-` + movesUsage
+` + movesHelp
 
-const movesUsage = `
+const movesHelp = `
 The command shows its plan, and asks before it changes anything. Moves between different groups run at the
 same time. A move that fails, as in a failover, is tried up to five times. If the command is interrupted,
 the moves under way continue; run it again for the rest.
-
-` + loginUsage + changeFlagsUsage
+`
 
 // moveLimit is how long a node may take to answer while slots move. The cluster has other nodes.
 const moveLimit = 10 * time.Second
@@ -48,23 +47,33 @@ type plannedMoves struct {
 	Done bool `json:"done"`
 }
 
-// moveSlots runs rebalance or drain.
-func (c *clusterTool) moveSlots(args []string, drain bool) int {
-	var o rebalance.Options
-	fs, operand := newFlags(c.name), ""
-	if drain {
-		operand = "the replica group, by its cluster-group"
-	} else {
-		fs.StringSliceVar(&o.Include, "include", nil, "drained `groups` that take slots again")
+func rebalanceCommand() *command {
+	return &command{
+		name: "rebalance", summary: "move slots so that all groups of a cluster have as many",
+		help: rebalanceHelp, exitCodes: changeExitCodes, outputs: []jsonOutput{prints[plannedMoves]("")},
+		define: func(t *tool) (func() error, func() int) {
+			include := t.flags.StringSlice("include", nil, "drained `groups` that take slots again")
+			c := newChangeTool(t, "")
+			return c.check, func() int { return c.moveSlots(rebalance.Options{Include: *include}) }
+		},
 	}
-	dryRun, yes, done, code := c.parseChange(fs, args, operand)
-	if done {
-		return code
-	}
-	o.Drain = fs.Arg(0)
+}
 
-	nodes := &rebalance.Cluster{Addr: c.server.addr, Ports: replgroup.PlainPort, Do: c.sendTo}
-	if c.server.dial != nil {
+func drainCommand() *command {
+	return &command{
+		name: "drain", summary: "move all slots of a group to the other groups",
+		help: drainHelp, exitCodes: changeExitCodes, outputs: []jsonOutput{prints[plannedMoves]("")},
+		define: func(t *tool) (func() error, func() int) {
+			c := newChangeTool(t, "the replica group, by its cluster-group")
+			return c.check, func() int { return c.moveSlots(rebalance.Options{Drain: t.flags.Arg(0)}) }
+		},
+	}
+}
+
+// moveSlots runs rebalance or drain.
+func (c *clusterTool) moveSlots(o rebalance.Options) int {
+	nodes := &rebalance.Cluster{Addr: c.server.Addr, Ports: replgroup.PlainPort, Do: c.sendTo}
+	if c.server.Dial != nil {
 		nodes.Ports = replgroup.TLSPort
 	}
 	m, err := nodes.Map(context.Background())
@@ -75,13 +84,13 @@ func (c *clusterTool) moveSlots(args []string, drain bool) int {
 	if err != nil {
 		return c.fail(err)
 	}
-	if dryRun || !c.json {
+	if c.dryRun || !c.json {
 		code := c.print(plannedMoves{Plan: plan}, func() []byte { return movesText(&plan) })
-		if code != exitOK || dryRun {
+		if code != exitOK || c.dryRun {
 			return code
 		}
 	}
-	if !yes && len(plan.Moves) > 0 && !c.confirmed(c.stdin, "Move the slots?") {
+	if !c.yes && len(plan.Moves) > 0 && !c.confirmed("Move the slots?") {
 		return c.fail(errNotConfirmed)
 	}
 
@@ -103,9 +112,7 @@ func (c *clusterTool) moveSlots(args []string, drain bool) int {
 func (c *clusterTool) sendTo(ctx context.Context, addr string, args ...string) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, moveLimit)
 	defer cancel()
-	node := c.server
-	node.addr = addr
-	conn, err := node.connect(ctx)
+	conn, err := c.server.ConnectTo(ctx, addr)
 	if err != nil {
 		return nil, err
 	}

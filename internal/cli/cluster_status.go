@@ -15,18 +15,16 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup"
 )
 
-const statusUsage = `Usage: kevy cluster status [flags]
+const statusHelp = `Usage: kevy cluster status [flags]
 
 Shows a replica group as one node sees it: who is the primary, who is in sync, and what is wrong. The
 node answers also while the group or etcd is down.
 
 In a cluster it asks a node of each group, and shows the groups with their slots, keys and memory, the
 moves, and what is wrong. The exit code is then that of the whole cluster.
+`
 
-` + loginUsage + `
-Flags:
-%s
-Exit codes: 0 healthy, 1 the node does not answer or is in no group, 2 a wrong flag, 3 the group takes
+const statusExitCodes = `Exit codes: 0 healthy, 1 the node does not answer or is in no group, 2 a wrong flag, 3 the group takes
 writes but has a problem, 4 it takes no writes. With --ready: 0 the node is ready, 3 or 4 it is not.
 `
 
@@ -44,20 +42,27 @@ type groupStatus struct {
 	Cluster *clusterStatus `json:"cluster,omitempty"` // Health is then that of the cluster
 }
 
-// status runs kevy cluster status.
-func (c *clusterTool) status(args []string) int {
-	fs := newFlags(c.name)
-	groupOnly := fs.Bool("group", false, "in a cluster: show only the group of this node, with its nodes")
-	readyOnly := fs.Bool("ready", false, "for readiness probes: succeed if the group takes writes and this node is "+
-		"in sync, whatever is wrong with other nodes")
-	if done, code := c.parseFlags(fs, args, ""); done {
-		return code
+func statusCommand() *command {
+	return &command{
+		name: "status", summary: "show who is the primary, who is in sync, and what is wrong",
+		help: statusHelp, exitCodes: statusExitCodes, outputs: []jsonOutput{prints[groupStatus]("")},
+		define: func(t *tool) (func() error, func() int) {
+			groupOnly := t.flags.Bool("group", false, "in a cluster: show only the group of this node, with its nodes")
+			readyOnly := t.flags.Bool("ready", false, "for readiness probes: succeed if the group takes writes and this "+
+				"node is in sync, whatever is wrong with other nodes")
+			c := newClusterTool(t)
+			return c.check, func() int { return c.status(*groupOnly, *readyOnly) }
+		},
 	}
+}
+
+// status runs kevy cluster status.
+func (c *clusterTool) status(groupOnly, readyOnly bool) int {
 	status, err := askNode[replgroup.Status](c, "CLUSTER.STATUS")
 
 	// A single server with cluster-enabled is in no group, but has a map.
 	_, refused := errors.AsType[client.Error](err)
-	if (status.Joined || refused) && !*groupOnly && !*readyOnly {
+	if (status.Joined || refused) && !groupOnly && !readyOnly {
 		if m := c.clusterMap(); m != nil {
 			s := c.askGroups(m)
 			code := map[string]int{healthy: exitOK, degraded: exitDegraded, down: exitDown}[s.health]
@@ -75,7 +80,7 @@ func (c *clusterTool) status(args []string) int {
 	case len(s.Problems) > 0:
 		s.Health, code = degraded, exitDegraded
 	}
-	if *readyOnly && s.Serving {
+	if readyOnly && s.Serving {
 		code = exitDegraded
 		if s.ready() {
 			code = exitOK

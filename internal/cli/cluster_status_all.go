@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/client/slotclient"
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/cluster/overview"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
@@ -108,7 +108,7 @@ func (c *clusterTool) askGroup(m *topology.Map, g *overview.Group) groupReport {
 
 	var first error
 	for i := range nodes {
-		port := nodes[i].PortFor(replgroup.PortKind(c.server.dial != nil))
+		port := nodes[i].PortFor(replgroup.PortKind(c.server.Dial != nil))
 		err := c.askGroupNode(net.JoinHostPort(nodes[i].Host, strconv.Itoa(port)), &r)
 		if err == nil {
 			return r
@@ -123,7 +123,7 @@ func (c *clusterTool) askGroup(m *topology.Map, g *overview.Group) groupReport {
 func (c *clusterTool) askGroupNode(addr string, r *groupReport) error {
 	ctx, cancel := context.WithTimeout(context.Background(), nodeLimit)
 	defer cancel()
-	conn, err := c.server.connectTo(ctx, addr)
+	conn, err := c.server.ConnectTo(ctx, addr)
 	if err != nil {
 		return err
 	}
@@ -132,7 +132,7 @@ func (c *clusterTool) askGroupNode(addr string, r *groupReport) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", addr, err)
 	}
-	info := slotclient.InfoFields(reply)
+	info := client.ParseInfo(reply)
 
 	// A single server has no status of a group.
 	if _, inGroup := info["group_name"]; inGroup {
@@ -150,18 +150,10 @@ func (c *clusterTool) askGroupNode(addr string, r *groupReport) error {
 }
 
 // takeInfo completes a report from the fields of a node's INFO.
-func (r *groupReport) takeInfo(info map[string]string) {
-	number := func(text string) int64 {
-		n, _ := strconv.ParseInt(text, 10, 64) // a missing field counts as 0
-		return n
-	}
-	r.answered, r.Memory, r.MaxMemory = true, number(info["used_memory"]), number(info["maxmemory"])
-	for _, value := range info { // db0:keys=3,expires=0,avg_ttl=0
-		if rest, ok := strings.CutPrefix(value, "keys="); ok {
-			count, _, _ := strings.Cut(rest, ",")
-			r.Keys += number(count)
-		}
-	}
+func (r *groupReport) takeInfo(info client.Info) {
+	r.answered, r.Keys = true, info.Keys()
+	r.Memory, _ = info.Int("used_memory") // a missing field counts as 0
+	r.MaxMemory, _ = info.Int("maxmemory")
 	if r.MaxMemory > 0 && r.Memory > r.MaxMemory/10*9 && info["maxmemory_policy"] == "noeviction" {
 		r.problems = append(slices.Clip(r.problems), "The memory is above 90% of maxmemory: raise maxmemory, or add "+
 			"a group and run kevy cluster rebalance.")

@@ -59,7 +59,8 @@ func (n *scriptedNode) received(line string) bool {
 // kevyCluster runs kevy cluster on the node at addr. answer is its standard input.
 func kevyCluster(addr, answer string, args ...string) (code int, stdout, stderr string) {
 	var out, errs bytes.Buffer
-	code = runCluster(append(args, "--addr", addr), strings.NewReader(answer), &out, &errs)
+	code = runKevy(slices.Concat([]string{"cluster"}, args, []string{"--addr", addr}),
+		streams{strings.NewReader(answer), &out, &errs})
 	return code, out.String(), errs.String()
 }
 

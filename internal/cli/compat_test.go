@@ -1,42 +1,39 @@
 package cli
 
 import (
-	"bytes"
-	"regexp"
-	"strings"
 	"testing"
+
+	"github.com/spf13/pflag"
 
 	"github.com/kevydb/kevy/internal/testkit/compat"
 )
 
-// flagLine is a flag in the text of --help: its letter, its name and what it takes.
-var flagLine = regexp.MustCompile(`(?m)^ +(?:-(\w), )? *--([\w-]+)(?:\[=\S+\])?(?: (\S+))?  `)
-
-// TestStillOffered wants every tool and flag that a released version has. Package config has the
+// TestStillOffered wants every command and flag that a released version has. Package config has the
 // flags of serve.
 func TestStillOffered(t *testing.T) {
-	tools := []string{
-		"diff", "feed tail", "import", "log dump", "log list", "restore", "snapshot create", "snapshot list",
-		"snapshot prune", "verify",
-	}
-	for name := range benchTools {
-		tools = append(tools, "bench "+name)
-	}
-
 	offered := map[string]string{}
-	for _, tool := range tools {
-		var stdout, stderr bytes.Buffer
-		if code := run(append(strings.Fields(tool), "--help"), &stdout, &stderr); code != exitOK {
-			t.Errorf("kevy %s --help ends with %d: %s", tool, code, &stderr)
+	tree().walk(func(c *command) {
+		offered[c.path()] = ""
+		if c.name == "serve" {
+			return
 		}
-		offered["kevy "+tool] = ""
-		for _, m := range flagLine.FindAllStringSubmatch(stdout.String(), -1) {
-			letter, name, takes := m[1], m[2], m[3]
-			offered["kevy "+tool+" --"+name] = takes
-			if letter != "" {
-				offered["kevy "+tool+" -"+letter] = takes
-			}
+		for _, g := range c.flagGroups() {
+			g.Flags.VisitAll(func(f *pflag.Flag) {
+				offered[c.path()+" --"+f.Name] = takes(f)
+				if f.Shorthand != "" {
+					offered[c.path()+" -"+f.Shorthand] = takes(f)
+				}
+			})
 		}
-	}
+	})
 	compat.Check(t, "testdata/offered.txt", offered)
+}
+
+// takes returns the type of a flag's value. A flag may become repeatable, so that is no difference.
+func takes(f *pflag.Flag) string {
+	kind, _ := pflag.UnquoteUsage(&pflag.Flag{Value: f.Value})
+	if kind == "stringArray" {
+		return "string"
+	}
+	return kind
 }

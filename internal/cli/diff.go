@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,14 +14,14 @@ import (
 	"github.com/kevydb/kevy/log/effect"
 )
 
-const diffUsage = `Usage: kevy diff DIR@POINT [DIR@]POINT [flags]
+var diffHelp = `Usage: kevy diff DIR@POINT [DIR@]POINT [flags]
 
 Lists the keys that differ between two points in time of a data directory, or of two directories. DIR is
 only read, so a server may be using it. It can also be the URL of an archive: file:///dir or
 s3://bucket/prefix.
 
   added, removed     the key exists only at the second point, or only at the first
-  changed            it has another value; strings of up to %d bytes are shown whole
+  changed            it has another value; strings of up to ` + strconv.Itoa(history.ShortValue) + ` bytes are shown whole
   deadline           it has the same value and another TTL (expiry time)
 
 The line of a key ends with what differs within its value: "plan: free -> pro" for a field of a hash, + and -
@@ -43,10 +42,9 @@ It prints to the standard error how it has understood the points.
 --format resp prints the commands that lead from the first point to the second. On a kevy, kevy undo is the
 way to undo changes. For a Redis that kevy follows, this returns to POINT (--only added: only missing keys):
   kevy diff DIR@latest DIR@POINT --format resp | redis-cli --pipe
+`
 
-Flags:
-%%s
-Exit codes: 0 no difference, 1 a point can't be restored, 2 a wrong flag, 4 there are differences (not with
+const diffExitCodes = `Exit codes: 0 no difference, 1 a point can't be restored, 2 a wrong flag, 4 there are differences (not with
 --format resp).
 `
 
@@ -117,43 +115,54 @@ type valueJSON struct {
 	Len        int     `json:"bytes,omitempty"`
 }
 
-// diff runs kevy diff.
-func diff(args []string, stdout, stderr io.Writer) int {
-	var places [2]place
-	var prefix, format string
-	var only []string
-	var parts, db int
-	t := &tool{
-		name: "kevy diff", usage: fmt.Sprintf(diffUsage, history.ShortValue), stdout: stdout,
-		stderr: stderr,
+func diffCommand() *command {
+	return &command{
+		name: "diff", summary: "list the keys that differ between two points in time",
+		help: diffHelp, exitCodes: diffExitCodes, outputs: []jsonOutput{prints[[]changeJSON]("")},
+		define: defineDiff,
 	}
-	fs := newFlags("diff")
-	fs.StringVar(&prefix, "prefix", "", "only keys with this prefix")
-	fs.StringVar(&format, "format", "text", "text, json (the same as --json) or resp")
-	fs.StringSliceVar(&only, "only", nil, "kinds of changes: added, removed, changed, deadline")
-	fs.IntVar(&parts, "parts", 5, "most fields, members or elements to show of each key")
-	fs.IntVar(&db, "db", history.AllDatabases, "only this database; -1: all")
-	if done, code := t.parse(fs, args, func() (err error) {
+}
+
+// diffOptions are the arguments and flags of kevy diff.
+type diffOptions struct {
+	places         [2]place
+	prefix, format string
+	only           []string
+	parts, db      int
+}
+
+func defineDiff(t *tool) (check func() error, run func() int) {
+	o, fs := new(diffOptions), t.flags
+	fs.StringVar(&o.prefix, "prefix", "", "only keys with this prefix")
+	fs.StringVar(&o.format, "format", "text", "text, json (the same as --json) or resp")
+	fs.StringSliceVar(&o.only, "only", nil, "kinds of changes: added, removed, changed, deadline")
+	fs.IntVar(&o.parts, "parts", 5, "most fields, members or elements to show of each key")
+	fs.IntVar(&o.db, "db", history.AllDatabases, "only this database; -1: all")
+	t.lastWins("format", "parts")
+
+	check = func() (err error) {
 		if fs.NArg() != 2 {
 			return errors.New("want two arguments: DIR@POINT [DIR@]POINT")
 		}
-		if err := checkDiffFlags(format, only, parts, db); err != nil {
+		if err := checkDiffFlags(o.format, o.only, o.parts, o.db); err != nil {
 			return err
 		}
 		now := time.Now()
-		if places[0], err = parsePlace(fs.Arg(0), "", now); err != nil {
+		if o.places[0], err = parsePlace(fs.Arg(0), "", now); err != nil {
 			return err
 		}
-		places[1], err = parsePlace(fs.Arg(1), places[0].dir, now)
+		o.places[1], err = parsePlace(fs.Arg(1), o.places[0].dir, now)
 		return err
-	}); done {
-		return code
 	}
+	return check, func() int { return t.diff(o) }
+}
 
+// diff runs kevy diff.
+func (t *tool) diff(o *diffOptions) int {
 	var built [2]*history.Built
 	stop := t.watch()
-	for i, p := range places {
-		b, err := buildPlace(p, []byte(prefix), &t.meter)
+	for i, p := range o.places {
+		b, err := buildPlace(p, []byte(o.prefix), &t.meter)
 		if err != nil {
 			stop()
 			return t.fail(err)
@@ -163,19 +172,20 @@ func diff(args []string, stdout, stderr io.Writer) int {
 	}
 
 	t.describePoints(built)
-	changes := slices.DeleteFunc(history.Diff(built[0], built[1], []byte(prefix)), func(c history.Change) bool {
-		return len(only) > 0 && !slices.Contains(only, c.Kind()) || db != history.AllDatabases && (c.DB != db || c.Library())
+	changes := slices.DeleteFunc(history.Diff(built[0], built[1], []byte(o.prefix)), func(c history.Change) bool {
+		otherKind := len(o.only) > 0 && !slices.Contains(o.only, c.Kind())
+		return otherKind || o.db != history.AllDatabases && (c.DB != o.db || c.Library())
 	})
-	if parts > 0 && format != "resp" {
-		history.AddParts(built[0], built[1], changes, parts)
+	if o.parts > 0 && o.format != "resp" {
+		history.AddParts(built[0], built[1], changes, o.parts)
 	}
 	stop()
 
-	t.json = t.json || format == "json"
-	if code := t.printChanges(built[1], changes, format == "resp"); code != exitOK {
+	t.json = t.json || o.format == "json"
+	if code := t.printChanges(built[1], changes, o.format == "resp"); code != exitOK {
 		return code
 	}
-	if len(changes) > 0 && format != "resp" {
+	if len(changes) > 0 && o.format != "resp" {
 		return exitFound
 	}
 	return exitOK
@@ -222,14 +232,9 @@ func (t *tool) printChanges(b *history.Built, changes []history.Change, asComman
 
 	out := bufio.NewWriterSize(t.stdout, 64<<10)
 	var buf []byte
-	selected := uint16(0)
+	selected := noDatabase
 	err := history.Patch(b, changes, func(e *effect.Effect) error {
-		buf = buf[:0]
-		if e.DB != selected {
-			selected = e.DB
-			number := strconv.Itoa(int(selected))
-			buf = fmt.Appendf(buf, "*2\r\n$6\r\nSELECT\r\n$%d\r\n%s\r\n", len(number), number)
-		}
+		buf = appendSelect(buf[:0], &selected, int(e.DB))
 		buf, _ = effect.AppendPayload(buf, e)
 		_, err := out.Write(buf)
 		return err

@@ -2,19 +2,12 @@ package cli
 
 import (
 	"fmt"
-	"maps"
 	"os"
 	"reflect"
-	"slices"
 	"strings"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/history/archive"
-	"github.com/kevydb/kevy/internal/migrate/clustercopy"
-	"github.com/kevydb/kevy/internal/migrate/fromredis"
-	"github.com/kevydb/kevy/internal/migrate/livecopy"
-	"github.com/kevydb/kevy/snapshot"
+	"github.com/kevydb/kevy/internal/client/login"
 )
 
 // cliHead is the text before the generated sections of docs/cli.md.
@@ -29,53 +22,41 @@ milliseconds. A cursor is a position in the log of one shard.
 
 `
 
-// jsonOutput is what a command prints with --json.
-type jsonOutput struct {
-	when  string // empty if the command has only this one
-	value any
-}
+// cliRules is the text between the flags for login and the commands.
+const cliRules = `
+Flags for TLS with an address that does not use TLS are refused. With a CA's file, the server's certificate
+may have any host name. With the system's CAs it must have the host name in the address.
 
-// jsonOutputs has the outputs of the commands that take --json, except for the benchmarks.
-var jsonOutputs = map[string][]jsonOutput{
-	"feed tail": {{"one line for each change", change{}}},
-	"restore": {
-		{"from a directory or an archive", history.Restored{}},
-		{"from a server", livecopy.Result{}},
-		{"with --rebuild-manifest for an archive", archive.Rebuilt{}},
-	},
-	"undo": {{"", undoReply{}}},
-	"diff": {{"", []changeJSON{}}},
-	"import": {
-		{"from files, or into a directory", fromredis.Result{}},
-		{"with --from and --addr", clustercopy.Result{}},
-		{"with --compare", clustercopy.Comparison{}},
-	},
-	"log list": {{"", history.Listing{}}},
-	"log dump": {{"one line for each change", change{}}},
-	"verify":   {{"for a directory or an archive", history.Verified{}}, {"with --replica", comparison{}}},
-	"snapshot": {{"of list", []listedSet{}}, {"of create", createdSet{}}, {"of prune", []snapshot.Decision{}}},
-	"ping":     {{"", pingAnswer{}}},
+## Repeated flags
 
-	"cluster status":  {{"", groupStatus{}}},
-	"cluster forget":  {{"", plannedChange{}}},
-	"cluster recover": {{"", plannedChange{}}},
-}
+| flags | given twice with different values |
+|---|---|
+| lists, such as --prefix of the feed and --only | all values count |
+| flags that choose data or its target, such as --since, --client, --prefix, --db, --from and --to | exit code 2, and the error names the flag |
+| flags that say how a tool works: --addr, login and TLS, switches, --format, --parts, --shards, those of ping, snapshot prune and bench | the last value counts, with a warning |
+| flags of the relay | the last value counts, with a warning; a second --to is refused |
+| flags of the server | the last value counts, as in Redis |
+`
 
 // TestCLIDoc compares docs/cli.md with the help of every command. REWRITE=1 writes the page.
 func TestCLIDoc(t *testing.T) {
+	t.Setenv("BENCH_SHORT", "") // it changes the defaults in the help
+	root := tree()
 	var index, sections strings.Builder
 	index.WriteString("| command | what it does |\n|---|---|\n")
-	for _, c := range subcommands() {
-		fmt.Fprintf(&index, "| [kevy %s](#kevy-%s) | %s |\n", c.name, strings.ReplaceAll(c.name, " ", "-"), c.summary)
-		sections.WriteString(cliSection(t, "##", c.name))
-		if c.name == "bench" {
-			for _, name := range slices.Sorted(maps.Keys(benchTools)) {
-				sections.WriteString(cliSection(t, "###", "bench "+name))
-			}
+	root.walk(func(c *command) {
+		if c == root || c.help == c.parent.help {
+			return
 		}
-	}
+		if inBench := strings.HasPrefix(c.path(), "kevy bench "); !inBench {
+			fmt.Fprintf(&index, "| [%s](#%s) | %s |\n", c.path(), strings.ReplaceAll(c.path(), " ", "-"), c.summary)
+		}
+		sections.WriteString(cliSection(c))
+	})
 
-	want := cliHead + index.String() + sections.String()
+	common := pingCommand().flagGroups()[1]
+	want := fmt.Sprintf("%s%s\n## Servers\n\n```text\n%s\n%s```\n%s%s", cliHead, &index, login.Help, common.Help(),
+		cliRules, &sections)
 	if os.Getenv("REWRITE") == "1" {
 		if err := os.WriteFile("../../docs/cli.md", []byte(want), 0o644); err != nil {
 			t.Fatal(err)
@@ -86,23 +67,27 @@ func TestCLIDoc(t *testing.T) {
 }
 
 // cliSection returns the help of a command and the form of its JSON output.
-func cliSection(t *testing.T, heading, name string) string {
-	t.Helper()
-	t.Setenv("BENCH_SHORT", "") // it changes the defaults in the help
-	_, text, _ := kevy(append([]string{"help"}, strings.Fields(name)...)...)
-	after := ""
-	if name == "serve" {
-		text, _, _ = strings.Cut(text, "\nFlags:")
-		after = "\n[configuration.md](configuration.md) lists the flags, and [kevy help](#kevy-help) the exit codes.\n"
+func cliSection(c *command) string {
+	heading, groups, after := "###", c.flagGroups(), ""
+	if c.parent.parent == nil {
+		heading = "##"
 	}
-	if strings.Contains(text, " --json ") && !strings.HasPrefix(name, "bench") && jsonOutputs[name] == nil {
-		t.Errorf("kevy %s takes --json: add the type of its output to jsonOutputs", name)
+
+	// Flags that another place lists are left out.
+	if c.name == "serve" {
+		groups, after = nil, "\n[configuration.md](configuration.md) lists the flags.\n"
+	} else if last := len(groups) - 1; last >= 0 && groups[last].Title == serverFlagsTitle {
+		if groups[last].Flags.HasAvailableFlags() {
+			after = "\nThe command also takes the [flags for login and TLS](#servers).\n"
+		}
+		groups = groups[:last]
 	}
-	for _, o := range jsonOutputs[name] {
+
+	for _, o := range c.outputs {
 		after += fmt.Sprintf("\n%s:\n\n```text\n%s\n```\n", strings.TrimSuffix("JSON output, "+o.when, ", "),
-			jsonForm(reflect.TypeOf(o.value), ""))
+			jsonForm(o.form, ""))
 	}
-	return fmt.Sprintf("\n%s kevy %s\n\n```text\n%s```\n%s", heading, name, text, after)
+	return fmt.Sprintf("\n%s %s\n\n```text\n%s```\n%s", heading, c.path(), c.describe(groups), after)
 }
 
 // jsonForm describes what encoding/json makes of a type. A short object takes one line.

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/log"
@@ -83,7 +84,7 @@ func (t *tailer) run(ctx context.Context) error {
 	for _, shard := range shards {
 		req := feed.Request{Filter: t.filter(), Shard: uint64(shard), Block: tailBlock, Sum: new(uint32)}
 		if t.o.from != "" {
-			req.Cursor, *req.Sum, _ = parseFrom(t.o.from) // parseFeed has checked it
+			req.Cursor, *req.Sum, _ = parseFrom(t.o.from) // feedOptions.check has checked it
 		} else if shard < len(cursors) {
 			req.Cursor = cursors[shard]
 		}
@@ -95,7 +96,7 @@ func (t *tailer) run(ctx context.Context) error {
 
 // awaitServer waits until the server answers, and sets sinceMS.
 func (t *tailer) awaitServer(ctx context.Context, c *feedclient.Client) error {
-	var backoff feedclient.Backoff
+	var backoff retry.Backoff
 	for said := false; ctx.Err() == nil; backoff.Wait(ctx) {
 		now, err := c.Time(ctx)
 		if !feedclient.Temporary(err) {
@@ -112,7 +113,7 @@ func (t *tailer) awaitServer(ctx context.Context, c *feedclient.Client) error {
 
 // persist calls request until it succeeds or fails for good. It reports a lost connection once.
 func (t *tailer) persist(ctx context.Context, c *feedclient.Client, request func() error) error {
-	var backoff feedclient.Backoff
+	var backoff retry.Backoff
 	for ; ; backoff.Wait(ctx) {
 		var err error
 		if backoff.Failing() { // the request may block, and the user should hear of the connection first
@@ -121,7 +122,7 @@ func (t *tailer) persist(ctx context.Context, c *feedclient.Client, request func
 			}
 		}
 		if err == nil {
-			backoff, err = feedclient.Backoff{}, request()
+			backoff, err = retry.Backoff{}, request()
 		}
 		if ctx.Err() != nil || !feedclient.Temporary(err) || errors.Is(err, errCluster) {
 			return errors.Join(ctx.Err(), err)

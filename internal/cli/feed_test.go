@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -27,8 +28,11 @@ type tail struct {
 
 func startTail(t *testing.T, s *proc.Server, args ...string) *tail {
 	t.Helper()
-	o, err := parseFeed(append([]string{"tail", "--addr", s.Addr}, args...))
-	if err != nil {
+	var o *feedOptions
+	c := feedCommand().verbs[0]
+	c.define = func(tl *tool) (func() error, func() int) { o = tailFlags(tl); return nil, nil }
+	tl, _, _ := c.newTool(streams{stderr: io.Discard})
+	if err := errors.Join(tl.parseFlags(append([]string{"--addr", s.Addr}, args...)), o.check(tl)); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())

@@ -1,29 +1,29 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"maps"
+	"os"
 	"os/signal"
 	"slices"
 	"syscall"
-	"time"
 
 	"github.com/spf13/pflag"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/base/words"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/migrate/clustercopy"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
-const importUsage = `Usage: kevy import FILE --to NEWDIR | --addr HOST:PORT  [flags]
-       kevy import --from redis://HOST:PORT --to NEWDIR | --addr HOST:PORT  [--follow]
+const importHelp = `Usage: kevy import FILE --to NEWDIR | --addr SERVER  [flags]
+       kevy import --from SERVER --to NEWDIR | --addr SERVER  [--follow]
 
 Copies the data of Redis or Valkey into a new data directory, or with --addr into a running kevy. FILE is
 an RDB file, an append-only file, or the directory of one.
@@ -36,25 +36,55 @@ to date until it is interrupted.
 
 With --from and --addr, each side may be a single server or any node of a cluster: Redis, Valkey or kevy.
 To switch, stop the writes at the source, wait for the line "in sync", and interrupt the import. --compare
-checks that both sides are equal.
+checks that both sides are equal. The flags for login and TLS apply to both sides, except where a URL
+says otherwise.
 
-` + loginUsage + `
 All databases keep their numbers, unless --db chooses one. What kevy does not have, such as data of modules,
 is refused: see --leave-out.
-
-Flags:
-%s
-Exit codes: 0 imported or checked, 1 not imported, 2 a wrong flag, 4 --compare has found differences.
 `
 
-// importFlags defines the flags of kevy import.
-func importFlags(o *fromredis.Options, from *string) *pflag.FlagSet {
-	fs := newFlags("import")
+const importExitCodes = `Exit codes: 0 imported or checked, 1 not imported, 2 a wrong flag, 4 --compare has found differences.
+`
+
+func importCommand() *command {
+	return &command{
+		name: "import", summary: "copy the data of Redis or Valkey, from files or a running server",
+		help: importHelp, exitCodes: importExitCodes,
+		outputs: []jsonOutput{
+			prints[fromredis.Result]("from files, or into a directory"),
+			prints[clustercopy.Result]("with --from and --addr"),
+			prints[clustercopy.Comparison]("with --compare"),
+		},
+		define: defineImport,
+	}
+}
+
+func defineImport(t *tool) (check func() error, run func() int) {
+	var o fromredis.Options
+	var servers serverImport
+	t.importFlags(&o)
+	servers.addFlags(t.flags)
+
+	check = func() error {
+		if err := checkImport(&o, t.flags, t.value("from")); err != nil {
+			return err
+		}
+		if err := t.importServers(&o); err != nil {
+			return err
+		}
+		return servers.check(&o)
+	}
+	return check, func() int { return t.importData(o, &servers) }
+}
+
+// importFlags declares the flags of all imports.
+func (t *tool) importFlags(o *fromredis.Options) {
+	fs := t.flags
 	fs.StringVar(&o.AOF, "aof", "", "append-only file, its manifest or its directory, if it is not recognized as one")
-	fs.StringVar(from, "from", "", "URL of a running server; with --addr, of any node of a cluster")
+	t.serverFlag("from", "", "running `server` to copy; with --addr, any node of a cluster")
 	fs.StringVar(&o.To, "to", "", "data directory to make; must not exist or be empty")
 	fs.IntVar(&o.Shards, "shards", 0, "shards of the new directory (0: as many as CPUs, at most 16)")
-	fs.StringVar(&o.Addr, "addr", "", "running server, or any node of a cluster, to copy to instead of a new directory")
+	t.serverFlag("addr", "", "running `server`, or any node of a cluster, to copy to instead of a new directory")
 	fs.BoolVar(&o.Replace, "replace", false, "with --addr: also if it has keys; keys with the same name are replaced")
 	fs.IntVar(&o.DB, "db", 0, "copy only this database, as database 0")
 	fs.BoolVar(&o.Truncated, "truncated", false, "accept an append-only file that ends within a command or "+
@@ -63,12 +93,12 @@ func importFlags(o *fromredis.Options, from *string) *pflag.FlagSet {
 		"commands), and list it at the end")
 	fs.BoolVar(&o.DryRun, "dry-run", false, "only check the files, and show what they have")
 	fs.BoolVar(&o.Follow, "follow", false, "with --from: keep the copy up to date until interrupted")
-	return fs
+	t.lastWins("shards")
 }
 
 // checkImport checks the flags and completes the options.
 func checkImport(o *fromredis.Options, fs *pflag.FlagSet, from string) error {
-	sources := fs.NArg()
+	toServer, sources := fs.Changed("addr"), fs.NArg()
 	for _, s := range []string{o.AOF, from} {
 		if s != "" {
 			sources++
@@ -90,7 +120,7 @@ func checkImport(o *fromredis.Options, fs *pflag.FlagSet, from string) error {
 	switch {
 	case sources != 1:
 		return errors.New("name one source: a file, --aof PATH or --from URL")
-	case (o.To != "") == (o.Addr != "") && !(o.DryRun && o.To == ""):
+	case (o.To != "") == toServer && !(o.DryRun && o.To == ""):
 		return errors.New("name one target: --to DIR or --addr HOST:PORT")
 	case o.Shards < 0 || o.Shards > 32:
 		return fmt.Errorf("--shards %d: want 0 to 32", o.Shards)
@@ -100,7 +130,7 @@ func checkImport(o *fromredis.Options, fs *pflag.FlagSet, from string) error {
 		return errors.New("--follow goes with --from redis://host:port")
 	case o.Truncated && o.AOF == "":
 		return errors.New("--truncated goes with --aof")
-	case o.Replace && o.Addr == "":
+	case o.Replace && !toServer:
 		return errors.New("--replace goes with --addr")
 	}
 
@@ -108,41 +138,35 @@ func checkImport(o *fromredis.Options, fs *pflag.FlagSet, from string) error {
 	if from != "" && o.DryRun {
 		return errors.New("--dry-run goes with a file")
 	}
-	if o.Addr != "" {
-		a, err := parseHostPort(o.Addr)
-		if err != nil {
-			return fmt.Errorf("--addr %w", err)
-		}
-		o.Addr, o.ConnectTo = a.addr, a.connectTo
-	}
-
-	if from == "" {
-		return nil
-	}
-	if !isServer(from) {
-		return errors.New("--from: want redis://[[user]:password@]host[:port] (rediss: TLS)")
-	}
-	m, err := (&restoreOptions{from: from}).mirror()
-	if err != nil {
-		return err
-	}
-	o.From = &fromredis.Source{Endpoint: client.Endpoint{Addr: m.Addr, User: m.User, Password: m.Password, Dial: m.Dial}}
 	return nil
 }
 
-// importCommand runs kevy import.
-func importCommand(args []string, stdout, stderr io.Writer) int {
-	var o fromredis.Options
-	var from string
-	t := &tool{name: "kevy import", usage: importUsage, stdout: stdout, stderr: stderr}
-	fs := importFlags(&o, &from)
-	var servers serverImport
-	servers.addFlags(fs)
-	check := func() error { return cmp.Or(checkImport(&o, fs, from), servers.check(&o, from)) }
-	if done, code := t.parse(fs, args, check); done {
-		return code
+// importServers completes the options with the servers in --from and --addr.
+func (t *tool) importServers(o *fromredis.Options) (err error) {
+	if file, err := os.Stat(t.value("from")); err == nil && file.Mode()&os.ModeSocket == 0 {
+		return errors.New("--from names a server: give a file without a flag, or write redis://HOST")
 	}
 
+	var source, target client.Endpoint
+	switch from, to := t.flags.Changed("from"), t.flags.Changed("addr"); {
+	case from && to:
+		source, target, err = t.twoServers("from", "addr")
+	case from:
+		source, err = t.endpoint("from")
+	case to:
+		target, err = t.endpoint("addr")
+	}
+	if source.Addr != "" {
+		o.From = &fromredis.Source{Endpoint: source}
+	}
+	if target.Addr != "" {
+		o.Addr, o.ConnectTo = target.Addr, target.ConnectTo
+	}
+	return err
+}
+
+// importData runs kevy import.
+func (t *tool) importData(o fromredis.Options, servers *serverImport) int {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	if servers.copy != nil {
@@ -158,8 +182,7 @@ func importCommand(args []string, stdout, stderr io.Writer) int {
 	o.Based = func(r *fromredis.Result) {
 		stopWatch()
 		stopWatch = func() {}
-		source := serverAddr{addr: o.From.Addr, user: o.From.User, password: o.From.Password, dial: o.From.Dial}
-		noteOneGroup(ctx, t.stderr, t.name, source, "With --addr in place of --to, all keys are copied.")
+		t.noteOneGroup(ctx, o.From.Endpoint, "With --addr in place of --to, all keys are copied.")
 		if !o.Follow {
 			close(said)
 			return
@@ -185,8 +208,6 @@ func importCommand(args []string, stdout, stderr io.Writer) int {
 
 // saySourceLag prints how far the import is behind the server, until ctx ends.
 func (t *tool) saySourceLag(ctx context.Context, s *fromredis.Source) {
-	tick := time.NewTicker(lagEvery)
-	defer tick.Stop()
 	for {
 		lag, err := s.Lag(ctx)
 		_, commands, resumed := s.Status()
@@ -199,9 +220,7 @@ func (t *tool) saySourceLag(ctx context.Context, s *fromredis.Source) {
 			fmt.Fprintf(t.stderr, "behind: %d %s; %d commands applied, %d reconnects\n", lag.N, lag.Unit,
 				commands, resumed)
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if retry.Sleep(ctx, lagEvery) != nil {
 			return
 		}
 	}

@@ -27,10 +27,10 @@ func (s *serverImport) addFlags(fs *pflag.FlagSet) {
 		"functions")
 }
 
-// check checks the flags. checkImport has completed the options.
-func (s *serverImport) check(o *fromredis.Options, from string) error {
+// check checks the flags. importServers has completed the options.
+func (s *serverImport) check(o *fromredis.Options) error {
 	switch {
-	case from == "" || o.Addr == "":
+	case o.From == nil || o.Addr == "":
 		if s.overwrite || s.compare {
 			return errors.New("--overwrite and --compare go with --from and --addr")
 		}
@@ -40,13 +40,9 @@ func (s *serverImport) check(o *fromredis.Options, from string) error {
 	case s.compare && (o.Follow || s.overwrite):
 		return errors.New("--compare only reads: it takes neither --follow nor --overwrite")
 	}
-	source, err := parseServer(from)
-	if err != nil {
-		return fmt.Errorf("--from: %w", err)
-	}
 	s.copy = &clustercopy.Copy{
 		Options: clustercopy.Options{
-			Source: clustercopy.Side{Addr: source.addr, Connect: source.connectTo},
+			Source: clustercopy.Side{Addr: o.From.Addr, Connect: o.From.ConnectTo},
 			Target: clustercopy.Side{Addr: o.Addr, Connect: o.ConnectTo},
 			Chosen: o.Chosen, DB: o.DB, LeaveOut: o.LeaveOut,
 		},

@@ -37,8 +37,9 @@ func TestImportFlags(t *testing.T) {
 		"--from redis://h --to d --compare":     "go with --from and --addr",
 		"--from redis://h --addr x:1 --replace": "takes --overwrite",
 		"--from redis://h --addr x:1 --compare --follow": "--compare only reads",
-		"--from http://h --to d":                         "--from: want redis://",
-		"--from redis://h/1 --to d":                      "--from: redis://h/1: want",
+		"--from http://h --to d":                         `--from: "http://h": want`,
+		"--from redis://h/1 --to d":                      "want redis://",
+		"--from FILE --to d":                             "--from names a server",
 		"--from redis://h --to d --nought":               "unknown flag",
 	} {
 		code, _, errs := kevy(append([]string{"import"}, strings.Fields(strings.ReplaceAll(line, "FILE", file))...)...)

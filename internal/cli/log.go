@@ -3,66 +3,50 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 
 	"github.com/kevydb/kevy/internal/history"
 )
 
-const logUsage = `Usage: kevy log list DIR [flags]
-       kevy log dump DIR [flags]
+const logHelp = `Usage: kevy log list|dump DIR [flags]
 
-list shows which moments of a data directory can be restored, and the files behind them. dump prints
-the changes in its log. DIR is only read, so a server may be using it. It can also be the URL of an
-archive: file:///dir or s3://bucket/prefix.
-
-kevy log list --help and kevy log dump --help list the flags.
+Reads the log of a data directory. DIR is only read, so a server may be using it. It can also be the URL
+of an archive: file:///dir or s3://bucket/prefix.
 `
 
-const logListUsage = `Usage: kevy log list DIR [flags]
+const logListHelp = `Usage: kevy log list DIR [flags]
 
 Shows for each shard the segments of the log and its generations, then the snapshot sets, and the times
 that can be restored. It reads only the beginning of each file; kevy verify finds all damage. Times are
 in the time zone of your shell (TZ).
-
-Flags:
-%s
-Exit codes: 0 listed, 1 the directory can't be read, 2 a wrong flag.
 `
 
-// logCommand runs kevy log.
-func logCommand(args []string, stdout, stderr io.Writer) int {
-	if len(args) > 0 {
-		switch args[0] {
-		case "list":
-			return logList(args[1:], stdout, stderr)
-		case "dump":
-			return logDump(args[1:], stdout, stderr)
-		case "-h", "--help":
-			fmt.Fprint(stdout, logUsage)
-			return exitOK
-		}
+const logListExitCodes = `Exit codes: 0 listed, 1 the directory can't be read, 2 a wrong flag.
+`
+
+func logCommand() *command {
+	list := &command{
+		name: "list", summary: "show which points in time can be restored",
+		help: logListHelp, exitCodes: logListExitCodes, outputs: []jsonOutput{prints[history.Listing]("")},
+		define: func(t *tool) (func() error, func() int) { return t.oneDir, t.listLog },
 	}
-	fmt.Fprint(stderr, "kevy log: want list or dump\n\n", logUsage)
-	return exitUsage
+	return &command{
+		name: "log", summary: "read the log of a data directory", help: logHelp,
+		verbs: []*command{list, logDumpCommand()},
+	}
 }
 
-// oneDir returns the single argument, which names a directory or an archive.
-func oneDir(args []string) (string, error) {
-	if len(args) != 1 || args[0] == "" {
-		return "", errors.New("want one argument: the data directory")
+// oneDir wants a single argument, which names a directory or an archive.
+func (t *tool) oneDir() error {
+	if t.flags.NArg() != 1 || t.flags.Arg(0) == "" {
+		return errors.New("want one argument: the data directory")
 	}
-	return args[0], nil
+	return nil
 }
 
-// logList runs kevy log list.
-func logList(args []string, stdout, stderr io.Writer) int {
-	var dir string
-	t := &tool{name: "kevy log list", usage: logListUsage, stdout: stdout, stderr: stderr}
-	fs := newFlags("list")
-	if done, code := t.parse(fs, args, func() (err error) { dir, err = oneDir(fs.Args()); return err }); done {
-		return code
-	}
+// listLog runs kevy log list.
+func (t *tool) listLog() int {
+	dir := t.flags.Arg(0)
 	h, done, err := openHistory(dir)
 	if err != nil {
 		return t.fail(err)

@@ -2,19 +2,17 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"strconv"
-
-	"github.com/spf13/pflag"
 
 	"github.com/kevydb/kevy/internal/base/words"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/log"
 )
 
-const logDumpUsage = `Usage: kevy log dump DIR [flags]
+const logDumpHelp = `Usage: kevy log dump DIR [flags]
 
 Prints the changes in the log, beginning with the oldest one on the disk. Changes of several shards are
 in the order of their times, and those of one transaction stay together.
@@ -26,10 +24,9 @@ in the order of their times, and those of one transaction stay together.
 Older changes may exist only as a snapshot. A server that runs these commands later also loses each key
 whose first TTL has run out by then, even if a later command extends it. To copy all keys into an empty Redis:
   kevy diff DIR@empty @latest --format resp | redis-cli --pipe
+`
 
-Flags:
-%s
-Exit codes: 0 printed, 1 the log can't be read (what was printed before is right), 2 a wrong flag.
+const logDumpExitCodes = `Exit codes: 0 printed, 1 the log can't be read (what was printed before is right), 2 a wrong flag.
 `
 
 type dumpFlags struct {
@@ -38,15 +35,30 @@ type dumpFlags struct {
 	db                       dbFlag
 }
 
-func logDumpFlags(o *dumpFlags) *pflag.FlagSet {
-	fs := newFlags("dump")
+func logDumpCommand() *command {
+	return &command{
+		name: "dump", summary: "print the changes in the log",
+		help: logDumpHelp, exitCodes: logDumpExitCodes, outputs: []jsonOutput{prints[change]("one line for each change")},
+		define: defineLogDump,
+	}
+}
+
+func defineLogDump(t *tool) (check func() error, run func() int) {
+	o, fs := new(dumpFlags), t.flags
 	fs.StringVar(&o.from, "from", "", "cursor of the first change to print, GENERATION:OFFSET, with --shard")
 	fs.StringVar(&o.to, "to", "", "cursor of the first change not to print, with --shard")
 	fs.StringVar(&o.prefix, "prefix", "", "only changes of keys with this prefix, and those of several keys")
 	fs.Var(&o.db, "db", "only changes of this database, and FLUSHALL")
 	fs.StringVar(&o.format, "format", "text", "text, json or resp")
 	fs.IntVar(&o.shard, "shard", -1, "only this shard; default: all")
-	return fs
+	t.lastWins("format")
+
+	var opts history.DumpOptions
+	check = func() (err error) {
+		opts, err = o.options()
+		return cmp.Or(t.oneDir(), err)
+	}
+	return check, func() int { return t.dumpLog(o, opts) }
 }
 
 // options checks the flags and translates them.
@@ -71,23 +83,9 @@ func (o *dumpFlags) options() (d history.DumpOptions, err error) {
 	return d, nil
 }
 
-// logDump runs kevy log dump.
-func logDump(args []string, stdout, stderr io.Writer) int {
-	var o dumpFlags
-	var dir string
-	var opts history.DumpOptions
-	t := &tool{name: "kevy log dump", usage: logDumpUsage, stdout: stdout, stderr: stderr}
-	fs := logDumpFlags(&o)
-	if done, code := t.parse(fs, args, func() (err error) {
-		if dir, err = oneDir(fs.Args()); err != nil {
-			return err
-		}
-		opts, err = o.options()
-		return err
-	}); done {
-		return code
-	}
-
+// dumpLog runs kevy log dump.
+func (t *tool) dumpLog(o *dumpFlags, opts history.DumpOptions) int {
+	dir := t.flags.Arg(0)
 	if t.json {
 		o.format = "json"
 	}
@@ -105,18 +103,18 @@ func logDump(args []string, stdout, stderr io.Writer) int {
 	}
 
 	if o.format == "resp" && opts.From == nil && !h.FromFirst() {
-		fmt.Fprintf(stderr, "%s: note: the log on disk does not go back to the first frame, so these commands alone do "+
+		fmt.Fprintf(t.stderr, "%s: note: the log on disk does not go back to the first frame, so these commands alone do "+
 			"not make the whole state: kevy diff %s@empty @latest --format resp prints all keys\n", t.name, words.ForShell(dir))
 	}
 
 	opts.Meter = &t.meter
 	stop := func() {}
-	if _, both := terminal(stdout); !both { // progress lines between the lines of the dump would be confusing
+	if _, both := terminal(t.stdout); !both { // progress lines between the lines of the dump would be confusing
 		stop = t.watch()
 	}
 
-	out := bufio.NewWriterSize(stdout, 64<<10)
-	db := 0 // that the commands of --format resp have selected
+	out := bufio.NewWriterSize(t.stdout, 64<<10)
+	db := noDatabase // that the commands of --format resp have selected
 	err = h.Dump(opts, func(d *history.Dumped) error {
 		if o.format == "resp" {
 			return writeCommand(out, d, &db)
@@ -139,15 +137,25 @@ func writeCommand(w *bufio.Writer, d *history.Dumped, selected *int) error {
 	if d.Twin {
 		return nil
 	}
-	if db := d.Database(); db != *selected {
-		*selected = db
-		number := strconv.Itoa(db)
-		if _, err := fmt.Fprintf(w, "*2\r\n$6\r\nSELECT\r\n$%d\r\n%s\r\n", len(number), number); err != nil {
-			return err
-		}
+	if _, err := w.Write(appendSelect(w.AvailableBuffer(), selected, d.Database())); err != nil {
+		return err
 	}
 	_, err := w.Write(d.Payload)
 	return err
+}
+
+// noDatabase is the selected database before the first SELECT. So commands always begin with one,
+// whichever database the connection that gets them has selected.
+const noDatabase = -1
+
+// appendSelect appends the command that selects db, unless db is selected.
+func appendSelect(dst []byte, selected *int, db int) []byte {
+	if db == *selected {
+		return dst
+	}
+	*selected = db
+	number := strconv.Itoa(db)
+	return fmt.Appendf(dst, "*2\r\n$6\r\nSELECT\r\n$%d\r\n%s\r\n", len(number), number)
 }
 
 // writeDumped writes one frame as a line of text or of JSON.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +12,11 @@ import (
 )
 
 func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
+
+// run runs one command line in this process, with an empty standard input.
+func run(args []string, stdout, stderr io.Writer) int {
+	return runKevy(args, streams{strings.NewReader(""), stdout, stderr})
+}
 
 func TestCommandLine(t *testing.T) {
 	bad := filepath.Join(t.TempDir(), "bad.toml")
@@ -26,9 +32,9 @@ func TestCommandLine(t *testing.T) {
 		"--version":       {[]string{"--version"}, exitOK, "kevy dev (commit ", ""},
 		"help":            {[]string{"help"}, exitOK, "Exit codes:", ""},
 		"serve help":      {[]string{"serve", "--help"}, exitOK, "--feed-buffer-size", ""},
-		"help of default": {[]string{"--help"}, exitOK, "[everysec|always|no]", ""},
+		"help of default": {[]string{"--port", "1", "--help"}, exitOK, "[everysec|always|no]", ""},
 		"other commands":  {[]string{"--help"}, exitOK, "\n  restore ", ""},
-		"feed help":       {[]string{"feed", "--help"}, exitOK, "--prefix", ""},
+		"feed help":       {[]string{"feed", "--help"}, exitOK, "\n  relay ", ""},
 		"unknown command": {[]string{"sreve"}, exitUsage, "", `unknown command "sreve"`},
 		"unknown flag":    {[]string{"--prot", "1"}, exitUsage, "", "--prot"},
 		"bad value":       {[]string{"serve", "--port", "x"}, exitUsage, "", "flag --port: "},
@@ -53,11 +59,9 @@ func TestCommandLine(t *testing.T) {
 // TestHelpOfCommand checks that kevy help COMMAND prints what COMMAND --help prints, and never runs
 // the command.
 func TestHelpOfCommand(t *testing.T) {
-	lines := []string{"log", "feed", "snapshot prune", "bench feed", "bench feed drain"}
-	for _, c := range subcommands() {
-		lines = append(lines, c.name)
-	}
-	for _, line := range lines {
+	var lines []string
+	tree().walk(func(c *command) { lines = append(lines, strings.TrimPrefix(c.path(), "kevy ")) })
+	for _, line := range lines[1:] {
 		words := strings.Fields(line)
 		_, want, _ := kevy(append(words, "--help")...)
 		code, got, errs := kevy(append([]string{"help"}, words...)...)
@@ -98,7 +102,8 @@ func TestProgramNames(t *testing.T) {
 		{"kevy", []string{"./none.toml"}, exitUsage, "none.toml: no such file"},
 	} {
 		var out bytes.Buffer
-		if code := runAs(tc.program, tc.args, &out, &out); code != tc.code || !strings.Contains(out.String(), tc.want) {
+		code := runAs(tc.program, tc.args, streams{nil, &out, &out})
+		if code != tc.code || !strings.Contains(out.String(), tc.want) {
 			t.Errorf("%s %q: exit code %d, %s", tc.program, tc.args, code, out.String())
 		}
 	}

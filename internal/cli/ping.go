@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -16,18 +17,16 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 )
 
-const pingUsage = `Usage: kevy ping [flags]
+const pingHelp = `Usage: kevy ping [flags]
 
 Sends PING to a server, for the health checks of containers. An error reply counts as an answer, for
 example if a password is missing. So a health check never restarts a server that still serves reads.
 
 Without --addr, it asks the server that the environment configures: KEVY_PORT and KEVY_BIND, else
 KEVY_UNIXSOCKET, else KEVY_TLS_PORT, or the same settings in the file that KEVY_CONFIG names.
+`
 
-` + loginUsage + `
-Flags:
-%s
-Exit codes: 0 the server answers, 1 it does not or is still loading its data, 2 a wrong flag.
+const pingExitCodes = `Exit codes: 0 the server answers, 1 it does not or is still loading its data, 2 a wrong flag.
 `
 
 // pingAnswer is the output of --json.
@@ -35,34 +34,36 @@ type pingAnswer struct {
 	Answer string `json:"answer"`
 }
 
-// ping runs kevy ping.
-func ping(args []string, stdout, stderr io.Writer) int {
-	var (
-		t      = &tool{name: "kevy ping", usage: pingUsage, stdout: stdout, stderr: stderr}
-		fs     = newFlags("ping")
-		flags  serverFlags
-		server serverAddr
-		limit  time.Duration
-	)
-	flags.add(fs, "127.0.0.1:6379", "server to ask")
-	fs.DurationVar(&limit, "time", 5*time.Second, "how long to wait for the answer")
-	done, code := t.parse(fs, args, func() (err error) {
-		if fs.NArg() > 0 {
-			return fmt.Errorf("unexpected argument %q", fs.Arg(0))
-		}
-		if limit <= 0 {
+func pingCommand() *command {
+	return &command{
+		name: "ping", summary: "ask whether a server answers, for health checks",
+		help: pingHelp, exitCodes: pingExitCodes, outputs: []jsonOutput{prints[pingAnswer]("")},
+		define: definePing,
+	}
+}
+
+func definePing(t *tool) (check func() error, run func() int) {
+	t.serverFlag("addr", defaultServer, "`server` to ask")
+	t.alias("user", "login-user")
+	limit := t.flags.Duration("time", 5*time.Second, "how long to wait for the answer")
+	t.lastWins("time")
+
+	var server client.Endpoint
+	check = func() (err error) {
+		if *limit <= 0 {
 			return errors.New("--time must be above 0")
 		}
-		if server, err = flags.server(fs); err == nil && !fs.Changed("addr") {
-			server.followEnvironment()
+		if server, err = t.endpoint("addr"); err == nil && !t.flags.Changed("addr") && server.Dial == nil {
+			server = followEnvironment(server)
 		}
-		return err
-	})
-	if done {
-		return code
+		return cmp.Or(t.noArguments(), err)
 	}
+	return check, func() int { return t.ping(server, *limit) }
+}
 
-	answer, err := server.ping(limit)
+// ping runs kevy ping.
+func (t *tool) ping(server client.Endpoint, limit time.Duration) int {
+	answer, err := sendPing(server, limit)
 	if strings.HasPrefix(answer, "LOADING") {
 		err = errors.New(answer)
 	}
@@ -72,27 +73,27 @@ func ping(args []string, stdout, stderr io.Writer) int {
 	return t.print(pingAnswer{answer}, func() []byte { return []byte(answer + "\n") })
 }
 
-// followEnvironment points a at the server that starts with this process's environment. The health
+// followEnvironment points e at the server that starts with this process's environment. The health
 // check of a container gets that environment, and no flags.
-func (a *serverAddr) followEnvironment() {
+func followEnvironment(e client.Endpoint) client.Endpoint {
 	cfg, err := config.Load(nil, os.Environ(), io.Discard)
 	if err != nil {
-		return // no server starts with this environment, so it is a client's: keep the default
+		return e // no server starts with this environment, so it is a client's: keep the default
 	}
 	host := localHost(cfg.Bind)
 	switch {
 	case cfg.Port != 0 && host != "":
-		a.addr = net.JoinHostPort(host, fmt.Sprint(cfg.Port))
+		e.Addr = net.JoinHostPort(host, fmt.Sprint(cfg.Port))
 	case cfg.UnixSocket != "":
-		a.addr = cfg.UnixSocket
-		a.dial = func(ctx context.Context, path string) (net.Conn, error) {
+		e.Addr = cfg.UnixSocket
+		e.Dial = func(ctx context.Context, path string) (net.Conn, error) { // the path may be relative
 			return new(net.Dialer).DialContext(ctx, "unix", path)
 		}
 	default:
 		// A server's certificate rarely names the loopback address, so it is not verified. For that
 		// reason the password is not sent either: NOAUTH is an answer too.
-		*a = serverAddr{addr: net.JoinHostPort(host, fmt.Sprint(cfg.TLSPort))}
-		a.dial = func(ctx context.Context, addr string) (net.Conn, error) {
+		e = client.Endpoint{Addr: net.JoinHostPort(host, fmt.Sprint(cfg.TLSPort))}
+		e.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 			own, err := (&client.TLS{Cert: cfg.TLSCert, Key: cfg.TLSKey, Protocols: cfg.TLSProtocols}).Common()
 			if err != nil {
 				return nil, err
@@ -101,6 +102,7 @@ func (a *serverAddr) followEnvironment() {
 			return (&tls.Dialer{Config: own}).DialContext(ctx, "tcp", addr)
 		}
 	}
+	return e
 }
 
 // localHost returns an address at which this machine reaches a server with the setting bind, or ""
@@ -120,12 +122,12 @@ func localHost(bind []string) string {
 	}
 }
 
-// ping returns the server's reply to PING. The reply may be an error.
-func (a *serverAddr) ping(limit time.Duration) (string, error) {
+// sendPing returns the server's reply to PING. The reply may be an error.
+func sendPing(e client.Endpoint, limit time.Duration) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	var reply client.Error
-	c, err := a.connect(ctx)
+	c, err := e.Connect(ctx)
 	if errors.As(err, &reply) {
 		return string(reply), nil
 	}
@@ -138,7 +140,7 @@ func (a *serverAddr) ping(limit time.Duration) (string, error) {
 		return string(reply), nil
 	}
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", a.addr, err)
+		return "", fmt.Errorf("%s: %w", e.Addr, err)
 	}
 	return fmt.Sprint(v), nil
 }

@@ -66,21 +66,3 @@ func TestFreshVolume(t *testing.T) {
 		t.Errorf("a directory with a file: %d %s", code, errs)
 	}
 }
-
-// TestServerURLs checks that valkey:// means the same as redis://.
-func TestServerURLs(t *testing.T) {
-	for text, tls := range map[string]bool{
-		"redis://u:p@h:7": false, "valkey://u:p@h:7": false, "rediss://u:p@h:7": true, "valkeys://u:p@h:7": true,
-		"VALKEY://u:p@h:7": false,
-	} {
-		a, err := parseHostPort(text)
-		if err != nil || a.addr != "h:7" || a.user != "u" || a.password != "p" || (a.dial != nil) != tls || !isServer(text) {
-			t.Errorf("%s: %+v %v", text, a, err)
-		}
-	}
-	for _, text := range []string{"http://h:7", "h:7", "valkeyx://h"} {
-		if isServer(text) {
-			t.Errorf("%s is taken for the URL of a server", text)
-		}
-	}
-}

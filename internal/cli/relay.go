@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/daemon"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/relay"
@@ -23,20 +24,20 @@ import (
 	"github.com/kevydb/kevy/internal/server/listen"
 )
 
-const relayUsage = `Usage: kevy feed relay --from SERVER --to URL [flags]
+const relayHelp = `Usage: kevy feed relay --from SERVER --to URL [flags]
 
 Sends the changes of a server to another system, the sink. The relay commits its position together
 with the events, and continues there after a restart. It waits for a server or a sink that is down.
 Given any node of a cluster, it sends the changes of all replica groups.
 
-` + loginUsage + `
 A setting can be given as a flag, as an environment variable (KEVY_RELAY_ON_GAP=copy), or in the file
 that --config or KEVY_RELAY_CONFIG names (on_gap = "copy"). The first of these wins. Several servers or
 prefixes are an array in the file, and lines in a variable.
 
-Flags:
-%s
-Exit codes:
+The flags for login and TLS are those of the server, and may begin with from-, as in --from-password.
+`
+
+const relayExitCodes = `Exit codes:
   0  stopped by SIGTERM or SIGINT, or --check has found no problem
   1  the server or the sink can't be used, for example because of a wrong password
   2  a wrong flag, environment variable or configuration file
@@ -45,12 +46,21 @@ Exit codes:
   5  an event was rejected (--on-reject)
 `
 
-// relayCommand runs kevy feed relay.
-func relayCommand(args []string, stdout, stderr io.Writer) int {
+func relayCommand() *command {
+	return &command{
+		name: "relay", summary: "send the changes to PostgreSQL, Kafka, NATS, a search index, a webhook or a file",
+		help: relayHelp, exitCodes: relayExitCodes,
+		rawFlags: func() []config.FlagGroup { return splitLoginFlags(settings.Flags()) },
+		runRaw:   relayChanges,
+	}
+}
+
+// relayChanges runs kevy feed relay.
+func relayChanges(c *command, args []string, std streams) int {
+	stdout, stderr := std.stdout, std.stderr
 	s, err := settings.Load(args, os.Environ(), relaySinks)
 	if errors.Is(err, pflag.ErrHelp) {
-		fmt.Fprintf(stdout, relayUsage, flagHelp(settings.Flags()))
-		return exitOK
+		return c.printHelp(std)
 	}
 	var to sink.Sink
 	if err == nil {
@@ -89,6 +99,9 @@ func openRelay(s *settings.Settings, stdout, stderr io.Writer) (sink.Sink, error
 		return nil, err
 	}
 	logger := daemon.NewLogger(stderr, s.LogFormat, slog.LevelInfo)
+	for _, flag := range s.Repeated {
+		logger.Warn("a flag is given twice, and the last value counts", "flag", flag)
+	}
 	s.Relay.Dial, s.Relay.Cluster, s.Relay.Log = from.Dial, feedclient.NewCluster(from), logger
 	s.Target.Stdout, s.Target.Log = stdout, logger
 
@@ -98,6 +111,19 @@ func openRelay(s *settings.Settings, stdout, stderr io.Writer) (sink.Sink, error
 	}
 	s.From = strings.Split(from.String(), ",") // without passwords
 	return to, nil
+}
+
+// newRelaySource returns the servers in --from.
+func newRelaySource(s *settings.Settings) (*feedclient.Servers, error) {
+	from := &feedclient.Servers{ClientName: "relay-" + s.Target.Name}
+	for _, text := range s.From {
+		server, err := s.Login.Endpoint(text)
+		if err != nil {
+			return nil, fmt.Errorf("--from: %w", err)
+		}
+		from.List = append(from.List, server)
+	}
+	return from, nil
 }
 
 // runRelay relays until ctx ends or the relay can't continue. With --check it only checks.

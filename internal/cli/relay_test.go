@@ -100,7 +100,7 @@ func sendLines(t *testing.T, c *wire.Conn, lines ...string) {
 func TestRelayUsage(t *testing.T) {
 	for line, want := range map[string]string{
 		"--to -":                                        "--from is missing",
-		"--from nowhere --to -":                         "want host:port",
+		"--from 6379 --to -":                            "want host:port",
 		"--from :sesame@127.0.0.1:1 --to -":             "not a server's URL",
 		"--from redis://u:1/sesame@127.0.0.1 --to -":    "not a server's URL",
 		"--from redis://127.0.0.1:1?pass=sesame --to -": "not a server's URL",

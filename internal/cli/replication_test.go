@@ -65,7 +65,7 @@ func TestReplicaArchive(t *testing.T) {
 	}
 	to := filepath.Join(t.TempDir(), "restored")
 	var out, errs bytes.Buffer
-	if code := restore([]string{"--from", "file://" + place, "--to", to, "--latest"}, &out, &errs); code != exitOK {
+	if code := run([]string{"restore", "--from", "file://" + place, "--to", to, "--latest"}, &out, &errs); code != exitOK {
 		t.Fatalf("exit %d: %s%s", code, out.Bytes(), errs.Bytes())
 	}
 	if got := must(wire.DialT(t, proc.StartIn(t, to).Addr), "PREFIX.DIGEST", ""); got != want {
@@ -76,7 +76,7 @@ func TestReplicaArchive(t *testing.T) {
 // verifyRun runs kevy verify.
 func verifyRun(args ...string) (code int, stdout, stderr string) {
 	var out, errs bytes.Buffer
-	code = verify(args, &out, &errs)
+	code = run(append([]string{"verify"}, args...), &out, &errs)
 	return code, out.String(), errs.String()
 }
 
@@ -116,7 +116,7 @@ func TestVerifyReplica(t *testing.T) {
 		}
 	}
 	for _, args := range [][]string{
-		{"--replica", "nowhere"},
+		{"--replica", "6379"},
 		{"--replica", b.Addr, "dir"},
 		{"--replica", b.Addr, "--deep"},
 		{"--of", a.Addr, "dir"},

@@ -3,21 +3,22 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"time"
 
 	"github.com/spf13/pflag"
 
 	"github.com/kevydb/kevy/internal/base/words"
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/migrate/livecopy"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
 
-const restoreUsage = `Usage: kevy restore --from DIR --to NEWDIR [point] [flags]
-       kevy restore --from redis://HOST:PORT --to NEWDIR [--follow] [--prefix P]
+const restoreHelp = `Usage: kevy restore --from DIR --to NEWDIR [point] [flags]
+       kevy restore --from SERVER --to NEWDIR [--follow] [--prefix P]
        kevy restore --cluster --from URL... --to NEWDIR [--time T] [flags]
        kevy restore --from URL --rebuild-manifest [--dry-run]
 
@@ -41,21 +42,21 @@ archive-url of the nodes. Or repeat --from, with the archive or a data directory
 --time it takes the newest time that all archives have reached.
 
 From a running server it copies the keys as they are now. With --follow it then keeps the copy up to date
-until it is interrupted. Run the same command again to continue.
+until it is interrupted. Run the same command again to continue. A name without a port or a scheme is a
+directory here, so write redis://HOST for a server on the default port.
 
-` + loginUsage + `
 With --rebuild-manifest it restores from a directory that has lost its file MANIFEST, or it repairs an
 archive that has lost its object ARCHIVE. All other files must be there and undamaged.
+`
 
-Flags:
-%s
-Exit codes: 0 restored and checked, or planned; 1 not restored; 2 a wrong flag.
+const restoreExitCodes = `Exit codes: 0 restored and checked, or planned; 1 not restored; 2 a wrong flag.
 `
 
 // restoreOptions are the flags of kevy restore.
 type restoreOptions struct {
-	places       places // each --from
-	from, to     string // from is the last of places
+	places       []string        // each --from
+	from, to     string          // from is the first of places
+	server       client.Endpoint // has an address if from is a server
 	cluster      bool
 	sameCluster  bool
 	latest       bool
@@ -72,22 +73,35 @@ type restoreOptions struct {
 	follow       bool
 }
 
-// places is a flag that may be repeated. Its value is the last one.
-type places []string
-
-func (p *places) Set(place string) error { *p = append(*p, place); return nil }
-func (p *places) Type() string           { return "string" }
-
-func (p *places) String() string {
-	if len(*p) == 0 {
-		return ""
+func restoreCommand() *command {
+	return &command{
+		name: "restore", summary: "make a data directory with the state at a point in time",
+		help: restoreHelp, exitCodes: restoreExitCodes,
+		outputs: []jsonOutput{
+			prints[history.Restored]("from a directory or an archive"),
+			prints[livecopy.Result]("from a server"),
+			prints[history.RestoredCluster]("with --cluster"),
+			prints[archive.Rebuilt]("with --rebuild-manifest for an archive"),
+		},
+		define: defineRestore,
 	}
-	return (*p)[len(*p)-1]
 }
 
-func restoreFlags(o *restoreOptions) *pflag.FlagSet {
-	fs := newFlags("restore")
-	fs.Var(&o.places, "from", "data directory to restore from, or URL of an archive or a server")
+func defineRestore(t *tool) (check func() error, run func() int) {
+	o := new(restoreOptions)
+	o.addFlags(t.flags)
+	t.loginFlags()
+
+	var point history.Point
+	check = func() (err error) {
+		point, err = o.check(t)
+		return err
+	}
+	return check, func() int { return t.restore(o, point) }
+}
+
+func (o *restoreOptions) addFlags(fs *pflag.FlagSet) {
+	fs.StringArrayVar(&o.places, "from", nil, "`place` to restore from: a data directory, an archive's URL or a server")
 	fs.BoolVar(&o.cluster, "cluster", false, "restore all replica groups of a cluster")
 	fs.BoolVar(&o.sameCluster, "same-cluster", false, "restore one group with its slots, to replace it in its cluster")
 	fs.StringVar(&o.to, "to", "", "data directory to make; must not exist or be empty")
@@ -106,7 +120,6 @@ func restoreFlags(o *restoreOptions) *pflag.FlagSet {
 	fs.BoolVar(&o.rebuild, "rebuild-manifest", false, "the directory has lost its file MANIFEST, or the archive its "+
 		"object ARCHIVE")
 	fs.BoolVar(&o.follow, "follow", false, "from a server: keep the copy up to date until interrupted")
-	return fs
 }
 
 // point returns the point that the flags name. Without such a flag it is the latest state.
@@ -176,13 +189,18 @@ func cursorPoint(flag string, lists ...string) (history.Point, error) {
 }
 
 // check refuses flags that contradict each other, and returns the point.
-func (o *restoreOptions) check(fs *pflag.FlagSet) (point history.Point, err error) {
+func (o *restoreOptions) check(t *tool) (point history.Point, err error) {
 	if slices.Contains(o.places, "") {
 		return point, errors.New("--from is empty")
 	}
-	switch o.from = o.places.String(); {
-	case fs.NArg() > 0:
-		return point, fmt.Errorf("unexpected argument %q", fs.Arg(0))
+	if len(o.places) > 0 {
+		o.from = o.places[0]
+	}
+	switch {
+	case t.flags.NArg() > 0:
+		return point, t.noArguments()
+	case !o.cluster && slices.ContainsFunc(o.places, func(place string) bool { return place != o.from }):
+		return point, errors.New("--from is given twice with different values, and takes only one without --cluster")
 	case o.from == "":
 		return point, errors.New("--from is missing: name the data directory to restore from")
 	case o.to == "" && !o.dryRun && !o.rebuildsArchive():
@@ -202,7 +220,7 @@ func (o *restoreOptions) check(fs *pflag.FlagSet) (point history.Point, err erro
 		}
 		return point, err
 	}
-	if err := o.checkServer(); err != nil {
+	if err := o.checkServer(t); err != nil {
 		return point, err
 	}
 
@@ -213,28 +231,17 @@ func (o *restoreOptions) check(fs *pflag.FlagSet) (point history.Point, err erro
 }
 
 // restore runs kevy restore.
-func restore(args []string, stdout, stderr io.Writer) int {
-	var o restoreOptions
-	var point history.Point
-	t := &tool{name: "kevy restore", usage: restoreUsage, stdout: stdout, stderr: stderr}
-	fs := restoreFlags(&o)
-	if done, code := t.parse(fs, args, func() (err error) {
-		point, err = o.check(fs)
-		return err
-	}); done {
-		return code
-	}
-
+func (t *tool) restore(o *restoreOptions, point history.Point) int {
 	if o.cluster {
-		return t.restoreCluster(&o, point)
+		return t.restoreCluster(o, point)
 	}
-	if isServer(o.from) {
-		return restoreServer(t, &o)
+	if o.server.Addr != "" {
+		return t.restoreServer(o)
 	}
 	if o.rebuildsArchive() {
-		return t.rebuildArchive(&o)
+		return t.rebuildArchive(o)
 	}
-	return t.restoreDirectory(&o, point)
+	return t.restoreDirectory(o, point)
 }
 
 // restoreDirectory restores from a data directory or an archive.

@@ -5,13 +5,18 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
+	"os"
 	"os/signal"
 	"strings"
 	"syscall"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/base/words"
+	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/client/login"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/migrate/livecopy"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -21,15 +26,21 @@ import (
 // lagEvery is how often --follow reports how far the copy is behind.
 const lagEvery = 10 * time.Second
 
-// isServer reports whether --from is the URL of a server.
+// isServer reports whether --from names a server. A directory has precedence, so an address without
+// a scheme must be a socket, or have a port and be no file.
 func isServer(from string) bool {
-	scheme, _, ok := strings.Cut(from, "://")
-	_, known := serverSchemes[strings.ToLower(scheme)]
-	return ok && known
+	if strings.Contains(from, "://") {
+		return login.IsURL(from)
+	}
+	if file, err := os.Stat(from); err == nil {
+		return file.Mode()&os.ModeSocket != 0
+	}
+	_, port, err := net.SplitHostPort(from)
+	return err == nil && port != "" && !strings.Contains(from, "/") && login.Check(from) == nil
 }
 
 // checkServer refuses flags that do not work with the kind of source in --from.
-func (o *restoreOptions) checkServer() error {
+func (o *restoreOptions) checkServer(t *tool) (err error) {
 	if !isServer(o.from) {
 		if o.follow {
 			return errors.New("--follow goes with --from redis://host:port")
@@ -56,38 +67,28 @@ func (o *restoreOptions) checkServer() error {
 			return fmt.Errorf("%s goes with a data directory: of a server there is only what it has now", f.name)
 		}
 	}
-	_, err := o.mirror()
+	o.server, err = t.endpointAt("from", o.from)
 	return err
 }
 
 // mirror returns a Mirror that can reach the server in --from.
-func (o *restoreOptions) mirror() (*mirror.Mirror, error) {
-	a, err := parseServer(o.from)
-	if err != nil {
-		return nil, fmt.Errorf("--from: %w", err)
-	}
-	m := &mirror.Mirror{Addr: a.addr, User: a.user, Password: a.password}
+func (o *restoreOptions) mirror() *mirror.Mirror {
+	m := &mirror.Mirror{Addr: o.server.Addr, User: o.server.User, Password: o.server.Password, Dial: o.server.Dial}
 	m.Slots = slot.All().String() // a data directory is of one replica group
 	if o.prefix != "" {
 		m.Prefixes = []string{o.prefix}
 	}
-	if a.dial != nil {
-		m.Dial = a.dial
-	}
-	return m, nil
+	return m
 }
 
 // restoreServer runs kevy restore for a running server.
-func restoreServer(t *tool, o *restoreOptions) int {
-	m, err := o.mirror()
-	if err != nil {
-		return t.fail(err)
-	}
+func (t *tool) restoreServer(o *restoreOptions) int {
+	m := o.mirror()
 	m.Logger = slog.New(slog.NewTextHandler(t.stderr, nil))
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 
-	t.sayGroup(ctx, o.from)
+	t.sayGroup(ctx, o.server)
 
 	based := make(chan struct{})
 	said := make(chan struct{})
@@ -118,16 +119,12 @@ func restoreServer(t *tool, o *restoreOptions) int {
 }
 
 // sayGroup warns if the server has only a part of a cluster's keys. Errors are left to the copy.
-func (t *tool) sayGroup(ctx context.Context, from string) {
-	a, err := parseServer(from)
-	if err != nil {
-		return
-	}
-	m, err := feedclient.NewCluster(&feedclient.Servers{List: []feedclient.Server{a.feedServer()}}).Map(ctx)
+func (t *tool) sayGroup(ctx context.Context, server client.Endpoint) {
+	m, err := feedclient.NewCluster(&feedclient.Servers{List: []client.Endpoint{server}}).Map(ctx)
 	if err == nil && len(m.Topology.Groups) > 1 {
 		fmt.Fprintf(t.stderr, "warning: %s is a node of a cluster with %d replica groups. The copy gets only the keys of "+
 			"this node's group, with those that a move is copying to it. kevy restore --cluster restores all groups\n",
-			a.addr, len(m.Topology.Groups))
+			server.Addr, len(m.Topology.Groups))
 	}
 }
 
@@ -151,13 +148,9 @@ func (t *tool) sayLag(ctx context.Context, m *mirror.Mirror, based <-chan struct
 	case <-ctx.Done():
 		return
 	}
-	tick := time.NewTicker(lagEvery)
-	defer tick.Stop()
 	for {
 		fmt.Fprintln(t.stderr, lagLine(m.Status()))
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if retry.Sleep(ctx, lagEvery) != nil {
 			return
 		}
 	}

@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/client/login"
 )
 
 // TestPasswordNotInErrors checks that no part of a password is printed, even if the password makes
@@ -12,7 +14,7 @@ func TestPasswordNotInErrors(t *testing.T) {
 		"sec%ret", "sec/ret", "sec#ret", "sec?ret", "sec ret", "sec[ret", "sec:ret", "sec@ret", "%zz",
 	} {
 		for _, scheme := range []string{"redis", "rediss", "valkey"} {
-			_, err := parseServer(scheme + "://user:" + password + "@127.0.0.1:6379")
+			err := login.Check(scheme + "://user:" + password + "@127.0.0.1:6379")
 			if err == nil {
 				continue
 			}

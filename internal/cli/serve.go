@@ -3,23 +3,31 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/daemon"
 )
 
-// serve runs kevy serve.
-func serve(args []string, stdout, stderr io.Writer) int { return serveAs(false, args, stdout, stderr) }
+const serveExitCodes = `Exit codes: 0 stopped cleanly, 1 could not start or stop cleanly, 2 a wrong flag, environment variable or
+configuration file.
+`
 
-// serveAs runs the server. asRedis says that the program was called redis-server or valkey-server.
-func serveAs(asRedis bool, args []string, stdout, stderr io.Writer) int {
-	err := daemon.Serve(daemon.Options{Args: args, AsRedis: asRedis, Stdout: stdout, Stderr: stderr})
+func serveCommand() *command {
+	return &command{
+		name: "serve", summary: "run the server (the default)", help: config.Usage, exitCodes: serveExitCodes,
+		rawFlags: config.FlagGroups,
+		runRaw:   func(_ *command, args []string, s streams) int { return serve(false, args, s) },
+	}
+}
+
+// serve runs the server. asRedis says that the program was called redis-server or valkey-server.
+func serve(asRedis bool, args []string, s streams) int {
+	err := daemon.Serve(daemon.Options{Args: args, AsRedis: asRedis, Stdout: s.stdout, Stderr: s.stderr})
 	switch {
 	case err == nil:
 		return exitOK
-	case errors.Is(err, config.ErrHelp):
-		fmt.Fprint(stdout, "\n"+commandList())
+	case errors.Is(err, config.ErrHelp): // package config has printed the rest of the help
+		fmt.Fprint(s.stdout, "\n"+serveExitCodes)
 		return exitOK
 	case errors.Is(err, daemon.ErrSettings):
 		return exitUsage

@@ -4,13 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"math"
 	"path"
+	"slices"
 	"time"
 
 	"github.com/spf13/pflag"
 
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -18,101 +19,120 @@ import (
 	"github.com/kevydb/kevy/snapshot"
 )
 
-const snapshotUsage = `Usage: kevy snapshot list DIR [--json]
-       kevy snapshot create DIR | --addr HOST:PORT
-       kevy snapshot prune DIR | --addr HOST:PORT [--keep N] [--dry-run] [--json]
+const snapshotHelp = `Usage: kevy snapshot list DIR [flags]
+       kevy snapshot create|prune DIR [flags]
+       kevy snapshot create|prune --addr SERVER [flags]
 
-list shows the snapshots of a data directory, or of an archive (file:///dir, s3://bucket/prefix).
-create takes a snapshot. prune deletes the snapshots that are not needed, and says why the others stay.
-For a directory that a server is using, give create and prune the server's address instead. The server
-then also follows its own settings.
-
-` + loginUsage + `
-Flags:
-%s
-Exit codes: 0 done, 1 not done, or list found a snapshot that can't be read, 2 a wrong flag.
+Manages the snapshots of a data directory. For a directory that a server is using, give create and prune
+the server's address instead.
 `
+
+const snapshotListHelp = `Usage: kevy snapshot list DIR [flags]
+
+Shows the snapshots of a data directory, or of an archive (file:///dir, s3://bucket/prefix). DIR is only
+read, so a server may be using it.
+`
+
+const snapshotCreateHelp = `Usage: kevy snapshot create DIR [flags]
+       kevy snapshot create --addr SERVER [flags]
+
+Takes a snapshot of a data directory that is not in use, or asks a server to take one.
+`
+
+const snapshotPruneHelp = `Usage: kevy snapshot prune DIR [flags]
+       kevy snapshot prune --addr SERVER [flags]
+
+Deletes the snapshots that are not needed, and says why the others stay. DIR must not be in use. A server
+also follows its own settings.
+`
+
+const snapshotExitCodes = "Exit codes: 0 done, 1 not done, 2 a wrong flag.\n"
+
+// pruneFlags are the flags that only kevy snapshot prune obeys.
+var pruneFlags = []string{"dry-run", "keep", "keep-time", "log-keep-time"}
+
+func snapshotCommand() *command {
+	list := &command{
+		name: "list", summary: "show the snapshots of a directory or an archive", help: snapshotListHelp,
+		exitCodes: "Exit codes: 0 listed, 1 the directory or a snapshot can't be read, 2 a wrong flag.\n",
+		outputs:   []jsonOutput{prints[[]listedSet]("")}, define: defineSnapshot("list", (*tool).listSets),
+	}
+	create := &command{
+		name: "create", summary: "take a snapshot", help: snapshotCreateHelp, exitCodes: snapshotExitCodes,
+		outputs: []jsonOutput{prints[createdSet]("")}, define: defineSnapshot("create", (*tool).createSet),
+	}
+	prune := &command{
+		name: "prune", summary: "delete the snapshots that are not needed",
+		help: snapshotPruneHelp, exitCodes: snapshotExitCodes,
+		outputs: []jsonOutput{prints[[]snapshot.Decision]("")}, define: defineSnapshot("prune", (*tool).pruneSets),
+	}
+	return &command{
+		name: "snapshot", summary: "manage snapshots", help: snapshotHelp,
+		verbs: []*command{list, create, prune}, verbAfterFlags: true,
+	}
+}
 
 // snapshotOptions are the flags of kevy snapshot.
 type snapshotOptions struct {
 	verb, dir string
-	serverFlags
-	server serverAddr
-	dryRun bool
-	policy engine.SnapshotPolicy
+	server    client.Endpoint // has no address if dir is set
+	dryRun    bool
+	policy    engine.SnapshotPolicy
 }
 
-func snapshotFlags(o *snapshotOptions) *pflag.FlagSet {
-	fs := newFlags("snapshot")
-	o.add(fs, "", "server to do it, in place of a directory")
-	fs.BoolVar(&o.dryRun, "dry-run", false, "prune: only print what would be done")
-	fs.IntVar(&o.policy.Keep, "keep", 2, "prune: how many snapshots stay, the newest included")
-	fs.DurationVar(&o.policy.KeepTime, "keep-time", 0, "prune DIR: age up to which all snapshots stay")
-	fs.DurationVar(&o.policy.LogKeepTime, "log-keep-time", 0, "prune DIR: age up to which every state must stay "+
-		"restorable")
-	return fs
+// defineSnapshot returns command.define for a verb. Each verb knows the flags of all three, so that
+// its errors can say where a flag belongs. Its help shows only its own.
+func defineSnapshot(verb string, work func(*tool, *snapshotOptions) int) func(*tool) (func() error, func() int) {
+	return func(t *tool) (check func() error, run func() int) {
+		o, fs := &snapshotOptions{verb: verb}, t.flags
+		t.serverFlag("addr", "", "`server` to do it, in place of a directory")
+		t.alias("user", "login-user")
+		fs.BoolVar(&o.dryRun, "dry-run", false, "only print what would be done")
+		fs.IntVar(&o.policy.Keep, "keep", 2, "how many snapshots stay, the newest included")
+		fs.DurationVar(&o.policy.KeepTime, "keep-time", 0, "with DIR: age up to which all snapshots stay")
+		fs.DurationVar(&o.policy.LogKeepTime, "log-keep-time", 0, "with DIR: age up to which every state must stay "+
+			"restorable")
+		t.lastWins(pruneFlags...)
+		fs.VisitAll(func(f *pflag.Flag) {
+			f.Hidden = verb == "list" || verb == "create" && slices.Contains(pruneFlags, f.Name)
+		})
+
+		return func() error { return o.check(t) }, func() int {
+			if o.dir == "" {
+				t.noteOneGroup(context.Background(), o.server, "Each node has its own snapshots.")
+			}
+			return work(t, o)
+		}
+	}
 }
 
 // check reads the arguments and refuses flags that contradict them.
-func (o *snapshotOptions) check(fs *pflag.FlagSet) error {
-	o.verb, o.dir = fs.Arg(0), fs.Arg(1)
-	for _, name := range []string{"dry-run", "keep", "keep-time", "log-keep-time"} {
-		if fs.Changed(name) && (o.verb == "list" || o.verb == "create") {
+func (o *snapshotOptions) check(t *tool) (err error) {
+	fs := t.flags
+	for _, name := range pruneFlags {
+		if fs.Changed(name) && o.verb != "prune" {
 			return fmt.Errorf("--%s goes with prune", name)
 		}
 	}
 
-	switch {
-	case o.verb != "list" && o.verb != "create" && o.verb != "prune":
-		return errors.New("name a subcommand: kevy snapshot list|create|prune")
-	case fs.NArg() > 2:
-		return fmt.Errorf("unexpected argument %q", fs.Arg(2))
-	case o.verb == "list" && o.addr != "":
+	o.dir = fs.Arg(0)
+	switch onServer := fs.Changed("addr"); {
+	case fs.NArg() > 1:
+		return t.atMostArguments(1)
+	case o.verb == "list" && onServer:
 		return errors.New("--addr: list reads the directory, also of a server that runs")
-	case (o.dir == "") == (o.addr == ""):
+	case (o.dir != "") == onServer:
 		return errors.New("name a data directory, or a server with --addr")
 	case o.verb != "list" && archive.IsURL(o.dir):
 		return fmt.Errorf("%s: an archive takes and removes sets by itself", o.dir)
 	case o.policy.Keep < 1:
 		return fmt.Errorf("--keep %d: the newest set always stays", o.policy.Keep)
-	case o.addr != "" && (fs.Changed("keep-time") || fs.Changed("log-keep-time")):
+	case onServer && (fs.Changed("keep-time") || fs.Changed("log-keep-time")):
 		return errors.New("--keep-time and --log-keep-time are for directories: a server has its configuration")
+	case onServer:
+		o.server, err = t.endpoint("addr")
 	}
-
-	if o.addr == "" {
-		return nil
-	}
-	var err error
-	o.server, err = o.serverFlags.server(fs)
 	return err
-}
-
-// snapshotCommand runs kevy snapshot.
-func snapshotCommand(args []string, stdout, stderr io.Writer) int {
-	t := &tool{name: "kevy snapshot", usage: snapshotUsage, stdout: stdout, stderr: stderr}
-	var o snapshotOptions
-	fs := snapshotFlags(&o)
-	if done, code := t.parse(fs, args, func() error { return o.check(fs) }); done {
-		return code
-	}
-
-	if o.addr != "" {
-		noteOneGroup(context.Background(), stderr, t.name, o.server, "Each node has its own snapshots.")
-	}
-
-	keep := 0
-	if fs.Changed("keep") {
-		keep = o.policy.Keep
-	}
-
-	switch o.verb {
-	case "list":
-		return t.listSets(&o)
-	case "create":
-		return t.createSet(&o)
-	default:
-		return t.pruneSets(&o, keep)
-	}
 }
 
 // listedSet is one set in the output of list.
@@ -196,11 +216,11 @@ type createdSet struct {
 
 // createSet runs kevy snapshot create.
 func (t *tool) createSet(o *snapshotOptions) int {
-	if o.addr != "" {
+	if o.dir == "" {
 		if _, err := o.ask("SAVE"); err != nil {
 			return t.fail(err)
 		}
-		return t.print(createdSet{Server: o.server.addr}, func() []byte { return []byte("saved\n") })
+		return t.print(createdSet{Server: o.server.Addr}, func() []byte { return []byte("saved\n") })
 	}
 
 	dir := vfs.AbsPath(o.dir)
@@ -236,11 +256,11 @@ func explainUse(err error) error {
 }
 
 // pruneSets runs kevy snapshot prune.
-func (t *tool) pruneSets(o *snapshotOptions, keep int) int {
+func (t *tool) pruneSets(o *snapshotOptions) int {
 	var plan []snapshot.Decision
 	var err error
-	if o.addr != "" {
-		plan, err = o.pruneServer(keep)
+	if o.dir == "" {
+		plan, err = o.pruneServer(t.flags.Changed("keep"))
 	} else {
 		plan, err = o.pruneDir()
 	}
@@ -294,11 +314,12 @@ func (o *snapshotOptions) pruneDir() (plan []snapshot.Decision, err error) {
 	return plan, engine.CarryOut(fsys, at, plan)
 }
 
-// pruneServer asks the server to prune, and reads its decisions.
-func (o *snapshotOptions) pruneServer(keep int) (plan []snapshot.Decision, err error) {
+// pruneServer asks the server to prune, and reads its decisions. Without withKeep, the
+// server's setting says how many snapshots stay.
+func (o *snapshotOptions) pruneServer(withKeep bool) (plan []snapshot.Decision, err error) {
 	args := []string{"SNAPSHOT.PRUNE"}
-	if keep > 0 {
-		args = append(args, "KEEP", fmt.Sprint(keep))
+	if withKeep {
+		args = append(args, "KEEP", fmt.Sprint(o.policy.Keep))
 	}
 	if o.dryRun {
 		args = append(args, "DRYRUN")
@@ -338,7 +359,7 @@ func (o *snapshotOptions) pruneServer(keep int) (plan []snapshot.Decision, err e
 
 // ask sends one command to the server. It waits for the reply without a limit.
 func (o *snapshotOptions) ask(args ...string) (any, error) {
-	c, err := o.server.connect(context.Background())
+	c, err := o.server.Connect(context.Background())
 	if err != nil {
 		return nil, err
 	}

@@ -131,7 +131,7 @@ func TestSnapshotUsage(t *testing.T) {
 		err  string
 	}{
 		{"snapshot", exitUsage, "list|create|prune"},
-		{"snapshot what d", exitUsage, "list|create|prune"},
+		{"snapshot what d", exitUsage, `unknown command "what"`},
 		{"snapshot list", exitUsage, "name a data directory"},
 		{"snapshot list d e", exitUsage, `unexpected argument "e"`},
 		{"snapshot list --addr x", exitUsage, "--addr"},
@@ -155,7 +155,7 @@ func TestSnapshotUsage(t *testing.T) {
 	if _, err := os.Stat(nowhere); err == nil {
 		t.Error("a directory was made")
 	}
-	if code, out, _ := kevy("snapshot", "--help"); code != exitOK || !strings.Contains(out, "Exit codes:") {
+	if code, out, _ := kevy("snapshot", "list", "--help"); code != exitOK || !strings.Contains(out, "Exit codes:") {
 		t.Errorf("help: %d %q", code, out)
 	}
 }

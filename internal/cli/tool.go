@@ -16,65 +16,47 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 )
 
-// newFlags returns an empty set of flags that prints no messages itself.
-func newFlags(name string) *pflag.FlagSet {
-	fs := pflag.NewFlagSet(name, pflag.ContinueOnError)
-	fs.Usage = func() {}
-	fs.SortFlags = false
-	fs.SetOutput(io.Discard)
-	return fs
-}
-
-// flagHelp lists the flags for --help. A switch stands alone, without the values true and false.
-func flagHelp(fs *pflag.FlagSet) string {
-	const values = "[=true|false]"
-	return strings.ReplaceAll(fs.FlagUsagesWrapped(110), values, strings.Repeat(" ", len(values)))
-}
-
-// tool has what the commands that work on directories have in common.
+// tool is one run of a command that has no parser of its own.
 type tool struct {
-	name   string // shown in messages
-	usage  string // with one %s for the flags
-	stdout io.Writer
-	stderr io.Writer
-	json   bool
-	meter  history.Meter
+	streams
+
+	name  string // shown in messages
+	json  bool
+	meter history.Meter
+
+	flags          *pflag.FlagSet
+	aliases        map[string]string // other names of flags
+	overridable    []string          // see lastWins
+	emptyIsDefault bool              // a flag with an empty value is no error
+	usedLogin      bool
 }
 
-// parse parses the flags and calls check. If done is true, the command ends with the exit code.
-func (t *tool) parse(fs *pflag.FlagSet, args []string, check func() error) (done bool, code int) {
-	fs.BoolVar(&t.json, "json", false, "print JSON")
-	err := parseFlags(fs, args)
-	if errors.Is(err, pflag.ErrHelp) {
-		fmt.Fprintf(t.stdout, t.usage, flagHelp(fs))
-		return true, exitOK
+// newTool returns a tool with the command's flags, and the functions of command.define.
+func (c *command) newTool(s streams) (t *tool, check func() error, run func() int) {
+	t = &tool{streams: s, name: c.path(), flags: newFlags(), aliases: map[string]string{}}
+	check, run = c.define(t)
+	if c.outputs != nil {
+		t.jsonFlag()
 	}
-	if err == nil {
-		err = checkGiven(fs)
+	return t, check, run
+}
+
+// runTool parses and checks the command line, and runs the command.
+func (c *command) runTool(args []string, s streams) int {
+	t, check, run := c.newTool(s)
+	err := t.parseFlags(args)
+	if errors.Is(err, pflag.ErrHelp) {
+		return c.printHelp(s)
 	}
 	if err == nil {
 		err = check()
 	}
 	if err != nil {
 		fmt.Fprintf(t.stderr, "%s: %v\n", t.name, err)
-		return true, exitUsage
+		return exitUsage
 	}
-	return false, exitOK
-}
-
-// checkGiven refuses empty flags. They usually come from a shell variable that is not set. Without
-// the value the command would do something else.
-func checkGiven(fs *pflag.FlagSet) (err error) {
-	fs.Visit(func(f *pflag.Flag) {
-		switch f.Name {
-		case "prefix", "password": // empty means all keys, and no password
-		default:
-			if err == nil && f.Value.Type() == "string" && f.Value.String() == "" {
-				err = fmt.Errorf("--%s is empty", f.Name)
-			}
-		}
-	})
-	return err
+	t.warnOfUnusedLogin()
+	return run()
 }
 
 // fail prints err and returns the exit code of a failed command.
@@ -101,10 +83,10 @@ func (t *tool) print(v any, text func() []byte) int {
 
 var errNotConfirmed = errors.New("not confirmed: nothing was changed (--yes skips the question)")
 
-// confirmed asks a question, and reports whether the answer on stdin is yes.
-func (t *tool) confirmed(stdin io.Reader, question string) bool {
+// confirmed asks a question, and reports whether the answer is yes.
+func (t *tool) confirmed(question string) bool {
 	fmt.Fprintf(t.stderr, "%s [y/N] ", question)
-	line, err := bufio.NewReader(stdin).ReadString('\n')
+	line, err := bufio.NewReader(t.stdin).ReadString('\n')
 	if err != nil {
 		fmt.Fprintln(t.stderr)
 	}

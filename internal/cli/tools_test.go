@@ -190,7 +190,7 @@ func TestPlanPrintedOnce(t *testing.T) {
 // problem.
 func TestToolFlags(t *testing.T) {
 	for line, want := range map[string]string{
-		"log":                                "want list or dump",
+		"log":                                "kevy log list|dump",
 		"log list":                           "want one argument",
 		"log dump d --format x":              "--format",
 		"log dump d --from x":                "--from",

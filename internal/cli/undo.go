@@ -4,18 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
-	"os"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/history"
 )
 
-const undoUsage = `Usage: kevy undo [flags]
+const undoHelp = `Usage: kevy undo [flags]
 
 Reverts the changes of a command, client, user or span of time on a running server, and keeps all
 other changes. It shows what will change, and asks before it changes anything.
@@ -26,13 +25,11 @@ other changes. It shows what will change, and asks before it changes anything.
   kevy undo --id ID                             an earlier undo
 
 A field, member, value or TTL that another client has changed since is a conflict, and stays as it is.
-The server finishes an undo even if this command is interrupted. To log in as a user, name it in --addr.
+The server finishes an undo even if this command is interrupted. --user is a filter; --login-user logs in.
 In a cluster --addr is any node, and all replica groups undo their part, each by itself.
+`
 
-` + loginUsage + `
-Flags:
-%s
-Exit codes: 0 done or nothing to undo, 1 failed or not confirmed, 2 a wrong flag.
+const undoExitCodes = `Exit codes: 0 done or nothing to undo, 1 failed or not confirmed, 2 a wrong flag.
 `
 
 // undoFilters are the flags that become options of PAST.UNDO with the same name.
@@ -50,24 +47,34 @@ var undoFilters = [][2]string{
 // undoTool is a running kevy undo.
 type undoTool struct {
 	*tool
-	server      serverAddr
+	server      client.Endpoint
 	options     map[string]string // of PAST.UNDO
 	dryRun, yes bool
-	stdin       io.Reader
 }
 
-// undoCommand runs kevy undo.
-func undoCommand(args []string, stdout, stderr io.Writer) int {
-	return runUndo(args, os.Stdin, stdout, stderr)
-}
-
-// runUndo runs kevy undo, which reads the answer to its question from stdin.
-func runUndo(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	u := &undoTool{tool: &tool{name: "kevy undo", usage: undoUsage, stdout: stdout, stderr: stderr}, stdin: stdin}
-	if done, code := u.parseFlags(args); done {
-		return code
+func undoCommand() *command {
+	return &command{
+		name: "undo", summary: "undo some changes on a running server, and keep all others",
+		help: undoHelp, exitCodes: undoExitCodes,
+		outputs: []jsonOutput{prints[undoReply]("of a single server or group"), prints[clusterUndone]("of a cluster")},
+		define:  defineUndo,
 	}
-	c, err := u.server.connect(context.Background())
+}
+
+func defineUndo(t *tool) (check func() error, run func() int) {
+	u := &undoTool{tool: t}
+	for _, f := range undoFilters {
+		t.flags.String(f[0], "", f[1])
+	}
+	t.flags.BoolVar(&u.dryRun, "dry-run", false, "only show what would change")
+	t.flags.BoolVarP(&u.yes, "yes", "y", false, "do not ask")
+	t.serverFlag("addr", defaultServer, "`server` whose changes are undone")
+	return u.check, u.run
+}
+
+// run runs kevy undo.
+func (u *undoTool) run() int {
+	c, err := u.server.Connect(context.Background())
 	if err != nil {
 		return u.fail(err)
 	}
@@ -100,36 +107,26 @@ func runUndo(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	return u.print(result, result.summary)
 }
 
-// parseFlags reads the command line. If done is true, the command ends with the exit code.
-func (u *undoTool) parseFlags(args []string) (done bool, code int) {
-	fs := newFlags("undo")
+// check checks the command line, and completes the options.
+func (u *undoTool) check() (err error) {
+	u.options = map[string]string{}
 	for _, f := range undoFilters {
-		fs.String(f[0], "", f[1])
+		if u.flags.Changed(f[0]) {
+			u.options[f[0]] = u.value(f[0])
+		}
 	}
-	fs.BoolVar(&u.dryRun, "dry-run", false, "only show what would change")
-	fs.BoolVarP(&u.yes, "yes", "y", false, "do not ask")
-	addr := fs.String("addr", "127.0.0.1:6379", "`server` whose changes are undone")
-
-	return u.parse(fs, args, func() (err error) {
-		u.options = map[string]string{}
-		for _, f := range undoFilters {
-			if fs.Changed(f[0]) {
-				u.options[f[0]] = fs.Lookup(f[0]).Value.String()
-			}
-		}
-		switch {
-		case fs.NArg() > 0:
-			return fmt.Errorf("unexpected argument %q: put a point or a command with spaces in quotes", fs.Arg(0))
-		case !fs.Changed("since") && !fs.Changed("command") && !fs.Changed("id"):
-			return errors.New("say which changes to undo, with --since, --command or --id")
-		case u.json && !u.yes && !u.dryRun:
-			return errors.New("--json needs --yes or --dry-run")
-		}
-		if u.server, err = parseHostPort(*addr); err != nil {
-			return fmt.Errorf("--addr %w", err)
-		}
-		return u.localTimes()
-	})
+	switch {
+	case u.flags.NArg() > 0:
+		return fmt.Errorf("%w: put a point or a command with spaces in quotes", u.noArguments())
+	case !u.flags.Changed("since") && !u.flags.Changed("command") && !u.flags.Changed("id"):
+		return errors.New("say which changes to undo, with --since, --command or --id")
+	case u.json && !u.yes && !u.dryRun:
+		return errors.New("--json needs --yes or --dry-run")
+	}
+	if u.server, err = u.endpoint("addr"); err != nil {
+		return err
+	}
+	return u.localTimes()
 }
 
 // localTimes writes the times in --since and --until with the time zone of this process. The server
@@ -151,7 +148,7 @@ func (u *undoTool) localTimes() error {
 
 // confirm asks whether to go ahead.
 func (u *undoTool) confirm(plan *undoReply) bool {
-	return u.confirmed(u.stdin, fmt.Sprintf("Change %s on %s?", counted(plan.Keys, "key"), u.server.addr))
+	return u.confirmed(fmt.Sprintf("Change %s on %s?", counted(plan.Keys, "key"), u.server.Addr))
 }
 
 // pin replaces the points by those that the user has seen. Otherwise "the newest FLUSHALL" could be
@@ -203,7 +200,7 @@ func askUndo(c *client.Conn, options map[string]string, dry bool) (*undoReply, e
 // followProgress copies the server's progress into the meter until ctx ends. The undo does not
 // depend on that, so errors only end the display.
 func (u *undoTool) followProgress(ctx context.Context, dry bool) {
-	c, err := u.server.connect(ctx)
+	c, err := u.server.Connect(ctx)
 	if err != nil {
 		return
 	}
@@ -218,9 +215,6 @@ func (u *undoTool) followProgress(ctx context.Context, dry bool) {
 		} else if len(f) > 0 {
 			u.meter.Set(f.text("phase"), uint64(f.number("done")), uint64(f.number("total")))
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(200 * time.Millisecond):
-		}
+		_ = retry.Sleep(ctx, 200*time.Millisecond) // the loop ends with ctx
 	}
 }

@@ -50,10 +50,7 @@ func (u *undoTool) findCluster(c *client.Conn) (*feedclient.Cluster, *topology.M
 	if enabled, err := feedclient.ClusterEnabled(c); !enabled {
 		return nil, nil, err
 	}
-	a := &u.server
-	cluster := feedclient.NewCluster(&feedclient.Servers{
-		List: []feedclient.Server{{Addr: a.addr, User: a.user, Password: a.password, Dial: a.dial}},
-	})
+	cluster := feedclient.NewCluster(&feedclient.Servers{List: []client.Endpoint{u.server}})
 	m, err := cluster.Map(context.Background())
 	if errors.Is(err, feedclient.ErrNoCluster) {
 		return nil, nil, nil
@@ -71,8 +68,8 @@ func (u *clusterUndo) run(m *topology.Map) int {
 		if code := u.print(plan, plan.preview); code != exitOK || u.dryRun || plan.Keys == 0 {
 			return code
 		}
-		question := fmt.Sprintf("Change %s in the cluster of %s?", counted(plan.Keys, "key"), u.server.addr)
-		if !u.yes && !u.confirmed(u.stdin, question) {
+		question := fmt.Sprintf("Change %s in the cluster of %s?", counted(plan.Keys, "key"), u.server.Addr)
+		if !u.yes && !u.confirmed(question) {
 			return u.fail(errNotConfirmed)
 		}
 	}

@@ -29,7 +29,7 @@ func TestUndoCommand(t *testing.T) {
 	undo := func(stdin io.Reader, code int, flags string, texts ...string) string {
 		t.Helper()
 		var out bytes.Buffer
-		got := runUndo(append(strings.Fields(flags), "--addr", s.Addr), stdin, &out, &out)
+		got := runKevy(append(strings.Fields("undo "+flags), "--addr", s.Addr), streams{stdin, &out, &out})
 		for _, text := range texts {
 			if got != code || !strings.Contains(out.String(), text) {
 				t.Errorf("kevy undo %s: exit code %d, want %d and %q in\n%s", flags, got, code, text, &out)

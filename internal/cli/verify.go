@@ -1,57 +1,67 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
-	"io"
 
 	"github.com/kevydb/kevy/internal/base/words"
 	"github.com/kevydb/kevy/internal/history"
 )
 
-const verifyUsage = `Usage: kevy verify DIR [flags]
-       kevy verify --replica HOST:PORT [--of HOST:PORT] [flags]
+const verifyHelp = `Usage: kevy verify DIR [flags]
+       kevy verify --replica SERVER [--of SERVER] [flags]
 
 Reads all files of a data directory and checks their checksums. It names each damaged place. With --deep
 it also compares the log with the snapshots. DIR is only read, so a server may be using it. It can also
 be the URL of an archive: file:///dir or s3://bucket/prefix.
 
 With --replica it compares all keys of a replica with those of its primary, at the same point of their
-logs. Clients can write meanwhile.
+logs. Clients can write meanwhile. With --of, the flags for login and TLS apply to both servers, except
+where a URL says otherwise.
+`
 
-` + loginUsage + `
-Flags:
-%s
-Exit codes: 0 no damage, or equal; 1 the directory can't be read, or a server can't be reached; 2 a wrong
+const verifyExitCodes = `Exit codes: 0 no damage, or equal; 1 the directory can't be read, or a server can't be reached; 2 a wrong
 flag; 4 damage, or a difference.
 `
 
-// verify runs kevy verify.
-func verify(args []string, stdout, stderr io.Writer) int {
-	var dir string
-	var o history.VerifyOptions
-	var ro replicaOptions
-	t := &tool{name: "kevy verify", usage: verifyUsage, stdout: stdout, stderr: stderr}
-	fs := newFlags("verify")
-	fs.BoolVar(&o.Deep, "deep", false, "also compare the log with the snapshots")
-	fs.StringVar(&ro.replica, "replica", "", "replica to compare with its primary")
-	fs.StringVar(&ro.of, "of", "", "address of the primary, if it is not the one that the replica uses")
-	fs.StringVar(&ro.prefix, "prefix", "", "with --replica: compare only keys with this prefix")
+func verifyCommand() *command {
+	return &command{
+		name: "verify", summary: "look for damage, or compare a replica with its primary",
+		help: verifyHelp, exitCodes: verifyExitCodes,
+		outputs: []jsonOutput{
+			prints[history.Verified]("for a directory or an archive"), prints[comparison]("with --replica"),
+		},
+		define: defineVerify,
+	}
+}
 
-	done, code := t.parse(fs, args, func() (err error) {
-		if err = ro.check(fs.Args(), o.Deep); err == nil && ro.replica == "" {
-			dir, err = oneDir(fs.Args())
+func defineVerify(t *tool) (check func() error, run func() int) {
+	var o replicaOptions
+	deep := t.flags.Bool("deep", false, "also compare the log with the snapshots")
+	t.serverFlag("replica", "", "`server` to compare with its primary")
+	t.serverFlag("of", "", "`server` that is the primary, if the replica uses another address")
+	t.flags.StringVar(&o.prefix, "prefix", "", "with --replica: compare only keys with this prefix")
+
+	check = func() error {
+		switch {
+		case t.flags.Changed("replica"):
+			return o.check(t, *deep)
+		case t.flags.Changed("of") || o.prefix != "":
+			return errors.New("--of and --prefix go with --replica")
 		}
-		return err
-	})
-	if done {
-		return code
+		return t.oneDir()
 	}
-
-	if ro.replica != "" {
-		return t.verifyReplica(&ro)
+	run = func() int {
+		if t.flags.Changed("replica") {
+			return t.verifyReplica(&o)
+		}
+		return t.verifyDir(t.flags.Arg(0), history.VerifyOptions{Deep: *deep, Meter: &t.meter})
 	}
+	return check, run
+}
 
-	o.Meter = &t.meter
+// verifyDir runs kevy verify for a directory or an archive.
+func (t *tool) verifyDir(dir string, o history.VerifyOptions) int {
 	v, err := t.verifyPlace(dir, o)
 	if err != nil {
 		return t.fail(err)

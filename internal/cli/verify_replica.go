@@ -7,34 +7,28 @@ import (
 	"net"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/log"
 )
 
 // replicaOptions name the replica and what to compare it with.
 type replicaOptions struct {
-	replica, of, prefix string
+	replica, of client.Endpoint // of has no address if the replica is to name its primary
+	prefix      string
 }
 
-// check refuses flags and arguments that contradict each other.
-func (o *replicaOptions) check(args []string, deep bool) error {
-	if o.replica == "" {
-		if o.of != "" || o.prefix != "" {
-			return errors.New("--of and --prefix go with --replica")
-		}
-		return nil
-	}
-	if len(args) > 0 || deep {
+// check refuses flags and arguments that do not go with --replica, and reads the addresses.
+func (o *replicaOptions) check(t *tool, deep bool) (err error) {
+	switch {
+	case t.flags.NArg() > 0 || deep:
 		return errors.New("--replica compares servers: it takes neither a directory nor --deep")
+	case t.flags.Changed("of"):
+		o.replica, o.of, err = t.twoServers("replica", "of")
+	default:
+		o.replica, err = t.endpoint("replica")
+		o.of = o.replica.At("")
 	}
-	if _, err := parseHostPort(o.replica); err != nil {
-		return fmt.Errorf("--replica %w", err)
-	}
-	if o.of != "" {
-		if _, err := parseHostPort(o.of); err != nil {
-			return fmt.Errorf("--of %w", err)
-		}
-	}
-	return nil
+	return err
 }
 
 // comparison is the result for a replica and its primary, at one cursor of each shard.
@@ -79,38 +73,28 @@ func describeComparison(c *comparison) []byte {
 // where the primary has frozen its state too, and returns its digest there. Then the primary is
 // asked for its digest at the same cursors.
 func compareReplica(ctx context.Context, o *replicaOptions) (*comparison, error) {
-	replica, err := parseHostPort(o.replica)
-	if err != nil {
-		return nil, err
-	}
-	rc, err := replica.connect(ctx)
+	replica, source := o.replica, o.of
+	rc, err := replica.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	defer rc.Close()
 
-	source := serverAddr{user: replica.user, password: replica.password, dial: replica.dial}
-	if o.of != "" {
-		if source, err = parseHostPort(o.of); err != nil {
-			return nil, err
-		}
-	}
-
 	role, err := rc.Do(replyLimit, "ROLE")
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", replica.addr, err)
+		return nil, fmt.Errorf("%s: %w", replica.Addr, err)
 	}
 	if r, ok := role.([]any); !ok || len(r) < 3 || r[0] != "slave" {
-		return nil, fmt.Errorf("%s is not a replica", replica.addr)
-	} else if source.addr == "" {
-		source.addr = net.JoinHostPort(fmt.Sprint(r[1]), fmt.Sprint(r[2]))
+		return nil, fmt.Errorf("%s is not a replica", replica.Addr)
+	} else if source.Addr == "" {
+		source.Addr = net.JoinHostPort(fmt.Sprint(r[1]), fmt.Sprint(r[2]))
 	}
-	if source.addr == replica.addr {
-		return nil, fmt.Errorf("%s is not compared with itself", replica.addr)
+	if source.Addr == replica.Addr {
+		return nil, fmt.Errorf("%s is not compared with itself", replica.Addr)
 	}
 
 	// Connect to the primary now, because it remembers the frozen state only for a while.
-	sc, err := source.connect(ctx)
+	sc, err := source.Connect(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -119,13 +103,13 @@ func compareReplica(ctx context.Context, o *replicaOptions) (*comparison, error)
 	// The replica answers when it has reached the cursors.
 	v, err := rc.Do(0, "PREFIX.DIGEST", o.prefix, "SOURCE")
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", replica.addr, err)
+		return nil, fmt.Errorf("%s: %w", replica.Addr, err)
 	}
 
-	c := &comparison{Replica: replica.addr, Source: source.addr, Prefix: o.prefix}
+	c := &comparison{Replica: replica.Addr, Source: source.Addr, Prefix: o.prefix}
 	at, err := readDigest(v, &c.Keys, &c.Digest)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", replica.addr, err)
+		return nil, fmt.Errorf("%s: %w", replica.Addr, err)
 	}
 
 	args := []string{"PREFIX.DIGEST", o.prefix, "AT"}
@@ -137,7 +121,7 @@ func compareReplica(ctx context.Context, o *replicaOptions) (*comparison, error)
 		_, err = readDigest(v, &c.SourceKeys, &c.SourceDigest)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%s, at %s: %w", source.addr, strings.Join(c.Cursors, " "), err)
+		return nil, fmt.Errorf("%s, at %s: %w", source.Addr, strings.Join(c.Cursors, " "), err)
 	}
 
 	c.Equal = c.Keys == c.SourceKeys && c.Digest == c.SourceDigest

@@ -2,6 +2,7 @@
 //
 // The packages in this folder:
 //
+//	login       the addresses of servers on command lines, and the flags for login and TLS
 //	reply       reads RESP replies
 //	slotclient  sends commands to the nodes of a cluster that own their keys
 package client

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"strings"
 	"time"
 )
 
@@ -12,7 +13,7 @@ const loginLimit = 30 * time.Second
 
 // Endpoint is the address of a server, with the login.
 type Endpoint struct {
-	Addr           string // host:port
+	Addr           string // host:port, or the absolute path of a Unix socket, which must have no colon
 	User, Password string // as for Conn.Login
 	// Dial opens the connection, for example with TLS. nil means plain TCP.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
@@ -26,10 +27,13 @@ func (e Endpoint) At(addr string) Endpoint {
 
 // Open opens a connection to the server, and sends nothing.
 func (e Endpoint) Open(ctx context.Context) (net.Conn, error) {
-	if e.Dial == nil {
-		return DialTCP(ctx, e.Addr)
+	switch {
+	case e.Dial != nil:
+		return e.Dial(ctx, e.Addr)
+	case strings.HasPrefix(e.Addr, "/") && !strings.Contains(e.Addr, ":"): // so no host with a port is a path
+		return new(net.Dialer).DialContext(ctx, "unix", e.Addr)
 	}
-	return e.Dial(ctx, e.Addr)
+	return DialTCP(ctx, e.Addr)
 }
 
 // Connect connects to the server and logs in. ctx limits these two steps, and has no effect on the

@@ -22,34 +22,6 @@ const docFile = "../../docs/configuration.md"
 //go:embed testdata/configuration-head.md
 var docHead string
 
-// docSections returns the tables in their order on the page.
-func docSections() []struct {
-	title string
-	rows  []Key
-} {
-	return []struct {
-		title string
-		rows  []Key
-	}{
-		{"Network", networkKeys()},
-		{"TLS", tlsKeys()},
-		{"Access", accessKeys()},
-		{"Clients", clientKeys()},
-		{"Process", processKeys()},
-		{"Data and memory", storageKeys()},
-		{"History", historyKeys()},
-		{"Snapshots", snapshotKeys()},
-		{"Log and change feed", feedKeys()},
-		{"Archive", archiveKeys()},
-		{"Replication", redisReplicationKeys()},
-		{"Replica group and failover", groupKeys()},
-		{"Monitoring, scripts and signals", redisServerKeys()},
-		{"Eviction, encodings and client-side caching", redisStructureKeys()},
-		{"DUMP and copies for Redis", redisPersistenceKeys()},
-		{"Others", append(redisTLSKeys(), redisClusterKeys()...)},
-	}
-}
-
 // TestConfigurationDoc compares docs/configuration.md with the page generated from the table of
 // settings, or writes that page.
 func TestConfigurationDoc(t *testing.T) {
@@ -126,7 +98,7 @@ func configurationDoc(t *testing.T) []byte {
 	var b bytes.Buffer
 	b.WriteString(docHead)
 	shown := 0
-	for _, s := range docSections() {
+	for _, s := range subjects() {
 		var rows bytes.Buffer
 		for _, row := range s.rows {
 			if k, _ := Lookup(row.Name); !k.Compat && !k.Fixed {

@@ -146,10 +146,9 @@ func (f includeFlag) Set(path string) error {
 	return nil
 }
 
-// readFlags parses the command line. It returns the settings and the path in --config.
-func readFlags(args []string, usage io.Writer) (out []given, path string, err error) {
+// newFlagSet returns the flags of the server. They store the settings in out, and --config in path.
+func newFlagSet(out *[]given, path *string) *pflag.FlagSet {
 	fs := pflag.NewFlagSet("serve", pflag.ContinueOnError)
-	fs.SetOutput(usage)
 	fs.SortFlags = false
 	fs.Usage = func() {} // the caller prints errors
 	fs.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
@@ -160,13 +159,20 @@ func readFlags(args []string, usage io.Writer) (out []given, path string, err er
 		return pflag.NormalizedName(name)
 	})
 
-	fs.StringVar(&path, "config", "", "TOML file to read (environment: KEVY_CONFIG)")
-	defineFlags(fs, &out)
+	fs.StringVar(path, "config", "", "TOML `file` to read (environment: KEVY_CONFIG)")
+	defineFlags(fs, out)
+	return fs
+}
+
+// readFlags parses the command line. It returns the settings and the path in --config.
+func readFlags(args []string, usage io.Writer) (out []given, path string, err error) {
+	fs := newFlagSet(&out, &path)
+	fs.SetOutput(usage)
 	args = joinWords(args)
 	err = fs.Parse(args)
 	switch {
 	case errors.Is(err, pflag.ErrHelp):
-		if _, werr := io.WriteString(usage, usageText(fs.FlagUsages())); werr != nil {
+		if _, werr := io.WriteString(usage, helpText()); werr != nil {
 			return nil, "", werr
 		}
 		return nil, "", ErrHelp
@@ -329,16 +335,6 @@ func (k *Key) usage() string {
 	return k.Help + " [" + strings.Join(k.Enum, "|") + "]"
 }
 
-// usageText returns the text of kevy serve --help.
-func usageText(flags string) string {
-	return "Usage: kevy [serve] [flags]\n       kevy FILE [flags]\n\n" +
-		"Runs the server. A setting can be given as a flag, as an environment variable\n" +
-		"(KEVY_TCP_KEEPALIVE=60), or in the file that --config names (tcp_keepalive = 60). The first of\n" +
-		"these wins. Values of several words need no quotes: --save 900 1 300 10. FILE is a redis.conf,\n" +
-		"which takes the place of the other file.\n\nFlags:\n" + flags +
-		"\nMost of Redis's other parameters are accepted and reported, but have no effect.\n"
-}
-
 // platformPrefixes begin the variables that container platforms set for a service or linked
 // container called kevy.
 var platformPrefixes = []string{"KEVY_SERVICE_", "KEVY_PORT_", "KEVY_ENV_"}
@@ -376,8 +372,8 @@ func readEnv(environ []string) (out []given, path string, err error) {
 		case strings.HasPrefix(name, RelayEnvPrefix):
 		case name == "KEVY_NAME": // set by linked containers
 		default:
-			return nil, "", fmt.Errorf("environment variable %s: there is no such setting (kevy --help lists them%s)", name,
-				nearest(name, slices.Collect(maps.Keys(byName))))
+			return nil, "", fmt.Errorf("environment variable %s: there is no such setting (kevy serve --help lists them%s)",
+				name, nearest(name, slices.Collect(maps.Keys(byName))))
 		}
 	}
 	return out, path, nil

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/client/login"
 	"github.com/kevydb/kevy/internal/relay"
 	"github.com/kevydb/kevy/internal/relay/sink"
 )
@@ -24,13 +25,13 @@ type Settings struct {
 	Kind   sink.Kind
 	Target sink.Target // without Stdout and Log
 
-	From         []string // addresses as the user has written them; they can have passwords
-	FromPassword string
-	FromTLS      client.TLS
+	From  []string // addresses as the user has written them; they can have passwords
+	Login login.Options
 
 	Check       bool
 	MetricsAddr string // host:port; empty: no metrics
 	LogFormat   string
+	Repeated    []string // flags whose earlier values a later one has replaced
 
 	toPassword string
 	toTLS      client.TLS
@@ -59,7 +60,7 @@ func Load(args, environ []string, kinds []sink.Kind) (*Settings, error) {
 	if err := s.chooseSink(kinds); err != nil {
 		return nil, err
 	}
-	if _, err := loadTLS("from", s.FromTLS); err != nil {
+	if _, err := loadTLS("from", s.Login.Files); err != nil {
 		return nil, err
 	}
 	if s.Target.TLS, err = loadTLS("to", s.toTLS); err != nil {

@@ -85,7 +85,7 @@ func TestPrecedence(t *testing.T) {
 	s := load(t, "--config relay.toml --name flag --prefix flag --copy=no",
 		"KEVY_RELAY_NAME=env", "KEVY_RELAY_DB=2", "KEVY_RELAY_FROM_PASSWORD=env")
 	if s.Target.Name != "flag" || s.Relay.DB != 2 || strings.Join(s.Relay.Prefixes, " ") != "flag" || s.Relay.Copy ||
-		s.FromPassword != "env" {
+		s.Login.Password != "env" {
 		t.Errorf("got %+v", s)
 	}
 }

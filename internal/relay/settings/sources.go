@@ -46,8 +46,11 @@ func (s source) add(k *setting, g given) error {
 func lookup(name string) (k *setting, inFile bool) {
 	name = strings.ReplaceAll(name, "_", "-")
 	for i := range table {
-		if k := &table[i]; name == k.name || k.form == secret && name == k.name+fileSuffix {
-			return k, name != k.name
+		k := &table[i]
+		for _, known := range k.names() {
+			if name == known || k.form == secret && name == known+fileSuffix {
+				return k, name != known
+			}
 		}
 	}
 	return nil, false
@@ -87,14 +90,19 @@ func Flags() *pflag.FlagSet {
 		return pflag.NormalizedName(strings.ReplaceAll(name, "_", "-"))
 	})
 
-	for _, k := range table {
-		if k.form == toggle {
-			fs.Bool(k.name, false, k.help)
-			continue
-		}
-		fs.String(k.name, k.byDefault, k.help)
-		if k.form == secret {
-			fs.String(k.name+fileSuffix, "", "the same from a `file`")
+	for i := range table {
+		k := &table[i]
+		for _, name := range k.names() {
+			if k.form == toggle {
+				fs.Bool(name, false, k.help)
+			} else {
+				fs.String(name, k.byDefault, k.help)
+			}
+			fs.Lookup(name).Hidden = name == k.alias
+			if k.form == secret {
+				fs.String(name+fileSuffix, "", "`file` with the value of --"+name)
+				fs.Lookup(name + fileSuffix).Hidden = name == k.alias
+			}
 		}
 	}
 	fs.String("config", "", "TOML `file` with the settings")
@@ -105,8 +113,17 @@ func Flags() *pflag.FlagSet {
 // readFlags parses the command line. It returns the settings and the path in --config.
 func (s *Settings) readFlags(args []string) (out source, path string, err error) {
 	out, fs := source{}, Flags()
+	last := map[string]string{}
 	err = fs.ParseAll(args, func(f *pflag.Flag, text string) (err error) {
-		switch k, inFile := lookup(f.Name); {
+		k, inFile := lookup(f.Name)
+
+		// A service that overrides one of its flags must still start, so this is no error.
+		if earlier, again := last[f.Name]; again && earlier != text && (k == nil || k.form != list) {
+			s.Repeated = append(s.Repeated, "--"+f.Name)
+		}
+		last[f.Name] = text
+
+		switch {
 		case k != nil:
 			return out.add(k, given{[]string{text}, inFile, "--" + f.Name})
 		case f.Name == "check":

@@ -3,7 +3,10 @@ package settings
 import (
 	"slices"
 	"strconv"
+	"strings"
 
+	"github.com/kevydb/kevy/internal/client/login"
+	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/relay"
 	"github.com/kevydb/kevy/internal/relay/sink"
 )
@@ -21,11 +24,15 @@ const (
 // setting is a flag, an environment variable and a key of the configuration file.
 type setting struct {
 	name      string
+	alias     string // another name, or empty
 	form      form
 	byDefault string
 	help      string // a word in back quotes names the value
 	set       func(s *Settings, text string) error
 }
+
+// names returns the name and the alias of the setting.
+func (k *setting) names() []string { return strings.Fields(k.name + " " + k.alias) }
 
 // hidden reports whether errors must not repeat the value. A URL can have a password or a token.
 func (k *setting) hidden() bool { return k.form == secret || k.name == "from" || k.name == "to" }
@@ -95,13 +102,32 @@ var table = slices.Concat([]setting{
 		name: "logformat", byDefault: "text", help: "`format` of the log on standard error: text or json",
 		set: func(s *Settings, text string) (err error) { s.LogFormat, err = oneOf(text, "text", "json"); return err },
 	},
-}, secrets, tlsFiles)
+}, loginSettings(), secrets, tlsFiles)
+
+// loginSettings returns the flags that all tools have for their server. A relay logs in to a sink
+// as well, so each has a second name that says which side is meant.
+func loginSettings() (rows []setting) {
+	forms := map[login.Kind]form{login.Secret: secret, login.Toggle: toggle}
+	for _, f := range login.Flags {
+		set := func(s *Settings, text string) (err error) {
+			switch f.Kind {
+			case login.Path:
+				text, err = config.ExpandPath(text)
+			case login.Toggle:
+				var on bool
+				on, err = parseBool(text)
+				text = strconv.FormatBool(on)
+			case login.Text, login.Secret: // taken as they are
+			}
+			f.Set(&s.Login, text)
+			return err
+		}
+		rows = append(rows, setting{name: f.Name, alias: "from-" + f.Name, form: forms[f.Kind], help: f.Help, set: set})
+	}
+	return rows
+}
 
 var secrets = []setting{
-	{
-		name: "from-password", form: secret, help: "`password` for the server",
-		set: func(s *Settings, text string) error { s.FromPassword = text; return nil },
-	},
 	{
 		name: "to-password", form: secret, help: "`password` or token for the sink",
 		set: func(s *Settings, text string) error { s.toPassword = text; return nil },
@@ -113,10 +139,6 @@ var secrets = []setting{
 }
 
 var tlsFiles = []setting{
-	path("from-tls-ca-cert-file", "PEM `file` of the server's CA", func(s *Settings) *string { return &s.FromTLS.CACert }),
-	path("from-tls-cert-file", "PEM `file` of a client certificate for the server",
-		func(s *Settings) *string { return &s.FromTLS.Cert }),
-	path("from-tls-key-file", "PEM `file` of its private key", func(s *Settings) *string { return &s.FromTLS.Key }),
 	path("to-tls-ca-cert-file", "PEM `file` of the sink's CA; default: the system's CAs",
 		func(s *Settings) *string { return &s.toTLS.CACert }),
 	path("to-tls-cert-file", "PEM `file` of a client certificate for the sink",

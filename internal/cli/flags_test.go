@@ -9,9 +9,10 @@ import (
 // TestFlagValues checks that the tools read durations, sizes and paths as the server does.
 func TestFlagValues(t *testing.T) {
 	t.Setenv("HOME", "/home/op")
-	fs := newFlags("test")
+	tl := &tool{flags: newFlags()}
+	fs := tl.flags
 	keep, size, to := fs.Duration("keep-time", 0, ""), fs.Int("size", 0, ""), fs.String("to", "", "")
-	if err := parseFlags(fs, []string{"--keep-time", "1w", "--size=1KiB", "--to=~/restored"}); err != nil {
+	if err := tl.parseFlags([]string{"--keep-time", "1w", "--size=1KiB", "--to=~/restored"}); err != nil {
 		t.Fatal(err)
 	}
 	if *keep != 7*24*time.Hour || *size != 1024 || *to != "/home/op/restored" || !fs.Changed("to") {

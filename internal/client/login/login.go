@@ -1,0 +1,166 @@
+// Package login turns a server's address on the command line into a client.Endpoint. It declares
+// the grammar of addresses and the flags for login and TLS, which are the same in all tools.
+package login
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+
+	"github.com/kevydb/kevy/internal/client"
+)
+
+// Help describes addresses for --help.
+const Help = `A server is HOST, HOST:PORT, [IPV6]:PORT, the path of a Unix socket, or a URL with a login:
+redis://[[USER]:PASSWORD@]HOST[:PORT], the same with rediss:// for TLS, or unix://[[USER]:PASSWORD@]/PATH.
+The default port is 6379.
+`
+
+// Options are the values of Flags.
+type Options struct {
+	User, Password string
+	TLS            bool
+	Files          client.TLS
+
+	hasPassword bool // an empty Password then means that none is sent
+}
+
+// Kind says what a flag takes.
+type Kind int
+
+// The kinds of flags.
+const (
+	Text   Kind = iota
+	Secret      // ps and errors must not show the value
+	Path        // the caller expands ~
+	Toggle      // the value is "true" or "false"
+)
+
+// Flag is a flag for login or TLS.
+type Flag struct {
+	Name string
+	Kind Kind
+	Help string // a word in back quotes names the value
+	Set  func(o *Options, text string)
+}
+
+// Flags are the flags of every tool that reaches a server.
+var Flags = []Flag{
+	{
+		"login-user", Text, "ACL `user` to log in as; default: the user in the URL, or the user default",
+		func(o *Options, text string) { o.User = text },
+	},
+	{
+		"password", Secret, "the user's `password`; default: the password in the URL, or KEVY_REQUIREPASS",
+		func(o *Options, text string) { o.Password, o.hasPassword = text, true },
+	},
+	{
+		"tls", Toggle, "connect with TLS, as for rediss://",
+		func(o *Options, text string) { o.TLS = text == "true" },
+	},
+	{
+		"tls-ca-cert-file", Path, "PEM `file` of the server's CA; default: KEVY_TLS_CA_CERT_FILE, or the system's CAs",
+		func(o *Options, text string) { o.Files.CACert = text },
+	},
+	{
+		"tls-cert-file", Path, "PEM `file` of a client certificate; default: KEVY_TLS_CERT_FILE",
+		func(o *Options, text string) { o.Files.Cert = text },
+	},
+	{
+		"tls-key-file", Path, "PEM `file` of the certificate's private key; default: KEVY_TLS_KEY_FILE",
+		func(o *Options, text string) { o.Files.Key = text },
+	},
+}
+
+// Endpoint returns the server that text names. The flags take precedence over the login in a URL,
+// and both over the environment. An error never has a password in it.
+func (o *Options) Endpoint(text string) (client.Endpoint, error) {
+	a, err := parseAddress(text)
+	if err != nil {
+		return client.Endpoint{}, err
+	}
+	a.user = cmp.Or(o.User, a.user)
+	if o.hasPassword {
+		a.password, a.hasPassword = o.Password, true
+	}
+	e := o.complete(a)
+	return e, o.checkTLS(e)
+}
+
+// Endpoints returns the two servers of a tool that copies or compares. They can have different
+// logins, so here the flags only supply what a URL does not say.
+func (o *Options) Endpoints(first, second string) (a, b client.Endpoint, err error) {
+	var both [2]client.Endpoint
+	for i, text := range []string{first, second} {
+		parsed, err := parseAddress(text)
+		if err != nil {
+			return a, b, err
+		}
+		both[i] = o.complete(parsed)
+	}
+
+	// The flags for TLS may be meant for one side only.
+	if err = o.checkTLS(both[0]); err != nil {
+		err = o.checkTLS(both[1])
+	}
+	return both[0], both[1], err
+}
+
+// complete takes what the address does not say from the flags and the environment.
+func (o *Options) complete(a address) client.Endpoint {
+	e := client.Endpoint{Addr: a.addr, User: cmp.Or(a.user, o.User)}
+	switch {
+	case a.hasPassword:
+		e.Password = a.password
+	case o.hasPassword:
+		e.Password = o.Password
+	default:
+		e.Password = os.Getenv("KEVY_REQUIREPASS")
+	}
+	if a.transport == withTLS || a.transport == unstated && o.TLS {
+		e.Dial = o.dialTLS
+	}
+	return e
+}
+
+// checkTLS refuses flags for TLS that e would not use. The user expects encryption then, and the
+// password would be sent without it.
+func (o *Options) checkTLS(e client.Endpoint) error {
+	switch {
+	case (o.Files.Cert == "") != (o.Files.Key == ""):
+		return errors.New("--tls-cert-file and --tls-key-file need each other")
+	case e.Dial != nil:
+		return nil
+	case o.TLS:
+		return fmt.Errorf("%s: --tls goes with HOST:PORT or rediss://", e.Addr)
+	case o.Files != client.TLS{}:
+		return fmt.Errorf("%s: with TLS files the URL must begin with rediss://, or --tls must be given", e.Addr)
+	}
+	return nil
+}
+
+// dialTLS connects over TLS. Files that no flag names come from the same environment variables as
+// those of a server.
+//
+// With a CA's file, that CA must have signed the server's certificate, and the host name is not
+// checked. Otherwise one of the system's CAs must have signed it for the host name in addr.
+func (o *Options) dialTLS(ctx context.Context, addr string) (net.Conn, error) {
+	files := client.TLS{
+		CACert:    cmp.Or(o.Files.CACert, os.Getenv("KEVY_TLS_CA_CERT_FILE")),
+		Cert:      cmp.Or(o.Files.Cert, os.Getenv("KEVY_TLS_CERT_FILE")),
+		Key:       cmp.Or(o.Files.Key, os.Getenv("KEVY_TLS_KEY_FILE")),
+		Protocols: os.Getenv("KEVY_TLS_PROTOCOLS"),
+	}
+	if files.CACert != "" {
+		return files.DialPrimary(ctx, addr)
+	}
+	common, err := files.Common()
+	if err != nil {
+		return nil, err
+	}
+	return (&tls.Dialer{Config: common}).DialContext(ctx, "tcp", addr)
+}
