@@ -95,6 +95,9 @@ func (s *session) notServed(cmd *command.Command, args [][]byte, at int) bool {
 		case route.Redirect:
 			d.Error = "MOVED " + strconv.Itoa(at) + " " + d.To.Host + ":" + strconv.Itoa(d.To.PortFor(s.portKind()))
 		case route.Hold:
+			if s.srv.ctx.Err() != nil {
+				break // a server that stops learns of no owner, and the stop would wait for this request
+			}
 			var move uint64
 			if n.Marker != nil {
 				move = n.Marker.Move

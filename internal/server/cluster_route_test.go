@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -211,6 +212,24 @@ func TestHeldRequestsGiveUp(t *testing.T) {
 	c.want("SET a 1", "-"+route.MsgMoving)
 	s.markSlotOfA(slot.Kept)
 	c.want("GET a", "nil")
+}
+
+// A held request could wait for longer than shutdown-timeout, so a stop refuses it.
+func TestStopRefusesHeldRequests(t *testing.T) {
+	s := startRouted(t, 1, "1m").nodes[0]
+	s.markSlotOfA(slot.Released)
+	c := s.client()
+	c.send("SET a 1")
+	s.awaitBlocked(1)
+
+	ctx, cancel := context.WithTimeout(t.Context(), wait.Limit/4)
+	defer cancel()
+	if err := s.Shutdown(ctx); err != nil {
+		t.Fatal(err)
+	}
+	if got := c.read(); got != "-"+route.MsgMoving {
+		t.Errorf("got %s", got)
+	}
 }
 
 func TestReplicasRedirect(t *testing.T) {
