@@ -32,7 +32,11 @@ var publicPackages = []string{"", "/kevytest", "/log", "/log/effect", "/mirror",
 
 // internalTypes are types that programs use although they can't name them. Programs implement the
 // interfaces, for log.Options for example, and read the fields.
-var internalTypes = map[string][]string{"/internal/arena": {"Stats"}, "/internal/vfs": {"FS", "File"}}
+var internalTypes = map[string][]string{
+	"/internal/arena":     {"Stats"},
+	"/internal/base/slot": {"Arrival", "Event", "Marker", "Set"},
+	"/internal/vfs":       {"FS", "File"},
+}
 
 // TestStillOffered wants every exported name that a released version has, with the same type. New
 // names are welcome. A renamed one keeps its old name as an alias, marked Deprecated. Package

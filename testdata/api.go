@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"github.com/kevydb/kevy"
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/kevytest"
@@ -337,6 +338,7 @@ var _ func(_ kevy.DB, key string) (int64, error) = (kevy.DB).StrLen
 var _ func(_ kevy.DB, a int, b int) error = (kevy.DB).SwapDB
 var _ func(_ kevy.DB, key string) (left time.Duration, expires bool, exists bool, err error) = (kevy.DB).TTL
 var _ func(_ kevy.DB, key string) (string, error) = (kevy.DB).Type
+var _ func(_ kevy.DB, ctx context.Context, which kevy.Undo) (*kevy.UndoResult, error) = (kevy.DB).Undo
 var _ func(_ kevy.DB, fn func(tx *kevy.Tx) error) error = (kevy.DB).Update
 var _ func(_ kevy.DB, key string, before log.Cursor, count int) ([]kevy.Version, error) = (kevy.DB).Versions
 var _ func(_ kevy.DB, fn func(tx *kevy.Tx) error) error = (kevy.DB).View
@@ -398,6 +400,7 @@ var _ *error = &kevy.ErrInUse
 var _ *error = &kevy.ErrNoPoint
 var _ kevy.Error = kevy.ErrOutOfMemory
 var _ = map[bool]int{false: 0, kevy.ErrOutOfMemory == "OOM": 1}
+var _ *error = &kevy.ErrPosition
 var _ kevy.Error = kevy.ErrReadOnly
 var _ = map[bool]int{false: 0, kevy.ErrReadOnly == "READONLY You can't write against a read only replica.": 1}
 var _ *error = &kevy.ErrSeveralShards
@@ -410,6 +413,30 @@ var _ map[kevy.Error]int
 var _ func(_ kevy.Error) string = (kevy.Error).Code
 var _ func(_ kevy.Error) string = (kevy.Error).Error
 var _ func(_ kevy.Error, target error) bool = (kevy.Error).Is
+
+type _ = kevy.Event
+
+var _ *string = &new(kevy.Event).Op
+var _ *string = &new(kevy.Event).Reason
+var _ *[]byte = &new(kevy.Event).Key
+var _ *bool = &new(kevy.Event).More
+var _ *kevy.Change = &new(kevy.Event).Change
+var _ *int = &new(kevy.Event).Shard
+var _ *uint64 = &new(kevy.Event).Generation
+
+type _ = kevy.EventBatch
+
+var _ *[]kevy.Event = &new(kevy.EventBatch).Events
+var _ *string = &new(kevy.EventBatch).Position
+
+type _ = kevy.EventOptions
+
+var _ *[]string = &new(kevy.EventOptions).Prefixes
+var _ *int = &new(kevy.EventOptions).DB
+var _ *bool = &new(kevy.EventOptions).AllDBs
+var _ *int = &new(kevy.EventOptions).Count
+var _ *bool = &new(kevy.EventOptions).KeysOnly
+var _ *bool = &new(kevy.EventOptions).Wait
 
 type _ = kevy.FeedPosition
 
@@ -474,6 +501,14 @@ var _ *uint64 = &new(kevy.MirrorStatus).Changes
 var _ *error = &new(kevy.MirrorStatus).Err
 var _ map[kevy.MirrorStatus]int
 var _ func(_ *kevy.MirrorStatus) (frames uint64, known bool) = (*kevy.MirrorStatus).Behind
+var _ number = kevy.NoDB
+var _ = map[bool]int{false: 0, kevy.NoDB == -1: 1}
+var _ text = kevy.Now
+var _ = map[bool]int{false: 0, kevy.Now == "$": 1}
+var _ text = kevy.OpChange
+var _ = map[bool]int{false: 0, kevy.OpChange == "change": 1}
+var _ text = kevy.OpReset
+var _ = map[bool]int{false: 0, kevy.OpReset == "reset": 1}
 var _ func(cfg kevy.Config) (*kevy.Store, error) = kevy.Open
 
 type _ = kevy.Pending
@@ -502,6 +537,12 @@ type _ = kevy.PrefixInfo
 var _ *int64 = &new(kevy.PrefixInfo).Keys
 var _ *int64 = &new(kevy.PrefixInfo).Expires
 var _ map[kevy.PrefixInfo]int
+var _ text = kevy.ReasonFlush
+var _ = map[bool]int{false: 0, kevy.ReasonFlush == "flush": 1}
+var _ text = kevy.ReasonGap
+var _ = map[bool]int{false: 0, kevy.ReasonGap == "gap": 1}
+var _ text = kevy.ReasonSwap
+var _ = map[bool]int{false: 0, kevy.ReasonSwap == "swap": 1}
 
 type _ = kevy.ReplicaStatus
 
@@ -589,6 +630,7 @@ var _ func(_ kevy.Store, prefix []byte) (keys int64, digest string, err error) =
 var _ func(_ kevy.Store, args ...any) (reply any, err error) = (kevy.Store).Do
 var _ func(_ kevy.Store, ctx context.Context, args ...any) (reply any, err error) = (kevy.Store).DoContext
 var _ func(_ kevy.Store, script string, keys []string, args ...any) (reply any, err error) = (kevy.Store).Eval
+var _ func(_ *kevy.Store, ctx context.Context, position string, o kevy.EventOptions) (kevy.EventBatch, error) = (*kevy.Store).Events
 var _ func(_ kevy.Store, keys ...string) (int64, error) = (kevy.Store).Exists
 var _ func(_ kevy.Store, key string, ttl time.Duration) (bool, error) = (kevy.Store).Expire
 var _ func(_ kevy.Store, key string, at time.Time) (bool, error) = (kevy.Store).ExpireAt
@@ -597,6 +639,7 @@ var _ func(_ kevy.Store) error = (kevy.Store).FlushAll
 var _ func(_ kevy.Store) error = (kevy.Store).FlushDB
 var _ func(_ *kevy.Store, ctx context.Context, cursor log.Cursor, prefixes ...[]byte) iter.Seq2[kevy.Change, error] = (*kevy.Store).Follow
 var _ func(_ *kevy.Store, ctx context.Context, at kevy.FeedPosition, prefixes ...[]byte) iter.Seq2[kevy.Change, error] = (*kevy.Store).FollowFrom
+var _ func(_ *kevy.Store, ctx context.Context, before kevy.Point) (from time.Time, err error) = (*kevy.Store).Forget
 var _ func(_ kevy.Store, key string, places ...kevy.Place) (int64, error) = (kevy.Store).GeoAdd
 var _ func(_ kevy.Store, key string, a string, b string) (metres float64, ok bool, err error) = (kevy.Store).GeoDist
 var _ func(_ kevy.Store, key string, member string) (p kevy.Place, ok bool, err error) = (kevy.Store).GeoPos
@@ -686,6 +729,7 @@ var _ func(_ kevy.Store, key string) (int64, error) = (kevy.Store).StrLen
 var _ func(_ kevy.Store, a int, b int) error = (kevy.Store).SwapDB
 var _ func(_ kevy.Store, key string) (left time.Duration, expires bool, exists bool, err error) = (kevy.Store).TTL
 var _ func(_ kevy.Store, key string) (string, error) = (kevy.Store).Type
+var _ func(_ *kevy.Store, ctx context.Context, which kevy.Undo) (*kevy.UndoResult, error) = (*kevy.Store).Undo
 var _ func(_ *kevy.Store, fn func(tx *kevy.Tx) error) error = (*kevy.Store).Update
 var _ func(_ *kevy.Store, key string, before log.Cursor, count int) ([]kevy.Version, error) = (*kevy.Store).Versions
 var _ func(_ *kevy.Store, fn func(tx *kevy.Tx) error) error = (*kevy.Store).View
@@ -867,6 +911,37 @@ var _ func(_ kevy.Tx, key string, pattern string) iter.Seq2[kevy.Scored, error] 
 var _ func(_ kevy.Tx, key string, member string) (f float64, ok bool, err error) = (kevy.Tx).ZScore
 var _ func(_ kevy.Tx, dst string, keys ...string) (int64, error) = (kevy.Tx).ZUnionStore
 
+type _ = kevy.Undo
+
+var _ *kevy.Point = &new(kevy.Undo).Since
+var _ *kevy.Point = &new(kevy.Undo).Until
+var _ *string = &new(kevy.Undo).Command
+var _ *string = &new(kevy.Undo).Client
+var _ *string = &new(kevy.Undo).User
+var _ *string = &new(kevy.Undo).ID
+var _ *string = &new(kevy.Undo).Prefix
+var _ *bool = &new(kevy.Undo).DryRun
+
+type _ = kevy.UndoPart
+
+var _ *int = &new(kevy.UndoPart).DB
+var _ *string = &new(kevy.UndoPart).Key
+var _ *string = &new(kevy.UndoPart).Kind
+var _ *string = &new(kevy.UndoPart).Name
+var _ **string = &new(kevy.UndoPart).Found
+var _ **string = &new(kevy.UndoPart).Former
+var _ map[kevy.UndoPart]int
+
+type _ = kevy.UndoResult
+
+var _ *string = &new(kevy.UndoResult).ID
+var _ *kevy.Point = &new(kevy.UndoResult).Since
+var _ *kevy.Point = &new(kevy.UndoResult).Until
+var _ *int64 = &new(kevy.UndoResult).Keys
+var _ *int64 = &new(kevy.UndoResult).Conflicts
+var _ *[]kevy.UndoPart = &new(kevy.UndoResult).FirstKeys
+var _ *[]kevy.UndoPart = &new(kevy.UndoResult).FirstConflicts
+
 type _ = kevy.Version
 
 var _ *log.Cursor = &new(kevy.Version).Cursor
@@ -888,6 +963,7 @@ var _ func(t testing.TB, flags ...string) *kevytest.Server = kevytest.Start
 var _ func(err error, dir string) error = log.Advise
 var _ log.Policy = log.Always
 var _ = map[bool]int{false: 0, log.Always == 1: 1}
+var _ func(at []log.Cursor, point []log.Cursor) bool = log.AtOrAfter
 
 type _ = log.Author
 
@@ -909,6 +985,7 @@ var _ *int64 = &new(log.Base).TimeMS
 var _ *[]log.Cursor = &new(log.Base).Cursors
 var _ *[][]log.Lineage = &new(log.Base).Lineage
 var _ *[]log.Cursor = &new(log.Base).Aside
+var _ *[]uint32 = &new(log.Base).Sums
 var _ func(lineage []log.Lineage, from log.Cursor, to log.Cursor) bool = log.Before
 
 type _ = log.BlockEncoder
@@ -935,6 +1012,8 @@ var _ log.FrameCause = log.ByEviction
 var _ = map[bool]int{false: 0, log.ByEviction == 2: 1}
 var _ log.FrameCause = log.ByExpiry
 var _ = map[bool]int{false: 0, log.ByExpiry == 1: 1}
+var _ log.FrameCause = log.ByMove
+var _ = map[bool]int{false: 0, log.ByMove == 5: 1}
 var _ log.FrameCause = log.ByRestore
 var _ = map[bool]int{false: 0, log.ByRestore == 4: 1}
 var _ log.FrameCause = log.ByScript
@@ -1004,11 +1083,16 @@ type _ = log.Dir
 var _ func(_ *log.Dir) (bytes int64) = (*log.Dir).Ahead
 var _ func(_ *log.Dir) error = (*log.Dir).AllowAuthors
 var _ func(_ *log.Dir) error = (*log.Dir).AllowDatabases
+var _ func(_ *log.Dir) error = (*log.Dir).AllowMarkers
+var _ func(_ *log.Dir, b *log.Bridge) error = (*log.Dir).BeginAfterFlush
 var _ func(_ *log.Dir, cause log.Cause, b *log.Bridge) error = (*log.Dir).BridgeGeneration
 var _ func(_ *log.Dir, name string) error = (*log.Dir).ClearFloor
 var _ func(_ *log.Dir, name string) error = (*log.Dir).ClearPin
 var _ func(_ *log.Dir, clean bool) error = (*log.Dir).Close
+var _ func(_ *log.Dir, at []log.Cursor, ignore string) (oldest []log.Cursor, err error) = (*log.Dir).DropBefore
 var _ func(_ *log.Dir) (segments int, err error) = (*log.Dir).DropUnneeded
+var _ func(_ *log.Dir) error = (*log.Dir).EmptyQuarantine
+var _ func(_ *log.Dir) error = (*log.Dir).EndSegments
 var _ func(_ *log.Dir) error = (*log.Dir).Err
 var _ func(_ *log.Dir) map[string][]log.Cursor = (*log.Dir).Floors
 var _ func(_ *log.Dir) error = (*log.Dir).Follow
@@ -1017,6 +1101,7 @@ var _ func(_ *log.Dir) bool = (*log.Dir).Follower
 var _ func(_ *log.Dir, bytes int64) (freed int64, err error) = (*log.Dir).GiveUpWindow
 var _ func(_ *log.Dir) bool = (*log.Dir).HasAuthors
 var _ func(_ *log.Dir) bool = (*log.Dir).HasDatabases
+var _ func(_ *log.Dir) bool = (*log.Dir).HasMarkers
 var _ func(_ *log.Dir) uint64 = (*log.Dir).HashSeed
 var _ func(_ *log.Dir) bool = (*log.Dir).LacksSpace
 var _ func(_ *log.Dir) uint64 = (*log.Dir).LastTxn
@@ -1026,6 +1111,7 @@ var _ func(_ *log.Dir) = (*log.Dir).Maintain
 var _ func(_ *log.Dir, cause log.Cause) error = (*log.Dir).NewGeneration
 var _ func(_ *log.Dir) string = (*log.Dir).Path
 var _ func(_ *log.Dir) map[string][]log.Cursor = (*log.Dir).Pins
+var _ func(_ *log.Dir) = (*log.Dir).PrepareFlush
 var _ func(_ *log.Dir) error = (*log.Dir).Promote
 var _ func(_ *log.Dir, b *log.Base) (next *log.Dir, kept []string, err error) = (*log.Dir).Replace
 var _ func(_ *log.Dir, from log.Cursor) [][]log.Lineage = (*log.Dir).Restored
@@ -1034,6 +1120,7 @@ var _ func(_ *log.Dir) (refused bool) = (*log.Dir).RetrySpace
 var _ func(_ *log.Dir, b *log.RewindTarget) (next *log.Dir, kept []string, err error) = (*log.Dir).Rewind
 var _ func(_ *log.Dir) (sealed int, err error) = (*log.Dir).Seal
 var _ func(_ *log.Dir, shard int, number uint64) error = (*log.Dir).SealSegment
+var _ func(_ *log.Dir, at []log.Cursor) (starts []log.Cursor) = (*log.Dir).SegmentStarts
 var _ func(_ *log.Dir, name string, from []log.Cursor) error = (*log.Dir).SetFloor
 var _ func(_ *log.Dir, bytes int64, age time.Duration) = (*log.Dir).SetKeep
 var _ func(_ *log.Dir, name string, from []log.Cursor) error = (*log.Dir).SetPin
@@ -1131,8 +1218,10 @@ type _ = log.Log
 
 var _ func(_ *log.Log) = (*log.Log).Abort
 var _ func(_ *log.Log, e *effect.Effect) = (*log.Log).Append
+var _ func(_ *log.Log, p *log.Prepared, timeMS int64, txn uint64, mask uint64) (next uint64) = (*log.Log).AppendPrepared
 var _ func(_ *log.Log, c log.Cursor, raw []byte) (next uint64, err error) = (*log.Log).AppendRaw
 var _ func(_ *log.Log) uint64 = (*log.Log).Appended
+var _ func(_ *log.Log) int64 = (*log.Log).Backlog
 var _ func(_ *log.Log) uint64 = (*log.Log).Base
 var _ func(_ *log.Log, from log.Cursor, to log.Cursor) bool = (*log.Log).Before
 var _ func(_ *log.Log, timeMS int64, cause log.FrameCause, txn uint64, mask uint64) = (*log.Log).Begin
@@ -1144,10 +1233,12 @@ var _ func(_ *log.Log) (next uint64) = (*log.Log).End
 var _ func(_ *log.Log) error = (*log.Log).Err
 var _ func(_ *log.Log) error = (*log.Log).Flush
 var _ func(_ *log.Log) uint64 = (*log.Log).Generation
+var _ func(_ *log.Log, patience time.Duration) (end func()) = (*log.Log).HoldWindow
 var _ func(_ *log.Log) uint64 = (*log.Log).LastTxn
 var _ func(_ *log.Log) []log.Lineage = (*log.Log).Lineage
 var _ func(_ *log.Log, start log.Cursor, ms int64) (near log.Cursor, ok bool) = (*log.Log).NearTime
 var _ func(_ *log.Log, c log.Cursor, o log.ReaderOptions) (*log.Reader, error) = (*log.Log).NewReader
+var _ func(_ *log.Log) int64 = (*log.Log).NewestMS
 var _ func(_ *log.Log) log.Cursor = (*log.Log).Oldest
 var _ func(_ *log.Log, off uint64, fn func()) (cancel func()) = (*log.Log).OnAdvance
 var _ func(_ *log.Log, c log.Cursor, fn func()) (cancel func()) = (*log.Log).OnAdvanceFrom
@@ -1169,9 +1260,12 @@ var _ func(_ *log.Log, c log.Cursor) (uint32, error) = (*log.Log).SumBefore
 var _ func(_ *log.Log) error = (*log.Log).Sync
 var _ func(_ *log.Log, off uint64) = (*log.Log).SyncThrough
 var _ func(_ *log.Log) time.Duration = (*log.Log).SyncTime
+var _ func(_ *log.Log, c log.Cursor, fn func()) = (*log.Log).SyncTo
 var _ func(_ *log.Log) log.Cursor = (*log.Log).Tail
 var _ func(_ *log.Log) uint64 = (*log.Log).Visible
 var _ func(_ *log.Log) log.Cursor = (*log.Log).VisibleTail
+var _ func(_ *log.Log, n int64) = (*log.Log).WarmUp
+var _ func(_ *log.Log) (size int64, used int64) = (*log.Log).WindowBytes
 var _ func(_ *log.Log) uint64 = (*log.Log).Written
 var _ func(_ *log.Log) log.Cursor = (*log.Log).WrittenTail
 
@@ -1192,6 +1286,7 @@ var _ func(b []byte, to log.Place) ([]byte, error) = log.MoveHeader
 var _ func(user string, client string) log.Author = log.NewAuthor
 var _ func(dense bool, concurrency int, largest int) *log.BlockEncoder = log.NewBlockEncoder
 var _ func(shard int, c log.Cursor, timeMS int64) *log.Encoder = log.NewEncoder
+var _ func(cause log.FrameCause, author log.Author) *log.Prepared = log.NewPrepared
 var _ func(raw []byte, name string, shard int, c log.Cursor) *log.Stream = log.NewRawStream
 var _ func(src io.ReaderAt, name string, shard int, c log.Cursor, pos int64, end int64) *log.Stream = log.NewStream
 var _ log.Policy = log.No
@@ -1210,6 +1305,7 @@ var _ *int = &new(log.Options).Shards
 var _ *uint64 = &new(log.Options).HashSeed
 var _ *[]log.Cursor = &new(log.Options).RestoredFrom
 var _ *bool = &new(log.Options).Follower
+var _ *bool = &new(log.Options).Demote
 var _ *int64 = &new(log.Options).SegmentBytes
 var _ *int64 = &new(log.Options).Window
 var _ *bool = &new(log.Options).ServeAll
@@ -1229,6 +1325,7 @@ var _ *uint64 = &new(log.Outline).HashSeed
 var _ *uint64 = &new(log.Outline).LastTxn
 var _ *bool = &new(log.Outline).Databases
 var _ *bool = &new(log.Outline).Authors
+var _ *bool = &new(log.Outline).Markers
 var _ *string = &new(log.Outline).Set
 var _ *[]log.Cursor = &new(log.Outline).SetCursor
 var _ *[]log.ShardOutline = &new(log.Outline).Shards
@@ -1250,6 +1347,14 @@ var _ map[log.Place]int
 var _ = (int)(*new(log.Policy))
 var _ map[log.Policy]int
 var _ func(_ log.Policy) string = (log.Policy).String
+
+type _ = log.Prepared
+
+var _ func(_ *log.Prepared, e *effect.Effect) (key []byte) = (*log.Prepared).Append
+var _ func(_ *log.Prepared) (next func(e *effect.Effect) error) = (*log.Prepared).Effects
+var _ func(_ *log.Prepared) int = (*log.Prepared).Len
+var _ func(_ *log.Prepared, first int, n int) = (*log.Prepared).Omit
+var _ func(_ *log.Prepared) int64 = (*log.Prepared).Size
 var _ func(b []byte) (log.HeaderInfo, error) = log.ReadHeader
 
 type _ = log.Reader
@@ -1257,6 +1362,7 @@ type _ = log.Reader
 var _ func(_ *log.Reader) []byte = (*log.Reader).Ahead
 var _ func(_ *log.Reader) = (*log.Reader).Close
 var _ func(_ *log.Reader) log.Cursor = (*log.Reader).Cursor
+var _ func(_ *log.Reader, end log.Cursor) = (*log.Reader).MoveEnd
 var _ func(_ *log.Reader) (*log.Frame, error) = (*log.Reader).Next
 var _ func(_ *log.Reader, most int) (raw []byte, first log.Cursor, whole bool, err error) = (*log.Reader).NextRaw
 var _ func(_ *log.Reader, fn func()) (cancel func()) = (*log.Reader).OnAdvance
@@ -1326,6 +1432,7 @@ var _ *int64 = &new(log.ShardRecovery).CutBytes
 var _ *string = &new(log.ShardRecovery).CutFile
 var _ *uint64 = &new(log.ShardRecovery).CutFrames
 var _ *string = &new(log.ShardRecovery).Reason
+var _ *bool = &new(log.ShardRecovery).CutDamage
 var _ *error = &new(log.ShardRecovery).Stray
 var _ *[]error = &new(log.ShardRecovery).Damage
 var _ *error = &new(log.ShardRecovery).Lost
@@ -1359,6 +1466,7 @@ var _ func(_ *log.Stats, x log.Stats) = (*log.Stats).Add
 
 type _ = log.Stream
 
+var _ func(_ *log.Stream) []byte = (*log.Stream).Ahead
 var _ func(_ *log.Stream) = (*log.Stream).Close
 var _ func(_ *log.Stream) log.Cursor = (*log.Stream).Cursor
 var _ func(_ *log.Stream) (*log.Frame, error) = (*log.Stream).Next
@@ -1392,6 +1500,7 @@ var _ *uint16 = &new(effect.Effect).DB
 var _ *[][]byte = &new(effect.Effect).Args
 var _ func(_ *effect.Effect, f func(key []byte)) = (*effect.Effect).EachKey
 var _ func(_ *effect.Effect) bool = (*effect.Effect).IsLater
+var _ func(_ *effect.Effect) (*slot.Marker, error) = (*effect.Effect).Marker
 var _ func(_ *effect.Effect, keep func(key []byte) bool) bool = (*effect.Effect).Restrict
 var _ func(_ *effect.Effect) ([]byte, bool) = (*effect.Effect).SingleKey
 var _ func(_ *effect.Effect) error = (*effect.Effect).Validate
@@ -1434,8 +1543,11 @@ var _ effect.Op = effect.LTrim
 var _ = map[bool]int{false: 0, effect.LTrim == 31: 1}
 var _ effect.Op = effect.MSet
 var _ = map[bool]int{false: 0, effect.MSet == 7: 1}
+var _ effect.Op = effect.Marker
+var _ = map[bool]int{false: 0, effect.Marker == 72: 1}
 var _ effect.KeyLayout = effect.NoKeys
 var _ = map[bool]int{false: 0, effect.NoKeys == 0: 1}
+var _ func(m *slot.Marker) effect.Effect = effect.OfMarker
 var _ = (uint8)(*new(effect.Op))
 var _ map[effect.Op]int
 var _ func(_ effect.Op) int = (effect.Op).KeyAt
@@ -1521,6 +1633,7 @@ var _ *string = &new(mirror.Mirror).User
 var _ *string = &new(mirror.Mirror).Password
 var _ *func(ctx context.Context, addr string) (net.Conn, error) = &new(mirror.Mirror).Dial
 var _ *[]string = &new(mirror.Mirror).Prefixes
+var _ *string = &new(mirror.Mirror).Slots
 var _ *bool = &new(mirror.Mirror).AllDBs
 var _ *bool = &new(mirror.Mirror).Functions
 var _ *func(ctx context.Context, b *mirror.Batch) error = &new(mirror.Mirror).Apply
@@ -1544,6 +1657,7 @@ var _ map[mirror.Status]int
 var _ func(_ *mirror.Status) (frames uint64, known bool) = (*mirror.Status).Behind
 var _ func(_ mirror.Store) feed.Source = (mirror.Store).MirrorSource
 var _ mirror.Store = (interface{ MirrorSource() feed.Source })(nil)
+var _ func(argv [][]byte) [][]byte = mirror.WithoutTTL
 
 var _ func(dst []byte, f float64) []byte = resp.AppendDouble
 var _ func(_ resp.BatchPreviewer, c *resp.Conn, requests [][][]byte) = (resp.BatchPreviewer).PreviewBatch
@@ -1574,6 +1688,7 @@ var _ func(_ *resp.Conn) bool = (*resp.Conn).Claim
 var _ func(_ *resp.Conn) = (*resp.Conn).Close
 var _ func(_ *resp.Conn) = (*resp.Conn).CloseAfterReply
 var _ func(_ *resp.Conn) time.Time = (*resp.Conn).Created
+var _ func(_ *resp.Conn, to func(nc net.Conn, input []byte)) = (*resp.Conn).Detach
 var _ func(_ *resp.Conn) int = (*resp.Conn).FD
 var _ func(_ *resp.Conn, b []byte) = (*resp.Conn).Give
 var _ func(_ *resp.Conn) bool = (*resp.Conn).Held
@@ -1605,6 +1720,7 @@ var _ = map[bool]int{false: 0, resp.DefaultOutputHard == 268435456: 1}
 var _ number = resp.DefaultQueryBuffer
 var _ = map[bool]int{false: 0, resp.DefaultQueryBuffer == 1073741824: 1}
 var _ *error = &resp.ErrClosed
+var _ *error = &resp.ErrDetached
 var _ *error = &resp.ErrIdle
 var _ *error = &resp.ErrIncomplete
 var _ *error = &resp.ErrOutputLimit
@@ -1628,6 +1744,7 @@ type _ = resp.Limits
 
 var _ *atomic.Int64 = &new(resp.Limits).MaxBulk
 var _ *atomic.Int64 = &new(resp.Limits).QueryBuffer
+var _ *atomic.Bool = &new(resp.Limits).AnyCount
 var _ map[resp.Limits]int
 
 type _ = resp.ListenOptions
@@ -1680,20 +1797,25 @@ var _ func(b []byte) = resp.ReturnBuffer
 
 type _ = resp.Server
 
+var _ func(_ *resp.Server, nc net.Conn, input []byte, data any) = (*resp.Server).Adopt
+var _ func(_ *resp.Server, nl net.Listener, secure *tls.Config) error = (*resp.Server).AdoptListener
 var _ func(_ *resp.Server) = (*resp.Server).CheckOutput
 var _ func(_ *resp.Server, fn func(conns []*resp.Conn)) = (*resp.Server).Do
 var _ func(_ *resp.Server, fn func(conns []*resp.Conn), done func()) = (*resp.Server).DoAsync
 var _ func(_ *resp.Server) *resp.Limits = (*resp.Server).Limits
 var _ func(_ *resp.Server, network string, addr string, opt resp.ListenOptions) (net.Addr, error) = (*resp.Server).Listen
 var _ func(_ *resp.Server) int = (*resp.Server).Loops
+var _ func(_ *resp.Server) bool = (*resp.Server).Reserve
 var _ func(_ *resp.Server) error = (*resp.Server).Serve
 var _ func(_ *resp.Server, nc net.Conn) = (*resp.Server).ServeConn
 var _ func(_ *resp.Server, d time.Duration) = (*resp.Server).SetIdleTimeout
 var _ func(_ *resp.Server, d time.Duration) error = (*resp.Server).SetKeepAlive
 var _ func(_ *resp.Server, n int) = (*resp.Server).SetMaxClients
+var _ func(_ *resp.Server, n int) = (*resp.Server).SetMaxFiles
 var _ func(_ *resp.Server, ctx context.Context) error = (*resp.Server).Shutdown
 var _ func(_ *resp.Server) resp.Stats = (*resp.Server).Stats
 var _ func(_ *resp.Server, a net.Addr) = (*resp.Server).Unlisten
+var _ func(_ *resp.Server) = (*resp.Server).Unreserve
 var _ func(_ resp.ShortTurner) bool = (resp.ShortTurner).ShortTurns
 var _ resp.ShortTurner = (interface{ ShortTurns() bool })(nil)
 
@@ -1729,6 +1851,7 @@ var _ func(_ *resp.Writer, n int) = (*resp.Writer).Set
 var _ func(_ *resp.Writer, s string) = (*resp.Writer).Simple
 var _ func(_ *resp.Writer, n uint64) = (*resp.Writer).Uint
 var _ func(_ *resp.Writer, format string, text string) = (*resp.Writer).Verbatim
+var _ func(_ *resp.Writer, format string, start int) = (*resp.Writer).VerbatimFrom
 
 var _ func(fsys vfs.FS, data string, id string) (dir string, err error) = snapshot.Begin
 
@@ -1740,6 +1863,7 @@ var _ *bool = &new(snapshot.Candidate).Reachable
 var _ *int64 = &new(snapshot.Candidate).LogBytes
 var _ *int64 = &new(snapshot.Candidate).AllBytes
 var _ *int = &new(snapshot.Candidate).Generations
+var _ *bool = &new(snapshot.Candidate).BeforeFlush
 var _ func(_ *snapshot.Candidate) (n int64) = (*snapshot.Candidate).Bytes
 var _ func(_ *snapshot.Candidate, h *snapshot.Header, shard int, seed uint64) error = (*snapshot.Candidate).Check
 var _ func(_ *snapshot.Candidate) []log.Cursor = (*snapshot.Candidate).Cursors
@@ -1771,6 +1895,7 @@ var _ *log.Cursor = &new(snapshot.Header).Cursor
 var _ *int64 = &new(snapshot.Header).TimeMS
 var _ *uint64 = &new(snapshot.Header).HashSeed
 var _ *bool = &new(snapshot.Header).Databases
+var _ *bool = &new(snapshot.Header).Marker
 var _ map[snapshot.Header]int
 var _ func(_ *snapshot.Header, id string, shard int, shards int, at log.Cursor, seed uint64) error = (*snapshot.Header).Check
 var _ func(_ *snapshot.Header) error = (*snapshot.Header).Validate
@@ -1793,10 +1918,13 @@ var _ *time.Duration = &new(snapshot.Keep).LogTime
 var _ *int64 = &new(snapshot.Keep).LogBytes
 var _ *time.Duration = &new(snapshot.Keep).History
 var _ *int64 = &new(snapshot.Keep).Most
+var _ *bool = &new(snapshot.Keep).Flushes
 var _ map[snapshot.Keep]int
+var _ func(fsys vfs.FS, path string, db uint16, from []byte, visit func(key []byte) (bool, error)) error = snapshot.KeysFrom
 var _ func(fsys vfs.FS, data string) (ids []string, err error) = snapshot.Left
 var _ func(fsys vfs.FS, data string) ([]string, error) = snapshot.List
 var _ func(fs vfs.FS, path string, fold func(*effect.Effect) error) (h snapshot.Header, info snapshot.Info, err error) = snapshot.Load
+var _ func(fs vfs.FS, path string, fold func(e *effect.Effect, next []byte) error) (h snapshot.Header, info snapshot.Info, err error) = snapshot.LoadAhead
 var _ func(sets []snapshot.Candidate, k snapshot.Keep, nowMS int64) (plan []snapshot.Decision, window int, short bool) = snapshot.Plan
 var _ func(fsys vfs.FS, data string, tmp string, set snapshot.Set) error = snapshot.Publish
 var _ func(path string) (log.Cursor, error) = snapshot.ReadCursor
@@ -1814,6 +1942,7 @@ var _ *int64 = &new(snapshot.Set).TimeMS
 var _ *[]snapshot.ShardSet = &new(snapshot.Set).Shards
 var _ *string = &new(snapshot.Set).Digest
 var _ *bool = &new(snapshot.Set).Databases
+var _ *bool = &new(snapshot.Set).Marker
 var _ func(_ *snapshot.Set) (n int64) = (*snapshot.Set).Bytes
 var _ func(_ *snapshot.Set, h *snapshot.Header, shard int, seed uint64) error = (*snapshot.Set).Check
 var _ func(_ *snapshot.Set) []log.Cursor = (*snapshot.Set).Cursors
@@ -1876,16 +2005,96 @@ var _ func(_ state.Entry) uint32 = (state.Entry).Access
 var _ func(_ state.Entry, buf []byte) (state.Copy, []byte) = (state.Entry).Copy
 var _ func(_ state.Entry) (ms int64, ok bool) = (state.Entry).Deadline
 var _ func(_ state.Entry) uint64 = (state.Entry).Digest
+var _ func(_ state.Entry) int = (state.Entry).Elements
 var _ func(_ state.Entry) (ms int64, ok bool) = (state.Entry).FieldDeadline
 var _ func(_ state.Entry) uint8 = (state.Entry).Freq
 var _ func(_ state.Entry) []byte = (state.Entry).Key
 var _ func(_ state.Entry) bool = (state.Entry).Large
 var _ func(_ state.Entry) int = (state.Entry).ListLen
+var _ func(_ state.Entry) = (state.Entry).Prefetch
 var _ func(_ state.Entry) state.Type = (state.Entry).Type
 var _ func(_ state.Entry) []byte = (state.Entry).Value
 var _ func(_ state.Entry) []byte = (state.Entry).ValueToCopy
+var _ func(_ state.Entry) state.Fields = (state.Entry).WalkFields
+var _ func(_ state.Entry) state.List = (state.Entry).WalkList
+var _ func(_ state.Entry) state.Set = (state.Entry).WalkSet
+var _ func(_ state.Entry) state.Stream = (state.Entry).WalkStream
+var _ func(_ state.Entry) state.ZSet = (state.Entry).WalkZSet
 var _ *error = &state.ErrFold
 var _ *error = &state.ErrNoMemory
+
+type _ = state.Excerpt
+
+var _ *state.Keyspace = &new(state.Excerpt).Keyspace
+var _ func(_ *state.Excerpt, start []byte, f func(state.Entry) bool) = (*state.Excerpt).AscendFrom
+var _ func(_ *state.Excerpt, prefix []byte, f func(state.Entry) bool) = (*state.Excerpt).AscendPrefix
+var _ func(_ *state.Excerpt) = (*state.Excerpt).BeginBulk
+var _ func(_ *state.Excerpt) error = (*state.Excerpt).Check
+var _ func(_ *state.Excerpt) = (*state.Excerpt).Close
+var _ func(_ *state.Excerpt) = (*state.Excerpt).CountSlots
+var _ func(_ *state.Excerpt, prefix []byte, now int64) (keys int, digest uint64) = (*state.Excerpt).Digest
+var _ func(_ *state.Excerpt, nowMS int64, limit int, f func(key []byte)) = (*state.Excerpt).Due
+var _ func(_ *state.Excerpt, nowMS int64, limit int, f func(key []byte, names [][]byte)) = (*state.Excerpt).DueFields
+var _ func(_ *state.Excerpt, s *state.Stream, g *state.Group, f func(state.Nack) bool) = (*state.Excerpt).EachIdle
+var _ func(_ *state.Excerpt, e state.Entry) string = (*state.Excerpt).Encoding
+var _ func(_ *state.Excerpt) = (*state.Excerpt).EndBulk
+var _ func(_ *state.Excerpt, keys [][]byte) *state.Excerpt = (*state.Excerpt).Excerpt
+var _ func(_ *state.Excerpt, e state.Entry) (h state.Fields) = (*state.Excerpt).Fields
+var _ func(_ *state.Excerpt, e *effect.Effect) (state.Change, error) = (*state.Excerpt).Fold
+var _ func(_ *state.Excerpt, e state.Entry, seconds uint32) uint8 = (*state.Excerpt).Freq
+var _ func(_ *state.Excerpt, key []byte) uint64 = (*state.Excerpt).Hash
+var _ func(_ *state.Excerpt) int = (*state.Excerpt).Hidden
+var _ func(_ *state.Excerpt, key []byte) bool = (*state.Excerpt).Hides
+var _ func(_ *state.Excerpt, e state.Entry) byte = (*state.Excerpt).Hint
+var _ func(_ *state.Excerpt) state.Hold = (*state.Excerpt).Hold
+var _ func(_ *state.Excerpt, n int) (more bool) = (*state.Excerpt).Housekeep
+var _ func(_ *state.Excerpt, from *state.Keyspace) = (*state.Excerpt).Inherit
+var _ func(_ *state.Excerpt) int = (*state.Excerpt).Len
+var _ func(_ *state.Excerpt, n int) int = (*state.Excerpt).LenInSlot
+var _ func(_ *state.Excerpt) int = (*state.Excerpt).LenWithDeadline
+var _ func(_ *state.Excerpt) *state.Libraries = (*state.Excerpt).Libraries
+var _ func(_ *state.Excerpt, e state.Entry) (l state.List) = (*state.Excerpt).List
+var _ func(_ *state.Excerpt, key []byte) (state.Entry, bool) = (*state.Excerpt).Lookup
+var _ func(_ *state.Excerpt, h uint64, key []byte) (state.Entry, bool) = (*state.Excerpt).LookupHash
+var _ func(_ *state.Excerpt) *slot.Marker = (*state.Excerpt).Marker
+var _ func(_ *state.Excerpt) arena.Stats = (*state.Excerpt).Memory
+var _ func(_ *state.Excerpt) (ms int64, ok bool) = (*state.Excerpt).NextDeadline
+var _ func(_ *state.Excerpt) state.Pin = (*state.Excerpt).Pin
+var _ func(_ *state.Excerpt, p state.Place) state.Place = (*state.Excerpt).PrefetchBelow
+var _ func(_ *state.Excerpt, h uint64, element []byte) (p state.Place) = (*state.Excerpt).PrefetchBranch
+var _ func(_ *state.Excerpt, p state.Place) = (*state.Excerpt).PrefetchElement
+var _ func(_ *state.Excerpt, wanted []state.Wanted) = (*state.Excerpt).PrefetchElements
+var _ func(_ *state.Excerpt, h uint64) = (*state.Excerpt).PrefetchIndex
+var _ func(_ *state.Excerpt, hashes []uint64) = (*state.Excerpt).PrefetchIndexes
+var _ func(_ *state.Excerpt, h uint64, element []byte) state.Place = (*state.Excerpt).PrefetchLeaf
+var _ func(_ *state.Excerpt, h uint64) = (*state.Excerpt).PrefetchRecord
+var _ func(_ *state.Excerpt, hashes []uint64) = (*state.Excerpt).PrefetchRecords
+var _ func(_ *state.Excerpt, p state.ScorePlace) = (*state.Excerpt).PrefetchScoreLeaf
+var _ func(_ *state.Excerpt, p state.Place, newScore []byte) (places [2]state.ScorePlace) = (*state.Excerpt).PrefetchScores
+var _ func(_ *state.Excerpt, rnd uint64) (state.Entry, bool) = (*state.Excerpt).Random
+var _ func(_ *state.Excerpt, rnd uint64) (state.Entry, bool) = (*state.Excerpt).RandomVolatile
+var _ func(_ *state.Excerpt, e state.Entry, emit func(effect.Effect)) = (*state.Excerpt).Rebuild
+var _ func(_ *state.Excerpt) = (*state.Excerpt).Release
+var _ func(_ *state.Excerpt, n *state.Need) error = (*state.Excerpt).Reserve
+var _ func(_ *state.Excerpt, cursor uint64, count int, f func(state.Entry)) (next uint64) = (*state.Excerpt).Scan
+var _ func(_ *state.Excerpt, e state.Entry) (s state.Set) = (*state.Excerpt).Set
+var _ func(_ *state.Excerpt, e state.Entry, seconds uint32, freq uint8) = (*state.Excerpt).SetAccess
+var _ func(_ *state.Excerpt, seconds uint32) = (*state.Excerpt).SetAccessClock
+var _ func(_ *state.Excerpt, ms int64) = (*state.Excerpt).SetClock
+var _ func(_ *state.Excerpt, e state.Entry, hint byte) = (*state.Excerpt).SetHint
+var _ func(_ *state.Excerpt, on bool, factor int, decay int) = (*state.Excerpt).SetLFU
+var _ func(_ *state.Excerpt) (keys int, withDeadline int) = (*state.Excerpt).Shown
+var _ func(_ *state.Excerpt, e state.Entry) int = (*state.Excerpt).Size
+var _ func(_ *state.Excerpt) (e state.Entry, ok bool) = (*state.Excerpt).Soonest
+var _ func(_ *state.Excerpt) *state.Stage = (*state.Excerpt).Stage
+var _ func(_ *state.Excerpt, prefix []byte, now int64) state.PrefixStats = (*state.Excerpt).Stats
+var _ func(_ *state.Excerpt, e state.Entry) state.Stream = (*state.Excerpt).Stream
+var _ func(_ *state.Excerpt, e state.Entry, seconds uint32) = (*state.Excerpt).Touch
+var _ func(_ *state.Excerpt) int = (*state.Excerpt).Trash
+var _ func(_ *state.Excerpt, e state.Entry) int64 = (*state.Excerpt).UsedBy
+var _ func(_ *state.Excerpt) int64 = (*state.Excerpt).UsedBytes
+var _ func(_ *state.Excerpt) *state.View = (*state.Excerpt).View
+var _ func(_ *state.Excerpt, e state.Entry) (z state.ZSet) = (*state.Excerpt).ZSet
 
 type _ = state.Field
 
@@ -1901,10 +2110,12 @@ var _ func(_ *state.Fields, nowMS int64, limit int) [][]byte = (*state.Fields).D
 var _ func(_ *state.Fields, f func(*state.Field) bool) bool = (*state.Fields).Each
 var _ func(_ *state.Fields, name []byte) (f state.Field, ok bool) = (*state.Fields).Get
 var _ func(_ *state.Fields, name []byte) (found bool) = (*state.Fields).Has
+var _ func(_ *state.Fields, name []byte, p *state.Place) bool = (*state.Fields).HasAt
 var _ func(_ *state.Fields) int = (*state.Fields).Len
 var _ func(_ *state.Fields) int64 = (*state.Fields).NextDeadline
 var _ func(_ *state.Fields, cursor uint64, count int, f func(*state.Field)) (next uint64) = (*state.Fields).Scan
 var _ func(_ *state.Fields, f func(state.Field) bool) bool = (*state.Fields).Visit
+var _ func(_ *state.Fields, f func(name []byte, value []byte, deadline int64) bool) bool = (*state.Fields).VisitParts
 
 type _ = state.Group
 
@@ -1928,11 +2139,14 @@ var _ func(_ state.HLL) state.HLL = (state.HLL).Clone
 var _ func(_ state.HLL) (uint64, bool) = (state.HLL).Count
 var _ func(_ state.HLL) (string, bool) = (state.HLL).Decode
 var _ func(_ state.HLL, f func(register int, value byte)) bool = (state.HLL).Each
+var _ func(_ state.HLL) bool = (state.HLL).Intact
 var _ func(_ state.HLL, n int) state.HLL = (state.HLL).Limit
 var _ func(_ *state.HLL, r *state.Registers) (changed bool, valid bool) = (*state.HLL).Raise
 var _ func(_ state.HLL, element []byte) bool = (state.HLL).Raises
 var _ func(_ state.HLL) bool = (state.HLL).Sparse
 var _ func(_ *state.HLL) bool = (*state.HLL).ToDense
+var _ number = state.HLLDenseSize
+var _ = map[bool]int{false: 0, state.HLLDenseSize == 12304: 1}
 var _ number = state.HLLSparseMax
 var _ = map[bool]int{false: 0, state.HLLSparseMax == 3000: 1}
 var _ func(seed uint64, key []byte) uint64 = state.Hash
@@ -1951,24 +2165,32 @@ var _ func(_ *state.Keyspace, start []byte, f func(state.Entry) bool) = (*state.
 var _ func(_ *state.Keyspace, prefix []byte, f func(state.Entry) bool) = (*state.Keyspace).AscendPrefix
 var _ func(_ *state.Keyspace) = (*state.Keyspace).BeginBulk
 var _ func(_ *state.Keyspace) error = (*state.Keyspace).Check
+var _ func(_ *state.Keyspace) = (*state.Keyspace).CountSlots
 var _ func(_ *state.Keyspace, prefix []byte, now int64) (keys int, digest uint64) = (*state.Keyspace).Digest
 var _ func(_ *state.Keyspace, nowMS int64, limit int, f func(key []byte)) = (*state.Keyspace).Due
 var _ func(_ *state.Keyspace, nowMS int64, limit int, f func(key []byte, names [][]byte)) = (*state.Keyspace).DueFields
+var _ func(_ *state.Keyspace, s *state.Stream, g *state.Group, f func(state.Nack) bool) = (*state.Keyspace).EachIdle
 var _ func(_ *state.Keyspace, e state.Entry) string = (*state.Keyspace).Encoding
 var _ func(_ *state.Keyspace) = (*state.Keyspace).EndBulk
+var _ func(_ *state.Keyspace, keys [][]byte) *state.Excerpt = (*state.Keyspace).Excerpt
 var _ func(_ *state.Keyspace, e state.Entry) (h state.Fields) = (*state.Keyspace).Fields
 var _ func(_ *state.Keyspace, e *effect.Effect) (state.Change, error) = (*state.Keyspace).Fold
 var _ func(_ *state.Keyspace, e state.Entry, seconds uint32) uint8 = (*state.Keyspace).Freq
 var _ func(_ *state.Keyspace, key []byte) uint64 = (*state.Keyspace).Hash
+var _ func(_ *state.Keyspace) int = (*state.Keyspace).Hidden
+var _ func(_ *state.Keyspace, key []byte) bool = (*state.Keyspace).Hides
 var _ func(_ *state.Keyspace, e state.Entry) byte = (*state.Keyspace).Hint
 var _ func(_ *state.Keyspace) state.Hold = (*state.Keyspace).Hold
 var _ func(_ *state.Keyspace, n int) (more bool) = (*state.Keyspace).Housekeep
+var _ func(_ *state.Keyspace, from *state.Keyspace) = (*state.Keyspace).Inherit
 var _ func(_ *state.Keyspace) int = (*state.Keyspace).Len
+var _ func(_ *state.Keyspace, n int) int = (*state.Keyspace).LenInSlot
 var _ func(_ *state.Keyspace) int = (*state.Keyspace).LenWithDeadline
 var _ func(_ *state.Keyspace) *state.Libraries = (*state.Keyspace).Libraries
 var _ func(_ *state.Keyspace, e state.Entry) (l state.List) = (*state.Keyspace).List
 var _ func(_ *state.Keyspace, key []byte) (state.Entry, bool) = (*state.Keyspace).Lookup
 var _ func(_ *state.Keyspace, h uint64, key []byte) (state.Entry, bool) = (*state.Keyspace).LookupHash
+var _ func(_ *state.Keyspace) *slot.Marker = (*state.Keyspace).Marker
 var _ func(_ *state.Keyspace) arena.Stats = (*state.Keyspace).Memory
 var _ func(_ *state.Keyspace) (ms int64, ok bool) = (*state.Keyspace).NextDeadline
 var _ func(_ *state.Keyspace) state.Pin = (*state.Keyspace).Pin
@@ -1995,12 +2217,15 @@ var _ func(_ *state.Keyspace, seconds uint32) = (*state.Keyspace).SetAccessClock
 var _ func(_ *state.Keyspace, ms int64) = (*state.Keyspace).SetClock
 var _ func(_ *state.Keyspace, e state.Entry, hint byte) = (*state.Keyspace).SetHint
 var _ func(_ *state.Keyspace, on bool, factor int, decay int) = (*state.Keyspace).SetLFU
+var _ func(_ *state.Keyspace) (keys int, withDeadline int) = (*state.Keyspace).Shown
 var _ func(_ *state.Keyspace, e state.Entry) int = (*state.Keyspace).Size
 var _ func(_ *state.Keyspace) (e state.Entry, ok bool) = (*state.Keyspace).Soonest
+var _ func(_ *state.Keyspace) *state.Stage = (*state.Keyspace).Stage
 var _ func(_ *state.Keyspace, prefix []byte, now int64) state.PrefixStats = (*state.Keyspace).Stats
 var _ func(_ *state.Keyspace, e state.Entry) state.Stream = (*state.Keyspace).Stream
 var _ func(_ *state.Keyspace, e state.Entry, seconds uint32) = (*state.Keyspace).Touch
 var _ func(_ *state.Keyspace) int = (*state.Keyspace).Trash
+var _ func(_ *state.Keyspace, e state.Entry) int64 = (*state.Keyspace).UsedBy
 var _ func(_ *state.Keyspace) int64 = (*state.Keyspace).UsedBytes
 var _ func(_ *state.Keyspace) *state.View = (*state.Keyspace).View
 var _ func(_ *state.Keyspace, e state.Entry) (z state.ZSet) = (*state.Keyspace).ZSet
@@ -2067,6 +2292,7 @@ var _ map[state.Need]int
 var _ func(_ *state.Need, ks *state.Keyspace, e *effect.Effect) = (*state.Need).Add
 var _ func(seed uint64) *state.Keyspace = state.New
 var _ func() state.HLL = state.NewHLL
+var _ func(seed uint64) (*state.Keyspace, error) = state.NewSmall
 var _ int64 = state.NoDeadline
 var _ = map[bool]int{false: 0, state.NoDeadline == 0: 1}
 var _ func(b []byte) (t state.BitType, ok bool) = state.ParseBitType
@@ -2088,9 +2314,11 @@ type _ = state.PrefixStats
 var _ *int = &new(state.PrefixStats).Keys
 var _ *int = &new(state.PrefixStats).WithDeadline
 var _ map[state.PrefixStats]int
+var _ func(emit func(*effect.Effect)) func(state.Entry) = state.Rebuilder
 var _ = ([16384]byte)(*new(state.Registers))
 var _ map[state.Registers]int
 var _ func(_ *state.Registers) uint64 = (*state.Registers).Count
+var _ func(_ *state.Registers, dst []byte, old state.HLL) (changed bool) = (*state.Registers).Dense
 var _ func(_ *state.Registers, h state.HLL) bool = (*state.Registers).Merge
 
 type _ = state.ScorePlace
@@ -2101,22 +2329,45 @@ type _ = state.Set
 
 var _ func(_ *state.Set, rank int, dst []byte) []byte = (*state.Set).At
 var _ func(_ *state.Set, f func(member []byte) bool) bool = (*state.Set).Each
+var _ func(_ *state.Set) state.SetFinder = (*state.Set).Finder
 var _ func(_ *state.Set, m []byte) bool = (*state.Set).Has
+var _ func(_ *state.Set, m []byte, p *state.Place) bool = (*state.Set).HasAt
 var _ func(_ *state.Set) int = (*state.Set).Len
 var _ func(_ *state.Set, cursor uint64, count int, f func(member []byte)) (next uint64) = (*state.Set).Scan
 var _ func(b *[9]byte, t state.BitType, at int64, value int64) = state.SetBitField
+
+type _ = state.SetFinder
+
+var _ func(_ *state.SetFinder, m []byte) bool = (*state.SetFinder).Has
 var _ func(line string) (list []string, ok bool) = state.SplitWords
+
+type _ = state.Stage
+
+var _ func(_ *state.Stage) = (*state.Stage).Close
+var _ func(_ *state.Stage, v state.Staged) = (*state.Stage).Drop
+var _ func(_ *state.Stage, e *effect.Effect) error = (*state.Stage).Fold
+var _ func(_ *state.Stage, n int) (more bool) = (*state.Stage).Housekeep
+var _ func(_ *state.Stage) *state.Keyspace = (*state.Stage).Keyspace
+var _ func(_ *state.Stage, v state.Staged) = (*state.Stage).Publish
+var _ func(_ *state.Stage, key []byte) state.Staged = (*state.Stage).Take
+var _ func(_ *state.Stage) bool = (*state.Stage).Usable
+var _ func(_ *state.Stage) int64 = (*state.Stage).UsedBytes
+
+type _ = state.Staged
+
+var _ map[state.Staged]int
 
 type _ = state.Stream
 
 var _ func(_ *state.Stream) int64 = (*state.Stream).Added
 var _ func(_ *state.Stream) int = (*state.Stream).Chunks
 var _ func(_ *state.Stream) = (*state.Stream).CountRepeated
+var _ func(_ *state.Stream, f func(id state.StreamID, fields [][]byte) bool) bool = (*state.Stream).EachEntry
 var _ func(_ *state.Stream, f func(state.Group) bool) bool = (*state.Stream).EachGroup
 var _ func(_ *state.Stream, f func(producer []byte, id []byte, entry state.StreamID) bool) bool = (*state.Stream).EachRecorded
 var _ func(_ *state.Stream) state.StreamID = (*state.Stream).FirstID
 var _ func(_ *state.Stream, name []byte) (state.Group, bool) = (*state.Stream).Group
-var _ func(_ *state.Stream, id state.StreamID) bool = (*state.Stream).Has
+var _ func(_ *state.Stream, id state.StreamID) (ok bool) = (*state.Stream).Has
 var _ func(_ *state.Stream) state.StreamID = (*state.Stream).LastID
 var _ func(_ *state.Stream) int = (*state.Stream).Len
 var _ func(_ *state.Stream) state.StreamID = (*state.Stream).MaxDeletedID
@@ -2124,7 +2375,7 @@ var _ func(_ *state.Stream) int = (*state.Stream).NumGroups
 var _ func(_ *state.Stream) (added int64, repeated int64) = (*state.Stream).ProducerCounts
 var _ func(_ *state.Stream) (seconds int64, ids int64) = (*state.Stream).ProducerLimits
 var _ func(_ *state.Stream, producer []byte, id []byte) (entry state.StreamID, ok bool) = (*state.Stream).Recorded
-var _ func(_ *state.Stream) state.StreamID = (*state.Stream).TopID
+var _ func(_ *state.Stream) (id state.StreamID) = (*state.Stream).TopID
 var _ func(_ *state.Stream, t state.StreamTrim, extra state.StreamID) (cut state.StreamID, removed int) = (*state.Stream).Trim
 
 type _ = state.StreamID
@@ -2141,6 +2392,7 @@ var _ func(_ state.StreamID) (prev state.StreamID, ok bool) = (state.StreamID).P
 type _ = state.StreamIter
 
 var _ func(_ *state.StreamIter) (name []byte, val []byte) = (*state.StreamIter).Field
+var _ func(_ *state.StreamIter, s state.Stream, id state.StreamID) bool = (*state.StreamIter).Find
 var _ func(_ *state.StreamIter) state.StreamID = (*state.StreamIter).ID
 var _ func(_ *state.StreamIter) bool = (*state.StreamIter).Next
 var _ func(_ *state.StreamIter) int = (*state.StreamIter).NumFields
@@ -2176,16 +2428,21 @@ var _ func(sets []*state.Set, f func(member []byte) bool) bool = state.Union
 
 type _ = state.View
 
+var _ func(_ *state.View, f func(state.Entry) bool) = (*state.View).Ascend
 var _ func(_ *state.View, start []byte, f func(key []byte, value []byte, deadline int64) bool) = (*state.View).AscendFrom
 var _ func(_ *state.View, prefix []byte, f func(key []byte, value []byte, deadline int64) bool) = (*state.View).AscendPrefix
 var _ func(_ *state.View) = (*state.View).Close
 var _ func(_ *state.View) bool = (*state.View).Dated
 var _ func(_ *state.View, prefix []byte, now int64) (keys int, digest uint64) = (*state.View).Digest
+var _ func(_ *state.View, keep func(key []byte) bool) (keys int, digest uint64) = (*state.View).DigestWhere
+var _ func(_ *state.View, key []byte) bool = (*state.View).Hides
 var _ func(_ *state.View) int = (*state.View).Len
+var _ func(_ *state.View) *slot.Marker = (*state.View).Marker
 var _ func(_ *state.View, f func(e *effect.Effect, last bool) bool) = (*state.View).Rebuild
 var _ func(_ *state.View, start []byte, f func(e *effect.Effect, last bool) bool) = (*state.View).RebuildFrom
 var _ func(_ *state.View, key []byte, f func(*effect.Effect)) = (*state.View).RebuildKey
 var _ func(_ *state.View, f func(*effect.Effect) bool) bool = (*state.View).RebuildLibraries
+var _ func(_ *state.View, start []byte, choose func(key []byte) (take bool, more bool), f func(e *effect.Effect, last bool) bool) = (*state.View).RebuildWhere
 var _ func(_ *state.View, prefix []byte, now int64) state.PrefixStats = (*state.View).Stats
 
 type _ = state.Wanted
@@ -2203,12 +2460,19 @@ var _ func(_ *state.ZCursor) (score float64, m []byte, ok bool) = (*state.ZCurso
 type _ = state.ZSet
 
 var _ func(_ *state.ZSet, rank int) (c state.ZCursor) = (*state.ZSet).At
+var _ func(_ *state.ZSet, f func(m []byte, score float64) bool) = (*state.ZSet).EachByHash
+var _ func(_ *state.ZSet, other *state.ZSet, f func(m []byte, score float64) bool) = (*state.ZSet).EachMaybeIn
+var _ func(_ *state.ZSet) state.ZSetFinder = (*state.ZSet).Finder
 var _ func(_ *state.ZSet) int = (*state.ZSet).Len
 var _ func(_ *state.ZSet, m []byte) (rank int, score float64, ok bool) = (*state.ZSet).Rank
 var _ func(_ *state.ZSet, m []byte, above bool) (rank int) = (*state.ZSet).RankOfMember
 var _ func(_ *state.ZSet, score float64, above bool) (rank int) = (*state.ZSet).RankOfScore
 var _ func(_ *state.ZSet, cursor uint64, count int, f func(score float64, m []byte)) (next uint64) = (*state.ZSet).Scan
 var _ func(_ *state.ZSet, m []byte) (score float64, ok bool) = (*state.ZSet).Score
+
+type _ = state.ZSetFinder
+
+var _ func(_ *state.ZSetFinder, m []byte) (score float64, ok bool) = (*state.ZSetFinder).Score
 
 type _ = arena.Stats
 
@@ -2218,6 +2482,53 @@ var _ *int64 = &new(arena.Stats).Mapped
 var _ *int64 = &new(arena.Stats).Spans
 var _ *int64 = &new(arena.Stats).Blocks
 var _ map[arena.Stats]int
+
+type _ = slot.Arrival
+
+var _ *uint64 = &new(slot.Arrival).Move
+var _ *slot.Set = &new(slot.Arrival).Slots
+var _ *string = &new(slot.Arrival).From
+var _ *int64 = &new(slot.Arrival).TimeMS
+var _ map[slot.Arrival]int
+var _ = (string)(*new(slot.Event))
+var _ map[slot.Event]int
+
+type _ = slot.Marker
+
+var _ *slot.Event = &new(slot.Marker).Event
+var _ *uint64 = &new(slot.Marker).Move
+var _ *slot.Set = &new(slot.Marker).Slots
+var _ *string = &new(slot.Marker).Other
+var _ *int64 = &new(slot.Marker).TimeMS
+var _ *[]string = &new(slot.Marker).Cursors
+var _ *string = &new(slot.Marker).Cluster
+var _ *string = &new(slot.Marker).Group
+var _ *slot.Set = &new(slot.Marker).Owned
+var _ *[]slot.Arrival = &new(slot.Marker).Arrivals
+var _ func(_ *slot.Marker) []byte = (*slot.Marker).Encode
+var _ func(_ *slot.Marker) bool = (*slot.Marker).HasAllArrivals
+var _ func(_ *slot.Marker, slot int) bool = (*slot.Marker).Holds
+var _ func(_ *slot.Marker) bool = (*slot.Marker).Moving
+var _ func(_ *slot.Marker, event slot.Event, move uint64, slots slot.Set, other string, timeMS int64) *slot.Marker = (*slot.Marker).Next
+
+type _ = slot.Set
+
+var _ map[slot.Set]int
+var _ func(_ *slot.Set, slot int) = (*slot.Set).Add
+var _ func(_ *slot.Set, r slot.Range) = (*slot.Set).AddRange
+var _ func(_ slot.Set) bool = (slot.Set).Empty
+var _ func(_ *slot.Set, slot int) bool = (*slot.Set).Has
+var _ func(_ *slot.Set, key []byte) bool = (*slot.Set).HasKey
+var _ func(_ slot.Set, other slot.Set) slot.Set = (slot.Set).Intersect
+var _ func(_ slot.Set) (n int) = (slot.Set).Len
+var _ func(_ slot.Set) ([]byte, error) = (slot.Set).MarshalText
+var _ func(_ *slot.Set, other *slot.Set) bool = (*slot.Set).Overlaps
+var _ func(_ slot.Set) (ranges []slot.Range) = (slot.Set).Ranges
+var _ func(_ slot.Set) iter.Seq[int] = (slot.Set).Slots
+var _ func(_ slot.Set) string = (slot.Set).String
+var _ func(_ slot.Set, other slot.Set) slot.Set = (slot.Set).Union
+var _ func(_ *slot.Set, text []byte) (err error) = (*slot.Set).UnmarshalText
+var _ func(_ slot.Set, other slot.Set) slot.Set = (slot.Set).Without
 
 var _ func(_ vfs.FS, name string) (vfs.File, error) = (vfs.FS).Create
 var _ func(_ vfs.FS, name string) (io.Closer, error) = (vfs.FS).Lock
