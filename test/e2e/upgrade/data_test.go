@@ -2,19 +2,16 @@ package upgrade
 
 import (
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
-
-func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
 
 // node is a running kevy of any version, with a connection to it.
 type node struct {
@@ -75,6 +72,19 @@ func (n *node) write(round int) {
 	}
 }
 
+// writeRare makes the kinds of changes that write leaves out.
+func (n *node) writeRare() {
+	n.t.Helper()
+	for _, line := range []string{
+		"SELECT 4", "SET flushed v", "FLUSHDB", "SELECT 3", "SET moved v", "DEL hash:1", "MOVE moved 15",
+		"SETBIT bits 70000 1", "BITFIELD bits INCRBY u8 0 1", "PFADD visitors a b c", "GEOADD places 13.4 52.5 Berlin",
+		"APPEND text more", "MSET one 1 two 2 three 3", "RENAME one four", "XADD once IDMP producer 1 * f v",
+		"EVAL redis.call('INCR',KEYS[1]) 1 scripted", "SET undone v", "PAST.UNDO COMMAND SET",
+	} {
+		n.do("%s", line)
+	}
+}
+
 // digests returns the number and the digest of the keys of each database.
 func (n *node) digests() (all []string) {
 	n.t.Helper()
@@ -113,21 +123,14 @@ func (n *node) history(r proc.Release) map[string]string {
 		if r.Databases {
 			questions = append(questions, questions[0]+" WITHMETA", "PAST.LOG hash:7")
 		}
+		if r.Groups {
+			questions = append(questions, "PAST.LOG undone", "FEED.FOLLOW $")
+		}
 		for _, q := range questions {
 			replies[fmt.Sprint(db, " ", q)] = n.do("%s", q)
 		}
 	}
 	return replies
-}
-
-// tool runs a command of the binary and returns what it has printed.
-func tool(t *testing.T, binary string, args ...string) string {
-	t.Helper()
-	out, err := exec.Command(binary, args...).CombinedOutput()
-	if err != nil {
-		t.Fatalf("kevy %q: %v\n%.2000s", args, err, out)
-	}
-	return string(out)
 }
 
 func hasSealedSegment(dir string) bool {
@@ -141,14 +144,11 @@ const shards = 3
 // raw segments and an earlier generation. Today's version must show the same keys and the same
 // history, and continue both.
 func TestReleasedData(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
 	for _, release := range proc.Releases {
 		t.Run(release.Commit, func(t *testing.T) {
-			old := release.Build(t)
-			now, err := proc.Kevy()
-			if err != nil {
-				t.Fatal(err)
-			}
-			upgrade(t, release, old, now)
+			upgrade(t, release, release.Build(t), today(t))
 		})
 	}
 }
@@ -170,19 +170,25 @@ func upgrade(t *testing.T, release proc.Release, old, now string) {
 
 	n := start(t, old, dir, dbs, flags...)
 	n.write(1)
+	if release.Groups {
+		n.writeRare()
+		n.do("SWAPDB 3 15")
+	}
 	beforeFlush := n.digests()
 	n.do("FLUSHALL")
 	n.write(2)
+	if release.Groups {
+		n.writeRare()
+	}
 	n.do("SAVE")
 	n.do("ACL SETUSER ada on >secret ~* +@all")
 	n.do("AUTH ada secret")
 	n.write(3)
-	keys, history := n.digests(), n.history(release)
-	for end := time.Now().Add(time.Minute); !hasSealedSegment(dir); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("the release seals no segment")
-		}
+	if release.Groups {
+		n.writeRare()
 	}
+	keys, history := n.digests(), n.history(release)
+	wait.For(t, "a sealed segment", func() bool { return hasSealedSegment(dir) })
 	n.stop()
 
 	// The tools read all that the release has written.
@@ -208,14 +214,17 @@ func upgrade(t *testing.T, release proc.Release, old, now string) {
 	keys = n.digests()
 	n.stop()
 	restored(archive).wantDigests("the continued archive", keys)
+	upgradeAfterCrash(t, old, now, dbs)
+}
 
-	// The same holds for a directory that the release has left in a crash.
-	dir = t.TempDir()
-	n = start(t, old, dir, dbs, "--shards", fmt.Sprint(shards))
+// upgradeAfterCrash opens a directory that the release has left in a crash.
+func upgradeAfterCrash(t *testing.T, old, now string, dbs []int) {
+	dir := t.TempDir()
+	n := start(t, old, dir, dbs, "--shards", fmt.Sprint(shards))
 	n.write(1)
 	n.do("SAVE")
 	n.write(2)
-	keys = n.digests()
+	keys := n.digests()
 	n.KillAndCheck(t)
 	start(t, now, dir, dbs).wantDigests("after a crash of the release", keys)
 	tool(t, now, "verify", "--deep", dir)
