@@ -88,9 +88,11 @@
 // and RESTORE plans the effects that rebuild a key, so neither knows how a type is stored.
 //
 // Each type has a kindOps: its length, its digest, the effects that rebuild it in pieces of limited
-// size, its blocks for Check, and how it is freed. To add a type, write its kindOps, its fold in
-// <type>_fold.go, and an entry in collections in collection_test.go. That test compares the type
-// with a model, in views and rebuilt.
+// size, its blocks for Check, and how it is freed. In this package, a new type needs its number
+// and name in types.go, its kindOps, its fold in <type>_fold.go, its reader in entry_walk.go, and
+// an entry in collections in collection_test.go. That test compares the type with a model, in views
+// and rebuilt. Many other packages know the list of types too: see "A data type" in
+// CONTRIBUTING.md.
 //
 // # Decisions
 //

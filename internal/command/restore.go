@@ -204,6 +204,7 @@ type restore struct {
 // deadline.
 func (r *restore) value(v *rdb.Value, ttl int64) {
 	c := r.c
+	//exhaustive:enforce
 	switch v.Kind {
 	case rdb.String:
 		if ttl > 0 {

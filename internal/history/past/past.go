@@ -6,7 +6,6 @@
 package past
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -124,14 +123,22 @@ func namesKeys(cmd *command.Command, args [][]byte) bool {
 	return cmd.Scope == command.ScopeKeys
 }
 
-// ReaderOf returns a command that shows the values that an effect writes.
+// readers has, for each group of commands that has effects, a command that shows what they write.
+var readers = map[string]string{
+	"string": "get", "bitmap": "get", "hyperloglog": "get",
+	"hash": "hgetall", "list": "lrange", "set": "smembers", "sorted-set": "zrange", "stream": "xrange",
+	"generic": "get", "server": "get", // their effects have names and TTLs of keys, and no value
+}
+
+// ReaderOf returns a command that shows the values that an effect writes. It returns nil for an
+// effect that no command shows, such as a marker.
 func ReaderOf(op effect.Op) *command.Command {
 	writer := command.Lookup([]byte(op.String()))
-	if op == effect.Function {
+	switch {
+	case writer == nil:
+		return nil
+	case op == effect.Function:
 		return writer.Subcommand([]byte("list"))
 	}
-	readers := map[string]string{
-		"hash": "hgetall", "list": "lrange", "set": "smembers", "sorted-set": "zrange", "stream": "xrange",
-	}
-	return command.Lookup([]byte(cmp.Or(readers[writer.Group], "get")))
+	return command.Lookup([]byte(readers[writer.Group]))
 }

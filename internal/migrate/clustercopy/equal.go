@@ -46,7 +46,9 @@ func (v value) digest(now int64) uint64 {
 	// Members and fields have no order, so their hashes are added up.
 	h := hash(0).number(uint64(d.Kind)).text(d.Text)
 	var members hash
+	//exhaustive:enforce
 	switch d.Kind {
+	case rdb.String: // h has its text already
 	case rdb.List:
 		h = h.text(d.Items...)
 	case rdb.Set:
@@ -69,7 +71,6 @@ func (v value) digest(now int64) uint64 {
 		}
 	case rdb.Stream:
 		h = h.stream(d.Stream)
-	default:
 	}
 	return uint64(h.number(uint64(members)))
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/state"
 )
 
 // part is one of the files to read, in order.
@@ -27,7 +28,25 @@ const (
 	groupBytes = 1 << 20
 )
 
-var kindNames = [...]string{"string", "list", "set", "zset", "hash", "stream"}
+// typeOf returns the type that a value of an RDB file gets.
+func typeOf(kind rdb.Kind) state.Type {
+	//exhaustive:enforce
+	switch kind {
+	case rdb.String:
+		return state.TypeString
+	case rdb.List:
+		return state.TypeList
+	case rdb.Set:
+		return state.TypeSet
+	case rdb.ZSet:
+		return state.TypeZSet
+	case rdb.Hash:
+		return state.TypeHash
+	case rdb.Stream:
+		return state.TypeStream
+	}
+	return state.TypeNone
+}
 
 // reading is one pass over the files.
 type reading struct {
@@ -145,7 +164,7 @@ func (p *reading) record(rec *rdb.Record) error {
 
 	// Expired keys are imported too. Later commands may extend their TTL, or a primary sends their
 	// DEL.
-	p.r.Values[kindNames[rec.Kind]]++
+	p.r.Values[typeOf(rec.Kind).String()]++
 	if rec.Deadline != 0 {
 		p.r.Deadlines++
 		if rec.Deadline <= p.o.Now() {

@@ -17,6 +17,9 @@ func (u *User) Viewer(db int) history.Viewer {
 		return history.Viewer{DB: db}
 	}
 	allowed := func(cmd *command.Command, key []byte) bool {
+		if cmd == nil {
+			return false
+		}
 		why, _ := u.Check(cmd, [][]byte{[]byte(cmd.Name), key})
 		return why == Granted
 	}
