@@ -334,3 +334,24 @@ func TestUndoIsTheSameWithMoves(t *testing.T) {
 		w.undo(undo.Request{Since: new(history.AtTime(times[15])), Until: history.AtTime(times[45])})
 	}
 }
+
+// TestArchiveOfAnotherStore: a group of a cluster refuses a point that only an unrelated store's
+// archive has, and says why.
+func TestArchiveOfAnotherStore(t *testing.T) {
+	stranger := gate.Open(t, vfs.NewMem(), 1, &gate.Clock{MS: began - 1000})
+	defer stranger.Close()
+	stranger.Do("SET a of-stranger")
+
+	w := newWorld(t)
+	w.do("SET a own")
+	owner := w.Owner("a")
+	p := w.past(owner)
+	p.Archive = func(context.Context, uint64) (history.Source, func(), error) {
+		return history.Source{FS: stranger.FS, Dir: gate.Dir}, func() {}, nil
+	}
+	which := past.Selection{Keys: [][]byte{[]byte("a")}}
+	_, err := p.Restore(t.Context(), history.AtTime(began-500), which, past.RestoreOptions{}, new(engine.Ticket))
+	if !errors.Is(err, history.ErrOtherStore) || !strings.Contains(owner.Do("GET a"), "own") {
+		t.Errorf("the restore ends with %v, and the key is %q", err, owner.Do("GET a"))
+	}
+}
