@@ -3,13 +3,13 @@ package relay
 import (
 	"testing"
 
-	"github.com/kevydb/kevy/state"
+	keyspace "github.com/kevydb/kevy/state"
 )
 
 // TestEveryTypeHasADocument: a key whose type is not in kinds would silently have no document.
 func TestEveryTypeHasADocument(t *testing.T) {
-	for typ := state.TypeString; typ.String() != "unknown"; typ++ {
-		if typ == state.TypeStream { // docs/relay.md says that streams have none
+	for typ := keyspace.TypeString; typ.String() != "unknown"; typ++ {
+		if typ == keyspace.TypeStream { // docs/relay.md says that streams have none
 			continue
 		}
 		if k := kinds[typ.String()]; k == nil || k.name != typ.String() {

@@ -13,6 +13,8 @@ func (n *Node) proposeAddress() *proposal {
 		return nil // a twin may still answer
 	}
 
+	// The entry is missing for a new node. It differs after a restart with another address, version or
+	// setting.
 	i := slices.IndexFunc(n.record.Nodes, func(p Peer) bool { return p.ID == self.ID })
 	if i < 0 || n.record.Nodes[i] != self {
 		next := n.record.next()

@@ -28,6 +28,9 @@ func (n *Node) propose() *proposal {
 	if n.record == nil || n.recordErr != nil {
 		return nil
 	}
+
+	// Only the primary changes the members. The first proposal wins, so the most urgent one comes
+	// first.
 	deciders := []func() *proposal{n.proposeClaim, n.proposeAddress}
 	if n.lead != nil {
 		deciders = []func() *proposal{n.proposeSuccessor, n.proposeMembers, n.proposeRewrite, n.proposeAddress}
@@ -44,8 +47,10 @@ func (n *Node) propose() *proposal {
 func (n *Node) runDecider() {
 	var standing time.Time // since when there has been a proposal, and etcd has answered
 	for sleep(n.ctx, forever, n.wakeDecider) {
+		// Most wake-ups bring no proposal, and must cost etcd nothing.
 		var p *proposal
-		if n.locked(func() { p = n.propose() }); p == nil {
+		n.locked(func() { p = n.propose() })
+		if p == nil {
 			standing = time.Time{}
 			continue
 		}
@@ -62,6 +67,8 @@ func (n *Node) runDecider() {
 			standing = time.Now()
 		}
 
+		// The state may have changed during the read, so the proposal is made again. It is sent only when
+		// its delay has passed, and only if it builds on the very record that etcd has.
 		n.update(func() {
 			p = n.propose()
 			if p == nil || time.Since(standing) < p.delay || !bytes.Equal(stored.Value, n.encoded) {
@@ -70,6 +77,8 @@ func (n *Node) runDecider() {
 				p.before()
 			}
 		})
+
+		// A proposal that must wait or has failed is looked at again after a tick.
 		if p == nil || n.swap(n.ctx, stored, p) != nil {
 			sleep(n.ctx, n.scaled(tickTime), nil)
 		}
@@ -84,16 +93,20 @@ func (n *Node) request(ctx context.Context, extra time.Duration) (context.Contex
 	return context.WithTimeout(ctx, n.scaled(extra+requestTime*time.Duration(1+min(n.storeFailures/2, 3))))
 }
 
+// noteStore records the result of a request to etcd. It logs only the changes between success and
+// failure.
 func (n *Node) noteStore(err error) {
 	switch {
 	case errors.Is(err, context.Canceled):
-		return
+		return // the caller has given up, which says nothing about etcd
 	case err == nil && n.storeErr != nil:
 		n.log.Info("etcd answers again")
 	case err != nil && n.storeErr == nil:
 		n.log.Warn("etcd does not answer", "err", err)
 	}
-	if n.storeErr, n.storeFailures = err, n.storeFailures+1; err == nil {
+
+	n.storeErr, n.storeFailures = err, n.storeFailures+1
+	if err == nil {
 		n.storeFailures = 0
 	}
 }
@@ -101,6 +114,8 @@ func (n *Node) noteStore(err error) {
 // read reads the record from etcd. It adopts a newer record, and notes an unusable one in
 // recordErr.
 func (n *Node) read(ctx context.Context, extra time.Duration) (Stored, error) {
+	// The answer is compared with the record from before the request. A newer record may arrive
+	// meanwhile, and that must not make etcd's answer look like a step back.
 	var known *Record
 	var encoded []byte
 	n.locked(func() { known, encoded = n.record, n.encoded })
@@ -109,9 +124,12 @@ func (n *Node) read(ctx context.Context, extra time.Duration) (Stored, error) {
 	stored, err := n.opts.Store.Read(ctx, RecordKey(n.opts.Name))
 
 	n.update(func() {
-		if n.noteStore(err); err != nil {
+		n.noteStore(err)
+		if err != nil {
 			return
 		}
+
+		// While recordErr is set, the node proposes nothing. Each reason is logged once.
 		var problem error
 		if known == nil || !bytes.Equal(stored.Value, encoded) {
 			problem = n.adoptStored(stored, known)
@@ -137,10 +155,15 @@ func (n *Node) adoptStored(stored Stored, known *Record) error {
 	if err != nil {
 		return err
 	}
+
+	// After a start the node has no record, and remembers only its last term.
 	term := n.opts.Identity.Term()
 	if known != nil {
 		term = known.Term()
 	}
+
+	// adopt takes only a newer record. Any other record shows that etcd has another group of this
+	// name, or has lost changes.
 	n.adopt(r, stored.Value)
 	switch {
 	case known != nil && r.newerThan(known.ID, known.Serial), known == nil && r.continues(term):
@@ -154,6 +177,7 @@ func (n *Node) adoptStored(stored Stored, known *Record) error {
 
 // swap writes a proposal in place of what was read.
 func (n *Node) swap(ctx context.Context, read Stored, p *proposal) error {
+	// The new value keeps the fields of the old one that only a newer kevy knows.
 	previous := read.Value
 	if p.next.Serial == 0 {
 		previous = nil // a recovered record replaces whatever is there
@@ -162,6 +186,9 @@ func (n *Node) swap(ctx context.Context, read Stored, p *proposal) error {
 	if err != nil {
 		return err
 	}
+
+	// The write succeeds only if the key has not changed since the read. After an error the outcome is
+	// unknown.
 	ctx, cancel := n.request(ctx, 0)
 	defer cancel()
 	now, swapped, err := n.opts.Store.Swap(ctx, RecordKey(n.opts.Name), read.Revision, value)
@@ -172,8 +199,10 @@ func (n *Node) swap(ctx context.Context, read Stored, p *proposal) error {
 		n.log.Info(p.what, "reason", p.why, "epoch", p.next.Epoch, "in_sync", p.next.names(p.next.InSync))
 	}
 
+	// etcd answers with the record that it has now, also if another node's write has won.
 	n.update(func() {
-		if n.noteStore(err); err == nil {
+		n.noteStore(err)
+		if err == nil {
 			n.adoptHint(now.Value)
 		}
 		if err == nil && swapped && p.won != nil {
@@ -192,6 +221,8 @@ func (n *Node) swap(ctx context.Context, read Stored, p *proposal) error {
 // runReader reads the record now and then. That shows whether etcd works and has the right record.
 func (n *Node) runReader() {
 	for {
+		// After a failure the node asks again soon. After an answer it lists itself in etcd, if it can't
+		// use the record there.
 		pause := pollTime
 		if _, err := n.read(n.ctx, pollTime); err != nil {
 			pause = heartbeatTime
@@ -213,10 +244,13 @@ func ReadPause(usual time.Duration, groups int) time.Duration {
 	return usual * time.Duration(min(max(groups/10, 1), 10))
 }
 
+// runWatch adopts the records that etcd's watch reports. A watch may be late, so only a read can
+// tell whether an unexpected value is a problem, or whether a problem is over.
 func (n *Node) runWatch() {
 	n.opts.Store.Watch(n.ctx, RecordKey(n.opts.Name), func(stored Stored) {
 		n.update(func() {
-			if n.adoptHint(stored.Value); n.recordErr != nil || !bytes.Equal(stored.Value, n.encoded) {
+			n.adoptHint(stored.Value)
+			if n.recordErr != nil || !bytes.Equal(stored.Value, n.encoded) {
 				n.wakeReader.send()
 			}
 		})
@@ -236,6 +270,8 @@ func (n *Node) adoptHint(value []byte) {
 
 // adopt makes r the node's record, if r is newer.
 func (n *Node) adopt(r *Record, encoded []byte) {
+	// Records come from reads, the watch and heartbeats, in any order. The first one must continue the
+	// term that the node remembers. A node that has stopped takes none.
 	old := n.record
 	if n.ctx.Err() != nil || old != nil && !r.newerThan(old.ID, old.Serial) ||
 		old == nil && !r.continues(n.opts.Identity.Term()) {
@@ -252,19 +288,24 @@ func (n *Node) adopt(r *Record, encoded []byte) {
 		n.fenceEnd = max(n.fenceEnd, n.now()+scale(fenceTime, max(r.FailoverTime, r.LongestFailoverTime)))
 	}
 
+	// Within a term the roles stay. The primary only notes which members have changed.
 	if old != nil && old.Term() == r.Term() {
 		if n.lead != nil {
 			n.noteMembers(old)
 		}
 		return
 	}
+
+	// A new term has begun. Its primary gets the full time to be heard. If this node has led the old
+	// term, it resigns, and notes whether that was its own handover.
 	n.primaryHeard, n.primaryServing, n.primaryStrands = n.awake(), false, false
 	if l := n.lead; l != nil {
 		l.handedOver = l.gaveUp && r.HandedOver && r.Epoch == old.Epoch+1
 		n.resign("the record has a new epoch")
 	}
 
-	// An earlier process of this node may have led the first term that this one reads.
+	// The node leads only a term whose beginning it has seen. An earlier process of this node may have
+	// led the first term that this one reads.
 	if old != nil && r.Primary == n.opts.Self.ID {
 		n.beginLeadership()
 	}

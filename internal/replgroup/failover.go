@@ -52,17 +52,25 @@ func (n *Node) laterEpochAt() *report {
 // proposeClaim makes this node the primary of the next epoch. Any member could do that safely at
 // any time. The conditions only keep failovers rare and quick.
 func (n *Node) proposeClaim() *proposal {
+	// A node claims only if it has lost the primary and could serve. It does not build on a record
+	// that another node knows to be outdated.
 	if !n.placed() || !n.lost() || n.fault != nil || n.leaving || n.laterEpochAt() != nil {
 		return nil
 	}
+
+	// A node that may lack committed frames can claim only if every member may lack some.
 	if !n.isMember() {
 		return n.proposeClaimAfterPowerLoss()
 	}
+
+	// If the others still hear the primary, the fault is this node's own.
 	have, need := n.witnesses()
 	if have < need {
 		return nil
 	}
 
+	// The same write drops members that would delay the first commit. The delay lets a better member
+	// claim first.
 	self := n.report()
 	next := n.record.nextEpoch(self)
 	next.InSync = n.membersAfterClaim()
@@ -94,10 +102,14 @@ func (n *Node) membersAfterClaim() []Member {
 func (n *Node) turn(self *report) time.Duration {
 	var wait time.Duration
 	for _, m := range n.others(n.record.InSync) {
+		// The node does not wait for a member that can't claim, for the old primary, or for a worse
+		// successor.
 		r := n.able(m)
 		if r == nil || r.Leads || compareSuccessors(r, self) > 0 {
 			continue
 		}
+
+		// Each better member gets a turn of its own, so that claims seldom collide.
 		wait += turnTime
 		if r.Whole && !self.Whole {
 			wait += 2 * silenceTime // more than speed is at stake: the order of writes between shards
@@ -140,6 +152,8 @@ func trueFirst(a, b bool) int {
 // proposeClaimAfterPowerLoss claims if all members are back with new incarnations, and this node
 // has the best of their logs.
 func (n *Node) proposeClaimAfterPowerLoss() *proposal {
+	// Every member must answer, work, and have another incarnation than the record names. A silent or
+	// unchanged member may still have all committed frames.
 	var logs []*report
 	for _, m := range n.record.InSync {
 		// A report from before the present record could show the incarnation before the member's.
@@ -152,10 +166,14 @@ func (n *Node) proposeClaimAfterPowerLoss() *proposal {
 	if len(logs) == 0 {
 		return nil
 	}
+
+	// All nodes order the logs in the same way, so only one claims.
 	best := slices.MinFunc(logs, compareLogs)
 	if best.Member.ID != n.opts.Self.ID {
 		return nil
 	}
+
+	// The other nodes become members again when they have caught up with this log.
 	next := n.record.nextEpoch(best)
 	next.InSync = []Member{best.Member}
 	return &proposal{

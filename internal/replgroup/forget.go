@@ -17,6 +17,7 @@ func (n *Node) PlanForget(ctx context.Context, node string) (Plan, error) {
 // Forget removes a node that is gone from the record, and from etcd if it is a founder. It does so
 // only if the record still has the plan's revision.
 func (n *Node) Forget(ctx context.Context, node string, revision int64) error {
+	// The plan is made again. With the same revision, it is the one that the administrator has seen.
 	f, err := n.planForget(ctx, node)
 	if err != nil {
 		return err
@@ -41,7 +42,9 @@ type forgetting struct {
 	founder string // the cluster address to remove from etcd's members, or empty
 }
 
+// planForget returns the plan for forgetting a node, with what Forget needs to carry it out.
 func (n *Node) planForget(ctx context.Context, node string) (forgetting, error) {
+	// The plan is made from the node's record, and carries etcd's revision. So both must be the same.
 	stored, err := n.read(ctx, pollTime)
 	if err != nil {
 		return forgetting{}, err
@@ -59,6 +62,7 @@ func (n *Node) planForget(ctx context.Context, node string) (forgetting, error) 
 		return forgetting{}, err
 	}
 
+	// The node leaves both lists of the record.
 	f := forgetting{plan: Plan{Revision: stored.Revision}, stored: stored, next: n.record.next()}
 	f.next.Nodes = slices.DeleteFunc(f.next.Nodes, func(p Peer) bool { return p.ID == gone.ID })
 	f.next.InSync = slices.DeleteFunc(f.next.InSync, func(m Member) bool { return m.ID == gone.ID })
@@ -66,6 +70,9 @@ func (n *Node) planForget(ctx context.Context, node string) (forgetting, error) 
 	if n.record.inSync(gone.ID) {
 		f.plan.Steps = append(f.plan.Steps, "The in-sync set is then "+f.next.names(f.next.InSync)+".")
 	}
+
+	// etcd knows its members by address. If another node has taken the address over, the member is now
+	// that node.
 	_, builtIn := n.opts.Store.(Founders)
 	if builtIn && !slices.ContainsFunc(f.next.Nodes, func(p Peer) bool { return p.ClusterAddr() == gone.ClusterAddr() }) {
 		f.founder = gone.ClusterAddr()
@@ -78,6 +85,7 @@ func (n *Node) planForget(ctx context.Context, node string) (forgetting, error) 
 // forgettable finds the node that an administrator means, and checks that the group can do without
 // it.
 func (n *Node) forgettable(node string) (Peer, error) {
+	// A node can be named by its id, the first digits of its id, its address or its host.
 	r := n.record
 	matches := slices.DeleteFunc(slices.Clone(r.Nodes), func(p Peer) bool {
 		isID := node == p.ID || len(node) >= ShortID && strings.HasPrefix(p.ID, node)
@@ -90,6 +98,8 @@ func (n *Node) forgettable(node string) (Peer, error) {
 		return Peer{}, fmt.Errorf("%q matches %d nodes; give the node's id", node, len(matches))
 	}
 
+	// A running node would register again at once. Without the primary, or with too few members, the
+	// group could take no writes.
 	p := matches[0]
 	switch {
 	case n.reportOf(p.ID) != nil:

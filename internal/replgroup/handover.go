@@ -23,19 +23,24 @@ func (n *Node) HandOver(ctx context.Context, to string) error {
 
 	// Clients should not wait for a handover that cannot succeed.
 	var err error
-	if n.locked(func() { _, err = n.successor(to) }); err != nil {
+	n.locked(func() { _, err = n.successor(to) })
+	if err != nil {
 		return err
 	}
 	if _, err := n.read(ctx, pollTime); err != nil {
 		return err
 	}
+
+	// Setting the handover holds all new commands. The state may have changed during the read, so the
+	// successor is checked again.
 	var l *leadership
 	h := &handover{to: to}
 	n.update(func() {
 		if _, err = n.successor(to); err != nil {
 			return
 		}
-		if l = n.lead; l.handover != nil {
+		l = n.lead
+		if l.handover != nil {
 			err = errors.New("a handover is already in progress")
 			return
 		}
@@ -46,10 +51,15 @@ func (n *Node) HandOver(ctx context.Context, to string) error {
 	}
 	defer n.update(func() { l.handover = nil })
 
+	// Once everything is committed, every member has the whole log. Then proposeSuccessor names one in
+	// etcd.
 	if err := l.rounds.Drain(ctx); err != nil {
 		return fmt.Errorf("the members have not acknowledged the last writes: %w", err)
 	}
 	n.update(func() { h.drained = true })
+
+	// The handover has succeeded when this leadership has ended. It has failed if no successor is left
+	// and no CAS is under way. Otherwise err is set for the case that ctx ends first.
 	n.await(ctx, func() bool {
 		if n.lead != l {
 			err = nil
@@ -75,6 +85,9 @@ func (n *Node) successor(to string) (*report, error) {
 	case to == n.opts.Self.ID:
 		return nil, errors.New("this node is the primary already")
 	}
+
+	// A successor is a member that the primary would keep, and that has answered. For a node that the
+	// caller has named, the error says what is wrong with it.
 	var fit []*report
 	for _, m := range n.others(n.record.InSync) {
 		if to != "" && m.ID != to {
@@ -94,7 +107,8 @@ func (n *Node) successor(to string) (*report, error) {
 		return nil, errors.New("no other node is in sync and able to take over")
 	}
 
-	// All members have the same log by the time that the successor is named.
+	// All members have the same log by the time that the successor is named. So a node that reaches
+	// etcd goes first, and then the lowest replica-priority.
 	return slices.MinFunc(fit, func(a, b *report) int {
 		return cmp.Or(trueFirst(!a.NoStore, !b.NoStore), cmp.Compare(a.Peer.Priority, b.Peer.Priority),
 			cmp.Compare(a.Member.ID, b.Member.ID))
@@ -108,6 +122,8 @@ func (n *Node) proposeSuccessor() *proposal {
 	if l.handover == nil || !l.handover.drained {
 		return nil
 	}
+
+	// If no member can take over any more, HandOver reports that.
 	to, err := n.successor(l.handover.to)
 	if err != nil {
 		return nil

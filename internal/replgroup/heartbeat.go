@@ -85,6 +85,7 @@ func (n *Node) reportOf(id string) *report {
 	return nil
 }
 
+// report returns what the node says about itself now.
 func (n *Node) report() *report {
 	progress := n.opts.Host.Progress()
 	r := &report{
@@ -113,6 +114,7 @@ func (n *Node) messageFor(to *report) *message {
 // connectPeers starts and stops heartbeats to match the record. If the record has this node's id at
 // another address, the node talks only to that address: see twin.
 func (n *Node) connectPeers() {
+	// want has the address of each peer by its id.
 	want := map[string]string{}
 	for _, p := range n.record.Nodes {
 		if p.ID != n.opts.Self.ID {
@@ -122,12 +124,16 @@ func (n *Node) connectPeers() {
 			break
 		}
 	}
+
+	// A peer with a new address begins again, because what was heard came from the old one.
 	for id, p := range n.peers {
 		if want[id] != p.addr {
 			p.stop()
 			delete(n.peers, id)
 		}
 	}
+
+	// The silence of a new peer counts from now, so it gets the full time to answer.
 	for id, addr := range want {
 		if n.peers[id] == nil {
 			ctx, stop := context.WithCancel(n.ctx)
@@ -143,9 +149,12 @@ func (n *Node) connectPeers() {
 func (n *Node) runHeartbeats(ctx context.Context, p *peer) {
 	for {
 		err := n.converse(ctx, p.addr, func(w *wire) error { return n.sendHeartbeats(ctx, w, p) })
+
+		// A peer that has long been silent is dialled less often. Its own heartbeat ends the pause.
 		pause := heartbeatTime
 		n.locked(func() {
-			if p.err = err; n.passed(patienceTime, p.heard) {
+			p.err = err
+			if n.passed(patienceTime, p.heard) {
 				pause = silenceTime / 2
 			}
 		})
@@ -169,8 +178,12 @@ func (n *Node) converse(ctx context.Context, addr string, talk func(*wire) error
 	return talk(newWire(conn))
 }
 
+// sendHeartbeats sends heartbeats to a peer and takes its answers, until the connection fails or
+// ctx ends.
 func (n *Node) sendHeartbeats(ctx context.Context, w *wire, p *peer) error {
 	for {
+		// A lease counts from the time before the heartbeat leaves, so that it ends before the peer's
+		// fence does.
 		var beat *message
 		var sent time.Duration
 		n.locked(func() { beat, sent = n.messageFor(&p.report), n.now() })
@@ -182,6 +195,8 @@ func (n *Node) sendHeartbeats(ctx context.Context, w *wire, p *peer) error {
 			return fmt.Errorf("the node %s answers at its address", answer.Member.ID)
 		}
 
+		// Any answer shows that the peer is reachable. An echo extends the lease only of the term that
+		// its heartbeat was sent in.
 		n.update(func() {
 			n.refresh() // a lease that has run out is seen to end before this echo renews it
 			p.report, p.answered, p.heard, p.err = answer.report, true, n.awake(), nil
@@ -190,6 +205,8 @@ func (n *Node) sendHeartbeats(ctx context.Context, w *wire, p *peer) error {
 				l.echoes[answer.Member] = echo{sent: sent, heard: n.awake()}
 			}
 		})
+
+		// The time that the answer took counts towards the pause.
 		if !sleep(ctx, n.scaled(heartbeatTime)-(n.now()-sent), p.wake) {
 			return ctx.Err()
 		}
@@ -201,6 +218,7 @@ func (n *Node) answerHeartbeats(conn net.Conn) {
 	defer context.AfterFunc(n.ctx, func() { conn.Close() })()
 	w := newWire(conn)
 	for {
+		// A sender that is gone must not keep this goroutine for ever.
 		if conn.SetDeadline(time.Now().Add(n.scaled(patienceTime))) != nil {
 			return
 		}
@@ -208,6 +226,8 @@ func (n *Node) answerHeartbeats(conn net.Conn) {
 		if err != nil {
 			return
 		}
+
+		// The answer is written without the lock, but an echo's fence is set before it leaves.
 		var answer *message
 		n.update(func() { answer = n.answer(beat) })
 		if w.write(answer) != nil {
@@ -216,7 +236,10 @@ func (n *Node) answerHeartbeats(conn net.Conn) {
 	}
 }
 
+// answer takes the news of a heartbeat, and returns the answer.
 func (n *Node) answer(beat *message) *message {
+	// A heartbeat counts as a peer's report only if it comes from the address in the record. It does
+	// not make the peer reachable: that takes an answer to this node's own heartbeat.
 	n.adoptHint(beat.Record)
 	if p := n.peers[beat.Member.ID]; p != nil && p.addr == beat.Peer.ClusterAddr() {
 		p.report = beat.report

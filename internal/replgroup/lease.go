@@ -65,6 +65,9 @@ func (n *Node) leading() bool { return n.lead != nil && n.lead.rounds != nil }
 // renewLease computes the lease from the echoes of all that could claim.
 func (n *Node) renewLease() {
 	l := n.lead
+
+	// Any awaited member could claim, so the oldest echo decides. A member without an echo has
+	// promised nothing.
 	l.leaseEnd = forever
 	for _, m := range l.awaited {
 		if e, ok := l.echoes[m]; ok {
@@ -74,10 +77,14 @@ func (n *Node) renewLease() {
 			l.leaseEnd = 0
 		}
 	}
+
+	// After a handover the successor does not wait for the lease. A primary with a failed log must not
+	// serve either.
 	if l.gaveUp || n.fault != nil {
 		l.leaseEnd = 0
 	}
 
+	// The end of a lease is counted and logged once, unless a handover has caused it.
 	leased := n.now() < l.leaseEnd
 	if leased {
 		l.lastLeased, l.disconnected = n.awake(), false
@@ -98,6 +105,8 @@ func (n *Node) silentMembers() []Member {
 
 // publishLease sets what Leased returns.
 func (n *Node) publishLease() {
+	// A server that does not lead needs no lease. One that is becoming the primary, or is deposed and
+	// not halted yet, has none.
 	var end time.Duration
 	switch {
 	case !n.host.leads:
@@ -140,6 +149,8 @@ func (n *Node) serving() bool {
 
 // wantedHold says which commands must wait.
 func (n *Node) wantedHold() Hold {
+	// Reads wait on a node without a role, and on a primary that can't vouch for its state or whose
+	// commits are stuck. If the group only takes no writes, reads go on.
 	switch {
 	case n.lead == nil && !n.host.follows,
 		n.lead != nil && (!n.mayRead() || n.lead.rounds.Overdue() > n.scaled(overdueTime)):

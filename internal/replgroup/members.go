@@ -28,21 +28,29 @@ func (n *Node) others(members []Member) []Member {
 // reviewMembers decides which nodes are joining, and makes commits wait for the right members.
 func (n *Node) reviewMembers() {
 	l := n.lead
+
+	// Only a server that leads already has replicas, and only those can join.
 	if l.rounds != nil {
 		l.replicas = map[Member]Replica{}
 		for _, r := range l.rounds.Replicas() {
-			if l.replicas[r.Member] = r; r.Connected {
+			l.replicas[r.Member] = r
+			if r.Connected {
 				l.linked[r.Member] = n.awake()
 			}
 		}
 		n.reviewJoining()
 	}
 
+	// Commits wait for every node that is a member or may become one. The list is sorted, so that it
+	// can be compared with the last one.
 	awaited := n.others(slices.Concat(n.record.InSync, l.doubted, slices.Collect(maps.Keys(l.joining))))
 	slices.SortFunc(awaited, func(a, b Member) int {
 		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Incarnation, b.Incarnation))
 	})
 	awaited = slices.Compact(awaited)
+
+	// The rounds are told of a change, and also when a node has begun to join and has no round to
+	// acknowledge yet. Before there are rounds, takeLead passes the list on.
 	unnumbered := slices.Contains(slices.Collect(maps.Values(l.joining)), 0)
 	if l.rounds == nil {
 		l.awaited = awaited
@@ -62,8 +70,12 @@ func (n *Node) awaitMembers() {
 	}
 }
 
+// reviewJoining decides which nodes are on their way into the in-sync set. Commits wait for these
+// nodes already.
 func (n *Node) reviewJoining() {
 	l := n.lead
+
+	// A node stops joining when the record has it, or when it would stall the commits.
 	for m := range l.joining {
 		if slices.Contains(n.record.InSync, m) {
 			delete(l.joining, m)
@@ -73,6 +85,10 @@ func (n *Node) reviewJoining() {
 			n.bar(m.ID)
 		}
 	}
+
+	// A node begins to join when waiting for it costs little. It needs an echo, or the lease would end
+	// at once. It must be well within the lag at which it is given up. Its round, 0 for now, is set by
+	// awaitMembers.
 	for m, r := range l.replicas {
 		_, joining := l.joining[m]
 		_, echoed := l.echoes[m]
@@ -130,6 +146,9 @@ func (n *Node) proposeMembers() *proposal {
 	if n.fault != nil {
 		return nil
 	}
+
+	// A joining node is ready when it has acknowledged its round, because it then has all committed
+	// frames.
 	members, reasons := n.fitMembers()
 	var added []Member
 	for _, m := range l.awaited {
@@ -137,9 +156,13 @@ func (n *Node) proposeMembers() *proposal {
 			added = append(added, m)
 		}
 	}
+
+	// With too few fit nodes, all members stay.
 	if len(members)+len(added) < n.record.Copies {
 		members, reasons = slices.Clone(n.record.InSync), nil
 	}
+
+	// A node that is added replaces its own earlier incarnation.
 	for _, m := range added {
 		members = append(slices.DeleteFunc(members, func(old Member) bool { return old.ID == m.ID }), m)
 		reasons = append(reasons, n.record.name(m.ID)+": it has caught up")
@@ -148,6 +171,8 @@ func (n *Node) proposeMembers() *proposal {
 		return nil
 	}
 
+	// A CAS without an answer may still succeed. So the added nodes stay awaited until the record
+	// changes.
 	next := n.record.next()
 	next.InSync = members
 	return &proposal{
@@ -176,6 +201,8 @@ func (n *Node) noteMembers(old *Record) {
 	}
 }
 
+// bar notes that a node was dropped. The first drop costs it no wait, and further ones double the
+// wait.
 func (n *Node) bar(id string) {
 	b, again := n.lead.barred[id]
 	if again && !n.passed(barMemory, b.since) {
@@ -187,6 +214,8 @@ func (n *Node) bar(id string) {
 	n.lead.barred[id] = b
 }
 
+// isBarred reports whether a node must still stay out. No node must while the group has too few fit
+// members.
 func (n *Node) isBarred(id string) bool {
 	b := n.lead.barred[id]
 	if n.passed(b.wait, b.since) {

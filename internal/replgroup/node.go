@@ -144,6 +144,7 @@ func (n *Node) Changed() <-chan struct{} {
 // runTicker notices what changes with time alone, and the news of the primary's rounds.
 func (n *Node) runTicker() {
 	for n.ctx.Err() == nil {
+		// Each update ends in refresh, which is what notices a lease or a silence that has run out.
 		var rounds <-chan struct{}
 		var leaseless bool
 		n.update(func() {
@@ -153,11 +154,15 @@ func (n *Node) runTicker() {
 				rounds, leaseless = n.lead.rounds.Changed(), n.outOfPatience()
 			}
 		})
+
+		// A primary that has had no lease for long sends its clients away, so that they look for a
+		// successor. The host is called without the lock.
 		if leaseless {
 			n.log.Warn("closing all client connections: the primary has no lease")
 			n.opts.Host.Disconnect(false)
 		}
 
+		// News of the rounds, such as a replica that has caught up, must not wait for the next tick.
 		select {
 		case <-time.After(n.scaled(tickTime)):
 		case <-rounds:
@@ -183,6 +188,8 @@ func (n *Node) update(change func()) {
 
 // refresh derives from the state all that needs no waiting, and wakes the goroutines for the rest.
 func (n *Node) refresh() {
+	// A primary whose log may have lost frames must not lead. The lease depends on the awaited
+	// members, so they are decided first.
 	if n.lead != nil && !n.isMember() {
 		n.resign("this node's log is not in the in-sync set")
 	}
@@ -190,11 +197,15 @@ func (n *Node) refresh() {
 		n.reviewMembers()
 		n.renewLease()
 	}
+
+	// The server learns the lease before its hold changes, so no command runs on an old lease.
 	n.publishLease()
 	if hold := n.wantedHold(); hold != n.host.hold {
 		n.host.hold = hold
 		n.opts.Host.Hold(hold)
 	}
+
+	// The goroutines look for themselves whether there is work.
 	n.announce()
 	n.wakeDecider.send()
 	if n.wantedRole() != n.host.role {
@@ -210,6 +221,7 @@ type shown struct {
 
 // announce tells the users of Changed and the other nodes if something that they wait for is new.
 func (n *Node) announce() {
+	// A node becomes unreachable with time alone, so each peer is compared with what was last shown.
 	now := shown{record: n.record, leading: n.leading(), serving: n.serving(), lost: n.lost(), leaving: n.leaving}
 	flipped := false
 	for _, p := range n.peers {
@@ -220,9 +232,13 @@ func (n *Node) announce() {
 	if now == n.shown && !flipped {
 		return
 	}
+
+	// A new group has no primary that it could have lost.
 	if now.lost && !n.shown.lost && n.lead == nil && n.record.Primary != "" {
 		n.log.Warn("lost the primary", "primary", n.record.name(n.record.Primary), "epoch", n.record.Epoch)
 	}
+
+	// The other nodes get a heartbeat at once. That makes a failover quicker.
 	n.shown = now
 	close(n.changed)
 	n.changed = make(chan struct{})
@@ -235,6 +251,7 @@ func (n *Node) announce() {
 // lock, after each change that Changed reports.
 func (n *Node) await(ctx context.Context, done func() bool) {
 	for {
+		// The channel is taken under the same lock as the answer, so that no change is missed.
 		var ok bool
 		var changed <-chan struct{}
 		n.locked(func() { ok, changed = done(), n.changed })
@@ -273,7 +290,7 @@ func newSignal() signal { return make(signal, 1) }
 func (s signal) send() {
 	select {
 	case s <- struct{}{}:
-	default:
+	default: // the goroutine has not taken the last signal yet
 	}
 }
 

@@ -17,6 +17,9 @@ func (n *Node) Status() Status {
 			Leading: n.leading(), Serving: n.serving(), StoreError: errorText(n.storeErr),
 			Claims: n.claims, Drops: n.drops, LeaseEnds: n.leaseEnds,
 		}
+
+		// The node's own problems come first, because they may explain all others. The rest needs a
+		// record.
 		n.ownProblems(&s)
 		if n.record == nil {
 			return
@@ -27,6 +30,8 @@ func (n *Node) Status() Status {
 		n.primaryProblems(&s)
 		n.nodeProblems(&s)
 	})
+
+	// A founder adds the problems of its member of the built-in etcd.
 	if founders, ok := n.opts.Store.(Founders); ok {
 		s.Problems = append(s.Problems, founders.Problems()...)
 	}
@@ -37,8 +42,11 @@ func (s *Status) problem(format string, args ...any) {
 	s.Problems = append(s.Problems, fmt.Sprintf(format, args...))
 }
 
+// nodeStatus describes one node of the record.
 func (n *Node) nodeStatus(node Peer) NodeStatus {
 	s := NodeStatus{Peer: node, Primary: node.ID == n.record.Primary, InSync: n.record.inSync(node.ID)}
+
+	// Of a node that is not reachable, only the record and its last report are known.
 	r, p := n.reportOf(node.ID), n.peers[node.ID]
 	if p != nil {
 		s.Silent, s.Frames = n.awake()-p.heard, p.report.Frames
@@ -50,12 +58,16 @@ func (n *Node) nodeStatus(node Peer) NodeStatus {
 		return s
 	}
 
+	// A reachable node tells its incarnation. If the record lists another one, the node is not in
+	// sync.
 	s.Reachable, s.Frames = true, r.Frames
 	listed := s.InSync
 	s.InSync = slices.Contains(n.record.InSync, r.Member)
 	if n.lead != nil {
 		s.Behind = n.lead.replicas[r.Member].Behind
 	}
+
+	// The note has the gravest reason why the node does not work as a member.
 	switch {
 	case r.Fault != "":
 		s.Note = "its log has failed: " + r.Fault
@@ -63,7 +75,7 @@ func (n *Node) nodeStatus(node Peer) NodeStatus {
 		s.Note = "it is stopping"
 	case !s.Primary && r.Unlinked != "":
 		s.Note = r.Unlinked
-	case s.InSync:
+	case s.InSync: // all is well, so there is no note
 	case listed:
 		s.Note = "its log may have lost frames"
 	case node.Priority == 0:
@@ -76,10 +88,14 @@ func (n *Node) nodeStatus(node Peer) NodeStatus {
 	return s
 }
 
+// ownProblems says what is wrong between this node and etcd, and with its data directory.
 func (n *Node) ownProblems(s *Status) {
 	if n.storeErr != nil {
 		s.problem("This node cannot reach etcd (%v); without etcd the group stops if a member fails.", n.storeErr)
 	}
+
+	// Only some unusable records call for kevy cluster recover. A newer format needs an upgrade, and a
+	// node that has never had a term only waits for the founding.
 	switch err := n.recordErr; {
 	case errors.Is(err, errRecordVersion):
 		s.problem("No failover is possible: %v.", err)
@@ -99,6 +115,9 @@ func (n *Node) ownProblems(s *Status) {
 // primaryProblems says why the group takes no writes.
 func (n *Node) primaryProblems(s *Status) {
 	r, l := n.record, n.lead
+
+	// Only the first reason is named. l is nil unless this node is the primary, which alone knows
+	// the later reasons. Even a serving primary holds commands while a commit is overdue.
 	switch {
 	case s.Serving:
 		if l != nil && n.host.hold == HoldAll {
@@ -126,6 +145,8 @@ func (n *Node) primaryProblems(s *Status) {
 	}
 }
 
+// failoverProblems says why no successor has claimed yet. The cases follow the conditions of
+// proposeClaim.
 func (n *Node) failoverProblems(s *Status) {
 	r := n.record
 	have, need := n.witnesses()
@@ -144,6 +165,8 @@ func (n *Node) failoverProblems(s *Status) {
 	}
 }
 
+// nodeProblems names the gravest problem of each node. A node with replica-priority 0 is never in
+// sync, so that is no problem.
 func (n *Node) nodeProblems(s *Status) {
 	for _, node := range s.Nodes {
 		r := n.reportOf(node.ID)

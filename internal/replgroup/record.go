@@ -214,6 +214,8 @@ var errRecordVersion = errors.New("upgrade kevy on this node")
 // DecodeRecord parses the value of a record's key. It refuses a version that it does not know.
 func DecodeRecord(value []byte) (*Record, error) {
 	var r Record
+
+	// The version is checked before the error, because a later format may not fit this struct.
 	err := json.Unmarshal(value, &r)
 	if r.Version != 0 && r.Version != RecordVersion {
 		return nil, fmt.Errorf("the group's record in etcd has version %d, and this kevy reads only version %d; %w",

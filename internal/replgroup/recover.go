@@ -31,6 +31,8 @@ func (n *Node) Recover(ctx context.Context, revision int64) error {
 	if founders, ok := n.opts.Store.(Founders); ok && revision == RebuildRevision {
 		return founders.Rebuild(ctx)
 	}
+
+	// The plan is made again, and must be for the record that the administrator has seen.
 	r, err := n.planRecovery(ctx)
 	if err != nil {
 		return err
@@ -38,6 +40,8 @@ func (n *Node) Recover(ctx context.Context, revision int64) error {
 	if r.stored.Revision != revision {
 		return errRecordChanged
 	}
+
+	// The new record names no primary. Its only member claims as in any failover.
 	why := "an administrator asked; the log of " + r.logs[0].Peer.Addr() + " wins"
 	if err := n.swap(ctx, r.stored, &proposal{next: r.record(), what: "recovered the group", why: why}); err != nil {
 		return err
@@ -62,7 +66,11 @@ type recovery struct {
 	silent  []Peer
 }
 
+// planRecovery asks etcd and all nodes that can be found. It fails if there is nothing to recover,
+// or no log to recover from.
 func (n *Node) planRecovery(ctx context.Context) (*recovery, error) {
+	// The record may be missing or outdated. So the nodes that have listed themselves as strays count
+	// too.
 	stored, err := n.read(ctx, pollTime)
 	if err != nil {
 		return nil, err
@@ -74,19 +82,26 @@ func (n *Node) planRecovery(ctx context.Context) (*recovery, error) {
 	r := &recovery{stored: stored, straysRevision: straysRevision, known: &Record{}}
 	var self *report
 	n.locked(func() {
-		if self, r.unusable = n.report(), n.recordErr; n.record != nil {
+		self, r.unusable = n.report(), n.recordErr
+		if n.record != nil {
 			r.known = n.record
 		}
 	})
+
+	// A record of a newer kevy may be in good order, and must not be overwritten.
 	if errors.Is(r.unusable, errRecordVersion) {
 		return nil, r.unusable
 	}
+
+	// The ids that this node knows decide which logs are the group's.
 	r.ids = slices.DeleteFunc(append([]string{r.known.ID, self.Remembered.Group}, r.known.Former...),
 		func(id string) bool { return id == "" })
 	if len(r.ids) == 0 {
 		return nil, errors.New("this node has never been part of the group; run recover on a node that has the group's data")
 	}
 
+	// A group that has a primary and a usable record can go on by itself. A recovery could only lose
+	// writes.
 	r.survey(n.askAll(ctx, slices.Concat([]Peer{n.opts.Self}, r.known.Nodes, strays), self))
 	if len(r.logs) == 0 {
 		return nil, errors.New("no node with a working log answers")
@@ -100,12 +115,16 @@ func (n *Node) planRecovery(ctx context.Context) (*recovery, error) {
 
 // askAll returns the nodes without duplicates, each with its report, or with nil if it is silent.
 func (n *Node) askAll(ctx context.Context, nodes []Peer, self *report) ([]Peer, []*report) {
+	// A node may be both in the record and among the strays. Its first entry counts.
 	seen := map[string]bool{}
 	nodes = slices.DeleteFunc(nodes, func(p Peer) bool {
 		duplicate := seen[p.ID]
 		seen[p.ID] = true
 		return duplicate
 	})
+
+	// All nodes are asked at once with one heartbeat, so silent ones cost only one timeout. An answer
+	// counts only if it comes from the expected node.
 	reports := make([]*report, len(nodes))
 	var asking sync.WaitGroup
 	for i, p := range nodes {
@@ -128,11 +147,14 @@ func (n *Node) askAll(ctx context.Context, nodes []Peer, self *report) ([]Peer, 
 	return nodes, reports
 }
 
+// survey sorts the nodes into r.logs, r.foreign and r.silent. reports is the result of askAll.
 func (r *recovery) survey(nodes []Peer, reports []*report) {
 	for i, l := range reports {
 		switch {
 		case l == nil || l.Fault != "":
 			r.silent = append(r.silent, nodes[i])
+		// The node has the group's data, or none. If it remembers a later epoch than the record has, the
+		// record's in-sync set can't be trusted.
 		case l.Remembered.Group == "" || slices.Contains(r.ids, l.Remembered.Group):
 			r.logs = append(r.logs, l)
 			if r.unusable == nil && !r.known.continues(l.Remembered) {
@@ -142,6 +164,8 @@ func (r *recovery) survey(nodes []Peer, reports []*report) {
 			r.foreign = append(r.foreign, l)
 		}
 	}
+
+	// A member has every committed frame, so it wins over any longer log.
 	slices.SortFunc(r.logs, func(a, b *report) int {
 		if order := trueFirst(r.isMember(a), r.isMember(b)); order != 0 {
 			return order
@@ -158,6 +182,8 @@ func (r *recovery) isMember(l *report) bool {
 // record returns the first record of the recovered group. It has a new id, because a silent node
 // may have led any epoch of the old one.
 func (r *recovery) record() *Record {
+	// Only the best log is in sync, so only its node can claim. Former lets the nodes that remember an
+	// old id accept the record.
 	best := r.logs[0]
 	slices.Sort(r.ids)
 	next := &Record{
@@ -166,9 +192,13 @@ func (r *recovery) record() *Record {
 		LongestFailoverTime: max(r.known.FailoverTime, r.known.LongestFailoverTime),
 		Shards:              r.known.Shards, Seed: r.known.Seed,
 	}
+
+	// A node that has read no record takes the shards and the seed from the winning log.
 	if next.Shards == 0 {
 		next.Shards, next.Seed = best.Shards, best.Seed
 	}
+
+	// The epochs continue from the highest one that any node knows.
 	for _, l := range r.logs {
 		next.Nodes = append(next.Nodes, l.Peer)
 		next.Epoch = max(next.Epoch, l.Term.Epoch, l.Remembered.Epoch)
@@ -178,6 +208,7 @@ func (r *recovery) record() *Record {
 	return next
 }
 
+// plan describes the recovery to the administrator.
 func (r *recovery) plan() Plan {
 	best := r.logs[0]
 	describe := func(l *report) string {
@@ -187,6 +218,7 @@ func (r *recovery) plan() Plan {
 	step := func(format string, args ...any) { p.Steps = append(p.Steps, fmt.Sprintf(format, args...)) }
 	risk := func(format string, args ...any) { p.Risks = append(p.Risks, fmt.Sprintf(format, args...)) }
 
+	// The steps say what happens to each node that answers.
 	if r.unusable != nil {
 		step("A new record is written, because %v.", r.unusable)
 	}
@@ -200,6 +232,9 @@ func (r *recovery) plan() Plan {
 	for _, l := range r.foreign {
 		risk("%s has the data of another group and stays out; to continue with that data, run recover there.", describe(l))
 	}
+
+	// A member has every acknowledged write, so nothing is at risk then. Any other winner may lack
+	// writes, unless it is a primary that still serves. A silent node may have writes of its own.
 	if r.isMember(best) {
 		return p
 	}
@@ -216,6 +251,7 @@ func (r *recovery) plan() Plan {
 
 func (n *Node) straysKey() string { return StraysKey(n.opts.Name) }
 
+// readStrays returns the nodes that have listed themselves in etcd, and the revision of that list.
 func (n *Node) readStrays(ctx context.Context) (strays []Peer, revision int64, err error) {
 	ctx, cancel := n.request(ctx, pollTime)
 	defer cancel()
@@ -231,11 +267,15 @@ func (n *Node) readStrays(ctx context.Context) (strays []Peer, revision int64, e
 
 // enlist adds this node to the strays, if it is one. After a failure the next call tries again.
 func (n *Node) enlist(ctx context.Context) {
+	// A stray has been part of a term, and now finds no usable record. A record of a newer kevy calls
+	// for an upgrade and no recovery.
 	var problem error
 	n.locked(func() { problem = n.recordErr })
 	if problem == nil || errors.Is(problem, errRecordVersion) || n.opts.Identity.Term() == (Term{}) {
 		return
 	}
+
+	// The new entry replaces one with this node's id and an older address.
 	self := n.opts.Self
 	strays, revision, err := n.readStrays(ctx)
 	if err != nil || slices.Contains(strays, self) {
@@ -245,6 +285,8 @@ func (n *Node) enlist(ctx context.Context) {
 	if err != nil {
 		return
 	}
+
+	// All strays write the same key. If another one was faster, the reader calls enlist again at once.
 	ctx, cancel := n.request(ctx, pollTime)
 	defer cancel()
 	if _, swapped, err := n.opts.Store.Swap(ctx, n.straysKey(), revision, value); err == nil && !swapped {

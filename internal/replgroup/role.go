@@ -26,6 +26,9 @@ type hostState struct {
 	failed time.Duration // awake time of err
 }
 
+// wantedRole returns the role that the server should have now. The server is halted if the node is
+// not in the record, has stopped, or has just failed to take a role. It also is if the record names
+// this node as the primary of a term that the node does not lead.
 func (n *Node) wantedRole() role {
 	if n.lead != nil {
 		return role{lead: n.lead}
@@ -43,6 +46,7 @@ func (n *Node) wantedRole() role {
 // waits for the disk.
 func (n *Node) runHost() {
 	for running := true; running; {
+		// After Stop the loop runs once more, and halts the server.
 		running = sleep(n.ctx, forever, n.wakeHost)
 		var old hostState
 		var next role
@@ -54,16 +58,22 @@ func (n *Node) runHost() {
 			continue
 		}
 
+		// The clients of a former primary must look for the new one. After a handover they leave in good
+		// order.
 		if old.leads {
 			var planned bool
 			n.locked(func() { planned = old.role.lead.handedOver })
 			n.opts.Host.Disconnect(planned)
 		}
+
+		// The old role ends first. Only a replica that gets another primary needs no halt, because Follow
+		// replaces its link.
 		if old.leads || old.follows && next.term == (Term{}) {
 			n.opts.Host.Halt()
 			n.update(func() { n.host.leads, n.host.follows = false, false })
 		}
 
+		// A server that fails to take its new role is halted, so that another member can take over.
 		var err error
 		if next.lead != nil {
 			err = n.takeLead(next.lead)
@@ -88,9 +98,13 @@ func (n *Node) failRole(err error) {
 
 // checkFault keeps fault up to date.
 func (n *Node) checkFault() {
+	// A failed change of role is forgotten after a while, and then tried again.
 	if n.passed(patienceTime, n.host.failed) {
 		n.host.err = nil
 	}
+
+	// A new fault is logged once. A log that seems stuck right after a pause of the process gets a
+	// moment to go on.
 	fault := errors.Join(n.opts.Host.Fault(n.scaled(patienceTime)), n.host.err)
 	if fault != nil && n.fault == nil {
 		if n.host.err == nil && n.clock.stalled != 0 && !n.passed(turnTime, n.clock.stalled) {
@@ -101,7 +115,8 @@ func (n *Node) checkFault() {
 	n.fault = fault
 }
 
-// remember runs without the lock.
+// remember stores a term on disk before the server acts in it, so that the node refuses an older
+// record also after a restart. It runs without the lock.
 func (n *Node) remember(term Term) error {
 	if n.opts.Identity.Term() == term {
 		return nil
@@ -118,6 +133,8 @@ func (n *Node) takeLead(l *leadership) error {
 		return err
 	}
 
+	// The old primary may have a lease until this node's fence ends. After a handover it has none, and
+	// l.fenced is set. The wait is in short steps, because the node may be deposed meanwhile.
 	var awaited []Member
 	for ready := false; !ready; {
 		var deposed bool
@@ -139,6 +156,8 @@ func (n *Node) takeLead(l *leadership) error {
 		}
 	}
 
+	// The members may change while Lead runs. l.awaited goes back to what the rounds were told, so
+	// that the next refresh notices the difference.
 	rounds, err := n.opts.Host.Lead(l.term, awaited)
 	if err != nil {
 		return fmt.Errorf("becoming the primary: %w", err)
@@ -149,7 +168,7 @@ func (n *Node) takeLead(l *leadership) error {
 	return nil
 }
 
-// follow runs without the lock.
+// follow makes the server a replica of the role's primary. It runs without the lock.
 func (n *Node) follow(r role) error {
 	if err := n.remember(r.term); err != nil {
 		return err
@@ -165,10 +184,12 @@ func (n *Node) follow(r role) error {
 	return nil
 }
 
-// beforeCopy is Following.BeforeCopy. It runs without the lock.
+// beforeCopy is Following.BeforeCopy. A full copy replaces the log, so the node stops being the
+// member that the record names. It runs without the lock.
 func (n *Node) beforeCopy() error {
 	var leads bool
-	if n.locked(func() { leads = n.lead != nil }); leads {
+	n.locked(func() { leads = n.lead != nil })
+	if leads {
 		return errors.New("this node has become the primary")
 	}
 	return n.opts.Identity.Renew()

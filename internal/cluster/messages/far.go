@@ -33,16 +33,22 @@ func (x *Exchange) farSenders() []*sender {
 	if x.o.Cluster == nil {
 		return nil
 	}
+
+	// A map never changes in place, so the same pointer means the same nodes. That needs no lock.
 	if far := x.far.Load(); far.m == x.o.Cluster.Map() {
 		return far.senders
 	}
 
+	// Another publisher may have followed the new map while this one waited for the lock.
 	x.farMu.Lock()
 	defer x.farMu.Unlock()
 	old, m := x.far.Load(), x.o.Cluster.Map()
 	if old.m == m {
 		return old.senders
 	}
+
+	// A node that stays keeps its sender, and so the order of its messages. A new sender connects only
+	// when it gets a message.
 	wanted, self := x.farAddrs(m)
 	byAddr := map[string]*sender{}
 	for _, s := range old.senders {
@@ -85,6 +91,9 @@ func (s *sender) runFar() {
 		if err := s.connect(); !errors.Is(err, errIdle) && !s.backOff(err) {
 			return // the sender stays busy, so that nothing starts it again
 		}
+
+		// A message may have come since the connection ended. The lock makes sure that either this
+		// goroutine sends it, or add starts a new one.
 		s.mu.Lock()
 		s.busy = len(s.queue) > 0
 		busy = s.busy

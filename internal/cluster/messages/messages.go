@@ -95,10 +95,12 @@ func (x *Exchange) Run(ctx context.Context) {
 		changed := x.o.Node.Changed()
 		status := x.o.Node.Status()
 
+		// Each new node of the record gets a sender, and the senders of nodes that have left are stopped.
 		wanted := map[string]bool{}
 		for _, p := range others(&status) {
 			addr := p.ClusterAddr()
-			if wanted[addr] = true; byAddr[addr] == nil {
+			wanted[addr] = true
+			if byAddr[addr] == nil {
 				s := newSender(ctx, &x.o, status.Self.ID, addr)
 				byAddr[addr] = s
 				running.Go(s.run)
@@ -110,6 +112,8 @@ func (x *Exchange) Run(ctx context.Context) {
 				delete(byAddr, addr)
 			}
 		}
+
+		// Send reads the list without a lock, so it is replaced as a whole.
 		x.senders.Store(new(slices.Collect(maps.Values(byAddr))))
 
 		select {

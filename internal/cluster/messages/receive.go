@@ -19,6 +19,9 @@ func (x *Exchange) receive(c net.Conn, far bool) {
 		buffer = farBuffer
 	}
 	d := decoder{in: bufio.NewReaderSize(c, buffer)}
+
+	// The first message must name the sender, and come soon. Later ones may take any time: the beats
+	// notice a dead connection.
 	_ = c.SetReadDeadline(time.Now().Add(silenceTime)) // an error shows in the read
 	m, err := d.next()
 	if err != nil || m.Kind != hello || c.SetReadDeadline(time.Time{}) != nil {
@@ -26,6 +29,8 @@ func (x *Exchange) receive(c net.Conn, far bool) {
 	}
 	node := string(m.Name)
 
+	// The sender waits for the first beat. So the beats begin only after its earlier connection has
+	// ended.
 	in := &incoming{c, make(chan struct{})}
 	defer close(in.done)
 	x.replace(node, in)
@@ -37,7 +42,7 @@ func (x *Exchange) receive(c net.Conn, far bool) {
 		switch {
 		case err != nil:
 			return
-		case far && m.Kind != Publish:
+		case far && m.Kind != Publish: // other groups must not change this node's scripts or users
 		case m.Kind == users:
 			x.noteUsers(node, m.Body)
 		default:

@@ -56,6 +56,8 @@ func (s *sender) add(encoded []byte) {
 	} else {
 		s.dropped++
 	}
+
+	// A sender for another group has a goroutine only while it has messages.
 	if s.far && !s.busy {
 		s.busy = true
 		go s.runFar()
@@ -74,7 +76,7 @@ func (s *sender) usersChanged() {
 func (s *sender) signal() {
 	select {
 	case s.wake <- struct{}{}:
-	default:
+	default: // the sender has not taken the last signal yet
 	}
 }
 
@@ -113,6 +115,8 @@ func (s *sender) connect() error {
 	if err != nil {
 		return err
 	}
+
+	// Closing the connection also ends a write that is stuck.
 	ctx, end := context.WithCancelCause(s.ctx)
 	defer end(nil)
 	context.AfterFunc(ctx, func() { _ = c.Close() })
@@ -125,6 +129,8 @@ func (s *sender) connect() error {
 	if err := awaitBeat(c); err != nil {
 		return err
 	}
+
+	// A write to a dead node can succeed for a long time. Missing beats end the connection sooner.
 	go func() {
 		var err error
 		for err == nil {
@@ -147,6 +153,8 @@ func awaitBeat(c net.Conn) error {
 func (s *sender) send(ctx context.Context, w *bufio.Writer) error {
 	var warned time.Time
 	var idle <-chan time.Time
+
+	// Only a connection within the group begins with the users and the scripts.
 	for first := !s.far; ; first = false {
 		queue, dropped, newUsers := s.take()
 		if first || newUsers {
@@ -162,6 +170,8 @@ func (s *sender) send(ctx context.Context, w *bufio.Writer) error {
 				_, _ = w.Write(Message{Kind: LoadScript, Body: []byte(script)}.encode())
 			}
 		}
+
+		// A slow node drops messages all the time, so one warning a minute must do.
 		if dropped > 0 && time.Since(warned) > time.Minute {
 			s.o.Logger.Warn("replica group: a node does not keep up with published messages: some are dropped",
 				"node", s.addr, "messages", dropped)
@@ -171,6 +181,9 @@ func (s *sender) send(ctx context.Context, w *bufio.Writer) error {
 		if err := w.Flush(); err != nil {
 			return err
 		}
+
+		// Wait for more. A connection to another group closes when it is idle, because there may be
+		// thousands.
 		if s.far {
 			idle = time.After(idleTime)
 		}

@@ -33,6 +33,7 @@ func (s userSums) message() Message {
 
 // differing returns the names of the users that are not the same in both, for a message.
 func (s userSums) differing(other userSums) string {
+	// Both sides are searched, because a user may be missing on either. So a name can be found twice.
 	var names []string
 	for _, side := range []userSums{s, other} {
 		for name := range side {

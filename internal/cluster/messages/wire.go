@@ -46,9 +46,13 @@ const keptBuffer = 1 << 20
 
 // next returns the next message, which is valid until the next call.
 func (d *decoder) next() (Message, error) {
-	if d.buf.Reset(); d.buf.Cap() > keptBuffer {
+	// One large message must not hold its memory for the life of the connection.
+	d.buf.Reset()
+	if d.buf.Cap() > keptBuffer {
 		d.buf = bytes.Buffer{}
 	}
+
+	// The header has the kind, and the lengths of the name and the body.
 	kind, err := d.in.ReadByte()
 	if err != nil {
 		return Message{}, err

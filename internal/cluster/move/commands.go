@@ -45,6 +45,7 @@ type Order struct {
 func ParseOrders(args [][]byte, m *topology.Map, group string) (orders []Order, err error) {
 	var ordered slot.Set
 	for len(args) > 0 {
+		// Each order is SLOTSRANGE first last [first last ...] NODE id.
 		if !strings.EqualFold(string(args[0]), "slotsrange") {
 			return nil, errSyntax
 		}
@@ -52,6 +53,9 @@ func ParseOrders(args [][]byte, m *topology.Map, group string) (orders []Order, 
 		if o.Slots, args, err = parseRanges(args[1:], m, group); err != nil {
 			return nil, err
 		}
+
+		// A slot can be part of only one move that may still be aborted, and of only one order. The error
+		// names the first such slot.
 		for i := range m.Topology.Moves {
 			if mv := &m.Topology.Moves[i]; mv.Undecided() {
 				for first := range mv.Slots.Intersect(o.Slots).Slots() {
@@ -63,6 +67,7 @@ func ParseOrders(args [][]byte, m *topology.Map, group string) (orders []Order, 
 			return nil, RefusedError("Slot ranges in migrations overlap")
 		}
 
+		// The node stands for its whole group.
 		if len(args) < 2 || !strings.EqualFold(string(args[0]), "node") {
 			return nil, errSyntax
 		}
@@ -78,6 +83,7 @@ func ParseOrders(args [][]byte, m *topology.Map, group string) (orders []Order, 
 func parseRanges(args [][]byte, m *topology.Map, group string) (slots slot.Set, rest [][]byte, err error) {
 	var ranges []slot.Range
 	for ; len(args) > 0; args = args[2:] {
+		// A word ends the ranges, but only before a pair.
 		first, ok := command.ParseInt(args[0])
 		if !ok {
 			break
@@ -96,6 +102,7 @@ func parseRanges(args [][]byte, m *topology.Map, group string) (slots slot.Set, 
 			return slots, nil, refusedf("Start slot number %d is greater than end slot number %d.", first, last)
 		}
 
+		// The ranges are compared one by one, because the error names both.
 		r := slot.Range{First: int(first), Last: int(last)}
 		for _, earlier := range ranges {
 			if r.First <= earlier.Last && earlier.First <= r.Last {
@@ -114,10 +121,11 @@ func parseRanges(args [][]byte, m *topology.Map, group string) (slots slot.Set, 
 
 // checkOwner returns an error unless group owns the slots.
 func checkOwner(slots slot.Set, m *topology.Map, group string) error {
+	// The owner of the first slot must have all the others too.
 	owner := m.Owner(slots.Ranges()[0].First)
 	for n := range slots.Slots() {
 		switch {
-		case owner != nil && owner.Slots.Has(n):
+		case owner != nil && owner.Slots.Has(n): // the same owner: check the next slot
 		case m.Owner(n) == nil:
 			return refusedf("Slot %d has no node served.", n)
 		default:
@@ -137,7 +145,7 @@ func parseTarget(id string, m *topology.Map, group string) (string, error) {
 	}
 	for name, r := range m.Records {
 		switch _, ok := r.Node(id); {
-		case !ok || m.Topology.Group(name) == nil:
+		case !ok || m.Topology.Group(name) == nil: // another group's node, or the group has not joined
 		case name != group:
 			return name, nil
 		case id == r.Primary:
@@ -152,6 +160,8 @@ func parseTarget(id string, m *topology.Map, group string) (string, error) {
 // Migrate records the moves of CLUSTER MIGRATESLOTS. They run one after another.
 func (m *Mover) Migrate(ctx context.Context, args [][]byte) error {
 	return m.administer(ctx, func(t *topology.Topology, nowMS int64) error {
+		// The orders are checked against the topology that the write replaces, not against the node's
+		// map. After any error nothing is written.
 		now := &topology.Map{Topology: t, Records: m.o.Topology.Map().Records}
 		orders, err := ParseOrders(args, now, m.o.Group)
 		for _, o := range orders {
@@ -222,6 +232,9 @@ func (m *Mover) MakeWayForFlush(ctx context.Context) error {
 		if marker == nil || !marker.Moving() {
 			return nil
 		}
+
+		// Only at these markers can the move still be undecided. If it is switched already, the abort is
+		// overtaken, and that is no error.
 		if marker.Event == slot.Importing || marker.Event == slot.Released {
 			why := "the replica group " + m.o.Group + " was flushed"
 			err := m.update(ctx, func(t *topology.Topology, nowMS int64) bool { return t.Abort(marker.Move, why, false, nowMS) })
@@ -229,6 +242,8 @@ func (m *Mover) MakeWayForFlush(ctx context.Context) error {
 				return err
 			}
 		}
+
+		// The group's own steps now lead to the last marker of the move.
 		select {
 		case <-changed:
 		case <-ctx.Done():

@@ -99,6 +99,8 @@ func (c *copier) Tail(_ context.Context, shard int) (log.Cursor, error) {
 // Scan implements feed.Source.
 func (c *copier) Scan(ctx context.Context, req *feed.ScanRequest) (got feed.Keys, err error) {
 	s := &c.streams[req.Shard]
+
+	// One reply has keys of one database, which is the one that the start names.
 	from, err := feed.ParsePlace(req.Start)
 	if err != nil {
 		return got, err
@@ -107,10 +109,13 @@ func (c *copier) Scan(ctx context.Context, req *feed.ScanRequest) (got feed.Keys
 	if err != nil {
 		return got, err
 	}
+
+	// While its primary stays the same, only a FLUSHALL begins a new generation in the source.
 	if r.Cursor.Generation != s.began.Generation {
 		return got, reportedError(source.explain(errFlushed))
 	}
 
+	// The keys follow as the reply's body. Read needs the cursor at which they were taken.
 	s.scanned, s.argvs = r.Cursor, s.argvs[:0]
 	err = s.keys.read(s.link, &r, func(_ uint64, _ int, argv [][]byte) { s.argvs = append(s.argvs, argv) })
 	c.update(func(state *copyState) { state.bytes += int64(r.Bytes) })
@@ -129,6 +134,8 @@ func (c *copier) Read(ctx context.Context, req *feed.Request) (feed.Changes, err
 		return feed.Changes{}, err
 	}
 
+	// Each change counts as a group of its own. Nobody sees the imported keys yet, so a transaction
+	// may arrive in parts.
 	s.changes = s.changes[:0]
 	err = s.frames.read(s.link, &r, func(offset uint64, db int, argv [][]byte) {
 		s.changes = append(s.changes, log.Change{Offset: offset, Group: offset, DB: db, Argv: argv})
@@ -136,6 +143,9 @@ func (c *copier) Read(ctx context.Context, req *feed.Request) (feed.Changes, err
 	if err != nil {
 		return feed.Changes{}, err
 	}
+
+	// The frames are counted by the cursors, with those of other slots. That gives the average by
+	// which a lag in frames becomes one in bytes.
 	c.update(func(state *copyState) {
 		state.bytes += int64(r.Bytes)
 		state.frames += int64(r.Cursor.Offset - req.Cursor.Offset)
@@ -146,6 +156,7 @@ func (c *copier) Read(ctx context.Context, req *feed.Request) (feed.Changes, err
 
 // untilStop cuts changes off at the stop. If the copy is there already, it waits for proceed.
 func (c *copier) untilStop(ctx context.Context, req *feed.Request, got feed.Changes) (feed.Changes, error) {
+	// The lock also waits for a stopAt that is still choosing its cursors.
 	c.gate.RLock()
 	stop, resume := c.stop, c.resume
 	c.gate.RUnlock()
@@ -153,10 +164,13 @@ func (c *copier) untilStop(ctx context.Context, req *feed.Request, got feed.Chan
 		return got, nil
 	}
 
+	// The changes go beyond the stop. The mirror gets those before it, and asks for the rest again.
 	if at := stop[req.Shard]; req.Cursor.Less(at) {
 		before := slices.DeleteFunc(got.Changes, func(c log.Change) bool { return c.Offset >= at.Offset })
 		return feed.Changes{Changes: before, Next: at}, nil
 	}
+
+	// The copy is at the stop, so all these changes must wait.
 	select {
 	case <-resume:
 		return got, nil
@@ -196,19 +210,25 @@ func (c *copier) apply(_ context.Context, b *mirror.Batch) error {
 		if err != nil {
 			return err
 		}
+
+		// A batch with a reset comes from the scan. There each key begins with one DEL or one SET, so
+		// these count the keys.
 		if b.Reset != nil && (e.Op == effect.Del || e.Op == effect.Set) {
-			if keys++; e.Op == effect.Del {
+			keys++
+			if e.Op == effect.Del {
 				continue
 			}
 		}
 
+		// A large batch is imported in parts, so that no commit of a client waits for all of it.
 		e.DB = uint16(b.Changes[i].DB)
 		c.effects = append(c.effects, e)
 		for _, arg := range e.Args {
 			size += len(arg) + effectHeader
 		}
 		if size >= importBytes {
-			if size, err = 0, c.flush(); err != nil {
+			size = 0
+			if err := c.flush(); err != nil {
 				return err
 			}
 		}
@@ -217,6 +237,7 @@ func (c *copier) apply(_ context.Context, b *mirror.Batch) error {
 		return err
 	}
 
+	// The cursor advances only after the import, because the importer relies on it.
 	c.update(func(s *copyState) {
 		s.at[b.Shard], s.keys = b.Cursor, s.keys+keys
 		if !b.Rebuilding {
@@ -236,6 +257,8 @@ func (c *copier) flush() error {
 	err := c.eng.Import(c.effects, &t)
 	clear(c.effects)
 	c.effects = c.effects[:0]
+
+	// This part only begins its way to the replicas. The part before must be committed by now.
 	if err == nil {
 		_, err = c.eng.Settle(&t)
 	}
@@ -254,7 +277,7 @@ func (c *copier) update(change func(*copyState)) {
 	change(&c.state)
 	select {
 	case c.changed <- struct{}{}:
-	default:
+	default: // await has not taken the last element yet
 	}
 }
 

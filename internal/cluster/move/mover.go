@@ -93,6 +93,7 @@ var errDeposed = errors.New("the node has stopped being the primary")
 // run takes steps during each term that the node leads.
 func (m *Mover) run(ctx context.Context) {
 	for ctx.Err() == nil {
+		// Each term gets its own context, so that no step outlives the term in which it was derived.
 		changed, term := m.o.Node.Changed(), m.term()
 		leading, depose := context.WithCancelCause(ctx)
 		var steps sync.WaitGroup
@@ -100,6 +101,7 @@ func (m *Mover) run(ctx context.Context) {
 			steps.Go(func() { m.lead(leading) })
 		}
 
+		// The node reports other changes too. Only a change of the term interrupts the steps.
 		for same := true; same; {
 			select {
 			case <-changed:
@@ -117,9 +119,12 @@ func (m *Mover) run(ctx context.Context) {
 // lead takes steps until ctx ends.
 func (m *Mover) lead(ctx context.Context) {
 	for complained := ""; ctx.Err() == nil; {
+		// The channels are taken first, so that no change during the step is missed.
 		mapChanged, markerChanged := m.o.Topology.Changed(), m.eng.MarkerChanged()
 		idle, err := m.advance(ctx)
 
+		// A step that has failed is tried again soon, and the same error is logged only once. After a
+		// step that has succeeded, the next one follows at once.
 		var retry <-chan time.Time
 		switch {
 		case err != nil:
@@ -131,6 +136,8 @@ func (m *Mover) lead(ctx context.Context) {
 			complained = ""
 			continue
 		}
+
+		// The next step depends only on the map and the marker.
 		select {
 		case <-mapChanged:
 		case <-markerChanged:
@@ -145,6 +152,7 @@ var errOvertaken = errors.New("the move has changed meanwhile")
 
 // advance takes the next step. idle says that there is none until the map or the marker changes.
 func (m *Mover) advance(ctx context.Context) (idle bool, err error) {
+	// A first look at the node's own map shows whether there is any work.
 	marker, known := m.eng.Marker(), m.o.Topology.Map()
 	if marker == nil || known == nil {
 		return true, nil
@@ -163,10 +171,13 @@ func (m *Mover) advance(ctx context.Context) (idle bool, err error) {
 		return false, err
 	}
 
+	// The step that counts is derived from the committed marker and the fresh topology.
 	s := next(fresh.Topology, marker, hidden)
 	if s.action == doWait {
 		return true, nil
 	}
+
+	// A copy that has failed is not begun again. Its move is aborted, with the copy's own reason.
 	copies := s.action == doImport || s.action == doExport || s.action == doAbort
 	if copies && m.broken.move.ID == s.move.ID {
 		s = m.broken
@@ -182,6 +193,7 @@ func (m *Mover) advance(ctx context.Context) (idle bool, err error) {
 
 // take takes a step that was derived from a marker.
 func (m *Mover) take(ctx context.Context, s *step, marker *slot.Marker, clockMS int64) error {
+	// A copy is a whole step. Some other steps need a preparation.
 	switch s.action {
 	case doImport, doExport:
 		m.copy(ctx, s, marker, clockMS)
@@ -193,9 +205,10 @@ func (m *Mover) take(ctx context.Context, s *step, marker *slot.Marker, clockMS 
 		}
 	case doAbort, doRevoke:
 		m.log.Warn("aborting a move of slots", "move", s.move.ID, "reason", s.why)
-	default:
+	default: // the other steps need none
 	}
 
+	// Each remaining step is one write: either a marker in the log, or a change in etcd.
 	if event := s.event(); event != "" {
 		_, err := m.mark(marker, event, &s.move, clockMS)
 		return err
@@ -205,10 +218,12 @@ func (m *Mover) take(ctx context.Context, s *step, marker *slot.Marker, clockMS 
 
 // copy runs this group's side of a copy. If the copy fails, the next step aborts the move.
 func (m *Mover) copy(ctx context.Context, s *step, marker *slot.Marker, clockMS int64) {
+	// The copy ends early if somebody else aborts or finishes the move.
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	go func() { cancel(m.watch(ctx, &s.move)) }()
 
+	// The side matters for the reason of an abort, which says where the failure was.
 	mv, run, here := &s.move, m.runImport, target
 	if s.action == doExport {
 		run, here = m.runExport, source
@@ -239,10 +254,14 @@ func (m *Mover) watch(ctx context.Context, mv *topology.Move) error {
 // mark commits the marker of an event, if last is still the newest marker. The marker's time is
 // later than afterMS, and than the times that the move records.
 func (m *Mover) mark(last *slot.Marker, event slot.Event, mv *topology.Move, afterMS int64) (engine.Marked, error) {
+	// A marker names the group at the other end of the move.
 	other := mv.To
 	if other == last.Group {
 		other = mv.From
 	}
+
+	// The step was derived from last, so it is void after any other marker. The marker acquired also
+	// records where the slots' history ends in the source's log.
 	marked, err := m.eng.Mark(func(now *slot.Marker, timeMS int64) (*slot.Marker, error) {
 		if now != last {
 			return nil, errOvertaken

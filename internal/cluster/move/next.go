@@ -49,6 +49,7 @@ const (
 // next returns the next step of the group whose newest marker is m. hidden returns how many keys
 // the group has in the marker's slots. REQUIRES: m is committed, and t was read afterwards.
 func next(t *topology.Topology, m *slot.Marker, hidden func() int) step {
+	// A group takes part in one move at a time, so the move of its marker comes first.
 	if m.Moving() {
 		return continueMarker(t, m, hidden)
 	}
@@ -72,6 +73,7 @@ func next(t *topology.Topology, m *slot.Marker, hidden func() int) step {
 
 // continueMarker returns the next step for a marker that is not the last one of its move.
 func continueMarker(t *topology.Topology, m *slot.Marker, hidden func() int) step {
+	// The marker alone describes its move. Only a target logs importing and abandoned.
 	s := step{move: topology.Move{ID: m.Move, Slots: m.Slots, From: m.Group, To: m.Other}}
 	if m.Event == slot.Importing || m.Event == slot.Abandoned {
 		s.move.From, s.move.To = m.Other, m.Group
@@ -81,17 +83,21 @@ func continueMarker(t *topology.Topology, m *slot.Marker, hidden func() int) ste
 		s.move = *mv
 	}
 
+	// A running copy does not get here. So a move that etcd still has as copying has lost its copy,
+	// and is aborted for the reason in s.why.
 	switch m.Event {
 	case slot.Importing:
 		s.action, s.why = afterImporting(&s.move, hidden), whyTargetChanged
 	case slot.Released:
 		s.action, s.why = afterReleased(t, &s.move), whySourceChanged
-	default:
+	default: // ceded or abandoned: the group still has keys that it does not serve
 		s.action = doClean
 	}
 	return s
 }
 
+// afterImporting returns the next step of a target whose newest marker is importing, and whose copy
+// has ended. The target acquires switched slots if it has as many keys as the source has released.
 func afterImporting(mv *topology.Move, hidden func() int) action {
 	switch {
 	case mv.State == topology.Copying:
@@ -104,18 +110,20 @@ func afterImporting(mv *topology.Move, hidden func() int) action {
 	return doAbandon
 }
 
+// afterReleased returns the next step of a source whose newest marker is released, and whose copy
+// has ended. The slots stay closed until the topology says who gets them.
 func afterReleased(t *topology.Topology, mv *topology.Move) action {
 	switch mv.State {
 	case topology.Copying:
-		return doAbort
+		return doAbort // the target may still switch, so etcd must decide
 	case topology.Switched, topology.Done:
 		if ceded(mv) {
 			return doCede
 		}
-		return doWait
+		return doWait // the target may yet give the slots back
 	case topology.Aborted, topology.Failed:
 		return doKeep
-	default:
+	default: // the topology no longer has the move
 	}
 
 	// The move is forgotten, so the owner of its slots tells how it has ended. After a wipe of etcd
@@ -128,6 +136,8 @@ func afterReleased(t *topology.Topology, mv *topology.Move) action {
 			return doCede
 		}
 	}
+
+	// No group has the slots. The source takes them back once the target has registered without them.
 	if t.Group(mv.To) == nil {
 		return doWait
 	}
@@ -146,7 +156,9 @@ func asSource(t *topology.Topology, mv *topology.Move, m *slot.Marker) (action, 
 	case mv.State == topology.Copying:
 		return doAbort, whyNotOwned
 	case mv.State == topology.Switched && cleaned:
-		return doEnd, ""
+		return doEnd, "" // the leftovers are deleted, and only etcd does not know yet
+	// The slots are the target's, but this log shows no end of the move. A finished move counts only
+	// if the group has not got the slots back since.
 	case mv.State == topology.Switched, mv.State == topology.Done && m.Move < mv.ID && serves && !owns(t, m.Group, mv):
 		return doRelease, "" // the log has lost released
 	case cleaned && (mv.State == topology.Aborted || mv.State == topology.Failed):
@@ -161,15 +173,16 @@ func asTarget(t *topology.Topology, mv *topology.Move, m *slot.Marker) (action, 
 	case mv.State == topology.Copying:
 		return doImport, ""
 	case mv.State == topology.Aborted:
-		return doEnd, ""
+		return doEnd, "" // the marker is a last one, so no copied key is left
 	case ceded(mv) && m.Move <= mv.ID && !hasAll(m.Owned, mv.Slots) && owns(t, m.Group, mv):
 		return doAcquire, "" // the log has lost acquired, and somebody must serve the slots
 	case mv.State != topology.Switched || ceded(mv):
-		return doWait, ""
+		return doWait, "" // the move is queued, or the target has done its part
+	// From here on the move is switched, and the source waits to hear whether the target has the keys.
 	case m.Move == mv.ID && m.Event == slot.Acquired:
 		return doReport, ""
 	case m.Move == mv.ID:
-		return doRevoke, whyImportLost
+		return doRevoke, whyImportLost // the target has abandoned the keys
 	}
 	return doAbandon, "" // the log has lost importing
 }
@@ -208,6 +221,7 @@ func (s *step) apply(t *topology.Topology, markerMS, nowMS int64) bool {
 	case doEnd:
 		return t.End(id, s.move.State, markerMS, nowMS)
 	case doReclaim:
+		// t may be newer than the topology that the step was derived from.
 		if afterReleased(t, &s.move) != doReclaim || t.Group(s.move.From) == nil {
 			return false
 		}

@@ -40,14 +40,16 @@ type pace struct {
 func (p *pace) steer(s *copyState, tails []log.Cursor, now time.Time) {
 	behind, age := s.behind(tails), now.Sub(p.goalTaken)
 	switch {
-	case p.off:
+	case p.off: // nobody writes to the slots any more
 	case s.reached(p.goal):
+		// The copy has reached the tails of an earlier poll. If that was quick, the writers may go
+		// faster, but not once the last laps have begun.
 		if age < tolerance/4 && p.lap == 0 {
 			p.brake /= 2
 		}
 		p.goal, p.goalTaken = tails, now
 	case age > tolerance && behind > p.behind:
-		p.harder()
+		p.harder() // the copy is far behind, and still loses ground
 	}
 	p.tails, p.behind = tails, behind
 }
@@ -61,10 +63,15 @@ func (p *pace) closeEnough(lap time.Duration, bytes int64) bool {
 	if lap <= shortLap || bytes <= smallLap {
 		return true
 	}
+
+	// Each lap must be at least a quarter shorter than the last one, or the writers are too fast.
 	if p.lap != 0 && lap > p.lap*3/4 {
 		p.harder()
 	}
-	if p.lap = lap; p.brake == hardestBrake {
+
+	// If not even the hardest brake helps, a longer pause is better than a move that never ends.
+	p.lap = lap
+	if p.brake == hardestBrake {
 		p.hardest++
 	}
 	return p.hardest > lastLaps

@@ -36,6 +36,8 @@ type export struct {
 
 // runExport answers the target's requests until the slots are ceded.
 func (m *Mover) runExport(ctx context.Context, mv *topology.Move, marker *slot.Marker, clockMS int64) (err error) {
+	// While the export is set, serve hands it the target's connections. A brake on the writers must
+	// not outlast the copy.
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer func() { cancel(err) }() // the streams pass it on to the target
 	x := &export{Mover: m, move: mv, clockMS: clockMS, ctx: ctx, control: make(chan *link), marker: marker}
@@ -43,6 +45,7 @@ func (m *Mover) runExport(ctx context.Context, mv *topology.Move, marker *slot.M
 	defer m.setExport(nil)
 	defer m.eng.SlowWriters(0)
 
+	// The target makes the connections. If it does not, the error aborts the move.
 	limit := m.patience(meetPatience)
 	select {
 	case l := <-x.control:
@@ -64,7 +67,10 @@ func orCause(ctx context.Context, err error) error {
 
 // answerAll serves the connection that controls the move.
 func (x *export) answerAll(l *link) error {
+	// serve has read the first request already.
 	for req := (request{Verb: verbBegin}); ; {
+		// Two requests end the copy, and get no reply. With acquired the target says that it serves the
+		// slots, so the source can give them up.
 		if req.Verb == verbFail {
 			return reportedError(req.Why)
 		}
@@ -73,6 +79,8 @@ func (x *export) answerAll(l *link) error {
 			return err
 		}
 
+		// The deadline covers the reply and the next request. It is shorter after the release, because
+		// clients wait for the slots then.
 		r, err := x.handle(&req)
 		limit := x.patience(silencePatience)
 		if x.released.Load() {
@@ -92,15 +100,19 @@ func (x *export) answerAll(l *link) error {
 func (x *export) handle(req *request) (r reply, err error) {
 	switch req.Verb {
 	case verbBegin:
+		// The target needs the number of keys for its progress, and a cursor for each shard.
 		r.Keys = x.eng.CountInSlots(x.move.Slots)
 		_, r.Cursors = x.eng.Tails()
 	case verbTails:
+		// This is the target's regular poll. The target sets the brake, because it measures its own lag.
 		x.note(x.move.ID, req.Progress)
 		x.eng.SlowWriters(req.Brake)
 		_, r.Cursors = x.eng.Tails()
 	case verbFreeze:
 		return x.freeze()
 	case verbDigest:
+		// A digest can take long. After an empty reply the target asks again, so neither side takes the
+		// wait for silence.
 		select {
 		case r = <-x.digest:
 		case <-time.After(pollEvery):
@@ -120,6 +132,9 @@ func (x *export) freeze() (reply, error) {
 	if err != nil {
 		return reply{}, err
 	}
+
+	// The views are frozen at the cursors of the reply. The digest is computed in the background, so
+	// that the target can copy up to these cursors meanwhile.
 	result := make(chan reply, 1)
 	x.digest = result
 	x.running.Go(func() {
@@ -139,6 +154,8 @@ func (x *export) release() (reply, error) {
 	if x.released.Load() {
 		return reply{}, errors.New("the slots are released already")
 	}
+
+	// From this marker on the slots take no writes, so other writers need no brake any more.
 	marked, err := x.mark(x.marker, slot.Released, x.move, x.clockMS)
 	if err != nil {
 		return reply{}, err
@@ -148,6 +165,8 @@ func (x *export) release() (reply, error) {
 	x.released.Store(true)
 	x.eng.SlowWriters(0)
 
+	// The target must copy up to the marker. It stores the Release in etcd, so that its successor can
+	// check the keys and finish the move.
 	r := reply{Cursors: marked.Cursors}
 	r.Release = topology.Release{TimeMS: marked.TimeMS, Keys: x.eng.CountInSlots(x.move.Slots)}
 	for _, c := range marked.Cursors {
@@ -168,6 +187,8 @@ func (m *Mover) setExport(x *export) {
 // heard of the move first. Stop waits until the caller has called running.Done.
 func (m *Mover) joinExport(move uint64) *export {
 	for timeout := time.After(time.Second); ; {
+		// The caller is counted under the lock: while the export is set, Stop is still waiting for the
+		// steps.
 		m.mu.Lock()
 		x, changed := m.export, m.exported
 		if x != nil && x.move.ID == move {
@@ -177,6 +198,7 @@ func (m *Mover) joinExport(move uint64) *export {
 		}
 		m.mu.Unlock()
 
+		// Any change of the export is a reason to look again.
 		select {
 		case <-changed:
 		case <-timeout:
@@ -187,6 +209,7 @@ func (m *Mover) joinExport(move uint64) *export {
 
 // serve handles a connection from the target.
 func (m *Mover) serve(c net.Conn) {
+	// The first request names the move. Only the primary that exports this move may answer.
 	l := newLink(c)
 	_ = l.SetDeadline(time.Now().Add(m.patience(silencePatience))) // fails only if the connection is closed
 	req, err := receive[request](l)
@@ -201,6 +224,8 @@ func (m *Mover) serve(c net.Conn) {
 	defer m.running.Done()
 	defer context.AfterFunc(x.ctx, func() { _ = c.Close() })()
 
+	// A connection either reads one shard, or controls the move. runExport serves the latter, and this
+	// function must not return before, because that closes the connection.
 	if req.Verb == verbStream {
 		x.serveStream(l, req.Shard)
 		return

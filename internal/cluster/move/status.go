@@ -80,6 +80,7 @@ func (m *Mover) WriteMigrations(w *resp.Writer) {
 	moves := m.Moves()
 	w.Array(len(moves))
 	for _, s := range slices.Backward(moves) {
+		// Valkey has other words for the states on each side of a move.
 		operation, state := "EXPORT", s.exportState()
 		if s.To == m.o.Group {
 			operation, state = "IMPORT", s.importState()
@@ -89,6 +90,8 @@ func (m *Mover) WriteMigrations(w *resp.Writer) {
 			ranges = append(ranges, fmt.Sprintf("%d-%d", r.First, r.Last))
 		}
 
+		// Valkey's times are in seconds. kevy does not fork, so cow_size is 0. The last four fields are
+		// kevy's own.
 		w.Map(16)
 		text("name", Name(s.ID))
 		text("operation", operation)
@@ -120,13 +123,14 @@ func (s *Status) exportState() string {
 			Switching: "failover-paused",
 		}[s.Progress.Phase]
 	case topology.Switched:
+		// The source deletes its keys only after the target has acquired the slots.
 		if s.AcquiredMS == 0 {
 			return "failover-granted"
 		}
 		return "cleaning-up"
 	case topology.Done:
 		return "success"
-	default:
+	default: // aborted or failed: Valkey's word depends on who has ended the move
 	}
 	if s.Cancelled {
 		return "cancelled"
@@ -143,11 +147,11 @@ func (s *Status) importState() string {
 			CatchingUp: "waiting-for-paused", Switching: "failover-requested",
 		}[s.Progress.Phase]
 	case ceded(&s.Move):
-		return "success"
+		return "success" // the target is done, although the source may still delete its keys
 	case s.State == topology.Switched:
 		return "failover-granted"
 	case s.State == topology.Aborted:
-		return "cleaning-up"
+		return "cleaning-up" // the target deletes its copies
 	}
 	return "failed"
 }

@@ -38,6 +38,8 @@ func (x *export) serveStream(l *link, shard int) {
 	s.feed = feed.New(x.eng.DirAfter, true, func(shard int) { _ = x.eng.Flush(shard) })
 	defer s.unpin()
 
+	// Each turn of the loop answers the last request, and then serves the next one. The first reply is
+	// empty, and says whether the log could be pinned. An error is sent, and ends the loop.
 	var r reply
 	err := s.pinAtTail()
 	for l.answer(&r, s.body.buf, orCause(x.ctx, err)) == nil {
@@ -55,6 +57,8 @@ func (x *export) serveStream(l *link, shard int) {
 	}
 }
 
+// pinAtTail keeps the shard's log from its present tail on. The scan begins later, so the target
+// needs no earlier frame.
 func (s *stream) pinAtTail() error {
 	tails := s.eng.LogTails()
 	if s.shard < 0 || s.shard >= len(tails) {
@@ -67,6 +71,7 @@ func (s *stream) pinAtTail() error {
 	return s.pinAt(tails[s.shard])
 }
 
+// pinAt moves the pin to a cursor. After an error the old pin stays.
 func (s *stream) pinAt(c log.Cursor) error {
 	pin, err := s.eng.Dir().Log(s.shard).NewReader(c, log.ReaderOptions{})
 	if err == nil {
@@ -111,6 +116,7 @@ func (k *keySink) Undo() { k.buf, k.effects = k.buf[:len(k.kept.buf)], k.kept.ef
 
 // read collects the changes from a cursor on. It returns when they are committed.
 func (s *stream) read(req *request) (r reply, err error) {
+	// The target has all frames before the cursor, so retention may drop those.
 	if err := s.pinAt(req.Cursor); err != nil {
 		return r, err
 	}
@@ -118,6 +124,9 @@ func (s *stream) read(req *request) (r reply, err error) {
 	r.Cursor, err = s.feed.Since(s.ctx, &feed.Request{
 		Shard: uint64(s.shard), Cursor: req.Cursor, Block: req.Block, WholeLog: true, Filter: feed.Filter{AllDBs: true},
 	}, &sink)
+
+	// The target must get no change that a failover of the source could take back. After the release,
+	// the committed marker covers all changes of the slots.
 	if err = cmp.Or(sink.err, err); err == nil && s.body.effects > 0 && !s.released.Load() {
 		err = s.eng.AwaitCommit()
 	}
@@ -134,13 +143,16 @@ type frameSink struct {
 	err    error
 }
 
+// Add takes the part of a frame that concerns the slots. It reports whether the reply must end.
 func (k *frameSink) Add(f *log.Frame) (full bool) {
 	k.seen++
 	switch {
 	case f.Op == effect.FlushAll || f.Op == effect.FlushDB || f.Op == effect.SwapDB:
-		k.err = errFlushed
+		k.err = errFlushed // such a frame names no keys, so it can't be limited to the slots
 	case f.Op == effect.Function || f.Op == effect.Marker || f.Single && !k.slots.HasKey(f.Key):
+		// The frame changes no key of the slots, so it is skipped.
 	default:
+		// An effect on several keys keeps only those of the slots.
 		if k.err = f.Effect(&k.effect); k.err == nil && (f.Single || k.effect.Restrict(k.slots.HasKey)) {
 			k.add(f.Cursor.Offset, &k.effect)
 		}

@@ -29,6 +29,8 @@ type importer struct {
 
 // runImport takes the steps 2 to 5 of a move.
 func (m *Mover) runImport(ctx context.Context, mv *topology.Move, marker *slot.Marker, clockMS int64) error {
+	// An error of the copier ends ctx, and with it every wait below. The copier has ended when
+	// runImport returns.
 	var copying sync.WaitGroup
 	defer copying.Wait()
 	ctx, fail := context.WithCancelCause(ctx)
@@ -42,6 +44,8 @@ func (m *Mover) runImport(ctx context.Context, mv *topology.Move, marker *slot.M
 	}
 	defer im.control.Close()
 
+	// The marker importing comes before the first key. It hides the copies, and tells a later primary
+	// which keys to delete. copyAll steers the copier until the source has released the slots.
 	var importing engine.Marked
 	if err = im.openStreams(ctx, addr, &began); err == nil {
 		importing, err = m.mark(marker, slot.Importing, mv, clockMS)
@@ -58,6 +62,8 @@ func (m *Mover) runImport(ctx context.Context, mv *topology.Move, marker *slot.M
 	if err == nil {
 		err = im.takeOver(ctx, importing.Marker)
 	}
+
+	// The source would otherwise wait for its timeout, perhaps with closed slots.
 	if err = orCause(ctx, err); err != nil {
 		im.tell(&request{Verb: verbFail, Why: target.explain(err)})
 	}
@@ -136,6 +142,8 @@ func (im *importer) tell(req *request) {
 
 // copyAll returns when the target has committed all changes up to the source's marker released.
 func (im *importer) copyAll(ctx context.Context) error {
+	// While clients still write, the target scans all keys, proves that the copy is right, and gets
+	// close to the source's tails. Bit i of scanned stands for shard i.
 	shards := len(im.copier.streams)
 	scanned := func(s *copyState) bool { return s.scanned == log.OneShard(shards)-1 }
 	if err := im.follow(ctx, scanned); err != nil {
@@ -148,6 +156,8 @@ func (im *importer) copyAll(ctx context.Context) error {
 		return err
 	}
 
+	// From the release on, clients wait for the slots. So only the last changes are copied now, and a
+	// count of the keys must do as a check.
 	im.phase = Switching
 	r, err := im.ask(ctx, &request{Verb: verbRelease, Progress: im.report(nil)})
 	if err != nil {
@@ -160,11 +170,14 @@ func (im *importer) copyAll(ctx context.Context) error {
 	if keys := im.eng.CountInSlots(im.move.Slots); keys != r.Release.Keys {
 		return fmt.Errorf("the copy has %d keys, and the source has %d", keys, r.Release.Keys)
 	}
+
+	// The source will delete its keys, so the copies must survive a failover of the target.
 	return im.eng.AwaitCommit()
 }
 
 // takeOver switches the slots in etcd, and serves them.
 func (im *importer) takeOver(ctx context.Context, importing *slot.Marker) error {
+	// The switch in etcd decides the move. The marker may follow only once no abort can succeed.
 	mv := im.move
 	// failpoint: applied
 	err := im.update(ctx, func(t *topology.Topology, nowMS int64) bool { return t.Switch(mv.ID, mv.Release, nowMS) })
@@ -184,6 +197,9 @@ func (im *importer) takeOver(ctx context.Context, importing *slot.Marker) error 
 // only until the target has frozen its keys.
 func (im *importer) compare(ctx context.Context) error {
 	im.phase = Comparing
+
+	// The source freezes its keys, and names the point. The copy runs up to exactly that point, where
+	// the target freezes its own keys.
 	point, err := im.copier.stopAt(func() ([]log.Cursor, error) {
 		r, err := im.ask(ctx, &request{Verb: verbFreeze})
 		return r.Cursors, err
@@ -200,6 +216,8 @@ func (im *importer) compare(ctx context.Context) error {
 	}
 	im.copier.proceed()
 
+	// Both digests are computed while the copy goes on. The polls keep the connection alive and the
+	// brake adjusted. own may be read once digested is set.
 	var own, theirs reply
 	im.running.Go(func() {
 		own.Keys, own.Digest = views.Digest()
@@ -212,6 +230,8 @@ func (im *importer) compare(ctx context.Context) error {
 			_, err = im.poll(ctx)
 		}
 	}
+
+	// A difference aborts the move, while the source still has and serves all keys.
 	if err == nil && (own.Keys != theirs.Keys || own.Digest != theirs.Digest) {
 		return fmt.Errorf("the copy has %d keys with the digest %s, and the source has %d with %s",
 			own.Keys, own.Digest, theirs.Keys, theirs.Digest)
@@ -224,6 +244,7 @@ func (im *importer) compare(ctx context.Context) error {
 func (im *importer) catchUp(ctx context.Context) error {
 	im.phase = CatchingUp
 	for {
+		// In each lap the target copies and commits up to the tails that the source had at its beginning.
 		began, before := time.Now(), im.copier.now().bytes
 		tails, err := im.poll(ctx)
 		if err == nil {

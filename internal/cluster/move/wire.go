@@ -104,6 +104,8 @@ func (l *link) ask(limit time.Duration, req *request) (r reply, err error) {
 	if err = send(l, req, nil); err == nil {
 		r, err = receive[reply](l)
 	}
+
+	// The sizes in a reply decide how much memory the target takes, so impossible ones are refused.
 	switch {
 	case err != nil:
 		return r, source.lost(err)
@@ -194,7 +196,8 @@ func (b *body) add(offset uint64, e *effect.Effect) {
 
 // reset empties b.
 func (b *body) reset() {
-	if b.effects = 0; cap(b.buf) > keptBody {
+	b.effects = 0
+	if cap(b.buf) > keptBody {
 		b.buf = nil
 	}
 	b.buf = b.buf[:0]
@@ -208,12 +211,16 @@ type decoded struct {
 
 // read reads the body of a reply, and calls f with each effect. argv is valid until the next read.
 func (d *decoded) read(l *link, r *reply, f func(offset uint64, db int, argv [][]byte)) (err error) {
+	// readBody drops a large buffer. The old arguments point into it, and would keep it alive.
 	if cap(d.buf) > keptBody {
 		d.args = nil
 	}
 	if d.buf, err = l.readBody(r, d.buf); err != nil {
 		return err
 	}
+
+	// Each effect has a header with its offset (8 bytes), its database (2) and its length (4). The
+	// arguments of all effects share one slice.
 	d.args = d.args[:0]
 	for rest := d.buf; len(rest) > 0; {
 		if len(rest) < effectHeader {

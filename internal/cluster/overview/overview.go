@@ -52,6 +52,8 @@ func Of(m *topology.Map, now time.Time) *Overview {
 	if m == nil {
 		return nil
 	}
+
+	// Each group takes its slots out of Unassigned. The lists are empty and not nil, for the JSON.
 	o := &Overview{ID: m.Topology.ID, Unassigned: slot.All(), Moves: []Move{}, Problems: []string{}}
 	for i := range m.Topology.Groups {
 		o.addGroup(m, &m.Topology.Groups[i])
@@ -60,6 +62,8 @@ func Of(m *topology.Map, now time.Time) *Overview {
 		o.problem("No group owns the slots %.100s: start the group that had them.", o.Unassigned)
 	}
 
+	// Moves that are under way are listed. Of those that have ended only the newest matters, so a
+	// later success clears a failure.
 	var lastEndMS int64
 	for i := range m.Topology.Moves {
 		t := &m.Topology.Moves[i]
@@ -67,7 +71,8 @@ func Of(m *topology.Map, now time.Time) *Overview {
 		if !t.Ended() {
 			o.addMove(&move, t)
 		} else if t.UpdatedMS >= lastEndMS {
-			if o.Failed, lastEndMS = nil, t.UpdatedMS; t.State == topology.Failed && !t.Cancelled {
+			o.Failed, lastEndMS = nil, t.UpdatedMS
+			if t.State == topology.Failed && !t.Cancelled {
 				o.Failed = &move
 			}
 		}
@@ -75,6 +80,7 @@ func Of(m *topology.Map, now time.Time) *Overview {
 	return o
 }
 
+// addGroup lists a group, and notes a problem if it has no primary.
 func (o *Overview) addGroup(m *topology.Map, t *topology.Group) {
 	g := Group{Name: t.Name, Slots: t.Slots, Drained: t.Drained}
 	if r := m.Records[g.Name]; r != nil {
@@ -88,6 +94,7 @@ func (o *Overview) addGroup(m *topology.Map, t *topology.Group) {
 	o.Groups, o.Unassigned = append(o.Groups, g), o.Unassigned.Without(g.Slots)
 }
 
+// addMove lists a move that has not ended, and notes a problem if it is stuck after its decision.
 func (o *Overview) addMove(m *Move, t *topology.Move) {
 	o.Moves = append(o.Moves, *m)
 	if t.Undecided() || m.Seconds < int64(stuckAfter/time.Second) {

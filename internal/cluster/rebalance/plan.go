@@ -59,6 +59,8 @@ func New(t *topology.Topology, o Options) (p Plan, err error) {
 	if err != nil {
 		return p, err
 	}
+
+	// The slots of a move that is under way count as the target's, so they are not planned again.
 	for i := range t.Moves {
 		if mv := &t.Moves[i]; mv.Undecided() {
 			p.transfer(find(groups, mv.From), find(groups, mv.To), mv.Slots, true)
@@ -74,6 +76,8 @@ func New(t *topology.Topology, o Options) (p Plan, err error) {
 			}
 		}
 	}
+
+	// The groups' slots now are those after the plan, so the topology tells how many they had.
 	for _, g := range groups {
 		p.Groups = append(p.Groups, Share{g.Name, t.Group(g.Name).Slots.Len(), g.quota, g.Drained})
 	}
@@ -88,6 +92,7 @@ func members(t *topology.Topology, o Options) (groups []*member, err error) {
 		}
 	}
 	for _, g := range t.Groups {
+		// A group that was drained earlier stays so, unless the options include it.
 		g.Drained = g.Name == o.Drain || g.Drained && !slices.Contains(o.Include, g.Name)
 		groups = append(groups, &member{Group: g})
 	}
@@ -98,6 +103,8 @@ func members(t *topology.Topology, o Options) (groups []*member, err error) {
 	return groups, nil
 }
 
+// find returns the group with a name. For a name that the topology lacks, it returns a group that
+// is in no plan.
 func find(groups []*member, name string) *member {
 	if i := slices.IndexFunc(groups, func(g *member) bool { return g.Name == name }); i >= 0 {
 		return groups[i]
@@ -105,6 +112,7 @@ func find(groups []*member, name string) *member {
 	return &member{Group: topology.Group{Name: name}}
 }
 
+// transfer adds a move to the plan, and changes the slots of both groups as if it had ended.
 func (p *Plan) transfer(from, to *member, slots slot.Set, underWay bool) {
 	from.Slots, to.Slots = from.Slots.Without(slots), to.Slots.Union(slots)
 	p.Moves = append(p.Moves, Transfer{from.Name, to.Name, slots, underWay})
@@ -112,10 +120,13 @@ func (p *Plan) transfer(from, to *member, slots slot.Set, underWay bool) {
 
 // setQuotas decides how many slots each group is to have.
 func setQuotas(groups []*member, drain string) {
+	// Each quota begins as what the group has. Drained groups give up all their slots, but a drain of
+	// one group empties only that group.
 	var takers []*member
 	spare := 0
 	for _, g := range groups {
-		switch g.quota = g.Slots.Len(); {
+		g.quota = g.Slots.Len()
+		switch {
 		case !g.Drained:
 			takers = append(takers, g)
 		case drain == "" || g.Name == drain:
@@ -123,10 +134,13 @@ func setQuotas(groups []*member, drain string) {
 		}
 	}
 
+	// Each freed slot goes to the group that has the fewest.
 	byQuota := func(a, b *member) int { return cmp.Compare(a.quota, b.quota) }
 	for range spare {
 		slices.MinFunc(takers, byQuota).quota++
 	}
+
+	// A drain moves no other slots. A rebalance goes on until no two groups differ by more than one.
 	if drain != "" {
 		return
 	}
@@ -143,6 +157,8 @@ func setQuotas(groups []*member, drain string) {
 // prefers a range that adjoins one of that group, and then the shortest, which may go as a whole.
 func pick(from, to slot.Set, n int) (picked slot.Set) {
 	for n > 0 {
+		// The lowest rank wins. It is the range's length, made negative if the range adjoins the taker's
+		// slots.
 		below := func(r slot.Range) bool { return r.First > 0 && to.Has(r.First-1) }
 		rank := func(r slot.Range) int {
 			if below(r) || r.Last+1 < slot.Count && to.Has(r.Last+1) {
@@ -151,6 +167,9 @@ func pick(from, to slot.Set, n int) (picked slot.Set) {
 			return r.Last - r.First
 		}
 		r := slices.MinFunc(from.Ranges(), func(a, b slot.Range) int { return cmp.Compare(rank(a), rank(b)) })
+
+		// A range that is too long is cut. The part next to the taker's slots goes, or else the upper
+		// end.
 		if below(r) {
 			r.Last = min(r.Last, r.First+n-1)
 		} else {
@@ -165,10 +184,14 @@ func pick(from, to slot.Set, n int) (picked slot.Set) {
 
 // remaining returns the moves that take the slots from where they are to where the plan wants them.
 func (p *Plan) remaining(t *topology.Topology) (moves []Transfer) {
+	// A group's goal is the slots that the plan brings to it. A slot that moves twice counts for its
+	// last group.
 	goal := map[string]slot.Set{}
 	for _, mv := range p.Moves {
 		goal[mv.From], goal[mv.To] = goal[mv.From].Without(mv.Slots), goal[mv.To].Union(mv.Slots)
 	}
+
+	// The slots come from whoever has them now. The last group takes first, as in New.
 	for _, share := range slices.Backward(p.Groups) {
 		want := goal[share.Name]
 		for i := 0; i < len(t.Groups) && !want.Empty(); i++ {

@@ -43,6 +43,9 @@ func (c *Cluster) Map(ctx context.Context) (*topology.Map, error) {
 	if err == nil || c.newest == nil {
 		return c.newest, err
 	}
+
+	// The node may be down, or be one that the plan has drained. Any other node of the last map will
+	// do, and is asked first from now on.
 	for _, r := range c.newest.Records {
 		for _, p := range r.Nodes {
 			if addr := c.addr(&p); ctx.Err() == nil && c.readMap(ctx, addr) == nil {
@@ -60,6 +63,8 @@ func (c *Cluster) readMap(ctx context.Context, addr string) error {
 	if err != nil {
 		return err
 	}
+
+	// With an older map, a move that has been started would be started again.
 	m, err := topology.Decode([]byte(fmt.Sprint(reply)))
 	switch {
 	case err != nil:
@@ -115,11 +120,15 @@ type finalError struct{ error }
 // and their leftovers are deleted. If ctx ends, the moves that are under way continue.
 func (c *Cluster) Run(ctx context.Context, p *Plan, o Observer) error {
 	r := run{Cluster: c, plan: p, observer: o, reported: map[uint64]bool{}, failures: map[[2]string]int{}}
+
+	// Moves that have ended before the run are not its results, and must not count as its failures.
 	for i := range c.newest.Topology.Moves {
 		mv := &c.newest.Topology.Moves[i]
 		r.reported[mv.ID] = mv.Ended() || mv.State == topology.Aborted
 	}
 
+	// Most errors pass, as during a failover. The run gives up only on an error that can't pass, or
+	// when no step has worked for a long time.
 	for worked := time.Now(); ; {
 		done, err := r.step(ctx)
 		_, final := errors.AsType[finalError](err)
@@ -146,6 +155,7 @@ func denied(err error) bool {
 
 // step looks at the cluster, and starts the moves that can start.
 func (r *run) step(ctx context.Context) (done bool, err error) {
+	// All that follows is derived from one map.
 	m, err := r.Map(ctx)
 	if err == nil {
 		err = r.markDrained(ctx, m.Topology)
@@ -171,6 +181,8 @@ func (r *run) step(ctx context.Context) (done bool, err error) {
 	}
 	r.observer.Running(running)
 
+	// A group takes part in one move at a time. Moves between other groups run side by side. The run
+	// is done when none is running and none remains.
 	remaining := r.plan.remaining(m.Topology)
 	for _, t := range remaining {
 		if !busy[t.From] && !busy[t.To] {
@@ -203,6 +215,9 @@ func (r *run) markDrained(ctx context.Context, t *topology.Topology) error {
 func (r *run) reportEnds(t *topology.Topology) error {
 	for i := range t.Moves {
 		mv := &t.Moves[i]
+
+		// An aborted move counts as ended, although its target may still delete keys. Moves of slots that
+		// the plan does not have are somebody else's.
 		if r.reported[mv.ID] || !mv.Ended() && mv.State != topology.Aborted {
 			continue
 		}
@@ -212,8 +227,11 @@ func (r *run) reportEnds(t *topology.Topology) error {
 		}
 		r.observer.Ended(mv)
 
+		// step starts a failed move again. That ends if an administrator has cancelled the move, or after
+		// too many failures in a row.
 		pair := [2]string{mv.From, mv.To}
-		switch r.failures[pair]++; {
+		r.failures[pair]++
+		switch {
 		case mv.State == topology.Done:
 			r.failures[pair] = 0
 		case mv.Cancelled:
@@ -235,6 +253,8 @@ func (r *run) start(ctx context.Context, t *Transfer) error {
 	if err != nil {
 		return err
 	}
+
+	// The source's primary takes the order, which names the target by one of its nodes.
 	args := []string{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"}
 	for _, slots := range t.Slots.Ranges() {
 		args = append(args, strconv.Itoa(slots.First), strconv.Itoa(slots.Last))
@@ -247,6 +267,8 @@ func (r *run) start(ctx context.Context, t *Transfer) error {
 
 // progress asks the group that is working on a move how far it is.
 func (r *run) progress(ctx context.Context, mv *topology.Move) (Progress, error) {
+	// The source knows how far the copy is. The target has the next step after an abort, and between
+	// the switch and its marker acquired.
 	p, group := Progress{Move: *mv, Doing: "waiting"}, mv.From
 	if mv.State == topology.Aborted || mv.State == topology.Switched && mv.AcquiredMS == 0 {
 		group = mv.To
@@ -257,6 +279,8 @@ func (r *run) progress(ctx context.Context, mv *topology.Move) (Progress, error)
 		reply, err = r.Do(ctx, r.addr(&node), "CLUSTER", "GETSLOTMIGRATIONS")
 	}
 
+	// The reply has a list of names and values for each move, and a move's name is its id. Without a
+	// reply the move is still shown, as waiting.
 	migrations, _ := reply.([]any)
 	for _, migration := range migrations {
 		fields, _ := migration.([]any)

@@ -22,6 +22,8 @@ func SlotOf(cmd *command.Command, args [][]byte) int {
 			return NoSlot
 		}
 	}
+
+	// Some commands find their keys by a function, such as those with a number of keys.
 	if cmd.Keys != nil {
 		s := NoSlot
 		for _, i := range command.KeyPositions(cmd, args, nil) {
@@ -61,6 +63,8 @@ func Forbidden(cmd *command.Command, args [][]byte) string {
 	case "replicaof", "slaveof":
 		return "ERR REPLICAOF not allowed in cluster mode."
 	case "sort", "sort_ro":
+		// BY and GET read keys that the request does not name. They must be in the slot of the sorted
+		// key.
 		for option, pattern := range command.SortPatterns(cmd, args) {
 			if slotOfPattern(pattern) != slot.Of(args[1]) {
 				return "ERR " + option + " option of SORT denied in Cluster mode when keys formed by the pattern " +

@@ -65,14 +65,16 @@ func (n *Node) Decide(s int, anyCopy bool) Decision {
 	case owned && (anyCopy || !n.Replica):
 		return Decision{Action: Run}
 	case n.Alone:
-		return Decision{Action: Refuse, Error: MsgUnbound}
-	case released:
+		return Decision{Action: Refuse, Error: MsgUnbound} // there is no other node to send the client to
+	case released: // the slot is changing hands, and it is not known yet who gets it
 		return Decision{Action: Hold, Error: MsgMoving}
 	case !owned:
 		return n.elsewhere(s)
 	case n.Primary == nil: // a failover is under way
 		return Decision{Action: Hold, Error: MsgDown}
 	}
+
+	// The slot is this group's, but this node is a replica and the request needs the primary.
 	return Decision{Action: Redirect, To: *n.Primary}
 }
 
@@ -97,6 +99,7 @@ func (n *Node) elsewhere(s int) Decision {
 		group = m.Other
 	}
 
+	// If the owner's primary is not known, its record may be about to arrive.
 	if to, ok := n.Map.Primary(group); ok {
 		return Decision{Action: Redirect, To: to}
 	}

@@ -18,6 +18,9 @@ func (v *View) Slots(w *resp.Writer) {
 		slot.Range
 		nodes []node
 	}
+
+	// A group with several ranges appears once for each, and the ranges of all groups are sorted
+	// together.
 	var all []served
 	for _, g := range v.groups() {
 		online := slices.DeleteFunc(g.nodes, func(n node) bool { return !n.online })
@@ -27,6 +30,7 @@ func (v *View) Slots(w *resp.Writer) {
 	}
 	slices.SortFunc(all, func(a, b served) int { return cmp.Compare(a.First, b.First) })
 
+	// A node is its host, its port, its id, and a map of further names, which kevy leaves empty.
 	w.Array(len(all))
 	for _, r := range all {
 		w.Array(2 + len(r.nodes))
@@ -47,6 +51,8 @@ func (v *View) Shards(w *resp.Writer) {
 	groups := v.groups()
 	w.Array(len(groups))
 	for _, g := range groups {
+		// As in Redis, the ranges are one flat list of first and last slots. Nodes that are down are
+		// listed too.
 		ranges := g.Slots.Ranges()
 		w.Map(2)
 		w.BulkString("slots")
@@ -65,6 +71,8 @@ func (v *View) Shards(w *resp.Writer) {
 
 // shardNode writes one node of CLUSTER SHARDS.
 func (v *View) shardNode(w *resp.Writer, n *node) {
+	// A replica that is not in sync knows of itself that it is catching up. Of another one the node
+	// knows only that it is not in sync.
 	role, health := "replica", "online"
 	switch {
 	case n.primary:
@@ -123,6 +131,8 @@ func (v *View) Nodes(w *resp.Writer) {
 // line returns a node's line of CLUSTER NODES. The times of the last ping and pong are 0, because
 // nodes of different groups send each other none.
 func (v *View) line(g *group, n *node) string {
+	// A replica's line names its primary, which is the group's first node. A primary's line has the
+	// slots instead.
 	flags, primary, link, slots := "slave", g.nodes[0].ID, "connected", ""
 	if n.primary {
 		flags, primary = "master", "-"
@@ -130,6 +140,8 @@ func (v *View) line(g *group, n *node) string {
 			slots += " " + r.String()
 		}
 	}
+
+	// As in Redis, a node never shows itself as failed.
 	if n.ID == v.Self {
 		flags = "myself," + flags
 	} else if !n.online {
@@ -163,6 +175,8 @@ func UnknownNode(id string) string { return "ERR Unknown node " + id }
 // Info writes the reply of CLUSTER INFO. serving says that the node's own group serves. A node does
 // not know that of other groups.
 func (v *View) Info(w *resp.Writer, serving bool) {
+	// Slots are assigned if any group has them. They are served if that group also has a known
+	// primary. size counts the groups that have slots.
 	var assigned, served, nodes, size int
 	var newest, mine uint64
 	for i := range v.Map.Topology.Groups {
@@ -181,6 +195,8 @@ func (v *View) Info(w *resp.Writer, serving bool) {
 		newest = max(newest, g.epoch)
 	}
 
+	// As in Redis, one slot that is not served fails the cluster. There is no gossip, so its counters
+	// are 0.
 	state := "ok"
 	if served < slot.Count {
 		state = "fail"

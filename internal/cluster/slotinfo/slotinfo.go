@@ -65,6 +65,7 @@ func (v *View) groups() (groups []group) {
 			continue
 		}
 
+		// The replies name the primary first. It counts as online, because a failover would replace it.
 		record := v.Map.Records[g.Name]
 		g.epoch, g.nodes = record.Epoch, []node{{primary, true, true}}
 		for _, p := range record.Nodes {

@@ -28,6 +28,8 @@ func (c *claim) register(old *Topology) (*Topology, error) {
 	if c.marker != nil {
 		return c.restore(old)
 	}
+
+	// Without a topology, the group founds the cluster and takes all slots.
 	if old == nil {
 		if c.notFirst != nil {
 			return nil, c.notFirst
@@ -40,7 +42,7 @@ func (c *claim) register(old *Topology) (*Topology, error) {
 	g := old.Group(c.group)
 	switch {
 	case g != nil && g.Slots == slot.All():
-		return old, nil
+		return old, nil // it is the first group, which may have keys
 	case c.keys > 0:
 		return nil, fmt.Errorf("it has keys (%d), and only the first group of a cluster may bring keys. Nothing was "+
 			"changed: copy the keys with kevy import and then run FLUSHALL on this group, or start its nodes without "+
@@ -48,8 +50,10 @@ func (c *claim) register(old *Topology) (*Topology, error) {
 	case c.notLater != nil:
 		return nil, c.notLater
 	case g != nil:
-		return old, nil
+		return old, nil // it is registered already, as a later group
 	}
+
+	// A later group begins without slots, and gets them by moves.
 	next := old.next()
 	next.Groups = append(next.Groups, Group{Name: c.group})
 	return next, nil
@@ -58,9 +62,13 @@ func (c *claim) register(old *Topology) (*Topology, error) {
 // restore is register for a log that has a marker. The log is right, because it decides which slots
 // the group serves.
 func (c *claim) restore(old *Topology) (*Topology, error) {
+	// If etcd has no topology, the marker's cluster begins again with the groups that register.
 	m := c.marker
 	t := cmp.Or(old, &Topology{Version: Version, ID: m.Cluster})
 	g := t.Group(c.group)
+
+	// The log must be of this cluster. It may be of a group with another name only if that group is
+	// gone, and was in no move.
 	switch {
 	case t.ID != m.Cluster:
 		return nil, fmt.Errorf("its data belongs to the cluster %s, and this etcd has the cluster %s. "+
@@ -77,13 +85,17 @@ func (c *claim) restore(old *Topology) (*Topology, error) {
 	if g != nil && (m.Event == slot.Released || m.Event == slot.Importing) {
 		want = want.Union(g.Slots.Intersect(m.Slots))
 	}
+
+	// Slots that another group has are never taken. A group that is not registered yet stays out
+	// altogether.
 	taken, conflict := t.conflicts(c.group, want)
 	if g == nil && conflict != nil {
 		return nil, conflict
 	}
 
 	// A group that is registered still gives up what it lacks, which may end another group's conflict.
-	if want = want.Without(taken); g != nil && g.Slots == want {
+	want = want.Without(taken)
+	if g != nil && g.Slots == want {
 		return old, conflict
 	}
 	next := t.next()

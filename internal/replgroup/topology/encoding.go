@@ -44,6 +44,8 @@ func (t *Topology) check(parsing error) error {
 		return errors.New("is damaged: it lacks the version or the id")
 	}
 
+	// Routing relies on one entry for each group, and at most one owner for each slot. The groups are
+	// sorted, so a repeated name follows its twin.
 	var taken slot.Set
 	for i := range t.Groups {
 		g := &t.Groups[i]

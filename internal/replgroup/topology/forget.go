@@ -30,6 +30,7 @@ func (ms *Membership) PlanForget(ctx context.Context, group string) (replgroup.P
 // move keeps its entry in the topology, so that new nodes can take its place. Forget acts only if
 // the group's record still has the plan's revision.
 func (ms *Membership) Forget(ctx context.Context, group string, revision int64) error {
+	// The plan is made again, and must be for the record that the administrator has seen.
 	f, err := ms.planForget(ctx, group)
 	if err != nil {
 		return err
@@ -41,6 +42,7 @@ func (ms *Membership) Forget(ctx context.Context, group string, revision int64) 
 	// The record goes last, so that the command can be repeated after a failure.
 	if !f.keepEntry {
 		_, err = ms.w.Update(ctx, func(t *Topology) error {
+			// A move to the group may have been recorded since the plan.
 			if t.needs(group) != "" {
 				return errChanged
 			}
@@ -48,11 +50,15 @@ func (ms *Membership) Forget(ctx context.Context, group string, revision int64) 
 			return nil
 		})
 	}
+
+	// Founders that are gone would count against the quorum of the built-in etcd.
 	if founders, ok := ms.w.o.Store.(replgroup.Founders); ok {
 		for i := 0; i < len(f.addrs) && err == nil; i++ {
 			err = founders.Forget(ctx, f.addrs[i])
 		}
 	}
+
+	// With any of these keys left, a new group of the same name would look for the old nodes.
 	for _, key := range []string{replgroup.RollKey(group), replgroup.StraysKey(group), replgroup.RecordKey(group)} {
 		if err == nil {
 			err = ms.delete(ctx, key)
@@ -64,6 +70,7 @@ func (ms *Membership) Forget(ctx context.Context, group string, revision int64) 
 	return err
 }
 
+// delete removes a key from etcd, if it exists. It fails if the key changes meanwhile.
 func (ms *Membership) delete(ctx context.Context, key string) error {
 	stored, err := ms.w.o.Store.Read(ctx, key)
 	if err != nil || stored.Revision == 0 {
@@ -82,7 +89,9 @@ type forgetting struct {
 	addrs     []string // the cluster ports that etcd loses if they are those of founders
 }
 
+// planForget checks that a group can be forgotten, and returns the plan.
 func (ms *Membership) planForget(ctx context.Context, group string) (f forgetting, err error) {
+	// The plan rests on what etcd has now. A missing record counts as one without nodes.
 	m, err := ms.w.Read(ctx)
 	if err != nil {
 		return f, err
@@ -96,6 +105,7 @@ func (ms *Membership) planForget(ctx context.Context, group string) (f forgettin
 		return f, err
 	}
 
+	// A running node would go on serving, or register the group again. So all nodes must be stopped.
 	needed := m.Topology.needs(group)
 	switch addr := ms.running(ctx, record.Nodes); {
 	case addr != "" && needed != "":
@@ -110,6 +120,8 @@ func (ms *Membership) planForget(ctx context.Context, group string) (f forgettin
 			f.addrs = append(f.addrs, addr)
 		}
 	}
+
+	// A group that the cluster needs keeps its entry, so that new nodes can take its place.
 	f.keepEntry, f.plan = needed != "", describeForget(group, needed)
 	f.plan.Revision = stored.Revision
 	if _, builtIn := ms.w.o.Store.(replgroup.Founders); builtIn {

@@ -55,14 +55,18 @@ func NewMembership(w *Watcher, host Host) *Membership { return &Membership{w: w,
 // Run keeps the node's group registered while the node is its primary, until ctx ends.
 func (ms *Membership) Run(ctx context.Context) {
 	for ctx.Err() == nil {
+		// The channels are taken first, so that no change during the attempt is missed.
 		var led <-chan struct{}
 		if node := ms.w.o.Node; node != nil {
 			led = node.Changed()
 		}
 		changed := ms.w.Changed()
-		if err := ms.Register(ctx); ctx.Err() == nil {
+		err := ms.Register(ctx)
+		if ctx.Err() == nil {
 			ms.note(err)
 		}
+
+		// A reason for a refusal can end without any signal, as when the group's keys are flushed.
 		select {
 		case <-changed:
 		case <-led:
@@ -115,7 +119,8 @@ func (ms *Membership) Register(ctx context.Context) error {
 	var c claim
 	var refused error
 	t, err := ms.w.replace(ctx, func(old *Topology) (next *Topology, _ error) {
-		if c = ms.claim(ctx, old); !ms.host.Leads() {
+		c = ms.claim(ctx, old)
+		if !ms.host.Leads() {
 			return nil, errNotPrimary
 		}
 		if next, refused = c.register(old); next == nil {
@@ -127,6 +132,8 @@ func (ms *Membership) Register(ctx context.Context) error {
 		return errors.Join(err, refused)
 	}
 
+	// The marker comes after the entry in etcd. After a crash in between, the next attempt finds the
+	// entry and logs the marker.
 	if next := c.joined(t); next != nil {
 		if err := ms.host.Mark(c.marker, next); err != nil {
 			return fmt.Errorf("logging its slots: %w", err)
@@ -142,10 +149,14 @@ func (ms *Membership) registered() bool {
 	if c.marker == nil || c.marker.Group != c.group || t == nil {
 		return false
 	}
+
+	// Neither a topology nor a marker changes in place, so the same pointers still agree.
 	now := agreement{t, c.marker}
 	if last := ms.agreed.Load(); last != nil && *last == now {
 		return true
 	}
+
+	// They agree if registering the group would change nothing.
 	if next, err := c.register(t); next != t || err != nil {
 		return false
 	}
@@ -159,6 +170,9 @@ func (ms *Membership) claim(ctx context.Context, old *Topology) claim {
 	if c.marker != nil {
 		return c
 	}
+
+	// Without a marker the group is new to the cluster. It may join as the first group or as a later
+	// one, and each way has its conditions.
 	c.keys = ms.host.Keys()
 	if own := ms.w.ownRecord(); own != nil {
 		c.notLater = allEnabled(c.group, own)
@@ -171,9 +185,12 @@ func (ms *Membership) claim(ctx context.Context, old *Topology) claim {
 
 // mayFound returns nil if a group without a marker may found the cluster, and take all slots.
 func (ms *Membership) mayFound(ctx context.Context, keys int) error {
+	// The node has seen a topology, so the cluster exists and other groups have the slots.
 	if ms.w.Map() != nil {
 		return errors.New("etcd has lost the topology, and the groups that have slots must register first")
 	}
+
+	// A group with keys can join only as the first one.
 	if keys > 0 {
 		return nil
 	}

@@ -38,9 +38,9 @@ func (m *Move) Occupies(group string) bool {
 	case Queued, Copying:
 		return group == m.From || group == m.To
 	case Switched:
-		return group == m.From || group == m.To && m.AcquiredMS == 0
+		return group == m.From || group == m.To && m.AcquiredMS == 0 // the target is free once it serves
 	case Aborted:
-		return group == m.To
+		return group == m.To // it deletes its copies
 	default:
 		return false
 	}
@@ -127,6 +127,7 @@ func (t *Topology) give(slots slot.Set, from, to string) {
 // settle begins the queued moves whose groups are free, and drops the oldest moves that have ended.
 // No move overtakes an earlier one of its groups, so the ids in each log rise.
 func (t *Topology) settle(nowMS int64) {
+	// The moves are in order. A queued one occupies its groups too, and so holds back the later ones.
 	busy, ended := map[string]bool{}, 0
 	for i := range t.Moves {
 		m := &t.Moves[i]
@@ -141,6 +142,7 @@ func (t *Topology) settle(nowMS int64) {
 		}
 	}
 
+	// A few moves that have ended stay for the status. The oldest come first, so they go.
 	t.Moves = slices.DeleteFunc(t.Moves, func(m Move) bool {
 		if !m.Ended() || ended <= keptMoves {
 			return false

@@ -67,6 +67,9 @@ func (w *Watcher) Run(ctx context.Context) {
 	var watch sync.WaitGroup
 	defer watch.Wait()
 	watch.Go(func() { w.o.Store.WatchPrefix(ctx, replgroup.KeyPrefix, w.apply) })
+
+	// The node may learn its own record before the watch does. Map then publishes a new map, which
+	// wakes those who wait on Changed.
 	for w.o.Node != nil && ctx.Err() == nil {
 		changed := w.o.Node.Changed()
 		w.Map()
@@ -109,6 +112,8 @@ func (w *Watcher) ownRecord() *replgroup.Record {
 
 // show publishes a new map, and returns it. REQUIRES: mu is held.
 func (w *Watcher) show() *Map {
+	// Readers take no lock, so each map is a new one. For the node's own group, the node's record
+	// replaces that of the watch.
 	v := &view{own: w.ownRecord(), changed: make(chan struct{})}
 	if t := w.topology; t != nil {
 		v.m = &Map{Topology: t, Records: make(map[string]*replgroup.Record, len(t.Groups))}
@@ -121,6 +126,8 @@ func (w *Watcher) show() *Map {
 			v.m.Records[w.o.Group] = v.own
 		}
 	}
+
+	// The new map is in place before those who wait are woken.
 	close(w.shown.Swap(v).changed)
 	return v.m
 }
@@ -138,6 +145,7 @@ func (w *Watcher) apply(changes map[string]replgroup.Stored) {
 		w.watched = stored.Revision
 	}
 
+	// The records come after the topology, which decides whether a deleted one is kept.
 	for key, stored := range changes {
 		if name, ok := strings.CutPrefix(key, replgroup.RecordKey("")); ok {
 			w.adoptRecord(name, stored)
@@ -189,6 +197,8 @@ func (w *Watcher) Problems() (problems []string) {
 	case w.topology == nil:
 		return []string{"This node has no map of the cluster yet, so it can't redirect clients."}
 	}
+
+	// An unusable record matters only for a group that is part of the cluster.
 	for i := range w.topology.Groups {
 		if name := w.topology.Groups[i].Name; w.unusable[name] != nil {
 			problems = append(problems, fmt.Sprintf("This node may not know the primary of the group %s: %v.",
@@ -238,6 +248,7 @@ func (w *Watcher) Update(ctx context.Context, change func(*Topology) error) (*To
 func (w *Watcher) replace(ctx context.Context, change func(*Topology) (*Topology, error)) (*Topology, error) {
 	stored, err := w.o.Store.Read(ctx, Key)
 	for err == nil {
+		// A missing topology may be founded. One that this version can't read must not be overwritten.
 		var old, next *Topology
 		if old, err = topologyOf(stored); err != nil && !errors.Is(err, ErrMissing) {
 			break
@@ -245,6 +256,8 @@ func (w *Watcher) replace(ctx context.Context, change func(*Topology) (*Topology
 		if next, err = change(old); err != nil {
 			break
 		}
+
+		// A swap that has lost returns the winner's value, and the next turn begins with that.
 		done := next == old
 		if !done {
 			stored, done, err = w.swap(ctx, stored.Revision, next)
