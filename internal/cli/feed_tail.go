@@ -63,7 +63,7 @@ func (t *tailer) run(ctx context.Context) error {
 	var cursors []log.Cursor
 	if t.o.shard == "all" && t.o.from == "" {
 		position, err := t.follow(ctx, c)
-		if errors.Is(err, errCluster) {
+		if errors.Is(err, feedclient.ErrCluster) {
 			return t.followCluster(ctx, c, position)
 		}
 		if !errors.Is(err, feedclient.ErrNoFollow) {
@@ -97,7 +97,7 @@ func (t *tailer) run(ctx context.Context) error {
 // awaitServer waits until the server answers, and sets sinceMS.
 func (t *tailer) awaitServer(ctx context.Context, c *feedclient.Client) error {
 	var backoff retry.Backoff
-	for said := false; ctx.Err() == nil; backoff.Wait(ctx) {
+	for said := false; ctx.Err() == nil; _ = backoff.Wait(ctx) {
 		now, err := c.Time(ctx)
 		if !feedclient.Temporary(err) {
 			t.sinceMS = now.Add(-time.Since(t.o.started)).UnixMilli()
@@ -114,7 +114,7 @@ func (t *tailer) awaitServer(ctx context.Context, c *feedclient.Client) error {
 // persist calls request until it succeeds or fails for good. It reports a lost connection once.
 func (t *tailer) persist(ctx context.Context, c *feedclient.Client, request func() error) error {
 	var backoff retry.Backoff
-	for ; ; backoff.Wait(ctx) {
+	for ; ; _ = backoff.Wait(ctx) {
 		var err error
 		if backoff.Failing() { // the request may block, and the user should hear of the connection first
 			if _, err = c.Time(ctx); err == nil {
@@ -122,9 +122,10 @@ func (t *tailer) persist(ctx context.Context, c *feedclient.Client, request func
 			}
 		}
 		if err == nil {
-			backoff, err = retry.Backoff{}, request()
+			backoff.Reset()
+			err = request()
 		}
-		if ctx.Err() != nil || !feedclient.Temporary(err) || errors.Is(err, errCluster) {
+		if ctx.Err() != nil || !feedclient.Temporary(err) {
 			return errors.Join(ctx.Err(), err)
 		}
 		if !backoff.Failing() {
@@ -163,9 +164,9 @@ func (t *tailer) follow(ctx context.Context, c *feedclient.Client) (string, erro
 			return req.Position, err
 		}
 
-		// A gap is the only event of its reply. One before the first position has lost nothing that the
+		// A gap before the first position has lost nothing that the
 		// server ever had: the server has begun with a snapshot meanwhile.
-		if len(events) == 1 && events[0].Reason == feed.ReasonGap {
+		if feedclient.IsGap(events) {
 			err = t.gap(0, feed.Cursors([]byte(req.Position)), feed.Cursors([]byte(next)))
 		} else {
 			err = t.print("", events)

@@ -12,9 +12,6 @@ import (
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 )
 
-// errCluster says that the server is a node of a cluster.
-var errCluster = feedclient.ErrCluster
-
 // clusterTailer prints the changes of all groups of a cluster. It is their clusterfeed.Consumer.
 type clusterTailer struct {
 	*tailer
@@ -23,7 +20,7 @@ type clusterTailer struct {
 	positions map[string]string // by group; guarded by the follower's lock
 }
 
-// checkSingle returns errCluster if the server is a node of a cluster.
+// checkSingle returns feedclient.ErrCluster if the server is a node of a cluster.
 func (t *tailer) checkSingle(ctx context.Context, c *feedclient.Client) error {
 	return c.Exchange(ctx, func(conn *client.Conn) error {
 		_, err := feedclient.CheckSingle(ctx, conn, t.cluster)

@@ -172,9 +172,6 @@ func (c *Client) Info(ctx context.Context, addr, section string) (client.Info, e
 	return client.ParseInfo(v), err
 }
 
-// InfoFields returns the fields of a reply to INFO.
-func InfoFields(reply any) client.Info { return client.ParseInfo(reply) }
-
 // CountOwners returns how many primaries have slots, as the first node lists them. It asks no other
 // node.
 func (c *Client) CountOwners(ctx context.Context) (owners int, err error) {

@@ -223,6 +223,6 @@ func portKindOf(seed *client.Endpoint, m *topology.Map) replgroup.PortKind {
 	return seed.Dial != nil
 }
 
-func (c *Cluster) of(list ...Server) *Servers {
+func (c *Cluster) of(list ...client.Endpoint) *Servers {
 	return &Servers{List: list, ClientName: c.seeds.ClientName}
 }

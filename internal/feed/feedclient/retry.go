@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed"
 )
@@ -37,6 +36,3 @@ func Temporary(err error) bool {
 		!errors.Is(err, ErrShardsChanged) && !errors.Is(err, ErrNoFollow) && !errors.Is(err, ErrNoCluster) &&
 		!errors.Is(err, ErrCluster)
 }
-
-// Backoff is the name that package cli has for retry.Backoff.
-type Backoff = retry.Backoff

@@ -15,9 +15,6 @@ import (
 // candidateLimit is how long one of several servers may take to say whether it is the primary.
 const candidateLimit = 3 * time.Second
 
-// Server is the name that package cli has for client.Endpoint.
-type Server = client.Endpoint
-
 // Servers is one server, or a primary and its replicas. It is safe for concurrent use.
 type Servers struct {
 	List []client.Endpoint

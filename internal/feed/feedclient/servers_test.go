@@ -11,6 +11,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/kevydb/kevy/internal/client"
 )
 
 // fake is a server at the end of a pipe. Its fields may change between requests.
@@ -48,7 +50,7 @@ func (f *fake) dial(context.Context, string) (net.Conn, error) {
 func clientOf(t *testing.T, fakes ...*fake) *Client {
 	var servers Servers
 	for i, f := range fakes {
-		servers.List = append(servers.List, Server{Addr: string(rune('a' + i)), Dial: f.dial})
+		servers.List = append(servers.List, client.Endpoint{Addr: string(rune('a' + i)), Dial: f.dial})
 	}
 	c := &Client{Dial: servers.Dial}
 	t.Cleanup(c.Close)

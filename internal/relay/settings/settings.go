@@ -40,6 +40,7 @@ type Settings struct {
 // Load returns the settings. args are the flags, environ has NAME=value strings, and kinds are the
 // sinks that --to can name. If args ask for help, the error is pflag.ErrHelp.
 func Load(args, environ []string, kinds []sink.Kind) (*Settings, error) {
+	// Each setting is parsed by itself first.
 	s := &Settings{}
 	sources, err := s.collect(args, environ)
 	if err != nil {
@@ -51,6 +52,8 @@ func Load(args, environ []string, kinds []sink.Kind) (*Settings, error) {
 		}
 	}
 
+	// Then come the checks that need several settings. The TLS files of the server are only tested
+	// here, because each connection reads them again.
 	switch {
 	case len(s.From) == 0:
 		return nil, errors.New("--from is missing: name the server, such as --from redis://HOST:6379")
@@ -75,6 +78,8 @@ func (s *Settings) apply(k *setting, sources []source) error {
 	if i := slices.IndexFunc(sources, func(from source) bool { return from[k.name] != nil }); i >= 0 {
 		g = *sources[i][k.name]
 	}
+
+	// A list has several texts, and each is parsed by itself.
 	for _, text := range g.texts {
 		var err error
 		if g.inFile {
@@ -87,8 +92,8 @@ func (s *Settings) apply(k *setting, sources []source) error {
 			err = k.set(s, text)
 		}
 		switch {
-		case err == nil:
-		case k.hidden():
+		case err == nil: // the value is stored
+		case k.hidden(): // the text may be a secret
 			return fmt.Errorf("%s: %w", g.where, err)
 		default:
 			return fmt.Errorf("%s: %w (given: %q)", g.where, err, text)
@@ -106,6 +111,7 @@ func (s *Settings) chooseSink(kinds []sink.Kind) error {
 	}
 	s.Kind = kinds[i]
 
+	// The first form of events that a sink lists is its default.
 	emit := cmp.Or(s.Relay.Emit, s.Kind.Emits[0])
 	if !slices.Contains(s.Kind.Emits, emit) {
 		return fmt.Errorf("--emit %s: a %s sink takes only %s", emit, u.Scheme, join(s.Kind.Emits))
@@ -113,6 +119,7 @@ func (s *Settings) chooseSink(kinds []sink.Kind) error {
 	s.Relay.Emit, s.Target.Emit = emit, emit
 	s.Relay.MaxEvents, s.Relay.Partial = s.Kind.MaxEvents, s.Kind.Partial
 
+	// A sink finds its login only in its URL.
 	if s.toPassword != "" {
 		u.User = url.UserPassword(u.User.Username(), s.toPassword)
 	}

@@ -90,6 +90,8 @@ func Flags() *pflag.FlagSet {
 		return pflag.NormalizedName(strings.ReplaceAll(name, "_", "-"))
 	})
 
+	// Values stay text here, so that one parser serves the flags, the environment and the file. The
+	// alias of a setting works, but the help leaves it out.
 	for i := range table {
 		k := &table[i]
 		for _, name := range k.names() {
@@ -105,6 +107,8 @@ func Flags() *pflag.FlagSet {
 			}
 		}
 	}
+
+	// These two are only flags.
 	fs.String("config", "", "TOML `file` with the settings")
 	fs.Bool("check", false, "test the server and the sink, print the position, and change nothing")
 	return fs
@@ -157,10 +161,12 @@ func readEnv(environ []string) (out source, path string, err error) {
 		name, text, _ := strings.Cut(entry, "=")
 		rest, ours := strings.CutPrefix(name, config.RelayEnvPrefix)
 		switch k, inFile := lookup(strings.ToLower(rest)); {
-		case !ours:
+		case !ours: // a variable of another program
 		case k != nil:
+			// A variable made from a file ends with a line break. A list has one value on each line.
 			g := given{[]string{text}, inFile, "environment variable " + name}
-			if text = strings.TrimRight(text, "\r\n"); k.form == list { // as in a Secret made from a file
+			text = strings.TrimRight(text, "\r\n")
+			if k.form == list {
 				g.texts = strings.Split(strings.ReplaceAll(text, "\r\n", "\n"), "\n")
 			} else {
 				g.texts[0] = text
@@ -170,7 +176,7 @@ func readEnv(environ []string) (out source, path string, err error) {
 			}
 		case rest == "CONFIG":
 			path = text
-		case ofKubernetes(rest, text):
+		case ofKubernetes(rest, text): // it has the prefix only by chance
 		default:
 			return nil, "", fmt.Errorf("environment variable %s: there is no such setting%s", name, nearest(name, envName))
 		}
@@ -201,12 +207,14 @@ func readFile(path string) (source, error) {
 
 	out := source{}
 	for _, e := range entries {
+		// An unknown key is an error, so that a typo does not pass.
 		k, inFile := lookup(e.Name)
 		if e.Name == "check" || e.Name == "config" {
 			return nil, fmt.Errorf("%s: %s is only a flag", e.Where, e.Name)
 		} else if k == nil {
 			return nil, fmt.Errorf("%s: unknown key %s%s", e.Where, e.Name, nearest(strings.ToLower(e.Name), fileName))
 		}
+
 		g := given{inFile: inFile, where: e.Where + ": " + e.Name}
 		if g.texts, err = tomlTexts(k, e.Value); err != nil {
 			return nil, fmt.Errorf("%s: %w", g.where, err)
@@ -220,6 +228,8 @@ func readFile(path string) (source, error) {
 
 // tomlTexts converts a TOML value into the texts that the setting parses.
 func tomlTexts(k *setting, value any) (texts []string, err error) {
+	// Only a toggle may be a boolean, and only a number an integer. TOML would change other text
+	// without quotes, such as a password 0x10.
 	switch v := value.(type) {
 	case string:
 		return []string{v}, nil

@@ -151,11 +151,15 @@ func readSecret(path string) (string, error) {
 		return "", err
 	}
 	defer f.Close()
+
+	// The limit keeps a wrong path, such as that of a device, from filling the memory.
 	data, err := io.ReadAll(io.LimitReader(f, maxSecretBytes+1))
 	if err != nil {
 		return "", err
 	}
 
+	// A file that an editor has changed invisibly gets a clear error here, and not a refused login
+	// later.
 	line := strings.Trim(strings.TrimPrefix(string(data), "\ufeff"), "\r\n")
 	switch {
 	case strings.Contains(line, "\x00") || !utf8.ValidString(line):
