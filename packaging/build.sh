@@ -23,6 +23,17 @@ binary() {
     -o "dist/kevy-$1-$2" ./cmd/kevy
 }
 
+# manuals: writes the man page and the shells' completion scripts into dist/share. A binary for
+# another architecture can't print them, so this builds one for this machine.
+manuals() {
+  mkdir dist/share
+  go build -pgo=off -o dist/share/kevy ./cmd/kevy
+  dist/share/kevy man >dist/share/kevy.1
+  gzip -9n dist/share/kevy.1
+  for shell in bash zsh fish; do dist/share/kevy completion $shell >dist/share/kevy.$shell; done
+}
+
+manuals
 for ARCH in ${*:-amd64 arm64}; do
   binary linux "$ARCH"
   ARCH=$ARCH go tool -modfile=packaging/tools.mod nfpm package --config packaging/nfpm.yaml --packager deb \
@@ -30,6 +41,7 @@ for ARCH in ${*:-amd64 arm64}; do
   go run -modfile=packaging/tools.mod packaging/image.go -binary "dist/kevy-linux-$ARCH" -arch "$ARCH" \
     -version "$VERSION" -licenses dist/LICENSES.txt -out "dist/kevy-image-$ARCH.tar"
 done
+rm -r dist/share
 if [ $# = 0 ]; then
   binary darwin amd64
   binary darwin arm64

@@ -14,7 +14,7 @@ description: |
   Clients of Redis work as they are. In addition they can follow every change,
   and any moment of the last 24 hours can be restored.
 depends: [adduser]
-suggests: [redis-tools]
+suggests: [redis-tools, bash-completion]
 contents:
   - src: dist/kevy-linux-${ARCH}
     dst: /usr/bin/kevy
@@ -32,6 +32,18 @@ contents:
     file_info: {mode: 0644}
   - src: packaging/relay.toml
     dst: /usr/share/kevy/relay.toml
+    file_info: {mode: 0644}
+  - src: dist/share/kevy.1.gz
+    dst: /usr/share/man/man1/kevy.1.gz
+    file_info: {mode: 0644}
+  - src: dist/share/kevy.bash
+    dst: /usr/share/bash-completion/completions/kevy
+    file_info: {mode: 0644}
+  - src: dist/share/kevy.zsh
+    dst: /usr/share/zsh/vendor-completions/_kevy
+    file_info: {mode: 0644}
+  - src: dist/share/kevy.fish
+    dst: /usr/share/fish/vendor_completions.d/kevy.fish
     file_info: {mode: 0644}
   - src: dist/LICENSES.txt
     dst: /usr/share/doc/kevy/copyright

@@ -41,3 +41,22 @@ func TestDiffShowsParts(t *testing.T) {
 		}
 	}
 }
+
+// TestCommandsBeginWithSelect checks that --format resp names its database also if that is 0. The
+// connection that gets the commands may have selected another one.
+func TestCommandsBeginWithSelect(t *testing.T) {
+	s := proc.ForTest(t)
+	wire.Text(t, wire.DialT(t, s.Addr), "SET", "k", "v")
+	if err := s.Stop(); err != nil {
+		t.Fatal(err)
+	}
+	want := wire.AppendCommand(wire.AppendCommand(nil, wire.Bytes("SELECT", "0")), wire.Bytes("SET", "k", "v"))
+	for _, args := range [][]string{{"diff", s.Dir + "@empty", "@latest"}, {"log", "dump", s.Dir}} {
+		if _, out, errs := kevy(append(args, "--format", "resp")...); out != string(want) {
+			t.Errorf("kevy %s: %q %s", args[0], out, errs)
+		}
+	}
+	if _, out, _ := kevy("diff", s.Dir+"@latest", "@latest", "--format", "resp"); out != "" {
+		t.Errorf("no difference gives %q", out)
+	}
+}

@@ -100,7 +100,7 @@ func (r *roff) flags(fs *pflag.FlagSet) {
 			usage += " (default " + f.DefValue + ")"
 		}
 		fmt.Fprintf(r, ".TP\n\\fB%s\\fR \\fI%s\\fR\n", roffEscapes.Replace(name), roffEscapes.Replace(value))
-		r.text(usage)
+		r.text(strings.ReplaceAll(usage, "|", " | ")) // a long list of words needs places to break
 	})
 }
 
