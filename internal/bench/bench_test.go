@@ -21,7 +21,7 @@ func kevy(t *testing.T, flags ...string) *Target {
 	if err != nil {
 		t.Fatal(err)
 	}
-	target, err := Open("", path, flags...)
+	target, err := Open(path, flags...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -266,7 +266,7 @@ func TestStartShowsWhatTheServerSaid(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = Open("", path, "--no-such-flag")
+	_, err = Open(path, "--no-such-flag")
 	if err == nil || !strings.Contains(err.Error(), "no-such-flag") {
 		t.Errorf("error %v", err)
 	}

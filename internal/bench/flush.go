@@ -32,7 +32,7 @@ func (r FlushResult) Table() *Table {
 func Flush(ctx context.Context, path string, o FeedOptions) (r FlushResult, err error) {
 	const countEvery = 500 // flushes
 
-	t, err := Open("", path)
+	t, err := Open(path)
 	if err != nil {
 		return r, err
 	}

@@ -191,12 +191,8 @@ type Target struct {
 	tls    *tls.Config // not nil: Load connects with TLS
 }
 
-// Open returns the server at addr or, if addr is empty, starts kevy (the binary at path) with the
-// flags on a free port and a temporary directory.
-func Open(addr, path string, flags ...string) (*Target, error) {
-	if addr != "" {
-		return &Target{Addr: addr, PID: localPID(addr)}, nil
-	}
+// Open starts kevy (the binary at path) with the flags, on a free port and a temporary directory.
+func Open(path string, flags ...string) (*Target, error) {
 	dir, err := os.MkdirTemp("", "kevy-bench-")
 	if err != nil {
 		return nil, err

@@ -65,7 +65,7 @@ func Undo(ctx context.Context, path string, o FeedOptions) (r UndoResult, err er
 	o.EnsureDefaults()
 	u := &undoRun{o: &o, result: UndoResult{Keys: o.Frames}}
 	for _, t := range []**Target{&u.primary, &u.replica} {
-		if *t, err = Open("", path); err != nil {
+		if *t, err = Open(path); err != nil {
 			return r, err
 		}
 		defer func() { err = errors.Join(err, (*t).Close()) }()

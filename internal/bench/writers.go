@@ -32,12 +32,12 @@ type writersCase struct {
 // feed disabled, in turn and several rounds. It starts two servers from the binary at path.
 func Writers(ctx context.Context, path string, o FeedOptions) (rows []WritersRow, err error) {
 	o.EnsureDefaults()
-	on, err := Open("", path, "--feed-enabled=yes")
+	on, err := Open(path, "--feed-enabled=yes")
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, on.Close()) }()
-	off, err := Open("", path, "--feed-enabled=no")
+	off, err := Open(path, "--feed-enabled=no")
 	if err != nil {
 		return nil, err
 	}

@@ -84,17 +84,20 @@ func (d *doorman) serve(t *testing.T, name string, l net.Listener) string {
 	return l.Addr().String()
 }
 
-// take returns the different things that the doorman has heard since the last call.
-func (d *doorman) take() string {
+// take returns the different things that the doorman has heard since the last call. It leaves out
+// the logins of other users: the relay can end before the doorman has read all its connections.
+func (d *doorman) take(user string) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	heard := d.heard
+	heard := slices.DeleteFunc(d.heard, func(line string) bool {
+		return strings.Contains(line, " AUTH ") && !strings.Contains(line, " AUTH "+user+" ")
+	})
 	d.heard = nil
 	return strings.Join(slices.Compact(heard), ", ")
 }
 
-// addressForms returns ways to name a server with the user u and the password sesame, each with the
-// doorman's listener that it leads to.
+// addressForms returns ways to name a server with the user $USER and the password sesame, each with
+// the doorman's listener that it leads to.
 func addressForms(t *testing.T, d *doorman) map[string]string {
 	cert, key := proc.Certificate(t)
 	files := client.TLS{CACert: cert, Cert: cert, Key: key}
@@ -111,13 +114,13 @@ func addressForms(t *testing.T, d *doorman) map[string]string {
 	}
 	plain, withTLS, socket := d.serve(t, "tcp", l1), d.serve(t, "tls", l2), d.serve(t, "unix", l3)
 
-	const loginFlags = " --login-user u --password sesame"
+	const loginFlags = " --login-user $USER --password sesame"
 	tlsFlags := fmt.Sprintf(" --tls-ca-cert-file %s --tls-cert-file %[1]s --tls-key-file %s", cert, key)
 	forms := map[string]string{
 		plain + loginFlags: "tcp", plain[len("127.0.0.1"):] + loginFlags: "tcp",
-		"redis://u:sesame@" + plain: "tcp", "valkey://" + plain + "/0" + loginFlags: "tcp",
-		"rediss://u:sesame@" + withTLS + tlsFlags: "tls", withTLS + " --tls" + tlsFlags + loginFlags: "tls",
-		socket + loginFlags: "unix", "unix://u:sesame@" + socket: "unix",
+		"redis://$USER:sesame@" + plain: "tcp", "valkey://" + plain + "/0" + loginFlags: "tcp",
+		"rediss://$USER:sesame@" + withTLS + tlsFlags: "tls", withTLS + " --tls" + tlsFlags + loginFlags: "tls",
+		socket + loginFlags: "unix", "unix://$USER:sesame@" + socket: "unix",
 	}
 	if l, err := net.Listen("tcp", "[::1]:0"); err == nil { // some machines have no IPv6
 		forms[d.serve(t, "tcp6", l)+loginFlags] = "tcp6"
@@ -133,7 +136,8 @@ func enterWorkDir(t *testing.T) {
 	}
 }
 
-// runHere runs a line in this process. form is the address in $SERVER, and may be followed by flags.
+// runHere runs a line in this process. form is the address in $SERVER, and may be followed by
+// flags.
 func runHere(t *testing.T, line, form string) (code int, printed string) {
 	addr, flags, _ := strings.Cut(form, " ")
 	line = strings.NewReplacer("$SERVER", addr, "$NEW", t.TempDir()).Replace(line)
@@ -151,11 +155,14 @@ func TestAllToolsTakeAllAddresses(t *testing.T) {
 		t.Fatalf("only these lines reach a server: %q", lines)
 	}
 	enterWorkDir(t)
+	runs := 0
 	for _, line := range lines {
 		for form, listener := range forms {
-			_, printed := runHere(t, line, form)
-			heard := d.take()
-			if heard != listener+" AUTH u sesame" || !strings.Contains(printed, "WRONGPASS") ||
+			runs++
+			user := fmt.Sprint("user", runs)
+			_, printed := runHere(t, line, strings.ReplaceAll(form, "$USER", user))
+			heard := d.take(user)
+			if heard != listener+" AUTH "+user+" sesame" || !strings.Contains(printed, "WRONGPASS") ||
 				strings.Contains(printed, "sesame") {
 				t.Errorf("kevy %s, with %s: the server got %s\n%s", line, form, cmp.Or(heard, "nothing"), printed)
 			}
@@ -190,12 +197,6 @@ func TestToolsOverSocketAsUser(t *testing.T) {
 
 // TestReleasedLoginFlags checks the spellings that only some tools have.
 func TestReleasedLoginFlags(t *testing.T) {
-	var d doorman
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	addr := d.serve(t, "tcp", l)
 	for line, user := range map[string]string{
 		"ping --addr $SERVER --user u --password sesame":                "u",
 		"feed tail --addr $SERVER --user u --password sesame":           "u",
@@ -204,7 +205,13 @@ func TestReleasedLoginFlags(t *testing.T) {
 		"feed relay --from $SERVER --to - --from-password sesame":       "default",
 		"undo --addr $SERVER --since -1m --user u --password sesame -y": "default", // a filter
 	} {
-		if _, printed := runHere(t, line, addr); d.take() != "tcp AUTH "+user+" sesame" {
+		var d doorman
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		addr := d.serve(t, "tcp", l)
+		if _, printed := runHere(t, line, addr); d.take(user) != "tcp AUTH "+user+" sesame" {
 			t.Errorf("kevy %s has not logged in as %s: %s", line, user, printed)
 		}
 	}

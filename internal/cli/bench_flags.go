@@ -66,7 +66,7 @@ func openTarget(o *benchOptions, flags ...string) (*bench.Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	return bench.Open("", path, flags...)
+	return bench.Open(path, flags...)
 }
 
 // onTarget makes a subcommand of a benchmark that needs a server.

@@ -8,6 +8,5 @@
 //
 // spf13/cobra finds the command and completes words, but parses no flags. The server reads flags as
 // redis-server does, the relay keeps secrets out of its errors, and the tools must see a flag that
-// is repeated. The package uses none of cobra's templates: text/template would keep every exported
-// method in the binary.
+// is repeated.
 package cli

@@ -88,7 +88,7 @@ func (r *runner) measureAll(ctx context.Context, cells []cell) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(r.dir)) }()
-	spare, err := bench.Open("", r.Kevy, bench.NoSnapshots...)
+	spare, err := bench.Open(r.Kevy, bench.NoSnapshots...)
 	if err != nil {
 		return err
 	}
