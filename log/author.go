@@ -2,7 +2,7 @@ package log
 
 import "unicode/utf8"
 
-// A frame with the flag author ends with the names of its author, after the payload:
+// A frame with the flag author has the names of its author in its trailer (trailer.go):
 //
 //	size
 //	   u  name of the user; left out for the user "default"
@@ -70,31 +70,13 @@ func (f *Frame) Author() (user, client string) {
 	return names[:n], names[n:]
 }
 
-// frameBody returns the payload and the author of a whole frame. ok is false if the names leave no
-// room for a payload, which is damage.
-func frameBody(b []byte) (payload, author []byte, ok bool) {
-	flags, body := b[posFlags], b[frameHeader:]
-	if flags&flagTxn != 0 {
-		body = body[txnExtension:]
+// authorSize returns how many bytes the author has with which b ends.
+//
+// REQUIRES: len(b) >= authorLengths.
+func authorSize(b []byte) uint64 {
+	user, client := b[len(b)-authorLengths], b[len(b)-1]
+	if user == defaultMark {
+		user = 0
 	}
-	if flags&flagAuthor == 0 {
-		return body, nil, true
-	}
-
-	end := len(body) - authorLengths
-	at := end - int(body[end+1])
-	if n := body[end]; n != defaultMark {
-		at -= int(n)
-	}
-	if at < minPayload {
-		return nil, nil, false
-	}
-	return body[:at:at], body[at:], true
+	return uint64(user) + uint64(client) + authorLengths
 }
-
-// HasAuthors reports whether the directory may have frames that name their author.
-func (d *Dir) HasAuthors() bool { return d.version.Load() >= authorsVersion }
-
-// AllowAuthors lets the directory have frames that name their author. It changes the manifest
-// durably the first time, and then does nothing. Call it before the first such frame is appended.
-func (d *Dir) AllowAuthors() error { return d.raiseVersion(authorsVersion) }

@@ -21,6 +21,10 @@ type Change struct {
 	// are empty for the default user without a client name, for expiry and eviction, and for writes
 	// through the methods of an embedded store.
 	User, Client string
+	// Command is the name of the command that made the change, such as "INCRBY" for an Argv that is a
+	// SET. For a script it is the command that the script called. It is empty for expiry, eviction,
+	// imports and moves of slots, and for changes that were logged in an older format.
+	Command string
 }
 
 // Change returns the frame as a change, which stays valid after the reader's next call.
@@ -29,6 +33,6 @@ func (f *Frame) Change() (Change, error) {
 	user, client := f.Author()
 	return Change{
 		Offset: f.Cursor.Offset, Argv: argv, TimeMS: f.TimeMS, Cause: f.Cause.String(), Group: f.Group,
-		Txn: f.Txn, Sum: f.Sum, DB: f.Database(), User: user, Client: client,
+		Txn: f.Txn, Sum: f.Sum, DB: f.Database(), User: user, Client: client, Command: f.Command.String(),
 	}, err
 }

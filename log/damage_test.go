@@ -321,7 +321,7 @@ func damagedManifests(t *testing.T) map[string]damage {
 			if err != nil {
 				t.Fatal(err)
 			}
-			m.Version = markersVersion + 1
+			m.Version = commandsVersion + 1
 			if err := writeManifest(fsys, "data", m); err != nil {
 				t.Fatal(err)
 			}

@@ -40,6 +40,7 @@ type Dir struct {
 	closed bool
 
 	version atomic.Int64 // of man
+	markers atomic.Bool  // man allows markers
 	stopped atomic.Bool  // a log has had a sticky error
 
 	dirs []io.Closer // directories kept open, so that a new segment needs only the file descriptor of its file
@@ -160,37 +161,7 @@ func (d *Dir) publishIn(f vfs.File, m *manifest) (replaced, error) {
 func (d *Dir) setManifest(m *manifest) {
 	d.man = m
 	d.version.Store(int64(m.Version))
-}
-
-// HasDatabases reports whether the directory may have keys in other databases than 0.
-func (d *Dir) HasDatabases() bool { return d.version.Load() >= databasesVersion }
-
-// AllowDatabases makes the directory one that may have keys in other databases than 0. It changes
-// the manifest durably the first time, and then does nothing. Call it before the first frame of
-// another database is appended, and before a snapshot set with keys of one is published.
-func (d *Dir) AllowDatabases() error { return d.raiseVersion(databasesVersion) }
-
-// HasMarkers reports whether the directory may have the markers of a cluster.
-func (d *Dir) HasMarkers() bool { return d.version.Load() >= markersVersion }
-
-// AllowMarkers lets the directory have markers and frames of the cause ByMove. It changes the
-// manifest durably the first time, and then does nothing. Call it before the first marker is
-// appended, and before a snapshot set with a marker is published.
-func (d *Dir) AllowMarkers() error { return d.raiseVersion(markersVersion) }
-
-// raiseVersion gives the manifest at least the given version, durably.
-func (d *Dir) raiseVersion(version int) error {
-	if d.version.Load() >= int64(version) {
-		return nil
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if err := d.writable(); err != nil {
-		return err
-	}
-	m := d.man.clone()
-	m.Version = max(m.Version, version)
-	return d.publish(m)
+	d.markers.Store(m.hasMarkers())
 }
 
 // Snapshot returns the newest snapshot set on record and its cursor for each shard. Without a set

@@ -1,7 +1,7 @@
 // Package log keeps the change log of a store. Each shard has its own log: a sequence of frames,
 // one for each effect, in segment files. Everything else is derived from the log. The formats are
-// described beside the code that decodes them, in frame.go, header.go, sealed.go, block.go, mark.go
-// and manifest.go.
+// described beside the code that decodes them, in frame.go, trailer.go, header.go, sealed.go,
+// block.go, mark.go and manifest.go.
 //
 // # What programs use
 //
@@ -92,8 +92,8 @@
 // many frames came before (Lineage.Earlier), because the offsets in INFO count all of them.
 //
 // The manifest's version is the lowest one that fits the frames: 2 with other databases than 0, 3
-// with authors, and 4 with the markers of a cluster and the cause ByMove. The version is raised
-// durably before the first such frame is appended, and never falls.
+// with authors, 4 with the markers of a cluster and the cause ByMove, and 5 with commands. The
+// version is raised durably before the first such frame is appended, and never falls.
 //
 // A generation is a number of 53 bits, so a JavaScript program can hold it: the milliseconds since
 // 2024 and 12 random bits. It is always greater than the shard's last one.
@@ -208,7 +208,8 @@
 //
 //	frame.go, crc.go, encoder.go        the frame: its format and the only code that encodes it
 //	prepared.go                         the frames of a large group, encoded without a lock
-//	author.go                           the names of the user and the client in a frame
+//	trailer.go, author.go, command.go   what follows the payload: author, command, attachments
+//	version.go                          what the manifest's version lets the frames have
 //	stream.go, raw.go                   the only code that decodes frames; frames copied as bytes
 //	header.go, segment.go               segment files
 //	manifest.go, mark.go, sets.go       what the directory records about them

@@ -10,13 +10,18 @@ import "github.com/kevydb/kevy/log/effect"
 type Encoder struct {
 	Buf []byte // the encoded frames; whole groups only, unless a group is open
 
-	seed   uint32
-	next   uint64 // offset of the next frame
-	time   int64  // time of the newest frame; the next frame is never older
-	cause  FrameCause
-	txn    uint64
-	mask   uint64
-	author Author
+	seed  uint32
+	next  uint64 // offset of the next frame
+	time  int64  // time of the newest frame; the next frame is never older
+	cause FrameCause
+	txn   uint64
+	mask  uint64
+
+	// These go into the next frame: see trailer.go.
+	link      Link
+	command   uint32 // with the step, as stored
+	author    Author
+	undo, old []byte
 
 	open      bool   // a group is open
 	start     int    // where the open group starts in Buf
@@ -50,7 +55,7 @@ func (e *Encoder) Begin(timeMS int64, cause FrameCause, txn, mask uint64) {
 	e.start, e.first, e.frames, e.startTime = len(e.Buf), e.next, 0, e.time
 	e.time = min(max(e.time, timeMS), maxTime)
 	e.cause, e.txn, e.mask, e.open = cause, txn, mask, true
-	e.author = Author{}
+	e.link, e.command, e.author, e.undo, e.old = Unlinked, 0, Author{}, nil, nil
 }
 
 // SetAuthor names the author of the frames that follow in the open group. Frames of expiry and
@@ -62,13 +67,13 @@ func (e *Encoder) SetCause(cause FrameCause) { e.cause = cause }
 
 // Append encodes one frame into the open group.
 //
-// REQUIRES: x.Validate() == nil, and its payload with the author is at most MaxPayload bytes.
+// REQUIRES: x.Validate() == nil, and its payload with the trailer is at most MaxPayload bytes.
 func (e *Encoder) Append(x *effect.Effect) {
 	// The first frame of a group may carry the transaction. For any other frame the one before it
 	// is now known not to be the last, so that one is final and gets its checksum.
-	var flags byte
+	flags := byte(e.link)
 	if e.frames == 0 {
-		flags = flagFirst
+		flags |= flagFirst
 		if e.txn != 0 {
 			flags |= flagTxn
 		}
@@ -86,10 +91,8 @@ func (e *Encoder) Append(x *effect.Effect) {
 
 	payload := len(b)
 	b, keyPos := effect.AppendPayload(b, x)
-	if e.author.Size() > 0 && e.cause != ByExpiry && e.cause != ByEviction {
-		flags |= flagAuthor
-		b = append(b, e.author.encoded...)
-	}
+	b, trailer := e.appendTrailer(b)
+	flags |= trailer
 
 	// Time, op and flags lie next to each other and are stored with one write. So are cause,
 	// database, and the position and length of the key.

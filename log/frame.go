@@ -8,7 +8,7 @@ import (
 //
 //	off size
 //	  0   4  CRC32C: seed(shard, generation), then the frame's offset as u64, then bytes 4..end
-//	  4   4  length of payload and author, 4..MaxPayload
+//	  4   4  length of payload and trailer, 4..MaxPayload
 //	  8   6  unix ms, never decreasing within a segment
 //	 14   1  op (log/effect)
 //	 15   1  flags
@@ -18,40 +18,42 @@ import (
 //	 20   4  key length (flag single)
 //	 24  16  flag transaction only: transaction id u64, mask of the shards that have a part u64
 //	 ..   n  payload: the effect's argv as RESP
-//	 ..   a  flag author only: the names of the user and the client (author.go)
+//	 ..   t  trailer: the author, the typed command and attachments (trailer.go)
 //
 // The offset is not stored. Frames are contiguous, and the checksum binds each frame to its offset.
 // A frame header of zeros means that nothing was written there.
 const (
-	frameHeader  = 24
-	txnExtension = 16
-	minPayload   = 4
-	maxKeyPos    = 255
-	maxTime      = 1<<48 - 1
-	flagFirst    = 1
-	flagLast     = 2
-	flagSingle   = 4
-	flagTxn      = 8
-	flagAuthor   = 16
-	knownFlags   = flagFirst | flagLast | flagSingle | flagTxn | flagAuthor
-	posLength    = 4
-	posTime      = 8
-	posOp        = 14
-	posFlags     = 15
-	posCause     = 16
-	posKey       = 17
-	posDatabase  = 18
-	posKeyLength = 20
-	posTxn       = 24
-	posTxnMask   = 32
+	frameHeader   = 24
+	txnExtension  = 16
+	minPayload    = 4
+	maxKeyPos     = 255
+	maxTime       = 1<<48 - 1
+	flagFirst     = 1
+	flagLast      = 2
+	flagSingle    = 4
+	flagTxn       = 8
+	flagAuthor    = 16
+	flagCommand   = 32
+	flagContinues = 64
+	flagContinued = 128
+	posLength     = 4
+	posTime       = 8
+	posOp         = 14
+	posFlags      = 15
+	posCause      = 16
+	posKey        = 17
+	posDatabase   = 18
+	posKeyLength  = 20
+	posTxn        = 24
+	posTxnMask    = 32
 )
 
 // MaxPayload is the largest payload of a frame in bytes. A key, a field and a value of 512 MiB each
 // fit, and a whole frame stays below 2 GiB.
 const MaxPayload = 2000 << 20
 
-// Frame is one decoded frame. Key and Payload point into the reader's buffer: they are valid until
-// the reader's next call.
+// Frame is one decoded frame. Its slices point into the reader's buffer: they are valid until the
+// reader's next call. CONTRIBUTING.md lists what a new field needs.
 type Frame struct {
 	Cursor  Cursor // position of this frame
 	Payload []byte // the effect's argv as RESP
@@ -68,6 +70,21 @@ type Frame struct {
 	Single     bool   // the effect has one key at a known place: only such frames may be filtered by prefix
 	GroupFirst bool
 	GroupLast  bool
+
+	// A transaction or script that writes after a FLUSHALL logs two groups. Continues marks the frames
+	// of the first one, which ends the generation on all shards. Continued marks those of the second
+	// one, which begins the next generation on the shards that have a part of it.
+	Continues, Continued bool
+	// Command is the command that the client has typed, or that a script has called.
+	Command Command
+	// Step is 0 for a command that ran on its own. The commands of a transaction or script that write
+	// are counted from 1. The frames of one command have the same step on all shards.
+	Step uint32
+	// Undo is the selection of an undo: which changes of the frame's key it has taken back. It is nil
+	// for most frames. Package undo defines its content.
+	Undo []byte
+	// Old is what the effect has replaced or removed. It is nil if that was not recorded.
+	Old []byte
 
 	author []byte // as stored; empty: the frame names nobody
 }
@@ -121,6 +138,7 @@ func (f *Frame) decode(seed uint32, generation, offset uint64, b []byte) error {
 	f.TimeMS, f.Sum = timeOf(b), le.Uint32(b)
 	f.GroupFirst = flags&flagFirst != 0
 	f.GroupLast = flags&flagLast != 0
+	f.Continues, f.Continued = flags&flagContinues != 0, flags&flagContinued != 0
 
 	if f.GroupFirst {
 		f.Group, f.Txn, f.Mask = offset, 0, 0
@@ -129,9 +147,8 @@ func (f *Frame) decode(seed uint32, generation, offset uint64, b []byte) error {
 		}
 	}
 
-	var ok bool
-	if f.Payload, f.author, ok = frameBody(b); !ok {
-		return corruptf("the names of the author do not fit a frame of %d bytes", len(b))
+	if !f.decodeBody(b) {
+		return corruptf("the trailer does not fit a frame of %d bytes", len(b))
 	}
 	if f.Key, f.Single = frameKey(b); f.Single && f.Key == nil {
 		return corruptf("key of %d bytes at %d in a payload of %d", le.Uint32(b[posKeyLength:]), b[posKey], len(f.Payload))
@@ -145,7 +162,7 @@ func checkFrame(seed uint32, offset uint64, b []byte) (flags byte, err error) {
 		return 0, corruptf("checksum of the frame is %08x, computed %08x", le.Uint32(b), sum)
 	}
 	flags = b[posFlags]
-	if flags&^knownFlags != 0 || flags&(flagTxn|flagFirst) == flagTxn {
+	if flags&(flagTxn|flagFirst) == flagTxn || flags&(flagContinues|flagContinued) == flagContinues|flagContinued {
 		return 0, corruptf("frame flags %#x", flags)
 	}
 	return flags, nil

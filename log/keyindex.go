@@ -149,7 +149,7 @@ func (m *filterMaker) addStored(c Cursor, frame []byte) {
 
 	// Other frames have their keys only in the payload.
 	e := effect.Effect{Args: m.args[:0]}
-	if payload, _, ok := frameBody(frame); ok && effect.Decode(payload, &e) == nil {
+	if f := (Frame{}); f.decodeBody(frame) && effect.Decode(f.Payload, &e) == nil {
 		m.add(c, &e, len(frame))
 	}
 	clear(m.args[:]) // the arguments point into the caller's buffer

@@ -26,6 +26,10 @@ const (
 	// markersVersion is the version of a directory that may also have the markers of a cluster, and
 	// frames of the cause ByMove. Programs that do not know markers would serve keys of other groups.
 	markersVersion = 4
+	// commandsVersion is the version of a directory whose frames may also have a command, attachments
+	// and links (trailer.go). Programs that do not know this version would take such a frame for
+	// damage. The manifest and the markers may have the id of a replica group, which they would drop.
+	commandsVersion = 5
 )
 
 // maxManifest only keeps a stray file out of memory. A manifest grows with each generation that is
@@ -44,7 +48,11 @@ type manifest struct {
 	LastTxn  uint64 `json:"last_transaction"`
 	// Follower: the log is a copy of a primary's log and continues in the primary's generations.
 	// See follow.go.
-	Follower bool         `json:"follower,omitempty"`
+	Follower bool `json:"follower,omitempty"`
+	// Markers says that a directory of a later version than markersVersion may have markers.
+	Markers bool `json:"markers,omitempty"`
+	// GroupID is the id of the replica group that the directory belongs to. See Dir.SetGroupID.
+	GroupID  string       `json:"group_id,omitempty"`
 	Snapshot *snapshotRef `json:"snapshot,omitempty"`
 	// Pins are the retention pins by name: a cursor for each shard, from which on nothing is
 	// dropped.
@@ -164,8 +172,8 @@ func decodeManifest(b []byte) (*manifest, error) {
 	if err := json.Unmarshal(doc, &v); err != nil {
 		return nil, corruptf("manifest: %v", err)
 	}
-	if v.Version < manifestVersion || v.Version > markersVersion {
-		return nil, fmt.Errorf("%w: manifest version %d, newest known is %d", ErrVersion, v.Version, markersVersion)
+	if v.Version < manifestVersion || v.Version > commandsVersion {
+		return nil, fmt.Errorf("%w: manifest version %d, newest known is %d", ErrVersion, v.Version, commandsVersion)
 	}
 	m := &manifest{}
 	if err := json.Unmarshal(doc, m); err != nil {

@@ -15,15 +15,16 @@ import (
 //
 // Not safe for concurrent use.
 type Prepared struct {
-	cause  FrameCause
-	author Author
-	enc    Encoder // fills the last buffer; each buffer is a group of its own from offset 0 on
-	key    []byte  // of the first frame in that buffer
-	mixed  bool    // that buffer has frames of several keys
-	full   []preparedBuffer
-	frames int
-	bytes  int64
-	omit   []uint64 // one bit for each frame
+	cause   FrameCause
+	author  Author
+	command Command
+	enc     Encoder // fills the last buffer; each buffer is a group of its own from offset 0 on
+	key     []byte  // of the first frame in that buffer
+	mixed   bool    // that buffer has frames of several keys
+	full    []preparedBuffer
+	frames  int
+	bytes   int64
+	omit    []uint64 // one bit for each frame
 }
 
 // preparedBuffer is a full buffer of a Prepared.
@@ -44,13 +45,18 @@ func NewPrepared(cause FrameCause, author Author) *Prepared {
 	return &Prepared{cause: cause, author: author}
 }
 
+// SetCommand names the command of the frames, with step 0.
+//
+// REQUIRES: no frame was appended yet; c is NoCommand or Dir.AllowCommands has succeeded.
+func (p *Prepared) SetCommand(c Command) { p.command = c }
+
 // Append encodes one more frame. It returns the frame's copy of the key, which is valid until
 // Log.AppendPrepared.
 //
 // REQUIRES: as for Encoder.Append; the effect has a single key; Effects has not been called.
 func (p *Prepared) Append(e *effect.Effect) (key []byte) {
 	const perArgument = 24 // more than the RESP around an argument, and than a verb
-	most := frameHeader + 2*perArgument + p.author.Size()
+	most := frameHeader + 2*perArgument + p.author.Size() + CommandSize
 	for _, a := range e.Args {
 		most += len(a) + perArgument
 	}
@@ -63,6 +69,7 @@ func (p *Prepared) Append(e *effect.Effect) (key []byte) {
 		p.enc.reset(0, Cursor{}, 0)
 		p.enc.Begin(0, p.cause, 0, 0)
 		p.enc.SetAuthor(p.author)
+		p.enc.SetCommand(p.command, 0)
 	}
 
 	at := len(p.enc.Buf)

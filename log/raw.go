@@ -18,7 +18,8 @@ import (
 //   - raw consists of whole groups, and a group over several shards comes in a call of its own;
 //   - all frames are of database 0, or Dir.AllowDatabases has succeeded;
 //   - no frame names an author, or Dir.AllowAuthors has succeeded;
-//   - no frame is a marker, or Dir.AllowMarkers has succeeded.
+//   - no frame is a marker, or Dir.AllowMarkers has succeeded;
+//   - Frame.NeedsCommands is false for all frames, or Dir.AllowCommands has succeeded.
 func (l *Log) AppendRaw(c Cursor, raw []byte) (next uint64, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

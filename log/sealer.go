@@ -84,8 +84,7 @@ func (s *sealer) add(f *Frame, raw []byte) error {
 	s.raw = append(s.raw, raw...)
 	x := sealFrame{at: at, size: len(raw), single: f.Single}
 	if f.Single {
-		end := len(raw) - len(f.author) - len(f.Payload) + int(raw[posKey]) + len(f.Key)
-		x.key = s.raw[at+end-len(f.Key) : at+end] // remains valid when s.raw is reallocated: the old bytes stay
+		x.key, _ = frameKey(s.raw[at:]) // remains valid when s.raw is reallocated: the old bytes stay
 	}
 	s.frames = append(s.frames, x)
 	return s.err

@@ -8,7 +8,7 @@ import (
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
-// TestHoldWindow: a burst that is larger than the window is served for as long as it is read.
+// TestHoldWindow: a burst that is larger than the window is served while a consumer advances in it.
 func TestHoldWindow(t *testing.T) {
 	o := testOptions(vfs.NewMem())
 	o.Window, o.SegmentBytes = 16<<10, 32<<10
@@ -37,21 +37,24 @@ func TestHoldWindow(t *testing.T) {
 	}
 
 	hold := l.win.holds[0]
+	from := start
 	for range 2 {
+		from.Offset++
 		if _, err := d.DropUnneeded(); err != nil {
 			t.Fatal(err)
 		}
-		if n, _ := readAll(t, l, start, ReaderOptions{Feed: true}); n != 1000 {
+		if n, _ := readAll(t, l, from, ReaderOptions{Feed: true}); n != 1000-int(from.Offset) {
 			t.Fatalf("the feed serves %d frames", n)
 		}
 		l.expireHold(hold, time.Hour)
 	}
 
-	// A consumer at the tail does not prolong the hold.
+	// The hold is not prolonged by a consumer at the tail, nor by one that repeats its position.
+	readAll(t, l, from, ReaderOptions{Feed: true})
 	readAll(t, l, l.Tail(), ReaderOptions{Feed: true})
 	l.expireHold(hold, time.Hour)
 	var resync *ResyncError
-	if _, err := l.NewReader(start, ReaderOptions{Feed: true}); !errors.As(err, &resync) {
+	if _, err := l.NewReader(from, ReaderOptions{Feed: true}); !errors.As(err, &resync) {
 		t.Errorf("after the hold: %v", err)
 	}
 }

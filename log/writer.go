@@ -18,13 +18,13 @@ const (
 	closedLimit    = -1 << 62               // a limit that admits no frame
 )
 
-// Overhead is the most bytes that a frame takes in the log beyond its payload and its author.
+// Overhead is the most bytes that a frame takes in the log beyond its payload and its trailer.
 const Overhead = frameHeader + txnExtension
 
-// Reserve makes room for n more bytes of frames: for each frame its payload plus Overhead. Call it
-// before a group is begun. It returns nil, or an error that matches ErrDiskFull, or the sticky
-// error. After ErrDiskFull the caller may try again later; the log also keeps trying by itself. A
-// group for which there is room may still be aborted.
+// Reserve makes room for n more bytes of frames: for each frame its payload, its trailer and
+// Overhead. Call it before a group is begun. It returns nil, or an error that matches ErrDiskFull,
+// or the sticky error. After ErrDiskFull the caller may try again later; the log also keeps trying
+// by itself. A group for which there is room may still be aborted.
 //
 // REQUIRES: the shard's lock.
 func (l *Log) Reserve(n int) error {

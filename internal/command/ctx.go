@@ -137,6 +137,10 @@ type Planned struct {
 	Whole [][]byte
 	// Script marks an effect of a command that a script called.
 	Script bool
+	// Step is the number of the command in its transaction or script: see log.Frame.Step.
+	Step uint32
+	// Undo becomes log.Frame.Undo.
+	Undo []byte
 	// Marks are set after the effect is folded.
 	Marks []Mark
 }

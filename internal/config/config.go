@@ -75,6 +75,7 @@ type Config struct {
 
 	LogKeepBytes   int64
 	LogKeepTime    time.Duration
+	DataFormat     string
 	LogSealAfter   time.Duration
 	LogSegmentSize int64
 

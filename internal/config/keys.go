@@ -341,6 +341,12 @@ func feedKeys() []Key {
 			field: func(c *Config) any { return &c.LogKeepTime },
 		},
 		{
+			Name: "data-format", Section: "log", Kind: Enum, Live: true, Default: "auto", Enum: []string{"auto", "4", "5"},
+			Help: "format of the log. auto: 5 as soon as all nodes and replicas read it; 4: the previous release can still " +
+				"open the directory; 5: don't wait for anybody",
+			field: func(c *Config) any { return &c.DataFormat },
+		},
+		{
 			Name: "log-seal-after", Section: "log", Kind: Duration, Default: "10m",
 			Help:  "age at which a full log segment is compressed",
 			field: func(c *Config) any { return &c.LogSealAfter },

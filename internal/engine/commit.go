@@ -11,23 +11,6 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-// origin says when, why and by whom a group is made.
-type origin struct {
-	now    int64
-	cause  log.FrameCause
-	author log.Author
-}
-
-// authorOf returns the author for the frames of a ticket's commands. The first author raises the
-// directory's version. If the manifest can't be replaced for now, the frames name nobody: a full
-// disk must not refuse a DEL, and a lack of file descriptors must not refuse any write.
-func (e *Engine) authorOf(t *Ticket) log.Author {
-	if t.Author.Size() == 0 || e.Dir().HasAuthors() || e.Dir().AllowAuthors() == nil {
-		return t.Author
-	}
-	return log.Author{}
-}
-
 // commit logs the planned effects as one group and folds them. If it returns an error, nothing has
 // changed. REQUIRES: the locks of all shards concerned are held (of every shard for
 // command.AllShards).
@@ -35,7 +18,7 @@ func (e *Engine) commit(planned []command.Planned, now int64, cause log.FrameCau
 	if e.isReplica.Load() {
 		return ErrReplica
 	}
-	by := origin{now, cause, e.authorOf(t)}
+	by := e.originOf(now, cause, t)
 	if flush := planned[len(planned)-1].Effect.Op == effect.FlushAll; flush {
 		return e.commitFlush(planned, by, t)
 	}
@@ -45,7 +28,7 @@ func (e *Engine) commit(planned []command.Planned, now int64, cause log.FrameCau
 	if size > state.MaxValue && tooLarge(planned) {
 		return errTooLarge
 	}
-	if err := e.roomFor(planned, mask, size+len(planned)*by.author.Size()); err != nil {
+	if err := e.roomFor(planned, mask, size+len(planned)*by.size()); err != nil {
 		return err
 	}
 	if err := e.memory(planned, mask, size); err != nil {
@@ -69,7 +52,7 @@ func (e *Engine) noteWrite(mask log.ShardSet, t *Ticket) {
 }
 
 // extent returns the shards of the planned effects and an upper bound for the bytes of their
-// frames, without the author.
+// frames, without what their origin adds.
 func (e *Engine) extent(planned []command.Planned) (mask log.ShardSet, size int) {
 	var bytes int64
 	for i := range planned {
@@ -79,7 +62,7 @@ func (e *Engine) extent(planned []command.Planned) (mask log.ShardSet, size int)
 		} else {
 			mask.Add(p.Shard)
 		}
-		bytes += log.Overhead
+		bytes += int64(log.Overhead + log.AttachmentSize(p.Undo, nil))
 		for _, a := range p.Effect.Args {
 			bytes += int64(len(a)) + 24
 		}
@@ -100,7 +83,7 @@ func tooLarge(planned []command.Planned) bool {
 	for i := range planned {
 		var size int64
 		for _, a := range planned[i].Effect.Args {
-			if size += int64(len(a)) + 24; len(a) > state.MaxValue || size > log.MaxPayload-1<<10 {
+			if size += int64(len(a)) + 24; len(a) > state.MaxValue || size > log.MaxPayload-2*log.MaxUndo {
 				return true
 			}
 		}
@@ -132,8 +115,8 @@ func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by or
 	// Most groups are one effect on one shard, and nobody listens.
 	if len(planned) == 1 && n == nil && !mask.Several() && planned[0].Marks == nil {
 		sh := e.shards[mask.First()]
-		sh.beginGroup(by, 0, mask)
-		sh.apply(&planned[0].Effect, causeOf(&planned[0], by.cause), fold)
+		sh.beginGroup(&by, 0, mask)
+		sh.apply(&planned[0], &by, fold)
 		sh.log().End()
 		e.measure(mask)
 		return
@@ -148,7 +131,7 @@ func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by or
 
 	// Open the group on every shard.
 	for m := mask; m != 0; m = m.Rest() {
-		e.shards[m.First()].beginGroup(by, id, mask)
+		e.shards[m.First()].beginGroup(&by, id, mask)
 	}
 
 	// Log each effect, then fold it.
@@ -158,13 +141,12 @@ func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by or
 		if p.Shard != command.AllShards {
 			to = log.OneShard(p.Shard)
 		}
-		why := causeOf(p, by.cause)
 		for m := to; m != 0; m = m.Rest() {
 			sh := e.shards[m.First()]
 			if n == nil {
-				sh.apply(&p.Effect, why, fold)
+				sh.apply(p, &by, fold)
 			} else {
-				n.observe(sh, p, why, func() { sh.apply(&p.Effect, why, fold) })
+				n.observe(sh, p, causeOf(p, by.cause), func() { sh.apply(p, &by, fold) })
 			}
 			if fold {
 				sh.setMarks(p.Marks, &p.Effect)
@@ -183,11 +165,12 @@ func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by or
 
 // beginGroup opens a group in the shard's log. id and mask are as for log.Log.Begin. REQUIRES:
 // sh.mu held.
-func (sh *shard) beginGroup(by origin, id uint64, mask log.ShardSet) {
+func (sh *shard) beginGroup(by *origin, id uint64, mask log.ShardSet) {
 	sh.setClock(by.now)
 	l := sh.log()
 	l.Begin(max(by.now, sh.markedMS), by.cause, id, uint64(mask))
 	l.SetAuthor(by.author)
+	l.SetLink(by.link)
 }
 
 // setMarks applies the marks of an effect that has been folded: see command.Mark. REQUIRES: sh.mu
@@ -198,25 +181,19 @@ func (sh *shard) setMarks(marks []command.Mark, ef *effect.Effect) {
 	}
 }
 
-// causeOf returns the cause of an effect in a group with the given cause.
-func causeOf(p *command.Planned, cause log.FrameCause) log.FrameCause {
-	switch {
-	case p.Expired:
-		return log.ByExpiry
-	case p.Script:
-		return log.ByScript
-	}
-	return cause
-}
-
 // apply appends one frame to the open group and, with fold, folds it. If an effect does not fold,
 // its planner has a bug. Then the process ends before the group can reach the file.
-func (sh *shard) apply(ef *effect.Effect, cause log.FrameCause, fold bool) {
+func (sh *shard) apply(p *command.Planned, by *origin, fold bool) {
+	ef, l := &p.Effect, sh.log()
 	if sh.changes != nil {
 		sh.changes.add(ef)
 	}
-	sh.log().SetCause(cause)
-	sh.log().Append(ef)
+	l.SetCause(causeOf(p, by.cause))
+	l.SetCommand(by.commandOf(p))
+	if p.Undo != nil && by.named {
+		l.Attach(p.Undo, nil)
+	}
+	l.Append(ef)
 	if !fold {
 		return
 	}
@@ -248,7 +225,7 @@ func (e *Engine) commitFlush(planned []command.Planned, by origin, t *Ticket) er
 func (e *Engine) appendFlush(head, rest []command.Planned, by origin, fold bool, n *notes) error {
 	_, size := e.extent(head)
 	mask, more := e.extent(rest)
-	if err := e.room(e.all(), size+more+(len(head)+len(rest))*by.author.Size()); err != nil {
+	if err := e.room(e.all(), size+more+(len(head)+len(rest))*by.size()); err != nil {
 		return err
 	}
 	if fold {
@@ -258,8 +235,11 @@ func (e *Engine) appendFlush(head, rest []command.Planned, by origin, fold bool,
 	}
 
 	// The first files of the new generation hold rest before the log switches to them.
-	b := &log.Bridge{}
+	b, first := &log.Bridge{}, by
 	if len(rest) > 0 {
+		if by.named {
+			first.link, by.link = log.Continues, log.Continued
+		}
 		b.After = func(shard int, enc *log.Encoder) {
 			if mask.Has(shard) {
 				e.encode(enc, rest, shard, mask, by)
@@ -269,7 +249,7 @@ func (e *Engine) appendFlush(head, rest []command.Planned, by origin, fold bool,
 
 	err := e.beginGeneration(func(d *log.Dir, appended func()) error {
 		b.Before = func() {
-			e.appendGroup(head, e.all(), by, fold, n)
+			e.appendGroup(head, e.all(), first, fold, n)
 			appended()
 		}
 		if e.space.tight.Load() { // a deferred fsync could fail, and would stop the log
@@ -292,9 +272,11 @@ func (e *Engine) encode(enc *log.Encoder, planned []command.Planned, shard int, 
 	}
 	enc.Begin(max(by.now, e.shards[shard].markedMS), by.cause, id, uint64(mask))
 	enc.SetAuthor(by.author)
+	enc.SetLink(by.link)
 	for i := range planned {
 		if p := &planned[i]; p.Shard == shard || p.Shard == command.AllShards {
 			enc.SetCause(causeOf(p, by.cause))
+			enc.SetCommand(by.commandOf(p))
 			enc.Append(&p.Effect)
 		}
 	}

@@ -119,9 +119,13 @@ func (g *primaryGroup) room(e *Engine, sh *shard) error {
 	return nil
 }
 
-// raiseVersion raises the directory's version if a frame of the group is a marker or names its
-// author.
+// raiseVersion raises the directory's version for what the frames of the group have.
 func (g *primaryGroup) raiseVersion(e *Engine) error {
+	if g.commands {
+		if err := e.followFormat(); err != nil {
+			return err
+		}
+	}
 	switch {
 	case g.marker:
 		return e.Dir().AllowMarkers()

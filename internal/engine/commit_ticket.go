@@ -24,6 +24,9 @@ type Ticket struct {
 	Client uint64
 	// Author is named in the frames that the commands log. Reset keeps it.
 	Author log.Author
+	// As, if set, is the command that these frames name, with step 0. Without it only groups of the
+	// cause client name commands. It counts only while Engine.RecordsCommands. Reset keeps it.
+	As log.Command
 
 	marks [MaxShards]mark // the last field: with few shards all that is used lies in two cache lines
 }

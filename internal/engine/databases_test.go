@@ -241,6 +241,7 @@ func TestLaterEffects(t *testing.T) {
 		"SELECT 1|MULTI ; FLUSHALL": true,
 	} {
 		s := openDatabases(t, crashfs.New(), 1, &gate.Clock{MS: 1_800_000_000_000})
+		keepOldFormat(t, s)
 		for line := range strings.SplitSeq(lines, "|") {
 			s.Do(line)
 		}

@@ -63,6 +63,7 @@ type Engine struct {
 	safe      safety
 	rounds    rounds
 	markers   markers
+	format    format
 	maxBulk   atomic.Int64
 	limits    atomic.Pointer[state.Limits]
 	bursts    atomic.Int32 // calls of Burst that have not ended

@@ -59,8 +59,7 @@ type LargeGroup struct {
 	e      *Engine
 	dir    *log.Dir // that the group was begun for
 	ticket *Ticket
-	cause  log.FrameCause
-	author log.Author
+	by     origin // without the time, which the commit gives
 
 	parts []*largePart // in the order of their first effects
 	last  *largePart   // has the newest run
@@ -122,7 +121,7 @@ var errOvertaken = errors.New("the data was replaced while the write was being p
 // must be safe before a reply may leave.
 func (e *Engine) NewLargeGroup(cause log.FrameCause, t *Ticket) *LargeGroup {
 	return &LargeGroup{
-		e: e, dir: e.Dir(), ticket: t, cause: cause, author: e.authorOf(t),
+		e: e, dir: e.Dir(), ticket: t, by: e.originOf(0, cause, t),
 		funds: funds{e: e, limited: true},
 	}
 }
@@ -166,7 +165,7 @@ func (g *LargeGroup) check(ef *effect.Effect) error {
 	case g.overtaken():
 		return errOvertaken
 	}
-	return g.funds.encode(size)
+	return g.funds.encode(size + g.by.size())
 }
 
 // continues reports whether the newest run is that of a key.
@@ -199,7 +198,9 @@ func (g *LargeGroup) partOn(sh *shard) *largePart {
 			return p
 		}
 	}
-	p := &largePart{sh: sh, frames: log.NewPrepared(g.cause, g.author)}
+	p := &largePart{sh: sh, frames: log.NewPrepared(g.by.cause, g.by.author)}
+	name, _ := g.by.commandOf(&command.Planned{Cmd: g.cmd})
+	p.frames.SetCommand(name)
 	share := g.ExpectedKeys / len(g.e.shards)
 	p.runs = make([]keyRun, 0, share+share/16)
 	g.parts, p.effects = append(g.parts, p), p.frames.Effects

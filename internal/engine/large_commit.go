@@ -347,10 +347,10 @@ func (g *LargeGroup) publish(p *largePart, now int64, n *notes) {
 				change()
 			case eachFrame:
 				planned := command.Planned{Shard: sh.id, Effect: frame, Cmd: commandOfEffect()[frame.Op]}
-				n.observe(sh, &planned, g.cause, change)
+				n.observe(sh, &planned, g.by.cause, change)
 				n.commandEnds()
 			default:
-				n.observe(sh, &command.Planned{Shard: sh.id, Effect: ef, Cmd: g.cmd}, g.cause, change)
+				n.observe(sh, &command.Planned{Shard: sh.id, Effect: ef, Cmd: g.cmd}, g.by.cause, change)
 			}
 		}
 	}

@@ -61,15 +61,17 @@ type shardQueue struct {
 // primaryGroup is a decoded and checked group, or several successive ones that lie on one shard
 // alone.
 type primaryGroup struct {
-	start   log.Cursor
-	raw     []byte
-	txn     uint64
-	mask    log.ShardSet
-	timeMS  int64           // of the first frame
-	effects []effect.Effect // the first n are the group's; they point into raw
-	n       int
-	authors bool // a frame names its author
-	marker  bool // a frame is a marker
+	start     log.Cursor
+	raw       []byte
+	txn       uint64
+	mask      log.ShardSet
+	timeMS    int64           // of the first frame
+	effects   []effect.Effect // the first n are the group's; they point into raw
+	n         int
+	authors   bool // a frame names its author
+	commands  bool // a frame needs log.Format
+	continued bool // see log.Frame.Continued
+	marker    bool // a frame is a marker
 	// The number of effects in the first group. Each of the other groups has one.
 	first  int
 	staged *stagedRun // see large_replica.go; nil for most groups
@@ -511,7 +513,7 @@ func (a *Applier) extend(i int) (end int64) {
 // group reads the next group of a shard's frames into g, except g.raw, and reports whether the
 // group is complete.
 func (a *Applier) group(shard int, st *log.Stream, g *primaryGroup) (whole bool, err error) {
-	g.start, g.n, g.txn, g.mask, g.authors, g.marker = st.Cursor(), 0, 0, 0, false, false
+	g.start, g.n, g.txn, g.mask, g.authors, g.commands, g.marker = st.Cursor(), 0, 0, 0, false, false, false
 	for {
 		f, err := st.Next()
 		if errors.Is(err, io.EOF) {
@@ -522,7 +524,7 @@ func (a *Applier) group(shard int, st *log.Stream, g *primaryGroup) (whole bool,
 		}
 
 		if f.GroupFirst {
-			g.txn, g.mask, g.timeMS = f.Txn, log.ShardSet(f.Mask), f.TimeMS
+			g.txn, g.mask, g.timeMS, g.continued = f.Txn, log.ShardSet(f.Mask), f.TimeMS, f.Continued
 			if g.txn != 0 && (g.mask&^a.e.all() != 0 || !g.mask.Has(shard)) {
 				return false, fmt.Errorf("engine: frame %s, of group %d, is on shard %d of %d and names shards %b", f.Cursor, g.txn,
 					shard, len(a.shards), g.mask)
@@ -541,7 +543,7 @@ func (a *Applier) group(shard int, st *log.Stream, g *primaryGroup) (whole bool,
 
 // addFrame decodes the next frame's effect into the group.
 func (g *primaryGroup) addFrame(f *log.Frame) error {
-	g.authors = g.authors || f.HasAuthor()
+	g.authors, g.commands = g.authors || f.HasAuthor(), g.commands || f.NeedsCommands()
 	if g.n == len(g.effects) {
 		g.effects = append(g.effects, effect.Effect{})
 	}
@@ -554,10 +556,11 @@ func (g *primaryGroup) addFrame(f *log.Frame) error {
 	}
 	if ef.Op == effect.Marker {
 		// A marker of a newer version is an error here. In the fold it would end the process.
-		if _, err := ef.Marker(); err != nil {
+		m, err := ef.Marker()
+		if err != nil {
 			return fmt.Errorf("engine: frame %s, from the store that is followed: %w", f.Cursor, err)
 		}
-		g.marker = true
+		g.marker, g.commands = true, g.commands || m.HasIDs()
 	}
 	g.n++
 	return nil

@@ -14,11 +14,16 @@ import (
 // generation is there on all shards. The primary shows that generation only together with what
 // belongs to the FLUSHALL (replica.Link.begins).
 //
-// The log does not say which frames belong to the FLUSHALL's transaction. A replica takes the first
-// group of the new generation if it has the FLUSHALL's time. That may be an independent command of
-// the same millisecond. Readers then see both at once, which is still a state that the primary had.
-// A generation with another cause, such as a crash, begins with nothing that belongs to the
-// previous one.
+// The frames that belong to the FLUSHALL's transaction say so (log.Frame.Continued). Those of older
+// formats don't. There a replica takes the first group of the new generation if it has the
+// FLUSHALL's time. That may be an independent command of the same millisecond. Readers then see
+// both at once, which is still a state that the primary had. A generation with another cause, such
+// as a crash, begins with nothing that belongs to the previous one.
+
+// follows reports whether the group belongs to the transaction of a FLUSHALL.
+func (g *primaryGroup) follows(flush *primaryGroup) bool {
+	return g.continued || !flush.commands && g.timeMS == flush.timeMS
+}
 
 // flushes reports whether the group ends with a FLUSHALL.
 func (g *primaryGroup) flushes() bool { return g.effects[g.n-1].Op == effect.FlushAll }
@@ -161,7 +166,7 @@ func (a *Applier) framesAfterFlush() (b afterFlush, whole bool, err error) {
 		switch {
 		case err != nil:
 			return b, false, err
-		case g.timeMS != a.shards[i].head.timeMS:
+		case !g.follows(&a.shards[i].head):
 			continue
 		case !whole:
 			return b, false, nil

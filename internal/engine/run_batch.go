@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"bytes"
 	"runtime"
 	"sync"
 	"time"
@@ -77,6 +78,10 @@ func (b *Batch) Add(ef *effect.Effect) {
 		Shard: b.e.shardOf(ef.Args[ef.Op.KeyAt()]), Effect: b.copies.effect(ef), Cmd: commandOfEffect()[ef.Op],
 	})
 }
+
+// Attach makes a copy of undo the field Undo of the frame of the effect that was added last. It is
+// left out unless Engine.RecordsCommands. REQUIRES: len(undo) <= log.MaxUndo; the ticket has As.
+func (b *Batch) Attach(undo []byte) { b.planned[len(b.planned)-1].Undo = bytes.Clone(undo) }
 
 // Delete adds the effect that deletes a key, if the key exists. If its TTL has passed, the frame
 // has the cause of an expiry.

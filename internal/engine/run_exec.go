@@ -126,6 +126,7 @@ type groupState struct {
 	fromPrimary bool // the commands come from a Redis primary; see Replay
 	ticket      *Ticket
 	script      bool   // a script calls the commands
+	step        uint32 // of the newest command that has written
 	notes       *notes // for listeners, nil if there are none
 	before      func(*command.Command, [][]byte, bool)
 	head        []command.Planned // after a FLUSHALL: all effects up to and with it; planned has those after it
@@ -218,6 +219,7 @@ func (g *group) run(c *command.Ctx, local func(*command.Ctx) error) error {
 		return nil
 	}
 
+	g.step = g.step%log.MaxStep + 1
 	if planned[len(planned)-1].Effect.Op == effect.FlushAll {
 		c.Flushed = true
 		return g.flushAll(planned)
@@ -286,7 +288,7 @@ func (g *group) tryFold(p *command.Planned) error {
 	sh := g.e.shards[p.Shard]
 	g.planned = append(g.planned, command.Planned{
 		Shard: p.Shard, Effect: g.undo.copies.effect(&p.Effect), Expired: p.Expired, Script: g.script,
-		Cmd: p.Cmd, Event: p.Event, Whole: p.Whole,
+		Cmd: p.Cmd, Step: g.step, Event: p.Event, Whole: p.Whole,
 	})
 	own := &g.planned[len(g.planned)-1]
 	if own.Effect.Op == effect.Function {
@@ -316,7 +318,7 @@ func (g *group) foldOn(sh *shard, p *command.Planned) (err error) {
 // foldOnAll folds an effect that every shard logs, and returns a copy of it.
 func (g *group) foldOnAll(p *command.Planned) command.Planned {
 	own := *p
-	own.Effect, own.Script = copyEffect(&p.Effect), g.script
+	own.Effect, own.Script, own.Step = copyEffect(&p.Effect), g.script, g.step
 	for _, sh := range g.e.shards {
 		if err := g.foldOn(sh, &own); err != nil {
 			crash(err)
@@ -340,8 +342,8 @@ func (g *group) commit() error {
 
 	e := g.e
 	mask, size := e.extent(g.planned)
-	by := origin{g.now, g.cause, e.authorOf(g.ticket)}
-	if err := e.roomFor(g.planned, mask, size+len(g.planned)*by.author.Size()); err != nil {
+	by := e.originOf(g.now, g.cause, g.ticket)
+	if err := e.roomFor(g.planned, mask, size+len(g.planned)*by.size()); err != nil {
 		if !slices.ContainsFunc(g.planned, func(p command.Planned) bool { return !p.Expired }) {
 			// Only reads planned something here: they met keys past their deadline. The keys stay
 			// hidden.
@@ -404,7 +406,7 @@ func (g *group) flushAll(planned []command.Planned) error {
 // commitFlushed appends the frames of a group with a FLUSHALL in it.
 func (g *group) commitFlushed() error {
 	e := g.e
-	if err := e.appendFlush(g.head, g.planned, origin{g.now, g.cause, e.authorOf(g.ticket)}, false, nil); err != nil {
+	if err := e.appendFlush(g.head, g.planned, e.originOf(g.now, g.cause, g.ticket), false, nil); err != nil {
 		return err
 	}
 	g.head, g.planned = nil, emptied(g.planned)

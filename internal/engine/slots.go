@@ -121,6 +121,9 @@ func (e *Engine) commitMarker(m *slot.Marker, timeMS int64, t *Ticket) error {
 	if _, err := planned[0].Effect.Marker(); err != nil {
 		return err
 	}
+	if m.HasIDs() && !e.RecordsCommands() {
+		return errors.New("engine: a marker with the id of a group needs a newer format than the directory has")
+	}
 	if err := errors.Join(e.room(e.all(), size), e.Dir().AllowMarkers()); err != nil {
 		return err
 	}

@@ -153,7 +153,8 @@ func (e *Engine) roomForImport(planned []command.Planned) error {
 // is folded first, and one that does not fold ends the group. REQUIRES: sh.mu held; there is room.
 func (sh *shard) foldImported(planned []command.Planned, now int64, ahead *Lookahead) error {
 	defer endIfPanicked()
-	sh.beginGroup(origin{now: now, cause: log.ByMove}, 0, log.OneShard(sh.id))
+	by := origin{now: now, cause: log.ByMove}
+	sh.beginGroup(&by, 0, log.OneShard(sh.id))
 	defer sh.log().End()
 	for i := range planned {
 		if i%keysAhead == 0 {
@@ -163,7 +164,7 @@ func (sh *shard) foldImported(planned []command.Planned, now int64, ahead *Looka
 		if err := sh.fold(ef); err != nil {
 			return fmt.Errorf("engine: imported key %.60q: %w", ef.Args[ef.Op.KeyAt()], err)
 		}
-		sh.apply(ef, log.ByMove, false)
+		sh.apply(&planned[i], &by, false)
 	}
 	return nil
 }

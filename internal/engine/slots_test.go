@@ -200,6 +200,7 @@ func TestUpgradeToMarkers(t *testing.T) {
 	disk := crashfs.New()
 	fs := faultfs.New(disk)
 	s := openSlots(t, fs, 2)
+	keepOldFormat(t, s.Store)
 	s.E.CountSlots()
 	s.Do(gate.Wide("v"))
 	if got := formats(t, s.Store); got != "manifest 1, snapshot 2" {

@@ -273,7 +273,7 @@ func (m *merge) holdReset(parts *log.ShardSet) error {
 		}
 	}
 
-	if f.Op == effect.FlushAll {
+	if f.Op == effect.FlushAll && (f.Continues || f.Command == log.NoCommand) {
 		m.flushMS = make([]int64, len(m.shards))
 		for i := range parts.Each() {
 			m.flushMS[i] = m.shards[i].head.TimeMS
@@ -305,9 +305,9 @@ func (m *merge) holdMarker(parts *log.ShardSet) error {
 }
 
 // holdAfterFlush holds what a transaction did after its FLUSHALL. That is a group of its own, at
-// the beginning of the next generation (log.Bridge). The log does not link the two. So, as a
-// replica does, this takes the first groups that have the FLUSHALL's time. An independent command
-// of the same millisecond only makes the reply longer.
+// the beginning of the next generation (log.Frame.Continued). Older formats do not link the two.
+// There, as a replica does, this takes the first groups that have the FLUSHALL's time. An
+// independent command of the same millisecond only makes the reply longer.
 func (m *merge) holdAfterFlush() error {
 	times := m.flushMS
 	m.flushMS = nil
@@ -325,7 +325,8 @@ func (m *merge) holdAfterFlush() error {
 		if err != nil {
 			return err
 		}
-		if f == nil || f.Group != 0 || f.TimeMS != times[i] || f.Op == effect.Marker {
+		if f == nil || f.Group != 0 || f.TimeMS != times[i] || f.Op == effect.Marker ||
+			f.Command != log.NoCommand && !f.Continued {
 			i++
 			continue
 		}

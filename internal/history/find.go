@@ -156,7 +156,7 @@ func (s *search) segment(shard int, seg *log.SegmentInfo) (found bool, err error
 		if f.GroupFirst {
 			group = match{shard: shard, at: f.Cursor, timeMS: f.TimeMS, txn: f.Txn, mask: log.ShardSet(f.Mask)}
 		}
-		if f.TimeMS >= s.sinceMS && s.pattern.wants[f.Op] && group.parts != all {
+		if f.TimeMS >= s.sinceMS && s.pattern.mayMatch(f) && group.parts != all {
 			if err := f.Effect(&e); err != nil {
 				return false, err
 			}
@@ -236,7 +236,11 @@ func (h *History) describeMatch(p *Pattern, x *match) (what string) {
 		if !p.viewer.restrict(&e, true) {
 			e.Args = nil
 		}
-		if what = describe(&e); f.Cause != log.ByClient {
+		what = describe(&e)
+		if f.Command == flushDB { // its effect may be FLUSHALL
+			what = flushDB.String()
+		}
+		if f.Cause != log.ByClient {
 			what += " (" + f.Cause.String() + ")"
 		}
 		return nil

@@ -12,12 +12,18 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-// Pattern is a write command as a user has typed it. It matches the groups that the command can
-// have logged. Words at the end may be missing, and words may have the wildcards of KEYS.
+// Pattern is a write command as a user has typed it. It matches the frames that name a command of
+// its family. Of frames without a command it matches those that the command can have logged.
+// Further words match the effect: words at the end may be missing, and words may have the wildcards
+// of KEYS.
 type Pattern struct {
 	words []string
 	typed *command.Typed // nil: the words are those of an effect in the log
-	wants [256]bool      // the effects that may match
+	wants [256]bool      // the effects that may match, in frames without a command
+	// family is NoCommand for a pattern that matches all frames by their effect or cause, as EVAL
+	// does.
+	family log.Command
+	bare   bool // the words are only the name of the command
 
 	viewer *Viewer // nil: all keys of all databases may match
 }
@@ -36,6 +42,7 @@ func ParsePattern(text string) (Pattern, error) {
 	var err error
 	ops := effect.Ops()
 	if p.typed, err = command.ParseTyped(words); err == nil {
+		p.nameFamily()
 		if some := p.typed.Ops(); some != nil {
 			ops = some
 		}
@@ -51,6 +58,33 @@ func ParsePattern(text string) (Pattern, error) {
 	return p, nil
 }
 
+// nameFamily finds the family of the command that the first one or two words name.
+func (p *Pattern) nameFamily() {
+	for n := 1; n <= min(len(p.words), 2) && p.family == log.NoCommand; n++ {
+		p.family = log.CommandNamed(strings.Join(p.words[:n], " ")).Family()
+		p.bare = n == len(p.words)
+	}
+}
+
+// Family returns the family of the command, or NoCommand if frames never name the command.
+func (p *Pattern) Family() log.Command { return p.family }
+
+// The flushes. FLUSHDB is logged as the effect FLUSHALL if no other database has keys.
+var flushAll, flushDB = log.CommandNamed("FLUSHALL"), log.CommandNamed("FLUSHDB")
+
+// byName reports whether a frame is matched by its command, and not only by its effect.
+func (p *Pattern) byName(f *log.Frame) bool {
+	return p.family != log.NoCommand && f.Command != log.NoCommand
+}
+
+// mayMatch reports whether a frame can match, without decoding its effect.
+func (p *Pattern) mayMatch(f *log.Frame) bool {
+	if !p.byName(f) {
+		return p.wants[f.Op]
+	}
+	return f.Command.Family() == p.family || p.family == flushAll && f.Op == effect.FlushAll
+}
+
 // String returns the pattern's words.
 func (p Pattern) String() string { return strings.Join(p.words, " ") }
 
@@ -63,7 +97,7 @@ func (p Pattern) SeenBy(v Viewer) Pattern {
 // Match returns the parts of the command that a frame with the effect e can be, with one bit for
 // each. It may remove keys from e.
 func (p *Pattern) Match(f *log.Frame, e *effect.Effect) uint {
-	if !p.wants[f.Op] {
+	if !p.mayMatch(f) {
 		return 0
 	}
 	return p.match(f, e, false)
@@ -83,6 +117,8 @@ func (p *Pattern) Parts() uint {
 
 // match returns the parts that a frame can be. With rare, it may also be a rare outcome of the
 // command, or have another cause, such as a deadline. match may remove keys from e.
+//
+// REQUIRES: p.mayMatch(f).
 func (p *Pattern) match(f *log.Frame, e *effect.Effect, rare bool) uint {
 	if f.Cause == log.ByMove || f.Op == effect.Marker { // no client has sent them
 		return 0
@@ -108,6 +144,12 @@ func (p *Pattern) matchWords(f *log.Frame, e *effect.Effect, rare bool) uint {
 			return 1
 		}
 		return 0
+	}
+	if p.byName(f) {
+		if p.bare {
+			return p.Parts() &^ inDatabase
+		}
+		return p.typed.Match(e, f.TimeMS, true) // the name is certain, so every outcome is likely
 	}
 	if cause := p.typed.Cause; cause != "" {
 		if f.Cause.String() != cause {

@@ -57,6 +57,18 @@ func (r *Record) Node(id string) (Peer, bool) {
 	return r.Nodes[i], true
 }
 
+// NeedsOlderFormat returns a sentence that names a node which does not read a format of the log, or
+// "" if all nodes do. Nodes that are down count too: they must be able to return. r may be nil.
+func (r *Record) NeedsOlderFormat(format int) string {
+	if r == nil {
+		return "the record of a replica group is not known yet"
+	}
+	if i := slices.IndexFunc(r.Nodes, func(p Peer) bool { return p.Format < format }); i >= 0 {
+		return fmt.Sprintf("the node %s has an older version of kevy, or has not said otherwise yet", r.Nodes[i].Addr())
+	}
+	return ""
+}
+
 // Term returns the record's epoch, with the group that it belongs to.
 func (r *Record) Term() Term { return Term{r.ID, r.Epoch} }
 
@@ -133,6 +145,10 @@ type Peer struct {
 	SentinelPort int    `json:"sentinel_port"`
 	Priority     int64  `json:"priority"` // replica-priority; with 0 the node is never in sync
 	Version      string `json:"version"`  // of kevy
+	// Format is the newest format of the log that the node reads, or 0 for a node that does not say.
+	// Such a node drops this field of all nodes when it writes the record; each node then adds its own
+	// again.
+	Format int `json:"format,omitzero"`
 
 	ClusterEnabled bool `json:"cluster_enabled,omitzero"` // the node's setting cluster-enabled
 

@@ -43,7 +43,10 @@ func document(c *client.Conn, limit time.Duration, to any, args ...string) error
 func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 	// Primaries that don't know the capability ignore it. If the user may not send it, the primary
 	// says later whether it is needed.
-	capa := []string{"REPLCONF", "capa", CapaDatabases, "capa", CapaAuthors, "capa", CapaMarkers}
+	capa := []string{"REPLCONF", "capa", CapaDatabases, "capa", CapaAuthors, "capa", CapaMarkers, "capa", CapaCommands}
+	if r.needsOldFormat() {
+		capa = append(capa, "capa", capaOldFormat)
+	}
 	if r.o.Node != nil {
 		capa = append(capa, "capa", CapaRounds)
 	}
@@ -70,6 +73,7 @@ func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 	if node := r.o.Node; node != nil && h.Term != node.Term {
 		return nil, fmt.Errorf("it is not the primary of epoch %d", node.Term.Epoch)
 	}
+	r.knowsFormats.Store(h.DataFormat != 0)
 	return h, nil
 }
 

@@ -35,6 +35,7 @@ func parsePoint(text string) (point []log.Cursor, err error) {
 // AnswerAck is Ack, and returns the text of the reply. The reply names the forgotten point until
 // the replica has confirmed that point with a last argument.
 func (p *Primary) AnswerAck(args [][]byte) (reply string, err error) {
+	args = p.noteFormat(args)
 	var confirmed []log.Cursor
 	if last := len(args) - 1; last == 2+ackNumbers*p.eng.Shards() {
 		if confirmed, err = parsePoint(string(args[last])); err != nil {

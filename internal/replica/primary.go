@@ -3,8 +3,8 @@ package replica
 import (
 	"container/list"
 	"encoding/json"
-	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"slices"
 	"strconv"
@@ -32,6 +32,9 @@ const (
 
 // Primary serves the log of an engine to replicas. All methods are safe for concurrent use.
 type Primary struct {
+	// Logger gets warnings about replicas. Set it before the first replica connects.
+	Logger *slog.Logger
+
 	eng *engine.Engine
 	fs  vfs.FS
 	id  func() string // returns the id of the replication history
@@ -43,6 +46,9 @@ type Primary struct {
 	linger time.Duration // lingerTime, except in tests
 
 	rounds atomic.Pointer[Rounds] // nil unless the store leads a replica group
+
+	old       oldReaders
+	hadFrames bool // at the start
 
 	pointMu sync.Mutex // held while a consistent point is taken
 
@@ -69,10 +75,12 @@ type Primary struct {
 // called after an acknowledgement and when a replica disconnects. It must not block.
 func NewPrimary(eng *engine.Engine, fs vfs.FS, id func() string, onAck func()) *Primary {
 	p := &Primary{
-		eng: eng, fs: fs, id: id, onAck: onAck, linger: lingerTime, links: make(map[string]*Link),
+		Logger: slog.New(slog.DiscardHandler),
+		eng:    eng, fs: fs, id: id, onAck: onAck, linger: lingerTime, links: make(map[string]*Link),
 		streams: make(map[string]*stream), refusals: make(map[string]*refused), pause: pauseFrom,
 		warned: make(map[string]bool), moved: make(chan struct{}), urged: make(chan struct{}),
 		dismissed: make(chan struct{}), waits: make(map[Goal]*list.List),
+		old: oldReaders{began: time.Now(), links: make(map[*Link]time.Time)}, hadFrames: hasFrames(eng.Dir()),
 	}
 	eng.SetReplicasReached(p.allReached)
 	return p
@@ -154,9 +162,12 @@ func (p *Primary) Hello(args [][]byte, remote string, knows Capabilities, closeC
 	if err := l.mayCopy(); err != nil {
 		return nil, nil, err
 	}
+	p.old.note(l, !knows.Commands || knows.OldFormat)
 
 	// From the lineages and the tails the replica works out where its log and this one part.
-	h := Hello{Format: Format, Shards: p.eng.Shards(), Seed: dir.HashSeed(), ID: l.history, Tails: tails}
+	h := Hello{
+		Format: Format, DataFormat: log.Format, Shards: p.eng.Shards(), Seed: dir.HashSeed(), ID: l.history, Tails: tails,
+	}
 	for i := range h.Shards {
 		h.Lineage = append(h.Lineage, dir.Log(i).Lineage())
 	}
@@ -172,24 +183,6 @@ func (p *Primary) Hello(args [][]byte, remote string, knows Capabilities, closeC
 	defer p.mu.Unlock()
 	p.links[id] = l // replaces the link of an earlier connection, which closes by itself
 	return l, b, nil
-}
-
-// mayCopy returns an error if the replica's version of kevy is too old for this log. Such a replica
-// would put the keys of all databases into database 0, or report authors and markers as damage.
-func (l *Link) mayCopy() error {
-	if !l.knows.Markers && l.dir.HasMarkers() {
-		return errors.New("ERR this server is part of a cluster, and the replica's version of kevy can't read " +
-			"such a log: upgrade the replica")
-	}
-	if !l.knows.Authors && l.dir.HasAuthors() {
-		return errors.New("ERR this server's log names users and clients, and the replica's version of kevy " +
-			"can't read such a log: upgrade the replica")
-	}
-	if l.knows.Databases || !l.dir.HasDatabases() {
-		return nil
-	}
-	return errors.New("ERR this server has keys in several databases, and the replica's version of kevy knows only " +
-		"database 0: upgrade the replica")
 }
 
 // NoAddress reports whether a character cannot be part of an address. INFO shows addresses between
@@ -243,6 +236,7 @@ func (l *Link) Close() {
 	l.closeReaders()
 	p := l.primary
 	p.mu.Lock()
+	p.old.leave(l)
 
 	// The replica may have connected again already. Then the entry belongs to its new link.
 	if p.links[l.id] == l {

@@ -8,6 +8,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kevydb/kevy/internal/client"
@@ -58,6 +59,8 @@ type Options struct {
 	TakeOver *TakeOver
 	// Node, if not nil, says that both servers are nodes of a replica group.
 	Node *Node
+	// OldFormat, if not nil, reports whether this store's own replicas need log.OldFormat.
+	OldFormat func() bool
 	// OnChange, if not nil, is called when the connection begins to work or breaks. It must not
 	// block.
 	OnChange func()
@@ -103,6 +106,8 @@ type Replica struct {
 	boot     *fetch // a full copy that is being received; owned by the goroutine run
 	copied   bool   // the last connection has asked for a full copy; owned by the goroutine run
 	tookOver bool   // the other server has become the primary; owned by the goroutine run
+
+	knowsFormats atomic.Bool // the primary takes oldFormatWord
 
 	forgetErr string // what followForget has logged last; owned by the goroutine that acknowledges
 

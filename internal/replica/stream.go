@@ -366,6 +366,9 @@ func (r *Replica) acknowledge(ctx context.Context, c *client.Conn, kick chan str
 		if forgotten != nil {
 			args = append(args, forgotten)
 		}
+		if r.knowsFormats.Load() && r.needsOldFormat() {
+			args = append(args, []byte(oldFormatWord))
+		}
 
 		// An error reply means that the primary has lost the link or has another history. Both need a
 		// new connection.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -31,8 +32,32 @@ const CapaMarkers = "markers"
 // CapaRounds is announced like CapaDatabases: the replica is a node of the primary's replica group.
 const CapaRounds = "rounds"
 
+// CapaCommands is announced like CapaDatabases: the replica reads log.Format.
+const CapaCommands = "commands"
+
+// capaOldFormat is announced like CapaDatabases: the replica asks for log.OldFormat all the same.
+const capaOldFormat = "old-format"
+
 // Capabilities says which capabilities a kevy replica has announced.
-type Capabilities struct{ Databases, Authors, Markers, Rounds bool }
+type Capabilities struct{ Databases, Authors, Markers, Rounds, Commands, OldFormat bool }
+
+// Add records a capability that the replica has announced. It ignores unknown ones.
+func (c *Capabilities) Add(name string) {
+	switch strings.ToLower(name) {
+	case CapaDatabases:
+		c.Databases = true
+	case CapaAuthors:
+		c.Authors = true
+	case CapaMarkers:
+		c.Markers = true
+	case CapaRounds:
+		c.Rounds = true
+	case CapaCommands:
+		c.Commands = true
+	case capaOldFormat:
+		c.OldFormat = true
+	}
+}
 
 // Hello is what a primary says about itself.
 type Hello struct {
@@ -43,6 +68,8 @@ type Hello struct {
 	Lineage [][]log.Lineage `json:"lineage"`
 	Tails   []log.Cursor    `json:"tails"`
 	Term    replgroup.Term  `json:"term,omitzero"` // that it leads in a replica group
+	// DataFormat is the newest format of frames that it knows. It is 0 for those before log.Format.
+	DataFormat int `json:"data_format,omitzero"`
 }
 
 // Offer describes a snapshot set that a replica can fetch, and what the replica must know to

@@ -100,7 +100,11 @@ func (rt *Runtime) derive(libs *state.Libraries, old *functions) *functions {
 func (rt *Runtime) change(c *command.Ctx, args ...string) error {
 	w, cmd, old := c.W, c.Cmd, c.Args
 	defer func() { c.W, c.Cmd, c.Args = w, cmd, old }()
-	c.Cmd, c.Args, c.W = changeLibraries, nil, &resp.Writer{}
+	row := *changeLibraries
+	if cmd != nil {
+		row.ID = cmd.ID // the log names the command by it
+	}
+	c.Cmd, c.Args, c.W = &row, nil, &resp.Writer{}
 	for _, a := range args {
 		c.Args = append(c.Args, []byte(a))
 	}

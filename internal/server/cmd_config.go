@@ -3,6 +3,7 @@ package server
 import (
 	"log/slog"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -121,15 +122,10 @@ func (srv *Server) apply(cfg *config.Config, keys []*config.Key) error {
 	// so no case may take a shard lock: such settings belong in applyToShards.
 	for _, k := range keys {
 		switch k.Name {
-		case "appendfsync":
-			p, err := log.ParsePolicy(cfg.AppendFsync)
-			if err == nil && srv.opt.BeforeFsyncPolicy != nil {
-				err = srv.opt.BeforeFsyncPolicy(p)
-			}
-			if err != nil {
+		case "appendfsync", "data-format":
+			if err := srv.applyToLog(cfg, k.Name); err != nil {
 				return config.SetFailed(k.Name, err)
 			}
-			srv.eng.SetPolicy(p)
 		case "maxclients":
 			srv.rs.SetMaxClients(int(cfg.MaxClients))
 			srv.rs.SetMaxFiles(listen.ClientFiles(cfg, srv.eng.Shards()))
@@ -177,6 +173,22 @@ func (srv *Server) apply(cfg *config.Config, keys []*config.Key) error {
 		}
 	}
 	return nil
+}
+
+// applyToLog puts the setting appendfsync or data-format into force.
+func (srv *Server) applyToLog(cfg *config.Config, name string) error {
+	if name == "data-format" {
+		version, _ := strconv.Atoi(cfg.DataFormat) // "auto" gives 0, which is engine.AutoFormat
+		return srv.eng.SetFormat(version)
+	}
+	p, err := log.ParsePolicy(cfg.AppendFsync)
+	if err == nil && srv.opt.BeforeFsyncPolicy != nil {
+		err = srv.opt.BeforeFsyncPolicy(p)
+	}
+	if err == nil {
+		srv.eng.SetPolicy(p)
+	}
+	return err
 }
 
 // applyToShards puts the changed settings into force that need the shard locks. REQUIRES: the

@@ -94,6 +94,11 @@ func (r *report) log() {
 		"log_sealed_segments", disk.Sealed, "log_oldest_time", disk.OldestMS,
 		"log_damaged_segments", disk.Damaged, "log_seal_failures", disk.SealFailures,
 	)
+	format, why := r.srv.eng.Format()
+	r.field("data_format", format)
+	if why != "" {
+		r.field("data_format_reason", oneLine(why))
+	}
 	if disk.LastDamage != nil {
 		r.field("log_damage", oneLine(disk.LastDamage.Error()))
 	}

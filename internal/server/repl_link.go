@@ -1,12 +1,14 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"net"
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/server/clientinfo"
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -118,4 +120,14 @@ func replPullCommand(s *session, args [][]byte) {
 	}
 	args = longcopy.CloneArgs(args)
 	s.parkWait(func(ctx context.Context, w *resp.Writer) { k.Serve(true, func() { k.Pull(ctx, args[1:], w) }) })
+}
+
+// needsOldFormat returns why another node or a replica needs the old format of the log, or "".
+func (srv *Server) needsOldFormat() (why string) {
+	if n := srv.node(); n != nil {
+		if why = n.Record().NeedsOlderFormat(log.Format); why == "" && srv.routing.on {
+			why = srv.clusterMap().NeedsOlderFormat(log.Format)
+		}
+	}
+	return cmp.Or(why, srv.role.NeedsOldFormat())
 }

@@ -115,10 +115,7 @@ func replconfCommand(s *session, args [][]byte) {
 func (r *redisReplica) can(capa []byte) {
 	r.eof = r.eof || isName(capa, "eof")
 	r.psync2 = r.psync2 || isName(capa, "psync2")
-	r.kevy.Databases = r.kevy.Databases || isName(capa, replica.CapaDatabases)
-	r.kevy.Authors = r.kevy.Authors || isName(capa, replica.CapaAuthors)
-	r.kevy.Markers = r.kevy.Markers || isName(capa, replica.CapaMarkers)
-	r.kevy.Rounds = r.kevy.Rounds || isName(capa, replica.CapaRounds)
+	r.kevy.Add(string(capa))
 	r.redis8 = r.redis8 || isName(capa, "rdb-channel-repl")
 }
 

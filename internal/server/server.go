@@ -149,6 +149,7 @@ func New(o Options) (*Server, error) {
 	srv.scripts.init(srv)
 	srv.netBase.Store(&resp.Stats{})
 	srv.role = srv.newRole()
+	srv.eng.DelayFormat(srv.needsOldFormat)
 	srv.rdbFile = toredis.NewDumpFile(srv.eng, srv.log)
 	srv.handlers = handlers()
 	srv.access.init(srv)

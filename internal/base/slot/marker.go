@@ -42,6 +42,8 @@ type Marker struct {
 	Move  uint64 `json:"move,omitzero"`  // the number of the move; it grows within a cluster
 	Slots Set    `json:"slots"`          // that the event concerns
 	Other string `json:"other,omitzero"` // the name of the move's other group
+	// OtherID is the id of that group, as GroupID is that of this one.
+	OtherID string `json:"other_id,omitzero"`
 	// TimeMS is the time of the marker's frames, in unix ms. The engine sets it when it logs them.
 	TimeMS int64 `json:"time_ms,omitzero"`
 	// Cursors are those of the source's shards right after its marker Released. Only in Acquired.
@@ -50,6 +52,9 @@ type Marker struct {
 	Cluster string `json:"cluster"` // the id of the cluster
 	Group   string `json:"group"`   // the name of this group
 	Owned   Set    `json:"owned"`   // the slots that the group serves from here on
+	// GroupID is the id of this group, or empty. A name can be used again, an id can't. Only a log of
+	// the format with commands may have ids: an older kevy would drop them.
+	GroupID string `json:"group_id,omitzero"`
 	// Arrivals says where earlier states of the keys are. The oldest is first.
 	Arrivals []Arrival `json:"arrivals,omitzero"`
 }
@@ -58,8 +63,9 @@ type Marker struct {
 type Arrival struct {
 	Move   uint64 `json:"move"`
 	Slots  Set    `json:"slots"`
-	From   string `json:"from"`    // the name of the source
-	TimeMS int64  `json:"time_ms"` // of the marker Acquired
+	From   string `json:"from"`             // the name of the source
+	FromID string `json:"from_id,omitzero"` // its id, if that is known
+	TimeMS int64  `json:"time_ms"`          // of the marker Acquired
 }
 
 // maxArrivals limits the size of a marker. Older arrivals are dropped.
@@ -70,7 +76,7 @@ const maxArrivals = 256
 func (m *Marker) Next(event Event, move uint64, slots Set, other string, timeMS int64) *Marker {
 	next := &Marker{
 		Event: event, Move: move, Slots: slots, Other: other,
-		Cluster: m.Cluster, Group: m.Group, Owned: m.Owned, Arrivals: m.Arrivals,
+		Cluster: m.Cluster, Group: m.Group, GroupID: m.GroupID, Owned: m.Owned, Arrivals: m.Arrivals,
 	}
 	switch event {
 	case Released:
@@ -80,10 +86,16 @@ func (m *Marker) Next(event Event, move uint64, slots Set, other string, timeMS 
 	case Acquired:
 		next.Owned = m.Owned.Union(slots)
 		earlier := m.Arrivals[max(0, len(m.Arrivals)-maxArrivals+1):]
-		next.Arrivals = append(slices.Clip(earlier), Arrival{move, slots, other, timeMS})
+		next.Arrivals = append(slices.Clip(earlier), Arrival{Move: move, Slots: slots, From: other, TimeMS: timeMS})
 	default:
 	}
 	return next
+}
+
+// HasIDs reports whether the marker has the id of a group.
+func (m *Marker) HasIDs() bool {
+	return m.GroupID != "" || m.OtherID != "" ||
+		slices.ContainsFunc(m.Arrivals, func(a Arrival) bool { return a.FromID != "" })
 }
 
 // Holds reports whether commands for a slot have to wait for the end of a move.

@@ -58,6 +58,7 @@ func hasForgotten(t *testing.T, l *life, fsys vfs.FS) {
 func TestForgetRaisesVersion(t *testing.T) {
 	fsys := vfs.NewMem()
 	l := newLife(t, 414, archive.NewFileStore(fsys, place))
+	must(t, l.s.E.SetFormat(log.OldFormat))
 	l.archiveSecret()
 	l.pass()
 	if got := string(content(t, l.store, "ARCHIVE")); !strings.HasPrefix(got, `{"version":2,`) {

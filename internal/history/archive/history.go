@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -23,14 +24,26 @@ type history struct {
 	// Unproven: the history was written by a kevy version that did not compare checksums before it
 	// continued an archive. So two histories may be mixed.
 	Unproven bool `json:"unproven,omitempty"`
-	// Databases says that the history may have keys in other databases than 0.
-	Databases bool `json:"databases,omitempty"`
-	// Authors says that frames of the history may name their authors.
-	Authors bool `json:"authors,omitempty"`
-	// Markers says that the history may have the markers of a cluster.
-	Markers bool `json:"markers,omitempty"`
+	contents
 	// Forgotten, if not nil, says what PAST.FORGET has removed. It is never changed in place.
 	Forgotten *forgotten `json:"forgotten,omitempty"`
+}
+
+// contents says what the frames and sets of a history may have. It decides the version of the
+// manifest.
+type contents struct {
+	Databases bool   `json:"databases,omitempty"` // keys in other databases than 0
+	Authors   bool   `json:"authors,omitempty"`   // frames that name their authors
+	Markers   bool   `json:"markers,omitempty"`   // the markers of a cluster
+	Commands  bool   `json:"commands,omitempty"`  // frames that name their commands
+	GroupID   string `json:"group_id,omitempty"`  // see log.Dir.GroupID
+}
+
+// include adds what a directory may have.
+func (c *contents) include(dir *log.Dir) {
+	c.Databases, c.Authors = c.Databases || dir.HasDatabases(), c.Authors || dir.HasAuthors()
+	c.Markers, c.Commands = c.Markers || dir.HasMarkers(), c.Commands || dir.HasCommands()
+	c.GroupID = cmp.Or(dir.GroupID(), c.GroupID)
 }
 
 // shardPart is the log of one shard. Its segments have no gap. End is part of a consistent point of

@@ -253,7 +253,7 @@ func (a *Archiver) begin(ctx context.Context) error {
 // the shards are where the histories part.
 func (a *Archiver) shared(ctx context.Context, h, old *history) (*history, error) {
 	c := h.clone()
-	c.Databases, c.Authors, c.Markers = old.Databases, old.Authors, old.Markers
+	c.contents = old.contents
 	for i := range old.Shards {
 		var err error
 		if c.Shards[i], err = a.sharedShard(ctx, c.ID, i, &old.Shards[i]); err != nil {

@@ -26,7 +26,10 @@ const (
 	forgottenVersion = 5
 	// markersVersion is the version of manifests with a history that may have a cluster's markers.
 	markersVersion = 6
-	maxManifest    = 256 << 20
+	// commandsVersion is the version of manifests with a history whose frames may name their commands,
+	// or that has the id of a replica group.
+	commandsVersion = 7
+	maxManifest     = 256 << 20
 )
 
 var (
@@ -177,6 +180,9 @@ func (m *manifest) encode() ([]byte, error) {
 	if slices.ContainsFunc(m.Histories, func(h history) bool { return h.Markers }) {
 		m.Version = markersVersion
 	}
+	if slices.ContainsFunc(m.Histories, func(h history) bool { return h.Commands || h.GroupID != "" }) {
+		m.Version = commandsVersion
+	}
 	if err := m.validate(); err != nil {
 		return nil, err
 	}
@@ -197,8 +203,8 @@ func decodeManifest(b []byte) (*manifest, error) {
 	// Look at the version before the checksum: a newer format must not be reported as damage.
 	doc, whole := vfs.CutChecksum(b)
 	var v struct{ Version int }
-	if err := json.Unmarshal(doc, &v); err == nil && v.Version > markersVersion {
-		return nil, fmt.Errorf("%w: archive version %d, newest known is %d", ErrVersion, v.Version, markersVersion)
+	if err := json.Unmarshal(doc, &v); err == nil && v.Version > commandsVersion {
+		return nil, fmt.Errorf("%w: archive version %d, newest known is %d", ErrVersion, v.Version, commandsVersion)
 	}
 	if !whole {
 		return nil, fmt.Errorf("%w: wrong checksum", ErrCorrupt)

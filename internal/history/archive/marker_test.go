@@ -5,12 +5,15 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/log"
 )
 
 // TestMarkerRaisesVersion: a manifest keeps its version until the history has the marker of a
-// cluster. The archive then restores the keys, from the log and from a snapshot set.
+// cluster, and again until its frames name commands. The archive restores the keys each time, from
+// the log and from a snapshot set.
 func TestMarkerRaisesVersion(t *testing.T) {
 	l := newLife(t, 415, archive.NewFileStore(vfs.NewMem(), place))
 	passes := func(version string) {
@@ -24,6 +27,7 @@ func TestMarkerRaisesVersion(t *testing.T) {
 			t.Errorf("the archive ends with %s, the directory is %s", got, l.s.Digest())
 		}
 	}
+	must(t, l.s.E.SetFormat(log.OldFormat))
 	passes("2")
 	_, err := l.s.E.Mark(func(*slot.Marker, int64) (*slot.Marker, error) {
 		return &slot.Marker{Event: slot.Joined, Slots: slot.All(), Owned: slot.All()}, nil
@@ -32,4 +36,7 @@ func TestMarkerRaisesVersion(t *testing.T) {
 	passes("6")
 	l.save()
 	passes("6")
+
+	must(t, l.s.E.SetFormat(engine.AutoFormat))
+	passes("7")
 }

@@ -39,8 +39,8 @@ func (l *Lost) Rebuild(proven vfs.FS, ends []log.Cursor, dryRun bool) (*Rebuilt,
 
 	// Describe the logs up to ends. Generations that begin later are not part of the archive. The
 	// archive is complete only up to the earliest of the shards' last frames.
-	m := &history{ID: l.id, HashSeed: dir.HashSeed(), LastTxn: dir.LastTxn(), Databases: dir.HasDatabases()}
-	m.Authors, m.Markers = dir.HasAuthors(), dir.HasMarkers()
+	m := &history{ID: l.id, HashSeed: dir.HashSeed(), LastTxn: dir.LastTxn()}
+	m.include(dir)
 	for i, end := range ends {
 		b := rebuilding{l: l, log: dir.Log(i), shard: i, dryRun: dryRun}
 		p := shardPart{

@@ -45,8 +45,8 @@ func (a *Archiver) uploadLogs(ctx context.Context) error {
 		gone = append(gone, replaced...)
 	}
 
-	h.CutMS, h.LastTxn, h.Databases = now, a.dir.LastTxn(), h.Databases || a.dir.HasDatabases()
-	h.Authors, h.Markers = h.Authors || a.dir.HasAuthors(), h.Markers || a.dir.HasMarkers()
+	h.CutMS, h.LastTxn = now, a.dir.LastTxn()
+	h.include(a.dir)
 	if err := a.publish(ctx, h, gone); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/log"
 )
 
 // SmallWrite is the growth in bytes up to which a restore may evict keys, like any other write. A
@@ -34,6 +35,8 @@ type Restored struct {
 func (p *Past) Restore(
 	ctx context.Context, point history.Point, which Selection, o RestoreOptions, t *engine.Ticket,
 ) (Restored, error) {
+	t.As = log.CommandNamed("PAST.RESTORE")
+	defer func() { t.As = log.NoCommand }()
 	present, then, err := p.buildBoth(ctx, history.Latest(), point, which)
 	if err != nil {
 		return Restored{}, err

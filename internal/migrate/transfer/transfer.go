@@ -20,6 +20,7 @@ import (
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -289,6 +290,8 @@ func (m *move) connect() error {
 // remove deletes the keys unless a watched key has changed, and reports whether none has.
 func (m *move) remove(keys [][]byte, watch *engine.Watch, t *engine.Ticket) (done bool, err error) {
 	m.reply.Buf = m.reply.Buf[:0]
+	t.As = log.CommandNamed("MIGRATE")
+	defer func() { t.As = log.NoCommand }()
 	done = m.eng.Exec(m.local, []engine.Queued{queued("del", keys...)}, watch, t, nil)
 	return done, m.failure()
 }

@@ -106,6 +106,20 @@ func (m *Map) Primary(group string) (replgroup.Peer, bool) {
 	return replgroup.Peer{}, false
 }
 
+// NeedsOlderFormat is replgroup.Record.NeedsOlderFormat for all groups. After a move, nodes read
+// the past of their slots in the logs of other groups. m may be nil.
+func (m *Map) NeedsOlderFormat(format int) string {
+	if m == nil {
+		return "the topology of the cluster is not known yet"
+	}
+	for _, g := range m.Topology.Groups {
+		if why := m.Records[g.Name].NeedsOlderFormat(format); why != "" {
+			return why
+		}
+	}
+	return ""
+}
+
 // CanMove returns nil if a group can take part in a move. A node without cluster-enabled could not
 // serve a part of the slots.
 func (m *Map) CanMove(group string) error {

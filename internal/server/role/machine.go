@@ -76,6 +76,7 @@ func New(o Options) *Machine {
 	m.history.Store(&history{id: NewID()})
 	m.fromRedis = fromredis.NewReplica(m.eng, m.log)
 	m.replicas = replica.NewPrimary(m.eng, m.eng.FS(), m.historyID, m.refresh)
+	m.replicas.Logger = m.log
 	if err := m.replicas.LoadStreams(); err != nil {
 		m.log.Warn("replication: can't read the saved positions of Redis replicas: they need a full copy", "error", err)
 	}
@@ -136,6 +137,7 @@ func (m *Machine) startLink(o *replica.Options) error {
 	// Clients get READONLY before the engine itself begins to refuse their writes.
 	m.setReadOnly(true)
 	primary := Addr{o.Host, o.Port}
+	o.OldFormat = func() bool { return m.replicas.ReplicasNeedOldFormat(m.opt.Timeout()) != "" }
 	link, err := replica.Start(*o)
 	if err != nil {
 		m.setReadOnly(m.eng.IsReplica())
@@ -193,6 +195,9 @@ func (m *Machine) becomePrimary() error {
 	m.log.Info("replication: this server is no longer a replica: a new generation has begun")
 	return nil
 }
+
+// NeedsOldFormat returns why replicas need the old format of the log, or "". It waits for nothing.
+func (m *Machine) NeedsOldFormat() string { return m.replicas.NeedsOldFormat(m.opt.Timeout()) }
 
 // Tick does the periodic work. It closes the links of silent replicas, and forgets Redis replicas
 // that have been away for backlogTTL, unless that is 0.

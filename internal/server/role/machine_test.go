@@ -116,7 +116,7 @@ func (n *node) answer(ctx context.Context, conn net.Conn, link **replica.Link, a
 	document := func(b []byte, err error) error { w.Bulk(b); return err }
 	switch strings.ToUpper(string(args[0])) {
 	case "REPL.HELLO":
-		knows := replica.Capabilities{Databases: true, Authors: true}
+		knows := replica.Capabilities{Databases: true, Authors: true, Commands: true}
 		k, hello, err := n.replicas.Hello(args, "", knows, func() { _ = conn.Close() })
 		*link = k
 		return document(hello, err)
