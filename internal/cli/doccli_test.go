@@ -35,7 +35,7 @@ may have any host name. With the system's CAs it must have the host name in the 
 | flags that choose data or its target, such as --since, --client, --prefix, --db, --from and --to | exit code 2, and the error names the flag |
 | flags that say how a tool works: --addr, login and TLS, switches, --format, --parts, --shards, those of ping, snapshot prune and bench | the last value counts, with a warning |
 | flags of the relay | the last value counts, with a warning; a second --to is refused |
-| flags of the server | the last value counts, as in Redis |
+| flags of the server | the last value counts, as in Redis; --save and --user add up |
 `
 
 // TestCLIDoc compares docs/cli.md with the help of every command. REWRITE=1 writes the page.

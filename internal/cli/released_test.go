@@ -10,12 +10,14 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // TestReleasedCommandLines runs right, wrong and odd command lines. Each must end as it does in the
 // released version. The head of the file explains its lines.
 func TestReleasedCommandLines(t *testing.T) {
+	tier.Long(t)
 	table, err := os.ReadFile("testdata/released-lines.txt")
 	if err != nil {
 		t.Fatal(err)

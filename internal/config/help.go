@@ -13,9 +13,9 @@ const Usage = `Usage: kevy [serve] [flags]
 
 Runs the server. A setting can be given as a flag, as an environment variable (KEVY_TCP_KEEPALIVE=60), or
 in the file that --config names (tcp_keepalive = 60). The first of these wins. Of a repeated flag the last
-value counts. Values of several words need no quotes: --save 900 1 300 10. FILE is a redis.conf, which
-takes the place of the other file. Most parameters of Redis that are not listed are accepted and reported,
-but have no effect.
+value counts, but --save and --user add up. Values of several words need no quotes: --save 900 1 300 10.
+FILE is a redis.conf, which takes the place of the other file. Most parameters of Redis that are not
+listed are accepted and reported, but have no effect.
 `
 
 // subject is a heading of the help and of docs/configuration.md, with its settings.
