@@ -13,14 +13,14 @@ func TestWrites(t *testing.T) {
 	p := live(t, 1, 0)
 	defer p.s.Close()
 	const frames, spans = 60_000, 4
-	begin := p.s.Clock.MS + 1
+	begin := p.s.Clock.Now() + 1
 	for i := range frames {
 		if i%100 == 0 {
-			p.s.Clock.MS++
+			p.s.Clock.Advance(1)
 		}
 		p.s.Do("INCR n")
 	}
-	end := p.s.Clock.MS
+	end := p.s.Clock.Now()
 
 	for _, tc := range []struct {
 		from, to int64
@@ -51,17 +51,17 @@ func TestWrites(t *testing.T) {
 func TestWritesAroundPause(t *testing.T) {
 	p := live(t, 1, 0)
 	defer p.s.Close()
-	p.s.Clock.MS++
-	begin := p.s.Clock.MS
+	p.s.Clock.Advance(1)
+	begin := p.s.Clock.Now()
 	for range 100 {
 		p.s.Do("INCR early")
 	}
-	p.s.Clock.MS += 999
+	p.s.Clock.Advance(999)
 	for range 51_000 {
 		p.s.Do("INCR late")
 	}
 
-	w, err := p.open().Writes(history.WritesQuery{FromMS: begin, ToMS: p.s.Clock.MS, Spans: 10})
+	w, err := p.open().Writes(history.WritesQuery{FromMS: begin, ToMS: p.s.Clock.Now(), Spans: 10})
 	if err != nil || !w.Sampled {
 		t.Fatalf("%+v, %v", w, err)
 	}

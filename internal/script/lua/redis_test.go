@@ -1,10 +1,15 @@
 package lua
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/tier"
+)
 
 // TestIsRedis runs programs whose results Redis 8.6 gives so. Those of lua5.1 can differ: the Lua
 // in Redis hashes strings in another way.
 func TestIsRedis(t *testing.T) {
+	tier.NoRace(t, "the compiler then swaps operands, which changes the sign of NaN + NaN")
 	for _, c := range [][2]string{
 		{
 			`return select(2, pcall(math.fmod, false, 'abc')), select(2, pcall(math.mod, nil, {})), select(2, pcall(math.atan2, {}, {}))`,
