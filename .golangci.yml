@@ -94,12 +94,12 @@ linters:
     rules:
       - path: _test\.go
         linters: [errcheck, errorlint, unparam, forbidigo]
-      - path: internal/testkit/|test/e2e/
+      - path: internal/testkit/|test/e2e/|test/clients/
         linters: [errcheck]
       # Redis's own error texts
       - path: internal/(acl|config|command|server|feed)/
         text: ST1005|error-strings
-      - path: cmd/|internal/(cli|daemon)/
+      - path: cmd/|internal/(cli|daemon)/|examples/|test/clients/
         linters: [forbidigo]
 
 formatters:

@@ -1,8 +1,8 @@
 # make          builds ./kevy
 # make dist     writes binaries, a Debian package and a container image into dist/ (docs/deploy.md)
 # make profile  measures which code is hot, for the compiler
-# make test     every test, long ones too, under the race detector
 # make ci       the whole gate, as CI runs it (installs Debian packages, needs root)
+# make soak     the long forms of the gate's tests, which take hours
 GO ?= go
 
 # How long the tests below run. ORACLE_TIME=2h make oracle changes it for one run.
@@ -16,11 +16,18 @@ RELAY_KILLS ?= 50
 FAILOVERS ?= 200
 LOAD_TIME ?= $(if $(BENCH_SHORT),5s,1h)
 FUZZ_TIME ?= 60s
+# The seed of the random tests. With 0 each run picks a new one, and prints it.
+SEED ?= 0
 # Which architecture of Linux make dist builds for. Without it: all, and macOS too.
 ARCH ?=
 
 .PHONY: all build dist profile test lint fuzz oracle kill pitr relay relay-kill tour drill clients examples packages bench compare ci clean
-.PHONY: failover failover-long failover-random failover-resume failover-load cluster-long
+.PHONY: failover failover-long failover-random failover-resume failover-load cluster-long vet cross sweeps soak
+
+MODULES = . test/relay test/failover $(patsubst %/go.mod,%,$(wildcard examples/*/go.mod test/clients/*/go.mod))
+
+# $(call each_module,COMMAND) runs the command in every module, also after it has failed in one.
+each_module = @failed=0; for module in $(MODULES); do echo "$$module: $(1)"; (cd $$module && $(1)) || failed=1; done; exit $$failed
 
 all: build
 
@@ -39,28 +46,51 @@ dist:
 packages: dist
 	bash test/packages/run
 
-test:
-	TESTS=all $(GO) test -race -timeout 60m $(PACKAGES)
+vet:
+	$(call each_module,$(GO) vet ./...)
 
-lint:
+lint: vet
 	@test -z "$$(gofmt -l .)" || { gofmt -l .; exit 1; }
-	$(GO) vet ./...
-	golangci-lint run
-	cd test/relay && golangci-lint run
-	cd test/failover && golangci-lint run
+	$(call each_module,golangci-lint run)
+
+# the compiler and go vet for other platforms; the gate only checks the types (test/platforms)
+cross:
+	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
+	GOOS=linux GOARCH=arm64 $(GO) vet ./...
+	GOOS=freebsd GOARCH=amd64 $(GO) build ./...
+
+# The targets run one at a time, and all of them run. They need what make ci installs, and root.
+soak:
+	$(MAKE) -j 1 --keep-going cross test sweeps oracle kill pitr relay-kill failover-long failover-random cluster-long fuzz
+
+# every test, long ones too, under the race detector
+test:
+	TESTS=all $(GO) test -race -timeout 2h $(PACKAGES)
+
+# the tests that have a flag for their size, with more crashes, damage, seeds and cases
+sweeps:
+	TESTS=all $(GO) test -count=1 -timeout 1h ./log -log.crashes 3000
+	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/engine -storm 6000
+	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/history -flips 2000
+	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/history/archive -flips 2000 -archive.stride 1
+	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/replgroup -cluster.seeds 300
+	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/script/lua -lua.cases 100000
+	$(GO) test -count=1 -timeout 1h ./test/e2e/replication -run TestSentinel -sentinel.kills 50
+	$(GO) test -count=1 -timeout 1h ./test/e2e/smalldisk -run TestSmallDisk -smalldisk.time 10m
 
 # random commands and scripts on kevy and on redis-server, whose replies are compared
 oracle:
-	$(GO) test ./internal/testkit/oracle -count=1 -timeout 3h -run 'Stream|Scripts' -oracle.time $(ORACLE_TIME) -v
+	$(GO) test ./internal/testkit/oracle -count=1 -timeout 3h -run 'Stream|Scripts' -oracle.time $(ORACLE_TIME) \
+		-oracle.seed $(SEED) -v
 
 # SIGKILL under load, so many rounds for each appendfsync policy
 kill:
-	TESTS=all $(GO) test ./test/e2e/killloop -count=1 -timeout 60m -kill.rounds $(KILL_ROUNDS) -v
+	TESTS=all $(GO) test ./test/e2e/killloop -count=1 -timeout 60m -kill.rounds $(KILL_ROUNDS) -kill.seed $(SEED) -v
 
 # restores to recorded cursors and times of a server under load
 pitr:
 	TESTS=all $(GO) test ./test/e2e/pitr -count=1 -timeout 2h -pitr.time $(PITR_TIME) -pitr.points $(PITR_POINTS) \
-		-pitr.past $(PITR_POINTS) -v
+		-pitr.past $(PITR_POINTS) -pitr.seed $(SEED) -v
 
 # the relay with a server for each sink (CONTRIBUTING.md lists them), and a short kill test for each
 relay:
@@ -69,7 +99,7 @@ relay:
 # the long kill test of the relay, with a new seed; PACKAGES=./postgres runs it for one sink
 relay-kill:
 	$(GO) -C test/relay test -count=1 -timeout 3h -p 1 -parallel 1 -run TestKill -v $(PACKAGES) \
-		-kill.changes $(RELAY_CHANGES) -kill.kills $(RELAY_KILLS) -kill.seed 0
+		-kill.changes $(RELAY_CHANGES) -kill.kills $(RELAY_KILLS) -kill.seed $(SEED)
 
 # replica groups in network namespaces, under kills, pauses, partitions, stuck disks and wrong clocks; needs root.
 # Also a cluster that grows and shrinks, with a failure at each step of a move
@@ -78,12 +108,12 @@ failover:
 
 # the same with full sizes and times, and a new seed
 failover-long:
-	$(GO) -C test/failover test -count=1 -timeout 2h -parallel 2 -failover.long -failover.gusts 300 -failover.seed 0
+	$(GO) -C test/failover test -count=1 -timeout 2h -parallel 2 -failover.long -failover.gusts 300 -failover.seed $(SEED)
 
 # random failovers under load, with a consumer of the feed and a relay
 failover-random:
 	$(GO) -C test/failover test -count=1 -timeout 2h -run TestRandomFailovers -v \
-		-failover.long -failover.count $(FAILOVERS) -failover.seed 0
+		-failover.long -failover.count $(FAILOVERS) -failover.seed $(SEED)
 
 # how long writes pause after a kill of the primary, with few keys and with 10M keys
 failover-resume:
@@ -96,7 +126,7 @@ failover-load:
 # the cluster with every failure at every step of a move, restores to 50 random times, and a new seed
 cluster-long:
 	$(GO) -C test/failover test -count=1 -timeout 1h -parallel 1 -run 'TestCluster|TestCheckCatchesABrokenMove' -v \
-		-failover.long -failover.seed 0
+		-failover.long -failover.seed $(SEED)
 
 fuzz:
 	bash .ci/fuzz $(FUZZ_TIME)

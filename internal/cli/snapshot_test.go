@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -16,17 +15,9 @@ import (
 	"github.com/kevydb/kevy/snapshot"
 )
 
-// kevy runs one command line in this process, or with the binary that TESTKIT_KEVY names.
+// kevy runs one command line in this process.
 func kevy(args ...string) (code int, out, errs string) {
 	var o, e bytes.Buffer
-	if binary := os.Getenv("TESTKIT_KEVY"); binary != "" {
-		cmd := exec.Command(binary, args...)
-		cmd.Stdout, cmd.Stderr = &o, &e
-		if err := cmd.Run(); cmd.ProcessState == nil {
-			panic(err) // it did not start
-		}
-		return cmd.ProcessState.ExitCode(), o.String(), e.String()
-	}
 	code = run(args, &o, &e)
 	return code, o.String(), e.String()
 }

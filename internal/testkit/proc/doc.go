@@ -6,5 +6,5 @@
 //	func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
 //
 // TESTKIT_KEVY names a binary to use instead of building one; TESTKIT_RACE=1 builds it with the
-// race detector.
+// race detector. The gate builds one binary of each kind, and passes it in TESTKIT_KEVY.
 package proc
