@@ -209,6 +209,9 @@ func TestFeedTailWithoutFollow(t *testing.T) {
 
 func TestFeedTailOfReleases(t *testing.T) {
 	for _, release := range proc.Releases {
+		if release.Groups { // it has FEED.FOLLOW, so its shards are not read one by one
+			continue
+		}
 		s, err := proc.StartBinary(release.Build(t), t.TempDir(), "--shards", "2")
 		if err != nil {
 			t.Fatal(err)
