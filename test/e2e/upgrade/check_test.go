@@ -171,17 +171,32 @@ func (w *writer) pastLog(t *testing.T, n *group.Node) changes {
 	return all
 }
 
-// wantUndo undoes all changes since the state. The owners must then have the keys of the state.
+// wantUndo undoes one command since the state, and then all changes. The owners must then have the
+// keys of the state.
 func (s *state) wantUndo(t *testing.T, at *group.Node, of owners) {
 	t.Helper()
-	tool(t, at.Binary, "undo", "--addr", at.Addr(), "--since", s.time, "--yes")
+	undo := []string{"undo", "--addr", at.Addr(), "--since", s.time, "--yes"}
+	tool(t, at.Binary, slices.Concat(undo, []string{"--command", "SADD"})...)
+	for w := range s.digests {
+		size := func(command, key string) (now, then string) {
+			return ask(of(w)[0], w.db, command, w.prefix+key).Text(), strconv.Itoa(len(s.changes[w.db+" "+w.prefix+key]))
+		}
+		wait.For(t, "the undo of each SADD", func() bool { now, then := size("SCARD", "set"); return now == then })
+		if now, then := size("HLEN", "hash"); now == then {
+			t.Errorf("the undo of SADD has also undone the HSETs of %s", w.name())
+		}
+	}
+
+	tool(t, at.Binary, undo...)
 	s.wantKeys(t, of)
 }
 
 // single prepares a server that is in no group, and keeps its port over restarts.
 func single(t *testing.T, binary string, flags ...string) *group.Node {
 	t.Helper()
-	flags = append([]string{"--cluster-nodes", "", "--shards", strconv.Itoa(shards)}, flags...)
+	flags = append([]string{
+		"--cluster-nodes", "", "--shards", strconv.Itoa(shards), "--repl-timeout", strconv.Itoa(replTimeout),
+	}, flags...)
 	return group.New(t, group.Options{Hosts: []proc.Host{proc.Loopback}, Binary: binary, Flags: flags}).Nodes[0]
 }
 

@@ -211,6 +211,8 @@ func upgrade(t *testing.T, release proc.Release, old, now string) {
 		}
 	}
 	n.write(4)
+	n.do("CONFIG SET data-format %s", newFormat)
+	n.write(5)
 	keys = n.digests()
 	n.stop()
 	restored(archive).wantDigests("the continued archive", keys)

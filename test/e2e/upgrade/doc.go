@@ -8,5 +8,5 @@
 //   - rolling_test.go: upgrades under load, by the steps of the manual.
 //
 // The last two write with the clients of load_test.go, read with the consumers of consumer_test.go,
-// and compare both with the nodes in check_test.go.
+// and compare both with the nodes in check_test.go. format_test.go checks when the format changes.
 package upgrade

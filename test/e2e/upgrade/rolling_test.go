@@ -18,6 +18,7 @@ import (
 type rolling struct {
 	t        *testing.T
 	now      string // today's binary
+	nodes    []*group.Node
 	load     *load
 	relay    *relay
 	follower *follower // nil in a cluster
@@ -29,7 +30,7 @@ func nodeFlags(archive string) []string {
 	return []string{
 		"--cluster-failover-time", "2s", "--shards", strconv.Itoa(shards), "--archive-url", archive,
 		"--archive-interval", "500ms", "--log-segment-size", "64kb", "--log-seal-after", "0", "--log-keep-time", "1h",
-		"--shutdown-timeout", "25",
+		"--shutdown-timeout", "25", "--repl-timeout", strconv.Itoa(replTimeout),
 	}
 }
 
@@ -48,6 +49,7 @@ func (r *rolling) passed(n *group.Node, step string) {
 	if r.follower != nil {
 		r.follower.read(n)
 	}
+	r.wantOldFormat()
 	r.t.Logf("node %s %s", n.Name, step)
 }
 
@@ -101,6 +103,9 @@ func (r *rolling) crash(n *group.Node) {
 	r.handOver(n)
 	n.Kill()
 	r.passed(n.Group().WaitPrimary(), "has taken over")
+	if n.Binary != r.now {
+		r.outlastTimeout() // an old node counts also while it is down
+	}
 	n.Start()
 	waitHealthy(n)
 	r.passed(n, "is back")
@@ -114,7 +119,7 @@ func TestRollingGroup(t *testing.T) {
 		g := group.Start(t, group.Options{Binary: old, Flags: nodeFlags(archive)})
 		last, owners := g.WaitInSync(), always(g.Nodes...)
 		first, second := g.Others(last)[0], g.Others(last)[1]
-		r := &rolling{t: t, now: now, relay: startRelay(t, old, g.Nodes...), follower: newFollower(t, last)}
+		r := &rolling{t: t, now: now, nodes: g.Nodes, relay: startRelay(t, old, g.Nodes...), follower: newFollower(t, last)}
 		r.load = startLoad(t, addresses(g.Nodes, (*group.Node).Addr), addresses(g.Nodes, (*group.Node).PrimaryAddr))
 		before := r.load.settle(owners)
 		r.load.start()
@@ -131,6 +136,10 @@ func TestRollingGroup(t *testing.T) {
 		r.crash(last)
 		r.handOver(last)
 		r.upgrade(last)
+
+		// The upgraded group changes its format, and fails over in the new one.
+		r.load.waitNewFormat(g.Nodes...)
+		r.handOver(last)
 
 		after := r.load.settle(owners)
 		after.wantRelayed(r.relay)
@@ -157,7 +166,7 @@ func TestRollingCluster(t *testing.T) {
 		archive := "file://" + t.TempDir()
 		c := group.StartCluster(t, group.Options{Binary: old, Flags: nodeFlags(archive)})
 		g1, g2, owners := c.Groups[0], c.AddGroup("g2", 3), ownersIn(c)
-		r := &rolling{t: t, now: now, relay: startRelay(t, old, g1.Nodes...)}
+		r := &rolling{t: t, now: now, nodes: c.Nodes(), relay: startRelay(t, old, g1.Nodes...)}
 		r.load = startLoad(t, addresses(c.Nodes(), (*group.Node).Addr))
 		before := r.load.settle(owners)
 		r.load.start()
@@ -169,6 +178,7 @@ func TestRollingCluster(t *testing.T) {
 
 		// The old relay and the old tool work with the upgraded group, whose nodes run etcd.
 		r.upgradeGroup(g1)
+		r.outlastTimeout()
 		move(old, "rebalance")
 		wantSlots(c, lowSlots, highSlots)
 		mixed := r.load.settle(owners)
@@ -189,6 +199,7 @@ func TestRollingCluster(t *testing.T) {
 		r.handOver(last)
 		r.upgrade(second)
 		r.upgrade(last)
+		r.load.waitNewFormat(c.Nodes()...)
 
 		after := r.load.settle(owners)
 		wantSlots(c, lowSlots, highSlots)
@@ -219,8 +230,9 @@ func TestRollingPair(t *testing.T) {
 		primary := configured("")
 		replica := configured(fmt.Sprintf("replicaof = \"%s %d\"\n", proc.Loopback.IP(), primary.Port))
 		waitLinked(replica)
-		r := &rolling{t: t, now: now, relay: startRelay(t, old, primary, replica), follower: newFollower(t, primary)}
-		r.load = startLoad(t, []string{primary.Addr(), replica.Addr()})
+		both := []*group.Node{replica, primary}
+		r := &rolling{t: t, now: now, nodes: both, relay: startRelay(t, old, both...), follower: newFollower(t, primary)}
+		r.load = startLoad(t, addresses(both, (*group.Node).Addr))
 		upgrade := func(n *group.Node) {
 			n.Stop()
 			n.Binary = now
@@ -233,12 +245,17 @@ func TestRollingPair(t *testing.T) {
 		primary.Must("FAILOVER")
 		waitLinked(primary)
 		r.passed(primary, "follows its former replica")
+		r.outlastTimeout()
 		primary.Must("CONFIG", "REWRITE")
 		replica.Must("CONFIG", "REWRITE")
 		upgrade(primary)
+
+		// The old relay reads a log in the new format.
+		r.load.waitNewFormat(both...)
+		r.relay.advance(r.load)
 		r.upgradeRelay()
 
-		after := r.load.settle(always(replica, primary))
+		after := r.load.settle(always(both...))
 		after.wantRelayed(r.relay)
 		r.follower.read(primary)
 		must(t, r.follower.changes.compare(after.changes))

@@ -33,6 +33,7 @@ func TestStoppedServer(t *testing.T) {
 		before.wantKeys(t, always(n))
 		r.start(now)
 		l.start()
+		l.waitNewFormat(n)
 
 		after := l.settle(always(n))
 		after.wantRelayed(r)
@@ -106,6 +107,7 @@ func TestStoppedCluster(t *testing.T) {
 		early.start(now)
 		late.start(now)
 		l.start()
+		l.waitNewFormat(first, second)
 		continued := l.settle(owners)
 		followers[0].read(first)
 		followers[1].read(second)
