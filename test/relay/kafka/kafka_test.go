@@ -1,7 +1,6 @@
 package kafka_test
 
 import (
-	"errors"
 	"fmt"
 	"os/exec"
 	"slices"
@@ -16,76 +15,28 @@ import (
 	"github.com/kevydb/kevy/internal/relay/sink"
 	"github.com/kevydb/kevy/internal/relay/sink/kafka"
 	"github.com/kevydb/kevy/internal/relay/sink/sinktest"
+	"github.com/kevydb/kevy/test/relay/trial"
 )
 
 // The relay of these tests is called "shop", and so is its topic.
 const name, positionTopic = "shop", "kevy-relay.shop"
 
-func target(t testing.TB, url string, emit sink.Emit) sink.Target {
-	return (&sinktest.Destination{URL: url}).Target(t, name, emit)
-}
-
-func open(t testing.TB, to sink.Target) sink.Sink {
+func open(t testing.TB, url string, emit sink.Emit) *trial.Relay {
 	t.Helper()
-	s, err := kafka.Kind.Open(to)
-	check(t, err)
-	t.Cleanup(func() { _ = s.Close() })
-	return s
+	return trial.Open(t, kafka.Kind, url, name, emit, nil)
 }
 
 // claim starts a relay, which must find this position.
-func (b *brokers) claim(t testing.TB, emit sink.Emit, want string) sink.Sink {
+func (b *brokers) claim(t testing.TB, emit sink.Emit, want string) *trial.Relay {
 	t.Helper()
-	s := open(t, target(t, b.url(""), emit))
-	reclaim(t, s, want)
-	return s
-}
-
-func reclaim(t testing.TB, s sink.Sink, want string) {
-	t.Helper()
-	if got, err := s.Claim(t.Context()); err != nil || got != want {
-		t.Fatalf("Claim returned %q, %v; want %q", got, err, want)
-	}
-}
-
-func commit(t testing.TB, s sink.Sink, position string, events ...sink.Event) {
-	t.Helper()
-	check(t, s.Commit(t.Context(), events, position))
-}
-
-// wantError checks the class of an error, which is nil for a temporary one, and its text.
-func wantError(t testing.TB, err, class error, text string) {
-	t.Helper()
-	ok := err != nil && strings.Contains(err.Error(), text)
-	for _, c := range []error{sink.ErrFenced, sink.ErrRejected, sink.ErrPermanent} {
-		ok = ok && errors.Is(err, c) == errors.Is(class, c)
-	}
-	if !ok {
-		t.Fatalf("got %v; want the class %v and %q", err, class, text)
-	}
-}
-
-// wantRefusal checks that neither Check nor Claim accepts the target.
-func wantRefusal(t testing.TB, to sink.Target, class error, text string) {
-	t.Helper()
-	_, err := open(t, to).Check(t.Context())
-	wantError(t, err, class, text)
-	_, err = open(t, to).Claim(t.Context())
-	wantError(t, err, class, text)
-}
-
-func sets(m *sinktest.Maker, n int) (events []sink.Event) {
-	for i := range n {
-		events = append(events, m.Set(0, fmt.Sprint("key:", i), "v"))
-	}
-	return events
+	return open(t, b.url(""), emit).MustClaim(want)
 }
 
 // leaveOpen makes a commit fail after the brokers have its records.
-func (b *brokers) leaveOpen(t testing.TB, s sink.Sink, events []sink.Event) {
+func (b *brokers) leaveOpen(t testing.TB, s *trial.Relay, events []sink.Event) {
 	t.Helper()
 	b.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.EndTxn}, Err: kerr.UnknownServerError})
-	wantError(t, s.Commit(t.Context(), events, "never committed"), nil, "UNKNOWN_SERVER_ERROR")
+	trial.WantError(t, s.Sink.Commit(t.Context(), events, "never committed"), nil, "UNKNOWN_SERVER_ERROR")
 }
 
 // kcat reads a topic with librdkafka, and returns a line for each record.
@@ -107,10 +58,10 @@ func (b *brokers) kcat(t testing.TB, topic, isolation, format string) []string {
 
 func TestLayout(t *testing.T) {
 	b, m := start(t), &sinktest.Maker{Emit: sink.Documents}
-	s := open(t, target(t, b.url("partitions=1"), sink.Documents))
-	reclaim(t, s, "")
+	s := open(t, b.url("partitions=1"), sink.Documents)
+	s.MustClaim("")
 	put, reset := m.Set(2, "user:1", "Ada"), m.Reset(2)
-	commit(t, s, "p1", put, reset, m.Delete(2, "user:1"))
+	s.MustCommit("p1", put, reset, m.Delete(2, "user:1"))
 
 	const headers = "ce_specversion=1.0,ce_id=%d-385907002064613-%d-0,ce_source=/kevy/shop,ce_type=kevy.%s," +
 		"ce_time=2026-12-26T10:59:37.%dZ"
@@ -134,13 +85,13 @@ func TestLayout(t *testing.T) {
 func TestOnlyReadCommittedIsExact(t *testing.T) {
 	b, m := start(t), &sinktest.Maker{}
 	first := b.claim(t, sink.Changes, "")
-	commit(t, first, "p1", sets(m, 60)...)
-	again := sets(m, 50)
+	first.MustCommit("p1", trial.Sets(m, 60)...)
+	again := trial.Sets(m, 50)
 	b.leaveOpen(t, first, again)
-	if got, err := open(t, target(t, b.url(""), sink.Changes)).Check(t.Context()); err != nil || got != "p1" {
+	if got, err := open(t, b.url(""), sink.Changes).Sink.Check(t.Context()); err != nil || got != "p1" {
 		t.Fatalf("Check during an open transaction returned %q, %v", got, err)
 	}
-	commit(t, b.claim(t, sink.Changes, "p1"), "p2", again...)
+	b.claim(t, sink.Changes, "p1").MustCommit("p2", again...)
 
 	for isolation, want := range map[string]int{"read_committed": 110, "read_uncommitted": 160} {
 		if got := len(b.kcat(t, name, isolation, "%k")); got != want {
@@ -152,11 +103,11 @@ func TestOnlyReadCommittedIsExact(t *testing.T) {
 func TestPositionBehindManyAbortedTransactions(t *testing.T) {
 	b, m := start(t), &sinktest.Maker{}
 	s := b.claim(t, sink.Changes, "")
-	commit(t, s, "p1")
-	commit(t, s, "p2")
+	s.MustCommit("p1")
+	s.MustCommit("p2")
 	for range 50 {
-		b.leaveOpen(t, s, sets(m, 1))
-		reclaim(t, s, "p2")
+		b.leaveOpen(t, s, trial.Sets(m, 1))
+		s.MustClaim("p2")
 	}
 	b.Compact()
 	b.claim(t, sink.Changes, "p2")
@@ -165,8 +116,8 @@ func TestPositionBehindManyAbortedTransactions(t *testing.T) {
 func TestCloseAbortsTheOpenTransaction(t *testing.T) {
 	b := start(t)
 	s := b.claim(t, sink.Changes, "")
-	b.leaveOpen(t, s, sets(&sinktest.Maker{}, 20))
-	check(t, s.Close())
+	b.leaveOpen(t, s, trial.Sets(&sinktest.Maker{}, 20))
+	check(t, s.Sink.Close())
 	for _, p := range b.PartitionInfos(name) {
 		if p.HighWatermark == 0 || p.LastStableOffset != p.HighWatermark {
 			t.Errorf("consumers of partition %d wait at offset %d of %d", p.Partition, p.LastStableOffset, p.HighWatermark)
@@ -181,7 +132,7 @@ func TestCloseAbortsTheOpenTransaction(t *testing.T) {
 func TestEpochEndsWithoutANewRelay(t *testing.T) {
 	b, m := start(t), &sinktest.Maker{}
 	s := b.claim(t, sink.Changes, "")
-	commit(t, s, "p1", sets(m, 5)...)
+	s.MustCommit("p1", trial.Sets(m, 5)...)
 
 	client := b.client(t)
 	defer client.Close()
@@ -190,9 +141,9 @@ func TestEpochEndsWithoutANewRelay(t *testing.T) {
 	_, err := req.RequestWith(t.Context(), client)
 	check(t, err)
 
-	wantError(t, s.Commit(t.Context(), sets(m, 5), "p2"), nil, "INVALID_PRODUCER_EPOCH")
-	reclaim(t, s, "p1")
-	commit(t, s, "p2", sets(m, 5)...)
+	trial.WantError(t, s.Sink.Commit(t.Context(), trial.Sets(m, 5), "p2"), nil, "INVALID_PRODUCER_EPOCH")
+	s.MustClaim("p1")
+	s.MustCommit("p2", trial.Sets(m, 5)...)
 }
 
 // TestOldRelayReconnectsDuringATakeover lets a new relay claim the name after the old one has seen
@@ -210,15 +161,15 @@ func TestOldRelayReconnectsDuringATakeover(t *testing.T) {
 		}
 		return nil, nil, false
 	})
-	go func() { _, err := old.Claim(t.Context()); result <- err }()
+	go func() { _, err := old.Sink.Claim(t.Context()); result <- err }()
 	<-arrived
 	s := b.claim(t, sink.Changes, "")
 	close(proceed)
-	wantError(t, <-result, sink.ErrFenced, "")
+	trial.WantError(t, <-result, sink.ErrFenced, "")
 
-	wantError(t, s.Commit(t.Context(), sets(m, 5), "p1"), nil, "INVALID_PRODUCER_EPOCH")
-	reclaim(t, s, "")
-	commit(t, s, "p1", sets(m, 5)...)
+	trial.WantError(t, s.Sink.Commit(t.Context(), trial.Sets(m, 5), "p1"), nil, "INVALID_PRODUCER_EPOCH")
+	s.MustClaim("")
+	s.MustCommit("p1", trial.Sets(m, 5)...)
 }
 
 // TestNoCommitAfterTheLibraryChangesTheEpoch makes a broker say that it has forgotten the producer.
@@ -226,7 +177,7 @@ func TestOldRelayReconnectsDuringATakeover(t *testing.T) {
 func TestNoCommitAfterTheLibraryChangesTheEpoch(t *testing.T) {
 	b, m := start(t), &sinktest.Maker{}
 	s := b.claim(t, sink.Changes, "")
-	commit(t, s, "p1", sets(m, 20)...)
+	s.MustCommit("p1", trial.Sets(m, 20)...)
 	b.ControlKey(int16(kmsg.Produce), func(r kmsg.Request) (kmsg.Response, error, bool) {
 		resp := r.ResponseKind().(*kmsg.ProduceResponse)
 		for _, topic := range r.(*kmsg.ProduceRequest).Topics {
@@ -243,8 +194,8 @@ func TestNoCommitAfterTheLibraryChangesTheEpoch(t *testing.T) {
 		}
 		return resp, nil, true
 	})
-	wantError(t, s.Commit(t.Context(), sets(m, 20), "p2"), nil, "the epoch has changed")
-	reclaim(t, s, "p1")
+	trial.WantError(t, s.Sink.Commit(t.Context(), trial.Sets(m, 20), "p2"), nil, "the epoch has changed")
+	s.MustClaim("p1")
 	if got := len(b.records(t, name)); got != 20 {
 		t.Errorf("got %d records, want 20", got)
 	}
@@ -267,7 +218,7 @@ func TestBusyCluster(t *testing.T) {
 			s := b.claim(t, sink.Changes, "")
 			notReady(kerr.ConcurrentTransactions, kmsg.Produce)
 			for i := range 5 {
-				commit(t, s, fmt.Sprint("p", i), sets(m, 20)...)
+				s.MustCommit(fmt.Sprint("p", i), trial.Sets(m, 20)...)
 				b.ShufflePartitionLeaders()
 				b.RehashCoordinators()
 			}
@@ -286,16 +237,16 @@ func TestOutboxTopics(t *testing.T) {
 		headers := []sink.Header{{Name: []byte("ce_type"), Value: []byte("order.paid")}, {Name: []byte("a\r\nb")}}
 		return m.Message(0, sink.Message{Topic: topic, Key: []byte("1"), Value: []byte{0xff, 0}, Headers: headers})
 	}
-	commit(t, s, "p1", message("orders"), message("a.b"), message("orders"))
+	s.MustCommit("p1", message("orders"), message("a.b"), message("orders"))
 
 	for _, topic := range []string{
 		"a b", "..", "../x", "a\x00", "é", "a,b", strings.Repeat("x", 250), "a_b",
 		"__consumer_offsets", positionTopic, "kevy-relay.other", "kevy-relay_other",
 	} {
-		err := s.Commit(t.Context(), []sink.Event{message("orders"), message(topic)}, "p2")
-		wantError(t, err, sink.ErrRejected, "topic")
+		err := s.Sink.Commit(t.Context(), []sink.Event{message("orders"), message(topic)}, "p2")
+		trial.WantError(t, err, sink.ErrRejected, "topic")
 	}
-	commit(t, s, "p2", message("orders"))
+	s.MustCommit("p2", message("orders"))
 
 	records := b.records(t, "orders")
 	if len(records) != 3 || b.TopicInfo(name) != nil {
@@ -311,30 +262,30 @@ func TestSizeLimitOfTheTopic(t *testing.T) {
 	b, m := start(t), &sinktest.Maker{}
 	b.configure(t, name, "max.message.bytes", "3000000")
 	large := m.Set(0, "k", strings.Repeat("v", 2_000_000))
-	commit(t, b.claim(t, sink.Changes, ""), "p1", large)
+	b.claim(t, sink.Changes, "").MustCommit("p1", large)
 
 	// A commit is divided into batches that fit.
 	b.configure(t, name, "max.message.bytes", "2000")
 	s := b.claim(t, sink.Changes, "p1")
-	commit(t, s, "p2", sets(m, 500)...)
-	wantError(t, s.Commit(t.Context(), []sink.Event{large}, "p3"), sink.ErrRejected, "max.message.bytes")
+	s.MustCommit("p2", trial.Sets(m, 500)...)
+	trial.WantError(t, s.Sink.Commit(t.Context(), []sink.Event{large}, "p3"), sink.ErrRejected, "max.message.bytes")
 }
 
 func TestCheckCreatesNothing(t *testing.T) {
 	b := start(t, kfake.AllowAutoTopicCreation())
-	_, err := open(t, target(t, b.url(""), sink.Changes)).Check(t.Context())
+	_, err := open(t, b.url(""), sink.Changes).Sink.Check(t.Context())
 	if err != nil || b.TopicInfo(name) != nil || b.TopicInfo(positionTopic) != nil {
 		t.Errorf("Check returned %v, or has created a topic", err)
 	}
-	wantRefusal(t, target(t, b.url("replicas=3"), sink.Changes), nil, "INVALID_REPLICATION_FACTOR")
+	open(t, b.url("replicas=3"), sink.Changes).WantRefusal(nil, "INVALID_REPLICATION_FACTOR")
 }
 
 func TestNameBelongsToOneTopic(t *testing.T) {
 	b := start(t)
 	s := b.claim(t, sink.Changes, "")
-	commit(t, s, "p1")
-	wantRefusal(t, target(t, b.url("topic=other"), sink.Changes), sink.ErrPermanent, "in use for topic shop")
-	commit(t, s, "p2")
+	s.MustCommit("p1")
+	open(t, b.url("topic=other"), sink.Changes).WantRefusal(sink.ErrPermanent, "in use for topic shop")
+	s.MustCommit("p2")
 }
 
 func TestPositionIsNeverLostSilently(t *testing.T) {
@@ -347,9 +298,9 @@ func TestPositionIsNeverLostSilently(t *testing.T) {
 	} {
 		t.Run(text, func(t *testing.T) {
 			b := start(t)
-			commit(t, b.claim(t, sink.Changes, ""), "p1")
+			b.claim(t, sink.Changes, "").MustCommit("p1")
 			spoil(t, b)
-			wantRefusal(t, target(t, b.url(""), sink.Changes), sink.ErrPermanent, text)
+			open(t, b.url(""), sink.Changes).WantRefusal(sink.ErrPermanent, text)
 		})
 	}
 
@@ -357,9 +308,9 @@ func TestPositionIsNeverLostSilently(t *testing.T) {
 	b := start(t)
 	s := b.claim(t, sink.Changes, "")
 	check(t, b.DeleteTopic(positionTopic))
-	_, err := s.Claim(t.Context())
-	wantError(t, err, nil, "the position is missing")
+	_, err := s.Sink.Claim(t.Context())
+	trial.WantError(t, err, nil, "the position is missing")
 	check(t, b.CreateTopic(positionTopic, 2, nil))
-	_, err = s.Claim(t.Context())
-	wantError(t, err, sink.ErrPermanent, "was replaced")
+	_, err = s.Sink.Claim(t.Context())
+	trial.WantError(t, err, sink.ErrPermanent, "was replaced")
 }

@@ -14,21 +14,22 @@ import (
 	"github.com/kevydb/kevy/internal/relay/sink"
 	"github.com/kevydb/kevy/internal/relay/sink/sinktest"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/test/relay/trial"
 )
 
-func (b *brokers) login(t testing.TB, login, mechanism string) sink.Target {
-	return target(t, strings.Replace(b.url("sasl="+mechanism), "//", "//"+login+"@", 1), sink.Changes)
+func (b *brokers) login(t testing.TB, login, mechanism string) *trial.Relay {
+	return open(t, strings.Replace(b.url("sasl="+mechanism), "//", "//"+login+"@", 1), sink.Changes)
 }
 
 // works checks that a relay can do all its work at a new destination.
-func works(t testing.TB, to sink.Target) {
+func works(t testing.TB, to *trial.Relay) {
 	t.Helper()
-	s := open(t, to)
-	_, err := s.Check(t.Context())
+	s := to.Successor()
+	_, err := s.Sink.Check(t.Context())
 	check(t, err)
-	reclaim(t, s, "")
-	commit(t, s, "p1", sets(&sinktest.Maker{}, 5)...)
-	reclaim(t, s, "p1")
+	s.MustClaim("")
+	s.MustCommit("p1", trial.Sets(&sinktest.Maker{}, 5)...)
+	s.MustClaim("p1")
 }
 
 func TestSASL(t *testing.T) {
@@ -40,15 +41,15 @@ func TestSASL(t *testing.T) {
 
 			// kfake closes the connection after a wrong password. Kafka first sends an error.
 			wrong := b.login(t, "ada:wrong", mechanism)
-			_, err := open(t, wrong).Claim(t.Context())
-			wantError(t, err, nil, "check the user and the password")
+			_, err := wrong.Successor().Sink.Claim(t.Context())
+			trial.WantError(t, err, nil, "check the user and the password")
 			b.ControlKey(int16(kmsg.SASLAuthenticate), func(r kmsg.Request) (kmsg.Response, error, bool) {
 				b.KeepControl()
 				resp := r.ResponseKind().(*kmsg.SASLAuthenticateResponse)
 				resp.ErrorCode = kerr.SaslAuthenticationFailed.Code
 				return resp, nil, true
 			})
-			wantRefusal(t, wrong, sink.ErrPermanent, "SASL_AUTHENTICATION_FAILED")
+			wrong.WantRefusal(sink.ErrPermanent, "SASL_AUTHENTICATION_FAILED")
 		})
 	}
 }
@@ -69,15 +70,15 @@ func TestPermissions(t *testing.T) {
 		allow(kmsg.ACLResourceTypeTopic, name, kmsg.ACLOperationCreate),
 		allow(kmsg.ACLResourceTypeTopic, name, kmsg.ACLOperationWrite),
 	}
-	with := func(acls []kfake.ACL) sink.Target {
+	with := func(acls []kfake.ACL) *trial.Relay {
 		b := start(t, kfake.EnableSASL(), kfake.EnableACLs(), kfake.User("PLAIN", "ada", "secret", acls...))
 		return b.login(t, "ada:secret", "plain")
 	}
 	works(t, with(needed))
 	for i := range needed {
-		_, err := open(t, with(slices.Delete(slices.Clone(needed), i, i+1))).Claim(t.Context())
-		wantError(t, err, sink.ErrPermanent, "AUTHORIZATION_FAILED")
-		wantError(t, err, sink.ErrPermanent, needed[i].Name)
+		_, err := with(slices.Delete(slices.Clone(needed), i, i+1)).Sink.Claim(t.Context())
+		trial.WantError(t, err, sink.ErrPermanent, "AUTHORIZATION_FAILED")
+		trial.WantError(t, err, sink.ErrPermanent, needed[i].Name)
 	}
 }
 
@@ -87,12 +88,12 @@ func TestTLS(t *testing.T) {
 	ca, certs := x509.NewCertPool(), []tls.Certificate{cert}
 	ca.AddCert(cert.Leaf)
 	b := start(t, kfake.TLS(&tls.Config{Certificates: certs, ClientCAs: ca, ClientAuth: tls.RequireAndVerifyClientCert}))
-	to := target(t, strings.Replace(b.url(""), "kafka:", "kafka+tls:", 1), sink.Changes)
-	wantRefusal(t, to, sink.ErrPermanent, "unknown authority")
+	to := open(t, strings.Replace(b.url(""), "kafka:", "kafka+tls:", 1), sink.Changes)
+	to.WantRefusal(sink.ErrPermanent, "unknown authority")
 
 	// The broker's alert can be lost when it closes the connection, so the class is not certain.
 	to.TLS = &tls.Config{RootCAs: ca}
-	if _, err := open(t, to).Claim(t.Context()); err == nil {
+	if _, err := to.Successor().Sink.Claim(t.Context()); err == nil {
 		t.Error("Claim works without a client certificate")
 	}
 	to.TLS = &tls.Config{RootCAs: ca, Certificates: certs}

@@ -16,32 +16,33 @@ import (
 	"github.com/kevydb/kevy/internal/relay/sink"
 	"github.com/kevydb/kevy/internal/relay/sink/sinktest"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/test/relay/trial"
 )
 
-func (n *node) login(t testing.TB, login string) sink.Target {
-	return target(t, "nats://"+login+"@"+n.addr, sink.Changes)
+func (n *node) login(t testing.TB, login string) *trial.Relay {
+	return open(t, "nats://"+login+"@"+n.addr, sink.Changes)
 }
 
 // works checks that a relay can do all its work at a new destination.
-func works(t testing.TB, to sink.Target) {
+func works(t testing.TB, to *trial.Relay) {
 	t.Helper()
-	s := open(t, to)
-	reclaim(t, s, "")
-	commit(t, s, "p1", sets(&sinktest.Maker{}, 5)...)
-	if got, err := s.Check(t.Context()); err != nil || got != "p1" {
+	s := to.Successor()
+	s.MustClaim("")
+	s.MustCommit("p1", trial.Sets(&sinktest.Maker{}, 5)...)
+	if got, err := s.Sink.Check(t.Context()); err != nil || got != "p1" {
 		t.Fatalf("Check returned %q, %v", got, err)
 	}
 }
 
 func TestPassword(t *testing.T) {
 	n := start(t, &server.Options{Username: "ada", Password: "p@ss,w/rd", AuthTimeout: 60})
-	wantRefusal(t, n.login(t, "ada:wrong"), sink.ErrPermanent, "Authorization Violation")
+	n.login(t, "ada:wrong").WantRefusal(sink.ErrPermanent, "Authorization Violation")
 	works(t, n.login(t, "ada:p%40ss,w%2Frd"))
 }
 
 func TestToken(t *testing.T) {
 	n := start(t, &server.Options{Authorization: "sesame", AuthTimeout: 60})
-	wantRefusal(t, n.login(t, ":wrong"), sink.ErrPermanent, "Authorization Violation")
+	n.login(t, ":wrong").WantRefusal(sink.ErrPermanent, "Authorization Violation")
 	works(t, n.login(t, ":sesame"))
 }
 
@@ -65,17 +66,17 @@ func newIdentity(t testing.TB, kind nkeys.PrefixByte) (id identity) {
 }
 
 // withFile returns a target with an option that names a file.
-func (n *node) withFile(t testing.TB, option string, content []byte) sink.Target {
+func (n *node) withFile(t testing.TB, option string, content []byte) *trial.Relay {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), option)
 	check(t, os.WriteFile(file, content, 0o600))
-	return target(t, n.url(option+"="+file), sink.Changes)
+	return open(t, n.url(option+"="+file), sink.Changes)
 }
 
 func TestNKey(t *testing.T) {
 	user, stranger := newIdentity(t, nkeys.PrefixByteUser), newIdentity(t, nkeys.PrefixByteUser)
 	n := start(t, &server.Options{Nkeys: []*server.NkeyUser{{Nkey: user.public}}, AuthTimeout: 60})
-	wantRefusal(t, n.withFile(t, "nkey", stranger.seed), sink.ErrPermanent, "Authorization Violation")
+	n.withFile(t, "nkey", stranger.seed).WantRefusal(sink.ErrPermanent, "Authorization Violation")
 	works(t, n.withFile(t, "nkey", user.seed))
 }
 
@@ -95,13 +96,13 @@ func TestCredentialsFile(t *testing.T) {
 		TrustedKeys: []string{operator.public}, AccountResolver: resolver, SystemAccount: system.public, AuthTimeout: 60,
 	})
 
-	userOf := func(issuer identity) sink.Target {
+	userOf := func(issuer identity) *trial.Relay {
 		user := newIdentity(t, nkeys.PrefixByteUser)
 		creds, err := jwt.FormatUserConfig(sign(jwt.NewUserClaims(user.public), issuer), user.seed)
 		check(t, err)
 		return n.withFile(t, "creds", creds)
 	}
-	wantRefusal(t, userOf(newIdentity(t, nkeys.PrefixByteAccount)), sink.ErrPermanent, "Authorization Violation")
+	userOf(newIdentity(t, nkeys.PrefixByteAccount)).WantRefusal(sink.ErrPermanent, "Authorization Violation")
 	works(t, userOf(account))
 }
 
@@ -110,7 +111,7 @@ func TestPermissions(t *testing.T) {
 	needed := []string{
 		"$JS.API.STREAM.INFO.shop", "$JS.API.STREAM.CREATE.shop", "$JS.API.STREAM.MSG.GET.shop", positionSubject, name,
 	}
-	with := func(publish []string, subscribe string) sink.Target {
+	with := func(publish []string, subscribe string) *trial.Relay {
 		permissions := &server.Permissions{
 			Publish:   &server.SubjectPermission{Allow: publish},
 			Subscribe: &server.SubjectPermission{Allow: []string{subscribe}},
@@ -119,14 +120,14 @@ func TestPermissions(t *testing.T) {
 		return start(t, &server.Options{Users: users, AuthTimeout: 60}).login(t, "ada:secret")
 	}
 	works(t, with(needed, "_INBOX.>"))
-	wantRefusal(t, with(needed, "other"), sink.ErrPermanent, "_INBOX")
+	with(needed, "other").WantRefusal(sink.ErrPermanent, "_INBOX")
 	for i, subject := range needed {
-		s := open(t, with(slices.Delete(slices.Clone(needed), i, i+1), "_INBOX.>"))
-		_, err := s.Claim(t.Context())
+		s := with(slices.Delete(slices.Clone(needed), i, i+1), "_INBOX.>")
+		_, err := s.Sink.Claim(t.Context())
 		if err == nil {
-			err = s.Commit(t.Context(), sets(&sinktest.Maker{}, 5), "p1")
+			err = s.Sink.Commit(t.Context(), trial.Sets(&sinktest.Maker{}, 5), "p1")
 		}
-		wantError(t, err, sink.ErrPermanent, `Publish to "`+subject+`"`)
+		trial.WantError(t, err, sink.ErrPermanent, `Publish to "`+subject+`"`)
 	}
 }
 
@@ -135,18 +136,18 @@ func TestTLS(t *testing.T) {
 	check(t, err)
 	ca, certs := x509.NewCertPool(), []tls.Certificate{cert}
 	ca.AddCert(cert.Leaf)
-	secure := func(n *node) sink.Target {
-		return target(t, strings.Replace(n.url(""), "nats:", "nats+tls:", 1), sink.Changes)
+	secure := func(n *node) *trial.Relay {
+		return open(t, strings.Replace(n.url(""), "nats:", "nats+tls:", 1), sink.Changes)
 	}
-	wantRefusal(t, secure(start(t, &server.Options{})), sink.ErrPermanent, "secure connection not available")
+	secure(start(t, &server.Options{})).WantRefusal(sink.ErrPermanent, "secure connection not available")
 
 	config := &tls.Config{Certificates: certs, ClientCAs: ca, ClientAuth: tls.RequireAndVerifyClientCert}
 	to := secure(start(t, &server.Options{TLS: true, TLSVerify: true, TLSConfig: config, TLSTimeout: 60}))
-	wantRefusal(t, to, sink.ErrPermanent, "unknown authority")
+	to.WantRefusal(sink.ErrPermanent, "unknown authority")
 
 	// The server's alert can be lost when it closes the connection, so the class is not certain.
 	to.TLS = &tls.Config{RootCAs: ca}
-	if _, err := open(t, to).Claim(t.Context()); err == nil {
+	if _, err := to.Successor().Sink.Claim(t.Context()); err == nil {
 		t.Error("Claim works without a client certificate")
 	}
 	to.TLS = &tls.Config{RootCAs: ca, Certificates: certs}

@@ -2,7 +2,6 @@ package nats_test
 
 import (
 	"bufio"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -20,69 +19,21 @@ import (
 	natssink "github.com/kevydb/kevy/internal/relay/sink/nats"
 	"github.com/kevydb/kevy/internal/relay/sink/sinktest"
 	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/test/relay/trial"
 )
 
 // The relay of these tests is called "shop", and so are its stream and its subject.
 const name, positionSubject = "shop", "kevy-relay.shop"
 
-func target(t testing.TB, url string, emit sink.Emit) sink.Target {
-	return (&sinktest.Destination{URL: url}).Target(t, name, emit)
-}
-
-func open(t testing.TB, to sink.Target) sink.Sink {
+func open(t testing.TB, url string, emit sink.Emit) *trial.Relay {
 	t.Helper()
-	s, err := natssink.Kind.Open(to)
-	check(t, err)
-	t.Cleanup(func() { _ = s.Close() })
-	return s
+	return trial.Open(t, natssink.Kind, url, name, emit, nil)
 }
 
 // claim starts a relay, which must find this position.
-func (n *node) claim(t testing.TB, emit sink.Emit, want string) sink.Sink {
+func (n *node) claim(t testing.TB, emit sink.Emit, want string) *trial.Relay {
 	t.Helper()
-	s := open(t, target(t, n.url(""), emit))
-	reclaim(t, s, want)
-	return s
-}
-
-func reclaim(t testing.TB, s sink.Sink, want string) {
-	t.Helper()
-	if got, err := s.Claim(t.Context()); err != nil || got != want {
-		t.Fatalf("Claim returned %q, %v; want %q", got, err, want)
-	}
-}
-
-func commit(t testing.TB, s sink.Sink, position string, events ...sink.Event) {
-	t.Helper()
-	check(t, s.Commit(t.Context(), events, position))
-}
-
-// wantError checks the class of an error, which is nil for a temporary one, and its text.
-func wantError(t testing.TB, err, class error, text string) {
-	t.Helper()
-	ok := err != nil && strings.Contains(err.Error(), text)
-	for _, c := range []error{sink.ErrFenced, sink.ErrRejected, sink.ErrPermanent} {
-		ok = ok && errors.Is(err, c) == errors.Is(class, c)
-	}
-	if !ok {
-		t.Fatalf("got %v; want the class %v and %q", err, class, text)
-	}
-}
-
-// wantRefusal checks that neither Check nor Claim accepts the target.
-func wantRefusal(t testing.TB, to sink.Target, class error, text string) {
-	t.Helper()
-	_, err := open(t, to).Check(t.Context())
-	wantError(t, err, class, text)
-	_, err = open(t, to).Claim(t.Context())
-	wantError(t, err, class, text)
-}
-
-func sets(m *sinktest.Maker, n int) (events []sink.Event) {
-	for i := range n {
-		events = append(events, m.Set(0, fmt.Sprint("key:", i), "v"))
-	}
-	return events
+	return open(t, n.url(""), emit).MustClaim(want)
 }
 
 type streamConfig = jetstream.StreamConfig
@@ -103,21 +54,19 @@ func (n *node) createStream(t testing.TB, change func(*streamConfig)) jetstream.
 // awaitMessages waits until a stream has at most this many messages.
 func awaitMessages(t testing.TB, stream jetstream.Stream, most uint64) {
 	t.Helper()
-	for ; ; time.Sleep(10 * time.Millisecond) {
+	wait.For(t, "fewer messages", func() bool {
 		info, err := stream.Info(t.Context())
 		check(t, err)
-		if info.State.Msgs <= most {
-			return
-		}
-	}
+		return info.State.Msgs <= most
+	})
 }
 
 func TestLayout(t *testing.T) {
 	n, m := start(t, &server.Options{}), &sinktest.Maker{}
 	s := n.claim(t, sink.Changes, "")
 	change := m.Set(2, "a b%\r\nNats-Rollup: all\xff", "v")
-	commit(t, s, "p1", change, m.Set(0, strings.Repeat("\xff", 100_000), "v"))
-	commit(t, s, "p2")
+	s.MustCommit("p1", change, m.Set(0, strings.Repeat("\xff", 100_000), "v"))
+	s.MustCommit("p2")
 
 	messages := n.messages(t, name)
 	got := messages[0].Headers()
@@ -148,15 +97,15 @@ func TestKeysLikeHeaders(t *testing.T) {
 	for range 100 { // the library writes headers in random order
 		events = append(events, m.Set(0, "Nats-Batch-Id:", "v"), m.Set(0, "Nats-Batch-Sequence:", "v"))
 	}
-	commit(t, n.claim(t, sink.Changes, ""), "p1", events...)
+	n.claim(t, sink.Changes, "").MustCommit("p1", events...)
 }
 
 // TestDeliveryNeedsNoDuplicateWindow repeats a commit when the server has long forgotten its ids.
 func TestDeliveryNeedsNoDuplicateWindow(t *testing.T) {
-	n, events := start(t, &server.Options{}), sets(&sinktest.Maker{}, 10)
+	n, events := start(t, &server.Options{}), trial.Sets(&sinktest.Maker{}, 10)
 	n.createStream(t, func(c *streamConfig) { c.Duplicates = 100 * time.Millisecond })
 	old := n.claim(t, sink.Changes, "")
-	commit(t, n.claim(t, sink.Changes, ""), "p1", events...)
+	n.claim(t, sink.Changes, "").MustCommit("p1", events...)
 
 	// A message of the test shows when the window has passed.
 	js := n.client(t)
@@ -167,7 +116,7 @@ func TestDeliveryNeedsNoDuplicateWindow(t *testing.T) {
 			stored++
 		}
 	}
-	wantError(t, old.Commit(t.Context(), events, "p1"), sink.ErrFenced, "")
+	trial.WantError(t, old.Sink.Commit(t.Context(), events, "p1"), sink.ErrFenced, "")
 	if got := len(n.messages(t, name)); got != len(events)+2 {
 		t.Errorf("got %d messages, want each event once and the probe twice", got)
 	}
@@ -191,11 +140,11 @@ func TestPositionSurvivesLimits(t *testing.T) {
 			n, m := start(t, &server.Options{}), &sinktest.Maker{}
 			stream := n.createStream(t, c.change)
 			s := n.claim(t, sink.Changes, "")
-			commit(t, s, "p1", sets(m, 50)...)
-			commit(t, s, "p2", sets(m, 50)...)
+			s.MustCommit("p1", trial.Sets(m, 50)...)
+			s.MustCommit("p2", trial.Sets(m, 50)...)
 			awaitMessages(t, stream, c.left)
 			n.restart(t)
-			commit(t, n.claim(t, sink.Changes, "p2"), "p3", sets(m, 50)...)
+			n.claim(t, sink.Changes, "p2").MustCommit("p3", trial.Sets(m, 50)...)
 		})
 	}
 }
@@ -205,22 +154,22 @@ func TestMaxAgeWithoutDeleteMarkers(t *testing.T) {
 	n, m := start(t, &server.Options{}), &sinktest.Maker{}
 	stream := n.createStream(t, func(c *streamConfig) { c.MaxAge = maxAge })
 	s := n.claim(t, sink.Changes, "")
-	commit(t, s, "p1", sets(m, 1)...)
+	s.MustCommit("p1", trial.Sets(m, 1)...)
 	awaitMessages(t, stream, 1)
 
 	// An idle relay keeps its position young.
 	before := stream.CachedInfo().State.LastSeq
-	commit(t, s, "p1")
+	s.MustCommit("p1")
 	if last, err := stream.GetLastMsgForSubject(t.Context(), positionSubject); err != nil || last.Sequence <= before {
 		t.Fatalf("the position was not written again: %+v, %v", last, err)
 	}
 
-	commit(t, s, "p2", sets(m, 1)...)
+	s.MustCommit("p2", trial.Sets(m, 1)...)
 	awaitMessages(t, stream, 1)
 	n.restart(t)
-	position, err := open(t, target(t, n.url(""), sink.Changes)).Claim(t.Context())
+	position, err := open(t, n.url(""), sink.Changes).Sink.Claim(t.Context())
 	if position != "p2" {
-		wantError(t, err, sink.ErrPermanent, "has no position")
+		trial.WantError(t, err, sink.ErrPermanent, "has no position")
 	}
 }
 
@@ -233,11 +182,11 @@ func TestPositionIsNeverLostSilently(t *testing.T) {
 	} {
 		t.Log(cause)
 		s := n.claim(t, sink.Changes, "")
-		commit(t, s, "p1")
+		s.MustCommit("p1")
 		check(t, lose())
-		wantError(t, s.Commit(t.Context(), nil, "p1"), sink.ErrPermanent, "has no position")
-		wantError(t, s.Commit(t.Context(), sets(&sinktest.Maker{}, 1), "p2"), sink.ErrPermanent, "has no position")
-		wantRefusal(t, target(t, n.url(""), sink.Changes), sink.ErrPermanent, "publish an empty message to kevy-relay.shop")
+		trial.WantError(t, s.Sink.Commit(t.Context(), nil, "p1"), sink.ErrPermanent, "has no position")
+		trial.WantError(t, s.Commit("p2", trial.Sets(&sinktest.Maker{}, 1)...), sink.ErrPermanent, "has no position")
+		open(t, n.url(""), sink.Changes).WantRefusal(sink.ErrPermanent, "publish an empty message to kevy-relay.shop")
 		_, err := js.Publish(t.Context(), positionSubject, nil)
 		check(t, err)
 	}
@@ -245,11 +194,11 @@ func TestPositionIsNeverLostSilently(t *testing.T) {
 	// A running relay does not create the stream again.
 	s := n.claim(t, sink.Changes, "")
 	check(t, js.DeleteStream(t.Context(), name))
-	_, err := s.Claim(t.Context())
-	wantError(t, err, nil, "the position is missing")
+	_, err := s.Sink.Claim(t.Context())
+	trial.WantError(t, err, nil, "the position is missing")
 	n.createStream(t, func(*streamConfig) {})
-	_, err = s.Claim(t.Context())
-	wantError(t, err, sink.ErrPermanent, "was replaced")
+	_, err = s.Sink.Claim(t.Context())
+	trial.WantError(t, err, sink.ErrPermanent, "was replaced")
 }
 
 func TestUnfitStreams(t *testing.T) {
@@ -263,29 +212,29 @@ func TestUnfitStreams(t *testing.T) {
 		"lacks the subject shop.>":          func(c *streamConfig) { c.Subjects[1] = "shop.*" },
 	} {
 		n.createStream(t, change)
-		wantRefusal(t, target(t, n.url(""), sink.Outbox), sink.ErrPermanent, text)
+		open(t, n.url(""), sink.Outbox).WantRefusal(sink.ErrPermanent, text)
 		check(t, n.client(t).DeleteStream(t.Context(), name))
 	}
 
 	// A name belongs to one stream.
 	n.claim(t, sink.Changes, "")
-	_, err := open(t, target(t, n.url("stream=other&subject=other"), sink.Changes)).Claim(t.Context())
-	wantError(t, err, sink.ErrPermanent, "overlap")
+	_, err := open(t, n.url("stream=other&subject=other"), sink.Changes).Sink.Claim(t.Context())
+	trial.WantError(t, err, sink.ErrPermanent, "overlap")
 }
 
 func TestLimitsOfServerAndStream(t *testing.T) {
 	n, m := start(t, &server.Options{JetStreamLimits: server.JSLimitOpts{MaxBatchSize: 10}}), &sinktest.Maker{}
 	n.createStream(t, func(c *streamConfig) { c.MaxMsgSize, c.MaxMsgs, c.Discard = 2000, 15, jetstream.DiscardNew })
 	s := n.claim(t, sink.Changes, "")
-	wantError(t, s.Commit(t.Context(), sets(m, 10), "p1"), sink.ErrRejected, "too large")
-	wantError(t, s.Commit(t.Context(), sets(m, 50), "p1"), sink.ErrRejected, "too large")
-	large := append(sets(m, 1), m.Set(0, "k", strings.Repeat("v", 2000)))
-	wantError(t, s.Commit(t.Context(), large, "p1"), sink.ErrRejected, "max_msg_size")
-	commit(t, s, "p1", sets(m, 9)...)
+	trial.WantError(t, s.Sink.Commit(t.Context(), trial.Sets(m, 10), "p1"), sink.ErrRejected, "too large")
+	trial.WantError(t, s.Sink.Commit(t.Context(), trial.Sets(m, 50), "p1"), sink.ErrRejected, "too large")
+	large := append(trial.Sets(m, 1), m.Set(0, "k", strings.Repeat("v", 2000)))
+	trial.WantError(t, s.Sink.Commit(t.Context(), large, "p1"), sink.ErrRejected, "max_msg_size")
+	s.MustCommit("p1", trial.Sets(m, 9)...)
 
 	// The relay must not skip an event when the stream is full.
-	wantError(t, s.Commit(t.Context(), sets(m, 9), "p2"), nil, "maximum messages exceeded")
-	reclaim(t, s, "p1")
+	trial.WantError(t, s.Sink.Commit(t.Context(), trial.Sets(m, 9), "p2"), nil, "maximum messages exceeded")
+	s.MustClaim("p1")
 }
 
 func TestOutboxSubjects(t *testing.T) {
@@ -308,10 +257,10 @@ func TestOutboxSubjects(t *testing.T) {
 	}
 	good := m.Message(0, with("ce-type", "order.paid"))
 	for _, message := range refused {
-		wantError(t, s.Commit(t.Context(), []sink.Event{good, m.Message(0, message)}, "p1"), sink.ErrRejected, "")
+		trial.WantError(t, s.Sink.Commit(t.Context(), []sink.Event{good, m.Message(0, message)}, "p1"), sink.ErrRejected, "")
 	}
 
-	commit(t, s, "p1", good)
+	s.MustCommit("p1", good)
 	got := n.messages(t, name)
 	if len(got) != 1 || got[0].Subject() != "shop.orders.eu" || fmt.Sprint(got[0].Headers()["ce-type"]) != "[order.paid]" {
 		t.Errorf("got %d messages, the first on %s with %v", len(got), got[0].Subject(), got[0].Headers())
@@ -349,12 +298,12 @@ func TestTakeoverFromAFasterRelay(t *testing.T) {
 	old, committed := n.claim(t, sink.Changes, ""), make(chan string, 100)
 	addr := proxy(t, n.addr, func(line string) {
 		if position := fmt.Sprint("p", len(committed)); strings.HasPrefix(line, "HPUB "+positionSubject) {
-			if old.Commit(t.Context(), sets(m, 1), position) == nil {
+			if old.Sink.Commit(t.Context(), trial.Sets(m, 1), position) == nil {
 				committed <- position
 			}
 		}
 	})
-	position, err := open(t, target(t, "nats://"+addr, sink.Changes)).Claim(t.Context())
+	position, err := open(t, "nats://"+addr, sink.Changes).Sink.Claim(t.Context())
 	if err != nil || position != "p2" || len(committed) != 3 {
 		t.Errorf("Claim returned %q, %v after %d commits of the old relay", position, err, len(committed))
 	}
@@ -375,7 +324,7 @@ func TestOlderServerIsRefused(t *testing.T) {
 			_ = client.Close()
 		}
 	}()
-	wantRefusal(t, target(t, "nats://"+listener.Addr().String(), sink.Changes), sink.ErrPermanent, "need 2.12")
+	open(t, "nats://"+listener.Addr().String(), sink.Changes).WantRefusal(sink.ErrPermanent, "need 2.12")
 }
 
 // retry repeats a call as a relay does, until it works.
@@ -384,7 +333,7 @@ func retry(t testing.TB, call func() error) {
 	wait.NoError(t, "the call works", func() error {
 		err := call()
 		if err != nil {
-			wantError(t, err, nil, "")
+			trial.WantError(t, err, nil, "")
 		}
 		return err
 	})
@@ -408,17 +357,17 @@ func TestClusterLosesItsLeader(t *testing.T) {
 	t.Parallel()
 	nodes, m := startCluster(t), &sinktest.Maker{}
 	address := fmt.Sprintf("nats://%s,%s,%s?replicas=3", nodes[0].addr, nodes[1].addr, nodes[2].addr)
-	s := open(t, target(t, address, sink.Changes))
+	s := open(t, address, sink.Changes)
 	send := func(position string, events []sink.Event) {
 		retry(t, func() error {
-			got, err := s.Claim(t.Context())
+			got, err := s.Sink.Claim(t.Context())
 			if err != nil || got == position {
 				return err
 			}
-			return s.Commit(t.Context(), events, position)
+			return s.Sink.Commit(t.Context(), events, position)
 		})
 	}
-	send("p1", sets(m, 100))
+	send("p1", trial.Sets(m, 100))
 
 	var survivor *node
 	stopped := false
@@ -430,7 +379,7 @@ func TestClusterLosesItsLeader(t *testing.T) {
 			survivor = n
 		}
 	}
-	send("p2", sets(m, 100))
+	send("p2", trial.Sets(m, 100))
 	stream, err := survivor.client(t).Stream(t.Context(), name)
 	check(t, err)
 	if got := stream.CachedInfo().State.Msgs; got != 201 {

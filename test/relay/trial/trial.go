@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"strings"
 	"syscall"
 	"testing"
@@ -108,6 +109,14 @@ func WantError(t testing.TB, err, class error, words string) {
 	if !ok {
 		t.Fatalf("got the error %v; want one with %q, of the class %v", err, words, class)
 	}
+}
+
+// Sets returns n events that each set another key.
+func Sets(m *sinktest.Maker, n int) (events []sink.Event) {
+	for i := range n {
+		events = append(events, m.Set(0, fmt.Sprint("key:", i), "v"))
+	}
+	return events
 }
 
 // TLS returns a configuration that presents a certificate of proc.Certificate, and trusts only it.
