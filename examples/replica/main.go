@@ -25,10 +25,11 @@ func main() {
 	prefix := flag.String("prefix", "user:", "keys whose changes are shown")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-	defer stop()
 	cfg := kevy.DefaultConfig().WithDir(*dir).WithFeed(0).WithReplicaOf(*addr).WithReplicaLogin("",
 		os.Getenv("KEVY_REQUIREPASS"))
-	if err := follow(ctx, cfg, *prefix, os.Stdout); err != nil {
+	err := follow(ctx, cfg, *prefix, os.Stdout)
+	stop()
+	if err != nil {
 		log.Fatal(err)
 	}
 }

@@ -98,7 +98,7 @@ func change(do func(query string, args ...any) error, shard int, argv [][]byte) 
 			}
 		}
 		return nil
-	case "DEL":
+	case "DEL": // all arguments are keys
 	case "SET":
 		keys = argv[1:2]
 	case "MSET":

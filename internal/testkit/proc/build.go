@@ -6,8 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
-	"strings"
 	"sync"
 	"testing"
 )
@@ -72,26 +70,20 @@ func build() error {
 	return nil
 }
 
-// moduleRoot finds the tree this file was compiled from, or else the tree around the working
-// directory.
+// startDir is read at the start, because a test may change its directory.
+var startDir, errNoStartDir = os.Getwd()
+
+// moduleRoot finds kevy's own module above the test's package, which may be in a nested module.
 func moduleRoot() (string, error) {
-	_, file, _, _ := runtime.Caller(0)
-	dir := filepath.Dir(file)
-	if strings.HasPrefix(file, "github.com/") { // built with -trimpath
-		wd, err := os.Getwd()
-		if err != nil {
-			return "", err
-		}
-		dir = wd
-	}
-	for d := dir; ; d = filepath.Dir(d) {
-		if _, err := os.Stat(filepath.Join(d, "go.mod")); err == nil {
+	for d := startDir; errNoStartDir == nil; d = filepath.Dir(d) {
+		if _, err := os.Stat(filepath.Join(d, "cmd", "kevy")); err == nil {
 			return d, nil
 		}
 		if d == filepath.Dir(d) {
-			return "", fmt.Errorf("proc: no go.mod above %s", dir)
+			return "", fmt.Errorf("proc: no cmd/kevy above %s", startDir)
 		}
 	}
+	return "", errNoStartDir
 }
 
 // Redis returns the path of redis-server, or ErrNoRedis.
