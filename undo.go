@@ -3,6 +3,7 @@ package kevy
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
@@ -18,24 +19,63 @@ type Undo struct {
 	// newest such command that has changed something.
 	Command string
 	// Client and User are the names in Change. Writes through the methods of a store have none.
-	Client, User string
-	// ID selects the changes of an earlier undo. It goes only with Prefix and DryRun.
+	// Clients and Users have further names. Each name also matches as a glob pattern.
+	Client, User   string
+	Clients, Users []string
+	// ID selects the changes of an earlier undo. It excludes all conditions above.
 	ID string
 	// Prefix limits the undo to keys with this prefix.
 	Prefix string
-	// DryRun reports what would change, and changes nothing.
+
+	// OnConflict says what becomes of a part that another change has touched since.
+	OnConflict ConflictPolicy
+	// Partial undoes commands and transactions part by part, also if some of their parts stay.
+	Partial bool
+	// Count is the length of each list in the result. 0 means 20, and -1 means no limit.
+	Count int
+	// DryRun reports what would change, and changes nothing. It also works on a replica.
 	DryRun bool
 }
+
+// ConflictPolicy says what an undo does with a part of a key that another change has touched after
+// an undone change.
+type ConflictPolicy uint8
+
+const (
+	// KeepConflicts leaves the part as it is.
+	KeepConflicts = ConflictPolicy(undo.Keep)
+	// MergeConflicts repeats the other changes on the former value: increments add up, and a list
+	// gets its lost elements back beside the new ones. What can't be repeated stays a conflict.
+	MergeConflicts = ConflictPolicy(undo.Merge)
+	// OverwriteConflicts writes the former value, and so discards the other changes.
+	OverwriteConflicts = ConflictPolicy(undo.Overwrite)
+)
 
 // UndoResult says what an undo has done.
 type UndoResult struct {
 	ID           string // for Undo.ID; empty after a dry run
 	Since, Until Point  // the span of the undone changes
-	Keys         int64  // how many keys were changed
-	Conflicts    int64  // how many parts of keys stay, because other changes have touched them
 
-	// FirstKeys and FirstConflicts have the first 20 of both, in the order of database and key.
-	FirstKeys, FirstConflicts []UndoPart
+	Keys        int64 // how many keys were changed
+	Expired     int64 // how many of them were deleted, because their former TTL has passed
+	Conflicts   int64 // how many parts of keys stay, because other changes have touched them
+	Mergeable   int64 // how many of them MergeConflicts would resolve
+	Resolved    int64 // how many further conflicts KeepConflicts would have left
+	Overwritten int64 // with MergeConflicts: on how many parts another change has replaced an undone one
+	Collisions  int64 // how many counters and keys may have given out a number or a name twice
+
+	KeptTransactions int64 // how many commands and transactions stay whole
+	CutTransactions  int64 // of how many only some changes were selected
+
+	// These have the first ones, in the order of database and key. Undo.Count says how many.
+	FirstKeys, FirstConflicts, FirstOverwritten, FirstCollisions []UndoPart
+
+	Prefixes []UndoPrefix // in their order
+
+	// UnknownNames are the clients and users that match nobody who has written in the span. If there
+	// are any, Writers has those who did, with the most changes first.
+	UnknownNames []string
+	Writers      []UndoWriter
 }
 
 // UndoPart is a part of a key that an undo has changed, or that is a conflict.
@@ -47,6 +87,24 @@ type UndoPart struct {
 	// Found is the value that the undo has found, and Former the one before the undone changes. nil
 	// means that the part did not exist. Long values are cut, and collections are described.
 	Found, Former *string
+
+	Mergeable bool    // it is a conflict that MergeConflicts resolves
+	Merged    *string // what a merge gives; nil also for a conflict that is not mergeable
+	Cause     string  // of a conflict or a collision, as in the reply of PAST.UNDO
+	Detail    string  // the cause as a sentence
+}
+
+// UndoPrefix counts the changed keys and the conflicts of a prefix. A prefix ends with the key's
+// first colon. It is "" for keys without one, and "*" for all prefixes after the first 1000.
+type UndoPrefix struct {
+	Prefix          string
+	Keys, Conflicts int64
+}
+
+// UndoWriter is an author who has changed keys in the span of an undo.
+type UndoWriter struct {
+	User, Client string
+	Changes      int64
 }
 
 // Undo takes back the selected changes in all databases, and keeps all other changes:
@@ -55,7 +113,9 @@ type UndoPart struct {
 //
 // It works on parts of keys: the value of a string, a field of a hash, a member of a set or sorted
 // set, and the TTL. A list or a stream is one part. A part that another change has touched since is
-// a conflict, and stays as it is.
+// a conflict, and stays as it is unless Undo.OnConflict says otherwise. A command or transaction on
+// several keys is undone whole or not at all. Later undos don't see the changes that earlier ones
+// have taken back.
 //
 // Undo writes many small transactions, each key whole, while other goroutines use the store. If ctx
 // ends or the process is killed halfway, the same call finishes the job.
@@ -80,7 +140,7 @@ func (s *Store) undo(ctx context.Context, which Undo, db int) (*UndoResult, erro
 		return nil, err
 	}
 	defer s.mu.RUnlock()
-	if s.replica != nil {
+	if s.replica != nil && !req.DryRun {
 		return nil, ErrReadOnly
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -95,15 +155,16 @@ func (s *Store) undo(ctx context.Context, which Undo, db int) (*UndoResult, erro
 	if err != nil {
 		return nil, failed("undoing changes", err)
 	}
-	return &UndoResult{
-		ID: r.ID, Since: Point{Cursors: r.From}, Until: Point{Cursors: r.To}, Keys: r.Keys, Conflicts: r.Conflicts,
-		FirstKeys: undoParts(r.FirstKeys), FirstConflicts: undoParts(r.FirstConflicts),
-	}, s.safe(&t)
+	return undoResult(r), s.safe(&t)
 }
 
 // request returns the selection as package undo names it.
 func (u *Undo) request(db int) (req undo.Request, err error) {
-	req = undo.Request{Client: u.Client, User: u.User, ID: u.ID, Prefix: []byte(u.Prefix), DB: db, DryRun: u.DryRun}
+	req = undo.Request{
+		Clients: withName(u.Clients, u.Client), Users: withName(u.Users, u.User), ID: u.ID,
+		Prefix: []byte(u.Prefix), DB: db,
+		OnConflict: undo.Policy(u.OnConflict), Partial: u.Partial, Count: u.Count, DryRun: u.DryRun,
+	}
 	since, err := u.Since.named()
 	if err != nil {
 		return req, err
@@ -122,9 +183,39 @@ func (u *Undo) request(db int) (req undo.Request, err error) {
 	return req, err
 }
 
-func undoParts(sample undo.Sample) (parts []UndoPart) {
+// withName returns a list of names with one more, unless that one is "".
+func withName(names []string, name string) []string {
+	if name == "" {
+		return names
+	}
+	return append(slices.Clip(names), name)
+}
+
+func undoResult(r *undo.Result) *UndoResult {
+	result := &UndoResult{
+		ID: r.ID, Since: Point{Cursors: r.From}, Until: Point{Cursors: r.To},
+		Keys: r.Keys, Expired: r.Expired, Conflicts: r.Conflicts, Mergeable: r.Mergeable, Resolved: r.Resolved,
+		Overwritten: r.Overwritten, Collisions: r.Collisions,
+		KeptTransactions: r.KeptTransactions, CutTransactions: r.CutTransactions,
+		FirstKeys: undoParts(r.FirstKeys), FirstConflicts: undoParts(r.FirstConflicts),
+		FirstOverwritten: undoParts(r.FirstOverwritten), FirstCollisions: undoParts(r.FirstCollisions),
+		UnknownNames: r.UnknownNames,
+	}
+	for _, p := range r.Prefixes {
+		result.Prefixes = append(result.Prefixes, UndoPrefix(p))
+	}
+	for _, w := range r.Writers {
+		result.Writers = append(result.Writers, UndoWriter(w))
+	}
+	return result
+}
+
+func undoParts(sample []undo.Part) (parts []UndoPart) {
 	for _, p := range sample {
-		parts = append(parts, UndoPart(p))
+		parts = append(parts, UndoPart{
+			DB: p.DB, Key: p.Key, Kind: p.Kind, Name: p.Name, Found: p.Found, Former: p.Former,
+			Mergeable: p.Mergeable, Merged: p.Merged, Cause: string(p.Cause), Detail: p.Detail,
+		})
 	}
 	return parts
 }

@@ -55,27 +55,51 @@ func pastRestoreKeys(args [][]byte, pos []int) ([]int, bool) {
 }
 
 // undoOptions are the options of PAST.UNDO that have a value.
-var undoOptions = []string{"since", "until", "client", "user", "command", "id", "prefix", "key", "db", "newid"}
+var undoOptions = []string{
+	"since", "until", "client", "user", "command", "id", "prefix", "key", "db", "onconflict", "count", "newid",
+}
 
-// UndoOptions returns the options of a PAST.UNDO by their names in lower case. wrong is the
-// position in args of an option that is unknown, is repeated, or lacks its value. wrong is 0 if all
-// options are valid.
-func UndoOptions(args [][]byte) (options map[string][]byte, wrong int) {
-	options = map[string][]byte{}
+// UndoOptions returns the options of a PAST.UNDO by their names in lower case. names has the values
+// of CLIENT and USER, which may be repeated. wrong is the position in args of an option that is
+// unknown, is repeated, or lacks its value. wrong is 0 if all options are valid.
+func UndoOptions(args [][]byte) (options map[string][]byte, names map[string][]string, wrong int) {
+	options, names = map[string][]byte{}, map[string][]string{}
 	for i := 1; i < len(args); i++ {
 		if IsDryRun(args[i]) {
 			options["dryrun"] = nil
 			continue
 		}
+		if equalFold(args[i], "partial") {
+			options["partial"] = nil
+			continue
+		}
 		n := slices.IndexFunc(undoOptions, func(name string) bool { return equalFold(args[i], name) })
 		if n < 0 || i+1 == len(args) {
-			return nil, i
+			return nil, nil, i
 		}
-		if _, repeated := options[undoOptions[n]]; repeated {
-			return nil, i
+		option := undoOptions[n]
+		if _, repeated := options[option]; repeated {
+			return nil, nil, i
 		}
 		i++
-		options[undoOptions[n]] = args[i]
+		if option == "client" || option == "user" {
+			names[option] = append(names[option], string(args[i]))
+		} else {
+			options[option] = args[i]
+		}
 	}
-	return options, 0
+	return options, names, 0
+}
+
+// FlagsOf returns the flags of a request. A dry run of PAST.UNDO is no write, so a replica takes
+// it.
+func (c *Command) FlagsOf(args [][]byte) Flags {
+	if c.Name != "past.undo" {
+		return c.Flags
+	}
+	options, _, _ := UndoOptions(args)
+	if _, dryRun := options["dryrun"]; dryRun {
+		return c.Flags &^ Write
+	}
+	return c.Flags
 }

@@ -78,8 +78,7 @@ func (ch *modelChange) touches(part string) bool {
 	case ch.undone:
 		return false
 	case part == "ttl":
-		sets := ch.verb == "SET" || ch.verb == "INCRBY" // the log has both as SET
-		return ch.wipes() || ch.after.typ() == "" || sets && ch.after["ttl"] == ""
+		return ch.wipes() || ch.after.typ() == "" || ch.verb == "SET" && ch.after["ttl"] == ""
 	}
 	return ch.wipes() || ch.creates() && !strings.HasPrefix(part, ch.after.typ()+"/")
 }
@@ -186,8 +185,8 @@ func (m *modelRun) write(c *client, undone, record bool) {
 	}
 }
 
-// TestUndoAgainstModel: three clients write at random to all types, and one of them is undone. The
-// result is that of a model which knows only what the clients have seen.
+// TestUndoAgainstModel: three clients write at random to all types, and one of them is undone part
+// by part. The result is that of a model which knows only what the clients have seen.
 func TestUndoAgainstModel(t *testing.T) {
 	s := start(t, testOptions{databases: 2})
 	clients := []*client{s.client(), s.client(), s.client()}
@@ -213,7 +212,7 @@ func TestUndoAgainstModel(t *testing.T) {
 		}
 
 		digest := c.do("DEBUG DIGEST")
-		r, err := c.Do("PAST.UNDO", "SINCE", "-1h", "CLIENT", name)
+		r, err := c.Do("PAST.UNDO", "SINCE", "-1h", "CLIENT", name, "PARTIAL", "COUNT", "0")
 		if err != nil || !r.IsAggregate() {
 			t.Fatal(show(&r), err)
 		}
@@ -233,7 +232,7 @@ func TestUndoAgainstModel(t *testing.T) {
 		}
 
 		// The same command has nothing left to do, and the undo can be undone.
-		c.has("PAST.UNDO SINCE -1h CLIENT "+name, " keys :0 ")
+		c.has("PAST.UNDO PARTIAL SINCE -1h CLIENT "+name, " keys :0 ")
 		if keys > 0 {
 			c.undo(keys, 0, "ID", string(reply["id"].Str))
 		}

@@ -37,7 +37,7 @@ func TestUndoFlushAll(t *testing.T) {
 
 	c.has("PAST.UNDO COMMAND FLUSHALL DRYRUN", "id nil", " before FLUSHALL until ", "keys :2107 conflicts :2",
 		"first-keys *[*[db :0 key h part key name  found nil former hash of length 1]",
-		"first-conflicts *[*[db :2 key key1 part key name  found mine former vvvvvvvvvv]")
+		"first-conflicts *[*[db :2 key key1 part key name  found mine former vvvvvvvvvv mergeable :1 merged mine")
 	c.want("DEBUG DIGEST", flushed)
 
 	id := c.undo(2107, 2, "COMMAND", "FLUSHALL")
@@ -61,7 +61,7 @@ func TestUndoDeploy(t *testing.T) {
 
 	good.has("PAST.UNDO SINCE -1h CLIENT v42", "keys :4 conflicts :1",
 		"*[db :0 key u part field name plan found pro former free]",
-		"first-conflicts *[*[db :0 key u part field name city found Bern former Rome]]")
+		"first-conflicts *[*[db :0 key u part field name city found Bern former Rome mergeable :1")
 	good.want("HMGET u plan name city extra", "*[free Grace Bern nil]")
 	good.want("MGET n session made", "*[1 x nil]")
 	good.want("TTL session", ":-1")
@@ -191,7 +191,7 @@ func TestUndoAccess(t *testing.T) {
 	admin.want("DBSIZE", ":0")
 	admin.all("SELECT 0")
 	admin.want("MGET app:1 secret", "*[a nil]")
-	admin.undo(1, 0, "SINCE", "-1h", "USER", "app", "DRYRUN")
+	admin.has("PAST.LOG app:1 TEXT", "user=app client=undo:"+id)
 
 	admin.all("SWAPDB 0 2")
 	app.want("PAST.UNDO ID "+id+" PREFIX app: DB 0", "-NOPERM a SWAPDB has moved the keys to database 2*")

@@ -147,7 +147,7 @@ func (s *session) flagsOf(cmd *command.Command, args [][]byte) command.Flags {
 	if cmd.Group == "scripting" {
 		return s.srv.scripts.rt.Flags(cmd, args)
 	}
-	return cmd.Flags
+	return cmd.FlagsOf(args)
 }
 
 // isName reports whether arg is name in any case. REQUIRES: name is in lower case.

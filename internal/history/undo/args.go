@@ -3,6 +3,7 @@ package undo
 import (
 	"cmp"
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,25 +13,28 @@ import (
 	"github.com/kevydb/kevy/internal/history/past"
 )
 
-// ParseRequest reads PAST.UNDO [SINCE point] [UNTIL point] [CLIENT name] [USER name] [COMMAND verb]
-// [ID id] [PREFIX p | KEY k] [DB n] [NEWID id] [DRYRUN]. The request keeps no part of args. The
-// caller sets ByUser and ByClient, and checks that the client may use the request's databases.
+// ParseRequest reads PAST.UNDO [SINCE point] [UNTIL point] [CLIENT name]... [USER name]...
+// [COMMAND verb] [ID id] [PREFIX p | KEY k] [DB n] [ONCONFLICT policy] [PARTIAL] [COUNT n]
+// [NEWID id] [DRYRUN]. The request keeps no part of args. The caller sets ByUser and ByClient, and
+// checks that the client may use the request's databases.
 func ParseRequest(c *past.Client, args [][]byte) (req Request, err error) {
 	args = longcopy.CloneArgs(args)
-	options, wrong := command.UndoOptions(args)
+	options, names, wrong := command.UndoOptions(args)
 	if wrong > 0 {
 		return req, syntaxError(c, args, wrong)
 	}
 
-	// An empty name would select everybody's changes.
-	text := func(name string) string { return string(options[name]) }
-	for _, name := range []string{"client", "user", "id"} {
-		if value, given := options[name]; given && len(value) == 0 {
-			return req, errors.New("the value of " + strings.ToUpper(name) + " is empty")
+	// An empty value comes from a variable that a script has not set.
+	for _, option := range []string{"client", "user", "id"} {
+		if value, given := options[option]; given && len(value) == 0 || slices.Contains(names[option], "") {
+			return req, errors.New("the value of " + strings.ToUpper(option) + " is empty")
 		}
 	}
-	req = Request{Client: text("client"), User: text("user"), ID: text("id"), NewID: text("newid"), MayUse: c.MayUseDB}
-	_, req.DryRun = options["dryrun"]
+	text := func(name string) string { return string(options[name]) }
+	req = Request{Clients: names["client"], Users: names["user"], ID: text("id"), NewID: text("newid"), MayUse: c.MayUseDB}
+	if err := req.parseManner(options); err != nil {
+		return req, err
+	}
 
 	// The points are searched in the request's database, so the database is read first.
 	if err := req.parseKeys(options, c.Past.Engine.Databases()); err != nil {
@@ -52,6 +56,29 @@ func ParseRequest(c *past.Client, args [][]byte) (req Request, err error) {
 		req.Until, err = c.ParsePoint(until, req.DB)
 	}
 	return req, err
+}
+
+// parseManner reads the options that say how the changes are undone and reported: ONCONFLICT,
+// PARTIAL, COUNT and DRYRUN.
+func (q *Request) parseManner(options map[string][]byte) error {
+	_, q.Partial = options["partial"]
+	_, q.DryRun = options["dryrun"]
+	if word, given := options["onconflict"]; given {
+		names := []string{Keep: "keep", Merge: "merge", Overwrite: "overwrite"}
+		i := slices.IndexFunc(names, func(name string) bool { return past.IsWord(word, name) })
+		if i < 0 {
+			return past.SyntaxAt(word, "KEEP, MERGE or OVERWRITE")
+		}
+		q.OnConflict = Policy(i)
+	}
+	if word, given := options["count"]; given {
+		n, err := strconv.Atoi(string(word))
+		if err != nil || n < 0 {
+			return past.SyntaxAt(word, "a number for COUNT, or 0 for all")
+		}
+		q.Count = cmp.Or(n, All)
+	}
+	return nil
 }
 
 // parseKeys reads the options that say which keys the undo covers: PREFIX, KEY and DB.
@@ -84,5 +111,6 @@ func syntaxError(c *past.Client, args [][]byte, at int) error {
 		}
 	}
 	return cmp.Or(hint, past.SyntaxAt(args[at],
-		"SINCE, UNTIL, CLIENT, USER, COMMAND, ID, PREFIX, KEY or DB, each once and with a value, or DRYRUN"))
+		"CLIENT or USER with a name; SINCE, UNTIL, COMMAND, ID, PREFIX, KEY, DB, ONCONFLICT or COUNT, "+
+			"each once and with a value; PARTIAL or DRYRUN"))
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/former"
 	"github.com/kevydb/kevy/log"
-	"github.com/kevydb/kevy/state"
 )
 
 // FlushSpread is the time in ms within which the flushes of several groups count as one command. A
@@ -106,7 +105,7 @@ func (c *inCluster) prepareSpan(until *former.Moment) error {
 			return err
 		}
 	}
-	if c.req.ID != "" && c.claimed() == 0 {
+	if c.req.ID != "" && c.tracked() == 0 {
 		return errNoID(c.req.ID)
 	}
 	return nil
@@ -159,7 +158,7 @@ func (c *inCluster) prepareNewest(until *former.Moment) error {
 				return err
 			}
 		}
-		if c.claimed() > 0 {
+		if c.tracked() > 0 {
 			c.result.setCommands(commands)
 			return nil
 		}
@@ -168,7 +167,7 @@ func (c *inCluster) prepareNewest(until *former.Moment) error {
 	}
 }
 
-// newest finds the newest matching command. A flush has a part in each route, and the newest one is
+// newest finds the newest matching command. A flush is found in each route, and the newest one is
 // first. ends has the cursors where the search begins in some groups.
 func (c *inCluster) newest(until *former.Moment, ends map[string][]log.Cursor) (found []match, err error) {
 	var spread int64
@@ -245,7 +244,7 @@ func (c *inCluster) follow(route former.Route, between span) error {
 	defer func() { releaseAll(l.inherited) }()
 	for i := range route {
 		var replays []*replay
-		var spoiled error // a replay that has begun has changed the inherited claims
+		var spoiled error // a replay that has begun has read the inherited keys
 		err := c.with(route[i], func(src *source) (err error) {
 			if spoiled != nil {
 				return spoiled
@@ -275,7 +274,8 @@ func (c *inCluster) follow(route former.Route, between span) error {
 // place sets the cursors of a leg to those of a stay.
 func (l *leg) place(src *source, s *former.Stay, first bool, between span) (err error) {
 	var begin []log.Cursor
-	if l.end = nil; !first {
+	l.end, l.sinceMS = nil, s.FromMS()
+	if !first {
 		begin, err = either(src, func(h *history.History) ([]log.Cursor, error) { return h.AfterArrival(s.Arrival) })
 	}
 	if s.ToMS != 0 && err == nil {
@@ -287,20 +287,19 @@ func (l *leg) place(src *source, s *former.Stay, first bool, between span) (err 
 	return err
 }
 
-// handOn copies the replay's claims to the replays of the next leg, which are one for each shard of
-// h. It must not run in parallel, because reading a keyspace in order may sort it.
-func (p *replay) handOn(next []*replay, h *history.History) (err error) {
+// handOn copies the replay's tracked keys to the replays of the next leg, which are one for each
+// shard of h. It must not run in parallel, because reading a keyspace in order may sort it.
+func (p *replay) handOn(next []*replay, h *history.History) error {
 	for db, d := range p.databases {
-		heir := func(key []byte) *database { return next[h.ShardOf(key)].database(db) }
-		d.deleted.AscendFrom(nil, func(entry state.Entry) bool {
-			err = copyKey(keyState{d.deleted, entry, true}, heir(entry.Key()).deleted)
-			return err == nil
+		// An heir may get keys of several flushes, so each key needs a timeline of its own.
+		err := eachKey(d.former, func(key []byte) error {
+			_, err := d.openTimeline(key)
+			return err
 		})
-		for keys := range d.claims.keys() {
-			for i := 0; i < len(keys) && err == nil; i++ {
-				err = heir(keys[i]).inheritClaim(d, keys[i])
-			}
+		if err != nil {
+			return err
 		}
+		err = d.timelines.eachKey(func(key []byte) error { return next[h.ShardOf(key)].database(db).inherit(d, key) })
 		if err != nil {
 			return err
 		}
@@ -308,20 +307,28 @@ func (p *replay) handOn(next []*replay, h *history.History) (err error) {
 	return nil
 }
 
-// inheritClaim copies the claim on a key from another database, with the key's present value.
-func (d *database) inheritClaim(from *database, key []byte) error {
-	if k := lookup(from.present, key); k.exists && !lookup(d.present, key).exists {
-		if err := copyKey(k, d.present); err != nil {
-			return err
-		}
+// inherit begins to track a key that another database has tracked so far.
+func (d *database) inherit(from *database, key []byte) (err error) {
+	d.tracked++
+	d.hasRecords = d.hasRecords || from.hasRecords
+	if k := lookup(from.former, key); k.exists {
+		err = copyKey(k, d.former)
 	}
-	return d.claims.put(key, from.claims.get(key))
+	if k := lookup(from.present, key); k.exists && !lookup(d.present, key).exists && err == nil {
+		err = copyKey(k, d.present)
+	}
+	changes, _ := from.timelines.read(nil, key, 0)
+	for i := 0; i < len(changes) && err == nil; i++ {
+		err = d.timelines.add(&changes[i], false)
+	}
+	return err
 }
 
 // setMoments records the points of an undo in a cluster. If slots have moved, they are recorded as
 // times, because cursors say nothing about the logs of other groups.
 func (r *Result) setMoments(since, until *former.Moment, moved bool, now int64) {
-	if r.setSpan(&since.Found, &until.Found, now); moved {
+	r.setSpan(&since.Found, &until.Found, now)
+	if moved {
 		r.From, r.To = nil, nil
 	}
 	if r.From == nil {

@@ -4,62 +4,199 @@ import (
 	"bytes"
 	"errors"
 	"iter"
+	"slices"
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
 
-// role is what a change is to the undo.
-type role uint8
-
-const (
-	other    role = iota // it stays
-	matching             // it is undone
-	expiry               // it is undone if its TTL is
-)
-
-// database has what a replay knows about one database of a shard. A claimed key is in deleted or in
-// claims, never in both.
+// database has what a replay knows about one database of a shard. It tracks a key from its first
+// matching change on: it keeps the key as it was before that change, and all changes since.
 type database struct {
 	number int // a SWAPDB changes it
 	seed   uint64
 
-	// present has the followed keys as the log has them at the replay's cursor, except for those in
-	// deleted.
-	present *state.Keyspace
-	// deleted has the former values of the keys whose first matching change has deleted them. Such a
-	// key takes no more memory than it took in the store.
-	deleted *state.Keyspace
-	// recreated has the keys in deleted that other changes have created after the last matching
-	// frame. They stay as they are, so their changes need no replay.
-	recreated      keySet
-	recreatedBytes int64 // their size in deleted
-	claims         claimSet
+	present   *state.Keyspace // the followed keys as the log has them at the replay's cursor
+	former    *state.Keyspace // the tracked keys before the first change of their timelines
+	timelines timelines
+	tracked   int64 // the number of keys that have been tracked
+
+	// flush is the only change of the keys in former that have no timeline. So a flushed key takes
+	// no more memory than it took in the store.
+	flush *change
+	// The flushed keys up to restoredTo are back in the store, and no longer tracked.
+	restoredTo   []byte
+	someRestored bool
+
+	hasRecords bool // an earlier undo has left a record in a timeline
+	planning   bool // plans read the timelines, so these may only grow
+	merged     [2]*state.Keyspace
 }
 
 func newDatabase(number int, present *state.Keyspace, seed uint64) *database {
-	return &database{number: number, seed: seed, present: present, deleted: state.New(seed), claims: newClaimSet(seed)}
+	return &database{number: number, seed: seed, present: present, former: state.New(seed), timelines: newTimelines(seed)}
 }
 
 func (d *database) release() {
-	d.present.Release()
-	d.deleted.Release()
-	d.recreated.release()
-	d.claims.release()
+	for _, ks := range []*state.Keyspace{d.present, d.former, d.merged[0], d.merged[1]} {
+		if ks != nil {
+			ks.Release()
+		}
+	}
+	d.timelines.release()
 }
 
-// left returns the number of claimed keys.
-func (d *database) left() int64 { return int64(d.deleted.Len() + d.claims.len()) }
+// scratch returns the keyspace for the merged keys of the first or the second trials.
+func (d *database) scratch(i int) *state.Keyspace {
+	if d.merged[i] == nil {
+		d.merged[i] = state.New(d.seed)
+	}
+	return d.merged[i]
+}
 
-// deletedKeys yields the keys in deleted in key order, up to groupKeys at a time. REQUIRES: the
-// replay has passed the last matching frame, so that no frame changes deleted.
-func (d *database) deletedKeys() iter.Seq[[]state.Entry] {
+// tracks reports whether a key is tracked.
+func (d *database) tracks(key []byte) bool { return d.timelines.has(key) || d.isFlushed(key) }
+
+// isFlushed reports whether a key without a timeline waits for the undo of the flush.
+func (d *database) isFlushed(key []byte) bool {
+	return d.flush != nil && (!d.someRestored || bytes.Compare(key, d.restoredTo) > 0) && lookup(d.former, key).exists
+}
+
+// openTimeline gives a flushed key a timeline, unless it has one. It reports whether the key is
+// tracked.
+func (d *database) openTimeline(key []byte) (tracked bool, err error) {
+	if d.timelines.has(key) {
+		return true, nil
+	}
+	if !d.isFlushed(key) {
+		return false, nil
+	}
+	c := *d.flush
+	c.effect, c.existed, c.ttlBefore = *deletion(key), true, lookup(d.former, key).ttl()
+	return true, d.timelines.add(&c, false)
+}
+
+// note replays a change of one key. With track, it begins to track the key.
+func (d *database) note(c change, track bool) error {
+	key := c.key()
+	tracked, err := d.openTimeline(key)
+	if err != nil {
+		return err
+	}
+	if !tracked && !track {
+		return fold(d.present, &c.effect)
+	}
+
+	before := lookup(d.present, key)
+	switch op := c.effect.Op; {
+	case op == effect.Del && !before.exists && !c.byUndo():
+		return nil
+	case op == effect.Del && drainCommands.has(c.command):
+		c.effect = drainOf(key, before) // unlike a DEL, it leaves parts alone that a merge brings back
+	case op == effect.Set && before.exists && before.typ() != state.TypeString:
+		// Each change of a timeline has parts of one type.
+		del := c
+		del.effect, c.record = *deletion(key), nil
+		if err := d.note(del, track); err != nil {
+			return err
+		}
+		return d.note(c, track)
+	}
+
+	if !tracked {
+		d.tracked++
+	}
+	if !tracked && before.exists {
+		if err := copyKey(before, d.former); err != nil {
+			return err
+		}
+	}
+	return d.add(&c, before)
+}
+
+// add folds a change of a tracked key, and appends it to the key's timeline. before is the key.
+func (d *database) add(c *change, before keyState) error {
+	c.existed, c.ttlBefore = before.exists, before.ttl()
+	if c.increments() {
+		eachPartOf(&c.effect, func(id partID, _ []byte) { c.previous = []byte(before.read(id).text) })
+	}
+	if err := fold(d.present, &c.effect); err != nil {
+		return err
+	}
+	after := lookup(d.present, c.key())
+	c.exists, c.ttlAfter = after.exists, after.ttl()
+	d.hasRecords = d.hasRecords || len(c.record) > 0
+	return d.timelines.add(c, !d.planning)
+}
+
+// drainOf returns the effect that removes all elements of a list, set or sorted set by name or
+// number.
+func drainOf(key []byte, k keyState) effect.Effect {
+	if k.typ() == state.TypeList {
+		return effectOn(key, effect.LPop, number(int64(k.length())))
+	}
+	e := effectOn(key, removalOf(k.typ()))
+	k.eachPart(func(id partID) { e.Args = append(e.Args, []byte(id.name)) })
+	return e
+}
+
+// noteFlush replays the deletion of all keys. With track, it begins to track them.
+func (d *database) noteFlush(c change, track bool) error {
+	deleteKey := func(key []byte) error {
+		c.effect = *deletion(key)
+		return d.note(c, track)
+	}
+
+	// Only one flush can stand for many keys. The keys of a transaction are decided together.
+	atOnce := track && c.role == matching && d.flush == nil && c.transaction == 0 && !c.swapped
+	var err error
+	if track && !atOnce || d.present.Len() < d.timelines.len() {
+		err = eachKey(d.present, func(key []byte) error {
+			if track && !atOnce || d.timelines.has(key) {
+				return deleteKey(key)
+			}
+			return nil
+		})
+	} else {
+		err = d.timelines.eachKey(deleteKey)
+	}
+
+	// The other keys join the former ones. Only the smaller keyspace is copied.
+	if atOnce && err == nil {
+		d.flush, d.tracked = &c, d.tracked+int64(d.present.Len())
+		if d.present.Len() > d.former.Len() {
+			d.present, d.former = d.former, d.present
+		}
+		d.present.AscendFrom(nil, func(entry state.Entry) bool {
+			err = copyKey(keyState{d.present, entry, true}, d.former)
+			return err == nil
+		})
+	}
+	d.present.Release()
+	d.present = state.New(d.seed)
+	return err
+}
+
+// replace replays the deletion of all keys, and then effects that create keys.
+func (d *database) replace(effects []effect.Effect, c change, track bool) error {
+	err := d.noteFlush(c, track)
+	for i := 0; i < len(effects) && err == nil; i++ {
+		c.effect = effects[i]
+		err = d.note(c, track)
+	}
+	return err
+}
+
+// formerKeys yields the keys in former in key order, up to groupKeys at a time. REQUIRES: the
+// replay has passed the last matching frame, so that no frame changes former.
+func (d *database) formerKeys() iter.Seq[[]state.Entry] {
 	return func(yield func([]state.Entry) bool) {
 		var entries []state.Entry
 		more := true
-		d.deleted.AscendFrom(nil, func(entry state.Entry) bool {
-			if entries = append(entries, entry); len(entries) == groupKeys {
+		d.former.AscendFrom(nil, func(entry state.Entry) bool {
+			entries = append(entries, entry)
+			if len(entries) == groupKeys {
 				more, entries = yield(entries), entries[:0]
 			}
 			return more
@@ -70,123 +207,31 @@ func (d *database) deletedKeys() iter.Seq[[]state.Entry] {
 	}
 }
 
-// dropDeleted ends the claims on the keys in deleted.
-func (d *database) dropDeleted() {
-	d.deleted.Release()
-	d.recreated.release()
-	d.deleted, d.recreatedBytes = state.New(d.seed), 0
+// onlyDeleted reports whether all that has happened to a key in former is one matching deletion.
+// Such a key needs no trial.
+func (d *database) onlyDeleted(key []byte) bool {
+	if !d.timelines.has(key) {
+		return true
+	}
+	rest := unpacker(d.timelines.packed(key))
+	c := rest.change(key)
+	return len(rest) == 0 && c.role == matching && c.effect.Op == effect.Del && !c.swapped
 }
 
-// isClaimed reports whether a matching change has touched a key.
-func (d *database) isClaimed(key []byte) bool {
-	return lookup(d.deleted, key).exists || d.claims.has(key)
+// markRestored ends the tracking of a key for which onlyDeleted is true. The keys must come in
+// order. The key stays in former, so that formerKeys can go on.
+func (d *database) markRestored(key []byte) error {
+	d.restoredTo, d.someRestored = append(d.restoredTo[:0], key...), true
+	if d.timelines.has(key) {
+		return d.timelines.remove(key)
+	}
+	return nil
 }
 
-// noteRecreated notes that another change has created a key, if the key is in deleted.
-func (d *database) noteRecreated(key []byte) bool {
-	entry, ok := d.deleted.Lookup(key)
-	if ok && d.recreated.add(key) {
-		d.recreatedBytes += int64(d.deleted.Size(entry))
-	}
-	return ok
-}
-
-// change replays an effect on one key.
-func (d *database) change(e *effect.Effect, by role) error {
-	key := e.Args[e.Op.KeyAt()]
-	c, err := d.claimOf(key)
-	if err == nil && by == expiry {
-		c, by, err = d.expire(c, e)
-	}
-	if err != nil {
-		return err
-	}
-	if c == nil && by == other {
-		return fold(d.present, e)
-	}
-
-	before := lookup(d.present, key)
-	switch {
-	case e.Op == effect.Del && !before.exists:
-		return nil
-	case e.Op == effect.Del && c == nil:
-		return move(before, d.deleted)
-	case e.Op == effect.Set && before.exists && before.entry.Type() != state.TypeString:
-		if err := d.change(deletion(key), by); err != nil {
-			return err
-		}
-		return d.change(e, by)
-	case c == nil:
-		c = &claim{}
-	}
-
-	ttl := before.ttl()
-	c.noteParts(e, by, before)
-	if err := fold(d.present, e); err != nil {
-		return err
-	}
-	c.noteKey(e, by, ttl, lookup(d.present, key))
-	return d.claims.put(key, c)
-}
-
-// claimOf returns the claim on a key, or nil. A key in deleted moves into a claim.
-func (d *database) claimOf(key []byte) (*claim, error) {
-	former := lookup(d.deleted, key)
-	if !former.exists {
-		return d.claims.get(key), nil
-	}
-	c, del := &claim{}, deletion(key)
-	c.noteParts(del, matching, former)
-	c.noteKey(del, matching, former.ttl(), keyState{})
-	return c, errors.Join(d.claims.put(key, c), fold(d.deleted, del))
-}
-
-// expire returns the role of an expiry, and the claim that is left. c may be nil.
-func (d *database) expire(c *claim, e *effect.Effect) (*claim, role, error) {
-	switch {
-	case c == nil:
-		return nil, other, nil
-	case e.Op != effect.Del: // fields of a hash
-		return c, expiry, nil
-	case c.ttl.claimed && !c.ttl.touched:
-		return c, matching, nil
-	}
-	return nil, other, d.claims.remove(e.Args[0])
-}
-
-// flush replays the deletion of all keys.
-func (d *database) flush(by role) error {
-	for keys := range d.claims.keys() {
-		for _, key := range keys {
-			if err := d.change(deletion(key), by); err != nil {
-				return err
-			}
-		}
-	}
-
-	// The other keys join the deleted ones. Only the smaller keyspace is copied.
-	var err error
-	if by == matching {
-		if d.present.Len() > d.deleted.Len() {
-			d.present, d.deleted = d.deleted, d.present
-		}
-		d.present.AscendFrom(nil, func(entry state.Entry) bool {
-			err = copyKey(keyState{d.present, entry, true}, d.deleted)
-			return err == nil
-		})
-	}
-	d.present.Release()
-	d.present = state.New(d.seed)
-	return err
-}
-
-// replace replays the deletion of all keys, and then effects that create keys.
-func (d *database) replace(effects []effect.Effect, by role) error {
-	err := d.flush(by)
-	for i := 0; i < len(effects) && err == nil; i++ {
-		err = d.change(&effects[i], by)
-	}
-	return err
+// forget ends the tracking of a key, and frees its copies.
+func (d *database) forget(key []byte) error {
+	del := deletion(key)
+	return errors.Join(d.timelines.remove(key), fold(d.former, del), fold(d.present, del))
 }
 
 func fold(ks *state.Keyspace, e *effect.Effect) error {
@@ -197,6 +242,36 @@ func fold(ks *state.Keyspace, e *effect.Effect) error {
 // deletion returns the effect that deletes a key.
 func deletion(key []byte) *effect.Effect { return &effect.Effect{Op: effect.Del, Args: [][]byte{key}} }
 
+// keysOf yields the keys of a keyspace in order, up to groupKeys at a time. The keyspace may change
+// meanwhile.
+func keysOf(ks *state.Keyspace) iter.Seq[[][]byte] {
+	return func(yield func([][]byte) bool) {
+		for from := []byte(nil); ; {
+			var keys [][]byte
+			ks.AscendFrom(from, func(entry state.Entry) bool {
+				keys = append(keys, append([]byte{}, entry.Key()...))
+				return len(keys) < groupKeys
+			})
+			if len(keys) == 0 || !yield(keys) {
+				return
+			}
+			from = slices.Concat(keys[len(keys)-1], []byte{0})
+		}
+	}
+}
+
+// eachKey calls f with each key of a keyspace in order, until f fails. f may change the keyspace.
+func eachKey(ks *state.Keyspace, f func(key []byte) error) error {
+	for keys := range keysOf(ks) {
+		for _, key := range keys {
+			if err := f(key); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // copyKey creates a key in another keyspace.
 func copyKey(k keyState, to *state.Keyspace) (err error) {
 	k.ks.Rebuild(k.entry, func(e effect.Effect) {
@@ -205,14 +280,6 @@ func copyKey(k keyState, to *state.Keyspace) (err error) {
 		}
 	})
 	return err
-}
-
-// move moves a key to another keyspace.
-func move(k keyState, to *state.Keyspace) error {
-	if err := copyKey(k, to); err != nil {
-		return err
-	}
-	return fold(k.ks, deletion(bytes.Clone(k.entry.Key())))
 }
 
 // cloneEffect returns a copy of e that shares no memory with it.

@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -20,13 +21,12 @@ import (
 type replay struct {
 	*selection
 	databases map[int]*database
-	claimed   int64 // the number of claimed keys when the replay first reached the tail
+	counted   int64 // the bytes of the timelines that run.copied has
 
 	end *log.Cursor // where the keys have left for another group; nil if they are still here
 
 	reader *reader
 	next   uint64 // the number of the reader's next frame
-	own    int    // the next so many frames are the undo's own
 	more   bool   // the frame that is being replayed or a later one matches
 	effect effect.Effect
 }
@@ -54,6 +54,7 @@ func (p *replay) open(src *source) (err error) {
 
 // build returns the concerned keys as they were at p.from.
 func (p *replay) build(h *history.History) (*engine.Keyspaces, error) {
+	// A few keys are found by their names, without reading a whole snapshot.
 	if len(p.few) <= history.ManyKeys && len(p.flushed) == 0 && !p.swapped {
 		keys, err := h.BuildShardKeys(p.shard, p.from, slices.Collect(maps.Keys(p.named)), p.few)
 		if !errors.Is(err, history.ErrSwapped) {
@@ -62,31 +63,51 @@ func (p *replay) build(h *history.History) (*engine.Keyspaces, error) {
 		p.swapped = true
 	}
 
-	for {
-		swapped, counted := p.swapped, int64(0)
-		only := func(e *effect.Effect) bool {
-			p.swapped = p.swapped || e.Op == effect.SwapDB
-			return e.Op.Keys() != effect.Keyless && e.Restrict(func(key []byte) bool { return p.concerns(int(e.DB), key) })
-		}
-		keys, err := h.BuildShard(p.shard, p.from, p.req.Prefix, only, func(frames, bytes int64) error {
-			p.advance(frames)
-			p.copied.Add(bytes - counted)
-			counted = bytes
-			return p.spare(0)
-		})
-		if err != nil || p.swapped == swapped || p.flushed[history.AllDatabases] {
-			return keys, err
-		}
-
-		// A SWAPDB has brought in keys that were left out.
-		keys.Release()
-		p.copied.Add(-counted)
+	// Without a SWAPDB, only the databases of the matching frames are needed. One may turn up on the
+	// way, and bring in keys that have been left out. Then the keys are built again, in all databases.
+	complete := p.swapped || p.flushed[history.AllDatabases]
+	keys, bytes, err := p.buildConcerned(h)
+	if err != nil || complete || !p.swapped {
+		return keys, err
 	}
+	keys.Release()
+	p.copied.Add(-bytes)
+	keys, _, err = p.buildConcerned(h)
+	return keys, err
+}
+
+// buildConcerned builds the shard at p.from, without the keys that no matching frame concerns. It
+// sets p.swapped if it meets a SWAPDB. It adds the size of the keys to p.copied, and returns it.
+func (p *replay) buildConcerned(h *history.History) (keys *engine.Keyspaces, size int64, err error) {
+	only := func(e *effect.Effect) bool {
+		p.swapped = p.swapped || e.Op == effect.SwapDB
+		return e.Op.Keys() != effect.Keyless && e.Restrict(func(key []byte) bool { return p.concerns(int(e.DB), key) })
+	}
+	keys, err = h.BuildShard(p.shard, p.from, p.req.Prefix, only, func(frames, bytes int64) error {
+		p.advance(frames)
+		p.copied.Add(bytes - size)
+		size = bytes
+		return p.spare(0)
+	})
+	return keys, size, err
+}
+
+// grown counts progress while the replay first reads the log. It returns an error if the undo is to
+// end, or if the timelines have become too large for the memory.
+func (p *replay) grown() error {
+	var bytes int64
+	for _, d := range p.databases {
+		bytes += d.timelines.bytes()
+	}
+	p.copied.Add(bytes - p.counted)
+	p.counted = bytes
+	return cmp.Or(p.step(), p.spare(0))
 }
 
 // release frees the replay. Calling it again does nothing.
 func (p *replay) release() {
-	if p.selection.release(); p.reader != nil {
+	p.selection.release()
+	if p.reader != nil {
 		p.reader.Close()
 	}
 	for _, d := range p.databases {
@@ -111,7 +132,8 @@ func (p *replay) catchUp(step func() error) error {
 		} else if err != nil {
 			return fmt.Errorf("shard %d: frame %s: %w", p.shard, f.Cursor, err)
 		}
-		if p.next++; p.next%progressStep == 0 {
+		p.next++
+		if p.next%progressStep == 0 {
 			if err := step(); err != nil {
 				return err
 			}
@@ -121,10 +143,6 @@ func (p *replay) catchUp(step func() error) error {
 
 // frame replays one frame.
 func (p *replay) frame(f *log.Frame) error {
-	if p.own > 0 {
-		p.own--
-		return nil
-	}
 	var matches bool
 	matches, p.more = p.matching.from(p.next)
 	if f.Op.Keys() == effect.Keyless || f.Single && !p.follows(int(f.DB), f.Key) {
@@ -139,31 +157,59 @@ func (p *replay) frame(f *log.Frame) error {
 	}
 
 	// A FLUSHALL or SWAPDB matches only in the databases that the request covers.
-	roleIn := func(db int) role {
-		switch {
-		case matches && p.req.hasDB(db):
-			return matching
-		case f.Cause == log.ByExpiry:
-			return expiry
-		}
-		return other
-	}
+	changeIn := func(db int) change { return p.changeOf(f, matches && p.req.hasDB(db)) }
 	switch e.Op {
 	case effect.FlushAll:
 		for db, d := range p.databases {
-			if err := d.flush(roleIn(db)); err != nil {
+			c := changeIn(db)
+			if err := d.noteFlush(c, p.tracksFrom(&c)); err != nil {
 				return err
 			}
 		}
 		return nil
 	case effect.FlushDB:
-		return p.database(int(e.DB)).flush(roleIn(int(e.DB)))
+		c := changeIn(int(e.DB))
+		return p.database(int(e.DB)).noteFlush(c, p.tracksFrom(&c))
 	case effect.SwapDB:
 		a, b := swappedBy(e)
-		return p.swap(p.database(a), p.database(b), roleIn(a), roleIn(b))
+		return p.swap(p.database(a), p.database(b), changeIn(a), changeIn(b))
 	}
-	return p.change(e, roleIn(int(e.DB)))
+	return p.change(e, changeIn(int(e.DB)))
 }
+
+// changeOf returns what all changes of the frame that is being replayed have in common.
+func (p *replay) changeOf(f *log.Frame, matches bool) change {
+	c := change{id: f.Cursor, timeMS: f.TimeMS, command: f.Command, record: f.Undo, swapped: f.Op == effect.SwapDB}
+	c.inTransaction = f.Cause != log.ByRestore && (f.Txn != 0 || !f.Single || !f.GroupFirst || !f.GroupLast)
+	if c.byUndo() {
+		c.id.Offset = f.Group
+	}
+	switch {
+	case matches:
+		c.role, c.transaction = matching, p.transactionOfFrame()
+	case f.Cause == log.ByExpiry:
+		c.role = expiry
+	case f.Cause == log.ByEviction:
+		c.role = eviction
+	}
+	return c
+}
+
+// transactionOfFrame returns the number of the transaction that has the matching frame that is
+// being replayed, or 0.
+func (p *replay) transactionOfFrame() int {
+	for len(p.spans) > 0 && p.spans[0].last < p.next {
+		p.spans = p.spans[1:]
+	}
+	if len(p.spans) > 0 && p.spans[0].first <= p.next {
+		return p.spans[0].number
+	}
+	return 0
+}
+
+// tracksFrom reports whether the keys of a change are tracked from that change on. A rewound replay
+// does not wait for their first matching change, because earlier undos have taken back older ones.
+func (p *replay) tracksFrom(c *change) bool { return c.role == matching || p.rewindMS != 0 && p.more }
 
 // follows reports whether the changes of a key must be replayed.
 func (p *replay) follows(db int, key []byte) bool {
@@ -171,28 +217,24 @@ func (p *replay) follows(db int, key []byte) bool {
 		return true
 	}
 	d := p.databases[db]
-	return d != nil && d.isClaimed(key)
+	return d != nil && d.tracks(key)
 }
 
-// change replays an effect on keys, one key at a time.
-func (p *replay) change(e *effect.Effect, by role) error {
-	db, one, step := int(e.DB), *e, len(e.Args)
+// change replays an effect on keys, one key at a time. c has what the changes have in common.
+func (p *replay) change(e *effect.Effect, c change) error {
+	db, argsPerKey := int(e.DB), len(e.Args)
+	c.effect.Op = e.Op
 	switch e.Op {
 	case effect.Del:
-		step = 1
+		argsPerKey = 1
 	case effect.MSet:
-		one.Op, step = effect.Set, 2
+		c.effect.Op, argsPerKey = effect.Set, 2
 	}
-	for one.Args = range slices.Chunk(e.Args, step) {
-		key := one.Args[one.Op.KeyAt()]
-		if !p.follows(db, key) {
+	for c.effect.Args = range slices.Chunk(e.Args, argsPerKey) {
+		if !p.follows(db, c.key()) {
 			continue
 		}
-		d := p.database(db)
-		if !p.more && p.end == nil && d.noteRecreated(key) {
-			continue
-		}
-		if err := d.change(&one, by); err != nil {
+		if err := p.database(db).note(c, p.tracksFrom(&c)); err != nil {
 			return err
 		}
 	}
@@ -215,9 +257,10 @@ func swappedBy(e *effect.Effect) (a, b int) {
 	return a, b
 }
 
-// swap replays a SWAPDB, which has a role in each of its databases.
-func (p *replay) swap(a, b *database, inA, inB role) error {
-	if inA != matching && inB != matching {
+// swap replays a SWAPDB, which is a change in each of its databases.
+func (p *replay) swap(a, b *database, inA, inB change) error {
+	// Somebody else's SWAPDB takes the tracked keys along.
+	if inA.role != matching && inB.role != matching {
 		a.number, b.number = b.number, a.number
 		p.databases[a.number], p.databases[b.number] = a, b
 		return nil
@@ -231,5 +274,5 @@ func (p *replay) swap(a, b *database, inA, inB role) error {
 			return true
 		})
 	}
-	return errors.Join(a.replace(effects[0], inA), b.replace(effects[1], inB))
+	return errors.Join(a.replace(effects[0], inA, p.tracksFrom(&inA)), b.replace(effects[1], inB, p.tracksFrom(&inB)))
 }

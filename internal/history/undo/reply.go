@@ -10,7 +10,7 @@ import (
 
 // Reply appends the reply of PAST.UNDO.
 func (r *Result) Reply(w *resp.Writer, nowMS int64) {
-	fields := 9
+	fields := 21
 	if r.Slots != nil {
 		fields += 4
 	}
@@ -26,13 +26,15 @@ func (r *Result) Reply(w *resp.Writer, nowMS int64) {
 	w.BulkString("conflicts")
 	w.Int(r.Conflicts)
 	w.BulkString("first-keys")
-	replyParts(w, r.FirstKeys)
+	replyKeys(w, r.FirstKeys, r.OnConflict == Merge)
 	w.BulkString("first-conflicts")
 	replyParts(w, r.FirstConflicts)
 	w.BulkString("since-cursors")
 	w.BulkString(cmp.Or(r.FromText, history.FormatCursors(r.From)))
 	w.BulkString("until-cursors")
 	w.BulkString(cmp.Or(r.ToText, history.FormatCursors(r.To)))
+	r.replyMerge(w)
+	r.replySelection(w)
 	if r.Slots == nil {
 		return
 	}
@@ -48,26 +50,100 @@ func (r *Result) Reply(w *resp.Writer, nowMS int64) {
 	past.ReplyText(w, r.NoMatch, r.NoMatch != "")
 }
 
-// replyParts replies a map for each part of a key.
-func replyParts(w *resp.Writer, parts Sample) {
-	value := func(name string, text *string) {
+// replyMerge appends the fields that say what a merge does, or would do.
+func (r *Result) replyMerge(w *resp.Writer) {
+	replyNumber(w, "mergeable", r.Mergeable)
+	replyNumber(w, "resolved", r.Resolved)
+	replyNumber(w, "overwritten", r.Overwritten)
+	w.BulkString("first-overwritten")
+	replyParts(w, r.FirstOverwritten)
+	replyNumber(w, "expired", r.Expired)
+	replyNumber(w, "collisions", r.Collisions)
+	w.BulkString("first-collisions")
+	replyParts(w, r.FirstCollisions)
+}
+
+// replySelection appends the fields that say what the request has selected.
+func (r *Result) replySelection(w *resp.Writer) {
+	replyNumber(w, "kept-transactions", r.KeptTransactions)
+	replyNumber(w, "cut-transactions", r.CutTransactions)
+	w.BulkString("prefixes")
+	w.Array(len(r.Prefixes))
+	for _, p := range r.Prefixes {
+		w.Map(3)
+		replyText(w, "prefix", &p.Prefix)
+		replyNumber(w, "keys", p.Keys)
+		replyNumber(w, "conflicts", p.Conflicts)
+	}
+
+	w.BulkString("unknown-names")
+	w.Array(len(r.UnknownNames))
+	for _, name := range r.UnknownNames {
 		w.BulkString(name)
-		if text == nil {
-			w.Null()
+	}
+	w.BulkString("writers")
+	w.Array(len(r.Writers))
+	for _, a := range r.Writers {
+		w.Map(3)
+		replyText(w, "user", &a.User)
+		replyText(w, "client", &a.Client)
+		replyNumber(w, "changes", a.Changes)
+	}
+}
+
+// replyKeys replies a map for each changed part. Only a merge writes other values than the former
+// ones, so only then the maps have the merged value.
+func replyKeys(w *resp.Writer, parts []Part, merged bool) {
+	w.Array(len(parts))
+	for i := range parts {
+		if p := &parts[i]; merged {
+			p.reply(w, 1)
+			replyText(w, "merged", p.Merged)
 		} else {
-			w.BulkString(*text)
+			p.reply(w, 0)
 		}
 	}
+}
+
+// replyParts replies a map for each part that is a conflict, was overwritten, or is a collision.
+func replyParts(w *resp.Writer, parts []Part) {
 	w.Array(len(parts))
 	for _, p := range parts {
-		w.Map(6)
-		w.BulkString("db")
-		w.Int(int64(p.DB))
-		value("key", &p.Key)
-		value("part", &p.Kind)
-		value("name", &p.Name)
-		value("found", p.Found)
-		value("former", p.Former)
+		mergeable := int64(0)
+		if p.Mergeable {
+			mergeable = 1
+		}
+		p.reply(w, 4)
+		replyNumber(w, "mergeable", mergeable)
+		replyText(w, "merged", p.Merged)
+		replyText(w, "cause", new(string(p.Cause)))
+		replyText(w, "detail", &p.Detail)
+	}
+}
+
+// reply begins the map of a part. The caller appends so many more fields.
+func (p *Part) reply(w *resp.Writer, more int) {
+	w.Map(6 + more)
+	replyNumber(w, "db", int64(p.DB))
+	replyText(w, "key", &p.Key)
+	replyText(w, "part", &p.Kind)
+	replyText(w, "name", &p.Name)
+	replyText(w, "found", p.Found)
+	replyText(w, "former", p.Former)
+}
+
+func replyNumber(w *resp.Writer, name string, n int64) {
+	w.BulkString(name)
+	w.Int(n)
+}
+
+// replyText appends a field with a text, or with null if text is nil.
+func replyText(w *resp.Writer, name string, text *string) {
+	w.BulkString(name)
+	if text == nil {
+		w.Null()
+	} else {
+		w.BulkString(*text)
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
@@ -24,13 +23,21 @@ type Request struct {
 	// Until is the point up to which changes match. The zero value is the latest state.
 	Until history.Point
 
-	Client, User string           // the author's names; "" means any
-	Command      *history.Pattern // nil means any
-	ID           string           // the changes of an earlier undo; excludes all conditions above
+	// Clients and Users are names or glob patterns, of which an author must match one. An empty list
+	// means anybody.
+	Clients, Users []string
+	Command        *history.Pattern // nil means any
+	ID             string           // the changes of an earlier undo; excludes all conditions above
 
 	Prefix []byte
 	OneKey bool // Prefix is the whole name of a key
 	DB     int  // or history.AllDatabases
+
+	OnConflict Policy
+	// Partial undoes commands and transactions part by part, also if some of their parts stay.
+	Partial bool
+	// Count is the length of each list in the result. 0 means DefaultCount, and All means no limit.
+	Count int
 
 	// DryRun reports what would change, and changes nothing.
 	DryRun bool
@@ -46,6 +53,24 @@ type Request struct {
 	slots *slot.Set // of the keys; nil: any
 }
 
+// Policy says what becomes of a part that somebody else has changed after a matching change.
+type Policy uint8
+
+// The policies.
+const (
+	Keep      Policy = iota // the part stays as it is
+	Merge                   // the others' changes are repeated on the former value
+	Overwrite               // the part gets its former value
+
+	policies = 3
+)
+
+// Values of Request.Count.
+const (
+	DefaultCount = 20
+	All          = -1
+)
+
 var errReversed = errors.New("the point of UNTIL is before that of SINCE")
 
 // idForm matches the results of NewID.
@@ -53,12 +78,16 @@ var idForm = regexp.MustCompile(`^[1-9]\d{0,15}-[0-9a-f]{4}$`)
 
 // check returns an error if the conditions do not go together.
 func (q *Request) check() error {
-	others := q.Since != nil || !q.Until.IsLatest() || q.Command != nil || q.Client != "" || q.User != ""
+	others := q.Since != nil || !q.Until.IsLatest() || q.Command != nil || q.hasNames()
 	switch {
 	case q.NewID != "" && !idForm.MatchString(q.NewID):
 		return fmt.Errorf("NEWID %.64q: want unix milliseconds, a hyphen and four hex digits", q.NewID)
 	case q.ID != "" && others:
-		return errors.New("an ID goes only with PREFIX, KEY, DB and DRYRUN")
+		return errors.New("an ID goes only with PREFIX, KEY, DB, ONCONFLICT, PARTIAL, COUNT and DRYRUN")
+	case q.OnConflict >= policies:
+		return fmt.Errorf("there is no policy %d for conflicts", q.OnConflict)
+	case q.Count < All:
+		return fmt.Errorf("the count %d is negative", q.Count)
 	case q.ID == "" && q.Since == nil && q.Command == nil:
 		return errors.New("say which changes to undo, with SINCE, COMMAND or ID")
 	}
@@ -122,23 +151,23 @@ func (q *Request) hasDB(db int) bool { return q.DB == history.AllDatabases || q.
 // idMark begins the client name in the frames of an undo.
 const idMark = "undo:"
 
-// wrote reports whether the request selects the cause and the author of a frame.
-func (q *Request) wrote(f *log.Frame) bool {
+// mayUndo reports whether a frame is of a kind that the request can select, whoever has written it.
+func (q *Request) mayUndo(f *log.Frame) bool {
 	switch {
 	case f.Cause == log.ByExpiry || f.Cause == log.ByEviction || f.Cause == log.ByMove:
 		return false
 	case q.ID != "":
 		return undoOf(f) == q.ID
-	case q.Command != nil && undoOf(f) != "": // or a second run would undo the first one
-		return false
-	case q.Client == "" && q.User == "":
-		return true
 	}
-	user, client := f.Author()
-	if !f.HasAuthor() {
-		user = "default"
-	}
-	return sameName(q.User, user) && sameName(q.Client, client)
+
+	// Otherwise a second run would undo the first one. An undo that has left no records is an
+	// ordinary change, but no command that a user has typed.
+	return f.Command != undoCommand && (q.Command == nil || undoOf(f) == "")
+}
+
+// wrote reports whether the request selects the cause and the author of a frame.
+func (q *Request) wrote(f *log.Frame) bool {
+	return q.mayUndo(f) && (!q.hasNames() || q.selects(authorOf(f)))
 }
 
 // undoOf returns the ID of the undo that has written a frame, or "".
@@ -152,15 +181,6 @@ func undoOf(f *log.Frame) string {
 		return id
 	}
 	return ""
-}
-
-// sameName reports whether a frame has the wanted name. Frames keep only the beginning of a long
-// name, in whole characters.
-func sameName(wanted, logged string) bool {
-	if len(wanted) > log.MaxName && len(logged) > log.MaxName-utf8.UTFMax {
-		return strings.HasPrefix(wanted, logged)
-	}
-	return wanted == "" || wanted == logged
 }
 
 // author returns the author of the frames of an undo.

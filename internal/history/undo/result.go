@@ -1,15 +1,9 @@
 package undo
 
 import (
-	"cmp"
-	"fmt"
-	"slices"
-	"strings"
-
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/log"
-	"github.com/kevydb/kevy/state"
 )
 
 // Result says what an undo has done, or in a dry run what it would do.
@@ -17,11 +11,28 @@ type Result struct {
 	ID           string       // "" in a dry run
 	Since, Until string       // how the points were understood
 	From, To     []log.Cursor // the same points, exactly
+	OnConflict   Policy       // that of the request
 
-	Keys      int64 // changed keys
-	Conflicts int64 // parts that stay as they are
+	Keys        int64 // changed keys
+	Expired     int64 // of these, the ones that are deleted because their former TTL has passed
+	Conflicts   int64 // parts that stay as they are
+	Mergeable   int64 // of these, the ones that Merge would resolve
+	Resolved    int64 // the conflicts that Keep would have left, and the request's policy has not
+	Overwritten int64 // with Merge: parts on which somebody else has replaced a matching change
+	Collisions  int64 // counters and keys whose numbers or names may have been given out twice
 
-	FirstKeys, FirstConflicts Sample
+	KeptTransactions int64 // commands and transactions that stay whole
+	CutTransactions  int64 // those of which the request selects only some changes
+
+	// The first ones in the order of database, key and name; see Request.Count.
+	FirstKeys, FirstConflicts, FirstOverwritten, FirstCollisions []Part
+
+	Prefixes []PrefixCount // in the order of the prefixes
+
+	// UnknownNames are those of the request's clients and users that match nobody who has written in
+	// the span. If there are any, Writers has those who did, with the most changes first.
+	UnknownNames []string
+	Writers      []Writer
 
 	// The other fields are set only in a cluster.
 	Slots            *slot.Set // that the group serves; the undo covers no others
@@ -30,7 +41,7 @@ type Result struct {
 	NoMatch          string    // why there is nothing to undo; outside a cluster this is an error
 }
 
-// Part describes a part of a key that was changed, or that is a conflict.
+// Part describes a part of a key.
 type Part struct {
 	DB   int
 	Key  string
@@ -39,80 +50,65 @@ type Part struct {
 	// Found is the value that the undo has found, and Former the one before the first matching change.
 	// nil means that the part did not exist. Long values are cut, and collections are described.
 	Found, Former *string
+
+	Mergeable bool    // it is a conflict that Merge resolves
+	Merged    *string // what Merge gives; nil also for a conflict that is not mergeable
+	Cause     Cause   // of a conflict or a collision
+	Detail    string  // the cause as a sentence for people
 }
 
-// SampleSize is the most parts that a Sample has.
-const SampleSize = 20
+// Cause says why a part is a conflict or a collision.
+type Cause string
 
-// Sample has the first parts in the order of database, key and name.
-type Sample []Part
+// The causes of conflicts. Merge resolves those with the first two, unless their transaction stays.
+const (
+	CauseChanged       Cause = "changed"
+	CauseCreatedAgain  Cause = "created-again"
+	CauseType          Cause = "type"
+	CauseOverflow      Cause = "overflow"
+	CauseEvicted       Cause = "evicted"
+	CauseMoved         Cause = "moved"
+	CauseCommand       Cause = "command"
+	CauseUnnamed       Cause = "unnamed"
+	CauseConsumerGroup Cause = "consumer-group"
+	CauseTransaction   Cause = "transaction"
+)
 
-// takes reports whether parts of a key can be among the first ones.
-func (s Sample) takes(db int, key []byte) bool {
-	if len(s) < SampleSize {
-		return true
-	}
-	last := &s[len(s)-1]
-	return db < last.DB || db == last.DB && string(key) <= last.Key
+// The causes of collisions.
+const (
+	CauseCounter      Cause = "counter"
+	CauseCreatedTwice Cause = "created-twice"
+)
+
+// details explains the causes. A transaction has a sentence of its own, which names a key.
+var details = map[Cause]string{
+	CauseChanged:       "somebody else has changed it since",
+	CauseCreatedAgain:  "somebody else has created the key again",
+	CauseType:          "somebody else has given the key another type",
+	CauseOverflow:      "a later change does not work on the former value, or overflows",
+	CauseEvicted:       "the key has been evicted since",
+	CauseMoved:         "somebody else has moved it to another key",
+	CauseCommand:       "a later command can't be repeated on the former value",
+	CauseUnnamed:       "the log does not say which command has changed it since",
+	CauseConsumerGroup: "a consumer group has gone on since",
+	CauseCounter:       "the counter has gone through numbers that it had before",
+	CauseCreatedTwice:  "somebody else has created a key of this name with other values",
 }
 
-func (s *Sample) add(p Part) {
-	at, _ := slices.BinarySearchFunc(*s, p, func(a, b Part) int {
-		return cmp.Or(a.DB-b.DB, strings.Compare(a.Key, b.Key), strings.Compare(a.Kind, b.Kind),
-			strings.Compare(a.Name, b.Name))
-	})
-	*s = slices.Insert(*s, at, p)
-	*s = (*s)[:min(len(*s), SampleSize)]
+// PrefixCount counts the changed keys and the conflicts of a prefix. A prefix ends with the key's
+// first colon. It is "" for keys without one, and OtherPrefixes once there are too many.
+type PrefixCount struct {
+	Prefix          string
+	Keys, Conflicts int64
 }
 
-// addKey adds a whole key.
-func (s *Sample) addKey(db int, key []byte, now, former keyState) {
-	if s.takes(db, key) {
-		s.add(Part{DB: db, Key: string(key), Kind: "key", Found: describeKey(now), Former: describeKey(former)})
-	}
-}
+// OtherPrefixes stands for the prefixes after the first mostPrefixes.
+const OtherPrefixes = "*"
 
-// addParts adds parts of a key's value.
-func (s *Sample) addParts(db int, key []byte, parts []difference) {
-	for i := 0; i < len(parts) && s.takes(db, key); i++ {
-		d, kind := &parts[i], "value"
-		if d.typ == state.TypeHash {
-			kind = "field"
-		} else if hasNames(d.typ) {
-			kind = "member"
-		}
-		s.add(Part{db, string(key), kind, d.name, describe(d.typ, d.now), describe(d.typ, d.former)})
-	}
-}
-
-// addTTL adds the TTL of a key.
-func (s *Sample) addTTL(db int, key []byte, now, former int64) {
-	if s.takes(db, key) {
-		s.add(Part{DB: db, Key: string(key), Kind: "ttl", Found: describeTTL(now), Former: describeTTL(former)})
-	}
-}
-
-// add records the outcome for a key, which is k before the undo.
-func (r *Result) add(db int, key []byte, k keyState, c *claim, o *outcome) {
-	r.FirstKeys.addParts(db, key, o.back)
-	switch {
-	case o.fresh && len(o.back) == 0: // its former TTL has passed
-		r.FirstKeys.addKey(db, key, k, keyState{})
-	case o.typ != state.TypeNone && o.ttl != k.ttl():
-		r.FirstKeys.addTTL(db, key, k.ttl(), o.ttl)
-	}
-
-	r.Conflicts += int64(len(o.conflicts))
-	r.FirstConflicts.addParts(db, key, o.conflicts)
-	if o.ttlOff {
-		r.Conflicts++
-		r.FirstConflicts.addTTL(db, key, o.ttl, c.ttl.former)
-	}
-	if o.keyOff {
-		if r.Conflicts++; r.FirstConflicts.takes(db, key) {
-			r.FirstConflicts.add(Part{DB: db, Key: string(key), Kind: "key", Found: describeKey(k), Former: c.describe()})
-		}
-	}
+// Writer is an author who has changed keys in the span of an undo.
+type Writer struct {
+	User, Client string
+	Changes      int64
 }
 
 // setSpan records the points of an undo.
@@ -138,66 +134,4 @@ func describePoint(p *history.Resolved) string {
 		return history.FormatMS(p.TimeMS)
 	}
 	return history.FormatCursors(p.Cursors)
-}
-
-// mostText is the length in bytes after which a value is cut.
-const mostText = 200
-
-func cut[T string | []byte](text T) string {
-	if len(text) <= mostText {
-		return string(text)
-	}
-	return fmt.Sprintf("%s... (%d bytes)", text[:mostText], len(text))
-}
-
-// describe describes the value of a part.
-func describe(typ state.Type, v value) *string {
-	switch {
-	case !v.exists:
-		return nil
-	case v.whole != nil:
-		return describeCollection(typ, v.whole.length)
-	case v.ttl != state.NoDeadline:
-		return new(cut(v.text) + " (until " + history.FormatMS(v.ttl) + ")")
-	}
-	return new(cut(v.text))
-}
-
-func describeKey(k keyState) *string {
-	switch k.typ() {
-	case state.TypeNone:
-		return nil
-	case state.TypeString:
-		return new(cut(k.entry.Value()))
-	}
-	return describeCollection(k.typ(), k.length())
-}
-
-// describe describes the former value of a key, as far as it is claimed.
-func (c *claim) describe() *string {
-	typ, n := state.TypeNone, 0
-	for i := range c.parts {
-		switch p := &c.parts[i]; {
-		case !p.former.exists || n > 0 && p.typ != typ:
-		case !hasNames(p.typ):
-			return describe(p.typ, p.former)
-		default:
-			typ, n = p.typ, n+1
-		}
-	}
-	if n == 0 {
-		return nil
-	}
-	return describeCollection(typ, n)
-}
-
-func describeCollection(typ state.Type, length int) *string {
-	return new(fmt.Sprintf("%s of length %d", typ, length))
-}
-
-func describeTTL(ms int64) *string {
-	if ms == state.NoDeadline {
-		return nil
-	}
-	return new(history.FormatMS(ms))
 }

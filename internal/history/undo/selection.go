@@ -19,70 +19,65 @@ type selection struct {
 	*run
 	req     Request // that of the run, for the slots of a leg
 	shard   int
-	command *history.Pattern // nil: any command
+	leg     uint64           // counts the legs of the run
+	pattern *history.Pattern // nil: any command
 
 	from     log.Cursor
 	matching frameSet
+	spans    []transactionSpan // in the order of their frames
 
 	names    keySet       // the keys that matching frames name, in any database
 	few      [][]byte     // the same keys, if they are at most history.ManyKeys
 	named    map[int]bool // the databases of these keys
 	flushed  map[int]bool // the databases whose keys are all concerned; may have history.AllDatabases
 	swapped  bool         // a SWAPDB moves keys between databases, so no database can be left out
-	group    group        // the group that is being read
-	divided  []group      // groups over several shards whose parts joinGroups has to add up
-	anything bool         // a frame may match, so from stays where it is
-}
+	anything bool         // a frame may be needed, so from stays where it is
 
-// group has the frames of one group, as far as they can be part of the request's command.
-type group struct {
-	txn    uint64
-	parts  uint     // as in history.Pattern.Match
-	frames []uint64 // those that match
-	others []keyedFrame
-	keys   map[dbKey]bool // of the frames that match
-}
-
-type dbKey struct {
-	db  uint16
-	key string
-}
-
-type keyedFrame struct {
-	dbKey
-	n uint64
+	share     share    // of the group that is being read
+	lastTxn   uint64   // the id of the last group over several shards
+	divided   []*share // of groups over several shards, for joinShares
+	cutGroups int64    // the groups of which only some changes match
+	writers   writers
 }
 
 func newSelection(r *run, shard int, l *leg) *selection {
-	s := &selection{run: r, req: r.req, shard: shard, named: map[int]bool{}, flushed: map[int]bool{}}
-	if s.req.slots = l.slots; s.req.Command != nil {
-		s.command = new(s.req.pattern())
+	s := &selection{
+		run: r, req: r.req, shard: shard, leg: r.legs, from: l.from[shard],
+		named: map[int]bool{}, flushed: map[int]bool{}, writers: writers{},
+	}
+	s.req.slots = l.slots
+	if s.req.Command != nil {
+		s.pattern = new(s.req.pattern())
 	}
 
-	// Inherited claims need all frames of the leg.
-	s.from, s.anything = l.from[shard], len(l.inherited) > 0
+	// Inherited keys need all frames of the leg, and a rewound replay those since its start.
+	s.anything = len(l.inherited) > 0 || l.start != nil
+	if l.start != nil && l.start[shard].Less(s.from) {
+		s.from = l.start[shard]
+	}
 	return s
 }
 
 // release frees the names of the keys. A replay needs them only up to the last matching frame.
 func (s *selection) release() { s.names.release() }
 
-// read selects from the frames between two cursors.
+// read selects from the frames between two cursors. REQUIRES: s.from is not after from.
 func (s *selection) read(src *source, from, to log.Cursor) error {
 	if !from.Less(to) {
 		return nil
 	}
-	r, err := src.newReader(s.shard, from, log.ReaderOptions{Limit: log.LimitEnd, End: to, Follow: true})
+	r, err := src.newReader(s.shard, s.from, log.ReaderOptions{Limit: log.LimitEnd, End: to, Follow: true})
 	if err != nil {
 		return fmt.Errorf("shard %d: %w", s.shard, err)
 	}
 	defer r.Close()
 
 	var e effect.Effect
+	continues := false // the last group has ended with a FLUSHALL, and its transaction has not
 	for n, count := uint64(0), 1; ; n, count = n+1, count+1 {
 		f, err := r.Next()
 		if errors.Is(err, io.EOF) {
-			s.endGroup()
+			s.endShare()
 			return nil
 		}
 		if err == nil && count%progressStep == 0 {
@@ -92,95 +87,100 @@ func (s *selection) read(src *source, from, to log.Cursor) error {
 			return fmt.Errorf("shard %d: %w", s.shard, err)
 		}
 
-		// The replay begins with the first group that may match.
-		if f.GroupFirst || count == 1 {
-			if s.endGroup(); !s.anything {
+		bundle, hasBundle := bundleOf(f)
+		begins := f.GroupFirst && !(continues && f.Continued) || count == 1
+		if begins || hasBundle && bundle != s.share.bundle {
+			s.endShare()
+			if begins && !s.anything { // the replay begins with the first group that may match
 				s.from, n, s.swapped = f.Cursor, 0, false
 			}
-			s.group.txn = f.Txn
+			s.beginShare(f, n, bundle)
 		}
-		s.swapped = s.swapped || f.Op == effect.SwapDB
+		continues, s.swapped = f.Continues, s.swapped || f.Op == effect.SwapDB
+		if f.Cursor.Less(from) {
+			continue
+		}
 		if err := s.frame(f, n, &e); err != nil {
 			return fmt.Errorf("shard %d: frame %s: %w", s.shard, f.Cursor, err)
 		}
 	}
 }
 
-// frame notes frame number n if it matches. It uses the memory of e.
+// frame notes frame number n if it may match. It uses the memory of e.
 func (s *selection) frame(f *log.Frame, n uint64, e *effect.Effect) error {
-	if f.Op.Keys() == effect.Keyless || f.Single && !s.req.hasKey(f.Key) || !s.req.wrote(f) {
+	if f.Op.Keys() == effect.Keyless || !s.req.mayUndo(f) {
 		return nil
+	}
+	if f.Single && !s.req.hasKey(f.Key) {
+		s.share.cut = true
+		return nil
+	}
+	if s.req.hasNames() {
+		if selected, err := s.countAuthor(f, e); !selected {
+			return err
+		}
 	}
 	if err := f.Effect(e); err != nil {
 		return err
 	}
-	if s.command != nil {
-		s.commandFrame(f, n, e)
-	} else if s.note(e) {
-		s.matching.add(n)
+
+	// Most groups are one frame with one key. They need no share.
+	if f.Single && f.GroupFirst && f.GroupLast && f.Txn == 0 && !f.Continued {
+		if (s.pattern == nil || s.pattern.Match(f, e) == s.pattern.Parts()) && s.note(e) {
+			s.matching.add(n)
+		}
+		return nil
 	}
+	s.addToShare(f, n, e)
 	return nil
 }
 
-// commandFrame notes a frame that can be part of the request's command.
-func (s *selection) commandFrame(f *log.Frame, n uint64, e *effect.Effect) {
-	g, alone := &s.group, f.GroupFirst && f.GroupLast
-	parts := s.command.Match(f, e)
-	if parts == 0 {
-		if f.Single && !alone {
-			g.others = append(g.others, keyedFrame{dbKey{f.DB, string(f.Key)}, n})
+// countAuthor counts a frame for its author, and reports whether the request selects that author.
+// The caller learns only about those who have written the keys of the request.
+func (s *selection) countAuthor(f *log.Frame, e *effect.Effect) (selected bool, err error) {
+	covered := s.req.hasDB(int(f.DB)) || f.Op == effect.FlushAll || f.Op == effect.SwapDB
+	if covered && !f.Single {
+		if err := f.Effect(e); err != nil {
+			return false, err
 		}
-		return
+		covered = e.Restrict(s.req.hasKey)
 	}
-
-	g.parts |= parts
-	if !s.note(e) {
-		return
+	a := authorOf(f)
+	if covered {
+		s.writers.add(&s.req, a, 1)
 	}
-	g.frames = append(g.frames, n)
-	if !alone {
-		if g.keys == nil {
-			g.keys = map[dbKey]bool{}
-		}
-		e.EachKey(func(key []byte) { g.keys[dbKey{e.DB, string(key)}] = true })
-	}
+	return s.req.selects(a), nil
 }
 
-// endGroup decides about the group that has been read. A command such as RENAME logs several frames
-// for a key, and its pattern knows only some of them. So all frames of the group on that key match.
-func (s *selection) endGroup() {
-	g := &s.group
-	for _, other := range g.others {
-		if g.keys[other.dbKey] {
-			g.frames = append(g.frames, other.n)
+// addToShare adds frame number n, which has the effect e, to the share of its group.
+func (s *selection) addToShare(f *log.Frame, n uint64, e *effect.Effect) {
+	c, args := s.share.command(f), len(e.Args)
+	if s.pattern != nil {
+		clauses := s.pattern.Match(f, e)
+		if clauses == 0 && f.Single {
+			c.others = append(c.others, otherFrame{dbKey{f.DB, string(f.Key)}, n, f.Op})
+			return
 		}
+		if clauses == 0 {
+			s.share.cut = true
+			return
+		}
+		c.clauses |= clauses
 	}
-	switch {
-	case g.parts == 0:
-	case g.txn != 0 && s.command.HasSeveralParts():
-		s.divided = append(s.divided, group{txn: g.txn, parts: g.parts, frames: g.frames})
-		g.frames = nil
-	case g.parts == s.command.Parts():
-		s.matching.add(g.frames...)
-	}
-	*g = group{frames: g.frames[:0], others: g.others[:0]}
-}
 
-// joinGroups selects the groups over several shards whose parts together are the command.
-func joinGroups(selections []*selection) {
-	parts := map[uint64]uint{}
-	for _, s := range selections {
-		for _, g := range s.divided {
-			parts[g.txn] |= g.parts
-		}
+	// note removes the keys from e that the request does not cover.
+	covered := s.note(e)
+	s.share.cut = s.share.cut || !covered || len(e.Args) < args
+	if !covered {
+		return
 	}
-	for _, s := range selections {
-		for _, g := range s.divided {
-			if parts[g.txn] == s.command.Parts() {
-				s.matching.add(g.frames...)
-			}
+	c.frames = append(c.frames, n)
+	c.addEffect(e)
+	if s.pattern != nil {
+		if c.keys == nil {
+			c.keys = map[dbKey]bool{}
 		}
-		s.divided = nil
+		e.EachKey(func(key []byte) { c.keys[dbKey{e.DB, string(key)}] = true })
 	}
 }
 
@@ -191,10 +191,11 @@ func (s *selection) note(e *effect.Effect) (covered bool) {
 		s.flushed[s.req.DB], covered = true, true
 	case e.Op == effect.SwapDB:
 		a, b := swappedBy(e)
-		if covered = s.req.hasDB(a) || s.req.hasDB(b); covered {
-			s.flushed[history.AllDatabases] = true
+		if s.req.hasDB(a) || s.req.hasDB(b) {
+			s.flushed[history.AllDatabases], covered = true, true
 		}
 	case !s.req.hasDB(db):
+		// The other effects concern only their own database.
 	case e.Op == effect.FlushDB:
 		s.flushed[db], covered = true, true
 	case e.Restrict(s.req.hasKey):

@@ -66,6 +66,7 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	}
 
 	r := &run{Host: host, ctx: ctx, req: req, ticket: t}
+	r.result.OnConflict = req.OnConflict
 	if !req.DryRun {
 		r.result.ID = cmp.Or(req.NewID, NewID(host.Engine.Now()))
 	}
@@ -73,10 +74,11 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	u.running.Store(r)
 	defer u.running.Store(nil)
 	defer r.closeArchive()
-	defer r.release()
+	defer func() { releaseAll(r.replays) }()
 
 	// In a cluster it is normal that only some groups have matching changes.
 	err := r.prepare()
+	r.writers.explain(&r.req, &r.result)
 	if none, ok := errors.AsType[noMatchError](err); ok && r.result.Slots != nil {
 		r.result.NoMatch = string(none)
 		return &r.result, nil
@@ -84,6 +86,7 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	if err != nil {
 		return nil, err
 	}
+	r.report = newReport(&r.result, &r.req)
 	if err = r.write(); errors.Is(err, engine.ErrSlotGone) {
 		err = former.ErrMoved
 	}
@@ -94,6 +97,7 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	if err != nil {
 		return nil, err
 	}
+	r.report.close()
 	return &r.result, nil
 }
 
@@ -116,16 +120,21 @@ type run struct {
 	req    Request
 	ticket *engine.Ticket
 	result Result
+	report *report // fills in the result while keys are written
 
-	dir     *log.Dir
-	replays []*replay // of the shards where something matches
-	closers []func()  // see closeArchive
+	dir          *log.Dir
+	replays      []*replay // of the shards where something matches
+	transactions []*transaction
+	writers      writers
+	legs         uint64   // how many have been built
+	rewindMS     int64    // if not 0, the replays begin before this time; see prepareRewinding
+	closers      []func() // see closeArchive
 
 	phase  atomic.Pointer[phase]
 	copied atomic.Int64 // bytes of the keys that the replays have built
 }
 
-// phase is a part of a run's progress.
+// phase is a stage of a run's progress.
 type phase struct {
 	name  string
 	total int64
@@ -140,14 +149,16 @@ func (r *run) advance(n int64) { r.phase.Load().done.Add(n) }
 
 // prepare finds the matching changes and replays the log. It changes nothing.
 func (r *run) prepare() (err error) {
-	prepare := r.prepareSpan
+	once := r.prepareSpan
 	if r.req.Since == nil && r.req.ID == "" {
-		prepare = r.prepareNewest
+		once = r.prepareNewest
 	}
 	if m := r.Engine.Marker(); m != nil {
-		prepare = func(src *source) error { return r.prepareInCluster(src, m) }
+		once = func(src *source) error { return r.prepareInCluster(src, m) }
 	}
+	prepare := func(src *source) error { return r.prepareRewinding(src, once) }
 
+	// The archive is opened only if the directory does not go back far enough.
 	err = r.WithDirectory(r.ctx, func(h *history.History) error {
 		r.release() // what an earlier try has built
 		r.dir = h.Dir()
@@ -157,13 +168,41 @@ func (r *run) prepare() (err error) {
 		}
 		return err
 	})
-	if r.claimed() > 0 || r.req.OneKey || err != nil && !errors.Is(err, history.ErrNoPoint) {
+
+	// If nothing matches, the reason may be a prefix that was meant as a pattern.
+	if r.tracked() > 0 || r.req.OneKey || err != nil && !errors.Is(err, history.ErrNoPoint) {
 		return err
 	}
 	if wrong := history.CheckPrefix(r.Engine, r.req.DB, r.req.Prefix); wrong != nil {
 		return noMatchError(wrong.Error())
 	}
 	return err
+}
+
+// prepareRewinding calls prepare, and again with replays that begin earlier as long as that is
+// needed. Earlier undos may have taken back changes that are older than the first matching one, and
+// a key's history is read without these.
+func (r *run) prepareRewinding(src *source, prepare func(*source) error) error {
+	r.rewindMS = 0
+	for works, last := int64(0), false; ; {
+		err := prepare(src)
+		if r.rewindMS != works && errors.Is(err, history.ErrNoPoint) {
+			// That history is gone. The writes of those undos count as somebody else's.
+			r.release()
+			r.rewindMS, last = works, true
+			continue
+		}
+		if err != nil {
+			return err
+		}
+
+		lacksMS := r.survey()
+		if last || earlier(lacksMS, r.rewindMS) == r.rewindMS {
+			return nil
+		}
+		r.release()
+		works, r.rewindMS = r.rewindMS, lacksMS
+	}
 }
 
 // prepareSpan prepares the undo of the matching changes between two points.
@@ -176,7 +215,7 @@ func (r *run) prepareSpan(src *source) error {
 	if err := r.replay(src, since.Cursors, until.Cursors); err != nil {
 		return err
 	}
-	if r.req.ID != "" && r.claimed() == 0 {
+	if r.req.ID != "" && r.tracked() == 0 {
 		return errNoID(r.req.ID)
 	}
 	return nil
@@ -199,7 +238,7 @@ func (r *run) prepareNewest(src *source) error {
 		if err := r.replay(src, before.Cursors, after); err != nil {
 			return err
 		}
-		if r.claimed() > 0 {
+		if r.tracked() > 0 {
 			r.result.setCommand(&before, after)
 			return nil
 		}
@@ -210,9 +249,11 @@ func (r *run) prepareNewest(src *source) error {
 	}
 }
 
-// leg is the part of one log that an undo replays. Outside a cluster there is one leg.
+// leg is the stretch of one log that an undo replays. Outside a cluster there is one leg.
 type leg struct {
 	from, to []log.Cursor // frames between them can match
+	start    []log.Cursor // where a rewound replay begins; nil if not before from
+	sinceMS  int64        // when the keys arrived in this log; 0 if they have always been here
 	end      []log.Cursor // where the keys have left for another group; nil if they are still here
 
 	slots     *slot.Set // of the keys; nil: any
@@ -228,22 +269,34 @@ func (r *run) replay(src *source, from, to []log.Cursor) (err error) {
 }
 
 // build selects the matching frames of a leg. It returns a replay for each shard that has some, or
-// that may inherit claims. The caller releases the replays, also after an error.
+// that may inherit keys. The caller releases the replays, also after an error.
 func (r *run) build(src *source, l *leg) (replays []*replay, err error) {
 	r.begin("searching", 0)
+	r.legs++
+	l.start = nil
+	if r.rewindMS > l.sinceMS && len(l.inherited) == 0 {
+		if l.start, err = cursorsOf(src, history.AtTime(r.rewindMS-1)); err != nil {
+			return nil, err
+		}
+	}
+
 	selections := make([]*selection, len(l.from))
 	for i := range selections {
 		selections[i] = newSelection(r, i, l)
 	}
 	err = eachShard(len(l.from), func(i int) error { return selections[i].read(src, l.from[i], l.to[i]) })
-	joinGroups(selections)
+	r.joinShares(selections)
 	for _, s := range selections {
+		for a, changes := range s.writers {
+			r.writers.add(&r.req, a, changes)
+		}
 		if len(s.matching) == 0 && len(l.inherited) == 0 {
 			s.release()
 			continue
 		}
 		p := &replay{selection: s, databases: map[int]*database{}}
-		if replays = append(replays, p); l.end != nil {
+		replays = append(replays, p)
+		if l.end != nil {
 			p.end = &l.end[s.shard]
 		}
 	}
@@ -255,7 +308,7 @@ func (r *run) build(src *source, l *leg) (replays []*replay, err error) {
 	return replays, eachShard(len(replays), func(i int) error { return replays[i].open(src) })
 }
 
-// catchUpAll lets new replays inherit the claims of older ones, and replays their frames.
+// catchUpAll lets new replays inherit the tracked keys of older ones, and replays their frames.
 func catchUpAll(replays []*replay, src *source, inherited []*replay) error {
 	for _, old := range inherited {
 		if err := old.handOn(replays, src.live); err != nil {
@@ -265,11 +318,7 @@ func catchUpAll(replays []*replay, src *source, inherited []*replay) error {
 	return eachShard(len(replays), func(i int) error {
 		p := replays[i]
 		defer p.selection.release()
-		err := p.catchUp(p.step)
-		for _, d := range p.databases {
-			p.claimed += d.left()
-		}
-		return err
+		return p.catchUp(p.grown)
 	})
 }
 
@@ -290,18 +339,20 @@ func eachShard(n int, f func(shard int) error) error {
 	return cmp.Or(errs...)
 }
 
-// claimed returns the number of keys that matching changes have touched.
-func (r *run) claimed() (n int64) {
+// tracked returns the number of keys that matching changes have touched.
+func (r *run) tracked() (n int64) {
 	for _, p := range r.replays {
-		n += p.claimed
+		for _, d := range p.databases {
+			n += d.tracked
+		}
 	}
 	return n
 }
 
-// release frees the memory of the replays.
+// release frees the replays, and forgets what they have found.
 func (r *run) release() {
 	releaseAll(r.replays)
-	r.replays = nil
+	r.replays, r.transactions, r.writers, r.result.CutTransactions = nil, nil, writers{}, 0
 	r.copied.Store(0)
 }
 
@@ -318,12 +369,4 @@ const progressStep = 4096
 func (r *run) step() error {
 	r.advance(progressStep)
 	return context.Cause(r.ctx)
-}
-
-// spare returns an error if the process has no memory for the copied keys and for more bytes.
-func (r *run) spare(more int64) error {
-	if r.Spare == nil {
-		return nil
-	}
-	return r.Spare(r.copied.Load() + more)
 }

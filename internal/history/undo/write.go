@@ -7,22 +7,19 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
-	"github.com/kevydb/kevy/state"
 )
 
-// write takes the claimed keys back, one shard after the other. In a dry run it only fills in the
-// result.
+// write takes the matching changes back. In a dry run it only fills in the result.
 func (r *run) write() error {
-	grow, keys, err := r.measure()
+	grow, err := r.measure()
 	if err != nil {
 		return err
 	}
+	keys := r.tracked()
 	if !r.req.DryRun && keys > 0 {
 		// Without the names of their author, the frames could not be found by the ID.
 		if err := cmp.Or(r.Fits(grow), r.spare(grow), r.dir.AllowAuthors()); err != nil {
@@ -30,125 +27,220 @@ func (r *run) write() error {
 		}
 		defer r.Engine.Burst(log.OneShard(r.Engine.Shards()) - 1)()
 	}
-	author := r.ticket.Author
-	defer func() { r.ticket.Author = author }()
+	caller := r.ticket.Author
+	defer func() { r.ticket.Author, r.ticket.As = caller, log.NoCommand }()
+	w := writer{run: r, adds: grow > 0, author: r.req.author(r.result.ID), evictor: caller, counted: map[keyName]bool{}}
+	r.ticket.Author, r.ticket.As = w.author, undoCommand
 
+	// Transactions need the replays of all their shards. After them, each replay is freed when its
+	// keys are written.
 	r.begin("writing", keys)
+	for b := range r.batches(!r.req.DryRun && r.Engine.RecordsCommands()) {
+		if err := w.takeBackTransactions(b); err != nil {
+			return err
+		}
+	}
 	for _, p := range r.replays {
-		w := writer{replay: p, adds: grow > 0, author: r.req.author(r.result.ID), evictor: author}
-		r.ticket.Author = w.author
-		if err := w.writeShard(); err != nil {
+		if err := w.takeBackShard(p); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// measure returns by about how many bytes the undo makes the keys grow, and the number of claimed
-// keys.
-func (r *run) measure() (grow, keys int64, err error) {
-	now := r.Engine.Now()
-	for _, p := range r.replays {
-		for _, d := range p.databases {
-			if err := cmp.Or(history.Expire(d.deleted, now), r.permit(d)); err != nil {
-				return 0, 0, err
-			}
-			keys += d.left()
-			grow += d.growth(now)
-		}
-	}
-	return grow, keys, nil
-}
-
-// growth returns by about how many bytes the undo makes the keys of a database grow.
-func (d *database) growth(now int64) int64 {
-	grow := max(d.deleted.UsedBytes()-d.recreatedBytes, 0)
-	for keys := range d.claims.keys() {
-		for _, key := range keys {
-			k := lookup(d.present, key)
-			o := d.claims.get(key).decide(k, now)
-			if grow += int64(o.growth()); o.fresh && !k.exists {
-				grow += int64(len(key)) + partOverhead
-			}
-		}
-	}
-	return grow
-}
-
-// permit returns an error if claimed keys are in a database that the caller may not use.
-func (r *run) permit(d *database) error {
-	if r.req.MayUse != nil && d.left() > 0 && !r.req.MayUse(d.number) {
-		return fmt.Errorf("NOPERM a SWAPDB has moved the keys to database %d, which this user may not use", d.number)
-	}
-	return nil
-}
-
-// writer writes the groups of one shard.
+// writer writes the groups of an undo.
 type writer struct {
-	*replay
-	adds            bool
+	*run
+	adds            bool       // the undo makes the keys grow
 	author, evictor log.Author // of the undo's frames, and of evictions that make room for them
 
 	batch   engine.Batch
-	looked  int      // keys that the open group has looked at
-	changed int64    // keys that it changes
-	number  [20]byte // memory for a TTL as text
-	hashes  []uint64 // memory for prefetch
+	counted map[keyName]bool // keys that one group has changed, and a later one may change again
+	number  [20]byte         // memory for a TTL as text
+	hashes  []uint64         // memory for prefetch
 }
 
-var pxat = []byte("PXAT")
-
-// groupKeys is the most keys that one group looks at.
+// groupKeys is the most keys that one group looks at, unless transactions tie more together.
 const groupKeys = 256
 
-// full reports whether the open group takes no further key.
-func (w *writer) full() bool { return w.looked >= groupKeys || w.batch.Full() }
-
-// writeShard takes back the claimed keys of all databases, and frees the replay.
-func (w *writer) writeShard() error {
-	defer w.release()
-	for _, d := range slices.Collect(maps.Values(w.databases)) {
-		if err := w.takeBack(d); err != nil {
+// takeBackShard takes back the keys that transactions have left in a shard, and frees the replay.
+func (w *writer) takeBackShard(p *replay) error {
+	defer p.release()
+	for _, d := range slices.Collect(maps.Values(p.databases)) {
+		if err := w.restoreDeleted(p, d); err != nil {
 			return err
+		}
+		for keys := range d.timelines.keys() {
+			if err := w.takeBackKeys(p, plansOf(p, d, keys)); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-// takeBack takes back the claimed keys of a database, and frees the former values of its deleted
-// keys.
-func (w *writer) takeBack(d *database) error {
-	for entries := range d.deletedKeys() {
-		entries, err := w.largeKeys(d, entries)
+// takeBackKeys takes back keys of one shard that no transaction ties together.
+func (w *writer) takeBackKeys(p *replay, plans []*keyPlan) error {
+	policy, alone := w.req.OnConflict, w.newBatch()
+	judge := func(k *keyPlan) {
+		if k.all != nil {
+			k.final = k.verdict(policy)
+		}
+	}
+	prepare := func() error { return w.update(plans, judge) }
+
+	// Large values fill a group before it has all keys.
+	for len(plans) > 0 {
+		done := 0
+		err := w.group(log.OneShard(p.shard), []*replay{p}, prepare, func(now int64) error {
+			for done = 0; done < len(plans) && (done == 0 || !w.batch.Full()); done++ {
+				k := plans[done]
+				if err := w.updateLocked(k, now); err != nil {
+					return err
+				}
+				judge(k)
+				w.writeKey(k)
+			}
+			return nil
+		})
 		if err != nil {
 			return err
 		}
-		for len(entries) > 0 {
-			err := w.group(d, func() error {
-				w.prefetch(d, entries)
-				for ; len(entries) > 0 && !w.full(); entries = entries[1:] {
-					w.deletedKey(d, keyState{d.deleted, entries[0], true})
-				}
-				return nil
-			})
-			if err != nil {
+		if err := w.finish(alone, plans[:done]); err != nil {
+			return err
+		}
+		plans = plans[done:]
+	}
+	return nil
+}
+
+// takeBackTransactions checks and takes back a batch of transactions within one group.
+func (w *writer) takeBackTransactions(b *batch) error {
+	policy := w.req.OnConflict
+	shards, replays := b.places()
+	prepare := func() error {
+		if err := w.update(b.plans, func(*keyPlan) {}); err != nil {
+			return err
+		}
+		return b.decide(policy)
+	}
+	err := w.group(shards, replays, prepare, func(now int64) error {
+		for _, k := range b.plans {
+			if err := w.updateLocked(k, now); err != nil {
 				return err
 			}
 		}
+		if err := b.decide(policy); err != nil {
+			return err
+		}
+		for _, k := range b.plans {
+			w.writeKey(k)
+		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
-	d.dropDeleted()
+	w.report.addTransactions(b)
+	return w.finish(b, b.plans)
+}
 
-	for keys := range d.claims.keys() {
-		for len(keys) > 0 {
-			err := w.group(d, func() (err error) {
-				for ; len(keys) > 0 && !w.full() && err == nil; keys = keys[1:] {
-					err = w.claimedKey(d, keys[0])
-				}
-				return err
-			})
-			if err != nil {
-				return err
+// update brings plans up to date without a lock, and calls then with each.
+func (w *writer) update(plans []*keyPlan, then func(*keyPlan)) error {
+	now := w.Engine.Now()
+	for _, k := range plans {
+		if err := k.update(now); err != nil {
+			return err
+		}
+		then(k)
+	}
+	return nil
+}
+
+// updateLocked brings a plan up to date. REQUIRES: within group.
+func (w *writer) updateLocked(k *keyPlan, now int64) error {
+	if err := k.expire(now); err != nil {
+		return err
+	}
+	if err := k.update(now); err != nil || w.req.DryRun {
+		return err
+	}
+
+	// An effect that does not fold would end the process, so the replay is not taken on trust.
+	logged, live := lookup(k.d.present, k.key), lookup(w.batch.Keyspace(k.p.shard, k.d.number), k.key)
+	live.exists = live.exists && !passed(live.ttl(), now)
+	if live.typ() != logged.typ() || live.length() != logged.length() {
+		return errNotAsLogged(k.d, k.key)
+	}
+	return nil
+}
+
+func errNotAsLogged(d *database, key []byte) error {
+	return fmt.Errorf("key %.100q of database %d is not what the log says", key, d.number)
+}
+
+// writeKey adds the final verdict of a key to the group, with its record.
+func (w *writer) writeKey(k *keyPlan) {
+	v := k.final
+	if v == nil || w.req.DryRun {
+		return
+	}
+	effects, r := v.effects(), v.record()
+	r.bundle = k.bundle
+	if len(effects) == 0 && len(r.taken) == 0 {
+		return
+	}
+	var pieces [][]byte
+	if len(effects) == 0 || !r.goesWithoutSaying(&k.changes[len(k.changes)-1]) {
+		pieces = r.pieces()
+	}
+
+	// Each piece of the record needs a frame, also if the key keeps its value.
+	for len(effects) < len(pieces) && w.Engine.RecordsCommands() {
+		effects = append(effects, v.restatement())
+	}
+	if !v.found.exists && len(effects) > 0 {
+		w.batch.Delete(k.d.number, k.key) // the store may still have it, with a TTL that has passed
+	}
+	for i := range effects {
+		w.add(k.d, effects[i])
+		if i < len(pieces) {
+			w.batch.Attach(pieces[i])
+		}
+	}
+}
+
+// add adds an effect on a key of a database to the group.
+func (w *writer) add(d *database, e effect.Effect) {
+	e.DB = uint16(d.number)
+	w.batch.Add(&e)
+}
+
+// finish reports the keys of a group that is written, and ends their tracking. A key with
+// transactions that wait for a later batch is reported after that one.
+func (w *writer) finish(b *batch, plans []*keyPlan) error {
+	for _, k := range plans {
+		last := len(b.transactions) == 0 || b.lastWaiting(k) < 0
+		if k.final != nil {
+			k.final.found = lookup(k.d.present, k.key) // folds on other keys may have moved the entry
+		}
+		if k.final != nil && k.final.changesKey() && !w.counted[k.name()] {
+			w.report.addChanges(k)
+			if !last {
+				w.counted[k.name()] = true
 			}
+		}
+		if last && k.all != nil {
+			w.report.addConflicts(b, k)
+		}
+
+		err := k.release()
+		if last && err == nil {
+			w.advance(1)
+			err = k.d.forget(k.key)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil
@@ -157,149 +249,85 @@ func (w *writer) takeBack(d *database) error {
 // errReplaced ends an undo whose store has become a replica and taken another log.
 var errReplaced = errors.New("the log was replaced while the undo ran")
 
-// group calls plan while the replay has all frames of the shard and no other can be added. Then it
-// commits what plan has added to the batch.
-func (w *writer) group(d *database, plan func() error) error {
-	if err := w.admit(); err != nil {
+// group writes one group. It calls prepare, which may be nil, without a lock. It calls plan while
+// the replays have all frames of their shards and no other can be added. Then it commits what plan
+// has added to the batch. A dry run takes no lock, and plans from the frames that it has.
+func (w *writer) group(shards log.ShardSet, replays []*replay, prepare func() error, plan func(now int64) error) error {
+	if w.req.DryRun {
+		return cmp.Or(w.cancelled(), plan(w.Engine.Now()))
+	}
+	if err := w.admit(replays); err != nil {
 		return err
 	}
-	w.looked, w.changed = 0, 0
-	err := w.Engine.Write(log.OneShard(w.shard), log.ByRestore, w.ticket, &w.batch, func() error {
-		if err := w.catchUpLocked(d); err != nil {
+	if prepare != nil {
+		if err := prepare(); err != nil {
 			return err
 		}
-		return plan()
+		// Preparing may have taken long, and frames have arrived meanwhile.
+		if err := w.catchUp(replays); err != nil {
+			return err
+		}
+	}
+
+	err := w.Engine.Write(shards, log.ByRestore, w.ticket, &w.batch, func() error {
+		if err := w.catchUpLocked(replays); err != nil {
+			return err
+		}
+		return plan(w.batch.Now)
 	})
 	if err != nil {
 		return err
 	}
-	w.own = w.batch.Len()
 	return w.settle()
 }
 
 // admit waits until the host allows a group. Then it replays most frames, so that few are left when
-// the shard is locked.
-func (w *writer) admit() error {
-	if !w.req.DryRun {
-		w.ticket.Author = w.evictor
-		err := w.Admit(w.ctx, w.adds, w.ticket)
-		if w.ticket.Author = w.author; err != nil {
+// the shards are locked.
+func (w *writer) admit(replays []*replay) error {
+	w.ticket.Author = w.evictor
+	err := w.Admit(w.ctx, w.adds, w.ticket)
+	w.ticket.Author = w.author
+	if err != nil {
+		return err
+	}
+	return w.catchUp(replays)
+}
+
+// catchUp replays the frames that are in the files of the logs.
+func (w *writer) catchUp(replays []*replay) error {
+	for _, p := range replays {
+		if err := p.catchUp(w.cancelled); err != nil {
 			return err
 		}
 	}
-	return cmp.Or(w.catchUp(w.cancelled), w.cancelled())
+	return w.cancelled()
 }
 
 func (w *writer) cancelled() error { return context.Cause(w.ctx) }
 
-// catchUpLocked replays all frames of the shard. REQUIRES: the shard's lock.
-func (w *writer) catchUpLocked(d *database) error {
+// catchUpLocked replays all frames. REQUIRES: the locks of the replays' shards.
+func (w *writer) catchUpLocked(replays []*replay) error {
 	if w.Engine.Dir() != w.dir {
 		return errReplaced
 	}
-	if err := w.dir.Log(w.shard).Flush(); err != nil {
-		return errors.New(engine.Misconf(err))
-	}
-	return cmp.Or(w.catchUp(w.cancelled), w.permit(d))
-}
-
-// settle counts the keys of the group that was just committed, and writes its frames.
-func (w *writer) settle() error {
-	w.result.Keys += w.changed
-	w.advance(int64(w.looked))
-	if _, err := w.Engine.Settle(w.ticket); err != nil {
-		return errors.New(engine.Misconf(err))
+	for _, p := range replays {
+		if err := w.dir.Log(p.shard).Flush(); err != nil {
+			return errors.New(engine.Misconf(err))
+		}
+		if err := p.catchUp(w.cancelled); err != nil {
+			return err
+		}
+		if err := p.permit(); err != nil {
+			return err
+		}
 	}
 	return nil
 }
 
-// live returns a key of the store. A key whose TTL has passed does not exist.
-func (w *writer) live(d *database, key []byte) keyState {
-	k := lookup(w.batch.Keyspace(w.shard, d.number), key)
-	k.exists = k.exists && !passed(k.ttl(), w.batch.Now)
-	return k
-}
-
-// prefetch prefetches the places of some keys in the store.
-func (w *writer) prefetch(d *database, entries []state.Entry) {
-	ks := w.batch.Keyspace(w.shard, d.number)
-	w.hashes = w.hashes[:0]
-	for _, entry := range entries {
-		w.hashes = append(w.hashes, ks.Hash(entry.Key()))
-	}
-	ks.PrefetchIndexes(w.hashes)
-	ks.PrefetchRecords(w.hashes)
-}
-
-// deletedKey brings back a key that a matching change has deleted.
-func (w *writer) deletedKey(d *database, former keyState) {
-	w.looked++
-	key := former.entry.Key()
-	if passed(former.ttl(), w.batch.Now) {
-		return
-	}
-
-	if _, exists := w.batch.Lookup(d.number, key); exists || d.recreated.has(key) {
-		if k := w.live(d, key); !sameKey(k, former) {
-			w.result.Conflicts++
-			w.result.FirstConflicts.addKey(d.number, key, k, former)
-		}
-		return
-	}
-
-	w.changed++
-	w.result.FirstKeys.addKey(d.number, key, keyState{}, former)
-	switch {
-	case w.req.DryRun:
-	case former.typ() == state.TypeString: // without the allocations of Rebuild
-		args := [4][]byte{key, former.entry.Value(), pxat, strconv.AppendInt(w.number[:0], former.ttl(), 10)}
-		e := effect.Effect{Op: effect.Set, DB: uint16(d.number), Args: args[:]}
-		if former.ttl() == state.NoDeadline {
-			e.Args = args[:2]
-		}
-		w.batch.Add(&e)
-	default:
-		d.deleted.Rebuild(former.entry, func(e effect.Effect) {
-			e.DB = uint16(d.number)
-			w.batch.Add(&e)
-		})
-	}
-}
-
-// sameKey reports whether two keys have the same value and TTL. REQUIRES: b exists.
-func sameKey(a, b keyState) bool {
-	return a.typ() == b.typ() && a.ttl() == b.ttl() && a.length() == b.length() && a.entry.Digest() == b.entry.Digest()
-}
-
-// claimedKey takes back the claimed parts of a key.
-func (w *writer) claimedKey(d *database, key []byte) error {
-	w.looked++
-	if passed(lookup(d.present, key).ttl(), w.batch.Now) { // the store has yet to delete it
-		if err := d.change(deletion(key), expiry); err != nil {
-			return err
-		}
-	}
-	c := d.claims.get(key)
-	if c == nil {
-		return nil
-	}
-	if err := d.claims.remove(key); err != nil {
-		return err
-	}
-
-	// An effect that does not fold would end the process, so the replay is not taken on trust.
-	k := lookup(d.present, key)
-	if live := w.live(d, key); live.typ() != k.typ() || live.length() != k.length() {
-		return fmt.Errorf("key %.100q of database %d is not what the log says", key, d.number)
-	}
-
-	o := c.decide(k, w.batch.Now)
-	w.result.add(d.number, key, k, c, &o)
-	if !o.changes(k) {
-		return nil
-	}
-	if w.changed++; !w.req.DryRun {
-		o.write(&w.batch, d.number, key, k)
+// settle writes the frames of the group that was just committed.
+func (w *writer) settle() error {
+	if _, err := w.Engine.Settle(w.ticket); err != nil {
+		return errors.New(engine.Misconf(err))
 	}
 	return nil
 }

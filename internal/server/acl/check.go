@@ -141,7 +141,7 @@ func prefixesOf(row *command.Command, args [][]byte) []string {
 	case row.Name == "past.restore" && len(args) > 2 && strings.EqualFold(string(args[2]), "prefix"):
 		options = 2
 	case row.Name == "past.undo":
-		given, _ := command.UndoOptions(args)
+		given, _, _ := command.UndoOptions(args)
 		if _, oneKey := given["key"]; oneKey {
 			return nil // see undoKey
 		}

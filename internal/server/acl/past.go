@@ -35,7 +35,7 @@ func undoKey(row *command.Command, args [][]byte) int {
 	if row.Name != "past.undo" {
 		return 0
 	}
-	options, _ := command.UndoOptions(args)
+	options, _, _ := command.UndoOptions(args)
 	key, given := options["key"]
 	if !given {
 		return 0

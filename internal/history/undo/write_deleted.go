@@ -1,0 +1,182 @@
+package undo
+
+import (
+	"errors"
+	"slices"
+	"strconv"
+
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
+)
+
+// restoreDeleted brings back the keys of a database that a matching change has deleted, and that
+// nobody has touched since. After a flush these are most keys. They need neither a trial nor a
+// record. All other keys have a timeline afterwards.
+func (w *writer) restoreDeleted(p *replay, d *database) error {
+	var small []state.Entry
+	for entries := range d.formerKeys() {
+		small = small[:0]
+		for _, entry := range entries {
+			former := keyState{d.former, entry, true}
+			switch {
+			case !d.onlyDeleted(entry.Key()):
+				// A trial decides about it.
+			case w.req.DryRun || !former.isLarge():
+				small = append(small, entry)
+			default:
+				// The keys are written in their order.
+				if err := w.restoreSmall(p, d, small); err != nil {
+					return err
+				}
+				small = small[:0]
+				if err := w.restoreLarge(p, d, former); errors.Is(err, errLeft) {
+					small = append(small, entry)
+				} else if err != nil {
+					return err
+				}
+			}
+		}
+		if err := w.restoreSmall(p, d, small); err != nil {
+			return err
+		}
+	}
+	d.flush = nil
+	return nil
+}
+
+// restoreSmall brings back deleted keys in small groups.
+func (w *writer) restoreSmall(p *replay, d *database, entries []state.Entry) error {
+	for len(entries) > 0 {
+		var restored []state.Entry
+		done := 0
+		err := w.group(log.OneShard(p.shard), []*replay{p}, nil, func(now int64) error {
+			w.prefetch(p, d, entries)
+			restored = slices.Grow(restored, len(entries))
+			for ; done < len(entries) && !w.batch.Full(); done++ {
+				written, err := w.restoreKey(d, keyState{d.former, entries[done], true}, now)
+				if err != nil {
+					return err
+				}
+				if written {
+					restored = append(restored, entries[done])
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+		for _, entry := range restored {
+			w.report.addRestored(d.number, keyState{d.former, entry, true})
+		}
+		w.advance(int64(done))
+		entries = entries[done:]
+	}
+	return nil
+}
+
+// prefetch prefetches the places of some keys in the store.
+func (w *writer) prefetch(p *replay, d *database, entries []state.Entry) {
+	if w.req.DryRun {
+		return
+	}
+	ks := w.batch.Keyspace(p.shard, d.number)
+	w.hashes = w.hashes[:0]
+	for _, entry := range entries {
+		w.hashes = append(w.hashes, ks.Hash(entry.Key()))
+	}
+	ks.PrefetchIndexes(w.hashes)
+	ks.PrefetchRecords(w.hashes)
+}
+
+// restoreKey adds a deleted key to the group, unless the key has expired or needs a trial.
+func (w *writer) restoreKey(d *database, former keyState, now int64) (written bool, err error) {
+	key := former.entry.Key()
+	if !d.onlyDeleted(key) || former.hasExpiredFields(now) {
+		_, err := d.openTimeline(key)
+		return false, err
+	}
+	if err := d.markRestored(key); err != nil || passed(former.ttl(), now) {
+		return false, err
+	}
+	if w.req.DryRun {
+		return true, nil
+	}
+	if _, exists := w.batch.Lookup(d.number, key); exists {
+		return false, errNotAsLogged(d, key)
+	}
+
+	if former.typ() != state.TypeString {
+		d.former.Rebuild(former.entry, func(e effect.Effect) { w.add(d, e) })
+		return true, nil
+	}
+
+	// A string is written without the allocations of Rebuild.
+	args := [4][]byte{key, former.entry.Value(), pxat, strconv.AppendInt(w.number[:0], former.ttl(), 10)}
+	e := effect.Effect{Op: effect.Set, Args: args[:]}
+	if former.ttl() == state.NoDeadline {
+		e.Args = args[:2]
+	}
+	w.add(d, e)
+	return true, nil
+}
+
+// hasExpiredFields reports whether the TTL of a field of a hash has passed.
+func (k keyState) hasExpiredFields(now int64) bool {
+	ms, has := k.entry.FieldDeadline()
+	return has && ms <= now
+}
+
+// A key is large from this many elements or bytes on. Folding that much takes a few milliseconds.
+const (
+	largeElements = 10_000
+	largeBytes    = 2 << 20
+)
+
+// isLarge reports whether writing a key under the shard's lock would keep other clients waiting.
+func (k keyState) isLarge() bool {
+	if k.typ() == state.TypeString {
+		return k.length() >= largeBytes
+	}
+	return k.length() >= largeElements || k.ks.Size(k.entry) >= largeBytes
+}
+
+// errLeft says that a key has not been written, and that restoreKey has to decide about it.
+var errLeft = errors.New("the key is left to a small group")
+
+// restoreLarge builds a deleted key while other clients continue, and locks the shard only to
+// commit. It returns errLeft if the key has been touched, has expired, or belongs to another
+// database by then.
+func (w *writer) restoreLarge(p *replay, d *database, former keyState) error {
+	key, db, replays := former.entry.Key(), d.number, []*replay{p}
+	wanted := func() error {
+		now := w.Engine.Now()
+		if !d.onlyDeleted(key) || d.number != db || passed(former.ttl(), now) || former.hasExpiredFields(now) {
+			return errLeft
+		}
+		return nil
+	}
+	if err := wanted(); err != nil {
+		return err
+	}
+
+	g := w.Engine.NewLargeGroup(log.ByRestore, w.ticket)
+	g.Admit = func() error { return w.admit(replays) }
+	g.Verify = func() error {
+		if err := w.catchUpLocked(replays); err != nil {
+			return err
+		}
+		return wanted()
+	}
+	d.former.Rebuild(former.entry, func(e effect.Effect) {
+		e.DB = uint16(db)
+		g.Add(&e)
+	})
+	if err := g.Commit(); err != nil {
+		return err
+	}
+	w.report.addRestored(db, former)
+	w.advance(1)
+	return errors.Join(d.markRestored(key), w.settle())
+}
