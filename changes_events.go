@@ -125,7 +125,7 @@ type eventCollector struct {
 func (c *eventCollector) Add(e *feed.Event) {
 	change := Change{
 		Offset: e.Cursor.Offset, TimeMS: e.Meta.TimeMS, Group: e.Meta.First, Txn: e.Meta.Txn, Sum: e.Meta.Sum,
-		DB: e.DB, User: e.Meta.User, Client: e.Meta.Client,
+		DB: e.DB, User: e.Meta.User, Client: e.Meta.Client, Command: e.Meta.Command.String(),
 	}
 	if e.Reason != ReasonGap {
 		change.Cause = e.Meta.Cause.String()

@@ -54,6 +54,9 @@ type Config struct {
 	// HistoryBytes is the most disk space that History may take. When it is used up, the oldest
 	// states go first. 0 means a fifth of the disk, at most 10 GiB.
 	HistoryBytes int64
+	// DataFormat is the format of the log. 0 means the newest one, 5. With 4 the previous release of
+	// kevy can still open the directory, but changes have no Command.
+	DataFormat int
 	// MaxMemory is how many bytes the keys may take. Above it, the store deletes keys with a
 	// deadline, the least recently used ones first. If no key has a deadline, writes that need
 	// memory fail with ErrOutOfMemory. 0 means no limit.

@@ -78,6 +78,7 @@ type Version struct {
 	Argv   [][]byte // the change as a command of Redis
 	// User and Client say who has made the change, as in Change.
 	User, Client string
+	Command      string // the name of the command that made the change, as in Change
 }
 
 // Versions returns up to count changes of a key, newest first. It returns fewer if the changes are
@@ -103,7 +104,9 @@ func (d DB) Versions(key string, before log.Cursor, count int) ([]Version, error
 	}
 	list := make([]Version, 0, len(found))
 	for _, v := range found {
-		list = append(list, Version{v.Cursor, time.UnixMilli(v.TimeMS), v.Cause.String(), v.Argv, v.User, v.Client})
+		list = append(list, Version{
+			v.Cursor, time.UnixMilli(v.TimeMS), v.Cause.String(), v.Argv, v.User, v.Client, v.Command.String(),
+		})
 	}
 	return list, nil
 }

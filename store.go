@@ -52,6 +52,9 @@ func Open(cfg Config) (*Store, error) {
 	if err != nil {
 		return nil, failed("opening "+cfg.Dir, err)
 	}
+	if err := e.SetFormat(cfg.DataFormat); err != nil {
+		return nil, failed("opening "+cfg.Dir, errors.Join(err, e.Close(true)))
+	}
 	if err := e.CheckAllSlots(); err != nil && cfg.ReplicaOf == "" {
 		return nil, failed("opening "+cfg.Dir, errors.Join(err, e.Close(true)))
 	}

@@ -66,9 +66,9 @@ func TestAuthorsInTools(t *testing.T) {
 		}
 	}
 
-	// Versions that know no authors must refuse the archive.
+	// Versions that know no authors or commands must refuse the archive.
 	manifest, err := os.ReadFile(filepath.Join(folder, "ARCHIVE"))
-	if err != nil || !regexp.MustCompile(`"version": ?4,`).Match(manifest) {
+	if err != nil || !regexp.MustCompile(`"version": ?7,`).Match(manifest) {
 		t.Errorf("the archive's manifest: %.100s, %v", manifest, err)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/kevydb/kevy/internal/history"
 )
 
 // change is one line in the output of kevy feed tail and kevy log dump.
@@ -21,6 +23,7 @@ type change struct {
 	Cause      string   `json:"cause"`
 	User       string   `json:"user,omitempty"`
 	Client     string   `json:"client,omitempty"`
+	Command    string   `json:"command,omitempty"`     // that was typed; Argv is its effect
 	Group      []int64  `json:"group,omitempty"`       // first and last offset
 	First      *uint64  `json:"group_first,omitempty"` // in a dump: first offset of the group
 	Txn        uint64   `json:"txn,omitempty"`
@@ -47,8 +50,9 @@ func (c *change) line(asJSON bool) (string, error) {
 	return string(data), err
 }
 
-// text formats the change for people: shard, cursor, time, cause, author, database and command. The
-// cause is left out if it is "client", the database if it is 0, and a name if it is empty.
+// text formats the change for people: shard, cursor, time, cause, author, database, command and
+// effect. The cause is left out if it is "client", the database if it is 0, a name if it is empty,
+// and the command if it is the effect's verb.
 func (c *change) text() string {
 	var b strings.Builder
 	if c.ReplicaGroup != "" {
@@ -67,6 +71,9 @@ func (c *change) text() string {
 	}
 	if c.DB != 0 {
 		fmt.Fprintf(&b, " (database %d)", c.DB)
+	}
+	if len(c.Argv) > 0 && history.SaysMore(c.Command, c.Argv[0]) {
+		b.WriteString(" (command " + c.Command + ")")
 	}
 	for i, a := range c.Argv {
 		if i == 0 {

@@ -280,7 +280,7 @@ func (t *tailer) print(group string, events []feedclient.Event) error {
 		c := change{
 			Shard: e.Shard, Generation: e.Generation, Offset: int64(e.Offset), DB: e.DB, Time: e.TimeMS, Cause: e.Cause,
 			User: e.User, Client: e.Client, Group: []int64{int64(e.Group), int64(e.GroupLast)}, Sum: int64(e.Sum),
-			ReplicaGroup: group,
+			Command: e.Command, ReplicaGroup: group,
 		}
 		for _, a := range e.Argv {
 			c.Argv = append(c.Argv, string(a))

@@ -162,7 +162,7 @@ func appendSelect(dst []byte, selected *int, db int) []byte {
 func writeDumped(w *bufio.Writer, d *history.Dumped, asJSON bool) error {
 	c := change{
 		Shard: d.Shard, Generation: d.Cursor.Generation, Offset: int64(d.Cursor.Offset), Time: d.TimeMS,
-		DB: d.Database(), Cause: d.Cause.String(), First: &d.Group, Txn: d.Txn,
+		DB: d.Database(), Cause: d.Cause.String(), First: &d.Group, Txn: d.Txn, Command: d.Command.String(),
 	}
 	c.User, c.Client = d.Author()
 	for _, a := range d.Argv {

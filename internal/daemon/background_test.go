@@ -87,6 +87,7 @@ func TestRenamedCommands(t *testing.T) {
 	for _, step := range [][2]string{
 		{"GET k v", "OK"}, // SET
 		{"fetch k", "$v"},
+		{"PAST.LOG k", "$command\n    $SET"}, // the log has the real name
 		{"fetch k v", "ERR wrong number of arguments for 'get' command"},
 		{"SET k v", "ERR unknown command 'SET', with args beginning with: 'k' 'v' "},
 		{"x k v", "ERR unknown command 'x', with args beginning with: 'k' 'v' "},

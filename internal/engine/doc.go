@@ -326,6 +326,7 @@
 //	lock                  who locks which shards
 //	run_                  commands, transactions, scripts and WATCH: locking and planning
 //	commit_               logging and folding a group; what its reply waits for; undoing it
+//	format                when the log changes to a newer format
 //	large_                groups that are prepared without locks
 //	keys_                 waiting for keys, expiry, eviction, notifications
 //	snapshot_             frozen views; writing, loading and removing snapshot sets

@@ -34,6 +34,9 @@ func (e *Engine) SetFormat(setting int) error {
 	f := &e.format
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if setting != AutoFormat && setting != log.OldFormat && setting != log.Format {
+		return fmt.Errorf("there is no data format %d: want %d or %d", setting, log.OldFormat, log.Format)
+	}
 	if setting == log.OldFormat && e.Dir().HasCommands() {
 		return fmt.Errorf("%s has format %d already, and can't go back: set data-format to auto",
 			e.Dir().Path(), log.Format)

@@ -14,7 +14,7 @@ const headerRoom = 96
 const (
 	firstBuffer = 4 << 10
 	growBy      = 4
-	metaRoom    = 256 // more than what WITHMETA adds to a payload, without the author's names
+	metaRoom    = 320 // more than what WITHMETA adds to a payload, without the author's names
 
 	moveLimit = 16 << 10 // a shorter reply is moved to where its header ends
 )

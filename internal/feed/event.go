@@ -56,6 +56,7 @@ type Meta struct {
 	Shards       int    // number of shards of the transaction
 	Sum          uint32 // as the consumer may see it
 	User, Client string
+	Command      log.Command
 }
 
 // metaOf returns the metadata of a frame. Last is right only if the frame ends its group.
@@ -63,7 +64,7 @@ func metaOf(f *log.Frame, sum uint32) Meta {
 	user, client := f.Author()
 	return Meta{
 		TimeMS: f.TimeMS, Cause: f.Cause, First: f.Group, Last: f.Cursor.Offset, Txn: f.Txn,
-		Shards: log.ShardSet(f.Mask).Len(), Sum: sum, User: user, Client: client,
+		Shards: log.ShardSet(f.Mask).Len(), Sum: sum, User: user, Client: client, Command: f.Command,
 	}
 }
 
@@ -71,7 +72,7 @@ func (m *Meta) named() bool { return m.User != "" || m.Client != "" }
 
 // fields returns how many fields write writes.
 func (m *Meta) fields(withSum bool) int {
-	return 3 + 2*bit(m.Txn != 0) + bit(withSum) + 2*bit(m.named())
+	return 3 + 2*bit(m.Txn != 0) + bit(withSum) + 2*bit(m.named()) + bit(m.Command != log.NoCommand)
 }
 
 // room returns more than the number of bytes that write writes.
@@ -102,6 +103,10 @@ func (m *Meta) write(w *resp.Writer, withSum bool) {
 		w.BulkString(m.User)
 		w.BulkString("client")
 		w.BulkString(m.Client)
+	}
+	if m.Command != log.NoCommand {
+		w.Buf = append(w.Buf, "$7\r\ncommand\r\n"...)
+		w.BulkString(m.Command.String())
 	}
 }
 

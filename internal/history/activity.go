@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"io"
-	"slices"
 
 	"github.com/kevydb/kevy/log"
 )
@@ -191,52 +190,4 @@ func (w *Writes) add(fromMS, toMS int64, o origin, frames float64) {
 func (w *Writes) span(ms int64) int {
 	i := int(float64(ms-w.FromMS) / float64(w.ToMS-w.FromMS+1) * float64(len(w.Counts)))
 	return min(max(i, 0), len(w.Counts)-1)
-}
-
-// Event is a moment at which the shards began new generations.
-type Event struct {
-	TimeMS int64
-	Cause  log.Cause
-	// User and Client are the author of a FLUSHALL, as in log.Frame.Author.
-	User, Client string
-
-	shards log.ShardSet
-}
-
-// Events returns why and when the generations of this history began, oldest first. What happened
-// to several shards at about the same time is one event. A FLUSHALL has the time and the author of
-// its frame, if the frame is still on disk.
-func (h *History) Events() (list []Event) {
-	const together = 2000 // ms
-	for i, c := range h.chains {
-		for n, s := range c {
-			if s.Cause == 0 {
-				continue // known from a snapshot set only
-			}
-			e := Event{TimeMS: s.TimeMS, Cause: s.Cause, shards: log.OneShard(i)}
-			if s.Cause == log.CauseFlush && n > 0 && c[n-1].End > 0 {
-				h.giveWay()
-				last := log.Cursor{Generation: c[n-1].Generation, Offset: c[n-1].End - 1}
-				_ = h.frameAt(i, last, func(f *log.Frame) error { // an error means that the frame is gone
-					e.TimeMS = f.TimeMS
-					e.User, e.Client = f.Author()
-					return nil
-				})
-			}
-
-			// Each shard records the event by itself. So the records of different shards are
-			// merged, and two records of one shard are two events.
-			at := slices.IndexFunc(list, func(o Event) bool {
-				return o.Cause == e.Cause && o.shards&e.shards == 0 && max(o.TimeMS-e.TimeMS, e.TimeMS-o.TimeMS) < together
-			})
-			if at < 0 {
-				list = append(list, e)
-				continue
-			}
-			list[at].shards |= e.shards
-			list[at].TimeMS = min(list[at].TimeMS, e.TimeMS)
-		}
-	}
-	slices.SortStableFunc(list, func(a, b Event) int { return cmp.Compare(a.TimeMS, b.TimeMS) })
-	return list
 }

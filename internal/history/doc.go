@@ -98,7 +98,7 @@
 //	                        points as people name them
 //	clock.go                times as people and programs write them
 //	resolve.go, viewer.go   how a point was understood; what a client may find with a point
-//	find.go, find_script.go the group that a typed command has logged
+//	find.go, find_flush.go  the group that a typed command has logged
 //	scan.go, ends.go, future.go
 //	                        which frames belong to a point
 //	plan.go                 from which base, over which frames
@@ -108,7 +108,8 @@
 //	versions.go, changed.go the changes of a key; the keys that have changed
 //	parts.go, parts_types.go, parts_named.go
 //	                        what differs within the value of a key
-//	activity.go             the times of writes, crashes and FLUSHALLs
+//	activity.go             the times of writes
+//	events.go               crashes, flushes and swaps
 //	activity_writers.go     the number of writes of each user and client
 //	mixed.go                a directory that may have frames of two histories
 //	rebuilt.go              a directory that has lost its MANIFEST

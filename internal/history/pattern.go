@@ -149,7 +149,7 @@ func (p *Pattern) matchWords(f *log.Frame, e *effect.Effect, rare bool) uint {
 		if p.bare {
 			return p.Parts() &^ inDatabase
 		}
-		return p.typed.Match(e, f.TimeMS, true) // the name is certain, so every outcome is likely
+		return p.typed.Match(e, f.TimeMS, rare)
 	}
 	if cause := p.typed.Cause; cause != "" {
 		if f.Cause.String() != cause {

@@ -3,6 +3,7 @@ package history
 import (
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/command"
@@ -17,13 +18,14 @@ const maxVersions = 16 << 20
 
 // Version is a change of a key.
 type Version struct {
-	Cursor log.Cursor // of its frame
-	TimeMS int64
-	Cause  log.FrameCause
-	User   string // see log.Frame.Author
-	Client string
-	Argv   [][]byte // the effect. Of a command with several keys, it is the part about this key
-	op     effect.Op
+	Cursor  log.Cursor // of its frame
+	TimeMS  int64
+	Cause   log.FrameCause
+	User    string // see log.Frame.Author
+	Client  string
+	Argv    [][]byte // the effect. Of a command with several keys, it is the part about this key
+	Command log.Command
+	op      effect.Op
 }
 
 // Versions returns the changes of a key before a cursor of its shard, newest first. The zero cursor
@@ -142,7 +144,7 @@ func (k *keysOf) newestIn(p part, count, bytes int) (list []Version, more bool, 
 			return err
 		}
 		user, client := f.Author()
-		v := Version{f.Cursor, f.TimeMS, f.Cause, user, client, argv, e.Op}
+		v := Version{f.Cursor, f.TimeMS, f.Cause, user, client, argv, f.Command, e.Op}
 		list = append(list, v)
 		for held += v.size(); len(list) > count || len(list) > 1 && held > bytes; list = list[1:] {
 			held, more = held-list[0].size(), true
@@ -164,7 +166,17 @@ func (v *Version) String() string {
 	if v.Client != "" {
 		line += commandLine("", [][]byte{[]byte("client=" + v.Client)})
 	}
+	if SaysMore(v.Command.String(), string(v.Argv[0])) {
+		line += commandLine("", [][]byte{[]byte("command=" + v.Command.String())})
+	}
 	return line + " " + commandLine(string(v.Argv[0]), v.Argv[1:])
+}
+
+// SaysMore reports whether a line for people should show the name of a command beside the verb of
+// its effect: INCRBY beside SET, but not XGROUP CREATE beside XGROUP.
+func SaysMore(command, verb string) bool {
+	first, _, _ := strings.Cut(command, " ")
+	return first != "" && first != verb
 }
 
 // size returns the length of the effect's words.

@@ -114,6 +114,9 @@ func (e encoder) meta(c *feedclient.Event) {
 		e.text(`,"user":`, c.User)
 		e.text(`,"client":`, c.Client)
 	}
+	if c.Command != "" {
+		e.text(`,"command":`, c.Command)
+	}
 }
 
 func (e encoder) close() {

@@ -29,7 +29,7 @@ func TestChangesJSON(t *testing.T) {
 	for i, want := range []string{`"\"\\\n\u001b é"`, `{"base64":"YQA="}`} {
 		id, rest, _ := strings.Cut(events[i].json, `","op":"change","db":2,"key":"k","cmd":["SET","k",`+want+`],"time":`)
 		if !strings.HasSuffix(id, fmt.Sprintf("-%d-0", i)) ||
-			!strings.HasSuffix(rest, `,"cause":"client","group":[0,1],"user":"default","client":"shop"}`) {
+			!strings.HasSuffix(rest, `,"cause":"client","group":[0,1],"user":"default","client":"shop","command":"SET"}`) {
 			t.Errorf("event %d is %s", i, events[i].json)
 		}
 	}

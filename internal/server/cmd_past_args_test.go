@@ -78,7 +78,7 @@ func TestPastExplains(t *testing.T) {
 	c.all("INCR k")
 	c.want("PAST.POINT "+then, "*[time "+then+" before nil cursors *")
 	c.has("PAST.POINT before:INCR", "before SET k 2 cursors")
-	c.has("PAST.LOG k TEXT COUNT 1", "*["+then[:4]+"-", " user=default client=shop SET k 2]")
+	c.has("PAST.LOG k TEXT COUNT 1", "*["+then[:4]+"-", " user=default client=shop command=INCR SET k 2]")
 	c.has("PAST.HELP", "PAST.RESTORE <point>")
 }
 

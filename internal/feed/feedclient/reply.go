@@ -209,6 +209,8 @@ func (m *memory) readField(c *client.Conn, name []byte, e *Event) (err error) {
 		e.User, err = m.readText(c)
 	case "client":
 		e.Client, err = m.readText(c)
+	case "command":
+		e.Command, err = m.readText(c)
 	case "txn":
 		e.Txn, err = c.Uint()
 	case "sum":

@@ -224,6 +224,9 @@ func TestLogOfAMovedKey(t *testing.T) {
 				break
 			}
 			for _, v := range page {
+				if v.Command.String() != "RPUSH" {
+					t.Errorf("%s has the command %q", &v, v.Command)
+				}
 				before = v.Cursor
 				got = append(got, string(v.Argv[2])+strings.TrimSpace(w.at(owner, history.At(before), "LLEN b")))
 			}

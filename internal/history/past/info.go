@@ -36,7 +36,7 @@ func (p *Past) Info(ctx context.Context, from, to string, q history.WritesQuery)
 
 	err := p.WithDirectory(ctx, func(h *history.History) (err error) {
 		l := h.List()
-		info.Windows, info.Snapshots, info.Events = l.Windows, l.Sets, h.Events()
+		info.Windows, info.Snapshots, info.Events = l.Windows, l.Sets, h.Events(q.Writers)
 		if from != "" && q.FromMS < q.ToMS {
 			info.Writes, err = h.Writes(q)
 		}

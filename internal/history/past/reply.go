@@ -43,7 +43,7 @@ func replyVersions(w *resp.Writer, list []history.Version, asText bool) {
 			w.BulkString(v.String())
 			continue
 		}
-		w.Map(6)
+		w.Map(7)
 		w.BulkString("cursor")
 		w.BulkString(v.Cursor.String())
 		w.BulkString("time")
@@ -59,6 +59,8 @@ func replyVersions(w *resp.Writer, list []history.Version, asText bool) {
 		for _, a := range v.Argv {
 			w.Bulk(a)
 		}
+		w.BulkString("command")
+		w.BulkString(v.Command.String())
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 // replyInfo appends the reply of PAST.INFO.
 func (p *Past) replyInfo(w *resp.Writer, info *Info, starts Starts, withWriters bool) {
-	w.Map(6 + bit(info.Writes != nil) + 2*bit(withWriters))
+	w.Map(7 + bit(info.Writes != nil) + 2*bit(withWriters))
 	w.BulkString("time")
 	w.Int(info.NowMS)
 	w.BulkString("started")
@@ -35,7 +35,7 @@ func (p *Past) replyInfo(w *resp.Writer, info *Info, starts Starts, withWriters 
 	for _, e := range info.Events {
 		w.Array(2 + 2*bit(withWriters))
 		w.Int(e.TimeMS)
-		w.BulkString(e.Cause.String())
+		w.BulkString(e.Kind)
 		if withWriters {
 			w.BulkString(e.User)
 			w.BulkString(e.Client)
@@ -58,6 +58,20 @@ func (p *Past) replyInfo(w *resp.Writer, info *Info, starts Starts, withWriters 
 		w.BulkString("databases")
 		w.Int(int64(p.Engine.Databases()))
 		replyWriters(w, info.Writes)
+	}
+	replyEventDatabases(w, info.Events)
+}
+
+// replyEventDatabases replies the databases that each event concerns. They are a field of their
+// own, because an event is an array of a fixed length.
+func replyEventDatabases(w *resp.Writer, events []history.Event) {
+	w.BulkString("event-databases")
+	w.Array(len(events))
+	for _, e := range events {
+		w.Array(len(e.Databases))
+		for _, db := range e.Databases {
+			w.Int(int64(db))
+		}
 	}
 }
 

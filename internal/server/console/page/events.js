@@ -1,6 +1,6 @@
-// The list of what happened to the server: each FLUSHALL, crash, failover, start and snapshot.
+// The list of what happened to the server: each flush, swap, crash, failover, start and snapshot.
 import { $, button, el, fill } from './dom.js';
-import { history } from './history.js';
+import { history, isFlush } from './history.js';
 import { amount, count } from './text.js';
 import { clock, iso, zone } from './time.js';
 import { undoFlush } from './undo.js';
@@ -18,20 +18,22 @@ const happened = {
 
 export function describe(event) {
   if (event.cause === 'flushall') return `FLUSHALL by ${nameOf(event.writer)}`;
+  if (event.cause === 'flushdb') return `FLUSHDB of database ${event.databases[0]} by ${nameOf(event.writer)}`;
+  if (event.cause === 'swapdb') return `SWAPDB ${event.databases.join(' ')} by ${nameOf(event.writer)}`;
   if (event.cause === 'snapshot') return `Snapshot of ${count(event.keys, 'key')}`;
   return happened[event.cause] ?? event.cause;
 }
 
-// selectFlush selects the moments before and after a FLUSHALL. Other writes may have the same time,
+// selectFlush selects the moments before and after a flush. Other writes may have the same time,
 // so the point before it names the command.
-const selectFlush = ({ ms }) => choose('selection', { from: ms - 1, to: ms, before: `since:${iso(ms)},before:FLUSHALL` });
+const selectFlush = ({ ms, cause }) => choose('selection', { from: ms - 1, to: ms, before: `since:${iso(ms)},before:${cause.toUpperCase()}` });
 
 const row = (event) => el('li', { className: event.cause },
   el('time', {}, clock(event.ms)),
   el('span', {}, describe(event)),
-  event.cause === 'flushall' && el('span', { className: 'buttons' },
+  isFlush(event) && el('span', { className: 'buttons' },
     button('Show what it deleted', () => selectFlush(event), 'quiet'),
-    button('Undo the FLUSHALL…', () => undoFlush(event.ms))));
+    button(`Undo the ${event.cause.toUpperCase()}…`, () => undoFlush(event.ms, event.databases[0]))));
 
 let drawn = '';
 

@@ -26,12 +26,16 @@ function writesOf(info) {
 // countWrites returns the writes between two times. With exact the server reads all of them.
 export const countWrites = async (from, to, exact) => writesOf(await askAbout(from, to, ...(exact ? ['EXACT'] : [])));
 
+// isFlush and isCommand report whether a client has caused an event.
+export const isFlush = (event) => event.cause === 'flushall' || event.cause === 'flushdb';
+const isCommand = (event) => isFlush(event) || event.cause === 'swapdb';
+
 function eventsOf(info) {
-  const events = info.get('events').map(([ms, cause, user, client]) => ({
-    ms, cause, writer: { cause: 'client', user: user || 'default', client },
+  const events = info.get('events').map(([ms, cause, user, client], i) => ({
+    ms, cause, databases: info.get('event-databases')[i], writer: { cause: 'client', user: user || 'default', client },
   }));
   // A start after a crash is on record as such.
-  const recorded = (ms) => events.some((e) => e.cause !== 'flushall' && Math.abs(e.ms - ms) < 5000);
+  const recorded = (ms) => events.some((e) => !isCommand(e) && Math.abs(e.ms - ms) < 5000);
   const starts = [...info.get('earlier-starts'), info.get('started')].filter((ms) => !recorded(ms));
   events.push(...starts.map((ms) => ({ ms, cause: 'started' })));
   events.push(...info.get('snapshots').map(([, ms, keys]) => ({ ms, cause: 'snapshot', keys })));

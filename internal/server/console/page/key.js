@@ -2,13 +2,14 @@
 import { fields, run } from './api.js';
 import { $, button, el, failure, fill, latest, onSubmit, openDialog, small } from './dom.js';
 import { serverTime } from './history.js';
+import { madeBy } from './madeby.js';
 import { restore } from './restore.js';
 import { commandLine, show } from './text.js';
 import { clock, editable, iso, parse, zone } from './time.js';
 import { undoChange } from './undo.js';
 import { valueAt } from './value.js';
 import { on } from './view.js';
-import { idOf, nameOf, writerOf } from './writer.js';
+import { idOf, writerOf } from './writer.js';
 
 const page = 20; // changes
 const title = (key) => show(key, 80) || '(empty name)';
@@ -49,16 +50,18 @@ function changesOf(entries) {
   const changes = [];
   for (const v of entries) {
     const [ms, writer, last] = [v.get('time'), writerOf(v), changes.at(-1)];
-    if (last?.ms === ms && idOf(last.writer) === idOf(writer)) last.effects.unshift(v.get('effect'));
-    else changes.push({ ms, writer, effects: [v.get('effect')] });
+    if (last?.ms === ms && idOf(last.writer) === idOf(writer)) {
+      last.effects.unshift(v.get('effect'));
+      last.commands.unshift(v.get('command'));
+    } else changes.push({ ms, writer, effects: [v.get('effect')], commands: [v.get('command')] });
   }
   return changes;
 }
 
-const row = ({ ms, writer, effects }) => el('li', {},
+const row = ({ ms, writer, effects, commands }) => el('li', {},
   el('time', {}, clock(ms, true)),
   el('span', { className: 'effect' }, effects.map((e) => commandLine(e)).join('\n')),
-  el('span', { className: 'small name' }, nameOf(writer)),
+  el('span', { className: 'small name' }, madeBy(writer, commands, effects)),
   el('span', { className: 'buttons' },
     button('Value then', () => showValue(ms), 'link'),
     !writer.automatic && button('Undo this change…', () => undoChange({ ...opened, ms, writer }), 'link')));

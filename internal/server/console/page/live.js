@@ -2,11 +2,12 @@
 import { fields, run } from './api.js';
 import { $, button, el, onSubmit } from './dom.js';
 import { openKey } from './key.js';
+import { madeBy } from './madeby.js';
 import { amount, commandLine, typedPrefix } from './text.js';
 import { clock } from './time.js';
 import { undoChange, undoFlush } from './undo.js';
 import { on, view } from './view.js';
-import { idOf, nameOf, writerOf } from './writer.js';
+import { idOf, writerOf } from './writer.js';
 
 const most = 100; // changes on the page
 const batch = 500; // changes in a request; the page skips ahead if there are more
@@ -56,11 +57,11 @@ function row(event) {
   const [ms, key, command, writer, { db }] = [event.get('time'), event.get('key'), event.get('cmd'), writerOf(event), view];
   const text = commandLine(command, 80);
   const undo = (typeof key === 'string' && !writer.automatic && (() => undoChange({ key, db, ms, writer })))
-    || (event.get('reason') === 'flush' && (() => undoFlush(ms, command[0] === 'FLUSHDB' ? db : undefined)));
+    || (event.get('reason') === 'flush' && (() => undoFlush(ms, (event.get('command') ?? command[0]) === 'FLUSHDB' ? db : undefined)));
   return el('li', {},
     el('time', {}, clock(ms)),
     event.has('key') ? button(text, () => openKey(key, db), 'effect') : el('span', { className: 'effect' }, text),
-    el('span', { className: 'small name' }, nameOf(writer)),
+    el('span', { className: 'small name' }, madeBy(writer, [event.get('command')], [command])),
     undo && button('Undo…', undo, 'link'));
 }
 

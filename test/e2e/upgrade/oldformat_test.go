@@ -1,0 +1,149 @@
+package upgrade
+
+import (
+	"path/filepath"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/internal/testkit/wire"
+)
+
+// beforeCommands returns the last release whose log names no commands, and today's version.
+func beforeCommands(t *testing.T) (old, now string) {
+	tier.Long(t)
+	t.Parallel()
+	return proc.Release{Commit: "bead28c"}.Build(t), today(t)
+}
+
+func (n *node) info(name string) string { return wire.InfoField(n.t, n.c, name) }
+
+// wantFormat writes, and checks whether the log names the command, and what INFO says about that.
+// why is a part of the reason for the old format, or "" for the new format.
+func (n *node) wantFormat(why string) {
+	n.t.Helper()
+	n.do("INCR n")
+	named := strings.Contains(n.do("PAST.LOG n COUNT 1"), "INCR")
+	if info := n.do("INFO persistence"); named != (why == "") || !strings.Contains(info, why) ||
+		strings.Contains(info, "data_format:5") != named {
+		n.t.Fatalf("the command is named: %v, want the reason %q in %s", named, why, info)
+	}
+}
+
+// copies waits until a replica has the value of n that its primary has.
+func (n *node) copies(primary *node) {
+	n.t.Helper()
+	wait.For(n.t, "the replica to catch up", func() bool { return n.do("GET n") == primary.do("GET n") })
+}
+
+// TestGoingBack: with data-format 4 the release opens what today's version has written. Without the
+// setting it refuses the directory and the archive for their version, and calls neither damaged.
+func TestGoingBack(t *testing.T) {
+	old, now := beforeCommands(t)
+	dir, archive, dbs := t.TempDir(), "file://"+t.TempDir(), []int{0, 3, 15}
+	flags := []string{"--shards", "2", "--archive-url", archive, "--shutdown-timeout", "120"}
+
+	n := start(t, now, dir, dbs, append(flags, "--data-format", "4")...)
+	n.write(1)
+	for _, line := range []string{"MULTI", "FLUSHALL", "SET after 1", "EXEC", "PAST.UNDO COMMAND FLUSHALL", "SAVE"} {
+		n.do("%s", line)
+	}
+	n.wantFormat("data-format is 4")
+	keys := n.digests()
+	n.stop()
+
+	to := filepath.Join(t.TempDir(), "restored")
+	tool(t, old, "verify", "--deep", dir)
+	tool(t, old, "restore", "--from", archive, "--to", to)
+	start(t, old, to, dbs).wantDigests("the archive", keys)
+	n = start(t, old, dir, dbs, flags...)
+	n.wantDigests("the directory", keys)
+	n.stop()
+
+	n = start(t, now, dir, dbs, append(flags, "--data-format", "5")...)
+	n.wantFormat("")
+	n.stop()
+	for _, place := range []string{dir, archive} {
+		err := run(old, "restore", "--from", place, "--to", filepath.Join(t.TempDir(), "refused"))
+		if err == nil || !strings.Contains(err.Error(), "newest known is") || strings.Contains(err.Error(), "damage") {
+			t.Errorf("the release says of %s: %v", place, err)
+		}
+		if dump := tool(t, now, "log", "dump", place); !strings.Contains(dump, `(command INCR) SET "n"`) {
+			t.Errorf("the log of %s ends with %s", place, dump[max(0, len(dump)-200):])
+		}
+	}
+	if _, err := proc.StartBinary(now, dir, "--data-format", "4"); err == nil ||
+		!strings.Contains(err.Error(), "can't go back") {
+		t.Errorf("data-format 4 for a directory of format 5: %v", err)
+	}
+}
+
+// TestOldReplicaInAChain: the primary keeps the old format for the replica of its replica, also
+// over a restart, until that replica has gone. The replica is refused when it returns.
+func TestOldReplicaInAChain(t *testing.T) {
+	old, now := beforeCommands(t)
+	const timeout = 4 * time.Second
+	dirs := [3]string{t.TempDir(), t.TempDir(), t.TempDir()}
+	flags := []string{"--shards", "2", "--repl-timeout", strconv.Itoa(int(timeout.Seconds()))}
+	follow := func(n, primary *node) { n.do("REPLICAOF %s", strings.Replace(primary.Addr, ":", " ", 1)) }
+
+	a := start(t, old, dirs[0], nil, flags...)
+	a.do("INCR n")
+	a.stop()
+	a = start(t, now, dirs[0], nil, "--repl-timeout", "600")
+	a.wantFormat("after a start")
+
+	b, c := start(t, now, dirs[1], nil, flags...), start(t, old, dirs[2], nil, flags...)
+	follow(b, a)
+	b.copies(a)
+	follow(c, b)
+	c.copies(a)
+	wait.For(t, "the primary to hear of the old replica", func() bool {
+		return strings.Contains(a.info("data_format_reason"), "asks for format 4")
+	})
+	a.do("CONFIG SET repl-timeout 1")
+	a.wantFormat("asks for format 4")
+	a.do("CONFIG SET repl-timeout %s", flags[3])
+	c.copies(a)
+
+	c.stop()
+	wait.For(t, "the new format", func() bool { return a.info("data_format") == "5" })
+	a.wantFormat("")
+	b.copies(a)
+	if got := b.do("PAST.LOG n COUNT 1"); !strings.Contains(got, "INCR") {
+		t.Errorf("the replica has %s", got)
+	}
+
+	c = start(t, old, dirs[2], nil, flags...)
+	follow(c, b)
+	wait.For(t, "both sides to name the cause", func() bool {
+		return strings.Contains(c.Log(), "upgrade the replica") && strings.Contains(b.Log(), "until it is upgraded")
+	})
+	c.stop()
+	c = start(t, now, dirs[2], nil, flags...)
+	follow(c, b)
+	c.copies(a)
+}
+
+// TestFailoverBackToAnOldServer: a promoted server waits for the former primary, which can then
+// take over again.
+func TestFailoverBackToAnOldServer(t *testing.T) {
+	old, now := beforeCommands(t)
+	a, b := start(t, old, t.TempDir(), nil, "--shards", "2"), start(t, now, t.TempDir(), nil, "--shards", "2")
+	a.do("INCR n")
+	b.do("REPLICAOF %s", strings.Replace(a.Addr, ":", " ", 1))
+	b.copies(a)
+	b.do("REPLICAOF NO ONE")
+	b.wantFormat("after a promotion")
+
+	a.do("REPLICAOF %s", strings.Replace(b.Addr, ":", " ", 1))
+	a.copies(b)
+	b.wantFormat("has an older version")
+	a.copies(b)
+	b.do("FAILOVER")
+	wait.For(t, "the old server to take over", func() bool { return a.info("role") == "master" })
+}
