@@ -185,7 +185,8 @@ func TestUndoTransactions(t *testing.T) {
 		"partial":  transfer + `INCR b; undo PARTIAL = keys :1 conflicts :1; MGET a b = *[100 151]`,
 		"overwritten": transfer + `SET b 7; undo MERGE = keys :0 conflicts :1, overwritten :1, has overwritten;
 			undo OVERWRITE; MGET a b = *[100 100]`,
-		"repaired by hand": transfer + `SET b 100; undo = keys :1 conflicts :0; GET a = 100`,
+		"repaired by hand":          transfer + `SET b 100; undo = keys :1 conflicts :0; GET a = 100`,
+		"overwritten, then deleted": `bad MSET a 1 b 1; SET b 2; bad DEL b; undo; undo MERGE; MGET a b = *[1 2]`,
 		"newest first": transfer + `bad MSET b 1 c 1; bad MSET b 2 d 2; INCR c; undo = kept-transactions :2;
 			MGET a b c d = *[50 1 2 100]; undo = keys :0; undo MERGE; MGET a b c d = *[100 100 101 100]`,
 		"undo of the undo": transfer +

@@ -18,6 +18,7 @@
 //	failpoint   patches the calls of package faults into a build
 //	gate        checks that a replica, a restart and a restore come to the same keys
 //	oracle      compares replies with those of Redis
+//	undomodel   checks PAST.UNDO against a model of its rules
 //	luagen      makes random Lua programs
 //	feed        reads a feed, and checks its offsets
 //	twin        is a copy of a store that a mirror maintains

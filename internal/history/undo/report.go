@@ -235,7 +235,7 @@ func (h *hindrance) sentence() string {
 func (r *report) addOverwritten(k *keyPlan) {
 	v := k.verdict(Merge)
 	for _, tr := range v.traces {
-		if v.isOverwritten(tr) && !v.hasFormer(tr) {
+		if v.isOverwritten(tr) && !v.mergesToFormer(tr) {
 			r.Overwritten++
 			r.overwritten.add(k.d.number, k.key, func() Part { return v.describe(tr) })
 		}

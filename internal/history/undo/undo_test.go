@@ -23,6 +23,7 @@ type store struct {
 	t testing.TB
 	*engine.Engine
 	Undoer
+	policy Policy
 }
 
 func openStore(t testing.TB, fs vfs.FS) *store {
@@ -66,7 +67,7 @@ func (s *store) undo(since history.Point, verb string, before func(group int) er
 		Reach: history.Reach{Engine: s.Engine}, Fits: func(int64) error { return nil },
 		Admit: func(context.Context, bool, *engine.Ticket) error { group++; return before(group) },
 	}}
-	req := Request{Since: &since, Command: &pattern, DB: history.AllDatabases}
+	req := Request{Since: &since, Command: &pattern, DB: history.AllDatabases, OnConflict: s.policy}
 	return s.Undo(s.t.Context(), host, req, new(engine.Ticket))
 }
 
@@ -136,6 +137,63 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
+// TestInterruptedMerge: a merge that is sent again adds no increment twice.
+func TestInterruptedMerge(t *testing.T) {
+	s := openStore(t, vfs.NewMem())
+	s.policy = Merge
+	s.fill("SET k%03d 11")
+	want := s.do("PREFIX.DIGEST k")
+	s.fill("SET k%03d 10")
+	s.do("FLUSHALL")
+	s.fill("INCR k%03d")
+
+	stop := errors.New("stop")
+	for _, stopAt := range []int{2, 3} {
+		_, err := s.undo(history.Empty(), "FLUSHALL", func(group int) error { return map[int]error{stopAt: stop}[group] })
+		if !errors.Is(err, stop) {
+			t.Fatal(err)
+		}
+	}
+	r, err := s.undo(history.Empty(), "FLUSHALL", func(int) error { return nil })
+	if err != nil || r.Keys == 0 || r.Keys == 1000 || r.Conflicts != 0 || s.do("PREFIX.DIGEST k") != want {
+		t.Errorf("%+v, %v", r, err)
+	}
+}
+
+// TestLongRecord: a record that needs several frames is read again.
+func TestLongRecord(t *testing.T) {
+	s := openStore(t, vfs.NewMem())
+	s.policy = Merge
+	for range log.MaxUndo / 8 {
+		s.do("HINCRBY h n 2", "HSET h other 1")
+	}
+	for _, want := range []int64{1, 0} {
+		r, err := s.undo(history.Empty(), "HINCRBY", func(int) error { return nil })
+		if err != nil || r.Keys != want || r.Conflicts != 0 || s.do("HGETALL h") != "*2 $5 other $1 1" {
+			t.Errorf("%+v, %v", r, err)
+		}
+	}
+}
+
+// TestBusyCounterIsCondensed: the timeline of a counter does not grow with its increments.
+func TestBusyCounterIsCondensed(t *testing.T) {
+	s := openStore(t, vfs.NewMem())
+	s.policy = Merge
+	s.do("SET n 7", "DEL n")
+	for range 3000 {
+		s.do("INCR n")
+	}
+	var size int
+	_, err := s.undo(history.Empty(), "DEL", func(int) error {
+		size = len(s.running.Load().replays[0].databases[0].timelines.packed([]byte("n")))
+		s.do("INCR n")
+		return nil
+	})
+	if got := s.do("GET n"); err != nil || got != "$4 3008" || size > 2*mostShort {
+		t.Errorf("n is %s after a timeline of %d bytes, %v", got, size, err)
+	}
+}
+
 // TestEarlierFlush: the state before a FLUSHALL is built from the FLUSHALL before it.
 func TestEarlierFlush(t *testing.T) {
 	s := openStore(t, vfs.NewMem())
@@ -192,6 +250,48 @@ func BenchmarkOverwritten(b *testing.B) {
 		return nil
 	})
 	if err != nil || r.Keys != int64(b.N) {
+		b.Fatal(r, err)
+	}
+}
+
+// BenchmarkMerge measures the merge of a FLUSHALL after which a third of the keys is written again.
+func BenchmarkMerge(b *testing.B) {
+	for name, again := range map[string]string{"set": "SET key:%012d 1", "incr": "INCR key:%012d"} {
+		b.Run(name, func(b *testing.B) {
+			b.Chdir(b.TempDir())
+			s := openStore(b, vfs.OS())
+			for i := range b.N {
+				s.do(fmt.Sprintf("SET key:%012d 1000000", i))
+			}
+			s.do("FLUSHALL")
+			for i := 0; i < b.N; i += 3 {
+				s.do(fmt.Sprintf(again, i))
+			}
+			s.policy = Merge
+			b.ReportAllocs()
+			b.ResetTimer()
+			if r, err := s.undo(history.Empty(), "FLUSHALL", func(int) error { return nil }); err != nil || r.Conflicts != 0 {
+				b.Fatal(r, err)
+			}
+		})
+	}
+}
+
+// BenchmarkRefilled measures the undo of the deletion of a sorted set with b.N members, which others
+// have filled and drained b.N/10 times since. The time for each member must not grow with b.N.
+func BenchmarkRefilled(b *testing.B) {
+	b.Chdir(b.TempDir())
+	s := openStore(b, vfs.OS())
+	for i := range b.N {
+		s.do(fmt.Sprintf("ZADD z %d m%[1]d", i))
+	}
+	s.do("DEL z")
+	for range b.N / 10 {
+		s.do("ZADD z 1 job", "ZPOPMIN z")
+	}
+	s.policy = Merge
+	b.ResetTimer()
+	if r, err := s.undo(history.Empty(), "DEL", func(int) error { return nil }); err != nil || r.Keys != 1 {
 		b.Fatal(r, err)
 	}
 }

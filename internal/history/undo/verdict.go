@@ -204,15 +204,18 @@ func (v *verdict) leavePart(tr *trace) {
 	}
 }
 
-// harmless returns the standing of a part that others have changed back to its former value. If a
-// single command has set that value, it was a repair. An increment or a transaction may have
-// reached it by chance, and may rest on the matching change.
+// harmless returns the standing of a part that others have touched, and that is no conflict. If a
+// single command has set the former value, that was a repair. An increment or a transaction may
+// have reached the value by chance, and may rest on the matching change.
 func (v *verdict) harmless(tr *trace) standing {
-	if tr.builtOn || tr.inTransaction || v.inTransaction {
+	if tr.builtOn || tr.inTransaction || v.inTransaction || !v.mergesToFormer(tr) {
 		return inTheWay
 	}
 	return moot
 }
+
+// mergesToFormer reports whether the changes of others leave a part with its former value.
+func (v *verdict) mergesToFormer(tr *trace) bool { return v.mergedValue(tr.partID).equal(tr.former) }
 
 // leaveWholeKey leaves the key as it is. differs says that this is a conflict.
 func (v *verdict) leaveWholeKey(differs bool) {
@@ -272,7 +275,7 @@ func (v *verdict) blocks(tr *trace, index int) bool {
 	if v.standings[tr.number] == inTheWay {
 		return true
 	}
-	return v.merges && v.overwritten(tr, index) && (v.harmless(tr) != moot || !v.hasFormer(tr))
+	return v.merges && v.overwritten(tr, index) && v.harmless(tr) != moot
 }
 
 // changesKey reports whether the key changes.
