@@ -121,16 +121,36 @@ func (n *node) history(r proc.Release) map[string]string {
 			questions = append(questions, fmt.Sprintf("FEED.READ %d %s 0 COUNT 4096", shard, tail.Elems[0].Text()))
 		}
 		if r.Databases {
-			questions = append(questions, questions[0]+" WITHMETA", "PAST.LOG hash:7")
+			questions = append(questions, questions[0]+" WITHMETA")
+			replies[fmt.Sprint(db, " PAST.LOG hash:7")] = n.pastLog("hash:7")
 		}
 		if r.Groups {
-			questions = append(questions, "PAST.LOG undone", "FEED.FOLLOW $")
+			questions = append(questions, "FEED.FOLLOW $")
+			replies[fmt.Sprint(db, " PAST.LOG undone")] = n.pastLog("undone")
 		}
 		for _, q := range questions {
 			replies[fmt.Sprint(db, " ", q)] = n.do("%s", q)
 		}
 	}
 	return replies
+}
+
+// pastLog returns the fields of PAST.LOG that the releases have. Later versions may add more.
+func (n *node) pastLog(key string) string {
+	n.t.Helper()
+	r, err := n.c.Must("PAST.LOG", key)
+	must(n.t, err)
+	var text strings.Builder
+	for _, change := range r.Elems {
+		for _, name := range []string{"cursor", "time", "cause", "user", "client", "effect"} {
+			value, ok := change.Field(name)
+			if !ok {
+				n.t.Fatalf("PAST.LOG lacks the field %s: %s", name, change.String())
+			}
+			fmt.Fprintln(&text, name, value.String())
+		}
+	}
+	return text.String()
 }
 
 func hasSealedSegment(dir string) bool {
