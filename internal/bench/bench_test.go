@@ -297,5 +297,5 @@ func TestUndo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	prints(t, r, "keys a second", "peak memory")
+	prints(t, r, "keys a second", "peak memory", "merge of a third")
 }

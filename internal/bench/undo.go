@@ -18,6 +18,13 @@ const undoDatabases = 3
 
 // UndoResult is what Undo has measured.
 type UndoResult struct {
+	UndoCase
+	Resumed int64    `json:"keys_resumed"` // left to the second undo after a kill
+	Merge   UndoCase `json:"merge"`        // a third of the keys was written again before the undo
+}
+
+// UndoCase is the measurement of one undo.
+type UndoCase struct {
 	Keys      uint64  `json:"keys"`
 	Seconds   float64 `json:"seconds"`
 	CPU       float64 `json:"server_cpu_s"` // also for the other clients
@@ -27,24 +34,24 @@ type UndoResult struct {
 	Writes    float64 `json:"writes_per_second"`
 	SetMaxMS  float64 `json:"slowest_set_ms"`
 	PingMaxMS float64 `json:"slowest_ping_ms"`
-	Sentinel  bool    `json:"sentinel"`     // redis-sentinel was installed, and has watched
-	Resumed   int64   `json:"keys_resumed"` // left to the second undo after a kill
+	Sentinel  bool    `json:"sentinel"` // redis-sentinel was installed, and has watched
 }
 
 // Table returns the result as text.
 func (r UndoResult) Table() *Table {
-	t := &Table{Head: []string{"PAST.UNDO COMMAND FLUSHALL", ""}}
-	t.Add("keys in three databases", Count(float64(r.Keys)))
-	t.Add("keys a second", Count(ratio(float64(r.Keys), r.Seconds)))
-	t.Add("seconds; of server CPU", Number(r.Seconds)+"; "+Number(r.CPU))
-	t.Add("seconds until replica and consumer have all", Number(r.Followed))
-	t.Add("data, MB", Number(float64(r.DataBytes)/1e6))
-	t.Add("peak memory, MB", Number(float64(r.PeakBytes)/1e6))
-	t.Add("other writes a second", Count(r.Writes))
-	t.Add("slowest SET, ms", Number(r.SetMaxMS))
-	t.Add("slowest PING, ms", Number(r.PingMaxMS))
-	t.Add("watched by Sentinel", strconv.FormatBool(r.Sentinel))
-	t.Add("keys left after a kill", Count(float64(r.Resumed)))
+	t := &Table{Head: []string{"PAST.UNDO COMMAND FLUSHALL", "no conflicts", "merge of a third"}}
+	row := func(name string, cell func(UndoCase) string) { t.Add(name, cell(r.UndoCase), cell(r.Merge)) }
+	row("keys in three databases", func(c UndoCase) string { return Count(float64(c.Keys)) })
+	row("keys a second", func(c UndoCase) string { return Count(ratio(float64(c.Keys), c.Seconds)) })
+	row("seconds; of server CPU", func(c UndoCase) string { return Number(c.Seconds) + "; " + Number(c.CPU) })
+	row("seconds until replica and consumer have all", func(c UndoCase) string { return Number(c.Followed) })
+	row("data, MB", func(c UndoCase) string { return Number(float64(c.DataBytes) / 1e6) })
+	row("peak memory, MB", func(c UndoCase) string { return Number(float64(c.PeakBytes) / 1e6) })
+	row("other writes a second", func(c UndoCase) string { return Count(c.Writes) })
+	row("slowest SET, ms", func(c UndoCase) string { return Number(c.SetMaxMS) })
+	row("slowest PING, ms", func(c UndoCase) string { return Number(c.PingMaxMS) })
+	row("watched by Sentinel", func(c UndoCase) string { return strconv.FormatBool(c.Sentinel) })
+	t.Add("keys left after a kill", Count(float64(r.Resumed)), "")
 	return t
 }
 
@@ -54,30 +61,82 @@ type undoRun struct {
 	primary, replica *Target
 	digest           string // of the keys before the FLUSHALL
 	writes           uint64 // of other clients during the undo
-	result           UndoResult
+	merge            bool   // a third of the keys is written again, and the undo merges them
+	result           UndoCase
+	resumed          int64
 }
 
 // Undo fills three databases with o.Frames keys, sends FLUSHALL, and measures PAST.UNDO beside
 // writers, a replica, Sentinel and a consumer. Then it does so again and kills the server halfway.
+// On new servers it measures a merge, before which a third of the keys is written again.
+//
 // It fails if a digest differs, after a failover or a full copy, and if the consumer misses a
 // change. It starts its servers from the binary at path, with default settings.
-func Undo(ctx context.Context, path string, o FeedOptions) (r UndoResult, err error) {
+func Undo(ctx context.Context, path string, o FeedOptions) (UndoResult, error) {
 	o.EnsureDefaults()
-	u := &undoRun{o: &o, result: UndoResult{Keys: o.Frames}}
+	defer o.Progress.Clear()
+	plain, merge := &undoRun{o: &o}, &undoRun{o: &o, merge: true}
+	err := plain.run(ctx, path, plain.fill, plain.watched, plain.killHalfway)
+	if err == nil {
+		err = merge.run(ctx, path, merge.fill, merge.watched)
+	}
+	return UndoResult{plain.result, plain.resumed, merge.result}, err
+}
+
+// run starts the servers, runs the steps, and stops the servers.
+func (u *undoRun) run(ctx context.Context, path string, steps ...func(context.Context) error) (err error) {
+	u.result.Keys = u.o.Frames
 	for _, t := range []**Target{&u.primary, &u.replica} {
 		if *t, err = Open(path); err != nil {
-			return r, err
+			return err
 		}
 		defer func() { err = errors.Join(err, (*t).Close()) }()
 	}
-	defer o.Progress.Clear()
-
-	for _, step := range []func(context.Context) error{u.fill, u.watched, u.killHalfway} {
+	for _, step := range steps {
 		if err := step(ctx); err != nil {
-			return r, err
+			return err
 		}
 	}
-	return u.result, nil
+	return nil
+}
+
+// eachBatch calls f with the keys of each batch, after it has selected their database.
+func (u *undoRun) eachBatch(ctx context.Context, c *conn, doing string, f func(keys []string) error) error {
+	const batch = 1000
+	for first := uint64(0); first < u.o.Frames && ctx.Err() == nil; first += batch {
+		u.o.Progress.Say("undo: %s, %d%%", doing, 100*first/u.o.Frames)
+		var keys []string
+		for i := first; i < min(first+batch, u.o.Frames); i++ {
+			keys = append(keys, fmt.Sprintf("data:%0*d", keyDigits, i))
+		}
+		if _, err := c.do("SELECT", strconv.FormatUint(first/batch%undoDatabases, 10)); err != nil {
+			return err
+		}
+		if err := f(keys); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// writeAgain creates every third key again with its first byte. A merge has to repeat that write on
+// the former value, and so the digests of fill are right afterwards.
+func (u *undoRun) writeAgain(ctx context.Context) error {
+	c, err := dial(u.primary.Addr)
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	return u.eachBatch(ctx, c, "writing keys again", func(keys []string) error {
+		for i := 0; i < len(keys); i += 3 {
+			c.out = appendCommand(c.out, "SETRANGE", keys[i], "0", "v")
+		}
+		err := c.send()
+		for i := 0; i < len(keys) && err == nil; i += 3 {
+			err = c.skip()
+		}
+		return err
+	})
 }
 
 // fill writes the keys, and attaches the replica.
@@ -92,20 +151,17 @@ func (u *undoRun) fill(ctx context.Context) error {
 		return err
 	}
 
-	const batch = 1000
 	value := strings.Repeat("v", u.o.Size)
-	for first := uint64(0); first < u.o.Frames && ctx.Err() == nil; first += batch {
-		u.o.Progress.Say("undo: writing the keys, %d%%", 100*first/u.o.Frames)
+	err = u.eachBatch(ctx, c, "writing the keys", func(keys []string) error {
 		args := []string{"MSET"}
-		for i := first; i < min(first+batch, u.o.Frames); i++ {
-			args = append(args, fmt.Sprintf("data:%0*d", keyDigits, i), value)
+		for _, key := range keys {
+			args = append(args, key, value)
 		}
-		if _, err := c.do("SELECT", strconv.FormatUint(first/batch%undoDatabases, 10)); err != nil {
-			return err
-		}
-		if _, err := c.do(args...); err != nil {
-			return err
-		}
+		_, err := c.do(args...)
+		return err
+	})
+	if err != nil {
+		return err
 	}
 
 	full, err := c.info("memory", "used_memory")
@@ -154,13 +210,17 @@ func (u *undoRun) check(t *Target) error {
 }
 
 // undoFlush sends the undo, and returns how many keys it has changed. It waits for any time.
-func undoFlush(addr string) (keys int64, err error) {
-	c, err := dial(addr)
+func (u *undoRun) undoFlush() (keys int64, err error) {
+	c, err := dial(u.primary.Addr)
 	if err != nil {
 		return 0, err
 	}
 	defer c.close()
-	c.out = appendCommand(c.out, "PAST.UNDO", "COMMAND", "FLUSHALL")
+	args := []string{"PAST.UNDO", "COMMAND", "FLUSHALL"}
+	if u.merge {
+		args = append(args, "ONCONFLICT", "MERGE")
+	}
+	c.out = appendCommand(c.out, args...)
 	if err := c.send(); err != nil {
 		return 0, err
 	}
@@ -190,6 +250,11 @@ func (u *undoRun) watched(ctx context.Context) (err error) {
 	}
 	if _, err := Ask(u.primary.Addr, "FLUSHALL"); err != nil {
 		return err
+	}
+	if u.merge {
+		if err := u.writeAgain(ctx); err != nil {
+			return err
+		}
 	}
 	consumer, err := followAll(ctx, u.primary.Addr)
 	if err != nil {
@@ -254,7 +319,7 @@ func (u *undoRun) measure(ctx context.Context, consumer *followers) error {
 	wg.Go(func() { pingErr = u.ping(during) })
 
 	cpu, began := startCPU(u.primary.PID), time.Now()
-	_, err := undoFlush(u.primary.Addr)
+	_, err := u.undoFlush()
 	u.result.Seconds, u.result.CPU = time.Since(began).Seconds(), cpu.per(1).Server/1e6
 	stop()
 	wg.Wait()
@@ -285,7 +350,7 @@ func (u *undoRun) killHalfway(ctx context.Context) error {
 	}
 	ended := make(chan error, 1)
 	go func() {
-		_, err := undoFlush(u.primary.Addr)
+		_, err := u.undoFlush()
 		ended <- err
 	}()
 	for half := false; !half && ctx.Err() == nil; {
@@ -307,7 +372,7 @@ func (u *undoRun) killHalfway(ctx context.Context) error {
 	<-server.ended
 	err := server.launch()
 	if err == nil {
-		u.result.Resumed, err = undoFlush(u.primary.Addr)
+		u.resumed, err = u.undoFlush()
 	}
 	return errors.Join(err, u.check(u.primary))
 }

@@ -87,7 +87,7 @@ var benchmarks = []benchmark{
 		pastFlags, onTarget(bench.Past), serverAtAddr,
 	},
 	{
-		"undo", "PAST.UNDO of a FLUSHALL with writers, a replica, Sentinel and a consumer",
+		"undo", "PAST.UNDO of a FLUSHALL, and a merge, with writers, a replica, Sentinel and a consumer",
 		undoFlags, runStarted(bench.Undo), ownServers,
 	},
 	{"compare", "kevy, Redis and Valkey in turn", compareFlags, runCompare, namedServers},
