@@ -84,14 +84,20 @@ func (t *tool) print(v any, text func() []byte) int {
 var errNotConfirmed = errors.New("not confirmed: nothing was changed (--yes skips the question)")
 
 // confirmed asks a question, and reports whether the answer is yes.
-func (t *tool) confirmed(question string) bool {
-	fmt.Fprintf(t.stderr, "%s [y/N] ", question)
-	line, err := bufio.NewReader(t.stdin).ReadString('\n')
+func (t *tool) confirmed(question string) bool { return isYes(t.answer(question + " [y/N]")) }
+
+func isYes(answer string) bool { return answer == "y" || answer == "yes" }
+
+// answer asks a question, and returns the answer in lower case.
+func (t *tool) answer(question string) string {
+	fmt.Fprintf(t.stderr, "%s ", question)
+	lines := bufio.NewReader(t.stdin)
+	t.stdin = lines // it may have read the next answer too
+	line, err := lines.ReadString('\n')
 	if err != nil {
 		fmt.Fprintln(t.stderr)
 	}
-	answer := strings.ToLower(strings.TrimSpace(line))
-	return answer == "y" || answer == "yes"
+	return strings.ToLower(strings.TrimSpace(line))
 }
 
 // terminal returns w as a file, if it is a terminal.

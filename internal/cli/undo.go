@@ -4,12 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"sync"
+	"strings"
 	"time"
 
-	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/history"
 )
@@ -24,7 +22,9 @@ other changes. It shows what will change, and asks before it changes anything.
   kevy undo --since -15m --command 'DEL user:*' these deletions of the last 15 minutes
   kevy undo --id ID                             an earlier undo
 
-A field, member, value or TTL that another client has changed since is a conflict, and stays as it is.
+A field, member, value or TTL that another client has changed since is a conflict. --on-conflict says
+what happens to it: keep leaves it as it is, merge repeats the later changes on its former value, and
+overwrite writes its former value. A transaction is undone whole or not at all.
 The server finishes an undo even if this command is interrupted. --user is a filter; --login-user logs in.
 In a cluster --addr is any node, and all replica groups undo their part, each by itself.
 `
@@ -37,8 +37,6 @@ var undoFilters = [][2]string{
 	{"since", "undo changes after this `point`: a time such as 10:42 or -15m, or before:COMMAND"},
 	{"until", "undo changes up to this `point` (default: now)"},
 	{"command", "only this `command`; without --since the newest one that has changed something"},
-	{"client", "only changes of connections with this `name` (CLIENT SETNAME)"},
-	{"user", "only changes of this ACL `user`"},
 	{"prefix", "only keys with this `prefix`"},
 	{"db", "only the database with this `number` (default: all)"},
 	{"id", "revert the undo with this `ID`"},
@@ -48,8 +46,27 @@ var undoFilters = [][2]string{
 type undoTool struct {
 	*tool
 	server      client.Endpoint
-	options     map[string]string // of PAST.UNDO
+	request     undoRequest
 	dryRun, yes bool
+
+	// span has --since and --until for a further undo of exactly the same changes.
+	span map[string]string
+}
+
+// undoTarget is a single server or a cluster.
+type undoTarget interface {
+	fmt.Stringer
+	// plan makes a dry run.
+	plan() (undoAnswer, error)
+	// apply runs the last plan. It returns an answer and an error if only a part has failed.
+	apply() (undoAnswer, error)
+}
+
+// undoAnswer is the plan or the result of an undoTarget. --json prints it.
+type undoAnswer interface {
+	// heading returns the lines that come before the report.
+	heading(isPlan bool) string
+	report() *undoReport
 }
 
 func undoCommand() *command {
@@ -66,58 +83,36 @@ func defineUndo(t *tool) (check func() error, run func() int) {
 	for _, f := range undoFilters {
 		t.flags.String(f[0], "", f[1])
 	}
+	q := &u.request
+	t.flags.StringArrayVar(&q.clients, "client", nil,
+		"only changes of connections with this `name` or pattern (CLIENT SETNAME); can be repeated")
+	t.flags.StringArrayVar(&q.users, "user", nil, "only changes of this ACL `user` or pattern; can be repeated")
+	t.flags.StringVar(&q.onConflict, "on-conflict", keepConflicts, "`choice` for conflicts: keep, merge or overwrite")
+	t.flags.BoolVar(&q.partial, "partial", false, "also undo a transaction in part, if its other parts are conflicts")
 	t.flags.BoolVar(&u.dryRun, "dry-run", false, "only show what would change")
 	t.flags.BoolVarP(&u.yes, "yes", "y", false, "do not ask")
 	t.serverFlag("addr", defaultServer, "`server` whose changes are undone")
 	return u.check, u.run
 }
 
-// run runs kevy undo.
-func (u *undoTool) run() int {
-	c, err := u.server.Connect(context.Background())
-	if err != nil {
-		return u.fail(err)
-	}
-	defer c.Close()
-	if cluster, m, err := u.findCluster(c); err != nil {
-		return u.fail(err)
-	} else if m != nil {
-		return (&clusterUndo{u, cluster}).run(m)
-	}
-
-	// Show what will change, unless only the result is wanted.
-	if u.dryRun || !u.json {
-		plan, err := u.send(c, true)
-		if err != nil {
-			return u.fail(err)
-		}
-		if code := u.print(plan, plan.preview); code != exitOK || u.dryRun || plan.Keys == 0 {
-			return code
-		}
-		if !u.yes && !u.confirm(plan) {
-			return u.fail(errNotConfirmed)
-		}
-		u.pin(plan)
-	}
-
-	result, err := u.send(c, false)
-	if err != nil {
-		return u.fail(err)
-	}
-	return u.print(result, result.summary)
-}
-
-// check checks the command line, and completes the options.
+// check checks the command line, and completes the request.
 func (u *undoTool) check() (err error) {
-	u.options = map[string]string{}
+	q := &u.request
+	q.options, q.onConflict = map[string]string{}, strings.ToLower(q.onConflict)
 	for _, f := range undoFilters {
 		if u.flags.Changed(f[0]) {
-			u.options[f[0]] = u.value(f[0])
+			q.options[f[0]] = u.value(f[0])
 		}
 	}
 	switch {
 	case u.flags.NArg() > 0:
 		return fmt.Errorf("%w: put a point or a command with spaces in quotes", u.noArguments())
+	case slices.Contains(q.clients, ""):
+		return errors.New("--client is empty")
+	case slices.Contains(q.users, ""):
+		return errors.New("--user is empty")
+	case !slices.Contains([]string{keepConflicts, mergeConflicts, overwriteConflicts}, q.onConflict):
+		return fmt.Errorf("--on-conflict %q: want keep, merge or overwrite", u.value("on-conflict"))
 	case !u.flags.Changed("since") && !u.flags.Changed("command") && !u.flags.Changed("id"):
 		return errors.New("say which changes to undo, with --since, --command or --id")
 	case u.json && !u.yes && !u.dryRun:
@@ -133,7 +128,7 @@ func (u *undoTool) check() (err error) {
 // may have another zone.
 func (u *undoTool) localTimes() error {
 	for _, name := range []string{"since", "until"} {
-		text, given := u.options[name]
+		text, given := u.request.options[name]
 		if !given {
 			continue
 		}
@@ -141,80 +136,69 @@ func (u *undoTool) localTimes() error {
 		if err != nil {
 			return fmt.Errorf("--%s: %w", name, err)
 		}
-		u.options[name] = exact
+		u.request.options[name] = exact
 	}
 	return nil
 }
 
-// confirm asks whether to go ahead.
-func (u *undoTool) confirm(plan *undoReply) bool {
-	return u.confirmed(fmt.Sprintf("Change %s on %s?", counted(plan.Keys, "key"), u.server.Addr))
-}
-
-// pin replaces the points by those that the user has seen. Otherwise "the newest FLUSHALL" could be
-// another one by now. An open end stays open, because the client may still be writing.
-func (u *undoTool) pin(plan *undoReply) {
-	if u.options["id"] != "" {
-		return
-	}
-	if u.options["until"] != "" || u.options["since"] == "" {
-		u.options["until"] = plan.UntilCursors
-	}
-	u.options["since"] = plan.SinceCursors
-}
-
-// send sends PAST.UNDO, and shows its progress while it waits for the reply.
-func (u *undoTool) send(c *client.Conn, dry bool) (*undoReply, error) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var wg sync.WaitGroup
-	if _, ok := terminal(u.stderr); ok {
-		wg.Go(func() { u.followProgress(ctx, dry) })
-	}
-	stop := u.watch()
-	reply, err := askUndo(c, u.options, dry)
-	cancel()
-	wg.Wait()
-	stop()
-	return reply, err
-}
-
-// askUndo sends PAST.UNDO and returns its reply.
-func askUndo(c *client.Conn, options map[string]string, dry bool) (*undoReply, error) {
-	args := []string{"PAST.UNDO"}
-	for _, name := range slices.Sorted(maps.Keys(options)) {
-		args = append(args, name, options[name])
-	}
-	if dry {
-		args = append(args, "DRYRUN")
-	}
-	reply, err := c.Do(0, args...)
-	if _, refused := errors.AsType[client.Error](err); err != nil && !refused && !dry {
-		return nil, fmt.Errorf("%w; the undo may be incomplete: run the same command again to finish it", err)
-	}
+// run runs kevy undo.
+func (u *undoTool) run() int {
+	c, err := u.server.Connect(context.Background())
 	if err != nil {
-		return nil, err
-	}
-	return parseUndoReply(reply), nil
-}
-
-// followProgress copies the server's progress into the meter until ctx ends. The undo does not
-// depend on that, so errors only end the display.
-func (u *undoTool) followProgress(ctx context.Context, dry bool) {
-	c, err := u.server.Connect(ctx)
-	if err != nil {
-		return
+		return u.fail(err)
 	}
 	defer c.Close()
-	for ctx.Err() == nil {
-		reply, err := c.Do(replyLimit, "PAST.PROGRESS")
+	target, err := u.findTarget(c)
+	if err != nil {
+		return u.fail(err)
+	}
+
+	// Show what will change, unless only the result is wanted.
+	if u.dryRun || !u.json {
+		if code, agreed := u.review(target); !agreed {
+			return code
+		}
+	}
+
+	result, err := target.apply()
+	if result == nil {
+		return u.fail(err)
+	}
+	code := u.print(result, func() []byte { return u.resultText(result) })
+	if err != nil {
+		return u.fail(err)
+	}
+	return code
+}
+
+// review shows the plan, and asks whether to run it. If a merge would resolve conflicts, the user
+// can ask for the plan of the merge. code is the exit code if the undo is not to run.
+func (u *undoTool) review(target undoTarget) (code int, agreed bool) {
+	for {
+		plan, err := target.plan()
 		if err != nil {
-			return
+			return u.fail(err), false
 		}
-		if f := replyFields(reply); f.text("phase") == "writing" && dry {
-			u.meter.Set("comparing", uint64(f.number("done")), uint64(f.number("total")))
-		} else if len(f) > 0 {
-			u.meter.Set(f.text("phase"), uint64(f.number("done")), uint64(f.number("total")))
+		r := plan.report()
+		ends := u.dryRun || r.Keys == 0
+		if code := u.print(plan, func() []byte { return u.planText(plan, ends) }); code != exitOK || ends {
+			return code, false
 		}
-		_ = retry.Sleep(ctx, 200*time.Millisecond) // the loop ends with ctx
+		if u.yes {
+			return exitOK, true
+		}
+
+		choices := "[y/N]"
+		if r.Mergeable > 0 {
+			choices = "m shows the plan of a merge. [y/m/N]"
+		}
+		switch answer := u.answer(fmt.Sprintf("Change %s %s? %s", counted(r.Keys, "key"), target, choices)); {
+		case isYes(answer):
+			return exitOK, true
+		case r.Mergeable > 0 && (answer == "m" || answer == mergeConflicts):
+			u.request.onConflict = mergeConflicts
+		default:
+			return u.fail(errNotConfirmed), false
+		}
 	}
 }

@@ -1,12 +1,10 @@
 package cli
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -17,7 +15,6 @@ import (
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/undo"
-	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // clusterUndo is a kevy undo on all groups of a cluster. Each group undoes the changes of the slots
@@ -25,6 +22,7 @@ import (
 type clusterUndo struct {
 	*undoTool
 	cluster *feedclient.Cluster
+	groups  []groupUndo // those that have slots, with their last plans
 }
 
 // groupUndo is the plan or the result of one group.
@@ -36,79 +34,79 @@ type groupUndo struct {
 
 // clusterUndone is the plan or the result of all groups.
 type clusterUndone struct {
-	ID        string      `json:"id,omitempty"`
-	Keys      int64       `json:"keys"`
-	Conflicts int64       `json:"conflicts"`
-	Groups    []groupUndo `json:"groups"`
+	undoReport
+	Groups []groupUndo `json:"groups"`
 }
 
 var errSlotsMoved = errors.New("slots have moved meanwhile: run the same command again")
 
-// findCluster returns the cluster of the server and its map. The map is nil unless the server is a
-// node of a cluster of replica groups.
-func (u *undoTool) findCluster(c *client.Conn) (*feedclient.Cluster, *topology.Map, error) {
+// findTarget returns the server's cluster if it is a node of a cluster of replica groups, and
+// otherwise the server.
+func (u *undoTool) findTarget(c *client.Conn) (undoTarget, error) {
+	single := &serverUndo{undoTool: u, conn: c}
 	if enabled, err := feedclient.ClusterEnabled(c); !enabled {
-		return nil, nil, err
+		return single, err
 	}
 	cluster := feedclient.NewCluster(&feedclient.Servers{List: []client.Endpoint{u.server}})
 	m, err := cluster.Map(context.Background())
 	if errors.Is(err, feedclient.ErrNoCluster) {
-		return nil, nil, nil
+		return single, nil
 	}
-	return cluster, m, err
+	if err != nil {
+		return nil, err
+	}
+
+	all := &clusterUndo{undoTool: u, cluster: cluster}
+	for _, g := range m.Topology.Groups {
+		if !g.Slots.Empty() {
+			all.groups = append(all.groups, groupUndo{Group: g.Name})
+		}
+	}
+	for _, name := range []string{"since", "until"} {
+		if err := all.pinToTime(all.groups, name); err != nil {
+			return nil, fmt.Errorf("--%s: %w", name, err)
+		}
+	}
+	return all, nil
 }
 
-// run shows one plan, asks once, and then lets each group undo its part.
-func (u *clusterUndo) run(m *topology.Map) int {
-	plan, err := u.plan(m)
-	if err != nil {
-		return u.fail(err)
-	}
-	if u.dryRun || !u.json {
-		if code := u.print(plan, plan.preview); code != exitOK || u.dryRun || plan.Keys == 0 {
-			return code
-		}
-		question := fmt.Sprintf("Change %s in the cluster of %s?", counted(plan.Keys, "key"), u.server.Addr)
-		if !u.yes && !u.confirmed(question) {
-			return u.fail(errNotConfirmed)
+func (u *clusterUndo) String() string { return "in the cluster of " + u.server.Addr }
+
+// apply lets each group undo its part.
+func (u *clusterUndo) apply() (undoAnswer, error) {
+	if u.json { // the user has seen no plan, but the groups must agree on the changes
+		if _, err := u.plan(); err != nil {
+			return nil, err
 		}
 	}
 
 	// The ID begins with a time before all changes of the undo, by the clock of each group.
-	now := slices.MinFunc(plan.Groups, func(a, b groupUndo) int { return cmp.Compare(a.nowMS, b.nowMS) }).nowMS
-	result := &clusterUndone{ID: undo.NewID(now)}
-	result.add(u.onEach(plan.Groups, func(c *client.Conn, planned *groupUndo) (*undoReply, error) {
+	id := undo.NewID(slices.MinFunc(u.groups, func(a, b groupUndo) int { return cmp.Compare(a.nowMS, b.nowMS) }).nowMS)
+	result := addUp(u.onEach(u.groups, func(c *client.Conn, planned *groupUndo) (*undoReply, error) {
 		if planned.NoMatch != "" {
 			return planned.undoReply, nil
 		}
-		options := maps.Clone(u.options)
-		if options["newid"] = result.ID; planned.commandMS != 0 { // by now there may be a newer such command
-			options["until"] = history.FormatMS(planned.commandMS)
+		q := u.request.with("newid", id)
+		if planned.commandMS != 0 { // by now there may be a newer such command
+			q = q.with("until", history.FormatMS(planned.commandMS))
 		}
-		return askUndo(c, options, false)
+		return u.ask(c, q, false)
 	}))
-	code := u.print(result, result.summary)
+	result.ID = id
+	u.noteSpan(result.Groups)
 	if err := result.check(); err != nil {
-		return u.fail(fmt.Errorf("the undo is incomplete: %w", err))
+		return result, fmt.Errorf("the undo is incomplete: %w", err)
 	}
-	return code
+	return result, nil
 }
 
 // plan makes a dry run on each group that has slots.
-func (u *clusterUndo) plan(m *topology.Map) (*clusterUndone, error) {
-	var groups []groupUndo
-	for _, g := range m.Topology.Groups {
-		if !g.Slots.Empty() {
-			groups = append(groups, groupUndo{Group: g.Name})
+func (u *clusterUndo) plan() (undoAnswer, error) {
+	groups := u.onEach(u.groups, func(c *client.Conn, _ *groupUndo) (*undoReply, error) {
+		if !u.dryRun { // only a plan that is printed as JSON needs every conflict
+			return u.request.send(c, true)
 		}
-	}
-	for _, name := range []string{"since", "until"} {
-		if err := u.pinToTime(groups, name); err != nil {
-			return nil, fmt.Errorf("--%s: %w", name, err)
-		}
-	}
-	groups = u.onEach(groups, func(c *client.Conn, _ *groupUndo) (*undoReply, error) {
-		return askUndo(c, u.options, true)
+		return u.ask(c, u.request, true)
 	})
 	if err := (&clusterUndone{Groups: groups}).check(); err != nil {
 		return nil, fmt.Errorf("nothing was changed: %w", err)
@@ -119,15 +117,36 @@ func (u *clusterUndo) plan(m *topology.Map) (*clusterUndone, error) {
 
 	// Without --since each group has found its own newest command. The newest of all is meant.
 	newest := slices.MaxFunc(groups, func(a, b groupUndo) int { return cmp.Compare(a.commandMS, b.commandMS) })
-	oldest := newest.commandMS - spreadOf("before:"+u.options["command"])
+	oldest := newest.commandMS - spreadOf("before:"+u.request.options["command"])
 	for i, g := range groups {
 		if g.commandMS != 0 && g.Group != newest.Group && g.commandMS <= oldest {
 			groups[i].undoReply = &undoReply{NoMatch: "another group has a newer such command", slots: g.slots, nowMS: g.nowMS}
 		}
 	}
-	plan := &clusterUndone{}
-	plan.add(groups)
-	return plan, nil
+	u.groups = groups
+	u.noteSpan(groups)
+	return addUp(groups), nil
+}
+
+// noteSpan notes the span of the changes that the groups have selected.
+func (u *clusterUndo) noteSpan(groups []groupUndo) {
+	options := u.request.options
+	u.span = map[string]string{"since": options["since"], "until": options["until"]}
+
+	// An open end becomes the time of the command, or the time up to which the groups have looked.
+	var end int64
+	for _, g := range groups {
+		if g.Error != "" || g.NoMatch != "" {
+			continue
+		}
+		end = max(end, g.commandMS)
+		if t, err := time.Parse(time.RFC3339, g.Until); err == nil {
+			end = max(end, t.UnixMilli())
+		}
+	}
+	if end != 0 && options["id"] == "" {
+		u.span["until"] = history.FormatMS(end)
+	}
 }
 
 // spreadOf returns the time in ms within which the groups have run the command of a point.
@@ -140,7 +159,7 @@ func spreadOf(point string) int64 {
 
 // pinToTime replaces the point of an option by a time, which means the same in all groups.
 func (u *clusterUndo) pinToTime(groups []groupUndo, option string) error {
-	text, given := u.options[option]
+	text, given := u.request.options[option]
 	if !given {
 		return nil
 	}
@@ -166,7 +185,7 @@ func (u *clusterUndo) pinToTime(groups []groupUndo, option string) error {
 	case !isTime:
 		return nil
 	}
-	u.options[option] = history.FormatMS(ms)
+	u.request.options[option] = history.FormatMS(ms)
 	return nil
 }
 
@@ -216,14 +235,15 @@ func (u *clusterUndo) onEach(groups []groupUndo, ask func(*client.Conn, *groupUn
 	return answers
 }
 
-// add adds the answers of groups.
-func (r *clusterUndone) add(groups []groupUndo) {
-	r.Groups = append(r.Groups, groups...)
+// addUp returns the answers of groups with their sum.
+func addUp(groups []groupUndo) *clusterUndone {
+	var reports []*undoReport
 	for _, g := range groups {
-		if g.Error == "" {
-			r.Keys, r.Conflicts = r.Keys+g.Keys, r.Conflicts+g.Conflicts
+		if g.Error == "" && g.NoMatch == "" {
+			reports = append(reports, &g.undoReport)
 		}
 	}
+	return &clusterUndone{sumOfReports(reports), groups}
 }
 
 // check returns an error unless all groups have answered, and their answers cover all slots.
@@ -241,27 +261,19 @@ func (r *clusterUndone) check() error {
 	return nil
 }
 
-// preview describes the dry runs.
-func (r *clusterUndone) preview() []byte {
-	var b bytes.Buffer
+// heading has the share of each group.
+func (r *clusterUndone) heading(isPlan bool) string {
+	var b strings.Builder
 	for _, g := range r.Groups {
-		if g.NoMatch != "" {
-			fmt.Fprintf(&b, "Group %s: %s.\n\n", g.Group, g.NoMatch)
-		} else {
-			fmt.Fprintf(&b, "Group %s:\n%s\n", g.Group, g.preview())
+		switch {
+		case g.Error != "":
+			fmt.Fprintf(&b, "Group %s has failed: %s\n", g.Group, g.Error)
+		case g.NoMatch != "" && isPlan:
+			fmt.Fprintf(&b, "Group %s: %s.\n", g.Group, g.NoMatch)
+		default:
+			fmt.Fprintf(&b, "Group %s: %s, %s\n%s", g.Group, counted(g.Keys, "key"), counted(g.Conflicts, "conflict"),
+				g.heading(isPlan))
 		}
 	}
-	return b.Bytes()
-}
-
-// summary describes the result of each group.
-func (r *clusterUndone) summary() (text []byte) {
-	for _, g := range r.Groups {
-		if g.Error != "" {
-			text = fmt.Appendf(text, "Group %s has failed: %s\n", g.Group, g.Error)
-		} else {
-			text = fmt.Appendf(text, "Group %s: %s, %s\n", g.Group, counted(g.Keys, "key"), counted(g.Conflicts, "conflict"))
-		}
-	}
-	return append(text, (&undoReply{ID: r.ID, Keys: r.Keys, Conflicts: r.Conflicts}).summary()...)
+	return b.String()
 }

@@ -1,26 +1,21 @@
 package cli
 
 import (
-	"bytes"
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
-	"strconv"
-	"text/tabwriter"
 
 	"github.com/kevydb/kevy/internal/base/slot"
 )
 
 // undoReply is the reply of PAST.UNDO.
 type undoReply struct {
-	ID             string     `json:"id,omitempty"`
-	Since          string     `json:"since"`
-	Until          string     `json:"until"`
-	Keys           int64      `json:"keys"`
-	Conflicts      int64      `json:"conflicts"`
-	FirstKeys      []undoPart `json:"first_keys"`
-	FirstConflicts []undoPart `json:"first_conflicts"`
-	SinceCursors   string     `json:"since_cursors"`
-	UntilCursors   string     `json:"until_cursors"`
+	undoReport
+	Since        string `json:"since"`
+	Until        string `json:"until"`
+	SinceCursors string `json:"since_cursors"`
+	UntilCursors string `json:"until_cursors"`
 
 	// Only a node of a cluster sends these.
 	NoMatch          string `json:"no_match,omitempty"`
@@ -28,14 +23,65 @@ type undoReply struct {
 	nowMS, commandMS int64
 }
 
+// undoReport has those fields of a reply that add up over the groups of a cluster.
+type undoReport struct {
+	ID               string       `json:"id,omitempty"`
+	Keys             int64        `json:"keys"`
+	Conflicts        int64        `json:"conflicts"`
+	Mergeable        int64        `json:"mergeable"`
+	Resolved         int64        `json:"resolved"`
+	Overwritten      int64        `json:"overwritten"`
+	Expired          int64        `json:"expired"`
+	Collisions       int64        `json:"collisions"`
+	KeptTransactions int64        `json:"kept_transactions"`
+	CutTransactions  int64        `json:"cut_transactions"`
+	FirstKeys        []undoPart   `json:"first_keys"`
+	FirstConflicts   []undoPart   `json:"first_conflicts"`
+	FirstOverwritten []undoPart   `json:"first_overwritten"`
+	FirstCollisions  []undoPart   `json:"first_collisions"`
+	Prefixes         []undoPrefix `json:"prefixes"`
+	UnknownNames     []string     `json:"unknown_names"`
+	Writers          []undoWriter `json:"writers"`
+
+	oldServer bool // it knows no ONCONFLICT, and sends only keys and conflicts
+}
+
 // undoPart is a part of a key in the reply of PAST.UNDO.
 type undoPart struct {
-	DB     int64   `json:"db"`
-	Key    string  `json:"key"`
-	Part   string  `json:"part"`
-	Name   string  `json:"name,omitempty"`
-	Found  *string `json:"found"`
-	Former *string `json:"former"`
+	DB        int64   `json:"db"`
+	Key       string  `json:"key"`
+	Part      string  `json:"part"`
+	Name      string  `json:"name,omitempty"`
+	Found     *string `json:"found"`
+	Former    *string `json:"former"`
+	Mergeable bool    `json:"mergeable"`
+	Merged    *string `json:"merged"`
+	Cause     string  `json:"cause,omitempty"`
+	Detail    string  `json:"detail,omitempty"`
+}
+
+// undoPrefix counts the keys and conflicts with a prefix.
+type undoPrefix struct {
+	Prefix    string `json:"prefix"`
+	Keys      int64  `json:"keys"`
+	Conflicts int64  `json:"conflicts"`
+}
+
+// undoWriter is somebody who wrote in the span.
+type undoWriter struct {
+	User    string `json:"user"`
+	Client  string `json:"client"`
+	Changes int64  `json:"changes"`
+}
+
+func (r *undoReport) report() *undoReport { return r }
+
+// heading says how the server has understood the points of a plan.
+func (r *undoReply) heading(isPlan bool) string {
+	if !isPlan {
+		return ""
+	}
+	return fmt.Sprintf("since  %s\nuntil  %s\n", r.Since, r.Until)
 }
 
 // namedFields is a reply that is a map.
@@ -68,87 +114,114 @@ func (f namedFields) nullable(name string) *string {
 	return new(f.text(name))
 }
 
+// listIn returns the elements of a field that is an array.
+func listIn[T any](f namedFields, name string, parse func(element any) T) []T {
+	elements, _ := f[name].([]any)
+	list := make([]T, len(elements))
+	for i, e := range elements {
+		list[i] = parse(e)
+	}
+	return list
+}
+
 func parseUndoReply(reply any) *undoReply {
 	f := replyFields(reply)
-	parts := func(name string) []undoPart {
-		list, _ := f[name].([]any)
-		parts := make([]undoPart, len(list))
-		for i := range list {
-			p := replyFields(list[i])
-			parts[i] = undoPart{
-				p.number("db"), p.text("key"), p.text("part"), p.text("name"), p.nullable("found"), p.nullable("former"),
-			}
-		}
-		return parts
-	}
 	slots, _ := slot.ParseSet(f.text("slots")) // without them the undo counts as incomplete
 	return &undoReply{
-		NoMatch: f.text("no-match"), slots: slots, nowMS: f.number("time"), commandMS: f.number("command-time"),
-		ID: f.text("id"), Since: f.text("since"), Until: f.text("until"),
-		Keys: f.number("keys"), Conflicts: f.number("conflicts"),
-		FirstKeys: parts("first-keys"), FirstConflicts: parts("first-conflicts"),
+		undoReport: parseUndoReport(f), Since: f.text("since"), Until: f.text("until"),
 		SinceCursors: f.text("since-cursors"), UntilCursors: f.text("until-cursors"),
+		NoMatch: f.text("no-match"), slots: slots, nowMS: f.number("time"), commandMS: f.number("command-time"),
 	}
 }
 
-// preview describes the result of a dry run.
-func (r *undoReply) preview() []byte {
-	var b bytes.Buffer
-	fmt.Fprintf(&b, "since  %s\nuntil  %s\n", r.Since, r.Until)
-	if r.Keys == 0 {
-		b.WriteString("\nNo key has to change.\n")
-	} else {
-		fmt.Fprintf(&b, "\n%s will change:\n", counted(r.Keys, "key"))
-		listParts(&b, r.FirstKeys, "%s -> %s")
+func parseUndoReport(f namedFields) undoReport {
+	return undoReport{
+		ID: f.text("id"), Keys: f.number("keys"), Conflicts: f.number("conflicts"),
+		Mergeable: f.number("mergeable"), Resolved: f.number("resolved"), Overwritten: f.number("overwritten"),
+		Expired: f.number("expired"), Collisions: f.number("collisions"),
+		KeptTransactions: f.number("kept-transactions"), CutTransactions: f.number("cut-transactions"),
+		FirstKeys:        listIn(f, "first-keys", parseUndoPart),
+		FirstConflicts:   listIn(f, "first-conflicts", parseUndoPart),
+		FirstOverwritten: listIn(f, "first-overwritten", parseUndoPart),
+		FirstCollisions:  listIn(f, "first-collisions", parseUndoPart),
+		Prefixes: listIn(f, "prefixes", func(e any) undoPrefix {
+			p := replyFields(e)
+			return undoPrefix{p.text("prefix"), p.number("keys"), p.number("conflicts")}
+		}),
+		UnknownNames: listIn(f, "unknown-names", func(e any) string { return fmt.Sprint(e) }),
+		Writers: listIn(f, "writers", func(e any) undoWriter {
+			w := replyFields(e)
+			return undoWriter{w.text("user"), w.text("client"), w.number("changes")}
+		}),
+		oldServer: f["mergeable"] == nil,
 	}
-	if r.Conflicts > 0 {
-		fmt.Fprintf(&b, "\n%s, where later changes stay:\n", counted(r.Conflicts, "conflict"))
-		listParts(&b, r.FirstConflicts, "%s, was %s")
-	}
-	return b.Bytes()
 }
 
-// summary describes the result of an undo.
-func (r *undoReply) summary() []byte {
-	text := fmt.Appendf(nil, "Changed %s, with %s.\n", counted(r.Keys, "key"), counted(r.Conflicts, "conflict"))
-	if r.Keys > 0 {
-		text = fmt.Appendf(text, "To take this back: kevy undo --id %s\n", r.ID)
+func parseUndoPart(element any) undoPart {
+	p := replyFields(element)
+	return undoPart{
+		DB: p.number("db"), Key: p.text("key"), Part: p.text("part"), Name: p.text("name"),
+		Found: p.nullable("found"), Former: p.nullable("former"),
+		Mergeable: p.number("mergeable") == 1, Merged: p.nullable("merged"),
+		Cause: p.text("cause"), Detail: p.text("detail"),
 	}
-	return text
 }
 
-// mostListed is the number of parts at which the server's list ends.
-const mostListed = 20
-
-// listParts writes a line for each part. format has a verb for the found and for the former value.
-func listParts(b *bytes.Buffer, parts []undoPart, format string) {
-	w := tabwriter.NewWriter(b, 0, 0, 2, ' ', 0)
-	for _, p := range parts {
-		value := func(text *string) string {
-			switch {
-			case text == nil:
-				return "(none)"
-			case p.Part == "member" && *text == "":
-				return "(present)"
-			}
-			return strconv.Quote(*text)
+// sumOfReports adds up the reports of the groups of a cluster.
+func sumOfReports(reports []*undoReport) undoReport {
+	sum := parseUndoReport(nil) // its lists are empty, and not null in JSON
+	sum.oldServer = false
+	prefixes, writers := map[string]undoPrefix{}, map[[2]string]int64{}
+	for i, r := range reports {
+		sum.add(r)
+		for _, p := range r.Prefixes {
+			known := prefixes[p.Prefix]
+			prefixes[p.Prefix] = undoPrefix{p.Prefix, known.Keys + p.Keys, known.Conflicts + p.Conflicts}
 		}
-		what := p.Part
-		if p.Part == "field" || p.Part == "member" {
-			what += " " + strconv.Quote(p.Name)
+		for _, w := range r.Writers {
+			writers[[2]string{w.User, w.Client}] += w.Changes
 		}
-		fmt.Fprintf(w, "  db %d\t%q\t%s\t"+format+"\n", p.DB, p.Key, what, value(p.Found), value(p.Former))
+
+		// A name is unknown only if it is unknown in every group.
+		if i == 0 {
+			sum.UnknownNames = slices.Clone(r.UnknownNames)
+		}
+		sum.UnknownNames = slices.DeleteFunc(sum.UnknownNames, func(name string) bool {
+			return !slices.Contains(r.UnknownNames, name)
+		})
 	}
-	_ = w.Flush() // a buffer takes everything
-	if len(parts) == mostListed {
-		fmt.Fprintf(b, "  (the first %d)\n", mostListed)
+
+	for _, prefix := range slices.Sorted(maps.Keys(prefixes)) {
+		sum.Prefixes = append(sum.Prefixes, prefixes[prefix])
 	}
+	for names, changes := range writers {
+		if len(sum.UnknownNames) > 0 {
+			sum.Writers = append(sum.Writers, undoWriter{names[0], names[1], changes})
+		}
+	}
+	slices.SortFunc(sum.Writers, func(a, b undoWriter) int {
+		return cmp.Or(cmp.Compare(b.Changes, a.Changes), cmp.Compare(a.User, b.User), cmp.Compare(a.Client, b.Client))
+	})
+	for _, parts := range [][]undoPart{sum.FirstKeys, sum.FirstConflicts, sum.FirstOverwritten, sum.FirstCollisions} {
+		slices.SortStableFunc(parts, func(a, b undoPart) int { return cmp.Or(int(a.DB-b.DB), cmp.Compare(a.Key, b.Key)) })
+	}
+	return sum
 }
 
-// counted returns a number with a noun in the singular or plural.
-func counted(n int64, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
+// add adds the numbers and the parts of another report.
+func (r *undoReport) add(other *undoReport) {
+	r.Keys += other.Keys
+	r.Conflicts += other.Conflicts
+	r.Mergeable += other.Mergeable
+	r.Resolved += other.Resolved
+	r.Overwritten += other.Overwritten
+	r.Expired += other.Expired
+	r.Collisions += other.Collisions
+	r.KeptTransactions += other.KeptTransactions
+	r.CutTransactions += other.CutTransactions
+	r.FirstKeys = append(r.FirstKeys, other.FirstKeys...)
+	r.FirstConflicts = append(r.FirstConflicts, other.FirstConflicts...)
+	r.FirstOverwritten = append(r.FirstOverwritten, other.FirstOverwritten...)
+	r.FirstCollisions = append(r.FirstCollisions, other.FirstCollisions...)
+	r.oldServer = r.oldServer || other.oldServer
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // pastTool runs kevy with arguments, answers its question with yes, and returns its output.
@@ -99,6 +100,8 @@ func TestPastOfACluster(t *testing.T) {
 	expectReply(t, first, "older", "GET", "b")
 	expectReply(t, second, "bad", "GET", "a")
 
+	mergeInCluster(t, first, second)
+
 	// The archives reach later times although nobody writes.
 	idle := endOfMillisecond()
 	c.Wait("the archives", func() error {
@@ -115,6 +118,32 @@ func TestPastOfACluster(t *testing.T) {
 	expectReply(t, first, "good", "PAST.AT", undone, "GET", "a")
 	first.Stop()
 	checkRestoredCluster(t, out)
+}
+
+// mergeInCluster checks that kevy undo adds up the reports of two groups, and that the command
+// which it offers merges in both.
+func mergeInCluster(t *testing.T, first, second *group.Node) {
+	since := endOfMillisecond()
+	for key, n := range map[string]*group.Node{"n:{b}": first, "n:{a}": second} {
+		c := wire.DialT(t, n.Addr())
+		wire.Text(t, c, "CLIENT", "SETNAME", "bad-"+key[3:4])
+		wire.Text(t, c, "INCRBY", key, "100")
+		n.Must("INCR", key)
+	}
+
+	// Each group knows one of the names.
+	out := mustPrint(t, "A merge resolves 2 of 2 conflicts.", "undo", "--addr", first.Addr(), "--since", since,
+		"--client", "bad-a", "--client", "bad-b", "--client", "typo")
+	for _, want := range []string{`"n:"  0 keys  2 conflicts`, "\n\n\"typo\" wrote nothing in this span.\nThese"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("%q is not in\n%s", want, out)
+		}
+	}
+	_, offered, _ := strings.Cut(out, "To merge:\n  kevy ")
+	mustPrint(t, "Changed 2 keys, with 0 conflicts", strings.Fields(offered)...)
+	if a, b := second.Must("GET", "n:{a}").Text(), first.Must("GET", "n:{b}").Text(); a != "1" || b != "1" {
+		t.Errorf("the merge has made the counters %s and %s", a, b)
+	}
 }
 
 // checkRestoredCluster starts a new cluster from the directories that the output of

@@ -1,0 +1,107 @@
+package cli
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/kevydb/kevy/internal/base/retry"
+	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/history"
+)
+
+// serverUndo is a kevy undo on a single server or replica group.
+type serverUndo struct {
+	*undoTool
+	conn    *client.Conn
+	openEnd bool // the span ends when the undo runs
+}
+
+func (u *serverUndo) String() string { return "on " + u.server.Addr }
+
+func (u *serverUndo) plan() (undoAnswer, error) {
+	plan, err := u.send(true)
+	if err != nil {
+		return nil, err
+	}
+	if u.span == nil && u.request.options["id"] == "" {
+		u.pin(plan)
+	}
+	return plan, nil
+}
+
+func (u *serverUndo) apply() (undoAnswer, error) {
+	result, err := u.send(false)
+	if err != nil {
+		return nil, err
+	}
+	if u.openEnd {
+		u.span["until"] = result.Until
+	}
+	return result, nil
+}
+
+// pin replaces the points by those that the user has seen. Otherwise "the newest FLUSHALL" could be
+// another one by now. An open end stays open, because the client may still be writing.
+func (u *serverUndo) pin(plan *undoReply) {
+	options := u.request.options
+	u.openEnd = options["since"] != "" && options["until"] == ""
+
+	// A command that is shown to the user has times where they are exact, because cursors are long.
+	u.span = map[string]string{"since": plan.SinceCursors, "until": plan.UntilCursors}
+	if isTime(options["since"]) && isTime(plan.Since) {
+		u.span["since"] = plan.Since
+	}
+	if (u.openEnd || isTime(options["until"])) && isTime(plan.Until) {
+		u.span["until"] = plan.Until
+	}
+
+	options["since"] = plan.SinceCursors
+	if !u.openEnd {
+		options["until"] = plan.UntilCursors
+	}
+}
+
+// isTime reports whether a point is a time.
+func isTime(text string) bool {
+	point, err := history.ParsePoint(text, time.Now())
+	_, ok := point.Time()
+	return ok && err == nil
+}
+
+// send sends PAST.UNDO, and shows its progress while it waits for the reply.
+func (u *serverUndo) send(dry bool) (*undoReply, error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var wg sync.WaitGroup
+	if _, ok := terminal(u.stderr); ok {
+		wg.Go(func() { u.followProgress(ctx, dry) })
+	}
+	stop := u.watch()
+	reply, err := u.ask(u.conn, u.request, dry)
+	cancel()
+	wg.Wait()
+	stop()
+	return reply, err
+}
+
+// followProgress copies the server's progress into the meter until ctx ends. The undo does not
+// depend on that, so errors only end the display.
+func (u *serverUndo) followProgress(ctx context.Context, dry bool) {
+	c, err := u.server.Connect(ctx)
+	if err != nil {
+		return
+	}
+	defer c.Close()
+	for ctx.Err() == nil {
+		reply, err := c.Do(replyLimit, "PAST.PROGRESS")
+		if err != nil {
+			return
+		}
+		if f := replyFields(reply); f.text("phase") == "writing" && dry {
+			u.meter.Set("comparing", uint64(f.number("done")), uint64(f.number("total")))
+		} else if len(f) > 0 {
+			u.meter.Set(f.text("phase"), uint64(f.number("done")), uint64(f.number("total")))
+		}
+		_ = retry.Sleep(ctx, 200*time.Millisecond) // the loop ends with ctx
+	}
+}

@@ -1,0 +1,229 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"text/tabwriter"
+)
+
+// mostListed is the number of lines at which a list ends.
+const mostListed = 20
+
+const notReplayedNote = `Commands that changed nothing only because of these changes are not in the log, and are not replayed:
+for example a DEL or EXPIRE of a key that was missing.
+`
+
+const oldServerNote = `The server is an older version of kevy. It can't merge, it takes no patterns for names,
+and it may undo a transaction in part.
+`
+
+// undoText is the plan or the result of an undo as text for people.
+type undoText struct {
+	bytes.Buffer
+	*undoReport
+}
+
+func (t *undoText) printf(format string, args ...any) { fmt.Fprintf(t, format, args...) }
+
+// planText describes a dry run. last says that the tool ends with it.
+func (u *undoTool) planText(plan undoAnswer, last bool) []byte {
+	t := &undoText{undoReport: plan.report()}
+	t.WriteString(plan.heading(true))
+	t.unknownNames()
+	if t.Keys == 0 {
+		t.WriteString("\nNo key has to change.\n")
+	} else {
+		t.printf("\n%s will change:\n", counted(t.Keys, "key"))
+		t.parts(t.FirstKeys, t.Keys, func(p *undoPart) string {
+			if u.request.onConflict == mergeConflicts {
+				return p.text(p.Found) + " -> " + p.text(p.Merged)
+			}
+			return p.text(p.Found) + " -> " + p.text(p.Former)
+		})
+	}
+	t.prefixes()
+	t.remarks(u.request.onConflict)
+	if t.oldServer {
+		t.WriteString("\n" + oldServerNote)
+	} else if t.Keys+t.Conflicts > 0 {
+		t.WriteString("\n" + notReplayedNote)
+	}
+	t.overwrittenAndCollisions()
+	t.conflicts()
+	if last {
+		t.WriteString(u.advice(t.undoReport))
+	}
+	return t.Bytes()
+}
+
+// resultText describes an undo that has run. It ends with what is left to do.
+func (u *undoTool) resultText(result undoAnswer) []byte {
+	t := &undoText{undoReport: result.report()}
+	t.printf("\n%sChanged %s, with %s.\n", result.heading(false), counted(t.Keys, "key"), counted(t.Conflicts, "conflict"))
+	if t.Keys > 0 {
+		t.printf("To take this back: %s\n", u.commandLine("--id", t.ID))
+	}
+	if t.Collisions > 0 {
+		t.printf("Check %s: the application may have given ids out twice.\n", counted(t.Collisions, "collision"))
+	}
+	t.conflicts()
+	t.WriteString(u.advice(t.undoReport))
+	return t.Bytes()
+}
+
+// unknownNames names the clients and users that wrote nothing, and those that did write.
+func (t *undoText) unknownNames() {
+	if len(t.UnknownNames) == 0 {
+		return
+	}
+	t.WriteString("\n")
+	for _, name := range t.UnknownNames {
+		t.printf("%q wrote nothing in this span.\n", name)
+	}
+	if len(t.Writers) > 0 {
+		t.WriteString("These did write:\n")
+	}
+	t.table(len(t.Writers), int64(len(t.Writers)), func(i int) string {
+		w, client := t.Writers[i], "no client name"
+		if w.Client != "" {
+			client = "client " + strconv.Quote(w.Client)
+		}
+		return fmt.Sprintf("%s\tuser %q\t%s", client, cmp.Or(w.User, "default"), counted(w.Changes, "change"))
+	})
+}
+
+// prefixes counts the keys and conflicts of each prefix, the largest first.
+func (t *undoText) prefixes() {
+	if len(t.Prefixes) == 0 {
+		return
+	}
+	list := slices.SortedStableFunc(slices.Values(t.Prefixes), func(a, b undoPrefix) int {
+		return cmp.Compare(b.Keys+b.Conflicts, a.Keys+a.Conflicts)
+	})
+	t.WriteString("\nBy prefix:\n")
+	t.table(len(list), int64(len(list)), func(i int) string {
+		name := strconv.Quote(list[i].Prefix)
+		switch list[i].Prefix {
+		case "":
+			name = "(none)"
+		case "*":
+			name = "(others)"
+		}
+		return fmt.Sprintf("%s\t%s\t%s", name, counted(list[i].Keys, "key"), counted(list[i].Conflicts, "conflict"))
+	})
+}
+
+// remarks has a line for each number of the report that is not 0.
+func (t *undoText) remarks(onConflict string) {
+	gap := "\n"
+	remark := func(n int64, noun, format string) {
+		if n > 0 {
+			t.printf(gap+format+"\n", counted(n, noun))
+			gap = ""
+		}
+	}
+	remark(t.Resolved, "conflict", "--on-conflict "+onConflict+" resolves %s.")
+	remark(t.Expired, "key", "The former TTL of %s has passed. The undo deletes such keys.")
+	remark(t.KeptTransactions, "transaction",
+		"The undo leaves %s whole, because later changes have touched a part. --partial undoes the other parts.")
+	remark(t.CutTransactions, "transaction", "The selection cuts through %s. Only the selected changes are undone.")
+}
+
+// overwrittenAndCollisions lists what a person has to check after a merge.
+func (t *undoText) overwrittenAndCollisions() {
+	if t.Overwritten > 0 {
+		t.printf("\n%s that others have overwritten since, and that the merge leaves to them:\n",
+			counted(t.Overwritten, "change"))
+		t.parts(t.FirstOverwritten, t.Overwritten, (*undoPart).nowAndBefore)
+	}
+	if t.Collisions > 0 {
+		t.printf("\n%s. If these are ids, they were given out twice, which no undo repairs. Then stop the writers:\n",
+			counted(t.Collisions, "collision"))
+		t.parts(t.FirstCollisions, t.Collisions, func(p *undoPart) string { return p.nowAndBefore() + p.reason() })
+	}
+}
+
+// conflicts lists the conflicts, each with what a merge would give or why it stays.
+func (t *undoText) conflicts() {
+	if t.Conflicts == 0 {
+		return
+	}
+	t.printf("\n%s, where later changes stay:\n", counted(t.Conflicts, "conflict"))
+	t.parts(t.FirstConflicts, t.Conflicts, func(p *undoPart) string {
+		if p.Mergeable {
+			return p.nowAndBefore() + "; a merge gives " + p.text(p.Merged)
+		}
+		return p.nowAndBefore() + p.reason()
+	})
+	if t.Conflicts > mostListed && !t.oldServer {
+		t.WriteString("--json --dry-run lists every conflict.\n")
+	}
+	if t.Mergeable > 0 {
+		t.printf("A merge resolves %d of %s.\n", t.Mergeable, counted(t.Conflicts, "conflict"))
+	}
+}
+
+// parts writes a line for each part, which ends with its values. The whole list has at least total
+// parts.
+func (t *undoText) parts(parts []undoPart, total int64, values func(*undoPart) string) {
+	t.table(len(parts), total, func(i int) string {
+		p := &parts[i]
+		what := p.Part
+		if p.Part == "field" || p.Part == "member" {
+			what += " " + strconv.Quote(p.Name)
+		}
+		return fmt.Sprintf("db %d\t%q\t%s\t%s", p.DB, p.Key, what, values(p))
+	})
+}
+
+// table writes the first of n known rows, whose columns are separated by tabs. total is the least
+// number of all rows.
+func (t *undoText) table(n int, total int64, row func(i int) string) {
+	w := tabwriter.NewWriter(t, 0, 0, 2, ' ', 0)
+	shown := min(n, mostListed)
+	for i := range shown {
+		fmt.Fprintf(w, "  %s\n", row(i))
+	}
+	_ = w.Flush() // a buffer takes everything
+	if shown == mostListed || total > int64(shown) {
+		t.printf("  (the first %d)\n", shown)
+	}
+}
+
+// text returns one of the part's values as it is shown.
+func (p *undoPart) text(value *string) string {
+	switch {
+	case value == nil:
+		return "(none)"
+	case p.Part == "member" && *value == "":
+		return "(present)"
+	}
+	return strconv.Quote(*value)
+}
+
+func (p *undoPart) nowAndBefore() string { return p.text(p.Found) + ", was " + p.text(p.Former) }
+
+// reason returns the server's explanation, to be appended to the values.
+func (p *undoPart) reason() string {
+	if p.Detail == "" {
+		return ""
+	}
+	return "; " + strings.Map(func(r rune) rune { // it may name a key
+		if !strconv.IsPrint(r) {
+			return '?'
+		}
+		return r
+	}, p.Detail)
+}
+
+// counted returns a number with a noun in the singular or plural.
+func counted(n int64, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
