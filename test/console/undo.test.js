@@ -125,6 +125,47 @@ test('a restore of more keys than its preview lists', async () => {
   assert.equal(await read(0, 'MGET item:a1 item:a2'), 'nil x');
 });
 
+test('a merge, and an overwrite of what stays', async () => {
+  const odd = '<img/src=x>:ids';
+  await as('app', 'RPUSH mail:queue a b', `SET ${odd} 7`, 'SET mail:from Ada', 'SET mail:to Bob', ...each(25, (i) => `SET n:${i} 5`));
+  await moment();
+  await as('w*', 'DEL mail:queue', `DEL ${odd}`, 'SET mail:from Eve', 'DEL mail:to', ...each(25, (i) => `INCRBY n:${i} 100`));
+  await as('web', 'RPUSH mail:queue c', `INCR ${odd}`, 'APPEND mail:note x', ...each(25, (i) => `INCR n:${i}`));
+  await as('web', 'HSET mail:to name Bob');
+  await page.reload();
+  await page.locator('#from').fill('-1h');
+  await press('Compare');
+  await press(/^List \d+ writers/);
+  await press('Undo what w* did');
+
+  // The plan counts by prefix, and shows what a merge would give. The name is no pattern.
+  const preview = page.locator('#preview');
+  await preview.getByRole('row', { name: 'n: 0 25' }).waitFor();
+  await preview.getByRole('row', { name: `${odd} 0 7 → 1 A merge gives 8` }).first().waitFor();
+  await preview.getByRole('heading', { name: '1 collision' }).waitFor();
+  await preview.getByText('are not replayed').waitFor();
+  await picture('undo-conflicts', page);
+  await page.getByLabel(/^List up to/).check();
+  await preview.getByRole('row', { name: 'n:9 0 5 → 106 A merge gives 6' }).waitFor();
+  await press('Preview the merge');
+  await preview.getByRole('row', { name: 'n:9 0 106 → 6' }).waitFor();
+  await page.getByLabel('Keep the later change').check();
+  await press('Undo in 1 key');
+
+  // Each result leads to the next step.
+  await done('Undone in 1 key. 28 conflicts stay.');
+  await press('Merge…');
+  await press('Undo in 27 keys');
+  await done('Undone in 27 keys. 1 conflict stays.');
+  assert.equal(await read(0, 'LRANGE mail:queue 0 -1', `MGET ${odd} n:0 mail:from mail:note`), 'a b c 8 6 Ada x');
+  await press('Show the conflicts…');
+  await page.getByLabel('Overwrite it').check();
+  await press('Undo in 1 key');
+  await page.locator('#confirm').waitFor({ state: 'hidden' });
+  assert.equal(await read(0, 'MGET mail:to n:0'), 'Bob 6');
+  assert.equal(await page.locator('img').count(), 0);
+});
+
 test('a user with some keys and one database', async () => {
   await as('admin', 'ACL SETUSER shop on >pw ~cart:* +@all -select', 'SET cart:9 tea');
   await as('checkout', 'SET cart:9 wrong');

@@ -7,7 +7,7 @@ let action = null;
 
 // confirm opens the dialog. about describes the write, and may have inputs: preview runs again when
 // one of them changes. preview returns {content, label, apply}, without a label if nothing would
-// change. apply writes, and returns {text, undo}.
+// change. apply writes, and returns {text, undo, next}. next is what is left to do: {label, run}.
 export function confirm({ title, about, preview }) {
   $('confirm-title').textContent = title;
   fill($('confirm-about'), ...about);
@@ -26,9 +26,10 @@ export function confirm({ title, about, preview }) {
 }
 
 // report shows what was done, until the user closes the message.
-function report({ text, undo }) {
+function report({ text, undo, next }) {
   const close = () => fill($('done'));
-  fill($('done'), text, undo && button('Undo this…', () => { close(); undo(); }), button('Close', close));
+  const offer = (label, run) => button(label, () => { close(); run(); });
+  fill($('done'), text, next && offer(next.label, next.run), undo && offer('Undo this…', undo), button('Close', close));
 }
 
 async function apply() {

@@ -1,43 +1,16 @@
 // PAST.UNDO: takes back some changes, field by field, and keeps all others.
 import { ask, fields } from './api.js';
 import { confirm } from './confirm.js';
-import { $, el, small, table } from './dom.js';
-import { keyButton } from './key.js';
-import { line, ttlLine, valueText } from './parts.js';
+import { $, el } from './dom.js';
 import { amount, count, show, word } from './text.js';
 import { clock, iso } from './time.js';
+import { conflicts, partsTable, plan } from './undoplan.js';
 import { view } from './view.js';
 import { authorOptions, nameOf, undoID } from './writer.js';
 
-const sampleSize = 20; // the most parts that a reply lists
+const longList = 1000; // parts in each list, if the user asks for more
 
 const send = async (options) => fields(await ask(['PAST.UNDO', ...options]));
-
-// partLine returns the change of a part between two of its values: 'found' and 'former'.
-function partLine(part, from, to) {
-  const kind = part.get('part');
-  if (kind === 'ttl') return ttlLine('TTL', part.get(from), part.get(to));
-  const named = kind === 'field' || kind === 'member';
-  const text = (value) => (!named && /^[a-z]+ of length \d+$/.test(value) ? value : valueText(kind, value));
-  return line(named ? word(part.get('name')) : null, text(part.get(from)), text(part.get(to)));
-}
-
-// partsTable has a row for each key in a list of parts.
-function partsTable(list, heading, from, to) {
-  const keys = [...Map.groupBy(list.map(fields), (p) => `${p.get('db')} ${p.get('key')}`).values()];
-  return el('div', { className: 'parts' }, table(['key', 'database', heading], keys.map((parts) => [
-    keyButton(parts[0].get('key'), parts[0].get('db')), String(parts[0].get('db')),
-    el('div', {}, ...parts.map((p) => partLine(p, from, to))),
-  ])), list.length >= sampleSize && small(`These are the first ${sampleSize} fields and values, by database and key.`));
-}
-
-function conflicts(result) {
-  const n = result.get('conflicts');
-  return n > 0 && el('div', { className: 'conflicts' },
-    el('h3', {}, count(n, 'conflict')),
-    small('Another write has changed these since. The undo leaves them as they are now.'),
-    partsTable(result.get('first-conflicts'), 'before → now', 'former', 'found'));
-}
 
 // watchProgress shows how far the running undo is, until the returned function is called.
 function watchProgress() {
@@ -56,11 +29,14 @@ function watchProgress() {
   };
 }
 
-async function apply(options) {
+// apply runs an undo. If conflicts stay, the message offers to look at the same changes again.
+async function apply(options, again) {
   const result = await send(options).finally(watchProgress());
   const [keys, left] = [result.get('keys'), result.get('conflicts')];
+  const next = result.get('mergeable') > 0 ? ['Merge…', 'MERGE'] : ['Show the conflicts…', 'KEEP'];
   return {
     text: `Undone in ${count(keys, 'key')}.${left ? ` ${count(left, 'conflict stays', 'conflicts stay')}.` : ''}`,
+    next: left > 0 && { label: next[0], run: () => again(next[1]) },
     undo: keys > 0 && (() => undo('Undo the undo', [], { options: ['ID', result.get('id')] })),
   };
 }
@@ -70,38 +46,56 @@ const optionsOf = ({ from, to, options }) => [
   ...(from ? ['SINCE', iso(from)] : []), ...(to ? ['UNTIL', iso(to)] : []), ...options,
 ];
 
-// dryRun returns what a request would change, and the options with which it can run. For a user who
-// may not use all databases, these name the chosen one, and a note says so.
+// dryRun returns what a request would change, and further options that it needs. For a user who may
+// not use all databases, these name the chosen one, and a note says so.
 async function dryRun(request) {
   try {
-    return { result: await send([...optionsOf(request), 'DRYRUN']), options: request.options };
+    return { result: await send([...optionsOf(request), 'DRYRUN']), scope: [] };
   } catch (err) {
     if (!/^NOPERM .* name one with DB$/.test(err.message)) throw err;
   }
   const note = el('p', { className: 'note' }, `You may not use all databases, so this covers only database ${view.db}.`);
-  const options = [...request.options, 'DB', String(view.db)];
-  return { result: await send([...optionsOf({ ...request, options }), 'DRYRUN']), options, note };
+  const scope = ['DB', String(view.db)];
+  return { result: await send([...optionsOf(request), ...scope, 'DRYRUN']), scope, note };
+}
+
+// choices returns the inputs for what happens to conflicts, and a function that reads them as options.
+function choices(onConflict) {
+  const input = (label, props) => el('label', { className: 'check' }, el('input', props), label);
+  const modes = Object.entries({ KEEP: 'Keep the later change', MERGE: 'Merge', OVERWRITE: 'Overwrite it' })
+    .map(([value, label]) => input(label, { type: 'radio', name: 'on-conflict', value, checked: value === onConflict }));
+  const partial = input('Also undo a transaction in part', { type: 'checkbox' });
+  const long = input(`List up to ${amount(longList)} changes and conflicts`, { type: 'checkbox' });
+  const element = el('fieldset', { className: 'choices' }, el('legend', {}, 'If another write has changed the same value'),
+    el('div', {}, ...modes), partial, long);
+  return {
+    element,
+    mode: () => modes.find((m) => m.firstChild.checked).firstChild.value,
+    options() {
+      return ['ONCONFLICT', this.mode(), ...(partial.firstChild.checked ? ['PARTIAL'] : []),
+        ...(long.firstChild.checked ? ['COUNT', String(longList)] : [])];
+    },
+    merge: () => modes[1].firstChild.click(),
+  };
 }
 
 // undo previews a request, and runs it if the user agrees.
-function undo(title, about, request) {
+function undo(title, about, request, onConflict = 'KEEP') {
+  const chosen = choices(onConflict);
   async function preview() {
-    const { result, options, note } = await dryRun(request).finally(watchProgress());
+    const [how, mode] = [chosen.options(), chosen.mode()];
+    const { result, scope, note } = await dryRun({ ...request, options: [...request.options, ...how] }).finally(watchProgress());
     const keys = result.get('keys');
     // Changes that come after the preview are not undone.
     const span = request.from ? ['SINCE', result.get('since-cursors'), 'UNTIL', result.get('until-cursors')] : [];
+    const options = [...span, ...request.options, ...scope];
     return {
-      content: [
-        note,
-        conflicts(result),
-        el('h3', {}, keys ? count(keys, 'key changes', 'keys change') : 'Nothing would change'),
-        keys > 0 && partsTable(result.get('first-keys'), 'now → after the undo', 'found', 'former'),
-      ],
+      content: [note, ...plan(result, mode, chosen.merge)],
       label: keys > 0 && `Undo in ${count(keys, 'key')}`,
-      apply: () => apply([...span, ...options]),
+      apply: () => apply([...options, ...how], (next) => undo(title, about, { options }, next)),
     };
   }
-  confirm({ title, about, preview });
+  confirm({ title, about: [...about, chosen.element], preview });
 }
 
 function writerRequest(writer, { from, to }, prefix) {
@@ -131,7 +125,7 @@ export async function changesBy(writer, span, prefix) {
     note,
     unnamedNote(writer),
     el('p', {}, keys ? `These changes are still in ${count(keys, 'key')}.` : 'None of these changes is left.'),
-    keys > 0 && partsTable(result.get('first-keys'), 'before → now', 'former', 'found'),
+    keys > 0 && partsTable(result.get('first-keys'), keys, 'before → now', 'former', 'found'),
     conflicts(result),
   ];
 }

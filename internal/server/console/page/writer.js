@@ -22,6 +22,9 @@ export function nameOf(w) {
   return `${undoID(w) ? 'undo' : 'restore'} by ${name}`;
 }
 
+// exactly returns a pattern that matches only the name.
+const exactly = (name) => name.replace(/[*?[\\]/g, '\\$&');
+
 // authorOptions returns the options of PAST.UNDO that select a writer. A writer without a client
 // name can only be selected as all clients of its user.
-export const authorOptions = (w) => ['USER', w.user, ...(w.client ? ['CLIENT', w.client] : [])];
+export const authorOptions = (w) => ['USER', exactly(w.user), ...(w.client ? ['CLIENT', exactly(w.client)] : [])];

@@ -1,0 +1,96 @@
+// What the reply of a PAST.UNDO with DRYRUN says, as elements of the page.
+import { fields } from './api.js';
+import { button, el, small, table } from './dom.js';
+import { keyButton } from './key.js';
+import { line, ttlLine, valueText } from './parts.js';
+import { amount, count, show, word } from './text.js';
+
+const shortList = 20; // the most parts that a reply lists without COUNT
+
+// partText returns one of the values of a part: 'found', 'former' or 'merged'.
+function partText(part, which) {
+  const [kind, value] = [part.get('part'), part.get(which)];
+  const describesKey = kind !== 'field' && kind !== 'member' && /^[a-z]+ of length \d+$/.test(value);
+  return describesKey ? value : valueText(kind, value);
+}
+
+// partLine returns the change of a part between two of its values.
+function partLine(part, from, to) {
+  const kind = part.get('part');
+  if (kind === 'ttl') return ttlLine('TTL', part.get(from), part.get(to));
+  const named = kind === 'field' || kind === 'member';
+  return line(named ? word(part.get('name')) : null, partText(part, from), partText(part, to));
+}
+
+// remark returns what a merge gives for a part, or else the server's explanation.
+function remark(part) {
+  if (!part.get('mergeable')) return Boolean(part.get('detail')) && small(show(part.get('detail')));
+  const merged = partText(part, 'merged');
+  if (merged === null) return small('A merge removes it');
+  return small(merged === '' ? 'A merge keeps it' : `A merge gives ${merged}`);
+}
+
+// partsTable has a row for each key in a list of parts. The whole list has at least total parts.
+export function partsTable(list, total, heading, from, to) {
+  const keys = [...Map.groupBy(list.map(fields), (p) => `${p.get('db')} ${p.get('key')}`).values()];
+  const cut = list.length === shortList || list.length < total;
+  return el('div', { className: 'parts' }, table(['key', 'database', heading], keys.map((parts) => [
+    keyButton(parts[0].get('key'), parts[0].get('db')), String(parts[0].get('db')),
+    el('div', {}, ...parts.flatMap((p) => [partLine(p, from, to), remark(p)])),
+  ])), cut && small(`These are the first ${amount(list.length)} fields and values, by database and key.`));
+}
+
+// toCheck returns one of the lists that a person has to look at, if it is not empty.
+function toCheck(result, field, noun, ...explanation) {
+  const n = result.get(field);
+  return n > 0 && el('div', { className: field === 'conflicts' ? 'conflicts' : 'doubts' },
+    el('h3', {}, count(n, noun)), ...explanation,
+    partsTable(result.get(`first-${field}`), n, 'before → now', 'former', 'found'));
+}
+
+// conflicts lists the conflicts. merge, if it is given, is called when the user asks for a merge.
+export function conflicts(result, merge) {
+  const n = result.get('mergeable');
+  return toCheck(result, 'conflicts', 'conflict',
+    small('Another write has changed these since. The undo leaves them as they are now.'),
+    n > 0 && el('p', {}, `A merge resolves ${amount(n)} of them. `, merge !== undefined && button('Preview the merge', merge)));
+}
+
+// prefixes counts the keys and conflicts of the largest prefixes.
+function prefixes(result) {
+  const size = (p) => p.get('keys') + p.get('conflicts');
+  const list = result.get('prefixes').map(fields).sort((a, b) => size(b) - size(a));
+  const name = (prefix) => new Map([['', 'no prefix'], ['*', 'all others']]).get(prefix) ?? show(prefix, 60);
+  return list.length > 0 && el('div', { className: 'parts' },
+    table(['prefix', 'keys that change', 'conflicts'],
+      list.slice(0, shortList).map((p) => [name(p.get('prefix')), amount(p.get('keys')), amount(p.get('conflicts'))])),
+    list.length > shortList && small(`These are the largest ${shortList} prefixes.`));
+}
+
+// remarks has a sentence for each number of the reply that is not 0.
+function remarks(result, mode) {
+  const sentence = (field, noun, text) => result.get(field) > 0 && el('p', {}, text(count(result.get(field), noun)));
+  return [
+    sentence('resolved', 'conflict', (n) => (mode === 'MERGE' ? `The merge resolves ${n}.` : `The undo overwrites ${n}.`)),
+    sentence('expired', 'key', (n) => `The former TTL of ${n} has passed. The undo deletes such keys.`),
+    sentence('kept-transactions', 'transaction', (n) => `The undo leaves ${n} whole, because later changes have touched a part.`),
+    sentence('cut-transactions', 'transaction', (n) => `The selection cuts through ${n}. Only the selected changes are undone.`),
+  ];
+}
+
+// plan returns the whole preview of an undo. mode is the value of ONCONFLICT.
+export function plan(result, mode, merge) {
+  const keys = result.get('keys');
+  return [
+    prefixes(result),
+    ...remarks(result, mode),
+    conflicts(result, merge),
+    toCheck(result, 'collisions', 'collision',
+      small('If these are ids, they were given out twice, which no undo repairs. Then stop the writers.')),
+    toCheck(result, 'overwritten', 'overwritten change', small('Another write has replaced these since. The merge keeps its value.')),
+    el('h3', {}, keys ? count(keys, 'key changes', 'keys change') : 'Nothing would change'),
+    keys > 0 && partsTable(result.get('first-keys'), keys, 'now → after the undo', 'found', mode === 'MERGE' ? 'merged' : 'former'),
+    small('Commands that changed nothing only because of these changes are not in the log, and are not replayed: ',
+      'for example a DEL or EXPIRE of a key that was missing.'),
+  ];
+}
