@@ -153,6 +153,7 @@ func TestCompareKevyWithItself(t *testing.T) {
 }
 
 func TestEveryDriver(t *testing.T) {
+	tier.Long(t)
 	if _, err := exec.LookPath("redis-benchmark"); err != nil {
 		t.Skip("no redis-benchmark")
 	}
