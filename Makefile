@@ -75,6 +75,7 @@ sweeps:
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/history/archive -flips 2000 -archive.stride 1
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/replgroup -cluster.seeds 300
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/script/lua -lua.cases 100000
+	$(GO) test -count=1 -timeout 1h ./internal/server -run Undo -undo.seeds 200
 	$(GO) test -count=1 -timeout 1h ./test/e2e/replication -run TestSentinel -sentinel.kills 50
 	$(GO) test -count=1 -timeout 1h ./test/e2e/smalldisk -run TestSmallDisk -smalldisk.time 10m
 
