@@ -26,8 +26,9 @@ func hllOf(c *Ctx, key []byte) (h state.HLL, exists, ok bool) {
 	return h, true, ok
 }
 
-// sparseMax returns the setting hll-sparse-max-bytes.
-func (c *Ctx) sparseMax() int { return c.Limits().SparseBytes }
+// sparseMax returns the setting hll-sparse-max-bytes. HLL.Limit takes 0 for the default, so 0
+// becomes 1. No sparse form is that short either.
+func (c *Ctx) sparseMax() int { return max(1, c.Limits().SparseBytes) }
 
 func planPFAdd(c *Ctx) {
 	h, exists, ok := hllOf(c, c.Args[1])

@@ -319,19 +319,12 @@ func weigh(c *Ctx, items []sortItem, o *sortOptions) bool {
 	return good
 }
 
-// sortScore parses a number as C's strtod does. Spaces before the number are allowed, the text ends
-// at a zero byte, and an empty text is 0.
+// sortScore parses a number as C's strtod does. The whole text must be the number, without spaces.
 func sortScore(b []byte) (float64, bool) {
 	if n, ok := ParseInt(b); ok {
 		return float64(n), true
 	}
-	if i := bytes.IndexByte(b, 0); i >= 0 {
-		b = b[:i]
-	}
-	if len(b) == 0 {
-		return 0, true
-	}
-	f, exact := strtod(bytes.TrimLeft(b, " \t\n\v\f\r"))
+	f, exact := strtod(b)
 	return f, exact && !math.IsNaN(f)
 }
 

@@ -96,3 +96,22 @@ func TestSortAlpha(t *testing.T) {
 		}
 	}
 }
+
+// The texts that are numbers are those of Redis 8.8.
+func TestSortScores(t *testing.T) {
+	for text, isNumber := range map[string]bool{
+		"": false, " ": false, " 1": false, "\t1": false, "1 ": false, "1\x00a": false, "\x001": false, "1e": false,
+		"nan": false, "1e999": false, "1e-999": false,
+		"+1": true, ".5": true, "5.": true, "0x10": true, "inf": true, "infinity": true, "1e-320": true,
+	} {
+		h := newHarness(t, 1)
+		h.exec(words("RPUSH", "l", text))
+		h.exec(words("RPUSH", "names", "a"))
+		h.exec(words("SET", "w_a", text))
+		for _, request := range []string{"SORT l", "SORT_RO l", "SORT l STORE d", "SORT names BY w_*"} {
+			if reply := h.exec(fields(request)); strings.HasPrefix(reply, "-ERR One or more scores") == isNumber {
+				t.Errorf("%s with %q: %q", request, text, reply)
+			}
+		}
+	}
+}

@@ -157,7 +157,7 @@ func (d *Difference) unlessOf72() *Difference {
 	if bytes.Contains(d.Got.Raw, []byte(lower)) && !bytes.Contains(d.Want.Raw, []byte(lower)) {
 		return nil
 	}
-	if d.Got.Null && d.GotE == nil && readsNothing(&d.Want) || staleRange(&d.Want) && !staleRange(&d.Got) {
+	if d.Got.Null && d.GotE == nil && readsNothing(&d.Want) || staleRange(&d.Want) != staleRange(&d.Got) {
 		return nil
 	}
 	return d
@@ -165,7 +165,8 @@ func (d *Difference) unlessOf72() *Difference {
 
 // staleRange reports whether a reply is the error of a SORT by scores that are no numbers. Redis
 // gives it also when they are, if a command before it, of any client, met a number out of range.
-// (That kevy gives it when they are not, testdata/sort.txt shows.)
+// And unlike Redis 8.8 and kevy, 7.0 takes "" and " 1" for numbers. TestSortScores and sort.txt of
+// package command show when kevy gives the error.
 func staleRange(r *wire.Reply) bool {
 	return bytes.Contains(r.Raw, []byte("ERR One or more scores can't be converted into double"))
 }
