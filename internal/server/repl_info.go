@@ -18,7 +18,11 @@ func roleCommand(s *session, _ [][]byte) {
 		w.BulkString(st.Host)
 		w.Int(port)
 		w.BulkString(linkState(st))
-		w.Uint(now.Offset)
+		if st.Up {
+			w.Uint(now.Offset)
+		} else {
+			w.Int(-1)
+		}
 		return
 	}
 
@@ -101,10 +105,7 @@ func (r *report) replicaOf(st *replica.Status, offset uint64) {
 	// Sentinel parses these fields, so they have Redis's names. Some appear only in one state.
 	link, ago := "down", int64(-1)
 	if st.Up {
-		link = "up"
-	}
-	if !st.LastIO.IsZero() {
-		ago = seconds(r.now.Sub(st.LastIO))
+		link, ago = "up", seconds(r.now.Sub(st.LastIO))
 	}
 	r.fields("role", "slave", "master_host", st.Host, "master_port", st.Port, "master_link_status", link,
 		"master_last_io_seconds_ago", ago, "master_sync_in_progress", bit(st.Syncing),
@@ -114,7 +115,9 @@ func (r *report) replicaOf(st *replica.Status, offset uint64) {
 			"master_sync_left_bytes", st.SyncTotal-st.SyncBytes)
 	}
 
-	if !st.Up && !st.DownSince.IsZero() {
+	if !st.Up && st.LastIO.IsZero() {
+		r.field("master_link_down_since_seconds", -1) // the link has never worked
+	} else if !st.Up {
 		r.field("master_link_down_since_seconds", seconds(r.now.Sub(st.DownSince)))
 	}
 
@@ -157,7 +160,9 @@ func (r *report) followers() {
 	}
 }
 
-// each writes a line for each replica.
+// each writes a line for each replica, and a second one with its lag. Clients such as Lettuce skip
+// a line slaveN with other fields than those of Redis. No client can reach a replica without a
+// port, so its first line has the lag too: older versions of kevy import read it there.
 func (r *report) each(name string, followers []replica.Info) {
 	if len(followers) == 0 {
 		return
@@ -169,14 +174,19 @@ func (r *report) each(name string, followers []replica.Info) {
 		if !f.Online {
 			state, lag = "wait_bgsave", 0
 		}
-		r.text(name, i, ":ip=", f.Host, ",port=", f.Port, ",state=", state, ",offset=", at, ",lag=", lag)
+
+		var behind []byte
 		if f.Acks != nil {
-			r.text(",frames_behind=", offset-min(offset, at), ",bytes_behind=", bytesBehind(dir, f.Acks))
+			behind = infotext.Append(nil, ",frames_behind=", offset-min(offset, at), ",bytes_behind=", bytesBehind(dir, f.Acks))
 			for j, a := range f.Acks {
-				r.text(",shard", j, "=", a.Generation, ":", a.Applied, ":", a.Durable)
+				behind = infotext.Append(behind, ",shard", j, "=", a.Generation, ":", a.Applied, ":", a.Durable)
 			}
 		}
-		r.text("\r\n")
+		r.text(name, i, ":ip=", f.Host, ",port=", f.Port, ",state=", state, ",offset=", at, ",lag=", lag)
+		if f.Port == "0" {
+			r.text(string(behind))
+		}
+		r.text("\r\nrepl_", name, i, ":ip=", f.Host, ",port=", f.Port, string(behind), "\r\n")
 	}
 }
 

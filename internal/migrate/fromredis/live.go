@@ -314,8 +314,9 @@ func replInfoOf(info client.Info) (replInfo, error) {
 	_, kevy := info["repl_shard0"]
 	r := replInfo{offset: offset, kevy: kevy, behind: -1}
 	for name := range info {
-		replica := info.Parts(name)
-		if n, ok := replica.Int("frames_behind"); ok && strings.HasPrefix(name, "slave") && replica["port"] == "0" {
+		// The lag is in the line repl_slaveN. Older servers have it only in slaveN.
+		replica, isReplica := info.Parts(name), strings.HasPrefix(strings.TrimPrefix(name, "repl_"), "slave")
+		if n, ok := replica.Int("frames_behind"); ok && isReplica && replica["port"] == "0" {
 			r.behind = max(r.behind, n)
 		}
 	}

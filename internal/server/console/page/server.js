@@ -76,8 +76,11 @@ const slowLog = (entries) => section('Slow log', ['time', 'took', 'command', 'cl
     el('time', {}, clock(1000 * time)), duration(micros / 1000), el('span', { className: 'value' }, commandLine(argv, 60)), show(name || address),
   ]), entries.message ?? 'No command was slow.');
 
+// links returns the replicas of a kind. INFO has two lines for each.
+const links = (info, kind) => numbered(info, kind).map((r, i) => new Map([...r, ...pairs(info.get(`repl_${kind}${i}`) ?? '')]));
+
 const replicas = (info) => section('Replicas', ['replica', 'state', 'last heard of', 'behind by'],
-  [...numbered(info, 'slave'), ...numbered(info, 'embedded')].map((r) => [
+  [...links(info, 'slave'), ...links(info, 'embedded')].map((r) => [
     `${show(r.get('ip'))}:${r.get('port')}`, r.get('state') === 'online' ? 'connected' : 'copying',
     `${seconds(r.get('lag'))} ago`, r.has('frames_behind') ? behind(r.get('frames_behind')) : '–',
   ]), 'No replica is connected.');
