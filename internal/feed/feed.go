@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -103,6 +104,9 @@ type Caller struct {
 	// CatchUp is set on a node of a replica group. It waits until the store has everything that the
 	// group has committed so far, and reports whether it has. It gives up when ctx ends.
 	CatchUp func(ctx context.Context) bool
+	// AfterWait, if set, is called after each wait for frames, with the duration of the wait. It may
+	// change Only and Usable, because permissions can change meanwhile. Its error ends the request.
+	AfterWait func(by *Caller, took time.Duration) error
 
 	// Only FEED.FOLLOW uses the next four.
 
@@ -123,13 +127,23 @@ type Caller struct {
 // limit restricts a filter to what the caller may see.
 func (by *Caller) limit(f *Filter) { f.Only, f.DB, f.Usable = by.Only, by.DB, by.Usable }
 
+// waited reports a wait that has ended, and restricts the filter anew. by may be nil.
+func (by *Caller) waited(began time.Time, f *Filter) error {
+	if by == nil || by.AfterWait == nil {
+		return nil
+	}
+	err := by.AfterWait(by, time.Since(began))
+	by.limit(f)
+	return err
+}
+
 // Read answers FEED.READ. With BLOCK it waits no longer than until ctx ends. REQUIRES: len(args) >=
 // 4.
 func (f *Feed) Read(ctx context.Context, args [][]byte, w *resp.Writer, by Caller) {
 	start := len(w.Buf)
-	err := f.caughtUp(ctx, &by, func() error {
+	err := f.caughtUp(ctx, &by, new(Filter), func() error { // each read makes its own filter
 		w.Buf = w.Buf[:start]
-		return f.read(ctx, args, w, by)
+		return f.read(ctx, args, w, &by)
 	})
 	if err != nil {
 		w.Buf = w.Buf[:start]
@@ -156,13 +170,13 @@ func (f *Feed) reply(err error) string {
 }
 
 // read writes the reply of FEED.READ to w, or returns an error.
-func (f *Feed) read(ctx context.Context, args [][]byte, w *resp.Writer, by Caller) error {
+func (f *Feed) read(ctx context.Context, args [][]byte, w *resp.Writer, by *Caller) error {
 	req, err := ParseRead(args)
 	if err != nil {
 		return err
 	}
 	by.limit(&req.Filter)
-	req.seed = f.dir().HashSeed()
+	req.seed, req.by = f.dir().HashSeed(), by
 	if !by.MayBlock {
 		req.Block = -1
 	}
@@ -257,7 +271,9 @@ func (f *Feed) collect(
 		if sink.Frames() > 0 || block < 0 {
 			return next, nil
 		}
-		if more, err := f.wait(ctx, []*log.Log{l}, []log.Cursor{r.Cursor()}, timeout); err != nil || !more {
+		began := time.Now()
+		more, err := f.wait(ctx, []*log.Log{l}, []log.Cursor{r.Cursor()}, timeout)
+		if err = cmp.Or(req.by.waited(began, &req.Filter), err); err != nil || !more {
 			return r.Cursor(), err
 		}
 	}

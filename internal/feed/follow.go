@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strings"
@@ -90,7 +91,7 @@ func (f *Feed) Events(ctx context.Context, req *FollowRequest, by Caller, sink E
 	// A second attempt begins where the first one began. That one may have skipped frames of other
 	// keys which the group has not committed.
 	var from, at position
-	err := f.caughtUp(ctx, &by, func() (err error) {
+	err := f.caughtUp(ctx, &by, &req.Filter, func() (err error) {
 		if from.shards == nil {
 			from, err = f.start(req.Position, &by)
 		}
@@ -130,13 +131,14 @@ func (f *Feed) await(
 			return at, nil
 		}
 
-		again := false
+		again, idle := false, time.Now()
 		switch {
 		case errors.Is(err, errNotYet), errors.Is(err, log.ErrAhead) && lagging:
 			again, err = w.pause(dir)
 		case err == nil && req.Block >= 0:
 			again, err = w.advance(dir, &at)
 		}
+		err = cmp.Or(by.waited(idle, &req.Filter), err)
 
 		// A full copy from the primary or a rewind may have replaced the directory.
 		if errors.Is(err, log.ErrClosed) && by.Tails != nil {

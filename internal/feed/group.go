@@ -3,6 +3,7 @@ package feed
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/kevydb/kevy/log"
 )
@@ -15,7 +16,7 @@ const errBehind Error = "TRYAGAIN this node has not caught up with the primary: 
 
 // caughtUp calls read. If read finds its position lost on a node of a replica group, caughtUp lets
 // the node catch up and calls read again. It returns errBehind if that takes too long.
-func (f *Feed) caughtUp(ctx context.Context, by *Caller, read func() error) error {
+func (f *Feed) caughtUp(ctx context.Context, by *Caller, filter *Filter, read func() error) error {
 	err := read()
 	if by.CatchUp == nil || !isLost(err) {
 		return err
@@ -29,8 +30,12 @@ func (f *Feed) caughtUp(ctx context.Context, by *Caller, read func() error) erro
 	defer cancel()
 	for {
 		// A full copy may take the store back, also after it has caught up.
-		dir := f.dir()
-		if !by.CatchUp(ctx) {
+		dir, began := f.dir(), time.Now()
+		caughtUp := by.CatchUp(ctx)
+		if err := by.waited(began, filter); err != nil {
+			return err
+		}
+		if !caughtUp {
 			return errBehind
 		}
 		if err = read(); !isLost(err) || f.dir() == dir {

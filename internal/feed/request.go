@@ -64,6 +64,7 @@ type Request struct {
 	WholeLog bool
 	// seed is a secret of the directory; see masked.
 	seed uint64
+	by   *Caller // nil if no client has sent the request
 }
 
 // ParseRead parses the arguments of FEED.READ. args[0] is the name of the command. The request

@@ -38,7 +38,7 @@ func feedReadCommand(s *session, args [][]byte) {
 		s.noteConsumer(args)
 		args = longcopy.CloneArgs(args)
 	}
-	s.parkWait(func(ctx context.Context, w *resp.Writer) { s.srv.feed.Read(ctx, args, w, by) })
+	s.readFeed(s.srv.feed.Read, args, by)
 }
 
 // feedFollowCommand is FEED.FOLLOW. It runs as FEED.READ does.
@@ -55,7 +55,27 @@ func feedFollowCommand(s *session, args [][]byte) {
 		s.noteFollower(args[1])
 		args = longcopy.CloneArgs(args)
 	}
-	s.parkWait(func(ctx context.Context, w *resp.Writer) { s.srv.feed.Follow(ctx, args, w, by) })
+	s.readFeed(s.srv.feed.Follow, args, by)
+}
+
+// readFeed runs a read of the feed that may wait. As for BLPOP, the waits do not count as execution
+// time, and the user's permissions are checked again after each wait.
+func (s *session) readFeed(
+	read func(context.Context, [][]byte, *resp.Writer, feed.Caller), args [][]byte, by feed.Caller,
+) {
+	cmd := s.cmd
+	s.startWait(func(j *job, w *resp.Writer) {
+		by.AfterWait = func(by *feed.Caller, took time.Duration) error {
+			j.waited += took
+			user := s.account.Load().User()
+			if text := j.refused.decide(user, cmd, args); text != "" {
+				return feed.Error(text)
+			}
+			by.Only, by.Usable = !user.ReadsAll(cmd, args), usableDBsOf(user, by.DB)
+			return nil
+		}
+		read(j.ctx, args, w, by)
+	})
 }
 
 // mayLack reports whether the server is a replica that may lack frames which its primary had at t.

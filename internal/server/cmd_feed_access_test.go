@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // TestFeedOfPrefix checks that a user who may read one prefix can read the feed of that prefix. The
@@ -50,5 +52,71 @@ func TestFeedOfPrefix(t *testing.T) {
 		if !strings.Contains(all, shown) {
 			t.Errorf("%q is missing:\n%s", shown, all)
 		}
+	}
+}
+
+// waitingReads returns a FEED.FOLLOW and a FEED.READ that wait for the next change of app:key.
+func waitingReads(c *client, options string) []string {
+	tail := func(shard int) string {
+		return strings.NewReplacer("*[", "", "]", "", ":", "").Replace(c.do(fmt.Sprint("FEED.TAIL ", shard)))
+	}
+	shard, before := 0, tail(0)
+	c.want("SET app:key old", "+OK")
+	if tail(0) == before {
+		shard = 1
+	}
+	return []string{
+		"FEED.FOLLOW $ BLOCK 0" + options, fmt.Sprint("FEED.READ ", shard, " ", tail(shard), " BLOCK 0", options),
+	}
+}
+
+// A read that waits delivers only what its user may read when the wait ends.
+func TestFeedChecksPermissionsAfterAWait(t *testing.T) {
+	for name, test := range map[string]struct{ options, rules, want string }{
+		"key":      {" PREFIX app:", "resetkeys ~other:*", "-NOPERM No permissions to access a key"},
+		"command":  {"", "-feed.follow -feed.read", "-NOPERM User app has no permissions to run the 'feed.*"},
+		"narrower": {" PREFIX app:", "resetkeys ~app:*", "*[*"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := start(t, testOptions{})
+			c := s.client()
+			c.want("ACL SETUSER app on >secret +@all ~*", "+OK")
+			var readers []*client
+			for _, line := range waitingReads(c, test.options) {
+				app := s.client()
+				app.want("AUTH app secret", "+OK")
+				app.send(line)
+				readers = append(readers, app)
+			}
+			wait.For(t, "both reads wait", func() bool { return c.field("feed", "feed_blocked") == "2" })
+
+			c.want("ACL SETUSER app "+test.rules, "+OK")
+			c.want("MSET app:key new hidden:1 a hidden:2 b hidden:3 c hidden:4 d", "+OK")
+			refused := test.want[0] == '-'
+			for _, app := range readers {
+				got := app.read()
+				if !fits(got, test.want) || strings.Contains(got, "hidden") || strings.Contains(got, "new") == refused {
+					t.Errorf("got %s, want %s", got, test.want)
+				}
+			}
+			if stats := c.field("commandstats", "cmdstat_feed.follow"); refused &&
+				(!strings.HasSuffix(stats, "rejected_calls=1,failed_calls=0") || !strings.Contains(c.do("ACL LOG"), "app")) {
+				t.Errorf("the refusal is not counted or not logged: %s", stats)
+			}
+		})
+	}
+}
+
+// The time of a wait is no execution time. Work is slow on a busy machine, so a try may fail.
+func TestWaitsAreNotSlow(t *testing.T) {
+	s := start(t, testOptions{set: map[string]string{"slowlog-log-slower-than": "50000"}})
+	c := s.client()
+	for _, line := range append(waitingReads(c, ""), "WAITAOF 0 1 60") {
+		line = strings.Replace(line, "BLOCK 0", "BLOCK 60", 1)
+		wait.For(t, line+" without an entry in SLOWLOG", func() bool {
+			c.want("SLOWLOG RESET", "+OK")
+			c.want(line, "*[*")
+			return c.do("SLOWLOG LEN") == ":0"
+		})
 	}
 }

@@ -79,8 +79,8 @@ func (s *session) hiddenKeys() bool {
 
 // parkDigest calls get on a goroutine and replies its digest.
 func (s *session) parkDigest(get func(context.Context) (replica.Digest, error)) {
-	s.parkWait(func(ctx context.Context, w *resp.Writer) {
-		d, err := get(ctx)
+	s.startWait(func(j *job, w *resp.Writer) {
+		d, err := get(j.ctx)
 		if err != nil {
 			w.Error(errorReply(err))
 			return

@@ -168,8 +168,10 @@ const msgDatabaseDenied = "NOPERM No permissions to access a database"
 // A session may use database 0, where every connection begins, the database that it has selected,
 // and those that its user may select. The function keeps the permissions of this moment, and any
 // goroutine may call it.
-func (s *session) usableDBs() func(db int) bool {
-	user, selected := s.account.Load().User(), s.db
+func (s *session) usableDBs() func(db int) bool { return usableDBsOf(s.account.Load().User(), s.db) }
+
+// usableDBsOf is usableDBs for a user and the database that the session has selected.
+func usableDBsOf(user *acl.User, selected int) func(db int) bool {
 	if user.Unrestricted || user.SelectsAll() {
 		return nil
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -39,7 +40,9 @@ type job struct {
 	err    error           // set if the command has panicked
 	dir    *log.Dir        // at the start, if the command may show frames in a replica group
 	// again is the request if the engine has refused its slot. The job then has no reply.
-	again [][]byte
+	again   [][]byte
+	waited  time.Duration // does not count as execution time
+	refused refusal       // set if the user has lost a permission during a wait
 }
 
 // parkRun runs fn on a goroutine, for commands of the server that would keep the loop from its
@@ -56,13 +59,23 @@ func (s *session) parkRun(fn func(w *resp.Writer)) {
 
 // parkWait is parkRun for a command that waits for an event. ctx ends when the client disconnects,
 // when the server stops, or on CLIENT UNBLOCK. Inside a transaction or script, ctx never ends.
+// The time of fn does not count as execution time.
 func (s *session) parkWait(fn func(ctx context.Context, w *resp.Writer)) {
+	s.startWait(func(j *job, w *resp.Writer) {
+		began := time.Now()
+		fn(j.ctx, w)
+		j.waited = time.Since(began)
+	})
+}
+
+// startWait is parkWait for a command that also works. Its time counts, except for j.waited.
+func (s *session) startWait(fn func(j *job, w *resp.Writer)) {
 	if s.multi.running {
-		fn(context.Background(), s.w)
+		fn(&job{ctx: context.Background()}, s.w)
 		return
 	}
 	s.startJob(jobWaits, func(j *job) {
-		fn(j.ctx, &j.w)
+		fn(j, &j.w)
 
 		// fn treats every end of ctx as its timeout. CLIENT UNBLOCK ... ERROR replaces that reply.
 		if errors.Is(context.Cause(j.ctx), errUnblockError) {
@@ -123,8 +136,8 @@ func (s *session) startJob(kind int, fn func(*job)) {
 
 		if isSlotGone(j.w.Buf) {
 			j.again = args
-		} else if cmd != nil {
-			s.recordCall(cmd, args, time.Since(began), len(j.w.Buf))
+		} else if cmd != nil && j.refused.why == acl.Granted {
+			s.recordCall(cmd, args, time.Since(began)-j.waited, len(j.w.Buf))
 			if len(j.w.Buf) > 0 && j.w.Buf[0] == '-' {
 				s.srv.stats.Failed(cmd.ID, j.w.Buf)
 			}
@@ -187,6 +200,10 @@ func (s *session) deliver(j *job, muted bool) {
 		return
 	}
 
+	if j.refused.why != acl.Granted {
+		s.refusedLate(s.cmd, &j.refused)
+		s.srv.stats.ErrorReply("NOPERM")
+	}
 	s.commandOver(s.cmd)
 	w.Proto = j.w.Proto // a transaction may have run HELLO
 
