@@ -95,9 +95,12 @@ func readDocs(group string) (map[string]*commandDoc, error) {
 // pair is a name and a text in a map of COMMAND DOCS. A pair with an empty text is left out.
 type pair struct{ name, text string }
 
-// writeDocs writes a command's documentation, which is the value of its entry in COMMAND DOCS.
-func writeDocs(w *resp.Writer, c *Command) {
+// WriteDocs writes a command's documentation, which is the value of its entry in COMMAND DOCS.
+func WriteDocs(w *resp.Writer, c *Command) {
 	doc := commandDocs()[c.Name]
+	if doc == nil { // a command of the Sentinel port
+		doc = new(commandDoc)
+	}
 	head := present(pair{"summary", doc.Summary}, pair{"since", doc.Since}, pair{"group", c.Group},
 		pair{"complexity", doc.Complexity})
 	deprecated := present(pair{"deprecated_since", doc.DeprecatedSince}, pair{"replaced_by", doc.ReplacedBy})
@@ -137,7 +140,7 @@ func writeDocs(w *resp.Writer, c *Command) {
 		w.Map(len(c.Sub))
 		for _, sub := range c.Sub {
 			w.BulkString(sub.Name)
-			writeDocs(w, sub)
+			WriteDocs(w, sub)
 		}
 	}
 }

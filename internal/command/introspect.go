@@ -120,7 +120,7 @@ func docs(w *resp.Writer, names [][]byte) {
 	w.Map(len(rows))
 	for _, c := range rows {
 		w.BulkString(c.Name)
-		writeDocs(w, c)
+		WriteDocs(w, c)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/server/clientinfo"
 	"github.com/kevydb/kevy/internal/server/pause"
 	"github.com/kevydb/kevy/internal/server/primaryport"
 	"github.com/kevydb/kevy/internal/server/role"
@@ -118,7 +119,35 @@ func (h groupHost) Lead(term replgroup.Term, awaited []replgroup.Member) (replgr
 	if err != nil {
 		return nil, err
 	}
+	if !h.srv.routing.on { // in a cluster, clients learn the roles from MOVED
+		h.srv.disconnectReplicaClients()
+	}
 	return groupRounds{rounds, h.srv}, nil
+}
+
+// disconnectReplicaClients closes the connections that may take a new primary for a replica, as
+// Redis Sentinel does. StackExchange.Redis would otherwise keep the old role for up to a minute. No
+// write of these clients has run, because commands are held until the first round is committed.
+func (srv *Server) disconnectReplicaClients() {
+	for _, s := range srv.clients.all() {
+		// A subscriber in RESP2 can't write, and would only lose messages.
+		i := s.info()
+		listens := i.Type() == clientinfo.PubSub && i.Proto < 3
+		if s.sawReplica.Load() && !listens && !i.Replica && !s.primaryPort && !s.administers.Load() {
+			s.conn.Post(s.closeBetweenRequests)
+		}
+	}
+}
+
+// closeBetweenRequests closes the connection after the replies that it has. A command that waits
+// gets none. It runs on the loop.
+func (s *session) closeBetweenRequests() {
+	if s.conn.Parked() {
+		s.conn.Close()
+		s.work.stopWaiting()
+	} else {
+		s.conn.CloseAfterReply()
+	}
 }
 
 // groupRounds adds the server's commands to what Drain waits for.

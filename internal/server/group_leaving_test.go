@@ -237,3 +237,33 @@ func TestUndoOverAFailover(t *testing.T) {
 	c.do("PAST.UNDO COMMAND DEL")
 	c.want("MGET a b c", "*[1 2 3]")
 }
+
+// A promoted node disconnects the clients that may take it for a replica.
+func TestPromotionDisconnectsClients(t *testing.T) {
+	g := startGroup(t, 3, patientGroup)
+	old, successor, third := g.nodes[0], g.nodes[1], g.nodes[2]
+	reader, writer, resp3, subscriber := successor.client(), successor.client(), successor.client(), successor.client()
+	fresh, elsewhere := successor.client(), third.client()
+	reader.want("ROLE", "*[slave *")
+	elsewhere.want("ROLE", "*[slave *")
+	writer.want("SET k v", "-READONLY *")
+	resp3.do("HELLO 3")
+	resp3.send("SUBSCRIBE news")
+	resp3.read()
+	subscriber.do("SUBSCRIBE news")
+	successor.host.Hold(replgroup.HoldWrites)
+	writer.send("SET k v")
+	fresh.send("SETNX k first")
+	wait.For(t, "the writes are held", func() bool { return successor.blocked.Load() == 2 })
+
+	old.host.Halt()
+	g.failOver(successor, third)
+	for _, c := range []*client{reader, writer, resp3} {
+		c.closedSilently()
+	}
+	if got := fresh.read() + fresh.do("GET k"); got != ":1first" {
+		t.Errorf("the client that knew no role got %s", got)
+	}
+	subscriber.want("PING", "*[pong *")
+	elsewhere.want("ROLE", "*[slave *")
+}

@@ -96,7 +96,12 @@ func (s *session) admit(cmd *command.Command, args [][]byte, bad string) {
 	}
 
 	s.cmd = cmd
-	if s.stopped(cmd, args, s.srv.gate.Load()) {
+	gate := s.srv.gate.Load()
+	stopped := s.stopped(cmd, args, gate)
+	if gate&gateReplica != 0 && !s.sawReplica.Load() && s.unrun == nil && cmd.Name != "auth" {
+		s.sawReplica.Store(true) // before the command runs, so a promotion finds all who know the old role
+	}
+	if stopped {
 		return
 	}
 

@@ -72,6 +72,7 @@ type session struct {
 
 	patience    pause.Patience // with an outage of the replica group
 	administers atomic.Bool    // a command reads or changes the record of the replica group
+	sawReplica  atomic.Bool    // the server has answered more than AUTH while it was a replica
 	deposals    uint64         // group.deposals when the connection was opened
 	passage
 	routed

@@ -20,12 +20,37 @@ var clientHelp = []string{
 	"GETNAME", "    Return the name of the current connection.",
 	"ID", "    Return the ID of the current connection.",
 	"INFO", "    Return information about the current client connection.",
+	"KILL <ip:port> | <filter> <value> [...]", "    Close connections of this port.",
+	"LIST [<filter> <value> ...]", "    Return information about the connections of this port.",
 	"SETINFO <option> <value>", "    Set LIB-NAME or LIB-VER of the current connection.",
 	"SETNAME <name>", "    Set the name of the current connection.",
 }
 
 func help(lines []string) func(*session, [][]byte) {
 	return func(s *session, args [][]byte) { command.ReplyHelp(s.w, args[0], lines) }
+}
+
+// toggle returns the handler of a subcommand of CLIENT that is switched by one of two words, and
+// has no effect on a port without keys. Libraries send these on every connection.
+func toggle(on, off string) func(*session, [][]byte) {
+	return func(s *session, args [][]byte) {
+		if is(args[2], on) || is(args[2], off) {
+			s.w.OK()
+		} else {
+			s.w.Error(msgSyntax)
+		}
+	}
+}
+
+// users returns the handler that lists the server's users.
+func users(show func(*acl.User) string) func(*session, [][]byte) {
+	return func(s *session, _ [][]byte) {
+		all := s.opts.Server.Users().All()
+		s.w.Array(len(all))
+		for _, u := range all {
+			s.w.BulkString(show(u))
+		}
+	}
 }
 
 func is(arg []byte, word string) bool { return strings.EqualFold(string(arg), word) }
@@ -48,7 +73,7 @@ func (s *session) auth(args [][]byte) {
 	user := []byte("default")
 	switch {
 	case len(args) > 3:
-		s.w.Error("ERR syntax error")
+		s.w.Error(msgSyntax)
 		return
 	case len(args) == 3:
 		user = args[1]
@@ -135,6 +160,12 @@ func (s *session) infoCommand(args [][]byte) {
 	}
 	if wants("clients") {
 		sections = append(sections, fmt.Sprintf("# Clients\r\nconnected_clients:%d\r\n", s.rs.Stats().Clients))
+	}
+	if wants("stats") {
+		n := s.rs.Stats()
+		sections = append(sections, fmt.Sprintf("# Stats\r\ntotal_connections_received:%d\r\n"+
+			"total_commands_processed:%d\r\ntotal_net_input_bytes:%d\r\ntotal_net_output_bytes:%d\r\n"+
+			"rejected_connections:%d\r\n", n.Connections, s.commands.Load(), n.BytesIn, n.BytesOut, n.Rejected))
 	}
 	if wants("sentinel") {
 		sections = append(sections, v.infoSection())

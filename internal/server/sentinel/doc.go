@@ -2,8 +2,13 @@
 // replica group is. It answers from the node's Status in the words of Redis Sentinel, and decides
 // nothing. Every node appears as a Sentinel that watches one master, named by cluster-group.
 //
-// Clients log in as users of the server. Every user may read and subscribe. The only command that
-// changes something is SENTINEL FAILOVER, which needs the permission for FAILOVER.
+// Clients log in as users of the server. Every user may ask about the group and subscribe. SENTINEL
+// FAILOVER needs the permission for FAILOVER. CLIENT LIST, CLIENT KILL and the commands that show
+// users need the same permissions as on the server.
+//
+// A node that is cut off closes the port's connections without a reply. No error reply makes all
+// clients ask the next Sentinel: Predis, redis-rb and Lettuce pass LOADING to the application, and
+// redis-py every other code.
 //
 // Two things differ from a real Sentinel, both so that applications see fewer errors:
 //

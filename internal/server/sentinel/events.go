@@ -22,6 +22,9 @@ func (s *Sentinel) watch(old view, changed <-chan struct{}) {
 		}
 		changed = s.opts.Group.Changed()
 		now := s.look()
+		if old.primary != nil && now.primary != nil && now.primary.ID != old.primary.ID {
+			now = s.awaitPrimary() // the successor disconnects the clients that come before it leads
+		}
 		if now.primary == nil {
 			continue
 		}

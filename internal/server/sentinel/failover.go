@@ -7,8 +7,6 @@ import (
 	"net"
 	"time"
 
-	"github.com/kevydb/kevy/internal/command"
-	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -19,20 +17,20 @@ const failoverService = "sentinel-failover"
 // failoverLimit is the time for a SENTINEL FAILOVER.
 const failoverLimit = 10 * time.Second
 
-// failover is SENTINEL FAILOVER name: a planned handover, asked for on any node.
+// failover is SENTINEL FAILOVER name [COORDINATED]: a planned handover, asked for on any node.
+// Valkey's option asks for what always happens here.
 func (s *session) failover(args [][]byte) {
-	user, request := s.account.User(), [][]byte{[]byte("failover")}
-	if why, _ := user.Check(command.Lookup(request[0]), request); why != acl.Granted {
-		s.opts.Server.NoteDenied(why, user.Name, "sentinel|failover", s.current())
-		s.w.Error("NOPERM User " + user.Name + " has no permissions to run the 'sentinel|failover' command")
+	if !s.permitted("failover", [][]byte{[]byte("failover")}) {
 		return
 	}
 
 	switch v := s.look(); {
 	case v.Name != string(args[2]):
 		s.w.Error(msgNoMaster)
+	case len(args) > 4 || len(args) == 4 && !is(args[3], "coordinated"):
+		s.w.Error("ERR Unknown failover option specified")
 	case v.unknown() != "":
-		s.w.Error(v.unknown())
+		s.w.Error("NOGOODSLAVE No suitable replica to promote: " + v.unknown())
 	case v.Leading:
 		s.later(s.handOver)
 	default:

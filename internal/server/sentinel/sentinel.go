@@ -7,6 +7,7 @@ import (
 	"math"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
@@ -19,6 +20,9 @@ import (
 
 // bufferLimit limits a client's request, and the replies that it leaves unread, in bytes.
 const bufferLimit = 1 << 20
+
+// cutOffChecks is how often within Options.Patience a Sentinel checks whether its node is cut off.
+const cutOffChecks = 3
 
 // Group is this node's part in its replica group. *replgroup.Node implements it.
 type Group interface {
@@ -62,6 +66,10 @@ type Sentinel struct {
 	rs      *resp.Server
 	hub     *pubsub.Hub
 	started time.Time
+	catalog catalog
+
+	open     sync.Map      // has each *session as a key
+	commands atomic.Uint64 // requests so far
 
 	ctx    context.Context // ends with Close
 	cancel func()
@@ -78,7 +86,7 @@ func New(o Options) (*Sentinel, error) {
 	if o.Patience == 0 {
 		o.Patience = 3 * time.Second
 	}
-	s := &Sentinel{opts: o, hub: pubsub.New(command.Match), started: time.Now()}
+	s := &Sentinel{opts: o, hub: pubsub.New(command.Match), started: time.Now(), catalog: newCatalog()}
 
 	// Goroutines serve the few and mostly idle clients, so the port needs no thread of its own.
 	output := &resp.OutputBounds{}
@@ -98,6 +106,7 @@ func New(o Options) (*Sentinel, error) {
 	changed := o.Group.Changed()
 	first := s.look()
 	s.jobs.Go(func() { s.watch(first, changed) })
+	s.jobs.Go(s.closeWhileCutOff)
 	s.jobs.Go(func() { _ = s.rs.Serve() }) // returns only ErrServerClosed, as goroutines accept
 	return s, nil
 }
@@ -119,6 +128,13 @@ func (s *Sentinel) Close(ctx context.Context) {
 func (s *Sentinel) look() view {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
+	// A view that ends a wait for the old primary must have a status from after that wait.
+	select {
+	case <-s.last.settling:
+		s.last.settling = nil
+	default:
+	}
 	v := viewOf(s.opts.Group.Status())
 	switch {
 	case v.Serving:
@@ -135,11 +151,6 @@ func (s *Sentinel) look() view {
 		v.settling = old.settling
 	} else if old.primary != nil && v.Record.HandedOver {
 		v.settling = s.awaitOldPrimary(old.primary.ClusterAddr(), v.Record.Epoch)
-	}
-	select {
-	case <-v.settling:
-		v.settling = nil
-	default:
 	}
 	s.last = v
 
@@ -167,5 +178,30 @@ func (s *Sentinel) awaitPrimary() view {
 		case <-s.ctx.Done():
 			return v
 		}
+	}
+}
+
+// closeWhileCutOff closes all connections while the node is cut off. Subscribers would otherwise
+// wait here for events that only the other nodes publish.
+func (s *Sentinel) closeWhileCutOff() {
+	tick := time.NewTicker(s.opts.Patience / cutOffChecks)
+	defer tick.Stop()
+	for was := false; ; {
+		select {
+		case <-tick.C:
+		case <-s.ctx.Done():
+			return
+		}
+
+		v := s.look()
+		if v.cutOff() {
+			if !was {
+				s.opts.Logger.Warn("the Sentinel port closes all connections, so that clients ask another node", "why", v.unknown())
+			}
+			for _, c := range s.sessions() {
+				c.conn.Close()
+			}
+		}
+		was = v.cutOff()
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/internal/server/clientinfo"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // fake is node b of a group of a, b and c. It implements Group, Server and replgroup.Network. Its
@@ -226,6 +227,7 @@ func TestReplies(t *testing.T) {
 		return bulks("*28", strings.Fields("name id"+h+" ip "+h+" port 26379 runid id"+h+" flags sentinel"+link+
 			"last-hello-message 7 voted-leader ? voted-leader-epoch 0")...)
 	}
+	const ofSentinelMasters = "*10|$16|sentinel\\|masters|:2|*1|+admin|:0|:0|:0|*3|+@admin|+@slow|+@dangerous|*0|*0|*0"
 	const hello = "|$6|server|$5|redis|$7|version|$5|8.8.0|$5|proto|:2|$2|id|:1|$4|mode|$8|sentinel|$7|modules|*0"
 
 	for _, step := range [][2]string{
@@ -241,6 +243,32 @@ func TestReplies(t *testing.T) {
 		{"SENTINEL REPLICAS kevy", "*2|" + replica("b") + "|" + replica("c")},
 		{"SENTINEL SLAVES kevy", "*2|" + replica("b") + "|" + replica("c")},
 		{"SENTINEL SENTINELS kevy", "*2|" + other("a") + "|" + other("c")},
+		{"SENTINEL GET-PRIMARY-ADDR-BY-NAME kevy", "*2|$1|a|$4|6379"},
+		{"SENTINEL PRIMARY kevy", bulks("*40", master...)},
+		{"SENTINEL PRIMARIES", bulks("*1|*40", master...)},
+		{"SENTINEL FLUSHCONFIG", "+OK"},
+		{"SENTINEL RESET k*", ":1"},
+		{"SENTINEL RESET x", ":0"},
+		{"SENTINEL PENDING-SCRIPTS", "*0"},
+		{"SENTINEL INFO-CACHE x", "*0"},
+		{"SENTINEL INFO-CACHE kevy", "*2|$4|kevy|*3" + strings.Repeat("|*2|:0|$-1", 3)},
+		{"SENTINEL IS-MASTER-DOWN-BY-ADDR a 6379 0 *", "*3|:0|$1|*|:0"},
+		{"SENTINEL IS-MASTER-DOWN-BY-ADDR a x 0 *", "-ERR value is not an integer or out of range"},
+		{"SENTINEL CONFIG GET announce-ip *port", bulks("*4", "announce-ip", "b", "announce-port", "26379")},
+		{"SENTINEL CONFIG GET foo", "*0"},
+		{"SENTINEL FAILOVER kevy x", "-ERR Unknown failover option specified"},
+		{"SENTINEL FAILOVER kevy COORDINATED", "+OK"},
+		{"SENTINEL REMOVE kevy", "-ERR SENTINEL REMOVE is not supported on the Sentinel port: " + ofGroup},
+		{"ACL WHOAMI", "$7|default"},
+		{"ACL USERS", "*1|$7|default"},
+		{"COMMAND COUNT", ":15"},
+		{`COMMAND INFO get SENTINEL|masters`, "*2|$-1|" + ofSentinelMasters},
+		{"COMMAND LIST FILTERBY PATTERN p*e", bulks("*2", "psubscribe", "punsubscribe")},
+		{"COMMAND DOCS get", "*0"},
+		{"COMMAND GETKEYS ping", "-ERR The command has no key arguments"},
+		{"COMMAND GETKEYS get k", "-ERR Invalid command specified"},
+		{"CLIENT TRACKING ON OPTIN", "+OK"},
+		{"CLIENT NO-EVICT maybe", "-ERR syntax error"},
 		{"SENTINEL MYID", "$3|idb"},
 		{"SENTINEL CKQUORUM kevy", "+OK 3 usable Sentinels. Quorum and failover authorization can be reached"},
 		{"SENTINEL MASTER x", "-ERR No such master with that name"},
@@ -337,17 +365,86 @@ func TestSuccessorIsNamedAfterTheLastReplies(t *testing.T) {
 	subscriber.want(bulks("*3", "message", "+switch-master"))
 }
 
-func TestNodeThatIsCutOff(t *testing.T) {
-	f := start(t, time.Millisecond)
-	c := f.connect()
-	f.change(func(s *replgroup.Status) { s.StoreError = "timeout" })
-	c.ask("SENTINEL GET-MASTER-ADDR-BY-NAME kevy", "*2|$1|a|$4|6379")
-	f.change(func(s *replgroup.Status) { s.Serving = false })
-	for _, request := range []string{"GET-MASTER-ADDR-BY-NAME kevy", "MASTERS", "MASTER kevy", "REPLICAS kevy"} {
-		c.ask("SENTINEL "+request, "-LOADING This node reaches neither etcd nor a primary")
+// The successor disconnects clients when it begins to lead, so nobody may be sent there earlier.
+func TestSwitchIsPublishedWhenTheSuccessorServes(t *testing.T) {
+	f := start(t, time.Hour)
+	subscriber := f.connect()
+	subscriber.ask("SUBSCRIBE +switch-master", "*3|$9|subscribe|$14|+switch-master|:1")
+	f.change(func(s *replgroup.Status) {
+		failOver(s)
+		s.Serving = false
+	})
+	for range 20 {
+		subscriber.ask("PING", "*2|$4|pong|$0|")
 	}
+	f.change(func(s *replgroup.Status) { s.Nodes[2].Host, s.Serving = "d", true })
+	subscriber.want(bulks("*3", "message", "+switch-master", "kevy a 6379 d 6379"))
+}
+
+// A node that is cut off ends its connections without a reply, so that clients ask the next node.
+func TestNodeThatIsCutOff(t *testing.T) {
+	f := start(t, 30*time.Millisecond)
+	asks, listens := f.connect(), f.connect()
+	listens.ask("SUBSCRIBE +switch-master", "*3|$9|subscribe|$14|+switch-master|:1")
+	f.change(func(s *replgroup.Status) { s.StoreError = "timeout" })
+	asks.ask("SENTINEL GET-MASTER-ADDR-BY-NAME kevy", "*2|$1|a|$4|6379")
+
+	f.change(func(s *replgroup.Status) { s.Serving = false })
+	_, _ = io.WriteString(asks, "SENTINEL GET-MASTER-ADDR-BY-NAME kevy\r\n") // it may be closed already
+	if reply, _ := io.ReadAll(asks.in); len(reply) > 0 {
+		t.Errorf("the question got %q", reply)
+	}
+	listens.wantEnd()
+	f.connect().wantEnd()
+
+	f.change(func(s *replgroup.Status) { s.Serving = true })
+	f.connect().ask("SENTINEL GET-MASTER-ADDR-BY-NAME kevy", "*2|$1|a|$4|6379")
 	f.change(func(s *replgroup.Status) { s.Record, s.Nodes = nil, nil })
-	c.ask("SENTINEL MASTERS", "-LOADING This node knows no primary yet")
+	f.connect().wantEnd()
+}
+
+func TestClientListAndKill(t *testing.T) {
+	f := start(t, time.Minute)
+	c, subscriber := f.connect(), f.connect()
+	subscriber.ask("CLIENT SETNAME s\r\nSUBSCRIBE a\r\nPING", "+OK|*3|$9|subscribe|$1|a|:1|*2|$4|pong|$0|")
+	c.send("CLIENT LIST TYPE pubsub")
+	list, err := wire.ReadReply(c.in)
+	if text := list.Text(); err != nil || strings.Count(text, "\n") != 1 || !strings.Contains(text, " name=s ") {
+		t.Errorf("CLIENT LIST: %q, %v", text, err)
+	}
+	c.ask("CLIENT KILL TYPE normal", ":0")
+	c.ask("CLIENT KILL TYPE pubsub", ":1")
+	subscriber.wantEnd()
+	c.ask("CLIENT KILL 127.0.0.1:1", "-ERR No such client")
+	c.ask("CLIENT KILL "+c.LocalAddr().String(), "+OK")
+	c.wantEnd()
+}
+
+// The port knows each command of a real Sentinel, and describes each of its own.
+func TestCommandsOfSentinel(t *testing.T) {
+	const ofRedisAndValkey = `acl:cat,deluser,dryrun,genpass,getuser,help,list,load,log,save,setuser,users,whoami
+		client:caching,getname,getredir,help,id,info,kill,list,no-evict,pause,reply,setinfo,setname,tracking
+		client:trackinginfo,unblock,unpause command:count,docs,getkeys,getkeysandflags,help,info,list
+		sentinel:ckquorum,config,debug,failover,flushconfig,get-master-addr-by-name,get-primary-addr-by-name,help
+		sentinel:info-cache,is-master-down-by-addr,is-primary-down-by-addr,master,masters,monitor,myid,pending-scripts
+		sentinel:primaries,primary,remove,replicas,reset,sentinels,set,simulate-failure,slaves`
+	c := start(t, time.Minute).connect()
+	for group := range strings.FieldsSeq(ofRedisAndValkey) {
+		container, subs, _ := strings.Cut(group, ":")
+		for sub := range strings.SplitSeq(subs, ",") {
+			arity := commands[container+"|"+sub].arity
+			c.send(container + " " + sub + strings.Repeat(" x", max(arity, -arity, 2)-2))
+			if r, err := wire.ReadReply(c.in); err != nil || strings.HasPrefix(r.Text(), "ERR unknown") {
+				t.Fatalf("%s %s: %s, %v", container, sub, r.Text(), err)
+			}
+		}
+	}
+	for request, want := range map[string]int{"COMMAND": 15, "COMMAND DOCS": 30, "COMMAND LIST": len(commands)} {
+		c.send(request)
+		if r, err := wire.ReadReply(c.in); err != nil || len(r.Elems) != want {
+			t.Errorf("%s has %d elements, want %d; %v", request, len(r.Elems), want, err)
+		}
+	}
 }
 
 func TestAccess(t *testing.T) {
@@ -371,6 +468,9 @@ func TestAccess(t *testing.T) {
 	c.ask("AUTH app pw", "+OK")
 	c.ask("SENTINEL GET-MASTER-ADDR-BY-NAME kevy", "*2|$1|a|$4|6379")
 	c.ask("SENTINEL FAILOVER kevy", `-NOPERM User app has no permissions to run the 'sentinel\|failover' command`)
+	c.ask("CLIENT LIST", `-NOPERM User app has no permissions to run the 'client\|list' command`)
+	c.ask("ACL LIST", `-NOPERM User app has no permissions to run the 'acl\|list' command`)
+	c.ask("ACL WHOAMI", "$3|app")
 	if n := f.handOvers.Load(); n != 0 {
 		t.Errorf("%d handovers", n)
 	}
@@ -390,7 +490,8 @@ func TestAccess(t *testing.T) {
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if want := []string{"default AUTH", "off HELLO", "app sentinel|failover"}; !slices.Equal(f.denials, want) {
+	want := []string{"default AUTH", "off HELLO", "app sentinel|failover", "app client|list", "app acl|list"}
+	if !slices.Equal(f.denials, want) {
 		t.Errorf("denials: %q", f.denials)
 	}
 }

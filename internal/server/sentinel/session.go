@@ -3,6 +3,7 @@ package sentinel
 import (
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
@@ -20,54 +21,10 @@ type session struct {
 	account *acl.Account // nil until the client has logged in
 	subs    pubsub.Subscriptions
 	info    clientinfo.Info
+	shown   atomic.Pointer[clientinfo.Info] // what other sessions see of this one
 }
 
-// row describes a command or a subcommand.
-type row struct {
-	arity int // the number of words; negative: at least so many
-	run   func(s *session, args [][]byte)
-	flags int
-}
-
-// The flags of a row.
-const (
-	noAuth      = 1 << iota // allowed before the login
-	subscribers             // allowed on a RESP2 connection with subscriptions
-)
-
-// commands has the rows by their names in lower case. A command without run has subcommands.
-var commands = map[string]row{
-	"auth":         {-2, (*session).auth, noAuth},
-	"hello":        {-1, (*session).hello, noAuth},
-	"ping":         {-1, (*session).ping, subscribers},
-	"role":         {1, (*session).role, 0},
-	"info":         {-1, (*session).infoCommand, 0},
-	"publish":      {3, (*session).publish, 0},
-	"subscribe":    {-2, subscribe(pubsub.Channel, "subscribe"), subscribers},
-	"psubscribe":   {-2, subscribe(pubsub.Pattern, "psubscribe"), subscribers},
-	"unsubscribe":  {-1, unsubscribe(pubsub.Channel, "unsubscribe"), subscribers},
-	"punsubscribe": {-1, unsubscribe(pubsub.Pattern, "punsubscribe"), subscribers},
-
-	"client":         {arity: -2},
-	"client|getname": {2, (*session).getName, 0},
-	"client|help":    {2, help(clientHelp), 0},
-	"client|id":      {2, (*session).clientID, 0},
-	"client|info":    {2, (*session).clientInfo, 0},
-	"client|setinfo": {4, (*session).setInfo, 0},
-	"client|setname": {3, (*session).setName, 0},
-
-	"sentinel":                         {arity: -2},
-	"sentinel|ckquorum":                {3, named(writeQuorum), 0},
-	"sentinel|failover":                {3, (*session).failover, 0},
-	"sentinel|get-master-addr-by-name": {3, (*session).masterAddr, 0},
-	"sentinel|help":                    {2, help(sentinelHelp), 0},
-	"sentinel|master":                  {3, named((*view).writeMaster), 0},
-	"sentinel|masters":                 {2, (*session).masters, 0},
-	"sentinel|myid":                    {2, (*session).myID, 0},
-	"sentinel|replicas":                {3, named(writeReplicas), 0},
-	"sentinel|sentinels":               {3, named(writeSentinels), 0},
-	"sentinel|slaves":                  {3, named(writeReplicas), 0},
-}
+const msgSyntax = "ERR syntax error"
 
 // handler implements resp.Handler.
 type handler struct{ *Sentinel }
@@ -77,6 +34,10 @@ func (h handler) Opened(c *resp.Conn) {
 	server := h.opts.Server
 	if text := server.Denied(c.LocalAddr(), c.RemoteAddr()); text != "" {
 		c.Refuse(text)
+		return
+	}
+	if v := h.look(); v.cutOff() {
+		c.Close()
 		return
 	}
 	if !server.Reserve() {
@@ -90,12 +51,15 @@ func (h handler) Opened(c *resp.Conn) {
 	s.subs = h.hub.Of(s)
 	c.Data = s
 	c.SetAuthenticated(s.loggedIn())
+	s.shown.Store(s.current())
+	h.open.Store(s, nil)
 }
 
 // Closed implements resp.Handler.
 func (h handler) Closed(c *resp.Conn, _ error) {
 	if s, ok := c.Data.(*session); ok {
 		s.subs.Clear()
+		h.open.Delete(s)
 		h.opts.Server.Unreserve()
 	}
 }
@@ -107,6 +71,10 @@ func (h handler) EndTurn([]*resp.Conn) {}
 func (h handler) Command(c *resp.Conn, args [][]byte) {
 	s := c.Data.(*session)
 	name, r, bad := resolve(args)
+	s.info.Cmd = s.catalog.byName[name]
+	h.commands.Add(1)
+	defer func() { s.shown.Store(s.current()) }()
+
 	switch {
 	case name == "post" || name == "host:": // a web page may have made a browser send a request
 		c.Close()
@@ -119,9 +87,21 @@ func (h handler) Command(c *resp.Conn, args [][]byte) {
 	case r.flags&subscribers == 0 && s.subs.Any() && !s.w.RESP3():
 		s.w.Error(fmt.Sprintf("ERR Can't execute '%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET "+
 			"are allowed in this context", name))
-	default:
+	case r.flags&guarded == 0 || s.permitted(name, args):
 		r.run(s, args)
 	}
+}
+
+// permitted reports whether the user may send a request to the server. If not, it replies the
+// error. name is the request's command.
+func (s *session) permitted(name string, request [][]byte) bool {
+	user := s.account.User()
+	why, _ := user.Check(ofTheServer(name), request)
+	if why != acl.Granted {
+		s.opts.Server.NoteDenied(why, user.Name, s.info.Cmd.Name, s.current())
+		s.w.Error("NOPERM User " + user.Name + " has no permissions to run the '" + s.info.Cmd.Name + "' command")
+	}
+	return why == acl.Granted
 }
 
 // resolve finds the row of a request. bad is the error reply if there is none.
@@ -131,7 +111,7 @@ func resolve(args [][]byte) (name string, r row, bad string) {
 	if !ok || strings.Contains(name, "|") {
 		return name, r, command.UnknownCommandError(args)
 	}
-	if r.run == nil && len(args) > 1 {
+	if len(args) > 1 && (r.run == nil || name == "command") {
 		name += "|" + strings.ToLower(string(args[1]))
 		if r, ok = commands[name]; !ok {
 			return name, r, command.UnknownSubcommandError(args)
@@ -181,7 +161,8 @@ func (s *session) proto() int {
 	return 2
 }
 
-// later parks the connection, and runs reply on a goroutine. reply must not use the session.
+// later parks the connection, and runs reply on a goroutine. reply may only close
+// the connection, and must use nothing else of the session.
 func (s *session) later(reply func(w *resp.Writer)) {
 	s.conn.ParkRunning()
 	w := resp.Writer{Proto: s.w.Proto}

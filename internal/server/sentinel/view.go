@@ -36,17 +36,19 @@ func viewOf(status replgroup.Status) view {
 	return v
 }
 
-// unknown returns an error reply if the view may be out of date, and "" if not. The code is LOADING
-// because all clients then ask the next Sentinel. redis-py passes other codes to the application.
+// unknown says why the view may be out of date. It returns "" if the view is not.
 func (v *view) unknown() string {
 	switch {
 	case v.primary == nil:
-		return "LOADING This node knows no primary yet"
+		return "this node knows no primary yet"
 	case !v.Serving && v.StoreError != "":
-		return "LOADING This node reaches neither etcd nor a primary"
+		return "this node reaches neither etcd nor a primary"
 	}
 	return ""
 }
+
+// cutOff reports whether the port closes all connections, because waiting has not helped.
+func (v *view) cutOff() bool { return v.unknown() != "" && v.wait <= 0 }
 
 // instance is a node in one of its parts: master, slave or sentinel.
 type instance struct {

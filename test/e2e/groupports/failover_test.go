@@ -48,5 +48,5 @@ func TestNoPrimary(t *testing.T) {
 	c := dial(t, n.PrimaryAddr())
 	c.ask("GET k", "CLUSTERDOWN")
 	c.wantEnd()
-	dial(t, n.SentinelAddr()).ask("SENTINEL GET-MASTER-ADDR-BY-NAME kevy", "LOADING")
+	dial(t, n.SentinelAddr()).wantEnd()
 }

@@ -128,6 +128,9 @@ func ordinaryClients(t *testing.T, g *group.Group, old, next, third *group.Node)
 	events := login(t, third.SentinelAddr())
 	events.ask("SUBSCRIBE +switch-master", "subscribe")
 
+	promoted := login(t, next.Addr())
+	promoted.ask("HELLO 2", "role replica")
+
 	// CLIENT PAUSE keeps a write of each client from running until the handover.
 	old.Must("CLIENT", "PAUSE", "100000", "WRITE")
 	defer old.Must("CLIENT", "UNPAUSE")
@@ -144,6 +147,7 @@ func ordinaryClients(t *testing.T, g *group.Group, old, next, third *group.Node)
 	login(t, third.SentinelAddr()).ask("SENTINEL FAILOVER kevy", "NOPERM")
 	handOver(g, old, next)
 
+	promoted.wantEnd()
 	repeats.wantEnd()
 	python.wantBytes(":1\r\n")
 	python.wantEnd()
@@ -155,7 +159,9 @@ func ordinaryClients(t *testing.T, g *group.Group, old, next, third *group.Node)
 	}
 	events.want(fmt.Sprintf("+switch-master kevy 127.0.0.1 %d 127.0.0.1 %d", old.Port, next.Port))
 	for _, n := range g.Nodes {
-		login(t, n.SentinelAddr()).ask("SENTINEL GET-MASTER-ADDR-BY-NAME kevy", "127.0.0.1 "+strconv.Itoa(next.Port))
+		for _, name := range []string{"GET-MASTER-ADDR-BY-NAME", "GET-PRIMARY-ADDR-BY-NAME"} {
+			login(t, n.SentinelAddr()).ask("SENTINEL "+name+" kevy", "127.0.0.1 "+strconv.Itoa(next.Port))
+		}
 	}
 }
 
