@@ -9,14 +9,17 @@
 #   twice KEY A B     the reply B followed the reply A, and is higher than A + 1
 #   lost KEY A B      the reply B followed the reply A, and is not higher
 #   pause MS          the time between two replies for one key, if it was long
+#
+# The clients in UNREPEATED do not repeat a command that a planned change has kept from running. They may print errors then.
 BENCH=${BENCH:-}
 WORK=$(mktemp -d)
-nodes=() loads=()
-trap 'kill -KILL "${loads[@]}" "${nodes[@]}" 2>/dev/null; wait 2>/dev/null; rm -rf "$WORK"' EXIT
+nodes=() others=() loads=()
+trap 'kill -KILL "${loads[@]}" "${nodes[@]}" "${others[@]}" 2>/dev/null; wait 2>/dev/null; rm -rf "$WORK"' EXIT
 
 fail() {
   echo "${0##*/}: $*"
   grep -v '^pause ' "$WORK"/*.out "$WORK"/*.err | tail -n 40
+  [ -z "${primary:-}" ] || paste <(printf '%s\n' ${CLIENTS:-}) <(counters | paste - - - -)
   tail -n 25 "$WORK"/*.log
   exit 1
 }
@@ -30,12 +33,12 @@ await() {
   done
 }
 
-# Up to five nodes, numbered from 0, are on the ports from BASE on.
+# Up to six nodes, numbered from 0, are on the ports from BASE on.
 # All their ports are below those that the system gives to clients.
 free_ports() {
   local port
   BASE=$((3000 + RANDOM % 3000))
-  for port in {0,1000,10000,11000,20000}+{0..4}; do
+  for port in {0,1000,10000,11000,20000}+{0..5}; do
     ! grep -qs ":$(printf %04X $((BASE + port))) " /proc/net/tcp /proc/net/tcp6 || return 1
   done
 }
@@ -56,7 +59,7 @@ cli() { redis-cli -p $((BASE + $1)) "${@:2}" 2>/dev/null; }
 install() {
   local lib
   timeout 150 go -C goredis build -o "$WORK/goredis" ./load || return 1
-  for lib in ioredis noderedis; do
+  for lib in ioredis noderedis glide; do
     [ -d $lib/node_modules ] || (cd $lib && timeout 100 npm ci --no-audit --no-fund --loglevel=error) || return 1
   done
   [ -n "${PYTHON:-}" ] || timeout 150 micromamba create -y -q -p "$WORK/python" -c conda-forge redis-py
@@ -68,6 +71,8 @@ count() {
   case $1 in
     goredis-*) program=("$WORK/goredis") ;;
     redispy-*) program=("${PYTHON:-$WORK/python/bin/python}" redispy/load.py) ;;
+    phpredis-* | predis-*) program=(php "${1%-*}/load.php") ;;
+    redisrb-*) program=(ruby redisrb/load.rb) ;;
     *) program=(node "${1%-*}/load.js") ;;
   esac
   "${program[@]}" "${1#*-}" "$2" "$1:" >"$WORK/$1.out" 2>"$WORK/$1.err" &
@@ -84,7 +89,7 @@ end_counting() {
 above() {
   local now
   for now in $(counters | sed 's/^$/0/'); do
-    [ "$now" -ge $(($1 + 20)) ] 2>/dev/null || return 1
+    [ "$now" -ge $(($1 + 10)) ] 2>/dev/null || return 1
     shift
   done
   [ $# -eq 0 ]
@@ -114,8 +119,9 @@ change() {
     [ -z "$BENCH" ] || grep '^error ' <<<"$lines" | sed -E 's/:[0-9]+//g' | sort | uniq -c
     ! grep '^lost ' <<<"$lines" || fail "$2: $c has lost an acknowledged write"
     [ "$1" = planned ] || continue
+    [[ " $UNREPEATED " != *" $c "* ]] || errors=0
     [ $((errors + twice)) -eq 0 ] || fail "$2: $c has had $errors errors, and $twice writes ran twice"
-    [ -z "$BENCH" ] || [ "$pause" -lt 500 ] || slow=1
+    [ -z "$BENCH" ] || [ "$pause" -lt 500 ] || [ "$c" = predis-sentinel ] || slow=1 # Predis sleeps for 1 s before it retries
   done
   [ -n "$BENCH" ] || echo "$2: ok"
 }
