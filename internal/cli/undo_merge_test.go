@@ -75,6 +75,13 @@ func TestUndoOffersAMerge(t *testing.T) {
 	u.undo("m\n", exitFailed, "--command FLUSHALL", "[y/m/N]", `"1" -> "8"`, "not confirmed")
 	u.undo("m\ny\n", exitOK, "--command FLUSHALL", "A merge resolves 1 of 1 conflict.", "1 collision", "Changed 2 keys")
 	u.expect("GET ids", "8", "GET other", "1")
+
+	// The offered command means the flush that was undone, also after a newer one.
+	u.send("SELECT 1", "SET n 5", "FLUSHDB", "INCR n")
+	out := u.undo("", exitOK, "--command FLUSHDB --yes", "To merge:")
+	u.send("SELECT 2", "SET m 1", "FLUSHDB")
+	followAdvice(t, out)
+	u.expect("EXISTS m", "0", "SELECT 1", "OK", "GET n", "6")
 }
 
 func TestUndoPlanExplains(t *testing.T) {

@@ -144,6 +144,15 @@ func mergeInCluster(t *testing.T, first, second *group.Node) {
 	if a, b := second.Must("GET", "n:{a}").Text(), first.Must("GET", "n:{b}").Text(); a != "1" || b != "1" {
 		t.Errorf("the merge has made the counters %s and %s", a, b)
 	}
+
+	// The command that follows an undo of the newest flush means the same flush.
+	first.Must("FLUSHALL")
+	second.Must("FLUSHALL")
+	second.Must("INCRBY", "n:{a}", "5")
+	out = mustPrint(t, "Changed 3 keys, with 1 conflict", "undo", "--addr", first.Addr(), "--command", "FLUSHALL")
+	_, offered, _ = strings.Cut(out, "To merge:\n  kevy ")
+	mustPrint(t, "Changed 1 key, with 0 conflicts", strings.Fields(offered)...)
+	expectReply(t, second, "6", "GET", "n:{a}")
 }
 
 // checkRestoredCluster starts a new cluster from the directories that the output of
