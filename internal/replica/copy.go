@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/kevydb/kevy/internal/client"
@@ -41,26 +42,22 @@ func document(c *client.Conn, limit time.Duration, to any, args ...string) error
 
 // hello introduces the replica and returns what the primary says about itself.
 func (r *Replica) hello(c *client.Conn) (*Hello, error) {
-	// Primaries that don't know the capability ignore it. If the user may not send it, the primary
-	// says later whether it is needed.
-	capa := []string{"REPLCONF", "capa", CapaDatabases, "capa", CapaAuthors, "capa", CapaMarkers, "capa", CapaCommands}
-	if r.needsOldFormat() {
-		capa = append(capa, "capa", capaOldFormat)
-	}
-	if r.o.Node != nil {
-		capa = append(capa, "capa", CapaRounds)
-	}
-	if _, err := c.Do(r.greetingTime(), capa...); err != nil {
-		if _, reply := errors.AsType[client.Error](err); !reply {
-			return nil, err
-		}
+	format, err := r.announce(c)
+	if err != nil {
+		return nil, err
 	}
 
 	// The primary checks the format and the shards too. A newer one may accept what this version
 	// cannot follow.
 	host, port := r.o.Announce()
 	h, n := new(Hello), r.o.Engine.Shards()
-	err := document(c, r.greetingTime(), h, "REPL.HELLO", strconv.Itoa(Format), strconv.Itoa(n), r.o.ID, port, host)
+	ask := func(format string) error {
+		return document(c, r.greetingTime(), h, "REPL.HELLO", format, strconv.Itoa(n), r.o.ID, port, host)
+	}
+	plain := strconv.Itoa(Format)
+	if err = ask(format); format != plain && replied(err, "ERR replication format") { // an older primary
+		err = ask(plain)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -75,6 +72,29 @@ func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 	}
 	r.knowsFormats.Store(h.DataFormat != 0)
 	return h, nil
+}
+
+// announce tells the primary the replica's capabilities, and returns the format for REPL.HELLO. If
+// the user may not send REPLCONF, the capabilities follow that format, each after a "+". A primary
+// ignores those that it does not know.
+func (r *Replica) announce(c *client.Conn) (format string, err error) {
+	names := []string{CapaDatabases, CapaAuthors, CapaMarkers, CapaCommands}
+	if r.needsOldFormat() {
+		names = append(names, capaOldFormat)
+	}
+	if r.o.Node != nil {
+		names = append(names, CapaRounds)
+	}
+	request := []string{"REPLCONF"}
+	for _, name := range names {
+		request = append(request, "capa", name)
+	}
+
+	_, err = c.Do(r.greetingTime(), request...)
+	if _, refused := errors.AsType[client.Error](err); refused {
+		return strconv.Itoa(Format) + "+" + strings.Join(names, "+"), nil
+	}
+	return strconv.Itoa(Format), err
 }
 
 // copyAll replaces the store's data by a copy of the primary's. If aside is not nil, it has a

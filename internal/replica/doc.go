@@ -17,8 +17,8 @@
 //
 //	REPLCONF capa databases
 //	  -> +OK: the replica knows other databases than 0
-//	REPL.HELLO format shards id port ip
-//	  -> bulk: JSON of Hello
+//	REPL.HELLO format[+capability...] shards id port ip
+//	  -> bulk: JSON of Hello. Capabilities are given here only if REPLCONF was refused.
 //	REPL.CHECK (generation offset)...
 //	  -> *n: the checksum of the frame before each cursor, -1 if it is not there (any more)
 //	REPL.SNAPSHOT [set | +set ...]

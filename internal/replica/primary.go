@@ -132,6 +132,10 @@ func (p *Primary) Hello(args [][]byte, remote string, knows Capabilities, closeC
 	// Frames are copied as bytes and shard by shard, so both the format and the number of shards must
 	// be equal.
 	format, shards, id, port, ip := string(args[1]), string(args[2]), string(args[3]), string(args[4]), string(args[5])
+	format, capabilities, _ := strings.Cut(format, "+")
+	for name := range strings.SplitSeq(capabilities, "+") {
+		knows.Add(name)
+	}
 	if format != strconv.Itoa(Format) {
 		return nil, nil, fmt.Errorf("ERR replication format %.20q is not known here: this kevy speaks format %d",
 			format, Format)

@@ -135,6 +135,10 @@ func TestFailoverBackToAnOldServer(t *testing.T) {
 	old, now := beforeCommands(t)
 	a, b := start(t, old, t.TempDir(), nil, "--shards", "2"), start(t, now, t.TempDir(), nil, "--shards", "2")
 	a.do("INCR n")
+
+	// Without REPLCONF, the replica's first REPL.HELLO is one that the old primary does not know.
+	a.do("ACL SETUSER copier on >secret +psync +ping")
+	b.do("CONFIG SET masteruser copier masterauth secret")
 	b.do("REPLICAOF %s", strings.Replace(a.Addr, ":", " ", 1))
 	b.copies(a)
 	b.do("REPLICAOF NO ONE")
@@ -144,6 +148,7 @@ func TestFailoverBackToAnOldServer(t *testing.T) {
 	a.copies(b)
 	b.wantFormat("has an older version")
 	a.copies(b)
+	a.do("ACL SETUSER copier +@all")
 	b.do("FAILOVER")
 	wait.For(t, "the old server to take over", func() bool { return a.info("role") == "master" })
 }
