@@ -7,6 +7,24 @@ import (
 	"github.com/kevydb/kevy"
 )
 
+// TestUndoMerge merges a counter and a queue that the program has written again.
+func TestUndoMerge(t *testing.T) {
+	s := open(t, kevy.DefaultConfig().WithDir(t.TempDir()).WithShards(2))
+	for _, line := range [][]any{{"SET", "n", 41}, {"RPUSH", "q", "a"}, {"FLUSHALL"}, {"INCR", "n"}, {"RPUSH", "q", "b"}} {
+		if _, err := s.Do(line...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	plan, err := s.Undo(t.Context(), kevy.Undo{Command: "FLUSHALL", DryRun: true, Count: 1})
+	if err != nil || plan.Mergeable != 2 || len(plan.FirstConflicts) != 1 || *plan.FirstConflicts[0].Merged != "42" {
+		t.Fatalf("%+v, %v", plan, err)
+	}
+	r, err := s.Undo(t.Context(), kevy.Undo{Command: "FLUSHALL", OnConflict: kevy.MergeConflicts})
+	if n, _, _ := s.Get("n"); err != nil || r.Keys != 2 || r.Conflicts != 0 || string(n) != "42" {
+		t.Errorf("n is %q after %+v, %v", n, r, err)
+	}
+}
+
 // TestUndo takes back a FLUSHALL, one database at a time, and then that undo.
 func TestUndo(t *testing.T) {
 	s := open(t, kevy.DefaultConfig().WithDir(t.TempDir()).WithShards(2))

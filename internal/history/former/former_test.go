@@ -329,12 +329,17 @@ func TestUndoIsTheSameWithMoves(t *testing.T) {
 				w.do("DEL " + key)
 			case x < 16:
 				w.do(fmt.Sprint("HDEL ", key, " ", rng.IntN(4)))
+			case x < 26:
+				w.do(fmt.Sprint("HINCRBY ", key, " ", rng.IntN(4), " ", n))
 			default:
 				w.do(fmt.Sprint("HSET ", key, " ", rng.IntN(4), " ", n))
 			}
 			times = append(times, w.now()-1)
 		}
-		w.undo(undo.Request{Since: new(history.AtTime(times[15])), Until: history.AtTime(times[45])})
+		req := undo.Request{Since: new(history.AtTime(times[15])), Until: history.AtTime(times[45])}
+		w.undo(req)
+		req.OnConflict = undo.Merge
+		w.undo(req)
 	}
 }
 

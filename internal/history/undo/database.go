@@ -2,7 +2,6 @@ package undo
 
 import (
 	"bytes"
-	"errors"
 	"iter"
 	"slices"
 
@@ -26,8 +25,8 @@ type database struct {
 	// no more memory than it took in the store.
 	flush *change
 	// The flushed keys up to restoredTo are back in the store, and no longer tracked.
-	restoredTo   []byte
-	someRestored bool
+	restoredTo                []byte
+	someRestored, allRestored bool
 
 	hasRecords bool // an earlier undo has left a record in a timeline
 	planning   bool // plans read the timelines, so these may only grow
@@ -51,6 +50,7 @@ func (d *database) release() {
 func (d *database) scratch(i int) *state.Keyspace {
 	if d.merged[i] == nil {
 		d.merged[i] = state.New(d.seed)
+		d.merged[i].BeginBulk() // the keys need no order
 	}
 	return d.merged[i]
 }
@@ -60,7 +60,8 @@ func (d *database) tracks(key []byte) bool { return d.timelines.has(key) || d.is
 
 // isFlushed reports whether a key without a timeline waits for the undo of the flush.
 func (d *database) isFlushed(key []byte) bool {
-	return d.flush != nil && (!d.someRestored || bytes.Compare(key, d.restoredTo) > 0) && lookup(d.former, key).exists
+	restored := d.allRestored || d.someRestored && bytes.Compare(key, d.restoredTo) <= 0
+	return d.flush != nil && !restored && lookup(d.former, key).exists
 }
 
 // openTimeline gives a flushed key a timeline, unless it has one. It reports whether the key is
@@ -228,10 +229,15 @@ func (d *database) markRestored(key []byte) error {
 	return nil
 }
 
-// forget ends the tracking of a key, and frees its copies.
+// forget ends the tracking of a key that is done.
 func (d *database) forget(key []byte) error {
-	del := deletion(key)
-	return errors.Join(d.timelines.remove(key), fold(d.former, del), fold(d.present, del))
+	// Until the deleted keys are restored, a former key without a timeline counts as one of them.
+	if !d.allRestored {
+		if err := fold(d.former, deletion(key)); err != nil {
+			return err
+		}
+	}
+	return d.timelines.remove(key)
 }
 
 func fold(ks *state.Keyspace, e *effect.Effect) error {

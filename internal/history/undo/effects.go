@@ -79,8 +79,7 @@ func (v *verdict) record() record {
 
 // progress returns the matching changes that have claims, oldest first.
 func (v *verdict) progress() []progress {
-	var all []progress
-	at := map[log.Cursor]int{}
+	all, at := make([]progress, 0, 1), map[log.Cursor]int{}
 	of := func(index int) *progress {
 		c := &v.changes[index]
 		i, known := at[c.id]

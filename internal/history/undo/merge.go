@@ -19,6 +19,7 @@ func (t *trial) runValue(c *change) (err error) {
 			return
 		}
 		f := t.fateOn(id)
+		// A later deletion has to find the part, also if the merged key lacks it.
 		if f != skipped && (t.swept || f == claimed) {
 			t.written = append(t.written, id)
 		}
@@ -56,7 +57,7 @@ func (t *trial) repeat(c *change, id partID, text []byte) error {
 		// The change would have failed. The trial goes on from what the change has really found.
 		t.obstruct(CauseType)
 		k = keyState{}
-		if err := t.remove(partID{typ: state.TypeList}); err != nil {
+		if err := t.clear(); err != nil {
 			return err
 		}
 	}
@@ -238,14 +239,20 @@ func (t *trial) remove(id partID) error {
 	case id == ttlPart:
 		return t.setTTL(state.NoDeadline)
 	case !hasNames(id.typ):
-		if t.list != nil {
-			t.list.clearMerged()
-		}
-		return t.fold(effect.Del)
+		return t.clear()
 	case lookup(t.merged, t.key).typ() != id.typ:
 		return nil
 	}
 	return t.fold(removalOf(id.typ), []byte(id.name))
+}
+
+// clear deletes the merged key, while the logged one goes on.
+func (t *trial) clear() error {
+	if t.hasList() {
+		t.openList().clearMerged()
+	}
+	t.valueDiverged = true
+	return t.fold(effect.Del)
 }
 
 // setTTL sets or removes the TTL of the merged key, if the key exists.

@@ -97,11 +97,19 @@ func (k *keyPlan) release() (err error) {
 	return err
 }
 
-// plansOf returns a plan for each of some keys of a database.
-func plansOf(p *replay, d *database, keys [][]byte) []*keyPlan {
+// planMemory is the memory for the plans of one group. An undo may have millions of keys.
+type planMemory struct {
+	plans   [groupKeys]keyPlan
+	changes [groupKeys][2]change // most keys have the matching change, and one of somebody else
+}
+
+// plansOf returns a plan for each of some keys of a database. The plans are valid until the next
+// call. REQUIRES: len(keys) <= groupKeys.
+func (m *planMemory) plansOf(p *replay, d *database, keys [][]byte) []*keyPlan {
 	plans := make([]*keyPlan, len(keys))
 	for i, key := range keys {
-		plans[i] = &keyPlan{keyRef: keyRef{p, d, key}}
+		m.plans[i] = keyPlan{keyRef: keyRef{p, d, key}, changes: m.changes[i][:0]}
+		plans[i] = &m.plans[i]
 	}
 	return plans
 }

@@ -43,7 +43,7 @@ const (
 
 // pieces returns the record as attachments of frames.
 func (r *record) pieces() (pieces [][]byte) {
-	b := packNumbers(packFlags(packNumbers(nil, r.bundle), r.forced), uint64(r.oldestMS))
+	b := packNumbers(packFlags(packNumbers(make([]byte, 0, 64), r.bundle), r.forced), uint64(r.oldestMS))
 	for _, t := range r.taken {
 		b = packNumbers(b, t.id.Generation, t.id.Offset, uint64(len(t.parts)))
 		for _, p := range t.parts {

@@ -27,6 +27,7 @@ type replay struct {
 
 	reader *reader
 	next   uint64 // the number of the reader's next frame
+	own    int    // the next so many frames are the undo's own, on keys that are done
 	more   bool   // the frame that is being replayed or a later one matches
 	effect effect.Effect
 }
@@ -143,6 +144,10 @@ func (p *replay) catchUp(step func() error) error {
 
 // frame replays one frame.
 func (p *replay) frame(f *log.Frame) error {
+	if p.own > 0 {
+		p.own--
+		return nil
+	}
 	var matches bool
 	matches, p.more = p.matching.from(p.next)
 	if f.Op.Keys() == effect.Keyless || f.Single && !p.follows(int(f.DB), f.Key) {

@@ -169,8 +169,7 @@ func (v *verdict) isOverwritten(tr *trace) bool {
 
 // addConflicts reports what has happened to a key beside the changes of the undo.
 func (r *report) addConflicts(b *batch, k *keyPlan) {
-	if !k.all.shared && len(b.transactions) == 0 && len(k.verdict(r.OnConflict).conflicts) == 0 &&
-		!k.verdict(r.OnConflict).wholeKey {
+	if v := k.verdict(r.OnConflict); !v.shared && !v.wholeKey && len(v.conflicts)+len(b.transactions) == 0 {
 		return // nobody else has touched the key
 	}
 	kept, unmerged := b.conflictsOf(k, Keep), b.conflictsOf(k, Merge)
@@ -186,6 +185,10 @@ func (r *report) addConflicts(b *batch, k *keyPlan) {
 	}
 	r.Resolved += int64(max(len(kept)-len(left), 0))
 	r.addCollisions(k)
+
+	if len(left) == 0 {
+		return
+	}
 
 	// A conflict that a merge leaves too is described with the cause that the merge has.
 	obstacles := map[*trace]conflict{}

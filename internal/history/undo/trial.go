@@ -71,8 +71,13 @@ const fewTraces = 8
 // newTrial begins a trial with a copy of a key in the keyspace merged.
 func newTrial(key []byte, former keyState, merged *state.Keyspace, held map[int]partSet) (*trial, error) {
 	t := &trial{key: key, merged: merged, held: held}
-	if err := t.fold(effect.Del); err != nil || !former.exists {
-		return t, err
+	if lookup(merged, key).exists { // from an earlier trial
+		if err := t.fold(effect.Del); err != nil {
+			return nil, err
+		}
+	}
+	if !former.exists {
+		return t, nil
 	}
 	return t, copyKey(former, merged)
 }
@@ -180,11 +185,14 @@ func (t *trial) runDeletion(c *change, whole fate, uniform bool) error {
 		return nil // an undo has needed a frame for its record
 	case whole == repeated && uniform:
 		return t.repeatDeletion(c)
+	case whole == skipped:
+		t.leaveOut(c)
+		return nil
 	}
 
 	// A deletion that follows a matching one finds only the parts that were written in between.
 	parts := t.written
-	if whole != skipped && !t.swept {
+	if !t.swept {
 		lookup(t.merged, t.key).eachPart(func(id partID) { parts = append(parts, id) })
 	}
 	if whole == claimed && uniform {
@@ -193,10 +201,8 @@ func (t *trial) runDeletion(c *change, whole fate, uniform bool) error {
 	if c.ttlBefore != state.NoDeadline || lookup(t.merged, t.key).ttl() != state.NoDeadline {
 		parts = append(parts, ttlPart)
 	}
-	if whole != skipped {
-		if err := t.deleteParts(c, parts); err != nil {
-			return err
-		}
+	if err := t.deleteParts(c, parts); err != nil {
+		return err
 	}
 	t.leaveOut(c)
 	return nil
@@ -295,9 +301,7 @@ func (t *trial) expireAt(ms int64) error {
 	if ttl := t.claimedTrace(ttlPart); ttl != nil {
 		t.claimAll(ttl.claims[0])
 	}
-	t.openList().clearMerged()
-	t.valueDiverged = true
-	return t.fold(effect.Del)
+	return t.clear()
 }
 
 // claimAll lets the change with an index claim all parts of the merged key that have no claim yet.

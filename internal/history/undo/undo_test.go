@@ -222,7 +222,7 @@ func TestEarlierFlush(t *testing.T) {
 func BenchmarkFlushAll(b *testing.B) {
 	b.Chdir(b.TempDir())
 	s := openStore(b, vfs.OS())
-	s.fillStrings(b.N, "v")
+	s.fillStrings(b.N, strings.Repeat("v", 64))
 	s.do("FLUSHALL")
 	b.ReportAllocs()
 	b.ResetTimer()
@@ -236,9 +236,9 @@ func BenchmarkFlushAll(b *testing.B) {
 func BenchmarkOverwritten(b *testing.B) {
 	b.Chdir(b.TempDir())
 	s := openStore(b, vfs.OS())
-	s.fillStrings(b.N, "v")
+	s.fillStrings(b.N, strings.Repeat("v", 64))
 	_, tails := s.Tails()
-	s.fillStrings(b.N, "w")
+	s.fillStrings(b.N, strings.Repeat("w", 64))
 	b.ResetTimer()
 	r, err := s.undo(history.At(tails...), "MSET", func(group int) error {
 		if group == 1 {
@@ -256,13 +256,11 @@ func BenchmarkOverwritten(b *testing.B) {
 
 // BenchmarkMerge measures the merge of a FLUSHALL after which a third of the keys is written again.
 func BenchmarkMerge(b *testing.B) {
-	for name, again := range map[string]string{"set": "SET key:%012d 1", "incr": "INCR key:%012d"} {
-		b.Run(name, func(b *testing.B) {
+	for again, value := range map[string]string{"SET key:%012d 1": strings.Repeat("v", 64), "INCR key:%012d": "1000000"} {
+		b.Run(strings.Fields(again)[0], func(b *testing.B) {
 			b.Chdir(b.TempDir())
 			s := openStore(b, vfs.OS())
-			for i := range b.N {
-				s.do(fmt.Sprintf("SET key:%012d 1000000", i))
-			}
+			s.fillStrings(b.N, value)
 			s.do("FLUSHALL")
 			for i := 0; i < b.N; i += 3 {
 				s.do(fmt.Sprintf(again, i))
@@ -296,9 +294,8 @@ func BenchmarkRefilled(b *testing.B) {
 	}
 }
 
-// fillStrings sets n keys to 64 times a letter.
-func (s *store) fillStrings(n int, letter string) {
-	value := strings.Repeat(letter, 64)
+// fillStrings sets n keys to a value.
+func (s *store) fillStrings(n int, value string) {
 	for i := 0; i < n; i += 100 {
 		line := []byte("MSET")
 		for k := i; k < min(i+100, n); k++ {

@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
 )
 
 // write takes the matching changes back. In a dry run it only fills in the result.
@@ -54,10 +55,12 @@ type writer struct {
 	adds            bool       // the undo makes the keys grow
 	author, evictor log.Author // of the undo's frames, and of evictions that make room for them
 
-	batch   engine.Batch
-	counted map[keyName]bool // keys that one group has changed, and a later one may change again
-	number  [20]byte         // memory for a TTL as text
-	hashes  []uint64         // memory for prefetch
+	batch    engine.Batch
+	memory   planMemory
+	counted  map[keyName]bool // keys that one group has changed, and a later one may change again
+	number   [20]byte         // memory for a TTL as text
+	hashes   []uint64         // of the keys for prefetch
+	restored []state.Entry    // the deleted keys that the open group brings back
 }
 
 // groupKeys is the most keys that one group looks at, unless transactions tie more together.
@@ -71,7 +74,7 @@ func (w *writer) takeBackShard(p *replay) error {
 			return err
 		}
 		for keys := range d.timelines.keys() {
-			if err := w.takeBackKeys(p, plansOf(p, d, keys)); err != nil {
+			if err := w.takeBackKeys(p, w.memory.plansOf(p, d, keys)); err != nil {
 				return err
 			}
 		}
@@ -79,7 +82,7 @@ func (w *writer) takeBackShard(p *replay) error {
 	return nil
 }
 
-// takeBackKeys takes back keys of one shard that no transaction ties together.
+// takeBackKeys takes back keys of one database of a shard that no transaction ties together.
 func (w *writer) takeBackKeys(p *replay, plans []*keyPlan) error {
 	policy, alone := w.req.OnConflict, w.newBatch()
 	judge := func(k *keyPlan) {
@@ -87,13 +90,20 @@ func (w *writer) takeBackKeys(p *replay, plans []*keyPlan) error {
 			k.final = k.verdict(policy)
 		}
 	}
+	d := plans[0].d
+	w.hashes = w.hashes[:0]
+	for _, k := range plans {
+		w.hashes = append(w.hashes, d.former.Hash(k.key))
+	}
+	w.prefetch(d.timelines.short, d.former, d.present)
 	prepare := func() error { return w.update(plans, judge) }
 
 	// Large values fill a group before it has all keys.
 	for len(plans) > 0 {
 		done := 0
-		err := w.group(log.OneShard(p.shard), []*replay{p}, prepare, func(now int64) error {
-			for done = 0; done < len(plans) && (done == 0 || !w.batch.Full()); done++ {
+		err := w.groupIn(p, prepare, func(now int64) error {
+			w.prefetchLive(p, d)
+			for ; done < len(plans) && (done == 0 || !w.batch.Full()); done++ {
 				k := plans[done]
 				if err := w.updateLocked(k, now); err != nil {
 					return err
@@ -224,7 +234,7 @@ func (w *writer) finish(b *batch, plans []*keyPlan) error {
 		if k.final != nil {
 			k.final.found = lookup(k.d.present, k.key) // folds on other keys may have moved the entry
 		}
-		if k.final != nil && k.final.changesKey() && !w.counted[k.name()] {
+		if k.final != nil && k.final.changesKey() && (len(w.counted) == 0 || !w.counted[k.name()]) {
 			w.report.addChanges(k)
 			if !last {
 				w.counted[k.name()] = true
@@ -279,6 +289,30 @@ func (w *writer) group(shards log.ShardSet, replays []*replay, prepare func() er
 		return err
 	}
 	return w.settle()
+}
+
+// groupIn is group for keys of one replay that are done afterwards. So the replay skips the frames.
+func (w *writer) groupIn(p *replay, prepare func() error, plan func(now int64) error) error {
+	err := w.group(log.OneShard(p.shard), []*replay{p}, prepare, plan)
+	p.own = w.batch.Len()
+	return err
+}
+
+// prefetch prefetches the places of the keys with w.hashes in some keyspaces. All have one seed.
+func (w *writer) prefetch(keyspaces ...*state.Keyspace) {
+	for _, ks := range keyspaces {
+		if ks.Len() > 0 {
+			ks.PrefetchIndexes(w.hashes)
+			ks.PrefetchRecords(w.hashes)
+		}
+	}
+}
+
+// prefetchLive is prefetch for a database of the store. REQUIRES: within group.
+func (w *writer) prefetchLive(p *replay, d *database) {
+	if !w.req.DryRun {
+		w.prefetch(w.batch.Keyspace(p.shard, d.number))
+	}
 }
 
 // admit waits until the host allows a group. Then it replays most frames, so that few are left when

@@ -19,47 +19,51 @@ func (w *writer) restoreDeleted(p *replay, d *database) error {
 		small = small[:0]
 		for _, entry := range entries {
 			former := keyState{d.former, entry, true}
-			switch {
-			case !d.onlyDeleted(entry.Key()):
-				// A trial decides about it.
-			case w.req.DryRun || !former.isLarge():
+			if w.req.DryRun || !former.isLarge() {
 				small = append(small, entry)
-			default:
-				// The keys are written in their order.
-				if err := w.restoreSmall(p, d, small); err != nil {
-					return err
-				}
-				small = small[:0]
-				if err := w.restoreLarge(p, d, former); errors.Is(err, errLeft) {
-					small = append(small, entry)
-				} else if err != nil {
-					return err
-				}
+				continue
+			}
+
+			// The keys are written in their order.
+			if err := w.restoreSmall(p, d, small); err != nil {
+				return err
+			}
+			small = small[:0]
+			if err := w.restoreLarge(p, d, former); errors.Is(err, errLeft) {
+				small = append(small, entry)
+			} else if err != nil {
+				return err
 			}
 		}
 		if err := w.restoreSmall(p, d, small); err != nil {
 			return err
 		}
 	}
-	d.flush = nil
+	d.allRestored = true
 	return nil
 }
 
 // restoreSmall brings back deleted keys in small groups.
 func (w *writer) restoreSmall(p *replay, d *database, entries []state.Entry) error {
-	for len(entries) > 0 {
-		var restored []state.Entry
+	// Keys that need a trial are no reason to lock the shard.
+	for slices.ContainsFunc(entries, func(e state.Entry) bool { return d.onlyDeleted(e.Key()) }) {
 		done := 0
-		err := w.group(log.OneShard(p.shard), []*replay{p}, nil, func(now int64) error {
-			w.prefetch(p, d, entries)
-			restored = slices.Grow(restored, len(entries))
+		w.restored = w.restored[:0]
+		err := w.groupIn(p, nil, func(now int64) error {
+			w.hashes = w.hashes[:0]
+			for _, entry := range entries {
+				w.hashes = append(w.hashes, d.former.Hash(entry.Key()))
+			}
+			w.prefetch(d.timelines.short)
+			w.prefetchLive(p, d)
+
 			for ; done < len(entries) && !w.batch.Full(); done++ {
 				written, err := w.restoreKey(d, keyState{d.former, entries[done], true}, now)
 				if err != nil {
 					return err
 				}
 				if written {
-					restored = append(restored, entries[done])
+					w.restored = append(w.restored, entries[done])
 				}
 			}
 			return nil
@@ -67,27 +71,12 @@ func (w *writer) restoreSmall(p *replay, d *database, entries []state.Entry) err
 		if err != nil {
 			return err
 		}
-		for _, entry := range restored {
+		for _, entry := range w.restored {
 			w.report.addRestored(d.number, keyState{d.former, entry, true})
 		}
-		w.advance(int64(done))
 		entries = entries[done:]
 	}
 	return nil
-}
-
-// prefetch prefetches the places of some keys in the store.
-func (w *writer) prefetch(p *replay, d *database, entries []state.Entry) {
-	if w.req.DryRun {
-		return
-	}
-	ks := w.batch.Keyspace(p.shard, d.number)
-	w.hashes = w.hashes[:0]
-	for _, entry := range entries {
-		w.hashes = append(w.hashes, ks.Hash(entry.Key()))
-	}
-	ks.PrefetchIndexes(w.hashes)
-	ks.PrefetchRecords(w.hashes)
 }
 
 // restoreKey adds a deleted key to the group, unless the key has expired or needs a trial.
@@ -97,6 +86,7 @@ func (w *writer) restoreKey(d *database, former keyState, now int64) (written bo
 		_, err := d.openTimeline(key)
 		return false, err
 	}
+	w.advance(1)
 	if err := d.markRestored(key); err != nil || passed(former.ttl(), now) {
 		return false, err
 	}
