@@ -97,11 +97,13 @@ func TestUndoMergesLists(t *testing.T) {
 	runStories(t, testOptions{}, map[string]story{
 		"flushed queue": `RPUSH q a b c; bad FLUSHALL; LPUSH q l; RPUSH q r;
 			undo = keys :0 conflicts :1, mergeable :1, merged list of length 5 cause created-again;
-			undo MERGE = keys :1 conflicts :0, resolved :1; LRANGE q 0 -1 = *[l a b c r]; undo MERGE = keys :0 conflicts :0`,
+			undo MERGE = keys :1 conflicts :0, resolved :1; LRANGE q 0 -1 = *[l a b c r];
+			undo MERGE = keys :0 conflicts :0`,
 		"drained meanwhile": `RPUSH q a b; bad DEL q; LPUSH q a; RPOP q; LPUSH q x y; LTRIM q 5 6; LPUSH q z;
 			undo MERGE = conflicts :0; LRANGE q 0 -1 = *[z a b]`,
 		"equal values": `RPUSH q x; bad RPUSH q x x; LPOP q; RPUSH q x; LREM q -2 x; undo MERGE; EXISTS q = :0`,
-		"removed in the middle": `RPUSH q a b c d; bad LREM q 0 b; bad RPOP q; bad LSET q 0 A; bad LINSERT q AFTER c e;
+		"removed in the middle": `RPUSH q a b c d; bad LREM q 0 b; bad RPOP q; bad LSET q 0 A;
+			bad LINSERT q AFTER c e;
 			RPUSH q r; undo MERGE; LRANGE q 0 -1 = *[a b c d r]`,
 		"own job moved": `RPUSH wait a; bad FLUSHALL; LPUSH wait n; RPOPLPUSH wait active; undo MERGE = conflicts :0;
 			LRANGE wait 0 -1 = *[a]; LRANGE active 0 -1 = *[n]`,
@@ -124,13 +126,16 @@ func TestUndoMergesParts(t *testing.T) {
 		"by chance": `SET n 0; bad INCRBY n 5; DECRBY n 5; undo = keys :0 conflicts :0; undo MERGE; GET n = -5`,
 		"overflow": `HSET h n 9223372036854775807 m 1; bad HSET h n 0 m 0; HINCRBY h n 1; HINCRBY h m 1;
 			undo MERGE = keys :1 conflicts :1, cause overflow; HMGET h n m = *[1 2]`,
-		"no number":    `SET n x; bad DEL n; INCR n; undo MERGE = keys :0 conflicts :1; GET n = 1`,
-		"append":       `SET s ab; bad SET s x; APPEND s c; SETRANGE s 0 A; undo MERGE; GET s = Abc`,
-		"bits":         `SETBIT b 1 1; PFADD p a b; bad FLUSHALL; SETBIT b 9 1; PFADD p c; undo MERGE; BITCOUNT b = :2; PFCOUNT p = :3`,
-		"deleted":      `HSET h a 1; bad HDEL h a; HSET h b 1; DEL h; undo MERGE = keys :0 conflicts :0, overwritten :1`,
+		"no number": `SET n x; bad DEL n; INCR n; undo MERGE = keys :0 conflicts :1; GET n = 1`,
+		"append":    `SET s ab; bad SET s x; APPEND s c; SETRANGE s 0 A; undo MERGE; GET s = Abc`,
+		"bits": `SETBIT b 1 1; PFADD p a b; bad FLUSHALL; SETBIT b 9 1; PFADD p c; undo MERGE;
+			BITCOUNT b = :2; PFCOUNT p = :3`,
+		"deleted": `HSET h a 1; bad HDEL h a; HSET h b 1; DEL h;
+			undo MERGE = keys :0 conflicts :0, overwritten :1`,
 		"another type": `HSET k a 1; bad DEL k; SET k v; undo MERGE = keys :0 conflicts :1, mergeable :0, cause type`,
-		"stored over":  `SADD s a; SADD t b; bad DEL s; SUNIONSTORE s t; undo MERGE = keys :0 conflicts :1, cause command`,
-		"renamed":      `HSET h a 1; bad HSET h a 2; RENAME h g; undo MERGE = keys :0 conflicts :1, cause moved`,
+		"stored over": `SADD s a; SADD t b; bad DEL s; SUNIONSTORE s t;
+			undo MERGE = keys :0 conflicts :1, cause command`,
+		"renamed": `HSET h a 1; bad HSET h a 2; RENAME h g; undo MERGE = keys :0 conflicts :1, cause moved`,
 		"created twice": `HSET job:1 data old; bad FLUSHALL; HSET job:1 data new;
 			undo MERGE = collisions :1, cause created-twice; HGET job:1 data = new`,
 		"overwrite": `SET s old; HSET h a 1; SET k old; bad SET s bad; bad DEL h k; SET s new; HSET h b 2; RPUSH k x;
@@ -139,15 +144,23 @@ func TestUndoMergesParts(t *testing.T) {
 	})
 }
 
+// TestUndoDoesNotMergeEvicted: a key that was evicted after the accident stays away.
+func TestUndoDoesNotMergeEvicted(t *testing.T) {
+	story(`SET k old; bad SET k bad; CONFIG SET maxmemory-policy allkeys-lru maxmemory 1; await EXISTS k = :0;
+		CONFIG SET maxmemory 0; undo MERGE = keys :0 conflicts :1, cause evicted`).run(t, testOptions{})
+}
+
 // TestUndoMergesTTLs: an increment leaves the former TTL alone, and a new TTL replaces it.
 func TestUndoMergesTTLs(t *testing.T) {
 	runStories(t, testOptions{}, map[string]story{
 		"increment": `SET n 5 PXAT T; bad DEL n; INCR n; undo MERGE; GET n = 6; PEXPIRETIME n = :9000000000000`,
 		"set":       `SET k a PXAT T; bad DEL k; SET k b; undo MERGE = keys :0; TTL k = :-1`,
-		"replaced":  `HSET h a 1; EXPIRE h 100; bad DEL h; HSET h b 1; PEXPIREAT h T; undo MERGE; HLEN h = :2; PEXPIRETIME h = :9000000000000`,
+		"replaced": `HSET h a 1; EXPIRE h 100; bad DEL h; HSET h b 1; PEXPIREAT h T; undo MERGE; HLEN h = :2;
+			PEXPIRETIME h = :9000000000000`,
 		"field": `HSET h n 1; HPEXPIREAT h T FIELDS 1 n; bad DEL h; HINCRBY h n 1; undo MERGE; HGET h n = 2;
 			HPEXPIRETIME h FIELDS 1 n = *[:9000000000000]`,
-		"passed": `MULTI; SET early 5 PX 300; SET late 5 PX 300; SET clock 1 PX 301; EXEC; bad DEL early late; INCR early;
+		"passed": `MULTI; SET early 5 PX 300; SET late 5 PX 300; SET clock 1 PX 301; EXEC; bad DEL early late;
+			INCR early;
 			await EXISTS clock = :0; INCR late; undo MERGE = conflicts :0; MGET early late = *[nil 1]`,
 		"counted": `MULTI; SET k v PX 300; PERSIST k; SET clock 1 PX 301; EXEC; await EXISTS clock = :0;
 			undo COMMAND PERSIST = keys :1, expired :1, cut-transactions :1; EXISTS k = :0`,
@@ -161,9 +174,11 @@ func TestUndoMergesStreams(t *testing.T) {
 			XRANGE s - + = *[*[1-1 *[f a]] *[2-1 *[f b]] *[4-1 *[f d]]]`,
 		"added": `XADD s 1-1 f a; bad XADD s 2-1 f b; bad XTRIM s MAXLEN 1; XADD s 3-1 f c; undo MERGE;
 			XRANGE s - + = *[*[1-1 *[f a]] *[3-1 *[f c]]]`,
-		"group has passed": `XADD s 1-1 f a; XADD s 2-1 f b; XGROUP CREATE s g 0; bad XDEL s 1-1; XREADGROUP GROUP g c STREAMS s >;
+		"group has passed": `XADD s 1-1 f a; XADD s 2-1 f b; XGROUP CREATE s g 0; bad XDEL s 1-1;
+			XREADGROUP GROUP g c STREAMS s >;
 			undo MERGE = keys :0 conflicts :1, cause consumer-group`,
-		"group is behind": `XADD s 1-1 f a; XADD s 2-1 f b; XGROUP CREATE s g 0; bad XDEL s 2-1; XREADGROUP GROUP g c STREAMS s >;
+		"group is behind": `XADD s 1-1 f a; XADD s 2-1 f b; XGROUP CREATE s g 0; bad XDEL s 2-1;
+			XREADGROUP GROUP g c STREAMS s >;
 			undo MERGE = keys :1 conflicts :0; XREADGROUP GROUP g c STREAMS s > = *[*[s *[*[2-1 *[f b]]]]]`,
 		"same ID": `XADD s 1-1 f a; bad DEL s; XADD s 1-1 f b; undo MERGE = keys :0 conflicts :1`,
 	})
@@ -176,9 +191,12 @@ func TestUndoTransactions(t *testing.T) {
 		"LMOVE": `RPUSH todo job; bad LMOVE todo doing LEFT LEFT; RPUSH todo next;
 			undo = keys :0 conflicts :2, mergeable :2, kept-transactions :1, cause transaction, changed the key "todo";
 			undo MERGE = keys :2 conflicts :0; LRANGE todo 0 -1 = *[job next]; EXISTS doing = :0`,
-		"LMOVE, job done": `RPUSH todo job; bad LMOVE todo doing LEFT LEFT; LREM doing 1 job; undo MERGE = keys :0; EXISTS todo = :0`,
-		"SMOVE":           `SADD s m; bad SMOVE s t m; SREM t m; SADD t m; undo = keys :0; undo MERGE = keys :0; EXISTS s = :0`,
-		"RENAME": `HSET user name Ada; bad RENAME user old; HSET user seen 1; undo = keys :0 conflicts :2; HGET old name = Ada;
+		"LMOVE, job done": `RPUSH todo job; bad LMOVE todo doing LEFT LEFT; LREM doing 1 job; undo MERGE = keys :0;
+			EXISTS todo = :0`,
+		"SMOVE": `SADD s m; bad SMOVE s t m; SREM t m; SADD t m; undo = keys :0; undo MERGE = keys :0;
+			EXISTS s = :0`,
+		"RENAME": `HSET user name Ada; bad RENAME user old; HSET user seen 1; undo = keys :0 conflicts :2;
+			HGET old name = Ada;
 			undo MERGE = keys :2; HMGET user name seen = *[Ada 1]; EXISTS old = :0`,
 		"MOVE":     `SET k v; bad MOVE k 1; SET k new; undo = keys :0 conflicts :2; SELECT 1; GET k = v`,
 		"transfer": transfer + `INCR b; undo = keys :0 conflicts :2; undo MERGE; MGET a b = *[100 101]`,
@@ -191,11 +209,15 @@ func TestUndoTransactions(t *testing.T) {
 			MGET a b c d = *[50 1 2 100]; undo = keys :0; undo MERGE; MGET a b c d = *[100 100 101 100]`,
 		"undo of the undo": transfer +
 			`undo = keys :2; INCR a; undo ID 1 = keys :0 conflicts :2; undo MERGE ID 1; MGET a b = *[51 150]`,
-		"one key":      `HSET h a 9 b 0; bad MULTI; bad HINCRBY h a -5; bad HINCRBY h b 5; bad EXEC; HINCRBY h b 1; undo = keys :0`,
-		"one command":  `HSET h a 1 b 1; bad HSET h a 2 b 2; HSET h b 3; undo = keys :1 conflicts :1`,
-		"only deletes": `MSET a 1 b 1; bad MULTI; bad DEL a; bad DEL b; bad EXEC; SET b 2; undo = keys :1 conflicts :1`,
-		"cut":          transfer + `INCR b; undo KEY a = keys :1 conflicts :0, cut-transactions :1; undo MERGE; MGET a b = *[100 101]`,
-		"with a flush": `MSET a 1 b 1; bad MULTI; bad FLUSHALL; bad SET c 1; bad EXEC; INCR c; undo = keys :0 conflicts :3;
+		"one key": `HSET h a 9 b 0; bad MULTI; bad HINCRBY h a -5; bad HINCRBY h b 5; bad EXEC; HINCRBY h b 1;
+			undo = keys :0`,
+		"one command": `HSET h a 1 b 1; bad HSET h a 2 b 2; HSET h b 3; undo = keys :1 conflicts :1`,
+		"only deletes": `MSET a 1 b 1; bad MULTI; bad DEL a; bad DEL b; bad EXEC; SET b 2;
+			undo = keys :1 conflicts :1`,
+		"cut": transfer + `INCR b; undo KEY a = keys :1 conflicts :0, cut-transactions :1; undo MERGE;
+			MGET a b = *[100 101]`,
+		"with a flush": `MSET a 1 b 1; bad MULTI; bad FLUSHALL; bad SET c 1; bad EXEC; INCR c;
+			undo = keys :0 conflicts :3;
 			undo MERGE; MGET a b c = *[1 1 1]`,
 	})
 }
@@ -217,20 +239,24 @@ func TestUndosCompose(t *testing.T) {
 	const early = `SET price 0; p1 SET price 1; p2 SET price 2; `
 	runStories(t, testOptions{}, map[string]story{
 		"newest first": early + `undo CLIENT p2; undo CLIENT p1 = keys :1 conflicts :0; GET price = 0`,
-		"oldest first": early + `undo CLIENT p1 = conflicts :1; undo CLIENT p2; GET price = 1; undo CLIENT p1; GET price = 0`,
+		"oldest first": early + `undo CLIENT p1 = conflicts :1; undo CLIENT p2; GET price = 1; undo CLIENT p1;
+			GET price = 0`,
 		"merged first": early + `undo MERGE CLIENT p1 = keys :0, overwritten :1; undo CLIENT p2; GET price = 0`,
 		"put back":     early + `undo MERGE CLIENT p1; undo ID 1 = keys :0; undo CLIENT p2; GET price = 1`,
-		"crosswise":    early + `undo CLIENT p2; undo CLIENT p1; undo ID 1; GET price = 2; undo CLIENT p2; GET price = 0`,
+		"crosswise": early + `undo CLIENT p2; undo CLIENT p1; undo ID 1; GET price = 2; undo CLIENT p2;
+			GET price = 0`,
 		"both names":   early + `undo CLIENT p1 CLIENT p2 = keys :1 conflicts :0, unknown-names *[]; GET price = 0`,
 		"glob":         early + `undo CLIENT p? USER nobody USER def* = keys :1; GET price = 0`,
 		"unknown name": prices + `undo CLIENT p3 = keys :0, unknown-names *[p3] writers *[*[user default client p2 changes :1]]`,
 		"before the span": `SET n 0; p1 INCRBY n 100; p1 SET k 1; mark; p2 INCRBY n 10; p2 SET k 2; INCR n;
 			undo MERGE CLIENT p1 SINCE -1h; undo MERGE CLIENT p2 = keys :2 conflicts :0; MGET n k = *[1 nil]`,
-		"merge after keep": `HSET h a 1 b 1; bad HSET h a 5 b 5; HINCRBY h b 1; undo = keys :1 conflicts :1; HINCRBY h a 1;
+		"merge after keep": `HSET h a 1 b 1; bad HSET h a 5 b 5; HINCRBY h b 1; undo = keys :1 conflicts :1;
+			HINCRBY h a 1;
 			undo MERGE = keys :1 conflicts :0; HMGET h a b = *[2 2]; undo MERGE = keys :0`,
 		"queue": `RPUSH q a b c; p1 RPUSH q x; p2 LPOP q; RPUSH q d; undo MERGE CLIENT p2; LPOP q = a; RPOP q;
 			undo MERGE CLIENT p1; LRANGE q 0 -1 = *[b c]`,
-		"undo of a merge": `RPUSH q a; bad DEL q; RPUSH q b c; undo MERGE; RPOP q; undo MERGE ID 1; LRANGE q 0 -1 = *[b];
+		"undo of a merge": `RPUSH q a; bad DEL q; RPUSH q b c; undo MERGE; RPOP q; undo MERGE ID 1;
+			LRANGE q 0 -1 = *[b];
 			undo MERGE; LRANGE q 0 -1 = *[a b]`,
 	})
 }
@@ -255,7 +281,8 @@ func TestUndoReport(t *testing.T) {
 // TestUndoInOldFormat: a frame without a command is not merged, and transactions are still whole.
 func TestUndoInOldFormat(t *testing.T) {
 	runStories(t, testOptions{set: map[string]string{"data-format": "4"}}, map[string]story{
-		"counter":  `SET n 5; SET k v; bad FLUSHALL; INCR n; undo MERGE = keys :1 conflicts :1, cause unnamed; undo MERGE = keys :0`,
+		"counter": `SET n 5; SET k v; bad FLUSHALL; INCR n; undo MERGE = keys :1 conflicts :1, cause unnamed;
+			undo MERGE = keys :0`,
 		"transfer": `MSET a 1 b 1; bad MSET a 0 b 2; INCR b; undo = keys :0 conflicts :2`,
 	})
 }

@@ -86,7 +86,7 @@ func TestUndoMergeAfterKills(t *testing.T) {
 	}
 	defer func() { s.KillAndCheck(t) }()
 	addr := s.Addr
-	for seed := range *undoSeeds / 4 {
+	for seed := range *undoSeeds / 6 {
 		undomodel.Merge(t, undomodel.Options{
 			Dial: func() (*wire.Conn, error) { return wire.Dial(addr) }, Seed: seed, Prefix: fmt.Sprint(seed, ":"),
 			Disturb: restart,

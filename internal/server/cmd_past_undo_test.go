@@ -42,7 +42,7 @@ func TestUndoFlushAll(t *testing.T) {
 
 	id := c.undo(2107, 2, "COMMAND", "FLUSHALL")
 	c.undo(0, 2, "COMMAND", "FLUSHALL")
-	c.has("PAST.LOG late TEXT", "cause=restore user=default client=undo:"+id+" SET late 1")
+	c.has("PAST.LOG late TEXT", "cause=restore user=default client=undo:"+id+" command=PAST.UNDO SET late 1")
 	again := c.undo(2107, 0, "ID", id)
 	c.want("DEBUG DIGEST", flushed)
 	c.undo(2107, 0, "ID", again)

@@ -275,8 +275,9 @@ func BenchmarkMerge(b *testing.B) {
 	}
 }
 
-// BenchmarkRefilled measures the undo of the deletion of a sorted set with b.N members, which others
-// have filled and drained b.N/10 times since. The time for each member must not grow with b.N.
+// BenchmarkRefilled measures the undo of the deletion of a sorted set with b.N members, which
+// others have filled and drained b.N/10 times since. The time for each member must not grow with
+// b.N.
 func BenchmarkRefilled(b *testing.B) {
 	b.Chdir(b.TempDir())
 	s := openStore(b, vfs.OS())

@@ -1,6 +1,10 @@
 package undo
 
-import "github.com/kevydb/kevy/state"
+import (
+	"slices"
+
+	"github.com/kevydb/kevy/state"
+)
 
 // verdict is what a policy makes of one key, without regard to transactions.
 type verdict struct {
@@ -139,26 +143,32 @@ func (v *verdict) goBack(overwrite bool) {
 		return
 	}
 
-	for tr := range v.valueTraces {
-		if touched := v.touched(tr); touched && !overwrite {
-			v.leavePart(tr)
-		} else {
-			v.forced = v.forced || touched
-			v.change(tr, tr.former)
+	if !v.recreated {
+		for tr := range v.valueTraces {
+			if touched := v.touched(tr); touched && !overwrite {
+				v.leavePart(tr)
+			} else {
+				v.forced = v.forced || touched
+				v.change(tr, tr.former)
+			}
+		}
+		if v.setType() {
+			v.goBackTTL(ttl, lapsed, overwrite)
+			return
 		}
 	}
 
 	// The former parts and the present ones do not make one key.
-	if v.recreated || !v.setType() {
-		differs := len(v.back)+len(v.conflicts) > 0 || ttl != nil && ttl.former.ttl != v.found.ttl()
-		if overwrite && differs {
-			v.replaceKey(ttl)
-		} else {
-			v.leaveWholeKey(differs)
-		}
-		return
+	if differs := v.differsFromFormer(); overwrite && differs {
+		v.replaceKey(ttl)
+	} else {
+		v.leaveWholeKey(differs)
 	}
-	v.goBackTTL(ttl, lapsed, overwrite)
+}
+
+// differsFromFormer reports whether any claimed part lacks its former value.
+func (v *verdict) differsFromFormer() bool {
+	return slices.ContainsFunc(v.traces, func(tr *trace) bool { return len(tr.claims) > 0 && !v.hasFormer(tr) })
 }
 
 // goBackTTL plans the TTL. ttl is its trace, or nil if no matching change has touched it. lapsed
@@ -220,7 +230,7 @@ func (v *verdict) mergesToFormer(tr *trace) bool { return v.mergedValue(tr.partI
 // leaveWholeKey leaves the key as it is. differs says that this is a conflict.
 func (v *verdict) leaveWholeKey(differs bool) {
 	v.leaveAll(inTheWay)
-	v.wholeKey, v.cause = differs, CauseType
+	v.wholeKey, v.forced, v.cause = differs, false, CauseType
 	if v.recreated {
 		v.cause = CauseCreatedAgain
 	}

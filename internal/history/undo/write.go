@@ -192,7 +192,7 @@ func errNotAsLogged(d *database, key []byte) error {
 // writeKey adds the final verdict of a key to the group, with its record.
 func (w *writer) writeKey(k *keyPlan) {
 	v := k.final
-	if v == nil || w.req.DryRun {
+	if v == nil || v.wholeKey || w.req.DryRun {
 		return
 	}
 	effects, r := v.effects(), v.record()
