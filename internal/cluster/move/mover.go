@@ -241,6 +241,7 @@ func (m *Mover) watch(ctx context.Context, mv *topology.Move) error {
 		switch now := t.Move(mv.ID); {
 		case now == nil && t.Serial < mv.ID: // the map is behind
 		case now == nil, now.State == topology.Aborted, now.Ended(), now.AcquiredMS != 0:
+			// The move is over, or the target has logged that it has the slots.
 			return errOvertaken
 		}
 		select {

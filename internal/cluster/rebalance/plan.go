@@ -155,6 +155,8 @@ func setQuotas(groups []*member, drain string) {
 
 // pick chooses n of the slots from for a group that has the slots to, so that few ranges result. It
 // prefers a range that adjoins one of that group, and then the shortest, which may go as a whole.
+//
+// REQUIRES: from has at least n slots.
 func pick(from, to slot.Set, n int) (picked slot.Set) {
 	for n > 0 {
 		// The lowest rank wins. It is the range's length, made negative if the range adjoins the taker's

@@ -151,6 +151,9 @@ func (d *database) noteFlush(c change, track bool) error {
 
 	// Only one flush can stand for many keys. The keys of a transaction are decided together.
 	atOnce := track && c.role == matching && d.flush == nil && c.transaction == 0 && !c.swapped
+
+	// If tracking begins key by key, each present key gets a deletion of its own. Otherwise only the
+	// present keys with a timeline get one, and the smaller of the two sets is walked to find them.
 	var err error
 	if track && !atOnce || d.present.Len() < d.timelines.len() {
 		err = eachKey(d.present, func(key []byte) error {

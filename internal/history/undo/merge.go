@@ -19,7 +19,9 @@ func (t *trial) runValue(c *change) (err error) {
 			return
 		}
 		f := t.fateOn(id)
-		// A later deletion has to find the part, also if the merged key lacks it.
+		// A later deletion visits t.written. It must find a claimed part, which the merged key may lack.
+		// After a matching deletion (t.swept) it does not walk the merged key, so it needs all parts
+		// there.
 		if f != skipped && (t.swept || f == claimed) {
 			t.written = append(t.written, id)
 		}

@@ -162,6 +162,7 @@ func (r *run) joinShares(selections []*selection) {
 	for _, s := range selections {
 		slices.SortFunc(s.spans, func(a, b transactionSpan) int { return cmp.Compare(a.last, b.last) })
 		for _, span := range s.spans {
+			// All spans of a transaction point to it, so it is numbered only once.
 			if span.number == 0 {
 				r.transactions = append(r.transactions, span.transaction)
 				span.number = len(r.transactions)

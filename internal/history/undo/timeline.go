@@ -87,6 +87,7 @@ func (s *timelines) add(c *change, mayCondense bool) error {
 		for rest := unpacker(s.buf); len(rest) > 0; {
 			t.add(new(rest.change(key)), false)
 		}
+		// The key stays in short with an empty value, which says that its timeline is in long.
 		s.long[string(key)], s.buf = t, nil
 		s.longBytes += int64(len(t.packed))
 	}

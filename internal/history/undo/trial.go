@@ -30,7 +30,7 @@ type trial struct {
 	inTransaction bool   // one of these changes was in a transaction
 
 	swept   bool     // a matching deletion has claimed all parts
-	written []partID // the parts that have been written since
+	written []partID // the claimed parts; once swept, all parts that have been written since
 
 	emptied   bool  // a matching change has left no key, and nothing has created it since
 	recreated bool  // somebody else has created the key after that

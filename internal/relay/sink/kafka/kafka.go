@@ -165,6 +165,7 @@ func (s *kafkaSink) announce(ctx context.Context) error {
 		return err
 	}
 
+	// s.id also names the topic that holds the position.
 	if _, err := s.cluster.ensureTopic(ctx, s.id); err != nil {
 		return err
 	}
