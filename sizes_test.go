@@ -20,9 +20,9 @@ const (
 )
 
 // maxServerLines caps the lines of code of internal/server, without tests. Everything in that
-// package can reach everything else there. Before you raise the cap, move something that needs no
-// session to a package of its own.
-const maxServerLines = 10_100
+// package can reach everything else there. The cap only falls: to make room, move something that
+// needs no session to a package of its own.
+const maxServerLines = 9_300
 
 func TestSizes(t *testing.T) {
 	fset, files := moduleFiles(t)
