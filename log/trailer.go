@@ -1,5 +1,7 @@
 package log
 
+import "slices"
+
 // The trailer of a frame is what follows the payload. It says how the effect came about, and no
 // fold needs it. Each part is optional, and the parts are read from the frame's end:
 //
@@ -115,7 +117,7 @@ func (f *Frame) decodeBody(b []byte) bool {
 		body, f.Old = cutEnd(body, uint64(le.Uint32(lengths[2:])))
 		body, f.Undo = cutEnd(body, uint64(le.Uint16(lengths)))
 	}
-	f.Payload = body[:len(body):len(body)]
+	f.Payload = slices.Clip(body)
 	return len(body) >= minPayload
 }
 

@@ -76,7 +76,7 @@ func tailFlags(t *tool) *feedOptions {
 	o, fs := &feedOptions{started: time.Now()}, t.flags
 	t.emptyIsDefault = true
 	t.serverFlag("addr", defaultServer, "`server` to follow; of several, separated by commas, the primary")
-	t.alias("user", "login-user")
+	t.userAlias()
 	fs.StringArrayVar(&o.prefixes, "prefix", nil, "only changes of keys with this prefix; can be given several times")
 	fs.StringVar(&o.from, "from", "", "cursor to begin at, GENERATION:OFFSET[:SUM]; needs --shard if there are several")
 	fs.StringVar(&o.shard, "shard", "all", "follow only this shard; an MSET or DEL of several keys is then one line")

@@ -27,8 +27,10 @@ func newFlags() *pflag.FlagSet {
 // jsonFlag declares --json, which print obeys.
 func (t *tool) jsonFlag() { t.flags.BoolVar(&t.json, "json", false, "print JSON") }
 
-// alias declares another name for a flag.
-func (t *tool) alias(name, of string) {
+// userAlias declares --user as another name of --login-user, for the tools that were released with
+// that name.
+func (t *tool) userAlias() {
+	const name, of = "user", "login-user"
 	t.flags.Var(t.flags.Lookup(of).Value, name, "the same as --"+of)
 	t.aliases[name] = of
 }

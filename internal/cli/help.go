@@ -96,7 +96,7 @@ func (c *command) describe(groups []config.FlagGroup) string {
 
 // overview lists the commands of the first level. A group's line names its verbs if they fit.
 func (c *command) overview() string {
-	text := "Commands:\n"
+	lines := []string{"Commands:"}
 	for _, verb := range c.verbs {
 		if verb.name == "help" { // the last line of the screen describes it
 			continue
@@ -105,9 +105,9 @@ func (c *command) overview() string {
 		if long := line + ": " + strings.Join(verb.verbNames(), ", "); verb.verbs != nil && len(long) < screenWidth {
 			line = long
 		}
-		text += line + "\n"
+		lines = append(lines, line)
 	}
-	return text
+	return strings.Join(lines, "\n") + "\n"
 }
 
 // verbList lists all commands of a group.

@@ -44,7 +44,7 @@ func pingCommand() *command {
 
 func definePing(t *tool) (check func() error, run func() int) {
 	t.serverFlag("addr", defaultServer, "`server` to ask")
-	t.alias("user", "login-user")
+	t.userAlias()
 	limit := t.flags.Duration("time", 5*time.Second, "how long to wait for the answer")
 	t.lastWins("time")
 

@@ -86,7 +86,7 @@ func defineSnapshot(verb string, work func(*tool, *snapshotOptions) int) func(*t
 	return func(t *tool) (check func() error, run func() int) {
 		o, fs := &snapshotOptions{verb: verb}, t.flags
 		t.serverFlag("addr", "", "`server` to do it, in place of a directory")
-		t.alias("user", "login-user")
+		t.userAlias()
 		fs.BoolVar(&o.dryRun, "dry-run", false, "only print what would be done")
 		fs.IntVar(&o.policy.Keep, "keep", 2, "how many snapshots stay, the newest included")
 		fs.DurationVar(&o.policy.KeepTime, "keep-time", 0, "with DIR: age up to which all snapshots stay")

@@ -2,6 +2,7 @@ package server
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -66,7 +67,7 @@ func (s story) run(t *testing.T, o testOptions) {
 func undoArgs(step, mark string, ids []string) []string {
 	words := strings.Fields(step)
 	args := []string{"PAST.UNDO"}
-	if len(words) > 0 && strings.Contains("KEEP MERGE OVERWRITE", words[0]) {
+	if len(words) > 0 && slices.Contains([]string{"KEEP", "MERGE", "OVERWRITE"}, words[0]) {
 		args = append(args, "ONCONFLICT")
 	}
 	for i, word := range words {

@@ -19,8 +19,12 @@ type form struct {
 var (
 	// commuting commands have the same effect whatever has happened before.
 	commuting = []form{
-		{"INCRBY n N", add}, {"HINCRBY h F N", add}, {"ZINCRBY z N F", add}, {"SADD s NEW", set},
-		{"LPUSH l N", pushLeft}, {"RPUSH l N", pushRight},
+		{"INCRBY n N", add},
+		{"HINCRBY h F N", add},
+		{"ZINCRBY z N F", add},
+		{"SADD s NEW", set},
+		{"LPUSH l N", pushLeft},
+		{"RPUSH l N", pushRight},
 	}
 	pops     = []form{{"LPOP l", pop}, {"RPOP l", pop}}
 	sets     = []form{{"SET n N", set}, {"HSET h F N", set}, {"ZADD z N F", set}}
