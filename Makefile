@@ -14,6 +14,7 @@ PITR_POINTS ?= 200
 RELAY_CHANGES ?= 1000000
 RELAY_KILLS ?= 50
 FAILOVERS ?= 200
+QUEUE_FAULTS ?= 100
 LOAD_TIME ?= $(if $(BENCH_SHORT),5s,1h)
 FUZZ_TIME ?= 60s
 # The seed of the random tests. With 0 each run picks a new one, and prints it.
@@ -22,7 +23,7 @@ SEED ?= 0
 ARCH ?=
 
 .PHONY: all build dist profile test lint fuzz oracle kill pitr relay relay-kill tour drill clients examples packages bench compare ci clean
-.PHONY: failover failover-long failover-random failover-resume failover-load cluster-long vet cross sweeps soak
+.PHONY: failover failover-long failover-random failover-queue failover-resume failover-load cluster-long vet cross sweeps soak
 
 MODULES = . test/relay test/failover $(patsubst %/go.mod,%,$(wildcard examples/*/go.mod test/clients/*/go.mod))
 
@@ -61,7 +62,8 @@ cross:
 
 # The targets run one at a time, and all of them run. They need what make ci installs, and root.
 soak:
-	$(MAKE) -j 1 --keep-going cross test sweeps oracle kill pitr relay-kill failover-long failover-random cluster-long fuzz
+	$(MAKE) -j 1 --keep-going cross test sweeps oracle kill pitr relay-kill failover-long failover-random \
+		failover-queue cluster-long fuzz
 
 # every test, long ones too, under the race detector
 test:
@@ -115,6 +117,11 @@ failover-long:
 failover-random:
 	$(GO) -C test/failover test -count=1 -timeout 2h -run TestRandomFailovers -v \
 		-failover.long -failover.count $(FAILOVERS) -failover.seed $(SEED)
+
+# a job queue and subscribers on all primary ports, under random handovers, pauses and partitions
+failover-queue:
+	$(GO) -C test/failover test -count=1 -timeout 1h -run 'TestQueueLosesNoJob|TestHandOverLosesNoMessage' -v \
+		-failover.long -failover.queue $(QUEUE_FAULTS) -failover.seed 0
 
 # how long writes pause after a kill of the primary, with few keys and with 10M keys
 failover-resume:

@@ -1,6 +1,12 @@
 package command
 
-import "github.com/kevydb/kevy/state"
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/kevydb/kevy/state"
+)
 
 // Wait describes what a blocked client waits for. A planner asks for a wait when it finds nothing
 // to reply with. The client then waits until one of the keys has a value of this type, and the
@@ -49,4 +55,30 @@ func (c *Ctx) Waits() *Wait {
 		return nil
 	}
 	return &c.wait
+}
+
+// WithTimeout returns a copy of a request that has begun to wait, with a timeout of ms.
+func WithTimeout(cmd *Command, args [][]byte, ms int64) [][]byte {
+	args = slices.Clone(args)
+	seconds := fmt.Appendf(nil, "%d.%03d", ms/1000, ms%1000)
+	switch cmd.Name {
+	case "blmpop", "bzmpop":
+		args[1] = seconds
+	case "blmove", "blmovem":
+		args[5] = seconds
+	case "xread", "xreadgroup":
+		// The value of an option, such as a consumer's name, may be any word.
+		for i := 1; !isWord(args[i], "streams"); i++ {
+			switch {
+			case isWord(args[i], "block"):
+				i++
+				args[i] = strconv.AppendInt(nil, ms, 10)
+			case isWord(args[i], "group"):
+				i += 2
+			}
+		}
+	default:
+		args[len(args)-1] = seconds
+	}
+	return args
 }

@@ -41,6 +41,7 @@ func (g *groupNode) openClientPorts() (err error) {
 	}
 	p.primary = primaryport.New(primaryport.Options{
 		Group: p, Network: g.network, Server: front, Logger: g.logger, Patience: 5 * g.cfg.ClusterFailoverTime,
+		FailoverTime: g.cfg.ClusterFailoverTime,
 	})
 	front.SetPrimaryPort(p.primary)
 
@@ -80,6 +81,7 @@ func (g *groupNode) closeClientPorts() {
 		g.srv.Front().AwaitHandOver(ctx, p.Status().Record.Epoch)
 	}
 	p.primary.Close(ctx)
+	g.srv.Front().FlushMessages()
 	p.sentinel.Close(ctx)
 	p.primary = nil
 }

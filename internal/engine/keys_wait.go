@@ -31,6 +31,7 @@ type Waiter struct {
 	e         *Engine
 	cmd       *command.Command
 	args      [][]byte
+	deadline  int64 // of the wait, in unix milliseconds; 0: none
 	db        int
 	noTouch   bool
 	kind      state.Type
@@ -221,7 +222,7 @@ func (e *Engine) beginWait(w *Waiter, c *command.Ctx, mask log.ShardSet) {
 		args = c.Args
 	}
 	w.e, w.cmd, w.args, w.db, w.noTouch, w.mask = e, c.Cmd, w.room.Keep(args), c.DB, c.NoTouch, mask
-	w.kind, w.anyChange = x.Kind, x.AnyChange
+	w.kind, w.anyChange, w.deadline = x.Kind, x.AnyChange, x.Deadline
 	w.setPlaces(x.Keys)
 	w.join()
 
@@ -270,8 +271,13 @@ func (w *Waiter) Timeout() bool { return w.answer(func(r *resp.Writer) { r.NullA
 func (w *Waiter) Fail(text string) bool { return w.answer(func(r *resp.Writer) { r.Error(text) }) }
 
 // Request returns the command that waits, in a form that waits for the same if it is run again. In
-// XREAD, for example, an id stands in place of $.
-func (w *Waiter) Request() [][]byte { return w.args }
+// XREAD, for example, an id stands in place of $. The timeout is what is left of it now.
+func (w *Waiter) Request() [][]byte {
+	if w.deadline == 0 {
+		return w.args
+	}
+	return command.WithTimeout(w.cmd, w.args, max(w.deadline-w.e.Now(), 1))
+}
 
 // Cancel ends the wait without a reply, because the client has gone. When Cancel returns, the
 // command has either been executed before or never will be. Cancel returns false if the wait was

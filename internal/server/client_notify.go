@@ -42,10 +42,10 @@ func (srv *Server) notify(classes command.EventClass, ev *command.Event) {
 		return
 	}
 	if classes&command.EventKeyspace != 0 {
-		srv.hub.Publish(fmt.Appendf(nil, "__keyspace@%d__:%s", ev.DB, ev.Key), []byte(ev.Name))
+		srv.publishEvent(fmt.Appendf(nil, "__keyspace@%d__:%s", ev.DB, ev.Key), []byte(ev.Name))
 	}
 	if classes&command.EventKeyevent != 0 {
-		srv.hub.Publish(fmt.Appendf(nil, "__keyevent@%d__:%s", ev.DB, ev.Name), []byte(ev.Key))
+		srv.publishEvent(fmt.Appendf(nil, "__keyevent@%d__:%s", ev.DB, ev.Name), []byte(ev.Key))
 	}
 	if classes&command.EventFieldWays != 0 && ev.Fields != "" {
 		srv.notifyFields(classes, ev)
@@ -55,19 +55,19 @@ func (srv *Server) notify(classes command.EventClass, ev *command.Event) {
 // notifyFields publishes which fields of a hash an event concerns.
 func (srv *Server) notifyFields(classes command.EventClass, ev *command.Event) {
 	if classes&command.EventFieldsOfKey != 0 {
-		srv.hub.Publish(fmt.Appendf(nil, "__subkeyspace@%d__:%s", ev.DB, ev.Key), []byte(ev.Name+"|"+ev.Fields))
+		srv.publishEvent(fmt.Appendf(nil, "__subkeyspace@%d__:%s", ev.DB, ev.Key), []byte(ev.Name+"|"+ev.Fields))
 	}
 	if classes&command.EventFieldsOfEvent != 0 {
-		srv.hub.Publish(fmt.Appendf(nil, "__subkeyevent@%d__:%s", ev.DB, ev.Name),
+		srv.publishEvent(fmt.Appendf(nil, "__subkeyevent@%d__:%s", ev.DB, ev.Name),
 			fmt.Appendf(nil, "%d:%s|%s", len(ev.Key), ev.Key, ev.Fields))
 	}
 	if classes&command.EventField != 0 && !strings.Contains(ev.Key, "\n") { // the channel's name would be ambiguous
 		ev.EachField(func(field string) {
-			srv.hub.Publish(fmt.Appendf(nil, "__subkeyspaceitem@%d__:%s\n%s", ev.DB, ev.Key, field), []byte(ev.Name))
+			srv.publishEvent(fmt.Appendf(nil, "__subkeyspaceitem@%d__:%s\n%s", ev.DB, ev.Key, field), []byte(ev.Name))
 		})
 	}
 	if classes&command.EventFieldsOfBoth != 0 {
-		srv.hub.Publish(fmt.Appendf(nil, "__subkeyspaceevent@%d__:%s|%s", ev.DB, ev.Name, ev.Key), []byte(ev.Fields))
+		srv.publishEvent(fmt.Appendf(nil, "__subkeyspaceevent@%d__:%s|%s", ev.DB, ev.Name, ev.Key), []byte(ev.Fields))
 	}
 }
 

@@ -87,6 +87,9 @@ type groupHost struct {
 
 // Hold implements replgroup.Host.
 func (h groupHost) Hold(what replgroup.Hold) {
+	if j := h.srv.joined(); j.messages != nil && what == replgroup.HoldNothing {
+		j.messages.Serving(j.node.Record())
+	}
 	g := &h.srv.group
 	g.change(func() { g.hold = what })
 }

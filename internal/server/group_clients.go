@@ -1,13 +1,16 @@
 package server
 
 import (
+	"context"
 	"net"
 	"slices"
 	"strings"
 	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
+	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/server/clientinfo"
 	"github.com/kevydb/kevy/internal/server/primaryport"
 	"github.com/kevydb/kevy/internal/server/pubsub"
@@ -26,8 +29,9 @@ type passage struct {
 	primaryPort bool // the client has come through a primary port
 	remote      bool // that port is on another machine
 
-	leaving atomic.Bool // the session leaves at the end of its next turn, unless a command runs
-	unrun   [][]byte    // the request for which the connection is parked, if it has not run
+	leaving atomic.Bool    // the session leaves at the end of its next turn, unless a command runs
+	unrun   [][]byte       // the request for which the connection is parked, if it has not run
+	waited  *engine.Waiter // the wait that unrun was in, or nil
 	// underway says that the session has begun to run its input in this turn, before any outage.
 	// It finishes that input, because clients repeat all of a pipeline that is answered in part.
 	underway bool
@@ -60,10 +64,15 @@ func (srv *Server) disconnectClients(planned bool) {
 func (s *session) askToLeave() {
 	s.leaving.Store(true)
 
-	// A blocked command begins again on the successor. Other waits end as by their timeouts.
+	// A blocked command waits on the successor for the rest of its time. Other waits end as by their
+	// timeouts.
 	if w := s.work.waiting(); w != nil && w.Cancel() {
 		s.conn.Resume(func() {
 			s.endWait()
+			s.waited = w
+			if s.bound.blocked.muted && !s.muted() { // CLIENT REPLY SKIP was for this command
+				s.setReplyMode(replySkip)
+			}
 			s.keepUnrun(w.Request())
 		})
 	}
@@ -77,10 +86,10 @@ func (s *session) keepUnrun(args [][]byte) {
 	s.conn.ParkRunning()
 }
 
-// leave gives the connection to the primary port, unless a command is still running. It runs at the
-// end of a turn.
+// leave gives the connection to the primary port, unless a command is still running or its
+// messages are not published yet. It runs at the end of a turn.
 func (s *session) leave() {
-	if s.conn.IsClosed() || s.conn.Parked() && s.unrun == nil {
+	if s.conn.IsClosed() || s.conn.Parked() && s.unrun == nil || s.outbox.waiting {
 		return
 	}
 
@@ -93,35 +102,48 @@ func (s *session) leave() {
 		(s.multi.on || isName(s.unrun[0], "multi"))
 	once := owed || !s.primaryPort && (strings.HasPrefix(lib, "redis-py") || strings.HasPrefix(lib, "valkey-py"))
 
-	// The successor knows neither what a client has cached, nor what MONITOR has missed.
+	// The successor knows neither what a client has cached, nor what MONITOR has missed. A client
+	// that takes the invalidations of others is known to them by its id, which would change.
+	caches := s.track.On() || slices.Contains(s.subs.Names(pubsub.Channel), "__redis__:invalidate")
 	var receive primaryport.Receiver
-	if (s.primaryPort || once) && !s.track.On() && !s.monitor && !s.replica {
-		receive = g.port.Load().Move(s.export(), once && !s.subs.Any()) // a message is no last reply
+	if (s.primaryPort || once) && !caches && !s.monitor && !s.replica {
+		once = once && !s.subs.Any() // a message is no last reply
+		receive = g.port.Load().Move(s.export(), once)
 	} else {
 		receive = g.port.Load().Dismiss()
 	}
 
-	var unrun resp.Writer
-	if s.unrun != nil {
-		unrun.Array(len(s.unrun))
-		for _, arg := range s.unrun {
-			unrun.Bulk(arg)
-		}
-	}
 	s.stopMessages()
 	g.owed.Add(int64(bit(owed)))
 	s.conn.Detach(func(nc net.Conn, input []byte) {
 		defer g.owed.Add(-int64(bit(owed)))
-		receive(nc, append(unrun.Buf, input...))
+		s.srv.Front().FlushMessages() // what the client publishes next must not overtake them
+		receive(nc, append(s.unrunRequest(), input...))
 	})
 }
 
-// export returns the state of the session for the successor.
+// unrunRequest returns the request that a session which has left takes along, or nothing.
+func (s *session) unrunRequest() []byte {
+	args := s.unrun
+	if s.waited != nil {
+		args = s.waited.Request() // less of its timeout is left by now
+	}
+	var w resp.Writer
+	if args != nil {
+		w.Array(len(args))
+		for _, arg := range args {
+			w.Bulk(arg)
+		}
+	}
+	return w.Buf
+}
+
+// export returns the state of the session for the successor, and ends its subscriptions.
 func (s *session) export() *primaryport.Session {
 	info, m := s.info(), &s.multi
 	out := &primaryport.Session{
 		Name: info.Name, LibName: info.LibName, LibVersion: info.LibVersion, DB: s.db, Proto: s.conn.W.Proto,
-		ReplyMode: s.reply, NoTouch: s.noTouch, NoEvict: s.noEvict,
+		ReplyMode: s.reply, NoTouch: s.noTouch, NoEvict: s.noEvict, ReadOnly: s.readsReplica,
 		Watches: m.watch != nil && (!m.watch.Empty() || m.watch.Dirty()), Multi: m.on, Doomed: m.doomed,
 	}
 	if s.gate&gateAuth == 0 {
@@ -132,6 +154,9 @@ func (s *session) export() *primaryport.Session {
 		for _, name := range s.subs.Names(pubsub.Kind(k)) {
 			out.Subscriptions[k] = append(out.Subscriptions[k], []byte(name))
 		}
+	}
+	if s.subs.Any() {
+		out.Heard = s.srv.joined().messages.Leave(s.subs.Clear)
 	}
 	for _, q := range m.queue {
 		out.Queue = append(out.Queue, longcopy.CloneArgs(q.Args))
@@ -147,6 +172,15 @@ func (s *session) arrive(c *primaryport.Client) {
 		s.conn.Close()
 		return
 	}
+	if c.Session != nil && !s.resubscribe(c.Session) {
+		s.srv.log.Warn("connection closed: a subscriber would miss or repeat messages after the handover",
+			"client", s.conn.RemoteAddr())
+		s.conn.Close()
+		return
+	}
+	if c.Link != nil {
+		context.AfterFunc(c.Link, s.conn.Close)
+	}
 
 	// The session is in the registry. So either this check sees the end of the lead, or
 	// disconnectClients sees the session.
@@ -155,8 +189,8 @@ func (s *session) arrive(c *primaryport.Client) {
 	}
 }
 
-// restore gives a new session the state that it had on the former primary. It returns false if the
-// client could not have got that state here.
+// restore gives a new session the state that it had on the former primary, except for its
+// subscriptions. It returns false if the client could not have got that state here.
 func (s *session) restore(from *primaryport.Session) bool {
 	if len(from.User) > 0 {
 		account := s.srv.access.users.Find(string(from.User))
@@ -173,6 +207,7 @@ func (s *session) restore(from *primaryport.Session) bool {
 	}
 
 	s.db, s.conn.W.Proto, s.noTouch, s.noEvict = from.DB, from.Proto, from.NoTouch, from.NoEvict
+	s.readsReplica = from.ReadOnly
 	s.setReplyMode(from.ReplyMode)
 	s.setInfo(func(i *clientinfo.Info) { i.LibName, i.LibVersion = from.LibName, from.LibVersion })
 	s.setName(from.Name)
@@ -186,14 +221,24 @@ func (s *session) restore(from *primaryport.Session) bool {
 	if !user.MayKeep(slices.Concat(names[pubsub.Channel], names[pubsub.Shard]), names[pubsub.Pattern]) {
 		return false
 	}
-	for k, list := range from.Subscriptions {
-		for _, name := range list {
-			s.subs.Add(pubsub.Kind(k), name)
-		}
-	}
-	s.subscriptionsChanged()
 	s.restoreTransaction(from)
 	return true
+}
+
+// resubscribe gives a new session its subscriptions, and the messages that it has missed on its way
+// here. It returns false if this node can't continue where the former primary has stopped.
+func (s *session) resubscribe(from *primaryport.Session) bool {
+	defer s.subscriptionsChanged()
+	return s.srv.joined().messages.Arrive(from.Heard, func(missed []messages.Message) {
+		for k, list := range from.Subscriptions {
+			for _, name := range list {
+				s.subs.Add(pubsub.Kind(k), name)
+			}
+		}
+		for _, m := range missed {
+			s.subs.Offer(m.Kind == messages.PublishShard, m.Name, m.Body)
+		}
+	})
 }
 
 // restoreTransaction queues the commands of a transaction again. EXEC checks their permissions.

@@ -64,8 +64,9 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 		j.former = source.SharePast(srv.eng, o.Network, watcher, func() string { return srv.config().ArchiveURL })
 	}
 	j.messages = messages.New(messages.Options{
-		Network: o.Network, Node: node, Cluster: j.topology, Logger: srv.log,
-		Receive: func(m messages.Message) { srv.receive(m) }, Scripts: srv.scripts.rt.Loaded, Users: srv.access.users.Rules,
+		Self: o.Self.ID, Network: o.Network, Node: node, Cluster: j.topology, Logger: srv.log,
+		FailoverTime: cfg.ClusterFailoverTime,
+		Receive:      srv.receive, Scripts: srv.scripts.rt.Loaded, Users: srv.access.users.Rules,
 	})
 
 	// A started node lets commands run, and commands expect all these parts. So they come first.

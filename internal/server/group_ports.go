@@ -42,8 +42,21 @@ func (f Front) Denied(local, remote string) string {
 // KeepAlive returns the setting tcp-keepalive.
 func (f Front) KeepAlive() time.Duration { return keepAlive(f.srv.config()) }
 
-// Serve starts the session of a client of the primary port.
-func (f Front) Serve(nc net.Conn, input []byte, c primaryport.Client) { f.srv.rs.Adopt(nc, input, &c) }
+// Serve starts the session of a client of the primary port. A subscriber that comes from the
+// former primary first waits until this node has had the same messages.
+func (f Front) Serve(nc net.Conn, input []byte, c primaryport.Client) {
+	if c.Session != nil && c.Session.Heard != nil {
+		f.srv.joined().messages.Await(c.Session.Heard)
+	}
+	f.srv.rs.Adopt(nc, input, &c)
+}
+
+// FlushMessages waits a moment, until the other nodes have the messages and scripts of this one.
+func (f Front) FlushMessages() {
+	if exchange := f.srv.joined().messages; exchange != nil {
+		exchange.Flush()
+	}
+}
 
 // AwaitHandOver returns when the server has finished with the clients that it had as the primary
 // before an epoch, or when ctx ends.

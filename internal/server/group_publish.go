@@ -25,10 +25,19 @@ func (srv *Server) receive(m messages.Message) int {
 	return 0
 }
 
-// forward sends a message to the other nodes, if there are any.
-func (srv *Server) forward(m messages.Message) {
+// publishMessage delivers a message on this node, and sends it to the other nodes if there are any.
+// It returns how many subscribers of this node have got the message.
+func (srv *Server) publishMessage(m messages.Message) int {
 	if exchange := srv.joined().messages; exchange != nil {
-		exchange.Send(m)
+		return exchange.Publish(m)
+	}
+	return srv.receive(m)
+}
+
+// publishEvent delivers a keyspace notification, which stays on this node.
+func (srv *Server) publishEvent(channel, body []byte) {
+	if exchange := srv.joined().messages; exchange == nil || !exchange.Notify(channel, body) {
+		srv.hub.Publish(channel, body)
 	}
 }
 
@@ -47,8 +56,7 @@ func publishCommand(kind messages.Kind, audience pubsub.Kind) handlerFunc {
 	return func(s *session, args [][]byte) {
 		m := messages.Message{Kind: kind, Name: args[1], Body: args[2]}
 		if !s.srv.group.on || !s.mustHoldMessage() {
-			s.w.Int(int64(s.srv.receive(m)))
-			s.srv.forward(m)
+			s.w.Int(int64(s.srv.publishMessage(m)))
 			return
 		}
 
@@ -85,8 +93,7 @@ func (s *session) sendOutbox() {
 	o.ready, o.ticket, o.waiting = nil, nil, true
 	s.srv.eng.OnSafe(ticket, func(err error) {
 		for i := 0; i < len(ready) && err == nil; i++ {
-			s.srv.receive(ready[i])
-			s.srv.forward(ready[i])
+			s.srv.publishMessage(ready[i])
 		}
 		s.conn.Post(func() { o.waiting = false })
 	})
@@ -97,8 +104,9 @@ func (s *session) sendOutbox() {
 func shareScripts(kind messages.Kind, handler handlerFunc) handlerFunc {
 	return func(s *session, args [][]byte) {
 		start := len(s.w.Buf)
-		if handler(s, args); s.w.Buf[start] != '-' {
-			s.srv.forward(messages.Message{Kind: kind, Body: args[len(args)-1]})
+		handler(s, args)
+		if exchange := s.srv.joined().messages; exchange != nil && s.w.Buf[start] != '-' {
+			exchange.Send(messages.Message{Kind: kind, Body: args[len(args)-1]})
 		}
 	}
 }

@@ -8,6 +8,9 @@
 //	progress_test.go       a failover happens when it should, and only then
 //	random_test.go         random failovers, with a consumer of the feed and a relay
 //	storm_test.go          random faults that overlap, with all kinds of clients
+//	gone_test.go           nothing runs for a client of the primary port that has gone
+//	queue_test.go          a job queue on all primary ports, under random faults
+//	subscribers_test.go    handovers neither lose nor repeat a published message
 //	bench_test.go          the time until writes resume; a long run of full load
 //
 // The files cluster_*_test.go test a cluster of several groups, on the loopback address:

@@ -37,6 +37,11 @@ func commandGust(args ...string) gust {
 	}}
 }
 
+var (
+	pauseGust   = gust{"pause", func(_ *world, n, _ *group.Node) func() { n.Pause(); return n.Resume }}
+	isolateGust = gust{"isolate", func(w *world, n, _ *group.Node) func() { w.isolate(n); return w.net.Heal }}
+)
+
 var gusts = []gust{
 	{"kill", func(_ *world, n, _ *group.Node) func() { n.Kill(); return n.Launch }},
 	{"restart", func(_ *world, n, _ *group.Node) func() { n.Launch(); return func() {} }},
@@ -44,8 +49,8 @@ var gusts = []gust{
 		must(w.t, syscall.Kill(n.Process().Pid(), syscall.SIGTERM))
 		return n.Launch
 	}},
-	{"pause", func(_ *world, n, _ *group.Node) func() { n.Pause(); return n.Resume }},
-	{"isolate", func(w *world, n, _ *group.Node) func() { w.isolate(n); return w.net.Heal }},
+	pauseGust,
+	isolateGust,
 	linkGust("cut", netns.Fault{Down: true}, netns.Fault{Down: true}),
 	linkGust("cut outwards", netns.Fault{Down: true}, netns.Fault{}),
 	linkGust("cut inwards", netns.Fault{}, netns.Fault{Down: true}),

@@ -30,7 +30,7 @@ func inCluster(t *testing.T, test func(t *testing.T, etcd *topologytest.Store, a
 }
 
 func publishNumber(from *node, i int) string {
-	from.Send(Message{Publish, []byte("ch"), fmt.Append(nil, i)})
+	from.publish(Message{Publish, []byte("ch"), fmt.Append(nil, i)})
 	return fmt.Sprint(Publish, " ch ", i)
 }
 
@@ -43,7 +43,7 @@ func (n *node) connections() (open int) {
 func TestOnlyPublishLeavesTheGroup(t *testing.T) {
 	inCluster(t, func(t *testing.T, etcd *topologytest.Store, a, b, c, d *node) {
 		a.with(func() { a.scripts = []string{"return 1"} })
-		a.Send(Message{PublishShard, []byte("ch"), []byte("x")})
+		a.publish(Message{PublishShard, []byte("ch"), []byte("x")})
 		a.Send(Message{Kind: FlushScripts})
 		b.want(t, "4 ch x", "6  ")
 		if c.connections() != 1 {

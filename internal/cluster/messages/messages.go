@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
@@ -23,13 +24,17 @@ type Node interface {
 
 // Options configure an Exchange. The functions are called by any goroutine.
 type Options struct {
+	Self    string // this node's id
 	Network replgroup.Network
 	Node    Node
 	Cluster topology.Source // nil without cluster-enabled
 	Logger  *slog.Logger
+	// FailoverTime scales how long a handover waits for messages, and how long they are kept.
+	FailoverTime time.Duration
 
-	// Receive takes a message of another node. The message is valid until Receive returns.
-	Receive func(Message)
+	// Receive carries out a message, and returns how many subscribers have got it. The message is
+	// valid until Receive returns. Receive must not wait for a published message.
+	Receive func(Message) int
 	// Scripts returns the scripts that SCRIPT LOAD has loaded.
 	Scripts func() []string
 	// Users returns the rules of the ACL users, by name.
@@ -42,6 +47,7 @@ type Exchange struct {
 	ctx     context.Context // ends with Run
 	stop    context.CancelFunc
 	senders atomic.Pointer[[]*sender]
+	backlog backlog
 
 	far   atomic.Pointer[farNodes]
 	farMu sync.Mutex // one change of far at a time
@@ -54,6 +60,7 @@ type Exchange struct {
 // New returns an Exchange, which begins to receive. Run makes it send.
 func New(o Options) *Exchange {
 	x := &Exchange{o: o, incoming: map[string]*incoming{}, users: map[string]userSums{}}
+	x.backlog.init(o.Self)
 	x.senders.Store(new([]*sender))
 	x.far.Store(new(farNodes))
 	x.ctx, x.stop = context.WithCancel(context.Background())
@@ -64,16 +71,53 @@ func New(o Options) *Exchange {
 	return x
 }
 
-// Send queues a copy of a message for the other nodes of the group. A message of the kind Publish
-// also goes to the nodes of all other groups. Send never waits.
+// Send queues a copy of a message about scripts for the other nodes of the group. It never waits.
 func (x *Exchange) Send(m Message) {
-	encoded := m.encode()
+	q := queued{encoded: m.encode()}
 	for _, s := range *x.senders.Load() {
-		s.add(encoded)
+		s.add(q)
 	}
+}
+
+// Publish delivers a message on this node, and returns the result of Options.Receive. It queues a
+// copy for the other nodes of the group. A message of the kind Publish also goes to the nodes of
+// all other groups. Publish never waits for the network.
+func (x *Exchange) Publish(m Message) int {
+	q := queued{encoded: m.encode()}
+	var far []*sender
 	if m.Kind == Publish {
-		for _, s := range x.farSenders() {
-			s.add(encoded)
+		far = x.farSenders()
+	}
+
+	// The lock puts the messages into each queue in the order of their numbers.
+	b := &x.backlog
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	receivers := x.deliver(b.own, m)
+	q.number = b.own.last
+	for _, senders := range [][]*sender{*x.senders.Load(), far} {
+		for _, s := range senders {
+			s.add(q)
+		}
+	}
+	return receivers
+}
+
+// Flush returns when the connected nodes have carried out all that this node has sent. It waits for
+// at most half a failover time, and not for nodes of an older version.
+func (x *Exchange) Flush() {
+	var awaited []<-chan struct{}
+	for _, s := range slices.Concat(*x.senders.Load(), x.far.Load().senders) {
+		if confirmed := s.confirmation(); confirmed != nil {
+			awaited = append(awaited, confirmed)
+		}
+	}
+	limit := time.After(x.o.FailoverTime / 2)
+	for _, confirmed := range awaited {
+		select {
+		case <-confirmed:
+		case <-limit:
+			return
 		}
 	}
 }
@@ -90,18 +134,22 @@ func (x *Exchange) Run(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer x.stop()
+	running.Go(func() { x.expire(ctx) })
 	byAddr := map[string]*sender{}
 	for {
 		changed := x.o.Node.Changed()
 		status := x.o.Node.Status()
 
 		// Each new node of the record gets a sender, and the senders of nodes that have left are stopped.
+		// Nothing is published meanwhile, so a new sender knows the number of its first message.
+		x.backlog.mu.Lock()
 		wanted := map[string]bool{}
 		for _, p := range others(&status) {
 			addr := p.ClusterAddr()
 			wanted[addr] = true
 			if byAddr[addr] == nil {
 				s := newSender(ctx, &x.o, status.Self.ID, addr)
+				s.last = x.backlog.own.last
 				byAddr[addr] = s
 				running.Go(s.run)
 			}
@@ -115,6 +163,7 @@ func (x *Exchange) Run(ctx context.Context) {
 
 		// Send reads the list without a lock, so it is replaced as a whole.
 		x.senders.Store(new(slices.Collect(maps.Values(byAddr))))
+		x.backlog.mu.Unlock()
 
 		select {
 		case <-changed:

@@ -82,12 +82,13 @@ func (n *node) setDown(down bool) {
 	settle()
 }
 
-func (n *node) receive(m Message) {
+func (n *node) receive(m Message) int {
 	var stalled chan struct{}
 	n.with(func() { stalled, n.got = n.stalled, append(n.got, fmt.Sprintf("%d %s %.9s", m.Kind, m.Name, m.Body)) })
 	if stalled != nil {
 		<-stalled
 	}
+	return 0
 }
 
 // take returns what the node has received since the last call.
@@ -114,13 +115,21 @@ func addNode(all *[]*node, name, id string, source topology.Source) *node {
 		serve: map[string]func(net.Conn){},
 	}
 	n.Exchange = New(Options{
+		Self: id, FailoverTime: time.Second,
 		Network: n, Node: n, Cluster: source, Logger: slog.New(slog.DiscardHandler), Receive: n.receive,
 		Scripts: func() (s []string) { n.with(func() { s = n.scripts }); return s },
 		Users:   func() (u map[string]string) { n.with(func() { u = maps.Clone(n.users) }); return u },
 	})
+	n.backlog.mu = make(channelLock, 1)
 	*all = append(*all, n)
 	return n
 }
+
+// channelLock is a lock for which simulated time does not stop. A stalled Receive holds it.
+type channelLock chan struct{}
+
+func (l channelLock) Lock()   { l <- struct{}{} }
+func (l channelLock) Unlock() { <-l }
 
 func inGroup(t *testing.T, test func(t *testing.T, a, b, c *node)) {
 	t.Helper()
@@ -137,7 +146,13 @@ func inGroup(t *testing.T, test func(t *testing.T, a, b, c *node)) {
 	})
 }
 
-func publish(n *node, body string) { n.Send(Message{Publish, []byte("ch"), []byte(body)}) }
+func publish(n *node, body string) { n.publish(Message{Publish, []byte("ch"), []byte(body)}) }
+
+// publish publishes a message. take leaves out the node's own delivery of it.
+func (n *node) publish(m Message) {
+	n.Publish(m)
+	n.with(func() { n.got = n.got[:len(n.got)-1] })
+}
 
 func TestEveryOtherNodeGetsEachMessageOnce(t *testing.T) {
 	inGroup(t, func(t *testing.T, a, b, c *node) {

@@ -2,6 +2,7 @@ package messages
 
 import (
 	"bufio"
+	"encoding/binary"
 	"net"
 	"time"
 )
@@ -37,14 +38,26 @@ func (x *Exchange) receive(c net.Conn, far bool) {
 	defer x.remove(node, in)
 	go in.beat()
 
+	// A node of an older version does not number its messages, so from stays nil.
+	var from *source
+	defer func() { x.backlog.disconnect(from) }()
 	for {
 		m, err := d.next()
 		switch {
 		case err != nil:
 			return
+		case m.Kind == lastNumber:
+			number, _ := binary.Uvarint(m.Body)
+			from = x.backlog.connect(node, number)
+		case m.Kind == confirm:
+			_, _ = c.Write([]byte{beatConfirm}) // an error shows in the next read
 		case far && m.Kind != Publish: // other groups must not change this node's scripts or users
 		case m.Kind == users:
 			x.noteUsers(node, m.Body)
+		case m.Kind.published() && from != nil:
+			x.backlog.mu.Lock()
+			x.deliver(from, m)
+			x.backlog.mu.Unlock()
 		default:
 			x.o.Receive(m)
 		}
@@ -76,7 +89,7 @@ func (x *Exchange) remove(node string, in *incoming) {
 // beat shows the sender that the connection works, until it ends.
 func (in *incoming) beat() {
 	for {
-		if _, err := in.conn.Write([]byte{0}); err != nil {
+		if _, err := in.conn.Write([]byte{beatAlive}); err != nil {
 			_ = in.conn.Close() // ends the read
 			return
 		}

@@ -3,6 +3,7 @@ package messages
 import (
 	"bufio"
 	"context"
+	"encoding/binary"
 	"net"
 	"sync"
 	"time"
@@ -15,7 +16,7 @@ const (
 	// much again may be on its way into the connection.
 	queueBytes = 32 << 20
 	// queueEntry is what a queued message takes besides its bytes.
-	queueEntry = 32
+	queueEntry = 40
 	// nearBuffer is the buffer of a connection within the group.
 	nearBuffer = 64 << 10
 
@@ -23,6 +24,21 @@ const (
 	silenceTime = 5 * time.Second        // after which a connection counts as dead
 	retryTime   = 250 * time.Millisecond // between two attempts to connect
 )
+
+// queued is a message in the queue of a sender.
+type queued struct {
+	encoded []byte // shared with other senders
+	number  uint64 // of a published message, else 0
+}
+
+// batch is what a sender has gathered since it last sent.
+type batch struct {
+	queue    []queued
+	bytes    int
+	dropped  int    // messages that found the queue full
+	newUsers bool   // the users have changed
+	last     uint64 // the number of the last published message, also of an earlier or a dropped one
+}
 
 // sender sends messages to one node.
 type sender struct {
@@ -34,12 +50,13 @@ type sender struct {
 
 	far bool // the node is in another group
 
-	mu       sync.Mutex
-	busy     bool     // runFar is running
-	queue    [][]byte // encoded messages, shared with other senders
-	bytes    int
-	dropped  int  // messages that found the queue full
-	newUsers bool // the users have changed
+	mu   sync.Mutex
+	busy bool // runFar is running
+	batch
+
+	confirms bool            // there is a connection, and its receiver answers a confirm
+	unasked  bool            // a message has been added since the last confirm
+	asked    []chan struct{} // one for each confirm without an answer, which closes it
 }
 
 func newSender(ctx context.Context, o *Options, self, addr string) *sender {
@@ -48,11 +65,12 @@ func newSender(ctx context.Context, o *Options, self, addr string) *sender {
 	return s
 }
 
-// add queues an encoded message, or drops it if the queue is full.
-func (s *sender) add(encoded []byte) {
+// add queues a message, or drops it if the queue is full.
+func (s *sender) add(q queued) {
 	s.mu.Lock()
-	if size := s.bytes + len(encoded) + queueEntry; size <= queueBytes || s.bytes == 0 {
-		s.queue, s.bytes = append(s.queue, encoded), size
+	s.last, s.unasked = max(s.last, q.number), true
+	if size := s.bytes + len(q.encoded) + queueEntry; size <= queueBytes || s.bytes == 0 {
+		s.queue, s.bytes = append(s.queue, q), size
 	} else {
 		s.dropped++
 	}
@@ -81,12 +99,48 @@ func (s *sender) signal() {
 }
 
 // take empties the queue.
-func (s *sender) take() (queue [][]byte, dropped int, newUsers bool) {
+func (s *sender) take() batch {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	queue, dropped, newUsers = s.queue, s.dropped, s.newUsers
-	s.queue, s.bytes, s.dropped, s.newUsers = nil, 0, 0, false
-	return queue, dropped, newUsers
+	taken := s.batch
+	s.batch = batch{last: taken.last}
+	return taken
+}
+
+// confirmation returns a channel that is closed when the node has carried out all messages so far,
+// or when the connection ends. It returns nil if there is nothing to wait for.
+func (s *sender) confirmation() <-chan struct{} {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.confirms && s.unasked {
+		s.queue = append(s.queue, queued{encoded: Message{Kind: confirm}.encode()})
+		s.unasked, s.asked = false, append(s.asked, make(chan struct{}))
+		s.signal()
+	}
+	if len(s.asked) == 0 {
+		return nil
+	}
+	return s.asked[len(s.asked)-1]
+}
+
+// confirmed ends the wait for the oldest confirm.
+func (s *sender) confirmed() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.asked) > 0 {
+		close(s.asked[0])
+		s.asked = s.asked[1:]
+	}
+}
+
+// setConfirms notes that a connection has begun or ended. No earlier confirm gets an answer.
+func (s *sender) setConfirms(confirms bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, asked := range s.asked {
+		close(asked)
+	}
+	s.confirms, s.asked = confirms, nil
 }
 
 // run connects again and again, until the sender is stopped.
@@ -126,55 +180,82 @@ func (s *sender) connect() error {
 	if _, err := c.Write(Message{Kind: hello, Name: []byte(s.self)}.encode()); err != nil {
 		return err
 	}
-	if err := awaitBeat(c); err != nil {
+	first, err := awaitBeat(c)
+	if err != nil {
 		return err
 	}
+	s.setConfirms(first == beatAlive)
+	defer s.setConfirms(false)
 
 	// A write to a dead node can succeed for a long time. Missing beats end the connection sooner.
 	go func() {
-		var err error
-		for err == nil {
-			err = awaitBeat(c)
+		for {
+			beat, err := awaitBeat(c)
+			if err != nil {
+				end(err)
+				return
+			}
+			if beat == beatConfirm {
+				s.confirmed()
+			}
 		}
-		end(err)
 	}()
 	return s.send(ctx, bufio.NewWriterSize(c, buffer))
 }
 
-func awaitBeat(c net.Conn) error {
+func awaitBeat(c net.Conn) (byte, error) {
 	if err := c.SetReadDeadline(time.Now().Add(silenceTime)); err != nil {
-		return err
+		return 0, err
 	}
-	_, err := c.Read(make([]byte, 1))
-	return err
+	var beat [1]byte
+	_, err := c.Read(beat[:])
+	return beat[0], err
+}
+
+// write writes the messages of a batch. The receiver counts the published ones, and is at the given
+// number. It is told the number after a gap. w keeps its first error for Flush.
+func (b *batch) write(w *bufio.Writer, counted uint64) {
+	countTo := func(number uint64) {
+		if counted != number {
+			_, _ = w.Write(Message{Kind: lastNumber, Body: binary.AppendUvarint(nil, number)}.encode())
+		}
+	}
+	for _, q := range b.queue {
+		if q.number != 0 {
+			countTo(q.number - 1)
+			counted = q.number
+		}
+		_, _ = w.Write(q.encoded)
+	}
+	countTo(b.last)
 }
 
 // send writes what is queued, until an error or the end of ctx. w keeps its first error for Flush.
 func (s *sender) send(ctx context.Context, w *bufio.Writer) error {
 	var warned time.Time
 	var idle <-chan time.Time
+	var counted uint64
 
 	// Only a connection within the group begins with the users and the scripts.
 	for first := !s.far; ; first = false {
-		queue, dropped, newUsers := s.take()
-		if first || newUsers {
+		b := s.take()
+		if first || b.newUsers {
 			_, _ = w.Write(sumsOf(s.o.Users()).message().encode())
 		}
-		for _, encoded := range queue {
-			_, _ = w.Write(encoded)
-		}
+		b.write(w, counted)
+		counted = b.last
 
 		// The node may have missed scripts. They come after the queue, which may have a SCRIPT FLUSH.
-		if first || dropped > 0 && !s.far {
+		if first || b.dropped > 0 && !s.far {
 			for _, script := range s.o.Scripts() {
 				_, _ = w.Write(Message{Kind: LoadScript, Body: []byte(script)}.encode())
 			}
 		}
 
 		// A slow node drops messages all the time, so one warning a minute must do.
-		if dropped > 0 && time.Since(warned) > time.Minute {
+		if b.dropped > 0 && time.Since(warned) > time.Minute {
 			s.o.Logger.Warn("replica group: a node does not keep up with published messages: some are dropped",
-				"node", s.addr, "messages", dropped)
+				"node", s.addr, "messages", b.dropped)
 			warned = time.Now()
 		}
 

@@ -19,7 +19,18 @@ const (
 	PublishShard Kind = 4 // Name is the shard channel
 	LoadScript   Kind = 5 // Body is the script
 	FlushScripts Kind = 6
+	lastNumber   Kind = 7 // Body is a uvarint; the next published message has the number after it
+	confirm      Kind = 8 // asks for a beatConfirm
 )
+
+// The bytes that a receiver sends. An older version sends only 0, and ignores their values.
+const (
+	beatAlive   = 1
+	beatConfirm = 2 // all messages before a confirm are delivered
+)
+
+// published reports whether messages of the kind go to subscribers. Only those have numbers.
+func (k Kind) published() bool { return k == Publish || k == PublishShard }
 
 // Message is one message.
 type Message struct {

@@ -1,6 +1,7 @@
 package primaryport
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"net/netip"
@@ -14,6 +15,11 @@ type Client struct {
 	// Session is the state that the connection had on the former primary. It is nil for a new
 	// connection.
 	Session *Session `json:"session,omitempty"`
+
+	// Relay is the id of the node that has the client's socket, if that is not the primary.
+	Relay string `json:"relay,omitempty"`
+	// Link is nil unless the connection is relayed. When it ends, the session must end at once.
+	Link context.Context `json:"-"`
 
 	// Remote says that the connection comes through another machine. The client is then not local
 	// to the primary, even if Addr is a loopback address.
@@ -32,8 +38,11 @@ type Session struct {
 	ReplyMode  uint8  `json:"reply_mode"` // CLIENT REPLY
 	NoTouch    bool   `json:"no_touch"`
 	NoEvict    bool   `json:"no_evict"`
+	ReadOnly   bool   `json:"readonly"` // READONLY
 
 	Subscriptions [3][][]byte `json:"subscriptions"` // by pubsub.Kind
+	// Heard says which published messages a subscriber has had. See messages.Position.
+	Heard map[string]uint64 `json:"heard,omitempty"`
 
 	Watches bool       `json:"watches"` // the client watches keys, so its next EXEC must fail
 	Multi   bool       `json:"multi"`   // between MULTI and EXEC

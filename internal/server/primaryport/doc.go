@@ -18,6 +18,23 @@
 // it returns the Session and the rest of the input to the node that has the client's socket. That
 // node continues with the successor, and the client sees only a pause.
 //
+// # A client that has gone
+//
+// A client that gives up closes its connection, and may send newer commands through another node.
+// From a failover time after the close, nothing of that connection may run, and no blocked command
+// of it may take an element. The client's socket and its session are on two machines, so each place
+// where input can wait has a rule:
+//
+//   - The primary ends the links of a relay that it has not heard for a failover time, and accepts
+//     no new ones. That includes a time in which the primary itself has stood still.
+//   - A relay that gives up resets its links. When a client hangs up, the rest of its input has
+//     half a failover time to reach the primary.
+//   - A node drops the input of a client that has hung up, if that input has waited: in a handover,
+//     or for half a failover time for a primary or for a process that stood still.
+//
+// Otherwise a client that closes only its sending side gets its replies, as on the ordinary port.
+// The last rule and the limit in the second one need Linux.
+//
 // # A node that stops
 //
 // A relay that stops can't keep its connections. It closes each one together with its next reply,
@@ -37,4 +54,6 @@
 //
 // In a handover the primary sends "returned" in place of "end". The relay answers "end". The
 // primary then sends all input that has not run as data, an "end", and a "hello" with the session.
+//
+// Nodes of different versions share links. They ignore the fields of a hello that they don't know.
 package primaryport

@@ -28,7 +28,8 @@ type fakeGroup struct {
 
 	mu      sync.Mutex
 	record  replgroup.Record
-	silent  bool // no node hears the primary
+	silent  bool   // no node hears the primary
+	unheard string // a relay that the primary does not hear
 	changed chan struct{}
 }
 
@@ -65,7 +66,10 @@ func newGroup(t *testing.T, wait time.Duration) *fakeGroup {
 		if n.rs, err = resp.NewServer(n, resp.Config{Loops: 1}); err != nil {
 			t.Fatal(err)
 		}
-		n.port = New(Options{Group: n, Network: n, Server: n, Logger: slog.New(slog.DiscardHandler), Patience: wait})
+		n.port = New(Options{
+			Group: n, Network: n, Server: n, Logger: slog.New(slog.DiscardHandler), Patience: wait,
+			FailoverTime: patience,
+		})
 		l := listen(t)
 		n.addr = l.Addr().String()
 		n.port.Listen(l, nil)
@@ -124,9 +128,15 @@ func (n *fakeNode) Status() replgroup.Status {
 	n.g.mu.Lock()
 	defer n.g.mu.Unlock()
 	r := n.g.record
+	var nodes []replgroup.NodeStatus
+	for _, p := range r.Nodes {
+		primary := p.ID == r.Primary
+		reachable := p.ID != n.g.unheard && (!primary || !n.g.silent)
+		nodes = append(nodes, replgroup.NodeStatus{Peer: p, Primary: primary, Reachable: reachable})
+	}
 	return replgroup.Status{
 		Self: replgroup.Member{ID: n.id}, Record: &r, Leading: r.Primary == n.id, Serving: r.Primary != "",
-		Nodes: []replgroup.NodeStatus{{Primary: true, Reachable: !n.g.silent}},
+		Nodes: nodes,
 	}
 }
 

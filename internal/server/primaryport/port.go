@@ -41,8 +41,8 @@ type Server interface {
 	Denied(local, remote string) string
 	// KeepAlive returns the setting tcp-keepalive. A negative time means none.
 	KeepAlive() time.Duration
-	// Serve starts a session on a connection, and returns at once. input has been read from nc
-	// already. The session must end, or be given to Port.Move, when the server stops leading.
+	// Serve starts a session on a connection, and does not wait for its end. input has been read from
+	// nc already. The session must end, or be given to Port.Move, when the server stops leading.
 	Serve(nc net.Conn, input []byte, c Client)
 }
 
@@ -55,6 +55,8 @@ type Options struct {
 	// Patience is how long a connection waits for a primary, and for an old primary to return its
 	// session. 0 means 5 seconds.
 	Patience time.Duration
+	// FailoverTime limits how late a command of a client that has gone may run. 0 means 1 second.
+	FailoverTime time.Duration
 }
 
 // Port passes connections to the primary. Every node has one, also with primary-port 0, because
@@ -63,16 +65,18 @@ type Port struct {
 	opts    Options
 	dialing chan struct{} // has an element for each link that is being opened
 	linked  atomic.Uint64 // counts the links that a primary has accepted
+	clock   stallClock
 
 	closing context.Context // ends when Close begins
 	closed  context.Context // ends when Close stops waiting
 	drain   func()          // ends closing
 	abort   func()          // ends closed
 
-	mu   sync.Mutex
-	view view          // see look
-	busy int           // connections that the port has, or is about to get from the server
-	idle chan struct{} // closed when busy falls to 0; nil unless Close waits for that
+	mu       sync.Mutex
+	view     view               // see look
+	contacts map[string]contact // by the relay's id
+	busy     int                // connections that the port has, or is about to get from the server
+	idle     chan struct{}      // closed when busy falls to 0; nil unless Close waits for that
 }
 
 // New returns a port that takes the links of other nodes. Listen lets clients connect.
@@ -80,7 +84,11 @@ func New(o Options) *Port {
 	if o.Patience == 0 {
 		o.Patience = 5 * time.Second
 	}
-	p := &Port{opts: o, dialing: make(chan struct{}, maxDialing)}
+	if o.FailoverTime == 0 {
+		o.FailoverTime = time.Second
+	}
+	p := &Port{opts: o, dialing: make(chan struct{}, maxDialing), contacts: map[string]contact{}}
+	p.clock.ticked.Store(int64(time.Since(processStart)))
 	p.closed, p.abort = context.WithCancel(context.Background())
 	p.closing, p.drain = context.WithCancel(p.closed)
 	o.Network.Handle(service, p.serveLink)
@@ -124,11 +132,12 @@ func (p *Port) accept(nc net.Conn, secure *tls.Config) {
 	if secure != nil {
 		nc = tls.Server(nc, secure)
 	}
+	stalls, waited := p.stalls(), p.justStalled()
 	p.begin()
 	go func() {
 		defer p.end()
 		if c, ok := p.admit(nc); ok {
-			p.route(&conn{Conn: nc, client: c})
+			p.route(&conn{Conn: nc, client: c, stalls: stalls, waited: waited})
 			return
 		}
 		hangUp(nc)

@@ -255,7 +255,8 @@ func TestLinks(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			server := recorder{clients: make(chan Client, 1)}
-			p := &Port{opts: Options{Group: tc.to, Server: server, Logger: a.port.opts.Logger}, closed: t.Context()}
+			p := &Port{opts: tc.to.port.opts, closed: t.Context(), contacts: map[string]contact{}}
+			p.opts.Server = server
 			near, far := net.Pipe()
 			defer near.Close()
 			go func() {

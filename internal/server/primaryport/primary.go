@@ -1,6 +1,7 @@
 package primaryport
 
 import (
+	"context"
 	"io"
 	"net"
 	"sync"
@@ -12,9 +13,20 @@ import (
 // relayed is a link as the server sees it: a connection of the client itself.
 type relayed struct {
 	*link
+	port   *Port
+	stalls uint64 // see Port.stale
 	client Client
 	closed chan struct{}
 	once   sync.Once
+}
+
+// Read implements net.Conn. It fails in place of returning input that must not run any more.
+func (r *relayed) Read(p []byte) (int, error) {
+	n, err := r.link.Read(p)
+	if n > 0 && (r.port.stale(r.Conn, &r.stalls) || r.client.Link.Err() != nil) {
+		return 0, errStale
+	}
+	return n, err
 }
 
 // RemoteAddr implements net.Conn.
@@ -39,7 +51,9 @@ func (p *Port) serveLink(nc net.Conn) {
 		p.opts.Logger.Debug("primary-port: a link is not accepted", "node", nc.RemoteAddr().String(), "error", err)
 		return
 	}
-	if !p.look().serves {
+	stalls, serves := p.stalls(), p.look().serves
+	contact, heard := p.contactWith(c.Relay)
+	if !serves || !heard {
 		_ = l.send(frameRefused, nil) // the relay tries again in any case
 		return
 	}
@@ -48,8 +62,22 @@ func (p *Port) serveLink(nc net.Conn) {
 	}
 	_ = nc.SetDeadline(time.Time{})
 
+	// A relay that is not heard can't say that its client has gone. The socket is not reset, so the
+	// replies that have left the server may still arrive.
+	var cancel func()
+	c.Link, cancel = context.WithCancel(contact)
+	defer cancel()
+	context.AfterFunc(c.Link, func() { nc.Close() })
+
+	// A relay may abort a link during a fault that is too short to count as silence. The next probe
+	// finds that out. The kernel counts in whole seconds.
+	if tc, ok := socketOf(nc); ok {
+		d := max(p.opts.FailoverTime, time.Second)
+		_ = tc.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: d, Interval: d}) // as for deadlines
+	}
+
 	c.Remote = !addrPort(nc.RemoteAddr()).Addr().IsLoopback()
-	r := &relayed{link: l, client: c, closed: make(chan struct{})}
+	r := &relayed{link: l, port: p, stalls: stalls, client: c, closed: make(chan struct{})}
 	p.opts.Server.Serve(r, nil, c)
 	<-r.closed
 
@@ -82,7 +110,7 @@ func (p *Port) Move(s *Session, once bool) Receiver {
 		}
 		c.Session = s
 		p.keepAlive(nc)
-		p.route(&conn{Conn: nc, client: c, input: input, once: once})
+		p.route(&conn{Conn: nc, client: c, input: input, once: once, stalls: p.stalls(), waited: true})
 	})
 }
 

@@ -24,7 +24,7 @@ const (
 func (p *Port) relay(reign context.Context, c *conn, l *link) (returned bool) {
 	// A primary that has been replaced may never answer, and the client may never read.
 	stop := context.AfterFunc(reign, func() {
-		l.Close()
+		l.reset()
 		c.SetWriteDeadline(past)
 	})
 
@@ -40,6 +40,7 @@ func (p *Port) relay(reign context.Context, c *conn, l *link) (returned bool) {
 		c.stopReading()
 		returned = c.takeBack(l) == nil
 	}
+	limitDelivery(l.Conn, p.staleTime())
 	l.Close()
 	c.stopReading()
 	<-forwarded
@@ -70,14 +71,26 @@ func (p *Port) forward(c *conn, l *link, first []byte) {
 	})()
 
 	readErr, writeErr := pump(c, func(b []byte) error {
+		if p.stale(c.Conn, &c.stalls) {
+			l.reset()
+			return errStale
+		}
 		_, err := l.Write(b)
 		return err
 	})
 	switch {
 	case writeErr != nil: // answer still reads what the primary has sent
-	case errors.Is(readErr, io.EOF), errors.Is(readErr, os.ErrDeadlineExceeded):
+	case errors.Is(readErr, os.ErrDeadlineExceeded):
 		_ = l.send(frameEnd, nil) // answer notices a broken link
+	case errors.Is(readErr, io.EOF):
+		// The input must arrive soon or never. A primary that has stood still sees the end of the
+		// socket before it reads the input.
+		limitDelivery(l.Conn, p.staleTime())
+		if tc, ok := socketOf(l.Conn); l.send(frameEnd, nil) == nil && ok {
+			_ = tc.CloseWrite() // answer notices a broken link
+		}
 	default:
+		limitDelivery(l.Conn, p.staleTime())
 		l.Close()
 	}
 }
@@ -91,9 +104,7 @@ func (p *Port) answer(c *conn, l *link) error {
 		if !last && (c.once || p.closing.Err() != nil) {
 			last = true
 			c.stopReading()
-			if tc, ok := socketOf(c.Conn); ok {
-				cork(tc)
-			}
+			cork(c.Conn)
 		}
 		_, err := c.Write(b)
 		return err

@@ -23,18 +23,31 @@ type conn struct {
 	client Client
 	input  []byte // read from the socket, and neither run nor sent to a primary
 	once   bool   // the connection ends with its next reply
+
+	stalls uint64 // see Port.stale
+	waited bool   // the input has waited for a stall or a handover
 }
 
 // route passes a connection to each primary in turn, until the connection ends or this node is the
 // primary. REQUIRES: Server.Reserve has counted the connection.
 func (p *Port) route(c *conn) {
 	for {
+		began := time.Now()
 		l, reign, err := p.findPrimary(c.client)
 		if err != nil {
 			p.opts.Logger.Debug("primary-port: no primary for a client", "client", c.client.Addr.String(), "error", err)
 			writeError(c, msgNoPrimary)
 			break
 		}
+
+		// A client that has hung up while its commands waited may have sent newer ones elsewhere.
+		if (c.waited || time.Since(began) > p.staleTime()) && hungUp(c.Conn) || p.stale(c.Conn, &c.stalls) {
+			if l != nil {
+				l.Close()
+			}
+			break
+		}
+
 		if l == nil {
 			p.opts.Server.Unreserve() // the server counts its own sessions
 			p.opts.Server.Serve(c.Conn, c.input, c.client)
@@ -43,6 +56,7 @@ func (p *Port) route(c *conn) {
 		if !p.relay(reign, c, l) {
 			break
 		}
+		c.waited = true
 	}
 	hangUp(c.Conn)
 	p.opts.Server.Unreserve()
@@ -95,6 +109,7 @@ func (p *Port) findPrimary(c Client) (*link, context.Context, error) {
 // After a failure it pauses first, so that many waiting clients don't make more tries than a few.
 func (p *Port) try(v view, limit time.Time, c Client) (*link, error) {
 	defer func() { <-p.dialing }()
+	c.Relay = v.self
 	l, err := p.dial(v.reign, limit, v.primary, c)
 	if err == nil {
 		p.linked.Add(1)

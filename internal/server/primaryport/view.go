@@ -15,11 +15,19 @@ type view struct {
 	serves  bool            // this node is the primary, and takes writes
 	primary string          // the cluster port of the primary, if that is another node
 	silent  bool            // this node does not hear the primary
+	self    string          // this node's id
+	nodes   []replgroup.NodeStatus
 
 	// The reign is the time in which the links to one primary may stay open.
 	term     replgroup.Term
 	reign    context.Context
 	endReign func()
+}
+
+// hears reports whether a relay is reachable. One without an id always counts as reachable.
+func (v *view) hears(node string) bool {
+	return node == "" ||
+		slices.ContainsFunc(v.nodes, func(n replgroup.NodeStatus) bool { return n.ID == node && n.Reachable })
 }
 
 // look returns the present view.
@@ -39,6 +47,8 @@ func (p *Port) look() view {
 	status := p.opts.Group.Status()
 	v.serves, v.primary = status.Leading && status.Serving, ""
 	v.silent = slices.ContainsFunc(status.Nodes, func(n replgroup.NodeStatus) bool { return n.Primary && !n.Reachable })
+	v.self, v.nodes = status.Self.ID, status.Nodes
+	p.endLinks(func(node string) bool { return !v.hears(node) })
 	r := status.Record
 	if r == nil {
 		return *v
@@ -69,8 +79,11 @@ func (p *Port) nextReign(grace time.Duration) {
 }
 
 // watch ends the reign of each primary that the record replaces. A node that is cut off may not
-// learn of that, so watch also ends the reign of a primary that has been silent for too long.
+// learn of that, so watch also ends the reign of a primary that has been silent for too long. It
+// also keeps the view and the clock of stalls up to date.
 func (p *Port) watch() {
+	ticker := time.NewTicker(p.opts.FailoverTime / ticksPerFailover)
+	defer ticker.Stop()
 	var overdue <-chan time.Time
 	for {
 		v := p.look()
@@ -82,6 +95,8 @@ func (p *Port) watch() {
 
 		select {
 		case <-v.changed:
+		case <-ticker.C:
+			p.tick()
 		case <-overdue:
 			overdue = nil
 			p.mu.Lock()

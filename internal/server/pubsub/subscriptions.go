@@ -41,6 +41,25 @@ func (u *Subscriptions) Remove(k Kind, name []byte) {
 	}
 }
 
+// Offer delivers a message to this subscriber alone, as Hub.Publish would. With shard it does as
+// Hub.PublishShard would.
+func (u *Subscriptions) Offer(shard bool, channel, message []byte) {
+	if shard {
+		if _, has := u.names[Shard][string(channel)]; has {
+			u.who.Deliver(Push("smessage", channel, message))
+		}
+		return
+	}
+	if _, has := u.names[Channel][string(channel)]; has {
+		u.who.Deliver(Push("message", channel, message))
+	}
+	for pattern := range u.names[Pattern] {
+		if u.hub.match([]byte(pattern), channel) {
+			u.who.Deliver(Push("pmessage", []byte(pattern), channel, message))
+		}
+	}
+}
+
 // Names returns the names of a kind, in order.
 func (u *Subscriptions) Names(k Kind) []string { return slices.Sorted(maps.Keys(u.names[k])) }
 

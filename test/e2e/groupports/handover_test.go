@@ -22,8 +22,11 @@ func TestHandOver(t *testing.T) {
 		run  func(t *testing.T, g *group.Group, old, next, third *group.Node)
 	}{
 		{"clients of the ordinary port", ordinaryClients}, // first: it must get no event of another handover
+		{"a skipped reply", skippedReply},
+		{"the rest of a timeout", restOfTheTimeout},
 		{"sessions continue", sessionsContinue},
 		{"sessions that can't continue", sessionsEnd},
+		{"timeouts continue", timeoutsContinue},
 		{"maxclients", maxClients},
 		{"each write runs once", eachWriteOnce},
 	} {
@@ -101,7 +104,10 @@ func sessionsEnd(t *testing.T, g *group.Group, old, next, third *group.Node) {
 	cache := login(t, third.PrimaryAddr())
 	cache.ask("HELLO 3", "master")
 	cache.ask("CLIENT TRACKING on", "OK")
-	ending := []*client{cache}
+	redirected := dial(t, third.PrimaryAddr())
+	redirected.ask("AUTH secret", "OK")
+	redirected.ask("SUBSCRIBE __redis__:invalidate", "subscribe")
+	ending := []*client{cache, redirected}
 
 	// The successor does not know these users as the old primary does.
 	for name, rules := range map[string][]string{

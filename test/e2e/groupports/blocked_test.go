@@ -1,0 +1,69 @@
+package groupports
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/group"
+)
+
+// The group hands over again and again. A timeout that began anew each time would never end.
+func timeoutsContinue(t *testing.T, g *group.Group, old, _, _ *group.Node) {
+	var waiting []*client
+	began := time.Now()
+	for _, n := range g.Nodes {
+		for _, request := range []string{"BRPOP app:none 2", "XREAD BLOCK 2000 STREAMS app:none $"} {
+			c := login(t, n.PrimaryAddr())
+			c.send(request)
+			waiting = append(waiting, c)
+		}
+	}
+	ended := make(chan time.Duration, len(waiting))
+	for _, c := range waiting {
+		go func() {
+			_, _ = c.in.Peek(1) // wantBytes reports an error
+			ended <- time.Since(began)
+		}()
+	}
+	g.Wait("the timeouts", func() error {
+		next := g.Others(old)[0]
+		handOver(g, old, next)
+		old = g.WaitInSync()
+		time.Sleep(200 * time.Millisecond) // the sessions arrive, and use up some of their time
+		if len(ended) < len(waiting) {
+			return fmt.Errorf("%d of %d waits have ended", len(ended), len(waiting))
+		}
+		return nil
+	})
+	for _, c := range waiting {
+		c.wantBytes("*-1\r\n")
+		if took := <-ended; took < 1900*time.Millisecond {
+			t.Errorf("a wait has ended after %s", took)
+		}
+	}
+}
+
+// The successor's SLOWLOG shows the timeout with which the command has begun there.
+func restOfTheTimeout(t *testing.T, g *group.Group, old, next, third *group.Node) {
+	next.Must("CONFIG", "SET", "slowlog-log-slower-than", "0")
+	defer next.Must("CONFIG", "SET", "slowlog-log-slower-than", "10000")
+	c := login(t, third.PrimaryAddr())
+	c.send("BRPOP app:rest 1000")
+	waitInfo(g, old, "blocked_clients", "1")
+	time.Sleep(2 * time.Millisecond) // timeouts count whole milliseconds
+	handOver(g, old, next)
+	next.Must("RPUSH", "app:rest", "x")
+	c.want("app:rest x")
+	contains(t, words(next.Must("SLOWLOG", "GET", "-1")), "BRPOP app:rest 9")
+}
+
+// A blocked command whose reply the client has turned off gets none from the successor either.
+func skippedReply(t *testing.T, g *group.Group, old, next, third *group.Node) {
+	c := login(t, third.PrimaryAddr())
+	c.send("CLIENT REPLY SKIP", "BLPOP app:skipped 0", "PING")
+	waitInfo(g, old, "blocked_clients", "1")
+	handOver(g, old, next)
+	next.Must("RPUSH", "app:skipped", "x")
+	c.wantBytes("+PONG\r\n")
+}
