@@ -338,14 +338,14 @@ func (l *load) value(key string) string {
 
 func (l *load) look(t *testing.T, n *node, keys []string) {
 	t.Helper()
-	c, err := n.Dial()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer c.Close()
 	for some := range slices.Chunk(keys, 500) {
-		r, err := c.Must(append([]string{"MGET"}, some...)...)
-		if err != nil {
+		// Each Sentinel that reconfigures a server disconnects its clients, also a moment after another.
+		var r wire.Reply
+		wait.NoError(t, "a reply of "+n.name, func() (err error) {
+			r, err = n.try(append([]string{"MGET"}, some...)...)
+			return err
+		})
+		if err := r.Err(); err != nil {
 			t.Fatal(err)
 		}
 		for i, key := range some {
