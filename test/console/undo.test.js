@@ -59,6 +59,13 @@ test('one change, and the undo of its undo', async () => {
   await press('Undo in 1 key');
   await page.locator('#confirm').waitFor({ state: 'hidden' });
   assert.equal(await read(0, 'HMGET user:1 plan city'), 'gold Rome');
+
+  // A change that an undo has made is selected by that undo's ID.
+  await page.locator('#feed').getByRole('button', { name: 'HSET user:1 city Rome' }).click();
+  await press('Undo this change…', page.locator('#versions li', { hasText: 'undo by' }).filter({ hasText: 'plan gold' }));
+  await page.locator('#preview').getByText('plan: gold → free').waitFor();
+  await press('Cancel');
+  await page.keyboard.press('Escape');
 });
 
 test('a FLUSHALL of three databases', async () => {

@@ -140,7 +140,8 @@ export function undoFlush(ms, db) {
 
 // undoChange undoes what a writer did to a key in one millisecond.
 export function undoChange({ key, db, ms, writer }) {
+  const request = writerRequest(writer, { from: ms - 1, to: ms }, '');
   undo('Undo this change',
     [el('p', {}, `What ${nameOf(writer)} did to ${word(key)} at ${clock(ms, true)}. Later changes of the key stay.`)],
-    { from: ms - 1, to: ms, options: [...authorOptions(writer), 'KEY', key, 'DB', String(db)] });
+    { ...request, options: [...request.options, 'KEY', key, 'DB', String(db)] });
 }
