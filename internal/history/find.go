@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -22,14 +23,20 @@ type match struct {
 	txn    uint64
 	mask   log.ShardSet
 	parts  uint // those of the pattern that were found
+
+	lastTxn uint64 // of the shard's last group over several shards, up to and including this group
 }
 
-// earlier reports whether a was logged before b, judged by their times and ids.
+// earlier reports whether a was logged before b. Within a millisecond, only groups over several
+// shards order the changes of different shards. Where the log has no order, the shard's number
+// decides, so that every search finds the same group.
 func (a *match) earlier(b *match) bool {
-	if a.timeMS != b.timeMS {
-		return a.timeMS < b.timeMS
-	}
-	return a.txn < b.txn
+	return cmp.Or(
+		cmp.Compare(a.timeMS, b.timeMS),
+		cmp.Compare(a.lastTxn, b.lastTxn),
+		cmp.Compare(b.txn, a.txn), // the group with that id comes before the groups with the id 0
+		cmp.Compare(a.shard, b.shard),
+	) < 0
 }
 
 // search looks for the newest group that a pattern matches. With sinceMS > 0, it looks for the
@@ -87,7 +94,11 @@ func (s *search) shard(i int) error {
 		if s.sinceMS == 0 && s.beats(seg) {
 			return nil
 		}
-		if found, err := s.segment(i, seg); found || err != nil {
+		var lastTxn uint64
+		if at > 0 {
+			lastTxn = list[at-1].LastTxn
+		}
+		if found, err := s.segment(i, seg, lastTxn); found || err != nil {
 			return err
 		}
 	}
@@ -98,14 +109,11 @@ func (s *search) shard(i int) error {
 func (s *search) beats(seg *log.SegmentInfo) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.best == nil {
+	if s.best == nil || s.best.timeMS <= seg.LastMS {
 		return false
 	}
-	if !s.pattern.HasSeveralParts() {
-		return s.best.timeMS > seg.LastMS
-	}
 	// The parts of a group may have different times. Their ids grow in every shard.
-	return s.best.txn > seg.LastTxn
+	return !s.pattern.HasSeveralParts() || s.best.txn > seg.LastTxn
 }
 
 // endsWithFlush reports whether the last frame of a segment is a FLUSHALL. Only the last frame of a
@@ -125,7 +133,8 @@ func (s *search) endsWithFlush(shard int, list []log.SegmentInfo, n int) (is boo
 }
 
 // segment searches a segment. found reports whether it has a group that matches, all in this shard.
-func (s *search) segment(shard int, seg *log.SegmentInfo) (found bool, err error) {
+// lastTxn is the id of the shard's last group over several shards before the segment.
+func (s *search) segment(shard int, seg *log.SegmentInfo, lastTxn uint64) (found bool, err error) {
 	r, err := s.h.dir.Log(shard).NewReader(seg.Start, log.ReaderOptions{
 		Limit: log.LimitEnd, End: log.Cursor{Generation: seg.Start.Generation, Offset: seg.End},
 	})
@@ -154,7 +163,10 @@ func (s *search) segment(shard int, seg *log.SegmentInfo) (found bool, err error
 
 		t.one()
 		if f.GroupFirst {
-			group = match{shard: shard, at: f.Cursor, timeMS: f.TimeMS, txn: f.Txn, mask: log.ShardSet(f.Mask)}
+			lastTxn = max(lastTxn, f.Txn)
+			group = match{
+				shard: shard, at: f.Cursor, timeMS: f.TimeMS, txn: f.Txn, mask: log.ShardSet(f.Mask), lastTxn: lastTxn,
+			}
 		}
 		if f.TimeMS >= s.sinceMS && s.pattern.mayMatch(f) && group.parts != all {
 			if err := f.Effect(&e); err != nil {
@@ -194,11 +206,13 @@ func (s *search) add(x *match) {
 
 // better makes a group the best one if it is. REQUIRES: s.mu held.
 func (s *search) better(x *match) {
-	if s.best == nil || s.best.earlier(x) == (s.sinceMS == 0) {
-		found := *x
-		s.best = &found
+	if s.best == nil || s.prefers(x, s.best) {
+		s.best = new(*x)
 	}
 }
+
+// prefers reports whether a is a better result than b.
+func (s *search) prefers(a, b *match) bool { return b.earlier(a) == (s.sinceMS == 0) }
 
 // addPart records what one shard has of a group. Other shards may have the other parts.
 func (s *search) addPart(x *match, all uint) {
@@ -209,11 +223,16 @@ func (s *search) addPart(x *match, all uint) {
 	defer s.mu.Unlock()
 	whole := s.divided[x.txn]
 	if whole == nil {
-		part := *x
-		s.divided[x.txn] = &part
+		s.divided[x.txn] = new(*x)
 		return
 	}
-	if whole.parts |= x.parts; whole.parts == all {
+
+	// The same share stands for the group, whichever shard is searched first.
+	parts := whole.parts | x.parts
+	if s.prefers(x, whole) {
+		*whole = *x
+	}
+	if whole.parts = parts; parts == all {
 		delete(s.divided, x.txn)
 		s.better(whole)
 	}
