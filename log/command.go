@@ -1,6 +1,7 @@
 package log
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -12,6 +13,10 @@ type Command uint16
 // NoCommand is the command of a frame that names none. Such are the frames of expiry, eviction,
 // imports and moves of slots, and all frames of older formats.
 const NoCommand Command = 0
+
+// ZAddIncr is ZADD with the option INCR. It has the name and the family of ZADD. Its own number
+// tells a merge that the logged score is the result of an increment.
+const ZAddIncr Command = 130
 
 // commands has the name of each command at its number. The numbers are stored: never change, remove
 // or reuse a line. Add new ones at the end.
@@ -148,6 +153,7 @@ var commands = [...]struct{ name, family string }{
 	127: {"FUNCTION RESTORE", ""},
 	128: {"PAST.RESTORE", ""},
 	129: {"PAST.UNDO", ""},
+	130: {"ZADD", "ZADD"}, // ZAddIncr
 	// -- add new commands here --
 }
 
@@ -156,7 +162,7 @@ const _ = uint(commandMask + 1 - len(commands))
 
 var commandsByName = func() map[string]Command {
 	m := make(map[string]Command, len(commands))
-	for n, c := range commands[1:] {
+	for n, c := range slices.Backward(commands[1:]) { // a name stands for its first number
 		m[c.name] = Command(n + 1)
 	}
 	return m

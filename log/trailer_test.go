@@ -112,7 +112,8 @@ func TestCommandNumbers(t *testing.T) {
 	var names []string
 	for c := Command(1); int(c) < len(commands); c++ {
 		names = append(names, c.String())
-		if CommandNamed(strings.ToLower(c.String())) != c || c.Family() == NoCommand || c.Family().Family() != c.Family() {
+		named := CommandNamed(strings.ToLower(c.String()))
+		if (named == c) == (c == ZAddIncr) || c.Family() == NoCommand || c.Family().Family() != c.Family() {
 			t.Errorf("command %d: %q of the family %q", c, c, c.Family())
 		}
 	}

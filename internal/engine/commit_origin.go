@@ -43,6 +43,8 @@ func (by *origin) commandOf(p *command.Planned) (c log.Command, step uint32) {
 		return by.as, 0
 	case p.Cmd == nil:
 		return log.NoCommand, 0
+	case p.Event == "zincr" && p.Cmd.Name == "zadd":
+		return log.ZAddIncr, p.Step
 	}
 	return storedCommands[p.Cmd.ID], p.Step
 }
