@@ -38,6 +38,10 @@ func TestUndoMergeOneByOne(t *testing.T) {
 	eachUndoSeed(t, func(t *testing.T, o undomodel.Options) { undomodel.Commute(t, o, nil) })
 }
 
+func TestUndoOverwriteOneByOne(t *testing.T) {
+	eachUndoSeed(t, func(t *testing.T, o undomodel.Options) { undomodel.Overwrite(t, o) })
+}
+
 func TestUndoMergeEqualsRedis(t *testing.T) {
 	redis, err := proc.RedisForTest(t).Dial()
 	if err != nil {

@@ -50,7 +50,14 @@ func (c *change) key() []byte { return c.effect.Args[c.effect.Op.KeyAt()] }
 func (c *change) byUndo() bool { return c.command == undoCommand }
 
 // increments reports whether the change adds to a number.
-func (c *change) increments() bool { return incrementCommands.has(c.command) }
+func (c *change) increments() bool {
+	return incrementCommands.has(c.command) || c.command == log.ZAddIncr
+}
+
+// moves reports whether the change is a part of a command that moves an element or a whole key.
+func (c *change) moves() bool {
+	return elementMoveCommands.has(c.command) || keyMoveCommands.has(c.command)
+}
 
 // setsTTL reports whether the change sets or removes the key's TTL on purpose. A TTL that ends with
 // the key's last element does not count.

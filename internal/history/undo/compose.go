@@ -117,37 +117,35 @@ func (s *step) apply(changes []change, first map[log.Cursor]int, overruled map[l
 	if !readable || own[0].role == matching || overruled[own[0].id] {
 		return false
 	}
-	for _, t := range r.taken {
+	for _, t := range slices.Concat(r.taken, r.discarded) {
 		if i, known := first[t.id]; !known || changes[i].condensed {
 			s.lacksMS = r.oldestMS
 			return true
 		}
 	}
+	if len(r.discarded) > 0 && !s.discard(changes, first, r.discarded) {
+		return false
+	}
 
 	for _, t := range r.taken {
 		overruled[t.id] = true
 		for i := first[t.id]; i < s.from && changes[i].id == t.id; i++ {
-			changes[i].takeBack(t.parts, r.forced)
+			changes[i].takeBack(t.parts)
 		}
-		if !r.forced {
-			s.oldest = min(s.oldest, first[t.id])
-		}
+		s.oldest = min(s.oldest, first[t.id])
 	}
 	for i := range own {
-		own[i].takeBack(nil, r.forced)
+		own[i].takeBack(nil)
 	}
 	return true
 }
 
 // takeBack notes that an earlier undo has dealt with some parts of the change, or with all if parts
-// is nil. forced is that of the undo's record.
-func (c *change) takeBack(parts []partID, forced bool) {
-	switch {
-	case forced:
-		c.role = other
-	case parts == nil:
+// is nil.
+func (c *change) takeBack(parts []partID) {
+	if parts == nil {
 		c.void = partSet{all: true}
-	default:
+	} else {
 		c.void = c.void.with(parts...)
 	}
 }

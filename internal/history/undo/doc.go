@@ -15,7 +15,8 @@
 // # Rules
 //
 // A claimed part gets its former value. If somebody else has touched the part since, it is a
-// conflict, and the request's policy decides. A part that has its former value is no conflict. A
+// conflict, and the request's policy decides. A part that has its former value is no conflict,
+// unless somebody has moved to another key what a matching change wrote there (verdict.escaped). A
 // whole key is one conflict if a matching change deleted it and somebody created it again, or if
 // the former parts and the remaining ones are of different types.
 //
@@ -23,7 +24,8 @@
 //   - An effect that changes the TTL touches it. Somebody else's SET without a TTL does so too, and
 //     an increment does not.
 //   - Expiry by a TTL that a matching change has set belongs to that change. Any other expiry ends
-//     the key's claims, because the key would have expired anyway. Eviction is somebody's change.
+//     the key's claims, because the key would have expired anyway. Eviction is somebody's change,
+//     and so is the expiry of a key that somebody has created again.
 //   - Nothing comes back whose former TTL has passed.
 //   - A matching SWAPDB deletes and creates all keys of both databases. Somebody else's SWAPDB
 //     takes the claims along.
@@ -37,12 +39,13 @@
 // A command, MULTI or script is a transaction if it has several keys or commands, and does more
 // than delete keys, fields, members or entries. It stays whole if one of its parts is a conflict or
 // was overwritten. Transactions are decided newest first. One that stays counts as somebody else's
-// change for earlier ones.
+// change for earlier ones. For later changes, the former value is what that transaction has left.
 //
 // Undos compose: a key's history is read without the writes of earlier undos, and without the
-// changes that they took back. An undo counts as somebody else's change instead if it has discarded
-// changes of others, if it is in the old format, or if the changes that it took back are no longer
-// kept or are in the log of another group.
+// changes that they took back. What Overwrite has discarded counts as taken back too
+// (compose_overwrite.go). An undo counts as somebody else's change instead if it is in the old
+// format, if the changes that it took back are no longer kept or are in the log of another group,
+// or if it has discarded too many deletions of a large key (mostDiscards).
 //
 // # How it works
 //

@@ -61,7 +61,7 @@ type progress struct {
 
 // record returns what the verdict takes back.
 func (v *verdict) record() record {
-	r := record{forced: v.forced}
+	r := record{discarded: v.discarded()}
 	for _, p := range v.progress() {
 		c := &v.changes[p.index]
 		switch {
@@ -112,7 +112,7 @@ func (v *verdict) progress() []progress {
 // goesWithoutSaying reports whether frames without a record mean the same as with r. last is the
 // key's last change.
 func (r *record) goesWithoutSaying(last *change) bool {
-	return r.bundle == 0 && !r.forced && len(r.taken) == 1 && r.taken[0].parts == nil &&
+	return r.bundle == 0 && len(r.discarded) == 0 && len(r.taken) == 1 && r.taken[0].parts == nil &&
 		r.taken[0].id == last.id && !last.swapped
 }
 

@@ -179,7 +179,7 @@ var (
 func addDifference(command log.Command, base, before, after string) (sum []byte, ok bool) {
 	n, allIntegers := integers(base, before, after)
 	switch {
-	case command == scoreIncrement:
+	case command == scoreIncrement || command == log.ZAddIncr:
 		f, _ := floats(base, before, after)
 		score := f[0] + (f[2] - f[1])
 		return state.AppendScore(nil, score), !math.IsNaN(score)

@@ -13,20 +13,20 @@ import (
 //
 // The format is stored. Numbers are unsigned varints, and a text is its length and its bytes:
 //
-//	bundle, flags (1: forced), oldestMS
-//	for each change, up to the end:
+//	bundle, number of the entries of discarded, oldestMS
+//	for each entry of discarded, and then of taken up to the end:
 //	    generation, offset, number of parts (0: all), and for each part its type and its name
 //
 // These bytes are cut into pieces, one for each frame. A piece begins with firstPiece or nextPiece.
 type record struct {
 	// bundle is the same for the keys of a group that transactions have tied together. It is 0 for
 	// a key on its own.
-	bundle uint64
-	// forced says that the undo has also discarded changes of others. Later undos then read its
-	// writes, and the changes that it took back, as somebody else's.
-	forced   bool
+	bundle   uint64
 	oldestMS int64 // the time of the first of the changes
 	taken    []takenChange
+	// discarded has what Overwrite has lost. An entry stands for its change and for all later ones
+	// up to the undo, whoever has made them.
+	discarded []takenChange
 }
 
 // takenChange is a change that an undo has taken back on some or all of its parts.
@@ -43,19 +43,24 @@ const (
 
 // pieces returns the record as attachments of frames.
 func (r *record) pieces() (pieces [][]byte) {
-	b := packNumbers(packFlags(packNumbers(make([]byte, 0, 64), r.bundle), r.forced), uint64(r.oldestMS))
-	for _, t := range r.taken {
-		b = packNumbers(b, t.id.Generation, t.id.Offset, uint64(len(t.parts)))
-		for _, p := range t.parts {
-			b = packText(packNumbers(b, uint64(p.typ)), p.name)
-		}
-	}
+	b := packNumbers(make([]byte, 0, 64), r.bundle, uint64(len(r.discarded)), uint64(r.oldestMS))
+	b = packTaken(packTaken(b, r.discarded), r.taken)
 
 	mark := byte(firstPiece)
 	for piece := range slices.Chunk(b, log.MaxUndo-1) {
 		pieces, mark = append(pieces, append([]byte{mark}, piece...)), nextPiece
 	}
 	return pieces
+}
+
+func packTaken(b []byte, changes []takenChange) []byte {
+	for _, t := range changes {
+		b = packNumbers(b, t.id.Generation, t.id.Offset, uint64(len(t.parts)))
+		for _, p := range t.parts {
+			b = packText(packNumbers(b, uint64(p.typ)), p.name)
+		}
+	}
+	return b
 }
 
 // recordOf reads the record of the changes that an undo has made to one key in one group. last is
@@ -77,14 +82,18 @@ func recordOf(step []change, last *change) (r record, ok bool) {
 	}
 
 	r.bundle = u.number()
-	u.flags(&r.forced)
+	discards := u.number()
 	r.oldestMS = int64(u.number())
 	for len(u) > 0 {
 		t := takenChange{id: log.Cursor{Generation: u.number(), Offset: u.number()}}
 		for n := u.number(); n > 0 && u != nil; n-- {
 			t.parts = append(t.parts, partID{state.Type(u.number()), string(u.text())})
 		}
-		r.taken = append(r.taken, t)
+		if uint64(len(r.discarded)) < discards {
+			r.discarded = append(r.discarded, t)
+		} else {
+			r.taken = append(r.taken, t)
+		}
 	}
 	return r, u != nil
 }

@@ -129,10 +129,9 @@ func (b *batch) conflictsOf(k *keyPlan, policy Policy) (conflicts []conflict) {
 		return conflicts
 	}
 
-	// A part that somebody else has overwritten is the cause of a conflict, but none itself.
 	own := len(conflicts)
 	for _, tr := range v.traces {
-		if len(tr.claims) == 0 || v.standings[tr.number] != takenBack || v.isOverwritten(tr) {
+		if len(tr.claims) == 0 || v.standings[tr.number] != takenBack {
 			continue
 		}
 		if hold := b.holdOnPart(k, tr, policy); hold != nil && !v.hasFormer(tr) {
@@ -147,9 +146,14 @@ func (b *batch) conflictsOf(k *keyPlan, policy Policy) (conflicts []conflict) {
 	return conflicts
 }
 
-// holdOnPart returns a hindrance that keeps a matching change of a part in force, or nil.
+// holdOnPart returns a hindrance that keeps a matching change of a part in force, or nil. A change
+// that somebody else has overwritten is the cause of a conflict, but none itself.
 func (b *batch) holdOnPart(k *keyPlan, tr *trace, policy Policy) *hindrance {
+	v := k.verdict(policy)
 	for _, index := range slices.Backward(tr.claims) {
+		if v.merges && v.overwritten(tr, index) {
+			return nil
+		}
 		if hold := b.holdOn(claimRef{k, tr, index}, policy); hold != nil {
 			return hold
 		}

@@ -298,13 +298,19 @@ func (b *batch) held(k *keyPlan, policy Policy) (held map[int]partSet, asJudged,
 	}
 
 	asJudged = len(held) == 0
+	var reopened *trace
 	for c := range k.claims {
 		switch {
 		case held[c.index].all:
-			// It stays on all its parts.
+			// A part that has its former value is no conflict. But after a transaction that stays, the
+			// former value is what that transaction has left. The second trial judges the later claims.
+			if reopened != c.tr && c.index > waiting && v.standings[c.tr.number] != takenBack && !v.wholeKey &&
+				v.hasFormer(c.tr) {
+				reopened = c.tr
+			}
 		case b.holdOn(c, policy) != nil:
 			held[c.index], asJudged = held[c.index].with(c.tr.partID), false
-		case v.standings[c.tr.number] != takenBack:
+		case v.standings[c.tr.number] != takenBack && reopened != c.tr:
 			held[c.index] = held[c.index].with(c.tr.partID)
 		default:
 			someLeft = true

@@ -48,6 +48,7 @@ type trace struct {
 	former value // before the first claim
 	claims []int // the indexes of the matching changes that have touched the part
 
+	movedIn       bool  // LMOVE or SMOVE has made one of the claims
 	touched       bool  // somebody else has changed the part since the first claim
 	inTransaction bool  // one of these changes was in a transaction
 	builtOn       bool  // one of them has built on the value that it found
@@ -269,6 +270,9 @@ func (t *trial) runExpiry(c *change) error {
 		// A matching change has set the TTL, so the deletion belongs to that change.
 		t.claimAll(ttl.claims[len(ttl.claims)-1])
 		t.emptied = true
+	case t.recreated && (ttl == nil || !passed(ttl.former.ttl, c.timeMS)):
+		// The TTL is that of the key that somebody has created again. The former key would still exist.
+		return t.repeatDeletion(c)
 	case !k.exists || passed(k.ttl(), c.timeMS):
 		// The key would have expired anyway, so nothing is left to undo.
 		*t = trial{key: t.key, merged: t.merged, changes: t.changes, next: t.next, held: t.held}
@@ -327,6 +331,7 @@ func (t *trial) claim(id partID, index int) {
 	}
 	if len(tr.claims) == 0 || tr.claims[len(tr.claims)-1] != index {
 		tr.claims = append(tr.claims, index)
+		tr.movedIn = tr.movedIn || id != ttlPart && elementMoveCommands.has(t.changes[index].command)
 	}
 }
 

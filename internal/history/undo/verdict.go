@@ -20,6 +20,10 @@ type verdict struct {
 	merges  bool         // the key becomes the merged key, and not the former one
 	forced  bool         // changes of others are discarded
 
+	// With replacesKey, the changes from the index replacedFrom on are discarded on all parts.
+	replacesKey  bool
+	replacedFrom int
+
 	standings []standing // by the number of the trace
 	conflicts []*trace
 	wholeKey  bool  // the whole key is one conflict
@@ -138,7 +142,7 @@ func (v *verdict) goBack(overwrite bool) {
 		return
 	}
 	if lapsed && (!v.shared || overwrite) {
-		v.forced = v.shared
+		v.forced, v.replacesKey, v.replacedFrom = v.shared, true, ttl.claims[0]
 		v.expire()
 		return
 	}
@@ -159,10 +163,15 @@ func (v *verdict) goBack(overwrite bool) {
 	}
 
 	// The former parts and the present ones do not make one key.
-	if differs := v.differsFromFormer(); overwrite && differs {
-		v.replaceKey(ttl)
-	} else {
+	switch differs := v.differsFromFormer(); {
+	case !overwrite:
 		v.leaveWholeKey(differs)
+	case differs:
+		v.replaceKey(ttl)
+	default:
+		// The key stays. Its former values must outlast an undo of those who have written them again.
+		v.leaveAll(takenBack)
+		v.forced = true
 	}
 }
 
@@ -205,20 +214,33 @@ func (v *verdict) change(tr *trace, target value) {
 	}
 }
 
-// leavePart leaves a part as it is. That is a conflict, unless the part has its former value.
+// leavePart leaves a part as it is. That is a conflict, unless the part has its former value and
+// nothing of it has escaped.
 func (v *verdict) leavePart(tr *trace) {
-	if v.hasFormer(tr) {
+	if v.hasFormer(tr) && !v.escaped(tr) {
 		v.standings[tr.number] = v.harmless(tr)
 	} else {
 		v.standings[tr.number], v.conflicts = inTheWay, append(v.conflicts, tr)
 	}
 }
 
+// escaped reports whether somebody else has moved to another key what a matching change has written
+// to a part. What a matching change has only moved there does not count: it may have been moved
+// back.
+func (v *verdict) escaped(tr *trace) bool {
+	return (tr.obstacle == CauseMoved || v.obstacle == CauseMoved) &&
+		slices.ContainsFunc(tr.claims, func(index int) bool {
+			c := &v.changes[index]
+			return c.exists && !c.moves()
+		})
+}
+
 // harmless returns the standing of a part that others have touched, and that is no conflict. If a
 // single command has set the former value, that was a repair. An increment or a transaction may
-// have reached the value by chance, and may rest on the matching change.
+// have reached the value by chance, and may rest on the matching change. Somebody who removes an
+// element that was moved in has worked it off.
 func (v *verdict) harmless(tr *trace) standing {
-	if tr.builtOn || tr.inTransaction || v.inTransaction || !v.mergesToFormer(tr) {
+	if tr.builtOn || tr.inTransaction || v.inTransaction || !v.mergesToFormer(tr) || tr.movedIn && !tr.former.exists {
 		return inTheWay
 	}
 	return moot
@@ -245,15 +267,45 @@ func (v *verdict) leaveWholeKey(differs bool) {
 // nil.
 func (v *verdict) replaceKey(ttl *trace) {
 	v.back, v.typ, v.ttl, v.fresh, v.forced = nil, state.TypeNone, state.NoDeadline, v.found.exists, true
+	typ, end := v.formerKey()
+	v.replacesKey, v.replacedFrom = end < len(v.changes), end
 	for tr := range v.valueTraces {
-		// Matching changes may have deleted keys of several types. The first one is the former key.
-		if former := tr.former.at(v.now); former.exists && (v.typ == state.TypeNone || v.typ == tr.typ) {
-			v.typ, v.back = tr.typ, append(v.back, difference{tr, v.found.read(tr.partID), former})
+		if former := tr.former.at(v.now); former.exists && tr.typ == typ && tr.claims[0] <= end {
+			v.typ, v.back = typ, append(v.back, difference{tr, v.found.read(tr.partID), former})
 		}
 	}
-	if ttl != nil && v.typ != state.TypeNone {
+	if ttl != nil && ttl.claims[0] <= end && v.typ != state.TypeNone {
 		v.ttl = ttl.former.ttl
 	}
+}
+
+// formerKey returns the type of the first key that has lost parts to matching changes. end is the
+// index of the change with which another key takes its place, or len(t.changes).
+func (t *trial) formerKey() (typ state.Type, end int) {
+	first := len(t.changes)
+	for tr := range t.valueTraces {
+		if tr.former.exists && (typ == state.TypeNone || tr.claims[0] < first) {
+			typ, first = tr.typ, tr.claims[0]
+		} else if typ == state.TypeNone {
+			first = min(first, tr.claims[0])
+		}
+	}
+
+	last := first // the last change that is not void
+	for i := first + 1; i < len(t.changes); i++ {
+		switch c := &t.changes[i]; {
+		case c.void.all:
+			continue
+		case c.existed || !c.exists:
+			// It creates no key.
+		case t.changes[last].isOpen() && !c.isOpen():
+			return typ, last
+		case typeOf(c.effect.Op) != typ || t.changes[last].role == expiry:
+			return typ, i
+		}
+		last = i
+	}
+	return typ, len(t.changes)
 }
 
 // setType sets typ and fresh. It returns false if the key would have parts of two types.

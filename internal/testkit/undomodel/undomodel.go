@@ -238,6 +238,28 @@ func Commute(t testing.TB, o Options, reference *wire.Conn) {
 	}
 }
 
+// Overwrite checks that the keys are as before the accident if only the bad clients have written
+// since, one of them is undone with OVERWRITE, and then the other with any policy.
+func Overwrite(t testing.TB, o Options) {
+	t.Helper()
+	r := begin(t, o)
+	defer r.end()
+	began := false
+	r.accident(func(bad *client) {
+		if bad != nil {
+			began = true
+			r.misbehave(bad)
+		} else if !began {
+			r.write(nil, false, r.some(commuting, sets, members)...)
+		}
+	})
+
+	first := r.rnd.IntN(2)
+	r.undo("OVERWRITE", first, first, nil)
+	r.undo([]string{"KEEP", "MERGE", "OVERWRITE"}[o.Seed%3], 1-first, 1-first, nil)
+	r.compare(merged(r.history))
+}
+
 // transfer moves an amount between two accounts by reading and setting them.
 const transfer = `
 redis.call('SET', KEYS[1], (redis.call('GET', KEYS[1]) or 0) - ARGV[1])
