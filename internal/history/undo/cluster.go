@@ -292,7 +292,7 @@ func (l *leg) place(src *source, s *former.Stay, first bool, between span) (err 
 func (p *replay) handOn(next []*replay, h *history.History) error {
 	for db, d := range p.databases {
 		// An heir may get keys of several flushes, so each key needs a timeline of its own.
-		err := eachKey(d.former, func(key []byte) error {
+		err := eachKey(d.former, nil, func(key []byte) error {
 			_, err := d.openTimeline(key)
 			return err
 		})
@@ -317,7 +317,7 @@ func (d *database) inherit(from *database, key []byte) (err error) {
 	if k := lookup(from.present, key); k.exists && !lookup(d.present, key).exists && err == nil {
 		err = copyKey(k, d.present)
 	}
-	changes, _ := from.timelines.read(nil, key, 0)
+	changes, _ := from.timelines.read(nil, key, 0, new(planMemory))
 	for i := 0; i < len(changes) && err == nil; i++ {
 		err = d.timelines.add(&changes[i], false)
 	}

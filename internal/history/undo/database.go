@@ -46,8 +46,13 @@ func (d *database) release() {
 	d.timelines.release()
 }
 
-// scratch returns the keyspace for the merged keys of the first or the second trials.
-func (d *database) scratch(i int) *state.Keyspace {
+// mergedKeys returns the keyspace for the merged keys of the first or the second trials.
+func (d *database) mergedKeys(i int) *state.Keyspace {
+	// Transactions are done by then. Each key has only one more trial, which may use up the former
+	// key.
+	if d.allRestored {
+		return d.former
+	}
 	if d.merged[i] == nil {
 		d.merged[i] = state.New(d.seed)
 		d.merged[i].BeginBulk() // the keys need no order
@@ -156,7 +161,7 @@ func (d *database) noteFlush(c change, track bool) error {
 	// present keys with a timeline get one, and the smaller of the two sets is walked to find them.
 	var err error
 	if track && !atOnce || d.present.Len() < d.timelines.len() {
-		err = eachKey(d.present, func(key []byte) error {
+		err = eachKey(d.present, nil, func(key []byte) error {
 			if track && !atOnce || d.timelines.has(key) {
 				return deleteKey(key)
 			}
@@ -214,11 +219,12 @@ func (d *database) formerKeys() iter.Seq[[]state.Entry] {
 // onlyDeleted reports whether all that has happened to a key in former is one matching deletion.
 // Such a key needs no trial.
 func (d *database) onlyDeleted(key []byte) bool {
-	if !d.timelines.has(key) {
+	rest := unpacker(d.timelines.packed(key))
+	if len(rest) == 0 {
 		return true
 	}
-	rest := unpacker(d.timelines.packed(key))
-	c := rest.change(key)
+	var args [4][]byte
+	c := rest.change(key, &slab[[]byte]{array: args[:]})
 	return len(rest) == 0 && c.role == matching && c.effect.Op == effect.Del && !c.swapped
 }
 
@@ -232,13 +238,17 @@ func (d *database) markRestored(key []byte) error {
 	return nil
 }
 
-// forget ends the tracking of a key that is done.
+// forget ends the tracking of a key that is done. Once the deleted keys are restored, the keys must
+// come in order.
 func (d *database) forget(key []byte) error {
-	// Until the deleted keys are restored, a former key without a timeline counts as one of them.
-	if !d.allRestored {
-		if err := fold(d.former, deletion(key)); err != nil {
-			return err
-		}
+	if d.allRestored {
+		d.timelines.removeFirst(key)
+		return nil
+	}
+
+	// A former key without a timeline would count as a deleted key.
+	if err := fold(d.former, deletion(key)); err != nil {
+		return err
 	}
 	return d.timelines.remove(key)
 }
@@ -251,34 +261,24 @@ func fold(ks *state.Keyspace, e *effect.Effect) error {
 // deletion returns the effect that deletes a key.
 func deletion(key []byte) *effect.Effect { return &effect.Effect{Op: effect.Del, Args: [][]byte{key}} }
 
-// keysOf yields the keys of a keyspace in order, up to groupKeys at a time. The keyspace may change
-// meanwhile.
-func keysOf(ks *state.Keyspace) iter.Seq[[][]byte] {
-	return func(yield func([][]byte) bool) {
-		for from := []byte(nil); ; {
-			var keys [][]byte
-			ks.AscendFrom(from, func(entry state.Entry) bool {
-				keys = append(keys, append([]byte{}, entry.Key()...))
-				return len(keys) < groupKeys
-			})
-			if len(keys) == 0 || !yield(keys) {
-				return
-			}
-			from = slices.Concat(keys[len(keys)-1], []byte{0})
+// eachKey calls f with each key of a keyspace in order, from the key from on, until f fails. f may
+// change the keyspace, and may keep the key.
+func eachKey(ks *state.Keyspace, from []byte, f func(key []byte) error) error {
+	for keys := [][]byte(nil); ; keys = keys[:0] {
+		ks.AscendFrom(from, func(entry state.Entry) bool {
+			keys = append(keys, append([]byte{}, entry.Key()...))
+			return len(keys) < groupKeys
+		})
+		if len(keys) == 0 {
+			return nil
 		}
-	}
-}
-
-// eachKey calls f with each key of a keyspace in order, until f fails. f may change the keyspace.
-func eachKey(ks *state.Keyspace, f func(key []byte) error) error {
-	for keys := range keysOf(ks) {
 		for _, key := range keys {
 			if err := f(key); err != nil {
 				return err
 			}
 		}
+		from = slices.Concat(keys[len(keys)-1], []byte{0})
 	}
-	return nil
 }
 
 // copyKey creates a key in another keyspace.

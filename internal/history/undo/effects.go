@@ -16,11 +16,12 @@ func (v *verdict) effects() []effect.Effect {
 	}
 
 	// A string, a list or a stream is written as a whole. SET needs no DEL, and sets the TTL too.
-	w := keyWriter{key: v.key}
+	w := keyWriter{key: v.key, memory: &v.memory.args, effects: v.memory.effects.room(1)}
 	i := slices.IndexFunc(v.back, func(d difference) bool { return d.target.exists })
 	replaces := i >= 0 && !hasNames(v.typ)
 	if replaces && v.typ == state.TypeString {
-		w.set([]byte(v.back[i].target.text), v.ttl)
+		text := v.back[i].target.text
+		w.set(append(v.memory.bytes.room(len(text)), text...), v.ttl)
 		return w.effects
 	}
 
@@ -61,7 +62,7 @@ type progress struct {
 
 // record returns what the verdict takes back.
 func (v *verdict) record() record {
-	r := record{discarded: v.discarded()}
+	r := record{taken: v.memory.taken.room(1), discarded: v.discarded()}
 	for _, p := range v.progress() {
 		c := &v.changes[p.index]
 		switch {
@@ -79,7 +80,7 @@ func (v *verdict) record() record {
 
 // progress returns the matching changes that have claims, oldest first.
 func (v *verdict) progress() []progress {
-	all, at := make([]progress, 0, 1), map[log.Cursor]int{}
+	all, at := v.memory.progress.room(1), map[log.Cursor]int{}
 	of := func(index int) *progress {
 		c := &v.changes[index]
 		i, known := at[c.id]
@@ -119,6 +120,7 @@ func (r *record) goesWithoutSaying(last *change) bool {
 // keyWriter collects effects on one key.
 type keyWriter struct {
 	key     []byte
+	memory  *slab[[]byte] // for the arguments; may be nil
 	effects []effect.Effect
 
 	// The effect that element collects.
@@ -128,7 +130,8 @@ type keyWriter struct {
 }
 
 func (w *keyWriter) add(op effect.Op, args ...[]byte) {
-	w.effects = append(w.effects, effectOn(w.key, op, args...))
+	all := append(w.memory.room(1+len(args)), w.key)
+	w.effects = append(w.effects, effect.Effect{Op: op, Args: append(all, args...)})
 }
 
 // set writes a string.

@@ -270,5 +270,7 @@ func (t *trial) setTTL(ms int64) error {
 
 // fold applies an effect to the merged key.
 func (t *trial) fold(op effect.Op, args ...[]byte) error {
-	return fold(t.merged, new(effectOn(t.key, op, args...)))
+	m := t.memory
+	m.folding = append(append(m.folding[:0], t.key), args...)
+	return fold(t.merged, &effect.Effect{Op: op, Args: m.folding})
 }

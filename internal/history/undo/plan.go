@@ -6,6 +6,7 @@ import (
 	"maps"
 
 	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
 )
 
 // keyRef is a key that a replay tracks.
@@ -36,7 +37,7 @@ type keyPlan struct {
 // update runs the changes that have arrived since the last call.
 func (k *keyPlan) update(now int64) (err error) {
 	first, known := k.read == 0, len(k.changes)
-	k.changes, k.read = k.d.timelines.read(k.changes, k.key, k.read)
+	k.changes, k.read = k.d.timelines.read(k.changes, k.key, k.read, &k.p.memory)
 	if len(k.changes) == known {
 		return nil
 	}
@@ -45,13 +46,30 @@ func (k *keyPlan) update(now int64) (err error) {
 	// Only one undo runs at a time, so later changes bring no further records.
 	if first {
 		if start, _ := compose(k.changes); start < len(k.changes) {
-			k.all, err = newTrial(k.key, lookup(k.d.former, k.key), k.d.scratch(0), nil)
+			k.all, err = k.newTrial(k.d.mergedKeys(0), nil)
 		}
 	}
 	if k.all == nil || err != nil {
 		return err
 	}
 	return k.all.run(k.changes)
+}
+
+// newTrial begins a trial whose merged key is in the keyspace merged, and is the former key at
+// first.
+func (k *keyPlan) newTrial(merged *state.Keyspace, held map[int]partSet) (*trial, error) {
+	t := k.p.memory.trials.one()
+	t.key, t.merged, t.held, t.memory = k.key, merged, held, &k.p.memory
+	if merged == k.d.former {
+		return t, nil
+	}
+
+	// An earlier trial may have left its key there.
+	former, err := lookup(k.d.former, k.key), t.fold(effect.Del)
+	if err != nil || !former.exists {
+		return t, err
+	}
+	return t, copyKey(former, merged)
 }
 
 // expire notes the expiry of a key that the store has yet to delete. REQUIRES: the replay has all
@@ -77,7 +95,7 @@ func (k *keyPlan) verdict(policy Policy) *verdict {
 // judgeRest returns what a policy makes of the key if some matching changes stay in force.
 func (k *keyPlan) judgeRest(policy Policy, held map[int]partSet) (_ *verdict, err error) {
 	if k.rest == nil || !maps.EqualFunc(k.rest.held, held, partSet.equal) {
-		if k.rest, err = newTrial(k.key, lookup(k.d.former, k.key), k.d.scratch(1), held); err != nil {
+		if k.rest, err = k.newTrial(k.d.mergedKeys(1), held); err != nil {
 			return nil, err
 		}
 	}
@@ -97,20 +115,19 @@ func (k *keyPlan) release() (err error) {
 	return err
 }
 
-// planMemory is the memory for the plans of one group. An undo may have millions of keys.
-type planMemory struct {
-	plans   [groupKeys]keyPlan
-	changes [groupKeys][2]change // most keys have the matching change, and one of somebody else
-}
-
-// plansOf returns a plan for each of some keys of a database. The plans are valid until the next
-// call. REQUIRES: len(keys) <= groupKeys.
-func (m *planMemory) plansOf(p *replay, d *database, keys [][]byte) []*keyPlan {
-	plans := make([]*keyPlan, len(keys))
-	for i, key := range keys {
-		m.plans[i] = keyPlan{keyRef: keyRef{p, d, key}, changes: m.changes[i][:0]}
-		plans[i] = &m.plans[i]
-	}
+// nextPlans returns plans for the first keys of a database that have a timeline. It ends the life
+// of all earlier plans.
+func (p *replay) nextPlans(d *database) (plans []*keyPlan) {
+	m := &p.memory
+	m.reset()
+	plans = make([]*keyPlan, 0, min(d.timelines.len(), groupKeys))
+	d.timelines.ascend(func(key []byte) bool {
+		// Most keys have the matching change, and one of somebody else.
+		k := m.plans.one()
+		k.keyRef, k.changes = keyRef{p, d, m.bytes.clone(key)}, m.changes.room(2)
+		plans = append(plans, k)
+		return len(plans) < groupKeys
+	})
 	return plans
 }
 
@@ -133,7 +150,7 @@ func (r *run) survey() (lacksMS int64) {
 				continue
 			}
 			_ = d.timelines.eachKey(func(key []byte) error { // nothing fails here
-				changes, _ = d.timelines.read(changes[:0], key, 0)
+				changes, _ = d.timelines.read(changes[:0], key, 0, &r.memory)
 				_, ms := compose(changes)
 				lacksMS = earlier(lacksMS, ms)
 				r.addToTransactions(keyRef{p, d, key}, changes)

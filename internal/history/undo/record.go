@@ -42,13 +42,14 @@ const (
 )
 
 // pieces returns the record as attachments of frames.
-func (r *record) pieces() (pieces [][]byte) {
-	b := packNumbers(make([]byte, 0, 64), r.bundle, uint64(len(r.discarded)), uint64(r.oldestMS))
+func (r *record) pieces(m *planMemory) [][]byte {
+	b := packNumbers(m.bytes.room(32), r.bundle, uint64(len(r.discarded)), uint64(r.oldestMS))
 	b = packTaken(packTaken(b, r.discarded), r.taken)
 
-	mark := byte(firstPiece)
+	pieces, mark := m.args.room(1), byte(firstPiece)
 	for piece := range slices.Chunk(b, log.MaxUndo-1) {
-		pieces, mark = append(pieces, append([]byte{mark}, piece...)), nextPiece
+		marked := append(m.bytes.room(1+len(piece)), mark)
+		pieces, mark = append(pieces, append(marked, piece...)), nextPiece
 	}
 	return pieces
 }

@@ -3,7 +3,6 @@ package undo
 import (
 	"bytes"
 	"encoding/binary"
-	"iter"
 
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -16,7 +15,10 @@ type timelines struct {
 	short     *state.Keyspace // has all keys; the value is empty if the timeline is in long
 	long      map[string]*longTimeline
 	longBytes int64
-	buf       []byte // memory for packing
+	from      []byte // the keys of short before this one count as removed
+
+	buf  []byte    // memory for packing
+	args [2][]byte // memory for folding
 }
 
 // longTimeline is a timeline that grows without being copied for each change.
@@ -38,14 +40,18 @@ func (s *timelines) release() {
 	s.long = nil
 }
 
+// len returns at least the number of timelines.
 func (s *timelines) len() int { return s.short.Len() }
 
 func (s *timelines) bytes() int64 { return s.short.UsedBytes() + s.longBytes }
 
-func (s *timelines) has(key []byte) bool { return s.len() > 0 && lookup(s.short, key).exists }
+func (s *timelines) has(key []byte) bool { return s.packed(key) != nil }
 
 // packed returns the timeline of a key, or nil. The bytes are valid until the next add or remove.
 func (s *timelines) packed(key []byte) []byte {
+	if s.len() == 0 || bytes.Compare(key, s.from) < 0 {
+		return nil
+	}
 	entry, ok := s.short.Lookup(key)
 	switch {
 	case !ok:
@@ -57,15 +63,15 @@ func (s *timelines) packed(key []byte) []byte {
 }
 
 // read appends the changes of a key that begin at the byte from of its timeline. It returns where
-// the next change will begin.
-func (s *timelines) read(changes []change, key []byte, from int) (_ []change, next int) {
+// the next change will begin. The changes use the memory m.
+func (s *timelines) read(changes []change, key []byte, from int, m *planMemory) (_ []change, next int) {
 	all := s.packed(key)
 	rest := unpacker(all[from:])
 	if len(all) <= mostShort {
-		rest = bytes.Clone(rest) // the next fold may move the string
+		rest = m.bytes.clone(rest) // the next fold may move the string
 	}
 	for len(rest) > 0 {
-		changes = append(changes, rest.change(key))
+		changes = append(changes, rest.change(key, &m.args))
 	}
 	return changes, len(all)
 }
@@ -85,13 +91,14 @@ func (s *timelines) add(c *change, mayCondense bool) error {
 	if len(s.buf) > mostShort {
 		t := &longTimeline{}
 		for rest := unpacker(s.buf); len(rest) > 0; {
-			t.add(new(rest.change(key)), false)
+			t.add(new(rest.change(key, nil)), false)
 		}
 		// The key stays in short with an empty value, which says that its timeline is in long.
 		s.long[string(key)], s.buf = t, nil
 		s.longBytes += int64(len(t.packed))
 	}
-	return fold(s.short, &effect.Effect{Op: effect.Set, Args: [][]byte{key, s.buf}})
+	s.args = [2][]byte{key, s.buf}
+	return fold(s.short, &effect.Effect{Op: effect.Set, Args: s.args[:]})
 }
 
 func (t *longTimeline) add(c *change, mayCondense bool) {
@@ -99,7 +106,7 @@ func (t *longTimeline) add(c *change, mayCondense bool) {
 
 	// A TTL decides which increments still count, so the times of increments are kept then.
 	if mayCondense && c.effect.Op == effect.Set && !(c.increments() && t.hadTTL) {
-		last := new(unpacker(t.packed[t.last:])).change(c.key())
+		last := new(unpacker(t.packed[t.last:])).change(c.key(), nil)
 		if both, ok := condense(&last, c); ok {
 			t.packed, c = t.packed[:t.last], &both
 		}
@@ -123,18 +130,32 @@ func condense(first, second *change) (both change, ok bool) {
 
 // remove removes the timeline of a key.
 func (s *timelines) remove(key []byte) error {
+	s.removeLong(key)
+	return fold(s.short, deletion(key))
+}
+
+// removeFirst is remove for the first key. It is quicker, because it leaves short as it is. No key
+// up to this one can get a timeline afterwards.
+func (s *timelines) removeFirst(key []byte) {
+	s.removeLong(key)
+	s.from = append(append(s.from[:0], key...), 0)
+}
+
+func (s *timelines) removeLong(key []byte) {
 	if t := s.long[string(key)]; t != nil {
 		s.longBytes -= int64(len(t.packed))
 		delete(s.long, string(key))
 	}
-	return fold(s.short, deletion(key))
 }
 
-// keys yields the keys in order, up to groupKeys at a time. The timelines may change meanwhile.
-func (s *timelines) keys() iter.Seq[[][]byte] { return keysOf(s.short) }
+// ascend calls f with the keys in order, until f returns false. f must not change the timelines, or
+// keep the key.
+func (s *timelines) ascend(f func(key []byte) bool) {
+	s.short.AscendFrom(s.from, func(entry state.Entry) bool { return f(entry.Key()) })
+}
 
-// eachKey calls f with each key in order, until f fails.
-func (s *timelines) eachKey(f func(key []byte) error) error { return eachKey(s.short, f) }
+// eachKey calls f with each key in order, until f fails. The timelines may change meanwhile.
+func (s *timelines) eachKey(f func(key []byte) error) error { return eachKey(s.short, s.from, f) }
 
 // pack appends the change to b, without its key.
 func (c *change) pack(b []byte) []byte {
@@ -149,13 +170,13 @@ func (c *change) pack(b []byte) []byte {
 	return packText(packText(b, c.previous), c.record)
 }
 
-// change reads what pack has written. The change points into the unpacker's bytes and into key.
-func (u *unpacker) change(key []byte) (c change) {
+// change reads what pack has written. The change points into the unpacker's bytes, key and args.
+func (u *unpacker) change(key []byte, args *slab[[]byte]) (c change) {
 	u.flags(&c.inTransaction, &c.swapped, &c.condensed, &c.existed, &c.exists)
 	c.role, c.command, c.transaction = role(u.number()), log.Command(u.number()), int(u.number())
 	c.id = log.Cursor{Generation: u.number(), Offset: u.number()}
 	c.timeMS, c.ttlBefore, c.ttlAfter = int64(u.number()), int64(u.number()), int64(u.number())
-	c.effect = effect.Effect{Op: effect.Op(u.number()), Args: make([][]byte, u.number())}
+	c.effect = effect.Effect{Op: effect.Op(u.number()), Args: args.take(int(u.number()))}
 	for i := range c.effect.Args {
 		if i == c.effect.Op.KeyAt() {
 			c.effect.Args[i] = key

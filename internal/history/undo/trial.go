@@ -15,6 +15,7 @@ type trial struct {
 	changes []change        // those that have been run, and perhaps more
 	next    int             // the index of the change that is being run
 	held    map[int]partSet // by index: the parts on which matching changes stay in force
+	memory  *planMemory
 
 	traces []*trace
 	index  map[partID]*trace // nil while the traces are few
@@ -68,20 +69,6 @@ const (
 
 // fewTraces is the number of traces up to which a trial needs no index.
 const fewTraces = 8
-
-// newTrial begins a trial with a copy of a key in the keyspace merged.
-func newTrial(key []byte, former keyState, merged *state.Keyspace, held map[int]partSet) (*trial, error) {
-	t := &trial{key: key, merged: merged, held: held}
-	if lookup(merged, key).exists { // from an earlier trial
-		if err := t.fold(effect.Del); err != nil {
-			return nil, err
-		}
-	}
-	if !former.exists {
-		return t, nil
-	}
-	return t, copyKey(former, merged)
-}
 
 // run runs the changes that are new since the last call.
 func (t *trial) run(changes []change) error {
@@ -275,7 +262,7 @@ func (t *trial) runExpiry(c *change) error {
 		return t.repeatDeletion(c)
 	case !k.exists || passed(k.ttl(), c.timeMS):
 		// The key would have expired anyway, so nothing is left to undo.
-		*t = trial{key: t.key, merged: t.merged, changes: t.changes, next: t.next, held: t.held}
+		*t = trial{key: t.key, merged: t.merged, changes: t.changes, next: t.next, held: t.held, memory: t.memory}
 		return t.fold(effect.Del)
 	}
 	t.leaveOut(c)
@@ -382,7 +369,8 @@ func (t *trial) traceOf(id partID) *trace {
 	if tr := t.find(id); tr != nil {
 		return tr
 	}
-	tr := &trace{partID: id, number: len(t.traces)}
+	tr := t.memory.traces.one()
+	tr.partID, tr.number = id, len(t.traces)
 	t.traces = append(t.traces, tr)
 	if t.index == nil && len(t.traces) > fewTraces {
 		t.index = map[partID]*trace{}

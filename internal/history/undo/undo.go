@@ -121,6 +121,7 @@ type run struct {
 	ticket *engine.Ticket
 	result Result
 	report *report // fills in the result while keys are written
+	memory planMemory
 
 	dir          *log.Dir
 	replays      []*replay // of the shards where something matches

@@ -256,7 +256,10 @@ func BenchmarkOverwritten(b *testing.B) {
 
 // BenchmarkMerge measures the merge of a FLUSHALL after which a third of the keys is written again.
 func BenchmarkMerge(b *testing.B) {
-	for again, value := range map[string]string{"SET key:%012d 1": strings.Repeat("v", 64), "INCR key:%012d": "1000000"} {
+	text := strings.Repeat("v", 64)
+	for again, value := range map[string]string{
+		"SET key:%012d 1": text, "SETRANGE key:%012d 0 w": text, "INCR key:%012d": "1000000",
+	} {
 		b.Run(strings.Fields(again)[0], func(b *testing.B) {
 			b.Chdir(b.TempDir())
 			s := openStore(b, vfs.OS())

@@ -47,7 +47,8 @@ type difference struct {
 
 // judge applies the rules of a policy to the trial's key, which is k at the time now.
 func (t *trial) judge(policy Policy, k keyState, now int64) *verdict {
-	v := &verdict{trial: t, found: k, now: now, standings: make([]standing, len(t.traces)), cause: CauseChanged}
+	v := t.memory.verdicts.one()
+	*v = verdict{trial: t, found: k, now: now, standings: make([]standing, len(t.traces)), cause: CauseChanged}
 	v.leaveKey()
 	if policy != Merge {
 		v.goBack(policy == Overwrite)
@@ -210,6 +211,9 @@ func (v *verdict) goBackTTL(ttl *trace, lapsed, overwrite bool) {
 // change plans a value for a part, unless the part has it.
 func (v *verdict) change(tr *trace, target value) {
 	if d := (difference{tr, v.found.read(tr.partID).at(v.now), target.at(v.now)}); !d.now.equal(d.target) {
+		if v.back == nil {
+			v.back = v.memory.differences.room(1)
+		}
 		v.back = append(v.back, d)
 	}
 }

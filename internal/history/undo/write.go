@@ -56,7 +56,6 @@ type writer struct {
 	author, evictor log.Author // of the undo's frames, and of evictions that make room for them
 
 	batch    engine.Batch
-	memory   planMemory
 	counted  map[keyName]bool // keys that one group has changed, and a later one may change again
 	number   [20]byte         // memory for a TTL as text
 	hashes   []uint64         // of the keys for prefetch
@@ -73,8 +72,8 @@ func (w *writer) takeBackShard(p *replay) error {
 		if err := w.restoreDeleted(p, d); err != nil {
 			return err
 		}
-		for keys := range d.timelines.keys() {
-			if err := w.takeBackKeys(p, w.memory.plansOf(p, d, keys)); err != nil {
+		for plans := p.nextPlans(d); len(plans) > 0; plans = p.nextPlans(d) {
+			if err := w.takeBackKeys(p, plans); err != nil {
 				return err
 			}
 		}
@@ -202,7 +201,7 @@ func (w *writer) writeKey(k *keyPlan) {
 	}
 	var pieces [][]byte
 	if len(effects) == 0 || !r.goesWithoutSaying(&k.changes[len(k.changes)-1]) {
-		pieces = r.pieces()
+		pieces = r.pieces(&w.memory)
 	}
 
 	// Each piece of the record needs a frame, also if the key keeps its value.

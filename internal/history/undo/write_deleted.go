@@ -40,6 +40,7 @@ func (w *writer) restoreDeleted(p *replay, d *database) error {
 		}
 	}
 	d.allRestored = true
+	d.former.BeginBulk() // the keys need no order any more
 	return nil
 }
 
@@ -82,7 +83,10 @@ func (w *writer) restoreSmall(p *replay, d *database, entries []state.Entry) err
 // restoreKey adds a deleted key to the group, unless the key has expired or needs a trial.
 func (w *writer) restoreKey(d *database, former keyState, now int64) (written bool, err error) {
 	key := former.entry.Key()
-	if !d.onlyDeleted(key) || former.hasExpiredFields(now) {
+	if !d.onlyDeleted(key) {
+		return false, nil
+	}
+	if former.hasExpiredFields(now) {
 		_, err := d.openTimeline(key)
 		return false, err
 	}
