@@ -9,7 +9,7 @@ import (
 // TestUndoNewestInOneMillisecond: the plan and the undo choose the same command, also where the log
 // has no order between the shards.
 func TestUndoNewestInOneMillisecond(t *testing.T) {
-	c := start(t, testOptions{}).client()
+	c := start(t, testOptions{set: map[string]string{"shards": "8"}}).client()
 	for round := range 10 {
 		var sets, deletions [][][]byte
 		for i := range 8 {
@@ -21,7 +21,7 @@ func TestUndoNewestInOneMillisecond(t *testing.T) {
 		}
 
 		_, planned, _ := strings.Cut(c.do("PAST.UNDO COMMAND DEL DRYRUN"), " first-keys ")
-		for range 5 {
+		for range 10 {
 			c.has("PAST.UNDO COMMAND DEL DRYRUN", " keys :1 ", planned)
 		}
 		c.has("PAST.UNDO COMMAND DEL", " keys :1 ", planned)
