@@ -292,10 +292,7 @@ func (l *leg) place(src *source, s *former.Stay, first bool, between span) (err 
 func (p *replay) handOn(next []*replay, h *history.History) error {
 	for db, d := range p.databases {
 		// An heir may get keys of several flushes, so each key needs a timeline of its own.
-		err := eachKey(d.former, nil, func(key []byte) error {
-			_, err := d.openTimeline(key)
-			return err
-		})
+		err := eachKey(d.former, nil, d.openTimeline)
 		if err != nil {
 			return err
 		}

@@ -31,6 +31,7 @@ type database struct {
 	hasRecords bool // an earlier undo has left a record in a timeline
 	planning   bool // plans read the timelines, so these may only grow
 	merged     [2]*state.Keyspace
+	hash       [1]uint64 // memory for prefetch
 }
 
 func newDatabase(number int, present *state.Keyspace, seed uint64) *database {
@@ -60,6 +61,14 @@ func (d *database) mergedKeys(i int) *state.Keyspace {
 	return d.merged[i]
 }
 
+// prefetch prefetches the places of a key that note reads. So note waits for them all at once.
+func (d *database) prefetch(key []byte) {
+	d.hash[0] = d.former.Hash(key)
+	for _, ks := range [...]*state.Keyspace{d.timelines.short, d.former, d.present} {
+		ks.PrefetchIndexes(d.hash[:])
+	}
+}
+
 // tracks reports whether a key is tracked.
 func (d *database) tracks(key []byte) bool { return d.timelines.has(key) || d.isFlushed(key) }
 
@@ -69,27 +78,26 @@ func (d *database) isFlushed(key []byte) bool {
 	return d.flush != nil && !restored && lookup(d.former, key).exists
 }
 
-// openTimeline gives a flushed key a timeline, unless it has one. It reports whether the key is
-// tracked.
-func (d *database) openTimeline(key []byte) (tracked bool, err error) {
-	if d.timelines.has(key) {
-		return true, nil
-	}
-	if !d.isFlushed(key) {
-		return false, nil
-	}
+// flushOf returns the change that the flush is to a key. REQUIRES: d.isFlushed(key).
+func (d *database) flushOf(key []byte) change {
 	c := *d.flush
 	c.effect, c.existed, c.ttlBefore = *deletion(key), true, lookup(d.former, key).ttl()
-	return true, d.timelines.add(&c, false)
+	return c
+}
+
+// openTimeline gives a flushed key a timeline, unless it has one.
+func (d *database) openTimeline(key []byte) error {
+	if d.timelines.has(key) || !d.isFlushed(key) {
+		return nil
+	}
+	return d.timelines.begin(key, d.flushOf(key))
 }
 
 // note replays a change of one key. With track, it begins to track the key.
 func (d *database) note(c change, track bool) error {
 	key := c.key()
-	tracked, err := d.openTimeline(key)
-	if err != nil {
-		return err
-	}
+	hasTimeline := d.timelines.has(key)
+	tracked := hasTimeline || d.isFlushed(key)
 	if !tracked && !track {
 		return fold(d.present, &c.effect)
 	}
@@ -118,11 +126,18 @@ func (d *database) note(c change, track bool) error {
 			return err
 		}
 	}
-	return d.add(&c, before)
+	if err := d.apply(&c, before); err != nil {
+		return err
+	}
+	if tracked && !hasTimeline {
+		return d.timelines.begin(key, d.flushOf(key), c)
+	}
+	return d.timelines.add(&c, !d.planning)
 }
 
-// add folds a change of a tracked key, and appends it to the key's timeline. before is the key.
-func (d *database) add(c *change, before keyState) error {
+// apply folds a change of a tracked key, and completes the change with the key's state before and
+// after it.
+func (d *database) apply(c *change, before keyState) error {
 	c.existed, c.ttlBefore = before.exists, before.ttl()
 	if c.increments() {
 		eachPartOf(&c.effect, func(id partID, _ []byte) { c.previous = []byte(before.read(id).text) })
@@ -133,7 +148,7 @@ func (d *database) add(c *change, before keyState) error {
 	after := lookup(d.present, c.key())
 	c.exists, c.ttlAfter = after.exists, after.ttl()
 	d.hasRecords = d.hasRecords || len(c.record) > 0
-	return d.timelines.add(c, !d.planning)
+	return nil
 }
 
 // drainOf returns the effect that removes all elements of a list, set or sorted set by name or

@@ -65,6 +65,8 @@
 // A matching flush turns the copy into the keyspace of former keys, without any work for each key.
 // Keys that nobody has touched since their deletion are written from there (write_deleted.go). So
 // undoing a FLUSHALL needs memory for one copy of the keys, and for what has been written since.
+// The other keys outside transactions are merged within that copy, and the plans of each group use
+// the memory of the group before it (memory.go).
 //
 // The record of a key is attached to the undo's frames on that key (record.go). So after a crash
 // the log says exactly what is done, and the same request does the rest. If a key keeps its value

@@ -105,10 +105,11 @@ func (k *keyPlan) judgeRest(policy Policy, held map[int]partSet) (_ *verdict, er
 	return k.rest.judge(policy, lookup(k.d.present, k.key), k.now), nil
 }
 
-// release frees the merged keys.
+// release frees the merged keys. Those that have used up their former keys are freed with all
+// others.
 func (k *keyPlan) release() (err error) {
 	for _, t := range []*trial{k.all, k.rest} {
-		if t != nil {
+		if t != nil && t.merged != k.d.former {
 			err = errors.Join(err, t.fold(effect.Del))
 		}
 	}

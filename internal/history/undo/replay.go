@@ -150,6 +150,9 @@ func (p *replay) frame(f *log.Frame) error {
 	}
 	var matches bool
 	matches, p.more = p.matching.from(p.next)
+	if d := p.databases[int(f.DB)]; d != nil && f.Single {
+		d.prefetch(f.Key)
+	}
 	if f.Op.Keys() == effect.Keyless || f.Single && !p.follows(int(f.DB), f.Key) {
 		return nil
 	}

@@ -88,6 +88,20 @@ func (s *timelines) add(c *change, mayCondense bool) error {
 	}
 
 	s.buf = c.pack(append(s.buf[:0], s.packed(key)...))
+	return s.store(key)
+}
+
+// begin gives a key a timeline with its first changes. REQUIRES: the key has none.
+func (s *timelines) begin(key []byte, changes ...change) error {
+	s.buf = s.buf[:0]
+	for i := range changes {
+		s.buf = changes[i].pack(s.buf)
+	}
+	return s.store(key)
+}
+
+// store makes s.buf the timeline of a key. REQUIRES: the key has no long timeline.
+func (s *timelines) store(key []byte) error {
 	if len(s.buf) > mostShort {
 		t := &longTimeline{}
 		for rest := unpacker(s.buf); len(rest) > 0; {

@@ -217,6 +217,40 @@ func TestEarlierFlush(t *testing.T) {
 	}
 }
 
+// TestMergeInManyGroups: each group gets the memory of the one before it, and nothing of its
+// content. Clients meanwhile write a key that is done, and one that is not.
+func TestMergeInManyGroups(t *testing.T) {
+	s := openStore(t, vfs.NewMem())
+	s.fill("SET k%03d old%[1]d")
+	s.fill("HSET k%03dh a old%[1]d")
+	s.do("FLUSHALL")
+	s.fill("APPEND k%03d +%[1]d")
+	s.fill("HSET k%03dh b new%[1]d")
+	s.policy = Merge
+	r, err := s.undo(history.Empty(), "FLUSHALL", func(group int) error {
+		if group == 4 {
+			s.do("APPEND k000 !", "APPEND k999 !")
+		}
+		return nil
+	})
+	if err != nil || r.Keys != 2000 || r.Resolved != 2000 || r.Conflicts != 0 {
+		t.Fatalf("%+v, %v", r, err)
+	}
+	for i := range 1000 {
+		want := fmt.Sprintf("old%d+%[1]d", i)
+		if i == 0 || i == 999 {
+			want += "!"
+		}
+		if got := s.do(fmt.Sprintf("GET k%03d", i)); !strings.HasSuffix(got, " "+want) {
+			t.Fatalf("string %d is %s, want %s", i, got, want)
+		}
+		want = fmt.Sprintf("*2 $%d old%d $%[1]d new%[2]d", len(fmt.Sprint("old", i)), i)
+		if got := s.do(fmt.Sprintf("HMGET k%03dh a b", i)); got != want {
+			t.Fatalf("hash %d is %s, want %s", i, got, want)
+		}
+	}
+}
+
 // BenchmarkFlushAll measures the undo of a FLUSHALL, for each key. kevy bench undo measures it in a
 // server, beside other clients.
 func BenchmarkFlushAll(b *testing.B) {

@@ -87,8 +87,7 @@ func (w *writer) restoreKey(d *database, former keyState, now int64) (written bo
 		return false, nil
 	}
 	if former.hasExpiredFields(now) {
-		_, err := d.openTimeline(key)
-		return false, err
+		return false, d.openTimeline(key)
 	}
 	w.advance(1)
 	if err := d.markRestored(key); err != nil || passed(former.ttl(), now) {
