@@ -105,7 +105,7 @@ func (p *Port) endLinks(lost func(node string) bool) {
 func (l *link) reset() {
 	if tc, ok := socketOf(l.Conn); ok {
 		_ = tc.SetLinger(0) // fails only on a closed socket
-		tc.Close()
+		_ = tc.Close()
 	}
 	l.Close()
 }

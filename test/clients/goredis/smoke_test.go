@@ -151,8 +151,8 @@ func TestPipeline(t *testing.T) {
 		equal(t, "DBSIZE in a pipeline", n, err, 5000)
 		seen := map[string]bool{}
 		it := c.Scan(ctx, 0, "key:*", 100).Iterator()
-		for it.Next(ctx) {
-			seen[it.Val()] = true
+		for key := range it.Vals(ctx) {
+			seen[key] = true
 		}
 		equal(t, "SCAN", len(seen), it.Err(), 5000)
 	})
