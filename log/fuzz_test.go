@@ -16,6 +16,8 @@ func FuzzFrameDecode(f *testing.F) {
 	e := NewEncoder(1, Cursor{7, 3}, 0)
 	e.Begin(5, ByScript, 9, 3)
 	e.Append(set("key", "value"))
+	e.SetCommand(CommandNamed("DEL"), 2)
+	e.Attach([]byte("undo"), []byte("old"))
 	e.Append(&effect.Effect{Op: effect.Del, Args: [][]byte{[]byte("a"), []byte("b")}})
 	e.End()
 	f.Add(e.Buf, false)
@@ -53,9 +55,22 @@ func FuzzFrameDecode(f *testing.F) {
 			if user, client := fr.Author(); len(user)+len(client) > len(defaultUser)+len(fr.author) {
 				t.Fatalf("author %q %q of %+v", user, client, fr)
 			}
-			at += n + len(fr.author)
+			at += n + trailerSize(fr, b[at:])
 		}
 	})
+}
+
+// trailerSize adds up the parts of a frame's trailer. stored begins with the frame's bytes.
+func trailerSize(fr *Frame, stored []byte) int {
+	n := len(fr.author) + len(fr.Undo) + len(fr.Old)
+	if stored[posFlags]&flagCommand == 0 {
+		return n
+	}
+	size, _ := frameSize(stored) // the frame was decoded
+	if le.Uint32(stored[size-CommandSize:])&attachedBit != 0 {
+		n += attachmentLengths
+	}
+	return n + CommandSize
 }
 
 // fixChecksums corrects the checksums of everything that could be a frame, so that the checks after
