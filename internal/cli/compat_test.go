@@ -29,7 +29,7 @@ func TestStillOffered(t *testing.T) {
 	compat.Check(t, "testdata/offered.txt", offered)
 }
 
-// takes returns the type of a flag's value. A flag may become repeatable, so that is no difference.
+// takes returns the type of a flag's value. A repeatable flag has the same type as a single one.
 func takes(f *pflag.Flag) string {
 	kind, _ := pflag.UnquoteUsage(&pflag.Flag{Value: f.Value})
 	if kind == "stringArray" {

@@ -72,7 +72,7 @@ func TestFeedTail(t *testing.T) {
 	must("SET", "u2:a", "two words\xff")
 	must("MSET", "user:a", "1", "user:b", "2", "c", "3", "d", "4")
 	must("SET", "user:end", "1")
-	wait.For(t, "all changes", func() bool { // there is no order between shards
+	wait.For(t, "all changes", func() bool { // changes of different shards arrive in any order
 		return strings.Count(all.out.String(), "\n") == n+7 && strings.Count(users.out.String(), "\n") == n+4
 	})
 	if strings.Contains(users.out.String(), `"other"`) {

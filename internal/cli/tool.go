@@ -27,7 +27,7 @@ type tool struct {
 	flags          *pflag.FlagSet
 	aliases        map[string]string // other names of flags
 	overridable    []string          // see lastWins
-	emptyIsDefault bool              // a flag with an empty value is no error
+	emptyIsDefault bool              // flags accept an empty value
 	usedLogin      bool
 }
 

@@ -49,7 +49,7 @@ type command struct {
 
 	// verbs are the commands of a group. The groups differ in two habits on which scripts may rely.
 	verbs           []*command
-	helpWithoutVerb bool // no verb, or the word help, asks for the help, and is no usage error
+	helpWithoutVerb bool // without a verb, or with the verb help, it prints its help and exits with 0
 	verbAfterFlags  bool // flags may stand before the verb
 
 	parent *command
@@ -170,7 +170,7 @@ func (c *command) runGroup(args []string, s streams) int {
 	return exitUsage
 }
 
-// suggest returns "; did you mean NAME?" for a word that is no verb of c, or "".
+// suggest returns "; did you mean NAME?" if an unknown word resembles a verb of c, or else "".
 func (c *command) suggest(word string) string {
 	// The word may be right, and lack its group, as in "kevy status". Or it may be cut short.
 	var meant []string

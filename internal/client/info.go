@@ -43,7 +43,7 @@ func (in Info) Parts(name string) Info {
 func (in Info) Keys() (keys int64) {
 	for name := range in {
 		if strings.HasPrefix(name, "db") {
-			n, _ := in.Parts(name).Int("keys") // 0 for a field that is no database
+			n, _ := in.Parts(name).Int("keys") // 0 if the field does not describe a database
 			keys += n
 		}
 	}

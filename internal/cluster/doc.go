@@ -15,9 +15,9 @@
 // A group's log decides which slots the group serves. A node's map of the topology can be old, but
 // its newest marker is ordered with its writes. Groups also serve while etcd is down.
 //
-// Slots change their owner at once, and commands wait for that moment. There is no ASK. So
-// transactions and scripts never find their keys on two nodes. The price: the target needs memory
-// for all keys before the source frees any.
+// A move changes the owner of its slots atomically, and commands wait meanwhile. kevy never sends
+// an ASK redirect. So transactions and scripts never find their keys on two nodes. The price: the
+// target needs memory for all keys before the source frees any.
 //
 // A restored cluster gets a new id, so none of its groups can be mixed with those of the old
 // cluster.

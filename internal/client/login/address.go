@@ -114,7 +114,7 @@ func socket(path string, a address) (_ address, err error) {
 	return a, err
 }
 
-// wrongAddress returns the error for a text that is no address.
+// wrongAddress returns the error for an invalid address.
 func wrongAddress(text string) error {
 	if strings.ContainsAny(text, "@?") || IsURL(text) {
 		return errURL
