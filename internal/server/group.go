@@ -27,6 +27,7 @@ type group struct {
 
 	deposals atomic.Uint64 // how often the clients were disconnected without a plan
 	jobs     atomic.Int64  // commands that show keys and run on goroutines
+	drained  atomic.Bool   // a handover has committed everything, and has held all commands since
 
 	afterHalt func() // from Disconnect until Halt, which one goroutine calls
 
@@ -61,6 +62,9 @@ func (g *group) change(set func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	set()
+	if g.hold != replgroup.HoldAll {
+		g.drained.Store(false)
+	}
 	all := g.hold == replgroup.HoldAll || g.unconfirmed
 	g.outage.Set(all || g.hold == replgroup.HoldWrites, all)
 }
@@ -163,7 +167,9 @@ type groupRounds struct {
 // connection of a command that takes too long is closed by the handover.
 func (r groupRounds) Drain(ctx context.Context) error {
 	r.srv.runningEnded()
-	return r.Rounds.Drain(ctx)
+	err := r.Rounds.Drain(ctx)
+	r.srv.group.change(func() { r.srv.group.drained.Store(err == nil) })
+	return err
 }
 
 // runningPatience is how long runningEnded waits.

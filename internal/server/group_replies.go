@@ -70,9 +70,11 @@ func (s *session) noteShown(cmd *command.Command) {
 
 // checkLease makes sure that the replies of a turn do not come from a primary that has been
 // replaced. It runs after the commands. Without a lease, the commit of a later round is the proof.
+// In a handover no such round comes. The last round is the proof there: a command that still
+// answers, for example at its timeout, has begun before that round.
 func (srv *Server) checkLease(touched []*resp.Conn) {
 	node := srv.node()
-	leased := node == nil || node.Leased()
+	leased := node == nil || node.Leased() || srv.group.drained.Load()
 	deposals := srv.group.deposals.Load() // read second: a deposed node soon needs no lease
 	for _, c := range touched {
 		switch s := c.Data.(*session); {

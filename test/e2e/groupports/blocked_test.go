@@ -44,6 +44,25 @@ func timeoutsContinue(t *testing.T, g *group.Group, old, _, _ *group.Node) {
 	}
 }
 
+// Timeouts end at every moment of a handover, also after the old primary has given up its lease.
+func timeoutsDuringHandover(t *testing.T, g *group.Group, old, next, third *group.Node) {
+	for range 3 {
+		var waiting []*client
+		for i := range 100 {
+			c := login(t, third.PrimaryAddr())
+			c.send(fmt.Sprintf("BRPOP app:none 0.%03d", 1+i))
+			waiting = append(waiting, c)
+		}
+		handOver(g, old, next)
+		for _, c := range waiting {
+			c.wantBytes("*-1\r\n")
+			c.ask("PING", "PONG")
+			c.Close()
+		}
+		old, next = g.WaitInSync(), old
+	}
+}
+
 // The successor's SLOWLOG shows the timeout with which the command has begun there.
 func restOfTheTimeout(t *testing.T, g *group.Group, old, next, third *group.Node) {
 	next.Must("CONFIG", "SET", "slowlog-log-slower-than", "0")

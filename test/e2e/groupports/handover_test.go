@@ -27,6 +27,7 @@ func TestHandOver(t *testing.T) {
 		{"sessions continue", sessionsContinue},
 		{"sessions that can't continue", sessionsEnd},
 		{"timeouts continue", timeoutsContinue},
+		{"timeouts end during a handover", timeoutsDuringHandover},
 		{"maxclients", maxClients},
 		{"each write runs once", eachWriteOnce},
 	} {
