@@ -14,8 +14,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/kevydb/kevy/internal/vfs"
 )
 
 // Set is the faults of one process. The zero value has none.
@@ -26,6 +24,10 @@ type Set struct {
 	ClockDrift float64       // 0.1 makes the clock of leases a tenth faster; only read at the start
 	BootID     string        // is appended to the boot id of the machine
 	StopAt     string        // the step of a move at which Reach waits
+
+	// Volatile makes the store's files remember which writes are not synced. It is only read at the
+	// start. PowerCut then takes some of these writes back, and kills the process.
+	Volatile, PowerCut bool
 
 	// These remove parts of the protocol, to show that the tests notice.
 	NoLease bool // the primary's lease never ends
@@ -70,6 +72,9 @@ var (
 		go func() {
 			for range time.Tick(pollInterval) {
 				s.Store(read())
+				if s.Load().PowerCut {
+					cutPower()
+				}
 			}
 		}()
 		return &s
@@ -123,40 +128,4 @@ func UnixMilli() int64 { return time.Now().Add(Current().ClockShift).UnixMilli()
 // Drift returns what a drifting clock shows when an exact one shows d.
 func Drift(d time.Duration) time.Duration {
 	return d + time.Duration(float64(d)*first().ClockDrift)
-}
-
-// Disk returns fsys with files that obey StuckDisk and SlowDisk.
-func Disk(fsys vfs.FS) vfs.FS { return disk{fsys} }
-
-type disk struct{ vfs.FS }
-
-func (d disk) Create(name string) (vfs.File, error)        { return wrap(d.FS.Create(name)) }
-func (d disk) OpenReadWrite(name string) (vfs.File, error) { return wrap(d.FS.OpenReadWrite(name)) }
-
-func wrap(f vfs.File, err error) (vfs.File, error) {
-	if err != nil {
-		return nil, err
-	}
-	return file{f}, nil
-}
-
-type file struct{ vfs.File }
-
-func (f file) WriteAt(p []byte, off int64) (int, error) {
-	waitForDisk()
-	if rate := Current().SlowDisk; rate > 0 {
-		time.Sleep(time.Duration(len(p)) * time.Second / time.Duration(rate))
-	}
-	return f.File.WriteAt(p, off)
-}
-
-func (f file) Sync() error {
-	waitForDisk()
-	return f.File.Sync()
-}
-
-func waitForDisk() {
-	for Current().StuckDisk {
-		time.Sleep(pollInterval)
-	}
 }

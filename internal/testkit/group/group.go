@@ -158,7 +158,7 @@ func (g *Group) Others(except ...*Node) []*Node {
 
 // awake returns the nodes that run and are not paused.
 func (g *Group) awake() []*Node {
-	return slices.DeleteFunc(slices.Clone(g.Nodes), func(n *Node) bool { return !n.Running() || n.paused.Load() })
+	return slices.DeleteFunc(slices.Clone(g.Nodes), func(n *Node) bool { return !n.Awake() })
 }
 
 // Wait calls check until it returns nil.

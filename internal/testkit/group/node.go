@@ -53,6 +53,9 @@ func (n *Node) Running() bool {
 	return p != nil && !p.Exited()
 }
 
+// Awake reports whether the node runs and is not paused.
+func (n *Node) Awake() bool { return n.Running() && !n.paused.Load() }
+
 // crashed reports whether the process has ended without Kill or Stop.
 func (n *Node) crashed() bool {
 	p := n.Process()

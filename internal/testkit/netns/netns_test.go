@@ -97,6 +97,22 @@ func TestFaults(t *testing.T) {
 	}
 }
 
+func TestSomePacketsAreLost(t *testing.T) {
+	n, a, b, from, to := pair(t)
+	n.Both(a, b, Fault{Port: 7001, Above: 200})
+	send(t, from, "small")
+	receive(t, to, "small")
+	large := string(make([]byte, 200))
+	send(t, from, large)
+	silent(t, to)
+	n.Heal()
+	receive(t, to, large)
+
+	n.Set(a, b, Fault{Port: 7000})
+	send(t, from, "to the port")
+	silent(t, to)
+}
+
 // TestCut: the wire is cut amid what is sent.
 func TestCut(t *testing.T) {
 	n, a, b, from, to := pair(t)

@@ -2,6 +2,7 @@ package netns
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -48,6 +49,10 @@ type Fault struct {
 	// Stall, if it is not empty, loses the packets that contain this text. A TCP connection stops
 	// before the text, and all others continue.
 	Stall string
+	// Port, if it is not 0, loses the TCP packets to this port, as a firewall does.
+	Port int
+	// Above, if it is not 0, loses the packets of more bytes, as a link with a wrong MTU does.
+	Above int
 }
 
 type direction struct{ from, to netip.Addr }
@@ -108,13 +113,18 @@ func (n *Network) Both(a, b *Host, f Fault) {
 	n.Set(b, a, f)
 }
 
-// Down reports whether all packets from one host to another are lost.
-func (n *Network) Down(from, to *Host) bool {
+// Fault returns the fault of the packets from one host to another.
+func (n *Network) Fault(from, to *Host) Fault {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	f := n.faults[direction{from.addr, to.addr}]
-	return f != nil && f.Down
+	if f := n.faults[direction{from.addr, to.addr}]; f != nil {
+		return *f
+	}
+	return Fault{}
 }
+
+// Down reports whether all packets from one host to another are lost.
+func (n *Network) Down(from, to *Host) bool { return n.Fault(from, to).Down }
 
 // Heal ends all faults.
 func (n *Network) Heal() {
@@ -179,6 +189,8 @@ func (n *Network) decide(d direction, packet []byte) (later time.Duration, passe
 		return 0, false
 	case f.Stall != "" && bytes.Contains(packet, []byte(f.Stall)):
 		return 0, false
+	case f.Port != 0 && tcpPort(packet) == f.Port, f.Above != 0 && len(packet) > f.Above:
+		return 0, false
 	case f.CutAfter > 0:
 		if f.CutAfter -= len(packet); f.CutAfter <= 0 {
 			f.Down = true
@@ -189,4 +201,14 @@ func (n *Network) decide(d direction, packet []byte) (later time.Duration, passe
 		later += time.Duration(n.rng.Int64N(int64(f.Jitter)))
 	}
 	return later, true
+}
+
+// tcpPort returns the port to which an IPv4 packet goes, or 0 if the packet is not one of TCP.
+func tcpPort(packet []byte) int {
+	const tcp = 6
+	header := 4 * int(packet[0]&0x0f)
+	if packet[9] != tcp || len(packet) < header+4 {
+		return 0
+	}
+	return int(binary.BigEndian.Uint16(packet[header+2:]))
 }
