@@ -35,8 +35,8 @@ var (
 // functions and markers, are left out. Import keeps nothing of effects.
 //
 // Import returns an error unless all keys are in the slots of the newest marker, and that marker is
-// Importing. It returns ErrNoRoom when the keys have reached Host.KeyLimit. After an error some of
-// the effects may be in the log.
+// Importing. At Host.KeyLimit it evicts other keys, and returns ErrNoRoom if it may evict none.
+// After an error some of the effects may be in the log.
 func (e *Engine) Import(effects []effect.Effect, t *Ticket) error {
 	m := e.Marker()
 	if m == nil || m.Event != slot.Importing {
@@ -75,6 +75,10 @@ func (e *Engine) routeImport(effects []effect.Effect, slots *slot.Set) (byShard 
 		if !slots.HasKey(key) {
 			return fmt.Errorf("key %.60q is in slot %d, which is not being imported", key, slot.Of(key))
 		}
+		if int(ef.DB) >= e.Databases() {
+			return fmt.Errorf("key %.60q is in database %d, but the setting databases is %d here: give both groups "+
+				"the same value", key, ef.DB, e.Databases())
+		}
 		i := e.shardOf(key)
 		byShard[i] = append(byShard[i], command.Planned{Shard: i, Effect: ef})
 		return nil
@@ -105,7 +109,7 @@ func stepLength(planned []command.Planned) (n int) {
 func (e *Engine) importStep(m *slot.Marker, planned []command.Planned, ahead *Lookahead, t *Ticket) error {
 	// A goroutine that the unlock wakes would otherwise wait for the end of this one's time slice.
 	defer runtime.Gosched()
-	if err := e.roomForImport(planned); err != nil {
+	if err := e.roomForImport(planned, t); err != nil {
 		return err
 	}
 
@@ -134,15 +138,20 @@ func (e *Engine) importStep(m *slot.Marker, planned []command.Planned, ahead *Lo
 	return err
 }
 
-// roomForImport returns ErrNoRoom if effects would add to keys that have reached their limit.
-func (e *Engine) roomForImport(planned []command.Planned) error {
+// roomForImport evicts keys until effects fit below the limit, or returns ErrNoRoom. Imported keys
+// are hidden, so none of them is evicted.
+func (e *Engine) roomForImport(planned []command.Planned, t *Ticket) error {
 	if e.large.host.KeyLimit == nil || removes(planned) {
 		return nil
 	}
 	limit, ok := e.large.host.KeyLimit()
 	_, size := e.extent(planned)
-	for ok && e.UsedNow()+int64(size) > limit {
-		if !e.Housekeep(evictHousekeep) { // deleted large values count until they are freed
+	over := func() bool { return e.UsedNow()+int64(size) > limit }
+	for ok && over() {
+		if e.Housekeep(evictHousekeep) { // deleted large values count until they are freed
+			continue
+		}
+		if int64(size) > limit || e.isReplica.Load() || e.Evict(t, over) == EvictFailed {
 			return fmt.Errorf("%w: its keys take %d of %d bytes", ErrNoRoom, e.UsedNow(), limit)
 		}
 	}

@@ -84,6 +84,7 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 	moving := j
 	moving.mover = move.Start(move.Options{
 		Group: cfg.ClusterGroup, Node: node, Engine: srv.eng, Topology: watcher, Network: o.Network,
+		Code:         groupCode{srv.scripts.rt, srv},
 		FailoverTime: cfg.ClusterFailoverTime, Logger: srv.log,
 	})
 	srv.group.joined.Store(&moving)

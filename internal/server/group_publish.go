@@ -5,6 +5,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/script"
 	"github.com/kevydb/kevy/internal/server/pubsub"
 	"github.com/kevydb/kevy/resp"
 )
@@ -97,6 +98,19 @@ func (s *session) sendOutbox() {
 		}
 		s.conn.Post(func() { o.waiting = false })
 	})
+}
+
+// groupCode implements move.Code.
+type groupCode struct {
+	*script.Runtime
+	srv *Server
+}
+
+// AddScript loads a script on all nodes of the group.
+func (c groupCode) AddScript(text []byte) {
+	m := messages.Message{Kind: messages.LoadScript, Body: text}
+	c.srv.receive(m)
+	c.srv.joined().messages.Send(m)
 }
 
 // shareScripts wraps a handler that changes the script cache. After a success it sends the change

@@ -49,6 +49,7 @@
 //	target.go    steps 2 to 5; copy.go has its copy, which package mirror makes
 //	pace.go      when the source's writers are slowed down, and when the slots are released
 //	source.go    the other end of those steps; stream.go serves the scan and the feed
+//	code.go      the function libraries and scripts, which go along with the keys
 //	wire.go      the messages between both
 //	commands.go  starting and cancelling moves; status.go describes them
 package move

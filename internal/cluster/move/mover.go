@@ -27,6 +27,7 @@ type Options struct {
 	Engine   *engine.Engine
 	Topology topology.Source
 	Network  replgroup.Network
+	Code     Code // nil if no group has functions or scripts
 	// FailoverTime is cluster-failover-time. The limits of a move's waits scale with it.
 	FailoverTime time.Duration
 	Logger       *slog.Logger

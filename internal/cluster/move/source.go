@@ -32,6 +32,8 @@ type export struct {
 
 	marker *slot.Marker // the newest
 	digest chan reply   // gets the result of the last freeze
+
+	sentCode map[string]bool // see newCode
 }
 
 // runExport answers the target's requests until the slots are ceded.
@@ -101,7 +103,7 @@ func (x *export) handle(req *request) (r reply, err error) {
 	switch req.Verb {
 	case verbBegin:
 		// The target needs the number of keys for its progress, and a cursor for each shard.
-		r.Keys = x.eng.CountInSlots(x.move.Slots)
+		r.Keys, r.Code = x.eng.CountInSlots(x.move.Slots), x.newCode()
 		_, r.Cursors = x.eng.Tails()
 	case verbTails:
 		// This is the target's regular poll. The target sets the brake, because it measures its own lag.
@@ -167,7 +169,7 @@ func (x *export) release() (reply, error) {
 
 	// The target must copy up to the marker. It stores the Release in etcd, so that its successor can
 	// check the keys and finish the move.
-	r := reply{Cursors: marked.Cursors}
+	r := reply{Cursors: marked.Cursors, Code: x.newCode()}
 	r.Release = topology.Release{TimeMS: marked.TimeMS, Keys: x.eng.CountInSlots(x.move.Slots)}
 	for _, c := range marked.Cursors {
 		r.Release.Cursors = append(r.Release.Cursors, c.String())

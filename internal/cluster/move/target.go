@@ -47,7 +47,10 @@ func (m *Mover) runImport(ctx context.Context, mv *topology.Move, marker *slot.M
 	// The marker importing comes before the first key. It hides the copies, and tells a later primary
 	// which keys to delete. copyAll steers the copier until the source has released the slots.
 	var importing engine.Marked
-	if err = im.openStreams(ctx, addr, &began); err == nil {
+	if err = im.adoptCode(&began.Code); err == nil {
+		err = im.openStreams(ctx, addr, &began)
+	}
+	if err == nil {
 		importing, err = m.mark(marker, slot.Importing, mv, clockMS)
 	}
 	if err == nil {
@@ -164,6 +167,9 @@ func (im *importer) copyAll(ctx context.Context) error {
 		return err
 	}
 	im.move.Release, im.pace = r.Release, pace{off: true}
+	if err := im.adoptCode(&r.Code); err != nil {
+		return err
+	}
 	if err := im.reach(ctx, r.Cursors); err != nil {
 		return err
 	}

@@ -62,6 +62,7 @@ type reply struct {
 	Keys    int              `json:"keys,omitzero"`
 	Digest  string           `json:"digest,omitzero"`
 	Release topology.Release `json:"release,omitzero"`
+	Code    code             `json:"code,omitzero"`
 	Effects int              `json:"effects,omitzero"` // in the body
 	Bytes   int              `json:"bytes,omitzero"`   // of the body
 }

@@ -256,7 +256,8 @@ func (r *run) start(ctx context.Context, t *Transfer) error {
 
 	// The source's primary takes the order, which names the target by one of its nodes.
 	args := []string{"CLUSTER", "MIGRATESLOTS", "SLOTSRANGE"}
-	for _, slots := range t.Slots.Ranges() {
+	part := r.nextPart(ctx, t, &from, &to)
+	for _, slots := range part.Ranges() {
 		args = append(args, strconv.Itoa(slots.First), strconv.Itoa(slots.Last))
 	}
 	if _, err := r.Do(ctx, r.addr(&from), append(args, "NODE", to.ID)...); err != nil {
