@@ -37,6 +37,7 @@ type Config struct {
 	// Feed enables the change feed: ChangesTail, ChangesSince, ChangesScan and Follow.
 	Feed bool
 	// FeedWindow is how many bytes of the newest changes stay readable. 0 means DefaultFeedWindow.
+	// Events also reads older changes, as long as the log has them: see History.
 	FeedWindow int64
 	// Fsync says when a write is made durable: log.Always before it returns, log.EverySec (the
 	// default) once a second, log.No when the operating system decides.
@@ -207,7 +208,7 @@ func (c Config) options() engine.Options {
 		Databases: cmp.Or(c.Databases, defaultDatabases),
 		Log: log.Options{
 			FS: c.fs, Dir: filepath.ToSlash(c.Dir), Shards: c.Shards, Window: c.FeedWindow, Policy: c.Fsync,
-			Follower: c.ReplicaOf != "",
+			Follower: c.ReplicaOf != "", ServeHistory: true,
 		},
 	}
 	if c.Dir == "" {

@@ -131,7 +131,7 @@ func (s *Server) Restart() {
 		Now: s.now, Limits: &limits, Snapshots: &snapshots, Logger: logger, Databases: int(s.cfg.Databases),
 		Log: log.Options{
 			FS: s.disk, Dir: "data", Shards: max(1, int(s.cfg.Shards)), Policy: s.policy, Window: s.cfg.FeedBufferSize,
-			ServeAll: s.cfg.FeedRetention == "log",
+			ServeAll: s.cfg.FeedRetention == "log", ServeHistory: s.cfg.FeedRetention == "auto",
 		},
 	})
 	if err != nil {

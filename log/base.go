@@ -29,6 +29,9 @@ func (l *Log) WindowBytes() (size, used int64) {
 	return l.win.size, l.win.size - free
 }
 
+// ServesHistory returns Options.ServeHistory.
+func (l *Log) ServesHistory() bool { return l.serveHistory }
+
 // indexedBase returns the first offset that the window's index names. The frames there may have
 // been dropped already.
 func (l *Log) indexedBase() uint64 {

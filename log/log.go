@@ -26,6 +26,7 @@ type Log struct {
 	step         int64 // how much disk space is reserved at a time
 	zeroAhead    bool  // writeAhead makes syncs cheaper: the directory is on a disk
 	serveAll     bool  // the feed has no window: it serves the whole current generation
+	serveHistory bool  // see Options.ServeHistory
 	now          func() int64
 	logger       *slog.Logger
 	onRoll       func() // the committer calls this after a new segment began; nil: nothing to do

@@ -383,7 +383,7 @@ func (d *Dir) newLog(s *shardScan) *Log {
 		dir: d, fs: o.FS, shard: s.shard, path: s.dir, segmentBytes: o.SegmentBytes,
 		step:      min(preallocStep, max(o.SegmentBytes, 64<<10)),
 		zeroAhead: !o.Ephemeral,
-		serveAll:  o.ServeAll, now: o.Now, logger: o.Logger,
+		serveAll:  o.ServeAll, serveHistory: o.ServeHistory, now: o.Now, logger: o.Logger,
 		segs: s.segs, pins: make(map[*Reader]uint64), skipped: s.skipped, skippedDamage: s.skippedDamage,
 		kicked: make(chan struct{}, 1), quit: make(chan struct{}),
 	}

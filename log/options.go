@@ -41,6 +41,7 @@ type Options struct {
 	SegmentBytes int64 // a new segment begins when the newest one is this long; 0: 64 MiB
 	Window       int64 // how many bytes before the tail the feed serves, per shard; 0: 64 MiB
 	ServeAll     bool  // the feed serves everything of the current generation that is on disk
+	ServeHistory bool  // as ServeAll, but only for readers with ReaderOptions.History
 	Ephemeral    bool  // keep only what the window needs: for stores in memory
 	Policy       Policy
 

@@ -26,6 +26,9 @@ type ReaderOptions struct {
 	// Feed makes the reader follow the rules of the feed: a cursor that is no longer served is a
 	// ResyncError.
 	Feed bool
+	// History, used with Feed, also reads the frames before the window if Options.ServeHistory allows
+	// that. The reader does not keep them from being dropped.
+	History bool
 	// Prefixes allow the reader to leave out frames that Frame.Wanted does not want. It may return
 	// such frames all the same. Without Groups, the fields Group, Txn and Mask are not valid in
 	// frames that follow one that was left out.
@@ -79,7 +82,7 @@ func (l *Log) NewReader(c Cursor, o ReaderOptions) (*Reader, error) {
 	}
 
 	if o.Feed {
-		if err := l.checkFeed(c, o.Follow); err != nil {
+		if err := l.checkFeed(c, &o); err != nil {
 			return nil, err
 		}
 		if c.Generation == l.Generation() {
@@ -122,10 +125,10 @@ func anyEmpty(prefixes [][]byte) bool {
 }
 
 // checkFeed applies the feed's rules to a cursor.
-func (l *Log) checkFeed(c Cursor, follow bool) error {
+func (l *Log) checkFeed(c Cursor, o *ReaderOptions) error {
 	tail := l.Tail()
 	if c.Generation != tail.Generation {
-		if follow {
+		if o.Follow {
 			return nil
 		}
 		return &ResyncError{tail.Generation, tail.Offset}
@@ -133,11 +136,14 @@ func (l *Log) checkFeed(c Cursor, follow bool) error {
 	if c.Offset > tail.Offset {
 		return ErrAhead
 	}
-	if base := l.Base(); c.Offset < base {
-		return &ResyncError{tail.Generation, tail.Offset}
+	if c.Offset >= l.Base() {
+		l.noteConsumer(c.Offset)
+		return nil
 	}
-	l.noteConsumer(c.Offset)
-	return nil
+	if o.History && l.serveHistory && c.Offset >= l.oldestOfCurrent() {
+		return nil
+	}
+	return &ResyncError{tail.Generation, tail.Offset}
 }
 
 // gone returns the error for frames that are not on disk any more.

@@ -30,8 +30,9 @@ Given any node of a cluster, it prints the changes of all replica groups, each a
 `
 
 const tailExitCodes = `Changes are missing if the server was restored from a backup or has lost writes, or if this command has
-fallen behind by more than feed-buffer-size. Then it prints FEEDRESYNC on standard error and ends with
-exit code 3. With --continue it skips to the server's next change instead.
+fallen behind by more than the server's history (with --shard or --from: feed-buffer-size). Then it prints
+FEEDRESYNC on standard error and ends with exit code 3. With --continue it skips to the server's next
+change instead.
 `
 
 // feedOptions are the flags of kevy feed tail.

@@ -113,7 +113,7 @@ func TestRelayUsage(t *testing.T) {
 // TestRelayExitCodes follows one sink through a takeover, a rejected event, SIGTERM and a gap.
 func TestRelayExitCodes(t *testing.T) {
 	t.Parallel()
-	s := proc.ForTest(t, "--shards", "1", "--feed-buffer-size", "1kb")
+	s := proc.ForTest(t, "--shards", "1", "--feed-buffer-size", "1kb", "--feed-retention", "window")
 	c, dir := wire.DialT(t, s.Addr), t.TempDir()
 	flags := []string{"--from", s.Addr, "--to", "file://" + dir + "/a", "--emit", "documents", "--max-value", "10"}
 	checkRelay(t, flags, exitOK, "position: none", "warning:  the feed keeps only")

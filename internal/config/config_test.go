@@ -31,7 +31,7 @@ func TestDefaults(t *testing.T) {
 	c := load(t, nil, nil)
 	want := map[string]string{
 		"bind": "127.0.0.1", "port": "6379", "dir": "./kevy-data", "appendfsync": "everysec",
-		"feed-enabled": "yes", "feed-buffer-size": "67108864", "feed-retention": "window",
+		"feed-enabled": "yes", "feed-buffer-size": "67108864", "feed-retention": "auto",
 		"proto-max-bulk-len": "536870912", "maxclients": "10000", "save": "", "databases": "16",
 		"hash-max-ziplist-entries": "512", "unixsocketperm": "0", "log-keep-time": "0",
 		"client-output-buffer-limit": "normal 0 0 0 slave 268435456 67108864 60 pubsub 33554432 8388608 60",

@@ -321,13 +321,14 @@ func feedKeys() []Key {
 		{
 			Name: "feed-buffer-size", Section: "feed", Local: "feed_buffer_size", Kind: Size,
 			Default: "64mb", Min: 1, Max: 1 << 30,
-			Help:  "how much of each shard's newest log the feed serves, at most 1gb",
+			Help:  "how much of each shard's newest log is kept for the feed, at most 1gb",
 			field: func(c *Config) any { return &c.FeedBufferSize },
 		},
 		{
-			Name: "feed-retention", Section: "feed", Kind: Enum, Default: "window",
-			Enum:  []string{"window", "log"},
-			Help:  "what consumers of the feed can read; window: feed-buffer-size; log: all log on the disk",
+			Name: "feed-retention", Section: "feed", Kind: Enum, Default: "auto",
+			Enum: []string{"auto", "window", "log"},
+			Help: "what consumers of the feed can read; window: feed-buffer-size; log: all log on the disk; " +
+				"auto: log for FEED.FOLLOW, window for FEED.READ",
 			field: func(c *Config) any { return &c.FeedRetention },
 		},
 		{

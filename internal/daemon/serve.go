@@ -279,7 +279,8 @@ func engineOptions(cfg *config.Config, logger *slog.Logger) engine.Options {
 		Log: log.Options{
 			FS: vfs.OS(), Dir: filepath.ToSlash(cfg.Dir), Shards: shardCount(cfg, logger),
 			SegmentBytes: cfg.LogSegmentSize, Window: cfg.FeedBufferSize, SealAfter: sealAfter(cfg),
-			ServeAll: cfg.FeedRetention == "log", Policy: policy, Follower: follows(cfg),
+			ServeAll: cfg.FeedRetention == "log", ServeHistory: cfg.FeedRetention == "auto",
+			Policy: policy, Follower: follows(cfg),
 		},
 	}
 }

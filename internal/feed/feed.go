@@ -367,7 +367,7 @@ func (f *Feed) info(shard int, w *resp.Writer) {
 	tail := l.Tail()
 	st := l.Stats()
 
-	w.Map(12)
+	w.Map(13)
 	w.BulkString("shard")
 	w.Int(int64(shard))
 	for _, x := range []struct {
@@ -409,4 +409,24 @@ func (f *Feed) info(shard int, w *resp.Writer) {
 	w.Int(size)
 	w.BulkString("window_used")
 	w.Int(used)
+	w.BulkString("retention")
+	w.BulkString(retentionOf(l))
+}
+
+// The values of the setting feed-retention.
+const (
+	RetentionAuto   = "auto"   // FEED.FOLLOW reads all log on the disk, and FEED.READ the window
+	RetentionWindow = "window" // both read the window
+	RetentionLog    = "log"    // both read all log on the disk
+)
+
+// retentionOf returns the value of feed-retention with which a log was opened.
+func retentionOf(l *log.Log) string {
+	if size, _ := l.WindowBytes(); size == 0 {
+		return RetentionLog
+	}
+	if l.ServesHistory() {
+		return RetentionAuto
+	}
+	return RetentionWindow
 }

@@ -291,3 +291,31 @@ func TestFollowSealed(t *testing.T) {
 		t.Errorf("raw:\n%.300s\nsealed:\n%.300s", fmt.Sprint(raw), fmt.Sprint(sealed))
 	}
 }
+
+// TestFollowReadsTheHistory: FEED.FOLLOW reads before the window, and FEED.READ does not.
+func TestFollowReadsTheHistory(t *testing.T) {
+	for history, want := range map[bool]string{true: "[SET a 1]", false: "gap []"} {
+		b := newShardsBed(t, log.Options{Window: 100, ServeHistory: history, Ephemeral: true})
+		start := b.now()
+		b.commit("SET a 1")
+		if err := b.dir.EndSegments(); err != nil {
+			t.Fatal(err)
+		}
+		for range 100 {
+			b.commit("SET filler 1")
+		}
+		for _, at := range []string{start, "@0"} {
+			b.wantEvents(&at, "PREFIX a", want, "")
+		}
+		_, err := b.l.NewReader(log.Cursor{Generation: b.gen}, log.ReaderOptions{Feed: true})
+		if !isLost(err) {
+			t.Errorf("FEED.READ before the window: %v", err)
+		}
+
+		// A consumer keeps no segment from being dropped.
+		if n, err := b.dir.DropUnneeded(); n == 0 || err != nil {
+			t.Fatalf("%d segments dropped: %v", n, err)
+		}
+		b.wantEvents(&start, "PREFIX a", "gap []", "")
+	}
+}

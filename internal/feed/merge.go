@@ -140,7 +140,9 @@ func (m *merge) openAt(l *log.Log, at checkpoint) (r *log.Reader, sum uint32, er
 		}
 		return nil, 0, errNotYet
 	}
-	r, err = l.NewReader(at.Cursor, log.ReaderOptions{Feed: true, Follow: true, Prefixes: m.req.Prefixes, Groups: true})
+	r, err = l.NewReader(at.Cursor, log.ReaderOptions{
+		Feed: true, History: true, Follow: true, Prefixes: m.req.Prefixes, Groups: true,
+	})
 	if err != nil {
 		return nil, 0, err
 	}

@@ -169,7 +169,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: A relay is behind, and the feed window can lose its position within 15 minutes.
-          description: Repair the sink, or write less. Later, set feed-retention to log.
+          description: Repair the sink, or write less. Later, set feed-retention to auto.
 
       - alert: KevyRelayLag
         expr: kevy_relay_oldest_unsent_seconds > 300

@@ -4,16 +4,17 @@ import (
 	"context"
 
 	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/log"
 )
 
 // ShardInfo is what FEED.INFO says about a shard.
 type ShardInfo struct {
 	Tail    log.Cursor
-	Base    uint64 // the oldest offset of the current generation that the feed serves
+	Base    uint64 // the oldest offset of the current generation that FEED.READ serves
 	Lineage []Generation
 
-	WindowSize, WindowUsed uint64 // bytes; 0 if the feed serves the whole log
+	WindowSize, WindowUsed uint64 // bytes; 0 if FEED.FOLLOW reads the whole log
 }
 
 // Generation is an entry of a shard's lineage.
@@ -36,9 +37,9 @@ func (s *Client) Info(ctx context.Context) (shards []ShardInfo, err error) {
 	}, word("FEED.INFO"))
 
 	for _, shard := range fieldsOfEach(reply) {
-		info := ShardInfo{
-			Tail: shard.cursor("generation", "tail"), Base: shard.number("base"),
-			WindowSize: shard.number("window_size"), WindowUsed: shard.number("window_used"),
+		info := ShardInfo{Tail: shard.cursor("generation", "tail"), Base: shard.number("base")}
+		if shard["retention"] != feed.RetentionAuto {
+			info.WindowSize, info.WindowUsed = shard.number("window_size"), shard.number("window_used")
 		}
 		for _, g := range fieldsOfEach(shard["lineage"]) {
 			cause, _ := g["cause"].(string)

@@ -99,7 +99,7 @@ func warnings(ctx context.Context, cfg *relay.Config, server *feedclient.Client,
 ) (texts []string) {
 	if len(shards) > 0 && shards[0].windowSize > 0 {
 		texts = append(texts, fmt.Sprintf("the feed keeps only the last %.4g MiB of each shard%s. A longer outage of the "+
-			"relay or the sink is a gap: set feed-retention to log on the server",
+			"relay or the sink is a gap: set feed-retention to auto on the server",
 			float64(shards[0].windowSize)/(1<<20), describeWindow(shards, now)))
 	}
 	if cfg.DB == relay.AllDBs && !server.SelectsAll(ctx) {

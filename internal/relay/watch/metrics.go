@@ -47,7 +47,7 @@ var Metrics = []Metric{
 	shardGauge("oldest_unsent_seconds", "Age of the oldest of these frames, at most since the relay's start.",
 		func(l lag) (float64, bool) { return l.age.Seconds(), true }),
 	shardGauge("window_left_seconds", "Time until the feed window loses the relay's position if nothing more is "+
-		"committed, at the last minute's write rate. Missing with feed-retention log.",
+		"committed, at the last minute's write rate. Only with feed-retention window.",
 		func(l lag) (float64, bool) { return l.windowLeft, l.hasWindow }),
 
 	gauge("healthy", "1 if /healthz succeeds.", func(x *scrape) float64 { return bit(x.healthy) }),

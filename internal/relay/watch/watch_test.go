@@ -92,7 +92,7 @@ func (b *bed) wantMetrics(lines ...string) {
 }
 
 func TestLag(t *testing.T) {
-	b := newBed(t)
+	b := newBed(t, "--feed-retention", "window")
 	b.second(0)
 	b.wantMetrics("frames_behind 0", "oldest_unsent_seconds 0", "window_left_seconds +Inf", "server_up 1")
 	b.second(3)
@@ -119,7 +119,7 @@ func TestLag(t *testing.T) {
 // TestWindowLeft compares the forecast with the second in which the feed loses the position.
 func TestWindowLeft(t *testing.T) {
 	for name, before := range map[string]int{"empty window": 0, "full window": 600} {
-		b := newBed(t, "--feed-buffer-size", "32kb")
+		b := newBed(t, "--feed-buffer-size", "32kb", "--feed-retention", "window")
 		b.second(before)
 		position := b.catchUp()
 		var forecasts []float64
@@ -137,7 +137,7 @@ func TestWindowLeft(t *testing.T) {
 		b.wantMetrics("window_left_seconds 0")
 	}
 
-	b := newBed(t, "--feed-retention", "log")
+	b := newBed(t)
 	b.second(1)
 	if _, body := b.get("/metrics"); strings.Contains(body, "window_left") || b.logged.Len() > 0 {
 		t.Errorf("a feed without a window has a forecast or a warning: %s", &b.logged)
@@ -186,7 +186,7 @@ func TestHealth(t *testing.T) {
 }
 
 func TestCountersAndLog(t *testing.T) {
-	b := newBed(t, "--feed-buffer-size", "1mb")
+	b := newBed(t, "--feed-buffer-size", "1mb", "--feed-retention", "window")
 	b.do("ACL", "SETUSER", "default", "-select")
 	b.relay = relay.Status{
 		Copying: true, Events: 1, Commits: 2, Retries: 3, Rejections: 4, Copies: 5, Gaps: 6, Rollbacks: 7,
