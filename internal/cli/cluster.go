@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"strconv"
 
 	"github.com/kevydb/kevy/internal/client"
@@ -53,8 +54,8 @@ func clusterCommand() *command {
 		},
 	}
 	return &command{
-		name: "cluster", summary: "administer a cluster", help: clusterHelp, helpWithoutVerb: true,
-		verbs: []*command{statusCommand(), forget, recoverGroup, rebalanceCommand(), drainCommand()},
+		name: "cluster", summary: "manage nodes", help: clusterHelp, helpWithoutVerb: true,
+		verbs: []*command{statusCommand(), failoverCommand(), forget, recoverGroup, rebalanceCommand(), drainCommand()},
 	}
 }
 
@@ -121,6 +122,11 @@ func (c *clusterTool) send(args ...string) (string, error) {
 	return fmt.Sprint(reply), nil
 }
 
+// addrOf returns the address at which the tool reaches another node.
+func (c *clusterTool) addrOf(p *replgroup.Peer) string {
+	return net.JoinHostPort(p.Host, strconv.Itoa(p.PortFor(replgroup.PortKind(c.server.Dial != nil))))
+}
+
 // askNode runs a command whose reply is JSON.
 func askNode[T any](c *clusterTool, args ...string) (v T, err error) {
 	text, err := c.send(args...)
@@ -147,6 +153,11 @@ func (c *clusterTool) change(name, question string) int {
 	if err != nil {
 		return c.fail(err)
 	}
+	return c.carryOut(plan, question, append(request, strconv.FormatInt(plan.Revision, 10)))
+}
+
+// carryOut shows a plan, asks, and sends the request that makes the change.
+func (c *clusterTool) carryOut(plan replgroup.Plan, question string, request []string) int {
 	if c.dryRun || !c.json {
 		code := c.print(plannedChange{Plan: plan}, func() []byte { return planText(plan) })
 		if code != exitOK || c.dryRun {
@@ -157,7 +168,7 @@ func (c *clusterTool) change(name, question string) int {
 		return c.fail(errNotConfirmed)
 	}
 
-	if _, err := c.send(append(request, strconv.FormatInt(plan.Revision, 10))...); err != nil {
+	if _, err := c.send(request...); err != nil {
 		if _, refused := errors.AsType[client.Error](err); !refused {
 			err = fmt.Errorf("%w; the change may have been made: run kevy cluster status", err)
 		}

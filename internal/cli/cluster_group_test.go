@@ -58,7 +58,6 @@ func TestClusterCommands(t *testing.T) {
 	next, third := g.Others(old)[0], g.Others(old)[1]
 
 	to := fmt.Sprintf("FAILOVER TO %s %d", proc.Loopback.IP(), next.Port)
-	refuses(t, old, to+" FORCE TIMEOUT 1000", "FORCE is not allowed")
 	refuses(t, old, "FAILOVER ABORT", "ABORT is not allowed")
 	refuses(t, old, "FAILOVER TO 127.0.0.1 1", "The nodes are: ")
 	refuses(t, third, to, "not the primary")

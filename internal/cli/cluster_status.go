@@ -13,6 +13,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/health"
 )
 
 const statusHelp = `Usage: kevy cluster status [flags]
@@ -25,7 +26,8 @@ moves, and what is wrong. The exit code is then that of the whole cluster.
 `
 
 const statusExitCodes = `Exit codes: 0 healthy, 1 the node does not answer or is in no group, 2 a wrong flag, 3 the group takes
-writes but has a problem, 4 it takes no writes. With --ready: 0 the node is ready, 3 or 4 it is not.
+writes but has a problem, 4 it takes no writes, or the node can't tell. With --ready: 0 the node is
+ready, 3 or 4 it is not.
 `
 
 // The values of groupStatus.Health.
@@ -34,6 +36,19 @@ const (
 	degraded = "degraded"
 	down     = "down"
 )
+
+// healthOf returns the verdict on a group or a cluster.
+func healthOf(writes health.Writes, problems int) string {
+	switch {
+	case writes != health.Yes:
+		return down
+	case problems > 0:
+		return degraded
+	}
+	return healthy
+}
+
+var exitOfHealth = map[string]int{healthy: exitOK, degraded: exitDegraded, down: exitDown}
 
 // groupStatus is the output of kevy cluster status --json.
 type groupStatus struct {
@@ -48,7 +63,7 @@ func statusCommand() *command {
 		help: statusHelp, exitCodes: statusExitCodes, outputs: []jsonOutput{prints[groupStatus]("")},
 		define: func(t *tool) (func() error, func() int) {
 			groupOnly := t.flags.Bool("group", false, "in a cluster: show only the group of this node, with its nodes")
-			readyOnly := t.flags.Bool("ready", false, "for readiness probes: succeed if the group takes writes and this "+
+			readyOnly := t.flags.Bool("ready", false, "for readiness probes: succeed if reads and deletions work and this "+
 				"node is in sync, whatever is wrong with other nodes")
 			c := newClusterTool(t)
 			return c.check, func() int { return c.status(*groupOnly, *readyOnly) }
@@ -59,28 +74,25 @@ func statusCommand() *command {
 // status runs kevy cluster status.
 func (c *clusterTool) status(groupOnly, readyOnly bool) int {
 	status, err := askNode[replgroup.Status](c, "CLUSTER.STATUS")
+	if err == nil {
+		status.Complete()
+	}
 
 	// A single server with cluster-enabled is in no group, but has a map.
 	_, refused := errors.AsType[client.Error](err)
 	if (status.Joined || refused) && !groupOnly && !readyOnly {
 		if m := c.clusterMap(); m != nil {
 			s := c.askGroups(m)
-			code := map[string]int{healthy: exitOK, degraded: exitDegraded, down: exitDown}[s.health]
-			return cmp.Or(c.print(groupStatus{s.health, status, s}, s.text), code)
+			return cmp.Or(c.print(groupStatus{s.health, status, s}, s.text), exitOfHealth[s.health])
 		}
 	}
 	if err != nil {
 		return c.fail(err)
 	}
 
-	s, code := groupStatus{Health: healthy, Status: status}, exitOK
-	switch {
-	case !s.Serving:
-		s.Health, code = down, exitDown
-	case len(s.Problems) > 0:
-		s.Health, code = degraded, exitDegraded
-	}
-	if readyOnly && s.Serving {
+	s := groupStatus{Health: healthOf(status.TakesWrites, len(status.Problems)), Status: status}
+	code := exitOfHealth[s.Health]
+	if readyOnly && s.TakesDeletions {
 		code = exitDegraded
 		if s.ready() {
 			code = exitOK
@@ -103,7 +115,12 @@ func (s *groupStatus) text() []byte {
 	verdict := map[string]string{
 		healthy:  "is healthy",
 		degraded: "takes writes, but has " + counted(int64(len(s.Problems)), "problem"),
-		down:     "takes no writes, as far as this node knows",
+		down:     "takes no writes",
+	}
+	if s.TakesWrites == health.Unknown {
+		verdict[down] = "may take no writes: this node can't tell"
+	} else if s.TakesDeletions {
+		verdict[down] = "takes no writes, except deletions"
 	}
 	fmt.Fprintf(&b, "Group %s %s.\n", harmless(s.Name), verdict[s.Health])
 

@@ -5,8 +5,9 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"net"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/cluster/overview"
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/health"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
@@ -46,8 +48,8 @@ type groupReport struct {
 	// Status is nil if no node has answered, and for a single server.
 	Status *replgroup.Status `json:"status"`
 
-	problems []string
-	answered bool
+	answer     overview.Answer
+	memoryHigh bool
 }
 
 // clusterMap returns the node's map. It returns nil if the node is in no cluster or has no map,
@@ -63,110 +65,85 @@ func (c *clusterTool) clusterMap() *topology.Map {
 
 // askGroups asks a node of each group about its group.
 func (c *clusterTool) askGroups(m *topology.Map) *clusterStatus {
-	o := overview.Of(m, time.Now())
-	s := &clusterStatus{Overview: o, Groups: make([]groupReport, len(o.Groups)), health: healthy}
+	records, reports := map[string]*replgroup.Record{}, map[string]*groupReport{}
+	maps.Copy(records, m.Records)
+	maps.Copy(records, m.Outside)
 	var wg sync.WaitGroup
 	turns := make(chan struct{}, askedAtOnce)
-	for i := range o.Groups {
+	for name, record := range records {
+		r := new(groupReport)
+		if reports[name] = r; record == nil {
+			continue
+		}
 		turns <- struct{}{}
 		wg.Go(func() {
-			s.Groups[i] = c.askGroup(m, &o.Groups[i])
+			r.answer = overview.Ask(record, func(p *replgroup.Peer) (*replgroup.Status, error) {
+				return c.askGroupNode(c.addrOf(p), r)
+			})
 			<-turns
 		})
 	}
 	wg.Wait()
 
-	// A group without slots refuses no write when it is down.
-	closed := !o.Unassigned.Empty()
-	for i := range s.Groups {
-		g := &s.Groups[i]
-		s.Keys += g.Keys
-		closed = closed || g.Health == down && !g.Slots.Empty()
-		for _, text := range g.problems {
-			s.Problems = append(s.Problems, g.Name+": "+text)
+	// The verdict is that of the nodes' own INFO and metrics, with answers that are fresh.
+	reportOf := func(group string) *groupReport { return cmp.Or(reports[group], new(groupReport)) }
+	s := &clusterStatus{Overview: overview.Of(m, time.Now(), func(g string) overview.Answer { return reportOf(g).answer })}
+	for _, g := range s.Overview.Groups {
+		r := reportOf(g.Name)
+		if r.memoryHigh {
+			s.AddOf(g.Name, health.Problemf(health.MemoryHigh,
+				"The memory is above 90%% of maxmemory: raise maxmemory, or add a group and run kevy cluster rebalance."))
 		}
+		own := slices.DeleteFunc(slices.Clone(s.Details), func(p health.Problem) bool { return p.Group != g.Name })
+		r.Group, r.Health = g, healthOf(g.TakesWrites, len(own))
+		if status := r.answer.Status; status != nil && status.Name != "" {
+			r.Status = status
+		}
+		s.Groups, s.Keys = append(s.Groups, *r), s.Keys+r.Keys
 	}
-	if closed {
-		s.health = down
-	} else if len(s.Problems) > 0 {
-		s.health = degraded
-	}
+	s.health = healthOf(s.TakesWrites, len(s.Problems))
 	return s
 }
 
-// askGroup asks the nodes of a group until one answers, the primary first.
-func (c *clusterTool) askGroup(m *topology.Map, g *overview.Group) groupReport {
-	r := groupReport{Group: *g, Health: down}
-	record := m.Records[g.Name]
-	if record == nil {
-		return r
-	}
-	nodes := slices.Clone(record.Nodes)
-	if i := slices.IndexFunc(nodes, func(p replgroup.Peer) bool { return p.ID == record.Primary }); i > 0 {
-		nodes[0], nodes[i] = nodes[i], nodes[0]
-	}
-
-	var first error
-	for i := range nodes {
-		port := nodes[i].PortFor(replgroup.PortKind(c.server.Dial != nil))
-		err := c.askGroupNode(net.JoinHostPort(nodes[i].Host, strconv.Itoa(port)), &r)
-		if err == nil {
-			return r
-		}
-		first = cmp.Or(first, err)
-	}
-	r.problems = []string{fmt.Sprintf("No node answers this tool (%v).", first)}
-	return r
-}
-
-// askGroupNode fills a report with the replies of one node.
-func (c *clusterTool) askGroupNode(addr string, r *groupReport) error {
+// askGroupNode returns the status of one node, and fills a report with its figures.
+func (c *clusterTool) askGroupNode(addr string, r *groupReport) (*replgroup.Status, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), nodeLimit)
 	defer cancel()
 	conn, err := c.server.ConnectTo(ctx, addr)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer conn.Close()
-	reply, err := conn.Do(nodeLimit, "INFO", "memory", "keyspace", "cluster", "group")
-	if err != nil {
-		return fmt.Errorf("%s: %w", addr, err)
-	}
-	info := client.ParseInfo(reply)
 
 	// A single server has no status of a group.
-	if _, inGroup := info["group_name"]; inGroup {
-		var status replgroup.Status
-		if reply, err = conn.Do(nodeLimit, "CLUSTER.STATUS"); err == nil {
-			err = json.Unmarshal(fmt.Append(nil, reply), &status)
-		}
-		if err != nil {
-			return fmt.Errorf("%s: %w", addr, err)
-		}
-		r.Status, r.InSync, r.problems = &status, status.NodesInSync(), status.Problems
+	status := new(replgroup.Status)
+	reply, err := conn.Do(nodeLimit, "CLUSTER.STATUS")
+	if refusal, ok := errors.AsType[client.Error](err); ok && strings.Contains(string(refusal), "not in a replica group") {
+		status, err = overview.Alone().Status, nil
+	} else if err == nil {
+		err = json.Unmarshal(fmt.Append(nil, reply), status)
 	}
-	r.takeInfo(info)
-	return nil
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", addr, err)
+	}
+	status.Complete()
+
+	// A script keeps INFO waiting, and then the figures stay 0.
+	if !status.Has(health.ScriptBusy) {
+		if reply, err = conn.Do(nodeLimit, "INFO", "memory", "keyspace"); err != nil {
+			return nil, fmt.Errorf("%s: %w", addr, err)
+		}
+		r.takeInfo(client.ParseInfo(reply))
+	}
+	return status, nil
 }
 
 // takeInfo completes a report from the fields of a node's INFO.
 func (r *groupReport) takeInfo(info client.Info) {
-	r.answered, r.Keys = true, info.Keys()
+	r.Keys = info.Keys()
 	r.Memory, _ = info.Int("used_memory") // a missing field counts as 0
 	r.MaxMemory, _ = info.Int("maxmemory")
-	if r.MaxMemory > 0 && r.Memory > r.MaxMemory/10*9 && info["maxmemory_policy"] == "noeviction" {
-		r.problems = append(slices.Clip(r.problems), "The memory is above 90% of maxmemory: raise maxmemory, or add "+
-			"a group and run kevy cluster rebalance.")
-	}
-
-	switch {
-	case r.Status != nil && !r.Status.Serving:
-		r.Health = down
-	case len(r.problems) > 0:
-		r.Health = degraded
-	default:
-		r.Health = healthy
-	}
+	r.memoryHigh = r.MaxMemory > 0 && r.Memory > r.MaxMemory/10*9 && info["maxmemory_policy"] == "noeviction"
 }
 
 // text returns the screen: the verdict, the groups, the moves and the problems.
@@ -177,8 +154,11 @@ func (s *clusterStatus) text() []byte {
 		degraded: "takes writes, but has " + counted(int64(len(s.Problems)), "problem"),
 		down:     "takes no writes for some slots",
 	}
+	if s.TakesWrites == health.Unknown {
+		verdict[down] = "may take no writes for some slots"
+	}
 	fmt.Fprintf(&b, "The cluster %s. It has %s and %s.\n\n", verdict[s.health],
-		counted(int64(len(s.Groups)), "group"), counted(s.Keys, "key"))
+		counted(int64(s.Joined()), "group"), counted(s.Keys, "key"))
 
 	rows := [][]string{{"GROUP", "HEALTH", "PRIMARY", "IN SYNC", "KEYS", "MEMORY", "SLOTS", "RANGES"}}
 	for i := range s.Groups {
@@ -212,7 +192,7 @@ func (s *clusterStatus) text() []byte {
 func (r *groupReport) cells() []string {
 	const mib = 1 << 20
 	inSync, keys, memory, ranges := "?", "?", "?", fewRanges(r.Slots)
-	if r.answered {
+	if r.answer.Status != nil {
 		inSync, keys = fmt.Sprintf("%d of %d", r.InSync, r.Nodes), strconv.FormatInt(r.Keys, 10)
 		memory = fmt.Sprintf("%d MiB", (r.Memory+mib-1)/mib)
 	}
@@ -221,6 +201,9 @@ func (r *groupReport) cells() []string {
 	}
 	if r.Drained {
 		ranges = strings.TrimSpace(ranges + " (drained)")
+	}
+	if r.Outside {
+		ranges = "(has not joined)"
 	}
 	return []string{r.Name, r.Health, cmp.Or(r.Primary, "none"), inSync, keys, memory, strconv.Itoa(r.Slots.Len()), ranges}
 }

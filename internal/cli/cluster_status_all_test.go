@@ -8,6 +8,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/health"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
@@ -25,13 +26,13 @@ func recordAt(addrs ...string) *replgroup.Record {
 }
 
 func TestStatusOfACluster(t *testing.T) {
-	const info = "INFO memory keyspace cluster group"
+	const info = "INFO memory keyspace"
 	node := func(fields string, s replgroup.Status) string {
 		return newScriptedNode(t, map[string]string{info: "group_name:x\r\n" + fields, "CLUSTER.STATUS": toJSON(t, s)}).addr
 	}
 	well := node("db0:keys=3,expires=1\r\ndb5:keys=4,expires=0", replgroup.Status{Serving: true})
 	full := node("used_memory:95\r\nmaxmemory:100\r\nmaxmemory_policy:noeviction", replgroup.Status{Serving: true})
-	orphan := node("", replgroup.Status{Problems: []string{"No primary.\x1b[2J"}})
+	orphan := node("", replgroup.Status{List: health.List{Problems: []string{"No primary.\x1b[2J"}}})
 	silent := newScriptedNode(t, nil).addr
 
 	low := slot.SetOf(slot.Range{First: 0, Last: 99})
@@ -45,7 +46,7 @@ func TestStatusOfACluster(t *testing.T) {
 		{recordAt(well), low, exitOK, "copying"},
 		{recordAt(full), low, exitDegraded, "b: The memory is above 90% of maxmemory"},
 		{recordAt(orphan, silent), low, exitDown, `b: No primary.\x1b[2J`},
-		{recordAt(silent), low, exitDown, "b: No node answers this tool"},
+		{recordAt(silent), low, exitDown, "b: No node answers"},
 		{recordAt(silent), slot.Set{}, exitDegraded, "takes writes, but has 1 problem"},
 		{nil, low, exitDown, "etcd names no primary for the group b"},
 	} {

@@ -13,6 +13,7 @@ import (
 	"github.com/tidwall/redcon"
 
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/health"
 )
 
 // scriptedNode is a server that gives prepared replies.
@@ -90,7 +91,7 @@ func degradedStatus() replgroup.Status {
 			{Peer: b, InSync: true, Reachable: true, Frames: 100, Behind: 2 * time.Second},
 			{Peer: c, Silent: 95 * time.Second, Frames: 7, Note: "is down"},
 		},
-		Problems: []string{"c:6379 does not answer."},
+		List: health.ListOf(health.Problemf(health.NodeDown, "c:6379 does not answer.")),
 	}
 }
 
@@ -144,6 +145,12 @@ func TestClusterStatusExitCodes(t *testing.T) {
 			degraded, exitDegraded, exitOK,
 		},
 		{"no primary", func(s *replgroup.Status) { s.Serving, s.Problems = false, nil }, down, exitDown, exitDown},
+		{"unknown", func(s *replgroup.Status) { s.TakesWrites = health.Unknown }, down, exitDown, exitDown},
+		{"no commits", func(s *replgroup.Status) { s.TakesWrites = health.No }, down, exitDown, exitDown},
+		{
+			"full disks", func(s *replgroup.Status) { s.TakesWrites, s.TakesDeletions = health.No, true },
+			down, exitDown, exitOK,
+		},
 		{"no record", func(s *replgroup.Status) { *s = replgroup.Status{} }, down, exitDown, exitDown},
 	} {
 		s := degradedStatus()

@@ -7,7 +7,7 @@
 //	slotinfo   writes the replies of CLUSTER SLOTS, SHARDS and NODES
 //	move       moves slots to another group, and keeps one owner for each slot
 //	rebalance  plans the moves of kevy cluster rebalance and drain
-//	overview   describes groups, slots, moves and problems for administrators
+//	overview   describes groups, slots, moves and problems, and asks other groups for their health
 //	messages   carries published messages and loaded scripts between nodes
 //
 // # Decisions
@@ -45,7 +45,8 @@
 // Each node reads its group's record every 1 to 10 s, by the number of groups, and checks its map
 // every 10 s. An external etcd gets more reads, because it could be wiped behind a proxy. Each
 // founder tells each node of each change, and a move changes the topology about four times. A
-// founder serves two watches of each node, and the reads of a third of the nodes.
+// founder serves two watches of each node, and the reads of a third of the nodes. Each node also
+// asks up to four other groups a second for their health, on a new connection each time.
 //
 // At 100 groups PUBLISH is the first limit. Each node receives every message of the cluster, so
 // more groups do not carry more messages. SPUBLISH stays within a group.

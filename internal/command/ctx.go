@@ -78,6 +78,9 @@ type Ctx struct {
 	// returns the error reply.
 	Permit func(*Command, [][]byte) string
 
+	// A command without a planner sets Abort to an error reply, to undo the transaction that runs it.
+	Abort error
+
 	// After is called after each command of a transaction.
 	After func(cmd *Command, args [][]byte)
 

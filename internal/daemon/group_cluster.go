@@ -7,6 +7,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/cluster/move"
+	"github.com/kevydb/kevy/internal/cluster/overview"
 	"github.com/kevydb/kevy/internal/history/remotedir"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/etcd"
@@ -17,7 +18,9 @@ import (
 // What a node has in addition with cluster-enabled.
 
 // clusterServices are the services of the cluster port that nodes of other groups may use.
-var clusterServices = []string{remotedir.Service, etcd.Service, found.Service, messages.FarService, move.Service}
+var clusterServices = []string{
+	remotedir.Service, etcd.Service, found.Service, messages.FarService, move.Service, overview.Service,
+}
 
 // refuseFewerSlots stops a node without cluster-enabled when its group no longer has all slots. The
 // node could not redirect clients.

@@ -58,6 +58,10 @@ func (e *Engine) Exec(c *command.Ctx, queue []Queued, w *Watch, t *Ticket, local
 			if err := g.run(c, func(c *command.Ctx) error { local(c); return nil }); err != nil {
 				return err
 			}
+			if err := c.Abort; err != nil {
+				c.Abort = nil
+				return replyError{err}
+			}
 			if c.After != nil {
 				c.After(queue[i].Cmd, queue[i].Args)
 			}

@@ -18,6 +18,11 @@ const (
 	overdueTime  = time.Second                          // of a round, until new commands wait
 	patienceTime = 5 * time.Second                      // with a stuck log, a lagging member, or no lease
 
+	probeTime = time.Second     // without a commit, until the primary takes an empty round
+	busyTime  = 2 * time.Second // with a script, a full disk or a late round, until that counts as lasting
+	stallTime = 4 * time.Second // without a commit, until the primary may give way
+	retryTime = 2 * time.Minute // until a primary gives way to a node that has given way itself
+
 	requestTime = 500 * time.Millisecond // for a request to etcd; more after failures
 	pollTime    = time.Second            // between reads of the record
 )

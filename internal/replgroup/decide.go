@@ -111,6 +111,9 @@ func (n *Node) noteStore(err error) {
 	}
 }
 
+// lacksStore reports whether this node could not change the record now.
+func (n *Node) lacksStore() bool { return n.storeErr != nil || n.writable.refused() }
+
 // read reads the record from etcd. It adopts a newer record, and notes an unusable one in
 // recordErr.
 func (n *Node) read(ctx context.Context, extra time.Duration) (Stored, error) {
@@ -202,6 +205,7 @@ func (n *Node) swap(ctx context.Context, read Stored, p *proposal) error {
 	// etcd answers with the record that it has now, also if another node's write has won.
 	n.update(func() {
 		n.noteStore(err)
+		n.writable.note(err)
 		if err == nil {
 			n.adoptHint(now.Value)
 		}
@@ -228,6 +232,7 @@ func (n *Node) runReader() {
 			pause = heartbeatTime
 		} else {
 			n.enlist(n.ctx)
+			n.tryWrite(n.ctx)
 		}
 		if n.opts.Groups != nil {
 			pause = ReadPause(pause, n.opts.Groups())

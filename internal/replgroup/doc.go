@@ -9,6 +9,7 @@
 //	found     creates the first record of a group, or joins an existing group
 //	identity  keeps the id and the incarnation of a node
 //	catchup   waits until a node has all that its group has committed
+//	health    has the words for how a group is: whether it takes writes, and its problems
 //	topology  says which group owns which slots, and keeps each node's copy of that
 //
 // # What must hold
@@ -54,6 +55,9 @@
 //     first.
 //   - The primary drops a member only if enough working members remain. A node that is dropped
 //     again and again stays out longer each time.
+//   - A primary gives way if its disk is full, or if its members can't get its rounds, and another
+//     member could do better. It needs evidence beyond slowness, so load alone causes no failover.
+//     No primary gives way to a node that has just given way itself.
 //   - Silence is measured on a clock that stands still while the process does.
 //   - A heartbeat carries the record to a node that has an older one, so nobody waits for etcd's
 //     watch, and a node that cannot reach etcd can still be a member.
@@ -62,6 +66,12 @@
 // writes a record with a new id, so no epoch of an id is ever used twice. Over a restart a node
 // remembers only the epoch. So if all nodes restart with an etcd from a backup of the same epoch,
 // an outdated in-sync set goes unnoticed. Delete the record after such a restore, and recover.
+//
+// # Health
+//
+// Heartbeats say nothing about writes, so the primary goes by its commits, and by what would refuse
+// a write. When idle, it commits an empty round each second. Its heartbeats carry the verdict, so
+// all nodes that hear it say the same. A node that does not hear it says "unknown". See measure.go.
 //
 // # Decisions
 //

@@ -8,7 +8,7 @@ import (
 )
 
 // lost reports whether this node would follow a successor of the record's primary. A stranded
-// primary says so itself, but only when etcd has had time to elect a leader.
+// primary says so itself, but only when etcd has had time to elect a leader, or when it gives way.
 func (n *Node) lost() bool {
 	switch {
 	case n.record == nil:
@@ -75,7 +75,9 @@ func (n *Node) proposeClaim() *proposal {
 	next := n.record.nextEpoch(self)
 	next.InSync = n.membersAfterClaim()
 	why := fmt.Sprintf("%d nodes have lost the primary %s", have, n.record.name(n.record.Primary))
-	if n.record.Primary == "" {
+	if n.primaryStrands {
+		why = fmt.Sprintf("the primary %s has asked for a successor", n.record.name(n.record.Primary))
+	} else if n.record.Primary == "" {
 		why = "the group begins with this node's data"
 	}
 	return &proposal{next: next, what: "claimed the next epoch", why: why, delay: n.turn(self)}
@@ -113,6 +115,8 @@ func (n *Node) turn(self *report) time.Duration {
 		wait += turnTime
 		if r.Whole && !self.Whole {
 			wait += 2 * silenceTime // more than speed is at stake: the order of writes between shards
+		} else if self.handicapped() && !r.handicapped() {
+			wait += silenceTime // this node would only have to give way
 		}
 	}
 	return n.scaled(wait)
@@ -123,11 +127,15 @@ func (n *Node) turn(self *report) time.Duration {
 func compareSuccessors(a, b *report) int {
 	return cmp.Or(
 		trueFirst(a.Whole, b.Whole),
+		trueFirst(!a.handicapped(), !b.handicapped()),
 		trueFirst(a.Peer.Priority != 0, b.Peer.Priority != 0),
 		cmp.Compare(b.Frames, a.Frames),
 		cmp.Compare(a.Peer.Priority, b.Peer.Priority),
 		cmp.Compare(a.Member.ID, b.Member.ID))
 }
+
+// handicapped reports whether the node is likely to take no writes as the primary.
+func (r *report) handicapped() bool { return r.Unwell || r.GaveWay }
 
 // compareLogs orders logs that may have lost frames, the most complete first.
 func compareLogs(a, b *report) int {

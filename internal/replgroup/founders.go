@@ -1,13 +1,16 @@
 package replgroup
 
-import "context"
+import (
+	"context"
+
+	"github.com/kevydb/kevy/internal/replgroup/health"
+)
 
 // Founders looks after the etcd that runs inside the founding nodes. A Store may implement it. All
 // methods are safe for concurrent use.
 type Founders interface {
-	// Problems returns what is wrong with this node's etcd member, one sentence each. It does not
-	// wait.
-	Problems() []string
+	// Problems returns what is wrong with this node's etcd member. It does not wait.
+	Problems() []health.Problem
 	// Forget removes the founder with the given cluster address from etcd. It returns nil if etcd
 	// has no such member.
 	Forget(ctx context.Context, clusterAddr string) error

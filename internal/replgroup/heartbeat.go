@@ -29,10 +29,18 @@ type report struct {
 
 	Leads    bool `json:"leads"` // it is the primary of Term, and its log works
 	Serving  bool `json:"serving"`
-	Stranded bool `json:"stranded"` // it leads with neither lease nor etcd
+	Stranded bool `json:"stranded"` // it leads and wants a successor
 	Lost     bool `json:"lost"`     // it would follow a successor of Term's primary
 	Leaving  bool `json:"leaving"`
 	NoStore  bool `json:"no_etcd"`
+
+	// Its health. An older kevy sends none of this.
+	Obstacle     *obstacle `json:"obstacle,omitzero"` // of a primary
+	Unwell       bool      `json:"unwell,omitzero"`
+	GaveWay      bool      `json:"gave_way,omitzero"`
+	LinkFailures uint64    `json:"link_failures,omitzero"`
+	ClockMS      int64     `json:"clock_ms,omitzero"`
+	Room         Room      `json:"room,omitzero"`
 
 	// Its log.
 	Remembered Term   `json:"remembered"`
@@ -67,6 +75,36 @@ type peer struct {
 	heard          time.Duration // awake time of its last answer, or of the first attempt to get one
 	err            error         // why the last heartbeat got no answer
 	shownReachable bool
+
+	// These are awake times, or 0.
+	steady     time.Duration // since when it has been reachable
+	called     time.Duration // of its last own heartbeat
+	linkFailed time.Duration // when it last reported a new failure of its link to the primary
+
+	clockAhead time.Duration // see NodeStatus.ClockAhead
+}
+
+// take keeps a new report of the peer.
+func (p *peer) take(r *report, now time.Duration) {
+	if r.LinkFailures > p.report.LinkFailures {
+		p.linkFailed = now
+	}
+	p.report = *r
+}
+
+// calls reports whether a node's own heartbeats arrive. p may be nil.
+func (n *Node) calls(p *peer) bool {
+	return p != nil && p.called != 0 && !n.passed(silenceTime, p.called)
+}
+
+// clockAhead returns by how much at least the clock of an answer is ahead of that of its heartbeat.
+// The answer was made at some time within took.
+func clockAhead(beat, answer *message, took time.Duration) time.Duration {
+	if beat.ClockMS == 0 || answer.ClockMS == 0 {
+		return 0
+	}
+	ahead := time.Duration(answer.ClockMS-beat.ClockMS) * time.Millisecond
+	return min(ahead, max(ahead-took, 0))
 }
 
 // reachable reports whether messages get to a node and back. p may be nil.
@@ -91,7 +129,9 @@ func (n *Node) report() *report {
 	r := &report{
 		Peer: n.opts.Self, Member: n.opts.Identity.Member(), InSync: n.isMember(),
 		Leads: n.lead != nil && n.fault == nil, Serving: n.serving(), Stranded: n.stranded(strandedTime),
-		Lost: n.lost(), Leaving: n.leaving, NoStore: n.storeErr != nil,
+		Lost: n.lost(), Leaving: n.leaving, NoStore: n.lacksStore(),
+		Obstacle: n.obstacle(&progress), Unwell: progress.unwell(), GaveWay: n.gaveWay.recent,
+		LinkFailures: progress.LinkFailures, ClockMS: progress.ClockMS, Room: progress.Room,
 		Remembered: n.opts.Identity.Term(), Frames: progress.Frames, Whole: progress.Whole,
 		Unlinked: progress.Why, Fault: errorText(n.fault),
 		Copies: n.opts.Copies, FailoverTime: n.opts.FailoverTime, Shards: n.opts.Shards, Seed: n.opts.Seed,
@@ -186,7 +226,7 @@ func (n *Node) sendHeartbeats(ctx context.Context, w *wire, p *peer) error {
 		// fence does.
 		var beat *message
 		var sent time.Duration
-		n.locked(func() { beat, sent = n.messageFor(&p.report), n.now() })
+		n.locked(func() { sent, beat = n.now(), n.messageFor(&p.report) })
 		answer, err := w.exchange(beat, n.scaled(silenceTime))
 		if err != nil {
 			return err
@@ -199,7 +239,11 @@ func (n *Node) sendHeartbeats(ctx context.Context, w *wire, p *peer) error {
 		// its heartbeat was sent in.
 		n.update(func() {
 			n.refresh() // a lease that has run out is seen to end before this echo renews it
-			p.report, p.answered, p.heard, p.err = answer.report, true, n.awake(), nil
+			if !n.reachable(p) {
+				p.steady = n.awake()
+			}
+			p.take(&answer.report, n.awake())
+			p.answered, p.heard, p.err, p.clockAhead = true, n.awake(), nil, clockAhead(beat, answer, n.now()-sent)
 			n.adoptHint(answer.Record)
 			if l := n.lead; l != nil && answer.Echo && beat.Term == l.term {
 				l.echoes[answer.Member] = echo{sent: sent, heard: n.awake()}
@@ -242,7 +286,8 @@ func (n *Node) answer(beat *message) *message {
 	// not make the peer reachable: that takes an answer to this node's own heartbeat.
 	n.adoptHint(beat.Record)
 	if p := n.peers[beat.Member.ID]; p != nil && p.addr == beat.Peer.ClusterAddr() {
-		p.report = beat.report
+		p.called = n.awake()
+		p.take(&beat.report, p.called)
 		if p.err != nil {
 			p.wake.send() // the node is back
 		}

@@ -43,13 +43,40 @@ type Following struct {
 	BeforeCopy func() error
 }
 
-// Progress says how far a log is.
+// Progress says how far a log is, and what keeps it from growing.
 type Progress struct {
 	Frames uint64 // in the history of all shards
 	Whole  bool   // the log ends with a round; false after a start, until a round has arrived
 	Linked bool   // the server gets the rounds of a primary
 	Why    string // why a replica is not linked, or empty
+	// LinkFailures counts the connections to the present primary that have failed.
+	LinkFailures uint64
+
+	Room    Room
+	Refusal Refusal
+	Script  time.Duration // for how long a script has been running, or 0
+	ClockMS int64         // the clock that deadlines are compared with, or 0
 }
+
+// Room says how much a node's disk can still take.
+type Room struct {
+	Known   bool  `json:"known"`
+	Bytes   int64 `json:"bytes"`   // that growth may still take
+	Full    bool  `json:"full"`    // growth is refused
+	Failing bool  `json:"failing"` // even deletions may be refused
+}
+
+// Refusal is a reason why a server with a working log would take no write as the primary.
+type Refusal int
+
+// The kinds of Refusal.
+const (
+	RefusesNothing Refusal = iota
+	SnapshotsFail          // with stop-writes-on-bgsave-error
+	FewReplicas            // for min-replicas-to-write
+	Paused                 // by CLIENT PAUSE
+	OutOfMemory            // maxmemory is reached, and no key may be evicted
+)
 
 // Hold says which commands of clients wait. A command that has waited for too long gets
 // CLUSTERDOWN. Keys neither expire nor are evicted while writes wait.
@@ -71,6 +98,8 @@ type Rounds interface {
 	Replicas() []Replica
 	// Begun reports whether the first round of the term is committed.
 	Begun() bool
+	// Committed returns the newest round that is committed, or 0.
+	Committed() uint64
 	// Overdue returns the age of the oldest round that is not committed, or 0.
 	Overdue() time.Duration
 	// Drain returns when everything in the log is committed.

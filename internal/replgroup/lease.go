@@ -30,6 +30,10 @@ type leadership struct {
 	doubted []Member // the members that it names
 	gaveUp  bool     // it names a successor, so this node has no lease
 
+	pulse    pulse
+	lastWell time.Duration // awake time at which its own disk last took writes
+	givesWay bool          // it asks the members to claim
+
 	handover   *handover
 	handedOver bool // the term has ended with a handover
 }
@@ -55,6 +59,9 @@ func (n *Node) beginLeadership() {
 func (n *Node) resign(why string) {
 	if n.lead != nil {
 		n.log.Info("this node is no longer the primary", "epoch", n.lead.term.Epoch, "reason", why)
+		if n.lead.givesWay {
+			n.gaveWay = failedTerm{recent: true, ended: n.awake(), stalled: n.awake()}
+		}
 		n.lead, n.primaryHeard = nil, n.awake()
 	}
 }
@@ -117,10 +124,11 @@ func (n *Node) publishLease() {
 	n.leaseEnd.Store(int64(end))
 }
 
-// stranded reports whether this node leads, has had no lease for the given time, and cannot change
-// the record to get one.
+// stranded reports whether this node leads and wants a successor. It gives way, or it has had no
+// lease for the given time and cannot change the record to get one.
 func (n *Node) stranded(d time.Duration) bool {
-	return n.lead != nil && !n.lead.leased && n.storeErr != nil && n.passed(d, n.lead.lastLeased)
+	l := n.lead
+	return l != nil && (l.givesWay || !l.leased && n.storeErr != nil && n.passed(d, l.lastLeased))
 }
 
 // outOfPatience reports, once for each time without a lease, that the clients should look

@@ -28,6 +28,11 @@ type Options struct {
 	Shards int
 	Seed   uint64
 
+	// Founders is the number of nodes that run the built-in etcd. ExternalStore says that Store is an
+	// external etcd instead.
+	Founders      int
+	ExternalStore bool
+
 	// Groups returns how many groups share etcd. It may be nil.
 	Groups func() int
 
@@ -63,6 +68,7 @@ type Node struct {
 	recordErr     error  // why etcd's record is not this one or a later one
 	storeErr      error  // of the last request to etcd
 	storeFailures int    // in a row
+	writable      writability
 
 	peers    map[string]*peer // by id
 	replaced map[string]bool  // ids of the nodes that this one has removed from its address
@@ -70,12 +76,13 @@ type Node struct {
 	fenceEnd       time.Duration // real time until which a primary may rely on this node's echoes
 	primaryHeard   time.Duration // awake time of the term's last heartbeat, or of its beginning
 	primaryServing bool          // as of that heartbeat
-	primaryStrands bool          // it has said that it has neither lease nor etcd
+	primaryStrands bool          // it has asked for a successor
 
 	lead    *leadership // not nil from reading that this node is the primary until it is deposed
 	host    hostState
 	fault   error // why the server can neither lead nor be a member
 	leaving bool  // Stop has been called
+	gaveWay failedTerm
 
 	shown   shown
 	changed chan struct{}
@@ -150,7 +157,10 @@ func (n *Node) runTicker() {
 		n.update(func() {
 			n.tickClock()
 			n.checkFault()
+			n.reviewFailedTerm()
 			if n.leading() {
+				n.takePulse()
+				n.reviewGivingWay()
 				rounds, leaseless = n.lead.rounds.Changed(), n.outOfPatience()
 			}
 		})

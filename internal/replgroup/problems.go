@@ -1,45 +1,58 @@
 package replgroup
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kevydb/kevy/internal/replgroup/health"
 )
 
 // Status returns the group as this node sees it.
 func (n *Node) Status() Status {
 	var s Status
 	n.locked(func() {
+		writes, obstacle := n.measure()
 		s = Status{
 			Name: n.opts.Name, Self: n.opts.Identity.Member(), Record: n.record,
+			TakesWrites: writes, TakesDeletions: writes == health.Yes || obstacle != nil && obstacle.Deletes,
 			Leading: n.leading(), Serving: n.serving(), StoreError: errorText(n.storeErr),
 			Claims: n.claims, Drops: n.drops, LeaseEnds: n.leaseEnds,
 		}
-
-		// The node's own problems come first, because they may explain all others. The rest needs a
-		// record.
-		n.ownProblems(&s)
 		if n.record == nil {
+			n.ownProblems(&s)
 			return
 		}
 		for _, p := range n.record.Nodes {
 			s.Nodes = append(s.Nodes, n.nodeStatus(p))
 		}
-		n.primaryProblems(&s)
+
+		// A problem that may explain others comes before them.
+		n.quorumProblem(&s)
+		n.ownProblems(&s)
+		n.primaryProblems(&s, obstacle)
 		n.nodeProblems(&s)
+		n.clockProblems(&s)
+		n.layoutProblems(&s)
 	})
 
 	// A founder adds the problems of its member of the built-in etcd.
 	if founders, ok := n.opts.Store.(Founders); ok {
-		s.Problems = append(s.Problems, founders.Problems()...)
+		s.Add(founders.Problems()...)
 	}
 	return s
 }
 
-func (s *Status) problem(format string, args ...any) {
-	s.Problems = append(s.Problems, fmt.Sprintf(format, args...))
+func (s *Status) problem(code health.Code, format string, args ...any) {
+	s.Add(health.Problemf(code, format, args...))
+}
+
+// nodeProblem adds a problem of the node at addr. The address is the first argument of the format.
+func (s *Status) nodeProblem(code health.Code, format, addr string, args ...any) {
+	s.Add(health.Problemf(code, format, append([]any{addr}, args...)...).At(addr))
 }
 
 // nodeStatus describes one node of the record.
@@ -60,7 +73,10 @@ func (n *Node) nodeStatus(node Peer) NodeStatus {
 
 	// A reachable node tells its incarnation. If the record lists another one, the node is not in
 	// sync.
-	s.Reachable, s.Frames = true, r.Frames
+	s.Reachable, s.Frames, s.Room = true, r.Frames, r.Room
+	if p != nil {
+		s.ClockAhead = p.clockAhead
+	}
 	listed := s.InSync
 	s.InSync = slices.Contains(n.record.InSync, r.Member)
 	if n.lead != nil {
@@ -76,6 +92,8 @@ func (n *Node) nodeStatus(node Peer) NodeStatus {
 	case !s.Primary && r.Unlinked != "":
 		s.Note = r.Unlinked
 	case s.InSync: // all is well, so there is no note
+	case r.Room.Full:
+		s.Note = "its disk is full"
 	case listed:
 		s.Note = "its log may have lost frames"
 	case node.Priority == 0:
@@ -88,60 +106,88 @@ func (n *Node) nodeStatus(node Peer) NodeStatus {
 	return s
 }
 
+// quorumProblem says which nodes to start if too few answer for writes, or for the built-in etcd.
+func (n *Node) quorumProblem(s *Status) {
+	var silent []string
+	for i := range s.Nodes {
+		if node := &s.Nodes[i]; !node.Reachable && !n.calls(n.peers[node.ID]) {
+			silent = append(silent, node.Addr())
+		}
+	}
+	have, need := len(s.Nodes)-len(silent), n.record.Copies
+	if n.storeErr != nil && !n.opts.ExternalStore {
+		need = max(need, min(n.opts.Founders/2+1, len(s.Nodes)))
+	}
+	if have >= need || len(silent) == 0 || s.TakesWrites == health.Yes {
+		return
+	}
+
+	which := strings.Join(silent, " or ")
+	if lacking := need - have; lacking >= len(silent) {
+		which = strings.Join(silent, " and ")
+	} else if lacking > 1 {
+		which = fmt.Sprintf("%d of %s", lacking, strings.Join(silent, ", "))
+	}
+	s.problem(health.TooFewNodes, "Start %s: this node reaches %d of %d nodes, and the group needs %d. "+
+		"If they run, check the network.", which, have, len(s.Nodes), need)
+}
+
 // ownProblems says what is wrong between this node and etcd, and with its data directory.
 func (n *Node) ownProblems(s *Status) {
-	if n.storeErr != nil {
-		s.problem("This node cannot reach etcd (%v); without etcd the group stops if a member fails.", n.storeErr)
+	switch w := &n.writable; {
+	case w.full():
+		s.problem(health.EtcdFull, "No failover is possible: etcd is out of space. Compact and defragment it, "+
+			"or raise its quota, and run etcdctl alarm disarm.")
+	case n.storeErr != nil:
+		s.problem(health.EtcdUnreachable, "This node cannot reach etcd (%v); without etcd the group stops if a member fails.",
+			n.storeErr)
+	case w.refused():
+		s.problem(health.EtcdUnreachable, "No failover is possible: etcd answers reads, but no writes (%v).", w.err)
 	}
 
 	// Only some unusable records call for kevy cluster recover. A newer format needs an upgrade, and a
 	// node that has never had a term only waits for the founding.
+	self := n.opts.Self.Addr()
 	switch err := n.recordErr; {
 	case errors.Is(err, errRecordVersion):
-		s.problem("No failover is possible: %v.", err)
+		s.Add(health.Problemf(health.UpgradeNeeded, "No failover is possible: %v.", err).At(self))
 	case errors.Is(err, errRecordMissing) && n.record == nil && n.opts.Identity.Term() == (Term{}):
-		s.problem("The group has not been founded yet.")
+		s.problem(health.Starting, "The group has not been founded yet.")
 	case err != nil:
-		s.problem("No failover is possible: %v; check the etcd that this node uses, or run kevy cluster recover.", err)
+		s.Add(n.needsRecovery(health.RecordUnusable,
+			"No failover is possible: %v; check the etcd that this node uses, or run kevy cluster recover.", err))
 	case n.record == nil && n.storeErr == nil:
-		s.problem("This node has not read the group's record yet.")
+		s.problem(health.Starting, "This node has not read the group's record yet.")
 	}
 	if twin := n.twin(); twin != nil {
-		s.problem("This node's data directory is a copy of that of %s; stop this node and start it with an empty one.",
-			twin.Addr())
+		s.Add(health.Problemf(health.CopiedDirectory, "This node's data directory is a copy of that of %s; "+
+			"stop this node and start it with an empty one.", twin.Addr()).At(self))
 	}
 }
 
-// primaryProblems says why the group takes no writes.
-func (n *Node) primaryProblems(s *Status) {
-	r, l := n.record, n.lead
+// needsRecovery returns a problem that kevy cluster recover mends. A node without etcd may only be
+// cut off from a group that works, so it gives no command.
+func (n *Node) needsRecovery(code health.Code, format string, args ...any) health.Problem {
+	p := health.Problemf(code, format, args...)
+	if n.storeErr != nil {
+		return p
+	}
+	return p.Mend(health.Tool(n.opts.Self.Addr(), "recover"))
+}
 
-	// Only the first reason is named. l is nil unless this node is the primary, which alone knows
-	// the later reasons. Even a serving primary holds commands while a commit is overdue.
-	switch {
-	case s.Serving:
-		if l != nil && n.host.hold == HoldAll {
-			s.problem("Commands wait, because a member has not acknowledged a write for %v.",
-				l.rounds.Overdue().Round(time.Millisecond))
-		}
-	case l == nil && n.lost():
+// primaryProblems says why the group takes no writes. why is what the primary says, or nil.
+func (n *Node) primaryProblems(s *Status, why *obstacle) {
+	switch r := n.record; {
+	case s.TakesWrites == health.Yes: // nothing needs a reason
+	case why != nil:
+		s.Add(why.Problem)
+	case n.lost():
 		n.failoverProblems(s)
 	case len(r.InSync) < r.Copies:
-		s.problem("Writes wait until %d nodes (cluster-copies) are in sync; start another node, or let it catch up.",
-			r.Copies)
-	case l == nil:
-		s.problem("The primary %s takes no writes; kevy cluster status on that node says why.", r.name(r.Primary))
-	case l.handover != nil || l.gaveUp:
-		s.problem("Commands wait, because the primary is handing over.")
-	case l.rounds == nil:
-		s.problem("Commands wait, because this node is becoming the primary.")
-	case n.fault != nil:
-		s.problem("Commands wait, because the primary's log has failed.")
-	case !l.leased:
-		s.problem("Commands wait, because the primary has no lease: no answer from %s. Start that node or another one.",
-			r.names(n.silentMembers()))
+		s.Add(tooFewInSync(r))
 	default:
-		s.problem("Commands wait until all members have the new primary's log.")
+		s.nodeProblem(health.Failover, "The primary %s takes no writes; kevy cluster status on that node says why.",
+			r.name(r.Primary))
 	}
 }
 
@@ -152,37 +198,100 @@ func (n *Node) failoverProblems(s *Status) {
 	have, need := n.witnesses()
 	switch later := n.laterEpochAt(); {
 	case later != nil:
-		s.problem("No failover is possible: the record in etcd is older than one that %s has read; "+
-			"run kevy cluster recover.", later.Peer.Addr())
+		s.Add(n.needsRecovery(health.RecordUnusable, "No failover is possible: the record in etcd is older than one that "+
+			"%s has read; run kevy cluster recover.", later.Peer.Addr()))
 	case !slices.ContainsFunc(r.InSync, func(m Member) bool { return n.able(m) != nil }):
-		s.problem("There is no primary, and no node that is known to have every write can take over; "+
-			"start %s, or run kevy cluster recover.", r.names(r.InSync))
+		s.Add(n.needsRecovery(health.NoSuccessor, "There is no primary, and no node that is known to have every write "+
+			"can take over; start %s, or run kevy cluster recover.", r.names(r.InSync)))
 	case have < need:
-		s.problem("This node hears no primary. A failover needs %d nodes (cluster-copies) that have lost the primary, "+
-			"and this node knows of %d; check the network, or start another node.", need, have)
+		s.problem(health.PrimaryUnreachable, "This node hears no primary. A failover needs %d nodes (cluster-copies) that "+
+			"have lost the primary, and this node knows of %d; check the network, or start another node.", need, have)
+	case n.lacksStore() || n.recordErr != nil:
+		s.problem(health.PrimaryUnreachable, "This node hears no primary, and a failover waits for etcd.")
 	default:
-		s.problem("There is no primary; a failover is in progress.")
+		s.problem(health.Failover, "There is no primary; a failover is in progress.")
 	}
 }
 
 // nodeProblems names the gravest problem of each node. A node with replica-priority 0 is never in
 // sync, so that is no problem.
 func (n *Node) nodeProblems(s *Status) {
-	for _, node := range s.Nodes {
-		r := n.reportOf(node.ID)
-		switch {
+	for i := range s.Nodes {
+		node := &s.Nodes[i]
+		switch r, addr := n.reportOf(node.ID), node.Addr(); {
 		case r == nil:
-			s.problem("%s has not answered for %v; start it, or run kevy cluster forget %s.",
-				node.Addr(), node.Silent.Round(time.Second), n.shortestName(node.Peer))
+			s.Add(n.silenceProblem(node).At(addr))
 		case r.Fault != "":
-			s.problem("The log of %s has failed: %s.", node.Addr(), strings.TrimSuffix(r.Fault, "."))
+			s.nodeProblem(health.LogFailed, "The log of %s has failed: %s.", addr, strings.TrimSuffix(r.Fault, "."))
+		case r.Room.Full || r.Room.Failing:
+			if p := diskFull(addr); !slices.Contains(s.Problems, p.Text) {
+				s.Add(p)
+			}
 		case !node.InSync && node.Priority != 0:
-			s.problem("%s is not in sync: %s.", node.Addr(), node.Note)
+			s.nodeProblem(health.NodeBehind, "%s is not in sync: %s.", addr, node.Note)
+		case r.NoStore && !n.lacksStore():
+			s.nodeProblem(health.EtcdUnreachable, "%s cannot use etcd; kevy cluster status on that node says why.", addr)
 		case r.Copies != n.record.Copies || r.FailoverTime != n.record.FailoverTime:
-			s.problem("%s has cluster-copies %d and cluster-failover-time %v. The group uses %d and %v "+
-				"until that node becomes the primary.", node.Addr(), r.Copies, r.FailoverTime,
+			s.nodeProblem(health.SettingsDiffer, "%s has cluster-copies %d and cluster-failover-time %v. "+
+				"The group uses %d and %v until that node becomes the primary.", addr, r.Copies, r.FailoverTime,
 				n.record.Copies, n.record.FailoverTime)
 		}
+	}
+}
+
+// silenceProblem describes a node that does not answer. It advises forget only if that would work.
+func (n *Node) silenceProblem(node *NodeStatus) health.Problem {
+	addr, silent, name := node.Addr(), node.Silent.Round(time.Second), n.shortestName(node.Peer)
+	if n.calls(n.peers[node.ID]) {
+		return health.Problemf(health.NodeDown, "%s runs, but has not answered at its cluster port %d for %v; "+
+			"check the network.", addr, node.ClusterPort, silent)
+	}
+	if _, err := n.forgettable(name); err != nil || n.lacksStore() || n.recordErr != nil {
+		return health.Problemf(health.NodeDown, "%s has not answered for %v; start it.", addr, silent)
+	}
+	return health.Problemf(health.NodeDown, "%s has not answered for %v; start it, or run kevy cluster forget %s.",
+		addr, silent, name).Mend(health.Tool(n.opts.Self.Addr(), "forget", name))
+}
+
+// mostSkew is how far the clocks of two nodes may differ before that is a problem.
+const mostSkew = 2 * time.Second
+
+// clockProblems names the nodes whose clocks differ from the median. Deadlines are absolute times,
+// so a failover makes every TTL longer or shorter by the difference.
+func (n *Node) clockProblems(s *Status) {
+	nodes := slices.DeleteFunc(slices.Clone(s.Nodes), func(node NodeStatus) bool { return !node.Reachable })
+	slices.SortStableFunc(nodes, func(a, b NodeStatus) int { return cmp.Compare(a.ClockAhead, b.ClockAhead) })
+	for i := range nodes {
+		median := &nodes[(len(nodes)-1)/2]
+		skew, direction := nodes[i].ClockAhead-median.ClockAhead, "ahead of"
+		if skew < 0 {
+			skew, direction = -skew, "behind"
+		}
+		if skew > mostSkew {
+			s.nodeProblem(health.ClockSkew, "The clock of %s is %v %s that of %s. A failover between them changes "+
+				"every TTL by as much, and can end locks early; synchronize the clocks.", nodes[i].Addr(),
+				skew.Round(time.Second), direction, median.Addr())
+		}
+	}
+}
+
+// layoutProblems says why a group of several nodes would stop if one of them failed.
+func (n *Node) layoutProblems(s *Status) {
+	r := n.record
+	eligible := 0
+	for i := range r.Nodes {
+		if r.Nodes[i].Priority != 0 {
+			eligible++
+		}
+	}
+	switch founders := n.opts.Founders; {
+	case len(r.Nodes) == 1: // it was set up as one node, or too few are in sync
+	case !n.opts.ExternalStore && (founders == 1 || founders == 2):
+		s.problem(health.NoFailover, "No failover is possible when a founder fails: the built-in etcd needs 3 founders "+
+			"for that, and cluster-nodes has %d. Use three founders, or cluster-etcd.", founders)
+	case eligible <= r.Copies:
+		s.problem(health.NoFailover, "No failover is possible: writes need %d nodes in sync (cluster-copies), "+
+			"and the group has only %d that can be. Add a node.", r.Copies, eligible)
 	}
 }
 

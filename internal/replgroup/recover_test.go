@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kevydb/kevy/internal/replgroup/health"
 )
 
 func (w *world) wantText(lines []string, text string) {
@@ -183,7 +185,7 @@ func TestForget(t *testing.T) {
 		w.must(err)
 		w.wantError(b.node.Forget(w.t.Context(), "c1", plan.Revision-1), "has changed")
 		w.must(b.node.Forget(w.t.Context(), "c1", plan.Revision))
-		if s := b.node.Status(); len(s.Nodes) != 2 || len(s.Problems) > 0 {
+		if s := b.node.Status(); len(s.Nodes) != 2 || s.Has(health.NodeDown) {
 			w.t.Errorf("status: %+v", s)
 		}
 

@@ -163,7 +163,10 @@ func (n *Node) takeLead(l *leadership) error {
 		return fmt.Errorf("becoming the primary: %w", err)
 	}
 	n.log.Info("this node is the primary", "epoch", l.term.Epoch)
-	n.update(func() { l.rounds, l.awaited, n.host.since = rounds, awaited, n.awake() })
+	n.update(func() {
+		now := n.awake()
+		l.rounds, l.awaited, n.host.since, l.pulse.moved, l.lastWell = rounds, awaited, now, now, now
+	})
 	n.wakeTicker.send()
 	return nil
 }

@@ -70,7 +70,11 @@ func (p *process) Lead(term Term, awaited []Member) (Rounds, error) {
 func (p *process) Halt() { p.w.do(func() { p.following, p.rounds = nil, nil }) }
 
 func (p *process) Progress() Progress {
-	return get(p.w, func() Progress { return Progress{Frames: uint64(len(p.m.frames)), Whole: p.whole} })
+	return get(p.w, func() Progress {
+		progress := p.m.state
+		progress.Frames, progress.Whole = uint64(len(p.m.frames)), p.whole
+		return progress
+	})
 }
 
 func (p *process) Fault(time.Duration) error { return get(p.w, func() error { return p.m.fault }) }
@@ -154,7 +158,7 @@ func (r *fakeRounds) step() {
 	if !m.running() {
 		return
 	}
-	if r.p.hold == HoldNothing {
+	if r.p.hold == HoldNothing && !w.idle && !m.state.Room.Full {
 		w.writes++
 		m.frames = append(m.frames, w.writes)
 		r.take()
@@ -176,6 +180,10 @@ func (r *fakeRounds) step() {
 // replicate takes the acknowledgement of what a replica got in an earlier step, and sends the rest.
 func (r *fakeRounds) replicate(replica *machine) {
 	w, m := r.p.w, r.p.m
+	if m.noOutlet {
+		replica.state.LinkFailures++
+		return
+	}
 	l := r.links[replica.member]
 	if l == nil && w.linked(m, replica) {
 		l = &fakeLink{replica: replica.process}
@@ -250,6 +258,8 @@ func (r *fakeRounds) Replicas() (replicas []Replica) {
 }
 
 func (r *fakeRounds) Begun() bool { return get(r.p.w, func() bool { return r.committed > 0 }) }
+
+func (r *fakeRounds) Committed() uint64 { return get(r.p.w, func() uint64 { return r.committed }) }
 
 func (r *fakeRounds) Overdue() time.Duration {
 	return get(r.p.w, func() time.Duration { return r.ageAfter(r.committed) })

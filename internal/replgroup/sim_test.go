@@ -13,6 +13,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/kevydb/kevy/internal/replgroup/health"
 )
 
 // The simulation runs real Nodes on simulated time, with a fake etcd, network and server. A client
@@ -40,6 +42,7 @@ type world struct {
 	copies       int
 	failoverTime time.Duration
 
+	idle       bool // the client writes nothing
 	writes     int
 	committed  []int // the writes that clients have seen
 	lastCommit time.Time
@@ -57,6 +60,8 @@ type machine struct {
 
 	noEtcd   bool
 	noRounds bool          // replication to it is stuck, and heartbeats are not
+	noOutlet bool          // replication from it fails, and heartbeats do not
+	state    Progress      // what its server reports, beside the log
 	slowDisk time.Duration // for Remember, Follow and Lead
 	fault    error
 	leadErr  error
@@ -301,7 +306,9 @@ func (w *world) settle() {
 			}
 			s := m.node.Status()
 			return !w.inSync(m) || !s.Serving || s.Record.Serial != w.record().Serial ||
-				slices.ContainsFunc(s.Problems, func(p string) bool { return !strings.Contains(p, "has not answered") })
+				slices.ContainsFunc(s.Details, func(p health.Problem) bool {
+					return p.Code != health.NodeDown && p.Code != health.NoFailover
+				})
 		})
 	})
 	w.writesResume(5 * w.failoverTime)

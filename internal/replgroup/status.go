@@ -1,6 +1,10 @@
 package replgroup
 
-import "time"
+import (
+	"time"
+
+	"github.com/kevydb/kevy/internal/replgroup/health"
+)
 
 // Status is the group as one node sees it. CLUSTER.STATUS returns it as JSON.
 type Status struct {
@@ -8,16 +12,20 @@ type Status struct {
 	Self   Member  `json:"self"`
 	Record *Record `json:"record"` // the newest that the node has read; nil if it has none
 
+	// TakesWrites is the measure of the group's health: whether a write would be acknowledged now.
+	TakesWrites    health.Writes `json:"takes_writes"`
+	TakesDeletions bool          `json:"takes_deletions"` // reads and deletions work, even if growth does not
+
 	Leading bool `json:"leading"` // this node is the primary of Record's epoch
-	// Serving says that the group takes writes, as far as this node knows: it is the primary and has
-	// a lease, or it hears such a primary.
+	// Serving says that clients belong at the record's primary: this node is the primary and has a
+	// lease and enough members, or it hears such a primary.
 	Serving bool `json:"serving"`
 	// Joined says that the node has cluster-enabled, and that its log has a marker of slots.
 	Joined bool `json:"joined,omitzero"`
 
 	StoreError string       `json:"etcd_error"` // why the last request to etcd failed, or empty
 	Nodes      []NodeStatus `json:"nodes"`      // in the order of Record.Nodes
-	Problems   []string     `json:"problems"`   // what is wrong and what to do, one sentence each
+	health.List
 
 	// Counters since the process began.
 	Claims    uint64 `json:"claims"`     // epochs that this node has begun
@@ -25,15 +33,28 @@ type Status struct {
 	LeaseEnds uint64 `json:"lease_ends"` // how often its lease has run out
 }
 
-// NodesInSync counts the nodes that are in sync. A member of the record whose log may have lost
-// frames does not count.
+// NodesInSync counts the nodes that are in sync and answer. A member of the record whose log may
+// have lost frames does not count.
 func (s *Status) NodesInSync() (n int) {
 	for i := range s.Nodes {
-		if s.Nodes[i].InSync {
+		if s.Nodes[i].InSync && s.Nodes[i].Reachable {
 			n++
 		}
 	}
 	return n
+}
+
+// Complete fills in what a node of an older kevy leaves out of its status.
+func (s *Status) Complete() {
+	if s.TakesWrites != "" {
+		return
+	}
+	if s.TakesWrites, s.TakesDeletions = health.No, s.Serving; s.Serving {
+		s.TakesWrites = health.Yes
+	}
+	for _, text := range s.Problems[min(len(s.Details), len(s.Problems)):] {
+		s.Details = append(s.Details, health.Problem{Code: health.Unclassified, Text: text})
+	}
 }
 
 // ShortID is the least number of digits of a node's id that name the node.
@@ -49,6 +70,9 @@ type NodeStatus struct {
 	Frames    uint64        `json:"frames"`    // in its log, when it was last heard
 	Behind    time.Duration `json:"behind"`    // see Replica.Behind; only the primary knows it
 	Note      string        `json:"note"`      // what it is doing or why it is not in sync, or empty
+
+	Room       Room          `json:"room,omitzero"`
+	ClockAhead time.Duration `json:"clock_ahead"` // at least, of this node's clock; negative if behind
 }
 
 // Plan says what forget or recover would do. The administrator confirms it by its revision.

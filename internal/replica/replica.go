@@ -85,6 +85,7 @@ type Status struct {
 	FullCopies  uint64    // number of full copies received
 	Rewinds     uint64    // how often the log was rewound
 	Connects    uint64    // number of connections that received frames or an empty reply
+	Failures    uint64    // number of connections that have failed, or could not be made
 	Quarantined []string  // names of the quarantined parts of the log
 
 	FromRedis     bool  // it is a Redis primary
@@ -282,6 +283,7 @@ func (r *Replica) down(why string) {
 			s.DownSince = time.Now()
 		}
 		s.Up, s.Syncing, s.Err = false, false, why
+		s.Failures++
 	})
 }
 

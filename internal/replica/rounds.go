@@ -254,6 +254,13 @@ func (r *Rounds) Begun() bool {
 	return r.committed != 0
 }
 
+// Committed implements replgroup.Rounds.
+func (r *Rounds) Committed() uint64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.committed
+}
+
 // Overdue implements replgroup.Rounds.
 func (r *Rounds) Overdue() time.Duration {
 	r.mu.Lock()

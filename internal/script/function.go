@@ -46,6 +46,10 @@ func (rt *Runtime) Run(c *command.Ctx, h *Host) error {
 	if rt.stopped.Load() {
 		return ErrStopped
 	}
+	if rt.running.undone.Load() {
+		rt.running.undone.Store(false)
+		return errUndone
+	}
 	return nil
 }
 

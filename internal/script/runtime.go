@@ -300,6 +300,25 @@ func (rt *Runtime) Stop() {
 	rt.running.interrupt()
 }
 
+// UndoLongScripts ends each script that runs for longer than limit, and lets its Run fail, until
+// stop is called. A node that changes its role can't wait for an endless script.
+func (rt *Runtime) UndoLongScripts(limit time.Duration) (stop func()) {
+	stopped := make(chan struct{})
+	go func() {
+		for {
+			select {
+			case <-time.After(limit / 2):
+				rt.running.undo(limit)
+			case <-stopped:
+				return
+			}
+		}
+	}()
+	return func() { close(stopped) }
+}
+
+var errUndone = errors.New("ERR the script was ended and undone, because the node's role changes")
+
 // Running returns for how long the running script has run, 0 if none runs.
 func (rt *Runtime) Running() time.Duration {
 	if r, ok := rt.running.get(); ok {

@@ -16,6 +16,7 @@ type running struct {
 	number atomic.Uint64 // of the run; odd while a script runs
 
 	killed   atomic.Bool
+	undone   atomic.Bool // the killed script is to leave no write
 	watched  atomic.Bool // a goroutine looks after scripts
 	wasIdle  int         // owned by that goroutine
 	lastSeen uint64
@@ -126,6 +127,17 @@ func (r *running) kill(x run) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.id == x.id {
+		r.killed.Store(true)
+		r.ip.st.Interrupt(r.ip.look)
+	}
+}
+
+// undo ends the running script if it has run for the given time, whatever it has written.
+func (r *running) undo(after time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.ip != nil && time.Since(r.began) >= after {
+		r.undone.Store(true)
 		r.killed.Store(true)
 		r.ip.st.Interrupt(r.ip.look)
 	}

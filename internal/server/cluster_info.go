@@ -11,26 +11,28 @@ import (
 // cluster writes the section Cluster. Its size does not depend on the number of groups.
 func (r *report) cluster() {
 	r.field("cluster_enabled", bit(r.srv.routing.on))
-	if o := overview.Of(r.srv.clusterMap(), r.now); o != nil {
+	if o := r.srv.joined().survey.Overview(r.srv.clusterMap(), r.now); o != nil {
 		r.fields(
-			"cluster_groups", len(o.Groups), "cluster_slots_owned", o.SlotsOf(r.cfg.ClusterGroup),
+			"cluster_groups", o.Joined(), "cluster_slots_owned", o.SlotsOf(r.cfg.ClusterGroup),
 			"cluster_slots_unassigned", o.Unassigned.Len(), "cluster_slots_held", overview.Held(r.srv.eng.Marker()),
 			"cluster_moves", len(o.Moves), "cluster_hidden_keys", r.stats.Hidden, "cluster_problems", len(o.Problems),
+			"cluster_takes_writes", string(o.TakesWrites),
 		)
 	}
 }
 
 // topology writes the section Topology, with a line for each group, move and problem.
 func (r *report) topology() {
-	o := overview.Of(r.srv.clusterMap(), r.now)
+	o := r.srv.joined().survey.Overview(r.srv.clusterMap(), r.now)
 	if o == nil {
 		return
 	}
 	for i := range o.Groups {
 		g := &o.Groups[i]
 		r.field("cluster_group"+strconv.Itoa(i), fmt.Sprintf(
-			"name=%s,slots=%d,ranges=%s,primary=%s,nodes=%d,in_sync=%d,drained=%d", infoWord(g.Name), g.Slots.Len(),
-			strings.ReplaceAll(g.Slots.String(), ",", ";"), infoWord(g.Primary), g.Nodes, g.InSync, bit(g.Drained)))
+			"name=%s,slots=%d,ranges=%s,primary=%s,nodes=%d,in_sync=%d,drained=%d,takes_writes=%s,outside=%d",
+			infoWord(g.Name), g.Slots.Len(), strings.ReplaceAll(g.Slots.String(), ",", ";"), infoWord(g.Primary), g.Nodes,
+			g.InSync, bit(g.Drained), infoWord(string(g.TakesWrites)), bit(g.Outside)))
 	}
 	for i := range o.Moves {
 		m := &o.Moves[i]

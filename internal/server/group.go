@@ -98,8 +98,26 @@ func (h groupHost) Hold(what replgroup.Hold) {
 	g.change(func() { g.hold = what })
 }
 
+// Progress implements replgroup.Host.
+func (h groupHost) Progress() replgroup.Progress {
+	p, srv := h.Group.Progress(), h.srv
+	p.Script, p.ClockMS = srv.scripts.rt.Running(), srv.eng.Now()
+	switch gate := srv.gate.Load(); {
+	case gate&gateSnapshot != 0:
+		p.Refusal = replgroup.SnapshotsFail
+	case gate&gateFewReplicas != 0:
+		p.Refusal = replgroup.FewReplicas
+	case gate&gatePause != 0:
+		p.Refusal = replgroup.Paused
+	case srv.memory.Exhausted():
+		p.Refusal = replgroup.OutOfMemory
+	}
+	return p
+}
+
 // Disconnect implements replgroup.Host.
 func (h groupHost) Disconnect(planned bool) {
+	defer h.srv.scripts.rt.UndoLongScripts(runningPatience)()
 	disconnect := func() {
 		if !planned {
 			h.srv.group.deposals.Add(1)
@@ -113,6 +131,7 @@ func (h groupHost) Disconnect(planned bool) {
 // Halt implements replgroup.Host. After a Disconnect it disconnects the clients again: one that has
 // connected in between may have asked ROLE, and would take a replica's reads for the primary's.
 func (h groupHost) Halt() {
+	defer h.srv.scripts.rt.UndoLongScripts(runningPatience)() // a script holds the locks of all shards
 	h.Group.Halt()
 	if g := &h.srv.group; g.afterHalt != nil {
 		g.afterHalt()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/health"
 	"github.com/kevydb/kevy/internal/server/role"
 	"github.com/kevydb/kevy/resp"
 )
@@ -45,12 +46,14 @@ func (srv *Server) groupStatus() *replgroup.Status {
 	}
 	j := srv.joined()
 	if j.node == nil {
-		return &replgroup.Status{Name: cfg.ClusterGroup, Problems: []string{srv.whyStarting()}}
+		starting := health.ListOf(health.Problem{Code: health.Starting, Text: srv.whyStarting()})
+		return &replgroup.Status{Name: cfg.ClusterGroup, TakesWrites: health.Unknown, List: starting}
 	}
 	status := j.node.Status()
-	status.Problems = append(slices.Clip(status.Problems), j.messages.Problems()...)
+	status.Add(j.messages.Problems()...)
 	if m := j.membership; m != nil {
-		status.Joined, status.Problems = m.Joined(), append(status.Problems, m.Problems()...)
+		status.Joined = m.Joined()
+		status.Add(m.Problems()...)
 	}
 	return &status
 }
@@ -187,16 +190,21 @@ func (s *session) groupFailover(f role.Failover) {
 	}
 
 	switch {
-	case f.Force:
-		s.w.Error("ERR FAILOVER FORCE is not allowed in a replica group: " +
-			"a node that is not in sync lacks acknowledged writes. Use FAILOVER without FORCE")
 	case s.multi.running: // the transaction could commit only after the handover
 		s.w.Error("ERR FAILOVER is not allowed inside a transaction in a replica group")
 	case err != nil:
 		s.w.Error(errorReply(err))
+	case f.Force:
+		s.changeRecord(f.Timeout, func(ctx context.Context) error { return n.ForceHandOver(ctx, to) })
 	default:
 		s.changeRecord(f.Timeout, func(ctx context.Context) error { return n.HandOver(ctx, to) })
 	}
+}
+
+// forcesFailover reports whether a request is FAILOVER FORCE on a node. It may pass a busy script.
+func (s *session) forcesFailover(cmd *command.Command, args [][]byte) bool {
+	return cmd.Name == "failover" && s.srv.group.on && !s.multi.on &&
+		slices.ContainsFunc(args, func(arg []byte) bool { return isName(arg, "force") })
 }
 
 // successor returns the id of the node that FAILOVER TO names, or "" if the command has no TO.

@@ -29,6 +29,7 @@ func (r *report) group() {
 		"group_etcd_status", etcd, "group_copies", record.Copies, "group_in_sync", st.NodesInSync(),
 		"group_claims", st.Claims, "group_drops", st.Drops, "group_lease_ends", st.LeaseEnds,
 		"group_nodes", len(st.Nodes), "group_problems", len(st.Problems),
+		"group_takes_writes", string(st.TakesWrites), "group_problem_codes", infoList(st.Codes()),
 	)
 
 	for i, n := range st.Nodes {
@@ -40,6 +41,11 @@ func (r *report) group() {
 	for i, text := range st.Problems {
 		r.field("group_problem"+strconv.Itoa(i), strings.Join(strings.Fields(text), " "))
 	}
+}
+
+// infoList joins codes from other nodes for a value of INFO.
+func infoList(words []string) string {
+	return strings.ReplaceAll(infoWord(strings.Join(words, " ")), " ", ",")
 }
 
 // infoWord makes text from another node safe as a value of INFO. It replaces the characters that

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/cluster/move"
+	"github.com/kevydb/kevy/internal/cluster/overview"
 	"github.com/kevydb/kevy/internal/history/former"
 	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/replgroup"
@@ -32,6 +33,7 @@ type joined struct {
 	topology   topology.Source
 	membership *topology.Membership
 	former     *former.Groups
+	survey     *overview.Survey
 	mover      *move.Mover // a moment later than the others
 }
 
@@ -53,6 +55,7 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 		Name: cfg.ClusterGroup, Self: o.Self, Identity: o.Identity, Store: o.Store, Network: o.Network,
 		Host: srv.hostOfNode(o.Network), Copies: int(cfg.ClusterCopies), FailoverTime: cfg.ClusterFailoverTime,
 		Shards: srv.eng.Shards(), Seed: srv.eng.Seed(), Groups: srv.countGroups, Logger: srv.log,
+		Founders: len(cfg.Founders()), ExternalStore: len(cfg.ClusterEtcd) > 0,
 	})
 	j := joined{node: node, catchUp: catchup.New(o.Network, node, srv.eng.Dir)}
 
@@ -61,6 +64,7 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 		watcher = topology.NewWatcher(topology.Options{Store: o.Store, Group: cfg.ClusterGroup, Node: node, Logger: srv.log})
 		j.topology = watcher
 		j.membership = topology.NewMembership(watcher, clusterHost{srv, o.Network})
+		j.survey = overview.NewSurvey(cfg.ClusterGroup, srv.groupStatus, o.Network, cfg.ClusterFailoverTime)
 		j.former = source.SharePast(srv.eng, o.Network, watcher, func() string { return srv.config().ArchiveURL })
 	}
 	j.messages = messages.New(messages.Options{
@@ -78,6 +82,7 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 	}
 
 	// The membership and the mover act for the node, so they run only while the node does.
+	srv.jobs.Go(func() { j.survey.Run(srv.ctx, watcher) })
 	stopWatcher := runUntilStop(watcher.Run)
 	node.Start()
 	stopMembership := runUntilStop(j.membership.Run)

@@ -19,7 +19,7 @@ func (srv *Server) sample() *metrics.Sample {
 		IsReplica: srv.eng.IsReplica(), Link: srv.role.Status().Link, Group: srv.groupStatus(),
 	}
 	x.Now = time.Now() // after Stats, which waits while a script runs
-	if x.Cluster = overview.Of(srv.clusterMap(), x.Now); x.Cluster != nil {
+	if x.Cluster = srv.joined().survey.Overview(srv.clusterMap(), x.Now); x.Cluster != nil {
 		x.OwnedSlots, x.HeldSlots = x.Cluster.SlotsOf(cfg.ClusterGroup), overview.Held(srv.eng.Marker())
 	}
 	x.MemoryUsed = srv.memory.Measure(x.Engine.UsedBytes).Used

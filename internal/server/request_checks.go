@@ -70,7 +70,7 @@ func (s *session) stoppedByScript(cmd *command.Command, args [][]byte) bool {
 	g := &s.srv.scripts.gate
 	locks := s.locksWatched(cmd)
 	queued := s.multi.on && !s.multi.immediate(cmd)
-	if cmd.Flags&command.AllowBusy != 0 && !locks {
+	if cmd.Flags&command.AllowBusy != 0 && !locks || s.forcesFailover(cmd, args) {
 		return false
 	}
 

@@ -87,7 +87,7 @@ func scriptCommand(s *session, args [][]byte) {
 		s.scriptFailed = true
 		defer s.keepDatabase(s.inGroup)()
 		if err := s.srv.scripts.rt.Run(s.inGroup, s.scriptHost()); err != nil {
-			s.w.Error(err.Error())
+			s.inGroup.Abort = err // the script was ended halfway
 		}
 		return
 	}

@@ -222,7 +222,7 @@ func TestUsersThatDiffer(t *testing.T) {
 			settle()
 		}
 		change(a)
-		if got := b.Problems(); len(got) != 1 || !strings.Contains(got[0], `and a:0: "\xff", "default". `) {
+		if got := b.Problems(); len(got) != 1 || !strings.Contains(got[0].Text, `and a:0: "\xff", "default". `) {
 			t.Errorf("%q", got)
 		}
 		if got := a.Problems(); len(got) != 2 {

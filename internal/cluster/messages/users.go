@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/kevydb/kevy/internal/replgroup/health"
 )
 
 // Each node has its own ACL users, as in Redis Cluster. A user that was changed or deleted on the
@@ -63,17 +65,17 @@ func (x *Exchange) noteUsers(node string, body []byte) {
 	}
 }
 
-// Problems returns a sentence for each node whose ACL users differ from those of this node. A node
+// Problems returns a problem for each node whose ACL users differ from those of this node. A node
 // that is down counts with the users that it had last: it may have been the primary.
-func (x *Exchange) Problems() (problems []string) {
+func (x *Exchange) Problems() (problems []health.Problem) {
 	status, own := x.o.Node.Status(), sumsOf(x.o.Users())
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for _, p := range others(&status) {
 		if sums, known := x.users[p.ID]; known {
 			if names := own.differing(sums); names != "" {
-				problems = append(problems, fmt.Sprintf("ACL users differ between this node and %s: %s. "+
-					"A failover changes who can log in, so make the same ACL changes on every node.", p.Addr(), names))
+				problems = append(problems, health.Problemf(health.UsersDiffer, "ACL users differ between this node and %s: %s. "+
+					"A failover changes who can log in, so make the same ACL changes on every node.", p.Addr(), names).At(p.Addr()))
 			}
 		}
 	}

@@ -3,10 +3,14 @@
 package overview
 
 import (
-	"fmt"
+	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/health"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
@@ -17,12 +21,14 @@ const stuckAfter = 5 * time.Minute
 // Overview is a cluster as one node sees it.
 type Overview struct {
 	ID         string   `json:"id"`
-	Groups     []Group  `json:"groups"`     // by name
+	Groups     []Group  `json:"groups"`     // by name, and then those that are outside
 	Unassigned slot.Set `json:"unassigned"` // the slots without an owner
 	Moves      []Move   `json:"moves"`      // that have not ended, the oldest first
 	// Failed is the newest move that has ended, if it has failed and nobody has cancelled it.
-	Failed   *Move    `json:"failed,omitempty"`
-	Problems []string `json:"problems"` // what is wrong and what to do, one sentence each
+	Failed *Move `json:"failed,omitempty"`
+
+	TakesWrites health.Writes `json:"takes_writes"` // for all slots
+	health.List               // with the problems of each group
 }
 
 // Group is a replica group.
@@ -32,7 +38,10 @@ type Group struct {
 	Drained bool     `json:"drained"`
 	Primary string   `json:"primary"` // its address; empty if the node knows none
 	Nodes   int      `json:"nodes"`
-	InSync  int      `json:"in_sync"`
+	InSync  int      `json:"in_sync"` // and answering; 0 if the group has not answered
+
+	TakesWrites health.Writes `json:"takes_writes"`
+	Outside     bool          `json:"outside,omitzero"` // it has not joined the cluster
 }
 
 // Move is a move of slots.
@@ -47,19 +56,26 @@ type Move struct {
 	Seconds int64 `json:"seconds"`
 }
 
-// Of returns the overview of a map, or nil if m is nil.
-func Of(m *topology.Map, now time.Time) *Overview {
+// Of returns the overview of a map, or nil if m is nil. answer returns what a group says of itself.
+func Of(m *topology.Map, now time.Time, answer func(group string) Answer) *Overview {
 	if m == nil {
 		return nil
 	}
 
 	// Each group takes its slots out of Unassigned. The lists are empty and not nil, for the JSON.
-	o := &Overview{ID: m.Topology.ID, Unassigned: slot.All(), Moves: []Move{}, Problems: []string{}}
+	o := &Overview{
+		ID: m.Topology.ID, Unassigned: slot.All(), Moves: []Move{}, TakesWrites: health.Yes, List: health.ListOf(),
+	}
 	for i := range m.Topology.Groups {
-		o.addGroup(m, &m.Topology.Groups[i])
+		t := &m.Topology.Groups[i]
+		o.addGroup(Group{Name: t.Name, Slots: t.Slots, Drained: t.Drained}, m.Records[t.Name], answer(t.Name))
+	}
+	for _, name := range slices.Sorted(maps.Keys(m.Outside)) {
+		o.addGroup(Group{Name: name, Outside: true}, m.Outside[name], answer(name))
 	}
 	if !o.Unassigned.Empty() {
-		o.problem("No group owns the slots %.100s: start the group that had them.", o.Unassigned)
+		o.TakesWrites = health.No
+		o.problem(health.SlotsUnassigned, "No group owns the slots %.100s: start the group that had them.", o.Unassigned)
 	}
 
 	// Moves that are under way are listed. Of those that have ended only the newest matters, so a
@@ -80,16 +96,40 @@ func Of(m *topology.Map, now time.Time) *Overview {
 	return o
 }
 
-// addGroup lists a group, and notes a problem if it has no primary.
-func (o *Overview) addGroup(m *topology.Map, t *topology.Group) {
-	g := Group{Name: t.Name, Slots: t.Slots, Drained: t.Drained}
-	if r := m.Records[g.Name]; r != nil {
-		g.Nodes, g.InSync = len(r.Nodes), len(r.InSync)
+// addGroup lists a group with its problems. r is the group's record, or nil.
+func (o *Overview) addGroup(g Group, r *replgroup.Record, a Answer) {
+	if r != nil {
+		g.Nodes = len(r.Nodes)
+		if p, ok := r.Node(r.Primary); ok {
+			g.Primary = p.Addr()
+		}
 	}
-	if p, ok := m.Primary(g.Name); ok {
-		g.Primary = p.Addr()
-	} else {
-		o.problem("etcd names no primary for the group %s: run kevy cluster status on one of its nodes.", g.Name)
+
+	// The record in etcd stays as it is when a group dies. So only the group's answer counts.
+	g.TakesWrites = health.Unknown
+	switch s := a.Status; {
+	case s != nil:
+		if g.TakesWrites, g.InSync = s.TakesWrites, s.NodesInSync(); s.Name == "" {
+			g.InSync = g.Nodes // a single server
+		}
+		for _, p := range s.Details {
+			o.AddOf(g.Name, p)
+		}
+	case errors.Is(a.Err, errOlder):
+		o.AddOf(g.Name, health.Problemf(health.UpgradeNeeded, "Only kevy cluster status can tell the group's health: %v.",
+			a.Err))
+	case a.Err != nil:
+		o.AddOf(g.Name, health.Problemf(health.GroupDown, "No node answers (%v); start the group's nodes.", a.Err))
+	case g.Primary == "":
+		p := health.Problemf(health.GroupDown,
+			"etcd names no primary for the group %s: run kevy cluster status on one of its nodes.", g.Name)
+		p.Group = g.Name
+		o.Add(p)
+	}
+
+	// A group without slots refuses no write when it is down.
+	if !g.Slots.Empty() {
+		o.TakesWrites = o.TakesWrites.And(g.TakesWrites)
 	}
 	o.Groups, o.Unassigned = append(o.Groups, g), o.Unassigned.Without(g.Slots)
 }
@@ -104,12 +144,29 @@ func (o *Overview) addMove(m *Move, t *topology.Move) {
 	if t.Occupies(m.To) {
 		waitsFor = m.To
 	}
-	o.problem("The move %d from %s to %s has been %s for %d minutes: it waits for the primary of the group %s.",
+	o.problem(health.MoveStuck,
+		"The move %d from %s to %s has been %s for %d minutes: it waits for the primary of the group %s.",
 		m.ID, m.From, m.To, m.State, m.Seconds/60, waitsFor)
 }
 
-func (o *Overview) problem(format string, args ...any) {
-	o.Problems = append(o.Problems, fmt.Sprintf(format, args...))
+func (o *Overview) problem(code health.Code, format string, args ...any) {
+	o.Add(health.Problemf(code, format, args...))
+}
+
+// AddOf adds a problem of a group.
+func (o *Overview) AddOf(group string, p health.Problem) {
+	p.Group, p.Text = group, group+": "+p.Text
+	o.Add(p)
+}
+
+// Joined returns the number of groups that are part of the cluster.
+func (o *Overview) Joined() (n int) {
+	for i := range o.Groups {
+		if !o.Groups[i].Outside {
+			n++
+		}
+	}
+	return n
 }
 
 // SlotsOf returns how many slots a group owns.

@@ -24,7 +24,8 @@ func TestProblems(t *testing.T) {
 	m := &topology.Map{Topology: top, Records: map[string]*replgroup.Record{
 		"a": {Primary: "1", Nodes: []replgroup.Peer{{ID: "1", Host: "h", Port: 1}}},
 	}}
-	o := Of(m, time.Unix(600, 0))
+	unasked := func(string) Answer { return Answer{} }
+	o := Of(m, time.Unix(600, 0), unasked)
 	want := []string{
 		"etcd names no primary for the group b: run kevy cluster status on one of its nodes.",
 		"No group owns the slots 10000-16383: start the group that had them.",
@@ -36,7 +37,7 @@ func TestProblems(t *testing.T) {
 	}
 
 	top.Moves[1].UpdatedMS = 3
-	if o := Of(m, time.Unix(1, 0)); o.Failed != nil || len(o.Problems) != 2 {
+	if o := Of(m, time.Unix(1, 0), unasked); o.Failed != nil || len(o.Problems) != 2 {
 		t.Errorf("after a move that succeeded: %+v", o)
 	}
 }

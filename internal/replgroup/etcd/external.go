@@ -11,6 +11,7 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/client/pkg/v3/transport"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
@@ -130,6 +131,23 @@ func (e *endpoint) connect(ctx context.Context) (*clientv3.Client, error) {
 	return e.client, e.failure
 }
 
+// isStaleLogin reports whether etcd has refused the client's token, as after its restart.
+func isStaleLogin(err error) bool {
+	err = rpctypes.Error(err)
+	return errors.Is(err, rpctypes.ErrInvalidAuthToken) || errors.Is(err, rpctypes.ErrAuthOldRevision)
+}
+
+// discard closes a client, so that the next request logs in on a new one. etcd's client logs in
+// again by itself, but sends the old token along, and etcd 3.4 refuses that.
+func (e *endpoint) discard(client *clientv3.Client) {
+	e.turn <- struct{}{}
+	defer func() { <-e.turn }()
+	if e.client == client {
+		_ = client.Close() // it reports only that the context has ended
+		e.client, e.failure = nil, rpctypes.ErrInvalidAuthToken
+	}
+}
+
 func (e *endpoint) close() {
 	e.cancel()
 	e.turn <- struct{}{}
@@ -151,6 +169,8 @@ func (e *endpoint) do(ctx context.Context, req request) (reply, error) {
 			return resp, nil
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
+		case isStaleLogin(err):
+			e.discard(client)
 		}
 		return nil, errors.New(status.Convert(err).Message())
 	})

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/health"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
@@ -205,7 +206,7 @@ func (g *group) byRole(nodes ...*node) (leader *node, others []*node) {
 func (n *node) awaitProblem(text string) {
 	n.g.t.Helper()
 	wait.NoError(n.g.t, "a problem", func() error {
-		if all := strings.Join(n.Problems(), " "); !strings.Contains(all, text) {
+		if all := strings.Join(health.Texts(n.Problems()), " "); !strings.Contains(all, text) {
 			return fmt.Errorf("the problems of %s are %q, want %q", n.addr, all, text)
 		}
 		return nil

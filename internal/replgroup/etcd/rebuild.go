@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/health"
 )
 
 // quorumTimeout is how long etcd must be silent before a rebuild. It allows for several elections.
 const quorumTimeout = 3 * time.Second
 
 // Problems returns what is wrong with this node's etcd member.
-func (s *Store) Problems() []string {
+func (s *Store) Problems() []health.Problem {
 	if s.own == nil {
 		return nil
 	}
@@ -23,7 +24,7 @@ func (s *Store) Problems() []string {
 	if s.own.problem == "" {
 		return nil
 	}
-	return []string{fmt.Sprintf("On %s: %s.", s.own, s.own.problem)}
+	return []health.Problem{health.Problemf(health.EtcdMember, "On %s: %s.", s.own, s.own.problem)}
 }
 
 // Forget removes the founder with the given cluster address from etcd. A founder that runs again

@@ -46,6 +46,8 @@ type Store struct {
 	founders *founders    // nil with an external etcd
 	own      *founder     // nil unless this node is a founder
 
+	steppingBack atomic.Bool
+
 	ctx    context.Context // ends with Close
 	cancel context.CancelFunc
 }

@@ -72,10 +72,9 @@ func (c *claim) restore(old *Topology) (*Topology, error) {
 	switch {
 	case t.ID != m.Cluster:
 		return nil, fmt.Errorf("its data belongs to the cluster %s, and this etcd has the cluster %s. "+
-			"Check cluster-nodes and cluster-etcd, or start its nodes with empty data directories", m.Cluster, t.ID)
+			"Check cluster-nodes and cluster-etcd, or %s", m.Cluster, t.ID, c.startOver())
 	case m.Group != c.group && (m.Moving() || t.Group(m.Group) != nil):
-		return nil, fmt.Errorf("its data is that of the group %s. Check cluster-group, or start its nodes with "+
-			"empty data directories", m.Group)
+		return nil, fmt.Errorf("its data is that of the group %s. Check cluster-group, or %s", m.Group, c.startOver())
 	case g != nil && t.moving(c.group):
 		return old, nil // the move changes the topology and the log in its own order
 	}
@@ -110,6 +109,12 @@ func (c *claim) restore(old *Topology) (*Topology, error) {
 		next.Serial, next.ClockMS = max(next.Serial, m.Arrivals[i].Move), max(next.ClockMS, m.Arrivals[i].TimeMS)
 	}
 	return next, conflict
+}
+
+// startOver says how to begin the group anew. Its record would otherwise wait for the old nodes.
+func (c *claim) startOver() string {
+	return fmt.Sprintf("stop its nodes, run kevy cluster forget %s on a node of another group, "+
+		"and then start them with empty data directories", c.group)
 }
 
 // moving reports whether a group takes part in a move that has not ended.

@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/health"
 )
 
 // retryTime is the time between two attempts to register a group. An attempt that has nothing to do
@@ -91,16 +93,16 @@ func (ms *Membership) note(err error) {
 // Joined reports whether the node's log has a marker.
 func (ms *Membership) Joined() bool { return ms.host.Marker() != nil }
 
-// Problems returns what is wrong with the node's map and its group's entry, one sentence each.
-func (ms *Membership) Problems() []string {
+// Problems returns what is wrong with the node's map and its group's entry.
+func (ms *Membership) Problems() []health.Problem {
 	group := ms.w.o.Group
 	if why := ms.refusal.Load(); why != nil {
-		return []string{fmt.Sprintf("The group %s can't join the cluster: %s.", group, *why)}
+		return []health.Problem{health.Problemf(health.CannotJoin, "The group %s can't join the cluster: %s.", group, *why)}
 	}
 	problems := ms.w.Problems()
 	if !ms.Joined() {
-		problems = append(problems, fmt.Sprintf("The group %s has not joined the cluster yet: its primary needs "+
-			"cluster-enabled yes, and kevy cluster status on that node says what else is missing.", group))
+		problems = append(problems, health.Problemf(health.NotJoined, "The group %s has not joined the cluster yet: "+
+			"its primary needs cluster-enabled yes, and kevy cluster status on that node says what else is missing.", group))
 	}
 	return problems
 }
@@ -129,7 +131,7 @@ func (ms *Membership) Register(ctx context.Context) error {
 		return next, nil
 	})
 	if err != nil || refused != nil {
-		return errors.Join(err, refused)
+		return cmp.Or(err, refused)
 	}
 
 	// The marker comes after the entry in etcd. After a crash in between, the next attempt finds the

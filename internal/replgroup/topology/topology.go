@@ -86,6 +86,8 @@ func (t *Topology) Group(name string) *Group {
 type Map struct {
 	Topology *Topology                    `json:"topology"`
 	Records  map[string]*replgroup.Record `json:"records"` // by the name of the group; some may be missing
+	// Outside has the records of the groups that have cluster-enabled and are not in the topology.
+	Outside map[string]*replgroup.Record `json:"outside,omitempty"`
 }
 
 // Owner returns the group that owns a slot, or nil.

@@ -3,13 +3,14 @@ package topology
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
+	"maps"
 	"strings"
 	"sync"
 	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/health"
 )
 
 // ErrMissing says that etcd has no topology: no group has founded the cluster, or etcd was wiped.
@@ -125,6 +126,10 @@ func (w *Watcher) show() *Map {
 		if v.own != nil {
 			v.m.Records[w.o.Group] = v.own
 		}
+		v.m.Outside = maps.Clone(w.records)
+		maps.DeleteFunc(v.m.Outside, func(name string, r *replgroup.Record) bool {
+			return r == nil || !anyEnabled(r) || t.Group(name) != nil
+		})
 	}
 
 	// The new map is in place before those who wait are woken.
@@ -187,22 +192,24 @@ func topologyOf(stored replgroup.Stored) (*Topology, error) {
 	return decodeTopology(stored.Value)
 }
 
-// Problems returns what is wrong with the node's map, one sentence each.
-func (w *Watcher) Problems() (problems []string) {
+// Problems returns what is wrong with the node's map.
+func (w *Watcher) Problems() (problems []health.Problem) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	switch {
 	case w.problem != nil:
-		return []string{fmt.Sprintf("This node's map of the cluster may be out of date: %v.", w.problem)}
+		return append(problems, health.Problemf(health.MapStale, "This node's map of the cluster may be out of date: %v.",
+			w.problem))
 	case w.topology == nil:
-		return []string{"This node has no map of the cluster yet, so it can't redirect clients."}
+		return append(problems, health.Problemf(health.MapStale,
+			"This node has no map of the cluster yet, so it can't redirect clients."))
 	}
 
 	// An unusable record matters only for a group that is part of the cluster.
 	for i := range w.topology.Groups {
 		if name := w.topology.Groups[i].Name; w.unusable[name] != nil {
-			problems = append(problems, fmt.Sprintf("This node may not know the primary of the group %s: %v.",
-				name, w.unusable[name]))
+			problems = append(problems, health.Problemf(health.MapStale,
+				"This node may not know the primary of the group %s: %v.", name, w.unusable[name]))
 		}
 	}
 	return problems

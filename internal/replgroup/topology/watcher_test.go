@@ -11,6 +11,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/health"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/internal/replgroup/topology/topologytest"
 )
@@ -37,9 +38,9 @@ func twoGroups(serial uint64) *topology.Topology {
 	}}
 }
 
-func wantProblem(t *testing.T, problems []string, want string) {
+func wantProblem(t *testing.T, problems []health.Problem, want string) {
 	t.Helper()
-	if all := strings.Join(problems, " "); !strings.Contains(all, want) || want == "" && all != "" {
+	if all := strings.Join(health.Texts(problems), " "); !strings.Contains(all, want) || want == "" && all != "" {
 		t.Fatalf("the problems are %q, want %q", problems, want)
 	}
 }

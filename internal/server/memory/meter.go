@@ -169,6 +169,9 @@ func (m *Meter) MakeRoom(t *engine.Ticket) bool {
 // Full reports whether the last MakeRoom has failed. Scripts go by it, as they can't evict.
 func (m *Meter) Full() bool { return m.full.Load() }
 
+// Exhausted is Full, and false as soon as keys are deleted. It takes no lock.
+func (m *Meter) Exhausted() bool { return m.Full() && !m.hasRoom() }
+
 // record keeps the outcome of an eviction, for Full and Exceeded.
 func (m *Meter) record(out engine.Outcome) {
 	if out == engine.EvictDone && !m.over.Load() {

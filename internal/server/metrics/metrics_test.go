@@ -15,6 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/health"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/server/stats"
 )
@@ -27,8 +28,9 @@ func fullSample() *Sample {
 		Consumers: []Consumer{{Name: "c"}}, Engine: engine.Stats{Shards: make([]engine.ShardStats, 2)},
 	}
 	x.Engine.Save.Space.HistoryFromMS = 30_000
-	x.Cluster = &overview.Overview{}
+	x.Cluster = &overview.Overview{List: health.ListOf(health.Problem{Code: health.GroupDown})}
 	x.Group = &replgroup.Status{
+		List: health.ListOf(health.Problem{Code: health.NodeDown}),
 		Name: "kevy", Serving: true, Record: &replgroup.Record{Epoch: 7, Copies: 2},
 		Nodes: []replgroup.NodeStatus{
 			{Peer: replgroup.Peer{Host: "a", Port: 1, Priority: 100}, InSync: true},
@@ -116,7 +118,7 @@ func TestReplicaGroup(t *testing.T) {
 		t.Error("a node with replica-priority 0 would raise the alert KevyGroupNodeOutOfSync")
 	}
 
-	x.Group = &replgroup.Status{Problems: []string{"starting"}}
+	x.Group = &replgroup.Status{List: health.ListOf(health.Problem{Code: health.Starting})}
 	body = scrape(t, x)
 	wantLines(t, body, "kevy_group_serving 0", "kevy_group_etcd_up 0", "kevy_group_problems 1")
 	if strings.Contains(body, "kevy_group_epoch") {

@@ -1,6 +1,9 @@
 package metrics
 
-import "github.com/kevydb/kevy/internal/replgroup"
+import (
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/health"
+)
 
 var failoverGroup = group{
 	title: "Replica group and failover",
@@ -10,7 +13,10 @@ var failoverGroup = group{
 	metrics: []metric{
 		gauges("group_info", "Always 1. The label has the setting cluster-group.", []string{"group"},
 			func(x *Sample, emit emitter) { emit(1, x.Group.Name) }),
-		flag("group_serving", "1 while the group takes writes, as far as this node knows.",
+		flag("group_takes_writes", "1 if a write would be acknowledged now. 0 if not, or if this node can't tell.",
+			func(x *Sample) bool { return x.Group.TakesWrites == health.Yes }),
+		perCode("group_problem", func(x *Sample) *health.List { return &x.Group.List }),
+		flag("group_serving", "1 while this node knows of a primary that has a lease and enough nodes in sync.",
 			func(x *Sample) bool { return x.Group.Serving }),
 		flag("group_leading", "1 on the primary of the group.",
 			func(x *Sample) bool { return x.Group.Leading }),
@@ -22,7 +28,7 @@ var failoverGroup = group{
 			func(r *replgroup.Record) uint64 { return r.Epoch }),
 		ofRecord("group_nodes", "Nodes of the group, also those that are down.",
 			func(r *replgroup.Record) int { return len(r.Nodes) }),
-		gauge("group_in_sync_nodes", "Nodes that have every acknowledged write, including the primary.",
+		gauge("group_in_sync_nodes", "Nodes that answer and have every acknowledged write, including the primary.",
 			func(x *Sample) int { return x.Group.NodesInSync() }),
 		ofRecord("group_required_copies", "Least number of nodes in sync (cluster-copies).",
 			func(r *replgroup.Record) int { return r.Copies }),
@@ -40,6 +46,16 @@ var failoverGroup = group{
 		counter("group_lease_expirations_total", "Times that this node, as the primary, has lost its lease.",
 			func(x *Sample) uint64 { return x.Group.LeaseEnds }),
 	},
+}
+
+// perCode returns a gauge with a series for each code that a list of problems has.
+func perCode(name string, list func(*Sample) *health.List) metric {
+	const help = "1 for each [code](troubleshooting.md#codes-of-problems) that a problem has now."
+	return gauges(name, help, []string{"code"}, func(x *Sample, emit emitter) {
+		for _, code := range list(x).Codes() {
+			emit(1, code)
+		}
+	})
 }
 
 // ofRecord returns a gauge from the group's record. It has no series until the node has a record.

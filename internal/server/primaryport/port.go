@@ -17,7 +17,7 @@ import (
 
 const (
 	msgTooMany   = "ERR max number of clients reached"
-	msgNoPrimary = "CLUSTERDOWN The cluster is down"
+	msgNoPrimary = "CLUSTERDOWN The replica group can't serve this command now; it was not run. It has no primary"
 
 	// handshakeLimit is the time for a client's TLS handshake, and for the first frame of a link.
 	handshakeLimit = 10 * time.Second

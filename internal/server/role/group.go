@@ -118,7 +118,9 @@ func (g *Group) Progress() replgroup.Progress {
 	if link == nil {
 		return p
 	}
-	switch st := link.Status(); {
+	st := link.Status()
+	p.LinkFailures = st.Failures
+	switch {
 	case st.Syncing:
 		p.Why = fmt.Sprintf("it takes a full copy: %d of %d bytes", st.SyncBytes, st.SyncTotal)
 	case !st.Up:

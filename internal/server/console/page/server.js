@@ -90,13 +90,13 @@ function group(info) {
   if (!info.has('group_name')) return [];
   const nodes = numbered(info, 'group_node').sort((a, b) => a.get('addr').localeCompare(b.get('addr')));
   const problems = Array.from({ length: Number(info.get('group_problems')) }, (_, i) => info.get(`group_problem${i}`));
-  const serving = info.get('group_serving') === '1';
+  const writes = info.get('group_takes_writes');
   const etcd = info.get('group_etcd_status') === 'ok';
   const flag = (on) => (on === '1' ? 'yes' : el('span', { className: 'bad' }, 'no'));
   return [
     el('h3', {}, `Replica group ${show(info.get('group_name'))}`),
     facts([
-      ['Writes', serving ? 'accepted' : 'not accepted', serving ? '' : 'bad'],
+      ['Writes', { yes: 'accepted', no: 'not accepted' }[writes] ?? 'unknown', writes === 'yes' ? '' : 'bad'],
       ['Primary', show(info.get('group_primary')) || 'none'],
       ['In sync', `${info.get('group_in_sync')} of ${nodes.length}, at least ${info.get('group_copies')} needed`],
       ['Epoch', amount(info.get('group_epoch'))],
