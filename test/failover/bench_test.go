@@ -73,6 +73,9 @@ func BenchmarkFullLoad(b *testing.B) {
 	for b.Loop() {
 		last = watch(primary, first, &written)
 	}
+	if now := g.WaitPrimary(); now != primary {
+		b.Errorf("node %s has taken over from node %s", now.Name, primary.Name)
+	}
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(float64(written.Load())/b.Elapsed().Seconds(), "writes/s")
 	b.ReportMetric(float64(last.Record.Epoch-first.Record.Epoch), "failovers")

@@ -2,12 +2,14 @@ package failover
 
 import (
 	"cmp"
+	"fmt"
 	"io"
 	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -22,6 +24,7 @@ type etcd struct {
 	host    proc.Host
 	port    int // of the proxy; etcd has the next two, on its host's loopback address
 	dir     string
+	flags   []string // for the next start
 	process *process
 	trap    atomic.Pointer[trap]
 }
@@ -81,9 +84,22 @@ func (e *etcd) localAddr(offset int) string { return "127.0.0.1:" + strconv.Itoa
 func (e *etcd) start() {
 	e.t.Helper()
 	peer := "http://" + e.localAddr(2)
-	e.process = startProcess(e.t, e.host, etcdBinary(e.t), "--data-dir", e.dir, "--logger", "zap", "--log-level", "error",
-		"--listen-client-urls", "http://"+e.localAddr(1), "--advertise-client-urls", e.url(),
-		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer)
+	e.process = startProcess(e.t, e.host, etcdBinary(e.t), append([]string{
+		"--data-dir", e.dir, "--logger", "zap", "--log-level", "error",
+		"--listen-client-urls", "http://" + e.localAddr(1), "--advertise-client-urls", e.url(),
+		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default=" + peer,
+	}, e.flags...)...)
+}
+
+// control runs etcdctl, and returns what it has printed.
+func (e *etcd) control(input string, args ...string) string {
+	cmd := exec.Command(filepath.Join(filepath.Dir(etcdBinary(e.t)), "etcdctl"), args...)
+	cmd.Stdin, cmd.Env = strings.NewReader(input), []string{"ETCDCTL_ENDPOINTS=" + e.localAddr(1)}
+	var output []byte
+	if err := e.host.Do(func() (err error) { output, err = cmd.CombinedOutput(); return err }); err != nil {
+		return fmt.Sprintf("%s%v", output, err)
+	}
+	return string(output)
 }
 
 func (e *etcd) stop() { e.process.kill() }

@@ -42,6 +42,7 @@ type recorder struct {
 	service service
 	kinds   []*kind
 	prefix  func() string // of the keys of a new object
+	refused func(*wire.Reply) bool
 	began   time.Time
 	unique  atomic.Int64
 	written atomic.Int64              // writes that were acknowledged
@@ -52,11 +53,13 @@ type recorder struct {
 
 	mu         sync.Mutex
 	operations map[*object][]porcupine.Operation
+	flushes    []porcupine.Operation // belong to the history of every object
+	horizon    int64                 // the history ends here; see endAt
 }
 
 func newRecorder(t testing.TB, s service, kinds []*kind) *recorder {
 	h := &recorder{t: t, service: s, kinds: kinds, prefix: func() string { return "" }, began: time.Now()}
-	h.operations = make(map[*object][]porcupine.Operation)
+	h.operations, h.refused, h.horizon = make(map[*object][]porcupine.Operation), refused, math.MaxInt64
 	return h
 }
 
@@ -76,8 +79,12 @@ type client struct {
 
 // record starts clients for each node. One of them only reads: a primary that is cut off keeps its
 // writers waiting, so only that client can see old values.
-func record(w *world) *history {
+func record(w *world) *history { return recordKeys(w, "", kinds) }
+
+// recordKeys is record for some kinds of objects, whose keys have a prefix.
+func recordKeys(w *world, prefix string, kinds []*kind) *history {
 	h := &history{newRecorder(w.t, w, kinds), w}
+	h.prefix, h.refused = func() string { return prefix }, w.refused
 	h.freshObjects()
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -124,7 +131,7 @@ func (h *recorder) waitWrites() {
 
 func (h *history) run(ctx context.Context, c client) {
 	rng := newRand(100 + c.id)
-	for ; ctx.Err() == nil; time.Sleep(2 * clientPause) {
+	for ; ctx.Err() == nil; sleep(ctx, 2*h.w.pause) {
 		conn, err := proc.DialFrom(h.w.clients, c.addr)
 		if err != nil {
 			continue
@@ -132,9 +139,9 @@ func (h *history) run(ctx context.Context, c client) {
 		conn.Timeout = clientTimeout
 		interrupt := context.AfterFunc(ctx, conn.Close)
 		send := func(_ string, commands [][]string) (*wire.Reply, error) { return lastReply(conn, commands) }
-		for ok := !c.direct || checkPrimary(conn) == nil; ok; {
+		for ok := !c.direct || checkPrimary(conn) == nil; ok && ctx.Err() == nil; {
 			ok = h.operate(send, c, rng)
-			time.Sleep(time.Duration(rng.Int64N(int64(clientPause))))
+			sleep(ctx, time.Duration(rng.Int64N(int64(h.w.pause))))
 		}
 		interrupt()
 		conn.Close()
@@ -182,7 +189,7 @@ func (h *recorder) operate(send sender, c client, rng *rand.Rand) bool {
 
 	// A refused write is left out. If it has happened all the same, its unique value shows.
 	if reply.IsError() {
-		if !refused(reply) {
+		if !h.refused(reply) {
 			h.t.Errorf("client %d sends %q and gets %s", c.id, input.commands, reply)
 		}
 		return true
@@ -193,6 +200,40 @@ func (h *recorder) operate(send sender, c client, rng *rand.Rand) bool {
 		h.written.Add(1)
 	}
 	return true
+}
+
+// flush sends FLUSHALL, and reports whether it was acknowledged.
+func (h *recorder) flush(c *wire.Conn) bool {
+	op := porcupine.Operation{Input: command(func(string) (string, string) { return "", "OK" }, "FLUSHALL")}
+	op.Call = h.now()
+	reply, err := c.Do("FLUSHALL")
+	op.Output, op.Return = outcome{reply: reply.Text()}, h.now()
+	switch {
+	case err != nil:
+		op.Output, op.Return = outcome{unknown: true}, math.MaxInt64
+	case h.refused(&reply):
+		return false
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.flushes = append(h.flushes, op)
+	return err == nil
+}
+
+// endAt makes check ignore what clients have seen after a time, from which on writes may be lost.
+func (h *recorder) endAt(t time.Time) { h.horizon = min(h.horizon, int64(t.Sub(h.began))) }
+
+// untilHorizon returns what was known of some operations at the horizon.
+func (h *recorder) untilHorizon(operations []porcupine.Operation) (known []porcupine.Operation) {
+	for _, op := range operations {
+		if op.Return > h.horizon {
+			op.Output, op.Return = outcome{unknown: true}, math.MaxInt64
+		}
+		if op.Call <= h.horizon {
+			known = append(known, op)
+		}
+	}
+	return known
 }
 
 func (h *recorder) now() int64 { return int64(time.Since(h.began)) }
@@ -213,7 +254,7 @@ func (h *recorder) check() (violations []string) {
 		last := porcupine.Operation{Input: o.kind.read(o.name), Call: h.now()}
 		last.Output = outcome{reply: flatten(h.service.ask(last.Input.(call).commands[0]...))}
 		last.Return = h.now()
-		operations := append(h.operations[o], last)
+		operations := h.untilHorizon(append(slices.Concat(h.operations[o], h.flushes), last))
 		total, open = total+len(operations), open+int(o.open.Load())
 
 		switch result, info := porcupine.CheckOperationsVerbose(model, operations, group.Patience); result {

@@ -91,10 +91,10 @@ type load struct {
 	longestPause time.Duration // between two acknowledgements
 }
 
-// startLoad starts about 400 writes a second, or 5,000 if heavy is set.
+// startLoad starts about 400 writes a second at the usual pause, or 5,000 if heavy is set.
 func startLoad(w *world, heavy bool) *load {
 	w.t.Helper()
-	l := &load{w: w, start: w.ask("FEED.FOLLOW", "$").Elems[0].Text(), pause: 60 * time.Millisecond, lastAck: time.Now()}
+	l := &load{w: w, start: w.ask("FEED.FOLLOW", "$").Elems[0].Text(), pause: 3 * w.pause, lastAck: time.Now()}
 	if heavy {
 		l.pause = 4 * time.Millisecond
 	}
@@ -112,7 +112,7 @@ func startLoad(w *world, heavy bool) *load {
 
 // repeat calls step until ctx ends, and connects again after each error.
 func (l *load) repeat(ctx context.Context, addr string, step func(*wire.Conn) error) {
-	for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+	for ; ctx.Err() == nil; time.Sleep(l.w.pause / 2) {
 		c, err := proc.DialFrom(l.w.clients, addr)
 		if err != nil {
 			continue
@@ -164,7 +164,7 @@ func (l *load) note(write int, r *wire.Reply) {
 		l.fates[write] = acknowledged
 		l.written.Add(1)
 		l.longestPause, l.lastAck = max(l.longestPause, time.Since(l.lastAck)), time.Now()
-	case refused(r) && l.fates[write] == unknown:
+	case l.w.refused(r) && l.fates[write] == unknown:
 		l.fates[write] = rejected
 	default:
 		l.w.t.Errorf("write %d, whose fate is %d, gets the reply %s", write, l.fates[write], r)
@@ -178,7 +178,7 @@ func (l *load) read(c *wire.Conn, rng *rand.Rand) error {
 		args = append(args, loadKey(rng.IntN(len(l.w.Nodes)), rng))
 	}
 	r, err := c.Do(args...)
-	if r.IsError() && !refused(&r) {
+	if r.IsError() && !l.w.refused(&r) {
 		l.w.t.Errorf("MGET gets the reply %s", &r)
 	}
 

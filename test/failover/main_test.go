@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"context"
 	"flag"
 	"math/rand/v2"
 	"os"
@@ -46,6 +47,14 @@ func steadyTime() time.Duration { return pick(4*time.Second, time.Second) }
 func newRand(stream int) *rand.Rand { return rand.New(rand.NewPCG(*seedFlag, uint64(stream))) }
 
 func oneOf[T any](rng *rand.Rand, choices []T) T { return choices[rng.IntN(len(choices))] }
+
+// sleep waits for a time, or until ctx ends.
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}
 
 func must(t testing.TB, err error) {
 	t.Helper()

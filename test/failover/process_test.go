@@ -1,6 +1,8 @@
 package failover
 
 import (
+	"context"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -8,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 )
 
@@ -26,7 +29,7 @@ func startProcess(t testing.TB, host proc.Host, program string, args ...string) 
 	defer output.Close()
 	p := &process{exec.Command(program, args...), output.Name(), make(chan struct{})}
 	p.cmd.Stdout, p.cmd.Stderr = output, output
-	p.cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "KEVY_") })
+	p.cmd.Env = environment()
 	must(t, host.Do(p.cmd.Start))
 	go func() { _ = p.cmd.Wait(); close(p.done) }()
 
@@ -37,6 +40,25 @@ func startProcess(t testing.TB, host proc.Host, program string, args ...string) 
 		}
 	})
 	return p
+}
+
+// environment returns that of the test, without settings of kevy.
+func environment() []string {
+	return slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "KEVY_") })
+}
+
+// runOn runs a program on a host, and returns what it has printed. An error has that text too.
+func runOn(host proc.Host, program string, args ...string) (string, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), group.Patience)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, program, args...)
+	cmd.Env = environment()
+	var output []byte
+	err := host.Do(func() (err error) { output, err = cmd.CombinedOutput(); return err })
+	if err != nil {
+		err = fmt.Errorf("%s %s: %w\n%s", filepath.Base(program), strings.Join(args, " "), err, output)
+	}
+	return string(output), err
 }
 
 func (p *process) kill() {

@@ -138,7 +138,7 @@ func startConsumer(w *world, position string) *consumer {
 }
 
 func (c *consumer) run(ctx context.Context, rng *rand.Rand) {
-	for ; ctx.Err() == nil; time.Sleep(clientPause) {
+	for ; ctx.Err() == nil; time.Sleep(c.w.pause) {
 		n := oneOf(rng, c.w.Nodes)
 		conn, err := proc.DialFrom(c.w.clients, n.Addr())
 		if err != nil {
@@ -159,7 +159,7 @@ func (c *consumer) run(ctx context.Context, rng *rand.Rand) {
 func (c *consumer) follow(conn *wire.Conn, replies int) error {
 	for range replies {
 		r, err := conn.Do("FEED.FOLLOW", c.position, "COUNT", "4096", "BLOCK", "200", "PREFIX", loadPrefix)
-		if err != nil || refused(&r) {
+		if err != nil || c.w.refused(&r) {
 			return nil
 		}
 		if err := r.Err(); err != nil {
@@ -172,6 +172,7 @@ func (c *consumer) follow(conn *wire.Conn, replies int) error {
 			return err
 		}
 		c.position = r.Elems[0].Text()
+		time.Sleep(c.w.pause - clientPause)
 	}
 	return nil
 }

@@ -29,6 +29,7 @@ type setup struct {
 	patched      bool // the nodes obey setFaults
 	// externalEtcd puts etcd on a host of its own. A test can then choose which node may decide.
 	externalEtcd bool
+	binary       string // in place of this tree's
 }
 
 // world is three nodes on hosts of their own, and a host for clients that no partition cuts off.
@@ -39,6 +40,10 @@ type world struct {
 	clients      *netns.Host
 	etcd         *etcd // nil if it is built in
 	failoverTime time.Duration
+
+	// Clients read these when they start.
+	pause   time.Duration          // see clientPause
+	refused func(*wire.Reply) bool // which errors they expect; each means that nothing was written
 }
 
 // startWorld starts a group, and returns it with its primary and the two replicas.
@@ -64,8 +69,10 @@ func newWorld(t testing.TB, s setup) *world {
 	}
 
 	w := &world{t: t, net: net, clients: hosts[3], failoverTime: max(s.failoverTime, time.Second)}
+	w.pause, w.refused = clientPause, refused
 	o := group.Options{
-		Hosts: []proc.Host{hosts[0], hosts[1], hosts[2]},
+		Binary: s.binary,
+		Hosts:  []proc.Host{hosts[0], hosts[1], hosts[2]},
 		Flags: append([]string{
 			"--shards", strconv.Itoa(shards), "--cluster-failover-time", w.failoverTime.String(),
 		}, s.flags...),
@@ -283,17 +290,20 @@ func (w *world) converge() {
 }
 
 // compareDigests returns nil if the nodes have the same keys.
-func compareDigests(nodes []*group.Node) error {
-	var digests []string
+func compareDigests(nodes []*group.Node) error { return sameReply(nodes, "DEBUG", "DIGEST") }
+
+// sameReply returns nil if the nodes give the same reply to a command.
+func sameReply(nodes []*group.Node, args ...string) error {
+	var replies []string
 	for _, n := range nodes {
-		r, err := n.Do("DEBUG", "DIGEST")
+		r, err := n.Do(args...)
 		if err = errors.Join(err, r.Err()); err != nil {
 			return err
 		}
-		digests = append(digests, r.Text())
+		replies = append(replies, flatten(&r))
 	}
-	if len(slices.Compact(slices.Clone(digests))) > 1 {
-		return fmt.Errorf("they are %q", digests)
+	if len(slices.Compact(slices.Clone(replies))) > 1 {
+		return fmt.Errorf("they are %q", replies)
 	}
 	return nil
 }
