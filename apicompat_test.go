@@ -28,7 +28,9 @@ import (
 const apiFile = "testdata/api.go"
 
 // publicPackages are the packages that programs import, by their paths in the module.
-var publicPackages = []string{"", "/kevytest", "/log", "/log/effect", "/mirror", "/resp", "/snapshot", "/state"}
+var publicPackages = []string{
+	"", "/kevyserve", "/kevytest", "/log", "/log/effect", "/mirror", "/resp", "/snapshot", "/state",
+}
 
 // internalTypes are types that programs use although they can't name them. Programs implement the
 // interfaces, for log.Options for example, and read the fields.

@@ -15,8 +15,8 @@ const modulePath = "github.com/kevydb/kevy"
 // layers lists the folders from the top to the bottom (DESIGN.md section 2). A package may import
 // the packages of its own folder, and those of the folders below. "" is the embedded store.
 var layers = []string{
-	"cmd/kevy", "internal/cli", "internal/daemon", "kevytest", "internal/server", "internal/migrate", "",
-	"internal/cluster", "internal/history", "internal/replica", "internal/script", "internal/engine",
+	"cmd/kevy", "internal/cli", "internal/daemon", "kevytest", "kevyserve", "internal/server", "internal/migrate", "",
+	"internal/loan", "internal/cluster", "internal/history", "internal/replica", "internal/script", "internal/engine",
 	"internal/relay", "mirror", "internal/command", "internal/feed", "internal/replgroup", "internal/bench",
 	"snapshot", "state", "log", "resp", "internal/config", "internal/client", "internal/base", "internal/vfs",
 	"internal/arena",
@@ -43,7 +43,7 @@ var clientsOnly = []string{"internal/client", "internal/base"}
 var onlyImportedBy = []importRule{
 	{
 		"internal/server",
-		[]string{"internal/cli", "internal/daemon", "kevytest"},
+		[]string{"internal/cli", "internal/daemon", "kevytest", "kevyserve"},
 		"the server's parts see no session: they use a callback or an interface",
 	},
 	{"internal/replgroup/etcd", []string{"internal/daemon"}, "programs that embed kevy must not link etcd"},
@@ -236,7 +236,7 @@ func TestRequiredLibraries(t *testing.T) {
 // neither etcd, gRPC, the relay nor the libraries of its sinks, also not through another module.
 func TestPublicPackagesLinkNoServerLibrary(t *testing.T) {
 	public := []string{
-		".", "./mirror", "./kevytest", "./log/...", "./state", "./snapshot", "./resp", "./internal/server",
+		".", "./mirror", "./kevytest", "./kevyserve", "./log/...", "./state", "./snapshot", "./resp", "./internal/server",
 	}
 	out, err := exec.Command("go", append([]string{"list", "-deps"}, public...)...).Output()
 	linked := strings.Fields(string(out))
@@ -253,10 +253,12 @@ func TestPublicPackagesLinkNoServerLibrary(t *testing.T) {
 	}
 }
 
-// TestEmbeddedStoreLinksNoS3Client checks that the archive stays out of programs that embed kevy.
-func TestEmbeddedStoreLinksNoS3Client(t *testing.T) {
+// TestEmbeddedStoreLinksNoServer checks that the archive and the server stay out of programs that
+// only embed kevy.
+func TestEmbeddedStoreLinksNoServer(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", ".", "./mirror").Output()
-	if err != nil || strings.Contains(string(out), "github.com/minio/") {
+	if err != nil || strings.Contains(string(out), "github.com/minio/") ||
+		strings.Contains(string(out), modulePath+"/internal/server") {
 		t.Fatalf("go list: %v\n%s", err, out)
 	}
 }

@@ -17,8 +17,9 @@
 //     the feed of one shard, [Point] and [Version] to earlier states.
 //   - [Error] is an error reply of a command. Test for it and for the Err values with errors.Is.
 //
-// Beyond this package, programs need only [log.Cursor] and [log.Policy], and the packages mirror
-// and kevytest. The packages log, state, snapshot and resp are mostly parts of the server.
+// Beyond this package, programs need only [log.Cursor] and [log.Policy], and the packages mirror,
+// kevyserve and kevytest. The packages log, state, snapshot and resp are mostly parts of the
+// server.
 //
 // # Changes
 //
@@ -50,6 +51,6 @@
 //
 // # Servers
 //
-// The kevy command can serve the same directory over the network. Only one process can have a
-// directory open at a time. The package kevytest gives tests a server.
+// The package kevyserve serves an open store to clients and tools. The kevy command can serve the
+// same directory while no program has it open. The package kevytest gives tests a server.
 package kevy

@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/history/undo"
+	"github.com/kevydb/kevy/internal/loan"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/script"
 )
@@ -26,7 +27,8 @@ type Store struct {
 	scripts *script.Runtime
 	replica *replica.Replica // nil: the store is not a replica
 	undoer  undo.Undoer
-	calls   sync.Pool // *call
+	loan    atomic.Pointer[loan.Loan] // nil unless the store is served
+	calls   sync.Pool                 // *call
 
 	inTx    atomic.Uint64 // number of the goroutine that runs the function of an Update or a View; 0: none
 	closing context.Context
@@ -104,6 +106,7 @@ func (s *Store) Close() error {
 		return nil
 	}
 	s.closed = true
+	s.recall()
 	if s.replica != nil {
 		s.replica.Stop()
 	}

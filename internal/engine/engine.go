@@ -73,9 +73,9 @@ type Engine struct {
 	replacing    atomic.Bool  // the logs are closed and others are about to replace them
 	standby      atomic.Bool  // the disk was full at the start: the logs take nothing until there is space
 
-	listener      Listener             // nil if there is none
-	wanted        atomic.Uint32        // what the listener wants to know; see SetWanted
-	notifications pendingNotifications // groups that the listener hears of when they are safe
+	listening     atomic.Pointer[Listener] // see Listen
+	wanted        atomic.Uint32            // what the listener wants to know; see SetWanted
+	notifications pendingNotifications     // groups that the listener hears of when they are safe
 
 	broken   atomic.Pointer[error] // first failure of any log: writes are refused from then on
 	repaired chan struct{}         // closed when the keyspaces match the log again after that failure

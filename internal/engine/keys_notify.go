@@ -36,8 +36,16 @@ type Listener interface {
 // WantKeys asks for Changes.Keys, in addition to classes of events.
 const WantKeys = 1 << 31
 
-// Listen sets the listener. REQUIRES: no other method runs yet.
-func (e *Engine) Listen(l Listener) { e.listener = l }
+// Listen sets the listener, in place of an earlier one.
+func (e *Engine) Listen(l Listener) { e.listening.Store(&l) }
+
+// listener returns the listener, or nil if there is none.
+func (e *Engine) listener() Listener {
+	if l := e.listening.Load(); l != nil {
+		return *l
+	}
+	return nil
+}
 
 // SetWanted says what the listener wants to know: classes of events and WantKeys. If it wants
 // nothing, commands do no work for it.
@@ -55,7 +63,7 @@ type notes struct {
 // newNotes returns notes for a group of a client, or nil if the listener wants nothing.
 func (e *Engine) newNotes(client uint64) *notes {
 	want := e.wanted.Load()
-	if want == 0 || e.listener == nil {
+	if want == 0 || e.listener() == nil {
 		return nil
 	}
 	return &notes{e: e, want: want, changes: Changes{Client: client}}
@@ -120,7 +128,7 @@ func (n *notes) observe(sh *shard, p *command.Planned, cause log.FrameCause, fol
 func (n *notes) hidden(m *slot.Marker, key []byte) {
 	if m.Event == slot.Ceded && n.want&WantKeys != 0 {
 		n.changes.Keys = append(n.changes.Keys, string(key))
-		n.e.listener.Touched(&n.changes, len(n.changes.Keys)-1)
+		n.e.listener().Touched(&n.changes, len(n.changes.Keys)-1)
 	}
 }
 
@@ -181,7 +189,7 @@ func (n *notes) commandEnds() {
 		for i := range n.touches {
 			n.changes.Keys = append(n.changes.Keys, n.touches[i].Key)
 		}
-		n.e.listener.Touched(&n.changes, at)
+		n.e.listener().Touched(&n.changes, at)
 	}
 
 	if n.want&^WantKeys != 0 {
@@ -240,7 +248,7 @@ func (n *notes) deliver(mask log.ShardSet) {
 // abandon gives Changes.Touched back to the listener, because the group has failed.
 func (n *notes) abandon() {
 	if n != nil && n.changes.Touched != nil {
-		n.e.listener.Committed(&Changes{Client: n.changes.Client, Touched: n.changes.Touched})
+		n.e.listener().Committed(&Changes{Client: n.changes.Client, Touched: n.changes.Touched})
 	}
 }
 
@@ -248,7 +256,7 @@ func (n *notes) abandon() {
 // shards in mask are safe.
 func (e *Engine) tell(c *Changes, mask log.ShardSet) {
 	if !e.safe.waits() && !e.rounds.on {
-		e.listener.Committed(c)
+		e.listener().Committed(c)
 		return
 	}
 	var t Ticket
@@ -261,7 +269,7 @@ func (e *Engine) tell(c *Changes, mask log.ShardSet) {
 // tellAfter calls Committed when everything that t depends on is safe.
 func (e *Engine) tellAfter(t *Ticket, c *Changes) {
 	n := e.notifications.add(c)
-	settle := func(err error) { e.notifications.settle(n, err == nil, e.listener) }
+	settle := func(err error) { e.notifications.settle(n, err == nil, e.listener()) }
 	if e.rounds.on {
 		e.rounds.onCommit(t.rounds, time.Time{}, settle) // a late commit must still invalidate caches
 		return
@@ -271,8 +279,8 @@ func (e *Engine) tellAfter(t *Ticket, c *Changes) {
 
 // tellFlushed tells the listener that any key may have changed.
 func (e *Engine) tellFlushed() {
-	if e.listener != nil && e.wanted.Load()&WantKeys != 0 {
-		e.listener.Committed(&Changes{Flushed: true})
+	if e.listener() != nil && e.wanted.Load()&WantKeys != 0 {
+		e.listener().Committed(&Changes{Flushed: true})
 	}
 }
 
@@ -315,13 +323,13 @@ func (u *pendingNotifications) settle(n *notification, safe bool, l Listener) {
 
 // missed tells the listener about the keys that a command has not found.
 func (e *Engine) missed(c *command.Ctx, t *Ticket) {
-	if len(c.Missed()) == 0 || e.listener == nil {
+	if len(c.Missed()) == 0 || e.listener() == nil {
 		return
 	}
 	n := notes{e: e, want: uint32(command.EventMiss), changes: Changes{Client: t.Client}}
 	n.missed(c)
 	if !e.rounds.on {
-		e.listener.Committed(&n.changes)
+		e.listener().Committed(&n.changes)
 		return
 	}
 

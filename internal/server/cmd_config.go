@@ -204,6 +204,9 @@ func (srv *Server) applyToShards(cfg *config.Config, keys []*config.Key) {
 		}
 	}
 
+	if srv.opt.Guest != nil { // the store has made its own choices
+		return
+	}
 	if evicts {
 		srv.eng.SetEviction(eviction(cfg))
 	}

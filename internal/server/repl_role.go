@@ -54,7 +54,9 @@ func (srv *Server) newRole() *role.Machine {
 // restrict puts the restrictions of the role into force. The pause comes last: the writes that it
 // releases at the end of a failover must find the new role.
 func (srv *Server) restrict(r role.Restrictions) {
-	srv.setGate(gateReplica, r.ReadOnly)
+	if srv.opt.Guest == nil { // a guest's role never changes
+		srv.setGate(gateReplica, r.ReadOnly)
+	}
 	srv.setGate(gateFewReplicas, r.FewReplicas)
 	srv.setGate(gateStale, r.Stale)
 	srv.pause.Hold(r.HoldWrites)

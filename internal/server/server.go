@@ -55,6 +55,8 @@ type Options struct {
 	EarlierStarts []time.Time
 	// Portable serves each connection with a goroutine, as on systems without epoll.
 	Portable bool
+	// Guest is set if the engine belongs to an embedded store.
+	Guest *Guest
 }
 
 // Server serves an engine to RESP clients. All methods are safe for concurrent use.
@@ -79,7 +81,7 @@ type Server struct {
 	expiry  sync.Mutex // one pauseExpiry at a time
 	pause   pause.Clients
 	scripts scripts
-	undoer  undo.Undoer
+	undoer  *undo.Undoer
 	rdbFile *toredis.DumpFile
 	targets transfer.Targets // of MIGRATE
 
@@ -149,7 +151,6 @@ func New(o Options) (*Server, error) {
 	srv.scripts.init(srv)
 	srv.netBase.Store(&resp.Stats{})
 	srv.role = srv.newRole()
-	srv.eng.DelayFormat(srv.needsOldFormat)
 	srv.rdbFile = toredis.NewDumpFile(srv.eng, srv.log)
 	srv.handlers = handlers()
 	srv.access.init(srv)
@@ -181,7 +182,14 @@ func New(o Options) (*Server, error) {
 
 	// The heap at this point counts as the base of the used memory, so the meter comes last.
 	srv.memory = srv.newMeter()
-	srv.eng.SetHost(srv.hostOfLargeGroups()) // keeps methods of srv.memory
+	if o.Guest != nil {
+		srv.undoer = o.Guest.Undoer
+		srv.setGate(gateReplica, o.Guest.ReadOnly)
+	} else {
+		srv.undoer = new(undo.Undoer)
+		srv.eng.DelayFormat(srv.needsOldFormat)
+		srv.eng.SetHost(srv.hostOfLargeGroups()) // keeps methods of srv.memory
+	}
 	if cfg.TLSPort != 0 {
 		if _, err := listen.TLSConfig(cfg); err != nil { // apply's error does not say what is wrong with the files
 			return nil, err

@@ -28,15 +28,18 @@ func (h *HTTP) Open(network, addr string) (stop func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	go func() {
-		if err := h.Serve(l); !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
-			h.log.Error("the port of the "+h.name+" has stopped", "address", addr, "error", err)
-		}
-	}()
+	go h.ServeOn(l)
 	return func() {
 		l.Close()
 		// Switching keep-alive off closes idle connections, which would otherwise outlive the port.
 		h.SetKeepAlivesEnabled(false)
 		h.SetKeepAlivesEnabled(true)
 	}, nil
+}
+
+// ServeOn serves l until l or the server is closed. It logs any other end.
+func (h *HTTP) ServeOn(l net.Listener) {
+	if err := h.Serve(l); !errors.Is(err, http.ErrServerClosed) && !errors.Is(err, net.ErrClosed) {
+		h.log.Error("the port of the "+h.name+" has stopped", "address", l.Addr().String(), "error", err)
+	}
 }

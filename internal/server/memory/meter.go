@@ -17,6 +17,8 @@ type Options struct {
 	Logger  *slog.Logger
 	// ProcessLimit is the limit of the control group in bytes, 0 for none.
 	ProcessLimit int64
+	// KeysOnly makes the limit count only the keys, as an embedded store does.
+	KeysOnly bool
 	// Paused reports whether writes are paused. No key is evicted then, as in Redis.
 	Paused func() bool
 	// ScriptRuns reports whether a script holds the shard locks. Run does not wait for these.
@@ -118,6 +120,9 @@ func (m *Meter) SetLimit(n int64) {
 // KeyLimit returns how much of maxmemory is left for the keys. ok is false without maxmemory.
 func (m *Meter) KeyLimit() (bytes int64, ok bool) {
 	limit := m.limit.Load()
+	if m.opt.KeysOnly {
+		return limit, limit > 0
+	}
 	return limit - m.startup - m.clients.Load(), limit > 0
 }
 
