@@ -49,6 +49,7 @@ type RedisSettings struct {
 	AnnouncePort       int64 // 0 means the port that the server listens on
 	Announced          bool
 	ReplicaPriority    int64
+	ReplicaLeaveOut    bool
 	ReplTimeout        int64 // seconds
 	ReplBacklogSize    int64
 	ReplBacklogTTL     int64 // seconds; 0 means for ever
@@ -118,6 +119,7 @@ var redisFields = map[string]func(*Config) any{
 	"replica-announce-port":             func(c *Config) any { return &c.AnnouncePort },
 	"replica-announced":                 func(c *Config) any { return &c.Announced },
 	"replica-priority":                  func(c *Config) any { return &c.ReplicaPriority },
+	"replica-leave-out":                 func(c *Config) any { return &c.ReplicaLeaveOut },
 	"repl-timeout":                      func(c *Config) any { return &c.ReplTimeout },
 	"repl-backlog-size":                 func(c *Config) any { return &c.ReplBacklogSize },
 	"repl-backlog-ttl":                  func(c *Config) any { return &c.ReplBacklogTTL },

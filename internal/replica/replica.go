@@ -88,8 +88,9 @@ type Status struct {
 	Failures    uint64    // number of connections that have failed, or could not be made
 	Quarantined []string  // names of the quarantined parts of the log
 
-	FromRedis     bool  // it is a Redis primary
-	PrimaryOffset int64 // position in the stream of a Redis primary up to which everything is applied
+	FromRedis     bool   // it is a Redis primary
+	PrimaryOffset int64  // position in the stream of a Redis primary up to which everything is applied
+	LeftOut       uint64 // values and commands of a Redis primary that the store lacks
 
 	started  time.Time // when the Replica began
 	syncedAt time.Time // LastIO, without greetings and parts of a full copy

@@ -121,7 +121,11 @@ func (r *report) replicaOf(st *replica.Status, offset uint64) {
 		r.field("master_link_down_since_seconds", seconds(r.now.Sub(st.DownSince)))
 	}
 
-	r.fields("slave_priority", r.cfg.ReplicaPriority, "slave_read_only", 1, "replica_announced", bit(r.cfg.Announced))
+	priority := r.cfg.ReplicaPriority
+	if r.srv.role.LeavesOut() {
+		priority = 0 // Sentinel never promotes such a replica
+	}
+	r.fields("slave_priority", priority, "slave_read_only", 1, "replica_announced", bit(r.cfg.Announced))
 
 	// The rest is kevy's own.
 	source := "kevy"
@@ -131,7 +135,7 @@ func (r *report) replicaOf(st *replica.Status, offset uint64) {
 	r.fields("repl_source", source, "repl_frames_behind", st.Behind,
 		"repl_seconds_behind", infotext.Fixed2(st.Lag(r.now).Seconds()), "repl_frames_applied", st.Frames,
 		"repl_full_copies", st.FullCopies, "repl_bytes_resumed", st.Resumed, "repl_rewinds", st.Rewinds, "repl_connects",
-		st.Connects, "repl_kept_aside", len(st.Quarantined),
+		st.Connects, "repl_kept_aside", len(st.Quarantined), "repl_left_out", st.LeftOut,
 		"repl_error", oneLine(st.Err))
 }
 

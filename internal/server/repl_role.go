@@ -47,6 +47,7 @@ func (srv *Server) newRole() *role.Machine {
 			cfg := srv.config()
 			return cfg.ReplicationLogin()
 		},
+		LeaveOut: func() bool { return srv.config().ReplicaLeaveOut },
 		OnChange: srv.restrict,
 	})
 }

@@ -16,15 +16,18 @@ import (
 //	file    = "REDIS" | version (4 digits), or "VALKEY" | version (3 digits) | records | 255
 //	        | CRC64 of all bytes before (8, little-endian; from version 5 on; 0: not computed)
 //	record  = [252 | unix ms (8)] [253 | unix s (4)] [248 | idle s] [249 | counter (1)]
-//	          [243 | metadata] type (1) | key | value
+//	          [241] [243 | metadata] type (1) | key | value
 //	        | 254 | database, for the records that follow
 //	        | 251 | keys | keys with a deadline | 244 | slot | keys | keys with a deadline
 //	        | 250 | name | value | 245 | code of a library of functions | 247 | data of a module
 //
 // Modules can attach metadata to a key: number (1) | for each its class (4) and what the module has
 // written. In a file of Valkey, 243 means that slots were being migrated when the file was written.
+// 241 protects a key from eviction. kevy has no such mark, and takes the key without it.
 const (
 	opFirst        = 224 // lower numbers are types of values
+	opNoEvict      = 241
+	opTemplate     = 242 // in a file of Valkey: a command that ran during the save
 	opKeyMeta      = 243
 	opSlotInfo     = 244
 	opFunction     = 245
@@ -193,6 +196,7 @@ func (f *File) record() bool {
 			f.rec.Idle = f.r.signed()
 		case opFreq:
 			f.rec.Freq = int(f.r.byte())
+		case opNoEvict: // it has no content
 		case opKeyMeta:
 			f.keyMeta()
 		case opEOF:
@@ -237,6 +241,8 @@ func (f *File) about(op byte) {
 		if f.r.module() {
 			f.foreign(fmt.Sprintf("data of the module type %q: kevy has no modules", name))
 		}
+	case opTemplate:
+		f.refuse(ErrForeign, describeRecord242(f.r.valkey))
 	case opFunctionOld:
 		f.refuse(ErrFormat, "functions in the form of a version before 7.0's release: they can't be read")
 	default:

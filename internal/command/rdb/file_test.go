@@ -59,6 +59,13 @@ func TestLeaveOut(t *testing.T) {
 	}
 }
 
+func TestKeyThatMayNotBeEvicted(t *testing.T) {
+	_, got, err := readAll(bytes.NewReader(fileOf(17, "\xfd\x0a\x00\x00\x00\xf1\x00\x01a\x01x")))
+	if want := `0 "" "a" 10000 -1 -1 "x" []`; err != nil || len(got) != 1 || got[0] != want {
+		t.Errorf("got %q, %v; want %s", got, err, want)
+	}
+}
+
 const oddRecords = "\xfa\x09redis-ver\x057.0.0" + "\xfe\x00\xfb\x02\x01" + "\xf4\x01\x02\x00" +
 	"\xfc\x10\x27\x00\x00\x00\x00\x00\x00\xf8\x05\x00\x01a\x01x" + // a: a deadline in ms, idle
 	"\xfd\x0a\x00\x00\x00\xf9\x07\x02\x01b\x02\x01m\x01n" + // b: a deadline in s, a counter, a set
@@ -149,6 +156,11 @@ func TestFileBad(t *testing.T) {
 		"metadata":  {fileOf(13, "\xf3\x01meta\x02\x05\x00\x00\x01k\x01v"), ErrForeign, "metadata"},
 		"slots":     {valkeyOf(80, "\xf3\x01x"), ErrForeign, "migration of slots"},
 		"path hash": {valkeyOf(81, "\x17\x01k"), ErrForeign, "path hash"},
+		"template":  {fileOf(15, "\xf2\x00\x01\x01f"), ErrForeign, "a template of hashes"},
+		"no fork":   {valkeyOf(81, "\xf2"), ErrForeign, "a save without a fork"},
+		"bitmap":    {fileOf(17, "\x21\x01k"), ErrForeign, "a roaring bitmap (type 33)"},
+		"set TTLs":  {fileOf(17, "\x23\x01k"), ErrForeign, "a set whose members have TTLs"},
+		"GCRA":      {fileOf(17, "\x24\x01k"), ErrForeign, "a rate limiter"},
 		"array":     {fileOf(14, arrayRecord), ErrForeign, "an array"},
 		"functions": {fileOf(10, "\xf6\x01a"), ErrFormat, "before 7.0's release"},
 		"type":      {fileOf(10, "\x63\x01k"), ErrFormat, "a value of type 99, which is not known here"},

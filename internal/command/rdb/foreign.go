@@ -18,6 +18,21 @@ func (e *TypeError) Error() string { return "rdb: " + e.What }
 // Unwrap returns the class of the error.
 func (e *TypeError) Unwrap() error { return ErrForeign }
 
+// newTypes names the types of values that Redis has added since 8.10, apart from hashes with a
+// template.
+var newTypes = map[byte]string{
+	33: "a roaring bitmap", 34: "a set whose members have TTLs", 35: "a set whose members have TTLs",
+	36: "a rate limiter (GCRA)",
+}
+
+// describeRecord242 describes a record to which Redis and Valkey have given different meanings.
+func describeRecord242(valkey bool) string {
+	if valkey {
+		return "a command that ran during a save without a fork (Valkey 9.2): it can't be read. Save with a fork"
+	}
+	return "a template of hashes (Redis 8.10): it can't be read"
+}
+
 // typeName describes a value whose type kevy does not read.
 func typeName(t byte, valkey bool) string {
 	switch {
@@ -29,6 +44,8 @@ func typeName(t byte, valkey bool) string {
 		return "an array: kevy has no arrays"
 	case t > typeArray && t <= typeArray+4 && !valkey:
 		return fmt.Sprintf("a hash with a template (type %d): it can't be read", t)
+	case newTypes[t] != "" && !valkey:
+		return fmt.Sprintf("%s (type %d): it can't be read", newTypes[t], t)
 	case t == typeHashListpack3 && valkey:
 		return "a path hash: kevy has no path hashes"
 	}

@@ -1,8 +1,11 @@
 package fromredis
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
+	"strconv"
+	"strings"
 )
 
 // This file handles commands and data that kevy does not have. They are refused, or left out and
@@ -12,7 +15,7 @@ import (
 const maxLeftOut = 1000
 
 // leaveHint tells the user what to do about something that is refused.
-const leaveHint = "(kevy import --leave-out takes the rest and lists it)"
+const leaveHint = "(kevy import --leave-out, or on a replica the setting replica-leave-out, takes the rest)"
 
 // leaveOut records that something was left out.
 func (r *Result) leaveOut(what string) {
@@ -33,10 +36,66 @@ func (s *stream) foreign(args [][]byte, why string) error {
 	if s.leaveOut == nil {
 		return refused(args, why+" "+leaveHint)
 	}
+	s.leaveOut(describe(args))
+	return nil
+}
+
+// describe names a command that is left out.
+func describe(args [][]byte) string {
 	what := fmt.Sprintf("command %.40q", args[0])
 	if len(args) > 1 {
 		what += fmt.Sprintf(" %.60q", args[1])
 	}
-	s.leaveOut(what)
-	return nil
+	return what
+}
+
+// runOrLeaveOut runs a command of the source. Once data is left out, a command that has succeeded
+// there can fail here, as RENAME of a module's key does. Such a command is left out too. If it has
+// replaced a key in the source, that key is deleted, so that its old value does not stay.
+func (d *store) runOrLeaveOut(q *request, run func() error) error {
+	err := runOne(d.c, &d.w, q, run)
+	if d.leaveOut == nil {
+		return err
+	}
+	var refusal *CommandError
+	failed := errors.As(err, &refusal) && concernsData(refusal.Reply)
+	copiedNothing := err == nil && strings.EqualFold(string(q.args[0]), "COPY") && string(d.w.Buf) == ":0\r\n"
+	if !failed && !copiedNothing {
+		return err
+	}
+
+	d.leaveOut(describe(q.args))
+	db, key, ok := replacedKey(q)
+	if !ok {
+		return nil
+	}
+	return runOne(d.c, &d.w, &request{db, [][]byte{[]byte("DEL"), key}}, run)
+}
+
+// concernsData reports whether an error reply is about keys, and not about the state of the store.
+func concernsData(reply string) bool {
+	code, _, _ := strings.Cut(reply, " ")
+	return code != "MISCONF" && code != "OOM" && code != "READONLY"
+}
+
+// replacedKey returns the key that a command replaces by a value of any type.
+func replacedKey(q *request) (db int, key []byte, ok bool) {
+	if len(q.args) < 3 {
+		return 0, nil, false
+	}
+	switch strings.ToUpper(string(q.args[0])) {
+	case "RESTORE":
+		return q.db, q.args[1], true
+	case "RENAME":
+		return q.db, q.args[2], true
+	case "COPY":
+		db = q.db
+		for i := 3; i+1 < len(q.args); i++ {
+			if n, err := strconv.Atoi(string(q.args[i+1])); err == nil && strings.EqualFold(string(q.args[i]), "DB") {
+				db = n
+			}
+		}
+		return db, q.args[2], true
+	}
+	return 0, nil, false
 }

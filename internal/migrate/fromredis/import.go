@@ -129,6 +129,7 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 	if err != nil {
 		return r, err
 	}
+	to.leaveOut = o.omit(r)
 	if err := errors.Join(load(to), ctx.Err()); err != nil {
 		return r, errors.Join(err, to.abandon())
 	}

@@ -72,7 +72,11 @@ func openLink(c *client.Conn, silence time.Duration, host, port, replid string, 
 		return nil, err
 	}
 	if refusal, ok := strings.CutPrefix(line, "-"); ok {
-		return nil, fmt.Errorf("PSYNC: %w", client.Error(refusal))
+		var advice string
+		if strings.HasPrefix(refusal, "ERR unknown command") {
+			advice = " (this server allows no replicas, as most managed ones: export an RDB file, and use kevy import)"
+		}
+		return nil, fmt.Errorf("PSYNC: %w%s", client.Error(refusal), advice)
 	}
 	text, ok := strings.CutPrefix(line, "+")
 	words := strings.Fields(text)

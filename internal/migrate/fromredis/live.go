@@ -57,6 +57,7 @@ func runLive(ctx context.Context, o *Options, r *Result) error {
 	if err != nil {
 		return err
 	}
+	to.leaveOut = o.omit(r)
 	l := &live{
 		o: o, src: o.From, r: r, to: to, done: -1, s: stream{to: to, dbs: o.databases(), leaveOut: o.omit(r)},
 	}

@@ -28,6 +28,8 @@ type position struct {
 	Taken int          `json:"taken"`
 	DB    int          `json:"db"` // database that is selected at this offset
 	Tails []log.Cursor `json:"tails"`
+	// LeftOut counts what a replica has left out since its full copy.
+	LeftOut uint64 `json:"left_out,omitempty"`
 }
 
 // The values of position.Which.

@@ -28,6 +28,9 @@ const noOffset = 1
 // Replica makes a running store the replica of a Redis or Valkey server. REPLICAOF uses it if the
 // primary is not a kevy. Only one goroutine at a time may use a Replica.
 type Replica struct {
+	// LeaveOut, if not nil, is asked for each connection whether to skip what kevy does not have.
+	LeaveOut func() bool
+
 	eng    *engine.Engine
 	logger *slog.Logger
 	to     *store
@@ -48,7 +51,14 @@ func NewReplica(eng *engine.Engine, logger *slog.Logger) *Replica {
 
 // newStream returns a stream that takes all databases which the store has.
 func (r *Replica) newStream() stream {
-	return stream{to: r.to, dbs: &databases{count: r.eng.Databases()}}
+	return stream{to: r.to, dbs: &databases{count: r.eng.Databases()}, leaveOut: r.to.leaveOut}
+}
+
+// noteLeftOut counts something that is left out. The log names the first one of each full copy.
+func (r *Replica) noteLeftOut(what string) {
+	if r.at.LeftOut++; r.at.LeftOut == 1 {
+		r.logger.Warn("replication: leaving out what kevy does not have; repl_left_out in INFO counts it", "first", what)
+	}
 }
 
 // Replicate replicates over one connection, which is logged in, until an error occurs or ctx ends.
@@ -60,6 +70,12 @@ func (r *Replica) Replicate(
 	if err := r.loadPosition(); err != nil {
 		return err
 	}
+
+	r.to.leaveOut = nil
+	if r.LeaveOut != nil && r.LeaveOut() {
+		r.to.leaveOut = r.noteLeftOut
+	}
+	r.s.leaveOut = r.to.leaveOut
 
 	// The position holds only while nothing else has written to the logs, as a time as primary would.
 	replid, next := "?", int64(-1)
@@ -136,7 +152,7 @@ func (r *Replica) settled(note func(func(*replica.Status))) {
 	note(func(s *replica.Status) {
 		s.Up, s.Err, s.LastIO, s.DownSince = true, "", time.Now(), time.Time{}
 		s.FromRedis, s.PrimaryID, s.PrimaryOffset = true, r.at.Replid, r.at.Offset
-		s.Frames = r.s.applied
+		s.Frames, s.LeftOut = r.s.applied, r.at.LeftOut
 	})
 }
 
@@ -156,9 +172,8 @@ func (r *Replica) copy(ctx context.Context, l *link, note func(func(*replica.Sta
 	}
 
 	// Clients read the old state until Finish replaces it.
-	at, err := l.copy(&reading{
-		ctx: ctx, o: &Options{From: new(Source), Now: r.eng.Now}, r: newResult(), dbs: r.s.dbs, to: b,
-	})
+	o, result := &Options{From: new(Source), Now: r.eng.Now, LeaveOut: r.s.leaveOut != nil}, newResult()
+	at, err := l.copy(&reading{ctx: ctx, o: o, r: result, dbs: r.s.dbs, to: b})
 	if err != nil || ctx.Err() != nil {
 		b.l.Abandon()
 		return errors.Join(err, ctx.Err())
@@ -168,6 +183,10 @@ func (r *Replica) copy(ctx context.Context, l *link, note func(func(*replica.Sta
 		return err
 	}
 
+	if result.LeftOut > 0 {
+		r.noteLeftOut(result.LeftOutNames[0])
+		r.at.LeftOut = result.LeftOut
+	}
 	r.at.Replid, r.at.Which = at.Replid, allDatabases
 	r.offset.Store(at.Offset)
 	r.s.begin(at.DB)

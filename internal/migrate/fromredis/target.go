@@ -63,6 +63,8 @@ type store struct {
 	w       resp.Writer
 	ticket  engine.Ticket
 	replays bool // the engine serves clients and is a replica of the commands' source
+	// leaveOut is called for commands that fail, because data was left out before. nil: refuse them.
+	leaveOut func(what string)
 }
 
 func newStore(e *engine.Engine) *store {
@@ -140,7 +142,7 @@ func (d *store) tails() (all []log.Cursor) {
 func (d *store) apply(cause log.FrameCause, cmds []request) error {
 	all := func(run func() error) error {
 		for i := range cmds {
-			if err := runOne(d.c, &d.w, &cmds[i], run); err != nil {
+			if err := d.runOrLeaveOut(&cmds[i], run); err != nil {
 				return err
 			}
 		}

@@ -36,6 +36,8 @@ type Options struct {
 	Login    func() (user, password string)
 	Announce func() (host, port string)
 	Timeout  func() time.Duration
+	// LeaveOut, if set, reports whether to skip the data of a Redis primary that kevy does not have.
+	LeaveOut func() bool
 
 	// OnChange is called when the restrictions change, on any goroutine, one call at a time. The
 	// first call may come from New. OnChange must not block, take shard locks or call the machine.
@@ -75,6 +77,7 @@ func New(o Options) *Machine {
 	m.primary.Store(&o.Primary)
 	m.history.Store(&history{id: NewID()})
 	m.fromRedis = fromredis.NewReplica(m.eng, m.log)
+	m.fromRedis.LeaveOut = o.LeaveOut
 	m.replicas = replica.NewPrimary(m.eng, m.eng.FS(), m.historyID, m.refresh)
 	m.replicas.Logger = m.log
 	if err := m.replicas.LoadStreams(); err != nil {
@@ -153,10 +156,14 @@ func (m *Machine) startLink(o *replica.Options) error {
 }
 
 // Promote makes a replica a primary, in a new generation. If that generation can't begin, the
-// server stays a replica. On a primary Promote does nothing.
+// server stays a replica. So does a replica that LeavesOut. On a primary Promote does nothing.
 func (m *Machine) Promote() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.LeavesOut() {
+		return refusedError("ERR this replica leaves out data that kevy does not have: see repl_left_out in INFO. " +
+			"To promote it without that data, run CONFIG SET replica-leave-out no first")
+	}
 	return m.promote()
 }
 

@@ -55,6 +55,17 @@ func (m *Machine) LinkDown() bool {
 	return link.Stopped() || !link.Status().Up
 }
 
+// LeavesOut reports whether the server is a replica that may lack data of a Redis primary. Before
+// the first connection, any primary may be one.
+func (m *Machine) LeavesOut() bool {
+	link := m.link.Load()
+	if link == nil || m.eng.InGroup() || m.opt.LeaveOut == nil || !m.opt.LeaveOut() {
+		return false
+	}
+	st := link.Status()
+	return st.FromRedis || st.Connects == 0 && m.Phase() == NoFailover
+}
+
 // Replicas returns the side that serves the server's own replicas. A replica can have some too.
 func (m *Machine) Replicas() *replica.Primary { return m.replicas }
 
