@@ -5,6 +5,7 @@
 name: kevy-group
 x-settings: &settings
   KEVY_CLUSTER_NODES: kevy-a,kevy-b,kevy-c
+  KEVY_CLUSTER_SHARE_USERS: "yes" # to change the password, see docs/security.md
   KEVY_REQUIREPASS: ${KEVY_REQUIREPASS:?give the nodes a password}
   KEVY_MAXMEMORY: 1300mb # for mem_limit below: see docs/sizing.md
   KEVY_SHUTDOWN_TIMEOUT: "50" # shorter than stop_grace_period

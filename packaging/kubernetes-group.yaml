@@ -79,6 +79,7 @@ spec:
             - name: KEVY_CLUSTER_NODES
               value: kevy-group-0.$(DOMAIN),kevy-group-1.$(DOMAIN),kevy-group-2.$(DOMAIN)
             - {name: KEVY_CLUSTER_ANNOUNCE_HOSTNAME, value: $(POD).$(DOMAIN)}
+            - {name: KEVY_CLUSTER_SHARE_USERS, value: "yes"} # to change the password, see docs/security.md
             - name: KEVY_REQUIREPASS
               valueFrom:
                 secretKeyRef: {name: kevy-group, key: password}

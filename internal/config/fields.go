@@ -129,8 +129,6 @@ var redisFields = map[string]func(*Config) any{
 	"dbfilename":                        func(c *Config) any { return &c.DBFilename },
 	"dump-format":                       func(c *Config) any { return &c.DumpFormat },
 	"bind-source-addr":                  func(c *Config) any { return &c.BindSourceAddr },
-	"cluster-announce-ip":               func(c *Config) any { return &c.ClusterAnnounceIP },
-	"cluster-announce-hostname":         func(c *Config) any { return &c.ClusterAnnounceHostname },
 	"shutdown-on-sigint":                func(c *Config) any { return &c.ShutdownOnSigint },
 	"shutdown-on-sigterm":               func(c *Config) any { return &c.ShutdownOnSigterm },
 }

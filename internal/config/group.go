@@ -60,8 +60,8 @@ func (c *Config) Ports() Ports {
 	return p
 }
 
-// Founder is an entry of cluster-nodes. The list has only the ordinary port. The cluster port has
-// the same distance from it as on this node.
+// Founder is an entry of cluster-nodes. Unless the entry names the cluster port after an @, that
+// port has the same distance from the ordinary port as on this node.
 type Founder struct {
 	Host          string // a name in lower case, or an IP address without brackets
 	Port, Cluster int
@@ -84,12 +84,16 @@ func (c *Config) parseFounders() ([]Founder, error) {
 	own := c.Ports()
 	var founders []Founder
 	for _, entry := range c.ClusterNodes {
-		host, port, err := splitNode(entry, own.Port)
+		addr, bus, hasBus := strings.Cut(entry, "@")
+		host, port, err := splitNode(addr, own.Port)
 		if err != nil {
 			return nil, fmt.Errorf("cluster-nodes: %q: %w", entry, err)
 		}
 
 		f := Founder{Host: host, Port: port, Cluster: port + own.Cluster - own.Port}
+		if hasBus {
+			f.Cluster, _ = strconv.Atoi(bus) // any other text gives 0, which is refused
+		}
 		if f.Cluster < 1 || f.Cluster > 65535 {
 			return nil, fmt.Errorf("cluster-nodes: %q: its cluster-port would be %d, but ports range from 1 to 65535: "+
 				"give that node another port", entry, f.Cluster)
@@ -134,6 +138,9 @@ func splitNode(entry string, defaultPort int) (host string, port int, err error)
 
 // validateGroup checks the settings of a replica group.
 func (c *Config) validateGroup() error {
+	if err := c.validateAnnounced(); err != nil {
+		return err
+	}
 	switch {
 	case !c.InGroup() && c.ClusterEnabled && !c.ReplicaOf.IsZero():
 		return errors.New("replicaof: cannot be given together with cluster-enabled: replicas in a cluster are " +
@@ -237,7 +244,7 @@ func (c *Config) validateEtcd() error {
 // actsInGroup reports whether a parameter of Redis has an effect in a replica group, and only
 // there.
 func actsInGroup(name string) bool {
-	return name == "cluster-port" || name == "cluster-announce-ip" || name == "cluster-announce-hostname"
+	return name == "cluster-port" || slices.ContainsFunc(announceKeys(), func(k Key) bool { return k.Name == name })
 }
 
 // settleGroup decides about the parameters that act only in a replica group or a cluster, once all
@@ -261,6 +268,6 @@ var errKnownToGroup = errors.New("the other nodes of the replica group depend on
 func (c *Config) changesNode(next *Config) bool {
 	return c.InGroup() && (next.Ports() != c.Ports() || next.TLSReplication != c.TLSReplication ||
 		c.ClusterEnabled && (next.Port != c.Port || next.TLSPort != c.TLSPort) ||
-		!slices.Equal(next.Bind, c.Bind) || next.ClusterAnnounceIP != c.ClusterAnnounceIP ||
-		next.ClusterAnnounceHostname != c.ClusterAnnounceHostname || next.ReplicaPriority != c.ReplicaPriority)
+		!slices.Equal(next.Bind, c.Bind) || next.AnnounceSettings != c.AnnounceSettings ||
+		next.ReplicaPriority != c.ReplicaPriority)
 }

@@ -1,6 +1,9 @@
 package config
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // GroupSettings make a server a node of a replica group.
 type GroupSettings struct {
@@ -11,12 +14,13 @@ type GroupSettings struct {
 	ClusterGroup        string
 	ClusterCopies       int64
 	ClusterFailoverTime time.Duration
+	ClusterShareUsers   bool
 
 	// The ports as they are set. Ports returns the ports in effect.
 	ClusterPort, PrimaryPort, SentinelPort int64
 	ClusterEtcdPort                        int64
 
-	ClusterAnnounceIP, ClusterAnnounceHostname string
+	AnnounceSettings
 
 	ClusterEtcd                                        []string // URLs of an external etcd
 	ClusterEtcdUser, ClusterEtcdPassword               string
@@ -33,7 +37,7 @@ const (
 
 // groupKeys are the settings for a replica group.
 func groupKeys() []Key {
-	return append(append(membershipKeys(), groupPortKeys()...), externalEtcdKeys()...)
+	return slices.Concat(membershipKeys(), groupPortKeys(), announceKeys(), externalEtcdKeys())
 }
 
 func membershipKeys() []Key {
@@ -46,8 +50,8 @@ func membershipKeys() []Key {
 		},
 		{
 			Name: "cluster-nodes", Kind: List, Commas: true,
-			Help: "founders of the replica group, as HOST or HOST:PORT, the same list on every node; they run etcd; " +
-				"empty: no automatic failover",
+			Help: "founders of the replica group, as HOST, HOST:PORT or HOST:PORT@CLUSTER-PORT, the same list on " +
+				"every node; they run etcd; empty: no automatic failover",
 			field: func(c *Config) any { return &c.ClusterNodes },
 		},
 		{
@@ -64,6 +68,11 @@ func membershipKeys() []Key {
 			Name: "cluster-failover-time", Kind: Duration, Default: "1s",
 			Help:  "silence of the primary after which a replica takes over; 100ms to 1m",
 			field: func(c *Config) any { return &c.ClusterFailoverTime },
+		},
+		{
+			Name: "cluster-share-users", Kind: Bool, Default: "no",
+			Help:  "all nodes of the replica group or cluster have one set of ACL users, which etcd stores",
+			field: func(c *Config) any { return &c.ClusterShareUsers },
 		},
 	}
 }

@@ -286,12 +286,7 @@ func redisClusterKeys() []Key {
 		number("cluster-migration-barrier", "1", 0, maxInt),
 		number("cluster-node-timeout", "15000", 0, 0),
 		hidden(number("cluster-ping-interval", "1000", 1, maxInt)),
-		text("cluster-announce-ip", ""),
-		text("cluster-announce-hostname", ""),
 		text("cluster-announce-human-nodename", ""),
-		number("cluster-announce-port", "0", 0, 65535),
-		number("cluster-announce-tls-port", "0", 0, 65535),
-		number("cluster-announce-bus-port", "0", 0, 65535),
 		size("cluster-link-sendbuf-limit", "0", 0),
 		word("cluster-preferred-endpoint-type", "ip", "ip", "hostname", "unknown-endpoint"),
 	}

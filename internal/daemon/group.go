@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -149,7 +150,8 @@ func (g *groupNode) etcdOptions() (o etcd.Options, err error) {
 	}
 
 	self, port := cfg.Founders()[g.place.Founder], cfg.Ports().Etcd
-	o.Self, o.PeerAddr = self.ClusterAddr(), net.JoinHostPort(self.Host, strconv.Itoa(port))
+	announced := cmp.Or(int(cfg.ClusterAnnounceEtcdPort), port)
+	o.Self, o.PeerAddr = self.ClusterAddr(), net.JoinHostPort(self.Host, strconv.Itoa(announced))
 	o.Dir = filepath.Join(cfg.Dir, etcd.DirName)
 	o.Listeners, err = listen.TCP(cfg.Bind, port, "--cluster-etcd-port", g.logger)
 	g.onStop(func() { // for a node that stops before etcd has started
@@ -171,6 +173,7 @@ func (g *groupNode) self() replgroup.Peer {
 	if g.cfg.ClusterEnabled && g.cfg.TLSPort != 0 {
 		self.PlainPort, self.TLSPort = int(g.cfg.Port), int(g.cfg.TLSPort)
 	}
+	self.Announce(g.cfg)
 	return self
 }
 

@@ -155,6 +155,8 @@ type Peer struct {
 	// Both ports for clients, in cluster mode. Redirects name the one of the client's kind.
 	PlainPort int `json:"plain_port,omitzero"`
 	TLSPort   int `json:"tls_port,omitzero"`
+
+	Client ClientAddr `json:"client,omitzero"` // see ForClients
 }
 
 // PortKind says whether a port for clients has TLS.

@@ -93,7 +93,8 @@ func (s *session) notServed(cmd *command.Command, args [][]byte, at int) bool {
 		case route.Run:
 			return false
 		case route.Redirect:
-			d.Error = "MOVED " + strconv.Itoa(at) + " " + d.To.Host + ":" + strconv.Itoa(d.To.PortFor(s.portKind()))
+			to := d.To.ForClients(s.usesIPv6())
+			d.Error = "MOVED " + strconv.Itoa(at) + " " + to.Host + ":" + strconv.Itoa(to.PortFor(s.portKind()))
 		case route.Hold:
 			if s.srv.ctx.Err() != nil {
 				break // a server that stops learns of no owner, and the stop would wait for this request

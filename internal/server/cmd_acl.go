@@ -1,18 +1,20 @@
 package server
 
 import (
-	"errors"
-	"fmt"
+	"context"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/server/sharedusers"
+	"github.com/kevydb/kevy/resp"
 )
 
 func registerACL(r registry) {
 	r["acl|cat"] = func(s *session, args [][]byte) { acl.Cat(s.w, args) }
-	r["acl|deluser"] = aclDelUser
+	r["acl|deluser"] = aclChange
 	r["acl|dryrun"] = func(s *session, args [][]byte) { s.srv.access.users.DryRun(s.w, args) }
 	r["acl|genpass"] = func(s *session, args [][]byte) { acl.GenPass(s.w, args) }
 	r["acl|getuser"] = func(s *session, args [][]byte) { s.srv.access.users.GetUser(s.w, args) }
@@ -20,10 +22,10 @@ func registerACL(r registry) {
 	r["acl|list"] = func(s *session, _ [][]byte) {
 		s.replyUsers(func(u *acl.User) string { return "user " + u.Name + " " + u.String() })
 	}
-	r["acl|load"] = aclLoad
+	r["acl|load"] = aclChange
 	r["acl|log"] = func(s *session, args [][]byte) { s.srv.access.log.Command(s.w, args, s.srv.eng.Now()) }
 	r["acl|save"] = aclSave
-	r["acl|setuser"] = aclSetUser
+	r["acl|setuser"] = aclChange
 	r["acl|users"] = func(s *session, _ [][]byte) { s.replyUsers(func(u *acl.User) string { return u.Name }) }
 	r["acl|whoami"] = func(s *session, _ [][]byte) { s.w.BulkString(s.user) }
 }
@@ -36,51 +38,57 @@ func (s *session) replyUsers(show func(*acl.User) string) {
 	}
 }
 
-func aclSetUser(s *session, args [][]byte) {
-	rules := make([]string, 0, len(args)-3)
-	for _, a := range args[3:] {
-		rules = append(rules, string(a))
-	}
+// aclChange is ACL SETUSER, DELUSER or LOAD.
+func aclChange(s *session, args [][]byte) {
 	a := &s.srv.access
-	account, before, err := a.users.Set(string(args[2]), rules)
-	if err != nil {
-		s.w.Error("ERR " + err.Error())
+	if a.shared.On() {
+		s.changeSharedUsers(args)
 		return
 	}
-	a.changed()
-	a.killSubscribers(account, before)
-	s.w.OK()
+	start := len(s.w.Buf)
+	if a.enforce(a.users.Command(s.w, args, s.srv.config().ACLFile), s) {
+		s.closeAfterReply()
+	}
+	if isName(args[1], "load") && s.w.Buf[start] != '-' {
+		a.warnOfLostPassword()
+	}
 }
 
-func aclDelUser(s *session, args [][]byte) {
-	for _, name := range args[2:] {
-		if string(name) == acl.Default {
-			s.w.Error("ERR The 'default' user cannot be removed")
-			return
+// changeSharedUsers runs a command that changes the users of all nodes.
+func (s *session) changeSharedUsers(args [][]byte) {
+	if s.multi.running {
+		s.w.Error(sharedusers.MsgInTransaction)
+		return
+	}
+	srv, cmd, r := s.srv, s.cmd, &sharedusers.Request{Args: longcopy.CloneArgs(args)}
+	r.Allowed = func() bool { return s.scriptMay(cmd, r.Args) && slices.Contains(srv.clients.all(), s) }
+	r.Changed = func(changes []acl.Change) {
+		if srv.access.enforce(changes, s) {
+			s.after = append(s.after, s.conn.CloseAfterReply)
 		}
 	}
-
-	a := &s.srv.access
-	var gone []*acl.Account
-	for _, name := range args[2:] {
-		if account := a.users.Delete(string(name)); account != nil {
-			gone = append(gone, account)
-		}
+	r.SetPassword = func(password string) {
+		srv.cfgMu.Lock()
+		defer srv.cfgMu.Unlock()
+		next := srv.config().Clone()
+		next.RequirePass = password
+		srv.cfg.Store(next)
 	}
-
-	a.changed()
-	s.killClients(gone)
-	s.w.Int(int64(len(gone)))
+	s.administer(recordLimit, func(ctx context.Context, w *resp.Writer) { srv.access.shared.Change(ctx, w, r) })
 }
 
 // load reads the users at the start.
-func (a *access) load() error {
+func (a *access) load() (err error) {
 	defer a.changed()
 	if err := loadUsers(a.users, a.srv.config()); err != nil {
 		return err
 	}
+	a.shared, err = sharedusers.New(sharedusers.Options{
+		Config: a.srv.config, Users: a.users, Logger: a.srv.log, Hold: a.srv.group.setHold,
+		Changed: func(changes []acl.Change) { a.enforce(changes, nil) },
+	})
 	a.warnOfLostPassword()
-	return nil
+	return err
 }
 
 // loadUsers reads the users from the ACL file, or from the configuration if there is no such file.
@@ -117,30 +125,10 @@ func (a *access) configured(cfg *config.Config) []config.User {
 	return config.UsersOf("ACL LIST", lines)
 }
 
-func aclLoad(s *session, _ [][]byte) {
-	path, a := s.srv.config().ACLFile, &s.srv.access
-	if path == "" {
-		s.w.Error("ERR " + errNoACLFile.Error())
-		return
-	}
-	gone, err := a.users.Load(path)
-	if _, wrong := errors.AsType[acl.DeclarationErrors](err); wrong {
-		err = fmt.Errorf("%w. WARNING: ACL errors detected, no change to the previously active ACL rules was performed", err)
-	}
-	if err != nil {
-		s.w.Error("ERR " + err.Error())
-		return
-	}
-	a.changed()
-	a.warnOfLostPassword()
-	s.killClients(gone)
-	s.w.OK()
-}
-
 func aclSave(s *session, _ [][]byte) {
 	path, a := s.srv.config().ACLFile, &s.srv.access
 	if path == "" {
-		s.w.Error("ERR " + errNoACLFile.Error())
+		s.w.Error(acl.MsgNoFile)
 		return
 	}
 	if err := a.users.Save(path); err != nil {

@@ -100,6 +100,7 @@ func (srv *Server) mapOfOne(local string) *topology.Map {
 	if cfg.TLSPort != 0 {
 		self.PlainPort, self.TLSPort = int(cfg.Port), int(cfg.TLSPort)
 	}
+	self.Announce(cfg)
 	slots := slot.All()
 	if m := srv.eng.Marker(); m != nil {
 		slots = m.Owned
@@ -126,11 +127,14 @@ func (s *session) portKind() replgroup.PortKind {
 	return replgroup.PlainPort
 }
 
+// usesIPv6 reports whether the client has connected by IPv6.
+func (s *session) usesIPv6() bool { return strings.HasPrefix(s.conn.LocalAddr(), "[") }
+
 // clusterView returns the cluster as this client is to see it. A node that is starting shows a
 // cluster without slots.
 func (s *session) clusterView() *slotinfo.View {
 	srv, name := s.srv, s.srv.config().ClusterGroup
-	v := &slotinfo.View{Map: srv.clusterMap(), Kind: s.portKind()}
+	v := &slotinfo.View{Map: srv.clusterMap(), Kind: s.portKind(), IPv6: s.usesIPv6()}
 	if !srv.group.on {
 		v.Map = srv.mapOfOne(s.conn.LocalAddr())
 		v.Self = v.Map.Records[name].Primary

@@ -53,10 +53,17 @@ func configSet(s *session, args [][]byte) {
 	}
 
 	srv := s.srv
+	if srv.access.shared.SetsPassword(pairs) {
+		s.changeSharedUsers(args)
+		return
+	}
 	srv.cfgMu.Lock()
 	defer srv.cfgMu.Unlock()
 	old := srv.config()
 	next, changed, err := old.Change(pairs)
+	if err == nil {
+		err = srv.access.shared.CheckConfig(next)
+	}
 	if err != nil {
 		s.w.Error(err.Error())
 		return
@@ -268,6 +275,9 @@ func (srv *Server) rewriteConfig() error {
 	defer srv.cfgMu.Unlock()
 	cfg := srv.shownConfig().Clone()
 	cfg.Users = srv.access.configured(cfg)
+	if cfg.InGroup() { // a node does not start with replicaof
+		cfg.ReplicaOf = config.HostPort{}
+	}
 	err := cfg.Rewrite()
 	if err != nil {
 		srv.log.Warn("CONFIG REWRITE failed", "error", err)

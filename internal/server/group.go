@@ -80,7 +80,7 @@ func (srv *Server) node() *replgroup.Node { return srv.joined().node }
 
 // hostOfNode returns the server as its node sees it. It must be called once.
 func (srv *Server) hostOfNode(network replgroup.Network) replgroup.Host {
-	return groupHost{srv.role.Group(network, srv.runningEnded), srv}
+	return groupHost{srv.role.Group(srv.access.shared.ToPrimary(network), srv.runningEnded), srv}
 }
 
 // groupHost implements replgroup.Host. The role takes care of the log.
@@ -94,9 +94,10 @@ func (h groupHost) Hold(what replgroup.Hold) {
 	if j := h.srv.joined(); j.messages != nil && what == replgroup.HoldNothing {
 		j.messages.Serving(j.node.Record())
 	}
-	g := &h.srv.group
-	g.change(func() { g.hold = what })
+	h.srv.access.shared.Hold(what) // which calls setHold
 }
+
+func (g *group) setHold(what replgroup.Hold) { g.change(func() { g.hold = what }) }
 
 // Progress implements replgroup.Host.
 func (h groupHost) Progress() replgroup.Progress {

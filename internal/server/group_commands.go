@@ -51,6 +51,7 @@ func (srv *Server) groupStatus() *replgroup.Status {
 	}
 	status := j.node.Status()
 	status.Add(j.messages.Problems()...)
+	status.Add(srv.access.shared.Problems()...)
 	if m := j.membership; m != nil {
 		status.Joined = m.Joined()
 		status.Add(m.Problems()...)

@@ -30,6 +30,7 @@ func (r *report) group() {
 		"group_claims", st.Claims, "group_drops", st.Drops, "group_lease_ends", st.LeaseEnds,
 		"group_nodes", len(st.Nodes), "group_problems", len(st.Problems),
 		"group_takes_writes", string(st.TakesWrites), "group_problem_codes", infoList(st.Codes()),
+		"group_users_shared", bit(r.srv.access.shared.Sharing()),
 	)
 
 	for i, n := range st.Nodes {

@@ -12,6 +12,7 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/catchup"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
+	"github.com/kevydb/kevy/internal/server/sharedusers"
 )
 
 // JoinOptions are what a server needs from outside to take part in its replica group.
@@ -70,12 +71,14 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 	j.messages = messages.New(messages.Options{
 		Self: o.Self.ID, Network: o.Network, Node: node, Cluster: j.topology, Logger: srv.log,
 		FailoverTime: cfg.ClusterFailoverTime,
-		Receive:      srv.receive, Scripts: srv.scripts.rt.Loaded, Users: srv.access.users.Rules,
+		Receive:      srv.receive, Scripts: srv.scripts.rt.Loaded, Users: srv.access.shared.Unshared,
 	})
 
 	// A started node lets commands run, and commands expect all these parts. So they come first.
 	srv.group.joined.Store(&j)
 	srv.jobs.Go(func() { j.messages.Run(srv.ctx) })
+	sharing := sharedusers.Group{Self: o.Self.ID, Node: node, Store: o.Store, Network: o.Network, Cluster: j.topology}
+	srv.jobs.Go(func() { srv.access.shared.Run(srv.ctx, sharing) })
 	if watcher == nil {
 		node.Start()
 		return node, node.Stop

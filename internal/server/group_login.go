@@ -10,6 +10,7 @@ import (
 	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/internal/server/clientinfo"
 	"github.com/kevydb/kevy/internal/server/nodeport"
+	"github.com/kevydb/kevy/internal/server/sharedusers"
 )
 
 // NodePort returns the cluster port of a node. It admits the server's administrators, and does not
@@ -18,6 +19,8 @@ func (srv *Server) NodePort() *nodeport.Port {
 	port := nodeport.New(nodeport.Options{
 		Dialer: srv.config, Guard: nodeGuard{srv}, TLS: srv.nodeTLS(), Logger: srv.log,
 	})
+	port.Handle(sharedusers.Service, srv.access.shared.Serve)
+	port.Share(sharedusers.Service)
 	srv.access.nodes.Store(port)
 	return port
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/internal/server/listen"
+	"github.com/kevydb/kevy/internal/server/sharedusers"
 	"github.com/kevydb/kevy/internal/server/standin"
 )
 
@@ -23,7 +24,7 @@ func StandIn(cfg *config.Config, began time.Time, progress func() float64, logge
 	// be loaded: answering without them would let in clients that must log in.
 	users := acl.NewUsers()
 	users.SetPassword(cfg.RequirePass)
-	if loadUsers(users, cfg) != nil {
+	if loadUsers(users, cfg) != nil || sharedusers.Restore(users, cfg) != nil {
 		return func() {}
 	}
 

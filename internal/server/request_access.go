@@ -1,10 +1,7 @@
-//lint:file-ignore ST1005 errors are worded as Redis words them
-
 package server
 
 import (
 	"bytes"
-	"errors"
 	"sync/atomic"
 	"time"
 
@@ -14,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/server/clientinfo"
 	"github.com/kevydb/kevy/internal/server/nodeport"
 	"github.com/kevydb/kevy/internal/server/pubsub"
+	"github.com/kevydb/kevy/internal/server/sharedusers"
 )
 
 // access is the users with their permissions, and the log of denials. While every user may do
@@ -21,6 +19,7 @@ import (
 type access struct {
 	srv    *Server
 	users  *acl.Users
+	shared *sharedusers.Sharer
 	log    acl.Log
 	denied [acl.DeniedChannel + 1]atomic.Uint64 // denials, by reason
 	nodes  atomic.Pointer[nodeport.Port]        // nil outside a replica group
@@ -223,27 +222,26 @@ func (a *access) killSubscribers(account *acl.Account, before *acl.User) {
 	}
 }
 
-// killClients closes the connections of users that no longer exist. If this session is one of them,
-// it gets its reply first.
-func (s *session) killClients(gone []*acl.Account) {
-	for _, c := range s.srv.clients.all() {
-		account := c.account.Load()
-		for _, a := range gone {
-			if a != account {
+// enforce applies changes of the users to the connections. It leaves the session by open for its
+// reply, and reports whether that session must be closed. by may be nil.
+func (a *access) enforce(changes []acl.Change, by *session) (ends bool) {
+	a.changed()
+	for _, change := range changes {
+		if !change.Ends {
+			a.killSubscribers(change.Account, change.Before)
+			continue
+		}
+		a.users.End(change.Account)
+		for _, c := range a.srv.clients.all() {
+			if c.account.Load() != change.Account {
 				continue
 			}
-
-			s.srv.clients.remove(c)
-			if c == s {
-				s.closeAfterReply()
-			} else {
+			a.srv.clients.remove(c)
+			if ends = ends || c == by; c != by {
 				c.conn.Close()
 				c.work.stopWaiting()
 			}
 		}
 	}
+	return ends
 }
-
-var errNoACLFile = errors.New("This Redis instance is not configured to use an ACL file. You may want to specify " +
-	"users via the ACL SETUSER command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file " +
-	"set) in order to store users in the Redis configuration.")

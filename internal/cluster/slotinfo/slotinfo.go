@@ -17,6 +17,7 @@ type View struct {
 	Map  *topology.Map
 	Self string // the node's id
 	Kind replgroup.PortKind
+	IPv6 bool // the client has connected by IPv6
 	// Offsets has the replication offsets that the node knows, by node id.
 	Offsets map[string]uint64
 }
@@ -67,11 +68,11 @@ func (v *View) groups() (groups []group) {
 
 		// The replies name the primary first. It counts as online, because a failover would replace it.
 		record := v.Map.Records[g.Name]
-		g.epoch, g.nodes = record.Epoch, []node{{primary, true, true}}
+		g.epoch, g.nodes = record.Epoch, []node{{primary.ForClients(v.IPv6), true, true}}
 		for _, p := range record.Nodes {
 			if p.ID != primary.ID {
 				inSync := slices.ContainsFunc(record.InSync, func(m replgroup.Member) bool { return m.ID == p.ID })
-				g.nodes = append(g.nodes, node{p, false, inSync || p.Priority == 0})
+				g.nodes = append(g.nodes, node{p.ForClients(v.IPv6), false, inSync || p.Priority == 0})
 			}
 		}
 		groups = append(groups, g)

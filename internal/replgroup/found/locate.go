@@ -73,7 +73,7 @@ func (l *locator) resolve(ctx context.Context) (unknown []string) {
 	}
 	l.addrs = l.m.lookUpAll(ctx, hosts)
 	for _, f := range l.founders {
-		if len(l.addrs[f.Host]) == 0 && f.Port == l.cfg.Ports().Port {
+		if len(l.addrs[f.Host]) == 0 && (f.Port == l.cfg.Ports().Port || f.Port == l.cfg.AnnouncedPorts().Port) {
 			unknown = append(unknown, f.Host)
 		}
 	}
@@ -83,8 +83,18 @@ func (l *locator) resolve(ctx context.Context) (unknown []string) {
 // find returns the index of this node among the founders, or -1. The first kind of evidence that
 // fits exactly one founder decides.
 func (l *locator) find() (int, error) {
+	evidence := []func(config.Founder) bool{l.isAnnounced, l.isBound, l.isNamed}
+
+	// The announced host of a node with a mapped port may have another founder on the unmapped port.
+	if l.isMapped() {
+		if index := l.findMapped(); index >= 0 {
+			return index, l.checkMapped(index)
+		}
+		evidence = evidence[1:]
+	}
+
 	var ambiguous []string
-	for _, fits := range []func(config.Founder) bool{l.isAnnounced, l.isBound, l.isNamed} {
+	for _, fits := range evidence {
 		var addrs []string
 		index := -1
 		for i, f := range l.founders {

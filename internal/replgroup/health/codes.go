@@ -28,6 +28,7 @@ const (
 	ClockSkew       Code = "clock-skew"
 	SettingsDiffer  Code = "settings-differ"
 	UsersDiffer     Code = "users-differ"
+	UsersNotShared  Code = "users-not-shared"
 	CopiedDirectory Code = "copied-directory"
 	UpgradeNeeded   Code = "upgrade-needed"
 	Unclassified    Code = "unclassified" // from a node whose version has no codes

@@ -34,6 +34,8 @@ type Users struct {
 	restricted atomic.Bool
 	// AllChannels is the setting acl-pubsub-default: whether new users may use all channels.
 	AllChannels atomic.Bool
+
+	onEnd atomic.Pointer[func(*Account)]
 }
 
 // NewUsers returns a table with the default user, who may do everything without a password.

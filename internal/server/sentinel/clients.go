@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/internal/server/clientinfo"
 )
 
@@ -18,6 +19,17 @@ func (s *Sentinel) sessions() (all []*session) {
 	})
 	slices.SortFunc(all, func(a, b *session) int { return cmp.Compare(a.conn.ID(), b.conn.ID()) })
 	return all
+}
+
+// closeClientsOf closes the connections that have logged in with an account.
+func (s *Sentinel) closeClientsOf(account *acl.Account) {
+	for _, c := range s.sessions() {
+		c.conn.Post(func() {
+			if c.account == account {
+				c.conn.Close()
+			}
+		})
+	}
 }
 
 // matching returns the sessions that pass filters such as TYPE pubsub. If the filters are wrong, it

@@ -35,7 +35,7 @@ func (s *session) failover(args [][]byte) {
 		s.later(s.handOver)
 	default:
 		s.later(func(w *resp.Writer) {
-			reply, err := s.askPrimary(v.primary.ClusterAddr())
+			reply, err := s.askPrimary(v.primaryAt)
 			if err != nil {
 				w.Error("ERR The primary " + v.primary.Addr() + " does not answer: " + err.Error())
 				return

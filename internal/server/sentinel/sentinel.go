@@ -103,6 +103,7 @@ func New(o Options) (*Sentinel, error) {
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	o.Network.Handle(failoverService, s.serveFailover)
 	o.Network.Handle(handOverService, s.serveHandOver)
+	o.Server.Users().OnEnd(s.closeClientsOf)
 	changed := o.Group.Changed()
 	first := s.look()
 	s.jobs.Go(func() { s.watch(first, changed) })
@@ -150,7 +151,7 @@ func (s *Sentinel) look() view {
 	if old := &s.last; old.primary != nil && old.Record.Epoch == v.Record.Epoch {
 		v.settling = old.settling
 	} else if old.primary != nil && v.Record.HandedOver {
-		v.settling = s.awaitOldPrimary(old.primary.ClusterAddr(), v.Record.Epoch)
+		v.settling = s.awaitOldPrimary(old.primaryAt, v.Record.Epoch)
 	}
 	s.last = v
 

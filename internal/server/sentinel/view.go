@@ -14,6 +14,7 @@ import (
 type view struct {
 	replgroup.Status
 	primary   *replgroup.NodeStatus   // nil if the node knows none
+	primaryAt string                  // where other nodes reach the primary
 	replicas  []*replgroup.NodeStatus // all other nodes
 	sentinels []*replgroup.NodeStatus // the nodes with a sentinel-port, except this one
 	wait      time.Duration           // how much longer a question for the primary waits
@@ -22,10 +23,12 @@ type view struct {
 
 func viewOf(status replgroup.Status) view {
 	v := view{Status: status}
-	for i := range status.Nodes {
-		n := &status.Nodes[i]
+	v.Nodes = slices.Clone(status.Nodes)
+	for i := range v.Nodes {
+		n := &v.Nodes[i]
+		n.Peer = n.ForClients(false) // all clients get the same events
 		if n.Primary {
-			v.primary = n
+			v.primary, v.primaryAt = n, status.Nodes[i].ClusterAddr()
 		} else {
 			v.replicas = append(v.replicas, n)
 		}
