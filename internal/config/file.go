@@ -50,7 +50,7 @@ func parseFile(path, data string) ([]given, error) {
 		value, isTable := valueAt(root, name)
 		if isTable {
 			if len(name) != 1 || !slices.Contains(sections(), name[0]) {
-				return nil, fmt.Errorf("%s: unknown table [%s]%s", path, full, nearest(full, sections()))
+				return nil, fmt.Errorf("%s: unknown table [%s]%s", path, full, explainTable(full))
 			}
 			continue
 		}
@@ -121,6 +121,14 @@ func sections() (names []string) {
 		}
 	}
 	return names
+}
+
+// explainTable returns the hint about an unknown table.
+func explainTable(name string) string {
+	if name == "cluster" {
+		return ": its settings stand above the first table, with a prefix: cluster_nodes, cluster_group"
+	}
+	return nearest(name, sections())
 }
 
 // lookupFile returns the setting for a name in the file. Dashes and underscores are equivalent

@@ -113,6 +113,13 @@ var (
 
 // splitNode parses host, host:port, [IPv6], [IPv6]:port, or an IPv6 address without brackets.
 func splitNode(entry string, defaultPort int) (host string, port int, err error) {
+	switch {
+	case strings.Contains(entry, ";"):
+		return "", 0, errors.New("separate the nodes by commas, not by semicolons")
+	case strings.Trim(entry, "0123456789") == "":
+		return "", 0, errors.New("a port follows its host after a colon, not after a space: write HOST:PORT")
+	}
+
 	host, port = entry, defaultPort
 	if h, p, err := net.SplitHostPort(entry); err == nil {
 		n, err := strconv.ParseUint(p, 10, 16)
@@ -156,16 +163,18 @@ func (c *Config) validateGroup() error {
 	case c.ClusterFailoverTime < 100*time.Millisecond || c.ClusterFailoverTime > time.Minute:
 		return fmt.Errorf("cluster-failover-time: must be from 100ms to 1m (given: %s; a number without a unit "+
 			"means seconds)", c.ClusterFailoverTime)
-	case c.ClusterEnabled: // the founders may be of other groups
-	case len(c.ClusterNodes) > 0 && c.ClusterCopies > int64(len(c.ClusterNodes)):
-		return fmt.Errorf("cluster-copies: is %d, but cluster-nodes lists only %d: list more nodes, or lower "+
-			"cluster-copies", c.ClusterCopies, len(c.ClusterNodes))
 	}
 	if err := c.validatePorts(); err != nil {
 		return err
 	}
 	if _, err := c.parseFounders(); err != nil {
 		return err
+	}
+
+	// In a cluster the founders may be of other groups.
+	if !c.ClusterEnabled && len(c.ClusterNodes) > 0 && c.ClusterCopies > int64(len(c.ClusterNodes)) {
+		return fmt.Errorf("cluster-copies: is %d, but cluster-nodes lists only %d: list more nodes, or lower "+
+			"cluster-copies", c.ClusterCopies, len(c.ClusterNodes))
 	}
 	return c.validateEtcd()
 }
@@ -252,6 +261,7 @@ func actsInGroup(name string) bool {
 func (c *Config) settleGroup(all []given) {
 	if !c.InGroup() {
 		c.ClusterPort = 0
+		c.warnOfLoneGroupSettings(all)
 	}
 	if !c.InGroup() && !c.ClusterEnabled {
 		return
@@ -259,6 +269,32 @@ func (c *Config) settleGroup(all []given) {
 	c.Ignored, _ = judge(slices.DeleteFunc(slices.Clone(all), func(g given) bool {
 		return g.key != nil && actsInGroup(g.key.Name)
 	}))
+}
+
+// warnOfLoneGroupSettings warns of settings that suggest a replica group on a server that runs
+// alone.
+func (c *Config) warnOfLoneGroupSettings(all []given) {
+	var names []string
+	for _, g := range all {
+		if g.key != nil && g.text != g.key.Default && !slices.Contains(names, g.key.Name) && slices.Contains([]string{
+			"cluster-group", "cluster-copies", "cluster-failover-time", "cluster-etcd-port", "primary-port", "sentinel-port",
+		}, g.key.Name) {
+			names = append(names, g.key.Name)
+		}
+	}
+	if len(names) > 0 {
+		c.Warnings = append(c.Warnings, "this server runs alone, without failover: "+strings.Join(names, ", ")+
+			" would need cluster-nodes or cluster-etcd")
+	}
+}
+
+// checkReplicationTLS refuses the start of a server that could never connect to its primary or to
+// other nodes.
+func (c *Config) checkReplicationTLS() error {
+	if c.TLSReplication && c.TLSCACert == "" && (c.InGroup() || !c.ReplicaOf.IsZero()) {
+		return errors.New("tls-replication: needs tls-ca-cert-file, the CA that signs the certificates of the other servers")
+	}
+	return nil
 }
 
 // errKnownToGroup is the error of CONFIG SET for a setting that other nodes know of.

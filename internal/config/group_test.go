@@ -37,13 +37,36 @@ func TestClusterNodesFromEverySource(t *testing.T) {
 	}
 }
 
+func TestRepeatedClusterNodes(t *testing.T) {
+	for args, want := range map[string]string{"a|b|c": "a b c", "a,b|c": "a b c", "a,b|c,d": "c d", "a,b|": ""} {
+		var flags []string
+		for list := range strings.SplitSeq(args, "|") {
+			flags = append(flags, "--cluster-nodes="+list)
+		}
+		if got := strings.Join(load(t, flags, nil).ClusterNodes, " "); got != want {
+			t.Errorf("%s: %s", args, got)
+		}
+	}
+}
+
+func TestGroupSettingsWithoutNodes(t *testing.T) {
+	c := load(t, strings.Fields("--cluster-group g2 --cluster-enabled yes"), nil)
+	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "cluster-group would need cluster-nodes") {
+		t.Errorf("warnings %q", c.Warnings)
+	}
+	_, err := Load([]string{writeConfig(t, "k.toml", "[cluster]\nnodes = ['a', 'b']")}, nil, io.Discard)
+	if err == nil || !strings.Contains(err.Error(), "cluster_nodes") {
+		t.Errorf("a table: %v", err)
+	}
+}
+
 func TestPortsOfANode(t *testing.T) {
 	for args, want := range map[string]Ports{
 		"--port 7000":                  {},
 		"--cluster-nodes a,b":          {6379, 7379, 26379, 16379, 17379},
 		"--cluster-etcd http://e:2379": {6379, 7379, 26379, 16379, 0},
 
-		"--cluster-nodes a,b --port 0 --tls-port 7000 --tls-replication yes": {7000, 8000, 27000, 17000, 18000},
+		"--cluster-nodes a,b --tls-port 7000 --tls-replication --tls-ca-cert-file ca": {7000, 8000, 27000, 17000, 18000},
 
 		"--cluster-nodes a,b --primary-port 0 --sentinel-port 1 --cluster-port 2 --cluster-etcd-port 3": {6379, 0, 1, 2, 3},
 	} {
@@ -75,6 +98,10 @@ func TestWrongGroupSettings(t *testing.T) {
 		"a,b --metrics-port 7379":          "primary-port: 7379 is also the port of metrics-port",
 		"a,b --cluster-group a/b":          "cluster-group: want 1 to 64",
 		"a,b --cluster-failover-time 1000": "a number without a unit means seconds",
+
+		"a;b;c":         "not by semicolons",
+		"a 6379 b 6379": "write HOST:PORT",
+		"a,b --tls-port 7000 --tls-replication yes": "tls-replication: needs tls-ca-cert-file",
 
 		"a,b --cluster-etcd e:2379":                                 "want http://HOST:PORT",
 		"a,b --cluster-etcd http://u:secret@e:1":                    "a URL has a login",

@@ -69,7 +69,7 @@ func Load(args, environ []string, usage io.Writer) (*Config, error) {
 	if c.RedisFile {
 		c.anchor(all)
 	}
-	if err := c.Validate(); err != nil {
+	if err := cmp.Or(c.Validate(), c.checkReplicationTLS()); err != nil {
 		return nil, err
 	}
 	return c, nil
@@ -307,13 +307,15 @@ func belongs(flag, word string, n int) bool {
 }
 
 // joinGiven merges the flags that may be repeated: each --user adds a user, and each --save adds
-// rules. As in Redis, an empty --save removes the rules before it.
+// rules. As in Redis, an empty --save removes the rules before it. See also addToList.
 func joinGiven(all []given) []given {
 	var out []given
 	for _, g := range all {
 		first := slices.IndexFunc(out, func(o given) bool { return o.key == g.key })
 		switch {
 		case g.key == nil: // a parameter without a setting
+		case first >= 0 && g.key.Name == "cluster-nodes":
+			out[first].text = addToList(out[first].text, g.text)
 		case first < 0 || g.key.Kind != Users && g.key.Kind != SaveRules:
 			out = append(out, g)
 		case g.key.Kind == Users:
@@ -325,6 +327,16 @@ func joinGiven(all []given) []given {
 		}
 	}
 	return out
+}
+
+// addToList returns the value of cluster-nodes if it is given again. A single node is added.
+// A whole list replaces the earlier one, as a later flag does for other settings.
+func addToList(earlier, later string) string {
+	split := func(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }
+	if added := split(later); len(added) == 1 && !slices.Contains(split(earlier), added[0]) {
+		return earlier + "," + later
+	}
+	return later
 }
 
 // usage returns the description for --help, with the allowed words.

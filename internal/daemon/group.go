@@ -41,6 +41,8 @@ type groupNode struct {
 	place  found.Place
 	shards int // for a new data directory; 0 if no other node has told
 
+	emptied bool // this process has removed the log
+
 	eng      *engine.Engine
 	keys     int // at the start
 	identity *identity.File
@@ -85,7 +87,7 @@ func (g *groupNode) open(srv *server.Server) error {
 	g.network.Share(clusterServices...)
 	g.joiner = found.New(found.Options{
 		Name: g.cfg.ClusterGroup, Self: g.self(), Founders: founderAddrs(g.cfg), Identity: g.identity, Network: g.network,
-		Later: g.place.Founder < 0, MustBeEmpty: g.mustBeEmpty,
+		Later: g.place.Founder < 0, Listed: etcdFounders(g.cfg), MustBeEmpty: g.mustBeEmpty,
 		Log:    func() found.Log { return found.Describe(g.eng.Dir(), g.keys) },
 		Copies: int(g.cfg.ClusterCopies), FailoverTime: g.cfg.ClusterFailoverTime, Logger: g.logger,
 	})
@@ -128,7 +130,9 @@ func (g *groupNode) join(ctx context.Context, etcdOptions etcd.Options) error {
 		return err
 	}
 
-	node, stop := g.srv.Join(server.JoinOptions{Store: store, Identity: g.identity, Self: g.self(), Network: g.network})
+	node, stop := g.srv.Join(server.JoinOptions{
+		Store: store, Identity: g.identity, Replaced: g.identity.Replaced(), Self: g.self(), Network: g.network,
+	})
 	g.onStop(stop)
 	g.node.Store(node)
 	close(g.ports.attached)
@@ -138,13 +142,19 @@ func (g *groupNode) join(ctx context.Context, etcdOptions etcd.Options) error {
 	return nil
 }
 
-// etcdOptions returns the options of etcd. On a founder it opens the port of the built-in etcd.
-func (g *groupNode) etcdOptions() (o etcd.Options, err error) {
+// etcdClient returns the options of a node that only uses etcd.
+func (g *groupNode) etcdClient(network replgroup.Network) etcd.Options {
 	cfg := g.cfg
-	o = etcd.Options{Founders: founderAddrs(cfg), Network: g.network, Logger: g.logger, External: etcd.External{
+	return etcd.Options{Founders: founderAddrs(cfg), Network: network, Logger: g.logger, External: etcd.External{
 		URLs: cfg.ClusterEtcd, User: cfg.ClusterEtcdUser, Password: cfg.ClusterEtcdPassword,
 		CAFile: cfg.ClusterEtcdCACert, CertFile: cfg.ClusterEtcdCert, KeyFile: cfg.ClusterEtcdKey,
 	}}
+}
+
+// etcdOptions returns the options of etcd. On a founder it opens the port of the built-in etcd.
+func (g *groupNode) etcdOptions() (o etcd.Options, err error) {
+	cfg := g.cfg
+	o = g.etcdClient(g.network)
 	if g.place.Founder < 0 || len(cfg.ClusterEtcd) > 0 {
 		return o, nil
 	}
@@ -152,6 +162,7 @@ func (g *groupNode) etcdOptions() (o etcd.Options, err error) {
 	self, port := cfg.Founders()[g.place.Founder], cfg.Ports().Etcd
 	announced := cmp.Or(int(cfg.ClusterAnnounceEtcdPort), port)
 	o.Self, o.PeerAddr = self.ClusterAddr(), net.JoinHostPort(self.Host, strconv.Itoa(announced))
+	o.Addr = net.JoinHostPort(g.place.Host, strconv.Itoa(self.Port))
 	o.Dir = filepath.Join(cfg.Dir, etcd.DirName)
 	o.Listeners, err = listen.TCP(cfg.Bind, port, "--cluster-etcd-port", g.logger)
 	g.onStop(func() { // for a node that stops before etcd has started
@@ -170,7 +181,7 @@ func (g *groupNode) self() replgroup.Peer {
 		SentinelPort: p.Sentinel, Priority: g.cfg.ReplicaPriority, Version: thisBuild().version,
 		Format: log.Format, ClusterEnabled: g.cfg.ClusterEnabled,
 	}
-	if g.cfg.ClusterEnabled && g.cfg.TLSPort != 0 {
+	if g.cfg.TLSPort != 0 {
 		self.PlainPort, self.TLSPort = int(g.cfg.Port), int(g.cfg.TLSPort)
 	}
 	self.Announce(g.cfg)

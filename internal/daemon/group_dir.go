@@ -9,12 +9,14 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"time"
 
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/etcd"
 	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/replgroup/identity"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -30,11 +32,9 @@ func (g *groupNode) adjust(o engine.Options) engine.Options {
 	return o
 }
 
-// claim opens the node's identity in the data directory that the engine has just opened. A server
-// outside a group only records there that it has used the directory of a node.
+// claim opens the node's identity in the data directory that the engine has just opened.
 func (g *groupNode) claim(cfg *config.Config, eng *engine.Engine, r *engine.Report, logger *slog.Logger) (err error) {
 	if g == nil {
-		markAlone(cfg, logger)
 		return nil
 	}
 	g.eng, g.keys = eng, r.Keys
@@ -58,17 +58,21 @@ func (g *groupNode) claim(cfg *config.Config, eng *engine.Engine, r *engine.Repo
 	return nil
 }
 
-// markAlone warns if the directory is that of a node. An error does not stop the server: the node
-// also notices a changed log by its end.
-func markAlone(cfg *config.Config, logger *slog.Logger) {
-	isNode, err := identity.MarkAlone(cfg.Dir)
-	if isNode {
-		logger.Warn("this data directory belongs to a replica group, but cluster-nodes and cluster-etcd are not set: " +
-			"the server runs alone, without failover. If it rejoins the group, its writes since now are removed")
+// checkDirectory runs before the data directory is opened. Outside a group it refuses the directory
+// of a node, whose writes the group would remove later. On a node it tells etcd if the directory is
+// a copy.
+func (g *groupNode) checkDirectory(cfg *config.Config) error {
+	stored, err := identity.Peek(cfg.Dir)
+	etcdDir := filepath.Join(cfg.Dir, etcd.DirName)
+	switch {
+	case g == nil && (stored.Term != replgroup.Term{} || errors.Is(err, identity.ErrDamaged)):
+		return fmt.Errorf("data directory %s belongs to a replica group, but cluster-nodes and cluster-etcd are not "+
+			"set. Add the group's settings. To leave the group for good and keep the data, delete %s and %s",
+			cfg.Dir, filepath.Join(cfg.Dir, identity.FileName), etcdDir)
+	case g != nil && err == nil && (stored.ID == "" || stored.Copied):
+		return etcd.MarkCopy(etcdDir)
 	}
-	if err != nil {
-		logger.Warn("can't record that the server runs alone", "error", err)
-	}
+	return nil // opening the directory reports what is wrong with it
 }
 
 // beforeFsyncPolicy implements server.Options.BeforeFsyncPolicy.
@@ -121,19 +125,26 @@ func closeStore(eng *engine.Engine, g *groupNode) error {
 	return g.identity.Close(eng.LogTails())
 }
 
-// discardEmptyLog removes a log without frames, so that the next start creates one with the group's
-// number of shards. REQUIRES: the engine is closed.
-func (g *groupNode) discardEmptyLog() error {
+// discardLog removes the log and what describes it, so that the next start creates an empty one.
+// The manifest goes first: a crash then leaves a directory that counts as damaged.
+//
+// REQUIRES: the engine is closed.
+func (g *groupNode) discardLog() error {
 	lock, err := vfs.OS().Lock(filepath.Join(g.cfg.Dir, "LOCK"))
 	if err != nil {
 		return err
 	}
-	names := []string{"MANIFEST", "snapshots", "CUT"}
-	for i := range g.eng.Shards() {
-		names = append(names, fmt.Sprintf("shard-%02d", i))
+	names := []string{"MANIFEST", "snapshots", "CUT", "FLUSHES", "FORGOTTEN", "STREAMS"}
+	entries, err := os.ReadDir(g.cfg.Dir)
+	for _, e := range entries {
+		if shardFolder.MatchString(e.Name()) {
+			names = append(names, e.Name())
+		}
 	}
 	for _, name := range names {
 		err = errors.Join(err, os.RemoveAll(filepath.Join(g.cfg.Dir, name)))
 	}
 	return errors.Join(err, lock.Close())
 }
+
+var shardFolder = regexp.MustCompile(`^shard-\d+$`)

@@ -22,18 +22,23 @@ func locateNode(cfg *config.Config, logger *slog.Logger, signals <-chan os.Signa
 	if !cfg.InGroup() {
 		return nil, nil
 	}
+	g := &groupNode{cfg: cfg, logger: logger, refused: make(chan error, 1)}
+	return g, g.unlessStopped(signals, g.locate)
+}
+
+// unlessStopped runs a step of the start. A signal ends it with engine.ErrLoadStopped.
+func (g *groupNode) unlessStopped(signals <-chan os.Signal, step func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	g := &groupNode{cfg: cfg, logger: logger, refused: make(chan error, 1)}
 	done := make(chan error, 1)
-	go func() { done <- g.locate(ctx) }()
+	go func() { done <- step(ctx) }()
 
 	select {
 	case err := <-done:
-		return g, err
+		return err
 	case sig := <-signals:
-		logger.Info("stopping", "signal", sig.String())
-		return nil, engine.ErrLoadStopped
+		g.logger.Info("stopping", "signal", sig.String())
+		return engine.ErrLoadStopped
 	}
 }
 
@@ -52,7 +57,9 @@ func (g *groupNode) locate(ctx context.Context) (err error) {
 
 // again returns a node at the same place that has not started, and wants this number of shards.
 func (g *groupNode) again(shards int) *groupNode {
-	return &groupNode{cfg: g.cfg, logger: g.logger, place: g.place, shards: shards, refused: make(chan error, 1)}
+	return &groupNode{
+		cfg: g.cfg, logger: g.logger, place: g.place, shards: shards, emptied: true, refused: make(chan error, 1),
+	}
 }
 
 // dialer connects to other nodes before the server exists.
@@ -63,6 +70,17 @@ func founderAddrs(cfg *config.Config) []string {
 	var addrs []string
 	for _, f := range cfg.Founders() {
 		addrs = append(addrs, f.ClusterAddr())
+	}
+	return addrs
+}
+
+// etcdFounders returns the ordinary addresses of the nodes that run the built-in etcd.
+func etcdFounders(cfg *config.Config) (addrs []string) {
+	if len(cfg.ClusterEtcd) > 0 {
+		return nil
+	}
+	for _, f := range cfg.Founders() {
+		addrs = append(addrs, f.Addr())
 	}
 	return addrs
 }

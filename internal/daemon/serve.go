@@ -168,15 +168,20 @@ func serveConfig(
 	for err == nil {
 		started, err = serveStore(cfg, g, logger, level, signals, ready)
 
-		// A new node may learn only from its group how many shards it needs.
-		shards, wrong := errors.AsType[found.ShardsError](err)
-		if !wrong {
+		// A node starts again with an empty log if its own is damaged. A new node also does, because
+		// it may learn only from its group how many shards it needs.
+		var shards int
+		if wanted, wrong := errors.AsType[found.ShardsError](err); wrong {
+			shards = int(wanted)
+			logger.Info("the empty data directory is created again with the replica group's number of shards",
+				"shards", shards)
+			err = g.discardLog()
+		} else if g != nil && g.eng == nil && !g.emptied && isDamage(err) {
+			shards, err = g.replaceDamagedLog(err, signals)
+		} else {
 			break
 		}
-		logger.Info("the empty data directory is created again with the replica group's number of shards",
-			"shards", int(shards))
-		err = g.discardEmptyLog()
-		g = g.again(int(shards))
+		g = g.again(shards)
 	}
 	if errors.Is(err, engine.ErrLoadStopped) {
 		logger.Info("stopped while loading")
@@ -190,6 +195,9 @@ func serveConfig(
 func serveStore(
 	cfg *config.Config, g *groupNode, logger *slog.Logger, level *slog.LevelVar, signals <-chan os.Signal, ready func(),
 ) (started bool, err error) {
+	if err := g.checkDirectory(cfg); err != nil {
+		return false, err
+	}
 	eng, report, err := loadStore(cfg, g.adjust(engineOptions(cfg, logger)), signals)
 	if err != nil {
 		return false, explain(cfg, err)
@@ -362,6 +370,9 @@ func explain(cfg *config.Config, err error) error {
 		return fmt.Errorf("data directory %s is in use by another kevy: stop that one, or choose another "+
 			"directory with --dir: %w", cfg.Dir, err)
 	case errors.Is(err, log.ErrVersion) || errors.Is(err, snapshot.ErrVersion):
+		if cfg.InGroup() { // damage to a version number looks the same
+			err = fmt.Errorf("%w; if there is no such version, start this node with an empty directory", err)
+		}
 		return fmt.Errorf("data directory %s was written by another version of kevy: start that version: %w",
 			cfg.Dir, err)
 	case errors.Is(err, log.ErrCorrupt) || errors.Is(err, snapshot.ErrCorrupt):

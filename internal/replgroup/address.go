@@ -1,6 +1,10 @@
 package replgroup
 
-import "slices"
+import (
+	"net"
+	"slices"
+	"strconv"
+)
 
 // proposeAddress keeps this node's entry in the record up to date. It also removes the entry of a
 // node that had the same address, once that node is not in sync.
@@ -47,4 +51,19 @@ func (n *Node) twin() *Peer {
 		return &p.report.Peer
 	}
 	return nil
+}
+
+// Route says how a node reaches the ordinary port of another one, which the record has at addr.
+// secure is the node's tls-replication. While a group gets TLS, the nodes differ in that setting,
+// and use TLS if either of them has it. r may be nil.
+func (r *Record) Route(addr string, secure bool) (to string, withTLS bool) {
+	if r == nil {
+		return addr, secure
+	}
+	for _, p := range r.Nodes {
+		if p.Addr() == addr && p.TLSPort != 0 && (secure || p.TLSPort == p.Port) {
+			return net.JoinHostPort(p.Host, strconv.Itoa(p.TLSPort)), true
+		}
+	}
+	return addr, secure
 }

@@ -156,36 +156,3 @@ func trueFirst(a, b bool) int {
 	}
 	return 1
 }
-
-// proposeClaimAfterPowerLoss claims if all members are back with new incarnations, and this node
-// has the best of their logs.
-func (n *Node) proposeClaimAfterPowerLoss() *proposal {
-	// Every member must answer, work, and have another incarnation than the record names. A silent or
-	// unchanged member may still have all committed frames.
-	var logs []*report
-	for _, m := range n.record.InSync {
-		// A report from before the present record could show the incarnation before the member's.
-		r := n.reportOf(m.ID)
-		if r == nil || r.Member == m || r.Fault != "" || r.Term != n.record.Term() || r.Serial != n.record.Serial {
-			return nil
-		}
-		logs = append(logs, r)
-	}
-	if len(logs) == 0 {
-		return nil
-	}
-
-	// All nodes order the logs in the same way, so only one claims.
-	best := slices.MinFunc(logs, compareLogs)
-	if best.Member.ID != n.opts.Self.ID {
-		return nil
-	}
-
-	// The other nodes become members again when they have caught up with this log.
-	next := n.record.nextEpoch(best)
-	next.InSync = []Member{best.Member}
-	return &proposal{
-		next: next, what: "claimed the next epoch",
-		why: "every member may have lost frames, and this node has the most complete log",
-	}
-}

@@ -2,6 +2,7 @@ package replgroup
 
 import (
 	"context"
+	"slices"
 
 	"github.com/kevydb/kevy/internal/replgroup/health"
 )
@@ -11,6 +12,8 @@ import (
 type Founders interface {
 	// Problems returns what is wrong with this node's etcd member. It does not wait.
 	Problems() []health.Problem
+	// Silent returns the cluster addresses of etcd's members that do not answer. It does not wait.
+	Silent() []string
 	// Forget removes the founder with the given cluster address from etcd. It returns nil if etcd
 	// has no such member.
 	Forget(ctx context.Context, clusterAddr string) error
@@ -24,3 +27,17 @@ type Founders interface {
 // RebuildRevision is the revision of a Plan that rebuilds etcd. Without a quorum the record's own
 // revision is unknown.
 const RebuildRevision = -1
+
+// missingFounders names the members of etcd that are down although the record has no node at their
+// address, so that no other problem shows them. In a cluster, founders may be of other groups.
+func (n *Node) missingFounders(s *Status, silent []string) {
+	if s.Record == nil || n.opts.Self.ClusterEnabled {
+		return
+	}
+	for _, addr := range silent {
+		if !slices.ContainsFunc(s.Record.Nodes, func(p Peer) bool { return p.ClusterAddr() == addr }) {
+			s.problem(health.EtcdMember, "No founder answers at the cluster port %s, so etcd lacks a member. If that node "+
+				"runs on another port now, give it its old one, or change cluster-nodes on all nodes.", addr)
+		}
+	}
+}

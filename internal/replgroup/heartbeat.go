@@ -44,6 +44,7 @@ type report struct {
 
 	// Its log.
 	Remembered Term   `json:"remembered"`
+	Replaced   uint64 `json:"replaced,omitzero"` // Options.Replaced
 	Frames     uint64 `json:"frames"`
 	Whole      bool   `json:"whole"`
 	Unlinked   string `json:"unlinked"` // Progress.Why
@@ -132,7 +133,7 @@ func (n *Node) report() *report {
 		Lost: n.lost(), Leaving: n.leaving, NoStore: n.lacksStore(),
 		Obstacle: n.obstacle(&progress), Unwell: progress.unwell(), GaveWay: n.gaveWay.recent,
 		LinkFailures: progress.LinkFailures, ClockMS: progress.ClockMS, Room: progress.Room,
-		Remembered: n.opts.Identity.Term(), Frames: progress.Frames, Whole: progress.Whole,
+		Remembered: n.opts.Identity.Term(), Replaced: n.opts.Replaced, Frames: progress.Frames, Whole: progress.Whole,
 		Unlinked: progress.Why, Fault: errorText(n.fault),
 		Copies: n.opts.Copies, FailoverTime: n.opts.FailoverTime, Shards: n.opts.Shards, Seed: n.opts.Seed,
 	}

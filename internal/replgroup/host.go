@@ -117,6 +117,13 @@ type Replica struct {
 	Behind    time.Duration // the age of the oldest round that it has not acknowledged, or 0
 }
 
+// refusal is an error of Network.Dial from a node that runs, and does not admit this one.
+type refusal interface {
+	error
+	// Lasting reports whether a setting is the cause, such as the password or the group's name.
+	Lasting() bool
+}
+
 // Network connects the nodes of a group. Both ends of each connection have the permissions of an
 // administrator. All methods are safe for concurrent use.
 type Network interface {

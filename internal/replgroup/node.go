@@ -33,6 +33,10 @@ type Options struct {
 	Founders      int
 	ExternalStore bool
 
+	// Replaced is the last incarnation that began because the log was replaced, for example by an
+	// old copy. It is 0 if there is none.
+	Replaced uint64
+
 	// Groups returns how many groups share etcd. It may be nil.
 	Groups func() int
 

@@ -42,6 +42,7 @@ func (n *Node) Status() Status {
 	// A founder adds the problems of its member of the built-in etcd.
 	if founders, ok := n.opts.Store.(Founders); ok {
 		s.Add(founders.Problems()...)
+		n.missingFounders(&s, founders.Silent())
 	}
 	return s
 }
@@ -110,7 +111,7 @@ func (n *Node) nodeStatus(node Peer) NodeStatus {
 func (n *Node) quorumProblem(s *Status) {
 	var silent []string
 	for i := range s.Nodes {
-		if node := &s.Nodes[i]; !node.Reachable && !n.calls(n.peers[node.ID]) {
+		if node := &s.Nodes[i]; !node.Reachable && !n.calls(n.peers[node.ID]) && n.refusalOf(node.ID) == nil {
 			silent = append(silent, node.Addr())
 		}
 	}
@@ -201,8 +202,13 @@ func (n *Node) failoverProblems(s *Status) {
 		s.Add(n.needsRecovery(health.RecordUnusable, "No failover is possible: the record in etcd is older than one that "+
 			"%s has read; run kevy cluster recover.", later.Peer.Addr()))
 	case !slices.ContainsFunc(r.InSync, func(m Member) bool { return n.able(m) != nil }):
+		advice := "run kevy cluster recover"
+		runs := func(m Member) bool { return n.reportOf(m.ID) != nil }
+		if down := slices.DeleteFunc(slices.Clone(r.InSync), runs); len(down) > 0 {
+			advice = "start " + r.names(down) + ", or " + advice
+		}
 		s.Add(n.needsRecovery(health.NoSuccessor, "There is no primary, and no node that is known to have every write "+
-			"can take over; start %s, or run kevy cluster recover.", r.names(r.InSync)))
+			"can take over; %s.", advice))
 	case have < need:
 		s.problem(health.PrimaryUnreachable, "This node hears no primary. A failover needs %d nodes (cluster-copies) that "+
 			"have lost the primary, and this node knows of %d; check the network, or start another node.", need, have)
@@ -242,6 +248,10 @@ func (n *Node) nodeProblems(s *Status) {
 // silenceProblem describes a node that does not answer. It advises forget only if that would work.
 func (n *Node) silenceProblem(node *NodeStatus) health.Problem {
 	addr, silent, name := node.Addr(), node.Silent.Round(time.Second), n.shortestName(node.Peer)
+	if why := n.refusalOf(node.ID); why != nil {
+		return health.Problemf(health.NodeRefuses, "%s runs, but refuses this node: %v. Restart the one whose settings "+
+			"differ from the group's.", addr, why)
+	}
 	if n.calls(n.peers[node.ID]) {
 		return health.Problemf(health.NodeDown, "%s runs, but has not answered at its cluster port %d for %v; "+
 			"check the network.", addr, node.ClusterPort, silent)
@@ -251,6 +261,16 @@ func (n *Node) silenceProblem(node *NodeStatus) health.Problem {
 	}
 	return health.Problemf(health.NodeDown, "%s has not answered for %v; start it, or run kevy cluster forget %s.",
 		addr, silent, name).Mend(health.Tool(n.opts.Self.Addr(), "forget", name))
+}
+
+// refusalOf returns why a node that runs has refused the last heartbeat, or nil.
+func (n *Node) refusalOf(id string) error {
+	if p := n.peers[id]; p != nil {
+		if why, ok := errors.AsType[refusal](p.err); ok && why.Lasting() {
+			return why
+		}
+	}
+	return nil
 }
 
 // mostSkew is how far the clocks of two nodes may differ before that is a problem.

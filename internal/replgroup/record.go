@@ -152,7 +152,7 @@ type Peer struct {
 
 	ClusterEnabled bool `json:"cluster_enabled,omitzero"` // the node's setting cluster-enabled
 
-	// Both ports for clients, in cluster mode. Redirects name the one of the client's kind.
+	// Both ports for clients, if the node has a TLS port. Redirects name the one of the client's kind.
 	PlainPort int `json:"plain_port,omitzero"`
 	TLSPort   int `json:"tls_port,omitzero"`
 

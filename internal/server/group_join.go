@@ -19,6 +19,7 @@ import (
 type JoinOptions struct {
 	Store    replgroup.PrefixStore // etcd, which has the group's record by now
 	Identity replgroup.Identity
+	Replaced uint64 // see replgroup.Options
 	Self     replgroup.Peer
 	Network  replgroup.Network
 }
@@ -56,7 +57,7 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 		Name: cfg.ClusterGroup, Self: o.Self, Identity: o.Identity, Store: o.Store, Network: o.Network,
 		Host: srv.hostOfNode(o.Network), Copies: int(cfg.ClusterCopies), FailoverTime: cfg.ClusterFailoverTime,
 		Shards: srv.eng.Shards(), Seed: srv.eng.Seed(), Groups: srv.countGroups, Logger: srv.log,
-		Founders: len(cfg.Founders()), ExternalStore: len(cfg.ClusterEtcd) > 0,
+		Founders: len(cfg.Founders()), ExternalStore: len(cfg.ClusterEtcd) > 0, Replaced: o.Replaced,
 	})
 	j := joined{node: node, catchUp: catchup.New(o.Network, node, srv.eng.Dir)}
 

@@ -15,13 +15,17 @@ import (
 
 // dialPrimary connects to the primary.
 func (srv *Server) dialPrimary(ctx context.Context, addr string) (net.Conn, error) {
-	return dialPrimary(ctx, srv.config(), addr)
+	secure := srv.config().TLSReplication
+	if n := srv.node(); n != nil {
+		addr, secure = n.Record().Route(addr, secure)
+	}
+	return dialPrimary(ctx, srv.config(), addr, secure)
 }
 
 // dialPrimary connects to the primary at addr, from bind-source-addr if that is set, and with TLS
-// if tls-replication is on.
-func dialPrimary(ctx context.Context, cfg *config.Config, addr string) (net.Conn, error) {
-	if !cfg.TLSReplication {
+// if secure is set.
+func dialPrimary(ctx context.Context, cfg *config.Config, addr string, secure bool) (net.Conn, error) {
+	if !secure {
 		return peer.DialFrom(ctx, cfg.BindSourceAddr, addr)
 	}
 	files := listen.TLSFiles(cfg)
@@ -42,7 +46,7 @@ func SourceShards(ctx context.Context, cfg *config.Config) (int, error) {
 
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
-	nc, err := dialPrimary(ctx, cfg, net.JoinHostPort(of.Host, of.Port))
+	nc, err := dialPrimary(ctx, cfg, net.JoinHostPort(of.Host, of.Port), cfg.TLSReplication)
 	if err != nil {
 		return 0, err
 	}

@@ -56,12 +56,18 @@
 // learner with a new id. The learner becomes a voter when it has caught up. Admission needs a
 // quorum of the others, so the founder's old files are no longer needed afterwards.
 //
-// Without a quorum only an administrator can decide that the missing founders are gone. See
-// Store.Rebuild.
+// A founder with a new address joins in the same way, as soon as it hears that the others have a
+// leader (adrift.go). So does a founder whose data directory is a copy: see MarkCopy.
+//
+// Without a quorum only an administrator can decide that the missing founders are gone, or that
+// most founders have moved. See Store.Rebuild.
 //
 // # Failures of a member
 //
 // etcd ends its process when it cannot write or finds damage. Here such a failure ends only the
 // member, and the node uses the other founders until it has joined again. A leader whose disk is
 // stuck sends no more heartbeats from its next write on, so the others elect a new leader.
+//
+// Damage in etcd's database would end the process in spite of that, or go unnoticed. So a member
+// checks the file before etcd opens it (damage.go).
 package etcd

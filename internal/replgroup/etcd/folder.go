@@ -90,3 +90,27 @@ func syncDir(path string) error {
 	defer dir.Close()
 	return fileutil.Fsync(dir)
 }
+
+// copyFile marks the directory of a member as a copy.
+const copyFile = "COPY"
+
+// MarkCopy records that the etcd files in dir, if there are any, may be older than those that the
+// founder has last run with. Such a member has forgotten its votes and entries, and two of them
+// could overrule a founder with newer ones. So the founder joins etcd anew, and uses the files only
+// if no founder has anything but a copy.
+func MarkCopy(dir string) error {
+	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	member, err := folder(dir).find()
+	if member == "" {
+		return err
+	}
+	return errors.Join(os.WriteFile(filepath.Join(member, copyFile), nil, 0o600), syncDir(member))
+}
+
+// isCopy reports whether MarkCopy has marked the directory of a member, which may be "".
+func isCopy(member string) bool {
+	_, err := os.Stat(filepath.Join(member, copyFile))
+	return member != "" && err == nil
+}

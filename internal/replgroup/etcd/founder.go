@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -22,6 +23,9 @@ type founder struct {
 	stop    context.CancelFunc
 	done    chan struct{} // closed when run has returned
 	rebuild chan struct{} // asks run for a new etcd of this member alone
+
+	remedy atomic.Pointer[remedy]   // nil unless etcd has long had no leader
+	silent atomic.Pointer[[]string] // see Store.Silent
 
 	mu      sync.Mutex
 	member  *member // nil while none runs
@@ -83,7 +87,10 @@ func (f *founder) usable(what op) (*member, error) {
 	if f.serving || f.member != nil && what == opAdmit {
 		return f.member, nil
 	}
-	if f.problem == "" {
+
+	// A founder that can't join makes the answer a part of its own problem, so two of them would
+	// quote each other without end.
+	if f.problem == "" || what == opAdmit {
 		return nil, unsentError{errStopped}
 	}
 	return nil, unsentError{errors.New(f.problem)}
@@ -134,12 +141,16 @@ func (f *founder) watch(ctx context.Context, req request, notify func([]entry)) 
 
 func (f *founder) state() (state, error) {
 	dir, err := f.folder.find()
-	st := state{Founders: f.founders.addrs, HasData: dir != ""}
-	if m := f.running(); m != nil {
-		members := m.known()
-		votes := func(i memberInfo) bool { return i.ID == uint64(m.srv.MemberID()) && !i.Learner }
-		if slices.ContainsFunc(members, votes) {
-			st.Applied, st.Voters = m.srv.AppliedIndex(), countVoters(members)
+	st := state{Founders: f.founders.addrs, HasData: dir != "", Copy: isCopy(dir)}
+	m := f.running()
+	if m == nil {
+		return st, err
+	}
+	st.Cluster, st.Members, st.Led = uint64(m.srv.Cluster().ID()), m.known(), m.srv.Lead() != 0
+	for _, own := range st.Members {
+		if own.ID == uint64(m.srv.MemberID()) && !own.Learner {
+			st.Applied, st.Voters = m.srv.AppliedIndex(), countVoters(st.Members)
+			st.Moved = own.Addr != f.self.Addr || own.PeerURL != f.self.PeerURL
 		}
 	}
 	return st, err

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -31,6 +33,10 @@ type keeper struct {
 	joinID  uint64  // the id to join with, until a member has run with it
 	failed  *member // the last member, if it has failed
 	forcing bool    // a rebuild was asked for
+
+	outcast bool      // the others have gone on without the last member
+	via     string    // the founder that has said so, which cluster-nodes may lack
+	refused time.Time // since when the founder can't join; zero while a member runs
 
 	lasting string    // the problem that was reported last
 	since   time.Time // when it was first reported
@@ -72,6 +78,9 @@ func (f *founder) run(ctx context.Context) {
 
 // report publishes the member and its problem, and logs a problem that lasts.
 func (k *keeper) report(m *member, serving bool, problem string) {
+	if r := k.remedy.Load(); r != nil && problem != "" && (m == nil || m.srv.Lead() == 0) {
+		problem += ": " + r.text
+	}
 	k.set(m, serving, problem)
 	switch {
 	case problem != k.lasting:
@@ -97,36 +106,61 @@ func (k *keeper) prepare(ctx context.Context) (launch, error) {
 	self := k.self
 	self.ID = k.joinID
 
-	forcing := k.forcing
-	k.forcing = false
+	forcing, outcast := k.forcing, k.outcast
+	k.forcing, k.outcast = false, false
 	switch {
 	case forcing && (dir == "" || k.failed != nil):
 		k.log.Warn("founding an empty etcd, as recover has asked")
 		dir, err = k.folder.renew()
 		return launch{dir: dir, members: []memberInfo{self}, force: true}, err
-	case dir != "" && k.failed == nil:
+	case forcing, dir != "" && k.failed == nil && !outcast && !isCopy(dir):
 		return launch{dir: dir, force: forcing}, nil
 	}
+	return k.prepareAnew(ctx, self, dir)
+}
 
-	// The files are missing or may be damaged. If the others have a quorum, they are not needed.
-	states, errs := k.founders.states(ctx, k.founders.addrs)
-	if !slices.ContainsFunc(states, func(s state) bool { return s.HasData }) {
+// prepareAnew is prepare for a founder whose files in dir are missing, or may be damaged or old. If
+// the others have a quorum, the files are not needed.
+func (k *keeper) prepareAnew(ctx context.Context, self memberInfo, dir string) (launch, error) {
+	addrs := k.founders.addrs
+	if k.via != "" && !slices.Contains(addrs, k.via) {
+		addrs = append(slices.Clone(addrs), k.via)
+	}
+	have, states, errs := k.founders.withData(ctx, addrs)
+	if len(have) == 0 && dir == "" {
 		if err := k.mayFound(states, errs); err != nil {
 			return launch{}, err
 		}
 		k.log.Info("founding etcd", "founders", strings.Join(k.founders.addrs, ","))
 		return k.afresh([]memberInfo{self})
 	}
-	members, err := k.join(ctx, self, states)
-	switch {
-	case err == nil:
+	members, err := k.join(ctx, self, have)
+	if err == nil {
 		return k.afresh(members)
-	case dir == "":
-		return launch{}, err
-	case isClosed(k.failed.stopped):
-		return launch{dir: dir}, nil // the failure may have passed, as that of a full disk can
 	}
-	return launch{}, fmt.Errorf("the etcd member has failed (%w), and %w", context.Cause(k.failed.ctx), err)
+
+	// Without a quorum the founder falls back on its files, unless they could do harm.
+	original := func(s state) bool { return s.HasData && !s.Copy }
+	switch {
+	case dir == "": // there is nothing to fall back on
+	case k.failed != nil:
+		cause := context.Cause(k.failed.ctx)
+		if isClosed(k.failed.stopped) && !errors.Is(cause, errDamaged) {
+			return launch{dir: dir}, nil // the failure may have passed, as that of a full disk can
+		}
+		err = fmt.Errorf("the etcd member has failed (%w), and %w", cause, err)
+	case isCopy(dir) && (errors.Join(errs...) != nil || slices.ContainsFunc(states, original)):
+		err = fmt.Errorf("the files of etcd are a copy and may be old, and %w", err)
+	default:
+		return launch{dir: dir}, nil
+	}
+
+	if k.refused.IsZero() {
+		k.refused = time.Now()
+	} else if time.Since(k.refused) > quorumTimeout {
+		k.remedy.Store(findRemedy(k.founders.addrs, states, errs))
+	}
+	return launch{}, err
 }
 
 // afresh deletes the files of former members, and returns the launch of a new one.
@@ -154,13 +188,13 @@ func (k *keeper) mayFound(states []state, errs []error) error {
 
 // join asks the other founders with data, one after the other, to admit this one. It returns the
 // members of etcd.
-func (k *keeper) join(ctx context.Context, self memberInfo, states []state) ([]memberInfo, error) {
+func (k *keeper) join(ctx context.Context, self memberInfo, withData []string) ([]memberInfo, error) {
 	if err := k.folder.checkSpace(); err != nil {
 		return nil, fmt.Errorf("this founder cannot join etcd (%w)", err)
 	}
 	why := "no other founder with etcd's data answers"
-	for i, addr := range k.founders.addrs {
-		if addr == self.Addr || !states[i].HasData {
+	for _, addr := range withData {
+		if addr == self.Addr {
 			continue
 		}
 		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -183,6 +217,8 @@ func (k *keeper) runMember(ctx context.Context, how launch) error {
 	if err != nil {
 		return err
 	}
+	k.refused = time.Time{}
+	k.remedy.Store(nil)
 	m := startMember(cfg, k.log)
 	select {
 	case <-m.started:
@@ -215,8 +251,13 @@ func (k *keeper) bury(m *member, cause error) error {
 	}
 
 	k.failed = nil
+	via, outcast := errors.AsType[outcastError](cause)
 	switch {
 	case errors.Is(cause, errStopped):
+		return nil
+	case outcast:
+		k.log.Warn("the other founders do not know this one at its address, so it joins etcd again", "via", string(via))
+		k.outcast, k.via = true, string(via)
 		return nil
 	case errors.Is(cause, errRemoved):
 		// With the old files, founders that a rebuild has removed could elect a leader of their own.
@@ -237,6 +278,8 @@ func (k *keeper) bury(m *member, cause error) error {
 // tend looks after a running member until it ends, a rebuild is asked for, or ctx ends.
 func (k *keeper) tend(ctx context.Context, m *member, how launch) {
 	go k.keepEnrolling(m)
+	go k.watchOthers(m)
+	go k.watchVoters(m)
 	began, serving := time.Now(), how.members == nil || how.force
 	var leader uint64
 	for {
@@ -248,6 +291,7 @@ func (k *keeper) tend(ctx context.Context, m *member, how launch) {
 		now := m.srv.Lead()
 		if i := slices.IndexFunc(members, func(i memberInfo) bool { return i.ID == now }); i >= 0 && now != leader {
 			leader = now
+			_ = os.Remove(filepath.Join(how.dir, copyFile)) // a mark that stays only causes another joining
 			k.log.Info("etcd has a new leader", "leader", members[i].Addr)
 		}
 		k.report(m, serving, k.diagnose(members, now != 0, serving))
@@ -283,8 +327,7 @@ func (f *founder) keepEnrolling(m *member) {
 // diagnose returns the worst problem of a running member, or "".
 func (f *founder) diagnose(members []memberInfo, hasLeader, serving bool) string {
 	if !hasLeader {
-		return "etcd has no leader: most founders must run and reach each other's cluster-etcd-port; " +
-			"if they or their disks are gone for good, run kevy cluster recover"
+		return errNoLeader.Error()
 	}
 	if !serving {
 		return "the founders are joining etcd"

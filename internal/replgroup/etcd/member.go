@@ -125,7 +125,14 @@ func (m *member) run(cfg config.ServerConfig) {
 			m.fail(fmt.Errorf("%v", p))
 		}
 	}()
-	srv, err := etcdserver.NewServer(cfg)
+	var srv *etcdserver.EtcdServer
+	var err error
+	if len(cfg.InitialPeerURLsMap) == 0 { // the member has run before
+		err = checkFiles(cfg.DataDir)
+	}
+	if err == nil {
+		srv, err = etcdserver.NewServer(cfg)
+	}
 	if err != nil {
 		m.fail(err)
 		close(m.stopped)
@@ -135,12 +142,20 @@ func (m *member) run(cfg config.ServerConfig) {
 	m.srv, m.handler = srv, etcdhttp.NewPeerHandler(cfg.Logger, srv)
 	close(m.started)
 
+	// etcd commits once more when it stops, so the last checksum comes after that.
+	open, closed := context.WithCancel(context.Background())
+	defer closed()
+	var summing sync.WaitGroup
+	summing.Go(func() { keepSum(open, cfg.DataDir) })
+
 	select {
 	case <-m.ctx.Done():
 	case <-srv.StoppingNotify():
 		m.fail(errRemoved) // etcd stops by itself for no other reason
 	}
 	srv.HardStop()
+	closed()
+	summing.Wait()
 	close(m.stopped)
 }
 

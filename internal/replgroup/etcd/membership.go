@@ -57,7 +57,8 @@ func (f *founder) admit(ctx context.Context, m *member, joiner memberInfo, liste
 			return nil
 		}
 		for _, old := range members {
-			if !f.replaces(ctx, joiner, listed, old) {
+			// After a change of its address, etcd may still have the old one for this member.
+			if old.ID == uint64(m.srv.MemberID()) || !f.replaces(ctx, joiner, listed, old) {
 				continue
 			}
 			if err := m.remove(ctx, old.ID); err != nil {

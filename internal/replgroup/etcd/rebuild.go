@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,7 +25,11 @@ func (s *Store) Problems() []health.Problem {
 	if s.own.problem == "" {
 		return nil
 	}
-	return []health.Problem{health.Problemf(health.EtcdMember, "On %s: %s.", s.own, s.own.problem)}
+	p := health.Problemf(health.EtcdMember, "On %s: %s.", cmp.Or(s.addr, s.own.String()), s.own.problem).At(s.addr)
+	if r := s.own.remedy.Load(); r != nil && r.rebuild && strings.HasSuffix(s.own.problem, r.text) {
+		p = p.Mend(health.Tool(s.addr, "recover"))
+	}
+	return []health.Problem{p}
 }
 
 // Forget removes the founder with the given cluster address from etcd. A founder that runs again
@@ -91,10 +96,10 @@ func rebuildPlan(addrs []string, states []state, errs []error) (plan replgroup.P
 		case errs[i] != nil:
 			silent = append(silent, addrs[i])
 			continue
-		case st.Voters > 0:
+		case st.Voters > 0 && !st.Moved:
 			voters = append(voters, addrs[i])
 		}
-		if survivor == "" || st.Applied > best.Applied {
+		if survivor == "" || st.Applied > best.Applied || best.Voters == 0 && !best.Copy && st.Copy {
 			survivor, best = addrs[i], st
 		}
 	}
@@ -102,14 +107,15 @@ func rebuildPlan(addrs []string, states []state, errs []error) (plan replgroup.P
 		return plan, "", errors.New("no founder answers: start one, or start a node with new cluster-nodes")
 	}
 	if len(voters) > best.Voters/2 {
-		return plan, "", fmt.Errorf("etcd does not answer, but enough founders have its data (%s): "+
+		return plan, "", fmt.Errorf("enough founders have its data (%s), so etcd needs no recovery: "+
 			"check their disks, and that they reach each other's cluster-etcd-port", strings.Join(voters, ", "))
 	}
 
 	plan.Revision = replgroup.RebuildRevision
-	if best.Voters > 0 {
+	if best.Voters > 0 || best.Copy {
 		plan.Steps = []string{fmt.Sprintf("etcd has no quorum. It starts again with the data of %s alone.", survivor)}
-		plan.Risks = []string{fmt.Sprintf("Changes of the record that have not reached %s are lost.", survivor)}
+		plan.Risks = []string{fmt.Sprintf("Changes of the record that have not reached %s are lost. If one of them has "+
+			"taken a node out of sync, that node may become the primary without the writes that it has missed.", survivor)}
 	} else {
 		plan.Steps = []string{fmt.Sprintf("No founder that answers has etcd's data. %s founds an empty etcd.", survivor)}
 		plan.Risks = []string{"The record is lost. Run recover a second time to make a new one."}

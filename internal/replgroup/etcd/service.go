@@ -76,6 +76,13 @@ type memberInfo struct {
 type state struct {
 	Founders []string `json:"founders"` // its cluster-nodes
 	HasData  bool     `json:"has_data"`
+	Copy     bool     `json:"copy,omitzero"` // the data may be old: see MarkCopy
+
+	// These are zero unless its member runs. An older version does not send them.
+	Cluster uint64       `json:"cluster,omitzero"` // etcd's id, which a rebuild from data keeps
+	Members []memberInfo `json:"members,omitzero"`
+	Led     bool         `json:"led,omitzero"`   // the member knows a leader
+	Moved   bool         `json:"moved,omitzero"` // etcd has other addresses for it than it has now
 
 	// These are zero unless its member runs and is a voter.
 	Applied uint64 `json:"applied"` // the index of the last Raft entry in its data

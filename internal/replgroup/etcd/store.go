@@ -29,6 +29,7 @@ type Options struct {
 	Network replgroup.Network
 
 	// Only a founder needs these.
+	Addr      string         // of its ordinary port, for problems and their commands
 	PeerAddr  string         // where the other founders reach Listeners
 	Listeners []net.Listener // of the etcd port, without TLS; the Store closes them
 	Dir       string         // for the member's files
@@ -45,6 +46,7 @@ type Store struct {
 	first    atomic.Int32 // the index of the source that is asked first
 	founders *founders    // nil with an external etcd
 	own      *founder     // nil unless this node is a founder
+	addr     string       // Options.Addr
 
 	steppingBack atomic.Bool
 
@@ -74,7 +76,7 @@ func Open(o Options) (*Store, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	s := &Store{}
+	s := &Store{addr: o.Addr}
 	var err error
 	if len(o.External.URLs) > 0 {
 		s.sources, err = o.External.endpoints()

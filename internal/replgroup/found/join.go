@@ -1,6 +1,7 @@
 package found
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -33,6 +34,7 @@ type Options struct {
 	Self     replgroup.Peer
 	Founders []string // the cluster ports of cluster-nodes; empty with only cluster-etcd
 	Later    bool     // this node is not among them
+	Listed   []string // cluster-nodes as people know them, if these nodes run etcd
 
 	Identity replgroup.Identity
 	Network  replgroup.Network
@@ -75,7 +77,12 @@ func New(o Options) *Joiner {
 	return j
 }
 
-func (j *Joiner) report() *report { return &report{j.o.Self, j.o.Identity.Term(), j.o.Log(), j.o.Name} }
+func (j *Joiner) report() *report {
+	return &report{
+		Node: j.o.Self, Term: j.o.Identity.Term(), Log: j.o.Log(), Group: j.o.Name,
+		Incarnation: j.o.Identity.Member().Incarnation, Founders: j.o.Listed,
+	}
+}
 
 // Waiting returns what Meet or Join is waiting for, or "". Any goroutine may call it.
 func (j *Joiner) Waiting() string {
@@ -93,6 +100,9 @@ func (j *Joiner) Meet(ctx context.Context) error {
 	}
 	return j.retry(ctx, func() error {
 		own, others, silent := askGroup(ctx, j.o.Network, j.o.Name, j.o.Founders)
+		if err := j.compareLists(slices.Concat(own, others)); err != nil {
+			return err
+		}
 		if len(others) > 0 && firstInGroup(own) == nil && (j.o.Later || firstInGroup(others) != nil) {
 			return nil // the founders run etcd for other groups, and only etcd knows more of this one
 		}
@@ -102,6 +112,26 @@ func (j *Joiner) Meet(ctx context.Context) error {
 		}
 		return j.checkShards(len(first.Log.Shards))
 	})
+}
+
+// compareLists returns what to wait for if a founder has other cluster-nodes than this one. Lists
+// may differ once etcd is founded.
+func (j *Joiner) compareLists(reports []*report) error {
+	if j.o.Later || len(j.o.Listed) == 0 || firstInGroup(reports) != nil {
+		return nil
+	}
+	without := func(list, other []string) string {
+		rest := slices.DeleteFunc(slices.Clone(list), func(addr string) bool { return slices.Contains(other, addr) })
+		return cmp.Or(strings.Join(rest, ","), "none")
+	}
+	for _, r := range reports {
+		there, here := without(r.Founders, j.o.Listed), without(j.o.Listed, r.Founders)
+		if len(r.Founders) > 0 && there != here {
+			return waitFor("%s has other cluster-nodes: %s (only there: %s; only here: %s). Restart the node whose list "+
+				"is wrong", r.Node.Addr(), strings.Join(r.Founders, ","), there, here)
+		}
+	}
+	return nil
 }
 
 // judge returns the report of a founder that has been in the group, or else of the one that the

@@ -45,6 +45,9 @@ func Locate(ctx context.Context, cfg *config.Config, m Machine, logger *slog.Log
 		}
 	}
 
+	for _, doubt := range l.doubts() {
+		logger.Warn("cluster-nodes: " + doubt)
+	}
 	p := Place{Host: cmp.Or(cfg.ClusterAnnounceHostname, cfg.ClusterAnnounceIP), Founder: self, Remote: l.remote(self)}
 	if self >= 0 {
 		p.Host = cmp.Or(p.Host, l.founders[self].Host)
@@ -78,6 +81,31 @@ func (l *locator) resolve(ctx context.Context) (unknown []string) {
 		}
 	}
 	return unknown
+}
+
+// doubts returns a sentence for each entry of cluster-nodes that can hardly be meant.
+func (l *locator) doubts() (sentences []string) {
+	isRemote := func(f config.Founder) bool { return !allLoopback(l.addrs[f.Host]) }
+	for i, f := range l.founders {
+		if !isRemote(f) && slices.ContainsFunc(l.founders, isRemote) && !l.isOwnName(f) {
+			sentences = append(sentences, f.Addr()+" is a loopback address, at which the other machines can't reach that "+
+				"node: list its name or its address in the network")
+		}
+		for _, earlier := range l.founders[:i] {
+			shared := func(ip netip.Addr) bool { return slices.Contains(l.addrs[earlier.Host], ip) }
+			if f.Port == earlier.Port && slices.ContainsFunc(l.addrs[f.Host], shared) {
+				sentences = append(sentences, earlier.Addr()+" and "+f.Addr()+" have the same address: list each node once")
+			}
+		}
+	}
+	return sentences
+}
+
+// isOwnName reports whether the founder has this machine's host name, with or without a domain.
+// Many systems resolve that name to a loopback address.
+func (l *locator) isOwnName(f config.Founder) bool {
+	own := strings.ToLower(l.m.Hostname)
+	return own != "" && (f.Host == own || strings.HasPrefix(f.Host, own+".") || strings.HasPrefix(own, f.Host+"."))
 }
 
 // find returns the index of this node among the founders, or -1. The first kind of evidence that
@@ -140,11 +168,9 @@ func (l *locator) isBound(f config.Founder) bool {
 // name may not resolve yet, or resolve to an address that is translated. If the node listens only
 // on the loopback interface, any address of the machine counts too, so that checkAccess can help.
 func (l *locator) isNamed(f config.Founder) bool {
-	own := strings.ToLower(l.m.Hostname)
-	return own != "" && (f.Host == own || strings.HasPrefix(f.Host, own+".") || strings.HasPrefix(own, f.Host+".")) ||
-		l.loopbackOnly() && slices.ContainsFunc(l.addrs[f.Host], func(ip netip.Addr) bool {
-			return !ip.IsLoopback() && slices.Contains(l.m.Addrs, ip)
-		})
+	return l.isOwnName(f) || l.loopbackOnly() && slices.ContainsFunc(l.addrs[f.Host], func(ip netip.Addr) bool {
+		return !ip.IsLoopback() && slices.Contains(l.m.Addrs, ip)
+	})
 }
 
 // bound returns the addresses of the setting bind. A wildcard is an unspecified address.

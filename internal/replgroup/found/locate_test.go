@@ -83,3 +83,22 @@ func TestLocate(t *testing.T) {
 		}
 	}
 }
+
+func TestDoubtfulLists(t *testing.T) {
+	for list, want := range map[string]string{
+		"a,b,c":           "",
+		"localhost,b,c":   "localhost:6379 is a loopback address",
+		"a,b,10.0.0.1":    "a:6379 and 10.0.0.1:6379 have the same address",
+		"a,b,10.0.0.1:70": "",
+	} {
+		cfg, err := config.Load(strings.Fields("--bind 10.0.0.2 --requirepass p --cluster-nodes "+list), nil, io.Discard)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var logged strings.Builder
+		_, err = Locate(t.Context(), cfg, machineB(), slog.New(slog.NewTextHandler(&logged, nil)))
+		if got := logged.String(); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: %v, logged %q", list, err, got)
+		}
+	}
+}

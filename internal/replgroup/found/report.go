@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
@@ -30,6 +31,10 @@ type report struct {
 	// Group is the node's cluster-group. A version without clusters leaves it empty, and answers only
 	// its own group.
 	Group string `json:"group,omitzero"`
+
+	// An older version sends neither of these.
+	Incarnation uint64   `json:"incarnation,omitzero"`
+	Founders    []string `json:"founders,omitzero"` // Options.Listed
 }
 
 // of reports whether the node has the given cluster-group.
@@ -119,6 +124,26 @@ func AskShards(ctx context.Context, d Dialer, group string, founders []string) i
 func Runs(ctx context.Context, d Dialer, id, addr string) bool {
 	r, err := ask(ctx, d, addr)
 	return err == nil && r.Node.ID == id
+}
+
+// OtherMember returns the address of a node besides self that is in sync by the record, and runs
+// with that very log. Such a node has every acknowledged write.
+func OtherMember(ctx context.Context, d Dialer, record *replgroup.Record, self string) (string, error) {
+	var addrs []string
+	for _, m := range record.InSync {
+		if p, ok := record.Node(m.ID); ok && m.ID != self {
+			addrs = append(addrs, p.ClusterAddr())
+		}
+	}
+	isMember := func(r *report) bool {
+		m := replgroup.Member{ID: r.Node.ID, Incarnation: r.Incarnation}
+		return m.ID != self && slices.Contains(record.InSync, m)
+	}
+	reports, _ := askAll(ctx, d, addrs, isMember)
+	if i := slices.IndexFunc(reports, isMember); i >= 0 {
+		return reports[i].Node.Addr(), nil
+	}
+	return "", errors.New("no other node that is in sync answers")
 }
 
 // firstInGroup returns the first report of a node that has been part of a group, or nil.

@@ -12,12 +12,14 @@
 //   - The log is new, although NODE is not.
 //   - NODE is a copy. It records its own inode number and birth time. A copied directory may be
 //     older than the node's last acknowledgement.
-//   - A server without the group's settings has used the directory (MarkAlone).
+//   - An older version has used the directory without the group's settings.
 //   - After a clean stop, the log does not end where NODE says. After an unclean stop, the log is
 //     closed cleanly. So a restore, a tool or an older version of kevy has changed the log.
 //   - After an unclean stop, recovery has truncated a damaged frame.
 //   - After an unclean stop, the boot id is another one or unknown, so the page cache may be lost.
 //     That does not count if appendfsync was always since the start.
+//
+// A damaged NODE counts as missing: the server becomes a new node, and keeps its data.
 //
 // A running node changes its incarnation when the log fails, and before a full copy.
 //

@@ -18,6 +18,9 @@ const FileName = "NODE"
 
 const fileVersion = 1
 
+// ErrDamaged says that the file is cut, or has the wrong checksum.
+var ErrDamaged = errors.New("is damaged")
+
 // content is the document in the file.
 type content struct {
 	Version int              `json:"version"`
@@ -29,8 +32,11 @@ type content struct {
 	// Ends is where the log ended at a clean stop. It is nil while the node runs.
 	Ends   []log.Cursor `json:"ends,omitempty"`
 	BootID string       `json:"boot_id"`
-	Always bool         `json:"appendfsync_always"` // since the start
-	Alone  bool         `json:"ran_alone,omitempty"`
+	Always bool         `json:"appendfsync_always"`  // since the start
+	Alone  bool         `json:"ran_alone,omitempty"` // only older versions let a node run without its group
+
+	// Replaced is the last incarnation that began with another log than the node had left.
+	Replaced uint64 `json:"replaced,omitempty"`
 
 	copied bool // Stamp is not that of the file
 }
@@ -65,8 +71,7 @@ func read(dir string) (*content, error) {
 			path, v.Version, fileVersion)
 	}
 	if !ok || json.Unmarshal(doc, &c) != nil || c.Member.ID == "" {
-		return nil, fmt.Errorf("%s is damaged: delete the file, and this server joins its replica group as a new node, "+
-			"with its data", path)
+		return nil, fmt.Errorf("%s %w", path, ErrDamaged)
 	}
 
 	now, err := stampOf(path)

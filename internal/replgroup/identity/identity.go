@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"cmp"
 	"crypto/rand"
 	"encoding/hex"
 	"errors"
@@ -42,13 +43,15 @@ type File struct {
 // REQUIRES: the log is open, so this process has the directory's lock. Nothing has been appended.
 func Open(o Options) (*File, error) {
 	old, err := read(o.Dir)
-	if err != nil {
+	if errors.Is(err, ErrDamaged) {
+		o.Logger.Warn("this server joins its replica group as a new node, with its data", "reason", err)
+	} else if err != nil {
 		return nil, err
 	}
 
 	next := content{Addr: o.Addr, BootID: o.BootID, Always: o.Always}
 	if old != nil {
-		next.Member, next.Term = old.Member, old.Term
+		next.Member, next.Term, next.Replaced = old.Member, old.Term, old.Replaced
 	}
 	switch {
 	case old == nil:
@@ -58,9 +61,13 @@ func Open(o Options) (*File, error) {
 		o.Logger.Warn("the data directory is a copy of another node's: this server joins as a new node",
 			"original", old.Addr)
 	default:
-		why := old.mayHaveLost(&o)
+		replaced := old.whyReplaced(o.Recovery)
+		why := cmp.Or(replaced, old.mayHaveLost(&o))
 		if why != "" {
 			next.renew()
+		}
+		if replaced != "" {
+			next.Replaced = next.Member.Incarnation
 		}
 		if why != "" && old.Term != (replgroup.Term{}) { // without a term it has acknowledged nothing
 			o.Logger.Warn("this node may lack writes that it has acknowledged: it can't become the primary until it "+
@@ -73,17 +80,13 @@ func Open(o Options) (*File, error) {
 	return f, write(o.Dir, next, (*os.File).Sync)
 }
 
-// mayHaveLost returns why the log may lack acknowledged frames, or "". The package documentation
-// explains the cases.
-func (c *content) mayHaveLost(o *Options) string {
-	rec := o.Recovery
+// whyReplaced returns why the log is not the one that the node has left, or "". Such a log may lack
+// any number of acknowledged frames. The package documentation explains the cases.
+func (c *content) whyReplaced(rec *log.Recovery) string {
 	var ends []log.Cursor
-	damaged := false
 	for _, sh := range rec.Shards {
-		ends, damaged = append(ends, sh.Found), damaged || sh.CutDamage
+		ends = append(ends, sh.Found)
 	}
-
-	stopped := c.Ends != nil
 	switch {
 	case rec.Created:
 		return "the log is missing"
@@ -91,8 +94,17 @@ func (c *content) mayHaveLost(o *Options) string {
 		return "the data directory was copied or restored from a backup"
 	case c.Alone:
 		return "the data directory was used without cluster-nodes or cluster-etcd"
-	case stopped && !slices.Equal(ends, c.Ends):
+	case c.Ends != nil && !slices.Equal(ends, c.Ends):
 		return "another program has changed the log"
+	}
+	return ""
+}
+
+// mayHaveLost returns why the log may have lost its last frames, or "".
+func (c *content) mayHaveLost(o *Options) string {
+	rec, stopped := o.Recovery, c.Ends != nil
+	damaged := slices.ContainsFunc(rec.Shards, func(sh log.ShardRecovery) bool { return sh.CutDamage })
+	switch {
 	case !stopped && rec.Clean:
 		return "after an unclean stop, another program or an interrupted start has recovered the log"
 	case stopped:
@@ -126,6 +138,9 @@ func (f *File) Member() replgroup.Member { return f.now.Load().Member }
 
 // Term returns the newest term that the node has followed or led.
 func (f *File) Term() replgroup.Term { return f.now.Load().Term }
+
+// Replaced returns the value for replgroup.Options.Replaced.
+func (f *File) Replaced() uint64 { return f.now.Load().Replaced }
 
 // Renew begins a new incarnation.
 func (f *File) Renew() error { return f.change((*content).renew) }
@@ -188,18 +203,18 @@ func (f *File) Close(ends []log.Cursor) error {
 	return err
 }
 
-// MarkAlone records that a server without the settings of a replica group uses the directory. It
-// reports whether the directory is that of a node. If not, nothing is written.
-//
-// REQUIRES: this process has the directory's lock.
-func MarkAlone(dir string) (isNode bool, err error) {
+// Stored is what the file says of a node that has not started.
+type Stored struct {
+	ID     string // empty if there is no file
+	Term   replgroup.Term
+	Copied bool
+}
+
+// Peek reads the identity in a data directory, and changes nothing.
+func Peek(dir string) (Stored, error) {
 	c, err := read(dir)
-	if c == nil || err != nil || c.Alone {
-		return c != nil || err != nil, err
+	if c == nil {
+		return Stored{}, err
 	}
-	c.Alone = true
-	if c.copied {
-		c.Member, c.Addr = newMember(), "" // the new file will not look like a copy, and the original may still run
-	}
-	return true, write(dir, *c, (*os.File).Sync)
+	return Stored{c.Member.ID, c.Term, c.copied}, err
 }

@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -61,9 +62,10 @@ var steps = map[string]step{
 		must(t, os.Chmod(filepath.Join(next.Dir, FileName), 0o660))
 	},
 	"alone": func(t *testing.T, _ *File, next *Options) {
-		if isNode, err := MarkAlone(next.Dir); !isNode || err != nil {
-			t.Fatal(isNode, err)
-		}
+		c, err := read(next.Dir)
+		must(t, err)
+		c.Alone = true
+		must(t, write(next.Dir, *c, (*os.File).Sync))
 	},
 	"copy": func(t *testing.T, _ *File, next *Options) {
 		to := t.TempDir()
@@ -83,7 +85,7 @@ func TestIncarnations(t *testing.T) {
 		"always fail": renewed, "nolog": renewed, "stop nolog": renewed, "stop shorter": renewed, "damage": renewed,
 		"tool": renewed, "stop alone": renewed, "alone": renewed, "stop copy": renewed, "always copy": renewed,
 
-		"stop copy move": newNode, "stop move twin": newNode, "stop copy alone": newNode,
+		"stop copy move": newNode, "stop move twin": newNode,
 	} {
 		first := options(t.TempDir())
 		first.Always = strings.Contains(story, "always")
@@ -108,6 +110,10 @@ func TestIncarnations(t *testing.T) {
 		}
 		if got != want || f.Term() != term {
 			t.Errorf("%q: %s with term %v, want %s", story, got, f.Term(), want)
+		}
+		replaced := want == renewed && regexp.MustCompile("nolog|shorter|alone|copy").MatchString(story)
+		if now := open(t, next); (now.Replaced() >= f.Member().Incarnation) != replaced {
+			t.Errorf("%q: the log counts as replaced in incarnation %d", story, now.Replaced())
 		}
 	}
 }
@@ -134,23 +140,19 @@ func TestFailedChangeStaysInvisible(t *testing.T) {
 	}
 }
 
-func TestUnreadableFile(t *testing.T) {
-	for want, data := range map[string][]byte{
-		"is damaged":       []byte(`{"version":1,"member":{"id":"a"}}`),
-		"format version 2": vfs.AddChecksum([]byte(`{"version":2,"member":7}` + "\n")),
-	} {
-		dir := t.TempDir()
-		must(t, os.WriteFile(filepath.Join(dir, FileName), data, 0o600))
-		if _, err := Open(options(dir)); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%v, want %q", err, want)
-		}
+func TestNewerFileIsRefused(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.WriteFile(filepath.Join(dir, FileName), vfs.AddChecksum([]byte(`{"version":99,"member":7}`+"\n")), 0o600))
+	if _, err := Open(options(dir)); err == nil || !strings.Contains(err.Error(), "format version 99") {
+		t.Error(err)
 	}
 }
 
-func TestSingleServerGetsNoFile(t *testing.T) {
+func TestDamagedFileMakesANewNode(t *testing.T) {
 	dir := t.TempDir()
-	isNode, err := MarkAlone(dir)
-	if files, _ := os.ReadDir(dir); isNode || err != nil || len(files) > 0 {
-		t.Error(isNode, err, files)
+	was := open(t, options(dir)).Member()
+	must(t, os.Truncate(filepath.Join(dir, FileName), 40))
+	if now := open(t, options(dir)).Member(); now.ID == was.ID {
+		t.Errorf("was %v, is %v", was, now)
 	}
 }

@@ -3,7 +3,6 @@ package nodeport
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/config"
-	"github.com/kevydb/kevy/internal/server/listen"
 )
 
 // Dialer connects to other nodes. It returns the configuration in force, so a changed password or
@@ -27,6 +25,15 @@ func (d Dialer) Dial(ctx context.Context, addr, service string) (net.Conn, error
 	cfg := d()
 	ctx, cancel := context.WithTimeout(ctx, handshakeLimit)
 	defer cancel()
+	conn, err := dial(ctx, cfg, addr, service, cfg.TLSReplication)
+	if errors.Is(err, errNeedsTLS) && cfg.TLSCACert != "" {
+		return dial(ctx, cfg, addr, service, true)
+	}
+	return conn, err
+}
+
+// dial makes one connection, with TLS if secure is set.
+func dial(ctx context.Context, cfg *config.Config, addr, service string, secure bool) (net.Conn, error) {
 	raw, err := client.DialFrom(ctx, cfg.BindSourceAddr, addr)
 	if err != nil {
 		return nil, err
@@ -34,7 +41,7 @@ func (d Dialer) Dial(ctx context.Context, addr, service string) (net.Conn, error
 
 	// A deadline in the past interrupts the handshake.
 	stop := context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Unix(1, 0)) })
-	conn, err := introduce(raw, cfg, service)
+	conn, err := introduce(raw, cfg, service, secure)
 	if !stop() {
 		err = fmt.Errorf("no answer to the handshake: %w", ctx.Err())
 	}
@@ -46,20 +53,15 @@ func (d Dialer) Dial(ctx context.Context, addr, service string) (net.Conn, error
 }
 
 // introduce runs the handshake of the side that dials.
-func introduce(conn net.Conn, cfg *config.Config, service string) (net.Conn, error) {
-	if cfg.TLSReplication {
-		settings, err := listen.TLSFiles(cfg).ToPrimary()
-		if err != nil {
+func introduce(conn net.Conn, cfg *config.Config, service string, secure bool) (net.Conn, error) {
+	if secure {
+		var err error
+		if conn, err = startTLS(conn, cfg); err != nil {
 			return nil, err
 		}
-		secure := tls.Client(conn, settings)
-		if err := secure.Handshake(); err != nil {
-			return nil, fmt.Errorf("TLS: %w (all nodes need tls-replication yes, and certificates of the same CA)", err)
-		}
-		conn = secure
 	}
 
-	err := exchange(conn, greeting, greeting)
+	err := tlsError(exchange(conn, greeting, greeting))
 	if errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
 		err = fmt.Errorf("the connection was closed during the handshake: the node is stopping, or %w", errNoNode)
 	}

@@ -16,6 +16,13 @@
 //
 // After the handshake the connection belongs to the service, with no buffer and no framing.
 //
+// # TLS
+//
+// With tls-replication a node dials only with TLS, and refuses a plain greeting. A node that has
+// only a tls-port and the TLS files accepts both kinds, and dials again with TLS after such a
+// refusal. So a running group gets TLS in two passes over its nodes, and a node with
+// tls-replication never falls back to plain text.
+//
 // # Other groups
 //
 // A node of another group is admitted only to the services that Share has named, and only if both

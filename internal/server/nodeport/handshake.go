@@ -12,6 +12,7 @@ const (
 	protocolName = "KEVY-NODE"
 	greeting     = protocolName + " 1"
 	accepted     = "OK"
+	noService    = "the node is still starting, or its version lacks the service"
 
 	maxLine        = 8 << 10
 	handshakeLimit = 5 * time.Second
@@ -30,6 +31,10 @@ type request struct {
 type RefusedError string
 
 func (r RefusedError) Error() string { return string(r) }
+
+// Lasting reports whether a setting is the cause. Package replgroup tells by this method that a
+// node runs and refuses.
+func (r RefusedError) Lasting() bool { return !strings.HasPrefix(string(r), noService) }
 
 var errLongLine = fmt.Errorf("a line of the handshake is longer than %d bytes", maxLine)
 

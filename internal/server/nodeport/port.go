@@ -40,7 +40,7 @@ type Guard interface {
 type Options struct {
 	Dialer Dialer
 	Guard  Guard
-	TLS    *tls.Config // of the accepting side; nil without tls-replication
+	TLS    *tls.Config // of the accepting side; used only while the configuration has a tls-port
 	Logger *slog.Logger
 }
 
@@ -163,14 +163,13 @@ func (p *Port) forget(raw net.Conn) {
 // serve runs the handshake of the accepting side, and then the service.
 func (p *Port) serve(raw net.Conn) {
 	defer p.forget(raw)
-	conn := raw
-	if p.o.TLS != nil {
-		conn = tls.Server(raw, p.o.TLS)
-	}
-
 	_ = raw.SetDeadline(time.Now().Add(handshakeLimit)) // fails only if raw is closed, and then reads fail too
 	var service func(net.Conn)
-	req, err := readRequest(conn)
+	var req request
+	conn, err := p.secure(raw)
+	if err == nil {
+		req, err = readRequest(conn)
+	}
 	if err == nil {
 		service, err = p.admit(raw, req)
 	}
@@ -224,7 +223,7 @@ func (p *Port) admit(raw net.Conn, req request) (func(net.Conn), error) {
 	}
 	service := p.services[req.Service]
 	if service == nil {
-		return nil, fmt.Errorf("the node is still starting, or its version lacks the service %.64q", req.Service)
+		return nil, fmt.Errorf(noService+" %.64q", req.Service)
 	}
 	p.pending = slices.DeleteFunc(p.pending, func(c net.Conn) bool { return c == raw })
 	p.peers[raw] = login

@@ -167,7 +167,7 @@ func (n *Node) Dial() (*wire.Conn, error) {
 	}
 	c.Timeout = Patience / 3
 	if password := n.group.options.Password; password != "" {
-		if _, err := c.Must("AUTH", password); err != nil {
+		if _, err := c.Must("AUTH", "default", password); err != nil {
 			c.Close()
 			return nil, err
 		}

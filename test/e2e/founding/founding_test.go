@@ -219,25 +219,23 @@ func TestLifeOfNodes(t *testing.T) {
 		check()
 	}
 
-	// A directory that has run alone loses what it has written meanwhile.
+	// A node does not start without the group's settings. It can leave the group, and come back.
 	a, b, c := g.Nodes[0], g.Nodes[1], g.Nodes[2]
-	was := member(t, g, a)
 	a.Stop()
+	if s, err := proc.StartKevyOn(proc.Loopback, a.Port, a.Dir); err == nil {
+		_ = s.Kill()
+		t.Fatal("a node's directory runs without the group's settings")
+	} else if !strings.Contains(err.Error(), "To leave the group") {
+		t.Fatal(err)
+	}
+	must(t, errors.Join(os.Remove(filepath.Join(a.Dir, "NODE")), os.RemoveAll(filepath.Join(a.Dir, "etcd"))))
 	s := alone(t, a)
-	conn, err := s.Dial()
-	must(t, err)
-	_, err = conn.Must("SET", "k", "alone")
-	must(t, err)
-	conn.Close()
+	if got := a.Must("GET", "k").Text(); got != strconv.Itoa(writes) {
+		t.Errorf("after leaving, k is %q", got)
+	}
 	must(t, s.Stop())
-	if !strings.Contains(s.Log(), "belongs to a replica group") {
-		t.Errorf("no warning:\n%s", s.Log())
-	}
 	a.Start()
-	if now := member(t, g, a); now.ID != was.ID || now == was {
-		t.Errorf("after running alone: was %v, is %v", was, now)
-	}
-	wantValue(g, strconv.Itoa(writes))
+	check()
 
 	// A copy of a directory becomes a fourth node, and a founder gets an empty disk.
 	d := g.Add(proc.Loopback)
@@ -316,4 +314,18 @@ func TestSingleServerOpensNoFurtherPort(t *testing.T) {
 			t.Errorf("the data directory has %s", name)
 		}
 	}
+}
+
+func TestTypoInOneList(t *testing.T) {
+	g := group.New(t, group.Options{})
+	a, b, c := g.Nodes[0], g.Nodes[1], g.Nodes[2]
+	typo := "127.0.0.1:" + strconv.Itoa(b.Port+1)
+	c.Flags = []string{"--cluster-nodes", strings.Replace(g.Founders(), b.Addr(), typo, 1)}
+	g.StartAll()
+	waitProblem(g, a, c.Addr()+" has other cluster-nodes")
+	waitProblem(g, b, "only there: "+typo+"; only here: "+b.Addr())
+
+	c.Flags = nil
+	c.Start()
+	g.WaitInSync()
 }
