@@ -41,6 +41,10 @@ type Event struct {
 	// batch can have it, and only in a transaction of more than 4,096 events or 4 MiB.
 	More bool
 
+	// Old is what a change has replaced or removed, with EventOptions.WithOld. It is nil if the change
+	// was made while Config.OldValues had no prefix of its key.
+	Old *OldValue
+
 	// Change has the command, its database, time, cause and author. The command of a change concerns
 	// only Key. That of a reset is FLUSHALL, FLUSHDB or SWAPDB. A gap has none.
 	Change
@@ -69,6 +73,8 @@ type EventOptions struct {
 	Count int
 	// KeysOnly leaves Change.Argv out.
 	KeysOnly bool
+	// WithOld sets Event.Old.
+	WithOld bool
 	// Wait makes Events wait until there is an event, or until its context ends.
 	Wait bool
 }
@@ -85,7 +91,7 @@ func (s *Store) Events(ctx context.Context, position string, o EventOptions) (Ev
 	}
 	s.mu.RUnlock()
 
-	req := feed.FollowRequest{Position: position, Block: -1, KeysOnly: o.KeysOnly, WithMeta: true}
+	req := feed.FollowRequest{Position: position, Block: -1, KeysOnly: o.KeysOnly, WithMeta: true, WithOld: o.WithOld}
 	req.Count, req.AllDBs = feed.Count(o.Count), o.AllDBs
 	for _, p := range o.Prefixes {
 		req.Prefixes = append(req.Prefixes, []byte(p))
@@ -134,7 +140,7 @@ func (c *eventCollector) Add(e *feed.Event) {
 		change.Argv, c.err = effect.DecodeArgv(bytes.Clone(e.Payload), nil)
 	}
 	c.events = append(c.events, Event{
-		Op: e.Op, Reason: e.Reason, Key: bytes.Clone(e.Key), More: e.More,
+		Op: e.Op, Reason: e.Reason, Key: bytes.Clone(e.Key), More: e.More, Old: oldValueOf(e.Old),
 		Change: change, Shard: e.Shard, Generation: e.Cursor.Generation,
 	})
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/feed/oldvalue"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
@@ -39,6 +40,11 @@ type Config struct {
 	// FeedWindow is how many bytes of the newest changes stay readable. 0 means DefaultFeedWindow.
 	// Events also reads older changes, as long as the log has them: see History.
 	FeedWindow int64
+	// OldValues lists key prefixes; "" is all keys. The changes of these keys also record what they
+	// have replaced or removed: see Event.Old.
+	OldValues []string
+	// OldValuesMaxSize is the size in bytes above which an old value is omitted. 0 means 1 MiB.
+	OldValuesMaxSize int64
 	// Fsync says when a write is made durable: log.Always before it returns, log.EverySec (the
 	// default) once a second, log.No when the operating system decides.
 	Fsync log.Policy
@@ -111,6 +117,9 @@ func (c Config) WithDir(dir string) Config { c.Dir = dir; return c }
 // DefaultFeedWindow.
 func (c Config) WithFeed(window int64) Config { c.Feed, c.FeedWindow = true, window; return c }
 
+// WithOldValues records old values for the keys with these prefixes. See Config.OldValues.
+func (c Config) WithOldValues(prefixes ...string) Config { c.OldValues = prefixes; return c }
+
 // WithFsync sets when a write is made durable. See Config.Fsync.
 func (c Config) WithFsync(p log.Policy) Config { c.Fsync = p; return c }
 
@@ -146,6 +155,12 @@ func (c Config) WithLogger(l *slog.Logger) Config { c.Logger = l; return c }
 func (c Config) Validate() error {
 	if c.FeedWindow < 0 || c.FeedWindow > MaxFeedWindow {
 		return fmt.Errorf("kevy: FeedWindow = %d: must be 0 to %d bytes", c.FeedWindow, MaxFeedWindow)
+	}
+	if c.OldValuesMaxSize < 0 || c.OldValuesMaxSize > oldvalue.MostMaxSize {
+		return fmt.Errorf("kevy: OldValuesMaxSize = %d: must be 0 to %d bytes", c.OldValuesMaxSize, oldvalue.MostMaxSize)
+	}
+	if len(c.OldValues) > 0 && c.DataFormat == log.OldFormat {
+		return fmt.Errorf("kevy: OldValues: DataFormat %d has no room for old values", log.OldFormat)
 	}
 	if c.SnapshotKeep < 0 {
 		return fmt.Errorf("kevy: SnapshotKeep = %d: the newest snapshot always stays", c.SnapshotKeep)
@@ -202,10 +217,11 @@ func (c Config) snapshots() *engine.SnapshotPolicy {
 // options translates the configuration for the engine.
 func (c Config) options() engine.Options {
 	o := engine.Options{
-		Now:       c.Now,
-		Logger:    c.Logger,
-		Snapshots: c.snapshots(),
-		Databases: cmp.Or(c.Databases, defaultDatabases),
+		Now:            c.Now,
+		Logger:         c.Logger,
+		Snapshots:      c.snapshots(),
+		AwaitOldValues: len(c.OldValues) > 0,
+		Databases:      cmp.Or(c.Databases, defaultDatabases),
 		Log: log.Options{
 			FS: c.fs, Dir: filepath.ToSlash(c.Dir), Shards: c.Shards, Window: c.FeedWindow, Policy: c.Fsync,
 			Follower: c.ReplicaOf != "", ServeHistory: true,

@@ -1,6 +1,7 @@
 package kevy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/feed/oldvalue"
 	"github.com/kevydb/kevy/internal/history/undo"
 	"github.com/kevydb/kevy/internal/loan"
 	"github.com/kevydb/kevy/internal/replica"
@@ -60,6 +62,7 @@ func Open(cfg Config) (*Store, error) {
 	if err := e.CheckAllSlots(); err != nil && cfg.ReplicaOf == "" {
 		return nil, failed("opening "+cfg.Dir, errors.Join(err, e.Close(true)))
 	}
+	e.SetOldValues(cfg.OldValues, cmp.Or(cfg.OldValuesMaxSize, oldvalue.DefaultMaxSize))
 	s := &Store{cfg: cfg, e: e, scripts: script.New(e)}
 	s.closing, s.stop = context.WithCancel(context.Background())
 	s.feed = feed.New(e.DirAfter, cfg.Feed, func(shard int) { _ = e.Flush(shard) })

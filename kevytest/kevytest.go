@@ -129,6 +129,7 @@ func (s *Server) Restart() {
 	limits, snapshots := server.Limits(s.cfg), server.SnapshotPolicy(s.cfg)
 	eng, _, err := engine.Open(engine.Options{
 		Now: s.now, Limits: &limits, Snapshots: &snapshots, Logger: logger, Databases: int(s.cfg.Databases),
+		AwaitOldValues: len(s.cfg.FeedOldValues) > 0,
 		Log: log.Options{
 			FS: s.disk, Dir: "data", Shards: max(1, int(s.cfg.Shards)), Policy: s.policy, Window: s.cfg.FeedBufferSize,
 			ServeAll: s.cfg.FeedRetention == "log", ServeHistory: s.cfg.FeedRetention == "auto",

@@ -83,7 +83,8 @@ type Frame struct {
 	// Undo is the selection of an undo: which changes of the frame's key it has taken back. It is nil
 	// for most frames. Package undo defines its content.
 	Undo []byte
-	// Old is what the effect has replaced or removed. It is nil if that was not recorded.
+	// Old is what the effect has replaced or removed. It is nil if that was not recorded. Package
+	// internal/feed/oldvalue defines its content.
 	Old []byte
 
 	author []byte // as stored; empty: the frame names nobody

@@ -54,9 +54,29 @@ func (p *Prepared) SetCommand(c Command) { p.command = c }
 // Log.AppendPrepared.
 //
 // REQUIRES: as for Encoder.Append; the effect has a single key; Effects has not been called.
-func (p *Prepared) Append(e *effect.Effect) (key []byte) {
+func (p *Prepared) Append(e *effect.Effect) (key []byte) { return p.appendWith(e, nil) }
+
+// AttachOld encodes the frames again, frame number i with olds[i] as its field Old. The keys that
+// Append has returned stay valid.
+//
+// REQUIRES: olds has an element for each frame; Dir.AllowCommands has succeeded.
+func (p *Prepared) AttachOld(olds [][]byte) error {
+	next, again := p.Effects(), Prepared{cause: p.cause, author: p.author, command: p.command, omit: p.omit}
+	var e effect.Effect
+	for i := range p.frames {
+		if err := next(&e); err != nil {
+			return err
+		}
+		again.appendWith(&e, olds[i])
+	}
+	*p = again
+	return nil
+}
+
+// appendWith is Append for a frame with the field Old.
+func (p *Prepared) appendWith(e *effect.Effect, old []byte) (key []byte) {
 	const perArgument = 24 // more than the RESP around an argument, and than a verb
-	most := frameHeader + 2*perArgument + p.author.Size() + CommandSize
+	most := frameHeader + 2*perArgument + p.author.Size() + CommandSize + AttachmentSize(nil, old)
 	for _, a := range e.Args {
 		most += len(a) + perArgument
 	}
@@ -73,6 +93,7 @@ func (p *Prepared) Append(e *effect.Effect) (key []byte) {
 	}
 
 	at := len(p.enc.Buf)
+	p.enc.Attach(nil, old)
 	p.enc.Append(e)
 	p.frames++
 	p.bytes += int64(len(p.enc.Buf) - at)

@@ -34,6 +34,9 @@ func (s *Stage) Usable() bool { return s.owner.idx.a == s.ks.a }
 // Keyspace returns the keyspace that the stage belongs to.
 func (s *Stage) Keyspace() *Keyspace { return s.owner }
 
+// Building returns a keyspace that has only the key that is being built. It is only for reading.
+func (s *Stage) Building() *Keyspace { return &s.ks }
+
 // UsedBytes returns by how much Keyspace.UsedBytes grows if all that was built is published.
 func (s *Stage) UsedBytes() int64 { return s.ks.bytes }
 

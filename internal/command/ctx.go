@@ -142,8 +142,8 @@ type Planned struct {
 	Script bool
 	// Step is the number of the command in its transaction or script: see log.Frame.Step.
 	Step uint32
-	// Undo becomes log.Frame.Undo.
-	Undo []byte
+	// Undo and Old become the fields of log.Frame. The engine sets Old, and no planner does.
+	Undo, Old []byte
 	// Marks are set after the effect is folded.
 	Marks []Mark
 }

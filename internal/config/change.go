@@ -70,6 +70,9 @@ func (c *Config) Change(pairs []Pair) (next *Config, changed []*Key, err error) 
 			changed = append(changed, k)
 		}
 	}
+	if err := next.checkOldValues(); err != nil {
+		return nil, nil, SetFailed("feed-old-values", err)
+	}
 	return next, changed, nil
 }
 

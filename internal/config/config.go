@@ -66,9 +66,11 @@ type Config struct {
 	Renames []Rename // what the lines rename-command of a redis.conf say
 	Input   []byte   // the part of a redis.conf that was read from standard input
 
-	FeedEnabled    bool
-	FeedBufferSize int64
-	FeedRetention  string
+	FeedEnabled          bool
+	FeedBufferSize       int64
+	FeedRetention        string
+	FeedOldValues        Prefixes
+	FeedOldValuesMaxSize int64
 
 	HistoryKeepTime time.Duration // age up to which every state can be restored
 	HistoryMaxSize  int64         // greatest size of this history in bytes; 0 means a fifth of the disk, at most 10 GiB
@@ -202,6 +204,9 @@ func (c *Config) Validate() error {
 	}
 	if strings.ContainsRune(c.UnixSocket, 0) {
 		return fmt.Errorf("unixsocket: contains a zero byte")
+	}
+	if err := c.checkOldValues(); err != nil {
+		return err
 	}
 	return c.validateGroup()
 }

@@ -210,7 +210,7 @@ func tomlWords(k *Key, values []any) (string, error) {
 			return "", fmt.Errorf("%v is not an element for this key (%s)", v, k.Kind)
 		}
 	}
-	return strings.Join(words, " "), nil
+	return k.join(words), nil
 }
 
 // tomlLines joins an array of lines.

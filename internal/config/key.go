@@ -28,6 +28,7 @@ type Key struct {
 	Unit    time.Duration // for an Int that counts time: what 1 means
 	Bytes   bool          // for an Int: it counts bytes, so it may be written as a size
 	Commas  bool          // for a List: commas separate its words too
+	Quoted  bool          // for a List: it is Prefixes, whose words can be quoted
 	Enum    []string
 	Help    string
 	Live    bool // CONFIG SET may change it
@@ -147,6 +148,8 @@ func (k *Key) store(p any, text string) error {
 		}
 		*p = words
 		return nil
+	case *Prefixes:
+		return assign(p, text, parsePrefixes)
 	case *[]User:
 		*p = UsersOf(k.Name, strings.Split(text, "\n"))
 		return nil
@@ -188,6 +191,8 @@ func (k *Key) format(p any) string {
 		return units.FormatDuration(*p)
 	case *[]string:
 		return strings.Join(*p, " ")
+	case *Prefixes:
+		return p.String()
 	case *[]User:
 		return strings.Join(userLines(*p), "\n")
 	case *[]SavePoint:

@@ -332,6 +332,17 @@ func feedKeys() []Key {
 			field: func(c *Config) any { return &c.FeedRetention },
 		},
 		{
+			Name: "feed-old-values", Section: "feed", Kind: List, Quoted: true, Live: true, Default: noPrefixes,
+			Help:  `prefixes of the keys whose changes also record the old value, for WITHOLD; "": all keys`,
+			field: func(c *Config) any { return &c.FeedOldValues },
+		},
+		{
+			Name: "feed-old-values-max-size", Section: "feed", Kind: Size, Live: true,
+			Default: "1mb", Min: 1, Max: 128 << 20,
+			Help:  "largest old value that is recorded, at most 128mb",
+			field: func(c *Config) any { return &c.FeedOldValuesMaxSize },
+		},
+		{
 			Name: "log-keep-bytes", Section: "log", Kind: Size, Default: "0",
 			Help:  "minimum log to keep for each shard, even above history-max-size",
 			field: func(c *Config) any { return &c.LogKeepBytes },

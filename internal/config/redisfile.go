@@ -204,7 +204,8 @@ func (r *confReader) directive(name string, values []string, where string) {
 		r.include(values[0], where+": include")
 		return
 	}
-	g := newGiven(name, strings.Join(values, " "), where+": "+name)
+	key, _ := Lookup(name)
+	g := newGiven(name, key.join(values), where+": "+name)
 	switch {
 	case g.key == nil && g.parameter == nil:
 		r.fault(where, "%s", explainParameter(name, len(values)))

@@ -283,7 +283,7 @@ func engineOptions(cfg *config.Config, logger *slog.Logger) engine.Options {
 	}
 	return engine.Options{
 		Logger: logger, PinFor: holdFor, Databases: int(cfg.Databases),
-		Limits: &limits, Snapshots: &snapshots, Collect: debug.FreeOSMemory,
+		Limits: &limits, Snapshots: &snapshots, Collect: debug.FreeOSMemory, AwaitOldValues: len(cfg.FeedOldValues) > 0,
 		Log: log.Options{
 			FS: vfs.OS(), Dir: filepath.ToSlash(cfg.Dir), Shards: shardCount(cfg, logger),
 			SegmentBytes: cfg.LogSegmentSize, Window: cfg.FeedBufferSize, SealAfter: sealAfter(cfg),

@@ -28,7 +28,15 @@ func (e *Engine) commit(planned []command.Planned, now int64, cause log.FrameCau
 	if size > state.MaxValue && tooLarge(planned) {
 		return errTooLarge
 	}
-	if err := e.roomFor(planned, mask, size+len(planned)*by.size()); err != nil {
+	room := size + len(planned)*by.size()
+	if r := e.recorder(cause); r != nil {
+		if changesTwice(r, planned) {
+			return e.commitInSteps(planned, now, cause, t)
+		}
+		room += e.recordAll(r, planned)
+		defer dropOld(planned)
+	}
+	if err := e.roomFor(planned, mask, room); err != nil {
 		return err
 	}
 	if err := e.memory(planned, mask, size); err != nil {
@@ -62,7 +70,7 @@ func (e *Engine) extent(planned []command.Planned) (mask log.ShardSet, size int)
 		} else {
 			mask.Add(p.Shard)
 		}
-		bytes += int64(log.Overhead + log.AttachmentSize(p.Undo, nil))
+		bytes += int64(log.Overhead + log.AttachmentSize(p.Undo, p.Old))
 		for _, a := range p.Effect.Args {
 			bytes += int64(len(a)) + 24
 		}
@@ -191,7 +199,9 @@ func (sh *shard) apply(p *command.Planned, by *origin, fold bool) {
 	l.SetCause(causeOf(p, by.cause))
 	l.SetCommand(by.commandOf(p))
 	if p.Undo != nil && by.named {
-		l.Attach(p.Undo, nil)
+		l.Attach(p.Undo, p.Old)
+	} else if p.Old != nil {
+		l.Attach(nil, p.Old)
 	}
 	l.Append(ef)
 	if !fold {
@@ -277,6 +287,7 @@ func (e *Engine) encode(enc *log.Encoder, planned []command.Planned, shard int, 
 		if p := &planned[i]; p.Shard == shard || p.Shard == command.AllShards {
 			enc.SetCause(causeOf(p, by.cause))
 			enc.SetCommand(by.commandOf(p))
+			enc.Attach(nil, p.Old)
 			enc.Append(&p.Effect)
 		}
 	}

@@ -115,6 +115,13 @@
 // they evict nothing. The group is refused as soon as they exceed the room below Host.KeyLimit plus
 // what it replaces, or the machine runs short (large_memory.go).
 //
+// # Old values
+//
+// With SetOldValues a frame also records what its effect replaces or removes (commit_old.go). No
+// planner knows of that: shard.oldOf reads the keyspace right before the effect is folded. A
+// replica gets the old values with its primary's frames. The frames of a large group get them at
+// its commit, which then encodes them once more under the locks.
+//
 // # FLUSHALL
 //
 // A FLUSHALL is one group on all shards. Then all shards begin a new generation under their locks.

@@ -43,6 +43,9 @@ type Options struct {
 	// Rounds makes the store a node of a replica group. Nothing is then safe before its round is
 	// committed: see EndRound and Commit.
 	Rounds bool
+	// AwaitOldValues keeps the expirer from deleting keys until SetOldValues is called. Keys that have
+	// expired while the store was closed then get their old values too.
+	AwaitOldValues bool
 	// Loading, if set, shows the progress of Open and can stop it.
 	Loading *Loading
 	// Logger gets what operators should know. nil drops it.
@@ -64,6 +67,7 @@ type Engine struct {
 	rounds    rounds
 	markers   markers
 	format    format
+	old       oldValues
 	maxBulk   atomic.Int64
 	limits    atomic.Pointer[state.Limits]
 	bursts    atomic.Int32 // calls of Burst that have not ended

@@ -43,6 +43,7 @@ const (
 )
 
 func newExpirer(e *Engine) *expirer {
+	e.old.awaited.Store(e.opt.AwaitOldValues)
 	return &expirer{
 		e:    e,
 		wake: make(chan struct{}, 1),
@@ -112,7 +113,7 @@ func (x *expirer) deleteDue() time.Duration {
 	next, behind := int64(math.MaxInt64), 0
 
 	for _, sh := range e.shards {
-		if e.activeExpiryOff.Load() || e.expiryPaused.Load() || e.isReplica.Load() {
+		if e.activeExpiryOff.Load() || e.expiryPaused.Load() || e.isReplica.Load() || e.old.awaited.Load() {
 			break
 		}
 		ms, more, err := x.sweep(sh, now)

@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/feed/oldvalue"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -84,6 +85,8 @@ type largePart struct {
 	runs    []keyRun
 	adds    bool // at least one run creates a key
 	later   bool // an effect needs more than the first version of data directories
+	// recorder is nil if the frames get no old values. Those of a replica have them already.
+	recorder *oldvalue.Recorder
 	staging
 }
 
@@ -198,7 +201,7 @@ func (g *LargeGroup) partOn(sh *shard) *largePart {
 			return p
 		}
 	}
-	p := &largePart{sh: sh, frames: log.NewPrepared(g.by.cause, g.by.author)}
+	p := &largePart{sh: sh, frames: log.NewPrepared(g.by.cause, g.by.author), recorder: g.e.recorder(g.by.cause)}
 	name, _ := g.by.commandOf(&command.Planned{Cmd: g.cmd})
 	p.frames.SetCommand(name)
 	share := g.ExpectedKeys / len(g.e.shards)

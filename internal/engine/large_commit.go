@@ -157,7 +157,7 @@ func (g *LargeGroup) commit() error {
 }
 
 // resolve compares the runs of a part with the keys as they are now, and omits the frames that are
-// not needed.
+// not needed. The frames get their old values.
 func (g *LargeGroup) resolve(p *largePart, now int64) error {
 	if err := p.finishStaging(); err != nil {
 		return err
@@ -180,10 +180,15 @@ func (g *LargeGroup) resolve(p *largePart, now int64) error {
 		case there && limited:
 			g.funds.freed += p.sh.In(int(r.db)).UsedBy(entry)
 		}
+		if there && r.flags&runSkipped == 0 && p.recorder != nil {
+			if err := g.recordReplaced(p, r, frame); err != nil {
+				return err
+			}
+		}
 		frame += r.deletes() + int(r.creates)
 	}
 	p.measure()
-	return nil
+	return g.attachOld(p)
 }
 
 // finishStaging folds what the steps have left, or what a flush has removed since.

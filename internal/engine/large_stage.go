@@ -42,9 +42,10 @@ func (g *LargeGroup) inSteps(sh *shard, step func(end time.Time) (more bool, err
 type staging struct {
 	stages map[uint16]*state.Stage // by database
 	next   func(*effect.Effect) error
-	run    int   // the runs before this one have their values
-	folded int   // frames of that run that are done
-	taken  int64 // memory of the staged values
+	run    int      // the runs before this one have their values
+	folded int      // frames of that run that are done
+	taken  int64    // memory of the staged values
+	olds   [][]byte // by frame, if the part has a recorder
 }
 
 // mostRestarts is how often the staging of a part begins again, before it is left to the commit.
@@ -126,6 +127,9 @@ func (p *largePart) foldSome(end time.Time) (more bool, err error) {
 		if err := p.next(&ef); err != nil {
 			crash(fmt.Errorf("engine: a prepared frame does not decode: %w", err))
 		}
+		if p.recorder != nil {
+			p.olds = append(p.olds, nil)
+		}
 		if ef.Op != effect.Del {
 			size, err := p.fold(&ef)
 			if err != nil {
@@ -157,6 +161,9 @@ func (p *largePart) fold(ef *effect.Effect) (size int, err error) {
 	if st == nil {
 		st = p.sh.In(db).Stage()
 		p.stages[ef.DB] = st
+	}
+	if p.recorder != nil {
+		p.olds[len(p.olds)-1] = p.sh.oldOf(p.recorder, st.Building(), ef, true)
 	}
 	if err := st.Fold(ef); err != nil {
 		return 0, replyError{fmt.Errorf("ERR internal error, nothing was changed: %w", err)}

@@ -82,10 +82,15 @@ func (e *Engine) Exec(c *command.Ctx, queue []Queued, w *Watch, t *Ticket, local
 func (e *Engine) inGroup(c *command.Ctx, t *Ticket, fn func(g *group) error) error {
 	g := takeGroup()
 	g.e, g.now, g.cause, g.ticket, g.notes, g.before = e, c.Now, log.ByClient, t, e.newNotes(t.Client), c.Before
-	done := false
 	c.Pending, c.Nested = g.hooks.pending, g.hooks.nested
+	defer func() { c.Pending, c.Nested, c.Flushed = nil, nil, false }()
+	return g.complete(fn)
+}
+
+// complete is inGroup for a group that is set up. The group must not be used afterwards.
+func (g *group) complete(fn func(g *group) error) error {
+	done := false
 	defer func() {
-		c.Pending, c.Nested, c.Flushed = nil, nil, false
 		if !done {
 			g.rollback()
 		}
@@ -292,13 +297,16 @@ func (g *group) tryFold(p *command.Planned) error {
 	sh := g.e.shards[p.Shard]
 	g.planned = append(g.planned, command.Planned{
 		Shard: p.Shard, Effect: g.undo.copies.effect(&p.Effect), Expired: p.Expired, Script: g.script,
-		Cmd: p.Cmd, Step: g.step, Event: p.Event, Whole: p.Whole,
+		Cmd: p.Cmd, Step: g.step, Event: p.Event, Whole: p.Whole, Undo: p.Undo,
 	})
 	own := &g.planned[len(g.planned)-1]
 	if own.Effect.Op == effect.Function {
 		g.keepLibraries(sh)
 	}
 	own.Effect.EachKey(func(key []byte) { g.undo.keep(sh, own.Effect.DB, key) })
+	if r := g.e.recorder(g.cause); r != nil {
+		own.Old = sh.oldOf(r, sh.In(int(own.Effect.DB)), &own.Effect, true)
+	}
 	if err := g.foldOn(sh, own); err != nil {
 		g.planned = g.planned[:len(g.planned)-1]
 		return err

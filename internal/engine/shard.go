@@ -23,6 +23,8 @@ type shard struct {
 	markedMS  int64         // time of the newest marker; no later frame is older, whatever the clock says
 	dirty     uint64        // effects since the last snapshot
 
+	oldBuffer []byte // memory for an old value: see oldOf
+
 	grownBefore int64  // what grown returned when the log had grownMark bytes
 	grownMark   int64  // see grownBefore
 	expired     uint64 // keys expired since start or ResetStats

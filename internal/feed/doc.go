@@ -16,6 +16,7 @@
 // The packages in this folder:
 //
 //	feedclient   reads the feed of one server over the network
+//	oldvalue     what a change has replaced: how it is recorded, stored and sent
 //	clusterfeed  follows the feeds of all groups of a cluster, in the order of each key
 //
 // # Decisions

@@ -3,6 +3,7 @@ package feed
 import (
 	"slices"
 
+	"github.com/kevydb/kevy/internal/feed/oldvalue"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -31,6 +32,7 @@ type Event struct {
 	Reason  string // of a reset
 	Key     []byte // of a change
 	Payload []byte // the effect's argv as RESP; nil if the request does not want it, and for a gap
+	Old     []byte // of a change, with WithOld: the record for oldvalue.Value.Decode; nil if there is none
 	DB      int
 	More    bool // the transaction continues in the next reply
 
@@ -125,7 +127,8 @@ type eventReply struct {
 	start  int // where the reply begins in w.Buf
 	room   int // for the header
 	events int
-	shared sharedMeta // of the previous event, with SHORTMETA
+	shared sharedMeta     // of the previous event, with SHORTMETA
+	old    oldvalue.Value // memory to decode an old value
 }
 
 // sharedMeta is what an event can have in common with the previous one: all metadata but the
@@ -151,7 +154,7 @@ func (r *eventReply) repeats(e *Event) bool {
 	return r.shared == previous
 }
 
-// eventRoom is more than an event takes without its key, payload and Meta.
+// eventRoom is more than an event takes without its key, payload, old value and Meta.
 const eventRoom = 256
 
 // newEventReply leaves room for the likeliest header of a long reply: COUNT events, and a position
@@ -179,7 +182,9 @@ func (r *eventReply) Add(e *Event) {
 		withDB, withMeta = false, false
 	}
 	fields := 1 + bit(e.Op == OpChange || e.Op == OpReset) + bit(e.Payload != nil) + bit(withDB) + bit(short) + bit(e.More)
-	size := eventRoom + len(e.Key) + len(e.Payload)
+	size := eventRoom + len(e.Key) + len(e.Payload) + len(e.Old)
+	withOld := e.Old != nil && r.old.Decode(e.Old)
+	fields += bit(withOld)
 	if withMeta {
 		fields, size = fields+3+e.Meta.fields(withSum), size+e.Meta.room()
 	}
@@ -201,6 +206,9 @@ func (r *eventReply) Add(e *Event) {
 	}
 	if e.Payload != nil {
 		w.Buf = append(append(w.Buf, "$3\r\ncmd\r\n"...), e.Payload...)
+	}
+	if withOld {
+		r.old.Write(w)
 	}
 
 	if withDB {

@@ -21,6 +21,7 @@ type FollowRequest struct {
 	KeysOnly  bool
 	WithMeta  bool
 	ShortMeta bool // with WithMeta: no checksums, and no metadata that the previous event has
+	WithOld   bool // adds the old values that the log has
 	Functions bool // adds the changes of function libraries
 }
 
@@ -36,6 +37,8 @@ func parseFollow(args [][]byte) (r FollowRequest, err error) {
 			r.WithMeta, rest = true, rest[1:]
 		case "SHORTMETA":
 			r.WithMeta, r.ShortMeta, rest = true, true, rest[1:]
+		case "WITHOLD":
+			r.WithOld, rest = true, rest[1:]
 		case "WITHFUNCTIONS":
 			r.Functions, rest = true, rest[1:]
 		case "BLOCK":

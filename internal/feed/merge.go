@@ -224,7 +224,7 @@ func (m *merge) drain(shard int) error {
 		i := parts.First()
 		if f := m.shards[i].head; f.Single && f.GroupFirst && f.GroupLast && !parts.Several() {
 			if m.req.wants(f) {
-				m.change(&e, i, f.Key, f.Payload)
+				m.change(&e, i, f.Key, f.Payload, f.Old)
 				m.sink.Add(&e)
 				m.events++
 				m.bytes += e.size()

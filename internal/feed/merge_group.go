@@ -4,6 +4,7 @@ import (
 	"errors"
 	"sync"
 
+	"github.com/kevydb/kevy/internal/feed/oldvalue"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -12,7 +13,7 @@ import (
 type group struct {
 	held      []Event
 	heldBytes int
-	text      []byte // the keys and payloads of held
+	text      []byte // the keys, payloads and old values of held
 
 	before []mark   // the marks before the transaction
 	last   []uint64 // by shard: offset of the last frame of the part
@@ -36,7 +37,7 @@ func (g *group) release() {
 }
 
 // size returns about how many bytes the event adds to a reply.
-func (e *Event) size() int { return 48 + len(e.Key) + len(e.Payload) }
+func (e *Event) size() int { return 48 + len(e.Key) + len(e.Payload) + len(e.Old) }
 
 // describe sets the fields of an event that come from the head of a shard.
 func (m *merge) describe(e *Event, shard int) {
@@ -52,9 +53,12 @@ func (m *merge) describe(e *Event, shard int) {
 	}
 }
 
-// change makes e the change of one key by the head of a shard.
-func (m *merge) change(e *Event, shard int, key, payload []byte) {
+// change makes e the change of one key by the head of a shard. old is the key's record.
+func (m *merge) change(e *Event, shard int, key, payload, old []byte) {
 	e.Op, e.Key, e.Payload = OpChange, key, payload
+	if m.req.WithOld {
+		e.Old = old
+	}
 	m.describe(e, shard)
 }
 
@@ -117,7 +121,7 @@ func (m *merge) hold(e *Event) error {
 	m.held = append(m.held, *e)
 	m.heldBytes += e.size()
 	kept := &m.held[len(m.held)-1]
-	kept.Key, kept.Payload = m.keep(e.Key), m.keep(e.Payload)
+	kept.Key, kept.Payload, kept.Old = m.keep(e.Key), m.keep(e.Payload), m.keep(e.Old)
 	return nil
 }
 
@@ -211,7 +215,7 @@ func (m *merge) holdFrame(shard int, f *log.Frame) error {
 	case !m.req.wants(f):
 		return nil
 	case f.Single:
-		m.change(&e, shard, f.Key, f.Payload)
+		m.change(&e, shard, f.Key, f.Payload, f.Old)
 		return m.hold(&e)
 	}
 	return m.holdEachKey(shard, f)
@@ -232,15 +236,22 @@ func (m *merge) holdEachKey(shard int, f *log.Frame) error {
 	default: // an effect on one key, whose frame does not say where the key is
 	}
 
+	k, olds := &m.marks[shard], f.Old
+	for i := 0; i < k.keys && len(olds) > 0; i++ {
+		_, olds = oldvalue.Cut(olds)
+	}
+
 	var e Event
-	for k := &m.marks[shard]; k.keys*step < len(args); k.keys++ {
+	for ; k.keys*step < len(args); k.keys++ {
+		var old []byte
+		old, olds = oldvalue.Cut(olds)
 		one.Args = args[k.keys*step:][:step]
 		key := one.Args[one.Op.KeyAt()]
 		if !m.req.hasKey(key) {
 			continue
 		}
 		m.payload, _ = effect.AppendPayload(m.payload[:0], &one)
-		m.change(&e, shard, key, m.payload)
+		m.change(&e, shard, key, m.payload, old)
 		if err := m.hold(&e); err != nil {
 			return err
 		}

@@ -133,6 +133,8 @@ func (srv *Server) apply(cfg *config.Config, keys []*config.Key) error {
 			if err := srv.applyToLog(cfg, k.Name); err != nil {
 				return config.SetFailed(k.Name, err)
 			}
+		case "feed-old-values", "feed-old-values-max-size":
+			srv.eng.SetOldValues(cfg.FeedOldValues, cfg.FeedOldValuesMaxSize)
 		case "maxclients":
 			srv.rs.SetMaxClients(int(cfg.MaxClients))
 			srv.rs.SetMaxFiles(listen.ClientFiles(cfg, srv.eng.Shards()))

@@ -123,7 +123,7 @@ func (r *report) feed() {
 		"feed_enabled", bit(r.cfg.FeedEnabled), "feed_shards", len(r.stats.Shards),
 		"feed_buffer_size", r.cfg.FeedBufferSize, "feed_retention", r.cfg.FeedRetention,
 		"feed_reading", reading, "feed_blocked", blocked, "feed_frames_served", frames,
-		"feed_resyncs", resyncs, "appendfsync", r.stats.Policy.String(),
+		"feed_resyncs", resyncs, "appendfsync", r.stats.Policy.String(), "feed_old_values", r.srv.eng.OldValuesState(),
 	)
 
 	for i := range r.stats.Shards {

@@ -72,6 +72,7 @@ func (s *Client) followCommand(req *feed.FollowRequest) [][]byte {
 	args := withBlock(s.withFilter(&req.Filter, word("FEED.FOLLOW"), word(req.Position)), req.Block)
 	for option, on := range map[string]bool{
 		"KEYSONLY": req.KeysOnly, "WITHMETA": req.WithMeta, "SHORTMETA": req.ShortMeta, "WITHFUNCTIONS": req.Functions,
+		"WITHOLD": req.WithOld,
 	} {
 		if on {
 			args = append(args, word(option))

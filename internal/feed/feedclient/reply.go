@@ -4,6 +4,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/feed/oldvalue"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -19,6 +20,8 @@ type Event struct {
 	Generation uint64
 	GroupLast  uint64 // offset of the last change of the group
 	More       bool   // the transaction continues in the next reply
+	// Old is what the change has replaced or removed. It is nil if the event does not say that.
+	Old *oldvalue.Value
 }
 
 // Marker returns the marker of an event with the Op feed.OpMarker.
@@ -161,9 +164,9 @@ func (e *Event) inherit(previous *Event) {
 	if previous.Generation == 0 { // the reply has no metadata
 		return
 	}
-	key, argv, offset, more := e.Key, e.Argv, e.Offset, e.More
+	key, argv, old, offset, more := e.Key, e.Argv, e.Old, e.Offset, e.More
 	*e = *previous
-	e.Key, e.Argv, e.Offset, e.More = key, argv, offset, more
+	e.Key, e.Argv, e.Old, e.Offset, e.More = key, argv, old, offset, more
 	if e.Group == e.GroupLast {
 		e.Group, e.GroupLast = offset, offset
 	}
@@ -181,6 +184,14 @@ func (m *memory) readFields(c *client.Conn, e *Event) error {
 	return err
 }
 
+func readOld(c *client.Conn) (*oldvalue.Value, error) {
+	reply, err := c.Skip()
+	if err != nil {
+		return nil, err
+	}
+	return oldvalue.FromReply(reply)
+}
+
 // readField reads the value of one field. It skips that of an unknown name.
 func (m *memory) readField(c *client.Conn, name []byte, e *Event) (err error) {
 	switch string(name) {
@@ -192,6 +203,11 @@ func (m *memory) readField(c *client.Conn, name []byte, e *Event) (err error) {
 		e.Key, err = m.readBytes(c)
 	case "cmd":
 		e.Argv, err = m.readArgv(c)
+	case oldvalue.FieldOld:
+		e.Old, err = readOld(c)
+	case oldvalue.FieldOmitted:
+		e.Old = new(oldvalue.Value)
+		e.Old.Omitted, err = readNumber[int64](c)
 	case "db":
 		e.NamesDB = true
 		e.DB, err = readNumber[int](c)

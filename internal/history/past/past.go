@@ -68,6 +68,9 @@ func (p *Past) At(
 		return err
 	}
 	defer b.Release()
+	if _, isTime := point.Time(); !isTime && !point.IsLatest() {
+		now = beforeDeadlines(b, db, now)
+	}
 	if len(keys) == 0 { // DBSIZE would count expired keys
 		if err := b.Expire(now); err != nil {
 			return err
@@ -80,6 +83,17 @@ func (p *Past) At(
 	*c.Limits() = p.Engine.Limits() // DUMP follows the present dump-format
 	cmd.Plan(&c)
 	return nil
+}
+
+// beforeDeadlines sets a time back, so that it hides no key or field of a database. At a place in
+// the log a key exists until its deletion is logged, which is always after its deadline.
+func beforeDeadlines(b *history.Built, db int, ms int64) int64 {
+	for _, shard := range b.Shards {
+		if deadline, ok := shard.In(db).NextDeadline(); ok {
+			ms = min(ms, deadline-1)
+		}
+	}
+	return ms
 }
 
 // state returns the selected keys as they were at a point, and the time of that state.

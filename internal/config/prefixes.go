@@ -1,0 +1,63 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/kevydb/kevy/internal/base/words"
+)
+
+// Prefixes is a list of key prefixes. Its text has words as a redis.conf has them, so a prefix can
+// be quoted. The empty prefix selects all keys, and so does an empty text. Never change it in
+// place.
+type Prefixes []string
+
+// noPrefixes is the text of an empty list.
+const noPrefixes = "none"
+
+func parsePrefixes(text string) (Prefixes, error) {
+	list, ok := words.Split(text)
+	switch {
+	case !ok:
+		return nil, errors.New("unbalanced quotes")
+	case len(list) == 0:
+		return Prefixes{""}, nil
+	case len(list) == 1 && strings.EqualFold(list[0], noPrefixes):
+		return nil, nil
+	}
+	for _, prefix := range list {
+		if strings.HasSuffix(prefix, "*") {
+			return nil, fmt.Errorf("%q is a pattern, and a prefix has no *: write %q", prefix, strings.TrimRight(prefix, "*"))
+		}
+	}
+	return list, nil
+}
+
+// String returns the text that parsePrefixes reads.
+func (p Prefixes) String() string {
+	if len(p) == 0 {
+		return noPrefixes
+	}
+	quoted := make([]string, len(p))
+	for i, prefix := range p {
+		quoted[i] = quoteRedis(prefix)
+	}
+	return strings.Join(quoted, " ")
+}
+
+// join returns the text of a setting whose words a file has given one by one.
+func (k *Key) join(list []string) string {
+	if k != nil && k.Quoted {
+		return Prefixes(list).String()
+	}
+	return strings.Join(list, " ")
+}
+
+// checkOldValues returns an error if feed-old-values could never have an effect.
+func (c *Config) checkOldValues() error {
+	if len(c.FeedOldValues) > 0 && c.DataFormat == "4" {
+		return errors.New("feed-old-values needs data-format auto or 5: format 4 has no room for old values")
+	}
+	return nil
+}
