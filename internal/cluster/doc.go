@@ -47,6 +47,7 @@
 // founder tells each node of each change, and a move changes the topology about four times. A
 // founder serves two watches of each node, and the reads of a third of the nodes. Each node also
 // asks up to four other groups a second for their health, on a new connection each time.
+// With cluster-share-users each node has a third watch, and reads the users twice in 5 s.
 //
 // At 100 groups PUBLISH is the first limit. Each node receives every message of the cluster, so
 // more groups do not carry more messages. SPUBLISH stays within a group.

@@ -92,7 +92,11 @@ func (c *Config) parseFounders() ([]Founder, error) {
 
 		f := Founder{Host: host, Port: port, Cluster: port + own.Cluster - own.Port}
 		if hasBus {
-			f.Cluster, _ = strconv.Atoi(bus) // any other text gives 0, which is refused
+			n, err := strconv.ParseUint(bus, 10, 16)
+			if err != nil || n == 0 {
+				return nil, fmt.Errorf("cluster-nodes: %q: want a cluster port from 1 to 65535 after the @", entry)
+			}
+			f.Cluster = int(n)
 		}
 		if f.Cluster < 1 || f.Cluster > 65535 {
 			return nil, fmt.Errorf("cluster-nodes: %q: its cluster-port would be %d, but ports range from 1 to 65535: "+

@@ -237,7 +237,9 @@ func (a *access) enforce(changes []acl.Change, by *session) (ends bool) {
 				continue
 			}
 			a.srv.clients.remove(c)
-			if ends = ends || c == by; c != by {
+			if c == by {
+				ends = true
+			} else {
 				c.conn.Close()
 				c.work.stopWaiting()
 			}

@@ -89,7 +89,8 @@ func (s *Sharer) ask(ctx context.Context, p *replgroup.Peer, q question) answer 
 	defer cancel()
 	c, err := j.Network.Dial(ctx, p.ClusterAddr(), Service)
 	if err != nil {
-		if a.err = err; strings.Contains(err.Error(), "lacks the service") { // a node adds it before it listens
+		a.err = err
+		if strings.Contains(err.Error(), "lacks the service") { // a node adds it before it listens
 			a.err = errOldVersion
 		}
 		return a

@@ -80,7 +80,8 @@ func (s *Sharer) refresh(ctx context.Context) bool {
 
 	// A node without any answer so far has only the users of its files, which may be long out of date.
 	s.update(func() {
-		if s.reached = reached; reached || s.settled > 0 || s.current() != nil {
+		s.reached = reached
+		if reached || s.settled > 0 || s.current() != nil {
 			s.settled = doubts
 		}
 	})
