@@ -136,7 +136,7 @@ func (n *Node) quorumProblem(s *Status) {
 // ownProblems says what is wrong between this node and etcd, and with its data directory.
 func (n *Node) ownProblems(s *Status) {
 	switch w := &n.writable; {
-	case w.full():
+	case w.full() || lacksSpace(n.storeErr): // above its quota etcd refuses reads too
 		s.problem(health.EtcdFull, "No failover is possible: etcd is out of space. Compact and defragment it, "+
 			"or raise its quota, and run etcdctl alarm disarm.")
 	case n.storeErr != nil:

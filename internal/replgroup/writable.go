@@ -21,9 +21,10 @@ type writability struct {
 const readsPerTrial = 5
 
 // full reports whether etcd has refused the last write for lack of space.
-func (w *writability) full() bool {
-	return w.err != nil && strings.Contains(w.err.Error(), "database space exceeded")
-}
+func (w *writability) full() bool { return lacksSpace(w.err) }
+
+// lacksSpace reports whether an error of etcd is about its quota.
+func lacksSpace(err error) bool { return strings.Contains(errorText(err), "database space exceeded") }
 
 // refused reports whether etcd takes no writes. One failure says little, as during an election.
 func (w *writability) refused() bool { return w.full() || w.failures > 2 }

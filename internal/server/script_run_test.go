@@ -101,6 +101,41 @@ func TestCommandsWaitForScripts(t *testing.T) {
 	}
 }
 
+// A node that changes its role ends an endless script. No write of the script stays, and none of
+// the transaction around it.
+func TestLongScriptIsUndone(t *testing.T) {
+	s := start(t, testOptions{})
+	defer s.scripts.rt.UndoLongScripts(10 * time.Millisecond)()
+	const endless = `redis.call("set","k","new") while true do end`
+	c := s.client()
+	c.want("SET k old", "+OK")
+	if got := s.evalToItsEnd(endless, false); !strings.Contains(got, "was ended and undone") {
+		t.Errorf("the script: %s", got)
+	}
+	if got := s.evalToItsEnd(endless, true); !strings.HasPrefix(got, "-ERR the script was ended and undone") {
+		t.Errorf("the transaction: %s", got)
+	}
+	c.want("GET k", "old")
+	c.want("EXISTS other", ":0")
+}
+
+// evalToItsEnd runs a script, alone or after a write in a transaction, and returns the last reply.
+func (s *testServer) evalToItsEnd(code string, inTransaction bool) string {
+	c := s.client()
+	if inTransaction {
+		c.want("MULTI", "+OK")
+		c.want("SET other 1", "+QUEUED")
+	}
+	c.Queue(wire.Bytes("EVAL", code, "0"))
+	if err := c.Flush(); err != nil {
+		s.t.Fatal(err)
+	}
+	if reply := c.read(); !inTransaction {
+		return reply
+	}
+	return c.do("EXEC")
+}
+
 func TestUnkillableScript(t *testing.T) {
 	s := start(t, testOptions{set: map[string]string{"busy-reply-threshold": "50"}})
 	c := s.client()

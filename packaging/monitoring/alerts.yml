@@ -71,12 +71,20 @@ groups:
           description: Check the replica's CPU and disk, and the network. A failover now would lose these writes.
 
       - alert: KevyGroupDown
-        expr: kevy_group_serving == 0
+        expr: kevy_group_takes_writes == 0 or kevy_group_serving == 0
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: A node knows of no primary that takes writes.
+          summary: A replica group takes no writes, or a node can't tell.
           description: If only one node says so, that node is cut off. kevy cluster status on the node says what to do.
+
+      - alert: KevyGroupProblem
+        expr: kevy_group_problems > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A replica group is not healthy.
+          description: kevy_group_problem has the code. kevy cluster status says what to do.
 
       - alert: KevyGroupNodeOutOfSync
         expr: kevy_group_node_in_sync == 0 and on (instance, job) kevy_group_leading == 1
@@ -101,6 +109,14 @@ groups:
           summary: The primary changes often, or nodes often fall out of sync.
           description: Look for a slow disk, a lossy network or too little CPU. Otherwise raise cluster-failover-time.
 
+      - alert: KevyClusterDown
+        expr: kevy_cluster_takes_writes == 0 unless on (instance, job) kevy_cluster_problem{code="upgrade-needed"}
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Some slots of a cluster take no writes, or their group does not answer.
+          description: kevy cluster status names the group.
+
       - alert: KevyClusterSlotsClosed
         expr: kevy_cluster_unassigned_slots > 0 or min_over_time(kevy_cluster_held_slots[1m]) > 0
         for: 1m
@@ -114,8 +130,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: A move does not end, or etcd names no primary for a group.
-          description: kevy cluster status says which group is needed.
+          summary: A group of the cluster has a problem, or a move does not end.
+          description: kevy_cluster_problem has the code. kevy cluster status says what to do.
 
       - alert: KevyConsumerLag
         expr: kevy_feed_consumer_lag_frames > 100000

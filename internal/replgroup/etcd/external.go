@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -39,6 +40,8 @@ const (
 	pollEvery = 2 * time.Second
 	// loginPause follows a refused login, which costs etcd a password hash.
 	loginPause = time.Second
+	// loginPatience is how long all requests must fail before the node logs in again.
+	loginPatience = 3 * time.Second
 )
 
 // silenceGRPC runs before the first client is made. gRPC logs to stderr by default.
@@ -105,6 +108,8 @@ type endpoint struct {
 	config clientv3.Config
 	cancel context.CancelFunc // ends config.Context
 
+	failing atomic.Pointer[time.Time] // since when all requests have failed, or nil
+
 	turn     chan struct{} // has an element while the following fields are used
 	client   *clientv3.Client
 	failure  error // of the last attempt to create the client
@@ -131,10 +136,19 @@ func (e *endpoint) connect(ctx context.Context) (*clientv3.Client, error) {
 	return e.client, e.failure
 }
 
-// isStaleLogin reports whether etcd has refused the client's token, as after its restart.
-func isStaleLogin(err error) bool {
-	err = rpctypes.Error(err)
-	return errors.Is(err, rpctypes.ErrInvalidAuthToken) || errors.Is(err, rpctypes.ErrAuthOldRevision)
+// needsLogin takes the result of a request, and reports whether etcd may have forgotten the
+// client's token, as after a restart. etcd 3.4 refuses such a token, or does not answer at all.
+func (e *endpoint) needsLogin(err error) bool {
+	if err == nil || e.config.Username == "" {
+		e.failing.Store(nil)
+		return false
+	}
+	since := e.failing.Load()
+	if since == nil {
+		e.failing.Store(new(time.Now()))
+	}
+	refused := errors.Is(rpctypes.Error(err), rpctypes.ErrInvalidAuthToken)
+	return refused || since != nil && time.Since(*since) > loginPatience
 }
 
 // discard closes a client, so that the next request logs in on a new one. etcd's client logs in
@@ -144,7 +158,8 @@ func (e *endpoint) discard(client *clientv3.Client) {
 	defer func() { <-e.turn }()
 	if e.client == client {
 		_ = client.Close() // it reports only that the context has ended
-		e.client, e.failure = nil, rpctypes.ErrInvalidAuthToken
+		e.client, e.failure = nil, errors.New("the node logs in again")
+		e.failing.Store(nil)
 	}
 }
 
@@ -164,13 +179,14 @@ func (e *endpoint) do(ctx context.Context, req request) (reply, error) {
 	}
 	return transact(ctx, req, func(ctx context.Context, t *pb.TxnRequest) (*pb.TxnResponse, error) {
 		resp, err := pb.NewKVClient(client.ActiveConnection()).Txn(clientv3.WithRequireLeader(ctx), t)
+		if !errors.Is(ctx.Err(), context.Canceled) && e.needsLogin(err) {
+			e.discard(client)
+		}
 		switch {
 		case err == nil:
 			return resp, nil
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
-		case isStaleLogin(err):
-			e.discard(client)
 		}
 		return nil, errors.New(status.Convert(err).Message())
 	})

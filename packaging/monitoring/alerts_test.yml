@@ -1,0 +1,124 @@
+# Tests of the alerts of replica groups and clusters: promtool test rules alerts_test.yml
+# Each case has the metrics of a node in one state, and names all alerts that fire after 10 minutes.
+rule_files: [alerts.yml]
+evaluation_interval: 30s
+
+tests:
+  - name: healthy
+    interval: 30s
+    input_series:
+      - {series: 'kevy_group_takes_writes', values: 1x20}
+      - {series: 'kevy_group_serving', values: 1x20}
+      - {series: 'kevy_group_problems', values: 0x20}
+      - {series: 'kevy_group_etcd_up', values: 1x20}
+      - {series: 'kevy_cluster_takes_writes', values: 1x20}
+      - {series: 'kevy_cluster_problems', values: 0x20}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[10m])
+        eval_time: 10m
+        exp_samples: []
+
+  - name: a failover of a few seconds
+    interval: 30s
+    input_series:
+      - {series: 'kevy_group_takes_writes', values: 1x8 0 1x12}
+      - {series: 'kevy_group_problems', values: 0x8 2 0x12}
+      - {series: 'kevy_cluster_takes_writes', values: 1x8 0 1x12}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[10m])
+        eval_time: 10m
+        exp_samples: []
+
+  - name: a primary with a lease takes no writes
+    interval: 30s
+    input_series:
+      - {series: 'kevy_group_takes_writes', values: 0x20}
+      - {series: 'kevy_group_serving', values: 1x20}
+      - {series: 'kevy_group_problems', values: 1x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="KevyGroupDown"}', value: 1}
+          - {labels: '{alertname="KevyGroupProblem"}', value: 1}
+
+  - name: a node of an older version has no primary
+    interval: 30s
+    input_series:
+      - {series: 'kevy_group_serving', values: 0x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="KevyGroupDown"}', value: 1}
+
+  - name: the group takes writes, and has any problem
+    interval: 30s
+    input_series:
+      - {series: 'kevy_group_takes_writes', values: 1x20}
+      - {series: 'kevy_group_problems', values: 1x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="KevyGroupProblem"}', value: 1}
+
+  - name: etcd is down
+    interval: 30s
+    input_series:
+      - {series: 'kevy_group_takes_writes', values: 1x20}
+      - {series: 'kevy_group_etcd_up', values: 0x20}
+      - {series: 'kevy_group_problems', values: 1x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="KevyGroupEtcdDown"}', value: 1}
+          - {labels: '{alertname="KevyGroupProblem"}', value: 1}
+
+  - name: another group is dead
+    interval: 30s
+    input_series:
+      - {series: 'kevy_group_takes_writes', values: 1x20}
+      - {series: 'kevy_cluster_takes_writes', values: 0x20}
+      - {series: 'kevy_cluster_problems', values: 1x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="KevyClusterDown"}', value: 1}
+          - {labels: '{alertname="KevyClusterProblem"}', value: 1}
+
+  - name: another group has an older version
+    interval: 30s
+    input_series:
+      - {series: 'kevy_cluster_takes_writes', values: 0x20}
+      - {series: 'kevy_cluster_problems', values: 1x20}
+      - {series: 'kevy_cluster_problem{code="upgrade-needed"}', values: 1x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="KevyClusterProblem"}', value: 1}
+
+  - name: a move holds its slots
+    interval: 30s
+    input_series:
+      - {series: 'kevy_cluster_takes_writes', values: 1x20}
+      - {series: 'kevy_cluster_held_slots', values: 100x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="KevyClusterSlotsClosed"}', value: 1}
+
+  - name: the memory is nearly full
+    interval: 30s
+    input_series:
+      - {series: 'kevy_memory_used_bytes', values: 95x20}
+      - {series: 'kevy_memory_limit_bytes', values: 100x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="KevyMemoryNearLimit"}', value: 1}
