@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"net"
 	"os"
 	"slices"
 	"sync"
@@ -165,9 +166,8 @@ func (l *loop) acceptOne(a *acceptor) bool {
 		return false
 	}
 
-	if !l.srv.admit() {
-		_, _ = sysWrite(fd, []byte(tooMany)) // an error changes nothing: the connection is closed anyway
-		unix.Close(fd)
+	if !l.srv.tryAdmit() {
+		l.srv.beyondLimit(fd, a.path)
 		return true
 	}
 
@@ -184,6 +184,22 @@ func (l *loop) acceptOne(a *acceptor) bool {
 		to.refuseLate(c)
 	}
 	return true
+}
+
+// beyondLimit deals with an accepted socket for which there are too many clients.
+func (s *Server) beyondLimit(fd int, path string) {
+	if s.cfg.Spare.Clients > 0 {
+		f := os.NewFile(uintptr(fd), "")
+		defer f.Close()
+		if nc, err := net.FileConn(f); err == nil { // nc has a descriptor of its own
+			s.screen(nc, path, nil)
+			return
+		}
+	} else {
+		defer unix.Close(fd)
+	}
+	s.rejected.Add(1)
+	_, _ = sysWrite(fd, []byte(tooMany)) // an error changes nothing: the connection is closed anyway
 }
 
 // leastLoaded returns the loop with the fewest connections.

@@ -88,7 +88,12 @@ func (b *routines) adoptTLS(*secure) bool { return false }
 
 // serveFrom starts a connection that was accepted from l. See Server.Adopt for input and data.
 func (b *routines) serveFrom(nc net.Conn, l *listener, input []byte, data any) {
-	if !b.srv.admit() {
+	if !b.srv.tryAdmit() {
+		if l.nl != nil && b.srv.cfg.Spare.Clients > 0 {
+			b.srv.screen(nc, l.path, l.opt.TLS)
+			return
+		}
+		b.srv.rejected.Add(1)
 		nc.SetWriteDeadline(time.Now().Add(time.Second))
 		if l.opt.TLS == nil {
 			_, _ = io.WriteString(nc, tooMany) // an error changes nothing: the connection is closed anyway

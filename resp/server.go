@@ -21,6 +21,8 @@ type Config struct {
 	Loops int
 	// MaxClients is the greatest number of connections at a time. 0 means 10000.
 	MaxClients int
+	// Spare lets some more connections in.
+	Spare SpareOptions
 	// MaxBulk and QueryBuffer are the first values of Limits. 0 means the default.
 	MaxBulk, QueryBuffer int64
 	// Output limits how much of its replies a client may leave unread, unless SetOutputBounds gives
@@ -107,6 +109,7 @@ type Server struct {
 	nextID, total, rejected atomic.Uint64
 	clients, reserved       atomic.Int64
 	bytesIn, bytesOut       atomic.Uint64
+	spares                  spares
 
 	mu        sync.Mutex
 	listeners []*listener // guarded by mu
@@ -376,9 +379,17 @@ const tooMany = "-ERR max number of clients reached\r\n"
 
 // admit counts a new connection. It returns false if there are too many.
 func (s *Server) admit() bool {
+	ok := s.tryAdmit()
+	if !ok {
+		s.rejected.Add(1)
+	}
+	return ok
+}
+
+// tryAdmit is admit for a connection that may still be served as a spare one.
+func (s *Server) tryAdmit() bool {
 	if s.tooMany(s.clients.Add(1), s.reserved.Load()) {
 		s.clients.Add(-1)
-		s.rejected.Add(1)
 		return false
 	}
 	s.total.Add(1)

@@ -48,6 +48,7 @@ func (s *Server) SetMaxFiles(n int) { s.maxFiles.Store(int64(n)) }
 // tooMany reports whether so many connections exceed a limit.
 func (s *Server) tooMany(served, reserved int64) bool {
 	files := s.maxFiles.Load()
+	served -= s.spares.count.Load()
 	return served+reserved > s.maxClients.Load() || files > 0 && served+2*reserved > files
 }
 

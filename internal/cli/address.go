@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -77,6 +78,7 @@ func (t *tool) endpointAt(flag, text string) (client.Endpoint, error) {
 	if err != nil {
 		return e, fmt.Errorf("--%s: %w", flag, err)
 	}
+	e.Spare = !slices.Contains([]string{"kevy bench", "kevy import"}, t.name) // these two are ordinary clients
 	return e, nil
 }
 

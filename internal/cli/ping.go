@@ -92,7 +92,7 @@ func followEnvironment(e client.Endpoint) client.Endpoint {
 	default:
 		// A server's certificate rarely names the loopback address, so it is not verified. For that
 		// reason the password is not sent either: NOAUTH is an answer too.
-		e = client.Endpoint{Addr: net.JoinHostPort(host, fmt.Sprint(cfg.TLSPort))}
+		e = client.Endpoint{Addr: net.JoinHostPort(host, fmt.Sprint(cfg.TLSPort)), Spare: e.Spare}
 		e.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
 			own, err := (&client.TLS{Cert: cfg.TLSCert, Key: cfg.TLSKey, Protocols: cfg.TLSProtocols}).Common()
 			if err != nil {

@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"time"
@@ -17,6 +18,17 @@ type Endpoint struct {
 	User, Password string // as for Conn.Login
 	// Dial opens the connection, for example with TLS. nil means plain TCP.
 	Dial func(ctx context.Context, addr string) (net.Conn, error)
+	// Spare makes Connect call AskForSpare. It is for the tools of an administrator.
+	Spare bool
+}
+
+// SpareGreeting begins a connection that a node of a replica group serves beyond maxclients. It is
+// a blank line, which every other server ignores without a reply.
+const SpareGreeting = "     \r\n"
+
+// AskForSpare sends SpareGreeting on a new connection.
+func AskForSpare(nc net.Conn) {
+	_, _ = io.WriteString(nc, SpareGreeting) // after an error the first command fails too
 }
 
 // At returns the endpoint of another node, with the same login and the same way to dial.
@@ -47,6 +59,9 @@ func (e Endpoint) Connect(ctx context.Context) (*Conn, error) {
 	// Only Close interrupts the wait for a reply.
 	c := New(nc)
 	stop := context.AfterFunc(ctx, c.Close)
+	if e.Spare {
+		AskForSpare(nc)
+	}
 	err = c.Login(loginLimit, e.User, e.Password)
 	if !stop() {
 		return nil, fmt.Errorf("%s does not answer: %w", e.Addr, ctx.Err())

@@ -19,7 +19,7 @@ func (srv *Server) newConsole() *listen.HTTP {
 // mode, ACL LOG and CLIENT LIST see the browser's address.
 func (srv *Server) connect(remote, local net.Addr) net.Conn {
 	near, far := net.Pipe()
-	srv.rs.ServeConn(&browserConn{far, remote, local})
+	srv.rs.ServeSpare(&browserConn{far, remote, local})
 	return near
 }
 

@@ -13,13 +13,17 @@ import (
 	"github.com/kevydb/kevy/internal/server/listen"
 )
 
-// dialPrimary connects to the primary.
+// dialPrimary connects to the primary. A node asks to be let in beyond maxclients.
 func (srv *Server) dialPrimary(ctx context.Context, addr string) (net.Conn, error) {
 	secure := srv.config().TLSReplication
 	if n := srv.node(); n != nil {
 		addr, secure = n.Record().Route(addr, secure)
 	}
-	return dialPrimary(ctx, srv.config(), addr, secure)
+	nc, err := dialPrimary(ctx, srv.config(), addr, secure)
+	if err == nil && srv.group.on {
+		peer.AskForSpare(nc)
+	}
+	return nc, err
 }
 
 // dialPrimary connects to the primary at addr, from bind-source-addr if that is set, and with TLS

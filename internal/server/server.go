@@ -161,18 +161,7 @@ func New(o Options) (*Server, error) {
 	srv.ctx, srv.cancel = context.WithCancelCause(context.Background())
 
 	cfg := o.Config
-	rs, err := resp.NewServer(handler{srv}, resp.Config{
-		Loops:       cfg.LoopCount(),
-		MaxClients:  int(cfg.MaxClients),
-		MaxBulk:     cfg.ProtoMaxBulkLen,
-		QueryBuffer: cfg.QueryBufLimit,
-		Output:      &srv.bounds.normal,
-		IdleTimeout: time.Duration(cfg.Timeout) * time.Second,
-		KeepAlive:   keepAlive(cfg),
-		Backlog:     int(cfg.TCPBacklog),
-		Portable:    o.Portable,
-		Logger:      srv.log,
-	})
+	rs, err := resp.NewServer(handler{srv}, srv.respConfig(cfg))
 	if err != nil {
 		return nil, err
 	}
@@ -205,6 +194,23 @@ func New(o Options) (*Server, error) {
 		return nil, err
 	}
 	return srv, nil
+}
+
+// respConfig returns the settings of cfg that concern connections.
+func (srv *Server) respConfig(cfg *config.Config) resp.Config {
+	return resp.Config{
+		Loops:       cfg.LoopCount(),
+		MaxClients:  int(cfg.MaxClients),
+		Spare:       listen.Spare(cfg),
+		MaxBulk:     cfg.ProtoMaxBulkLen,
+		QueryBuffer: cfg.QueryBufLimit,
+		Output:      &srv.bounds.normal,
+		IdleTimeout: time.Duration(cfg.Timeout) * time.Second,
+		KeepAlive:   keepAlive(cfg),
+		Backlog:     int(cfg.TCPBacklog),
+		Portable:    srv.opt.Portable,
+		Logger:      srv.log,
+	}
 }
 
 // keepAlive returns the setting tcp-keepalive in the form of package resp: negative for none.

@@ -20,8 +20,9 @@ const (
 )
 
 // groupFiles is how many more descriptors a node of a replica group needs. They are for etcd's
-// files and connections, for several connections to each other node, and for the 64 peers that may
-// be logging in on cluster-port.
+// files and connections, for several connections to each other node, for the 64 peers that may be
+// logging in on cluster-port, for twice spareClients, and for the idle connections of the HTTP
+// ports.
 const groupFiles = 256
 
 // rlimit is unix.Rlimit with the same types on every system. On FreeBSD its fields are signed.
