@@ -85,6 +85,7 @@
 //	                             identity), and its member of the built-in etcd
 //	FLUSHES                      which snapshot sets precede a flush; only retention reads it
 //	                             (internal/engine/snapshot_flushes.go)
+//	RESERVE                      the spare disk space of a node (internal/engine/space_group.go)
 //	FORGOTTEN                    the point of the last PAST.FORGET (internal/engine/forget_record.go)
 //
 // The manifest is replaced atomically: write a temporary file, sync it, rename it, sync the

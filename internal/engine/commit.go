@@ -235,6 +235,9 @@ func (e *Engine) commitFlush(planned []command.Planned, by origin, t *Ticket) er
 func (e *Engine) appendFlush(head, rest []command.Planned, by origin, fold bool, n *notes) error {
 	_, size := e.extent(head)
 	mask, more := e.extent(rest)
+	if err := e.roomForFlush(head, rest, size+more); err != nil {
+		return err
+	}
 	if err := e.room(e.all(), size+more+(len(head)+len(rest))*by.size()); err != nil {
 		return err
 	}
@@ -307,6 +310,9 @@ func (e *Engine) beginGeneration(begin func(d *log.Dir, appended func()) error) 
 	}
 	note()
 	e.changeAll(e.all())
+	if e.space.room.Load() != nil {
+		e.releaseBallastIfFull() // the watcher may not have seen yet that the disk is full
+	}
 	if err := begin(e.Dir(), note); err != nil {
 		_ = e.brokenErr() // notices a log that has failed
 		return err

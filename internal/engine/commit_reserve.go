@@ -92,8 +92,12 @@ func (g *group) memory(planned []command.Planned) error {
 
 // room asks for room in the log of a shard and for memory, before a group of the primary is
 // applied. REQUIRES: the shard's lock is held.
-func (g *primaryGroup) room(e *Engine, sh *shard) error {
-	if err := e.roomFor(nil, log.OneShard(sh.id), len(g.raw)+log.Overhead); err != nil {
+func (g *primaryGroup) room(a *Applier, sh *shard) error {
+	e := a.e
+	if err := a.takeRoom(g); err != nil {
+		return err
+	}
+	if err := e.room(log.OneShard(sh.id), len(g.raw)+log.Overhead); err != nil {
 		return err
 	}
 	if err := g.raiseVersion(e); err != nil {

@@ -264,6 +264,21 @@ func (e *Engine) NoteAll(t *Ticket) { e.rounds.note(t, e.rounds.changed.Load()) 
 // round proves that this node was the primary when the replies were made.
 func (e *Engine) NoteNextRound(t *Ticket) { e.rounds.note(t, e.rounds.open.Load()) }
 
+// ConfirmPrimary returns when a round that ends from now on is committed. That proves that this
+// node has been the primary at the time of the call. Outside a replica group it returns at once.
+func (e *Engine) ConfirmPrimary() error {
+	if !e.rounds.on {
+		return nil
+	}
+	var t Ticket
+	e.NoteNextRound(&t)
+	err := e.Await(&t)
+	if err == nil && e.IsReplica() {
+		return ErrUncommitted // the round was one of another primary
+	}
+	return err
+}
+
 // note adds a round to t, unless the round is committed.
 func (r *rounds) note(t *Ticket, round uint64) {
 	if round > r.committed.Load() {

@@ -99,9 +99,8 @@ func (e *Engine) Settle(t *Ticket) (done bool, err error) {
 	if t.Empty() {
 		return true, nil
 	}
-	if t.count.Writes > 0 && e.space.counted.Load() {
-		e.space.awaitLook(e.checkpoint.trigger)
-		e.space.pause()
+	if t.count.Writes > 0 {
+		e.SlowForSpace()
 	}
 	e.brake.apply(t.count.Writes)
 	if e.rounds.on {

@@ -265,6 +265,17 @@
 // left and older sets are removed, which needs no space. Open is tried again until it succeeds, and
 // its logs replace those in standby.
 //
+// # Disk space in a replica group
+//
+// A write that a needed member can't take would stop the whole group, reads included. So the
+// primary refuses such a write before it is logged (space_group.go).
+//
+//   - Each node reports its Room. Package replica turns the rooms of the members into a Limit.
+//   - As a disk fills, first growth is refused, then deletions, and last a FLUSHALL.
+//   - A member takes every round for which its disk has space, whatever its plan says.
+//   - Each node holds a reserve in the file RESERVE, because another program may fill the disk. The
+//     node removes that file when the disk is full, and makes it again when there is space.
+//
 // # Replicas
 //
 // A replica's Applier decodes each frame, appends the primary's bytes to its own log, and folds the

@@ -18,6 +18,9 @@ const (
 	forgetPauseMost  = 2 * time.Second
 )
 
+// errNotConfirmed refuses a request to forget on a primary that does not reach its members.
+var errNotConfirmed = errors.New("CLUSTERDOWN The replica group has not confirmed this primary; nothing was forgotten")
+
 // Horizon is the oldest state that stays when earlier states are forgotten.
 type Horizon struct {
 	TimeMS  int64        // unix ms
@@ -121,6 +124,10 @@ func (e *Engine) Forget(before []log.Cursor, dry bool) (Horizon, error) {
 		return e.planForget(latest(before, e.ForgetStatus().Before), tails)
 	}
 
+	// No rewind takes the record back, so a primary that has been replaced must not write one.
+	if err := e.ConfirmPrimary(); err != nil {
+		return Horizon{}, errNotConfirmed
+	}
 	if err := e.recordForget(before); err != nil {
 		return Horizon{}, fmt.Errorf("the request can't be recorded: %w", err)
 	}
@@ -141,6 +148,26 @@ func (e *Engine) FollowForget(before []log.Cursor) error {
 		return nil
 	}
 	return e.recordForget(before)
+}
+
+// WithdrawForget takes back a request that goes beyond the point of the primary, which is nil if
+// the primary has none. What is removed stays so, but no other node learns of the request.
+func (e *Engine) WithdrawForget(primary []log.Cursor) error {
+	f := &e.forgetter
+	f.recording.Lock()
+	defer f.recording.Unlock()
+	own := e.ForgetStatus()
+	if own.Before == nil || log.AtOrAfter(primary, own.Before) {
+		return nil
+	}
+
+	r := forgetRecord{Seed: e.Seed(), Before: primary, Done: own.Done && log.AtOrAfter(own.Before, primary)}
+	if err := e.writeForgetRecord(r); err != nil {
+		return err
+	}
+	e.logger.Warn("withdrew a PAST.FORGET that the replica group has never confirmed", "cursors", fmt.Sprint(own.Before))
+	close(f.status.Swap(&forgetState{forgetRecord: r, changed: make(chan struct{})}).changed)
+	return nil
 }
 
 // latest returns for each shard the later cursor of two points. other may be nil.

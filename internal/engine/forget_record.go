@@ -41,13 +41,17 @@ func (e *Engine) readForgetRecord() (r forgetRecord, err error) {
 	return r, nil
 }
 
-// writeForgetRecord replaces the file FORGOTTEN. A crash leaves the old or the new record.
+// writeForgetRecord replaces the file FORGOTTEN. A crash leaves the old or the new record. A
+// record without a point removes the file.
 func (e *Engine) writeForgetRecord(r forgetRecord) error {
 	b, err := json.Marshal(r)
 	if err != nil {
 		return err
 	}
 	name := path.Join(e.Dir().Path(), forgottenFile)
+	if r.Before == nil {
+		return errors.Join(vfs.RemoveIfThere(e.fs, name), e.fs.SyncDir(e.Dir().Path()))
+	}
 	temp := name + ".tmp"
 	if err := vfs.RemoveIfThere(e.fs, temp); err != nil {
 		return err

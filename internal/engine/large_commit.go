@@ -230,8 +230,8 @@ func (g *LargeGroup) reserve(mask log.ShardSet) error {
 	for _, p := range g.parts {
 		size, adds = size+int(p.frames.Size()), adds || p.adds
 	}
-	if e.space.counted.Load() && adds {
-		if err := e.space.admit(size); err != nil {
+	if e.space.limited() {
+		if err := e.space.take(size, 1, !adds); err != nil {
 			return err
 		}
 	}

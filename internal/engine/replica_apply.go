@@ -37,6 +37,11 @@ const applyBytes = 64 << 10
 // shards. An Applier belongs to one goroutine. After an error it is of no use; a new one continues
 // where the logs end.
 type Applier struct {
+	// Needed, if not nil, reports whether the commits of a replica group wait for this store. Frames
+	// may then use all reserves of the disk.
+	Needed func() bool
+
+	needed       bool // what Needed has said for the present parts
 	e            *Engine
 	shards       []shardQueue
 	frames       uint64
@@ -138,7 +143,9 @@ func (a *Applier) Apply(parts []PrimaryFrames) error { return a.apply(parts, fal
 // frames of one shard without those of another.
 func (a *Applier) ApplyAtOnce(parts []PrimaryFrames) error { return a.apply(parts, true) }
 
-func (a *Applier) apply(parts []PrimaryFrames, atOnce bool) error {
+func (a *Applier) apply(parts []PrimaryFrames, atOnce bool) (err error) {
+	a.needed = a.Needed != nil && a.e.space.counted.Load() && a.Needed()
+	defer func() { a.e.noteNeed(parts, err) }()
 	for i := range parts {
 		if err := a.enqueue(&parts[i]); err != nil {
 			return err
@@ -289,7 +296,7 @@ func (a *Applier) batch(i int) (more bool, err error) {
 
 	for size := 0; size < applyBytes; {
 		g := &in.head
-		if err := g.room(e, sh); err != nil {
+		if err := g.room(a, sh); err != nil {
 			return false, err
 		}
 		if err := a.appendGroup(sh, g, now); err != nil {
@@ -340,7 +347,7 @@ func (a *Applier) applyTransaction(txn uint64) (done bool, err error) {
 
 	// Ask all logs for room before anything changes.
 	for i := range mask.Each() {
-		if err := a.shards[i].head.room(e, e.shards[i]); err != nil {
+		if err := a.shards[i].head.room(a, e.shards[i]); err != nil {
 			return false, err
 		}
 	}

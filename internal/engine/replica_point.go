@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
@@ -43,6 +44,8 @@ type primaryPoint struct {
 	at    []log.Cursor  // nil if there is none; never changed in place
 	file  vfs.File      // nil if it is not open
 	moved chan struct{} // closed and set to nil when at changes; nil if nobody waits for that
+
+	reachedMS atomic.Int64 // see Engine.SetReached
 }
 
 // PrimaryPoint returns the newest consistent point of the primary that the logs contain, or nil.

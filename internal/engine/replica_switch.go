@@ -180,6 +180,7 @@ func (e *Engine) replaceLog(
 // snapshot set, by shard. REQUIRES: all shard locks are held.
 func (e *Engine) switchTo(next *log.Dir, fresh []*Keyspaces, since []logSize) {
 	e.dir.Store(next)
+	e.SetReached(0)
 	for i, sh := range e.shards {
 		for _, list := range sh.watched {
 			list.markDirty(false)

@@ -159,7 +159,7 @@ func (c *checkpointer) auto() {
 func (c *checkpointer) round(forSpace bool) {
 	kind, ok := c.scheduled()
 	if !ok {
-		if kind, ok = c.due(); !ok && !forSpace {
+		if kind, ok = c.due(); !ok && !forSpace || c.watch.onReserve {
 			return
 		}
 		if !ok {

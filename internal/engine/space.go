@@ -63,6 +63,8 @@ type spaceFacts struct {
 	base   int64         // newest set on disk
 	grown  int64         // frames in the log since that set
 	ahead  int64         // what the logs may reserve ahead of their tails
+	held   int64         // of a node's ballast, which disk.Free lacks
+	owed   int64         // the rest of that ballast
 	spare  int64         // log and older sets that the state does not need
 	saving bool          // a set is being written
 	left   int64         // what that set still needs
@@ -89,7 +91,7 @@ func (f *spaceFacts) plan() spacePlan {
 	if f.saving {
 		p.reserve = f.left
 	}
-	p.reserve += f.ahead
+	p.reserve += f.ahead + f.owed
 	p.room = f.disk.Free - p.reserve
 
 	p.wanted = min(f.disk.Total/headroomShare, max(leastHeadroom, min(p.next, mostHeadroom)))
@@ -101,6 +103,9 @@ func (f *spaceFacts) plan() spacePlan {
 
 // tight reports whether writes that exceed the log's room are refused.
 func (p *spacePlan) tight() bool { return p.room < p.wanted/2 }
+
+// relieved reports whether a snapshot or a removal is about to make room.
+func (f *spaceFacts) relieved(p *spacePlan) bool { return f.saving || p.save || f.spare > 0 }
 
 // space delays or refuses writes while the log's room is small. The zero value does neither.
 type space struct {
@@ -114,6 +119,14 @@ type space struct {
 	refused atomic.Uint64
 
 	late lateSpace
+
+	// The rest is for a node of a replica group: see space_group.go.
+	room      atomic.Pointer[Room]  // as of the last look; nil before the first
+	members   atomic.Pointer[Limit] // nil if they all have ample room
+	taken     atomic.Int64
+	need      atomic.Int64 // size of the primary's frames that have just found no room
+	overdraft atomic.Int64 // how far left may fall below zero outside the in-sync set
+	ballast   ballast
 }
 
 // set applies a new plan: it begins or ends the time in which writes are counted.
@@ -121,7 +134,7 @@ func (s *space) set(f *spaceFacts, p *spacePlan) {
 	s.left.Store(p.room)
 	s.stale.Store(p.room - max(0, p.room/4))
 	rate := int64(0)
-	if relief := f.relief; p.tight() && (f.saving || p.save || f.spare > 0) && p.room > 0 {
+	if relief := f.relief; p.tight() && f.relieved(p) && p.room > 0 {
 		// Several loops wait at the same time, each for its own turn. So each gets a part of the
 		// rate.
 		relief = max(relief, 100*time.Millisecond)
@@ -134,8 +147,11 @@ func (s *space) set(f *spaceFacts, p *spacePlan) {
 
 // admit takes room for a write of size bytes. It returns log.ErrDiskFull if space is tight and the
 // write does not fit.
-func (s *space) admit(size int) error {
-	if s.left.Add(int64(-size)) < 0 && s.tight.Load() {
+func (s *space) admit(size int) error { return s.admitDownTo(0, size) }
+
+// admitDownTo is admit for a write that may leave as little room as floor.
+func (s *space) admitDownTo(floor int64, size int) error {
+	if s.left.Add(int64(-size)) < floor && s.tight.Load() {
 		s.left.Add(int64(size))
 		s.refused.Add(1)
 		return log.ErrDiskFull
@@ -150,26 +166,57 @@ func (s *space) admit(size int) error {
 // something may also use the reserve for the next snapshot, because they make that snapshot
 // smaller.
 func (e *Engine) roomFor(planned []command.Planned, mask log.ShardSet, size int) error {
-	if e.space.counted.Load() && !removes(planned) {
-		if err := e.space.admit(size * mask.Len()); err != nil {
+	if e.space.limited() {
+		if err := e.space.take(size, mask.Len(), removes(planned)); err != nil {
 			return err
 		}
 	}
 	return e.room(mask, size)
 }
 
+// limited reports whether writes must call take.
+func (s *space) limited() bool { return s.counted.Load() || s.members.Load() != nil }
+
+// take takes room for a write of size bytes, for which so many logs reserve space.
+func (s *space) take(size, logs int, removes bool) error {
+	if err := s.admitInGroup(int64(size), removes); err != nil || removes {
+		return err
+	}
+	err := s.admit(size * logs)
+	if err != nil {
+		s.taken.Add(int64(-size))
+	}
+	return err
+}
+
 // removes reports whether planned effects only remove keys or elements.
 func removes(planned []command.Planned) bool {
 	for i := range planned {
-		switch planned[i].Effect.Op {
-		case effect.Del, effect.FlushAll, effect.HDel, effect.SRem, effect.ZRem, effect.LPop, effect.RPop, effect.LRem,
-			effect.LTrim,
-			effect.XDel, effect.XTrim:
-		default:
+		if !onlyRemoves(planned[i].Effect.Op) {
 			return false
 		}
 	}
 	return len(planned) > 0
+}
+
+// onlyRemoves reports whether an effect only removes keys or elements.
+func onlyRemoves(op effect.Op) bool {
+	switch op {
+	case effect.Del, effect.FlushAll, effect.FlushDB, effect.HDel, effect.SRem, effect.ZRem, effect.LPop, effect.RPop,
+		effect.LRem, effect.LTrim, effect.XDel, effect.XTrim:
+		return true
+	default:
+		return false
+	}
+}
+
+// SlowForSpace delays a writer while the disk has little space left. REQUIRES: the caller holds no
+// locks.
+func (e *Engine) SlowForSpace() {
+	if e.space.counted.Load() {
+		e.space.awaitLook(e.checkpoint.trigger)
+		e.space.pause()
+	}
 }
 
 // awaitLook keeps writers from outrunning the watcher of the disk's space. Once they have taken a

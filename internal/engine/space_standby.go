@@ -2,6 +2,7 @@ package engine
 
 import (
 	"errors"
+	"path"
 	"syscall"
 	"time"
 
@@ -37,13 +38,14 @@ func (e *Engine) openFull(o *log.Options, why error) (*log.Dir, *log.Recovery, e
 }
 
 // resumeWith opens the logs of a directory in standby for writing. First it removes what
-// interrupted snapshots have left. If there is still no space, it removes old snapshot sets one by
-// one. It returns the error of the full disk while the space of removed files has not shown.
+// interrupted snapshots have left, and a node's ballast. If there is still no space, it removes old
+// snapshot sets one by one. It returns the error of the full disk while the space of removed files
+// has not shown.
 func (e *Engine) resumeWith(standby *log.Dir) (next *log.Dir, rec *log.Recovery, err error) {
 	data := standby.Path()
 	e.removeForSpace(data, func() int64 {
 		size := snapshot.UnpublishedBytes(e.fs, data)
-		err = snapshot.RemoveLeft(e.fs, data)
+		err = errors.Join(snapshot.RemoveLeft(e.fs, data), vfs.RemoveIfThere(e.fs, path.Join(data, ballastName)))
 		return size
 	})
 	if err != nil {

@@ -44,15 +44,16 @@ type SpaceStatus struct {
 
 // spaceWatch is what the watcher of the disk's space remembers between two looks.
 type spaceWatch struct {
-	set      int64                 // StartedMS of the running snapshot
-	size     int64                 // expected size of the set that this snapshot writes, at most
-	written  int64                 // how much of that set is written
-	triedAt  time.Time             // when something had to be given up and nothing was found
-	tried    spacePlan             // the plan at that time
-	spare    int64                 // what the state did not need at that time
-	retried  time.Time             // when the logs last tried again after a refusal
-	logged   [givenKinds]time.Time // when the last message about this kind was logged
-	unlogged [givenKinds]int64     // bytes given up since that message
+	set       int64                 // StartedMS of the running snapshot
+	size      int64                 // expected size of the set that this snapshot writes, at most
+	written   int64                 // how much of that set is written
+	onReserve bool                  // a node lives on its reserve, which an automatic snapshot would use up in vain
+	triedAt   time.Time             // when something had to be given up and nothing was found
+	tried     spacePlan             // the plan at that time
+	spare     int64                 // what the state did not need at that time
+	retried   time.Time             // when the logs last tried again after a refusal
+	logged    [givenKinds]time.Time // when the last message about this kind was logged
+	unlogged  [givenKinds]int64     // bytes given up since that message
 }
 
 // worthTrying reports whether to look for old data to remove. After a try that found nothing, the
@@ -87,6 +88,10 @@ func (c *checkpointer) watchSpace() (save bool, next time.Duration) {
 	}
 
 	c.e.space.set(&f, &p)
+	if c.e.InGroup() {
+		c.e.measureRoom(&f, &p)
+		c.watch.onReserve = f.owed > 0 && f.disk.Free-2*f.ahead < p.next
+	}
 	c.mu.Lock()
 	s := &c.status.Space
 	s.Free, s.Reserved, s.Room, s.Tight, s.Refused = f.disk.Free, p.reserve, p.room, p.tight(), c.e.space.refused.Load()
@@ -145,7 +150,15 @@ func (c *checkpointer) lacksSpace() (lacks, sure bool) {
 // or if nothing is to be done about it.
 func (c *checkpointer) spaceFacts() (f spaceFacts, ok bool) {
 	e := c.e
-	if f.disk, ok = vfs.SpaceOf(e.fs, e.Dir().Path()); !ok || e.opt.Snapshots == nil || e.broken.Load() != nil {
+	if e.opt.Snapshots == nil || e.broken.Load() != nil {
+		return f, false
+	}
+	f.ahead = e.Dir().Ahead()
+	if e.InGroup() {
+		f.held = e.adjustBallast(e.Dir().LacksSpace(), e.SaveStatus().Running)
+		f.owed = ballastBytes(f.ahead) - f.held
+	}
+	if f.disk, ok = vfs.SpaceOf(e.fs, e.Dir().Path()); !ok {
 		return f, false
 	}
 	for _, sh := range e.shards {
@@ -155,7 +168,6 @@ func (c *checkpointer) spaceFacts() (f spaceFacts, ok bool) {
 		})
 	}
 
-	f.ahead = e.Dir().Ahead()
 	c.mu.Lock()
 	s := c.status
 	c.mu.Unlock()

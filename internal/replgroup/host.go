@@ -41,6 +41,8 @@ type Following struct {
 	// BeforeCopy is called before a full copy replaces the log. It makes a new incarnation
 	// durable. If it returns an error, the log stays.
 	BeforeCopy func() error
+	// InSync reports whether the record names this node as a member. It returns at once.
+	InSync func() bool
 }
 
 // Progress says how far a log is, and what keeps it from growing.
@@ -94,6 +96,9 @@ type Rounds interface {
 	// Await makes commits wait for exactly these members, besides the primary itself. It returns
 	// the number of a round that is taken afterwards, even if nothing is written.
 	Await(members []Member) (round uint64)
+	// NeedRoom makes the primary refuse a write unless so many of the awaited members have room for
+	// it on their disks. Until the first call all of them must.
+	NeedRoom(members int)
 	// Replicas returns the nodes that get rounds, and the awaited members that do not.
 	Replicas() []Replica
 	// Begun reports whether the first round of the term is committed.

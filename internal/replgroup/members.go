@@ -39,6 +39,7 @@ func (n *Node) reviewMembers() {
 			}
 		}
 		n.reviewJoining()
+		l.rounds.NeedRoom(n.neededRoom())
 	}
 
 	// Commits wait for every node that is a member or may become one. The list is sorted, so that it
@@ -83,6 +84,8 @@ func (n *Node) reviewJoining() {
 			n.log.Info("stopped adding a node", "node", n.record.name(m.ID), "reason", why)
 			delete(l.joining, m)
 			n.bar(m.ID)
+		} else if n.keptOutForRoom(m) {
+			delete(l.joining, m)
 		}
 	}
 
@@ -93,7 +96,8 @@ func (n *Node) reviewJoining() {
 		_, joining := l.joining[m]
 		_, echoed := l.echoes[m]
 		if !joining && echoed && r.Connected && l.handover == nil && !slices.Contains(n.record.InSync, m) &&
-			r.Behind < n.scaled(overdueTime/2) && n.unfit(m, overdueTime) == "" && !n.isBarred(m.ID) {
+			r.Behind < n.scaled(overdueTime/2) && n.unfit(m, overdueTime) == "" && !n.isBarred(m.ID) &&
+			!n.keptOutForRoom(m) {
 			l.joining[m] = 0
 		}
 	}
@@ -109,6 +113,8 @@ func (n *Node) unfit(m Member, maxBehind time.Duration) string {
 		return "it is stopping"
 	case p.report.Fault != "":
 		return "its log has failed: " + p.report.Fault
+	case p.report.Room.Failing:
+		return "its disk is full, and its reserve is used up"
 	case p.answered && p.report.Member != m:
 		return "its log may have lost frames"
 	case p.answered && p.report.Peer.Priority == 0:
@@ -154,6 +160,15 @@ func (n *Node) proposeMembers() *proposal {
 	for _, m := range l.awaited {
 		if round := l.joining[m]; round != 0 && l.replicas[m].Round >= round {
 			added = append(added, m)
+		}
+	}
+
+	// A member with a full disk leaves if the others can then take writes again.
+	staying := slices.Concat(members, added)
+	for _, m := range slices.Clone(members) {
+		if n.inTheWay(m, staying) {
+			members = slices.DeleteFunc(members, func(kept Member) bool { return kept == m })
+			reasons = append(reasons, n.record.name(m.ID)+": its disk is full")
 		}
 	}
 

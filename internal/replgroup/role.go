@@ -177,7 +177,7 @@ func (n *Node) follow(r role) error {
 		return err
 	}
 	err := n.opts.Host.Follow(Following{
-		Term: r.term, Primary: r.primary, Self: n.opts.Identity.Member, BeforeCopy: n.beforeCopy,
+		Term: r.term, Primary: r.primary, Self: n.opts.Identity.Member, BeforeCopy: n.beforeCopy, InSync: n.inSyncNow,
 	})
 	if err != nil {
 		return fmt.Errorf("following %s: %w", r.primary.Addr(), err)

@@ -108,6 +108,10 @@ func (r *Replica) copyAll(ctx context.Context, c *client.Conn, aside []log.Curso
 		args = append(args, id)
 	}
 
+	if r.full {
+		args = append(args, freshSet)
+	}
+
 	// A set of which parts have arrived, perhaps before a restart, is the cheapest one to complete.
 	left, err := r.o.Engine.LeftBootstraps() // includes the copy that is being received now
 	if err != nil {

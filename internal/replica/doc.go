@@ -23,7 +23,7 @@
 //	  -> *n: the checksum of the frame before each cursor, -1 if it is not there (any more)
 //	REPL.SNAPSHOT [set | +set ...]
 //	  -> bulk: JSON of Offer. A set named with + is preferred, if it is recent enough.
-//	     A set named without + is not offered.
+//	     A set named without + is not offered. FRESH among the sets asks for a new one.
 //	REPL.FETCH shard position bytes
 //	  -> bulk: a piece of the offered set's file; empty at its end
 //	REPL.PULL bytes milliseconds (generation offset)...
@@ -51,6 +51,9 @@
 // be forgotten: cursors separated by commas. When the replica's directory has forgotten, the
 // replica repeats that point as the last argument, and gets +OK again. Older replicas take any
 // reply without an error for +OK, and older primaries never get the argument.
+//
+// A node of a replica group withdraws a request of its own that the first reply does not name. The
+// group has never confirmed such a request, and it must not come back when that node leads.
 //
 // FAILOVER makes a replica the primary, and the primary its replica. The old primary first becomes
 // a replica, so that its log takes no more writes. Then it sends this request:
@@ -103,6 +106,11 @@
 //	primary  +OK, or -BEHIND
 //	primary  *4 round, commit point, 1 if a WAIT needs a REPL.ACK at once, parts as in REPL.PULL
 //	node     the number of a round that it has applied: 8 bytes, little endian
+//
+// If REPL.HELLO has named the size of the data, the node may send two more such words before a
+// number: the room on its disk for growth, with roomBit, and for deletions (rounds_room.go). An
+// idle primary adds twice its time in unix ms to the third number for such a node: the node then
+// has all frames from before that time.
 //
 // A message has all frames up to the end of its round, also those of earlier rounds that were not
 // sent. A message with round 0 has a piece of a large round, or only the commit point. A node

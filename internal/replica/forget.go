@@ -1,10 +1,13 @@
 package replica
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -54,6 +57,7 @@ func (p *Primary) AnswerAck(args [][]byte) (reply string, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if l := p.links[string(args[1])]; l != nil {
+		l.recorded, l.told = l.told, before // a replica takes each reply before it sends again
 		if confirmed != nil {
 			l.forgotten = confirmed
 		}
@@ -78,6 +82,50 @@ func (p *Primary) Remembering(before []log.Cursor) (addrs []string) {
 	return addrs
 }
 
+// errNotTold answers a request to forget that a later primary may not know of.
+var errNotTold = errors.New("not every member of the replica group has recorded the request, so a failover may " +
+	"withdraw it: send PAST.FORGET again")
+
+// ConfirmForget returns nil if every later primary of the replica group knows of the newest request
+// to forget. It waits a moment for that. Outside a replica group it does nothing.
+func (p *Primary) ConfirmForget(ctx context.Context) error {
+	if !p.eng.InGroup() {
+		return nil
+	}
+	before := p.eng.ForgetStatus().Before
+	if p.eng.ConfirmPrimary() != nil {
+		return errNotTold
+	}
+	ctx, cancel := context.WithTimeout(ctx, roundsSilence)
+	defer cancel()
+	for !p.membersRecorded(before) {
+		if retry.Sleep(ctx, reportTick) != nil {
+			return errNotTold
+		}
+	}
+	return nil
+}
+
+// membersRecorded reports whether all awaited members have recorded a point to forget.
+func (p *Primary) membersRecorded(before []log.Cursor) bool {
+	r := p.rounds.Load()
+	if r == nil {
+		return false
+	}
+	var ids []string
+	r.mu.Lock()
+	for _, f := range r.awaited {
+		ids = append(ids, f.link)
+	}
+	r.mu.Unlock()
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !slices.ContainsFunc(ids, func(id string) bool {
+		return p.links[id] == nil || !log.AtOrAfter(p.links[id].recorded, before)
+	})
+}
+
 // allReached reports whether every connected replica has acknowledged the log up to the cursors.
 func (p *Primary) allReached(to []log.Cursor) bool {
 	p.mu.Lock()
@@ -95,11 +143,21 @@ func (p *Primary) allReached(to []log.Cursor) bool {
 // until it is confirmed, so an error does not end the connection.
 func (r *Replica) followForget(reply any) (confirm []byte) {
 	line, _ := reply.(string)
-	text, ok := strings.CutPrefix(line, forgetWord)
-	if !ok {
+	text, named := strings.CutPrefix(line, forgetWord)
+	var before []log.Cursor
+	var err error
+	if named {
+		before, err = parsePoint(text)
+	}
+
+	// The first reply on a link names the primary's point, if the primary has one.
+	if err == nil && r.firstAck && r.o.Node != nil {
+		err = r.o.Engine.WithdrawForget(before)
+	}
+	r.firstAck = false
+	if err == nil && !named {
 		return nil
 	}
-	before, err := parsePoint(text)
 	if err == nil {
 		err = r.o.Engine.FollowForget(before)
 	}

@@ -32,6 +32,9 @@ const (
 
 // Primary serves the log of an engine to replicas. All methods are safe for concurrent use.
 type Primary struct {
+	// Leased, if not nil, reports whether no other node can have become the primary of the replica
+	// group. Set it before Lead.
+	Leased func() bool
 	// Logger gets warnings about replicas. Set it before the first replica connects.
 	Logger *slog.Logger
 
@@ -124,6 +127,8 @@ type Link struct {
 	online bool
 	// forgotten is the point before which the replica has confirmed that it has no history.
 	forgotten []log.Cursor
+	// The point to forget in the last reply to REPL.ACK, and the one in the reply before.
+	told, recorded []log.Cursor
 }
 
 // Hello answers REPL.HELLO and begins a link. remote is the host that the connection comes from.
@@ -176,7 +181,7 @@ func (p *Primary) Hello(args [][]byte, remote string, knows Capabilities, closeC
 		h.Lineage = append(h.Lineage, dir.Log(i).Lineage())
 	}
 	if led != nil && led == p.rounds.Load() { // only then is all of this from one term
-		h.Term = led.term
+		h.Term, h.DataBytes = led.term, new(p.eng.Room().Data)
 	}
 	b, err := json.Marshal(h)
 	if err != nil {
@@ -297,7 +302,8 @@ func (l *Link) Offer(args [][]byte) ([]byte, error) {
 // name the sets that the replica has begun to fetch, and its own newest set. That set is never
 // offered, because the copy is stored next to it and needs another id.
 func (l *Link) chooseOffer(args [][]byte) (*Offer, error) {
-	if l.knows.Rounds {
+	fresh := slices.ContainsFunc(args, func(a []byte) bool { return string(a) == freshSet })
+	if l.knows.Rounds && !fresh {
 		if o, err := l.nodeOffer(args); o != nil || err != nil {
 			return o, err
 		}
@@ -308,7 +314,7 @@ func (l *Link) chooseOffer(args [][]byte) (*Offer, error) {
 
 	// The newest set will do, unless so much was written since that the log after it is the larger
 	// part of the copy.
-	if dir, set, ok := l.newestSet(args); ok && nearTail(dir, &set) {
+	if dir, set, ok := l.newestSet(args); ok && !fresh && nearTail(dir, &set) {
 		return l.offer(dir, set), nil
 	}
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"net"
 	"strings"
 	"sync"
@@ -107,10 +108,12 @@ type Replica struct {
 
 	boot     *fetch // a full copy that is being received; owned by the goroutine run
 	copied   bool   // the last connection has asked for a full copy; owned by the goroutine run
+	full     bool   // a node's last connection has ended for lack of room; owned by the goroutine run
 	tookOver bool   // the other server has become the primary; owned by the goroutine run
 
 	knowsFormats atomic.Bool // the primary takes oldFormatWord
 
+	firstAck  bool   // no REPL.ACK of the link has been answered yet; owned like forgetErr
 	forgetErr string // what followForget has logged last; owned by the goroutine that acknowledges
 
 	mu     sync.Mutex
@@ -247,6 +250,9 @@ func (r *Replica) run(ctx context.Context) {
 		if r.o.Node != nil && !r.copied {
 			wait = nodePause + min(time.Since(r.Status().DownSince)/20, nodeDial/4)
 		}
+		if r.full = r.lacksRoom(err); r.full && !r.o.Node.isNeeded() {
+			wait = max(wait, fullPause)
+		}
 		if r.o.Node == nil || r.copied || why != was.Err {
 			r.o.Logger.Warn("replication: the link is down", "source", r.addr(), "error", err,
 				"retry", wait.Round(time.Millisecond).String())
@@ -350,12 +356,18 @@ func (r *Replica) connect(ctx context.Context) error {
 	h, err := r.hello(c)
 	if r.o.FromRedis != nil && isUnknown(err) {
 		r.dropFetch() // left from a kevy primary at this address; it would block another copy
+		// The frames of such a primary get the time of their arrival, so no earlier state changes.
+		r.o.Engine.SetReached(math.MaxInt64)
 		return r.o.FromRedis(ctx, c, &r.o, r.note)
 	}
 	if err != nil {
 		return err
 	}
 
+	if r.o.Engine.ReachedMS() == math.MaxInt64 { // left from a Redis primary
+		r.o.Engine.SetReached(0)
+	}
+	r.firstAck = true
 	r.note(func(s *Status) { s.LastIO, s.PrimaryID, s.FromRedis = time.Now(), h.ID, false })
 	if err := r.joinHistory(ctx, c, h); err != nil {
 		return err
@@ -371,7 +383,7 @@ func (r *Replica) connect(ctx context.Context) error {
 
 	// After a full copy the link keeps the log from the copy's cursors on, until it is closed.
 	if r.o.Node != nil && !r.copied {
-		if err := r.followRounds(ctx, c, acks); !errors.Is(err, errBehind) {
+		if err := r.followRounds(ctx, c, acks, h); !errors.Is(err, errBehind) {
 			return err
 		}
 	}
@@ -432,6 +444,10 @@ func (r *Replica) joinHistory(ctx context.Context, c *client.Conn, h *Hello) err
 	switch {
 	case unrelated:
 		r.o.Logger.Info("replication: no common history with the primary: taking a full copy", "source", r.addr())
+		return r.copyAll(ctx, c, nil)
+	case !diverged && r.copyMakesRoom(h):
+		r.o.Logger.Info("replication: the disk is full, and the primary has less data now: taking a full copy",
+			"source", r.addr())
 		return r.copyAll(ctx, c, nil)
 	case !diverged:
 		r.dropFetch()

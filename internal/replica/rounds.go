@@ -3,6 +3,7 @@ package replica
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -44,12 +45,14 @@ type Rounds struct {
 	awaited   []*follower
 	followers map[replgroup.Member]*follower
 	ages      roundAges
+	needRoom  int // see NeedRoom
 }
 
 // round is an ended round: its number, and the tails of all shards at its end.
 type round struct {
 	number uint64
 	ends   []log.Cursor
+	taken  int64 // Engine.Taken before its end
 }
 
 // follower is a node that gets rounds or is awaited. It is guarded by Rounds.mu.
@@ -58,6 +61,12 @@ type follower struct {
 	from   uint64       // the first round that it is expected to acknowledge
 	acked  uint64       // it keeps what it has acknowledged, also between connections
 	sender *roundSender // nil while it is not connected
+
+	link string // the id in its last REPL.HELLO
+
+	room     room    // as last reported
+	taken    int64   // of the newest round that the reported room accounts for
+	underWay []round // sent and not acknowledged, oldest first
 }
 
 // Lead begins to commit the rounds of a term. REQUIRES: the engine is the primary, and the Rounds
@@ -66,6 +75,7 @@ func (p *Primary) Lead(term replgroup.Term, awaited []replgroup.Member) *Rounds 
 	r := &Rounds{
 		primary: p, eng: p.eng, term: term, first: p.eng.OpenRound(), followers: make(map[replgroup.Member]*follower),
 		ended: make(chan struct{}), wanted: make(chan struct{}, 1), changed: make(chan struct{}, 1),
+		needRoom: math.MaxInt,
 	}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.Await(awaited)
@@ -89,6 +99,7 @@ func (r *Rounds) Close() {
 	r.eng.OnRoundWanted(nil)
 	r.mu.Lock()
 	r.cancel()
+	r.eng.SetLimit(nil)
 	r.mu.Unlock()
 	<-r.ended
 }
@@ -123,11 +134,12 @@ func (r *Rounds) needsRound() bool {
 // endRound ends the open round. The nodes get the round while this node syncs it. If the log can't
 // take the round, a later one contains its frames, or the log's fault ends the term.
 func (r *Rounds) endRound() {
+	taken := r.eng.Taken()
 	number, ends, err := r.eng.EndRound()
 	r.mu.Lock()
 	r.ages.add(number, time.Now())
 	if err == nil {
-		r.newest = round{number, ends}
+		r.newest = round{number, ends, taken}
 		r.wakeSendersLocked()
 	}
 	r.mu.Unlock()
@@ -186,14 +198,25 @@ func (r *Rounds) commitLocked() {
 	r.wakeSendersLocked()
 }
 
-// acknowledged records that a node has a round and all rounds before it.
-func (r *Rounds) acknowledged(f *follower, number uint64) {
+// acknowledged records that a node has a round and all rounds before it. changed is the node's
+// room after that round, or nil if the room is as before.
+func (r *Rounds) acknowledged(f *follower, number uint64, changed *room) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if f.acked < r.probe && number >= r.probe {
 		signal(r.changed)
 	}
 	f.acked = max(f.acked, number)
+
+	// The limit moves before the replies leave, because their clients write again at once.
+	for len(f.underWay) > 0 && f.underWay[0].number <= number {
+		f.taken = f.underWay[0].taken
+		f.underWay = slices.Delete(f.underWay, 0, 1)
+	}
+	if changed != nil {
+		f.room = *changed
+	}
+	r.limitLocked()
 	r.commitLocked()
 }
 
@@ -201,7 +224,7 @@ func (r *Rounds) acknowledged(f *follower, number uint64) {
 func (r *Rounds) followerLocked(m replgroup.Member) *follower {
 	f := r.followers[m]
 	if f == nil {
-		f = &follower{member: m, from: r.eng.OpenRound()}
+		f = &follower{member: m, from: r.eng.OpenRound(), room: ample, taken: r.eng.Taken()}
 		r.followers[m] = f
 	}
 	return f
@@ -225,6 +248,7 @@ func (r *Rounds) Await(members []replgroup.Member) uint64 {
 		r.awaited = append(r.awaited, r.followerLocked(m))
 	}
 	r.forgetLocked()
+	r.limitLocked()
 	r.commitLocked()
 
 	r.probe = r.eng.OpenRound()

@@ -2,7 +2,6 @@ package replica
 
 import (
 	"context"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -63,6 +62,10 @@ type receiver struct {
 	applied []appliedRound         // not committed yet, oldest first
 	state   LogState
 
+	tellsRoom bool   // the primary takes reports of room
+	room      room   // as last reported
+	acked     uint64 // the newest round that was acknowledged on this connection
+
 	wanted   bool      // a WAIT at the primary needs a REPL.ACK
 	reported time.Time // when the status was last updated; zero if never
 	counted  uint64    // frames in the status
@@ -72,11 +75,12 @@ type receiver struct {
 type appliedRound struct{ theirs, own uint64 }
 
 // followRounds applies and acknowledges rounds until something fails. It returns errBehind if the
-// node must catch up first. c is the link, and acks its connection for REPL.ACK.
-func (r *Replica) followRounds(ctx context.Context, c, acks *client.Conn) error {
+// node must catch up first. c is the link, and acks its connection for REPL.ACK. h is the
+// primary's reply to REPL.HELLO.
+func (r *Replica) followRounds(ctx context.Context, c, acks *client.Conn, h *Hello) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	x := &receiver{r: r, at: r.o.Engine.LogTails(), kick: make(chan struct{}, 1)}
+	x := &receiver{r: r, at: r.o.Engine.LogTails(), kick: make(chan struct{}, 1), tellsRoom: h.DataBytes != nil}
 	if err := x.greet(ctx); err != nil {
 		return err
 	}
@@ -89,7 +93,8 @@ func (r *Replica) followRounds(ctx context.Context, c, acks *client.Conn) error 
 	}()
 
 	x.applier = r.o.Engine.NewApplier()
-	var err error
+	x.applier.Needed = r.o.Node.InSync
+	err := x.acknowledge(0)
 	for err == nil {
 		if err = x.receive(ctx); err == nil {
 			err = x.report(c)
@@ -114,7 +119,9 @@ func (x *receiver) greet(ctx context.Context) (err error) {
 	context.AfterFunc(ctx, func() { _ = x.conn.Close() })
 
 	x.in = client.New(x.conn)
-	text, err := json.Marshal(greeting{Term: node.Term, Member: node.Self(), Link: x.r.o.ID, Tails: x.at})
+	text, err := json.Marshal(greeting{
+		Term: node.Term, Member: node.Self(), Link: x.r.o.ID, Tails: x.at, TellsRoom: x.tellsRoom,
+	})
 	if err == nil {
 		err = x.in.Listen(roundsSilence)
 	}
@@ -137,7 +144,8 @@ func (x *receiver) receive(ctx context.Context) error {
 	}
 	numbers := reader{c: x.in}
 	number, committed := numbers.uint(), numbers.uint()
-	x.wanted = numbers.uint() != 0
+	news := numbers.uint()
+	x.wanted = news&1 != 0
 	err := numbers.err
 	if err == nil {
 		x.parts, err = readParts(x.in, x.at, x.applier, x.parts)
@@ -148,7 +156,8 @@ func (x *receiver) receive(ctx context.Context) error {
 
 	x.commit(committed)
 	if number == 0 {
-		return nil
+		x.noteTime(int64(news>>1), committed)
+		return x.acknowledge(x.acked) // the room changes on an idle node too
 	}
 	// A node that was told to stop leaves the round alone, or its successor would have to rewind it.
 	if err := context.Cause(ctx); err != nil {
@@ -158,6 +167,7 @@ func (x *receiver) receive(ctx context.Context) error {
 		return fmt.Errorf("applying round %d: %w", number, err)
 	}
 	x.commit(committed)
+	x.r.o.Engine.SlowForSpace()
 	return nil
 }
 
@@ -198,10 +208,18 @@ func (x *receiver) apply(number uint64) error {
 
 	x.applied = append(x.applied, appliedRound{number, own})
 	x.setState(max(x.state, Whole))
-	var b [8]byte
-	binary.LittleEndian.PutUint64(b[:], number)
-	_, err = x.conn.Write(b[:])
-	return err
+	return x.acknowledge(number)
+}
+
+// noteTime records up to when the node has everything, after a message without a round. ms is the
+// time in that message, or 0. An older primary sends none, so its silence has to do.
+func (x *receiver) noteTime(ms int64, committed uint64) {
+	if !x.tellsRoom && committed != 0 {
+		ms = x.r.o.Engine.Now() - reportTick.Milliseconds()
+	}
+	if ms != 0 && x.state == Confirmed && len(x.parts) == 0 && len(x.applied) == 0 {
+		x.r.o.Engine.SetReached(ms)
+	}
 }
 
 // commit passes the primary's commit point on to the engine.

@@ -1,8 +1,8 @@
 package replica
 
 import (
+	"bufio"
 	"context"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -43,6 +43,9 @@ type greeting struct {
 	Member replgroup.Member `json:"member"`
 	Link   string           `json:"link"` // the id in its REPL.HELLO
 	Tails  []log.Cursor     `json:"tails"`
+	// TellsRoom says that the node reports its room, also before its first acknowledgement.
+	// Such a node also takes the primary's time.
+	TellsRoom bool `json:"tells_room,omitzero"`
 }
 
 // roundSender sends rounds to one node. It belongs to the goroutine of its connection, except for
@@ -57,6 +60,8 @@ type roundSender struct {
 
 	writing sync.Mutex // held while a message is written; guards wrote
 	wrote   bool       // a message was written since keepAlive last looked
+
+	tellsTime bool // the node takes the time in the messages of an idle primary
 
 	first    uint64        // the node's log may be ahead of earlier rounds
 	sent     atomic.Uint64 // newest round that was sent
@@ -73,7 +78,7 @@ func (p *Primary) ServeRounds(conn net.Conn) {
 		return
 	}
 
-	s := &roundSender{rounds: p.rounds.Load(), conn: conn, wake: make(chan struct{}, 1)}
+	s := &roundSender{rounds: p.rounds.Load(), conn: conn, wake: make(chan struct{}, 1), tellsTime: g.TellsRoom}
 	defer s.frames.closeReaders()
 	if err := s.admit(&g); err != nil {
 		s.w.Error(err.Error())
@@ -135,6 +140,10 @@ func (s *roundSender) admit(g *greeting) error {
 		_ = old.conn.Close() // the node has given up that connection
 	}
 	s.to.sender, s.first = s, r.eng.OpenRound()
+	s.to.link, s.to.underWay = g.Link, nil
+	if !g.TellsRoom {
+		s.to.room = ample // the node may have been downgraded
+	}
 	signal(r.wanted)
 	signal(r.changed)
 	return nil
@@ -171,6 +180,7 @@ func (s *roundSender) leave() {
 	if s.to.sender == s {
 		s.to.sender = nil
 		r.forgetLocked()
+		r.limitLocked()
 		signal(r.changed)
 	}
 }
@@ -180,16 +190,13 @@ func (s *roundSender) readAcks() {
 	if s.conn.SetReadDeadline(time.Time{}) != nil {
 		return
 	}
-	var b [8]byte
+	in := bufio.NewReaderSize(s.conn, 64)
 	for {
-		if _, err := io.ReadFull(s.conn, b[:]); err != nil {
+		number, changed, err := readAck(in)
+		if err != nil || number > s.sent.Load() {
 			return
 		}
-		number := binary.LittleEndian.Uint64(b[:])
-		if number > s.sent.Load() {
-			return
-		}
-		s.rounds.acknowledged(s.to, number)
+		s.rounds.acknowledged(s.to, number, changed)
 		signal(s.wake)
 	}
 }
@@ -261,6 +268,9 @@ func (s *roundSender) sendRound(next round, committed uint64) error {
 			whole = whole && reader.Cursor() == next.ends[i]
 		}
 		if whole {
+			s.rounds.mu.Lock()
+			s.to.underWay = append(s.to.underWay, next)
+			s.rounds.mu.Unlock()
 			s.previous = s.sent.Swap(next.number)
 			return s.send(next.number, committed)
 		}
@@ -276,29 +286,49 @@ func (s *roundSender) sendRound(next round, committed uint64) error {
 // send sends a message with the gathered parts. number is the round that they complete, or 0.
 func (s *roundSender) send(number, committed uint64) error {
 	s.asked.Store(false)
-	writeHeader(&s.w, number, committed, s.rounds.primary.awaited.Load())
+	news := uint64(0)
+	if number == 0 && len(s.frames.parts) == 0 && s.tellsTime {
+		news = uint64(s.completeMS(committed)) << 1
+	}
+	if s.rounds.primary.awaited.Load() {
+		news |= 1
+	}
+	writeHeader(&s.w, number, committed, news)
 	s.frames.writeParts(&s.w)
 	s.told = committed
 	return s.flush()
 }
 
+// completeMS returns the time now if the node has been sent all that the group has written, and 0
+// otherwise. committed is the commit point that the node is told.
+func (s *roundSender) completeMS(committed uint64) int64 {
+	r := s.rounds
+	now := r.eng.Now()
+	idle := r.eng.Committed()
+	r.mu.Lock()
+	idle = idle && r.committed == committed && s.sent.Load() >= committed
+	r.mu.Unlock()
+
+	// Without a lease a successor may have written meanwhile.
+	if leased := r.primary.Leased; !idle || leased != nil && !leased() || r.ctx.Err() != nil {
+		return 0
+	}
+	return now
+}
+
 // writeHeader writes what a message has before its parts. doc.go has the layout.
-func writeHeader(w *resp.Writer, number, committed uint64, ackWanted bool) {
+func writeHeader(w *resp.Writer, number, committed, news uint64) {
 	w.Array(4)
 	w.Uint(number)
 	w.Uint(committed)
-	if ackWanted {
-		w.Uint(1)
-	} else {
-		w.Uint(0)
-	}
+	w.Uint(news)
 }
 
 // keepAlive sends messages while run sends none. Reading one large frame from the log can take
 // longer than the node waits, and the node would then ask for that frame again and again.
 func (s *roundSender) keepAlive(ctx context.Context) {
 	var empty resp.Writer
-	writeHeader(&empty, 0, 0, false)
+	writeHeader(&empty, 0, 0, 0)
 	empty.Array(0)
 
 	tick := time.NewTicker(roundsSilence / 3)

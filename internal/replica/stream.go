@@ -174,6 +174,11 @@ func (r *Replica) progress(reply *pulled, frames uint64, first bool) {
 		}
 	}
 
+	// A node learns the time with its rounds, because the frames of a pull may not be committed.
+	if behind == 0 && r.o.Node == nil {
+		r.o.Engine.SetReached(reply.nowMS)
+	}
+
 	// The lag counts from the first reply that left frames missing.
 	now := time.Now()
 	r.note(func(s *Status) {

@@ -70,6 +70,9 @@ type Hello struct {
 	Term    replgroup.Term  `json:"term,omitzero"` // that it leads in a replica group
 	// DataFormat is the newest format of frames that it knows. It is 0 for those before log.Format.
 	DataFormat int `json:"data_format,omitzero"`
+	// DataBytes is the most that a snapshot set of its keys takes now. It is nil for a primary that
+	// takes no reports of room.
+	DataBytes *int64 `json:"data_bytes,omitzero"`
 }
 
 // Offer describes a snapshot set that a replica can fetch, and what the replica must know to

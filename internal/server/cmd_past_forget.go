@@ -46,6 +46,9 @@ func pastForgetCommand(s *session, args [][]byte) {
 		if !dry {
 			pending = append(srv.awaitForgotten(ctx), srv.absentNodes()...)
 			pending = append(pending, srv.otherGroups()...)
+			if err := srv.role.Replicas().ConfirmForget(ctx); err != nil {
+				return err
+			}
 		}
 		past.ReplyForgotten(w, horizon, pending, srv.rdbFile.Files(srv.config().DBFilename))
 		return nil

@@ -59,6 +59,7 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 		Shards: srv.eng.Shards(), Seed: srv.eng.Seed(), Groups: srv.countGroups, Logger: srv.log,
 		Founders: len(cfg.Founders()), ExternalStore: len(cfg.ClusterEtcd) > 0, Replaced: o.Replaced,
 	})
+	srv.role.Replicas().Leased = node.Leased
 	j := joined{node: node, catchUp: catchup.New(o.Network, node, srv.eng.Dir)}
 
 	var watcher *topology.Watcher
@@ -80,9 +81,13 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 	srv.jobs.Go(func() { j.messages.Run(srv.ctx) })
 	sharing := sharedusers.Group{Self: o.Self.ID, Node: node, Store: o.Store, Network: o.Network, Cluster: j.topology}
 	srv.jobs.Go(func() { srv.access.shared.Run(srv.ctx, sharing) })
+	stopNode := func() {
+		node.Stop()
+		srv.eng.SetCommitPatience(0) // no commit comes any more, so nothing may wait for one
+	}
 	if watcher == nil {
 		node.Start()
-		return node, node.Stop
+		return node, stopNode
 	}
 
 	// The membership and the mover act for the node, so they run only while the node does.
@@ -100,7 +105,7 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 	return node, func() {
 		moving.mover.Stop()
 		stopMembership()
-		node.Stop()
+		stopNode()
 		stopWatcher()
 	}
 }

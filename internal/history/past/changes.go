@@ -77,6 +77,9 @@ type Selection struct {
 func (p *Past) buildBoth(
 	ctx context.Context, from, to history.Point, which Selection,
 ) (a, b *history.Built, err error) {
+	if err := p.AwaitTimes(ctx, from, to); err != nil {
+		return nil, nil, err
+	}
 	if c := p.inCluster(ctx, which); c != nil {
 		return c.buildBoth(from, to)
 	}

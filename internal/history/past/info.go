@@ -34,6 +34,12 @@ func (p *Past) Info(ctx context.Context, from, to string, q history.WritesQuery)
 		*end.ms = t.UnixMilli()
 	}
 
+	if from != "" {
+		if err := p.AwaitTimes(ctx, history.AtTime(q.ToMS)); err != nil {
+			return nil, err
+		}
+	}
+
 	err := p.WithDirectory(ctx, func(h *history.History) (err error) {
 		l := h.List()
 		info.Windows, info.Snapshots, info.Events = l.Windows, l.Sets, h.Events(q.Writers)

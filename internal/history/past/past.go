@@ -45,6 +45,9 @@ func (p *Past) Point(text string) (history.Point, error) {
 
 // Resolve says how a point is understood.
 func (p *Past) Resolve(ctx context.Context, point history.Point) (r history.Resolved, err error) {
+	if err := p.AwaitTimes(ctx, point); err != nil {
+		return r, err
+	}
 	err = p.With(ctx, func(h *history.History) error {
 		r, err = h.Resolve(point)
 		return err
@@ -100,6 +103,9 @@ func beforeDeadlines(b *history.Built, db int, ms int64) int64 {
 func (p *Past) state(
 	ctx context.Context, point history.Point, which Selection,
 ) (b *history.Built, ms int64, err error) {
+	if err := p.AwaitTimes(ctx, point); err != nil {
+		return nil, 0, err
+	}
 	if c := p.inCluster(ctx, which); c != nil {
 		return c.state(point)
 	}

@@ -57,6 +57,13 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	if err := req.check(); err != nil {
 		return nil, err
 	}
+	points := []history.Point{req.Until}
+	if req.Since != nil {
+		points = append(points, *req.Since)
+	}
+	if err := host.AwaitTimes(ctx, points...); err != nil {
+		return nil, err
+	}
 	u.once.Do(func() { u.turn = make(chan struct{}, 1) })
 	select {
 	case u.turn <- struct{}{}:
