@@ -92,6 +92,9 @@ func (o *feedOptions) check(t *tool) error {
 	}
 	o.json = t.json
 	for _, addr := range settings.SplitServers(t.value("addr")) {
+		if db := settings.DatabaseIn(addr); db != "" {
+			return fmt.Errorf("--addr: leave out /%s: kevy feed tail shows all databases", db)
+		}
 		server, err := t.endpointAt("addr", addr)
 		if err != nil {
 			return err

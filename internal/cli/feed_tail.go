@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
+	"github.com/kevydb/kevy/internal/relay"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -45,6 +47,9 @@ func tailFeed(ctx context.Context, o *feedOptions, stdout, stderr io.Writer) int
 		return exitResync
 	case ctx.Err() != nil:
 		return exitOK
+	case errors.Is(err, relay.ErrPattern):
+		t.note("%v", err)
+		return exitUsage
 	default:
 		t.note("%v", loginHint(err))
 		return exitFailed
@@ -57,6 +62,9 @@ func (t *tailer) run(ctx context.Context) error {
 	c := &feedclient.Client{Dial: t.o.servers.Dial}
 	defer c.Close()
 	if err := t.awaitServer(ctx, c); err != nil {
+		return err
+	}
+	if err := t.checkPrefixes(ctx, c); err != nil {
 		return err
 	}
 
@@ -109,6 +117,20 @@ func (t *tailer) awaitServer(ctx context.Context, c *feedclient.Client) error {
 		}
 	}
 	return ctx.Err()
+}
+
+// checkPrefixes refuses a prefix that is meant as a pattern, and warns of one that is meant as a
+// list.
+func (t *tailer) checkPrefixes(ctx context.Context, c *feedclient.Client) error {
+	var doubts relay.Doubts
+	err := t.persist(ctx, c, func() (err error) {
+		doubts, err = relay.DoubtPrefixes(ctx, t.o.servers.Dial, t.cluster, t.o.prefixes)
+		return err
+	})
+	for _, text := range doubts.Lists {
+		t.note("%s", text)
+	}
+	return cmp.Or(err, doubts.Pattern)
 }
 
 // persist calls request until it succeeds or fails for good. It reports a lost connection once.

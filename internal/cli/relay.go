@@ -38,7 +38,7 @@ The flags for login and TLS are those of the server, and may begin with from-, a
 `
 
 const relayExitCodes = `Exit codes:
-  0  stopped by SIGTERM or SIGINT, or --check has found no problem
+  0  stopped by SIGTERM or SIGINT, or --check or --start-over has succeeded
   1  the server or the sink can't be used, for example because of a wrong password
   2  a wrong flag, environment variable or configuration file
   3  changes are missing (--on-gap)
@@ -132,6 +132,9 @@ func runRelay(ctx context.Context, s *settings.Settings, to sink.Sink) error {
 		return watch.Check(ctx, s.Relay, to, s.Target.Stdout)
 	}
 	r, logger := relay.New(s.Relay, to), s.Relay.Log
+	if s.Relay.StartOver {
+		return startOver(ctx, r, logger)
+	}
 	watcher := watch.New(s.Relay, r.Status)
 
 	// The port is opened first: a relay that can't start must not take over from one that runs.
@@ -154,8 +157,22 @@ func runRelay(ctx context.Context, s *settings.Settings, to sink.Sink) error {
 	return err
 }
 
+// startOver runs a relay with --start-over.
+func startOver(ctx context.Context, r *relay.Relay, logger *slog.Logger) error {
+	if err := r.Run(ctx); err != nil {
+		return err
+	}
+	if r.Status().Commits == 0 {
+		return errors.New("--start-over was interrupted: run it again")
+	}
+	logger.Info("the sink has a new position; now start the relay without --start-over")
+	return nil
+}
+
 func relayExitCode(err error) int {
 	switch {
+	case errors.Is(err, relay.ErrPattern):
+		return exitUsage
 	case errors.Is(err, relay.ErrGap):
 		return exitGap
 	case errors.Is(err, sink.ErrFenced):

@@ -26,9 +26,9 @@ type Summary struct {
 	CopiedKeys uint64
 }
 
-// Describe reads the position of a sink. The position "" has the zero Summary.
+// Describe reads the position of a sink. The positions "" and sink.Lost have the zero Summary.
 func Describe(position string) (Summary, error) {
-	if position == "" {
+	if position == "" || position == sink.Lost {
 		return Summary{}, nil
 	}
 	s, err := parseState(position)
@@ -56,10 +56,11 @@ func (r *Relay) Check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	from, err := r.cfg.stateFor(position)
+	from, err := r.admit(ctx, position)
 	if err != nil {
 		return err
 	}
+	r.explain(position, &from)
 
 	// Without the position of a cluster, only the server can tell whether it belongs to one.
 	if from.Cluster == nil {

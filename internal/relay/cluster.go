@@ -144,8 +144,8 @@ func (g *groups) Update(_ context.Context, u *clusterfeed.Update) error {
 	// A sink that has lost its position may have lost changes of any slot. Documents get no gap event,
 	// because a copy repairs them.
 	gap, cause := u.Gap, "the feed of a replica group no longer has the relay's position, or has another history"
-	if u.First && g.relay.wiped {
-		gap, cause = slot.All(), "the sink has lost its position"
+	if u.First && g.relay.broken != "" {
+		gap, cause = slot.All(), g.relay.broken
 	}
 	documents := cfg.Emit == sink.Documents
 	if !gap.Empty() {

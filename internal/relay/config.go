@@ -39,6 +39,9 @@ type Config struct {
 	DB       int      // a database, or AllDBs
 	Copy     bool     // with sink.Changes: begin with the keys that exist
 
+	// StartOver makes Run replace the sink's position with that of a first start, and then return.
+	StartOver bool
+
 	OnGap        OnGap
 	SkipRejected bool // send a rejected event in place of one that is refused, and continue
 	MaxValue     int  // most bytes of a document's value, as JSON
@@ -61,5 +64,5 @@ func (c *Config) Check() error {
 
 // stopsAtGap reports whether missing changes end the relay.
 func (c *Config) stopsAtGap() bool {
-	return c.Emit != sink.Documents && c.OnGap != GapContinue && c.OnGap != GapCopy
+	return c.Emit != sink.Documents && c.OnGap != GapContinue && c.OnGap != GapCopy && !c.StartOver
 }

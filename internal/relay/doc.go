@@ -47,6 +47,12 @@
 // A new copy of documents ends with a sweep of the older ones, and does not empty the sink first.
 // So a table or a search index stays usable after a failover.
 //
+// --start-over replaces the position and ends. A flag that also ran the relay could stay in a
+// service's command line, and would then skip changes at each restart.
+//
+// An event at which a sink fails without refusing it, as with a webhook's 500, is never skipped. A
+// receiver whose database is down gives the same answer.
+//
 // The relay copies keys itself. Package mirror has a position for each shard that moves by whole
 // chunks, but the relay's position must be able to stop after any event.
 //
@@ -60,10 +66,14 @@
 // uncopied, so their next group scans them again.
 //
 //	relay.go, config.go, status.go   the loop that begins again; options; counters
+//	start.go, prefixes.go            what a position means at the start; mistaken prefixes
 //	state.go, id.go                  what is stored in the sink; the ids of changes
 //	batch.go, writer.go              events with the state after each; commits and refused events
+//	size.go, quiet.go                a sink that fails: smaller commits; reading on meanwhile
+//	conflict.go                      documents that a unique index refuses
 //	reader.go                        the feed, as changes, keys and messages
 //	documents.go, value.go           whole keys: how they are read, and their JSON
+//	oversize.go                      keys that are too large to be worth reading
 //	copy.go, chunk.go                the keys that exist
 //	lost.go                          gaps, and changes that a failover has lost
 //	cluster.go, cluster_reader.go    the readers of a cluster; markers and passes

@@ -40,6 +40,9 @@ type document struct {
 	size      int   // as MEMORY USAGE has it; after the read, that of the value
 	value     []byte
 	expiresMS int64
+
+	memory    int  // as MEMORY USAGE has it
+	oversized bool // the value is known to be too large
 }
 
 // documents is the keys to send next, in the order of their last changes.
@@ -91,6 +94,9 @@ func (r *reader) sendDocuments(ctx context.Context) error {
 	err := r.atOwners(ctx, list, func(c *client.Conn, list []document, _ bool) error { return r.describe(c, list) })
 	if err != nil {
 		return ofServer("TYPE and MEMORY USAGE", err)
+	}
+	for i := range list {
+		r.oversized.recall(&list[i])
 	}
 
 	// Each turn reads as many keys as fit one transaction, and at least one.
@@ -173,7 +179,7 @@ func (r *reader) describe(c *client.Conn, list []document) error {
 // readable reports whether the value of a document is worth reading. A value takes up to a few
 // times more memory than JSON, so only one that is far too large is not.
 func (r *reader) readable(d *document) bool {
-	return d.kind != nil && d.size-len(d.key) <= 16*r.cfg.MaxValue+64<<10
+	return d.kind != nil && !d.oversized && d.size-len(d.key) <= 16*r.cfg.MaxValue+64<<10
 }
 
 // readDocuments reads values and expiry times in one transaction, and records its position.
@@ -345,9 +351,10 @@ func (r *reader) sendDocument(ctx context.Context, d *document) error {
 			if err := r.flush(ctx); err != nil {
 				return err
 			}
-			return rejection(&e, d.size, cause)
+			return failureAt(&e, d.size, cause)
 		}
 		r.batch.addRejected(&e, cause.Error())
+		r.oversized.remember(d, r.cfg.MaxValue)
 	}
 
 	// A copied key moves the copy on, and a changed key moves the mark of its shard.

@@ -42,6 +42,7 @@ func (r *reader) recover(ctx context.Context, now string) error {
 	// Keys that wait may be of the lost history. The events that are complete still go to the sink.
 	r.chunk, r.generations = nil, nil
 	r.documents.forget()
+	clear(r.oversized)
 	if err := r.flush(ctx); err != nil {
 		return err
 	}
@@ -78,7 +79,7 @@ func (r *reader) gap(ctx context.Context, now, cause string) error {
 
 	// Marks and progress mean nothing at the new position. So a copy that was under way begins again.
 	// Documents get no gap event, because the copy repairs them.
-	copying := r.state.Copy != nil
+	copying := r.state.Copy != nil || r.cfg.StartOver && r.cfg.Copy
 	r.state = state{Version: stateVersion, Options: r.state.Options, Feed: now, Epoch: r.state.Epoch}
 	if !documents {
 		r.batch.addGap(id{Cursor: r.state.cursors()[0]}, "gap", nil)

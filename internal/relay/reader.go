@@ -26,13 +26,14 @@ type reader struct {
 	free    chan *batch
 	flushed time.Time // when the last batch was passed on
 
-	wiped     bool // as in Relay
+	broken    string // as in Relay
 	heartbeat time.Duration
 
 	reply       feedclient.Reply
 	generations []log.Cursor // the cursors at the last check of the history; see checkHistory
 	chunk       *chunk       // of a copy of changes: keys that wait for the feed to reach them
 	documents   documents
+	oversized   oversized
 
 	slotted bool                          // the server has cluster-enabled, so a transaction can have only one slot
 	others  map[string]*feedclient.Client // by address: the nodes to which keys have moved
@@ -46,7 +47,7 @@ func newReader(r *Relay, from state, full chan *batch, group string) *reader {
 	rd := &reader{
 		cfg: &r.cfg, tracker: &r.tracker, filter: r.cfg.filter(), state: from.clone(),
 		batch: &batch{group: group, free: free}, full: full, free: free,
-		wiped: r.wiped && !from.started(), heartbeat: r.heartbeat, others: map[string]*feedclient.Client{},
+		broken: r.broken, heartbeat: r.heartbeat, oversized: oversized{}, others: map[string]*feedclient.Client{},
 	}
 	rd.server.Dial = r.cfg.dialer(r.cfg.Dial)
 	rd.batch.begin(&rd.state)
@@ -173,8 +174,8 @@ func (r *reader) begin(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.wiped {
-		return r.gap(ctx, now, "the sink has lost its position")
+	if r.broken != "" {
+		return r.gap(ctx, now, r.broken)
 	}
 
 	r.state.Feed = now
@@ -325,6 +326,7 @@ func (r *reader) takeChange(ctx context.Context, e *feedclient.Event, at id) err
 
 	// A document is read later, together with the others of the reply.
 	if r.cfg.Emit == sink.Documents {
+		r.oversized.changed(e)
 		r.documents.want(e, at)
 		return nil
 	}
@@ -345,15 +347,20 @@ func (r *reader) takeChange(ctx context.Context, e *feedclient.Event, at id) err
 		if r.copied(e) {
 			r.batch.addChange(e, at)
 		}
-	case string(e.Argv[0]) == "XADD" && e.Cause != log.ByRestore.String():
-		// An outbox publishes only new entries. One that PAST.UNDO or PAST.RESTORE puts back was
-		// published when it was first added.
+	case isNewEntry(e):
 		r.batch.addMessage(e, at)
 	}
 
 	// A dropped change counts as sent too.
 	r.step(at.next(), r.state.Copy)
 	return nil
+}
+
+// isNewEntry reports whether a client or a script has made a change with XADD. RENAME, COPY, MOVE,
+// RESTORE and an undo log that effect too, for entries that were published before and for
+// placeholders. A frame of an older data format names no command.
+func isNewEntry(e *feedclient.Event) bool {
+	return string(e.Argv[0]) == "XADD" && (e.Command == "XADD" || e.Command == "") && e.Cause != log.ByRestore.String()
 }
 
 // takeReset handles a FLUSHALL, FLUSHDB or SWAPDB.
@@ -364,6 +371,7 @@ func (r *reader) takeReset(ctx context.Context, e *feedclient.Event, at id) erro
 	if err := r.sendDocuments(ctx); err != nil {
 		return err
 	}
+	clear(r.oversized)
 	if err := r.makeRoom(ctx); err != nil {
 		return err
 	}

@@ -13,6 +13,9 @@ import (
 // ErrGap says that the feed can't continue from the sink's position.
 var ErrGap = errors.New("changes are missing")
 
+// errStartedOver ends a relay with Config.StartOver after its first commit.
+var errStartedOver = errors.New("the sink has a new position")
+
 // Relay sends the changes of a server or a cluster to one sink.
 type Relay struct {
 	tracker
@@ -22,7 +25,14 @@ type Relay struct {
 
 	committed state // what the sink holds, if claimed
 	claimed   bool  // no call of the sink has failed since the last Claim
-	wiped     bool  // the sink has lost a position that this process committed
+
+	// broken says why the sink's events end before the place where the relay begins. It is empty if
+	// the relay continues from a position, or the sink is new.
+	broken string
+
+	doubts *Doubts // about the prefixes; nil until the server was asked
+	size   commitSize
+	quiet  quietSpan
 
 	// heartbeat is the time between the commits of a relay that has no events.
 	heartbeat time.Duration
@@ -42,7 +52,12 @@ func (r *Relay) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil //nolint:nilerr // the error is that of the interruption
 		}
-		if !temporary(err) {
+		switch {
+		case errors.Is(err, errStartedOver):
+			return nil
+		case errors.Is(err, errReread):
+			continue
+		case !temporary(err):
 			return err
 		}
 
@@ -55,6 +70,9 @@ func (r *Relay) Run(ctx context.Context) error {
 			r.cfg.Log.Warn("the relay waits and tries again", "error", err)
 		}
 		r.update(func(s *Status) { s.Failure, s.Retries = err, s.Retries+1 })
+		if _, ofSink := errors.AsType[*sinkError](err); ofSink {
+			r.readOn(ctx)
+		}
 		_ = backoff.Wait(ctx)
 	}
 }
@@ -93,16 +111,13 @@ func (r *Relay) attempt(ctx context.Context) error {
 		}
 
 		// A failed commit may have been stored, so the next attempt claims the position again.
-		recovering := r.Status().LastCommit.IsZero() || r.Status().Failure != nil
-		if err = r.commit(ctx, b, 0, len(b.events)); err != nil {
-			r.claimed = false
+		if err = r.commitBatch(ctx, b); err == nil && r.cfg.StartOver {
+			err = errStartedOver
+		}
+		if err != nil {
+			r.claimed = errors.Is(err, errReread)
 			stop()
 			continue
-		}
-
-		// Only the first commit after a start or an outage is logged.
-		if recovering {
-			r.cfg.Log.Info("the relay is running", "position", r.committed.describe())
 		}
 		if b.free != nil {
 			b.free <- b
@@ -125,46 +140,4 @@ func (r *Relay) read(ctx context.Context, from state, full chan *batch) error {
 		}
 	}
 	return r.readCluster(ctx, from, full)
-}
-
-// claim reads the sink's position, unless it is known. A commit that failed may have been stored.
-func (r *Relay) claim(ctx context.Context) error {
-	if r.claimed {
-		return nil
-	}
-
-	// The first Claim fences any other relay of this name, so the options are checked before it.
-	if r.committed.Version == 0 {
-		if err := r.checkOptions(ctx); err != nil {
-			return err
-		}
-	}
-	position, err := r.sink.Claim(ctx)
-	if err != nil {
-		return &sinkError{err}
-	}
-	s, err := r.cfg.stateFor(position)
-	if err != nil {
-		return err
-	}
-
-	// A sink without a position is new, unless this process has committed to it before.
-	r.wiped = position == "" && r.Status().Commits > 0
-	r.claimed = true
-	r.reached(s)
-	return nil
-}
-
-// checkOptions returns an error if the sink has a position that this relay can't continue from. A
-// relay with the wrong options must not take over from one that works. If the position can't be
-// read, Claim says why.
-func (r *Relay) checkOptions(ctx context.Context) (err error) {
-	var position string
-	if p, ok := r.sink.(sink.Peeker); ok {
-		position, _ = p.Peek()
-	} else {
-		position, _ = r.sink.Check(ctx)
-	}
-	_, err = r.cfg.stateFor(position)
-	return err
 }

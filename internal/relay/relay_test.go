@@ -166,7 +166,7 @@ func TestRestoredSink(t *testing.T) {
 		g.cfg = same
 		change()
 		g.launch()
-		g.fails(nil, `with --emit changes --prefix a --prefix b\xff, and`, "--name")
+		g.fails(nil, `with --emit changes --prefix "a" --prefix "b\xff", and`, "--start-over")
 	}
 	for position, word := range map[string]string{"7": "can't be read", `{"version":3}`: "newer kevy"} {
 		g.sink.position = position
@@ -193,6 +193,10 @@ func TestWipedSink(t *testing.T) {
 	}
 	g.start()
 	g.do("SET a 1")
+	g.fails(ErrGap, "the sink has lost its position")
+
+	// The next process knows that too.
+	g.launch()
 	g.fails(ErrGap, "the sink has lost its position")
 }
 

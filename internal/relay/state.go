@@ -28,7 +28,7 @@ const (
 // other fields, its part.
 type state struct {
 	Version int           `json:"version,omitempty"`
-	Options string        `json:"options,omitempty"` // Config.options
+	Options string        `json:"options,omitempty"` // Config.Options
 	Cluster *clusterState `json:"cluster,omitempty"`
 
 	// Feed is the position of FEED.FOLLOW. It is empty before the first start.
@@ -87,6 +87,19 @@ func (s *state) copied() (copying bool, keys uint64) {
 		keys += n
 	}
 	return !s.Cluster.Uncopied.Empty(), keys
+}
+
+// hasCopied reports whether a copy was ever begun.
+func (s *state) hasCopied() bool {
+	if s.Cluster == nil {
+		return s.Epoch != 0
+	}
+	for _, part := range s.Cluster.Parts {
+		if part.hasCopied() {
+			return true
+		}
+	}
+	return false
 }
 
 // groupCursors returns the cursors of each group that is read, or nil for a single server.
@@ -237,9 +250,12 @@ func behind(a, b []log.Cursor) bool {
 	return !slices.EqualFunc(a, b, func(a, b log.Cursor) bool { return !a.Less(b) })
 }
 
-// options returns the options that decide which events a sink gets, as printable ASCII. A position
+// prefixFlag comes before each prefix in the result of Config.Options.
+const prefixFlag = " --prefix "
+
+// Options returns the options that decide which events a sink gets, as printable ASCII. A position
 // is valid only with the options that it was written with.
-func (c *Config) options() string {
+func (c *Config) Options() string {
 	text := "--emit " + string(c.Emit)
 	if c.DB != AllDBs {
 		text += " --db " + strconv.Itoa(c.DB)
@@ -249,23 +265,10 @@ func (c *Config) options() string {
 	var prefixes strings.Builder
 	for _, p := range slices.Compact(slices.Sorted(slices.Values(c.Prefixes))) {
 		quoted := strconv.QuoteToASCII(p)
-		prefixes.WriteString(" --prefix " + quoted[1:len(quoted)-1])
+		prefixes.WriteString(prefixFlag + quoted[1:len(quoted)-1])
 	}
 	if prefixes.Len() > 100 {
 		return fmt.Sprintf("%s%.80s... (%.8x)", text, prefixes.String(), sha256.Sum256([]byte(prefixes.String())))
 	}
 	return text + prefixes.String()
-}
-
-// stateFor returns the state that a sink's position means for a relay with this configuration.
-func (c *Config) stateFor(position string) (state, error) {
-	if position == "" {
-		return state{Version: stateVersion, Options: c.options()}, nil
-	}
-	s, err := parseState(position)
-	if err == nil && s.Options != c.options() {
-		err = fmt.Errorf("the sink has the position of a relay with %s, and this one has %s: use those options, "+
-			"or another --name and another place in the sink", s.Options, c.options())
-	}
-	return s, err
 }

@@ -4,17 +4,32 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/relay/sink"
 )
 
+// commitBatch commits a batch, in as many parts as the size of a commit demands.
+func (r *Relay) commitBatch(ctx context.Context, b *batch) error {
+	for from := 0; ; {
+		to := min(from+r.size.most(), len(b.events))
+		if err := r.commit(ctx, b, from, to); err != nil || to == len(b.events) {
+			return err
+		}
+		from = to
+	}
+}
+
 // commit commits the events of a batch from index from up to index to. If the sink refuses them, it
 // commits each half by itself, until the event that the sink refuses is found.
 func (r *Relay) commit(ctx context.Context, b *batch, from, to int) error {
 	// A sink without atomic commits may keep some of the events, so it first hears how far they reach.
-	if r.cfg.Partial && from < to && b.shared == nil {
+	// Any sink of documents may need several steps for a reset.
+	events := b.events[from:to]
+	resets := r.cfg.Emit == sink.Documents && slices.ContainsFunc(events, isReset)
+	if (r.cfg.Partial && from < to || resets) && b.shared == nil {
 		if err := r.announce(ctx, b); err != nil {
 			return err
 		}
@@ -28,10 +43,17 @@ func (r *Relay) commit(ctx context.Context, b *batch, from, to int) error {
 		after = r.committed.withPart(b.group, b.stateAfter(to))
 	}
 
+	// A conflict may come from documents in the sink that are out of date.
+	err := r.store(ctx, events, after)
+	if _, conflict := errors.AsType[*sink.ConflictError](err); conflict && len(events) <= readKeys {
+		err = r.resolve(ctx, b, from, to, err)
+	}
+
 	// A refusal does not say which event is the cause. Halving finds it, and commits the events before
-	// it.
-	err := r.store(ctx, b.events[from:to], after)
-	switch {
+	// it. After other failures the commits shrink too, so one of a single event names that event.
+	switch _, ofSink := errors.AsType[*sinkError](err); {
+	case len(events) == 1 && ofSink && temporary(err):
+		return failureAt(&events[0], len(events[0].JSON), err)
 	case !errors.Is(err, sink.ErrRejected) || from == to:
 		return err
 	case to-from > 1:
@@ -52,8 +74,10 @@ func (r *Relay) commit(ctx context.Context, b *batch, from, to int) error {
 			return err
 		}
 	}
-	return rejection(e, len(e.JSON), err)
+	return failureAt(e, len(e.JSON), err)
 }
+
+func isReset(e sink.Event) bool { return e.Op == sink.OpReset }
 
 // announce commits up to where a batch's documents were read, before the sink gets them. A commit
 // that fails halfway leaves documents that are ahead of the position. If a failover then loses
@@ -72,8 +96,8 @@ func (r *Relay) announce(ctx context.Context, b *batch) error {
 	return nil
 }
 
-// rejection returns the error that names a refused event. cause wraps sink.ErrRejected.
-func rejection(e *sink.Event, size int, cause error) error {
+// failureAt returns an error that names the event at which the relay has failed.
+func failureAt(e *sink.Event, size int, cause error) error {
 	if !e.Op.HasKey() {
 		return fmt.Errorf("event %s (%s): %w", e.ID, e.Op, cause)
 	}
@@ -82,9 +106,15 @@ func rejection(e *sink.Event, size int, cause error) error {
 
 // store makes one commit.
 func (r *Relay) store(ctx context.Context, events []sink.Event, after state) error {
+	began := time.Now()
 	if err := r.sink.Commit(ctx, events, after.String()); err != nil {
-		return &sinkError{err}
+		err = &sinkError{err}
+		if temporary(err) && !errors.Is(err, sink.ErrBusy) {
+			r.size.failed(len(events))
+		}
+		return err
 	}
+	r.size.succeeded(len(events), time.Since(began))
 
 	// Skipped events are logged and counted only now, because a failed commit is repeated.
 	rejected := 0
@@ -96,6 +126,11 @@ func (r *Relay) store(ctx context.Context, events []sink.Event, after state) err
 		}
 	}
 	r.reached(after)
+
+	// Only the first commit after a start or an outage is logged.
+	if s := r.Status(); (s.Commits == 0 || s.Failure != nil) && !r.cfg.StartOver {
+		r.cfg.Log.Info("the relay is running", "position", after.describe())
+	}
 	r.update(func(s *Status) {
 		s.Commits++
 		s.Events += uint64(len(events))

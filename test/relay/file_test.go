@@ -18,6 +18,8 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
 
+func TestFaults(t *testing.T) { Faults(t, jsonltest.System) }
+
 func TestKill(t *testing.T) {
 	for _, mode := range []Mode{
 		{Emit: sink.Changes},

@@ -58,8 +58,8 @@ func (m Mode) hasKeys() bool { return m.Copy || m.Emit == sink.Documents }
 // also stops the relay and starts a second one. Afterwards the sink must equal the server's log, or
 // with documents and copies the server's keys.
 //
-// The flags -kill.changes, -kill.kills and -kill.seed choose the size. The seed fixes the writes and
-// the order of the kills, but not the instruction at which a process dies.
+// The flags -kill.changes, -kill.kills and -kill.seed choose the size. The seed fixes the writes
+// and the order of the kills, but not the instruction at which a process dies.
 func Kill(t *testing.T, system sinktest.System, mode Mode) {
 	r := newRun(t, system, mode, *changesFlag)
 	kills := max(*killsFlag, 1)
@@ -291,6 +291,7 @@ func (r *run) takeOver() {
 
 // watchRelay fails the test if the relay has ended by itself.
 func (r *run) watchRelay() {
+	r.Helper()
 	if !r.relay.exited() {
 		return
 	}
@@ -301,6 +302,7 @@ func (r *run) watchRelay() {
 }
 
 func (r *run) await(what string, condition func() bool) {
+	r.Helper()
 	if !wait.Within(patience, func() bool { r.watchRelay(); return condition() }) {
 		r.Fatalf("waited %v for %s", patience, what)
 	}

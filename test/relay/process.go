@@ -17,8 +17,11 @@ import (
 // patience bounds each wait for something that has to happen.
 const patience = 2 * time.Minute
 
-// exitFenced is the exit code of a relay whose name a newer one has taken.
-const exitFenced = 4
+// Exit codes of a relay.
+const (
+	exitGap    = 3 // changes are missing
+	exitFenced = 4 // a newer relay has taken the name
+)
 
 // process is a running kevy feed relay.
 type process struct {

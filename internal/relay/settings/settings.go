@@ -1,7 +1,8 @@
 // Package settings reads the settings of kevy feed relay from flags, the environment and a TOML
 // file. The first of these wins. No error has a secret in it.
 //
-// table.go lists the settings, sources.go collects their texts, and values.go parses them.
+// table.go lists the settings, and sources.go collects their texts. values.go and addresses.go
+// parse them.
 package settings
 
 import (
@@ -59,6 +60,8 @@ func Load(args, environ []string, kinds []sink.Kind) (*Settings, error) {
 		return nil, errors.New("--from is missing: name the server, such as --from redis://HOST:6379")
 	case s.Target.URL == nil:
 		return nil, errors.New("--to is missing: name the sink, or write --to - for standard output")
+	case s.Check && s.Relay.StartOver:
+		return nil, errors.New("--check changes nothing, so it does not go with --start-over")
 	}
 	if err := s.chooseSink(kinds); err != nil {
 		return nil, err
@@ -107,16 +110,19 @@ func (s *Settings) chooseSink(kinds []sink.Kind) error {
 	u := s.Target.URL
 	i := slices.IndexFunc(kinds, func(k sink.Kind) bool { return slices.Contains(k.Schemes, u.Scheme) })
 	if i < 0 {
-		return fmt.Errorf("--to: the URL's scheme is not one of %s", Schemes(kinds))
+		return unknownScheme(u, kinds)
 	}
 	s.Kind = kinds[i]
+	if strings.Contains(u.Host, ",") && !s.Kind.HostLists {
+		return fmt.Errorf("--to: a %s sink takes one host", u.Scheme)
+	}
 
 	// The first form of events that a sink lists is its default.
 	emit := cmp.Or(s.Relay.Emit, s.Kind.Emits[0])
 	if !slices.Contains(s.Kind.Emits, emit) {
 		return fmt.Errorf("--emit %s: a %s sink takes only %s", emit, u.Scheme, join(s.Kind.Emits))
 	}
-	s.Relay.Emit, s.Target.Emit = emit, emit
+	s.Relay.Emit, s.Target.Emit, s.Target.OneDB = emit, emit, s.Relay.DB != relay.AllDBs
 	s.Relay.MaxEvents, s.Relay.Partial = s.Kind.MaxEvents, s.Kind.Partial
 
 	// A sink finds its login only in its URL.
@@ -127,6 +133,22 @@ func (s *Settings) chooseSink(kinds []sink.Kind) error {
 		return errors.New("--signing-secret is only for a webhook")
 	}
 	return nil
+}
+
+// unknownScheme returns the error for a URL that names no sink. JDBC puts a word before the scheme,
+// and other libraries put their driver after it.
+func unknownScheme(u *url.URL, kinds []sink.Kind) error {
+	scheme := u.Scheme
+	if scheme == "jdbc" {
+		scheme, _, _ = strings.Cut(u.Opaque, ":")
+	}
+	scheme, _, _ = strings.Cut(scheme, "+")
+	for _, k := range kinds {
+		if slices.Contains(k.Schemes, scheme) {
+			return fmt.Errorf("--to: the URL's scheme is not known: write %s://", strings.Join(k.Schemes, ":// or "))
+		}
+	}
+	return fmt.Errorf("--to: the URL's scheme is not one of %s", Schemes(kinds))
 }
 
 // Schemes lists the schemes of the sinks' URLs.

@@ -13,7 +13,7 @@ import (
 
 var kinds = []sink.Kind{
 	{Schemes: []string{"stdout", "https"}, Emits: []sink.Emit{sink.Changes, sink.Keys, sink.Outbox}, MaxEvents: 7},
-	{Schemes: []string{"table"}, Emits: []sink.Emit{sink.Documents}},
+	{Schemes: []string{"table"}, Emits: []sink.Emit{sink.Documents}, HostLists: true},
 }
 
 // inDirWith makes the test run in a new directory with these files.
@@ -90,6 +90,24 @@ func TestPrecedence(t *testing.T) {
 	}
 }
 
+func TestLists(t *testing.T) {
+	for text, want := range map[string]string{
+		"a:1, b:2,":                      "a:1 b:2",
+		"[::1]:1,,[::2]":                 "[::1]:1 [::2]",
+		"redis://:p,w@a, redis://:p@b, ": "redis://:p,w@a redis://:p@b",
+	} {
+		if got := strings.Join(SplitServers(text), " "); got != want {
+			t.Errorf("%q gives %q, want %q", text, got, want)
+		}
+	}
+	for _, hosts := range []string{"[::1]:1,[::2]:2", "[::1],b", "a:1,b", "a"} {
+		u := load(t, "--from a:1 --to table://u:p,w@"+hosts+"/db?x=1,2").Target.URL
+		if password, _ := u.User.Password(); u.Host != hosts || password != "p,w" || u.RequestURI() != "/db?x=1,2" {
+			t.Errorf("%s gives %#v", hosts, u)
+		}
+	}
+}
+
 func TestTLSFiles(t *testing.T) {
 	cert, key := proc.Certificate(t)
 	s := load(t, "--from a:1 --to https://h --to-tls-ca-cert-file "+cert+" --to-tls-cert-file "+cert+
@@ -99,7 +117,6 @@ func TestTLSFiles(t *testing.T) {
 	}
 }
 
-// TestErrors also checks that no error repeats the secret, sesame.
 func TestErrors(t *testing.T) {
 	inDirWith(t, map[string]string{
 		"two": "sesame\nsesame\n", "space": "sesame \n", "utf16": "\xff\xfes\x00", "empty": "\n",
@@ -112,14 +129,6 @@ func TestErrors(t *testing.T) {
 		"--to -":     "--from is missing",
 		"--from a:1": "--to is missing",
 
-		"--from a:1 --to out.jsonl":              "want a URL",
-		"--from a:1 --to sesame:x@h":             "not one of stdout, https, table",
-		"--from a:1 --to table://u:sesame%@h":    "not a valid URL",
-		"--from a:1 --to table://u:12/sesame@h":  "not a valid URL",
-		"--from a:1 --to https://u:12/sesame@h":  "not a valid URL",
-		"--from a:1 --to table://u:a@b/sesame@h": "not a valid URL",
-		"--from a:1 --to table://h --emit keys":  "takes only documents",
-
 		ok + "--to https://sesame":          "--to is given twice",
 		ok + "--to-password a sesame":       "unexpected argument",
 		ok + "--to-password a -sesame":      "unexpected argument",
@@ -128,6 +137,7 @@ func TestErrors(t *testing.T) {
 		ok + "--name a.b":                   `--name: want 1 to 64 letters, digits, "-" and "_" (given: "a.b")`,
 		ok + "--name=":                      "--name is empty",
 		ok + "--prefix=":                    "--prefix is empty",
+		ok + "--check --start-over":         "does not go with",
 		ok + "--db -1":                      "--db: want all, or",
 		ok + "--max-value 0":                "--max-value: want a size",
 		ok + "--metrics-addr localhost":     "want HOST:PORT",
@@ -153,10 +163,37 @@ func TestErrors(t *testing.T) {
 		ok + "KEVY_RELAY_PASSWORD_=sesame":  "KEVY_RELAY_PASSWORD_: there is no such setting",
 		ok + "KEVY_RELAY_METRICS_PORT=9122": "KEVY_RELAY_METRICS_PORT: there is no such setting",
 	} {
-		line, variable, _ := strings.Cut(line, "KEVY_")
-		_, err := Load(strings.Fields(line), []string{"KEVY_" + variable}, kinds)
-		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "sesame") {
-			t.Errorf("%s%s: got %v, want %q", line, variable, err, want)
-		}
+		wantError(t, line, want)
+	}
+}
+
+func TestAddressErrors(t *testing.T) {
+	for line, want := range map[string]string{
+		"--from a:1 --to out.jsonl":                 "want a URL",
+		"--from a:1 --to sesame:x@h":                "not one of stdout, https, table",
+		"--from a:1 --to table://u:sesame%@h":       "not a valid URL",
+		"--from a:1 --to table://u:12/sesame@h":     "not a valid URL",
+		"--from a:1 --to https://u:12/sesame@h":     "not a valid URL",
+		"--from a:1 --to table://u:a@b/sesame@h":    "not a valid URL",
+		"--from a:1 --to table://h --emit keys":     "takes only documents",
+		"--from a:1 --to 127.0.0.1:9092":            "a scheme is missing",
+		"--from a:1 --to broker:9092?topic=a":       "a scheme is missing",
+		"--from a:1 --to jdbc:table://h/sesame":     "write table://",
+		"--from a:1 --to table+driver://u:sesame@h": "write table://",
+		"--from a:1 --to https://a,b":               "takes one host",
+		"--from a:1 --to table://u:1,2/sesame@h":    "not a valid URL",
+		"--from redis://:sesame@h:6379/1 --to -":    "use --db 1",
+	} {
+		wantError(t, line, want)
+	}
+}
+
+// wantError loads flags, which a variable can follow. No error may repeat the secret, sesame.
+func wantError(t *testing.T, line, want string) {
+	t.Helper()
+	line, variable, _ := strings.Cut(line, "KEVY_")
+	_, err := Load(strings.Fields(line), []string{"KEVY_" + variable}, kinds)
+	if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "sesame") {
+		t.Errorf("%s%s: got %v, want %q", line, variable, err, want)
 	}
 }

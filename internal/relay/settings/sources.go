@@ -108,9 +108,10 @@ func Flags() *pflag.FlagSet {
 		}
 	}
 
-	// These two are only flags.
+	// These three are only flags.
 	fs.String("config", "", "TOML `file` with the settings")
 	fs.Bool("check", false, "test the server and the sink, print the position, and change nothing")
+	fs.Bool("start-over", false, "replace the sink's position with that of a first start, send a gap event, and exit")
 	return fs
 }
 
@@ -133,6 +134,10 @@ func (s *Settings) readFlags(args []string) (out source, path string, err error)
 		case f.Name == "check":
 			if s.Check, err = parseBool(text); err != nil {
 				return fmt.Errorf("--check: %w", err)
+			}
+		case f.Name == "start-over":
+			if s.Relay.StartOver, err = parseBool(text); err != nil {
+				return fmt.Errorf("--start-over: %w", err)
 			}
 		case text == "":
 			return errors.New("--config is empty")
@@ -209,7 +214,7 @@ func readFile(path string) (source, error) {
 	for _, e := range entries {
 		// An unknown key is an error, so that a typo does not pass.
 		k, inFile := lookup(e.Name)
-		if e.Name == "check" || e.Name == "config" {
+		if e.Name == "check" || e.Name == "config" || fileName(e.Name) == "start_over" {
 			return nil, fmt.Errorf("%s: %s is only a flag", e.Where, e.Name)
 		} else if k == nil {
 			return nil, fmt.Errorf("%s: unknown key %s%s", e.Where, e.Name, nearest(strings.ToLower(e.Name), fileName))

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/url"
 	"os"
 	"regexp"
 	"strconv"
@@ -23,49 +22,7 @@ const (
 	maxValueBytes  = 512 << 20 // the longest string of a server
 )
 
-var (
-	validName = regexp.MustCompile(`^[\w-]{1,64}$`)
-	afterHost = regexp.MustCompile(`^[^/]*//[^/?]*:[^/?]*[/?].*@`) // a colon, and an @ after the host
-	nextURL   = regexp.MustCompile(`,\s*(\w+://)`)
-)
-
-func addServers(s *Settings, text string) error {
-	s.From = append(s.From, SplitServers(text)...)
-	return nil
-}
-
-// SplitServers splits a list of servers at its commas. A password can have commas too.
-func SplitServers(text string) (servers []string) {
-	if strings.Contains(text, "@") {
-		text = nextURL.ReplaceAllString(text, "\n$1")
-	} else {
-		text = strings.ReplaceAll(text, ",", "\n")
-	}
-	for server := range strings.SplitSeq(text, "\n") {
-		servers = append(servers, strings.TrimSpace(server))
-	}
-	return servers
-}
-
-// setSink parses the sink's URL. The errors of url.Parse can quote a password, so none is returned.
-func setSink(s *Settings, text string) error {
-	if text = strings.TrimSpace(text); text == "-" {
-		text = "stdout:"
-	}
-	u, err := url.Parse(text)
-
-	// One of / ? # in a password ends the host early, and errors would show the rest as a path.
-	cutPassword := err == nil && u.Host != "" && afterHost.MatchString(text)
-	switch {
-	case err != nil || cutPassword || strings.Contains(text, "#"):
-		return errors.New("not a valid URL: in a password, a path or an option, " +
-			"write the characters % / ? # @ as %25 %2F %3F %23 %40")
-	case u.Scheme == "":
-		return errors.New("want a URL, such as postgres://HOST/DATABASE?table=NAME or file:///PATH")
-	}
-	s.Target.URL = u
-	return nil
-}
+var validName = regexp.MustCompile(`^[\w-]{1,64}$`)
 
 func setName(s *Settings, text string) error {
 	if !validName.MatchString(text) {

@@ -18,10 +18,12 @@ import (
 // has to, and returns when ctx ends or the system has been silent for too long.
 //
 // A position is printable ASCII. It has a few hundred bytes, and during a copy also a key. A sink
-// stores it and does not look into it. The position "" means that nothing was committed.
+// stores it and does not look into it. The position "" means that nothing was committed. A sink
+// that has had events and has no position returns Lost.
 //
 // The class of an error decides what the relay does. ErrFenced and ErrPermanent end the relay.
-// After ErrRejected it sends fewer events. After any other error it pauses and calls Claim again.
+// After ErrRejected it sends fewer events. After any other error it pauses, calls Claim again, and
+// makes smaller commits for a while.
 type Sink interface {
 	// Check tests the connection, the login and the permissions, and returns the position. It
 	// changes nothing, and does not disturb a relay that is running.
@@ -32,7 +34,8 @@ type Sink interface {
 	// returned, whichever relay began it.
 	//
 	// After its first success Claim takes nothing away from others: it returns ErrFenced if another
-	// relay has claimed the name since.
+	// relay has claimed the name since. The claim of an earlier relay, which a restored backup brings
+	// back, does not count.
 	Claim(ctx context.Context) (position string, err error)
 
 	// Commit stores the events, in their order, and the position after them. It stores all or
@@ -47,6 +50,9 @@ type Sink interface {
 	Close() error
 }
 
+// Lost stands for the position of a sink that has lost it. A relay can also commit it.
+const Lost = "lost"
+
 // Peeker is a sink whose Check sends a request that the application sees. Peek only returns the
 // position.
 type Peeker interface {
@@ -58,17 +64,41 @@ var (
 	// ErrFenced says that a newer relay of the same name has taken over.
 	ErrFenced = errors.New("another relay of this name has taken over")
 	// ErrRejected says that the sink refuses the content or the size of the events, and has not
-	// moved the position. The next call may be Commit. Wrong credentials are never of this class.
+	// moved the position. The next call may be Commit. Wrong credentials and a wrong setup are
+	// never of this class, because the relay may answer it by removing the key's document.
 	ErrRejected = errors.New("the sink refuses the data")
 	// ErrPermanent says that a person has to act, as for a wrong password or a server that is too old.
 	ErrPermanent = errors.New("the sink can't be used")
+	// ErrBusy says that the sink limits the rate of requests. The relay tries again, and its commits
+	// keep their size.
+	ErrBusy = errors.New("the sink asks the relay to wait")
+	// ErrMoved says that somebody has changed the position, for example by restoring a backup. The
+	// relay calls Claim, and follows the position that the sink has.
+	ErrMoved = errors.New("the position in the sink is not the one that this relay wrote last")
 )
+
+// ConflictError says that documents need unique values which the sink has under other keys. The
+// documents of those keys may be out of date, so the relay sends them along.
+type ConflictError struct {
+	Err     error // wraps ErrRejected
+	Holders []Key // none of them is in the commit
+}
+
+func (e *ConflictError) Error() string { return e.Err.Error() }
+func (e *ConflictError) Unwrap() error { return e.Err }
+
+// Key names a document.
+type Key struct {
+	DB   int
+	Name string
+}
 
 // Kind describes a kind of sink. Each sink's package has one, in the variable Kind.
 type Kind struct {
 	Schemes   []string // of the URLs that name such a sink
 	Emits     []Emit   // what the sink can take; the first is the default
 	MaxEvents int      // most events in one commit; 0 means unlimited
+	HostLists bool     // the URL can have several hosts, with commas between them
 
 	// Partial says that a Commit that fails may have stored documents, which then stay until their
 	// keys are sent again.
@@ -85,6 +115,8 @@ type Target struct {
 	URL  *url.URL
 	Name string // of the relay: 1 to 64 letters, digits, "-" and "_"
 	Emit Emit
+	// OneDB says that the relay follows a single database.
+	OneDB bool
 
 	// TLS has the CA and the client certificate that the user has given. It is nil if there are
 	// none. The URL says whether the connection uses TLS.

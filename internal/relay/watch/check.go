@@ -49,6 +49,13 @@ func Check(ctx context.Context, cfg relay.Config, to sink.Sink, out io.Writer) e
 	switch {
 	case position == "":
 		line("position", "none: the relay has not run yet")
+	case position == sink.Lost:
+		line("position", "lost: the sink has had events, and has no position")
+		if err != nil {
+			return err
+		}
+	case summary.Options != cfg.Options():
+		line("position", "of other prefixes: the relay will copy the keys again")
 	case err != nil:
 		line("position", "%s, which the feed does not have", summary.Position)
 		return err

@@ -288,6 +288,14 @@ func TestNameBelongsToOneTopic(t *testing.T) {
 	s.MustCommit("p2")
 }
 
+// The messages of an outbox can all be in other topics than its own.
+func TestLostPositionOfAnOutbox(t *testing.T) {
+	b, m := start(t), &sinktest.Maker{}
+	b.claim(t, sink.Outbox, "").MustCommit("p1", m.Message(0, sink.Message{Topic: "orders"}))
+	check(t, b.DeleteTopic(positionTopic))
+	open(t, b.url(""), sink.Outbox).MustCheck(sink.Lost).MustClaim(sink.Lost)
+}
+
 func TestPositionIsNeverLostSilently(t *testing.T) {
 	for text, spoil := range map[string]func(*testing.T, *brokers){
 		"cleanup.policy=compact": func(t *testing.T, b *brokers) {

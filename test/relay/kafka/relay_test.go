@@ -19,6 +19,8 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
 
+func TestFaults(t *testing.T) { relaytest.Faults(t, system()) }
+
 func TestKill(t *testing.T) {
 	for _, emit := range []sink.Emit{sink.Changes, sink.Documents, sink.Outbox} {
 		t.Run(string(emit), func(t *testing.T) {

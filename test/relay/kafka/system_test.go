@@ -36,16 +36,41 @@ func TestConformanceBeforeKafka4(t *testing.T) {
 // committed records when it is killed during a transaction.
 func system(options ...kfake.Opt) sinktest.System {
 	return sinktest.System{Kind: kafka.Kind, New: func(t testing.TB, name string, _ sink.Emit) *sinktest.Destination {
-		b := startLinked(t, options...)
-		return &sinktest.Destination{
-			URL: b.url("topic=" + name), Link: b.link, Partitions: partitions,
-			Events: func(t testing.TB) []sinktest.Record { return b.events(t, name) },
-			Refuse: func(t testing.TB) int {
-				b.configure(t, name, "max.message.bytes", "20000")
-				return 30_000
-			},
-		}
+		return startLinked(t, options...).destination(name)
 	}}
+}
+
+func (b *brokers) destination(name string) *sinktest.Destination {
+	return &sinktest.Destination{
+		URL: b.url("topic=" + name), Link: b.link, Partitions: partitions,
+		Events: func(t testing.TB) []sinktest.Record { return b.events(t, name) },
+		Refuse: func(t testing.TB) int {
+			b.configure(t, name, "max.message.bytes", "20000")
+			return 30_000
+		},
+		LosePosition: func(t testing.TB, _ string) { check(t, b.DeleteTopic("kevy-relay."+name)) },
+		Backup:       func(t testing.TB, _ string) func() { return b.backup(t, "kevy-relay."+name) },
+		Misconfigure: func(t testing.TB) func() {
+			b.configure(t, name, "max.message.bytes", "10")
+			return func() { b.configure(t, name, "max.message.bytes", "1000000") }
+		},
+	}
+}
+
+// backup saves the topic of a position, and returns the function that restores it.
+func (b *brokers) backup(t testing.TB, topic string) (restore func()) {
+	saved := b.records(t, topic)
+	return func() {
+		check(t, b.DeleteTopic(topic))
+		check(t, b.CreateTopic(topic, 2, nil))
+		b.configure(t, topic, "cleanup.policy", "compact")
+		client := b.client(t, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		defer client.Close()
+		for _, r := range saved {
+			again := &kgo.Record{Topic: topic, Partition: r.Partition, Key: r.Key, Value: r.Value, Headers: r.Headers}
+			check(t, client.ProduceSync(t.Context(), again).FirstErr())
+		}
+	}
 }
 
 // brokers is a cluster of a test.

@@ -168,8 +168,8 @@ func TestMaxAgeWithoutDeleteMarkers(t *testing.T) {
 	awaitMessages(t, stream, 1)
 	n.restart(t)
 	position, err := open(t, n.url(""), sink.Changes).Sink.Claim(t.Context())
-	if position != "p2" {
-		trial.WantError(t, err, sink.ErrPermanent, "has no position")
+	if position != "p2" && position != sink.Lost {
+		t.Errorf("Claim returned %q, %v", position, err)
 	}
 }
 
@@ -184,9 +184,10 @@ func TestPositionIsNeverLostSilently(t *testing.T) {
 		s := n.claim(t, sink.Changes, "")
 		s.MustCommit("p1")
 		check(t, lose())
-		trial.WantError(t, s.Sink.Commit(t.Context(), nil, "p1"), sink.ErrPermanent, "has no position")
-		trial.WantError(t, s.Commit("p2", trial.Sets(&sinktest.Maker{}, 1)...), sink.ErrPermanent, "has no position")
-		open(t, n.url(""), sink.Changes).WantRefusal(sink.ErrPermanent, "publish an empty message to kevy-relay.shop")
+		trial.WantError(t, s.Commit("p1"), nil, "not the one")
+		s.MustCheck(sink.Lost).MustClaim(sink.Lost)
+
+		// An empty message is a position too: that of a new relay.
 		_, err := js.Publish(t.Context(), positionSubject, nil)
 		check(t, err)
 	}
@@ -197,8 +198,7 @@ func TestPositionIsNeverLostSilently(t *testing.T) {
 	_, err := s.Sink.Claim(t.Context())
 	trial.WantError(t, err, nil, "the position is missing")
 	n.createStream(t, func(*streamConfig) {})
-	_, err = s.Sink.Claim(t.Context())
-	trial.WantError(t, err, sink.ErrPermanent, "was replaced")
+	s.MustClaim("")
 }
 
 func TestUnfitStreams(t *testing.T) {

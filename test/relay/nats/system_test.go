@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"net/url"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -34,7 +35,48 @@ func newDestination(t testing.TB, name string, _ sink.Emit) *sinktest.Destinatio
 		URL: "nats://" + link.Addr + "?stream=" + name, Link: link, Crash: n.restart,
 		Events: func(t testing.TB) []sinktest.Record { return n.events(t, name) },
 		Refuse: func(testing.TB) int { return server.MAX_PAYLOAD_SIZE },
+		Backup: n.backup,
+		LosePosition: func(t testing.TB, _ string) {
+			stream, err := n.client(t).Stream(t.Context(), name)
+			check(t, err)
+			check(t, stream.Purge(t.Context(), jetstream.WithPurgeSubject("kevy-relay."+name)))
+		},
+		Misconfigure: func(t testing.TB) func() {
+			return n.update(t, name, func(c *streamConfig) { c.AllowAtomicPublish = false })
+		},
+		Limit: func(t testing.TB) func() {
+			return n.update(t, name, func(c *streamConfig) { c.MaxMsgs, c.Discard = 100, jetstream.DiscardNew })
+		},
 	}
+}
+
+// update changes the configuration of a stream, and returns the function that changes it back.
+func (n *node) update(t testing.TB, name string, change func(*streamConfig)) (undo func()) {
+	js := n.client(t)
+	stream, err := js.Stream(t.Context(), name)
+	check(t, err)
+	set := func(c streamConfig) {
+		_, err := js.UpdateStream(t.Context(), c)
+		check(t, err)
+	}
+	before := stream.CachedInfo().Config
+	after := before
+	change(&after)
+	set(after)
+	return func() { set(before) }
+}
+
+// backup copies the server's directory, and returns the function that restores it.
+func (n *node) backup(t testing.TB, _ string) (restore func()) {
+	replace := func(to, from string) {
+		n.stop()
+		check(t, os.RemoveAll(to))
+		check(t, os.CopyFS(to, os.DirFS(from)))
+		n.run(t)
+	}
+	saved := t.TempDir()
+	replace(saved, n.options.StoreDir)
+	return func() { replace(n.options.StoreDir, saved) }
 }
 
 // node is a server of a test.

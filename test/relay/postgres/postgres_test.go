@@ -27,6 +27,7 @@ func newDestination(t testing.TB, name string, emit sink.Emit) *sinktest.Destina
 		Link:  link,
 		Crash: pg.crash,
 	}
+	addFaults(d, name)
 	switch emit {
 	case sink.Documents:
 		d.Documents = func(t testing.TB) []sinktest.Document { return readDocuments(t, name) }
@@ -218,14 +219,14 @@ func TestCommitSetsIdleTimeout(t *testing.T) {
 func TestPermissions(t *testing.T) {
 	name := sinktest.NewName()
 	r := trial.Open(t, postgres.Kind, direct(t, "other", ""), name, sink.Documents, nil)
-	r.WantRefusal(sink.ErrPermanent, "schema")
+	r.WantRefusal(sink.ErrPermanent, "GRANT CREATE ON SCHEMA public TO other")
 
 	// With tables that another role has created, the documented grants are enough.
 	trial.Open(t, postgres.Kind, direct(t, "app", ""), name, sink.Documents, nil).MustClaim("")
 	query(t, `GRANT SELECT, INSERT, UPDATE ON %[1]s, %[1]s_position TO other;
 		GRANT SELECT, INSERT ON %[1]s_rejected TO other`, name)
-	r.WantRefusal(sink.ErrPermanent, "lacks DELETE")
-	query(t, "GRANT DELETE ON %s TO other", name)
+	r.WantRefusal(sink.ErrPermanent, `GRANT DELETE ON TABLE "`+name+`" TO other`)
+	query(t, `GRANT DELETE ON TABLE "%s" TO other`, name)
 	r.MustCheck("").MustClaim("").MustCommit("1", r.Reset(0), r.Set(0, "a", "1"), r.Rejected(0, "b"))
 
 	query(t, "REVOKE INSERT ON %s FROM other", name)

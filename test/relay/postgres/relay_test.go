@@ -14,6 +14,8 @@ import (
 	relaytest "github.com/kevydb/kevy/test/relay"
 )
 
+func TestFaults(t *testing.T) { relaytest.Faults(t, system) }
+
 func TestKill(t *testing.T) {
 	for _, mode := range []relaytest.Mode{{Emit: sink.Documents}, {Emit: sink.Changes}} {
 		t.Run(mode.String(), func(t *testing.T) { relaytest.Kill(t, system, mode) })

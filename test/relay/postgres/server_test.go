@@ -22,6 +22,7 @@ import (
 const (
 	hostRules = `
 local   all all                 trust
+local   replication all         trust
 hostssl all certified 127.0.0.1/32 cert map=certified
 host    all scram     127.0.0.1/32 scram-sha-256
 host    all app,other 127.0.0.1/32 trust
@@ -41,6 +42,7 @@ var setup = []string{
 // server is the PostgreSQL of all tests. Its Unix socket is in dir.
 type server struct {
 	bin, dir  string
+	data      string // the directory in dir
 	port      int
 	cert, key string // of the server, of the role certified, and the CA of both
 	process   *daemon.Process
@@ -72,6 +74,9 @@ func needServer(t testing.TB) {
 	if err != nil {
 		initdb = installed[len(installed)-1]
 	}
+	if initdb, err = filepath.EvalSymlinks(initdb); err != nil { // the other programs are beside it
+		t.Fatal(err)
+	}
 	pgOnce.Do(func() { errInit = pg.create(t, filepath.Dir(initdb)) })
 	if errInit != nil {
 		t.Fatal(errInit)
@@ -79,7 +84,7 @@ func needServer(t testing.TB) {
 }
 
 func (s *server) create(t testing.TB, bin string) (err error) {
-	s.bin = bin
+	s.bin, s.data = bin, "data"
 	if s.port, err = proc.FreePort(); err != nil {
 		return err
 	}
@@ -101,7 +106,7 @@ func (s *server) create(t testing.TB, bin string) (err error) {
 	}
 
 	initdb := daemon.Command(s.dir, filepath.Join(bin, "initdb"),
-		"-D", "data", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync")
+		"-D", s.data, "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync")
 	if out, err := initdb.CombinedOutput(); err != nil {
 		return fmt.Errorf("initdb: %w\n%s", err, out)
 	}
@@ -118,7 +123,7 @@ func (s *server) create(t testing.TB, bin string) (err error) {
 
 func (s *server) start() (err error) {
 	cmd := daemon.Command(s.dir, filepath.Join(s.bin, "postgres"),
-		"-D", "data", "-h", "127.0.0.1", "-p", strconv.Itoa(s.port), "-k", s.dir,
+		"-D", s.data, "-h", "127.0.0.1", "-p", strconv.Itoa(s.port), "-k", s.dir,
 		"--hba_file="+s.dir+"/hba.conf", "--ident_file="+s.dir+"/ident.conf",
 		"--ssl=on", "--ssl_cert_file="+s.cert, "--ssl_key_file="+s.key, "--ssl_ca_file="+s.cert)
 	s.process, err = daemon.Start(cmd, func() error {

@@ -3,7 +3,9 @@ package redisstream
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/tls"
+	"flag"
 	"fmt"
 	"log/slog"
 	"net/url"
@@ -25,6 +27,10 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
 
+var redisFlag = flag.String("redis.server", "", "path of the redis-server to test; default: Redis 8.8")
+
+func binary() string { return cmp.Or(*redisFlag, proc.Peer("redis88")) }
+
 // server is a Redis that can be started again at its address, with its data.
 type server struct {
 	addr    string
@@ -35,7 +41,7 @@ type server struct {
 
 func newServer(t testing.TB, flags ...string) *server {
 	t.Helper()
-	if proc.Peer("redis88") == "" {
+	if binary() == "" {
 		daemon.Missing(t, "Redis 8.8 is not installed: bench/peers.sh installs it")
 	}
 	port, err := proc.FreePort()
@@ -51,7 +57,7 @@ func newServer(t testing.TB, flags ...string) *server {
 
 // start waits until the server answers. It may still be loading.
 func (s *server) start(t testing.TB) {
-	cmd := exec.Command(proc.Peer("redis88"), s.args...)
+	cmd := exec.Command(binary(), s.args...)
 	cmd.Dir = s.dir
 	var err error
 	s.process, err = daemon.Start(cmd, func() error {
@@ -112,13 +118,22 @@ var system = sinktest.System{
 	Kind: redisstream.Kind,
 	New: func(t testing.TB, name string, _ sink.Emit) *sinktest.Destination {
 		s := newServer(t, "--appendonly", "yes")
-		link := sinktest.NewLink(t, s.addr)
+		link, position := sinktest.NewLink(t, s.addr), "{"+name+"}:position:"+name
 		return &sinktest.Destination{
 			URL: "redis://" + link.Addr + "?stream=" + name, Link: link, Crash: s.crash,
 			Events: func(t testing.TB) []sinktest.Record { return readEvents(t, s.addr, name) },
 			Refuse: func(t testing.TB) int {
 				do(t, s.addr, "CONFIG", "SET", "proto-max-bulk-len", "1mb")
 				return 2 << 20
+			},
+			LosePosition: func(t testing.TB, _ string) { do(t, s.addr, "DEL", position) },
+			Backup: func(t testing.TB, _ string) func() {
+				saved := do(t, s.addr, "DUMP", position).Text()
+				return func() { do(t, s.addr, "RESTORE", position, "0", saved, "REPLACE") }
+			},
+			Misconfigure: func(t testing.TB) func() {
+				do(t, s.addr, "ACL", "SETUSER", "default", "-xadd")
+				return func() { do(t, s.addr, "ACL", "SETUSER", "default", "+xadd") }
 			},
 		}
 	},
@@ -198,6 +213,19 @@ func TestTrimming(t *testing.T) {
 	r.Successor().MustClaim("1")
 }
 
+// A stream that a consumer has created is new. One that was trimmed to nothing is not.
+func TestEmptyStream(t *testing.T) {
+	s := newServer(t)
+	do(t, s.addr, "XGROUP", "CREATE", "r", "group", "$", "MKSTREAM")
+	r := open(t, "redis://"+s.addr).MustCheck("").MustClaim("")
+	r.MustCommit("1", r.Set(0, "a", "1"))
+	do(t, s.addr, "XTRIM", "r", "MAXLEN", "0")
+	do(t, s.addr, "DEL", "{r}:position:r")
+	r.MustCheck(sink.Lost)
+	do(t, s.addr, "ACL", "SETUSER", "default", "-xinfo")
+	r.MustClaim(sink.Lost)
+}
+
 // A server that has lost its newest writes has an older position, and an earlier relay's token.
 func TestLostWrites(t *testing.T) {
 	s := newServer(t)
@@ -250,7 +278,7 @@ func TestLogin(t *testing.T) {
 	secure := fmt.Sprint("rediss://:open-sesame@127.0.0.1:", port)
 	// These are the permissions that the documentation lists.
 	do(t, s.addr, strings.Fields("ACL SETUSER relay on >p@ss ~r* ~{r*}:position:* +eval +type +hmget +hset +xadd "+
-		"+xtrim +select")...)
+		"+xinfo|stream +xtrim +select")...)
 	do(t, s.addr, "CONFIG", "SET", "requirepass", "open-sesame")
 
 	for name, c := range map[string]struct {

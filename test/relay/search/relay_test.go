@@ -2,11 +2,14 @@ package search
 
 import (
 	"flag"
+	"fmt"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/relay/sink"
 	relaytest "github.com/kevydb/kevy/test/relay"
 )
+
+func TestFaults(t *testing.T) { relaytest.Faults(t, system) }
 
 func TestKill(t *testing.T) {
 	// OpenSearch indexes slowly, so the short form makes fewer changes than for other sinks.
@@ -14,6 +17,32 @@ func TestKill(t *testing.T) {
 		_ = changes.Set("3000") // a valid number
 	}
 	relaytest.Kill(t, system, relaytest.Mode{Emit: sink.Documents})
+}
+
+// A snapshot that is restored under another name brings the relay's alias along.
+func TestRestoredCopy(t *testing.T) {
+	for _, command := range []string{"SET a 2", "FLUSHALL"} {
+		t.Run(command, func(t *testing.T) {
+			s := relaytest.NewScenario(t, system, sink.Documents)
+			s.Do("SET a 1")
+			s.Start("--on-reject", "skip")
+			s.Await("the copy", func() bool { return s.Logged("the keys are copied") })
+			s.AwaitKeys()
+			snapshot := "/_snapshot/" + s.Name + "/1"
+			call(t, "PUT /_snapshot/"+s.Name, fmt.Sprintf(`{"type": "fs", "settings": {"location": %q}}`, s.Name))
+			call(t, "PUT "+snapshot+"?wait_for_completion=true", fmt.Sprintf(`{"indices": %q}`, s.Name))
+			call(t, "POST "+snapshot+"/_restore?wait_for_completion=true",
+				`{"rename_pattern": ".+", "rename_replacement": "$0-copy"}`)
+
+			s.Do(command, "SET b 1")
+			s.Await("the next key", func() bool { return s.Logged("is skipped") || len(find(t, s.Name, "key:b")) > 0 })
+			if s.Logged("is skipped") {
+				t.Fatal("the relay has deleted a document")
+			}
+			s.AwaitKeys()
+			wantKeys(t, s.Name+"-copy", "text:1", "a")
+		})
+	}
 }
 
 func TestRecipe(t *testing.T) {

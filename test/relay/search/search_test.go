@@ -38,6 +38,16 @@ var system = sinktest.System{
 				return docs
 			},
 			Refuse: func(testing.TB) int { return 3<<20 + 1000 }, // a document has its text twice
+
+			LosePosition: func(t testing.TB, _ string) { call(t, "DELETE /"+name+"-relay", "") },
+			Backup: func(t testing.TB, _ string) func() {
+				saved := call(t, "GET /"+name+"-relay/_source/position", "")
+				return func() { call(t, "PUT /"+name+"-relay/_doc/position", string(saved)) }
+			},
+			Misconfigure: func(t testing.TB) func() {
+				call(t, "PUT /"+name+"/_settings", `{"index.default_pipeline": "missing"}`)
+				return func() { call(t, "PUT /"+name+"/_settings", `{"index.default_pipeline": null}`) }
+			},
 		}
 	},
 }
@@ -164,7 +174,7 @@ func TestDeletedIndex(t *testing.T) {
 	r.MustCommit("1", r.Set(0, "a", "1"))
 	call(t, "DELETE /"+r.Name, "")
 	trial.WantError(t, r.Commit("1"), nil, "404")
-	trial.WantError(t, r.Commit("2", r.Set(0, "b", "2")), nil, "require_alias")
+	trial.WantError(t, r.Commit("2", r.Set(0, "b", "2")), nil, "404")
 	r.MustCheck("").MustClaim("").MustCommit("1", r.Set(0, "a", "1"), r.Set(0, "b", "2"))
 
 	// The documents' versions are those of a claim that no position remembers.
@@ -173,6 +183,21 @@ func TestDeletedIndex(t *testing.T) {
 	r.Epoch++
 	r.MustCommit("1", r.Set(0, "a", "3"), r.Sweep())
 	wantKeys(t, r.Name, "*:*", "a")
+}
+
+// The index refuses a document that it has taken before, so the new value is not the cause.
+func TestStricterMapping(t *testing.T) {
+	r := open(t)
+	age := func(lenient bool) string {
+		const mapping = `{"properties": {"hash": {"properties": {"age": {"type": "integer", "ignore_malformed": %t}}}}}`
+		return fmt.Sprintf(mapping, lenient)
+	}
+	call(t, "PUT /"+r.Name, `{"mappings": `+age(true)+`}`)
+	r.MustClaim("").MustCommit("1", hash(r, "a b+/", `{"age":"old"}`), hash(r, "b", `{"age":"9"}`))
+	call(t, "PUT /"+r.Name+"/_mapping", age(false))
+	trial.WantError(t, r.Commit("2", hash(r, "a b+/", `{"age":"old","n":"1"}`)), sink.ErrPermanent, "as it has it now")
+	trial.WantError(t, r.Commit("2", hash(r, "b", `{"age":"old"}`)), sink.ErrRejected, "hash.age")
+	wantKeys(t, r.Name, "*:*", "a b+/ b")
 }
 
 // An index that takes no writes for a while is no reason to end, or to skip an event.

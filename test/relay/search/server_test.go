@@ -25,7 +25,8 @@ http.port: %d
 transport.port: %d
 http.max_content_length: 6mb
 cluster.routing.allocation.disk.threshold_enabled: false
-node.roles: [cluster_manager, data]
+node.roles: [cluster_manager, data, ingest]
+path.repo: snapshots
 `
 
 // These options let the JVM start quickly. OpenSearch does not start without its agent.

@@ -13,6 +13,8 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
 
+func TestFaults(t *testing.T) { relaytest.Faults(t, webhooktest.System) }
+
 func TestKill(t *testing.T) {
 	for _, mode := range []relaytest.Mode{{Emit: sink.Changes}, {Emit: sink.Documents}} {
 		t.Run(mode.String(), func(t *testing.T) {

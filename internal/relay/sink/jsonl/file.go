@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -28,6 +29,7 @@ type file struct {
 	// Set by Claim.
 	path     string // without symbolic links, so that all relays of the file use one lock
 	owner    string
+	number   int64 // of the claim
 	position string
 }
 
@@ -167,7 +169,7 @@ func (s *file) claim(ctx context.Context) (err error) {
 	if err != nil && !errors.Is(err, errDamagedOwner) {
 		return err
 	}
-	if s.owner != "" && held.Owner != "" && held.Owner != s.owner {
+	if s.owner != "" && s.fencedBy(held) {
 		return sink.ErrFenced
 	}
 
@@ -185,7 +187,13 @@ func (s *file) claim(ctx context.Context) (err error) {
 	if s.owner == "" {
 		s.owner = rand.Text()
 	}
-	return errors.Join(writeOwner(lock, mark{s.name, s.owner, position}), lock.Sync())
+	s.number = max(s.number+1, held.Claim+1, time.Now().UnixMilli()) // grows also if the file was removed
+	return errors.Join(writeOwner(lock, mark{s.name, s.owner, s.number, position}), lock.Sync())
+}
+
+// fencedBy reports whether PATH.position names a newer relay. A lower claim is that of a backup.
+func (s *file) fencedBy(held mark) bool {
+	return held.Owner != "" && held.Owner != s.owner && (held.Claim == 0 || held.Claim >= s.number)
 }
 
 // repair cuts off what is not committed. It syncs the rest, which a killed relay may not have done.
@@ -272,8 +280,10 @@ func (s *file) commit(ctx context.Context, events []sink.Event, position string)
 		return fmt.Errorf("%s: %w", lock.Name(), err)
 	case held.Owner == "":
 		return fmt.Errorf("%s was removed or emptied", lock.Name())
-	case held.Owner != s.owner:
+	case s.fencedBy(held):
 		return sink.ErrFenced
+	case held.Owner != s.owner:
+		return fmt.Errorf("%s: %w", lock.Name(), sink.ErrMoved)
 	}
 
 	// The file is opened for each commit, and must end where this relay has left it. An idle relay
@@ -297,7 +307,7 @@ func (s *file) commit(ctx context.Context, events []sink.Event, position string)
 		return err
 	}
 	s.position = position
-	return writeOwner(lock, mark{s.name, s.owner, position})
+	return writeOwner(lock, mark{s.name, s.owner, s.number, position})
 }
 
 // checkEnd returns an error unless the file ends with the relay's position. The next claim then

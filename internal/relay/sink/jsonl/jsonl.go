@@ -30,6 +30,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/relay/sink"
 )
 
@@ -77,6 +78,11 @@ func pathOf(u *url.URL) (path string, err error) {
 
 	if path == "" || strings.HasSuffix(path, "/") || strings.ContainsRune(path, 0) {
 		return "", errors.New("the URL names no file: write file:PATH or file:///ABSOLUTE/PATH")
+	}
+	if strings.HasPrefix(path, "~") {
+		if path, err = config.ExpandPath(path); err != nil {
+			return "", err
+		}
 	}
 	return filepath.Abs(path)
 }

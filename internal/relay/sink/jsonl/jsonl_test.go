@@ -107,3 +107,10 @@ func TestLastCommitReadsOnlyTheEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestHomeDirectory(t *testing.T) {
+	t.Setenv("HOME", "/home/ada")
+	if path, err := pathOf(&url.URL{Scheme: "file", Opaque: "~/events.jsonl"}); path != "/home/ada/events.jsonl" {
+		t.Errorf("got %q, %v", path, err)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"strconv"
 
 	"github.com/kevydb/kevy/internal/relay/sink"
 )
@@ -23,6 +24,7 @@ const maxZeros = 4096
 type mark struct {
 	Name     string `json:"name"`
 	Owner    string `json:"owner"` // only in PATH.position
+	Claim    int64  `json:"claim"` // of the owner; grows with each claim. Older relays write none
 	Position string `json:"position"`
 }
 
@@ -30,6 +32,7 @@ func (m mark) line() []byte {
 	b := sink.AppendJSON([]byte(markPrefix+`"name":`), []byte(m.Name))
 	if m.Owner != "" {
 		b = sink.AppendJSON(append(b, `,"owner":`...), []byte(m.Owner))
+		b = strconv.AppendInt(append(b, `,"claim":`...), m.Claim, 10)
 	}
 	return append(sink.AppendJSON(append(b, `,"position":`...), []byte(m.Position)), "}\n"...)
 }

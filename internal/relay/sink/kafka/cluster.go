@@ -81,6 +81,9 @@ func (c *cluster) describe(ctx context.Context, name string) (*kmsg.MetadataResp
 	if may := topic.AuthorizedOperations; err == nil && may > 0 && may&(1<<kmsg.ACLOperationWrite) == 0 {
 		err = fmt.Errorf("the user lacks the permission Write: %w", kerr.TopicAuthorizationFailed)
 	}
+	if may := topic.AuthorizedOperations; err == nil && c.upsert && may > 0 && may&(1<<kmsg.ACLOperationRead) == 0 {
+		err = fmt.Errorf("the user lacks the permission Read: %w", kerr.TopicAuthorizationFailed)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("topic %s: %w", name, err)
 	}
@@ -88,13 +91,14 @@ func (c *cluster) describe(ctx context.Context, name string) (*kmsg.MetadataResp
 }
 
 // checkTopic tests that the user may write to a topic, or may create it.
-func (c *cluster) checkTopic(ctx context.Context, name string) (exists bool, err error) {
-	if _, err = c.describe(ctx, name); errors.Is(err, kerr.UnknownTopicOrPartition) {
+func (c *cluster) checkTopic(ctx context.Context, name string) error {
+	_, err := c.describe(ctx, name)
+	if errors.Is(err, kerr.UnknownTopicOrPartition) {
 		req := c.createRequest(name)
 		req.ValidateOnly = true
-		return false, c.create(ctx, req)
+		return c.create(ctx, req)
 	}
-	return true, err
+	return err
 }
 
 // ensureTopic creates a topic if it is missing, and returns its metadata.

@@ -33,12 +33,15 @@ type config struct {
 	topic string
 	emit  sink.Emit
 
+	upsert   bool // format=upsert
+	bareKeys bool // a record's key lacks the database
+
 	partitions, replicas int
 }
 
 // parseConfig checks the target's URL. It does not connect.
 func parseConfig(t sink.Target) (config, error) {
-	a, err := broker.Parse(t, "9092", "topic", "partitions", "replicas", "sasl")
+	a, err := broker.Parse(t, "9092", "topic", "partitions", "replicas", "format", "sasl")
 	if err != nil {
 		return config{}, err
 	}
@@ -50,6 +53,14 @@ func parseConfig(t sink.Target) (config, error) {
 	// A wrong option must show at the start, and not at the first commit.
 	if err := checkTopicName(c.topic); err != nil {
 		return c, fmt.Errorf("the URL's option topic: %w", err)
+	}
+	c.upsert = a.Options["format"] == "upsert"
+	c.bareKeys = c.upsert && t.OneDB
+	switch {
+	case c.upsert && t.Emit != sink.Documents:
+		return c, errors.New("format=upsert needs --emit documents")
+	case !c.upsert && cmp.Or(a.Options["format"], "events") != "events":
+		return c, errors.New("the URL's option format is events or upsert")
 	}
 	if c.partitions, err = a.Count("partitions", math.MaxInt16, brokerDefault); err != nil {
 		return c, err

@@ -5,6 +5,7 @@
 //	topic       the sink's own topic; default: the relay's name
 //	partitions  of a topic that the sink creates; default: the broker's num.partitions
 //	replicas    of a topic that the sink creates; default: the broker's default.replication.factor
+//	format      events, or upsert for a topic that has only documents and tombstones; see upsert.go
 //	sasl        plain, scram-sha-256 or scram-sha-512; needed with a user
 //
 // # Records
@@ -32,6 +33,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -42,9 +44,10 @@ import (
 
 // Kind describes the sink.
 var Kind = sink.Kind{
-	Schemes: []string{"kafka", "kafka+tls"},
-	Emits:   []sink.Emit{sink.Changes, sink.Keys, sink.Documents, sink.Outbox},
-	Open:    open,
+	Schemes:   []string{"kafka", "kafka+tls"},
+	Emits:     []sink.Emit{sink.Changes, sink.Keys, sink.Documents, sink.Outbox},
+	HostLists: true,
+	Open:      open,
 }
 
 const (
@@ -64,6 +67,8 @@ type kafkaSink struct {
 	producer *producer // nil until Claim, and after a failure
 
 	claimed  bool   // Claim has succeeded once
+	ownedAt  int64  // the offset of this relay's token in the position's topic
+	lost     bool   // the first Claim has found that the position is lost
 	position string // of the last Claim or Commit
 	unended  *epoch // of a transaction that a failed Commit may have left open
 }
@@ -77,9 +82,14 @@ func open(t sink.Target) (sink.Sink, error) {
 }
 
 // call runs the work of a method. After a failure the next call has new connections.
-func (s *kafkaSink) call(ctx context.Context, work func(context.Context) error) (err error) {
+func (s *kafkaSink) call(ctx context.Context, work func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
+	return s.callWithoutLimit(ctx, work)
+}
+
+// callWithoutLimit is call for work that has its own timeouts.
+func (s *kafkaSink) callWithoutLimit(ctx context.Context, work func(context.Context) error) (err error) {
 	if s.cluster == nil {
 		if s.cluster, err = connect(&s.config); err != nil {
 			return fmt.Errorf("kafka: %w: %w", sink.ErrPermanent, err)
@@ -105,24 +115,41 @@ func (s *kafkaSink) Check(ctx context.Context) (position string, err error) {
 
 		// The topics of an outbox are known only from its entries.
 		if s.emit != sink.Outbox {
-			if _, err := s.cluster.checkTopic(ctx, s.topic); err != nil {
+			if err := s.cluster.checkTopic(ctx, s.topic); err != nil {
 				return err
 			}
 		}
 
-		// Without the position's topic the relay has not run yet.
-		exists, err := s.cluster.checkTopic(ctx, s.id)
-		if err != nil || !exists {
+		if err := s.cluster.checkTopic(ctx, s.id); err != nil {
 			return err
 		}
-		position, err = s.storedPosition(ctx)
+		position, err = s.positionOrLoss(ctx)
 		return err
 	})
 	return position, err
 }
 
+// positionOrLoss is storedPosition, but returns sink.Lost if there are traces of earlier commits.
+func (s *kafkaSink) positionOrLoss(ctx context.Context) (string, error) {
+	position, err := s.storedPosition(ctx)
+	if position != "" || err != nil {
+		return position, err
+	}
+	used, err := s.cluster.wasUsed(ctx)
+	if !used {
+		return "", err
+	}
+
+	// The traces may be those of a relay that has just begun.
+	position, err = s.storedPosition(ctx)
+	return cmp.Or(position, sink.Lost), err
+}
+
 // storedPosition returns the position without fencing, if a relay can continue from there.
 func (s *kafkaSink) storedPosition(ctx context.Context) (string, error) {
+	if _, err := s.cluster.describe(ctx, s.id); errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return "", nil
+	}
 	if err := s.cluster.checkPositionTopic(ctx); err != nil {
 		return "", err
 	}
@@ -165,11 +192,18 @@ func (s *kafkaSink) announce(ctx context.Context) error {
 		return err
 	}
 
+	// The loss is remembered, because a new topic for the position hides one of its traces.
+	position, err := s.positionOrLoss(ctx)
+	if err != nil {
+		return err
+	}
+	s.lost = s.lost || position == sink.Lost
+
 	// s.id also names the topic that holds the position.
 	if _, err := s.cluster.ensureTopic(ctx, s.id); err != nil {
 		return err
 	}
-	if _, err := s.storedPosition(ctx); err != nil {
+	if err := s.cluster.checkPositionTopic(ctx); err != nil {
 		return err
 	}
 
@@ -179,14 +213,29 @@ func (s *kafkaSink) announce(ctx context.Context) error {
 			return err
 		}
 	}
-	return s.cluster.writeOwner(ctx, s.token)
+	s.ownedAt, err = s.cluster.writeOwner(ctx, s.token)
+	return err
+}
+
+// checkOwner returns ErrFenced if the name belongs to a newer relay.
+func (s *kafkaSink) checkOwner(ctx context.Context) error {
+	record, err := s.cluster.readOwner(ctx)
+	switch {
+	case err != nil || string(record.Value) == s.token:
+		return err
+	case record.Offset < s.ownedAt:
+		// The topic has lost this relay's token, as after a restore. The next Claim writes it again.
+		s.claimed = false
+		return sink.ErrMoved
+	}
+	return sink.ErrFenced
 }
 
 // fence starts a new producer epoch, and returns the position. The broker completes or aborts the
 // open transaction of an older epoch before it grants the new one.
 func (s *kafkaSink) fence(ctx context.Context) (position string, err error) {
 	s.closeProducer()
-	if err := s.cluster.checkOwner(ctx, s.token); err != nil {
+	if err := s.checkOwner(ctx); err != nil {
 		return "", err
 	}
 	if s.producer, err = newProducer(ctx, &s.config, s.cluster); err != nil {
@@ -195,23 +244,34 @@ func (s *kafkaSink) fence(ctx context.Context) (position string, err error) {
 	s.unended = nil
 
 	// A newer relay may have come in between. It finds its epoch gone, and gets another.
-	if err := s.cluster.checkOwner(ctx, s.token); err != nil {
+	if err := s.checkOwner(ctx); err != nil {
 		return "", err
 	}
-	return s.cluster.readPosition(ctx, toEnd)
+	if position, err = s.cluster.readPosition(ctx, toEnd); position == "" && s.lost {
+		return sink.Lost, err
+	}
+	return position, err
 }
 
 // Commit writes the events and the position in one transaction.
 func (s *kafkaSink) Commit(ctx context.Context, events []sink.Event, position string) error {
+	// An upsert topic gets tombstones in place of a reset or a sweep.
+	if s.upsert && s.producer != nil && slices.ContainsFunc(events, aboutMany) {
+		if err := s.callWithoutLimit(ctx, func(ctx context.Context) error { return s.bury(ctx, events) }); err != nil {
+			return err
+		}
+		events = lastOfEachKey(events)
+	}
+
 	return s.call(ctx, func(ctx context.Context) error {
 		// Only Claim makes a producer, because a new epoch needs the position to be read again.
 		if s.producer == nil {
-			return cmp.Or(s.cluster.checkOwner(ctx, s.token), errors.New("the connection was lost"))
+			return cmp.Or(s.checkOwner(ctx), errors.New("the connection was lost"))
 		}
 
 		// An idle relay writes nothing, but must notice that it is fenced.
 		if len(events) == 0 && position == s.position {
-			return s.cluster.checkOwner(ctx, s.token)
+			return s.checkOwner(ctx)
 		}
 
 		// Close aborts a transaction that a failure has left open.
@@ -243,7 +303,7 @@ func (s *kafkaSink) explain(ctx context.Context, failure error) error {
 
 	// Brokers have several errors for an epoch that has ended, and none of them gives the cause.
 	if _, answered := errors.AsType[*kerr.Error](failure); answered {
-		if err := s.cluster.checkOwner(ctx, s.token); errors.Is(err, sink.ErrFenced) {
+		if err := s.checkOwner(ctx); errors.Is(err, sink.ErrFenced) {
 			return err
 		}
 	}

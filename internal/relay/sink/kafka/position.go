@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -28,11 +27,17 @@ const (
 	toStableOffset isolation = 1 // the last stable offset, where the first open transaction begins
 )
 
+// Timestamps with a meaning of their own.
+const earliest, latest = -2, -1
+
 // destination names what a position is for. Without it, a relay with another topic and the same
 // name would continue there, and each topic would have a part of the events.
 func (c *config) destination() string {
 	if c.emit == sink.Outbox {
 		return "an outbox"
+	}
+	if c.upsert {
+		return "the upsert topic " + c.topic
 	}
 	return "topic " + c.topic
 }
@@ -74,50 +79,82 @@ func (c *cluster) readPosition(ctx context.Context, upTo isolation) (string, err
 	return string(record.Value), nil
 }
 
-func (c *cluster) writeOwner(ctx context.Context, token string) error {
+// wasUsed reports whether there are traces of a relay's commits, apart from the position.
+func (c *cluster) wasUsed(ctx context.Context) (bool, error) {
+	if c.emit == sink.Outbox && c.knowsOnlyTheID(ctx) {
+		return true, nil
+	}
+
+	// An outbox need not have a topic of its own, or the permission for one.
+	topic, err := c.describe(ctx, c.topic)
+	unneeded := c.emit == sink.Outbox && errors.Is(err, kerr.TopicAuthorizationFailed)
+	if unneeded || errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	for _, p := range topic.Partitions {
+		if end, err := c.offset(ctx, c.topic, p.Partition, latest, toEnd); end > 0 || err != nil {
+			return end > 0, err
+		}
+	}
+	return false, nil
+}
+
+// knowsOnlyTheID reports whether the cluster knows the relay's transactional.id, and lacks the
+// topic of its position. Brokers before Kafka 3.0 can't tell, and an idle id expires.
+func (c *cluster) knowsOnlyTheID(ctx context.Context) bool {
+	req := kmsg.NewPtrDescribeTransactionsRequest()
+	req.TransactionalIDs = []string{c.id}
+	resp, err := req.RequestWith(ctx, c.client)
+	if err != nil || len(resp.TransactionStates) != 1 || resp.TransactionStates[0].ErrorCode != 0 {
+		return false
+	}
+	_, err = c.describe(ctx, c.id)
+	return errors.Is(err, kerr.UnknownTopicOrPartition)
+}
+
+// writeOwner writes a relay's token, and returns its offset.
+func (c *cluster) writeOwner(ctx context.Context, token string) (int64, error) {
 	// The library waits for a record that it has sent, also after the context has ended.
 	done := make(chan error, 1)
 	record := &kgo.Record{Topic: c.id, Partition: ownerPartition, Key: []byte("owner"), Value: []byte(token)}
 	c.client.Produce(ctx, record, func(_ *kgo.Record, err error) { done <- err })
 	select {
 	case err := <-done:
-		return err
+		return record.Offset, err
 	case <-ctx.Done():
-		return ctx.Err()
+		return 0, ctx.Err()
 	}
 }
 
-// checkOwner returns ErrFenced if the name belongs to a relay with another token.
-func (c *cluster) checkOwner(ctx context.Context, token string) error {
+// readOwner returns the record with the token of the relay that owns the name.
+func (c *cluster) readOwner(ctx context.Context) (*kgo.Record, error) {
 	record, err := c.lastRecord(ctx, ownerPartition, toEnd)
 	switch {
 	case errors.Is(err, kerr.UnknownTopicOrPartition):
 		// A broker that is starting says this too, so it does not end the relay.
-		return fmt.Errorf("the position is missing; if its topic was deleted, restart the relay to start over: %w", err)
-	case err != nil:
-		return err
-	case record == nil:
-		return fmt.Errorf("%w: topic %s was replaced while the relay was running", sink.ErrPermanent, c.id)
-	case string(record.Value) != token:
-		return sink.ErrFenced
+		return nil, fmt.Errorf("the position is missing; if its topic was deleted, restart the relay: %w", err)
+	case err == nil && record == nil:
+		return nil, fmt.Errorf("%w: topic %s was replaced while the relay was running", sink.ErrPermanent, c.id)
 	}
-	return nil
+	return record, err
 }
 
 // lastRecord returns the last committed record in a partition of the position's topic, or nil.
 func (c *cluster) lastRecord(ctx context.Context, partition int32, upTo isolation) (*kgo.Record, error) {
-	const earliest, latest = -2, -1 // timestamps with a meaning of their own
 	topic, err := c.describe(ctx, c.id)
 	if err != nil {
 		return nil, err
 	}
 
 	// Kafka can't read backwards, so the search needs both ends of the partition.
-	start, err := c.offset(ctx, partition, earliest, upTo)
+	start, err := c.offset(ctx, c.id, partition, earliest, upTo)
 	if err != nil {
 		return nil, err
 	}
-	end, err := c.offset(ctx, partition, latest, upTo)
+	end, err := c.offset(ctx, c.id, partition, latest, upTo)
 	if err != nil {
 		return nil, err
 	}
@@ -125,8 +162,9 @@ func (c *cluster) lastRecord(ctx context.Context, partition int32, upTo isolatio
 	// The record is near the end, unless many transactions were aborted after it.
 	for size := int64(16); end > start; size *= 4 {
 		from := max(start, end-size)
-		if record, err := c.lastBetween(ctx, topic, partition, from, end); err != nil || record != nil {
-			return record, err
+		var last *kgo.Record
+		if err := c.read(ctx, topic, partition, from, end, func(r *kgo.Record) { last = r }); err != nil || last != nil {
+			return last, err
 		}
 		end = from
 	}
@@ -134,101 +172,7 @@ func (c *cluster) lastRecord(ctx context.Context, partition int32, upTo isolatio
 	// No committed record is normal only in a partition that has never lost one.
 	if start > 0 {
 		return nil, fmt.Errorf("%w: the records of topic %s were deleted, so the position is lost; "+
-			"delete the topic to start over", sink.ErrPermanent, c.id)
+			"delete the topic, and --on-gap says how to continue", sink.ErrPermanent, c.id)
 	}
 	return nil, nil
-}
-
-// offset returns the first offset of a partition, or its end. timestamp says which.
-func (c *cluster) offset(ctx context.Context, partition int32, timestamp int64, upTo isolation) (int64, error) {
-	wanted := kmsg.NewListOffsetsRequestTopicPartition()
-	wanted.Partition, wanted.Timestamp = partition, timestamp
-	req := kmsg.NewPtrListOffsetsRequest()
-	req.IsolationLevel = int8(upTo)
-	req.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: c.id, Partitions: []kmsg.ListOffsetsRequestTopicPartition{wanted}}}
-
-	for {
-		resp, err := req.RequestWith(ctx, c.client)
-		if err != nil {
-			return 0, err
-		}
-		if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-			return 0, errIncompleteReply
-		}
-		got := resp.Topics[0].Partitions[0]
-		if err = kerr.ErrorForCode(got.ErrorCode); err == nil {
-			return got.Offset, nil
-		}
-
-		// A new leader gives no offset until its high watermark has reached that of the old one.
-		if !errors.Is(err, kerr.OffsetNotAvailable) || pause(ctx) != nil {
-			return 0, fmt.Errorf("can't list the offsets of topic %s: %w", c.id, err)
-		}
-	}
-}
-
-// lastBetween reads the committed records from one offset to at least another. It returns the last.
-func (c *cluster) lastBetween(
-	ctx context.Context, topic *kmsg.MetadataResponseTopic, partition int32, from, end int64,
-) (last *kgo.Record, err error) {
-	for from < end {
-		reply, err := c.fetch(ctx, topic, partition, from)
-		if err != nil {
-			return nil, fmt.Errorf("can't read topic %s: %w", c.id, err)
-		}
-
-		// The library decodes the batches, and drops the records of aborted transactions.
-		options := kgo.ProcessFetchPartitionOpts{
-			Topic: c.id, Partition: partition, Offset: from, IsolationLevel: kgo.ReadCommitted(),
-		}
-		fetched, next := kgo.ProcessFetchPartition(options, reply, kgo.DefaultDecompressor(), nil)
-		if fetched.Err != nil {
-			return nil, fmt.Errorf("can't read topic %s: %w", c.id, fetched.Err)
-		}
-		if n := len(fetched.Records); n > 0 {
-			last = fetched.Records[n-1]
-		}
-
-		// A fetch stops at an open transaction, which may yet commit a newer record. So wait for its end.
-		if next == from && pause(ctx) != nil {
-			return nil, fmt.Errorf("topic %s has an open transaction at offset %d: %w", c.id, from, ctx.Err())
-		}
-		from = next
-	}
-	return last, nil
-}
-
-// fetch asks a partition's leader for the records from an offset up to the last stable offset.
-func (c *cluster) fetch(
-	ctx context.Context, topic *kmsg.MetadataResponseTopic, partition int32, offset int64,
-) (*kmsg.FetchResponseTopicPartition, error) {
-	// The library does not route a raw fetch, so the leader is looked up here.
-	i := slices.IndexFunc(topic.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool {
-		return p.Partition == partition
-	})
-	if i < 0 || topic.Partitions[i].Leader < 0 {
-		return nil, kerr.LeaderNotAvailable
-	}
-
-	// Newer brokers know a topic by its id, and older ones by its name.
-	wanted := kmsg.NewFetchRequestTopicPartition()
-	wanted.Partition, wanted.FetchOffset, wanted.PartitionMaxBytes = partition, offset, 1<<20
-	req := kmsg.NewPtrFetchRequest()
-	req.IsolationLevel = int8(toStableOffset)
-	req.Topics = []kmsg.FetchRequestTopic{
-		{Topic: c.id, TopicID: topic.TopicID, Partitions: []kmsg.FetchRequestTopicPartition{wanted}},
-	}
-	resp, err := req.RequestWith(ctx, c.client.Broker(int(topic.Partitions[i].Leader)))
-	if err != nil {
-		return nil, err
-	}
-	if err := kerr.ErrorForCode(resp.ErrorCode); err != nil {
-		return nil, err
-	}
-
-	// The partition's own error code is left to the caller.
-	if len(resp.Topics) != 1 || len(resp.Topics[0].Partitions) != 1 {
-		return nil, errIncompleteReply
-	}
-	return &resp.Topics[0].Partitions[0], nil
 }

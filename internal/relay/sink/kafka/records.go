@@ -39,14 +39,20 @@ func newEncoder(cfg *config, limitsOf func(context.Context, string) (topicLimits
 	return encoder{
 		config: cfg, limitsOf: limitsOf,
 		murmur2: kgo.StickyKeyPartitioner(nil).ForTopic(""), source: []byte(broker.SourcePrefix + cfg.name),
+		text: []byte{}, // an empty key must not be nil
 	}
+}
+
+// reset frees the buffers for the next transaction.
+func (c *encoder) reset() {
+	clear(c.records) // they keep the events of an earlier commit in memory
+	clear(c.headers)
+	c.records, c.headers, c.text = c.records[:0], c.headers[:0], c.text[:0]
 }
 
 // encode returns the records of a commit. They are valid until the next call.
 func (c *encoder) encode(ctx context.Context, events []sink.Event, position string) ([]kgo.Record, error) {
-	clear(c.records) // they keep the events of an earlier commit in memory
-	clear(c.headers)
-	c.records, c.headers, c.text = c.records[:0], c.headers[:0], c.text[:0]
+	c.reset()
 	c.commits++
 
 	for i := range events {
@@ -90,7 +96,7 @@ func (c *encoder) record(e *sink.Event) kgo.Record {
 	case e.Op == sink.OpMessage:
 		r = kgo.Record{Topic: cmp.Or(e.Message.Topic, c.topic), Key: e.Message.Key, Value: e.Message.Value}
 	case e.Op.HasKey():
-		c.text = append(append(strconv.AppendInt(c.text, int64(e.DB), 10), ':'), e.Key...)
+		c.text = c.appendKey(c.text, e)
 		r.Key = c.text[start:]
 	default:
 		// A compacted topic refuses a record without a key, and keeps one whose key is unique.
@@ -99,11 +105,23 @@ func (c *encoder) record(e *sink.Event) kgo.Record {
 	}
 
 	// A record without a value is a tombstone: compaction removes the key.
-	if e.Op == sink.OpDelete {
+	if c.isTombstone(e) {
 		r.Value = nil
 	}
 	r.Headers = c.recordHeaders(e)
 	return r
+}
+
+// appendKey appends the record key of an event about one key.
+func (c *config) appendKey(b []byte, e *sink.Event) []byte {
+	if !c.bareKeys {
+		b = append(strconv.AppendInt(b, int64(e.DB), 10), ':')
+	}
+	return append(b, e.Key...)
+}
+
+func (c *config) isTombstone(e *sink.Event) bool {
+	return e.Op == sink.OpDelete || c.upsert && e.Op == sink.OpRejected
 }
 
 // recordHeaders returns the CloudEvents attributes of an event, and the headers of a message.
@@ -118,8 +136,17 @@ func (c *encoder) recordHeaders(e *sink.Event) []kgo.RecordHeader {
 	)
 
 	// The value of a message is the user's, and a tombstone has none. All other values are JSON.
-	if e.Op != sink.OpMessage && e.Op != sink.OpDelete {
+	if e.Op != sink.OpMessage && !c.isTombstone(e) {
 		c.headers = append(c.headers, kgo.RecordHeader{Key: "content-type", Value: contentType})
+	}
+
+	// An upsert topic has no events that could say these two things.
+	if c.upsert && e.Op == sink.OpPut {
+		epoch := strconv.FormatInt(e.Document.Epoch, 10)
+		c.headers = append(c.headers, kgo.RecordHeader{Key: epochHeader, Value: c.join(epoch, "")})
+	}
+	if c.upsert && e.Op == sink.OpRejected {
+		c.headers = append(c.headers, kgo.RecordHeader{Key: "kevy_reason", Value: c.join(e.Reason, "")})
 	}
 
 	// A message's header replaces the attribute of the same name.

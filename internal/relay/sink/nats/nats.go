@@ -26,7 +26,7 @@
 //
 // Each position replaces the one before (Nats-Rollup), and is exempt from max_age (Nats-TTL). A
 // starting server ignores that exemption, so an idle relay also writes its position again from time
-// to time. If a stream has had messages and has no position, the sink refuses to continue.
+// to time. If a stream has had messages and has no position, the position is lost.
 package nats
 
 import (
@@ -53,6 +53,7 @@ var Kind = sink.Kind{
 	Schemes:   []string{"nats", "nats+tls"},
 	Emits:     []sink.Emit{sink.Changes, sink.Keys, sink.Documents, sink.Outbox},
 	MaxEvents: maxBatch - 1, // one message is the position
+	HostLists: true,
 	Open:      open,
 }
 
@@ -64,7 +65,7 @@ type natsSink struct {
 
 	conn *conn // nil after a failure
 
-	claimed bool         // Claim has succeeded once
+	claimed uint64       // the sequence of the last Claim; 0 before the first
 	limits  streamConfig // at the last Claim
 	last    state        // after the last Claim or Commit
 	written time.Time    // when last was stored
@@ -126,7 +127,7 @@ func (s *natsSink) Claim(ctx context.Context) (string, error) {
 	if err := s.call(ctx, s.claim); err != nil {
 		return "", err
 	}
-	s.claimed = true
+	s.claimed = s.last.sequence
 	return s.last.position, nil
 }
 
@@ -148,7 +149,7 @@ func (s *natsSink) claim(ctx context.Context) error {
 		}
 
 		// A busy relay near the server could win every such race against a distant one.
-		if losses == 1 && !s.claimed {
+		if losses == 1 && s.claimed == 0 {
 			if err := s.interrupt(ctx, last); err != nil {
 				return err
 			}
@@ -156,17 +157,14 @@ func (s *natsSink) claim(ctx context.Context) error {
 	}
 }
 
-// readOwnState reads the state. After the first Claim it returns ErrFenced for another relay's.
+// readOwnState reads the state. After the first Claim it returns ErrFenced for a newer relay's.
+// Another relay's message from before this relay's claim has come back with a backup.
 func (s *natsSink) readOwnState(ctx context.Context) (state, error) {
 	last, err := s.readState(ctx)
-	switch {
-	case err != nil || !s.claimed || last.owner == s.token:
-		return last, err
-	case last.owner == "":
-		return last, fmt.Errorf("%w: the position in stream %s was replaced while the relay was running",
-			sink.ErrPermanent, s.stream)
+	if err == nil && s.claimed != 0 && last.owner != "" && last.owner != s.token && last.sequence > s.claimed {
+		return last, sink.ErrFenced
 	}
-	return last, sink.ErrFenced
+	return last, err
 }
 
 // Commit publishes the events and the position as one batch.
@@ -174,7 +172,10 @@ func (s *natsSink) Commit(ctx context.Context, events []sink.Event, position str
 	return s.call(ctx, func(ctx context.Context) error {
 		// An idle relay writes nothing, but must notice that it is fenced.
 		if len(events) == 0 && position == s.last.position && !s.needsRefresh() {
-			_, err := s.readOwnState(ctx)
+			last, err := s.readOwnState(ctx)
+			if err == nil && last.sequence != s.last.sequence {
+				return sink.ErrMoved
+			}
 			return err
 		}
 

@@ -83,9 +83,11 @@ func (s *natsSink) readState(ctx context.Context) (state, error) {
 			return state{}, err
 		}
 	}
-	if found == nil {
-		return state{}, fmt.Errorf("%w: stream %s has had messages, but has no position; a purge or a limit may have "+
-			"removed it. To start without one, publish an empty message to %s", sink.ErrPermanent, s.stream, s.positionSubject)
+	switch {
+	case last == nil:
+		return state{position: sink.Lost}, nil
+	case found == nil:
+		return state{position: sink.Lost, owner: last.header(headerOwner), sequence: last.Seq}, nil
 	}
 	return state{string(found.Data), last.header(headerOwner), last.Seq, found.Seq}, nil
 }

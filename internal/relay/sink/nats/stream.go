@@ -43,7 +43,7 @@ func (s *natsSink) ensureStream(ctx context.Context) error {
 
 	// Only a new relay creates the stream. It reads the settings back, because another relay may have
 	// been faster.
-	if hasCode(err, codeStreamNotFound) && !s.claimed {
+	if hasCode(err, codeStreamNotFound) && s.claimed == 0 {
 		wanted := streamConfig{
 			Name: s.stream, Subjects: s.subjects(), Retention: "limits", Storage: "file", Replicas: s.replicas,
 			AllowAtomic: true, AllowMsgTTL: true, AllowRollup: true,

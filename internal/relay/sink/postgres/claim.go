@@ -1,9 +1,10 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/kevydb/kevy/internal/relay/sink"
@@ -11,9 +12,6 @@ import (
 
 // lockPatience is how long a Claim lets another relay's commit continue.
 const lockPatience = "500ms"
-
-// errMoved makes the relay call Claim, and follow the position that the database has.
-var errMoved = errors.New("the position in PostgreSQL is not the one that this relay wrote last")
 
 // positionRow is the row of the position table. An empty table gives the zero value.
 type positionRow struct {
@@ -76,15 +74,65 @@ func (d *database) inspect(ctx context.Context) (all []table, position string, e
 		}
 	}
 
-	// A new table of documents needs a copy, so the position of a dropped one does not count.
-	if !all[0].exists {
-		return all, "", nil
+	position, err = d.storedPosition(ctx, all)
+	if position != "" || err != nil || d.documents || !all[1].exists {
+		return all, position, err
 	}
+
+	// Events without a position mean that it is lost, unless another relay has just begun.
+	used, err := d.ask(ctx, fmt.Sprintf(hadRows, d.tables.data), d.tables.data)
+	if !used {
+		return all, "", err
+	}
+	position, err = d.storedPosition(ctx, all)
+	return all, cmp.Or(position, sink.Lost), err
+}
+
+// hadRows asks whether a table has rows, or its sequence shows that a consumer has deleted some.
+const hadRows = `SELECT EXISTS (SELECT FROM %s) OR EXISTS (
+	SELECT FROM pg_depend d JOIN pg_class c ON d.classid = 'pg_class'::regclass AND c.oid = d.objid
+	WHERE d.refobjid = to_regclass($1) AND CASE
+		WHEN c.relkind <> 'S' THEN false
+		WHEN has_sequence_privilege(c.oid, 'SELECT, USAGE') THEN pg_sequence_last_value(c.oid) IS NOT NULL END)`
+
+// storedPosition returns the position in the position's table. all is as inspect returns it.
+func (d *database) storedPosition(ctx context.Context, all []table) (string, error) {
+	if !all[0].exists {
+		return "", nil
+	}
+
+	// A new table of documents needs a copy, so the position of a dropped one does not count.
 	row, err := d.readPosition(ctx)
 	if d.documents && !all[1].exists {
-		row.position = ""
+		return "", err
 	}
-	return all, row.position, err
+	return row.position, err
+}
+
+// lacks returns the error for a missing privilege, with the statement that grants it. object is
+// "TABLE" or "SCHEMA", and a quoted name.
+func (d *database) lacks(ctx context.Context, privilege, object string) error {
+	rows, err := d.run(ctx, sql("SELECT quote_ident(current_user)"))
+	if err != nil {
+		return err
+	}
+	return fmt.Errorf("%w: the role lacks %[2]s on %[3]s; its owner can run: GRANT %[2]s ON %[3]s TO %[4]s",
+		sink.ErrPermanent, privilege, object, rows[0][0])
+}
+
+// checkCreate fails if a table is missing, and the role can't create it. All tables are in one
+// schema.
+func (d *database) checkCreate(ctx context.Context, all []table) error {
+	i := slices.IndexFunc(all, func(t table) bool { return !t.exists })
+	if i < 0 {
+		return nil
+	}
+	rows, err := d.run(ctx, sql(`SELECT has_schema_privilege(name, 'CREATE'), quote_ident(name)
+		FROM coalesce(nullif($1, ''), current_schema(), 'public') AS name`, d.tables.schema))
+	if err != nil || string(rows[0][0]) == "t" {
+		return err
+	}
+	return fmt.Errorf("table %s does not exist: %w", all[i].name, d.lacks(ctx, "CREATE", "SCHEMA "+string(rows[0][1])))
 }
 
 // inspectTable reports whether a table exists. It fails if the sink can't use the table, so that no
@@ -101,7 +149,7 @@ func (d *database) inspectTable(ctx context.Context, t table) (bool, error) {
 			return false, err
 		}
 		if !has {
-			return false, fmt.Errorf("%w: the role lacks %s on table %s", sink.ErrPermanent, privilege, t.name)
+			return false, d.lacks(ctx, privilege, "TABLE "+t.name)
 		}
 	}
 
@@ -120,27 +168,7 @@ func (d *database) Check(ctx context.Context) (position string, err error) {
 			return err
 		}
 
-		// A standby answers all questions above, and would refuse the first commit.
-		if readOnly, err := d.ask(ctx, "SELECT current_setting('transaction_read_only')::boolean"); err != nil {
-			return err
-		} else if readOnly {
-			return errors.New("the database is read-only, perhaps because the server is a standby")
-		}
-
-		// Claim creates the missing tables. All are in one schema, so one question is enough.
-		for _, t := range all {
-			if t.exists {
-				continue
-			}
-			may, err := d.ask(ctx,
-				"SELECT has_schema_privilege(coalesce(nullif($1, ''), current_schema()), 'CREATE')", d.tables.schema)
-			if err == nil && !may {
-				err = fmt.Errorf("%w: table %s does not exist, and the role lacks CREATE on the schema",
-					sink.ErrPermanent, t.name)
-			}
-			return err
-		}
-		return nil
+		return d.checkCreate(ctx, all)
 	})
 	return position, err
 }
@@ -163,7 +191,10 @@ func (d *database) Claim(ctx context.Context) (position string, err error) {
 
 // claim creates what is missing and takes the position row, in one transaction of one round trip.
 func (d *database) claim(ctx context.Context) error {
-	all, _, err := d.inspect(ctx)
+	all, position, err := d.inspect(ctx)
+	if err == nil {
+		err = d.checkCreate(ctx, all)
+	}
 	if err != nil {
 		return err
 	}
@@ -180,14 +211,18 @@ func (d *database) claim(ctx context.Context) error {
 
 	// A new table of documents is empty, so it needs a copy. A new table of events continues where
 	// the old one has ended. The WHERE repeats the checks of readPosition under the row's lock.
-	restart := d.documents && !all[1].exists
+	restart, ifNone := d.documents && !all[1].exists, ""
+	if position == sink.Lost {
+		ifNone = sink.Lost
+	}
 	rows, err := d.run(ctx, append(statements, sql(`
-		INSERT INTO `+d.tables.position+` AS p (`+positionColumns+`) VALUES ($1, $2, $3::bigint + 1, '')
+		INSERT INTO `+d.tables.position+` AS p (`+positionColumns+`) VALUES ($1, $2, $3::bigint + 1, $5)
 		ON CONFLICT (one_row) DO UPDATE
-		SET owner = $2, claim = greatest(p.claim, $3) + 1, position = CASE WHEN $4 THEN '' ELSE p.position END
+		SET owner = $2, claim = greatest(p.claim, $3) + 1,
+			position = CASE WHEN $4 OR p.position = '' THEN $5 ELSE p.position END
 		WHERE p.name = $1 AND ($3 = 0 OR p.owner = $2 OR p.claim < $3)
 		RETURNING `+positionColumns,
-		d.name, d.owner, strconv.FormatInt(d.held.claim, 10), strconv.FormatBool(restart)))...)
+		d.name, d.owner, strconv.FormatInt(d.held.claim, 10), strconv.FormatBool(restart), ifNone))...)
 	if err != nil {
 		return err
 	}
@@ -208,7 +243,7 @@ func (d *database) whyMoved(ctx context.Context) error {
 	if _, err := d.readPosition(ctx); err != nil {
 		return err
 	}
-	return errMoved
+	return sink.ErrMoved
 }
 
 // endBlockers ends the sessions of other relays that are writing the position table.
@@ -216,7 +251,8 @@ func (d *database) endBlockers(ctx context.Context) error {
 	rows, err := d.run(ctx, sql(`
 		SELECT a.pid, pg_terminate_backend(a.pid) FROM pg_locks l JOIN pg_stat_activity a USING (pid)
 		WHERE l.relation = to_regclass($1) AND l.mode = 'RowExclusiveLock' AND a.datid = l.database
-			AND a.datname = current_database() AND a.application_name = $2 AND a.pid <> pg_backend_pid()`,
+			AND a.datname = current_database() AND a.pid <> pg_backend_pid()
+			AND a.application_name IN ($2, current_setting('application_name'))`,
 		d.tables.position, applicationName))
 	if hasCode(err, insufficientPrivilege) {
 		return fmt.Errorf("waiting for a relay of another role to release its lock on %s", d.tables.position)

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -19,26 +20,71 @@ func (d *database) Commit(ctx context.Context, events []sink.Event, position str
 		if len(events) == 0 && position == d.held.position {
 			row, err := d.readPosition(ctx)
 			if err == nil && row != d.held {
-				return errMoved
+				return sink.ErrMoved
 			}
 			return err
 		}
 
-		// The position comes first: its row lock keeps other relays out until the transaction ends.
-		if err := d.begin(ctx, position); err != nil {
+		// An error about the data makes the relay look for the event that causes it.
+		err := d.transact(ctx, events, position)
+		if d.documents && hasCode(err, uniqueViolation) {
+			err = d.resolveConflict(ctx, events, position, err)
+		}
+		if len(events) == 0 || !refusesData(err) || errors.Is(err, sink.ErrRejected) {
 			return err
 		}
-		err := d.write(ctx, events)
-
-		// An error about the data makes the relay look for the event that causes it.
-		if len(events) > 0 && hasCode(err, aboutData...) {
-			return fmt.Errorf("%w: %w", sink.ErrRejected, err)
+		if len(events) == 1 && events[0].Op == sink.OpPut {
+			if err := d.checkSetup(ctx, &events[0]); err != nil {
+				return err
+			}
 		}
-		if err == nil {
-			d.held.position = position
-		}
-		return err
+		return fmt.Errorf("%w: %w", sink.ErrRejected, err)
 	})
+}
+
+// transact makes the transaction of a commit. It runs some statements before those of the events.
+func (d *database) transact(ctx context.Context, events []sink.Event, position string, before ...statement) error {
+	// The position comes first: its row lock keeps other relays out until the transaction ends.
+	err := d.begin(ctx, position)
+	if err == nil && len(before) > 0 {
+		_, err = d.run(ctx, before...)
+	}
+	if err == nil {
+		err = d.write(ctx, events)
+	}
+	if err == nil {
+		d.held.position = position
+	}
+	return err
+}
+
+// checkSetup follows the refusal of a document. It writes some rows again as they are, the key's
+// own first, and rolls that back. If the table refuses them all, its triggers or constraints fail
+// whatever the data. A rejected event would then delete a row that is right.
+func (d *database) checkSetup(ctx context.Context, refused *sink.Event) error {
+	text, _ := keyText(refused.Key)
+	table, columns := d.tables.data, documentsLayout.columns
+	rows, err := d.run(ctx, sql("ROLLBACK"), sql(`(SELECT key, db FROM `+table+` WHERE key = $1 AND db = $2)
+		UNION ALL (SELECT key, db FROM `+table+` WHERE key <> $1 LIMIT 3)`, string(text), strconv.Itoa(refused.DB)))
+	if err != nil || len(rows) == 0 {
+		return err
+	}
+
+	var refusal error
+	for _, row := range rows {
+		_, refusal = d.run(ctx, sql("BEGIN"), sql("SET CONSTRAINTS ALL IMMEDIATE"),
+			sql(`INSERT INTO `+table+` (`+columns+`) SELECT `+columns+` FROM `+table+` WHERE key = $1 AND db = $2 `+orUpdate,
+				string(row[0]), string(row[1])),
+			sql("ROLLBACK"))
+		if !refusesData(refusal) {
+			return refusal
+		}
+		if _, err := d.run(ctx, sql("ROLLBACK")); err != nil {
+			return err
+		}
+	}
+	return fmt.Errorf("%w: table %s also refuses the rows that it has, so check its triggers and constraints: %w",
+		sink.ErrPermanent, table, refusal)
 }
 
 // begin opens the transaction, and moves the position if this relay still holds it.
@@ -70,6 +116,15 @@ func (d *database) write(ctx context.Context, events []sink.Event) error {
 		}
 	}
 
+	// The removal of many documents can't be made smaller, so the role's timeouts must not end it.
+	if d.documents && slices.ContainsFunc(events, aboutMany) {
+		_, err := d.run(ctx, sql(`SELECT set_config(name, '0', true) FROM pg_settings
+			WHERE name IN ('statement_timeout', 'transaction_timeout')`))
+		if err != nil {
+			return err
+		}
+	}
+
 	// The parameters of a statement last only until next is called again, so each is sent before that.
 	// The last one shares its round trip with COMMIT.
 	var last []statement
@@ -86,6 +141,8 @@ func (d *database) write(ctx context.Context, events []sink.Event) error {
 	return err
 }
 
+func aboutMany(e sink.Event) bool { return !e.Op.HasKey() }
+
 // next returns the statement for the first n events. It is valid until the next call.
 func (d *database) next(events []sink.Event) (s statement, n int) {
 	if !d.documents {
@@ -93,7 +150,7 @@ func (d *database) next(events []sink.Event) (s statement, n int) {
 	}
 
 	// One statement takes all documents up to the next event about many keys.
-	if n = slices.IndexFunc(events, func(e sink.Event) bool { return !e.Op.HasKey() }); n < 0 {
+	if n = slices.IndexFunc(events, aboutMany); n < 0 {
 		n = len(events)
 	}
 	if n > 0 {

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -18,17 +19,33 @@ import (
 )
 
 const (
-	// applicationName marks the sessions of relays. Claim ends no other session.
+	// applicationName marks the sessions of relays. Claim ends no session of another name than this or
+	// its own.
 	applicationName = "kevy relay"
 	connectTimeout  = 10 * time.Second
 )
 
-// libpqOptions are the options of the URL that pgconn gets.
-var libpqOptions = []string{
-	"channel_binding", "connect_timeout", "dbname", "host", "options", "passfile", "password", "port",
-	"require_auth", "service", "servicefile", "sslcert", "sslcertmode", "sslkey", "sslmode", "sslnegotiation",
-	"sslpassword", "sslrootcert", "sslsni", "target_session_attrs", "user",
-}
+// libpq's options in the URL.
+var (
+	// libpqOptions are those that pgconn gets.
+	libpqOptions = []string{
+		"application_name", "channel_binding", "connect_timeout", "dbname", "host", "options", "passfile", "password",
+		"port", "require_auth", "service", "servicefile", "sslcert", "sslcertmode", "sslkey", "sslmode", "sslnegotiation",
+		"sslpassword", "sslrootcert", "sslsni", "target_session_attrs", "user",
+	}
+	// ignoredOptions tune what the sink decides itself. It has its own timeouts, speaks UTF-8, needs
+	// the primary, and does not log in with Kerberos.
+	ignoredOptions = []string{
+		"client_encoding", "fallback_application_name", "gssdelegation", "gssencmode", "gsslib", "keepalives",
+		"keepalives_count", "keepalives_idle", "keepalives_interval", "krbsrvname", "load_balance_hosts",
+		"sslcompression", "tcp_user_timeout",
+	}
+	// missingOptions can't be ignored, because they say whom to trust or where to connect.
+	missingOptions = []string{
+		"hostaddr", "replication", "requirepeer", "requiressl", "ssl_max_protocol_version", "ssl_min_protocol_version",
+		"sslcrl", "sslcrldir",
+	}
+)
 
 // address says how to connect.
 type address struct {
@@ -56,12 +73,8 @@ func parseTarget(t sink.Target) (address, tables, error) {
 	options.Del("table")
 	options.Del("schema")
 
-	// pgconn would send an unknown option to the server as a setting, so a typo is refused here.
-	for _, name := range slices.Sorted(maps.Keys(options)) {
-		if !slices.Contains(libpqOptions, name) {
-			return address{}, tables{}, fmt.Errorf("unknown option %q in the URL; the options are table, schema, %s",
-				name, strings.Join(libpqOptions, ", "))
-		}
+	if err := filterOptions(options); err != nil {
+		return address{}, tables{}, err
 	}
 
 	// With TLS files, sslmode must be one that uses them.
@@ -74,13 +87,55 @@ func parseTarget(t sink.Target) (address, tables, error) {
 	}
 
 	// pgconn parses the remaining URL now, so that a mistake shows at the start.
+	host := moveHostList(t.URL.Host, options)
 	u := url.URL{
-		Scheme: "postgres", User: t.URL.User, Host: t.URL.Host, Path: cmp.Or(t.URL.Path, "/"),
+		Scheme: "postgres", User: t.URL.User, Host: host, Path: cmp.Or(t.URL.Path, "/"),
 		RawQuery: strings.ReplaceAll(options.Encode(), "+", "%20"),
 	}
 	a := address{url: u.String(), tls: t.TLS}
 	_, err = a.config()
 	return a, names, err
+}
+
+// filterOptions leaves the options that pgconn gets. pgconn would send an unknown one to the server
+// as a setting, so a typo is refused here.
+func filterOptions(options url.Values) error {
+	for _, name := range slices.Sorted(maps.Keys(options)) {
+		switch {
+		case slices.Contains(missingOptions, name), name == "gssencmode" && options.Get(name) == "require":
+			return fmt.Errorf("the relay does not support libpq's option %s as it is given", name)
+		case slices.Contains(ignoredOptions, name):
+			options.Del(name)
+		case !slices.Contains(libpqOptions, name):
+			return fmt.Errorf("unknown option %q in the URL; the options are table, schema, %s",
+				name, strings.Join(libpqOptions, ", "))
+		}
+	}
+	return nil
+}
+
+// moveHostList returns the host for pgconn's URL. A list of hosts would not make a valid URL, so it
+// becomes the options host and port.
+func moveHostList(host string, options url.Values) string {
+	if !strings.Contains(host, ",") {
+		return host
+	}
+	var names, ports []string
+	for server := range strings.SplitSeq(host, ",") {
+		u := url.URL{Host: server}
+		names, ports = append(names, u.Hostname()), append(ports, cmp.Or(u.Port(), options.Get("port"), "5432"))
+	}
+	options.Set("host", strings.Join(names, ","))
+	options.Set("port", strings.Join(ports, ","))
+	return ""
+}
+
+// wantPrimary refuses a connection to a standby, so that pgconn tries the next host or address.
+func wantPrimary(ctx context.Context, conn *pgconn.PgConn) error {
+	if err := pgconn.ValidateConnectTargetSessionAttrsReadWrite(ctx, conn); err != nil {
+		return fmt.Errorf("the database is read-only, perhaps because the server is a standby: %w", err)
+	}
+	return nil
 }
 
 // sslModeFor returns the sslmode of a relay that has a CA or a client certificate. A CA is never
@@ -109,8 +164,11 @@ func (a address) config() (*pgconn.Config, error) {
 
 	// Claim knows the sessions of other relays by their application_name.
 	cfg.ConnectTimeout = cmp.Or(cfg.ConnectTimeout, connectTimeout)
-	cfg.RuntimeParams["application_name"] = applicationName
+	cfg.RuntimeParams["application_name"] = cmp.Or(cfg.RuntimeParams["application_name"], applicationName)
 	cfg.RuntimeParams["client_encoding"] = "UTF8"
+
+	// Only a primary takes commits, whatever target_session_attrs says.
+	cfg.ValidateConnect = wantPrimary
 
 	// Each host of the URL has TLS settings of its own.
 	a.addCertificates(cfg.TLSConfig)

@@ -1,4 +1,5 @@
-// Package postgres is the relay's sink for PostgreSQL. Each event is stored once.
+// Package postgres is the relay's sink for PostgreSQL. Each event is stored once. The oldest server
+// is PostgreSQL 12, whose catalog has generated columns.
 //
 // The URL is libpq's, with two more options:
 //
@@ -25,6 +26,8 @@
 // A relay that is stopped inside a commit keeps this lock. A Claim that has waited for it ends that
 // relay's session. If the Claim's role may not do so, PostgreSQL ends the session after
 // idle_in_transaction_session_timeout, which each commit sets.
+//
+// A table of events that has had rows and has no position has lost it.
 //
 // No state outlives a transaction: there are no named prepared statements or session settings.
 package postgres

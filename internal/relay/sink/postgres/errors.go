@@ -16,6 +16,7 @@ import (
 const (
 	lockNotAvailable      = "55P03"
 	insufficientPrivilege = "42501"
+	uniqueViolation       = "23505"
 )
 
 // Lists of SQLSTATE codes. Two characters stand for a whole class.
@@ -24,6 +25,8 @@ var (
 	aboutData = []string{"22", "23", "44", "54", "P0"}
 	// Not supported, login, no such database, no such schema, permissions or the table's columns.
 	aboutSetup = []string{"0A", "28", "3D", "3F", "42"}
+	// Among aboutData, what no event causes: a sequence at its end, triggers that call each other.
+	aboutTriggers = []string{"2200H", "54001"}
 	// A table was dropped, or two relays create it at once. The next Claim puts that right.
 	aboutCreation = []string{"42P01", "42P07", "42710"}
 	// Wrong password, no such database, no permission to connect. No other host is tried then.
@@ -36,10 +39,15 @@ func hasCode(err error, codes ...string) bool {
 	return ok && slices.ContainsFunc(codes, func(code string) bool { return strings.HasPrefix(e.Code, code) })
 }
 
+// refusesData reports whether the content of an event may have caused an error.
+func refusesData(err error) bool {
+	return hasCode(err, aboutData...) && !hasCode(err, aboutTriggers...)
+}
+
 // classify gives the error of a statement its class. A full disk, a standby, a shutdown and a
 // deadlock have none, so the relay tries again.
 func classify(err error) error {
-	if hasCode(err, aboutSetup...) && !hasCode(err, aboutCreation...) {
+	if hasCode(err, aboutSetup...) && !hasCode(err, aboutCreation...) || hasCode(err, aboutTriggers...) {
 		return fmt.Errorf("%w: %w", sink.ErrPermanent, err)
 	}
 	return err

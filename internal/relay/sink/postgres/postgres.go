@@ -15,9 +15,10 @@ import (
 
 // Kind describes the sink.
 var Kind = sink.Kind{
-	Schemes: []string{"postgres", "postgresql"},
-	Emits:   []sink.Emit{sink.Documents, sink.Changes, sink.Keys, sink.Outbox},
-	Open:    open,
+	Schemes:   []string{"postgres", "postgresql"},
+	Emits:     []sink.Emit{sink.Documents, sink.Changes, sink.Keys, sink.Outbox},
+	HostLists: true,
+	Open:      open,
 }
 
 const (

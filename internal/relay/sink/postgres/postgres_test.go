@@ -47,10 +47,27 @@ func TestURLs(t *testing.T) {
 	}
 }
 
+func TestHostListAndLibpqOptions(t *testing.T) {
+	to := target(t, "postgres://h/shop?sslmode=disable&application_name=x&keepalives=1&gssencmode=disable&"+
+		"client_encoding=LATIN1", nil)
+	to.URL.Host = "[::1]:1,[::2]"
+	a, _, err := parseTarget(to)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c, _ := a.config()
+	got := fmt.Sprintln(c.Host, c.Port, c.Fallbacks[0].Host, c.Fallbacks[0].Port, c.RuntimeParams)
+	if want := "::1 1 ::2 5432 map[application_name:x client_encoding:UTF8]\n"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func TestBadURLs(t *testing.T) {
 	withCA := &tls.Config{RootCAs: x509.NewCertPool()}
 	for options, want := range map[string]string{
 		"tabel=users":                       `unknown option "tabel"`,
+		"gssencmode=require":                "does not support",
+		"sslcrl=file":                       "does not support",
 		"table=":                            "1 to 54 bytes",
 		"table=a%00b":                       "without NUL",
 		"table=" + strings.Repeat("n", 55):  "1 to 54 bytes",

@@ -95,17 +95,22 @@ var positionLayout = layout{
 }
 
 // writeDocuments returns the statement that takes the parameters of documentRows. No key may be in
-// them twice.
+// them twice. The WHERE makes the deletions come first, so that a renamed key finds its unique
+// values free.
 func writeDocuments(table string) string {
 	return `WITH gone AS (
 			DELETE FROM ` + table + ` AS t USING unnest($8::integer[], $9::text[]) AS d (db, key)
-			WHERE t.key = d.key AND t.db = d.db)
+			WHERE t.key = d.key AND t.db = d.db RETURNING 1)
 		INSERT INTO ` + table + ` (` + documentsLayout.columns + `)
 		SELECT unnest($1::integer[]), unnest($2::text[]), unnest($3::text[]), unnest($4::jsonb[]),
 			unnest($5::timestamptz[]), unnest($6::bigint[]), unnest($7::bytea[])
-		ON CONFLICT (key, db) DO UPDATE
-		SET type = excluded.type, value = excluded.value, expires = excluded.expires, epoch = excluded.epoch`
+		WHERE (SELECT count(*) FROM gone) >= 0
+		` + orUpdate
 }
+
+// orUpdate ends an INSERT of documents.
+const orUpdate = `ON CONFLICT (key, db) DO UPDATE
+	SET type = excluded.type, value = excluded.value, expires = excluded.expires, epoch = excluded.epoch`
 
 // appendEvents returns the statement that takes the parameters of eventRows. In the select list,
 // unnest does not store its rows first, as it does in FROM.

@@ -114,6 +114,11 @@ var passing = []string{
 func classify(err error) error {
 	reply, isReply := errors.AsType[client.Error](err)
 	text := string(reply)
+
+	// Redis 6 puts its own words before the error of a script's command.
+	if _, inner, found := strings.Cut(text, ": -"); found && strings.HasPrefix(text, "ERR Error running script") {
+		text = inner
+	}
 	switch {
 	case !isReply && !sink.TLSRefused(err):
 		return err

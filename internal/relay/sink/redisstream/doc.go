@@ -4,13 +4,14 @@
 //	redis://user:password@host:6379/0?stream=changes&maxlen=1000000
 //
 // The scheme rediss uses TLS. The stream defaults to the relay's name. Without maxlen, the stream
-// is never trimmed.
+// is never trimmed. The oldest server is Redis 6.2.
 //
 // # Position and fence
 //
 // The hash {STREAM}:position:NAME has the position, an owner token and the number of the claim. It
 // is in the stream's hash slot. The position is not derived from the last entry, because trimming
-// or a consumer can remove that entry.
+// or a consumer can remove that entry. A stream that has had entries and has no position has lost
+// it.
 //
 // A commit is one script. It compares the hash with what this relay wrote last, adds the entries,
 // and then moves the position. MULTI would not do: EXEC moves the position although XADD has

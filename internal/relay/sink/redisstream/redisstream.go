@@ -21,9 +21,6 @@ var Kind = sink.Kind{
 	Open:    open,
 }
 
-// errMoved makes the relay call Claim, and follow the position that the server has.
-var errMoved = errors.New("the position in the sink is not the one that this relay wrote last")
-
 // record is the content of the position's hash.
 type record struct {
 	owner    string
@@ -173,7 +170,7 @@ func (s *stream) Commit(ctx context.Context, events []sink.Event, position strin
 		case stored.owner != s.held.owner && stored.claim >= s.held.claim:
 			return sink.ErrFenced
 		}
-		return errMoved
+		return sink.ErrMoved
 	})
 }
 

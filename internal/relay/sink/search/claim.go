@@ -162,7 +162,7 @@ func (x *index) takeAlias(ctx context.Context) error {
 
 	// The index may have been replaced since the position was taken.
 	if info.uuid() != x.held.IndexUUID {
-		return errMoved
+		return sink.ErrMoved
 	}
 
 	x.fields = hashFields{}

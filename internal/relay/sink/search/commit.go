@@ -25,12 +25,19 @@ func (x *index) Commit(ctx context.Context, events []sink.Event, position string
 		if err := x.stillHeld(ctx); err != nil {
 			return err
 		}
-		// The alias is gone if somebody has deleted the index.
-		return x.do(ctx, request{method: http.MethodHead, index: x.alias()}, nil)
+		return x.checkAlias(ctx)
 	}
 
 	// There are no transactions. The position comes last, so a failure only repeats events.
-	err := x.write(ctx, events)
+	var err error
+	if len(events) > 0 {
+		if err = x.checkAlias(ctx); err == nil {
+			err = x.write(ctx, events)
+		}
+	}
+	if len(events) == 1 && events[0].Op == sink.OpPut && errors.Is(err, sink.ErrRejected) {
+		err = cmp.Or(x.checkSetup(ctx, &events[0]), err)
+	}
 	if err == nil {
 		r := x.held.record
 		r.Position = position
@@ -124,7 +131,7 @@ func (x *index) sendBulk(ctx context.Context, bulk []byte) error {
 		for action, result := range item {
 			switch {
 			case result.Cause.Type == "": // a success, also the deletion of a missing document
-			case result.Status != http.StatusBadRequest || result.passes() || action != "index":
+			case !result.aboutDocument() || action != "index":
 				return classify("bulk "+action, &result)
 			case rejected == nil:
 				rejected = fmt.Errorf("%w: %w", sink.ErrRejected, &result)
@@ -137,8 +144,9 @@ func (x *index) sendBulk(ctx context.Context, bulk []byte) error {
 // removeMany removes the documents that a reset or a sweep is about.
 func (x *index) removeMany(ctx context.Context, e *sink.Event) error {
 	// The limit on the claim keeps a late request of this relay from deleting the documents of a newer
-	// one.
-	query := fmt.Sprintf(`"filter": {"range": {"claim": {"lte": %d}}}`, x.held.Claim)
+	// one. The limit on the index protects a copy that has got the alias since checkAlias.
+	query := fmt.Sprintf(`"filter": [{"range": {"claim": {"lte": %d}}}, {"term": {"_index": %s}}]`,
+		x.held.Claim, sink.AppendJSON(nil, []byte(x.index)))
 	if e.Op == sink.OpSweep {
 		query += fmt.Sprintf(`, "must_not": {"term": {"epoch": %d}}`, e.Document.Epoch)
 	} else if e.DB != sink.NoDB {

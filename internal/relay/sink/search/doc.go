@@ -26,6 +26,8 @@
 //     and requests that had resolved the alias before it was removed.
 //   - A reset or a sweep removes only documents of its own claim and of earlier ones.
 //
+// Each commit first checks that the alias names no other index, such as a restored snapshot.
+//
 // The position names the UUID of the index. If the index is deleted, the position no longer counts,
 // and the relay copies the keys again.
 package search

@@ -113,6 +113,9 @@ func (x *index) send(ctx context.Context, r request, path string) (status int, b
 type cause struct {
 	Type, Reason string
 	CausedBy     *cause `json:"caused_by"`
+	Header       struct {
+		Processor json.RawMessage `json:"processor_type"` // of a pipeline, if it has failed at the document
+	}
 }
 
 // failure is the error of a request, or of an item of a bulk.

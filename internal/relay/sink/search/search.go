@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"net/http"
 
@@ -18,9 +17,6 @@ var Kind = sink.Kind{
 	Partial: true,
 	Open:    open,
 }
-
-// errMoved makes the relay call Claim, and follow the position that the server has.
-var errMoved = errors.New("the position in the sink is not the one that this relay wrote last")
 
 type index struct {
 	config
@@ -116,7 +112,7 @@ func (x *index) writePosition(ctx context.Context, r record, old revision) error
 func (x *index) stillHeld(ctx context.Context) error {
 	now, err := x.readPosition(ctx)
 	if err == nil && now != x.held {
-		return errMoved
+		return sink.ErrMoved
 	}
 	return err
 }

@@ -86,7 +86,7 @@ func TestRepliesToABulk(t *testing.T) {
 	items := func(statuses ...int) string {
 		var list []string
 		for _, status := range statuses {
-			list = append(list, fmt.Sprintf(`{"index":{"status":%d,"error":{"type":"some_exception"}}}`, status))
+			list = append(list, fmt.Sprintf(`{"index":{"status":%d,"error":{"type":"mapper_exception"}}}`, status))
 		}
 		return `{"items":[{"delete":{"status":404}},` + strings.Join(list, ",") + `]}`
 	}
@@ -96,6 +96,7 @@ func TestRepliesToABulk(t *testing.T) {
 		class  error // nil: the relay tries again
 	}{
 		{200, items(400), sink.ErrRejected},
+		{200, strings.Replace(items(400), "mapper", "illegal_argument", 1), sink.ErrPermanent},
 		{200, items(400, 429), nil},
 		{200, items(400, 403), sink.ErrPermanent},
 		{200, items(503), nil},

@@ -30,6 +30,11 @@ var cases = []struct {
 	{"AbandonedCommit", firstEmit, testAbandonedCommit},
 	{"LostReply", firstEmit, testLostReply},
 	{"Outage", firstEmit, testOutage},
+	{"LostPosition", everyEmit, testLostPosition},
+	{"Restored", firstEmit, testRestored},
+	{"WrongSetup", everyEmit, testWrongSetup},
+	{"LargeCommit", firstEmit, testLargeCommit},
+	{"Unique", only(sink.Documents), testUnique},
 	{"Secrets", firstEmit, testSecrets},
 }
 
@@ -237,11 +242,11 @@ func testTwoNames(f *fixture) {
 	g.commit(b, g.batch()...)
 	g.verify()
 
-	// With the same URL a second name is refused, or has a position of its own.
+	// With the same URL a second name is refused, or does not get the first one's position.
 	other := *f
 	other.target.Name = NewName()
 	position, err := other.claim(other.open())
-	if position != "" || err != nil && !errors.Is(err, sink.ErrPermanent) {
+	if position != "" && position != sink.Lost || err != nil && !errors.Is(err, sink.ErrPermanent) {
 		f.Fatalf("Claim under a second name returned %q, %v; want no position, or ErrPermanent", position, err)
 	}
 	f.commit(a, f.batch()...)

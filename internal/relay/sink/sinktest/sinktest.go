@@ -50,7 +50,28 @@ type Destination struct {
 	// Refuse makes the server refuse an event whose key is RefusedKey and whose value has the
 	// returned number of bytes. It is nil if the server takes every event.
 	Refuse func(t testing.TB) (valueBytes int)
+
+	// LosePosition removes the position, and leaves the events. stateDir is that of the Target.
+	LosePosition func(t testing.TB, stateDir string)
+
+	// Backup saves the position and its owner, and returns the function that brings both back.
+	Backup func(t testing.TB, stateDir string) (restore func())
+
+	// Misconfigure makes the server fail at every event, if possible with an error like that for bad
+	// data. It returns the function that repairs the setup. It is nil if the sink has no setup.
+	Misconfigure func(t testing.TB) (repair func())
+
+	// Limit makes each commit of more than LimitedEvents fail, as by a timeout, and lets smaller ones
+	// pass. It returns the function that ends this. It is nil if the server has no such limit.
+	Limit func(t testing.TB) (lift func())
+
+	// Unique makes the server refuse two documents with the same value. It is nil if the server has no
+	// unique indexes.
+	Unique func(t testing.TB)
 }
+
+// LimitedEvents is the size of a commit that passes after Destination.Limit.
+const LimitedEvents = 20
 
 // RefusedKey is the key of the event that Destination.Refuse is about.
 const RefusedKey = "refused"

@@ -210,6 +210,9 @@ func (r *receiver) judge(answer *http.Response, text string) error {
 	// The next Claim waits as long as the receiver has asked for.
 	now := time.Now()
 	r.retryAt = now.Add(retryAfter(answer.Header.Get("Retry-After"), now))
+	if code == http.StatusTooManyRequests || r.retryAt.After(now) {
+		return fmt.Errorf("%w: %s", sink.ErrBusy, said)
+	}
 	return errors.New(said)
 }
 

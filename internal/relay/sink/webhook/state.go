@@ -35,10 +35,16 @@ type stateFile struct{ dir, name string }
 
 func (f stateFile) path() string { return filepath.Join(f.dir, f.name+".position") }
 
-// read returns the stored state, or the zero state if the file is missing.
+func (f stateFile) lockPath() string { return filepath.Join(f.dir, f.name+".lock") }
+
+// read returns the stored state. If the file is missing, the state has no owner.
 func (f stateFile) read() (s state, err error) {
+	// A claim writes to the lock's file after the state, so that file is looked at first.
+	lock, lockErr := os.Stat(f.lockPath())
 	data, err := os.ReadFile(f.path())
 	switch {
+	case errors.Is(err, fs.ErrNotExist) && lockErr == nil && lock.Size() > 0:
+		return state{Position: sink.Lost}, nil
 	case errors.Is(err, fs.ErrNotExist):
 		return s, nil
 	case err != nil:
@@ -81,7 +87,10 @@ func (f stateFile) claim(ctx context.Context, next func(stored state) (state, er
 		}
 		return f.writeDraft(s)
 	})
-	return s, err
+	if err != nil {
+		return s, err
+	}
+	return s, classify(os.WriteFile(f.lockPath(), []byte("claimed\n"), 0o600))
 }
 
 // replace stores s if check accepts the stored state. It syncs before it takes the lock: a relay
@@ -138,7 +147,7 @@ func (f stateFile) update(ctx context.Context, choose func(stored state) (draft 
 
 // lock waits for the lock. Closing the returned file releases the lock.
 func (f stateFile) lock(ctx context.Context) (*os.File, error) {
-	file, err := os.OpenFile(filepath.Join(f.dir, f.name+".lock"), os.O_RDWR|os.O_CREATE, 0o600)
+	file, err := os.OpenFile(f.lockPath(), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, classify(err)
 	}

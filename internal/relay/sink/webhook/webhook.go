@@ -5,7 +5,8 @@
 //
 // Each commit is one POST with a JSON array of events, signed as in Standard Webhooks 1.0. After a
 // 2xx the position is stored in the file NAME.position of the state directory. That file also names
-// the relay that has claimed it last, and no other relay changes the position.
+// the relay that has claimed it last, and no other relay changes the position. NAME.lock is empty
+// until the first claim, and so tells a lost position from a first start.
 //
 // Delivery is at least once: a request is sent again if its answer or its position was lost. A
 // request that the relay has given up can arrive after a later one. Such a late request has a lower
@@ -13,6 +14,7 @@
 package webhook
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -54,7 +56,8 @@ func (w *webhook) Check(ctx context.Context) (string, error) {
 		err = w.file.checkWritable()
 	}
 	if err == nil {
-		err = w.receiver.post(ctx, nil, stored.Claim)
+		// Without a state the request has the number of a new claim, so that it does not look late.
+		err = w.receiver.post(ctx, nil, cmp.Or(stored.Claim, time.Now().UnixMilli()))
 	}
 	if errors.Is(err, sink.ErrRejected) {
 		return "", fmt.Errorf("%w: the receiver refuses an empty array: %s", sink.ErrPermanent, err.Error())
@@ -75,14 +78,12 @@ func (w *webhook) Claim(ctx context.Context) (string, error) {
 	}
 	claimed, err := w.file.claim(ctx, func(stored state) (state, error) {
 		// Only a relay's first claim takes the name from another relay.
-		if w.state.Claim != 0 {
-			if err := w.owns(stored); err != nil {
-				return stored, err
-			}
+		if err := w.owns(stored); w.state.Claim != 0 && errors.Is(err, sink.ErrFenced) {
+			return stored, err
 		}
 
 		// With the time in it, the number grows also after the directory was lost.
-		return state{w.state.Owner, max(stored.Claim+1, time.Now().UnixMilli()), stored.Position}, nil
+		return state{w.state.Owner, max(stored.Claim+1, w.state.Claim+1, time.Now().UnixMilli()), stored.Position}, nil
 	})
 	if err != nil {
 		return "", err
@@ -108,13 +109,14 @@ func (w *webhook) Commit(ctx context.Context, events []sink.Event, position stri
 	return w.file.replace(ctx, w.state, w.owns)
 }
 
-// owns returns an error unless this relay has made the last claim.
+// owns returns an error unless this relay has made the last claim. A lower claim is that of a
+// backup, or of a file that was removed.
 func (w *webhook) owns(stored state) error {
-	switch stored.Owner {
-	case w.state.Owner:
+	switch {
+	case stored.Owner == w.state.Owner:
 		return nil
-	case "":
-		return fmt.Errorf("%w: %s was removed while the relay ran", sink.ErrPermanent, w.file.path())
+	case stored.Claim < w.state.Claim:
+		return fmt.Errorf("%s: %w", w.file.path(), sink.ErrMoved)
 	}
 	return sink.ErrFenced
 }

@@ -160,7 +160,7 @@ func TestRetryAfter(t *testing.T) {
 		w.Header().Set("Retry-After", "300")
 		w.WriteHeader(http.StatusTooManyRequests)
 	})))
-	if err := s.Commit(t.Context(), twoEvents, "p"); class(err) != "temporary" {
+	if err := s.Commit(t.Context(), twoEvents, "p"); !errors.Is(err, sink.ErrBusy) {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
@@ -243,7 +243,7 @@ func TestStateFile(t *testing.T) {
 	if err := os.Remove(file.path()); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Commit(t.Context(), twoEvents, "p"); class(err) != "permanent" {
+	if err := s.Commit(t.Context(), twoEvents, "p"); !errors.Is(err, sink.ErrMoved) {
 		t.Errorf("Commit without the file returns %v", err)
 	}
 }

@@ -3,6 +3,7 @@ package jsonltest
 
 import (
 	"bytes"
+	"errors"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -26,6 +27,18 @@ func At(path string) *sinktest.Destination {
 	return &sinktest.Destination{
 		URL:    (&url.URL{Scheme: "file", Path: path}).String(),
 		Events: func(t testing.TB) []sinktest.Record { return Read(t, path) },
+		Backup: func(t testing.TB, _ string) func() { return sinktest.BackupFiles(t, path+".position", path) },
+
+		// The file's last position line counts, so it has to go too.
+		LosePosition: func(t testing.TB, _ string) {
+			var lines []byte
+			for _, r := range Read(t, path) {
+				lines = append(append(lines, r.JSON...), '\n')
+			}
+			if err := errors.Join(os.WriteFile(path, lines, 0o600), os.Remove(path+".position")); err != nil {
+				t.Fatal(err)
+			}
+		},
 	}
 }
 

@@ -7,9 +7,12 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/relay/sink"
@@ -25,18 +28,37 @@ const refusedBytes = 10_000
 
 // receiver keeps the events that it gets. It drops late requests as the manual says.
 type receiver struct {
-	mu      sync.Mutex
-	records []sinktest.Record
-	claim   int64 // the highest so far
-	refuses bool
+	mu              sync.Mutex
+	records         []sinktest.Record
+	claim           int64 // the highest so far
+	refuses         bool
+	limited, broken atomic.Bool
 }
 
-func newDestination(t testing.TB, _ string, _ sink.Emit) *sinktest.Destination {
+func newDestination(t testing.TB, name string, _ sink.Emit) *sinktest.Destination {
 	r := &receiver{}
 	server := httptest.NewServer(r)
 	t.Cleanup(server.Close)
 	link := sinktest.NewLink(t, server.Listener.Addr().String())
-	return &sinktest.Destination{URL: "http://" + link.Addr + "/hook", Link: link, Events: r.events, Refuse: r.refuse}
+	return &sinktest.Destination{
+		URL: "http://" + link.Addr + "/hook", Link: link, Events: r.events, Refuse: r.refuse,
+		LosePosition: func(t testing.TB, dir string) {
+			if err := os.Remove(filepath.Join(dir, name+".position")); err != nil {
+				t.Fatal(err)
+			}
+		},
+		Backup: func(t testing.TB, dir string) func() {
+			return sinktest.BackupFiles(t, filepath.Join(dir, name+".position"))
+		},
+		Misconfigure: func(testing.TB) func() {
+			r.broken.Store(true)
+			return func() { r.broken.Store(false) }
+		},
+		Limit: func(testing.TB) func() {
+			r.limited.Store(true)
+			return func() { r.limited.Store(false) }
+		},
+	}
 }
 
 func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
@@ -54,6 +76,10 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch {
+	case r.broken.Load():
+		w.WriteHeader(http.StatusBadRequest)
+	case r.limited.Load() && len(events) > sinktest.LimitedEvents:
+		w.WriteHeader(http.StatusGatewayTimeout)
 	case r.refuses && len(body) > refusedBytes && bytes.Contains(body, []byte(sinktest.RefusedKey)):
 		w.WriteHeader(http.StatusRequestEntityTooLarge)
 	case claim < r.claim:

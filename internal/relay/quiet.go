@@ -1,0 +1,49 @@
+package relay
+
+import (
+	"context"
+
+	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/feed/feedclient"
+	"github.com/kevydb/kevy/log"
+)
+
+// quietSpan is a part of a single server's feed that has no change for the relay. A position in it
+// is as good as its end. So an outage of the sink is no gap for a relay that had nothing to send,
+// even if the server drops the history of that time.
+type quietSpan struct {
+	from []log.Cursor
+	to   string // a position of FEED.FOLLOW; empty if no span is known
+}
+
+// skip returns s, moved to the end of the span if it is in the span.
+func (q *quietSpan) skip(s state) state {
+	if at := s.cursors(); q.to != "" && s.settled() && !behind(at, q.from) && !behind(feed.Cursors([]byte(q.to)), at) {
+		s.Feed = q.to
+	}
+	return s
+}
+
+// settled reports whether s is the state of a single server, and its position says all about it.
+func (s *state) settled() bool {
+	return s.Feed != "" && s.Copy == nil && len(s.Marks) == 0 && s.Read == "" && s.Split == id{}
+}
+
+// readOn extends the quiet span while the sink is down. After an error the span stays as it is.
+func (r *Relay) readOn(ctx context.Context) {
+	if !r.committed.settled() {
+		return
+	}
+	rd := newReader(r, r.quiet.skip(r.committed), nil, "")
+	defer rd.close()
+	if rd.identify(ctx) != nil {
+		return
+	}
+
+	req := feed.FollowRequest{Filter: rd.filter, Position: rd.state.Feed, KeysOnly: true}
+	req.Count = 1
+	var reply feedclient.Reply
+	if rd.server.FollowInto(ctx, &req, &reply) == nil && len(reply.Events) == 0 {
+		r.quiet = quietSpan{from: r.committed.cursors(), to: reply.Position}
+	}
+}
