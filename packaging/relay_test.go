@@ -14,22 +14,7 @@ import (
 // TestRelaySettings reads the settings in the files of this directory as a relay would.
 func TestRelaySettings(t *testing.T) {
 	kinds := []sink.Kind{{Schemes: []string{"file", "postgres"}, Emits: []sink.Emit{sink.Changes}}}
-	read := func(name string) string {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return string(text)
-	}
-
-	var env []string
-	variable := regexp.MustCompile(`name: (KEVY_\w+)(?:, value: "?([^"}]*))?`)
-	for _, m := range variable.FindAllStringSubmatch(read("kubernetes-relay.yaml"), -1) {
-		if m[2] == "" {
-			m[2] = "from a secret"
-		}
-		env = append(env, m[1]+"="+m[2])
-	}
+	env := podsOf(t, readFile(t, "kubernetes-relay.yaml"))[0].env
 	if s, err := settings.Load(nil, env, kinds); err != nil || len(env) != 7 || s.MetricsAddr != ":9122" {
 		t.Errorf("kubernetes-relay.yaml has %q: %v", env, err)
 	}
@@ -37,13 +22,13 @@ func TestRelaySettings(t *testing.T) {
 	// The unit's command, with all examples of the configuration file turned on.
 	dir := t.TempDir()
 	inDir := strings.NewReplacer("/etc/kevy-relay", dir, "%i", "audit")
-	all := regexp.MustCompile(`(?m)^#(\S)`).ReplaceAllString(inDir.Replace(read("relay.toml")), "$1")
+	all := regexp.MustCompile(`(?m)^#(\S)`).ReplaceAllString(inDir.Replace(readFile(t, "relay.toml")), "$1")
 	for name, text := range map[string]string{"audit.toml": all, "server-password": "a\n", "sink-password": "b\n"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	_, line, _ := strings.Cut(inDir.Replace(read("kevy-relay@.service")), "ExecStart=/usr/bin/kevy feed relay ")
+	_, line, _ := strings.Cut(inDir.Replace(readFile(t, "kevy-relay@.service")), "ExecStart=/usr/bin/kevy feed relay ")
 	line, _, _ = strings.Cut(line, "\n")
 	s, err := settings.Load(strings.Fields(line), nil, kinds)
 	if err != nil || s.Target.Name != "audit" || s.Login.Password != "a" || !s.Relay.SkipRejected {

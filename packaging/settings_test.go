@@ -16,7 +16,7 @@ import (
 // TestSettings reads the settings in the files of this directory as the server would.
 func TestSettings(t *testing.T) {
 	variable := regexp.MustCompile(`(?m)^[^#\n]*(KEVY_\w+)(?:=|, value: )("[^"\n]*"|[^\n#}"]*)`)
-	for name, want := range map[string]int{"compose.yaml": 4, "kubernetes.yaml": 4, "image.go": 3} {
+	for name, want := range map[string]int{"compose.yaml": 4, "image.go": 3} {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
@@ -35,6 +35,11 @@ func TestSettings(t *testing.T) {
 		if _, err := config.Load(nil, env, io.Discard); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+
+	pod := podsOf(t, readFile(t, "kubernetes.yaml"))[0]
+	if cfg, err := config.Load(nil, pod.env, io.Discard); err != nil || cfg.RequirePass == "" || cfg.MaxMemory == 0 {
+		t.Errorf("kubernetes.yaml has the settings %q: %v", pod.env, err)
 	}
 
 	unit, err := os.ReadFile("kevy.service")

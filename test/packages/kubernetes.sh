@@ -34,6 +34,14 @@ for _ in $(seq 100); do
   sleep 0.2
 done
 
+# Kubernetes then creates only pods that meet its strictest level of Pod Security.
+kubectl label namespace default pod-security.kubernetes.io/enforce=restricted >/dev/null
+if kubectl run root --image kevy 2>/tmp/refused; then exit 1; fi
+grep -q 'violates PodSecurity' /tmp/refused
+
+# await_pod SELECTOR: waits until a controller has created such a pod
+await_pod() { timeout 60 sh -c "until kubectl get pod -l $1 -o name | grep pod/; do sleep 0.2; done"; }
+
 # a kubelet's part
 (
   until kubectl get pod kevy-0 >/dev/null 2>&1; do sleep 0.3; done
@@ -47,7 +55,7 @@ cat /tmp/printed
 
 bash /srv/2.sh
 cat /tmp/printed
-timeout 30 sh -c 'until kubectl get pod -l app=kevy-relay -o name | grep pod/; do sleep 0.2; done'
+await_pod app=kevy-relay
 
 bash /srv/3.sh
 cat /tmp/printed
@@ -55,3 +63,16 @@ timeout 30 sh -c 'until kubectl get pod kevy-group-2 -o name 2>/dev/null; do sle
 
 kubectl apply --dry-run=server --validate=strict -f /srv/kevy/packaging/kubernetes.yaml \
   -f /srv/kevy/packaging/kubernetes-relay.yaml -f /srv/kevy/packaging/kubernetes-group.yaml >/dev/null
+
+bash /srv/4.sh
+cat /tmp/printed
+await_pod app=shop
+
+# The other forms of the chart. The kinds of the Prometheus Operator are unknown to this server.
+chart=/srv/kevy/packaging/chart
+all="-f $chart/examples/production.yaml --set metrics.podMonitor.enabled=false,metrics.prometheusRule.enabled=false"
+helm install single $chart --set auth.aclUsers.default.password=secret >/dev/null
+helm install group $chart $all >/dev/null
+helm install cluster $chart $all --set cluster.enabled=true >/dev/null
+for app in single group group-audit cluster-g1 cluster-g2; do await_pod app=$app; done
+helm template cluster $chart $all --set cluster.enabled=true | kubectl apply --dry-run=server --validate=strict -f - >/dev/null

@@ -34,8 +34,11 @@ func Dial(addr string) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Conn{nc: nc, in: bufio.NewReaderSize(nc, 64<<10)}, nil
+	return NewConn(nc), nil
 }
+
+// NewConn speaks RESP over a connection, for example one with TLS.
+func NewConn(nc net.Conn) *Conn { return &Conn{nc: nc, in: bufio.NewReaderSize(nc, 64<<10)} }
 
 // IsConnError reports whether err is the connection's end, or a reply that did not come in time.
 func IsConnError(err error) bool {

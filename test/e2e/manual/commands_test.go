@@ -50,7 +50,7 @@ var (
 	fenced   = regexp.MustCompile("(?s)```.*?```|<!--.*?-->")
 	inText   = regexp.MustCompile("(?m)`([^`\n]+)`|^ {4,}(\\S.*?)(?: +#.*)?$")
 	programs = regexp.MustCompile(`^([A-Z_]+=\S+ )*(\./)?((kevy|make|go|git|redis-cli|redis-benchmark|redis-server|python3|` +
-		`node|npm|apt|sudo|docker|kubectl|journalctl) \S|bench/\S+\.sh)`)
+		`node|npm|apt|sudo|docker|kubectl|helm|journalctl) \S|bench/\S+\.sh)`)
 	placeholder = regexp.MustCompile(`\b(DIR|FILE|PATH|URL)\b`)
 )
 

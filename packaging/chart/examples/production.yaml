@@ -1,0 +1,20 @@
+# A replica group with users, TLS, a backup, a relay and monitoring. Add cluster.enabled=true for a
+# cluster. It needs these Secrets:
+#   kevy-users  the keys default, app and relay, each with a password
+#   kevy-tls    the keys server.crt, server.key and ca.crt
+#   kevy-s3     the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY
+replica: {enabled: true}
+auth:
+  usersExistingSecret: kevy-users
+  aclUsers:
+    app: {permissions: "~app:* +@all -@admin"}
+    relay: {permissions: "%R~* +feed.follow +feed.info +feed.scan +select"}
+tls: {enabled: true, existingSecret: kevy-tls}
+archive: {url: "s3://bucket/kevy?region=eu-west-1", existingSecret: kevy-s3}
+relays:
+  audit: {to: "file:/data/changes.jsonl", user: relay, storage: 10Gi}
+metrics:
+  enabled: true
+  podMonitor: {enabled: true}
+  prometheusRule: {enabled: true}
+  dashboard: {enabled: true}

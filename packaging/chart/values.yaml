@@ -1,0 +1,115 @@
+# A value has the same name as in Valkey's chart where it means the same.
+
+image:
+  registry: ""
+  repository: kevy
+  tag: "" # empty: the chart's appVersion
+  pullPolicy: IfNotPresent
+imagePullSecrets: [] # names of Secrets
+
+# The name of the Service, and the prefix of all other names. Empty: the name of the release.
+fullnameOverride: ""
+
+server:
+  enabled: true # false installs only the relays
+
+# A replica group, which fails over by itself. Each of its pods needs a machine of its own.
+replica:
+  enabled: false
+  replicas: 2 # beside the primary
+
+# A cluster of replica groups. The first group runs etcd and begins with all slots, so it must stay
+# the first one. kevy cluster rebalance gives slots to the others. Drain and forget a group before
+# you remove it here.
+cluster:
+  enabled: false
+  groups: [g1, g2]
+
+auth:
+  # A Secret with the passwords. Empty: the chart makes one from the values "password" below.
+  usersExistingSecret: ""
+  # Each user has permissions, and a password or its passwordKey in the Secret (default: the user's
+  # name). The user default may do everything, because nodes and probes log in as that user. Other
+  # passwords must not contain spaces. A group or a cluster stores its users after the first start:
+  # change them with ACL SETUSER from then on.
+  aclUsers:
+    default: {}
+    # app: {permissions: "~app:* +@all -@admin"}
+
+tls:
+  enabled: false
+  # The certificate must be valid for servers and clients. It must name 127.0.0.1 for the probes,
+  # and the Service for the relays.
+  existingSecret: ""
+  serverPublicKey: server.crt
+  serverKey: server.key
+  caPublicKey: ca.crt
+  requireClientCertificate: false
+
+# A continuous backup.
+archive:
+  url: "" # such as s3://bucket/prefix?region=eu-west-1
+  existingSecret: "" # with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; empty: the pod's role
+
+# Relays, by a name of your choice.
+relays: {}
+#  orders:
+#    to: postgres://app@postgres/shop?table=orders
+#    prefixes: ["order:"]
+#    existingSecret: orders # its key "password" is the sink's password
+#    user: default # of aclUsers
+#    storage: "" # the size of a volume at /data, which a webhook and a file need
+#    env: {KEVY_RELAY_EMIT: documents}
+
+maxmemory: 2800mb # for the memory limit below: see the manual on sizing
+resources:
+  requests: {cpu: "1", memory: 4Gi}
+  limits: {cpu: "2", memory: 4Gi}
+
+# Further settings, such as KEVY_MAXMEMORY_POLICY: allkeys-lru.
+env: {}
+
+dataStorage:
+  requestedSize: 20Gi
+  className: "" # empty: the default class
+  accessModes: [ReadWriteOnce]
+
+service:
+  type: ClusterIP
+  annotations: {}
+
+metrics:
+  enabled: false # port 9121 of each server
+  podMonitor: # for the Prometheus Operator, as is prometheusRule
+    enabled: false
+    extraLabels: {}
+  prometheusRule:
+    enabled: false
+    extraLabels: {}
+  dashboard: # a ConfigMap that Grafana's sidecar loads
+    enabled: false
+    extraLabels: {grafana_dashboard: "1"}
+
+serviceAccount:
+  name: "" # of an existing one, for example with the role for the archive
+
+commonLabels: {}
+podLabels: {}
+podAnnotations: {}
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []
+topologySpreadConstraints: []
+affinity: {} # empty: the pods of a group keep apart
+
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 999
+  runAsGroup: 999
+  fsGroup: 999
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
