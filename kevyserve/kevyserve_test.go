@@ -134,6 +134,16 @@ func TestProgramStaysInCharge(t *testing.T) {
 	}
 }
 
+func TestOldValuesStayOn(t *testing.T) {
+	store := open(t, onDisk(t).WithOldValues("session:"))
+	must(t, store.Set("session:1", []byte("the former value")))
+	c := serve(t, store, kevyserve.Options{})
+	now, err := c.Must("FEED.FOLLOW", "$")
+	must(t, err)
+	c.want("1", "DEL", "session:1")
+	c.want("the former value", "FEED.FOLLOW", now.Elems[0].Text(), "WITHOLD")
+}
+
 func TestReadOnly(t *testing.T) {
 	store := open(t, onDisk(t))
 	c := serve(t, store, kevyserve.Options{ReadOnly: true})

@@ -44,6 +44,8 @@ func settingsOf(store *kevy.Config, o Options, addr net.Addr) (*config.Config, e
 	cfg.Dir, cfg.AppendFsync = store.Dir, store.Fsync.String()
 	cfg.Databases = cmp.Or(int64(store.Databases), cfg.Databases)
 	cfg.FeedEnabled, cfg.FeedBufferSize = store.Feed, cmp.Or(store.FeedWindow, kevy.DefaultFeedWindow)
+	cfg.FeedOldValues = store.OldValues
+	cfg.FeedOldValuesMaxSize = cmp.Or(store.OldValuesMaxSize, cfg.FeedOldValuesMaxSize)
 	cfg.HistoryKeepTime, cfg.HistoryMaxSize = store.History, store.HistoryBytes
 	cfg.MaxMemory, cfg.MaxMemoryPolicy = store.MaxMemory, "volatile-lru"
 	cfg.SnapshotKeep = cmp.Or(int64(store.SnapshotKeep), cfg.SnapshotKeep)

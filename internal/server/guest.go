@@ -13,6 +13,18 @@ type Guest struct {
 	ReadOnly bool         // clients get READONLY for writes
 }
 
+// takeEngine makes the server the engine's host, or its guest. REQUIRES: srv.memory is set.
+func (srv *Server) takeEngine() {
+	if guest := srv.opt.Guest; guest != nil {
+		srv.undoer = guest.Undoer
+		srv.setGate(gateReplica, guest.ReadOnly)
+		return
+	}
+	srv.undoer = new(undo.Undoer)
+	srv.eng.DelayFormat(srv.needsOldFormat)
+	srv.eng.SetHost(srv.hostOfLargeGroups())
+}
+
 // ServeConn serves a connection that was accepted elsewhere. It returns at once.
 func (srv *Server) ServeConn(nc net.Conn) { srv.rs.Adopt(nc, nil, nil) }
 

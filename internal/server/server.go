@@ -171,14 +171,7 @@ func New(o Options) (*Server, error) {
 
 	// The heap at this point counts as the base of the used memory, so the meter comes last.
 	srv.memory = srv.newMeter()
-	if o.Guest != nil {
-		srv.undoer = o.Guest.Undoer
-		srv.setGate(gateReplica, o.Guest.ReadOnly)
-	} else {
-		srv.undoer = new(undo.Undoer)
-		srv.eng.DelayFormat(srv.needsOldFormat)
-		srv.eng.SetHost(srv.hostOfLargeGroups()) // keeps methods of srv.memory
-	}
+	srv.takeEngine()
 	if cfg.TLSPort != 0 {
 		if _, err := listen.TLSConfig(cfg); err != nil { // apply's error does not say what is wrong with the files
 			return nil, err
