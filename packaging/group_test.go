@@ -97,7 +97,8 @@ func newMachine(t *testing.T, servers []container) *machine {
 	cert, key := proc.Certificate(t)
 	pairs := []string{
 		"/tls/server.crt", cert, "/tls/ca.crt", cert, "/tls/server.key", key, "/data/", m.data + "/",
-		"KEVY_METRICS_PORT=9121", "KEVY_METRICS_PORT=0", "KEVY_RELAY_METRICS_ADDR=:9122", "KEVY_RELAY_METRICS_ADDR=",
+		"KEVY_METRICS_PORT=9121", "KEVY_METRICS_PORT=0",
+		"KEVY_RELAY_METRICS_ADDR=:9122", fmt.Sprint("KEVY_RELAY_METRICS_ADDR=", group.ReservePort(t)),
 	}
 	var service []string
 	for _, c := range servers {
