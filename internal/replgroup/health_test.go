@@ -54,6 +54,17 @@ func TestPrimaryGivesWay(t *testing.T) {
 	}
 }
 
+func TestNodeThatMakesNoProgress(t *testing.T) {
+	simulate(t, 3, 1, func(w *world) {
+		c := w.machines[2]
+		w.do(func() { c.noRounds = true })
+		time.Sleep(5 * time.Second)
+		w.allSay(health.Yes, health.NodeStuck, w.machines...)
+		w.do(func() { c.noRounds = false })
+		w.within(5*time.Second, "no problem", func() bool { return len(c.node.Status().Problems) == 0 })
+	})
+}
+
 // A fault that all nodes share costs at most one failover for each, until they try again.
 func TestNobodyCouldDoBetter(t *testing.T) {
 	tier.Long(t)

@@ -38,6 +38,7 @@ type report struct {
 	Obstacle     *obstacle `json:"obstacle,omitzero"` // of a primary
 	Unwell       bool      `json:"unwell,omitzero"`
 	GaveWay      bool      `json:"gave_way,omitzero"`
+	Stuck        bool      `json:"stuck,omitzero"`
 	LinkFailures uint64    `json:"link_failures,omitzero"`
 	ClockMS      int64     `json:"clock_ms,omitzero"`
 	Room         Room      `json:"room,omitzero"`
@@ -131,7 +132,7 @@ func (n *Node) report() *report {
 		Peer: n.opts.Self, Member: n.opts.Identity.Member(), InSync: n.isMember(),
 		Leads: n.lead != nil && n.fault == nil, Serving: n.serving(), Stranded: n.stranded(strandedTime),
 		Lost: n.lost(), Leaving: n.leaving, NoStore: n.lacksStore(),
-		Obstacle: n.obstacle(&progress), Unwell: progress.unwell(), GaveWay: n.gaveWay.recent,
+		Obstacle: n.obstacle(&progress), Unwell: progress.unwell(), GaveWay: n.gaveWay.recent, Stuck: n.stuck(),
 		LinkFailures: progress.LinkFailures, ClockMS: progress.ClockMS, Room: progress.Room,
 		Remembered: n.opts.Identity.Term(), Replaced: n.opts.Replaced, Frames: progress.Frames, Whole: progress.Whole,
 		Unlinked: progress.Why, Fault: errorText(n.fault),

@@ -51,6 +51,7 @@ type Progress struct {
 	Whole  bool   // the log ends with a round; false after a start, until a round has arrived
 	Linked bool   // the server gets the rounds of a primary
 	Why    string // why a replica is not linked, or empty
+	Copied int64  // bytes of a full copy that is under way
 	// LinkFailures counts the connections to the present primary that have failed.
 	LinkFailures uint64
 

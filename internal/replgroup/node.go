@@ -87,6 +87,7 @@ type Node struct {
 	fault   error // why the server can neither lead nor be a member
 	leaving bool  // Stop has been called
 	gaveWay failedTerm
+	headway headway
 
 	shown   shown
 	changed chan struct{}
@@ -162,6 +163,7 @@ func (n *Node) runTicker() {
 			n.tickClock()
 			n.checkFault()
 			n.reviewFailedTerm()
+			n.reviewHeadway()
 			if n.leading() {
 				n.takePulse()
 				n.reviewGivingWay()

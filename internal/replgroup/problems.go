@@ -233,6 +233,9 @@ func (n *Node) nodeProblems(s *Status) {
 			if p := diskFull(addr); !slices.Contains(s.Problems, p.Text) {
 				s.Add(p)
 			}
+		case r.Stuck && !node.InSync:
+			s.nodeProblem(health.NodeStuck, "%s is not in sync, and makes no progress: %s. If that lasts, check its "+
+				"disk, and the network between that node and the primary.", addr, node.Note)
 		case !node.InSync && node.Priority != 0:
 			s.nodeProblem(health.NodeBehind, "%s is not in sync: %s.", addr, node.Note)
 		case r.NoStore && !n.lacksStore():

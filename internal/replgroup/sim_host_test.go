@@ -73,6 +73,7 @@ func (p *process) Progress() Progress {
 	return get(p.w, func() Progress {
 		progress := p.m.state
 		progress.Frames, progress.Whole = uint64(len(p.m.frames)), p.whole
+		progress.Linked = !p.m.noRounds
 		return progress
 	})
 }

@@ -127,6 +127,7 @@ func (g *Group) Progress() replgroup.Progress {
 	p.LinkFailures = st.Failures
 	switch {
 	case st.Syncing:
+		p.Copied = st.SyncBytes
 		p.Why = fmt.Sprintf("it takes a full copy: %d of %d bytes", st.SyncBytes, st.SyncTotal)
 	case !st.Up:
 		p.Why = st.Err
