@@ -8,7 +8,9 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/kevydb/kevy/internal/feed/oldvalue"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/relay"
 )
 
 // change is one line in the output of kevy feed tail and kevy log dump.
@@ -31,6 +33,21 @@ type change struct {
 	Argv       []string `json:"argv"`
 	// Raw has the arguments as base64, if one of them is not valid UTF-8.
 	Raw [][]byte `json:"argv_base64,omitempty"`
+
+	// Old is what the change has replaced, as JSON. OldOmitted is the size of a value that was too
+	// large.
+	Old        any   `json:"old,omitempty"`
+	OldOmitted int64 `json:"old_omitted,omitempty"`
+}
+
+// setOld adds an old value, which may be nil.
+func (c *change) setOld(v *oldvalue.Value) {
+	if v == nil {
+		return
+	}
+	if c.OldOmitted = v.Omitted; v.Omitted == 0 {
+		c.Old = json.RawMessage(relay.AppendOld(nil, v))
+	}
 }
 
 // line formats the change for people or as a JSON object.
@@ -50,9 +67,9 @@ func (c *change) line(asJSON bool) (string, error) {
 	return string(data), err
 }
 
-// text formats the change for people: shard, cursor, time, cause, author, database, command and
-// effect. The cause is left out if it is "client", the database if it is 0, a name if it is empty,
-// and the command if it is the effect's verb.
+// text formats the change for people: shard, cursor, time, cause, author, database, command, effect
+// and old value. The cause is left out if it is "client", the database if it is 0, a name if it is
+// empty, and the command if it is the effect's verb.
 func (c *change) text() string {
 	var b strings.Builder
 	if c.ReplicaGroup != "" {
@@ -81,6 +98,24 @@ func (c *change) text() string {
 			continue
 		}
 		b.WriteString(" " + strconv.Quote(a))
+	}
+	if c.OldOmitted > 0 {
+		fmt.Fprintf(&b, " (old: %d bytes, omitted)", c.OldOmitted)
+	} else if c.Old != nil {
+		fmt.Fprintf(&b, " (old: %s)", printable(fmt.Sprintf("%s", c.Old)))
+	}
+	return b.String()
+}
+
+// printable escapes the characters of a JSON text that could control a terminal.
+func printable(text string) string {
+	var b strings.Builder
+	for _, r := range text {
+		if strconv.IsPrint(r) {
+			b.WriteRune(r)
+			continue
+		}
+		b.WriteString(strings.Trim(strconv.QuoteRune(r), "'"))
 	}
 	return b.String()
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os/signal"
 	"strconv"
@@ -43,6 +44,7 @@ type feedOptions struct {
 	from     string
 	shard    string
 	goOn     bool
+	withOld  bool
 	started  time.Time // the first change to print is the first one after this time
 }
 
@@ -81,6 +83,7 @@ func tailFlags(t *tool) *feedOptions {
 	fs.StringArrayVar(&o.prefixes, "prefix", nil, "only changes of keys with this prefix; can be given several times")
 	fs.StringVar(&o.from, "from", "", "cursor to begin at, GENERATION:OFFSET[:SUM]; needs --shard if there are several")
 	fs.StringVar(&o.shard, "shard", "all", "follow only this shard; an MSET or DEL of several keys is then one line")
+	fs.BoolVar(&o.withOld, "with-old", false, "add the old value to each change; the server needs feed-old-values")
 	fs.BoolVar(&o.goOn, "continue", false, "if changes are missing, skip to the next change instead of ending")
 	return o
 }
@@ -102,6 +105,9 @@ func (o *feedOptions) check(t *tool) error {
 		o.servers.List = append(o.servers.List, server)
 	}
 
+	if o.withOld && (o.shard != "all" || o.from != "") {
+		return errors.New("--with-old needs the feed of all shards: leave out --shard and --from")
+	}
 	if o.shard != "all" {
 		if _, err := strconv.ParseUint(o.shard, 10, 16); err != nil {
 			return fmt.Errorf("--shard %q: want a shard number or all", o.shard)

@@ -37,6 +37,7 @@ type tailer struct {
 
 	mu       sync.Mutex // lets the goroutines of several shards print whole lines
 	out, err io.Writer
+	lacksOld sync.Once // notes the first change without an old value
 }
 
 // tailFeed prints changes until ctx ends or it cannot continue, and returns the exit code.
@@ -74,7 +75,7 @@ func (t *tailer) run(ctx context.Context) error {
 		if errors.Is(err, feedclient.ErrCluster) {
 			return t.followCluster(ctx, c, position)
 		}
-		if !errors.Is(err, feedclient.ErrNoFollow) {
+		if !errors.Is(err, feedclient.ErrNoFollow) || t.o.withOld { // FEED.READ has no old values
 			return err
 		}
 		cursors = feed.Cursors([]byte(position))
@@ -168,6 +169,7 @@ func (t *tailer) filter() feed.Filter {
 func (t *tailer) follow(ctx context.Context, c *feedclient.Client) (string, error) {
 	req := feed.FollowRequest{
 		Filter: t.filter(), Position: feed.AtTime(t.sinceMS), Block: tailBlock, WithMeta: true, Functions: true,
+		WithOld: t.o.withOld,
 	}
 	for single := false; ; {
 		var events []feedclient.Event
@@ -306,6 +308,10 @@ func (t *tailer) print(group string, events []feedclient.Event) error {
 		}
 		for _, a := range e.Argv {
 			c.Argv = append(c.Argv, string(a))
+		}
+		c.setOld(e.Old)
+		if t.o.withOld && e.Old == nil && e.Op == feed.OpChange {
+			t.lacksOld.Do(func() { t.note("%.100q: %s", e.Key, relay.NoOldValue) })
 		}
 		line, err := c.line(t.o.json)
 		if err != nil {

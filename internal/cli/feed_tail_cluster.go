@@ -54,7 +54,9 @@ func (t *tailer) followCluster(ctx context.Context, c *feedclient.Client, positi
 // Read implements clusterfeed.Consumer.
 func (t *clusterTailer) Read(ctx context.Context, group string) error {
 	r := clusterfeed.GroupReader{
-		Request: feed.FollowRequest{Filter: t.filter(), Block: tailBlock, WithMeta: true, Functions: true},
+		Request: feed.FollowRequest{
+			Filter: t.filter(), Block: tailBlock, WithMeta: true, Functions: true, WithOld: t.o.withOld,
+		},
 		Take: func(events []feedclient.Event, position string) error {
 			t.positions[group] = position
 			return t.print(group, events)

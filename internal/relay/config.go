@@ -38,6 +38,7 @@ type Config struct {
 	Prefixes []string // none: all keys
 	DB       int      // a database, or AllDBs
 	Copy     bool     // with sink.Changes: begin with the keys that exist
+	WithOld  bool     // with sink.Changes and sink.Keys: add what each change has replaced
 
 	// StartOver makes Run replace the sink's position with that of a first start, and then return.
 	StartOver bool
@@ -55,6 +56,9 @@ type Config struct {
 func (c *Config) Check() error {
 	if (c.Copy || c.OnGap == GapCopy) && c.Emit != sink.Changes && c.Emit != sink.Documents {
 		return fmt.Errorf("--emit %s has no copy of the keys: leave out --copy and --on-gap copy", c.Emit)
+	}
+	if c.WithOld && c.Emit != sink.Changes && c.Emit != sink.Keys {
+		return fmt.Errorf("--emit %s has no old values: leave out --with-old, or use --emit changes", c.Emit)
 	}
 	if c.Emit == sink.Outbox && len(c.Prefixes) == 0 {
 		return errors.New("--emit outbox needs --prefix with the key of the outbox, or every stream would be published")

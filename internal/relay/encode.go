@@ -131,6 +131,7 @@ const idRoom = 96
 func (b *batch) addChange(c *feedclient.Event, at id) {
 	e := b.open(at.append(make([]byte, 0, idRoom)), sink.OpChange, c.DB, c.Key, c.TimeMS)
 	e.command(c.Argv)
+	e.old(c.Old)
 	e.meta(c)
 	e.close()
 }

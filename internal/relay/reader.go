@@ -34,6 +34,7 @@ type reader struct {
 	chunk       *chunk       // of a copy of changes: keys that wait for the feed to reach them
 	documents   documents
 	oversized   oversized
+	lacksOld    bool // see checkOld
 
 	slotted bool                          // the server has cluster-enabled, so a transaction can have only one slot
 	others  map[string]*feedclient.Client // by address: the nodes to which keys have moved
@@ -201,6 +202,7 @@ func (r *reader) follow(ctx context.Context) error {
 	documents := r.cfg.Emit == sink.Documents
 	req := feed.FollowRequest{
 		Filter: r.filter, Position: r.state.Feed, ShortMeta: true, KeysOnly: documents || r.cfg.Emit == sink.Keys,
+		WithOld: r.cfg.WithOld,
 	}
 
 	// The request must not block while a copy has work, or before the first commit.
@@ -345,6 +347,7 @@ func (r *reader) takeChange(ctx context.Context, e *feedclient.Event, at id) err
 	case r.cfg.Emit != sink.Outbox:
 		// The change of a key that is not copied yet is dropped: its chunk will contain it.
 		if r.copied(e) {
+			r.checkOld(e)
 			r.batch.addChange(e, at)
 		}
 	case isNewEntry(e):

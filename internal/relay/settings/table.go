@@ -72,6 +72,10 @@ var table = slices.Concat([]setting{
 		set: func(s *Settings, text string) (err error) { s.Relay.Copy, err = parseBool(text); return err },
 	},
 	{
+		name: "with-old", form: toggle, help: "add the old value to each change; the server needs feed-old-values",
+		set: func(s *Settings, text string) (err error) { s.Relay.WithOld, err = parseBool(text); return err },
+	},
+	{
 		name: "on-gap", byDefault: string(relay.GapStop),
 		help: "`action` if changes are missing: stop, continue or copy; documents are always copied again",
 		set: func(s *Settings, text string) (err error) {
