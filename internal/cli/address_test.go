@@ -30,6 +30,7 @@ var serverLines = map[string][]string{
 	"kevy import":         {"--from $SERVER --to $NEW", "empty.rdb --addr $SERVER", "--from $SERVER --addr $SERVER"},
 	"kevy verify":         {"--replica $SERVER", "--replica $SERVER --of $SERVER"},
 	"kevy cluster forget": {"node --addr $SERVER"},
+	"kevy cluster assign": {"group --addr $SERVER"},
 	"kevy cluster drain":  {"group --addr $SERVER"},
 }
 

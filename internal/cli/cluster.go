@@ -42,7 +42,7 @@ func clusterCommand() *command {
 		help: forgetHelp, exitCodes: changeExitCodes, outputs: []jsonOutput{prints[plannedChange]("")},
 		define: func(t *tool) (func() error, func() int) {
 			c := newChangeTool(t, "the node, by its HOST:PORT or its id")
-			return c.check, func() int { return c.change("CLUSTER.FORGET", "Forget this node?") }
+			return c.check, func() int { return c.change("Forget this node?", "CLUSTER.FORGET", t.flags.Arg(0)) }
 		},
 	}
 	recoverGroup := &command{
@@ -50,12 +50,14 @@ func clusterCommand() *command {
 		help: recoverHelp, exitCodes: changeExitCodes, outputs: []jsonOutput{prints[plannedChange]("")},
 		define: func(t *tool) (func() error, func() int) {
 			c := newChangeTool(t, "")
-			return c.check, func() int { return c.change("CLUSTER.RECOVER", "Recover the group?") }
+			return c.check, func() int { return c.change("Recover the group?", "CLUSTER.RECOVER") }
 		},
 	}
 	return &command{
-		name: "cluster", summary: "manage nodes", help: clusterHelp, helpWithoutVerb: true,
-		verbs: []*command{statusCommand(), failoverCommand(), forget, recoverGroup, rebalanceCommand(), drainCommand()},
+		name: "cluster", summary: "administer a cluster", help: clusterHelp, helpWithoutVerb: true,
+		verbs: []*command{
+			statusCommand(), failoverCommand(), forget, recoverGroup, rebalanceCommand(), drainCommand(), assignCommand(),
+		},
 	}
 }
 
@@ -66,6 +68,7 @@ type clusterTool struct {
 	operand     string // describes the command's one argument, if it has one
 	asks        bool   // the command shows a plan, and asks before it changes anything
 	dryRun, yes bool
+	patient     bool // the node may take any time for its replies
 }
 
 // newClusterTool declares the flags that name the node.
@@ -115,7 +118,11 @@ func (c *clusterTool) send(args ...string) (string, error) {
 		return "", err
 	}
 	defer conn.Close()
-	reply, err := conn.Do(replyLimit, args...)
+	limit := replyLimit
+	if c.patient {
+		limit = 0
+	}
+	reply, err := conn.Do(limit, args...)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", c.server.Addr, err)
 	}
@@ -145,10 +152,9 @@ type plannedChange struct {
 	Done bool `json:"done"`
 }
 
-// change runs forget or recover: it shows the plan, asks, and confirms the plan by its revision.
-// The node refuses the change if the group has changed since the plan.
-func (c *clusterTool) change(name, question string) int {
-	request := append([]string{name}, c.flags.Args()...)
+// change runs forget, recover or assign: it shows the plan, asks, and confirms the plan by its
+// revision. The node refuses the change if the group has changed since the plan.
+func (c *clusterTool) change(question string, request ...string) int {
 	plan, err := askNode[replgroup.Plan](c, request...)
 	if err != nil {
 		return c.fail(err)

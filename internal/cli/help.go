@@ -94,16 +94,20 @@ func (c *command) describe(groups []config.FlagGroup) string {
 	return strings.Join(paragraphs, "\n")
 }
 
-// overview lists the commands of the first level. A group's line names its verbs if they fit.
+// overview lists the commands of the first level. A group's line names its verbs if they fit, if
+// need be in place of its summary.
 func (c *command) overview() string {
 	lines := []string{"Commands:"}
 	for _, verb := range c.verbs {
 		if verb.name == "help" { // the last line of the screen describes it
 			continue
 		}
-		line := fmt.Sprintf("  %-11s %s", verb.name, verb.summary)
-		if long := line + ": " + strings.Join(verb.verbNames(), ", "); verb.verbs != nil && len(long) < screenWidth {
-			line = long
+		name, verbs := fmt.Sprintf("  %-11s ", verb.name), strings.Join(verb.verbNames(), ", ")
+		line := name + verb.summary
+		for _, long := range []string{name + verbs, line + ": " + verbs} {
+			if verb.verbs != nil && len(long) < screenWidth {
+				line = long
+			}
 		}
 		lines = append(lines, line)
 	}

@@ -108,6 +108,7 @@ func (u *clusterUndo) plan() (undoAnswer, error) {
 		}
 		return u.ask(c, u.request, true)
 	})
+	u.excuse(groups)
 	if err := (&clusterUndone{Groups: groups}).check(); err != nil {
 		return nil, fmt.Errorf("nothing was changed: %w", err)
 	}
@@ -120,12 +121,39 @@ func (u *clusterUndo) plan() (undoAnswer, error) {
 	oldest := newest.commandMS - spreadOf("before:"+u.request.options["command"])
 	for i, g := range groups {
 		if g.commandMS != 0 && g.Group != newest.Group && g.commandMS <= oldest {
-			groups[i].undoReply = &undoReply{NoMatch: "another group has a newer such command", slots: g.slots, nowMS: g.nowMS}
+			groups[i].undoReply = &undoReply{NoMatch: msgNewerElsewhere, slots: g.slots, nowMS: g.nowMS}
 		}
 	}
 	u.groups = groups
 	u.noteSpan(groups)
 	return addUp(groups), nil
+}
+
+const msgNewerElsewhere = "another group has a newer such command"
+
+// excuse replaces the errors of groups whose search for the newest command has gone back too far,
+// as into a forgotten group. They only have to show that they have none since that of another
+// group.
+func (u *clusterUndo) excuse(groups []groupUndo) {
+	var newestMS int64
+	for _, g := range groups {
+		if g.Error == "" {
+			newestMS = max(newestMS, g.commandMS)
+		}
+	}
+	since := history.FormatMS(newestMS - 1 - spreadOf("before:"+u.request.options["command"]))
+	for i, g := range groups {
+		if g.Error == "" || newestMS == 0 {
+			continue
+		}
+		again := u.onEach(groups[i:i+1], func(c *client.Conn, _ *groupUndo) (*undoReply, error) {
+			return u.request.with("since", since).send(c, true)
+		})[0]
+		if again.Error == "" && again.Keys+again.Conflicts == 0 {
+			again.undoReply = &undoReply{NoMatch: msgNewerElsewhere, slots: again.slots, nowMS: again.nowMS}
+			groups[i] = again
+		}
+	}
 }
 
 // noteSpan notes the span of the changes that the groups have selected.

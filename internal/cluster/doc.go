@@ -7,13 +7,15 @@
 //	slotinfo   writes the replies of CLUSTER SLOTS, SHARDS and NODES
 //	move       moves slots to another group, and keeps one owner for each slot
 //	rebalance  plans the moves of kevy cluster rebalance and drain
+//	assign     gives slots without an owner to a group, with the keys that a history still has
 //	overview   describes groups, slots, moves and problems, and asks other groups for their health
 //	messages   carries published messages and loaded scripts between nodes
 //
 // # Decisions
 //
 // A group's log decides which slots the group serves. A node's map of the topology can be old, but
-// its newest marker is ordered with its writes. Groups also serve while etcd is down.
+// its newest marker is ordered with its writes. Groups also serve while etcd is down. Only after a
+// start or a recovery must the topology confirm the marker, because the log may be from a backup.
 //
 // A move changes the owner of its slots atomically, and commands wait meanwhile. kevy never sends
 // an ASK redirect. So transactions and scripts never find their keys on two nodes. The price: the

@@ -92,6 +92,11 @@ var replicationCommands = []*Command{
 		Categories: "admin slow dangerous",
 	},
 	{
+		Name: "cluster.assign", Arity: -1, Group: "server",
+		Flags: Admin | NoScript | NoMulti | Loading | Stale | AllowBusy, Scope: ScopeNone,
+		Categories: "admin slow dangerous",
+	},
+	{
 		Name: "cluster.forget", Arity: -2, Group: "server",
 		Flags: Admin | NoScript | NoMulti | Loading | Stale | AllowBusy, Scope: ScopeNone,
 		Categories: "admin slow dangerous",

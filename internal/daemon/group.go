@@ -126,6 +126,9 @@ func (g *groupNode) join(ctx context.Context, etcdOptions etcd.Options) error {
 		return err
 	}
 	g.onStop(store.Close)
+	if err := g.refuseForeignDirectory(ctx, store); err != nil {
+		return err
+	}
 	if err := g.joiner.Join(ctx, store); err != nil {
 		return err
 	}

@@ -2,8 +2,10 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/cluster/move"
@@ -37,6 +39,40 @@ func (g *groupNode) refuseFewerSlots(ctx context.Context) {
 		case <-ctx.Done():
 		}
 	}
+}
+
+// refuseForeignDirectory keeps a node out whose data directory belongs to another group. It waits
+// for etcd only if the marker has another name. Otherwise it checks in the background, because a
+// node must also start while etcd is down.
+func (g *groupNode) refuseForeignDirectory(ctx context.Context, store replgroup.PrefixStore) error {
+	d := topology.Directory{
+		Node: g.identity.Member().ID, Term: g.identity.Term(), Marker: g.eng.Marker(), Seed: g.eng.Seed(),
+	}
+	check := func() error {
+		var backoff retry.Backoff
+		for {
+			err := topology.CheckDirectory(ctx, store, g.cfg.ClusterGroup, d)
+			if _, foreign := errors.AsType[topology.ForeignError](err); foreign || err == nil || backoff.Wait(ctx) != nil {
+				return err
+			}
+		}
+	}
+
+	if d.Marker != nil && d.Marker.Group != g.cfg.ClusterGroup {
+		g.logger.Warn("the data directory has the name of another group: asking etcd", "name", d.Marker.Group)
+		return check()
+	}
+	if d.Term != (replgroup.Term{}) {
+		g.jobs.Go(func() {
+			if err := check(); err != nil && ctx.Err() == nil {
+				select {
+				case g.refused <- err:
+				case <-ctx.Done():
+				}
+			}
+		})
+	}
+	return nil
 }
 
 // mustBeEmpty implements found.Options.MustBeEmpty.

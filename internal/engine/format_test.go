@@ -145,12 +145,6 @@ func TestFormatChanges(t *testing.T) {
 	if got := logged(t, s, "MULTI ; FLUSHALL ; INCR a"); got != "0 =FLUSHALL, 0 =SET" {
 		t.Errorf("a flush in the old format: %s", got)
 	}
-	_, err := s.E.Mark(func(*slot.Marker, int64) (*slot.Marker, error) {
-		return &slot.Marker{Event: slot.Joined, Slots: slot.All(), Owned: slot.All(), GroupID: "abc"}, nil
-	}, 0)
-	if err == nil {
-		t.Error("the old format has taken a marker with an id")
-	}
 
 	s.E.DelayFormat(func() string { return "somebody is old" })
 	if err := s.E.SetFormat(engine.AutoFormat); err != nil {
@@ -170,6 +164,34 @@ func TestFormatChanges(t *testing.T) {
 	}
 	if version, why := s.E.Format(); version != log.Format || why != "" || s.E.SetFormat(log.OldFormat) == nil {
 		t.Errorf("format %d because %q, or it can be set back", version, why)
+	}
+}
+
+// TestMarkersGetIDs: only the markers of the new format have the ids of groups.
+func TestMarkersGetIDs(t *testing.T) {
+	s := gate.Open(t, vfs.NewMem(), 1, &gate.Clock{MS: 1_800_000_000_000})
+	defer s.Close()
+	ids := func() [3]string {
+		marked, err := s.E.Mark(func(_ *slot.Marker, ms int64) (*slot.Marker, error) {
+			m := new(slot.Marker).Next(slot.Acquired, 1, slot.All(), "other", ms)
+			m.OtherID = "abc"
+			return m, nil
+		}, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return [3]string{marked.Marker.GroupID, marked.Marker.OtherID, marked.Marker.Arrivals[0].FromID}
+	}
+
+	keepOldFormat(t, s)
+	if got := ids(); got != [3]string{} {
+		t.Errorf("the old format has the ids %q", got)
+	}
+	if err := s.E.SetFormat(log.Format); err != nil {
+		t.Fatal(err)
+	}
+	if got := ids(); got != [3]string{slot.GroupID(s.E.Seed()), "abc", "abc"} {
+		t.Errorf("the new format has the ids %q", got)
 	}
 }
 

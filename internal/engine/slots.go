@@ -114,15 +114,14 @@ func (e *Engine) mark(next func(*slot.Marker, int64) (*slot.Marker, error), afte
 // commitMarker logs and folds m with the given time. A marker may use the disk's reserve, because
 // the end of a move frees space. REQUIRES: all shard locks are held.
 func (e *Engine) commitMarker(m *slot.Marker, timeMS int64, t *Ticket) error {
-	timed := *m
-	timed.TimeMS = timeMS
-	planned := []command.Planned{{Shard: command.AllShards, Effect: effect.OfMarker(&timed)}}
+	var id string
+	if e.RecordsCommands() {
+		id = slot.GroupID(e.Seed())
+	}
+	planned := []command.Planned{{Shard: command.AllShards, Effect: effect.OfMarker(m.Logged(timeMS, id))}}
 	_, size := e.extent(planned)
 	if _, err := planned[0].Effect.Marker(); err != nil {
 		return err
-	}
-	if m.HasIDs() && !e.RecordsCommands() {
-		return errors.New("engine: a marker with the id of a group needs a newer format than the directory has")
 	}
 	if err := errors.Join(e.room(e.all(), size), e.Dir().AllowMarkers()); err != nil {
 		return err

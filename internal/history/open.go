@@ -48,6 +48,8 @@ type Source struct {
 	// Shared says that the directory is a history of an archive whose current history is that of
 	// another store.
 	Shared bool
+	// Spare says that nobody has named the history: it was found beside those of a cluster's groups.
+	Spare bool
 	// Origin opens the history in the same archive that the directory was restored from. done closes
 	// it. Origin may be nil.
 	Origin func() (src Source, done func(), err error)

@@ -21,7 +21,9 @@ import (
 // ClusterOptions says which cluster to restore and where. The fields that RestoreOptions also has
 // mean the same.
 type ClusterOptions struct {
-	From []Source // an archive or a data directory for each replica group
+	// From has an archive or a data directory for each replica group. Groups that have had the same
+	// name one after the other each need their own, and so does a group that was restored.
+	From []Source
 	// TimeMS is the time to restore. 0 means the newest time that all archives have reached. A data
 	// directory counts as having all changes of its group.
 	TimeMS int64
@@ -89,9 +91,22 @@ func RestoreCluster(o ClusterOptions) (*RestoredCluster, error) {
 func (o *ClusterOptions) restore() (*RestoredCluster, error) {
 	var groups clusterGroups
 	defer func() { groups.close() }()
-	for _, src := range o.From {
-		if err := groups.open(src, o.Meter); err != nil {
-			return nil, err
+
+	// The named histories say which cluster is meant. A spare one may be of any store. If it is needed
+	// and can't be read, its slots are missing.
+	var unread []string
+	for _, spare := range []bool{false, true} {
+		for _, src := range o.From {
+			if src.Spare != spare {
+				continue
+			}
+			switch err := groups.open(src, o.Meter); {
+			case err == nil: // the group is in the list
+			case !spare:
+				return nil, err
+			default:
+				unread = append(unread, "another history is left out: "+err.Error())
+			}
 		}
 	}
 	c, err := groups.cutAt(o.TimeMS, o.Meter)
@@ -100,7 +115,8 @@ func (o *ClusterOptions) restore() (*RestoredCluster, error) {
 	}
 
 	// The new cluster gets another id, so that none of its groups can be mixed with the old ones.
-	r := &RestoredCluster{TimeMS: c.timeMS, Cluster: strings.ToLower(rand.Text()), Notes: c.notes, DryRun: o.DryRun}
+	r := &RestoredCluster{TimeMS: c.timeMS, Cluster: strings.ToLower(rand.Text()), DryRun: o.DryRun}
+	r.Notes = slices.Concat(c.notes, unread)
 	for _, share := range c.shares {
 		g := RestoredGroup{Group: share.name(), Slots: share.slots, From: share.src.Dir}
 		joined := &slot.Marker{
@@ -146,17 +162,22 @@ func (g *clusterGroup) name() string { return g.newest.Group }
 // reachedMS returns the time up to which the history has all changes of the group.
 func (g *clusterGroup) reachedMS() int64 { return cmp.Or(g.src.CutMS, math.MaxInt64) }
 
-// retired reports whether the history ends without slots, as that of a drained group does.
-func (g *clusterGroup) retired() bool { return Complete(g.newest).Empty() }
+func (g *clusterGroup) id() string { return slot.GroupID(g.h.Seed()) }
+
+// isOther reports whether the group can be the one at the other end of a marker's move.
+func (g *clusterGroup) isOther(m *slot.Marker) bool {
+	return m.Other == g.name() && (m.OtherID == "" || m.OtherID == g.id())
+}
 
 // awaits reports whether the group is the target of the marker released, and is known not to have
 // acquired the slots by a time.
 func (g *clusterGroup) awaits(released *slot.Marker, ms int64) bool {
 	acquired := func(a slot.Arrival) bool { return released.TimeMS < a.TimeMS && a.TimeMS <= ms }
-	return g.name() == released.Other && g.reachedMS() >= ms && !slices.ContainsFunc(g.newest.Arrivals, acquired)
+	return g.isOther(released) && g.reachedMS() >= ms && !slices.ContainsFunc(g.newest.Arrivals, acquired)
 }
 
-// clusterGroups are the groups of one cluster, by name.
+// clusterGroups are the groups of one cluster, by name. Those of one name are in the order in which
+// they end. Of data directories, which have no end, the youngest is first.
 type clusterGroups []*clusterGroup
 
 // open adds a group. It fails if the source is not of another group of the same cluster.
@@ -174,7 +195,10 @@ func (list *clusterGroups) open(src Source, m *Meter) error {
 		return fmt.Errorf("%s: %w", src.Dir, err)
 	}
 	*list = append(*list, g)
-	slices.SortFunc(*list, func(a, b *clusterGroup) int { return strings.Compare(a.name(), b.name()) })
+	slices.SortFunc(*list, func(a, b *clusterGroup) int {
+		return cmp.Or(strings.Compare(a.name(), b.name()), cmp.Compare(a.reachedMS(), b.reachedMS()),
+			cmp.Compare(b.h.BeganMS(), a.h.BeganMS()))
+	})
 	return nil
 }
 
@@ -200,7 +224,7 @@ func (list clusterGroups) check(g *clusterGroup) error {
 			return fmt.Errorf("it is of the cluster %s, and %s is of the cluster %s: name the groups of one cluster",
 				g.newest.Cluster, other.src.Dir, other.newest.Cluster)
 		}
-		if other.name() == g.name() {
+		if other.name() == g.name() && other.id() == g.id() && !g.src.Spare {
 			return fmt.Errorf("it is of group %s, and so is %s: name each group once", g.name(), other.src.Dir)
 		}
 	}
@@ -211,126 +235,4 @@ func (list clusterGroups) close() {
 	for _, g := range list {
 		g.h.Close()
 	}
-}
-
-// clusterCut is a cluster at one time.
-type clusterCut struct {
-	timeMS int64
-	shares []share
-	notes  []string // for each group that is left out, the reason
-}
-
-// share is the part of one group in a cut.
-type share struct {
-	*clusterGroup
-	marker *slot.Marker // the newest one at that time
-	slots  slot.Set
-}
-
-// cutAt returns the cluster at a time, or with 0 at the newest time that has all slots.
-func (list clusterGroups) cutAt(ms int64, m *Meter) (*clusterCut, error) {
-	if ms != 0 {
-		return list.cut(ms, m)
-	}
-
-	// The archive of a drained group ends when the group is stopped, and does not hold the others
-	// back. If its archive only lags behind, slots are missing, and its time counts after all.
-	newest, reached := int64(0), int64(math.MaxInt64)
-	for _, g := range list {
-		windows, _ := g.h.timeWindows()
-		for _, w := range windows {
-			newest = max(newest, w.ToMS)
-		}
-		if !g.retired() {
-			reached = min(reached, g.reachedMS())
-		}
-	}
-	if ms = reached; reached == math.MaxInt64 {
-		ms = newest
-	}
-	c, err := list.cut(ms, m)
-
-	var earlier []int64
-	for _, g := range list {
-		if g.reachedMS() < ms {
-			earlier = append(earlier, g.reachedMS())
-		}
-	}
-	for _, ms := range slices.Backward(slices.Sorted(slices.Values(earlier))) {
-		if !errors.Is(err, ErrNoPoint) {
-			break
-		}
-		if other, failed := list.cut(ms, m); failed == nil {
-			return other, nil
-		}
-	}
-	return c, err
-}
-
-// cut returns the cluster at a time. A group that has no state at that time is left out, if the
-// others have all slots.
-func (list clusterGroups) cut(ms int64, m *Meter) (*clusterCut, error) {
-	c := &clusterCut{timeMS: ms}
-	for _, g := range list {
-		if g.reachedMS() < ms {
-			c.leaveOut(g, "its archive has only reached "+FormatMS(g.reachedMS()))
-			continue
-		}
-		switch marker, err := g.h.MarkerAt(AtTime(ms), m); {
-		case errors.Is(err, ErrNoPoint):
-			c.leaveOut(g, err.Error())
-		case err != nil:
-			return nil, fmt.Errorf("group %s: %w", g.name(), err)
-		case marker == nil || marker.Cluster != g.newest.Cluster:
-			c.leaveOut(g, "it had not joined the cluster yet")
-		default:
-			c.shares = append(c.shares, share{g, marker, marker.Owned})
-		}
-	}
-	if err := c.assign(list); err != nil {
-		return nil, noPointf("the cluster can't be restored to %s: %s", FormatMS(ms),
-			strings.Join(append([]string{err.Error()}, c.notes...), "; "))
-	}
-	return c, nil
-}
-
-func (c *clusterCut) leaveOut(g *clusterGroup, why string) {
-	c.notes = append(c.notes, fmt.Sprintf("group %s is left out: %s", g.name(), why))
-}
-
-// assign gives each slot to one share: that which owns it, or else that which has released it.
-func (c *clusterCut) assign(groups clusterGroups) error {
-	if len(c.shares) == 0 {
-		return errors.New("no group has a state at that time (a time before the cluster began needs no --cluster)")
-	}
-	free := slot.All()
-	for _, s := range c.shares {
-		if twice := s.slots.Without(free); !twice.Empty() {
-			return fmt.Errorf("group %s and another one both own the slots %.200s: a data directory is out of date",
-				s.name(), twice)
-		}
-		free = free.Without(s.slots)
-	}
-
-	// Only the target's history can show that it has not acquired the slots, and has no later writes.
-	for i := range c.shares {
-		s := &c.shares[i]
-		held := Complete(s.marker).Intersect(free)
-		if !held.Empty() && !slices.ContainsFunc(groups, func(g *clusterGroup) bool { return g.awaits(s.marker, c.timeMS) }) {
-			return fmt.Errorf("group %s is missing: the slots %.200s were moving there", s.marker.Other, held)
-		}
-		s.slots, free = s.slots.Union(held), free.Without(held)
-	}
-	if !free.Empty() {
-		return fmt.Errorf("a group is missing: none of %s has the slots %.200s", c.names(), free)
-	}
-	return nil
-}
-
-func (c *clusterCut) names() string {
-	var names []string
-	for _, s := range c.shares {
-		names = append(names, s.name())
-	}
-	return strings.Join(names, ", ")
 }

@@ -67,14 +67,6 @@ func (h *History) markerOf(set *snapshot.Set) (marker *slot.Marker, err error) {
 	return marker, err
 }
 
-// Complete returns the slots of which a group has all keys when m is its newest marker.
-func Complete(m *slot.Marker) slot.Set {
-	if m.Event == slot.Released {
-		return m.Owned.Union(m.Slots)
-	}
-	return m.Owned
-}
-
 // Served returns the history of the slots that the store has at a point, and its marker there. The
 // keys of a move that are still arriving, or being deleted, are left out. If the store is in no
 // cluster, Served returns h and nil.
@@ -83,7 +75,7 @@ func (h *History) Served(p Point, m *Meter) (*History, *slot.Marker, error) {
 	if marker == nil || err != nil {
 		return h, nil, err
 	}
-	return h.OnlySlots(Complete(marker)), marker, nil
+	return h.OnlySlots(marker.Complete()), marker, nil
 }
 
 // AfterArrival returns the cursors right after the marker with which slots have arrived.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/history/former"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
@@ -22,6 +23,17 @@ func (srv *Server) SetTopology(source topology.Source) {
 // topology returns the source of the map. It is nil until a node with cluster-enabled has joined.
 func (srv *Server) topology() topology.Source { return srv.joined().topology }
 
+// closedSlots is topology.Membership.Closed. A node that has not joined yet serves no slot.
+func (srv *Server) closedSlots() *slot.Set {
+	switch j := srv.joined(); {
+	case j.membership != nil:
+		return j.membership.Closed()
+	case j.topology == nil && srv.group.on && srv.routing.on:
+		return new(slot.All())
+	}
+	return nil
+}
+
 // countGroups returns the number of groups in the node's map, or 1 if there is no map.
 func (srv *Server) countGroups() int {
 	if source := srv.topology(); source != nil && source.Map() != nil {
@@ -32,6 +44,7 @@ func (srv *Server) countGroups() int {
 
 // clusterHost implements topology.Host.
 type clusterHost struct {
+	*former.Groups
 	srv     *Server
 	network replgroup.Network
 }
@@ -39,6 +52,8 @@ type clusterHost struct {
 func (h clusterHost) Leads() bool          { return h.srv.Leads() }
 func (h clusterHost) Marker() *slot.Marker { return h.srv.eng.Marker() }
 func (h clusterHost) Keys() int            { return h.srv.eng.Stats().Keys }
+
+func (h clusterHost) MarkerChanged() <-chan struct{} { return h.srv.eng.MarkerChanged() }
 
 func (h clusterHost) Mark(previous, next *slot.Marker) error {
 	_, err := h.srv.eng.Mark(func(now *slot.Marker, _ int64) (*slot.Marker, error) {

@@ -23,16 +23,17 @@ func (r *report) cluster() {
 
 // topology writes the section Topology, with a line for each group, move and problem.
 func (r *report) topology() {
-	o := r.srv.joined().survey.Overview(r.srv.clusterMap(), r.now)
+	known := r.srv.clusterMap()
+	o := r.srv.joined().survey.Overview(known, r.now)
 	if o == nil {
 		return
 	}
 	for i := range o.Groups {
 		g := &o.Groups[i]
 		r.field("cluster_group"+strconv.Itoa(i), fmt.Sprintf(
-			"name=%s,slots=%d,ranges=%s,primary=%s,nodes=%d,in_sync=%d,drained=%d,takes_writes=%s,outside=%d",
+			"name=%s,slots=%d,ranges=%s,primary=%s,nodes=%d,in_sync=%d,drained=%d,takes_writes=%s,outside=%d,id=%s",
 			infoWord(g.Name), g.Slots.Len(), strings.ReplaceAll(g.Slots.String(), ",", ";"), infoWord(g.Primary), g.Nodes,
-			g.InSync, bit(g.Drained), infoWord(string(g.TakesWrites)), bit(g.Outside)))
+			g.InSync, bit(g.Drained), infoWord(string(g.TakesWrites)), bit(g.Outside), known.GroupID(g.Name)))
 	}
 	for i := range o.Moves {
 		m := &o.Moves[i]

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
+	"github.com/kevydb/kevy/internal/cluster/assign"
 	"github.com/kevydb/kevy/internal/cluster/move"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/resp"
@@ -18,6 +20,7 @@ func registerMoves(r registry) {
 	r["cluster|cancelslotmigrations"] = inClusterMode(cancelMigrationsCommand)
 	r["cluster|getslotmigrations"] = inClusterMode(func(s *session, _ [][]byte) { s.srv.mover().WriteMigrations(s.w) })
 	r["cluster.drain"] = inClusterMode(clusterDrainCommand)
+	r["cluster.assign"] = inClusterMode(clusterAssignCommand)
 }
 
 // mover returns the node's Mover. It is nil on a single server, and until Join returns.
@@ -54,6 +57,21 @@ func clusterDrainCommand(s *session, args [][]byte) {
 		return
 	}
 	s.changeTopology(func(ctx context.Context, m *move.Mover) error { return m.SetDrained(ctx, group, drained) })
+}
+
+// assignLimit bounds CLUSTER.ASSIGN, which reads histories and copies keys.
+const assignLimit = 24 * time.Hour
+
+// clusterAssignCommand is CLUSTER.ASSIGN [revision].
+func clusterAssignCommand(s *session, args [][]byte) {
+	switch j := s.srv.joined(); {
+	case s.groupNode() == nil:
+	case j.mover == nil:
+		s.w.Error("CLUSTERDOWN " + s.srv.whyStarting())
+	default:
+		a := &assign.Assigner{Engine: s.srv.eng, Former: j.former, Topology: j.topology, Mover: j.mover}
+		s.planOrChange(assignLimit, args[1:], a.Plan, a.Assign)
+	}
 }
 
 // changeTopology runs change on a goroutine, and replies OK or its error.

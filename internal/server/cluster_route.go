@@ -33,7 +33,7 @@ type routed struct {
 // routeNode returns what the server knows now.
 func (srv *Server) routeNode() route.Node {
 	n := route.Node{
-		Marker: srv.eng.Marker(), Alone: !srv.group.on,
+		Marker: srv.eng.Marker(), Closed: srv.closedSlots(), Alone: !srv.group.on,
 		Replica: srv.eng.IsReplica(), Primary: srv.routing.primary.Load(),
 	}
 	if source := srv.topology(); source != nil {
@@ -178,7 +178,7 @@ func (s *session) queuedInCluster(cmd *command.Command, args [][]byte) string {
 // is.
 func (s *session) scriptSlot(cmd *command.Command, args [][]byte) (at int, bad string) {
 	at = route.SlotOf(cmd, args)
-	n := route.Node{Marker: s.srv.eng.Marker(), Alone: !s.srv.group.on}
+	n := route.Node{Marker: s.srv.eng.Marker(), Closed: s.srv.closedSlots(), Alone: !s.srv.group.on}
 	switch {
 	case at == route.CrossSlot:
 		return at, "Command '" + cmd.Name + "' in script attempted to access keys that don't hash to the same slot"

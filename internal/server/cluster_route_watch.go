@@ -18,7 +18,7 @@ func (srv *Server) initRouting() {
 	}
 	srv.eng.CountSlots()
 	srv.setGate(gateCluster, true)
-	srv.setGate(gateNoMarker, srv.group.on && srv.eng.Marker() == nil)
+	srv.setGate(gateNoMarker, srv.group.on)
 }
 
 // watchRoutes acts on changes of the marker, the map and the replica group, until the server stops.
@@ -41,8 +41,8 @@ func (srv *Server) watchRoutes() {
 			poll = time.After(routePoll)
 		}
 
+		srv.setGate(gateNoMarker, srv.group.on && (srv.eng.Marker() == nil || srv.closedSlots() != nil))
 		if m := srv.eng.Marker(); m != marker {
-			srv.setGate(gateNoMarker, m == nil)
 			if marker = m; m != nil && m.Event != slot.Released {
 				for _, s := range srv.clients.all() {
 					s.whenOnLoop(s.endShardSubscriptions)

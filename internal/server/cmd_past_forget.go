@@ -94,7 +94,7 @@ func (srv *Server) otherGroups() (places []string) {
 		places = append(places, "group="+g.Name)
 	}
 	for _, a := range marker.Arrivals {
-		places = append(places, "group="+a.From)
+		places = append(places, "group="+cmp.Or(a.From, marker.Group))
 	}
 	slices.Sort(places)
 	return slices.DeleteFunc(slices.Compact(places), func(p string) bool { return p == "group="+marker.Group })

@@ -105,7 +105,7 @@ func clusterForgetCommand(s *session, args [][]byte) {
 	if n := s.groupNode(); n != nil {
 		name := string(args[1])
 		f := s.srv.forgetterOf(n, name)
-		s.planOrChange(args[2:],
+		s.planOrChange(recordLimit, args[2:],
 			func(ctx context.Context) (replgroup.Plan, error) { return f.PlanForget(ctx, name) },
 			func(ctx context.Context, revision int64) error { return f.Forget(ctx, name, revision) })
 	}
@@ -114,17 +114,18 @@ func clusterForgetCommand(s *session, args [][]byte) {
 // clusterRecoverCommand is CLUSTER.RECOVER [revision].
 func clusterRecoverCommand(s *session, args [][]byte) {
 	if n := s.groupNode(); n != nil {
-		s.planOrChange(args[1:], n.PlanRecover, n.Recover)
+		s.planOrChange(recordLimit, args[1:], n.PlanRecover, n.Recover)
 	}
 }
 
 // planOrChange replies the plan for a change of the record. If rest has the revision of that plan,
 // it makes the change instead.
 func (s *session) planOrChange(
-	rest [][]byte, plan func(context.Context) (replgroup.Plan, error), change func(context.Context, int64) error,
+	limit time.Duration, rest [][]byte,
+	plan func(context.Context) (replgroup.Plan, error), change func(context.Context, int64) error,
 ) {
 	if len(rest) == 0 {
-		s.administer(recordLimit, func(ctx context.Context, w *resp.Writer) {
+		s.administer(limit, func(ctx context.Context, w *resp.Writer) {
 			p, err := plan(ctx)
 			replyJSON(w, p, err)
 		})
@@ -137,7 +138,7 @@ func (s *session) planOrChange(
 	case !ok:
 		s.w.Error(msgNotInteger)
 	default:
-		s.changeRecord(recordLimit, func(ctx context.Context) error { return change(ctx, revision) })
+		s.changeRecord(limit, func(ctx context.Context) error { return change(ctx, revision) })
 	}
 }
 

@@ -66,9 +66,9 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 	if cfg.ClusterEnabled {
 		watcher = topology.NewWatcher(topology.Options{Store: o.Store, Group: cfg.ClusterGroup, Node: node, Logger: srv.log})
 		j.topology = watcher
-		j.membership = topology.NewMembership(watcher, clusterHost{srv, o.Network})
 		j.survey = overview.NewSurvey(cfg.ClusterGroup, srv.groupStatus, o.Network, cfg.ClusterFailoverTime)
 		j.former = source.SharePast(srv.eng, o.Network, watcher, func() string { return srv.config().ArchiveURL })
+		j.membership = topology.NewMembership(watcher, clusterHost{j.former, srv, o.Network})
 	}
 	j.messages = messages.New(messages.Options{
 		Self: o.Self.ID, Network: o.Network, Node: node, Cluster: j.topology, Logger: srv.log,
@@ -97,7 +97,8 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 	stopMembership := runUntilStop(j.membership.Run)
 	moving := j
 	moving.mover = move.Start(move.Options{
-		Group: cfg.ClusterGroup, Node: node, Engine: srv.eng, Topology: watcher, Network: o.Network,
+		Group: cfg.ClusterGroup, Node: node, Engine: srv.eng, Topology: watcher, Review: j.membership.Review,
+		Network:      o.Network,
 		Code:         groupCode{srv.scripts.rt, srv},
 		FailoverTime: cfg.ClusterFailoverTime, Logger: srv.log,
 	})

@@ -23,7 +23,7 @@ const (
 	gateClaims                        // a large command has claimed keys
 	gateOutage                        // the replica group can't serve writes
 	gateCluster                       // cluster-enabled is set
-	gateNoMarker                      // the node's group has not joined the cluster yet
+	gateNoMarker                      // the node has no marker that the cluster's topology has confirmed
 
 	gatePause    = gatePauseWrite | gatePauseAll
 	gateNoWrites = gateSnapshot | gateFewReplicas | gateReplica // reasons to refuse writes

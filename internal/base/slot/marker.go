@@ -1,6 +1,8 @@
 package slot
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -21,6 +23,9 @@ type Event string
 //	            acquired
 //	ceded
 //	cleaned
+//
+// Two repairs have no other group. A group that is assigned slots without an owner logs importing
+// and acquired. A group whose log is too old to have released some slots logs ceded and cleaned.
 const (
 	Joined    Event = "joined"    // the group has become part of a cluster, with these slots
 	Importing Event = "importing" // the keys are being copied here, and are hidden
@@ -52,18 +57,26 @@ type Marker struct {
 	Cluster string `json:"cluster"` // the id of the cluster
 	Group   string `json:"group"`   // the name of this group
 	Owned   Set    `json:"owned"`   // the slots that the group serves from here on
-	// GroupID is the id of this group, or empty. A name can be used again, an id can't. Only a log of
-	// the format with commands may have ids: an older kevy would drop them.
+	// GroupID is the id of this group. Only a log of the format with commands has ids in its markers:
+	// an older kevy would drop them.
 	GroupID string `json:"group_id,omitzero"`
 	// Arrivals says where earlier states of the keys are. The oldest is first.
 	Arrivals []Arrival `json:"arrivals,omitzero"`
+}
+
+// GroupID returns the id of the replica group whose logs have a hash seed. The seed is drawn for
+// the group's first log, and its replicas, archives and restored directories keep it. So a
+// recovered or restored group has its old id, and a new group of the same name has another one.
+func GroupID(seed uint64) string {
+	sum := sha256.Sum256(binary.BigEndian.AppendUint64(nil, seed))
+	return fmt.Sprintf("%x", sum[:8])
 }
 
 // Arrival records that a group has acquired slots.
 type Arrival struct {
 	Move   uint64 `json:"move"`
 	Slots  Set    `json:"slots"`
-	From   string `json:"from"`             // the name of the source
+	From   string `json:"from"`             // the name of the source; empty if no move has brought the slots
 	FromID string `json:"from_id,omitzero"` // its id, if that is known
 	TimeMS int64  `json:"time_ms"`          // of the marker Acquired
 }
@@ -79,7 +92,7 @@ func (m *Marker) Next(event Event, move uint64, slots Set, other string, timeMS 
 		Cluster: m.Cluster, Group: m.Group, GroupID: m.GroupID, Owned: m.Owned, Arrivals: m.Arrivals,
 	}
 	switch event {
-	case Released:
+	case Released, Ceded:
 		next.Owned = m.Owned.Without(slots)
 	case Kept:
 		next.Owned = m.Owned.Union(slots)
@@ -92,10 +105,48 @@ func (m *Marker) Next(event Event, move uint64, slots Set, other string, timeMS 
 	return next
 }
 
-// HasIDs reports whether the marker has the id of a group.
-func (m *Marker) HasIDs() bool {
-	return m.GroupID != "" || m.OtherID != "" ||
-		slices.ContainsFunc(m.Arrivals, func(a Arrival) bool { return a.FromID != "" })
+// HasIDs reports whether the marker has the ids of groups.
+func (m *Marker) HasIDs() bool { return m.GroupID != "" }
+
+// Logged returns the marker as a group logs it at a time. An empty groupID removes all ids.
+func (m *Marker) Logged(timeMS int64, groupID string) *Marker {
+	logged := *m
+	logged.TimeMS, logged.GroupID, logged.Arrivals = timeMS, groupID, slices.Clone(m.Arrivals)
+	for i := range logged.Arrivals {
+		a := &logged.Arrivals[i]
+		if a.TimeMS == 0 {
+			a.TimeMS = timeMS
+		}
+		switch {
+		case groupID == "":
+			a.FromID = ""
+		case m.Event == Acquired && a.Move == m.Move:
+			a.FromID = m.OtherID
+		}
+	}
+	if groupID == "" {
+		logged.OtherID = ""
+	}
+	return &logged
+}
+
+// Complete returns the slots of which the group has all keys.
+func (m *Marker) Complete() Set {
+	if m.Event == Released {
+		return m.Owned.Union(m.Slots)
+	}
+	return m.Owned
+}
+
+// ArrivedMS returns when a slot last came to the group, or 0 if it was there at first. If the
+// marker has dropped that arrival, the result is a later time.
+func (m *Marker) ArrivedMS(slot int) int64 {
+	for i := len(m.Arrivals) - 1; i >= 0; i-- {
+		if a := &m.Arrivals[i]; a.Slots.Has(slot) || i == 0 && !m.HasAllArrivals() {
+			return a.TimeMS
+		}
+	}
+	return 0
 }
 
 // Holds reports whether commands for a slot have to wait for the end of a move.

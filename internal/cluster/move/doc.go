@@ -40,7 +40,8 @@
 //
 // The source deletes its keys only after the target has committed acquired. If a target has lost
 // the import after the switch, as kevy cluster recover may cause, it commits abandoned and gives
-// the slots back.
+// the slots back. A target that has lost the keys later than that does not serve the slots: they
+// lose their owner, until an administrator assigns them.
 //
 // # Files
 //
@@ -51,5 +52,6 @@
 //	source.go    the other end of those steps; stream.go serves the scan and the feed
 //	code.go      the function libraries and scripts, which go along with the keys
 //	wire.go      the messages between both
+//	assign.go    a move without a source, for slots that have no owner
 //	commands.go  starting and cancelling moves; status.go describes them
 package move

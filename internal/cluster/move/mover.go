@@ -27,7 +27,9 @@ type Options struct {
 	Engine   *engine.Engine
 	Topology topology.Source
 	Network  replgroup.Network
-	Code     Code // nil if no group has functions or scripts
+	// Review is topology.Membership.Review. It may be nil.
+	Review func(context.Context) error
+	Code   Code // nil if no group has functions or scripts
 	// FailoverTime is cluster-failover-time. The limits of a move's waits scale with it.
 	FailoverTime time.Duration
 	Logger       *slog.Logger
@@ -51,6 +53,8 @@ type Mover struct {
 
 	// broken is the abort that is due because a copy has failed. Only the steps use it.
 	broken step
+	// assignments are run between the steps.
+	assignments chan func(leading context.Context)
 
 	mu       sync.Mutex
 	export   *export             // the copy that this node is the source of, or nil
@@ -63,6 +67,7 @@ func Start(o Options) *Mover {
 	ctx, stop := context.WithCancel(context.Background())
 	m := &Mover{
 		o: o, eng: o.Engine, log: o.Logger, stop: stop, exported: make(chan struct{}), progress: map[uint64]Progress{},
+		assignments: make(chan func(context.Context)),
 	}
 	o.Network.Handle(Service, m.serve)
 	m.running.Go(func() { m.run(ctx) })
@@ -143,6 +148,8 @@ func (m *Mover) lead(ctx context.Context) {
 		case <-mapChanged:
 		case <-markerChanged:
 		case <-retry:
+		case assign := <-m.assignments:
+			assign(ctx)
 		case <-ctx.Done():
 		}
 	}
@@ -166,6 +173,13 @@ func (m *Mover) advance(ctx context.Context) (idle bool, err error) {
 	// The node's own map may be older than the marker, and the marker may not survive a failover.
 	if err := m.eng.AwaitCommit(); err != nil {
 		return false, err
+	}
+
+	// A step may log that the group has slots, so those of other groups must be closed by then.
+	if m.o.Review != nil {
+		if err := m.o.Review(ctx); err != nil {
+			return false, err
+		}
 	}
 	fresh, err := m.read(ctx)
 	if err != nil || m.eng.Marker() != marker {
@@ -261,6 +275,10 @@ func (m *Mover) mark(last *slot.Marker, event slot.Event, mv *topology.Move, aft
 	if other == last.Group {
 		other = mv.From
 	}
+	otherID := last.OtherID // the name may have gone to another group since the move began
+	if last.Move != mv.ID || otherID == "" {
+		otherID = m.o.Topology.Map().GroupID(other)
+	}
 
 	// The step was derived from last, so it is void after any other marker. The marker acquired also
 	// records where the slots' history ends in the source's log.
@@ -269,6 +287,7 @@ func (m *Mover) mark(last *slot.Marker, event slot.Event, mv *topology.Move, aft
 			return nil, errOvertaken
 		}
 		marker := now.Next(event, mv.ID, mv.Slots, other, timeMS)
+		marker.OtherID = otherID
 		if event == slot.Acquired {
 			marker.Cursors = mv.Release.Cursors
 		}

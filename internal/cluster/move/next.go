@@ -43,6 +43,7 @@ const (
 	whyTargetChanged = "the target's primary has changed or restarted"
 	whySourceChanged = "the source's primary has changed or restarted"
 	whyNotOwned      = "the source does not serve all of the slots"
+	whyOldCopies     = "the target still has old copies of some of the keys"
 	whyImportLost    = "the target has lost the keys that it had copied"
 )
 
@@ -60,9 +61,9 @@ func next(t *topology.Topology, m *slot.Marker, hidden func() int) step {
 		s := step{move: *mv}
 		switch m.Group {
 		case mv.From:
-			s.action, s.why = asSource(t, mv, m)
+			s.action, s.why = asSource(mv, m)
 		case mv.To:
-			s.action, s.why = asTarget(t, mv, m)
+			s.action, s.why = asTarget(mv, m)
 		}
 		if s.action != doWait {
 			return s
@@ -87,7 +88,7 @@ func continueMarker(t *topology.Topology, m *slot.Marker, hidden func() int) ste
 	// and is aborted for the reason in s.why.
 	switch m.Event {
 	case slot.Importing:
-		s.action, s.why = afterImporting(&s.move, hidden), whyTargetChanged
+		s.action, s.why = afterImporting(t, &s.move, hidden), whyTargetChanged
 	case slot.Released:
 		s.action, s.why = afterReleased(t, &s.move), whySourceChanged
 	default: // ceded or abandoned: the group still has keys that it does not serve
@@ -98,13 +99,12 @@ func continueMarker(t *topology.Topology, m *slot.Marker, hidden func() int) ste
 
 // afterImporting returns the next step of a target whose newest marker is importing, and whose copy
 // has ended. The target acquires switched slots if it has as many keys as the source has released.
-func afterImporting(mv *topology.Move, hidden func() int) action {
+func afterImporting(t *topology.Topology, mv *topology.Move, hidden func() int) action {
 	switch {
 	case mv.State == topology.Copying:
 		return doAbort
-	case ceded(mv):
-		return doAcquire // the log has lost acquired, and the source may have no keys to go back to
-	case mv.State == topology.Switched && hidden() == mv.Release.Keys:
+	case mv.State != topology.Switched && mv.State != topology.Done: // the source keeps the slots
+	case owns(t, mv.To, mv) && hidden() == mv.Release.Keys: // a log from a backup may fail either test
 		return doAcquire
 	}
 	return doAbandon
@@ -128,13 +128,13 @@ func afterReleased(t *topology.Topology, mv *topology.Move) action {
 
 	// The move is forgotten, so the owner of its slots tells how it has ended. After a wipe of etcd
 	// the target registers them if it has acquired them.
-	for i := range t.Groups {
-		if g := &t.Groups[i]; g.Slots.Overlaps(&mv.Slots) {
-			if g.Name == mv.From {
-				return doKeep
-			}
-			return doCede
-		}
+	// If the slots have several owners by now, the source keeps all, and then gives up those of
+	// others.
+	if g := t.Group(mv.From); g != nil && g.Slots.Overlaps(&mv.Slots) {
+		return doKeep
+	}
+	if !hasAll(t.Unassigned(), mv.Slots) {
+		return doCede
 	}
 
 	// No group has the slots. The source takes them back once the target has registered without them.
@@ -146,9 +146,11 @@ func afterReleased(t *topology.Topology, mv *topology.Move) action {
 
 // The next two functions also cover a log that has lost markers, as after kevy cluster recover.
 // A deposed primary sees the same, so the first step is a marker: only the real one commits it.
+// No group ever serves slots whose keys it lacks. topology.Membership takes them out of its entry
+// when the move has ended, and it also repairs a log that lacks a whole move.
 
 // asSource returns the next step of a move's source, whose marker is the last one of some move.
-func asSource(t *topology.Topology, mv *topology.Move, m *slot.Marker) (action, string) {
+func asSource(mv *topology.Move, m *slot.Marker) (action, string) {
 	serves, cleaned := hasAll(m.Owned, mv.Slots), m.Move == mv.ID && m.Event == slot.Cleaned
 	switch {
 	case mv.State == topology.Copying && serves:
@@ -157,25 +159,21 @@ func asSource(t *topology.Topology, mv *topology.Move, m *slot.Marker) (action, 
 		return doAbort, whyNotOwned
 	case mv.State == topology.Switched && cleaned:
 		return doEnd, "" // the leftovers are deleted, and only etcd does not know yet
-	// The slots are the target's, but this log shows no end of the move. A finished move counts only
-	// if the group has not got the slots back since.
-	case mv.State == topology.Switched, mv.State == topology.Done && m.Move < mv.ID && serves && !owns(t, m.Group, mv):
-		return doRelease, "" // the log has lost released
-	case cleaned && (mv.State == topology.Aborted || mv.State == topology.Failed):
-		return doKeep, "" // the target's log has lost acquired, and somebody must serve the slots
+	case mv.State == topology.Switched:
+		return doRelease, "" // the slots are the target's, but this log has lost released
 	}
 	return doWait, ""
 }
 
 // asTarget returns the next step of a move's target, whose marker is the last one of some move.
-func asTarget(t *topology.Topology, mv *topology.Move, m *slot.Marker) (action, string) {
+func asTarget(mv *topology.Move, m *slot.Marker) (action, string) {
 	switch {
+	case mv.State == topology.Copying && m.Owned.Overlaps(&mv.Slots):
+		return doAbort, whyOldCopies
 	case mv.State == topology.Copying:
 		return doImport, ""
 	case mv.State == topology.Aborted:
 		return doEnd, "" // the marker is a last one, so no copied key is left
-	case ceded(mv) && m.Move <= mv.ID && !hasAll(m.Owned, mv.Slots) && owns(t, m.Group, mv):
-		return doAcquire, "" // the log has lost acquired, and somebody must serve the slots
 	case mv.State != topology.Switched || ceded(mv):
 		return doWait, "" // the move is queued, or the target has done its part
 	// From here on the move is switched, and the source waits to hear whether the target has the keys.

@@ -75,7 +75,7 @@ func Of(m *topology.Map, now time.Time, answer func(group string) Answer) *Overv
 	}
 	if !o.Unassigned.Empty() {
 		o.TakesWrites = health.No
-		o.problem(health.SlotsUnassigned, "No group owns the slots %.100s: start the group that had them.", o.Unassigned)
+		o.Add(o.unassigned())
 	}
 
 	// Moves that are under way are listed. Of those that have ended only the newest matters, so a
@@ -94,6 +94,22 @@ func Of(m *topology.Map, now time.Time, answer func(group string) Answer) *Overv
 		}
 	}
 	return o
+}
+
+// unassigned returns the problem of the slots without an owner. It proposes the group with the
+// fewest slots among those that can take them.
+func (o *Overview) unassigned() health.Problem {
+	p := health.Problemf(health.SlotsUnassigned, "No group owns the slots %.100s, so their keys are missing: start the "+
+		"group that had them. If it is gone, or was restored from before they moved to it, run kevy cluster assign.",
+		o.Unassigned)
+	able := slices.DeleteFunc(slices.Clone(o.Groups), func(g Group) bool {
+		return g.Drained || g.Outside || g.Primary == "" || g.TakesWrites != health.Yes
+	})
+	if len(able) == 0 {
+		return p
+	}
+	g := slices.MinFunc(able, func(a, b Group) int { return a.Slots.Len() - b.Slots.Len() })
+	return p.Mend(health.Tool(g.Primary, "assign", g.Name))
 }
 
 // addGroup lists a group with its problems. r is the group's record, or nil.

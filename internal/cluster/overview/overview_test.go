@@ -28,7 +28,8 @@ func TestProblems(t *testing.T) {
 	o := Of(m, time.Unix(600, 0), unasked)
 	want := []string{
 		"etcd names no primary for the group b: run kevy cluster status on one of its nodes.",
-		"No group owns the slots 10000-16383: start the group that had them.",
+		"No group owns the slots 10000-16383, so their keys are missing: start the group that had them. If it is gone, " +
+			"or was restored from before they moved to it, run kevy cluster assign.",
 		"The move 3 from a to b has been switched for 10 minutes: it waits for the primary of the group b.",
 		"The move 4 from a to b has been switched for 10 minutes: it waits for the primary of the group a.",
 	}

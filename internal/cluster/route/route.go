@@ -25,6 +25,8 @@ const (
 type Node struct {
 	Marker *slot.Marker  // the newest in its log, or nil
 	Map    *topology.Map // nil until it has read the topology
+	// Closed has slots that the node must not serve, whatever the marker says. It may be nil.
+	Closed *slot.Set
 
 	Alone   bool // a single server, without a replica group
 	Replica bool
@@ -55,7 +57,7 @@ func (n *Node) Owns(s int) bool {
 	if n.Marker == nil {
 		return n.Alone
 	}
-	return n.Marker.Owned.Has(s)
+	return n.Marker.Owned.Has(s) && (n.Closed == nil || !n.Closed.Has(s))
 }
 
 // Decide decides about a request for a slot. anyCopy says that a replica may run the request.
@@ -68,8 +70,10 @@ func (n *Node) Decide(s int, anyCopy bool) Decision {
 		return Decision{Action: Refuse, Error: MsgUnbound} // there is no other node to send the client to
 	case released: // the slot is changing hands, and it is not known yet who gets it
 		return Decision{Action: Hold, Error: MsgMoving}
-	case !owned:
+	case !owned && (n.Marker == nil || !n.Marker.Owned.Has(s)):
 		return n.elsewhere(s)
+	case !owned && n.Primary == nil:
+		return n.closed(s)
 	case n.Primary == nil: // a failover is under way
 		return Decision{Action: Hold, Error: MsgDown}
 	}
@@ -78,7 +82,17 @@ func (n *Node) Decide(s int, anyCopy bool) Decision {
 	return Decision{Action: Redirect, To: *n.Primary}
 }
 
-// elsewhere decides about a slot that the node's marker does not have.
+// closed decides about a slot of the marker that the topology has not confirmed.
+func (n *Node) closed(s int) Decision {
+	if n.Map != nil && n.Map.Topology.ID == n.Marker.Cluster {
+		if owner := n.Map.Owner(s); owner != nil && owner.Name != n.Marker.Group {
+			return n.elsewhere(s)
+		}
+	}
+	return Decision{Action: Hold, Error: MsgDown}
+}
+
+// elsewhere decides about a slot that the node's group does not serve.
 func (n *Node) elsewhere(s int) Decision {
 	m := n.Marker
 	if m == nil || n.Map == nil { // the node is starting

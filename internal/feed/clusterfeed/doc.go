@@ -24,6 +24,10 @@
 // continue. When the consumer has passed all their markers, the missing slots go to the groups that
 // have them then. The consumer gets these slots as a gap.
 //
+// The ledger knows groups by name, but a position fits only the log that it came from. So a new
+// group of the same name, or one that is back from an old backup, causes a gap. So does a move
+// whose marker "acquired" is in no log that can be read, and an assignment of slots.
+//
 // # Decisions
 //
 // Package mirror and kevy feed tail read a group with Follower.ReadGroup. The relay has a loop of

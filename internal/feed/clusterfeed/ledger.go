@@ -22,7 +22,7 @@ type Group struct {
 	Slots slot.Set `json:"slots,omitzero"` // whose changes the consumer takes from this group
 	// Marker names the last marker that the consumer has passed, if that marker is known.
 	Marker string `json:"marker,omitzero"`
-	// Since is the lowest number that the group's next move can have. A group that is read has none.
+	// Since is the lowest number that the group's next move can have. It may be lower than need be.
 	Since uint64 `json:"since,omitzero"`
 }
 
@@ -85,7 +85,8 @@ func nameOf(m *slot.Marker) string { return fmt.Sprint(m.Move, " ", m.Event) }
 func (l *Ledger) after(name string, m *slot.Marker) *Ledger {
 	l = l.clone()
 	g := l.Groups[name]
-	g.Marker = nameOf(m)
+	g.Marker, g.Since = nameOf(m), max(g.Since, m.Move)
+	l.dropSkipped(name, m.Move)
 
 	// Released slots are in transit until the source keeps them or the target acquires them.
 	switch m.Event {
@@ -100,6 +101,10 @@ func (l *Ledger) after(name string, m *slot.Marker) *Ledger {
 		// Each acquired slot must come out of this move's transit, be here already, or be missing. Any
 		// other slot is still with an earlier owner.
 		arrived := l.take(m.Move)
+		if m.Other == "" {
+			l.dropAssigned(m.Slots)
+			g.Slots = g.Slots.Without(m.Slots)
+		}
 		if !m.Slots.Without(g.Slots).Without(l.Missing()).Empty() {
 			return nil
 		}
@@ -130,6 +135,25 @@ func (l *Ledger) take(move uint64) (slots slot.Set) {
 	return slots
 }
 
+// dropSkipped makes the slots missing that a group should have acquired before a move. The numbers
+// in a log rise, so the marker "acquired" was in another log: that of an earlier group with the
+// same name, or one that a backup has replaced.
+func (l *Ledger) dropSkipped(name string, move uint64) {
+	l.Transit = slices.DeleteFunc(l.Transit, func(t Transit) bool { return t.To == name && t.Ceded && t.Move < move })
+}
+
+// dropAssigned makes slots missing that a group has got without a move. Their keys may be older
+// than the changes that the consumer has.
+func (l *Ledger) dropAssigned(slots slot.Set) {
+	for name, g := range l.Groups {
+		g.Slots = g.Slots.Without(slots)
+		l.Groups[name] = g
+	}
+	for i := range l.Transit {
+		l.Transit[i].Slots = l.Transit[i].Slots.Without(slots)
+	}
+}
+
 // cede records that the target of a move has logged "acquired". An idle target must be read now.
 func (l *Ledger) cede(move uint64) {
 	i := slices.IndexFunc(l.Transit, func(t Transit) bool { return t.Move == move })
@@ -138,10 +162,10 @@ func (l *Ledger) cede(move uint64) {
 	}
 	t := &l.Transit[i]
 	t.Ceded = true
-	switch target := l.Groups[t.To]; target.State {
-	case Idle:
+	switch target := l.Groups[t.To]; {
+	case target.State == Idle:
 		l.Groups[t.To] = Group{State: Joining, Since: target.Since}
-	case Lost:
+	case target.State == Lost, target.State == Reading && target.Since > move:
 		l.take(move) // nobody will read the target's "acquired", so the slots are missing
 	default: // the target's reader will come to "acquired" by itself
 	}

@@ -163,7 +163,9 @@ func (f *Follower) takeCut(ctx context.Context, start string) (*cut, error) {
 			found = found.Union(at.marker.Slots)
 		}
 	}
-	if found != slot.All() {
+	if missing := slot.All().Without(found); missing.Overlaps(new(m.Topology.Unassigned())) {
+		return nil, fmt.Errorf("no group owns the slots %.100s: kevy cluster status says what to do", missing)
+	} else if !missing.Empty() {
 		return nil, errMoving
 	}
 	return &cut{m.Topology, rounds[1]}, nil
@@ -328,7 +330,8 @@ func (f *Follower) join(ctx context.Context, group string, since uint64) error {
 	}
 	return f.update(ctx, func(l *Ledger) *Update {
 		l = l.clone()
-		l.Groups[group] = Group{State: Reading}
+		l.Groups[group] = Group{State: Reading, Since: arrivals[i].Move}
+		l.dropSkipped(group, arrivals[i].Move)
 		return &Update{Ledger: l, Positions: map[string]string{group: at.position}}
 	})
 }

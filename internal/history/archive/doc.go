@@ -65,6 +65,9 @@
 // configured URL. A store that was archived before it became the first group continues its archive
 // at the URL itself. In a cluster each pass publishes its time, even without new frames.
 //
+// Groups that have had the same name share the folder. Each has its own histories there, with its
+// hash seed. So readers of a cluster look at all histories (OpenAll), not only at the current one.
+//
 // # Forgetting
 //
 // After a PAST.FORGET the archive needs a horizon: a snapshot set whose segments begin at or after

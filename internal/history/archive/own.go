@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -65,4 +66,26 @@ func (m *manifest) origin(h *history) *history {
 		}
 		return leadsThere
 	})
+}
+
+// OpenAll opens all histories of an archive: the current one, and then the others, the newest
+// first. Each appears as the directory dir.
+func OpenAll(ctx context.Context, s Store) (all []*FS, dir string, err error) {
+	m, err := readableManifest(ctx, s)
+	if err != nil {
+		return nil, "", err
+	}
+	current, dir, err := m.open(ctx, s, m.current())
+	if err != nil {
+		return nil, "", err
+	}
+	for i := range m.Histories {
+		if h := &m.Histories[i]; h.ID != m.Current {
+			if other, _, err := m.open(ctx, s, h); err == nil { // OpenHistory says what is wrong
+				all = append(all, other)
+			}
+		}
+	}
+	slices.SortFunc(all, func(a, b *FS) int { return cmp.Compare(b.CutMS, a.CutMS) })
+	return slices.Insert(all, 0, current), dir, nil
 }

@@ -11,6 +11,11 @@
 // or else from its archive. All searching and folding happens on the node that the client has
 // asked. So the client's permissions apply as they do to the node's own log.
 //
+// A name can be used again, and a group can come back from an old backup. So a history counts as
+// the source of a move only if it has that move (source.go). If none has it, the stay is unknown. A
+// question fails only if it needs that stay: the walk goes on where the slots have last left a
+// history that can be read (search.go).
+//
 // Points have to mean something in every group. A time does. Cursors and a point before a command
 // are found in one group, and stand for their time in all others (Moment).
 //

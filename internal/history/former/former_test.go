@@ -52,6 +52,7 @@ func newWorld(t *testing.T) *world {
 		w.Join(name, 3-i, began-int64(i)).Clock.Advance(int64(i))
 	}
 	w.groups = &former.Groups{Directory: w.directory, Archive: w.archive}
+	w.groups.Names = func(context.Context) (members, archived []string, err error) { return names, nil, nil }
 	w.tick()
 	return w
 }
@@ -71,11 +72,11 @@ func (w *world) directory(_ context.Context, group string) (former.Place, error)
 	return former.Place{Source: history.Source{FS: dir, Dir: dir.Dir}, Marker: dir.Marker, Close: dir.Close}, nil
 }
 
-func (w *world) archive(_ context.Context, group string) (former.Place, error) {
+func (w *world) archive(_ context.Context, group string) ([]former.Place, error) {
 	if !w.down || w.noArchive {
-		return former.Place{}, nil
+		return nil, nil
 	}
-	return former.Place{Source: history.Source{FS: w.Groups[group].FS, Dir: gate.Dir}, Close: func() {}}, nil
+	return []former.Place{{Source: history.Source{FS: w.Groups[group].FS, Dir: gate.Dir}, Close: func() {}}}, nil
 }
 
 func (w *world) tick() {
@@ -245,14 +246,53 @@ func TestFormerGroupIsGone(t *testing.T) {
 		t.Errorf("from the archives: %q", got)
 	}
 
+	// Without archives, only the times at which this group had the key have an answer.
 	w.noArchive = true
+	answered := 0
+	for ms := int64(began); ms <= w.now(); ms++ {
+		var reply resp.Writer
+		args := [][]byte{[]byte("LLEN"), []byte("b")}
+		err := w.past(w.Owner("b")).At(t.Context(), history.AtTime(ms), 0, command.Lookup(args[0]), args, &reply)
+		if err == nil && string(reply.Buf) == w.at(w.single, history.AtTime(ms), "LLEN b") {
+			answered++
+		} else if ms <= began+6 || !strings.Contains(fmt.Sprint(err), "group three had these keys until") {
+			t.Errorf("at %d: %q, %v", ms-began, reply.Buf, err)
+		}
+	}
+	if answered > int(w.now()-began)/2 {
+		t.Errorf("%d times have an answer", answered)
+	}
+
 	var ticket engine.Ticket
-	_, err := w.past(w.Owner("b")).Restore(t.Context(), history.AtTime(began+6), past.Selection{}, past.RestoreOptions{},
+	_, err := w.past(w.Owner("b")).Restore(t.Context(), history.AtTime(began+25), past.Selection{}, past.RestoreOptions{},
 		&ticket)
 	if !strings.Contains(fmt.Sprint(err), "group three had these keys until") {
-		t.Errorf("without archives: %v", err)
+		t.Errorf("a restore without archives: %v", err)
 	}
 	w.same()
+}
+
+// TestSourceThatLacksTheMove: a source that is back from an older copy has the same id, and markers
+// before and after the move. Its log must not stand for the time that it lacks.
+func TestSourceThatLacksTheMove(t *testing.T) {
+	w, copied := newWorld(t), newWorld(t)
+	w.do("RPUSH b 1")
+	copied.do("RPUSH b 1")
+	w.do("RPUSH b 2")
+	w.move("one", "two", low)
+
+	copied.Advance(100)
+	_, err := copied.Groups["one"].E.Mark(func(m *slot.Marker, _ int64) (*slot.Marker, error) {
+		return m.Next(slot.Ceded, 9, low, "two", 0), nil
+	}, 0)
+	w.must(err)
+	w.groups.Directory = copied.directory
+
+	args := [][]byte{[]byte("LLEN"), []byte("b")}
+	err = w.past(w.Owner("b")).At(t.Context(), history.AtTime(began+2), 0, command.Lookup(args[0]), args, new(resp.Writer))
+	if !strings.Contains(fmt.Sprint(err), "its history lacks the move") {
+		t.Error(err)
+	}
 }
 
 // TestRestoreOfAllKeys restores to times before, within and after a move.

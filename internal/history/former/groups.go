@@ -2,6 +2,8 @@ package former
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"sync"
 	"time"
 
@@ -14,14 +16,19 @@ type Place struct {
 	Source history.Source
 	Marker *slot.Marker // the newest one; nil if it has to be read from Source
 	Close  func()
+	// Primary says that the place is the directory of the group's primary.
+	Primary bool
 }
 
 // Groups reaches the other groups of a cluster. It is safe for concurrent use.
 type Groups struct {
 	// Directory opens the data directory of a node of a group. ctx limits only the opening.
 	Directory func(ctx context.Context, group string) (Place, error)
-	// Archive opens the archive of a group. It returns the zero Place if no archive is configured.
-	Archive func(ctx context.Context, group string) (Place, error)
+	// Archive opens all histories that the archive may have of the groups with a name.
+	Archive func(ctx context.Context, group string) ([]Place, error)
+	// Names returns the names of the groups in the topology, and of those with an archive. After an
+	// error it still returns the former.
+	Names func(ctx context.Context) (members, archived []string, err error)
 
 	mu   sync.Mutex
 	kept map[string]*group // directories, by name
@@ -36,7 +43,8 @@ type group struct {
 	history *history.History
 	marker  *slot.Marker // the newest one; may be nil
 	close   func()
-	users   int // guarded by Groups.mu
+	users   int      // guarded by Groups.mu
+	gave    sync.Map // has the time of each arrival whose source this history is known to be
 }
 
 // open opens the history of a place, and takes the place over.
@@ -54,6 +62,41 @@ func open(p Place) (*group, error) {
 		}
 	}
 	return g, nil
+}
+
+// MarkerOf returns the newest marker of a group's primary. It is nil if the log has none.
+func (gs *Groups) MarkerOf(ctx context.Context, group string) (*slot.Marker, error) {
+	p, err := gs.Directory(ctx, group)
+	if err != nil {
+		return nil, err
+	}
+	defer p.Close()
+	if !p.Primary {
+		return nil, errors.New("its primary does not answer")
+	}
+	return p.Marker, nil
+}
+
+// CheckArchived returns nil if the archive has the history of the group with a name and an id, up
+// to where the group has no slots left.
+func (gs *Groups) CheckArchived(ctx context.Context, name, id string) error {
+	w := NewWalk(ctx, gs, nil, nil)
+	defer w.Close()
+	places, err := w.archived(name)
+	if err != nil {
+		return fmt.Errorf("its archive can't be read: %w", err)
+	}
+	err = errors.New("this node knows no archive of it")
+	for n := range places {
+		switch g := w.openArchived(name, n).group; {
+		case g == nil || g.marker == nil || slot.GroupID(g.history.Seed()) != id: // not this group's
+		case g.marker.Owned.Empty():
+			return nil
+		default:
+			err = errors.New("its archive ends before its slots have moved away")
+		}
+	}
+	return err
 }
 
 // keptDirectory returns the directory of a group if it is still open, or else nil. The caller

@@ -58,6 +58,9 @@ func (w *Walk) Locate(p history.Point, keys [][]byte) (Moment, error) {
 	failed := w.Back(slots, func(r Route) (further bool, failed error) {
 		m, within := here, err == nil && here.MS >= r[0].FromMS()
 		if len(r) > 1 {
+			if r[0].Unknown != nil && !isCommand { // cursors may be those of an earlier stay
+				return true, nil
+			}
 			m, within, failed = w.locateIn(r[0], p, keys)
 		}
 		if within {

@@ -16,9 +16,13 @@ var ErrMoved = errors.New("TRYAGAIN slots are moving to another group: send the 
 
 // Stay is a time for which a group has had some slots.
 type Stay struct {
+	// Group tells the histories of a walk apart. Only the group where the walk begins has its plain
+	// name, because other groups may have had that name before.
 	Group string
 	Slots slot.Set
 	history.Span
+	// Unknown says why no history has the stay, or is nil. Such a stay may be several, in any groups.
+	Unknown error
 
 	left *slot.Arrival // at the next group; nil if the group still has the slots
 }
@@ -39,19 +43,8 @@ type Walk struct {
 	marker *slot.Marker
 	own    func(func(*history.History) error) error
 
-	opened map[opening]opened
-}
-
-// opening names the directory or the archive of a group.
-type opening struct {
-	group   string
-	archive bool
-}
-
-// opened is the result of an opening. Both fields are nil if no archive is configured.
-type opened struct {
-	*group
-	err error
+	opened   map[opening]opened
+	archives map[string]archived // by the name of the group
 }
 
 // NewWalk begins a walk in the group whose newest marker is given. own calls a function with the
@@ -59,7 +52,9 @@ type opened struct {
 func NewWalk(
 	ctx context.Context, groups *Groups, marker *slot.Marker, own func(func(*history.History) error) error,
 ) *Walk {
-	return &Walk{ctx: ctx, groups: groups, marker: marker, own: own, opened: map[opening]opened{}}
+	return &Walk{
+		ctx: ctx, groups: groups, marker: marker, own: own, opened: map[opening]opened{}, archives: map[string]archived{},
+	}
 }
 
 // Close releases the histories of other groups.
@@ -69,7 +64,13 @@ func (w *Walk) Close() {
 			w.groups.release(o.group)
 		}
 	}
+	for _, a := range w.archives {
+		for _, p := range a.places {
+			p.Close()
+		}
+	}
 	clear(w.opened)
+	clear(w.archives)
 }
 
 // Group returns the name of the group where the walk begins.
@@ -90,32 +91,66 @@ func (w *Walk) Serves(now *slot.Marker, slots slot.Set) bool {
 }
 
 // Here returns the stays of slots that the group serves.
-func (w *Walk) Here(slots slot.Set) []Stay { return staysAt(w.marker, slots, nil) }
+func (w *Walk) Here(slots slot.Set) []Stay { return staysAt(w.Group(), w.marker, slots, nil) }
 
 // Before returns the stays that precede a stay. Together they have its slots. REQUIRES: the stay
 // began with an arrival.
 func (w *Walk) Before(s Stay) (stays []Stay, err error) {
-	if s.Arrival.From == "" {
-		return nil, fmt.Errorf("%w: group %s remembers only its moves since %s", history.ErrNoPoint, s.Group,
-			history.FormatMS(s.FromMS()))
+	a := s.Arrival
+	if a.From == "" {
+		return w.bridge(s, fmt.Errorf("the past of these keys is known only since %s: their slots were assigned then, "+
+			"or earlier moves are no longer on record", history.FormatMS(a.TimeMS)))
 	}
-	marker := w.marker
-	if s.Arrival.From != w.Group() {
-		if err := w.withGroup(s.Arrival, func(g *group) error { marker = g.marker; return nil }); err != nil {
-			return nil, err
-		}
+	if w.gaveHere(a) {
+		return staysAt(w.Group(), w.marker, s.Slots, a), nil
 	}
-	return staysAt(marker, s.Slots, s.Arrival), nil
+	err = w.withGroup(a, func(at opening, g *group) error {
+		stays = staysAt(at.String(), g.marker, s.Slots, a)
+		return nil
+	})
+	if err != nil {
+		return w.bridge(s, err)
+	}
+	return stays, nil
 }
+
+// bridge is Before for a stay whose source can't be read. Each unknown stay begins where its slots
+// have last left a history that can be read. So a question about an earlier time gets past it.
+func (w *Walk) bridge(s Stay, unknown error) (stays []Stay, err error) {
+	if w.ctx.Err() != nil {
+		return nil, unknown
+	}
+	rest := Stay{Slots: s.Slots, Span: history.Span{ToMS: s.FromMS()}, Unknown: unknown, left: s.Arrival}
+	seen, _ := w.search(s.Slots, s.FromMS()-1) // a history that is missed makes the unknown stay longer
+	for i := range seen {
+		part, released := rest, seen[i].marker
+		part.Slots = seen[i].Slots
+		part.Arrival = &slot.Arrival{
+			Move: released.Move, Slots: part.Slots, From: released.Group, FromID: released.GroupID,
+			TimeMS: released.TimeMS + 1,
+		}
+		stays, rest.Slots = append(stays, part), rest.Slots.Without(part.Slots)
+	}
+	if !rest.Slots.Empty() {
+		stays = append(stays, rest)
+	}
+	for i := range stays {
+		stays[i].Group = unknownGroup
+	}
+	return stays, nil
+}
+
+// unknownGroup is Stay.Group of all unknown stays.
+const unknownGroup = " unknown"
 
 // staysAt divides slots by their last arrival in the group of a marker. If left is not nil, only
 // arrivals before it count.
-func staysAt(m *slot.Marker, slots slot.Set, left *slot.Arrival) (stays []Stay) {
+func staysAt(group string, m *slot.Marker, slots slot.Set, left *slot.Arrival) (stays []Stay) {
 	add := func(part slot.Set, a *slot.Arrival) {
 		if part.Empty() {
 			return
 		}
-		s := Stay{Group: m.Group, Slots: part, Span: history.Span{Arrival: a}, left: left}
+		s := Stay{Group: group, Slots: part, Span: history.Span{Arrival: a}, left: left}
 		if left != nil {
 			s.ToMS = left.TimeMS
 		}
@@ -196,85 +231,32 @@ func (w *Walk) At(slots slot.Set, ms int64) (stays []Stay, err error) {
 // With calls f with the history of a stay's group. If the group's data directory can't be read or
 // lacks a point, With calls f again with the archive.
 func (w *Walk) With(s Stay, f func(*history.History) error) error {
-	if s.Group == w.Group() {
+	switch {
+	case s.Unknown != nil:
+		return s.Unknown
+	case s.Group == w.Group():
 		return w.own(f)
 	}
-	return w.withGroup(s.left, func(g *group) error { return f(g.history.Within(w.ctx)) })
+	return w.withGroup(s.left, func(_ opening, g *group) error { return f(g.history.Within(w.ctx)) })
 }
 
-// withGroup is With for the source of an arrival.
-func (w *Walk) withGroup(a *slot.Arrival, f func(*group) error) error {
-	try := func(o opened) error {
-		if o.err != nil {
-			return o.err
-		}
-		if err := w.usable(o.group, a); err != nil {
-			return err
-		}
-		return f(o.group)
-	}
-	err := errors.New("this server can't reach it")
-	if w.groups != nil {
-		if err = w.tryDirectory(a.From, try); err != nil && w.ctx.Err() == nil {
-			err = w.tryArchive(a.From, err, try)
-		}
-	}
-	if err != nil {
-		return fmt.Errorf("group %s had these keys until %s: %w", a.From, history.FormatMS(a.TimeMS),
-			cmp.Or(context.Cause(w.ctx), err))
-	}
-	return nil
-}
-
-// tryDirectory calls try with the data directory of a group. A directory that an earlier request
-// has opened may be out of date, so after an error it is opened again.
-func (w *Walk) tryDirectory(name string, try func(opened) error) error {
-	key := opening{group: name}
-	if _, ok := w.opened[key]; !ok {
-		if g := w.groups.keptDirectory(name); g != nil {
-			err := try(opened{group: g})
-			if err != nil && w.ctx.Err() == nil {
-				w.groups.drop(name, g)
-			}
-			if w.groups.release(g); err == nil || w.ctx.Err() != nil {
+// WithAt is With for a function that reads the state at a time.
+//
+// A group that was restored reads its earlier past in the history that it was restored from. That
+// history may go on after the backup, with moves of which the group's marker knows nothing.
+func (w *Walk) WithAt(s Stay, ms int64, f func(*history.History) error) error {
+	var beganMS int64 // of the first history that is tried, which is the directory's
+	return w.With(s, func(h *history.History) error {
+		if beganMS = cmp.Or(beganMS, h.BeganMS()); h.BeganMS() < beganMS && s.Group == w.Group() {
+			m, err := h.MarkerAt(history.AtTime(ms), nil)
+			if err != nil {
 				return err
 			}
+			if m != nil && !s.Slots.Without(m.Complete()).Empty() {
+				return fmt.Errorf("group %s did not have these keys at %s, and was restored from a backup that does "+
+					"not say who had them", w.Group(), history.FormatMS(ms))
+			}
 		}
-		g, err := w.groups.openDirectory(w.ctx, name)
-		w.opened[key] = opened{g, err}
-	}
-	return try(w.opened[key])
-}
-
-// tryArchive calls try with the archive of a group. lacking says why the directory won't do.
-func (w *Walk) tryArchive(name string, lacking error, try func(opened) error) error {
-	key := opening{name, true}
-	if _, ok := w.opened[key]; !ok {
-		var o opened
-		var p Place
-		if p, o.err = w.groups.Archive(w.ctx, name); o.err == nil && p.Close != nil {
-			o.group, o.err = open(p)
-		}
-		w.opened[key] = o
-	}
-	if w.opened[key] == (opened{}) {
-		return lacking
-	}
-	if err := try(w.opened[key]); err != nil {
-		return fmt.Errorf("%w; in its archive: %w", lacking, err)
-	}
-	return nil
-}
-
-// usable returns an error unless a history has the source's side of a move.
-func (w *Walk) usable(g *group, a *slot.Arrival) error {
-	switch m := g.marker; {
-	case m == nil || m.Cluster != w.marker.Cluster || m.Group != a.From:
-		return errors.New("the history is not that of this group of the cluster")
-	case g.history.BeganMS() > a.TimeMS:
-		return fmt.Errorf("%w: its history begins later", history.ErrNoPoint)
-	case m.TimeMS < a.TimeMS && (m.Event != slot.Released || m.Move != a.Move):
-		return errors.New("its history ends before the move")
-	}
-	return nil
+		return f(h)
+	})
 }

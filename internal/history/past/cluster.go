@@ -1,6 +1,7 @@
 package past
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -37,7 +38,7 @@ func (p *Past) inCluster(ctx context.Context, which Selection) *clustered {
 		c.slots.Add(slot.Of(key))
 	}
 	if len(which.Keys) == 0 {
-		c.slots = history.Complete(m) // with released slots the request fails, because they may be kept
+		c.slots = m.Complete() // with released slots the request fails, because they may be kept
 	}
 	return c
 }
@@ -78,7 +79,7 @@ func (c *clustered) build(at *former.Moment) (b *history.Built, err error) {
 	}
 	for _, s := range stays {
 		var part *history.Built
-		err := c.walk.With(s, func(h *history.History) (err error) {
+		err := c.walk.WithAt(s, at.MS, func(h *history.History) (err error) {
 			part, err = c.which.build(h.OnlySlots(s.Slots), at.In(s.Group))
 			return err
 		})
@@ -164,7 +165,7 @@ var errPruned = errors.Join(errNoOlder, history.ErrNoPoint)
 // log is Past.Log for a key that has moved. The list has no gap: it ends where a group's history
 // ends, or where a group can't be reached.
 func (c *clustered) log(before log.Cursor, count int) (list []history.Version, err error) {
-	var missed error // why the cursor is in none of the stays so far
+	var missed, unknown error // why the cursor is in none of the stays so far
 	err = c.walk.Back(c.slots, func(r former.Route) (whole bool, err error) {
 		found := before == log.Cursor{}
 		err = c.walk.With(r[0], func(h *history.History) (err error) {
@@ -176,11 +177,14 @@ func (c *clustered) log(before log.Cursor, count int) (list []history.Version, e
 			return err
 		})
 		switch {
+		case !found && r[0].Unknown != nil: // the cursor may be in an earlier stay
+			missed, unknown = err, err
+			return true, nil
 		case !errors.Is(err, history.ErrNoPoint):
 		case found:
 			return false, nil
 		default:
-			missed = err
+			missed = cmp.Or(unknown, err)
 			return true, nil
 		}
 		before, missed = log.Cursor{}, nil

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/history/former"
 	"github.com/kevydb/kevy/internal/history/remotedir"
 	"github.com/kevydb/kevy/internal/replgroup"
@@ -30,11 +31,26 @@ func SharePast(
 		Directory: func(ctx context.Context, group string) (former.Place, error) {
 			return openNode(ctx, network, maps.Map(), group)
 		},
-		Archive: func(ctx context.Context, group string) (p former.Place, err error) {
+		Archive: func(ctx context.Context, group string) ([]former.Place, error) {
 			if url := archiveURL(); url != "" {
-				p.Source, p.Close, err = openGroup(ctx, url, group)
+				return openFolders(ctx, url, group)
 			}
-			return p, err
+			return nil, nil
+		},
+		Names: func(ctx context.Context) (members, archived []string, err error) {
+			if m := maps.Map(); m != nil {
+				for i := range m.Topology.Groups {
+					members = append(members, m.Topology.Groups[i].Name)
+				}
+			}
+			if archiveURL() == "" {
+				return members, nil, nil
+			}
+			store, err := archive.OpenStore(archiveURL())
+			if err == nil {
+				archived, err = archive.Groups(ctx, store)
+			}
+			return members, archived, err
 		},
 	}
 }
@@ -63,7 +79,10 @@ func openNode(ctx context.Context, network replgroup.Network, m *topology.Map, g
 			dir, err = remotedir.Open(conn, n.Addr())
 		}
 		if err == nil {
-			return former.Place{Source: history.Source{FS: dir, Dir: dir.Dir}, Marker: dir.Marker, Close: dir.Close}, nil
+			return former.Place{
+				Source: history.Source{FS: dir, Dir: dir.Dir}, Marker: dir.Marker, Close: dir.Close,
+				Primary: n.ID == m.Records[group].Primary,
+			}, nil
 		}
 		failure = fmt.Errorf("no node of the group answers: %s: %w", n.Addr(), err)
 	}

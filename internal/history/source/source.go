@@ -30,7 +30,14 @@ func Open(ctx context.Context, place string) (src history.Source, done func(), e
 	if err != nil {
 		return src, nil, err
 	}
-	return sourceOf(archive.OpenHistory(ctx, store, id))
+	if id != 0 {
+		return sourceOf(archive.OpenHistory(ctx, store, id))
+	}
+	all, err := openAll(ctx, store)
+	if err != nil {
+		return src, nil, err
+	}
+	return defaultOf(all).Source, func() { closeAll(all) }, nil
 }
 
 // OpenOwn opens the archive of a running store, as history.Reach needs it. url is the store's

@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"bytes"
 	"errors"
 	"math"
 	"slices"
@@ -52,9 +53,10 @@ func (c *inCluster) locate(p history.Point) (former.Moment, error) {
 	return c.walk.Locate(p, nil)
 }
 
-// slots returns the slots whose keys the undo can concern.
+// slots returns the slots whose keys the undo can concern. A prefix with a hash tag has only one.
 func (c *inCluster) slots() (slots slot.Set) {
-	if !c.req.OneKey {
+	_, rest, _ := bytes.Cut(c.req.Prefix, []byte("{"))
+	if hasTag := bytes.IndexByte(rest, '}') > 0; !c.req.OneKey && !hasTag {
 		return *c.result.Slots
 	}
 	slots.Add(slot.Of(c.req.Prefix))
@@ -101,7 +103,7 @@ func (c *inCluster) prepareSpan(until *former.Moment) error {
 		return from, to, err
 	}
 	for _, route := range joinUnmoved(routes) {
-		if err := c.follow(route, between); err != nil {
+		if err := c.follow(route, between, until.MS); err != nil {
 			return err
 		}
 	}
@@ -154,7 +156,7 @@ func (c *inCluster) prepareNewest(until *former.Moment) error {
 			return err
 		}
 		for _, x := range commands {
-			if err := c.follow(x.route, x.span); err != nil {
+			if err := c.follow(x.route, x.span, x.before.TimeMS); err != nil {
 				return err
 			}
 		}
@@ -175,9 +177,16 @@ func (c *inCluster) newest(until *former.Moment, ends map[string][]log.Cursor) (
 		spread = FlushSpread
 	}
 	oldest := int64(math.MinInt64) // the time that a command needs to count
+	var unknown former.Stay        // the newest that can't be searched
 	err = c.walk.Back(c.slots(), func(r former.Route) (further bool, err error) {
 		if r[0].FromMS() > until.MS {
 			return true, nil
+		}
+		if r[0].Unknown != nil {
+			if r[0].ToMS > unknown.ToMS {
+				unknown = r[0]
+			}
+			return false, nil
 		}
 		x := match{route: r}
 		err = c.with(r[0], func(src *source) (err error) {
@@ -193,6 +202,9 @@ func (c *inCluster) newest(until *former.Moment, ends map[string][]log.Cursor) (
 		}
 		return r[0].FromMS() > oldest, err
 	})
+	if unknown.ToMS > oldest && err == nil { // the command may be there, unless a newer one is found
+		err = unknown.Unknown
+	}
 	if len(found) == 0 && err == nil {
 		// With ErrNoPoint the archive is searched too.
 		err = errors.Join(noMatchError(history.NoMatch+" "+c.req.Command.String()), history.ErrNoPoint)
@@ -238,11 +250,17 @@ func (c *inCluster) with(s former.Stay, f func(*source) error) error {
 	return c.walk.With(s, func(h *history.History) error { return f(&source{live: h}) })
 }
 
-// follow replays the stays of a route, and adds the replays of the last one to the run.
-func (c *inCluster) follow(route former.Route, between span) error {
+// follow replays the stays of a route, and adds the replays of the last one to the run. No change
+// after untilMS matches.
+func (c *inCluster) follow(route former.Route, between span, untilMS int64) error {
 	l := leg{slots: &route[0].Slots}
 	defer func() { releaseAll(l.inherited) }()
 	for i := range route {
+		// Without keys to follow, a later stay has nothing to add.
+		if route[i].Unknown != nil && untilMS < route[i].FromMS() && trackedBy(l.inherited) == 0 {
+			return nil
+		}
+
 		var replays []*replay
 		var spoiled error // a replay that has begun has read the inherited keys
 		err := c.with(route[i], func(src *source) (err error) {

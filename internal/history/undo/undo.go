@@ -348,8 +348,10 @@ func eachShard(n int, f func(shard int) error) error {
 }
 
 // tracked returns the number of keys that matching changes have touched.
-func (r *run) tracked() (n int64) {
-	for _, p := range r.replays {
+func (r *run) tracked() int64 { return trackedBy(r.replays) }
+
+func trackedBy(replays []*replay) (n int64) {
+	for _, p := range replays {
 		for _, d := range p.databases {
 			n += d.tracked
 		}

@@ -59,8 +59,8 @@ func (c *claim) register(old *Topology) (*Topology, error) {
 	return next, nil
 }
 
-// restore is register for a log that has a marker. The log is right, because it decides which slots
-// the group serves.
+// restore is register for a log that has a marker. The group gets the slots of its log that no
+// other group has, and loses those of which its log has no keys.
 func (c *claim) restore(old *Topology) (*Topology, error) {
 	// If etcd has no topology, the marker's cluster begins again with the groups that register.
 	m := c.marker
@@ -75,7 +75,7 @@ func (c *claim) restore(old *Topology) (*Topology, error) {
 			"Check cluster-nodes and cluster-etcd, or %s", m.Cluster, t.ID, c.startOver())
 	case m.Group != c.group && (m.Moving() || t.Group(m.Group) != nil):
 		return nil, fmt.Errorf("its data is that of the group %s. Check cluster-group, or %s", m.Group, c.startOver())
-	case g != nil && t.moving(c.group):
+	case g != nil && t.Moving(c.group):
 		return old, nil // the move changes the topology and the log in its own order
 	}
 
@@ -98,16 +98,7 @@ func (c *claim) restore(old *Topology) (*Topology, error) {
 		return old, conflict
 	}
 	next := t.next()
-	if g == nil {
-		next.Groups = append(next.Groups, Group{Name: c.group})
-	}
-	next.Group(c.group).Slots = want
-
-	// Later moves must get higher numbers and times than those in the log.
-	next.Serial = max(next.Serial, m.Move)
-	for i := range m.Arrivals {
-		next.Serial, next.ClockMS = max(next.Serial, m.Arrivals[i].Move), max(next.ClockMS, m.Arrivals[i].TimeMS)
-	}
+	next.enter(c.group, want, m, conflict == nil)
 	return next, conflict
 }
 
@@ -117,8 +108,26 @@ func (c *claim) startOver() string {
 		"and then start them with empty data directories", c.group)
 }
 
-// moving reports whether a group takes part in a move that has not ended.
-func (t *Topology) moving(group string) bool {
+// enter gives a group exactly the given slots. m is the group's marker. agreed says that the group
+// has no conflict left.
+func (t *Topology) enter(group string, slots slot.Set, m *slot.Marker, agreed bool) {
+	if t.Group(group) == nil {
+		t.Groups = append(t.Groups, Group{Name: group})
+	}
+	t.Group(group).Slots = slots
+
+	// Later moves must get higher numbers and times than those in the log. During a conflict the clock
+	// stays, because it shows whether the topology is older than the log.
+	t.Serial = max(t.Serial, m.Move)
+	for i := range m.Arrivals {
+		if t.Serial = max(t.Serial, m.Arrivals[i].Move); agreed {
+			t.ClockMS = max(t.ClockMS, m.Arrivals[i].TimeMS)
+		}
+	}
+}
+
+// Moving reports whether a group takes part in a move that has not ended.
+func (t *Topology) Moving(group string) bool {
 	return slices.ContainsFunc(t.Moves, func(m Move) bool { return !m.Ended() && (m.From == group || m.To == group) })
 }
 
@@ -134,9 +143,14 @@ func (t *Topology) conflicts(group string, slots slot.Set) (taken slot.Set, err 
 	if owners == nil {
 		return taken, nil
 	}
-	return taken, fmt.Errorf("its log has the slots %s, which the topology gives to %s. Stop the group that has the "+
-		"wrong data; restore all groups to one time with kevy restore --cluster", taken, strings.Join(owners, " and "))
+	return taken, conflictError(fmt.Sprintf("its log has the slots %.200s, which the topology gives to %s, so it does "+
+		"not serve them", taken, strings.Join(owners, " and ")))
 }
+
+// conflictError says that a log has slots which the topology gives to other groups.
+type conflictError string
+
+func (e conflictError) Error() string { return string(e) }
 
 // joined returns the marker that the log needs once t has the group, or nil.
 func (c *claim) joined(t *Topology) *slot.Marker {
@@ -147,6 +161,8 @@ func (c *claim) joined(t *Topology) *slot.Marker {
 	next := &slot.Marker{Event: slot.Joined, Slots: slots, Cluster: t.ID, Group: c.group, Owned: slots}
 	if m := c.marker; m != nil { // the group has a new name
 		next.Move, next.Slots, next.Owned, next.Arrivals = m.Move, m.Owned, m.Owned, m.Arrivals
+	} else if t.Serial > 1 && c.keys == 0 && !slots.Empty() { // it takes a lost group's place, without the keys
+		next.Move, next.Arrivals = t.Serial, []slot.Arrival{{Move: t.Serial, Slots: slots}}
 	}
 	return next
 }

@@ -2,8 +2,14 @@
 // changes only by compare-and-swap. Each node keeps a Map: the topology with the records of all
 // groups.
 //
-// The topology tells clients where to go. Whether a group serves a slot is decided by the newest
-// marker in its own log (package slot). So no request waits for etcd.
+// The topology tells clients where to go. A group serves the slots of the newest marker in its own
+// log (package slot), once the topology has confirmed them. So no request waits for etcd.
+//
+// # Names and ids
+//
+// The topology knows a group by its name, which a later group may use again. Directories, markers
+// and archives belong to the group's id (slot.GroupID). A node whose directory is that of another
+// group does not start (CheckDirectory).
 //
 // # The map
 //
@@ -28,6 +34,18 @@
 //
 // A refusal changes nothing. It shows in Problems, and the primary tries again.
 //
+// # When a log and the topology disagree
+//
+// A log that comes from a backup, or from kevy cluster recover, may lack moves. So after a start
+// and after a recovery, a node serves no slot until it has read the topology from etcd
+// (Membership.Closed).
+//
+//   - The log has slots of another group. They stay closed. The primary asks the other group for
+//     its marker. If this log is the old one, the group cedes the slots, and deletes their keys. If
+//     the topology is the old one, the group takes the slots back.
+//   - The log lacks slots of its own group. They lose their owner, until an administrator assigns
+//     them (package assign).
+//
 // # Nodes without cluster-enabled
 //
 // A rolling restart turns a plain group into the first group of a cluster. Meanwhile the group has
@@ -39,5 +57,8 @@
 //	watcher.go     the Source
 //	membership.go  the primary's loop that registers its group
 //	claim.go       the rules of that registration
+//	closed.go      the slots that a node must not serve
+//	conflict.go    ending a conflict between two logs
+//	directory.go   the check of a directory at the start
 //	forget.go      removing a group
 package topology

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/replgroup"
 )
 
@@ -124,10 +125,27 @@ func (ms *Membership) planForget(ctx context.Context, group string) (f forgettin
 	// A group that the cluster needs keeps its entry, so that new nodes can take its place.
 	f.keepEntry, f.plan = needed != "", describeForget(group, needed)
 	f.plan.Revision = stored.Revision
+	if !f.keepEntry && m.Topology.Group(group) != nil {
+		ms.describePast(ctx, &f.plan, group, slot.GroupID(record.Seed))
+	}
 	if _, builtIn := ms.w.o.Store.(replgroup.Founders); builtIn {
 		f.plan.Steps = append(f.plan.Steps, "Founders among the group's nodes are removed from the built-in etcd.")
 	}
 	return f, nil
+}
+
+// describePast adds to the plan for a group without slots what becomes of its history.
+func (ms *Membership) describePast(ctx context.Context, plan *replgroup.Plan, group, id string) {
+	plan.Steps = append(plan.Steps, "A consumer of the feed that has not read the group to its end gets a gap.")
+	if err := ms.host.CheckArchived(ctx, group, id); err != nil {
+		plan.Risks = append(plan.Risks, fmt.Sprintf("No key is lost, but the history of the time in which %s had slots: "+
+			"%v. PAST.AT and PAST.LOG then refuse that time for the keys of these slots. An undo that reaches into that "+
+			"time needs --key, or a prefix with a hash tag, of another slot. Keep the group's directory for kevy restore.",
+			group, err))
+		return
+	}
+	plan.Steps = append(plan.Steps, fmt.Sprintf("The history of the group (id %s) stays in its archive, where undo, "+
+		"PAST.AT and kevy restore --cluster need it.", id))
 }
 
 // describeForget returns the steps and risks. needed is the result of Topology.needs.
@@ -143,7 +161,8 @@ func describeForget(group, needed string) replgroup.Plan {
 		fmt.Sprintf("The group %s, so it stays in the topology. New nodes with its name take its place: "+
 			"with a restored data directory, or with empty ones.", needed),
 	}, Risks: []string{
-		"The group's keys are lost, unless you restore them. To keep them, start its nodes and drain the group instead.",
+		"The group's keys and their history are lost, unless you restore them. To keep them, start its nodes and drain " +
+			"the group instead.",
 		"If a node of the group still runs, two groups may serve the same slots. Make sure that all are stopped.",
 	}}
 }
@@ -177,7 +196,7 @@ func (t *Topology) needs(group string) string {
 	if g := t.Group(group); g != nil && !g.Slots.Empty() {
 		return fmt.Sprintf("has %d slots", g.Slots.Len())
 	}
-	if t.moving(group) {
+	if t.Moving(group) {
 		return "takes part in a move that has not ended"
 	}
 	return ""

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -28,12 +29,18 @@ type Host interface {
 	Leads() bool
 	// Marker returns the newest marker of the log, or nil.
 	Marker() *slot.Marker
+	// MarkerChanged returns a channel that is closed when Marker next changes.
+	MarkerChanged() <-chan struct{}
 	// Mark logs next if the newest marker still is previous. It waits for the commit.
 	Mark(previous, next *slot.Marker) error
 	// Keys returns the number of keys in all databases.
 	Keys() int
 	// Runs reports whether a node of any group answers.
 	Runs(ctx context.Context, node replgroup.Peer) bool
+	// MarkerOf returns the newest marker of another group's primary, or nil if its log has none.
+	MarkerOf(ctx context.Context, group string) (*slot.Marker, error)
+	// CheckArchived returns nil if the archive has the whole past of a group that has no slots left.
+	CheckArchived(ctx context.Context, name, id string) error
 }
 
 // Membership is a node's part in adding groups to the cluster and removing them. Its methods are
@@ -43,6 +50,9 @@ type Membership struct {
 	host    Host
 	refusal atomic.Pointer[string] // why the last attempt has failed, or nil
 	agreed  atomic.Pointer[agreement]
+
+	reviewing sync.Mutex
+	verdict   atomic.Pointer[verdict] // nil until the first review
 }
 
 // agreement is a topology and a marker that agree. Comparing them reads the slots of all groups.
@@ -54,7 +64,8 @@ type agreement struct {
 // NewMembership returns the Membership of the Watcher's node. It does nothing until Run.
 func NewMembership(w *Watcher, host Host) *Membership { return &Membership{w: w, host: host} }
 
-// Run keeps the node's group registered while the node is its primary, until ctx ends.
+// Run keeps Closed up to date, and the node's group registered while the node is its primary, until
+// ctx ends.
 func (ms *Membership) Run(ctx context.Context) {
 	for ctx.Err() == nil {
 		// The channels are taken first, so that no change during the attempt is missed.
@@ -62,8 +73,12 @@ func (ms *Membership) Run(ctx context.Context) {
 		if node := ms.w.o.Node; node != nil {
 			led = node.Changed()
 		}
-		changed := ms.w.Changed()
-		err := ms.Register(ctx)
+		changed, marked := ms.w.Changed(), ms.host.MarkerChanged()
+		err := ms.Review(ctx)
+		if !errors.Is(err, errReplaced) {
+			err = ms.Register(ctx)
+			_ = ms.Review(ctx) // after an error the slots stay closed, and the next turn tries again
+		}
 		if ctx.Err() == nil {
 			ms.note(err)
 		}
@@ -72,6 +87,7 @@ func (ms *Membership) Run(ctx context.Context) {
 		select {
 		case <-changed:
 		case <-led:
+		case <-marked:
 		case <-time.After(retryTime):
 		case <-ctx.Done():
 		}
@@ -120,8 +136,11 @@ func (ms *Membership) Register(ctx context.Context) error {
 	// the topology that the compare-and-swap replaces.
 	var c claim
 	var refused error
+	var had slot.Set
 	t, err := ms.w.replace(ctx, func(old *Topology) (next *Topology, _ error) {
-		c = ms.claim(ctx, old)
+		if c = ms.claim(ctx, old); old != nil {
+			had = old.slotsOf(c.group)
+		}
 		if !ms.host.Leads() {
 			return nil, errNotPrimary
 		}
@@ -130,8 +149,15 @@ func (ms *Membership) Register(ctx context.Context) error {
 		}
 		return next, nil
 	})
-	if err != nil || refused != nil {
-		return cmp.Or(err, refused)
+	if err == nil && !had.Without(t.slotsOf(c.group)).Empty() {
+		ms.w.o.Logger.Error("the group's log lacks slots that the topology gave to it: they have no owner now",
+			"group", c.group, "slots", had.Without(t.slotsOf(c.group)).String())
+	}
+	if conflict, ok := errors.AsType[conflictError](refused); ok {
+		return ms.settle(ctx, c.marker, conflict)
+	}
+	if err := cmp.Or(err, refused); err != nil {
+		return err
 	}
 
 	// The marker comes after the entry in etcd. After a crash in between, the next attempt finds the

@@ -25,6 +25,19 @@ type primary struct {
 	keys    int
 	deposed bool
 	crash   error // of Mark
+	others  map[string]*primary
+}
+
+func (p *primary) MarkerChanged() <-chan struct{} { return nil }
+func (p *primary) CheckArchived(context.Context, string, string) error {
+	return errors.New("no archive")
+}
+
+func (p *primary) MarkerOf(_ context.Context, group string) (*slot.Marker, error) {
+	if other := p.others[group]; other != nil {
+		return other.marker, nil
+	}
+	return nil, errors.New("no answer")
 }
 
 func (p *primary) Leads() bool                                    { return !p.deposed }
@@ -177,6 +190,111 @@ func TestLogsCorrectAnOldTopology(t *testing.T) {
 		g2.register("", "g1= g2=0-99")
 		g1.register("", "g1=100-16383 g2=0-99")
 	})
+}
+
+// wantClosed reviews the log, and checks which slots the node must not serve.
+func (p *primary) wantClosed(want string) {
+	p.t.Helper()
+	synctest.Wait()
+	_ = p.Review(p.t.Context())
+	var got slot.Set
+	if closed := p.Closed(); closed != nil {
+		got = *closed
+	}
+	if got.String() != want {
+		p.t.Fatalf("the slots %q are closed, want %q", got, want)
+	}
+}
+
+func TestOldLogGivesSlotsUp(t *testing.T) {
+	withEtcd(t, func(t *testing.T, etcd *topologytest.Store) {
+		etcd.PutTopology(twoGroups(50))
+		g1, g2 := restored(t, etcd, "g1", "0-99"), restored(t, etcd, "g2", "50-9999")
+		g1.marker.Arrivals = []slot.Arrival{{Move: 20, Slots: slotsOf("50-99"), TimeMS: 9}}
+		if closed := g2.Closed(); closed == nil || *closed != slot.All() {
+			t.Fatal("the node serves before it has read the topology")
+		}
+		g2.wantClosed("50-99")
+
+		// Nothing is deleted before the owner has answered.
+		const left = "g1=0-99 g2=100-9999"
+		g2.register("Start the group g1", left)
+		g2.others = map[string]*primary{"g1": g1}
+		g2.register("", left)
+		if m := g2.marker; m.Event != slot.Ceded || m.Slots != slotsOf("50-99") || m.Move <= 50 {
+			t.Fatalf("the marker is %+v", m)
+		}
+		g2.wantClosed("")
+
+		// A recovery may have chosen an older log.
+		recovered := *g2.node.Load()
+		recovered.ID, recovered.Former = "new", []string{recovered.ID}
+		if g2.node.Store(&recovered); g2.Closed() == nil {
+			t.Error("the node serves after a recovery without a review")
+		}
+	})
+}
+
+func TestOldLogRegistersFirst(t *testing.T) {
+	withEtcd(t, func(t *testing.T, etcd *topologytest.Store) {
+		g1, g2 := restored(t, etcd, "g1", "0-99"), restored(t, etcd, "g2", "50-16383")
+		g1.others, g2.others = map[string]*primary{"g2": g2}, map[string]*primary{"g1": g1}
+		g1.marker.Arrivals = []slot.Arrival{{Move: 20, Slots: slotsOf("50-99"), TimeMS: 9}}
+		g2.register("", "g2=50-16383")
+		g2.wantClosed("")
+		g1.wantClosed("0-99")
+
+		g1.register("", "g1=50-99 g2=100-16383")
+		g2.wantClosed("50-99")
+		g1.register("", "g1=0-99 g2=100-16383")
+		g1.wantClosed("")
+		if g2.register("", "g1=0-99 g2=100-16383"); g2.marker.Owned != slotsOf("100-16383") {
+			t.Errorf("the marker is %+v", g2.marker)
+		}
+	})
+}
+
+func TestReplacedGroupServesNothing(t *testing.T) {
+	withEtcd(t, func(t *testing.T, etcd *topologytest.Store) {
+		p := restored(t, etcd, "g1", "0-16383")
+		own := *p.node.Load()
+		own.ID = "forgotten"
+		p.node.Store(&own)
+		p.register("", "g1=0-16383")
+		p.wantClosed("")
+		etcd.PutRecord("g1", replgroup.Peer{ID: "new"})
+		p.wantClosed("0-16383")
+	})
+}
+
+func TestCheckDirectory(t *testing.T) {
+	etcd := topologytest.NewStore()
+	etcd.PutTopology(twoGroups(1))
+	etcd.PutRecord("g1", replgroup.Peer{ID: "a"})
+	etcd.PutRecord("g2", replgroup.Peer{ID: "b"})
+	ofG1, unknown := replgroup.Term{Group: "g1", Epoch: 1}, replgroup.Term{Group: "unknown", Epoch: 1}
+	marker := func(group string) *slot.Marker { return &slot.Marker{Cluster: "c", Group: group} }
+	for i, c := range []struct {
+		name string
+		dir  topology.Directory
+		want string
+	}{
+		{"g1", topology.Directory{Term: ofG1, Marker: marker("g1")}, ""},
+		{"g1", topology.Directory{Term: ofG1, Marker: marker("old name")}, ""},
+		{"g3", topology.Directory{}, ""},
+		{"g3", topology.Directory{Marker: marker("gone")}, ""},
+		{"g3", topology.Directory{Term: unknown, Marker: marker("g3")}, ""},
+		{"g2", topology.Directory{Node: "b", Term: unknown, Marker: marker("g2")}, ""},
+		{"g2", topology.Directory{Term: ofG1}, "--cluster-group g1"},
+		{"g3", topology.Directory{Marker: marker("g1")}, "--cluster-group g1"},
+		{"g3", topology.Directory{Term: unknown, Marker: marker("gone")}, "--cluster-group gone"},
+		{"g2", topology.Directory{Node: "c", Term: unknown, Marker: marker("g2")}, "was forgotten"},
+	} {
+		err := topology.CheckDirectory(t.Context(), etcd, c.name, c.dir)
+		if (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+			t.Errorf("case %d: got %v, want %q", i, err, c.want)
+		}
+	}
 }
 
 func TestRestoredGroupMayHaveANewName(t *testing.T) {

@@ -81,6 +81,23 @@ func (t *Topology) Group(name string) *Group {
 	return nil
 }
 
+// slotsOf returns the slots of a group, which may be missing.
+func (t *Topology) slotsOf(name string) slot.Set {
+	if g := t.Group(name); g != nil {
+		return g.Slots
+	}
+	return slot.Set{}
+}
+
+// Unassigned returns the slots without an owner.
+func (t *Topology) Unassigned() slot.Set {
+	free := slot.All()
+	for i := range t.Groups {
+		free = free.Without(t.Groups[i].Slots)
+	}
+	return free
+}
+
 // Map is the cluster as one node sees it. It is never changed in place. CLUSTER.MAP returns it as
 // JSON.
 type Map struct {
@@ -106,6 +123,14 @@ func (m *Map) Primary(group string) (replgroup.Peer, bool) {
 		return r.Node(r.Primary)
 	}
 	return replgroup.Peer{}, false
+}
+
+// GroupID returns the id of the group that has a name now, or "" if the node has no record of it.
+func (m *Map) GroupID(group string) string {
+	if r := m.Records[group]; r != nil {
+		return slot.GroupID(r.Seed)
+	}
+	return ""
 }
 
 // NeedsOlderFormat is replgroup.Record.NeedsOlderFormat for all groups. After a move, nodes read
