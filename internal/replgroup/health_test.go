@@ -1,6 +1,7 @@
 package replgroup
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -62,6 +63,15 @@ func TestNodeThatMakesNoProgress(t *testing.T) {
 		w.allSay(health.Yes, health.NodeStuck, w.machines...)
 		w.do(func() { c.noRounds = false })
 		w.within(5*time.Second, "no problem", func() bool { return len(c.node.Status().Problems) == 0 })
+	})
+}
+
+// A node without any space can't even store the next epoch.
+func TestFaultOnAFullDisk(t *testing.T) {
+	simulate(t, 3, 1, func(w *world) {
+		c := w.machines[2]
+		w.do(func() { c.state.Room.Full, c.fault = true, errors.New("no space left on device") })
+		w.allSay(health.Yes, health.DiskFull, w.machines...)
 	})
 }
 

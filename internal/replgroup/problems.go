@@ -227,12 +227,12 @@ func (n *Node) nodeProblems(s *Status) {
 		switch r, addr := n.reportOf(node.ID), node.Addr(); {
 		case r == nil:
 			s.Add(n.silenceProblem(node).At(addr))
-		case r.Fault != "":
-			s.nodeProblem(health.LogFailed, "The log of %s has failed: %s.", addr, strings.TrimSuffix(r.Fault, "."))
-		case r.Room.Full || r.Room.Failing:
+		case r.Room.Full || r.Room.Failing: // it may be the cause of a fault
 			if p := diskFull(addr); !slices.Contains(s.Problems, p.Text) {
 				s.Add(p)
 			}
+		case r.Fault != "":
+			s.nodeProblem(health.LogFailed, "The log of %s has failed: %s.", addr, strings.TrimSuffix(r.Fault, "."))
 		case r.Stuck && !node.InSync:
 			s.nodeProblem(health.NodeStuck, "%s is not in sync, and makes no progress: %s. If that lasts, check its "+
 				"disk, and the network between that node and the primary.", addr, node.Note)

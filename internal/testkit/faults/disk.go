@@ -18,6 +18,11 @@ type disk struct{ vfs.FS }
 func (d disk) Create(name string) (vfs.File, error)        { return wrap(d.FS.Create(name)) }
 func (d disk) OpenReadWrite(name string) (vfs.File, error) { return wrap(d.FS.OpenReadWrite(name)) }
 
+func (d disk) Space(name string) (vfs.Space, error) {
+	space, _ := vfs.SpaceOf(d.FS, name) // a total of 0 says that it is not known
+	return space, nil
+}
+
 func wrap(f vfs.File, err error) (vfs.File, error) {
 	if err != nil {
 		return nil, err
