@@ -2,9 +2,11 @@ package founding
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -78,7 +80,9 @@ func TestAllFoundersOnNewPorts(t *testing.T) {
 	t.Parallel()
 	for _, copied := range []bool{false, true} {
 		t.Run("copied="+strconv.FormatBool(copied), func(t *testing.T) {
-			t.Parallel()
+			if copied && !*longForm {
+				t.Skip("needs -founding.long")
+			}
 			g := group.Start(t, group.Options{})
 			write(g, "v")
 			var founders []string
@@ -137,4 +141,31 @@ func TestNodeWithOtherSettings(t *testing.T) {
 	c.Flags = nil
 	c.Start()
 	waitHealthy(g)
+}
+
+// Only the addresses and the paths of the manual's file are replaced.
+func TestFileWithUsersAndTLS(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	page, err := os.ReadFile("../../../docs/failover.md")
+	must(t, err)
+	file := filepath.Join(t.TempDir(), "kevy.toml")
+	must(t, os.WriteFile(file, regexp.MustCompile("cluster_nodes = [^`]*").Find(page), 0o600))
+	cert, key := proc.Certificate(t)
+	g := group.New(t, group.Options{Flags: []string{
+		"--config", file, "--tls-cert-file", cert, "--tls-key-file", key, "--tls-ca-cert-file", cert,
+	}})
+	for _, n := range g.Nodes {
+		n.Flags = []string{"--tls-port", strconv.Itoa(n.Port), "--port", "0"}
+		n.Launch()
+	}
+	g.Wait("a healthy group", func() error {
+		a := g.Nodes[0]
+		status := exec.Command(a.Binary, "cluster", "status", "--addr", "rediss://admin:change-me-2@"+a.Addr())
+		status.Env = append(os.Environ(), "KEVY_TLS_CA_CERT_FILE="+cert)
+		if out, err := status.CombinedOutput(); err != nil {
+			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
+	})
 }

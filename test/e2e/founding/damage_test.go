@@ -15,7 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
-var everyFile = flag.Bool("founding.everyfile", false, "damage each file of a node in each way")
+var longForm = flag.Bool("founding.long", false, "damage each file of a node in each way, and move copied directories")
 
 // damages change the content of a file.
 var damages = map[string]func([]byte) []byte{
@@ -45,7 +45,7 @@ func TestNodeWithDamagedFilesComesBack(t *testing.T) {
 		waitHealthy(g)
 		n.Stop()
 		paths, _ := filepath.Glob(filepath.Join(n.Dir, pattern))
-		if len(paths) == 0 && !*everyFile {
+		if len(paths) == 0 && !*longForm {
 			t.Fatalf("the node has no file %s", pattern)
 		}
 		for _, path := range paths {
@@ -62,7 +62,7 @@ func TestNodeWithDamagedFilesComesBack(t *testing.T) {
 	round("flipped", "NODE")
 	round("cut", "MANIFEST")
 	round("flipped", "shard-00/*.seg")
-	if *everyFile {
+	if *longForm {
 		for _, pattern := range filePatterns(t, n.Dir) {
 			for how := range damages {
 				round(how, pattern)
@@ -107,6 +107,14 @@ func TestDamagedLogStaysWithoutTheGroup(t *testing.T) {
 	if info, err := os.Stat(manifest); err != nil || info.Size() != 20 {
 		t.Fatalf("the manifest has changed: %v", err)
 	}
+
+	for _, n := range g.Others(a) {
+		n.Start()
+	}
+	g.WaitPrimary()
+	a.Flags = nil
+	a.Start()
+	wantValue(g, "v")
 }
 
 // waitHealthy waits until all nodes that run are in sync, and none of them reports a problem.
