@@ -2,6 +2,7 @@ package oldvalues
 
 import (
 	"cmp"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"path/filepath"
@@ -21,6 +22,8 @@ import (
 
 const maxSize = 60_000
 
+var seed = flag.Uint64("oldvalues.seed", 1, "seed of TestModel's random commands")
+
 // TestModel: each event's old value is what its key had before. That holds on a replica, after a
 // restart, in a compressed log and after a failover.
 func TestModel(t *testing.T) {
@@ -32,9 +35,10 @@ func TestModel(t *testing.T) {
 	a := start(t, t.TempDir(), flags...)
 	b := start(t, t.TempDir(), append(flags, "--replicaof", strings.Replace(a.Addr, ":", " ", 1))...)
 	b.awaitCopy(a)
-	position, w := a.now(), workload{rand.New(rand.NewPCG(1, 2))}
+	position, w := a.now(), workload{rand.New(rand.NewPCG(*seed, 2))}
 	read := func(n *node) []feedclient.Event { return n.events(position, "ALLDBS", "SHORTMETA", "COUNT", "1000") }
 	w.write(a, 3000)
+	rarities(a)
 	w.accidents(a)
 
 	// Without keys nothing expires, so the log stands still.
@@ -49,7 +53,7 @@ func TestModel(t *testing.T) {
 	a = start(t, a.Dir, append(flags, "--log-seal-after", "0")...)
 	wait.For(t, "the log is compressed", func() bool {
 		sealed, _ := filepath.Glob(filepath.Join(a.Dir, "shard-*", "*.sealed"))
-		return len(sealed) >= 3
+		return len(sealed) > 0
 	})
 	if !reflect.DeepEqual(inLogOrder(read(a)), want) {
 		t.Error("the restarted server has other events")

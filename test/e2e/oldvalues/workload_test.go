@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // commands are the random writes. {s}, {h}, {l}, {e}, {z} and {x} stand for a key that usually is a
@@ -111,6 +113,23 @@ func (w workload) accidents(n *node) {
 	w.write(n, 100)
 	n.do("PAST.RESTORE", "before:SET k:mark", "PREFIX", "k:", "ALLDBS")
 
-	n.lines("SET k:victim v", "CONFIG SET maxmemory-policy allkeys-random maxmemory 1", "DEL k:none",
-		"CONFIG SET maxmemory 0")
+	n.lines("SET k:victim v", "CONFIG SET maxmemory-policy allkeys-random maxmemory 1")
+	n.awaitDeleted("k:victim")
+	n.lines("CONFIG SET maxmemory 0")
+}
+
+// rarities makes the changes that random commands make only if the clock lets them.
+func rarities(n *node) {
+	n.lines("HSETEX k:rh EX 900 FIELDS 2 f v g w", "HPERSIST k:rh FIELDS 1 f", "EXPIRE k:rh 900", "PERSIST k:rh",
+		"HPEXPIRE k:rh 1 FIELDS 2 f g", "SET k:rs v PX 1",
+		"RPUSH k:rl a b c a", "LINSERT k:rl AFTER b d", "LSET k:rl -1 b", "LREM k:rl -1 b", "LTRIM k:rl 1 -2",
+		"XADD k:rx 1-1 f v", "XADD k:rx 1-2 f v", "XGROUP CREATE k:rx g 0", "XREADGROUP GROUP g c STREAMS k:rx >",
+		"XDEL k:rx 1-2", "XTRIM k:rx MINID 1-2", "SADD k:re a b", "SREM k:re a", "ZADD k:rz 1 a 2 b", "ZREM k:rz a")
+	n.awaitDeleted("k:rh")
+	n.awaitDeleted("k:rs")
+}
+
+func (n *node) awaitDeleted(key string) {
+	n.t.Helper()
+	wait.For(n.t, key+" is gone", func() bool { return n.do("EXISTS", key).Text() == "0" })
 }
