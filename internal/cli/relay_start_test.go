@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -24,10 +25,15 @@ func TestRelayPrefixMistakes(t *testing.T) {
 	sendLines(t, wire.DialT(t, s.Addr), "SET user:1 v")
 	file := fileText(t.TempDir() + "/events")
 	flags := func(more string) []string {
-		return append([]string{"--from", s.Addr + ",", "--to", "file:" + string(file)}, strings.Fields(more)...)
+		return append([]string{"--from", s.Addr, "--to", "file:" + string(file)}, strings.Fields(more)...)
 	}
 
-	launchRelay(t, flags("--prefix user:*")...).wantExit(exitUsage, `the * stands for itself. Try "user:"`)
+	refused := launchRelay(t, flags("--prefix user:*")...)
+	wait.For(t, "the relay ends or runs", func() bool { return refused.ended.Load() || file.String() != "" })
+	if file.String() != "" {
+		t.Fatal("the relay has begun with a pattern")
+	}
+	refused.wantExit(exitUsage, `the * stands for itself. Try "user:"`)
 	if code, _, errs := kevy("feed", "tail", "--addr", s.Addr, "--prefix", "user:*"); code != exitUsage ||
 		!strings.Contains(errs, `Try "user:"`) {
 		t.Errorf("feed tail: exit code %d: %s", code, errs)

@@ -81,7 +81,7 @@ func TestFailingEvent(t *testing.T) {
 
 // TestQuietOutage: other keys push the position out of the window while the sink is down.
 func TestQuietOutage(t *testing.T) {
-	g := newRig(t, sink.Outbox, "--shards", "1", "--feed-retention", "window", "--feed-buffer-size", "16kb")
+	g := newRig(t, sink.Outbox, "--shards", "1", "--feed-retention", "window", "--feed-buffer-size", "64kb")
 	g.cfg.Prefixes = []string{"outbox"}
 	var down atomic.Bool
 	failed, resume := make(chan bool), make(chan bool)
@@ -101,10 +101,10 @@ func TestQuietOutage(t *testing.T) {
 
 	// Each try of the relay comes after less than a window.
 	down.Store(true)
-	for round := range 4 {
+	for round := range 5 {
 		<-failed
-		g.must("SET", "other", strings.Repeat("v", 6<<10))
-		down.Store(round < 3)
+		g.do(slices.Repeat([]string{"SET other " + strings.Repeat("v", 100)}, 250)...)
+		down.Store(round < 4)
 		resume <- true
 	}
 	g.do("XADD outbox * value 1")

@@ -16,9 +16,15 @@ type quietSpan struct {
 	to   string // a position of FEED.FOLLOW; empty if no span is known
 }
 
+// has reports whether the position of a state is in the span.
+func (q *quietSpan) has(s *state) bool {
+	at := s.cursors()
+	return q.to != "" && s.settled() && !behind(at, q.from) && !behind(feed.Cursors([]byte(q.to)), at)
+}
+
 // skip returns s, moved to the end of the span if it is in the span.
 func (q *quietSpan) skip(s state) state {
-	if at := s.cursors(); q.to != "" && s.settled() && !behind(at, q.from) && !behind(feed.Cursors([]byte(q.to)), at) {
+	if q.has(&s) {
 		s.Feed = q.to
 	}
 	return s
@@ -43,7 +49,13 @@ func (r *Relay) readOn(ctx context.Context) {
 	req := feed.FollowRequest{Filter: rd.filter, Position: rd.state.Feed, KeysOnly: true}
 	req.Count = 1
 	var reply feedclient.Reply
-	if rd.server.FollowInto(ctx, &req, &reply) == nil && len(reply.Events) == 0 {
-		r.quiet = quietSpan{from: r.committed.cursors(), to: reply.Position}
+	if rd.server.FollowInto(ctx, &req, &reply) != nil || len(reply.Events) > 0 {
+		return
 	}
+
+	// A span keeps its beginning, because the sink's position can be before r.committed.
+	if !r.quiet.has(&r.committed) {
+		r.quiet.from = r.committed.cursors()
+	}
+	r.quiet.to = reply.Position
 }

@@ -23,7 +23,7 @@ type Relay struct {
 	cfg  Config
 	sink sink.Sink
 
-	committed state // what the sink holds, if claimed
+	committed state // what the sink holds, if claimed; or the end of the quiet span that has it
 	claimed   bool  // no call of the sink has failed since the last Claim
 
 	// broken says why the sink's events end before the place where the relay begins. It is empty if

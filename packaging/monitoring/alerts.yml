@@ -203,7 +203,11 @@ groups:
           description: The relay's log names each key and the reason.
 
       - alert: KevyRelayChangesLost
-        expr: increase(kevy_relay_gaps_total[15m]) > 0 or increase(kevy_relay_rollbacks_total[15m]) > 0
+        # A gap at the start is counted before the first scrape, so it makes no increase.
+        expr: >-
+          increase(kevy_relay_gaps_total[15m]) > 0 or increase(kevy_relay_rollbacks_total[15m]) > 0
+          or (kevy_relay_gaps_total + kevy_relay_rollbacks_total > 0
+          and on (job, instance) time() - process_start_time_seconds < 900)
         labels: {severity: warning}
         annotations:
           summary: A relay has continued after a gap, or a failover has lost changes that the relay had sent.

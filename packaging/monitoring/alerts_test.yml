@@ -1,4 +1,4 @@
-# Tests of the alerts of replica groups and clusters: promtool test rules alerts_test.yml
+# Tests of the alerts of replica groups, clusters and relays: promtool test rules alerts_test.yml
 # Each case has the metrics of a node in one state, and names all alerts that fire after 10 minutes.
 rule_files: [alerts.yml]
 evaluation_interval: 30s
@@ -122,3 +122,18 @@ tests:
         eval_time: 10m
         exp_samples:
           - {labels: '{alertname="KevyMemoryNearLimit"}', value: 1}
+
+  - name: a relay meets a gap at its start
+    interval: 30s
+    input_series:
+      - {series: 'kevy_relay_gaps_total{instance="a", relay="r"}', values: 1x40}
+      - {series: 'kevy_relay_rollbacks_total{instance="a", relay="r"}', values: 0x40}
+      - {series: 'process_start_time_seconds{instance="a"}', values: 0x40}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="KevyRelayChangesLost"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples: []

@@ -1,6 +1,7 @@
 package relaytest
 
 import (
+	"flag"
 	"fmt"
 	"slices"
 	"testing"
@@ -10,8 +11,11 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
+var olderFlag = flag.String("faults.older", "", "path of a released kevy, whose positions must continue")
+
 // Faults runs a relay's process against the faults that the conformance test makes: a lost
-// position, a restored backup, a wrong setup and a limit on commits.
+// position, a restored backup, a wrong setup and a limit on commits. With -faults.older it also
+// upgrades a relay.
 func Faults(t *testing.T, system sinktest.System) {
 	for _, c := range []struct {
 		name string
@@ -21,6 +25,7 @@ func Faults(t *testing.T, system sinktest.System) {
 		{"LostPosition", sink.Changes, lostPosition},
 		{"Restored", system.Kind.Emits[0], restored},
 		{"WrongSetup", sink.Documents, wrongSetup},
+		{"Upgrade", system.Kind.Emits[0], upgrade},
 		{"LargeCommit", system.Kind.Emits[0], largeCommit},
 	} {
 		if slices.Contains(system.Kind.Emits, c.emit) {
@@ -73,6 +78,25 @@ func restored(t *testing.T, s *Scenario) {
 	s.Do("SET b 1")
 	s.awaitKey("b")
 	s.awaitKey("a")
+}
+
+func upgrade(t *testing.T, s *Scenario) {
+	if *olderFlag == "" {
+		t.Skip("no -faults.older")
+	}
+	s.binary = *olderFlag
+	s.Start()
+	s.Do("SET a 1")
+	s.awaitKey("a")
+	s.Kill()
+
+	s.Do("SET b 1")
+	s.binary = ""
+	s.Start()
+	s.awaitKey("b")
+	if s.Logged("changes are missing") || s.Logged("have changed") {
+		t.Error("the relay has not simply continued")
+	}
 }
 
 func wrongSetup(t *testing.T, s *Scenario) {

@@ -2,6 +2,7 @@ package relaytest
 
 import (
 	"bytes"
+	"cmp"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -33,10 +34,16 @@ type process struct {
 // startRelay starts kevy feed relay. The process ends with the test.
 func startRelay(t testing.TB, flags ...string) *process {
 	t.Helper()
-	binary, err := proc.Kevy()
+	return startRelayOf(t, "", flags...)
+}
+
+// startRelayOf is startRelay for another program, unless binary is empty.
+func startRelayOf(t testing.TB, binary string, flags ...string) *process {
+	t.Helper()
+	own, err := proc.Kevy()
 	must(t, err)
 	p := &process{
-		cmd:     exec.Command(binary, append([]string{"feed", "relay"}, flags...)...),
+		cmd:     exec.Command(cmp.Or(binary, own), append([]string{"feed", "relay"}, flags...)...),
 		logFile: filepath.Join(t.TempDir(), "relay.log"), done: make(chan struct{}),
 	}
 	log, err := os.Create(p.logFile)

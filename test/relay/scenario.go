@@ -21,6 +21,7 @@ type Scenario struct {
 	r        *run
 	conn     *wire.Conn
 	stateDir string
+	binary   string // of the relay; empty: that of this tree
 }
 
 // NewScenario starts a server with one shard. The relay does not run yet.
@@ -52,7 +53,7 @@ func (s *Scenario) Launch(flags ...string) {
 		"--from", s.r.server.Addr, "--to", s.To.URL, "--emit", string(s.r.mode.Emit), "--name", s.Name,
 		"--state-dir", s.stateDir,
 	}, flags)
-	s.r.relay = startRelay(s.r, s.r.flags...)
+	s.r.relay = startRelayOf(s.r, s.binary, s.r.flags...)
 }
 
 // Start is Launch, and waits for the relay's first commit.

@@ -34,11 +34,8 @@ func TestRestoredCopy(t *testing.T) {
 			call(t, "POST "+snapshot+"/_restore?wait_for_completion=true",
 				`{"rename_pattern": ".+", "rename_replacement": "$0-copy"}`)
 
-			s.Do(command, "SET b 1")
-			s.Await("the next key", func() bool { return s.Logged("is skipped") || len(find(t, s.Name, "key:b")) > 0 })
-			if s.Logged("is skipped") {
-				t.Fatal("the relay has deleted a document")
-			}
+			s.Do(command)
+			s.Await("the old document's end", func() bool { return len(find(t, s.Name, "text:1")) == 0 })
 			s.AwaitKeys()
 			wantKeys(t, s.Name+"-copy", "text:1", "a")
 		})

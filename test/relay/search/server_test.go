@@ -192,7 +192,8 @@ func find(t testing.TB, index, query string) (found []source) {
 			found = append(found, hit.Source)
 		}
 		if len(page.Hits.Hits) < 5000 {
-			_, _ = send("DELETE /_search/scroll/_all", "")
+			// Other scrolls stay, because the relay's delete_by_query has one.
+			_, _ = send("DELETE /_search/scroll", fmt.Sprintf(`{"scroll_id": %q}`, page.Scroll))
 			return found
 		}
 		reply = call(t, "POST /_search/scroll", fmt.Sprintf(`{"scroll": "1m", "scroll_id": %q}`, page.Scroll))

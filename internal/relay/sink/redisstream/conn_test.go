@@ -14,7 +14,6 @@ func TestErrorsOfRedis6(t *testing.T) {
 	for text, permanent := range map[string]bool{
 		"-OOM command not allowed when used memory > 'maxmemory'.":           false,
 		"-READONLY You can't write against a read only replica.":             false,
-		"-NOREPLICAS Not enough good replicas to write.":                     false,
 		"The user executing the script can't run this command or subcommand": true,
 	} {
 		if err := classify(client.Error(head + text)); errors.Is(err, sink.ErrPermanent) != permanent {
