@@ -40,7 +40,8 @@ func (g *groupNode) claim(cfg *config.Config, eng *engine.Engine, r *engine.Repo
 	g.eng, g.keys = eng, r.Keys
 	g.identity, err = identity.Open(identity.Options{
 		Dir: cfg.Dir, Recovery: r.Log, BootID: identity.BootID(), Always: eng.Policy() == log.Always, Logger: logger,
-		Addr: net.JoinHostPort(g.place.Host, strconv.Itoa(cmp.Or(int(cfg.ClusterAnnounceBusPort), cfg.Ports().Cluster))),
+		Addr:      net.JoinHostPort(g.place.Host, strconv.Itoa(cmp.Or(int(cfg.ClusterAnnounceBusPort), cfg.Ports().Cluster))),
+		OldFormat: !eng.Dir().HasCommands(),
 		Runs: func(id, addr string) bool {
 			ctx, cancel := context.WithTimeout(context.Background(), askFoundersLimit)
 			defer cancel()

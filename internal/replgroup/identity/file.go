@@ -16,7 +16,11 @@ import (
 // FileName is the name of the file in the data directory.
 const FileName = "NODE"
 
-const fileVersion = 1
+// Versions of the file. Version 2 adds content.Replaced, and is written only if that field is set.
+const (
+	firstVersion = 1
+	fileVersion  = 2
+)
 
 // ErrDamaged says that the file is cut, or has the wrong checksum.
 var ErrDamaged = errors.New("is damaged")
@@ -38,7 +42,8 @@ type content struct {
 	// Replaced is the last incarnation that began with another log than the node had left.
 	Replaced uint64 `json:"replaced,omitempty"`
 
-	copied bool // Stamp is not that of the file
+	copied    bool // Stamp is not that of the file
+	oldFormat bool // see Options.OldFormat
 }
 
 // stamp tells a file from its copies. Unlike the change time, it survives chown and chmod.
@@ -109,6 +114,9 @@ func writeTemp(path string, c content, sync func(*os.File) error) (err error) {
 	defer func() { err = errors.Join(err, f.Close()) }()
 
 	c.Version = fileVersion
+	if c.oldFormat || c.Replaced == 0 {
+		c.Version, c.Replaced = firstVersion, 0
+	}
 	if c.Stamp, err = stampOf(path); err != nil {
 		return err
 	}

@@ -23,6 +23,9 @@ type Options struct {
 	Addr     string        // of the cluster port
 	BootID   string        // see BootID
 	Always   bool          // appendfsync is always
+	// OldFormat says that the previous release can open the log. The file then stays readable for that
+	// release too, and does not remember Replaced beyond this run.
+	OldFormat bool
 	// Runs reports whether another process runs as the node id, with its cluster port at addr. It is
 	// called only if the node's address has changed, and may be nil.
 	Runs   func(id, addr string) bool
@@ -49,7 +52,7 @@ func Open(o Options) (*File, error) {
 		return nil, err
 	}
 
-	next := content{Addr: o.Addr, BootID: o.BootID, Always: o.Always}
+	next := content{Addr: o.Addr, BootID: o.BootID, Always: o.Always, oldFormat: o.OldFormat}
 	if old != nil {
 		next.Member, next.Term, next.Replaced = old.Member, old.Term, old.Replaced
 	}

@@ -1,6 +1,7 @@
 package identity
 
 import (
+	"encoding/json"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -114,6 +115,29 @@ func TestIncarnations(t *testing.T) {
 		replaced := want == renewed && regexp.MustCompile("nolog|shorter|alone|copy").MatchString(story)
 		if now := open(t, next); (now.Replaced() >= f.Member().Incarnation) != replaced {
 			t.Errorf("%q: the log counts as replaced in incarnation %d", story, now.Replaced())
+		}
+	}
+}
+
+// The file gets its new version only with the new field, and only beside a log of the new format.
+func TestVersionOfTheFile(t *testing.T) {
+	for oldFormat, want := range map[bool]int{true: firstVersion, false: fileVersion} {
+		o := options(t.TempDir())
+		o.OldFormat = oldFormat
+		open(t, o)
+		c, err := read(o.Dir)
+		must(t, err)
+		if c.Version != firstVersion {
+			t.Errorf("a new node writes version %d", c.Version)
+		}
+
+		c.Stamp.Inode++ // as in a copy
+		doc, err := json.Marshal(c)
+		must(t, err)
+		must(t, os.WriteFile(filepath.Join(o.Dir, FileName), vfs.AddChecksum(append(doc, '\n')), 0o600))
+		f := open(t, o)
+		if c, err = read(o.Dir); err != nil || c.Version != want || f.Replaced() == 0 {
+			t.Errorf("old format %v: %+v, %v; want version %d", oldFormat, c, err, want)
 		}
 	}
 }
