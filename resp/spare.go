@@ -1,6 +1,7 @@
 package resp
 
 import (
+	"cmp"
 	"crypto/tls"
 	"io"
 	"net"
@@ -18,10 +19,13 @@ type SpareOptions struct {
 	// Admits reports whether a connection that has begun with these bytes is one of them. Any other
 	// connection gets the usual error.
 	Admits func(first []byte) bool
+	// Patience is how long a connection beyond MaxClients may be silent before it is refused. 0 means
+	// half a second.
+	Patience time.Duration
 }
 
 const (
-	// firstBytesWait is how long a connection beyond MaxClients may be silent before it is refused.
+	// firstBytesWait is the default of SpareOptions.Patience.
 	firstBytesWait = 500 * time.Millisecond
 	// spareHandshake is the time that such a connection has for its TLS handshake.
 	spareHandshake = 5 * time.Second
@@ -97,10 +101,11 @@ func (s *Server) serveSpare(nc net.Conn, path string, input []byte) {
 // once. path is that of a unix socket, and secure the configuration of a TLS port.
 func (s *Server) screen(nc net.Conn, path string, secure *tls.Config) {
 	p := &s.spares
-	_ = nc.SetDeadline(time.Now().Add(firstBytesWait)) // fails only if nc is closed, and then reads fail too
+	patience := cmp.Or(s.cfg.Spare.Patience, firstBytesWait)
 	if secure != nil {
-		_ = nc.SetDeadline(time.Now().Add(spareHandshake))
+		patience += spareHandshake
 	}
+	_ = nc.SetDeadline(time.Now().Add(patience)) // fails only if nc is closed, and then reads fail too
 
 	// A deadline in the past ends the wait of the oldest connection, which is then refused.
 	p.mu.Lock()

@@ -20,7 +20,10 @@ func (pong) Closed(*Conn, error)         {}
 
 func TestSpareConnections(t *testing.T) {
 	for _, portable := range []bool{false, true} {
-		spare := SpareOptions{Clients: 2, Admits: func(first []byte) bool { return bytes.HasPrefix(first, []byte("TOOL")) }}
+		spare := SpareOptions{
+			Clients: 2, Patience: time.Minute,
+			Admits: func(first []byte) bool { return bytes.HasPrefix(first, []byte("TOOL")) },
+		}
 		s, err := NewServer(pong{}, Config{MaxClients: 1, Spare: spare, Portable: portable})
 		if err != nil {
 			t.Fatal(err)

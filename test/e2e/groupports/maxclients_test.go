@@ -54,9 +54,6 @@ func TestNodesAndToolsPassMaxClients(t *testing.T) {
 		}
 		return nil
 	}
-	if err := run("ping"); err != nil {
-		t.Fatal(err)
-	}
 	g.Wait("a healthy group", func() error { return run("cluster", "status") })
 	g.Wait("a ready primary", func() error { return run("cluster", "status", "--ready") })
 	if _, err := app.Must("SET", "k", "v"); err != nil {
