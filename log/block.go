@@ -6,6 +6,8 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/kevydb/kevy/internal/base/longcopy"
 )
 
 // A block is a piece of a file that is compressed and checked by itself. Sealed segments and
@@ -77,7 +79,7 @@ func (e *BlockEncoder) Append(dst, raw []byte, at BlockPlace) []byte {
 	var head [BlockHeader]byte
 	dst = e.enc.EncodeAll(raw, append(dst, head[:]...))
 	if len(dst)-start-BlockHeader >= len(raw) {
-		dst = append(dst[:start+BlockHeader], raw...)
+		dst = longcopy.Append(dst[:start+BlockHeader], raw)
 	}
 	b := dst[start:]
 	le.PutUint32(b[4:], uint32(len(raw)))
@@ -126,10 +128,10 @@ func DecodeBlock(dst, block []byte, at BlockPlace) ([]byte, error) {
 
 	n := len(dst)
 	if cap(dst)-n < raw {
-		dst = append(make([]byte, 0, n+raw), dst...)
+		dst = longcopy.Append(make([]byte, 0, n+raw), dst)
 	}
 	if stored-BlockHeader == raw {
-		return append(dst, block[BlockHeader:]...), nil
+		return longcopy.Append(dst, block[BlockHeader:]), nil
 	}
 	// The decoder writes at most up to the capacity, so a wrong block can't make it use more
 	// memory.

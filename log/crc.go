@@ -3,6 +3,8 @@ package log
 import (
 	"encoding/binary"
 	"hash/crc32"
+
+	"github.com/kevydb/kevy/internal/base/longcopy"
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -40,7 +42,11 @@ func frameCRC(seed uint32, offset uint64, frame []byte) uint32 {
 	if hasShortCRC && len(frame) <= short {
 		return shortCRC(seed, offset, frame[4:])
 	}
-	return crc32.Update(crcUint64(seed, offset), castagnoli, frame[4:])
+	crc, rest := crcUint64(seed, offset), frame[4:]
+	for from, to := range longcopy.Steps(len(rest)) {
+		crc = crc32.Update(crc, castagnoli, rest[from:to])
+	}
+	return crc
 }
 
 var le = binary.LittleEndian

@@ -1,6 +1,9 @@
 package log
 
-import "github.com/kevydb/kevy/log/effect"
+import (
+	"github.com/kevydb/kevy/internal/base/longcopy"
+	"github.com/kevydb/kevy/log/effect"
+)
 
 // Encoder encodes groups of frames into a buffer. It is the only code that makes frames. A group is
 // Begin, Append for each effect, then End or Abort. The buffer grows as needed; its owner may take
@@ -139,7 +142,7 @@ func (e *Encoder) Sealed() int {
 //
 // REQUIRES: n <= Sealed().
 func (e *Encoder) Drop(n int) {
-	e.Buf = e.Buf[:copy(e.Buf, e.Buf[n:])]
+	e.Buf = e.Buf[:longcopy.Copy(e.Buf, e.Buf[n:])]
 	e.last, e.start = e.last-n, max(0, e.start-n)
 }
 

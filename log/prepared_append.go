@@ -1,5 +1,7 @@
 package log
 
+import "github.com/kevydb/kevy/internal/base/longcopy"
+
 // AppendPrepared appends the frames of p that are not omitted, as one group, and returns the offset
 // after it. The other arguments are as for Begin. p is empty afterwards.
 //
@@ -43,7 +45,7 @@ func (p *Prepared) arrange(b preparedBuffer, first int, e *Encoder) preparedBuff
 			if at += len(frame); p.omitted(i) {
 				b.frames--
 			} else {
-				end += copy(b.buf[end:], frame)
+				end += longcopy.Copy(b.buf[end:], frame)
 			}
 		}
 		b.buf = b.buf[:end]

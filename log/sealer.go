@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/RoaringBitmap/roaring/v2"
+
+	"github.com/kevydb/kevy/internal/base/longcopy"
 )
 
 // sealSizes are the sizes with which a sealed segment is made. They are not part of the format.
@@ -81,7 +83,7 @@ func (s *sealer) add(f *Frame, raw []byte) error {
 	s.begin(f)
 
 	at := len(s.raw)
-	s.raw = append(s.raw, raw...)
+	s.raw = longcopy.Append(s.raw, raw)
 	x := sealFrame{at: at, size: len(raw), single: f.Single}
 	if f.Single {
 		x.key, _ = frameKey(s.raw[at:]) // remains valid when s.raw is reallocated: the old bytes stay
@@ -189,7 +191,7 @@ func (s *sealer) bucket(frames []int32) {
 	s.scratch = append(s.scratch, bits...)
 	for _, i := range frames {
 		f := &s.frames[i]
-		s.scratch = append(s.scratch, s.raw[f.at:f.at+f.size]...)
+		s.scratch = longcopy.Append(s.scratch, s.raw[f.at:f.at+f.size])
 	}
 	s.block(&k, s.scratch)
 }

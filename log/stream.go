@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"sync"
+
+	"github.com/kevydb/kevy/internal/base/longcopy"
 )
 
 const (
@@ -248,7 +250,7 @@ func (s *Stream) fill(n int) error {
 		buf = s.sized(n)
 	}
 
-	copy(buf, s.buf[s.r:s.w])
+	longcopy.Copy(buf, s.buf[s.r:s.w])
 	s.buf, s.r, s.w = buf, 0, have
 	want := int(min(int64(max(n, s.ahead, have)), int64(len(s.buf)), s.end-s.pos))
 	s.ahead = min(2*s.ahead, bufferBytes)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/RoaringBitmap/roaring/v2"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -98,7 +99,7 @@ func (v *sealedView) ReadAt(p []byte, pos int64) (n int, err error) {
 		if err != nil {
 			return n, err
 		}
-		m := copy(p[n:], raw[pos-v.index.chunks[i].raw:])
+		m := longcopy.Copy(p[n:], raw[pos-v.index.chunks[i].raw:])
 		n += m
 		pos += int64(m)
 	}
@@ -182,7 +183,7 @@ func (v *sealedView) decodeChunk(c *chunk) ([]byte, error) {
 		if len(raw)+len(frame) > c.rawLen {
 			break
 		}
-		raw = append(raw, frame...)
+		raw = longcopy.Append(raw, frame)
 	}
 	if len(raw) != c.rawLen {
 		return nil, v.damaged(c.pos, v.cursor(c), corruptf("the frames of a chunk are not its %d bytes", c.rawLen))

@@ -78,7 +78,7 @@ const bulkSlack = 64
 // BulkString appends a bulk string.
 func (w *Writer) BulkString(s string) {
 	w.Buf = appendInt(w.Buf, '$', int64(len(s)))
-	w.Buf = append(w.Buf, s...)
+	w.Buf = longcopy.AppendString(w.Buf, s)
 	w.Buf = append(w.Buf, '\r', '\n')
 }
 

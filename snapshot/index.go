@@ -10,6 +10,7 @@ import (
 	"sort"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -250,7 +251,7 @@ func (x *indexed) ReadAt(p []byte, off int64) (n int, err error) {
 		if from >= int64(len(x.raw)) {
 			return n, io.EOF
 		}
-		m := copy(p[n:], x.raw[from:])
+		m := longcopy.Copy(p[n:], x.raw[from:])
 		n, off = n+m, off+int64(m)
 	}
 	return n, nil

@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"io"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -173,7 +174,7 @@ func (u *unpacker) ReadAt(p []byte, off int64) (n int, err error) {
 		if err := u.need(); err != nil {
 			return n, err
 		}
-		m := copy(p[n:], u.cur.raw)
+		m := longcopy.Copy(p[n:], u.cur.raw)
 		u.cur.raw = u.cur.raw[m:]
 		u.pos += int64(m)
 		n += m

@@ -9,6 +9,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -82,9 +83,9 @@ func (f *Field) append(dst []byte) []byte {
 	dst = appendString(dst, f.Name)
 	n := uint64(len(f.Value)) << 1
 	if f.Deadline == NoDeadline {
-		return append(binary.AppendUvarint(dst, n), f.Value...)
+		return longcopy.Append(binary.AppendUvarint(dst, n), f.Value)
 	}
-	dst = append(binary.AppendUvarint(dst, n|1), f.Value...)
+	dst = longcopy.Append(binary.AppendUvarint(dst, n|1), f.Value)
 	return le.AppendUint64(dst, uint64(f.Deadline))
 }
 

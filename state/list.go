@@ -7,6 +7,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -231,7 +232,7 @@ func appendElement(dst, e []byte) []byte {
 	var num [binary.MaxVarintLen64]byte
 	n := binary.PutUvarint(num[:], uint64(len(e)))
 	dst = append(dst, num[:n]...)
-	dst = append(dst, e...)
+	dst = longcopy.Append(dst, e)
 	for n--; n >= 0; n-- {
 		dst = append(dst, num[n])
 	}

@@ -1,6 +1,9 @@
 package state
 
-import "github.com/kevydb/kevy/internal/arena"
+import (
+	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/base/longcopy"
+)
 
 // The functions of this file change the chunks of a large list. They first copy a chunk that an
 // open view may see.
@@ -219,7 +222,7 @@ func (f *listFold) narrow(c *treeCursor, ref arena.Ref, count, start, end int) {
 		return
 	}
 	n := ks.newListChunk(0, end-start, false)
-	copy(listRunOf(ks.a, n), ks.a.Bytes(ref, end)[start:])
+	longcopy.Copy(listRunOf(ks.a, n), ks.a.Bytes(ref, end)[start:])
 	c.replace(n, uint64(count), 0)
 	ks.freeValue(ref)
 }
@@ -261,9 +264,9 @@ func (f *listFold) spliceChunk(i, n int, x []byte) {
 	}
 
 	// Else build the new run and store it in one or more new chunks.
-	out := append(ks.scratch[:0], run[:from]...)
+	out := longcopy.Append(ks.scratch[:0], run[:from])
 	out = appendElement(out, x)
-	out = append(out, run[to:]...)
+	out = longcopy.Append(out, run[to:])
 	ks.scratch = out[:0]
 	f.store(&c, ref, out)
 }
@@ -293,7 +296,7 @@ func (f *listFold) store(c *treeCursor, old arena.Ref, run []byte) {
 		}
 
 		r := ks.newListChunk(0, m, false)
-		copy(listRunOf(ks.a, r), run[:m])
+		longcopy.Copy(listRunOf(ks.a, r), run[:m])
 		if first {
 			c.replace(r, uint64(n), 0)
 			ks.freeValue(old)
@@ -344,7 +347,7 @@ func (f *listFold) rewriteChunk(c *treeCursor, ref arena.Ref, count int, run []b
 		f.store(c, ref, run)
 		return
 	}
-	copy(ks.a.Bytes(ref, start+len(run))[start:], run)
+	longcopy.Copy(ks.a.Bytes(ref, start+len(run))[start:], run)
 	setListSpan(ks.a, ref, start, start+len(run))
 	c.replace(ref, uint64(count), 0)
 }

@@ -1,6 +1,10 @@
 package state
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+
+	"github.com/kevydb/kevy/internal/base/longcopy"
+)
 
 // A packed collection is a run of strings. Each string follows its length as uvarint. The
 // collection's type defines what a string means: a member, a field, a value, or a score and a
@@ -8,7 +12,7 @@ import "encoding/binary"
 
 // appendString appends the length of s and s.
 func appendString(dst, s []byte) []byte {
-	return append(binary.AppendUvarint(dst, uint64(len(s))), s...)
+	return longcopy.Append(binary.AppendUvarint(dst, uint64(len(s))), s)
 }
 
 // cutString returns the first string of a packed run, and the rest. REQUIRES: b is not empty and

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 )
 
 // A record is one block of the arena with the key, its value and its attributes. Numbers are
@@ -202,7 +203,7 @@ func (c *content) put(b []byte) {
 	}
 
 	// Copy the key first: the following writes may cover the place where the key was.
-	end := at + copy(b[at:], c.key)
+	end := at + longcopy.Move(b[at:], c.key)
 	b[offFlags] = f | b[offFlags]&hintMask
 	if f&flagDeadline != 0 {
 		le.PutUint64(b[headLen:], uint64(c.deadline))

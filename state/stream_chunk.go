@@ -7,6 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/arena"
 	"github.com/kevydb/kevy/internal/base/decimal"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 )
 
 // A stream's entries are stored in chunks. A chunk has at most chunkEntries entries and at most
@@ -250,7 +251,7 @@ func itemSize(s []byte) int {
 func appendItem(dst, s []byte) []byte {
 	n, size := numberSize(s)
 	if size == 0 {
-		return append(binary.AppendUvarint(dst, uint64(len(s))<<1), s...)
+		return longcopy.Append(binary.AppendUvarint(dst, uint64(len(s))<<1), s)
 	}
 	dst = append(dst, byte(size<<1|1))
 	for ; size > 0; size-- {

@@ -3,6 +3,7 @@ package state
 import (
 	"github.com/kevydb/kevy/internal/arena"
 	"github.com/kevydb/kevy/internal/base/decimal"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -98,7 +99,7 @@ func (ks *Keyspace) newChunk(w []uint64, id StreamID, fields [][]byte, room int)
 	chunk(enc).setLive(1)
 	chunk(enc).setTotal(1)
 	r := ks.newValue(max(len(enc), min(room, chunkBytes)))
-	copy(ks.a.Bytes(r, len(enc)), enc)
+	longcopy.Copy(ks.a.Bytes(r, len(enc)), enc)
 	t := ks.treeAt(w[streamChunks])
 	c := t.end()
 	c.insert(r, 1, id.Ms)
@@ -110,7 +111,7 @@ func (ks *Keyspace) moveTail(w []uint64, size int) arena.Ref {
 	old := arena.Ref(w[streamTail])
 	b := chunkAt(ks.a, old)
 	r := ks.newValue(max(size, len(b)))
-	copy(ks.a.Bytes(r, len(b)), b)
+	longcopy.Copy(ks.a.Bytes(r, len(b)), b)
 	t := ks.treeAt(w[streamChunks])
 	c := t.end()
 	c.prev()
@@ -139,7 +140,7 @@ func (ks *Keyspace) ownChunk(w []uint64, c *treeCursor) chunk {
 	}
 	n := ks.newValue(len(b))
 	nb := chunk(ks.a.Bytes(n, len(b)))
-	copy(nb, b)
+	longcopy.Copy(nb, b)
 	c.replace(n, 1, key)
 	if w[streamTail] == uint64(r) {
 		w[streamTail] = uint64(n)

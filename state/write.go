@@ -280,7 +280,7 @@ func (ks *Keyspace) patchInline(h uint64, r arena.Ref, b, old []byte, n, off int
 // between them and off becomes zeros.
 func patchBytes(v []byte, old, off int, data []byte) {
 	if old < off {
-		clear(v[old:off])
+		longcopy.Clear(v[old:off])
 	}
 	longcopy.Copy(v[off:], data)
 }

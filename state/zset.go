@@ -10,6 +10,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/arena"
 	"github.com/kevydb/kevy/internal/base/decimal"
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -289,7 +290,7 @@ func digestZSet(v value) (lo, hi uint64) {
 		if !ok {
 			return lo, hi
 		}
-		buf = append(le.AppendUint64(buf[:0], math.Float64bits(score)), m...)
+		buf = longcopy.Append(le.AppendUint64(buf[:0], math.Float64bits(score)), m)
 		h := xxh3.Hash128Seed(buf, valueSeed)
 		lo += h.Lo
 		hi += h.Hi

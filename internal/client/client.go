@@ -15,6 +15,7 @@ import (
 
 	"github.com/tidwall/redcon"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/client/reply"
 )
 
@@ -369,7 +370,7 @@ func (c *Conn) bulk(n int64, b []byte) ([]byte, error) {
 	b = slices.Grow(b[:0], int(min(n, eagerBulk))+2)
 	for want := int(n) + 2; len(b) < want; {
 		if len(b) == cap(b) {
-			b = slices.Grow(b, min(len(b), want-len(b)))
+			b = longcopy.Grow(b, min(len(b), want-len(b)))
 		}
 		m, err := io.ReadFull(c.in, b[len(b):min(cap(b), want)])
 		if b = b[:len(b)+m]; err != nil {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/base/vector"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -110,8 +111,8 @@ func combineAll(op vector.Op, out []byte, strings [][]byte) []byte {
 // onlyOnce sets out to the bits that are set in exactly one of the strings. again is as long as
 // out, and gets the bits that are set in more than one string.
 func onlyOnce(out, again []byte, strings [][]byte) {
-	clear(out)
-	clear(again)
+	longcopy.Clear(out)
+	longcopy.Clear(again)
 	both := make([]byte, 4096)
 	for _, b := range strings {
 		for at := 0; at < len(b); at += len(both) {
@@ -134,9 +135,9 @@ func combineBits(op vector.Op, out, x, y []byte) {
 	switch {
 	case op == vector.And:
 	case len(x) > n:
-		n += copy(out[n:], x[n:])
+		n += longcopy.Copy(out[n:], x[n:])
 	case op != vector.AndNot:
-		n += copy(out[n:], y[n:])
+		n += longcopy.Copy(out[n:], y[n:])
 	}
-	clear(out[n:])
+	longcopy.Clear(out[n:])
 }

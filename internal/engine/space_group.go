@@ -88,12 +88,6 @@ func (e *Engine) roomForFlush(head, rest []command.Planned, size int) error {
 	return nil
 }
 
-// shortOfSpace reports whether this disk or that of a member has little room left.
-func (e *Engine) shortOfSpace() bool {
-	members := e.space.members.Load()
-	return e.space.tight.Load() || members != nil && members.Growth-e.Taken() < leastHeadroom/8
-}
-
 // roomAfter returns the room after a look at the disk. was is the room before, or nil. need is the
 // size of the primary's frames that the node has just failed to take, or 0.
 func (f *spaceFacts) roomAfter(p *spacePlan, was *Room, need int64) *Room {

@@ -3,6 +3,7 @@ package feed
 import (
 	"strconv"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -54,7 +55,7 @@ func grow(w *resp.Writer, n int) {
 	if cap(old)-len(old) >= n {
 		return
 	}
-	w.Buf = append(resp.TakeBuffer(max(firstBuffer, growBy*len(old), len(old)+n)), old...)
+	w.Buf = longcopy.Append(resp.TakeBuffer(max(firstBuffer, growBy*len(old), len(old)+n)), old)
 	resp.ReturnBuffer(old)
 }
 
@@ -71,7 +72,7 @@ func (b *batch) Add(f *log.Frame) (full bool) {
 	buf := append(b.w.Buf, "*2\r\n:"...)
 	buf = strconv.AppendUint(buf, f.Cursor.Offset, 10)
 	buf = append(buf, '\r', '\n')
-	b.w.Buf = append(buf, payload...)
+	b.w.Buf = longcopy.Append(buf, payload)
 	b.frames++
 	return b.enough()
 }
@@ -87,7 +88,7 @@ func (b *batch) enough() bool {
 // frame has the group's end.
 func (b *batch) addMeta(f *log.Frame) (full bool) {
 	if payload, shown := b.req.payload(f); shown {
-		b.payloads = append(b.payloads, payload...)
+		b.payloads = longcopy.Append(b.payloads, payload)
 		b.group = append(b.group, held{
 			offset: f.Cursor.Offset, db: f.Database(), meta: metaOf(f, f.Sum), end: len(b.payloads),
 		})

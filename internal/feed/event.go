@@ -3,6 +3,7 @@ package feed
 import (
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/feed/oldvalue"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -205,7 +206,7 @@ func (r *eventReply) Add(e *Event) {
 		w.BulkString(e.Reason)
 	}
 	if e.Payload != nil {
-		w.Buf = append(append(w.Buf, "$3\r\ncmd\r\n"...), e.Payload...)
+		w.Buf = longcopy.Append(append(w.Buf, "$3\r\ncmd\r\n"...), e.Payload)
 	}
 	if withOld {
 		r.old.Write(w)

@@ -5,12 +5,53 @@
 // until the copy ends. A primary would miss its heartbeats, and be replaced.
 package longcopy
 
-import "runtime"
+import (
+	"iter"
+	"runtime"
+	"strings"
+)
 
 // step is the number of bytes after which other goroutines may run.
 const step = 1 << 20
 
-// Copy does what the built-in copy does. REQUIRES: dst and src do not overlap.
+// Steps divides n bytes into parts, and lets other goroutines run between them. It is for any other
+// work that the runtime can't interrupt, such as a routine in assembly.
+func Steps(n int) iter.Seq2[int, int] {
+	return func(yield func(from, to int) bool) {
+		for from := 0; yield(from, min(from+step, n)) && from+step < n; from += step {
+			runtime.Gosched()
+		}
+	}
+}
+
+// Clear does what the built-in clear does.
+func Clear(b []byte) {
+	for from, to := range Steps(len(b)) {
+		clear(b[from:to])
+	}
+}
+
+// Grow makes room for n more bytes in b, as slices.Grow does.
+func Grow(b []byte, n int) []byte {
+	if n <= cap(b)-len(b) {
+		return b
+	}
+	grown := make([]byte, len(b), max(len(b)+n, cap(b)+cap(b)/4))
+	Copy(grown, b)
+	return grown
+}
+
+// Move is Copy for slices that may overlap in any way.
+func Move(dst, src []byte) int {
+	if len(src) > step {
+		return moveInSteps(dst, src)
+	}
+	return copy(dst, src)
+}
+
+func moveInSteps(dst, src []byte) int { return copyInSteps(dst, appendInSteps(nil, src)) }
+
+// Copy does what the built-in copy does. REQUIRES: dst does not begin inside src.
 func Copy(dst, src []byte) int {
 	if len(src) > step {
 		return copyInSteps(dst, src)
@@ -18,8 +59,8 @@ func Copy(dst, src []byte) int {
 	return copy(dst, src)
 }
 
-// Append does what the built-in append does. REQUIRES: src does not overlap the spare capacity of
-// dst.
+// Append does what the built-in append does. REQUIRES: the spare capacity of dst does not begin
+// inside src.
 func Append(dst, src []byte) []byte {
 	if len(src) > step {
 		return appendInSteps(dst, src)
@@ -27,7 +68,32 @@ func Append(dst, src []byte) []byte {
 	return append(dst, src...)
 }
 
-func copyInSteps(dst, src []byte) int {
+// AppendString is Append for a string.
+func AppendString(dst []byte, src string) []byte {
+	if len(src) > step {
+		return appendInSteps(dst, src)
+	}
+	return append(dst, src...)
+}
+
+// String does what the conversion to a string does.
+func String(b []byte) string {
+	if len(b) > step {
+		return stringInSteps(b)
+	}
+	return string(b)
+}
+
+func stringInSteps(b []byte) string {
+	var s strings.Builder
+	s.Grow(len(b))
+	for from, to := range Steps(len(b)) {
+		s.Write(b[from:to])
+	}
+	return s.String()
+}
+
+func copyInSteps[T string | []byte](dst []byte, src T) int {
 	n := min(len(dst), len(src))
 	for at := 0; at < n; at += step {
 		copy(dst[at:], src[at:min(at+step, n)])
@@ -36,7 +102,7 @@ func copyInSteps(dst, src []byte) int {
 	return n
 }
 
-func appendInSteps(dst, src []byte) []byte {
+func appendInSteps[T string | []byte](dst []byte, src T) []byte {
 	n := len(dst) + len(src)
 	if n > cap(dst) {
 		// The spare bytes take what follows a value, such as the end of its line.

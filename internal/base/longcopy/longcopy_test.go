@@ -21,10 +21,34 @@ func TestAgainstTheBuiltIns(t *testing.T) {
 				t.Errorf("%d bytes appended to %d differ", more, have)
 			}
 
+			if !bytes.Equal(AppendString(slices.Clip(dst), String(src)), want) {
+				t.Errorf("a string of %d bytes appended to %d differs", more, have)
+			}
 			want = bytes.Clone(dst)
 			if n := copy(want, src); Copy(dst, src) != n || !bytes.Equal(dst, want) {
 				t.Errorf("%d bytes copied over %d differ", more, have)
 			}
+		}
+	}
+}
+
+func TestMoveClearAndGrow(t *testing.T) {
+	random := make([]byte, 3*step+5)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(random)
+	for _, n := range []int{0, 7, step, 2*step + 1} {
+		for _, at := range [][2]int{{0, 9}, {9, 0}, {4, 4}, {step + 1, 0}} {
+			got, want := bytes.Clone(random), bytes.Clone(random)
+			copy(want[at[0]:], want[at[1]:][:n])
+			if Move(got[at[0]:], got[at[1]:][:n]) != n || !bytes.Equal(got, want) {
+				t.Errorf("%d bytes moved from %d to %d differ", n, at[1], at[0])
+			}
+		}
+		got := Grow(slices.Clip(random[:n]), 5)
+		if cap(got) < n+5 || !bytes.Equal(got, random[:n]) {
+			t.Errorf("%d bytes differ after Grow", n)
+		}
+		if Clear(got); !bytes.Equal(got, make([]byte, n)) {
+			t.Errorf("%d bytes are not cleared", n)
 		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"math/bits"
+
+	"github.com/kevydb/kevy/internal/base/longcopy"
 )
 
 var le = binary.LittleEndian
@@ -54,6 +56,13 @@ func (op Op) apply(x, y uint64) uint64 {
 // Combine sets each byte of dst to the result of op for the bytes of x and y at the same position.
 // REQUIRES: x and y are at least as long as dst. Each is dst itself, or does not overlap dst.
 func Combine(op Op, dst, x, y []byte) {
+	for from, to := range longcopy.Steps(len(dst)) {
+		combine(op, dst[from:to], x[from:], y[from:])
+	}
+}
+
+// combine is Combine in one step, which the runtime can't interrupt.
+func combine(op Op, dst, x, y []byte) {
 	x, y = x[:len(dst)], y[:len(dst)]
 	i := combineBlocks(op, dst, x, y)
 	for ; i+8 <= len(dst); i += 8 {

@@ -9,6 +9,8 @@ import (
 	"io"
 	"slices"
 	"strconv"
+
+	"github.com/kevydb/kevy/internal/base/longcopy"
 )
 
 // The format of an RDB file:
@@ -405,7 +407,7 @@ func (s *source) take(n uint64) []byte {
 		out = make([]byte, 0, min(n, eagerBytes))
 		for uint64(len(out)) < n {
 			part := int(min(n-uint64(len(out)), eagerBytes))
-			out = slices.Grow(out, part)
+			out = longcopy.Grow(out, part)
 			var got int
 			got, s.err = io.ReadFull(s.in, out[len(out):len(out)+part])
 			if out = out[:len(out)+got]; s.err != nil {
@@ -418,7 +420,7 @@ func (s *source) take(n uint64) []byte {
 	s.at += int64(n)
 	s.crc = updateCRC(s.crc, out)
 	if s.tee != nil {
-		*s.tee = append(*s.tee, out...)
+		*s.tee = longcopy.Append(*s.tee, out)
 	}
 	return out[:n:n]
 }

@@ -204,7 +204,7 @@ func (w *Writer) packed(s []byte) bool {
 
 	head := appendLength(appendLength(b[:start+1], uint64(len(b)-body)), uint64(len(s)))
 	if len(head) < body {
-		b = append(head, b[body:]...)
+		b = longcopy.Append(head, b[body:])
 	}
 	w.Buf = b
 	return true

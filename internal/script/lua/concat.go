@@ -1,5 +1,7 @@
 package lua
 
+import "github.com/kevydb/kevy/internal/base/longcopy"
+
 // concat executes an mConcat on the registers from first to last: R[first] .. ... .. R[last].
 func (t *thread) concat(f *Call, first, last int) Value {
 	t.frame = f
@@ -51,13 +53,13 @@ func (t *thread) join(values []Value) Value {
 	b := s.joined
 	if len(b) < growFrom || len(b) != len(first.str()) || &b[0] != first.data() {
 		s.alloc(size)
-		b = append(make([]byte, 0, size), first.str()...)
+		b = longcopy.AppendString(make([]byte, 0, size), first.str())
 	} else if cap(b) < size {
 		s.alloc(2 * size)
-		b = append(make([]byte, 0, 2*size), b...)
+		b = longcopy.Append(make([]byte, 0, 2*size), b)
 	}
 	for _, v := range values[1:] {
-		b = append(b, v.str()...)
+		b = longcopy.AppendString(b, v.str())
 	}
 	s.joined = b
 	return SharedBytes(b)

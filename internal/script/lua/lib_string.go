@@ -3,6 +3,8 @@ package lua
 import (
 	"math"
 	"strings"
+
+	"github.com/kevydb/kevy/internal/base/longcopy"
 )
 
 const (
@@ -151,13 +153,13 @@ func (o *output) room(n int) {
 	if need := len(o.b) + n; need > cap(o.b) {
 		size := max(need, 2*cap(o.b), 64)
 		o.c.Alloc(size)
-		o.b = append(make([]byte, 0, size), o.b...)
+		o.b = longcopy.Append(make([]byte, 0, size), o.b)
 	}
 }
 
 func (o *output) add(s string) {
 	o.room(len(s))
-	o.b = append(o.b, s...)
+	o.b = longcopy.AppendString(o.b, s)
 }
 
 func (l *stringLib) char(c *Call) int {

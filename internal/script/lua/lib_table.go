@@ -1,5 +1,7 @@
 package lua
 
+import "github.com/kevydb/kevy/internal/base/longcopy"
+
 // OpenTable puts the library table into env.
 func (s *State) OpenTable(env *Table) {
 	s.library(env, "table", []Reg{
@@ -123,7 +125,7 @@ func tableConcat(c *Call) int {
 	b := make([]byte, 0, size)
 	for ; i <= last; i++ {
 		if v := t.GetInt(i); v.isString() {
-			b = append(b, v.str()...)
+			b = longcopy.AppendString(b, v.str())
 		} else {
 			b = AppendNumber(b, v.num())
 		}

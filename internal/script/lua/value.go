@@ -1,6 +1,10 @@
 package lua
 
-import "math"
+import (
+	"math"
+
+	"github.com/kevydb/kevy/internal/base/longcopy"
+)
 
 // Kind is the type of a value as the Lua function type names it.
 type Kind uint8
@@ -71,7 +75,7 @@ func Number(f float64) Value {
 func Int(i int64) Value { return number(float64(i)) }
 
 // Bytes returns a Lua string with a copy of b.
-func Bytes(b []byte) Value { return String(string(b)) }
+func Bytes(b []byte) Value { return String(longcopy.String(b)) }
 
 // number is Number for a float that the processor computed: its NaNs need no care.
 func number(f float64) Value { return Value{n: ^math.Float64bits(f)} }
