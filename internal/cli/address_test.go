@@ -69,7 +69,11 @@ func (d *doorman) serve(t *testing.T, name string, l net.Listener) string {
 	t.Cleanup(func() { _ = l.Close() })
 	go func() {
 		for nc, err := l.Accept(); err == nil; nc, err = l.Accept() {
-			if request, err := wire.ReadReply(bufio.NewReader(nc)); err == nil {
+			in := bufio.NewReader(nc)
+			if first, _ := in.Peek(len(client.SpareGreeting)); string(first) == client.SpareGreeting {
+				_, _ = in.Discard(len(first)) // these bytes have arrived
+			}
+			if request, err := wire.ReadReply(in); err == nil {
 				line := name
 				for _, word := range request.Elems {
 					line += " " + word.Text()
