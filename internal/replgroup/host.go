@@ -78,6 +78,8 @@ const (
 	SnapshotsFail          // with stop-writes-on-bgsave-error
 	FewReplicas            // for min-replicas-to-write
 	Paused                 // by CLIENT PAUSE
+	Holding                // commands wait for something of the server's own, such as its shared users
+	SlotsClosed            // it may serve none of the slots of its log
 	OutOfMemory            // maxmemory is reached, and no key may be evicted
 )
 

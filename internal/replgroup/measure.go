@@ -95,6 +95,8 @@ var refusalTexts = map[Refusal]string{
 	SnapshotsFail: "its snapshots fail, and stop-writes-on-bgsave-error is on; its log has the cause",
 	FewReplicas:   "it has fewer replicas than min-replicas-to-write",
 	Paused:        "CLIENT PAUSE is in force; wait, or send CLIENT UNPAUSE",
+	Holding:       "commands wait until it has confirmed the shared users",
+	SlotsClosed:   "the topology has not confirmed its slots",
 	OutOfMemory:   "it has reached maxmemory; delete keys, or raise maxmemory",
 }
 

@@ -23,6 +23,12 @@ func (srv *Server) SetTopology(source topology.Source) {
 // topology returns the source of the map. It is nil until a node with cluster-enabled has joined.
 func (srv *Server) topology() topology.Source { return srv.joined().topology }
 
+// servesNoSlot reports whether the node's log has slots, and all of them are closed.
+func (srv *Server) servesNoSlot() bool {
+	closed, m := srv.closedSlots(), srv.eng.Marker()
+	return closed != nil && m != nil && !m.Owned.Empty() && m.Owned.Intersect(*closed) == m.Owned
+}
+
 // closedSlots is topology.Membership.Closed. A node that has not joined yet serves no slot.
 func (srv *Server) closedSlots() *slot.Set {
 	switch j := srv.joined(); {

@@ -110,6 +110,10 @@ func (h groupHost) Progress() replgroup.Progress {
 		p.Refusal = replgroup.FewReplicas
 	case gate&gatePause != 0:
 		p.Refusal = replgroup.Paused
+	case gate&gateOutage != 0:
+		p.Refusal = replgroup.Holding
+	case srv.servesNoSlot():
+		p.Refusal = replgroup.SlotsClosed
 	case srv.memory.Exhausted():
 		p.Refusal = replgroup.OutOfMemory
 	}

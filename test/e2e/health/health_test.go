@@ -220,7 +220,7 @@ func TestGroupThatCannotJoin(t *testing.T) {
 
 	const reason = "its data belongs to the cluster"
 	for _, out := range []string{
-		awaitStatus(b, 3, reason, "--group"), awaitStatus(b, 3, reason), awaitStatus(a, 3, reason),
+		awaitStatus(b, 4, reason, "--group"), awaitStatus(b, 3, reason), awaitStatus(a, 3, reason),
 	} {
 		if strings.Count(out, reason) != 1 || !strings.Contains(out, "run kevy cluster forget g2") {
 			t.Errorf("the status is:\n%s", out)
