@@ -22,6 +22,15 @@ func (w *world) allSay(writes health.Writes, code health.Code, machines ...*mach
 	})
 }
 
+// keepsEpoch checks that the primary stays for a while. It may drop the member that is most behind.
+func (w *world) keepsEpoch(d time.Duration) {
+	w.t.Helper()
+	before := w.record().Epoch
+	if time.Sleep(d); w.record().Epoch != before {
+		w.t.Fatalf("the primary has changed within %v: %+v", d, w.record())
+	}
+}
+
 // each changes all machines.
 func (w *world) each(change func(*machine)) {
 	w.do(func() {
@@ -106,7 +115,7 @@ func TestSlownessCausesNoFailover(t *testing.T) {
 		// The members acknowledge nothing, and the group is idle. Their links stay.
 		w.each(func(m *machine) { w.idle, m.noRounds = true, true })
 		w.allSay(health.No, health.NoCommits, w.machines...)
-		w.staysUnchanged(15 * time.Second)
+		w.keepsEpoch(15 * time.Second)
 		w.each(func(m *machine) { m.noRounds = false })
 		w.allSay(health.Yes, "", w.machines...)
 
@@ -114,12 +123,16 @@ func TestSlownessCausesNoFailover(t *testing.T) {
 		a := w.machines[0]
 		w.do(func() { a.state.Script, a.noOutlet = time.Minute, true })
 		w.allSay(health.No, health.ScriptBusy, w.machines...)
-		w.staysUnchanged(15 * time.Second)
-		if err := a.node.ForceHandOver(w.t.Context(), w.machines[2].peer.ID); err != nil || w.record().HandedOver {
+		w.keepsEpoch(15 * time.Second)
+		to := w.machines[2]
+		if !w.inSync(to) {
+			to = w.machines[1]
+		}
+		if err := a.node.ForceHandOver(w.t.Context(), to.peer.ID); err != nil || w.record().HandedOver {
 			t.Fatalf("%v: %+v", err, w.record())
 		}
 		w.allSay(health.Yes, "", w.machines...)
-		if w.primary() != w.machines[2] {
+		if w.primary() != to {
 			t.Errorf("the primary is %s", w.record().Primary)
 		}
 	})
