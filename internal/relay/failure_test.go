@@ -148,3 +148,32 @@ func TestOversizedIsReadOnce(t *testing.T) {
 	g.do("HDEL big f")
 	g.expect(`put 0 big {"n":"3"}`)
 }
+
+// TestClusterConflict: a document conflicts with the first one that the sink has got, in whichever
+// group that is. The relay sends both, and the sink ends up with the keys.
+func TestClusterConflict(t *testing.T) {
+	g := newClusterRig(t, 1, sink.Documents)
+	g.grow()
+	g.Write(30)
+	var holder *sink.Key
+	var conflicts atomic.Int32
+	g.sink.onCommit = func(events []sink.Event, store func()) error {
+		isHolder := func(e sink.Event) bool { return e.DB == holder.DB && string(e.Key) == holder.Name }
+		switch {
+		case len(events) == 0 || events[0].Op != sink.OpPut: // only documents can conflict
+		case holder == nil:
+			holder = &sink.Key{DB: events[0].DB, Name: string(events[0].Key)}
+		case !slices.ContainsFunc(events, isHolder):
+			conflicts.Add(1)
+			return &sink.ConflictError{Err: sink.ErrRejected, Holders: []sink.Key{*holder}}
+		}
+		store()
+		return nil
+	}
+	g.begin()
+	g.Write(30)
+	g.Await(g.lists)
+	if conflicts.Load() == 0 {
+		t.Error("no commit had a conflict")
+	}
+}
