@@ -75,16 +75,17 @@ func TestArchiveS3(t *testing.T) {
 	}
 	expect(exitOK, "flushall of", "log", "list", url)
 	expect(exitOK, "sound", "verify", url, "--deep")
-	expect(exitOK, after, "restore", "--from", url, "--to", dir)
-	expect(exitOK, before, "restore", "--from", url, "--to", dir+"-before", "--before", "FLUSHALL")
+	expect(exitOK, after, "restore", "--verbose", "--from", url, "--to", dir)
+	expect(exitOK, before, "restore", "--verbose", "--from", url, "--to", dir+"-before", "--before", "FLUSHALL")
 	expect(exitOK, "FLUSHALL", "log", "dump", url, "--format", "resp")
 	expect(exitFound, "600 added, 3 removed", "diff", url+"@latest", "@before:FLUSHALL")
 	restored := proc.StartIn(t, dir, "--archive-url", url, "--archive-interval", "50ms")
 	c = wire.DialT(t, restored.Addr)
 	must("SET", "since", "1")
 	archived(t, c)
-	expect(exitOK, must("PREFIX.DIGEST", "").Elems[1].Text(), "restore", "--from", url, "--to", dir+"-again")
-	expect(exitOK, after, "restore", "--from", url+"&history=1", "--to", dir+"-old")
+	expect(exitOK, must("PREFIX.DIGEST", "").Elems[1].Text(), "restore", "--verbose", "--from", url,
+		"--to", dir+"-again")
+	expect(exitOK, after, "restore", "--verbose", "--from", url+"&history=1", "--to", dir+"-old")
 	expect(exitFailed, "no history 7", "verify", url+"&history=7")
 	expect(exitFailed, "history=N", "verify", url+"&history=x")
 	damageObject(t, store, expect, url+"&history=1")
@@ -200,7 +201,7 @@ func endsWith(t *testing.T, url, want string) {
 	if code, out, errs := kevy("verify", url, "--deep"); code != exitOK || !strings.Contains(out, "sound") {
 		t.Errorf("verify %s: exit code %d\n%s%s", url, code, out, errs)
 	}
-	if code, out, errs := kevy("restore", "--from", url, "--to", filepath.Join(t.TempDir(), "to")); code != exitOK ||
+	if code, out, errs := kevy("restore", "--verbose", "--from", url, "--to", t.TempDir()); code != exitOK ||
 		!strings.Contains(out, want) {
 		t.Errorf("restore %s: exit code %d, want %s\n%s%s", url, code, want, out, errs)
 	}
@@ -304,7 +305,7 @@ func TestArchiveConfigSet(t *testing.T) {
 			t.Errorf("no interval: %s", reply)
 		}
 		archived(t, c)
-		if code, out, errs := kevy("restore", "--from", url, "--to", filepath.Join(t.TempDir(), "to")); code != exitOK ||
+		if code, out, errs := kevy("restore", "--verbose", "--from", url, "--to", t.TempDir()); code != exitOK ||
 			!strings.Contains(out, digestNow(t, c)) {
 			t.Errorf("restore: exit code %d\n%s%s", code, out, errs)
 		}

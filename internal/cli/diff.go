@@ -196,7 +196,7 @@ func (t *tool) diff(o *diffOptions) int {
 func (t *tool) describePoints(built [2]*history.Built) {
 	fmt.Fprintf(t.stderr, "from %s to %s\n", built[0].Plan.Point, built[1].Plan.Point)
 	for _, b := range built {
-		_, _ = t.stderr.Write(notes(b.Plan))
+		_, _ = t.stderr.Write(notes(b.Plan.Notes))
 	}
 }
 

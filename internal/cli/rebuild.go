@@ -59,7 +59,7 @@ func describeRebuilt(r *archive.Rebuilt) []byte {
 	for i, c := range r.Ends {
 		out = fmt.Appendf(out, "shard %d: up to %s\n", i, c)
 	}
-	out = append(out, notes(&history.Plan{Notes: r.Notes})...)
+	out = append(out, notes(r.Notes)...)
 	if r.DryRun {
 		return append(out, "nothing was written: --dry-run\n"...)
 	}

@@ -71,6 +71,7 @@ type restoreOptions struct {
 	dryRun       bool
 	rebuild      bool
 	follow       bool
+	verbose      bool
 }
 
 func restoreCommand() *command {
@@ -120,6 +121,7 @@ func (o *restoreOptions) addFlags(fs *pflag.FlagSet) {
 	fs.BoolVar(&o.rebuild, "rebuild-manifest", false, "the directory has lost its file MANIFEST, or the archive its "+
 		"object ARCHIVE")
 	fs.BoolVar(&o.follow, "follow", false, "from a server: keep the copy up to date until interrupted")
+	fs.BoolVar(&o.verbose, "verbose", false, "also print the plan, the cursor of each shard and the digest")
 }
 
 // point returns the point that the flags name. Without such a flag it is the latest state.
@@ -260,7 +262,7 @@ func (t *tool) restoreDirectory(o *restoreOptions, point history.Point) int {
 		}
 	}
 
-	// The plan is printed after the result. A terminal shows the point at once, so that a long
+	// The plan is printed if the restore fails. A terminal shows the point at once, so that a long
 	// restore to the wrong point can be interrupted.
 	var plan []byte
 	res, err := history.Restore(history.RestoreOptions{
@@ -284,71 +286,5 @@ func (t *tool) restoreDirectory(o *restoreOptions, point history.Point) int {
 		}
 		return t.fail(err)
 	}
-	return t.print(res, func() []byte { return describeRestored(o, plan, res) })
-}
-
-func describePlan(o *restoreOptions, p *history.Plan) []byte {
-	base := "the first frame"
-	if p.Set != "" {
-		base = fmt.Sprintf("snapshot set %s of %s (%d keys)", p.Set, history.FormatMS(p.SetTimeMS), p.SetKeys)
-	}
-	out := fmt.Appendf(nil, "from %s, %s\n", o.from, p.Point)
-	if len(p.Windows) > 0 {
-		out = fmt.Appendf(out, "restorable are %s\n", history.DescribeWindows(p.Windows))
-	}
-	out = fmt.Appendf(out, "starting with %s, %d frames in %d segments of %d bytes\n",
-		base, p.Frames, p.Segments, p.Bytes)
-	for i, s := range p.Shards {
-		out = fmt.Appendf(out, "shard %d: frames %s to %s: %d\n", i, s.From, s.To, s.Frames)
-	}
-	return append(out, notes(p)...)
-}
-
-func notes(p *history.Plan) (out []byte) {
-	for _, n := range p.Notes {
-		out = fmt.Appendf(out, "note: %s\n", n)
-	}
-	return out
-}
-
-// keyCount returns "1 key" or "2 keys".
-func keyCount(n int) string {
-	if n == 1 {
-		return "1 key"
-	}
-	return fmt.Sprintf("%d keys", n)
-}
-
-// describeRestored says first what was restored. The details follow, with the plan.
-func describeRestored(o *restoreOptions, plan []byte, res *history.Restored) []byte {
-	if res.DryRun {
-		out := append(describePlan(o, res.Plan), notes(&history.Plan{Notes: res.Found})...)
-		if res.Digest != "" {
-			out = fmt.Appendf(out, "%d keys, digest %s\n", res.Keys, res.Digest)
-		}
-		return append(out, "nothing was restored: --dry-run\n"...)
-	}
-	out := fmt.Appendf(nil, "Restored %s into %s.\n\n%s", keyCount(res.Keys), words.ForShell(o.to), plan)
-	out = append(out, notes(&history.Plan{Notes: res.Found})...)
-	for i, c := range res.New {
-		out = fmt.Appendf(out, "shard %d continues as %s\n", i, c)
-	}
-	out = fmt.Appendf(out, "%d keys, digest %s, verified\n", res.Keys, res.Digest)
-	out = append(out, describeOverdue(res.Overdue, res.Kept)...)
-	if o.sameCluster {
-		return fmt.Appendf(out, "Start a node of the group with its usual settings and --dir %s\n", words.ForShell(o.to))
-	}
-	return fmt.Appendf(out, "Start it with: kevy --dir %s\n", words.ForShell(o.to))
-}
-
-// describeOverdue returns a line about the n keys and fields that have expired, or "" for none.
-func describeOverdue(n int, kept bool) string {
-	switch {
-	case n == 0:
-		return ""
-	case kept:
-		return fmt.Sprintf("%d keys or fields that have expired were restored without a TTL\n", n)
-	}
-	return fmt.Sprintf("%d keys or fields have expired, and are gone when a server starts with this directory "+
-		"(--keep-expired keeps them)\n", n)
+	return t.print(res, func() []byte { return describeRestored(o, point, res) })
 }

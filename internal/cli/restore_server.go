@@ -129,12 +129,14 @@ func (t *tool) sayGroup(ctx context.Context, server client.Endpoint) {
 }
 
 func describeCopied(o *restoreOptions, res *livecopy.Result) []byte {
-	out := fmt.Appendf(nil, "Copied %s into %s.\n\n", keyCount(res.Keys), words.ForShell(o.to))
-	for i, c := range res.Source {
-		out = fmt.Appendf(out, "shard %d of the server: up to %s\n", i, c)
-	}
-	for i, c := range res.New {
-		out = fmt.Appendf(out, "shard %d continues as %s\n", i, c)
+	out := fmt.Appendf(nil, "Copied %s into %s.\n", keyCount(res.Keys), words.ForShell(o.to))
+	if o.verbose {
+		for i, c := range res.Source {
+			out = fmt.Appendf(out, "shard %d of the server: up to %s\n", i, c)
+		}
+		for i, c := range res.New {
+			out = fmt.Appendf(out, "shard %d continues as %s\n", i, c)
+		}
 	}
 	return fmt.Appendf(out, "%d keys, digest %s, verified\nStart it with: kevy --dir %s\n", res.Keys, res.Digest,
 		words.ForShell(o.to))

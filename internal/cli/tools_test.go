@@ -67,7 +67,8 @@ func TestTools(t *testing.T) {
 	expect(exitOK, "SET", "diff", dir+"@empty", "@latest", "--format", "resp")
 	expect(exitOK, "nothing was restored", "restore", "--from", dir, "--dry-run", "--before", "flushall")
 	cursors := fmt.Sprintf("%s,%s", l.Shards[0].Tail, tail)
-	out := expect(exitOK, "2 keys, digest", "restore", "--from", dir, "--to", dir+"-restored", "--shard-cursors", cursors)
+	out := expect(exitOK, "2 keys, digest", "restore", "--from", dir, "--to", dir+"-restored", "--verbose",
+		"--shard-cursors", cursors)
 	if !strings.HasPrefix(out, "Restored 2 keys into ") {
 		t.Errorf("the result is not the first line:\n%s", out)
 	}
@@ -129,7 +130,7 @@ func damageTools(t *testing.T, dir string, expect func(int, string, ...string) s
 	}
 	expect(exitFailed, "--before-damage", "restore", "--from", dir, "--to", dir+"-2", "--latest")
 	expect(exitFound, "kevy restore --from "+dir+" --to NEWDIR --before-damage", "verify", dir)
-	expect(exitOK, "verified", "restore", "--from", dir, "--to", dir+"-2", "--before-damage")
+	expect(exitOK, "note: shard ", "restore", "--from", dir, "--to", dir+"-2", "--before-damage")
 	expect(exitOK, "damage: ", "log", "list", dir)
 	if err := os.Remove(filepath.Join(dir, "MANIFEST")); err != nil {
 		t.Fatal(err)

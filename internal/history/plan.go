@@ -24,9 +24,10 @@ type Plan struct {
 	// Windows are the times that can be restored. They are not known for a running store.
 	Windows []TimeWindow `json:"windows,omitempty"`
 
-	base    *base
-	match   *match   // of a point before a command
-	leftOut []string // notes that belong to the result of a restore too
+	base      *base
+	match     *match   // of a point before a command
+	matchNote string   // the one of Notes that describes match
+	leftOut   []string // notes that belong to the result of a restore too
 }
 
 // ShardPlan is the part of a Plan for one shard.
@@ -354,7 +355,8 @@ func (h *History) planBefore(bases []base, p Point, m *Meter) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	pl.match, pl.Notes = x, append(pl.Notes, h.found(p.before, x))
+	pl.match, pl.matchNote = x, h.found(p.before, x)
+	pl.Notes = append(pl.Notes, pl.matchNote)
 	return pl, nil
 }
 

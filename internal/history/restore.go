@@ -52,6 +52,13 @@ type Restored struct {
 	Kept    bool         `json:"kept,omitempty"`  // they stay, without their deadlines
 	Found   []string     `json:"found,omitempty"` // what was noticed on the way
 	DryRun  bool         `json:"dry_run,omitempty"`
+	// TimeMS is the time of the state: that of its last change, or of its snapshot set if that is
+	// later. It is 0 in a dry run.
+	TimeMS int64 `json:"time_ms,omitempty"`
+
+	// For a point before a command: the command line that was found, and its time.
+	Before   string `json:"-"`
+	BeforeMS int64  `json:"-"`
 }
 
 // Restore makes a new data directory with the state that another one had at a point. The new
@@ -152,7 +159,33 @@ func (o *RestoreOptions) readFrom(h *History) (r *Restored, b *Built, err error)
 		return nil, nil, err
 	}
 	r.Keys, r.Digest = b.Digest(nil, 0)
+	r.TimeMS = h.timeOfState(b.Plan)
+	if x := b.Plan.match; x != nil {
+		r.Before, r.BeforeMS = h.describeMatch(&o.Point.before, x), x.timeMS
+	}
 	return r, b, nil
+}
+
+// timeOfState returns Restored.TimeMS for a plan.
+func (h *History) timeOfState(pl *Plan) int64 {
+	newest := pl.SetTimeMS
+	for i, s := range pl.Shards {
+		if s.Frames > 0 {
+			ms, _ := h.timeBefore(i, s.To) // 0 if a server has removed the frame since
+			newest = max(newest, ms)
+		}
+	}
+	return newest
+}
+
+// Warnings returns Notes and Found, without the note that only says what Before says.
+func (r *Restored) Warnings() (all []string) {
+	for _, note := range slices.Concat(r.Notes, r.Found) {
+		if note != r.matchNote && !slices.Contains(all, note) {
+			all = append(all, note)
+		}
+	}
+	return all
 }
 
 // keepOnly removes the keys of all databases but one.

@@ -271,7 +271,8 @@ func checkRestores(t *testing.T, url string, moments []moment) {
 		t.Fatal(err)
 	}
 	for _, m := range moments {
-		out, err := exec.Command(kevy, "restore", "--from", url, "--time", m.time, "--to", t.TempDir()).CombinedOutput()
+		restore := exec.Command(kevy, "restore", "--verbose", "--from", url, "--time", m.time, "--to", t.TempDir())
+		out, err := restore.CombinedOutput()
 		if err != nil || !strings.Contains(string(out), m.digest) {
 			t.Errorf("restore to %s: %v, want the digest %s:\n%s", m.time, err, m.digest, out)
 		}
