@@ -42,8 +42,8 @@ func (g *groupNode) refuseFewerSlots(ctx context.Context) {
 }
 
 // refuseForeignDirectory keeps a node out whose data directory belongs to another group. It waits
-// for etcd only if the marker has another name. Otherwise it checks in the background, because a
-// node must also start while etcd is down.
+// for etcd if the marker has another name, or if the directory is new to the group. Otherwise it
+// checks in the background, because a node of the group must also start while etcd is down.
 func (g *groupNode) refuseForeignDirectory(ctx context.Context, store replgroup.PrefixStore) error {
 	d := topology.Directory{
 		Node: g.identity.Member().ID, Term: g.identity.Term(), Marker: g.eng.Marker(), Seed: g.eng.Seed(),
@@ -58,11 +58,13 @@ func (g *groupNode) refuseForeignDirectory(ctx context.Context, store replgroup.
 		}
 	}
 
-	if d.Marker != nil && d.Marker.Group != g.cfg.ClusterGroup {
+	switch wasNode := d.Term != (replgroup.Term{}); {
+	case d.Marker != nil && d.Marker.Group != g.cfg.ClusterGroup:
 		g.logger.Warn("the data directory has the name of another group: asking etcd", "name", d.Marker.Group)
 		return check()
-	}
-	if d.Term != (replgroup.Term{}) {
+	case d.Marker != nil && !wasNode:
+		return check()
+	case wasNode:
 		g.jobs.Go(func() {
 			if err := check(); err != nil && ctx.Err() == nil {
 				select {

@@ -3,6 +3,7 @@ package topology
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kevydb/kevy/internal/base/slot"
@@ -47,20 +48,38 @@ func CheckDirectory(ctx context.Context, store replgroup.PrefixStore, name strin
 			named = r
 		}
 	}
-	m := d.Marker
-	if m == nil {
+	if d.Marker == nil {
 		return nil
 	}
 
-	// A restored directory remembers no term. It may get a new name if its group is not there.
+	// Without a topology of the marker's cluster, only the name can be checked.
 	t, err := topologyOf(stored[Key])
-	wasNode, sameCluster := d.Term != replgroup.Term{}, err == nil && t.ID == m.Cluster
-	if m.Group != name && (wasNode || sameCluster && t.Group(m.Group) != nil) {
-		return d.ofOtherName(m.Group, name)
+	if err != nil || t.ID != d.Marker.Cluster {
+		t, named = new(Topology), nil
+	}
+	return d.check(t, name, named)
+}
+
+// check is CheckDirectory for a directory with a marker, whose term no record goes on from. named
+// is the record with the name, or nil.
+func (d *Directory) check(t *Topology, name string, named *replgroup.Record) error {
+	id, wasNode := slot.GroupID(d.Seed), d.Term != replgroup.Term{}
+	entry, sameID := t.Group(name), named != nil && named.Seed == d.Seed
+
+	// A restored directory remembers no term. It may get a new name if neither name is in use.
+	if own := d.Marker.Group; own != name && (wasNode || t.Group(own) != nil || entry != nil && !sameID) {
+		return d.ofOtherName(own, name)
+	}
+
+	// The slots of a lost group wait for one of its own backups.
+	if named == nil && entry != nil && len(entry.Lost) > 0 && !slices.Contains(entry.Lost, id) {
+		return ForeignError(fmt.Sprintf("this data directory belongs to the replica group with the id %s, an earlier "+
+			"one with the name %q. The slots are those of the id %s. Nothing was changed. Start this node with a backup "+
+			"of that group, or with an empty data directory", id, name, strings.Join(entry.Lost, " or ")))
 	}
 
 	// After a restore of etcd the record may have an earlier id, but it still names the node.
-	if named == nil || !wasNode || !sameCluster {
+	if named == nil || !wasNode {
 		return nil
 	}
 	if _, listed := named.Node(d.Node); listed {
@@ -68,7 +87,7 @@ func CheckDirectory(ctx context.Context, store replgroup.PrefixStore, name strin
 	}
 	return ForeignError(fmt.Sprintf("this data directory belongs to the replica group %q (id %s) that was forgotten, "+
 		"and another one (id %s) has that name now. Nothing was changed. To join the new group, start this node with an "+
-		"empty data directory. kevy restore copies the old keys", name, slot.GroupID(d.Seed), slot.GroupID(named.Seed)))
+		"empty data directory. kevy restore copies the old keys", name, id, slot.GroupID(named.Seed)))
 }
 
 func (d *Directory) ofOtherName(actual, wanted string) error {

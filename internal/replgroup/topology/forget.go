@@ -41,16 +41,18 @@ func (ms *Membership) Forget(ctx context.Context, group string, revision int64) 
 	}
 
 	// The record goes last, so that the command can be repeated after a failure.
-	if !f.keepEntry {
-		_, err = ms.w.Update(ctx, func(t *Topology) error {
-			// A move to the group may have been recorded since the plan.
-			if t.needs(group) != "" {
-				return errChanged
-			}
+	_, err = ms.w.Update(ctx, func(t *Topology) error {
+		// A move to the group may have been recorded since the plan.
+		switch g := t.Group(group); {
+		case !f.keepEntry && t.needs(group) != "":
+			return errChanged
+		case !f.keepEntry:
 			t.Groups = slices.DeleteFunc(t.Groups, func(g Group) bool { return g.Name == group })
-			return nil
-		})
-	}
+		case g != nil && revision != 0 && !slices.Contains(g.Lost, f.id):
+			g.Lost = append(slices.Clip(g.Lost), f.id)
+		}
+		return nil
+	})
 
 	// Founders that are gone would count against the quorum of the built-in etcd.
 	if founders, ok := ms.w.o.Store.(replgroup.Founders); ok {
@@ -86,6 +88,7 @@ func (ms *Membership) delete(ctx context.Context, key string) error {
 // forgetting is a plan with what Forget needs to carry it out.
 type forgetting struct {
 	plan      replgroup.Plan
+	id        string // of the group, if it has a record
 	keepEntry bool
 	addrs     []string // the cluster ports that etcd loses if they are those of founders
 }
@@ -124,9 +127,9 @@ func (ms *Membership) planForget(ctx context.Context, group string) (f forgettin
 
 	// A group that the cluster needs keeps its entry, so that new nodes can take its place.
 	f.keepEntry, f.plan = needed != "", describeForget(group, needed)
-	f.plan.Revision = stored.Revision
+	f.plan.Revision, f.id = stored.Revision, slot.GroupID(record.Seed)
 	if !f.keepEntry && m.Topology.Group(group) != nil {
-		ms.describePast(ctx, &f.plan, group, slot.GroupID(record.Seed))
+		ms.describePast(ctx, &f.plan, group, f.id)
 	}
 	if _, builtIn := ms.w.o.Store.(replgroup.Founders); builtIn {
 		f.plan.Steps = append(f.plan.Steps, "Founders among the group's nodes are removed from the built-in etcd.")

@@ -269,7 +269,9 @@ func TestReplacedGroupServesNothing(t *testing.T) {
 
 func TestCheckDirectory(t *testing.T) {
 	etcd := topologytest.NewStore()
-	etcd.PutTopology(twoGroups(1))
+	now := twoGroups(1)
+	now.Groups = append(now.Groups, topology.Group{Name: "lost", Lost: []string{slot.GroupID(7)}})
+	etcd.PutTopology(now)
 	etcd.PutRecord("g1", replgroup.Peer{ID: "a"})
 	etcd.PutRecord("g2", replgroup.Peer{ID: "b"})
 	ofG1, unknown := replgroup.Term{Group: "g1", Epoch: 1}, replgroup.Term{Group: "unknown", Epoch: 1}
@@ -285,6 +287,9 @@ func TestCheckDirectory(t *testing.T) {
 		{"g3", topology.Directory{Marker: marker("gone")}, ""},
 		{"g3", topology.Directory{Term: unknown, Marker: marker("g3")}, ""},
 		{"g2", topology.Directory{Node: "b", Term: unknown, Marker: marker("g2")}, ""},
+		{"lost", topology.Directory{Marker: marker("lost"), Seed: 7}, ""},
+		{"lost", topology.Directory{Marker: marker("lost"), Seed: 8}, "an earlier one"},
+		{"lost", topology.Directory{Marker: marker("gone"), Seed: 8}, "--cluster-group gone"},
 		{"g2", topology.Directory{Term: ofG1}, "--cluster-group g1"},
 		{"g3", topology.Directory{Marker: marker("g1")}, "--cluster-group g1"},
 		{"g3", topology.Directory{Term: unknown, Marker: marker("gone")}, "--cluster-group gone"},

@@ -35,6 +35,10 @@ type Group struct {
 	Slots slot.Set `json:"slots"`
 	// Drained says that a rebalance gives the group no slots.
 	Drained bool `json:"drained,omitzero"`
+	// Lost has the ids of the groups that were forgotten while they had this entry. Only their backups
+	// may take its slots. An older kevy drops the field when it writes the topology, and with it only
+	// that check.
+	Lost []string `json:"lost_ids,omitzero"`
 }
 
 // Move takes slots from one group to another. A group takes part in one move at a time.

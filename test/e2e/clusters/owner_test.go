@@ -108,11 +108,23 @@ func (o *operator) await(n *group.Node, want string, args ...string) {
 	})
 }
 
-func (o *operator) awaitHealthy() {
+// awaitCluster repeats a verb of kevy cluster until it succeeds.
+func (o *operator) awaitCluster(args ...string) {
 	o.t.Helper()
-	o.Wait("a healthy cluster", func() error {
-		if out, err := pastTool(o.t, "cluster", "status", "--addr", o.first.Addr()); err != nil {
+	o.Wait(fmt.Sprint("kevy cluster ", args), func() error {
+		if out, err := pastTool(o.t, append(append([]string{"cluster"}, args...), "--addr", o.first.Addr())...); err != nil {
 			return fmt.Errorf("%w: %s", err, out)
+		}
+		return nil
+	})
+}
+
+// awaitRestored waits until the newest state in the archive has so many keys.
+func (o *operator) awaitRestored(want int) {
+	o.t.Helper()
+	o.Wait("a restore of the cluster", func() error {
+		if keys, out, err := o.restoreAll(); err != nil || keys != want {
+			return errors.New(out)
 		}
 		return nil
 	})
@@ -147,18 +159,24 @@ func TestDirectoryOfAnotherGroup(t *testing.T) {
 	o.wantRefused(n, "To stay in g1, start this node with --cluster-group g1")
 
 	// The way out that the message names.
-	o.cluster("forget", n.Addr())
+	o.awaitCluster("forget", n.Addr())
 	n.Dir = t.TempDir()
 	n.Start()
 	o.await(n, "MOVED", "GET", "a")
 
 	// The directory of a forgotten group can't replace the group that has its name now.
-	old := n.Dir
+	old, backup := n.Dir, o.backUp(n)
 	n.Stop()
 	o.cluster("forget", "g2")
-	o.grow()
+	second := o.grow()
 	n.Dir = old
 	o.wantRefused(n, "that was forgotten, and another one")
+
+	// Nor can its backup stand in for that group.
+	second.Stop()
+	o.cluster("forget", "g2")
+	n.Dir = backup
+	o.wantRefused(n, "an earlier one with the name")
 }
 
 func TestBackupFromBeforeSlotsLeft(t *testing.T) {
@@ -182,7 +200,7 @@ func TestBackupFromBeforeSlotsLeft(t *testing.T) {
 			}
 			o.await(second, "MOVED", "GET", "a")
 			o.await(second, "stays", "GET", "d")
-			o.awaitHealthy()
+			o.awaitCluster("status")
 
 			// The old copy is gone, and the slot can come back.
 			o.move("a", o.first, second)
@@ -249,6 +267,14 @@ func TestBackupFromBeforeSlotsCame(t *testing.T) {
 				return err
 			})
 			assign := o.advice("slots-unassigned")
+			if c.archived {
+				o.Wait("the restore to refuse", func() error {
+					if _, out, err := o.restoreAll(); err == nil || !strings.Contains(out, "no archive has all slots") {
+						return errors.New(out)
+					}
+					return nil
+				})
+			}
 			mustPrint(t, "come from "+c.from, append(assign, "--dry-run")...)
 			expectReply(t, second, "CLUSTERDOWN", "GET", "b")
 			mustPrint(t, "are lost", assign...)
@@ -257,10 +283,44 @@ func TestBackupFromBeforeSlotsCame(t *testing.T) {
 			expectReply(t, owner, c.value, "GET", "b")
 			expectReply(t, owner, "v", "HGET", "{b}h", "f")
 			expectReply(t, owner, "before", "PAST.AT", before, "GET", "b")
-			o.awaitHealthy()
+			o.awaitCluster("status")
+			if c.archived {
+				o.awaitRestored(2)
+			}
 			if out, err := pastTool(t, assign...); err == nil || !strings.Contains(out, "every slot has an owner") {
 				t.Errorf("the second time: %v\n%s", err, out)
 			}
 		})
 	}
+}
+
+// A group with a replica comes back from a backup that lacks a move in each direction. Neither node
+// may serve the wrong slots, also after a handover.
+func TestBackupInAGroupWithAReplica(t *testing.T) {
+	o := newOperator(t, false)
+	g := o.AddGroup("g2", 2)
+	o.cluster("rebalance")
+	primary := g.WaitInSync()
+	primary.Must("SET", "a", "old")
+	backup := o.backUp(primary)
+	o.first.Must("SET", "b", "moved")
+	o.move("a", primary, o.first)
+	o.move("b", o.first, primary)
+
+	for _, n := range g.Nodes {
+		n.Kill()
+	}
+	o.cluster("forget", "g2")
+	g.Nodes[0].Dir, g.Nodes[1].Dir = backup, t.TempDir()
+	g.StartAll()
+	primary = g.WaitInSync()
+	o.advice("slots-unassigned")
+	o.awaitCluster("assign", "g2")
+
+	primary.Stop()
+	primary.Start()
+	primary = g.WaitInSync()
+	o.await(primary, "moved", "GET", "b")
+	o.await(primary, "MOVED "+strconv.Itoa(slot.Of([]byte("a")))+" "+o.first.Addr(), "GET", "a")
+	o.await(primary, "1", "DBSIZE")
 }
