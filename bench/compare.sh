@@ -5,7 +5,7 @@
 #   (valkey=/opt/valkey/bin/valkey-server; a name that begins with kevy, such as kevy-old=/tmp/kevy, takes kevy's
 #   flags), or 'name=path word...' with {port} and {dir} for a command line of its own; kevy=path takes kevy's place.
 #   Prints one table of medians. Only its ratios mean something, and only server CPU per command survives a noisy machine.
-# flags: --full (all cells, an hour or more; without it those of docs/benchmarks.md)
+# flags: --full (all cells, an hour or more; without it the usual commands)
 #   --cells REGEXP (of all; --list prints their names; main: the main rows)  --rounds 5  --time 800ms (of each run)  --json
 # env: KEVY=path of a kevy binary to measure instead of building one
 #   BENCH_SHORT=1: one brief round with few keys, to see whether everything works

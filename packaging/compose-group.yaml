@@ -1,13 +1,13 @@
-# A replica group of three nodes with Docker Compose (docs/failover.md):
+# A replica group of three nodes with Docker Compose (docs/guides/replica-group.md):
 #   KEVY_REQUIREPASS=... docker compose -f packaging/compose-group.yaml up -d --wait
 # Each of the ports 7379, 7380 and 7381 leads to the primary. The nodes share one machine, so the
 # group survives the loss of a container, but not that of the machine.
 name: kevy-group
 x-settings: &settings
   KEVY_CLUSTER_NODES: kevy-a,kevy-b,kevy-c
-  KEVY_CLUSTER_SHARE_USERS: "yes" # to change the password, see docs/security.md
+  KEVY_CLUSTER_SHARE_USERS: "yes" # to change the password, see docs/guides/security.md
   KEVY_REQUIREPASS: ${KEVY_REQUIREPASS:?give the nodes a password}
-  KEVY_MAXMEMORY: 1300mb # for mem_limit below: see docs/sizing.md
+  KEVY_MAXMEMORY: 1300mb # for mem_limit below: see docs/guides/operate.md
   KEVY_SHUTDOWN_TIMEOUT: "50" # shorter than stop_grace_period
 x-node: &node
   image: kevy

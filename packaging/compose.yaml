@@ -8,7 +8,7 @@ services:
     ports: ["127.0.0.1:6379:6379"] # without 127.0.0.1: for other machines too
     environment:
       - KEVY_REQUIREPASS=${KEVY_REQUIREPASS:?give the server a password}
-      - KEVY_MAXMEMORY=2800mb # for mem_limit below: see docs/sizing.md
+      - KEVY_MAXMEMORY=2800mb # for mem_limit below: see docs/guides/operate.md
       # A copy of everything in a bucket: s3://bucket/prefix?region=eu-west-1. Empty: none
       - KEVY_ARCHIVE_URL=${KEVY_ARCHIVE_URL:-}
       - AWS_ACCESS_KEY_ID

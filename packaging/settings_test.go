@@ -69,13 +69,13 @@ func TestSettings(t *testing.T) {
 	}
 }
 
-// TestPasswordOfThePage runs the command of docs/deploy.md that sets a password, on a configuration
-// file whose table [archive] is in use.
+// TestPasswordOfThePage runs the command of docs/guides/install.md that sets a password, on a
+// configuration file whose table [archive] is in use.
 func TestPasswordOfThePage(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("the command is for Debian")
 	}
-	page, err := os.ReadFile("../docs/deploy.md")
+	page, err := os.ReadFile("../docs/guides/install.md")
 	text, err2 := os.ReadFile("kevy.toml")
 	text = regexp.MustCompile(`(?m)^#(\[archive]|url)`).ReplaceAll(text, []byte("$1"))
 	file := t.TempDir() + "/kevy.toml"

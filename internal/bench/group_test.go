@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// The command in docs/benchmarks.md runs Group on real servers (TestBenchmarkCommands).
+// The command in docs/reference/benchmarks.md runs Group on real servers (TestBenchmarkCommands).
 
 func TestGroupRatios(t *testing.T) {
 	o := GroupOptions{Cases: []string{"group", "async", "get-group", "get-single"}}

@@ -10,7 +10,7 @@ import (
 	"github.com/kevydb/kevy/internal/client/login"
 )
 
-// cliHead is the text before the generated sections of docs/cli.md.
+// cliHead is the text before the generated sections of docs/reference/cli.md.
 const cliHead = `# Command line
 
 <!-- Generated from the help texts. After a change: REWRITE=1 go test ./internal/cli -run TestCLIDoc -->
@@ -38,7 +38,8 @@ may have any host name. With the system's CAs it must have the host name in the 
 | flags of the server | the last value counts, as in Redis; --save and --user add up |
 `
 
-// TestCLIDoc compares docs/cli.md with the help of every command. REWRITE=1 writes the page.
+// TestCLIDoc compares docs/reference/cli.md with the help of every command. REWRITE=1 writes the
+// page.
 func TestCLIDoc(t *testing.T) {
 	t.Setenv("BENCH_SHORT", "") // it changes the defaults in the help
 	root := tree()
@@ -58,11 +59,11 @@ func TestCLIDoc(t *testing.T) {
 	want := fmt.Sprintf("%s%s\n## Servers\n\n```text\n%s\n%s```\n%s%s", cliHead, &index, login.Help, common.Help(),
 		cliRules, &sections)
 	if os.Getenv("REWRITE") == "1" {
-		if err := os.WriteFile("../../docs/cli.md", []byte(want), 0o644); err != nil {
+		if err := os.WriteFile("../../docs/reference/cli.md", []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
-	} else if readPage(t, "docs/cli.md") != want {
-		t.Error("docs/cli.md is stale: REWRITE=1 go test ./internal/cli -run TestCLIDoc")
+	} else if readPage(t, "docs/reference/cli.md") != want {
+		t.Error("docs/reference/cli.md is stale: REWRITE=1 go test ./internal/cli -run TestCLIDoc")
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
-// TestHistoryByDefault undoes a FLUSHALL with each recipe of docs/recovery.md, on default settings
+// TestHistoryByDefault undoes a FLUSHALL with kevy restore and with kevy diff, on default settings
 // and after three snapshots.
 func TestHistoryByDefault(t *testing.T) {
 	if _, err := exec.LookPath("redis-cli"); err != nil {

@@ -48,5 +48,5 @@ func openHistory(place string) (h *history.History, done func(), err error) {
 
 // timeUsage describes times for --help.
 const timeUsage = `A time is 10:42 (today), yesterday 10:42, Friday 9am, 2026-03-01 10:42:05, -15m, 2 hours ago, or unix
-seconds or milliseconds. docs/configuration.md lists all forms. If a time names no time zone, that of
-your shell (TZ) applies.`
+seconds or milliseconds. docs/reference/configuration.md lists all forms. If a time names no time
+zone, that of your shell (TZ) applies.`

@@ -143,7 +143,7 @@ func TestRelayExitCodes(t *testing.T) {
 func TestRelayPermissions(t *testing.T) {
 	t.Parallel()
 	var rules [][]string
-	page := strings.NewReplacer("\\\n", "", "'", "").Replace(readPage(t, "docs/relay.md"))
+	page := strings.NewReplacer("\\\n", "", "'", "").Replace(readPage(t, "docs/guides/relay.md"))
 	for _, m := range regexp.MustCompile(`ACL SETUSER relay (.*)`).FindAllStringSubmatch(page, -1) {
 		rules = append(rules, strings.Fields(m[1]))
 	}
@@ -299,7 +299,7 @@ func TestRelayStopsWhileTheServerHangs(t *testing.T) {
 // TestRelayPageNamesItsSinks checks that each URL in the manual's table of sinks names a sink.
 func TestRelayPageNamesItsSinks(t *testing.T) {
 	row := regexp.MustCompile("(?m)^\\|[^|]+\\| `(\\w+://[^`]+)` \\|")
-	urls := row.FindAllStringSubmatch(readPage(t, "docs/relay.md"), -1)
+	urls := row.FindAllStringSubmatch(readPage(t, "docs/guides/relay.md"), -1)
 	if len(urls) != len(relaySinks) {
 		t.Errorf("the page has %d URLs for %d sinks", len(urls), len(relaySinks))
 	}

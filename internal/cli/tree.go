@@ -12,7 +12,7 @@ import (
 )
 
 // tree returns all commands, in the order of the help. Dispatch, help, completion, the man page,
-// docs/cli.md and the list of TestStillOffered all come from it.
+// docs/reference/cli.md and the list of TestStillOffered all come from it.
 func tree() *command {
 	root := &command{
 		name: "kevy", summary: "a Redis-compatible server that keeps its history",

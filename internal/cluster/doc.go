@@ -28,8 +28,8 @@
 //
 // Requests, rounds and heartbeats stay within a group, so their cost does not depend on the other
 // groups. The load on etcd, the connections and pub/sub do. The table is calculated for groups of
-// three nodes and three founders. docs/benchmarks.md has a simulation of 200 groups. No larger
-// cluster has been tried.
+// three nodes and three founders. BenchmarkCluster of replgroup/etcd simulates 200 groups. No
+// larger cluster has been tried.
 //
 //	groups                                                      10       100     1,000
 //	writes to etcd while idle                                    0         0         0

@@ -7,11 +7,11 @@ import (
 	"testing"
 )
 
-// TestCommandsDocOfKevy checks that docs/kevy-commands.md has a section for each of kevy's own
-// commands, which begins with the command's synopsis and summary. REWRITE=1 writes those two.
-// TestManual runs the examples.
+// TestCommandsDocOfKevy checks that docs/reference/kevy-commands.md has a section for each of
+// kevy's own commands, which begins with the command's synopsis and summary. REWRITE=1 writes those
+// two. TestManual runs the examples.
 func TestCommandsDocOfKevy(t *testing.T) {
-	const file = "../../docs/kevy-commands.md"
+	const file = "../../docs/reference/kevy-commands.md"
 	page, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
@@ -26,11 +26,11 @@ func TestCommandsDocOfKevy(t *testing.T) {
 		begin := regexp.MustCompile(regexp.QuoteMeta(heading) + "(```\n.*\n```\n\n.*\n\n)?")
 		switch got := begin.Find(page); {
 		case got == nil:
-			t.Errorf("docs/kevy-commands.md needs a section %q with the reply and an example", heading)
+			t.Errorf("docs/reference/kevy-commands.md needs a section %q with the reply and an example", heading)
 		case rewriting():
 			page = begin.ReplaceAllLiteral(page, []byte(want))
 		case string(got) != want:
-			t.Errorf("docs/kevy-commands.md is stale for %s: REWRITE=1 go test ./internal/command -run Doc", title(c))
+			t.Errorf("%s is stale for %s: REWRITE=1 go test ./internal/command -run Doc", file, title(c))
 		}
 	}
 	if rewriting() {

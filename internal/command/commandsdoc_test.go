@@ -11,12 +11,13 @@ import (
 	"testing"
 )
 
-// rewrite is the flag that writes docs/commands.md and docs/*.json again. REWRITE=1 does the same.
-var rewrite = flag.Bool("rewrite", false, "write docs/commands.md and internal/command/docs again")
+// rewrite is the flag that writes docs/reference/commands.md and docs/*.json again. REWRITE=1 does
+// the same.
+var rewrite = flag.Bool("rewrite", false, "write docs/reference/commands.md and internal/command/docs again")
 
 func rewriting() bool { return *rewrite || os.Getenv("REWRITE") == "1" }
 
-const commandsFile = "../../docs/commands.md"
+const commandsFile = "../../docs/reference/commands.md"
 
 // commandsHead is the text before the generated tables.
 const commandsHead = `# Commands
@@ -33,7 +34,8 @@ Generated from the command table (%d commands, %d with subcommands); do not edit
 [kevy-commands.md](kevy-commands.md) shows the replies of the commands that only kevy has.
 `
 
-// TestCommandsDoc compares docs/commands.md with the text that the table gives, or writes the file.
+// TestCommandsDoc compares docs/reference/commands.md with the text that the table gives, or writes
+// the file.
 func TestCommandsDoc(t *testing.T) {
 	want := commandsDoc()
 	if rewriting() {
@@ -56,7 +58,7 @@ func TestCommandsDoc(t *testing.T) {
 			break
 		}
 	}
-	t.Error("docs/commands.md is stale: REWRITE=1 go test ./internal/command -run TestCommandsDoc")
+	t.Error("docs/reference/commands.md is stale: REWRITE=1 go test ./internal/command -run TestCommandsDoc")
 }
 
 // TestWritesNameFrames checks that every command that may write names its frames.

@@ -25,8 +25,8 @@ type commandDoc struct {
 	DeprecatedSince string      `json:"deprecated_since,omitempty"`
 	ReplacedBy      string      `json:"replaced_by,omitempty"`
 	DocFlags        []string    `json:"doc_flags,omitempty"`   // DEPRECATED, SYSCMD
-	Effects         string      `json:"effects,omitempty"`     // what a write command logs, for docs/commands.md
-	Differences     string      `json:"differences,omitempty"` // from Redis, for docs/commands.md
+	Effects         string      `json:"effects,omitempty"`     // what a write command logs, for commands.md
+	Differences     string      `json:"differences,omitempty"` // from Redis, for commands.md
 	History         [][2]string `json:"history,omitempty"`     // version and change
 	Logs            []string    `json:"logs,omitempty"`        // Effects for Typed: the outcomes of each part
 	Arguments       []argDoc    `json:"arguments,omitempty"`

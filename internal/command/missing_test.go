@@ -18,9 +18,9 @@ func tokens(lines []string) (out []string) {
 }
 
 // TestMissingOptions compares the options in COMMAND DOCS with those of the newest servers. Each
-// one that kevy lacks must stand in docs/compatibility.md.
+// one that kevy lacks must stand in docs/reference/compatibility.md.
 func TestMissingOptions(t *testing.T) {
-	page, err := os.ReadFile("../../docs/compatibility.md")
+	page, err := os.ReadFile("../../docs/reference/compatibility.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func TestMissingOptions(t *testing.T) {
 				for _, token := range tokens(strings.Split(o.run(t, request), "\r\n")) {
 					name := title(c) + " " + token
 					if !slices.Contains(known, token) && !strings.Contains(string(page), "`"+name+"`") {
-						t.Errorf("docs/compatibility.md does not say why %s is missing", name)
+						t.Errorf("docs/reference/compatibility.md does not say why %s is missing", name)
 					}
 				}
 			}
@@ -49,9 +49,10 @@ func TestMissingOptions(t *testing.T) {
 }
 
 // TestMissingCommands compares COMMAND LIST with that of the newest servers. Each command that kevy
-// lacks must stand in docs/compatibility.md. A subcommand may stand there by its container's name.
+// lacks must stand in docs/reference/compatibility.md. A subcommand may stand there by its
+// container's name.
 func TestMissingCommands(t *testing.T) {
-	page, err := os.ReadFile("../../docs/compatibility.md")
+	page, err := os.ReadFile("../../docs/reference/compatibility.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,7 +76,7 @@ func TestMissingCommands(t *testing.T) {
 				container, _, sub := strings.Cut(name, "|")
 				isHeader := name[0] == '$' || name[0] == '*'
 				if !isHeader && !known[strings.ToLower(name)] && !explained(name) && !(sub && explained(container)) {
-					t.Errorf("docs/compatibility.md does not say why %s is missing", name)
+					t.Errorf("docs/reference/compatibility.md does not say why %s is missing", name)
 				}
 			}
 		})

@@ -15,15 +15,15 @@ import (
 	"github.com/kevydb/kevy/internal/base/units"
 )
 
-const docFile = "../../docs/configuration.md"
+const docFile = "../../docs/reference/configuration.md"
 
 // docHead is the text above the generated tables.
 //
 //go:embed testdata/configuration-head.md
 var docHead string
 
-// TestConfigurationDoc compares docs/configuration.md with the page generated from the table of
-// settings, or writes that page.
+// TestConfigurationDoc compares docs/reference/configuration.md with the page generated from the
+// table of settings, or writes that page.
 func TestConfigurationDoc(t *testing.T) {
 	want := configurationDoc(t)
 	if os.Getenv("REWRITE") == "1" {
@@ -37,11 +37,12 @@ func TestConfigurationDoc(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !bytes.Equal(got, want) {
-		t.Error("docs/configuration.md is stale: REWRITE=1 go test ./internal/config -run TestConfigurationDoc")
+		t.Error(docFile, "is stale: REWRITE=1 go test ./internal/config -run TestConfigurationDoc")
 	}
 }
 
-// TestConfigurationExample reads the flag, the variable and the TOML file in docs/configuration.md.
+// TestConfigurationExample reads the flag, the variable and the TOML file in
+// docs/reference/configuration.md.
 func TestConfigurationExample(t *testing.T) {
 	_, file, _ := strings.Cut(docHead, "```toml\n")
 	file, _, _ = strings.Cut(file, "```")

@@ -14,6 +14,6 @@
 // parameters says what becomes of the parameters in it that kevy does not obey.
 //
 // Rows marked Compat are parameters of Redis that clients and test suites set and read back. They
-// are stored and reported, with Redis's defaults, but have no effect (docs/compatibility.md lists
-// them).
+// are stored and reported, with Redis's defaults, but have no effect
+// (docs/reference/compatibility.md lists them).
 package config

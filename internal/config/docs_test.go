@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// TestDocumentedWithoutEffect checks that docs/compatibility.md lists exactly the parameters that
-// can be set but have no effect.
+// TestDocumentedWithoutEffect checks that docs/reference/compatibility.md lists exactly the
+// parameters that can be set but have no effect.
 func TestDocumentedWithoutEffect(t *testing.T) {
-	data, err := os.ReadFile("../../docs/compatibility.md")
+	data, err := os.ReadFile("../../docs/reference/compatibility.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,7 @@ FILE is a redis.conf, which takes the place of the other file. Most parameters o
 listed are accepted and reported, but have no effect.
 `
 
-// subject is a heading of the help and of docs/configuration.md, with its settings.
+// subject is a heading of the help and of docs/reference/configuration.md, with its settings.
 type subject struct {
 	title string
 	rows  []Key

@@ -9,7 +9,7 @@ import (
 // TestEveryTypeHasADocument: a key whose type is not in kinds would silently have no document.
 func TestEveryTypeHasADocument(t *testing.T) {
 	for typ := keyspace.TypeString; typ.String() != "unknown"; typ++ {
-		if typ == keyspace.TypeStream { // docs/relay.md says that streams have none
+		if typ == keyspace.TypeStream { // docs/guides/relay.md says that streams have none
 			continue
 		}
 		if k := kinds[typ.String()]; k == nil || k.name != typ.String() {

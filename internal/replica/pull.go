@@ -277,7 +277,7 @@ func (l *Link) wait(ctx context.Context, limit <-chan time.Time, at []log.Cursor
 
 // lingerTime is how long a reply is delayed after the first new frame, so that it contains more
 // frames. A busy writer appends the next frames within microseconds. One reply for each of its
-// turns would cost it a tenth more CPU (docs/benchmarks.md).
+// turns would cost it a tenth more CPU.
 const lingerTime = time.Millisecond
 
 // linger waits for more frames, unless somebody waits for replicas to have the first ones.

@@ -1,4 +1,4 @@
-# Prometheus alert rules for kevy. docs/metrics.md says how to load them.
+# Prometheus alert rules for kevy. docs/reference/metrics.md says how to load them.
 groups:
   - name: kevy
     rules:

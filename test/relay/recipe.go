@@ -17,11 +17,11 @@ import (
 
 var codeBlock = regexp.MustCompile("(?s)```(?:sh|text)\n(.*?)```")
 
-// Recipe runs a section of docs/relay.md that has three blocks: commands that start a relay, a
-// query, and its output. It changes only the addresses: that of kevy, and the sink's from shown to
-// actual. It repeats the query until the relay has done its work.
+// Recipe runs a section of docs/guides/relay.md that has three blocks: commands that start a relay,
+// a query, and its output. It changes only the addresses: that of kevy, and the sink's from shown
+// to actual. It repeats the query until the relay has done its work.
 func Recipe(t *testing.T, heading, shown, actual string) {
-	page, err := os.ReadFile("../../../docs/relay.md")
+	page, err := os.ReadFile("../../../docs/guides/relay.md")
 	must(t, err)
 	_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")

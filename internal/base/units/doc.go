@@ -1,6 +1,6 @@
 // Package units reads times, durations and sizes as people type them. It has the one grammar of
-// each that all flags, files and commands use. docs/configuration.md describes the grammars for
-// users.
+// each that all flags, files and commands use. docs/reference/configuration.md describes the
+// grammars for users.
 //
 // Three rules hold for each:
 //

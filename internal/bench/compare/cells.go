@@ -81,7 +81,7 @@ var expiring = []bench.Op{bench.SetEx, bench.Expire}
 // long are the operations that take about a millisecond. Few clients send them, without a pipeline.
 var long = []bench.Op{bench.SInter, bench.ScriptFib, bench.ScriptText, bench.ScriptSort}
 
-// quickCells are the cells of CPU time that docs/benchmarks.md shows.
+// quickCells are the cells of CPU time that run without --full.
 func quickCells() []cell {
 	u := bench.Uniform
 	cells := []cell{
@@ -154,7 +154,7 @@ type selection struct {
 	memory, small, restart bool
 }
 
-// mainCells matches the most important rows of the table in docs/benchmarks.md. --cells main stands
+// mainCells matches the most important cells. --cells main stands
 // for it.
 const mainCells = `^(get|set) -P (1|16) -c 50 64B 1.00M uniform everysec|^set -P 16 -c 50 .* always` +
 	`|^(mset|set-ex|hset|lpush|zadd|xadd|script-job) -P 16 -c 50 .* uniform everysec|^memory 1.5M keys|^restart`

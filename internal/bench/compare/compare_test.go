@@ -182,27 +182,6 @@ func TestEveryDriver(t *testing.T) {
 	}
 }
 
-// TestTableRows checks that the table of the manual has a row for each cell of CPU time and for
-// each event.
-func TestTableRows(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/benchmarks.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, table, _ := strings.Cut(string(page), "\n## Commands, memory and latency\n")
-	rows := map[string]int{} // by the first word of the heading above them
-	for _, part := range strings.Split(table, "\n| **")[1:] {
-		part, _, last := strings.Cut(part, "\n\n")
-		rows[strings.Fields(part)[0]] += strings.Count(part, "\n| ")
-		if last {
-			break
-		}
-	}
-	if rows["CPU"] != len(quickCells()) || rows["p99"] != len(events) {
-		t.Errorf("the table has the rows %v, for %d cells and %d events", rows, len(quickCells()), len(events))
-	}
-}
-
 // TestMainCells checks that each part of mainCells selects something.
 func TestMainCells(t *testing.T) {
 	const want = 4 + 1 + 7 + 1 + 1 // GET and SET, always, other commands, memory, restart

@@ -40,7 +40,7 @@ type scrape struct {
 	healthy bool
 }
 
-// Metrics are the metrics of a relay, in the order of docs/metrics.md.
+// Metrics are the metrics of a relay, in the order of docs/reference/metrics.md.
 var Metrics = []Metric{
 	shardGauge("frames_behind", "Frames in the server's log after the relay's position, also of other prefixes.",
 		func(l lag) (float64, bool) { return float64(l.frames), true }),

@@ -1,7 +1,7 @@
 package health
 
 // Code names a kind of problem, for programs. A released code keeps its name and its meaning. Each
-// has a row in docs/troubleshooting.md.
+// has a row in docs/reference/troubleshooting.md.
 type Code string
 
 // Why a group takes no writes.

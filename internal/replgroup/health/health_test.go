@@ -25,11 +25,11 @@ func TestEveryCodeHasARow(t *testing.T) {
 		return string(text)
 	}
 
-	_, table, _ := strings.Cut(read("../../../docs/troubleshooting.md"), "\n## Codes of problems\n")
+	_, table, _ := strings.Cut(read("../../../docs/reference/troubleshooting.md"), "\n## Codes of problems\n")
 	table, _, _ = strings.Cut(table, "\n## ")
 	codes, rows := find(`Code = "(.*?)"`, read("codes.go")), find("(?m)^\\| `(.*?)` \\|", table)
 	if len(codes) < 30 || !slices.Equal(codes, rows) {
-		t.Errorf("codes.go has\n%q\nand docs/troubleshooting.md\n%q", codes, rows)
+		t.Errorf("codes.go has\n%q\nand docs/reference/troubleshooting.md\n%q", codes, rows)
 	}
 }
 

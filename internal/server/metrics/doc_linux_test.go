@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	docFile       = "../../../docs/metrics.md"
+	docFile       = "../../../docs/reference/metrics.md"
 	alertsFile    = "../../../packaging/monitoring/alerts.yml"
 	dashboardFile = "../../../packaging/monitoring/dashboard.json"
 )
@@ -45,8 +45,8 @@ rule_files:
   - alerts.yml
 '''
 
-[alerts.yml](../packaging/monitoring/alerts.yml) has the [alert rules](#alerts).
-[dashboard.json](../packaging/monitoring/dashboard.json) is a dashboard to import into Grafana.
+[alerts.yml](../../packaging/monitoring/alerts.yml) has the [alert rules](#alerts).
+[dashboard.json](../../packaging/monitoring/dashboard.json) is a dashboard to import into Grafana.
 
 A *frame* is one change in the log. A command that changes keys in several shards writes several frames.
 `
@@ -121,7 +121,8 @@ func metricsDoc(t *testing.T) string {
 		}
 	}
 
-	b.WriteString("\n## Relay\n\nA [relay](relay.md#operation) serves these metrics on its `--metrics-addr`.\n\n" +
+	b.WriteString("\n## Relay\n\nA [relay](../guides/relay.md#operation) serves these metrics " +
+		"on its `--metrics-addr`.\n\n" +
 		"| metric | type | meaning |\n|---|---|---|\n")
 	for _, m := range watch.Metrics {
 		fmt.Fprintf(&b, "| `%s{%s}` | %s | %s |\n", m.Name, strings.Join(m.Labels(), ","), kinds[m.Type], m.Help)
@@ -141,7 +142,7 @@ func TestMetricsDoc(t *testing.T) {
 		}
 	}
 	if string(read(t, docFile)) != want {
-		t.Error("docs/metrics.md is stale: REWRITE=1 go test ./internal/server/metrics -run TestMetricsDoc")
+		t.Error("docs/reference/metrics.md is stale: REWRITE=1 go test ./internal/server/metrics -run TestMetricsDoc")
 	}
 }
 

@@ -1,6 +1,6 @@
 // Package metrics serves a server's state to Prometheus. For each scrape the server takes one
 // Sample, and the table in table.go turns it into metrics. The table is also the source of
-// docs/metrics.md, and tests check the files in packaging/monitoring against it.
+// docs/reference/metrics.md, and tests check the files in packaging/monitoring against it.
 //
 // The text comes from client_golang, which negotiates the format, compresses, and checks names. The
 // price is 3.7 MB in the binary.
@@ -112,7 +112,7 @@ func (c collector) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
-// group is a part of the table, and a section of docs/metrics.md.
+// group is a part of the table, and a section of docs/reference/metrics.md.
 type group struct {
 	title, note string
 	present     func(*Sample) bool // nil: always

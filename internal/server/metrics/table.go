@@ -6,7 +6,7 @@ import (
 )
 
 // table has all metrics of kevy itself. Names and labels of a released version stay, because
-// dashboards and alerts depend on them. After a change, write docs/metrics.md again:
+// dashboards and alerts depend on them. After a change, write docs/reference/metrics.md again:
 //
 //	REWRITE=1 go test ./internal/server/metrics -run TestMetricsDoc
 var table = []group{

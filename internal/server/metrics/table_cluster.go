@@ -4,8 +4,8 @@ import "github.com/kevydb/kevy/internal/replgroup/health"
 
 var clusterGroup = group{
 	title: "Cluster",
-	note: "Only on a node of a [cluster](cluster.md) that has read the topology. The number of series does not " +
-		"depend on the number of groups: `kevy_group_info` names the node's group.",
+	note: "Only on a node of a [cluster](../guides/cluster.md) that has read the topology. The number of series " +
+		"does not depend on the number of groups: `kevy_group_info` names the node's group.",
 	present: func(x *Sample) bool { return x.Cluster != nil },
 	metrics: []metric{
 		gauge("cluster_groups", "Replica groups of the cluster.",

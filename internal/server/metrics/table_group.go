@@ -7,8 +7,8 @@ import (
 
 var failoverGroup = group{
 	title: "Replica group and failover",
-	note: "Only on a node of a [replica group](failover.md). Each node reports what it knows. The label `node` is " +
-		"the address of a node.",
+	note: "Only on a node of a [replica group](../guides/replica-group.md). Each node reports what it knows. " +
+		"The label `node` is the address of a node.",
 	present: func(x *Sample) bool { return x.Group != nil },
 	metrics: []metric{
 		gauges("group_info", "Always 1. The label has the setting cluster-group.", []string{"group"},

@@ -151,7 +151,8 @@ type Difference struct {
 }
 
 // unlessOf72 returns nil for a difference from 7.0 that leaves the servers in different states,
-// where kevy does as 7.2 (docs/compatibility.md, Streams) or 7.0 errs: the stream ends there.
+// where kevy does as 7.2 (docs/reference/compatibility.md, Streams) or 7.0 errs: the stream ends
+// there.
 func (d *Difference) unlessOf72() *Difference {
 	const lower = "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id"
 	if bytes.Contains(d.Got.Raw, []byte(lower)) && !bytes.Contains(d.Want.Raw, []byte(lower)) {

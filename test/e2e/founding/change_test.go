@@ -48,7 +48,7 @@ func oneByOne(g *group.Group, flags func(*group.Node) []string) {
 	}
 }
 
-// The steps are those of docs/failover.md.
+// The steps are those of docs/guides/replica-group.md.
 func TestPasswordAndTLSNodeByNode(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
@@ -147,7 +147,7 @@ func TestNodeWithOtherSettings(t *testing.T) {
 func TestFileWithUsersAndTLS(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/failover.md")
+	page, err := os.ReadFile("../../../docs/guides/replica-group.md")
 	must(t, err)
 	file := filepath.Join(t.TempDir(), "kevy.toml")
 	must(t, os.WriteFile(file, regexp.MustCompile("cluster_nodes = [^`]*").Find(page), 0o600))

@@ -30,21 +30,15 @@ var notOnPages = map[string]string{
 	"make failover":              ".ci/run; its other targets run the same tests for longer",
 	"bench/peers.sh":             ".ci/run",
 	"python3 follow.py":          "test/clients/run",
-	"node follow.js":             "test/clients/run",
 	"make ci":                    "it runs .ci/run, which runs this test",
-	"go run . 127.0.0.1:6379":    "test/clients/run builds the program and runs it",
-	"npm install ioredis":        "test/clients/run installs a fixed version",
 	"apt install python3-redis":  "the step clients of .ci/run installs it without questions",
 	"go test ./PACKAGE -args -h": "PACKAGE stands for any package with flags",
 	"go test ./test/e2e/manual -run TestSizing -v": "it is a test itself",
 	"kevy --maxmemory 4gb":                         "TestConfigurationExample",
 }
 
-// deployPage has commands that need systemd, Docker or Kubernetes. test/packages/run runs them.
-const deployPage = "docs/deploy.md"
-
 // benchmarksPage has commands that take an hour. TestBenchmarkCommands runs a short form.
-const benchmarksPage = "docs/benchmarks.md"
+const benchmarksPage = "docs/reference/benchmarks.md"
 
 var (
 	fenced   = regexp.MustCompile("(?s)```.*?```|<!--.*?-->")
@@ -115,7 +109,8 @@ func TestEveryCommandRuns(t *testing.T) {
 	}
 }
 
-// TestBenchmarkCommands runs each command in docs/benchmarks.md. BENCH_SHORT=1 makes them short.
+// TestBenchmarkCommands runs each command in docs/reference/benchmarks.md. BENCH_SHORT=1 makes them
+// short.
 func TestBenchmarkCommands(t *testing.T) {
 	tier.Long(t)
 	root, err := filepath.Abs("../../..")
@@ -145,18 +140,10 @@ func TestBenchmarkCommands(t *testing.T) {
 
 // TestSettingsOnPages reads the configuration files that the pages show, as the server would.
 func TestSettingsOnPages(t *testing.T) {
-	pages, err := filepath.Glob("../../../docs/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
 	shown := regexp.MustCompile("(?s)```toml\n(.*?)```")
 	read := 0
-	for _, page := range pages {
-		text, err := os.ReadFile(page)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, m := range shown.FindAllSubmatch(text, -1) {
+	for _, page := range manualPages(t) {
+		for _, m := range shown.FindAllSubmatch([]byte(readPage(t, page)), -1) {
 			file := filepath.Join(t.TempDir(), "kevy.toml")
 			if err := os.WriteFile(file, m[1], 0o600); err != nil {
 				t.Fatal(err)

@@ -47,8 +47,8 @@ func newDocPage(t *testing.T) *docPage {
 		}
 	}
 	p.script("kevy", fmt.Sprintf(`case "$* " in
-feed*"--addr "*|"feed relay"*) exec %s "$@";;
-feed*) exec %[1]s "$@" --addr 127.0.0.1:%d;;
+feed*"--addr "*|undo*"--addr "*|"feed relay"*) exec %s "$@";;
+feed*|undo*) exec %[1]s "$@" --addr 127.0.0.1:%d;;
 diff*|verify*) %[1]s "$@" || [ $? = 4 ]; exit;; # 4: there are differences, or damage
 "cluster status"*) %[1]s "$@" || [ $? -ge 3 ]; exit;; # 3 and 4: a problem, which a busy machine can cause
 [a-z]*|--help*|--version*|*"--port "*) exec %[1]s "$@";;
@@ -146,14 +146,14 @@ const jobsEnd = "set -em\ntrap 'kill -- $(jobs -p | sed s/^/-/) 2>/dev/null || t
 // needsSink marks a section whose commands need another server. The module test/relay runs them.
 const needsSink = "<!-- test/relay runs this section -->"
 
+// needsPackages marks the place from which a page's commands need systemd, Docker or Kubernetes.
+const needsPackages = "<!-- test/packages/run runs the rest of this page -->"
+
 // walk runs all blocks of a page in one shell, in their order, and compares what they print with
 // what the page shows. The time 10:42 in a command stands for the variable moment.
 func (p *docPage) walk(name string) {
 	p.t.Helper()
-	text, err := os.ReadFile(name)
-	if err != nil {
-		p.t.Fatal(err)
-	}
+	text, _, _ := strings.Cut(readPage(p.t, name), needsPackages)
 
 	// All ports are replaced in one pass, because a free port may be 36379.
 	ports := []string{"6379", fmt.Sprint(p.port)}
@@ -164,11 +164,11 @@ func (p *docPage) walk(name string) {
 		}
 		ports = append(ports, other, fmt.Sprint(port))
 	}
-	if strings.Contains(string(text), "--port 7001") {
+	if strings.Contains(text, "--port 7001") {
 		ports = append(ports, p.nodePorts()...)
 	}
 
-	sections := slices.DeleteFunc(strings.Split(string(text), "\n## "), func(section string) bool {
+	sections := slices.DeleteFunc(strings.Split(text, "\n## "), func(section string) bool {
 		return strings.Contains(section, needsSink)
 	})
 	steps := steps(strings.NewReplacer(ports...).Replace(strings.Join(sections, "\n## ")))
@@ -232,7 +232,7 @@ func sameEachTime(out string) string {
 // manualPages returns the pages of the manual, with paths from the root of the repository.
 func manualPages(t *testing.T) []string {
 	t.Helper()
-	pages, err := fs.Glob(os.DirFS("../../.."), "docs/*.md")
+	pages, err := fs.Glob(os.DirFS("../../.."), "docs/*/*.md")
 	if err != nil || len(pages) < 10 {
 		t.Fatal(pages, err)
 	}
@@ -240,10 +240,10 @@ func manualPages(t *testing.T) []string {
 }
 
 // ownTests are the pages whose commands another test than TestManual runs.
-var ownTests = []string{"README.md", deployPage, benchmarksPage}
+var ownTests = []string{"README.md", benchmarksPage}
 
 // TestManual runs the commands of each page of the manual, in their order and on default settings.
-// A new page in docs/ needs no entry anywhere.
+// A new page in docs/guides or docs/reference needs no entry here.
 func TestManual(t *testing.T) {
 	tier.Long(t)
 	for _, name := range manualPages(t) {
@@ -256,28 +256,30 @@ func TestManual(t *testing.T) {
 			if _, err := exec.LookPath("redis-server"); err != nil && strings.Contains(text, "\nredis-server ") {
 				t.Skip("redis-server is not installed (apt-get install redis-server)")
 			}
-			newDocPage(t).walk("../../../" + name)
+			newDocPage(t).walk(name)
 		})
 	}
 }
 
-// TestBackupS3 runs the commands of docs/backup.md once more, with the archive in an S3 bucket.
+// TestBackupS3 runs the pages about the archive once more, with the archive in an S3 bucket.
 func TestBackupS3(t *testing.T) {
 	store := s3.Start(t)
-	p := newDocPage(t)
-	p.names = append([]string{
-		"file:///var/backups/kevy", "'" + store.URL("kevy") + "'", "/var/backups/kevy", store.Path("kevy", ""),
-	}, p.names...)
-	p.walk("../../../docs/backup.md")
+	for prefix, page := range map[string]string{"guide": "docs/guides/backup.md", "rest": "docs/reference/archive.md"} {
+		p := newDocPage(t)
+		p.names = append([]string{
+			"file:///var/backups/kevy", "'" + store.URL(prefix) + "'", "/var/backups/kevy", store.Path(prefix, ""),
+		}, p.names...)
+		p.walk(page)
+	}
 }
 
-// TestShownPrograms compares the programs in docs/clients.md and docs/feed.md with the files that
+// TestShownPrograms compares the program in docs/guides/feed.md with the file that
 // test/clients/run runs.
 func TestShownPrograms(t *testing.T) {
-	text := readPage(t, "docs/clients.md") + readPage(t, "docs/feed.md")
+	text := readPage(t, "docs/guides/feed.md")
 	shown := regexp.MustCompile("(?s)<!-- (\\S+) -->\n```\\w+\n(.*?)```\n").FindAllStringSubmatch(text, -1)
-	if len(shown) != 4 {
-		t.Errorf("%d programs, want 4", len(shown))
+	if len(shown) != 1 {
+		t.Errorf("%d programs, want 1", len(shown))
 	}
 	for _, m := range shown {
 		program, err := os.ReadFile("../../../" + m[1])

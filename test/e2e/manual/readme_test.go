@@ -64,10 +64,11 @@ func TestReadme(t *testing.T) {
 	}
 }
 
-// TestReadmeRecipe checks that the README shows a recipe of docs/relay.md, which test/relay runs.
+// TestReadmeRecipe checks that the README shows a recipe of docs/guides/relay.md, which test/relay
+// runs.
 func TestReadmeRecipe(t *testing.T) {
 	shown := docBlocks(t, "../../../README.md")["In other systems"]
-	recipe := docBlocks(t, "../../../docs/relay.md")["Keep a SQL table"]
+	recipe := docBlocks(t, "../../../docs/guides/relay.md")["Keep a SQL table"]
 	if len(shown) != 1 || shown[0] != strings.Join(recipe, "") {
 		t.Errorf("the README shows %q, and the recipe is %q", shown, recipe)
 	}
@@ -129,18 +130,7 @@ func (p *docPage) background(line, ask, want string) *proc.Output {
 	return out
 }
 
-// TestReadmeProgram compiles and runs the Go program in README.md.
-func TestReadmeProgram(t *testing.T) {
-	tier.Long(t)
-	cmd := exec.Command(buildShown(t, "../../../README.md", ""))
-	cmd.Dir = t.TempDir()
-	out, err := cmd.CombinedOutput()
-	if err != nil || !strings.Contains(string(out), "[SET user:1 Ada]") {
-		t.Errorf("%v\n%s", err, out)
-	}
-}
-
-// TestMirrorProgram runs the Go program in docs/mirror.md next to a server.
+// TestMirrorProgram runs the mirror of docs/guides/go.md next to a server.
 func TestMirrorProgram(t *testing.T) {
 	tier.Long(t)
 	s := proc.StartIn(t, t.TempDir())
@@ -149,7 +139,7 @@ func TestMirrorProgram(t *testing.T) {
 		t.Fatal(err)
 	}
 	var shown proc.Output
-	cmd := exec.Command(buildShown(t, "../../../docs/mirror.md", s.Addr))
+	cmd := exec.Command(buildShown(t, "docs/guides/go.md", "Keep another store in sync", s.Addr))
 	cmd.Stdout, cmd.Stderr = &shown, &shown
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
@@ -165,19 +155,14 @@ func TestMirrorProgram(t *testing.T) {
 	wait.For(t, "the change", func() bool { return strings.Contains(shown.String(), "[HSET user:2 name Grace]") })
 }
 
-// buildShown builds the first Go program of a page in a module of its own, and returns the path of
+// buildShown builds the Go program below a heading in a module of its own, and returns the path of
 // the binary. It replaces the default address by addr.
-func buildShown(t *testing.T, page, addr string) string {
+func buildShown(t *testing.T, page, heading, addr string) string {
 	t.Helper()
-	text, err := os.ReadFile(page)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, program, found := strings.Cut(string(text), "```go\n")
+	_, section, _ := strings.Cut(readPage(t, page), "\n## "+heading+"\n")
+	_, program, found := strings.Cut(section, "```go\n")
 	program, _, _ = strings.Cut(program, "```\n")
-	if addr != "" {
-		program = strings.ReplaceAll(program, "127.0.0.1:6379", addr)
-	}
+	program = strings.ReplaceAll(program, "127.0.0.1:6379", addr)
 	root, err := filepath.Abs("../../..")
 	if err != nil || !found {
 		t.Fatalf("no program in %s (%v)", page, err)

@@ -19,7 +19,7 @@ import (
 	"github.com/kevydb/kevy/log"
 )
 
-// sizingLoad is a row of the tables in docs/sizing.md.
+// sizingLoad is a row of the tables in docs/guides/operate.md.
 type sizingLoad struct {
 	name    string
 	writes  int // enough to fill a segment
@@ -60,11 +60,11 @@ func orderJSON(r *rand.Rand) string {
 	return fmt.Sprintf("%-1024s", strings.TrimSuffix(text, ",")+"]}")
 }
 
-// TestSizing measures the bytes on disk that docs/sizing.md gives, and computes its hours of
-// history from them. With -v it prints the rows.
+// TestSizing measures the bytes on disk that docs/guides/operate.md gives, and computes its hours
+// of history from them. With -v it prints the rows.
 func TestSizing(t *testing.T) {
 	tier.Long(t)
-	page := readPage(t, "docs/sizing.md")
+	page := readPage(t, "docs/guides/operate.md")
 	for _, load := range sizingLoads {
 		t.Run(load.name, func(t *testing.T) {
 			t.Parallel()

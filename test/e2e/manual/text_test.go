@@ -13,17 +13,18 @@ import (
 	"testing"
 )
 
-// TestTroubleshooting checks that each message in docs/troubleshooting.md is part of a string in
-// kevy's code.
+// TestTroubleshooting checks that each message in docs/reference/troubleshooting.md is part of a
+// string in kevy's code.
 func TestTroubleshooting(t *testing.T) {
 	texts := stringsInCode(t)
-	rows := regexp.MustCompile("(?m)^\\| `([^`]+)` \\|").FindAllStringSubmatch(readPage(t, "docs/troubleshooting.md"), -1)
+	page := readPage(t, "docs/reference/troubleshooting.md")
+	rows := regexp.MustCompile("(?m)^\\| `([^`]+)` \\|").FindAllStringSubmatch(page, -1)
 	if len(rows) < 30 {
 		t.Errorf("the page has only %d messages", len(rows))
 	}
 	for _, row := range rows {
 		if !strings.Contains(texts, row[1]) {
-			t.Errorf("docs/troubleshooting.md quotes %q, which the code does not have", row[1])
+			t.Errorf("docs/reference/troubleshooting.md quotes %q, which the code does not have", row[1])
 		}
 	}
 }
@@ -69,10 +70,13 @@ func stringsInCode(t *testing.T) string {
 func TestLinks(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^):#]*)(?:#([^)]*))?\)`)
 	readme := readPage(t, "README.md")
-	for _, page := range append(manualPages(t), "DESIGN.md", "SECURITY.md") {
-		if page != "README.md" && !strings.Contains(readme, "]("+page+") |") {
-			t.Errorf("the README's table lacks %s", page)
+	pages := append(manualPages(t), "DESIGN.md", "SECURITY.md")
+	for _, page := range pages {
+		if page != "README.md" && !strings.Contains(readme, "]("+page+")") {
+			t.Errorf("the README has no link to %s", page)
 		}
+	}
+	for _, page := range append(pages, signposts(t)...) {
 		for _, m := range link.FindAllStringSubmatch(fenced.ReplaceAllString(readPage(t, page), ""), -1) {
 			target := page
 			if m[1] != "" {
@@ -83,6 +87,72 @@ func TestLinks(t *testing.T) {
 			} else if m[2] != "" && !slices.Contains(anchors(readPage(t, target)), m[2]) {
 				t.Errorf("%s links to the heading %s, which %s does not have", page, m[2], target)
 			}
+		}
+	}
+}
+
+// signposts returns the pages directly in docs. Most stand at a path that released tools or
+// packages name, and only say where that page is now.
+func signposts(t *testing.T) []string {
+	t.Helper()
+	pages, err := fs.Glob(os.DirFS("../../.."), "docs/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return pages
+}
+
+// TestPagesNamedInCode checks that code, scripts and packages name pages that exist, and no
+// signposts. The pages that released versions name must exist too.
+func TestPagesNamedInCode(t *testing.T) {
+	for _, released := range []string{"configuration", "failover", "metrics", "relay", "sizing"} {
+		if !slices.Contains(signposts(t), "docs/"+released+".md") {
+			t.Errorf("docs/%s.md is gone, but released tools or packages name it", released)
+		}
+	}
+
+	pages, named := manualPages(t), regexp.MustCompile(`docs/[a-z/-]+\.md`)
+	root := os.DirFS("../../..")
+	for _, folder := range []string{".ci", "bench", "cmd", "internal", "packaging", "test"} {
+		err := fs.WalkDir(root, folder, func(name string, entry fs.DirEntry, err error) error {
+			switch {
+			case err != nil:
+				return err
+			case entry.Name() == "node_modules":
+				return fs.SkipDir
+			case !entry.Type().IsRegular():
+				return nil
+			}
+			for _, page := range named.FindAllString(readPage(t, name), -1) {
+				if !slices.Contains(pages, page) {
+					t.Errorf("%s names %s, which is not a page of the manual", name, page)
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// TestLength keeps the manual short. Words are counted as by wc -w, with code and comments.
+func TestLength(t *testing.T) {
+	generated := []string{"cli.md", "commands.md", "configuration.md", "metrics.md"}
+	words := map[string]int{}
+	for _, page := range append(manualPages(t), signposts(t)...) {
+		if page == "CONTRIBUTING.md" || slices.Contains(generated, strings.TrimPrefix(page, "docs/reference/")) {
+			continue
+		}
+		n := len(strings.Fields(readPage(t, page)))
+		words[page] += n
+		words[path.Dir(page)] += n
+		words["all written pages"] += n
+	}
+	for part, most := range map[string]int{"README.md": 1000, "docs/guides": 22_000, "all written pages": 33_000} {
+		t.Logf("%s: %d words", part, words[part])
+		if words[part] == 0 || words[part] > most {
+			t.Errorf("%s: %d words, want 1 to %d", part, words[part], most)
 		}
 	}
 }

@@ -111,8 +111,8 @@ func (r *rolling) crash(n *group.Node) {
 	r.passed(n, "is back")
 }
 
-// TestRollingGroup upgrades a replica group by the steps of docs/failover.md. While the group is
-// mixed, each version hands over to the other, and takes over after a crash of the other.
+// TestRollingGroup upgrades a replica group by the steps of docs/guides/replica-group.md. While the
+// group is mixed, each version hands over to the other, and takes over after a crash of the other.
 func TestRollingGroup(t *testing.T) {
 	fromEachRelease(t, func(t *testing.T, old, now string) {
 		archive := "file://" + t.TempDir()
@@ -159,7 +159,7 @@ func TestRollingGroup(t *testing.T) {
 	})
 }
 
-// TestRollingCluster upgrades a cluster of two groups by the steps of docs/operations.md. Slots
+// TestRollingCluster upgrades a cluster of two groups by the steps of docs/guides/operate.md. Slots
 // move in both directions while one group is upgraded and the other is not.
 func TestRollingCluster(t *testing.T) {
 	fromEachRelease(t, func(t *testing.T, old, now string) {
@@ -214,7 +214,8 @@ func TestRollingCluster(t *testing.T) {
 	})
 }
 
-// TestRollingPair upgrades a server with the help of a replica, by the steps of docs/operations.md.
+// TestRollingPair upgrades a server with the help of a replica, by the steps of
+// docs/guides/operate.md.
 func TestRollingPair(t *testing.T) {
 	fromEachRelease(t, func(t *testing.T, old, now string) {
 		configured := func(text string) *group.Node {

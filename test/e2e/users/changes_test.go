@@ -31,7 +31,7 @@ func TestNodesAreNotLockedOut(t *testing.T) {
 	change(g.Nodes[0], "lock out the node "+g.Nodes[2].Addr(), "ACL SETUSER node <old")
 }
 
-// The steps are those of docs/security.md. One node takes the second step by a restart.
+// The steps are those of docs/guides/security.md. One node takes the second step by a restart.
 func TestRotateThePasswordOfTheNodes(t *testing.T) {
 	o := sharing(t, "--requirepass", "old")
 	o.Password = ""

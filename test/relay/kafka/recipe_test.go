@@ -21,7 +21,7 @@ import (
 // TestOutboxRecipe runs the commands of a section of the manual. It changes only their ports, and
 // waits where a person would.
 func TestOutboxRecipe(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/relay.md")
+	page, err := os.ReadFile("../../../docs/guides/relay.md")
 	check(t, err)
 	_, section, _ := strings.Cut(string(page), "\n## Publish an outbox\n")
 	section, _, _ = strings.Cut(section, "\n## ")

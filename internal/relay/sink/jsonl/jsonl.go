@@ -22,6 +22,14 @@
 // # Standard output
 //
 // Standard output gets the events only. Nothing stores a position, so each run is a new relay.
+//
+// # Limits
+//
+//   - The directory must exist and be writable. The relay creates the file and FILE.position, both
+//     with mode 0640.
+//   - When the disk is full, the relay removes the incomplete commit, and tries again.
+//   - With logrotate's copytruncate, the events between its copy and its truncation are lost.
+//   - In a file name, %, ? and # are written as %25, %3F and %23.
 package jsonl
 
 import (

@@ -25,6 +25,26 @@
 // only under that epoch. The epoch alone can't tell who should continue, because a timeout also
 // ends it, and any relay can get the next one. So a new relay first writes its token, outside a
 // transaction. A relay that has lost its epoch gets another only if the last token is its own.
+//
+// # Limits
+//
+//   - The relay creates missing topics. With --emit documents the topic is compacted. A compacted
+//     topic keeps the keys that a reset or a sweep has removed, so its consumers must apply these
+//     two events. The relay uses added partitions after a restart.
+//   - In an upsert topic, a flush or a sweep becomes tombstones in several commits. The relay reads
+//     the topic to find the keys, and holds those of one partition in memory. It leaves records of
+//     other producers alone.
+//   - A rejected document is a tombstone there, of the ce_type kevy.rejected, with a kevy_reason.
+//   - If the position's topic is deleted, an outbox whose messages all name topics notices that
+//     only with Kafka 3.0 or later, and only until the transactional ID expires.
+//   - A record above the topic's max.message.bytes is a rejected event. So is an outbox message
+//     with an invalid topic name, or with a topic that has the prefix "__" or "kevy-relay.". A
+//     missing permission is never a rejected event: the relay exits.
+//   - If the relay is killed inside a transaction, consumers of those partitions wait. The relay's
+//     next start aborts the transaction. Otherwise the broker aborts it after 40 seconds.
+//   - A cluster of one or two brokers needs a lower transaction.state.log.replication.factor and
+//     transaction.state.log.min.isr.
+//   - Kerberos, OAuth and AWS IAM are not supported.
 package kafka
 
 import (

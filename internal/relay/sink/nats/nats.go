@@ -27,6 +27,20 @@
 // Each position replaces the one before (Nats-Rollup), and is exempt from max_age (Nats-TTL). A
 // starting server ignores that exemption, so an idle relay also writes its position again from time
 // to time. If a stream has had messages and has no position, the position is lost.
+//
+// # Limits
+//
+//   - A message above max_payload (1 MiB by default) or max_msg_size is a rejected event. So is one
+//     with over 64 KiB of headers.
+//   - An outbox message is rejected if its topic has a wildcard, a space or an empty part, or
+//     begins with $, _INBOX or kevy-relay. It is also rejected for a header that NATS can't carry
+//     unchanged, that contains Nats-, or whose name has the prefix Kevy-.
+//   - The relay waits while a stream with discard: new is full, and makes its commits as small as
+//     the free room.
+//   - JetStream domains, WebSocket and handshake_first are not supported.
+//   - --check can't test the permissions to create the stream and to publish events.
+//   - A commit has at most 999 events. The header Kevy-Key is percent-encoded.
+//   - Other publishers can push the position out, by filling the stream up to its limits.
 package nats
 
 import (

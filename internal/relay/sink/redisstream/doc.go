@@ -23,4 +23,10 @@
 // The stream may be on the server that the relay reads, if the relay follows neither of the two
 // keys. Otherwise each commit would cause the next one. Commit refuses an event about one of these
 // keys if the sink has a feed, which means that it is a kevy server.
+//
+// # Limits
+//
+//   - The relay waits while the server is out of memory, is loading or is a replica. An event above
+//     proto-max-bulk-len is rejected.
+//   - In a cluster, name the node that has the stream's slot. The relay ends at a MOVED.
 package redisstream

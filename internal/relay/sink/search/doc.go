@@ -30,4 +30,17 @@
 //
 // The position names the UUID of the index. If the index is deleted, the position no longer counts,
 // and the relay copies the keys again.
+//
+// # Limits
+//
+//   - The id of a document is the database and the key, such as 0:user:1. A key above 480 bytes, or
+//     one that is not text, has # and its SHA-256 after the database.
+//   - Only the first 400 field names get a place in hash, so the index stays below its limit of
+//     1,000 fields. The values of other fields are found in text.
+//   - For other shards, analyzers or field types, create the index first. The relay adds its
+//     mapping to yours. If you map hash.price as a number, a hash with another price is rejected.
+//   - If you delete either index, the relay copies the keys again. Start over after you restore
+//     users from a snapshot. A snapshot that you restore under another name is left alone.
+//   - The relay needs to read, write and manage users, users-relay and users-writer-*. --check
+//     tests only the reading.
 package search
