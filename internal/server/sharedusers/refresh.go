@@ -15,6 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/health"
 	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/vfs"
 )
 
 const (
@@ -187,7 +188,7 @@ func (s *Sharer) apply(next *set, late bool, changed func([]acl.Change)) {
 func (s *Sharer) save() {
 	s.fault = ""
 	if s.unsaved {
-		err := safefile.Replace(pathOf(s.o.Config()), s.current().encode())
+		err := safefile.Replace(pathOf(s.o.Config()), vfs.AddChecksum(append(s.current().encode(), '\n')))
 		if s.unsaved = err != nil; s.unsaved {
 			s.fault = err.Error()
 		}

@@ -14,9 +14,11 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/vfs"
 )
 
-// FileName is the file in the data directory that has the node's copy of the users.
+// FileName is the file in the data directory that has the node's copy of the users. It has
+// a line with the set, and a line with a checksum.
 const FileName = "USERS"
 
 const (
@@ -25,6 +27,8 @@ const (
 	// maxBytes keeps a set below etcd's limit for a request.
 	maxBytes = 900 << 10
 )
+
+var errDamaged = errors.New("the shared users are damaged")
 
 // set is the shared users at one time. It never changes in place.
 type set struct {
@@ -55,7 +59,7 @@ func decode(value []byte) (*set, error) {
 		return nil, fmt.Errorf("the shared users have version %d, and this kevy reads only version %d: upgrade this node",
 			s.Version, version)
 	case err != nil || s.Version != version || s.ID != "" && len(s.Users) == 0:
-		return nil, errors.New("the shared users are damaged")
+		return nil, errDamaged
 	case s.ID == "":
 		return nil, nil
 	}
@@ -130,6 +134,10 @@ func restore(users *acl.Users, cfg *config.Config) (*set, error) {
 
 	var stored *set
 	var table *acl.Users
+	value, intact := vfs.CutChecksum(value)
+	if err == nil && !intact {
+		err = errDamaged
+	}
 	if err == nil {
 		stored, err = decode(value)
 	}

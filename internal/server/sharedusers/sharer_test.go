@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"os"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -139,5 +141,28 @@ func TestNewNodeWaitsForAnAnswer(t *testing.T) {
 	g.etcd.SetDown(false)
 	if replica.refresh(t.Context()); g.holds[1].Load() != int64(replgroup.HoldNothing) {
 		t.Error("the node does not serve")
+	}
+}
+
+// A changed bit in a rule could otherwise give a user other permissions.
+func TestDamagedFileIsRefused(t *testing.T) {
+	g := startGroup(t)
+	g.must(0, "ACL SETUSER app on >secret ~app:* +get")
+	cfg := g.nodes[0].o.Config().Clone()
+	file, err := os.ReadFile(pathOf(cfg))
+	if users := acl.NewUsers(); err != nil || Restore(users, cfg) != nil || len(users.Lines()) != 2 {
+		t.Fatalf("the intact file: %v, %q", err, users.Lines())
+	}
+
+	cfg.Dir = t.TempDir()
+	for i := range file {
+		damaged := slices.Clone(file)
+		damaged[i] ^= 1
+		if err := os.WriteFile(pathOf(cfg), damaged, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := Restore(acl.NewUsers(), cfg); !errors.Is(err, errDamaged) {
+			t.Fatalf("byte %d is wrong: %v", i, err)
+		}
 	}
 }
