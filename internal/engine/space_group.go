@@ -227,11 +227,15 @@ func (e *Engine) adjustBallast(lacks, saving bool) (held int64) {
 	return 0
 }
 
+// ReleaseReserve frees the disk space that a node holds in reserve, for a file that has found none.
+// The node takes the reserve again when the disk has room.
+func (e *Engine) ReleaseReserve() { e.adjustBallast(true, false) }
+
 // releaseBallastIfFull gives up the reserve if the disk has no space for a new generation.
 func (e *Engine) releaseBallastIfFull() {
 	dir := e.Dir()
 	if disk, ok := vfs.SpaceOf(e.fs, dir.Path()); ok && disk.Free < dir.Ahead()+fileSlack {
-		e.adjustBallast(true, false)
+		e.ReleaseReserve()
 	}
 }
 

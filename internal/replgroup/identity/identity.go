@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/kevydb/kevy/internal/replgroup"
@@ -28,14 +29,18 @@ type Options struct {
 	OldFormat bool
 	// Runs reports whether another process runs as the node id, with its cluster port at addr. It is
 	// called only if the node's address has changed, and may be nil.
-	Runs   func(id, addr string) bool
-	Logger *slog.Logger
+	Runs func(id, addr string) bool
+	// MakeRoom frees some space when the disk is too full for the file. It may be nil.
+	MakeRoom func()
+	Logger   *slog.Logger
 }
 
 // File is the identity of a running node. All methods are safe for concurrent use.
 type File struct {
 	dir string
 	now atomic.Pointer[content] // readers do not wait for the disk
+
+	makeRoom func() // see Options.MakeRoom
 
 	mu     sync.Mutex // one change at a time
 	closed bool
@@ -78,9 +83,20 @@ func Open(o Options) (*File, error) {
 		}
 	}
 
-	f := &File{dir: o.Dir}
+	f := &File{dir: o.Dir, makeRoom: o.MakeRoom}
 	f.now.Store(&next)
-	return f, write(o.Dir, next, (*os.File).Sync)
+	return f, f.store(next, (*os.File).Sync)
+}
+
+// store writes the file. On a full disk it makes room and tries again, because a node that can't
+// store a new epoch can neither lead nor follow.
+func (f *File) store(c content, sync func(*os.File) error) error {
+	err := write(f.dir, c, sync)
+	if f.makeRoom != nil && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)) {
+		f.makeRoom()
+		err = write(f.dir, c, sync)
+	}
+	return err
 }
 
 // whyReplaced returns why the log is not the one that the node has left, or "". Such a log may lack
@@ -175,7 +191,7 @@ func (f *File) change(apply func(*content)) error {
 	}
 	next := *f.now.Load()
 	apply(&next)
-	if err := write(f.dir, next, (*os.File).Sync); err != nil {
+	if err := f.store(next, (*os.File).Sync); err != nil {
 		return err
 	}
 	f.now.Store(&next)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/replgroup"
@@ -178,5 +179,17 @@ func TestDamagedFileMakesANewNode(t *testing.T) {
 	must(t, os.Truncate(filepath.Join(dir, FileName), 40))
 	if now := open(t, options(dir)).Member(); now.ID == was.ID {
 		t.Errorf("was %v, is %v", was, now)
+	}
+}
+
+func TestFullDisk(t *testing.T) {
+	o, full := options(t.TempDir()), error(syscall.ENOSPC)
+	o.MakeRoom = func() { full = nil }
+	f := open(t, o)
+	next := *f.now.Load()
+	next.Term = term
+	must(t, f.store(next, func(*os.File) error { return full }))
+	if stored, err := Peek(o.Dir); err != nil || stored.Term != term {
+		t.Errorf("the file has %+v, %v", stored, err)
 	}
 }
