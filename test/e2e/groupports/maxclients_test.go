@@ -16,7 +16,7 @@ import (
 func TestNodesAndToolsPassMaxClients(t *testing.T) {
 	tier.Long(t)
 	const password, limit, tooMany = "secret", 12, "ERR max number of clients reached"
-	g := group.Start(t, group.Options{Password: password, Flags: []string{"--cluster-failover-time", "5s"}})
+	g := group.Start(t, group.Options{Password: password, Flags: steady})
 	primary := g.WaitInSync()
 	app, err := primary.Dial()
 	if err != nil {

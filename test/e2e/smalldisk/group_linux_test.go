@@ -89,16 +89,13 @@ func (g *smallGroup) waitRefused() {
 	})
 }
 
-// delete runs a deletion, which must get a reply. It may be refused for a moment, while a snapshot
-// or a new generation takes the reserve.
+// delete runs a deletion until it succeeds. It may be refused for a moment, while a snapshot or a
+// new generation takes the reserve. A primary whose disk has filled first may also give way.
 func (g *smallGroup) delete(args ...string) {
 	g.t.Helper()
 	g.Wait(args[0], func() error {
 		r, err := g.WaitPrimary().Do(args...)
-		if err != nil {
-			g.t.Fatalf("%v: %v", args, err)
-		}
-		return r.Err()
+		return errors.Join(err, r.Err())
 	})
 }
 
