@@ -16,6 +16,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/health"
+	"github.com/kevydb/kevy/internal/testkit/faults"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/netns"
 	"github.com/kevydb/kevy/internal/testkit/proc"
@@ -183,4 +186,40 @@ func TestOldestEtcdForgetsTheLogin(t *testing.T) {
 	}
 	old.Kill()
 	takesValue(g, g.Others(old)...)
+}
+
+func TestClockSkewIsAProblem(t *testing.T) {
+	t.Parallel()
+	w, _, ahead, _ := startWorld(t, setup{patched: true})
+	text := "The clock of " + ahead.Addr() + " is 5m0s ahead of"
+	w.setFaults(ahead, faults.Set{ClockShift: 5 * time.Minute})
+	for _, n := range w.Nodes {
+		hasProblem(n, text, true)
+	}
+	w.setFaults(ahead, faults.Set{})
+	for _, n := range w.Nodes {
+		hasProblem(n, "The clock of", false)
+	}
+}
+
+// TestUnconfirmedUsers has a new primary that can't read the shared users, and so holds commands.
+func TestUnconfirmedUsers(t *testing.T) {
+	t.Parallel()
+	e := newPlainEtcd(t, etcdBinary(t))
+	e.start()
+	g := group.New(t, group.Options{Nodes: 1, Etcd: e.url, Flags: []string{
+		"--cluster-group", "g", "--cluster-copies", "1", "--cluster-share-users", "yes",
+	}})
+	key := base64.StdEncoding.EncodeToString([]byte(replgroup.KeyPrefix + "users/g"))
+	e.await(g, "kv/put", fmt.Sprintf(`{"key": %q, "value": %[1]q}`, key))
+	g.StartAll()
+
+	n := g.Nodes[0]
+	hasProblem(n, "commands wait until it has confirmed the shared users", true)
+	if s, err := n.Status(); err != nil || s.TakesWrites != health.No {
+		t.Errorf("takes_writes is %q, %v", s.TakesWrites, err)
+	}
+	e.await(g, "kv/deleterange", fmt.Sprintf(`{"key": %q}`, key))
+	takesValue(g, n)
+	hasProblem(n, "shared users", false)
 }

@@ -140,6 +140,21 @@ func TestRefusedWrites(t *testing.T) {
 	}
 }
 
+func TestPausedClients(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	n := group.Start(t, group.Options{Nodes: 1, Flags: []string{"--cluster-copies", "1"}}).Nodes[0]
+	n.Must("CLIENT", "PAUSE", "3600000", "WRITE")
+	awaitStatus(n, 4, "send CLIENT UNPAUSE")
+	awaitInfo(n, "group_takes_writes:no", "group_problem_codes:writes-refused")
+	n.Must("CLIENT", "UNPAUSE")
+	awaitStatus(n, 0, "healthy")
+
+	// A pause that has run out does not count, although no client has written since.
+	n.Must("CLIENT", "PAUSE", "1", "WRITE")
+	awaitStatus(n, 0, "healthy")
+}
+
 // TestEndlessScript follows the command of the status. The script has written, so SCRIPT KILL can't
 // end it.
 func TestEndlessScript(t *testing.T) {

@@ -70,11 +70,19 @@ func (n *node) awaitCopy(of *node) {
 }
 
 // events returns all events after a position, as the relay and feed tail read them.
-func (n *node) events(position string, options ...string) (events []feedclient.Event) {
+func (n *node) events(position string, options ...string) []feedclient.Event {
 	n.t.Helper()
-	c, err := client.Endpoint{Addr: n.Addr}.Connect(n.t.Context())
+	events, err := readEvents(n.t, n.Addr, position, options...)
 	if err != nil {
 		n.t.Fatal(err)
+	}
+	return events
+}
+
+func readEvents(t *testing.T, addr, position string, options ...string) (events []feedclient.Event, err error) {
+	c, err := client.Endpoint{Addr: addr}.Connect(t.Context())
+	if err != nil {
+		return nil, err
 	}
 	defer c.Close()
 	for {
@@ -83,11 +91,8 @@ func (n *node) events(position string, options ...string) (events []feedclient.E
 		if err == nil {
 			err = r.Read(c)
 		}
-		if err != nil {
-			n.t.Fatal(err)
-		}
-		if len(r.Events) == 0 {
-			return events
+		if err != nil || len(r.Events) == 0 {
+			return events, err
 		}
 		events, position = append(events, r.Events...), r.Position
 	}
