@@ -69,7 +69,8 @@ func describeRestored(o *restoreOptions, point history.Point, res *history.Resto
 	return fmt.Appendf(out, "Start it with: kevy --dir %s\n", words.ForShell(o.to))
 }
 
-// describeState returns a sentence with the time of the restored state, and how the point led to it.
+// describeState returns a sentence with the time of the restored state, and how the point led to
+// it.
 func describeState(o *restoreOptions, point history.Point, res *history.Restored) string {
 	text := "The state is that of " + history.FormatMS(res.TimeMS)
 	if res.TimeMS == 0 {
