@@ -1,8 +1,10 @@
 // The console, used as people use it.
 import assert from 'node:assert/strict';
+import net from 'node:net';
+import { hostname } from 'node:os';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { as, enter, login, moment, open, picture, problems, read, send } from './setup.js';
+import { as, enter, login, moment, open, password, picture, problems, read, send, server, tab } from './setup.js';
 
 let page;
 
@@ -62,6 +64,7 @@ test('drag over a FLUSHALL, and restore the keys', async () => {
 
 test('a key: its value now and earlier, with the keyboard', async () => {
   await send(['CLIENT', 'SETNAME', '<b>deploy</b>'], ['SET', 'user:7', 'broken', 'EX', '7200']);
+  await tab(page, 'Keys');
   await type('#prefix', 'user:7');
   await page.locator('#found').getByRole('button', { name: 'user:7', exact: true }).press('Enter');
   const key = page.getByRole('dialog', { name: 'user:7' });
@@ -96,6 +99,7 @@ test('each type of value, in the named time zone', async () => {
     await page.keyboard.press('Escape');
   }
 
+  await tab(page, 'History');
   await page.locator('#to').fill('now');
   await type('#from', inKolkata);
   await page.getByRole('heading', { name: '5 keys differ' }).waitFor();
@@ -109,6 +113,7 @@ test('each type of value, in the named time zone', async () => {
 });
 
 test('keys as a tree', async () => {
+  await tab(page, 'Keys');
   await type('#prefix', '');
   const found = page.locator('#found');
   await found.getByText('35 keys.').waitFor();
@@ -129,6 +134,7 @@ test('compare and follow the keys with a prefix, with the keyboard', async () =>
   assert.equal(await page.locator('#feed').getByText('other').count(), 0);
   await type('#live-prefix', '');
 
+  await tab(page, 'History');
   await page.locator('#to').fill('now');
   await type('#from', new Date(then).toISOString());
   await press('other: (2)');
@@ -146,6 +152,7 @@ test('keys and values are text, whatever they contain', async () => {
     ['SET', 'odd:\\xff\\x00', 'letters'], ['SET', 'odd:\u202etxt.exe', 'direction'],
     ['SET', `odd:${'long'.repeat(5000)}`, 'x'.repeat(1 << 20)], ['SET', 'odd:é😀', 'ü'], ['SET', `odd:${family}`, '1'],
     ['SET', 'odd:two  spaces', '1'], ['HSET', 'odd:__proto__', '__proto__', 'constructor']);
+  await tab(page, 'Keys');
   await type('#prefix', 'odd:');
   const found = page.locator('#found');
   await found.getByText('(20,004 bytes)').waitFor();
@@ -158,8 +165,10 @@ test('keys and values are text, whatever they contain', async () => {
 
   // A binary key is found by its text, and its value is the same text everywhere.
   const value = '"\\x08\\x00é\\"\\xff"';
+  await tab(page, 'History');
   await type('#compare-prefix', 'odd:');
   await page.locator('#changes').getByText(value).waitFor();
+  await tab(page, 'Keys');
   await type('#prefix', 'odd:\\xff\\x00');
   await found.getByText('1 key.').waitFor();
   await found.locator('.key').click();
@@ -183,8 +192,110 @@ test('live changes continue over a SWAPDB, and say when they skip ahead', async 
 
 test('the server', async () => {
   await send(['CONFIG', 'SET', 'slowlog-log-slower-than', '0'], ['GET', 'slow key'], ['CONFIG', 'SET', 'slowlog-log-slower-than', '-1']);
+  await tab(page, 'Server');
   await page.locator('#server').getByText('GET "slow key"').waitFor();
-  assert.match(await page.locator('#server dl').innerText(), /Clients\s+\d+.*Commands a second\s+\d.*Hit rate\s+[\d.]+% of/s);
+  assert.match(await page.locator('#server dl').innerText(), /Clients\s+\d+.*Hit rate\s+[\d.]+% of/s);
+  assert.equal(await page.title(), `Healthy · ${hostname()}:${server.port} · kevy`);
+
+  // The graphs follow the commands of clients, and the list names the clients.
+  const worker = net.connect(server.port, '127.0.0.1').resume();
+  worker.write(`AUTH "${password}"\r\nCLIENT SETNAME <i>worker\r\n`);
+  const work = setInterval(() => worker.write('GET user:1\r\n'), 20);
+  try {
+    await page.getByRole('row', { name: /^<i>worker default 127.0.0.1 1 get/ }).waitFor();
+    await page.getByRole('figure', { name: 'Commands a second' }).locator('.figure', { hasText: /^[1-9]/ }).waitFor();
+    await page.getByRole('figure', { name: 'Mean latency' }).locator('.figure', { hasText: /\d [µm]s/ }).waitFor();
+    assert.match(await page.getByRole('figure', { name: 'Memory' }).locator('.line').getAttribute('d'), /^M[\d.]+,[\d.]+ \d/);
+    await picture('server', page, true);
+  } finally {
+    clearInterval(work);
+    worker.destroy();
+  }
+});
+
+test('a time before the store began means its oldest state', async () => {
+  await tab(page, 'History');
+  await page.locator('#compare-prefix').fill('t:');
+  await page.locator('#to').fill('now');
+  await type('#from', '-2h');
+  await page.locator('#changes').getByText('This uses the oldest one').waitFor();
+  await page.getByRole('heading', { name: '5 keys differ' }).waitFor();
+});
+
+test('JSON is formatted, and its changed part is marked', async () => {
+  const product = (price, notes = '') => `{"id":9007199254740993,"name":"Tea \\"Assam\\" <b>","notes":"${notes}","price":${price},"tags":["a"],"size":{}}`;
+  const long = 'strong and malty '.repeat(30);
+  await send(['SET', 'product:1', product(2573)], ['SET', 'product:2', product(2573, long)], ['HSET', 'product:3', 'doc', product(2573)]);
+  const then = await moment();
+  await send(['CLIENT', 'SETNAME', 'prices'], ['SET', 'product:1', product(0)], ['SET', 'product:2', product(0, long)], ['HSET', 'product:3', 'doc', product(0)]);
+  await page.locator('#compare-prefix').fill('product:');
+  await type('#from', new Date(then).toISOString());
+  await page.getByRole('heading', { name: '3 keys differ' }).waitFor();
+  await picture('json-compare', page, true);
+  await page.getByRole('row', { name: 'product:1 changed price: 2573 → 0' }).waitFor();
+  await page.getByRole('row', { name: 'product:2 changed price: 2573 → 0' }).waitFor();
+
+  await press('Undo what prices did');
+  const preview = page.locator('#preview');
+  await preview.getByRole('row', { name: 'product:1 0 price: 0 → 2573' }).waitFor();
+  await picture('json-undo', page);
+  await preview.getByRole('row', { name: 'product:2 0 price: 0 → 2573' }).waitFor();
+  await preview.getByRole('row', { name: 'product:3 0 doc › price: 0 → 2573' }).waitFor();
+  assert.match(await preview.innerText(), /^3 keys change\s+product: 3 keys/);
+  await press('Cancel');
+
+  await press('product:1', page.locator('#changes'));
+  assert.equal(await page.locator('#key-value .whole').innerText(),
+    '{\n  "id": 9007199254740993,\n  "name": "Tea \\"Assam\\" <b>",\n  "notes": "",\n  "price": 0,\n  "tags": [\n    "a"\n  ],\n  "size": {}\n}');
+  await picture('json-key', page);
+  await page.keyboard.press('Escape');
+});
+
+test('the focus stays where the user works', async () => {
+  const focusOn = (name) => page.getByRole('button', { name, exact: true }).and(page.locator(':focus')).waitFor();
+  await page.getByRole('button', { name: 'Show only prices' }).press('Enter');
+  await focusOn('Show all writers');
+  await page.getByRole('button', { name: 'Undo what prices did', exact: true }).press('Enter');
+  await page.getByRole('button', { name: 'Undo in 3 keys' }).waitFor();
+  await page.keyboard.press('Escape');
+  await focusOn('Undo what prices did');
+});
+
+test('the URL names the writer, the span and the key', async () => {
+  assert.match(page.url(), /#history\?writer=prices&from=\d{4}-.*Z&prefix=product:$/);
+  const colleague = await open({}, server, new URL(page.url()).hash);
+  await enter(colleague);
+  await colleague.locator('#changes').getByRole('row', { name: 'product:1 0 price: 2573 → 0' }).waitFor();
+  assert.equal(await colleague.locator('#compare-prefix').inputValue(), 'product:');
+
+  // Any bytes survive in a URL, and the browser's Back closes the key.
+  await send(['SET', Buffer.from('a&b=#+ %\xff\\', 'latin1'), 'found']);
+  await tab(colleague, 'Keys');
+  await colleague.locator('#prefix').fill('a&b');
+  await colleague.keyboard.press('Enter');
+  await colleague.locator('#found').getByRole('button', { name: /^a&b=/ }).click();
+  await colleague.reload();
+  await colleague.locator('#key-value').getByText('found').waitFor();
+  await colleague.goBack();
+  await colleague.locator('#key').waitFor({ state: 'hidden' });
+
+  // What is mistyped gets its default.
+  await colleague.goto(new URL('#nothing?db=x&from=soon&start=99999-1&minutes=-1&%', page.url()).href);
+  await colleague.getByRole('heading', { name: 'History' }).waitFor();
+  await colleague.context().close();
+});
+
+test('a login that ends says so', async () => {
+  await press('Undo what prices did…');
+  const undo = page.getByRole('button', { name: 'Undo in 3 keys' });
+  await undo.waitFor();
+  await page.context().clearCookies();
+  await undo.dispatchEvent('click'); // the page may have noticed already, and covered the button
+  await page.getByText('Your login has ended. Nothing was undone.').waitFor();
+  await picture('login-ended', page);
+  assert.match(await read(0, 'GET product:1'), /"price":0/);
+  await Promise.all([page.waitForEvent('load'), enter(page)]);
+  await page.getByRole('heading', { name: 'What prices changed' }).waitFor();
 });
 
 test('other colours, and a phone', async () => {
@@ -193,6 +304,8 @@ test('other colours, and a phone', async () => {
   await press('Show what it deleted', phone);
   await phone.getByRole('heading', { name: '30 keys differ' }).waitFor();
   await picture('phone', phone, true);
+  const writer = await phone.locator('#writers tbody tr').first().boundingBox();
+  assert.ok(writer.height < 40, `a writer takes ${writer.height} pixels`);
   assert.ok(await phone.evaluate(() => document.documentElement.scrollWidth <= innerWidth), 'the page is wider than the phone');
 });
 

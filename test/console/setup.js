@@ -1,4 +1,4 @@
-// A server and a browser for the tests of one file.
+// Servers and a browser for the tests of one file.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,40 +10,76 @@ import { after, before } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { chromium } from 'playwright-core';
 
-const password = 'a password <b>';
+export const password = 'a password <b>';
 const pictures = process.env.SCREENSHOTS;
 const dir = mkdtempSync(join(tmpdir(), 'kevy-console-'));
-let kevy;
-let port;
-let consolePort;
+const started = []; // all servers
+export let server; // {port, consolePort, process} of the one that most tests use
 let browser;
 export const problems = []; // what the browser complains about
 
-async function freePort() {
-  const server = net.createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port: free } = server.address();
-  server.close();
-  await once(server, 'close');
-  return free;
+async function isFree(port) {
+  const listener = net.createServer().listen(port, '127.0.0.1');
+  try {
+    await once(listener, 'listening');
+  } catch {
+    return false;
+  }
+  await once(listener.close(), 'close');
+  return true;
 }
 
-async function connect(to) {
-  for (let i = 0; ; i++) {
-    const socket = net.connect(to, '127.0.0.1');
+const portsOfNode = 6; // for clients, the console, other nodes, etcd, the primary and Sentinel
+
+// freePorts returns the first of n free ports in a row, which browsers accept and outgoing connections don't use.
+async function freePorts(n) {
+  for (;;) {
+    const first = 7100 + Math.floor(Math.random() * 2800);
+    if ((await Promise.all(Array.from({ length: n }, (_, i) => isFree(first + i)))).every(Boolean)) return first;
+  }
+}
+
+// launch starts a server, and reports whether it has opened its console.
+async function launch(node, flags) {
+  node.process = spawn(process.env.KEVY, ['--port', node.port, '--console-port', node.consolePort, '--dir', mkdtempSync(join(dir, 'data-')),
+    '--shards', '2', '--requirepass', password, '--masterauth', password, ...flags], { stdio: ['ignore', 'ignore', 'pipe'] });
+  node.log = '';
+  node.process.stderr.on('data', (data) => { node.log += data; });
+  started.push(node);
+  while (node.process.exitCode === null && !node.process.killed) {
+    if (await fetch(`http://127.0.0.1:${node.consolePort}/icon.svg`).then((r) => r.ok, () => false)) return true;
+    await sleep(100);
+  }
+  return false;
+}
+
+// start starts n servers. flagsOf gets a server's number and all servers, and returns further flags.
+// If somebody takes one of the ports meanwhile, it starts them again on others.
+export async function start(n, flagsOf = () => []) {
+  for (let attempt = 1; ; attempt++) {
+    const first = await freePorts(n * portsOfNode);
+    const nodes = Array.from({ length: n }, (_, i) => first + i * portsOfNode)
+      .map((port) => ({ port, address: `127.0.0.1:${port}`, consolePort: port + 1 }));
+    const launches = nodes.map((node, i) => launch(node, flagsOf(i, nodes)).then((ok) => assert.ok(ok, node.log)));
     try {
-      await once(socket, 'connect');
-      return socket;
+      await Promise.all(launches);
+      return nodes;
     } catch (err) {
-      if (i === 200) throw err;
-      await sleep(50);
+      await Promise.all(nodes.map(kill));
+      if (attempt === 3) throw err;
     }
   }
 }
 
+export async function kill({ process }) {
+  if (process.exitCode !== null || process.signalCode !== null) return;
+  process.kill('SIGKILL');
+  await once(process, 'exit');
+}
+
 // send runs commands, whose words are strings or buffers.
 export async function send(...commands) {
-  const socket = await connect(port);
+  const socket = net.connect(server.port, '127.0.0.1');
   let replies = '';
   socket.on('data', (data) => { replies += data; });
   for (const words of [['AUTH', password], ...commands, ['QUIT']]) {
@@ -74,7 +110,8 @@ export async function moment() {
   return ms;
 }
 
-export async function open(options) {
+// open opens the console of a server in a new browser profile. hash is the end of the URL.
+export async function open(options, { consolePort } = server, hash = '') {
   const context = await browser.newContext({ viewport: { width: 1200, height: 900 }, timezoneId: 'Asia/Kolkata', ...options });
   const p = await context.newPage();
   p.setDefaultTimeout(30_000);
@@ -82,7 +119,7 @@ export async function open(options) {
   p.on('pageerror', (err) => problems.push(err.message));
   p.on('dialog', (d) => { problems.push(`a dialog: ${d.message()}`); d.dismiss(); });
   p.on('request', (r) => { if (!r.url().startsWith(`http://127.0.0.1:${consolePort}/`)) problems.push(r.url()); });
-  await p.goto(`http://127.0.0.1:${consolePort}/`);
+  await p.goto(`http://127.0.0.1:${consolePort}/${hash}`);
   return p;
 }
 
@@ -93,19 +130,17 @@ export async function login(p, word = password) {
 
 export async function enter(p) {
   await login(p);
-  await p.getByRole('heading', { name: 'History' }).waitFor();
+  await p.locator('#app').waitFor();
 }
+
+export const tab = (p, name) => p.getByRole('navigation').getByRole('link', { name }).click();
 
 export async function picture(name, p, fullPage = false) {
   if (pictures) await p.screenshot({ path: join(pictures, `${name}.png`), fullPage });
 }
 
 before(async () => {
-  port = await freePort();
-  consolePort = await freePort();
-  kevy = spawn(process.env.KEVY, ['--port', port, '--console-port', consolePort, '--dir', join(dir, 'data'), '--shards', '2',
-    '--requirepass', password], { stdio: 'ignore' });
-  (await connect(consolePort)).destroy();
+  [server] = await start(1);
   browser = await chromium.launch({
     executablePath: process.env.CHROMIUM,
     args: ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
@@ -115,9 +150,6 @@ before(async () => {
 
 after(async () => {
   await browser?.close();
-  if (kevy && kevy.exitCode === null) {
-    kevy.kill();
-    await once(kevy, 'exit');
-  }
+  await Promise.all(started.map(kill));
   rmSync(dir, { recursive: true, force: true });
 });

@@ -1,12 +1,13 @@
 // Accidents, undone with only the console. No good write may be lost.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { as, enter, login, moment, open, picture, problems, read } from './setup.js';
+import { as, enter, login, moment, open, picture, problems, read, tab } from './setup.js';
 
 let page;
 
 const press = (name, within = page) => within.getByRole('button', { name, exact: true }).click();
 const each = (n, command) => Array.from({ length: n }, (_, i) => command(i));
+const afresh = () => page.goto(new URL('/', page.url()).href); // a reload keeps the view
 const done = (text) => page.getByRole('status').getByText(text).waitFor();
 
 test('a bad deploy among good writes', async () => {
@@ -20,8 +21,10 @@ test('a bad deploy among good writes', async () => {
   // The filter shows what the deploy did.
   await press('Show only pricing-v42');
   await page.locator('#changes').getByRole('row', { name: 'user:0 0 plan: free → pro' }).waitFor();
+  await tab(page, 'Keys');
   await page.locator('#feed').getByText('HSET user:11 plan pro').waitFor();
-  assert.equal(await page.locator('#feed li').count(), 12);
+  await page.locator('#live-state').getByText('The newest 12,').waitFor();
+  await tab(page, 'History');
   await page.locator('#plot-text').getByText('14 writes').waitFor();
   await picture('filter', page, true);
 
@@ -46,6 +49,7 @@ test('one change, and the undo of its undo', async () => {
   await as('support', 'MULTI', 'HSET user:1 plan gold', 'HSET user:10 plan gold', 'EXEC');
   await moment();
   await as('web', 'HSET user:1 city Rome');
+  await tab(page, 'Keys');
   await page.locator('#feed').getByRole('button', { name: 'HSET user:1 city Rome' }).click();
   await press('Undo this change…', page.locator('#versions li', { hasText: 'plan gold' }));
   await page.locator('#preview').getByText('plan: gold → free').waitFor();
@@ -73,7 +77,7 @@ test('a FLUSHALL of three databases', async () => {
   await moment();
   await as('cleanup', 'FLUSHALL');
   await as('web', 'SET session:1 new', 'SELECT 1', 'SET cart:1 coffee');
-  await page.reload();
+  await afresh();
 
   // Database 2 has no keys, and its history is there.
   await page.locator('#database').selectOption({ label: '2 (0 keys)' });
@@ -90,6 +94,7 @@ test('a FLUSHALL of three databases', async () => {
   assert.equal(await read(0, 'DBSIZE', 'GET session:1', 'HGET user:2 plan'), ':15 new team');
   assert.equal(await read(1, 'DBSIZE', 'MGET cart:1 price:tea'), ':3 coffee 4');
   assert.equal(await read(2, 'DBSIZE', 'LRANGE queue 0 -1', 'PERSIST job:299'), ':301 a b :1');
+  await tab(page, 'Keys');
   await page.locator('#found').getByText('job: 300 keys').waitFor();
 });
 
@@ -106,9 +111,11 @@ test('a few bad writes within a bulk load', async () => {
   await load('a');
   await as('typo', 'HSET user:3 city Olso');
   await load('b');
-  await page.reload();
+  await afresh();
   await page.locator('#plot-text').getByText(/^About .* on a logarithmic scale/).waitFor();
+  await tab(page, 'Keys');
   await page.locator('#found').getByText(/item: at least/).waitFor();
+  await tab(page, 'History');
   await picture('bulk', page, true);
 
   await press('Count every write');
@@ -139,7 +146,7 @@ test('a merge, and an overwrite of what stays', async () => {
   await as('w*', 'DEL mail:queue', `DEL ${odd}`, 'SET mail:from Eve', 'DEL mail:to', ...each(25, (i) => `INCRBY n:${i} 100`));
   await as('web', 'RPUSH mail:queue c', `INCR ${odd}`, 'APPEND mail:note x', ...each(25, (i) => `INCR n:${i}`));
   await as('web', 'HSET mail:to name Bob');
-  await page.reload();
+  await afresh();
   await page.locator('#from').fill('-1h');
   await press('Compare');
   await press(/^List \d+ writers/);
@@ -147,7 +154,7 @@ test('a merge, and an overwrite of what stays', async () => {
 
   // The plan counts by prefix, and shows what a merge would give. The name is no pattern.
   const preview = page.locator('#preview');
-  await preview.getByRole('row', { name: 'n: 0 25' }).waitFor();
+  await preview.getByText('n: 25 conflicts').waitFor();
   await preview.getByRole('row', { name: `${odd} 0 7 → 1 A merge gives 8` }).first().waitFor();
   await preview.getByRole('heading', { name: '1 collision' }).waitFor();
   await preview.getByText('are not replayed').waitFor();
@@ -190,6 +197,7 @@ test('a user with some keys and one database', async () => {
   assert.equal(await read(0, 'GET cart:9'), 'tea');
 
   // A database that the user may not select shows an error, and not the keys of database 0.
+  await tab(shop, 'Keys');
   await shop.locator('#database').selectOption('1');
   await shop.locator('#found').getByText(/NOPERM.*select/).waitFor();
   assert.deepEqual(problems, []);

@@ -11,7 +11,12 @@
 //	GET  /...     the files of the page
 //
 // The page is plain JavaScript modules in the folder page, without a build step. main.js starts its
-// parts, and view.js has what they share.
+// parts, view.js has what the user has chosen, and address.js keeps that in the URL. health.js
+// gives the verdict of kevy cluster status from INFO.
+//
+// The page limits what it asks for. It lists the 100 busiest writers, and above 50,000 writes
+// estimates them from samples. A comparison has 2,000 keys with five fields each, and finds a key's
+// writers in its newest 100 changes. The tree reads 50,000 keys at a time.
 //
 // Browsers let other sites' pages send requests too. guard.go says what keeps these out.
 package console
@@ -24,6 +29,7 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -51,6 +57,7 @@ type Connect func(remote, local net.Addr) net.Conn
 type Console struct {
 	connect Connect
 	isOpen  func(user string) bool
+	host    string // the name of this machine; empty if it is not known
 	logins  logins
 	mux     http.ServeMux
 }
@@ -59,6 +66,7 @@ type Console struct {
 // password.
 func New(connect Connect, isOpen func(user string) bool) *Console {
 	c := &Console{connect: connect, isOpen: isOpen}
+	c.host, _ = os.Hostname() // without it the page shows the host of its URL
 	page, err := fs.Sub(files, "page")
 	if err != nil {
 		panic(err) // invariant: the folder is in the binary
@@ -85,7 +93,7 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // offered are the commands that the page may run. None of them changes what later replies mean, as
 // SUBSCRIBE does.
 var offered = strings.Fields(`
-	acl|whoami feed.follow feed.shards info readonly select slowlog|get
+	acl|whoami client|list cluster.status feed.follow feed.shards info readonly select slowlog|get
 	past.at past.diff past.info past.log past.progress past.restore past.undo
 	scan type pttl pexpiretime memory|usage
 	strlen getrange hlen hscan llen lrange scard sscan zcard zrange xlen xrange`)
@@ -146,6 +154,7 @@ func (c *Console) run(w http.ResponseWriter, r *http.Request) {
 		fail(w, http.StatusBadGateway, err.Error())
 	default:
 		w.Header().Set("Content-Type", "application/json")
+		w.Header().Set("Kevy-Host", c.host)
 		name, _ := json.Marshal(user) // a string always has a form in JSON
 		// An error means that the browser has gone.
 		_, _ = fmt.Fprintf(w, `{"login":%s,"replies":[%s]}`, name, out)

@@ -22,6 +22,10 @@ const (
 	keyBytes   = 32
 )
 
+// background is the value of header in the requests of a hidden browser tab. They keep the health
+// in the tab's title up to date, and don't prolong a login.
+const background = "background"
+
 // login is a user who has logged in. Every connection logs in again, so the password is needed. It
 // is encrypted with a key that only the browser's cookie has.
 type login struct {
@@ -116,7 +120,9 @@ func (ls *logins) of(r *http.Request) (user, password string, known bool) {
 	if err != nil {
 		return "", "", false
 	}
-	l.used = time.Now()
+	if r.Header.Get(header) != background {
+		l.used = time.Now()
+	}
 	return l.user, string(plain), true
 }
 

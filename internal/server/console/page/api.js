@@ -1,25 +1,36 @@
 // Requests to the server.
 import { show } from './text.js';
-import { view } from './view.js';
+import { announce, view } from './view.js';
 
 // Refused is the error of a request that needs a login first.
 export class Refused extends Error {}
 
-async function post(path, body) {
+// Silent is the error of a request that gets no answer.
+export class Silent extends Error {}
+
+// host is the name of the server's machine.
+export let host = '';
+
+async function post(path, body, timeout) {
   let answer;
   try {
     answer = await fetch(path, {
       method: 'POST',
-      headers: { 'Kevy-Console': '1', 'Content-Type': 'application/json' },
+      headers: { 'Kevy-Console': document.hidden ? 'background' : '1', 'Content-Type': 'application/json' },
       body: JSON.stringify(body),
+      signal: timeout && AbortSignal.timeout(timeout),
     });
   } catch {
-    throw new Error('The server does not answer.');
+    throw new Silent('The server does not answer.');
   }
   if (answer.status === 204) return null;
   const data = await answer.json().catch(() => ({ error: `The server answers ${answer.status}.` }));
-  if (answer.status === 401) throw new Refused(data.error);
-  if (!answer.ok) throw new Error(data.error);
+  if (answer.status === 401 && path === 'run') {
+    announce('refused');
+    throw new Refused('Log in first.');
+  }
+  if (!answer.ok || data.error !== undefined) throw new Error(data.error);
+  host = answer.headers.get('Kevy-Host') ?? host;
   return data;
 }
 
@@ -42,12 +53,12 @@ function errorOf(text) {
 }
 
 // runAll runs commands on one connection and returns their replies. An error reply is an Error.
-// The options are the database, and the limits longest and most of json.go.
-export async function runAll(commands, { db = view.db, ...limits } = {}) {
+// The options are the database, a timeout in ms, and the limits longest and most of json.go.
+export async function runAll(commands, { db = view.db, timeout, ...limits } = {}) {
   const before = [...(db ? [['SELECT', String(db)]] : []), ...readOnly];
   // If SELECT is refused, the commands run in database 0. So a write must not follow it unchecked.
   if (db && commands.some(([name]) => name === 'PAST.RESTORE')) await run(before[0], { db: 0 });
-  const answer = await post('run', { commands: [...before, ...commands], ...limits });
+  const answer = await post('run', { commands: [...before, ...commands], ...limits }, timeout);
   loggedIn = answer.login;
   const replies = answer.replies.map((r) => (r?.error === undefined ? r : errorOf(r.error)));
   if (db && replies[0] instanceof Error) throw replies[0];

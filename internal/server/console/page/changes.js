@@ -1,14 +1,14 @@
 // The keys that differ, as PAST.DIFF and the dry run of PAST.RESTORE list them.
 import { fields } from './api.js';
 import { button, el, fill, small, table } from './dom.js';
-import { line, ttlLine, valueText } from './parts.js';
+import { changedPart, line, ttlLine, valueText } from './parts.js';
 import { amount, count, show, unquote, word } from './text.js';
 
 // valueOf reads a description such as 'string "tea" until 2026-12-26T10:42:00.000Z'.
 function valueOf(description) {
   if (description === null) return null;
   const [, type, text, length, until = null] = description.match(/^(\S+)(?: "(.*)"| of (\d+) bytes)?(?: until (\S+))?$/s);
-  if (text !== undefined) return { type, until, text: word(unquote(text)) };
+  if (text !== undefined) return { type, until, raw: unquote(text), text: word(unquote(text)) };
   return { type, until, text: length ? `${type} of ${count(Number(length), 'byte')}` : type };
 }
 
@@ -29,7 +29,8 @@ function partLine(part) {
   const excerpt = (value) => (value === null ? null
     : `${part.get('skipped') ? '…' : ''}${valueText(kind, value)}${part.get('cut') && value.length > 60 ? '…' : ''}`);
   const label = { value: null, element: `[${name}]`, group: `group ${show(name)}` }[kind];
-  return line(label === undefined ? word(name) : label, excerpt(part.get('old')), excerpt(part.get('new')));
+  const [title, old, next] = [label === undefined ? word(name) : label, part.get('old'), part.get('new')];
+  return changedPart(title, old, next, { skipped: part.get('skipped') > 0, cut: Boolean(part.get('cut')) }) ?? line(title, excerpt(old), excerpt(next));
 }
 
 // details returns the lines that say what differs in a key.
@@ -37,7 +38,8 @@ export function details({ kind, old, next, parts, total }) {
   const lines = parts.map(partLine);
   if (total > parts.length) lines.push(small(`and ${amount(total - parts.length)} more`));
   if (!lines.length && kind !== 'deadline') {
-    lines.push(old?.text === next?.text ? small(`${old.text} with other content`) : line(null, old?.text ?? null, next?.text ?? null));
+    lines.push(changedPart(null, old?.raw, next?.raw)
+      ?? (old?.text === next?.text ? small(`${old.text} with other content`) : line(null, old?.text ?? null, next?.text ?? null)));
   }
   if (old && next && old.until !== next.until) lines.push(ttlLine('TTL', old.until, next.until));
   return el('div', {}, ...lines);
@@ -52,7 +54,8 @@ export function sums(changes, words) {
 const pageSize = 10;
 
 // pages returns a table that shows one page of the changes. rowsOf returns the rows of some changes.
-export function pages(heads, changes, rowsOf) {
+// columns are the options of table.
+export function pages(heads, changes, rowsOf, columns) {
   const [rows, place] = [el('div'), el('span', { className: 'small' })];
   const previous = button('Previous', () => turn(-pageSize), 'quiet');
   const next = button('Next', () => turn(pageSize), 'quiet');
@@ -60,10 +63,11 @@ export function pages(heads, changes, rowsOf) {
   function turn(by) {
     first += by;
     const end = Math.min(first + pageSize, changes.length);
-    fill(rows, table(heads, rowsOf(changes.slice(first, end))));
+    fill(rows, table(heads, rowsOf(changes.slice(first, end)), columns));
     place.textContent = `${amount(first + 1)} to ${amount(end)} of ${amount(changes.length)}`;
     previous.disabled = first === 0;
     next.disabled = end === changes.length;
+    if (by && (by > 0 ? next : previous).disabled) (by > 0 ? previous : next).focus();
   }
   turn(0);
   return el('div', { className: 'pages' }, rows, changes.length > pageSize && el('p', { className: 'pager' }, place, previous, next));

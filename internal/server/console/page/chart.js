@@ -1,6 +1,6 @@
 // The time line: the writes of each writer, what happened to the server, and what can be restored.
 import { $, el, fill, svg } from './dom.js';
-import { describe } from './events.js';
+import { describe, signOf } from './events.js';
 import { history, restorable } from './history.js';
 import { amount, count } from './text.js';
 import { clock, duration, zone } from './time.js';
@@ -16,7 +16,7 @@ const xOf = (ms) => ((ms - history.from) / (history.to - history.from)) * width(
 const timeAt = (x) => Math.round(history.from + (x / width()) * (history.to - history.from));
 
 // bars returns how many bars fit.
-export const bars = () => Math.max(20, Math.min(200, Math.floor(width() / 6)));
+export const bars = () => Math.max(20, Math.min(200, Math.floor($('app').clientWidth / 7)));
 
 // stacks returns for each bar its parts, as [number of writes, writer]. The writer is null for the
 // writes of those that the server has not listed.
@@ -65,13 +65,14 @@ function drawWindows() {
 }
 
 function drawMark(event) {
-  const mark = el('span', { className: `mark ${event.cause}`, title: `${describe(event)}, ${clock(event.ms)}` });
+  const mark = el('span', { className: `mark ${event.cause}`, title: `${describe(event)}, ${clock(event.ms)}` },
+    el('span', { className: signOf(event)[0] }));
   mark.style.left = `${Math.min(xOf(event.ms), width() - 2)}px`;
   return mark;
 }
 
 function draw() {
-  if (!history) return;
+  if (!history || !width()) return; // another tab is shown
   const all = stacks();
   const sums = all.map(sumOf);
   const { heightOf, lines, logarithmic } = scaleOf(sums);
@@ -83,6 +84,8 @@ function draw() {
     ...lines.map((n) => svg('text', { x: 8, y: height - heightOf(n) - 3, class: 'scale' }, amount(n))),
     ...drawWindows());
   fill($('marks'), ...history.events.map(drawMark));
+  fill($('legend'), ...[['swatch paint window', 'can be restored'], ...new Map(history.events.map(signOf))]
+    .map(([className, name]) => el('li', {}, el('span', { className }), name)));
 
   const length = history.to - history.from;
   const ticks = width() < 500 ? 3 : 6;

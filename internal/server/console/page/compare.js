@@ -3,8 +3,8 @@ import { fields, run, runAll } from './api.js';
 import { changeOf, details, pages, sums } from './changes.js';
 import { known } from './databases.js';
 import { $, button, el, failure, fill, latest, onSubmit } from './dom.js';
-import { history, serverTime, span } from './history.js';
-import { keyButton } from './key.js';
+import { history, orOldest, serverTime, span } from './history.js';
+import { keyButton } from './keylink.js';
 import { restore } from './restore.js';
 import { amount, count, show, typedPrefix } from './text.js';
 import { clock, editable, iso, parse } from './time.js';
@@ -24,10 +24,7 @@ function prefixes(changes, prefix) {
   const found = Map.groupBy(changes, ({ key }) => typeof key === 'string' && key.slice(prefix.length).match(/^[^:]{1,40}:/)?.[0]);
   const often = [...found].filter(([next, list]) => next && list.length > 1 && list.length < changes.length)
     .sort((a, b) => b[1].length - a[1].length).slice(0, 8);
-  return links('Only the prefix', often.map(([next, list]) => [`${show(prefix + next)} (${amount(list.length)})`, () => {
-    $('compare-prefix').value = show(prefix + next, Infinity);
-    compare();
-  }]));
+  return links('Only the prefix', often.map(([next, list]) => [`${show(prefix + next)} (${amount(list.length)})`, () => choose('prefix', prefix + next)]));
 }
 
 // fillWriters writes into each cell who has changed its key between two times. It looks at the
@@ -73,7 +70,7 @@ async function allChanges({ from, to, before }, prefix) {
     el('p', {}, `${cut ? `The first ${amount(most)} by name: ` : ''}${sums(changes, happened)}.`),
     prefixes(changes, prefix),
     elsewhere,
-    pages(['key', '', 'before → after', 'who'], changes, (some) => rows(some, from, end)),
+    pages(['key', '', 'before → after', 'who'], changes, (some) => rows(some, from, end), { minor: [3], wide: 2 }),
   ];
 }
 
@@ -89,11 +86,11 @@ async function changesOfWriter(writer, selection, prefix) {
 const render = latest('changes', 'Comparing…');
 
 function compare() {
-  const { selection, writer } = view;
-  const prefix = typedPrefix($('compare-prefix').value);
+  const { selection, writer, prefix } = view;
+  if (!history) return;
   render(async () => {
     if (writer) return changesOfWriter(writer, span(), prefix);
-    return selection ? allChanges(selection, prefix) : [];
+    return selection ? orOldest(selection.from, (from) => allChanges({ ...selection, from }, prefix)) : [];
   });
 }
 
@@ -107,9 +104,14 @@ function showTimes() {
   [$('from').value, $('to').value] = shown;
 }
 
+// showPrefix fills the input with the prefix. A star at its end is written so that it stays one.
+function showPrefix() {
+  if (typedPrefix($('compare-prefix').value) !== view.prefix) $('compare-prefix').value = show(view.prefix, Infinity).replace(/\*$/, '\\x2a');
+}
+
 async function submit() {
   // Unchanged inputs keep the exact point of a FLUSHALL.
-  if (view.selection && $('from').value === shown[0] && $('to').value === shown[1]) {
+  if (view.selection && shown && $('from').value === shown[0] && $('to').value === shown[1]) {
     choose('selection', view.selection);
     return;
   }
@@ -124,7 +126,14 @@ async function submit() {
 
 export function begin() {
   onSubmit('compare', submit);
-  on('history', () => shown || showTimes());
+  on('history', () => {
+    if (shown) return;
+    showTimes();
+    compare();
+  });
+  on('prefix', showPrefix);
+  // The buttons of the writers use the prefix too, so it counts as soon as it is typed.
+  $('compare-prefix').addEventListener('input', () => { view.prefix = typedPrefix($('compare-prefix').value); });
   on('selection zone', showTimes);
-  on('selection writer db zone written', compare);
+  on('selection writer prefix db zone written', compare);
 }

@@ -11,8 +11,41 @@ export function el(name, props = {}, ...children) {
   return e;
 }
 
-// fill replaces the children of an element.
-export const fill = (e, ...children) => e.replaceChildren(...present(children));
+// identity names a button, so that its successor can be found when a list is drawn again.
+const identity = (e) => e.dataset.id ?? e.ariaLabel ?? e.textContent;
+
+// refocus gives the keyboard's focus to the successor of a button, or else to its container.
+function refocus(container, id) {
+  const next = [...container.querySelectorAll('button')].find((b) => identity(b) === id && b.checkVisibility());
+  if (!next) container.tabIndex = -1;
+  (next ?? container).focus({ preventScroll: true });
+}
+
+// fill replaces the children of an element. The keyboard's focus stays there.
+export function fill(e, ...children) {
+  const focused = e.contains(document.activeElement) && document.activeElement;
+  e.replaceChildren(...present(children));
+  if (focused && focused !== e) refocus(e, identity(focused));
+}
+
+// update is fill for children without event handlers. It changes only what differs, so that a text
+// stays selected while a figure beside it changes.
+export function update(e, ...children) {
+  const next = present(children).map((c) => (c instanceof Node ? c : new Text(c)));
+  while (e.childNodes.length > next.length) e.lastChild.remove();
+  for (const [i, node] of next.entries()) {
+    const old = e.childNodes[i];
+    if (!old) e.append(node);
+    else if (old.nodeName !== node.nodeName) old.replaceWith(node);
+    else if (old instanceof Text) {
+      if (old.data !== node.data) old.data = node.data;
+    } else {
+      for (const name of old.getAttributeNames()) if (name !== 'open' && !node.hasAttribute(name)) old.removeAttribute(name);
+      for (const { name, value } of node.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
+      update(old, ...node.childNodes);
+    }
+  }
+}
 
 export function svg(name, attributes, ...children) {
   const e = document.createElementNS('http://www.w3.org/2000/svg', name);
@@ -24,17 +57,15 @@ export function svg(name, attributes, ...children) {
 export const button = (text, onclick, className = '') => el('button', { type: 'button', className, onclick }, text);
 export const small = (...children) => el('p', { className: 'small' }, ...children);
 export const failure = (err) => el('p', { className: 'bad' }, err.message);
+export const section = (title, ...children) => el('section', {}, el('h2', {}, title), ...children);
 
-// table makes a table. A row is a list of cells. On a phone each cell is labelled with its heading.
-export function table(heads, rows) {
-  const cell = (content, i) => {
-    const td = el('td', {}, content);
-    if (heads[i]) td.dataset.name = heads[i];
-    return td;
-  };
-  return el('table', { ariaLive: 'off' },
-    el('thead', {}, el('tr', {}, ...heads.map((h) => el('th', { scope: 'col' }, h)))),
-    el('tbody', {}, ...rows.map((row) => el('tr', {}, ...row.map(cell)))));
+// table makes a table. A row is a list of cells. A phone leaves out the columns whose numbers are
+// in minor, and gives the column wide a line of its own.
+export function table(heads, rows, { minor = [], wide } = {}) {
+  const props = (i) => ({ className: minor.includes(i) ? 'minor' : i === wide ? 'wide' : '' });
+  return el('table', { ariaLive: 'off', className: wide === undefined ? '' : 'keyed' },
+    el('thead', {}, el('tr', {}, ...heads.map((h, i) => el('th', { scope: 'col', ...props(i) }, h)))),
+    el('tbody', {}, ...rows.map((row) => el('tr', {}, ...row.map((content, i) => el('td', props(i), content))))));
 }
 
 // facts makes a list of [name, value, class].
@@ -49,8 +80,14 @@ export function onSubmit(id, f) {
   });
 }
 
+// openDialog opens a dialog. When that closes, the focus returns to the button that has opened it,
+// also if the button has been drawn again meanwhile.
 export function openDialog(id) {
-  if (!$(id).open) $(id).showModal();
+  if ($(id).open) return;
+  const opener = document.activeElement;
+  const [name, container] = [identity(opener), opener.parentElement.closest('[id]:not(#done)') ?? $('app')];
+  $(id).addEventListener('close', () => (opener.isConnected && opener !== document.body) || refocus(container, name), { once: true });
+  $(id).showModal();
 }
 
 // latest returns a function that fills an element with the result of a slow function, or with its

@@ -2,9 +2,9 @@
 import { $, button, el, fill } from './dom.js';
 import { history, isFlush } from './history.js';
 import { amount, count } from './text.js';
-import { clock, iso, zone } from './time.js';
+import { clock, zone } from './time.js';
 import { undoFlush } from './undo.js';
-import { choose, on } from './view.js';
+import { choose, flushSelection, on } from './view.js';
 import { nameOf } from './writer.js';
 
 const happened = {
@@ -24,15 +24,20 @@ export function describe(event) {
   return happened[event.cause] ?? event.cause;
 }
 
-// selectFlush selects the moments before and after a flush. Other writes may have the same time,
-// so the point before it names the command.
-const selectFlush = ({ ms, cause }) => choose('selection', { from: ms - 1, to: ms, before: `since:${iso(ms)},before:${cause.toUpperCase()}` });
+// signOf returns the sign of an event on the time line and in its legend, as [class, name].
+export function signOf({ cause }) {
+  if (cause === 'snapshot') return ['sign snapshot', 'snapshot'];
+  if (cause === 'promotion') return ['sign failover', 'failover'];
+  if (cause === 'crash') return ['sign crash', 'crash'];
+  if (cause === 'create' || cause === 'started') return ['sign start', 'start'];
+  return isFlush({ cause }) ? ['sign flush', 'flush'] : ['sign other', 'other event'];
+}
 
 const row = (event) => el('li', { className: event.cause },
   el('time', {}, clock(event.ms)),
-  el('span', {}, describe(event)),
+  el('span', {}, el('span', { className: signOf(event)[0] }), describe(event)),
   isFlush(event) && el('span', { className: 'buttons' },
-    button('Show what it deleted', () => selectFlush(event), 'quiet'),
+    button('Show what it deleted', () => choose('selection', flushSelection(event.ms, event.cause)), 'quiet'),
     button(`Undo the ${event.cause.toUpperCase()}…`, () => undoFlush(event.ms, event.databases[0]))));
 
 let drawn = '';

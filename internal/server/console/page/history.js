@@ -1,6 +1,7 @@
 // What PAST.INFO says about the time that the time line shows.
 import { ask, fields } from './api.js';
-import { iso } from './time.js';
+import { el } from './dom.js';
+import { clock, iso } from './time.js';
 import { announce, view } from './view.js';
 import { writerOf } from './writer.js';
 
@@ -60,6 +61,19 @@ export async function load(bars) {
 
 // restorable moves a time up to the oldest one that the data directory can restore.
 export const restorable = (ms) => Math.max(ms, history.windows[0]?.[0] ?? ms);
+
+// orOldest returns the elements that show returns for a time. An archive may reach further back than
+// the data directory, so only a failure moves the time up to the oldest state, with a note.
+export async function orOldest(ms, show) {
+  try {
+    return await show(ms);
+  } catch (err) {
+    if (!history || restorable(ms) === ms) throw err;
+    const oldest = restorable(ms);
+    const text = `There is no state of ${clock(ms)}. This uses the oldest one in the data directory, that of ${clock(oldest)}.`;
+    return [el('p', { className: 'note', title: err.message }, text), ...await show(oldest)];
+  }
+}
 
 // span returns the selection, or else the time that the time line shows. to is null for now.
 export const span = () => view.selection ?? { from: restorable(history.from), to: view.range.to ?? null };

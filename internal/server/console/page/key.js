@@ -1,30 +1,30 @@
 // The dialog of a key: its value at any time, and its changes.
 import { fields, run } from './api.js';
 import { $, button, el, failure, fill, latest, onSubmit, openDialog, small } from './dom.js';
-import { serverTime } from './history.js';
+import { orOldest, serverTime } from './history.js';
+import { keyTitle } from './keylink.js';
 import { madeBy } from './madeby.js';
 import { restore } from './restore.js';
-import { commandLine, show } from './text.js';
+import { commandLine } from './text.js';
 import { clock, editable, iso, parse, zone } from './time.js';
 import { undoChange } from './undo.js';
 import { valueAt } from './value.js';
-import { on } from './view.js';
+import { choose, on, view } from './view.js';
 import { idOf, writerOf } from './writer.js';
 
 const page = 20; // changes
-const title = (key) => show(key, 80) || '(empty name)';
 
 let opened = null; // {key, db}
 
-// keyButton returns a key's name, which opens the key. A name that was cut can't be sent back.
-export function keyButton(key, db) {
-  return el('button', { type: 'button', className: 'key', disabled: typeof key === 'object', onclick: () => openKey(key, db) }, title(key));
-}
-
-export function openKey(key, db) {
-  if (typeof key === 'object') return;
-  opened = { key, db };
-  $('key-title').textContent = title(key);
+// draw opens the dialog for the chosen key, or closes it.
+function draw() {
+  if (!view.key) {
+    $('key').close();
+    return;
+  }
+  opened = view.key;
+  const { key, db } = opened;
+  $('key-title').textContent = keyTitle(key);
   $('key-where').textContent = `Database ${db}. Times are in ${zone()}.`;
   openDialog('key');
   showValue(null);
@@ -37,12 +37,12 @@ const renderValue = latest('key-value', 'Reading…');
 function showValue(ms) {
   const { key, db } = opened;
   $('key-time').value = ms === null ? 'now' : editable(ms);
-  renderValue(async () => [
-    ...await valueAt(key, db, ms),
-    ms !== null && el('p', { className: 'links' },
-      button('Restore this value…', () => restore({ key, db, point: iso(ms), label: `the value of ${clock(ms, true)}` })),
+  renderValue(() => (ms === null ? valueAt(key, db, null) : orOldest(ms, async (at) => [
+    ...await valueAt(key, db, at),
+    el('p', { className: 'links' },
+      button('Restore this value…', () => restore({ key, db, point: iso(at), label: `the value of ${clock(at, true)}` })),
       button('Show the present value', () => showValue(null), 'quiet')),
-  ]);
+  ])));
 }
 
 // changesOf joins the entries of PAST.LOG that one writer made in one millisecond.
@@ -94,5 +94,6 @@ export function begin() {
       fill($('key-value'), failure(err));
     }
   });
-  on('written', () => $('key').open && openKey(opened.key, opened.db));
+  on('key written', draw);
+  $('key').addEventListener('close', () => !$('key').open && view.key && choose('key', null));
 }

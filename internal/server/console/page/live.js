@@ -1,7 +1,7 @@
 // The change feed, live.
 import { fields, run } from './api.js';
 import { $, button, el, onSubmit } from './dom.js';
-import { openKey } from './key.js';
+import { openKey } from './keylink.js';
 import { madeBy } from './madeby.js';
 import { amount, commandLine, typedPrefix } from './text.js';
 import { clock } from './time.js';

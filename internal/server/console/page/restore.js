@@ -5,7 +5,7 @@ import { confirm } from './confirm.js';
 import { known } from './databases.js';
 import { el, small } from './dom.js';
 import { serverTime } from './history.js';
-import { keyButton } from './key.js';
+import { keyButton } from './keylink.js';
 import { amount, count, word } from './text.js';
 import { undoWriter } from './undo.js';
 
@@ -20,7 +20,7 @@ const order = Object.keys(planned);
 async function apply(command, db) {
   const from = await serverTime() - 1;
   const n = await run(command, { db });
-  const span = { from, to: await serverTime() };
+  const span = { from, to: await serverTime().catch(() => null) };
   const writer = { cause: 'restore', user: loggedIn || 'default', client: 'console' };
   return { text: `${count(n, 'key')} restored.`, undo: n > 0 && (() => undoWriter(writer, span, '')) };
 }
@@ -35,7 +35,7 @@ async function preview(command, db) {
     content: [
       el('h3', {}, count(total, 'key changes', 'keys change')),
       el('p', {}, more ? `The list has the first ${amount(most)}. The restore is written in parts.` : `${sums(changes, plannedSums)}.`),
-      pages(['key', 'database', '', 'now → restored'], changes, (some) => some.map(row)),
+      pages(['key', 'database', '', 'now → restored'], changes, (some) => some.map(row), { minor: [1], wide: 3 }),
     ],
     label: `Restore ${count(total, 'key')}`,
     apply: () => apply(more ? [...command, 'INPARTS'] : command, db),
@@ -50,6 +50,7 @@ export function restore({ point, db, key, prefix, label, missing = false }) {
   const which = one ? `The key ${word(key)}` : `All keys${prefix ? ` with the prefix ${word(prefix)}` : ''}`;
   confirm({
     title: `Restore ${label}`,
+    verb: 'restored',
     about: [
       el('p', {}, `${which} in database ${db}.`),
       small('A restore overwrites the later writes of all clients. To keep them, undo one writer or one change instead.'),

@@ -1,29 +1,15 @@
-// The state of the server, from INFO and SLOWLOG.
-import { noteCluster, runAll } from './api.js';
-import * as cluster from './cluster.js';
+// The tab of the server, from INFO, SLOWLOG and CLIENT LIST.
+import { runAll } from './api.js';
+import { cluster, group, scope } from './cluster.js';
 import { noteKeys } from './databases.js';
-import { $, el, facts, failure, fill, table } from './dom.js';
+import { $, el, facts, failure, section, small, table, update } from './dom.js';
+import { graphs, note } from './graphs.js';
+import { links, numbered, pairs } from './info.js';
+import { isReplica, toPrimary } from './primary.js';
+import * as status from './status.js';
 import { amount, commandLine, count, show, size } from './text.js';
 import { clock, duration } from './time.js';
-
-function parse(text) {
-  const info = new Map();
-  for (const line of text.split('\r\n')) {
-    const colon = line.indexOf(':');
-    if (colon > 0) info.set(line.slice(0, colon), line.slice(colon + 1));
-  }
-  return info;
-}
-
-// pairs reads a value such as "ip=127.0.0.1,port=6379".
-const pairs = (value) => new Map(value.split(',').map((p) => [p.slice(0, p.indexOf('=')), p.slice(p.indexOf('=') + 1)]));
-
-// numbered returns the values of name0, name1 and so on.
-function numbered(info, name) {
-  const list = [];
-  for (let i = 0; info.has(name + i); i++) list.push(pairs(info.get(name + i)));
-  return list;
-}
+import { on, view } from './view.js';
 
 // behind says how many changes somebody lacks.
 const behind = (n) => (Number(n) ? count(Number(n), 'change') : 'nothing');
@@ -55,85 +41,101 @@ function overview(info) {
   const limit = Number(info.get('maxmemory'));
   const blocked = Number(info.get('blocked_clients'));
   return facts([
-    ['Role', `${role(info)}, port ${info.get('tcp_port')}`],
+    ['Role', role(info)],
     ['Uptime', duration(1000 * info.get('uptime_in_seconds'))],
     ['Clients', `${amount(info.get('connected_clients'))}${blocked ? `, ${amount(blocked)} blocked` : ''}`],
-    ['Commands a second', amount(info.get('instantaneous_ops_per_sec'))],
     ['Hit rate', hitRate(info)],
-    ['Memory', `${size(info.get('used_memory'))}${limit ? ` of ${size(limit)}` : ', no limit'}`],
+    ['Memory limit', limit ? size(limit) : 'none'],
     ['Evicted', count(Number(info.get('evicted_keys')), 'key')],
     ['Log on disk', `${size(info.get('log_bytes'))}, ${size(info.get('disk_free'))} free`],
     ['Archive', ...archive(info)],
   ]);
 }
 
-// section returns a heading and a table, or a text in place of a table without rows.
-const section = (title, heads, rows, none) => [el('h3', {}, title), rows.length ? table(heads, rows) : el('p', {}, none)];
+// listing returns a section with a table, or with a text in place of a table without rows.
+const listing = (title, heads, rows, none, minor) => section(title, rows.length ? table(heads, rows, { minor }) : small(none));
 
 // The questions of this page about the past are slow by nature, and are left out.
-const slowLog = (entries) => section('Slow log', ['time', 'took', 'command', 'client'],
+const slowLog = (entries) => listing('Slow log', ['time', 'took', 'command', 'client'],
   entries instanceof Error ? [] : entries.filter((e) => e[5] !== 'console').slice(0, 5).map(([, time, micros, argv, address, name]) => [
     el('time', {}, clock(1000 * time)), duration(micros / 1000), el('span', { className: 'value' }, commandLine(argv, 60)), show(name || address),
-  ]), entries.message ?? 'No command was slow.');
+  ]), entries.message ?? 'No command was slow.', [3]);
 
-// links returns the replicas of a kind. INFO has two lines for each.
-const links = (info, kind) => numbered(info, kind).map((r, i) => new Map([...r, ...pairs(info.get(`repl_${kind}${i}`) ?? '')]));
+const mostClients = 20; // rows
 
-const replicas = (info) => section('Replicas', ['replica', 'state', 'last heard of', 'behind by'],
-  [...links(info, 'slave'), ...links(info, 'embedded')].map((r) => [
-    `${show(r.get('ip'))}:${r.get('port')}`, r.get('state') === 'online' ? 'connected' : 'copying',
-    `${seconds(r.get('lag'))} ago`, r.has('frames_behind') ? behind(r.get('frames_behind')) : '–',
-  ]), 'No replica is connected.');
-
-// group shows the replica group of a node. Other servers have no such section in INFO.
-function group(info) {
-  if (!info.has('group_name')) return [];
-  const nodes = numbered(info, 'group_node').sort((a, b) => a.get('addr').localeCompare(b.get('addr')));
-  const problems = Array.from({ length: Number(info.get('group_problems')) }, (_, i) => info.get(`group_problem${i}`));
-  const writes = info.get('group_takes_writes');
-  const etcd = info.get('group_etcd_status') === 'ok';
-  const flag = (on) => (on === '1' ? 'yes' : el('span', { className: 'bad' }, 'no'));
-  return [
-    el('h3', {}, `Replica group ${show(info.get('group_name'))}`),
-    facts([
-      ['Writes', { yes: 'accepted', no: 'not accepted' }[writes] ?? 'unknown', writes === 'yes' ? '' : 'bad'],
-      ['Primary', show(info.get('group_primary')) || 'none'],
-      ['In sync', `${info.get('group_in_sync')} of ${nodes.length}, at least ${info.get('group_copies')} needed`],
-      ['Epoch', amount(info.get('group_epoch'))],
-      ['etcd', etcd ? 'reachable' : 'not reachable', etcd ? '' : 'bad'],
-    ]),
-    table(['node', 'role', 'in sync', 'reachable', 'version'], nodes.map((n) => [
-      `${show(n.get('addr'))}${n.get('id') === info.get('group_node_id') ? ' (this node)' : ''}`,
-      n.get('primary') === '1' ? 'primary' : 'replica',
-      flag(n.get('in_sync')), flag(n.get('reachable')), show(n.get('version')),
-    ])),
-    ...problems.map((text) => el('p', { className: 'note' }, show(text, 1000))),
-  ];
+// clients has a row for the connections that share a name, a user and a host.
+function clients(reply) {
+  if (reply instanceof Error) return section('Clients', small(reply.message));
+  const all = (reply.start ?? reply).split('\n').slice(0, -1).map((line) => pairs(line, ' '));
+  const hostOf = (c) => c.get('addr').replace(/:\d+$/, '');
+  const alike = [...Map.groupBy(all.filter((c) => c.get('name') !== 'console'), (c) => `${c.get('name')} ${c.get('user')} ${hostOf(c)}`).values()]
+    .sort((a, b) => b.length - a.length);
+  const rows = alike.slice(0, mostClients).map((list) => {
+    const c = list.reduce((a, b) => (Number(b.get('idle')) < Number(a.get('idle')) ? b : a));
+    return [show(c.get('name'), 60) || 'unnamed', show(c.get('user'), 40), show(hostOf(c)), amount(list.length),
+      c.get('cmd') === 'NULL' ? 'none' : `${show(c.get('cmd'))}, ${duration(1000 * c.get('idle')).replace(/^0ms/, '0s')} ago`];
+  });
+  return section('Clients',
+    rows.length ? table(['client', 'user', 'host', 'connections', 'last command'], rows, { minor: [1, 4] }) : small('No other client is connected.'),
+    alike.length > mostClients && small(`These are the ${mostClients} with the most connections.`),
+    reply.start !== undefined && small(`Only the first ${count(all.length, 'connection')} are counted.`));
 }
 
+const replicas = (info) => listing('Replicas', ['replica', 'state', 'last heard of', 'behind by'],
+  links(info).map((r) => [
+    `${show(r.get('ip'))}:${r.get('port')}`, r.get('state') === 'online' ? 'connected' : 'copying',
+    `${seconds(r.get('lag'))} ago`, r.has('frames_behind') ? behind(r.get('frames_behind')) : '–',
+  ]), 'No replica is connected.', [2]);
+
 // This page is a consumer too, and is left out.
-const consumers = (info) => section('Consumers of the change feed', ['consumer', 'user', 'last read', 'behind by'],
+const consumers = (info) => listing('Consumers of the change feed', ['consumer', 'user', 'last read', 'behind by'],
   numbered(info, 'consumer').filter((c) => c.get('name') !== 'console').map((c) => [
     show(c.get('name')) || c.get('addr'), show(c.get('user')), `${seconds(c.get('last_read'))} ago`, behind(c.get('frames_behind')),
-  ]), 'No consumer is connected.');
+  ]), 'No consumer is connected.', [1]);
 
-const shards = (info) => section('Shards', ['shard', 'keys', 'log', 'not yet synced to disk'],
+const shards = (info) => listing('Shards', ['shard', 'keys', 'log', 'not yet on disk'],
   numbered(info, 'shard').map((s, i) => [
     String(i), amount(s.get('keys')), size(s.get('retained_bytes')), behind(s.get('tail') - s.get('durable')),
-  ]));
+  ]), 'The change feed is off.');
 
-export async function load() {
-  const [text, slow] = await runAll([['INFO', 'everything'], ['SLOWLOG', 'GET', '128']], { db: 0 });
-  if (text instanceof Error) {
-    fill($('state'), failure(text));
+let nextLists = 0; // the time from which on the lists are read again
+
+// draw shows the tab. The lists that need commands of their own come later, and delay nothing.
+async function draw() {
+  const { info } = status;
+  if (view.tab !== 'server') return;
+  if (!info) {
+    update($('state'), section('This server', failure(status.failure)));
     return;
   }
-  const info = parse(text);
+  update($('state'), cluster(info), group(info), section('This server', ...graphs(info), overview(info)));
+  if (Date.now() < nextLists || status.failure || document.hidden) return;
+  nextLists = Infinity;
+  const [slow, connections] = await runAll([['SLOWLOG', 'GET', '128'], ['CLIENT', 'LIST']], { db: 0 }).catch((err) => [err, err]);
+  nextLists = Date.now() + 5000;
+  update($('lists'), clients(connections), slowLog(slow), replicas(info), consumers(info), shards(info));
+}
+
+// noteStatus passes on what the rest of the page needs from INFO.
+function noteStatus() {
+  const { info } = status;
+  if (status.failure) return;
+  note(info);
   noteKeys(new Map([...info].filter(([name]) => /^db\d+$/.test(name))
     .map(([name, value]) => [Number(name.slice(2)), Number(pairs(value).get('keys'))])));
-  $('where').textContent = info.get('role') === 'master' ? 'primary' : 'replica';
-  noteCluster(info.get('cluster_enabled') === '1');
-  cluster.scope(info);
-  fill($('state'), overview(info), ...cluster.sections(info, numbered(info, 'cluster_group'), numbered(info, 'cluster_move')),
-    ...group(info), ...slowLog(slow), ...replicas(info), ...consumers(info), ...shards(info));
+  update($('tab-server'), info.has('cluster_group0') ? 'Cluster' : 'Server');
+  drawScope();
+}
+
+function drawScope() {
+  if (!status.info) return;
+  const notes = [isReplica() && el('p', {}, ...toPrimary()), scope(status.info) && el('p', {}, scope(status.info))];
+  $('scope').hidden = view.tab === 'server' || !notes.some(Boolean);
+  update($('scope'), ...notes);
+}
+
+export function begin() {
+  on('status', noteStatus);
+  on('status tab zone', draw);
+  on('tab address', drawScope);
 }

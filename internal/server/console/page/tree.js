@@ -1,7 +1,7 @@
 // The keys of a database as a tree. A colon ends the name of a branch.
 import { run } from './api.js';
 import { $, button, el, fill, latest, onSubmit, small } from './dom.js';
-import { keyButton, openKey } from './key.js';
+import { keyButton, openKey } from './keylink.js';
 import { amount, count, show, typed, typedPrefix } from './text.js';
 import { on, view } from './view.js';
 
@@ -74,6 +74,7 @@ function continueScan(scan) {
 }
 
 function find() {
+  if (view.tab !== 'keys') return;
   const text = $('prefix').value;
   fill($('found'), small('Searching…'));
   continueScan({ text, pattern: patternOf(text), cursor: '0', keys: new Map() });
@@ -81,6 +82,6 @@ function find() {
 
 export function begin() {
   onSubmit('find', find);
-  on('db written', find);
+  on('tab db written', find);
   find();
 }

@@ -4,7 +4,7 @@ import { confirm } from './confirm.js';
 import { $, el } from './dom.js';
 import { amount, count, show, word } from './text.js';
 import { clock, iso } from './time.js';
-import { conflicts, partsTable, plan } from './undoplan.js';
+import { conflicts, partsTable, plan, prefixes } from './undoplan.js';
 import { view } from './view.js';
 import { authorOptions, nameOf, undoID } from './writer.js';
 
@@ -95,7 +95,7 @@ function undo(title, about, request, onConflict = 'KEEP') {
       apply: () => apply([...options, ...how], (next) => undo(title, about, { options }, next)),
     };
   }
-  confirm({ title, about: [...about, chosen.element], preview });
+  confirm({ title, about, options: chosen.element, preview, verb: 'undone' });
 }
 
 function writerRequest(writer, { from, to }, prefix) {
@@ -111,7 +111,7 @@ const unnamedNote = (writer) => !writer.client && el('p', { className: 'note' },
 // undoWriter undoes what a writer did in a span of time, in the keys with a prefix.
 export function undoWriter(writer, span, prefix) {
   const when = undoID(writer) ? 'All of it' : `From ${clock(span.from)} to ${span.to ? clock(span.to) : 'now'}`;
-  const which = prefix ? `, for the prefix ${word(prefix)}` : '';
+  const which = prefix ? `, for the prefix “${show(prefix, 120)}”` : '';
   undo(`Undo what ${nameOf(writer)} did`,
     [el('p', {}, `${when}, in all databases${which}.`, writer.client && ' The writes of other clients stay.'), unnamedNote(writer)],
     writerRequest(writer, span, prefix));
@@ -125,6 +125,7 @@ export async function changesBy(writer, span, prefix) {
     note,
     unnamedNote(writer),
     el('p', {}, keys ? `These changes are still in ${count(keys, 'key')}.` : 'None of these changes is left.'),
+    prefixes(result),
     keys > 0 && partsTable(result.get('first-keys'), keys, 'before → now', 'former', 'found'),
     conflicts(result),
   ];

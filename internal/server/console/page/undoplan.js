@@ -1,11 +1,12 @@
 // What the reply of a PAST.UNDO with DRYRUN says, as elements of the page.
 import { fields } from './api.js';
 import { button, el, small, table } from './dom.js';
-import { keyButton } from './key.js';
-import { line, ttlLine, valueText } from './parts.js';
+import { keyButton } from './keylink.js';
+import { changedPart, line, ttlLine, valueText } from './parts.js';
 import { amount, count, show, word } from './text.js';
 
 const shortList = 20; // the most parts that a reply lists without COUNT
+const mostPrefixes = 10;
 
 // partText returns one of the values of a part: 'found', 'former' or 'merged'.
 function partText(part, which) {
@@ -14,12 +15,20 @@ function partText(part, which) {
   return describesKey ? value : valueText(kind, value);
 }
 
+// excerptOf takes off a long value the marks with which the server says that it has left bytes out.
+function excerptOf(value) {
+  const [, before, text, after, length] = /^(\.\.\.)?(.*?)(\.\.\.)? \((\d+) bytes\)$/s.exec(value) ?? [];
+  return (before || after) && length > text.length ? { text, skipped: Boolean(before), cut: Boolean(after) } : { text: value };
+}
+
 // partLine returns the change of a part between two of its values.
 function partLine(part, from, to) {
   const kind = part.get('part');
   if (kind === 'ttl') return ttlLine('TTL', part.get(from), part.get(to));
   const named = kind === 'field' || kind === 'member';
-  return line(named ? word(part.get('name')) : null, partText(part, from), partText(part, to));
+  const [name, a, b] = [named ? word(part.get('name')) : null, excerptOf(part.get(from)), excerptOf(part.get(to))];
+  return changedPart(name, a.text, b.text, { skipped: a.skipped && b.skipped, cut: a.cut || b.cut })
+    ?? line(name, partText(part, from), partText(part, to));
 }
 
 // remark returns what a merge gives for a part, or else the server's explanation.
@@ -34,10 +43,11 @@ function remark(part) {
 export function partsTable(list, total, heading, from, to) {
   const keys = [...Map.groupBy(list.map(fields), (p) => `${p.get('db')} ${p.get('key')}`).values()];
   const cut = list.length === shortList || list.length < total;
-  return el('div', { className: 'parts' }, table(['key', 'database', heading], keys.map((parts) => [
+  // Green is for what an undo gives. What a writer has left is marked, but not as good.
+  return el('div', { className: to === 'found' ? 'parts found' : 'parts' }, table(['key', 'database', heading], keys.map((parts) => [
     keyButton(parts[0].get('key'), parts[0].get('db')), String(parts[0].get('db')),
     el('div', {}, ...parts.flatMap((p) => [partLine(p, from, to), remark(p)])),
-  ])), cut && small(`These are the first ${amount(list.length)} fields and values, by database and key.`));
+  ]), { minor: [1], wide: 2 }), cut && small(`These are the first ${amount(list.length)} fields and values, by database and key.`));
 }
 
 // toCheck returns one of the lists that a person has to look at, if it is not empty.
@@ -57,14 +67,14 @@ export function conflicts(result, merge) {
 }
 
 // prefixes counts the keys and conflicts of the largest prefixes.
-function prefixes(result) {
+export function prefixes(result) {
   const size = (p) => p.get('keys') + p.get('conflicts');
   const list = result.get('prefixes').map(fields).sort((a, b) => size(b) - size(a));
   const name = (prefix) => new Map([['', 'no prefix'], ['*', 'all others']]).get(prefix) ?? show(prefix, 60);
-  return list.length > 0 && el('div', { className: 'parts' },
-    table(['prefix', 'keys that change', 'conflicts'],
-      list.slice(0, shortList).map((p) => [name(p.get('prefix')), amount(p.get('keys')), amount(p.get('conflicts'))])),
-    list.length > shortList && small(`These are the largest ${shortList} prefixes.`));
+  const counts = (p) => [['keys', 'key'], ['conflicts', 'conflict']].filter(([f]) => p.get(f) > 0).map(([f, noun]) => count(p.get(f), noun)).join(', ');
+  return list.length > 0 && el('ul', { className: 'prefixes', ariaLabel: 'By prefix' },
+    ...list.slice(0, mostPrefixes).map((p) => el('li', {}, el('span', { className: 'value' }, name(p.get('prefix'))), ' ', counts(p))),
+    list.length > mostPrefixes && el('li', {}, count(list.length - mostPrefixes, 'smaller prefix', 'smaller prefixes')));
 }
 
 // remarks has a sentence for each number of the reply that is not 0.
@@ -82,14 +92,14 @@ function remarks(result, mode) {
 export function plan(result, mode, merge) {
   const keys = result.get('keys');
   return [
+    el('h3', {}, keys ? count(keys, 'key changes', 'keys change') : 'Nothing would change'),
     prefixes(result),
+    keys > 0 && partsTable(result.get('first-keys'), keys, 'now → after the undo', 'found', mode === 'MERGE' ? 'merged' : 'former'),
     ...remarks(result, mode),
     conflicts(result, merge),
     toCheck(result, 'collisions', 'collision',
       small('If these are ids, they were given out twice, which no undo repairs. Then stop the writers.')),
     toCheck(result, 'overwritten', 'overwritten change', small('Another write has replaced these since. The merge keeps its value.')),
-    el('h3', {}, keys ? count(keys, 'key changes', 'keys change') : 'Nothing would change'),
-    keys > 0 && partsTable(result.get('first-keys'), keys, 'now → after the undo', 'found', mode === 'MERGE' ? 'merged' : 'former'),
     small('Commands that changed nothing only because of these changes are not in the log, and are not replayed: ',
       'for example a DEL or EXPIRE of a key that was missing.'),
   ];

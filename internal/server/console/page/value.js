@@ -1,11 +1,12 @@
 // The value of a key with its type, TTL and size, now or at an earlier time.
 import { runAll } from './api.js';
 import { el, facts, small, table } from './dom.js';
+import { format } from './json.js';
 import { amount, count, show, size, word } from './text.js';
 import { clock, duration, iso } from './time.js';
 
 const most = 100; // elements
-const longest = 8192; // bytes of a string
+const longest = 65536; // bytes of a string
 
 const pairs = (list) => Array.from({ length: list.length / 2 }, (_, i) => list.slice(2 * i, 2 * i + 2));
 
@@ -35,8 +36,8 @@ const types = {
 };
 
 function content(type, reply, length) {
-  if (!type.rows) return [el('p', { className: 'value whole' }, show({ start: reply, bytes: length }, longest))];
-  const text = (cell) => (Array.isArray(cell) ? pairs(cell).map(([f, v]) => `${word(f)}: ${word(v)}`).join('\n') : show(cell, 1000));
+  if (!type.rows) return [el('p', { className: 'value whole' }, (reply.length === length && format(reply)) || show({ start: reply, bytes: length }, longest))];
+  const text = (cell) => (Array.isArray(cell) ? pairs(cell).map(([f, v]) => `${word(f)}: ${word(v)}`).join('\n') : format(cell) ?? show(cell, 1000));
   const rows = type.rows(reply).slice(0, most).map((row) => row.map((cell) => el('span', { className: 'value' }, text(cell))));
   return [
     el('div', { className: 'whole' }, table(type.heads, rows)),

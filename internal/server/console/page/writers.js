@@ -1,7 +1,7 @@
 // Who wrote in the selected time, or else in the time that the time line shows.
 import { $, button, el, fill, latest, small, table } from './dom.js';
 import { countWrites, history, serverTime, span } from './history.js';
-import { amount, typedPrefix } from './text.js';
+import { amount } from './text.js';
 import { clock, zone } from './time.js';
 import { undoWriter } from './undo.js';
 import { choose, on, view } from './view.js';
@@ -25,8 +25,9 @@ let listAll = false;
 function row(w, about) {
   const chosen = view.writer !== null && idOf(view.writer) === idOf(w);
   const filter = button(chosen ? 'Show all' : 'Show only', () => choose('writer', chosen ? null : w), 'link');
-  const undo = button('Undo…', () => undoWriter(w, span(), typedPrefix($('compare-prefix').value)), 'link');
+  const undo = button('Undo…', () => undoWriter(w, span(), view.prefix), 'link');
   filter.ariaLabel = chosen ? 'Show all writers' : `Show only ${nameOf(w)}`;
+  filter.dataset.id = idOf(w);
   undo.ariaLabel = `Undo what ${nameOf(w)} did`;
   return [
     el('span', { className: chosen ? 'name chosen' : 'name' }, el('span', { className: `swatch paint ${colour(w)}` }), nameOf(w)),
@@ -40,9 +41,9 @@ function row(w, about) {
 function list({ writers, sampled }) {
   if (!writers.length) return [small('Nobody wrote in this time.')];
   const shown = listAll ? writers : writers.slice(0, few);
-  const heads = [view.selection ? 'who wrote in the selected time' : 'who wrote', 'writes', 'when', 'databases', ''];
+  const heads = [view.selection ? 'who wrote then' : 'who wrote', 'writes', 'when', 'databases', ''];
   return [
-    table(heads, shown.map((w) => row(w, sampled ? 'about ' : ''))),
+    table(heads, shown.map((w) => row(w, sampled ? 'about ' : '')), { minor: [2, 3] }),
     shown.length < writers.length && button(`List ${amount(writers.length)} writers`, () => { listAll = true; draw(); }, 'link'),
     sampled && small('These numbers come from samples of the log, which can miss a client with few writes. ',
       button('Count every write', () => choose('selection', { ...span(), exact: true }), 'link')),
@@ -72,6 +73,7 @@ function draw() {
 
 function recount() {
   selected = view.selection && countSelection(view.selection);
+  selected?.catch(() => {}); // draw shows the error, perhaps only when the history is there
   drawn = '';
   draw();
 }
