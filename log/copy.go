@@ -114,7 +114,6 @@ type Outline struct {
 	Authors   bool     // the frames may name their authors
 	Markers   bool     // the frames and the set may have the markers of a cluster
 	Commands  bool     // the frames may have commands, attachments and links
-	GroupID   string   // see Dir.SetGroupID
 	Set       string   // newest snapshot set; "": none
 	SetCursor []Cursor // cursors of that set
 	Shards    []ShardOutline
@@ -141,9 +140,8 @@ func (o *Outline) Manifest() ([]byte, error) {
 	if o.Markers {
 		m.Version = markersVersion
 	}
-	if o.Commands || o.GroupID != "" {
+	if o.Commands {
 		m.raise(commandsVersion)
-		m.GroupID = o.GroupID
 	}
 	if o.Set != "" {
 		m.Snapshot = &snapshotRef{o.Set, o.SetCursor}

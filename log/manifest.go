@@ -28,7 +28,7 @@ const (
 	markersVersion = 4
 	// commandsVersion is the version of a directory whose frames may also have a command, attachments
 	// and links (trailer.go). Programs that do not know this version would take such a frame for
-	// damage. The manifest and the markers may have the id of a replica group, which they would drop.
+	// damage. The markers may have the id of a replica group, which they would drop.
 	commandsVersion = 5
 )
 
@@ -50,9 +50,7 @@ type manifest struct {
 	// See follow.go.
 	Follower bool `json:"follower,omitempty"`
 	// Markers says that a directory of a later version than markersVersion may have markers.
-	Markers bool `json:"markers,omitempty"`
-	// GroupID is the id of the replica group that the directory belongs to. See Dir.SetGroupID.
-	GroupID  string       `json:"group_id,omitempty"`
+	Markers  bool         `json:"markers,omitempty"`
 	Snapshot *snapshotRef `json:"snapshot,omitempty"`
 	// Pins are the retention pins by name: a cursor for each shard, from which on nothing is
 	// dropped.

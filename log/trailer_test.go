@@ -131,18 +131,16 @@ func TestCommandNumbers(t *testing.T) {
 }
 
 // TestCommandsVersion: the version with commands keeps whether the directory has markers, in
-// whichever order both come, and the id of its group.
+// whichever order both come.
 func TestCommandsVersion(t *testing.T) {
-	setID := func(d *Dir) error { return d.SetGroupID("abc") }
 	for _, c := range []struct {
 		steps []func(*Dir) error
 		want  string
 	}{
-		{[]func(*Dir) error{(*Dir).AllowMarkers}, "4 true "},
-		{[]func(*Dir) error{(*Dir).AllowCommands}, "5 false "},
-		{[]func(*Dir) error{(*Dir).AllowMarkers, (*Dir).AllowCommands}, "5 true "},
-		{[]func(*Dir) error{(*Dir).AllowCommands, (*Dir).AllowMarkers, (*Dir).AllowAuthors}, "5 true "},
-		{[]func(*Dir) error{(*Dir).AllowMarkers, setID}, "5 true abc"},
+		{[]func(*Dir) error{(*Dir).AllowMarkers}, "4 true"},
+		{[]func(*Dir) error{(*Dir).AllowCommands}, "5 false"},
+		{[]func(*Dir) error{(*Dir).AllowMarkers, (*Dir).AllowCommands}, "5 true"},
+		{[]func(*Dir) error{(*Dir).AllowCommands, (*Dir).AllowMarkers, (*Dir).AllowAuthors}, "5 true"},
 	} {
 		o := testOptions(vfs.NewMem())
 		d, _ := mustOpen(t, o)
@@ -155,7 +153,7 @@ func TestCommandsVersion(t *testing.T) {
 			t.Fatal(err)
 		}
 		d, _ = mustOpen(t, o)
-		if got := fmt.Sprint(d.version.Load(), d.HasMarkers()) + " " + d.GroupID(); got != c.want {
+		if got := fmt.Sprint(d.version.Load(), d.HasMarkers()); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}
 	}

@@ -51,28 +51,6 @@ func (d *Dir) HasCommands() bool { return d.version.Load() >= commandsVersion }
 // is appended.
 func (d *Dir) AllowCommands() error { return d.raiseVersion(commandsVersion) }
 
-// GroupID returns the id of the replica group that the directory belongs to, or "" if none is on
-// record.
-func (d *Dir) GroupID() string {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return d.man.GroupID
-}
-
-// SetGroupID records durably which replica group the directory belongs to. It also does what
-// AllowCommands does, because an older kevy would drop the id.
-func (d *Dir) SetGroupID(id string) error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if err := d.writable(); err != nil || d.man.GroupID == id {
-		return err
-	}
-	m := d.man.clone()
-	m.raise(commandsVersion)
-	m.GroupID = id
-	return d.publish(m)
-}
-
 // raiseVersion makes the manifest allow what a version has added, durably.
 func (d *Dir) raiseVersion(version int) error {
 	if d.version.Load() >= int64(version) && (version != markersVersion || d.HasMarkers()) {

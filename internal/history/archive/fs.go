@@ -206,7 +206,7 @@ const remedy = "kevy restore --from URL --rebuild-manifest makes it again if eve
 func (h *history) outline() ([]byte, error) {
 	o := log.Outline{
 		HashSeed: h.HashSeed, LastTxn: h.LastTxn, Databases: h.Databases, Authors: h.Authors, Markers: h.Markers,
-		Commands: h.Commands, GroupID: h.GroupID,
+		Commands: h.Commands,
 	}
 	if n := len(h.Sets); n > 0 {
 		o.Set, o.SetCursor = h.Sets[n-1].ID, h.Sets[n-1].Cursors

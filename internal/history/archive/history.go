@@ -1,7 +1,6 @@
 package archive
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -32,18 +31,16 @@ type history struct {
 // contents says what the frames and sets of a history may have. It decides the version of the
 // manifest.
 type contents struct {
-	Databases bool   `json:"databases,omitempty"` // keys in other databases than 0
-	Authors   bool   `json:"authors,omitempty"`   // frames that name their authors
-	Markers   bool   `json:"markers,omitempty"`   // the markers of a cluster
-	Commands  bool   `json:"commands,omitempty"`  // frames that name their commands
-	GroupID   string `json:"group_id,omitempty"`  // see log.Dir.GroupID
+	Databases bool `json:"databases,omitempty"` // keys in other databases than 0
+	Authors   bool `json:"authors,omitempty"`   // frames that name their authors
+	Markers   bool `json:"markers,omitempty"`   // the markers of a cluster
+	Commands  bool `json:"commands,omitempty"`  // frames that name their commands
 }
 
 // include adds what a directory may have.
 func (c *contents) include(dir *log.Dir) {
 	c.Databases, c.Authors = c.Databases || dir.HasDatabases(), c.Authors || dir.HasAuthors()
 	c.Markers, c.Commands = c.Markers || dir.HasMarkers(), c.Commands || dir.HasCommands()
-	c.GroupID = cmp.Or(dir.GroupID(), c.GroupID)
 }
 
 // shardPart is the log of one shard. Its segments have no gap. End is part of a consistent point of

@@ -26,8 +26,7 @@ const (
 	forgottenVersion = 5
 	// markersVersion is the version of manifests with a history that may have a cluster's markers.
 	markersVersion = 6
-	// commandsVersion is the version of manifests with a history whose frames may name their commands,
-	// or that has the id of a replica group.
+	// commandsVersion is the version of manifests with a history whose frames may name their commands.
 	commandsVersion = 7
 	maxManifest     = 256 << 20
 )
@@ -180,7 +179,7 @@ func (m *manifest) encode() ([]byte, error) {
 	if slices.ContainsFunc(m.Histories, func(h history) bool { return h.Markers }) {
 		m.Version = markersVersion
 	}
-	if slices.ContainsFunc(m.Histories, func(h history) bool { return h.Commands || h.GroupID != "" }) {
+	if slices.ContainsFunc(m.Histories, func(h history) bool { return h.Commands }) {
 		m.Version = commandsVersion
 	}
 	if err := m.validate(); err != nil {
