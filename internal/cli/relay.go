@@ -171,7 +171,7 @@ func startOver(ctx context.Context, r *relay.Relay, logger *slog.Logger) error {
 
 func relayExitCode(err error) int {
 	switch {
-	case errors.Is(err, relay.ErrPattern):
+	case errors.Is(err, relay.ErrPattern), errors.Is(err, relay.ErrWouldEmpty):
 		return exitUsage
 	case errors.Is(err, relay.ErrGap):
 		return exitGap

@@ -14,6 +14,9 @@ import (
 // ErrPattern says that a prefix is meant as a pattern.
 var ErrPattern = errors.New("a prefix is not a pattern")
 
+// ErrWouldEmpty says that other prefixes would remove all documents, as a typing error does.
+var ErrWouldEmpty = errors.New("a new copy would remove all documents from the sink")
+
 // Doubts are about prefixes that no key has, and that look like a mistake.
 type Doubts struct {
 	Pattern error    // wraps ErrPattern, or is nil
@@ -45,6 +48,24 @@ func DoubtPrefixes(
 		}
 	}
 	return d, nil
+}
+
+// checkNewPrefixes returns an error if no key has any of the prefixes that replace those of a sink.
+func (c *Config) checkNewPrefixes(ctx context.Context) error {
+	if len(c.Prefixes) == 0 {
+		return nil
+	}
+	for _, p := range c.Prefixes {
+		used, err := anyServerHas(ctx, c.Dial, c.Cluster, p)
+		if err != nil {
+			return ofServer("FEED.SCAN", err)
+		}
+		if used {
+			return nil
+		}
+	}
+	return fmt.Errorf("the prefixes have changed, and no key has one of %.100q: %w. If you want that, run this "+
+		"command once with --start-over", c.Prefixes, ErrWouldEmpty)
 }
 
 // anyServerHas reports whether a key of the server, or of any group of its cluster, has a prefix.

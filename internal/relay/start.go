@@ -80,6 +80,9 @@ func (r *Relay) admit(ctx context.Context, position string) (state, error) {
 	if r.doubts.Pattern != nil && !s.started() && r.committed.Version == 0 {
 		return s, r.doubts.Pattern
 	}
+	if r.cfg.changesPrefixes(position, &s) && r.committed.Version == 0 {
+		return s, r.cfg.checkNewPrefixes(ctx)
+	}
 	return s, nil
 }
 
@@ -96,7 +99,7 @@ func (r *Relay) explain(position string, s *state) {
 	const advice = "to copy the keys now, run the relay once with --copy --start-over"
 	copying, _ := s.copied()
 	switch {
-	case !s.started() && position != "" && r.cfg.brokenBy(position) == "":
+	case r.cfg.changesPrefixes(position, s):
 		log.Warn("the prefixes have changed: a new copy replaces the sink's documents")
 	case !s.started() || !r.cfg.Copy || r.cfg.Emit != sink.Changes || copying:
 		// --copy is not given, or takes effect.
@@ -105,6 +108,13 @@ func (r *Relay) explain(position string, s *state) {
 	default:
 		log.Warn("--copy is ignored, because the relay has run without it; " + advice)
 	}
+}
+
+// changesPrefixes reports whether the relay drops a position only because its prefixes differ. s is
+// the result of stateFor.
+func (c *Config) changesPrefixes(position string, s *state) bool {
+	stored, err := parseState(position)
+	return !s.started() && c.brokenBy(position) == "" && position != "" && err == nil && stored.Options != s.Options
 }
 
 const lostPosition = "the sink has lost its position"

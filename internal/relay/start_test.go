@@ -51,7 +51,7 @@ func TestLostPosition(t *testing.T) {
 	g.expect("gap *")
 }
 
-// TestOtherPrefixes: documents follow other prefixes by a new copy. A pattern removes nothing.
+// TestOtherPrefixes: documents follow other prefixes by a new copy. A mistake removes nothing.
 func TestOtherPrefixes(t *testing.T) {
 	g := newRig(t, sink.Documents)
 	g.do("MSET a:1 v b:1 v c*:1 v")
@@ -62,6 +62,9 @@ func TestOtherPrefixes(t *testing.T) {
 	g.cfg.Prefixes = []string{"b:*"}
 	g.launch()
 	g.fails(ErrPattern, `Try "b:"`)
+	g.cfg.Prefixes = []string{"typo:"}
+	g.launch()
+	g.fails(ErrWouldEmpty, "--start-over")
 	if g.sink.claims != 1 {
 		t.Errorf("%d claims: a relay that was refused has taken over", g.sink.claims)
 	}
