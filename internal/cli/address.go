@@ -1,11 +1,13 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/spf13/pflag"
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/client/login"
@@ -41,6 +43,14 @@ func (t *tool) loginFlags() {
 		}
 		t.lastWins(f.Name)
 	}
+	t.flags.SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		for flag, alias := range login.Aliases {
+			if name == alias {
+				return pflag.NormalizedName(flag)
+			}
+		}
+		return pflag.NormalizedName(name)
+	})
 }
 
 // value returns the text of a flag.
@@ -67,38 +77,66 @@ func (t *tool) warnOfUnusedLogin() {
 	}
 }
 
-// endpoint returns the server that a flag names.
+// endpoint returns the server that a flag names. Of a list, the flag keeps the chosen server.
 func (t *tool) endpoint(flag string) (client.Endpoint, error) {
-	return t.endpointAt(flag, t.value(flag))
+	text, e, err := t.choose(flag, t.value(flag), t.login().Endpoint)
+	if err != nil {
+		return e, err
+	}
+	return e, t.flags.Lookup(flag).Value.Set(text)
 }
 
-// endpointAt does the same as endpoint, for one of several addresses in the flag.
-func (t *tool) endpointAt(flag, text string) (client.Endpoint, error) {
-	e, err := t.login().Endpoint(text)
-	if err != nil {
-		return e, fmt.Errorf("--%s: %w", flag, err)
+// endpoints returns the servers of a list in a flag. parse reads one address.
+func (t *tool) endpoints(flag string, list []string, parse addressParser) (all []client.Endpoint, err error) {
+	for _, text := range list {
+		if err := t.checkAddress(flag, text); err != nil {
+			return nil, err
+		}
+		e, err := parse(text)
+		if err != nil {
+			return nil, fmt.Errorf("--%s: %w", flag, err)
+		}
+		e.Spare = !slices.Contains([]string{"kevy bench", "kevy import"}, t.name) // these two are ordinary clients
+		all = append(all, e)
 	}
-	e.Spare = !slices.Contains([]string{"kevy bench", "kevy import"}, t.name) // these two are ordinary clients
-	return e, nil
+	t.servers = append(t.servers, all...)
+	return all, nil
+}
+
+// checkAddress returns an error unless text is the address of one server.
+func (t *tool) checkAddress(flag, text string) error {
+	if db := login.DatabaseIn(text); db != "" {
+		advice := ""
+		if t.name == "kevy undo" || t.name == "kevy import" && flag == "from" {
+			advice = ", and use --db " + db
+		}
+		return fmt.Errorf("--%s: the URL can't name a database: leave out /%s%s", flag, db, advice)
+	}
+	if err := login.Check(text); err != nil {
+		return fmt.Errorf("--%s: %w", flag, err)
+	}
+	return nil
 }
 
 // twoServers returns the servers that two flags name. See login.Options.Endpoints.
 func (t *tool) twoServers(first, second string) (a, b client.Endpoint, err error) {
-	for _, flag := range []string{first, second} {
-		if err := login.Check(t.value(flag)); err != nil {
-			return a, b, fmt.Errorf("--%s: %w", flag, err)
-		}
+	// Each side is read together with an address of the other side.
+	one, other := login.Split(t.value(first))[0], login.Split(t.value(second))[0]
+	if err := cmp.Or(t.checkAddress(first, one), t.checkAddress(second, other)); err != nil {
+		return a, b, err
 	}
-	return t.login().Endpoints(t.value(first), t.value(second))
-}
-
-// loginHint adds where to give the password, if a server has asked for one.
-func loginHint(err error) error {
-	if strings.Contains(err.Error(), "NOAUTH ") {
-		return fmt.Errorf("%w The password goes into the URL, into --password, or into the environment variable "+
-			"KEVY_REQUIREPASS", err)
+	o := t.login()
+	if _, a, err = t.choose(first, t.value(first), func(text string) (client.Endpoint, error) {
+		e, _, err := o.Endpoints(text, other)
+		return e, err
+	}); err != nil {
+		return a, b, err
 	}
-	return err
+	_, b, err = t.choose(second, t.value(second), func(text string) (client.Endpoint, error) {
+		_, e, err := o.Endpoints(one, text)
+		return e, err
+	})
+	return a, b, err
 }
 
 // noteOneGroup warns that a tool sees only a part of the keys, if the server is a node of a cluster

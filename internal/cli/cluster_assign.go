@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 
+	"github.com/kevydb/kevy/internal/cluster/rebalance"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
@@ -35,7 +36,7 @@ func (c *clusterTool) assign(group string) int {
 		return c.fail(err)
 	}
 	if m.Topology.Group(group) == nil {
-		return c.fail(fmt.Errorf("the cluster has no replica group %q", group))
+		return c.fail(rebalance.UnknownGroup(m.Topology, group))
 	}
 	primary, ok := m.Primary(group)
 	if !ok {

@@ -17,7 +17,7 @@ import (
 var diffHelp = `Usage: kevy diff DIR@POINT [DIR@]POINT [flags]
 
 Lists the keys that differ between two points in time of a data directory, or of two directories. DIR is
-only read, so a server may be using it. It can also be the URL of an archive: file:///dir or
+only read, so a server may be using it. It can also be an archive: its folder, file:///dir or
 s3://bucket/prefix.
 
   added, removed     the key exists only at the second point, or only at the first

@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kevydb/kevy/internal/client/login"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
-	"github.com/kevydb/kevy/internal/relay/settings"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -94,16 +94,11 @@ func (o *feedOptions) check(t *tool) error {
 		return err
 	}
 	o.json = t.json
-	for _, addr := range settings.SplitServers(t.value("addr")) {
-		if db := settings.DatabaseIn(addr); db != "" {
-			return fmt.Errorf("--addr: leave out /%s: kevy feed tail shows all databases", db)
-		}
-		server, err := t.endpointAt("addr", addr)
-		if err != nil {
-			return err
-		}
-		o.servers.List = append(o.servers.List, server)
+	servers, err := t.endpoints("addr", login.Split(t.value("addr")), t.login().Endpoint)
+	if err != nil {
+		return err
 	}
+	o.servers.List = servers
 
 	if o.withOld && (o.shard != "all" || o.from != "") {
 		return errors.New("--with-old needs the feed of all shards: leave out --shard and --from")

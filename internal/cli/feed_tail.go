@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/retry"
+	"github.com/kevydb/kevy/internal/client/login"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/relay"
@@ -52,7 +53,7 @@ func tailFeed(ctx context.Context, o *feedOptions, stdout, stderr io.Writer) int
 		t.note("%v", err)
 		return exitUsage
 	default:
-		t.note("%v", loginHint(err))
+		t.note("%v", login.Explain(err, o.servers.List...))
 		return exitFailed
 	}
 }
@@ -112,8 +113,13 @@ func (t *tailer) awaitServer(ctx context.Context, c *feedclient.Client) error {
 			t.sinceMS = now.Add(-time.Since(t.o.started)).UnixMilli()
 			return err
 		}
+		if !backoff.Failing() { // waiting does not help at a port that speaks TLS
+			if err := login.Explain(err, t.o.servers.List...); errors.Is(err, login.ErrTLSPort) {
+				return err
+			}
+		}
 		if !said && ctx.Err() == nil && time.Since(t.o.started) > quietStart {
-			t.note("%s: %v; trying again until it answers", &t.o.servers, err)
+			t.note("%s: %v; trying again until it answers", &t.o.servers, login.Explain(err))
 			said = true
 		}
 	}

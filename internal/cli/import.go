@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/words"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/migrate/clustercopy"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -143,21 +145,24 @@ func checkImport(o *fromredis.Options, fs *pflag.FlagSet, from string) error {
 
 // importServers completes the options with the servers in --from and --addr.
 func (t *tool) importServers(o *fromredis.Options) (err error) {
+	if err := source.Advice(t.value("from")); err != nil {
+		return fmt.Errorf("--from names a server, but %w", err)
+	}
 	if file, err := os.Stat(t.value("from")); err == nil && file.Mode()&os.ModeSocket == 0 {
 		return errors.New("--from names a server: give a file without a flag, or write redis://HOST")
 	}
 
-	var source, target client.Endpoint
+	var origin, target client.Endpoint
 	switch from, to := t.flags.Changed("from"), t.flags.Changed("addr"); {
 	case from && to:
-		source, target, err = t.twoServers("from", "addr")
+		origin, target, err = t.twoServers("from", "addr")
 	case from:
-		source, err = t.endpoint("from")
+		origin, err = t.endpoint("from")
 	case to:
 		target, err = t.endpoint("addr")
 	}
-	if source.Addr != "" {
-		o.From = &fromredis.Source{Endpoint: source}
+	if origin.Addr != "" {
+		o.From = &fromredis.Source{Endpoint: origin}
 	}
 	if target.Addr != "" {
 		o.Addr, o.ConnectTo = target.Addr, target.ConnectTo
@@ -201,7 +206,7 @@ func (t *tool) importData(o fromredis.Options, servers *serverImport) int {
 		<-said
 	}
 	if err != nil {
-		return t.fail(err)
+		return t.fail(cmp.Or(source.Advice(cmp.Or(o.AOF, o.RDB)), err))
 	}
 	return t.print(res, func() []byte { return describeImport(res) })
 }

@@ -38,7 +38,7 @@ func TestImportFlags(t *testing.T) {
 		"--from redis://h --addr x:1 --replace": "takes --overwrite",
 		"--from redis://h --addr x:1 --compare --follow": "--compare only reads",
 		"--from http://h --to d":                         `--from: "http://h": want`,
-		"--from redis://h/1 --to d":                      "want redis://",
+		"--from redis://h/1 --to d":                      "use --db 1",
 		"--from FILE --to d":                             "--from names a server",
 		"--from redis://h --to d --nought":               "unknown flag",
 	} {

@@ -10,8 +10,8 @@ import (
 
 const logHelp = `Usage: kevy log list|dump DIR [flags]
 
-Reads the log of a data directory. DIR is only read, so a server may be using it. It can also be the URL
-of an archive: file:///dir or s3://bucket/prefix.
+Reads the log of a data directory. DIR is only read, so a server may be using it. It can also be an
+archive: its folder, file:///dir or s3://bucket/prefix.
 `
 
 const logListHelp = `Usage: kevy log list DIR [flags]
@@ -53,7 +53,7 @@ func (t *tool) listLog() int {
 	}
 	defer done()
 	l := h.List()
-	if isURL(dir) {
+	if isArchive(dir) {
 		l.Dir = dir
 	}
 	return t.print(l, func() []byte { return describeListing(l) })

@@ -5,20 +5,16 @@ import (
 
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/source"
-	"github.com/kevydb/kevy/internal/vfs"
 )
 
-// openPlace opens a place on the command line: a data directory or the URL of an archive. Call done
+// openPlace opens a place on the command line: a data directory or an archive. Call done
 // after the last use of src, to remove what was fetched.
 func openPlace(place string) (src history.Source, done func(), err error) {
-	if !isURL(place) {
-		place = vfs.AbsPath(place)
-	}
 	return source.Open(context.Background(), place)
 }
 
-// isURL reports whether a place is a URL and not the name of a directory.
-func isURL(place string) bool { return source.IsURL(place) }
+// isArchive reports whether a place is opened as an archive.
+func isArchive(place string) bool { return source.IsURL(source.Resolve(place)) }
 
 // buildPlace builds the state at a point.
 func buildPlace(p place, prefix []byte, m *history.Meter) (*history.Built, error) {

@@ -7,10 +7,13 @@ import (
 
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/source"
 )
 
 // rebuildsArchive reports whether the command should create a new manifest for an archive.
-func (o *restoreOptions) rebuildsArchive() bool { return o.rebuild && archive.IsURL(o.from) }
+func (o *restoreOptions) rebuildsArchive() bool {
+	return o.rebuild && archive.IsURL(source.Resolve(o.from))
+}
 
 // checkRebuild refuses flags that restore something. --rebuild-manifest of an archive only creates
 // the manifest.
@@ -35,7 +38,7 @@ func (t *tool) rebuildArchive(o *restoreOptions) int {
 
 // rebuiltArchive checks all objects of the archive and creates the manifest.
 func (t *tool) rebuiltArchive(o *restoreOptions) (*archive.Rebuilt, error) {
-	store, err := archive.OpenStore(o.from)
+	store, err := archive.OpenStore(source.Resolve(o.from))
 	if err != nil {
 		return nil, err
 	}

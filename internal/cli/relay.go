@@ -14,6 +14,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/client/login"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/daemon"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
@@ -84,9 +86,9 @@ func relayChanges(c *command, args []string, std streams) int {
 		return exitOK
 	}
 	if s.LogFormat == "json" && !s.Check {
-		s.Relay.Log.Error("the relay has stopped", "error", loginHint(err))
+		s.Relay.Log.Error("the relay has stopped", "error", login.Explain(err))
 	} else {
-		fmt.Fprintln(stderr, "kevy feed relay:", loginHint(err))
+		fmt.Fprintln(stderr, "kevy feed relay:", login.Explain(err))
 	}
 	return relayExitCode(err)
 }
@@ -102,7 +104,14 @@ func openRelay(s *settings.Settings, stdout, stderr io.Writer) (sink.Sink, error
 	for _, flag := range s.Repeated {
 		logger.Warn("a flag is given twice, and the last value counts", "flag", flag)
 	}
-	s.Relay.Dial, s.Relay.Cluster, s.Relay.Log = from.Dial, feedclient.NewCluster(from), logger
+	s.Relay.Cluster, s.Relay.Log = feedclient.NewCluster(from), logger
+	s.Relay.Dial = func(ctx context.Context) (*client.Conn, error) {
+		c, err := from.Dial(ctx)
+		if _, isReply := errors.AsType[client.Error](err); err != nil && !isReply && ctx.Err() == nil {
+			err = login.Explain(err, from.List...)
+		}
+		return c, err
+	}
 	s.Target.Stdout, s.Target.Log = stdout, logger
 
 	to, err := s.Kind.Open(s.Target)

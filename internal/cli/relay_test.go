@@ -101,9 +101,9 @@ func TestRelayUsage(t *testing.T) {
 	for line, want := range map[string]string{
 		"--to -":                                        "--from is missing",
 		"--from 6379 --to -":                            "want host:port",
-		"--from :sesame@127.0.0.1:1 --to -":             "not a server's URL",
+		"--from :sesame@127.0.0.1:1 --to -":             "must begin with redis:",
 		"--from redis://u:1/sesame@127.0.0.1 --to -":    "not a server's URL",
-		"--from redis://127.0.0.1:1?pass=sesame --to -": "not a server's URL",
+		"--from redis://127.0.0.1:1?pass=sesame --to -": "takes no parameters",
 		"--from 127.0.0.1:1 --to http://127.0.0.1:1":    "needs --state-dir",
 	} {
 		checkRelay(t, strings.Fields(line), exitUsage, want)

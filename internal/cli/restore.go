@@ -12,6 +12,7 @@ import (
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/migrate/livecopy"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
@@ -23,7 +24,7 @@ const restoreHelp = `Usage: kevy restore --from DIR --to NEWDIR [point] [flags]
        kevy restore --from URL --rebuild-manifest [--dry-run]
 
 Makes a new data directory with the state that DIR had at a point in time. DIR is only read, so a server
-may be using it. It can also be the URL of an archive: file:///dir or s3://bucket/prefix?region=...
+may be using it. It can also be an archive: its folder, file:///dir or s3://bucket/prefix?region=...
 
 Points:
   --latest           the newest state (the default)
@@ -102,7 +103,7 @@ func defineRestore(t *tool) (check func() error, run func() int) {
 }
 
 func (o *restoreOptions) addFlags(fs *pflag.FlagSet) {
-	fs.StringArrayVar(&o.places, "from", nil, "`place` to restore from: a data directory, an archive's URL or a server")
+	fs.StringArrayVar(&o.places, "from", nil, "`place` to restore from: a data directory, an archive or a server")
 	fs.BoolVar(&o.cluster, "cluster", false, "restore all replica groups of a cluster")
 	fs.BoolVar(&o.sameCluster, "same-cluster", false, "restore one group with its slots, to replace it in its cluster")
 	fs.StringVar(&o.to, "to", "", "data directory to make; must not exist or be empty")
@@ -212,7 +213,7 @@ func (o *restoreOptions) check(t *tool) (point history.Point, err error) {
 	case archive.IsURL(o.to):
 		return point, errors.New("--to is the URL of an archive: name a data directory to make; a server that uses it " +
 			"archives it")
-	case isURL(o.to):
+	case source.IsURL(o.to):
 		return point, fmt.Errorf("--to %s: name a data directory to make", o.to)
 	}
 

@@ -37,9 +37,6 @@ func (t *tool) restoreCluster(o *restoreOptions, point history.Point) int {
 	}
 	options.TimeMS, _ = point.Time()
 	for _, place := range o.places {
-		if !isURL(place) {
-			place = vfs.AbsPath(place)
-		}
 		groups, done, err := source.OpenGroups(context.Background(), place)
 		if err != nil {
 			return t.fail(err)

@@ -35,6 +35,7 @@ func isServer(from string) bool {
 	if file, err := os.Stat(from); err == nil {
 		return file.Mode()&os.ModeSocket != 0
 	}
+	from = login.Split(from)[0]
 	_, port, err := net.SplitHostPort(from)
 	return err == nil && port != "" && !strings.Contains(from, "/") && login.Check(from) == nil
 }
@@ -67,7 +68,7 @@ func (o *restoreOptions) checkServer(t *tool) (err error) {
 			return fmt.Errorf("%s goes with a data directory: of a server there is only what it has now", f.name)
 		}
 	}
-	o.server, err = t.endpointAt("from", o.from)
+	_, o.server, err = t.choose("from", o.from, t.login().Endpoint)
 	return err
 }
 

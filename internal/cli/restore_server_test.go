@@ -67,7 +67,7 @@ func TestRestoreFromServerFlags(t *testing.T) {
 		"--from redis://h:1 --to x --dry-run":           "--dry-run goes with a data directory",
 		"--from /tmp/none --to x --follow":              "--follow goes with",
 		"--from redis:// --to x":                        "want redis://",
-		"--from redis://h:1/5 --to x":                   "want redis://",
+		"--from redis://h:1/5 --to x":                   "leave out /5",
 		"--from redis://u:secret@h:1?db=1 --to x":       "want redis://",
 		"--from redis://:secret@h:port --to x":          "--from: not a server's URL",
 		"--from redis://h:1":                            "--to is missing",

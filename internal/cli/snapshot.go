@@ -14,6 +14,7 @@ import (
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
@@ -29,8 +30,8 @@ the server's address instead.
 
 const snapshotListHelp = `Usage: kevy snapshot list DIR [flags]
 
-Shows the snapshots of a data directory, or of an archive (file:///dir, s3://bucket/prefix). DIR is only
-read, so a server may be using it.
+Shows the snapshots of a data directory, or of an archive (its folder, file:///dir, s3://bucket/prefix).
+DIR is only read, so a server may be using it.
 `
 
 const snapshotCreateHelp = `Usage: kevy snapshot create DIR [flags]
@@ -47,6 +48,9 @@ also follows its own settings.
 `
 
 const snapshotExitCodes = "Exit codes: 0 done, 1 not done, 2 a wrong flag.\n"
+
+var errArchiveSets = errors.New("an archive takes and removes sets by itself, as archive-keep-time and " +
+	"archive-keep-sets say; kevy snapshot list shows them")
 
 // pruneFlags are the flags that only kevy snapshot prune obeys.
 var pruneFlags = []string{"dry-run", "keep", "keep-time", "log-keep-time"}
@@ -123,8 +127,8 @@ func (o *snapshotOptions) check(t *tool) (err error) {
 		return errors.New("--addr: list reads the directory, also of a server that runs")
 	case (o.dir != "") == onServer:
 		return errors.New("name a data directory, or a server with --addr")
-	case o.verb != "list" && archive.IsURL(o.dir):
-		return fmt.Errorf("%s: an archive takes and removes sets by itself", o.dir)
+	case o.verb != "list" && archive.IsURL(o.dir) && isArchive(o.dir):
+		return fmt.Errorf("%s: %w", o.dir, errArchiveSets)
 	case o.policy.Keep < 1:
 		return fmt.Errorf("--keep %d: the newest set always stays", o.policy.Keep)
 	case onServer && (fs.Changed("keep-time") || fs.Changed("log-keep-time")):
@@ -133,6 +137,19 @@ func (o *snapshotOptions) check(t *tool) (err error) {
 		o.server, err = t.endpoint("addr")
 	}
 	return err
+}
+
+// directory returns the absolute path of the data directory that create or prune changes.
+func (o *snapshotOptions) directory() (string, error) {
+	if isArchive(o.dir) {
+		return "", fmt.Errorf("%s: %w", o.dir, errArchiveSets)
+	}
+	dir := source.Resolve(o.dir)
+	if err := source.CheckWritable(dir); err != nil {
+		return "", err
+	}
+	_, err := log.SnapshotOnRecord(vfs.OS(), dir) // taking the lock would create files in any other folder
+	return dir, err
 }
 
 // listedSet is one set in the output of list.
@@ -223,9 +240,9 @@ func (t *tool) createSet(o *snapshotOptions) int {
 		return t.print(createdSet{Server: o.server.Addr}, func() []byte { return []byte("saved\n") })
 	}
 
-	dir := vfs.AbsPath(o.dir)
-	if _, err := log.SnapshotOnRecord(vfs.OS(), dir); err != nil {
-		return t.fail(err) // engine.Open would create a new directory
+	dir, err := o.directory()
+	if err != nil {
+		return t.fail(err)
 	}
 
 	// Keep everything else. What may be deleted is decided by the server that uses the directory,
@@ -289,10 +306,11 @@ func (t *tool) pruneSets(o *snapshotOptions) int {
 // pruneDir removes old snapshot sets from a directory that is not in use. The log stays as it is.
 // The next start deletes the segments that only those sets needed.
 func (o *snapshotOptions) pruneDir() (plan []snapshot.Decision, err error) {
-	fsys, at := vfs.OS(), vfs.AbsPath(o.dir)
-	if _, err := log.SnapshotOnRecord(fsys, at); err != nil {
-		return nil, err // Lock would create a file
+	at, err := o.directory()
+	if err != nil {
+		return nil, err
 	}
+	fsys := vfs.OS()
 	if !o.dryRun {
 		lock, err := fsys.Lock(path.Join(at, "LOCK"))
 		if err != nil {

@@ -13,6 +13,8 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/client/login"
 	"github.com/kevydb/kevy/internal/history"
 )
 
@@ -29,6 +31,7 @@ type tool struct {
 	overridable    []string          // see lastWins
 	emptyIsDefault bool              // flags accept an empty value
 	usedLogin      bool
+	servers        []client.Endpoint // those that the flags name
 }
 
 // newTool returns a tool with the command's flags, and the functions of command.define.
@@ -51,6 +54,9 @@ func (c *command) runTool(args []string, s streams) int {
 	if err == nil {
 		err = check()
 	}
+	if errors.Is(err, errNoServer) {
+		return t.fail(err)
+	}
 	if err != nil {
 		fmt.Fprintf(t.stderr, "%s: %v\n", t.name, err)
 		return exitUsage
@@ -61,7 +67,7 @@ func (c *command) runTool(args []string, s streams) int {
 
 // fail prints err and returns the exit code of a failed command.
 func (t *tool) fail(err error) int {
-	fmt.Fprintf(t.stderr, "%s: %v\n", t.name, loginHint(err))
+	fmt.Fprintf(t.stderr, "%s: %v\n", t.name, login.Explain(err, t.servers...))
 	return exitFailed
 }
 

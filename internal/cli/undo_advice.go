@@ -58,13 +58,16 @@ func (u *undoTool) sameChanges(onConflict string) string {
 func (u *undoTool) commandLine(words ...string) string {
 	line, hadPassword := u.name, false
 	if u.flags.Changed("addr") {
-		addr := u.value("addr")
-		if parsed, err := url.Parse(addr); err == nil && login.IsURL(addr) && parsed.User != nil {
+		addr, scheme := u.value("addr"), ""
+		if !login.IsURL(addr) {
+			scheme = "redis://" // :PASSWORD@HOST is an address too
+		}
+		if parsed, err := url.Parse(scheme + addr); err == nil && parsed.User != nil {
 			_, hadPassword = parsed.User.Password()
 			if parsed.User = url.User(parsed.User.Username()); parsed.User.Username() == "" {
 				parsed.User = nil
 			}
-			addr = parsed.String()
+			addr = strings.TrimPrefix(parsed.String(), scheme)
 		}
 		line += " --addr " + shellWord(addr)
 	}

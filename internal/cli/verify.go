@@ -13,15 +13,15 @@ const verifyHelp = `Usage: kevy verify DIR [flags]
 
 Reads all files of a data directory and checks their checksums. It names each damaged place. With --deep
 it also compares the log with the snapshots. DIR is only read, so a server may be using it. It can also
-be the URL of an archive: file:///dir or s3://bucket/prefix.
+be an archive: its folder, file:///dir or s3://bucket/prefix.
 
 With --replica it compares all keys of a replica with those of its primary, at the same point of their
 logs. Clients can write meanwhile. With --of, the flags for login and TLS apply to both servers, except
 where a URL says otherwise.
 `
 
-const verifyExitCodes = `Exit codes: 0 no damage, or equal; 1 the directory can't be read, or a server can't be reached; 2 a wrong
-flag; 4 damage, or a difference.
+const verifyExitCodes = `Exit codes: 0 no damage, or equal; 1 the directory can't be read or has a newer format, or a server can't
+be reached; 2 a wrong flag; 4 damage, or a difference.
 `
 
 func verifyCommand() *command {
@@ -69,8 +69,11 @@ func (t *tool) verifyDir(dir string, o history.VerifyOptions) int {
 	if code := t.print(v, func() []byte { return describeVerified(dir, v) }); code != exitOK {
 		return code
 	}
-	if len(v.Damage) > 0 {
+	switch {
+	case v.Damaged() > 0:
 		return exitFound
+	case len(v.Damage) > 0:
+		return exitFailed
 	}
 	return exitOK
 }
@@ -84,7 +87,7 @@ func (t *tool) verifyPlace(place string, o history.VerifyOptions) (*history.Veri
 	defer gone()
 	defer t.watch()()
 	v, err := history.Verify(src, o)
-	if v != nil && isURL(place) {
+	if v != nil && isArchive(place) {
 		v.Dir = place
 	}
 	return v, err
@@ -105,11 +108,14 @@ func describeVerified(place string, v *history.Verified) []byte {
 		out = fmt.Appendf(out, "note: %s\n", n)
 	}
 	for _, d := range v.Damage {
-		shard := ""
+		label, shard := "DAMAGE", ""
+		if d.UnknownVersion {
+			label = "NOT CHECKED"
+		}
 		if d.Shard >= 0 {
 			shard = fmt.Sprintf("shard %d: ", d.Shard)
 		}
-		out = fmt.Appendf(out, "DAMAGE: %s%s\n", shard, d.Problem)
+		out = fmt.Appendf(out, "%s: %s%s\n", label, shard, d.Problem)
 	}
 
 	switch {
@@ -117,8 +123,14 @@ func describeVerified(place string, v *history.Verified) []byte {
 		return append(out, "sound, but not proven to be of one history: see the notes\n"...)
 	case len(v.Damage) == 0:
 		return append(out, "sound\n"...)
+	case v.Damaged() < len(v.Damage):
+		out = append(out, "another version of kevy has written files here: verify with that version. If there is no "+
+			"such version, the number in the file is damaged\n"...)
 	}
-	out = fmt.Appendf(out, "damaged places: %d\n", len(v.Damage))
+	if v.Damaged() == 0 {
+		return out
+	}
+	out = fmt.Appendf(out, "damaged places: %d\n", v.Damaged())
 	if v.Segments > 0 || len(v.Sets) > 0 { // something is left to restore
 		out = fmt.Appendf(out, "kevy restore --from %s --to NEWDIR --before-damage makes a new directory with "+
 			"the newest undamaged state\n", words.ForShell(place))

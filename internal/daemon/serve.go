@@ -21,6 +21,7 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/server/listen"
@@ -158,7 +159,10 @@ func serveConfig(
 	spareCollections(cfg)
 	defer releaseGarbage()()
 
-	// Check the archive's URL first: an error must not leave a new data directory.
+	// Check the places first: an error must not leave a new data directory, or files in an archive.
+	if err := source.CheckWritable(cfg.Dir); err != nil {
+		return false, fmt.Errorf("dir: %w", err)
+	}
 	if _, err := archiveStore(cfg); err != nil {
 		return false, err
 	}

@@ -40,13 +40,15 @@ type SetSum struct {
 	libraries []state.Library
 }
 
-// Finding is a place that is not as it was written.
+// Finding is a place that is not as it was written, or that can't be checked.
 type Finding struct {
 	Shard    int         `json:"shard"`            // -1: no particular one
 	File     string      `json:"file,omitempty"`   //
 	Position int64       `json:"position"`         // byte in File; -1: the file as a whole
 	Cursor   *log.Cursor `json:"cursor,omitempty"` // frame that should be there
 	Problem  string      `json:"problem"`
+	// UnknownVersion says that the file has a format that this kevy can't read. It may be sound.
+	UnknownVersion bool `json:"unknown_version,omitempty"`
 }
 
 // VerifyOptions says how much to check.
@@ -105,18 +107,31 @@ func Unopened(dir string, err error) (*Verified, error) {
 	return v, nil
 }
 
+// Damaged returns the number of findings that are known to be damage.
+func (v *Verified) Damaged() (n int) {
+	for _, f := range v.Damage {
+		if !f.UnknownVersion {
+			n++
+		}
+	}
+	return n
+}
+
 // found records damage, once for each place.
 func (v *Verified) found(shard int, err error) {
 	v.vanished = v.vanished || errors.Is(err, fs.ErrNotExist)
 	f := Finding{Shard: shard, Position: -1, Problem: err.Error()}
+	f.UnknownVersion = errors.Is(err, log.ErrVersion) || errors.Is(err, snapshot.ErrVersion)
 	if c, ok := errors.AsType[*log.CorruptError](err); ok {
 		f.File, f.Position = c.File, c.Position
 		if c.Cursor != (log.Cursor{}) {
 			f.Cursor = &c.Cursor
 		}
 	}
+
+	// A file of an unknown version also seems to be missing, which is the same finding.
 	if !slices.ContainsFunc(v.Damage, func(x Finding) bool {
-		return x.Problem == f.Problem || f.File != "" && x.File == f.File && x.Position == f.Position
+		return x.Problem == f.Problem || f.File != "" && x.File == f.File && (x.Position == f.Position || x.UnknownVersion)
 	}) {
 		v.Damage = append(v.Damage, f)
 	}

@@ -34,10 +34,6 @@ type address struct {
 	transport      transport
 }
 
-// errURL replaces the errors that would quote a text with a password.
-var errURL = errors.New("not a server's URL: want redis://[[user]:password@]host[:port], " +
-	"where the characters % / ? # [ ] of a password are written as %25 %2F %3F %23 %5B %5D")
-
 // IsURL reports whether text begins with the scheme of a server.
 func IsURL(text string) bool {
 	scheme, _, ok := strings.Cut(text, "://")
@@ -114,10 +110,20 @@ func socket(path string, a address) (_ address, err error) {
 	return a, err
 }
 
-// wrongAddress returns the error for an invalid address.
+// wrongAddress returns the error for an invalid address. It quotes no text that may have a
+// password.
 func wrongAddress(text string) error {
-	if strings.ContainsAny(text, "@?") || IsURL(text) {
-		return errURL
+	const want = "want redis://[[user]:password@]host[:port]"
+	switch hasLogin := strings.Contains(text, "@"); {
+	case hasLogin && IsURL(text):
+		return errors.New("not a server's URL: " + want +
+			", where the characters % / ? # [ ] of a password are written as %25 %2F %3F %23 %5B %5D")
+	case hasLogin:
+		return errors.New("an address with a login must begin with redis:// or rediss://: " + want)
+	case strings.Contains(text, "?"):
+		return errors.New("a server's URL takes no parameters: " + want)
+	case IsURL(text):
+		return errors.New("not a server's URL: " + want)
 	}
 	return fmt.Errorf("%q: want host:port, host, the path of a socket, or redis://[[user]:password@]host[:port]", text)
 }

@@ -17,7 +17,8 @@ import (
 // Help describes addresses for --help.
 const Help = `A server is HOST, HOST:PORT, [IPV6]:PORT, the path of a Unix socket, or a URL with a login:
 redis://[[USER]:PASSWORD@]HOST[:PORT], the same with rediss:// for TLS, or unix://[[USER]:PASSWORD@]/PATH.
-The default port is 6379.
+The default port is 6379. Of several servers, separated by commas, the primary is used, or else the first
+that answers. --cacert, --cert and --key name the TLS files too, as in redis-cli.
 `
 
 // Options are the values of Flags.
@@ -76,6 +77,9 @@ var Flags = []Flag{
 	},
 }
 
+// Aliases has the names that redis-cli has for some of Flags.
+var Aliases = map[string]string{"tls-ca-cert-file": "cacert", "tls-cert-file": "cert", "tls-key-file": "key"}
+
 // Endpoint returns the server that text names. The flags take precedence over the login in a URL,
 // and both over the environment. An error never has a password in it.
 func (o *Options) Endpoint(text string) (client.Endpoint, error) {
@@ -122,7 +126,10 @@ func (o *Options) complete(a address) client.Endpoint {
 		e.Password = os.Getenv("KEVY_REQUIREPASS")
 	}
 	if a.transport == withTLS || a.transport == unstated && o.TLS {
-		e.Dial = o.dialTLS
+		e.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
+			nc, err := o.dialTLS(ctx, addr)
+			return nc, explainHandshake(addr, err)
+		}
 	}
 	return e
 }
@@ -132,7 +139,7 @@ func (o *Options) complete(a address) client.Endpoint {
 func (o *Options) checkTLS(e client.Endpoint) error {
 	switch {
 	case (o.Files.Cert == "") != (o.Files.Key == ""):
-		return errors.New("--tls-cert-file and --tls-key-file need each other")
+		return errors.New("--tls-cert-file (--cert) and --tls-key-file (--key) need each other")
 	case e.Dial != nil:
 		return nil
 	case o.TLS:

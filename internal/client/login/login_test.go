@@ -74,6 +74,8 @@ func TestEndpointRefused(t *testing.T) {
 		{"redis://", "", "want redis://"},
 		{"redis://h/1", "", "want redis://"},
 		{"u:sesame@h:7", "", "want redis://"},
+		{":sesame@h:7", "", "must begin with redis://"},
+		{"redis://h?db=1", "", "no parameters"},
 		{"redis://u:1/sesame@h", "", "want redis://"},
 		{"redis://h?password=sesame", "", "want redis://"},
 		{"unix://s", "", "want unix://"},

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
@@ -88,7 +89,7 @@ func New(t *topology.Topology, o Options) (p Plan, err error) {
 func members(t *topology.Topology, o Options) (groups []*member, err error) {
 	for _, name := range append(slices.Clip(o.Include), o.Drain) {
 		if name != "" && t.Group(name) == nil {
-			return nil, fmt.Errorf("the cluster has no replica group %q", name)
+			return nil, UnknownGroup(t, name)
 		}
 	}
 	for _, g := range t.Groups {
@@ -204,4 +205,14 @@ func (p *Plan) remaining(t *topology.Topology) (moves []Transfer) {
 		}
 	}
 	return moves
+}
+
+// UnknownGroup returns the error for a name that no group has. It lists the groups.
+func UnknownGroup(t *topology.Topology, name string) error {
+	var names []string
+	for _, g := range t.Groups {
+		names = append(names, g.Name)
+	}
+	return fmt.Errorf("the cluster has no replica group %q: name a group by its cluster-group, one of %s", name,
+		strings.Join(names, ", "))
 }

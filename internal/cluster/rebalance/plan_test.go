@@ -47,7 +47,8 @@ func TestPlans(t *testing.T) {
 		{groupsOf("0-99", "!100-16383"), Options{}, "b>a 100-16383"},
 		{groupsOf("0-16383", "!"), Options{Include: []string{"b"}}, "a>b 8192-16383"},
 		{groupsOf("0-16383", "!"), Options{Drain: "a"}, "no replica group can take"},
-		{three, Options{Drain: "x"}, `the cluster has no replica group "x"`},
+		{three, Options{Drain: "x"}, `the cluster has no replica group "x": name a group by ` +
+			`its cluster-group, one of a, b, c`},
 	} {
 		p, err := New(c.t, c.o)
 		if got := describe(p.Moves); err == nil && got != c.want || err != nil && !strings.HasPrefix(err.Error(), c.want) {

@@ -10,11 +10,12 @@ import (
 	"github.com/kevydb/kevy/internal/history/former"
 )
 
-// OpenGroups opens all histories of all groups if a place is the archive URL of a cluster. Any
+// OpenGroups opens all histories of all groups if a place is the archive of a cluster. Any
 // other place is that of one group. Call done after the last use of the sources.
 func OpenGroups(ctx context.Context, place string) (sources []history.Source, done func(), err error) {
+	place = Resolve(place)
 	url, id, err := archive.SplitHistory(place)
-	if !IsURL(place) || id != 0 || err != nil { // Open reports a wrong URL
+	if !IsURL(place) || id != 0 || err != nil || checkReadable(place) != nil { // Open reports what is wrong
 		src, done, err := Open(ctx, place)
 		return []history.Source{src}, done, err
 	}

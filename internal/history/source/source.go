@@ -16,10 +16,13 @@ import (
 // IsURL reports whether a place is the URL of an archive and not the name of a directory.
 func IsURL(place string) bool { return strings.Contains(place, "://") }
 
-// Open opens a data directory (slash-separated) or the URL of an archive. Call done after the
-// last use of src, to remove what was fetched.
+// Open opens a data directory or an archive, by its path or its URL. Call done after the last use
+// of src, to remove what was fetched.
 func Open(ctx context.Context, place string) (src history.Source, done func(), err error) {
-	if !IsURL(place) {
+	if err := checkReadable(place); err != nil {
+		return src, nil, err
+	}
+	if place = Resolve(place); !IsURL(place) {
 		return history.Source{FS: vfs.OS(), Dir: place}, func() {}, nil
 	}
 	url, id, err := archive.SplitHistory(place)

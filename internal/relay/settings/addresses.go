@@ -12,49 +12,18 @@ import (
 
 var (
 	afterHost = regexp.MustCompile(`^[^/]*//[^/?]*:[^/?]*[/?].*@`) // a colon, and an @ after the host
-	nextURL   = regexp.MustCompile(`,\s*(\w+://)`)
-	withDB    = regexp.MustCompile(`^(.*)/0*([1-9]\d*)$`)
 	hostList  = regexp.MustCompile(`^([\w+]+://(?:[^/?]*@)?)([^/?@]*,[^/?@]*)([/?].*)?$`)
 	bareHosts = regexp.MustCompile(`^[\w.,:\[\]-]*:\d+([/?].*)?$`)
 )
 
 func addServers(s *Settings, text string) error {
-	for _, server := range SplitServers(text) {
-		if db := DatabaseIn(server); db != "" {
+	for _, server := range login.Split(text) {
+		if db := login.DatabaseIn(server); db != "" {
 			return fmt.Errorf("the URL can't name a database: leave out /%s, and use --db %[1]s", db)
 		}
 		s.From = append(s.From, server)
 	}
 	return nil
-}
-
-// SplitServers splits a list of servers at its commas, and drops empty items. A password can have
-// commas too. A list without any server gives one empty item.
-func SplitServers(text string) (servers []string) {
-	if strings.Contains(text, "@") {
-		text = nextURL.ReplaceAllString(text, "\n$1")
-	} else {
-		text = strings.ReplaceAll(text, ",", "\n")
-	}
-	for server := range strings.SplitSeq(text, "\n") {
-		if server = strings.Trim(server, ", \t\r"); server != "" {
-			servers = append(servers, server)
-		}
-	}
-	if servers == nil {
-		return []string{""}
-	}
-	return servers
-}
-
-// DatabaseIn returns the number at the end of a server's URL, if that is its only fault. Clients of
-// Redis name a database in this way.
-func DatabaseIn(server string) string {
-	m := withDB.FindStringSubmatch(server)
-	if m == nil || login.Check(server) == nil || login.Check(m[1]) != nil {
-		return ""
-	}
-	return m[2]
 }
 
 // setSink parses the sink's URL. The errors of url.Parse can quote a password, so none is returned.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/client/login"
 	"github.com/kevydb/kevy/internal/relay"
 	"github.com/kevydb/kevy/internal/relay/sink"
 	"github.com/kevydb/kevy/internal/testkit/proc"
@@ -96,7 +97,7 @@ func TestLists(t *testing.T) {
 		"[::1]:1,,[::2]":                 "[::1]:1 [::2]",
 		"redis://:p,w@a, redis://:p@b, ": "redis://:p,w@a redis://:p@b",
 	} {
-		if got := strings.Join(SplitServers(text), " "); got != want {
+		if got := strings.Join(login.Split(text), " "); got != want {
 			t.Errorf("%q gives %q, want %q", text, got, want)
 		}
 	}

@@ -100,10 +100,10 @@ func Flags() *pflag.FlagSet {
 			} else {
 				fs.String(name, k.byDefault, k.help)
 			}
-			fs.Lookup(name).Hidden = name == k.alias
+			fs.Lookup(name).Hidden = name != k.name
 			if k.form == secret {
 				fs.String(name+fileSuffix, "", "`file` with the value of --"+name)
-				fs.Lookup(name + fileSuffix).Hidden = name == k.alias
+				fs.Lookup(name + fileSuffix).Hidden = name != k.name
 			}
 		}
 	}

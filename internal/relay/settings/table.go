@@ -24,14 +24,14 @@ const (
 // setting is a flag, an environment variable and a key of the configuration file.
 type setting struct {
 	name      string
-	alias     string // another name, or empty
+	alias     string // other names, separated by spaces
 	form      form
 	byDefault string
 	help      string // a word in back quotes names the value
 	set       func(s *Settings, text string) error
 }
 
-// names returns the name and the alias of the setting.
+// names returns the name and the aliases of the setting.
 func (k *setting) names() []string { return strings.Fields(k.name + " " + k.alias) }
 
 // hidden reports whether errors must not repeat the value. A URL can have a password or a token.
@@ -126,7 +126,8 @@ func loginSettings() (rows []setting) {
 			f.Set(&s.Login, text)
 			return err
 		}
-		rows = append(rows, setting{name: f.Name, alias: "from-" + f.Name, form: forms[f.Kind], help: f.Help, set: set})
+		alias := "from-" + f.Name + " " + login.Aliases[f.Name]
+		rows = append(rows, setting{name: f.Name, alias: alias, form: forms[f.Kind], help: f.Help, set: set})
 	}
 	return rows
 }
