@@ -132,9 +132,16 @@ failover-resume:
 failover-load:
 	$(GO) -C test/failover test -timeout 0 -run '^$$' -bench FullLoad -benchtime 1x -failover.time $(LOAD_TIME)
 
+# an operator grows and shrinks four clusters, restores groups and mistypes flags, while nodes fail
+.PHONY: cluster-storm
+CLUSTER_STEPS ?= 200
+cluster-storm:
+	$(GO) -C test/failover test -count=1 -timeout 2h -run TestClusterStorm -v \
+		-failover.clusters 4 -failover.steps $(CLUSTER_STEPS) -failover.seed $(SEED)
+
 # the cluster with every failure at every step of a move, restores to 50 random times, and a new seed
 cluster-long:
-	$(GO) -C test/failover test -count=1 -timeout 1h -parallel 1 -run 'TestCluster|TestCheckCatchesABrokenMove' -v \
+	$(GO) -C test/failover test -count=1 -timeout 1h -parallel 1 -run 'TestClusterGrows|TestCheckCatchesABrokenMove' -v \
 		-failover.long -failover.seed $(SEED)
 
 fuzz:

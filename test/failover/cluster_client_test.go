@@ -31,10 +31,12 @@ type router struct {
 	rng    *rand.Rand
 	owners map[int]string // by slot
 	conns  map[string]*wire.Conn
+
+	timeout time.Duration // for a reply
 }
 
 func newRouter(seeds []string, db int, rng *rand.Rand) *router {
-	return &router{seeds, db, rng, make(map[int]string), make(map[string]*wire.Conn)}
+	return &router{seeds, db, rng, make(map[int]string), make(map[string]*wire.Conn), clientTimeout}
 }
 
 // send is a sender. If no node runs the commands, it returns a refusal of its own.
@@ -75,7 +77,7 @@ func (r *router) connect(addr string) (*wire.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn.Timeout = clientTimeout
+	conn.Timeout = r.timeout
 	if _, err := conn.Must("SELECT", strconv.Itoa(r.db)); err != nil {
 		conn.Close()
 		return nil, err

@@ -83,7 +83,7 @@ func (r *clusterRun) restore(timeMS int64, to string, flags ...string) (*restore
 
 // restoredKeys returns the ledger's keys in a restored cluster. Each slot must have one owner, and
 // each key must be only there.
-func (r *clusterRun) restoredKeys(result *restored) (contents, error) {
+func (w *clusterWorld) restoredKeys(result *restored) (contents, error) {
 	var all slot.Set
 	keys := make(contents)
 	for _, g := range result.Groups {
@@ -91,7 +91,7 @@ func (r *clusterRun) restoredKeys(result *restored) (contents, error) {
 			return nil, fmt.Errorf("the slots %s have two owners", twice)
 		}
 		all = all.Union(g.Slots)
-		own, err := readKeys(r.binary, g.To)
+		own, err := readKeys(w.binary, g.To)
 		if err = errors.Join(err, keys.join(own, g.Slots)); err != nil {
 			return nil, err
 		}

@@ -23,6 +23,8 @@
 //	consumers   relays and kevy feed tail
 //	end         the keys and the digests at the end of the run
 //	restore     restores to random times of the run
+//	storm       an operator's random steps under faults. Its parts are the steps, the chronicle of
+//	            what is true, a probe of the owners, the checks of the past, and the relay
 //
 // The tests assert safety and eventual progress, never a time. Where a test sleeps, the sleep is
 // the duration of a fault: a slow machine makes such a test weaker, but does not make it fail.

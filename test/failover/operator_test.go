@@ -28,6 +28,7 @@ type operator struct {
 	advised map[string]int // for how many looks in a row, by the commands
 	failed  map[string]int // how often in a row
 	ran     int
+	printed string // by the last command
 }
 
 // look reads the problems of all nodes, and does at most one thing.
@@ -67,6 +68,7 @@ func (o *operator) follow(p problem, advice string) {
 		began := time.Now()
 		output, err := runOn(o.host, words[0], words[1:]...)
 		logStep(o.t, "%s: the operator runs %s\n%s", p.Code, line, output)
+		o.printed = output
 		if strings.Contains(output, "What may be lost:") {
 			o.warned(began)
 		}
