@@ -334,7 +334,8 @@ func (f *founder) diagnose(members []memberInfo, hasLeader, serving bool) string
 	}
 	for _, m := range members {
 		if !slices.Contains(f.founders.addrs, m.Addr) {
-			return m.Addr + " is a member of etcd, but not in this node's cluster-nodes: add it there, or forget that node"
+			return m.Addr + " is a member of etcd, but not in this node's cluster-nodes: add it there, or forget that " +
+				"node. If it is listed, give both nodes the same distance between port and cluster-port"
 		}
 	}
 	if voters := countVoters(members); voters < len(f.founders.addrs) {

@@ -184,6 +184,7 @@ func TestReplacingAFounder(t *testing.T) {
 	d := g.add("d", "a", "b", "d").start()
 	g.awaitVoters(a, b, d)
 	a.awaitProblem("d is a member of etcd, but not in this node's cluster-nodes")
+	a.awaitProblem("the same distance between port and cluster-port")
 
 	// A founder that runs stays a member until it is forgotten.
 	e := g.add("e", "b", "d", "e").start()
