@@ -189,6 +189,20 @@ func TestFailedLogCausesFailover(t *testing.T) {
 	})
 }
 
+func TestSuccessorWithAStuckDiskStepsAside(t *testing.T) {
+	simulate(t, 3, 1, func(w *world) {
+		a, b, c := w.three()
+		w.do(func() { b.slowDisk, c.noRounds = time.Minute, true })
+		time.Sleep(200 * time.Millisecond)
+		w.kill(a)
+		w.within(5*time.Second, "a claim", func() bool { return w.record().Epoch == 2 })
+		w.do(func() { c.noRounds = false })
+		w.start(a)
+		w.writesResume(15 * time.Second)
+		w.wantPrimary(c)
+	})
+}
+
 func TestNodeThatCannotLeadStepsAside(t *testing.T) {
 	simulate(t, 3, 1, func(w *world) {
 		a, b, c := w.three()

@@ -105,7 +105,7 @@ func (n *Node) checkFault() {
 
 	// A new fault is logged once. A log that seems stuck right after a pause of the process gets a
 	// moment to go on.
-	fault := errors.Join(n.opts.Host.Fault(n.scaled(patienceTime)), n.host.err)
+	fault := errors.Join(n.opts.Host.Fault(n.scaled(patienceTime)), n.host.err, n.promotionFault())
 	if fault != nil && n.fault == nil {
 		if n.host.err == nil && n.clock.stalled != 0 && !n.passed(turnTime, n.clock.stalled) {
 			return // the log may have stood still only because the process has
@@ -113,6 +113,16 @@ func (n *Node) checkFault() {
 		n.log.Error("this node can be neither the primary nor in sync", "err", fault)
 	}
 	n.fault = fault
+}
+
+// promotionFault returns an error if the node has claimed long ago, and its server is not the
+// primary yet. A disk that hangs then has no frames waiting, so Host.Fault does not notice it.
+func (n *Node) promotionFault() error {
+	l := n.lead
+	if l == nil || l.rounds != nil || !n.passed(patienceTime, l.began) || n.now()-n.fenceEnd < n.scaled(patienceTime) {
+		return nil
+	}
+	return errors.New("becoming the primary takes too long; the disk may be stuck")
 }
 
 // remember stores a term on disk before the server acts in it, so that the node refuses an older
