@@ -157,6 +157,17 @@ func TestNodeWithoutThePrimaryCannotTell(t *testing.T) {
 	})
 }
 
+func TestNobodyLeadsWithoutEtcd(t *testing.T) {
+	simulate(t, 3, 1, func(w *world) {
+		a := w.machines[0]
+		w.each(func(m *machine) { m.noEtcd = true })
+		w.kill(a)
+		w.start(a)
+		time.Sleep(3 * time.Second)
+		w.allSay(health.No, health.EtcdUnreachable, w.machines...)
+	})
+}
+
 func TestClockSkewIsAProblem(t *testing.T) {
 	simulate(t, 3, 1, func(w *world) {
 		w.each(func(m *machine) { m.state.ClockMS = 1000 })

@@ -1,6 +1,7 @@
 package replgroup
 
 import (
+	"slices"
 	"time"
 
 	"github.com/kevydb/kevy/internal/replgroup/health"
@@ -43,6 +44,8 @@ func (n *Node) measure() (health.Writes, *obstacle) {
 		return health.Unknown, nil
 	}
 	switch r := n.primaryReport(); {
+	case n.nobodyLeads():
+		return health.No, nil
 	case r == nil && (n.record.Primary != "" || n.storeErr != nil), r != nil && !r.Leads && r.NoStore:
 		return health.Unknown, nil
 	case r == nil:
@@ -53,6 +56,15 @@ func (n *Node) measure() (health.Writes, *obstacle) {
 		return health.No, r.Obstacle
 	}
 	return health.Yes, nil
+}
+
+// nobodyLeads reports whether all nodes answer, and none is a primary or is about to be one. That
+// needs no etcd.
+func (n *Node) nobodyLeads() bool {
+	return !slices.ContainsFunc(n.record.Nodes, func(p Peer) bool {
+		r := n.reportOf(p.ID)
+		return r == nil || r.Leads || r.Obstacle != nil
+	})
 }
 
 // primaryReport returns what the record's primary has just said, in a heartbeat or in an answer, or
