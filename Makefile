@@ -14,6 +14,7 @@ PITR_POINTS ?= 200
 RELAY_CHANGES ?= 1000000
 RELAY_KILLS ?= 50
 FAILOVERS ?= 200
+STORM_ROUNDS ?= 300
 QUEUE_FAULTS ?= 100
 LOAD_TIME ?= $(if $(BENCH_SHORT),5s,1h)
 FUZZ_TIME ?= 60s
@@ -23,7 +24,7 @@ SEED ?= 0
 ARCH ?=
 
 .PHONY: all build dist profile test lint fuzz oracle kill pitr relay relay-kill tour drill clients examples packages bench compare ci clean
-.PHONY: failover failover-long failover-random failover-queue failover-resume failover-load cluster-long vet cross sweeps soak
+.PHONY: failover failover-long failover-storm failover-random failover-queue failover-resume failover-load cluster-long vet cross sweeps soak
 
 MODULES = . test/relay test/failover $(patsubst %/go.mod,%,$(wildcard examples/*/go.mod test/clients/*/go.mod))
 
@@ -63,7 +64,7 @@ cross:
 # The targets run one at a time, and all of them run. They need what make ci installs, and root.
 soak:
 	$(MAKE) -j 1 --keep-going cross test sweeps oracle kill pitr relay-kill failover-long failover-random \
-		failover-queue cluster-long fuzz
+		failover-storm failover-queue cluster-long fuzz
 
 # every test, long ones too, under the race detector
 test:
@@ -112,7 +113,12 @@ failover:
 
 # the same with full sizes and times, and a new seed
 failover-long:
-	$(GO) -C test/failover test -count=1 -timeout 2h -parallel 2 -failover.long -failover.gusts 300 -failover.seed $(SEED)
+	$(GO) -C test/failover test -count=1 -timeout 2h -parallel 2 -failover.long -failover.pause 20ms -failover.seed $(SEED)
+
+# faults that overlap, in five groups side by side; a probe checks the status, and an operator follows it
+failover-storm:
+	$(GO) -C test/failover test -count=1 -timeout 2h -run 'TestStorm$$' -v \
+		-failover.worlds 5 -failover.rounds $(STORM_ROUNDS) -failover.seed $(SEED)
 
 # random failovers under load, with a consumer of the feed and a relay
 failover-random:

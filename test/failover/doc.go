@@ -7,11 +7,21 @@
 //	members_test.go        only a node that has all committed frames becomes the primary
 //	progress_test.go       a failover happens when it should, and only then
 //	random_test.go         random failovers, with a consumer of the feed and a relay
-//	storm_test.go          random faults that overlap, with all kinds of clients
+//	storm_test.go          random faults that overlap, with all kinds of clients and an operator
 //	gone_test.go           nothing runs for a client of the primary port that has gone
 //	queue_test.go          a job queue on all primary ports, under random faults
 //	subscribers_test.go    handovers neither lose nor repeat a published message
 //	bench_test.go          the time until writes resume; a long run of full load
+//
+// The storm has these parts:
+//
+//	probe           writes all the time
+//	judge           compares the status of each node with the probe
+//	operator        does what the status says
+//	storm_faults    which faults are active, and which problem names which fault
+//	storm_hazards   faults of processes, the network, clients and clocks; see also _disks and _etcd
+//	storm_ordeals   rounds whose faults need an order, such as the replacement of a primary
+//	storm_errands   single commands, such as FLUSHALL and PAST.UNDO
 //
 // The files cluster_*_test.go test a cluster of several groups, on the loopback address:
 //
@@ -26,6 +36,7 @@
 //	storm       an operator's random steps under faults. Its parts are the steps, the chronicle of
 //	            what is true, a probe of the owners, the checks of the past, and the relay
 //
-// The tests assert safety and eventual progress, never a time. Where a test sleeps, the sleep is
-// the duration of a fault: a slow machine makes such a test weaker, but does not make it fail.
+// The tests assert safety and eventual progress. Only the storm asserts times, and counts only time
+// in which all processes have run. Where a test sleeps, the sleep is the duration of a fault. So a
+// slow machine makes a test weaker, but does not make it fail.
 package failover

@@ -20,8 +20,9 @@ import (
 const (
 	ticksPerFailover = 5
 	agreeWithin      = 5 * ticksPerFailover
-	freshFor         = 3 // the group takes writes if the probe's last one is not older
-	stallAfter       = 2 // without an answer of a node, or without a tick
+	reportWithin     = 10 * ticksPerFailover // a fault that lets writes succeed
+	freshFor         = 3                     // the group takes writes if the probe's last one is not older
+	stallAfter       = 2                     // without an answer of a node, or without a tick
 )
 
 // The values of takes_writes.
@@ -115,6 +116,7 @@ type judge struct {
 
 	// For the log of the test, in ticks.
 	all, judged, longestDispute int
+	longestObjection            string
 }
 
 // startJudge starts a probe on a host, and a judge. key returns a key that the group serves.
@@ -212,28 +214,36 @@ func (j *judge) look(began time.Time) {
 		}
 		f := facts{writes: writer != nil, cutOff: j.cannotReach(n, writer)}
 		f.nodeDown = slices.ContainsFunc(j.nodes, func(n *group.Node) bool { return !n.Awake() })
-		j.count(j.disputes[n], f.writes, f.objection(o), "node "+n.Name)
+		j.count(j.disputes[n], f.writes, f.objection(o), "node "+n.Name, agreeWithin)
+		if ticks := j.disputes[n].ticks; ticks > j.longestDispute {
+			j.longestDispute = ticks
+			j.longestObjection = fmt.Sprintf("%s: node %s %s", time.Now().Format(time.TimeOnly), n.Name, f.objection(o))
+		}
 	}
 
 	objection := ""
 	if fault := j.truth.unhealthy(); allHealthy && fault != "" {
 		objection = `says "healthy" in spite of this: ` + fault
 	}
-	j.count(&j.hidden, true, objection, "every node")
+	j.count(&j.hidden, true, objection, "every node", reportWithin)
 }
 
 // cannotReach reports whether a node has a reason not to know the state of the primary. writer is
 // the primary, or nil if the node's record has to tell.
 func (j *judge) cannotReach(n, writer *group.Node) bool {
-	primary := writer
-	if r := j.opinions[n].Record; primary == nil && r != nil {
+	primary, r := writer, j.opinions[n].Record
+	if r == nil {
+		return true // only etcd can tell a new node where the primary is
+	}
+	if primary == nil {
 		peer, _ := r.Node(r.Primary)
 		primary = nodeAt(j.nodes, peer.Addr())
 	}
 	apart := func(other *group.Node) bool { return other != n && (!other.Awake() || j.truth.cutOff(n, other)) }
 
-	// A primary that misses a node can't know whether that node is its successor.
-	if primary == n && writer == nil {
+	// A primary that misses a node can't know whether that node is its successor. Nor can any node
+	// if the primary of its record does not lead.
+	if o := j.opinions[primary]; writer == nil && (primary == n || o != nil && !o.Leading) {
 		return slices.ContainsFunc(j.nodes, apart)
 	}
 	return primary == nil || apart(primary)
@@ -247,12 +257,11 @@ func nodeAt(nodes []*group.Node, addr string) *group.Node {
 	return nil
 }
 
-func (j *judge) count(d *dispute, writes bool, objection, who string) {
-	if d.note(writes, objection) {
-		j.complaints = append(j.complaints, fmt.Sprintf("%s: for five failover times, %s %s\n%s",
-			time.Now().Format("15:04:05.000"), who, objection, j.describe()))
+func (j *judge) count(d *dispute, writes bool, objection, who string, limit int) {
+	if d.note(writes, objection, limit) {
+		j.complaints = append(j.complaints, fmt.Sprintf("%s: for %d failover times, %s %s\n%s",
+			time.Now().Format("15:04:05.000"), limit/ticksPerFailover, who, objection, j.describe()))
 	}
-	j.longestDispute = max(j.longestDispute, d.ticks)
 }
 
 func (j *judge) describe() string {
@@ -296,14 +305,14 @@ type dispute struct {
 
 // note counts a tick, and reports whether the limit has just been passed. While no write succeeds,
 // all wrong ticks add up, so a status that flaps is wrong too.
-func (d *dispute) note(writes bool, objection string) bool {
+func (d *dispute) note(writes bool, objection string, limit int) bool {
 	if writes != d.writes || writes && objection == "" {
 		d.ticks = 0
 	}
 	if d.writes, d.open = writes, objection != ""; d.open {
 		d.ticks++
 	}
-	return d.open && d.ticks == agreeWithin+1
+	return d.open && d.ticks == limit+1
 }
 
 // hearing is the state of a judge at one moment.
@@ -332,8 +341,8 @@ func (j *judge) hear() hearing {
 func (j *judge) summary() string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	return fmt.Sprintf("%d of %d ticks were judged; a status was wrong for %.1f failover times at most",
-		j.judged, j.all, float64(j.longestDispute)/ticksPerFailover)
+	return fmt.Sprintf("%d of %d ticks were judged; a status was wrong for %.1f failover times at most (%s)",
+		j.judged, j.all, float64(j.longestDispute)/ticksPerFailover, j.longestObjection)
 }
 
 func TestJudgeObjects(t *testing.T) {
@@ -356,7 +365,7 @@ func TestJudgeObjects(t *testing.T) {
 		var d dispute
 		complaints := 0
 		for tick := range 3 * agreeWithin {
-			if d.note(c.facts.writes, c.facts.objection(c.opinions[tick%len(c.opinions)])) {
+			if d.note(c.facts.writes, c.facts.objection(c.opinions[tick%len(c.opinions)]), agreeWithin) {
 				complaints++
 			}
 			if tick < agreeWithin && complaints > 0 {

@@ -1,6 +1,8 @@
 package failover
 
 import (
+	"cmp"
+	"flag"
 	"fmt"
 	"os"
 	"os/exec"
@@ -13,9 +15,14 @@ import (
 
 const root = "../.."
 
+var patchedFlag = flag.String("failover.patched", "", "absolute path of the binary with failpoints; built if missing")
+
 var patchedDir string
 
 var buildPatched = sync.OnceValues(func() (binary string, err error) {
+	if _, err := os.Stat(*patchedFlag); err == nil {
+		return *patchedFlag, nil
+	}
 	if patchedDir, err = os.MkdirTemp("", "kevy-patched-"); err != nil {
 		return "", err
 	}
@@ -23,7 +30,7 @@ var buildPatched = sync.OnceValues(func() (binary string, err error) {
 	if err != nil {
 		return "", err
 	}
-	binary = filepath.Join(patchedDir, "kevy")
+	binary = cmp.Or(*patchedFlag, filepath.Join(patchedDir, "kevy"))
 	out, err := exec.Command("go", "-C", root, "build", "-overlay", overlay, "-o", binary, "./cmd/kevy").CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("building kevy with failpoints: %w\n%s", err, out)
