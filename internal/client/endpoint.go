@@ -68,6 +68,9 @@ func (e Endpoint) Connect(ctx context.Context) (*Conn, error) {
 	}
 	if err != nil {
 		c.Close()
+		if e.User == "" && strings.HasPrefix(err.Error(), "WRONGPASS") {
+			err = fmt.Errorf("%w (no user is named, so the login was that of the user default)", err)
+		}
 		return nil, fmt.Errorf("%s: logging in: %w", e.Addr, err)
 	}
 	return c, nil

@@ -46,7 +46,8 @@ func TestConnectLogsIn(t *testing.T) {
 func TestConnectClosesAfterARefusal(t *testing.T) {
 	e, seen := answering("-WRONGPASS no\r\n")
 	_, err := e.Connect(t.Context())
-	if !errors.Is(err, client.Error("WRONGPASS no")) || err.Error() != "one:1: logging in: WRONGPASS no" {
+	want := "one:1: logging in: WRONGPASS no (no user is named, so the login was that of the user default)"
+	if !errors.Is(err, client.Error("WRONGPASS no")) || err.Error() != want {
 		t.Errorf("got %v", err)
 	}
 	<-seen

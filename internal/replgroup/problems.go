@@ -262,7 +262,8 @@ func (n *Node) silenceProblem(node *NodeStatus) health.Problem {
 	if _, err := n.forgettable(name); err != nil || n.lacksStore() || n.recordErr != nil {
 		return health.Problemf(health.NodeDown, "%s has not answered for %v; start it.", addr, silent)
 	}
-	return health.Problemf(health.NodeDown, "%s has not answered for %v; start it, or run kevy cluster forget %s.",
+	return health.Problemf(health.NodeDown, "%s has not answered for %v; start it, or run kevy cluster forget %s. "+
+		"If its disk is lost, start it with an empty directory, and wait until it has replaced itself.",
 		addr, silent, name).Mend(health.Tool(n.opts.Self.Addr(), "forget", name))
 }
 

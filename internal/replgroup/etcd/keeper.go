@@ -339,7 +339,8 @@ func (f *founder) diagnose(members []memberInfo, hasLeader, serving bool) string
 		}
 	}
 	if voters := countVoters(members); voters < len(f.founders.addrs) {
-		return fmt.Sprintf("etcd has %d voting members for the %d founders in cluster-nodes", voters, len(f.founders.addrs))
+		return fmt.Sprintf("etcd has %d voting members for the %d founders in cluster-nodes: a founder that runs "+
+			"joins by itself", voters, len(f.founders.addrs))
 	}
 	return ""
 }

@@ -234,7 +234,7 @@ func (s *Sharer) runChecks(ctx context.Context) {
 			} else if err != nil && s.Sharing() {
 				troubles = append(troubles, health.Problemf(health.UsersNotShared, "etcd lacks the shared users: %v.", err))
 			}
-			if err != nil && err.Error() != logged && ctx.Err() == nil {
+			if err != nil && err.Error() != logged && ctx.Err() == nil && !s.Sharing() {
 				logged = err.Error()
 				s.o.Logger.Info("ACL users are not shared yet", "reason", err)
 			}
