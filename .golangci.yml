@@ -33,6 +33,8 @@ linters:
     - wastedassign
     - whitespace
   settings:
+    misspell:
+      ignore-rules: [withold] # WITHOLD is an option of FEED.FOLLOW
     depguard:
       rules:
         state-is-pure:

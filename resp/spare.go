@@ -89,7 +89,7 @@ func (s *Server) serveSpare(nc net.Conn, path string, input []byte) {
 	if len(p.served) >= s.cfg.Spare.Clients {
 		idlest := slices.MinFunc(p.served, func(a, b *spareConn) int { return int(a.active.Load() - b.active.Load()) })
 		idlest.active.Store(time.Now().UnixNano()) // the next newcomer displaces another one
-		go idlest.Close()                          // with TLS this may wait
+		go func() { _ = idlest.Close() }()         // with TLS this may wait
 	}
 	p.served = append(p.served, c)
 	p.count.Store(int64(len(p.served)))
