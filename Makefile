@@ -24,7 +24,7 @@ SEED ?= 0
 ARCH ?=
 
 .PHONY: all build dist profile test lint fuzz oracle kill pitr relay relay-kill tour drill clients examples packages bench compare ci clean
-.PHONY: failover failover-long failover-storm failover-random failover-queue failover-resume failover-load cluster-long vet cross sweeps soak
+.PHONY: failover failover-long failover-storm failover-random failover-queue failover-resume failover-load cluster-storm cluster-long vet cross sweeps soak
 
 MODULES = . test/relay test/failover $(patsubst %/go.mod,%,$(wildcard examples/*/go.mod test/clients/*/go.mod))
 
@@ -64,7 +64,7 @@ cross:
 # The targets run one at a time, and all of them run. They need what make ci installs, and root.
 soak:
 	$(MAKE) -j 1 --keep-going cross test sweeps oracle kill pitr relay-kill failover-long failover-random \
-		failover-storm failover-queue cluster-long fuzz
+		failover-storm failover-queue cluster-storm cluster-long fuzz
 
 # every test, long ones too, under the race detector
 test:
@@ -139,7 +139,6 @@ failover-load:
 	$(GO) -C test/failover test -timeout 0 -run '^$$' -bench FullLoad -benchtime 1x -failover.time $(LOAD_TIME)
 
 # an operator grows and shrinks four clusters, restores groups and mistypes flags, while nodes fail
-.PHONY: cluster-storm
 CLUSTER_STEPS ?= 200
 cluster-storm:
 	$(GO) -C test/failover test -count=1 -timeout 2h -run TestClusterStorm -v \

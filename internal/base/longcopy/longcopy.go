@@ -71,7 +71,7 @@ func Append(dst, src []byte) []byte {
 // AppendString is Append for a string.
 func AppendString(dst []byte, src string) []byte {
 	if len(src) > step {
-		return appendInSteps(dst, src)
+		return appendStringInSteps(dst, src)
 	}
 	return append(dst, src...)
 }
@@ -93,7 +93,10 @@ func stringInSteps(b []byte) string {
 	return s.String()
 }
 
-func copyInSteps[T string | []byte](dst []byte, src T) int {
+// The functions below are not generic. The compiler would then move the buffers of callers in other
+// packages to the heap.
+
+func copyInSteps(dst, src []byte) int {
 	n := min(len(dst), len(src))
 	for at := 0; at < n; at += step {
 		copy(dst[at:], src[at:min(at+step, n)])
@@ -102,16 +105,30 @@ func copyInSteps[T string | []byte](dst []byte, src T) int {
 	return n
 }
 
-func appendInSteps[T string | []byte](dst []byte, src T) []byte {
-	n := len(dst) + len(src)
-	if n > cap(dst) {
-		// The spare bytes take what follows a value, such as the end of its line.
-		grown := make([]byte, len(dst), max(n, cap(dst)+cap(dst)/4)+4096)
-		Copy(grown, dst)
-		dst = grown
+func appendInSteps(dst, src []byte) []byte {
+	longer := extend(dst, len(src))
+	copyInSteps(longer[len(dst):], src)
+	return longer
+}
+
+func appendStringInSteps(dst []byte, src string) []byte {
+	longer := extend(dst, len(src))
+	for from, to := range Steps(len(src)) {
+		copy(longer[len(dst)+from:], src[from:to])
 	}
-	copyInSteps(dst[len(dst):n], src)
-	return dst[:n]
+	return longer
+}
+
+// extend returns b with n more bytes, which the caller fills.
+func extend(b []byte, n int) []byte {
+	n += len(b)
+	if n > cap(b) {
+		// The spare bytes take what follows a value, such as the end of its line.
+		grown := make([]byte, len(b), max(n, cap(b)+cap(b)/4)+4096)
+		Copy(grown, b)
+		b = grown
+	}
+	return b[:n]
 }
 
 // Insert inserts a few bytes into b before position at. REQUIRES: few does not overlap b or its

@@ -47,6 +47,8 @@ type simHost struct {
 func (h simHost) Leads() bool          { return true }
 func (h simHost) Marker() *slot.Marker { return h.marker }
 
+func (h simHost) MarkerChanged() <-chan struct{} { return nil }
+
 // external starts an etcd, and returns the function that opens a node's Store.
 func external(t testing.TB) func() *Store {
 	url := *simEtcd

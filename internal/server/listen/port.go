@@ -153,7 +153,8 @@ func Explain(addr, flag string, err error) error {
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return fmt.Errorf("cannot listen on %s: another process does. Stop it (ss -tanp shows it) "+
-			"or choose another port with %s. Above 32767, an outgoing connection may have the port for a minute: %w", addr, flag, err)
+			"or choose another port with %s. Above 32767, an outgoing connection may have the port for a minute: %w",
+			addr, flag, err)
 	case errors.Is(err, syscall.EACCES):
 		return fmt.Errorf("cannot listen on %s: not permitted. Ports below 1024 need root or "+
 			"CAP_NET_BIND_SERVICE: %w", addr, err)
