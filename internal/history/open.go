@@ -48,6 +48,9 @@ type Source struct {
 	// Shared says that the directory is a history of an archive whose current history is that of
 	// another store.
 	Shared bool
+	// Superseded says that another history has taken this one's place after CutMS. So the last state
+	// of this one is not the state of later times.
+	Superseded bool
 	// Spare says that nobody has named the history: it was found beside those of a cluster's groups.
 	Spare bool
 	// Origin opens the history in the same archive that the directory was restored from. done closes
@@ -71,8 +74,10 @@ type History struct {
 	shortened bool      // see Until
 	slots     *slot.Set // see OnlySlots; nil: all keys
 
-	doubtful bool         // Source.Doubtful
-	joints   []log.Cursor // Source.Joints
+	doubtful   bool         // Source.Doubtful
+	joints     []log.Cursor // Source.Joints
+	cutMS      int64        // Source.CutMS
+	superseded bool         // Source.Superseded
 }
 
 // base is a state from which frames can be folded.
@@ -105,7 +110,10 @@ func Open(src Source) (*History, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", src.Dir, err)
 	}
-	h := &History{fs: src.FS, dir: dir, rec: rec, notes: src.Notes, doubtful: src.Doubtful, joints: src.Joints}
+	h := &History{
+		fs: src.FS, dir: dir, rec: rec, notes: src.Notes, doubtful: src.Doubtful, joints: src.Joints,
+		cutMS: src.CutMS, superseded: src.Superseded,
+	}
 	for i := range dir.Shards() {
 		h.chains = append(h.chains, newChain(dir.Lineage(i), dir.Log(i).Written()))
 	}

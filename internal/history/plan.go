@@ -50,6 +50,11 @@ func (h *History) plan(p Point, without []string, m *Meter) (*Plan, error) {
 		return b.set != nil && slices.Contains(without, b.set.ID)
 	})
 
+	if cutMS, ends := h.EndsBefore(p.timeMS); ends && h.superseded && p.kind == atTime {
+		return nil, fmt.Errorf("%w, which ends at %s. Another history of the archive may have the time: "+
+			"kevy log list shows them", errSuperseded, FormatMS(cutMS))
+	}
+
 	var pl *Plan
 	var err error
 	switch p.kind {

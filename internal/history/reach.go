@@ -14,6 +14,9 @@ import (
 // archive when it is given the archive-url of another server by mistake.
 var ErrOtherStore = errors.New("the archive belongs to another store: check archive-url")
 
+// errSuperseded is the error for a time between the end of a history and a restore from it.
+var errSuperseded = errors.New("the store was restored from an earlier history")
+
 // Reach is the history of a running store: its data directory, and before that its archive. It is
 // safe for concurrent use.
 //
@@ -65,6 +68,8 @@ func (r *Reach) WithArchive(ctx context.Context, lacking error, f func(*History)
 		err = f(a.History)
 		a.Close()
 		switch {
+		case errors.Is(err, errSuperseded):
+			return fmt.Errorf("%w; %w", lacking, err)
 		case !errors.Is(err, ErrNoPoint):
 			return err
 		case a.src.Origin != nil:

@@ -114,6 +114,12 @@ func (h *History) afterArrival(shard int, a *slot.Arrival) (after log.Cursor, er
 // BeganMS returns the time when the oldest generation on record began.
 func (h *History) BeganMS() int64 { return h.chains[0][0].TimeMS }
 
+// EndsBefore reports whether the history is an archived one that may lack changes before a time. It
+// also returns the time up to which the archive has all changes.
+func (h *History) EndsBefore(ms int64) (cutMS int64, ends bool) {
+	return h.cutMS, h.cutMS != 0 && h.cutMS < ms
+}
+
 // Locate finds a point that is cursors or before a command, and returns the time that stands for it
 // in other groups. That time is before an arrival exactly if the point is. A single cursor is one
 // of the shard of the keys.

@@ -125,3 +125,24 @@ func TestPastReadsOwnHistoryInArchive(t *testing.T) {
 		})
 	}
 }
+
+// TestPastAfterASecondRestore: the last state of a history is not that of a time at which a restored
+// copy has run in its place.
+func TestPastAfterASecondRestore(t *testing.T) {
+	url := "file://" + t.TempDir()
+	first := startArchived(t, url, vfs.NewMem())
+	first.all("SET k early")
+	early := moment()
+	first.all("SET k last")
+	first.pass()
+
+	second := startArchived(t, url, restoreFrom(t, url))
+	second.all("SET k between")
+	second.pass()
+	between := moment()
+
+	third := startArchived(t, url, restoreFrom(t, url+"?history=1"))
+	third.pass()
+	third.want("PAST.AT "+early+" GET k", "early")
+	third.has("PAST.AT "+between+" GET k", "-ERR ", "restored from an earlier history")
+}

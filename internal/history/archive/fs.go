@@ -30,6 +30,8 @@ type FS struct {
 	CutMS int64
 	// Shared says that the archive's current history is that of another store.
 	Shared bool
+	// Superseded says that this is an origin, and that another history began before the restore.
+	Superseded bool
 	// Origin opens the history that the directory of this one was restored from. It may be nil.
 	Origin func() (fsys *FS, dir string, err error)
 
@@ -97,7 +99,15 @@ func (m *manifest) open(ctx context.Context, s Store, h *history) (fsys *FS, dir
 	f.Notes, f.Unproven, f.Joints = m.notes(h), h.Unproven, make([]log.Cursor, len(h.Shards))
 	f.CutMS, f.Shared = h.CutMS, h.HashSeed != m.current().HashSeed
 	if origin := m.origin(h); origin != nil {
-		f.Origin = func() (*FS, string, error) { return m.open(ctx, s, origin) }
+		f.Origin = func() (*FS, string, error) {
+			older, dir, err := m.open(ctx, s, origin)
+			if err == nil {
+				older.Superseded = slices.ContainsFunc(m.Histories, func(x history) bool {
+					return origin.ID < x.ID && x.ID < h.ID && x.HashSeed == h.HashSeed
+				})
+			}
+			return older, dir, err
+		}
 	}
 	for i := range h.Shards {
 		if at := h.Shards[i].Joint; at != nil {

@@ -243,11 +243,16 @@ func (w *Walk) With(s Stay, f func(*history.History) error) error {
 // WithAt is With for a function that reads the state at a time.
 //
 // A group that was restored reads its earlier past in the history that it was restored from. That
-// history may go on after the backup, with moves of which the group's marker knows nothing.
+// history may go on after the backup, with moves of which the group's marker knows nothing. It may
+// also end long before the restore, while others had the keys.
 func (w *Walk) WithAt(s Stay, ms int64, f func(*history.History) error) error {
 	var beganMS int64 // of the first history that is tried, which is the directory's
 	return w.With(s, func(h *history.History) error {
 		if beganMS = cmp.Or(beganMS, h.BeganMS()); h.BeganMS() < beganMS && s.Group == w.Group() {
+			if cutMS, ends := h.EndsBefore(ms); ends {
+				return fmt.Errorf("group %s had these keys until %s, and was restored from that history later. The "+
+					"history does not say what they were in between", w.Group(), history.FormatMS(cutMS))
+			}
 			m, err := h.MarkerAt(history.AtTime(ms), nil)
 			if err != nil {
 				return err
