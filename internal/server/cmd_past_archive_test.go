@@ -126,8 +126,8 @@ func TestPastReadsOwnHistoryInArchive(t *testing.T) {
 	}
 }
 
-// TestPastAfterASecondRestore: the last state of a history is not that of a time at which a restored
-// copy has run in its place.
+// TestPastAfterASecondRestore: the last state of a history is not that of a time at which a
+// restored copy has run in its place.
 func TestPastAfterASecondRestore(t *testing.T) {
 	url := "file://" + t.TempDir()
 	first := startArchived(t, url, vfs.NewMem())
