@@ -211,3 +211,23 @@ func TestCopiedDataDirectoryTakesNoPart(t *testing.T) {
 		}
 	})
 }
+
+// A node with a mistyped setting has become the primary. The status must not blame the others.
+func TestPrimaryWithOtherSettings(t *testing.T) {
+	simulate(t, 3, 1, func(w *world) {
+		a, b, c := w.three()
+		w.failoverTime *= 2
+		restart := func(m *machine) {
+			w.kill(m)
+			w.start(m)
+			time.Sleep(5 * time.Second)
+		}
+		restart(b)
+		w.hasProblem(a, "b:6379 has cluster-copies 2")
+		restart(c)
+		w.hasProblem(b, "The primary a:6379 has cluster-copies 2")
+		if problems := a.node.Status().Problems; len(problems) != 1 {
+			w.t.Errorf("the problems are %q", problems)
+		}
+	})
+}

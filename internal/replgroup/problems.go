@@ -222,6 +222,7 @@ func (n *Node) failoverProblems(s *Status) {
 // nodeProblems names the gravest problem of each node. A node with replica-priority 0 is never in
 // sync, so that is no problem.
 func (n *Node) nodeProblems(s *Status) {
+	outvoted := n.primaryIsOutvoted()
 	for i := range s.Nodes {
 		node := &s.Nodes[i]
 		switch r, addr := n.reportOf(node.ID), node.Addr(); {
@@ -240,12 +241,32 @@ func (n *Node) nodeProblems(s *Status) {
 			s.nodeProblem(health.NodeBehind, "%s is not in sync: %s.", addr, node.Note)
 		case r.NoStore && !n.lacksStore():
 			s.nodeProblem(health.EtcdUnreachable, "%s cannot use etcd; kevy cluster status on that node says why.", addr)
-		case r.Copies != n.record.Copies || r.FailoverTime != n.record.FailoverTime:
+		case node.Primary && outvoted:
+			s.nodeProblem(health.SettingsDiffer, "The primary %s has cluster-copies %d and cluster-failover-time %v, and "+
+				"most nodes have other values. Restart it with theirs.", addr, n.record.Copies, n.record.FailoverTime)
+		case !outvoted && n.hasOtherSettings(r):
 			s.nodeProblem(health.SettingsDiffer, "%s has cluster-copies %d and cluster-failover-time %v. "+
 				"The group uses %d and %v until that node becomes the primary.", addr, r.Copies, r.FailoverTime,
 				n.record.Copies, n.record.FailoverTime)
 		}
 	}
+}
+
+// hasOtherSettings reports whether a node would change the record's settings as the primary.
+func (n *Node) hasOtherSettings(r *report) bool {
+	return r != nil && (r.Copies != n.record.Copies || r.FailoverTime != n.record.FailoverTime)
+}
+
+// primaryIsOutvoted reports whether most nodes have other settings than the primary. The mistake is
+// then probably the primary's.
+func (n *Node) primaryIsOutvoted() bool {
+	others := 0
+	for _, p := range n.record.Nodes {
+		if p.ID != n.record.Primary && n.hasOtherSettings(n.reportOf(p.ID)) {
+			others++
+		}
+	}
+	return 2*others > len(n.record.Nodes)
 }
 
 // silenceProblem describes a node that does not answer. It advises forget only if that would work.

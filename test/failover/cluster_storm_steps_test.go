@@ -306,7 +306,11 @@ func (s *clusterStorm) restore(choose func([]backup) backup) {
 // the last moments, which the old directory then has.
 func (s *clusterStorm) restoreGroup(l *life, m *moment) (dir string) {
 	var err error
-	for _, from := range slices.Backward(l.places) {
+	places := l.places
+	if m.ms > l.archivedMS {
+		places = places[:1] // kevy restore would give the archive's last state
+	}
+	for _, from := range slices.Backward(places) {
 		dir = s.newDir()
 		if _, err = s.kevy("restore", "--same-cluster", "--from", from, "--to", dir, "--time", fmt.Sprint(m.ms)); err == nil {
 			logStep(s.t, "%s is restored to %s from %s", l, m, from)
