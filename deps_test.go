@@ -253,12 +253,13 @@ func TestPublicPackagesLinkNoServerLibrary(t *testing.T) {
 	}
 }
 
-// TestEmbeddedStoreLinksNoServer checks that the archive and the server stay out of programs that
-// only embed kevy.
+// TestEmbeddedStoreLinksNoServer checks that the archive, the server and its settings stay out of
+// programs that only embed kevy.
 func TestEmbeddedStoreLinksNoServer(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", ".", "./mirror").Output()
 	if err != nil || strings.Contains(string(out), "github.com/minio/") ||
-		strings.Contains(string(out), modulePath+"/internal/server") {
+		strings.Contains(string(out), modulePath+"/internal/server") ||
+		strings.Contains(string(out), modulePath+"/internal/config") {
 		t.Fatalf("go list: %v\n%s", err, out)
 	}
 }

@@ -187,7 +187,7 @@ func (g *groupNode) self() replgroup.Peer {
 	if g.cfg.TLSPort != 0 {
 		self.PlainPort, self.TLSPort = int(g.cfg.Port), int(g.cfg.TLSPort)
 	}
-	self.Announce(g.cfg)
+	found.Announce(&self, g.cfg)
 	return self
 }
 

@@ -1,10 +1,6 @@
 package replgroup
 
-import (
-	"cmp"
-
-	"github.com/kevydb/kevy/internal/config"
-)
+import "cmp"
 
 // ClientAddr is where clients reach a node, as far as that differs from where other nodes do.
 type ClientAddr struct {
@@ -15,15 +11,11 @@ type ClientAddr struct {
 	TLSPort   int    `json:"tls_port,omitzero"`
 }
 
-// Announce replaces the ports that the node listens on by those that the settings announce.
-func (p *Peer) Announce(cfg *config.Config) {
-	nodes, clients := cfg.AnnouncedPorts(), cfg.ClientPorts()
-	p.mapPorts(nodes.Port, nodes.Plain, nodes.TLS)
-	p.ClusterPort = mapPort(p.ClusterPort, int(cfg.ClusterAnnounceBusPort))
-	p.SentinelPort = mapPort(p.SentinelPort, int(cfg.ClusterAnnounceSentinelPort))
-	p.Client = ClientAddr{
-		cfg.ClusterAnnounceClientIPv4, cfg.ClusterAnnounceClientIPv6, clients.Port, clients.Plain, clients.TLS,
-	}
+// MapPorts replaces the ports that the node listens on by those of announced that are not 0.
+func (p *Peer) MapPorts(announced *Peer) {
+	p.mapPorts(announced.Port, announced.PlainPort, announced.TLSPort)
+	p.ClusterPort = mapPort(p.ClusterPort, announced.ClusterPort)
+	p.SentinelPort = mapPort(p.SentinelPort, announced.SentinelPort)
 }
 
 // ForClients returns the node as redirects and the replies of CLUSTER and SENTINEL show it. ipv6

@@ -15,6 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/cluster/slotinfo"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/resp"
 )
@@ -100,7 +101,7 @@ func (srv *Server) mapOfOne(local string) *topology.Map {
 	if cfg.TLSPort != 0 {
 		self.PlainPort, self.TLSPort = int(cfg.Port), int(cfg.TLSPort)
 	}
-	self.Announce(cfg)
+	found.Announce(&self, cfg)
 	slots := slot.All()
 	if m := srv.eng.Marker(); m != nil {
 		slots = m.Owned
