@@ -7,10 +7,6 @@ require (
 	github.com/kevydb/kevy v0.0.0
 )
 
-require (
-	github.com/BurntSushi/toml v1.6.0 // indirect
-	github.com/spf13/pflag v1.1.0 // indirect
-	golang.org/x/sys v0.50.0 // indirect
-)
+require golang.org/x/sys v0.50.0 // indirect
 
 replace github.com/kevydb/kevy => ../..
