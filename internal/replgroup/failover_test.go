@@ -260,7 +260,7 @@ func TestTimesScale(t *testing.T) {
 			w.start(m)
 			w.writesResume(time.Second)
 		}
-		w.hasProblem(w.machines[0], "The group uses 2 and 4s until")
+		w.hasProblem(w.machines[0], "has cluster-copies 2 and cluster-failover-time 4s, and most nodes have other values")
 		w.pause(w.machines[0])
 		w.writesResume(6 * time.Second)
 		if got := w.record().FailoverTime; got != time.Second {
