@@ -2,14 +2,13 @@ package kevyserve
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"fmt"
 	"io"
 	"net"
 	"strconv"
 
 	"github.com/kevydb/kevy"
 	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/server/acl"
 )
 
 // programOnly are the ACL rules that keep clients from what only the program may decide.
@@ -21,7 +20,7 @@ func settingsOf(store *kevy.Config, o Options, addr net.Addr) (*config.Config, e
 	// The rule has the password's hash, because the password itself may contain spaces.
 	login := "nopass"
 	if o.Password != "" {
-		login = fmt.Sprintf("#%x", sha256.Sum256([]byte(o.Password)))
+		login = "#" + acl.Hash([]byte(o.Password))
 	}
 	rules := "default on " + login + " ~* &* +@all " + programOnly
 	if o.ReadOnly {

@@ -80,7 +80,8 @@ func describeCluster(o *restoreOptions, res *history.RestoredCluster) []byte {
 	if res.DryRun {
 		return fmt.Appendf(nil, "The cluster at %s:\n\n%s%snothing was restored: --dry-run\n", when, &table, &notes)
 	}
-	out := fmt.Appendf(nil, "Restored %s into %s, as they were at %s.\n\n%s%s%s", keyCount(keys),
+	out := fmt.Appendf(nil, "Restored %s into %s, as they were at %s.\n\n%s%s%s",
+		counted(int64(keys), "key"),
 		words.ForShell(o.to), when,
 		&table, &notes, describeOverdue(overdue, o.keepExpired))
 	first := res.Groups[0].Group

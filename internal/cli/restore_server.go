@@ -130,7 +130,7 @@ func (t *tool) sayGroup(ctx context.Context, server client.Endpoint) {
 }
 
 func describeCopied(o *restoreOptions, res *livecopy.Result) []byte {
-	out := fmt.Appendf(nil, "Copied %s into %s.\n", keyCount(res.Keys), words.ForShell(o.to))
+	out := fmt.Appendf(nil, "Copied %s into %s.\n", counted(int64(res.Keys), "key"), words.ForShell(o.to))
 	if o.verbose {
 		for i, c := range res.Source {
 			out = fmt.Appendf(out, "shard %d of the server: up to %s\n", i, c)

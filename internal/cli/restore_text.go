@@ -32,14 +32,6 @@ func notes(all []string) (out []byte) {
 	return out
 }
 
-// keyCount returns "1 key" or "2 keys".
-func keyCount(n int) string {
-	if n == 1 {
-		return "1 key"
-	}
-	return fmt.Sprintf("%d keys", n)
-}
-
 // describeRestored says what was restored, of which time, and how to go on.
 func describeRestored(o *restoreOptions, point history.Point, res *history.Restored) []byte {
 	if res.DryRun {
@@ -50,8 +42,9 @@ func describeRestored(o *restoreOptions, point history.Point, res *history.Resto
 		return append(out, "nothing was restored: --dry-run\n"...)
 	}
 
-	out := fmt.Appendf(nil, "Restored %s into %s.\n%s\n", keyCount(res.Keys), words.ForShell(o.to),
-		describeState(o, point, res))
+	out := fmt.Appendf(nil, "Restored %s into %s.\n%s\n",
+		counted(int64(res.Keys), "key"),
+		words.ForShell(o.to), describeState(o, point, res))
 	if o.verbose {
 		out = fmt.Appendf(out, "\n%s%s", describePlan(o, res.Plan), notes(res.Found))
 		for i, c := range res.New {

@@ -62,3 +62,6 @@ type Message struct {
 
 // Header is a field of an outbox entry. Name and Value may be any bytes.
 type Header struct{ Name, Value []byte }
+
+// AboutMany reports whether an event concerns many keys and names none, as a reset or a sweep does.
+func AboutMany(e Event) bool { return !e.Op.HasKey() }

@@ -276,7 +276,7 @@ func (s *kafkaSink) fence(ctx context.Context) (position string, err error) {
 // Commit writes the events and the position in one transaction.
 func (s *kafkaSink) Commit(ctx context.Context, events []sink.Event, position string) error {
 	// An upsert topic gets tombstones in place of a reset or a sweep.
-	if s.upsert && s.producer != nil && slices.ContainsFunc(events, aboutMany) {
+	if s.upsert && s.producer != nil && slices.ContainsFunc(events, sink.AboutMany) {
 		if err := s.callWithoutLimit(ctx, func(ctx context.Context) error { return s.bury(ctx, events) }); err != nil {
 			return err
 		}

@@ -28,8 +28,6 @@ const (
 	maxTombstones = 10_000
 )
 
-func aboutMany(e sink.Event) bool { return !e.Op.HasKey() }
-
 // removes reports whether an event removes a document, if the event is a reset or a sweep.
 func removes(e *sink.Event, db int, epoch int64) bool {
 	return e.Op == sink.OpReset && (e.DB == sink.NoDB || e.DB == db) || e.Op == sink.OpSweep && e.Document.Epoch != epoch
@@ -43,7 +41,7 @@ func lastOfEachKey(events []sink.Event) (last []sink.Event) {
 	for i, e := range slices.Backward(events) {
 		key := sink.Key{DB: e.DB, Name: string(e.Key)}
 		switch {
-		case aboutMany(e):
+		case sink.AboutMany(e):
 			removals = append(removals, &events[i])
 		case !seen[key]:
 			seen[key] = true
@@ -64,7 +62,7 @@ func (s *kafkaSink) bury(ctx context.Context, events []sink.Event) error {
 	var removals []*sink.Event
 	own := map[string]bool{}
 	for i := range events {
-		if e := &events[i]; aboutMany(*e) {
+		if e := &events[i]; sink.AboutMany(*e) {
 			removals = append(removals, e)
 		} else {
 			own[string(s.appendKey(nil, e))] = true

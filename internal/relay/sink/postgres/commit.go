@@ -117,7 +117,7 @@ func (d *database) write(ctx context.Context, events []sink.Event) error {
 	}
 
 	// The removal of many documents can't be made smaller, so the role's timeouts must not end it.
-	if d.documents && slices.ContainsFunc(events, aboutMany) {
+	if d.documents && slices.ContainsFunc(events, sink.AboutMany) {
 		_, err := d.run(ctx, sql(`SELECT set_config(name, '0', true) FROM pg_settings
 			WHERE name IN ('statement_timeout', 'transaction_timeout')`))
 		if err != nil {
@@ -141,8 +141,6 @@ func (d *database) write(ctx context.Context, events []sink.Event) error {
 	return err
 }
 
-func aboutMany(e sink.Event) bool { return !e.Op.HasKey() }
-
 // next returns the statement for the first n events. It is valid until the next call.
 func (d *database) next(events []sink.Event) (s statement, n int) {
 	if !d.documents {
@@ -150,7 +148,7 @@ func (d *database) next(events []sink.Event) (s statement, n int) {
 	}
 
 	// One statement takes all documents up to the next event about many keys.
-	if n = slices.IndexFunc(events, aboutMany); n < 0 {
+	if n = slices.IndexFunc(events, sink.AboutMany); n < 0 {
 		n = len(events)
 	}
 	if n > 0 {

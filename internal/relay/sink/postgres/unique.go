@@ -17,7 +17,7 @@ import (
 // to the relay.
 func (d *database) resolveConflict(ctx context.Context, events []sink.Event, position string, refusal error) error {
 	// The relay's smaller commits separate the documents from a reset or a sweep.
-	if slices.ContainsFunc(events, aboutMany) {
+	if slices.ContainsFunc(events, sink.AboutMany) {
 		return refusal
 	}
 	holders, err := d.holders(ctx, events)
