@@ -15,7 +15,7 @@ import (
 // candidateLimit is how long a server of a list may take to say its role.
 const candidateLimit = 5 * time.Second
 
-// errNoServer is no fault of the command line, although it is found while that is checked.
+// errNoServer says that no server of a list can be used. It is not a usage error.
 var errNoServer = errors.New("none of the servers can be used")
 
 // addressParser reads the address of one server.

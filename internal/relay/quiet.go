@@ -8,9 +8,9 @@ import (
 	"github.com/kevydb/kevy/log"
 )
 
-// quietSpan is a part of a single server's feed that has no change for the relay. A position in it
-// is as good as its end. So an outage of the sink is no gap for a relay that had nothing to send,
-// even if the server drops the history of that time.
+// quietSpan is a part of a single server's feed that has no change for the relay. The relay can
+// skip from any position in the span to its end. So a relay with nothing to send reports no gap
+// after an outage of the sink, even if the server has dropped the history of that time.
 type quietSpan struct {
 	from []log.Cursor
 	to   string // a position of FEED.FOLLOW; empty if no span is known

@@ -300,7 +300,7 @@ func (s *roundSender) send(number, committed uint64) error {
 }
 
 // completeMS returns the time now if the node has been sent all that the group has written, and 0
-// otherwise. committed is the commit point that the node is told.
+// otherwise. committed is the commit point that the primary sends to the node.
 func (s *roundSender) completeMS(committed uint64) int64 {
 	r := s.rounds
 	now := r.eng.Now()

@@ -77,7 +77,7 @@ func (c *collector) ofHash(h state.Fields, op effect.Op, args [][]byte) {
 func (c *collector) ofList(l state.List, op effect.Op, args [][]byte) {
 	length := int64(l.Len())
 	number := func(i int) int64 {
-		n, _ := decimal.Int(args[i]) // the fold refuses what is no number
+		n, _ := decimal.Int(args[i]) // Fold returns an error for an invalid number
 		return n
 	}
 	span := func(from, n int64) {

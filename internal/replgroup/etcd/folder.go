@@ -95,9 +95,9 @@ func syncDir(path string) error {
 const copyFile = "COPY"
 
 // MarkCopy records that the etcd files in dir, if there are any, may be older than those that the
-// founder has last run with. Such a member has forgotten its votes and entries, and two of them
-// could overrule a founder with newer ones. So the founder joins etcd anew, and uses the files only
-// if no founder has anything but a copy.
+// founder has last run with. A member with old files has lost votes and log entries. Two such
+// members could outvote a founder that is up to date. So the founder joins etcd as a new member. It
+// uses the old files only if no founder has its original files.
 func MarkCopy(dir string) error {
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		return nil

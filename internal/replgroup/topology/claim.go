@@ -102,7 +102,8 @@ func (c *claim) restore(old *Topology) (*Topology, error) {
 	return next, conflict
 }
 
-// startOver says how to begin the group anew. Its record would otherwise wait for the old nodes.
+// startOver returns the advice for replacing the group by an empty one. The advice includes forget,
+// because the record of the group still lists the old nodes.
 func (c *claim) startOver() string {
 	return fmt.Sprintf("stop its nodes, run kevy cluster forget %s on a node of another group, "+
 		"and then start them with empty data directories", c.group)

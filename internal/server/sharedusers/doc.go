@@ -27,8 +27,8 @@
 // make the users equal. Such a change first writes the key. So a start that has compared the users
 // before the change loses its CAS.
 //
-// Sharing ends when all nodes run without the setting. That is also the way out for an
-// administrator who has lost the password.
+// Sharing ends when all nodes run without the setting. To replace a lost password, restart all
+// nodes without the setting.
 //
 // # When etcd loses the set
 //

@@ -59,7 +59,7 @@ func testRestored(f *fixture) {
 }
 
 // testWrongSetup checks that a relay with --on-reject skip gets no chance to skip an event or to
-// remove a document: either the failure is no refusal, or the rejected event fails too.
+// remove a document. The sink must not blame the event, or must also refuse the event "rejected".
 func testWrongSetup(f *fixture) {
 	if f.Misconfigure == nil {
 		f.Skip("the sink has no setup")
