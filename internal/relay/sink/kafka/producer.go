@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/relay/sink"
 )
 
@@ -29,6 +30,7 @@ type producer struct {
 	encoder
 	cluster *cluster
 	client  *kgo.Client
+	listed  map[string]bool // the topics that awaitNewTopics has seen in the library's list
 
 	mu      sync.Mutex // for the library's goroutines
 	topics  map[string]topicLimits
@@ -37,7 +39,7 @@ type producer struct {
 
 // newProducer returns a producer that has a new epoch.
 func newProducer(ctx context.Context, cfg *config, c *cluster) (_ *producer, err error) {
-	p := &producer{cluster: c, topics: map[string]topicLimits{}}
+	p := &producer{cluster: c, listed: map[string]bool{}, topics: map[string]topicLimits{}}
 	p.encoder = newEncoder(cfg, p.limits)
 	p.client, err = newClient(cfg,
 		kgo.TransactionalID(cfg.id),
@@ -127,6 +129,9 @@ func (p *producer) transact(ctx context.Context, records []kgo.Record) (unended 
 	if err := p.send(ctx, records); err != nil {
 		return &began, err
 	}
+	if err := p.awaitNewTopics(ctx, records); err != nil {
+		return &began, err
+	}
 
 	// After some errors the library gets a new epoch by itself, and sends the remaining records. The
 	// broker has then aborted the others, so a commit would store only a part.
@@ -167,6 +172,24 @@ func (p *producer) send(ctx context.Context, records []kgo.Record) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.failure
+}
+
+// awaitNewTopics waits until the library lists the partitions of each topic of the records.
+//
+// The library sends the first records of a topic before it lists that topic's partitions. A commit
+// in between overlooks the topic. It then reports success without committing, or leaves a state in
+// which the broker refuses the next transaction.
+func (p *producer) awaitNewTopics(ctx context.Context, records []kgo.Record) error {
+	for i := range records {
+		for r := &records[i]; !p.listed[r.Topic]; {
+			if leader, _, _ := p.client.PartitionLeader(r.Topic, r.Partition); leader >= 0 {
+				p.listed[r.Topic] = true
+			} else if err := retry.Sleep(ctx, time.Millisecond); err != nil {
+				return fmt.Errorf("topic %s has no leader: %w", r.Topic, err)
+			}
+		}
+	}
+	return nil
 }
 
 func (p *producer) fail(err error) {
