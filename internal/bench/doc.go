@@ -23,6 +23,7 @@
 //
 // The packages in this folder:
 //
+//	bill     measures steady loads with all that the servers do in the background
 //	compare  runs kevy, Redis and Valkey in turns, and prints the tables of the benchmarks page
 //	sweep    measures every command at three sizes, and whole loads
 package bench

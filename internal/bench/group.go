@@ -132,14 +132,14 @@ func Group(ctx context.Context, o GroupOptions) (r GroupResult, err error) {
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 
 	// Cases with the same layout share their servers.
-	teams := make(map[layout]*team)
+	teams := make(map[layout]*Team)
 	for _, c := range cases {
 		if teams[c.layout] != nil {
 			continue
 		}
-		t := new(team)
+		t := new(Team)
 		teams[c.layout] = t
-		defer func() { err = errors.Join(err, t.stop()) }()
+		defer func() { err = errors.Join(err, t.Stop()) }()
 		if err := t.start(ctx, c.layout, filepath.Join(dir, c.name), &o); err != nil {
 			return r, fmt.Errorf("%s: %w", c.name, err)
 		}
@@ -160,7 +160,7 @@ func Group(ctx context.Context, o GroupOptions) (r GroupResult, err error) {
 }
 
 // measure runs the case once.
-func (c groupCase) measure(ctx context.Context, t *team, o *FeedOptions) (GroupRow, error) {
+func (c groupCase) measure(ctx context.Context, t *Team, o *FeedOptions) (GroupRow, error) {
 	var clocks []cpuClock
 	for _, r := range t.replicas {
 		clocks = append(clocks, startCPU(r.PID))
@@ -174,7 +174,7 @@ func (c groupCase) measure(ctx context.Context, t *team, o *FeedOptions) (GroupR
 	}
 
 	// Replicas that are behind would take CPU from the next case.
-	err = t.catchUp(ctx)
+	err = t.CatchUp(ctx)
 	row := GroupRow{Rate: res.Rate, Primary: res.Server, P50: res.Latency.P50, P99: res.Latency.P99}
 	for _, clock := range clocks {
 		row.Replicas += clock.per(res.Ops).Server
@@ -188,11 +188,11 @@ func groupResult(cases []groupCase, rows map[string][]GroupRow) (r GroupResult) 
 		rounds := rows[c.name]
 		r.Cases = append(r.Cases, GroupRow{
 			Name: c.name, Title: c.title,
-			Rate:     medianOf(rounds, func(r GroupRow) float64 { return r.Rate }),
-			Primary:  medianOf(rounds, func(r GroupRow) float64 { return r.Primary }),
-			Replicas: medianOf(rounds, func(r GroupRow) float64 { return r.Replicas }),
-			P50:      medianOf(rounds, func(r GroupRow) float64 { return r.P50 }),
-			P99:      medianOf(rounds, func(r GroupRow) float64 { return r.P99 }),
+			Rate:     MedianOf(rounds, func(r GroupRow) float64 { return r.Rate }),
+			Primary:  MedianOf(rounds, func(r GroupRow) float64 { return r.Primary }),
+			Replicas: MedianOf(rounds, func(r GroupRow) float64 { return r.Replicas }),
+			P50:      MedianOf(rounds, func(r GroupRow) float64 { return r.P50 }),
+			P99:      MedianOf(rounds, func(r GroupRow) float64 { return r.P99 }),
 		})
 	}
 

@@ -12,7 +12,7 @@ import (
 
 // giveSlotAway starts a second group of one node, and moves the slot 0 there. A group that has all
 // slots computes no key's slot, so it would show less than cluster mode can cost.
-func (t *team) giveSlotAway(ctx context.Context, path string, flags []string, dir string) error {
+func (t *Team) giveSlotAway(ctx context.Context, path string, flags []string, dir string) error {
 	ports, err := nodePorts(1)
 	if err != nil {
 		return err

@@ -26,32 +26,33 @@ const (
 	layoutCluster               // the same in a cluster, in which another group has one slot
 )
 
-// teamSize counts a primary and its replicas.
-const teamSize = 3
+// TeamSize counts a primary and its replicas.
+const TeamSize = 3
 
-// team is the running servers of a layout.
-type team struct {
+// Team is a running primary and its replicas.
+type Team struct {
 	servers  []*Server
 	primary  *Target
 	replicas []*Target
 }
 
 // start starts the servers with their data in dir, and writes each key once. The caller must call
-// stop, also after an error.
-func (t *team) start(ctx context.Context, l layout, dir string, o *GroupOptions) (err error) {
+// Stop, also after an error.
+func (t *Team) start(ctx context.Context, l layout, dir string, o *GroupOptions) (err error) {
 	flags := slices.Concat(NoSnapshots, o.Flags)
 	switch l {
 	case layoutSingle:
-		err = t.startReplicas(copier{kevyName, o.Kevy, KevyCommand(flags...)}, 1, dir)
+		err = t.StartReplicas(kevyName, o.Kevy, dir, KevyCommand(flags...), 1)
 	case layoutKevy:
-		err = t.startReplicas(copier{kevyName, o.Kevy, KevyCommand(flags...)}, teamSize, dir)
+		err = t.StartReplicas(kevyName, o.Kevy, dir, KevyCommand(flags...), TeamSize)
 	case layoutRedis:
-		err = t.startReplicas(redisCopier(o.Redis, "yes"), teamSize, dir)
+		p := redisCopier(o.Redis, "yes")
+		err = t.StartReplicas(p.name, p.path, dir, p.command, TeamSize)
 	case layoutGroup:
-		err = t.startGroup(ctx, o.Kevy, flags, dir)
+		err = t.StartGroup(ctx, o.Kevy, dir, KevyCommand(flags...))
 	case layoutCluster:
 		flags = append(flags, "--cluster-enabled", "yes")
-		err = t.startGroup(ctx, o.Kevy, flags, dir)
+		err = t.StartGroup(ctx, o.Kevy, dir, KevyCommand(flags...))
 	}
 	if err != nil {
 		return err
@@ -64,13 +65,14 @@ func (t *team) start(ctx context.Context, l layout, dir string, o *GroupOptions)
 			return err
 		}
 	}
-	return t.catchUp(ctx)
+	return t.CatchUp(ctx)
 }
 
-// startReplicas starts n servers, of which the first is the primary.
-func (t *team) startReplicas(p copier, n int, dir string) error {
+// StartReplicas starts n servers as Start does. The first is the primary. The caller must call
+// Stop, also after an error.
+func (t *Team) StartReplicas(name, path, dir string, command Command, n int) error {
 	for i := range n {
-		s, err := Start(p.name, p.path, filepath.Join(dir, strconv.Itoa(i)), p.command)
+		s, err := Start(name, path, filepath.Join(dir, strconv.Itoa(i)), command)
 		if err != nil {
 			return err
 		}
@@ -85,7 +87,13 @@ func (t *team) startReplicas(p copier, n int, dir string) error {
 	return nil
 }
 
-func (t *team) setPrimary(primary *Server) {
+// Servers returns all servers of the team.
+func (t *Team) Servers() []*Server { return t.servers }
+
+// Primary returns the server that takes writes.
+func (t *Team) Primary() *Target { return t.primary }
+
+func (t *Team) setPrimary(primary *Server) {
 	for _, s := range t.servers {
 		if target := (&Target{Addr: s.Addr, PID: s.PID()}); s == primary {
 			t.primary = target
@@ -95,9 +103,10 @@ func (t *team) setPrimary(primary *Server) {
 	}
 }
 
-// startGroup starts a replica group, and waits until all nodes are in sync.
-func (t *team) startGroup(ctx context.Context, path string, flags []string, dir string) error {
-	ports, err := nodePorts(teamSize)
+// StartGroup starts a replica group of kevy, and waits until all nodes are in sync. The caller must
+// call Stop, also after an error.
+func (t *Team) StartGroup(ctx context.Context, path, dir string, command Command) error {
+	ports, err := nodePorts(TeamSize)
 	if err != nil {
 		return err
 	}
@@ -105,7 +114,7 @@ func (t *team) startGroup(ctx context.Context, path string, flags []string, dir 
 	for _, port := range ports {
 		addrs = append(addrs, loopback(port))
 	}
-	command := KevyCommand(append(flags, "--cluster-nodes", strings.Join(addrs, ","))...)
+	command = command.With("--cluster-nodes", strings.Join(addrs, ","))
 	for i, port := range ports {
 		s, err := startOn(port, kevyName, path, filepath.Join(dir, strconv.Itoa(i)), command)
 		if err != nil {
@@ -117,7 +126,7 @@ func (t *team) startGroup(ctx context.Context, path string, flags []string, dir 
 }
 
 // awaitGroup waits until the servers are a replica group with all nodes in sync.
-func (t *team) awaitGroup(ctx context.Context) error {
+func (t *Team) awaitGroup(ctx context.Context) error {
 	for end := time.Now().Add(startLimit); time.Now().Before(end) && ctx.Err() == nil; {
 		for _, s := range t.servers {
 			v, err := Ask(s.Addr, "INFO", "group")
@@ -168,8 +177,8 @@ func freeWithOffsets(port int) error {
 	return nil
 }
 
-// catchUp waits until the replicas have everything.
-func (t *team) catchUp(ctx context.Context) error {
+// CatchUp waits until the replicas have everything.
+func (t *Team) CatchUp(ctx context.Context) error {
 	for _, r := range t.replicas {
 		if err := inStep(ctx, t.primary, r); err != nil {
 			return err
@@ -178,8 +187,8 @@ func (t *team) catchUp(ctx context.Context) error {
 	return nil
 }
 
-// stop kills the servers. Their data is thrown away, so they need not hand over or write snapshots.
-func (t *team) stop() (err error) {
+// Stop kills the servers. Their data is thrown away, so they need not hand over or write snapshots.
+func (t *Team) Stop() (err error) {
 	for _, s := range t.servers {
 		err = errors.Join(err, s.kill())
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,6 +15,7 @@ import (
 type LoadOptions struct {
 	Op       Op           // default SET
 	Script   *Script      // if set, it is sent in place of Op
+	Generate Generator    // if set, it makes the commands in place of Op
 	Keys     uint64       // default 1M
 	Dist     Distribution // default Uniform
 	Size     int          // bytes of a value; default 64
@@ -32,6 +34,9 @@ type LoadOptions struct {
 	// Consumers receive what Script produces. The load ends when they have all of it.
 	Consumers Consumers
 }
+
+// Generator appends one command about the key with the given number to out, and returns out.
+type Generator func(out []byte, key uint64, r *rand.Rand) []byte
 
 // defaultTime bounds a load that has neither a count nor a time.
 const defaultTime = 5 * time.Second

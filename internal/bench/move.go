@@ -77,9 +77,9 @@ func Move(ctx context.Context, o MoveOptions) (r MoveResult, err error) {
 	}
 	for i, rows := range rounds {
 		c := &r.Cases[i]
-		c.Switched = medianOf(rows, func(r MoveRow) float64 { return r.Switched })
-		c.Done = medianOf(rows, func(r MoveRow) float64 { return r.Done })
-		c.Writes = medianOf(rows, func(r MoveRow) float64 { return r.Writes })
+		c.Switched = MedianOf(rows, func(r MoveRow) float64 { return r.Switched })
+		c.Done = MedianOf(rows, func(r MoveRow) float64 { return r.Done })
+		c.Writes = MedianOf(rows, func(r MoveRow) float64 { return r.Writes })
 		for _, row := range rows {
 			c.LongestWait = max(c.LongestWait, row.LongestWait)
 		}
@@ -94,14 +94,14 @@ func (row *MoveRow) measure(ctx context.Context, o *MoveOptions) (err error) {
 		return err
 	}
 	var p pair
-	defer func() { err = errors.Join(err, p.source.stop(), p.target.stop(), os.RemoveAll(dir)) }()
+	defer func() { err = errors.Join(err, p.source.Stop(), p.target.Stop(), os.RemoveAll(dir)) }()
 	if err := p.start(ctx, row.Server, filepath.Join(dir, row.Server), o); err != nil {
 		return err
 	}
 	if err := Fill(ctx, p.source.primary, 2*row.Keys, o.Size, o.Progress); err != nil {
 		return err
 	}
-	if err := p.source.catchUp(ctx); err != nil {
+	if err := p.source.CatchUp(ctx); err != nil {
 		return err
 	}
 
@@ -156,7 +156,7 @@ func (row *MoveRow) timeMove(ctx context.Context, p *pair) error {
 		return row.Switched != 0 && strings.Contains(text, " state success "), err
 	})
 	if err == nil {
-		err = errors.Join(p.source.catchUp(ctx), p.target.catchUp(ctx))
+		err = errors.Join(p.source.CatchUp(ctx), p.target.CatchUp(ctx))
 	}
 	row.Done = time.Since(began).Seconds()
 	return err
@@ -171,7 +171,7 @@ type movingWriter struct {
 
 func (w *movingWriter) run(ctx context.Context, p *pair, keys uint64, o *FeedOptions) error {
 	var conns [2]*conn
-	for i, t := range []*team{&p.source, &p.target} {
+	for i, t := range []*Team{&p.source, &p.target} {
 		c, err := dial(t.primary.Addr)
 		if err != nil {
 			return err

@@ -16,7 +16,7 @@ import (
 const valkeyName = "valkey"
 
 // pair is a cluster of two primaries with their replicas. The source has all slots.
-type pair struct{ source, target team }
+type pair struct{ source, target Team }
 
 // start starts the servers with their data in dir. The caller must stop both teams, also after an
 // error.
@@ -30,7 +30,7 @@ func (p *pair) start(ctx context.Context, server, dir string, o *MoveOptions) er
 	for _, port := range ports[:size] {
 		founders = append(founders, loopback(port))
 	}
-	for i, t := range []*team{&p.source, &p.target} {
+	for i, t := range []*Team{&p.source, &p.target} {
 		path, command := o.Kevy, KevyCommand(slices.Concat(NoSnapshots, o.Flags, []string{
 			"--cluster-enabled", "yes", "--cluster-nodes", strings.Join(founders, ","),
 			"--cluster-group", "g" + strconv.Itoa(i+1), "--cluster-copies", strconv.Itoa(min(size, 2)),
@@ -69,7 +69,7 @@ func valkeyNode(port int, dir string) []string {
 }
 
 // joinValkey makes the servers of a team a primary and its replicas in the source's cluster.
-func (p *pair) joinValkey(ctx context.Context, t *team) error {
+func (p *pair) joinValkey(ctx context.Context, t *Team) error {
 	t.setPrimary(t.servers[0])
 	id, err := Ask(t.primary.Addr, "CLUSTER", "MYID")
 	if err == nil && t == &p.source {
@@ -91,11 +91,11 @@ func (p *pair) joinValkey(ctx context.Context, t *team) error {
 	if err != nil {
 		return err
 	}
-	return t.catchUp(ctx)
+	return t.CatchUp(ctx)
 }
 
 // awaitKnown waits until the primaries of a team and of the source serve, and know each other.
-func (p *pair) awaitKnown(ctx context.Context, t *team) error {
+func (p *pair) awaitKnown(ctx context.Context, t *Team) error {
 	knows := func(a, b *Target) bool {
 		info, _ := Ask(a.Addr, "CLUSTER", "INFO")
 		nodes, _ := Ask(a.Addr, "CLUSTER", "NODES")

@@ -78,9 +78,9 @@ func overRounds(rounds []Percentiles) (all Percentiles) {
 	for _, r := range rounds {
 		all.Count, all.Max = all.Count+r.Count, max(all.Max, r.Max)
 	}
-	all.P50 = medianOf(rounds, func(p Percentiles) float64 { return p.P50 })
-	all.P99 = medianOf(rounds, func(p Percentiles) float64 { return p.P99 })
-	all.P999 = medianOf(rounds, func(p Percentiles) float64 { return p.P999 })
+	all.P50 = MedianOf(rounds, func(p Percentiles) float64 { return p.P50 })
+	all.P99 = MedianOf(rounds, func(p Percentiles) float64 { return p.P99 })
+	all.P999 = MedianOf(rounds, func(p Percentiles) float64 { return p.P999 })
 	return all
 }
 

@@ -68,23 +68,43 @@ func RSS(pid int) (int64, error) {
 	return pages * int64(os.Getpagesize()), err
 }
 
-// resetPeakRSS makes peakRSS count from now on.
-func resetPeakRSS(pid int) error {
+// ResetPeakRSS makes PeakRSS count from now on.
+func ResetPeakRSS(pid int) error {
 	return os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0)
 }
 
-// peakRSS returns the most bytes that the process has had resident.
-func peakRSS(pid int) (int64, error) {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+// PeakRSS returns the most bytes that the process has had resident.
+func PeakRSS(pid int) (int64, error) {
+	kib, err := procNumber(pid, "status", "VmHWM")
+	return kib << 10, err
+}
+
+// ChildMemory returns the bytes that the children of a process have resident and do not share with
+// it. Redis writes its snapshots in a child, which keeps the old copy of each page that changes.
+func ChildMemory(pid int) (total int64) {
+	children, _ := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", pid)) // unreadable: none
+	for text := range bytes.FieldsSeq(children) {
+		child, _ := strconv.Atoi(string(text))
+		kib, _ := procNumber(child, "smaps_rollup", "Private_Dirty") // a child may end at any time
+		total += kib << 10
+	}
+	return total
+}
+
+// Written returns the bytes that a process and its ended children have written to disks.
+func Written(pid int) (int64, error) { return procNumber(pid, "io", "write_bytes") }
+
+// procNumber returns the number of a field in a file of /proc/PID.
+func procNumber(pid int, file, field string) (n int64, err error) {
+	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/%s", pid, file))
 	if err != nil {
 		return 0, err
 	}
-	var kib int64
-	_, rest, _ := bytes.Cut(b, []byte("VmHWM:"))
-	if _, err := fmt.Sscan(string(rest), &kib); err != nil {
-		return 0, fmt.Errorf("bench: VmHWM in /proc/%d/status: %w", pid, err)
+	_, rest, _ := bytes.Cut(b, []byte("\n"+field+":"))
+	if _, err := fmt.Sscan(string(rest), &n); err != nil {
+		return 0, fmt.Errorf("bench: %s in /proc/%d/%s: %w", field, pid, file, err)
 	}
-	return kib << 10, nil
+	return n, nil
 }
 
 // localPID returns the process behind addr when it runs on this machine, else 0.

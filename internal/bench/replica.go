@@ -142,10 +142,10 @@ func replicaRounds(ctx context.Context, pairs []*replicaBench, r *ReplicaResult)
 	}
 	caught := pairs[0].caught
 	r.CatchUp = CatchUpRow{
-		Frames:  medianOf(caught, func(r CatchUpRow) float64 { return r.Frames }),
-		Rate:    medianOf(caught, func(r CatchUpRow) float64 { return r.Rate }),
-		Source:  medianOf(caught, func(r CatchUpRow) float64 { return r.Source }),
-		Replica: medianOf(caught, func(r CatchUpRow) float64 { return r.Replica }),
+		Frames:  MedianOf(caught, func(r CatchUpRow) float64 { return r.Frames }),
+		Rate:    MedianOf(caught, func(r CatchUpRow) float64 { return r.Rate }),
+		Source:  MedianOf(caught, func(r CatchUpRow) float64 { return r.Source }),
+		Replica: MedianOf(caught, func(r CatchUpRow) float64 { return r.Replica }),
 	}
 	return nil
 }
@@ -179,11 +179,11 @@ func replicaRows(name string, rows [2][]ReplicaRow) (out []ReplicaRow) {
 		}
 		out = append(out, ReplicaRow{
 			Name: name, Replicas: n,
-			Rate:     medianOf(rows[n], func(r ReplicaRow) float64 { return r.Rate }),
-			Source:   medianOf(rows[n], func(r ReplicaRow) float64 { return r.Source }),
-			Replica:  medianOf(rows[n], func(r ReplicaRow) float64 { return r.Replica }),
-			Ratio:    medianOf(rows[n], func(r ReplicaRow) float64 { return r.Ratio }),
-			CPURatio: medianOf(rows[n], func(r ReplicaRow) float64 { return r.CPURatio }),
+			Rate:     MedianOf(rows[n], func(r ReplicaRow) float64 { return r.Rate }),
+			Source:   MedianOf(rows[n], func(r ReplicaRow) float64 { return r.Source }),
+			Replica:  MedianOf(rows[n], func(r ReplicaRow) float64 { return r.Replica }),
+			Ratio:    MedianOf(rows[n], func(r ReplicaRow) float64 { return r.Ratio }),
+			CPURatio: MedianOf(rows[n], func(r ReplicaRow) float64 { return r.CPURatio }),
 		})
 	}
 	return out
@@ -358,9 +358,9 @@ func fullCopies(ctx context.Context, path string, o *FeedOptions) (rows []FullCo
 	for i, p := range programs {
 		rows = append(rows, FullCopiesRow{
 			Name: p.name, Keys: o.Frames,
-			Seconds: medianOf(results[i], func(r FullCopiesRow) float64 { return r.Seconds }),
-			Source:  medianOf(results[i], func(r FullCopiesRow) float64 { return r.Source }),
-			Replica: medianOf(results[i], func(r FullCopiesRow) float64 { return r.Replica }),
+			Seconds: MedianOf(results[i], func(r FullCopiesRow) float64 { return r.Seconds }),
+			Source:  MedianOf(results[i], func(r FullCopiesRow) float64 { return r.Source }),
+			Replica: MedianOf(results[i], func(r FullCopiesRow) float64 { return r.Replica }),
 		})
 	}
 	return rows, nil

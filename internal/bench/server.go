@@ -28,6 +28,11 @@ const startTries = 3
 // data in dir.
 type Command func(port int, dir string) []string
 
+// With returns the command line with further flags.
+func (c Command) With(flags ...string) Command {
+	return func(port int, dir string) []string { return append(c(port, dir), flags...) }
+}
+
 // KevyCommand is kevy's with the given further flags.
 func KevyCommand(flags ...string) Command {
 	return func(port int, dir string) []string {
@@ -138,6 +143,9 @@ func (s *Server) waitReady() error {
 // PID is the server's process.
 func (s *Server) PID() int { return s.cmd.Process.Pid }
 
+// Dir is the server's data directory.
+func (s *Server) Dir() string { return s.dir }
+
 // Stop ends the server as SIGTERM does, or by force if that takes too long.
 func (s *Server) Stop() error {
 	if s.cmd == nil || s.cmd.Process == nil {
@@ -172,8 +180,13 @@ func (s *Server) kill() error {
 
 // Restart stops the server and starts it again on the same data. It returns the time from the start
 // of the process to its first PONG.
-func (s *Server) Restart() (time.Duration, error) {
-	if err := s.Stop(); err != nil {
+func (s *Server) Restart() (time.Duration, error) { return s.startAfter(s.Stop) }
+
+// RestartAfterKill is Restart, but the server gets no chance to stop cleanly.
+func (s *Server) RestartAfterKill() (time.Duration, error) { return s.startAfter(s.kill) }
+
+func (s *Server) startAfter(end func() error) (time.Duration, error) {
+	if err := end(); err != nil {
 		return 0, err
 	}
 	start := time.Now()

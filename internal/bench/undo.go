@@ -309,7 +309,7 @@ func startSentinel(primary *Target) (*Server, error) {
 // measure runs the undo beside writers and PING, and waits until the consumer and the replica have
 // every change.
 func (u *undoRun) measure(ctx context.Context, consumer *followers) error {
-	if err := resetPeakRSS(u.primary.PID); err != nil {
+	if err := ResetPeakRSS(u.primary.PID); err != nil {
 		return err
 	}
 	during, stop := context.WithCancel(ctx)
@@ -337,7 +337,7 @@ func (u *undoRun) measure(ctx context.Context, consumer *followers) error {
 		return err
 	}
 	u.result.Followed = time.Since(began).Seconds()
-	u.result.PeakBytes, err = peakRSS(u.primary.PID)
+	u.result.PeakBytes, err = PeakRSS(u.primary.PID)
 	return err
 }
 

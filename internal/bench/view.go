@@ -52,14 +52,14 @@ func View(ctx context.Context, t *Target, o FeedOptions) ([]ViewRow, error) {
 func viewMedians(name string, rows []ViewRow) ViewRow {
 	r := ViewRow{
 		Name: name,
-		Rate: medianOf(rows, func(r ViewRow) float64 { return r.Rate }),
-		P50:  medianOf(rows, func(r ViewRow) float64 { return r.P50 }),
-		P99:  medianOf(rows, func(r ViewRow) float64 { return r.P99 }),
-		Max:  medianOf(rows, func(r ViewRow) float64 { return r.Max }),
-		Open: medianOf(rows, func(r ViewRow) float64 { return r.Open }),
+		Rate: MedianOf(rows, func(r ViewRow) float64 { return r.Rate }),
+		P50:  MedianOf(rows, func(r ViewRow) float64 { return r.P50 }),
+		P99:  MedianOf(rows, func(r ViewRow) float64 { return r.P99 }),
+		Max:  MedianOf(rows, func(r ViewRow) float64 { return r.Max }),
+		Open: MedianOf(rows, func(r ViewRow) float64 { return r.Open }),
 	}
-	r.Server = medianOf(rows, func(r ViewRow) float64 { return r.Server })
-	r.Client = medianOf(rows, func(r ViewRow) float64 { return r.Client })
+	r.Server = MedianOf(rows, func(r ViewRow) float64 { return r.Server })
+	r.Client = MedianOf(rows, func(r ViewRow) float64 { return r.Client })
 	return r
 }
 

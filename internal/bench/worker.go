@@ -98,6 +98,9 @@ func (w *worker) request(out []byte) []byte {
 	if w.o.Script != nil {
 		return w.o.Script.appendRequest(out, i, &w.pass, w.keys)
 	}
+	if w.o.Generate != nil {
+		return w.o.Generate(out, w.keys.key(), w.keys.rng)
+	}
 	if w.o.Op == Mix {
 		i = 1
 		if w.keys.rng.Float64() < w.o.ReadPart {

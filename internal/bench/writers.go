@@ -70,10 +70,10 @@ func measureWriters(ctx context.Context, o *FeedOptions, cases []writersCase) ([
 	var rows []WritersRow
 	for i, k := range cases {
 		row := WritersRow{Name: k.name, Feed: k.feed, Consumers: k.consumers}
-		row.Rate = medianOf(results[i], func(r WritersRow) float64 { return r.Rate })
-		row.Frames = medianOf(results[i], func(r WritersRow) float64 { return r.Frames })
-		row.Server = medianOf(results[i], func(r WritersRow) float64 { return r.Server })
-		row.Client = medianOf(results[i], func(r WritersRow) float64 { return r.Client })
+		row.Rate = MedianOf(results[i], func(r WritersRow) float64 { return r.Rate })
+		row.Frames = MedianOf(results[i], func(r WritersRow) float64 { return r.Frames })
+		row.Server = MedianOf(results[i], func(r WritersRow) float64 { return r.Server })
+		row.Client = MedianOf(results[i], func(r WritersRow) float64 { return r.Client })
 		rows = append(rows, row)
 		rows[i].Ratio, rows[i].CPURatio = ratio(row.Rate, rows[0].Rate), ratio(row.Server, rows[0].Server)
 	}
@@ -123,7 +123,8 @@ func Median(v []float64) float64 {
 	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
 }
 
-func medianOf[T any](rows []T, f func(T) float64) float64 {
+// MedianOf returns the median of one figure of the rows.
+func MedianOf[T any](rows []T, f func(T) float64) float64 {
 	v := make([]float64, len(rows))
 	for i, r := range rows {
 		v[i] = f(r)

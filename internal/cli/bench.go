@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kevydb/kevy/internal/bench"
+	"github.com/kevydb/kevy/internal/bench/bill"
 	"github.com/kevydb/kevy/internal/bench/compare"
 	"github.com/kevydb/kevy/internal/bench/sweep"
 	"github.com/kevydb/kevy/internal/client"
@@ -36,6 +37,7 @@ type benchOptions struct {
 	feed    bench.FeedOptions
 	group   bench.GroupOptions
 	move    bench.MoveOptions
+	bill    bill.Options
 	compare compare.Options
 	sweep   sweep.Options
 }
@@ -89,6 +91,10 @@ var benchmarks = []benchmark{
 	{
 		"undo", "PAST.UNDO of a FLUSHALL, and a merge, with writers, a replica, Sentinel and a consumer",
 		undoFlags, runStarted(bench.Undo), ownServers,
+	},
+	{
+		"bill", "steady loads with all background work: CPU, memory, disk and latency, beside Redis and Valkey",
+		billFlags, runBill, namedServers,
 	},
 	{"compare", "kevy, Redis and Valkey in turn", compareFlags, runCompare, namedServers},
 	{
@@ -155,9 +161,7 @@ func (b benchmark) define(t *tool) (check func() error, run func() int) {
 		t.serverFlag("addr", "", "`server` to measure; default: a kevy started for it")
 	}
 	b.flags(t.flags, o)
-	if os.Getenv("BENCH_SHORT") != "" {
-		shorten(t.flags)
-	}
+	shorten(t.flags)
 	t.emptyIsDefault = true
 	t.flags.VisitAll(func(f *pflag.Flag) { t.lastWins(f.Name) }) // no flag chooses data of the user
 
@@ -173,14 +177,22 @@ func (b benchmark) define(t *tool) (check func() error, run func() int) {
 	return check, func() int { return t.runBench(b, o) }
 }
 
-// shorten lowers the defaults of the flags that say how long a benchmark takes.
+// shorten lowers the defaults of the flags that say how long a benchmark takes, if BENCH_SHORT is
+// set.
 func shorten(fs *pflag.FlagSet) {
 	short := map[string]string{"rounds": "1", "time": "50ms", "keys": "1000", "frames": "1000", "limit": "1"}
 	for name, value := range short {
 		if f := fs.Lookup(name); f != nil {
-			_ = f.Value.Set(value) // each value suits its flag
-			f.DefValue = value
+			setShort(f, value)
 		}
+	}
+}
+
+// setShort replaces the default of a flag for BENCH_SHORT.
+func setShort(f *pflag.Flag, value string) {
+	if os.Getenv("BENCH_SHORT") != "" {
+		_ = f.Value.Set(value) // each value suits its flag
+		f.DefValue = value
 	}
 }
 
@@ -191,6 +203,7 @@ func (t *tool) runBench(b benchmark, o *benchOptions) int {
 	if f, ok := t.stderr.(*os.File); ok {
 		p := bench.NewProgress(f)
 		o.load.Progress, o.feed.Progress, o.compare.Progress, o.sweep.Progress = p, p, p, p
+		o.bill.Progress = p
 	}
 	if o.server.Addr != "" {
 		t.noteOneGroup(ctx, o.server, "Other keys get MOVED. redis-benchmark --cluster measures all.")

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/kevydb/kevy/internal/bench"
+	"github.com/kevydb/kevy/internal/bench/bill"
 	"github.com/kevydb/kevy/internal/bench/compare"
 	"github.com/kevydb/kevy/internal/bench/sweep"
 )
@@ -196,6 +197,28 @@ func runMoveBench(ctx context.Context, o *benchOptions, _ []string) (any, error)
 		m.Valkey = ""
 	}
 	return bench.Move(ctx, m)
+}
+
+func billFlags(fs *pflag.FlagSet, o *benchOptions) {
+	b := &o.bill
+	fs.StringVar(&b.Cells, "cells", "", "only cells whose name matches this regular expression, such as single/cache")
+	setShort(fs.Lookup("cells"), "/cache/")
+	fs.IntVar(&b.Rounds, "rounds", 3, "runs of each cell")
+	fs.DurationVar(&b.Time, "time", 30*time.Second, "duration of a run")
+	fs.Uint64Var(&b.Keys, "keys", 150_000, "number of sessions; the other loads have data in proportion")
+	fs.Float64Var(&b.Rate, "rate", 20_000, "commands a second")
+}
+
+func runBill(ctx context.Context, o *benchOptions, args []string) (any, error) {
+	path, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	peers, err := compare.FindPeers(path, args)
+	if err != nil {
+		return nil, err
+	}
+	return bill.Run(ctx, o.bill, peers)
 }
 
 func compareFlags(fs *pflag.FlagSet, o *benchOptions) {

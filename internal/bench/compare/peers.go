@@ -24,6 +24,13 @@ type Peer struct {
 // Name returns the name of the server in results.
 func (p Peer) Name() string { return p.name }
 
+// Path returns the server's program.
+func (p Peer) Path() string { return p.path }
+
+// Command returns the command line of a server that keeps a log, and takes snapshots by its default
+// rule.
+func (p Peer) Command() bench.Command { return p.command(logSnapshots) }
+
 // IsKevy reports whether the server is a build of kevy.
 func (p Peer) IsKevy() bool { return strings.HasPrefix(p.name, "kevy") }
 

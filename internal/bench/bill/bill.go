@@ -1,0 +1,103 @@
+package bill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/kevydb/kevy/internal/bench"
+	"github.com/kevydb/kevy/internal/bench/compare"
+)
+
+// Options say what Run measures.
+type Options struct {
+	Cells    string        // regular expression: only the cells with such a name
+	Rounds   int           // runs of each cell; the medians are reported
+	Time     time.Duration // of a run
+	Keys     uint64        // number of sessions; the other loads have data in proportion
+	Rate     float64       // commands a second
+	Progress *bench.Progress
+}
+
+// cell is one load on one kind of server.
+type cell struct {
+	load   load
+	group  bool // a primary with two replicas
+	server string
+	peer   compare.Peer
+	flags  []string
+}
+
+// what names the layout and the load. The cells that are compared have the same name.
+func (c *cell) what() string {
+	if c.group {
+		return "group/" + c.load.name
+	}
+	return "single/" + c.load.name
+}
+
+func (c *cell) String() string { return c.what() + "/" + c.server }
+
+// cellsOf returns all cells. The first peer is the kevy that is measured.
+func cellsOf(peers []compare.Peer) (cells []cell) {
+	for _, group := range []bool{false, true} {
+		for _, l := range loads {
+			for i, p := range peers {
+				c := cell{load: l, group: group, server: p.Name(), peer: p}
+				if p.IsKevy() {
+					c.flags = l.quickSealing()
+				}
+				cells = append(cells, c)
+				if i == 0 && !group && l.steady != nil {
+					c.server += "-no-history"
+					c.flags = slices.Concat(c.flags, []string{"--history-keep-time", "0"})
+					cells = append(cells, c)
+				}
+			}
+		}
+	}
+	return cells
+}
+
+// choose returns the cells that the options ask for.
+func (o *Options) choose(peers []compare.Peer) ([]cell, error) {
+	if o.Rounds < 1 || o.Time <= 0 || o.Keys < 1 || !(o.Rate > 0) {
+		return nil, errors.New("--rounds, --time, --keys and --rate must be above 0")
+	}
+	match, err := regexp.Compile(o.Cells)
+	if err != nil {
+		return nil, fmt.Errorf("--cells: %w", err)
+	}
+	all := cellsOf(peers)
+	cells := slices.DeleteFunc(slices.Clone(all), func(c cell) bool { return !match.MatchString(c.String()) })
+	if len(cells) == 0 {
+		return nil, fmt.Errorf("--cells %q matches no cell; their names go from %s to %s",
+			o.Cells, &all[0], &all[len(all)-1])
+	}
+	return cells, nil
+}
+
+// Run measures the cells in turns, one at a time.
+func Run(ctx context.Context, o Options, peers []compare.Peer) (Result, error) {
+	cells, err := o.choose(peers)
+	if err != nil {
+		return nil, err
+	}
+	defer o.Progress.Clear()
+	runs := make([][]Row, len(cells))
+	for round := range o.Rounds {
+		for turn := range cells {
+			i := bench.TurnOf(round, turn, len(cells))
+			o.Progress.Say("run %d of %d: %s", round*len(cells)+turn+1, o.Rounds*len(cells), &cells[i])
+			row, err := cells[i].run(ctx, &o)
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w", &cells[i], err)
+			}
+			runs[i] = append(runs[i], row)
+		}
+	}
+	return resultOf(cells, runs), nil
+}

@@ -1,0 +1,76 @@
+package bill
+
+import (
+	"math/rand/v2"
+	"strconv"
+
+	"github.com/tidwall/redcon"
+
+	"github.com/kevydb/kevy/internal/bench"
+)
+
+// load is what an application sends.
+type load struct {
+	name string
+	// keys is the number of keys for each one of Options.Keys.
+	keys float64
+	// memory is maxmemory for each one of Options.Keys, in bytes. 0 means no limit.
+	memory float64
+	// segment is kevy's log-segment-size, of which a run fills about ten or more.
+	segment string
+	// fill is sent once for each key, and steady at a fixed rate. Both are nil for an idle server.
+	fill, steady bench.Generator
+}
+
+// At the default of 150,000 keys, the cache has 100mb, and room for a third of its keys.
+var loads = []load{
+	{name: "sessions", keys: 1, segment: "16mb", fill: setSession, steady: orGet(0.5, setSession)},
+	{
+		name: "cache", keys: 2, memory: 100 << 20 / 150_000.0, segment: "16mb",
+		fill: setSession, steady: orGet(0.4, setSession),
+	},
+	{name: "counters", keys: 0.5, segment: "4mb", fill: count, steady: count},
+	{name: "idle", segment: "64mb"},
+}
+
+// orGet returns a generator that sends the given share of writes, and otherwise reads a session.
+func orGet(share float64, write bench.Generator) bench.Generator {
+	return func(out []byte, key uint64, r *rand.Rand) []byte {
+		if r.Float64() < share {
+			return write(out, key, r)
+		}
+		return appendName(appendVerb(out, "GET", 1), "session:", key)
+	}
+}
+
+func setSession(out []byte, key uint64, r *rand.Rand) []byte {
+	var room [2 * sessionBytes]byte
+	out = appendName(appendVerb(out, "SET", 4), "session:", key)
+	out = redcon.AppendBulk(out, appendSession(room[:0], key, r))
+	return redcon.AppendBulkString(redcon.AppendBulkString(out, "EX"), "3600")
+}
+
+// count adds to a page's views, to a field of a user's statistics, or to a score on a leaderboard.
+func count(out []byte, key uint64, r *rand.Rand) []byte {
+	const fields, boards = 8, 100
+	switch r.IntN(3) {
+	case 0:
+		return appendName(appendVerb(out, "INCR", 1), "views:", key)
+	case 1:
+		out = appendName(appendVerb(out, "HINCRBY", 3), "stats:", key/fields)
+		return redcon.AppendBulkString(appendName(out, "event", key%fields), "1")
+	}
+	out = appendName(appendVerb(out, "ZINCRBY", 3), "board:", key%boards)
+	return appendName(redcon.AppendBulkInt(out, 1+r.Int64N(100)), "player:", key)
+}
+
+// appendVerb begins a command with so many arguments.
+func appendVerb(out []byte, verb string, args int) []byte {
+	return redcon.AppendBulkString(redcon.AppendArray(out, 1+args), verb)
+}
+
+// appendName appends an argument of a prefix and a number.
+func appendName(out []byte, prefix string, n uint64) []byte {
+	var room [32]byte
+	return redcon.AppendBulk(out, strconv.AppendUint(append(room[:0], prefix...), n, 10))
+}

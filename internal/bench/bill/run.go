@@ -1,0 +1,153 @@
+package bill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/kevydb/kevy/internal/base/retry"
+	"github.com/kevydb/kevy/internal/bench"
+)
+
+// How the clients send a load.
+const (
+	clients  = 8
+	pipeline = 32
+)
+
+// leastMemory keeps the maxmemory of a small run above what an empty server uses.
+const leastMemory = 16 << 20
+
+// run measures the cell once, on new servers.
+func (c *cell) run(ctx context.Context, o *Options) (row Row, err error) {
+	dir, err := os.MkdirTemp("", "kevy-bill-")
+	if err != nil {
+		return row, err
+	}
+	t := new(bench.Team)
+	defer func() { err = errors.Join(err, t.Stop(), os.RemoveAll(dir)) }()
+	if err := c.start(ctx, t, dir); err != nil {
+		return row, err
+	}
+	if err := c.fill(ctx, t, o); err != nil {
+		return row, err
+	}
+
+	// All servers of a team have the same log.
+	first := t.Servers()[0]
+	before, err := logSizeOf(first)
+	if err != nil {
+		return row, err
+	}
+	if row, err = c.measure(ctx, t, o); err != nil {
+		return row, err
+	}
+	after, err := logSizeOf(first)
+	row.HistoryHours = hoursInGigabyte(before, after, o.Time)
+	if err == nil && !c.group {
+		row.Restart, err = restart(first)
+	}
+	return row, err
+}
+
+// start starts the cell's servers with their data in dir.
+func (c *cell) start(ctx context.Context, t *bench.Team, dir string) error {
+	command := c.peer.Command().With(c.flags...)
+	switch {
+	case !c.group:
+		return t.StartReplicas(c.server, c.peer.Path(), dir, command, 1)
+	case c.peer.IsKevy():
+		return t.StartGroup(ctx, c.peer.Path(), dir, command)
+	}
+	command = command.With("--repl-diskless-sync-delay", "0") // it would wait for more replicas
+	return t.StartReplicas(c.server, c.peer.Path(), dir, command, bench.TeamSize)
+}
+
+func (c *cell) keys(o *Options) uint64 { return max(1, uint64(c.load.keys*float64(o.Keys))) }
+
+// fill writes the load's data, and waits until the servers rest.
+func (c *cell) fill(ctx context.Context, t *bench.Team, o *Options) error {
+	if err := t.CatchUp(ctx); err != nil || c.load.fill == nil {
+		return err
+	}
+	if c.load.memory > 0 {
+		limit := strconv.Itoa(max(leastMemory, int(c.load.memory*float64(o.Keys))))
+		_, err := bench.Ask(t.Primary().Addr, "CONFIG", "SET", "maxmemory", limit, "maxmemory-policy", "allkeys-lru")
+		if err != nil {
+			return err
+		}
+	}
+	_, err := bench.Load(ctx, t.Primary(), bench.LoadOptions{
+		Generate: c.load.fill, Dist: bench.Sequential, Keys: c.keys(o), Count: c.keys(o),
+		Clients: clients, Pipeline: pipeline, Seed: 1,
+	})
+	if err != nil {
+		return err
+	}
+	return settle(ctx, t)
+}
+
+// measure sends the load, and counts what the servers use until they rest again.
+func (c *cell) measure(ctx context.Context, t *bench.Team, o *Options) (row Row, err error) {
+	var meters []*meter
+	for _, s := range t.Servers() {
+		m, startErr := startMeter(s.PID())
+		meters, err = append(meters, m), errors.Join(err, startErr)
+	}
+	if err == nil {
+		row.P99, row.P999, err = c.send(ctx, t, o)
+	}
+
+	for _, m := range meters {
+		u, stopErr := m.stop()
+		err = errors.Join(err, stopErr)
+		cpu := 100 * u.cpu.Seconds() / o.Time.Seconds()
+		row.CPU, row.BusiestCPU = row.CPU+cpu, max(row.BusiestCPU, cpu)
+		row.Written += float64(u.written) / megabyte / o.Time.Seconds()
+		row.Peak = max(row.Peak, float64(u.peak)/megabyte)
+	}
+	return row, err
+}
+
+// send sends the load, and waits until the servers rest. It returns two percentiles of the
+// pipelines' latency, in milliseconds.
+func (c *cell) send(ctx context.Context, t *bench.Team, o *Options) (p99, p999 float64, err error) {
+	if c.load.steady == nil {
+		return 0, 0, retry.Sleep(ctx, o.Time)
+	}
+	for _, s := range t.Servers() {
+		if _, err := bench.Ask(s.Addr, "BGREWRITEAOF"); err != nil {
+			return 0, 0, err
+		}
+	}
+
+	// A count, unlike a time, makes a server that falls behind do all the work too.
+	r, err := bench.Load(ctx, t.Primary(), bench.LoadOptions{
+		Generate: c.load.steady, Keys: c.keys(o), Count: max(1, uint64(o.Rate*o.Time.Seconds())), Rate: o.Rate,
+		Clients: clients, Pipeline: pipeline, Seed: 2,
+	})
+	if err != nil {
+		return 0, 0, err
+	}
+	return r.Latency.P99 / 1e3, r.Latency.P999 / 1e3, settle(ctx, t)
+}
+
+// restart kills a server, and returns the seconds until it answers again with all of its keys.
+func restart(s *bench.Server) (seconds float64, err error) {
+	want, err := bench.Ask(s.Addr, "DBSIZE")
+	if err != nil {
+		return 0, err
+	}
+	var took time.Duration
+	if took, err = s.RestartAfterKill(); err != nil {
+		return 0, err
+	}
+	got, err := bench.Ask(s.Addr, "DBSIZE")
+	if err == nil && got != want {
+		err = fmt.Errorf("%v keys after a kill, want %v", got, want)
+	}
+	return took.Seconds(), err
+}
