@@ -111,9 +111,12 @@ var blockDecoder = sync.OnceValue(func() *zstd.Decoder {
 	return d
 })
 
+// decodeSlack is the room after its output with which zstd's decoder uses its faster copies.
+const decodeSlack = 64
+
 // DecodeBlock appends the raw bytes of block to dst, and returns dst. block must be exactly one
-// whole block. DecodeBlock allocates at most the raw length, and only after the checksum was right.
-// After an error, which matches ErrCorrupt, dst is unchanged. Safe for concurrent use.
+// whole block. DecodeBlock allocates little more than the raw length, and only after the checksum
+// was right. After an error, which matches ErrCorrupt, dst is unchanged. Safe for concurrent use.
 func DecodeBlock(dst, block []byte, at BlockPlace) ([]byte, error) {
 	stored, raw, err := BlockSize(block)
 	if err != nil {
@@ -128,19 +131,19 @@ func DecodeBlock(dst, block []byte, at BlockPlace) ([]byte, error) {
 
 	n := len(dst)
 	if cap(dst)-n < raw {
-		dst = longcopy.Append(make([]byte, 0, n+raw), dst)
+		dst = longcopy.Append(make([]byte, 0, n+raw+decodeSlack), dst)
 	}
 	if stored-BlockHeader == raw {
 		return longcopy.Append(dst, block[BlockHeader:]), nil
 	}
 	// The decoder writes at most up to the capacity, so a wrong block can't make it use more
-	// memory.
-	out, err := blockDecoder().DecodeAll(block[BlockHeader:], dst[:n:n+raw])
+	// memory. It decodes in place only if its destination is empty.
+	out, err := blockDecoder().DecodeAll(block[BlockHeader:], dst[n:n:min(cap(dst), n+raw+decodeSlack)])
 	if err != nil {
 		return dst, corruptf("block: %v", err)
 	}
-	if len(out) != n+raw {
-		return dst, corruptf("block of %d raw bytes holds %d", raw, len(out)-n)
+	if len(out) != raw {
+		return dst, corruptf("block of %d raw bytes holds %d", raw, len(out))
 	}
 	return dst[:n+raw], nil // the bytes of out, with all the room that dst had
 }

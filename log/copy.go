@@ -96,9 +96,8 @@ func (d *Dir) SealSegment(shard int, number uint64) error {
 	d.sealing.Lock()
 	defer d.sealing.Unlock()
 	l := d.logs[shard]
-	segs := l.segments()
-	for _, s := range segs[:len(segs)-1] {
-		if s.number == number && !s.sealed.Load() && s.damage.Load() == nil && s.end.Load() >= int64(d.o.sealSizes.least) {
+	for s := range l.sealable() {
+		if s.number == number {
 			return d.sealSegment(l, s)
 		}
 	}

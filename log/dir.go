@@ -32,8 +32,8 @@ type Dir struct {
 	unsynced unsynced
 
 	maintenance maintenance
-	sealing     sync.Mutex           // held while segments are sealed; taken before any other lock
-	blocks      func() *BlockEncoder // makes the encoder for sealing when it is first needed
+	sealing     sync.Mutex         // held while segments are sealed; taken before any other lock
+	sealMemory  func() *sealMemory // made when it is first needed; guarded by sealing
 
 	mu     sync.Mutex // guards the manifest, in memory and on disk; taken before any lock of a Log
 	man    *manifest  // changed by setManifest only
@@ -42,6 +42,9 @@ type Dir struct {
 	version atomic.Int64 // of man
 	markers atomic.Bool  // man allows markers
 	stopped atomic.Bool  // a log has had a sticky error
+
+	stopTold chan struct{} // see Stopped
+	tellStop func()        // closes stopTold, once
 
 	dirs []io.Closer // directories kept open, so that a new segment needs only the file descriptor of its file
 }
@@ -120,6 +123,9 @@ func (d *Dir) Err() error {
 	}
 	return nil
 }
+
+// Stopped returns a channel that is closed when Err has begun to return an error.
+func (d *Dir) Stopped() <-chan struct{} { return d.stopTold }
 
 // publish makes m the manifest, durably. The error of a cause that may pass matches ErrDiskFull.
 //

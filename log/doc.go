@@ -152,9 +152,10 @@
 //
 // A segment has ended when the next segment has begun. Sealing replaces an ended segment by a
 // compressed file with the same frames. Sealing waits for Options.SealAfter, because a snapshot may
-// make the segment unneeded meanwhile. A full disk postpones sealing. Any other error is counted,
-// and sealing is tried again. Damage fails the read that meets it, never a write or a snapshot, and
-// stays visible in Stats.
+// make the segment unneeded meanwhile. A store without history seals nothing
+// (Options.WantsSealing). A full disk postpones sealing. Any other error is counted, and sealing is
+// tried again. Damage fails the read that meets it, never a write or a snapshot, and stays visible
+// in Stats.
 //
 // A sealed segment consists of chunks. A chunk is a run of consecutive frames, sorted by key and
 // stored in compressed blocks. So the frames of any prefix lie in neighbouring blocks of each
@@ -223,6 +224,7 @@
 //	window.go, base.go, windowhold.go   from where on the feed serves frames
 //	reader.go, change.go                the one reader, and a frame as programs get it
 //	block.go, sealed.go, sealer.go      sealed segments: the format and its encoder
+//	sealsort.go                         sorting the frames of a chunk by key
 //	unseal.go, filter.go                reading sealed segments, in order and by key prefix
 //	neartime.go                         finding the frames of a time in a segment
 //	keyindex.go                         filters in memory that say where a key's frames may be

@@ -166,6 +166,7 @@ func (l *Log) fail(op string, err error) error {
 	}
 	l.limit.Store(closedLimit)
 	l.marks.wakeAll()
+	l.dir.tellStop()
 	return l.Err()
 }
 
@@ -175,6 +176,7 @@ func (l *Log) shut(err error) {
 	l.failed.CompareAndSwap(nil, &err)
 	l.limit.Store(closedLimit)
 	l.marks.wakeAll()
+	l.dir.tellStop()
 }
 
 // Bytes returns the size of the current generation's frames, including those just appended. It

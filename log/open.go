@@ -53,9 +53,11 @@ func openLocked(opts Options, lock io.Closer) (*Dir, *Recovery, error) {
 // newDir returns a Dir without logs.
 func newDir(o Options) *Dir {
 	d := &Dir{o: o, maintenance: maintenance{kicked: make(chan struct{}, 1), quit: make(chan struct{})}}
+	d.stopTold = make(chan struct{})
+	d.tellStop = sync.OnceFunc(func() { close(d.stopTold) })
 	d.keepBytes.Store(o.KeepBytes)
 	d.keepTime.Store(int64(o.KeepTime))
-	d.blocks = sync.OnceValue(func() *BlockEncoder { return NewBlockEncoder(true, 1, MaxBlock) })
+	d.sealMemory = sync.OnceValue(func() *sealMemory { return newSealMemory(o.sealSizes) })
 	return d
 }
 

@@ -54,6 +54,10 @@ type Options struct {
 	// wasted work.
 	SealAfter time.Duration
 
+	// WantsSealing reports whether Maintain seals segments at all. Sealing is wasted work if no
+	// segment is kept beyond the next snapshot. Safe for concurrent use; nil: always true.
+	WantsSealing func() bool
+
 	// Background runs work that takes CPU for long and can wait, such as sealing. It returns when
 	// fn has returned. fn calls giveWay after each small piece of work. nil: fn just runs.
 	Background func(fn func(giveWay func()))
@@ -90,6 +94,9 @@ func (o *Options) withDefaults() (Options, error) {
 	}
 	if c.sealSizes == (sealSizes{}) {
 		c.sealSizes = defaultSealSizes
+	}
+	if c.WantsSealing == nil {
+		c.WantsSealing = func() bool { return true }
 	}
 	if c.Background == nil {
 		c.Background = func(fn func(giveWay func())) { fn(func() {}) }

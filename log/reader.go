@@ -1,6 +1,7 @@
 package log
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"slices"
@@ -39,6 +40,9 @@ type ReaderOptions struct {
 	// WholeKeys says that the Prefixes are whole keys. The reader may then leave out every frame
 	// that has only other keys, and reads much less. It has no effect together with Groups.
 	WholeKeys bool
+	// Once says that nobody else is about to read the same frames, as at a start. The reader then
+	// decodes sealed segments in memory of its own, and does not fill the cache.
+	Once bool
 }
 
 // Reader reads the frames of one shard in order. It is the only way in which stored frames are
@@ -58,6 +62,7 @@ type Reader struct {
 	matches matchFinder // its view is nil: seg is read in order
 	keys    []probe     // for the key index; nil: the index is not used
 	s       Stream
+	chunks  *chunkMemory // for ReaderOptions.Once; nil until a sealed segment is read
 	closed  bool
 }
 
@@ -384,6 +389,10 @@ func (r *Reader) enter(seg *segment, c Cursor) error {
 	} else if err := seg.seek(&r.s, h, c.Offset, end, indexEntry{}); err != nil {
 		h.release()
 		return seg.noteDamage(endIsDamage(&r.s, err))
+	}
+	if h.view != nil && r.o.Once {
+		r.chunks = cmp.Or(r.chunks, new(chunkMemory))
+		r.s.src = &chunkReader{view: h.view, memory: r.chunks}
 	}
 	r.seg, r.handle, r.gen = seg, h, c.Generation
 	r.l.repin(r)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"iter"
 	"math"
 	"path"
 	"slices"
@@ -62,14 +63,14 @@ func (d *Dir) kickMaintenance() {
 // runMaintenance is the keeper's goroutine.
 func (d *Dir) runMaintenance() {
 	defer close(d.maintenance.done)
-	tick := time.NewTicker(maintenancePause)
-	defer tick.Stop()
+	pause := time.NewTimer(maintenancePause)
+	defer pause.Stop()
 	for {
 		select {
 		case <-d.maintenance.quit:
 			return
 		case <-d.maintenance.kicked:
-		case <-tick.C:
+		case <-pause.C:
 		}
 		d.resolveWindows()
 		d.dropAfterRoll()
@@ -77,8 +78,44 @@ func (d *Dir) runMaintenance() {
 			d.kickMaintenance()
 			continue // sealing takes longer, and can wait
 		}
-		if _, err := d.seal(d.o.Now() - d.o.SealAfter.Milliseconds()); err != nil && !errors.Is(err, errSealAborted) {
-			d.o.Logger.Warn("log segments can't be compressed", "err", err)
+		pause.Reset(d.sealDue())
+	}
+}
+
+// sealDue seals the segments that have ended long enough ago. It returns how long the keeper may
+// pause until the next one is due.
+func (d *Dir) sealDue() (pause time.Duration) {
+	if !d.o.WantsSealing() {
+		return maintenancePause
+	}
+	before := d.o.Now() - d.o.SealAfter.Milliseconds()
+	if _, err := d.seal(before); err != nil && !errors.Is(err, errSealAborted) {
+		d.o.Logger.Warn("log segments can't be compressed", "err", err)
+	}
+
+	// A segment that was due and is still raw has failed. It waits for the whole pause.
+	pause = maintenancePause
+	for _, l := range d.logs {
+		for _, endedMS := range l.sealable() {
+			if endedMS >= before {
+				pause = min(pause, time.Duration(endedMS+1-d.o.Now())*time.Millisecond+d.o.SealAfter)
+				break
+			}
+		}
+	}
+	return pause
+}
+
+// sealable yields the segments that can be sealed, the oldest first, and when each has ended (unix
+// ms). The newest segment, and a small or damaged one, stay raw.
+func (l *Log) sealable() iter.Seq2[*segment, int64] {
+	return func(yield func(*segment, int64) bool) {
+		segs := l.segments()
+		for i, s := range segs[:len(segs)-1] {
+			able := !s.sealed.Load() && s.damage.Load() == nil && s.end.Load() >= int64(l.dir.o.sealSizes.least)
+			if able && !yield(s, segs[i+1].createdMS) {
+				return
+			}
 		}
 	}
 }
@@ -103,14 +140,9 @@ func (d *Dir) seal(before int64) (sealed int, err error) {
 	d.sealing.Lock()
 	defer d.sealing.Unlock()
 	for _, l := range d.logs {
-		segs := l.segments()
-		for i, s := range segs[:len(segs)-1] {
-			if segs[i+1].createdMS >= before {
+		for s, endedMS := range l.sealable() {
+			if endedMS >= before {
 				break
-			}
-
-			if s.sealed.Load() || s.damage.Load() != nil || s.end.Load() < int64(d.o.sealSizes.least) {
-				continue
 			}
 
 			// Recovery looks for generations that the manifest lacks only in raw segments.
@@ -199,7 +231,7 @@ func (d *Dir) writeSealed(s *segment, temp string, giveWay func()) (raw written,
 func (d *Dir) writeBody(s *segment, h *handle, f vfs.File, giveWay func()) (raw written, size int64, err error) {
 	st := NewStream(h.src, h.name, s.shard, s.start(), headerBytes, s.end.Load())
 	defer st.Close()
-	z := newSealer(d.blocks(), d.o.sealSizes, &s.segmentHeader, f)
+	z := newSealer(d.sealMemory(), d.o.sealSizes, &s.segmentHeader, f)
 	raw, err = d.walk(st, giveWay, func(f *Frame) error { return z.add(f, st.whole) })
 	if err != nil {
 		return raw, 0, s.noteDamage(err)
@@ -263,11 +295,12 @@ func (d *Dir) readBack(s *segment, temp string, giveWay func()) (written, error)
 		return written{}, err
 	}
 	defer func() { _ = f.Close() }() // opened for reading only
-	v, err := s.openView(f, temp, &chunkCache{})
+	v, err := s.openView(f, temp, nil)
 	if err != nil {
 		return written{}, err
 	}
-	st := NewStream(v, temp, s.shard, s.start(), headerBytes, s.end.Load())
+	src := &chunkReader{view: v, memory: &d.sealMemory().chunkMemory}
+	st := NewStream(src, temp, s.shard, s.start(), headerBytes, s.end.Load())
 	defer st.Close()
 	return d.walk(st, giveWay, nil)
 }

@@ -102,6 +102,37 @@ func TestSealInBackground(t *testing.T) {
 	whole(t, o, frames)
 }
 
+// TestSealWhenDue: the keeper wakes when the next segment is old enough, and seals none that is not
+// wanted.
+func TestSealWhenDue(t *testing.T) {
+	o, _ := sealable(t, crashfs.New())
+	wanted, now := false, int64(0)
+	o.SealAfter, o.WantsSealing, o.Now = 10*time.Second, func() bool { return wanted }, func() int64 { return now }
+	d, _ := mustOpen(t, o)
+	defer d.Close(false) //nolint:errcheck // the end of the test
+	l := d.Log(0)
+	var ended []int64
+	for _, endedMS := range l.sealable() {
+		ended = append(ended, endedMS)
+	}
+	first, last := ended[0], ended[len(ended)-1]
+
+	check := func(when string, wantPause time.Duration, sealed, toSeal int) {
+		t.Helper()
+		pause, st := d.sealDue(), l.Stats()
+		if pause != wantPause || st.Sealed != sealed || st.ToSeal != toSeal {
+			t.Errorf("%s: a pause of %v, %d sealed and %d to seal; want %v, %d and %d",
+				when, pause, st.Sealed, st.ToSeal, wantPause, sealed, toSeal)
+		}
+	}
+	now = last + 60_000
+	check("not wanted", maintenancePause, 0, 0)
+	wanted, now = true, first+4000
+	check("too young", 6001*time.Millisecond, 0, len(ended))
+	now = last + 10_001
+	check("all due", maintenancePause, len(ended), 0)
+}
+
 // TestSealCrash ends the process, or cuts the power, after each write while three segments are
 // sealed. No frame is lost, and sealing starts again.
 func TestSealCrash(t *testing.T) {

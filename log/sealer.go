@@ -2,7 +2,6 @@ package log
 
 import (
 	"bytes"
-	"cmp"
 	"encoding/binary"
 	"fmt"
 	"io"
@@ -28,37 +27,53 @@ type sealSizes struct {
 
 var defaultSealSizes = sealSizes{chunk: 2 << 20, bucket: 16 << 10, bigFrame: 512 << 10, part: 1 << 20, least: 64 << 10}
 
-// sealer encodes the body of a sealed segment: it takes frames and writes finished chunks. Its
-// memory is that of a chunk and its encoded form. Not safe for concurrent use.
+// sealMemory has the encoder and the buffers for sealing. A directory uses the same ones for all
+// segments, so sealing takes a fixed amount of memory: three or four times a chunk.
+type sealMemory struct {
+	enc *BlockEncoder
+
+	chunkMemory // raw has the frames of the chunk that is being filled, or read back
+
+	frames  []sealFrame
+	sorter  keySorter
+	out     []byte // blocks that are not written yet
+	scratch []byte
+}
+
+// newSealMemory returns the memory for sealing at zstd's fastest level. For JSON, the next level
+// takes a third more time and saves 3% of the disk.
+func newSealMemory(sizes sealSizes) *sealMemory {
+	m := &sealMemory{enc: NewBlockEncoder(false, 1, MaxBlock)}
+	m.raw = make([]byte, 0, sizes.chunk)
+	return m
+}
+
+// sealer encodes the body of a sealed segment: it takes frames and writes finished chunks. Not safe
+// for concurrent use.
 type sealer struct {
+	*sealMemory
 	sizes sealSizes
-	enc   *BlockEncoder
 	dst   io.WriterAt
 	err   error  // the first error of dst
 	file  uint64 // BlockPlace.File
-	out   []byte
-	outAt int64 // position of out in the file
+	outAt int64  // position of out in the file
 	index sealedIndex
 
-	raw    []byte // frames of the chunk being filled
-	frames []sealFrame
-	cur    chunk
-
-	order   []int32
-	scratch []byte
-	table   []bucket
+	cur   chunk
+	table []bucket
 }
 
 // sealFrame is a frame of the chunk that is being filled.
 type sealFrame struct {
-	at, size int // its place in raw
 	key      []byte
+	at, size int32 // its place in raw
 	single   bool
 }
 
-func newSealer(enc *BlockEncoder, sizes sealSizes, h *segmentHeader, dst io.WriterAt) *sealer {
+func newSealer(m *sealMemory, sizes sealSizes, h *segmentHeader, dst io.WriterAt) *sealer {
+	m.raw, m.frames, m.out = m.raw[:0], m.frames[:0], m.out[:0]
 	return &sealer{
-		sizes: sizes, enc: enc, dst: dst, file: h.blockFile(), outAt: headerBytes,
+		sealMemory: m, sizes: sizes, dst: dst, file: h.blockFile(), outAt: headerBytes,
 		cur: chunk{raw: headerBytes, off: h.base},
 	}
 }
@@ -84,9 +99,12 @@ func (s *sealer) add(f *Frame, raw []byte) error {
 
 	at := len(s.raw)
 	s.raw = longcopy.Append(s.raw, raw)
-	x := sealFrame{at: at, size: len(raw), single: f.Single}
+	x := sealFrame{at: int32(at), size: int32(len(raw)), single: f.Single}
 	if f.Single {
 		x.key, _ = frameKey(s.raw[at:]) // remains valid when s.raw is reallocated: the old bytes stay
+	}
+	if len(s.frames) == cap(s.frames) {
+		s.frames = slices.Grow(s.frames, len(s.frames)) // the small steps of append leave much garbage
 	}
 	s.frames = append(s.frames, x)
 	return s.err
@@ -132,20 +150,7 @@ func (s *sealer) flush() {
 		return
 	}
 
-	// Sort the frames by key. Those without a single key come first.
-	s.order = s.order[:0]
-	for i := range s.frames {
-		s.order = append(s.order, int32(i))
-	}
-	slices.SortFunc(s.order, func(a, b int32) int {
-		x, y := &s.frames[a], &s.frames[b]
-		if x.single != y.single {
-			return int(boolByte(x.single)) - int(boolByte(y.single))
-		}
-		return cmp.Or(bytes.Compare(x.key, y.key), cmp.Compare(a, b))
-	})
-
-	for rest := s.order; len(rest) > 0; {
+	for rest := s.sorter.sort(s.frames); len(rest) > 0; {
 		n := s.nextBucket(rest)
 		s.bucket(rest[:n])
 		rest = rest[n:]
@@ -168,7 +173,7 @@ func (s *sealer) nextBucket(order []int32) int {
 				return i
 			}
 		}
-		size += f.size
+		size += int(f.size)
 	}
 	return len(order)
 }

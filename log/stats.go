@@ -8,6 +8,7 @@ type Stats struct {
 	RawBytes     int64 // size of the same segments before compression
 	Segments     int
 	Sealed       int    // how many of them are sealed
+	ToSeal       int    // how many of them Maintain will seal when they are old enough
 	OldestMS     int64  // time of the oldest frame, unix ms; 0: there is none, or its time is not known
 	Damaged      int    // segments in which damage was found since the log was opened
 	LastDamage   error  // the damage in the newest of them; nil: none
@@ -46,6 +47,11 @@ func (l *Log) Stats() Stats {
 			st.OldestMS = s.oldest()
 		}
 	}
+	if l.dir.o.WantsSealing() {
+		for range l.sealable() {
+			st.ToSeal++
+		}
+	}
 	return st
 }
 
@@ -55,6 +61,7 @@ func (s *Stats) Add(x Stats) {
 	s.RawBytes += x.RawBytes
 	s.Segments += x.Segments
 	s.Sealed += x.Sealed
+	s.ToSeal += x.ToSeal
 	s.Damaged += x.Damaged
 	s.SealFailures += x.SealFailures
 	s.DiskFull = s.DiskFull || x.DiskFull

@@ -89,13 +89,16 @@ func (v *sealedView) table(c *chunk) ([]bucket, error) {
 }
 
 // ReadAt implements io.ReaderAt for the bytes of the raw segment after its header.
-func (v *sealedView) ReadAt(p []byte, pos int64) (n int, err error) {
+func (v *sealedView) ReadAt(p []byte, pos int64) (int, error) { return v.readChunks(p, pos, v.chunk) }
+
+// readChunks is ReadAt with a function that returns the raw bytes of a chunk.
+func (v *sealedView) readChunks(p []byte, pos int64, chunk func(i int) ([]byte, error)) (n int, err error) {
 	for n < len(p) {
 		i := v.index.at(pos)
 		if i == len(v.index.chunks) {
 			return n, io.EOF
 		}
-		raw, err := v.chunk(i)
+		raw, err := chunk(i)
 		if err != nil {
 			return n, err
 		}
@@ -112,11 +115,44 @@ func (v *sealedView) chunk(i int) ([]byte, error) {
 	if raw := v.cache.get(key); raw != nil {
 		return raw, nil
 	}
-	raw, err := v.decodeChunk(&v.index.chunks[i])
+	x := chunkScratches.Get().(*chunkScratch)
+	defer chunkScratches.Put(x)
+	raw, err := v.decodeChunk(nil, &v.index.chunks[i], x)
 	if err == nil {
 		v.cache.put(key, raw)
 	}
 	return raw, err
+}
+
+// chunkMemory is room for one chunk, and for decoding it.
+type chunkMemory struct {
+	raw      []byte
+	decoding chunkScratch
+}
+
+// chunkReader reads a sealed segment from its beginning to its end. It decodes every chunk into the
+// same memory, and leaves the cache alone. Not safe for concurrent use.
+type chunkReader struct {
+	view    *sealedView
+	memory  *chunkMemory
+	current *chunk // the chunk that is in memory.raw; nil: none
+}
+
+// ReadAt implements io.ReaderAt, as sealedView does.
+func (r *chunkReader) ReadAt(p []byte, pos int64) (int, error) {
+	return r.view.readChunks(p, pos, r.chunk)
+}
+
+func (r *chunkReader) chunk(i int) ([]byte, error) {
+	if c := &r.view.index.chunks[i]; c != r.current {
+		r.current = nil
+		raw, err := r.view.decodeChunk(r.memory.raw, c, &r.memory.decoding)
+		if err != nil {
+			return nil, err
+		}
+		r.current, r.memory.raw = c, raw
+	}
+	return r.memory.raw, nil
 }
 
 // bitmapRoom is more than a bitmap takes in addition to four bytes for each frame.
@@ -130,15 +166,14 @@ type chunkScratch struct {
 
 var chunkScratches = sync.Pool{New: func() any { return &chunkScratch{} }}
 
-// decodeChunk reads chunk c and puts its frames into their order in the log.
-func (v *sealedView) decodeChunk(c *chunk) ([]byte, error) {
+// decodeChunk reads chunk c and puts its frames into their order in the log. It overwrites room
+// if that is large enough.
+func (v *sealedView) decodeChunk(room []byte, c *chunk, x *chunkScratch) ([]byte, error) {
 	buckets, err := v.table(c)
 	if err != nil {
 		return nil, err
 	}
 
-	x := chunkScratches.Get().(*chunkScratch)
-	defer chunkScratches.Put(x)
 	x.stored = slices.Grow(x.stored[:0], c.blocks)
 	stored := x.stored[:c.blocks]
 	if err := v.read(stored, c.pos, v.cursor(c)); err != nil {
@@ -146,7 +181,7 @@ func (v *sealedView) decodeChunk(c *chunk) ([]byte, error) {
 	}
 
 	if c.plain {
-		raw, err := DecodeBlock(nil, stored, BlockPlace{v.head.blockFile(), c.pos})
+		raw, err := DecodeBlock(room[:0], stored, BlockPlace{v.head.blockFile(), c.pos})
 		if err == nil && len(raw) != c.rawLen {
 			err = corruptf("plain chunk of %d bytes, %d expected", len(raw), c.rawLen)
 		}
@@ -178,7 +213,7 @@ func (v *sealedView) decodeChunk(c *chunk) ([]byte, error) {
 
 	x.raw = dst
 
-	raw := make([]byte, 0, c.rawLen)
+	raw := slices.Grow(room[:0], c.rawLen)
 	for _, frame := range all { // all frames are there: the table's counts were checked
 		if len(raw)+len(frame) > c.rawLen {
 			break

@@ -5,7 +5,8 @@ func historyKeys() []Key {
 	return []Key{
 		{
 			Name: "history-keep-time", Section: "history", Kind: Duration, Default: "24h", Live: true,
-			Help:  "retention of history: how far back any state can be restored, within history-max-size; 0: none",
+			Help: "retention of history: how far back any state can be restored, within history-max-size; 0: none, " +
+				"and the log is not compressed",
 			field: func(c *Config) any { return &c.HistoryKeepTime },
 		},
 		{

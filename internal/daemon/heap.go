@@ -7,20 +7,40 @@ import (
 	"runtime/metrics"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/cadence"
 	"github.com/kevydb/kevy/internal/config"
 )
 
-// heapGrowth is the value for GOGC. Data that grows with the keyspace lies outside of the Go heap.
-// So the heap is small, and with the default it would be collected after every few megabytes of
-// garbage, which scripts and reads of the feed produce quickly.
-const heapGrowth = 300
+// The value of GOGC for a small heap. Data that grows with the keyspace lies outside of the Go
+// heap. With Go's default the heap would be collected after every few megabytes of garbage, which
+// scripts and reads of the feed produce quickly.
+const (
+	heapGrowth        = 300
+	limitedHeapGrowth = 100 // with maxmemory, or under a memory limit
+)
 
-// spareCollections makes garbage collections rarer, unless memory is limited. GOGC in the
-// environment takes precedence.
-func spareCollections(cfg *config.Config) {
-	if os.Getenv("GOGC") == "" && cfg.MaxMemory == 0 && config.MemoryLimit() == 0 {
-		debug.SetGCPercent(heapGrowth)
+const (
+	leastHeap   = 4 << 20 // the runtime treats a smaller heap as one of this size
+	leastGrowth = 25      // of GOGC
+)
+
+// growthOf returns the value of GOGC for a small heap, or 0 if the environment sets GOGC.
+func growthOf(cfg *config.Config) int {
+	switch {
+	case os.Getenv("GOGC") != "":
+		return 0
+	case cfg.MaxMemory != 0 || config.MemoryLimit() != 0:
+		return limitedHeapGrowth
 	}
+	return heapGrowth
+}
+
+// percent returns the value of GOGC for this heap. A collection takes time only for memory with
+// pointers, so only that memory earns room for garbage. Otherwise each megabyte of buffers and of
+// the log's key index would cost up to four.
+func (u heapUse) percent(growth int) int {
+	share := float64(max(u.scanned, leastHeap)) / float64(max(u.live, leastHeap))
+	return max(leastGrowth, int(min(share, 1)*float64(growth))/leastGrowth*leastGrowth)
 }
 
 // heapUse is a reading of the Go heap, in bytes.
@@ -28,6 +48,7 @@ type heapUse struct {
 	allocated uint64 // since the start
 	live      uint64 // at the last collection
 	resident  uint64 // objects, dead or alive, and free memory that the system has not got back
+	scanned   uint64 // what a collection looks through for pointers
 }
 
 func readHeapUse() heapUse {
@@ -36,9 +57,11 @@ func readHeapUse() heapUse {
 		{Name: "/gc/heap/live:bytes"},
 		{Name: "/memory/classes/heap/objects:bytes"},
 		{Name: "/memory/classes/heap/free:bytes"},
+		{Name: "/gc/scan/heap:bytes"},
 	}
 	metrics.Read(s)
-	return heapUse{s[0].Value.Uint64(), s[1].Value.Uint64(), s[2].Value.Uint64() + s[3].Value.Uint64()}
+	value := func(i int) uint64 { return s[i].Value.Uint64() }
+	return heapUse{allocated: value(0), live: value(1), resident: value(2) + value(3), scanned: value(4)}
 }
 
 const (
@@ -55,19 +78,30 @@ func (u heapUse) worthReleasing(before, released heapUse) bool {
 		u.resident > min(u.live, released.resident)+worth
 }
 
-// releaseGarbage returns the heap's garbage to the system after each burst of allocations, until
-// stop is called. Most commands allocate nothing, so the runtime would not collect for minutes.
-func releaseGarbage() (stop func()) {
+// tendHeap keeps GOGC suited to the heap, until stop is called. It also returns the heap's garbage
+// to the system after each burst of allocations. Most commands allocate nothing, so the runtime
+// would not collect for minutes.
+func tendHeap(cfg *config.Config) (stop func()) {
+	growth := growthOf(cfg)
+	percent := growth
+	if growth > 0 {
+		debug.SetGCPercent(percent)
+	}
+
 	quit := make(chan struct{})
 	go func() {
 		var before, released heapUse
-		for tick := time.Tick(heapLook); ; {
+		for {
 			select {
 			case <-quit:
 				return
-			case <-tick:
+			case <-cadence.After(heapLook):
 			}
 			now := readHeapUse()
+			if next := now.percent(growth); growth > 0 && next != percent {
+				percent = next
+				debug.SetGCPercent(percent)
+			}
 			if now.worthReleasing(before, released) {
 				// A buffer in a sync.Pool survives one collection.
 				runtime.GC()

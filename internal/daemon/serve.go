@@ -156,8 +156,7 @@ func serveConfig(
 	defer signal.Stop(signals)
 
 	spareProcessors(cfg.LoopCount())
-	spareCollections(cfg)
-	defer releaseGarbage()()
+	defer tendHeap(cfg)()
 
 	// Check the places first: an error must not leave a new data directory, or files in an archive.
 	if err := source.CheckWritable(cfg.Dir); err != nil {

@@ -206,6 +206,9 @@
 // (snapshot_auto.go, restTimes). Without that pause, sets would follow each other while writers are
 // fast, and take a large part of the CPU for compression and for copies of what the views still
 // see. The price is a longer log at the next start, which is folded at millions of frames a second.
+// The default growth is Redis's 100%. Under a steady load of 1 KB values, snapshots then take a
+// fifth of the CPU time. A larger growth would save some of that, and lengthen the next start.
+//
 // After a failure the next automatic try waits longer each time. INFO shows the error, and if there
 // are save rules, stop-writes-on-bgsave-error refuses writes.
 //

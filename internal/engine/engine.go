@@ -135,6 +135,7 @@ func Open(o Options) (*Engine, *Report, error) {
 		return nil, nil, fmt.Errorf("engine: shards = %d: at most %d", o.Log.Shards, MaxShards)
 	}
 	o.Log.Now, o.Log.Logger, o.Log.Background = e.now, e.logger, inBackground
+	o.Log.WantsSealing = e.checkpoint.keepsLog.Load
 	if p := o.Snapshots; p != nil {
 		o.Log.KeepBytes, o.Log.KeepTime = p.LogKeepBytes, p.LogKeepTime
 	}

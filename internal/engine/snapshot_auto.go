@@ -100,6 +100,11 @@ const windowPin = "snapshots"
 // setPin makes the log keep what p says, and pins it from the given cursors on. If from is nil,
 // it removes the pin.
 func (c *checkpointer) setPin(p SnapshotPolicy, from []log.Cursor) error {
+	// Another pin, such as the archive's, can hold log for long too.
+	others := c.e.Dir().Pins()
+	delete(others, windowPin)
+	c.keepsLog.Store(p.History > 0 || p.LogKeepTime > 0 || p.LogKeepBytes > 0 || p.GrowthPercent == 0 || len(others) > 0)
+
 	c.e.Dir().SetKeep(p.LogKeepBytes, p.LogKeepTime)
 	if from == nil {
 		return c.e.Dir().ClearPin(windowPin)

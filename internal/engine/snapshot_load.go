@@ -147,6 +147,7 @@ func replay(
 	if err != nil {
 		return since, err
 	}
+	o.Once = true
 	r, err := l.NewReader(start, o)
 	if err != nil {
 		return since, fmt.Errorf("engine: shard %d from %s: %w", l.Shard(), start, err)

@@ -76,6 +76,7 @@ type checkpointer struct {
 	e        *Engine
 	progress atomic.Int64 // keys written by the running one
 	cancel   atomic.Bool  // makes the running one stop
+	keepsLog atomic.Bool  // log stays beyond the next snapshot, so compressing it is worth the CPU time
 
 	mu     sync.Mutex
 	idle   *sync.Cond // signalled when the running one ends, or when pruning does

@@ -91,7 +91,7 @@ func (r *report) log() {
 	disk := &r.stats.Disk
 	r.fields(
 		"log_bytes", disk.Bytes, "log_bytes_uncompressed", disk.RawBytes, "log_segments", disk.Segments,
-		"log_sealed_segments", disk.Sealed, "log_oldest_time", disk.OldestMS,
+		"log_sealed_segments", disk.Sealed, "log_segments_to_seal", disk.ToSeal, "log_oldest_time", disk.OldestMS,
 		"log_damaged_segments", disk.Damaged, "log_seal_failures", disk.SealFailures,
 	)
 	format, why := r.srv.eng.Format()
