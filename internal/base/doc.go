@@ -3,6 +3,7 @@
 //
 // The packages in this folder:
 //
+//	cadence   makes periodic checks share their wake-ups
 //	decimal   parses and formats integers and most scores, faster than strconv
 //	longcopy  copies very long byte slices, and lets other goroutines run meanwhile
 //	procargs  hides secrets of the command line from ps

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replgroup"
@@ -85,18 +86,22 @@ func (g *groupNode) beforeFsyncPolicy(p log.Policy) error {
 	return g.identity.Relax()
 }
 
-// watchLogEvery is the time between two looks at whether the log has failed.
-const watchLogEvery = 20 * time.Millisecond
+// reopenLook is the time between two looks at a log that is closed for a rewind or a full copy.
+const reopenLook = 20 * time.Millisecond
 
 // watchLog begins a new incarnation if the log fails. The kernel may then have dropped frames that
 // were acknowledged, although the machine has not restarted.
 func (g *groupNode) watchLog(ctx context.Context) {
-	tick := time.NewTicker(watchLogEvery)
-	defer tick.Stop()
-	for !logFailed(g.eng.Dir()) {
+	for {
+		dir := g.eng.Dir()
 		select {
-		case <-tick.C:
+		case <-dir.Stopped():
 		case <-ctx.Done():
+		}
+		if logFailed(dir) {
+			break
+		}
+		if retry.Sleep(ctx, reopenLook) != nil {
 			return
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/cadence"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -69,7 +70,7 @@ func (w *spaceWatch) worthTrying(f *spaceFacts, p *spacePlan) bool {
 func (c *checkpointer) watchSpace() (save bool, next time.Duration) {
 	f, ok := c.spaceFacts()
 	if !ok {
-		return false, autoPeriod
+		return false, cadence.Until(autoPeriod)
 	}
 	coming := c.e.space.late.expected(f.disk.Free, c.e.now())
 	lacks, sure := c.lacksSpace()
@@ -104,7 +105,7 @@ func (c *checkpointer) watchSpace() (save bool, next time.Duration) {
 	if p.room < 4*p.wanted {
 		return p.save, closeLook
 	}
-	return p.save, autoPeriod
+	return p.save, cadence.Until(autoPeriod)
 }
 
 // makeRoom removes old data if the log's room is too small, and updates f. It decides as if the

@@ -6,6 +6,7 @@ import "time"
 const (
 	tickTime      = 50 * time.Millisecond
 	heartbeatTime = 100 * time.Millisecond
+	calmTime      = 200 * time.Millisecond // between the heartbeats of a replica that hears its primary
 
 	// Fresh reads depend on these two. Their ratio is what the rates of two clocks may differ by.
 	leaseTime = 800 * time.Millisecond // from sending a heartbeat that all members have echoed

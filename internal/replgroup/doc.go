@@ -37,11 +37,12 @@
 //
 // # Why no read is stale
 //
-// Each node sends a heartbeat to every other one every 100 ms. A node echoes the heartbeats of the
-// primary of the newest term that it knows. The primary's lease ends 800 ms after it has sent the
-// newest heartbeat that all awaited nodes have echoed. A successor is one of those nodes, and leads
-// only when its last echo is 1 s old. That wait is the fence. A node does not remember its echoes
-// over a restart, so its start counts as one.
+// The primary sends a heartbeat to every other node every 100 ms, and a replica that hears the
+// primary every 200 ms. A node echoes the heartbeats of the primary of the newest term that it
+// knows. The primary's lease ends 800 ms after it has sent the newest heartbeat that all awaited
+// nodes have echoed. A successor is one of those nodes, and leads only when its last echo is 1 s
+// old. That wait is the fence. A node does not remember its echoes over a restart, so its start
+// counts as one.
 //
 // In a handover the primary gives up its lease before it sends the CAS. The successor then needs no
 // fence. All times scale with Record.FailoverTime.

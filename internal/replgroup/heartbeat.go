@@ -10,6 +10,8 @@ import (
 	"io"
 	"net"
 	"time"
+
+	"github.com/kevydb/kevy/internal/base/cadence"
 )
 
 const (
@@ -227,8 +229,8 @@ func (n *Node) sendHeartbeats(ctx context.Context, w *wire, p *peer) error {
 		// A lease counts from the time before the heartbeat leaves, so that it ends before the peer's
 		// fence does.
 		var beat *message
-		var sent time.Duration
-		n.locked(func() { sent, beat = n.now(), n.messageFor(&p.report) })
+		var sent, pause time.Duration
+		n.locked(func() { sent, beat, pause = n.now(), n.messageFor(&p.report), cadence.Until(n.heartbeatPeriod()) })
 		answer, err := w.exchange(beat, n.scaled(silenceTime))
 		if err != nil {
 			return err
@@ -253,10 +255,19 @@ func (n *Node) sendHeartbeats(ctx context.Context, w *wire, p *peer) error {
 		})
 
 		// The time that the answer took counts towards the pause.
-		if !sleep(ctx, n.scaled(heartbeatTime)-(n.now()-sent), p.wake) {
+		if !sleep(ctx, pause-(n.now()-sent), p.wake) {
 			return ctx.Err()
 		}
 	}
+}
+
+// heartbeatPeriod returns the time between two heartbeats of this node. Only those of the primary
+// renew a lease, so a replica sends fewer while it hears a primary that serves.
+func (n *Node) heartbeatPeriod() time.Duration {
+	if n.lead == nil && n.primaryServing && !n.passed(calmTime, n.primaryHeard) {
+		return n.scaled(calmTime)
+	}
+	return n.scaled(heartbeatTime)
 }
 
 // answerHeartbeats runs as a goroutine for each connection from another node.

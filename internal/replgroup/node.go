@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/kevydb/kevy/internal/base/cadence"
 )
 
 // Options configure a Node.
@@ -180,7 +182,7 @@ func (n *Node) runTicker() {
 
 		// News of the rounds, such as a replica that has caught up, must not wait for the next tick.
 		select {
-		case <-time.After(n.scaled(tickTime)):
+		case <-cadence.After(n.scaled(tickTime)):
 		case <-rounds:
 		case <-n.wakeTicker:
 		case <-n.ctx.Done():

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/cadence"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/log"
@@ -107,14 +108,14 @@ func (r *Rounds) Close() {
 // run ends a round whenever one is wanted. Writes that come meanwhile share the next round.
 func (r *Rounds) run() {
 	defer close(r.ended)
-	tick := time.NewTicker(idleTick)
-	defer tick.Stop()
+	tick := cadence.After(idleTick)
 	for {
 		select {
 		case <-r.ctx.Done():
 			return
 		case <-r.wanted:
-		case <-tick.C:
+		case <-tick:
+			tick = cadence.After(idleTick)
 			if !r.needsRound() {
 				continue
 			}

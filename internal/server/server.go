@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/cadence"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
@@ -286,11 +287,9 @@ func (srv *Server) setGate(bits uint32, on bool) {
 
 // cron runs the periodic checks until the server stops.
 func (srv *Server) cron() {
-	t := time.NewTicker(cronPeriod)
-	defer t.Stop()
 	for {
 		select {
-		case now := <-t.C:
+		case now := <-cadence.After(cronPeriod):
 			net := srv.rs.Stats()
 			srv.stats.SampleRates(now, net.BytesIn, net.BytesOut)
 			srv.memory.Check()

@@ -11,6 +11,7 @@ import (
 
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 
+	"github.com/kevydb/kevy/internal/base/cadence"
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/vfs"
 )
@@ -83,7 +84,7 @@ func sumDatabase(path string, last dbSum) (dbSum, error) {
 func keepSum(ctx context.Context, dir string) {
 	var last dbSum
 	for running := true; running; {
-		running = retry.Sleep(ctx, tendEvery) == nil
+		running = retry.Sleep(ctx, cadence.Until(tendEvery)) == nil
 
 		// After an error the next turn tries again.
 		sum, err := sumDatabase(datadir.ToBackendFileName(dir), last)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/cadence"
 	"github.com/kevydb/kevy/internal/base/retry"
 )
 
@@ -297,7 +298,7 @@ func (k *keeper) tend(ctx context.Context, m *member, how launch) {
 		k.report(m, serving, k.diagnose(members, now != 0, serving))
 
 		select {
-		case <-time.After(tendEvery):
+		case <-cadence.After(tendEvery):
 		case <-m.ctx.Done():
 			return
 		case <-k.rebuild:

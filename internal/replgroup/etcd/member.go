@@ -24,7 +24,7 @@ import (
 )
 
 const (
-	heartbeat       = 50 * time.Millisecond
+	heartbeat       = 100 * time.Millisecond
 	electionTimeout = 500 * time.Millisecond
 	transferTimeout = electionTimeout // Raft gives up a transfer of the leadership after this time
 	stopTimeout     = time.Second
@@ -85,6 +85,7 @@ func serverConfig(self memberInfo, how launch, tls transport.TLSInfo) (config.Se
 		AutoCompactionRetention: 100,       // revisions
 		QuotaBackendBytes:       256 << 20, // also limits the mapping, which is 10 GB by default
 		BackendFreelistType:     bbolt.FreelistMapType,
+		BackendBatchInterval:    electionTimeout, // rarer than the default, which wakes an idle node
 		MaxTxnOps:               8,
 		MaxRequestBytes:         1 << 20,
 

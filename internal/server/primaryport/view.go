@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/cadence"
 	"github.com/kevydb/kevy/internal/replgroup"
 )
 
@@ -82,8 +83,8 @@ func (p *Port) nextReign(grace time.Duration) {
 // learn of that, so watch also ends the reign of a primary that has been silent for too long. It
 // also keeps the view and the clock of stalls up to date.
 func (p *Port) watch() {
-	ticker := time.NewTicker(p.opts.FailoverTime / ticksPerFailover)
-	defer ticker.Stop()
+	period := p.opts.FailoverTime / ticksPerFailover
+	tick := cadence.After(period)
 	var overdue <-chan time.Time
 	for {
 		v := p.look()
@@ -95,7 +96,8 @@ func (p *Port) watch() {
 
 		select {
 		case <-v.changed:
-		case <-ticker.C:
+		case <-tick:
+			tick = cadence.After(period)
 			p.tick()
 		case <-overdue:
 			overdue = nil
