@@ -1,7 +1,5 @@
 package state
 
-import "github.com/kevydb/kevy/internal/arena"
-
 // positionShift is what a hash loses to become a scan position: a position is the top 48 bits of a
 // hash.
 const positionShift = 16
@@ -77,14 +75,37 @@ const randomProbes = 64
 // until one has a record. The choice is fair because a table's number of keys is about proportional
 // to its share of the hashes.
 func (ks *Keyspace) Random(rnd uint64) (Entry, bool) {
-	x := &ks.idx
-	if x.n == 0 {
+	if ks.idx.n == 0 {
 		return Entry{}, false
 	}
+	t := ks.idx.randomTable(rnd)
+	return Entry{ks.a, refOf(t.at(t.randomSlot(rnd)))}, true
+}
+
+// Sample appends up to n different keys to dst, chosen by rnd, and prefetches them. They are
+// neighbours in the order of their hashes, so finding them takes about as long as one Random.
+func (ks *Keyspace) Sample(dst []Entry, n int, rnd uint64) []Entry {
+	if ks.idx.n == 0 {
+		return dst
+	}
+	t := ks.idx.randomTable(rnd)
+	n = min(n, t.len())
+	for i, last := t.randomSlot(rnd), t.slots()-1; n > 0; i = (i + 1) & last {
+		if i != last && t.at(i) != 0 {
+			e := Entry{ks.a, refOf(t.at(i))}
+			e.Prefetch()
+			dst, n = append(dst, e), n-1
+		}
+	}
+	return dst
+}
+
+// randomTable returns the table with records that rnd chooses. REQUIRES: the index is not empty.
+func (x *index) randomTable(rnd uint64) table {
 	at := int(rnd >> (x.shift & 63))
 	for {
 		if t := x.dir[at].table(x.a); t.len() > 0 {
-			return Entry{x.a, t.random(rnd)}, true
+			return t
 		}
 		if at++; at == len(x.dir) {
 			at = 0
@@ -92,8 +113,8 @@ func (ks *Keyspace) Random(rnd uint64) (Entry, bool) {
 	}
 }
 
-// random returns the record that rnd chooses. REQUIRES: the table is not empty.
-func (t table) random(rnd uint64) arena.Ref {
+// randomSlot returns the slot with a record that rnd chooses. REQUIRES: the table is not empty.
+func (t table) randomSlot(rnd uint64) int {
 	i, last := 0, t.slots()-1
 	for probe := 0; ; probe++ {
 		if probe < randomProbes {
@@ -103,7 +124,7 @@ func (t table) random(rnd uint64) arena.Ref {
 			i = (i + 1) & last
 		}
 		if i != last && t.at(i) != 0 {
-			return refOf(t.at(i))
+			return i
 		}
 	}
 }

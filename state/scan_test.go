@@ -122,6 +122,38 @@ func TestScanIsBounded(t *testing.T) {
 	}
 }
 
+// TestSample: a sample has different keys, also of a nearly empty keyspace, and all keys get their
+// turn.
+func TestSample(t *testing.T) {
+	rnd := rand.New(rand.NewPCG(7, 8))
+	for _, keys := range []int{0, 3, 2000} {
+		ks := New(9)
+		for i := range keys {
+			mustFold(t, ks, eff(effect.Set, strconv.Itoa(i), "v"))
+		}
+		seen := map[string]int{}
+		for range 20*keys + 1 {
+			sample := map[string]bool{}
+			for _, e := range ks.Sample(nil, 5, rnd.Uint64()) {
+				sample[string(e.Key())] = true
+				seen[string(e.Key())]++
+			}
+			if len(sample) != min(5, keys) {
+				t.Fatalf("%d keys: a sample of %v", keys, sample)
+			}
+		}
+		for k, n := range seen {
+			if n > 250 || n < 20 {
+				t.Errorf("%d keys: %s is in %d samples of about 100", keys, k, n)
+			}
+		}
+		if len(seen) != keys {
+			t.Errorf("%d of %d keys were in a sample", len(seen), keys)
+		}
+		ks.Release()
+	}
+}
+
 func TestRandomIsFair(t *testing.T) {
 	ks := New(9)
 	defer ks.Release()

@@ -43,7 +43,7 @@ func (e *Engine) commit(planned []command.Planned, now int64, cause log.FrameCau
 		return err
 	}
 
-	n := e.newNotes(t.Client)
+	n := e.notesIfHeard(t.Client)
 	e.appendGroup(planned, mask, by, true, n)
 	n.deliver(mask)
 	e.noteWrite(mask, t)

@@ -55,6 +55,8 @@ func (panicMark) Set(*state.Keyspace, *effect.Effect) { panic(errInjected) }
 // panicListener panics in one of its methods.
 type panicListener struct{ touched, committed bool }
 
+func (l *panicListener) Heard() bool { return true }
+
 func (l *panicListener) Touched(*engine.Changes, int) {
 	if l.touched {
 		panic(errInjected)

@@ -137,6 +137,10 @@ type evictor struct {
 	spare []byte   // memory for the key of the next candidate
 	next  int      // shard that was sampled last
 
+	// The DEL that is being logged. As local variables these would be garbage after each eviction.
+	del  [1]command.Planned
+	args [1][]byte
+
 	by       atomic.Pointer[Eviction]
 	measured atomic.Bool // UsedNow is up to date
 	evicted  atomic.Uint64
@@ -267,10 +271,20 @@ func (k *Keyspaces) draw() (db int, ks *state.Keyspace) {
 	return db, ks
 }
 
+// mayEvict reports whether p allows to delete a key. Hidden keys are never deleted.
+func mayEvict(ks *state.Keyspace, entry state.Entry, p *Eviction) bool {
+	if p.Volatile {
+		if _, has := entry.Deadline(); !has {
+			return false
+		}
+	}
+	return !ks.Hides(entry.Key())
+}
+
 // hiddenDraws is how many keys sample draws if they are hidden.
 const hiddenDraws = 256
 
-// sample returns a random key that p allows to delete. Hidden keys are never deleted.
+// sample returns a random key that p allows to delete.
 func sample(ks *state.Keyspace, p *Eviction) (state.Entry, bool) {
 	draw := ks.Random
 	shown, withDeadline := ks.Shown()
@@ -278,7 +292,7 @@ func sample(ks *state.Keyspace, p *Eviction) (state.Entry, bool) {
 		draw, shown = ks.RandomVolatile, withDeadline
 	}
 	for range min(shown, 1) * hiddenDraws {
-		if entry, ok := draw(rand.Uint64()); !ok || ks.Hidden() == 0 || !ks.Hides(entry.Key()) {
+		if entry, ok := draw(rand.Uint64()); !ok || mayEvict(ks, entry, p) {
 			return entry, ok
 		}
 	}
@@ -292,11 +306,11 @@ func (e *Engine) fill(p *Eviction) {
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
 	for db, ks := range sh.All() {
-		// The records are seldom in the processor's cache. So all are drawn before the first is read.
-		samples := make([]state.Entry, 0, 16)
-		for range p.Samples {
+		// Neighbours are the cheapest samples. Single draws replace those that may not be deleted.
+		samples := slices.DeleteFunc(ks.Sample(make([]state.Entry, 0, 16), p.Samples, rand.Uint64()),
+			func(entry state.Entry) bool { return !mayEvict(ks, entry, p) })
+		for range p.Samples - len(samples) {
 			if entry, ok := sample(ks, p); ok {
-				entry.Prefetch()
 				samples = append(samples, entry)
 			}
 		}
@@ -338,21 +352,20 @@ func (v *evictor) add(c victim) {
 }
 
 // evictKey deletes a key if it still exists and may be deleted, and reports whether it did.
+// REQUIRES: evictor.mu held.
 func (e *Engine) evictKey(v victim, p *Eviction, t *Ticket) bool {
 	sh := e.shards[v.shard]
 	now := e.now()
 	locked := e.lockWide(log.OneShard(sh.id))
 	defer e.finish(locked, now)
 	entry, ok := sh.In(v.db).Lookup(v.key)
-	if !ok || sh.ks.Hides(v.key) {
-		return false
-	}
-	if _, has := entry.Deadline(); p.Volatile && !has {
+	if !ok || !mayEvict(sh.ks, entry, p) {
 		return false
 	}
 
-	del := effect.Effect{Op: effect.Del, DB: uint16(v.db), Args: [][]byte{v.key}}
-	planned := [1]command.Planned{{Shard: sh.id, Effect: del}}
+	planned, args := &e.evictor.del, &e.evictor.args
+	args[0] = v.key
+	planned[0] = command.Planned{Shard: sh.id, Effect: effect.Effect{Op: effect.Del, DB: uint16(v.db), Args: args[:]}}
 	if e.commit(planned[:], now, log.ByEviction, t) != nil {
 		return false
 	}

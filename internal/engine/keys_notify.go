@@ -31,6 +31,8 @@ type Listener interface {
 	// reads them. c.Keys[at:] are these keys. The group may still fail. Then Committed follows
 	// without events and keys, if c.Touched is set.
 	Touched(c *Changes, at int)
+	// Heard reports whether anybody would get an event now. It must be quick, and take no lock.
+	Heard() bool
 }
 
 // WantKeys asks for Changes.Keys, in addition to classes of events.
@@ -67,6 +69,20 @@ func (e *Engine) newNotes(client uint64) *notes {
 		return nil
 	}
 	return &notes{e: e, want: want, changes: Changes{Client: client}}
+}
+
+// notesIfHeard is newNotes, but returns nil if nobody would get the events. It does not suit the
+// transaction of a client, which may subscribe before it writes.
+func (e *Engine) notesIfHeard(client uint64) *notes {
+	if want := e.wanted.Load(); want == 0 || want&WantKeys == 0 && !e.heard() {
+		return nil
+	}
+	return e.newNotes(client)
+}
+
+func (e *Engine) heard() bool {
+	l := e.listener()
+	return l != nil && l.Heard()
 }
 
 // observe calls fold, which applies the effect p on one shard, and notes what changes. REQUIRES:

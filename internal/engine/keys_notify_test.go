@@ -21,6 +21,8 @@ func (r *recorder) Committed(c *Changes) {
 	}
 }
 
+func (r *recorder) Heard() bool { return true }
+
 func (r *recorder) Touched(*Changes, int) {}
 
 // TestListenersAreToldInOrder: one sync makes many groups safe at once. The listener is called for

@@ -34,6 +34,8 @@ type largeStore struct {
 	host    engine.Host
 }
 
+func (s *largeStore) Heard() bool { return true }
+
 func (s *largeStore) Touched(*engine.Changes, int) {}
 
 func (s *largeStore) Committed(c *engine.Changes) {

@@ -383,7 +383,7 @@ func (a *Applier) appendGroup(sh *shard, g *primaryGroup, now int64) error {
 func (a *Applier) fold(sh *shard, g *primaryGroup, now int64) {
 	defer endIfPanicked()
 	sh.setClock(now)
-	n := a.e.newNotes(0)
+	n := a.e.notesIfHeard(0)
 	for i := range g.n {
 		if i%keysAhead == 0 && g.staged == nil {
 			a.ahead.askEffects(g.effects[i:g.n], &sh.Keyspaces)

@@ -164,6 +164,8 @@ type heard struct{ lines []string }
 func (h *heard) Committed(c *engine.Changes) {
 	h.lines = append(h.lines, fmt.Sprint(c.Events, c.Keys, c.Flushed))
 }
+func (h *heard) Heard() bool { return true }
+
 func (h *heard) Touched(*engine.Changes, int) {}
 
 // TestApplyTells: the listener is called for each group separately, also for groups that are

@@ -73,6 +73,8 @@ func (s *slotStore) fill(prefix string, n int, options string) {
 // changesHeard is a listener that remembers events and invalidated keys.
 type changesHeard struct{ events, keys []string }
 
+func (h *changesHeard) Heard() bool { return true }
+
 func (h *changesHeard) Touched(*engine.Changes, int) {}
 
 func (h *changesHeard) Committed(c *engine.Changes) {

@@ -7,6 +7,7 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/server/pubsub"
 	"github.com/kevydb/kevy/internal/server/tracking"
 )
 
@@ -36,16 +37,22 @@ func (n notifier) Touched(c *engine.Changes, at int) {
 	}
 }
 
+// Heard implements engine.Listener. After a handover, subscribers may be on their way to this node.
+func (n notifier) Heard() bool {
+	exchange := n.srv.joined().messages
+	return n.srv.hub.HearsEvents() || exchange != nil && exchange.KeepsEvents()
+}
+
 // notify publishes one keyspace notification.
 func (srv *Server) notify(classes command.EventClass, ev *command.Event) {
 	if classes&ev.Class == 0 {
 		return
 	}
 	if classes&command.EventKeyspace != 0 {
-		srv.publishEvent(fmt.Appendf(nil, "__keyspace@%d__:%s", ev.DB, ev.Key), []byte(ev.Name))
+		srv.publishEvent(pubsub.EventChannel("__keyspace@", ev.DB, ev.Key), []byte(ev.Name))
 	}
 	if classes&command.EventKeyevent != 0 {
-		srv.publishEvent(fmt.Appendf(nil, "__keyevent@%d__:%s", ev.DB, ev.Name), []byte(ev.Key))
+		srv.publishEvent(pubsub.EventChannel("__keyevent@", ev.DB, ev.Name), []byte(ev.Key))
 	}
 	if classes&command.EventFieldWays != 0 && ev.Fields != "" {
 		srv.notifyFields(classes, ev)
@@ -55,19 +62,19 @@ func (srv *Server) notify(classes command.EventClass, ev *command.Event) {
 // notifyFields publishes which fields of a hash an event concerns.
 func (srv *Server) notifyFields(classes command.EventClass, ev *command.Event) {
 	if classes&command.EventFieldsOfKey != 0 {
-		srv.publishEvent(fmt.Appendf(nil, "__subkeyspace@%d__:%s", ev.DB, ev.Key), []byte(ev.Name+"|"+ev.Fields))
+		srv.publishEvent(pubsub.EventChannel("__subkeyspace@", ev.DB, ev.Key), []byte(ev.Name+"|"+ev.Fields))
 	}
 	if classes&command.EventFieldsOfEvent != 0 {
-		srv.publishEvent(fmt.Appendf(nil, "__subkeyevent@%d__:%s", ev.DB, ev.Name),
+		srv.publishEvent(pubsub.EventChannel("__subkeyevent@", ev.DB, ev.Name),
 			fmt.Appendf(nil, "%d:%s|%s", len(ev.Key), ev.Key, ev.Fields))
 	}
 	if classes&command.EventField != 0 && !strings.Contains(ev.Key, "\n") { // the channel's name would be ambiguous
 		ev.EachField(func(field string) {
-			srv.publishEvent(fmt.Appendf(nil, "__subkeyspaceitem@%d__:%s\n%s", ev.DB, ev.Key, field), []byte(ev.Name))
+			srv.publishEvent(pubsub.EventChannel("__subkeyspaceitem@", ev.DB, ev.Key+"\n"+field), []byte(ev.Name))
 		})
 	}
 	if classes&command.EventFieldsOfBoth != 0 {
-		srv.publishEvent(fmt.Appendf(nil, "__subkeyspaceevent@%d__:%s|%s", ev.DB, ev.Name, ev.Key), []byte(ev.Fields))
+		srv.publishEvent(pubsub.EventChannel("__subkeyspaceevent@", ev.DB, ev.Name+"|"+ev.Key), []byte(ev.Fields))
 	}
 }
 

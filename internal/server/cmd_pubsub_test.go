@@ -122,6 +122,29 @@ func TestNotifications(t *testing.T) {
 	}
 }
 
+// TestEventsOnlyIfHeard: the server derives no events while nobody would get them, and each kind of
+// subscription that can get them does.
+func TestEventsOnlyIfHeard(t *testing.T) {
+	s := start(t, testOptions{set: map[string]string{"notify-keyspace-events": "KEA"}})
+	c, sub := s.client(), s.client()
+	sub.do("SUBSCRIBE news")
+	sub.do("PSUBSCRIBE news.*")
+	for _, subscribe := range []string{
+		"SUBSCRIBE __keyspace@0__:k", "SUBSCRIBE __keyevent@0__:set", "PSUBSCRIBE *:k", "PSUBSCRIBE __key*:k",
+		"PSUBSCRIBE ?_keyspace*", "PSUBSCRIBE [^a]*:set",
+	} {
+		if (notifier{s.Server}).Heard() {
+			t.Fatalf("events are wanted before %s", subscribe)
+		}
+		sub.do(subscribe)
+		c.do("SET k v")
+		if got := sub.next(); !strings.Contains(got, "__key") {
+			t.Errorf("%s: got %s", subscribe, got)
+		}
+		sub.do(strings.Replace(subscribe, "SUB", "UNSUB", 1))
+	}
+}
+
 func TestTracking(t *testing.T) {
 	s := start(t, testOptions{})
 	c, other := s.client(), s.client()

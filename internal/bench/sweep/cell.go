@@ -48,7 +48,7 @@ func (c cell) String() string {
 
 // choose returns the cells whose names match. Those with the same data follow one another.
 func choose(match *regexp.Regexp) (cells []cell) {
-	for _, g := range slices.Concat(commandGroups, loadGroups) {
+	for _, g := range slices.Concat(commandGroups, settingGroups, loadGroups) {
 		sizes := g.sizes
 		if sizes == nil {
 			sizes = []int{small, medium, large}

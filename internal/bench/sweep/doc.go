@@ -2,7 +2,8 @@
 // the worst ratios first. Package compare starts the servers, and bench.Load sends the requests.
 //
 // A group (table.go) has data of one type, and rows of commands for that data. A cell is one row at
-// one size. The groups in loads.go are whole loads, as applications send them.
+// one size. The groups in loads.go are whole loads, as applications send them. Those in
+// settings.go measure GET and SET under common settings.
 //
 // # Rows
 //

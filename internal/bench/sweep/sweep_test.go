@@ -111,7 +111,7 @@ func TestEveryCell(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, g := range slices.Concat(commandGroups, loadGroups) {
+	for _, g := range slices.Concat(commandGroups, settingGroups, loadGroups) {
 		t.Run(g.name, func(t *testing.T) {
 			s := inProcess(t)
 			s.spare, s.kevy = spare, false

@@ -180,6 +180,9 @@ func (x *Exchange) Serving(r *replgroup.Record) {
 	}
 }
 
+// KeepsEvents reports whether Notify keeps notifications now.
+func (x *Exchange) KeepsEvents() bool { return x.backlog.keepsEvents.Load() }
+
 // Notify delivers and keeps a keyspace notification, if subscribers may be on their way to this
 // node. Otherwise it does nothing and returns false.
 func (x *Exchange) Notify(channel, body []byte) bool {

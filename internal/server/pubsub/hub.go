@@ -32,6 +32,7 @@ type Subscriber interface {
 type Hub struct {
 	match    func(pattern, name []byte) bool
 	patterns atomic.Int64 // number of subscribed patterns; without any, Publish need not look for matches
+	events   atomic.Int64 // number of subscribed names for which mayGetEvents is true
 
 	mu    sync.RWMutex
 	names [kinds]map[string]*audience // subscribers by kind and name; guarded by mu
@@ -59,9 +60,7 @@ func (h *Hub) subscribe(k Kind, name string, s Subscriber) {
 	if a == nil {
 		a = &audience{at: make(map[Subscriber]int)}
 		h.names[k][name] = a
-		if k == Pattern {
-			h.patterns.Add(1)
-		}
+		h.count(k, name, 1)
 	}
 	if _, has := a.at[s]; !has {
 		a.at[s] = len(a.list)
@@ -89,9 +88,17 @@ func (h *Hub) unsubscribe(k Kind, name string, s Subscriber) {
 	delete(a.at, s)
 	if last == 0 {
 		delete(h.names[k], name)
-		if k == Pattern {
-			h.patterns.Add(-1)
-		}
+		h.count(k, name, -1)
+	}
+}
+
+// count records that a name has got its first subscriber, or has lost its last one.
+func (h *Hub) count(k Kind, name string, change int64) {
+	if k == Pattern {
+		h.patterns.Add(change)
+	}
+	if mayGetEvents(k, name) {
+		h.events.Add(change)
 	}
 }
 
