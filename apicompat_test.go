@@ -16,6 +16,7 @@ import (
 	"os"
 	"os/exec"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -163,7 +164,13 @@ func (r *apiRecorder) qualify(p *types.Package) string {
 	return name
 }
 
-func (r *apiRecorder) text(t types.Type) string { return types.TypeString(t, r.qualify) }
+// compilersName matches the names that the compiler gives to the results of a function, if the
+// function returns from a loop over an iterator.
+var compilersName = regexp.MustCompile(`#rv\d+`)
+
+func (r *apiRecorder) text(t types.Type) string {
+	return compilersName.ReplaceAllString(types.TypeString(t, r.qualify), "_")
+}
 
 // object writes what uses one exported name of a package.
 func (r *apiRecorder) object(obj types.Object) {
