@@ -103,7 +103,7 @@ func kevyWithin(t *testing.T, limit int64) string {
 		if _, err := os.Stat(filepath.Join(parent, "cgroup.procs")); err != nil {
 			continue
 		}
-		group, err := os.MkdirTemp(parent, "kevy-test-")
+		group, err := os.MkdirTemp(parent, "kevy-test-") //nolint:usetesting // a folder there is a control group
 		if err != nil {
 			continue
 		}
