@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -206,7 +207,8 @@ func TestSmallDisk(t *testing.T) {
 	}
 }
 
-// fill takes all space that is left on the disk, until free is called.
+// fill takes all space that is left on the disk, until free is called. It leaves what a server
+// frees meanwhile, such as the reserve that a node gives up when it sees the disk fill.
 func fill(t *testing.T, dir string) (free func()) {
 	t.Helper()
 	name := filepath.Join(dir, "filler")
@@ -215,9 +217,15 @@ func fill(t *testing.T, dir string) (free func()) {
 		t.Fatal(err)
 	}
 	defer f.Close()
+	var disk syscall.Statfs_t
+	if err := syscall.Statfs(dir, &disk); err != nil {
+		t.Fatal(err)
+	}
 	block := make([]byte, mb)
-	for len(block) > 0 {
-		if _, err := f.Write(block); err != nil {
+	for left := int(disk.Bfree) * int(disk.Bsize); left > 0 && len(block) > 0; {
+		n, err := f.Write(block[:min(left, len(block))])
+		left -= n
+		if err != nil {
 			block = block[:len(block)/2]
 		}
 	}
