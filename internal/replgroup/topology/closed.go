@@ -29,7 +29,7 @@ type verdict struct {
 }
 
 // Closed returns the slots that the node must not serve although its log may have them, or nil if
-// there are none. Closed takes no lock. Watcher.Changed signals when the result changes.
+// there are none. The call takes no lock. To wait until these slots change, use Watcher.Changed.
 func (ms *Membership) Closed() *slot.Set {
 	v, own := ms.verdict.Load(), ms.w.ownRecord()
 	switch {
