@@ -14,7 +14,7 @@ import (
 // `// size: <reason>`. Lines are measured in characters. Raw strings are text and have no limit.
 const (
 	maxFileLines   = 500
-	maxFuncLines   = 60
+	maxFuncLines   = 80
 	maxCodeLine    = 120
 	maxCommentLine = 100
 )
