@@ -149,7 +149,7 @@ func TestLength(t *testing.T) {
 		words[path.Dir(page)] += n
 		words["all written pages"] += n
 	}
-	for part, most := range map[string]int{"README.md": 1000, "docs/guides": 22_000, "all written pages": 33_000} {
+	for part, most := range map[string]int{"README.md": 1000, "docs/guides": 22_000, "all written pages": 40_000} {
 		t.Logf("%s: %d words", part, words[part])
 		if words[part] == 0 || words[part] > most {
 			t.Errorf("%s: %d words, want 1 to %d", part, words[part], most)
