@@ -14,5 +14,11 @@ func historyKeys() []Key {
 			Help:  "disk space limit for history; 0: a fifth of the disk, at most 10gb",
 			field: func(c *Config) any { return &c.HistoryMaxSize },
 		},
+		{
+			Name: "history-max-age", Section: "history", Kind: Duration, Default: "0", Live: true,
+			Help: "upper limit for history: a value that was deleted or replaced this long ago is erased from the " +
+				"directory, kevy replicas and the archive, at most a quarter of this time later; 0: no limit",
+			field: func(c *Config) any { return &c.HistoryMaxAge },
+		},
 	}
 }

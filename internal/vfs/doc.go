@@ -3,6 +3,7 @@
 //
 // The packages in this folder:
 //
+//	removal  is the one gate for deleting history
 //	tree     keeps the directories of a file system in memory
 //	vfstest  tests what every implementation of FS must do
 package vfs
