@@ -35,10 +35,10 @@ func (n *Need) Add(ks *Keyspace, e *effect.Effect) {
 	case effect.Append, effect.SetRange, effect.SetBit, effect.BitField:
 		n.Bytes += ks.growth(e)
 		n.keeps = true
-	case effect.Del, effect.FlushAll, effect.FlushDB, effect.HDel, effect.SRem,
-		effect.ZRem, effect.XDel, effect.XTrim, effect.XAck, effect.LPop, effect.RPop, effect.LTrim, effect.LRem:
+	case effect.XAck:
+		// It removes no element, but frees the memory of pending entries.
 	default:
-		n.keeps = true
+		n.keeps = n.keeps || !e.Op.OnlyRemoves()
 	}
 }
 

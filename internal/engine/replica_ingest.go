@@ -62,19 +62,11 @@ func (g *group) addEffect(ef *effect.Effect) error {
 // splitByKey calls f with one effect for each key of ef, until f returns an error. An effect
 // without keys is an error.
 func splitByKey(ef *effect.Effect, f func(key []byte, own effect.Effect) error) error {
-	if key, single := ef.SingleKey(); single {
-		return f(key, *ef)
-	}
-	op, step := ef.Op, 1
-	switch ef.Op.Keys() {
-	case effect.AllKeys:
-	case effect.PairKeys: // MSET
-		op, step = effect.Set, 2
-	default:
+	if ef.NumKeys() == 0 {
 		return errors.New(ef.Op.String() + " is not accepted")
 	}
-	for i := 0; i < len(ef.Args); i += step {
-		if err := f(ef.Args[i], effect.Effect{Op: op, DB: ef.DB, Args: ef.Args[i : i+step]}); err != nil {
+	for i := range ef.NumKeys() {
+		if err := f(ef.OnKey(i)); err != nil {
 			return err
 		}
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
-	"github.com/kevydb/kevy/log/effect"
 )
 
 // The disk's free space has two parts: a reserve for the next snapshot set, and the rest, which is
@@ -192,22 +191,11 @@ func (s *space) take(size, logs int, removes bool) error {
 // removes reports whether planned effects only remove keys or elements.
 func removes(planned []command.Planned) bool {
 	for i := range planned {
-		if !onlyRemoves(planned[i].Effect.Op) {
+		if !planned[i].Effect.Op.OnlyRemoves() {
 			return false
 		}
 	}
 	return len(planned) > 0
-}
-
-// onlyRemoves reports whether an effect only removes keys or elements.
-func onlyRemoves(op effect.Op) bool {
-	switch op {
-	case effect.Del, effect.FlushAll, effect.FlushDB, effect.HDel, effect.SRem, effect.ZRem, effect.LPop, effect.RPop,
-		effect.LRem, effect.LTrim, effect.XDel, effect.XTrim:
-		return true
-	default:
-		return false
-	}
 }
 
 // SlowForSpace delays a writer while the disk has little space left. REQUIRES: the caller holds no

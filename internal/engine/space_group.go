@@ -150,7 +150,7 @@ func (a *Applier) takeRoom(g *primaryGroup) error {
 // removes reports whether the group only removes keys or elements.
 func (g *primaryGroup) removes() bool {
 	for i := range g.n {
-		if !onlyRemoves(g.effects[i].Op) {
+		if !g.effects[i].Op.OnlyRemoves() {
 			return false
 		}
 	}

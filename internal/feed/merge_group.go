@@ -227,14 +227,6 @@ func (m *merge) holdEachKey(shard int, f *log.Frame) error {
 	if err := f.Effect(&m.effect); err != nil {
 		return err
 	}
-	args, one, step := m.effect.Args, effect.Effect{Op: f.Op}, len(m.effect.Args)
-	switch f.Op {
-	case effect.MSet:
-		one.Op, step = effect.Set, 2
-	case effect.Del:
-		step = 1
-	default: // an effect on one key, whose frame does not say where the key is
-	}
 
 	k, olds := &m.marks[shard], f.Old
 	for i := 0; i < k.keys && len(olds) > 0; i++ {
@@ -242,11 +234,10 @@ func (m *merge) holdEachKey(shard int, f *log.Frame) error {
 	}
 
 	var e Event
-	for ; k.keys*step < len(args); k.keys++ {
+	for ; k.keys < m.effect.NumKeys(); k.keys++ {
 		var old []byte
 		old, olds = oldvalue.Cut(olds)
-		one.Args = args[k.keys*step:][:step]
-		key := one.Args[one.Op.KeyAt()]
+		key, one := m.effect.OnKey(k.keys)
 		if !m.req.hasKey(key) {
 			continue
 		}

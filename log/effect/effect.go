@@ -86,49 +86,64 @@ type spec struct {
 	layout  KeyLayout
 	minArgs int
 	maxArgs int // -1: any number
+	action  action
+	names   names
 }
 
+// action says whether an effect can add data.
+type action uint8
+
+const (
+	writes   action = iota // it may add or replace something
+	deletes                // it only removes whole keys, or the fields, members or entries that it names
+	shortens               // it only removes elements of a list or stream, which it finds by their place
+)
+
+// names says where an effect has the names of fields, members or entries: in the argument with the
+// index first, and then in every step-th one. The zero value stands for no names.
+type names struct{ first, step int }
+
 var specs = [...]spec{
-	Set:         {"SET", FirstKey, 2, 4},
-	Del:         {"DEL", AllKeys, 1, -1},
-	PExpireAt:   {"PEXPIREAT", FirstKey, 2, 2},
-	Persist:     {"PERSIST", FirstKey, 1, 1},
-	Append:      {"APPEND", FirstKey, 2, 2},
-	SetRange:    {"SETRANGE", FirstKey, 3, 3},
-	MSet:        {"MSET", PairKeys, 2, -1},
-	FlushAll:    {"FLUSHALL", NoKeys, 0, 0},
-	FlushDB:     {"FLUSHDB", NoKeys, 0, 0},
-	SwapDB:      {"SWAPDB", NoKeys, 2, 2},
-	LPush:       {"LPUSH", FirstKey, 2, -1},
-	RPush:       {"RPUSH", FirstKey, 2, -1},
-	LPop:        {"LPOP", FirstKey, 1, 2},
-	RPop:        {"RPOP", FirstKey, 1, 2},
-	LSet:        {"LSET", FirstKey, 3, 3},
-	LInsert:     {"LINSERT", FirstKey, 4, 4},
-	LRem:        {"LREM", FirstKey, 3, 3},
-	LTrim:       {"LTRIM", FirstKey, 3, 3},
-	HSet:        {"HSET", FirstKey, 3, -1},
-	HDel:        {"HDEL", FirstKey, 2, -1},
-	HPExpireAt:  {"HPEXPIREAT", FirstKey, 5, -1},
-	HPersist:    {"HPERSIST", FirstKey, 4, -1},
-	SetBit:      {"SETBIT", FirstKey, 3, 3},
-	BitField:    {"BITFIELD", FirstKey, 5, -1},
-	PFAdd:       {"PFADD", FirstKey, 1, -1},
-	SAdd:        {"SADD", FirstKey, 2, -1},
-	SRem:        {"SREM", FirstKey, 2, -1},
-	ZAdd:        {"ZADD", FirstKey, 3, -1},
-	ZRem:        {"ZREM", FirstKey, 2, -1},
-	XAdd:        {"XADD", FirstKey, 4, -1},
-	XDel:        {"XDEL", FirstKey, 2, -1},
-	XTrim:       {"XTRIM", FirstKey, 4, 4},
-	XSetID:      {"XSETID", FirstKey, 6, 6},
-	XGroup:      {"XGROUP", SecondKey, 3, 7},
-	XAck:        {"XACK", FirstKey, 3, -1},
-	XClaim:      {"XCLAIM", FirstKey, 13, -1},
-	XCfgSet:     {"XCFGSET", FirstKey, 5, 5},
-	XIDMPRecord: {"XIDMPRECORD", FirstKey, 4, 4},
-	Function:    {"FUNCTION", Keyless, 1, 3},
-	Marker:      {"PUBLISH", Keyless, 2, 2},
+	Set:         {"SET", FirstKey, 2, 4, writes, names{}},
+	Del:         {"DEL", AllKeys, 1, -1, deletes, names{}},
+	PExpireAt:   {"PEXPIREAT", FirstKey, 2, 2, writes, names{}},
+	Persist:     {"PERSIST", FirstKey, 1, 1, writes, names{}},
+	Append:      {"APPEND", FirstKey, 2, 2, writes, names{}},
+	SetRange:    {"SETRANGE", FirstKey, 3, 3, writes, names{}},
+	MSet:        {"MSET", PairKeys, 2, -1, writes, names{}},
+	FlushAll:    {"FLUSHALL", NoKeys, 0, 0, deletes, names{}},
+	FlushDB:     {"FLUSHDB", NoKeys, 0, 0, deletes, names{}},
+	SwapDB:      {"SWAPDB", NoKeys, 2, 2, writes, names{}},
+	LPush:       {"LPUSH", FirstKey, 2, -1, writes, names{}},
+	RPush:       {"RPUSH", FirstKey, 2, -1, writes, names{}},
+	LPop:        {"LPOP", FirstKey, 1, 2, shortens, names{}},
+	RPop:        {"RPOP", FirstKey, 1, 2, shortens, names{}},
+	LSet:        {"LSET", FirstKey, 3, 3, writes, names{}},
+	LInsert:     {"LINSERT", FirstKey, 4, 4, writes, names{}},
+	LRem:        {"LREM", FirstKey, 3, 3, shortens, names{}},
+	LTrim:       {"LTRIM", FirstKey, 3, 3, shortens, names{}},
+	HSet:        {"HSET", FirstKey, 3, -1, writes, names{1, 2}},
+	HDel:        {"HDEL", FirstKey, 2, -1, deletes, names{1, 1}},
+	HPExpireAt:  {"HPEXPIREAT", FirstKey, 5, -1, writes, names{4, 1}},
+	HPersist:    {"HPERSIST", FirstKey, 4, -1, writes, names{3, 1}},
+	SetBit:      {"SETBIT", FirstKey, 3, 3, writes, names{}},
+	BitField:    {"BITFIELD", FirstKey, 5, -1, writes, names{}},
+	PFAdd:       {"PFADD", FirstKey, 1, -1, writes, names{}},
+	SAdd:        {"SADD", FirstKey, 2, -1, writes, names{1, 1}},
+	SRem:        {"SREM", FirstKey, 2, -1, deletes, names{1, 1}},
+	ZAdd:        {"ZADD", FirstKey, 3, -1, writes, names{2, 2}},
+	ZRem:        {"ZREM", FirstKey, 2, -1, deletes, names{1, 1}},
+	XAdd:        {"XADD", FirstKey, 4, -1, writes, names{}},
+	XDel:        {"XDEL", FirstKey, 2, -1, deletes, names{1, 1}},
+	XTrim:       {"XTRIM", FirstKey, 4, 4, shortens, names{}},
+	XSetID:      {"XSETID", FirstKey, 6, 6, writes, names{}},
+	XGroup:      {"XGROUP", SecondKey, 3, 7, writes, names{}},
+	XAck:        {"XACK", FirstKey, 3, -1, writes, names{}},
+	XClaim:      {"XCLAIM", FirstKey, 13, -1, writes, names{}},
+	XCfgSet:     {"XCFGSET", FirstKey, 5, 5, writes, names{}},
+	XIDMPRecord: {"XIDMPRECORD", FirstKey, 4, 4, writes, names{}},
+	Function:    {"FUNCTION", Keyless, 1, 3, writes, names{}},
+	Marker:      {"PUBLISH", Keyless, 2, 2, writes, names{}},
 }
 
 var byVerb = func() map[string]Op {
@@ -194,6 +209,17 @@ func (op Op) KeyAt() int {
 	return 0
 }
 
+// OnlyRemoves reports whether the effect does nothing but remove keys or elements.
+func (op Op) OnlyRemoves() bool { return specs[op].action != writes }
+
+// OnlyDeletes reports whether the effect does nothing but remove whole keys, or the fields, members
+// or entries that it names. Unlike OnlyRemoves it is false for pops, trims and LREM.
+func (op Op) OnlyDeletes() bool { return specs[op].action == deletes }
+
+// NamesAt returns where the effect names the fields or members that it changes, or the entries that
+// it deletes: in Args[first], Args[first+step] and so on. step is 0 if the effect names none.
+func (op Op) NamesAt() (first, step int) { return specs[op].names.first, specs[op].names.step }
+
 // Effect is one effect: its verb, and the arguments after the verb. The slices belong to the code
 // that made the effect. A function that gets an effect does not keep them after it returns.
 type Effect struct {
@@ -242,23 +268,41 @@ func (e *Effect) SingleKey() ([]byte, bool) {
 	return nil, false
 }
 
-// EachKey calls f with every key of the effect.
-func (e *Effect) EachKey(f func(key []byte)) {
+// NumKeys returns how many keys the effect names. A key that an MSET names twice counts twice.
+func (e *Effect) NumKeys() int {
 	//exhaustive:enforce
 	switch specs[e.Op].layout {
-	case FirstKey:
-		f(e.Args[0])
-	case SecondKey:
-		f(e.Args[1])
+	case FirstKey, SecondKey:
+		return 1
 	case AllKeys:
-		for _, k := range e.Args {
-			f(k)
-		}
+		return len(e.Args)
 	case PairKeys:
-		for i := 0; i < len(e.Args); i += 2 {
-			f(e.Args[i])
-		}
+		return len(e.Args) / 2
 	case NoKeys, Keyless:
+	}
+	return 0
+}
+
+// OnKey returns key number i, and an effect that does to this key alone what e does. For MSET a 1 b
+// 2 and the number 1, that is b and SET b 2. The results share the memory of e.
+//
+// REQUIRES: 0 <= i < e.NumKeys().
+func (e *Effect) OnKey(i int) (key []byte, own Effect) {
+	own = *e
+	switch specs[e.Op].layout {
+	case AllKeys:
+		own.Args = e.Args[i : i+1]
+	case PairKeys:
+		own.Op, own.Args = Set, e.Args[2*i:2*i+2]
+	}
+	return own.Args[own.Op.KeyAt()], own
+}
+
+// EachKey calls f with every key of the effect.
+func (e *Effect) EachKey(f func(key []byte)) {
+	for i := range e.NumKeys() {
+		key, _ := e.OnKey(i)
+		f(key)
 	}
 }
 

@@ -54,16 +54,11 @@ func (r *Recorder) Record(buf []byte, ks *state.Keyspace, e *effect.Effect) []by
 		}
 		return c.buf
 	}
-	if e.Op != effect.Del && e.Op != effect.MSet {
-		return c.buf
-	}
 
-	keys, covered := repeats{args: e.Args, step: 1}, false
-	if e.Op == effect.MSet {
-		keys.step = 2
-	}
-	for i := 0; i < len(e.Args); i += keys.step {
-		if !r.Covers(e.Args[i]) {
+	pairs, covered := repeats{args: e.Args, step: 2}, false
+	for i := range e.NumKeys() {
+		key, _ := e.OnKey(i)
+		if !r.Covers(key) {
 			c.buf = append(c.buf, tagUnrecorded)
 			continue
 		}
@@ -71,14 +66,14 @@ func (r *Recorder) Record(buf []byte, ks *state.Keyspace, e *effect.Effect) []by
 
 		// An MSET can name a key twice. The second value then replaces the first.
 		if e.Op == effect.MSet {
-			if at := keys.earlier(i); at >= 0 {
+			if at := pairs.earlier(2 * i); at >= 0 {
 				c.begin(state.TypeString, state.NoDeadline)
 				c.add(e.Args[at+1])
 				c.end()
 				continue
 			}
 		}
-		c.record(ks, e.Args[i], e)
+		c.record(ks, key, e)
 	}
 	if !covered {
 		return c.buf[:0]
@@ -127,12 +122,16 @@ func (r *repeats) earlier(i int) int {
 	return at
 }
 
-// eachOnce calls f with every step-th argument, but only once with equal ones.
-func eachOnce(args [][]byte, step int, f func(name []byte)) {
-	names := repeats{args: args, step: step}
-	for i := 0; i < len(args); i += step {
+// eachName calls f with the fields, members or IDs that an effect names, each of them once.
+func eachName(e *effect.Effect, f func(name []byte)) {
+	first, step := e.Op.NamesAt()
+	if step == 0 {
+		return
+	}
+	names := repeats{args: e.Args[first:], step: step}
+	for i := 0; i < len(names.args); i += step {
 		if names.earlier(i) < 0 {
-			f(args[i])
+			f(names.args[i])
 		}
 	}
 }

@@ -29,15 +29,15 @@ func (c *collector) record(ks *state.Keyspace, key []byte, e *effect.Effect) {
 	case state.TypeNone, state.TypeString:
 		c.add(entry.Value())
 	case state.TypeHash:
-		c.ofHash(ks.Fields(entry), op, e.Args[1:])
+		c.ofHash(ks.Fields(entry), op, e)
 	case state.TypeList:
 		c.ofList(ks.List(entry), op, e.Args[1:])
 	case state.TypeSet:
-		c.ofSet(ks.Set(entry), op, e.Args[1:])
+		c.ofSet(ks.Set(entry), op, e)
 	case state.TypeZSet:
-		c.ofZSet(ks.ZSet(entry), op, e.Args[1:])
+		c.ofZSet(ks.ZSet(entry), op, e)
 	case state.TypeStream:
-		c.ofStream(ks.Stream(entry), op, e.Args[1:])
+		c.ofStream(ks.Stream(entry), op, e)
 	}
 	c.end()
 }
@@ -45,9 +45,9 @@ func (c *collector) record(ks *state.Keyspace, key []byte, e *effect.Effect) {
 // whole stands for the effects that replace or remove a whole key.
 const whole = effect.Del
 
-// The next methods add what an effect replaces or removes in a collection. args follow the key.
+// The next methods add what an effect replaces or removes in a collection.
 
-func (c *collector) ofHash(h state.Fields, op effect.Op, args [][]byte) {
+func (c *collector) ofHash(h state.Fields, op effect.Op, e *effect.Effect) {
 	add := func(name, value []byte, deadline int64) bool {
 		more := c.add(name, value)
 		c.number(deadline)
@@ -61,19 +61,12 @@ func (c *collector) ofHash(h state.Fields, op effect.Op, args [][]byte) {
 	switch op {
 	case whole:
 		h.VisitParts(add)
-	case effect.HSet:
-		eachOnce(args, 2, named)
-	case effect.HDel:
-		eachOnce(args, 1, named)
-	case effect.HPExpireAt:
-		eachOnce(args[3:], 1, named)
-	case effect.HPersist:
-		eachOnce(args[2:], 1, named)
-	default: // no field changes
+	default:
+		eachName(e, named)
 	}
 }
 
-// ofList adds elements in the order of the list.
+// ofList adds elements in the order of the list. args follow the key.
 func (c *collector) ofList(l state.List, op effect.Op, args [][]byte) {
 	length := int64(l.Len())
 	number := func(i int) int64 {
@@ -125,12 +118,12 @@ func (c *collector) equalElements(l *state.List, element []byte, count int64) {
 	})
 }
 
-func (c *collector) ofSet(s state.Set, op effect.Op, args [][]byte) {
+func (c *collector) ofSet(s state.Set, op effect.Op, e *effect.Effect) {
 	switch op {
 	case whole:
 		s.Each(func(member []byte) bool { return c.add(member) })
 	case effect.SRem:
-		eachOnce(args, 1, func(member []byte) {
+		eachName(e, func(member []byte) {
 			if s.Has(member) {
 				c.add(member)
 			}
@@ -140,7 +133,7 @@ func (c *collector) ofSet(s state.Set, op effect.Op, args [][]byte) {
 }
 
 // ofZSet adds scores as replies spell them.
-func (c *collector) ofZSet(z state.ZSet, op effect.Op, args [][]byte) {
+func (c *collector) ofZSet(z state.ZSet, op effect.Op, e *effect.Effect) {
 	var text [32]byte
 	add := func(member []byte, score float64) bool { return c.add(member, resp.AppendDouble(text[:0], score)) }
 	named := func(member []byte) {
@@ -156,16 +149,13 @@ func (c *collector) ofZSet(z state.ZSet, op effect.Op, args [][]byte) {
 				return
 			}
 		}
-	case effect.ZAdd:
-		eachOnce(args[1:], 2, named)
-	case effect.ZRem:
-		eachOnce(args, 1, named)
-	default: // no member changes
+	default:
+		eachName(e, named)
 	}
 }
 
 // ofStream adds entries. Consumer groups are no part of an old value.
-func (c *collector) ofStream(s state.Stream, op effect.Op, args [][]byte) {
+func (c *collector) ofStream(s state.Stream, op effect.Op, e *effect.Effect) {
 	var texts [][]byte
 	var idText [48]byte
 	add := func(id state.StreamID, fields [][]byte) bool {
@@ -175,11 +165,11 @@ func (c *collector) ofStream(s state.Stream, op effect.Op, args [][]byte) {
 	}
 
 	switch {
-	case op == whole, op == effect.XTrim && string(args[0]) == "MAXLEN":
+	case op == whole, op == effect.XTrim && string(e.Args[1]) == "MAXLEN":
 		c.total = int64(s.Len())
 		s.EachEntry(add)
 	case op == effect.XTrim:
-		cut := parseID(args[2])
+		cut := parseID(e.Args[3])
 		s.EachEntry(func(id state.StreamID, fields [][]byte) bool { return id.Less(cut) && add(id, fields) })
 		if c.omitted {
 			_, removed := s.Trim(state.StreamTrim{ByID: true, MinID: cut}, state.StreamID{})
@@ -187,7 +177,7 @@ func (c *collector) ofStream(s state.Stream, op effect.Op, args [][]byte) {
 		}
 	case op == effect.XDel:
 		var it state.StreamIter
-		eachOnce(args, 1, func(id []byte) {
+		eachName(e, func(id []byte) {
 			if it.Find(s, parseID(id)) {
 				add(it.ID(), fieldsAt(&it))
 			}

@@ -230,15 +230,9 @@ func (p *replay) follows(db int, key []byte) bool {
 
 // change replays an effect on keys, one key at a time. c has what the changes have in common.
 func (p *replay) change(e *effect.Effect, c change) error {
-	db, argsPerKey := int(e.DB), len(e.Args)
-	c.effect.Op = e.Op
-	switch e.Op {
-	case effect.Del:
-		argsPerKey = 1
-	case effect.MSet:
-		c.effect.Op, argsPerKey = effect.Set, 2
-	}
-	for c.effect.Args = range slices.Chunk(e.Args, argsPerKey) {
+	db := int(e.DB)
+	for i := range e.NumKeys() {
+		_, c.effect = e.OnKey(i)
 		if !p.follows(db, c.key()) {
 			continue
 		}

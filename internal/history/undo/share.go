@@ -69,7 +69,7 @@ func (x *extent) add(y extent) {
 }
 
 func (x *extent) addEffect(e *effect.Effect) {
-	x.creates = x.creates || !onlyDeletes(e.Op)
+	x.creates = x.creates || !e.Op.OnlyDeletes()
 	if e.Op.Keys() == effect.NoKeys {
 		x.keys = 2
 	}
@@ -78,13 +78,6 @@ func (x *extent) addEffect(e *effect.Effect) {
 			x.add(extent{key: dbKey{e.DB, string(key)}, keys: 1})
 		}
 	})
-}
-
-// onlyDeletes reports whether an effect deletes keys, or parts that it names.
-func onlyDeletes(op effect.Op) bool {
-	return slices.Contains([]effect.Op{
-		effect.Del, effect.FlushAll, effect.FlushDB, effect.HDel, effect.SRem, effect.ZRem, effect.XDel,
-	}, op)
 }
 
 // beginShare begins the share whose first frame is f, with the number n.
@@ -116,7 +109,7 @@ func (g *share) endCommand() {
 	c := &g.commands[len(g.commands)-1]
 	for _, f := range c.others {
 		if c.keys[f.dbKey] {
-			c.frames, c.creates = append(c.frames, f.n), c.creates || !onlyDeletes(f.op)
+			c.frames, c.creates = append(c.frames, f.n), c.creates || !f.op.OnlyDeletes()
 		} else {
 			g.cut = true
 		}
