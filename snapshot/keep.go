@@ -53,12 +53,12 @@ type Candidate struct {
 
 // Decision says whether one set is kept, and why.
 type Decision struct {
-	ID     string `json:"id"`
-	TimeMS int64  `json:"time_ms"`
-	Keys   uint64 `json:"keys"`
-	Bytes  int64  `json:"bytes"`
-	Keep   bool   `json:"keep"`
-	Reason string `json:"reason"`
+	ID     string `json:"id" resp:"id"`
+	TimeMS int64  `json:"time_ms" resp:"time"`
+	Keys   uint64 `json:"keys" resp:"keys"`
+	Bytes  int64  `json:"bytes" resp:"bytes"`
+	Keep   bool   `json:"keep" resp:"keep"`
+	Reason string `json:"reason" resp:"reason"`
 }
 
 // Plan decides which sets are kept, in the order of sets. After the decisions are carried out, the

@@ -7,6 +7,7 @@
 //	decimal   parses and formats integers and most scores, faster than strconv
 //	longcopy  copies very long byte slices, and lets other goroutines run meanwhile
 //	procargs  hides secrets of the command line from ps
+//	respmap   writes tagged structs as RESP maps, and reads them back
 //	retry     pauses between attempts: exponential backoff, and a sleep that a context ends
 //	safefile  replaces a small file as a whole
 //	slot      the hash slot of a key, sets of slots, and markers

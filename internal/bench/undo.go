@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/kevydb/kevy/internal/base/respmap"
 )
 
 // undoDatabases is the number of databases that Undo fills.
@@ -230,12 +232,7 @@ func (u *undoRun) undoFlush() (keys int64, err error) {
 
 // numberIn returns a number in a reply that is a map, or 0.
 func numberIn(reply any, name string) (n int64) {
-	pairs, _ := reply.([]any)
-	for i := 0; i+1 < len(pairs); i += 2 {
-		if pairs[i] == name {
-			n, _ = pairs[i+1].(int64)
-		}
-	}
+	n, _ = respmap.Field(reply, name).(int64)
 	return n
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/kevydb/kevy/internal/base/respmap"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
@@ -347,32 +348,7 @@ func (o *snapshotOptions) pruneServer(withKeep bool) (plan []snapshot.Decision, 
 	if err != nil {
 		return nil, err
 	}
-
-	sets, _ := reply.([]any)
-	for _, s := range sets {
-		fields, _ := s.([]any)
-		d := snapshot.Decision{}
-		for i := 0; i+1 < len(fields); i += 2 {
-			text, _ := fields[i+1].(string)
-			n, _ := fields[i+1].(int64)
-			switch fields[i] {
-			case "id":
-				d.ID = text
-			case "time":
-				d.TimeMS = n
-			case "keys":
-				d.Keys = uint64(n)
-			case "bytes":
-				d.Bytes = n
-			case "keep":
-				d.Keep = n == 1
-			case "reason":
-				d.Reason = text
-			}
-		}
-		plan = append(plan, d)
-	}
-	return plan, nil
+	return respmap.Read[[]snapshot.Decision](reply)
 }
 
 // ask sends one command to the server. It waits for the reply without a limit.

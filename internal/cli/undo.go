@@ -66,7 +66,7 @@ type undoTarget interface {
 type undoAnswer interface {
 	// heading returns the lines that come before the report.
 	heading(isPlan bool) string
-	report() *undoReport
+	report() *undoReply
 }
 
 func undoCommand() *command {

@@ -12,7 +12,7 @@ import (
 )
 
 // advice returns the command that deals with the conflicts of a report, or "" if there is none.
-func (u *undoTool) advice(r *undoReport) string {
+func (u *undoTool) advice(r *undoReply) string {
 	if r.Conflicts == 0 || r.oldServer || u.request.onConflict == overwriteConflicts {
 		return ""
 	}

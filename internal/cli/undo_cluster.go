@@ -10,10 +10,12 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/respmap"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/history/undo"
 )
 
@@ -34,7 +36,7 @@ type groupUndo struct {
 
 // clusterUndone is the plan or the result of all groups.
 type clusterUndone struct {
-	undoReport
+	undoReply
 	Groups []groupUndo `json:"groups"`
 }
 
@@ -81,19 +83,18 @@ func (u *clusterUndo) apply() (undoAnswer, error) {
 	}
 
 	// The ID begins with a time before all changes of the undo, by the clock of each group.
-	id := undo.NewID(slices.MinFunc(u.groups, func(a, b groupUndo) int { return cmp.Compare(a.nowMS, b.nowMS) }).nowMS)
-	result := addUp(u.onEach(u.groups, func(c *client.Conn, planned *groupUndo) (*undoReply, error) {
+	id := undo.NewID(slices.MinFunc(u.groups, func(a, b groupUndo) int { return cmp.Compare(a.NowMS, b.NowMS) }).NowMS)
+	result := u.addUp(u.onEach(u.groups, func(c *client.Conn, planned *groupUndo) (*undoReply, error) {
 		if planned.NoMatch != "" {
 			return planned.undoReply, nil
 		}
 		q := u.request.with("newid", id)
-		if planned.commandMS != 0 { // by now there may be a newer such command
-			q = q.with("until", history.FormatMS(planned.commandMS))
+		if planned.CommandMS != 0 { // by now there may be a newer such command
+			q = q.with("until", history.FormatMS(planned.CommandMS))
 		}
 		return u.ask(c, q, false)
 	}))
 	result.ID = id
-	u.noteSpan(result.Groups)
 	if err := result.check(); err != nil {
 		return result, fmt.Errorf("the undo is incomplete: %w", err)
 	}
@@ -117,19 +118,22 @@ func (u *clusterUndo) plan() (undoAnswer, error) {
 	}
 
 	// Without --since each group has found its own newest command. The newest of all is meant.
-	newest := slices.MaxFunc(groups, func(a, b groupUndo) int { return cmp.Compare(a.commandMS, b.commandMS) })
-	oldest := newest.commandMS - spreadOf("before:"+u.request.options["command"])
+	newest := slices.MaxFunc(groups, func(a, b groupUndo) int { return cmp.Compare(a.CommandMS, b.CommandMS) })
+	oldest := newest.CommandMS - spreadOf("before:"+u.request.options["command"])
 	for i, g := range groups {
-		if g.commandMS != 0 && g.Group != newest.Group && g.commandMS <= oldest {
-			groups[i].undoReply = &undoReply{NoMatch: msgNewerElsewhere, slots: g.slots, nowMS: g.nowMS}
+		if g.CommandMS != 0 && g.Group != newest.Group && g.CommandMS <= oldest {
+			groups[i].undoReply = g.newerElsewhere()
 		}
 	}
 	u.groups = groups
-	u.noteSpan(groups)
-	return addUp(groups), nil
+	return u.addUp(groups), nil
 }
 
-const msgNewerElsewhere = "another group has a newer such command"
+// newerElsewhere returns the plan of a group whose newest command is not the one that is meant.
+func (g groupUndo) newerElsewhere() *undoReply {
+	const why = "another group has a newer such command"
+	return &undoReply{Result: undo.Result{NoMatch: why, Slots: g.Slots, NowMS: g.NowMS}}
+}
 
 // excuse replaces the errors of groups whose search for the newest command has gone back too far,
 // as into a forgotten group. They only have to show that they have none since that of another
@@ -138,7 +142,7 @@ func (u *clusterUndo) excuse(groups []groupUndo) {
 	var newestMS int64
 	for _, g := range groups {
 		if g.Error == "" {
-			newestMS = max(newestMS, g.commandMS)
+			newestMS = max(newestMS, g.CommandMS)
 		}
 	}
 	since := history.FormatMS(newestMS - 1 - spreadOf("before:"+u.request.options["command"]))
@@ -150,7 +154,7 @@ func (u *clusterUndo) excuse(groups []groupUndo) {
 			return u.request.with("since", since).send(c, true)
 		})[0]
 		if again.Error == "" && again.Keys+again.Conflicts == 0 {
-			again.undoReply = &undoReply{NoMatch: msgNewerElsewhere, slots: again.slots, nowMS: again.nowMS}
+			again.undoReply = again.newerElsewhere()
 			groups[i] = again
 		}
 	}
@@ -167,7 +171,7 @@ func (u *clusterUndo) noteSpan(groups []groupUndo) {
 		if g.Error != "" || g.NoMatch != "" {
 			continue
 		}
-		end = max(end, g.commandMS)
+		end = max(end, g.CommandMS)
 		if t, err := time.Parse(time.RFC3339, g.Until); err == nil {
 			end = max(end, t.UnixMilli())
 		}
@@ -224,13 +228,17 @@ func (u *clusterUndo) timesOf(groups []groupUndo, point string) (times []int64, 
 		if err != nil {
 			return nil, err
 		}
-		t, err := time.Parse(time.RFC3339, replyFields(reply).text("time"))
-		return &undoReply{commandMS: t.UnixMilli()}, err
+		found, err := respmap.Read[past.PointReply](reply)
+		if err != nil {
+			return nil, err
+		}
+		t, err := time.Parse(time.RFC3339, found.Time)
+		return &undoReply{Result: undo.Result{CommandMS: t.UnixMilli()}}, err
 	})
 	for _, g := range found {
 		switch {
 		case g.Error == "":
-			times = append(times, g.commandMS)
+			times = append(times, g.CommandMS)
 		case !strings.Contains(g.Error, history.NoMatch):
 			return nil, fmt.Errorf("group %s: %s", g.Group, g.Error)
 		}
@@ -263,15 +271,19 @@ func (u *clusterUndo) onEach(groups []groupUndo, ask func(*client.Conn, *groupUn
 	return answers
 }
 
-// addUp returns the answers of groups with their sum.
-func addUp(groups []groupUndo) *clusterUndone {
-	var reports []*undoReport
+// addUp returns the answers of groups with their sum, and notes their span.
+func (u *clusterUndo) addUp(groups []groupUndo) *clusterUndone {
+	var reports []*undoReply
 	for _, g := range groups {
 		if g.Error == "" && g.NoMatch == "" {
-			reports = append(reports, &g.undoReport)
+			reports = append(reports, g.undoReply)
 		}
 	}
-	return &clusterUndone{sumOfReports(reports), groups}
+	u.noteSpan(groups)
+	sum := sumOfReports(reports)
+	sum.Since, sum.Until = u.span["since"], u.span["until"]
+	sum.SinceCursors, sum.UntilCursors = sum.Since, sum.Until
+	return &clusterUndone{sum, groups}
 }
 
 // check returns an error unless all groups have answered, and their answers cover all slots.
@@ -281,7 +293,9 @@ func (r *clusterUndone) check() error {
 		if g.Error != "" {
 			return fmt.Errorf("group %s: %s", g.Group, g.Error)
 		}
-		covered = covered.Union(g.slots)
+		if g.Slots != nil {
+			covered = covered.Union(*g.Slots)
+		}
 	}
 	if covered != slot.All() {
 		return errSlotsMoved

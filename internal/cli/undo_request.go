@@ -63,7 +63,7 @@ func (q undoRequest) send(c *client.Conn, dry bool) (*undoReply, error) {
 	_, refused := errors.AsType[client.Error](err)
 	switch {
 	case err == nil:
-		return parseUndoReply(reply), nil
+		return parseUndoReply(reply)
 	case !refused && !dry:
 		return nil, fmt.Errorf("%w; the undo may be incomplete: run the same command again to finish it", err)
 	}
@@ -124,7 +124,10 @@ func (r *undoReply) listAll(c *client.Conn, q undoRequest, dry bool) error {
 			return err
 		}
 		if dry {
-			r.undoReport = again.undoReport
+			// The second request has named the points by their cursors, which say less.
+			again.Since, again.Until = r.Since, r.Until
+			again.CommandMS = r.CommandMS
+			*r = *again
 			r.FirstKeys = r.FirstKeys[:min(len(r.FirstKeys), mostListed)]
 		} else {
 			r.Conflicts, r.Mergeable, r.FirstConflicts = again.Conflicts, again.Mergeable, again.FirstConflicts

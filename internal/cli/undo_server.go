@@ -5,9 +5,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/respmap"
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/undo"
 )
 
 // serverUndo is a kevy undo on a single server or replica group.
@@ -97,10 +99,11 @@ func (u *serverUndo) followProgress(ctx context.Context, dry bool) {
 		if err != nil {
 			return
 		}
-		if f := replyFields(reply); f.text("phase") == "writing" && dry {
-			u.meter.Set("comparing", uint64(f.number("done")), uint64(f.number("total")))
-		} else if len(f) > 0 {
-			u.meter.Set(f.text("phase"), uint64(f.number("done")), uint64(f.number("total")))
+		if p, _ := respmap.Read[*undo.Progress](reply); p != nil {
+			if p.Phase == "writing" && dry {
+				p.Phase = "comparing"
+			}
+			u.meter.Set(p.Phase, uint64(p.Done), uint64(p.Total))
 		}
 		_ = retry.Sleep(ctx, 200*time.Millisecond) // the loop ends with ctx
 	}

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"text/tabwriter"
+
+	"github.com/kevydb/kevy/internal/history/undo"
 )
 
 // mostListed is the number of lines at which a list ends.
@@ -24,14 +26,14 @@ and it may undo a transaction in part.
 // undoText is the plan or the result of an undo as text for people.
 type undoText struct {
 	bytes.Buffer
-	*undoReport
+	*undoReply
 }
 
 func (t *undoText) printf(format string, args ...any) { fmt.Fprintf(t, format, args...) }
 
 // planText describes a dry run. last says that the tool ends with it.
 func (u *undoTool) planText(plan undoAnswer, last bool) []byte {
-	t := &undoText{undoReport: plan.report()}
+	t := &undoText{undoReply: plan.report()}
 	t.WriteString(plan.heading(true))
 	t.unknownNames()
 	if t.Keys == 0 {
@@ -55,14 +57,14 @@ func (u *undoTool) planText(plan undoAnswer, last bool) []byte {
 	t.overwrittenAndCollisions()
 	t.conflicts()
 	if last {
-		t.WriteString(u.advice(t.undoReport))
+		t.WriteString(u.advice(t.undoReply))
 	}
 	return t.Bytes()
 }
 
 // resultText describes an undo that has run. It ends with what is left to do.
 func (u *undoTool) resultText(result undoAnswer) []byte {
-	t := &undoText{undoReport: result.report()}
+	t := &undoText{undoReply: result.report()}
 	t.printf("\n%sChanged %s, with %s.\n", result.heading(false), counted(t.Keys, "key"), counted(t.Conflicts, "conflict"))
 	if t.Keys > 0 {
 		t.printf("To take this back: %s\n", u.commandLine("--id", t.ID))
@@ -71,7 +73,7 @@ func (u *undoTool) resultText(result undoAnswer) []byte {
 		t.printf("Check %s: the application may have given ids out twice.\n", counted(t.Collisions, "collision"))
 	}
 	t.conflicts()
-	t.WriteString(u.advice(t.undoReport))
+	t.WriteString(u.advice(t.undoReply))
 	return t.Bytes()
 }
 
@@ -101,7 +103,7 @@ func (t *undoText) prefixes() {
 	if len(t.Prefixes) == 0 {
 		return
 	}
-	list := slices.SortedStableFunc(slices.Values(t.Prefixes), func(a, b undoPrefix) int {
+	list := slices.SortedStableFunc(slices.Values(t.Prefixes), func(a, b undo.PrefixCount) int {
 		return cmp.Compare(b.Keys+b.Conflicts, a.Keys+a.Conflicts)
 	})
 	t.WriteString("\nBy prefix:\n")
@@ -169,11 +171,11 @@ func (t *undoText) conflicts() {
 
 // parts writes a line for each part, which ends with its values. The whole list has at least total
 // parts.
-func (t *undoText) parts(parts []undoPart, total int64, values func(*undoPart) string) {
+func (t *undoText) parts(parts []undo.Part, total int64, values func(*undoPart) string) {
 	t.table(len(parts), total, func(i int) string {
-		p := &parts[i]
-		what := p.Part
-		if p.Part == "field" || p.Part == "member" {
+		p := (*undoPart)(&parts[i])
+		what := p.Kind
+		if p.Kind == "field" || p.Kind == "member" {
 			what += " " + strconv.Quote(p.Name)
 		}
 		return fmt.Sprintf("db %d\t%q\t%s\t%s", p.DB, p.Key, what, values(p))
@@ -194,12 +196,15 @@ func (t *undoText) table(n int, total int64, row func(i int) string) {
 	}
 }
 
+// undoPart is a part of a key that can be printed.
+type undoPart undo.Part
+
 // text returns one of the part's values as it is shown.
 func (p *undoPart) text(value *string) string {
 	switch {
 	case value == nil:
 		return "(none)"
-	case p.Part == "member" && *value == "":
+	case p.Kind == "member" && *value == "":
 		return "(present)"
 	}
 	return strconv.Quote(*value)

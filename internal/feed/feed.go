@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/respmap"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -361,56 +362,45 @@ func (f *Feed) Info(args [][]byte, w *resp.Writer) {
 	}
 }
 
+// ShardInfo is the reply of FEED.INFO for one shard.
+type ShardInfo struct {
+	Shard      int              `resp:"shard"`
+	Generation uint64           `resp:"generation"`
+	Base       uint64           `resp:"base"`
+	Tail       uint64           `resp:"tail"`
+	Durable    uint64           `resp:"durable"`
+	Bytes      int64            `resp:"bytes"`
+	OldestMS   int64            `resp:"oldest_time"`
+	Segments   int              `resp:"segments"`
+	Sealed     int              `resp:"sealed_segments"`
+	Lineage    []GenerationInfo `resp:"lineage"`
+	WindowSize int64            `resp:"window_size"`
+	WindowUsed int64            `resp:"window_used"`
+	Retention  string           `resp:"retention"`
+}
+
+// GenerationInfo is an entry of a shard's lineage.
+type GenerationInfo struct {
+	Generation   uint64 `resp:"generation"`
+	Cause        string `resp:"cause"`
+	Parent       uint64 `resp:"parent_generation"`
+	ParentOffset uint64 `resp:"parent_offset"`
+	TimeMS       int64  `resp:"time"`
+}
+
 // info writes the map of one shard.
 func (f *Feed) info(shard int, w *resp.Writer) {
 	l := f.dir().Log(shard)
-	tail := l.Tail()
-	st := l.Stats()
-
-	w.Map(13)
-	w.BulkString("shard")
-	w.Int(int64(shard))
-	for _, x := range []struct {
-		name string
-		n    uint64
-	}{
-		{"generation", tail.Generation},
-		{"base", l.Base()},
-		{"tail", tail.Offset},
-		{"durable", l.Durable()},
-		{"bytes", uint64(st.Bytes)},
-		{"oldest_time", uint64(st.OldestMS)},
-		{"segments", uint64(st.Segments)},
-		{"sealed_segments", uint64(st.Sealed)},
-	} {
-		w.BulkString(x.name)
-		w.Uint(x.n)
+	tail, st := l.Tail(), l.Stats()
+	r := ShardInfo{
+		Shard: shard, Generation: tail.Generation, Base: l.Base(), Tail: tail.Offset, Durable: l.Durable(),
+		Bytes: st.Bytes, OldestMS: st.OldestMS, Segments: st.Segments, Sealed: st.Sealed, Retention: retentionOf(l),
 	}
-
-	w.BulkString("lineage")
-	lineage := f.dir().Lineage(shard)
-	w.Array(len(lineage))
-	for _, g := range lineage {
-		w.Map(5)
-		w.BulkString("generation")
-		w.Uint(g.Generation)
-		w.BulkString("cause")
-		w.BulkString(g.Cause.String())
-		w.BulkString("parent_generation")
-		w.Uint(g.Parent)
-		w.BulkString("parent_offset")
-		w.Uint(g.ParentOffset)
-		w.BulkString("time")
-		w.Int(g.TimeMS)
+	for _, g := range f.dir().Lineage(shard) {
+		r.Lineage = append(r.Lineage, GenerationInfo{g.Generation, g.Cause.String(), g.Parent, g.ParentOffset, g.TimeMS})
 	}
-
-	size, used := l.WindowBytes()
-	w.BulkString("window_size")
-	w.Int(size)
-	w.BulkString("window_used")
-	w.Int(used)
-	w.BulkString("retention")
-	w.BulkString(retentionOf(l))
+	r.WindowSize, r.WindowUsed = l.WindowBytes()
+	respmap.Write(w, r)
 }
 
 // The values of the setting feed-retention.

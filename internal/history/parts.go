@@ -13,15 +13,16 @@ import (
 
 // Part is a difference within the value of a key.
 type Part struct {
-	Kind PartKind
-	Name []byte
+	Kind PartKind `resp:"kind"`
+	Name []byte   `resp:"name,null"`
 	// Old and New are the part's values at the two points. nil: the part does not exist there. A
 	// member of a set has the empty value.
-	Old, New []byte
+	Old []byte `resp:"old,null"`
+	New []byte `resp:"new,null"`
 	// Skipped is the number of equal bytes that are left out at the start of both values. Cut says
 	// that a value goes on after its end here.
-	Skipped int
-	Cut     bool
+	Skipped int  `resp:"skipped"`
+	Cut     bool `resp:"cut"`
 }
 
 // PartKind says what a Part is, and so what its name and its values are.

@@ -4,6 +4,7 @@ import (
 	"math"
 	"strconv"
 
+	"github.com/kevydb/kevy/internal/base/respmap"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/resp"
 )
@@ -42,22 +43,6 @@ func snapshotPrune(s *session, args [][]byte) {
 			w.Error(saveError(err))
 			return
 		}
-
-		w.Array(len(plan))
-		for _, d := range plan {
-			w.Map(6)
-			w.BulkString("id")
-			w.BulkString(d.ID)
-			w.BulkString("time")
-			w.Int(d.TimeMS)
-			w.BulkString("keys")
-			w.Uint(d.Keys)
-			w.BulkString("bytes")
-			w.Int(d.Bytes)
-			w.BulkString("keep")
-			w.Int(int64(bit(d.Keep)))
-			w.BulkString("reason")
-			w.BulkString(d.Reason)
-		}
+		respmap.Write(w, plan)
 	})
 }

@@ -3,6 +3,7 @@ package feedclient
 import (
 	"context"
 
+	"github.com/kevydb/kevy/internal/base/respmap"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/log"
@@ -35,47 +36,21 @@ func (s *Client) Info(ctx context.Context) (shards []ShardInfo, err error) {
 		}
 		return err
 	}, word("FEED.INFO"))
+	if err != nil {
+		return nil, err
+	}
 
-	for _, shard := range fieldsOfEach(reply) {
-		info := ShardInfo{Tail: shard.cursor("generation", "tail"), Base: shard.number("base")}
-		if shard["retention"] != feed.RetentionAuto {
-			info.WindowSize, info.WindowUsed = shard.number("window_size"), shard.number("window_used")
+	replies, err := respmap.Read[[]feed.ShardInfo](reply)
+	for _, r := range replies {
+		info := ShardInfo{Tail: log.Cursor{Generation: r.Generation, Offset: r.Tail}, Base: r.Base}
+		if r.Retention != feed.RetentionAuto {
+			info.WindowSize, info.WindowUsed = uint64(r.WindowSize), uint64(r.WindowUsed)
 		}
-		for _, g := range fieldsOfEach(shard["lineage"]) {
-			cause, _ := g["cause"].(string)
-			info.Lineage = append(info.Lineage, Generation{
-				Generation: g.number("generation"), Cause: cause,
-				Parent: g.cursor("parent_generation", "parent_offset"), TimeMS: int64(g.number("time")),
-			})
+		for _, g := range r.Lineage {
+			parent := log.Cursor{Generation: g.Parent, Offset: g.ParentOffset}
+			info.Lineage = append(info.Lineage, Generation{g.Generation, g.Cause, parent, g.TimeMS})
 		}
 		shards = append(shards, info)
 	}
 	return shards, err
-}
-
-// fields is a map in a reply. A field that is missing is 0.
-type fields map[string]any
-
-// fieldsOfEach reads an array of maps.
-func fieldsOfEach(reply any) (all []fields) {
-	array, _ := reply.([]any)
-	for _, element := range array {
-		flat, _ := element.([]any)
-		f := fields{}
-		for i := 0; i+1 < len(flat); i += 2 {
-			name, _ := flat[i].(string)
-			f[name] = flat[i+1]
-		}
-		all = append(all, f)
-	}
-	return all
-}
-
-func (f fields) number(name string) uint64 {
-	n, _ := f[name].(int64)
-	return uint64(n)
-}
-
-func (f fields) cursor(generation, offset string) log.Cursor {
-	return log.Cursor{Generation: f.number(generation), Offset: f.number(offset)}
 }

@@ -347,13 +347,13 @@ func (r *Result) setMoments(since, until *former.Moment, moved bool, now int64) 
 		r.From, r.To = nil, nil
 	}
 	if r.From == nil {
-		r.FromText = "empty"
+		r.SinceCursors = "empty"
 	}
 	if r.From == nil && since.MS > 0 {
-		r.FromText = history.FormatMS(since.MS)
+		r.SinceCursors = history.FormatMS(since.MS)
 	}
 	if r.To == nil {
-		r.ToText = history.FormatMS(min(until.MS, now))
+		r.UntilCursors = history.FormatMS(min(until.MS, now))
 	}
 }
 
@@ -363,7 +363,7 @@ func (r *Result) setCommands(found []match) {
 	r.setCommand(&newest.before, newest.after)
 	r.CommandMS, r.Since = newest.before.TimeMS, describePoint(&oldest.before)
 	if len(found) > 1 || len(newest.route) > 1 {
-		r.From, r.FromText = nil, history.FormatMS(oldest.before.TimeMS-1)
-		r.To, r.ToText = nil, history.FormatMS(newest.before.TimeMS)
+		r.From, r.SinceCursors = nil, history.FormatMS(oldest.before.TimeMS-1)
+		r.To, r.UntilCursors = nil, history.FormatMS(newest.before.TimeMS)
 	}
 }

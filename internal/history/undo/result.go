@@ -6,55 +6,72 @@ import (
 	"github.com/kevydb/kevy/log"
 )
 
-// Result says what an undo has done, or in a dry run what it would do.
+// Result says what an undo has done, or in a dry run what it would do. It is the reply of
+// PAST.UNDO, and the JSON of kevy undo. New fields go to the end.
+//
+// The fields First... have the first parts in the order of database, key and name; see
+// Request.Count.
 type Result struct {
-	ID           string       // "" in a dry run
-	Since, Until string       // how the points were understood
-	From, To     []log.Cursor // the same points, exactly
-	OnConflict   Policy       // that of the request
+	ID    string `resp:"id,null" json:"id,omitempty"` // "" in a dry run
+	Since string `resp:"since" json:"since"`          // how the point was understood
+	Until string `resp:"until" json:"until"`
 
-	Keys        int64 // changed keys
-	Expired     int64 // of these, the ones that are deleted because their former TTL has passed
-	Conflicts   int64 // parts that stay as they are
-	Mergeable   int64 // of these, the ones that Merge would resolve
-	Resolved    int64 // the conflicts that Keep would have left, and the request's policy has not
-	Overwritten int64 // with Merge: parts on which somebody else has replaced a matching change
-	Collisions  int64 // counters and keys whose numbers or names may have been given out twice
+	Keys           int64  `resp:"keys" json:"keys"`           // changed keys
+	Conflicts      int64  `resp:"conflicts" json:"conflicts"` // parts that stay as they are
+	FirstKeys      []Part `resp:"first-keys" json:"first_keys"`
+	FirstConflicts []Part `resp:"first-conflicts" json:"first_conflicts"`
 
-	KeptTransactions int64 // commands and transactions that stay whole
-	CutTransactions  int64 // those of which the request selects only some changes
+	// The exact points. They are times where From or To is nil, which happens in a cluster.
+	SinceCursors string       `resp:"since-cursors" json:"since_cursors"`
+	UntilCursors string       `resp:"until-cursors" json:"until_cursors"`
+	From, To     []log.Cursor `json:"-"`
 
-	// The first ones in the order of database, key and name; see Request.Count.
-	FirstKeys, FirstConflicts, FirstOverwritten, FirstCollisions []Part
+	Mergeable int64 `resp:"mergeable" json:"mergeable"` // conflicts that Merge would resolve
+	Resolved  int64 `resp:"resolved" json:"resolved"`   // further conflicts that Keep would have left
+	// Overwritten counts, with Merge, the parts on which somebody has replaced a matching change.
+	Overwritten      int64  `resp:"overwritten" json:"overwritten"`
+	FirstOverwritten []Part `resp:"first-overwritten" json:"first_overwritten"`
+	// Expired counts the changed keys that are deleted because their former TTL has passed.
+	Expired int64 `resp:"expired" json:"expired"`
+	// Collisions counts the counters and keys whose numbers or names may have been given out twice.
+	Collisions      int64  `resp:"collisions" json:"collisions"`
+	FirstCollisions []Part `resp:"first-collisions" json:"first_collisions"`
 
-	Prefixes []PrefixCount // in the order of the prefixes
+	KeptTransactions int64 `resp:"kept-transactions" json:"kept_transactions"` // they stay whole
+	CutTransactions  int64 `resp:"cut-transactions" json:"cut_transactions"`   // they are selected in part
+
+	Prefixes []PrefixCount `resp:"prefixes" json:"prefixes"` // in the order of the prefixes
 
 	// UnknownNames are those of the request's clients and users that match nobody who has written in
 	// the span. If there are any, Writers has those who did, with the most changes first.
-	UnknownNames []string
-	Writers      []Writer
+	UnknownNames []string `resp:"unknown-names" json:"unknown_names"`
+	Writers      []Writer `resp:"writers" json:"writers"`
 
-	// The other fields are set only in a cluster.
-	Slots            *slot.Set // that the group serves; the undo covers no others
-	FromText, ToText string    // the points as times, if From or To is nil
-	CommandMS        int64     // the time of the newest command, if the request means that
-	NoMatch          string    // why there is nothing to undo; outside a cluster this is an error
+	// With these four fields kevy undo joins the replies of all groups of a cluster.
+	Slots     *slot.Set `resp:"slots" json:"-"` // that the group serves; nil outside a cluster
+	NowMS     int64     `resp:"time" json:"-"`
+	CommandMS int64     `resp:"command-time" json:"-"` // of the newest command, if the request means that
+	// NoMatch says why there is nothing to undo. Outside a cluster this is an error.
+	NoMatch string `resp:"no-match,null" json:"no_match,omitempty"`
+
+	OnConflict Policy `json:"-"` // that of the request
 }
 
 // Part describes a part of a key.
 type Part struct {
-	DB   int
-	Key  string
-	Kind string // key, value, field, member or ttl
-	Name string // of a field or member
+	DB   int    `resp:"db" json:"db"`
+	Key  string `resp:"key" json:"key"`
+	Kind string `resp:"part" json:"part"`           // key, value, field, member or ttl
+	Name string `resp:"name" json:"name,omitempty"` // of a field or member
 	// Found is the value that the undo has found, and Former the one before the first matching change.
 	// nil means that the part did not exist. Long values are cut, and collections are described.
-	Found, Former *string
+	Found  *string `resp:"found" json:"found"`
+	Former *string `resp:"former" json:"former"`
 
-	Mergeable bool    // it is a conflict that Merge resolves
-	Merged    *string // what Merge gives; nil also for a conflict that is not mergeable
-	Cause     Cause   // of a conflict or a collision
-	Detail    string  // the cause as a sentence for people
+	Mergeable bool    `resp:"mergeable" json:"mergeable"`     // it is a conflict that Merge resolves
+	Merged    *string `resp:"merged" json:"merged"`           // what Merge gives; nil if it is not mergeable
+	Cause     Cause   `resp:"cause" json:"cause,omitempty"`   // of a conflict or a collision
+	Detail    string  `resp:"detail" json:"detail,omitempty"` // the cause as a sentence for people
 }
 
 // Cause says why a part is a conflict or a collision.
@@ -98,8 +115,9 @@ var details = map[Cause]string{
 // PrefixCount counts the changed keys and the conflicts of a prefix. A prefix ends with the key's
 // first colon. It is "" for keys without one, and OtherPrefixes once there are too many.
 type PrefixCount struct {
-	Prefix          string
-	Keys, Conflicts int64
+	Prefix    string `resp:"prefix" json:"prefix"`
+	Keys      int64  `resp:"keys" json:"keys"`
+	Conflicts int64  `resp:"conflicts" json:"conflicts"`
 }
 
 // OtherPrefixes stands for the prefixes after the first mostPrefixes.
@@ -107,8 +125,9 @@ const OtherPrefixes = "*"
 
 // Writer is an author who has changed keys in the span of an undo.
 type Writer struct {
-	User, Client string
-	Changes      int64
+	User    string `resp:"user" json:"user"`
+	Client  string `resp:"client" json:"client"`
+	Changes int64  `resp:"changes" json:"changes"`
 }
 
 // setSpan records the points of an undo.

@@ -33,11 +33,12 @@ type Undoer struct {
 	running atomic.Pointer[run]
 }
 
-// Progress says how far an undo is.
+// Progress says how far an undo is. It is the reply of PAST.PROGRESS.
 type Progress struct {
-	ID          string
-	Phase       string // searching, reading or writing
-	Done, Total int64  // frames while searching and reading, keys while writing; Total is 0 if unknown
+	ID    string `resp:"id,null"`
+	Phase string `resp:"phase"` // searching, reading or writing
+	Done  int64  `resp:"done"`  // frames while searching and reading, keys while writing
+	Total int64  `resp:"total"` // 0 if unknown
 }
 
 // Progress returns how far the running undo is. ok is false if none runs.
