@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/feed/oldvalue"
@@ -61,8 +62,9 @@ type Config struct {
 	// HistoryBytes is the most disk space that History may take. When it is used up, the oldest
 	// states go first. 0 means a fifth of the disk, at most 10 GiB.
 	HistoryBytes int64
-	// DataFormat is the format of the log. 0 means the newest one, 5. With 4 the previous release of
-	// kevy can still open the directory, but changes have no Command.
+	// DataFormat is the format of the log. 0 means the newest one. With an older one, a release of
+	// kevy that knows only that format can still open the directory. In format 4 changes have no
+	// Command.
 	DataFormat int
 	// MaxMemory is how many bytes the keys may take. Above it, the store deletes keys with a
 	// deadline, the least recently used ones first. If no key has a deadline, writes that need
@@ -159,8 +161,8 @@ func (c Config) Validate() error {
 	if c.OldValuesMaxSize < 0 || c.OldValuesMaxSize > oldvalue.MostMaxSize {
 		return fmt.Errorf("kevy: OldValuesMaxSize = %d: must be 0 to %d bytes", c.OldValuesMaxSize, oldvalue.MostMaxSize)
 	}
-	if len(c.OldValues) > 0 && c.DataFormat == log.OldFormat {
-		return fmt.Errorf("kevy: OldValues: DataFormat %d has no room for old values", log.OldFormat)
+	if len(c.OldValues) > 0 && c.DataFormat == dataformat.Oldest {
+		return fmt.Errorf("kevy: OldValues: DataFormat %d has no room for old values", dataformat.Oldest)
 	}
 	if c.SnapshotKeep < 0 {
 		return fmt.Errorf("kevy: SnapshotKeep = %d: the newest snapshot always stays", c.SnapshotKeep)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -116,6 +117,8 @@ type Outline struct {
 	Set       string   // newest snapshot set; "": none
 	SetCursor []Cursor // cursors of that set
 	Shards    []ShardOutline
+	// Features has what the frames and the set may have, in addition to the four fields above.
+	Features dataformat.Features
 }
 
 // ShardOutline is one shard of an Outline.
@@ -129,19 +132,9 @@ type ShardOutline struct {
 
 // Manifest returns the bytes of the MANIFEST file for a directory with the copied segments.
 func (o *Outline) Manifest() ([]byte, error) {
-	m := &manifest{Version: manifestVersion, HashSeed: o.HashSeed, Clean: true, LastTxn: o.LastTxn}
-	if o.Databases {
-		m.Version = databasesVersion
-	}
-	if o.Authors {
-		m.Version = authorsVersion
-	}
-	if o.Markers {
-		m.Version = markersVersion
-	}
-	if o.Commands {
-		m.raise(commandsVersion)
-	}
+	m := &manifest{HashSeed: o.HashSeed, Clean: true, LastTxn: o.LastTxn}
+	m.allow(o.Features | dataformat.Databases.If(o.Databases) | dataformat.Authors.If(o.Authors) |
+		dataformat.Markers.If(o.Markers) | dataformat.Commands.If(o.Commands))
 	if o.Set != "" {
 		m.Snapshot = &snapshotRef{o.Set, o.SetCursor}
 	}

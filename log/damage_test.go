@@ -11,6 +11,7 @@ import (
 	"path"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/vfs"
 )
@@ -321,7 +322,7 @@ func damagedManifests(t *testing.T) map[string]damage {
 			if err != nil {
 				t.Fatal(err)
 			}
-			m.Version = commandsVersion + 1
+			m.Version = dataformat.Newest() + 1
 			if err := writeManifest(fsys, "data", m); err != nil {
 				t.Fatal(err)
 			}

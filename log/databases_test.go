@@ -168,16 +168,16 @@ func TestManifestOfDatabases(t *testing.T) {
 			t.Fatal(err)
 		}
 		for f, err := r.Next(); err == nil; f, err = r.Next() {
-			if f.DB != 0 && v != databasesVersion {
+			if f.DB != 0 && v != 2 {
 				t.Errorf("crash %d: frame %v of database %d in a directory of version %d", i, f.Cursor, f.DB, v)
 			}
 		}
 		r.Close()
-		if now := version(c); now != v || d.HasDatabases() != (v == databasesVersion) {
+		if now := version(c); now != v || d.HasDatabases() != (v == 2) {
 			t.Errorf("crash %d: version %d was %d", i, now, v)
 		}
 	}
-	if v := version(fsys); v != databasesVersion || !d.HasDatabases() {
+	if v := version(fsys); v != 2 || !d.HasDatabases() {
 		t.Errorf("with databases: version %d", v)
 	}
 }

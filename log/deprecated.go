@@ -31,3 +31,12 @@ func (d *Dir) Floors() map[string][]Cursor { return d.Pins() }
 //
 // Deprecated: use SetCap.
 func (l *Log) SetHold(off uint64) { l.SetCap(off) }
+
+// Two of the data formats.
+//
+// Deprecated: write the number of a format, or 0 for the newest one. Dir.Format returns the format
+// of a directory.
+const (
+	Format    = 5
+	OldFormat = 4
+)

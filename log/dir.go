@@ -39,9 +39,9 @@ type Dir struct {
 	man    *manifest  // changed by setManifest only
 	closed bool
 
-	version atomic.Int64 // of man
-	markers atomic.Bool  // man allows markers
-	stopped atomic.Bool  // a log has had a sticky error
+	version  atomic.Int64  // of man
+	features atomic.Uint32 // of man
+	stopped  atomic.Bool   // a log has had a sticky error
 
 	stopTold chan struct{} // see Stopped
 	tellStop func()        // closes stopTold, once
@@ -167,7 +167,7 @@ func (d *Dir) publishIn(f vfs.File, m *manifest) (replaced, error) {
 func (d *Dir) setManifest(m *manifest) {
 	d.man = m
 	d.version.Store(int64(m.Version))
-	d.markers.Store(m.hasMarkers())
+	d.features.Store(uint32(m.features()))
 }
 
 // Snapshot returns the newest snapshot set on record and its cursor for each shard. Without a set

@@ -92,8 +92,7 @@
 // directory. It names only the newest generations of each shard. The oldest one there also says how
 // many frames came before (Lineage.Earlier), because the offsets in INFO count all of them.
 //
-// The manifest's version is the lowest one that fits the frames: 2 with other databases than 0, 3
-// with authors, 4 with the markers of a cluster and the cause ByMove, and 5 with commands. The
+// The manifest's version is the lowest one that fits the frames (internal/base/dataformat). The
 // version is raised durably before the first such frame is appended, and never falls.
 //
 // A generation is a number of 53 bits, so a JavaScript program can hold it: the milliseconds since

@@ -8,28 +8,17 @@ import (
 	"maps"
 	"path"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
 const (
-	manifestName    = "MANIFEST"
-	manifestTemp    = "MANIFEST.tmp"
+	manifestName = "MANIFEST"
+	manifestTemp = "MANIFEST.tmp"
+	// manifestVersion is the first version. Package dataformat has the later ones.
 	manifestVersion = 1
-	// databasesVersion is the version of a directory that may have keys in other databases than 0,
-	// or other effects that manifestVersion lacks (effect.IsLater). Otherwise it is the same as
-	// manifestVersion. Programs that know only manifestVersion ignore the database number of frames,
-	// so they must refuse such a directory.
-	databasesVersion = 2
-	// authorsVersion is the version of a directory whose frames may also name their author. Programs
-	// that do not know this version would take such a frame for damage.
-	authorsVersion = 3
-	// markersVersion is the version of a directory that may also have the markers of a cluster, and
-	// frames of the cause ByMove. Programs that do not know markers would serve keys of other groups.
+	// markersVersion is the version that allows markers without the field Markers.
 	markersVersion = 4
-	// commandsVersion is the version of a directory whose frames may also have a command, attachments
-	// and links (trailer.go). Programs that do not know this version would take such a frame for
-	// damage. The markers may have the id of a replica group, which they would drop.
-	commandsVersion = 5
 )
 
 // maxManifest only keeps a stray file out of memory. A manifest grows with each generation that is
@@ -50,8 +39,10 @@ type manifest struct {
 	// See follow.go.
 	Follower bool `json:"follower,omitempty"`
 	// Markers says that a directory of a later version than markersVersion may have markers.
-	Markers  bool         `json:"markers,omitempty"`
-	Snapshot *snapshotRef `json:"snapshot,omitempty"`
+	Markers bool `json:"markers,omitempty"`
+	// Rare has the other features that the version alone does not allow.
+	Rare     dataformat.Features `json:"features,omitempty"`
+	Snapshot *snapshotRef        `json:"snapshot,omitempty"`
 	// Pins are the retention pins by name: a cursor for each shard, from which on nothing is
 	// dropped.
 	Pins   map[string][]Cursor `json:"floors,omitempty"`
@@ -170,8 +161,8 @@ func decodeManifest(b []byte) (*manifest, error) {
 	if err := json.Unmarshal(doc, &v); err != nil {
 		return nil, corruptf("manifest: %v", err)
 	}
-	if v.Version < manifestVersion || v.Version > commandsVersion {
-		return nil, fmt.Errorf("%w: manifest version %d, newest known is %d", ErrVersion, v.Version, commandsVersion)
+	if v.Version < manifestVersion || v.Version > dataformat.Newest() {
+		return nil, fmt.Errorf("%w: manifest version %d, newest known is %d", ErrVersion, v.Version, dataformat.Newest())
 	}
 	m := &manifest{}
 	if err := json.Unmarshal(doc, m); err != nil {

@@ -16,10 +16,7 @@ import (
 //   - Reserve(len(raw)) succeeded;
 //   - a Stream at c has decoded all of raw, which checks shard, generation and offsets;
 //   - raw consists of whole groups, and a group over several shards comes in a call of its own;
-//   - all frames are of database 0, or Dir.AllowDatabases has succeeded;
-//   - no frame names an author, or Dir.AllowAuthors has succeeded;
-//   - no frame is a marker, or Dir.AllowMarkers has succeeded;
-//   - Frame.NeedsCommands is false for all frames, or Dir.AllowCommands has succeeded.
+//   - Dir.Allow has succeeded for the Features of all frames.
 func (l *Log) AppendRaw(c Cursor, raw []byte) (next uint64, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -18,9 +19,8 @@ type Lost struct {
 
 // Rebuild makes the bytes of a directory's lost MANIFEST from the headers of the segments. The
 // result is for OpenReadOnly and Examine. Rebuild changes nothing, and reads only headers: the
-// caller must read all frames before relying on the result. Headers don't say whether there are
-// keys in other databases than 0, frames with authors or commands, or markers. The result allows
-// them all.
+// caller must read all frames before relying on the result. Headers don't say which features the
+// frames have, so the result allows them all.
 //
 // Headers prove much: each names the segment before it, that one's end, and its own generation.
 // They don't prove that the newest segment of a shard is there. For that Rebuild uses the durable
@@ -28,9 +28,8 @@ type Lost struct {
 // must have begun the same number, for the same causes. If they have not, segments are missing, and
 // the error matches ErrCorrupt or ErrGone.
 func Rebuild(fsys vfs.FS, dir string, l Lost) ([]byte, error) {
-	m := &manifest{
-		Version: commandsVersion, Markers: true, HashSeed: l.HashSeed, Snapshot: &snapshotRef{l.Set, l.Cursors},
-	}
+	m := &manifest{HashSeed: l.HashSeed, Snapshot: &snapshotRef{l.Set, l.Cursors}}
+	m.allow(dataformat.All())
 	behind := make([]begun, len(l.Cursors))
 	for i, c := range l.Cursors {
 		s := &shardScan{fs: fsys, shard: i, dir: shardDir(dir, i), man: &shardManifest{}}

@@ -1,59 +1,34 @@
 package log
 
-// The formats that the setting data-format and INFO name. They are versions of the manifest, which
-// say what the frames of a directory may have: see manifest.go.
-const (
-	// Format is the newest format. Its frames name their commands.
-	Format = commandsVersion
-	// OldFormat stands for all formats before Format.
-	OldFormat = markersVersion
+import (
+	"github.com/kevydb/kevy/internal/base/dataformat"
+	"github.com/kevydb/kevy/log/effect"
 )
 
-// raise makes the manifest allow what a version has added. Each version allows what the versions
-// before it allow, except markers: readers need not look for them in a directory that never had
-// one.
-func (m *manifest) raise(version int) {
-	markers := m.hasMarkers() || version == markersVersion
-	m.Version = max(m.Version, version)
-	m.Markers = markers && m.Version > markersVersion
+// features returns what the frames and snapshot sets of the directory may have.
+func (m *manifest) features() dataformat.Features {
+	return dataformat.Of(m.Version) | m.Rare | dataformat.Markers.If(m.Markers || m.Version == markersVersion)
 }
 
-func (m *manifest) hasMarkers() bool { return m.Version == markersVersion || m.Markers }
+// allow adds features to the manifest, and gives it the lowest version that has them.
+func (m *manifest) allow(f dataformat.Features) {
+	f |= m.features()
+	m.Version = max(m.Version, manifestVersion, f.Latest().Format)
+	m.Markers = f.Has(dataformat.Markers) && m.Version > markersVersion
+	m.Rare = f &^ dataformat.Of(m.Version) &^ dataformat.Markers
+}
 
-// HasDatabases reports whether the directory may have keys in other databases than 0.
-func (d *Dir) HasDatabases() bool { return d.version.Load() >= databasesVersion }
+// Format returns the data format of the directory, as the setting data-format and INFO name it.
+func (d *Dir) Format() int { return max(int(d.version.Load()), dataformat.Oldest) }
 
-// AllowDatabases makes the directory one that may have keys in other databases than 0. It changes
-// the manifest durably the first time, and then does nothing. Call it before the first frame of
-// another database is appended, and before a snapshot set with keys of one is published.
-func (d *Dir) AllowDatabases() error { return d.raiseVersion(databasesVersion) }
+// Features returns what the frames and snapshot sets of the directory may have.
+func (d *Dir) Features() dataformat.Features { return dataformat.Features(d.features.Load()) }
 
-// HasAuthors reports whether the directory may have frames that name their author.
-func (d *Dir) HasAuthors() bool { return d.version.Load() >= authorsVersion }
-
-// AllowAuthors lets the directory have frames that name their author. It changes the manifest
-// durably the first time, and then does nothing. Call it before the first such frame is appended.
-func (d *Dir) AllowAuthors() error { return d.raiseVersion(authorsVersion) }
-
-// HasMarkers reports whether the directory may have the markers of a cluster.
-func (d *Dir) HasMarkers() bool { return d.markers.Load() }
-
-// AllowMarkers lets the directory have markers and frames of the cause ByMove. It changes the
-// manifest durably the first time, and then does nothing. Call it before the first marker is
-// appended, and before a snapshot set with a marker is published.
-func (d *Dir) AllowMarkers() error { return d.raiseVersion(markersVersion) }
-
-// HasCommands reports whether the directory may have frames for which Frame.NeedsCommands is true.
-func (d *Dir) HasCommands() bool { return d.version.Load() >= commandsVersion }
-
-// AllowCommands lets the directory have frames with a command, attachments or a link. It changes
-// the manifest durably the first time, and then does nothing. Call it before the first such frame
-// is appended.
-func (d *Dir) AllowCommands() error { return d.raiseVersion(commandsVersion) }
-
-// raiseVersion makes the manifest allow what a version has added, durably.
-func (d *Dir) raiseVersion(version int) error {
-	if d.version.Load() >= int64(version) && (version != markersVersion || d.HasMarkers()) {
+// Allow lets the directory have features. It changes the manifest durably the first time, and then
+// does nothing. Call it before a frame with such a feature is appended, and before a snapshot set
+// with such a feature is published.
+func (d *Dir) Allow(f dataformat.Features) error {
+	if d.Features().Has(f) {
 		return nil
 	}
 	d.mu.Lock()
@@ -62,6 +37,40 @@ func (d *Dir) raiseVersion(version int) error {
 		return err
 	}
 	m := d.man.clone()
-	m.raise(version)
+	m.allow(f)
 	return d.publish(m)
 }
+
+// Features returns what a directory must allow before the frame is appended.
+func (f *Frame) Features() dataformat.Features {
+	return dataformat.Databases.If((&effect.Effect{Op: f.Op, DB: f.DB}).IsLater()) |
+		dataformat.Authors.If(f.HasAuthor()) |
+		dataformat.Markers.If(f.Op == effect.Marker) |
+		dataformat.Commands.If(f.NeedsCommands())
+}
+
+// Programs outside this module can't name a feature, so the first four have methods of their own.
+
+// HasDatabases reports whether the directory may have keys in other databases than 0.
+func (d *Dir) HasDatabases() bool { return d.Features().Has(dataformat.Databases) }
+
+// AllowDatabases is Allow for keys in other databases than 0.
+func (d *Dir) AllowDatabases() error { return d.Allow(dataformat.Databases) }
+
+// HasAuthors reports whether the directory may have frames that name their author.
+func (d *Dir) HasAuthors() bool { return d.Features().Has(dataformat.Authors) }
+
+// AllowAuthors is Allow for frames that name their author.
+func (d *Dir) AllowAuthors() error { return d.Allow(dataformat.Authors) }
+
+// HasMarkers reports whether the directory may have the markers of a cluster.
+func (d *Dir) HasMarkers() bool { return d.Features().Has(dataformat.Markers) }
+
+// AllowMarkers is Allow for the markers of a cluster.
+func (d *Dir) AllowMarkers() error { return d.Allow(dataformat.Markers) }
+
+// HasCommands reports whether the directory may have frames with a command, attachments or a link.
+func (d *Dir) HasCommands() bool { return d.Features().Has(dataformat.Commands) }
+
+// AllowCommands is Allow for frames with a command, attachments or a link.
+func (d *Dir) AllowCommands() error { return d.Allow(dataformat.Commands) }

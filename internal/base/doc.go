@@ -3,15 +3,16 @@
 //
 // The packages in this folder:
 //
-//	cadence   makes periodic checks share their wake-ups
-//	decimal   parses and formats integers and most scores, faster than strconv
-//	longcopy  copies very long byte slices, and lets other goroutines run meanwhile
-//	procargs  hides secrets of the command line from ps
-//	respmap   writes tagged structs as RESP maps, and reads them back
-//	retry     pauses between attempts: exponential backoff, and a sleep that a context ends
-//	safefile  replaces a small file as a whole
-//	slot      the hash slot of a key, sets of slots, and markers
-//	units     the one grammar of times, durations and sizes
-//	vector    loops over bitmaps and HyperLogLogs, with AVX2 where the processor has it
-//	words     splits a line into words as Redis does, and quotes a word for a shell
+//	cadence     makes periodic checks share their wake-ups
+//	dataformat  the table of the features that each data format adds
+//	decimal     parses and formats integers and most scores, faster than strconv
+//	longcopy    copies very long byte slices, and lets other goroutines run meanwhile
+//	procargs    hides secrets of the command line from ps
+//	respmap     writes tagged structs as RESP maps, and reads them back
+//	retry       pauses between attempts: exponential backoff, and a sleep that a context ends
+//	safefile    replaces a small file as a whole
+//	slot        the hash slot of a key, sets of slots, and markers
+//	units       the one grammar of times, durations and sizes
+//	vector      loops over bitmaps and HyperLogLogs, with AVX2 where the processor has it
+//	words       splits a line into words as Redis does, and quotes a word for a shell
 package base

@@ -3,6 +3,8 @@ package config
 import (
 	"math"
 	"time"
+
+	"github.com/kevydb/kevy/internal/base/dataformat"
 )
 
 // ownKeys are the settings that have an effect in kevy.
@@ -353,9 +355,9 @@ func feedKeys() []Key {
 			field: func(c *Config) any { return &c.LogKeepTime },
 		},
 		{
-			Name: "data-format", Section: "log", Kind: Enum, Live: true, Default: "auto", Enum: []string{"auto", "4", "5"},
-			Help: "format of the log. auto: 5 as soon as all nodes and replicas read it; 4: the previous release can still " +
-				"open the directory; 5: don't wait for anybody",
+			Name: "data-format", Section: "log", Kind: Enum, Live: true, Default: "auto", Enum: dataformat.Settings(),
+			Help: "format of the log. auto: the newest one that all nodes and replicas read; a number: that format, " +
+				"without waiting for replicas outside a replica group",
 			field: func(c *Config) any { return &c.DataFormat },
 		},
 		{

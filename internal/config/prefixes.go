@@ -57,7 +57,7 @@ func (k *Key) join(list []string) string {
 // checkOldValues returns an error if feed-old-values could never have an effect.
 func (c *Config) checkOldValues() error {
 	if len(c.FeedOldValues) > 0 && c.DataFormat == "4" {
-		return errors.New("feed-old-values needs data-format auto or 5: format 4 has no room for old values")
+		return errors.New("feed-old-values needs data-format auto or 5 and above: format 4 has no room for old values")
 	}
 	return nil
 }

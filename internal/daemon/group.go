@@ -13,6 +13,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replgroup"
@@ -22,7 +23,6 @@ import (
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/server/listen"
 	"github.com/kevydb/kevy/internal/server/nodeport"
-	"github.com/kevydb/kevy/log"
 )
 
 // groupNode is what a server has in addition as a node of a replica group. The parts start in this
@@ -182,7 +182,7 @@ func (g *groupNode) self() replgroup.Peer {
 	self := replgroup.Peer{
 		ID: g.identity.Member().ID, Host: g.place.Host, Port: p.Port, ClusterPort: p.Cluster, PrimaryPort: p.Primary,
 		SentinelPort: p.Sentinel, Priority: g.cfg.ReplicaPriority, Version: thisBuild().version,
-		Format: log.Format, ClusterEnabled: g.cfg.ClusterEnabled,
+		Format: dataformat.Newest(), ClusterEnabled: g.cfg.ClusterEnabled,
 	}
 	if g.cfg.TLSPort != 0 {
 		self.PlainPort, self.TLSPort = int(g.cfg.Port), int(g.cfg.TLSPort)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"sync/atomic"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/feed/oldvalue"
 	"github.com/kevydb/kevy/log"
@@ -34,7 +35,7 @@ func (e *Engine) OldValuesState() string {
 	if e.old.recorder.Load() == nil {
 		return "off"
 	}
-	if version, _ := e.Format(); version != log.Format {
+	if version, _ := e.Format(); !dataformat.Of(version).Has(dataformat.Commands) {
 		return "waiting"
 	}
 	return "on"

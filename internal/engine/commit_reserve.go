@@ -100,7 +100,7 @@ func (g *primaryGroup) room(a *Applier, sh *shard) error {
 	if err := e.room(log.OneShard(sh.id), len(g.raw)+log.Overhead); err != nil {
 		return err
 	}
-	if err := g.raiseVersion(e); err != nil {
+	if err := e.allow(g.features); err != nil {
 		return err
 	}
 	n, later := state.Need{Bytes: len(g.raw)}, false
@@ -112,29 +112,10 @@ func (g *primaryGroup) room(a *Applier, sh *shard) error {
 		return sh.ks.Reserve(&n)
 	}
 
-	if err := e.Dir().AllowDatabases(); err != nil {
-		return err
-	}
 	for i := range g.n {
 		if err := sh.reserve(&g.effects[i], &n); err != nil {
 			return err
 		}
-	}
-	return nil
-}
-
-// raiseVersion raises the directory's version for what the frames of the group have.
-func (g *primaryGroup) raiseVersion(e *Engine) error {
-	if g.commands {
-		if err := e.followFormat(); err != nil {
-			return err
-		}
-	}
-	switch {
-	case g.marker:
-		return e.Dir().AllowMarkers()
-	case g.authors:
-		return e.Dir().AllowAuthors()
 	}
 	return nil
 }

@@ -1,137 +1,156 @@
 package engine
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 	"sync/atomic"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
 )
 
-// AutoFormat is the setting with which a store begins to write log.Format as soon as everybody who
-// copies its log can read that format.
+// AutoFormat is the setting with which a store writes the newest format that everybody who copies
+// its log can read.
 const AutoFormat = 0
 
-// askAgainMS is for how many milliseconds the old format is written before the next write asks
+// askAgainMS is for how many milliseconds an older format is written before the next write asks
 // again whether that is still needed.
 const askAgainMS = 100
 
-// format decides when the directory changes from log.OldFormat to log.Format. That happens at a
-// write, and is never taken back.
+// FormatVeto returns why the log must not get a format yet, or "". forced says that the setting
+// names a format. Then only a reader without which writes would stop is a reason.
+type FormatVeto func(format int, forced bool) string
+
+// format decides when the directory changes to a newer data format. That happens at a write, and is
+// never taken back.
 type format struct {
-	askAtMS atomic.Int64 // before this time, writes use the old format without asking
+	askAtMS atomic.Int64 // before this time, writes keep the directory's format without asking
 
 	mu      sync.Mutex // held while the format changes; taken after shard locks
 	setting int
-	waitFor func() string // may be nil
-	failure error         // of the last attempt to change the manifest
+	veto    FormatVeto // may be nil
+	failure error      // of the last attempt to change the manifest
 }
 
-// SetFormat puts the setting data-format into force: AutoFormat, log.OldFormat or log.Format. It
-// refuses log.OldFormat if the directory has the new format already.
+// limit returns the newest format that the setting allows. REQUIRES: f.mu.
+func (f *format) limit() int { return cmp.Or(f.setting, dataformat.Newest()) }
+
+// next returns the newest format to which a directory may change from the given one, and why it may
+// go no further. REQUIRES: f.mu.
+func (f *format) next(from int) (version int, why string) {
+	for version = from; version < dataformat.Newest(); version++ {
+		if version >= f.limit() {
+			return version, fmt.Sprintf("data-format is %d", f.setting)
+		}
+		if f.veto == nil {
+			continue
+		}
+		if why = f.veto(version+1, f.setting != AutoFormat); why != "" {
+			break
+		}
+	}
+	return version, why
+}
+
+// SetFormat puts the setting data-format into force: AutoFormat, or the number of a format. It
+// refuses a format that is older than the directory's.
 func (e *Engine) SetFormat(setting int) error {
 	f := &e.format
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if setting != AutoFormat && setting != log.OldFormat && setting != log.Format {
-		return fmt.Errorf("there is no data format %d: want %d or %d", setting, log.OldFormat, log.Format)
-	}
-	if setting == log.OldFormat && e.Dir().HasCommands() {
+	switch version := cmp.Or(setting, dataformat.Newest()); {
+	case version < dataformat.Oldest || version > dataformat.Newest():
+		return fmt.Errorf("there is no data format %d: want %d to %d", version, dataformat.Oldest, dataformat.Newest())
+	case version < e.Dir().Format():
 		return fmt.Errorf("%s has format %d already, and can't go back: set data-format to auto",
-			e.Dir().Path(), log.Format)
+			e.Dir().Path(), e.Dir().Format())
 	}
 	f.setting = setting
 	f.askAtMS.Store(0)
 	return nil
 }
 
-// KeepsOldFormat reports whether the setting is log.OldFormat.
-func (e *Engine) KeepsOldFormat() bool {
+// FormatLimit returns the newest format that the setting allows.
+func (e *Engine) FormatLimit() int {
 	e.format.mu.Lock()
 	defer e.format.mu.Unlock()
-	return e.format.setting == log.OldFormat
+	return e.format.limit()
 }
 
-// DelayFormat sets the function that AutoFormat asks. waitFor returns why the old format is still
-// needed, or "". It is called with shard locks held, so it must not wait for the engine.
-func (e *Engine) DelayFormat(waitFor func() string) {
+// DelayFormat sets the function that is asked before the format changes. veto is called with shard
+// locks held, so it must not wait for the engine.
+func (e *Engine) DelayFormat(veto FormatVeto) {
 	e.format.mu.Lock()
 	defer e.format.mu.Unlock()
-	e.format.waitFor = waitFor
+	e.format.veto = veto
 }
 
-// Format returns the format in which the next write is logged. For log.OldFormat it also says why.
+// Format returns the format in which the next write is logged. If that is not the newest format, it
+// also says why.
 func (e *Engine) Format() (version int, why string) {
-	if e.Dir().HasCommands() {
-		return log.Format, ""
-	}
 	f := &e.format
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	switch why = f.whyOld(); {
-	case f.setting != log.OldFormat && e.IsReplica():
-		why = "the primary has sent no write in a newer format yet"
-	case why == "" && f.failure != nil:
-		why = "the manifest can't be written: " + f.failure.Error()
-	case why == "":
-		f.askAtMS.Store(0) // the next write must do what this answer says
-		return log.Format, ""
+	present := e.Dir().Format()
+	switch version, why = f.next(present); {
+	case present < f.limit() && e.IsReplica():
+		return present, "the primary has sent no write in a newer format yet"
+	case present < version && f.failure != nil:
+		return present, "the manifest can't be written: " + f.failure.Error()
 	}
-	return log.OldFormat, why
+	f.askAtMS.Store(0) // the next write must do what this answer says
+	return version, why
 }
 
-// whyOld returns why the directory must keep the old format, or "". REQUIRES: f.mu.
-func (f *format) whyOld() string {
-	switch {
-	case f.setting == log.OldFormat:
-		return fmt.Sprintf("data-format is %d", log.OldFormat)
-	case f.setting == AutoFormat && f.waitFor != nil:
-		return f.waitFor()
+// RecordsCommands reports whether frames get their command, step, link and attachments.
+func (e *Engine) RecordsCommands() bool { return e.features().Has(dataformat.Commands) }
+
+// features returns what the frames of a write may have. It changes the directory's format if the
+// time for that has come. If the manifest can't be replaced for now, the format stays: a full disk
+// must not refuse a DEL.
+func (e *Engine) features() dataformat.Features {
+	dir := e.Dir()
+	if dir.Format() < dataformat.Newest() {
+		e.raiseFormat()
 	}
-	return ""
+	return dir.Features()
 }
 
-// RecordsCommands reports whether frames get their command, step, link and attachments. It changes
-// the directory's format if the time for that has come. If the manifest can't be replaced for now,
-// the answer is no: a full disk must not refuse a DEL.
-func (e *Engine) RecordsCommands() bool { return e.Dir().HasCommands() || e.raiseFormat() }
-
-// raiseFormat changes the directory to the new format if it may, and reports whether it did.
-func (e *Engine) raiseFormat() bool {
+// raiseFormat changes the directory to the newest format that it may have.
+func (e *Engine) raiseFormat() {
 	f, now := &e.format, e.now()
 	if wait := f.askAtMS.Load() - now; wait > 0 && wait <= askAgainMS { // the clock may have been set back
-		return false
+		return
 	}
 
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.whyOld() != "" {
+	present := e.Dir().Format()
+	version, _ := f.next(present)
+	if version == present {
 		f.askAtMS.Store(now + askAgainMS)
-		return false
+		return
 	}
-	if e.Dir().HasCommands() { // another shard's write was first
-		return true
+	if f.failure = e.Dir().Allow(dataformat.Of(version)); f.failure == nil {
+		e.logger.Info("the log has a new format from now on: older versions of kevy can't read it", "format", version)
 	}
-	if f.failure = e.Dir().AllowCommands(); f.failure != nil {
-		return false
-	}
-	e.logger.Info("the log has a new format from now on: older versions of kevy can't read it", "format", log.Format)
-	return true
 }
 
-// followFormat changes a replica's directory to the new format, for frames of its primary.
-func (e *Engine) followFormat() error {
-	if e.Dir().HasCommands() {
+// allow lets the directory have features that a write can't do without. Only the frames of a
+// primary can need a format that the setting forbids.
+func (e *Engine) allow(needed dataformat.Features) error {
+	if e.Dir().Features().Has(needed) {
 		return nil
 	}
 	e.format.mu.Lock()
 	defer e.format.mu.Unlock()
-	if e.format.setting == log.OldFormat {
+	if version := needed.Latest().Format; version > e.format.limit() {
 		return fmt.Errorf("the primary writes format %d, and data-format is %d here: set data-format to auto",
-			log.Format, log.OldFormat)
+			version, e.format.setting)
 	}
-	return e.Dir().AllowCommands()
+	return e.Dir().Allow(needed)
 }
 
 // storedCommands has the number that frames get for each row of the command table, by the row's ID.

@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
@@ -20,7 +21,7 @@ import (
 
 func keepOldFormat(t *testing.T, s *gate.Store) {
 	t.Helper()
-	if err := s.E.SetFormat(log.OldFormat); err != nil {
+	if err := s.E.SetFormat(dataformat.Oldest); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -135,7 +136,7 @@ func TestFormatChanges(t *testing.T) {
 		if got := logged(t, s, "MULTI ; INCR a ; INCR b"); got != "0 =SET" || s.E.Dir().HasDatabases() {
 			t.Errorf("%s: logged %s", why, got)
 		}
-		if version, got := s.E.Format(); version != log.OldFormat || !strings.Contains(got, why) {
+		if version, got := s.E.Format(); version != dataformat.Oldest || !strings.Contains(got, why) {
 			t.Errorf("format %d because %q, want %q", version, got, why)
 		}
 	}
@@ -146,14 +147,19 @@ func TestFormatChanges(t *testing.T) {
 		t.Errorf("a flush in the old format: %s", got)
 	}
 
-	s.E.DelayFormat(func() string { return "somebody is old" })
+	s.E.DelayFormat(func(_ int, forced bool) string {
+		if forced {
+			return ""
+		}
+		return "somebody is old"
+	})
 	if err := s.E.SetFormat(engine.AutoFormat); err != nil {
 		t.Fatal(err)
 	}
 	old("somebody is old")
 
 	// The newest format waits for nobody, but it needs its manifest.
-	if err := s.E.SetFormat(log.Format); err != nil {
+	if err := s.E.SetFormat(dataformat.Newest()); err != nil {
 		t.Fatal(err)
 	}
 	fs.Inject(faultfs.OnPath("MANIFEST.tmp", func(faultfs.Op) error { return syscall.EMFILE }))
@@ -162,7 +168,7 @@ func TestFormatChanges(t *testing.T) {
 	if got := logged(t, s, "INCR a"); got != "0 INCR=SET" {
 		t.Errorf("logged %s", got)
 	}
-	if version, why := s.E.Format(); version != log.Format || why != "" || s.E.SetFormat(log.OldFormat) == nil {
+	if version, why := s.E.Format(); version != dataformat.Newest() || why != "" || s.E.SetFormat(dataformat.Oldest) == nil {
 		t.Errorf("format %d because %q, or it can be set back", version, why)
 	}
 }
@@ -187,7 +193,7 @@ func TestMarkersGetIDs(t *testing.T) {
 	if got := ids(); got != [3]string{} {
 		t.Errorf("the old format has the ids %q", got)
 	}
-	if err := s.E.SetFormat(log.Format); err != nil {
+	if err := s.E.SetFormat(dataformat.Newest()); err != nil {
 		t.Fatal(err)
 	}
 	if got := ids(); got != [3]string{slot.GroupID(s.E.Seed()), "abc", "abc"} {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"sync/atomic"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
@@ -73,10 +74,8 @@ type primaryGroup struct {
 	timeMS    int64           // of the first frame
 	effects   []effect.Effect // the first n are the group's; they point into raw
 	n         int
-	authors   bool // a frame names its author
-	commands  bool // a frame needs log.Format
-	continued bool // see log.Frame.Continued
-	marker    bool // a frame is a marker
+	features  dataformat.Features // of all frames
+	continued bool                // see log.Frame.Continued
 	// The number of effects in the first group. Each of the other groups has one.
 	first  int
 	staged *stagedRun // see large_replica.go; nil for most groups
@@ -520,7 +519,9 @@ func (a *Applier) extend(i int) (end int64) {
 // group reads the next group of a shard's frames into g, except g.raw, and reports whether the
 // group is complete.
 func (a *Applier) group(shard int, st *log.Stream, g *primaryGroup) (whole bool, err error) {
-	g.start, g.n, g.txn, g.mask, g.authors, g.commands, g.marker = st.Cursor(), 0, 0, 0, false, false, false
+	g.start, g.n = st.Cursor(), 0
+	g.txn, g.mask = 0, 0
+	g.features = 0
 	for {
 		f, err := st.Next()
 		if errors.Is(err, io.EOF) {
@@ -550,7 +551,7 @@ func (a *Applier) group(shard int, st *log.Stream, g *primaryGroup) (whole bool,
 
 // addFrame decodes the next frame's effect into the group.
 func (g *primaryGroup) addFrame(f *log.Frame) error {
-	g.authors, g.commands = g.authors || f.HasAuthor(), g.commands || f.NeedsCommands()
+	g.features |= f.Features()
 	if g.n == len(g.effects) {
 		g.effects = append(g.effects, effect.Effect{})
 	}
@@ -567,7 +568,7 @@ func (g *primaryGroup) addFrame(f *log.Frame) error {
 		if err != nil {
 			return fmt.Errorf("engine: frame %s, from the store that is followed: %w", f.Cursor, err)
 		}
-		g.marker, g.commands = true, g.commands || m.HasIDs()
+		g.features |= dataformat.Commands.If(m.HasIDs())
 	}
 	g.n++
 	return nil

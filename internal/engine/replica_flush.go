@@ -1,10 +1,9 @@
 package engine
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -22,16 +21,11 @@ import (
 
 // follows reports whether the group belongs to the transaction of a FLUSHALL.
 func (g *primaryGroup) follows(flush *primaryGroup) bool {
-	return g.continued || !flush.commands && g.timeMS == flush.timeMS
+	return g.continued || !flush.features.Has(dataformat.Commands) && g.timeMS == flush.timeMS
 }
 
 // flushes reports whether the group ends with a FLUSHALL.
 func (g *primaryGroup) flushes() bool { return g.effects[g.n-1].Op == effect.FlushAll }
-
-// elsewhere reports whether the group has effects on other databases than 0.
-func (g *primaryGroup) elsewhere() bool {
-	return slices.ContainsFunc(g.effects[:g.n], func(e effect.Effect) bool { return e.IsLater() })
-}
 
 // flush applies the FLUSHALLs at the heads of all shards, begins the next generations and applies
 // the groups in them that belong to the FLUSHALL, under one hold of all locks. After a crash either
@@ -100,13 +94,8 @@ func (a *Applier) bridge(rest *afterFlush) error {
 		if err := e.room(log.OneShard(i), len(in.head.raw)+len(rest.parts[i].raw)+2*log.Overhead); err != nil {
 			return err
 		}
-		if err := cmp.Or(in.head.raiseVersion(e), rest.parts[i].raiseVersion(e)); err != nil {
+		if err := e.allow(in.head.features | rest.parts[i].features); err != nil {
 			return err
-		}
-		if in.head.elsewhere() || rest.parts[i].elsewhere() {
-			if err := e.Dir().AllowDatabases(); err != nil {
-				return err
-			}
 		}
 	}
 

@@ -6,6 +6,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -232,13 +233,7 @@ func (e *Engine) writeShards(set *snapshot.Set, id uint64, fs []frozen) error {
 // allowSet raises the directory's version for what a set has. A store that was restored or copied
 // may have had no such frame yet.
 func (e *Engine) allowSet(set *snapshot.Set) error {
-	switch {
-	case set.Marker:
-		return e.Dir().AllowMarkers()
-	case set.Databases:
-		return e.Dir().AllowDatabases()
-	}
-	return nil
+	return e.allow(dataformat.Markers.If(set.Marker) | dataformat.Databases.If(set.Databases))
 }
 
 // giveWayEvery is how many effects of a snapshot are written before the thread gives way.

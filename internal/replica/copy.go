@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -70,7 +71,7 @@ func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 	if node := r.o.Node; node != nil && h.Term != node.Term {
 		return nil, fmt.Errorf("it is not the primary of epoch %d", node.Term.Epoch)
 	}
-	r.knowsFormats.Store(h.DataFormat != 0)
+	r.primaryFormat.Store(int64(h.DataFormat))
 	return h, nil
 }
 
@@ -78,9 +79,10 @@ func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 // the user may not send REPLCONF, the capabilities follow that format, each after a "+". A primary
 // ignores those that it does not know.
 func (r *Replica) announce(c *client.Conn) (format string, err error) {
-	names := []string{CapaDatabases, CapaAuthors, CapaMarkers, CapaCommands}
-	if r.needsOldFormat() {
-		names = append(names, capaOldFormat)
+	names := dataformat.All().Names()
+	if wish := r.wish(); wish < dataformat.Newest() {
+		capability, _ := wishWords(wish)
+		names = append(names, capability)
 	}
 	if r.o.Node != nil {
 		names = append(names, CapaRounds)

@@ -33,7 +33,7 @@
 //	            generation and offset of each shard at a consistent point
 //	     *k     parts: *9 shard, generation, cause, parent, parent offset, time (of the
 //	            generation), offset of the first frame, offset after the last, bulk: raw frames
-//	REPL.ACK id (generation applied durable point-generation point-offset)... [forgotten] [OLDFORMAT]
+//	REPL.ACK id (generation applied durable point-generation point-offset)... [forgotten] [wish]
 //	  -> +OK, or +FORGET and a point; on the second connection
 //	REPL.FREEZE prefix
 //	  -> *2n: generation and offset of each shard's tail. The primary computes the digest of the
@@ -67,12 +67,12 @@
 // # Formats
 //
 // A replica gets the bytes of the frames, so it must know their format. A primary therefore keeps
-// log.OldFormat while a replica needs it (format.go):
+// an older format while a replica needs it (format.go):
 //
-//   - A replica without the capability "commands" can't read the new format.
-//   - A replica asks for the old format if its own replicas need it, or its setting data-format
-//     says so. It sends the capability "old-format" at first, and then OLDFORMAT with each
-//     REPL.ACK. So the wish travels up a chain of replicas.
+//   - A replica announces each feature that it reads as a capability (package dataformat).
+//   - A replica asks for an older format if its own replicas need it, or its setting data-format
+//     says so. It sends the wish as a capability at first, and then with each REPL.ACK. So the wish
+//     travels up a chain of replicas.
 //   - A primary knows nothing of replicas that are not connected. So it waits for repl-timeout
 //     after its start, after its promotion, and after a replica that needed the old format left.
 //

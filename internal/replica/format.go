@@ -1,40 +1,67 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/log"
 )
 
-// oldFormatWord ends a REPL.ACK of a replica that needs log.OldFormat.
-const oldFormatWord = "OLDFORMAT"
+// wishWords returns the capability, and the last word of a REPL.ACK, with which a replica asks its
+// primary to write no newer format than the given one.
+func wishWords(format int) (capability, ack string) {
+	if format == dataformat.Oldest {
+		return "old-format", "OLDFORMAT"
+	}
+	word := "format-" + strconv.Itoa(format)
+	return word, word
+}
 
-// oldReaders are the kevy replicas that need log.OldFormat: see "Formats" in the package comment.
-// They have a mutex of their own, because writes ask for them with shard locks held.
+// parseWish returns the format that one of the wishWords asks for, or 0 for any other word.
+func parseWish(word string) int {
+	for format := dataformat.Oldest; format < dataformat.Newest(); format++ {
+		if capability, ack := wishWords(format); word == capability || word == ack {
+			return format
+		}
+	}
+	return 0
+}
+
+// oldReaders are the kevy replicas that need an older format than the newest one: see "Formats" in
+// the package comment. They have a mutex of their own, because writes ask for them with shard locks
+// held.
 type oldReaders struct {
 	began   time.Time
 	refused atomic.Pointer[string] // address of the replica that mayCopy has refused last
 
 	mu    sync.Mutex
-	links map[*Link]time.Time // when the link was closed; zero while it is open
+	links map[*Link]*oldReader
 }
 
-// note records whether a link's replica needs the old format. A replica that does not takes the
-// place of those that have left its address: it is one of them after its upgrade.
-func (o *oldReaders) note(l *Link, needsOld bool) {
+type oldReader struct {
+	format int       // the newest one that the replica takes
+	closed time.Time // zero while the link is open
+}
+
+// note records the format that a link's replica needs. wish is as in Capabilities. The replica
+// takes the place of those that have left its address: it may be one of them after its upgrade.
+func (o *oldReaders) note(l *Link, wish int) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	maps.DeleteFunc(o.links, func(other *Link, closed time.Time) bool {
-		return other == l || other.addr == l.addr && !closed.IsZero()
+	maps.DeleteFunc(o.links, func(other *Link, r *oldReader) bool {
+		return other == l || (other.addr == l.addr && !r.closed.IsZero())
 	})
-	if needsOld {
-		o.links[l] = time.Time{}
+	if format := cmp.Or(wish, l.knows.Features.Reads()); format < dataformat.Newest() {
+		o.links[l] = &oldReader{format: format}
 	}
 }
 
@@ -42,24 +69,26 @@ func (o *oldReaders) note(l *Link, needsOld bool) {
 func (o *oldReaders) leave(l *Link) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if _, ok := o.links[l]; ok {
-		o.links[l] = time.Now()
+	if r := o.links[l]; r != nil {
+		r.closed = time.Now()
 	}
 }
 
-// why names a replica that needs the old format, or returns "". A replica counts until it has been
-// away for the time patience.
-func (o *oldReaders) why(patience time.Duration) string {
+// why names a replica that does not take a format, or returns "". A replica counts until it has
+// been away for the time patience. With onlyNodes, only the nodes of a replica group count.
+func (o *oldReaders) why(format int, onlyNodes bool, patience time.Duration) string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	maps.DeleteFunc(o.links, func(_ *Link, closed time.Time) bool {
-		return !closed.IsZero() && time.Since(closed) >= patience
+	maps.DeleteFunc(o.links, func(_ *Link, r *oldReader) bool {
+		return !r.closed.IsZero() && time.Since(r.closed) >= patience
 	})
 	var reasons []string
-	for l := range o.links {
-		if l.knows.Commands {
-			reasons = append(reasons, fmt.Sprintf("the replica %s asks for format %d: see INFO there", l.addr, log.OldFormat))
-		} else {
+	for l, r := range o.links {
+		switch {
+		case r.format >= format, onlyNodes && !l.knows.Rounds: // no obstacle
+		case l.knows.Features.Reads() >= format:
+			reasons = append(reasons, fmt.Sprintf("the replica %s asks for format %d: see INFO there", l.addr, r.format))
+		default:
 			reasons = append(reasons, fmt.Sprintf("the replica %s has an older version of kevy", l.addr))
 		}
 	}
@@ -69,33 +98,30 @@ func (o *oldReaders) why(patience time.Duration) string {
 	return slices.Min(reasons) // the same one each time
 }
 
-// noteFormat records whether a REPL.ACK asks for the old format. It returns args without
-// oldFormatWord.
+// noteFormat records the format that a REPL.ACK asks for. It returns args without that word.
 func (p *Primary) noteFormat(args [][]byte) [][]byte {
 	last := len(args) - 1
-	needsOld := last > 1 && string(args[last]) == oldFormatWord
-	if needsOld {
+	wish := parseWish(string(args[last]))
+	if wish != 0 && last > 1 {
 		args = args[:last]
 	}
-	if p.eng.Dir().HasCommands() {
+	if p.eng.Dir().Format() == dataformat.Newest() {
 		return args
 	}
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if l := p.links[string(args[1])]; l != nil && l.knows.Commands {
-		p.old.note(l, needsOld)
+	if l := p.links[string(args[1])]; l != nil && !l.isRedis {
+		p.old.note(l, wish)
 	}
 	return args
 }
 
-// ReplicasNeedOldFormat returns why the replicas of this store need log.OldFormat, or "". Replicas
-// get the time patience to connect again, after their link has broken and after a start.
-func (p *Primary) ReplicasNeedOldFormat(patience time.Duration) string {
-	if p.eng.Dir().HasCommands() {
-		return ""
-	}
-	if why := p.old.why(patience); why != "" {
+// ReplicasVeto returns why the replicas of this store need an older format than the given one, or
+// "". Replicas get the time patience to connect again, after their link has broken and after a
+// start.
+func (p *Primary) ReplicasVeto(format int, patience time.Duration) string {
+	if why := p.old.why(format, false, patience); why != "" {
 		return why
 	}
 	if p.hadFrames && time.Since(p.old.began) < patience {
@@ -104,10 +130,13 @@ func (p *Primary) ReplicasNeedOldFormat(patience time.Duration) string {
 	return ""
 }
 
-// NeedsOldFormat is ReplicasNeedOldFormat for a store that writes. After a promotion, the former
-// primary and its other replicas get the time patience to connect too.
-func (p *Primary) NeedsOldFormat(patience time.Duration) string {
-	if why := p.ReplicasNeedOldFormat(patience); why != "" {
+// FormatVeto is ReplicasVeto for a store that writes: see engine.FormatVeto. After a promotion, the
+// former primary and its other replicas get the time patience to connect too.
+func (p *Primary) FormatVeto(format int, forced bool, patience time.Duration) string {
+	if forced {
+		return p.old.why(format, true, patience)
+	}
+	if why := p.ReplicasVeto(format, patience); why != "" {
 		return why
 	}
 	dir := p.eng.Dir()
@@ -142,31 +171,25 @@ func hasFramesBefore(lineage []log.Lineage, at log.Cursor) bool {
 	return Position(lineage, at) > 0
 }
 
-// needsOldFormat reports whether this replica asks its primary to keep log.OldFormat.
-func (r *Replica) needsOldFormat() bool {
-	if r.o.Engine.Dir().HasCommands() {
-		return false
+// wish returns the newest format that this replica wants from its primary.
+func (r *Replica) wish() int {
+	format, limit := r.o.Engine.Dir().Format(), r.o.Engine.FormatLimit()
+	for format < limit && (r.o.ReplicasTake == nil || r.o.ReplicasTake(format+1)) {
+		format++
 	}
-	return r.o.Engine.KeepsOldFormat() || r.o.OldFormat != nil && r.o.OldFormat()
+	return format
 }
 
 // mayCopy returns an error if the replica's version of kevy is too old for this log. Such a replica
 // would put the keys of all databases into database 0, or report frames as damage. The replica logs
 // the error at each attempt, and this server does not repeat it.
 func (l *Link) mayCopy() error {
-	var why string
-	switch {
-	case !l.knows.Markers && l.dir.HasMarkers():
-		why = "this server is part of a cluster, and the replica's version of kevy can't read such a log"
-	case !l.knows.Commands && l.dir.HasCommands():
-		why = fmt.Sprintf("this server's log has format %d, which the replica's version of kevy can't read", log.Format)
-	case !l.knows.Authors && l.dir.HasAuthors():
-		why = "this server's log names users and clients, and the replica's version of kevy can't read such a log"
-	case !l.knows.Databases && l.dir.HasDatabases():
-		why = "this server has keys in several databases, and the replica's version of kevy knows only database 0"
-	default:
+	unknown := l.dir.Features() &^ l.knows.Features
+	if unknown == 0 {
 		return nil
 	}
+	why := fmt.Sprintf("this server's log has format %d with %s, which the replica's version of kevy can't read",
+		l.dir.Format(), strings.Join(unknown.Names(), ", "))
 	if last := l.primary.old.refused.Swap(&l.addr); last == nil || *last != l.addr {
 		l.primary.Logger.Warn("replication: a replica is refused until it is upgraded", "replica", l.addr, "why", why)
 	}

@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
@@ -83,7 +84,7 @@ func NewPrimary(eng *engine.Engine, fs vfs.FS, id func() string, onAck func()) *
 		streams: make(map[string]*stream), refusals: make(map[string]*refused), pause: pauseFrom,
 		warned: make(map[string]bool), moved: make(chan struct{}), urged: make(chan struct{}),
 		dismissed: make(chan struct{}), waits: make(map[Goal]*list.List),
-		old: oldReaders{began: time.Now(), links: make(map[*Link]time.Time)}, hadFrames: hasFrames(eng.Dir()),
+		old: oldReaders{began: time.Now(), links: make(map[*Link]*oldReader)}, hadFrames: hasFrames(eng.Dir()),
 	}
 	eng.SetReplicasReached(p.allReached)
 	return p
@@ -171,11 +172,12 @@ func (p *Primary) Hello(args [][]byte, remote string, knows Capabilities, closeC
 	if err := l.mayCopy(); err != nil {
 		return nil, nil, err
 	}
-	p.old.note(l, !knows.Commands || knows.OldFormat)
+	p.old.note(l, knows.Wish)
 
 	// From the lineages and the tails the replica works out where its log and this one part.
 	h := Hello{
-		Format: Format, DataFormat: log.Format, Shards: p.eng.Shards(), Seed: dir.HashSeed(), ID: l.history, Tails: tails,
+		Format: Format, DataFormat: dataformat.Newest(),
+		Shards: p.eng.Shards(), Seed: dir.HashSeed(), ID: l.history, Tails: tails,
 	}
 	for i := range h.Shards {
 		h.Lineage = append(h.Lineage, dir.Log(i).Lineage())

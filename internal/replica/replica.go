@@ -60,8 +60,8 @@ type Options struct {
 	TakeOver *TakeOver
 	// Node, if not nil, says that both servers are nodes of a replica group.
 	Node *Node
-	// OldFormat, if not nil, reports whether this store's own replicas need log.OldFormat.
-	OldFormat func() bool
+	// ReplicasTake, if not nil, reports whether this store's own replicas take a data format.
+	ReplicasTake func(format int) bool
 	// OnChange, if not nil, is called when the connection begins to work or breaks. It must not
 	// block.
 	OnChange func()
@@ -111,7 +111,7 @@ type Replica struct {
 	full     bool   // a node's last connection has ended for lack of room; owned by the goroutine run
 	tookOver bool   // the other server has become the primary; owned by the goroutine run
 
-	knowsFormats atomic.Bool // the primary takes oldFormatWord
+	primaryFormat atomic.Int64 // Hello.DataFormat; the primary knows the wishWords of older formats
 
 	firstAck  bool   // no REPL.ACK of the link has been answered yet; owned like forgetErr
 	forgetErr string // what followForget has logged last; owned by the goroutine that acknowledges

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/log"
@@ -371,8 +372,9 @@ func (r *Replica) acknowledge(ctx context.Context, c *client.Conn, kick chan str
 		if forgotten != nil {
 			args = append(args, forgotten)
 		}
-		if r.knowsFormats.Load() && r.needsOldFormat() {
-			args = append(args, []byte(oldFormatWord))
+		if wish := r.wish(); wish < min(dataformat.Newest(), int(r.primaryFormat.Load())) {
+			_, word := wishWords(wish)
+			args = append(args, []byte(word))
 		}
 
 		// An error reply means that the primary has lost the link or has another history. Both need a

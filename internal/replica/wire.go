@@ -1,12 +1,14 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
@@ -19,44 +21,22 @@ const begunPrefix = "+"
 // Format is the version of the protocol, including the frames and snapshot files that it carries.
 const Format = 2
 
-// CapaDatabases is the capability that a replica announces with REPLCONF before REPL.HELLO: it
-// knows other databases than 0.
-const CapaDatabases = "databases"
-
-// CapaAuthors is announced like CapaDatabases: the replica reads frames that name their author.
-const CapaAuthors = "authors"
-
-// CapaMarkers is announced like CapaDatabases: the replica reads the markers of a cluster.
-const CapaMarkers = "markers"
-
-// CapaRounds is announced like CapaDatabases: the replica is a node of the primary's replica group.
+// CapaRounds is the capability of a replica that is a node of the primary's replica group.
 const CapaRounds = "rounds"
 
-// CapaCommands is announced like CapaDatabases: the replica reads log.Format.
-const CapaCommands = "commands"
-
-// capaOldFormat is announced like CapaDatabases: the replica asks for log.OldFormat all the same.
-const capaOldFormat = "old-format"
-
-// Capabilities says which capabilities a kevy replica has announced.
-type Capabilities struct{ Databases, Authors, Markers, Rounds, Commands, OldFormat bool }
+// Capabilities says what a kevy replica has announced with REPLCONF before REPL.HELLO.
+type Capabilities struct {
+	Features dataformat.Features // that it reads
+	Rounds   bool
+	Wish     int // the newest data format that it wants; 0: any that it reads
+}
 
 // Add records a capability that the replica has announced. It ignores unknown ones.
 func (c *Capabilities) Add(name string) {
-	switch strings.ToLower(name) {
-	case CapaDatabases:
-		c.Databases = true
-	case CapaAuthors:
-		c.Authors = true
-	case CapaMarkers:
-		c.Markers = true
-	case CapaRounds:
-		c.Rounds = true
-	case CapaCommands:
-		c.Commands = true
-	case capaOldFormat:
-		c.OldFormat = true
-	}
+	name = strings.ToLower(name)
+	c.Features |= dataformat.Named(name)
+	c.Rounds = c.Rounds || name == CapaRounds
+	c.Wish = cmp.Or(parseWish(name), c.Wish)
 }
 
 // Hello is what a primary says about itself.
@@ -68,7 +48,7 @@ type Hello struct {
 	Lineage [][]log.Lineage `json:"lineage"`
 	Tails   []log.Cursor    `json:"tails"`
 	Term    replgroup.Term  `json:"term,omitzero"` // that it leads in a replica group
-	// DataFormat is the newest format of frames that it knows. It is 0 for those before log.Format.
+	// DataFormat is the newest format of frames that it knows. It is 0 for those before format 5.
 	DataFormat int `json:"data_format,omitzero"`
 	// DataBytes is the most that a snapshot set of its keys takes now. It is nil for a primary that
 	// takes no reports of room.

@@ -76,7 +76,7 @@ func TestAuthors(t *testing.T) {
 		// A replica that does not announce the capability would take the frames for damage.
 		c.want("REPLCONF capa databases capa commands", "+OK")
 		c.want(fmt.Sprintf("REPL.HELLO %d 2 %s 7000 127.0.0.1", replica.Format, role.NewID()),
-			"-ERR this server's log names users and clients*")
+			"-ERR this server's log has format*")
 	}
 }
 

@@ -21,7 +21,7 @@ func (srv *Server) takeEngine() {
 		return
 	}
 	srv.undoer = new(undo.Undoer)
-	srv.eng.DelayFormat(srv.needsOldFormat)
+	srv.eng.DelayFormat(srv.formatVeto)
 	srv.eng.SetHost(srv.hostOfLargeGroups())
 }
 

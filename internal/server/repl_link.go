@@ -8,7 +8,6 @@ import (
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/server/clientinfo"
-	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -122,12 +121,12 @@ func replPullCommand(s *session, args [][]byte) {
 	s.parkWait(func(ctx context.Context, w *resp.Writer) { k.Serve(true, func() { k.Pull(ctx, args[1:], w) }) })
 }
 
-// needsOldFormat returns why another node or a replica needs the old format of the log, or "".
-func (srv *Server) needsOldFormat() (why string) {
+// formatVeto is the engine.FormatVeto of the other nodes and the replicas.
+func (srv *Server) formatVeto(format int, forced bool) (why string) {
 	if n := srv.node(); n != nil {
-		if why = n.Record().NeedsOlderFormat(log.Format); why == "" && srv.routing.on {
-			why = srv.clusterMap().NeedsOlderFormat(log.Format)
+		if why = n.Record().NeedsOlderFormat(format); why == "" && srv.routing.on {
+			why = srv.clusterMap().NeedsOlderFormat(format)
 		}
 	}
-	return cmp.Or(why, srv.role.NeedsOldFormat())
+	return cmp.Or(why, srv.role.FormatVeto(format, forced))
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
@@ -58,7 +59,7 @@ func hasForgotten(t *testing.T, l *life, fsys vfs.FS) {
 func TestForgetRaisesVersion(t *testing.T) {
 	fsys := vfs.NewMem()
 	l := newLife(t, 414, archive.NewFileStore(fsys, place))
-	must(t, l.s.E.SetFormat(log.OldFormat))
+	must(t, l.s.E.SetFormat(dataformat.Oldest))
 	l.archiveSecret()
 	l.pass()
 	if got := string(content(t, l.store, "ARCHIVE")); !strings.HasPrefix(got, `{"version":2,`) {

@@ -214,10 +214,7 @@ const remedy = "kevy restore --from URL --rebuild-manifest makes it again if eve
 
 // outline returns the MANIFEST of the directory as which the history is shown.
 func (h *history) outline() ([]byte, error) {
-	o := log.Outline{
-		HashSeed: h.HashSeed, LastTxn: h.LastTxn, Databases: h.Databases, Authors: h.Authors, Markers: h.Markers,
-		Commands: h.Commands,
-	}
+	o := log.Outline{HashSeed: h.HashSeed, LastTxn: h.LastTxn, Features: h.features()}
 	if n := len(h.Sets); n > 0 {
 		o.Set, o.SetCursor = h.Sets[n-1].ID, h.Sets[n-1].Cursors
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -35,12 +36,24 @@ type contents struct {
 	Authors   bool `json:"authors,omitempty"`   // frames that name their authors
 	Markers   bool `json:"markers,omitempty"`   // the markers of a cluster
 	Commands  bool `json:"commands,omitempty"`  // frames that name their commands
+	// Later has the features that have no field of their own.
+	Later dataformat.Features `json:"features,omitempty"`
+}
+
+// features returns the contents as one set.
+func (c *contents) features() dataformat.Features {
+	return c.Later | dataformat.Databases.If(c.Databases) | dataformat.Authors.If(c.Authors) |
+		dataformat.Markers.If(c.Markers) | dataformat.Commands.If(c.Commands)
 }
 
 // include adds what a directory may have.
 func (c *contents) include(dir *log.Dir) {
-	c.Databases, c.Authors = c.Databases || dir.HasDatabases(), c.Authors || dir.HasAuthors()
-	c.Markers, c.Commands = c.Markers || dir.HasMarkers(), c.Commands || dir.HasCommands()
+	f := c.features() | dir.Features()
+	*c = contents{
+		Databases: f.Has(dataformat.Databases), Authors: f.Has(dataformat.Authors),
+		Markers: f.Has(dataformat.Markers), Commands: f.Has(dataformat.Commands),
+	}
+	c.Later = f &^ c.features()
 }
 
 // shardPart is the log of one shard. Its segments have no gap. End is part of a consistent point of

@@ -9,26 +9,20 @@ import (
 	"io/fs"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
 
 const (
-	manifestName    = "ARCHIVE"
+	manifestName = "ARCHIVE"
+	// manifestVersion is the lowest version that is written. Package dataformat has the versions that
+	// the features of frames need.
 	manifestVersion = 2
-	// databasesVersion is the version of manifests with a history that may have keys in other
-	// databases than 0. Kevy versions without databases refuse it.
-	databasesVersion = 3
-	// authorsVersion is the version of manifests with a history whose frames may name their authors.
-	authorsVersion = 4
 	// forgottenVersion is the version of manifests with a record of PAST.FORGET. An older kevy would
 	// drop that record, and with it the knowledge that objects are still to be deleted.
 	forgottenVersion = 5
-	// markersVersion is the version of manifests with a history that may have a cluster's markers.
-	markersVersion = 6
-	// commandsVersion is the version of manifests with a history whose frames may name their commands.
-	commandsVersion = 7
-	maxManifest     = 256 << 20
+	maxManifest      = 256 << 20
 )
 
 var (
@@ -167,20 +161,12 @@ func (m *manifest) validate() error {
 func (m *manifest) encode() ([]byte, error) {
 	// Use the lowest version that fits, so that older kevy versions read as many archives as possible.
 	m.Version = manifestVersion
-	if slices.ContainsFunc(m.Histories, func(h history) bool { return h.Databases }) {
-		m.Version = databasesVersion
-	}
-	if slices.ContainsFunc(m.Histories, func(h history) bool { return h.Authors }) {
-		m.Version = authorsVersion
-	}
-	if slices.ContainsFunc(m.Histories, func(h history) bool { return h.Forgotten != nil }) {
-		m.Version = forgottenVersion
-	}
-	if slices.ContainsFunc(m.Histories, func(h history) bool { return h.Markers }) {
-		m.Version = markersVersion
-	}
-	if slices.ContainsFunc(m.Histories, func(h history) bool { return h.Commands }) {
-		m.Version = commandsVersion
+	for i := range m.Histories {
+		h := &m.Histories[i]
+		m.Version = max(m.Version, h.features().Latest().Archive)
+		if h.Forgotten != nil {
+			m.Version = max(m.Version, forgottenVersion)
+		}
 	}
 	if err := m.validate(); err != nil {
 		return nil, err
@@ -202,8 +188,9 @@ func decodeManifest(b []byte) (*manifest, error) {
 	// Look at the version before the checksum: a newer format must not be reported as damage.
 	doc, whole := vfs.CutChecksum(b)
 	var v struct{ Version int }
-	if err := json.Unmarshal(doc, &v); err == nil && v.Version > commandsVersion {
-		return nil, fmt.Errorf("%w: archive version %d, newest known is %d", ErrVersion, v.Version, commandsVersion)
+	newest := dataformat.All().Latest().Archive
+	if err := json.Unmarshal(doc, &v); err == nil && v.Version > newest {
+		return nil, fmt.Errorf("%w: archive version %d, newest known is %d", ErrVersion, v.Version, newest)
 	}
 	if !whole {
 		return nil, fmt.Errorf("%w: wrong checksum", ErrCorrupt)

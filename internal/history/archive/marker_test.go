@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/vfs"
-	"github.com/kevydb/kevy/log"
 )
 
 // TestMarkerRaisesVersion: a manifest keeps its version until the history has the marker of a
@@ -27,7 +27,7 @@ func TestMarkerRaisesVersion(t *testing.T) {
 			t.Errorf("the archive ends with %s, the directory is %s", got, l.s.Digest())
 		}
 	}
-	must(t, l.s.E.SetFormat(log.OldFormat))
+	must(t, l.s.E.SetFormat(dataformat.Oldest))
 	passes("2")
 	_, err := l.s.E.Mark(func(*slot.Marker, int64) (*slot.Marker, error) {
 		return &slot.Marker{Event: slot.Joined, Slots: slot.All(), Owned: slot.All()}, nil

@@ -140,7 +140,7 @@ func (m *Machine) startLink(o *replica.Options) error {
 	// Clients get READONLY before the engine itself begins to refuse their writes.
 	m.setReadOnly(true)
 	primary := Addr{o.Host, o.Port}
-	o.OldFormat = func() bool { return m.replicas.ReplicasNeedOldFormat(m.opt.Timeout()) != "" }
+	o.ReplicasTake = func(format int) bool { return m.replicas.ReplicasVeto(format, m.opt.Timeout()) == "" }
 	link, err := replica.Start(*o)
 	if err != nil {
 		m.setReadOnly(m.eng.IsReplica())
@@ -203,8 +203,10 @@ func (m *Machine) becomePrimary() error {
 	return nil
 }
 
-// NeedsOldFormat returns why replicas need the old format of the log, or "". It waits for nothing.
-func (m *Machine) NeedsOldFormat() string { return m.replicas.NeedsOldFormat(m.opt.Timeout()) }
+// FormatVeto is the engine.FormatVeto of the replicas. It waits for nothing.
+func (m *Machine) FormatVeto(format int, forced bool) string {
+	return m.replicas.FormatVeto(format, forced, m.opt.Timeout())
+}
 
 // Tick does the periodic work. It closes the links of silent replicas, and forgets Redis replicas
 // that have been away for backlogTTL, unless that is 0.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/tidwall/redcon"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replica"
@@ -116,7 +117,7 @@ func (n *node) answer(ctx context.Context, conn net.Conn, link **replica.Link, a
 	document := func(b []byte, err error) error { w.Bulk(b); return err }
 	switch strings.ToUpper(string(args[0])) {
 	case "REPL.HELLO":
-		knows := replica.Capabilities{Databases: true, Authors: true, Commands: true}
+		knows := replica.Capabilities{Features: dataformat.All()}
 		k, hello, err := n.replicas.Hello(args, "", knows, func() { _ = conn.Close() })
 		*link = k
 		return document(hello, err)
