@@ -23,7 +23,7 @@ const (
 const MaxName = 128
 
 // Author says who has made a change. The zero value names nobody, and takes no room in a frame.
-type Author struct{ encoded string }
+type Author struct{ encoded, address string }
 
 // NewAuthor returns the author with the given names. Names longer than MaxName are shortened. For
 // the user "default" without a client name it returns the zero value.
@@ -31,9 +31,9 @@ func NewAuthor(user, client string) Author {
 	user, client = shortName(user), shortName(client)
 	switch {
 	case user != defaultUser:
-		return Author{user + client + string([]byte{byte(len(user)), byte(len(client))})}
+		return Author{encoded: user + client + string([]byte{byte(len(user)), byte(len(client))})}
 	case client != "":
-		return Author{client + string([]byte{defaultMark, byte(len(client))})}
+		return Author{encoded: client + string([]byte{defaultMark, byte(len(client))})}
 	}
 	return Author{}
 }
@@ -51,9 +51,9 @@ func shortName(name string) string {
 }
 
 // Size returns how many bytes the author adds to a frame.
-func (a Author) Size() int { return len(a.encoded) }
+func (a Author) Size() int { return len(a.encoded) + len(a.address) }
 
-// HasAuthor reports whether the frame names its author.
+// HasAuthor reports whether the frame names its author. An address alone is no name.
 func (f *Frame) HasAuthor() bool { return len(f.author) > 0 }
 
 // Author returns the names of the user and the client that made the change. Both are empty if the

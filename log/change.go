@@ -12,7 +12,7 @@ type Change struct {
 	Offset uint64   // position in the generation
 	Argv   [][]byte // the command and its arguments
 	TimeMS int64    // milliseconds since 1970, never decreasing
-	Cause  string   // why it happened: "client", "expired", "evicted", "script", "restore" or "moved"
+	Cause  string   // "client", "expired", "evicted", "script", "restore", "moved" or "copy"
 	Group  uint64   // offset of the first change of the same command, transaction or script
 	Txn    uint64   // the same number on each shard of a group over several shards; 0 for other groups
 	Sum    uint32   // checksum of this change at this position
@@ -25,6 +25,8 @@ type Change struct {
 	// SET. For a script it is the command that the script called. It is empty for expiry, eviction,
 	// imports and moves of slots, and for changes that were logged in an older format.
 	Command string
+	// Address is the address of the client, such as "10.0.3.7:51422". It is empty if none was recorded.
+	Address string
 }
 
 // Change returns the frame as a change, which stays valid after the reader's next call.
@@ -34,5 +36,6 @@ func (f *Frame) Change() (Change, error) {
 	return Change{
 		Offset: f.Cursor.Offset, Argv: argv, TimeMS: f.TimeMS, Cause: f.Cause.String(), Group: f.Group,
 		Txn: f.Txn, Sum: f.Sum, DB: f.Database(), User: user, Client: client, Command: f.Command.String(),
+		Address: f.AddressText(),
 	}, err
 }

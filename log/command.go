@@ -18,6 +18,18 @@ const NoCommand Command = 0
 // tells a merge that the logged score is the result of an increment.
 const ZAddIncr Command = 130
 
+// Condition is an option that made a command's write of a value, a field or a score depend on what
+// was there. A merge judges the condition again. The numbers are stored: never change them.
+type Condition uint8
+
+// The conditions.
+const (
+	NoCondition Condition = 0
+	IfAbsent    Condition = 1 // NX and FNX; SETNX, MSETNX and HSETNX
+	IfGreater   Condition = 2 // ZADD GT
+	IfLess      Condition = 3 // ZADD LT
+)
+
 // commands has the name of each command at its number. The numbers are stored: never change, remove
 // or reuse a line. Add new ones at the end.
 //

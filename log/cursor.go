@@ -91,13 +91,14 @@ const (
 	ByScript   FrameCause = 3 // EVAL, FCALL
 	ByRestore  FrameCause = 4 // a restore
 	ByMove     FrameCause = 5 // a key arrives from another replica group of a cluster, or has left
+	ByCopy     FrameCause = 6 // a full copy from Redis has found a difference
 	// -- add new causes here --
 )
 
 // String returns the name that FEED.READ shows with WITHMETA.
 func (c FrameCause) String() string { return name(frameCauseNames[:], int(c), "cause") }
 
-// FrameCauses is the number of the causes that change what clients see. These are all but ByMove.
+// FrameCauses is the number of the causes before ByMove.
 const FrameCauses = int(ByMove)
 
 var frameCauseNames = [...]string{
@@ -107,6 +108,7 @@ var frameCauseNames = [...]string{
 	ByScript:   "script",
 	ByRestore:  "restore",
 	ByMove:     "moved",
+	ByCopy:     "copy",
 }
 
 // Policy says when appended frames are made durable. It also decides what an acknowledgement means

@@ -23,6 +23,7 @@ type Encoder struct {
 	// These go into the next frame: see trailer.go.
 	link      Link
 	command   uint32 // with the step, as stored
+	condition Condition
 	author    Author
 	undo, old []byte
 
@@ -59,6 +60,7 @@ func (e *Encoder) Begin(timeMS int64, cause FrameCause, txn, mask uint64) {
 	e.time = min(max(e.time, timeMS), maxTime)
 	e.cause, e.txn, e.mask, e.open = cause, txn, mask, true
 	e.link, e.command, e.author, e.undo, e.old = Unlinked, 0, Author{}, nil, nil
+	e.condition = NoCondition
 }
 
 // SetAuthor names the author of the frames that follow in the open group. Frames of expiry and
@@ -94,13 +96,13 @@ func (e *Encoder) Append(x *effect.Effect) {
 
 	payload := len(b)
 	b, keyPos := effect.AppendPayload(b, x)
-	b, trailer := e.appendTrailer(b)
+	b, trailer, cause := e.appendTrailer(b)
 	flags |= trailer
 
 	// Time, op and flags lie next to each other and are stored with one write. So are cause,
 	// database, and the position and length of the key.
 	h := b[at : at+frameHeader]
-	rest := uint64(e.cause) | uint64(x.DB)<<16
+	rest := uint64(cause) | uint64(x.DB)<<16
 	if key, ok := x.SingleKey(); ok && keyPos <= maxKeyPos {
 		flags |= flagSingle
 		rest |= uint64(keyPos)<<8 | uint64(len(key))<<32

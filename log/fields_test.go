@@ -4,11 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/netip"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -24,7 +26,8 @@ func putAllFields(t *testing.T, l *Log) {
 	}
 	for i, link := range []Link{Unlinked, Continues, Continued} {
 		l.Begin(1000, ByScript, uint64(i+1), 1)
-		l.SetAuthor(NewAuthor("ann", "web"))
+		l.SetAuthor(NewAuthor("ann", "web").WithAddress(netip.MustParseAddrPort("10.0.3.7:51422")))
+		l.SetCondition(IfLess)
 		l.SetLink(link)
 		l.SetCommand(CommandNamed("INCRBY"), 1)
 		l.Attach([]byte("selection"), []byte("old"))
@@ -85,7 +88,7 @@ func fieldsDir(t *testing.T) (*Dir, Options) {
 	o := testOptions(vfs.NewMem())
 	o.sealSizes, o.Now, o.Rand = tinySeals, func() int64 { return 1000 }, func() uint64 { return 1 }
 	d, _ := mustOpen(t, o)
-	if err := d.AllowCommands(); err != nil {
+	if err := d.Allow(dataformat.All()); err != nil {
 		t.Fatal(err)
 	}
 	putAllFields(t, d.Log(0))
@@ -168,8 +171,12 @@ func copyRaw(t *testing.T, from, to *Log) {
 
 // TestFieldsOfChange fails for a field of Frame that Change neither has nor leaves out on purpose.
 func TestFieldsOfChange(t *testing.T) {
-	renamed := map[string]string{"Cursor": "Offset", "Payload": "Argv", "Key": "Argv", "Op": "Argv", "author": "User"}
-	leftOut := []string{"Mask", "Single", "GroupFirst", "GroupLast", "Continues", "Continued", "Step", "Undo", "Old"}
+	renamed := map[string]string{
+		"Cursor": "Offset", "Payload": "Argv", "Key": "Argv", "Op": "Argv", "author": "User", "address": "Address",
+	}
+	leftOut := []string{
+		"Mask", "Single", "GroupFirst", "GroupLast", "Continues", "Continued", "Step", "Undo", "Old", "Condition",
+	}
 
 	d, _ := fieldsDir(t)
 	set := map[string]bool{}

@@ -12,13 +12,13 @@ import (
 //	  8   6  unix ms, never decreasing within a segment
 //	 14   1  op (log/effect)
 //	 15   1  flags
-//	 16   1  cause (FrameCause)
+//	 16   1  bits 0..3 the cause, bits 4..5 the condition, bits 6..7 the kind of address
 //	 17   1  position of the key in the payload (flag single)
 //	 18   2  database number
 //	 20   4  key length (flag single)
 //	 24  16  flag transaction only: transaction id u64, mask of the shards that have a part u64
 //	 ..   n  payload: the effect's argv as RESP
-//	 ..   t  trailer: the author, the typed command and attachments (trailer.go)
+//	 ..   t  trailer: the author, the typed command, attachments and the address (trailer.go)
 //
 // The offset is not stored. Frames are contiguous, and the checksum binds each frame to its offset.
 // A frame header of zeros means that nothing was written there.
@@ -46,6 +46,15 @@ const (
 	posKeyLength  = 20
 	posTxn        = 24
 	posTxnMask    = 32
+)
+
+// The parts of the byte at posCause.
+const (
+	causeMask      = 15
+	conditionShift = 4
+	conditionMask  = 3
+	withIPv4       = 64
+	withIPv6       = 128
 )
 
 // MaxPayload is the largest payload of a frame in bytes. A key, a field and a value of 512 MiB each
@@ -77,6 +86,8 @@ type Frame struct {
 	Continues, Continued bool
 	// Command is the command that the client has typed, or that a script has called.
 	Command Command
+	// Condition is the condition under which the command has written.
+	Condition Condition
 	// Step is 0 for a command that ran on its own. The commands of a transaction or script that write
 	// are counted from 1. The frames of one command have the same step on all shards.
 	Step uint32
@@ -87,7 +98,8 @@ type Frame struct {
 	// internal/feed/oldvalue defines its content.
 	Old []byte
 
-	author []byte // as stored; empty: the frame names nobody
+	author  []byte // as stored; empty: the frame names nobody
+	address []byte // as stored; nil: the frame has none
 }
 
 // Database returns the number of the database to select before the effect's command is run. It is 0
@@ -134,7 +146,8 @@ func (f *Frame) decode(seed uint32, generation, offset uint64, b []byte) error {
 	}
 	f.Cursor = Cursor{generation, offset}
 	f.Op = effect.Op(b[posOp])
-	f.Cause = FrameCause(b[posCause])
+	f.Cause = FrameCause(b[posCause] & causeMask)
+	f.Condition = Condition(b[posCause] >> conditionShift & conditionMask)
 	f.DB = le.Uint16(b[posDatabase:])
 	f.TimeMS, f.Sum = timeOf(b), le.Uint32(b)
 	f.GroupFirst = flags&flagFirst != 0

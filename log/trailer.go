@@ -12,6 +12,7 @@ import "slices"
 //	   4  attachments only: o
 //	   a  flag author only: the names of the user and the client (author.go)
 //	   4  flag command only: bits 0..8 the command, bit 9 attachments, bits 10..31 the step
+//	6|18  with a kind of address only: the address of the client (address.go)
 //
 // The log stores attachments as they are given. Whoever writes one defines its content.
 const (
@@ -55,6 +56,10 @@ const (
 // REQUIRES: step <= MaxStep.
 func (e *Encoder) SetCommand(c Command, step uint32) { e.command = uint32(c) | step<<stepShift }
 
+// SetCondition names the condition of the frames that follow in the open group. Frames of expiry and
+// eviction get none.
+func (e *Encoder) SetCondition(c Condition) { e.condition = c }
+
 // Attach gives the next frame of the open group, and no other, its fields Undo and Old. Either may
 // be nil.
 //
@@ -66,11 +71,14 @@ func (e *Encoder) Attach(undo, old []byte) { e.undo, e.old = undo, old }
 // REQUIRES: the group has no frame yet.
 func (e *Encoder) SetLink(link Link) { e.link = link }
 
-// appendTrailer appends the trailer of the next frame to b. It returns b and the flags for it.
-func (e *Encoder) appendTrailer(b []byte) (_ []byte, flags byte) {
-	author, command := e.author.encoded, e.command
+// appendTrailer appends the trailer of the next frame to b. It returns b, the flags for the
+// trailer, and the byte at posCause.
+func (e *Encoder) appendTrailer(b []byte) (_ []byte, flags, cause byte) {
+	author, command := e.author, e.command
+	cause = byte(e.cause) | byte(e.condition)<<conditionShift
 	if e.cause == ByExpiry || e.cause == ByEviction { // the store makes these frames by itself
-		author, command = "", 0
+		author, command = Author{}, 0
+		cause = byte(e.cause)
 	}
 
 	if len(e.undo)+len(e.old) > 0 {
@@ -78,13 +86,19 @@ func (e *Encoder) appendTrailer(b []byte) (_ []byte, flags byte) {
 		b = le.AppendUint32(le.AppendUint16(b, uint16(len(e.undo))), uint32(len(e.old)))
 		command, e.undo, e.old = command|attachedBit, nil, nil
 	}
-	if author != "" {
-		b, flags = append(b, author...), flagAuthor
+	if author.encoded != "" {
+		b, flags = append(b, author.encoded...), flagAuthor
 	}
 	if command != 0 {
 		b, flags = le.AppendUint32(b, command), flags|flagCommand
 	}
-	return b, flags
+	switch len(author.address) {
+	case ipv4Size:
+		b, cause = append(b, author.address[:ipv4Size]...), cause|withIPv4
+	case ipv6Size:
+		b, cause = append(b, author.address...), cause|withIPv6
+	}
+	return b, flags, cause
 }
 
 // decodeBody sets the payload and the fields of the trailer, from a whole frame. It
@@ -95,9 +109,20 @@ func (f *Frame) decodeBody(b []byte) bool {
 		body = body[txnExtension:]
 	}
 
+	f.address = nil
+	switch {
+	case b[posCause]&withIPv4 != 0:
+		body, f.address = cutEnd(body, ipv4Size)
+	case b[posCause]&withIPv6 != 0:
+		body, f.address = cutEnd(body, ipv6Size)
+	}
+	if len(body) < minPayload {
+		return false
+	}
+
 	var command uint32
 	if flags&flagCommand != 0 {
-		end := len(body) - CommandSize // not negative: see frameSize
+		end := len(body) - CommandSize
 		command, body = le.Uint32(body[end:]), body[:end]
 	}
 	f.Command, f.Step = Command(command&commandMask), command>>stepShift
@@ -143,6 +168,11 @@ func (f *Frame) NeedsCommands() bool {
 //
 // REQUIRES: Dir.AllowCommands has succeeded; Reserve has counted CommandSize for each frame.
 func (l *Log) SetCommand(c Command, step uint32) { l.enc.SetCommand(c, step) }
+
+// SetCondition is Encoder.SetCondition for the open group.
+//
+// REQUIRES: c is NoCondition, or the directory has format 6.
+func (l *Log) SetCondition(c Condition) { l.enc.SetCondition(c) }
 
 // Attach is Encoder.Attach for the open group.
 //

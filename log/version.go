@@ -46,7 +46,10 @@ func (f *Frame) Features() dataformat.Features {
 	return dataformat.Databases.If((&effect.Effect{Op: f.Op, DB: f.DB}).IsLater()) |
 		dataformat.Authors.If(f.HasAuthor()) |
 		dataformat.Markers.If(f.Op == effect.Marker) |
-		dataformat.Commands.If(f.NeedsCommands())
+		dataformat.Commands.If(f.NeedsCommands()) |
+		dataformat.Addresses.If(f.address != nil) |
+		dataformat.Conditions.If(f.Condition != NoCondition) |
+		dataformat.Copies.If(f.Cause == ByCopy)
 }
 
 // Programs outside this module can't name a feature, so the first four have methods of their own.

@@ -97,7 +97,7 @@ func (l *Log) SetCause(cause FrameCause) { l.enc.SetCause(cause) }
 
 // SetAuthor names the author of the frames that follow in the open group: see Encoder.SetAuthor.
 //
-// REQUIRES: a is the zero value or Dir.AllowAuthors has succeeded; Reserve has counted a.Size() for
+// REQUIRES: the directory allows the names and the address of a; Reserve has counted a.Size() for
 // each frame.
 func (l *Log) SetAuthor(a Author) { l.enc.SetAuthor(a) }
 

@@ -56,6 +56,8 @@ func (ks *Keyspace) fold(e *effect.Effect) (Change, error) {
 		return ks.foldFunction(e)
 	case effect.Marker:
 		return ks.foldMarker(e)
+	case effect.CopyMark:
+		return Change{}, nil
 	}
 	return ks.foldCollection(e)
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/decimal"
 	"github.com/kevydb/kevy/internal/base/longcopy"
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
 	"github.com/kevydb/kevy/state"
@@ -140,6 +141,8 @@ type Planned struct {
 	Whole [][]byte
 	// Script marks an effect of a command that a script called.
 	Script bool
+	// Condition becomes the field of log.Frame.
+	Condition log.Condition
 	// Step is the number of the command in its transaction or script: see log.Frame.Step.
 	Step uint32
 	// Undo and Old become the fields of log.Frame. The engine sets Old, and no planner does.
@@ -355,6 +358,13 @@ func (c *Ctx) emitOpen(shard int, op effect.Op) {
 	p := &c.planned[len(c.planned)-1]
 	p.Shard, p.Cmd = shard, c.Cmd
 	p.Effect.Op, p.Effect.DB, p.Effect.Args = op, c.databaseOf(op), c.args[c.open:end:end]
+}
+
+// nameCondition records the condition under which the planned effects are written.
+func (c *Ctx) nameCondition(condition log.Condition) {
+	for i := range c.planned {
+		c.planned[i].Condition = condition
+	}
 }
 
 // mark attaches a mark to the last planned effect.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"math"
 
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -107,6 +108,9 @@ func planHSetEx(c *Ctx) {
 		c.W.Int(0)
 	default:
 		o.plan(c, &h, found)
+		if o.onlyNew || o.ifNone {
+			c.nameCondition(log.IfAbsent)
+		}
 		c.W.Int(1)
 	}
 }

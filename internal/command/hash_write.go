@@ -3,6 +3,7 @@ package command
 import (
 	"math"
 
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -65,6 +66,7 @@ func planHSetNX(c *Ctx) {
 		}
 	}
 	emitHSet(c, c.Args[1], found, c.Args[2], c.Args[3])
+	c.nameCondition(log.IfAbsent)
 	c.W.Int(1)
 }
 

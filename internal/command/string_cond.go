@@ -6,6 +6,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -185,6 +186,9 @@ func planMSetEx(c *Ctx) {
 		}
 	}
 	c.W.Int(1)
+	if o.onlyNew {
+		defer c.nameCondition(log.IfAbsent)
+	}
 	if !o.expiry.set && !o.keepTTL {
 		emitPairs(c, pairs)
 		return

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -194,6 +195,9 @@ func runSet(c *Ctx, o *setOptions) setOutcome {
 	}
 
 	emitSet(c, o.key, o.value, deadline)
+	if o.onlyNew {
+		c.nameCondition(log.IfAbsent)
+	}
 	if o.keepTTL {
 		c.nameEvent("set")
 	}
@@ -270,6 +274,7 @@ func planMSetNX(c *Ctx) {
 		}
 	}
 	emitPairs(c, c.Args[1:])
+	c.nameCondition(log.IfAbsent)
 	c.W.Int(1)
 }
 

@@ -3,6 +3,7 @@ package command
 import (
 	"math"
 
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -87,6 +88,19 @@ func planScores(c *Ctx, o zaddOptions, pairs [][]byte) {
 	runZAdd(c, o, items)
 }
 
+// condition returns the option that the log records.
+func (o *zaddOptions) condition() log.Condition {
+	switch {
+	case o.nx:
+		return log.IfAbsent
+	case o.gt:
+		return log.IfGreater
+	case o.lt:
+		return log.IfLess
+	}
+	return log.NoCondition
+}
+
 // runZAdd plans a ZADD of items on the command's key, and replies.
 func runZAdd(c *Ctx, o zaddOptions, items []scored) {
 	key := c.Args[1]
@@ -118,6 +132,7 @@ func runZAdd(c *Ctx, o zaddOptions, items []scored) {
 			}
 		}
 		e.end()
+		c.nameCondition(o.condition())
 	}
 
 	if o.incr {

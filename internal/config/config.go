@@ -76,11 +76,13 @@ type Config struct {
 	HistoryMaxSize  int64         // greatest size of this history in bytes; 0 means a fifth of the disk, at most 10 GiB
 	HistoryMaxAge   time.Duration // deleted values leave all history at this age; 0 means no limit
 
-	LogKeepBytes   int64
-	LogKeepTime    time.Duration
-	DataFormat     string
-	LogSealAfter   time.Duration
-	LogSegmentSize int64
+	LogKeepBytes int64
+	LogKeepTime  time.Duration
+	DataFormat   string
+
+	ClientAddresses bool
+	LogSealAfter    time.Duration
+	LogSegmentSize  int64
 
 	ArchiveURL      string
 	ArchiveInterval time.Duration

@@ -10,6 +10,11 @@ func historyKeys() []Key {
 			field: func(c *Config) any { return &c.HistoryKeepTime },
 		},
 		{
+			Name: "history-client-addresses", Section: "history", Kind: Bool, Live: true, Default: "yes",
+			Help:  "record the IP address and port of the client with each change",
+			field: func(c *Config) any { return &c.ClientAddresses },
+		},
+		{
 			Name: "history-max-size", Section: "history", Kind: Size, Default: "0", Live: true,
 			Help:  "disk space limit for history; 0: a fifth of the disk, at most 10gb",
 			field: func(c *Config) any { return &c.HistoryMaxSize },

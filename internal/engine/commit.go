@@ -198,6 +198,7 @@ func (sh *shard) apply(p *command.Planned, by *origin, fold bool) {
 	}
 	l.SetCause(causeOf(p, by.cause))
 	l.SetCommand(by.commandOf(p))
+	l.SetCondition(by.conditionOf(p))
 	if p.Undo != nil && by.named {
 		l.Attach(p.Undo, p.Old)
 	} else if p.Old != nil {
@@ -290,6 +291,7 @@ func (e *Engine) encode(enc *log.Encoder, planned []command.Planned, shard int, 
 		if p := &planned[i]; p.Shard == shard || p.Shard == command.AllShards {
 			enc.SetCause(causeOf(p, by.cause))
 			enc.SetCommand(by.commandOf(p))
+			enc.SetCondition(by.conditionOf(p))
 			enc.Attach(nil, p.Old)
 			enc.Append(&p.Effect)
 		}

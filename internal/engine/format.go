@@ -26,7 +26,8 @@ type FormatVeto func(format int, forced bool) string
 // format decides when the directory changes to a newer data format. That happens at a write, and is
 // never taken back.
 type format struct {
-	askAtMS atomic.Int64 // before this time, writes keep the directory's format without asking
+	askAtMS     atomic.Int64 // before this time, writes keep the directory's format without asking
+	noAddresses atomic.Bool  // see SetClientAddresses
 
 	mu      sync.Mutex // held while the format changes; taken after shard locks
 	setting int

@@ -297,7 +297,7 @@ func (g *group) tryFold(p *command.Planned) error {
 	sh := g.e.shards[p.Shard]
 	g.planned = append(g.planned, command.Planned{
 		Shard: p.Shard, Effect: g.undo.copies.effect(&p.Effect), Expired: p.Expired, Script: g.script,
-		Cmd: p.Cmd, Step: g.step, Event: p.Event, Whole: p.Whole, Undo: p.Undo,
+		Cmd: p.Cmd, Step: g.step, Event: p.Event, Whole: p.Whole, Undo: p.Undo, Condition: p.Condition,
 	})
 	own := &g.planned[len(g.planned)-1]
 	if own.Effect.Op == effect.Function {

@@ -142,7 +142,7 @@ func (p *Primary) link(t *testing.T) *Link {
 		[]byte("REPL.HELLO"), fmt.Append(nil, Format), fmt.Append(nil, p.eng.Shards()), []byte(strings.Repeat("b", 40)),
 		[]byte("7000"), nil,
 	}
-	l, _, err := p.Hello(args, "10.0.0.1", Capabilities{Features: dataformat.All()}, func() {})
+	l, _, err := p.Hello(args, "10.0.0.1", Capabilities{Features: dataformat.All() &^ dataformat.Markers}, func() {})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -135,6 +135,8 @@ func (srv *Server) apply(cfg *config.Config, keys []*config.Key) error {
 			}
 		case "feed-old-values", "feed-old-values-max-size":
 			srv.eng.SetOldValues(cfg.FeedOldValues, cfg.FeedOldValuesMaxSize)
+		case "history-client-addresses":
+			srv.eng.SetClientAddresses(cfg.ClientAddresses)
 		case "maxclients":
 			srv.rs.SetMaxClients(int(cfg.MaxClients))
 			srv.rs.SetMaxFiles(listen.ClientFiles(cfg, srv.eng.Shards()))

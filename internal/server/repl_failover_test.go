@@ -164,7 +164,7 @@ func (s *testServer) follower(host, port string) (c *client, ack string) {
 	s.t.Helper()
 	id := strings.Repeat("a", 40)
 	c = s.client()
-	c.want("REPLCONF capa databases capa authors capa commands", "+OK")
+	c.want("REPLCONF capa databases capa authors capa commands capa addresses capa conditions", "+OK")
 	if r, err := c.Do("REPL.HELLO", strconv.Itoa(replica.Format), "2", id, port, host); err != nil || r.IsError() {
 		s.t.Fatalf("REPL.HELLO: %s, %v", r.String(), err)
 	}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -60,7 +61,7 @@ type session struct {
 	db      int              // the client's database
 	began   time.Time        // when cmd began; set for commands of the server itself
 	user    string           // name of the user that the client is logged in as
-	author  log.Author       // the names of the user and the client, for frames
+	author  log.Author       // the user, the client and its address, for frames
 	account atomic.Pointer[acl.Account]
 	reply   uint8
 	noTouch bool
@@ -160,7 +161,8 @@ func (s *session) setName(name string) {
 
 // updateAuthor makes later writes name the session's present user and client name.
 func (s *session) updateAuthor() {
-	s.author = log.NewAuthor(s.user, s.info().Name)
+	addr, _ := netip.ParseAddrPort(s.conn.RemoteAddr()) // a Unix socket has none
+	s.author = log.NewAuthor(s.user, s.info().Name).WithAddress(addr)
 }
 
 // onLoop runs fn on the session's loop, outside shard locks. It runs fn now, or after the

@@ -16,7 +16,7 @@ type Op uint8
 
 // The effects. The numbers are in ranges: 1 to 15 strings, keys, expiry and databases, 16 to 23
 // hashes, 24 to 35 lists, 36 to 39 sets, 40 to 43 sorted sets, 44 to 59 streams, 60 to 67 bits and
-// HyperLogLog, 68 to 71 functions, 72 to 75 clusters.
+// HyperLogLog, 68 to 71 functions, 72 to 75 clusters, 76 to 79 copies.
 const (
 	Invalid   Op = 0
 	Set       Op = 1  // SET key value [PXAT ms]
@@ -65,6 +65,8 @@ const (
 	PFAdd    Op = 62 // PFADD key element...
 	// PUBLISH __kevy__:slots json: no key; every shard logs which slots of a cluster the store has
 	Marker Op = 72
+	// ECHO text: no key; every shard logs where a full copy from Redis begins and ends (log.CopyMark)
+	CopyMark Op = 76
 	// -- add new effects here --
 )
 
@@ -144,6 +146,7 @@ var specs = [...]spec{
 	XIDMPRecord: {"XIDMPRECORD", FirstKey, 4, 4, writes, names{}},
 	Function:    {"FUNCTION", Keyless, 1, 3, writes, names{}},
 	Marker:      {"PUBLISH", Keyless, 2, 2, writes, names{}},
+	CopyMark:    {"ECHO", Keyless, 1, 1, writes, names{}},
 }
 
 var byVerb = func() map[string]Op {

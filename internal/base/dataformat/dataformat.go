@@ -12,10 +12,13 @@ type Features uint32
 
 // The features.
 const (
-	Databases Features = 1 << iota // effects for which effect.IsLater is true
-	Authors                        // the names of the user and the client
-	Markers                        // the markers of a cluster, and the cause "moved"
-	Commands                       // commands, attachments and links; group ids in markers
+	Databases  Features = 1 << iota // effects for which effect.IsLater is true
+	Authors                         // the names of the user and the client
+	Markers                         // the markers of a cluster, and the cause "moved"
+	Commands                        // commands, attachments and links; group ids in markers
+	Addresses                       // the address of the client
+	Conditions                      // the conditions NX, GT and LT
+	Copies                          // the cause "copy", and the marks around a full copy from Redis
 )
 
 // Row describes one feature.
@@ -35,6 +38,9 @@ var Table = []Row{
 	{Feature: Authors, Name: "authors", Format: 3, Archive: 4},
 	{Feature: Markers, Name: "markers", Format: 4, Archive: 6, Rare: true},
 	{Feature: Commands, Name: "commands", Format: 5, Archive: 7},
+	{Feature: Addresses, Name: "addresses", Format: 6, Archive: 8},
+	{Feature: Conditions, Name: "conditions", Format: 6, Archive: 8},
+	{Feature: Copies, Name: "copies", Format: 6, Archive: 8, Rare: true},
 }
 
 // Oldest is the oldest format at which a log can be held. The features up to this format are used

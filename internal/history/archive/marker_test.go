@@ -38,5 +38,5 @@ func TestMarkerRaisesVersion(t *testing.T) {
 	passes("6")
 
 	must(t, l.s.E.SetFormat(engine.AutoFormat))
-	passes("7")
+	passes("8")
 }

@@ -101,7 +101,7 @@ func TestVersion1(t *testing.T) {
 		t.Error("not all points can be restored")
 	}
 	if src := source(t, l.store, 0); src.Doubtful ||
-		!strings.HasPrefix(string(content(t, l.store, "ARCHIVE")), `{"version":7,`) {
+		!strings.HasPrefix(string(content(t, l.store, "ARCHIVE")), `{"version":8,`) {
 		t.Error("the archive is still one of version 1")
 	}
 	b, err := history.BuildFrom(source(t, l.store, 0), history.Before(flushAll(t)), nil, nil)

@@ -13,7 +13,7 @@ import (
 func TestEveryTypeHasAReader(t *testing.T) {
 	readByGet := []string{"bitmap", "hyperloglog", "generic", "server"}
 	for _, op := range effect.Ops() {
-		if op == effect.Marker { // no client writes it
+		if op == effect.Marker || op == effect.CopyMark { // no client writes it
 			continue
 		}
 		group, reader := command.Lookup([]byte(op.String())).Group, ReaderOf(op)
