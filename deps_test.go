@@ -35,6 +35,11 @@ var onlyImports = []importRule{
 	{"internal/script/lua", []string{"internal/base/longcopy"}, "an interpreter knows nothing of kevy"},
 	{"internal/bench", clientsOnly, "a benchmark treats kevy as it treats the other servers"},
 	{"internal/server/console", clientsOnly, "the console may do only what its user's commands may"},
+	{
+		"internal/history/undo/rules",
+		[]string{"log", "state", "internal/base", "internal/history/named"},
+		"the rules of undo know no store: changes go in, and effects come out",
+	},
 }
 
 var clientsOnly = []string{"internal/client", "internal/base"}
@@ -62,6 +67,11 @@ var bannedImports = map[string]map[string]string{
 		"time":         "an effect never depends on a clock",
 		"os":           "effects do no I/O",
 		"math/rand/v2": "an effect never depends on randomness",
+	},
+	"internal/history/undo/rules": {
+		"time": "the time is handed in",
+		"os":   "the rules do no I/O",
+		"sync": "the caller takes the locks",
 	},
 	"internal/command": {
 		"time":         "one clock per group, handed in as Ctx.Now",

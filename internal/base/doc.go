@@ -11,6 +11,7 @@
 //	respmap     writes tagged structs as RESP maps, and reads them back
 //	retry       pauses between attempts: exponential backoff, and a sleep that a context ends
 //	safefile    replaces a small file as a whole
+//	slab        hands out short-lived values from one array
 //	slot        the hash slot of a key, sets of slots, and markers
 //	units       the one grammar of times, durations and sizes
 //	vector      loops over bitmaps and HyperLogLogs, with AVX2 where the processor has it

@@ -8,6 +8,7 @@
 //	source     opens a data directory or an archive by its name
 //	past       answers the PAST commands from the history of a running store
 //	undo       takes back some changes and keeps all others
+//	named      reads fields and members by their names, whatever the key's type
 //	former     finds the past of a slot in the groups that had the slot before
 //	remotedir  reads the log and the snapshots of a node of another group
 //

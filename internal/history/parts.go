@@ -39,6 +39,20 @@ const (
 	PartGroup    PartKind = "group"     // a consumer group of a stream
 )
 
+// KindOfParts returns what the parts of a type are called.
+func KindOfParts(t state.Type) PartKind {
+	//exhaustive:enforce
+	switch t {
+	case state.TypeHash:
+		return PartField
+	case state.TypeSet, state.TypeZSet:
+		return PartMember
+	case state.TypeNone, state.TypeString, state.TypeList, state.TypeStream:
+		// Without named parts, the value as a whole is the only part.
+	}
+	return PartValue
+}
+
 // Parts are the differences within a value: the first ones, and the number of all.
 type Parts struct {
 	First []Part

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/kevydb/kevy/internal/history/named"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -37,11 +38,11 @@ type byName interface {
 }
 
 // named returns the fields of a hash, or the members of a set or sorted set.
-func (v *value) named() NamedParts {
+func (v *value) named() named.Parts {
 	if !v.exists {
-		return NamedParts{}
+		return named.Parts{}
 	}
-	return NamedPartsOf(v.ks, v.entry)
+	return named.PartsOf(v.ks, v.entry)
 }
 
 // consumerGroups reads the consumer groups of a stream, which need not exist.

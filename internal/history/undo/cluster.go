@@ -9,6 +9,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -310,7 +311,7 @@ func (l *leg) place(src *source, s *former.Stay, first bool, between span) (err 
 func (p *replay) handOn(next []*replay, h *history.History) error {
 	for db, d := range p.databases {
 		// An heir may get keys of several flushes, so each key needs a timeline of its own.
-		err := eachKey(d.former, nil, d.openTimeline)
+		err := eachKey(d.Former, nil, d.openTimeline)
 		if err != nil {
 			return err
 		}
@@ -326,13 +327,11 @@ func (p *replay) handOn(next []*replay, h *history.History) error {
 func (d *database) inherit(from *database, key []byte) (err error) {
 	d.tracked++
 	d.hasRecords = d.hasRecords || from.hasRecords
-	if k := lookup(from.former, key); k.exists {
-		err = copyKey(k, d.former)
+	err = rules.Lookup(from.Former, key).CopyTo(d.Former)
+	if err == nil && !rules.Lookup(d.Logged, key).Exists {
+		err = rules.Lookup(from.Logged, key).CopyTo(d.Logged)
 	}
-	if k := lookup(from.present, key); k.exists && !lookup(d.present, key).exists && err == nil {
-		err = copyKey(k, d.present)
-	}
-	changes, _ := from.timelines.read(nil, key, 0, new(planMemory))
+	changes, _ := from.timelines.read(nil, key, 0, new(rules.Memory))
 	for i := 0; i < len(changes) && err == nil; i++ {
 		err = d.timelines.add(&changes[i], false)
 	}

@@ -5,85 +5,49 @@ import (
 	"unicode/utf8"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/state"
 )
 
-// describe describes a part of the verdict's key, or the whole key if tr is nil.
-func (v *verdict) describe(tr *trace) Part {
-	merged := lookup(v.merged, v.key)
-	merged.exists = merged.exists && !passed(merged.ttl(), v.now)
-	if tr == nil {
-		p := Part{Kind: "key", Found: describeKey(v.found), Former: v.describeFormer(), Merged: describeKey(merged)}
-		if merged.typ() == state.TypeList && v.list != nil {
-			p.Merged = describeCollection(state.TypeList, v.list.merged.Len())
-		}
-		return p
-	}
-
-	found, result := v.found.read(tr.partID), value{}
-	if merged.exists {
-		result = v.mergedValue(tr.partID)
-	}
-	skip := sameStart(found, tr.former, result)
-	p := Part{
-		Kind: string(history.KindOfParts(tr.typ)), Name: tr.name,
-		Found: v.describeValue(tr, found, skip), Former: v.describeValue(tr, tr.former, skip),
-	}
-	if merged.exists {
-		p.Merged = v.describeValue(tr, result, skip)
-	}
-	if tr.partID == ttlPart {
+// describe describes the part or the whole key of a finding.
+func describe(f rules.Finding) Part {
+	p := Part{Kind: "key", Mergeable: f.Mergeable, Cause: f.Cause, Detail: f.Detail()}
+	found, former, merged := f.Values()
+	skip := 0
+	if id := f.Part(); id != nil && *id == rules.TTLPart {
 		p.Kind = "ttl"
+	} else if id != nil {
+		p.Kind, p.Name = string(history.KindOfParts(id.Type)), id.Name
+		skip = sameStart(found, former, merged)
 	}
+	p.Found = describeValue(p.Kind, found, skip)
+	p.Former = describeValue(p.Kind, former, skip)
+	p.Merged = describeValue(p.Kind, merged, skip)
 	return p
 }
 
-// describeValue describes a value of a part, without the first skip bytes of its text.
-func (v *verdict) describeValue(tr *trace, x value, skip int) *string {
+// describeValue describes the value of a part of some kind, without the first skip bytes of its
+// text.
+func describeValue(kind string, v rules.Value, skip int) *string {
 	switch {
-	case tr.partID == ttlPart && x.exists:
-		return new(history.FormatMS(x.ttl))
-	case !x.at(v.now).exists:
+	case !v.Exists:
 		return nil
-	case x.whole != nil:
-		return describeCollection(tr.typ, x.whole.length)
-	case x.ttl != state.NoDeadline:
-		return new(cut(x.text, skip) + " (until " + history.FormatMS(x.ttl) + ")")
+	case kind == "ttl":
+		return new(history.FormatMS(v.TTL))
+	case v.Collection != nil:
+		return new(fmt.Sprintf("%s of length %d", v.Collection.Type, v.Collection.Len))
+	case v.TTL != state.NoDeadline:
+		return new(cut(v.Text, skip) + " (until " + history.FormatMS(v.TTL) + ")")
 	}
-	return new(cut(x.text, skip))
+	return new(cut(v.Text, skip))
 }
 
-// describeFormer describes the former value of the key, as far as it is claimed.
-func (v *verdict) describeFormer() *string {
-	typ, n := state.TypeNone, 0
-	for tr := range v.valueTraces {
-		switch {
-		case !tr.former.exists || n > 0 && tr.typ != typ:
-			// It is no part of the first key that matching changes have deleted.
-		case !hasNames(tr.typ):
-			return v.describeValue(tr, tr.former, 0)
-		default:
-			typ, n = tr.typ, n+1
-		}
+// describeKey describes a whole key, without copying all of a long string.
+func describeKey(k rules.Key) *string {
+	if k.Type() == state.TypeString {
+		return new(cut(k.Entry.Value(), 0))
 	}
-	if n == 0 {
-		return nil
-	}
-	return describeCollection(typ, n)
-}
-
-func describeKey(k keyState) *string {
-	if !k.exists {
-		return nil
-	}
-	if k.typ() == state.TypeString {
-		return new(cut(k.entry.Value(), 0))
-	}
-	return describeCollection(k.typ(), k.length())
-}
-
-func describeCollection(typ state.Type, length int) *string {
-	return new(fmt.Sprintf("%s of length %d", typ, length))
+	return describeValue("key", k.Summary(), 0)
 }
 
 // mostText is the length in bytes after which a value is cut.
@@ -94,19 +58,19 @@ const leadText = 40
 
 // sameStart returns how many equal bytes to leave out at the start of a part's values, so that cut
 // does not hide their first difference.
-func sameStart(found, former, merged value) int {
-	if max(len(found.text), len(former.text)) <= mostText || found.text == former.text {
+func sameStart(found, former, merged rules.Value) int {
+	if max(len(found.Text), len(former.Text)) <= mostText || found.Text == former.Text {
 		return 0
 	}
-	same := commonPrefix(found.text, former.text)
-	if merged.exists {
-		same = min(same, commonPrefix(found.text, merged.text))
+	same := commonPrefix(found.Text, former.Text)
+	if merged.Exists {
+		same = min(same, commonPrefix(found.Text, merged.Text))
 	}
 	if same <= mostText-leadText {
 		return 0
 	}
 	skip := same - leadText
-	for skip < same && !utf8.RuneStart(found.text[skip]) {
+	for skip < same && !utf8.RuneStart(found.Text[skip]) {
 		skip++
 	}
 	return skip

@@ -3,6 +3,8 @@ package undo
 import (
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 )
 
 // TestCutShowsTheDifference: the description of a long value has the place at which it has changed.
@@ -15,7 +17,7 @@ func TestCutShowsTheDifference(t *testing.T) {
 		{x(300) + "a" + x(300), x(300), "..." + x(40) + "a" + x(159) + "... (601 bytes)"},
 		{x(300), "", x(200) + "... (300 bytes)"},
 	} {
-		skip := sameStart(value{text: c.found}, value{text: c.former}, value{})
+		skip := sameStart(rules.Value{Text: c.found}, rules.Value{Text: c.former}, rules.Value{})
 		if got := cut(c.found, skip); got != c.want {
 			t.Errorf("got %q, want %q", got, c.want)
 		}

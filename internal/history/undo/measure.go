@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -17,7 +18,7 @@ func (r *run) measure() (grow int64, err error) {
 		}
 		for _, d := range p.databases {
 			d.planning = true
-			grow += d.former.UsedBytes() + d.timelines.bytes()
+			grow += d.Former.UsedBytes() + d.timelines.bytes()
 		}
 	}
 
@@ -42,19 +43,20 @@ func (r *run) measure() (grow int64, err error) {
 
 // growth returns by about how many bytes the undo makes the keys of a database grow.
 func (r *run) growth(p *replay, d *database, now int64) (grow int64, err error) {
-	d.former.AscendFrom(nil, func(entry state.Entry) bool {
-		if former := (keyState{d.former, entry, true}); !d.timelines.has(entry.Key()) && !passed(former.ttl(), now) {
-			grow += int64(d.former.Size(entry))
+	d.Former.AscendFrom(nil, func(entry state.Entry) bool {
+		if !d.timelines.has(entry.Key()) && !rules.Passed(rules.KeyOf(d.Former, entry).TTL(), now) {
+			grow += int64(d.Former.Size(entry))
 		}
 		return true
 	})
 	err = d.timelines.eachKey(func(key []byte) error {
-		k := keyPlan{keyRef: keyRef{p, d, key}}
-		if err := k.update(now); err != nil || k.all == nil {
+		k := keyRef{p, d, key}.newPlan()
+		if err := k.update(now); err != nil {
 			return err
 		}
-		grow += int64(k.verdict(r.req.OnConflict).growth())
-		return errors.Join(k.release(), context.Cause(r.ctx))
+		k.Decide(r.req.OnConflict)
+		grow += int64(k.Growth())
+		return errors.Join(k.Release(), context.Cause(r.ctx))
 	})
 	return grow, err
 }

@@ -2,11 +2,8 @@ package undo
 
 import (
 	"bytes"
-	"errors"
-	"maps"
 
-	"github.com/kevydb/kevy/log/effect"
-	"github.com/kevydb/kevy/state"
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 )
 
 // keyRef is a key that a replay tracks.
@@ -20,113 +17,42 @@ type keyRef struct {
 // only brought up to date under the lock.
 type keyPlan struct {
 	keyRef
-	bundle uint64 // see record
+	rules.Plan
+	read int // how many bytes of the timeline the plan has
+}
 
-	changes []change
-	read    int // how many bytes of the timeline they are
-
-	all      *trial // leaves out all matching changes; nil if earlier undos have left none
-	verdicts [policies]*verdict
-	now      int64
-
-	// Transactions that stay, or that a later group decides, need a second trial that keeps them.
-	rest  *trial
-	final *verdict // what is written; nil if nothing is taken back
+// newPlan returns a plan for the key that has read nothing yet.
+func (k keyRef) newPlan() *keyPlan {
+	// Most keys have the matching change, and one of somebody else.
+	plan, m := k.p.plans.One(), &k.p.memory
+	plan.keyRef = k
+	plan.Plan = rules.Plan{Key: k.key, Keys: &k.d.Keys, Memory: m, Changes: m.Changes.Room(2)}
+	return plan
 }
 
 // update runs the changes that have arrived since the last call.
-func (k *keyPlan) update(now int64) (err error) {
-	first, known := k.read == 0, len(k.changes)
-	k.changes, k.read = k.d.timelines.read(k.changes, k.key, k.read, &k.p.memory)
-	if len(k.changes) == known {
-		return nil
-	}
-	k.verdicts, k.now = [policies]*verdict{}, now
-
-	// Only one undo runs at a time, so later changes bring no further records.
-	if first {
-		if start, _ := compose(k.changes); start < len(k.changes) {
-			k.all, err = k.newTrial(k.d.mergedKeys(0), nil)
-		}
-	}
-	if k.all == nil || err != nil {
-		return err
-	}
-	return k.all.run(k.changes)
-}
-
-// newTrial begins a trial whose merged key is in the keyspace merged, and is the former key at
-// first.
-func (k *keyPlan) newTrial(merged *state.Keyspace, held map[int]partSet) (*trial, error) {
-	t := k.p.memory.trials.one()
-	t.key, t.merged, t.held, t.memory = k.key, merged, held, &k.p.memory
-	if merged == k.d.former {
-		return t, nil
-	}
-
-	// An earlier trial may have left its key there.
-	former, err := lookup(k.d.former, k.key), t.fold(effect.Del)
-	if err != nil || !former.exists {
-		return t, err
-	}
-	return t, copyKey(former, merged)
+func (k *keyPlan) update(now int64) error {
+	k.Changes, k.read = k.d.timelines.read(k.Changes, k.key, k.read, k.Memory)
+	return k.Update(now)
 }
 
 // expire notes the expiry of a key that the store has yet to delete. REQUIRES: the replay has all
 // frames up to the time now.
 func (k *keyPlan) expire(now int64) error {
-	if !passed(lookup(k.d.present, k.key).ttl(), now) {
+	if !rules.Passed(k.Found().TTL(), now) {
 		return nil
 	}
-	return k.d.note(change{timeMS: now, role: expiry, effect: *deletion(k.key)}, false)
-}
-
-// verdict returns what a policy makes of the key if all transactions can be taken back.
-// REQUIRES: k.all is set.
-func (k *keyPlan) verdict(policy Policy) *verdict {
-	found := lookup(k.d.present, k.key)
-	if k.verdicts[policy] == nil {
-		k.verdicts[policy] = k.all.judge(policy, found, k.now)
-	}
-	k.verdicts[policy].found = found // folds on other keys may have moved the entry
-	return k.verdicts[policy]
-}
-
-// judgeRest returns what a policy makes of the key if some matching changes stay in force.
-func (k *keyPlan) judgeRest(policy Policy, held map[int]partSet) (_ *verdict, err error) {
-	if k.rest == nil || !maps.EqualFunc(k.rest.held, held, partSet.equal) {
-		if k.rest, err = k.newTrial(k.d.mergedKeys(1), held); err != nil {
-			return nil, err
-		}
-	}
-	if err := k.rest.run(k.changes); err != nil {
-		return nil, err
-	}
-	return k.rest.judge(policy, lookup(k.d.present, k.key), k.now), nil
-}
-
-// release frees the merged keys. Those that have used up their former keys are freed with all
-// others.
-func (k *keyPlan) release() (err error) {
-	for _, t := range []*trial{k.all, k.rest} {
-		if t != nil && t.merged != k.d.former {
-			err = errors.Join(err, t.fold(effect.Del))
-		}
-	}
-	return err
+	return k.d.note(rules.Change{TimeMS: now, Role: rules.Expiry, Effect: *rules.Deletion(k.key)}, false)
 }
 
 // nextPlans returns plans for the first keys of a database that have a timeline. It ends the life
 // of all earlier plans.
 func (p *replay) nextPlans(d *database) (plans []*keyPlan) {
-	m := &p.memory
-	m.reset()
+	p.memory.Reset()
+	p.plans.Reset()
 	plans = make([]*keyPlan, 0, min(d.timelines.len(), groupKeys))
 	d.timelines.ascend(func(key []byte) bool {
-		// Most keys have the matching change, and one of somebody else.
-		k := m.plans.one()
-		k.keyRef, k.changes = keyRef{p, d, m.bytes.clone(key)}, m.changes.room(2)
-		plans = append(plans, k)
+		plans = append(plans, keyRef{p, d, p.memory.Bytes.Clone(key)}.newPlan())
 		return len(plans) < groupKeys
 	})
 	return plans
@@ -144,7 +70,7 @@ func (k keyRef) name() keyName { return keyName{k.d, string(k.key)} }
 // transaction its keys. It returns the time from which timelines would have all changes that those
 // undos took back, or 0 if they have them.
 func (r *run) survey() (lacksMS int64) {
-	var changes []change
+	var changes []rules.Change
 	for _, p := range r.replays {
 		for _, d := range p.databases {
 			if len(r.transactions) == 0 && !d.hasRecords {
@@ -152,8 +78,8 @@ func (r *run) survey() (lacksMS int64) {
 			}
 			_ = d.timelines.eachKey(func(key []byte) error { // nothing fails here
 				changes, _ = d.timelines.read(changes[:0], key, 0, &r.memory)
-				_, ms := compose(changes)
-				lacksMS = earlier(lacksMS, ms)
+				_, ms := rules.Compose(changes)
+				lacksMS = rules.Earlier(lacksMS, ms)
 				r.addToTransactions(keyRef{p, d, key}, changes)
 				return nil
 			})
@@ -163,12 +89,13 @@ func (r *run) survey() (lacksMS int64) {
 }
 
 // addToTransactions adds a key to the transactions that have changed it.
-func (r *run) addToTransactions(k keyRef, changes []change) {
+func (r *run) addToTransactions(k keyRef, changes []rules.Change) {
 	for i := range changes {
-		tx := r.transactionOf(&changes[i])
-		if tx == nil {
+		c := &changes[i]
+		if c.Transaction == 0 || !c.IsOpen() {
 			continue
 		}
+		tx := r.transactions[c.Transaction-1]
 		if n := len(tx.keys); n == 0 || tx.keys[n-1].d != k.d || !bytes.Equal(tx.keys[n-1].key, k.key) {
 			tx.keys = append(tx.keys, k)
 		}

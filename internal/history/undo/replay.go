@@ -12,6 +12,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -165,7 +166,7 @@ func (p *replay) frame(f *log.Frame) error {
 	}
 
 	// A FLUSHALL or SWAPDB matches only in the databases that the request covers.
-	changeIn := func(db int) change { return p.changeOf(f, matches && p.req.hasDB(db)) }
+	changeIn := func(db int) rules.Change { return p.changeOf(f, matches && p.req.hasDB(db)) }
 	switch e.Op {
 	case effect.FlushAll:
 		for db, d := range p.databases {
@@ -186,19 +187,21 @@ func (p *replay) frame(f *log.Frame) error {
 }
 
 // changeOf returns what all changes of the frame that is being replayed have in common.
-func (p *replay) changeOf(f *log.Frame, matches bool) change {
-	c := change{id: f.Cursor, timeMS: f.TimeMS, command: f.Command, record: f.Undo, swapped: f.Op == effect.SwapDB}
-	c.inTransaction = f.Cause != log.ByRestore && (f.Txn != 0 || !f.Single || !f.GroupFirst || !f.GroupLast)
-	if c.byUndo() {
-		c.id.Offset = f.Group
+func (p *replay) changeOf(f *log.Frame, matches bool) rules.Change {
+	c := rules.Change{
+		ID: f.Cursor, TimeMS: f.TimeMS, Command: f.Command, Record: f.Undo, Swapped: f.Op == effect.SwapDB,
+	}
+	c.InTransaction = f.Cause != log.ByRestore && (f.Txn != 0 || !f.Single || !f.GroupFirst || !f.GroupLast)
+	if c.ByUndo() {
+		c.ID.Offset = f.Group
 	}
 	switch {
 	case matches:
-		c.role, c.transaction = matching, p.transactionOfFrame()
+		c.Role, c.Transaction = rules.Matching, p.transactionOfFrame()
 	case f.Cause == log.ByExpiry:
-		c.role = expiry
+		c.Role = rules.Expiry
 	case f.Cause == log.ByEviction:
-		c.role = eviction
+		c.Role = rules.Eviction
 	}
 	return c
 }
@@ -217,7 +220,9 @@ func (p *replay) transactionOfFrame() int {
 
 // tracksFrom reports whether the keys of a change are tracked from that change on. A rewound replay
 // does not wait for their first matching change, because earlier undos have taken back older ones.
-func (p *replay) tracksFrom(c *change) bool { return c.role == matching || p.rewindMS != 0 && p.more }
+func (p *replay) tracksFrom(c *rules.Change) bool {
+	return c.Role == rules.Matching || (p.rewindMS != 0 && p.more)
+}
 
 // follows reports whether the changes of a key must be replayed.
 func (p *replay) follows(db int, key []byte) bool {
@@ -229,11 +234,11 @@ func (p *replay) follows(db int, key []byte) bool {
 }
 
 // change replays an effect on keys, one key at a time. c has what the changes have in common.
-func (p *replay) change(e *effect.Effect, c change) error {
+func (p *replay) change(e *effect.Effect, c rules.Change) error {
 	db := int(e.DB)
 	for i := range e.NumKeys() {
-		_, c.effect = e.OnKey(i)
-		if !p.follows(db, c.key()) {
+		_, c.Effect = e.OnKey(i)
+		if !p.follows(db, c.Key()) {
 			continue
 		}
 		if err := p.database(db).note(c, p.tracksFrom(&c)); err != nil {
@@ -260,9 +265,9 @@ func swappedBy(e *effect.Effect) (a, b int) {
 }
 
 // swap replays a SWAPDB, which is a change in each of its databases.
-func (p *replay) swap(a, b *database, inA, inB change) error {
+func (p *replay) swap(a, b *database, inA, inB rules.Change) error {
 	// Somebody else's SWAPDB takes the tracked keys along.
-	if inA.role != matching && inB.role != matching {
+	if inA.Role != rules.Matching && inB.Role != rules.Matching {
 		a.number, b.number = b.number, a.number
 		p.databases[a.number], p.databases[b.number] = a, b
 		return nil
@@ -271,8 +276,8 @@ func (p *replay) swap(a, b *database, inA, inB change) error {
 	// To undo it, each database must be emptied and given the other's keys.
 	var effects [2][]effect.Effect
 	for i, d := range []*database{b, a} {
-		d.present.AscendFrom(nil, func(entry state.Entry) bool {
-			d.present.Rebuild(entry, func(e effect.Effect) { effects[i] = append(effects[i], cloneEffect(&e)) })
+		d.Logged.AscendFrom(nil, func(entry state.Entry) bool {
+			d.Logged.Rebuild(entry, func(e effect.Effect) { effects[i] = append(effects[i], rules.CloneEffect(&e)) })
 			return true
 		})
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -54,15 +55,15 @@ type Request struct {
 }
 
 // Policy says what becomes of a part that somebody else has changed after a matching change.
-type Policy uint8
+type Policy = rules.Policy
 
 // The policies.
 const (
-	Keep      Policy = iota // the part stays as it is
-	Merge                   // the others' changes are repeated on the former value
-	Overwrite               // the part gets its former value
+	Keep      = rules.Keep
+	Merge     = rules.Merge
+	Overwrite = rules.Overwrite
 
-	policies = 3
+	policies = rules.Policies
 )
 
 // Values of Request.Count.
@@ -162,7 +163,7 @@ func (q *Request) mayUndo(f *log.Frame) bool {
 
 	// Otherwise a second run would undo the first one. An undo that has left no records is an
 	// ordinary change, but no command that a user has typed.
-	return f.Command != undoCommand && (q.Command == nil || undoOf(f) == "")
+	return f.Command != rules.UndoCommand && (q.Command == nil || undoOf(f) == "")
 }
 
 // wrote reports whether the request selects the cause and the author of a frame.

@@ -3,6 +3,7 @@ package undo
 import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -75,42 +76,7 @@ type Part struct {
 }
 
 // Cause says why a part is a conflict or a collision.
-type Cause string
-
-// The causes of conflicts. Merge resolves those with the first two, unless their transaction stays.
-const (
-	CauseChanged       Cause = "changed"
-	CauseCreatedAgain  Cause = "created-again"
-	CauseType          Cause = "type"
-	CauseOverflow      Cause = "overflow"
-	CauseEvicted       Cause = "evicted"
-	CauseMoved         Cause = "moved"
-	CauseCommand       Cause = "command"
-	CauseUnnamed       Cause = "unnamed"
-	CauseConsumerGroup Cause = "consumer-group"
-	CauseTransaction   Cause = "transaction"
-)
-
-// The causes of collisions.
-const (
-	CauseCounter      Cause = "counter"
-	CauseCreatedTwice Cause = "created-twice"
-)
-
-// details explains the causes. A transaction has a sentence of its own, which names a key.
-var details = map[Cause]string{
-	CauseChanged:       "somebody else has changed it since",
-	CauseCreatedAgain:  "somebody else has created the key again",
-	CauseType:          "somebody else has given the key another type",
-	CauseOverflow:      "a later change does not work on the former value, or overflows",
-	CauseEvicted:       "the key has been evicted since",
-	CauseMoved:         "somebody else has moved it to another key",
-	CauseCommand:       "a later command can't be repeated on the former value",
-	CauseUnnamed:       "the log does not say which command has changed it since",
-	CauseConsumerGroup: "a consumer group has gone on since",
-	CauseCounter:       "the counter has gone through numbers that it had before",
-	CauseCreatedTwice:  "somebody else has created a key of this name with other values",
-}
+type Cause = rules.Cause
 
 // PrefixCount counts the changed keys and the conflicts of a prefix. A prefix ends with the key's
 // first colon. It is "" for keys without one, and OtherPrefixes once there are too many.

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -87,7 +88,7 @@ func (s *selection) read(src *source, from, to log.Cursor) error {
 			return fmt.Errorf("shard %d: %w", s.shard, err)
 		}
 
-		bundle, hasBundle := bundleOf(f)
+		bundle, hasBundle := rules.BundleOf(f)
 		begins := f.GroupFirst && !(continues && f.Continued) || count == 1
 		if begins || hasBundle && bundle != s.share.bundle {
 			s.endShare()

@@ -211,7 +211,7 @@ func (s *selection) selectGroup(shares []*share) {
 	if !whole || s.req.Partial {
 		return
 	}
-	tx := &transaction{order: first.order, waiting: true}
+	tx := &transaction{order: first.order}
 	for i, g := range shares {
 		if len(frames[i]) > 0 {
 			g.owner.spans = append(g.owner.spans, transactionSpan{slices.Min(frames[i]), slices.Max(frames[i]), tx})

@@ -2,9 +2,8 @@ package undo
 
 import (
 	"bytes"
-	"encoding/binary"
 
-	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -64,22 +63,23 @@ func (s *timelines) packed(key []byte) []byte {
 
 // read appends the changes of a key that begin at the byte from of its timeline. It returns where
 // the next change will begin. The changes use the memory m.
-func (s *timelines) read(changes []change, key []byte, from int, m *planMemory) (_ []change, next int) {
+func (s *timelines) read(changes []rules.Change, key []byte, from int, m *rules.Memory) (_ []rules.Change, next int) {
 	all := s.packed(key)
-	rest := unpacker(all[from:])
+	rest := all[from:]
 	if len(all) <= mostShort {
-		rest = m.bytes.clone(rest) // the next fold may move the string
+		rest = m.Bytes.Clone(rest) // the next fold may move the string
 	}
 	for len(rest) > 0 {
-		changes = append(changes, rest.change(key, &m.args))
+		changes = append(changes, rules.Change{})
+		rest = changes[len(changes)-1].Unpack(rest, key, &m.Args)
 	}
 	return changes, len(all)
 }
 
 // add appends a change to the timeline of its key. With mayCondense, the change may take the place
 // of the one before it. That is allowed only while no result of read is in use.
-func (s *timelines) add(c *change, mayCondense bool) error {
-	key := c.key()
+func (s *timelines) add(c *rules.Change, mayCondense bool) error {
+	key := c.Key()
 	if t := s.long[string(key)]; t != nil {
 		size := len(t.packed)
 		t.add(c, mayCondense)
@@ -87,15 +87,15 @@ func (s *timelines) add(c *change, mayCondense bool) error {
 		return nil
 	}
 
-	s.buf = c.pack(append(s.buf[:0], s.packed(key)...))
+	s.buf = c.Pack(append(s.buf[:0], s.packed(key)...))
 	return s.store(key)
 }
 
 // begin gives a key a timeline with its first changes. REQUIRES: the key has none.
-func (s *timelines) begin(key []byte, changes ...change) error {
+func (s *timelines) begin(key []byte, changes ...rules.Change) error {
 	s.buf = s.buf[:0]
 	for i := range changes {
-		s.buf = changes[i].pack(s.buf)
+		s.buf = changes[i].Pack(s.buf)
 	}
 	return s.store(key)
 }
@@ -104,48 +104,36 @@ func (s *timelines) begin(key []byte, changes ...change) error {
 func (s *timelines) store(key []byte) error {
 	if len(s.buf) > mostShort {
 		t := &longTimeline{}
-		for rest := unpacker(s.buf); len(rest) > 0; {
-			t.add(new(rest.change(key, nil)), false)
+		for rest := s.buf; len(rest) > 0; {
+			var c rules.Change
+			rest = c.Unpack(rest, key, nil)
+			t.add(&c, false)
 		}
 		// The key stays in short with an empty value, which says that its timeline is in long.
 		s.long[string(key)], s.buf = t, nil
 		s.longBytes += int64(len(t.packed))
 	}
 	s.args = [2][]byte{key, s.buf}
-	return fold(s.short, &effect.Effect{Op: effect.Set, Args: s.args[:]})
+	return rules.Fold(s.short, &effect.Effect{Op: effect.Set, Args: s.args[:]})
 }
 
-func (t *longTimeline) add(c *change, mayCondense bool) {
-	t.hadTTL = t.hadTTL || c.ttlBefore != state.NoDeadline
-
-	// A TTL decides which increments still count, so the times of increments are kept then.
-	if mayCondense && c.effect.Op == effect.Set && !(c.increments() && t.hadTTL) {
-		last := new(unpacker(t.packed[t.last:])).change(c.key(), nil)
-		if both, ok := condense(&last, c); ok {
+func (t *longTimeline) add(c *rules.Change, mayCondense bool) {
+	t.hadTTL = t.hadTTL || c.FoundTTL()
+	if mayCondense && c.Effect.Op == effect.Set {
+		var last rules.Change
+		last.Unpack(t.packed[t.last:], c.Key(), nil)
+		if both, ok := rules.Condense(&last, c, t.hadTTL); ok {
 			t.packed, c = t.packed[:t.last], &both
 		}
 	}
 	t.last = len(t.packed)
-	t.packed = c.pack(t.packed)
-}
-
-// condense returns one change with the outcome of two, if both set a string in the same way. So a
-// counter or a cached value that others write all the time takes no more and more memory.
-func condense(first, second *change) (both change, ok bool) {
-	if first.role != other || second.role != other || first.effect.Op != effect.Set ||
-		first.command != second.command || first.byUndo() {
-		return both, false
-	}
-	both = *second
-	both.existed, both.ttlBefore, both.previous = first.existed, first.ttlBefore, bytes.Clone(first.previous)
-	both.inTransaction, both.condensed = first.inTransaction || second.inTransaction, true
-	return both, true
+	t.packed = c.Pack(t.packed)
 }
 
 // remove removes the timeline of a key.
 func (s *timelines) remove(key []byte) error {
 	s.removeLong(key)
-	return fold(s.short, deletion(key))
+	return rules.Fold(s.short, rules.Deletion(key))
 }
 
 // removeFirst is remove for the first key. It is quicker, because it leaves short as it is. No key
@@ -170,86 +158,3 @@ func (s *timelines) ascend(f func(key []byte) bool) {
 
 // eachKey calls f with each key in order, until f fails. The timelines may change meanwhile.
 func (s *timelines) eachKey(f func(key []byte) error) error { return eachKey(s.short, s.from, f) }
-
-// pack appends the change to b, without its key.
-func (c *change) pack(b []byte) []byte {
-	b = packFlags(b, c.inTransaction, c.swapped, c.condensed, c.existed, c.exists)
-	b = packNumbers(b, uint64(c.role), uint64(c.command), uint64(c.transaction), c.id.Generation, c.id.Offset,
-		uint64(c.timeMS), uint64(c.ttlBefore), uint64(c.ttlAfter), uint64(c.effect.Op), uint64(len(c.effect.Args)))
-	for i, arg := range c.effect.Args {
-		if i != c.effect.Op.KeyAt() {
-			b = packText(b, arg)
-		}
-	}
-	return packText(packText(b, c.previous), c.record)
-}
-
-// change reads what pack has written. The change points into the unpacker's bytes, key and args.
-func (u *unpacker) change(key []byte, args *slab[[]byte]) (c change) {
-	u.flags(&c.inTransaction, &c.swapped, &c.condensed, &c.existed, &c.exists)
-	c.role, c.command, c.transaction = role(u.number()), log.Command(u.number()), int(u.number())
-	c.id = log.Cursor{Generation: u.number(), Offset: u.number()}
-	c.timeMS, c.ttlBefore, c.ttlAfter = int64(u.number()), int64(u.number()), int64(u.number())
-	c.effect = effect.Effect{Op: effect.Op(u.number()), Args: args.take(int(u.number()))}
-	for i := range c.effect.Args {
-		if i == c.effect.Op.KeyAt() {
-			c.effect.Args[i] = key
-		} else {
-			c.effect.Args[i] = u.text()
-		}
-	}
-	c.previous, c.record = u.text(), u.text()
-	return c
-}
-
-func packFlags(b []byte, flags ...bool) []byte {
-	var bits uint64
-	for i, flag := range flags {
-		if flag {
-			bits |= 1 << i
-		}
-	}
-	return packNumbers(b, bits)
-}
-
-func packNumbers(b []byte, numbers ...uint64) []byte {
-	for _, n := range numbers {
-		b = binary.AppendUvarint(b, n)
-	}
-	return b
-}
-
-func packText[T string | []byte](b []byte, text T) []byte {
-	return append(packNumbers(b, uint64(len(text))), text...)
-}
-
-// unpacker has packed bytes that are not read yet. It becomes nil when they end too early, and
-// then reads zeros.
-type unpacker []byte
-
-func (u *unpacker) number() uint64 {
-	n, size := binary.Uvarint(*u)
-	if size <= 0 {
-		*u = nil
-		return 0
-	}
-	*u = (*u)[size:]
-	return n
-}
-
-func (u *unpacker) flags(flags ...*bool) {
-	bits := u.number()
-	for i, flag := range flags {
-		*flag = bits&(1<<i) != 0
-	}
-}
-
-func (u *unpacker) text() (b []byte) {
-	n := u.number()
-	if n > uint64(len(*u)) {
-		*u = nil
-		return nil
-	}
-	b, *u = (*u)[:n:n], (*u)[n:]
-	return b
-}

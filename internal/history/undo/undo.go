@@ -10,11 +10,13 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/kevydb/kevy/internal/base/slab"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/former"
 	"github.com/kevydb/kevy/internal/history/past"
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -129,11 +131,13 @@ type run struct {
 	ticket *engine.Ticket
 	result Result
 	report *report // fills in the result while keys are written
-	memory planMemory
+	memory rules.Memory
+	plans  slab.Of[keyPlan]
 
 	dir          *log.Dir
 	replays      []*replay // of the shards where something matches
 	transactions []*transaction
+	decisions    []rules.Transaction // at the numbers of the transactions
 	writers      writers
 	legs         uint64   // how many have been built
 	rewindMS     int64    // if not 0, the replays begin before this time; see prepareRewinding
@@ -206,7 +210,7 @@ func (r *run) prepareRewinding(src *source, prepare func(*source) error) error {
 		}
 
 		lacksMS := r.survey()
-		if last || earlier(lacksMS, r.rewindMS) == r.rewindMS {
+		if last || rules.Earlier(lacksMS, r.rewindMS) == r.rewindMS {
 			return nil
 		}
 		r.release()

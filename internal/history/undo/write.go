@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -31,7 +32,7 @@ func (r *run) write() error {
 	caller := r.ticket.Author
 	defer func() { r.ticket.Author, r.ticket.As = caller, log.NoCommand }()
 	w := writer{run: r, adds: grow > 0, author: r.req.author(r.result.ID), evictor: caller, counted: map[keyName]bool{}}
-	r.ticket.Author, r.ticket.As = w.author, undoCommand
+	r.ticket.Author, r.ticket.As = w.author, rules.UndoCommand
 
 	// Transactions need the replays of all their shards. After them, each replay is freed when its
 	// keys are written.
@@ -83,18 +84,13 @@ func (w *writer) takeBackShard(p *replay) error {
 
 // takeBackKeys takes back keys of one database of a shard that no transaction ties together.
 func (w *writer) takeBackKeys(p *replay, plans []*keyPlan) error {
-	policy, alone := w.req.OnConflict, w.newBatch()
-	judge := func(k *keyPlan) {
-		if k.all != nil {
-			k.final = k.verdict(policy)
-		}
-	}
+	judge := func(k *keyPlan) { k.Decide(w.req.OnConflict) }
 	d := plans[0].d
 	w.hashes = w.hashes[:0]
 	for _, k := range plans {
-		w.hashes = append(w.hashes, d.former.Hash(k.key))
+		w.hashes = append(w.hashes, d.Former.Hash(k.key))
 	}
-	w.prefetch(d.timelines.short, d.former, d.present)
+	w.prefetch(d.timelines.short, d.Former, d.Logged)
 	prepare := func() error { return w.update(plans, judge) }
 
 	// Large values fill a group before it has all keys.
@@ -115,7 +111,7 @@ func (w *writer) takeBackKeys(p *replay, plans []*keyPlan) error {
 		if err != nil {
 			return err
 		}
-		if err := w.finish(alone, plans[:done]); err != nil {
+		if err := w.finish(plans[:done]); err != nil {
 			return err
 		}
 		plans = plans[done:]
@@ -131,7 +127,7 @@ func (w *writer) takeBackTransactions(b *batch) error {
 		if err := w.update(b.plans, func(*keyPlan) {}); err != nil {
 			return err
 		}
-		return b.decide(policy)
+		return b.Decide(policy)
 	}
 	err := w.group(shards, replays, prepare, func(now int64) error {
 		for _, k := range b.plans {
@@ -139,7 +135,7 @@ func (w *writer) takeBackTransactions(b *batch) error {
 				return err
 			}
 		}
-		if err := b.decide(policy); err != nil {
+		if err := b.Decide(policy); err != nil {
 			return err
 		}
 		for _, k := range b.plans {
@@ -150,8 +146,8 @@ func (w *writer) takeBackTransactions(b *batch) error {
 	if err != nil {
 		return err
 	}
-	w.report.addTransactions(b)
-	return w.finish(b, b.plans)
+	w.report.KeptTransactions += int64(b.Close(policy))
+	return w.finish(b.plans)
 }
 
 // update brings plans up to date without a lock, and calls then with each.
@@ -176,9 +172,9 @@ func (w *writer) updateLocked(k *keyPlan, now int64) error {
 	}
 
 	// An effect that does not fold would end the process, so the replay is not taken on trust.
-	logged, live := lookup(k.d.present, k.key), lookup(w.batch.Keyspace(k.p.shard, k.d.number), k.key)
-	live.exists = live.exists && !passed(live.ttl(), now)
-	if live.typ() != logged.typ() || live.length() != logged.length() {
+	logged, live := k.Found(), rules.Lookup(w.batch.Keyspace(k.p.shard, k.d.number), k.key)
+	live.Exists = live.Exists && !rules.Passed(live.TTL(), now)
+	if live.Type() != logged.Type() || live.Len() != logged.Len() {
 		return errNotAsLogged(k.d, k.key)
 	}
 	return nil
@@ -190,25 +186,11 @@ func errNotAsLogged(d *database, key []byte) error {
 
 // writeKey adds the final verdict of a key to the group, with its record.
 func (w *writer) writeKey(k *keyPlan) {
-	v := k.final
-	if v == nil || v.wholeKey || w.req.DryRun {
+	if w.req.DryRun {
 		return
 	}
-	effects, r := v.effects(), v.record()
-	r.bundle = k.bundle
-	if len(effects) == 0 && len(r.taken) == 0 {
-		return
-	}
-	var pieces [][]byte
-	if len(effects) == 0 || !r.goesWithoutSaying(&k.changes[len(k.changes)-1]) {
-		pieces = r.pieces(&w.memory)
-	}
-
-	// Each piece of the record needs a frame, also if the key keeps its value.
-	for len(effects) < len(pieces) && w.Engine.RecordsCommands() {
-		effects = append(effects, v.restatement())
-	}
-	if !v.found.exists && len(effects) > 0 {
+	effects, pieces := k.Writes(w.Engine.RecordsCommands())
+	if len(effects) > 0 && !k.Found().Exists {
 		w.batch.Delete(k.d.number, k.key) // the store may still have it, with a TTL that has passed
 	}
 	for i := range effects {
@@ -227,23 +209,20 @@ func (w *writer) add(d *database, e effect.Effect) {
 
 // finish reports the keys of a group that is written, and ends their tracking. A key with
 // transactions that wait for a later batch is reported after that one.
-func (w *writer) finish(b *batch, plans []*keyPlan) error {
+func (w *writer) finish(plans []*keyPlan) error {
 	for _, k := range plans {
-		last := len(b.transactions) == 0 || b.lastWaiting(k) < 0
-		if k.final != nil {
-			k.final.found = lookup(k.d.present, k.key) // folds on other keys may have moved the entry
-		}
-		if k.final != nil && k.final.changesKey() && (len(w.counted) == 0 || !w.counted[k.name()]) {
+		last := k.Waiting() == 0
+		if k.ChangesKey() && (len(w.counted) == 0 || !w.counted[k.name()]) {
 			w.report.addChanges(k)
 			if !last {
 				w.counted[k.name()] = true
 			}
 		}
-		if last && k.all != nil {
-			w.report.addConflicts(b, k)
+		if last {
+			w.report.addConflicts(k)
 		}
 
-		err := k.release()
+		err := k.Release()
 		if last && err == nil {
 			w.advance(1)
 			err = k.d.forget(k.key)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -18,8 +19,8 @@ func (w *writer) restoreDeleted(p *replay, d *database) error {
 	for entries := range d.formerKeys() {
 		small = small[:0]
 		for _, entry := range entries {
-			former := keyState{d.former, entry, true}
-			if w.req.DryRun || !former.isLarge() {
+			former := rules.KeyOf(d.Former, entry)
+			if w.req.DryRun || !isLarge(former) {
 				small = append(small, entry)
 				continue
 			}
@@ -39,8 +40,8 @@ func (w *writer) restoreDeleted(p *replay, d *database) error {
 			return err
 		}
 	}
-	d.allRestored = true
-	d.former.BeginBulk() // the keys need no order any more
+	d.InPlace = true
+	d.Former.BeginBulk() // the keys need no order any more
 	return nil
 }
 
@@ -53,13 +54,13 @@ func (w *writer) restoreSmall(p *replay, d *database, entries []state.Entry) err
 		err := w.groupIn(p, nil, func(now int64) error {
 			w.hashes = w.hashes[:0]
 			for _, entry := range entries {
-				w.hashes = append(w.hashes, d.former.Hash(entry.Key()))
+				w.hashes = append(w.hashes, d.Former.Hash(entry.Key()))
 			}
 			w.prefetch(d.timelines.short)
 			w.prefetchLive(p, d)
 
 			for ; done < len(entries) && !w.batch.Full(); done++ {
-				written, err := w.restoreKey(d, keyState{d.former, entries[done], true}, now)
+				written, err := w.restoreKey(d, rules.KeyOf(d.Former, entries[done]), now)
 				if err != nil {
 					return err
 				}
@@ -73,24 +74,26 @@ func (w *writer) restoreSmall(p *replay, d *database, entries []state.Entry) err
 			return err
 		}
 		for _, entry := range w.restored {
-			w.report.addRestored(d.number, keyState{d.former, entry, true})
+			w.report.addRestored(d.number, rules.KeyOf(d.Former, entry))
 		}
 		entries = entries[done:]
 	}
 	return nil
 }
 
+var pxat = []byte("PXAT")
+
 // restoreKey adds a deleted key to the group, unless the key has expired or needs a trial.
-func (w *writer) restoreKey(d *database, former keyState, now int64) (written bool, err error) {
-	key := former.entry.Key()
+func (w *writer) restoreKey(d *database, former rules.Key, now int64) (written bool, err error) {
+	key := former.Entry.Key()
 	if !d.onlyDeleted(key) {
 		return false, nil
 	}
-	if former.hasExpiredFields(now) {
+	if hasExpiredFields(former, now) {
 		return false, d.openTimeline(key)
 	}
 	w.advance(1)
-	if err := d.markRestored(key); err != nil || passed(former.ttl(), now) {
+	if err := d.markRestored(key); err != nil || rules.Passed(former.TTL(), now) {
 		return false, err
 	}
 	if w.req.DryRun {
@@ -100,15 +103,15 @@ func (w *writer) restoreKey(d *database, former keyState, now int64) (written bo
 		return false, errNotAsLogged(d, key)
 	}
 
-	if former.typ() != state.TypeString {
-		d.former.Rebuild(former.entry, func(e effect.Effect) { w.add(d, e) })
+	if former.Type() != state.TypeString {
+		d.Former.Rebuild(former.Entry, func(e effect.Effect) { w.add(d, e) })
 		return true, nil
 	}
 
 	// A string is written without the allocations of Rebuild.
-	args := [4][]byte{key, former.entry.Value(), pxat, strconv.AppendInt(w.number[:0], former.ttl(), 10)}
+	args := [4][]byte{key, former.Entry.Value(), pxat, strconv.AppendInt(w.number[:0], former.TTL(), 10)}
 	e := effect.Effect{Op: effect.Set, Args: args[:]}
-	if former.ttl() == state.NoDeadline {
+	if former.TTL() == state.NoDeadline {
 		e.Args = args[:2]
 	}
 	w.add(d, e)
@@ -116,8 +119,8 @@ func (w *writer) restoreKey(d *database, former keyState, now int64) (written bo
 }
 
 // hasExpiredFields reports whether the TTL of a field of a hash has passed.
-func (k keyState) hasExpiredFields(now int64) bool {
-	ms, has := k.entry.FieldDeadline()
+func hasExpiredFields(k rules.Key, now int64) bool {
+	ms, has := k.Entry.FieldDeadline()
 	return has && ms <= now
 }
 
@@ -128,11 +131,11 @@ const (
 )
 
 // isLarge reports whether writing a key under the shard's lock would keep other clients waiting.
-func (k keyState) isLarge() bool {
-	if k.typ() == state.TypeString {
-		return k.length() >= largeBytes
+func isLarge(k rules.Key) bool {
+	if k.Type() == state.TypeString {
+		return k.Len() >= largeBytes
 	}
-	return k.length() >= largeElements || k.ks.Size(k.entry) >= largeBytes
+	return k.Len() >= largeElements || k.Keyspace.Size(k.Entry) >= largeBytes
 }
 
 // errLeft says that a key has not been written, and that restoreKey has to decide about it.
@@ -141,11 +144,12 @@ var errLeft = errors.New("the key is left to a small group")
 // restoreLarge builds a deleted key while other clients continue, and locks the shard only to
 // commit. It returns errLeft if the key has been touched, has expired, or belongs to another
 // database by then.
-func (w *writer) restoreLarge(p *replay, d *database, former keyState) error {
-	key, db, replays := former.entry.Key(), d.number, []*replay{p}
+func (w *writer) restoreLarge(p *replay, d *database, former rules.Key) error {
+	key, db := former.Entry.Key(), d.number
+	replays := []*replay{p}
 	wanted := func() error {
 		now := w.Engine.Now()
-		if !d.onlyDeleted(key) || d.number != db || passed(former.ttl(), now) || former.hasExpiredFields(now) {
+		if !d.onlyDeleted(key) || d.number != db || rules.Passed(former.TTL(), now) || hasExpiredFields(former, now) {
 			return errLeft
 		}
 		return nil
@@ -162,7 +166,7 @@ func (w *writer) restoreLarge(p *replay, d *database, former keyState) error {
 		}
 		return wanted()
 	}
-	d.former.Rebuild(former.entry, func(e effect.Effect) {
+	d.Former.Rebuild(former.Entry, func(e effect.Effect) {
 		e.DB = uint16(db)
 		g.Add(&e)
 	})

@@ -1,4 +1,4 @@
-package undo
+package rules
 
 import (
 	"bytes"
@@ -14,42 +14,42 @@ type streamMerge struct {
 }
 
 // noteGroups notes how far the groups of the merged key k have read.
-func (s *streamMerge) noteGroups(k keyState) {
-	if k.typ() != state.TypeStream {
+func (s *streamMerge) noteGroups(k Key) {
+	if k.Type() != state.TypeStream {
 		return
 	}
 	s.read = map[string]state.StreamID{}
-	new(k.ks.Stream(k.entry)).EachGroup(func(g state.Group) bool {
+	new(k.Keyspace.Stream(k.Entry)).EachGroup(func(g state.Group) bool {
 		s.read[string(g.Name())] = g.LastID()
 		return true
 	})
 }
 
 // repeatOnStream applies somebody else's change to the merged stream k.
-func (t *trial) repeatOnStream(c *change, k keyState) {
-	e := &c.effect
+func (t *trial) repeatOnStream(c *Change, k Key) {
+	e := &c.Effect
 	if t.valueDiverged {
 		t.obstruct(t.stream.obstacleTo(e, k))
 
 		// An entry that only the logged stream has was added by a matching change.
-		if tr := t.claimedTrace(partID{typ: state.TypeStream}); tr != nil && lacksEntry(k, entriesUsedBy(e)) {
-			tr.replacedAt = t.next
+		if p := t.claimedPart(Part{Type: state.TypeStream}); p != nil && lacksEntry(k, entriesUsedBy(e)) {
+			p.replacedAt = t.running
 		}
 	}
-	if fold(t.merged, e) != nil {
+	if Fold(t.merged, e) != nil {
 		t.obstruct(CauseCommand)
 	}
 }
 
 // obstacleTo returns why an effect does not fit the merged stream k, or "".
-func (s *streamMerge) obstacleTo(e *effect.Effect, k keyState) Cause {
+func (s *streamMerge) obstacleTo(e *effect.Effect, k Key) Cause {
 	onGroup := e.Op == effect.XGroup || e.Op == effect.XAck || e.Op == effect.XClaim
 	switch {
 	case onGroup && s.groupsDiverged:
 		return CauseConsumerGroup
-	case onGroup && !k.exists && string(e.Args[len(e.Args)-1]) != "MKSTREAM":
+	case onGroup && !k.Exists && string(e.Args[len(e.Args)-1]) != "MKSTREAM":
 		return CauseConsumerGroup // the group would be lost with the stream that a matching change made
-	case e.Op == effect.XAdd && k.exists && !new(k.ks.Stream(k.entry)).LastID().Less(entryID(e.Args[1])):
+	case e.Op == effect.XAdd && k.Exists && !new(k.Keyspace.Stream(k.Entry)).LastID().Less(entryID(e.Args[1])):
 		return CauseCommand // XADD would have failed with this ID
 	}
 	return ""
@@ -68,9 +68,9 @@ func entriesUsedBy(e *effect.Effect) [][]byte {
 }
 
 // lacksEntry reports whether the stream k lacks one of some entries.
-func lacksEntry(k keyState, ids [][]byte) bool {
+func lacksEntry(k Key, ids [][]byte) bool {
 	for _, id := range ids {
-		if !k.exists || !new(k.ks.Stream(k.entry)).Has(entryID(id)) {
+		if !k.Exists || !new(k.Keyspace.Stream(k.Entry)).Has(entryID(id)) {
 			return true
 		}
 	}
@@ -87,18 +87,18 @@ func entryID(text []byte) (id state.StreamID) {
 
 // passedEntries reports whether a group of the stream k has read past entries that a merge would
 // bring back. The group would never deliver them.
-func (s *streamMerge) passedEntries(k, merged keyState) (found bool) {
-	if k.typ() != state.TypeStream || merged.typ() != state.TypeStream {
+func (s *streamMerge) passedEntries(k, merged Key) (found bool) {
+	if k.Type() != state.TypeStream || merged.Type() != state.TypeStream {
 		return false
 	}
-	logged := k.ks.Stream(k.entry)
+	logged := k.Keyspace.Stream(k.Entry)
 	logged.EachGroup(func(g state.Group) bool {
 		from, more := s.read[string(g.Name())].Next()
 		if !more || g.LastID().Less(from) {
 			return true
 		}
 		var it state.StreamIter
-		for it.Seek(merged.ks.Stream(merged.entry), from, g.LastID(), false); !found && it.Next(); {
+		for it.Seek(merged.Keyspace.Stream(merged.Entry), from, g.LastID(), false); !found && it.Next(); {
 			found = !logged.Has(it.ID())
 		}
 		return !found

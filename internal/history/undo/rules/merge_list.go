@@ -1,4 +1,4 @@
-package undo
+package rules
 
 import (
 	"container/list"
@@ -43,7 +43,7 @@ type cell struct {
 
 // hasList reports whether the merged key or the logged one may be a list.
 func (t *trial) hasList() bool {
-	return t.list != nil || lookup(t.merged, t.key).typ() == state.TypeList
+	return t.list != nil || t.mergedKey().Type() == state.TypeList
 }
 
 // openList returns the listMerge, and begins it if the two lists have been the same so far. From
@@ -53,8 +53,8 @@ func (t *trial) openList() *listMerge {
 		return t.list
 	}
 	t.list = &listMerge{consumed: map[int]bool{}, removed: map[log.Cursor][]*element{}}
-	if k := lookup(t.merged, t.key); k.typ() == state.TypeList {
-		l := k.ks.List(k.entry)
+	if k := t.mergedKey(); k.Type() == state.TypeList {
+		l := k.Keyspace.List(k.Entry)
 		l.Range(0, l.Len(), false, func(text []byte) bool {
 			e := &element{text: string(text), logged: true}
 			e.node = t.list.merged.PushBack(e)
@@ -66,10 +66,10 @@ func (t *trial) openList() *listMerge {
 }
 
 // repeatOnList applies somebody else's change to the merged list.
-func (t *trial) repeatOnList(c *change) error {
-	m, op := t.list, c.effect.Op
+func (t *trial) repeatOnList(c *Change) error {
+	m, op := t.list, c.Effect.Op
 	if m == nil {
-		return fold(t.merged, &c.effect)
+		return Fold(t.merged, &c.Effect)
 	}
 	if op == effect.LSet || op == effect.LInsert { // their positions mean nothing in the merged list
 		t.obstruct(CauseCommand)
@@ -84,7 +84,7 @@ func (t *trial) repeatOnList(c *change) error {
 		}
 		return e
 	}
-	m.change(&c.effect, push, func(e *element) {
+	m.change(&c.Effect, push, func(e *element) {
 		if e.node != nil {
 			m.merged.Remove(e.node)
 			e.node = nil
@@ -93,13 +93,13 @@ func (t *trial) repeatOnList(c *change) error {
 			return
 		}
 		m.consumed[e.claim-1] = true
-		if elementMoveCommands.has(c.command) {
+		if c.movesElement() {
 			t.obstruct(CauseMoved)
 		}
 	})
 
 	// The keyspace has a list exactly if the merged list has elements.
-	switch exists := lookup(t.merged, t.key).exists; {
+	switch exists := t.mergedKey().Exists; {
 	case m.merged.Len() == 0:
 		return t.fold(effect.Del)
 	case !exists:
@@ -109,34 +109,34 @@ func (t *trial) repeatOnList(c *change) error {
 }
 
 // leaveOut applies the change with an index to the logged list only.
-func (m *listMerge) leaveOut(c *change, index int, matches bool) {
+func (m *listMerge) leaveOut(c *Change, index int, matches bool) {
 	push := func(text []byte) *element {
 		if e := m.returnedBy(c, text); e != nil {
 			return e
 		}
-		e := &element{text: string(text), pushedBy: c.id}
+		e := &element{text: string(text), pushedBy: c.ID}
 		if matches {
 			e.claim = index + 1
 		}
 		return e
 	}
-	m.change(&c.effect, push, func(e *element) { m.removed[c.id] = append(m.removed[c.id], e) })
+	m.change(&c.Effect, push, func(e *element) { m.removed[c.ID] = append(m.removed[c.ID], e) })
 }
 
 // returnedBy returns the known element that a push by an earlier undo stands for, or nil. That undo
 // has written the elements that it found, without those that the changes it took back had pushed,
 // and with those that these changes had removed.
-func (m *listMerge) returnedBy(c *change, text []byte) *element {
-	if !c.byUndo() {
+func (m *listMerge) returnedBy(c *Change, text []byte) *element {
+	if !c.ByUndo() {
 		return nil
 	}
-	if m.knownTo != c.id {
-		m.known, m.knownTo = map[string][]*element{}, c.id
-		candidates, taken := m.removed[c.id], map[log.Cursor]bool{}
-		for _, t := range c.takes {
+	if m.knownTo != c.ID {
+		m.known, m.knownTo = map[string][]*element{}, c.ID
+		candidates, taken := m.removed[c.ID], map[log.Cursor]bool{}
+		for _, t := range c.tookBack {
 			taken[t.id] = true
 		}
-		for _, t := range c.takes {
+		for _, t := range c.tookBack {
 			candidates = append(candidates, m.removed[t.id]...)
 		}
 		for _, e := range candidates {
@@ -224,7 +224,8 @@ func (m *listMerge) removeText(count int, text []byte, drop func(*list.Element))
 	node, next := m.logged.Front(), (*list.Element).Next
 	switch {
 	case count < 0:
-		node, next, count = m.logged.Back(), (*list.Element).Prev, -count
+		node, next = m.logged.Back(), (*list.Element).Prev
+		count = -count
 	case count == 0:
 		count = m.logged.Len()
 	}
@@ -256,9 +257,11 @@ func (m *listMerge) position(index int) int {
 
 // at returns the cell at an index of the logged list, or nil. It walks from the nearer end.
 func (m *listMerge) at(index int) *list.Element {
-	node, next, steps := m.logged.Front(), (*list.Element).Next, m.position(index)
+	node, next := m.logged.Front(), (*list.Element).Next
+	steps := m.position(index)
 	if back := m.logged.Len() - 1 - steps; back < steps {
-		node, next, steps = m.logged.Back(), (*list.Element).Prev, back
+		node, next = m.logged.Back(), (*list.Element).Prev
+		steps = back
 	}
 	for ; steps > 0 && node != nil; steps-- {
 		node = next(node)
@@ -274,7 +277,7 @@ func (m *listMerge) clearMerged() {
 }
 
 // mergedValue returns the merged list, which has elements.
-func (m *listMerge) mergedValue(key []byte) value {
+func (m *listMerge) mergedValue(key []byte) Value {
 	w := keyWriter{key: key}
 	var sum listSum
 	for node := m.merged.Front(); node != nil; node = node.Next() {
@@ -284,7 +287,7 @@ func (m *listMerge) mergedValue(key []byte) value {
 	}
 	w.flush()
 	v := sum.value()
-	v.whole.effects = w.effects
+	v.Collection.effects = w.effects
 	return v
 }
 

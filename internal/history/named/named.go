@@ -1,9 +1,10 @@
-package history
+// Package named reads the fields of a hash and the members of a set or sorted set in one way.
+package named
 
 import "github.com/kevydb/kevy/state"
 
-// HasNamedParts reports whether the values of a type consist of fields or members.
-func HasNamedParts(t state.Type) bool {
+// HasParts reports whether the values of a type consist of fields or members.
+func HasParts(t state.Type) bool {
 	//exhaustive:enforce
 	switch t {
 	case state.TypeHash, state.TypeSet, state.TypeZSet:
@@ -14,41 +15,31 @@ func HasNamedParts(t state.Type) bool {
 	return false
 }
 
-// NamedParts reads the fields of a hash, or the members of a set or sorted set. The zero value has
+// Parts reads the fields of a hash, or the members of a set or sorted set. The zero value has
 // no parts. It is valid until the next fold in its keyspace.
-type NamedParts struct {
+type Parts struct {
 	typ   state.Type
 	ks    *state.Keyspace
 	entry state.Entry
 }
 
-// NamedPartsOf returns the named parts of a key. A key of another type has none.
-func NamedPartsOf(ks *state.Keyspace, entry state.Entry) NamedParts {
-	return NamedParts{entry.Type(), ks, entry}
+// PartsOf returns the named parts of a key. A key of another type has none.
+func PartsOf(ks *state.Keyspace, entry state.Entry) Parts {
+	return Parts{entry.Type(), ks, entry}
 }
 
-// KindOfParts returns what the parts of a type are called.
-func KindOfParts(t state.Type) PartKind {
-	//exhaustive:enforce
-	switch t {
-	case state.TypeHash:
-		return PartField
-	case state.TypeSet, state.TypeZSet:
-		return PartMember
-	case state.TypeNone, state.TypeString, state.TypeList, state.TypeStream:
-		// Without named parts, the value as a whole is the only part.
-	}
-	return PartValue
-}
 
 // Get returns the value of a field or the score of a member, and when a field expires. A member of
 // a set has the empty value. The value is nil if there is no such part.
-func (n NamedParts) Get(name []byte) (value []byte, expiry int64) {
+func (n Parts) Get(name []byte) (value []byte, expiry int64) {
 	//exhaustive:enforce
 	switch n.typ {
 	case state.TypeHash:
 		if f, ok := new(n.ks.Fields(n.entry)).Get(name); ok {
-			return present(f.Value), f.Deadline
+			if f.Value == nil {
+				f.Value = []byte{}
+			}
+			return f.Value, f.Deadline
 		}
 	case state.TypeSet:
 		if new(n.ks.Set(n.entry)).Has(name) {
@@ -65,7 +56,7 @@ func (n NamedParts) Get(name []byte) (value []byte, expiry int64) {
 }
 
 // Each calls f with the name of each part, in no particular order. A name is valid until f returns.
-func (n NamedParts) Each(f func(name []byte)) {
+func (n Parts) Each(f func(name []byte)) {
 	//exhaustive:enforce
 	switch n.typ {
 	case state.TypeHash:

@@ -1,0 +1,152 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
+)
+
+// Role is what a change is to the undo.
+type Role uint8
+
+// The roles.
+const (
+	Other    Role = iota // somebody else's change, which stays
+	Matching             // the request selects it
+	Expiry               // a TTL has passed
+	Eviction             // the store has made room
+)
+
+// Change is what one frame has done to one key. The caller fills in the exported fields, and
+// Keys.Observe completes the change.
+type Change struct {
+	ID      log.Cursor // of the frame; all frames of an undo on one key have that of their group
+	TimeMS  int64
+	Role    Role
+	Command log.Command   // what the client has typed: INCR and SET both have the effect SET
+	Effect  effect.Effect // on this key only
+	Record  []byte        // of a change by an undo: a piece of its record
+
+	Transaction   int  // of a matching change: the number of its transaction, or 0
+	InTransaction bool // its command or transaction has made other changes too
+	Swapped       bool // it stands for a SWAPDB, which only an undo of that SWAPDB sees as a change
+	condensed     bool // it is not as it was logged: see condense.go
+
+	// The logged key before and after the change.
+	existed, exists     bool
+	ttlBefore, ttlAfter int64
+	previous            []byte // of an increment: the number before it; empty if there was none
+
+	// Compose sets these fields, and Pack leaves them out.
+	undone   partSet       // the parts on which the change is undone
+	tookBack []recordEntry // of a change by an undo: what that undo took back on this key
+}
+
+// Key returns the key that the change concerns.
+func (c *Change) Key() []byte { return c.Effect.Args[c.Effect.Op.KeyAt()] }
+
+// ByUndo reports whether an undo that logs its record has made the change.
+func (c *Change) ByUndo() bool { return c.Command == UndoCommand }
+
+// IsOpen reports whether the change matches, and earlier undos have left something of it.
+func (c *Change) IsOpen() bool { return c.Role == Matching && !c.undone.all }
+
+// createsKey reports whether the logged key began to exist with the change.
+func (c *Change) createsKey() bool { return !c.existed && c.exists }
+
+// increments reports whether the change adds to a number.
+func (c *Change) increments() bool {
+	return incrementCommands.has(c.Command) || c.Command == log.ZAddIncr
+}
+
+// movesElement reports whether the change is one half of an LMOVE or SMOVE.
+func (c *Change) movesElement() bool { return elementMoveCommands.has(c.Command) }
+
+// movesKey reports whether the change is one half of a RENAME, MOVE or MIGRATE.
+func (c *Change) movesKey() bool { return keyMoveCommands.has(c.Command) }
+
+// changesTTL reports whether the logged key has another TTL after the change than before.
+func (c *Change) changesTTL() bool { return c.ttlAfter != c.ttlBefore }
+
+// onlyOnTTL reports whether the change's effect concerns nothing but the key's TTL.
+func (c *Change) onlyOnTTL() bool {
+	return c.Effect.Op == effect.PExpireAt || c.Effect.Op == effect.Persist
+}
+
+// setsTTL reports whether the change sets or removes the key's TTL on purpose. A TTL that ends with
+// the key's last element does not count.
+func (c *Change) setsTTL() bool {
+	switch {
+	case c.onlyOnTTL():
+		// An undo logs such an effect without a new TTL when it needs a frame for its record.
+		return !c.ByUndo() || c.changesTTL()
+	case c.Effect.Op == effect.Set:
+		// SET k v means "no TTL" also where the logged key had none: the merged key may have one.
+		// INCR and SET with KEEPTTL log the TTL that the key had, and mean nothing by it.
+		return c.changesTTL() || (c.ttlAfter == state.NoDeadline && !c.increments())
+	}
+	return false
+}
+
+// replaces reports whether the change gives its parts the same values whatever they were before.
+// SET, HDEL and EXPIRE do. INCR, APPEND and LPUSH build on the value that they find.
+func (c *Change) replaces() bool {
+	op := c.Effect.Op
+	if c.increments() || op == effect.HPExpireAt || op == effect.HPersist {
+		return false
+	}
+	return op == effect.Set || typeOf(op) == state.TypeNone || hasNames(typeOf(op))
+}
+
+// obstacle returns why a merge can't repeat the change on another value, or "".
+func (c *Change) obstacle() Cause {
+	switch op := c.Effect.Op; {
+	case c.Role == Eviction:
+		return CauseEvicted
+	case c.Command == log.NoCommand:
+		return CauseUnnamed // the effect SET n 8 may have been an INCR
+	case op == effect.Del && c.movesKey():
+		return CauseMoved
+	case wholeValueCommands.has(c.Command) || c.movesKey():
+		return CauseCommand
+	case op == effect.Set && !setCommands.has(c.Command) && !c.increments():
+		return CauseCommand // the value was computed from the logged one
+	}
+	return ""
+}
+
+// families is a list of commands, each with its variants.
+type families []log.Command
+
+// familiesOf returns the families of the commands with the given names.
+func familiesOf(names ...string) (f families) {
+	for _, name := range names {
+		f = append(f, log.CommandNamed(name).Family())
+	}
+	return f
+}
+
+// has reports whether a command belongs to one of the families, as DECRBY does to that of INCR.
+func (f families) has(c log.Command) bool { return slices.Contains(f, c.Family()) }
+
+// UndoCommand is the command in the frames of an undo.
+var UndoCommand = log.CommandNamed("PAST.UNDO")
+
+// The commands whose meaning can't be told from their effects.
+var (
+	setCommands         = familiesOf("SET", "MSET")
+	incrementCommands   = familiesOf("INCR", "HINCRBY", "ZINCRBY")
+	keyMoveCommands     = familiesOf("RENAME", "MOVE", "MIGRATE")
+	elementMoveCommands = familiesOf("LMOVE", "SMOVE")
+
+	// These log a DEL when they remove all elements of a key.
+	drainCommands = familiesOf("LTRIM", "SPOP", "ZPOPMIN", "ZPOPMAX", "ZMPOP",
+		"ZREMRANGEBYLEX", "ZREMRANGEBYRANK", "ZREMRANGEBYSCORE")
+
+	// The effects of these fit only the value that the command has found.
+	wholeValueCommands = familiesOf("COPY", "RESTORE", "SORT", "SWAPDB", "BITOP", "BITFIELD", "PFMERGE", "PFDEBUG",
+		"SDIFFSTORE", "SINTERSTORE", "SUNIONSTORE", "ZDIFFSTORE", "ZINTERSTORE", "ZUNIONSTORE", "ZRANGESTORE",
+		"GEORADIUS", "GEORADIUSBYMEMBER", "GEOSEARCHSTORE", "XSETID", "PAST.RESTORE", "PAST.UNDO")
+)

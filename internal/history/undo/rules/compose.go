@@ -1,0 +1,133 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kevydb/kevy/log"
+)
+
+// earlierUndo is what an earlier undo has written to a key in one group: changes[from:to].
+type earlierUndo struct {
+	from, to int
+	oldest   int   // the index of the first change that it took back
+	lacksMS  int64 // if not 0, it took back changes from this time on that are not among the changes
+}
+
+// composer applies the records of earlier undos to the changes of a key.
+type composer struct {
+	changes   []Change
+	indexOf   map[log.Cursor]int  // the index of the first change with each ID; nil until it is needed
+	takenBack map[log.Cursor]bool // the IDs in the records that have been applied
+}
+
+// Compose applies the records of earlier undos to the changes of a key. It marks the writes of
+// these undos as undone, and the changes that they took back. It reports whether an open change is
+// left.
+//
+// If a record names changes that are missing here, that undo's writes count as somebody else's.
+// lacksMS then is the time from which the log would have to be read to find those changes.
+func Compose(changes []Change) (open bool, lacksMS int64) {
+	undos := new(composer).applyRecords(changes, 1)
+	start := slices.IndexFunc(changes, func(c Change) bool { return c.IsOpen() })
+	if start < 0 {
+		return false, 0
+	}
+
+	// A trial can trust the logged key up to the first open change, unless a later undo took back
+	// something older. After "p1 INCR n, p2 INCR n, undo of p1", an undo of p2 must start at p1.
+	for _, u := range undos {
+		if u.from > start {
+			start = min(start, u.oldest)
+			lacksMS = Earlier(lacksMS, u.lacksMS)
+		}
+	}
+
+	// Before the start, each undone change is followed by its reversal. Both are simply repeated.
+	for i := range changes[:start] {
+		changes[i].Role, changes[i].undone = Other, partSet{}
+	}
+	return true, lacksMS
+}
+
+// Earlier returns the earlier of two times, where 0 stands for none.
+func Earlier(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
+
+// applyRecords finds the undos whose writes begin at the index start or later, and applies their
+// records. It returns those that are in force. The newest undo comes first, because it may have
+// taken back an earlier one. REQUIRES: start > 0, since a record is about earlier changes.
+func (m *composer) applyRecords(changes []Change, start int) (undos []earlierUndo) {
+	m.changes = changes
+	for to := len(changes); to > start; {
+		// The writes of one undo follow each other, and share an ID.
+		from := to - 1
+		for from > 0 && changes[from-1].ID == changes[from].ID && changes[from-1].ByUndo() {
+			from--
+		}
+		u := earlierUndo{from: from, to: to, oldest: from}
+		if changes[from].ByUndo() && from >= start && m.applyRecord(&u) {
+			undos = append(undos, u)
+		}
+		to = from
+	}
+	return undos
+}
+
+// applyRecord marks the writes of an earlier undo as undone, and the changes that its record names.
+// It fills in u.oldest. If the record names changes that are missing, it only fills in u.lacksMS.
+// It returns false, and marks nothing, if the undo is not in force or its record can't be used.
+func (m *composer) applyRecord(u *earlierUndo) bool {
+	writes := m.changes[u.from:u.to]
+	r, readable := recordOf(writes, &m.changes[u.from-1])
+	for i := range writes {
+		writes[i].tookBack = r.taken
+	}
+
+	// An undo that is taken back, now or earlier, puts the changes of its record in force again.
+	if !readable || writes[0].Role == Matching || m.takenBack[writes[0].ID] {
+		return false
+	}
+	m.buildIndex()
+	for _, entry := range slices.Concat(r.taken, r.discarded) {
+		if i, known := m.indexOf[entry.id]; !known || m.changes[i].condensed {
+			u.lacksMS = r.oldestMS
+			return true
+		}
+	}
+	if len(r.discarded) > 0 && !m.applyDiscards(u, r.discarded) {
+		return false
+	}
+
+	for _, entry := range r.taken {
+		m.takenBack[entry.id] = true
+		first := m.indexOf[entry.id]
+		for i := first; m.changes[i].ID == entry.id && i < u.from; i++ {
+			m.changes[i].markUndone(entry.parts)
+		}
+		u.oldest = min(u.oldest, first)
+	}
+	for i := range writes {
+		writes[i].markUndone(nil)
+	}
+	return true
+}
+
+// buildIndex makes the composer's maps, unless they exist. Most keys have no record, and need none.
+func (m *composer) buildIndex() {
+	if m.indexOf != nil {
+		return
+	}
+	m.indexOf, m.takenBack = make(map[log.Cursor]int, len(m.changes)), map[log.Cursor]bool{}
+	for i := range slices.Backward(m.changes) {
+		m.indexOf[m.changes[i].ID] = i
+	}
+}
+
+// markUndone notes that the change is undone on some parts, or on all if parts is nil.
+func (c *Change) markUndone(parts []Part) {
+	if parts == nil {
+		c.undone = allParts
+	} else {
+		c.undone = c.undone.with(parts...)
+	}
+}

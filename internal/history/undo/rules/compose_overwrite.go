@@ -1,0 +1,134 @@
+package rules
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kevydb/kevy/log/effect"
+)
+
+// discardedEntries returns the entries of a record that say which changes of others are lost by
+// Overwrite. An entry names a change and parts. It stands for all changes of these parts from that
+// change up to the undo, so a million lost increments need one entry.
+func (v *verdict) discardedEntries() (entries []recordEntry) {
+	if !v.discards {
+		return nil
+	}
+	if v.discardsAllFrom < len(v.changes) {
+		entries = append(entries, recordEntry{id: v.changes[v.discardsAllFrom].ID})
+	}
+
+	// A part that gets its former value loses all that others did to it since its first claim.
+	partsFrom := map[int][]Part{}
+	for p := range v.claimedParts {
+		if first := p.claims[0]; first < v.discardsAllFrom && v.isTouched(p) && v.outcomes[p.number] == takenBack {
+			partsFrom[first] = append(partsFrom[first], p.Part)
+		}
+	}
+
+	// A key that returns after somebody else's deletion has the TTL that it had then. So that
+	// deletion is lost on the TTL too, although no matching change has claimed the TTL.
+	returns := len(partsFrom) > 0 && !v.found.Exists && v.deletedAt > 0
+	if returns && v.claimedPart(TTLPart) == nil {
+		partsFrom[v.deletedAt] = append(partsFrom[v.deletedAt], TTLPart)
+	}
+	for _, index := range slices.Sorted(maps.Keys(partsFrom)) {
+		entries = append(entries, recordEntry{v.changes[index].ID, partsFrom[index]})
+	}
+	return entries
+}
+
+// mostDiscards limits the product of the discarded parts and the deletions of their key, because
+// each deletion has to be marked as undone on each part.
+const mostDiscards = 1 << 20
+
+// applyDiscards marks the changes as undone that an earlier undo with Overwrite has discarded. Each
+// entry stands for all changes of its parts, from the change that it names up to that undo. Beyond
+// mostDiscards, applyDiscards changes nothing and returns false.
+func (m *composer) applyDiscards(u *earlierUndo, entries []recordEntry) bool {
+	// Find the index from which each part is discarded, and the one from which all parts are.
+	changes, partFrom := m.changes, map[Part]int{}
+	oldest, allFrom := u.from, u.from
+	for _, entry := range entries {
+		index := m.indexOf[entry.id]
+		oldest = min(oldest, index)
+		if entry.parts == nil {
+			allFrom = index
+		}
+		for _, id := range entry.parts {
+			partFrom[id] = index
+		}
+	}
+
+	// SET on a hash is a DEL and a SET with one ID. Only the SET belongs to the discarded key.
+	if allFrom < u.from && changes[allFrom].Effect.Op == effect.Del && changes[allFrom+1].ID == changes[allFrom].ID {
+		allFrom++
+	}
+
+	marks := 0
+	for i := oldest; i < allFrom; i++ {
+		if changes[i].Effect.Op == effect.Del {
+			marks += len(partFrom)
+		}
+	}
+	if marks > max(mostDiscards, len(partFrom)) {
+		return false
+	}
+
+	// A change that is discarded as a whole joins those that the undo took back.
+	tookBack := changes[u.from].tookBack
+	for i := oldest; i < u.from; i++ {
+		c := &changes[i]
+		if c.Role == Expiry {
+			continue // the merged key has TTLs of its own
+		}
+		if parts, whole := c.discardedParts(i, partFrom); whole || i >= allFrom {
+			c.markUndone(nil)
+			tookBack = append(tookBack, recordEntry{id: c.ID})
+		} else if len(parts) > 0 {
+			c.markUndone(parts)
+		}
+	}
+	for i := u.from; i < u.to; i++ {
+		changes[i].tookBack = tookBack
+	}
+	u.oldest = min(u.oldest, oldest)
+	return true
+}
+
+// discardedParts returns the parts on which Overwrite has discarded the change, which has the given
+// index. partFrom has for each overwritten part the index of its first discarded change. whole
+// reports that nothing is left of the change.
+//
+// If only the field a was overwritten, HSET h a 1 b 2 is discarded on a, and HSET h a 1 as a whole.
+func (c *Change) discardedParts(index int, partFrom map[Part]int) (parts []Part, whole bool) {
+	isDiscarded := func(id Part) bool {
+		from, overwritten := partFrom[id]
+		return overwritten && from <= index
+	}
+
+	if c.Effect.Op == effect.Del {
+		// A DEL concerns every part. Of a string, list or stream, the one part is all that it removes.
+		for id := range partFrom {
+			if id != TTLPart && isDiscarded(id) {
+				parts = append(parts, id)
+				whole = whole || !hasNames(id.Type)
+			}
+		}
+	} else {
+		whole = true
+		eachPartOf(&c.Effect, func(id Part, _ []byte) {
+			if isDiscarded(id) {
+				parts = append(parts, id)
+			} else {
+				whole = false
+			}
+		})
+	}
+
+	// What the change did to the TTL is left of it, unless the TTL was overwritten too.
+	if isDiscarded(TTLPart) {
+		return append(parts, TTLPart), whole
+	}
+	return parts, whole && !c.changesTTL() && !c.onlyOnTTL()
+}

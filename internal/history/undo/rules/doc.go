@@ -1,0 +1,87 @@
+// Package rules decides what an undo does to a key. The key as it was, its changes since then and a
+// policy go in. Effects, a record and the findings for the report come out. The package has no
+// clock, takes no lock and reads no log: package undo does all that.
+//
+// # An example
+//
+//	HSET u name Ada n 5     the former key
+//	DEL u                   a matching change: the undo's request selects it
+//	HINCRBY u n 2           somebody else's change; the logged key now is {n: 2}
+//
+// A trial runs these changes again on the former key, and leaves out the DEL. That gives the merged
+// key {name: Ada, n: 7}. The trial notes that the DEL claims the parts name and n, and that
+// somebody else has touched n since. A verdict then applies a policy: Merge writes the merged key,
+// Overwrite writes the former values, and Keep reports a conflict.
+//
+// # Words
+//
+//	part      a string's value, a field, a member, a key's TTL; a list or a stream as a whole
+//	change    what one frame of the log did to one key. Its index is its place in the key's changes
+//	matching  of a change: the undo's request selects it. The comments call its client "bad"
+//	undone    of a change: an earlier undo took it back, or wrote it. It counts as never made
+//	open      of a change: matching, and not yet undone on all its parts
+//	kept      of a matching change: it stays in force all the same, mostly for its transaction's sake
+//	logged    of a key: as it really was at some change. The found key is the logged key of now
+//	merged    of a key: as it would be without the matching changes, and with all others
+//	claim     a matching change claims each part that it has changed
+//	touch     somebody else's change touches a claimed part by changing it
+//	former    of a part: its merged value just before its first claim
+//	trial     one run through a key's changes: it builds the merged key and each part's history
+//	obstacle  why a change can't be repeated on the merged key, such as an overflow
+//	verdict   what one policy makes of a trial: the edits of the key, and each part's outcome
+//	outcome   of a claimed part: its claims are taken back, stay harmlessly, or block
+//	record    what an undo logs with a key: which changes it took back, and which it discarded
+//	batch     transactions that are decided and written together
+//
+// A TTL is a deadline in unix milliseconds, or state.NoDeadline. To fold an effect is to apply it
+// to a keyspace.
+//
+// # Parts
+//
+// A claimed part gets its former value. If somebody else has touched the part since, it is a
+// conflict, and the policy decides. A part that has its former value is no conflict, unless
+// somebody has moved to another key what a matching change wrote there. A whole key is one conflict
+// if a matching change deleted it and somebody created it again, or if the former parts and the
+// remaining ones are of different types.
+//
+//   - DEL and a flush change all parts of the keys that exist. So does SET on another type.
+//   - An effect that changes the TTL touches it. Somebody else's SET without a TTL does so too, and
+//     an increment does not.
+//   - Expiry by a TTL that a matching change has set belongs to that change. Any other expiry ends
+//     the key's claims, because the key would have expired anyway. Eviction is somebody's change,
+//     and so is the expiry of a key that somebody has created again.
+//   - Nothing comes back whose former TTL has passed.
+//
+// # Merging
+//
+// An increment adds the difference of its two logged values. A pop removes the element that it has
+// removed in the log, wherever that is. The merged key expires by its own TTL, with all that others
+// have added before. A key with an obstacle is treated as with Keep; after an overflow only that
+// part is.
+//
+// # Transactions
+//
+// A transaction is undone whole or not at all. It stays if one of its parts is a conflict or was
+// overwritten. Transactions are decided newest first. One that stays counts as somebody else's
+// change for earlier ones. For later changes, the former value is what that transaction has left.
+// So a key has a first trial that leaves out all matching changes, and if some are kept, a second
+// trial that repeats those.
+//
+// # Earlier undos
+//
+// A key's history is read without the writes of earlier undos, and without the changes that they
+// took back. What Overwrite has discarded counts as taken back too. Two laws follow: the same undo
+// again changes nothing, and Merge after Keep gives what Merge alone gives.
+//
+// # Files
+//
+//	observe.go      Keys.Observe turns a logged effect into changes (change.go)
+//	plan.go         Plan is the entry point for one key
+//	compose*.go     applies the records of earlier undos (record.go)
+//	trial*.go       runs the changes, and notes the history of each part (history.go)
+//	merge*.go       repeats somebody else's change on the merged key, type by type
+//	verdict*.go     applies a policy
+//	transaction.go  finds the transactions that stay
+//	effects.go      turns a verdict into effects
+//	findings.go     turns verdicts into what the report shows
+package rules

@@ -1,0 +1,167 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/kevydb/kevy/internal/base/slab"
+	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
+)
+
+// Writes returns the effects that turn the found key into that of the final verdict, and the record
+// that belongs to them. pieces[i] is to be logged with effects[i]. Without withRecord there are no
+// pieces. Both results are empty if nothing is taken back.
+func (k *Plan) Writes(withRecord bool) (effects []effect.Effect, pieces [][]byte) {
+	v := k.final
+	if v == nil || v.wholeKey {
+		return nil, nil
+	}
+	if k.ChangesKey() {
+		effects = v.effects()
+	}
+	r := v.record(k.Bundle)
+	needed := len(r.taken) > 0
+	if len(effects) > 0 {
+		needed = !r.isImplied(&k.Changes[len(k.Changes)-1])
+	}
+	if needed && withRecord {
+		pieces = r.pieces(k.Memory)
+	}
+
+	// Each piece needs a frame, also if the key keeps its value.
+	for len(effects) < len(pieces) {
+		effects = append(effects, v.restatement())
+	}
+	return effects, pieces
+}
+
+// effects returns the effects that turn the found key into the one that the verdict plans.
+func (v *verdict) effects() []effect.Effect {
+	// A string, a list or a stream is written as a whole. SET needs no DEL, and sets the TTL too.
+	w := keyWriter{key: v.key, memory: &v.memory.Args, effects: v.memory.effects.Room(1)}
+	i := slices.IndexFunc(v.edits, func(e edit) bool { return e.to.Exists })
+	replaces := i >= 0 && !hasNames(v.typ)
+	if replaces && v.typ == state.TypeString {
+		text := v.edits[i].to.Text
+		w.set(append(v.memory.Bytes.Room(len(text)), text...), v.ttl)
+		return w.effects
+	}
+
+	// Fields and members are written one by one, into the found key if anything is left of it.
+	ttl := v.found.TTL()
+	if (v.fresh || replaces) && v.found.Exists {
+		w.add(effect.Del)
+		ttl = state.NoDeadline
+	}
+	if replaces {
+		w.effects = append(w.effects, v.edits[i].to.Collection.effects...)
+	} else if hasNames(v.typ) {
+		w.elements(v.typ, v.edits)
+	}
+	if v.typ != state.TypeNone && v.ttl != ttl {
+		w.effects = append(w.effects, v.restatement())
+	}
+	return w.effects
+}
+
+// restatement returns an effect that gives the key the TTL of the verdict, or deletes it if the
+// verdict leaves no key. After the verdict's effects it changes nothing.
+func (v *verdict) restatement() effect.Effect {
+	switch {
+	case v.typ == state.TypeNone:
+		return effectOn(v.key, effect.Del)
+	case v.ttl == state.NoDeadline:
+		return effectOn(v.key, effect.Persist)
+	}
+	return effectOn(v.key, effect.PExpireAt, number(v.ttl))
+}
+
+// keyWriter collects effects on one key.
+type keyWriter struct {
+	key     []byte
+	memory  *slab.Of[[]byte] // for the arguments; may be nil
+	effects []effect.Effect
+
+	// The effect that element collects.
+	op    effect.Op
+	args  [][]byte
+	bytes int
+}
+
+// add adds an effect with the key and further arguments.
+func (w *keyWriter) add(op effect.Op, args ...[]byte) {
+	all := append(w.memory.Room(1+len(args)), w.key)
+	w.effects = append(w.effects, effect.Effect{Op: op, Args: append(all, args...)})
+}
+
+// set writes a string.
+func (w *keyWriter) set(text []byte, ttl int64) {
+	if ttl == state.NoDeadline {
+		w.add(effect.Set, text)
+	} else {
+		w.add(effect.Set, text, pxat, number(ttl))
+	}
+}
+
+// elements gives the fields or members of a type their target values. Removals come last, because a
+// key that is empty for a moment loses its TTL.
+func (w *keyWriter) elements(typ state.Type, edits []edit) {
+	for i := range edits {
+		if e := &edits[i]; e.to.Exists {
+			w.named(typ, []byte(e.Name), []byte(e.to.Text))
+		}
+	}
+	w.flush()
+
+	// HSET has removed the TTLs of its fields. Parts of another type have gone with their key.
+	for i := range edits {
+		if e := &edits[i]; e.to.TTL != state.NoDeadline {
+			w.add(effect.HPExpireAt, number(e.to.TTL), wordFields, wordOne, []byte(e.Name))
+		} else if !e.to.Exists && e.Type == typ {
+			w.element(removalOf(typ), []byte(e.Name))
+		}
+	}
+	w.flush()
+}
+
+// named writes one field or member.
+func (w *keyWriter) named(typ state.Type, name, text []byte) {
+	//exhaustive:enforce
+	switch typ {
+	case state.TypeHash:
+		w.element(effect.HSet, name, text)
+	case state.TypeZSet:
+		w.element(effect.ZAdd, text, name)
+	case state.TypeSet:
+		w.element(effect.SAdd, name)
+	case state.TypeNone, state.TypeString, state.TypeList, state.TypeStream:
+		// They have no named parts.
+	}
+}
+
+// Bounds of one effect with elements. They keep frames small.
+const (
+	mostArgs  = 1024
+	mostBytes = 1 << 20
+)
+
+// element adds the arguments of one element to the open effect, so that many elements share a
+// frame. It ends an effect that has become large. Call flush before another op, and after the last
+// element.
+func (w *keyWriter) element(op effect.Op, args ...[]byte) {
+	w.op, w.args = op, append(w.args, args...)
+	for _, a := range args {
+		w.bytes += len(a)
+	}
+	if len(w.args) >= mostArgs || w.bytes >= mostBytes {
+		w.flush()
+	}
+}
+
+// flush adds the effect that element has collected, if there is one.
+func (w *keyWriter) flush() {
+	if len(w.args) > 0 {
+		w.add(w.op, w.args...)
+		w.args, w.bytes = w.args[:0], 0
+	}
+}

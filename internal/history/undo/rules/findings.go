@@ -1,0 +1,257 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kevydb/kevy/state"
+)
+
+// Finding is a part or a whole key that the report of an undo names. It is valid until its plan is
+// released, or a further change is observed.
+type Finding struct {
+	Cause     Cause   // of a conflict or a collision
+	Reason    *Reason // if set, it explains the finding better than the cause alone
+	Mergeable bool    // it is a conflict that Merge resolves
+
+	verdict *verdict
+	part    *partHistory // nil: the whole key
+}
+
+// Review is what has happened to a key beside the edits of the undo.
+type Review struct {
+	Conflicts   []Finding // the parts that the policy leaves as they are
+	Overwritten []Finding // with Merge: parts on which somebody else has replaced a matching change
+	Collisions  []Finding // signs that the application has done something twice
+	Resolved    int       // how many more conflicts Keep would have left
+}
+
+// Expired reports whether the final verdict deletes the key because its former TTL has passed.
+// REQUIRES: k.ChangesKey().
+func (k *Plan) Expired() bool { return k.final.expired }
+
+// Edits yields the parts that the final verdict changes, or the whole key if Overwrite replaces it.
+// REQUIRES: k.ChangesKey().
+func (k *Plan) Edits(yield func(Finding) bool) {
+	v := k.final
+	if v.discards && v.fresh {
+		yield(Finding{verdict: v})
+		return
+	}
+	for i := range v.edits {
+		if !yield(Finding{verdict: v, part: v.edits[i].partHistory}) {
+			return
+		}
+	}
+
+	// A key that comes back may bring a TTL that no matching change has claimed.
+	if v.typ != state.TypeNone && v.ttl != v.found.TTL() {
+		ttl := cmp.Or(v.claimedPart(TTLPart), &partHistory{Part: TTLPart, former: ttlValue(v.ttl)})
+		yield(Finding{verdict: v, part: ttl})
+	}
+}
+
+// Review returns the conflicts and warnings of a key that has been decided under a policy.
+func (k *Plan) Review(policy Policy) (r Review) {
+	if k.first == nil {
+		return r
+	}
+	if v := k.verdict(policy); !v.shared && !v.wholeKey && len(v.conflicts) == 0 && k.batch == nil {
+		return r // nobody else has touched the key, so no other policy needs to be judged
+	}
+
+	merge := k.verdict(Merge)
+	ofKeep, ofMerge := k.conflicts(Keep, policy), k.conflicts(Merge, policy)
+	switch policy {
+	case Keep:
+		r.Conflicts = ofKeep
+	case Merge:
+		r.Conflicts, r.Overwritten = ofMerge, merge.overwrittenParts()
+	case Overwrite:
+		// It leaves no conflicts.
+	}
+	merge.compareConflicts(r.Conflicts, ofMerge)
+	r.Resolved = max(len(ofKeep)-len(r.Conflicts), 0)
+	r.Collisions = merge.collisions()
+	return r
+}
+
+// compareConflicts completes each of some conflicts with what a merge would make of it. v is the
+// verdict of Merge, and ofMerge has the conflicts that Merge leaves. One of those gets the merge's
+// cause, because "overflow" says more than "changed". Any other conflict is mergeable.
+func (v *verdict) compareConflicts(conflicts, ofMerge []Finding) {
+	causes := map[*partHistory]Cause{} // nil stands for the whole key
+	for _, f := range ofMerge {
+		causes[f.part] = f.Cause
+	}
+	for i := range conflicts {
+		// A conflict of the whole key overlaps with every other conflict.
+		f := &conflicts[i]
+		cause := cmp.Or(causes[f.part], causes[nil])
+		if f.part == nil && len(ofMerge) > 0 {
+			cause = ofMerge[0].Cause
+		}
+		f.verdict, f.Mergeable = v, cause == ""
+		if !f.Mergeable && cause != CauseTransaction {
+			f.Cause, f.Reason = cause, nil
+		}
+	}
+}
+
+// conflicts returns the conflicts that a policy would leave on the key: its own, and the parts that
+// stay for the sake of a transaction. decided is the policy of the final verdict.
+func (k *Plan) conflicts(policy, decided Policy) (list []Finding) {
+	v := k.verdict(policy)
+	if v.wholeKey {
+		return []Finding{{Cause: v.cause}}
+	}
+	for _, p := range v.conflicts {
+		list = append(list, Finding{part: p, Cause: cmp.Or(p.obstacle, v.cause)})
+	}
+	if k.batch == nil {
+		return list
+	}
+
+	for p := range v.claimedParts {
+		if v.outcomes[p.number] != takenBack {
+			continue
+		}
+		if reason := k.whyPartStays(p, policy, decided); reason != nil && !v.hasFormer(p) {
+			list = append(list, Finding{part: p, Cause: CauseTransaction, Reason: reason})
+		}
+	}
+
+	// A key that a staying transaction has created or deleted is one conflict.
+	createdOrDeleted := v.typ == state.TypeNone || !v.found.Exists
+	if createdOrDeleted && len(v.conflicts) == 0 && len(list) > 0 {
+		return []Finding{{Cause: CauseTransaction, Reason: list[0].Reason}}
+	}
+	return list
+}
+
+// whyPartStays returns why a transaction keeps a matching change of a part in force under a policy,
+// or nil if none does. decided is the policy of the final verdict.
+func (k *Plan) whyPartStays(p *partHistory, policy, decided Policy) *Reason {
+	v := k.verdict(policy)
+	for _, index := range slices.Backward(p.claims) {
+		if v.merges && v.isOverwritten(p, index) {
+			return nil // nothing is left of this change and the older ones, so they are no conflict
+		}
+		if reason := k.batch.whyKept(claim{k, p, index}, policy); reason != nil {
+			return reason
+		}
+	}
+
+	// The part may be a conflict only in the second trial, where a kept change has created the key.
+	if policy == decided && k.final != nil && k.final.trial == k.second {
+		if again := k.second.claimedPart(p.Part); again != nil && k.final.outcomes[again.number] == blocking {
+			return &Reason{Why: "a later transaction that stays has changed the key too"}
+		}
+	}
+	return nil
+}
+
+// Close returns how many of the batch's transactions stay under the decided policy. It also finds
+// those that would stay under Keep and Merge, so that Plan.Review can say what a merge resolves.
+// Call it once, after the last Decide.
+func (b *Batch) Close(decided Policy) (staying int) {
+	for _, policy := range []Policy{Keep, Merge} {
+		if policy != decided {
+			b.findStaying(policy, nil)
+		}
+	}
+	for _, n := range b.Numbers {
+		if b.All[n].stays[decided] != nil {
+			staying++
+		}
+	}
+	return staying
+}
+
+// overwrittenParts returns the parts whose former value a merge does not bring back, because
+// somebody else has overwritten a matching change of them.
+func (v *verdict) overwrittenParts() (list []Finding) {
+	for _, p := range v.parts {
+		overwritten := slices.ContainsFunc(p.claims, func(index int) bool { return v.isOverwritten(p, index) })
+		if v.merges && overwritten && !v.mergesToFormer(p) {
+			list = append(list, Finding{verdict: v, part: p})
+		}
+	}
+	return list
+}
+
+// collisions returns the signs that an application has given out an ID twice. After a flush, its
+// counter begins again at 1, and it creates job:1 again with other values.
+func (v *verdict) collisions() (list []Finding) {
+	createdTwice := false
+	for p := range v.claimedValueParts {
+		if p.countedTwice {
+			list = append(list, Finding{verdict: v, part: p, Cause: CauseCounter})
+		}
+		writtenAgain := v.recreated && p.former.Exists && p.replacedAt > p.claims[0]
+		if writtenAgain && v.found.read(p.Part).Exists && !v.hasFormer(p) {
+			createdTwice = true
+		}
+	}
+	if createdTwice {
+		list = append(list, Finding{verdict: v, Cause: CauseCreatedTwice})
+	}
+	return list
+}
+
+// Detail returns the cause of a conflict or a collision as a sentence for people.
+func (f *Finding) Detail() string {
+	if f.Reason != nil {
+		return f.Reason.String()
+	}
+	return details[f.Cause]
+}
+
+// Part returns the part that the finding is about, or nil if it is about the whole key.
+func (f *Finding) Part() *Part {
+	if f.part == nil {
+		return nil
+	}
+	return &f.part.Part
+}
+
+// Values returns the finding's part or key as it is now, as it was before the matching changes, and
+// as a merge leaves it. A merged key or a field whose TTL has passed does not exist.
+func (f *Finding) Values() (found, former, merged Value) {
+	v, p := f.verdict, f.part
+	mergedKey := v.mergedKey()
+	mergedKey.Exists = mergedKey.Exists && !Passed(mergedKey.TTL(), v.now)
+	if p == nil {
+		merged = mergedKey.Summary()
+		if mergedKey.Type() == state.TypeList && v.list != nil {
+			merged.Collection.Len = v.list.merged.Len() // the keyspace has only a stand-in
+		}
+		return v.found.Summary(), v.formerSummary(), merged
+	}
+
+	if mergedKey.Exists {
+		merged = v.mergedValue(p.Part)
+	}
+	if p.Part == TTLPart {
+		return v.found.read(p.Part), p.former, merged
+	}
+	return v.found.read(p.Part).at(v.now), p.former.at(v.now), merged.at(v.now)
+}
+
+// formerSummary is Key.Summary for the former key, as far as its parts are claimed. If keys of
+// several types have had this name, it describes the first one.
+func (v *verdict) formerSummary() (sum Value) {
+	for p := range v.claimedValueParts {
+		switch {
+		case !p.former.Exists || (sum.Exists && p.Type != sum.Collection.Type):
+			// It is no part of that key.
+		case !hasNames(p.Type):
+			return p.former
+		case sum.Exists:
+			sum.Collection.Len++
+		default:
+			sum = Value{Exists: true, Collection: &Collection{Type: p.Type, Len: 1}}
+		}
+	}
+	return sum
+}

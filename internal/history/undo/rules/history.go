@@ -1,0 +1,178 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/kevydb/kevy/state"
+)
+
+// partHistory is what a trial has seen of one part. A part gets a history with its first claim, or
+// with an obstacle.
+type partHistory struct {
+	Part
+	number   int   // its index in trial.parts
+	former   Value // the merged value before the first claim
+	claims   []int // the indexes of the matching changes that have changed the part, oldest first
+	obstacle Cause // why this part can't be merged, or ""
+
+	touch      touchKind // the strongest touch since the first claim; but see trial.isTouched
+	replacedAt int       // the index of the last touch that has replaced the part, or 0
+
+	movedIn      bool // LMOVE or SMOVE has made one of the claims
+	countedTwice bool // increments have gone through numbers that the part has had before
+}
+
+// touchKind says how somebody else has changed a claimed part. Stronger kinds are greater.
+type touchKind uint8
+
+const (
+	untouched touchKind = iota
+	// A single command such as SET has replaced the part. That may have been a repair by hand.
+	touchedPlainly
+	// An increment, a push or a transaction has changed the part. It may rest on the bad value.
+	builtOn
+)
+
+// keyHistory is what a trial has seen of the key as a whole. Changes of others that concern many
+// parts are noted here, and not in each partHistory. The work would otherwise grow with the product
+// of the changes and the parts.
+type keyHistory struct {
+	deletedAt     int    // the index of the last deletion by somebody else, or 0
+	clearedAt     [8]int // for each type: the same, or of a later creation with another type
+	inTransaction bool   // a transaction of somebody else has deleted the key, or created it again
+
+	emptied   bool  // a matching change has left no key, and nothing has created it since
+	recreated bool  // somebody else has created the key while it was emptied
+	shared    bool  // somebody else has changed some part since the first claim
+	lastTTL   int64 // the TTL that the logged key had when it last ceased to exist
+}
+
+// claim notes that the matching change with the given index has changed a part. The first claim
+// saves the part's merged value as its former value, which an undo restores.
+func (t *trial) claim(id Part, index int) {
+	p := t.historyOf(id)
+	if len(p.claims) == 0 {
+		p.former = t.mergedValue(id)
+
+		// After an obstacle, such as an overflow, the merged value is not what the part would have
+		// been. Counting the part as touched makes it a conflict, so Keep does not write that value.
+		if p.obstacle != "" {
+			p.touch = touchedPlainly
+		}
+		if id.Type == state.TypeStream {
+			t.stream.noteGroups(t.mergedKey())
+		}
+	} else if p.lastClaim() == index {
+		return // the change names the part twice, as in HSET h a 1 a 2
+	}
+
+	p.claims = append(p.claims, index)
+	if id != TTLPart && t.changes[index].movesElement() {
+		p.movedIn = true
+	}
+}
+
+// lastClaim returns the index of the newest matching change of a claimed part.
+func (p *partHistory) lastClaim() int { return p.claims[len(p.claims)-1] }
+
+// claimRest lets the matching change with the given index claim all parts of the merged value that
+// have no claim yet.
+func (t *trial) claimRest(index int) {
+	for _, id := range t.mergedKey().appendParts(nil) {
+		if t.claimedPart(id) == nil {
+			t.claim(id, index)
+		}
+	}
+}
+
+// touch notes that the running change c, which stays in force, has changed a part. That matters
+// only if the part is claimed.
+func (t *trial) touch(id Part, c *Change) {
+	p := t.claimedPart(id)
+	if p == nil {
+		return
+	}
+	replaces := id == TTLPart || c.replaces()
+	if replaces {
+		// After SET n 5, an earlier overflow of n no longer matters.
+		p.replacedAt, p.obstacle = t.running, ""
+	}
+	if replaces && !c.InTransaction {
+		p.touch = max(p.touch, touchedPlainly)
+	} else {
+		p.touch = builtOn
+	}
+}
+
+// isTouched reports whether somebody else has changed a claimed part since its first claim: by its
+// name, by deleting the key, or by creating the key with another type.
+func (t *trial) isTouched(p *partHistory) bool {
+	return p.touch != untouched || p.claims[0] < t.clearedAt[p.Type]
+}
+
+// isOverwritten reports whether somebody else has wiped out what the matching change with the given
+// index did to a part: by replacing the part, by deleting the key, or by removing from a list an
+// element that the change had pushed.
+func (t *trial) isOverwritten(p *partHistory, index int) bool {
+	if index < max(p.replacedAt, t.deletedAt) {
+		return true
+	}
+	return p.Type == state.TypeList && t.list != nil && t.list.consumed[index]
+}
+
+// claimedParts yields the histories of the parts that have a claim.
+func (t *trial) claimedParts(yield func(*partHistory) bool) {
+	for _, p := range t.parts {
+		if len(p.claims) > 0 && !yield(p) {
+			return
+		}
+	}
+}
+
+// claimedValueParts is claimedParts without the key's TTL.
+func (t *trial) claimedValueParts(yield func(*partHistory) bool) {
+	t.claimedParts(func(p *partHistory) bool { return p.Part == TTLPart || yield(p) })
+}
+
+// claimedPart returns the history of a part if the part has a claim, or else nil.
+func (t *trial) claimedPart(id Part) *partHistory {
+	if p := t.findHistory(id); p != nil && len(p.claims) > 0 {
+		return p
+	}
+	return nil
+}
+
+// findHistory returns the history of a part, or nil.
+func (t *trial) findHistory(id Part) *partHistory {
+	if t.partsByID != nil {
+		return t.partsByID[id]
+	}
+	if i := slices.IndexFunc(t.parts, func(p *partHistory) bool { return p.Part == id }); i >= 0 {
+		return t.parts[i]
+	}
+	return nil
+}
+
+// fewParts is the number of histories up to which a search is cheaper than a map.
+const fewParts = 8
+
+// historyOf returns the history of a part. It adds an empty history if the part has none.
+func (t *trial) historyOf(id Part) *partHistory {
+	if p := t.findHistory(id); p != nil {
+		return p
+	}
+	p := t.memory.histories.One()
+	p.Part, p.number = id, len(t.parts)
+	t.parts = append(t.parts, p)
+
+	// The map begins when the histories become many, and then gets all that it lacks.
+	if len(t.parts) > fewParts {
+		if t.partsByID == nil {
+			t.partsByID = map[Part]*partHistory{}
+		}
+		for _, missing := range t.parts[len(t.partsByID):] {
+			t.partsByID[missing.Part] = missing
+		}
+	}
+	return p
+}

@@ -1,0 +1,79 @@
+package rules
+
+import (
+	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
+)
+
+// Keys has the copies of keys that the rules work on, for one database.
+type Keys struct {
+	Former *state.Keyspace // each key as it was before the first of its changes
+	Logged *state.Keyspace // each key as it is after the last of its changes
+	Seed   uint64          // of all keyspaces
+
+	// InPlace lets a trial turn the former key into the merged key, which saves a copy. Each key can
+	// then have only one more plan, and no transaction.
+	InPlace bool
+
+	merged [2]*state.Keyspace // for the first and the second trials; nil until it is needed
+}
+
+// Release frees the keyspaces.
+func (k *Keys) Release() {
+	for _, ks := range []*state.Keyspace{k.Former, k.Logged, k.merged[0], k.merged[1]} {
+		if ks != nil {
+			ks.Release()
+		}
+	}
+}
+
+// Observe applies a change to its logged key. It appends the change to list in the form that trials
+// need, which may be no change or two.
+func (k *Keys) Observe(list []Change, c Change) (_ []Change, err error) {
+	key := c.Key()
+	before := Lookup(k.Logged, key)
+	switch op := c.Effect.Op; {
+	case op == effect.Del && !before.Exists && !c.ByUndo():
+		return list, nil // a flush has not found this key
+	case op == effect.Del && drainCommands.has(c.Command):
+		// SPOP s 5 logs a DEL if it takes all members. It must not remove those that a merge brings back.
+		c.Effect = removalOfElements(key, before)
+	case op == effect.Set && before.Exists && before.Type() != state.TypeString:
+		// A change has parts of one type, so SET on a hash becomes a DEL and a SET.
+		if list, err = k.Observe(list, c.Deleting(key, before)); err != nil {
+			return list, err
+		}
+		before, c.Record = Key{}, nil
+	}
+
+	// Note what the change has found and what it has left.
+	c.existed, c.ttlBefore = before.Exists, before.TTL()
+	if c.increments() {
+		eachPartOf(&c.Effect, func(id Part, _ []byte) { c.previous = []byte(before.read(id).Text) })
+	}
+	err = Fold(k.Logged, &c.Effect)
+	after := Lookup(k.Logged, key)
+	c.exists, c.ttlAfter = after.Exists, after.TTL()
+	return append(list, c), err
+}
+
+// Deleting returns a copy of c that deletes a key, and is as complete as Observe would make it.
+// before is the logged key, which exists.
+func (c Change) Deleting(key []byte, before Key) Change {
+	c.Effect = *Deletion(key)
+	c.existed, c.ttlBefore = true, before.TTL()
+	return c
+}
+
+// removalOfElements returns the effect that removes exactly the elements that a list, set or sorted
+// set has: an LPOP with their number, or an SREM or ZREM with their names.
+func removalOfElements(key []byte, k Key) effect.Effect {
+	if k.Type() == state.TypeList {
+		return effectOn(key, effect.LPop, number(int64(k.Len())))
+	}
+	e := effectOn(key, removalOf(k.Type()))
+	for _, id := range k.appendParts(nil) {
+		e.Args = append(e.Args, []byte(id.Name))
+	}
+	return e
+}

@@ -1,0 +1,165 @@
+package rules
+
+import (
+	"errors"
+
+	"github.com/kevydb/kevy/internal/base/slab"
+	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
+)
+
+// Plan is the undo of one key. The caller fills in the exported fields, and calls Update and then
+// Decide or Batch.Decide. When further changes arrive, it appends them and calls both again, which
+// runs only the new changes. So most of the work can be done before a lock is taken.
+type Plan struct {
+	Key     []byte
+	Keys    *Keys
+	Memory  *Memory
+	Changes []Change // oldest first, as Keys.Observe has made them
+	Bundle  uint64   // for the record: see record.bundle
+
+	seen  int    // how many of the changes Update has seen
+	now   int64  // when Update last saw a new one
+	batch *Batch // that has decided about the key; nil for a key without transactions
+
+	first    *trial             // leaves out all matching changes; nil if none is open
+	verdicts [Policies]*verdict // of the first trial; each is nil until it is needed
+	second   *trial             // repeats the kept changes; nil until it is needed
+	final    *verdict           // what is written; nil if nothing is taken back
+}
+
+// Update runs the first trial over the changes that are new since the last call. now is the time by
+// which TTLs are judged.
+func (k *Plan) Update(now int64) (err error) {
+	seen := k.seen
+	if len(k.Changes) == seen {
+		return nil
+	}
+	k.seen, k.now = len(k.Changes), now
+	clear(k.verdicts[:])
+
+	// Only one undo runs at a time, so later changes bring no further records.
+	if seen == 0 {
+		if open, _ := Compose(k.Changes); open {
+			k.first, err = k.newTrial(0)
+		}
+	}
+	if k.first == nil || err != nil {
+		return err
+	}
+	return k.first.run(k.Changes)
+}
+
+// newTrial begins the key's first trial (n is 0) or its second one (n is 1). The trial's merged key
+// begins as a copy of the former key, or with Keys.InPlace as the former key itself.
+func (k *Plan) newTrial(n int) (*trial, error) {
+	t, keys := k.Memory.trials.One(), k.Keys
+	*t = trial{key: k.Key, merged: keys.Former, memory: k.Memory}
+	if keys.InPlace {
+		return t, nil
+	}
+	if keys.merged[n] == nil {
+		keys.merged[n] = state.New(keys.Seed)
+		keys.merged[n].BeginBulk() // the keys need no order
+	}
+	t.merged = keys.merged[n]
+
+	// An earlier trial may have left its key there.
+	return t, errors.Join(t.fold(effect.Del), Lookup(keys.Former, k.Key).CopyTo(t.merged))
+}
+
+// Decide sets the final verdict of a key that no open transaction has changed.
+func (k *Plan) Decide(policy Policy) {
+	if k.first != nil {
+		k.final = k.verdict(policy)
+	}
+}
+
+// Found returns the logged key of now. The result is valid until a change of any key is observed.
+func (k *Plan) Found() Key { return Lookup(k.Keys.Logged, k.Key) }
+
+// verdict returns what a policy makes of the key if no transaction stays. The result is cached
+// until the key has new changes. REQUIRES: k.first is set.
+func (k *Plan) verdict(policy Policy) *verdict {
+	found := k.Found()
+	if k.verdicts[policy] == nil {
+		k.verdicts[policy] = k.first.judge(policy, found, k.now)
+	}
+	k.verdicts[policy].found = found // changes of other keys may have moved the key in memory
+	return k.verdicts[policy]
+}
+
+// verdictKeeping returns what a policy makes of the key if some matching changes are kept. It runs
+// the second trial, or continues that trial if it has kept the same changes.
+func (k *Plan) verdictKeeping(policy Policy, kept keptChanges) (_ *verdict, err error) {
+	if k.second == nil || !k.second.kept.equal(kept) {
+		if k.second, err = k.newTrial(1); err != nil {
+			return nil, err
+		}
+		k.second.kept = kept
+	}
+	if err := k.second.run(k.Changes); err != nil {
+		return nil, err
+	}
+	return k.second.judge(policy, k.Found(), k.now), nil
+}
+
+// ChangesKey reports whether the final verdict changes the key's value or TTL.
+func (k *Plan) ChangesKey() bool {
+	if k.final == nil {
+		return false
+	}
+	k.final.found = k.Found() // changes of other keys may have moved the key in memory
+	return k.final.changesKey()
+}
+
+// Growth returns by about how many bytes the final verdict makes the key grow.
+func (k *Plan) Growth() (bytes int) {
+	if !k.ChangesKey() {
+		return 0
+	}
+	for _, e := range k.final.edits {
+		bytes += e.to.size(e.Part) - e.from.size(e.Part)
+	}
+	if !k.final.found.Exists {
+		bytes += len(k.Key) + partOverhead
+	}
+	return bytes
+}
+
+// Release frees the merged keys of the plan's trials. One that was built in place is left to
+// Keys.Release.
+func (k *Plan) Release() (err error) {
+	for _, t := range []*trial{k.first, k.second} {
+		if t != nil && t.merged != k.Keys.Former {
+			err = errors.Join(err, t.fold(effect.Del))
+		}
+	}
+	return err
+}
+
+// Memory is memory for plans, which later plans use again. An undo may have millions of keys, and
+// their garbage would make the Go heap several times as large. The zero value is ready for use.
+type Memory struct {
+	Changes slab.Of[Change]
+	Args    slab.Of[[]byte]
+	Bytes   slab.Of[byte]
+
+	trials    slab.Of[trial]
+	histories slab.Of[partHistory]
+	verdicts  slab.Of[verdict]
+	edits     slab.Of[edit]
+	tallies   slab.Of[tally]
+	entries   slab.Of[recordEntry]
+	effects   slab.Of[effect.Effect]
+	folding   [][]byte // the arguments of the effect that a trial folds
+}
+
+// Reset makes all memory free for new plans. REQUIRES: no plan that has it is used afterwards.
+func (m *Memory) Reset() {
+	for _, s := range []interface{ Reset() }{
+		&m.Changes, &m.Args, &m.Bytes, &m.trials, &m.histories, &m.verdicts, &m.edits, &m.tallies, &m.entries, &m.effects,
+	} {
+		s.Reset()
+	}
+}

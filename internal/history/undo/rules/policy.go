@@ -1,0 +1,51 @@
+package rules
+
+// Policy says what becomes of a part that somebody else has changed after a matching change.
+type Policy uint8
+
+// The policies, and their number.
+const (
+	Keep      Policy = iota // the part stays as it is
+	Merge                   // the others' changes are repeated on the former value
+	Overwrite               // the part gets its former value
+
+	Policies = 3
+)
+
+// Cause says why a part is a conflict or a collision.
+type Cause string
+
+// The causes of conflicts. Merge resolves those with the first two, unless their transaction stays.
+const (
+	CauseChanged       Cause = "changed"
+	CauseCreatedAgain  Cause = "created-again"
+	CauseType          Cause = "type"
+	CauseOverflow      Cause = "overflow"
+	CauseEvicted       Cause = "evicted"
+	CauseMoved         Cause = "moved"
+	CauseCommand       Cause = "command"
+	CauseUnnamed       Cause = "unnamed"
+	CauseConsumerGroup Cause = "consumer-group"
+	CauseTransaction   Cause = "transaction"
+)
+
+// The causes of collisions.
+const (
+	CauseCounter      Cause = "counter"
+	CauseCreatedTwice Cause = "created-twice"
+)
+
+// details explains the causes. A transaction has a sentence of its own, which names a key.
+var details = map[Cause]string{
+	CauseChanged:       "somebody else has changed it since",
+	CauseCreatedAgain:  "somebody else has created the key again",
+	CauseType:          "somebody else has given the key another type",
+	CauseOverflow:      "a later change does not work on the former value, or overflows",
+	CauseEvicted:       "the key has been evicted since",
+	CauseMoved:         "somebody else has moved it to another key",
+	CauseCommand:       "a later command can't be repeated on the former value",
+	CauseUnnamed:       "the log does not say which command has changed it since",
+	CauseConsumerGroup: "a consumer group has gone on since",
+	CauseCounter:       "the counter has gone through numbers that it had before",
+	CauseCreatedTwice:  "somebody else has created a key of this name with other values",
+}

@@ -1,0 +1,180 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/state"
+)
+
+// record says which changes of one key an undo has taken back. It is logged with the undo's frames
+// on that key (log.Frame.Undo), so it is exactly as durable as they are. Frames without a record
+// have taken back the key's last change, and nothing else.
+//
+// The format is stored. Numbers are unsigned varints, and a text is its length and its bytes:
+//
+//	bundle, number of the entries of discarded, oldestMS
+//	for each entry of discarded, and then of taken up to the end:
+//	    generation, offset, number of parts (0: all), and for each part its type and its name
+//
+// These bytes are cut into pieces, one for each frame. A piece begins with firstPiece or nextPiece.
+type record struct {
+	// bundle is the same for the keys of a group that transactions have tied together. It is 0 for
+	// a key on its own.
+	bundle   uint64
+	oldestMS int64 // the time of the first of the changes
+	taken    []recordEntry
+	// discarded has what Overwrite has lost. An entry stands for its change and for all later ones
+	// up to the undo, whoever has made them.
+	discarded []recordEntry
+}
+
+// recordEntry is a change that an undo has taken back on some or all of its parts.
+type recordEntry struct {
+	id    log.Cursor
+	parts []Part // nil: all
+}
+
+// record returns the record of the verdict: the changes that it takes back, and those it discards.
+func (v *verdict) record(bundle uint64) record {
+	r := record{bundle: bundle, taken: v.memory.entries.Room(1), discarded: v.discardedEntries()}
+	for _, t := range v.tallyByFrame() {
+		c := &v.changes[t.index]
+		switch {
+		case !t.partly:
+			r.taken = append(r.taken, recordEntry{id: c.ID})
+		case len(t.takenBack) > 0:
+			r.taken = append(r.taken, recordEntry{c.ID, t.takenBack})
+		default:
+			continue // nothing of the change is taken back
+		}
+		r.oldestMS = Earlier(r.oldestMS, c.TimeMS)
+	}
+	return r
+}
+
+// tally says how much of one matching frame a verdict takes back.
+type tally struct {
+	index     int    // of a change with the frame's ID
+	takenBack []Part // the parts on which the verdict takes the frame back
+	partly    bool   // the frame has other parts: they stay in force, or were undone before
+}
+
+// tallyByFrame turns the verdict's outcomes, which are by part, into one tally for each matching
+// frame, oldest first. A record needs that form. Changes with the same ID count as one frame.
+func (v *verdict) tallyByFrame() []tally {
+	tallies, placeOf := v.memory.tallies.Room(1), map[log.Cursor]int{}
+	tallyOf := func(index int) *tally {
+		c := &v.changes[index]
+		if _, known := placeOf[c.ID]; !known {
+			placeOf[c.ID] = len(tallies)
+			tallies = append(tallies, tally{index: index})
+		}
+		t := &tallies[placeOf[c.ID]]
+		t.partly = t.partly || !c.undone.empty() || !v.kept.at(index).empty()
+		return t
+	}
+
+	for _, p := range v.parts {
+		for _, index := range p.claims {
+			if t := tallyOf(index); v.outcomes[p.number] == takenBack {
+				t.takenBack = append(t.takenBack, p.Part)
+			} else {
+				t.partly = true
+			}
+		}
+	}
+
+	// A matching undo that only logged its record has no claims. It is taken back all the same.
+	for i := v.kept.before; i < len(v.changes); i++ {
+		if c := &v.changes[i]; c.ByUndo() && c.IsOpen() && !v.kept.at(i).all {
+			tallyOf(i)
+		}
+	}
+	slices.SortFunc(tallies, func(a, b tally) int { return cmp.Compare(a.index, b.index) })
+	return tallies
+}
+
+// isImplied reports whether the record can be left out, because it says only that the key's last
+// change is taken back as a whole. A SWAPDB has to be named, since other undos don't see it.
+func (r *record) isImplied(last *Change) bool {
+	onlyLast := len(r.taken) == 1 && r.taken[0].id == last.ID && r.taken[0].parts == nil
+	return onlyLast && r.bundle == 0 && len(r.discarded) == 0 && !last.Swapped
+}
+
+// The first byte of a piece of a record. A later format begins with another byte.
+const (
+	firstPiece = 1
+	nextPiece  = 2
+)
+
+// pieces encodes the record, and cuts it into pieces that each fit into one frame.
+func (r *record) pieces(m *Memory) [][]byte {
+	b := packNumbers(m.Bytes.Room(32), r.bundle, uint64(len(r.discarded)), uint64(r.oldestMS))
+	b = packEntries(packEntries(b, r.discarded), r.taken)
+
+	pieces, mark := m.Args.Room(1), byte(firstPiece)
+	for piece := range slices.Chunk(b, log.MaxUndo-1) {
+		marked := append(m.Bytes.Room(1+len(piece)), mark)
+		pieces, mark = append(pieces, append(marked, piece...)), nextPiece
+	}
+	return pieces
+}
+
+// packEntries appends entries of a record to b, in the stored format.
+func packEntries(b []byte, entries []recordEntry) []byte {
+	for _, entry := range entries {
+		b = packNumbers(b, entry.id.Generation, entry.id.Offset, uint64(len(entry.parts)))
+		for _, p := range entry.parts {
+			b = packText(packNumbers(b, uint64(p.Type)), p.Name)
+		}
+	}
+	return b
+}
+
+// recordOf reads the record of the changes that an undo has made to one key in one group. last is
+// the key's change before them. ok is false if this version can't read the record.
+func recordOf(writes []Change, last *Change) (r record, ok bool) {
+	// Join the pieces.
+	u, mark := unpacker(nil), byte(firstPiece)
+	for i := range writes {
+		piece := writes[i].Record
+		if len(piece) == 0 {
+			continue
+		}
+		if piece[0] != mark {
+			return r, false
+		}
+		u, mark = append(u, piece[1:]...), nextPiece
+	}
+
+	// Writes without a record have taken back the last change.
+	if len(u) == 0 {
+		return record{oldestMS: last.TimeMS, taken: []recordEntry{{id: last.ID}}}, true
+	}
+
+	r.bundle = u.number()
+	discards := u.number()
+	r.oldestMS = int64(u.number())
+	for len(u) > 0 {
+		entry := recordEntry{id: log.Cursor{Generation: u.number(), Offset: u.number()}}
+		for n := u.number(); n > 0 && u != nil; n-- {
+			entry.parts = append(entry.parts, Part{state.Type(u.number()), string(u.text())})
+		}
+		if uint64(len(r.discarded)) < discards {
+			r.discarded = append(r.discarded, entry)
+		} else {
+			r.taken = append(r.taken, entry)
+		}
+	}
+	return r, u != nil
+}
+
+// BundleOf returns the bundle of the record that begins with a frame. ok is false if none does.
+func BundleOf(f *log.Frame) (bundle uint64, ok bool) {
+	if len(f.Undo) == 0 || f.Undo[0] != firstPiece {
+		return 0, false
+	}
+	return new(unpacker(f.Undo[1:])).number(), true
+}

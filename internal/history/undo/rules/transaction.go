@@ -1,0 +1,278 @@
+package rules
+
+import (
+	"fmt"
+	"maps"
+)
+
+// Transaction is a matching command, MULTI or script that is undone whole or not at all. The zero
+// value is one that waits for its batch.
+type Transaction struct {
+	// MustStay, if the caller sets it, makes the transaction stay under every policy.
+	MustStay *Reason
+
+	batch *Batch            // that decides about it; nil while it waits
+	stays [Policies]*Reason // nil: the policy takes it back
+}
+
+// Reason says why a transaction stays, or a change that such a transaction has overtaken.
+type Reason struct {
+	Key []byte // on which the transaction can't be taken back; nil if Why is a whole sentence
+	Why string // what has happened to that key
+}
+
+// String returns the reason as a sentence about a part that stays.
+func (r *Reason) String() string {
+	if r.Key == nil {
+		return r.Why
+	}
+	return fmt.Sprintf("its transaction also changed the key %.100q, which %s", r.Key, r.Why)
+}
+
+// overtaken is the Why of a transaction that stays because a later one does.
+const overtaken = "a later transaction that stays has changed too"
+
+// Batch is transactions that are decided and written together. Of the transactions that share a
+// key, the newer ones must be in the same batch or in one that is written earlier.
+type Batch struct {
+	All     []Transaction // of the undo, at their numbers: see Change.Transaction
+	Numbers []int         // of this batch's transactions; newest first, where they share a key
+	Plans   []*Plan       // of all keys that these have changed
+
+	// barriers has for each part the index of its last claim by a transaction that stays. Earlier
+	// claims of the part can't be taken back, as if somebody else had made that change.
+	barriers [Policies]map[*partHistory]int
+}
+
+// keptChanges are the matching changes of a key that stay in force.
+type keptChanges struct {
+	before int             // all that have a lower index: a later batch decides about them
+	parts  map[int]partSet // by index: the parts on which later ones stay
+}
+
+// at returns the parts on which the change with an index is kept, if it is a matching change.
+func (k *keptChanges) at(index int) partSet {
+	if index < k.before {
+		return allParts
+	}
+	return k.parts[index]
+}
+
+// equal reports whether both keep the same changes on the same parts.
+func (k *keptChanges) equal(other keptChanges) bool {
+	return k.before == other.before && maps.EqualFunc(k.parts, other.parts, partSet.equal)
+}
+
+// claim is the claim of one matching change on one part, in the first trial of a key.
+type claim struct {
+	plan  *Plan
+	part  *partHistory
+	index int // of the change
+}
+
+// claims yields the claims of the key's first trial, part by part and oldest first.
+func (k *Plan) claims(yield func(claim) bool) {
+	if k.first == nil {
+		return
+	}
+	for _, p := range k.first.parts {
+		for _, index := range p.claims {
+			if !yield(claim{k, p, index}) {
+				return
+			}
+		}
+	}
+}
+
+// transactionAt returns the transaction of the key's change with an index. It returns nil if the
+// change is a single command, or is not open.
+func (k *Plan) transactionAt(index int) *Transaction {
+	c := &k.Changes[index]
+	if c.Transaction == 0 || !c.IsOpen() {
+		return nil
+	}
+	return &k.batch.All[c.Transaction]
+}
+
+// Waiting returns how many of the key's oldest changes are left to later batches: all up to the
+// last one whose transaction waits. With 0, the key is done after its present verdict.
+func (k *Plan) Waiting() int {
+	for i := len(k.Changes) - 1; i >= 0 && k.batch != nil; i-- {
+		if tx := k.transactionAt(i); tx != nil && tx.batch == nil {
+			return i + 1
+		}
+	}
+	return 0
+}
+
+// Decide finds the transactions that stay under a policy, and sets the final verdict of each key.
+// REQUIRES: the plans are up to date.
+func (b *Batch) Decide(policy Policy) error {
+	mustStay := map[*Transaction]*Reason{}
+	for _, n := range b.Numbers {
+		tx := &b.All[n]
+		tx.batch = b
+		if tx.MustStay != nil {
+			mustStay[tx] = tx.MustStay
+		}
+	}
+	for _, k := range b.Plans {
+		k.batch = b
+	}
+
+	// A transaction that stays is repeated on the merged key, where it may fail, as with an overflow.
+	// Then further transactions have to stay, and all is decided again.
+	for known := -1; known < len(mustStay); {
+		known = len(mustStay)
+		b.findStaying(policy, mustStay)
+		for _, k := range b.Plans {
+			if err := k.decideInBatch(policy, mustStay); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// findStaying sets for each transaction of the batch whether it stays under a policy. It
+// goes by the first trials of the keys. Those in mustStay stay in any case.
+func (b *Batch) findStaying(policy Policy, mustStay map[*Transaction]*Reason) {
+	b.barriers[policy] = map[*partHistory]int{}
+	for _, n := range b.Numbers {
+		b.All[n].stays[policy] = mustStay[&b.All[n]]
+	}
+
+	// Collect the claims of each undecided transaction, over all keys.
+	claims := map[*Transaction][]claim{}
+	for _, k := range b.Plans {
+		for c := range k.claims {
+			switch tx := k.transactionAt(c.index); {
+			case tx == nil || tx.batch == nil:
+				// It is not this batch's to decide.
+			case tx.stays[policy] != nil:
+				b.raiseBarrier(c, policy)
+			default:
+				claims[tx] = append(claims[tx], c)
+			}
+		}
+	}
+
+	// The newest comes first, because one that stays is a barrier for the older ones.
+	for _, n := range b.Numbers {
+		tx := &b.All[n]
+		for _, c := range claims[tx] {
+			if tx.stays[policy] == nil && policy != Overwrite {
+				tx.stays[policy] = b.whyBlocked(c, policy)
+			}
+		}
+		if tx.stays[policy] != nil {
+			for _, c := range claims[tx] {
+				b.raiseBarrier(c, policy)
+			}
+		}
+	}
+}
+
+// raiseBarrier notes that a claim stays with its transaction, so that older claims of the part
+// can't be taken back. In a merge an increment or a push is no barrier: it can be repeated on any
+// value.
+func (b *Batch) raiseBarrier(c claim, policy Policy) {
+	if !c.plan.verdict(policy).merges || c.plan.Changes[c.index].replaces() {
+		b.barriers[policy][c.part] = max(b.barriers[policy][c.part], c.index)
+	}
+}
+
+// whyBlocked returns why a policy can't take back a claim of a transaction, or nil if it can.
+func (b *Batch) whyBlocked(c claim, policy Policy) *Reason {
+	switch v := c.plan.verdict(policy); {
+	case v.outcomes[c.part.number] == blocking:
+		return &Reason{c.plan.Key, "somebody else has changed since"}
+	case v.blocks(c.part, c.index):
+		return &Reason{c.plan.Key, "somebody else has overwritten"}
+	case c.index < b.barriers[policy][c.part]:
+		return &Reason{c.plan.Key, overtaken}
+	}
+	return nil
+}
+
+// whyKept returns why a transaction that stays keeps a claim in force under a policy, or nil. That
+// is the claim's own transaction, or for a single command a later one on the same part.
+func (b *Batch) whyKept(c claim, policy Policy) *Reason {
+	if tx := c.plan.transactionAt(c.index); tx != nil {
+		return tx.stays[policy]
+	}
+
+	// A merge takes the single command back all the same. It simply counts as overwritten.
+	if c.index < b.barriers[policy][c.part] && !c.plan.verdict(policy).merges {
+		return &Reason{Why: "a later transaction that stays has changed it too"}
+	}
+	return nil
+}
+
+// decideInBatch sets the final verdict of a key, after findStaying. If transactions keep some of
+// its matching changes in force, the verdict is that of a second trial. A transaction that turns
+// out to be blocked in that trial is added to mustStay.
+func (k *Plan) decideInBatch(policy Policy, mustStay map[*Transaction]*Reason) (err error) {
+	k.final = nil
+	if k.first == nil {
+		return nil
+	}
+	kept := k.keptWithTransactions(policy)
+	if kept.before+len(kept.parts) == 0 {
+		k.Decide(policy)
+		return nil
+	}
+	if someLeft := k.keepParts(&kept, policy); !someLeft {
+		return nil
+	}
+	if k.final, err = k.verdictKeeping(policy, kept); err != nil || policy == Overwrite {
+		return err
+	}
+
+	for _, p := range k.final.parts {
+		for _, index := range p.claims {
+			tx := k.transactionAt(index)
+			if tx != nil && tx.batch == k.batch && mustStay[tx] == nil && k.final.blocks(p, index) {
+				mustStay[tx] = &Reason{k.Key, overtaken}
+			}
+		}
+	}
+	return nil
+}
+
+// keptWithTransactions returns the changes of the key that are kept on all their parts: those that
+// wait for a later batch, and those whose transaction stays under a policy.
+func (k *Plan) keptWithTransactions(policy Policy) keptChanges {
+	kept := keptChanges{before: k.Waiting(), parts: map[int]partSet{}}
+	for i := kept.before; i < len(k.Changes); i++ {
+		if tx := k.transactionAt(i); tx != nil && tx.stays[policy] != nil {
+			kept.parts[i] = allParts
+		}
+	}
+	return kept
+}
+
+// keepParts adds to kept the claims that stay on single parts: those behind a barrier, and those
+// that the first verdict does not take back. It reports whether any claim is left for a second
+// trial.
+func (k *Plan) keepParts(kept *keptChanges, policy Policy) (someLeft bool) {
+	v := k.verdict(policy)
+	var judgeAgain *partHistory
+	for c := range k.claims {
+		leftAlone := v.outcomes[c.part.number] != takenBack && c.part != judgeAgain
+		switch {
+		case kept.at(c.index).all:
+			// The first verdict leaves a part alone that has its former value. But after a transaction
+			// that stays, the former value is what that transaction has left. If a bad SMOVE into x
+			// stays, a later bad DEL of x has lost a member, although x never had that member before.
+			if leftAlone && c.index >= kept.before && !v.wholeKey && v.hasFormer(c.part) {
+				judgeAgain = c.part
+			}
+		case leftAlone || k.batch.whyKept(c, policy) != nil:
+			kept.parts[c.index] = kept.parts[c.index].with(c.part.Part)
+		default:
+			someLeft = true
+		}
+	}
+	return someLeft
+}

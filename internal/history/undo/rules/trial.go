@@ -1,0 +1,198 @@
+package rules
+
+import (
+	"cmp"
+
+	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
+)
+
+// trial runs the changes of one key again, and leaves out the matching and the undone ones. It
+// builds the merged key, and notes the history of each part that a matching change has changed.
+type trial struct {
+	key     []byte
+	merged  *state.Keyspace // has the merged key; but see list
+	changes []Change
+	running int // the index of the change that is being run; after a run, len(changes)
+	kept    keptChanges
+	memory  *Memory
+
+	trialNotes
+}
+
+// trialNotes is what a trial has found out so far.
+type trialNotes struct {
+	keyHistory
+	parts     []*partHistory
+	partsByID map[Part]*partHistory // nil while the parts are few
+	obstacle  Cause                 // why the key can't be merged, or ""
+
+	diverged      bool // a change has been left out, so the merged key may differ from the logged one
+	valueDiverged bool // the same, apart from the TTL
+
+	// A deletion finds the parts in written, and unless allClaimed those of the merged key.
+	allClaimed bool // a matching deletion has claimed all parts that the merged key had then
+	written    []Part
+
+	list   *listMerge // if set, it has the elements of the merged list
+	stream streamMerge
+}
+
+// fate is what a trial does with a change on one part.
+type fate uint8
+
+const (
+	repeated fate = iota // it is in force, and is applied to the merged key
+	claimed              // it is left out, and the undo has to take it back
+	skipped              // it is left out, because it is undone
+)
+
+// fateOn returns the fate of the running change on a part.
+func (t *trial) fateOn(id Part) fate {
+	switch c := &t.changes[t.running]; {
+	case c.undone.has(id):
+		return skipped
+	case c.Role == Matching && !t.kept.at(t.running).has(id):
+		return claimed
+	}
+	return repeated
+}
+
+// mainFate returns the fate of the running change, apart from single parts on which it is undone or
+// kept. uniform reports that there are no such parts.
+func (t *trial) mainFate() (f fate, uniform bool) {
+	c := &t.changes[t.running]
+	if c.undone.all {
+		return skipped, true
+	}
+	kept := t.kept.at(t.running)
+	uniform = len(c.undone.some)+len(kept.some) == 0
+	if c.Role == Matching && !kept.all {
+		return claimed, uniform
+	}
+	return repeated, uniform
+}
+
+// run runs the changes that are new since the last call. changes has all changes of the key.
+func (t *trial) run(changes []Change) error {
+	for t.changes = changes; t.running < len(changes); t.running++ {
+		if err := t.runChange(&changes[t.running]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// runChange runs one change. On each part, the change is applied to the merged key or left out, as
+// its fate says.
+func (t *trial) runChange(c *Change) error {
+	// Up to the first change that is left out, the merged key is the logged one.
+	f, uniform := t.mainFate()
+	if !t.diverged && uniform && f == repeated {
+		return Fold(t.merged, &c.Effect)
+	}
+	t.diverged = true
+	if c.existed && !c.exists {
+		t.lastTTL = c.ttlBefore
+	}
+	if c.Role == Expiry {
+		return t.runExpiry(c)
+	}
+
+	switch f {
+	case claimed:
+		t.emptied = !c.exists
+	case repeated:
+		// The change finds the merged key as it is at that time.
+		if err := t.expireMergedKey(c.TimeMS); err != nil {
+			return err
+		}
+		t.touchKey(c)
+	}
+
+	if c.Effect.Op == effect.Del {
+		return t.runDeletion(c)
+	}
+	if err := t.runOnValue(c); err != nil {
+		return err
+	}
+	return t.runOnTTL(c)
+}
+
+// touchKey notes what the running change c, which stays in force, means for the key as a whole.
+func (t *trial) touchKey(c *Change) {
+	t.shared = len(t.parts) > 0
+	t.obstruct(c.obstacle())
+
+	if c.createsKey() {
+		// A key has one type. So a new list rules out the former fields of a hash, but not its TTL.
+		for typ := range t.clearedAt {
+			if typ != int(typeOf(c.Effect.Op)) && typ != int(TTLPart.Type) {
+				t.clearedAt[typ] = t.running
+			}
+		}
+		if t.emptied {
+			t.recreated = true
+			t.inTransaction = t.inTransaction || c.InTransaction
+		}
+	}
+	t.emptied = false
+}
+
+// obstruct notes why the key can't be merged. The first cause stands, and "" changes nothing.
+func (t *trial) obstruct(cause Cause) { t.obstacle = cmp.Or(t.obstacle, cause) }
+
+// runOnValue runs a change other than a DEL on each part of the value that its effect names.
+func (t *trial) runOnValue(c *Change) (err error) {
+	eachPartOf(&c.Effect, func(id Part, text []byte) {
+		switch t.fateOn(id) {
+		case repeated:
+			if t.allClaimed { // a later deletion will not look for the part in the merged key
+				t.written = append(t.written, id)
+			}
+			err = cmp.Or(err, t.repeat(c, id, text))
+		case claimed:
+			t.written = append(t.written, id) // a later deletion may not find it in the merged key
+			t.claim(id, t.running)
+			t.leaveOut(c)
+		case skipped:
+			t.leaveOut(c)
+		}
+	})
+	return err
+}
+
+// runOnTTL runs what a change other than a DEL does to the key's TTL.
+func (t *trial) runOnTTL(c *Change) error {
+	switch f := t.fateOn(TTLPart); {
+	case f == claimed:
+		// A bad EXPIRE claims the TTL even if it sets the same one. A bad SET has to change the TTL.
+		if c.changesTTL() || (c.onlyOnTTL() && c.setsTTL()) {
+			t.claim(TTLPart, t.running)
+		}
+	case f == repeated && c.setsTTL():
+		t.touch(TTLPart, c)
+		return t.setTTL(c.ttlAfter)
+	case f == repeated && !c.exists:
+		// The logged TTL has ended with the last element. The merged key may have more elements, and
+		// keeps its TTL then.
+		if ttl := t.claimedPart(TTLPart); ttl != nil {
+			ttl.touch = max(ttl.touch, touchedPlainly)
+		}
+	}
+	return nil
+}
+
+// leaveOut notes that the running change c has changed the logged value, but not the merged one.
+// Lists and streams need to know how the two differ, to repeat later changes.
+func (t *trial) leaveOut(c *Change) {
+	op := c.Effect.Op
+	f, _ := t.mainFate()
+	switch {
+	case typeOf(op) == state.TypeList || (op == effect.Del && t.hasList()):
+		t.openList().leaveOut(c, t.running, f == claimed)
+	case f == claimed && (op == effect.XGroup || op == effect.XAck || op == effect.XClaim):
+		t.stream.groupsDiverged = true
+	}
+	t.valueDiverged = true
+}

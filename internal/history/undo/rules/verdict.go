@@ -1,0 +1,240 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/kevydb/kevy/state"
+)
+
+// verdict is what a policy makes of a trial. It knows nothing of the other keys of transactions.
+type verdict struct {
+	*trial
+	found Key // the logged key of now
+	now   int64
+
+	// How the found key changes.
+	edits   []edit
+	typ     state.Type // of the key afterwards; TypeNone if there is no key then
+	ttl     int64      // of the key afterwards
+	fresh   bool       // nothing is left of the found key
+	expired bool       // the key is deleted, because its former TTL has passed
+
+	// What becomes of the changes of others.
+	merges          bool // they are repeated: the key becomes the merged key
+	discards        bool // Overwrite discards some of them
+	discardsAllFrom int  // from this index on it discards them on all parts; or len(changes)
+
+	// What becomes of the matching changes.
+	outcomes  []outcome // by the number of the part
+	conflicts []*partHistory
+	wholeKey  bool  // the whole key is one conflict
+	cause     Cause // of the conflicts whose parts have no obstacle of their own
+}
+
+// outcome says what becomes of the matching changes of a part.
+type outcome uint8
+
+const (
+	takenBack outcome = iota
+	harmless          // they stay in force, and the rest of their transactions can be taken back
+	blocking          // they stay in force, and so must the rest of their transactions
+)
+
+// edit gives a part of the value, which is not the TTL, another value.
+type edit struct {
+	*partHistory
+	from, to Value
+}
+
+// judge returns what a policy makes of the trial. found is the logged key at the time now.
+func (t *trial) judge(policy Policy, found Key, now int64) *verdict {
+	v := t.memory.verdicts.One()
+	*v = verdict{
+		trial: t, found: found, now: now, typ: found.Type(), ttl: found.TTL(),
+		discardsAllFrom: len(t.changes), outcomes: make([]outcome, len(t.parts)), cause: CauseChanged,
+	}
+	if policy != Merge {
+		v.planFormerKey(policy == Overwrite)
+		return v
+	}
+
+	// A key that can't be merged is treated as with Keep, and its conflicts name the obstacle.
+	if obstacle := v.planMergedKey(); obstacle != "" {
+		v = t.judge(Keep, found, now)
+		v.cause = obstacle
+	}
+	return v
+}
+
+// planMergedKey plans the edits that turn the found key into the merged key, which the trial has
+// built. Only claimed parts can differ between the two. If the key can't be merged, planMergedKey
+// returns the reason, and the verdict is of no use.
+func (v *verdict) planMergedKey() (obstacle Cause) {
+	if v.obstacle != "" {
+		return v.obstacle
+	}
+	merged := v.mergedKey()
+	if v.stream.passedEntries(v.found, merged) {
+		return CauseConsumerGroup
+	}
+	v.merges = true
+	if Passed(merged.TTL(), v.now) {
+		v.planExpiry()
+		return ""
+	}
+
+	// A part with an obstacle of its own, such as a field that would overflow, stays as it is.
+	for p := range v.claimedValueParts {
+		if p.obstacle != "" {
+			v.leavePart(p)
+		} else {
+			v.planValue(p, v.mergedValue(p.Part))
+		}
+	}
+	if merged.Exists {
+		v.ttl = merged.TTL()
+	}
+
+	// Such a field can't stay if the merged key is no hash.
+	if !v.planType() {
+		return CauseType
+	}
+	return ""
+}
+
+// planExpiry plans to delete the key, which would have expired by now without the matching changes.
+// If the key is gone anyway, the matching changes stay in force, which does no harm.
+func (v *verdict) planExpiry() {
+	if !v.found.Exists {
+		v.leaveKey(harmless)
+		return
+	}
+	v.planNoKey()
+	v.expired = true
+}
+
+// planNoKey replaces all that is planned by the deletion of the found key.
+func (v *verdict) planNoKey() {
+	v.typ, v.ttl = state.TypeNone, state.NoDeadline
+	v.edits, v.fresh = nil, v.found.Exists
+}
+
+// planValue plans an edit that gives a part a value, unless the found key has that value. A field
+// whose TTL has passed counts as missing.
+func (v *verdict) planValue(p *partHistory, target Value) {
+	e := edit{p, v.found.read(p.Part).at(v.now), target.at(v.now)}
+	if e.from.equal(e.to) {
+		return
+	}
+	if v.edits == nil {
+		v.edits = v.memory.edits.Room(1)
+	}
+	v.edits = append(v.edits, e)
+}
+
+// planType works out the type that the key has after the planned edits, and whether anything is
+// left of the found key. It returns false if the key would have parts of two types.
+func (v *verdict) planType() bool {
+	typ, remaining := state.TypeNone, v.found.numParts()
+	for i := range v.edits {
+		switch e := &v.edits[i]; {
+		case !e.to.Exists:
+			remaining--
+		case typ != state.TypeNone && typ != e.Type:
+			return false
+		default:
+			typ = e.Type
+		}
+	}
+
+	// If the edits only remove parts, the key keeps its type, or goes with its last part.
+	if typ == state.TypeNone && remaining > 0 {
+		typ = v.found.Type()
+	}
+	if typ == state.TypeNone {
+		v.ttl = state.NoDeadline
+	}
+	v.typ, v.fresh = typ, typ != v.found.Type()
+	return remaining == 0 || !v.fresh
+}
+
+// leaveKey drops all that is planned, so that the key stays as it is. All parts get the outcome o.
+func (v *verdict) leaveKey(o outcome) {
+	v.typ, v.ttl = v.found.Type(), v.found.TTL()
+	v.edits, v.fresh = nil, false
+	v.conflicts = nil
+	for i := range v.outcomes {
+		v.outcomes[i] = o
+	}
+}
+
+// leavePart leaves a claimed part as it is. That is a conflict, unless the part has its former
+// value and nothing bad has been moved from it to another key.
+func (v *verdict) leavePart(p *partHistory) {
+	if v.hasFormer(p) && !v.hasEscaped(p) {
+		v.outcomes[p.number] = v.outcomeWithoutConflict(p)
+	} else {
+		v.addConflict(p)
+	}
+}
+
+// addConflict makes a part a conflict. Its matching changes stay, and so do their transactions.
+func (v *verdict) addConflict(p *partHistory) {
+	v.outcomes[p.number] = blocking
+	v.conflicts = append(v.conflicts, p)
+}
+
+// hasFormer reports whether a part has its former value in the found key.
+func (v *verdict) hasFormer(p *partHistory) bool {
+	if p.Part == TTLPart {
+		return v.found.TTL() == p.former.TTL
+	}
+	return v.found.read(p.Part).at(v.now).equal(p.former.at(v.now))
+}
+
+// mergesToFormer reports whether a part has its former value in the merged key.
+func (v *verdict) mergesToFormer(p *partHistory) bool { return v.mergedValue(p.Part).equal(p.former) }
+
+// hasEscaped reports whether somebody else has moved to another key what a matching change wrote to
+// a part. After "bad SADD s x, SMOVE s t x", s looks as it did before, but x lives on in t. What a
+// matching change has only moved to the part does not count: it may have been moved back.
+func (v *verdict) hasEscaped(p *partHistory) bool {
+	if p.obstacle != CauseMoved && v.obstacle != CauseMoved {
+		return false
+	}
+	return slices.ContainsFunc(p.claims, func(index int) bool {
+		c := &v.changes[index]
+		return c.exists && !c.movesElement() && !c.movesKey()
+	})
+}
+
+// outcomeWithoutConflict returns the outcome of a part that others have touched, and that is no
+// conflict. It is harmless only if their changes look like a repair by hand: after a bad transfer
+// from a to b and "SET b 100" with the former value, the undo can still take back a.
+func (v *verdict) outcomeWithoutConflict(p *partHistory) outcome {
+	switch {
+	case p.touch == builtOn || v.inTransaction:
+		// "DECRBY b 50" may reach the former value too, but it has spent what the transfer gave.
+		return blocking
+	case !v.mergesToFormer(p):
+		return blocking
+	case p.movedIn && !p.former.Exists:
+		// A bad SMOVE put a job into "doing", and a worker has removed it from there since. The job
+		// is done, so it must not return to "todo".
+		return blocking
+	}
+	return harmless
+}
+
+// blocks reports whether the matching change with the given index can't be taken back on a part, so
+// that its transaction has to stay. In a merge that is also so if somebody has overwritten the
+// change, other than by a repair.
+func (v *verdict) blocks(p *partHistory, index int) bool {
+	if v.outcomes[p.number] == blocking {
+		return true
+	}
+	return v.merges && v.isOverwritten(p, index) && v.outcomeWithoutConflict(p) == blocking
+}
+
+// changesKey reports whether the verdict changes the found key's value or TTL.
+func (v *verdict) changesKey() bool { return len(v.edits) > 0 || v.fresh || v.ttl != v.found.TTL() }

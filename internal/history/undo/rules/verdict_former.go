@@ -1,0 +1,159 @@
+package rules
+
+import "github.com/kevydb/kevy/state"
+
+// planFormerKey is the verdict of Keep and Overwrite. It plans the former values of the claimed
+// parts that nobody else has touched. With overwrite it plans those of all claimed parts.
+func (v *verdict) planFormerKey(overwrite bool) {
+	// Without the matching changes, the key would have expired by now. A key that somebody has
+	// created again is not that key. Keep does not delete a key that others have written since.
+	if ttl := v.claimedPart(TTLPart); ttl != nil && Passed(ttl.former.TTL, v.now) {
+		if !v.found.Exists || v.recreated {
+			v.leaveKey(harmless)
+			return
+		}
+		if !v.shared || overwrite {
+			v.discards, v.discardsAllFrom = v.shared, ttl.claims[0]
+			v.planExpiry()
+			return
+		}
+	}
+
+	// As a rule, each part is decided by itself.
+	if !v.recreated {
+		for p := range v.claimedValueParts {
+			if v.isTouched(p) && !overwrite {
+				v.leavePart(p)
+				continue
+			}
+			v.discards = v.discards || v.isTouched(p)
+			v.planValue(p, p.former)
+		}
+		if v.planType() {
+			v.planFormerTTL(overwrite)
+			return
+		}
+	}
+
+	// The key was created again, or has another type. So it stays or is replaced as a whole.
+	switch {
+	case !overwrite:
+		v.leaveNewKey()
+	case v.differsFromFormer():
+		v.replaceNewKey()
+	default:
+		// Somebody has written the former values again. They must outlast an undo of that client.
+		v.leaveKey(takenBack)
+		v.discards = true
+	}
+}
+
+// differsFromFormer reports whether any claimed part lacks its former value in the found key.
+func (v *verdict) differsFromFormer() bool {
+	for p := range v.claimedParts {
+		if !v.hasFormer(p) {
+			return true
+		}
+	}
+	return false
+}
+
+// planFormerTTL plans the key's TTL for Keep or Overwrite, after its value and type are planned. A
+// claimed TTL goes back like any other part.
+func (v *verdict) planFormerTTL(overwrite bool) {
+	// A key that comes back gets the TTL that it had last, unless a claim says otherwise.
+	willExist := v.typ != state.TypeNone
+	if !v.found.Exists && willExist {
+		v.ttl = v.lastTTL
+	}
+
+	switch ttl := v.claimedPart(TTLPart); {
+	case ttl == nil || (v.found.Exists && !willExist):
+		// The TTL is not claimed, or the undo deletes it with its key.
+	case overwrite || (!v.isTouched(ttl) && !Passed(ttl.former.TTL, v.now)):
+		v.discards = v.discards || v.isTouched(ttl)
+		if willExist {
+			v.ttl = ttl.former.TTL
+		}
+	case ttl.former.TTL == v.ttl || (!willExist && len(v.conflicts) > 0):
+		// The TTL is as it was, or its missing key is reported already.
+		v.outcomes[ttl.number] = v.outcomeWithoutConflict(ttl)
+	default:
+		v.addConflict(ttl)
+	}
+
+	// Nothing comes back only to expire.
+	if Passed(v.ttl, v.now) {
+		v.leaveKey(harmless)
+	}
+}
+
+// leaveNewKey leaves a key as it is that somebody has created again, or has given another type. The
+// whole key is one conflict, unless all claimed parts have their former values.
+func (v *verdict) leaveNewKey() {
+	v.leaveKey(blocking)
+	v.cause = CauseType
+	if v.recreated {
+		v.cause = CauseCreatedAgain
+	}
+	v.wholeKey = v.differsFromFormer()
+	if !v.wholeKey {
+		for _, p := range v.parts {
+			v.outcomes[p.number] = v.outcomeWithoutConflict(p)
+		}
+	}
+}
+
+// replaceNewKey plans to discard a key that somebody has created again, or has given another type.
+// In its place comes a key with the claimed parts of the original key, at their former values.
+func (v *verdict) replaceNewKey() {
+	typ, end := v.originalKey()
+	v.planNoKey()
+	v.discards, v.discardsAllFrom = true, end
+
+	// Parts whose first claim is after the end have belonged to a later key of this name.
+	for p := range v.claimedValueParts {
+		if former := p.former.at(v.now); former.Exists && p.Type == typ && p.claims[0] <= end {
+			v.typ = typ
+			v.edits = append(v.edits, edit{p, v.found.read(p.Part), former})
+		}
+	}
+	if ttl := v.claimedPart(TTLPart); ttl != nil && ttl.claims[0] <= end && v.typ != state.TypeNone {
+		v.ttl = ttl.former.TTL
+	}
+}
+
+// originalKey finds the key that Overwrite brings back, if several keys have had this name one
+// after the other. That is the first key that has lost a part to a matching change. typ is its
+// type, or TypeNone if no claimed part had a value. end is the index of the change with which that
+// key makes way for another one, or len(t.changes).
+//
+// After "HSET k a 1, bad DEL k, RPUSH k x, bad LPOP k" it is the hash, and ends with the DEL.
+func (t *trial) originalKey() (typ state.Type, end int) {
+	// Find the first claim on a part that had a value, or else the first claim of all.
+	first := len(t.changes)
+	for p := range t.claimedValueParts {
+		if p.former.Exists && (typ == state.TypeNone || p.claims[0] < first) {
+			typ, first = p.Type, p.claims[0]
+		} else if typ == state.TypeNone {
+			first = min(first, p.claims[0])
+		}
+	}
+
+	// Look at each later creation of the key, and at the change before it, which has removed the key.
+	previous := first
+	for i := first + 1; i < len(t.changes); i++ {
+		switch c := &t.changes[i]; {
+		case c.undone.all:
+			continue
+		case !c.createsKey():
+			// The key goes on.
+		case t.changes[previous].IsOpen() && !c.IsOpen():
+			return typ, previous // somebody else has created what a matching change had deleted
+		case typeOf(c.Effect.Op) != typ || t.changes[previous].Role == Expiry:
+			return typ, i
+		}
+		previous = i
+	}
+	return typ, len(t.changes)
+}
