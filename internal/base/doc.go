@@ -6,6 +6,7 @@
 //	cadence     makes periodic checks share their wake-ups
 //	dataformat  the table of the features that each data format adds
 //	decimal     parses and formats integers and most scores, faster than strconv
+//	goroutine   tells goroutines apart, and keeps a value for each
 //	longcopy    copies very long byte slices, and lets other goroutines run meanwhile
 //	procargs    hides secrets of the command line from ps
 //	respmap     writes tagged structs as RESP maps, and reads them back
