@@ -10,6 +10,9 @@ const (
 	batchSize  = 1 << 12
 )
 
+// manyBatches is the length of the queue from which several epochs share a batch.
+const manyBatches = 64
+
 // pins has the open pins and the frees that they defer.
 //
 // Invariant: a block that was freed in epoch E may be seen only by pins with an epoch up to E. So
@@ -23,7 +26,7 @@ type pins struct {
 	spare *batch // an empty batch for reuse
 }
 
-// batch has blocks that were freed in the same epoch.
+// batch has blocks that were freed in its epoch, or earlier.
 type batch struct {
 	epoch uint64
 	done  int
@@ -95,6 +98,12 @@ func (a *Arena) deferFree(r Ref) {
 	var b *batch
 	if n := len(p.queue); n > 0 {
 		b = p.queue[n-1]
+	}
+
+	// Beside one long pin, each of many short ones would leave a nearly empty batch of 32 KiB. A later
+	// epoch only delays the release of a batch.
+	if len(p.queue) >= manyBatches && b.n < batchSize {
+		b.epoch = p.epoch
 	}
 	if b == nil || b.epoch != p.epoch || b.n == batchSize {
 		if b = p.spare; b == nil {
