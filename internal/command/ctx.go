@@ -56,6 +56,8 @@ type Ctx struct {
 	// CanBlock says that the client may wait (see Block). Waited says that the command has already
 	// waited and is now planned again.
 	CanBlock, Waited bool
+	// Locked has a bit for each shard that the engine has locked ahead of the command.
+	Locked uint64
 	// CanDefer says that a long reply or a large write may be left for later (see Deferred). Reset
 	// clears it.
 	CanDefer bool

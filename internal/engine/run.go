@@ -27,6 +27,9 @@ func (e *Engine) begin(c *command.Ctx) (mask, locked log.ShardSet) {
 	e.setNow(c)
 	c.MaxBulk = e.maxBulk.Load()
 	c.CanBlock, c.Waited = false, false
+	if c.Locked != 0 {
+		return e.maskOf(c), takeLocked(c)
+	}
 	if one := e.lockOne(c); one != 0 {
 		return one, one
 	}

@@ -13,7 +13,9 @@ import (
 // error. When the log refuses the group, it is undone too, an error replaces the reply and Script
 // returns nil. c.Turn, if set, is the group's clock.
 func (e *Engine) Script(c *command.Ctx, t *Ticket, fn func() error) error {
-	e.lock(e.all())
+	if takeLocked(c) == 0 {
+		e.lock(e.all())
+	}
 	c.Now, c.Seed = c.Turn, e.Seed()
 	if c.Now == 0 {
 		c.Now = e.now()

@@ -17,8 +17,8 @@ var changeLibraries = &command.Command{
 
 // Run runs a row of the group scripting that needs the locks of all shards: EVAL, FCALL and what
 // shows or changes the libraries. It appends the reply to c.W. REQUIRES: the locks are held and
-// c.Nested is set: inside Engine.Script or Engine.Exec. An error means that the server stops: what
-// the script has done is to be undone.
+// c.Nested is set: inside Engine.Script or Engine.Exec. An error means that the script was ended
+// halfway: what it has done is to be undone.
 func (rt *Runtime) Run(c *command.Ctx, h *Host) error {
 	if rt.stopped.Load() {
 		return ErrStopped
@@ -45,6 +45,10 @@ func (rt *Runtime) Run(c *command.Ctx, h *Host) error {
 	}
 	if rt.stopped.Load() {
 		return ErrStopped
+	}
+	if err := rt.aborted; err != nil {
+		rt.aborted = nil
+		return err
 	}
 	if rt.running.undone.Load() {
 		rt.running.undone.Store(false)

@@ -19,9 +19,10 @@ type Runtime struct {
 	eng *engine.Engine
 
 	// These belong to the holder of all shard locks.
-	eval *interp
-	fns  *functions
-	call call // reused
+	eval    *interp
+	fns     *functions
+	call    call  // reused
+	aborted error // of Host.Abort, until Run returns it
 
 	cache   cache
 	running running
@@ -53,6 +54,9 @@ type Host struct {
 	Local func(*command.Ctx) error
 	// GiveWay, if set, is called now and then while the script runs.
 	GiveWay func()
+	// Abort, if set, is called now and then too. Its error ends the script, whatever the script has
+	// written. Run returns that error.
+	Abort func() error
 	// OutOfMemory says that maxmemory was exceeded when the script started.
 	OutOfMemory bool
 	// NoWrites is the error with which writes are refused, without its "-"; empty if they are not.
