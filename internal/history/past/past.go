@@ -71,32 +71,8 @@ func (p *Past) At(
 		return err
 	}
 	defer b.Release()
-	if _, isTime := point.Time(); !isTime && !point.IsLatest() {
-		now = beforeDeadlines(b, db, now)
-	}
-	if len(keys) == 0 { // DBSIZE would count expired keys
-		if err := b.Expire(now); err != nil {
-			return err
-		}
-	}
-	c := command.Ctx{Args: args, Cmd: cmd, W: w, Now: now, Seed: b.Seed(), NoTouch: true}
-	for _, shard := range b.Shards {
-		c.Shards = append(c.Shards, shard.In(db))
-	}
-	*c.Limits() = p.Engine.Limits() // DUMP follows the present dump-format
-	cmd.Plan(&c)
-	return nil
-}
-
-// beforeDeadlines sets a time back, so that it hides no key or field of a database. At a place in
-// the log a key exists until its deletion is logged, which is always after its deadline.
-func beforeDeadlines(b *history.Built, db int, ms int64) int64 {
-	for _, shard := range b.Shards {
-		if deadline, ok := shard.In(db).NextDeadline(); ok {
-			ms = min(ms, deadline-1)
-		}
-	}
-	return ms
+	then := State{Built: b, Point: point, TimeMS: now}
+	return then.Read(db, cmd, args, p.Engine.Limits(), w) // DUMP follows the present dump-format
 }
 
 // state returns the selected keys as they were at a point, and the time of that state.
