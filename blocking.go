@@ -1,11 +1,12 @@
 package kevy
 
 import (
-	"cmp"
 	"context"
+	"time"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/script"
 )
 
 // Blocking are the operations of a Store that wait until there is something to return. When ctx
@@ -14,20 +15,23 @@ import (
 //
 // A Tx does not have them: while it runs, nobody else can write.
 type Blocking struct {
-	// run is Commands.run for commands that may wait.
-	run func(ctx context.Context, args [][]byte, read func(reply []byte) error) error
+	store *Store // nil in the zero value
+	scope scope
 }
 
 // with returns Commands whose commands wait until ctx ends.
 func (b Blocking) with(ctx context.Context) Commands {
-	if b.run == nil { // the zero value
+	if b.store == nil {
 		return Commands{}
 	}
-	return Commands{run: func(args [][]byte, read func([]byte) error) error { return b.run(ctx, args, read) }}
+	return Commands{waiting{b.store, ctx}, b.scope}
 }
 
 // DoContext does what Do does, but a command such as BLPOP or XREAD with BLOCK waits. It waits as
 // long as its own timeout says, at most until ctx ends.
+//
+// ctx also ends the wait for another goroutine's Update, and it ends and undoes a running script. A
+// command that has written waits for the disk as Config.Fsync says, whatever ctx does.
 func (b Blocking) DoContext(ctx context.Context, args ...any) (reply any, err error) {
 	return b.with(ctx).Do(args...)
 }
@@ -94,52 +98,105 @@ func (b Blocking) BXReadGroup(ctx context.Context, key, group, consumer string, 
 		"XREADGROUP", "GROUP", group, consumer, "COUNT", count, "BLOCK", 0, "STREAMS", key, ">")))
 }
 
-// runWaiting executes one command as run does. If the command has to wait, runWaiting returns when
-// there is a reply or ctx ends.
-func (s *Store) runWaiting(ctx context.Context, db int, args [][]byte, read func(reply []byte) error) error {
+// waiting is a runner whose commands may wait, until ctx ends.
+type waiting struct {
+	*Store
+	ctx context.Context
+}
+
+// run implements runner.
+func (w waiting) run(c *call, in scope) error {
+	s, ctx := w.Store, w.ctx
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	cmd, err := s.lookup(args)
-	if err != nil {
-		return err
-	}
-	if cmd.Flags&command.Blocking == 0 || cmd.Plan == nil {
-		return s.run(db, args, read)
-	}
-
 	if err := s.begin(); err != nil {
 		return err
 	}
 	defer s.mu.RUnlock()
-	c := s.calls.Get().(*call)
-	defer s.calls.Put(c)
-	c.w.Buf = c.w.Buf[:0]
-	c.ticket.Reset()
-	if err := s.use(c, db); err != nil {
-		return err
-	}
-	if err := s.makeRoom(cmd, &c.ticket); err != nil {
-		return err
-	}
-	c.ctx.Cmd, c.ctx.Args, c.ctx.W = cmd, args, &c.w
 
-	done := make(chan struct{})
-	w := s.e.RunBlocking(c.ctx, &c.ticket, func() *engine.Waiter {
-		return &engine.Waiter{Client: engine.Client{Done: func(*engine.Waiter) { close(done) }}}
+	// Eviction and the FEED commands take their own locks.
+	if s.overLimit() {
+		if err := s.e.AwaitLocks(ctx); err != nil {
+			return err
+		}
+	}
+	cmd, err := s.admit(c, in)
+	if err != nil {
+		return err
+	}
+	if cmd.Name == "feed.scan" || cmd.Name == "feed.follow" {
+		if err := s.e.AwaitLocks(ctx); err != nil {
+			return err
+		}
+	}
+	if cmd.Plan == nil && !runsScript(cmd) {
+		return s.local(c.ctx)
+	}
+
+	if err := s.e.LockFor(ctx, c.ctx); err != nil {
+		return err
+	}
+	switch {
+	case cmd.Plan == nil:
+		host := &script.Host{Began: time.Now(), Local: s.local, Abort: ctx.Err}
+		err = s.e.Script(c.ctx, &c.ticket, func() error { return s.scripts.Run(c.ctx, host) })
+	case cmd.Flags&command.Blocking != 0:
+		err = w.block(c)
+	default:
+		if deferred := s.e.RunOrDefer(c.ctx, &c.ticket); deferred != nil {
+			deferred.Write(&c.w, &c.ticket)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return s.safe(&c.ticket)
+}
+
+// block runs a command such as BLPOP, and returns when there is a reply or the wait is over.
+func (w waiting) block(c *call) error {
+	// Whoever fills claim decides: the engine serves the command, or the caller leaves. So no element
+	// is taken for a caller who has left.
+	var claim, done chan struct{}
+	waiter := w.e.RunBlocking(c.ctx, &c.ticket, func() *engine.Waiter {
+		claim, done = make(chan struct{}, 1), make(chan struct{})
+		return &engine.Waiter{Ticket: engine.Ticket{Author: c.ticket.Author}, Client: engine.Client{
+			Claim:   func() bool { return tryFill(claim) },
+			Unclaim: func() { <-claim },
+			Done:    func(*engine.Waiter) { close(done) },
+		}}
 	})
-	if w == nil { // there was something
-		return s.answer(&c.ticket, c.w.Buf, read)
+	if waiter == nil { // there was something
+		return nil
 	}
 
 	select {
 	case <-done:
-	case <-ctx.Done():
-	case <-s.closing.Done():
+	case <-w.ctx.Done():
+		select {
+		case claim <- struct{}{}:
+			go waiter.Cancel() // it needs locks, which an Update may hold
+			return w.ctx.Err()
+		case <-done:
+		}
+	case <-w.closing.Done():
+		if waiter.Cancel() {
+			return ErrClosed
+		}
+		<-done
 	}
-	if w.Cancel() {
-		return cmp.Or(ctx.Err(), ErrClosed)
+	c.w.Buf = waiter.W.Buf
+	c.ticket.Merge(&waiter.Ticket)
+	return nil
+}
+
+// tryFill sends to a channel if that has room.
+func tryFill(ch chan<- struct{}) bool {
+	select {
+	case ch <- struct{}{}:
+		return true
+	default:
+		return false
 	}
-	<-done // the command was executed before it could be cancelled
-	return s.answer(&w.Ticket, w.W.Buf, read)
 }

@@ -130,7 +130,8 @@ func (d Shard) begin() error {
 }
 
 // ChangesTail returns the cursor after the newest change: a new consumer starts there. It fails
-// with ErrSeveralShards if the store has several shards.
+// with ErrSeveralShards if the store has several shards. Inside a View it returns the cursor of the
+// View's moment.
 func (s *Store) ChangesTail() (log.Cursor, error) { return s.only().ChangesTail() }
 
 // ChangesTail returns the cursor after the shard's newest change.
@@ -141,6 +142,10 @@ func (d Shard) ChangesTail() (log.Cursor, error) {
 	defer d.s.mu.RUnlock()
 	if !d.s.cfg.Feed {
 		return log.Cursor{}, ErrFeedDisabled
+	}
+	if view := d.s.viewOfCaller(); view != nil {
+		_, tails := view.Tails()
+		return tails[d.n], nil
 	}
 	return d.s.e.Dir().Log(d.n).Tail(), nil
 }

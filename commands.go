@@ -1,9 +1,10 @@
 package kevy
 
 import (
-	"errors"
-	"reflect"
 	"strconv"
+
+	"github.com/kevydb/kevy/internal/base/longcopy"
+	"github.com/kevydb/kevy/internal/client/reply"
 )
 
 // Commands are the reads and writes that Store and Tx share. On a Store each call is an operation
@@ -12,8 +13,8 @@ import (
 // The methods are named after the commands of Redis. A name that ends with N has a limit, such as
 // LPopN. For every other command and option there is Do.
 type Commands struct {
-	// run executes one command and passes its reply to read. The reply is valid until read returns.
-	run func(args [][]byte, read func(reply []byte) error) error
+	on runner // nil in the zero value
+	in scope
 }
 
 // Do runs any command by its name, as a client would, and returns its reply. An argument is a
@@ -27,117 +28,68 @@ type Commands struct {
 // others. Update, Follow and Snapshot replace some of them. No command waits: BLPOP and FEED.READ
 // with BLOCK answer at once. Store.DoContext waits.
 func (c Commands) Do(args ...any) (reply any, err error) {
-	if c.run == nil { // the zero value
-		return nil, ErrClosed
-	}
-	argv, err := arguments(args)
+	done, err := c.exec(args)
 	if err != nil {
 		return nil, err
 	}
-	err = c.run(argv, func(b []byte) error {
-		reply, err = readReply(b)
-		return err
-	})
-	return reply, err
+	defer done.release()
+	return readReply(done.w.Buf)
 }
 
-// arguments encodes the arguments of Do.
-func arguments(args []any) ([][]byte, error) {
-	n, size := 0, 0
-	for _, a := range args {
-		n++
-		switch v := a.(type) {
-		case string:
-			size += len(v)
-		case []string:
-			n += len(v)
-			for _, s := range v {
-				size += len(s)
-			}
-		case []byte:
-		case [][]byte:
-			n += len(v)
-		default:
-			size += 24 // most numbers are shorter
-		}
+// exec runs a command. The caller releases the result after reading the reply in it.
+func (c Commands) exec(args []any) (*call, error) {
+	if c.on == nil {
+		return nil, ErrClosed
 	}
-
-	// Everything but byte slices is copied into text.
-	argv, text := make([][]byte, 0, n), make([]byte, 0, size)
-	add := func(longer []byte) {
-		argv = append(argv, longer[len(text):len(longer):len(longer)])
-		text = longer
+	x, err := c.on.newCall()
+	if err != nil {
+		return nil, err
 	}
-	for _, a := range args {
-		switch v := a.(type) {
-		case string:
-			add(append(text, v...))
-		case []string:
-			for _, s := range v {
-				add(append(text, s...))
-			}
-		case []byte:
-			argv = append(argv, v)
-		case [][]byte:
-			argv = append(argv, v...)
-		default:
-			longer, ok := appendNumber(text, a)
-			if !ok {
-				return nil, errors.New("kevy: an argument can't be " + typeName(a))
-			}
-			add(longer)
-		}
+	if err = x.encode(args); err == nil {
+		err = c.on.run(x, c.in)
 	}
-	return argv, nil
-}
-
-// typeName returns the name of a's type. With fmt, all arguments of Do would go to the heap.
-func typeName(a any) string {
-	if a == nil {
-		return "nil"
+	if err != nil {
+		x.release()
+		return nil, err
 	}
-	return "of type " + reflect.TypeOf(a).String()
-}
-
-// appendNumber appends a number or a boolean as text. ok is false for another type.
-func appendNumber(b []byte, a any) (longer []byte, ok bool) {
-	switch v := a.(type) {
-	case int:
-		return strconv.AppendInt(b, int64(v), 10), true
-	case int64:
-		return strconv.AppendInt(b, v, 10), true
-	case int32:
-		return strconv.AppendInt(b, int64(v), 10), true
-	case uint:
-		return strconv.AppendUint(b, uint64(v), 10), true
-	case uint64:
-		return strconv.AppendUint(b, v, 10), true
-	case uint32:
-		return strconv.AppendUint(b, uint64(v), 10), true
-	case float64:
-		return strconv.AppendFloat(b, v, 'g', -1, 64), true
-	case bool:
-		if v {
-			return append(b, '1'), true
-		}
-		return append(b, '0'), true
-	}
-	return nil, false
+	return x, nil
 }
 
 // The functions below run a command and convert its reply. The typed operations consist of calls to
 // them.
 
-// done runs a command whose reply says nothing.
-func (c Commands) done(args ...any) error {
-	_, err := c.Do(args...)
-	return err
+// scalar runs a command that replies with one number, string or null. It calls read with the reply,
+// unless there is an error. The reply's text is valid until read returns.
+func (c Commands) scalar(args []any, read func(p reply.Part)) error {
+	done, err := c.exec(args)
+	if err != nil {
+		return err
+	}
+	defer done.release()
+	var p reply.Part
+	if _, err := p.Take(done.w.Buf); err != nil {
+		return err
+	}
+	if p.Kind == '-' {
+		return Error(p.Text)
+	}
+	read(p)
+	return nil
 }
 
+// isString reports whether a reply is a string, and not a null.
+func isString(p reply.Part) bool { return p.Kind == '+' || (p.Kind == '$' && p.N >= 0) }
+
+// done runs a command whose reply says nothing.
+func (c Commands) done(args ...any) error { return c.scalar(args, func(reply.Part) {}) }
+
 // integer runs a command that replies with an integer.
-func (c Commands) integer(args ...any) (int64, error) {
-	v, err := c.Do(args...)
-	n, _ := v.(int64)
+func (c Commands) integer(args ...any) (n int64, err error) {
+	err = c.scalar(args, func(p reply.Part) {
+		if p.Kind == ':' {
+			n = p.N
+		}
+	})
 	return n, err
 }
 
@@ -158,15 +110,22 @@ func count[T any](c Commands, more []T, args ...any) (int64, error) {
 
 // value runs a command that replies with a string, and returns a copy. ok is false for a null.
 func (c Commands) value(args ...any) (b []byte, ok bool, err error) {
-	v, err := c.Do(args...)
-	s, ok := v.(string)
-	return []byte(s), ok, err
+	b = []byte{}
+	err = c.scalar(args, func(p reply.Part) {
+		if ok = isString(p); ok {
+			b = longcopy.Append(b, p.Text)
+		}
+	})
+	return b, ok, err
 }
 
 // text is value for a string that is not a value of the user, such as a key or an ID.
 func (c Commands) text(args ...any) (s string, ok bool, err error) {
-	v, err := c.Do(args...)
-	s, ok = v.(string)
+	err = c.scalar(args, func(p reply.Part) {
+		if ok = isString(p); ok {
+			s = string(p.Text)
+		}
+	})
 	return s, ok, err
 }
 

@@ -3,7 +3,10 @@ package kevy
 import (
 	"iter"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/kevydb/kevy/internal/command"
 )
 
 // Del deletes keys and returns how many of them existed.
@@ -81,15 +84,38 @@ const scanCount = 512
 // Scan iterates over the keys that match a glob pattern, in no particular order. The pattern "" or
 // "*" matches every key. An error ends the sequence and is yielded last.
 //
-// Scan reads some hundred keys at a time, and other operations run between. So the body of the loop
-// may use the store and change keys. A key that exists from the beginning to the end of the loop is
-// yielded. A key that is created or deleted meanwhile may be yielded or not. Every Scan visits all
-// keys: for a few keys with a common prefix Keys is faster.
+// Other operations run meanwhile. So the body of the loop may use the store and change keys. A key
+// that exists from the beginning to the end of the loop is yielded. A key that is created or
+// deleted meanwhile may be yielded or not.
+//
+// A pattern that begins with literal text, such as "user:*", only visits the keys with that prefix,
+// as Range does. Other patterns visit all keys.
 func (c Commands) Scan(pattern string) iter.Seq2[string, error] {
+	// A transaction or an earlier state is frozen anyway. For all keys of the present store, cursors
+	// are better: a view would keep what writers replace during the long loop.
+	_, present := c.on.(*Store)
+	if prefix := command.PatternPrefix(pattern); prefix != "" || !present {
+		return c.scanPrefix(prefix, []byte(glob(pattern)))
+	}
 	return scan(c, pattern, 1, func(item []any) (key string, err error) {
 		key, _ = item[0].(string)
 		return key, nil
 	}, "SCAN")
+}
+
+// scanPrefix is Scan for a pattern whose matches all begin with prefix.
+func (c Commands) scanPrefix(prefix string, pattern []byte) iter.Seq2[string, error] {
+	return func(yield func(string, error) bool) {
+		all := string(pattern) == "*" // as in SCAN, it matches the empty key too
+		for item, err := range c.Range(RangeOptions{Prefix: prefix, KeysOnly: true}) {
+			if err == nil && !all && !command.Match(pattern, []byte(item.Key)) {
+				continue
+			}
+			if !yield(strings.Clone(item.Key), err) {
+				return
+			}
+		}
+	}
 }
 
 // scan iterates with the command in args, which takes a cursor. Each item that it yields is made of

@@ -1,7 +1,6 @@
 package kevy
 
 import (
-	"context"
 	"fmt"
 
 	"github.com/kevydb/kevy/internal/command"
@@ -19,14 +18,19 @@ type DB struct {
 
 // DB returns database n. If the store has no such database, each method of the result returns an
 // error. See Config.Databases.
-func (s *Store) DB(n int) DB { return DB{Commands: s.commands(n), Blocking: s.blocking(n), s: s, n: n} }
+func (s *Store) DB(n int) DB { return s.with(scope{db: n}) }
+
+// with returns the operations of a scope.
+func (s *Store) with(in scope) DB {
+	return DB{Commands: Commands{s, in}, Blocking: Blocking{s, in}, s: s, n: in.db}
+}
 
 // Update does what Store.Update does, in this database. Tx.DB leads to the others.
 func (d DB) Update(fn func(tx *Tx) error) error {
 	if d.s == nil { // the zero value
 		return ErrClosed
 	}
-	return d.s.transact(d.n, fn, d.s.lookup)
+	return d.s.update(d.in, fn)
 }
 
 // View does what Store.View does, in this database. Tx.DB leads to the others.
@@ -34,25 +38,21 @@ func (d DB) View(fn func(tx *Tx) error) error {
 	if d.s == nil {
 		return ErrClosed
 	}
-	return d.s.transact(d.n, fn, lookupRead)
+	return d.s.view(d.in, fn)
 }
 
-// commands returns the operations of a database.
-func (s *Store) commands(db int) Commands {
-	return Commands{run: func(args [][]byte, read func([]byte) error) error { return s.run(db, args, read) }}
-}
-
-// blocking returns the operations of a database that wait.
-func (s *Store) blocking(db int) Blocking {
-	return Blocking{run: func(ctx context.Context, args [][]byte, read func([]byte) error) error {
-		return s.runWaiting(ctx, db, args, read)
-	}}
+// checkDB returns an error if the store has no such database.
+func (s *Store) checkDB(db int) error {
+	if n := s.e.Databases(); db < 0 || db >= n {
+		return fmt.Errorf("kevy: database %d of a store that has %d: see Config.Databases", db, n)
+	}
+	return nil
 }
 
 // use makes c run its next command in a database.
 func (s *Store) use(c *call, db int) error {
-	if n := s.e.Databases(); db < 0 || db >= n {
-		return fmt.Errorf("kevy: database %d of a store that has %d: see Config.Databases", db, n)
+	if err := s.checkDB(db); err != nil {
+		return err
 	}
 	c.ctx.Select(db)
 	return nil

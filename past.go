@@ -5,19 +5,20 @@ import (
 	"errors"
 	"time"
 
+	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/log"
-	"github.com/kevydb/kevy/resp"
+	"github.com/kevydb/kevy/state"
 )
 
 // At returns Commands that read keys as they were at a point:
 //
 //	price, ok, err := store.At(kevy.Point{Time: yesterday}).Get("price:7")
 //
-// Config.History says how far back the states go. Writes fail with ErrTxReadOnly. Keys, Scan and
-// DBSize build the whole state for each call.
+// Config.History says how far back the states go. Writes fail with ErrTxReadOnly. Keys, Scan,
+// Range and DBSize build the whole state for each call.
 func (s *Store) At(p Point) Commands { return s.DB(0).At(p) }
 
 // At is Store.At for this database.
@@ -26,28 +27,61 @@ func (d DB) At(p Point) Commands {
 	if s == nil { // the zero value
 		return Commands{}
 	}
-	return Commands{run: func(args [][]byte, read func([]byte) error) error {
-		if err := s.begin(); err != nil {
-			return err
-		}
-		defer s.mu.RUnlock()
-		cmd, err := rowOf(args)
-		if err != nil {
-			return err
-		}
-		if past.Readable(cmd, args) != "" {
-			return ErrTxReadOnly
-		}
-		point, err := p.named()
-		if err != nil {
-			return err
-		}
-		var w resp.Writer
-		if err := s.past().At(s.closing, point, d.n, cmd, args, &w); err != nil {
-			return failed("reading an earlier state", err)
-		}
-		return read(w.Buf)
-	}}
+	return Commands{&earlier{s, p}, d.in}
+}
+
+// earlier is a runner that reads an open store as it was at a point.
+type earlier struct {
+	*Store
+	point Point
+}
+
+// run implements runner.
+func (e *earlier) run(c *call, in scope) error {
+	if err := e.begin(); err != nil {
+		return err
+	}
+	defer e.mu.RUnlock()
+	cmd, err := lookupPast(c.args)
+	if err != nil {
+		return err
+	}
+	point, err := e.point.named()
+	if err != nil {
+		return err
+	}
+	if err := e.past().At(e.closing, point, in.db, cmd, c.args, &c.w); err != nil {
+		return failed("reading an earlier state", err)
+	}
+	return nil
+}
+
+// freeze implements runner.
+func (e *earlier) freeze(db int, _ state.Span) (frozen, error) {
+	if err := e.begin(); err != nil {
+		return frozen{}, err
+	}
+	defer e.mu.RUnlock()
+	point, err := e.point.named()
+	if err = errors.Join(err, e.checkDB(db)); err != nil {
+		return frozen{}, err
+	}
+	then, err := e.past().Database(e.closing, point, db)
+	if err != nil {
+		return frozen{}, failed("reading an earlier state", err)
+	}
+	defer then.Release() // the views keep the memory
+	views, closeViews := then.Freeze(db)
+	return frozen{views: views, nowMS: then.Clock(db), close: closeViews}, nil
+}
+
+// lookupPast is Store.lookup for an earlier state.
+func lookupPast(args [][]byte) (*command.Command, error) {
+	cmd, err := rowOf(args)
+	if err == nil && past.Readable(cmd, args) != "" {
+		return nil, ErrTxReadOnly
+	}
+	return cmd, err
 }
 
 func (s *Store) past() *past.Past {

@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/script"
-	"github.com/kevydb/kevy/resp"
 )
 
 // enter returns ErrClosed, or keeps the store open until the caller calls s.mu.RUnlock.
@@ -33,62 +33,63 @@ func (s *Store) begin() error {
 	return s.enter()
 }
 
-// call is the reusable state of one operation.
-type call struct {
-	ctx    *command.Ctx
-	w      resp.Writer
-	ticket engine.Ticket
+// newCall implements runner.
+func (s *Store) newCall() (*call, error) {
+	if s.e == nil { // the zero value
+		return nil, ErrClosed
+	}
+	return s.takeCall(), nil
 }
 
-// run executes one command in a database and passes its reply to read. The reply is valid until
-// read returns.
-func (s *Store) run(db int, args [][]byte, read func(reply []byte) error) error {
+// takeCall returns a call with an empty ticket.
+func (s *Store) takeCall() *call {
+	c := s.calls.Get().(*call)
+	c.pool = &s.calls
+	c.ticket.Reset()
+	return c
+}
+
+// run implements runner.
+func (s *Store) run(c *call, in scope) error {
 	if err := s.begin(); err != nil {
 		return err
 	}
 	defer s.mu.RUnlock()
-
-	c := s.calls.Get().(*call)
-	defer s.calls.Put(c)
-	c.w.Buf = c.w.Buf[:0]
-	c.ticket.Reset()
-	if err := s.use(c, db); err != nil {
-		return err
-	}
-
-	cmd, err := s.lookup(args)
+	cmd, err := s.admit(c, in)
 	if err != nil {
 		return err
 	}
 
-	if err := s.makeRoom(cmd, &c.ticket); err != nil {
-		return err
-	}
-	c.ctx.Cmd, c.ctx.Args, c.ctx.W = cmd, args, &c.w
-
 	switch {
 	case cmd.Plan != nil:
 		s.e.RunToEnd(c.ctx, &c.ticket)
-	case cmd.Group == "scripting" && cmd.Scope == command.ScopeAll:
+	case runsScript(cmd):
 		if err := s.e.Script(c.ctx, &c.ticket, func() error { return s.local(c.ctx) }); err != nil {
 			return err
 		}
 	default:
-		if err := s.local(c.ctx); err != nil {
-			return err
-		}
-		return read(c.w.Buf)
+		return s.local(c.ctx)
 	}
-
-	return s.answer(&c.ticket, c.w.Buf, read)
+	return s.safe(&c.ticket)
 }
 
-// answer passes a reply to read when the writes of t are as safe as Config.Fsync promises.
-func (s *Store) answer(t *engine.Ticket, reply []byte, read func([]byte) error) error {
-	if err := s.safe(t); err != nil {
-		return err
+// admit finds the command of a call, makes room for it, and prepares the call for the engine.
+func (s *Store) admit(c *call, in scope) (*command.Command, error) {
+	if err := s.use(c, in.db); err != nil {
+		return nil, err
 	}
-	return read(reply)
+	cmd, err := s.lookup(c.args)
+	if err != nil {
+		return nil, err
+	}
+	c.ticket.Author = in.author
+	c.prepare(cmd)
+	return cmd, s.makeRoom(cmd, &c.ticket)
+}
+
+// runsScript reports whether a command runs in the script runtime, under the locks of all shards.
+func runsScript(cmd *command.Command) bool {
+	return cmd.Group == "scripting" && cmd.Scope == command.ScopeAll
 }
 
 // safe waits until everything that t has written or read is as safe as Config.Fsync promises.
@@ -153,13 +154,16 @@ func (s *Store) local(c *command.Ctx) error {
 	case "feed.shards":
 		s.feed.Shards(c.W)
 	case "feed.tail":
-		s.feed.Tail(c.Args, c.W, c.Pending)
+		s.feedTail(c)
 	case "feed.read":
 		s.feed.Read(context.Background(), c.Args, c.W, feed.Caller{DB: c.DB})
 	case "feed.follow":
 		by := s.follower(c.DB, false)
 		if c.Pending != nil { // a transaction holds the locks already
 			by.Tails = nil
+		}
+		if view := s.viewOfCaller(); view != nil {
+			by.Tails = view.Tails
 		}
 		s.feed.Follow(context.Background(), c.Args, c.W, by)
 	case "feed.scan":
@@ -170,6 +174,20 @@ func (s *Store) local(c *command.Ctx) error {
 		return fmt.Errorf("kevy: %q needs a connection: an embedded store has none", c.Cmd.Name)
 	}
 	return nil
+}
+
+// feedTail runs FEED.TAIL. In a View it replies with the cursor of the View's moment.
+func (s *Store) feedTail(c *command.Ctx) {
+	view := s.viewOfCaller()
+	shard, err := strconv.ParseUint(string(c.Args[1]), 10, 8)
+	if view == nil || err != nil || int(shard) >= s.e.Shards() || !s.cfg.Feed {
+		s.feed.Tail(c.Args, c.W, c.Pending)
+		return
+	}
+	_, tails := view.Tails()
+	c.W.Array(2)
+	c.W.Uint(tails[shard].Generation)
+	c.W.Uint(tails[shard].Offset)
 }
 
 // script runs the commands of the group "scripting".

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/kevydb/kevy/internal/base/goroutine"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/feed/oldvalue"
@@ -32,7 +33,7 @@ type Store struct {
 	loan    atomic.Pointer[loan.Loan] // nil unless the store is served
 	calls   sync.Pool                 // *call
 
-	inTx    atomic.Uint64 // number of the goroutine that runs the function of an Update or a View; 0: none
+	inTx    goroutine.Local[transaction] // of each goroutine that runs the function of an Update or a View
 	closing context.Context
 	stop    context.CancelFunc // ends closing
 
@@ -68,7 +69,7 @@ func Open(cfg Config) (*Store, error) {
 	s.feed = feed.New(e.DirAfter, cfg.Feed, func(shard int) { _ = e.Flush(shard) })
 	s.limitMemory()
 	s.calls.New = func() any { return &call{ctx: e.NewCtx()} }
-	s.Commands, s.Blocking = s.commands(0), s.blocking(0)
+	s.Commands, s.Blocking = Commands{on: s}, Blocking{store: s}
 	if cfg.ReplicaOf == "" {
 		return s, nil
 	}
