@@ -133,6 +133,9 @@ func (c *eventCollector) Add(e *feed.Event) {
 		Offset: e.Cursor.Offset, TimeMS: e.Meta.TimeMS, Group: e.Meta.First, Txn: e.Meta.Txn, Sum: e.Meta.Sum,
 		DB: e.DB, User: e.Meta.User, Client: e.Meta.Client, Command: e.Meta.Command.String(),
 	}
+	if e.Meta.Address.IsValid() {
+		change.Address = e.Meta.Address.String()
+	}
 	if e.Reason != ReasonGap {
 		change.Cause = e.Meta.Cause.String()
 	}

@@ -108,11 +108,12 @@ func (s *Store) fits(grow int64) error {
 type Version struct {
 	Cursor log.Cursor // position of the change; as a Point it names the key's state before the change
 	Time   time.Time
-	Cause  string   // client, expired, evicted, script or restore
+	Cause  string   // client, expired, evicted, script, restore or copy
 	Argv   [][]byte // the change as a command of Redis
 	// User and Client say who has made the change, as in Change.
 	User, Client string
 	Command      string // the name of the command that made the change, as in Change
+	Address      string // the address of the client, as in Change
 }
 
 // Versions returns up to count changes of a key, newest first. It returns fewer if the changes are
@@ -139,7 +140,7 @@ func (d DB) Versions(key string, before log.Cursor, count int) ([]Version, error
 	list := make([]Version, 0, len(found))
 	for _, v := range found {
 		list = append(list, Version{
-			v.Cursor, time.UnixMilli(v.TimeMS), v.Cause.String(), v.Argv, v.User, v.Client, v.Command.String(),
+			v.Cursor, time.UnixMilli(v.TimeMS), v.Cause.String(), v.Argv, v.User, v.Client, v.Command.String(), v.Address,
 		})
 	}
 	return list, nil

@@ -25,6 +25,7 @@ type change struct {
 	Cause      string   `json:"cause"`
 	User       string   `json:"user,omitempty"`
 	Client     string   `json:"client,omitempty"`
+	Address    string   `json:"address,omitempty"`
 	Command    string   `json:"command,omitempty"`     // that was typed; Argv is its effect
 	Group      []int64  `json:"group,omitempty"`       // first and last offset
 	First      *uint64  `json:"group_first,omitempty"` // in a dump: first offset of the group
@@ -79,6 +80,9 @@ func (c *change) text() string {
 		time.UnixMilli(c.Time).UTC().Format("2006-01-02T15:04:05.000Z"))
 	if c.Cause != "client" {
 		b.WriteString(" (" + c.Cause + ")")
+	}
+	if c.Address != "" {
+		b.WriteString(" (address " + c.Address + ")")
 	}
 	if c.User != "" {
 		fmt.Fprintf(&b, " (user %q)", c.User)

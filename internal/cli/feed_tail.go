@@ -309,7 +309,8 @@ func (t *tailer) print(group string, events []feedclient.Event) error {
 		e := &events[i]
 		c := change{
 			Shard: e.Shard, Generation: e.Generation, Offset: int64(e.Offset), DB: e.DB, Time: e.TimeMS, Cause: e.Cause,
-			User: e.User, Client: e.Client, Group: []int64{int64(e.Group), int64(e.GroupLast)}, Sum: int64(e.Sum),
+			User: e.User, Client: e.Client, Address: e.Address,
+			Group: []int64{int64(e.Group), int64(e.GroupLast)}, Sum: int64(e.Sum),
 			Command: e.Command, ReplicaGroup: group,
 		}
 		for _, a := range e.Argv {

@@ -165,6 +165,7 @@ func writeDumped(w *bufio.Writer, d *history.Dumped, asJSON bool) error {
 		DB: d.Database(), Cause: d.Cause.String(), First: &d.Group, Txn: d.Txn, Command: d.Command.String(),
 	}
 	c.User, c.Client = d.Author()
+	c.Address = d.AddressText()
 	for _, a := range d.Argv {
 		c.Argv = append(c.Argv, string(a))
 	}

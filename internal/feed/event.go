@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"net/netip"
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
@@ -60,6 +61,7 @@ type Meta struct {
 	Sum          uint32 // as the consumer may see it
 	User, Client string
 	Command      log.Command
+	Address      netip.AddrPort
 }
 
 // metaOf returns the metadata of a frame. Last is right only if the frame ends its group.
@@ -68,6 +70,7 @@ func metaOf(f *log.Frame, sum uint32) Meta {
 	return Meta{
 		TimeMS: f.TimeMS, Cause: f.Cause, First: f.Group, Last: f.Cursor.Offset, Txn: f.Txn,
 		Shards: log.ShardSet(f.Mask).Len(), Sum: sum, User: user, Client: client, Command: f.Command,
+		Address: f.Address(),
 	}
 }
 
@@ -75,11 +78,15 @@ func (m *Meta) named() bool { return m.User != "" || m.Client != "" }
 
 // fields returns how many fields write writes.
 func (m *Meta) fields(withSum bool) int {
-	return 3 + 2*bit(m.Txn != 0) + bit(withSum) + 2*bit(m.named()) + bit(m.Command != log.NoCommand)
+	return 3 + 2*bit(m.Txn != 0) + bit(withSum) + 2*bit(m.named()) + bit(m.Command != log.NoCommand) +
+		bit(m.Address.IsValid())
 }
 
+// addressRoom is more than the bytes of the field "address".
+const addressRoom = 72
+
 // room returns more than the number of bytes that write writes.
-func (m *Meta) room() int { return metaRoom + len(m.User) + len(m.Client) }
+func (m *Meta) room() int { return metaRoom + addressRoom + len(m.User) + len(m.Client) }
 
 // write writes the fields of the metadata, without the header of a map. The names that every event
 // has are encoded in advance.
@@ -110,6 +117,11 @@ func (m *Meta) write(w *resp.Writer, withSum bool) {
 	if m.Command != log.NoCommand {
 		w.Buf = append(w.Buf, "$7\r\ncommand\r\n"...)
 		w.BulkString(m.Command.String())
+	}
+	if m.Address.IsValid() {
+		var text [addressRoom]byte
+		w.Buf = append(w.Buf, "$7\r\naddress\r\n"...)
+		w.Bulk(m.Address.AppendTo(text[:0]))
 	}
 }
 

@@ -23,6 +23,7 @@ type Version struct {
 	Cause   log.FrameCause
 	User    string // see log.Frame.Author
 	Client  string
+	Address string   // see log.Frame.AddressText
 	Argv    [][]byte // the effect. Of a command with several keys, it is the part about this key
 	Command log.Command
 	op      effect.Op
@@ -144,7 +145,7 @@ func (k *keysOf) newestIn(p part, count, bytes int) (list []Version, more bool, 
 			return err
 		}
 		user, client := f.Author()
-		v := Version{f.Cursor, f.TimeMS, f.Cause, user, client, argv, f.Command, e.Op}
+		v := Version{f.Cursor, f.TimeMS, f.Cause, user, client, f.AddressText(), argv, f.Command, e.Op}
 		list = append(list, v)
 		for held += v.size(); len(list) > count || len(list) > 1 && held > bytes; list = list[1:] {
 			held, more = held-list[0].size(), true
@@ -157,6 +158,9 @@ func (k *keysOf) newestIn(p part, count, bytes int) (list []Version, more bool, 
 // String describes the change in one line. Long values are cut.
 func (v *Version) String() string {
 	line := FormatMS(v.TimeMS) + " " + v.Cursor.String()
+	if v.Address != "" {
+		line += " address=" + v.Address
+	}
 	if v.Cause != log.ByClient {
 		line += " cause=" + v.Cause.String()
 	}

@@ -28,6 +28,8 @@ type batch struct {
 	tag   []byte // the end of the ids of that group's events
 	// shared, if not nil, takes the place of the state. Such a batch has at most one event.
 	shared *clusterState
+
+	withAddress bool // see Config.WithAddress
 }
 
 // step is a change of the state.

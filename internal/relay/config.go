@@ -39,6 +39,8 @@ type Config struct {
 	DB       int      // a database, or AllDBs
 	Copy     bool     // with sink.Changes: begin with the keys that exist
 	WithOld  bool     // with sink.Changes and sink.Keys: add what each change has replaced
+	// WithAddress adds the address of the client to each change.
+	WithAddress bool
 
 	// StartOver makes Run replace the sink's position with that of a first start, and then return.
 	StartOver bool

@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
+	"github.com/kevydb/kevy/log"
 )
 
 // The methods of this file add events to a batch. docs/relay-event.schema.json describes their
@@ -99,7 +100,11 @@ func (e encoder) time() { e.number(`,"time":`, e.TimeMS) }
 // meta writes the time and the metadata of a change.
 func (e encoder) meta(c *feedclient.Event) {
 	e.time()
-	e.text(`,"cause":`, c.Cause)
+	cause := c.Cause
+	if cause == log.ByCopy.String() { // the schema of events lists the causes, and consumers may check it
+		cause = log.ByRestore.String()
+	}
+	e.text(`,"cause":`, cause)
 
 	// A change that stands alone needs no range of offsets.
 	if c.Group != c.GroupLast {
@@ -113,6 +118,9 @@ func (e encoder) meta(c *feedclient.Event) {
 	if c.User != "" || c.Client != "" {
 		e.text(`,"user":`, c.User)
 		e.text(`,"client":`, c.Client)
+	}
+	if e.b.withAddress && c.Address != "" {
+		e.text(`,"address":`, c.Address)
 	}
 	if c.Command != "" {
 		e.text(`,"command":`, c.Command)

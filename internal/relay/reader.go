@@ -47,12 +47,12 @@ func newReader(r *Relay, from state, full chan *batch, group string) *reader {
 	free := make(chan *batch, 2)
 	rd := &reader{
 		cfg: &r.cfg, tracker: &r.tracker, filter: r.cfg.filter(), state: from.clone(),
-		batch: &batch{group: group, free: free}, full: full, free: free,
+		batch: &batch{group: group, free: free, withAddress: r.cfg.WithAddress}, full: full, free: free,
 		broken: r.broken, heartbeat: r.heartbeat, oversized: oversized{}, others: map[string]*feedclient.Client{},
 	}
 	rd.server.Dial = r.cfg.dialer(r.cfg.Dial)
 	rd.batch.begin(&rd.state)
-	rd.free <- &batch{group: group, free: free}
+	rd.free <- &batch{group: group, free: free, withAddress: r.cfg.WithAddress}
 	return rd
 }
 
@@ -363,6 +363,9 @@ func (r *reader) takeChange(ctx context.Context, e *feedclient.Event, at id) err
 // RESTORE and an undo log that effect too, for entries that were published before and for
 // placeholders. A frame of an older data format names no command.
 func isNewEntry(e *feedclient.Event) bool {
+	if e.Cause == log.ByCopy.String() { // a copy rebuilds a stream, and names the command of its new entries
+		return e.Command == "XADD"
+	}
 	return string(e.Argv[0]) == "XADD" && (e.Command == "XADD" || e.Command == "") && e.Cause != log.ByRestore.String()
 }
 

@@ -9,6 +9,8 @@ type memory struct {
 	args  [][]byte
 	texts [8]string // the last short texts: kinds of events, causes and authors repeat
 	next  int       // where in texts the next one goes
+
+	address string // of the last event
 }
 
 // The most that a block holds. A longer string or command gets memory of its own.

@@ -225,6 +225,8 @@ func (m *memory) readField(c *client.Conn, name []byte, e *Event) (err error) {
 		e.User, err = m.readText(c)
 	case "client":
 		e.Client, err = m.readText(c)
+	case "address":
+		e.Address, err = m.readAddress(c)
 	case "command":
 		e.Command, err = m.readText(c)
 	case "txn":
@@ -245,4 +247,14 @@ func (m *memory) readField(c *client.Conn, name []byte, e *Event) (err error) {
 		_, err = c.Skip()
 	}
 	return err
+}
+
+// readAddress reads the address of a client. Unlike readText, it remembers only the last one: the
+// many addresses would push the names of commands and causes out of memory.texts.
+func (m *memory) readAddress(c *client.Conn) (string, error) {
+	b, err := c.Borrow()
+	if m.address != string(b) {
+		m.address = string(b)
+	}
+	return m.address, err
 }

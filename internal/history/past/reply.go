@@ -31,6 +31,7 @@ type LogEntry struct {
 	Client  string   `resp:"client" json:"client"`
 	Effect  []string `resp:"effect" json:"effect"`
 	Command string   `resp:"command" json:"command"`
+	Address string   `resp:"address" json:"address"`
 }
 
 // replyVersions appends the reply of PAST.LOG: a map for each change, or with asText a line.
@@ -44,7 +45,7 @@ func replyVersions(w *resp.Writer, list []history.Version, asText bool) {
 		}
 		entry := LogEntry{
 			Cursor: v.Cursor.String(), TimeMS: v.TimeMS, Cause: v.Cause.String(),
-			User: v.User, Client: v.Client, Command: v.Command.String(),
+			User: v.User, Client: v.Client, Command: v.Command.String(), Address: v.Address,
 		}
 		for _, word := range v.Argv {
 			entry.Effect = append(entry.Effect, string(word))

@@ -76,6 +76,10 @@ var table = slices.Concat([]setting{
 		set: func(s *Settings, text string) (err error) { s.Relay.WithOld, err = parseBool(text); return err },
 	},
 	{
+		name: "with-address", form: toggle, help: "add the IP address and port of the client to each change",
+		set: func(s *Settings, text string) (err error) { s.Relay.WithAddress, err = parseBool(text); return err },
+	},
+	{
 		name: "on-gap", byDefault: string(relay.GapStop),
 		help: "`action` if changes are missing: stop, continue or copy; documents are always copied again",
 		set: func(s *Settings, text string) (err error) {
