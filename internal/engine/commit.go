@@ -36,10 +36,7 @@ func (e *Engine) commit(planned []command.Planned, now int64, cause log.FrameCau
 		room += e.recordAll(r, planned)
 		defer dropOld(planned)
 	}
-	if err := e.roomFor(planned, mask, room); err != nil {
-		return err
-	}
-	if err := e.memory(planned, mask, size); err != nil {
+	if err := e.admit(admissionOf(planned, mask, room), func() error { return e.memory(planned, mask, size) }); err != nil {
 		return err
 	}
 

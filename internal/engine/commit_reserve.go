@@ -5,13 +5,15 @@ import (
 	"runtime/debug"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
 
 // A change of a shard, of its log and its keyspace, is made completely or not begun. So what a
-// change needs is asked for before: disk space by room, memory by memory. A panic within a change
+// change needs is asked for before, by admit. A panic within a change
 // would leave half of it, so it ends the process: see endIfPanicked. Any other panic under a
 // shard's lock, for instance in a planner or a listener, has changed nothing, and the lock is
 // released.
@@ -42,40 +44,89 @@ func (sh *shard) close(v interface{ Close() }) (held time.Duration) {
 	return held
 }
 
-// memory asks for the memory that folding the planned effects takes, before anything changes. size
-// is an upper bound for the bytes of their arguments. REQUIRES: the locks of mask, the shards of
-// the effects, are held.
-func (e *Engine) memory(planned []command.Planned, mask log.ShardSet, size int) error {
-	n, later := state.Need{Bytes: size}, false
-	for i := range planned {
-		ef := &planned[i].Effect
-		n.Add(e.shards[max(planned[i].Shard, 0)].In(int(ef.DB)), ef)
-		later = later || ef.IsLater()
-	}
-	if later {
-		return e.memoryElsewhere(planned, &n)
-	}
-	for m := mask; m != 0; m = m.Rest() {
-		if err := e.shards[m.First()].ks.Reserve(&n); err != nil {
-			return err
-		}
-	}
-	return nil
+// admission is what a group needs of the disk and of the directory's format.
+type admission struct {
+	shards log.ShardSet
+	// size is the most bytes of all frames. Each log reserves as many, unless sizes has its share.
+	size     int
+	sizes    []int // by shard; may be nil
+	removes  bool  // the group only removes keys or elements, so it may use the disk's reserve
+	features dataformat.Features
+	applier  *Applier // of a group that comes from the primary; else nil
 }
 
-// memoryElsewhere is memory for effects of which some are not in database 0, or are others that the
-// first version of data directories lacks. It also raises the directory's version.
-func (e *Engine) memoryElsewhere(planned []command.Planned, n *state.Need) error {
-	if err := e.Dir().AllowDatabases(); err != nil {
+// admit asks for all that a group needs, before anything changes: a share of the disk's free space,
+// room in the logs, the format, and memory. memory is nil for a group that is folded already.
+// REQUIRES: the locks of the group's shards are held.
+func (e *Engine) admit(a *admission, memory func() error) (err error) {
+	switch {
+	case a.applier != nil:
+		err = a.applier.takeRoom(a.size, a.removes)
+	case !e.space.limited(): // nobody counts the free space
+	case a.sizes != nil:
+		err = e.space.take(a.size, 1, a.removes)
+	default:
+		err = e.space.take(a.size, a.shards.Len(), a.removes)
+	}
+
+	for m := a.shards; m != 0 && err == nil; m = m.Rest() {
+		size := a.size
+		if a.sizes != nil {
+			size = a.sizes[m.First()]
+		}
+		err = e.room(log.OneShard(m.First()), size)
+	}
+	if err == nil && a.features != 0 {
+		err = e.allow(a.features)
+	}
+	if err != nil || memory == nil {
 		return err
 	}
-	for i := range planned {
-		p, shards := &planned[i], e.shards
-		if p.Shard != command.AllShards {
-			shards = shards[p.Shard : p.Shard+1]
+	return memory()
+}
+
+// admissionOf returns the admission of planned effects, whose frames have at most size bytes.
+func admissionOf(planned []command.Planned, mask log.ShardSet, size int) *admission {
+	return &admission{shards: mask, size: size, removes: removes(planned)}
+}
+
+// memory is memoryFor for planned effects.
+func (e *Engine) memory(planned []command.Planned, mask log.ShardSet, size int) error {
+	at := func(i int) (int, *effect.Effect) { return planned[i].Shard, &planned[i].Effect }
+	return e.memoryFor(len(planned), at, mask, size)
+}
+
+// memoryFor asks for the memory that folding n effects takes. at returns an effect with its shard.
+// size is an upper bound for the bytes of their arguments. REQUIRES: the locks of mask, the shards
+// of the effects, are held.
+func (e *Engine) memoryFor(n int, at func(i int) (int, *effect.Effect), mask log.ShardSet, size int) error {
+	need, later := state.Need{Bytes: size}, false
+	for i := range n {
+		shard, ef := at(i)
+		need.Add(e.shards[max(shard, 0)].In(int(ef.DB)), ef)
+		later = later || ef.IsLater()
+	}
+	if !later {
+		for m := mask; m != 0; m = m.Rest() {
+			if err := e.shards[m.First()].ks.Reserve(&need); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+
+	// Another database needs its keyspaces, and a directory that allows them.
+	if err := e.allow(dataformat.Databases); err != nil {
+		return err
+	}
+	for i := range n {
+		shard, ef := at(i)
+		shards := e.shards
+		if shard != command.AllShards {
+			shards = shards[shard : shard+1]
 		}
 		for _, sh := range shards {
-			if err := sh.reserve(&p.Effect, n); err != nil {
+			if err := sh.reserve(ef, &need); err != nil {
 				return err
 			}
 		}
@@ -90,34 +141,13 @@ func (g *group) memory(planned []command.Planned) error {
 	return g.e.memory(planned, mask, size+g.undo.bytes)
 }
 
-// room asks for room in the log of a shard and for memory, before a group of the primary is
-// applied. REQUIRES: the shard's lock is held.
-func (g *primaryGroup) room(a *Applier, sh *shard) error {
-	e := a.e
-	if err := a.takeRoom(g); err != nil {
-		return err
-	}
-	if err := e.room(log.OneShard(sh.id), len(g.raw)+log.Overhead); err != nil {
-		return err
-	}
-	if err := e.allow(g.features); err != nil {
-		return err
-	}
-	n, later := state.Need{Bytes: len(g.raw)}, false
-	for i := range g.n {
-		n.Add(sh.In(int(g.effects[i].DB)), &g.effects[i])
-		later = later || g.effects[i].IsLater()
-	}
-	if !later {
-		return sh.ks.Reserve(&n)
-	}
-
-	for i := range g.n {
-		if err := sh.reserve(&g.effects[i], &n); err != nil {
-			return err
-		}
-	}
-	return nil
+// admit is Engine.admit for the part that a group of the primary has on a shard.
+func (g *primaryGroup) admit(a *Applier, sh *shard) error {
+	mask := log.OneShard(sh.id)
+	at := func(i int) (int, *effect.Effect) { return sh.id, &g.effects[i] }
+	return a.e.admit(
+		&admission{shards: mask, size: len(g.raw) + log.Overhead, removes: g.removes(), features: g.features, applier: a},
+		func() error { return a.e.memoryFor(g.n, at, mask, len(g.raw)) })
 }
 
 // noMemory returns the error reply for a write that got no memory.

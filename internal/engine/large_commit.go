@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -226,33 +227,26 @@ func (g *LargeGroup) reserve(mask log.ShardSet) error {
 	if err := g.funds.fits(g.staged()); err != nil {
 		return err
 	}
-	size, adds := 0, false
+	a := admission{shards: mask, sizes: make([]int, len(e.shards)), removes: true}
 	for _, p := range g.parts {
-		size, adds = size+int(p.frames.Size()), adds || p.adds
+		a.sizes[p.sh.id] = int(p.frames.Size())
+		a.size += a.sizes[p.sh.id]
+		a.removes = a.removes && !p.adds
+		a.features |= dataformat.Databases.If(p.later)
 	}
-	if e.space.limited() {
-		if err := e.space.take(size, 1, !adds); err != nil {
-			return err
+	return e.admit(&a, func() (err error) {
+		for _, p := range g.parts {
+			if err == nil && mask.Has(p.sh.id) {
+				err = p.reserveMemory()
+			}
 		}
-	}
-
-	for _, p := range g.parts {
-		if !mask.Has(p.sh.id) {
-			continue
-		}
-		if err := e.room(log.OneShard(p.sh.id), int(p.frames.Size())); err != nil {
-			return err
-		}
-		if err := p.reserveMemory(e); err != nil {
-			return err
-		}
-	}
-	return nil
+		return err
+	})
 }
 
 // reserveMemory asks for the memory that the places of the part's keys take in the indexes of their
-// keyspaces. It also raises the directory's version if a key is not in database 0.
-func (p *largePart) reserveMemory(e *Engine) error {
+// keyspaces.
+func (p *largePart) reserveMemory() error {
 	const perKey = 64
 	needs := map[uint16]*state.Need{}
 	var need *state.Need
@@ -272,11 +266,6 @@ func (p *largePart) reserveMemory(e *Engine) error {
 		need.Add(nil, &ef)
 	}
 
-	if p.later {
-		if err := e.Dir().AllowDatabases(); err != nil {
-			return err
-		}
-	}
 	for db, need := range needs {
 		if err := p.sh.reserveIn(int(db), need); err != nil {
 			return err

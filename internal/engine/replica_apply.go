@@ -295,7 +295,7 @@ func (a *Applier) batch(i int) (more bool, err error) {
 
 	for size := 0; size < applyBytes; {
 		g := &in.head
-		if err := g.room(a, sh); err != nil {
+		if err := g.admit(a, sh); err != nil {
 			return false, err
 		}
 		if err := a.appendGroup(sh, g, now); err != nil {
@@ -346,7 +346,7 @@ func (a *Applier) applyTransaction(txn uint64) (done bool, err error) {
 
 	// Ask all logs for room before anything changes.
 	for i := range mask.Each() {
-		if err := a.shards[i].head.room(a, e.shards[i]); err != nil {
+		if err := a.shards[i].head.admit(a, e.shards[i]); err != nil {
 			return false, err
 		}
 	}

@@ -355,7 +355,7 @@ func (g *group) commit() error {
 	e := g.e
 	mask, size := e.extent(g.planned)
 	by := e.originOf(g.now, g.cause, g.ticket)
-	if err := e.roomFor(g.planned, mask, size+len(g.planned)*by.size()); err != nil {
+	if err := e.admit(admissionOf(g.planned, mask, size+len(g.planned)*by.size()), nil); err != nil {
 		if !slices.ContainsFunc(g.planned, func(p command.Planned) bool { return !p.Expired }) {
 			// Only reads planned something here: they met keys past their deadline. The keys stay
 			// hidden.

@@ -125,10 +125,7 @@ func (e *Engine) importStep(m *slot.Marker, planned []command.Planned, ahead *Lo
 	case size > state.MaxValue && tooLarge(planned):
 		return errTooLarge
 	}
-	if err := e.roomFor(planned, mask, size); err != nil {
-		return err
-	}
-	if err := e.memory(planned, mask, size); err != nil {
+	if err := e.admit(admissionOf(planned, mask, size), func() error { return e.memory(planned, mask, size) }); err != nil {
 		return err
 	}
 

@@ -161,18 +161,6 @@ func (s *space) admitDownTo(floor int64, size int) error {
 	return nil
 }
 
-// roomFor is room for planned effects, within the log's room on the disk. Effects that only remove
-// something may also use the reserve for the next snapshot, because they make that snapshot
-// smaller.
-func (e *Engine) roomFor(planned []command.Planned, mask log.ShardSet, size int) error {
-	if e.space.limited() {
-		if err := e.space.take(size, mask.Len(), removes(planned)); err != nil {
-			return err
-		}
-	}
-	return e.room(mask, size)
-}
-
 // limited reports whether writes must call take.
 func (s *space) limited() bool { return s.counted.Load() || s.members.Load() != nil }
 

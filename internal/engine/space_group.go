@@ -132,7 +132,7 @@ func (e *Engine) measureRoom(f *spaceFacts, p *spacePlan) {
 }
 
 // takeRoom counts a group of the primary against the log's room.
-func (a *Applier) takeRoom(g *primaryGroup) error {
+func (a *Applier) takeRoom(size int, removes bool) error {
 	s := &a.e.space
 	if !s.counted.Load() {
 		return nil
@@ -141,10 +141,10 @@ func (a *Applier) takeRoom(g *primaryGroup) error {
 	// A node outside the in-sync set may overdraw a little, so that it reaches the deletions which
 	// follow when the whole group has become full.
 	floor := -s.overdraft.Load()
-	if a.needed || g.removes() {
+	if a.needed || removes {
 		floor = math.MinInt64
 	}
-	return s.admitDownTo(floor, len(g.raw)+log.Overhead)
+	return s.admitDownTo(floor, size)
 }
 
 // removes reports whether the group only removes keys or elements.
