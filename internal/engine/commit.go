@@ -15,7 +15,7 @@ import (
 // changed. REQUIRES: the locks of all shards concerned are held (of every shard for
 // command.AllShards).
 func (e *Engine) commit(planned []command.Planned, now int64, cause log.FrameCause, t *Ticket) error {
-	if e.isReplica.Load() {
+	if e.isReplica.Load() && cause != log.ByCopy {
 		return ErrReplica
 	}
 	by := e.originOf(now, cause, t)

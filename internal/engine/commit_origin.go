@@ -23,7 +23,7 @@ type origin struct {
 func (e *Engine) originOf(now int64, cause log.FrameCause, t *Ticket) origin {
 	by := origin{now: now, cause: cause, as: t.As, author: t.Author}
 	var has dataformat.Features
-	if cause == log.ByClient || t.As != log.NoCommand {
+	if cause == log.ByClient || cause == log.ByCopy || t.As != log.NoCommand {
 		has = e.features()
 	}
 	by.named, by.conditions = has.Has(dataformat.Commands), has.Has(dataformat.Conditions)

@@ -25,6 +25,9 @@ type Keyspaces struct {
 	with  func() settings // for new keyspaces
 	bulk  bool            // between BeginBulk and EndBulk
 	clock uint32          // time of access for the next folds, unix seconds
+
+	// beforeCopy is the cursor of the state before an unfinished full copy, or zero: see log.CopyMark.
+	beforeCopy log.Cursor
 }
 
 // NewKeyspaces returns the keyspaces of an empty shard, whose keys are hashed with seed.
@@ -133,6 +136,9 @@ func (k *Keyspaces) All() iter.Seq2[int, *state.Keyspace] {
 // Fold applies an effect to the keyspace of its database, or to all that it concerns. After an
 // error nothing has changed.
 func (k *Keyspaces) Fold(e *effect.Effect) error {
+	if e.Op == effect.CopyMark {
+		return k.foldCopyMark(e)
+	}
 	if int(e.DB)|len(k.more) == 0 {
 		_, err := k.ks.Fold(e)
 		return err
@@ -243,7 +249,7 @@ func Concerns(e *effect.Effect, db uint16) bool {
 	switch e.Op {
 	case effect.FlushAll:
 		return true
-	case effect.Function, effect.Marker:
+	case effect.Function, effect.Marker, effect.CopyMark:
 		return false
 	case effect.SwapDB:
 		_, swapped := SwappedWith(e, db)

@@ -163,6 +163,16 @@ func Open(o Options) (*Engine, *Report, error) {
 		return nil, nil, advise(errors.Join(err, dir.Close(true)), o.Log.Dir)
 	}
 
+	// A replica has ended within a full copy, and starts as a primary.
+	if e.Copying() && !e.IsReplica() {
+		if err = e.BecomeReplica(); err == nil {
+			err = e.Promote()
+		}
+		if err != nil {
+			return nil, nil, errors.Join(err, e.Close(true))
+		}
+	}
+
 	rep.Took = time.Since(began)
 	e.collect()
 	return e, rep, nil

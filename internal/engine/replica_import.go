@@ -8,7 +8,7 @@ import (
 
 // Loader builds a new state from a Redis primary, which has no kevy log to copy. The store is a
 // replica and serves its old state meanwhile. A Loader belongs to one goroutine and ends with
-// Finish or Abandon. While a Loader exists, no snapshots are written.
+// Finish, LogDifferences or Abandon. While a Loader exists, no snapshots are written.
 type Loader struct {
 	e     *Engine
 	fresh []*Keyspaces

@@ -45,7 +45,7 @@ func (g *group) addEffect(ef *effect.Effect) error {
 		return err
 	}
 	switch ef.Op {
-	case effect.Marker: // it is about the other store's slots
+	case effect.Marker, effect.CopyMark: // they are about the other store
 		return nil
 	case effect.Function:
 		return g.tryFold(&command.Planned{Effect: *ef})

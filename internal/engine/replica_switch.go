@@ -59,8 +59,11 @@ func (e *Engine) becomeReplica() (done []*Waiter, err error) {
 }
 
 // Promote makes a replica a primary. A new generation with the cause promotion begins on every
-// shard. After an error the store is a replica as before.
+// shard. After an error the store is still a replica. An unfinished full copy is abandoned first.
 func (e *Engine) Promote() error {
+	if err := abandonCopy(e); err != nil {
+		return err
+	}
 	e.lock(e.all())
 	defer e.unlock(e.all())
 	if !e.isReplica.Load() {

@@ -50,6 +50,9 @@ func (e *Engine) plan(c *command.Ctx, mask log.ShardSet, t *Ticket) {
 	if m := e.markers.limit.Load(); m != nil && e.turnsAway(m, c, t) {
 		return
 	}
+	if e.Copying() && hiddenByCopy(c) {
+		return
+	}
 	if c.DB != 0 {
 		e.bind(c, mask)
 	}

@@ -195,6 +195,9 @@ func (g *group) run(c *command.Ctx, local func(*command.Ctx) error) error {
 	if m := g.e.markers.limit.Load(); m != nil && g.turnsAway(m, c) {
 		return nil
 	}
+	if g.e.Copying() && hiddenByCopy(c) {
+		return nil
+	}
 
 	if c.DB != 0 {
 		g.e.bind(c, g.e.maskOf(c))
@@ -247,7 +250,9 @@ func (g *group) run(c *command.Ctx, local func(*command.Ctx) error) error {
 }
 
 // refused reports whether the group's writes are refused because this store is a replica.
-func (g *group) refused() bool { return g.e.isReplica.Load() && !g.fromPrimary }
+func (g *group) refused() bool {
+	return g.e.isReplica.Load() && !g.fromPrimary && g.cause != log.ByCopy
+}
 
 // expire folds a DEL for each of the command's keys that is due.
 func (g *group) expire(c *command.Ctx) {

@@ -57,7 +57,11 @@ func (sh *shard) use(k *Keyspaces) {
 	sh.Keyspaces = *k
 	sh.first[sh.id] = sh.ks
 	sh.showMarker()
+	sh.showCopy()
 }
+
+// showCopy passes on whether the shard is between the marks of a full copy. REQUIRES: sh.mu held.
+func (sh *shard) showCopy() { sh.markers.copying.Store(sh.beforeCopy != log.Cursor{}) }
 
 // fold applies one effect to the keyspaces. Before that it marks the watches of the effect's keys,
 // and marks the keys as ready for waiters. REQUIRES: sh.mu held.
@@ -77,6 +81,8 @@ func (sh *shard) fold(e *effect.Effect) error {
 		sh.flushed.Store(true)
 	case e.Op == effect.Marker && err == nil:
 		sh.marked()
+	case e.Op == effect.CopyMark:
+		sh.showCopy()
 	}
 	return err
 }

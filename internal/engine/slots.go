@@ -17,7 +17,9 @@ type markers struct {
 	newest atomic.Pointer[slot.Marker]
 	// limit is the newest marker, unless the store serves every slot. So a store with all slots
 	// computes no slot for its commands.
-	limit   atomic.Pointer[slot.Marker]
+	limit atomic.Pointer[slot.Marker]
+	// copying says that the log ends between the marks of a full copy.
+	copying atomic.Bool
 	counted atomic.Bool // see CountSlots
 
 	mu      sync.Mutex

@@ -162,6 +162,9 @@ func (c *checkpointer) auto() {
 
 // round starts at most one snapshot. With forSpace it starts one even if none is scheduled or due.
 func (c *checkpointer) round(forSpace bool) {
+	if c.e.Copying() {
+		return
+	}
 	kind, ok := c.scheduled()
 	if !ok {
 		if kind, ok = c.due(); !ok && !forSpace || c.watch.onReserve {

@@ -77,6 +77,7 @@ type frozen struct {
 	view   views
 	dirty  uint64
 	grown  int64
+	mixed  bool // between the marks of a full copy
 }
 
 // freeze takes the views and cursors of all shards at one instant. No append runs then, so a group
@@ -88,7 +89,9 @@ func (e *Engine) freeze() (fs []frozen, nowMS int64) {
 	began := time.Now()
 	defer func() { e.checkpoint.noteLocked(time.Since(began)) }()
 	for _, sh := range e.shards {
-		fs = append(fs, frozen{cursor: sh.log().Tail(), view: sh.view(), dirty: sh.dirty, grown: sh.grown()})
+		fs = append(fs, frozen{
+			cursor: sh.log().Tail(), view: sh.view(), dirty: sh.dirty, grown: sh.grown(), mixed: e.Copying(),
+		})
 	}
 	return fs, max(e.now(), e.shards[0].markedMS)
 }
@@ -116,6 +119,9 @@ func (e *Engine) writeSet(committed bool) (set snapshot.Set, err error) {
 		}
 	}()
 
+	if fs[0].mixed {
+		return set, ErrCopying
+	}
 	if committed {
 		if err := e.AwaitCommit(); err != nil {
 			return set, err

@@ -162,6 +162,10 @@ func (c *checkpointer) begin(kind SaveKind, wait bool) error {
 		return err
 	}
 
+	if c.e.Copying() {
+		return ErrCopying
+	}
+
 	s := &c.status
 	s.Running, s.Kind, s.StartedMS, s.KeysTotal, s.Locked = true, kind, c.e.now(), 0, 0
 	s.ByKind[kind].Scheduled = false
@@ -206,7 +210,7 @@ func (c *checkpointer) end(set *snapshot.Set, err error) {
 		}
 	} else {
 		s.Failures++
-		if !errors.Is(err, ErrUncommitted) { // that is no reason for stop-writes-on-bgsave-error
+		if !errors.Is(err, ErrUncommitted) && !errors.Is(err, ErrCopying) { // no reason for stop-writes-on-bgsave-error
 			k.Failures++
 		}
 		s.RetryMS = now + backoff(s.Failures).Milliseconds()

@@ -32,6 +32,9 @@ func (e *Engine) freezeAllLocked() (*Views, error) {
 		// The state may be ahead of the log until it is repaired.
 		return nil, misconf(err)
 	}
+	if e.Copying() {
+		return nil, ErrCopying
+	}
 	v := &Views{e: e, now: e.viewClock()}
 	for _, sh := range e.shards {
 		v.shards = append(v.shards, sh.view())

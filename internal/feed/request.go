@@ -231,7 +231,7 @@ func (f *Filter) inSlots(key []byte) bool { return f.Slots == nil || f.Slots.Has
 // its keys are.
 func (f *Filter) wants(frame *log.Frame) bool {
 	return (!f.NoMoves || frame.Cause != log.ByMove) && f.shows(int(frame.DB)) && frame.Wanted(f.Prefixes) &&
-		(!frame.Single || f.inSlots(frame.Key))
+		(!frame.Single || f.inSlots(frame.Key)) && frame.Op != effect.CopyMark
 }
 
 // swapped returns how many of the two databases of a SWAPDB the consumer sees. A frame that can't

@@ -69,7 +69,9 @@ func (h *History) plan(p Point, without []string, m *Meter) (*Plan, error) {
 	case beforeDamage:
 		pl, err = h.planSalvage(bases, m)
 	}
-
+	if err == nil {
+		pl, err = h.outsideCopy(bases, pl)
+	}
 	if err != nil {
 		return nil, h.withWindows(p, err)
 	}

@@ -83,6 +83,8 @@ func (r *RedisReplica) add(o *outbound, f *log.Frame) {
 	switch f.Op {
 	case effect.XCfgSet, effect.XIDMPRecord:
 		return // only Redis 8.6 and later know these; an unknown command would undo the whole transaction
+	case effect.CopyMark:
+		return // a Redis replica can't hide its keys meanwhile
 	case effect.HPExpireAt, effect.HPersist:
 		if r.stream.undated {
 			r.sayUndated()

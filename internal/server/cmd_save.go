@@ -195,7 +195,7 @@ func (srv *Server) saveAtEnd(o shutdownOptions) error {
 	switch {
 	case err == nil || errors.Is(err, engine.ErrNoDirectory):
 		return nil
-	case errors.Is(err, engine.ErrUncommitted): // a node must be able to stop while its group is down
+	case errors.Is(err, engine.ErrUncommitted), errors.Is(err, engine.ErrCopying): // the group or Redis may be down
 		srv.log.Warn("no snapshot before the shutdown: the log has all data", "error", err)
 		return nil
 	case o.force:

@@ -22,7 +22,8 @@ func (r *report) persistence() {
 		processed, total = save.Keys, save.KeysTotal
 	}
 
-	r.zeros("loading", "async_loading")
+	r.field("loading", bit(r.srv.eng.Copying()))
+	r.zeros("async_loading")
 	r.fields(
 		"current_cow_peak", r.stats.ViewBytes, "current_cow_size", r.stats.ViewBytes, "current_cow_size_age", 0,
 		"current_fork_perc", infotext.Fixed2(float64(processed)*100/float64(max(1, total))),

@@ -50,9 +50,11 @@
 //
 // Replica copies a Redis or Valkey server into a running store. replica.Replica calls it when the
 // other server does not know REPL.HELLO. The copy is planned into new keyspaces while the old ones
-// are still served (engine.Loader: plan and fold, no log). It becomes a snapshot set, and
-// log.Dir.Replace puts it in place, as with a full copy from a kevy server. So no reader sees a
-// mixture, and after a crash the store has one or the other. The price is memory for both.
+// are still served (engine.Loader: plan and fold, no log). The price is memory for both.
+//
+// A store that has had data then logs the differences, so its history continues
+// (engine.Loader.LogDifferences). In an empty store, and before data format 6, the copy becomes a
+// snapshot set that replaces the log, as a full copy from a kevy server does.
 //
 // Then Engine.Replay plans, logs and folds the commands of the stream, although clients' writes are
 // refused. The offset in the stream is remembered together with the tails of the logs at which it

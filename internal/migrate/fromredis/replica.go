@@ -159,6 +159,7 @@ func (r *Replica) settled(note func(func(*replica.Status))) {
 // copy makes a full copy of the primary's data, and replaces the store's state by it.
 func (r *Replica) copy(ctx context.Context, l *link, note func(func(*replica.Status))) error {
 	// Forget the old position first, so that the next attempt asks for a full copy if this one fails.
+	ownsLog := r.at.at(r.to.tails())
 	r.at = position{}
 	r.s = r.newStream()
 	note(func(s *replica.Status) { s.FromRedis, s.Syncing, s.PrimaryOffset = true, true, noOffset })
@@ -171,7 +172,7 @@ func (r *Replica) copy(ctx context.Context, l *link, note func(func(*replica.Sta
 		return err
 	}
 
-	// Clients read the old state until Finish replaces it.
+	// Clients read the old state while the copy arrives.
 	o, result := &Options{From: new(Source), Now: r.eng.Now, LeaveOut: r.s.leaveOut != nil}, newResult()
 	at, err := l.copy(&reading{ctx: ctx, o: o, r: result, dbs: r.s.dbs, to: b})
 	if err != nil || ctx.Err() != nil {
@@ -179,7 +180,7 @@ func (r *Replica) copy(ctx context.Context, l *link, note func(func(*replica.Sta
 		return errors.Join(err, ctx.Err())
 	}
 
-	if err := b.l.Finish(foreign); err != nil {
+	if err := r.install(ctx, b.l, ownsLog); err != nil {
 		return err
 	}
 
@@ -193,6 +194,19 @@ func (r *Replica) copy(ctx context.Context, l *link, note func(func(*replica.Sta
 	note(func(s *replica.Status) { s.Syncing, s.FullCopies = false, s.FullCopies+1 })
 	r.settled(note)
 	return nil
+}
+
+// install makes a full copy the store's state. For ownsLog, see engine.Loader.LogDifferences.
+func (r *Replica) install(ctx context.Context, l *engine.Loader, ownsLog bool) error {
+	if !l.CanLogDifferences() {
+		return l.Finish(foreign)
+	}
+	d, err := l.LogDifferences(ctx, ownsLog)
+	if err == nil {
+		r.logger.Info("replication: the full copy is logged as its differences",
+			"keys_added", d.Added, "keys_changed", d.Changed, "keys_removed", d.Removed)
+	}
+	return err
 }
 
 // nextState is a target that builds the store's next state while the old one is still served.

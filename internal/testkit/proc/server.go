@@ -135,15 +135,26 @@ func StartRedis(dir string, flags ...string) (*Server, error) {
 	return startRedis(bin, dir, flags...)
 }
 
+// StartRedisOn is StartRedis on a given port.
+func StartRedisOn(port int, dir string, flags ...string) (*Server, error) {
+	bin, err := Redis()
+	if err != nil {
+		return nil, err
+	}
+	return start(Loopback, dir, port, redisCommand(bin, port, dir, flags))
+}
+
 func startRedis(bin, dir string, flags ...string) (*Server, error) {
-	return startOnFreePort(dir, func(port int) *exec.Cmd {
-		args := []string{
-			"--bind", "127.0.0.1", "--port", strconv.Itoa(port), "--dir", dir,
-			"--save", "", "--appendonly", "no", "--hz", "500", "--active-expire-effort", "10",
-			"--enable-debug-command", "yes", "--daemonize", "no",
-		}
-		return exec.Command(bin, append(args, flags...)...)
-	})
+	return startOnFreePort(dir, func(port int) *exec.Cmd { return redisCommand(bin, port, dir, flags) })
+}
+
+func redisCommand(bin string, port int, dir string, flags []string) *exec.Cmd {
+	args := []string{
+		"--bind", "127.0.0.1", "--port", strconv.Itoa(port), "--dir", dir,
+		"--save", "", "--appendonly", "no", "--hz", "500", "--active-expire-effort", "10",
+		"--enable-debug-command", "yes", "--daemonize", "no",
+	}
+	return exec.Command(bin, append(args, flags...)...)
 }
 
 // StartSentinel starts redis-sentinel on a port with a configuration file, which it rewrites, and

@@ -1,0 +1,198 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/kevydb/kevy/internal/base/dataformat"
+	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/log/effect"
+)
+
+// A full copy from Redis into a store that has data is logged as its differences, between the marks
+// of log.CopyMark. So the history, the archive, replicas and feed positions continue.
+//
+// Between the marks the keys are a mixture. The fold knows that, also on a replica and after a
+// restart. Commands then get ErrCopying, and no snapshot is taken. So the newest snapshot always
+// leads to the state before the copy, to which a promotion rewinds.
+
+// ErrCopying refuses to show or save the keys between the marks of a full copy. The text is Redis's.
+var ErrCopying = errors.New("LOADING Redis is loading the dataset in memory")
+
+// Copying reports whether the log ends between the marks of a full copy. The result holds for as
+// long as the caller holds a shard's lock.
+func (e *Engine) Copying() bool { return e.markers.copying.Load() }
+
+// hiddenByCopy replies ErrCopying and returns true if the command of c looks at keys.
+func hiddenByCopy(c *command.Ctx) bool {
+	if c.Cmd.Scope == command.ScopeNone {
+		return false
+	}
+	c.W.Error(ErrCopying.Error())
+	return true
+}
+
+// foldCopyMark folds the mark of a full copy.
+func (k *Keyspaces) foldCopyMark(e *effect.Effect) (err error) {
+	if err = e.Validate(); err == nil {
+		k.beforeCopy, err = log.ParseCopyMark(e)
+	}
+	return err
+}
+
+// abandonCopy rewinds a replica to the state before an unfinished copy, if there is such a copy.
+// REQUIRES: nothing is being appended.
+func abandonCopy(e *Engine) error {
+	if !e.Copying() {
+		return nil
+	}
+	before := make([]log.Cursor, len(e.shards))
+	for i, sh := range e.shards {
+		sh.locked(func() { before[i] = sh.beforeCopy })
+	}
+	kept, err := e.Rewind(before)
+	if err != nil {
+		return fmt.Errorf("abandoning an unfinished full copy: %w", err)
+	}
+	e.logger.Warn("an unfinished full copy is abandoned: the keys are as they were before it", "kept", kept)
+	return nil
+}
+
+// CanLogDifferences reports whether LogDifferences should end the Loader, and not Finish. A store
+// that never had data takes the copy as a snapshot, which is smaller and quicker. The keys of a
+// cluster's node can't continue as those of a whole Redis.
+func (l *Loader) CanLogDifferences() bool {
+	e := l.e
+	inFormat := e.features().Latest().Format >= dataformat.Copies.Latest().Format
+	if !inFormat || e.opt.Log.Ephemeral || e.Marker() != nil {
+		return false
+	}
+	e.lock(e.all())
+	defer e.unlock(e.all())
+	return slices.ContainsFunc(e.shards, (*shard).hadData)
+}
+
+// hadData reports whether the shard has keys or functions, or has ever logged a frame. REQUIRES:
+// sh.mu held.
+func (sh *shard) hadData() bool {
+	afterFrames := func(g log.Lineage) bool { return g.ParentOffset > 0 || g.Earlier > 0 }
+	return sh.Len() > 0 || len(sh.ks.Libraries().List()) > 0 || sh.log().Tail().Offset > 0 ||
+		slices.ContainsFunc(sh.log().Lineage(), afterFrames)
+}
+
+// Differences counts the keys that a full copy has changed.
+type Differences struct{ Added, Changed, Removed int }
+
+// LogDifferences logs and folds the effects that lead from the store's state to the new one, and
+// ends the Loader. If nothing differs, it logs nothing. After an error the copy may be unfinished.
+//
+// ownsLog says that this store has written its present generation, and has lost nothing of it.
+// Otherwise a generation begins first. After a crash, for example, a replica may have frames that
+// this log has lost, and other frames must not get the same cursors.
+func (l *Loader) LogDifferences(ctx context.Context, ownsLog bool) (Differences, error) {
+	e := l.e
+	defer l.Abandon()
+	w := &copyWriter{ctx: ctx, e: e}
+	if !ownsLog {
+		if err := w.beginGeneration(); err != nil {
+			return Differences{}, err
+		}
+	}
+	defer e.Burst(e.all())()
+
+	d := differ{out: w}
+	d.compare(e.shards, l.fresh)
+	if w.flush(); w.err == nil && e.Copying() {
+		w.mark(log.CopyEnds)
+	}
+	return d.count, cmp.Or(w.err, e.Await(&w.ticket))
+}
+
+// copyWriter logs and folds the effects of a copy in small groups.
+type copyWriter struct {
+	ctx    context.Context
+	e      *Engine
+	batch  Batch // effects that are not logged yet
+	ticket Ticket
+	groups int
+	err    error // the first one; nothing is logged after it
+}
+
+// beginGeneration begins a generation of this store's own. The store stays a replica.
+func (w *copyWriter) beginGeneration() error {
+	e := w.e
+	e.lock(e.all())
+	defer e.unlock(e.all())
+	err := e.beginGeneration(func(d *log.Dir, _ func()) error { return d.NewGeneration(log.CausePromotion) })
+	if err != nil {
+		return err
+	}
+	e.txns.restart(e.Dir().LastTxn())
+	e.primaryPoint.set(nil)
+	return e.removePoint()
+}
+
+// add adds a copy of an effect to the next group. cmd is the command that its frame names, or nil.
+func (w *copyWriter) add(shard int, ef *effect.Effect, cmd *command.Command) {
+	b := &w.batch
+	b.planned = append(b.planned, command.Planned{Shard: shard, Effect: b.copies.effect(ef), Cmd: cmd})
+}
+
+// step logs the group if it is full, and reports whether the copy goes on. REQUIRES: no shard's
+// lock is held.
+func (w *copyWriter) step() bool {
+	if w.batch.Full() {
+		w.flush()
+	}
+	return w.err == nil
+}
+
+// flush logs the effects that were added. The begin mark precedes the first ones.
+func (w *copyWriter) flush() {
+	b := &w.batch
+	for group := range slices.Chunk(b.planned, smallGroupEffects) {
+		if w.groups == 0 && w.err == nil {
+			w.mark(log.CopyBegins)
+		}
+		w.commit(group)
+	}
+	b.planned, b.copies = b.planned[:0], copies{b.copies.text[:0], b.copies.args[:0]}
+}
+
+// mark logs a mark on all shards.
+func (w *copyWriter) mark(mark log.CopyMark) {
+	w.err = w.e.allow(dataformat.Copies)
+	planned := make([]command.Planned, len(w.e.shards))
+	for i, sh := range w.e.shards {
+		var before log.Cursor
+		if mark == log.CopyBegins {
+			sh.locked(func() { before = cmp.Or(sh.beforeCopy, sh.log().Tail()) })
+		}
+		planned[i] = command.Planned{Shard: i, Effect: log.CopyMarkEffect(before)}
+	}
+	w.commit(planned)
+}
+
+// commit logs and folds one group.
+func (w *copyWriter) commit(planned []command.Planned) {
+	if w.err = cmp.Or(w.err, w.ctx.Err()); w.err != nil {
+		return
+	}
+	e := w.e
+	mask, _ := e.extent(planned)
+	func() {
+		locked, now := e.lockWide(mask), e.now()
+		defer e.finish(locked, now)
+		w.err = e.commit(planned, now, log.ByCopy, &w.ticket)
+	}()
+
+	// Waiting now and then bounds the frames that are only in memory.
+	if w.groups++; w.err == nil && w.groups%stepsPerWait == 0 {
+		w.err = e.Await(&w.ticket)
+		w.ticket.Reset()
+	}
+}
