@@ -222,3 +222,34 @@ func TestReplicaFollowsTheFormat(t *testing.T) {
 		t.Errorf("the replica has %s: %v", got, err)
 	}
 }
+
+// TestConditionsAreLogged: frames have NX, GT and LT, but only from format 6 on.
+func TestConditionsAreLogged(t *testing.T) {
+	for _, format := range []int{5, 6} {
+		s := gate.Open(t, vfs.NewMem(), 1, &gate.Clock{MS: 1_800_000_000_000})
+		if err := s.E.SetFormat(format); err != nil {
+			t.Fatal(err)
+		}
+		for line, want := range map[string]log.Condition{
+			"SET a 0 NX": log.IfAbsent, "SETNX b 0": log.IfAbsent, "MSETNX c 0 d 0": log.IfAbsent,
+			"MSETEX 1 e 0 NX EX 9": log.IfAbsent, "HSETNX f x 0": log.IfAbsent, "HSETEX g FNX FIELDS 1 x 0": log.IfAbsent,
+			"ZADD h NX 1 m": log.IfAbsent, "ZADD i GT 1 m": log.IfGreater, "MULTI ; ZADD j LT 1 m": log.IfLess,
+			"SET k 0": log.NoCondition, "ZADD l 1 m": log.NoCondition,
+		} {
+			from := s.Cursors()[0]
+			s.Do(line)
+			r, err := s.E.Dir().Log(0).NewReader(from, log.ReaderOptions{Limit: log.LimitWritten})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if format == 5 {
+				want = log.NoCondition
+			}
+			if f, err := r.Next(); err != nil || f.Condition != want {
+				t.Errorf("%s in format %d: %+v, %v", line, format, f, err)
+			}
+			r.Close()
+		}
+		s.Close()
+	}
+}

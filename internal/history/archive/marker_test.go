@@ -1,6 +1,7 @@
 package archive_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -39,4 +40,22 @@ func TestMarkerRaisesVersion(t *testing.T) {
 
 	must(t, l.s.E.SetFormat(engine.AutoFormat))
 	passes("8")
+}
+
+// TestNewFeatureNeedsOneRow: a row of dataformat.Table gives the archive its version.
+func TestNewFeatureNeedsOneRow(t *testing.T) {
+	table := dataformat.Table
+	t.Cleanup(func() { dataformat.Table = table })
+	row := dataformat.Row{Feature: 1 << 31, Name: "colours", Format: dataformat.Newest() + 1, Archive: 99}
+	dataformat.Table = append(slices.Clone(table), row)
+
+	l := newLife(t, 415, archive.NewFileStore(vfs.NewMem(), place))
+	l.fill(0, 5, "v")
+	l.pass()
+	if got := string(content(t, l.store, "ARCHIVE")); !strings.HasPrefix(got, `{"version":99,`) {
+		t.Errorf("%.20s, want version 99", got)
+	}
+	if got := latestOf(t, l, l.a.Status().History); !strings.Contains(l.s.Digest(), got) {
+		t.Errorf("the archive ends with %s, the directory is %s", got, l.s.Digest())
+	}
 }
