@@ -54,7 +54,7 @@ func TestAuthorsInTools(t *testing.T) {
 	}
 	for _, from := range []string{dir, url} {
 		for format, want := range map[string]string{
-			"text": `Z (user "a\x1bn") (client "w\"b") SET "k" "2"`,
+			"text": `) (user "a\x1bn") (client "w\"b") SET "k" "2"`,
 			"json": `"user":"a\u001bn","client":"w\"b"`,
 		} {
 			if _, out, errs := kevy("log", "dump", from, "--format", format); strings.Count(out, want) != 1 {
@@ -68,7 +68,7 @@ func TestAuthorsInTools(t *testing.T) {
 
 	// Versions that know no authors or commands must refuse the archive.
 	manifest, err := os.ReadFile(filepath.Join(folder, "ARCHIVE"))
-	if err != nil || !regexp.MustCompile(`"version": ?7,`).Match(manifest) {
+	if err != nil || !regexp.MustCompile(`"version": ?8,`).Match(manifest) {
 		t.Errorf("the archive's manifest: %.100s, %v", manifest, err)
 	}
 }

@@ -35,6 +35,17 @@ func TestChangesJSON(t *testing.T) {
 	}
 }
 
+// TestAddressOnRequest: TestChangesJSON shows that events have no address without WithAddress.
+func TestAddressOnRequest(t *testing.T) {
+	g := newRig(t, sink.Changes)
+	g.cfg.WithAddress = true
+	g.start()
+	g.do("SET k v")
+	if got := g.news()[0].json; !strings.Contains(got, `"address":"127.0.0.1:`) {
+		t.Errorf("the event is %s", got)
+	}
+}
+
 // TestStartingPosition: a relay that is killed before its first event misses nothing.
 func TestStartingPosition(t *testing.T) {
 	g := newRig(t, sink.Changes)

@@ -22,6 +22,7 @@ func TestHandOver(t *testing.T) {
 		run  func(t *testing.T, g *group.Group, old, next, third *group.Node)
 	}{
 		{"clients of the ordinary port", ordinaryClients}, // first: it must get no event of another handover
+		{"the log has the address of the client", addressIsLogged},
 		{"a skipped reply", skippedReply},
 		{"the rest of a timeout", restOfTheTimeout},
 		{"sessions continue", sessionsContinue},
