@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 // Sync makes everything durable that was appended when it was called. After a temporary failure the
@@ -427,7 +428,7 @@ func (l *Log) removeHalfMade(number uint64, err error) error {
 // dropNext durably removes a segment file that did not become part of the log. The file must not
 // come back after a crash, because by then the segment before it may have grown.
 func (l *Log) dropNext(name string) error {
-	if err := vfs.RemoveIfThere(l.fs, name); err != nil {
+	if err := removal.Discard(removal.Unfinished, l.fs, name); err != nil {
 		return err
 	}
 	return l.fs.SyncDir(l.path)

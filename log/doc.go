@@ -229,7 +229,7 @@
 //	keyindex.go                         filters in memory that say where a key's frames may be
 //	seal.go                             replacing ended segments by sealed ones
 //	plan.go, retention.go, space.go     which segments are kept, and removing the others
-//	forget.go                           removing segments that must not be kept
+//	forget.go, span.go                  removing segments that must not be kept; saying what went
 //	open.go, recover.go, groups.go      opening a directory and recovering it
 //	truncate.go, quarantine.go          truncating a tail, and the quarantine directory "cut"
 //	skipdamage.go                       damage before the newest snapshot

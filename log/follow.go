@@ -6,7 +6,7 @@ import (
 	"path"
 	"sort"
 
-	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 // A follower is a directory that copies the log of a primary. Its frames come through AppendRaw,
@@ -211,7 +211,9 @@ func (d *Dir) replace(b *Base) (kept []string, err error) {
 	m.HashSeed, m.Follower, m.Clean, m.Pins = b.HashSeed, true, true, nil
 	m.Snapshot = &snapshotRef{b.Set, append([]Cursor(nil), b.Cursors...)}
 
-	for i := range d.logs {
+	span := removal.Span{What: "log"}
+	for i, l := range d.logs {
+		span.Add(l.spanFrom(0))
 		s := &m.Shards[i]
 		if err := d.makeBase(i, s.Unborn, b); err != nil {
 			return kept, err
@@ -223,8 +225,7 @@ func (d *Dir) replace(b *Base) (kept []string, err error) {
 	}
 
 	d.lastTxn = max(d.lastTxn, b.LastTxn)
-	err = d.publish(m)
-	return kept, err
+	return kept, d.o.Gate.Remove(d.o.DropReason(), span, func() error { return d.publish(m) })
 }
 
 // makeBase makes the first segment of a shard for a new base. The header names a segment before it
@@ -238,7 +239,7 @@ func (d *Dir) makeBase(shard int, number uint64, b *Base) error {
 	if shard < len(b.Sums) {
 		h.prevCRC = b.Sums[shard]
 	}
-	if err := vfs.RemoveIfThere(d.o.FS, path.Join(dir, segmentName(number))); err != nil {
+	if err := removal.Discard(removal.Unfinished, d.o.FS, path.Join(dir, segmentName(number))); err != nil {
 		return err
 	}
 	seg, err := createSegment(d.o.FS, dir, h, headerBytes)

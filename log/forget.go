@@ -1,11 +1,12 @@
 package log
 
 import (
+	"errors"
 	"fmt"
 	"path"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 // AtOrAfter reports whether no cursor of at is less than the cursor of its shard in point.
@@ -102,7 +103,7 @@ func (d *Dir) detachBefore(at []Cursor, ignore string) (keep []uint64, err error
 		keep = append(keep, m.Shards[i].FirstLive)
 	}
 	if changed {
-		if err := d.publish(m); err != nil {
+		if err := d.publishShorter(m); err != nil {
 			return nil, err
 		}
 	}
@@ -128,7 +129,7 @@ func (l *Log) removeBelow(keep uint64) error {
 	}
 	for _, name := range names {
 		if n, _, ok := segmentNumber(name); ok && n < keep || strings.HasSuffix(name, tempSuffix) {
-			if err := vfs.RemoveIfThere(l.fs, path.Join(l.path, name)); err != nil {
+			if err := removal.Discard(removal.Unfinished, l.fs, path.Join(l.path, name)); err != nil {
 				return err
 			}
 		}
@@ -141,7 +142,15 @@ func (l *Log) removeBelow(keep uint64) error {
 // REQUIRES: no Rewind or Replace is running.
 func (d *Dir) EmptyQuarantine() error {
 	for _, l := range d.logs {
-		if err := l.fs.RemoveAll(path.Join(l.path, "cut")); err != nil {
+		dir := path.Join(l.path, "cut")
+		files, err := quarantineFiles(l.fs, dir)
+		for _, f := range files {
+			err = errors.Join(err, l.removeQuarantined(removal.Forget, f))
+		}
+		if err == nil {
+			err = removal.DiscardAll(removal.Unfinished, l.fs, dir)
+		}
+		if err != nil {
 			return err
 		}
 		if err := l.fs.SyncDir(l.path); err != nil {

@@ -7,7 +7,7 @@ import (
 	"path"
 	"sync"
 
-	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 // Open opens a data directory and recovers it (see Recovery in the package documentation). If
@@ -173,14 +173,15 @@ func (d *Dir) load(rec *Recovery) error {
 		if s.Unborn == 0 {
 			continue
 		}
-		if err := vfs.RemoveIfThere(fsys, path.Join(shardDir(dir, i), segmentName(s.Unborn))); err != nil {
+		unborn := path.Join(shardDir(dir, i), segmentName(s.Unborn))
+		if err := removal.Discard(removal.Unfinished, fsys, unborn); err != nil {
 			return err
 		}
 		if err := fsys.SyncDir(shardDir(dir, i)); err != nil {
 			return err
 		}
 	}
-	return vfs.RemoveIfThere(fsys, path.Join(dir, manifestTemp))
+	return removal.Discard(removal.Unfinished, fsys, path.Join(dir, manifestTemp))
 }
 
 // create makes the files of a new directory. It returns ErrNoManifest if the directory holds data.
@@ -194,7 +195,7 @@ func (d *Dir) create() (*manifest, error) {
 	}
 
 	for i := range MaxShards {
-		if err := d.o.FS.RemoveAll(shardDir(d.o.Dir, i)); err != nil {
+		if err := removal.DiscardAll(removal.Unfinished, d.o.FS, shardDir(d.o.Dir, i)); err != nil {
 			return nil, err
 		}
 	}

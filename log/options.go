@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 const (
@@ -62,6 +63,11 @@ type Options struct {
 	// fn has returned. fn calls giveWay after each small piece of work. nil: fn just runs.
 	Background func(fn func(giveWay func()))
 
+	// Gate logs each removal of history; nil: nothing is logged. DropReason says why the log's owner
+	// gives up old segments now. It is safe for concurrent use; nil: because of retention.
+	Gate       *removal.Gate
+	DropReason func() removal.Reason
+
 	Now    func() int64  // unix ms, safe for concurrent use; nil: the system's clock
 	Rand   func() uint64 // nil: crypto/rand
 	Logger *slog.Logger  // nil: nothing is logged
@@ -97,6 +103,9 @@ func (o *Options) withDefaults() (Options, error) {
 	}
 	if c.WantsSealing == nil {
 		c.WantsSealing = func() bool { return true }
+	}
+	if c.DropReason == nil {
+		c.DropReason = func() removal.Reason { return removal.Retention }
 	}
 	if c.Background == nil {
 		c.Background = func(fn func(giveWay func())) { fn(func() {}) }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 // The directory "cut" of a shard is its quarantine. It has what was truncated from the log: unclean
@@ -53,7 +54,7 @@ func quarantineFiles(fsys vfs.FS, dir string) (files []quarantineFile, err error
 }
 
 // trimQuarantine removes the oldest files of the shard's quarantine directory if there are too
-// many, and logs that.
+// many.
 func (l *Log) trimQuarantine() {
 	dir := path.Join(l.path, "cut")
 	files, err := quarantineFiles(l.fs, dir)
@@ -64,14 +65,18 @@ func (l *Log) trimQuarantine() {
 			if i < maxQuarantineFiles && total <= maxQuarantineBytes || f.event == files[0].event {
 				continue
 			}
-			if err = vfs.RemoveIfThere(l.fs, path.Join(dir, f.name)); err != nil {
+			if err = l.removeQuarantined(removal.Size, f); err != nil {
 				break
 			}
-			l.logger.Info("deleted the oldest of the parts that were cut off the log", "shard", l.shard,
-				"file", path.Join(dir, f.name), "bytes", f.size)
 		}
 	}
 	if err != nil { // only old evidence is concerned: the log can work
 		l.logger.Warn("old parts that were cut off the log can't be deleted", "shard", l.shard, "err", err)
 	}
+}
+
+// removeQuarantined removes a file of the shard's quarantine directory.
+func (l *Log) removeQuarantined(why removal.Reason, f quarantineFile) error {
+	span := removal.Span{What: "file in cut/", ToMS: f.made.UnixMilli(), Bytes: f.size}
+	return l.dir.o.Gate.Remove(why, span, func() error { return l.fs.RemoveAll(path.Join(l.path, "cut", f.name)) })
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 // keepLineage is how many generations stay on record after their frames are dropped.
@@ -128,7 +129,7 @@ func (d *Dir) detachSegments(giveUp int64) (gone [][]*segment, err error) {
 	}
 
 	if changed {
-		if err := d.publish(m); err != nil {
+		if err := d.publishShorter(m); err != nil {
 			return nil, err
 		}
 	}
@@ -249,9 +250,9 @@ func (l *Log) remove(gone []*segment) (n int, err error) {
 // remove removes the segment's file. If the segment is sealed, it also removes the raw file, which
 // may still be there.
 func (s *segment) remove() error {
-	err := vfs.RemoveIfThere(s.fs, s.path())
+	err := removal.Discard(removal.Unfinished, s.fs, s.path())
 	if s.sealed.Load() {
-		err = errors.Join(err, vfs.RemoveIfThere(s.fs, path.Join(s.dir, segmentName(s.number))))
+		err = errors.Join(err, removal.Discard(removal.Unfinished, s.fs, path.Join(s.dir, segmentName(s.number))))
 	}
 	return err
 }
@@ -275,7 +276,7 @@ func sweep(fsys vfs.FS, dir string, keep uint64) error {
 	for _, name := range names {
 		n, sealed, ok := segmentNumber(name)
 		if (ok && (n < keep || (sealed && raw[n]))) || strings.HasSuffix(name, tempSuffix) {
-			if err := vfs.RemoveIfThere(fsys, path.Join(dir, name)); err != nil {
+			if err := removal.Discard(removal.Unfinished, fsys, path.Join(dir, name)); err != nil {
 				return fmt.Errorf("log: removing old files: %w", err)
 			}
 		}

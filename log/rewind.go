@@ -7,6 +7,7 @@ import (
 	"path"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 // RewindTarget is the point to which Rewind rewinds a directory.
@@ -53,10 +54,12 @@ func (d *Dir) rewind(b *RewindTarget) (kept []string, err error) {
 		m.Snapshot = &snapshotRef{b.Set, append([]Cursor(nil), b.Cursors...)}
 	}
 
+	span := removal.Span{What: "end of the log"}
 	for i, l := range d.logs {
 		if b.To[i] == l.Tail() {
 			continue
 		}
+		span.Add(l.spanFrom(l.find(b.To[i]).number))
 		names, err := l.quarantineFrom(b.To[i])
 		kept = append(kept, names...)
 		if err != nil {
@@ -72,8 +75,7 @@ func (d *Dir) rewind(b *RewindTarget) (kept []string, err error) {
 			s.Lineage = s.Lineage[:len(s.Lineage)-1] // the generation has a segment, so it is on record
 		}
 	}
-	err = d.publish(m)
-	return kept, err
+	return kept, d.o.Gate.Remove(removal.Rewind, span, func() error { return d.publish(m) })
 }
 
 // endAt returns the end that the log would have if it ended at c. c must be the end of a group.
@@ -105,7 +107,7 @@ func finishRewind(fsys vfs.FS, dir string, shard int, man *shardManifest) error 
 
 	for _, name := range names {
 		if n, _, ok := segmentNumber(name); ok && n > end.Segment {
-			if err := vfs.RemoveIfThere(fsys, path.Join(dir, name)); err != nil {
+			if err := removal.Discard(removal.Duplicate, fsys, path.Join(dir, name)); err != nil {
 				return err
 			}
 		}
@@ -126,7 +128,7 @@ func finishRewind(fsys vfs.FS, dir string, shard int, man *shardManifest) error 
 	}
 	size, err := f.Size()
 	if err == nil && size > end.Size {
-		err = f.Truncate(end.Size)
+		err = removal.Quietly(removal.Duplicate, func() error { return f.Truncate(end.Size) })
 	}
 	if err == nil {
 		err = f.Sync()
@@ -135,7 +137,7 @@ func finishRewind(fsys vfs.FS, dir string, shard int, man *shardManifest) error 
 		return err
 	}
 
-	if err := errors.Join(vfs.RemoveIfThere(fsys, path.Join(dir, sealedName(end.Segment))),
+	if err := errors.Join(removal.Discard(removal.Duplicate, fsys, path.Join(dir, sealedName(end.Segment))),
 		lowerMark(fsys, dir)); err != nil {
 		return err
 	}
@@ -156,7 +158,7 @@ func (s *shardScan) unseal(number uint64, size int64) error {
 	defer h.release()
 
 	temp := path.Join(s.dir, segmentName(number)+tempSuffix)
-	if err := vfs.RemoveIfThere(s.fs, temp); err != nil {
+	if err := removal.Discard(removal.Unfinished, s.fs, temp); err != nil {
 		return err
 	}
 	f, err := s.fs.Create(temp)

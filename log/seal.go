@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 // Sealing replaces the file of an ended segment by a compressed one, off every request path:
@@ -200,14 +201,14 @@ func (d *Dir) sealSegment(l *Log, s *segment) error {
 	}
 
 	if err != nil {
-		return errors.Join(err, vfs.RemoveIfThere(s.fs, temp))
+		return errors.Join(err, removal.Discard(removal.Unfinished, s.fs, temp))
 	}
 	return l.publishSealed(s, temp, size)
 }
 
 // writeSealed writes and syncs the sealed file under the name temp.
 func (d *Dir) writeSealed(s *segment, temp string, giveWay func()) (raw written, size int64, err error) {
-	if err := vfs.RemoveIfThere(s.fs, temp); err != nil {
+	if err := removal.Discard(removal.Unfinished, s.fs, temp); err != nil {
 		return raw, 0, err
 	}
 	h, err := s.acquire()
@@ -322,7 +323,7 @@ func (l *Log) publishSealed(s *segment, temp string, size int64) error {
 	l.fileMu.Lock()
 	defer l.fileMu.Unlock()
 	if !slices.Contains(l.segments(), s) {
-		return vfs.RemoveIfThere(l.fs, temp) // the segment was dropped in the meantime
+		return removal.Discard(removal.Unfinished, l.fs, temp) // the segment was dropped in the meantime
 	}
 	name := path.Join(s.dir, sealedName(s.number))
 	err := l.fs.Rename(temp, name)
@@ -330,9 +331,10 @@ func (l *Log) publishSealed(s *segment, temp string, size int64) error {
 		err = l.fs.SyncDir(s.dir)
 	}
 	if err != nil {
-		return errors.Join(err, vfs.RemoveIfThere(l.fs, name), vfs.RemoveIfThere(l.fs, temp))
+		return errors.Join(err, removal.Discard(removal.Unfinished, l.fs, name),
+			removal.Discard(removal.Unfinished, l.fs, temp))
 	}
 	raw := s.path()
 	s.becomeSealed(size)
-	return vfs.RemoveIfThere(l.fs, raw)
+	return removal.Discard(removal.Duplicate, l.fs, raw)
 }

@@ -6,7 +6,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 // stray is a segment file after the generations that the manifest names. A crash has interrupted
@@ -157,7 +157,7 @@ func (s *shardScan) removeStrays(r *ShardRecovery) error {
 				r.CutFile = name
 			}
 		}
-		if err := vfs.RemoveIfThere(s.fs, x.name); err != nil {
+		if err := removal.Discard(removal.Duplicate, s.fs, x.name); err != nil {
 			return err
 		}
 	}

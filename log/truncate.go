@@ -7,6 +7,7 @@ import (
 	"path"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 // truncate truncates the newest segment at the end of the log, durably, and copies the bytes after
@@ -61,7 +62,7 @@ func (s *shardScan) truncateFile(f vfs.File, r *ShardRecovery) error {
 		}
 	}
 
-	if err := f.Truncate(s.end.pos); err != nil {
+	if err := removal.Quietly(removal.Duplicate, func() error { return f.Truncate(s.end.pos) }); err != nil {
 		return err
 	}
 	if err := f.Sync(); err != nil {
@@ -101,7 +102,7 @@ func quarantine(fsys vfs.FS, f vfs.File, from, to int64, parent, dir, name strin
 	if err := fsys.MkdirAll(dir); err != nil {
 		return false, err
 	}
-	if err := vfs.RemoveIfThere(fsys, name); err != nil {
+	if err := removal.Discard(removal.Unfinished, fsys, name); err != nil {
 		return false, err
 	}
 

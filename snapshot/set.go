@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -287,7 +288,7 @@ func removeLeft(fsys vfs.FS, data, but string) error {
 	names, err := leftovers(fsys, data)
 	for _, n := range names {
 		if n != but {
-			err = errors.Join(err, fsys.RemoveAll(path.Join(data, dirName, n)))
+			err = errors.Join(err, removal.DiscardAll(removal.Unfinished, fsys, path.Join(data, dirName, n)))
 		}
 	}
 	return err

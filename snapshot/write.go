@@ -5,6 +5,7 @@ import (
 	"hash/crc32"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -53,7 +54,7 @@ func WriteShard(fs vfs.FS, path string, h Header, src Source) (info Info, err er
 		err = cerr
 	}
 	if err != nil {
-		return info, errors.Join(err, fs.Remove(path))
+		return info, errors.Join(err, removal.Discard(removal.Unfinished, fs, path))
 	}
 	w.index.write(fs, indexPath(path), &h)
 	return info, nil

@@ -17,6 +17,7 @@ import (
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -330,7 +331,7 @@ func (o *snapshotOptions) pruneDir() (plan []snapshot.Decision, err error) {
 	if err = errors.Join(unreadable, err); err != nil || o.dryRun {
 		return plan, err
 	}
-	return plan, engine.CarryOut(fsys, at, plan)
+	return plan, engine.CarryOut(nil, removal.Retention, fsys, at, plan)
 }
 
 // pruneServer asks the server to prune, and reads its decisions. Without withKeep, the

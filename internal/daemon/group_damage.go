@@ -15,6 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/replgroup/identity"
 	"github.com/kevydb/kevy/internal/server/nodeport"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -55,7 +56,7 @@ func (g *groupNode) replaceDamagedLog(damage error, signals <-chan os.Signal) (s
 			damage, err) //nolint:errorlint // only the damage is the cause
 	}
 	g.logger.Warn("removing the damaged log: this node copies the data from its replica group", "in_sync", member)
-	return record.Shards, g.discardLog()
+	return record.Shards, g.discardLog(removal.Damage)
 }
 
 // awaitOtherMember returns the record of the node's group, and a running member besides the node.

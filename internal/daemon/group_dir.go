@@ -21,6 +21,7 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/replgroup/identity"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -136,7 +137,7 @@ func closeStore(eng *engine.Engine, g *groupNode) error {
 // The manifest goes first: a crash then leaves a directory that counts as damaged.
 //
 // REQUIRES: the engine is closed.
-func (g *groupNode) discardLog() error {
+func (g *groupNode) discardLog(why removal.Reason) error {
 	lock, err := vfs.OS().Lock(filepath.Join(g.cfg.Dir, "LOCK"))
 	if err != nil {
 		return err
@@ -148,9 +149,13 @@ func (g *groupNode) discardLog() error {
 			names = append(names, e.Name())
 		}
 	}
-	for _, name := range names {
-		err = errors.Join(err, os.RemoveAll(filepath.Join(g.cfg.Dir, name)))
-	}
+	span := removal.Span{What: "log and snapshots", ToMS: time.Now().UnixMilli()}
+	err = removal.NewGate(g.logger).Remove(why, span, func() error {
+		for _, name := range names {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(g.cfg.Dir, name)))
+		}
+		return err
+	})
 	return errors.Join(err, lock.Close())
 }
 

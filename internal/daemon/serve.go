@@ -26,6 +26,7 @@ import (
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/server/listen"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -178,7 +179,7 @@ func serveConfig(
 			shards = int(wanted)
 			logger.Info("the empty data directory is created again with the replica group's number of shards",
 				"shards", shards)
-			err = g.discardLog()
+			err = g.discardLog(removal.Unfinished)
 		} else if g != nil && g.eng == nil && !g.emptied && isDamage(err) {
 			shards, err = g.replaceDamagedLog(err, signals)
 		} else {

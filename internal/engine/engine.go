@@ -11,6 +11,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 	"github.com/kevydb/kevy/state"
@@ -59,6 +60,7 @@ type Engine struct {
 	now       func() int64
 	logger    *slog.Logger
 	fs        vfs.FS
+	gate      *removal.Gate
 	dir       atomic.Pointer[log.Dir] // replaced with all shard locks held; see replica_switch.go
 	shards    []*shard
 	keyspaces []*state.Keyspace // of database 0, by shard; element i is guarded by shard i's lock
@@ -136,6 +138,10 @@ func Open(o Options) (*Engine, *Report, error) {
 	}
 	o.Log.Now, o.Log.Logger, o.Log.Background = e.now, e.logger, inBackground
 	o.Log.WantsSealing = e.checkpoint.keepsLog.Load
+	e.gate = removal.NewGate(e.logger)
+	if !o.Log.Ephemeral {
+		o.Log.Gate, o.Log.DropReason = e.gate, e.checkpoint.dropReason
+	}
 	if p := o.Snapshots; p != nil {
 		o.Log.KeepBytes, o.Log.KeepTime = p.LogKeepBytes, p.LogKeepTime
 	}
@@ -285,6 +291,7 @@ func (e *Engine) Close(clean bool) (err error) {
 			failed = e.brokenErr()
 		}
 		err = errors.Join(failed, e.primaryPoint.close(), e.Dir().Close(clean && failed == nil))
+		e.gate.Flush()
 		for _, sh := range e.shards {
 			sh.Release()
 		}

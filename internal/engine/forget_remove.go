@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -122,6 +123,9 @@ func (e *Engine) removeBefore(before []log.Cursor) (h Horizon, done bool, err er
 	}
 	h = Horizon{set.TimeMS, set.Cursors()}
 
+	defer c.dropFor(removal.Forget)()
+	defer c.pinWindow()
+
 	// The sets go first, so that no set stays without its log.
 	if err := e.removeSets(sets, h.Cursors); err != nil {
 		return h, false, err
@@ -130,7 +134,6 @@ func (e *Engine) removeBefore(before []log.Cursor) (h Horizon, done bool, err er
 		return h, false, err
 	}
 	oldest, err := e.Dir().DropBefore(h.Cursors, windowPin)
-	c.pinWindow()
 	return h, err == nil && log.AtOrAfter(oldest, before), err
 }
 
@@ -185,7 +188,7 @@ func (e *Engine) removeSets(sets []snapshot.Candidate, horizon []log.Cursor) err
 				return errors.Join(errors.New("snapshot set "+id+" could not be read"), err)
 			}
 		}
-		if err := snapshot.Remove(e.fs, data, id); err != nil {
+		if err := e.removeSet(removal.Forget, id); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -48,7 +49,7 @@ func (e *Engine) placeFor(id string) (tmp string, err error) {
 		return "", err
 	}
 	if slices.Contains(ids, id) {
-		if err := snapshot.Remove(e.fs, data, id); err != nil {
+		if err := e.removeSet(removal.Duplicate, id); err != nil {
 			return "", err
 		}
 	}
@@ -94,7 +95,7 @@ func (b *Bootstrap) Abandon() error {
 	e := b.e
 	b.e = nil
 	defer e.checkpoint.endPrune()
-	return e.fs.RemoveAll(b.tmp)
+	return removal.DiscardAll(removal.Unfinished, e.fs, b.tmp)
 }
 
 // Origin is what a store must know of another one to continue its log.

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
-	"github.com/kevydb/kevy/snapshot"
 )
 
 // ErrReplica refuses writes to a replica. Its log is a copy of the primary's and takes nothing
@@ -116,6 +116,7 @@ func unblock(done []*Waiter) {
 // them from then on. kept are the names of the files with what is kept of the old log. REQUIRES:
 // no snapshot is being written.
 func (e *Engine) replaceBase(base *log.Base, fresh []*Keyspaces) (kept []string, err error) {
+	defer e.checkpoint.dropFor(removal.Copy)()
 	kept, err = e.replaceLog(func(d *log.Dir) (*log.Dir, []string, error) { return d.Replace(base) }, base.Set, fresh,
 		make([]logSize, len(fresh)))
 	if err == nil {
@@ -174,7 +175,7 @@ func (e *Engine) replaceLog(
 
 	// The store lives in memory only, so nobody will load the set.
 	if e.opt.Log.Ephemeral {
-		err = errors.Join(next.SetSnapshot("", nil), snapshot.Remove(e.fs, next.Path(), set))
+		err = errors.Join(next.SetSnapshot("", nil), e.removeSet(removal.Duplicate, set))
 	}
 	return kept, err
 }

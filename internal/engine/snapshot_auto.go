@@ -3,8 +3,6 @@ package engine
 import (
 	"errors"
 	"time"
-
-	"github.com/kevydb/kevy/log"
 )
 
 // SnapshotPolicy says when snapshots are taken automatically, and which sets stay. The zero value
@@ -86,9 +84,9 @@ func (c *checkpointer) pinWindow() {
 	}
 	w, unreadable, err := c.plan(p)
 	if err = errors.Join(unreadable, err); err == nil {
-		err = c.setPin(p, w.hold)
+		err = c.setPin(p, &w)
 	}
-	c.noteHistory(&p, w.fromMS, "size")
+	c.noteHistory(&p, w.fromMS)
 	if err != nil {
 		c.e.logger.Error("can't update which part of the log the snapshots need", "error", err)
 	}
@@ -97,19 +95,21 @@ func (c *checkpointer) pinWindow() {
 // windowPin is the name of the retention pin at the set with which the log's window begins.
 const windowPin = "snapshots"
 
-// setPin makes the log keep what p says, and pins it from the given cursors on. If from is nil,
-// it removes the pin.
-func (c *checkpointer) setPin(p SnapshotPolicy, from []log.Cursor) error {
+// setPin makes the log keep what p says, and pins it where the plan's window begins. Without a
+// window, it removes the pin.
+func (c *checkpointer) setPin(p SnapshotPolicy, w *prunePlan) error {
+	c.reasons.planned.Store(new(w.limit))
+
 	// Another pin, such as the archive's, can hold log for long too.
 	others := c.e.Dir().Pins()
 	delete(others, windowPin)
 	c.keepsLog.Store(p.History > 0 || p.LogKeepTime > 0 || p.LogKeepBytes > 0 || p.GrowthPercent == 0 || len(others) > 0)
 
 	c.e.Dir().SetKeep(p.LogKeepBytes, p.LogKeepTime)
-	if from == nil {
+	if w.hold == nil {
 		return c.e.Dir().ClearPin(windowPin)
 	}
-	return c.e.Dir().SetPin(windowPin, from)
+	return c.e.Dir().SetPin(windowPin, w.hold)
 }
 
 // ScheduleSave takes a snapshot as soon as none is being written. It returns at once, and may be

@@ -7,6 +7,7 @@ import (
 	"path"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -60,14 +61,16 @@ func Exists(fsys vfs.FS, dir string) bool {
 
 // RemoveStore deletes what is in dir, and dir itself unless keep is set. Set keep if dir was there
 // before: it may be the top of a file system. lost+found belongs to the file system and stays.
+//
+// REQUIRES: the caller has just made the store, and could not finish it.
 func RemoveStore(fsys vfs.FS, dir string, keep bool) error {
 	if !keep {
-		return fsys.RemoveAll(dir)
+		return removal.DiscardAll(removal.Unfinished, fsys, dir)
 	}
 	names, err := fsys.ReadDir(dir)
 	for _, n := range names {
 		if n != vfs.LostFound {
-			err = errors.Join(err, fsys.RemoveAll(path.Join(dir, n)))
+			err = errors.Join(err, removal.DiscardAll(removal.Unfinished, fsys, path.Join(dir, n)))
 		}
 	}
 	return err

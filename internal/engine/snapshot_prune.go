@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -87,6 +88,8 @@ type prunePlan struct {
 	sets   []snapshot.Decision
 	hold   []log.Cursor // from there on the log is needed for its window; nil if there is none
 	fromMS int64        // when that window begins, unix ms
+
+	limit removal.Reason // why the window does not begin earlier
 }
 
 // plan decides what stays in the engine's directory.
@@ -122,6 +125,7 @@ func planPrune(
 	}
 	plan, window, _ := snapshot.Plan(sets, keep, nowMS)
 	w.candidates, w.sets = sets, plan
+	w.limit = limitOf(sets, keep, nowMS, window)
 	if window >= 0 {
 		w.hold, w.fromMS = sets[window].Cursors(), sets[window].TimeMS
 	}
@@ -142,10 +146,10 @@ func beginning(dir *log.Dir) (first []log.Cursor) {
 }
 
 // CarryOut removes the sets that a plan does not keep, oldest first.
-func CarryOut(fsys vfs.FS, data string, plan []snapshot.Decision) (err error) {
+func CarryOut(gate *removal.Gate, why removal.Reason, fsys vfs.FS, data string, plan []snapshot.Decision) (err error) {
 	for _, d := range plan {
 		if !d.Keep {
-			err = errors.Join(err, snapshot.Remove(fsys, data, d.ID))
+			err = errors.Join(err, removeSet(gate, why, fsys, data, d.ID))
 		}
 	}
 	return err
@@ -167,7 +171,7 @@ func (e *Engine) Prune(dry bool, keep func(*SnapshotPolicy)) ([]snapshot.Decisio
 		return nil, err
 	}
 	defer c.endPrune()
-	plan, _, err := c.prune(c.with(keep), 0, "size")
+	plan, _, err := c.prune(c.with(keep), 0)
 	return plan, err
 }
 
@@ -208,11 +212,9 @@ func (c *checkpointer) with(keep func(*SnapshotPolicy)) SnapshotPolicy {
 
 // prune removes the sets that p does not keep and the log segments that nobody needs any more. If
 // giveUp is above 0, it also removes as many segments of the feed's window as have that many bytes.
-// It returns how many bytes of log and sets were removed. why names what makes p keep less than it
-// could. REQUIRES: the right that begin, beginPrune or beginGiving gives.
-func (c *checkpointer) prune(
-	p SnapshotPolicy, giveUp int64, why string,
-) (plan []snapshot.Decision, freed int64, err error) {
+// It returns how many bytes of log and sets were removed.
+// REQUIRES: the right that begin, beginPrune or beginGiving gives.
+func (c *checkpointer) prune(p SnapshotPolicy, giveUp int64) (plan []snapshot.Decision, freed int64, err error) {
 	c.pruning.Lock()
 	defer c.pruning.Unlock()
 	e := c.e
@@ -228,11 +230,11 @@ func (c *checkpointer) prune(
 
 	// The pin is part of the manifest, which needs some space. If there is none at all, the sets go
 	// first. Until the pin moves, too much of the log is kept.
-	err = c.setPin(p, w.hold)
+	err = c.setPin(p, &w)
 	full := errors.Is(err, log.ErrDiskFull)
 	if full {
-		unreadable = errors.Join(unreadable, CarryOut(e.fs, e.Dir().Path(), w.sets))
-		err = c.setPin(p, w.hold)
+		unreadable = errors.Join(unreadable, CarryOut(e.gate, c.dropReason(), e.fs, e.Dir().Path(), w.sets))
+		err = c.setPin(p, &w)
 	}
 	if err != nil {
 		if !full { // nothing is removed
@@ -243,16 +245,16 @@ func (c *checkpointer) prune(
 
 	dropped, err := e.Dir().GiveUpWindow(giveUp)
 	if !full {
-		err = errors.Join(err, CarryOut(e.fs, e.Dir().Path(), w.sets))
+		err = errors.Join(err, CarryOut(e.gate, c.dropReason(), e.fs, e.Dir().Path(), w.sets))
 	}
-	c.noteHistory(&p, w.fromMS, why)
+	c.noteHistory(&p, w.fromMS)
 	return w.sets, freed + dropped, errors.Join(unreadable, err)
 }
 
 // pruneNow is prune with the policy in force. An error is logged and shown in SaveStatus, and the
 // next call tries again.
 func (c *checkpointer) pruneNow() {
-	_, _, err := c.prune(c.with(nil), 0, "size")
+	_, _, err := c.prune(c.with(nil), 0)
 	if err != nil && !errors.Is(err, log.ErrClosed) {
 		c.e.logger.Error("old snapshots or log segments could not be removed", "error", err)
 	}

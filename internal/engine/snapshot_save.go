@@ -8,6 +8,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/snapshot"
@@ -219,7 +220,7 @@ func (e *Engine) writeShards(set *snapshot.Set, id uint64, fs []frozen) error {
 		// memory.
 		e.closeView(i, f)
 		if err != nil {
-			return errors.Join(err, fsys.RemoveAll(tmp))
+			return errors.Join(err, removal.DiscardAll(removal.Unfinished, fsys, tmp))
 		}
 		set.Shards = append(set.Shards, snapshot.ShardSet{
 			Generation: f.cursor.Generation, Offset: f.cursor.Offset,
@@ -230,7 +231,7 @@ func (e *Engine) writeShards(set *snapshot.Set, id uint64, fs []frozen) error {
 	// The cursor must not name frames that a power loss could still remove.
 	for _, sh := range e.shards {
 		if err := sh.log().Sync(); err != nil {
-			return errors.Join(err, fsys.RemoveAll(tmp))
+			return errors.Join(err, removal.DiscardAll(removal.Unfinished, fsys, tmp))
 		}
 	}
 	return snapshot.Publish(fsys, data, tmp, *set)

@@ -90,6 +90,7 @@ type checkpointer struct {
 	pruning sync.Mutex // held while sets and log are removed
 	watch   spaceWatch // owned by auto
 	flushes flushBases
+	reasons dropReasons
 
 	wake chan struct{} // wakes auto; nil if auto does not run
 	quit chan struct{}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -67,7 +68,7 @@ func (e *Engine) resumeWith(standby *log.Dir) (next *log.Dir, rec *log.Recovery,
 		e.logger.Warn("disk space runs short: an old snapshot set is given up", "set", ids[0])
 		e.removeForSpace(data, func() int64 {
 			set, _ := snapshot.ReadSet(e.fs, data, ids[0]) // a damaged set counts as empty
-			err = snapshot.Remove(e.fs, data, ids[0])
+			err = removeSet(e.gate, removal.Disk, e.fs, data, ids[0])
 			return set.Bytes()
 		})
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/cadence"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/snapshot"
 )
 
@@ -36,7 +37,7 @@ type SpaceStatus struct {
 	// HistoryFromMS is the time (unix ms) since which every state can be restored, or 0 if no
 	// history is asked for. HistoryMost is how many bytes history may take; 0 means any number.
 	HistoryFromMS, HistoryMost int64
-	// HistoryCut is what has made history shorter than asked for: "size" or "disk", or "" if
+	// HistoryCut is what has made history shorter than asked for: a removal.Reason, or "" if
 	// nothing has.
 	HistoryCut string
 	// cutMS is the time up to which history was lost for the reason in HistoryCut.
@@ -207,6 +208,7 @@ func (c *checkpointer) spare() int64 {
 // REQUIRES: beginGiving has returned true.
 func (c *checkpointer) giveUp(f *spaceFacts, p *spacePlan) (freed int64) {
 	defer c.endPrune()
+	defer c.dropFor(removal.Disk)()
 	policy := c.with(nil)
 	// LogKeepTime and LogKeepBytes ask for kept history too.
 	policy.History = max(policy.History, policy.LogKeepTime)
@@ -239,7 +241,7 @@ func (c *checkpointer) giveUp(f *spaceFacts, p *spacePlan) (freed int64) {
 // giveUpOne is one step of giveUp: it prunes with the given policy, and removes so many bytes of
 // the feed's window.
 func (c *checkpointer) giveUpOne(what GivenUp, policy SnapshotPolicy, window int64) int64 {
-	_, freed, err := c.prune(policy, window, "disk")
+	_, freed, err := c.prune(policy, window)
 	if err != nil {
 		c.e.logger.Error("disk space runs short, and old data could not be removed", "error", err)
 	}
@@ -273,7 +275,8 @@ func (c *checkpointer) beginGiving() bool {
 
 // noteHistory records since when every state can be restored, and why that is a shorter time than
 // asked for.
-func (c *checkpointer) noteHistory(p *SnapshotPolicy, fromMS int64, why string) {
+func (c *checkpointer) noteHistory(p *SnapshotPolicy, fromMS int64) {
+	why := c.dropReason()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := &c.status.Space
@@ -284,7 +287,7 @@ func (c *checkpointer) noteHistory(p *SnapshotPolicy, fromMS int64, why string) 
 		return
 	}
 
-	if why == "size" {
+	if why != removal.Disk {
 		if s.HistoryMost = p.HistoryBytes; s.HistoryMost == 0 {
 			s.HistoryMost = usualHistory(c.e.fs, c.e.Dir().Path())
 		}
@@ -301,7 +304,7 @@ func (c *checkpointer) noteHistory(p *SnapshotPolicy, fromMS int64, why string) 
 			c.e.logger.Warn("history is kept for a shorter time than asked for", "asked", asked, "since", time.UnixMilli(fromMS),
 				"because", why)
 		}
-		s.HistoryCut, s.cutMS = why, fromMS
+		s.HistoryCut, s.cutMS = string(why), fromMS
 	}
 
 	if s.cutMS <= begin {

@@ -33,7 +33,7 @@ const (
 
 // Reasons that cost no history. The gate does not log them.
 const (
-	Unfinished Reason = "unfinished" // never became part of the history, or its removal was interrupted
+	Unfinished Reason = "unfinished" // never became part of the history, or has left it through the gate
 	Duplicate  Reason = "duplicate"  // another file has the same content: compressed, or set aside
 )
 

@@ -1,0 +1,64 @@
+package engine
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sync/atomic"
+
+	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
+	"github.com/kevydb/kevy/snapshot"
+)
+
+// dropReasons says why old log and snapshot sets go. The log drops segments in the background, and
+// knows only that a retention pin has moved.
+type dropReasons struct {
+	forced  atomic.Pointer[removal.Reason] // see dropFor; takes precedence
+	planned atomic.Pointer[removal.Reason] // of the plan that has moved the pin last
+}
+
+// dropReason returns why history goes now.
+func (c *checkpointer) dropReason() removal.Reason {
+	if why := cmp.Or(c.reasons.forced.Load(), c.reasons.planned.Load()); why != nil {
+		return *why
+	}
+	return removal.Retention
+}
+
+// dropFor gives all removals a reason, until the caller calls done.
+// REQUIRES: the right that beginPrune gives.
+func (c *checkpointer) dropFor(why removal.Reason) (done func()) {
+	c.reasons.forced.Store(&why)
+	return func() { c.reasons.forced.Store(nil) }
+}
+
+// limitOf returns why history begins with the set at the index window. It lifts one limit after the
+// other, until history would begin earlier.
+func limitOf(sets []snapshot.Candidate, keep snapshot.Keep, nowMS int64, window int) removal.Reason {
+	sets = slices.Clone(sets)
+	for i := range sets {
+		sets[i].Generations = 0
+	}
+	if _, lifted, _ := snapshot.Plan(sets, keep, nowMS); lifted != window {
+		return removal.Flushes
+	}
+
+	keep.Most = math.MaxInt64
+	if _, lifted, _ := snapshot.Plan(sets, keep, nowMS); lifted != window {
+		return removal.Size
+	}
+	return removal.Retention
+}
+
+// removeSet removes a snapshot set of the engine's directory.
+func (e *Engine) removeSet(why removal.Reason, id string) error {
+	return removeSet(e.gate, why, e.fs, e.Dir().Path(), id)
+}
+
+// removeSet removes a snapshot set of the directory data.
+func removeSet(gate *removal.Gate, why removal.Reason, fsys vfs.FS, data, id string) error {
+	set, _ := snapshot.ReadSet(fsys, data, id) // a damaged set has no time
+	span := removal.Span{What: "snapshot", FromMS: set.TimeMS, ToMS: set.TimeMS, Bytes: set.Bytes()}
+	return gate.Remove(why, span, func() error { return snapshot.Remove(fsys, data, id) })
+}
