@@ -87,6 +87,9 @@
 //	                             (internal/engine/snapshot_flushes.go)
 //	RESERVE                      the spare disk space of a node (internal/engine/space_group.go)
 //	FORGOTTEN                    the point of the last PAST.FORGET (internal/engine/forget_record.go)
+//	RETENTION                    how much history stays (internal/engine/keep_retention.go)
+//	FOLLOWED                     the Redis that it followed (internal/server/role/followed.go)
+//	former/<time>/               history that was set aside (internal/engine/aside)
 //
 // The manifest is replaced atomically: write a temporary file, sync it, rename it, sync the
 // directory. It names only the newest generations of each shard. The oldest one there also says how
@@ -242,5 +245,6 @@
 //	unsynced.go, stray.go               a generation that begins without an fsync, and its recovery
 //	bridge.go                           a group that a new generation divides in two
 //	follow.go, rewind.go                logs that copy a primary, or return to an earlier point
+//	excerpt.go                          a second directory with the oldest part of the log
 //	copy.go, relink.go, rebuild.go      copying segments, moving them, making a lost manifest again
 package log

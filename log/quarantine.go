@@ -80,3 +80,36 @@ func (l *Log) removeQuarantined(why removal.Reason, f quarantineFile) error {
 	span := removal.Span{What: "file in cut/", ToMS: f.made.UnixMilli(), Bytes: f.size}
 	return l.dir.o.Gate.Remove(why, span, func() error { return l.fs.RemoveAll(path.Join(l.path, "cut", f.name)) })
 }
+
+// AgeQuarantine removes the files of the quarantine directories that have frames from before a time
+// (unix ms).
+//
+// REQUIRES: no Rewind or Replace is running.
+func (d *Dir) AgeQuarantine(cutoffMS int64) (all error) {
+	for _, l := range d.logs {
+		files, err := quarantineFiles(l.fs, path.Join(l.path, "cut"))
+		for _, f := range files {
+			if l.quarantinedSince(f) < cutoffMS {
+				err = errors.Join(err, l.removeQuarantined(removal.MaxAge, f))
+			}
+		}
+		all = errors.Join(all, err)
+	}
+	return all
+}
+
+// quarantinedSince returns the age of a file's content in unix ms. A rewind copies whole segments,
+// which may be much older than the copy. An unclean tail has no header, and counts from its
+// truncation.
+func (l *Log) quarantinedSince(q quarantineFile) int64 {
+	f, err := l.fs.Open(path.Join(l.path, "cut", q.name))
+	if err != nil {
+		return q.made.UnixMilli()
+	}
+	defer func() { _ = f.Close() }() // opened for reading only
+	h, firstMS, err := readHeader(f, q.name, q.size)
+	if err != nil {
+		return q.made.UnixMilli()
+	}
+	return cmp.Or(firstMS, h.lastTimeMS, h.createdMS)
+}

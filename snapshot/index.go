@@ -12,6 +12,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -82,7 +83,7 @@ func (x *indexer) write(fsys vfs.FS, path string, h *Header) {
 	}
 	b := log.NewBlockEncoder(false, 1, log.MaxBlock).Append(nil, x.buf, h.place(indexPlace))
 	if vfs.WriteFile(fsys, path, b) != nil {
-		_ = fsys.Remove(path) // what is left is recognised by its checksum
+		_ = removal.Discard(removal.Unfinished, fsys, path) // what is left is recognised by its checksum
 	}
 }
 

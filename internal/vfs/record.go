@@ -3,6 +3,7 @@ package vfs
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"path"
 )
@@ -52,4 +53,33 @@ func RemoveIfThere(fsys FS, name string) error {
 		return nil
 	}
 	return err
+}
+
+// ErrBadRecord is returned by ReadRecord for a damaged file.
+var ErrBadRecord = errors.New("the file is damaged")
+
+// maxRecord only keeps a stray file out of memory.
+const maxRecord = 1 << 20
+
+// ReplaceRecord is WriteRecord for a record that stays. A crash leaves the old or the new record.
+func ReplaceRecord(fsys FS, name string, v any) error {
+	if err := WriteRecord(fsys, name+".tmp", v); err != nil {
+		return err
+	}
+	if err := fsys.Rename(name+".tmp", name); err != nil {
+		return err
+	}
+	return fsys.SyncDir(path.Dir(name))
+}
+
+// ReadRecord reads a record, and leaves its file.
+func ReadRecord[T any](fsys FS, name string) (v T, err error) {
+	b, err := ReadFile(fsys, name, maxRecord)
+	if err != nil {
+		return v, err
+	}
+	if text, ok := CutChecksum(b); !ok || json.Unmarshal(text, &v) != nil {
+		return v, fmt.Errorf("%s: %w", name, ErrBadRecord)
+	}
+	return v, nil
 }
