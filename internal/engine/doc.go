@@ -1,6 +1,10 @@
 // Package engine ties log and keyspace together: shards and their locks, routing, groups over
 // several shards, the durability policy, expiry, snapshots and recovery.
 //
+// The packages in this folder:
+//
+//	aside  the former directories: history that the log itself can't keep
+//
 // # Ownership
 //
 //	who                  alone writes                         may read             talks by
@@ -232,12 +236,23 @@
 //
 //  1. Find the horizon: the oldest sound set whose segments begin at or after the point. If there
 //     is none, end the newest segments and take a snapshot.
-//  2. Remove the sets before the horizon, and the quarantine.
+//  2. Remove the sets before the horizon, the former directories with older states, and the
+//     quarantine.
 //  3. Wait until connected replicas have passed the horizon, for at most a minute.
 //  4. Drop the segments before the horizon, except those that an archive still needs.
 //
 // Only the point is shared. Segments and sets differ between directories, so each replica and the
 // archive find a horizon of their own.
+//
+// # Keeping history
+//
+// Each removal passes a removal.Gate with its reason (keep_reasons.go).
+//
+//   - The directory stores its Retention. Only the store's owner changes it, and only by a choice.
+//   - A full copy or a rewind replaces the log, and a log holds only some hundred generations. What
+//     would be lost is first linked into a former directory (keep_former.go).
+//   - MaxAge goes by the times of frames, in each place on its own (keep_age.go). A shared point, as
+//     for Forget, would cost a replica its newer history, because its segments end elsewhere.
 //
 // # Disk space
 //
@@ -351,6 +366,8 @@
 //	large_                groups that are prepared without locks
 //	keys_                 waiting for keys, expiry, eviction, notifications
 //	snapshot_             frozen views; writing, loading and removing snapshot sets
+//	keep_                 the stored retention, former directories, the limit on age
+//	readonly              opening a directory without changing it
 //	forget_               removing all history before a point
 //	space_                what happens when the disk becomes full
 //	replica_              becoming a replica or a primary; applying the primary's frames

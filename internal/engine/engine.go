@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -31,6 +32,9 @@ type Options struct {
 	// Snapshots says when snapshots are taken and which sets stay. nil means only on request, and
 	// only the newest set stays.
 	Snapshots *SnapshotPolicy
+	// Chosen is set by the owner of a store: a server, or a program that embeds the store. The
+	// directory then stores its Retention. With nil the stored Retention only lengthens Snapshots.
+	Chosen *Chosen
 	// PinFor, if not empty, names a retention pin of an archive, which moves the pin. If no
 	// earlier start has left that pin, Open sets one that keeps everything, before anything is
 	// removed from the log.
@@ -51,6 +55,8 @@ type Options struct {
 	Loading *Loading
 	// Logger gets what operators should know. nil drops it.
 	Logger *slog.Logger
+
+	readOnly bool // see OpenReadOnly
 }
 
 // Engine is an open data directory with the state folded from it. All exported methods are safe
@@ -104,6 +110,9 @@ type Engine struct {
 	loaded     int // number of keys at start
 	checkpoint checkpointer
 	forgetter  forgetter
+	retention  storedRetention
+	formers    formers
+	ager       ager
 
 	archiveEnds atomic.Pointer[func() ([]log.Cursor, bool)] // see SetArchiveEnds
 	closeOnce   sync.Once
@@ -151,18 +160,13 @@ func Open(o Options) (*Engine, *Report, error) {
 	e.fs = o.Log.FS
 	o.Log.SegmentBytes = segmentBytes(&o.Log)
 
-	// A full disk need not keep the store from starting.
-	dir, rec, err := log.Open(o.Log)
-	if lacksSpace(err) {
-		dir, rec, err = e.openFull(&o.Log, err)
-	}
+	dir, rec, err := e.openLog(&o.Log)
 	if err != nil {
 		return nil, nil, advise(err, o.Log.Dir)
 	}
 
 	e.dir.Store(dir)
 	rep := &Report{Log: rec}
-	e.logTruncated(rec)
 	if err := e.start(rep); err != nil {
 		// Nothing was added to the log, so it closes cleanly. Otherwise each further try would end
 		// a generation.
@@ -262,8 +266,18 @@ func (e *Engine) start(rep *Report) error {
 		}
 	}
 
+	e.retention.e = e
+	e.formers.e, e.ager.e = e, e
+	if err := e.retention.load(rep.Log.Created); err != nil {
+		return err
+	}
 	e.checkpoint.init(e)
-	e.Dir().Maintain()
+	if e.opt.readOnly {
+		e.isReplica.Store(true) // nothing is written, expired or evicted
+		e.SetReached(math.MaxInt64)
+	} else {
+		e.Dir().Maintain()
+	}
 	e.startForgetter()
 	e.expirer = newExpirer(e)
 	e.nextExpiry.Store(0)
@@ -281,6 +295,7 @@ func (e *Engine) Close(clean bool) (err error) {
 		e.SetCommitPatience(0)
 		e.expirer.close()
 		e.checkpoint.close()
+		e.ager.close()
 		e.forgetter.close()
 		e.quick.close()
 		if e.broken.Load() != nil {

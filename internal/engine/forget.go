@@ -61,7 +61,7 @@ type forgetState struct {
 func (e *Engine) startForgetter() {
 	f, s := &e.forgetter, &forgetState{changed: make(chan struct{})}
 	f.status.Store(s)
-	if e.opt.Log.Ephemeral {
+	if !e.changesFiles() {
 		return
 	}
 	if s.forgetRecord, s.err = e.readForgetRecord(); s.err != nil {
@@ -187,6 +187,8 @@ func (e *Engine) recordForget(before []log.Cursor) error {
 	f.recording.Lock()
 	defer f.recording.Unlock()
 	r := forgetRecord{Seed: e.Seed(), Before: latest(before, e.ForgetStatus().Before)}
+	starts, _ := oldestState(e.Dir(), nil)
+	r.BeforeCopy = e.IsReplica() && log.AtOrAfter(starts, r.Before)
 	if err := e.writeForgetRecord(r); err != nil {
 		return err
 	}

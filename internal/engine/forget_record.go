@@ -23,6 +23,9 @@ type forgetRecord struct {
 	Seed   uint64       `json:"hash_seed"` // a full copy of another store makes the record void
 	Before []log.Cursor `json:"before"`    // never changed in place
 	Done   bool         `json:"done"`      // this directory has nothing from before the point
+	// BeforeCopy says that the primary had forgotten the point before this directory copied it. After a
+	// REPLICAOF with a wrong host, that request must not erase what was set aside here.
+	BeforeCopy bool `json:"before_copy,omitempty"`
 }
 
 // readForgetRecord reads the file FORGOTTEN. Without the file it returns the zero record.
@@ -44,23 +47,9 @@ func (e *Engine) readForgetRecord() (r forgetRecord, err error) {
 // writeForgetRecord replaces the file FORGOTTEN. A crash leaves the old or the new record. A
 // record without a point removes the file.
 func (e *Engine) writeForgetRecord(r forgetRecord) error {
-	b, err := json.Marshal(r)
-	if err != nil {
-		return err
-	}
 	name := path.Join(e.Dir().Path(), forgottenFile)
 	if r.Before == nil {
 		return errors.Join(vfs.RemoveIfThere(e.fs, name), e.fs.SyncDir(e.Dir().Path()))
 	}
-	temp := name + ".tmp"
-	if err := vfs.RemoveIfThere(e.fs, temp); err != nil {
-		return err
-	}
-	if err := vfs.WriteFile(e.fs, temp, vfs.AddChecksum(append(b, '\n'))); err != nil {
-		return err
-	}
-	if err := e.fs.Rename(temp, name); err != nil {
-		return err
-	}
-	return e.fs.SyncDir(e.Dir().Path())
+	return vfs.ReplaceRecord(e.fs, name, r)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
@@ -25,7 +26,7 @@ func (e *Engine) planForget(before, tails []log.Cursor) (Horizon, error) {
 	if err != nil {
 		return Horizon{}, err
 	}
-	set, err := e.horizonSet(sets, before, new(string))
+	set, err := horizonSet(e.fs, e.Dir(), sets, before, new(string))
 	if errors.Is(err, errNoHorizon) {
 		return Horizon{e.now(), tails}, nil
 	}
@@ -117,7 +118,7 @@ func (e *Engine) removeBefore(before []log.Cursor) (h Horizon, done bool, err er
 	if err != nil {
 		return h, false, err
 	}
-	set, err := e.horizonSet(sets, before, &e.forgetter.checked)
+	set, err := horizonSet(e.fs, e.Dir(), sets, before, &e.forgetter.checked)
 	if err != nil {
 		return h, false, err
 	}
@@ -130,6 +131,9 @@ func (e *Engine) removeBefore(before []log.Cursor) (h Horizon, done bool, err er
 	if err := e.removeSets(sets, h.Cursors); err != nil {
 		return h, false, err
 	}
+	if err := e.formers.forget(&e.forgetter.status.Load().forgetRecord, h.TimeMS); err != nil {
+		return h, false, err
+	}
 	if err := e.Dir().EmptyQuarantine(); err != nil || e.forgetter.awaitsReplicas(h.Cursors) {
 		return h, false, err
 	}
@@ -140,8 +144,9 @@ func (e *Engine) removeBefore(before []log.Cursor) (h Horizon, done bool, err er
 // horizonSet returns the oldest sound set that needs no segment with a frame from before the point.
 // The set that recovery starts from is not older. checked is the id of a set that is known to be
 // sound, and is set to that of the result.
-func (e *Engine) horizonSet(sets []snapshot.Candidate, before []log.Cursor, checked *string) (snapshot.Set, error) {
-	dir := e.Dir()
+func horizonSet(
+	fsys vfs.FS, dir *log.Dir, sets []snapshot.Candidate, before []log.Cursor, checked *string,
+) (snapshot.Set, error) {
 	_, inUse := dir.Snapshot()
 	for i := range sets {
 		s := &sets[i]
@@ -151,7 +156,7 @@ func (e *Engine) horizonSet(sets []snapshot.Candidate, before []log.Cursor, chec
 
 		// Everything before this set is about to go, so its files must be readable.
 		if s.ID != *checked {
-			if _, err := snapshot.CheckSet(e.fs, dir.Path(), s.ID); isDamage(err) {
+			if _, err := snapshot.CheckSet(fsys, dir.Path(), s.ID); isDamage(err) {
 				continue
 			} else if err != nil {
 				return snapshot.Set{}, err

@@ -128,7 +128,7 @@ func (b *Bootstrap) Finish(o Origin, aside []log.Cursor) (kept []string, err err
 		return nil, err
 	}
 
-	kept, err = e.replaceBase(baseOf(&b.set, o, aside), fresh)
+	kept, err = e.replaceBase(baseOf(&b.set, o, aside), fresh, e.formers.lackedBy(&o, aside != nil))
 	b.e = nil
 	e.checkpoint.endPrune()
 	return kept, err
@@ -192,6 +192,8 @@ func (e *Engine) Rewind(to []log.Cursor) (kept []string, err error) {
 	if err != nil {
 		return nil, err
 	}
+	e.formers.beforeRewind(to)
+
 	// This needs the lineage as it is before the rewind.
 	if err := e.fitPrimaryPoint(to); err != nil {
 		releaseAll(fresh)

@@ -86,7 +86,7 @@ func (l *Loader) Finish(from log.Cursor) error {
 		return err
 	}
 	_, err = e.replaceBase(baseOf(&set, Origin{HashSeed: e.Seed(), LastTxn: e.Dir().LastTxn(), Lineage: lineage}, nil),
-		l.fresh)
+		l.fresh, true)
 	return err
 }
 

@@ -113,16 +113,31 @@ func unblock(done []*Waiter) {
 }
 
 // replaceBase makes base the state of the store. The keyspaces hold that state, and the store owns
-// them from then on. kept are the names of the files with what is kept of the old log. REQUIRES:
-// no snapshot is being written.
-func (e *Engine) replaceBase(base *log.Base, fresh []*Keyspaces) (kept []string, err error) {
-	defer e.checkpoint.dropFor(removal.Copy)()
+// them from then on. lacked says that the log has changes which the new primary lacks: then the old
+// directory is set aside. kept are the names of the quarantined files.
+// REQUIRES: the right that beginPrune gives.
+func (e *Engine) replaceBase(base *log.Base, fresh []*Keyspaces, lacked bool) (kept []string, err error) {
+	why, oldSets, err := e.formers.beforeCopy(base.Set, lacked)
+	if err != nil {
+		releaseAll(fresh)
+		return nil, errors.Join(err, e.removeSet(removal.Unfinished, base.Set))
+	}
+
+	defer e.checkpoint.dropFor(why)()
 	kept, err = e.replaceLog(func(d *log.Dir) (*log.Dir, []string, error) { return d.Replace(base) }, base.Set, fresh,
 		make([]logSize, len(fresh)))
-	if err == nil {
-		err = e.fitPrimaryPoint(base.Cursors)
+	if err != nil {
+		return kept, err
 	}
-	return kept, err
+
+	for i := range oldSets {
+		_ = e.removeSet(removal.Duplicate, oldSets[i].ID) // retention removes a set that stays
+	}
+	if why == removal.Duplicate { // for INFO: the directory's own history begins with the copy
+		defer e.checkpoint.dropFor(removal.Copy)()
+	}
+	e.checkpoint.pinWindow()
+	return kept, e.fitPrimaryPoint(base.Cursors)
 }
 
 // replaceLog replaces the log by the one that replace opens, which begins at the snapshot set with

@@ -3,6 +3,8 @@ package engine
 import (
 	"errors"
 	"time"
+
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 // SnapshotPolicy says when snapshots are taken automatically, and which sets stay. The zero value
@@ -29,6 +31,10 @@ type SnapshotPolicy struct {
 	// all shards. If HistoryBytes is 0, the limit is a fifth of the disk, but no more than 10 GiB.
 	History      time.Duration
 	HistoryBytes int64
+	// MaxAge, if not 0, is an upper limit that overrides everything above: see keep_age.go.
+	MaxAge time.Duration
+
+	foundMS, foundBytes int64 // see Retention
 
 	noCopyBase bool // the disk is too full to keep a set for nodes that join: see snapshot_copy.go
 }
@@ -69,9 +75,11 @@ func backoff(failures int) time.Duration {
 // SetSnapshotPolicy changes when snapshots are taken and which stay.
 func (e *Engine) SetSnapshotPolicy(p SnapshotPolicy) {
 	c := &e.checkpoint
+	p = e.retention.adopt(p)
 	c.mu.Lock()
 	c.policy = p
 	c.mu.Unlock()
+	e.ager.nextMS.Store(0)
 	c.pinWindow()
 	c.trigger()
 }
@@ -79,7 +87,7 @@ func (e *Engine) SetSnapshotPolicy(p SnapshotPolicy) {
 // pinWindow pins the part of the log that the policy keeps.
 func (c *checkpointer) pinWindow() {
 	p := c.with(nil)
-	if c.e.opt.Log.Ephemeral {
+	if !c.e.changesFiles() {
 		return
 	}
 	w, unreadable, err := c.plan(p)
@@ -99,6 +107,11 @@ const windowPin = "snapshots"
 // window, it removes the pin.
 func (c *checkpointer) setPin(p SnapshotPolicy, w *prunePlan) error {
 	c.reasons.planned.Store(new(w.limit))
+	if w.limit == removal.Flushes && c.dropReason() != removal.Disk {
+		if err := c.e.formers.beforeFlushesGo(w); err != nil {
+			return err
+		}
+	}
 
 	// Another pin, such as the archive's, can hold log for long too.
 	others := c.e.Dir().Pins()
@@ -152,9 +165,11 @@ func (c *checkpointer) auto() {
 
 		save, next := c.watchSpace()
 		c.round(save)
+		c.e.ager.look()
 		t.Reset(next)
 		if time.Since(aged) >= ageEvery {
 			aged = time.Now()
+			c.e.retention.save()
 			c.pruneOld()
 		}
 	}

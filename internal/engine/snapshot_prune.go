@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/kevydb/kevy/internal/vfs"
@@ -96,6 +97,7 @@ type prunePlan struct {
 func (c *checkpointer) plan(p SnapshotPolicy) (w prunePlan, unreadable, err error) {
 	e := c.e
 	w, unreadable, err = planPrune(e.fs, e.Dir(), p, e.now(), func(sets []snapshot.Candidate) { c.flushes.mark(e, sets) })
+	e.ager.keepSteps(&w, cmp.Or(p.HistoryBytes, usualHistory(e.fs, e.Dir().Path())))
 	if e.InGroup() && !p.noCopyBase {
 		e.keepCopyBase(&w)
 	}
@@ -204,6 +206,7 @@ func (c *checkpointer) with(keep func(*SnapshotPolicy)) SnapshotPolicy {
 	c.mu.Lock()
 	p := c.policy
 	c.mu.Unlock()
+	p = c.e.retention.withFound(p)
 	if keep != nil {
 		keep(&p)
 	}
@@ -265,7 +268,7 @@ func (c *checkpointer) pruneNow() {
 
 // pruneOld removes what has become too old, if the policy goes by time.
 func (c *checkpointer) pruneOld() {
-	if p := c.with(nil); p.KeepTime == 0 && p.LogKeepTime == 0 && p.History == 0 {
+	if p := c.with(nil); p.KeepTime == 0 && p.window() == 0 && p.foundMS == 0 {
 		return
 	}
 	if c.beginPrune() != nil {

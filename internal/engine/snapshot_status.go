@@ -106,9 +106,11 @@ func (c *checkpointer) init(e *Engine) {
 	if e.opt.Snapshots != nil {
 		c.policy = *e.opt.Snapshots
 	}
-	if e.opt.Log.Ephemeral {
+	if !e.changesFiles() {
 		return
 	}
+	c.policy = e.retention.adopt(c.policy)
+	e.formers.load()
 
 	if id, _ := e.Dir().Snapshot(); id != "" {
 		if set, err := snapshot.ReadSet(e.fs, e.Dir().Path(), id); err == nil {
@@ -179,6 +181,8 @@ func (c *checkpointer) refusal() error {
 	switch {
 	case c.closed:
 		return ErrClosed
+	case c.e.opt.readOnly:
+		return log.ErrReadOnly
 	case c.e.standby.Load():
 		return log.ErrDiskFull
 	case c.status.Running && c.status.Kind == RewriteLog:

@@ -44,6 +44,11 @@ type SpaceStatus struct {
 	cutMS int64
 }
 
+// LacksHistory reports whether history is shorter than the settings mean it to be.
+func (s *SpaceStatus) LacksHistory() bool {
+	return s.HistoryCut != "" && s.HistoryCut != string(removal.MaxAge)
+}
+
 // spaceWatch is what the watcher of the disk's space remembers between two looks.
 type spaceWatch struct {
 	set       int64                 // StartedMS of the running snapshot
@@ -200,11 +205,11 @@ func (c *checkpointer) spare() int64 {
 	c.mu.Lock()
 	older := c.status.SetBytes - c.status.LastBytes
 	c.mu.Unlock()
-	return c.e.Dir().Spare(windowPin) + max(0, older)
+	return c.e.Dir().Spare(windowPin) + max(0, older) + c.e.formers.bytes()
 }
 
-// giveUp removes old data until the log has its room again. Kept history goes first. Old snapshot
-// sets and the feed's window go only when writers would otherwise soon have to wait.
+// giveUp removes old data until the log has its room again. Former directories and kept history go
+// first. Old snapshot sets and the feed's window go only when writers would soon have to wait.
 // REQUIRES: beginGiving has returned true.
 func (c *checkpointer) giveUp(f *spaceFacts, p *spacePlan) (freed int64) {
 	defer c.endPrune()
@@ -217,10 +222,12 @@ func (c *checkpointer) giveUp(f *spaceFacts, p *spacePlan) (freed int64) {
 	}
 	policy.LogKeepTime, policy.LogKeepBytes = 0, 0
 
-	if policy.History > 0 {
+	freed = c.e.formers.giveUp(p.wanted - p.room)
+	c.noteGivenUp(GivenHistory, freed)
+	if policy.History > 0 && freed < p.wanted-p.room {
 		need := p.wanted - p.room + p.wanted/4
 		// The feed's window may need log that history gives up. Then more history has to go.
-		for most := f.spare; most > 1 && freed < need; {
+		for most := f.spare - freed; most > 1 && freed < need; {
 			most = max(1, most-max(need-freed, f.spare/8))
 			policy.HistoryBytes = most
 			freed += c.giveUpOne(GivenHistory, policy, 0)
@@ -245,8 +252,14 @@ func (c *checkpointer) giveUpOne(what GivenUp, policy SnapshotPolicy, window int
 	if err != nil {
 		c.e.logger.Error("disk space runs short, and old data could not be removed", "error", err)
 	}
+	c.noteGivenUp(what, freed)
+	return freed
+}
+
+// noteGivenUp counts and logs bytes that were removed for a full disk.
+func (c *checkpointer) noteGivenUp(what GivenUp, freed int64) {
 	if freed == 0 {
-		return 0
+		return
 	}
 	c.mu.Lock()
 	c.status.Space.GivenUp[what] += freed
@@ -258,7 +271,6 @@ func (c *checkpointer) giveUpOne(what GivenUp, policy SnapshotPolicy, window int
 		c.e.logger.Warn("disk space runs short: old data is given up", "what", what.String(), "bytes", w.unlogged[what])
 		w.logged[what], w.unlogged[what] = time.Now(), 0
 	}
-	return freed
 }
 
 // beginGiving takes the right to remove sets, even while a set is being written. It returns false
@@ -299,7 +311,8 @@ func (c *checkpointer) noteHistory(p *SnapshotPolicy, fromMS int64) {
 
 	// History became shorter than asked for: say so once.
 	begin := c.e.now() - asked.Milliseconds()
-	if s.HistoryFromMS != 0 && fromMS > s.HistoryFromMS && fromMS > begin {
+	lost := why == removal.Copy || (why != removal.Unfinished && fromMS > s.HistoryFromMS)
+	if s.HistoryFromMS != 0 && lost && fromMS > begin {
 		if s.HistoryCut == "" {
 			c.e.logger.Warn("history is kept for a shorter time than asked for", "asked", asked, "since", time.UnixMilli(fromMS),
 				"because", why)

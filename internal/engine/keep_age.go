@@ -1,0 +1,333 @@
+package engine
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/kevydb/kevy/internal/engine/aside"
+	"github.com/kevydb/kevy/internal/vfs/removal"
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/snapshot"
+)
+
+// ager removes history because of its age: what history-max-age forbids, and former directories
+// whose time is over. removal.AgeLimit has the schedule.
+type ager struct {
+	e         *Engine
+	inherited atomic.Int64 // the primary's history-max-age, as a time.Duration
+	oldestMS  atomic.Int64 // nothing older was left after the last pass; 0: not known
+	err       atomic.Pointer[error]
+
+	nextMS  atomic.Int64     // unix ms of the next pass
+	working sync.Mutex       // held during a pass; guards the rest
+	checked string           // see horizonSet
+	oldest  map[string]int64 // as oldestMS, by the path of a former directory
+}
+
+// MaxAge returns the upper limit for the age of history, or 0. A replica also obeys its primary's.
+func (e *Engine) MaxAge() time.Duration {
+	return e.ager.limit(time.Duration(e.ager.inherited.Load()))
+}
+
+// limit returns the store's own limit, or on a replica the limit of a primary if that is shorter.
+func (a *ager) limit(primary time.Duration) time.Duration {
+	own := a.e.checkpoint.with(nil).MaxAge
+	if primary == 0 || !a.e.IsReplica() {
+		return own
+	}
+	return min(primary, cmp.Or(own, primary))
+}
+
+// FollowMaxAge tells a replica the MaxAge of its primary.
+func (e *Engine) FollowMaxAge(limit time.Duration) {
+	if e.ager.inherited.Swap(int64(limit)) != int64(limit) {
+		e.ager.nextMS.Store(0)
+	}
+}
+
+// Overdue reports whether the directory may have something that MaxAge forbids. err is why the last
+// removal has failed.
+func (e *Engine) Overdue() (overdue bool, err error) {
+	if p := e.ager.err.Load(); p != nil {
+		err = *p
+	}
+	limit := removal.AgeLimit(e.MaxAge())
+	return limit > 0 && !e.opt.Log.Ephemeral && e.ager.oldestMS.Load() < limit.OverdueMS(e.now()), err
+}
+
+// look begins a pass if one is due. It does not wait, because a pass may have to take a snapshot.
+func (a *ager) look() {
+	e := a.e
+	now, next := e.now(), a.nextMS.Load()
+	clockSetBack := next-now > retryMost.Milliseconds()
+	if (now < next && !clockSetBack) || !a.working.TryLock() {
+		return
+	}
+	policy, limit := e.checkpoint.with(nil), e.MaxAge()
+	shortest := min(cmp.Or(limit, time.Hour), cmp.Or(policy.window(), time.Hour), time.Hour)
+	a.nextMS.Store(now + shortest.Milliseconds()/64)
+	if limit == 0 && len(e.Formers()) == 0 {
+		a.err.Store(nil)
+		a.working.Unlock()
+		return
+	}
+
+	go func() {
+		defer a.working.Unlock()
+		err := a.pass(policy.window(), removal.AgeLimit(limit))
+		if a.err.Store(&err); err != nil && !errors.Is(err, ErrClosed) {
+			a.nextMS.Add(retryFirst.Milliseconds())
+			e.logger.Error("history that is too old can't be removed yet", "error", err)
+		}
+	}()
+}
+
+// close waits for the running pass, and allows no other. REQUIRES: the checkpointer is closed.
+func (a *ager) close() { a.working.Lock() }
+
+// pass removes what is too old now. keep is how long former directories stay.
+func (a *ager) pass(keep time.Duration, limit removal.AgeLimit) error {
+	e, now := a.e, a.e.now()
+	err := errors.Join(
+		e.formers.removeIf(removal.Retention, func(f *aside.Former) bool { return now-f.AtMS >= keep.Milliseconds() }),
+		e.formers.change(a.ageFormers),
+	)
+	if limit == 0 {
+		return err
+	}
+
+	// A failed snapshot must not keep what an earlier one allows to remove.
+	var saveErr error
+	if _, inUse := e.Dir().Snapshot(); segmentsOf(e.Dir()).oldestFrom(inUse) <= now-limit.StepMS() {
+		saveErr = e.SaveAtNewSegments()
+	}
+	oldest, ownErr := a.ageDirectory(limit)
+	if err = errors.Join(err, ownErr); err == nil {
+		a.oldestMS.Store(min(oldest, now))
+	}
+	return errors.Join(saveErr, err)
+}
+
+// ageDirectory removes what is too old from the data directory itself. It returns the time of the
+// oldest thing that is left: an archive that is behind keeps its log.
+func (a *ager) ageDirectory(limit removal.AgeLimit) (oldestMS int64, err error) {
+	e, c := a.e, &a.e.checkpoint
+	if err := c.awaitPrune(); err != nil {
+		return 0, err
+	}
+	defer c.endPrune()
+
+	cutoffMS := limit.CutoffMS(e.now())
+	if err := e.Dir().AgeQuarantine(cutoffMS); err != nil {
+		return 0, err
+	}
+	if oldestMS, err = a.oldestIn(e.Dir()); err != nil || oldestMS >= cutoffMS {
+		return oldestMS, err
+	}
+
+	defer c.dropFor(removal.MaxAge)()
+	defer c.pinWindow()
+	if err := a.dropBefore(e.Dir(), cutoffMS); err != nil {
+		return 0, err
+	}
+	return a.oldestIn(e.Dir())
+}
+
+// ageFormers shortens or removes the former directories that have something too old.
+func (a *ager) ageFormers(list []aside.Former) (all error) {
+	e, known := a.e, a.oldest
+	a.oldest = make(map[string]int64)
+	for i := range list {
+		// The limit of a wrong primary must not erase this server's own data.
+		f, limit := &list[i], e.MaxAge()
+		if f.Seed != e.Seed() {
+			limit = a.limit(time.Duration(f.MaxAgeMS) * time.Millisecond)
+		}
+		cutoffMS := removal.AgeLimit(limit).CutoffMS(e.now())
+		if a.oldest[f.Path] = known[f.Path]; limit == 0 || known[f.Path] >= cutoffMS {
+			continue
+		}
+
+		// All of its keys were replaced at ToMS. A directory that can't be shortened goes too.
+		err := errNoHorizon
+		if f.ToMS >= cutoffMS {
+			err = a.shortenFormer(f, cutoffMS)
+		}
+		if errors.Is(err, errNoHorizon) || errors.Is(err, log.ErrCorrupt) {
+			err = f.Remove(e.fs, e.gate, removal.MaxAge)
+		}
+		all = errors.Join(all, err)
+	}
+	return all
+}
+
+// shortenFormer is dropBefore for a former directory.
+func (a *ager) shortenFormer(f *aside.Former, cutoffMS int64) (err error) {
+	e := a.e
+	dir, _, err := log.Open(log.Options{
+		FS: e.fs, Dir: f.Path, Follower: true, Now: e.now, SegmentBytes: log.HeaderBytes, // reserves little space
+		Gate: e.gate, DropReason: func() removal.Reason { return removal.MaxAge },
+	})
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, dir.Close(true), f.Save(e.fs)) }()
+
+	if err := a.dropBefore(dir, cutoffMS); err != nil {
+		return err
+	}
+	sets, _, listErr := candidates(e.fs, dir)
+	oldestMS, err := a.oldestIn(dir)
+	if err = errors.Join(listErr, err); err == nil {
+		f.Starts, f.FromMS = oldestState(dir, sets)
+		a.oldest[f.Path] = min(oldestMS, f.ToMS)
+	}
+	return err
+}
+
+// oldestIn returns the earliest time at which a value in a directory can have been deleted. The log
+// says that for a set that leads into the log. For another set it is the set's own time.
+func (a *ager) oldestIn(dir *log.Dir) (ms int64, err error) {
+	stranded, err := a.strandedSets(dir)
+	ms = segmentsOf(dir).oldestFrom(nil)
+	for _, setMS := range stranded {
+		ms = min(ms, setMS)
+	}
+	return ms, err
+}
+
+// strandedSets returns the times of the sets that are damaged or don't lead into the log, by id.
+func (a *ager) strandedSets(dir *log.Dir) (map[string]int64, error) {
+	ids, err := snapshot.List(a.e.fs, dir.Path())
+	inUse, _ := dir.Snapshot()
+	times := make(map[string]int64)
+	for _, id := range ids {
+		switch set, err := snapshot.ReadSet(a.e.fs, dir.Path(), id); {
+		case id == inUse: // the next start needs it
+		case isDamage(err):
+			times[id], _ = strconv.ParseInt(id, 16, 64) // an id is about the time of its set
+		case err != nil:
+			return nil, err
+		case !candidate(dir, set).Reachable:
+			times[id] = set.TimeMS
+		}
+	}
+	return times, err
+}
+
+// dropBefore removes each segment with a frame from before a time, and the sets that have lost
+// their log. It returns errNoHorizon if no set can do without these segments.
+func (a *ager) dropBefore(dir *log.Dir, cutoffMS int64) error {
+	e := a.e
+	if segments := segmentsOf(dir); segments.oldestFrom(nil) < cutoffMS {
+		sets, _, err := candidates(e.fs, dir)
+		if err != nil {
+			return err
+		}
+		before := segments.after(cutoffMS)
+		if _, err := horizonSet(e.fs, dir, sets, before, &a.checked); err != nil {
+			return err
+		}
+		if _, err := dir.DropBefore(before, windowPin); err != nil {
+			return err
+		}
+	}
+
+	stranded, err := a.strandedSets(dir)
+	for id, setMS := range stranded {
+		if setMS < cutoffMS {
+			err = errors.Join(err, removeSet(e.gate, removal.MaxAge, e.fs, dir.Path(), id))
+		}
+	}
+	return err
+}
+
+// segmentLists has the segments of each shard.
+type segmentLists [][]log.SegmentInfo
+
+func segmentsOf(dir *log.Dir) (lists segmentLists) {
+	for i := range dir.Shards() {
+		lists = append(lists, dir.Log(i).SegmentList())
+	}
+	return lists
+}
+
+// firstFrameMS returns the time of a segment's first frame, or the greatest time if it has none.
+func firstFrameMS(s *log.SegmentInfo) int64 {
+	if s.RawBytes <= log.HeaderBytes {
+		return math.MaxInt64
+	}
+	return cmp.Or(s.FirstMS, s.CreatedMS) // a damaged segment has no FirstMS
+}
+
+// oldestFrom returns the time of the oldest frame in the segments that a set at the cursors needs.
+// With nil cursors, all segments count.
+func (lists segmentLists) oldestFrom(at []log.Cursor) int64 {
+	ms := int64(math.MaxInt64)
+	for shard, list := range lists {
+		for i := range slices.Backward(list) {
+			ms = min(ms, firstFrameMS(&list[i]))
+			if at != nil && !at[shard].Less(list[i].Start) {
+				break
+			}
+		}
+	}
+	return ms
+}
+
+// after returns for each shard the cursor after its last segment with a frame from before a time.
+func (lists segmentLists) after(ms int64) (at []log.Cursor) {
+	for _, list := range lists {
+		c := list[0].Start
+		for i := range list {
+			switch s := &list[i]; {
+			case firstFrameMS(s) >= ms: // this segment may stay
+			case s.Ended:
+				c = list[i+1].Start
+			default:
+				c = log.Cursor{Generation: s.Start.Generation, Offset: s.End}
+			}
+		}
+		at = append(at, c)
+	}
+	return at
+}
+
+// keepSteps changes a plan, so that it keeps the sets with which history will begin when MaxAge
+// removes the segments before them. Without such a set, newer states would go too. room is how many
+// bytes history may take.
+func (a *ager) keepSteps(w *prunePlan, room int64) {
+	limit := removal.AgeLimit(a.e.MaxAge())
+	if limit == 0 || w.hold == nil {
+		return
+	}
+	sets := slices.DeleteFunc(reachable(w.candidates), func(s snapshot.Candidate) bool {
+		return !log.AtOrAfter(s.Cursors(), w.hold)
+	})
+	if len(sets) < 2 {
+		return
+	}
+	room -= sets[0].AllBytes - sets[len(sets)-1].AllBytes
+
+	segments := segmentsOf(a.e.Dir())
+	for len(sets) > 1 {
+		// The next step is the newest set that is old enough when the first one loses its log.
+		firstMS := segments.oldestFrom(sets[0].Cursors())
+		sets = sets[1:]
+		for len(sets) > 1 && sets[1].TimeMS-limit.SlackMS() <= firstMS {
+			sets = sets[1:]
+		}
+
+		room -= sets[0].Bytes()
+		i := slices.IndexFunc(w.sets, func(d snapshot.Decision) bool { return d.ID == sets[0].ID })
+		if room >= 0 && !w.sets[i].Keep {
+			w.sets[i].Keep, w.sets[i].Reason = true, "history-max-age will let history begin with it"
+		}
+	}
+}

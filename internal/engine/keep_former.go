@@ -1,0 +1,317 @@
+package engine
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/kevydb/kevy/internal/engine/aside"
+	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/snapshot"
+)
+
+const (
+	// seriesPause is how long a generation must last, so that its end begins a new series of flushes.
+	seriesPause = 10 * time.Second
+	// mostSeries limits the former directories of such series. Each has hundreds of files a shard.
+	mostSeries = 32
+)
+
+// formers sets history aside, and removes it later. Package aside describes the directories.
+type formers struct {
+	e    *Engine
+	mu   sync.Mutex                     // held while the directories change
+	list atomic.Pointer[[]aside.Former] // as of the last change
+}
+
+// Formers returns the former directories, oldest first. The result is read-only.
+func (e *Engine) Formers() []aside.Former {
+	if list := e.formers.list.Load(); list != nil {
+		return *list
+	}
+	return nil
+}
+
+// change calls do with the former directories on disk, and lists them again afterwards. An operator
+// may have deleted or moved one.
+func (x *formers) change(do func([]aside.Former) error) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	fsys, data := x.e.fs, x.e.Dir().Path()
+	list, err := aside.List(fsys, data)
+	if err != nil {
+		return err
+	}
+	err = errors.Join(aside.Tidy(fsys, data), do(list))
+	if list, err := aside.List(fsys, data); err == nil {
+		x.list.Store(&list)
+	}
+	return err
+}
+
+// load lists the former directories at the start.
+func (x *formers) load() {
+	if err := x.change(func([]aside.Former) error { return nil }); err != nil {
+		x.e.logger.Error("the history that was set aside can't be listed", "error", err)
+	}
+}
+
+// removeIf removes the former directories for which goes returns true.
+func (x *formers) removeIf(why removal.Reason, goes func(*aside.Former) bool) error {
+	return x.change(func(list []aside.Former) (err error) {
+		for i := range list {
+			if goes(&list[i]) {
+				err = errors.Join(err, list[i].Remove(x.e.fs, x.e.gate, why))
+			}
+		}
+		return err
+	})
+}
+
+// create sets the log aside up to part.Ends, with those of the sets that lie before that point.
+func (x *formers) create(why removal.Reason, part *log.Excerpt, sets []snapshot.Candidate, toMS int64) error {
+	e := x.e
+	f := aside.Former{
+		AtMS: e.now(), Reason: why, Seed: e.Seed(), Ends: part.Ends, ToMS: toMS, MaxAgeMS: e.MaxAge().Milliseconds(),
+	}
+	sets = slices.DeleteFunc(slices.Clone(sets), func(s snapshot.Candidate) bool {
+		return s.ID == "" || !log.AtOrAfter(part.Ends, s.Cursors())
+	})
+	f.Starts, f.FromMS = oldestState(e.Dir(), sets)
+	var ids []string
+	for i := range sets {
+		ids = append(ids, sets[i].ID)
+		if sets[i].Reachable {
+			part.Set, part.Cursors = sets[i].ID, sets[i].Cursors()
+		}
+	}
+
+	return x.change(func(list []aside.Former) error {
+		if len(list) > 0 {
+			f.AtMS = max(f.AtMS, list[len(list)-1].AtMS+1)
+		}
+		if err := f.Create(e.fs, e.Dir(), part, ids); err != nil {
+			return fmt.Errorf("setting history aside: %w", err)
+		}
+		e.logger.Warn("history was set aside: kevy restore reads it there, until history-keep-time has passed",
+			"dir", f.Path, "reason", string(why), "from", time.UnixMilli(f.FromMS), "to", time.UnixMilli(f.ToMS))
+		return nil
+	})
+}
+
+// oldestState returns the oldest cursors that a log and its sets have, and the time of the oldest
+// state that they restore.
+func oldestState(dir *log.Dir, sets []snapshot.Candidate) (starts []log.Cursor, fromMS int64) {
+	for i := range dir.Shards() {
+		starts = append(starts, dir.Log(i).Oldest())
+	}
+	if beginning(dir) != nil || len(sets) == 0 {
+		return starts, dir.Lineage(0)[0].TimeMS
+	}
+	for i, c := range sets[0].Cursors() {
+		if i < len(starts) && c.Less(starts[i]) {
+			starts[i] = c
+		}
+	}
+	return starts, sets[0].TimeMS
+}
+
+// isBlank reports whether a directory has no key and no change, beside the set with the id but.
+func (x *formers) isBlank(but string) bool {
+	dir := x.e.Dir()
+	for i := range dir.Shards() {
+		if slices.ContainsFunc(dir.Log(i).SegmentList(), func(s log.SegmentInfo) bool { return s.End > s.Start.Offset }) {
+			return false
+		}
+	}
+	sets, unreadable, err := candidates(x.e.fs, dir)
+	hasKeys := func(s snapshot.Candidate) bool { return s.ID != but && s.Keys() > 0 }
+	return err == nil && unreadable == nil && !slices.ContainsFunc(sets, hasKeys)
+}
+
+// keepsHistory reports whether the settings ask for any history.
+func (x *formers) keepsHistory() bool {
+	p := x.e.checkpoint.with(nil)
+	return !x.e.opt.Log.Ephemeral && p.window() > 0
+}
+
+// lackedBy reports whether the log has changes that the origin of a full copy lacks. diverged says
+// that the replica has found such changes in a common generation. A replica that has only fallen
+// behind has none.
+func (x *formers) lackedBy(o *Origin, diverged bool) bool {
+	if diverged || o.HashSeed != x.e.Seed() {
+		return true
+	}
+	for i, lineage := range o.Lineage {
+		if upTo(lineage, x.e.Dir().Log(i).Generation()) == nil {
+			return true
+		}
+	}
+	return false
+}
+
+// CheckRoomForCopy returns an error if a full copy does not fit beside the history that it would
+// set aside. A node of a replica group does not wait, because its group needs the node.
+func (e *Engine) CheckRoomForCopy(set *snapshot.Set, o *Origin, diverged bool) error {
+	x, data := &e.formers, e.Dir().Path()
+	disk, known := vfs.SpaceOf(e.fs, data)
+	if !known || e.InGroup() || !x.keepsHistory() || !x.lackedBy(o, diverged) || x.isBlank(set.ID) {
+		return nil
+	}
+
+	// The copy also needs room for its next snapshot and its log. Otherwise the former directory would
+	// be given up a moment after the copy.
+	disk.Free += snapshot.UnpublishedBytes(e.fs, data) - set.Bytes()
+	after := spaceFacts{disk: disk, base: set.Bytes(), raw: set.Bytes(), ahead: e.Dir().Ahead()}
+	if p := after.plan(); p.room < p.wanted {
+		return fmt.Errorf("the full copy waits, because it does not fit beside this server's own data: free %d MB on "+
+			"the disk, or give that data up with CONFIG SET history-keep-time 0", (p.wanted-p.room)>>20+1)
+	}
+	return nil
+}
+
+// setAllAside sets the whole directory aside, except the set with the id but. It returns the sets
+// that were there. rewind is as in log.Excerpt.
+//
+// REQUIRES: the right that beginPrune gives; no Applier is in use.
+func (x *formers) setAllAside(why removal.Reason, but string, rewind []log.Cursor) ([]snapshot.Candidate, error) {
+	e := x.e
+	if err := e.endSegmentsLocked(); err != nil {
+		return nil, err
+	}
+	sets, _, err := candidates(e.fs, e.Dir())
+	if err != nil {
+		return nil, err
+	}
+	sets = slices.DeleteFunc(sets, func(s snapshot.Candidate) bool { return s.ID == but })
+	return sets, x.create(why, &log.Excerpt{Ends: e.written(), Rewind: rewind}, sets, e.now())
+}
+
+// beforeCopy prepares for a full copy with the set id. lacked is the result of lackedBy. It returns
+// the reason for which the old log goes, and the old sets that have been set aside.
+func (x *formers) beforeCopy(id string, lacked bool) (why removal.Reason, old []snapshot.Candidate, err error) {
+	switch {
+	case x.isBlank(id):
+		return removal.Unfinished, nil, nil
+	case !lacked || !x.keepsHistory():
+		return removal.Copy, nil, nil
+	}
+	old, err = x.setAllAside(removal.Copy, id, nil)
+	if err != nil && x.e.InGroup() {
+		x.e.logger.Error("the full copy replaces history that can't be set aside", "error", err)
+		return removal.Copy, nil, nil
+	}
+	return removal.Duplicate, old, err
+}
+
+// beforeRewind sets the directory aside. REPLICAOF with a stale replica can rewind days of writes,
+// and no tool restores from the quarantine. In a replica group no client has seen such writes.
+func (x *formers) beforeRewind(to []log.Cursor) {
+	if x.e.InGroup() || !x.keepsHistory() {
+		return
+	}
+	if _, err := x.setAllAside(removal.Rewind, "", to); err != nil {
+		x.e.logger.Error("the rewound writes stay only in the folders cut/", "error", err)
+	}
+}
+
+// beforeFlushesGo sets aside the log that a plan gives up for its many generations, if a series of
+// flushes begins there.
+func (x *formers) beforeFlushesGo(w *prunePlan) error {
+	dir := x.e.Dir()
+	series := slices.DeleteFunc(slices.Clone(x.e.Formers()), func(f aside.Former) bool {
+		return f.Reason != removal.Flushes || f.Seed != dir.HashSeed()
+	})
+	first := dir.Log(0).Oldest().Generation
+	if len(series) > 0 {
+		first = max(first, series[len(series)-1].Ends[0].Generation)
+	}
+
+	// Generations begin on all shards together, so the start of one is a consistent point. Take the
+	// first one that stays completely, or else the current one.
+	lineages := x.lineages()
+	lineage, newer := lineages[0], 0
+	for w.hold != nil && len(lineage) > 1 && lineage[len(lineage)-2].Generation > w.hold[0].Generation {
+		lineage, newer = lineage[:len(lineage)-1], newer+1
+	}
+	part := new(log.Excerpt)
+	for _, l := range lineages {
+		part.Ends = append(part.Ends, log.Cursor{Generation: l[max(0, len(l)-1-newer)].Generation})
+	}
+
+	if len(series) > 0 && !hasPause(lineage, first) {
+		return nil
+	}
+	if err := x.create(removal.Flushes, part, w.candidates, lineage[len(lineage)-1].TimeMS); err != nil {
+		return err
+	}
+	if len(series) < mostSeries {
+		return nil
+	}
+
+	// The oldest directory has the state before all flushes. Of the others, the smallest one has least
+	// to lose.
+	least := slices.MinFunc(series[1:], func(a, b aside.Former) int { return cmp.Compare(a.Bytes, b.Bytes) })
+	return x.removeIf(removal.Flushes, func(f *aside.Former) bool { return f.Path == least.Path })
+}
+
+// lineages returns the lineages of all shards at one instant.
+func (x *formers) lineages() (all [][]log.Lineage) {
+	x.e.shards[0].locked(func() { // a new generation needs the locks of all shards
+		for i := range x.e.shards {
+			all = append(all, x.e.Dir().Lineage(i))
+		}
+	})
+	return all
+}
+
+// hasPause reports whether a generation from first on has lasted for seriesPause.
+func hasPause(lineage []log.Lineage, first uint64) bool {
+	for i, g := range lineage[:len(lineage)-1] {
+		if g.Generation >= first && lineage[i+1].TimeMS-g.TimeMS >= seriesPause.Milliseconds() {
+			return true
+		}
+	}
+	return false
+}
+
+// bytes returns the size of all former directories.
+func (x *formers) bytes() (n int64) {
+	for _, f := range x.e.Formers() {
+		n += f.Bytes
+	}
+	return n
+}
+
+// giveUp removes former directories for a full disk, until need bytes are free. The newest goes
+// first: after several wrong REPLICAOFs, the oldest has the server's own data.
+func (x *formers) giveUp(need int64) (freed int64) {
+	for _, newest := range slices.Backward(x.e.Formers()) {
+		if freed >= need {
+			break
+		}
+		if err := x.removeIf(removal.Disk, func(f *aside.Former) bool { return f.Path == newest.Path }); err != nil {
+			x.e.logger.Error("disk space runs short, and old data could not be removed", "error", err)
+			continue
+		}
+		freed += newest.Bytes
+	}
+	return freed
+}
+
+// forget removes the former directories that have states before the point of a PAST.FORGET. The
+// cursors of another store say nothing about that, so for its directory the time horizonMS decides.
+func (x *formers) forget(r *forgetRecord, horizonMS int64) error {
+	return x.removeIf(removal.Forget, func(f *aside.Former) bool {
+		if f.Seed == r.Seed {
+			return !log.AtOrAfter(f.Starts, r.Before)
+		}
+		return !r.BeforeCopy && f.FromMS <= horizonMS
+	})
+}

@@ -1,0 +1,57 @@
+package engine
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"io/fs"
+	"slices"
+
+	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/log"
+)
+
+// readOnlyTries is how often OpenReadOnly begins before it gives up.
+const readOnlyTries = 4
+
+// changedMeanwhile are the errors that another process can cause by using the directory.
+var changedMeanwhile = []error{fs.ErrNotExist, io.ErrUnexpectedEOF, log.ErrGone, log.ErrCorrupt}
+
+// OpenReadOnly folds the state that a directory has now. It takes no lock and changes no file, so a
+// server may be using the directory. The engine refuses writes as a replica does, and takes no
+// snapshots.
+func OpenReadOnly(o Options) (e *Engine, rep *Report, err error) {
+	o.readOnly, o.Log.FS = true, vfs.ReadOnly(cmp.Or(o.Log.FS, vfs.OS()))
+	if _, err := o.Log.FS.Stat(o.Log.Dir); err != nil {
+		return nil, nil, err
+	}
+
+	// The server may remove or seal the files that are being read. That looks like damage.
+	for range readOnlyTries {
+		e, rep, err = Open(o)
+		if !slices.ContainsFunc(changedMeanwhile, func(target error) bool { return errors.Is(err, target) }) {
+			break
+		}
+	}
+	return e, rep, err
+}
+
+// openLog opens the directory as the options say.
+func (e *Engine) openLog(o *log.Options) (*log.Dir, *log.Recovery, error) {
+	if e.opt.readOnly {
+		return log.OpenStandby(*o) // the logs of log.OpenReadOnly would count as failed
+	}
+
+	// A full disk need not keep the store from starting.
+	dir, rec, err := log.Open(*o)
+	if lacksSpace(err) {
+		dir, rec, err = e.openFull(o, err)
+	}
+	if err == nil {
+		e.logTruncated(rec)
+	}
+	return dir, rec, err
+}
+
+// changesFiles reports whether the store has a directory that it may change.
+func (e *Engine) changesFiles() bool { return !e.opt.Log.Ephemeral && !e.opt.readOnly }
