@@ -39,6 +39,9 @@ func (h *History) Resolve(p Point) (Resolved, error) {
 // ResolveSince is Resolve for an end of a span of changes. If the log goes back to the first frame,
 // the point "empty" and all earlier times stand for the beginning of the log.
 func (h *History) ResolveSince(p Point) (Resolved, error) {
+	if err := h.checkNoCopySince(p); err != nil {
+		return Resolved{}, err
+	}
 	first := slices.IndexFunc(h.bases, func(b base) bool { return b.set == nil })
 	switch {
 	case first >= 0 && (p.kind == empty || p.kind == atTime && p.timeMS < h.bases[first].timeMS):
@@ -58,7 +61,8 @@ func (h *History) Newest(p Pattern) (before Resolved, after []log.Cursor, err er
 		return before, nil, err
 	}
 	if x == nil {
-		return before, nil, noPointf(NoMatch+" %s: the log goes back to %s", p, FormatMS(h.oldestMS()))
+		err = noPointf(NoMatch+" %s: the log goes back to %s", p, FormatMS(h.oldestMS()))
+		return before, nil, h.withFormers(Point{}, err)
 	}
 
 	before = Resolved{TimeMS: x.timeMS, Change: h.describeMatch(&p, x)}

@@ -48,7 +48,7 @@ func (p *Past) Resolve(ctx context.Context, point history.Point) (r history.Reso
 	if err := p.AwaitTimes(ctx, point); err != nil {
 		return r, err
 	}
-	err = p.With(ctx, func(h *history.History) error {
+	err = p.WithState(ctx, point, func(h *history.History) error {
 		r, err = h.Resolve(point)
 		return err
 	})
@@ -85,7 +85,7 @@ func (p *Past) state(
 	if c := p.inCluster(ctx, which); c != nil {
 		return c.state(point)
 	}
-	err = p.With(ctx, func(h *history.History) error {
+	err = p.WithState(ctx, point, func(h *history.History) error {
 		if b, err = which.build(h, point); err == nil {
 			ms = h.TimeOf(point, b, which.Keys, p.Engine.Now())
 		}
