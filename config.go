@@ -36,6 +36,8 @@ type Config struct {
 	// Dir is the data directory. If Dir is empty, the store lives in memory and its data ends with
 	// Close.
 	Dir string
+	// ReadOnly opens Dir without changing any file. See WithReadOnly.
+	ReadOnly bool
 	// Feed enables the change feed: ChangesTail, ChangesSince, ChangesScan and Follow.
 	Feed bool
 	// FeedWindow is how many bytes of the newest changes stay readable. 0 means DefaultFeedWindow.
@@ -54,13 +56,16 @@ type Config struct {
 	// Log and snapshot together must also exceed 64 MiB. A negative value turns automatic snapshots
 	// off, and the log grows until Snapshot is called.
 	SnapshotGrowth int
-	// SnapshotKeep is how many snapshots to keep, including the newest. 0 means 2.
+	// SnapshotKeep is how many snapshots to keep, including the newest. 0 means the stored number,
+	// and at least 2.
 	SnapshotKeep int
 	// History is how long earlier states are kept for At, Versions, PutBack, RestorePoint and the
-	// kevy command. With 0, the store keeps only the log that its snapshots and its feed need.
+	// kevy command. The directory stores this time, and 0 leaves the stored time as it is. A new
+	// directory then keeps only the log that its snapshots and its feed need. A directory without a
+	// stored time keeps for 24 hours what Open finds. WithHistory(0) turns history off.
 	History time.Duration
 	// HistoryBytes is the most disk space that History may take. When it is used up, the oldest
-	// states go first. 0 means a fifth of the disk, at most 10 GiB.
+	// states go first. 0 means the stored size, or else a fifth of the disk, at most 10 GiB.
 	HistoryBytes int64
 	// DataFormat is the format of the log. 0 means the newest one. With an older one, a release of
 	// kevy that knows only that format can still open the directory. In format 4 changes have no
@@ -96,7 +101,8 @@ type Config struct {
 	// Logger receives log messages. nil discards them.
 	Logger *slog.Logger
 
-	fs vfs.FS // tests only
+	historySet bool   // WithHistory was called
+	fs         vfs.FS // tests only
 }
 
 // ReplicaTLS names the files for a TLS connection to the primary, in PEM format. They are read
@@ -126,7 +132,10 @@ func (c Config) WithOldValues(prefixes ...string) Config { c.OldValues = prefixe
 func (c Config) WithFsync(p log.Policy) Config { c.Fsync = p; return c }
 
 // WithHistory keeps past states for the given time. See Config.History.
-func (c Config) WithHistory(keep time.Duration) Config { c.History = keep; return c }
+func (c Config) WithHistory(keep time.Duration) Config {
+	c.History, c.historySet = keep, true
+	return c
+}
 
 // WithMaxMemory limits the memory of the keys. See Config.MaxMemory.
 func (c Config) WithMaxMemory(bytes int64) Config { c.MaxMemory = bytes; return c }
@@ -180,6 +189,9 @@ func (c Config) Validate() error {
 	if c.Databases < 0 || c.Databases > engine.MaxDatabases {
 		return fmt.Errorf("kevy: Databases = %d: must be 0 to %d", c.Databases, engine.MaxDatabases)
 	}
+	if c.ReadOnly && (c.Dir == "" || c.ReplicaOf != "") {
+		return errors.New("kevy: ReadOnly needs Dir, and can't be combined with ReplicaOf")
+	}
 	if c.ReplicaOf != "" {
 		if _, _, err := net.SplitHostPort(c.ReplicaOf); err != nil {
 			return fmt.Errorf("kevy: ReplicaOf = %q: want host:port", c.ReplicaOf)
@@ -219,9 +231,12 @@ func (c Config) snapshots() *engine.SnapshotPolicy {
 // options translates the configuration for the engine.
 func (c Config) options() engine.Options {
 	o := engine.Options{
-		Now:            c.Now,
-		Logger:         c.Logger,
-		Snapshots:      c.snapshots(),
+		Now:       c.Now,
+		Logger:    c.Logger,
+		Snapshots: c.snapshots(),
+		Chosen: &engine.Chosen{
+			Time: c.History != 0 || c.historySet, Size: c.HistoryBytes != 0, Sets: c.SnapshotKeep != 0,
+		},
 		AwaitOldValues: len(c.OldValues) > 0,
 		Databases:      cmp.Or(c.Databases, defaultDatabases),
 		Log: log.Options{

@@ -49,7 +49,7 @@ const (
 	// ErrDiskFull is returned for a write if there is no space for it on the disk. Nothing has
 	// changed, and writes work again soon after there is space. Open and Snapshot return it too.
 	ErrDiskFull = Error("MISCONF The log's disk is full")
-	// ErrReadOnly is returned for a write to a replica.
+	// ErrReadOnly is returned for a write to a replica, or to a store with Config.ReadOnly.
 	ErrReadOnly = Error(engine.ReadOnly)
 )
 

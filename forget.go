@@ -23,7 +23,7 @@ func (s *Store) Forget(ctx context.Context, before Point) (from time.Time, err e
 		return from, err
 	}
 	defer s.mu.RUnlock()
-	if s.replica != nil {
+	if s.e.IsReplica() {
 		return from, ErrReadOnly
 	}
 

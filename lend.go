@@ -13,6 +13,9 @@ func (s *Store) Lend(l *loan.Loan) (Config, error) {
 		return Config{}, err
 	}
 	defer s.mu.RUnlock()
+	if s.cfg.ReadOnly {
+		return Config{}, errors.New("kevy: a store with Config.ReadOnly can't be served")
+	}
 	if s.replica != nil {
 		return Config{}, errors.New("kevy: a replica can't be served: connect to its primary, " + s.cfg.ReplicaOf)
 	}

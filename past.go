@@ -185,7 +185,7 @@ func (d DB) putBack(p Point, which past.Selection) (int, error) {
 		return 0, err
 	}
 	defer s.mu.RUnlock()
-	if s.replica != nil {
+	if s.e.IsReplica() {
 		return 0, ErrReadOnly
 	}
 	point, err := p.named()

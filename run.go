@@ -104,7 +104,7 @@ func (s *Store) safe(t *engine.Ticket) error {
 // replica.
 func (s *Store) lookup(args [][]byte) (*command.Command, error) {
 	cmd, err := rowOf(args)
-	if err == nil && s.replica != nil && cmd.Flags&command.Write != 0 {
+	if err == nil && s.e.IsReplica() && cmd.Flags&command.Write != 0 {
 		return nil, ErrReadOnly
 	}
 	return cmd, err

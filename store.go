@@ -53,14 +53,14 @@ func Open(cfg Config) (*Store, error) {
 	if err := cfg.likeSource(); err != nil {
 		return nil, err
 	}
-	e, _, err := engine.Open(cfg.options())
+	e, _, err := cfg.openEngine()
 	if err != nil {
 		return nil, failed("opening "+cfg.Dir, err)
 	}
 	if err := e.SetFormat(cfg.DataFormat); err != nil {
 		return nil, failed("opening "+cfg.Dir, errors.Join(err, e.Close(true)))
 	}
-	if err := e.CheckAllSlots(); err != nil && cfg.ReplicaOf == "" {
+	if err := e.CheckAllSlots(); err != nil && cfg.ReplicaOf == "" && !cfg.ReadOnly {
 		return nil, failed("opening "+cfg.Dir, errors.Join(err, e.Close(true)))
 	}
 	e.SetOldValues(cfg.OldValues, cmp.Or(cfg.OldValuesMaxSize, oldvalue.DefaultMaxSize))
@@ -131,6 +131,8 @@ func (s *Store) Snapshot() error {
 	switch err := s.e.SaveAfter(); {
 	case err == nil:
 		return nil
+	case s.cfg.ReadOnly:
+		return ErrReadOnly
 	case errors.Is(err, engine.ErrNoDirectory):
 		return Error(err.Error())
 	default:

@@ -140,7 +140,7 @@ func (s *Store) undo(ctx context.Context, which Undo, db int) (*UndoResult, erro
 		return nil, err
 	}
 	defer s.mu.RUnlock()
-	if s.replica != nil && !req.DryRun {
+	if s.e.IsReplica() && !req.DryRun {
 		return nil, ErrReadOnly
 	}
 	ctx, cancel := context.WithCancelCause(ctx)

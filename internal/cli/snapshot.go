@@ -45,8 +45,8 @@ Takes a snapshot of a data directory that is not in use, or asks a server to tak
 const snapshotPruneHelp = `Usage: kevy snapshot prune DIR [flags]
        kevy snapshot prune --addr SERVER [flags]
 
-Deletes the snapshots that are not needed, and says why the others stay. DIR must not be in use. A server
-also follows its own settings.
+Deletes the snapshots that are not needed, and says why the others stay. DIR must not be in use. The
+history that its server keeps stays restorable, unless --log-keep-time names another time.
 `
 
 const snapshotExitCodes = "Exit codes: 0 done, 1 not done, 2 a wrong flag.\n"
@@ -281,7 +281,9 @@ func (t *tool) pruneSets(o *snapshotOptions) int {
 	if o.dir == "" {
 		plan, err = o.pruneServer(t.flags.Changed("keep"))
 	} else {
-		plan, err = o.pruneDir()
+		plan, err = o.pruneDir(engine.Chosen{
+			Time: t.flags.Changed("log-keep-time"), Sets: t.flags.Changed("keep"),
+		})
 	}
 
 	if err != nil {
@@ -307,7 +309,7 @@ func (t *tool) pruneSets(o *snapshotOptions) int {
 
 // pruneDir removes old snapshot sets from a directory that is not in use. The log stays as it is.
 // The next start deletes the segments that only those sets needed.
-func (o *snapshotOptions) pruneDir() (plan []snapshot.Decision, err error) {
+func (o *snapshotOptions) pruneDir(chosen engine.Chosen) (plan []snapshot.Decision, err error) {
 	at, err := o.directory()
 	if err != nil {
 		return nil, err
@@ -327,7 +329,15 @@ func (o *snapshotOptions) pruneDir() (plan []snapshot.Decision, err error) {
 	}
 	defer dir.Close(false) //nolint:errcheck // only read
 
-	plan, _, unreadable, err := engine.PlanPrune(fsys, dir, o.policy, time.Now().UnixMilli())
+	// Only the server applies the limits on history, because it can set aside what they remove.
+	stored, _, err := engine.ReadRetention(fsys, at)
+	if err != nil {
+		return nil, err
+	}
+	policy := stored.Complete(o.policy, chosen)
+	policy.LogKeepTime = max(policy.LogKeepTime, policy.History)
+
+	plan, _, unreadable, err := engine.PlanPrune(fsys, dir, policy, time.Now().UnixMilli())
 	if err = errors.Join(unreadable, err); err != nil || o.dryRun {
 		return plan, err
 	}
