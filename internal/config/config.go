@@ -102,6 +102,9 @@ type Config struct {
 	Warnings []string
 	// WithoutUnit are the durations and sizes that were given as a number without a unit.
 	WithoutUnit []Pair
+	// KeepTimeGiven and MaxSizeGiven say that the start has named history-keep-time and
+	// history-max-size. Only then may these shorten what the data directory has stored.
+	KeepTimeGiven, MaxSizeGiven bool
 
 	compat map[string]string // values of the rows without a field, by name
 }
@@ -157,6 +160,11 @@ func (c *Config) Set(k *Key, text string) error {
 	field := k.field(c)
 	if field == &c.DBFilename {
 		if err := checkDBFilename(text); err != nil {
+			return err
+		}
+	}
+	if field == &c.HistoryMaxAge {
+		if err := checkMaxAge(text); err != nil {
 			return err
 		}
 	}

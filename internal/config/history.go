@@ -1,5 +1,12 @@
 package config
 
+import (
+	"errors"
+	"slices"
+	"strconv"
+	"strings"
+)
+
 // historyKeys are the settings that say how far back every state can be restored.
 func historyKeys() []Key {
 	return []Key{
@@ -26,4 +33,18 @@ func historyKeys() []Key {
 			field: func(c *Config) any { return &c.HistoryMaxAge },
 		},
 	}
+}
+
+// namesSetting reports whether one of the values is for the setting with a name.
+func namesSetting(all []given, name string) bool {
+	return slices.ContainsFunc(all, func(g given) bool { return g.key != nil && g.key.Name == name })
+}
+
+// checkMaxAge refuses a history-max-age without a unit. Somebody who writes 30 means days, and 30
+// seconds would erase all history at once.
+func checkMaxAge(text string) error {
+	if n, err := strconv.ParseFloat(strings.TrimSpace(text), 64); err == nil && n != 0 {
+		return errors.New("write a unit, as in 30d: this setting erases history for good")
+	}
+	return nil
 }

@@ -57,6 +57,7 @@ func Load(args, environ []string, usage io.Writer) (*Config, error) {
 		return nil, errors.Join(refused...)
 	}
 	c.WithoutUnit = withoutUnit(all)
+	c.KeepTimeGiven, c.MaxSizeGiven = namesSetting(all, "history-keep-time"), namesSetting(all, "history-max-size")
 	if err := c.apply(joinGiven(file), env, joinGiven(flags)); err != nil {
 		return nil, err
 	}

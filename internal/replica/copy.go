@@ -129,6 +129,11 @@ func (r *Replica) copyAll(ctx context.Context, c *client.Conn, aside []log.Curso
 		return fmt.Errorf("the source offers a snapshot of %d shards", len(o.Set.Shards))
 	}
 
+	origin := engine.Origin{HashSeed: o.Seed, LastTxn: o.LastTxn, Lineage: o.Lineage, Sums: o.Sums}
+	if err := r.o.Engine.CheckRoomForCopy(&o.Set, &origin, aside != nil); err != nil {
+		return err
+	}
+
 	// Clients read the old data while the files arrive.
 	if err := r.begin(o); err != nil {
 		return err
@@ -152,7 +157,7 @@ func (r *Replica) copyAll(ctx context.Context, c *client.Conn, aside []log.Curso
 			return errors.Join(err, r.abandon())
 		}
 	}
-	kept, err := boot.Finish(engine.Origin{HashSeed: o.Seed, LastTxn: o.LastTxn, Lineage: o.Lineage, Sums: o.Sums}, aside)
+	kept, err := boot.Finish(origin, aside)
 	if err != nil {
 		return errors.Join(err, r.abandon())
 	}

@@ -38,7 +38,7 @@ func parsePoint(text string) (point []log.Cursor, err error) {
 // AnswerAck is Ack, and returns the text of the reply. The reply names the forgotten point until
 // the replica has confirmed that point with a last argument.
 func (p *Primary) AnswerAck(args [][]byte) (reply string, err error) {
-	args = p.noteFormat(args)
+	args = p.noteAged(p.noteFormat(args))
 	var confirmed []log.Cursor
 	if last := len(args) - 1; last == 2+ackNumbers*p.eng.Shards() {
 		if confirmed, err = parsePoint(string(args[last])); err != nil {
@@ -51,7 +51,7 @@ func (p *Primary) AnswerAck(args [][]byte) (reply string, err error) {
 	}
 	before := p.eng.ForgetStatus().Before
 	if before == nil {
-		return "OK", nil
+		return p.okReply(), nil
 	}
 
 	p.mu.Lock()
@@ -62,19 +62,22 @@ func (p *Primary) AnswerAck(args [][]byte) (reply string, err error) {
 			l.forgotten = confirmed
 		}
 		if log.AtOrAfter(l.forgotten, before) {
-			return "OK", nil
+			return p.okReply(), nil
 		}
 	}
 	return forgetWord + formatPoint(before), nil
 }
 
 // Remembering returns the addresses of the connected kevy replicas that have not confirmed that
-// they have forgotten everything before a point.
+// they have forgotten everything before a point, or that they obey history-max-age. before may be
+// nil.
 func (p *Primary) Remembering(before []log.Cursor) (addrs []string) {
+	ages := p.eng.MaxAge() > 0
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, l := range p.links {
-		if !l.isRedis && !log.AtOrAfter(l.forgotten, before) {
+		remembers := before != nil && !log.AtOrAfter(l.forgotten, before)
+		if !l.isRedis && (remembers || (ages && !l.aged)) {
 			addrs = append(addrs, l.addr)
 		}
 	}

@@ -128,6 +128,8 @@ type Link struct {
 	online bool
 	// forgotten is the point before which the replica has confirmed that it has no history.
 	forgotten []log.Cursor
+	// aged says that the last REPL.ACK had agedWord.
+	aged bool
 	// The point to forget in the last reply to REPL.ACK, and the one in the reply before.
 	told, recorded []log.Cursor
 }

@@ -335,6 +335,7 @@ func (r *Replica) acknowledge(ctx context.Context, c *client.Conn, kick chan str
 	eng := r.o.Engine
 	armed := make([]chan struct{}, eng.Shards()) // for shards that will report their next sync
 	var forgotten []byte                         // the point to confirm, which the last reply has named
+	var aged bool                                // the last reply has named an age limit, and the directory is within it
 	for {
 		select {
 		case <-kick:
@@ -372,6 +373,9 @@ func (r *Replica) acknowledge(ctx context.Context, c *client.Conn, kick chan str
 		if forgotten != nil {
 			args = append(args, forgotten)
 		}
+		if aged {
+			args = append(args, []byte(agedWord))
+		}
 		if wish := r.wish(); wish < min(dataformat.Newest(), int(r.primaryFormat.Load())) {
 			_, word := wishWords(wish)
 			args = append(args, []byte(word))
@@ -389,7 +393,7 @@ func (r *Replica) acknowledge(ctx context.Context, c *client.Conn, kick chan str
 		if e, bad := v.(client.Error); bad {
 			return fmt.Errorf("acknowledging: %w", e)
 		}
-		forgotten = r.followForget(v)
+		forgotten, aged = r.followForget(v), r.followMaxAge(v)
 	}
 }
 

@@ -100,15 +100,14 @@ func (srv *Server) otherGroups() (places []string) {
 	return slices.DeleteFunc(slices.Compact(places), func(p string) bool { return p == "group="+marker.Group })
 }
 
-// forgetPending names the places that may still have history from before the forgotten point.
+// forgetPending names the places that may still have history from before the forgotten point,
+// or from before history-max-age.
 func (srv *Server) forgetPending(s *engine.ForgetStatus) (places []string) {
-	if s.Before == nil {
-		return nil
-	}
-	if !s.Done {
+	forgets := s.Before != nil
+	if overdue, _ := srv.eng.Overdue(); overdue || (forgets && !s.Done) {
 		places = append(places, "directory")
 	}
-	if a := srv.archived(); a != nil && !log.AtOrAfter(a.Forgotten, s.Before) {
+	if a := srv.archived(); a != nil && forgets && !log.AtOrAfter(a.Forgotten, s.Before) {
 		places = append(places, "archive")
 	}
 	for _, addr := range srv.role.Replicas().Remembering(s.Before) {
@@ -117,16 +116,17 @@ func (srv *Server) forgetPending(s *engine.ForgetStatus) (places []string) {
 	return places
 }
 
-// forgetting writes the fields of INFO about PAST.FORGET. They appear after its first use.
+// forgetting writes the fields of INFO about erasure. They appear with history-max-age, and after
+// the first PAST.FORGET.
 func (r *report) forgetting() {
 	s := r.srv.eng.ForgetStatus()
 	if s.Before != nil {
-		r.fields(
-			"forget_before", history.FormatCursors(s.Before),
-			"forget_pending", cmp.Or(strings.Join(r.srv.forgetPending(&s), ","), "none"),
-		)
+		r.field("forget_before", history.FormatCursors(s.Before))
 	}
-	if s.Err != nil {
-		r.field("forget_error", oneLine(s.Err.Error()))
+	if s.Before != nil || r.srv.eng.MaxAge() > 0 {
+		r.field("forget_pending", cmp.Or(strings.Join(r.srv.forgetPending(&s), ","), "none"))
+	}
+	if _, err := r.srv.eng.Overdue(); s.Err != nil || err != nil {
+		r.field("forget_error", oneLine(cmp.Or(s.Err, err).Error()))
 	}
 }

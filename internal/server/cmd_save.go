@@ -232,7 +232,7 @@ func (srv *Server) SaveAtSignal(sig os.Signal) error {
 var snapshotKeys = map[string]bool{
 	"save": true, "auto-aof-rewrite-percentage": true, "auto-aof-rewrite-min-size": true, "snapshot-keep": true,
 	"snapshot-keep-time": true, "log-keep-time": true, "log-keep-bytes": true, "stop-writes-on-bgsave-error": true,
-	"history-keep-time": true, "history-max-size": true,
+	"history-keep-time": true, "history-max-size": true, "history-max-age": true,
 }
 
 // checkSnapshots refuses writes while snapshots fail, if stop-writes-on-bgsave-error says so, and
@@ -249,7 +249,7 @@ func SnapshotPolicy(cfg *config.Config) engine.SnapshotPolicy {
 		GrowthPercent: cfg.GrowthPercent, GrowthMin: cfg.GrowthMin,
 		Keep: int(cfg.SnapshotKeep), KeepTime: cfg.SnapshotKeepTime,
 		LogKeepTime: cfg.LogKeepTime, LogKeepBytes: cfg.LogKeepBytes,
-		History: cfg.HistoryKeepTime, HistoryBytes: cfg.HistoryMaxSize,
+		History: cfg.HistoryKeepTime, HistoryBytes: cfg.HistoryMaxSize, MaxAge: cfg.HistoryMaxAge,
 	}
 	for _, r := range cfg.Save {
 		p.Rules = append(p.Rules, engine.SaveRule{Seconds: r.Seconds, Changes: r.Changes})

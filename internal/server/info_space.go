@@ -2,6 +2,7 @@ package server
 
 import (
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/engine/aside"
 )
 
 // space writes the section Disk: the free space, from when on states can be restored, and what was
@@ -15,5 +16,6 @@ func (r *report) space() {
 		"disk_given_up_snapshots_bytes", s.GivenUp[engine.GivenSets], "disk_given_up_feed_bytes",
 		s.GivenUp[engine.GivenWindow],
 		"history_since", s.HistoryFromMS/1000, "history_max_bytes", s.HistoryMost, "history_shortened_by", s.HistoryCut,
+		"history_max_age", int64(r.srv.eng.MaxAge().Seconds()), "history_former", aside.Names(r.srv.eng.Formers()),
 	)
 }

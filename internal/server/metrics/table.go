@@ -130,7 +130,7 @@ var diskGroup = group{title: "Disk space and history", metrics: []metric{
 	gauge("history_age_seconds", "Age of the oldest state that can be restored from the data directory, "+
 		"or 0 if no history is kept.", historyAge),
 	flag("history_shortened", "1 while history is shorter than configured, because of its size limit or disk space.",
-		func(x *Sample) bool { return x.Engine.Save.Space.HistoryCut != "" }),
+		func(x *Sample) bool { return x.Engine.Save.Space.LacksHistory() }),
 }}
 
 func historyAge(x *Sample) float64 {
