@@ -25,6 +25,7 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/server/listen"
+	"github.com/kevydb/kevy/internal/server/role"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
@@ -167,6 +168,8 @@ func serveConfig(
 		return false, err
 	}
 
+	keepStoredRetention(cfg, logger)
+
 	g, err := locateNode(cfg, logger, signals)
 	ready = sync.OnceFunc(ready)
 	for err == nil {
@@ -208,6 +211,9 @@ func serveStore(
 	}
 
 	err = g.claim(cfg, eng, report, logger)
+	if err == nil && follows(cfg) {
+		err = role.CheckStart(eng, role.Addr(cfg.ReplicaOf))
+	}
 	if err == nil {
 		err = listen.LimitClients(cfg, eng.Shards(), logger)
 	}
@@ -288,6 +294,7 @@ func engineOptions(cfg *config.Config, logger *slog.Logger) engine.Options {
 	return engine.Options{
 		Logger: logger, PinFor: holdFor, Databases: int(cfg.Databases),
 		Limits: &limits, Snapshots: &snapshots, Collect: debug.FreeOSMemory, AwaitOldValues: len(cfg.FeedOldValues) > 0,
+		Chosen: &engine.Chosen{Time: true, Size: true, Sets: true}, // see keepStoredRetention
 		Log: log.Options{
 			FS: vfs.OS(), Dir: filepath.ToSlash(cfg.Dir), Shards: shardCount(cfg, logger),
 			SegmentBytes: cfg.LogSegmentSize, Window: cfg.FeedBufferSize, SealAfter: sealAfter(cfg),

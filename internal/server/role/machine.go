@@ -131,7 +131,7 @@ func (m *Machine) linkOptions(primary Addr) *replica.Options {
 	o := &m.opt
 	return &replica.Options{
 		Engine: m.eng, Host: primary.Host, Port: primary.Port, ID: m.runID, Logger: m.log, OnChange: m.refresh,
-		Dial: o.Dial, Login: o.Login, Announce: o.Announce, Timeout: o.Timeout, FromRedis: m.fromRedis.Replicate,
+		Dial: o.Dial, Login: o.Login, Announce: o.Announce, Timeout: o.Timeout, FromRedis: m.followRedis,
 	}
 }
 
