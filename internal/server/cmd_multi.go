@@ -265,6 +265,7 @@ func (s *session) lap(cmd *command.Command, args [][]byte) {
 	now := s.mark(s.offLoop)
 	if cmd.Plan != nil {
 		s.recordCall(cmd, args, max(0, now-m.lapAt), len(s.w.Buf)-m.replied)
+		s.srv.audit.Command(cmd, args, s.w.Buf[min(m.replied, len(s.w.Buf)):], s)
 	}
 	m.lapAt, m.replied = now, len(s.w.Buf)
 }

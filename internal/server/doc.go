@@ -8,6 +8,7 @@
 // The packages in this folder:
 //
 //	acl          users and their permissions
+//	audit        who has changed settings, users, the role or history
 //	sharedusers  cluster-share-users: one set of users for all nodes
 //	clientinfo   the lines and filters of CLIENT LIST and CLIENT KILL
 //	infotext     formats the values of INFO and CLIENT LIST without allocations

@@ -93,15 +93,12 @@ func (g nodeGuard) Denied(l nodeport.Login, err error) {
 		Addr: l.Remote.String(), LocalAddr: l.Local.String(), FD: -1, Created: now, Active: now, Name: "cluster-port",
 		User: acl.Default, Proto: 2, Queued: -1,
 	}
-	e := acl.Entry{Context: acl.TopLevel, Username: l.User, Client: info.Line(now), Updated: now.UnixMilli()}
+
+	// Other errors come from protected mode, which is no matter of the ACL.
 	if denial, ok := errors.AsType[permissionError](err); ok {
-		e.Reason, e.Object = acl.DeniedCommand, strings.TrimPrefix(denial.lacks, "+")
+		g.srv.access.note(acl.DeniedCommand, acl.TopLevel, l.User, strings.TrimPrefix(denial.lacks, "+"), &info)
 	} else if errors.Is(err, errNodePassword) {
-		e.Reason, e.Object = acl.DeniedAuth, "AUTH"
+		g.srv.access.note(acl.DeniedAuth, acl.TopLevel, l.User, "AUTH", &info)
 		g.srv.stats.AuthFailed()
-	} else {
-		return // protected mode is no matter of the ACL
 	}
-	g.srv.access.denied[e.Reason].Add(1)
-	g.srv.access.log.Add(e)
 }

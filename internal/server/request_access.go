@@ -57,6 +57,9 @@ func (s *session) setAccount(a *acl.Account) {
 	s.updateAuthor()
 }
 
+// UserName implements audit.Client.
+func (s *session) UserName() string { return s.account.Load().User().Name }
+
 // beginAs makes the default user the session's user. If that user needs a password, the client has
 // to log in first.
 func (s *session) beginAs() {
@@ -81,6 +84,9 @@ func (s *session) noteDenied(why acl.Reason, where acl.Context, user, object str
 // note is noteDenied for a client that may have no session.
 func (a *access) note(why acl.Reason, where acl.Context, user, object string, i *clientinfo.Info) {
 	a.denied[why].Add(1)
+	if why == acl.DeniedAuth {
+		a.srv.audit.FailedLogin(user, i.Addr)
+	}
 	now := time.Now()
 	a.log.Add(acl.Entry{
 		Reason: why, Context: where, Object: object, Username: user, Client: i.Line(now), Updated: now.UnixMilli(),

@@ -282,6 +282,7 @@ func (s *session) handle(cmd *command.Command, args [][]byte) {
 
 	s.args = nil
 	s.recordCall(cmd, args, max(0, s.mark(inExec)-began), len(w.Buf)-start)
+	s.srv.audit.Command(cmd, args, w.Buf[min(start, len(w.Buf)):], s)
 	if start < len(w.Buf) && w.Buf[start] == '-' {
 		s.countFailure(cmd, w.Buf[start:])
 	}

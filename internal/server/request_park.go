@@ -138,6 +138,7 @@ func (s *session) startJob(kind int, fn func(*job)) {
 			j.again = args
 		} else if cmd != nil && j.refused.why == acl.Granted {
 			s.recordCall(cmd, args, time.Since(began)-j.waited, len(j.w.Buf))
+			s.srv.audit.Command(cmd, args, j.w.Buf, s)
 			if len(j.w.Buf) > 0 && j.w.Buf[0] == '-' {
 				s.srv.stats.Failed(cmd.ID, j.w.Buf)
 			}

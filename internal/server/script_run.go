@@ -147,6 +147,7 @@ func (s *session) startScript(cmd *command.Command, args [][]byte) {
 func (s *session) finishScript(j *job, cmd *command.Command, args [][]byte, muted bool, began time.Time) {
 	gone := s.work.end()
 	s.recordCall(cmd, args, time.Since(began), len(j.w.Buf))
+	s.srv.audit.Command(cmd, args, j.w.Buf, s)
 	s.countFailure(cmd, j.w.Buf)
 	if gone {
 		s.release()
@@ -276,6 +277,7 @@ func (s *session) scriptCalled(cmd *command.Command, args [][]byte, reply []byte
 		st.Time(cmd.ID, took)
 	}
 	s.srv.outliers.Log(stats.Call{Cmd: cmd, Args: args, Took: took, Reply: len(reply)}, s)
+	s.srv.audit.Command(cmd, args, reply, s)
 	if reply[0] == '-' {
 		st.Failed(cmd.ID, reply)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/kevydb/kevy/internal/history/undo"
 	"github.com/kevydb/kevy/internal/migrate/transfer"
 	"github.com/kevydb/kevy/internal/replica/toredis"
+	"github.com/kevydb/kevy/internal/server/audit"
 	"github.com/kevydb/kevy/internal/server/listen"
 	"github.com/kevydb/kevy/internal/server/memory"
 	"github.com/kevydb/kevy/internal/server/metrics"
@@ -76,6 +77,7 @@ type Server struct {
 
 	clients clients
 	access  access
+	audit   *audit.Log
 	role    *role.Machine
 	group   group
 	routing routing
@@ -136,6 +138,7 @@ func New(o Options) (*Server, error) {
 		srv.log = slog.New(slog.DiscardHandler)
 	}
 
+	srv.audit = audit.New(srv.log)
 	srv.cfg.Store(o.Config.Clone())
 	srv.warnUnits(o.Config.WithoutUnit)
 
@@ -238,6 +241,7 @@ func (srv *Server) Serve() error {
 // start. The engine stays open.
 func (srv *Server) Shutdown(ctx context.Context) error {
 	srv.started.Do(func() {}) // a Serve that has not begun yet starts no jobs
+	defer srv.audit.Flush()
 
 	// Postponed commands run now, and waiting ones end.
 	srv.pause.End()

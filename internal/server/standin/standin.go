@@ -20,6 +20,8 @@ import (
 	"time"
 
 	"github.com/tidwall/redcon"
+
+	"github.com/kevydb/kevy/internal/server/audit"
 )
 
 const (
@@ -51,7 +53,7 @@ type Options struct {
 	Refuse func(net.Conn) string
 	// Login checks a password. A new connection tries the user "default" with a nil password.
 	Login func(user string, password []byte) Access
-	// Logger gets panics.
+	// Logger gets panics and failed logins.
 	Logger *slog.Logger
 }
 
@@ -69,6 +71,7 @@ const (
 type Server struct {
 	o         Options
 	listeners []net.Listener
+	audit     *audit.Log
 	running   sync.WaitGroup
 
 	mu    sync.Mutex
@@ -77,7 +80,7 @@ type Server struct {
 
 // Start serves the listeners until Close, which closes them.
 func Start(listeners []net.Listener, o Options) *Server {
-	s := &Server{o: o, listeners: listeners, conns: map[net.Conn]struct{}{}}
+	s := &Server{o: o, listeners: listeners, audit: audit.New(o.Logger), conns: map[net.Conn]struct{}{}}
 	for _, l := range listeners {
 		s.running.Go(func() { s.accept(l) })
 	}
@@ -98,6 +101,7 @@ func (s *Server) Close() {
 	s.conns = nil
 	s.mu.Unlock()
 	s.running.Wait()
+	s.audit.Flush()
 }
 
 func (s *Server) accept(l net.Listener) {
@@ -161,7 +165,7 @@ func (s *Server) serve(c net.Conn) {
 				_ = w.Flush()
 				return
 			}
-			s.answer(w, request.Args, &access)
+			s.answer(w, request.Args, &access, c.RemoteAddr())
 		}
 		if w.Flush() != nil {
 			return
@@ -170,7 +174,7 @@ func (s *Server) serve(c net.Conn) {
 }
 
 // answer writes the reply to one request. AUTH changes access.
-func (s *Server) answer(w *redcon.Writer, args [][]byte, access *Access) {
+func (s *Server) answer(w *redcon.Writer, args [][]byte, access *Access, from net.Addr) {
 	name := strings.ToLower(string(args[0]))
 	switch {
 	case name == "auth" && (len(args) == 2 || len(args) == 3):
@@ -182,6 +186,7 @@ func (s *Server) answer(w *redcon.Writer, args [][]byte, access *Access) {
 			*access = got
 			w.WriteString("OK")
 		} else {
+			s.audit.FailedLogin(user, fmt.Sprint(from))
 			w.WriteError(msgWrongPass)
 		}
 	case name == "info" && *access == MayInspect:
