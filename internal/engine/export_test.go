@@ -3,6 +3,8 @@ package engine
 import (
 	"fmt"
 	"time"
+
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 // AutoSnapshot begins a snapshot if one is due. It reports whether it did so or a snapshot is being
@@ -67,4 +69,12 @@ func (e *Engine) Check() error {
 		}
 	}
 	return nil
+}
+
+// AgeNow removes what is too old now, as the background work does from time to time.
+func (e *Engine) AgeNow() error {
+	e.ager.working.Lock()
+	defer e.ager.working.Unlock()
+	policy := e.checkpoint.with(nil)
+	return e.ager.pass(policy.window(), removal.AgeLimit(e.MaxAge()))
 }

@@ -289,20 +289,17 @@ func (x *formers) bytes() (n int64) {
 	return n
 }
 
-// giveUp removes former directories for a full disk, until need bytes are free. The newest goes
-// first: after several wrong REPLICAOFs, the oldest has the server's own data.
-func (x *formers) giveUp(need int64) (freed int64) {
+// giveUpNewest removes the newest former directory for a full disk, and returns its size. After
+// several wrong REPLICAOFs, the oldest one has the server's own data.
+func (x *formers) giveUpNewest() (freed int64) {
 	for _, newest := range slices.Backward(x.e.Formers()) {
-		if freed >= need {
-			break
+		err := x.removeIf(removal.Disk, func(f *aside.Former) bool { return f.Path == newest.Path })
+		if err == nil {
+			return newest.Bytes
 		}
-		if err := x.removeIf(removal.Disk, func(f *aside.Former) bool { return f.Path == newest.Path }); err != nil {
-			x.e.logger.Error("disk space runs short, and old data could not be removed", "error", err)
-			continue
-		}
-		freed += newest.Bytes
+		x.e.logger.Error("disk space runs short, and old data could not be removed", "error", err)
 	}
-	return freed
+	return 0
 }
 
 // forget removes the former directories that have states before the point of a PAST.FORGET. The

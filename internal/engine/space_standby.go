@@ -46,7 +46,8 @@ func (e *Engine) resumeWith(standby *log.Dir) (next *log.Dir, rec *log.Recovery,
 	data := standby.Path()
 	e.removeForSpace(data, func() int64 {
 		size := snapshot.UnpublishedBytes(e.fs, data)
-		err = errors.Join(snapshot.RemoveLeft(e.fs, data), vfs.RemoveIfThere(e.fs, path.Join(data, ballastName)))
+		err = errors.Join(snapshot.RemoveLeft(e.fs, data),
+			removal.Discard(removal.Unfinished, e.fs, path.Join(data, ballastName)))
 		return size
 	})
 	if err != nil {

@@ -214,6 +214,13 @@ func (c *checkpointer) spare() int64 {
 func (c *checkpointer) giveUp(f *spaceFacts, p *spacePlan) (freed int64) {
 	defer c.endPrune()
 	defer c.dropFor(removal.Disk)()
+
+	// The next look measures what this has freed: the log may share files with a former directory.
+	if freed = c.e.formers.giveUpNewest(); freed > 0 {
+		c.noteGivenUp(GivenHistory, freed)
+		return freed
+	}
+
 	policy := c.with(nil)
 	// LogKeepTime and LogKeepBytes ask for kept history too.
 	policy.History = max(policy.History, policy.LogKeepTime)
@@ -222,12 +229,10 @@ func (c *checkpointer) giveUp(f *spaceFacts, p *spacePlan) (freed int64) {
 	}
 	policy.LogKeepTime, policy.LogKeepBytes = 0, 0
 
-	freed = c.e.formers.giveUp(p.wanted - p.room)
-	c.noteGivenUp(GivenHistory, freed)
-	if policy.History > 0 && freed < p.wanted-p.room {
+	if policy.History > 0 {
 		need := p.wanted - p.room + p.wanted/4
 		// The feed's window may need log that history gives up. Then more history has to go.
-		for most := f.spare - freed; most > 1 && freed < need; {
+		for most := f.spare; most > 1 && freed < need; {
 			most = max(1, most-max(need-freed, f.spare/8))
 			policy.HistoryBytes = most
 			freed += c.giveUpOne(GivenHistory, policy, 0)

@@ -1,0 +1,307 @@
+package engine_test
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/engine/aside"
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/testkit/crashfs"
+	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/traces"
+	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/snapshot"
+)
+
+const hourMS = 3_600_000
+
+// keeping opens a store with a policy. chosen may be nil.
+func keeping(t *testing.T, fs vfs.FS, clock *gate.Clock, p engine.SnapshotPolicy, chosen *engine.Chosen) *gate.Store {
+	t.Helper()
+	e, _, err := engine.Open(engine.Options{
+		Now: clock.Now, Snapshots: &p, Chosen: chosen,
+		Log: log.Options{FS: fs, Dir: gate.Dir, Shards: 2, HashSeed: 7, Window: 1, SegmentBytes: 1 << 16},
+	})
+	noError(t, err)
+	t.Cleanup(func() { _ = e.Close(false) })
+	return gate.Over(t, e, fs, clock)
+}
+
+// reaches reports whether a directory can restore a time, and finds that time at the cursors.
+func reaches(t *testing.T, fs vfs.FS, dir string, ms int64, want []log.Cursor) bool {
+	t.Helper()
+	h, err := history.Open(history.Source{FS: fs, Dir: dir})
+	noError(t, err)
+	defer h.Close()
+	r, err := h.Resolve(history.AtTime(ms))
+	return err == nil && slices.Equal(r.Cursors, want)
+}
+
+// copyStranger gives s a full copy of an empty store with another hash seed.
+func copyStranger(t *testing.T, s *gate.Store) error {
+	t.Helper()
+	s.Clock.Advance(10)
+	other := openSeeded(t, 2, s.E.Seed()+1, s.Clock)
+	defer other.Close()
+	noError(t, errors.Join(other.E.Save(), s.E.BecomeReplica()))
+	set, err := snapshot.ReadSet(other.E.FS(), gate.Dir, other.E.SaveStatus().LastID)
+	noError(t, err)
+	origin := engine.Origin{
+		HashSeed: other.E.Seed(), Lineage: [][]log.Lineage{other.E.Dir().Lineage(0), other.E.Dir().Lineage(1)},
+	}
+	if err := s.E.CheckRoomForCopy(&set, &origin, false); err != nil {
+		return err
+	}
+
+	boot, err := s.E.BeginBootstrap(set)
+	noError(t, err)
+	for i := range set.Shards {
+		content, err := vfs.ReadFile(other.E.FS(), snapshot.ShardPath(snapshot.Dir(gate.Dir, set.ID), i), 1<<20)
+		noError(t, err)
+		f, _, err := boot.Create(i)
+		noError(t, err)
+		_, err = f.WriteAt(content, 0)
+		noError(t, errors.Join(err, f.Sync(), f.Close()))
+	}
+	_, err = boot.Finish(origin, nil)
+	return err
+}
+
+// TestSetAsideCrash ends the process or the power before each step of a full copy. The old keys are
+// then in the directory, or in a former directory that opens.
+func TestSetAsideCrash(t *testing.T) {
+	base := crashfs.New()
+	ffs := faultfs.New(base)
+	s := keeping(t, ffs, &gate.Clock{MS: 1_800_000_000_000}, engine.SnapshotPolicy{History: time.Hour}, nil)
+	s.Do("MSET a 1 b 2 c 3 d 4")
+	noError(t, s.E.Save())
+	s.Do("MSET a 5 e 6 f 7")
+	_, err := s.E.ConsistentPoint()
+	noError(t, err)
+	want := s.Digest()
+
+	digest := func(fs vfs.FS, dir string) string {
+		e, _, err := engine.Open(engine.Options{Now: s.Clock.Now, Snapshots: &engine.SnapshotPolicy{History: time.Hour},
+			Log: log.Options{FS: fs, Dir: dir, SegmentBytes: 1 << 16}})
+		noError(t, err)
+		opened := gate.Over(t, e, fs, s.Clock)
+		defer opened.Close()
+		return opened.Digest()
+	}
+	replaced := 0
+	crashes := crashesOf(ffs, base, 1, rand.New(rand.NewPCG(1, 1)), func() { noError(t, copyStranger(t, s)) })
+	for _, c := range crashes {
+		if digest(c.fs, gate.Dir) == want {
+			continue
+		}
+		replaced++
+		if list, err := aside.List(c.fs, gate.Dir); err != nil || len(list) != 1 || digest(c.fs, list[0].Path) != want {
+			t.Errorf("before %s: the old keys are lost: %v, %v", c.step, list, err)
+		}
+	}
+	if replaced == 0 || replaced == len(crashes) {
+		t.Errorf("the copy is in place after %d of %d crashes", replaced, len(crashes))
+	}
+}
+
+// A former directory outlasts the limit on size, and the erasure that a wrong primary asks for.
+func TestFormerStaysItsTime(t *testing.T) {
+	policy := engine.SnapshotPolicy{History: 2 * time.Hour, HistoryBytes: 1}
+	s := keeping(t, vfs.NewMem(), &gate.Clock{MS: 1_800_000_000_000}, policy, nil)
+	s.Do("MSET a 1 b 2")
+	noError(t, copyStranger(t, s))
+	noError(t, s.E.FollowForget(s.Cursors()))
+	wait.For(t, "the primary's PAST.FORGET is done", func() bool { return s.E.ForgetStatus().Done })
+	s.E.FollowMaxAge(time.Second)
+
+	for _, want := range []int{1, 0} {
+		s.Clock.Advance(hourMS)
+		noError(t, s.E.AgeNow())
+		if got := s.E.Formers(); len(got) != want {
+			t.Fatalf("got %v, want %d former directories", got, want)
+		}
+	}
+}
+
+// crowdedFS is a disk of 1 GB on which each former directory takes 100 MB.
+type crowdedFS struct {
+	vfs.FS
+	others atomic.Int64 // MB that other programs take
+}
+
+func (c *crowdedFS) Space(string) (vfs.Space, error) {
+	list, err := aside.List(c.FS, gate.Dir)
+	return vfs.Space{Total: 1000 << 20, Free: (1000 - c.others.Load() - 100*int64(len(list))) << 20}, err
+}
+
+func TestFormersOnAFullDisk(t *testing.T) {
+	fs := &crowdedFS{FS: vfs.NewMem()}
+	s := keeping(t, fs, &gate.Clock{MS: 1_800_000_000_000}, engine.SnapshotPolicy{History: time.Hour}, nil)
+	s.Do("SET own 1")
+	fs.others.Store(950)
+	if err := copyStranger(t, s); err == nil || !strings.Contains(err.Error(), "free 15 MB") {
+		t.Fatalf("a copy that does not fit: %v", err)
+	}
+
+	fs.others.Store(0)
+	noError(t, errors.Join(copyStranger(t, s), s.E.Promote()))
+	s.Do("SET later 1")
+	noError(t, copyStranger(t, s))
+	both := s.E.Formers()
+	fs.others.Store(750)
+	wait.For(t, "one is given up", func() bool {
+		return s.E.SaveStatus().Space.GivenUp[engine.GivenHistory] > 0
+	})
+	if left := s.E.Formers(); len(both) != 2 || len(left) != 1 || left[0].Path != both[0].Path {
+		t.Errorf("of %v, %v are left", both, left)
+	}
+}
+
+// TestMaxAgeSchedule replaces a value every hour, with a limit of 32 hours. Each value must be gone
+// after 40 hours, and each state must restore for 32 hours, also after it was set aside.
+func TestMaxAgeSchedule(t *testing.T) {
+	const limit, overdue, lastWrite = 32, 40, 50 // hours
+	for _, setAside := range []bool{false, true} {
+		const beginMS = 1_800_000_000_000
+		fs := vfs.NewMem()
+		s := keeping(t, fs, &gate.Clock{MS: beginMS}, engine.SnapshotPolicy{
+			History: 1000 * time.Hour, LogKeepBytes: 1 << 30, MaxAge: limit * time.Hour,
+		}, nil)
+
+		var states [][]log.Cursor
+		dir := gate.Dir
+		for hour := range lastWrite + overdue + 2 {
+			if hour <= lastWrite {
+				s.Do(fmt.Sprintf("MSET k value-%d. other%d 1", hour, hour%3))
+				states = append(states, s.Cursors())
+			}
+			if hour%7 == 3 { // other snapshots must not take the place of those that the limit needs
+				noError(t, s.E.SaveAfter())
+			}
+			noError(t, s.E.AgeNow())
+			if setAside && hour == lastWrite {
+				noError(t, copyStranger(t, s))
+				dir = s.E.Formers()[0].Path
+			}
+
+			if old := hour - overdue - 1; old >= 0 && (old < lastWrite || setAside) {
+				if files := traces.Find(t, fs, gate.Dir, fmt.Sprintf("value-%d.", old)); files != nil {
+					t.Fatalf("hour %d: value %d is in %q", hour, old, files)
+				}
+			}
+			if kept := hour - limit; kept >= 0 && kept <= lastWrite {
+				if !reaches(t, fs, dir, beginMS+int64(kept)*hourMS, states[kept]) {
+					t.Fatalf("hour %d: %s can't restore hour %d", hour, dir, kept)
+				}
+			}
+			if late, err := s.E.Overdue(); late || err != nil {
+				t.Fatalf("hour %d: overdue: %v", hour, err)
+			}
+			s.Clock.Advance(hourMS)
+		}
+	}
+}
+
+// A rewind copies whole segments to the quarantine. Their age is that of their frames.
+func TestMaxAgeAfterRewind(t *testing.T) {
+	fs := vfs.NewMem()
+	policy := engine.SnapshotPolicy{History: 100 * time.Hour, MaxAge: 16 * time.Hour}
+	s := keeping(t, fs, &gate.Clock{MS: 1_000_000_000_000}, policy, nil)
+	s.Do("MSET a 1 b 2 c 3")
+	fork := s.Cursors()
+	s.Do("SET a " + secret)
+	noError(t, s.E.BecomeReplica())
+	_, err := s.E.Rewind(fork)
+	noError(t, err)
+
+	for _, want := range []int{2, 0} { // cut/ and former/
+		s.Clock.Advance(10 * hourMS)
+		noError(t, s.E.AgeNow())
+		if files := traces.Find(t, fs, gate.Dir, secret); len(files) != want {
+			t.Fatalf("the secret is in %q, want %d files", files, want)
+		}
+	}
+}
+
+// Log that an archive lacks stays, and that is reported.
+func TestMaxAgeWaitsForArchive(t *testing.T) {
+	s := keeping(t, vfs.NewMem(), &gate.Clock{MS: 1_800_000_000_000}, engine.SnapshotPolicy{MaxAge: time.Hour}, nil)
+	noError(t, s.E.Dir().SetPin("archive", s.Cursors()))
+	s.Do("SET a 1")
+	s.Clock.Advance(2 * hourMS)
+	for _, want := range []bool{true, false} {
+		noError(t, s.E.AgeNow())
+		if overdue, _ := s.E.Overdue(); overdue != want {
+			t.Fatalf("overdue: %v, want %v", overdue, want)
+		}
+		noError(t, s.E.Dir().ClearPin("archive"))
+	}
+}
+
+func TestStoredRetention(t *testing.T) {
+	all, nothing := &engine.Chosen{Time: true, Size: true, Sets: true}, &engine.Chosen{}
+	for name, c := range map[string]struct {
+		server, opener *engine.Chosen
+		hours          int64 // for which the opener runs
+		kept           bool
+	}{
+		"a program":                  {all, nothing, 30, true},
+		"a tool":                     {all, nil, 30, true},
+		"a program without history":  {all, &engine.Chosen{Time: true}, 0, false},
+		"nothing stored":             {nil, nothing, 23, true},
+		"nothing stored, a day more": {nil, nothing, 25, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			fs, clock := vfs.NewMem(), &gate.Clock{MS: 1_800_000_000_000}
+			s := keeping(t, fs, clock, engine.SnapshotPolicy{History: 100 * time.Hour}, c.server)
+			s.Do("MSET a 1 b 2 c 3")
+			ms, at := clock.Now(), s.Cursors()
+			for range 3 {
+				clock.Advance(20 * hourMS)
+				s.Do("FLUSHALL")
+				noError(t, s.E.Save())
+			}
+			s.Close()
+
+			// A second start must not begin the 24 hours again.
+			keeping(t, fs, clock, engine.SnapshotPolicy{}, c.opener).Close()
+			clock.Advance(c.hours * hourMS)
+			noError(t, keeping(t, fs, clock, engine.SnapshotPolicy{}, c.opener).E.Save())
+			if got := reaches(t, fs, gate.Dir, ms, at); got != c.kept {
+				t.Errorf("the first state is kept: %v", got)
+			}
+		})
+	}
+}
+
+// Each series of flushes gets one former directory, however long the series is.
+func TestSeriesOfFlushes(t *testing.T) {
+	tier.Long(t)
+	fs := vfs.NewMem()
+	s := keeping(t, fs, &gate.Clock{MS: 1_800_000_000_000}, engine.SnapshotPolicy{Keep: 2, History: 9 * time.Hour}, nil)
+	for series := range 2 {
+		s.Do("MSET a 1 b 2 c 3")
+		ms, at := s.Clock.Now(), s.Cursors()
+		s.Clock.Advance(hourMS)
+		for i := range 1300 {
+			s.Do("FLUSHALL")
+			if s.Clock.Advance(1); i%250 == 249 {
+				noError(t, s.E.Save())
+			}
+		}
+		if list := s.E.Formers(); len(list) != series+1 || !reaches(t, fs, list[series].Path, ms, at) {
+			t.Fatalf("the state before series %d is not in the last of %+v", series, list)
+		}
+	}
+}
