@@ -58,7 +58,7 @@ func (e *Engine) Overdue() (overdue bool, err error) {
 		err = *p
 	}
 	limit := removal.AgeLimit(e.MaxAge())
-	return limit > 0 && !e.opt.Log.Ephemeral && e.ager.oldestMS.Load() < limit.OverdueMS(e.now()), err
+	return limit > 0 && e.ager.oldestMS.Load() < limit.OverdueMS(e.now()), err
 }
 
 // look begins a pass if one is due. It does not wait, because a pass may have to take a snapshot.
@@ -81,7 +81,8 @@ func (a *ager) look() {
 	go func() {
 		defer a.working.Unlock()
 		err := a.pass(policy.window(), removal.AgeLimit(limit))
-		if a.err.Store(&err); err != nil && !errors.Is(err, ErrClosed) {
+		a.err.Store(&err)
+		if err != nil && !errors.Is(err, ErrClosed) {
 			a.nextMS.Add(retryFirst.Milliseconds())
 			e.logger.Error("history that is too old can't be removed yet", "error", err)
 		}
@@ -107,7 +108,7 @@ func (a *ager) pass(keep time.Duration, limit removal.AgeLimit) error {
 	if _, inUse := e.Dir().Snapshot(); segmentsOf(e.Dir()).oldestFrom(inUse) <= now-limit.StepMS() {
 		saveErr = e.SaveAtNewSegments()
 	}
-	oldest, ownErr := a.ageDirectory(limit)
+	oldest, ownErr := a.ageDirectory()
 	if err = errors.Join(err, ownErr); err == nil {
 		a.oldestMS.Store(min(oldest, now))
 	}
@@ -116,13 +117,18 @@ func (a *ager) pass(keep time.Duration, limit removal.AgeLimit) error {
 
 // ageDirectory removes what is too old from the data directory itself. It returns the time of the
 // oldest thing that is left: an archive that is behind keeps its log.
-func (a *ager) ageDirectory(limit removal.AgeLimit) (oldestMS int64, err error) {
+func (a *ager) ageDirectory() (oldestMS int64, err error) {
 	e, c := a.e, &a.e.checkpoint
 	if err := c.awaitPrune(); err != nil {
 		return 0, err
 	}
 	defer c.endPrune()
 
+	// The wait may have been long, and an operator may have corrected the limit meanwhile.
+	limit := removal.AgeLimit(e.MaxAge())
+	if limit == 0 {
+		return 0, nil
+	}
 	cutoffMS := limit.CutoffMS(e.now())
 	if err := e.Dir().AgeQuarantine(cutoffMS); err != nil {
 		return 0, err
@@ -150,7 +156,8 @@ func (a *ager) ageFormers(list []aside.Former) (all error) {
 			limit = a.limit(time.Duration(f.MaxAgeMS) * time.Millisecond)
 		}
 		cutoffMS := removal.AgeLimit(limit).CutoffMS(e.now())
-		if a.oldest[f.Path] = known[f.Path]; limit == 0 || known[f.Path] >= cutoffMS {
+		a.oldest[f.Path] = known[f.Path]
+		if limit == 0 || known[f.Path] >= cutoffMS {
 			continue
 		}
 

@@ -94,7 +94,11 @@ func (x *formers) create(why removal.Reason, part *log.Excerpt, sets []snapshot.
 
 	return x.change(func(list []aside.Former) error {
 		if len(list) > 0 {
-			f.AtMS = max(f.AtMS, list[len(list)-1].AtMS+1)
+			last := &list[len(list)-1]
+			f.AtMS = max(f.AtMS, last.AtMS+1)
+			if last.Seed != f.Seed {
+				f.OwnSinceMS = last.ToMS
+			}
 		}
 		if err := f.Create(e.fs, e.Dir(), part, ids); err != nil {
 			return fmt.Errorf("setting history aside: %w", err)
@@ -233,19 +237,16 @@ func (x *formers) beforeFlushesGo(w *prunePlan) error {
 		first = max(first, series[len(series)-1].Ends[0].Generation)
 	}
 
-	// Generations begin on all shards together, so the start of one is a consistent point. Take the
-	// first one that stays completely, or else the current one.
-	lineages := x.lineages()
-	lineage, newer := lineages[0], 0
-	for w.hold != nil && len(lineage) > 1 && lineage[len(lineage)-2].Generation > w.hold[0].Generation {
-		lineage, newer = lineage[:len(lineage)-1], newer+1
+	_, stays := dir.Snapshot()
+	if w.hold != nil {
+		stays = w.hold
 	}
-	part := new(log.Excerpt)
-	for _, l := range lineages {
-		part.Ends = append(part.Ends, log.Cursor{Generation: l[max(0, len(l)-1-newer)].Generation})
+	if stays == nil { // without a snapshot set the whole log stays
+		return nil
 	}
-
-	if len(series) > 0 && !hasPause(lineage, first) {
+	part := &log.Excerpt{Ends: generationAfter(dir, stays)}
+	lineage := upTo(dir.Lineage(0), part.Ends[0].Generation)
+	if len(lineage) == 0 || (len(series) > 0 && !hasPause(lineage, first)) {
 		return nil
 	}
 	if err := x.create(removal.Flushes, part, w.candidates, lineage[len(lineage)-1].TimeMS); err != nil {
@@ -261,14 +262,23 @@ func (x *formers) beforeFlushesGo(w *prunePlan) error {
 	return x.removeIf(removal.Flushes, func(f *aside.Former) bool { return f.Path == least.Path })
 }
 
-// lineages returns the lineages of all shards at one instant.
-func (x *formers) lineages() (all [][]log.Lineage) {
-	x.e.shards[0].locked(func() { // a new generation needs the locks of all shards
-		for i := range x.e.shards {
-			all = append(all, x.e.Dir().Lineage(i))
+// generationAfter returns the start of the generation after a consistent point, or else the start
+// of the point's own one. Generations begin on all shards together, so the result is consistent
+// too.
+func generationAfter(dir *log.Dir, point []log.Cursor) []log.Cursor {
+	var own, next []log.Cursor
+	for i, c := range point {
+		own = append(own, log.Cursor{Generation: c.Generation})
+		segments := dir.Log(i).SegmentList()
+		isLater := func(s log.SegmentInfo) bool { return s.Start.Generation > c.Generation }
+		if n := slices.IndexFunc(segments, isLater); n >= 0 {
+			next = append(next, segments[n].Start)
 		}
-	})
-	return all
+	}
+	if len(next) < len(point) {
+		return own
+	}
+	return next
 }
 
 // hasPause reports whether a generation from first on has lasted for seriesPause.

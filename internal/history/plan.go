@@ -55,6 +55,10 @@ func (h *History) plan(p Point, without []string, m *Meter) (*Plan, error) {
 			"kevy log list shows them", errSuperseded, FormatMS(cutMS))
 	}
 
+	if err := h.checkOwnTime(p); err != nil {
+		return nil, err
+	}
+
 	var pl *Plan
 	var err error
 	switch p.kind {

@@ -77,6 +77,8 @@ func (r *Reach) WithArchive(ctx context.Context, lacking error, f func(*History)
 		case a.src.Shared:
 			// The tools read the current history, so they may show a point that this server refuses.
 			return fmt.Errorf("%w; the archive's current history belongs to another store: check archive-url", err)
+		case errors.Is(lacking, errSetAside):
+			return lacking
 		default:
 			return err
 		}
@@ -102,7 +104,7 @@ func (a *Archived) Close() {
 // lacking says why the data directory won't do. Each error of OpenArchive wraps lacking. Without an
 // archive, the error is lacking itself.
 func (r *Reach) OpenArchive(ctx context.Context, lacking error) (*Archived, error) {
-	if r.Archive == nil {
+	if r.Archive == nil || errors.Is(lacking, errReplaced) {
 		return nil, lacking
 	}
 	return r.open(ctx, lacking, func() (Source, func(), error) { return r.Archive(ctx, r.Engine.Seed()) })

@@ -12,20 +12,27 @@ import (
 	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
+var (
+	// errSetAside is matched by errors that name a former directory.
+	errSetAside = errors.New("history was set aside")
+	// errReplaced is the error for a time before a full copy. The archive can't answer it either.
+	errReplaced = noPointf("a full copy has replaced this server's keys since that time")
+)
+
 // formersWith returns the former directories that may have a point. Only a time rules one out.
 func (h *History) formersWith(p Point) []aside.Former {
 	list, _ := aside.List(h.fs, h.dir.Path()) // an archive has none
 	return slices.DeleteFunc(list, func(f aside.Former) bool {
-		return p.kind == atTime && (p.timeMS < f.FromMS || p.timeMS > f.ToMS)
+		return p.kind == atTime && (p.timeMS < max(f.FromMS, f.OwnSinceMS) || p.timeMS > f.ToMS)
 	})
 }
 
-// describeFormer says what a former directory has, and how to read it.
-func describeFormer(f *aside.Former) string {
+// adviseFormer says what a former directory has, and how to read it.
+func adviseFormer(f *aside.Former) error {
 	event := map[removal.Reason]string{
 		removal.Copy: "a full copy", removal.Rewind: "a rewind", removal.Flushes: "a long series of flushes",
 	}[f.Reason]
-	return fmt.Sprintf("%s has set the history from %s to %s aside: kevy restore --from %s reads it", event,
+	return fmt.Errorf("%w after %s, from %s to %s: kevy restore --from %s reads it", errSetAside, event,
 		FormatMS(f.FromMS), FormatMS(f.ToMS), words.ForShell(vfs.AbsPath(f.Path)))
 }
 
@@ -35,20 +42,30 @@ func (h *History) withFormers(p Point, err error) error {
 		return err
 	}
 	for _, f := range h.formersWith(p) {
-		err = fmt.Errorf("%w; %s", err, describeFormer(&f))
+		err = fmt.Errorf("%w; %w", err, adviseFormer(&f))
 	}
 	return err
 }
 
+// checkOwnTime returns an error for a time at which this server had another store's keys. The log
+// of a wrong, empty primary may reach back to that time, and would show no key.
+func (h *History) checkOwnTime(p Point) error {
+	isStranger := func(f aside.Former) bool { return f.Seed != h.Seed() && p.timeMS < f.ToMS }
+	if p.kind == atTime && slices.ContainsFunc(h.formersWith(p), isStranger) {
+		return h.withFormers(p, errReplaced)
+	}
+	return nil
+}
+
 // noteFormers adds a note to a plan for a time at which this server had other keys than its present
-// history says. After a full copy or a rewind, that history is the primary's.
+// history says. After a failover, that history is the new primary's.
 func (h *History) noteFormers(p Point, pl *Plan) {
 	if p.kind != atTime || h.live { // only the tools show notes
 		return
 	}
 	for _, f := range h.formersWith(p) {
 		if f.Reason != removal.Flushes {
-			note := "this server may have had other keys at that time: " + describeFormer(&f)
+			note := "this server may have had other keys at that time: " + adviseFormer(&f).Error()
 			pl.Notes, pl.leftOut = append(pl.Notes, note), append(pl.leftOut, note)
 		}
 	}
@@ -59,7 +76,7 @@ func (h *History) noteFormers(p Point, pl *Plan) {
 func (h *History) checkNoCopySince(p Point) error {
 	for _, f := range slices.Backward(h.formersWith(Point{})) {
 		if f.Reason == removal.Copy && (p.kind == empty || (p.kind == atTime && p.timeMS < f.ToMS)) {
-			return noPointf("the changes before %s are not in this log: %s", FormatMS(f.ToMS), describeFormer(&f))
+			return fmt.Errorf("%w; %w", errReplaced, adviseFormer(&f))
 		}
 	}
 	return nil

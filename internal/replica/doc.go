@@ -33,8 +33,9 @@
 //	            generation and offset of each shard at a consistent point
 //	     *k     parts: *9 shard, generation, cause, parent, parent offset, time (of the
 //	            generation), offset of the first frame, offset after the last, bulk: raw frames
-//	REPL.ACK id (generation applied durable point-generation point-offset)... [forgotten] [wish]
-//	  -> +OK, or +FORGET and a point; on the second connection
+//	REPL.ACK id (generation applied durable point-generation point-offset)... [forgotten] [AGED]
+//	    [wish]
+//	  -> +OK, +OK MAXAGE and ms (maxage.go), or +FORGET and a point; on the second connection
 //	REPL.FREEZE prefix
 //	  -> *2n: generation and offset of each shard's tail. The primary computes the digest of the
 //	     state there, for PREFIX.DIGEST prefix AT.

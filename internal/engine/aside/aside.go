@@ -42,7 +42,10 @@ type Former struct {
 	ToMS   int64          `json:"to_ms"`   // the newest state
 	Bytes  int64          `json:"bytes"`
 
-	MaxAgeMS int64 `json:"max_age_ms,omitempty"` // history-max-age when it was set aside
+	// OwnSinceMS is when the server took this history by a full copy, or 0. Its earlier states are
+	// those of another server.
+	OwnSinceMS int64 `json:"own_since_ms,omitempty"`
+	MaxAgeMS   int64 `json:"max_age_ms,omitempty"` // history-max-age when it was set aside
 }
 
 // List returns the former directories of the data directory data, oldest first. One with a damaged
