@@ -73,6 +73,7 @@ test:
 # the tests that have a flag for their size, with more crashes, damage, seeds and cases
 sweeps:
 	TESTS=all $(GO) test -count=1 -timeout 1h ./log -log.crashes 3000
+	TESTS=all $(GO) test -count=1 -timeout 1h ./test/e2e/kept -kept.steps 400 -kept.seed $(SEED)
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/engine -storm 6000
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/history -flips 2000
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/history/archive -flips 2000 -archive.stride 1
