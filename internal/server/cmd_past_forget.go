@@ -124,7 +124,12 @@ func (r *report) forgetting() {
 		r.field("forget_before", history.FormatCursors(s.Before))
 	}
 	if s.Before != nil || r.srv.eng.MaxAge() > 0 {
-		r.field("forget_pending", cmp.Or(strings.Join(r.srv.forgetPending(&s), ","), "none"))
+		pending := r.srv.forgetPending(&s)
+		if r.srv.eng.MaxAge() > 0 {
+			pending = append(pending, r.srv.absentNodes()...)
+		}
+		r.fields("forget_pending", cmp.Or(strings.Join(pending, ","), "none"),
+			"forget_rdb_files", oneLine(strings.Join(r.srv.rdbFile.Files(r.srv.config().DBFilename), ",")))
 	}
 	if _, err := r.srv.eng.Overdue(); s.Err != nil || err != nil {
 		r.field("forget_error", oneLine(cmp.Or(s.Err, err).Error()))
