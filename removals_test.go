@@ -17,8 +17,8 @@ var ownsHistory = []string{
 
 var (
 	// removes matches the calls that delete or shorten a file or an object.
-	removes = regexp.MustCompile(`(?i)\.Remove(All|IfThere|Objects?)$|\b(os|fs|fsys|fs\(\)|snapshot)\.Remove$|` +
-		`store\.Delete$|\b(os|f|file)\.Truncate$`)
+	removes = regexp.MustCompile(`\.Remove(All|IfThere|Objects?)$|\b(?i:os|fs|fsys|fs\(\)|snapshot)\.Remove$|` +
+		`[sS]tore\.Delete$|\b(os|f|file)\.Truncate$`)
 	isGate = regexp.MustCompile(`(?i)gate(\(.*\))?\.Remove$|^removal\.Quietly$`)
 )
 

@@ -251,7 +251,7 @@
 //   - The directory stores its Retention. Only the store's owner changes it, and only by a choice.
 //   - A full copy or a rewind replaces the log, and a log holds only some hundred generations. What
 //     would be lost is first linked into a former directory (keep_former.go).
-//   - MaxAge goes by the times of frames, in each place on its own (keep_age.go). A shared point, as
+//   - MaxAge goes by the times of frames, in each place alone (keep_age.go). A shared point, as
 //     for Forget, would cost a replica its newer history, because its segments end elsewhere.
 //
 // # Disk space

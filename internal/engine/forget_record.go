@@ -23,7 +23,7 @@ type forgetRecord struct {
 	Seed   uint64       `json:"hash_seed"` // a full copy of another store makes the record void
 	Before []log.Cursor `json:"before"`    // never changed in place
 	Done   bool         `json:"done"`      // this directory has nothing from before the point
-	// BeforeCopy says that the primary had forgotten the point before this directory copied it. After a
+	// BeforeCopy says that the primary had forgotten the point before the full copy. After a
 	// REPLICAOF with a wrong host, that request must not erase what was set aside here.
 	BeforeCopy bool `json:"before_copy,omitempty"`
 }
