@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -274,7 +273,6 @@ func (e *Engine) start(rep *Report) error {
 	e.checkpoint.init(e)
 	if e.opt.readOnly {
 		e.isReplica.Store(true) // nothing is written, expired or evicted
-		e.SetReached(math.MaxInt64)
 	} else {
 		e.Dir().Maintain()
 	}

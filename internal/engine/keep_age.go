@@ -82,7 +82,7 @@ func (a *ager) look() {
 		defer a.working.Unlock()
 		err := a.pass(policy.window(), removal.AgeLimit(limit))
 		a.err.Store(&err)
-		if err != nil && !errors.Is(err, ErrClosed) {
+		if err != nil && !errors.Is(err, ErrClosed) && !errors.Is(err, ErrCopying) {
 			a.nextMS.Add(retryFirst.Milliseconds())
 			e.logger.Error("history that is too old can't be removed yet", "error", err)
 		}

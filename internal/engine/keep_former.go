@@ -215,9 +215,10 @@ func (x *formers) beforeCopy(id string, lacked bool) (why removal.Reason, old []
 }
 
 // beforeRewind sets the directory aside. REPLICAOF with a stale replica can rewind days of writes,
-// and no tool restores from the quarantine. In a replica group no client has seen such writes.
+// and no tool restores from the quarantine. No client has seen what a replica group rewinds, or an
+// unfinished copy.
 func (x *formers) beforeRewind(to []log.Cursor) {
-	if x.e.InGroup() || !x.keepsHistory() {
+	if x.e.InGroup() || !x.keepsHistory() || slices.Equal(to, beforeCopy(x.e)) {
 		return
 	}
 	if _, err := x.setAllAside(removal.Rewind, "", to); err != nil {

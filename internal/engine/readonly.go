@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"math"
 	"slices"
 
 	"github.com/kevydb/kevy/internal/vfs"
@@ -28,12 +29,30 @@ func OpenReadOnly(o Options) (e *Engine, rep *Report, err error) {
 
 	// The server may remove or seal the files that are being read. That looks like damage.
 	for range readOnlyTries {
-		e, rep, err = Open(o)
+		if e, rep, err = Open(o); err == nil {
+			err = settleReadOnly(e)
+		}
 		if !slices.ContainsFunc(changedMeanwhile, func(target error) bool { return errors.Is(err, target) }) {
 			break
 		}
 	}
 	return e, rep, err
+}
+
+// settleReadOnly makes a store that was just opened ready for reads. If its log ends within a full
+// copy, the store shows the keys from before the copy. After an error the store is closed.
+func settleReadOnly(e *Engine) error {
+	if e.Copying() {
+		fresh, since, _, err := e.stateAt(beforeCopy(e))
+		if err != nil {
+			return errors.Join(err, e.Close(false))
+		}
+		e.lock(e.all())
+		e.switchTo(e.Dir(), fresh, since)
+		e.unlock(e.all())
+	}
+	e.SetReached(math.MaxInt64) // no more frames will come
+	return nil
 }
 
 // openLog opens the directory as the options say.

@@ -44,17 +44,22 @@ func (k *Keyspaces) foldCopyMark(e *effect.Effect) (err error) {
 	return err
 }
 
+// beforeCopy returns the point before an unfinished copy. Without such a copy the cursors are zero.
+func beforeCopy(e *Engine) []log.Cursor {
+	before := make([]log.Cursor, len(e.shards))
+	for i, sh := range e.shards {
+		sh.locked(func() { before[i] = sh.beforeCopy })
+	}
+	return before
+}
+
 // abandonCopy rewinds a replica to the state before an unfinished copy, if there is such a copy.
 // REQUIRES: nothing is being appended.
 func abandonCopy(e *Engine) error {
 	if !e.Copying() {
 		return nil
 	}
-	before := make([]log.Cursor, len(e.shards))
-	for i, sh := range e.shards {
-		sh.locked(func() { before[i] = sh.beforeCopy })
-	}
-	kept, err := e.Rewind(before)
+	kept, err := e.Rewind(beforeCopy(e))
 	if err != nil {
 		return fmt.Errorf("abandoning an unfinished full copy: %w", err)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 
 	"github.com/kevydb/kevy/internal/client"
@@ -20,8 +19,9 @@ const followedFile = "FOLLOWED"
 
 // followed says which Redis a data directory has followed last.
 type followed struct {
-	Addr        string   `json:"address"`
-	Generations []uint64 `json:"generations"` // of the shards, when the link began
+	Addr string `json:"address"`
+	// Wrote says that the directory took writes as a primary, before it became a replica again.
+	Wrote bool `json:"wrote,omitempty"`
 }
 
 func readFollowed(eng *engine.Engine) followed {
@@ -29,49 +29,67 @@ func readFollowed(eng *engine.Engine) followed {
 	return f
 }
 
+// save writes the record, unless the directory has it already.
+func (f followed) save(eng *engine.Engine) error {
+	if readFollowed(eng) == f {
+		return nil
+	}
+	return vfs.ReplaceRecord(eng.FS(), path.Join(eng.Dir().Path(), followedFile), f)
+}
+
 // followRedis records the Redis primary, and replicates from it. It is replica.Options.FromRedis.
 func (m *Machine) followRedis(
 	ctx context.Context, c *client.Conn, o *replica.Options, note func(func(*replica.Status)),
 ) error {
-	dir, now := m.eng.Dir(), followed{Addr: Addr{o.Host, o.Port}.String()}
-	for i := range dir.Shards() {
-		now.Generations = append(now.Generations, dir.Log(i).Generation())
-	}
-	if was := readFollowed(m.eng); was.Addr != now.Addr || !slices.Equal(was.Generations, now.Generations) {
-		if err := vfs.ReplaceRecord(m.eng.FS(), path.Join(dir.Path(), followedFile), now); err != nil {
-			return err
-		}
+	if err := (followed{Addr: Addr{o.Host, o.Port}.String()}).save(m.eng); err != nil {
+		return err
 	}
 	return m.fromRedis.Replicate(ctx, c, o, note)
+}
+
+// noteOwnWrites records that a primary has taken writes, before it becomes a replica. Afterwards
+// its log no longer shows whose frames it has.
+func (m *Machine) noteOwnWrites() {
+	f := readFollowed(m.eng)
+	if f.Addr == "" || !wroteSincePromotion(m.eng.Dir()) {
+		return
+	}
+	f.Wrote = true
+	if err := f.save(m.eng); err != nil {
+		m.log.Warn("replication: can't record the cutover from Redis: check that replicaof does not name it", "error", err)
+	}
 }
 
 // CheckStart returns an error if the directory was promoted from the Redis at primary, and has
 // taken writes since. A replicaof that was forgotten in the configuration would replace those
 // writes by the keys of the day of the cutover.
 func CheckStart(eng *engine.Engine, primary Addr) error {
-	was := readFollowed(eng)
-	if !strings.EqualFold(was.Addr, primary.String()) || len(was.Generations) != eng.Shards() {
+	f := readFollowed(eng)
+	if !strings.EqualFold(f.Addr, primary.String()) || (!f.Wrote && !wroteSincePromotion(eng.Dir())) {
 		return nil
 	}
-	for i, generation := range was.Generations {
-		if wroteAfterPromotion(eng.Dir(), i, generation) {
-			return fmt.Errorf("replicaof: this server was promoted from the Redis at %s, and has taken writes since. A "+
-				"full copy would replace them: remove replicaof from the configuration. To follow that Redis all the "+
-				"same, start without replicaof and send REPLICAOF %s %s", primary, primary.Host, primary.Port)
-		}
-	}
-	return nil
+	return fmt.Errorf("replicaof: this server was promoted from the Redis at %s, and has taken writes since. A "+
+		"full copy would replace them: remove replicaof from the configuration. To follow that Redis all the "+
+		"same, start without replicaof and send REPLICAOF %s %s", primary, primary.Host, primary.Port)
 }
 
-// wroteAfterPromotion reports whether a shard has frames after its first promotion since a
-// generation.
-func wroteAfterPromotion(dir *log.Dir, shard int, since uint64) bool {
-	lineage := dir.Lineage(shard)
-	for _, g := range lineage {
-		if g.Cause == log.CausePromotion && g.Generation > since {
-			promoted := log.Cursor{Generation: g.Generation}
-			return replica.Position(lineage, dir.Log(shard).Tail()) > replica.Position(lineage, promoted)
+// wroteSincePromotion reports whether a directory is a primary's, and has frames after its last
+// promotion.
+func wroteSincePromotion(dir *log.Dir) bool {
+	if dir.Follower() {
+		return false
+	}
+	for i := range dir.Shards() {
+		// After hundreds of flushes the promotion has left the lineage. Then all frames count.
+		lineage, promoted := dir.Lineage(i), log.Cursor{}
+		for _, g := range lineage {
+			if g.Cause == log.CausePromotion {
+				promoted.Generation = g.Generation
+			}
+		}
+		if replica.Position(lineage, dir.Log(i).Tail()) > replica.Position(lineage, promoted) {
+			return true
 		}
 	}
-	return !dir.Follower() // after hundreds of flushes, the promotion has left the lineage
+	return false
 }

@@ -139,6 +139,7 @@ func (m *Machine) linkOptions(primary Addr) *replica.Options {
 func (m *Machine) startLink(o *replica.Options) error {
 	// Clients get READONLY before the engine itself begins to refuse their writes.
 	m.setReadOnly(true)
+	m.noteOwnWrites()
 	primary := Addr{o.Host, o.Port}
 	o.ReplicasTake = func(format int) bool { return m.replicas.ReplicasVeto(format, m.opt.Timeout()) == "" }
 	link, err := replica.Start(*o)

@@ -97,11 +97,23 @@ func TestForgottenReplicaOf(t *testing.T) {
 		}
 	}
 
-	// Follow both pieces of advice.
+	// Follow the advice.
 	must(t, server.again())
 	if got := server.values(); got != week.values {
 		t.Fatalf("the keys are %s", got)
 	}
+
+	// The refusal also holds after another kevy has taken over.
+	successor := start(t)
+	successor.follow(server)
+	successor.do("REPLICAOF", "NO", "ONE")
+	server.follow(successor)
+	must(t, server.Stop())
+	if server.again(redis.asPrimary()...) == nil {
+		t.Fatal("the replica has started with the Redis as its primary")
+	}
+
+	must(t, server.again())
 	server.follow(redis)
 	must(t, errors.Join(server.Stop(), server.again(redis.asPrimary()...)))
 	week.check(t, server.Dir)
