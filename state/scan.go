@@ -6,7 +6,8 @@ const positionShift = 16
 
 // Scan visits keys in the order of their hashes, beginning at the 48-bit position cursor. It
 // returns the position at which to continue, or 0 at the end. A position means the same at any size
-// of the keyspace and after a restart.
+// of the keyspace and after a restart. Scan returns only positions whose low 24 bits are 0, so that
+// they have a short spelling.
 //
 // Every key that is present throughout a whole scan is visited. A key is visited twice only if the
 // keyspace changes its size during the scan. One call visits about count keys, and reads about ten
@@ -20,8 +21,8 @@ func (ks *Keyspace) Scan(cursor uint64, count int, f func(Entry)) (next uint64) 
 		d := t.depth()
 		last, sparse := ^uint64(0), t.len() < t.slots()/8
 
-		// Visit the table from the cursor's home on. Stop only between two tags, since a position
-		// cannot tell records of one tag apart.
+		// Visit the table from the cursor's home on. Stop only where the top 24 bits of the hashes
+		// change: those are the table's d bits, and tag>>d.
 		for i := t.home(from); i < t.slots()-1; i++ {
 			s := t.at(i)
 			tag := s >> tagPos
@@ -31,11 +32,11 @@ func (ks *Keyspace) Scan(cursor uint64, count int, f func(Entry)) (next uint64) 
 			if s == 0 || tag < from {
 				continue
 			}
-			if seen >= count && seen > 0 && tag != last {
-				return (h>>(64-d)<<(64-d) | tag<<tagShift>>d) >> positionShift
+			if seen >= count && seen > 0 && tag>>d != last {
+				return (h>>(64-d)<<(64-d) | tag>>d<<tagShift) >> positionShift
 			}
 			f(Entry{x.a, refOf(s)})
-			last = tag
+			last = tag >> d
 			seen++
 		}
 

@@ -182,10 +182,10 @@ func planHScan(c *Ctx) {
 	}
 
 	writeScan(c, func(write func([]byte)) uint64 {
-		if !found || cursor > positionMask {
+		if !found || placeOf(cursor) > positionMask {
 			return 0
 		}
-		return h.Scan(cursor, int(min(o.count, math.MaxInt32)), func(f *state.Field) {
+		next := h.Scan(placeOf(cursor), int(min(o.count, math.MaxInt32)), func(f *state.Field) {
 			if !h.live(f) || o.pattern != nil && !glob(o.pattern, f.Name) {
 				return
 			}
@@ -193,5 +193,6 @@ func planHScan(c *Ctx) {
 				write(f.Value)
 			}
 		})
+		return cursorOf(next)
 	})
 }

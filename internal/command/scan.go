@@ -7,13 +7,6 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-// A SCAN cursor is one number below 2^53. The low 48 bits are a position in the scan order of a
-// shard, and the bits above are the shard. 0 begins and ends a scan.
-const (
-	positionBits = 48
-	positionMask = 1<<positionBits - 1
-)
-
 // scanOptions are the arguments of SCAN.
 type scanOptions struct {
 	cursor   uint64
@@ -95,10 +88,11 @@ func planScan(c *Ctx) {
 // runScan calls f with the matching keys from the cursor on. It examines about o.count keys and
 // returns the next cursor. For a cursor that no scan returns, it ends the scan.
 func runScan(c *Ctx, o *scanOptions, f func(key []byte)) uint64 {
-	if o.cursor>>positionBits >= uint64(len(c.Shards)) {
+	place := placeOf(o.cursor)
+	if place>>positionBits >= uint64(len(c.Shards)) {
 		return 0
 	}
-	shard, position := int(o.cursor>>positionBits), o.cursor&positionMask
+	shard, position := int(place>>positionBits), place&positionMask
 	left := min(o.count, math.MaxInt)
 	for {
 		position = c.Shards[shard].Scan(position, int(left), func(e state.Entry) {
@@ -113,7 +107,7 @@ func runScan(c *Ctx, o *scanOptions, f func(key []byte)) uint64 {
 			}
 		}
 		if left <= 0 {
-			return uint64(shard)<<positionBits | position
+			return cursorOf(uint64(shard)<<positionBits | position)
 		}
 	}
 }

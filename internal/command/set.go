@@ -182,13 +182,13 @@ func planSScan(c *Ctx) {
 		return
 	}
 	n, start := 0, len(c.W.Buf)
-	next := s.Scan(cursor, int(min(o.count, math.MaxInt32)), func(m []byte) {
+	next := s.Scan(setPlaceOf(cursor), int(min(o.count, math.MaxInt32)), func(m []byte) {
 		if o.pattern == nil || glob(o.pattern, m) {
 			c.W.Bulk(m)
 			n++
 		}
 	})
-	endScan(c, start, n, next)
+	endScan(c, start, n, setCursorOf(next))
 }
 
 // emptyScan is the reply to a scan of a key that does not exist.

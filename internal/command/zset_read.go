@@ -252,7 +252,7 @@ func planZScan(c *Ctx) {
 	// As in Redis, scores have another text format in a large sorted set.
 	large := c.Shards[c.ShardOf(c.Args[1])].Encoding(e) == "skiplist"
 	n, start := 0, len(c.W.Buf)
-	next := z.Scan(cursor, int(min(o.count, math.MaxInt32)), func(score float64, m []byte) {
+	next := z.Scan(placeOf(cursor), int(min(o.count, math.MaxInt32)), func(score float64, m []byte) {
 		if o.pattern != nil && !glob(o.pattern, m) {
 			return
 		}
@@ -269,7 +269,7 @@ func planZScan(c *Ctx) {
 		}
 		n++
 	})
-	endScan(c, start, n, next)
+	endScan(c, start, n, cursorOf(next))
 }
 
 // parseZScan parses the options of ZSCAN.
