@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -82,6 +83,26 @@ func IsAOF(path string) (bool, error) {
 		return false, nil
 	}
 	return first[0] == '*' || first[0] == '#' || strings.HasSuffix(path, ".aof"), nil
+}
+
+// errLineEnds has no advice to convert the file back: values with line ends were changed too.
+var errLineEnds = errors.New("the lines do not end with CRLF, so an editor, git or a transfer as text has " +
+	"converted the file: copy the original again, in binary mode")
+
+// convertedCommand matches the first line of a command if that ends with LF, CR or CR CR LF.
+var convertedCommand = regexp.MustCompile(`^\s*\*\d+(\n|\r[^\n])`)
+
+// hasConvertedLineEnds reports whether the command at an offset of a file has wrong line ends.
+// The parser would look for the CR of "*3\n" up to the end of the file, and call the file cut short.
+func hasConvertedLineEnds(path string, offset int64) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	head := make([]byte, 32)
+	n, _ := f.ReadAt(head, offset) // the file may end sooner
+	return convertedCommand.Match(head[:n])
 }
 
 // manifestOf returns the manifest that lists a file, or "". It looks in the file's directory.

@@ -227,7 +227,11 @@ func (p *reading) commands(f *part, s *stream, in *bufio.Reader, at, size int64)
 	q := newRequests(in)
 	whole := at // offset after the last complete group
 	for n := 1; ; n++ {
+		begin := at + q.at()
 		args, err := q.next()
+		if err != nil && hasConvertedLineEnds(f.path, begin) {
+			return fmt.Errorf("byte %d: %w", begin, errLineEnds)
+		}
 
 		// The file may end only between groups. A crash of Redis can leave half a command or
 		// transaction.
