@@ -44,9 +44,12 @@ func Main(version string) int {
 }
 
 // runAs runs one command line of a program that was started by this name. Called redis-server or
-// valkey-server, kevy is only a server.
+// valkey-server, kevy is only a server. Called redis-cli or valkey-cli, it is only a client.
 func runAs(program string, args []string, s streams) int {
 	program = filepath.Base(program)
+	if isClientName(program) {
+		return dispatch(append([]string{"cli"}, args...), s)
+	}
 	if daemon.InBackground() {
 		asRedis := strings.Contains(program, "redis-server") || strings.Contains(program, "valkey-server")
 		return serve(asRedis, args, s)
@@ -90,6 +93,9 @@ func runKevy(args []string, s streams) int {
 
 // isSecret reports whether the value of a flag must be hidden from other users of the machine.
 func isSecret(flag string) bool {
+	if flag == "a" || flag == "pass" { // of kevy cli
+		return true
+	}
 	if len(os.Args) > 2 && os.Args[1] == "feed" && os.Args[2] == "relay" {
 		return settings.IsSecret(flag)
 	}

@@ -17,7 +17,8 @@ func tree() *command {
 	root := &command{
 		name: "kevy", summary: "a Redis-compatible server that keeps its history",
 		verbs: []*command{
-			serveCommand(), feedCommand(), undoCommand(), restoreCommand(), diffCommand(), importCommand(),
+			serveCommand(), clientCommand(),
+			feedCommand(), undoCommand(), restoreCommand(), diffCommand(), importCommand(),
 			logCommand(), verifyCommand(), snapshotCommand(), clusterCommand(), benchCommand(), pingCommand(),
 			completionCommand(), manCommand(), versionCommand(), helpCommand(),
 		},

@@ -33,6 +33,9 @@ func secretIn(previous, arg string, secret func(flag string) bool) (from, to int
 	if name, ok := strings.CutPrefix(previous, "--"); ok && !strings.Contains(name, "=") && secret(name) {
 		return 0, len(arg)
 	}
+	if len(previous) == 2 && previous[0] == '-' && secret(previous[1:]) { // -a PASSWORD
+		return 0, len(arg)
+	}
 	if name, ok := strings.CutPrefix(arg, "--"); ok { // --name=value, or "--name value" as one argument
 		if end := strings.IndexAny(name, "= "); end >= 0 && secret(name[:end]) {
 			return len("--") + end + 1, len(arg)
