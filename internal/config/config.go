@@ -21,6 +21,7 @@ type Config struct {
 	Databases       int64 // number of databases that clients may select
 	ProtectedMode   bool
 	RequirePass     string
+	RequirePassFile string
 	ACLFile         string
 	Users           []User
 	TLSPort         int64
@@ -45,6 +46,10 @@ type Config struct {
 	Shards      int64 // for a new directory; 0 means the number of CPUs, at most 16
 	AppendFsync string
 	Save        []SavePoint
+
+	ImportOnStart string    // yes, no, or auto: if AsRedis
+	RedisData     RedisData // what import-on-start reads
+	AsRedis       bool      // the program was called redis-server or valkey-server; not a setting
 
 	GrowthPercent    int64         // auto-aof-rewrite-percentage
 	GrowthMin        int64         // auto-aof-rewrite-min-size, bytes

@@ -180,6 +180,11 @@ func accessKeys() []Key {
 			field: func(c *Config) any { return &c.RequirePass },
 		},
 		{
+			Name: "requirepass-file", Kind: Text, Path: true,
+			Help:  "file with that password, such as a secret of Docker or Kubernetes; read at startup",
+			field: func(c *Config) any { return &c.RequirePassFile },
+		},
+		{
 			Name: "aclfile", Kind: Text, Path: true,
 			Help:  "ACL file with the users, read at startup; ACL LOAD and ACL SAVE use it",
 			field: func(c *Config) any { return &c.ACLFile },
@@ -242,6 +247,12 @@ func storageKeys() []Key {
 			Name: "dir", Kind: Text, Path: true, Default: "./kevy-data",
 			Help:  "data directory",
 			field: func(c *Config) any { return &c.Dir },
+		},
+		{
+			Name: "import-on-start", Kind: Enum, Default: "auto", Enum: []string{"auto", "yes", "no"},
+			Help: "if dir has the RDB or AOF files of Redis and no store, import them first, except on a replica; " +
+				"auto: if the program is called redis-server or valkey-server",
+			field: func(c *Config) any { return &c.ImportOnStart },
 		},
 		{
 			Name: "shards", Kind: Int, Default: "0", Max: 32,

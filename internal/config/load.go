@@ -33,6 +33,10 @@ func Load(args, environ []string, usage io.Writer) (*Config, error) {
 	if err != nil {
 		return nil, err
 	}
+	defaults, err := readDefaults(environ)
+	if err != nil {
+		return nil, err
+	}
 
 	c := Default()
 	if line.file != "" && path != "" {
@@ -58,7 +62,7 @@ func Load(args, environ []string, usage io.Writer) (*Config, error) {
 	}
 	c.WithoutUnit = withoutUnit(all)
 	c.KeepTimeGiven, c.MaxSizeGiven = namesSetting(all, "history-keep-time"), namesSetting(all, "history-max-size")
-	if err := c.apply(joinGiven(file), env, joinGiven(flags)); err != nil {
+	if err := c.apply(defaults, joinGiven(file), env, joinGiven(flags)); err != nil {
 		return nil, err
 	}
 	if err := c.readRenames(all); err != nil {
@@ -66,11 +70,16 @@ func Load(args, environ []string, usage io.Writer) (*Config, error) {
 	}
 	c.settleGroup(all)
 	c.Daemonize = c.Daemonize && !supervised(all, environ)
-	c.warnOfLiteralHome()
+	c.RedisData = c.redisData(all)
 	if c.RedisFile {
 		c.anchor(all)
 	}
-	if err := cmp.Or(c.Validate(), c.checkReplicationTLS()); err != nil {
+
+	c.warnOfLiteralHome()
+	c.warnOfOverriddenLines(file, env)
+	c.warnOfEmptyFile("configuration file", c.File)
+	c.warnOfEmptyFile("ACL file", c.ACLFile)
+	if err := cmp.Or(c.readPasswordFile(), c.Validate(), c.checkReplicationTLS()); err != nil {
 		return nil, err
 	}
 	return c, nil
@@ -383,6 +392,7 @@ func readEnv(environ []string) (out []given, path string, err error) {
 			out = append(out, g)
 		case hasPrefix(name, platformPrefixes), hasPrefix(name, testPrefixes):
 		case strings.HasPrefix(name, RelayEnvPrefix):
+		case strings.HasPrefix(name, defaultPrefix): // see readDefaults
 		case name == "KEVY_NAME": // set by linked containers
 		default:
 			return nil, "", fmt.Errorf("environment variable %s: there is no such setting (kevy serve --help lists them%s)",

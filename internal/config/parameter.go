@@ -64,7 +64,7 @@ var parameters = []struct {
 		names:  "rename-command",
 	},
 	{
-		reason: "kevy always keeps a log of its own, and loads no AOF or RDB files",
+		reason: "kevy always keeps a log of its own, and only import-on-start reads AOF or RDB files",
 		names: "appendonly appendfilename appenddirname rdbchecksum no-appendfsync-on-rewrite " +
 			"aof-load-truncated aof-use-rdb-preamble aof-timestamp-enabled aof-rewrite-incremental-fsync " +
 			"aof-disable-auto-gc rdb-save-incremental-fsync rdb-del-sync-files rdb-key-save-delay key-load-delay " +

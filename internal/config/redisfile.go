@@ -96,7 +96,7 @@ func (c *Config) anchor(all []given) {
 	}
 	for _, path := range []*string{
 		&c.ACLFile, &c.UnixSocket, &c.TLSCert, &c.TLSKey, &c.TLSCACert, &c.LogFile, &c.PIDFile,
-		&c.ClusterEtcdCACert, &c.ClusterEtcdCert, &c.ClusterEtcdKey,
+		&c.ClusterEtcdCACert, &c.ClusterEtcdCert, &c.ClusterEtcdKey, &c.RequirePassFile,
 	} {
 		if *path != "" && !filepath.IsAbs(*path) {
 			*path = within(c.Dir, *path)

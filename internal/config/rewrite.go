@@ -17,9 +17,13 @@ func (c *Config) Rewrite() error {
 	if err != nil {
 		return err
 	}
-	rewritten := c.rewritten
+	stored, err := c.withoutFilePassword()
+	if err != nil {
+		return err
+	}
+	rewritten := stored.rewritten
 	if c.RedisFile {
-		rewritten = c.rewrittenRedis
+		rewritten = stored.rewrittenRedis
 	}
 	text, err := rewritten(string(old))
 	if err != nil {

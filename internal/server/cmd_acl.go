@@ -81,7 +81,7 @@ func (s *session) changeSharedUsers(args [][]byte) {
 func (a *access) load() (err error) {
 	defer a.changed()
 	if err := loadUsers(a.users, a.srv.config()); err != nil {
-		return err
+		return config.Wrong(err)
 	}
 	a.shared, err = sharedusers.New(sharedusers.Options{
 		Config: a.srv.config, Users: a.users, Logger: a.srv.log, Hold: a.srv.group.setHold,
@@ -104,12 +104,10 @@ func loadUsers(users *acl.Users, cfg *config.Config) error {
 	return users.Define(declared)
 }
 
-// warnOfLostPassword logs that the users have overruled requirepass. Redis does the same, but
-// silently: an ACL file without the default user leaves the server open.
+// warnOfLostPassword logs that clients need no password, if the settings make that a danger.
 func (a *access) warnOfLostPassword() {
-	if a.srv.config().RequirePass != "" && a.users.Default().User().Open() {
-		a.srv.log.Warn("requirepass has no effect, and clients need no password: the default user is defined by " +
-			"aclfile or users; give it a password there")
+	if a.users.Default().User().Open() {
+		a.srv.config().WarnOfOpenAccess(a.srv.log)
 	}
 }
 

@@ -123,7 +123,7 @@ func (o *Options) complete(a address) client.Endpoint {
 	case o.hasPassword:
 		e.Password = o.Password
 	default:
-		e.Password = os.Getenv("KEVY_REQUIREPASS")
+		e.Password = serverPassword()
 	}
 	if a.transport == withTLS || a.transport == unstated && o.TLS {
 		e.Dial = func(ctx context.Context, addr string) (net.Conn, error) {
