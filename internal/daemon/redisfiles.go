@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/base/words"
+	"github.com/kevydb/kevy/internal/migrate/takeover"
 	"github.com/kevydb/kevy/internal/replica/toredis"
 	"github.com/kevydb/kevy/internal/vfs"
 )
@@ -30,6 +31,9 @@ func logRedisFiles(logger *slog.Logger, dir, dbfilename string) {
 		if name == dbfilename && toredis.WroteLast(vfs.OS(), filepath.ToSlash(file)) {
 			logger.Info("the RDB file of the last SAVE or BGSAVE is not loaded: kevy has its own, newer data",
 				"file", file, "import", command)
+		} else if name == takeover.Imported(dir) {
+			logger.Warn("this file of Redis was imported, and lacks all later writes: before you start Redis here "+
+				"again, read \"Back to the Redis image\" in docs/guides/install.md", "file", file)
 		} else {
 			logger.Warn("kevy does not load this RDB or AOF file, and the file is no backup of kevy's present data",
 				"file", file, "import", command)

@@ -33,7 +33,7 @@ import (
 )
 
 // ErrSettings says that a flag, an environment variable or the configuration file is wrong.
-var ErrSettings = errors.New("wrong settings")
+var ErrSettings = config.ErrWrong
 
 // Options are the arguments of Serve.
 type Options struct {
@@ -64,6 +64,8 @@ func Serve(o Options) error {
 		fmt.Fprintln(o.Stderr, "kevy:", err)
 		return ErrSettings
 	}
+
+	cfg.AsRedis = o.AsRedis
 
 	// With daemonize, this process only starts another one, which comes here again.
 	switch {
@@ -122,6 +124,9 @@ func logWarnings(logger *slog.Logger, cfg *config.Config) {
 	for _, group := range cfg.Ignored {
 		logger.Warn("parameters without effect", "given", strings.Join(group.Given, ", "), "reason", group.Reason)
 	}
+	if err := cfg.CheckMemory(config.MemoryLimit()); err != nil {
+		logger.Warn(err.Error())
+	}
 	if err := CheckTimeZone(); err != nil {
 		logger.Warn(err.Error())
 	}
@@ -165,12 +170,15 @@ func serveConfig(
 		return false, fmt.Errorf("dir: %w", err)
 	}
 	if _, err := archiveStore(cfg); err != nil {
-		return false, err
+		return false, config.Wrong(err)
 	}
 
 	keepStoredRetention(cfg, logger)
 
-	g, err := locateNode(cfg, logger, signals)
+	var g *groupNode
+	if err = importOnStart(cfg, logger, signals); err == nil {
+		g, err = locateNode(cfg, logger, signals)
+	}
 	ready = sync.OnceFunc(ready)
 	for err == nil {
 		started, err = serveStore(cfg, g, logger, level, signals, ready)

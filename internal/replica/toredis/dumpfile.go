@@ -32,8 +32,11 @@ const (
 // way. A time comes after it.
 const KeptInfix = ".kept-"
 
+// WriterField is a field in the header of the RDB file that Save writes. Its value is "kevy".
+const WriterField = "written-by"
+
 // DumpFile writes the RDB file in the data directory that SAVE and BGSAVE promise to Redis's backup
-// jobs. kevy never loads this file. All methods are safe for concurrent use.
+// jobs. A store never loads this file. All methods are safe for concurrent use.
 type DumpFile struct {
 	eng    *engine.Engine
 	logger *slog.Logger
@@ -177,7 +180,8 @@ func (d *DumpFile) write(ctx context.Context, name string, form rdb.Form) error 
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}
-	err = WriteRDB(&appender{ctx: ctx, f: f}, views, Options{Form: form, TimeMS: d.eng.Now()})
+	o := Options{Form: form, TimeMS: d.eng.Now(), Aux: []string{WriterField, "kevy"}}
+	err = WriteRDB(&appender{ctx: ctx, f: f}, views, o)
 
 	// Close fails if the log has lost a write that the views show.
 	if err = errors.Join(err, views.Close()); err == nil {

@@ -1,0 +1,63 @@
+package daemon
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"time"
+
+	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/migrate/takeover"
+	"github.com/kevydb/kevy/internal/server"
+	"github.com/kevydb/kevy/internal/vfs"
+)
+
+// importsOnStart reports whether the server takes over the files of Redis in its directory. A
+// replica does not, because it gets its data from its primary.
+func importsOnStart(cfg *config.Config) bool {
+	wanted := cfg.ImportOnStart == "yes" || (cfg.ImportOnStart == "auto" && cfg.AsRedis)
+	return wanted && !follows(cfg)
+}
+
+// importOnStart does what import-on-start asks for. As in loadStore, clients get -LOADING
+// meanwhile, and a signal ends the import with engine.ErrLoadStopped.
+func importOnStart(cfg *config.Config, logger *slog.Logger, signals <-chan os.Signal) error {
+	if !importsOnStart(cfg) {
+		return nil
+	}
+	dir := takeover.Directory{
+		FS: vfs.OS(), Path: filepath.ToSlash(cfg.Dir), Redis: cfg.RedisData, Shards: cfg.ShardCount(), Logger: logger,
+		Meter: new(history.Meter),
+	}
+	progress := func() float64 {
+		_, done, total := dir.Meter.Read()
+		return float64(done) / float64(max(total, 1))
+	}
+
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	began, ended := time.Now(), make(chan error)
+	go func() { ended <- dir.Prepare(ctx) }()
+
+	for slow := time.After(quickLoad); ; {
+		select {
+		case err := <-ended:
+			if err != nil {
+				return explain(cfg, err)
+			}
+			debug.FreeOSMemory() // the keys are about to be loaded again
+			return nil
+		case <-slow:
+			defer server.StandIn(cfg, began, progress, logger)()
+		case sig := <-signals:
+			logger.Info("stopping", "signal", sig.String())
+			cancel()
+			<-ended
+			return engine.ErrLoadStopped
+		}
+	}
+}
