@@ -1,5 +1,5 @@
 # make          builds ./kevy
-# make dist     writes binaries, a Debian package and a container image into dist/ (docs/guides/install.md)
+# make dist     writes binaries, a Debian package and container images into dist/ (docs/guides/install.md)
 # make profile  measures which code is hot, for the compiler
 # make ci       the whole gate, as CI runs it (installs Debian packages, needs root)
 # make soak     the long forms of the gate's tests, which take hours

@@ -1,6 +1,6 @@
 #!/bin/bash
 # packaging/build.sh [amd64|arm64...]: writes into dist/ what make dist offers: binaries, and for
-# Linux a Debian package and a container image. Without arguments for all architectures, and for
+# Linux a Debian package and two container images. Without arguments for all architectures, and for
 # macOS too. VERSION=1.2.3 sets the version; the default comes from git.
 #
 # tools.mod lists the modules of the tools that this needs, so they are no dependencies of kevy.
@@ -33,13 +33,23 @@ manuals() {
   for shell in bash zsh fish; do dist/share/kevy completion $shell >dist/share/kevy.$shell; done
 }
 
+# image FLAG...: writes a container image for ARCH
+image() {
+  go run -modfile=packaging/tools.mod packaging/image.go packaging/image_dropin.go -binary "dist/kevy-linux-$ARCH" \
+    -arch "$ARCH" -version "$VERSION" -licenses dist/LICENSES.txt "$@"
+}
+
 manuals
 for ARCH in ${*:-amd64 arm64}; do
   binary linux "$ARCH"
   ARCH=$ARCH go tool -modfile=packaging/tools.mod nfpm package --config packaging/nfpm.yaml --packager deb \
     --target "dist/kevy_$ARCH.deb"
-  go run -modfile=packaging/tools.mod packaging/image.go -binary "dist/kevy-linux-$ARCH" -arch "$ARCH" \
-    -version "$VERSION" -licenses dist/LICENSES.txt -out "dist/kevy-image-$ARCH.tar"
+  image -out "dist/kevy-image-$ARCH.tar"
+  if bash packaging/busybox.sh "$ARCH" "dist/share/busybox-$ARCH"; then
+    image -out "dist/kevy-dropin-image-$ARCH.tar" -dropin "dist/share/busybox-$ARCH"
+  else
+    echo "dist: no drop-in image for $ARCH: its shell needs apt-get, and Debian's package busybox-static" >&2
+  fi
 done
 rm -r dist/share
 if [ $# = 0 ]; then

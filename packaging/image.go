@@ -1,6 +1,6 @@
 //go:build ignore
 
-// This program writes the container image of kevy into a file that docker load and podman load
+// This program writes a container image of kevy into a file that docker load and podman load
 // read. It needs no Docker engine. The same input gives the same file.
 package main
 
@@ -13,8 +13,12 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
+	"path"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
@@ -26,12 +30,27 @@ import (
 	"golang.org/x/crypto/x509roots/fallback/bundle"
 )
 
-// name is the image's name after it has been loaded.
-const name = "kevy:latest"
+// shutdownSeconds is below the 10 seconds after which Docker kills a container that stops.
+const shutdownSeconds = 8
 
 // user is the user and group of the process. The images of Redis and Valkey use the same number, so
 // kevy import can read their volumes.
 const user = 999
+
+// content is all that makes an image.
+type content struct {
+	name   string          // after the image has been loaded
+	files  map[string]file // by path; that of a directory ends with "/"
+	config v1.Config
+}
+
+// file is a regular file, a directory or a symbolic link.
+type file struct {
+	mode  int64
+	owner int
+	data  []byte
+	link  string
+}
 
 func main() {
 	binary := flag.String("binary", "", "path of a static kevy for Linux")
@@ -39,16 +58,25 @@ func main() {
 	arch := flag.String("arch", "amd64", "its architecture, as Go calls it")
 	version := flag.String("version", "", "its version")
 	out := flag.String("out", "", "file to write")
+	busybox := flag.String("dropin", "", "write the drop-in image, with the shell in this folder of busybox.sh")
 	flag.Parse()
-	if err := write(*out, *binary, *licenses, *arch, *version); err != nil {
+
+	c, err := plainImage(*binary, *licenses, *version)
+	if err == nil && *busybox != "" {
+		err = c.makeDropIn(*busybox)
+	}
+	if err == nil {
+		err = c.write(*out, *arch)
+	}
+	if err != nil {
 		fmt.Fprintln(os.Stderr, "image:", err)
 		os.Exit(1)
 	}
 }
 
 // write writes the image into the file out.
-func write(out, binary, licenses, arch, version string) error {
-	files, err := rootFiles(binary, licenses)
+func (c *content) write(out, arch string) error {
+	files, err := c.layer()
 	if err != nil {
 		return err
 	}
@@ -62,7 +90,15 @@ func write(out, binary, licenses, arch, version string) error {
 	if err != nil {
 		return err
 	}
-	image, err = mutate.ConfigFile(mutate.ConfigMediaType(image, types.OCIConfigJSON), config(image, arch, version))
+
+	config, err := image.ConfigFile()
+	if err != nil {
+		return err
+	}
+	config = config.DeepCopy()
+	config.OS, config.Architecture = "linux", arch
+	config.Config = c.config
+	image, err = mutate.ConfigFile(mutate.ConfigMediaType(image, types.OCIConfigJSON), config)
 	if err != nil {
 		return err
 	}
@@ -72,7 +108,7 @@ func write(out, binary, licenses, arch, version string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if err := writeLayout(dir, image, v1.Platform{OS: "linux", Architecture: arch}); err != nil {
+	if err := writeLayout(dir, c.name, image, v1.Platform{OS: "linux", Architecture: arch}); err != nil {
 		return err
 	}
 	var packed bytes.Buffer
@@ -82,21 +118,15 @@ func write(out, binary, licenses, arch, version string) error {
 	return os.WriteFile(out, packed.Bytes(), 0o644)
 }
 
-// config returns how the image is run. The layers of image are those of the result.
-func config(image v1.Image, arch, version string) *v1.ConfigFile {
-	c, err := image.ConfigFile()
-	if err != nil {
-		panic(err) // the image was made in memory
-	}
-	c = c.DeepCopy()
-	c.OS, c.Architecture = "linux", arch
-	c.Config = v1.Config{
+// plainConfig returns how the plain image is run.
+func plainConfig(version string) v1.Config {
+	return v1.Config{
 		User: fmt.Sprintf("%d:%[1]d", user),
 		Env: []string{
 			"PATH=/usr/local/bin",
 			"KEVY_BIND=*", // clients come from outside of the container
 			"KEVY_DIR=/data",
-			"KEVY_SHUTDOWN_TIMEOUT=8", // Docker kills a container 10 seconds after its stop begins
+			fmt.Sprint("KEVY_SHUTDOWN_TIMEOUT=", shutdownSeconds),
 		},
 		Entrypoint:   []string{"/usr/local/bin/kevy"},
 		WorkingDir:   "/data",
@@ -115,11 +145,10 @@ func config(image v1.Image, arch, version string) *v1.ConfigFile {
 			"org.opencontainers.image.licenses": "Apache-2.0",
 		},
 	}
-	return c
 }
 
-// rootFiles returns the files of the image as a tar archive.
-func rootFiles(binary, licenses string) ([]byte, error) {
+// plainImage returns the image that has only kevy.
+func plainImage(binary, licenses, version string) (*content, error) {
 	program, err := os.ReadFile(binary)
 	if err != nil {
 		return nil, err
@@ -135,36 +164,50 @@ func rootFiles(binary, licenses string) ([]byte, error) {
 		}
 	}
 
+	c := &content{name: "kevy:latest", config: plainConfig(version), files: map[string]file{
+		"data/":                             {mode: 0o700, owner: user},
+		"tmp/":                              {mode: 0o1777},
+		"etc/ssl/certs/ca-certificates.crt": {mode: 0o644, data: authorities},
+		"usr/local/bin/kevy":                {mode: 0o755, data: program},
+		"usr/share/doc/kevy/copyright":      {mode: 0o644, data: notices},
+	}}
+	c.addUsers("kevy")
+	return c, nil
+}
+
+// addUsers writes the files that give these names to the user and the group of the process.
+func (c *content) addUsers(names ...string) {
+	users, groups := []byte("root:x:0:0::/:\n"), []byte("root:x:0:\n")
+	for _, name := range names {
+		users = fmt.Appendf(users, "%s:x:%d:%[2]d::/data:\n", name, user)
+		groups = fmt.Appendf(groups, "%s:x:%d:\n", name, user)
+	}
+	c.files["etc/passwd"] = file{mode: 0o644, data: users}
+	c.files["etc/group"] = file{mode: 0o644, data: groups}
+}
+
+// layer returns the files of the image and their parent directories as a tar archive.
+func (c *content) layer() ([]byte, error) {
+	all := map[string]file{}
+	for name := range c.files {
+		for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
+			all[dir+"/"] = file{mode: 0o755}
+		}
+	}
+	maps.Copy(all, c.files)
+
 	var out bytes.Buffer
 	w := tar.NewWriter(&out)
-	for _, f := range []struct {
-		name  string
-		mode  int64
-		owner int
-		data  []byte
-	}{
-		{"data/", 0o700, user, nil},
-		{"etc/", 0o755, 0, nil},
-		{"etc/group", 0o644, 0, fmt.Appendf(nil, "root:x:0:\nkevy:x:%d:\n", user)},
-		{"etc/passwd", 0o644, 0, fmt.Appendf(nil, "root:x:0:0::/:\nkevy:x:%d:%[1]d::/data:\n", user)},
-		{"etc/ssl/", 0o755, 0, nil},
-		{"etc/ssl/certs/", 0o755, 0, nil},
-		{"etc/ssl/certs/ca-certificates.crt", 0o644, 0, authorities},
-		{"tmp/", 0o1777, 0, nil},
-		{"usr/", 0o755, 0, nil},
-		{"usr/local/", 0o755, 0, nil},
-		{"usr/local/bin/", 0o755, 0, nil},
-		{"usr/local/bin/kevy", 0o755, 0, program},
-		{"usr/share/", 0o755, 0, nil},
-		{"usr/share/doc/", 0o755, 0, nil},
-		{"usr/share/doc/kevy/", 0o755, 0, nil},
-		{"usr/share/doc/kevy/copyright", 0o644, 0, notices},
-	} {
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		f := all[name]
 		header := &tar.Header{
-			Name: f.name, Mode: f.mode, Uid: f.owner, Gid: f.owner, Size: int64(len(f.data)), Typeflag: tar.TypeReg,
+			Name: name, Mode: f.mode, Uid: f.owner, Gid: f.owner, Size: int64(len(f.data)), Typeflag: tar.TypeReg,
 		}
-		if f.data == nil {
+		switch {
+		case strings.HasSuffix(name, "/"):
 			header.Typeflag = tar.TypeDir
+		case f.link != "":
+			header.Typeflag, header.Linkname = tar.TypeSymlink, f.link
 		}
 		if err := w.WriteHeader(header); err != nil {
 			return nil, err
@@ -178,7 +221,7 @@ func rootFiles(binary, licenses string) ([]byte, error) {
 
 // writeLayout writes the image into dir as an OCI image layout. Docker before version 25 reads the
 // file manifest.json instead of the layout's index.
-func writeLayout(dir string, image v1.Image, platform v1.Platform) error {
+func writeLayout(dir, name string, image v1.Image, platform v1.Platform) error {
 	at, err := layout.Write(dir, empty.Index)
 	if err != nil {
 		return err

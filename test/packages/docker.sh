@@ -1,15 +1,8 @@
 #!/bin/bash
 # The container image in a real Docker engine: the documented commands, and what the image promises.
 set -eE
-export HOME=/root DOCKER_HOST=unix:///run/docker.sock
 trap 'echo "failed: $BASH_COMMAND (line $LINENO of $0)"; tail -5 /tmp/engine.log; docker logs kevy 2>&1 | tail' ERR
-dockerd --exec-opt native.cgroupdriver=cgroupfs --cgroup-parent /kevy-packages --host "$DOCKER_HOST" --group root \
-  >/tmp/engine.log 2>&1 &
-for _ in $(seq 100); do
-  docker version >/dev/null 2>&1 && break
-  sleep 0.2
-done
-docker version --format 'Docker {{.Server.Version}}'
+. /srv/engine.sh
 
 echo "== documented commands"
 mkdir /tmp/s3
