@@ -173,6 +173,10 @@ func (c *command) runGroup(args []string, s streams) int {
 
 // suggest returns "; did you mean NAME?" if an unknown word resembles a verb of c, or else "".
 func (c *command) suggest(word string) string {
+	if word == "export" { // the nearest name is that of the opposite, import
+		return "; redis-cli --rdb FILE writes the data of a server into an RDB file"
+	}
+
 	// The word may be right, and lack its group, as in "kevy status". Or it may be cut short.
 	var meant []string
 	c.walk(func(below *command) {

@@ -133,3 +133,9 @@ func TestManPage(t *testing.T) {
 		t.Errorf("groff: %v: %s", err, out)
 	}
 }
+
+func TestExportIsExplained(t *testing.T) {
+	if code, _, errs := kevy("export"); code != exitUsage || !strings.Contains(errs, "redis-cli --rdb") {
+		t.Errorf("exit code %d: %s", code, errs)
+	}
+}

@@ -95,6 +95,7 @@ func (o *Options) flags() *pflag.FlagSet {
 	fs.Bool("no-raw", false, "print replies as on a terminal")
 	fs.BoolVarP(&o.failOnError, "fail", "e", false, "exit with 1 if the reply to COMMAND is an error")
 	fs.BoolVarP(&o.Version, "version", "v", false, "print the version")
+	fs.BoolVar(&o.Help, "help", false, "print this help")
 	return fs
 }
 
@@ -109,7 +110,7 @@ func Parse(args []string, toTerminal bool) (*Options, error) {
 		}
 		return fs.Set(f.Name, value)
 	})
-	if errors.Is(err, pflag.ErrHelp) || (len(args) == 1 && args[0] == "-h") {
+	if o.Help || (len(args) == 1 && args[0] == "-h") {
 		return &Options{Help: true}, nil
 	}
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {
