@@ -113,6 +113,7 @@ func openRelay(s *settings.Settings, stdout, stderr io.Writer) (sink.Sink, error
 		return c, err
 	}
 	s.Target.Stdout, s.Target.Log = stdout, logger
+	s.Target.StartOver = s.Relay.StartOver
 
 	to, err := s.Kind.Open(s.Target)
 	if err != nil {

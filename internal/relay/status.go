@@ -20,6 +20,7 @@ type Status struct {
 
 	LastCommit time.Time // zero before the first; an idle relay commits every few seconds
 	Failure    error     // why the relay is waiting for the server or the sink; nil if it is not
+	Hazard     error     // why the sink may lack data that was committed; see sink.Inspector
 
 	Events, Commits, Retries, Rejections, Copies, Gaps, Rollbacks uint64
 }

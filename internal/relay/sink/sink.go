@@ -59,6 +59,21 @@ type Peeker interface {
 	Peek() (position string, err error)
 }
 
+// Inspector is a sink that can lose data although its commits succeed.
+type Inspector interface {
+	// Hazard says why the sink may lack committed data, and what to do. It returns what the other
+	// methods have last seen, or nil.
+	Hazard() error
+}
+
+// HazardOf returns the hazard of a sink, or nil if it has none or is no Inspector.
+func HazardOf(s Sink) error {
+	if inspector, ok := s.(Inspector); ok {
+		return inspector.Hazard()
+	}
+	return nil
+}
+
 // The classes of errors. A sink wraps them: fmt.Errorf("%w: %w", sink.ErrRejected, err).
 var (
 	// ErrFenced says that a newer relay of the same name has taken over.
@@ -117,6 +132,8 @@ type Target struct {
 	Emit Emit
 	// OneDB says that the relay follows a single database.
 	OneDB bool
+	// StartOver says that the relay drops its position.
+	StartOver bool
 
 	// TLS has the CA and the client certificate that the user has given. It is nil if there are
 	// none. The URL says whether the connection uses TLS.

@@ -53,6 +53,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"time"
 
@@ -91,6 +92,10 @@ type kafkaSink struct {
 	lost     bool   // the first Claim has found that the position is lost
 	position string // of the last Claim or Commit
 	unended  *epoch // of a transaction that a failed Commit may have left open
+
+	watch     topicWatch
+	startOver bool
+	log       *slog.Logger
 }
 
 func open(t sink.Target) (sink.Sink, error) {
@@ -98,7 +103,7 @@ func open(t sink.Target) (sink.Sink, error) {
 	if err != nil {
 		return nil, fmt.Errorf("kafka: %w", err)
 	}
-	return &kafkaSink{config: cfg, token: rand.Text()}, nil
+	return &kafkaSink{config: cfg, token: rand.Text(), startOver: t.StartOver, log: t.Log}, nil
 }
 
 // call runs the work of a method. After a failure the next call has new connections.
@@ -143,8 +148,10 @@ func (s *kafkaSink) Check(ctx context.Context) (position string, err error) {
 		if err := s.cluster.checkTopic(ctx, s.id); err != nil {
 			return err
 		}
-		position, err = s.positionOrLoss(ctx)
-		return err
+		if position, err = s.positionOrLoss(ctx); err != nil {
+			return err
+		}
+		return s.admitTopic(ctx, position)
 	})
 	return position, err
 }
@@ -173,7 +180,7 @@ func (s *kafkaSink) storedPosition(ctx context.Context) (string, error) {
 	if err := s.cluster.checkPositionTopic(ctx); err != nil {
 		return "", err
 	}
-	position, err := s.cluster.readPosition(ctx, toStableOffset)
+	position, err := s.readPosition(ctx, toStableOffset)
 	if err != nil || position == "" || s.emit == sink.Outbox {
 		return position, err
 	}
@@ -195,8 +202,10 @@ func (s *kafkaSink) Claim(ctx context.Context) (string, error) {
 				return err
 			}
 		}
-		s.position, err = s.fence(ctx)
-		return err
+		if s.position, err = s.fence(ctx); err != nil {
+			return err
+		}
+		return s.inspect(ctx)
 	})
 	if err != nil {
 		return "", err
@@ -218,6 +227,9 @@ func (s *kafkaSink) announce(ctx context.Context) error {
 		return err
 	}
 	s.lost = s.lost || position == sink.Lost
+	if err := s.admitTopic(ctx, position); err != nil {
+		return err
+	}
 
 	// s.id also names the topic that holds the position.
 	if _, err := s.cluster.ensureTopic(ctx, s.id); err != nil {
@@ -267,7 +279,7 @@ func (s *kafkaSink) fence(ctx context.Context) (position string, err error) {
 	if err := s.checkOwner(ctx); err != nil {
 		return "", err
 	}
-	if position, err = s.cluster.readPosition(ctx, toEnd); position == "" && s.lost {
+	if position, err = s.readPosition(ctx, toEnd); position == "" && s.lost {
 		return sink.Lost, err
 	}
 	return position, err
@@ -289,8 +301,14 @@ func (s *kafkaSink) Commit(ctx context.Context, events []sink.Event, position st
 			return cmp.Or(s.checkOwner(ctx), errors.New("the connection was lost"))
 		}
 
+		if time.Since(s.watch.inspected) > inspectEvery {
+			if err := s.inspect(ctx); err != nil {
+				return err
+			}
+		}
+
 		// An idle relay writes nothing, but must notice that it is fenced.
-		if len(events) == 0 && position == s.position {
+		if len(events) == 0 && position == s.position && s.watch.next == s.watch.stored {
 			return s.checkOwner(ctx)
 		}
 
@@ -299,10 +317,11 @@ func (s *kafkaSink) Commit(ctx context.Context, events []sink.Event, position st
 		if err != nil {
 			return err
 		}
+		s.watch.next.addTo(&records[len(records)-1])
 		if s.unended, err = s.producer.transact(ctx, records); err != nil {
 			return s.explain(ctx, err)
 		}
-		s.position = position
+		s.position, s.watch.stored = position, s.watch.next
 		return nil
 	})
 }

@@ -63,7 +63,9 @@ func (c *cluster) checkPositionTopic(ctx context.Context) error {
 	return err
 }
 
-func (c *cluster) readPosition(ctx context.Context, upTo isolation) (string, error) {
+// readPosition returns the last position, and notes the shape of the topic that it belongs to.
+func (s *kafkaSink) readPosition(ctx context.Context, upTo isolation) (string, error) {
+	c := s.cluster
 	record, err := c.lastRecord(ctx, positionPartition, upTo)
 	if err != nil || record == nil {
 		return "", err
@@ -76,6 +78,7 @@ func (c *cluster) readPosition(ctx context.Context, upTo isolation) (string, err
 		return "", fmt.Errorf("%w: the name %s is in use for %s; choose another --name for %s",
 			sink.ErrPermanent, c.name, used, c.destination())
 	}
+	s.watch.stored = shapeIn(record)
 	return string(record.Value), nil
 }
 

@@ -50,7 +50,8 @@ func (c *encoder) reset() {
 	c.records, c.headers, c.text = c.records[:0], c.headers[:0], c.text[:0]
 }
 
-// encode returns the records of a commit. They are valid until the next call.
+// encode returns the records of a commit, with the position as the last one. They are valid until
+// the next call.
 func (c *encoder) encode(ctx context.Context, events []sink.Event, position string) ([]kgo.Record, error) {
 	c.reset()
 	c.commits++
