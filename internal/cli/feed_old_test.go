@@ -37,3 +37,29 @@ func TestFeedTailWithOld(t *testing.T) {
 	}
 	checkRelay(t, []string{"--from", s.Addr, "--to", "-", "--with-old", "--emit", "documents"}, exitUsage, "--with-old")
 }
+
+// TestOldValuesThatAreNotRecorded checks the server's warnings, and the relay's --check.
+func TestOldValuesThatAreNotRecorded(t *testing.T) {
+	s := proc.ForTest(t, "--feed-old-values", "job:,session:")
+	c := wire.DialT(t, s.Addr)
+	sendLines(t, c, "ACL SETUSER relay on >x ~* +@all -config -info")
+	for _, tc := range []struct {
+		setting, login string
+		code           int
+		want           string
+	}{
+		{"none", "", exitFailed, "records no old values"},
+		{"yes", "", exitFailed, "covers none of"},
+		{"job:1", "", exitOK, "does not cover all keys"},
+		{"job:", "relay:x@", exitOK, "may not read feed-old-values"},
+	} {
+		sendLines(t, c, "CONFIG SET feed-old-values "+tc.setting)
+		line := "feed relay --check --with-old --prefix job: --to - --from redis://" + tc.login + s.Addr
+		if code, out, errs := proc.Run(t, strings.Fields(line)...); code != tc.code || !strings.Contains(out+errs, tc.want) {
+			t.Errorf("%s: exit code %d: %s%s", tc.setting, code, out, errs)
+		}
+	}
+	if log := s.Log(); !strings.Contains(log, "prefix=job:,session:") || !strings.Contains(log, "prefix=yes") {
+		t.Errorf("a warning is missing:\n%s", log)
+	}
+}

@@ -76,6 +76,7 @@ func Load(args, environ []string, usage io.Writer) (*Config, error) {
 	}
 
 	c.warnOfLiteralHome()
+	c.warnOfEmptyOldValues(env)
 	c.warnOfOverriddenLines(file, env)
 	c.warnOfEmptyFile("configuration file", c.File)
 	c.warnOfEmptyFile("ACL file", c.ACLFile)

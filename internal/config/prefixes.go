@@ -3,6 +3,8 @@ package config
 import (
 	"errors"
 	"fmt"
+	"log/slog"
+	"slices"
 	"strings"
 
 	"github.com/kevydb/kevy/internal/base/words"
@@ -60,4 +62,29 @@ func (c *Config) checkOldValues() error {
 		return errors.New("feed-old-values needs data-format auto or 5 and above: format 4 has no room for old values")
 	}
 	return nil
+}
+
+// WarnOfOddPrefixes logs each prefix of feed-old-values that is legal, but probably a mistake.
+func (c *Config) WarnOfOddPrefixes(logger *slog.Logger) {
+	switches := []string{"yes", "no", "on", "off", "true", "false", "all", "0", "1"}
+	for _, prefix := range c.FeedOldValues {
+		switch {
+		case strings.ContainsAny(prefix, ",;"):
+			logger.Warn("feed-old-values reads this as one prefix: separate prefixes with spaces", "prefix", prefix)
+		case slices.Contains(switches, strings.ToLower(prefix)):
+			logger.Warn(`feed-old-values reads this as a prefix of keys: none turns it off, and "" records all keys`,
+				"prefix", prefix)
+		}
+	}
+}
+
+// warnOfEmptyOldValues adds a warning for KEVY_FEED_OLD_VALUES=, which usually comes from a template
+// whose own variable is not set.
+func (c *Config) warnOfEmptyOldValues(env []given) {
+	for _, g := range env {
+		if g.key.Name == "feed-old-values" && strings.TrimSpace(g.text) == "" && slices.Contains(c.FeedOldValues, "") {
+			c.Warnings = append(c.Warnings, "the "+g.where+" is empty, which records the old values of all keys: "+
+				"none turns that off")
+		}
+	}
 }

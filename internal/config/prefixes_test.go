@@ -57,3 +57,11 @@ func TestPrefixesInFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyOldValuesVariable(t *testing.T) {
+	for value, warnings := range map[string]int{"": 1, `""`: 0, "none": 0} {
+		if c := load(t, nil, []string{"KEVY_FEED_OLD_VALUES=" + value}); len(c.Warnings) != warnings {
+			t.Errorf("%q: %q", value, c.Warnings)
+		}
+	}
+}

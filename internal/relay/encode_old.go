@@ -1,6 +1,8 @@
 package relay
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"strconv"
 
@@ -32,6 +34,21 @@ func (e encoder) old(v *oldvalue.Value) {
 	default:
 		e.b.text = AppendOld(append(e.b.text, `,"old":`...), v)
 	}
+}
+
+// omitOld replaces the old value of a change by its size as JSON, and reports whether there was one.
+func omitOld(e *sink.Event) bool {
+	// Only strings and numbers come before the field, and quotes in a string are escaped.
+	before, rest, found := bytes.Cut(e.JSON, []byte(`,"old":`))
+	if e.Op != sink.OpChange || !found {
+		return false
+	}
+	var old json.RawMessage
+	if json.NewDecoder(bytes.NewReader(rest)).Decode(&old) != nil || string(old) == "null" {
+		return false
+	}
+	e.JSON = fmt.Appendf(nil, `%s,"old_omitted":%d%s`, before, len(old), rest[len(old):])
+	return true
 }
 
 // AppendOld appends an old value as JSON. Its field value has the form that a document has. A

@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -39,5 +40,21 @@ func TestOldValues(t *testing.T) {
 	g.stop()
 	if strings.Count(logged.String(), NoOldValue) != 1 {
 		t.Errorf("want one warning:\n%s", &logged)
+	}
+}
+
+// TestOldValueTooLargeForTheSink checks that the change arrives, whatever --on-reject says.
+func TestOldValueTooLargeForTheSink(t *testing.T) {
+	g := newRig(t, sink.Changes, "--feed-old-values", "k")
+	g.do("MSET kfalse huge ktrue huge")
+	g.refuse(sink.OpChange, "huge")
+	for _, skip := range []bool{false, true} {
+		g.cfg.WithOld, g.cfg.SkipRejected = true, skip
+		g.start()
+		g.must("SET", fmt.Sprint("k", skip), `,"old":{}`)
+		if got := g.news()[0].json; !strings.Contains(got, `",\"old\":{}"],"old_omitted":32,"time"`) {
+			t.Error(got)
+		}
+		g.stop()
 	}
 }

@@ -64,9 +64,17 @@ func (r *Relay) commit(ctx context.Context, b *batch, from, to int) error {
 		return r.commit(ctx, b, half, to)
 	}
 
-	// One refused event is left. With --on-reject skip a rejected event takes its place. A reset or a
-	// gap is never skipped: everything after it would be wrong.
+	// One refused event is left. The change matters more than its old value, which may be all that
+	// is too large: a DEL of a big key is a few bytes itself.
 	e := &b.events[from]
+	if omitOld(e) {
+		r.cfg.Log.Warn("an event is sent again without its old value", "key", fmt.Sprintf("%.200s", e.Key), "db", e.DB,
+			"reason", err)
+		return r.commit(ctx, b, from, to)
+	}
+
+	// With --on-reject skip a rejected event takes its place. A reset or a gap is never skipped:
+	// everything after it would be wrong.
 	if r.cfg.SkipRejected && e.Op.HasKey() && e.Op != sink.OpRejected {
 		var instead batch
 		instead.addRejected(e, err.Error())
@@ -126,6 +134,7 @@ func (r *Relay) store(ctx context.Context, events []sink.Event, after state) err
 		}
 	}
 	r.reached(after)
+	r.noteHazard()
 
 	// Only the first commit after a start or an outage is logged.
 	if s := r.Status(); (s.Commits == 0 || s.Failure != nil) && !r.cfg.StartOver {
@@ -138,6 +147,15 @@ func (r *Relay) store(ctx context.Context, events []sink.Event, after state) err
 		s.LastCommit, s.Failure = time.Now(), nil
 	})
 	return nil
+}
+
+// noteHazard puts the sink's hazard into the status, and logs a new one.
+func (r *Relay) noteHazard() {
+	hazard, known := sink.HazardOf(r.sink), r.Status().Hazard
+	if hazard != nil && (known == nil || known.Error() != hazard.Error()) {
+		r.cfg.Log.Warn("the sink may be incomplete", "reason", hazard)
+	}
+	r.update(func(s *Status) { s.Hazard = hazard })
 }
 
 // reached records the state that the sink holds.

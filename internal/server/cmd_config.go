@@ -133,7 +133,10 @@ func (srv *Server) apply(cfg *config.Config, keys []*config.Key) error {
 			if err := srv.applyToLog(cfg, k.Name); err != nil {
 				return config.SetFailed(k.Name, err)
 			}
-		case "feed-old-values", "feed-old-values-max-size":
+		case "feed-old-values":
+			cfg.WarnOfOddPrefixes(srv.log)
+			fallthrough
+		case "feed-old-values-max-size":
 			srv.eng.SetOldValues(cfg.FeedOldValues, cfg.FeedOldValuesMaxSize)
 		case "history-client-addresses":
 			srv.eng.SetClientAddresses(cfg.ClientAddresses)

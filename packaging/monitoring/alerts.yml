@@ -195,6 +195,13 @@ groups:
           summary: A relay is more than 5 minutes behind.
           description: The sink is too slow. Speed it up, or divide the prefixes among several relays.
 
+      - alert: KevyRelaySinkIncomplete
+        expr: kevy_relay_sink_incomplete == 1
+        labels: {severity: critical}
+        annotations:
+          summary: A relay commits, but its sink may lack documents.
+          description: The upsert topic is not compacted, was replaced, or has new partitions. The relay's log has the remedy.
+
       - alert: KevyRelayRejections
         expr: increase(kevy_relay_rejections_total[15m]) > 0
         labels: {severity: warning}

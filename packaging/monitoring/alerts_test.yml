@@ -123,6 +123,16 @@ tests:
         exp_samples:
           - {labels: '{alertname="KevyMemoryNearLimit"}', value: 1}
 
+  - name: an upsert topic is not compacted
+    interval: 30s
+    input_series:
+      - {series: 'kevy_relay_sink_incomplete', values: 1x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="KevyRelaySinkIncomplete"}', value: 1}
+
   - name: a relay meets a gap at its start
     interval: 30s
     input_series:

@@ -47,7 +47,7 @@ func IsSecret(flag string) bool {
 // table has the settings in the order of the help.
 var table = slices.Concat([]setting{
 	{
-		name: "from", form: list, set: addServers,
+		name: "from", alias: "addr", form: list, set: addServers,
 		help: "`server` to follow, also a replica; of several servers the relay follows the primary",
 	},
 	{name: "to", help: "`URL` of the sink; - is standard output", set: setSink},

@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,7 +23,7 @@ func Check(ctx context.Context, cfg relay.Config, to sink.Sink, out io.Writer) e
 
 	// Both sides are tried, so that one run shows the problems of both.
 	position, sinkErr := to.Check(ctx)
-	if sinkErr != nil {
+	if sinkErr = cmp.Or(sinkErr, sink.HazardOf(to)); sinkErr != nil {
 		sinkErr = fmt.Errorf("the sink: %w", sinkErr)
 	} else {
 		line("sink", "ok")
@@ -31,6 +32,11 @@ func Check(ctx context.Context, cfg relay.Config, to sink.Sink, out io.Writer) e
 	defer server.Close()
 	shards, err := readInfo(ctx, server)
 	if err := errors.Join(sinkErr, err); err != nil {
+		return err
+	}
+
+	aboutOld, err := checkOldValues(ctx, &cfg)
+	if err != nil {
 		return err
 	}
 
@@ -70,7 +76,7 @@ func Check(ctx context.Context, cfg relay.Config, to sink.Sink, out io.Writer) e
 	if summary.Copying {
 		line("copy", "under way, %d keys so far", summary.CopiedKeys)
 	}
-	for _, text := range warnings(ctx, &cfg, server, shards, time.Now()) {
+	for _, text := range append(warnings(ctx, &cfg, server, shards, time.Now()), aboutOld...) {
 		line("warning", "%s", text)
 	}
 	return nil

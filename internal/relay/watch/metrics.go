@@ -55,6 +55,8 @@ var Metrics = []Metric{
 		func(x *scrape) float64 { return bit(x.serverUp) }),
 	gauge("last_commit_timestamp_seconds", "Unix time of the last commit, or 0. An idle relay commits too.",
 		func(x *scrape) float64 { return float64(max(x.LastCommit.Unix(), 0)) }),
+	gauge("sink_incomplete", "1 if the sink may lack committed data, as an upsert topic that is not compacted does.",
+		func(x *scrape) float64 { return bit(x.Hazard != nil) }),
 	gauge("copying", "1 during a copy of the keys.", func(x *scrape) float64 { return bit(x.Copying) }),
 	gauge("copied_keys", "Keys that the current or last copy has sent.",
 		func(x *scrape) float64 { return float64(x.CopiedKeys) }),
