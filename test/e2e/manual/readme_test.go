@@ -26,11 +26,13 @@ func TestReadme(t *testing.T) {
 	}
 	p := newDocPage(t)
 	_, serve, _ := strings.Cut(install[0], " && ./kevy") // TestReadmeBuild runs what comes before
-	p.background("./kevy"+serve, "ping", "PONG")
+	server := p.background("./kevy"+serve, "ping", "PONG")
 	tail := p.background(strings.TrimSuffix(first[0], " &\n"), "client list", "cmd=feed.follow")
 	p.run(first[1])
-	if out := p.run(first[2]); !strings.HasSuffix(out, "\nAda\n") {
-		t.Errorf("after the FLUSHALL was undone:\n%s", out)
+	_, shown, _ := strings.Cut(readPage(t, "README.md"), "```text\n")
+	shown, _, _ = strings.Cut(shown, "```")
+	if out := p.run("{\n" + first[2] + "} >out 2>&1; cat out"); sameEachTime(out) != sameEachTime(shown) {
+		t.Errorf("the undo prints:\n%s\nthe README shows:\n%s", out, shown)
 	}
 	wait.For(t, "the feed shows the changes, the FLUSHALL and the undo", func() bool {
 		before, after, _ := strings.Cut(tail.String(), " FLUSHALL\n")
@@ -62,6 +64,11 @@ func TestReadme(t *testing.T) {
 	if err := page.Body.Close(); err != nil || page.StatusCode != http.StatusOK {
 		t.Errorf("the console answers %s (%v)", page.Status, err)
 	}
+
+	// The reader stops the server, and takes the tour in the same directory.
+	p.run("./kevy cli SHUTDOWN")
+	wait.For(t, "the server's end", func() bool { return strings.Contains(server.String(), "stopped cleanly") })
+	p.walk("docs/guides/tour.md")
 }
 
 // TestReadmeRecipe checks that the README shows a recipe of docs/guides/relay.md, which test/relay
