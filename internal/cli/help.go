@@ -94,12 +94,15 @@ func (c *command) describe(groups []config.FlagGroup) string {
 	return strings.Join(paragraphs, "\n")
 }
 
+// minorCommands share a line of the overview, so that it fits one screen.
+var minorCommands = []string{"bench", "ping", "completion", "man", "version", "help"}
+
 // overview lists the commands of the first level. A group's line names its verbs if they fit, if
 // need be in place of its summary.
 func (c *command) overview() string {
 	lines := []string{"Commands:"}
 	for _, verb := range c.verbs {
-		if verb.name == "help" { // the last line of the screen describes it
+		if slices.Contains(minorCommands, verb.name) {
 			continue
 		}
 		name, verbs := fmt.Sprintf("  %-11s ", verb.name), strings.Join(verb.verbNames(), ", ")
@@ -111,7 +114,7 @@ func (c *command) overview() string {
 		}
 		lines = append(lines, line)
 	}
-	return strings.Join(lines, "\n") + "\n"
+	return strings.Join(lines, "\n") + "\n  " + strings.Join(minorCommands, ", ") + "\n"
 }
 
 // verbList lists all commands of a group.
