@@ -17,11 +17,15 @@ type binder struct {
 
 // boundWord is the value of an argument. For an argument that is only a word, such as NX, that word
 // is the value.
-type boundWord struct{ name, value string }
+type boundWord struct {
+	name, value string
+	at          int  // the word's position
+	isToken     bool // the argument is only a word
+}
 
-// bind returns the values of the arguments in words, by their names. ok is false if the words don't
-// fit the arguments.
-func bind(args []argDoc, words []string) (values map[string][][]byte, ok bool) {
+// bind returns the values of the arguments in words, by their names and in their order. ok is false
+// if the words don't fit the arguments.
+func bind(args []argDoc, words []string) (values map[string][][]byte, bound []boundWord, ok bool) {
 	b := binder{words: words}
 	end := func(at int) bool { return at == len(words) }
 	if ok = b.list(args, 0, end); !ok {
@@ -32,7 +36,7 @@ func bind(args []argDoc, words []string) (values map[string][][]byte, ok bool) {
 	for _, w := range b.bound {
 		values[w.name] = append(values[w.name], []byte(w.value))
 	}
-	return values, ok
+	return values, b.bound, ok
 }
 
 // list reads arguments from the word number at on, and calls then with the number of the word after
@@ -104,7 +108,10 @@ func (b *binder) one(a *argDoc, at int, then func(at int) bool) bool {
 	}
 
 	if a.Type == "pure-token" {
-		return missing && then(at) || !missing && strings.EqualFold(b.words[at], a.Token) && b.keep(a.Name, at, then)
+		if missing {
+			return then(at)
+		}
+		return strings.EqualFold(b.words[at], a.Token) && b.keep(a, at, then)
 	}
 	if a.Token != "" && !missing {
 		if !strings.EqualFold(b.words[at], a.Token) {
@@ -132,16 +139,16 @@ func (b *binder) one(a *argDoc, at int, then func(at int) bool) bool {
 			return false
 		}
 	}
-	return b.keep(a.Name, at, then)
+	return b.keep(a, at, then)
 }
 
 // keep takes the word number at as the value of an argument.
-func (b *binder) keep(name string, at int, then func(at int) bool) bool {
+func (b *binder) keep(a *argDoc, at int, then func(at int) bool) bool {
 	n, value, next := len(b.bound), "*", at
 	if at < len(b.words) {
 		value, next = b.words[at], at+1
 	}
-	b.bound = append(b.bound, boundWord{name, value})
+	b.bound = append(b.bound, boundWord{a.Name, value, at, a.Type == "pure-token"})
 	if then(next) {
 		return true
 	}

@@ -23,6 +23,11 @@ type Typed struct {
 
 	values map[string][][]byte // by the names of the arguments
 	parts  [][]outcome         // for each part the effects that it may be
+
+	verb, args []string    // the line
+	bound      []boundWord // what args mean
+	ttl        *typedTTL   // nil if the line has none
+	amount     string      // the name of the argument that an increment adds, or ""
 }
 
 // outcome is an effect that a command may become. In the field "logs" of docs/*.json it is written
@@ -78,9 +83,9 @@ func ParseTyped(words []string) (*Typed, error) {
 	if len(doc.Logs) == 0 {
 		return nil, fmt.Errorf("%s changes no keys: name a command that does", title(c))
 	}
-	t := &Typed{Parts: len(doc.Logs)}
+	t := &Typed{Parts: len(doc.Logs), verb: words[:len(words)-len(rest)], args: rest}
 	var ok bool
-	if t.values, ok = bind(doc.Arguments, rest); !ok {
+	if t.values, t.bound, ok = bind(doc.Arguments, rest); !ok {
 		return nil, fmt.Errorf("want %s%s", title(c), synopsis(doc.Arguments))
 	}
 	for _, part := range doc.Logs {
@@ -94,6 +99,7 @@ func ParseTyped(words []string) (*Typed, error) {
 		}
 		t.parts = append(t.parts, outcomes)
 	}
+	t.readNumbers(c)
 	return t, nil
 }
 
@@ -144,8 +150,11 @@ func (t *Typed) Ops() (ops []effect.Op) {
 }
 
 // Match returns the parts of the command that an effect of the time ms can be, one bit for each.
-// With rare, conditions don't count.
+// With rare, conditions and TTLs don't count.
 func (t *Typed) Match(e *effect.Effect, ms int64, rare bool) (parts uint) {
+	if t.ttl != nil && !rare && !t.ttl.isSetBy(e, ms) {
+		return 0
+	}
 	for n, part := range t.parts {
 		for i := range part {
 			if t.is(&part[i], e, ms, rare) {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"testing"
@@ -88,6 +89,38 @@ func TestBind(t *testing.T) {
 		}
 		if want != "" && got != want {
 			t.Errorf("%s:\n got %s\nwant %s", line, got, want)
+		}
+	}
+}
+
+// TestIgnored: a line with words that the log can't confirm comes with a form that has none.
+func TestIgnored(t *testing.T) {
+	for line, want := range map[string]string{
+		"INCRBY k 5": "", "EXPIRE * 10": "", "SET k v EX 5 GET": "", "FLUSHALL ASYNC": "", "ZADD z INCR 2 m": "",
+		"HEXPIRE h 5 FIELDS 1 f": "", "LMPOP 1 l LEFT": "", "XADD s * f v": "",
+
+		"LTRIM q 0 9":                "LTRIM q * *",
+		"SPOP s 5":                   "SPOP s *",
+		"INCRBY k 1*":                "INCRBY k *",
+		"SET k v NX PX 9":            "SET k v PX 9",
+		"HSETEX h EX 5 FIELDS 1 f v": "HSETEX h EX * FIELDS 1 f v",
+		"XADD s MAXLEN 9 * f v":      "XADD s",
+		"XGROUP SETID s g 0":         "XGROUP SETID s g *",
+		"EVALSHA abc 1 k x":          "EVALSHA * 1 k *",
+	} {
+		typed, err := ParseTyped(strings.Fields(line))
+		if err != nil {
+			t.Fatal(err)
+		}
+		ignored, rest := typed.Ignored()
+		if (len(ignored) > 0) != (want != "") || strings.Join(rest, " ") != cmp.Or(want, line) {
+			t.Errorf("%s: ignores %q, and offers %q", line, ignored, rest)
+		}
+		if typed, err = ParseTyped(rest); err != nil {
+			t.Fatal(err)
+		}
+		if ignored, _ := typed.Ignored(); len(ignored) > 0 {
+			t.Errorf("%q still ignores %q", rest, ignored)
 		}
 	}
 }

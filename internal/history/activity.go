@@ -57,16 +57,8 @@ func (h *History) Writes(q WritesQuery) (*Writes, error) {
 	// Find the frames of that time.
 	parts, total := make([][]part, h.Shards()), uint64(0)
 	for i := range parts {
-		begin, ok := h.cursorAfter(i, q.FromMS-1)
-		if !ok {
-			begin = h.dir.Log(i).Oldest()
-		}
-		end, ok := h.cursorAfter(i, q.ToMS)
-		if !ok {
-			continue
-		}
 		var err error
-		if parts[i], err = h.parts(i, begin, end); err != nil {
+		if parts[i], err = h.partsBetween(i, q.FromMS, q.ToMS); err != nil {
 			return nil, err
 		}
 		for _, p := range parts[i] {

@@ -7,6 +7,7 @@
 //	archive    keeps a copy of the history in a folder or an object store
 //	source     opens a data directory or an archive by its name
 //	past       answers the PAST commands from the history of a running store
+//	activity   says what has happened, with the unusual first
 //	undo       takes back some changes and keeps all others
 //	named      reads fields and members by their names, whatever the key's type
 //	former     finds the past of a slot in the groups that had the slot before
@@ -95,7 +96,7 @@
 //	open.go, live.go        a directory, its bases and its damage; a store in use
 //	reach.go                the directory and the archive of a store in use
 //	chain.go                positions
-//	point.go, point_zone.go, pattern.go
+//	point.go, point_zone.go, pattern.go, pattern_amount.go
 //	                        points as people name them
 //	clock.go                times as people and programs write them
 //	resolve.go, viewer.go   how a point was understood; what a client may find with a point
@@ -110,6 +111,7 @@
 //	parts.go, parts_types.go, parts_named.go
 //	                        what differs within the value of a key
 //	activity.go             the times of writes
+//	frames.go               the frames of a span of time, and their senders
 //	events.go               crashes, flushes and swaps
 //	activity_writers.go     the number of writes of each user and client
 //	mixed.go                a directory that may have frames of two histories

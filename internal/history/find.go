@@ -144,6 +144,11 @@ func (s *search) segment(shard int, seg *log.SegmentInfo, lastTxn uint64) (found
 	defer r.Close()
 	t := tick{m: s.m}
 	defer t.end()
+	var amounts *Amounts
+	if !s.allowRare {
+		amounts = s.pattern.Amounts(shard, s.h)
+		defer amounts.Release()
+	}
 
 	// A command may have logged several frames, and its pattern has a part for each. So the parts are
 	// collected until the group ends.
@@ -168,7 +173,11 @@ func (s *search) segment(shard int, seg *log.SegmentInfo, lastTxn uint64) (found
 				shard: shard, at: f.Cursor, timeMS: f.TimeMS, txn: f.Txn, mask: log.ShardSet(f.Mask), lastTxn: lastTxn,
 			}
 		}
-		if f.TimeMS >= s.sinceMS && s.pattern.mayMatch(f) && group.parts != all {
+		otherAmount, err := amounts.Differs(f)
+		if err != nil {
+			return false, err
+		}
+		if f.TimeMS >= s.sinceMS && !otherAmount && s.pattern.mayMatch(f) && group.parts != all {
 			if err := f.Effect(&e); err != nil {
 				return false, err
 			}

@@ -23,7 +23,9 @@ type Pattern struct {
 	// family is NoCommand for a pattern that matches all frames by their effect or cause, as EVAL
 	// does.
 	family log.Command
-	bare   bool // the words are only the name of the command
+	bare   bool   // the words are only the name of the command
+	name   string // of the command, as frames have it
+	exact  bool   // other commands of the family don't match
 
 	viewer *Viewer // nil: all keys of all databases may match
 }
@@ -58,10 +60,33 @@ func ParsePattern(text string) (Pattern, error) {
 	return p, nil
 }
 
+// ParseSelection is ParsePattern for the changes that an undo takes back. It refuses words that the
+// log can't confirm, because the pattern would select more than it says. With exact, the other
+// commands of the family don't match.
+func ParseSelection(text string, exact bool) (*Pattern, error) {
+	p, err := ParsePattern(text)
+	p.exact = exact
+	if err != nil || p.typed == nil {
+		return &p, err
+	}
+	ignored, rest := p.typed.Ignored()
+	if len(ignored) == 0 {
+		return &p, nil
+	}
+	for i, word := range rest {
+		if word == "" || strings.ContainsAny(word, " \t\r\n\"'") {
+			rest[i] = strconv.Quote(word)
+		}
+	}
+	return nil, fmt.Errorf("command %.200q: the log can't tell which changes were typed with %.64q. Select '%s', "+
+		"and narrow that by time or writer", text, strings.Join(ignored, " "), strings.Join(rest, " "))
+}
+
 // nameFamily finds the family of the command that the first one or two words name.
 func (p *Pattern) nameFamily() {
 	for n := 1; n <= min(len(p.words), 2) && p.family == log.NoCommand; n++ {
-		p.family = log.CommandNamed(strings.Join(p.words[:n], " ")).Family()
+		typed := log.CommandNamed(strings.Join(p.words[:n], " "))
+		p.family, p.name = typed.Family(), typed.String()
 		p.bare = n == len(p.words)
 	}
 }
@@ -79,6 +104,9 @@ func (p *Pattern) byName(f *log.Frame) bool {
 
 // mayMatch reports whether a frame can match, without decoding its effect.
 func (p *Pattern) mayMatch(f *log.Frame) bool {
+	if p.exact && p.family != log.NoCommand {
+		return f.Command.String() == p.name
+	}
 	if !p.byName(f) {
 		return p.wants[f.Op]
 	}
