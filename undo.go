@@ -18,14 +18,29 @@ type Undo struct {
 	// Command is a write command such as "FLUSHALL" or "DEL user:*". Without Since, it means the
 	// newest such command that has changed something.
 	Command string
-	// Client and User are the names in Change. Writes through the methods of a store have none.
+	// Exact leaves out the other commands of the family, such as UNLINK for DEL.
+	Exact bool
+	// Cause is "evicted" for evictions, or "copy" for what full copies from Redis have removed.
+	Cause string
+	// Client and User are the names in Change. Store.Named gives a store's own writes one.
 	// Clients and Users have further names. Each name also matches as a glob pattern.
 	Client, User   string
 	Clients, Users []string
+	// Unnamed selects the clients without a name, beside those in Clients.
+	Unnamed bool
+	// Addresses are those of clients, such as "10.0.3.7", "10.0.3.7:51422" or "10.0.3.*".
+	Addresses []string
 	// ID selects the changes of an earlier undo. It excludes all conditions above.
 	ID string
-	// Prefix limits the undo to keys with this prefix.
-	Prefix string
+	// Prefix limits the undo to keys with this prefix. Prefixes has further ones.
+	Prefix   string
+	Prefixes []string
+	// Keys limits the undo to these keys. It excludes prefixes.
+	Keys []string
+	// ExceptPrefixes leaves out the keys with these prefixes.
+	ExceptPrefixes []string
+	// DB limits Store.Undo to one database. nil means all.
+	DB *int
 
 	// OnConflict says what becomes of a part that another change has touched since.
 	OnConflict ConflictPolicy
@@ -120,6 +135,9 @@ type UndoWriter struct {
 // Undo writes many small transactions, each key whole, while other goroutines use the store. If ctx
 // ends or the process is killed halfway, the same call finishes the job.
 func (s *Store) Undo(ctx context.Context, which Undo) (*UndoResult, error) {
+	if which.DB != nil {
+		return s.DB(*which.DB).Undo(ctx, which)
+	}
 	return s.undo(ctx, which, history.AllDatabases)
 }
 
@@ -162,8 +180,12 @@ func (s *Store) undo(ctx context.Context, which Undo, db int) (*UndoResult, erro
 func (u *Undo) request(db int) (req undo.Request, err error) {
 	req = undo.Request{
 		Clients: withName(u.Clients, u.Client), Users: withName(u.Users, u.User), ID: u.ID,
-		Prefix: []byte(u.Prefix), DB: db,
+		Unnamed: u.Unnamed, DB: db,
 		OnConflict: undo.Policy(u.OnConflict), Partial: u.Partial, Count: u.Count, DryRun: u.DryRun,
+	}
+	req.SetKeys(withName(u.Prefixes, u.Prefix), u.Keys, u.ExceptPrefixes)
+	if err := req.SetOrigin(u.Addresses, u.Cause); err != nil {
+		return req, failed("undoing changes", err)
 	}
 	since, err := u.Since.named()
 	if err != nil {
@@ -173,11 +195,9 @@ func (u *Undo) request(db int) (req undo.Request, err error) {
 		req.Since = &since
 	}
 	if u.Command != "" {
-		pattern, err := history.ParsePattern(u.Command)
-		if err != nil {
+		if req.Command, err = history.ParseSelection(u.Command, u.Exact); err != nil {
 			return req, failed("undoing changes", err)
 		}
-		req.Command = &pattern
 	}
 	req.Until, err = u.Until.named()
 	return req, err
@@ -204,8 +224,11 @@ func undoResult(r *undo.Result) *UndoResult {
 	for _, p := range r.Prefixes {
 		result.Prefixes = append(result.Prefixes, UndoPrefix(p))
 	}
-	for _, w := range r.Writers {
-		result.Writers = append(result.Writers, UndoWriter(w))
+	for i := range r.Writers {
+		r.Writers[i].Address = "" // an UndoWriter has all hosts of an author
+	}
+	for _, w := range undo.SumWriters(r.Writers) {
+		result.Writers = append(result.Writers, UndoWriter{w.User, w.Client, w.Changes})
 	}
 	return result
 }

@@ -54,26 +54,32 @@ func pastRestoreKeys(args [][]byte, pos []int) ([]int, bool) {
 	return pos, true
 }
 
-// undoOptions are the options of PAST.UNDO that have a value.
-var undoOptions = []string{
-	"since", "until", "client", "user", "command", "id", "prefix", "key", "db", "onconflict", "count", "newid",
-}
+// The options of PAST.UNDO: those with one value, those that can be repeated, and those without a
+// value.
+var (
+	undoSingles = []string{"since", "until", "command", "cause", "id", "db", "onconflict", "count", "newid"}
+	undoLists   = []string{"client", "user", "addr", "prefix", "key", "except"}
+	undoFlags   = []string{"partial", "exact", "unnamed"}
 
-// UndoOptions returns the options of a PAST.UNDO by their names in lower case. names has the values
-// of CLIENT and USER, which may be repeated. wrong is the position in args of an option that is
-// unknown, is repeated, or lacks its value. wrong is 0 if all options are valid.
-func UndoOptions(args [][]byte) (options map[string][]byte, names map[string][]string, wrong int) {
-	options, names = map[string][]byte{}, map[string][]string{}
+	undoOptions = slices.Concat(undoSingles, undoLists)
+)
+
+// UndoOptions returns the options of a PAST.UNDO by their names in lower case. lists has those that
+// can be repeated. wrong is the position in args of an option that is unknown, is repeated, or
+// lacks its value. wrong is 0 if all options are valid.
+func UndoOptions(args [][]byte) (options map[string][]byte, lists map[string][]string, wrong int) {
+	options, lists = map[string][]byte{}, map[string][]string{}
 	for i := 1; i < len(args); i++ {
 		if IsDryRun(args[i]) {
 			options["dryrun"] = nil
 			continue
 		}
-		if equalFold(args[i], "partial") {
-			options["partial"] = nil
+		isNamed := func(name string) bool { return equalFold(args[i], name) }
+		if n := slices.IndexFunc(undoFlags, isNamed); n >= 0 {
+			options[undoFlags[n]] = nil
 			continue
 		}
-		n := slices.IndexFunc(undoOptions, func(name string) bool { return equalFold(args[i], name) })
+		n := slices.IndexFunc(undoOptions, isNamed)
 		if n < 0 || i+1 == len(args) {
 			return nil, nil, i
 		}
@@ -82,13 +88,13 @@ func UndoOptions(args [][]byte) (options map[string][]byte, names map[string][]s
 			return nil, nil, i
 		}
 		i++
-		if option == "client" || option == "user" {
-			names[option] = append(names[option], string(args[i]))
+		if n >= len(undoSingles) {
+			lists[option] = append(lists[option], string(args[i]))
 		} else {
 			options[option] = args[i]
 		}
 	}
-	return options, names, 0
+	return options, lists, 0
 }
 
 // FlagsOf returns the flags of a request. A dry run of PAST.UNDO is no write, so a replica takes

@@ -3,6 +3,7 @@ package undo
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,40 +12,45 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
+	"github.com/kevydb/kevy/log"
 )
 
-// ParseRequest reads PAST.UNDO [SINCE point] [UNTIL point] [CLIENT name]... [USER name]...
-// [COMMAND verb] [ID id] [PREFIX p | KEY k] [DB n] [ONCONFLICT policy] [PARTIAL] [COUNT n]
-// [NEWID id] [DRYRUN]. The request keeps no part of args. The caller sets ByUser and ByClient, and
-// checks that the client may use the request's databases.
+// ParseRequest reads a PAST.UNDO; past.ReplyHelp has its syntax. The request keeps no part of args.
+// The caller sets ByUser and ByClient, and checks that the client may use the request's databases.
 func ParseRequest(c *past.Client, args [][]byte) (req Request, err error) {
 	args = longcopy.CloneArgs(args)
-	options, names, wrong := command.UndoOptions(args)
+	options, lists, wrong := command.UndoOptions(args)
 	if wrong > 0 {
 		return req, syntaxError(c, args, wrong)
 	}
 
 	// An empty value comes from a variable that a script has not set.
-	for _, option := range []string{"client", "user", "id"} {
-		if value, given := options[option]; given && len(value) == 0 || slices.Contains(names[option], "") {
+	for _, option := range []string{"client", "user", "id", "cause", "except"} {
+		if value, given := options[option]; (given && len(value) == 0) || slices.Contains(lists[option], "") {
 			return req, errors.New("the value of " + strings.ToUpper(option) + " is empty")
 		}
 	}
 	text := func(name string) string { return string(options[name]) }
-	req = Request{Clients: names["client"], Users: names["user"], ID: text("id"), NewID: text("newid"), MayUse: c.MayUseDB}
+	req = Request{Clients: lists["client"], Users: lists["user"], ID: text("id"), NewID: text("newid"), MayUse: c.MayUseDB}
 	if err := req.parseManner(options); err != nil {
 		return req, err
 	}
 
 	// The points are searched in the request's database, so the database is read first.
-	if err := req.parseKeys(options, c.Past.Engine.Databases()); err != nil {
+	if err := req.parseKeys(options, lists, c.Past.Engine.Databases()); err != nil {
 		return req, err
 	}
+	_, req.Unnamed = options["unnamed"]
+	if err := req.SetOrigin(lists["addr"], text("cause")); err != nil {
+		return req, err
+	}
+	_, exact := options["exact"]
 	if _, given := options["command"]; given {
-		req.Command = new(history.Pattern)
-		if *req.Command, err = history.ParsePattern(text("command")); err != nil {
+		if req.Command, err = history.ParseSelection(text("command"), exact); err != nil {
 			return req, err
 		}
+	} else if exact {
+		return req, errors.New("syntax error: EXACT needs COMMAND")
 	}
 	if since, given := options["since"]; given {
 		req.Since = new(history.Point)
@@ -81,15 +87,42 @@ func (q *Request) parseManner(options map[string][]byte) error {
 	return nil
 }
 
-// parseKeys reads the options that say which keys the undo covers: PREFIX, KEY and DB.
-func (q *Request) parseKeys(options map[string][]byte, databases int) (err error) {
-	q.Prefix, q.DB = options["prefix"], history.AllDatabases
-	if key, given := options["key"]; given {
-		if _, both := options["prefix"]; both {
-			return errors.New("syntax error: give PREFIX or KEY, not both")
+// SetOrigin sets Addrs and Cause from their texts. cause may be "".
+func (q *Request) SetOrigin(addrs []string, cause string) error {
+	for _, text := range addrs {
+		addr, err := ParseAddr(text)
+		if err != nil {
+			return err
 		}
-		q.Prefix, q.OneKey = key, true
+		q.Addrs = append(q.Addrs, addr)
 	}
+	for _, known := range []log.FrameCause{log.ByEviction, log.ByCopy} {
+		if strings.EqualFold(cause, known.String()) {
+			q.Cause = known
+		}
+	}
+	if cause != "" && q.Cause == log.ByClient {
+		return fmt.Errorf("cause %.64q: want evicted or copy", cause)
+	}
+	return nil
+}
+
+// SetKeys sets Prefixes, Keys and Except.
+func (q *Request) SetKeys(prefixes, keys, except []string) {
+	convert := func(texts []string) (list [][]byte) {
+		for _, text := range texts {
+			list = append(list, []byte(text))
+		}
+		return list
+	}
+	q.Prefixes, q.Keys = convert(prefixes), convert(keys)
+	q.Except = convert(except)
+}
+
+// parseKeys reads the options that say which keys the undo covers: PREFIX, KEY, EXCEPT and DB.
+func (q *Request) parseKeys(options map[string][]byte, lists map[string][]string, databases int) (err error) {
+	q.SetKeys(lists["prefix"], lists["key"], lists["except"])
+	q.DB = history.AllDatabases
 	if db, given := options["db"]; given {
 		if q.DB, err = strconv.Atoi(string(db)); err != nil || q.DB < 0 || q.DB >= databases {
 			return errors.New("ERR DB index is out of range") // without ERR, DB would be the error's code
@@ -111,6 +144,6 @@ func syntaxError(c *past.Client, args [][]byte, at int) error {
 		}
 	}
 	return cmp.Or(hint, past.SyntaxAt(args[at],
-		"CLIENT or USER with a name; SINCE, UNTIL, COMMAND, ID, PREFIX, KEY, DB, ONCONFLICT or COUNT, "+
-			"each once and with a value; PARTIAL or DRYRUN"))
+		"CLIENT, USER, ADDR, PREFIX, KEY or EXCEPT with a value; SINCE, UNTIL, COMMAND, CAUSE, ID, DB, ONCONFLICT "+
+			"or COUNT, each once and with a value; EXACT, UNNAMED, PARTIAL or DRYRUN"))
 }

@@ -1,7 +1,6 @@
 package undo
 
 import (
-	"bytes"
 	"errors"
 	"math"
 	"slices"
@@ -48,19 +47,12 @@ func (r *run) prepareInCluster(own *source, m *slot.Marker) error {
 }
 
 func (c *inCluster) locate(p history.Point) (former.Moment, error) {
-	if c.req.OneKey {
-		return c.walk.Locate(p, [][]byte{c.req.Prefix})
-	}
-	return c.walk.Locate(p, nil)
+	return c.walk.Locate(p, c.req.Keys)
 }
 
-// slots returns the slots whose keys the undo can concern. A prefix with a hash tag has only one.
-func (c *inCluster) slots() (slots slot.Set) {
-	_, rest, _ := bytes.Cut(c.req.Prefix, []byte("{"))
-	if hasTag := bytes.IndexByte(rest, '}') > 0; !c.req.OneKey && !hasTag {
-		return *c.result.Slots
-	}
-	slots.Add(slot.Of(c.req.Prefix))
+// slots returns the slots whose keys the undo can concern.
+func (c *inCluster) slots() slot.Set {
+	slots := c.req.keySlots()
 	return slots.Intersect(*c.result.Slots)
 }
 

@@ -85,7 +85,7 @@ func (p *replay) buildConcerned(h *history.History) (keys *engine.Keyspaces, siz
 		p.swapped = p.swapped || e.Op == effect.SwapDB
 		return e.Op.Keys() != effect.Keyless && e.Restrict(func(key []byte) bool { return p.concerns(int(e.DB), key) })
 	}
-	keys, err = h.BuildShard(p.shard, p.from, p.req.Prefix, only, func(frames, bytes int64) error {
+	keys, err = h.BuildShard(p.shard, p.from, p.req.commonPrefix(), only, func(frames, bytes int64) error {
 		p.advance(frames)
 		p.copied.Add(bytes - size)
 		size = bytes

@@ -61,6 +61,7 @@ func (r *report) addRestored(db int, former rules.Key) {
 	key := former.Entry.Key()
 	r.Keys++
 	r.prefixOf(key).Keys++
+	r.Returned++
 	r.keys.add(db, key, func() Part {
 		text := describeKey(former)
 		return Part{Kind: "key", Former: text, Merged: text}
@@ -75,6 +76,9 @@ func (r *report) addChanges(k *keyPlan) {
 		r.Expired++
 		r.keys.add(k.d.number, k.key, func() Part { return Part{Kind: "key", Found: describeKey(k.Found())} })
 		return
+	}
+	if !k.Found().Exists {
+		r.Returned++
 	}
 	for f := range k.Edits {
 		r.keys.add(k.d.number, k.key, func() Part { return describe(f) })

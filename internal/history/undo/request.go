@@ -1,7 +1,6 @@
 package undo
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -27,12 +26,16 @@ type Request struct {
 	// Clients and Users are names or glob patterns, of which an author must match one. An empty list
 	// means anybody.
 	Clients, Users []string
+	Unnamed        bool             // connections without a name count among Clients
+	Addrs          []Addr           // of which a writer must have one; empty: any
+	Cause          log.FrameCause   // ByEviction or ByCopy selects only such changes
 	Command        *history.Pattern // nil means any
 	ID             string           // the changes of an earlier undo; excludes all conditions above
 
-	Prefix []byte
-	OneKey bool // Prefix is the whole name of a key
-	DB     int  // or history.AllDatabases
+	// A key must have one of the Prefixes, or be one of the Keys. If both are empty, any key will do.
+	// It must have no prefix in Except.
+	Prefixes, Keys, Except [][]byte
+	DB                     int // or history.AllDatabases
 
 	OnConflict Policy
 	// Partial undoes commands and transactions part by part, also if some of their parts stay.
@@ -79,12 +82,16 @@ var idForm = regexp.MustCompile(`^[1-9]\d{0,15}-[0-9a-f]{4}$`)
 
 // check returns an error if the conditions do not go together.
 func (q *Request) check() error {
-	others := q.Since != nil || !q.Until.IsLatest() || q.Command != nil || q.hasNames()
+	others := q.Since != nil || !q.Until.IsLatest() || q.Command != nil || q.namesWriters() || q.Cause != log.ByClient
 	switch {
+	case len(q.Prefixes) > 0 && len(q.Keys) > 0:
+		return errors.New("syntax error: give PREFIX or KEY, not both")
+	case q.Cause != log.ByClient && (q.Command != nil || q.namesWriters()):
+		return errors.New("evictions and copies have no command and no writer: give CAUSE with SINCE")
 	case q.NewID != "" && !idForm.MatchString(q.NewID):
 		return fmt.Errorf("NEWID %.64q: want unix milliseconds, a hyphen and four hex digits", q.NewID)
 	case q.ID != "" && others:
-		return errors.New("an ID goes only with PREFIX, KEY, DB, ONCONFLICT, PARTIAL, COUNT and DRYRUN")
+		return errors.New("an ID goes only with PREFIX, KEY, EXCEPT, DB, ONCONFLICT, PARTIAL, COUNT and DRYRUN")
 	case q.OnConflict >= policies:
 		return fmt.Errorf("there is no policy %d for conflicts", q.OnConflict)
 	case q.Count < All:
@@ -140,12 +147,6 @@ func (q *Request) pattern() history.Pattern {
 	return q.Command.SeenBy(history.Viewer{DB: q.DB, MayUse: q.hasKey, Wrote: q.wrote})
 }
 
-// hasKey reports whether a key is among those that the request covers.
-func (q *Request) hasKey(key []byte) bool {
-	return bytes.HasPrefix(key, q.Prefix) && (!q.OneKey || len(key) == len(q.Prefix)) &&
-		(q.slots == nil || q.slots.HasKey(key))
-}
-
 // hasDB reports whether the request covers a database.
 func (q *Request) hasDB(db int) bool { return q.DB == history.AllDatabases || q.DB == db }
 
@@ -155,6 +156,8 @@ const idMark = "undo:"
 // mayUndo reports whether a frame is of a kind that the request can select, whoever has written it.
 func (q *Request) mayUndo(f *log.Frame) bool {
 	switch {
+	case q.Cause != log.ByClient:
+		return f.Cause == q.Cause
 	case f.Cause == log.ByExpiry || f.Cause == log.ByEviction || f.Cause == log.ByMove:
 		return false
 	case q.ID != "":
@@ -168,7 +171,7 @@ func (q *Request) mayUndo(f *log.Frame) bool {
 
 // wrote reports whether the request selects the cause and the author of a frame.
 func (q *Request) wrote(f *log.Frame) bool {
-	return q.mayUndo(f) && (!q.hasNames() || q.selects(authorOf(f)))
+	return q.mayUndo(f) && (!q.namesWriters() || q.selects(senderOf(f)))
 }
 
 // undoOf returns the ID of the undo that has written a frame, or "".
@@ -177,6 +180,11 @@ func undoOf(f *log.Frame) string {
 		return ""
 	}
 	_, client := f.Author()
+	return IDIn(client)
+}
+
+// IDIn returns the ID in the client name of an undo's frames, or "".
+func IDIn(client string) string {
 	mark, _, _ := strings.Cut(client, " ")
 	if id, ok := strings.CutPrefix(mark, idMark); ok {
 		return id

@@ -55,6 +55,9 @@ type Result struct {
 	// NoMatch says why there is nothing to undo. Outside a cluster this is an error.
 	NoMatch string `resp:"no-match,null" json:"no_match,omitempty"`
 
+	Selected []Selected `resp:"selected" json:"selected"` // the most changes first
+	Returned int64      `resp:"returned" json:"returned"` // the changed keys that were missing
+
 	OnConflict Policy `json:"-"` // that of the request
 }
 
@@ -94,6 +97,17 @@ type Writer struct {
 	User    string `resp:"user" json:"user"`
 	Client  string `resp:"client" json:"client"`
 	Changes int64  `resp:"changes" json:"changes"`
+	Address string `resp:"address" json:"address"` // of the host, or of the only selected connection
+}
+
+// Selected counts the selected changes that one host and author has made with one command.
+type Selected struct {
+	Writer
+	Command     string `resp:"command" json:"command"`
+	Connections int64  `resp:"connections" json:"connections"` // at least
+	// WroteMore says that these connections have also made changes in the span that are not selected.
+	// That tells an application from a script which has done nothing else.
+	WroteMore bool `resp:"wrote-more" json:"wrote_more"`
 }
 
 // setSpan records the points of an undo.

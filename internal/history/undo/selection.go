@@ -38,7 +38,10 @@ type selection struct {
 	lastTxn   uint64   // the id of the last group over several shards
 	divided   []*share // of groups over several shards, for joinShares
 	cutGroups int64    // the groups of which only some changes match
-	writers   writers
+
+	writers writers
+	sender  history.Sender // of the frame that is being read
+	conn    *connection    // of that sender
 }
 
 func newSelection(r *run, shard int, l *leg) *selection {
@@ -72,6 +75,8 @@ func (s *selection) read(src *source, from, to log.Cursor) error {
 		return fmt.Errorf("shard %d: %w", s.shard, err)
 	}
 	defer r.Close()
+	amounts := s.pattern.Amounts(s.shard, src.live, src.archived)
+	defer amounts.Release()
 
 	var e effect.Effect
 	continues := false // the last group has ended with a FLUSHALL, and its transaction has not
@@ -101,34 +106,47 @@ func (s *selection) read(src *source, from, to log.Cursor) error {
 		if f.Cursor.Less(from) {
 			continue
 		}
-		if err := s.frame(f, n, &e); err != nil {
+		otherAmount, err := amounts.Differs(f)
+		if err == nil {
+			err = s.frame(f, n, &e, otherAmount)
+		}
+		if err != nil {
 			return fmt.Errorf("shard %d: frame %s: %w", s.shard, f.Cursor, err)
 		}
 	}
 }
 
 // frame notes frame number n if it may match. It uses the memory of e.
-func (s *selection) frame(f *log.Frame, n uint64, e *effect.Effect) error {
+func (s *selection) frame(f *log.Frame, n uint64, e *effect.Effect, otherAmount bool) error {
 	if f.Op.Keys() == effect.Keyless || !s.req.mayUndo(f) {
 		return nil
 	}
+	if by := senderOf(f); s.conn == nil || by != s.sender {
+		s.sender, s.conn = by, s.writers.of(&s.req, by)
+	}
+	s.conn.others++
 	if f.Single && !s.req.hasKey(f.Key) {
 		s.share.cut = true
 		return nil
 	}
-	if s.req.hasNames() {
-		if selected, err := s.countAuthor(f, e); !selected {
-			return err
-		}
+	if err := s.countCovered(f, e); err != nil || !s.conn.meant {
+		return err
+	}
+	if otherAmount {
+		s.share.cut = true
+		return nil
 	}
 	if err := f.Effect(e); err != nil {
 		return err
 	}
 
-	// Most groups are one frame with one key. They need no share.
-	if f.Single && f.GroupFirst && f.GroupLast && f.Txn == 0 && !f.Continued {
+	// Most groups are one frame with one key. They need no share. Neither do the groups of a full
+	// copy, whose keys have nothing to do with each other.
+	alone := f.Single && f.GroupFirst && f.GroupLast && f.Txn == 0 && !f.Continued
+	if alone || f.Cause == log.ByCopy {
 		if (s.pattern == nil || s.pattern.Match(f, e) == s.pattern.Parts()) && s.note(e) {
 			s.matching.add(n)
+			s.conn.addSelected(commandCount{f.Command, s.changesIn(e)}, 1)
 		}
 		return nil
 	}
@@ -136,21 +154,28 @@ func (s *selection) frame(f *log.Frame, n uint64, e *effect.Effect) error {
 	return nil
 }
 
-// countAuthor counts a frame for its author, and reports whether the request selects that author.
-// The caller learns only about those who have written the keys of the request.
-func (s *selection) countAuthor(f *log.Frame, e *effect.Effect) (selected bool, err error) {
+// changesIn returns the number of an effect's keys. A flush or a swap counts once for all shards.
+func (s *selection) changesIn(e *effect.Effect) (n int64) {
+	if e.Op.Keys() == effect.NoKeys && s.shard == 0 {
+		return 1
+	}
+	e.EachKey(func([]byte) { n++ })
+	return n
+}
+
+// countCovered counts a frame for its sender, if the frame concerns the keys of the request.
+func (s *selection) countCovered(f *log.Frame, e *effect.Effect) error {
 	covered := s.req.hasDB(int(f.DB)) || f.Op == effect.FlushAll || f.Op == effect.SwapDB
 	if covered && !f.Single {
 		if err := f.Effect(e); err != nil {
-			return false, err
+			return err
 		}
 		covered = e.Restrict(s.req.hasKey)
 	}
-	a := authorOf(f)
 	if covered {
-		s.writers.add(&s.req, a, 1)
+		s.conn.covered++
 	}
-	return s.req.selects(a), nil
+	return nil
 }
 
 // addToShare adds frame number n, which has the effect e, to the share of its group.
@@ -177,6 +202,8 @@ func (s *selection) addToShare(f *log.Frame, n uint64, e *effect.Effect) {
 	}
 	c.frames = append(c.frames, n)
 	c.addEffect(e)
+	c.count = commandCount{f.Command, c.count.changes + s.changesIn(e)}
+	c.conn = s.conn
 	if s.pattern != nil {
 		if c.keys == nil {
 			c.keys = map[dbKey]bool{}

@@ -34,6 +34,8 @@ type commandShare struct {
 	clauses uint     // those of the request's pattern that frames have met; see history.Pattern.Match
 	frames  []uint64 // those that match
 	extent
+	conn  *connection  // that has sent the command
+	count commandCount // of the frames that match
 
 	// These are needed until the command's last frame is read.
 	keys   map[dbKey]bool // of the frames that match
@@ -194,6 +196,7 @@ func (s *selection) selectGroup(shares []*share) {
 				continue
 			}
 			all.add(c.extent)
+			c.conn.addSelected(c.count, len(c.frames))
 			steps[c.step], frames[i] = true, append(frames[i], c.frames...)
 		}
 		g.owner.matching.add(frames[i]...)

@@ -1,6 +1,7 @@
 package undo
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -59,6 +60,17 @@ func (u *Undoer) Progress() (p Progress, ok bool) {
 func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Ticket) (*Result, error) {
 	if err := req.check(); err != nil {
 		return nil, err
+	}
+	req.sortKeys()
+
+	// "EXCEPT lock:*" would leave out nothing, and bring back all locks.
+	for _, prefix := range req.Except {
+		if !bytes.HasSuffix(prefix, []byte("*")) {
+			continue
+		}
+		if err := history.CheckPrefix(host.Engine, req.DB, prefix); err != nil {
+			return nil, err
+		}
 	}
 	points := []history.Point{req.Until}
 	if req.Since != nil {
@@ -183,11 +195,13 @@ func (r *run) prepare() (err error) {
 	})
 
 	// If nothing matches, the reason may be a prefix that was meant as a pattern.
-	if r.tracked() > 0 || r.req.OneKey || err != nil && !errors.Is(err, history.ErrNoPoint) {
+	if r.tracked() > 0 || (err != nil && !errors.Is(err, history.ErrNoPoint)) {
 		return err
 	}
-	if wrong := history.CheckPrefix(r.Engine, r.req.DB, r.req.Prefix); wrong != nil {
-		return noMatchError(wrong.Error())
+	for _, prefix := range r.req.Prefixes {
+		if wrong := history.CheckPrefix(r.Engine, r.req.DB, prefix); wrong != nil {
+			return noMatchError(wrong.Error())
+		}
 	}
 	return err
 }
@@ -300,9 +314,7 @@ func (r *run) build(src *source, l *leg) (replays []*replay, err error) {
 	err = eachShard(len(l.from), func(i int) error { return selections[i].read(src, l.from[i], l.to[i]) })
 	r.joinShares(selections)
 	for _, s := range selections {
-		for a, changes := range s.writers {
-			r.writers.add(&r.req, a, changes)
-		}
+		r.writers.add(s.writers)
 		if len(s.matching) == 0 && len(l.inherited) == 0 {
 			s.release()
 			continue

@@ -67,7 +67,7 @@ func (s *selector) check(row *command.Command, args [][]byte, keys []int) (Reaso
 				return DeniedKey, 1
 			}
 		}
-		if i := undoKey(row, args); i > 0 && !s.mayUse(args[i], reads|writes) {
+		if i := s.deniedUndoKey(row, args); i > 0 {
 			return DeniedKey, i
 		}
 		if !s.mayUsePrefixes(row, args) {
@@ -141,11 +141,11 @@ func prefixesOf(row *command.Command, args [][]byte) []string {
 	case row.Name == "past.restore" && len(args) > 2 && strings.EqualFold(string(args[2]), "prefix"):
 		options = 2
 	case row.Name == "past.undo":
-		given, _, _ := command.UndoOptions(args)
-		if _, oneKey := given["key"]; oneKey {
-			return nil // see undoKey
+		_, lists, _ := command.UndoOptions(args)
+		if len(lists["key"])+len(lists["prefix"]) == 0 {
+			return []string{""}
 		}
-		return []string{string(given["prefix"])}
+		return lists["prefix"] // for keys see deniedUndoKey
 	case row.Name == "debug" && len(args) == 2 && strings.EqualFold(string(args[1]), "digest"):
 		return []string{""}
 	case strings.HasPrefix(row.Name, "prefix.") && len(args) > 1:

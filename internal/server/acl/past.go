@@ -1,7 +1,6 @@
 package acl
 
 import (
-	"bytes"
 	"slices"
 
 	"github.com/kevydb/kevy/internal/command"
@@ -29,17 +28,18 @@ func (u *User) Viewer(db int) history.Viewer {
 	}}
 }
 
-// undoKey returns the position in args of the one key that a PAST.UNDO is limited to, or 0. The
-// command table does not list that key.
-func undoKey(row *command.Command, args [][]byte) int {
+// deniedUndoKey returns the position in args of a KEY of PAST.UNDO that the selector may not use,
+// or 0. The command table does not list these keys.
+func (s *selector) deniedUndoKey(row *command.Command, args [][]byte) int {
 	if row.Name != "past.undo" {
 		return 0
 	}
-	options, _, _ := command.UndoOptions(args)
-	key, given := options["key"]
-	if !given {
-		return 0
+	_, lists, _ := command.UndoOptions(args)
+	for _, key := range lists["key"] {
+		if !s.mayUse([]byte(key), reads|writes) {
+			// Another argument with the same bytes will do as well.
+			return 1 + slices.IndexFunc(args[1:], func(arg []byte) bool { return string(arg) == key })
+		}
 	}
-	// Another argument with the same bytes will do as well.
-	return 1 + slices.IndexFunc(args[1:], func(arg []byte) bool { return bytes.Equal(arg, key) })
+	return 0
 }
