@@ -83,6 +83,11 @@ var pastCommands = []*Command{
 		Categories: "keyspace read slow",
 	},
 	{
+		Name: "past.activity", Arity: -1, Group: "past",
+		Flags: ReadOnly | NoScript | NoMulti | Slow, Scope: ScopeNone,
+		Categories: "read slow",
+	},
+	{
 		Name: "past.info", Arity: -1, Group: "past",
 		Flags: ReadOnly | NoScript | NoMulti | Slow, Scope: ScopeNone,
 		Categories: "read slow",

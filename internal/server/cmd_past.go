@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/activity"
 	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/history/source"
 )
@@ -15,6 +16,7 @@ func registerPast(r registry) {
 	r["past.at"] = pastAtCommand
 	r["past.log"] = func(s *session, args [][]byte) { s.askPast(s.pastClient().Log(args)) }
 	r["past.diff"] = func(s *session, args [][]byte) { s.askPast(s.pastClient().Diff(args)) }
+	r["past.activity"] = func(s *session, args [][]byte) { s.askPast(activity.Parse(s.pastClient(), args)) }
 	r["past.info"] = pastInfoCommand
 	r["past.point"] = func(s *session, args [][]byte) { s.askPast(s.pastClient().Point(args)) }
 	r["past.help"] = func(s *session, _ [][]byte) { past.ReplyHelp(s.w) }

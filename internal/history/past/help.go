@@ -8,9 +8,12 @@ import (
 
 // help is the reply of PAST.HELP.
 const help = `The PAST commands read earlier states and undo changes:
-PAST.UNDO [SINCE <point>] [UNTIL <point>] [CLIENT <name>]... [USER <name>]... [COMMAND <verb>]
-          [PREFIX <prefix> | KEY <key>] [DB <n>] [ONCONFLICT KEEP|MERGE|OVERWRITE] [PARTIAL]
-          [COUNT <n>] [DRYRUN]
+PAST.ACTIVITY [SINCE <point>] [UNTIL <point>] [PREFIX <prefix>] [COUNT <n>]
+    List what has happened, the unusual first. Each row has the PAST.UNDO options that select it.
+PAST.UNDO [SINCE <point>] [UNTIL <point>] [CLIENT <name>]... [UNNAMED] [USER <name>]...
+          [ADDR <address>]... [COMMAND <verb> [EXACT] | CAUSE EVICTED|COPY]
+          [PREFIX <prefix> | KEY <key>]... [EXCEPT <prefix>]... [DB <n>]
+          [ONCONFLICT KEEP|MERGE|OVERWRITE] [PARTIAL] [COUNT <n>] [DRYRUN]
     Revert the matching changes and keep all others. Example: PAST.UNDO COMMAND FLUSHALL
     With MERGE, what others have written since is applied to the former values.
 PAST.UNDO ID <id> [DRYRUN]

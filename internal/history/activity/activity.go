@@ -1,0 +1,140 @@
+package activity
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"strconv"
+	"strings"
+
+	"github.com/kevydb/kevy/internal/base/respmap"
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/past"
+	"github.com/kevydb/kevy/resp"
+)
+
+// DefaultCount is the number of rows without COUNT.
+const DefaultCount = 20
+
+// Times are unix milliseconds.
+const (
+	second = 1000
+	minute = 60 * second
+	// defaultSpan is the span without SINCE. So much before any span shows what is usual.
+	defaultSpan = 15 * minute
+)
+
+// Query says which changes are listed.
+type Query struct {
+	Since  *history.Point // nil: 15 minutes before Until
+	Until  history.Point
+	Prefix []byte
+	Count  int // the most rows; 0: all
+
+	Viewer   history.Viewer
+	MayUseDB func(db int) bool // nil allows all
+}
+
+// Row is one kind of change from one host and author, or from one connection.
+type Row struct {
+	FirstMS int64 `resp:"first" json:"first"`
+	LastMS  int64 `resp:"last" json:"last"`
+	Changes int64 `resp:"changes" json:"changes"`
+	// Command is the typed command, or its family if the row has several variants.
+	Command string `resp:"command" json:"command"`
+	Prefix  string `resp:"prefix" json:"prefix"` // "" for keys without a colon, or AnyPrefix
+	DB      *int   `resp:"db" json:"db"`         // nil: not just one
+	User    string `resp:"user" json:"user"`
+	Client  string `resp:"client" json:"client"`
+	Address string `resp:"address" json:"address"`
+	Cause   string `resp:"cause" json:"cause"`
+	Unusual Reason `resp:"unusual,null" json:"unusual,omitempty"`
+	// Undo has the arguments of PAST.UNDO that select the row. It is empty if none do.
+	Undo []string `resp:"undo" json:"undo"`
+	// OtherPrefixes counts the prefixes beside Prefix, which has the most changes. A loop over all
+	// keys is one row.
+	OtherPrefixes int `resp:"other-prefixes" json:"other_prefixes"`
+}
+
+// AnyPrefix is the prefix of changes that are not counted by prefix.
+const AnyPrefix = "*"
+
+// Reason says why a row is unusual.
+type Reason string
+
+// The reasons.
+const (
+	Flush     Reason = "flush"
+	Swap      Reason = "swap"
+	Copy      Reason = "copy"
+	Evictions Reason = "evictions"
+	New       Reason = "new"
+	Burst     Reason = "burst"
+)
+
+// List returns the rows of a query. It reads only the data directory.
+func List(ctx context.Context, p *past.Past, q *Query) (rows []Row, err error) {
+	if err := p.AwaitTimes(ctx, q.Until); err != nil {
+		return nil, err
+	}
+	err = p.WithDirectory(ctx, func(h *history.History) error {
+		now := p.Engine.Now()
+		until, err := h.LastMS(q.Until, now)
+		since := until - defaultSpan
+		if err == nil && q.Since != nil {
+			since, err = h.LastMS(*q.Since, now)
+		}
+		if err != nil {
+			return err
+		}
+		if until < since {
+			return errors.New("the point of UNTIL is before that of SINCE")
+		}
+		log := &logReader{Query: q, history: h}
+		rows, err = newSurvey(log.read, h.RecordedSince(), span{since + 1, min(until, now)}).rows(q)
+		return err
+	})
+	if err == nil && len(rows) == 0 && q.Viewer.MayUse == nil {
+		err = history.CheckPrefix(p.Engine, history.AllDatabases, q.Prefix)
+	}
+	return rows, err
+}
+
+// Parse reads PAST.ACTIVITY [SINCE point] [UNTIL point] [PREFIX p] [COUNT n].
+func Parse(c *past.Client, args [][]byte) (_ past.Question, err error) {
+	q := &Query{Count: DefaultCount, Viewer: c.Viewer(history.AllDatabases), MayUseDB: c.MayUseDB}
+	given := map[string]bool{}
+	for i := 1; i < len(args); i += 2 {
+		option := strings.ToUpper(string(args[i]))
+		if given[option] || i+1 == len(args) {
+			option = ""
+		}
+		given[option] = true
+
+		switch option {
+		case "SINCE":
+			q.Since = new(history.Point)
+			*q.Since, err = c.ParsePoint(args[i+1], history.AllDatabases)
+		case "UNTIL":
+			q.Until, err = c.ParsePoint(args[i+1], history.AllDatabases)
+		case "PREFIX":
+			q.Prefix = bytes.Clone(args[i+1])
+		case "COUNT":
+			if q.Count, err = strconv.Atoi(string(args[i+1])); err != nil || q.Count < 0 {
+				err = past.SyntaxAt(args[i+1], "a number for COUNT, or 0 for all")
+			}
+		default:
+			if err = c.UnquotedPoint(args, i-1); err == nil {
+				err = past.SyntaxAt(args[i], "SINCE, UNTIL, PREFIX or COUNT, each once and with a value")
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return func(ctx context.Context, w *resp.Writer) error {
+		rows, err := List(ctx, c.Past, q)
+		respmap.Write(w, rows)
+		return err
+	}, nil
+}

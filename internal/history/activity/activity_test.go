@@ -1,0 +1,196 @@
+package activity
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/log"
+)
+
+const (
+	start = int64(1_800_000_000_000)
+	end   = start + 20*minute
+	then  = end - 3*minute + 990 // the time of an accident, just before a bucket ends
+)
+
+// world is a log in memory.
+type world []change
+
+func port(n int) history.Sender {
+	return history.Sender{Addr: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, 1}), uint16(n))}
+}
+
+// write adds n changes such as "DEL sess:", one in each millisecond.
+func (w *world) write(ms int64, n int, by history.Sender, line string) {
+	verb, prefix, _ := strings.Cut(line, " ")
+	c := change{command: log.CommandNamed(verb), prefix: []byte(prefix), by: by}
+	switch verb {
+	case "FLUSHALL":
+		c.event = Flush
+	case "copy":
+		c = change{cause: log.ByCopy, event: Copy, copyID: uint64(ms), deletes: prefix == "DEL"}
+	case "PAST.UNDO":
+		c.cause, c.by.Client = log.ByRestore, "undo:1-0000"
+	}
+	if c.event != "" {
+		c.db, c.prefix = history.AllDatabases, anyPrefix
+	}
+	for i := range n {
+		c.ms = ms + int64(i)
+		*w = append(*w, c)
+	}
+}
+
+// application returns the writes of a pool that reconnects every five minutes, and of a cron job.
+func application(seed uint64) (w world) {
+	random := rand.New(rand.NewPCG(seed, 0))
+	for i, line := range []string{"SET sess:", "EXPIRE rate:", "DEL sess:", "DEL lock:", "HSET rare:"} {
+		pause := []float64{30, 100, 200, 500, 40_000}[i]
+		for ms := start; ms < end; ms += int64(random.ExpFloat64() * pause) {
+			w.write(ms, 1, port(100+random.IntN(4)+4*int((ms-start)/(5*minute))), line)
+		}
+	}
+	for ms := start + 30*second; ms < end; ms += minute {
+		w.write(ms, 200+random.IntN(100), port(200+random.IntN(100)), "DEL tmp:")
+	}
+	return w
+}
+
+func (w world) read(s span, visit func(*change)) error {
+	for i := range w {
+		if s.has(w[i].ms) {
+			visit(&w[i])
+		}
+	}
+	return nil
+}
+
+func (w world) rows() []Row {
+	rows, _ := newSurvey(w.read, start, span{end - defaultSpan, end}).rows(&Query{})
+	return rows
+}
+
+// unusual has a line for each unusual row, with its times counted from then.
+func unusual(rows []Row) (lines []string) {
+	for _, r := range rows {
+		if r.Unusual != "" {
+			undo := strings.ReplaceAll(strings.Join(r.Undo[4:], " "), "10.0.0.1", "H")
+			lines = append(lines, fmt.Sprintf("%s %d %d..%d %s", r.Unusual, r.Changes, r.FirstMS-then, r.LastMS-then, undo))
+		}
+	}
+	return lines
+}
+
+func TestQuietTimeHasNoUnusualRow(t *testing.T) {
+	for seed := range uint64(20) {
+		if rows := application(seed).rows(); len(rows) != 6 || len(unusual(rows)) > 0 {
+			t.Errorf("seed %d: %d rows, unusual: %q", seed, len(rows), unusual(rows))
+		}
+	}
+}
+
+var accidents = map[string]struct {
+	happen func(w *world)
+	want   string
+}{
+	"one connection": {
+		func(w *world) { w.write(then, 500, port(7), "DEL sess:") },
+		"burst 500 0..499 ADDR H:7 COMMAND DEL PREFIX sess: DB 0",
+	},
+	"a connection for each key": {func(w *world) {
+		for i := range 500 {
+			w.write(then+10*int64(i), 1, port(1000+i), "UNLINK sess:")
+		}
+	}, "burst 500 0..4990 ADDR H COMMAND UNLINK EXACT PREFIX sess: DB 0"},
+	"a loop over all keys": {func(w *world) {
+		w.write(then, 2, port(7), "EXPIRE queue:")
+		w.write(then+2, 5, port(7), "EXPIRE rate:")
+		w.write(then+7, 500, port(7), "EXPIRE sess:")
+	}, "new 507 0..506 ADDR H:7 COMMAND EXPIRE PREFIX queue: PREFIX rate: PREFIX sess: DB 0"},
+	"batches with pauses": {func(w *world) {
+		for i := range int64(6) {
+			w.write(then+i*8*second, 100, port(7), "DEL sess:")
+		}
+	}, "burst 600 0..40099 ADDR H:7 COMMAND DEL PREFIX sess: DB 0"},
+	"slow and new": {func(w *world) {
+		for i := range int64(100) {
+			w.write(then+i*second, 1, port(7), "HDEL user:")
+		}
+	}, "new 100 0..99000 ADDR H:7 COMMAND HDEL PREFIX user: DB 0"},
+	"one key without a colon": {
+		func(w *world) { w.write(then, 1, port(7), "DEL ") },
+		"new 1 0..0 ADDR H:7 COMMAND DEL EXCEPT lock: EXCEPT sess: EXCEPT tmp: DB 0",
+	},
+	"far more than the cron job": {
+		func(w *world) { w.write(then, 5000, port(7), "DEL tmp:") },
+		"burst 5000 0..4999 ADDR H:7 COMMAND DEL PREFIX tmp: DB 0",
+	},
+	"a test suite": {func(w *world) {
+		for i := range int64(4) {
+			w.write(then+i*second, 1, port(7), "FLUSHALL")
+			w.write(then+i*second+1, 2, port(7), "SET user:")
+		}
+	}, "flush 4 0..3000 ADDR H:7"},
+	"the application clears its cache twice": {
+		func(w *world) { w.write(then, 2, port(112), "FLUSHALL") },
+		"flush 2 0..1 ADDR H:112 COMMAND FLUSHALL",
+	},
+	"again after an undo": {func(w *world) {
+		w.write(then, 1, port(7), "FLUSHALL")
+		w.write(then+100, 1, port(8), "PAST.UNDO")
+		w.write(then+200, 1, port(9), "FLUSHALL")
+	}, "flush 1 200..200 ADDR H:9 COMMAND FLUSHALL; flush 1 0..0 ADDR H:7 COMMAND FLUSHALL"},
+	"Redis comes back empty": {func(w *world) {
+		w.write(then, 100, history.Sender{}, "copy DEL")
+		w.write(then+second, 100, history.Sender{}, "SET cache:")
+		w.write(then+9*second, 1, history.Sender{}, "copy SET")
+	}, "copy 100 0..99 CAUSE copy; copy 1 9000..9000 CAUSE copy; new 100 1000..1099 COMMAND SET PREFIX cache: DB 0"},
+}
+
+func TestAccidents(t *testing.T) {
+	usual := application(1)
+	for name, c := range accidents {
+		w := slices.Clone(usual)
+		c.happen(&w)
+		if got := strings.Join(unusual(w.rows()), "; "); got != c.want {
+			t.Errorf("%s:\ngot  %s\nwant %s", name, got, c.want)
+		}
+	}
+}
+
+// TestTablesAreBounded: every write has its own connection, name and prefix.
+func TestTablesAreBounded(t *testing.T) {
+	var w world
+	const writes = 5 * mostTallies
+	for i := range writes {
+		by := port(1 + i%60_000)
+		by.Client = fmt.Sprint(i)
+		w.write(then+int64(i/10), 1, by, fmt.Sprintf("SET p%d:", i))
+	}
+	s := newSurvey(w.read, start, span{end - defaultSpan, end})
+	rows, _ := s.rows(&Query{})
+	var counted int64
+	for _, r := range rows {
+		counted += r.Changes
+	}
+	if len(s.kinds) > mostPrefixes+1 || len(rows) > 3*mostTallies || counted != writes {
+		t.Errorf("%d kinds and %d rows have %d changes", len(s.kinds), len(rows), counted)
+	}
+}
+
+func TestJoin(t *testing.T) {
+	a, b := application(1), application(2)
+	a.write(then, 300, port(7), "DEL sess:")
+	b.write(then+300, 200, port(8), "DEL sess:")
+	rows := Join([][]Row{a.rows(), b.rows()})
+	want := []string{"burst 500 0..499 ADDR H:7 ADDR H:8 COMMAND DEL PREFIX sess: DB 0"}
+	times := []string{"SINCE", history.FormatMS(then - 1), "UNTIL", history.FormatMS(then + 499)}
+	if len(rows) != 7 || !slices.Equal(unusual(rows), want) || !slices.Equal(rows[0].Undo[:4], times) {
+		t.Errorf("got %+v", rows)
+	}
+}

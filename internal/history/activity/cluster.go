@@ -1,0 +1,123 @@
+package activity
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/kevydb/kevy/internal/history/undo"
+)
+
+// joinedRow is a row of a cluster.
+type joinedRow struct {
+	Row
+	groups []int // whose rows it has
+	place  int   // the best of its places in their lists
+}
+
+// Join makes one list of the lists of a cluster's groups. A client has a connection to each group,
+// so one accident is a row in each list.
+func Join(lists [][]Row) []Row {
+	type likeness struct {
+		host, user, client, command, cause, prefix string
+		unusual                                    bool
+	}
+	var joined []*joinedRow
+	alike := map[likeness][]*joinedRow{}
+	for group, list := range lists {
+		for place, r := range list {
+			id := likeness{hostOf(r.Address), r.User, r.Client, r.Command, r.Cause, r.Prefix, r.Unusual != ""}
+			near := span{r.FirstMS, r.LastMS}.widen(undo.FlushSpread)
+			i := slices.IndexFunc(alike[id], func(j *joinedRow) bool {
+				return !slices.Contains(j.groups, group) && (!id.unusual || near.overlaps(span{j.FirstMS, j.LastMS}))
+			})
+			if i < 0 {
+				j := &joinedRow{r, []int{group}, place}
+				alike[id] = append(alike[id], j)
+				joined = append(joined, j)
+				continue
+			}
+			j := alike[id][i]
+			j.add(&r)
+			j.groups = append(j.groups, group)
+			j.place = min(j.place, place)
+		}
+	}
+
+	slices.SortStableFunc(joined, func(a, b *joinedRow) int {
+		if a.Unusual != "" && b.Unusual != "" {
+			return cmp.Or(a.place-b.place, cmp.Compare(b.FirstMS, a.FirstMS))
+		}
+		return cmp.Or(cmp.Compare(b.Unusual, a.Unusual), cmp.Compare(b.Changes, a.Changes))
+	})
+	rows := make([]Row, len(joined))
+	for i, j := range joined {
+		rows[i] = j.Row
+	}
+	return rows
+}
+
+func hostOf(address string) string {
+	if addr, err := netip.ParseAddrPort(address); err == nil {
+		return addr.Addr().String()
+	}
+	return address
+}
+
+// add adds the row of another group.
+func (r *Row) add(o *Row) {
+	r.FirstMS, r.LastMS = min(r.FirstMS, o.FirstMS), max(r.LastMS, o.LastMS)
+	r.OtherPrefixes = max(r.OtherPrefixes, o.OtherPrefixes)
+	if r.Unusual == Flush { // each group has got the same flushes
+		r.Changes = max(r.Changes, o.Changes)
+	} else {
+		r.Changes += o.Changes
+	}
+	if r.Address != o.Address {
+		r.Address = hostOf(r.Address)
+	}
+	if r.DB != nil && (o.DB == nil || *o.DB != *r.DB) {
+		r.DB = nil
+	}
+	r.Undo = r.Selection().union(o.Selection()).args()
+}
+
+// union returns the narrowest selection that covers two rows of one writer and command.
+func (sel Selection) union(other Selection) Selection {
+	both := Selection{}
+	for _, option := range Options {
+		a, inA := sel[option]
+		b, inB := other[option]
+		values := sortedSet(slices.Concat(a, b))
+		switch option {
+		case "SINCE", "UNTIL":
+			slices.SortFunc(values, compareTimes)
+			if option == "UNTIL" {
+				slices.Reverse(values)
+			}
+			values = values[:min(len(values), 1)]
+		case "EXCEPT": // unless one of the rows has that prefix
+			values = slices.DeleteFunc(values, func(p string) bool { return !slices.Contains(a, p) || !slices.Contains(b, p) })
+		case "PREFIX", "DB":
+			if !inA || !inB || (option == "DB" && len(values) > 1) {
+				continue
+			}
+		case "EXACT", "UNNAMED":
+			if inA || inB {
+				both.set(option)
+			}
+		}
+		if len(values) > 0 {
+			both.set(option, values...)
+		}
+	}
+	return both
+}
+
+// compareTimes compares two times that servers have written, perhaps in different time zones.
+func compareTimes(a, b string) int {
+	x, _ := time.Parse(time.RFC3339, a)
+	y, _ := time.Parse(time.RFC3339, b)
+	return x.Compare(y)
+}
