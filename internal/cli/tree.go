@@ -18,7 +18,7 @@ func tree() *command {
 		name: "kevy", summary: "a Redis-compatible server that keeps its history",
 		verbs: []*command{
 			serveCommand(), clientCommand(),
-			feedCommand(), undoCommand(), restoreCommand(), diffCommand(), importCommand(),
+			feedCommand(), historyCommand(), undoCommand(), restoreCommand(), diffCommand(), importCommand(),
 			logCommand(), verifyCommand(), snapshotCommand(), clusterCommand(), benchCommand(), pingCommand(),
 			completionCommand(), manCommand(), versionCommand(), helpCommand(),
 		},

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/pflag"
+
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/history"
 )
@@ -17,6 +19,7 @@ const undoHelp = `Usage: kevy undo [flags]
 Reverts the changes of a command, client, user or span of time on a running server, and keeps all
 other changes. It shows what will change, and asks before it changes anything.
 
+  kevy undo                                     on a terminal: pick a row of kevy history
   kevy undo --command FLUSHALL                  the newest FLUSHALL
   kevy undo --since 10:42 --client pricing-v42  what this client has written since 10:42
   kevy undo --since -15m --command 'DEL user:*' these deletions of the last 15 minutes
@@ -27,20 +30,11 @@ what happens to it: keep leaves it as it is, merge repeats the later changes on 
 overwrite writes its former value. A transaction is undone whole or not at all.
 The server finishes an undo even if this command is interrupted. --user is a filter; --login-user logs in.
 In a cluster --addr is any node, and all replica groups undo their part, each by itself.
+If --addr is a replica of kevy, the undo runs on its primary.
 `
 
 const undoExitCodes = `Exit codes: 0 done or nothing to undo, 1 failed or not confirmed, 2 a wrong flag.
 `
-
-// undoFilters are the flags that become options of PAST.UNDO with the same name.
-var undoFilters = [][2]string{
-	{"since", "undo changes after this `point`: a time such as 10:42 or -15m, or before:COMMAND"},
-	{"until", "undo changes up to this `point` (default: now)"},
-	{"command", "only this `command`; without --since the newest one that has changed something"},
-	{"prefix", "only keys with this `prefix`"},
-	{"db", "only the database with this `number` (default: all)"},
-	{"id", "revert the undo with this `ID`"},
-}
 
 // undoTool is a running kevy undo.
 type undoTool struct {
@@ -80,13 +74,17 @@ func undoCommand() *command {
 
 func defineUndo(t *tool) (check func() error, run func() int) {
 	u := &undoTool{tool: t}
-	for _, f := range undoFilters {
-		t.flags.String(f[0], "", f[1])
+	for _, s := range undoSelectors {
+		switch s.takes {
+		case noValue:
+			t.flags.Bool(s.flag, false, s.help)
+		case oneValue:
+			t.flags.String(s.flag, "", s.help)
+		case manyValues:
+			t.flags.StringArray(s.flag, nil, s.help+"; can be repeated")
+		}
 	}
 	q := &u.request
-	t.flags.StringArrayVar(&q.clients, "client", nil,
-		"only changes of connections with this `name` or pattern (CLIENT SETNAME); can be repeated")
-	t.flags.StringArrayVar(&q.users, "user", nil, "only changes of this ACL `user` or pattern; can be repeated")
 	t.flags.StringVar(&q.onConflict, "on-conflict", keepConflicts, "`choice` for conflicts: keep, merge or overwrite")
 	t.flags.BoolVar(&q.partial, "partial", false, "also undo a transaction in part, if its other parts are conflicts")
 	t.flags.BoolVar(&u.dryRun, "dry-run", false, "only show what would change")
@@ -98,23 +96,23 @@ func defineUndo(t *tool) (check func() error, run func() int) {
 // check checks the command line, and completes the request.
 func (u *undoTool) check() (err error) {
 	q := &u.request
-	q.options, q.onConflict = map[string]string{}, strings.ToLower(q.onConflict)
-	for _, f := range undoFilters {
-		if u.flags.Changed(f[0]) {
-			q.options[f[0]] = u.value(f[0])
-		}
+	q.onConflict = strings.ToLower(q.onConflict)
+	if err := u.readSelectors(); err != nil {
+		return err
 	}
+	selects := u.flags.Changed("since") || u.flags.Changed("command") || u.flags.Changed("id")
+	picks := q.isEmpty() && u.mayPick()
 	switch {
 	case u.flags.NArg() > 0:
 		return fmt.Errorf("%w: put a point or a command with spaces in quotes", u.noArguments())
-	case slices.Contains(q.clients, ""):
-		return errors.New("--client is empty")
-	case slices.Contains(q.users, ""):
-		return errors.New("--user is empty")
+	case u.flags.Changed("key") && !u.flags.Changed("cert"):
+		return errors.New("--key is the TLS key for --cert. To undo the changes of one key, use --only-key")
+	case u.value("exact") == "true" && !u.flags.Changed("command"):
+		return errors.New("--exact needs --command")
 	case !slices.Contains([]string{keepConflicts, mergeConflicts, overwriteConflicts}, q.onConflict):
 		return fmt.Errorf("--on-conflict %q: want keep, merge or overwrite", u.value("on-conflict"))
-	case !u.flags.Changed("since") && !u.flags.Changed("command") && !u.flags.Changed("id"):
-		return errors.New("say which changes to undo, with --since, --command or --id")
+	case !selects && !picks:
+		return errors.New("say which changes to undo, with --since, --command or --id; kevy history finds them")
 	case u.json && !u.yes && !u.dryRun:
 		return errors.New("--json needs --yes or --dry-run")
 	}
@@ -122,6 +120,30 @@ func (u *undoTool) check() (err error) {
 		return err
 	}
 	return u.localTimes()
+}
+
+// readSelectors puts the flags of undoSelectors into the request.
+func (u *undoTool) readSelectors() error {
+	q := &u.request
+	q.options, q.lists = map[string]string{}, map[string][]string{}
+	for _, s := range undoSelectors {
+		switch list, isList := u.flags.Lookup(s.flag).Value.(pflag.SliceValue); {
+		case !u.flags.Changed(s.flag):
+		// The flag selects nothing.
+		case isList:
+			// An empty prefix means all keys. Beside other prefixes it comes from an unset variable.
+			values := list.GetSlice()
+			if slices.Contains(values, "") && (s.flag != "prefix" || len(values) > 1) {
+				return fmt.Errorf("--%s is empty", s.flag)
+			}
+			q.set(s, values)
+		case s.takes == oneValue:
+			q.set(s, []string{u.value(s.flag)})
+		case u.value(s.flag) == "true":
+			q.set(s, nil)
+		}
+	}
+	return nil
 }
 
 // localTimes writes the times in --since and --until with the time zone of this process. The server
@@ -143,11 +165,16 @@ func (u *undoTool) localTimes() error {
 
 // run runs kevy undo.
 func (u *undoTool) run() int {
-	c, err := u.server.Connect(context.Background())
+	c, err := u.connect()
 	if err != nil {
 		return u.fail(err)
 	}
 	defer c.Close()
+	if u.request.isEmpty() {
+		if err := u.pick(c); err != nil {
+			return u.fail(err)
+		}
+	}
 	target, err := u.findTarget(c)
 	if err != nil {
 		return u.fail(err)
@@ -169,6 +196,28 @@ func (u *undoTool) run() int {
 		return u.fail(err)
 	}
 	return code
+}
+
+// connect connects to the server, or to its primary if it is a replica of kevy and has to write.
+func (u *undoTool) connect() (*client.Conn, error) {
+	c, err := u.server.Connect(context.Background())
+	if err != nil || u.dryRun {
+		return c, err
+	}
+	primary, isRedis := primaryOf(c)
+	if primary == "" || isRedis {
+		return c, nil
+	}
+	if cluster, _, _ := clusterOf(c, u.server); cluster != nil { // it knows its primaries
+		return c, nil
+	}
+	c.Close()
+	fmt.Fprintf(u.stderr, "%s is a replica. The undo goes to its primary, %s.\n", u.server.Addr, primary)
+	u.server = u.server.At(primary)
+	if c, err = u.server.Connect(context.Background()); err != nil {
+		return nil, fmt.Errorf("%w; name the primary with --addr", err)
+	}
+	return c, nil
 }
 
 // review shows the plan, and asks whether to run it. If a merge would resolve conflicts, the user

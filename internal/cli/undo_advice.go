@@ -8,57 +8,68 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/client/login"
 )
 
-// advice returns the command that deals with the conflicts of a report, or "" if there is none.
+// advice returns the commands that bring back what a report has left, or "" if there are none.
 func (u *undoTool) advice(r *undoReply) string {
-	if r.Conflicts == 0 || r.oldServer || u.request.onConflict == overwriteConflicts {
-		return ""
+	if r.EarlierFlushes == nil {
+		return u.conflictAdvice(r)
 	}
-	choice, goal := mergeConflicts, "merge"
-	if r.Mergeable == 0 {
-		choice, goal = overwriteConflicts, "write the former values, and lose the later changes"
-	}
-	if u.dryRun {
-		goal = "see the plan to " + goal
-	}
-	return fmt.Sprintf("To %s:\n  %s\n", goal, u.sameChanges(choice))
+	all := u.sameSpan().with("since", r.EarlierFlushes.Since)
+	all.onConflict = mergeConflicts
+	return u.conflictAdvice(r) + u.nextStep("undo the earlier flushes too", all)
 }
 
-// sameChanges returns a command line that selects the same changes as this run, whenever it runs.
-// It never has --yes, so the user sees its plan first.
-func (u *undoTool) sameChanges(onConflict string) string {
-	var words []string
-	for _, f := range undoFilters {
-		name := f[0]
-		if point := u.span[name]; point != "" {
-			words = append(words, "--"+name, point)
-		} else if value, given := u.request.options[name]; given {
-			words = append(words, "--"+name, value)
+// conflictAdvice returns the command that deals with the conflicts of a report. It advises to
+// overwrite only when nothing else helps, because that loses later changes.
+func (u *undoTool) conflictAdvice(r *undoReply) string {
+	next := u.sameSpan()
+	next.onConflict = mergeConflicts
+	var goal string
+	switch {
+	case r.Conflicts == 0 || r.oldServer || u.request.onConflict == overwriteConflicts:
+		return ""
+	case r.Mergeable > 0:
+		goal = "merge"
+	case r.KeptTransactions > 0 && !next.partial:
+		next.partial, goal = true, "undo the rest of these transactions, and keep the later changes"
+	default:
+		next.onConflict, goal = overwriteConflicts, "write the former values, and lose the later changes"
+	}
+	return u.nextStep(goal, next)
+}
+
+// nextStep returns a goal with its command. That never has --yes, so the user sees its plan first.
+func (u *undoTool) nextStep(goal string, next undoRequest) string {
+	words := next.flags()
+	if u.dryRun {
+		words, goal = next.flags("--dry-run"), "see the plan to "+goal
+	}
+	return fmt.Sprintf("To %s:\n  %s\n", goal, u.commandLine(words...))
+}
+
+// sameSpan returns a request that selects the same changes as this run, whenever it runs.
+func (u *undoTool) sameSpan() undoRequest {
+	q := u.request
+	for name, point := range u.span {
+		if point != "" {
+			q = q.with(name, point)
 		}
 	}
-	for _, name := range u.request.clients {
-		words = append(words, "--client", name)
-	}
-	for _, name := range u.request.users {
-		words = append(words, "--user", name)
-	}
-	if u.request.partial {
-		words = append(words, "--partial")
-	}
-	if u.dryRun { // the server may be a replica
-		words = append(words, "--dry-run")
-	}
-	return u.commandLine(append(words, "--on-conflict", onConflict)...)
+	return q
 }
 
-// commandLine returns a kevy undo for a shell, with the server and the login of this run. A
-// password is replaced by a shell variable, so that it gets into no log.
-func (u *undoTool) commandLine(words ...string) string {
-	line, hadPassword := u.name, false
-	if u.flags.Changed("addr") {
-		addr, scheme := u.value("addr"), ""
+// commandLine returns a kevy undo for a shell, with the server and the login of this run.
+func (u *undoTool) commandLine(words ...string) string { return u.undoLine(u.server, words...) }
+
+// undoLine returns a kevy undo with the tool's --addr and login. A password is replaced by a shell
+// variable, so that it gets into no log.
+func (t *tool) undoLine(server client.Endpoint, words ...string) string {
+	line, hadPassword := "kevy undo", false
+	if t.flags.Changed("addr") {
+		addr, scheme := t.value("addr"), ""
 		if !login.IsURL(addr) {
 			scheme = "redis://" // :PASSWORD@HOST is an address too
 		}
@@ -73,15 +84,15 @@ func (u *undoTool) commandLine(words ...string) string {
 	}
 	for _, f := range login.Flags {
 		switch {
-		case !u.flags.Changed(f.Name):
+		case !t.flags.Changed(f.Name):
 			// The next run has the same default.
 		case f.Kind == login.Secret:
 			hadPassword = true
 		default:
-			line += " --" + f.Name + "=" + shellWord(u.value(f.Name))
+			line += " --" + f.Name + "=" + shellWord(t.value(f.Name))
 		}
 	}
-	if hadPassword && u.server.Password != "" {
+	if hadPassword && server.Password != "" {
 		line += ` --password "${PASSWORD:?}"`
 	}
 	for _, word := range words {

@@ -17,6 +17,7 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/history/undo"
+	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
 
 // clusterUndo is a kevy undo on all groups of a cluster. Each group undoes the changes of the slots
@@ -45,17 +46,9 @@ var errSlotsMoved = errors.New("slots have moved meanwhile: run the same command
 // findTarget returns the server's cluster if it is a node of a cluster of replica groups, and
 // otherwise the server.
 func (u *undoTool) findTarget(c *client.Conn) (undoTarget, error) {
-	single := &serverUndo{undoTool: u, conn: c}
-	if enabled, err := feedclient.ClusterEnabled(c); !enabled {
-		return single, err
-	}
-	cluster := feedclient.NewCluster(&feedclient.Servers{List: []client.Endpoint{u.server}})
-	m, err := cluster.Map(context.Background())
-	if errors.Is(err, feedclient.ErrNoCluster) {
-		return single, nil
-	}
-	if err != nil {
-		return nil, err
+	cluster, m, err := clusterOf(c, u.server)
+	if cluster == nil {
+		return &serverUndo{undoTool: u, conn: c}, err
 	}
 
 	all := &clusterUndo{undoTool: u, cluster: cluster}
@@ -72,6 +65,22 @@ func (u *undoTool) findTarget(c *client.Conn) (undoTarget, error) {
 	return all, nil
 }
 
+// clusterOf returns the cluster of replica groups that a server is a node of, or nil.
+func clusterOf(c *client.Conn, server client.Endpoint) (*feedclient.Cluster, *topology.Map, error) {
+	if enabled, err := feedclient.ClusterEnabled(c); !enabled {
+		return nil, nil, err
+	}
+	cluster := feedclient.NewCluster(&feedclient.Servers{List: []client.Endpoint{server}})
+	m, err := cluster.Map(context.Background())
+	if errors.Is(err, feedclient.ErrNoCluster) {
+		return nil, nil, nil
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	return cluster, m, nil
+}
+
 func (u *clusterUndo) String() string { return "in the cluster of " + u.server.Addr }
 
 // apply lets each group undo its part.
@@ -84,6 +93,7 @@ func (u *clusterUndo) apply() (undoAnswer, error) {
 
 	// The ID begins with a time before all changes of the undo, by the clock of each group.
 	id := undo.NewID(slices.MinFunc(u.groups, func(a, b groupUndo) int { return cmp.Compare(a.NowMS, b.NowMS) }).NowMS)
+	defer u.explainInterrupt(id)()
 	result := u.addUp(u.onEach(u.groups, func(c *client.Conn, planned *groupUndo) (*undoReply, error) {
 		if planned.NoMatch != "" {
 			return planned.undoReply, nil
@@ -95,6 +105,9 @@ func (u *clusterUndo) apply() (undoAnswer, error) {
 		return u.ask(c, q, false)
 	}))
 	result.ID = id
+	for _, planned := range u.groups {
+		result.addEarlierFlushes(planned.EarlierFlushes)
+	}
 	if err := result.check(); err != nil {
 		return result, fmt.Errorf("the undo is incomplete: %w", err)
 	}
@@ -103,11 +116,16 @@ func (u *clusterUndo) apply() (undoAnswer, error) {
 
 // plan makes a dry run on each group that has slots.
 func (u *clusterUndo) plan() (undoAnswer, error) {
-	groups := u.onEach(u.groups, func(c *client.Conn, _ *groupUndo) (*undoReply, error) {
-		if !u.dryRun { // only a plan that is printed as JSON needs every conflict
-			return u.request.send(c, true)
+	groups := u.onEach(u.groups, func(c *client.Conn, _ *groupUndo) (plan *undoReply, err error) {
+		if u.dryRun { // only a plan that is printed as JSON needs every conflict
+			plan, err = u.ask(c, u.request, true)
+		} else {
+			plan, err = u.request.send(c, true)
 		}
-		return u.ask(c, u.request, true)
+		if err == nil {
+			u.noteEarlierFlushes(c, plan)
+		}
+		return plan, err
 	})
 	u.excuse(groups)
 	if err := (&clusterUndone{Groups: groups}).check(); err != nil {

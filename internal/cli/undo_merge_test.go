@@ -48,7 +48,7 @@ func TestUndoLeadsToTheEnd(t *testing.T) {
 
 	u.addr = "redis://ops:s3cret@" + u.addr
 	out := u.undo("", exitOK, "--since -1h --client v2 --client "+name+" --yes",
-		`"n:"  1 key   2 conflicts`, `"q:"  0 keys  1 conflict`, "are not replayed", `"1011", was "10"; a merge gives "11"`,
+		`"n:"  1 key   2 conflicts`, `"q:"  0 keys  1 conflict`, `"1011", was "10"; a merge gives "11"`,
 		"Changed 1 key, with 3 conflicts.")
 	if strings.Contains(out, "s3cret") {
 		t.Errorf("the password is in\n%s", out)

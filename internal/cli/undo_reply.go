@@ -13,7 +13,10 @@ import (
 // undoReply is the reply of PAST.UNDO.
 type undoReply struct {
 	undo.Result
-	oldServer bool // it knows no ONCONFLICT, and sends only keys and conflicts
+	EarlierFlushes *earlierFlushes `json:"earlier_flushes,omitempty"`
+
+	flushesUnknown error // why the search for earlier flushes has failed
+	oldServer      bool  // it knows no ONCONFLICT, and sends only keys and conflicts
 }
 
 func (r *undoReply) report() *undoReply { return r }
@@ -35,7 +38,7 @@ func parseUndoReply(reply any) (*undoReply, error) {
 func sumOfReports(reports []*undoReply) undoReply {
 	var sum undoReply
 	sum.Result, _ = respmap.Read[undo.Result](nil) // its lists are empty, and not null in JSON
-	prefixes, writers := map[string]undo.PrefixCount{}, map[[2]string]int64{}
+	prefixes := map[string]undo.PrefixCount{}
 	for i, r := range reports {
 		sum.add(r)
 		for _, p := range r.Prefixes {
@@ -43,9 +46,6 @@ func sumOfReports(reports []*undoReply) undoReply {
 			p.Keys += known.Keys
 			p.Conflicts += known.Conflicts
 			prefixes[p.Prefix] = p
-		}
-		for _, w := range r.Writers {
-			writers[[2]string{w.User, w.Client}] += w.Changes
 		}
 
 		// A name is unknown only if it is unknown in every group.
@@ -60,14 +60,11 @@ func sumOfReports(reports []*undoReply) undoReply {
 	for _, prefix := range slices.Sorted(maps.Keys(prefixes)) {
 		sum.Prefixes = append(sum.Prefixes, prefixes[prefix])
 	}
-	for names, changes := range writers {
-		if len(sum.UnknownNames) > 0 {
-			sum.Writers = append(sum.Writers, undo.Writer{User: names[0], Client: names[1], Changes: changes})
-		}
+	if len(sum.UnknownNames) == 0 {
+		sum.Writers = sum.Writers[:0]
 	}
-	slices.SortFunc(sum.Writers, func(a, b undo.Writer) int {
-		return cmp.Or(cmp.Compare(b.Changes, a.Changes), cmp.Compare(a.User, b.User), cmp.Compare(a.Client, b.Client))
-	})
+	sum.Writers = undo.SumWriters(sum.Writers)
+	slices.SortStableFunc(sum.Selected, func(a, b undo.Selected) int { return cmp.Compare(b.Changes, a.Changes) })
 	for _, parts := range [][]undo.Part{sum.FirstKeys, sum.FirstConflicts, sum.FirstOverwritten, sum.FirstCollisions} {
 		slices.SortStableFunc(parts, func(a, b undo.Part) int { return cmp.Or(a.DB-b.DB, cmp.Compare(a.Key, b.Key)) })
 	}
@@ -81,6 +78,7 @@ func (r *undoReply) add(other *undoReply) {
 	r.Mergeable += other.Mergeable
 	r.Resolved += other.Resolved
 	r.Overwritten += other.Overwritten
+	r.Returned += other.Returned
 	r.Expired += other.Expired
 	r.Collisions += other.Collisions
 	r.KeptTransactions += other.KeptTransactions
@@ -89,5 +87,9 @@ func (r *undoReply) add(other *undoReply) {
 	r.FirstConflicts = append(r.FirstConflicts, other.FirstConflicts...)
 	r.FirstOverwritten = append(r.FirstOverwritten, other.FirstOverwritten...)
 	r.FirstCollisions = append(r.FirstCollisions, other.FirstCollisions...)
+	r.Writers = append(r.Writers, other.Writers...)
+	r.Selected = append(r.Selected, other.Selected...)
+	r.addEarlierFlushes(other.EarlierFlushes)
+	r.flushesUnknown = cmp.Or(r.flushesUnknown, other.flushesUnknown)
 	r.oldServer = r.oldServer || other.oldServer
 }

@@ -18,12 +18,82 @@ const (
 	overwriteConflicts = "overwrite"
 )
 
+// undoSelector is a flag of kevy undo that says which changes are meant.
+type undoSelector struct {
+	flag, option string // option is that of PAST.UNDO
+	takes        arity
+	help         string
+}
+
+// arity is the number of values that a flag takes.
+type arity int
+
+const (
+	noValue arity = iota
+	oneValue
+	manyValues
+)
+
+var undoSelectors = []undoSelector{
+	{"since", "since", oneValue, "undo changes after this `point`: a time such as 10:42 or -15m, or before:COMMAND"},
+	{"until", "until", oneValue, "undo changes up to this `point` (default: now)"},
+	{"client-addr", "addr", manyValues, "only changes from this `address`: 10.0.3.7, 10.0.3.7:51422 or a pattern"},
+	{"client", "client", manyValues, "only changes of connections with this `name` or pattern (CLIENT SETNAME)"},
+	{"unnamed", "unnamed", noValue, "only changes of connections without a name, and those of --client"},
+	{"user", "user", manyValues, "only changes of this ACL `user` or pattern"},
+	{"command", "command", oneValue, "only this `command`; without --since the newest one that has changed something"},
+	{"exact", "exact", noValue, "only the typed --command, without variants such as UNLINK for DEL"},
+	{"cause", "cause", oneValue, "only changes with this `cause`: evicted, or copy for a full copy from Redis"},
+	{"prefix", "prefix", manyValues, "only keys with this `prefix`"},
+	{"only-key", "key", manyValues, "only this `key`"},
+	{"except-prefix", "except", manyValues, "no keys with this `prefix`"},
+	{"db", "db", oneValue, "only the database with this `number` (default: all)"},
+	{"id", "id", oneValue, "revert the undo with this `ID`"},
+}
+
 // undoRequest has the options of a PAST.UNDO.
 type undoRequest struct {
-	options        map[string]string // those that have one value, by their names
-	clients, users []string
-	onConflict     string
-	partial        bool
+	options    map[string]string   // those that have one value, by their names
+	lists      map[string][]string // those that have many values, or none
+	onConflict string
+	partial    bool
+}
+
+func (q undoRequest) set(s undoSelector, values []string) {
+	if s.takes == oneValue {
+		q.options[s.option] = strings.Join(values, "")
+	} else {
+		q.lists[s.option] = values
+	}
+}
+
+// isEmpty reports whether the request has no selector at all.
+func (q undoRequest) isEmpty() bool { return len(q.options)+len(q.lists) == 0 }
+
+// flags returns the request as flags of kevy undo. more comes before --on-conflict.
+func (q undoRequest) flags(more ...string) (words []string) {
+	for _, s := range undoSelectors {
+		if value, given := q.options[s.option]; given {
+			words = append(words, "--"+s.flag, value)
+		} else if values, given := q.lists[s.option]; given {
+			words = appendOption(words, "--"+s.flag, values)
+		}
+	}
+	if q.partial {
+		words = append(words, "--partial")
+	}
+	return append(append(words, more...), "--on-conflict", q.onConflict)
+}
+
+// appendOption appends a name before each value, or once if there are none.
+func appendOption(words []string, name string, values []string) []string {
+	if len(values) == 0 {
+		return append(words, name)
+	}
+	for _, value := range values {
+		words = append(words, name, value)
+	}
+	return words
 }
 
 // with returns a copy of the request in which an option has a value.
@@ -39,11 +109,8 @@ func (q undoRequest) args(dry bool) []string {
 	for _, name := range slices.Sorted(maps.Keys(q.options)) {
 		args = append(args, name, q.options[name])
 	}
-	for _, name := range q.clients {
-		args = append(args, "CLIENT", name)
-	}
-	for _, name := range q.users {
-		args = append(args, "USER", name)
+	for _, name := range slices.Sorted(maps.Keys(q.lists)) {
+		args = appendOption(args, strings.ToUpper(name), q.lists[name])
 	}
 	if q.onConflict != keepConflicts {
 		args = append(args, "ONCONFLICT", q.onConflict)
@@ -64,6 +131,8 @@ func (q undoRequest) send(c *client.Conn, dry bool) (*undoReply, error) {
 	switch {
 	case err == nil:
 		return parseUndoReply(reply)
+	case strings.HasPrefix(err.Error(), "READONLY"):
+		return nil, fmt.Errorf("%w Nothing was changed: name its primary with --addr", err)
 	case !refused && !dry:
 		return nil, fmt.Errorf("%w; the undo may be incomplete: run the same command again to finish it", err)
 	}
@@ -78,6 +147,8 @@ func (q undoRequest) send(c *client.Conn, dry bool) (*undoReply, error) {
 // newerOptions has the words at which an older server finds a syntax error, with their flags.
 var newerOptions = map[string]string{
 	"ONCONFLICT": "--on-conflict", "PARTIAL": "--partial", "CLIENT": "a repeated --client", "USER": "a repeated --user",
+	"ADDR": "--client-addr", "UNNAMED": "--unnamed", "EXACT": "--exact", "cause": "--cause", "EXCEPT": "--except-prefix",
+	"PREFIX": "a repeated --prefix", "KEY": "a repeated --only-key",
 }
 
 // ask sends a request to one server. With --json, the reply has every conflict.

@@ -16,7 +16,8 @@ import (
 type serverUndo struct {
 	*undoTool
 	conn    *client.Conn
-	openEnd bool // the span ends when the undo runs
+	openEnd bool       // the span ends when the undo runs
+	planned *undoReply // the last plan; nil before the first one
 }
 
 func (u *serverUndo) String() string { return "on " + u.server.Addr }
@@ -26,6 +27,12 @@ func (u *serverUndo) plan() (undoAnswer, error) {
 	if err != nil {
 		return nil, err
 	}
+	if u.planned == nil {
+		u.noteEarlierFlushes(u.conn, plan)
+	} else {
+		plan.EarlierFlushes = u.planned.EarlierFlushes
+	}
+	u.planned = plan
 	if u.span == nil && u.request.options["id"] == "" {
 		u.pin(plan)
 	}
@@ -33,9 +40,19 @@ func (u *serverUndo) plan() (undoAnswer, error) {
 }
 
 func (u *serverUndo) apply() (undoAnswer, error) {
+	stop := u.explainInterrupt("")
 	result, err := u.send(false)
+	stop()
 	if err != nil {
 		return nil, err
+	}
+	if u.planned != nil {
+		result.EarlierFlushes = u.planned.EarlierFlushes
+	} else { // the keys of the last flush are back, so all that a dry run finds is from earlier ones
+		rest := *result
+		rest.Keys = 0
+		u.noteEarlierFlushes(u.conn, &rest)
+		result.EarlierFlushes = rest.EarlierFlushes
 	}
 	if u.openEnd {
 		u.span["until"] = result.Until

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/kevydb/kevy/internal/history/undo"
 )
@@ -15,8 +14,8 @@ import (
 // mostListed is the number of lines at which a list ends.
 const mostListed = 20
 
-const notReplayedNote = `Commands that changed nothing only because of these changes are not in the log, and are not replayed:
-for example a DEL or EXPIRE of a key that was missing.
+const notReplayedNote = `A session that logged out after the accident comes back too.
+Its DEL found no key, so the log lacks it.
 `
 
 const oldServerNote = `The server is an older version of kevy. It can't merge, it takes no patterns for names,
@@ -36,6 +35,7 @@ func (u *undoTool) planText(plan undoAnswer, last bool) []byte {
 	t := &undoText{undoReply: plan.report()}
 	t.WriteString(plan.heading(true))
 	t.unknownNames()
+	t.selected()
 	if t.Keys == 0 {
 		t.WriteString("\nNo key has to change.\n")
 	} else {
@@ -51,11 +51,12 @@ func (u *undoTool) planText(plan undoAnswer, last bool) []byte {
 	t.remarks(u.request.onConflict)
 	if t.oldServer {
 		t.WriteString("\n" + oldServerNote)
-	} else if t.Keys+t.Conflicts > 0 {
+	} else if t.Returned > 0 {
 		t.WriteString("\n" + notReplayedNote)
 	}
 	t.overwrittenAndCollisions()
 	t.conflicts()
+	t.earlierFlushes()
 	if last {
 		t.WriteString(u.advice(t.undoReply))
 	}
@@ -70,11 +71,43 @@ func (u *undoTool) resultText(result undoAnswer) []byte {
 		t.printf("To take this back: %s\n", u.commandLine("--id", t.ID))
 	}
 	if t.Collisions > 0 {
-		t.printf("Check %s: the application may have given ids out twice.\n", counted(t.Collisions, "collision"))
+		t.printf("Check %s: the application had started these keys anew.\n", counted(t.Collisions, "collision"))
 	}
 	t.conflicts()
+	t.earlierFlushes()
 	t.WriteString(u.advice(t.undoReply))
 	return t.Bytes()
+}
+
+// selected says whose changes the undo takes back.
+func (t *undoText) selected() {
+	if len(t.Selected) == 0 {
+		return
+	}
+	t.WriteString("\nSelected:\n")
+	t.table(len(t.Selected), int64(len(t.Selected)), func(i int) string {
+		s := &t.Selected[i]
+		line := fmt.Sprintf("%s %s\t%s", withCommas(s.Changes), cmp.Or(s.Command, "changed"),
+			writerText(s.Address, s.User, s.Client))
+		if s.Connections > 1 {
+			line += ", " + withCommas(s.Connections) + " connections"
+		}
+		if s.WroteMore {
+			line += ", which also made other changes"
+		}
+		return line
+	})
+}
+
+// earlierFlushes warns that the newest flush is not the only one.
+func (t *undoText) earlierFlushes() {
+	if f := t.EarlierFlushes; f != nil {
+		t.printf("\nThis is only the newest flush. With the earlier flushes since %s, the undo changes %s.\n",
+			f.Since, counted(f.Keys, "key"))
+	}
+	if t.flushesUnknown != nil {
+		t.printf("\nThis is only the newest flush, and the search for earlier flushes has failed: %v\n", t.flushesUnknown)
+	}
 }
 
 // unknownNames names the clients and users that wrote nothing, and those that did write.
@@ -94,7 +127,7 @@ func (t *undoText) unknownNames() {
 		if w.Client != "" {
 			client = "client " + strconv.Quote(w.Client)
 		}
-		return fmt.Sprintf("%s\tuser %q\t%s", client, cmp.Or(w.User, "default"), counted(w.Changes, "change"))
+		return fmt.Sprintf("%s\tuser %q\t%s\t%s", client, cmp.Or(w.User, "default"), counted(w.Changes, "change"), w.Address)
 	})
 }
 
@@ -143,7 +176,8 @@ func (t *undoText) overwrittenAndCollisions() {
 		t.parts(t.FirstOverwritten, t.Overwritten, (*undoPart).nowAndBefore)
 	}
 	if t.Collisions > 0 {
-		t.printf("\n%s. If these are ids, they were given out twice, which no undo repairs. Then stop the writers:\n",
+		t.printf("\n%s: the application has started these keys anew. Check them. If it numbers its records with\n"+
+			"a counter in kevy, new records have got the numbers of old ones. Then stop the writers first.\n",
 			counted(t.Collisions, "collision"))
 		t.parts(t.FirstCollisions, t.Collisions, func(p *undoPart) string { return p.nowAndBefore() + p.reason() })
 	}
@@ -185,12 +219,10 @@ func (t *undoText) parts(parts []undo.Part, total int64, values func(*undoPart) 
 // table writes the first of n known rows, whose columns are separated by tabs. total is the least
 // number of all rows.
 func (t *undoText) table(n int, total int64, row func(i int) string) {
-	w := tabwriter.NewWriter(t, 0, 0, 2, ' ', 0)
 	shown := min(n, mostListed)
-	for i := range shown {
-		fmt.Fprintf(w, "  %s\n", row(i))
+	for _, line := range aligned(shown, row) {
+		t.printf("  %s\n", line)
 	}
-	_ = w.Flush() // a buffer takes everything
 	if shown == mostListed || total > int64(shown) {
 		t.printf("  (the first %d)\n", shown)
 	}

@@ -101,6 +101,7 @@ func TestPastOfACluster(t *testing.T) {
 	expectReply(t, second, "bad", "GET", "a")
 
 	mergeInCluster(t, first, second)
+	historyOfCluster(t, first, second)
 
 	// The archives reach later times although nobody writes.
 	idle := endOfMillisecond()
@@ -118,6 +119,16 @@ func TestPastOfACluster(t *testing.T) {
 	expectReply(t, first, "good", "PAST.AT", undone, "GET", "a")
 	first.Stop()
 	checkRestoredCluster(t, out)
+}
+
+// historyOfCluster checks that the flushes of two groups are one row, whose undo covers both.
+func historyOfCluster(t *testing.T, first, second *group.Node) {
+	mustPrint(t, "SET a newer", "history", "a", "--addr", first.Addr())
+	first.Must("FLUSHALL")
+	second.Must("FLUSHALL")
+	out := mustPrint(t, " 1 FLUSHALL", "history", "--count", "1", "--addr", second.Addr())
+	_, command, _ := strings.Cut(out, " kevy ")
+	mustPrint(t, "Changed 4 keys", strings.Fields(command)...)
 }
 
 // mergeInCluster checks that kevy undo adds up the reports of two groups, and that the command

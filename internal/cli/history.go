@@ -1,0 +1,224 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/kevydb/kevy/internal/base/respmap"
+	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/activity"
+	"github.com/kevydb/kevy/internal/history/past"
+)
+
+const historyHelp = `Usage: kevy history [KEY] [flags]
+
+Lists what has happened on a running server, with the unusual first. Each row comes with the
+kevy undo that takes it back. With a KEY, it lists the changes of that key, newest first.
+
+  kevy history                             the last 15 minutes
+  kevy history --since 10:30 --until 10:45
+  kevy history user:7
+
+In a cluster --addr is any node, and the list covers all replica groups.
+`
+
+// historyRow is a row of kevy history.
+type historyRow struct {
+	activity.Row
+	UndoCommand string `json:"undo_command,omitempty"` // for a shell
+}
+
+// historyTool is a running kevy history.
+type historyTool struct {
+	*tool
+	server    client.Endpoint
+	options   []string // of PAST.ACTIVITY, without COUNT
+	count, db int
+}
+
+func historyCommand() *command {
+	return &command{
+		name: "history", summary: "list what has happened on a running server, the unusual first",
+		help: historyHelp, exitCodes: "Exit codes: 0 listed, 1 failed, 2 a wrong flag.\n",
+		outputs: []jsonOutput{prints[[]historyRow]("without a key"), prints[[]past.LogEntry]("with a key")},
+		define:  defineHistory,
+	}
+}
+
+func defineHistory(t *tool) (check func() error, run func() int) {
+	h := &historyTool{tool: t}
+	t.flags.String("since", "", "changes after this `point`, such as 10:42 or -1h (default: 15 minutes before the end)")
+	t.flags.String("until", "", "changes up to this `point` (default: now)")
+	t.flags.String("prefix", "", "only keys with this `prefix`")
+	t.flags.IntVar(&h.count, "count", 10, "the `number` of rows; 0 lists all")
+	t.flags.IntVar(&h.db, "db", 0, "the `number` of the KEY's database")
+	t.serverFlag("addr", defaultServer, "`server` to ask")
+	return h.check, h.run
+}
+
+func (h *historyTool) check() (err error) {
+	for _, name := range []string{"since", "until", "prefix"} {
+		value := h.value(name)
+		if value == "" {
+			continue
+		}
+		if h.flags.NArg() > 0 {
+			return fmt.Errorf("--%s does not go with a KEY; put a value with spaces in quotes", name)
+		}
+		if name != "prefix" {
+			if value, err = history.WithZone(value, time.Now()); err != nil {
+				return fmt.Errorf("--%s: %w", name, err)
+			}
+		}
+		h.options = append(h.options, name, value)
+	}
+	switch {
+	case h.flags.NArg() > 1:
+		return h.atMostArguments(1)
+	case h.count < 0:
+		return errors.New("--count is negative")
+	case h.flags.Changed("db") && h.flags.NArg() == 0:
+		return errors.New("--db needs a KEY: the list covers all databases")
+	}
+	h.server, err = h.endpoint("addr")
+	return err
+}
+
+func (h *historyTool) run() int {
+	c, err := h.server.Connect(context.Background())
+	if err != nil {
+		return h.fail(err)
+	}
+	defer c.Close()
+	if h.flags.NArg() == 1 {
+		changes, err := h.changesOf(c, h.flags.Arg(0))
+		if err != nil {
+			return h.fail(explainUnknown(err))
+		}
+		return h.print(changes, func() []byte { return keyHistoryText(changes, h.db) })
+	}
+
+	found, err := askActivity(c, h.server, h.options, h.count)
+	if err != nil {
+		return h.fail(err)
+	}
+	primary, isRedis := primaryOf(c)
+	rows := make([]historyRow, len(found))
+	for i, r := range found {
+		rows[i].Row = r
+		if len(r.Undo) == 0 {
+			continue
+		}
+		words := requestOf(&r).flags()
+		if isRedis {
+			words = append(words, "--write-to", "redis://"+primary)
+		}
+		rows[i].UndoCommand = h.undoLine(h.server, words...)
+	}
+	return h.print(rows, func() []byte { return historyText(rows) })
+}
+
+// askActivity returns the first rows of a server, or of its cluster. A count of 0 means all.
+func askActivity(c *client.Conn, server client.Endpoint, options []string, count int) ([]activity.Row, error) {
+	ask := func(c *client.Conn, count int) ([]activity.Row, error) {
+		reply, err := c.Do(0, append([]string{"PAST.ACTIVITY", "COUNT", strconv.Itoa(count)}, options...)...)
+		if err != nil {
+			return nil, explainUnknown(err)
+		}
+		return respmap.Read[[]activity.Row](reply)
+	}
+	cluster, m, err := clusterOf(c, server)
+	if err != nil {
+		return nil, err
+	}
+	if cluster == nil {
+		return ask(c, count)
+	}
+
+	var lists [][]activity.Row
+	for _, g := range m.Topology.Groups {
+		var rows []activity.Row
+		primary, err := cluster.Dial(context.Background(), g.Name)
+		if err == nil {
+			rows, err = ask(primary, 0) // a row of the cluster needs its part from each group
+			primary.Close()
+		}
+		if err != nil && !g.Slots.Empty() {
+			return nil, fmt.Errorf("group %s: %w", g.Name, err)
+		}
+		lists = append(lists, rows)
+	}
+	rows := activity.Join(lists)
+	if count > 0 {
+		rows = rows[:min(len(rows), count)]
+	}
+	return rows, nil
+}
+
+func explainUnknown(err error) error {
+	if strings.HasPrefix(err.Error(), "ERR unknown command") {
+		return errors.New("the server lacks this command: it is Redis, or an older kevy. --addr names another server")
+	}
+	return err
+}
+
+// changesOf returns the changes of a key. In a cluster it asks the node that serves the key.
+func (h *historyTool) changesOf(c *client.Conn, key string) ([]past.LogEntry, error) {
+	changes, err := h.readLog(c, key)
+	if err == nil || !strings.HasPrefix(err.Error(), "MOVED ") {
+		return changes, err
+	}
+	redirect := strings.Fields(err.Error())
+	owner, err := h.server.ConnectTo(context.Background(), redirect[len(redirect)-1])
+	if err != nil {
+		return nil, err
+	}
+	defer owner.Close()
+	return h.readLog(owner, key)
+}
+
+// readLog reads PAST.LOG page by page. A page ends early if its values are large.
+func (h *historyTool) readLog(c *client.Conn, key string) ([]past.LogEntry, error) {
+	if h.db != 0 {
+		if _, err := c.Do(replyLimit, "SELECT", strconv.Itoa(h.db)); err != nil {
+			return nil, err
+		}
+	}
+	changes := []past.LogEntry{}
+	for h.count == 0 || len(changes) < h.count {
+		args := []string{"PAST.LOG", key, "COUNT", "1000"}
+		if h.count > 0 {
+			args[3] = strconv.Itoa(h.count - len(changes))
+		}
+		if len(changes) > 0 {
+			args = append(args, "BEFORE", changes[len(changes)-1].Cursor)
+		}
+		reply, err := c.Do(0, args...)
+		if err != nil {
+			return nil, err
+		}
+		page, err := respmap.Read[[]past.LogEntry](reply)
+		if err != nil || len(page) == 0 {
+			return changes, err
+		}
+		changes = append(changes, page...)
+	}
+	return changes, nil
+}
+
+// primaryOf returns the address of the server's primary, and whether that is a Redis. The address
+// is "" if the server is no replica, or if the user may not run INFO.
+func primaryOf(c *client.Conn) (addr string, isRedis bool) {
+	reply, err := c.Do(replyLimit, "INFO", "replication")
+	info := client.ParseInfo(reply)
+	if err != nil || info["master_host"] == "" {
+		return "", false
+	}
+	return net.JoinHostPort(info["master_host"], info["master_port"]), info["repl_source"] == "stock"
+}
