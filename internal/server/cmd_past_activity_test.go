@@ -10,18 +10,18 @@ import (
 func TestUndoSelectsWhatWasTyped(t *testing.T) {
 	c := start(t, testOptions{}).client()
 	for _, x := range []struct{ writes, selection, read, want string }{
-		{"SET hits 10; INCRBY hits 1000; INCR hits", "INCRBY hits 1000", "GET hits", "$11"},
-		{"SET a 10; INCRBY a 1; DECRBY a 7; INCRBY a 7", "DECRBY a 7", "GET a", "$18"},
-		{"MULTI; SET b 1; INCRBY b 5; INCRBY b 2; EXEC", "INCRBY [b] 5", "GET b", "$3"},
-		{"HINCRBY h f 3; HINCRBY h f 50; HINCRBY h f 4", "HINCRBY h f 50", "HGET h f", "$7"},
-		{"ZADD z 1 m; ZINCRBY z 0.5 m; ZINCRBY z 2 m", "ZINCRBY z 0.5 m", "ZSCORE z m", "$3"},
+		{"SET hits 10; INCRBY hits 1000; INCR hits", "INCRBY hits 1000", "GET hits", "11"},
+		{"SET a 10; INCRBY a 1; DECRBY a 7; INCRBY a 7", "DECRBY a 7", "GET a", "18"},
+		{"MULTI; SET b 1; INCRBY b 5; INCRBY b 2; EXEC", "INCRBY [b] 5", "GET b", "3"},
+		{"HINCRBY h f 3; HINCRBY h f 50; HINCRBY h f 4", "HINCRBY h f 50", "HGET h f", "7"},
+		{"ZADD z 1 m; ZINCRBY z 0.5 m; ZINCRBY z 2 m", "ZINCRBY z 0.5 m", "ZSCORE z m", "3"},
 		{"MSET x 1 y 1; EXPIRE x 1000; EXPIRE y 86400", "EXPIRE * 1000", "TTL x", ":-1"},
 		{"SET p 1 EX 500; SET q 1 EX 501; SET r 1", "SET * * EX 500", "EXISTS p q r", ":2"},
 	} {
 		c.all(strings.Split(x.writes, "; ")...)
 		c.undo(1, 0, "SINCE", "-1h", "COMMAND", x.selection, "ONCONFLICT", "MERGE", "DRYRUN")
 		c.undo(1, 0, "COMMAND", x.selection, "ONCONFLICT", "MERGE")
-		c.replyHas([]string{x.want}, strings.Fields(x.read)...)
+		c.want(x.read, x.want)
 	}
 	c.replyHas([]string{"SET hits 1010"}, "PAST.POINT", "before:INCRBY hits 1000")
 
@@ -60,8 +60,8 @@ func TestUndoSelectors(t *testing.T) {
 		app.undo(keys, 0, strings.Fields(dels+options)...)
 	}
 	for options, want := range map[string]string{
-		"":               "$changes :4 $address $" + addr + " $command $UNLINK $connections :1 $wrote-more :0",
-		"ADDR 127.0.0.2": "$unknown-names [$127.0.0.2]",
+		"":               "changes :4 address " + addr + " command UNLINK connections :1 wrote-more :0",
+		"ADDR 127.0.0.2": "unknown-names *[127.0.0.2]",
 		"ADDR web-1":     "want one like 10.0.3.7",
 		"EXCEPT a:*":     "a prefix is not a pattern",
 		"CAUSE expired":  "want evicted or copy",
@@ -85,9 +85,9 @@ func TestActivityOptionsAndPermissions(t *testing.T) {
 	before := moment()
 	c.all("FLUSHDB")
 	for options, want := range map[string][]string{
-		"":                     {"$changes :2 $command $MSET $prefix ${a}: $db :0", "$other: $db :1", "secret"},
-		"COUNT 1":              {"$changes :1 $command $FLUSHDB", "$unusual $flush", "$COMMAND $FLUSHDB $DB $1]", "!MSET"},
-		"PREFIX {a}:1":         {"$COMMAND $MSET $PREFIX ${a}:1 ", "$FLUSHDB $PREFIX ${a}:1 ", "!secret"},
+		"":                     {"changes :2 command MSET prefix {a}: db :0", "other: db :1", "secret"},
+		"COUNT 1":              {"changes :1 command FLUSHDB", "unusual flush", "COMMAND FLUSHDB DB 1]", "!MSET"},
+		"PREFIX {a}:1":         {"COMMAND MSET PREFIX {a}:1 ", "FLUSHDB PREFIX {a}:1 ", "!secret"},
 		"UNTIL " + before:      {"MSET", "!FLUSHDB"},
 		"SINCE before:FLUSHDB": {"!MSET", "FLUSHDB"},
 		"SINCE -1m UNTIL -2m":  {"is before"},
@@ -97,5 +97,5 @@ func TestActivityOptionsAndPermissions(t *testing.T) {
 		c.replyHas(want, strings.Fields("PAST.ACTIVITY "+options)...)
 	}
 	c.all("ACL SETUSER u on nopass ~{a}:* +@all", "AUTH u x")
-	c.replyHas([]string{"$changes :2 $command $MSET", "!secret", "!other:"}, "PAST.ACTIVITY")
+	c.replyHas([]string{"changes :2 command MSET", "!secret", "!other:"}, "PAST.ACTIVITY")
 }
