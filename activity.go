@@ -7,7 +7,20 @@ import (
 
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/activity"
+	"github.com/kevydb/kevy/log"
 )
+
+// Named returns database 0 with a client name for its writes, as CLIENT SETNAME gives a connection
+// one. Activity, Versions and Change show the name, and Undo.Client selects by it.
+func (s *Store) Named(client string) DB { return s.DB(0).Named(client) }
+
+// Named is Store.Named for this database.
+func (d DB) Named(client string) DB {
+	if d.s == nil { // the zero value
+		return d
+	}
+	return d.s.with(scope{db: d.n, author: log.NewAuthor("default", client)})
+}
 
 // Activity is one kind of change from one writer: a row of kevy history.
 type Activity struct {
