@@ -133,7 +133,7 @@ func wantHidden(t *testing.T, s *gate.Store, before []log.Cursor) {
 // TestUnfinishedCopy interrupts a copy twice, and then takes each way out.
 func TestUnfinishedCopy(t *testing.T) {
 	fresh := numbered("MSET", "new%d v", 2000)
-	for _, way := range []string{"promotion", "promotion of a replica", "start as a primary", "next copy"} {
+	for _, way := range []string{"promotion", "promotion of a replica", "start as a primary", "next copy", "read-only"} {
 		t.Run(way, func(t *testing.T) {
 			fs := vfs.NewMem()
 			s := gate.Open(t, fs, 2, &gate.Clock{MS: 1_800_000_000_000})
@@ -161,6 +161,16 @@ func TestUnfinishedCopy(t *testing.T) {
 			case "start as a primary":
 				err = s.E.Close(false)
 				s = gate.Open(t, fs, 2, s.Clock)
+			case "read-only":
+				_, err = s.E.ConsistentPoint()
+				e, _, openErr := engine.OpenReadOnly(engine.Options{Now: s.Clock.Now, Log: log.Options{FS: fs, Dir: gate.Dir}})
+				noError(t, errors.Join(err, openErr))
+				reader := gate.Over(t, e, fs, s.Clock)
+				defer reader.Close()
+				if e.Copying() || reader.Digest() != want {
+					t.Error("the reader does not have the keys from before the copy")
+				}
+				return
 			case "next copy":
 				want, err = copyOf(t.Context(), t, s, false, fresh)
 			}

@@ -1,6 +1,7 @@
 package kept
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"math/rand/v2"
@@ -14,7 +15,7 @@ import (
 )
 
 var (
-	seed  = flag.Uint64("kept.seed", 1, "seed of TestRandomOperator")
+	seed  = flag.Uint64("kept.seed", 1, "seed of TestRandomOperator; 0: a new one")
 	steps = flag.Int("kept.steps", 24, "number of its steps")
 )
 
@@ -33,8 +34,10 @@ type operator struct {
 func TestRandomOperator(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
+	chosen := cmp.Or(*seed, rand.Uint64())
+	t.Log("seed", chosen)
 	o := &operator{
-		t: t, rng: rand.New(rand.NewPCG(*seed, 0)), server: start(t), replica: start(t), redis: startRedis(t),
+		t: t, rng: rand.New(rand.NewPCG(chosen, 0)), server: start(t), replica: start(t), redis: startRedis(t),
 		states: make(map[string][]state),
 	}
 	actions := []func(){
