@@ -56,7 +56,7 @@ func (k *Plan) Review(policy Policy) (r Review) {
 	if k.first == nil {
 		return r
 	}
-	if v := k.verdict(policy); !v.shared && !v.wholeKey && len(v.conflicts) == 0 && k.batch == nil {
+	if v := k.verdict(policy); v.changedAt == 0 && !v.wholeKey && len(v.conflicts) == 0 && k.batch == nil {
 		return r // nobody else has touched the key, so no other policy needs to be judged
 	}
 

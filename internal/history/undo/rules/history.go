@@ -37,13 +37,13 @@ const (
 // parts are noted here, and not in each partHistory. The work would otherwise grow with the product
 // of the changes and the parts.
 type keyHistory struct {
+	changedAt     int    // the index of the last change by somebody else since the first claim, or 0
 	deletedAt     int    // the index of the last deletion by somebody else, or 0
 	clearedAt     [8]int // for each type: the same, or of a later creation with another type
 	inTransaction bool   // a transaction of somebody else has deleted the key, or created it again
 
 	emptied   bool  // a matching change has left no key, and nothing has created it since
 	recreated bool  // somebody else has created the key while it was emptied
-	shared    bool  // somebody else has changed some part since the first claim
 	lastTTL   int64 // the TTL that the logged key had when it last ceased to exist
 }
 

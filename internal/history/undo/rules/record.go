@@ -39,10 +39,14 @@ type recordEntry struct {
 // record returns the record of the verdict: the changes that it takes back, and those it discards.
 func (v *verdict) record(bundle uint64) record {
 	r := record{bundle: bundle, taken: v.memory.entries.Room(1), discarded: v.discardedEntries()}
+
+	// After "bad HSET h a 1, EXPIRE h 9, HSET h b 1", Keep removes a and leaves the TTL, which the
+	// merged key lacks. The record then names single parts, so the HSET stays open for a later merge.
+	ttlIsLeft := !v.merges && !v.discards && v.typ != state.TypeNone && v.ttl != v.mergedKey().TTL()
 	for _, t := range v.tallyByFrame() {
 		c := &v.changes[t.index]
 		switch {
-		case !t.partly:
+		case !t.partly && !ttlIsLeft:
 			r.taken = append(r.taken, recordEntry{id: c.ID})
 		case len(t.takenBack) > 0:
 			r.taken = append(r.taken, recordEntry{c.ID, t.takenBack})

@@ -42,6 +42,10 @@ type Batch struct {
 	// barriers has for each part the index of its last claim by a transaction that stays. Earlier
 	// claims of the part can't be taken back, as if somebody else had made that change.
 	barriers [Policies]map[*partHistory]int
+
+	// What the second trials of the running Decide have found.
+	mustStay    map[*Transaction]*Reason
+	unmergeable map[*Plan]bool // keys on which a transaction that stays can't be repeated
 }
 
 // keptChanges are the matching changes of a key that stay in force.
@@ -108,12 +112,12 @@ func (k *Plan) Waiting() int {
 // Decide finds the transactions that stay under a policy, and sets the final verdict of each key.
 // REQUIRES: the plans are up to date.
 func (b *Batch) Decide(policy Policy) error {
-	mustStay := map[*Transaction]*Reason{}
+	b.mustStay, b.unmergeable = map[*Transaction]*Reason{}, map[*Plan]bool{}
 	for _, n := range b.Numbers {
 		tx := &b.All[n]
 		tx.batch = b
 		if tx.MustStay != nil {
-			mustStay[tx] = tx.MustStay
+			b.mustStay[tx] = tx.MustStay
 		}
 	}
 	for _, k := range b.Plans {
@@ -121,12 +125,12 @@ func (b *Batch) Decide(policy Policy) error {
 	}
 
 	// A transaction that stays is repeated on the merged key, where it may fail, as with an overflow.
-	// Then further transactions have to stay, and all is decided again.
-	for known := -1; known < len(mustStay); {
-		known = len(mustStay)
-		b.findStaying(policy, mustStay)
+	// Then further changes have to stay, and all is decided again.
+	for known := -1; known < len(b.mustStay)+len(b.unmergeable); {
+		known = len(b.mustStay) + len(b.unmergeable)
+		b.findStaying(policy, b.mustStay)
 		for _, k := range b.Plans {
-			if err := k.decideInBatch(policy, mustStay); err != nil {
+			if err := k.decideInBatch(policy); err != nil {
 				return err
 			}
 		}
@@ -177,7 +181,7 @@ func (b *Batch) findStaying(policy Policy, mustStay map[*Transaction]*Reason) {
 // can't be taken back. In a merge an increment or a push is no barrier: it can be repeated on any
 // value.
 func (b *Batch) raiseBarrier(c claim, policy Policy) {
-	if !c.plan.verdict(policy).merges || c.plan.Changes[c.index].replaces() {
+	if !c.plan.verdict(policy).merges || b.unmergeable[c.plan] || c.plan.Changes[c.index].replaces() {
 		b.barriers[policy][c.part] = max(b.barriers[policy][c.part], c.index)
 	}
 }
@@ -202,8 +206,9 @@ func (b *Batch) whyKept(c claim, policy Policy) *Reason {
 		return tx.stays[policy]
 	}
 
-	// A merge takes the single command back all the same. It simply counts as overwritten.
-	if c.index < b.barriers[policy][c.part] && !c.plan.verdict(policy).merges {
+	// In a merge, taking back "bad SET a 1" before a staying "bad DEL a, SET b 1" would change no
+	// value. But the next undo would see a DEL that has deleted nothing, and take back only the SET.
+	if c.index < b.barriers[policy][c.part] {
 		return &Reason{Why: "a later transaction that stays has changed it too"}
 	}
 	return nil
@@ -212,7 +217,7 @@ func (b *Batch) whyKept(c claim, policy Policy) *Reason {
 // decideInBatch sets the final verdict of a key, after findStaying. If transactions keep some of
 // its matching changes in force, the verdict is that of a second trial. A transaction that turns
 // out to be blocked in that trial is added to mustStay.
-func (k *Plan) decideInBatch(policy Policy, mustStay map[*Transaction]*Reason) (err error) {
+func (k *Plan) decideInBatch(policy Policy) (err error) {
 	k.final = nil
 	if k.first == nil {
 		return nil
@@ -229,11 +234,16 @@ func (k *Plan) decideInBatch(policy Policy, mustStay map[*Transaction]*Reason) (
 		return err
 	}
 
+	// A staying LMOVE has taken what an older bad push had added. That push has to stay too.
+	if k.verdict(policy).merges && !k.final.merges && !k.batch.unmergeable[k] {
+		k.batch.unmergeable[k] = true
+		return nil
+	}
 	for _, p := range k.final.parts {
 		for _, index := range p.claims {
 			tx := k.transactionAt(index)
-			if tx != nil && tx.batch == k.batch && mustStay[tx] == nil && k.final.blocks(p, index) {
-				mustStay[tx] = &Reason{k.Key, overtaken}
+			if tx != nil && tx.batch == k.batch && k.batch.mustStay[tx] == nil && k.final.blocks(p, index) {
+				k.batch.mustStay[tx] = &Reason{k.Key, overtaken}
 			}
 		}
 	}

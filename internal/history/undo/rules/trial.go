@@ -121,7 +121,9 @@ func (t *trial) runChange(c *Change) error {
 
 // touchKey notes what the running change c, which stays in force, means for the key as a whole.
 func (t *trial) touchKey(c *Change) {
-	t.shared = len(t.parts) > 0
+	if len(t.parts) > 0 {
+		t.changedAt = t.running
+	}
 	t.obstruct(c.obstacle())
 
 	if c.createsKey() {

@@ -12,8 +12,8 @@ func (v *verdict) planFormerKey(overwrite bool) {
 			v.leaveKey(harmless)
 			return
 		}
-		if !v.shared || overwrite {
-			v.discards, v.discardsAllFrom = v.shared, ttl.claims[0]
+		if written := v.changedAt > ttl.claims[0]; !written || overwrite {
+			v.discards, v.discardsAllFrom = written, ttl.claims[0]
 			v.planExpiry()
 			return
 		}
