@@ -108,6 +108,7 @@ func TestUndoMergesLists(t *testing.T) {
 			RPUSH q r; undo MERGE; LRANGE q 0 -1 = *[a b c d r]`,
 		"own job moved": `RPUSH wait a; bad FLUSHALL; LPUSH wait n; RPOPLPUSH wait active; undo MERGE = conflicts :0;
 			LRANGE wait 0 -1 = *[a]; LRANGE active 0 -1 = *[n]`,
+		"rebuilt":       `RPUSH q a b; bad FLUSHALL; RPUSH q a b; undo MERGE = collisions :1, cause rebuilt`,
 		"bad job moved": `bad RPUSH q x; RPUSH q y; LMOVE q doing LEFT LEFT; undo MERGE = conflicts :1, cause moved`,
 		"LSET":          `RPUSH q a b; bad LPOP q; LSET q 0 B; undo MERGE = keys :0 conflicts :1, cause command`,
 	})
@@ -123,8 +124,10 @@ func TestUndoMergesParts(t *testing.T) {
 			ZRANGE z 0 -1 WITHSCORES = *[c 3 a 11.5 b 20]`,
 		"counter": `SET inode 100; bad FLUSHALL; INCR inode; INCRBY inode 4;
 			undo DRYRUN = collisions :1, merged 105 cause counter; undo MERGE; GET inode = 105`,
-		"floats":    `SET f 10.5; bad SET f 0; INCRBYFLOAT f 0.1; undo MERGE; GET f = 10.6`,
-		"by chance": `SET n 0; bad INCRBY n 5; DECRBY n 5; undo = keys :0 conflicts :0; undo MERGE; GET n = -5`,
+		"best score": `ZADD z 1000 a; bad FLUSHALL; ZADD z GT 42 a; undo MERGE; ZSCORE z a = 1000`,
+		"quota":      `SET quota 500; bad FLUSHALL; SET quota 0 NX; INCRBY quota 1; undo MERGE; GET quota = 501`,
+		"floats":     `SET f 10.5; bad SET f 0; INCRBYFLOAT f 0.1; undo MERGE; GET f = 10.6`,
+		"by chance":  `SET n 0; bad INCRBY n 5; DECRBY n 5; undo = keys :0 conflicts :0; undo MERGE; GET n = -5`,
 		"overflow": `HSET h n 9223372036854775807 m 1; bad HSET h n 0 m 0; HINCRBY h n 1; HINCRBY h m 1;
 			undo MERGE = keys :1 conflicts :1, cause overflow; HMGET h n m = *[1 2]`,
 		"no number": `SET n x; bad DEL n; INCR n; undo MERGE = keys :0 conflicts :1; GET n = 1`,
@@ -168,7 +171,8 @@ func TestUndoMergesTTLs(t *testing.T) {
 	})
 }
 
-// TestUndoMergesStreams: entries return by their IDs, unless a group would never deliver them.
+// TestUndoMergesStreams: entries return by their IDs, and those that a group has passed are
+// pending.
 func TestUndoMergesStreams(t *testing.T) {
 	runStories(t, testOptions{}, map[string]story{
 		"deleted": `XADD s 1-1 f a; XADD s 2-1 f b; bad DEL s; XADD s 3-1 f c; XADD s 4-1 f d; XDEL s 3-1; undo MERGE;
@@ -177,7 +181,8 @@ func TestUndoMergesStreams(t *testing.T) {
 			XRANGE s - + = *[*[1-1 *[f a]] *[3-1 *[f c]]]`,
 		"group has passed": `XADD s 1-1 f a; XADD s 2-1 f b; XGROUP CREATE s g 0; bad XDEL s 1-1;
 			XREADGROUP GROUP g c STREAMS s >;
-			undo MERGE = keys :0 conflicts :1, cause consumer-group`,
+			undo MERGE = keys :1 conflicts :0, cause unread, XGROUP SETID s g 1-0;
+			XPENDING s g = *[:2 1-1 2-1 *[*[c 1] *[kevy-undo 1]]]`,
 		"group is behind": `XADD s 1-1 f a; XADD s 2-1 f b; XGROUP CREATE s g 0; bad XDEL s 2-1;
 			XREADGROUP GROUP g c STREAMS s >;
 			undo MERGE = keys :1 conflicts :0; XREADGROUP GROUP g c STREAMS s > = *[*[s *[*[2-1 *[f b]]]]]`,

@@ -189,9 +189,11 @@ func (p *replay) frame(f *log.Frame) error {
 // changeOf returns what all changes of the frame that is being replayed have in common.
 func (p *replay) changeOf(f *log.Frame, matches bool) rules.Change {
 	c := rules.Change{
-		ID: f.Cursor, TimeMS: f.TimeMS, Command: f.Command, Record: f.Undo, Swapped: f.Op == effect.SwapDB,
+		ID: f.Cursor, TimeMS: f.TimeMS, Command: f.Command, Condition: f.Condition, Record: f.Undo,
+		Swapped: f.Op == effect.SwapDB, Copied: f.Cause == log.ByCopy,
 	}
-	c.InTransaction = f.Cause != log.ByRestore && (f.Txn != 0 || !f.Single || !f.GroupFirst || !f.GroupLast)
+	alone := f.Txn == 0 && f.Single && f.GroupFirst && f.GroupLast
+	c.InTransaction = !alone && f.Cause != log.ByRestore && !c.Copied
 	if c.ByUndo() {
 		c.ID.Offset = f.Group
 	}

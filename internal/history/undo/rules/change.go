@@ -22,16 +22,19 @@ const (
 // Change is what one frame has done to one key. The caller fills in the exported fields, and
 // Keys.Observe completes the change.
 type Change struct {
-	ID      log.Cursor // of the frame; all frames of an undo on one key have that of their group
-	TimeMS  int64
-	Role    Role
-	Command log.Command   // what the client has typed: INCR and SET both have the effect SET
-	Effect  effect.Effect // on this key only
-	Record  []byte        // of a change by an undo: a piece of its record
+	ID        log.Cursor // of the frame; all frames of an undo on one key have that of their group
+	TimeMS    int64
+	Role      Role
+	Command   log.Command   // what the client has typed: INCR and SET both have the effect SET
+	Effect    effect.Effect // on this key only
+	Condition log.Condition // NX, GT or LT, if the command had one
+	Record    []byte        // of a change by an undo: a piece of its record
 
 	Transaction   int  // of a matching change: the number of its transaction, or 0
 	InTransaction bool // its command or transaction has made other changes too
 	Swapped       bool // it stands for a SWAPDB, which only an undo of that SWAPDB sees as a change
+	Copied        bool // a full copy from Redis has logged it as a difference
+	copyAdds      bool // it is what such a copy has added or replaced, which no undo takes back
 	condensed     bool // it is not as it was logged: see condense.go
 
 	// The logged key before and after the change.

@@ -102,7 +102,9 @@ func (m *composer) applyRecord(u *earlierUndo) bool {
 		m.takenBack[entry.id] = true
 		first := m.indexOf[entry.id]
 		for i := first; m.changes[i].ID == entry.id && i < u.from; i++ {
-			m.changes[i].markUndone(entry.parts)
+			if !m.changes[i].copyAdds {
+				m.changes[i].markUndone(entry.parts)
+			}
 		}
 		u.oldest = min(u.oldest, first)
 	}

@@ -3,6 +3,7 @@ package rules
 import (
 	"bytes"
 
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -14,7 +15,9 @@ func (c *Change) FoundTTL() bool { return c.ttlBefore != state.NoDeadline }
 // both and they set a string with the same command. So a counter or a cached value that is written
 // all the time does not take more and more memory. hadTTL says that the key has had a TTL.
 func Condense(first, second *Change, hadTTL bool) (both Change, ok bool) {
-	plainSet := func(c *Change) bool { return c.Role == Other && c.Effect.Op == effect.Set && !c.ByUndo() }
+	plainSet := func(c *Change) bool {
+		return c.Role == Other && c.Effect.Op == effect.Set && c.Condition == log.NoCondition && !c.ByUndo() && !c.Copied
+	}
 	if !plainSet(first) || !plainSet(second) || first.Command != second.Command {
 		return both, false
 	}

@@ -59,6 +59,12 @@
 // have added before. A key with an obstacle is treated as with Keep; after an overflow only that
 // part is.
 //
+// ZADD with GT or LT is judged again on the merged score. So is a write with NX that an increment
+// follows. Entries of a stream that a consumer group has passed unread become pending.
+//
+// A full copy from Redis is logged as the differences to what kevy had. Only its removals are taken
+// back. What it has added or replaced counts as somebody else's later write.
+//
 // # Transactions
 //
 // A transaction is undone whole or not at all. It stays if one of its parts is a conflict or was

@@ -22,7 +22,7 @@ type Finding struct {
 type Review struct {
 	Conflicts   []Finding // the parts that the policy leaves as they are
 	Overwritten []Finding // with Merge: parts on which somebody else has replaced a matching change
-	Collisions  []Finding // signs that the application has done something twice
+	Collisions  []Finding // where the application has acted on the damage
 	Resolved    int       // how many more conflicts Keep would have left
 }
 
@@ -180,13 +180,21 @@ func (v *verdict) overwrittenParts() (list []Finding) {
 	return list
 }
 
-// collisions returns the signs that an application has given out an ID twice. After a flush, its
-// counter begins again at 1, and it creates job:1 again with other values.
+// collisions returns what a person has to check, because the application has acted on the damage.
+// After a flush, its counter begins again at 1, and it creates job:1 again with other values. Or it
+// builds a cached list again, or its consumers pass entries that come back. v is the verdict of
+// Merge.
 func (v *verdict) collisions() (list []Finding) {
 	createdTwice := false
 	for p := range v.claimedValueParts {
 		if p.countedTwice {
 			list = append(list, Finding{verdict: v, part: p, Cause: CauseCounter})
+		}
+		if v.merges && p.Type == state.TypeList && v.recreated && v.list != nil && v.doublesElements() {
+			list = append(list, Finding{verdict: v, part: p, Cause: CauseRebuilt})
+		}
+		if v.merges && p.Type == state.TypeStream && v.mergedKey().Type() == p.Type {
+			list = append(list, v.unreadFindings(p)...)
 		}
 		writtenAgain := v.recreated && p.former.Exists && p.replacedAt > p.claims[0]
 		if writtenAgain && v.found.read(p.Part).Exists && !v.hasFormer(p) {

@@ -7,7 +7,7 @@ import (
 )
 
 // partHistory is what a trial has seen of one part. A part gets a history with its first claim, or
-// with an obstacle.
+// with an obstacle or a displaced value.
 type partHistory struct {
 	Part
 	number   int   // its index in trial.parts
@@ -38,6 +38,7 @@ const (
 // of the changes and the parts.
 type keyHistory struct {
 	changedAt     int    // the index of the last change by somebody else since the first claim, or 0
+	ttlSetAt      int    // the index of the last change with which somebody else has set the TTL, or 0
 	deletedAt     int    // the index of the last deletion by somebody else, or 0
 	clearedAt     [8]int // for each type: the same, or of a later creation with another type
 	inTransaction bool   // a transaction of somebody else has deleted the key, or created it again
@@ -58,9 +59,6 @@ func (t *trial) claim(id Part, index int) {
 		// been. Counting the part as touched makes it a conflict, so Keep does not write that value.
 		if p.obstacle != "" {
 			p.touch = touchedPlainly
-		}
-		if id.Type == state.TypeStream {
-			t.stream.noteGroups(t.mergedKey())
 		}
 	} else if p.lastClaim() == index {
 		return // the change names the part twice, as in HSET h a 1 a 2

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -8,6 +9,23 @@ import (
 // repeat applies somebody else's change to one part of the merged key. text is the value or the
 // score that the change gives a named part.
 func (t *trial) repeat(c *Change, id Part, text []byte) error {
+	if err := t.settleNX(id, c); err != nil {
+		return err
+	}
+	if c.Condition != log.NoCondition && c.Effect.Op != effect.HPExpireAt {
+		found := t.mergedKey().read(id).at(c.TimeMS)
+		if !c.beatsScore(found, text) {
+			// The merged score stays. For Keep, somebody has changed the member all the same.
+			if p := t.claimedPart(id); p != nil {
+				p.touch = builtOn
+			}
+			return nil
+		}
+		if c.Condition == log.IfAbsent && found.Exists && !c.increments() {
+			t.displace(id, found)
+		}
+	}
+
 	t.touch(id, c)
 	k := t.mergedKey()
 	if k.Exists && k.Type() != id.Type {
@@ -38,22 +56,16 @@ func (t *trial) repeat(c *Change, id Part, text []byte) error {
 // repeatOnString applies somebody else's change to the merged string k, and leaves its TTL alone.
 func (t *trial) repeatOnString(c *Change, k Key) error {
 	if c.Effect.Op != effect.Set {
-		if Fold(t.merged, &c.Effect) != nil { // too long, or no HyperLogLog
+		if t.apply(&c.Effect) != nil { // too long, or no HyperLogLog
 			t.obstruct(CauseOverflow)
 		}
 		return nil
 	}
-
-	// SET would remove the merged key's TTL, so it has to name that TTL again.
-	text := c.Effect.Args[1]
+	id, text := Part{Type: state.TypeString}, c.Effect.Args[1]
 	if c.increments() {
-		id := Part{Type: state.TypeString}
 		text = t.increment(c, id, k.read(id), text)
 	}
-	if k.TTL() == state.NoDeadline {
-		return t.fold(effect.Set, text)
-	}
-	return t.fold(effect.Set, text, pxat, number(k.TTL()))
+	return t.setPart(id, text, state.NoDeadline)
 }
 
 // repeatOnNamed applies somebody else's change to one field or member of the merged key k. text
@@ -61,20 +73,10 @@ func (t *trial) repeatOnString(c *Change, k Key) error {
 func (t *trial) repeatOnNamed(c *Change, k Key, id Part, text []byte) error {
 	name, found := []byte(id.Name), k.read(id).at(c.TimeMS)
 	switch op := c.Effect.Op; {
-	case op == effect.HSet && c.increments():
-		// HSET removes the field's TTL, and an increment does not.
-		if err := t.fold(op, name, t.increment(c, id, found, text)); err != nil || found.TTL == state.NoDeadline {
-			return err
-		}
-		return t.fold(effect.HPExpireAt, number(found.TTL), wordFields, wordOne, name)
-	case op == effect.HSet:
-		return t.fold(op, name, text)
-	case op == effect.ZAdd && c.increments():
-		return t.fold(op, t.increment(c, id, found, text), name)
-	case op == effect.ZAdd:
-		return t.fold(op, text, name)
-	case op == effect.SAdd:
-		return t.fold(op, name)
+	case (op == effect.HSet || op == effect.ZAdd) && c.increments():
+		return t.setPart(id, t.increment(c, id, found, text), found.TTL) // a field keeps its TTL
+	case op == effect.HSet || op == effect.ZAdd || op == effect.SAdd:
+		return t.setPart(id, text, state.NoDeadline)
 
 	// The other effects need the part.
 	case !found.Exists && c.movesElement():
@@ -103,6 +105,29 @@ func (t *trial) mergedValue(id Part) Value {
 		return t.list.mergedValue(t.key)
 	}
 	return k.readWhole(id)
+}
+
+// setPart gives a string, field or member of the merged key a text, and a field also a TTL. The TTL
+// of the key stays.
+func (t *trial) setPart(id Part, text []byte, fieldTTL int64) error {
+	name := []byte(id.Name)
+	switch id.Type {
+	case state.TypeSet:
+		return t.fold(effect.SAdd, name)
+	case state.TypeZSet:
+		return t.fold(effect.ZAdd, text, name)
+	case state.TypeHash:
+		if err := t.fold(effect.HSet, name, text); err != nil || fieldTTL == state.NoDeadline {
+			return err
+		}
+		return t.fold(effect.HPExpireAt, number(fieldTTL), wordFields, wordOne, name)
+	}
+
+	// SET would remove the key's TTL, so it has to name that TTL again.
+	if ttl := t.mergedKey().TTL(); ttl != state.NoDeadline {
+		return t.fold(effect.Set, text, pxat, number(ttl))
+	}
+	return t.fold(effect.Set, text)
 }
 
 // removePart removes a part from the merged key. A part without a name stands for the whole key.
@@ -142,5 +167,8 @@ func (t *trial) setTTL(ms int64) error {
 func (t *trial) fold(op effect.Op, args ...[]byte) error {
 	m := t.memory
 	m.folding = append(append(m.folding[:0], t.key), args...)
-	return Fold(t.merged, &effect.Effect{Op: op, Args: m.folding})
+	return t.apply(&effect.Effect{Op: op, Args: m.folding})
 }
+
+// apply applies a whole effect to the merged key.
+func (t *trial) apply(e *effect.Effect) error { return Fold(t.merged, e) }

@@ -1,272 +1,179 @@
 package rules
 
 import (
+	"cmp"
 	"container/list"
 
-	"github.com/kevydb/kevy/internal/base/decimal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
 
-// listMerge follows the elements of a list in the log and in the merged key. An effect names
-// elements by their position or value in the logged list. A merge removes the same elements from
-// the merged list, wherever they are there.
+// listMerge has the elements of the logged list and of the merged list, once the two differ. When
+// somebody pops an element of the logged list, a merge removes that same element from the merged
+// list, wherever it is there.
 type listMerge struct {
-	logged list.List // of cell
+	logged loggedList
 	merged list.List // of *element
 
 	consumed map[int]bool              // the matching changes whose elements others have removed
-	removed  map[log.Cursor][]*element // by changes that are left out
+	removed  map[log.Cursor][]*element // what each change that is left out has removed
 
-	// An undo writes a list anew. These are the elements that its pushes stand for, by their text.
-	known   map[string][]*element
-	knownTo log.Cursor // the id of that undo's changes
-}
-
-// element is one pushed element, whatever its value.
-type element struct {
-	text   string
-	node   *list.Element // in the merged list; nil if it is not there
-	logged bool          // it is in the logged list
-
-	// These are set if a change that is left out has pushed the element.
-	pushedBy log.Cursor
-	claim    int // the index of that change plus 1, if it matches
-}
-
-// cell is an element in the logged list, where LSET may have given it another text.
-type cell struct {
-	*element
-	text string
+	// An undo or a full copy deletes a list and pushes all its elements again. These pushes are
+	// mostly no new elements.
+	known    map[string][]*element // by text: the elements that the pushes may stand for
+	knownTo  log.Cursor            // the ID of the change that known was made for
+	unplaced []*element            // a copy's new elements since its last known one
 }
 
 // hasList reports whether the merged key or the logged one may be a list.
-func (t *trial) hasList() bool {
-	return t.list != nil || t.mergedKey().Type() == state.TypeList
-}
+func (t *trial) hasList() bool { return t.list != nil || t.mergedKey().Type() == state.TypeList }
 
 // openList returns the listMerge, and begins it if the two lists have been the same so far. From
-// then on, the list in the keyspace only stands for the type and the TTL of the merged key.
+// then on, the list in the keyspace is a stand-in, with the type and the TTL of the merged key.
 func (t *trial) openList() *listMerge {
-	if t.list != nil {
-		return t.list
-	}
-	t.list = &listMerge{consumed: map[int]bool{}, removed: map[log.Cursor][]*element{}}
-	if k := t.mergedKey(); k.Type() == state.TypeList {
-		l := k.Keyspace.List(k.Entry)
-		l.Range(0, l.Len(), false, func(text []byte) bool {
-			e := &element{text: string(text), logged: true}
-			e.node = t.list.merged.PushBack(e)
-			t.list.logged.PushBack(cell{e, e.text})
-			return true
-		})
+	if t.list == nil {
+		t.list = &listMerge{consumed: map[int]bool{}, removed: map[log.Cursor][]*element{}}
+		t.list.logged.fill(t.mergedKey(), func(e *element) { e.node = t.list.merged.PushBack(e) })
 	}
 	return t.list
 }
 
-// repeatOnList applies somebody else's change to the merged list.
+// repeatOnList applies somebody else's change to the merged list. New elements join it at the same
+// end, and the elements that the change has removed from the logged list leave it.
 func (t *trial) repeatOnList(c *Change) error {
 	m, op := t.list, c.Effect.Op
 	if m == nil {
-		return Fold(t.merged, &c.Effect)
+		return t.apply(&c.Effect)
 	}
 	if op == effect.LSet || op == effect.LInsert { // their positions mean nothing in the merged list
 		t.obstruct(CauseCommand)
 	}
 
-	push := func(text []byte) *element {
-		e := &element{text: string(text)}
-		if op == effect.LPush {
+	pushed := func(text []byte) *element {
+		e := &element{text: string(text), pushedAt: t.running}
+		switch {
+		case c.copyAdds:
+			return m.pushCopied(e)
+		case op == effect.LPush:
 			e.node = m.merged.PushFront(e)
-		} else {
+		default:
 			e.node = m.merged.PushBack(e)
 		}
 		return e
 	}
-	m.change(&c.Effect, push, func(e *element) {
+	m.logged.apply(&c.Effect, pushed, func(e *element) {
 		if e.node != nil {
 			m.merged.Remove(e.node)
 			e.node = nil
 		}
-		if e.claim == 0 {
-			return
-		}
-		m.consumed[e.claim-1] = true
-		if c.movesElement() {
-			t.obstruct(CauseMoved)
+		if e.claimed {
+			m.consumed[e.pushedAt] = true
+			if c.movesElement() { // the bad element lives on in another list
+				t.obstruct(CauseMoved)
+			}
 		}
 	})
 
-	// The keyspace has a list exactly if the merged list has elements.
-	switch exists := t.mergedKey().Exists; {
+	// The keyspace has its stand-in exactly if the merged list has elements.
+	switch {
 	case m.merged.Len() == 0:
 		return t.fold(effect.Del)
-	case !exists:
+	case !t.mergedKey().Exists:
 		return t.fold(effect.RPush, nil)
 	}
 	return nil
 }
 
-// leaveOut applies the change with an index to the logged list only.
-func (m *listMerge) leaveOut(c *Change, index int, matches bool) {
-	push := func(text []byte) *element {
-		if e := m.returnedBy(c, text); e != nil {
-			return e
-		}
-		e := &element{text: string(text), pushedBy: c.ID}
-		if matches {
-			e.claim = index + 1
-		}
+// pushCopied adds the next element of a full copy's list to the merged list, and returns it. If the
+// list before the copy had an element with that text, pushCopied returns this one instead. A new
+// element stands before the next known one, or at the end: [a b c] and the copy [n b m] merge to
+// [a n b c m].
+func (m *listMerge) pushCopied(e *element) *element {
+	known := m.takeKnown(e.text)
+	if known == nil {
+		e.node = m.merged.PushBack(e)
+		m.unplaced = append(m.unplaced, e)
 		return e
 	}
-	m.change(&c.Effect, push, func(e *element) { m.removed[c.ID] = append(m.removed[c.ID], e) })
+	for _, before := range m.unplaced {
+		if known.node != nil && before.node != nil {
+			m.merged.MoveBefore(before.node, known.node)
+		}
+	}
+	m.unplaced = nil
+	return known
 }
 
-// returnedBy returns the known element that a push by an earlier undo stands for, or nil. That undo
-// has written the elements that it found, without those that the changes it took back had pushed,
-// and with those that these changes had removed.
-func (m *listMerge) returnedBy(c *Change, text []byte) *element {
-	if !c.ByUndo() {
-		return nil
+// leaveOutOfList applies the running change c to the logged list only.
+func (t *trial) leaveOutOfList(c *Change) {
+	m := t.openList()
+	f, _ := t.mainFate()
+	pushed := func(text []byte) *element {
+		e := &element{text: string(text), pushedAt: t.running, claimed: f == claimed}
+		if !c.ByUndo() {
+			return e
+		}
+		if m.knownTo != c.ID {
+			t.expectRewrite(c)
+		}
+		return cmp.Or(m.takeKnown(e.text), e)
 	}
-	if m.knownTo != c.ID {
-		m.known, m.knownTo = map[string][]*element{}, c.ID
-		candidates, taken := m.removed[c.ID], map[log.Cursor]bool{}
-		for _, t := range c.tookBack {
-			taken[t.id] = true
-		}
-		for _, t := range c.tookBack {
-			candidates = append(candidates, m.removed[t.id]...)
-		}
-		for _, e := range candidates {
-			if !taken[e.pushedBy] {
-				m.known[e.text] = append(m.known[e.text], e)
-			}
-		}
+	m.logged.apply(&c.Effect, pushed, func(e *element) { m.removed[c.ID] = append(m.removed[c.ID], e) })
+	if c.Copied {
+		t.expectRewrite(c)
+	}
+}
+
+// expectRewrite collects in t.list.known the elements that an earlier undo or a full copy may push
+// again. c is one of its changes. These are the elements that it has deleted itself, and those that
+// the changes which it took back had removed, but none that those changes had pushed.
+func (t *trial) expectRewrite(c *Change) {
+	m := t.list
+	candidates, takenBack := m.removed[c.ID], map[log.Cursor]bool{}
+	for _, entry := range c.tookBack {
+		takenBack[entry.id] = true
+		candidates = append(candidates, m.removed[entry.id]...)
 	}
 
-	for same := m.known[string(text)]; len(same) > 0; same = same[1:] {
-		if !same[0].logged {
-			m.known[string(text)] = same[1:]
-			return same[0]
+	m.known, m.knownTo = map[string][]*element{}, c.ID
+	m.unplaced = nil
+	for _, e := range candidates {
+		if e.pushedAt < 0 || !takenBack[t.changes[e.pushedAt].ID] {
+			m.known[e.text] = append(m.known[e.text], e)
+		}
+	}
+}
+
+// takeKnown removes from m.known the first element with a text that is not in the logged list yet,
+// and returns it. It returns nil if there is none.
+func (m *listMerge) takeKnown(text string) *element {
+	for i, e := range m.known[text] {
+		if !e.logged {
+			m.known[text] = m.known[text][i+1:]
+			return e
 		}
 	}
 	return nil
 }
 
-// change applies an effect to the logged list. It calls push for each new element, and removed for
-// each one that goes.
-func (m *listMerge) change(e *effect.Effect, push func(text []byte) *element, removed func(*element)) {
-	add := func(text []byte) cell {
-		s := cell{push(text), string(text)}
-		s.logged = true
-		return s
-	}
-	drop := func(node *list.Element) {
-		s := m.logged.Remove(node).(cell)
-		s.logged = false
-		removed(s.element)
-	}
-
-	switch op, args := e.Op, e.Args[1:]; {
-	case op == effect.LPush:
-		for _, text := range args {
-			m.logged.PushFront(add(text))
+// doublesElements reports whether the merge brings back an element whose text somebody has pushed
+// again. An application that finds its cached list missing builds the list again, so a merge would
+// have everything twice.
+func (t *trial) doublesElements() bool {
+	returning, pushedAgain := map[string]bool{}, map[string]bool{}
+	for node := t.list.merged.Front(); node != nil; node = node.Next() {
+		e := node.Value.(*element)
+		if !e.logged {
+			returning[e.text] = true
+		} else if e.pushedAt >= 0 {
+			pushedAgain[e.text] = true
 		}
-	case op == effect.RPush:
-		for _, text := range args {
-			m.logged.PushBack(add(text))
-		}
-	case op == effect.LSet:
-		if node := m.at(integer(args[0])); node != nil {
-			node.Value = cell{node.Value.(cell).element, string(args[1])}
-		}
-	case op == effect.LInsert:
-		pivot := withText(m.logged.Front(), args[1], (*list.Element).Next)
-		if pivot != nil && string(args[0]) == "BEFORE" {
-			m.logged.InsertBefore(add(args[2]), pivot)
-		} else if pivot != nil {
-			m.logged.InsertAfter(add(args[2]), pivot)
-		}
-	case op == effect.LRem:
-		m.removeText(integer(args[0]), args[1], drop)
-	default:
-		front, back := m.endsRemovedBy(e)
-		for ; front > 0 && m.logged.Len() > 0; front-- {
-			drop(m.logged.Front())
-		}
-		for ; back > 0 && m.logged.Len() > 0; back-- {
-			drop(m.logged.Back())
+		if returning[e.text] && pushedAgain[e.text] {
+			return true
 		}
 	}
-}
-
-// endsRemovedBy returns how many elements a pop, LTRIM or DEL removes at each end.
-func (m *listMerge) endsRemovedBy(e *effect.Effect) (front, back int) {
-	count, length := 1, m.logged.Len()
-	if len(e.Args) > 1 {
-		count = integer(e.Args[1])
-	}
-	switch op := e.Op; {
-	case op == effect.LPop:
-		return count, 0
-	case op == effect.RPop:
-		return 0, count
-	case op == effect.LTrim:
-		return m.position(integer(e.Args[1])), length - 1 - m.position(integer(e.Args[2]))
-	}
-	return length, 0
-}
-
-// removeText drops the elements that LREM with a count removes.
-func (m *listMerge) removeText(count int, text []byte, drop func(*list.Element)) {
-	node, next := m.logged.Front(), (*list.Element).Next
-	switch {
-	case count < 0:
-		node, next = m.logged.Back(), (*list.Element).Prev
-		count = -count
-	case count == 0:
-		count = m.logged.Len()
-	}
-	for ; count != 0; count-- {
-		found := withText(node, text, next)
-		if found == nil {
-			return
-		}
-		node = next(found)
-		drop(found)
-	}
-}
-
-// withText returns the first cell from node on that has a text, or nil.
-func withText(node *list.Element, text []byte, next func(*list.Element) *list.Element) *list.Element {
-	for node != nil && node.Value.(cell).text != string(text) {
-		node = next(node)
-	}
-	return node
-}
-
-// position returns an index of the logged list as counted from its start.
-func (m *listMerge) position(index int) int {
-	if index < 0 {
-		return index + m.logged.Len()
-	}
-	return index
-}
-
-// at returns the cell at an index of the logged list, or nil. It walks from the nearer end.
-func (m *listMerge) at(index int) *list.Element {
-	node, next := m.logged.Front(), (*list.Element).Next
-	steps := m.position(index)
-	if back := m.logged.Len() - 1 - steps; back < steps {
-		node, next = m.logged.Back(), (*list.Element).Prev
-		steps = back
-	}
-	for ; steps > 0 && node != nil; steps-- {
-		node = next(node)
-	}
-	return node
+	return false
 }
 
 // clearMerged removes all elements of the merged list.
@@ -276,7 +183,8 @@ func (m *listMerge) clearMerged() {
 	}
 }
 
-// mergedValue returns the merged list, which has elements.
+// mergedValue returns the merged list as a value, with the RPUSH effects that create it under a
+// key. REQUIRES: the list has elements.
 func (m *listMerge) mergedValue(key []byte) Value {
 	w := keyWriter{key: key}
 	var sum listSum
@@ -289,10 +197,4 @@ func (m *listMerge) mergedValue(key []byte) Value {
 	v := sum.value()
 	v.Collection.effects = w.effects
 	return v
-}
-
-// integer reads a number of an effect. The log has only valid ones.
-func integer(text []byte) int {
-	n, _ := decimal.Int(text)
-	return int(n)
 }

@@ -2,79 +2,161 @@ package rules
 
 import (
 	"bytes"
+	"cmp"
+	"slices"
 
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
 
-// streamMerge is what a trial knows about the consumer groups of a stream.
+// streamMerge is what a trial knows about the differences between the logged stream and the merged
+// one. It tells which entries of the merged stream the real consumers had no chance to read.
 type streamMerge struct {
-	read           map[string]state.StreamID // how far each group had read at the first claim
-	groupsDiverged bool                      // a matching change has changed a group
+	lostUpTo  state.StreamID            // changes that are left out have removed all entries up to here
+	lost      map[state.StreamID]bool   // and these single ones
+	skippedTo map[string]state.StreamID // by group: where only the logged group has been put
+	copied    []state.StreamID          // the entries that a full copy has added to the merged stream
 }
 
-// noteGroups notes how far the groups of the merged key k have read.
-func (s *streamMerge) noteGroups(k Key) {
-	if k.Type() != state.TypeStream {
-		return
+// leaveOut notes a change that has changed the logged stream, but not the merged stream k.
+func (s *streamMerge) leaveOut(c *Change, k Key) {
+	if s.lost == nil {
+		s.lost = map[state.StreamID]bool{}
 	}
-	s.read = map[string]state.StreamID{}
-	new(k.Keyspace.Stream(k.Entry)).EachGroup(func(g state.Group) bool {
-		s.read[string(g.Name())] = g.LastID()
-		return true
-	})
+	switch e := &c.Effect; {
+	case e.Op == effect.Del:
+		s.lostUpTo, s.copied = k.stream().LastID(), nil
+	case e.Op == effect.XTrim:
+		if last := lastTrimmedBy(e, k); s.lostUpTo.Less(last) {
+			s.lostUpTo = last
+		}
+	case e.Op == effect.XDel:
+		for _, id := range entriesUsedBy(e) {
+			s.lost[entryID(id)] = true
+		}
+	case e.Op == effect.XAdd && c.ByUndo():
+		s.regain(entryID(e.Args[1]))
+	default:
+		s.noteSkip(e)
+	}
 }
 
-// repeatOnStream applies somebody else's change to the merged stream k.
+// regain notes that the logged stream has an entry again, because an earlier undo or a full copy is
+// writing the stream anew. Those write the oldest entry first, so only older ones are still lost.
+func (s *streamMerge) regain(id state.StreamID) {
+	delete(s.lost, id)
+	if !s.lostUpTo.Less(id) {
+		s.lostUpTo, _ = id.Prev()
+	}
+}
+
+// repeatOnStream applies somebody else's change to the merged stream k. A change that does not fit
+// that stream is an obstacle.
 func (t *trial) repeatOnStream(c *Change, k Key) {
 	e := &c.Effect
-	if t.valueDiverged {
-		t.obstruct(t.stream.obstacleTo(e, k))
-
-		// An entry that only the logged stream has was added by a matching change.
-		if p := t.claimedPart(Part{Type: state.TypeStream}); p != nil && lacksEntry(k, entriesUsedBy(e)) {
-			p.replacedAt = t.running
-		}
+	var err error
+	switch {
+	case !t.valueDiverged:
+		err = t.apply(e)
+	case groupOf(e) != nil:
+		t.noteUsedEntries(e, k)
+		err = t.repeatOnGroup(c, k)
+	case c.copyAdds && k.Exists:
+		err = t.repeatCopyOnStream(e, k)
+	case e.Op == effect.XAdd && k.Exists && !k.stream().LastID().Less(entryID(e.Args[1])):
+		t.obstruct(CauseCommand) // XADD would have failed with this ID
+	default:
+		t.noteUsedEntries(e, k)
+		err = t.apply(e)
 	}
-	if Fold(t.merged, e) != nil {
+	if err != nil {
 		t.obstruct(CauseCommand)
 	}
 }
 
-// obstacleTo returns why an effect does not fit the merged stream k, or "".
-func (s *streamMerge) obstacleTo(e *effect.Effect, k Key) Cause {
-	onGroup := e.Op == effect.XGroup || e.Op == effect.XAck || e.Op == effect.XClaim
-	switch {
-	case onGroup && s.groupsDiverged:
-		return CauseConsumerGroup
-	case onGroup && !k.Exists && string(e.Args[len(e.Args)-1]) != "MKSTREAM":
-		return CauseConsumerGroup // the group would be lost with the stream that a matching change made
-	case e.Op == effect.XAdd && k.Exists && !new(k.Keyspace.Stream(k.Entry)).LastID().Less(entryID(e.Args[1])):
-		return CauseCommand // XADD would have failed with this ID
+// noteUsedEntries counts the stream as overwritten if somebody else's effect delivers or deletes an
+// entry that the merged stream k lacks. A matching change has added that entry, and its transaction
+// can't be taken back after a consumer has worked on it.
+func (t *trial) noteUsedEntries(e *effect.Effect, k Key) {
+	lacks := func(id []byte) bool { return !k.Exists || !k.stream().Has(entryID(id)) }
+	if p := t.claimedPart(Part{Type: state.TypeStream}); p != nil && slices.ContainsFunc(entriesUsedBy(e), lacks) {
+		p.replacedAt = t.running
 	}
-	return ""
+}
+
+// repeatCopyOnStream applies to the merged stream k an effect with which a full copy builds the
+// stream anew. The merged stream keeps all its entries, and gets the copy's newer ones.
+func (t *trial) repeatCopyOnStream(e *effect.Effect, k Key) (err error) {
+	s := &t.stream
+	switch e.Op {
+	case effect.XAdd:
+		id := entryID(e.Args[1])
+		if k.stream().LastID().Less(id) {
+			s.copied = append(s.copied, id)
+			return t.apply(e)
+		}
+
+		// The entry is a known one, or a placeholder. Otherwise a merge would lose it.
+		switch {
+		case hasEntry(k, id, e.Args[2:]):
+			s.regain(id)
+		case !slices.EqualFunc(e.Args[2:], placeholder, bytes.Equal):
+			t.obstruct(CauseCommand)
+		}
+	case effect.XTrim:
+		// The copy trims only to remove its placeholders.
+		for last := lastTrimmedBy(e, k); len(s.copied) > 0 && !last.Less(s.copied[0]); s.copied = s.copied[1:] {
+			err = cmp.Or(err, t.fold(effect.XDel, s.copied[0].Append(nil)))
+		}
+	case effect.XSetID:
+		// Its counters are too low for the merged stream.
+	default:
+		return t.apply(e)
+	}
+	return err
+}
+
+// placeholder is the fields of an entry that state.Keyspace.Rebuild adds only for a moment, such as
+// to create an empty stream.
+var placeholder = [][]byte{[]byte("x"), []byte("y")}
+
+// hasEntry reports whether the stream k has an entry with an ID, and with these names and values.
+func hasEntry(k Key, id state.StreamID, fields [][]byte) bool {
+	var it state.StreamIter
+	if !it.Find(*k.stream(), id) || 2*it.NumFields() != len(fields) {
+		return false
+	}
+	for field := range slices.Chunk(fields, 2) {
+		if name, value := it.Field(); !bytes.Equal(name, field[0]) || !bytes.Equal(value, field[1]) {
+			return false
+		}
+	}
+	return true
+}
+
+// stream returns the key's value. REQUIRES: the key is a stream.
+func (k Key) stream() *state.Stream { return new(k.Keyspace.Stream(k.Entry)) }
+
+// lastTrimmedBy returns the greatest ID that an XTRIM removes from the stream k. The log has two
+// forms: "MINID = id" removes the entries before id, and "MAXLEN = 0" removes all.
+func lastTrimmedBy(e *effect.Effect, k Key) state.StreamID {
+	if string(e.Args[1]) == "MAXLEN" {
+		return k.stream().LastID()
+	}
+	last, _ := entryID(e.Args[3]).Prev()
+	return last
 }
 
 // entriesUsedBy returns the IDs of the entries that an effect deletes or delivers.
 func entriesUsedBy(e *effect.Effect) [][]byte {
 	const claimHead, claimTail = 4, 8 // the arguments of XCLAIM before and after its IDs
-	if e.Op == effect.XClaim {
+	switch e.Op {
+	case effect.XClaim:
 		return e.Args[claimHead : len(e.Args)-claimTail]
-	}
-	if e.Op == effect.XDel {
+	case effect.XDel:
 		return e.Args[1:]
 	}
 	return nil
-}
-
-// lacksEntry reports whether the stream k lacks one of some entries.
-func lacksEntry(k Key, ids [][]byte) bool {
-	for _, id := range ids {
-		if !k.Exists || !new(k.Keyspace.Stream(k.Entry)).Has(entryID(id)) {
-			return true
-		}
-	}
-	return false
 }
 
 // entryID reads an ID of an effect. The log has only whole and valid ones.
@@ -83,25 +165,4 @@ func entryID(text []byte) (id state.StreamID) {
 	id.Ms, _ = state.ParseUint64(ms)
 	id.Seq, _ = state.ParseUint64(seq)
 	return id
-}
-
-// passedEntries reports whether a group of the stream k has read past entries that a merge would
-// bring back. The group would never deliver them.
-func (s *streamMerge) passedEntries(k, merged Key) (found bool) {
-	if k.Type() != state.TypeStream || merged.Type() != state.TypeStream {
-		return false
-	}
-	logged := k.Keyspace.Stream(k.Entry)
-	logged.EachGroup(func(g state.Group) bool {
-		from, more := s.read[string(g.Name())].Next()
-		if !more || g.LastID().Less(from) {
-			return true
-		}
-		var it state.StreamIter
-		for it.Seek(merged.Keyspace.Stream(merged.Entry), from, g.LastID(), false); !found && it.Next(); {
-			found = !logged.Has(it.ID())
-		}
-		return !found
-	})
-	return found
 }

@@ -35,6 +35,8 @@ func (k *Keys) Observe(list []Change, c Change) (_ []Change, err error) {
 	switch op := c.Effect.Op; {
 	case op == effect.Del && !before.Exists && !c.ByUndo():
 		return list, nil // a flush has not found this key
+	case op == effect.Del && Passed(before.TTL(), c.TimeMS) && !c.ByUndo():
+		c.Role = Expiry // Redis tells its replicas of an expiry with a plain DEL
 	case op == effect.Del && drainCommands.has(c.Command):
 		// SPOP s 5 logs a DEL if it takes all members. It must not remove those that a merge brings back.
 		c.Effect = removalOfElements(key, before)
@@ -51,10 +53,29 @@ func (k *Keys) Observe(list []Change, c Change) (_ []Change, err error) {
 	if c.increments() {
 		eachPartOf(&c.Effect, func(id Part, _ []byte) { c.previous = []byte(before.read(id).Text) })
 	}
+	copyReplaces := c.Copied && replacesPartOf(&c.Effect, before)
 	err = Fold(k.Logged, &c.Effect)
 	after := Lookup(k.Logged, key)
 	c.exists, c.ttlAfter = after.Exists, after.TTL()
+
+	// Of a full copy, only the removals can be taken back. A value that it has replaced counts as lost
+	// by the copy, and as written again by somebody else. The XDEL of a copy removes a placeholder.
+	if c.Copied && (!c.Effect.Op.OnlyDeletes() || c.Effect.Op == effect.XDel) {
+		if copyReplaces {
+			list = append(list, c)
+		}
+		c.Role, c.copyAdds = Other, true
+	}
 	return append(list, c), err
+}
+
+// replacesPartOf reports whether an effect gives a new value to a string, field or score that the
+// key k has.
+func replacesPartOf(e *effect.Effect, k Key) (replaces bool) {
+	if e.Op == effect.Set || e.Op == effect.HSet || e.Op == effect.ZAdd {
+		eachPartOf(e, func(id Part, _ []byte) { replaces = replaces || k.read(id).Exists })
+	}
+	return replaces
 }
 
 // Deleting returns a copy of c that deletes a key, and is as complete as Observe would make it.

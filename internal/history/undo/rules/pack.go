@@ -10,9 +10,10 @@ import (
 
 // Pack appends the change to b, without its key.
 func (c *Change) Pack(b []byte) []byte {
-	b = packFlags(b, c.InTransaction, c.Swapped, c.condensed, c.existed, c.exists)
-	b = packNumbers(b, uint64(c.Role), uint64(c.Command), uint64(c.Transaction), c.ID.Generation, c.ID.Offset,
-		uint64(c.TimeMS), uint64(c.ttlBefore), uint64(c.ttlAfter), uint64(c.Effect.Op), uint64(len(c.Effect.Args)))
+	b = packFlags(b, c.InTransaction, c.Swapped, c.Copied, c.copyAdds, c.condensed, c.existed, c.exists)
+	b = packNumbers(b, uint64(c.Role), uint64(c.Command), uint64(c.Condition), uint64(c.Transaction),
+		c.ID.Generation, c.ID.Offset, uint64(c.TimeMS),
+		uint64(c.ttlBefore), uint64(c.ttlAfter), uint64(c.Effect.Op), uint64(len(c.Effect.Args)))
 	for i, arg := range c.Effect.Args {
 		if i != c.Effect.Op.KeyAt() {
 			b = packText(b, arg)
@@ -26,9 +27,9 @@ func (c *Change) Pack(b []byte) []byte {
 func (c *Change) Unpack(packed, key []byte, args *slab.Of[[]byte]) (rest []byte) {
 	u := unpacker(packed)
 	*c = Change{}
-	u.flags(&c.InTransaction, &c.Swapped, &c.condensed, &c.existed, &c.exists)
+	u.flags(&c.InTransaction, &c.Swapped, &c.Copied, &c.copyAdds, &c.condensed, &c.existed, &c.exists)
 	c.Role, c.Command = Role(u.number()), log.Command(u.number())
-	c.Transaction = int(u.number())
+	c.Condition, c.Transaction = log.Condition(u.number()), int(u.number())
 	c.ID = log.Cursor{Generation: u.number(), Offset: u.number()}
 	c.TimeMS = int64(u.number())
 	c.ttlBefore, c.ttlAfter = int64(u.number()), int64(u.number())

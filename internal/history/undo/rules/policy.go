@@ -33,9 +33,11 @@ const (
 const (
 	CauseCounter      Cause = "counter"
 	CauseCreatedTwice Cause = "created-twice"
+	CauseRebuilt      Cause = "rebuilt"
+	CauseUnread       Cause = "unread"
 )
 
-// details explains the causes. A transaction has a sentence of its own, which names a key.
+// details explains the causes. CauseTransaction and CauseUnread come with a Reason instead.
 var details = map[Cause]string{
 	CauseChanged:       "somebody else has changed it since",
 	CauseCreatedAgain:  "somebody else has created the key again",
@@ -45,7 +47,9 @@ var details = map[Cause]string{
 	CauseMoved:         "somebody else has moved it to another key",
 	CauseCommand:       "a later command can't be repeated on the former value",
 	CauseUnnamed:       "the log does not say which command has changed it since",
-	CauseConsumerGroup: "a consumer group has gone on since",
+	CauseConsumerGroup: "a consumer group that is in use would be lost",
 	CauseCounter:       "the counter has gone through numbers that it had before",
 	CauseCreatedTwice:  "somebody else has created a key of this name with other values",
+	CauseRebuilt: "the list was built again with former elements, so a merge has them twice. If it is a cache, " +
+		"delete it after the merge",
 }

@@ -29,13 +29,15 @@ type trialNotes struct {
 
 	diverged      bool // a change has been left out, so the merged key may differ from the logged one
 	valueDiverged bool // the same, apart from the TTL
+	undoesCopy    bool // a removal by a full copy has been left out
 
 	// A deletion finds the parts in written, and unless allClaimed those of the merged key.
 	allClaimed bool // a matching deletion has claimed all parts that the merged key had then
 	written    []Part
 
-	list   *listMerge // if set, it has the elements of the merged list
-	stream streamMerge
+	displaced map[Part]displaced // the parts whose last change was a write with NX
+	list      *listMerge         // if set, it has the elements of the merged list
+	stream    streamMerge
 }
 
 // fate is what a trial does with a change on one part.
@@ -89,7 +91,7 @@ func (t *trial) runChange(c *Change) error {
 	// Up to the first change that is left out, the merged key is the logged one.
 	f, uniform := t.mainFate()
 	if !t.diverged && uniform && f == repeated {
-		return Fold(t.merged, &c.Effect)
+		return t.apply(&c.Effect)
 	}
 	t.diverged = true
 	if c.existed && !c.exists {
@@ -124,7 +126,12 @@ func (t *trial) touchKey(c *Change) {
 	if len(t.parts) > 0 {
 		t.changedAt = t.running
 	}
-	t.obstruct(c.obstacle())
+
+	// A full copy does not say which commands have led to its values, so it is an obstacle. But where
+	// its removals are taken back, what it has added counts as plain writes.
+	if !c.copyAdds || !t.undoesCopy {
+		t.obstruct(c.obstacle())
+	}
 
 	if c.createsKey() {
 		// A key has one type. So a new list rules out the former fields of a hash, but not its TTL.
@@ -174,6 +181,7 @@ func (t *trial) runOnTTL(c *Change) error {
 		}
 	case f == repeated && c.setsTTL():
 		t.touch(TTLPart, c)
+		t.ttlSetAt = t.running
 		return t.setTTL(c.ttlAfter)
 	case f == repeated && !c.exists:
 		// The logged TTL has ended with the last element. The merged key may have more elements, and
@@ -188,13 +196,13 @@ func (t *trial) runOnTTL(c *Change) error {
 // leaveOut notes that the running change c has changed the logged value, but not the merged one.
 // Lists and streams need to know how the two differ, to repeat later changes.
 func (t *trial) leaveOut(c *Change) {
-	op := c.Effect.Op
-	f, _ := t.mainFate()
-	switch {
-	case typeOf(op) == state.TypeList || (op == effect.Del && t.hasList()):
-		t.openList().leaveOut(c, t.running, f == claimed)
-	case f == claimed && (op == effect.XGroup || op == effect.XAck || op == effect.XClaim):
-		t.stream.groupsDiverged = true
+	typ, deletes := typeOf(c.Effect.Op), c.Effect.Op == effect.Del
+	if typ == state.TypeList || (deletes && t.hasList()) {
+		t.leaveOutOfList(c)
 	}
+	if (typ == state.TypeStream || deletes) && t.mergedKey().Type() == state.TypeStream {
+		t.stream.leaveOut(c, t.mergedKey())
+	}
+	t.undoesCopy = t.undoesCopy || c.Copied
 	t.valueDiverged = true
 }

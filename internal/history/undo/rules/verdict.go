@@ -74,9 +74,6 @@ func (v *verdict) planMergedKey() (obstacle Cause) {
 		return v.obstacle
 	}
 	merged := v.mergedKey()
-	if v.stream.passedEntries(v.found, merged) {
-		return CauseConsumerGroup
-	}
 	v.merges = true
 	if Passed(merged.TTL(), v.now) {
 		v.planExpiry()

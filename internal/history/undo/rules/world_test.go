@@ -74,9 +74,10 @@ func (w *world) names() []string { return slices.Sorted(maps.Keys(w.changes)) }
 //	SET k v               a command of the application; several that are joined by & are a MULTI
 //	bad SET k v           the same of the client "bad"; any word in lower case is a client
 //	at 2000               sets the clock, which begins at 1000 ms, and expires what is due
+//	late 2000             sets the clock, and expires nothing
 //	evict k               evicts a key
 //	keep, merge, overwrite  undoes "bad", or the clients that follow; "undo1" is the first undo
-//	... = text            a step with the result that it must have; for undos see describe
+//	... = text            a step with the result that it must have; for undos see undo
 func (w *world) run(steps string) (result string) {
 	for step := range strings.SplitSeq(steps, ";") {
 		line, want, checked := strings.Cut(strings.Join(strings.Fields(step), " "), " = ")
@@ -89,6 +90,8 @@ func (w *world) run(steps string) (result string) {
 		case word == "at":
 			w.now, _ = strconv.ParseInt(rest, 10, 64)
 			w.expire()
+		case word == "late":
+			w.now, _ = strconv.ParseInt(rest, 10, 64)
 		case word == "evict":
 			w.observe(Change{ID: w.newFrame(""), Role: Eviction, Effect: *Deletion([]byte(rest))})
 		case word == strings.ToLower(word):
@@ -147,7 +150,7 @@ func (w *world) observe(c Change) {
 }
 
 // exec runs commands as one group, and returns the words of the last reply. The frames of the
-// client "old" name no command, like those of the old format.
+// client "old" name no command, like those of the old format. Those of "copy" are a full copy.
 func (w *world) exec(client string, lines []string) string {
 	first, keys := len(w.frames), map[string]bool{}
 	writers, onlyDeletes := 0, true
@@ -156,10 +159,11 @@ func (w *world) exec(client string, lines []string) string {
 		writers += min(len(planned), 1)
 		for _, p := range planned {
 			c := typed(client, line)
-			c.ID, c.InTransaction = w.newFrame(client), max(len(lines), len(planned), p.NumKeys()) > 1
-			onlyDeletes = onlyDeletes && p.Op.OnlyDeletes()
-			for i := range p.NumKeys() {
-				_, c.Effect = p.OnKey(i)
+			c.Condition = p.Condition
+			c.ID, c.InTransaction = w.newFrame(client), max(len(lines), len(planned), p.Effect.NumKeys()) > 1
+			onlyDeletes = onlyDeletes && p.Effect.Op.OnlyDeletes()
+			for i := range p.Effect.NumKeys() {
+				_, c.Effect = p.Effect.OnKey(i)
 				keys[string(c.Key())] = true
 				w.observe(c)
 			}
@@ -173,25 +177,27 @@ func (w *world) exec(client string, lines []string) string {
 }
 
 // plan returns the effects of a command.
-func (w *world) plan(line string) (effects []effect.Effect) {
+func (w *world) plan(line string) (planned []command.Planned) {
 	c := &w.ctx
 	c.Reset()
+	c.KeepExpired = true // as for the commands of a primary
 	c.Now, c.W.Buf = w.now, c.W.Buf[:0]
 	c.Args = bytes.Fields([]byte(line))
 	c.Cmd, _ = command.Resolve(c.Args)
 	c.Cmd.Plan(c)
 	for _, p := range c.Planned() {
-		effects = append(effects, CloneEffect(&p.Effect))
+		p.Effect = CloneEffect(&p.Effect)
+		planned = append(planned, p)
 	}
-	return effects
+	return planned
 }
 
 // typed returns a change with what the log says about a typed command.
 func typed(client, line string) (c Change) {
 	words := strings.Fields(line)
 	switch {
-	case client == "old":
-		// It has no command.
+	case client == "old" || client == "copy":
+		c.Copied = client == "copy"
 	case words[0] == "ZADD" && slices.Contains(words, "INCR"):
 		c.Command = log.ZAddIncr
 	default:

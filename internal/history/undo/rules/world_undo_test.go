@@ -59,7 +59,7 @@ func (u *testUndo) update(key string) *Plan {
 	for rest := u.changes[key][u.read[key]:]; len(rest) > 0; {
 		var c Change
 		rest = c.Unpack(rest, k.Key, &u.memory.Args)
-		if from := u.frames[c.ID.Offset]; slices.Contains(u.clients, from.client) {
+		if from := u.frames[c.ID.Offset]; slices.Contains(u.clients, from.client) && c.Role == Other && !c.copyAdds {
 			c.Role, c.Transaction = Matching, from.transaction
 		}
 		k.Changes = append(k.Changes, c)

@@ -1,0 +1,69 @@
+package rules
+
+import (
+	"errors"
+
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
+)
+
+// beatsScore reports whether a ZADD sets its logged score in the merged key too, where the member
+// has the value found. After a flush, "ZADD best GT 42 ada" is logged, but a former score of 1,000
+// would have stayed. It returns true for any change that is no ZADD with GT or LT.
+func (c *Change) beatsScore(found Value, score []byte) bool {
+	switch {
+	case !found.Exists || c.increments():
+		return true
+	case c.Condition == log.IfGreater:
+		return float(string(score)) > float(found.Text)
+	case c.Condition == log.IfLess:
+		return float(string(score)) < float(found.Text)
+	}
+	return true
+}
+
+// displaced is a part of the merged key as it was before a write with NX replaced it.
+//
+// Such a write has succeeded only because a matching change had removed the part. If it has taken a
+// lock, the lock must stay with its new holder. If it has begun a counter, as in "SET quota 0 NX,
+// INCR quota", the former count must go on. The part's next change tells which it is.
+type displaced struct {
+	index      int // of the write with NX
+	value      Value
+	keyTTL     int64
+	replacedAt int // as the part's history had it
+}
+
+// displace saves the merged value of a part, which the running write with NX is about to replace.
+func (t *trial) displace(id Part, found Value) {
+	if t.displaced == nil {
+		t.displaced = map[Part]displaced{}
+	}
+	t.displaced[id] = displaced{t.running, found, t.mergedKey().TTL(), t.historyOf(id).replacedAt}
+}
+
+// settleNX decides about a write with NX, if that was the last change to be repeated on a part. c
+// is the next one. If c is an increment, the write counts as refused, and the part gets back the
+// merged value that it had before. Otherwise the write stands.
+func (t *trial) settleNX(id Part, c *Change) error {
+	old, waits := t.displaced[id]
+	if !waits || c.Effect.Op == effect.HPExpireAt { // HSETEX logs the field's TTL after its value
+		return nil
+	}
+	delete(t.displaced, id)
+	if !c.increments() || !t.mergedKey().read(id).Exists {
+		return nil
+	}
+
+	// A refused SET sets no TTL either. But an EXPIRE after it stands.
+	ttl := t.mergedKey().TTL()
+	if id.Type == state.TypeString && t.ttlSetAt <= old.index {
+		ttl = old.keyTTL
+	}
+	if Passed(ttl, c.TimeMS) || Passed(old.value.TTL, c.TimeMS) {
+		return nil // the former count has ended in between
+	}
+	t.historyOf(id).replacedAt = old.replacedAt
+	return errors.Join(t.setPart(id, []byte(old.value.Text), old.value.TTL), t.setTTL(ttl))
+}
