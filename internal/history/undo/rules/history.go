@@ -45,6 +45,7 @@ type keyHistory struct {
 
 	emptied   bool  // a matching change has left no key, and nothing has created it since
 	recreated bool  // somebody else has created the key while it was emptied
+	ttlUndone bool  // the logged key has its TTL from a change that an earlier undo took back
 	lastTTL   int64 // the TTL that the logged key had when it last ceased to exist
 }
 
@@ -74,10 +75,10 @@ func (t *trial) claim(id Part, index int) {
 func (p *partHistory) lastClaim() int { return p.claims[len(p.claims)-1] }
 
 // claimRest lets the matching change with the given index claim all parts of the merged value that
-// have no claim yet.
+// have no claim yet, apart from those on which the change is kept.
 func (t *trial) claimRest(index int) {
 	for _, id := range t.mergedKey().appendParts(nil) {
-		if t.claimedPart(id) == nil {
+		if t.claimedPart(id) == nil && !t.kept.at(index).has(id) {
 			t.claim(id, index)
 		}
 	}

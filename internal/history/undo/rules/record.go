@@ -91,8 +91,13 @@ func (v *verdict) tallyByFrame() []tally {
 	}
 
 	// A matching undo that only logged its record has no claims. It is taken back all the same.
+	// And a change without claims makes its frame partial if it is kept: SET on a list is two changes.
 	for i := v.kept.before; i < len(v.changes); i++ {
-		if c := &v.changes[i]; c.ByUndo() && c.IsOpen() && !v.kept.at(i).all {
+		c := &v.changes[i]
+		if !c.IsOpen() {
+			continue
+		}
+		if _, known := placeOf[c.ID]; known || (c.ByUndo() && !v.kept.at(i).all) {
 			tallyOf(i)
 		}
 	}

@@ -191,7 +191,8 @@ func (b *Batch) whyBlocked(c claim, policy Policy) *Reason {
 	switch v := c.plan.verdict(policy); {
 	case v.outcomes[c.part.number] == blocking:
 		return &Reason{c.plan.Key, "somebody else has changed since"}
-	case v.blocks(c.part, c.index):
+	case c.plan.verdict(Merge).blocks(c.part, c.index):
+		// This holds for Keep too, which must take back nothing that a merge would leave.
 		return &Reason{c.plan.Key, "somebody else has overwritten"}
 	case c.index < b.barriers[policy][c.part]:
 		return &Reason{c.plan.Key, overtaken}
@@ -227,9 +228,7 @@ func (k *Plan) decideInBatch(policy Policy) (err error) {
 		k.Decide(policy)
 		return nil
 	}
-	if someLeft := k.keepParts(&kept, policy); !someLeft {
-		return nil
-	}
+	k.keepParts(&kept, policy)
 	if k.final, err = k.verdictKeeping(policy, kept); err != nil || policy == Overwrite {
 		return err
 	}
@@ -262,14 +261,13 @@ func (k *Plan) keptWithTransactions(policy Policy) keptChanges {
 	return kept
 }
 
-// keepParts adds to kept the claims that stay on single parts: those behind a barrier, and those
-// that the first verdict does not take back. It reports whether any claim is left for a second
-// trial.
-func (k *Plan) keepParts(kept *keptChanges, policy Policy) (someLeft bool) {
+// keepParts adds to kept the claims that stay on single parts: those behind a barrier, and those of
+// the parts whose outcome is blocking in the first verdict.
+func (k *Plan) keepParts(kept *keptChanges, policy Policy) {
 	v := k.verdict(policy)
 	var judgeAgain *partHistory
 	for c := range k.claims {
-		leftAlone := v.outcomes[c.part.number] != takenBack && c.part != judgeAgain
+		leftAlone := v.outcomes[c.part.number] == blocking && c.part != judgeAgain
 		switch {
 		case kept.at(c.index).all:
 			// The first verdict leaves a part alone that has its former value. But after a transaction
@@ -280,9 +278,6 @@ func (k *Plan) keepParts(kept *keptChanges, policy Policy) (someLeft bool) {
 			}
 		case leftAlone || k.batch.whyKept(c, policy) != nil:
 			kept.parts[c.index] = kept.parts[c.index].with(c.part.Part)
-		default:
-			someLeft = true
 		}
 	}
-	return someLeft
 }

@@ -173,7 +173,11 @@ func (t *trial) runOnValue(c *Change) (err error) {
 
 // runOnTTL runs what a change other than a DEL does to the key's TTL.
 func (t *trial) runOnTTL(c *Change) error {
-	switch f := t.fateOn(TTLPart); {
+	f := t.fateOn(TTLPart)
+	if c.setsTTL() {
+		t.ttlUndone = f == skipped && !c.ByUndo()
+	}
+	switch {
 	case f == claimed:
 		// A bad EXPIRE claims the TTL even if it sets the same one. A bad SET has to change the TTL.
 		if c.changesTTL() || (c.onlyOnTTL() && c.setsTTL()) {

@@ -74,6 +74,8 @@ func (t *trial) runExpiry(c *Change) error {
 	switch {
 	case c.Effect.Op != effect.Del:
 		return t.expireFields(c)
+	case t.ttlUndone:
+		// The expiry was taken back with the change that set the TTL.
 	case ttl != nil && !t.isTouched(ttl):
 		// After "bad EXPIRE k 10", the loss of the key is the work of that change.
 		t.claimRest(ttl.lastClaim())
