@@ -54,7 +54,17 @@ func (p *Prepared) SetCommand(c Command) { p.command = c }
 // Log.AppendPrepared.
 //
 // REQUIRES: as for Encoder.Append; the effect has a single key; Effects has not been called.
-func (p *Prepared) Append(e *effect.Effect) (key []byte) { return p.appendWith(e, nil) }
+func (p *Prepared) Append(e *effect.Effect) (key []byte) { return p.appendWith(e, nil, nil) }
+
+// AppendWithUndo encodes one more frame, with the field Undo. It may follow Effects and Omit.
+//
+// REQUIRES: as for Encoder.Append and Encoder.Attach; AttachOld is not called afterwards.
+func (p *Prepared) AppendWithUndo(e *effect.Effect, undo []byte) {
+	p.appendWith(e, undo, nil)
+	if p.omit != nil && 64*len(p.omit) < p.frames {
+		p.omit = append(p.omit, 0)
+	}
+}
 
 // AttachOld encodes the frames again, frame number i with olds[i] as its field Old. The keys that
 // Append has returned stay valid.
@@ -67,16 +77,16 @@ func (p *Prepared) AttachOld(olds [][]byte) error {
 		if err := next(&e); err != nil {
 			return err
 		}
-		again.appendWith(&e, olds[i])
+		again.appendWith(&e, nil, olds[i])
 	}
 	*p = again
 	return nil
 }
 
-// appendWith is Append for a frame with the field Old.
-func (p *Prepared) appendWith(e *effect.Effect, old []byte) (key []byte) {
+// appendWith is Append for a frame with the fields Undo and Old.
+func (p *Prepared) appendWith(e *effect.Effect, undo, old []byte) (key []byte) {
 	const perArgument = 24 // more than the RESP around an argument, and than a verb
-	most := frameHeader + 2*perArgument + p.author.Size() + CommandSize + AttachmentSize(nil, old)
+	most := frameHeader + 2*perArgument + p.author.Size() + CommandSize + AttachmentSize(undo, old)
 	for _, a := range e.Args {
 		most += len(a) + perArgument
 	}
@@ -93,7 +103,7 @@ func (p *Prepared) appendWith(e *effect.Effect, old []byte) (key []byte) {
 	}
 
 	at := len(p.enc.Buf)
-	p.enc.Attach(nil, old)
+	p.enc.Attach(undo, old)
 	p.enc.Append(e)
 	p.frames++
 	p.bytes += int64(len(p.enc.Buf) - at)

@@ -86,7 +86,8 @@ type largePart struct {
 	adds    bool // at least one run creates a key
 	later   bool // an effect needs more than the first version of data directories
 	// recorder is nil if the frames get no old values. Those of a replica have them already.
-	recorder *oldvalue.Recorder
+	recorder   *oldvalue.Recorder
+	amendments []command.Planned // see LargeGroup.Amend
 	staging
 }
 

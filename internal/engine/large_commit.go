@@ -189,7 +189,10 @@ func (g *LargeGroup) resolve(p *largePart, now int64) error {
 		frame += r.deletes() + int(r.creates)
 	}
 	p.measure()
-	return g.attachOld(p)
+	if err := g.attachOld(p); err != nil {
+		return err
+	}
+	return p.encodeAmendments()
 }
 
 // finishStaging folds what the steps have left, or what a flush has removed since.
@@ -349,6 +352,7 @@ func (g *LargeGroup) publish(p *largePart, now int64, n *notes) {
 		}
 	}
 	p.closeStages()
+	p.foldAmendments()
 }
 
 // change removes the key of a run if ef is a DEL, and else publishes the run's value.
