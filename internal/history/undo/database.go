@@ -29,6 +29,8 @@ type database struct {
 	restoredTo   []byte
 	someRestored bool
 
+	continued map[string]*keyPlan // the plans of keys with many changes, between two batches
+
 	hasRecords bool // an earlier undo has left a record in a timeline
 	planning   bool // plans read the timelines, so these may only grow
 
@@ -39,7 +41,7 @@ type database struct {
 
 func newDatabase(number int, logged *state.Keyspace, seed uint64) *database {
 	keys := rules.Keys{Former: state.New(seed), Logged: logged, Seed: seed}
-	return &database{number: number, Keys: keys, timelines: newTimelines(seed)}
+	return &database{number: number, Keys: keys, timelines: newTimelines(seed), continued: map[string]*keyPlan{}}
 }
 
 func (d *database) release() {

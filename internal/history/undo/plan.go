@@ -18,7 +18,8 @@ type keyRef struct {
 type keyPlan struct {
 	keyRef
 	rules.Plan
-	read int // how many bytes of the timeline the plan has
+	read         int  // how many bytes of the timeline the plan has
+	triedRewrite bool // rewriteStream has been called
 }
 
 // newPlan returns a plan for the key that has read nothing yet.

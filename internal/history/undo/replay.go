@@ -99,7 +99,7 @@ func (p *replay) buildConcerned(h *history.History) (keys *engine.Keyspaces, siz
 func (p *replay) grown() error {
 	var bytes int64
 	for _, d := range p.databases {
-		bytes += d.timelines.bytes()
+		bytes += d.timelines.bytes() + d.timelines.longCount*changeBytes
 	}
 	p.copied.Add(bytes - p.counted)
 	p.counted = bytes
@@ -243,11 +243,26 @@ func (p *replay) change(e *effect.Effect, c rules.Change) error {
 		if !p.follows(db, c.Key()) {
 			continue
 		}
-		if err := p.database(db).note(c, p.tracksFrom(&c)); err != nil {
+		d := p.database(db)
+		if err := cmp.Or(d.note(c, p.tracksFrom(&c)), p.limitTimeline(d, &c)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// limitTimeline keeps the timeline of a busy key small after a change, or refuses the undo. It does
+// nothing once plans read the timelines.
+func (p *replay) limitTimeline(d *database, c *rules.Change) error {
+	if d.planning {
+		return nil
+	}
+
+	// A rewound replay is there to find the changes that earlier undos took back, so it drops none.
+	if op := c.Effect.Op; p.rewindMS == 0 && (op == effect.LPush || op == effect.RPush) {
+		d.timelines.condenseList(c.Key(), d.Former)
+	}
+	return d.timelines.checkSize(c.Key())
 }
 
 // database returns a database, which is made if it is missing.

@@ -2,6 +2,8 @@ package undo
 
 import (
 	"bytes"
+	"fmt"
+	"slices"
 
 	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log/effect"
@@ -14,6 +16,7 @@ type timelines struct {
 	short     *state.Keyspace // has all keys; the value is empty if the timeline is in long
 	long      map[string]*longTimeline
 	longBytes int64
+	longCount int64  // the number of changes in long
 	from      []byte // the keys of short before this one count as removed
 
 	buf  []byte    // memory for packing
@@ -22,9 +25,11 @@ type timelines struct {
 
 // longTimeline is a timeline that grows without being copied for each change.
 type longTimeline struct {
-	packed []byte
-	last   int  // where the last change begins
-	hadTTL bool // the key has had a TTL at some time
+	packed        []byte
+	last          int  // where the last change begins
+	count         int  // of the changes
+	condensedSize int  // len(packed) after the last call of condenseList
+	hadTTL        bool // the key has had a TTL at some time
 }
 
 // mostShort is the size in bytes of the longest timeline that is a string of the keyspace.
@@ -66,6 +71,9 @@ func (s *timelines) packed(key []byte) []byte {
 func (s *timelines) read(changes []rules.Change, key []byte, from int, m *rules.Memory) (_ []rules.Change, next int) {
 	all := s.packed(key)
 	rest := all[from:]
+	if t := s.long[string(key)]; t != nil && from == 0 {
+		changes = slices.Grow(changes, t.count+t.count/8) // so that later ones seldom need a copy
+	}
 	if len(all) <= mostShort {
 		rest = m.Bytes.Clone(rest) // the next fold may move the string
 	}
@@ -81,9 +89,9 @@ func (s *timelines) read(changes []rules.Change, key []byte, from int, m *rules.
 func (s *timelines) add(c *rules.Change, mayCondense bool) error {
 	key := c.Key()
 	if t := s.long[string(key)]; t != nil {
-		size := len(t.packed)
+		s.account(t, -1)
 		t.add(c, mayCondense)
-		s.longBytes += int64(len(t.packed) - size)
+		s.account(t, 1)
 		return nil
 	}
 
@@ -111,7 +119,7 @@ func (s *timelines) store(key []byte) error {
 		}
 		// The key stays in short with an empty value, which says that its timeline is in long.
 		s.long[string(key)], s.buf = t, nil
-		s.longBytes += int64(len(t.packed))
+		s.account(t, 1)
 	}
 	s.args = [2][]byte{key, s.buf}
 	return rules.Fold(s.short, &effect.Effect{Op: effect.Set, Args: s.args[:]})
@@ -124,10 +132,59 @@ func (t *longTimeline) add(c *rules.Change, mayCondense bool) {
 		last.Unpack(t.packed[t.last:], c.Key(), nil)
 		if both, ok := rules.Condense(&last, c, t.hadTTL); ok {
 			t.packed, c = t.packed[:t.last], &both
+			t.count--
 		}
 	}
+	t.count++
 	t.last = len(t.packed)
 	t.packed = c.Pack(t.packed)
+}
+
+// account adds a long timeline to the sums, or with the sign -1 takes it out of them.
+func (s *timelines) account(t *longTimeline, sign int64) {
+	s.longBytes += sign * int64(len(t.packed))
+	s.longCount += sign * int64(t.count)
+}
+
+// leastListGrowth is the number of bytes by which a timeline grows before condenseList looks again.
+const leastListGrowth = 64 << 10
+
+// condenseList drops from a key's long timeline the elements of a list that have come and gone. It
+// waits until the timeline has grown by as much as it has to read, so the work stays linear. former
+// has the former key. REQUIRES: no result of read is in use.
+func (s *timelines) condenseList(key []byte, former *state.Keyspace) {
+	t := s.long[string(key)]
+	if t == nil || t.hadTTL {
+		return
+	}
+	growth, k := len(t.packed)-t.condensedSize, rules.Lookup(former, key)
+	if growth < max(leastListGrowth, t.condensedSize) || (k.Exists && growth < former.Size(k.Entry)) {
+		return
+	}
+
+	changes, _ := s.read(nil, key, 0, new(rules.Memory))
+	s.account(t, -1)
+	*t = longTimeline{}
+	for _, c := range rules.CondenseList(k, changes) {
+		t.add(&c, false)
+	}
+	t.condensedSize = len(t.packed)
+	s.account(t, 1)
+}
+
+// changeBytes is about the memory that a plan needs for a change, beside the packed bytes.
+const changeBytes = 400
+
+// mostKeyBytes limits the memory for the changes of one key. A test lowers it.
+var mostKeyBytes int64 = 2 << 30
+
+// checkSize returns an error if the changes of a key need more than mostKeyBytes.
+func (s *timelines) checkSize(key []byte) error {
+	if t := s.long[string(key)]; t != nil && int64(len(t.packed))+int64(t.count)*changeBytes > mostKeyBytes {
+		return fmt.Errorf("the changes of key %.100q since the first selected one need more than %d MiB of memory: "+
+			"nothing was changed. Leave the key out with EXCEPT; PAST.RESTORE can put it back", key, mostKeyBytes>>20)
+	}
+	return nil
 }
 
 // remove removes the timeline of a key.
@@ -145,7 +202,7 @@ func (s *timelines) removeFirst(key []byte) {
 
 func (s *timelines) removeLong(key []byte) {
 	if t := s.long[string(key)]; t != nil {
-		s.longBytes -= int64(len(t.packed))
+		s.account(t, -1)
 		delete(s.long, string(key))
 	}
 }

@@ -103,7 +103,10 @@ func (b *batch) add(tx *transaction, bundle uint64) {
 	b.Numbers = append(b.Numbers, tx.number)
 	for _, k := range tx.keys {
 		if name := k.name(); b.byName[name] == nil {
-			plan := k.newPlan()
+			plan := k.d.continued[name.key]
+			if plan == nil {
+				plan = k.newPlan()
+			}
 			plan.Bundle, b.byName[name] = bundle, plan
 			b.plans, b.Plans = append(b.plans, plan), append(b.Plans, &plan.Plan)
 		}

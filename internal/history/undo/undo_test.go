@@ -43,7 +43,8 @@ func (s *store) do(lines ...string) string {
 		for word := range strings.FieldsSeq(line) {
 			c.Args = append(c.Args, []byte(word))
 		}
-		c.Cmd, c.W, w.Buf = command.Lookup(c.Args[0]), &w, nil
+		c.Cmd, _ = command.Resolve(c.Args)
+		c.W, w.Buf = &w, nil
 		s.Run(c, new(engine.Ticket))
 	}
 	return strings.Join(strings.Fields(string(w.Buf)), " ")

@@ -100,6 +100,9 @@ func (w *writer) takeBackKeys(p *replay, plans []*keyPlan) error {
 			w.prefetchLive(p, d)
 			for ; done < len(plans) && (done == 0 || !w.batch.Full()); done++ {
 				k := plans[done]
+				if k.hasLongStream() {
+					break
+				}
 				if err := w.updateLocked(k, now); err != nil {
 					return err
 				}
@@ -110,6 +113,15 @@ func (w *writer) takeBackKeys(p *replay, plans []*keyPlan) error {
 		})
 		if err != nil {
 			return err
+		}
+
+		// A long stream gets a group of its own, when the keys before it are done.
+		if done == 0 {
+			if err := w.rewriteStream(plans[0]); err == nil {
+				done = 1
+			} else if !errors.Is(err, errLeft) {
+				return err
+			}
 		}
 		if err := w.finish(plans[:done]); err != nil {
 			return err
@@ -222,6 +234,12 @@ func (w *writer) finish(plans []*keyPlan) error {
 			w.report.addConflicts(k)
 		}
 
+		if !last && len(k.Changes) >= groupKeys {
+			k.Continue()
+			k.d.continued[string(k.key)] = k
+			continue
+		}
+		delete(k.d.continued, string(k.key))
 		err := k.Release()
 		if last && err == nil {
 			w.advance(1)

@@ -138,7 +138,7 @@ func isLarge(k rules.Key) bool {
 	return k.Len() >= largeElements || k.Keyspace.Size(k.Entry) >= largeBytes
 }
 
-// errLeft says that a key has not been written, and that restoreKey has to decide about it.
+// errLeft says that a key has not been written, and that a small group has to decide about it.
 var errLeft = errors.New("the key is left to a small group")
 
 // restoreLarge builds a deleted key while other clients continue, and locks the shard only to

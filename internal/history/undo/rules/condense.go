@@ -2,6 +2,7 @@ package rules
 
 import (
 	"bytes"
+	"cmp"
 
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -30,4 +31,96 @@ func Condense(first, second *Change, hadTTL bool) (both Change, ok bool) {
 	both.InTransaction = first.InTransaction || second.InTransaction
 	both.condensed = true
 	return both, true
+}
+
+// CondenseList returns the changes of a key without the elements that others have pushed and
+// removed again. So a queue takes memory for the jobs that wait, and not for all that have passed
+// through. former is the key before the changes.
+//
+// REQUIRES: the key has had no TTL. A list loses its TTL when it is empty, so each element matters.
+func CondenseList(former Key, changes []Change) []Change {
+	// Find the elements of each change, and those that come and go within one stretch of traffic.
+	var logged loggedList
+	logged.fill(former, func(*element) {})
+	elements, fromFront := make([][]*element, len(changes)), map[int]int{}
+	transient, stretchFrom := map[*element]bool{}, 0
+	for i := range changes {
+		e := &changes[i].Effect
+		if !isInnerTraffic(changes, i) {
+			stretchFrom = i + 1
+		}
+		if e.Op != effect.Del && typeOf(e.Op) != state.TypeList {
+			continue
+		}
+		if e.Op == effect.LTrim {
+			fromFront[i], _ = logged.endsRemovedBy(e)
+		}
+		pushed := func(text []byte) *element {
+			x := &element{text: string(text), pushedAt: i}
+			elements[i] = append(elements[i], x)
+			return x
+		}
+		logged.apply(e, pushed, func(x *element) {
+			elements[i] = append(elements[i], x)
+			transient[x] = x.pushedAt >= stretchFrom
+		})
+	}
+
+	// Write the traffic again without those, and drop the changes of which nothing is left.
+	var result []Change
+	for i, c := range changes {
+		c.condensed = c.condensed || isInnerTraffic(changes, i)
+		if !isInnerTraffic(changes, i) || c.dropElements(elements[i], fromFront[i], transient) {
+			result = append(result, c)
+		}
+	}
+	return result
+}
+
+// isInnerTraffic reports whether the change with the index i and both its neighbours are pushes or
+// removals in a list, by others, that a merge can repeat. The ends of such a stretch are not
+// condensed: the first change may have created the key again, and an undo's record may imply the
+// last one.
+func isInnerTraffic(changes []Change, i int) bool {
+	if i == 0 || i == len(changes)-1 {
+		return false
+	}
+	for j := i - 1; j <= i+1; j++ {
+		c, op := &changes[j], changes[j].Effect.Op
+		pushesOrRemoves := typeOf(op) == state.TypeList && op != effect.LSet && op != effect.LInsert
+		if !pushesOrRemoves || c.Role != Other || c.obstacle() != "" {
+			return false
+		}
+	}
+	return true
+}
+
+// dropElements rewrites a push or a removal for a list that has never had the transient elements.
+// It reports whether the change still does anything. elements are those that it has pushed or
+// removed. Of an LTRIM, the first fromFront of them were at the front of the list.
+func (c *Change) dropElements(elements []*element, fromFront int, transient map[*element]bool) bool {
+	var texts [][]byte
+	var count, front int64
+	for i, e := range elements {
+		if transient[e] {
+			continue
+		}
+		texts, count = append(texts, []byte(e.text)), count+1
+		if i < fromFront {
+			front++
+		}
+	}
+
+	switch op, args := c.Effect.Op, c.Effect.Args; op {
+	case effect.LPush, effect.RPush:
+		c.Effect = effectOn(c.Key(), op, texts...)
+	case effect.LTrim:
+		c.Effect = effectOn(c.Key(), op, number(front), number(-1-(count-front)))
+	case effect.LRem:
+		sign := cmp.Compare(integer(args[1]), 0) // it says from which end, or with 0 all
+		c.Effect = effectOn(c.Key(), op, number(int64(sign)*count), args[2])
+	default:
+		c.Effect = effectOn(c.Key(), op, number(count))
+	}
+	return count > 0
 }

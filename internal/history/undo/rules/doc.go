@@ -82,12 +82,13 @@
 // # Files
 //
 //	observe.go      Keys.Observe turns a logged effect into changes (change.go)
+//	condense.go     shortens the changes of a busy counter or queue
 //	plan.go         Plan is the entry point for one key
 //	compose*.go     applies the records of earlier undos (record.go)
 //	trial*.go       runs the changes, and notes the history of each part (history.go)
 //	merge*.go       repeats somebody else's change on the merged key, type by type
 //	verdict*.go     applies a policy
 //	transaction.go  finds the transactions that stay
-//	effects.go      turns a verdict into effects
+//	effects.go      turns a verdict into effects; rewrite.go does so for a long stream
 //	findings.go     turns verdicts into what the report shows
 package rules

@@ -27,12 +27,16 @@ func (k *Plan) Writes(withRecord bool) (effects []effect.Effect, pieces [][]byte
 	if needed && withRecord {
 		pieces = r.pieces(k.Memory)
 	}
+	return v.withFramesFor(pieces, effects), pieces
+}
 
-	// Each piece needs a frame, also if the key keeps its value.
+// withFramesFor appends effects that change nothing, until there is one for each piece of a record.
+// Each piece needs a frame, also if the key keeps its value.
+func (v *verdict) withFramesFor(pieces [][]byte, effects []effect.Effect) []effect.Effect {
 	for len(effects) < len(pieces) {
 		effects = append(effects, v.restatement())
 	}
-	return effects, pieces
+	return effects
 }
 
 // effects returns the effects that turn the found key into the one that the verdict plans.

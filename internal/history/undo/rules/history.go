@@ -18,6 +18,8 @@ type partHistory struct {
 	touch      touchKind // the strongest touch since the first claim; but see trial.isTouched
 	replacedAt int       // the index of the last touch that has replaced the part, or 0
 
+	barriers [Policies]int // those that earlier batches have left: see Batch.barriers
+
 	movedIn      bool // LMOVE or SMOVE has made one of the claims
 	countedTwice bool // increments have gone through numbers that the part has had before
 }

@@ -170,5 +170,10 @@ func (t *trial) fold(op effect.Op, args ...[]byte) error {
 	return t.apply(&effect.Effect{Op: op, Args: m.folding})
 }
 
-// apply applies a whole effect to the merged key.
-func (t *trial) apply(e *effect.Effect) error { return Fold(t.merged, e) }
+// apply applies a whole effect to the merged key, and adds it to the journal if there is one.
+func (t *trial) apply(e *effect.Effect) error {
+	if t.journal != nil {
+		*t.journal = append(*t.journal, CloneEffect(e))
+	}
+	return Fold(t.merged, e)
+}

@@ -1,6 +1,7 @@
 package rules
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/kevydb/kevy/internal/base/slab"
@@ -22,6 +23,11 @@ type Plan struct {
 	now   int64  // when Update last saw a new one
 	batch *Batch // that has decided about the key; nil for a key without transactions
 
+	// If the plan continues after a batch, the changes from this index on are decided; else it is 0.
+	decidedFrom int
+	composer    *composer // for the records of those batches
+	plainPrefix int       // so many of the oldest changes are not undone on any part
+
 	first    *trial             // leaves out all matching changes; nil if none is open
 	verdicts [Policies]*verdict // of the first trial; each is nil until it is needed
 	second   *trial             // repeats the kept changes; nil until it is needed
@@ -38,7 +44,10 @@ func (k *Plan) Update(now int64) (err error) {
 	k.seen, k.now = len(k.Changes), now
 	clear(k.verdicts[:])
 
-	// Only one undo runs at a time, so later changes bring no further records.
+	// Only one undo runs at a time, so later changes bring no records but those of its own batches.
+	if k.composer != nil {
+		k.composer.applyRecords(k.Changes, seen)
+	}
 	if seen == 0 {
 		if open, _ := Compose(k.Changes); open {
 			k.first, err = k.newTrial(0)
@@ -97,12 +106,38 @@ func (k *Plan) verdictKeeping(policy Policy, kept keptChanges) (_ *verdict, err 
 			return nil, err
 		}
 		k.second.kept = kept
+
+		// The trial would repeat the waiting changes as they are. A SET makes those before it needless.
+		if last := kept.before - 1; last > 0 && last < k.plainPrefix && k.Changes[last].Effect.Op == effect.Set {
+			k.second.running = last
+		}
 	}
 	if err := k.second.run(k.Changes); err != nil {
 		return nil, err
 	}
 	return k.second.judge(policy, k.Found(), k.now), nil
 }
+
+// Continue keeps the plan for the key's next batch, after its present batch is written and closed.
+// A new plan would do as well, but would run all changes again. A counter that each of 100,000
+// transactions has changed is in every batch. REQUIRES: k.Waiting() > 0.
+func (k *Plan) Continue() {
+	k.decidedFrom = k.Waiting()
+	for _, p := range k.first.parts {
+		for policy := range Policy(Policies) {
+			p.barriers[policy] = k.batch.barrier(p, policy)
+		}
+	}
+	if k.composer == nil {
+		k.composer = new(composer)
+		for k.plainPrefix < k.decidedFrom && k.Changes[k.plainPrefix].undone.empty() {
+			k.plainPrefix++
+		}
+	}
+}
+
+// undecided returns how many of the key's oldest changes no earlier batch has decided.
+func (k *Plan) undecided() int { return cmp.Or(k.decidedFrom, len(k.Changes)) }
 
 // ChangesKey reports whether the final verdict changes the key's value or TTL.
 func (k *Plan) ChangesKey() bool {

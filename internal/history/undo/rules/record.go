@@ -92,7 +92,7 @@ func (v *verdict) tallyByFrame() []tally {
 
 	// A matching undo that only logged its record has no claims. It is taken back all the same.
 	// And a change without claims makes its frame partial if it is kept: SET on a list is two changes.
-	for i := v.kept.before; i < len(v.changes); i++ {
+	for i := v.kept.before; i < cmp.Or(v.kept.from, len(v.changes)); i++ {
 		c := &v.changes[i]
 		if !c.IsOpen() {
 			continue

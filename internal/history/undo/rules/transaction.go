@@ -3,6 +3,7 @@ package rules
 import (
 	"fmt"
 	"maps"
+	"slices"
 )
 
 // Transaction is a matching command, MULTI or script that is undone whole or not at all. The zero
@@ -51,12 +52,13 @@ type Batch struct {
 // keptChanges are the matching changes of a key that stay in force.
 type keptChanges struct {
 	before int             // all that have a lower index: a later batch decides about them
-	parts  map[int]partSet // by index: the parts on which later ones stay
+	from   int             // if not 0, all from this index on: an earlier batch has left them
+	parts  map[int]partSet // by index: the parts on which those in between stay
 }
 
 // at returns the parts on which the change with an index is kept, if it is a matching change.
 func (k *keptChanges) at(index int) partSet {
-	if index < k.before {
+	if index < k.before || (k.from > 0 && index >= k.from) {
 		return allParts
 	}
 	return k.parts[index]
@@ -64,7 +66,7 @@ func (k *keptChanges) at(index int) partSet {
 
 // equal reports whether both keep the same changes on the same parts.
 func (k *keptChanges) equal(other keptChanges) bool {
-	return k.before == other.before && maps.EqualFunc(k.parts, other.parts, partSet.equal)
+	return k.before == other.before && k.from == other.from && maps.EqualFunc(k.parts, other.parts, partSet.equal)
 }
 
 // claim is the claim of one matching change on one part, in the first trial of a key.
@@ -74,13 +76,17 @@ type claim struct {
 	index int // of the change
 }
 
-// claims yields the claims of the key's first trial, part by part and oldest first.
+// claims yields the claims of the key's first trial that its batch decides, part by part and oldest
+// first.
 func (k *Plan) claims(yield func(claim) bool) {
 	if k.first == nil {
 		return
 	}
+	waiting := k.Waiting()
 	for _, p := range k.first.parts {
-		for _, index := range p.claims {
+		from, _ := slices.BinarySearch(p.claims, waiting)
+		to, _ := slices.BinarySearch(p.claims, k.undecided())
+		for _, index := range p.claims[from:to] {
 			if !yield(claim{k, p, index}) {
 				return
 			}
@@ -101,7 +107,7 @@ func (k *Plan) transactionAt(index int) *Transaction {
 // Waiting returns how many of the key's oldest changes are left to later batches: all up to the
 // last one whose transaction waits. With 0, the key is done after its present verdict.
 func (k *Plan) Waiting() int {
-	for i := len(k.Changes) - 1; i >= 0 && k.batch != nil; i-- {
+	for i := k.undecided() - 1; i >= 0 && k.batch != nil; i-- {
 		if tx := k.transactionAt(i); tx != nil && tx.batch == nil {
 			return i + 1
 		}
@@ -151,8 +157,8 @@ func (b *Batch) findStaying(policy Policy, mustStay map[*Transaction]*Reason) {
 	for _, k := range b.Plans {
 		for c := range k.claims {
 			switch tx := k.transactionAt(c.index); {
-			case tx == nil || tx.batch == nil:
-				// It is not this batch's to decide.
+			case tx == nil:
+				// It is a single command.
 			case tx.stays[policy] != nil:
 				b.raiseBarrier(c, policy)
 			default:
@@ -186,6 +192,12 @@ func (b *Batch) raiseBarrier(c claim, policy Policy) {
 	}
 }
 
+// barrier returns the index of a part's last claim whose transaction stays under a policy, in this
+// batch or an earlier one. It returns 0 if there is none.
+func (b *Batch) barrier(p *partHistory, policy Policy) int {
+	return max(b.barriers[policy][p], p.barriers[policy])
+}
+
 // whyBlocked returns why a policy can't take back a claim of a transaction, or nil if it can.
 func (b *Batch) whyBlocked(c claim, policy Policy) *Reason {
 	switch v := c.plan.verdict(policy); {
@@ -194,7 +206,7 @@ func (b *Batch) whyBlocked(c claim, policy Policy) *Reason {
 	case c.plan.verdict(Merge).blocks(c.part, c.index):
 		// This holds for Keep too, which must take back nothing that a merge would leave.
 		return &Reason{c.plan.Key, "somebody else has overwritten"}
-	case c.index < b.barriers[policy][c.part]:
+	case c.index < b.barrier(c.part, policy):
 		return &Reason{c.plan.Key, overtaken}
 	}
 	return nil
@@ -209,7 +221,7 @@ func (b *Batch) whyKept(c claim, policy Policy) *Reason {
 
 	// In a merge, taking back "bad SET a 1" before a staying "bad DEL a, SET b 1" would change no
 	// value. But the next undo would see a DEL that has deleted nothing, and take back only the SET.
-	if c.index < b.barriers[policy][c.part] {
+	if c.index < b.barrier(c.part, policy) {
 		return &Reason{Why: "a later transaction that stays has changed it too"}
 	}
 	return nil
@@ -224,7 +236,7 @@ func (k *Plan) decideInBatch(policy Policy) (err error) {
 		return nil
 	}
 	kept := k.keptWithTransactions(policy)
-	if kept.before+len(kept.parts) == 0 {
+	if kept.before+kept.from+len(kept.parts) == 0 {
 		k.Decide(policy)
 		return nil
 	}
@@ -250,10 +262,10 @@ func (k *Plan) decideInBatch(policy Policy) (err error) {
 }
 
 // keptWithTransactions returns the changes of the key that are kept on all their parts: those that
-// wait for a later batch, and those whose transaction stays under a policy.
+// belong to other batches, and those whose transaction stays under a policy.
 func (k *Plan) keptWithTransactions(policy Policy) keptChanges {
-	kept := keptChanges{before: k.Waiting(), parts: map[int]partSet{}}
-	for i := kept.before; i < len(k.Changes); i++ {
+	kept := keptChanges{before: k.Waiting(), from: k.decidedFrom, parts: map[int]partSet{}}
+	for i := kept.before; i < k.undecided(); i++ {
 		if tx := k.transactionAt(i); tx != nil && tx.stays[policy] != nil {
 			kept.parts[i] = allParts
 		}
@@ -273,7 +285,7 @@ func (k *Plan) keepParts(kept *keptChanges, policy Policy) {
 			// The first verdict leaves a part alone that has its former value. But after a transaction
 			// that stays, the former value is what that transaction has left. If a bad SMOVE into x
 			// stays, a later bad DEL of x has lost a member, although x never had that member before.
-			if leftAlone && c.index >= kept.before && !v.wholeKey && v.hasFormer(c.part) {
+			if leftAlone && !v.wholeKey && v.hasFormer(c.part) {
 				judgeAgain = c.part
 			}
 		case leftAlone || k.batch.whyKept(c, policy) != nil:

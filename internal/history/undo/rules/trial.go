@@ -16,6 +16,7 @@ type trial struct {
 	running int // the index of the change that is being run; after a run, len(changes)
 	kept    keptChanges
 	memory  *Memory
+	journal *[]effect.Effect // if set, it gets each effect on the merged key: see Rewrite
 
 	trialNotes
 }
@@ -96,6 +97,10 @@ func (t *trial) runChange(c *Change) error {
 	t.diverged = true
 	if c.existed && !c.exists {
 		t.lastTTL = c.ttlBefore
+	}
+	if f == skipped && c.increments() && !c.changesTTL() {
+		t.valueDiverged = true
+		return nil // a shortcut: a counter may have millions of these
 	}
 	if c.Role == Expiry {
 		return t.runExpiry(c)

@@ -32,7 +32,9 @@ type world struct {
 	undos   int
 	named   bool // a named client has written
 
-	batchSize int // if not 0, the most transactions in a batch
+	batchSize int                  // if not 0, the most transactions in a batch
+	continues bool                 // plans continue from batch to batch
+	condense  func(*Plan) []Change // if set, it replaces the changes of a new plan
 }
 
 // origin says where a frame comes from.

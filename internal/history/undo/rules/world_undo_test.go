@@ -29,11 +29,8 @@ type testUndo struct {
 //
 // With values, each part is followed by {found former merged}.
 func (w *world) undo(policy Policy, clients []string, values bool) string {
-	w.undos++
-	w.memory.Reset()
-	u := testUndo{world: w, policy: policy, clients: clients, values: values}
-	u.plans, u.read = map[string]*Plan{}, map[string]int{}
-
+	u := w.newUndo(policy, clients...)
+	u.values = values
 	keysOf := map[int][]string{} // by transaction
 	for _, key := range w.names() {
 		for _, c := range u.update(key).Changes {
@@ -53,6 +50,12 @@ func (w *world) undo(policy Policy, clients []string, values bool) string {
 	return cmp.Or(strings.Join(u.report, ", "), "nothing")
 }
 
+func (w *world) newUndo(policy Policy, clients ...string) *testUndo {
+	w.undos++
+	w.memory.Reset()
+	return &testUndo{world: w, policy: policy, clients: clients, plans: map[string]*Plan{}, read: map[string]int{}}
+}
+
 // update returns the plan of a key, which is up to date.
 func (u *testUndo) update(key string) *Plan {
 	k := cmp.Or(u.plans[key], &Plan{Key: []byte(key), Keys: &u.keys, Memory: &u.memory})
@@ -63,6 +66,9 @@ func (u *testUndo) update(key string) *Plan {
 			c.Role, c.Transaction = Matching, from.transaction
 		}
 		k.Changes = append(k.Changes, c)
+	}
+	if u.condense != nil && u.read[key] == 0 {
+		k.Changes = u.condense(k)
 	}
 	u.plans[key], u.read[key] = k, len(u.changes[key])
 	u.must(k.Update(u.now))
@@ -105,9 +111,13 @@ func (u *testUndo) write(k *Plan, transaction int) {
 		u.describe("overwritten", k, r.Overwritten)
 		u.describe("collision", k, r.Collisions)
 	}
-	u.must(k.Release())
-	delete(u.plans, string(k.Key))
-	delete(u.read, string(k.Key))
+	if k.Waiting() > 0 && u.continues {
+		k.Continue()
+	} else {
+		u.must(k.Release())
+		delete(u.plans, string(k.Key))
+		delete(u.read, string(k.Key))
+	}
 
 	id := u.newFrame(fmt.Sprint("undo", u.undos))
 	u.frames[id.Offset].transaction = transaction

@@ -1,0 +1,58 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
+)
+
+// Rewrite is the undo of a stream that is too long to be written under a lock. The caller builds
+// the stream from Effects while other clients continue. Then it takes the lock, updates the plan,
+// and adds what Finish returns.
+type Rewrite struct {
+	Effects []effect.Effect // create the stream as the final verdict has it
+
+	plan    *Plan
+	seen    int // how many changes the verdict has covered
+	pieces  [][]byte
+	journal []effect.Effect // what the trial has applied to the merged stream since
+}
+
+// StreamLen returns the number of entries of the stream that the final verdict writes, or 0 if it
+// writes none.
+func (k *Plan) StreamLen() int {
+	if v := k.final; v != nil && v.typ == state.TypeStream {
+		for _, e := range v.edits {
+			if e.to.Exists {
+				return e.to.Collection.Len
+			}
+		}
+	}
+	return 0
+}
+
+// BeginRewrite takes the place of Writes for a long stream. REQUIRES: k.StreamLen() > 0, the final
+// verdict is up to date, and the key has no open transaction.
+func (k *Plan) BeginRewrite() *Rewrite {
+	r := &Rewrite{plan: k, seen: k.seen, pieces: new(k.final.record(0)).pieces(k.Memory)}
+	r.Effects, _ = k.Writes(false)
+	k.first.journal = &r.journal
+	return r
+}
+
+// Finish returns the effects that repeat on the new stream what others have done since
+// BeginRewrite, and the pieces of the record for them. If ok is false, the key has to be decided
+// again: it has expired, or has changed in a way that the verdict can't simply take over.
+func (r *Rewrite) Finish(now int64) (effects []effect.Effect, pieces [][]byte, ok bool) {
+	v := r.plan.final
+	v.journal = nil
+	if r.plan.seen > r.seen {
+		deleted := slices.ContainsFunc(r.journal, func(e effect.Effect) bool { return e.Op == effect.Del })
+		if !v.merges || v.obstacle != "" || deleted {
+			return nil, nil, false
+		}
+		v.ttl = v.mergedKey().TTL()
+	}
+	return v.withFramesFor(r.pieces, r.journal), r.pieces, !Passed(v.ttl, now)
+}

@@ -1,0 +1,134 @@
+package rules
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// pick returns n random steps.
+func pick(seed, n int, choices ...string) (steps string) {
+	r := rand.New(rand.NewPCG(uint64(seed), 2))
+	for range n {
+		steps += choices[r.IntN(len(choices))] + "; "
+	}
+	return steps
+}
+
+// sameResults checks that an undo leaves the same keys in two worlds, under each policy.
+func sameResults(t *testing.T, plain, other *world, history string) {
+	t.Helper()
+	for _, policy := range []string{"keep", "merge", "overwrite"} {
+		plain.reset()
+		other.reset()
+		if want, got := plain.run(history+policy), other.run(history+policy); plain.dump() != other.dump() {
+			t.Fatalf("%s%s\n got: %s (%s)\nwant: %s (%s)", history, policy, other.dump(), got, plain.dump(), want)
+		}
+	}
+}
+
+// TestCondenseList: an undo gives the same list without the elements that have come and gone.
+func TestCondenseList(t *testing.T) {
+	plain, w := newWorld(t), newWorld(t)
+	length := 0
+	w.condense = func(k *Plan) []Change {
+		former := Lookup(k.Keys.Former, k.Key)
+		changes := CondenseList(former, CondenseList(former, k.Changes))
+		length = len(changes)
+		return changes
+	}
+	w.run("RPUSH q a; bad DEL q;" + strings.Repeat("LPUSH q x; RPOP q;", 50) + "merge")
+	if length != 5 {
+		t.Errorf("%d changes are left, want the DEL and two for each end of the traffic", length)
+	}
+
+	traffic := []string{
+		"LPUSH q a", "RPUSH q b a", "LPUSH q c b", "RPUSH q c", "LPOP q", "RPOP q 2", "LREM q 2 a", "LREM q -1 b",
+		"LREM q 0 c", "LTRIM q 1 -2", "LTRIM q 0 3",
+	}
+	others := []string{"bad DEL q", "bad LPUSH q a", "bad RPOP q", "bad LSET q 0 b", "LSET q 0 c", "old LPOP q", "DEL q"}
+	for seed := range 300 {
+		history := "RPUSH q a b c a; bad LPOP q; " + pick(seed, 20, slices.Concat(slices.Repeat(traffic, 4), others)...)
+		sameResults(t, plain, w, history)
+	}
+}
+
+// TestCondense: an undo gives the same string if writes that follow each other become one.
+func TestCondense(t *testing.T) {
+	plain, w := newWorld(t), newWorld(t)
+	length := 0
+	w.condense = func(k *Plan) (changes []Change) {
+		hadTTL := false
+		for i, c := range k.Changes {
+			hadTTL = hadTTL || c.FoundTTL()
+			if i > 0 {
+				if both, ok := Condense(&changes[len(changes)-1], &c, hadTTL); ok {
+					changes, c = changes[:len(changes)-1], both
+				}
+			}
+			changes = append(changes, c)
+		}
+		length = len(changes)
+		return changes
+	}
+	w.run("SET n 5; bad DEL n; INCR n; INCR n; INCR n; SET n 1; SET n 2; merge")
+	if length != 3 {
+		t.Errorf("%d changes are left, want 3", length)
+	}
+
+	sameResults(t, plain, w, "SET n 5 PXAT 2000; bad DEL n; INCR n; at 2000; INCR n;")
+	sameResults(t, plain, w, "MSET n 5 m 5; bad MSET n 1 m 1; SET n 2 & SET k 1; SET n 5;")
+	for seed := range 200 {
+		steps := pick(seed, 8, "INCR n", "INCR n", "SET n 3", "SET n 0 NX", "APPEND n 1", "bad INCR n", "bad DEL n")
+		sameResults(t, plain, w, "SET n 5; bad DEL n;"+steps)
+	}
+}
+
+// TestBatches: transactions that share keys give the same result in many batches as in one.
+func TestBatches(t *testing.T) {
+	plain, w := newWorld(t), newWorld(t)
+	for seed := range 300 {
+		w.batchSize, w.continues = 1+seed%3, seed%2 == 0
+		history := "MSET n 0 a 0 b 0 c 0; bad SET b 1; " + pick(seed, 9,
+			"bad INCR n & INCR a", "bad INCR n & SET b 7", "bad INCR c & RPUSH q x", "bad INCR n & HINCRBY h f 1",
+			"bad MSET a 20 c 20", "bad INCR n", "INCRBY n 100", "SET b 50", "RPUSH q y", "p INCRBY n 1000")
+		sameResults(t, plain, w, history+"merge p; ")
+	}
+}
+
+// TestRewrite: what others do while a long stream is built is added to it, or needs a new verdict.
+func TestRewrite(t *testing.T) {
+	w := newWorld(t)
+	for _, c := range []struct {
+		policy          Policy
+		meanwhile, want string
+	}{
+		{Keep, "", "PEXPIREAT"},
+		{Keep, "XADD s 3-1 f c", ""},
+		{Keep, "late 5000", ""},
+		{Merge, "XADD s 3-1 f c; PERSIST s; at 5000", "XADD PERSIST"},
+		{Merge, "XSETID s 9-9", ""},
+		{Merge, "DEL s", ""},
+	} {
+		w.reset()
+		w.run("XADD s 1-1 f a; XADD s 2-1 f b; PEXPIREAT s 5000; bad XDEL s 1-1")
+		u := w.newUndo(c.policy, "bad")
+		k := u.update("s")
+		if k.Decide(c.policy); k.StreamLen() != 2 {
+			t.Fatalf("the stream gets %d entries", k.StreamLen())
+		}
+		rewrite := k.BeginRewrite()
+		w.run(c.meanwhile)
+		u.update("s")
+
+		var ops []string
+		effects, _, ok := rewrite.Finish(w.now)
+		for i := 0; ok && i < len(effects); i++ {
+			ops = append(ops, effects[i].Op.String())
+		}
+		if got := strings.Join(ops, " "); got != c.want {
+			t.Errorf("policy %d, %q: got %q, want %q", c.policy, c.meanwhile, got, c.want)
+		}
+	}
+}
