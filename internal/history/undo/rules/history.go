@@ -21,6 +21,7 @@ type partHistory struct {
 	barriers [Policies]int // those that earlier batches have left: see Batch.barriers
 
 	movedIn      bool // LMOVE or SMOVE has made one of the claims
+	movedInAt    int  // the index of the first such claim
 	countedTwice bool // increments have gone through numbers that the part has had before
 }
 
@@ -39,15 +40,15 @@ const (
 // parts are noted here, and not in each partHistory. The work would otherwise grow with the product
 // of the changes and the parts.
 type keyHistory struct {
-	changedAt     int    // the index of the last change by somebody else since the first claim, or 0
-	ttlSetAt      int    // the index of the last change with which somebody else has set the TTL, or 0
-	deletedAt     int    // the index of the last deletion by somebody else, or 0
-	clearedAt     [8]int // for each type: the same, or of a later creation with another type
-	inTransaction bool   // a transaction of somebody else has deleted the key, or created it again
+	changedAt            int    // the index of the last change by somebody else since the first claim, or 0
+	ttlFrom              int    // the index of the last change of any kind that has set the TTL, or 0
+	ttlSetAt             int    // the index of the last change with which somebody else has set the TTL, or 0
+	deletedAt            int    // the index of the last deletion by somebody else, or 0
+	clearedAt            [8]int // for each type: the same, or of a later creation with another type
+	deletedInTransaction bool   // a transaction of somebody else has deleted the key
 
 	emptied   bool  // a matching change has left no key, and nothing has created it since
 	recreated bool  // somebody else has created the key while it was emptied
-	ttlUndone bool  // the logged key has its TTL from a change that an earlier undo took back
 	lastTTL   int64 // the TTL that the logged key had when it last ceased to exist
 }
 
@@ -68,8 +69,8 @@ func (t *trial) claim(id Part, index int) {
 	}
 
 	p.claims = append(p.claims, index)
-	if id != TTLPart && t.changes[index].movesElement() {
-		p.movedIn = true
+	if id != TTLPart && t.changes[index].movesElement() && !p.movedIn {
+		p.movedIn, p.movedInAt = true, index
 	}
 }
 
@@ -77,10 +78,10 @@ func (t *trial) claim(id Part, index int) {
 func (p *partHistory) lastClaim() int { return p.claims[len(p.claims)-1] }
 
 // claimRest lets the matching change with the given index claim all parts of the merged value that
-// have no claim yet, apart from those on which the change is kept.
+// have no claim yet, apart from those on which the change is kept or undone.
 func (t *trial) claimRest(index int) {
 	for _, id := range t.mergedKey().appendParts(nil) {
-		if t.claimedPart(id) == nil && !t.kept.at(index).has(id) {
+		if t.claimedPart(id) == nil && !t.kept.at(index).has(id) && !t.changes[index].undone.has(id) {
 			t.claim(id, index)
 		}
 	}
@@ -119,6 +120,15 @@ func (t *trial) isOverwritten(p *partHistory, index int) bool {
 		return true
 	}
 	return p.Type == state.TypeList && t.list != nil && t.list.consumed[index]
+}
+
+// wipedAt returns the index of the last change with which somebody else has replaced a whole part
+// or deleted its key, or 0. No earlier change has any effect on the part.
+func (t *trial) wipedAt(p *partHistory) int {
+	if p.Type == state.TypeStream { // its replacedAt is about single entries
+		return t.deletedAt
+	}
+	return max(p.replacedAt, t.deletedAt)
 }
 
 // claimedParts yields the histories of the parts that have a claim.

@@ -184,12 +184,18 @@ func (b *Batch) findStaying(policy Policy, mustStay map[*Transaction]*Reason) {
 }
 
 // raiseBarrier notes that a claim stays with its transaction, so that older claims of the part
-// can't be taken back. In a merge an increment or a push is no barrier: it can be repeated on any
-// value.
+// can't be taken back.
 func (b *Batch) raiseBarrier(c claim, policy Policy) {
-	if !c.plan.verdict(policy).merges || b.unmergeable[c.plan] || c.plan.Changes[c.index].replaces() {
-		b.barriers[policy][c.part] = max(b.barriers[policy][c.part], c.index)
+	v, barrier := c.plan.verdict(policy), c.index
+	switch wipedAt := v.wipedAt(c.part); {
+	case v.merges && c.index < wipedAt:
+		// Taking back anything before the wipe would change no value. It would only make the next
+		// undo see another former value, and judge the transaction differently.
+		barrier = wipedAt
+	case v.merges && !b.unmergeable[c.plan] && !c.plan.Changes[c.index].replaces():
+		return // an increment or a push can be repeated on any value
 	}
+	b.barriers[policy][c.part] = max(b.barriers[policy][c.part], barrier)
 }
 
 // barrier returns the index of a part's last claim whose transaction stays under a policy, in this
@@ -274,12 +280,12 @@ func (k *Plan) keptWithTransactions(policy Policy) keptChanges {
 }
 
 // keepParts adds to kept the claims that stay on single parts: those behind a barrier, and those of
-// the parts whose outcome is blocking in the first verdict.
+// the parts that the first verdict leaves to others.
 func (k *Plan) keepParts(kept *keptChanges, policy Policy) {
 	v := k.verdict(policy)
 	var judgeAgain *partHistory
 	for c := range k.claims {
-		leftAlone := v.outcomes[c.part.number] == blocking && c.part != judgeAgain
+		leftAlone := v.leavesToOthers(c.part) && c.part != judgeAgain
 		switch {
 		case kept.at(c.index).all:
 			// The first verdict leaves a part alone that has its former value. But after a transaction

@@ -97,6 +97,9 @@ func (t *trial) runChange(c *Change) error {
 	t.diverged = true
 	if c.existed && !c.exists {
 		t.lastTTL = c.ttlBefore
+		if f == skipped { // the key has not ended, as far as this undo is concerned
+			t.lastTTL = t.mergedKey().TTL()
+		}
 	}
 	if f == skipped && c.increments() && !c.changesTTL() {
 		t.valueDiverged = true
@@ -145,10 +148,7 @@ func (t *trial) touchKey(c *Change) {
 				t.clearedAt[typ] = t.running
 			}
 		}
-		if t.emptied {
-			t.recreated = true
-			t.inTransaction = t.inTransaction || c.InTransaction
-		}
+		t.recreated = t.recreated || t.emptied
 	}
 	t.emptied = false
 }
@@ -180,7 +180,7 @@ func (t *trial) runOnValue(c *Change) (err error) {
 func (t *trial) runOnTTL(c *Change) error {
 	f := t.fateOn(TTLPart)
 	if c.setsTTL() {
-		t.ttlUndone = f == skipped && !c.ByUndo()
+		t.ttlFrom = t.running
 	}
 	switch {
 	case f == claimed:

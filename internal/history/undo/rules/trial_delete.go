@@ -54,7 +54,7 @@ func (t *trial) repeatDeletion(c *Change) error {
 	for typ := range t.clearedAt {
 		t.clearedAt[typ] = t.running
 	}
-	t.inTransaction = t.inTransaction || c.InTransaction
+	t.deletedInTransaction = t.deletedInTransaction || c.InTransaction
 
 	// The merged key and the logged one are both gone, so their differences no longer matter. Nor
 	// does an earlier obstacle, unless the DEL is one itself, as that of a RENAME is.
@@ -70,13 +70,18 @@ func (t *trial) repeatDeletion(c *Change) error {
 // passed. The merged key has TTLs of its own, and may live on.
 func (t *trial) runExpiry(c *Change) error {
 	merged, ttl := t.mergedKey(), t.claimedPart(TTLPart)
+	setter := &t.changes[t.ttlFrom]
 	formerHasExpired := ttl != nil && Passed(ttl.former.TTL, c.TimeMS)
 	switch {
 	case c.Effect.Op != effect.Del:
 		return t.expireFields(c)
-	case t.ttlUndone:
-		// The expiry was taken back with the change that set the TTL.
-	case ttl != nil && !t.isTouched(ttl):
+	case setter.setsTTL() && setter.undone.has(TTLPart) && !setter.ByUndo():
+		// The expiry was taken back with the change that set the TTL, but for the parts
+		// that were conflicts then.
+		if setter.IsOpen() {
+			t.claimRest(t.ttlFrom)
+		}
+	case ttl != nil && ttl.lastClaim() >= t.ttlSetAt:
 		// After "bad EXPIRE k 10", the loss of the key is the work of that change.
 		t.claimRest(ttl.lastClaim())
 		t.emptied = true

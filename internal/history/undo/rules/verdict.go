@@ -210,17 +210,26 @@ func (v *verdict) hasEscaped(p *partHistory) bool {
 // from a to b and "SET b 100" with the former value, the undo can still take back a.
 func (v *verdict) outcomeWithoutConflict(p *partHistory) outcome {
 	switch {
-	case p.touch == builtOn || v.inTransaction:
+	case p.touch == builtOn || v.deletedInTransaction:
 		// "DECRBY b 50" may reach the former value too, but it has spent what the transfer gave.
 		return blocking
 	case !v.mergesToFormer(p):
 		return blocking
-	case p.movedIn && !p.former.Exists:
+	case p.movedIn && p.movedInAt < v.wipedAt(p) && !p.former.Exists:
 		// A bad SMOVE put a job into "doing", and a worker has removed it from there since. The job
 		// is done, so it must not return to "todo".
 		return blocking
 	}
 	return harmless
+}
+
+// leavesToOthers reports whether the verdict leaves a claimed part as it is because somebody else
+// has changed it, and not merely because the key would have expired.
+func (v *verdict) leavesToOthers(p *partHistory) bool {
+	if v.outcomes[p.number] == harmless {
+		return !v.merges && p.Part != TTLPart && v.isTouched(p)
+	}
+	return v.outcomes[p.number] == blocking
 }
 
 // blocks reports whether the matching change with the given index can't be taken back on a part, so
