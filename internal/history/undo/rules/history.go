@@ -78,10 +78,10 @@ func (t *trial) claim(id Part, index int) {
 func (p *partHistory) lastClaim() int { return p.claims[len(p.claims)-1] }
 
 // claimRest lets the matching change with the given index claim all parts of the merged value that
-// have no claim yet, apart from those on which the change is kept or undone.
-func (t *trial) claimRest(index int) {
+// have no claim yet. It leaves out the parts in except, and those on which the change is kept.
+func (t *trial) claimRest(index int, except partSet) {
 	for _, id := range t.mergedKey().appendParts(nil) {
-		if t.claimedPart(id) == nil && !t.kept.at(index).has(id) && !t.changes[index].undone.has(id) {
+		if t.claimedPart(id) == nil && !except.has(id) && !t.kept.at(index).has(id) {
 			t.claim(id, index)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -12,7 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
-var histories = flag.Int("rules.histories", 0, "random histories for each law; 0 is 2,000, or 100,000 with TESTS=all")
+var histories = flag.Int("rules.histories", 0, "random histories; 0 is 2,000, or 100,000 with TESTS=all")
 
 // The commands of random histories, by the first letter of their keys. K and J are two keys, M is a
 // field or member, N a small number, and T a time soon to come.
@@ -68,21 +69,16 @@ func randomHistory(seed int) (steps []string) {
 	return steps
 }
 
-// checkLaw checks a law on random histories. broken runs in a world that has the history, and says
-// how the law is broken, or returns "". A failure shows its history without the needless steps.
-func checkLaw(t *testing.T, broken func(w *world, history string) string) {
+// TestLaws checks both laws on random histories. A failure shows its history without needless
+// steps.
+func TestLaws(t *testing.T) {
 	count := *histories
 	if count == 0 {
 		count = map[bool]int{false: 2000, true: 100_000}[tier.All(t)]
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // the heap is tiny, and all of it is garbage
 	w := newWorld(t)
-	check := func(steps []string) string {
-		history := strings.Join(steps, "; ")
-		w.reset()
-		w.run(history)
-		return broken(w, history)
-	}
+	check := func(steps []string) string { return w.brokenLaw(strings.Join(steps, "; ")) }
 
 	failures := 0
 	for seed := range count {
@@ -95,7 +91,7 @@ func checkLaw(t *testing.T, broken func(w *world, history string) string) {
 			t.Errorf("seed %d: %s\n%s", seed, strings.Join(steps, "; "), check(steps))
 		}
 	}
-	t.Logf("%d of %d histories break the law", failures, count)
+	t.Logf("%d of %d histories break a law", failures, count)
 }
 
 // shrink removes steps, and commands of transactions, as long as the history still fails.
@@ -117,28 +113,32 @@ func shrink(steps []string, fails func([]string) bool) []string {
 	return steps
 }
 
-// TestLaws: the same undo again changes nothing, and Merge after Keep gives what Merge alone gives.
-func TestLaws(t *testing.T) {
-	checkLaw(t, func(w *world, history string) string {
-		var merged, mergeReport string
-		for i, policy := range []string{"merge", "overwrite", "keep"} {
-			if i > 0 {
-				w.reset()
-				w.run(history)
-			}
-			first, keys := w.run(policy), w.dump()
-			if second := w.run(policy); w.dump() != keys {
-				return fmt.Sprintf("%s = %s; %[1]s = %[3]s", policy, first, second)
-			}
-			switch policy {
-			case "merge":
-				merged, mergeReport = keys, first
-			case "keep":
-				if then := w.run("merge"); w.dump() != merged {
-					return fmt.Sprintf("keep = %s; merge = %s; but merge alone = %s", first, then, mergeReport)
-				}
-			}
+// TestHardHistories checks both laws on histories that few random ones are like. In each, a rule
+// that looks only at its own part would break a law.
+func TestHardHistories(t *testing.T) {
+	all, err := os.ReadFile("testdata/hard_histories.txt")
+	w := newWorld(t)
+	w.must(err)
+	for history := range strings.Lines(string(all)) {
+		if broken := w.brokenLaw(history); broken != "" {
+			t.Error(history, broken)
 		}
-		return ""
-	})
+	}
+}
+
+// brokenLaw says how a history breaks one of two laws, or returns "": the same undo again changes
+// nothing, and Merge after Keep gives what Merge alone gives.
+func (w *world) brokenLaw(history string) string {
+	reports, keys := map[string]string{}, map[string]string{}
+	for _, policy := range []string{"merge", "overwrite", "keep"} {
+		w.reset()
+		reports[policy], keys[policy] = w.run(history+";"+policy), w.dump()
+		if again := w.run(policy); w.dump() != keys[policy] {
+			return fmt.Sprintf("%s = %s; %s = %s", policy, reports[policy], policy, again)
+		}
+	}
+	if then := w.run("merge"); w.dump() != keys["merge"] {
+		return fmt.Sprintf("keep = %s; merge = %s; but merge alone = %s", reports["keep"], then, reports["merge"])
+	}
+	return ""
 }

@@ -39,14 +39,11 @@ type recordEntry struct {
 // record returns the record of the verdict: the changes that it takes back, and those it discards.
 func (v *verdict) record(bundle uint64) record {
 	r := record{bundle: bundle, taken: v.memory.entries.Room(1), discarded: v.discardedEntries()}
-
-	// After "bad HSET h a 1, EXPIRE h 9, HSET h b 1", Keep removes a and leaves the TTL, which the
-	// merged key lacks. The record then names single parts, so the HSET stays open for a later merge.
-	ttlIsLeft := !v.merges && !v.discards && v.typ != state.TypeNone && v.ttl != v.mergedKey().TTL()
+	staysOpen := v.leavesWorkForMerge()
 	for _, t := range v.tallyByFrame() {
 		c := &v.changes[t.index]
 		switch {
-		case !t.partly && !ttlIsLeft:
+		case !t.partly && !staysOpen:
 			r.taken = append(r.taken, recordEntry{id: c.ID})
 		case len(t.takenBack) > 0:
 			r.taken = append(r.taken, recordEntry{c.ID, t.takenBack})
@@ -56,6 +53,23 @@ func (v *verdict) record(bundle uint64) record {
 		r.oldestMS = Earlier(r.oldestMS, c.TimeMS)
 	}
 	return r
+}
+
+// leavesWorkForMerge reports whether Keep leaves the key with another TTL than the merged key has,
+// or leaves no key although there is a merged one. The record then names single parts, so that its
+// changes stay open for a later merge.
+//
+// After "bad HSET h a 1, EXPIRE h 9, HSET h b 1", Keep removes a and leaves the TTL. The merged key
+// has no TTL, because the EXPIRE would have found no key.
+func (v *verdict) leavesWorkForMerge() bool {
+	if v.merges || v.discards {
+		return false
+	}
+	merged := v.mergedKey()
+	if v.typ == state.TypeNone {
+		return merged.Exists && !Passed(merged.TTL(), v.now)
+	}
+	return v.ttl != merged.TTL()
 }
 
 // tally says how much of one matching frame a verdict takes back.

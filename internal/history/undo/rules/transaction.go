@@ -188,7 +188,7 @@ func (b *Batch) findStaying(policy Policy, mustStay map[*Transaction]*Reason) {
 func (b *Batch) raiseBarrier(c claim, policy Policy) {
 	v, barrier := c.plan.verdict(policy), c.index
 	switch wipedAt := v.wipedAt(c.part); {
-	case v.merges && c.index < wipedAt:
+	case v.merges && c.index < wipedAt && v.blocks(c.part, c.index):
 		// Taking back anything before the wipe would change no value. It would only make the next
 		// undo see another former value, and judge the transaction differently.
 		barrier = wipedAt

@@ -79,11 +79,11 @@ func (t *trial) runExpiry(c *Change) error {
 		// The expiry was taken back with the change that set the TTL, but for the parts
 		// that were conflicts then.
 		if setter.IsOpen() {
-			t.claimRest(t.ttlFrom)
+			t.claimRest(t.ttlFrom, setter.undone)
 		}
 	case ttl != nil && ttl.lastClaim() >= t.ttlSetAt:
 		// After "bad EXPIRE k 10", the loss of the key is the work of that change.
-		t.claimRest(ttl.lastClaim())
+		t.claimRest(ttl.lastClaim(), partSet{})
 		t.emptied = true
 	case t.recreated && !formerHasExpired:
 		// After "bad DEL k, SET k v EX 10", the expiry is the work of the other client. The claims
@@ -121,7 +121,7 @@ func (t *trial) expireMergedKey(ms int64) error {
 	// After "bad PERSIST k", the logged key has its parts only thanks to that change. They need a
 	// claim, so that a merge removes them.
 	if ttl := t.claimedPart(TTLPart); ttl != nil {
-		t.claimRest(ttl.claims[0])
+		t.claimRest(ttl.claims[0], partSet{})
 	}
 	return t.deleteMergedKey()
 }

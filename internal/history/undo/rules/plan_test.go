@@ -1,0 +1,108 @@
+package rules
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/state"
+)
+
+// decided returns the plan of the key k after some steps, with the client "bad" selected.
+func (w *world) decided(steps string, policy Policy) *Plan {
+	w.reset()
+	w.run(steps)
+	k := w.newUndo(policy, "bad").update("k")
+	k.Decide(policy)
+	return k
+}
+
+// TestWrites: an undo writes no more than it has to, and a record only where none is implied.
+func TestWrites(t *testing.T) {
+	w := newWorld(t)
+	for steps, want := range map[string]string{
+		"SET k old; bad SET k x":                     "SET [k old]; grows by 2",
+		"SET k old PXAT 5000; bad DEL k":             "SET [k old PXAT 5000]; grows by 36",
+		"SET k old; bad SET k x; bad SET k y":        "SET [k old]; record; grows by 2",
+		"SET k 1; bad SET k 2; INCR k":               "SET [k 2]; record; grows by 0",
+		"SET k 1; bad SET k 2; SET k 3":              "PERSIST [k]; record; grows by 0",
+		"SET k 1; bad SET k 2; evict k":              "grows by 0",
+		"HSET k a 1 b 1 c 1; bad HSET k a 2 b 2 d 2": "HSET [k a 1 b 1]; HDEL [k d]; grows by -18",
+		"SADD k a; bad DEL k":                        "SADD [k a]; grows by 34",
+		"SADD k a; bad SET k x":                      "DEL [k]; SADD [k a]; grows by 0",
+		"RPUSH k a b; PEXPIREAT k 5000; bad LPOP k":  "DEL [k]; RPUSH [k a b]; PEXPIREAT [k 5000]; grows by 2",
+	} {
+		k, got := w.decided(steps, Merge), ""
+		effects, pieces := k.Writes(true)
+		for _, e := range effects {
+			got += fmt.Sprintf("%s %s; ", e.Op, e.Args)
+		}
+		if got += strings.Repeat("record; ", len(pieces)) + fmt.Sprint("grows by ", k.Growth()); got != want {
+			t.Errorf("%s\n got: %s\nwant: %s", steps, got, want)
+		}
+		if _, pieces := k.Writes(false); pieces != nil || k.StreamLen() != 0 {
+			t.Errorf("%s: has a record that was not asked for, or a stream", steps)
+		}
+		if w.must(k.Release()); k.first.mergedKey().Exists {
+			t.Errorf("%s: the merged key is not freed", steps)
+		}
+	}
+}
+
+// TestSmallFrames: many or large elements are written in several effects.
+func TestSmallFrames(t *testing.T) {
+	w := newWorld(t)
+	for _, elements := range []string{strings.Repeat("x ", mostArgs), strings.Repeat("x", mostBytes)} {
+		effects, _ := w.decided("RPUSH k "+elements+" last; bad DEL k", Merge).Writes(true)
+		if len(effects) != 2 || len(effects[1].Args) != 2 {
+			t.Errorf("%d effects, want a full one and one with the last element", len(effects))
+		}
+	}
+}
+
+// TestStoredRecord: the bytes of a record are a stored format.
+func TestStoredRecord(t *testing.T) {
+	k := newWorld(t).decided("HSET k a 1 b 1; bad HSET k a 2 b 2; HSET k b 3", Keep)
+	k.Bundle = 7
+	_, pieces := k.Writes(true)
+	want := []byte{firstPiece, 7, 0, 0xe8, 0x07, 1, 2, 1, byte(state.TypeHash), 1, 'a'}
+	if len(pieces) != 1 || !bytes.Equal(pieces[0], want) {
+		t.Fatalf("got %v, want %v", pieces, want)
+	}
+	if bundle, ok := BundleOf(&log.Frame{Undo: want}); bundle != 7 || !ok {
+		t.Errorf("the bundle is %d, %v", bundle, ok)
+	}
+	if _, ok := BundleOf(&log.Frame{Undo: []byte{nextPiece, 7}}); ok {
+		t.Error("a later piece has a bundle")
+	}
+	for _, unreadable := range [][]byte{{9, 0, 0, 0}, want[:2], want[:6], want[:len(want)-1]} {
+		if _, ok := recordOf([]Change{{Record: unreadable}}, &Change{}); ok {
+			t.Errorf("%v is read as a record", unreadable)
+		}
+	}
+}
+
+// TestMissingChanges: Compose says from when on the log has what an earlier undo took back.
+func TestMissingChanges(t *testing.T) {
+	w := newWorld(t)
+	changes := w.decided("p INCR k; at 2000; bad INCR k; merge p", Keep).Changes
+	for skip, want := range []int64{0, 1000} {
+		if open, lacksMS := Compose(changes[skip:]); !open || lacksMS != want {
+			t.Errorf("without %d changes: %v, %d", skip, open, lacksMS)
+		}
+	}
+}
+
+// TestMustStay: a transaction that the caller has refused stays under every policy.
+func TestMustStay(t *testing.T) {
+	w := newWorld(t)
+	for policy := range Policy(Policies) {
+		k := w.decided("bad INCR k & INCR k", policy)
+		b := Batch{All: []Transaction{1: {MustStay: &Reason{Why: "busy"}}}, Numbers: []int{1}, Plans: []*Plan{k}}
+		if w.must(b.Decide(policy)); b.Close(policy) != 1 || k.ChangesKey() {
+			t.Errorf("policy %d takes the transaction back", policy)
+		}
+	}
+}
