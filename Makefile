@@ -80,6 +80,7 @@ sweeps:
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/replgroup -cluster.seeds 300
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/script/lua -lua.cases 100000
 	$(GO) test -count=1 -timeout 1h ./internal/server -run Undo -undo.seeds 200
+	$(GO) test -count=1 -timeout 1h ./internal/history/undo/rules -v -run Mutations -rules.mutations 50
 	$(GO) test -count=1 -timeout 1h ./test/e2e/replication -run TestSentinel -sentinel.kills 50
 	$(GO) test -count=1 -timeout 1h ./test/e2e/smalldisk -run TestSmallDisk -smalldisk.time 10m
 	$(GO) test -count=1 -timeout 1h ./test/e2e/undos -run . -undos.rounds 100
