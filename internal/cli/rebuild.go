@@ -49,7 +49,7 @@ func (t *tool) rebuiltArchive(o *restoreOptions) (*archive.Rebuilt, error) {
 		return nil, err
 	}
 	defer lost.Close()
-	src, ends, err := history.Proven(history.Source{FS: lost, Dir: dir}, &t.meter)
+	src, ends, err := history.Proven(history.Source{FS: lost, Dir: dir, Outage: lost.Outage}, &t.meter)
 	if err != nil {
 		return nil, fmt.Errorf("the objects of %s: %w", store, err)
 	}

@@ -207,7 +207,7 @@ func (h *History) executeOnly(pl *Plan, prefix []byte, keep func(key []byte) boo
 	})
 	if err != nil {
 		b.Release()
-		return nil, err
+		return nil, outageOr(h.outage, err)
 	}
 
 	// Report cursors that split a group.

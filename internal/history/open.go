@@ -56,6 +56,8 @@ type Source struct {
 	// Origin opens the history in the same archive that the directory was restored from. done closes
 	// it. Origin may be nil.
 	Origin func() (src Source, done func(), err error)
+	// Outage returns why files that may be sound could not be read, or nil. Outage may be nil.
+	Outage func() error
 }
 
 // History is an open data directory. It shows what was there when it was opened. It is safe for
@@ -78,6 +80,7 @@ type History struct {
 	joints     []log.Cursor // Source.Joints
 	cutMS      int64        // Source.CutMS
 	superseded bool         // Source.Superseded
+	outage func() error // Source.Outage
 }
 
 // base is a state from which frames can be folded.
@@ -108,20 +111,29 @@ func Open(src Source) (*History, error) {
 	}
 	dir, rec, err := log.Examine(src.FS, src.Dir)
 	if err != nil {
-		return nil, fmt.Errorf("reading %s: %w", src.Dir, err)
+		return nil, outageOr(src.Outage, fmt.Errorf("reading %s: %w", src.Dir, err))
 	}
 	h := &History{
 		fs: src.FS, dir: dir, rec: rec, notes: src.Notes, doubtful: src.Doubtful, joints: src.Joints,
-		cutMS: src.CutMS, superseded: src.Superseded,
+		cutMS: src.CutMS, superseded: src.Superseded, outage: src.Outage,
 	}
 	for i := range dir.Shards() {
 		h.chains = append(h.chains, newChain(dir.Lineage(i), dir.Log(i).Written()))
 	}
-	if err := h.findBases(); err != nil {
+	if err := outageOr(h.outage, h.findBases()); err != nil {
 		return nil, errors.Join(err, dir.Close(false))
 	}
 	h.removeForeignSets()
 	return h, nil
+}
+
+// outageOr returns the error of Source.Outage if there is one, and otherwise err. After an outage,
+// whatever looks like damage or like the end of the log may be neither.
+func outageOr(outage func() error, err error) error {
+	if outage == nil {
+		return err
+	}
+	return cmp.Or(outage(), err)
 }
 
 // Close closes the directory, unless a store uses it.

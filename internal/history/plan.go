@@ -76,7 +76,7 @@ func (h *History) plan(p Point, without []string, m *Meter) (*Plan, error) {
 	if err == nil {
 		pl, err = h.outsideCopy(bases, pl)
 	}
-	if err != nil {
+	if err := outageOr(h.outage, err); err != nil {
 		return nil, h.withFormers(p, h.withWindows(p, err))
 	}
 

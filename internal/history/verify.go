@@ -88,6 +88,9 @@ func verify(src Source, o VerifyOptions) (*Verified, error) {
 	if o.Deep {
 		h.verifyDeep(v, o.Meter)
 	}
+	if err := outageOr(h.outage, nil); err != nil {
+		return nil, err
+	}
 	return v, nil
 }
 

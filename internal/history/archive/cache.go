@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"bytes"
 	"context"
 	"errors"
@@ -30,6 +31,7 @@ type cache struct {
 	idle  int   // number of objects that nobody uses
 	clock uint64
 	have  map[string]*cached
+	outage error // see FS.Outage
 }
 
 // cached is one object in the cache.
@@ -125,13 +127,16 @@ func (c *cache) fetch(x *cached) error {
 		return nil
 	}
 
+	if err := c.failed(); err != nil {
+		return err
+	}
 	r, err := c.store.Get(c.ctx, x.Name, 0, -1)
 	if err != nil {
 		return c.missing(x, err)
 	}
 	to, err := roomFor(x.Size)
 	if err != nil {
-		return errors.Join(err, r.Close())
+		return c.fail(errors.Join(err, r.Close()))
 	}
 
 	// One byte more than expected is enough to notice an object that is too long.
@@ -216,11 +221,41 @@ func (c *cache) missing(x *cached, err error) error {
 		return fmt.Errorf("%w: object %s/%s is missing (or the archive's retention has removed it since it was opened)",
 			ErrCorrupt, c.store, x.Name)
 	}
-	return fmt.Errorf("reading %s/%s: %w", c.store, x.Name, err)
+	err = fmt.Errorf("reading %s/%s: %w", c.store, x.Name, err)
+	if errors.Is(err, ErrCorrupt) || fileStoreOf(c.store) != nil { // a bad sector is damage
+		return err
+	}
+	return c.fail(err)
+}
+
+// fail records an error that says nothing about the archive's objects, and returns it. Later
+// downloads fail at once, so that each of a thousand objects does not wait for a dead network.
+func (c *cache) fail(err error) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.outage = cmp.Or(c.outage, err)
+	return err
+}
+
+// failed returns the first error that fail has recorded, or nil.
+func (c *cache) failed() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.outage
+}
+
+// has reports whether an object is fetched already, or is being fetched.
+func (c *cache) has(o object) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.have[o.Name] != nil
 }
 
 // read reads a part of an object without fetching the rest.
 func (c *cache) read(o object, p []byte, off int64) (int, error) {
+	if err := c.failed(); err != nil {
+		return 0, err
+	}
 	r, err := c.store.Get(c.ctx, o.Name, off, int64(len(p)))
 	if err != nil {
 		return 0, c.missing(&cached{object: o}, err)

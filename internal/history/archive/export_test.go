@@ -15,3 +15,16 @@ func SendS3To(t *testing.T, addr string, idle time.Duration) {
 	s3IdleLimit = idle
 	s3Dial = func(ctx context.Context, network, _ string) (net.Conn, error) { return dial(ctx, network, addr) }
 }
+
+// GiveUpS3After sets how long the test's downloads try again without getting a byte.
+func GiveUpS3After(t *testing.T, patience time.Duration) {
+	before := s3Patience
+	t.Cleanup(func() { s3Patience = before })
+	s3Patience = patience
+}
+
+// SendRolesTo makes the stores that the test opens ask the server at url for any kind of role.
+func SendRolesTo(t *testing.T, url string) {
+	t.Cleanup(func() { roleEndpoint = "" })
+	roleEndpoint = url
+}

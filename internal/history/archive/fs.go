@@ -228,6 +228,11 @@ func (h *history) outline() ([]byte, error) {
 	return o.Manifest()
 }
 
+// Outage returns the first failure to download an object, such as a broken network or a full
+// TMPDIR, or nil. Readers of a directory take each unreadable file for damage, so they must ask
+// Outage before they trust their result.
+func (f *FS) Outage() error { return f.cache.failed() }
+
 // Close releases what was fetched. REQUIRES: all files are closed.
 func (f *FS) Close() { f.cache.close() }
 
@@ -412,7 +417,8 @@ func (f *file) readObject(p []byte, i int, off int64) (int, error) {
 	// kevy log list needs only the header of each segment, and must not download the whole archive. A
 	// reader that keeps reading gets the whole object, which is then checked against the manifest.
 	c, o := f.held[i], f.entry.objects[i]
-	probe := c == nil && len(p) <= probeBytes && f.probed < probes && o.Size > smallObject && !f.entry.unsealed
+	probe := c == nil && len(p) <= probeBytes && f.probed < probes && o.Size > smallObject && !f.entry.unsealed &&
+		!f.fs.cache.has(o)
 	if probe {
 		f.probed++
 	}

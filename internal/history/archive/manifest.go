@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/dataformat"
@@ -229,14 +228,8 @@ func decodeOld(doc []byte) (*manifest, error) {
 // readManifest reads the manifest. It returns nil without an error if the store says that the
 // object does not exist.
 func readManifest(ctx context.Context, s Store) (*manifest, error) {
-	b, err := readObject(ctx, s, manifestName, maxManifest)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	return decodeFrom(s, b)
+	m, _, err := loadManifest(ctx, s)
+	return m, err
 }
 
 // decodeFrom decodes a manifest, and names the store in an error.

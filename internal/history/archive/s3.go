@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"sync/atomic"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,7 @@ const (
 type s3Store struct {
 	clients        s3Clients
 	bucket, prefix string
+	answered atomic.Bool // a download has had a reply
 
 	probing sync.Mutex
 	support conditionSupport // guarded by probing
@@ -67,6 +69,11 @@ func (s *s3Store) failed(op, name string, err error) error {
 		err = fs.ErrNotExist
 	case "AccessDenied":
 		err = s.denied(err)
+	case "InvalidObjectState": // a lifecycle rule has moved the object to Glacier
+		err = fmt.Errorf("%w: %w", ErrCorrupt, err)
+	}
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		err = errCut // callers take these errors for an object that is too short, which is damage
 	}
 	return fmt.Errorf("archive: %s %s/%s: %w", op, s, name, err)
 }
@@ -80,41 +87,6 @@ func (s *s3Store) Put(ctx context.Context, name string, src io.ReaderAt, size in
 			ContentType: "application/octet-stream", PartSize: part, NumThreads: 1, SendContentMd5: true,
 		})
 	return s.failed("writing", name, err)
-}
-
-// s3Reader reads an object. Its errors name the object.
-type s3Reader struct {
-	*minio.Object
-	s    *s3Store
-	name string
-}
-
-var errCut = errors.New("the connection was closed in the middle of the object")
-
-// Read implements io.Reader.
-func (r s3Reader) Read(p []byte) (int, error) {
-	n, err := r.Object.Read(p)
-	if errors.Is(err, io.ErrUnexpectedEOF) {
-		err = errCut // callers take io.ErrUnexpectedEOF for an object that is too short, which is damage
-	}
-	if err != nil && !errors.Is(err, io.EOF) {
-		err = r.s.failed("reading", r.name, err)
-	}
-	return n, err
-}
-
-func (s *s3Store) Get(ctx context.Context, name string, off, size int64) (io.ReadCloser, error) {
-	var o minio.GetObjectOptions
-	if size >= 0 {
-		if err := o.SetRange(off, off+size-1); err != nil {
-			return nil, s.failed("reading", name, err)
-		}
-	}
-	obj, err := s.client(ctx).GetObject(ctx, s.bucket, s.key(name), o)
-	if err != nil {
-		return nil, s.failed("reading", name, err)
-	}
-	return s3Reader{obj, s, name}, nil
 }
 
 // root returns the prefix of all keys.

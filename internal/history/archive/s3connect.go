@@ -39,6 +39,7 @@ var s3Addressing = map[string]minio.BucketLookupType{
 // a second client that asks for the bucket's region takes over.
 type s3Clients struct {
 	credentials *credentials.Credentials
+	role role
 
 	mu     sync.Mutex
 	client *minio.Client
@@ -72,7 +73,7 @@ func (c *s3Clients) configure(q url.Values) error {
 	}
 
 	// Few retries are enough, because a failed pass is repeated and shows its error in INFO.
-	c.credentials = credentials.NewChainCredentials(providers())
+	c.credentials = credentials.NewChainCredentials(providers(&c.role))
 	o := minio.Options{
 		Secure: secure, BucketLookup: lookup, Transport: transport, MaxRetries: 3, Creds: c.credentials,
 		Region: cmp.Or(q.Get("region"), os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION")),

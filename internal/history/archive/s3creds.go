@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"sync/atomic"
 	"fmt"
 	"net/http"
 	"os"
@@ -16,33 +17,67 @@ const roleTimeout = 5 * time.Second
 
 // providers returns where to look for credentials, in this order. AWS_EC2_METADATA_DISABLED=true
 // excludes the instance's role, as in AWS's own tools.
-func providers() []credentials.Provider {
+func providers(r *role) []credentials.Provider {
 	all := []credentials.Provider{&credentials.EnvAWS{}, &credentials.FileAWSCredentials{}}
 	if asksInstance() {
-		all = append(all, &credentials.IAM{Client: &http.Client{Timeout: roleTimeout}})
+		r.Client, r.Endpoint = &http.Client{Timeout: roleTimeout}, roleEndpoint
+		all = append(all, r)
 	}
 	return all
 }
 
+// roleEndpoint replaces the cloud's addresses for all kinds of roles. Only tests set it.
+var roleEndpoint string
+
+// role gets the credentials of a cloud role, and remembers why it got none. The library's chain of
+// providers drops that error.
+type role struct {
+	credentials.IAM
+	failure atomic.Pointer[error] // of the last request
+}
+
+// RetrieveWithCredContext implements credentials.Provider.
+func (r *role) RetrieveWithCredContext(cc *credentials.CredContext) (credentials.Value, error) {
+	v, err := r.IAM.RetrieveWithCredContext(cc)
+	r.failure.Store(&err)
+	return v, err
+}
+
 // asksInstance reports whether to ask for the role of the instance or the container.
 func asksInstance() bool {
+	return roleVariable() != "" || !strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true")
+}
+
+// roleVariable returns the environment variable that gives this container a role, or "".
+func roleVariable() string {
 	for _, name := range []string{
 		"AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "AWS_CONTAINER_CREDENTIALS_FULL_URI",
 	} {
 		if os.Getenv(name) != "" {
-			return true
+			return name
 		}
 	}
-	return !strings.EqualFold(os.Getenv("AWS_EC2_METADATA_DISABLED"), "true")
+	return ""
 }
 
-// denied explains a refused request that was sent without credentials: it names the missing ones.
+// denied explains a refused request that was sent without credentials. It names the missing ones,
+// and says why the role gave none.
 func (s *s3Store) denied(err error) error {
 	v, credErr := s.clients.credentials.GetWithContext(nil)
 	if credErr == nil && !v.SignerType.IsAnonymous() {
 		return err
 	}
-	return fmt.Errorf("%w: the request was sent without credentials: %s", err, missingCredentials(os.Getenv))
+
+	// The role's error is only quoted: a missing token file must not look like a missing object.
+	cause := missingCredentials(os.Getenv)
+	if failure := s.clients.role.failure.Load(); failure != nil && *failure != nil {
+		if variable := roleVariable(); variable != "" {
+			cause = fmt.Sprintf("the request for the role of %s failed: %v", variable, *failure)
+		} else {
+			cause += fmt.Sprintf(". The request for the instance's role failed: %v", *failure)
+		}
+	}
+	return fmt.Errorf("%w: the request was sent without credentials: %s", err, cause)
 }
 
 // missingCredentials says how to provide credentials.

@@ -27,6 +27,7 @@ func provider(t *testing.T, quirk func(http.ResponseWriter, *http.Request) bool)
 	} {
 		t.Setenv(name, value)
 	}
+	archive.GiveUpS3After(t, 100*time.Millisecond)
 	bucket := &plainStore{objects: make(map[string][]byte), checks: true}
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !quirk(w, r) {

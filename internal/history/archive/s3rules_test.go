@@ -1,6 +1,7 @@
 package archive_test
 
 import (
+	"maps"
 	"bufio"
 	"bytes"
 	"crypto/md5"
@@ -50,7 +51,13 @@ func (s *plainStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case s.deny && (r.URL.Query().Has("uploads") || r.Method == http.MethodDelete):
 		w.WriteHeader(http.StatusForbidden)
 	case r.URL.Query().Has("list-type"):
-		fmt.Fprint(w, `<ListBucketResult></ListBucketResult>`)
+		fmt.Fprint(w, `<ListBucketResult>`)
+		for _, path := range slices.Sorted(maps.Keys(s.objects)) {
+			if key := strings.TrimPrefix(path, "/bucket/"); strings.HasPrefix(key, r.URL.Query().Get("prefix")) {
+				fmt.Fprintf(w, `<Contents><Key>%s</Key><Size>%d</Size></Contents>`, key, len(s.objects[path]))
+			}
+		}
+		fmt.Fprint(w, `</ListBucketResult>`)
 	case r.URL.Query().Has("uploads"):
 		fmt.Fprint(w, `<ListMultipartUploadsResult></ListMultipartUploadsResult>`)
 	case r.Method == http.MethodPut:

@@ -93,24 +93,6 @@ func (s *s3Store) Version(ctx context.Context, name string) (string, error) {
 	return info.ETag, err
 }
 
-// Load reads an object and its ETag from the same reply.
-func (s *s3Store) Load(ctx context.Context, name string, limit int64) ([]byte, string, error) {
-	obj, err := s.client(ctx).GetObject(ctx, s.bucket, s.key(name), minio.GetObjectOptions{})
-	if err != nil {
-		return nil, "", s.failed("reading", name, err)
-	}
-	defer func() { _ = obj.Close() }() // only read
-	b, err := readLimited(obj, s, name, limit)
-	if err = s.failed("reading", name, err); errors.Is(err, fs.ErrNotExist) {
-		return nil, "", nil
-	}
-	if err != nil {
-		return nil, "", err
-	}
-	info, err := obj.Stat()
-	return b, info.ETag, s.failed("reading", name, err)
-}
-
 // Guarded reports whether the server checks the conditions of writes.
 func (s *s3Store) Guarded(ctx context.Context) (bool, error) {
 	support, err := s.conditions(ctx)

@@ -68,7 +68,7 @@ func sourceOf(fsys *archive.FS, dir string, err error) (history.Source, func(), 
 	}
 	src := history.Source{
 		FS: fsys, Dir: dir, Notes: fsys.Notes, Doubtful: fsys.Unproven, Joints: fsys.Joints, CutMS: fsys.CutMS,
-		Shared: fsys.Shared, Superseded: fsys.Superseded,
+		Shared: fsys.Shared, Superseded: fsys.Superseded, Outage: fsys.Outage,
 	}
 	if fsys.Origin != nil {
 		src.Origin = func() (history.Source, func(), error) { return sourceOf(fsys.Origin()) }
