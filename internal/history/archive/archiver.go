@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"log/slog"
 	"sync"
 	"time"
@@ -22,6 +23,7 @@ const (
 	defaultStale    = 24 * time.Hour
 	firstRetry      = time.Second
 	longestRetry    = 5 * time.Minute
+	swapTries       = 20 // how often a writer tries to replace a manifest that others are writing too
 )
 
 // Source is the directory that is archived.
@@ -35,7 +37,9 @@ type Source struct {
 	// are durable up to there.
 	ConsistentPoint func() ([]log.Cursor, error)
 	Now             func() int64 // milliseconds since 1970
-	// IsReplica reports whether the directory belongs to a replica. nil means that it does not. A
+	// Describe returns the number of keys, and the id of the store's cluster or "". It may be nil.
+	Describe func() (keys int, cluster string)
+	// IsReplica reports whether the server is a replica of a kevy. nil means that it is not. Such a
 	// replica leaves the archive to its primary, as long as somebody keeps the archive up to date.
 	IsReplica func() bool
 	// Leads is set on a node of a replica group, and replaces IsReplica. It reports whether the node
@@ -77,10 +81,14 @@ type Archiver struct {
 	man      *manifest // last read or written manifest; nil if not read yet
 	version  string    // of the object that contains man
 	own      *history  // history in man that the directory continues; nil if not found yet
-	fresh    bool      // this archiver has begun own, and own has never been the current history
 	stopping bool      // see Finish
 	guarded  bool      // warnUnguarded has asked the store
 	idle     int       // number of passes in which a replica saw that nobody updates the archive
+
+	startedMS int64 // unix ms of New
+	gate      *removal.Gate
+	checked   inventory
+	broken    map[int]int64 // histories that have lost too much to be continued: BeganMS by id
 
 	top, folder Store // Options.Store and Options.Folder; o.Store is one of them
 
@@ -96,9 +104,11 @@ type Archiver struct {
 	stalled func() error  // reports a call of the store that hangs
 	due     chan struct{} // has an element when Run should begin a pass at once
 
-	mu     sync.Mutex
-	status Status
-	ends   []log.Cursor // of the published manifest; nil if nothing can be restored
+	mu      sync.Mutex
+	status  Status
+	ends    []log.Cursor // of the published manifest; nil if nothing can be restored
+	verdict verdict      // on the last manifest
+	judged  *log.Dir     // the directory that the verdict is about
 }
 
 // New returns an Archiver. A new archive has no frames that the log has deleted before the first
@@ -118,7 +128,10 @@ func New(src Source, o Options) *Archiver {
 	}
 	watched := &watchedStore{Store: o.Store, now: src.Now}
 	o.Store = watched
-	a := &Archiver{src: src, o: o, top: watched, stalled: watched.stalled, due: make(chan struct{}, 1)}
+	a := &Archiver{
+		src: src, o: o, top: watched, stalled: watched.stalled, due: make(chan struct{}, 1),
+		startedMS: src.Now(), gate: removal.NewGate(o.Logger), broken: make(map[int]int64),
+	}
 	if o.Folder != nil {
 		folder := &watchedStore{Store: o.Folder, now: src.Now}
 		a.folder, a.o.Store = folder, folder
@@ -135,9 +148,8 @@ func (a *Archiver) Run(ctx context.Context) {
 	defer timer.Stop()
 	backoff := retry.Backoff{Shortest: firstRetry, Longest: longestRetry}
 	var forget <-chan struct{}
-	if a.src.Leads != nil {
-		go a.watchLead(ctx)
-	}
+	defer a.gate.Flush()
+	go a.watchRole(ctx)
 	for {
 		select {
 		case <-ctx.Done():
@@ -185,6 +197,7 @@ func (a *Archiver) Pass(ctx context.Context) error {
 // next start.
 func (a *Archiver) Finish(ctx context.Context) error {
 	a.stopping = true
+	defer a.gate.Flush()
 	return a.Pass(ctx)
 }
 
@@ -214,7 +227,7 @@ func (a *Archiver) hurry() {
 // again.
 var errMoved = errors.New("archive: others write to it all the time")
 
-// pass does one pass: manifest, logs, compression, snapshot sets, retention.
+// pass does one pass: manifest, check, logs, compression, snapshot sets, retention.
 func (a *Archiver) pass(ctx context.Context) error {
 	// A replica gets a new directory with a full copy. What was known about the old one is void.
 	if dir := a.src.Dir(nil); dir != a.dir {
@@ -229,6 +242,9 @@ func (a *Archiver) pass(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := a.checkIfDue(ctx); err != nil {
+		return err
+	}
 
 	// A replica that stands by sends nothing. It only keeps the log that the archive lacks, in case
 	// it is promoted. The lease is checked after the manifest was read. So a primary that was replaced
@@ -240,6 +256,10 @@ func (a *Archiver) pass(ctx context.Context) error {
 	}
 
 	if err := a.join(ctx); err != nil || a.own == nil {
+		return err
+	}
+
+	if err := a.mend(ctx); err != nil {
 		return err
 	}
 
@@ -269,6 +289,11 @@ func (a *Archiver) pass(ctx context.Context) error {
 			return err
 		}
 	}
+
+	if err := a.settleLosses(ctx); err != nil {
+		return err
+	}
+	a.noteManifest()
 
 	// Forgetting comes first, because what retention drops stays for the grace time.
 	noHorizon := a.forget(ctx)
@@ -302,6 +327,7 @@ func (a *Archiver) refresh(ctx context.Context) (changed bool, err error) {
 	// List the objects after a start or a failed pass, which may have left uploads that can be reused.
 	// Without a manifest, the list tells a new archive from one that has lost its manifest.
 	if first || m == nil {
+		a.checked.atMS = 0
 		if err := a.findUnnamed(ctx, m); err != nil {
 			return false, err
 		}
@@ -324,13 +350,9 @@ func (a *Archiver) refresh(ctx context.Context) (changed bool, err error) {
 // has changed this history, publish returns errMoved.
 func (a *Archiver) publish(ctx context.Context, h *history, gone []object) error {
 	return a.change(ctx, func(m *manifest) *manifest {
-		now := a.src.Now()
 		h.Writer = a.o.Writer
-		next := m.with(h)
-		if a.leads(next, h) {
-			next.Current = h.ID
-		}
-		next.retire(now, gone)
+		next := a.place(m, h)
+		next.retire(a.src.Now(), gone)
 		return next
 	}, h)
 }
@@ -338,7 +360,7 @@ func (a *Archiver) publish(ctx context.Context, h *history, gone []object) error
 // change replaces the manifest by the result of edit. If another writer was faster, change calls
 // edit again with the newer manifest. Afterwards a.own is the history with the id of own.
 func (a *Archiver) change(ctx context.Context, edit func(*manifest) *manifest, own *history) error {
-	for range 20 {
+	for range swapTries {
 		// A history that is not published yet does not protect the objects that it shares.
 		if a.man.at(own.ID) == nil && !a.man.hasShared(own) {
 			return fmt.Errorf("%w: objects that history %d shares with others were removed from %s", errMoved, own.ID, a.o.Store)
@@ -352,7 +374,6 @@ func (a *Archiver) change(ctx context.Context, edit func(*manifest) *manifest, o
 		version, err := swapManifest(ctx, a.o.Store, m, a.version)
 		if err == nil {
 			a.man, a.version, a.own = m, version, m.at(own.ID)
-			a.fresh = a.fresh && m.Current != own.ID
 			a.noteManifest()
 			return nil
 		}

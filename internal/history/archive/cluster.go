@@ -69,16 +69,3 @@ func (a *Archiver) choosePlace(ctx context.Context) error {
 	a.status.Place = place.String()
 	return nil
 }
-
-// publishIdle records that the archive has all frames up to now, although there are no new ones. A
-// restore of a cluster needs a time that all groups have reached, so an idle group must not hold
-// it back.
-func (a *Archiver) publishIdle(ctx context.Context, now int64) error {
-	// A primary that has lost its lease since it read the clock may have a successor that writes.
-	if now <= a.own.CutMS || a.src.Leads != nil && !a.src.Leads() {
-		return nil
-	}
-	h := a.own.clone()
-	h.CutMS = now
-	return a.publish(ctx, h, nil)
-}

@@ -3,6 +3,7 @@ package archive_test
 import (
 	"context"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,13 +13,13 @@ import (
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
-// names lists the objects of an archive.
+// names lists the objects of an archive, without the records of completeness.
 func names(t testing.TB, s archive.Store) (all []string) {
 	t.Helper()
 	if err := s.List(context.Background(), "", func(name string, _ int64) { all = append(all, name) }); err != nil {
 		t.Fatal(err)
 	}
-	return all
+	return slices.DeleteFunc(all, func(name string) bool { return strings.HasPrefix(name, "ARCHIVE.complete.") })
 }
 
 // holds returns the file that an object contains, which verify names.

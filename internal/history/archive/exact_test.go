@@ -129,6 +129,14 @@ func (l *life) pass() {
 	}
 }
 
+// says checks the state of the archive as the server sees it.
+func (l *life) says(want archive.State) {
+	l.t.Helper()
+	if st := l.a.Status(); st.State != want || (st.Cause == nil) != (want == archive.StateOK) {
+		l.t.Fatalf("want the state %s: %+v", want, st)
+	}
+}
+
 func (l *life) command() string {
 	l.n++
 	k, n := fmt.Sprintf("k%d", l.rng.IntN(60)), l.n

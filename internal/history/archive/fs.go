@@ -19,6 +19,8 @@ import (
 // FS shows an archive as a data directory that can only be read. It shows the state at the time
 // when it was opened. It is safe for concurrent use.
 type FS struct {
+	// ID is that of the history.
+	ID int
 	// Notes are facts that the reader should know about the archive.
 	Notes []string
 	// Unproven: the history was written by an older kevy, which may have mixed two histories.
@@ -65,11 +67,9 @@ func OpenHistory(ctx context.Context, s Store, id int) (fsys *FS, dir string, er
 	if err != nil {
 		return nil, "", err
 	}
-	h := m.current()
-	if id != 0 {
-		if h = m.at(id); h == nil {
-			return nil, "", fmt.Errorf("%s has no history %d: it has %s", s, id, m.describe(0))
-		}
+	h, err := m.find(s, id)
+	if err != nil {
+		return nil, "", err
 	}
 	return m.open(ctx, s, h)
 }
@@ -83,7 +83,7 @@ func readableManifest(ctx context.Context, s Store) (*manifest, error) {
 	case m == nil:
 		return nil, noManifest(ctx, s)
 	case len(m.Histories) == 0:
-		return nil, fmt.Errorf("%s: the archive was begun, and nothing is in it yet", s)
+		return nil, emptyError(s.String() + ": the archive was begun, and nothing is in it yet")
 	}
 	return m, nil
 }
@@ -97,6 +97,7 @@ func (m *manifest) open(ctx context.Context, s Store, h *history) (fsys *FS, dir
 
 	// A directory has no place for these facts, so the tools get them next to the files.
 	f.Notes, f.Unproven, f.Joints = m.notes(h), h.Unproven, make([]log.Cursor, len(h.Shards))
+	f.ID = h.ID
 	f.CutMS, f.Shared = h.CutMS, h.HashSeed != m.current().HashSeed
 	if origin := m.origin(h); origin != nil {
 		f.Origin = func() (*FS, string, error) {
@@ -196,11 +197,15 @@ func noManifest(ctx context.Context, s Store) error {
 	case n > 0:
 		return lostManifest(s, n)
 	}
-	if groups, err := Groups(ctx, s); err == nil && len(groups) > 0 {
+	groups, err := Groups(ctx, s)
+	if err != nil {
+		return err
+	}
+	if len(groups) > 0 {
 		return fmt.Errorf("%s has the archives of a cluster, with the groups %s: use kevy restore --cluster, or name one "+
 			"of them by adding /%s%s", s, strings.Join(groups, ", "), groupFolder, groups[0])
 	}
-	return fmt.Errorf("%s is not an archive: it has no object %s", s, manifestName)
+	return emptyError(s.String() + " is not an archive: it has no object " + manifestName)
 }
 
 // lostManifest returns the error for an archive that has n objects but no manifest.

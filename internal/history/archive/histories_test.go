@@ -147,8 +147,8 @@ func TestTwoDirectories(t *testing.T) {
 }
 
 // TestOldPrimary splits a directory's history as a failover does. The new primary's history must be
-// the current one. What the old primary still writes is kept in a history of its own, which becomes
-// current only after the other one was silent for long.
+// the current one. What the old primary still writes is kept in a history of its own, which never
+// becomes current by itself.
 func TestOldPrimary(t *testing.T) {
 	l := newLife(t, 402, archive.NewFileStore(vfs.NewMem(), place))
 	l.fill(0, 60, "common")
@@ -174,9 +174,12 @@ func TestOldPrimary(t *testing.T) {
 	}
 	l.s.Clock.Advance(time.Hour.Milliseconds())
 	old.pass()
-	if got := latestOf(t, l, 0); !strings.Contains(old.s.Digest(), got) {
-		t.Errorf("the only server that writes is not the one that is restored")
+	if got := latestOf(t, l, 0); !strings.Contains(l.s.Digest(), got) {
+		t.Errorf("the old primary has taken the lead")
 	}
+	l.pass()
+	l.says(archive.StateAmbiguous)
+	old.says(archive.StateAmbiguous)
 }
 
 // TestNewestFirst checks that new frames are archived before anything is compressed.

@@ -27,6 +27,8 @@ type history struct {
 	contents
 	// Forgotten, if not nil, says what PAST.FORGET has removed. It is never changed in place.
 	Forgotten *forgotten `json:"forgotten,omitempty"`
+	Activity  *activity  `json:"activity,omitempty"`
+	Aside     *aside     `json:"aside,omitempty"` // nil for a current history, and after an older kevy has written
 }
 
 // contents says what the frames and sets of a history may have. It decides the version of the
@@ -261,4 +263,42 @@ func within(lineage []log.Lineage, tail, c log.Cursor) bool {
 		}
 	}
 	return false
+}
+
+// related reports whether two histories have a common generation, or one was restored from the
+// other.
+func related(a, b *history) bool { return a.stemsFrom(b) || b.stemsFrom(a) }
+
+// stemsFrom reports whether the lineage of h names a generation of other. Directories that are
+// created in the same millisecond can draw the same generation, but their hash seeds differ. Only a
+// restore leads from one seed to another.
+func (h *history) stemsFrom(other *history) bool {
+	known := make(map[uint64]bool)
+	for i := range other.Shards {
+		for _, l := range other.Shards[i].Lineage {
+			known[l.Generation], known[l.Parent] = true, true
+		}
+	}
+	delete(known, 0)
+
+	common := func(l log.Lineage) bool {
+		if h.HashSeed != other.HashSeed {
+			return l.Cause == log.CauseRestore && known[l.Parent]
+		}
+		return known[l.Generation] || known[l.Parent]
+	}
+	return slices.ContainsFunc(h.Shards, func(p shardPart) bool { return slices.ContainsFunc(p.Lineage, common) })
+}
+
+// startable reports whether a state can be restored from this history: it has a snapshot set, or
+// the log from the very first frame on.
+func (h *history) startable() bool { return len(h.Sets) > 0 || h.fromFirstFrame() }
+
+// fromFirstFrame reports whether the history has all logs from the very first frame on.
+func (h *history) fromFirstFrame() bool {
+	return !slices.ContainsFunc(h.Shards, func(p shardPart) bool {
+		first := p.Segments[0].Start
+		return first.Offset > 0 ||
+			slices.ContainsFunc(p.Lineage, func(l log.Lineage) bool { return l.Generation == first.Generation && l.Parent != 0 })
+	})
 }

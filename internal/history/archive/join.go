@@ -40,14 +40,15 @@ func (a *Archiver) join(ctx context.Context) error {
 	// These notes were about the history that the directory continued before.
 	a.skipped, a.raw, a.shifts = make(map[string]bool), make(map[rawID]bool), make(map[int]shift)
 
-	// Of several suitable histories, prefer the current one, then the one that ends last.
+	a.checked.unmended = true
+
 	for i := range a.man.Histories {
 		h := &a.man.Histories[i]
 		goesOn, err := a.canContinue(ctx, h)
 		if err != nil {
 			return err
 		}
-		if goesOn && (a.own == nil || h.ID == a.man.Current || endsAfter(h, a.own)) {
+		if goesOn && a.prefers(h, a.own) {
 			a.own = h
 		}
 	}
@@ -91,7 +92,7 @@ func endsAfter(h, than *history) bool {
 // decide this: a directory that was replaced by an older copy has the same generations with other
 // frames.
 func (a *Archiver) canContinue(ctx context.Context, h *history) (bool, error) {
-	if h.HashSeed != a.dir.HashSeed() || len(h.Shards) != a.dir.Shards() || h.mixed() {
+	if h.HashSeed != a.dir.HashSeed() || len(h.Shards) != a.dir.Shards() || h.mixed() || a.isBroken(h) {
 		return false, nil
 	}
 	for i := range h.Shards {
@@ -224,7 +225,7 @@ func (s *shifted) ReadAt(p []byte, off int64) (int, error) { return s.src.ReadAt
 func (a *Archiver) begin(ctx context.Context) error {
 	h := &history{
 		ID: a.man.nextID(), HashSeed: a.dir.HashSeed(), BeganMS: a.src.Now(), Writer: a.o.Writer,
-		Shards: make([]shardPart, a.dir.Shards()),
+		Shards: make([]shardPart, a.dir.Shards()), Activity: &activity{},
 	}
 
 	// Only a history with the same hash seed and shards can have frames of this directory.
@@ -244,7 +245,7 @@ func (a *Archiver) begin(ctx context.Context) error {
 	}
 
 	a.logNewHistory(h, from)
-	a.own, a.fresh = h, true
+	a.own = h
 	// Keep all of the log, because another archive may have had a part of it.
 	return a.dir.SetPin(Pin, make([]log.Cursor, a.dir.Shards()))
 }
@@ -254,6 +255,7 @@ func (a *Archiver) begin(ctx context.Context) error {
 func (a *Archiver) shared(ctx context.Context, h, old *history) (*history, error) {
 	c := h.clone()
 	c.contents = old.contents
+	c.Activity = &activity{Promotion: old.activity().Promotion}
 	for i := range old.Shards {
 		var err error
 		if c.Shards[i], err = a.sharedShard(ctx, c.ID, i, &old.Shards[i]); err != nil {
@@ -270,7 +272,7 @@ func (a *Archiver) shared(ctx context.Context, h, old *history) (*history, error
 				return true
 			}
 		}
-		return false
+		return a.checked.hurts(s.Files)
 	})
 	return c, nil
 }
@@ -279,7 +281,13 @@ func (a *Archiver) shared(ctx context.Context, h, old *history) (*history, error
 // for the last common cursor, beginning with the newest segment.
 func (a *Archiver) sharedShard(ctx context.Context, id, shard int, old *shardPart) (p shardPart, err error) {
 	local := a.dir.Log(shard).SegmentList()
-	for k := len(old.Segments) - 1; k >= 0; k-- {
+
+	// Nothing is shared from a lost object on.
+	newest := slices.IndexFunc(old.Segments, func(g segment) bool { return a.checked.hurts(g.objects()) })
+	if newest < 0 {
+		newest = len(old.Segments) - 1
+	}
+	for k := newest; k >= 0; k-- {
 		g := &old.Segments[k]
 
 		// The directory has a segment that begins at the same cursor, so it can send this one itself.
@@ -407,4 +415,52 @@ func equal(a, b *history) bool {
 	x, err := json.Marshal(a)
 	y, err2 := json.Marshal(b)
 	return err == nil && err2 == nil && bytes.Equal(x, y)
+}
+
+// logNewHistory logs that the archive gets a new history. The reason may be a disk that is not
+// mounted, or a wrong archive URL.
+func (a *Archiver) logNewHistory(h, from *history) {
+	place := a.o.Store.String()
+
+	// A retention pin beyond the start shows that an archive has taken frames of this directory
+	// before.
+	oldest := make([]log.Cursor, a.dir.Shards())
+	held := false
+	for i := range oldest {
+		oldest[i] = a.dir.Log(i).Oldest()
+		if floors := a.dir.Pins()[Pin]; floors != nil {
+			held = held || floors[i] != log.Cursor{}
+		}
+	}
+
+	switch {
+	case from != nil && a.isBroken(from):
+		a.o.Logger.Warn("the archive has lost objects of the newest state, so this directory is sent again as a new "+
+			"history", "archive", place, "history", h.ID, "damaged_history", from.ID)
+	case from != nil && endsAfter(h, &history{Shards: make([]shardPart, len(h.Shards))}): // h shares frames
+		a.o.Logger.Warn("this directory does not continue what is in the archive: it was replaced by a copy, or another "+
+			"server has written since. The archive keeps both histories", "archive", place, "history", h.ID,
+			"in_common_with", from.ID, "up_to", fmt.Sprint(h.ends()))
+	case len(a.man.Histories) > 0:
+		a.o.Logger.Warn("the archive has the history of another directory; it keeps that, and this one next to it",
+			"archive", place, "history", h.ID)
+	case held:
+		a.o.Logger.Warn("a new archive begins, although this directory was archived before. It lacks what the log no "+
+			"longer has. Was the old one here, on a disk that is not mounted?", "archive", place, "from", fmt.Sprint(oldest))
+	default:
+		a.o.Logger.Info("a new archive begins", "archive", place, "from", fmt.Sprint(oldest))
+	}
+}
+
+// warnUnguarded warns once if two writers can overwrite each other's manifest in this store.
+func (a *Archiver) warnUnguarded(ctx context.Context) {
+	if a.guarded {
+		return
+	}
+	ok, err := a.o.Store.Guarded(ctx)
+	if a.guarded = err == nil; a.guarded && !ok {
+		a.o.Logger.Warn("this store can't keep two servers from overwriting each other's archive (no locks, or no support "+
+			"for If-Match and If-None-Match): let only one server archive there",
+			"archive", a.o.Store.String())
+	}
 }

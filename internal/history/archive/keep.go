@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -61,7 +62,7 @@ func (a *Archiver) retainOthers(ctx context.Context, now int64) error {
 	// Another history can go when this one alone satisfies both KeepSets and KeepTime, and nobody
 	// writes the other one any more.
 	old := func(h *history) bool {
-		if h.ID == a.own.ID || !related(h, a.own) {
+		if h.ID == a.own.ID || !related(h, a.own) || a.man.isCurrent(h) || a.man.isRival(h) {
 			return false
 		}
 		newer := 0
@@ -205,6 +206,10 @@ func (a *Archiver) sweep(ctx context.Context) error {
 		whole := strings.TrimSuffix(name, putSuffix)
 		_, from, ok := splitName(strings.Replace(whole, probeName+".", manifestName+".", 1))
 		if ok && whole != manifestName && (whole != name || !known[name]) && a.src.Now()-from.ms >= a.o.Stale.Milliseconds() {
+			old = append(old, name)
+		}
+		if id, err := strconv.Atoi(strings.TrimPrefix(whole, completePrefix)); err == nil && whole == completeName(id) &&
+			a.man.at(id) == nil {
 			old = append(old, name)
 		}
 	})

@@ -89,12 +89,18 @@ func (m *manifest) with(h *history) *manifest {
 // live returns the names of the objects that are part of the archive.
 func (m *manifest) live() map[string]bool {
 	known := map[string]bool{manifestName: true}
-	for i := range m.Histories {
-		for _, o := range m.Histories[i].objects() {
-			known[o.Name] = true
-		}
+	for _, o := range m.objects() {
+		known[o.Name] = true
 	}
 	return known
+}
+
+// objects returns the objects of all histories. A shared object appears several times.
+func (m *manifest) objects() (all []object) {
+	for i := range m.Histories {
+		all = append(all, m.Histories[i].objects()...)
+	}
+	return all
 }
 
 // names returns the names of all objects in the manifest, including retired ones.

@@ -70,11 +70,8 @@ func (m *manifest) origin(h *history) *history {
 
 // OpenAll opens all histories of an archive: the current one, and then the others, the newest
 // first. Each appears as the directory dir.
-func OpenAll(ctx context.Context, s Store) (all []*FS, dir string, err error) {
-	m, err := readableManifest(ctx, s)
-	if err != nil {
-		return nil, "", err
-	}
+func (c *Catalog) OpenAll(ctx context.Context) (all []*FS, dir string, err error) {
+	m, s := c.man, c.store
 	current, dir, err := m.open(ctx, s, m.current())
 	if err != nil {
 		return nil, "", err

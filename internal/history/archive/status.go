@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 
@@ -9,26 +10,30 @@ import (
 
 // Status is the state of an Archiver, for INFO.
 type Status struct {
+	State State
+	Cause error  // why State is not StateOK
 	Place string // address of the archive
 	CutMS int64  // unix ms: the archive has all frames up to this time; 0 if it has none
 	// Greatest possible age of the oldest missing frame; 0 if none is missing, -1 if the archive is
 	// empty.
-	LagMS    int64
-	LagBytes int64        // uncompressed size of the missing frames
-	Ends     []log.Cursor // cursor of each shard where the archive ends
-	Segments int          // number of segments in the archive
-	Sets     int
-	LastSet  string
-	Bytes    int64  // size of its objects, without retired ones
-	Shipped  uint64 // bytes sent since the start
-	Passes   uint64
-	Failures uint64
-	InRow    uint64 // failures since the last successful pass
-	LastOK   int64  // unix ms of the last successful pass; 0 if none
-	Err      error  // of the last pass, or of a transfer that hangs in the current one
-	History  int    // history that this server's directory continues; 0 if not known yet
-	Current  int    // history that is restored by default
-	Standby  bool   // another server keeps the archive up to date
+	LagMS     int64
+	LagBytes  int64        // uncompressed size of the missing frames
+	Ends      []log.Cursor // cursor of each shard where the archive ends
+	Segments  int          // number of segments in the archive
+	Sets      int
+	LastSet   string
+	Bytes     int64  // size of its objects, without retired ones
+	Shipped   uint64 // bytes sent since the start
+	Passes    uint64
+	Failures  uint64
+	InRow     uint64 // failures since the last successful pass
+	LastOK    int64  // unix ms of the last successful pass; 0 if none
+	Err       error  // of the last pass, or of a transfer that hangs in the current one
+	History   int    // history that this server's directory continues; 0 if not known yet
+	Current   int    // history that is restored by default
+	Lost      int    // objects of the history that are missing or cut, and could not be sent again
+	CheckedMS int64  // unix ms when the manifest was last compared with a listing
+	Standby   bool   // another server keeps the archive up to date
 	// Forgotten is the point before which the archive has nothing of this store; nil if there is none.
 	Forgotten []log.Cursor
 }
@@ -38,6 +43,7 @@ func (a *Archiver) Status() Status {
 	a.mu.Lock()
 	s := a.status
 	s.Ends = slices.Clone(a.ends)
+	v, judged := a.verdict, a.judged
 	a.mu.Unlock()
 	if err := a.stalled(); err != nil {
 		s.Err = err
@@ -46,8 +52,15 @@ func (a *Archiver) Status() Status {
 		s.LagMS = -1
 	}
 
-	// The lag is computed now and not by a pass, so that it grows while passes fail or hang.
 	dir := a.src.Dir(nil)
+	if s.Err != nil {
+		v = verdict{StateFailing, s.Err}
+	} else if dir != judged {
+		v = unchecked
+	}
+	s.State, s.Cause = v.state, v.cause
+
+	// The lag is computed now and not by a pass, so that it grows while passes fail or hang.
 	for i, end := range s.Ends {
 		if i >= dir.Shards() {
 			break
@@ -99,7 +112,8 @@ func (a *Archiver) noteResult(err error) {
 	}
 }
 
-// noteManifest copies the sizes and cursors of one history from the manifest into the status.
+// noteManifest copies the verdict on the manifest into the status, with the sizes and cursors of
+// one history.
 func (a *Archiver) noteManifest() {
 	// INFO describes the history that this server writes. A replica that stands by writes none, so it
 	// shows the one that its primary writes, or else the one that a restore would use.
@@ -107,36 +121,42 @@ func (a *Archiver) noteManifest() {
 	if h == nil {
 		h = a.followed()
 	}
-	if h == nil {
-		h = a.man.current()
+	v := a.judge(h)
+	if v.state == StateAmbiguous && a.verdict.state != StateAmbiguous {
+		a.o.Logger.Error("the archive is ambiguous", "archive", a.o.Store.String(), "error", v.cause)
 	}
-	if h == nil {
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.verdict, a.judged = v, a.dir
+	s := &a.status
+	s.CheckedMS = a.checked.atMS
+	if h = cmp.Or(h, a.man.current()); h == nil {
 		return
 	}
 
-	segments, last := 0, ""
+	if h.ID != s.History || h.CutMS > s.CutMS { // noteComplete may have come further than the manifest
+		s.CutMS = h.CutMS
+	}
+	s.History, s.Current = h.ID, a.man.Current
+	s.Standby = a.own == nil
+	s.Bytes, s.Lost = size(h.objects()), len(a.lostObjects(h))
+	s.Segments = 0
 	for i := range h.Shards {
-		segments += len(h.Shards[i].Segments)
+		s.Segments += len(h.Shards[i].Segments)
 	}
-	for i := range h.Sets {
-		last = h.Sets[i].ID
-	}
-
-	ends := h.ends()
-	if !h.startable() { // nothing can be restored before the first snapshot set is there
-		ends = nil
+	s.Sets, s.LastSet = len(h.Sets), ""
+	if s.Sets > 0 {
+		s.LastSet = h.Sets[s.Sets-1].ID
 	}
 
-	// CutMS never falls: noteComplete may have advanced it beyond the manifest's.
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	s := &a.status
-	if s.Forgotten = nil; h.Forgotten != nil && h.Forgotten.Done && a.man.staleForks(h) == nil {
+	a.ends, s.Forgotten = nil, nil
+	if h.startable() { // nothing can be restored before the first snapshot set is there
+		a.ends = h.ends()
+	}
+	if h.Forgotten != nil && h.Forgotten.Done && a.man.staleForks(h) == nil {
 		s.Forgotten = h.Forgotten.Before
 	}
-	s.Standby, s.History, s.Current = a.own == nil, h.ID, a.man.Current
-	a.ends, s.CutMS, s.Segments, s.Bytes, s.Sets, s.LastSet = ends, max(s.CutMS, h.CutMS), segments, size(h.objects()),
-		len(h.Sets), last
 }
 
 // noteComplete records that the archive has all frames up to a time. The manifest does not say so,

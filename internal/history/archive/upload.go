@@ -22,7 +22,7 @@ func (a *Archiver) uploadLogs(ctx context.Context) error {
 	now := a.src.Now()
 	if a.upToDate() {
 		a.noteComplete(now)
-		if err := a.keepCurrent(ctx, now); err != nil {
+		if err := a.recordComplete(ctx, now); err != nil {
 			return err
 		}
 		return a.setPin(a.own)
@@ -47,8 +47,14 @@ func (a *Archiver) uploadLogs(ctx context.Context) error {
 
 	h.CutMS, h.LastTxn = now, a.dir.LastTxn()
 	h.include(a.dir)
+	h.Activity = a.activityAfter(h)
 	if err := a.publish(ctx, h, gone); err != nil {
 		return err
+	}
+	if a.stopping {
+		if err := a.recordComplete(ctx, now); err != nil {
+			return err
+		}
 	}
 	return a.setPin(a.own) // only now may the directory drop what was sent
 }

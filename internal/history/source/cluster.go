@@ -76,7 +76,11 @@ func openIfExists(ctx context.Context, url string) ([]former.Place, error) {
 
 // openAll opens the histories of an archive in the order of archive.OpenAll.
 func openAll(ctx context.Context, store archive.Store) (all []former.Place, err error) {
-	histories, dir, err := archive.OpenAll(ctx, store)
+	c, err := archive.ReadCatalog(ctx, store)
+	if err != nil {
+		return nil, err
+	}
+	histories, dir, err := c.OpenAll(ctx)
 	for i, fsys := range histories {
 		src, done, _ := sourceOf(fsys, dir, nil) // it only passes an error on
 		src.Spare = i > 0

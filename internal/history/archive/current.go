@@ -1,0 +1,259 @@
+package archive
+
+import (
+	"math"
+	"slices"
+
+	"github.com/kevydb/kevy/log"
+)
+
+// aside marks a history that a restore does not read by default. It is never changed in place.
+type aside struct {
+	SinceMS int64 `json:"since_ms"` // unix ms when the history got this mark
+	// DismissedMS is the time up to which the history's writes were given up: by a restore, by a
+	// promotion, or by kevy archive use. A later write makes the archive ambiguous.
+	DismissedMS int64 `json:"dismissed_ms,omitempty"`
+	// Candidate: the history has never been current, and may still take over by itself.
+	Candidate bool `json:"candidate,omitempty"`
+	// Succeeded: the history was current until a successor took over.
+	Succeeded bool `json:"succeeded,omitempty"`
+}
+
+// current returns the history that is read by default, or nil if there is none.
+func (m *manifest) current() *history { return m.at(m.Current) }
+
+// currentFor returns the history that a restore reads in place of h, which may be h itself. That is
+// the current one, except in a cluster's folder, where each group id has its own.
+func (m *manifest) currentFor(h *history) *history {
+	if now := m.current(); now != nil && (now.empty() || !namesakes(now, h)) {
+		return now
+	}
+	for i := range slices.Backward(m.Histories) {
+		if other := &m.Histories[i]; other.HashSeed == h.HashSeed && other.Aside == nil {
+			return other
+		}
+	}
+	return h
+}
+
+func (m *manifest) isCurrent(h *history) bool { return m.currentFor(h).ID == h.ID }
+
+// namesakes reports whether two histories are of groups of one cluster that have had the same name.
+func namesakes(a, b *history) bool {
+	x, y := a.activity(), b.activity()
+	oneCluster := x.Cluster == y.Cluster || x.Cluster == "" || y.Cluster == ""
+	return a.HashSeed != b.HashSeed && x.InCluster && y.InCluster && oneCluster
+}
+
+// dismissedMS returns aside.DismissedMS, also for a manifest that an older kevy has written.
+func (m *manifest) dismissedMS(h *history) int64 {
+	if h.Aside != nil {
+		return h.Aside.DismissedMS
+	}
+	return m.currentFor(h).BeganMS
+}
+
+// isRival reports whether h has data that a restore would lack, and that nobody has given up.
+func (m *manifest) isRival(h *history) bool {
+	if m.isCurrent(h) {
+		return false
+	}
+	// A store that kevy import has made has keys without any write.
+	did, dismissed := h.activity(), m.dismissedMS(h)
+	return did.WriteMS > dismissed || (dismissed == 0 && did.Keys > 0)
+}
+
+// rivals returns the ids of the histories that make the archive ambiguous.
+func (m *manifest) rivals() (ids []int) {
+	for i := range m.Histories {
+		if h := &m.Histories[i]; m.isRival(h) {
+			ids = append(ids, h.ID)
+		}
+	}
+	return ids
+}
+
+// sameStore reports whether two histories go back to one directory. A copy of a restored copy has
+// no generation in common with the original, but it has its hash seed.
+func sameStore(a, b *history) bool { return a.HashSeed == b.HashSeed || related(a, b) }
+
+// hasGeneration reports whether a generation is in the lineage of shard 0.
+func (h *history) hasGeneration(g log.Lineage) bool {
+	return slices.ContainsFunc(h.Shards[0].Lineage, func(l log.Lineage) bool { return l.Generation == g.Generation })
+}
+
+// generationsBeyond returns the generations of shard 0 that h has and other lacks. It leaves out
+// those that are older than all of other's, because a lineage does not go back for ever.
+func (h *history) generationsBeyond(other *history) []log.Lineage {
+	return slices.DeleteFunc(slices.Clone(h.Shards[0].Lineage), func(l log.Lineage) bool {
+		return other.hasGeneration(l) || l.Generation < other.Shards[0].Lineage[0].Generation
+	})
+}
+
+// forkMS returns when the first generation began that only one of two histories has. It returns
+// math.MaxInt64 if there is none.
+func forkMS(a, b *history) int64 {
+	ms := int64(math.MaxInt64)
+	for _, l := range slices.Concat(a.generationsBeyond(b), b.generationsBeyond(a)) {
+		ms = min(ms, l.TimeMS)
+	}
+	return ms
+}
+
+// chosenOver returns the restore or the promotion by which h has left other behind.
+func (h *history) chosenOver(other *history) (by log.Lineage, chosen bool) {
+	for _, l := range h.generationsBeyond(other) {
+		if l.Cause == log.CauseRestore || l.Generation == h.activity().Promotion {
+			return l, true
+		}
+	}
+	return by, false
+}
+
+// place returns m with the history that this archiver writes, and decides whether that history is
+// the current one.
+func (a *Archiver) place(m *manifest, own *history) *manifest {
+	next := m.with(own)
+	h := next.at(own.ID)
+	current := next.at(m.currentFor(h).ID)
+	if current == h {
+		h.Aside = nil
+		if next.current() == nil {
+			next.Current = h.ID
+		}
+		return next
+	}
+
+	if m.at(h.ID) == nil {
+		h.Aside = a.firstAside(m, h, current)
+	}
+	if a.takesOver(h, current) {
+		next.succeed(h, current, a.src.Now())
+	}
+	return next
+}
+
+// firstAside returns the mark of a new history.
+func (a *Archiver) firstAside(m *manifest, h, current *history) *aside {
+	// A dismissed server gets no second chance when it begins another history, as it does after damage.
+	own := h.generationsBeyond(current)
+	for _, old := range slices.Backward(m.Histories) {
+		if old.Aside != nil && old.HashSeed == h.HashSeed && slices.ContainsFunc(own, old.hasGeneration) {
+			return &aside{SinceMS: a.src.Now(), DismissedMS: old.Aside.DismissedMS, Candidate: old.Aside.Candidate}
+		}
+	}
+
+	// The writes before a fork are common to both histories, or were lost in a failover.
+	mark := &aside{SinceMS: a.src.Now(), Candidate: true}
+	if sameStore(h, current) {
+		if mark.DismissedMS = forkMS(h, current); mark.DismissedMS == math.MaxInt64 {
+			mark.DismissedMS = a.startedMS // a copy from a clean stop continues its generation
+		}
+	}
+	return mark
+}
+
+// takesOver reports whether h, which this archiver writes, replaces the current history. In doubt
+// it does not, and the status asks a person to choose.
+func (a *Archiver) takesOver(h, current *history) bool {
+	if current.empty() {
+		return !h.empty()
+	}
+
+	// A server that starts with an empty disk must not hide what is to be restored.
+	if h.Aside == nil || !h.Aside.Candidate || !h.startable() || !sameStore(h, current) {
+		return false
+	}
+
+	// A lost region that boots again must not replace its promoted standby.
+	if _, overtaken := current.chosenOver(h); overtaken {
+		return false
+	}
+	if _, chosen := h.chosenOver(current); chosen || current.mixed() || a.extends(current) {
+		return true
+	}
+
+	// A forced failover of a replica group loses the end of the newest generation.
+	if a.src.Leads != nil && related(h, current) && len(current.generationsBeyond(h)) == 0 {
+		return true
+	}
+
+	// An older copy of the directory was put back. Only its clients show that it is in service.
+	return h.activity().WriteMS > current.activity().WriteMS
+}
+
+// extends reports whether the directory has come past the end of h. It has a history of its own all
+// the same if h is damaged, or if the frames after h have left the disk.
+func (a *Archiver) extends(h *history) bool {
+	if len(h.Shards) != a.dir.Shards() {
+		return false
+	}
+	for i := range h.Shards {
+		p, l := &h.Shards[i], a.dir.Log(i)
+		tail := l.Tail() // read before the lineage, which then contains its generation
+		if !within(l.Lineage(), tail, p.End) {
+			return false
+		}
+		parts := p.Segments[len(p.Segments)-1].Parts
+		if theirs := parts[len(parts)-1].Sum; theirs != 0 {
+			if own, err := l.SumBefore(p.End); err == nil && own != theirs {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// succeed makes h current in place of old. Both are elements of m.Histories.
+func (m *manifest) succeed(h, old *history, nowMS int64) {
+	mark := &aside{SinceMS: nowMS, DismissedMS: max(nowMS, old.activity().WriteMS), Succeeded: true}
+	switch by, _ := h.chosenOver(old); by.Cause {
+	case log.CauseRestore: // a person has chosen among all histories
+		m.dismissOthers(h, nowMS)
+	case log.CausePromotion: // clients that stayed with the old primary make a split brain
+		mark.DismissedMS = by.TimeMS
+	}
+	old.Aside, h.Aside = mark, nil
+	if m.Current == old.ID {
+		m.Current = h.ID
+	}
+}
+
+// dismissOthers gives up what the competitors of h have by now.
+func (m *manifest) dismissOthers(h *history, nowMS int64) {
+	for i := range m.Histories {
+		other := &m.Histories[i]
+		if other.ID == h.ID || namesakes(other, h) {
+			continue
+		}
+		mark := aside{SinceMS: nowMS}
+		if other.Aside != nil {
+			mark = *other.Aside
+		}
+		mark.DismissedMS, mark.Candidate = max(nowMS, other.activity().WriteMS), false
+		other.Aside = &mark
+	}
+}
+
+// fromMS returns the oldest time that a history can restore, or 0 if it can restore none.
+func (h *history) fromMS() int64 {
+	switch {
+	case h.fromFirstFrame():
+		return h.Shards[0].Lineage[0].TimeMS
+	case len(h.Sets) > 0:
+		return h.Sets[0].TimeMS
+	}
+	return 0
+}
+
+// endMS returns the newest time at which h may have been the state of a store in service. For a
+// quiet store that is later than its last frame.
+func (m *manifest) endMS(h *history, nowMS int64) int64 {
+	switch {
+	case m.isCurrent(h):
+		return nowMS
+	case h.Aside != nil:
+		return max(h.CutMS, h.Aside.SinceMS)
+	}
+	return max(h.CutMS, m.currentFor(h).BeganMS)
+}

@@ -1,0 +1,180 @@
+package archive
+
+import (
+	"context"
+	"github.com/kevydb/kevy/internal/base/retry"
+	"time"
+
+	"github.com/kevydb/kevy/log"
+)
+
+const (
+	// silence is how long another history must be unchanged before its writer counts as gone.
+	silence = 10 * time.Minute
+	// patience is how many passes a replica waits while nobody updates the archive, before it does
+	// so itself.
+	patience = 3
+	// leadPoll is how often a node of a replica group looks whether it has become the primary.
+	leadPoll = 100 * time.Millisecond
+	// rolePoll is how often any other server looks whether its role or its directory has changed.
+	rolePoll = time.Second
+)
+
+// isSolePrimary reports whether the server is in no replica group, and copies no other kevy.
+func (a *Archiver) isSolePrimary() bool {
+	return a.src.Leads == nil && (a.src.IsReplica == nil || !a.src.IsReplica())
+}
+
+// standsBy reports whether this server leaves the archive to another one. A replica leaves it to
+// its primary. There are two exceptions: the replica was the last writer itself, or nobody has
+// updated the archive for some passes although there are new frames. now is the history that the
+// directory follows.
+func (a *Archiver) standsBy(now *history, changed bool) bool {
+	if a.src.Leads != nil {
+		return a.nodeStandsBy(now, changed)
+	}
+	if a.isSolePrimary() {
+		a.idle = 0
+		return false
+	}
+	if now != nil && a.o.Writer != "" && now.Writer == a.o.Writer {
+		return false
+	}
+	if changed || now != nil && a.covers(now) {
+		a.idle = 0
+		return true
+	}
+	a.idle++
+	return a.idle <= patience
+}
+
+// nodeStandsBy is standsBy in a replica group, where only the primary writes.
+func (a *Archiver) nodeStandsBy(now *history, changed bool) bool {
+	leads := a.src.Leads()
+	if a.idle++; leads || changed || now != nil && a.covers(now) {
+		a.idle = 0
+	}
+	if a.idle == patience+1 {
+		a.o.Logger.Warn("the primary does not update this archive, so this node keeps its log. Do all nodes of the "+
+			"replica group have the same archive-url?", "archive", a.o.Store.String())
+	}
+	return !leads
+}
+
+// watchRole begins a pass whenever the server becomes a primary, or gets a new directory with a
+// full copy, until ctx ends.
+func (a *Archiver) watchRole(ctx context.Context) {
+	isPrimary, poll := a.isSolePrimary, rolePoll
+	if a.src.Leads != nil {
+		isPrimary, poll = a.src.Leads, leadPoll
+	}
+	was, dir := a.isSolePrimary(), a.src.Dir(nil)
+	for ctx.Err() == nil {
+		is, newDir := isPrimary(), a.src.Dir(nil)
+		if (is && !was) || newDir != dir {
+			a.hurry()
+		}
+		was, dir = is, newDir
+		_ = retry.Sleep(ctx, poll) // the loop ends with ctx
+	}
+}
+
+// followed returns the history that the directory's log continues, or that continues this log. Of
+// several histories it is the one with the most frames of the directory. It is nil if there is
+// none: the cursors of other histories can't be compared with those of the directory.
+func (a *Archiver) followed() (found *history) {
+	for i := range a.man.Histories {
+		if h := &a.man.Histories[i]; a.continues(h) && a.prefers(h, found) {
+			found = h
+		}
+	}
+	return found
+}
+
+// prefers reports whether h is a better history for the directory than another one, which may be
+// nil. Of equally good ones the current one wins. REQUIRES: the directory continues both.
+func (a *Archiver) prefers(h, than *history) bool {
+	switch {
+	case than == nil:
+		return true
+	case a.man.isCurrent(than):
+		return endsAfter(h, than) && !a.covers(than)
+	}
+	return endsAfter(h, than) || (a.man.isCurrent(h) && (a.covers(h) || !endsAfter(than, h)))
+}
+
+// continues reports whether, in each shard, the end of the directory's log is in h, or the end of h
+// is in the directory's log.
+func (a *Archiver) continues(h *history) bool {
+	if h.HashSeed != a.dir.HashSeed() || len(h.Shards) != a.dir.Shards() {
+		return false
+	}
+	for i := range h.Shards {
+		// The tail is read before the lineage, which then contains its generation.
+		p, tail := &h.Shards[i], a.dir.Log(i).Tail()
+		if !within(a.dir.Lineage(i), tail, p.End) && !within(p.Lineage, p.End, tail) {
+			return false
+		}
+	}
+	return true
+}
+
+// covers reports whether the history has all frames of the directory.
+func (a *Archiver) covers(h *history) bool {
+	if len(h.Shards) != a.dir.Shards() {
+		return false
+	}
+	for i := range h.Shards {
+		if h.Shards[i].End.Less(a.dir.Log(i).Tail()) {
+			return false
+		}
+	}
+	return true
+}
+
+// pinStandby sets the retention pin of a replica that stands by. The log keeps what the history h,
+// which the replica follows, does not have. If the archive has only unrelated histories, and others
+// write them, nothing is kept: the archive may never take it. A node of a replica group keeps its
+// log all the same, because it may be waiting for its first copy.
+func (a *Archiver) pinStandby(h *history, changed bool) error {
+	switch {
+	case h != nil || len(a.man.Histories) == 0 || a.src.Leads != nil:
+		return a.setPin(h)
+	case changed:
+		return a.dir.ClearPin(Pin)
+	}
+	return nil
+}
+
+// setPin sets the retention pin: the log keeps everything that the history h does not have in its
+// final form. If h is nil, the log keeps everything.
+func (a *Archiver) setPin(h *history) error {
+	from := make([]log.Cursor, a.dir.Shards())
+	for i := range from {
+		if h != nil && len(h.Shards) == len(from) {
+			from[i] = a.needed(i, &h.Shards[i])
+		}
+	}
+	return a.dir.SetPin(Pin, from)
+}
+
+// needed returns the start of the oldest segment that must still be sent, or sent again in
+// compressed form. If the archive is ahead of the directory, needed returns the zero cursor, which
+// keeps everything.
+func (a *Archiver) needed(shard int, p *shardPart) log.Cursor {
+	l := a.dir.Log(shard)
+	if l.Tail().Less(p.End) {
+		return log.Cursor{}
+	}
+	last := p.Segments[len(p.Segments)-1].Start
+	for _, info := range l.SegmentList() {
+		if a.releases(shard, p, &info) {
+			continue
+		}
+		end := log.Cursor{Generation: info.Start.Generation, Offset: info.End}
+		if !info.Ended || last.Less(end) || info.Start == last || a.toCompress(shard, p, info.Start) {
+			return info.Start
+		}
+	}
+	return log.Cursor{}
+}

@@ -1,0 +1,56 @@
+package archive
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+)
+
+// State says whether a restore of the archive would give this store's keys. INFO shows it as
+// archive_status.
+type State string
+
+// The states of an archive.
+const (
+	StateOK        State = "ok"
+	StatePending   State = "pending"   // the archive has no state of this store yet
+	StateAmbiguous State = "ambiguous" // a person must choose a history
+	StateFailing   State = "err"       // passes fail, or the archive is damaged
+)
+
+// verdict is a State with its cause, which is nil for StateOK.
+type verdict struct {
+	state State
+	cause error
+}
+
+var unchecked = verdict{StatePending, errors.New("the archive has not been checked yet")}
+
+// judge returns what a restore would do with a.man. h is the history of this store, or nil.
+func (a *Archiver) judge(h *history) verdict {
+	const advice = "kevy archive list URL shows the histories, and kevy archive use URL N chooses one"
+	m, current := a.man, a.man.current()
+	nothingArchived := current == nil || current.empty()
+	nothingToArchive := isNew(a.dir) || (h != nil && h.empty())
+
+	switch {
+	case h != nil && !h.startable():
+		return verdict{StatePending, errors.New("the archive has no snapshot of this store yet")}
+	case m.rivals() != nil:
+		ids := strings.ReplaceAll(strings.Trim(fmt.Sprint(m.rivals()), "[]"), " ", " and ")
+		return verdict{StateAmbiguous, fmt.Errorf("a restore would refuse, because the current history lacks the data of "+
+			"history %s: %s", ids, advice)}
+	case current != nil && nothingArchived && nothingToArchive && a.checked.restores(current):
+		return verdict{state: StateOK}
+	case h == nil && nothingArchived:
+		return verdict{StatePending, errors.New("the archive has nothing of this store yet")}
+	case h == nil && a.folder != nil: // the folder may have an earlier group of this name
+		return verdict{StatePending, errors.New("the archive has nothing of this group yet")}
+	case h == nil || !m.isCurrent(h):
+		return verdict{StateAmbiguous, fmt.Errorf("a restore would give history %d, which is not that of this server: %s",
+			m.Current, advice)}
+	case !a.checked.restores(h):
+		return verdict{StateFailing, fmt.Errorf("a restore would fail: the object %s is missing or cut", a.lostObjects(h)[0])}
+	}
+	return verdict{state: StateOK}
+}
