@@ -92,6 +92,8 @@ func (c *Config) changeable(pairs []Pair) ([]*Key, error) {
 			return nil, fmt.Errorf("ERR Unknown option or number of arguments for CONFIG SET - '%s'", p.Name)
 		case !k.Live && !c.has(k, p.Value):
 			return nil, SetFailed(p.Name, errImmutable)
+		case c.locks(k) && !c.has(k, p.Value):
+			return nil, SetFailed(p.Name, errArchiveLocked)
 		case k.Name == "dbfilename" && !c.maySetDBFilename(p.Value):
 			return nil, SetFailed(p.Name, errDBFileLive)
 		case slices.Contains(rows, k):

@@ -93,6 +93,7 @@ type Config struct {
 	ArchiveInterval time.Duration
 	ArchiveKeepTime time.Duration
 	ArchiveKeepSets int64
+	ArchiveLockTime time.Duration
 
 	GroupSettings
 	RedisSettings
@@ -217,6 +218,9 @@ func (c *Config) Validate() error {
 	}
 	if c.ArchiveInterval <= 0 {
 		return fmt.Errorf("archive-interval: must be more than 0")
+	}
+	if err := c.checkArchiveLock(); err != nil {
+		return err
 	}
 	if strings.ContainsRune(c.UnixSocket, 0) {
 		return fmt.Errorf("unixsocket: contains a zero byte")

@@ -410,5 +410,10 @@ func archiveKeys() []Key {
 				"everything",
 			field: func(c *Config) any { return &c.ArchiveKeepSets },
 		},
+		{
+			Name: "archive-lock-time", Section: "archive", Kind: Duration, Default: "0",
+			Help:  "no command of a client can remove a moment of this age or younger from the archive; 0: no lock",
+			field: func(c *Config) any { return &c.ArchiveLockTime },
+		},
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -95,6 +96,7 @@ func (a *archiving) configure(cfg *config.Config) error {
 	if store != nil {
 		next.Archiver = archive.New(a.source(), archive.Options{
 			Store: store, Interval: cfg.ArchiveInterval, KeepTime: cfg.ArchiveKeepTime, KeepSets: int(cfg.ArchiveKeepSets),
+			LockTime: cfg.ArchiveLockTime, MaxAge: removal.AgeLimit(cfg.HistoryMaxAge),
 			Folder: folder, Writer: writerName(cfg), Logger: a.logger,
 		})
 	}
@@ -116,7 +118,8 @@ func (a *archiving) configure(cfg *config.Config) error {
 // source describes the data directory to the archiver.
 func (a *archiving) source() archive.Source {
 	src := archive.Source{
-		FS: vfs.OS(), Dir: a.eng.DirAfter, ConsistentPoint: a.eng.ConsistentPoint, Now: a.eng.Now, IsReplica: a.eng.IsReplica,
+		FS: vfs.OS(), Dir: a.eng.DirAfter, ConsistentPoint: a.eng.ConsistentPoint, Now: a.eng.Now,
+		IsReplica: a.followsKevy, Describe: a.describe,
 		AwaitHorizon: a.eng.AwaitHorizon, SaveAtNewSegments: a.eng.SaveAtNewSegments,
 		Forgotten: func() ([]log.Cursor, <-chan struct{}) {
 			s := a.eng.ForgetStatus()
@@ -127,6 +130,20 @@ func (a *archiving) source() archive.Source {
 		src.Leads = a.leads
 	}
 	return src
+}
+
+// followsKevy reports whether the server is a replica whose primary may write the archive.
+func (a *archiving) followsKevy() bool {
+	srv := a.server.Load()
+	return a.eng.IsReplica() && (srv == nil || !srv.FollowsRedis())
+}
+
+// describe returns the number of keys, and the id of the store's cluster or "".
+func (a *archiving) describe() (keys int, cluster string) {
+	if marker := a.eng.Marker(); marker != nil {
+		cluster = marker.Cluster
+	}
+	return a.eng.Stats().Keys, cluster
 }
 
 // ends returns where the archive ends, for Engine.SetArchiveEnds.

@@ -112,7 +112,7 @@ func (srv *Server) applyAll(cfg *config.Config, keys []*config.Key) error {
 
 // applyArchive puts the settings of the archive into force, all at once.
 func (srv *Server) applyArchive(cfg *config.Config, keys []*config.Key) error {
-	at := slices.IndexFunc(keys, func(k *config.Key) bool { return k.Section == "archive" })
+	at := slices.IndexFunc(keys, func(k *config.Key) bool { return k.Section == "archive" || k.Name == "history-max-age" })
 	if at < 0 || srv.opt.SetArchive == nil {
 		return nil
 	}

@@ -34,6 +34,7 @@ func pastForgetCommand(s *session, args [][]byte) {
 	}
 
 	s.askPast(func(ctx context.Context, w *resp.Writer) error {
+		loss := srv.archiveLoss(ctx, client.Past, before)
 		horizon, err := client.Past.Forget(ctx, before, dry)
 		if errors.Is(err, engine.ErrReplica) {
 			w.Error(msgForgetOnReplica)
@@ -50,9 +51,19 @@ func pastForgetCommand(s *session, args [][]byte) {
 				return err
 			}
 		}
-		past.ReplyForgotten(w, horizon, pending, srv.rdbFile.Files(srv.config().DBFilename))
+		past.ReplyForgotten(w, horizon, loss, pending, srv.rdbFile.Files(srv.config().DBFilename))
 		return nil
 	}, wrongArgs)
+}
+
+// archiveLoss says what the archive loses by a PAST.FORGET. It returns "" without an archive.
+func (srv *Server) archiveLoss(ctx context.Context, p *past.Past, before history.Point) string {
+	status := srv.archived()
+	if status == nil {
+		return ""
+	}
+	point, _ := p.Resolve(ctx, before) // Forget reports the error
+	return status.DescribeForget(point.Cursors)
 }
 
 // awaitForgotten waits at most forgetWait until nothing is pending, and returns what still is.

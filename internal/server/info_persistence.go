@@ -117,32 +117,15 @@ func (srv *Server) archived() *archive.Status {
 func (r *report) archive() {
 	st := r.srv.archived()
 	r.field("archive_enabled", bit(st != nil))
-	if st == nil {
-		return
+	if st != nil {
+		st.Info(func(name, value string) { r.field(name, oneLine(value)) })
 	}
+}
 
-	// The lag is rounded up, because 0 promises that the archive has everything. -1 stays as it is.
-	lag := st.LagMS
-	if lag > 0 {
-		lag = (lag + 999) / 1000
-	}
-	var ends []string
-	for _, c := range st.Ends {
-		ends = append(ends, c.String())
-	}
-
-	r.fields(
-		"archive_place", oneLine(st.Place), "archive_lag_sec", lag, "archive_lag_bytes", st.LagBytes, "archive_cursors",
-		strings.Join(ends, " "),
-		"archive_time", st.CutMS/1000, "archive_segments", st.Segments, "archive_snapshot_sets", st.Sets,
-		"archive_last_set", st.LastSet,
-		"archive_bytes", st.Bytes, "archive_bytes_shipped", st.Shipped, "archive_last_success_time", st.LastOK/1000,
-		"archive_history", st.History, "archive_current_history", st.Current, "archive_standby", bit(st.Standby),
-		"archive_status", okOrErr(st.Err), "archive_failures", st.Failures, "archive_consecutive_failures", st.InRow,
-	)
-	if st.Err != nil {
-		r.field("archive_error", oneLine(st.Err.Error()))
-	}
+// FollowsRedis reports whether the server is a replica of a Redis, which writes no archive.
+func (srv *Server) FollowsRedis() bool {
+	link := srv.role.Link()
+	return link != nil && link.Status().FromRedis
 }
 
 // secondsOr returns ms in whole seconds, or -1 if the time is not known.

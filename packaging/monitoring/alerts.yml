@@ -54,6 +54,37 @@ groups:
           summary: The backup in the archive lacks recent changes.
           description: archive_error in INFO persistence has the cause.
 
+      - alert: KevyArchiveAmbiguous
+        expr: kevy_archive_ambiguous == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: A restore would refuse, or give the data of another server.
+          description: kevy archive list URL shows the histories. kevy archive use URL N chooses one.
+
+      - alert: KevyArchiveNotRestorable
+        expr: kevy_archive_ok == 0 and kevy_archive_ambiguous == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: The archive is empty, damaged or out of reach.
+          description: archive_error in INFO persistence has the cause.
+
+      - alert: KevyArchiveLostObjects
+        expr: kevy_archive_lost_objects > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: Some earlier moments can't be restored from the archive.
+          description: kevy verify URL names the objects. Look for a lifecycle rule of the bucket.
+
+      - alert: KevyArchiveForgetWaiting
+        expr: kevy_archive_forget_waiting == 1
+        labels: {severity: warning}
+        annotations:
+          summary: A PAST.FORGET will erase the archive when its lock has passed.
+          description: If nobody meant that, run kevy archive cancel-forget URL.
+
       - alert: KevyReplicationLinkDown
         expr: kevy_replication_link_up == 0 and kevy_replication_full_copy_running == 0
         for: 2m

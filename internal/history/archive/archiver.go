@@ -64,7 +64,9 @@ type Options struct {
 	// of snapshot sets to keep. If both are 0, nothing is removed.
 	KeepTime time.Duration
 	KeepSets int
-	Grace    time.Duration // how long objects stay after the archive has dropped them; 0 means one hour
+	LockTime time.Duration    // no moment of this age or younger is removed, by any writer
+	MaxAge   removal.AgeLimit // overrides KeepTime and KeepSets
+	Grace    time.Duration    // how long objects stay after the archive has dropped them; 0 means one hour
 	// Stale is the age from which objects and uploads that no manifest names are deleted. An
 	// interrupted writer has left them. 0 means one day.
 	Stale  time.Duration
@@ -126,6 +128,7 @@ func New(src Source, o Options) *Archiver {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
+	o.fitMaxAge()
 	watched := &watchedStore{Store: o.Store, now: src.Now}
 	o.Store = watched
 	a := &Archiver{
@@ -294,16 +297,27 @@ func (a *Archiver) pass(ctx context.Context) error {
 		return err
 	}
 	a.noteManifest()
+	return errors.Join(unread, a.removeOld(ctx))
+}
+
+// removeOld ends a pass: it removes what the archive must not keep, or need not keep.
+func (a *Archiver) removeOld(ctx context.Context) error {
+	if err := a.storeLock(ctx); err != nil {
+		return err
+	}
 
 	// Forgetting comes first, because what retention drops stays for the grace time.
 	noHorizon := a.forget(ctx)
 	if noHorizon != nil && !errors.Is(noHorizon, errNoHorizon) {
 		return noHorizon
 	}
-	if err := a.retain(ctx); err != nil {
+	if err := a.limitAge(ctx); err != nil {
 		return err
 	}
-	return errors.Join(unread, noHorizon, a.removeRetired(ctx), a.sweep(ctx))
+	if err := a.retain(ctx); err != nil && !errors.Is(err, errLocked) {
+		return err
+	}
+	return errors.Join(noHorizon, a.removeRetired(ctx), a.sweep(ctx))
 }
 
 // refresh brings a.man up to date with the store. changed reports that another server has written
@@ -366,18 +380,7 @@ func (a *Archiver) change(ctx context.Context, edit func(*manifest) *manifest, o
 			return fmt.Errorf("%w: objects that history %d shares with others were removed from %s", errMoved, own.ID, a.o.Store)
 		}
 
-		// A new history can share an object that was retired. That object must not be deleted.
-		m := edit(a.man)
-		live := m.live()
-		m.Retired = deleteRetired(m.Retired, func(name string) bool { return live[name] })
-
-		version, err := swapManifest(ctx, a.o.Store, m, a.version)
-		if err == nil {
-			a.man, a.version, a.own = m, version, m.at(own.ID)
-			a.noteManifest()
-			return nil
-		}
-
+		err := a.swap(ctx, edit(a.man), own)
 		if !errors.Is(err, ErrChanged) {
 			return err
 		}
@@ -393,6 +396,23 @@ func (a *Archiver) change(ctx context.Context, edit func(*manifest) *manifest, o
 		}
 	}
 	return errMoved
+}
+
+// swap replaces a.man by m in the store. It returns ErrChanged if another writer was faster.
+func (a *Archiver) swap(ctx context.Context, m *manifest, own *history) error {
+	// A new history can share an object that was retired. That object must not be deleted.
+	live := m.live()
+	m.Retired = deleteRetired(m.Retired, func(name string) bool { return live[name] })
+	m.LockMS = max(a.man.LockMS, a.o.LockTime.Milliseconds())
+
+	version, err := swapManifest(ctx, a.o.Store, m, a.version)
+	if err != nil {
+		return err
+	}
+	a.man, a.version = m, version
+	a.own = m.at(own.ID)
+	a.noteManifest()
+	return nil
 }
 
 // deleteRetired returns the list without the objects for which drop returns true.

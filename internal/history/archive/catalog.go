@@ -11,6 +11,7 @@ import (
 type Catalog struct {
 	Archive   string    `json:"archive"`
 	Ambiguous bool      `json:"ambiguous"` // a history has the role rival
+	LockMS    int64     `json:"lock_ms"`
 	Histories []Summary `json:"histories"`
 
 	store Store
@@ -41,6 +42,8 @@ type Summary struct {
 	// Estimated says that an older kevy wrote the manifest. WriteMS is then the time of the last
 	// upload, and Keys are those of the newest snapshot.
 	Estimated bool `json:"estimated,omitempty"`
+	// Forget describes a PAST.FORGET that the lock has delayed.
+	Forget string `json:"forget,omitempty"`
 
 	Empty      bool          `json:"-"` // it has never had a change
 	Interval   time.Duration `json:"-"` // at which its server advances UntilMS; 0 if a quiet one does not
@@ -63,7 +66,7 @@ func ReadCatalog(ctx context.Context, s Store) (*Catalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Catalog{Archive: s.String(), Ambiguous: m.rivals() != nil, store: s, man: m}
+	c := &Catalog{Archive: s.String(), Ambiguous: m.rivals() != nil, LockMS: m.LockMS, store: s, man: m}
 	for i := range m.Histories {
 		complete, err := readComplete(ctx, s, &m.Histories[i])
 		if err != nil {
@@ -81,6 +84,10 @@ func (m *manifest) summary(h *history, complete *completeRecord) Summary {
 		WriteMS: did.WriteMS, Keys: did.Keys, Writer: h.Writer, Estimated: h.Activity == nil, Empty: h.empty(),
 		Interval: time.Duration(complete.IntervalMS) * time.Millisecond,
 	}
+	if h.Deferred != nil {
+		s.Forget = m.describeForget(h, h.Deferred.Before, time.Now().UnixMilli())
+	}
+
 	current := m.currentFor(h)
 	switch {
 	case current.ID == h.ID:

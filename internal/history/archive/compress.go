@@ -167,7 +167,7 @@ func (s *shardUpload) compress(ctx context.Context, g *segment) error {
 // mergeParts replaces all parts of a segment by one.
 func (s *shardUpload) mergeParts(ctx context.Context, g *segment, w *window, sum uint32) error {
 	old := *g
-	merged := segment{Number: g.Number, Start: g.Start, Whole: true}
+	merged := segment{Number: g.Number, Start: g.Start, FirstMS: g.FirstMS, Whole: true}
 	if err := s.addPart(ctx, &merged, w, part{End: old.end(), Sum: sum}, old.bytes(), false); err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -70,6 +71,10 @@ func (a *Archiver) forget(ctx context.Context) error {
 		return nil
 	}
 
+	if a.man.isCancelled(a.own, a.before) {
+		return nil
+	}
+
 	// A fork goes when its writer is silent. Otherwise that writer would upload it in every pass.
 	forks := a.man.staleForks(a.own)
 	silent := func(h *history) bool { return a.src.Now()-h.CutMS > silence.Milliseconds() }
@@ -78,7 +83,13 @@ func (a *Archiver) forget(ctx context.Context) error {
 		if a.own.horizon(a.before) < 0 {
 			return errNoHorizon
 		}
-		if err := a.change(ctx, a.withoutPast, a.own); err != nil {
+		err := a.shorten(ctx, removal.Forget, func(m *manifest) *manifest {
+			return m.withoutPast(a.own, a.before, a.src.Now())
+		})
+		if errors.Is(err, errLocked) {
+			return a.deferForget(ctx)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -181,20 +192,22 @@ func (m *manifest) strangers(own *history) map[int]bool {
 	return ids
 }
 
-// withoutPast returns the manifest m without anything of this store from before the point. Another
+// withoutPast returns the manifest m without anything of own's store from before a point. Another
 // history of the store stays only from a horizon of its own on. One that has forked off before the
 // point goes completely, because its keys may have values that were deleted here.
-func (a *Archiver) withoutPast(m *manifest) *manifest {
-	strangers := m.strangers(a.own)
+func (m *manifest) withoutPast(own *history, before []log.Cursor, nowMS int64) *manifest {
+	strangers := m.strangers(own)
 	next := &manifest{Current: m.Current}
 	for i := range m.Histories {
 		h := &m.Histories[i]
-		switch n := h.horizon(a.before); {
-		case h.ID == a.own.ID:
+		switch n := h.horizon(before); {
+		case h.ID == own.ID && n < 0: // only a dry run comes here without a horizon
+		case h.ID == own.ID:
 			h = h.from(n)
-			h.Forgotten = &forgotten{Before: a.before, AtMS: a.src.Now(), Last: m.nextID() - 1}
+			h.Deferred = nil
+			h.Forgotten = &forgotten{Before: before, AtMS: nowMS, Last: m.nextID() - 1}
 		case strangers[h.ID]:
-		case n >= 0 && h.HashSeed == a.own.HashSeed && h.passes(a.before):
+		case n >= 0 && h.HashSeed == own.HashSeed && h.passes(before):
 			h = h.from(n)
 		default:
 			continue
@@ -202,7 +215,7 @@ func (a *Archiver) withoutPast(m *manifest) *manifest {
 		next.Histories = append(next.Histories, *h)
 	}
 	if next.current() == nil {
-		next.Current = a.own.ID
+		next.Current = own.ID
 	}
 
 	// Retired objects have no grace time: without a name here, deleteForgotten finds them.
@@ -234,7 +247,7 @@ func (a *Archiver) deleteForgotten(ctx context.Context) error {
 		return err
 	}
 	for _, name := range names {
-		if err := a.o.Store.Delete(ctx, name); err != nil {
+		if err := discard(ctx, a.o.Store, name); err != nil {
 			return err
 		}
 	}
@@ -247,15 +260,17 @@ func (a *Archiver) deleteForgotten(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// needsBoundary reports whether the newest archived segment of a shard begins before the forgotten
-// point, and the directory has begun a segment at end. The archive then begins that segment too,
-// even without a frame, so that it can drop the one before.
+// needsBoundary reports whether the newest archived segment of a shard will have to go, by
+// PAST.FORGET or history-max-age, and the directory has begun a segment at end. The archive then
+// begins that segment too, even without a frame, so that it can drop the one before.
 func (a *Archiver) needsBoundary(shard int, p *shardPart, end log.Cursor) bool {
-	if a.before == nil || len(p.Segments) == 0 {
+	if len(p.Segments) == 0 {
 		return false
 	}
-	point, last := a.before[shard], p.Segments[len(p.Segments)-1].Start
-	return last.Less(point) && !end.Less(point) &&
+	last := p.Segments[len(p.Segments)-1].Start
+	forgets := a.before != nil && last.Less(a.before[shard]) && !end.Less(a.before[shard])
+	ages := a.o.MaxAge > 0 && last.Less(end)
+	return (forgets || ages) &&
 		slices.ContainsFunc(a.dir.Log(shard).SegmentList(), func(s log.SegmentInfo) bool { return s.Start == end })
 }
 

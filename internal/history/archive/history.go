@@ -26,9 +26,10 @@ type history struct {
 	Unproven bool `json:"unproven,omitempty"`
 	contents
 	// Forgotten, if not nil, says what PAST.FORGET has removed. It is never changed in place.
-	Forgotten *forgotten `json:"forgotten,omitempty"`
-	Activity  *activity  `json:"activity,omitempty"`
-	Aside     *aside     `json:"aside,omitempty"` // nil for a current history, and after an older kevy has written
+	Forgotten *forgotten      `json:"forgotten,omitempty"`
+	Deferred  *deferredForget `json:"deferred_forget,omitempty"`
+	Activity  *activity       `json:"activity,omitempty"`
+	Aside     *aside          `json:"aside,omitempty"` // nil for a current history, and after an older kevy has written
 }
 
 // contents says what the frames and sets of a history may have. It decides the version of the
@@ -73,11 +74,12 @@ type shardPart struct {
 // byte on. Number is the segment's number in the archive. A directory that continues another one's
 // history may have the same frames in segments with other numbers and lengths.
 type segment struct {
-	Number uint64     `json:"number"`
-	Start  log.Cursor `json:"start"`
-	Sealed *object    `json:"sealed,omitempty"`
-	Parts  []part     `json:"parts,omitempty"`
-	Whole  bool       `json:"whole,omitempty"` // the segment has ended, and all of it is in the archive
+	Number  uint64     `json:"number"`
+	Start   log.Cursor `json:"start"`
+	FirstMS int64      `json:"first_ms,omitempty"` // unix ms of its first frame; 0 if not known
+	Sealed  *object    `json:"sealed,omitempty"`
+	Parts   []part     `json:"parts,omitempty"`
+	Whole   bool       `json:"whole,omitempty"` // the segment has ended, and all of it is in the archive
 }
 
 // part contains the raw bytes of a segment from From on. They end before the frame with offset End.

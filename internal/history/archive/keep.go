@@ -3,11 +3,11 @@ package archive
 import (
 	"context"
 	"errors"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -29,13 +29,14 @@ func (a *Archiver) retain(ctx context.Context) error {
 	}
 
 	now := a.src.Now()
-	plan, _, short := snapshot.Plan(candidates, snapshot.Keep{Count: a.o.KeepSets, LogTime: a.o.KeepTime}, now)
+	keepTime := max(a.o.KeepTime, time.Duration(a.man.LockMS)*time.Millisecond)
+	plan, _, short := snapshot.Plan(candidates, snapshot.Keep{Count: a.o.KeepSets, LogTime: keepTime}, now)
 
 	h := a.own.clone()
 	h.Sets = nil
 	var gone []object
 	for i, d := range plan {
-		if d.Keep {
+		if d.Keep || (len(h.Sets) > 0 && a.isFutureHorizon(i)) {
 			h.Sets = append(h.Sets, a.own.Sets[i])
 		} else {
 			gone = append(gone, a.own.Sets[i].Files...)
@@ -48,52 +49,51 @@ func (a *Archiver) retain(ctx context.Context) error {
 		gone = append(gone, h.dropBefore(h.Sets[0].Cursors)...)
 	}
 	if len(gone) > 0 {
-		if err := a.publish(ctx, h, gone); err != nil {
+		err := a.shorten(ctx, removal.Retention, func(m *manifest) *manifest {
+			next := m.with(h)
+			next.retire(now, gone)
+			return next
+		})
+		if err != nil {
 			return err
 		}
 	}
-	return a.retainOthers(ctx, now)
+	return a.retainOthers(ctx, keepTime, now)
 }
 
-// retainOthers removes related histories that are older than everything that is to be kept. The
-// history of an unrelated directory always stays. It may be the only copy of a server that has lost
-// its disk.
-func (a *Archiver) retainOthers(ctx context.Context, now int64) error {
-	// Another history can go when this one alone satisfies both KeepSets and KeepTime, and nobody
-	// writes the other one any more.
-	old := func(h *history) bool {
-		if h.ID == a.own.ID || !related(h, a.own) || a.man.isCurrent(h) || a.man.isRival(h) {
-			return false
+// retainOthers removes other histories of this store that are older than everything that is to be
+// kept. A rival stays until a person has chosen. The history of another store always stays: it may
+// be the only copy of a server that has lost its disk.
+func (a *Archiver) retainOthers(ctx context.Context, keepTime time.Duration, now int64) error {
+	if !a.man.isCurrent(a.own) {
+		return nil
+	}
+	for _, h := range a.man.Histories {
+		if !sameStore(&h, a.own) || a.man.isRival(&h) || now-a.man.endMS(&h, now) <= max(keepTime, silence).Milliseconds() {
+			continue
 		}
+
+		// This history alone must satisfy KeepSets.
 		newer := 0
 		for _, s := range a.own.Sets {
 			if s.TimeMS > h.CutMS {
 				newer++
 			}
 		}
-		return newer > 0 && newer >= a.o.KeepSets && now-h.CutMS > max(a.o.KeepTime, silence).Milliseconds()
+		if newer < max(1, a.o.KeepSets) {
+			continue
+		}
+		if err := a.shorten(ctx, removal.Retention, func(m *manifest) *manifest { return m.without(&h, now) }); err != nil {
+			return err
+		}
 	}
-	if !slices.ContainsFunc(a.man.Histories, func(h history) bool { return old(&h) }) {
-		return nil
-	}
+	return nil
+}
 
-	// Decide again in each try: m may be newer than the manifest that was tested above.
-	return a.change(ctx, func(m *manifest) *manifest {
-		next := &manifest{Current: m.Current, Retired: slices.Clone(m.Retired)}
-		var gone []object
-		for i := range m.Histories {
-			if h := &m.Histories[i]; old(h) {
-				gone = append(gone, h.objects()...)
-			} else {
-				next.Histories = append(next.Histories, *h)
-			}
-		}
-		if next.current() == nil {
-			next.Current = a.own.ID
-		}
-		next.retire(now, gone)
-		return next
-	}, a.own)
+// discard deletes an object that no manifest names. No history goes here: shorten has taken it out
+// of the manifest before, and has logged why.
+func discard(ctx context.Context, s Store, name string) error {
+	return removal.Quietly(removal.Unfinished, func() error { return s.Delete(ctx, name) })
 }
 
 // dropBefore removes the segments that lie completely before the cursors, and returns their
@@ -147,7 +147,7 @@ func (a *Archiver) removeRetired(ctx context.Context) error {
 	live := a.man.live()
 	for _, r := range listed {
 		if gone[r.Name] && !live[r.Name] {
-			if err := a.o.Store.Delete(ctx, r.Name); err != nil {
+			if err := discard(ctx, a.o.Store, r.Name); err != nil {
 				return err
 			}
 		}
@@ -217,7 +217,7 @@ func (a *Archiver) sweep(ctx context.Context) error {
 	for _, name := range old {
 		// A server without permission to delete leaves a test object at each start. That is no
 		// failure.
-		if e := a.o.Store.Delete(ctx, name); !strings.HasPrefix(name, probeName) {
+		if e := discard(ctx, a.o.Store, name); !strings.HasPrefix(name, probeName) {
 			err = errors.Join(err, e)
 		}
 	}

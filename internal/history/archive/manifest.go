@@ -40,6 +40,8 @@ type manifest struct {
 	Current   int       `json:"current"`
 	Histories []history `json:"histories"` // in the order of their ids
 	Retired   []retired `json:"retired,omitempty"`
+	// LockMS is the age up to which no writer may remove a moment: the longest archive-lock-time.
+	LockMS int64 `json:"lock_ms,omitempty"`
 }
 
 // oldManifest is the manifest of version 1, which has one history.
@@ -83,6 +85,14 @@ func (m *manifest) with(h *history) *manifest {
 	} else {
 		c.Histories = append(c.Histories, *h)
 	}
+	return c
+}
+
+// without returns a copy of the manifest without the history h, whose objects are retired.
+func (m *manifest) without(h *history, nowMS int64) *manifest {
+	c := m.with(h)
+	c.Histories = slices.DeleteFunc(c.Histories, func(x history) bool { return x.ID == h.ID })
+	c.retire(nowMS, h.objects())
 	return c
 }
 

@@ -119,7 +119,6 @@ func (a *Archiver) mend(ctx context.Context) error {
 		a.o.Logger.Error("the archive has lost objects that this server no longer has; kevy verify names the damage",
 			"archive", a.o.Store.String(), "objects", len(lost), "first", lost[0])
 	}
-	a.noteManifest()
 	return nil
 }
 

@@ -115,7 +115,7 @@ func (s *s3Store) conditions(ctx context.Context) (_ conditionSupport, err error
 // would otherwise look like a rival that always writes first, and the archive would get nothing.
 func (s *s3Store) probe(ctx context.Context) (conditionSupport, error) {
 	name := fullName(probeName, 0, time.Now().UnixMilli())
-	defer func() { _ = s.Delete(ctx, name) }() // if this fails, sweep deletes the object later
+	defer func() { _ = discard(ctx, s, name) }() // if this fails, sweep deletes the object later
 
 	// Any reply other than yes or no, such as a timeout, makes the whole probe void.
 	var failure error

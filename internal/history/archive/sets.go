@@ -99,7 +99,7 @@ func (a *Archiver) uploadSet(ctx context.Context, id string) error {
 // abandon deletes what was sent of a set that was deleted on disk meanwhile.
 func (a *Archiver) abandon(ctx context.Context, p *setPart) (err error) {
 	for _, o := range p.Files {
-		err = errors.Join(err, a.o.Store.Delete(ctx, o.Name))
+		err = errors.Join(err, discard(ctx, a.o.Store, o.Name))
 	}
 	return err
 }

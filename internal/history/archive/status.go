@@ -35,7 +35,22 @@ type Status struct {
 	CheckedMS int64  // unix ms when the manifest was last compared with a listing
 	Standby   bool   // another server keeps the archive up to date
 	// Forgotten is the point before which the archive has nothing of this store; nil if there is none.
-	Forgotten []log.Cursor
+	Forgotten   []log.Cursor
+	LockMS      int64 // the lock that is stored in the archive
+	ForgetWaits bool  // a PAST.FORGET waits for that lock
+	Overdue     bool  // the archive may have a value that history-max-age has ended
+
+	man   *manifest // nil if it was not read yet
+	own   *history  // of this store, or nil
+	nowMS int64
+}
+
+// DescribeForget says what the archive loses if everything before a point is forgotten.
+func (s *Status) DescribeForget(before []log.Cursor) string {
+	if s.own == nil || len(before) != len(s.own.Shards) {
+		return "loses its restore points before the point; the server has not read their times yet"
+	}
+	return s.man.describeForget(s.own, before, s.nowMS)
 }
 
 // Status returns the current state. It may be called by any goroutine.
@@ -59,6 +74,10 @@ func (a *Archiver) Status() Status {
 		v = unchecked
 	}
 	s.State, s.Cause = v.state, v.cause
+	s.nowMS = a.src.Now()
+	if a.o.MaxAge > 0 {
+		s.Overdue = s.man == nil || (s.own != nil && s.man.isOverdue(s.own, a.o.MaxAge, s.nowMS))
+	}
 
 	// The lag is computed now and not by a pass, so that it grows while passes fail or hang.
 	for i, end := range s.Ends {
@@ -130,7 +149,9 @@ func (a *Archiver) noteManifest() {
 	defer a.mu.Unlock()
 	a.verdict, a.judged = v, a.dir
 	s := &a.status
-	s.CheckedMS = a.checked.atMS
+	s.man, s.own = a.man, h
+	s.CheckedMS, s.LockMS = a.checked.atMS, a.man.LockMS
+	s.ForgetWaits = h != nil && h.Deferred != nil && !h.Deferred.Cancelled
 	if h = cmp.Or(h, a.man.current()); h == nil {
 		return
 	}

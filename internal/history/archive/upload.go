@@ -132,6 +132,9 @@ func (s *shardUpload) uploadTo(ctx context.Context, end log.Cursor) error {
 		if g == nil {
 			continue
 		}
+		if info.Start == g.Start {
+			g.FirstMS = info.FirstMS
+		}
 
 		// The segment that contains end is sent only up to there, even if it has ended since. Its later
 		// frames may belong to groups that the other shards have not sent.

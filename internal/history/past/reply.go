@@ -55,14 +55,20 @@ func replyVersions(w *resp.Writer, list []history.Version, asText bool) {
 }
 
 // ReplyForgotten appends the reply of PAST.FORGET. pending names the places that may still have
-// earlier states, and rdbFiles the RDB files that kevy leaves alone.
-func ReplyForgotten(w *resp.Writer, horizon engine.Horizon, pending, rdbFiles []string) {
+// earlier states, and rdbFiles the RDB files that kevy leaves alone. archive says what the archive
+// loses, if there is one.
+func ReplyForgotten(w *resp.Writer, horizon engine.Horizon, archive string, pending, rdbFiles []string) {
+	var omit []string
+	if archive == "" {
+		omit = []string{"archive"}
+	}
 	respmap.Write(w, struct {
 		From     string   `resp:"history-from"`
 		Cursors  string   `resp:"cursors"`
 		Pending  []string `resp:"pending"`
 		RDBFiles []string `resp:"rdb-files"`
-	}{history.FormatMS(horizon.TimeMS), history.FormatCursors(horizon.Cursors), pending, rdbFiles})
+		Archive  string   `resp:"archive"`
+	}{history.FormatMS(horizon.TimeMS), history.FormatCursors(horizon.Cursors), pending, rdbFiles, archive}, omit...)
 }
 
 // Reply appends the reply of PAST.RESTORE: the number of keys, or for a dry run a map for each

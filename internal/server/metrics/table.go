@@ -2,6 +2,7 @@ package metrics
 
 import (
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/server/stats"
 )
 
@@ -145,6 +146,14 @@ var archiveGroup = group{
 	title: "Archive (continuous backup)", note: "Only with `archive-url`.",
 	present: func(x *Sample) bool { return x.Archive != nil },
 	metrics: []metric{
+		flag("archive_ok", "1 if a restore would give this store's keys, as far as the last check could see.",
+			func(x *Sample) bool { return x.Archive.State == archive.StateOK }),
+		flag("archive_ambiguous", "1 if a person must choose among the archive's histories.",
+			func(x *Sample) bool { return x.Archive.State == archive.StateAmbiguous }),
+		gauge("archive_lost_objects", "Objects that are missing or cut, and that the server could not send again.",
+			func(x *Sample) int { return x.Archive.Lost }),
+		flag("archive_forget_waiting", "1 if a PAST.FORGET waits for archive-lock-time.",
+			func(x *Sample) bool { return x.Archive.ForgetWaits }),
 		gauge("archive_lag_seconds", "Age of the oldest change that is not in the archive. 0 if the archive is "+
 			"complete, -1 if it is empty.",
 			func(x *Sample) float64 {

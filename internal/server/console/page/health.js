@@ -43,6 +43,7 @@ function ofServer(info) {
     primary && info.get('master_link_status') !== 'up'
       && `This replica has no connection to ${primary}${info.get('repl_error') ? ` (${info.get('repl_error')})` : ''}. Start the primary, or check the network.`,
     info.has('snapshot_error') && `Snapshots fail: ${info.get('snapshot_error')}. Check the data directory and its disk.`,
+    info.get('archive_status') === 'ambiguous' && `The archive is ambiguous: ${info.get('archive_error')}.`,
     info.get('archive_status') === 'err' && `The archive fails: ${info.get('archive_error')}. Check archive-url and its login.`,
   ].filter(Boolean).map((text) => problem(text));
 

@@ -1,0 +1,120 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/kevydb/kevy/internal/vfs/removal"
+	"github.com/kevydb/kevy/log"
+)
+
+// fitMaxAge shortens the archiver's delays. From the cutoff of history-max-age, a sixteenth of that
+// time is left for a pass, the grace time and another pass.
+func (o *Options) fitMaxAge() {
+	if limit := time.Duration(o.MaxAge); limit > 0 {
+		o.Interval = min(o.Interval, max(limit/64, 10*time.Millisecond))
+		o.Grace = min(o.Grace, limit/128)
+		o.Stale = min(o.Stale, limit/2)
+	}
+}
+
+// firstMS returns the time of a segment's first frame. An older kevy has not recorded that time.
+// Then the result is the latest time that is known to be earlier.
+func (h *history) firstMS(shard int, g *segment) (ms int64) {
+	if g.FirstMS != 0 {
+		return g.FirstMS
+	}
+	for _, l := range h.Shards[shard].Lineage {
+		if l.Generation == g.Start.Generation {
+			ms = l.TimeMS
+		}
+	}
+	for _, set := range h.Sets {
+		if !g.Start.Less(set.Cursors[shard]) {
+			ms = max(ms, set.TimeMS)
+		}
+	}
+	return ms
+}
+
+// afterAged returns the point after the segments that have a frame from before a time. found is
+// false if there is no such segment.
+func (h *history) afterAged(ms int64) (point []log.Cursor, found bool) {
+	point = make([]log.Cursor, len(h.Shards))
+	for i := range h.Shards {
+		end := h.Shards[i].End
+		for _, g := range slices.Backward(h.Shards[i].Segments) {
+			hasFrames := g.Sealed != nil || g.end() > g.Start.Offset
+			if hasFrames && h.firstMS(i, &g) < ms {
+				point[i], found = end, true
+				break
+			}
+			end = g.Start
+		}
+	}
+	return point, found
+}
+
+// agedHistories returns the histories of own's store that may have a value which was deleted before
+// a time. The last keys of an ended history count too: its successor may have deleted them.
+func (m *manifest) agedHistories(own *history, ms, nowMS int64) (aged []*history) {
+	for i := range m.Histories {
+		h := &m.Histories[i]
+		if _, found := h.afterAged(ms); (found || m.endMS(h, nowMS) < ms) && sameStore(h, own) {
+			aged = append(aged, h)
+		}
+	}
+	return aged
+}
+
+// limitAge removes what history-max-age does not allow, from all histories of this store. The
+// directory takes the snapshots that this needs. What has to stay shows as Status.Overdue.
+func (a *Archiver) limitAge(ctx context.Context) error {
+	if a.o.MaxAge == 0 {
+		return nil
+	}
+	now := a.src.Now()
+	cutoff := a.o.MaxAge.CutoffMS(now)
+	for _, h := range a.man.agedHistories(a.own, cutoff, now) {
+		// The server of a history that is in use would send it again in each pass.
+		isOwn, endMS := h.ID == a.own.ID, a.man.endMS(h, now)
+		inUse := now-endMS <= min(silence.Milliseconds(), a.o.MaxAge.StepMS())
+		point, _ := h.afterAged(cutoff)
+		n := h.horizon(point)
+		if (isOwn && n < 0) || (!isOwn && inUse) {
+			continue
+		}
+
+		err := a.shorten(ctx, removal.MaxAge, func(m *manifest) *manifest {
+			if !isOwn && (n < 0 || endMS < cutoff) {
+				return m.without(h, now)
+			}
+			next := m.with(h.from(n))
+			next.retire(now, h.objects())
+			return next
+		})
+		if err != nil && !errors.Is(err, errLocked) {
+			return err
+		}
+	}
+	return nil
+}
+
+// isOverdue reports whether the archive may have a value that history-max-age has ended.
+func (m *manifest) isOverdue(own *history, limit removal.AgeLimit, nowMS int64) bool {
+	undeleted := func(r retired) bool { return nowMS-r.AtMS > time.Duration(limit).Milliseconds()/16 }
+	return m.agedHistories(own, limit.OverdueMS(nowMS), nowMS) != nil || slices.ContainsFunc(m.Retired, undeleted)
+}
+
+// isFutureHorizon reports whether the archive will have to begin with its set n, when a deferred
+// PAST.FORGET or history-max-age removes what is before. Retention must not thin such a set out.
+func (a *Archiver) isFutureHorizon(n int) bool {
+	sets := a.own.Sets
+	if d := a.own.Deferred; d != nil && a.own.horizon(d.Before) == n {
+		return true
+	}
+	period := a.o.MaxAge.StepMS() / 4
+	return period > 0 && n+1 < len(sets) && sets[n].TimeMS/period != sets[n+1].TimeMS/period
+}
