@@ -76,7 +76,8 @@ sweeps:
 	TESTS=all $(GO) test -count=1 -timeout 1h ./test/e2e/kept -kept.steps 400 -kept.seed $(SEED)
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/engine -storm 6000
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/history -flips 2000
-	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/history/archive -flips 2000 -archive.stride 1
+	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/history/archive -flips 2000 -archive.stride 1 -archive.steps 500
+	$(GO) test -count=1 -timeout 1h ./test/e2e/backup -run TestBrokenLink -backup.mb 1000
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/replgroup -cluster.seeds 300
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/script/lua -lua.cases 100000
 	$(GO) test -count=1 -timeout 1h ./internal/server -run Undo -undo.seeds 200

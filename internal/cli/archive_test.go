@@ -134,8 +134,8 @@ func damageObject(t *testing.T, store *s3.Server, expect func(int, string, ...st
 }
 
 // TestArchiveReplicaSet lets a primary and its replicas use the same archive. Only the primary
-// writes. A promoted replica continues the archive, and the old primary does no harm when it
-// returns. Segments end at other places on each server.
+// writes. A promoted replica continues the archive, and an operator dismisses the old primary
+// when it returns. Segments end at other places on each server.
 func TestArchiveReplicaSet(t *testing.T) {
 	tier.Long(t)
 	for what, url := range map[string]string{
@@ -185,7 +185,13 @@ func replicaSetArchives(t *testing.T, url string) {
 
 	ca = wire.DialT(t, proc.StartIn(t, dir, flags...).Addr)
 	write(t, ca, "lost", 10)
-	archived(t, ca)
+	wait.For(t, "the old primary has sent its writes", func() bool {
+		text := info(t, ca)
+		return strings.Contains(text, "archive_status:ambiguous\r\n") && strings.Contains(text, "archive_lag_sec:0\r\n")
+	})
+	if code, out, errs := kevy("archive", "use", url, "1"); code != exitOK {
+		t.Fatalf("exit code %d\n%s%s", code, out, errs)
+	}
 	write(t, cb, "after that", 10)
 	archived(t, cb)
 	endsWith(t, url, digestNow(t, cb))

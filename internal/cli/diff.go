@@ -162,13 +162,19 @@ func (t *tool) diff(o *diffOptions) int {
 	var built [2]*history.Built
 	stop := t.watch()
 	for i, p := range o.places {
-		b, err := buildPlace(p, []byte(o.prefix), &t.meter)
+		b, err := t.buildPlace(p, []byte(o.prefix))
 		if err != nil {
 			stop()
 			return t.fail(err)
 		}
 		defer b.Release()
 		built[i] = b
+	}
+
+	hasKeys := func(b *history.Built) bool { return b.HasKeys(o.db, []byte(o.prefix)) }
+	if err := history.MeantAsPattern([]byte(o.prefix)); err != nil && !slices.ContainsFunc(built[:], hasKeys) {
+		stop()
+		return t.fail(err)
 	}
 
 	t.describePoints(built)

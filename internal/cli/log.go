@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/source"
 )
 
 const logHelp = `Usage: kevy log list|dump DIR [flags]
@@ -27,7 +30,7 @@ const logListExitCodes = `Exit codes: 0 listed, 1 the directory can't be read, 2
 func logCommand() *command {
 	list := &command{
 		name: "list", summary: "show which points in time can be restored",
-		help: logListHelp, exitCodes: logListExitCodes, outputs: []jsonOutput{prints[history.Listing]("")},
+		help: logListHelp, exitCodes: logListExitCodes, outputs: []jsonOutput{prints[logListing]("")},
 		define: func(t *tool) (func() error, func() int) { return t.oneDir, t.listLog },
 	}
 	return &command{
@@ -44,19 +47,40 @@ func (t *tool) oneDir() error {
 	return nil
 }
 
+// logListing is the output of kevy log list.
+type logListing struct {
+	history.Listing
+	History   int               `json:"history,omitempty"`   // of an archive: the one that is listed
+	Histories []archive.Summary `json:"histories,omitempty"` // of an archive: all of them
+}
+
 // listLog runs kevy log list.
 func (t *tool) listLog() int {
 	dir := t.flags.Arg(0)
-	h, done, err := openHistory(dir)
+	from, err := source.Inspect(context.Background(), dir)
 	if err != nil {
 		return t.fail(err)
 	}
-	defer done()
-	l := h.List()
-	if isArchive(dir) {
-		l.Dir = dir
+	defer from.Close()
+	h, err := history.Open(from.Source)
+	if err != nil {
+		return t.fail(err)
 	}
-	return t.print(l, func() []byte { return describeListing(l) })
+	defer h.Close()
+
+	l := logListing{Listing: *h.List(), History: from.HistoryID}
+	if from.Catalog != nil {
+		l.Dir, l.Histories = dir, from.Catalog.Histories
+	}
+	return t.print(l, func() []byte {
+		out := describeListing(&l.Listing)
+		if len(l.Histories) > 1 {
+			url, _, _ := archive.SplitHistory(dir) // Inspect has checked it
+			out = fmt.Appendf(out, "that is history %d of the archive:\n%s%s\n", l.History,
+				source.DescribeHistories(from.Catalog), source.HowToChoose(url))
+		}
+		return out
+	})
 }
 
 // describeListing describes what a data directory has, for people.

@@ -2,9 +2,11 @@ package cli
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/kevydb/kevy/internal/base/words"
@@ -115,7 +117,12 @@ func (t *tool) dumpLog(o *dumpFlags, opts history.DumpOptions) int {
 
 	out := bufio.NewWriterSize(t.stdout, 64<<10)
 	db := noDatabase // that the commands of --format resp have selected
+	unmatched := history.MeantAsPattern(opts.Prefix)
+	hasPrefix := func(arg []byte) bool { return bytes.HasPrefix(arg, opts.Prefix) }
 	err = h.Dump(opts, func(d *history.Dumped) error {
+		if unmatched != nil && slices.ContainsFunc(d.Argv, hasPrefix) {
+			unmatched = nil
+		}
 		if o.format == "resp" {
 			return writeCommand(out, d, &db)
 		}
@@ -125,7 +132,7 @@ func (t *tool) dumpLog(o *dumpFlags, opts history.DumpOptions) int {
 		err = ferr
 	}
 	stop()
-	if err != nil {
+	if err := cmp.Or(err, unmatched); err != nil {
 		return t.fail(err)
 	}
 	return exitOK

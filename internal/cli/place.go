@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/source"
@@ -17,14 +18,19 @@ func openPlace(place string) (src history.Source, done func(), err error) {
 func isArchive(place string) bool { return source.IsURL(source.Resolve(place)) }
 
 // buildPlace builds the state at a point.
-func buildPlace(p place, prefix []byte, m *history.Meter) (*history.Built, error) {
-	src, done, err := openPlace(p.dir)
+func (t *tool) buildPlace(p place, prefix []byte) (*history.Built, error) {
+	ctx := context.Background()
+	from, err := source.OpenAt(ctx, p.dir, p.point, t.sayWaiting)
 	if err != nil {
 		return nil, err
 	}
-	defer done()
-	return history.BuildFrom(src, p.point, prefix, m)
+	defer from.Close()
+	b, err := history.BuildFrom(from.Source, p.point, prefix, &t.meter)
+	return b, from.Explain(ctx, p.point, err)
 }
+
+// sayWaiting prints why the tool waits for an archive.
+func (t *tool) sayWaiting(why string) { fmt.Fprintf(t.stderr, "%s: %s\n", t.name, why) }
 
 // openHistory opens the history of a place. Call done at the end.
 func openHistory(place string) (h *history.History, done func(), err error) {

@@ -1,9 +1,14 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"os"
+	"os/signal"
 	"slices"
+	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -36,7 +41,8 @@ Points:
   --before-damage    the newest state that needs no damaged or missing file
 
 ` + timeUsage + `
-A transaction is in the state completely or not at all.
+A transaction is in the state completely or not at all. If an archive does not reach the time yet, the
+restore waits for up to two archive intervals. It refuses an ambiguous archive: see kevy archive list.
 
 With --cluster it makes NEWDIR/GROUP for each replica group of a cluster, all at one time. URL is the
 archive-url of the nodes. Or repeat --from, with the archive or a data directory of each group. Without
@@ -234,26 +240,53 @@ func (o *restoreOptions) check(t *tool) (point history.Point, err error) {
 }
 
 // restore runs kevy restore.
-func (t *tool) restore(o *restoreOptions, point history.Point) int {
-	if o.cluster {
-		return t.restoreCluster(o, point)
-	}
-	if o.server.Addr != "" {
-		return t.restoreServer(o)
-	}
+func (t *tool) restore(o *restoreOptions, point history.Point) (code int) {
 	if o.rebuildsArchive() {
 		return t.rebuildArchive(o)
 	}
-	return t.restoreDirectory(o, point)
+	owner := ownerFor(o.to, strings.TrimPrefix(o.from, "file://"))
+	switch {
+	case o.cluster:
+		code = t.restoreCluster(o, point)
+	case o.server.Addr != "":
+		code = t.restoreServer(o)
+	default:
+		code = t.restoreDirectory(o, point)
+	}
+	if code == exitOK && !o.dryRun && owner != nil {
+		t.handOver(o.to, owner)
+	}
+	return code
+}
+
+// exitOnSignal makes Ctrl-C and SIGTERM remove an unfinished directory before the process ends. Call
+// stop when the restore has returned.
+func (t *tool) exitOnSignal() (interrupt *history.Interrupt, stop func()) {
+	interrupt = new(history.Interrupt)
+	signals, handled := make(chan os.Signal, 1), make(chan struct{})
+	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
+	go func() {
+		defer close(handled)
+		if _, signalled := <-signals; signalled && interrupt.Now() {
+			os.Exit(t.fail(history.ErrInterrupted))
+		}
+	}()
+	return interrupt, func() {
+		signal.Stop(signals)
+		close(signals)
+		<-handled
+	}
 }
 
 // restoreDirectory restores from a data directory or an archive.
 func (t *tool) restoreDirectory(o *restoreOptions, point history.Point) int {
-	src, done, err := openPlace(o.from)
+	ctx := context.Background()
+	from, err := source.OpenAt(ctx, o.from, point, t.sayWaiting)
 	if err != nil {
 		return t.fail(err)
 	}
-	defer done()
+	defer from.Close()
+	src := from.Source
 
 	stop := t.watch()
 	if o.rebuild {
@@ -266,9 +299,10 @@ func (t *tool) restoreDirectory(o *restoreOptions, point history.Point) int {
 	// The plan is printed if the restore fails. A terminal shows the point at once, so that a long
 	// restore to the wrong point can be interrupted.
 	var plan []byte
+	interrupt, restored := t.exitOnSignal()
 	res, err := history.Restore(history.RestoreOptions{
 		From: src, Point: point, To: vfs.AbsPath(o.to), Prefix: []byte(o.prefix), DB: o.db.n,
-		KeepExpired: o.keepExpired, SameCluster: o.sameCluster, DryRun: o.dryRun, Meter: &t.meter,
+		KeepExpired: o.keepExpired, SameCluster: o.sameCluster, DryRun: o.dryRun, Meter: &t.meter, Interrupt: interrupt,
 		Planned: func(p *history.Plan) {
 			plan = describePlan(o, p)
 			if f, ok := terminal(t.stderr); ok {
@@ -277,7 +311,9 @@ func (t *tool) restoreDirectory(o *restoreOptions, point history.Point) int {
 		},
 	})
 
+	restored()
 	stop()
+	err = from.Explain(ctx, point, err)
 	if errors.Is(err, log.ErrCorrupt) && !o.beforeDamage {
 		err = log.Advise(err, words.ForShell(o.from))
 	}

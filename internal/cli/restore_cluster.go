@@ -37,7 +37,7 @@ func (t *tool) restoreCluster(o *restoreOptions, point history.Point) int {
 	}
 	options.TimeMS, _ = point.Time()
 	for _, place := range o.places {
-		groups, done, err := source.OpenGroups(context.Background(), place)
+		groups, done, err := source.OpenGroups(context.Background(), place, point, t.sayWaiting)
 		if err != nil {
 			return t.fail(err)
 		}
@@ -46,7 +46,10 @@ func (t *tool) restoreCluster(o *restoreOptions, point history.Point) int {
 	}
 
 	stop := t.watch()
+	interrupt, restored := t.exitOnSignal()
+	options.Interrupt = interrupt
 	res, err := history.RestoreCluster(options)
+	restored()
 	stop()
 	if err != nil {
 		return t.fail(err)

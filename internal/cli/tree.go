@@ -19,7 +19,8 @@ func tree() *command {
 		verbs: []*command{
 			serveCommand(), clientCommand(),
 			feedCommand(), historyCommand(), undoCommand(), restoreCommand(), diffCommand(), importCommand(),
-			logCommand(), verifyCommand(), snapshotCommand(), clusterCommand(), benchCommand(), pingCommand(),
+			logCommand(), verifyCommand(), archiveCommand(),
+			snapshotCommand(), clusterCommand(), benchCommand(), pingCommand(),
 			completionCommand(), manCommand(), versionCommand(), helpCommand(),
 		},
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -48,6 +49,9 @@ type comparison struct {
 // verifyReplica runs kevy verify --replica.
 func (t *tool) verifyReplica(o *replicaOptions) int {
 	c, err := compareReplica(context.Background(), o)
+	if err == nil && c.Keys+c.SourceKeys == 0 {
+		err = history.MeantAsPattern([]byte(o.prefix))
+	}
 	if err != nil {
 		return t.fail(err)
 	}

@@ -95,6 +95,8 @@ type Config struct {
 	ArchiveKeepSets int64
 	ArchiveLockTime time.Duration
 
+	ArchiveRestoreOnStart bool
+
 	GroupSettings
 	RedisSettings
 

@@ -415,5 +415,10 @@ func archiveKeys() []Key {
 			Help:  "no command of a client can remove a moment of this age or younger from the archive; 0: no lock",
 			field: func(c *Config) any { return &c.ArchiveLockTime },
 		},
+		{
+			Name: "archive-restore-on-start", Section: "archive", Kind: Bool, Default: "no",
+			Help:  "a single server with an empty data directory first restores the newest state of its archive",
+			field: func(c *Config) any { return &c.ArchiveRestoreOnStart },
+		},
 	}
 }

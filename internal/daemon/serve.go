@@ -175,8 +175,12 @@ func serveConfig(
 
 	keepStoredRetention(cfg, logger)
 
+	// The archive comes first: it is newer than the files of a Redis that the store once began with.
+	if err = restoreOnStart(cfg, logger, signals); err == nil {
+		err = importOnStart(cfg, logger, signals)
+	}
 	var g *groupNode
-	if err = importOnStart(cfg, logger, signals); err == nil {
+	if err == nil {
 		g, err = locateNode(cfg, logger, signals)
 	}
 	ready = sync.OnceFunc(ready)

@@ -12,8 +12,7 @@ import (
 )
 
 // CheckEmpty returns an error unless a store can be created at dir. dir must not exist, or must be
-// a directory without data. lost+found, which a fresh file system has at its top, does not count as
-// data.
+// a directory without data. The folders of the file system itself, such as lost+found, are no data.
 func CheckEmpty(fsys vfs.FS, dir string) error {
 	names, err := fsys.ReadDir(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -23,7 +22,7 @@ func CheckEmpty(fsys vfs.FS, dir string) error {
 		return err
 	}
 	for _, name := range names {
-		if name != vfs.LostFound {
+		if !vfs.OfVolume(name) {
 			return fmt.Errorf("%s is not empty, it has %q: name a new directory", dir, name)
 		}
 	}
@@ -60,7 +59,7 @@ func Exists(fsys vfs.FS, dir string) bool {
 }
 
 // RemoveStore deletes what is in dir, and dir itself unless keep is set. Set keep if dir was there
-// before: it may be the top of a file system. lost+found belongs to the file system and stays.
+// before: it may be the top of a file system. The file system's own folders stay.
 //
 // REQUIRES: the caller has just made the store, and could not finish it.
 func RemoveStore(fsys vfs.FS, dir string, keep bool) error {
@@ -69,7 +68,7 @@ func RemoveStore(fsys vfs.FS, dir string, keep bool) error {
 	}
 	names, err := fsys.ReadDir(dir)
 	for _, n := range names {
-		if n != vfs.LostFound {
+		if !vfs.OfVolume(n) {
 			err = errors.Join(err, removal.DiscardAll(removal.Unfinished, fsys, path.Join(dir, n)))
 		}
 	}

@@ -76,8 +76,8 @@ func (h *History) NewReader(shard int, from log.Cursor, o log.ReaderOptions) (*l
 // CheckPrefix returns an error if a prefix has a * and no key of a running store has that prefix.
 // Call it when a prefix has selected nothing. db may be AllDatabases.
 func CheckPrefix(e *engine.Engine, db int, prefix []byte) error {
-	before, _, wildcard := bytes.Cut(prefix, []byte("*"))
-	if !wildcard {
+	wrong := MeantAsPattern(prefix)
+	if wrong == nil {
 		return nil
 	}
 	views, err := e.FreezeAll()
@@ -95,6 +95,15 @@ func CheckPrefix(e *engine.Engine, db int, prefix []byte) error {
 	}
 	if err := views.Close(); err != nil || found {
 		return err
+	}
+	return wrong
+}
+
+// MeantAsPattern returns an error if a prefix that no key has contains a *.
+func MeantAsPattern(prefix []byte) error {
+	before, _, wildcard := bytes.Cut(prefix, []byte("*"))
+	if !wildcard {
+		return nil
 	}
 	return fmt.Errorf("no key has the prefix %.100q: a prefix is not a pattern, so the * stands for itself. Try %.100q",
 		prefix, before)

@@ -43,6 +43,8 @@ type Source struct {
 	// Joints has, by shard, the cursor of the first frame that does not continue those before. The
 	// zero cursor means that there is none.
 	Joints []log.Cursor
+	// HistoryID is the number of the history in its archive. It is 0 for a data directory.
+	HistoryID int
 	// CutMS is the time up to which an archive has all changes. It is 0 for a data directory.
 	CutMS int64
 	// Shared says that the directory is a history of an archive whose current history is that of
@@ -80,7 +82,7 @@ type History struct {
 	joints     []log.Cursor // Source.Joints
 	cutMS      int64        // Source.CutMS
 	superseded bool         // Source.Superseded
-	outage func() error // Source.Outage
+	outage     func() error // Source.Outage
 }
 
 // base is a state from which frames can be folded.

@@ -64,6 +64,9 @@ func (p Point) SeenBy(v Viewer) Point {
 // IsLatest reports whether the point is the newest state.
 func (p Point) IsLatest() bool { return p.kind == latest }
 
+// IsBeforeDamage reports whether BeforeDamage has made the point.
+func (p Point) IsBeforeDamage() bool { return p.kind == beforeDamage }
+
 // IsEmpty reports whether the point is the state without keys.
 func (p Point) IsEmpty() bool { return p.kind == empty }
 

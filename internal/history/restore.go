@@ -22,6 +22,9 @@ type RestoreOptions struct {
 	Point Point
 	FS    vfs.FS // file system of To; nil: the operating system's
 	To    string // new data directory; must not exist or be empty
+	// BesideFiles allows files in To that are not of a store, such as a server's configuration.
+	BesideFiles bool
+	Interrupt   *Interrupt // may be nil
 	// Prefix restores only the keys that start with it, and the libraries of functions.
 	Prefix []byte
 	// DB restores only the keys of this database, which keeps its number. nil means all databases.
@@ -75,7 +78,8 @@ func Restore(o RestoreOptions) (*Restored, error) {
 	}
 
 	// The target is checked first, because reading the source can take minutes.
-	if err := checkTarget(o.FS, o.To, o.From); err != nil {
+	to := &target{fs: o.FS, dir: o.To, beside: o.BesideFiles, interrupt: o.Interrupt}
+	if err := to.check(o.From); err != nil {
 		return nil, err
 	}
 
@@ -84,21 +88,21 @@ func Restore(o RestoreOptions) (*Restored, error) {
 	for try := 0; try < 3 && errors.Is(err, fs.ErrNotExist); try++ {
 		r, b, err = o.read()
 	}
-	if err == nil && b != nil {
-		err = o.write(r, b)
-	}
 	if err != nil {
 		return nil, err
 	}
-	return r, nil
-}
-
-// checkTarget returns an error if a restore can't write to a directory.
-func checkTarget(fsys vfs.FS, to string, from Source) error {
-	if within(to, from.Dir) {
-		return fmt.Errorf("%s is inside %s, which is only read: name another directory", to, from.Dir)
+	if b == nil {
+		return r, nil
 	}
-	return engine.CheckEmpty(fsys, to)
+
+	defer b.Release()
+	if err := MeantAsPattern(o.Prefix); err != nil && !b.HasKeys(AllDatabases, o.Prefix) {
+		return nil, err
+	}
+	if err := to.fill(func(dir string) error { return o.write(dir, r, b) }); err != nil {
+		return nil, err
+	}
+	return r, nil
 }
 
 // within reports whether dir is parent or below it, judged only by the names.
@@ -166,6 +170,24 @@ func (o *RestoreOptions) readFrom(h *History) (r *Restored, b *Built, err error)
 	return r, b, nil
 }
 
+// TimeOf finds a point in a directory. It returns the time of the command that the point names, or
+// else that of the state.
+func TimeOf(src Source, p Point) (ms int64, err error) {
+	h, err := Open(src)
+	if err != nil {
+		return 0, err
+	}
+	defer h.Close()
+	pl, err := h.Plan(p, nil)
+	if err != nil {
+		return 0, err
+	}
+	if pl.match != nil {
+		return pl.match.timeMS, nil
+	}
+	return h.timeOfState(pl), nil
+}
+
 // timeOfState returns Restored.TimeMS for a plan.
 func (h *History) timeOfState(pl *Plan) int64 {
 	newest := pl.SetTimeMS
@@ -201,17 +223,13 @@ func (b *Built) keepOnly(db int) error {
 	return nil
 }
 
-// write makes the new directory and reads it again to verify it.
-func (o *RestoreOptions) write(r *Restored, b *Built) (err error) {
+// write makes a data directory at dir, and reads it again to verify it.
+func (o *RestoreOptions) write(dir string, r *Restored, b *Built) (err error) {
 	o.Meter.Begin("writing", 0)
-	existed := engine.Exists(o.FS, o.To)
-	if r.New, err = o.create(b); err != nil {
+	if r.New, err = o.create(dir, b); err != nil {
 		return err
 	}
-	if err := CheckCopy(o.FS, o.To, r.Keys, r.Digest, o.Meter); err != nil {
-		return errors.Join(err, engine.RemoveStore(o.FS, o.To, existed))
-	}
-	return nil
+	return CheckCopy(o.FS, dir, r.Keys, r.Digest, o.Meter)
 }
 
 // known returns the number of keys and the digest that a plan leads to, if they are known without
@@ -224,12 +242,14 @@ func (pl *Plan) known() (keys int, digest string) {
 }
 
 // create makes the new directory. It takes over the keyspaces of b.
-func (o *RestoreOptions) create(b *Built) ([]log.Cursor, error) {
+func (o *RestoreOptions) create(dir string, b *Built) ([]log.Cursor, error) {
 	origin := make([]log.Cursor, len(b.Plan.Shards))
 	for i, s := range b.Plan.Shards {
 		origin[i] = s.To
 	}
+	shards := b.Shards
+	b.Shards = nil
 	return engine.Create(engine.Options{Now: o.Now, Log: log.Options{
-		FS: o.FS, Dir: o.To, HashSeed: b.seed, RestoredFrom: origin,
-	}}, b.Shards)
+		FS: o.FS, Dir: dir, HashSeed: b.seed, RestoredFrom: origin,
+	}}, shards)
 }

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -36,6 +35,7 @@ type ClusterOptions struct {
 	DryRun      bool
 	Now         func() int64
 	Meter       *Meter
+	Interrupt   *Interrupt
 }
 
 // RestoredCluster describes what RestoreCluster did, or would do.
@@ -65,21 +65,27 @@ func RestoreCluster(o ClusterOptions) (*RestoredCluster, error) {
 	if o.Now == nil {
 		o.Now = func() int64 { return time.Now().UnixMilli() }
 	}
+	to := &target{fs: o.FS, dir: o.To, interrupt: o.Interrupt}
 	for _, src := range o.From {
-		if err := checkTarget(o.FS, o.To, src); err != nil {
+		if err := to.check(src); err != nil {
 			return nil, err
 		}
 	}
 
 	// A server that uses a source may remove a file of the plan. The next plan sees that.
-	existed := engine.Exists(o.FS, o.To)
 	for try := 0; ; try++ {
-		r, err := o.restore()
+		var r *RestoredCluster
+		var err error
+		if o.DryRun {
+			r, err = o.restore(o.To)
+		} else {
+			err = to.fill(func(dir string) (err error) {
+				r, err = o.restore(dir)
+				return err
+			})
+		}
 		if err == nil {
 			return r, nil
-		}
-		if !o.DryRun && engine.Exists(o.FS, o.To) {
-			err = errors.Join(err, engine.RemoveStore(o.FS, o.To, existed))
 		}
 		if try == 3 || !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
@@ -87,8 +93,8 @@ func RestoreCluster(o ClusterOptions) (*RestoredCluster, error) {
 	}
 }
 
-// restore is one attempt of RestoreCluster.
-func (o *ClusterOptions) restore() (*RestoredCluster, error) {
+// restore is one attempt of RestoreCluster. It makes the groups' directories in dir.
+func (o *ClusterOptions) restore(dir string) (*RestoredCluster, error) {
 	var groups clusterGroups
 	defer func() { groups.close() }()
 
@@ -102,7 +108,7 @@ func (o *ClusterOptions) restore() (*RestoredCluster, error) {
 			}
 			switch err := groups.open(src, o.Meter); {
 			case err == nil: // the group is in the list
-			case !spare:
+			case !spare || outageOr(src.Outage, nil) != nil:
 				return nil, err
 			default:
 				unread = append(unread, "another history is left out: "+err.Error())
@@ -122,16 +128,19 @@ func (o *ClusterOptions) restore() (*RestoredCluster, error) {
 		joined := &slot.Marker{
 			Event: slot.Joined, Slots: g.Slots, Owned: g.Slots, Cluster: r.Cluster, Group: g.Group, TimeMS: c.timeMS,
 		}
-		if g.Restored, err = o.restoreGroup(share.h, joined); err != nil {
+		if g.Restored, err = o.restoreGroup(dir, share.h, joined); err != nil {
 			return nil, fmt.Errorf("group %s: %w", g.Group, err)
 		}
 		r.Groups = append(r.Groups, g)
 	}
+	if !o.DryRun && !slices.ContainsFunc(r.Groups, func(g RestoredGroup) bool { return g.Keys > 0 }) {
+		return r, MeantAsPattern(o.Prefix)
+	}
 	return r, nil
 }
 
-// restoreGroup makes the data directory of one group, which begins with the marker joined.
-func (o *ClusterOptions) restoreGroup(h *History, joined *slot.Marker) (*Restored, error) {
+// restoreGroup makes the data directory of one group in dir. It begins with the marker joined.
+func (o *ClusterOptions) restoreGroup(dir string, h *History, joined *slot.Marker) (*Restored, error) {
 	one := RestoreOptions{
 		Point: AtTime(joined.TimeMS), FS: o.FS, To: path.Join(o.To, joined.Group), Prefix: o.Prefix, DB: o.DB,
 		KeepExpired: o.KeepExpired, DryRun: o.DryRun, Now: o.Now, Meter: o.Meter,
@@ -147,7 +156,7 @@ func (o *ClusterOptions) restoreGroup(h *History, joined *slot.Marker) (*Restore
 			return nil, err
 		}
 	}
-	return r, one.write(r, b)
+	return r, one.write(path.Join(dir, joined.Group), r, b)
 }
 
 // clusterGroup is the history of one replica group.

@@ -3,11 +3,18 @@ package vfs
 import (
 	"io"
 	"io/fs"
+	"slices"
 )
 
 // LostFound is the directory that ext2, ext3 and ext4 have at the top of each file system. Only
 // root may read it.
 const LostFound = "lost+found"
+
+// OfVolume reports whether an entry of a directory belongs to the file system itself: lost+found,
+// or the folder in which a file server, Btrfs, Ceph or ZFS shows its snapshots.
+func OfVolume(name string) bool {
+	return slices.Contains([]string{LostFound, ".snapshot", ".snapshots", ".snap", ".zfs"}, name)
+}
 
 // FS is a file system. Paths are slash-separated. All methods are safe for concurrent use.
 //

@@ -45,7 +45,6 @@ type Summary struct {
 	// Forget describes a PAST.FORGET that the lock has delayed.
 	Forget string `json:"forget,omitempty"`
 
-	Empty      bool          `json:"-"` // it has never had a change
 	Interval   time.Duration `json:"-"` // at which its server advances UntilMS; 0 if a quiet one does not
 	ForkMS     int64         `json:"-"` // of a rival: earlier points are not in dispute
 	ReplacedMS int64         `json:"-"` // when a successor took over; 0 if none did
@@ -81,7 +80,7 @@ func (m *manifest) summary(h *history, complete *completeRecord) Summary {
 	did := h.activity()
 	s := Summary{
 		ID: h.ID, Role: RoleDismissed, FromMS: h.fromMS(), UntilMS: complete.UntilMS, Stopped: complete.Stopped,
-		WriteMS: did.WriteMS, Keys: did.Keys, Writer: h.Writer, Estimated: h.Activity == nil, Empty: h.empty(),
+		WriteMS: did.WriteMS, Keys: did.Keys, Writer: h.Writer, Estimated: h.Activity == nil,
 		Interval: time.Duration(complete.IntervalMS) * time.Millisecond,
 	}
 	if h.Deferred != nil {

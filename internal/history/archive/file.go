@@ -222,8 +222,8 @@ func (s *fileStore) walk(dir string, each func(string, int64)) error {
 		return nil
 	}
 	for _, n := range names {
-		if dir == "" && n == vfs.LostFound {
-			continue // the archive may be the root of a volume, and only root can read this directory
+		if vfs.OfVolume(n) {
+			continue // the archive may be the root of a volume, and only root can read lost+found
 		}
 		name := path.Join(dir, n)
 		fi, e := s.fs.Stat(s.path(name))

@@ -26,6 +26,8 @@ type Lost struct {
 	*FS
 	// Notes say what was left out: remains of interrupted passes.
 	Notes []string
+	// Several says that the objects are of several histories. FS shows the one that began last.
+	Several bool
 
 	store   Store
 	ctx     context.Context
@@ -94,6 +96,12 @@ func (l *Lost) list() error {
 	})
 	if err == nil && len(all) == 0 {
 		err = fmt.Errorf("%s is not an archive: it has no objects of one", l.store)
+	}
+
+	l.Several = slices.ContainsFunc(all, func(o unnamedObject) bool { return max(o.from.history, 1) != l.id })
+	if l.Several {
+		l.Notes = append(l.Notes, fmt.Sprintf("the objects are of several histories. This is history %d, which began "+
+			"last, and may not have been the current one. A server deletes the others, so copy the archive first", l.id))
 	}
 
 	// The newest history shares the older segments of other histories, but not those after the point

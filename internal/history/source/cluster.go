@@ -1,8 +1,12 @@
 package source
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"math"
+	"slices"
+	"time"
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
@@ -10,15 +14,42 @@ import (
 	"github.com/kevydb/kevy/internal/history/former"
 )
 
-// OpenGroups opens all histories of all groups if a place is the archive of a cluster. Any
-// other place is that of one group. Call done after the last use of the sources.
-func OpenGroups(ctx context.Context, place string) (sources []history.Source, done func(), err error) {
+// OpenGroups opens the histories of all groups if a place is the archive of a cluster. Any other
+// place is that of one group. It refuses and waits as OpenAt does, for a time or the newest state.
+// Call done after the last use of the sources.
+func OpenGroups(
+	ctx context.Context, place string, p history.Point, say func(string),
+) (sources []history.Source, done func(), err error) {
 	place = Resolve(place)
 	url, id, err := archive.SplitHistory(place)
 	if !IsURL(place) || id != 0 || err != nil || checkReadable(place) != nil { // Open reports what is wrong
 		src, done, err := Open(ctx, place)
 		return []history.Source{src}, done, err
 	}
+	urls, catalogs, err := Catalogs(ctx, url)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	var all []former.Place
+	w := waiter{began: time.Now(), say: say}
+	for i, c := range catalogs {
+		found, err := openGroup(ctx, urls[i], c, p, &w)
+		if err != nil {
+			closeAll(all)
+			return nil, nil, err
+		}
+		all = append(all, found...)
+		for _, h := range found {
+			h.Source.Spare = h.Source.Spare || (urls[i] == url && len(urls) > 1)
+			sources = append(sources, h.Source)
+		}
+	}
+	return sources, func() { closeAll(all) }, nil
+}
+
+// Catalogs describes the archives of a cluster's groups below a URL, and the one at the URL itself.
+func Catalogs(ctx context.Context, url string) (urls []string, catalogs []*archive.Catalog, err error) {
 	store, err := archive.OpenStore(url)
 	if err != nil {
 		return nil, nil, err
@@ -27,28 +58,72 @@ func OpenGroups(ctx context.Context, place string) (sources []history.Source, do
 	if err != nil {
 		return nil, nil, err
 	}
+	for _, group := range groups {
+		urls = append(urls, archive.GroupURL(url, group))
+	}
+	atTop, err := archive.Exists(ctx, store)
+	if err != nil {
+		return nil, nil, err
+	}
+	if atTop || len(groups) == 0 {
+		urls = append(urls, url)
+	}
 
-	var all []former.Place
-	if len(groups) == 0 {
-		all, err = openAll(ctx, store)
-	} else {
-		all, err = openFolders(ctx, url, groups...)
+	for _, place := range urls {
+		c, err := readCatalog(ctx, place)
+		if err != nil {
+			return nil, nil, err
+		}
+		catalogs = append(catalogs, c)
 	}
-	for _, p := range all {
-		sources = append(sources, p.Source)
-	}
-	return sources, func() { closeAll(all) }, err
+	return urls, catalogs, nil
 }
 
-// openFolders opens all histories in the folders of some groups, given the archive URL of their
-// cluster. It adds those at the URL itself, where the first group may continue an older archive.
-// The caller must check whose histories these are.
-func openFolders(ctx context.Context, url string, groups ...string) (all []former.Place, err error) {
-	var places []string
-	for _, group := range groups {
-		places = append(places, archive.GroupURL(url, group))
+// openGroup opens the histories in one group's folder that a restore of the cluster may use.
+func openGroup(
+	ctx context.Context, url string, c *archive.Catalog, p history.Point, w *waiter,
+) (usable []former.Place, err error) {
+	ms, isTime := p.Time()
+	if !isTime {
+		ms = math.MaxInt64
 	}
-	for _, place := range append(places, url) {
+
+	// The restore itself refuses a time that a group lacks: only the markers show whether the group
+	// still has slots.
+	for isTime {
+		newest := slices.MaxFunc(c.Histories, func(a, b archive.Summary) int { return cmp.Compare(a.UntilMS, b.UntilMS) })
+		if reaches(&newest, ms) || !w.pause(ctx, &newest, ms) {
+			break
+		}
+		if c, err = readCatalog(ctx, url); err != nil {
+			return nil, err
+		}
+	}
+	if disputedAt(c, ms) {
+		return nil, ambiguous(url, c)
+	}
+
+	// A replaced group may still be running. Its history counts only up to the takeover.
+	all, err := openAll(ctx, c)
+	for _, place := range all {
+		switch h := c.Find(place.Source.HistoryID); {
+		case h.Role == archive.RoleCurrent:
+			usable = append(usable, place)
+		case h.ReplacedMS != 0:
+			place.Source.CutMS = min(place.Source.CutMS, h.ReplacedMS)
+			usable = append(usable, place)
+		default:
+			place.Close()
+		}
+	}
+	return usable, err
+}
+
+// openFolders opens all histories in the folder of a group, given the archive URL of its cluster.
+// It adds those at the URL itself, where the first group may continue an older archive. The caller
+// must check whose histories these are.
+func openFolders(ctx context.Context, url, group string) (all []former.Place, err error) {
+	for _, place := range []string{archive.GroupURL(url, group), url} {
 		found, err := openIfExists(ctx, place)
 		if err != nil {
 			closeAll(all)
@@ -71,15 +146,15 @@ func openIfExists(ctx context.Context, url string) ([]former.Place, error) {
 	if exists, err := archive.Exists(ctx, store); !exists || err != nil {
 		return nil, err
 	}
-	return openAll(ctx, store)
-}
-
-// openAll opens the histories of an archive in the order of archive.OpenAll.
-func openAll(ctx context.Context, store archive.Store) (all []former.Place, err error) {
 	c, err := archive.ReadCatalog(ctx, store)
 	if err != nil {
 		return nil, err
 	}
+	return openAll(ctx, c)
+}
+
+// openAll opens the histories of an archive in the order of Catalog.OpenAll.
+func openAll(ctx context.Context, c *archive.Catalog) (all []former.Place, err error) {
 	histories, dir, err := c.OpenAll(ctx)
 	for i, fsys := range histories {
 		src, done, _ := sourceOf(fsys, dir, nil) // it only passes an error on

@@ -10,37 +10,19 @@ import (
 
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
-	"github.com/kevydb/kevy/internal/vfs"
 )
 
 // IsURL reports whether a place is the URL of an archive and not the name of a directory.
 func IsURL(place string) bool { return strings.Contains(place, "://") }
 
-// Open opens a data directory or an archive, by its path or its URL. Call done after the last use
-// of src, to remove what was fetched.
+// Open opens a data directory or an archive, by its path or its URL. It refuses an ambiguous
+// archive. Call done after the last use of src, to remove what was fetched.
 func Open(ctx context.Context, place string) (src history.Source, done func(), err error) {
-	if err := checkReadable(place); err != nil {
-		return src, nil, err
-	}
-	if place = Resolve(place); !IsURL(place) {
-		return history.Source{FS: vfs.OS(), Dir: place}, func() {}, nil
-	}
-	url, id, err := archive.SplitHistory(place)
+	o, err := OpenAt(ctx, place, history.Latest(), nil)
 	if err != nil {
 		return src, nil, err
 	}
-	store, err := archive.OpenStore(url)
-	if err != nil {
-		return src, nil, err
-	}
-	if id != 0 {
-		return sourceOf(archive.OpenHistory(ctx, store, id))
-	}
-	all, err := openAll(ctx, store)
-	if err != nil {
-		return src, nil, err
-	}
-	return defaultOf(all).Source, func() { closeAll(all) }, nil
+	return o.Source, o.Close, nil
 }
 
 // OpenOwn opens the archive of a running store, as history.Reach needs it. url is the store's
@@ -68,7 +50,7 @@ func sourceOf(fsys *archive.FS, dir string, err error) (history.Source, func(), 
 	}
 	src := history.Source{
 		FS: fsys, Dir: dir, Notes: fsys.Notes, Doubtful: fsys.Unproven, Joints: fsys.Joints, CutMS: fsys.CutMS,
-		Shared: fsys.Shared, Superseded: fsys.Superseded, Outage: fsys.Outage,
+		Shared: fsys.Shared, Superseded: fsys.Superseded, Outage: fsys.Outage, HistoryID: fsys.ID,
 	}
 	if fsys.Origin != nil {
 		src.Origin = func() (history.Source, func(), error) { return sourceOf(fsys.Origin()) }

@@ -99,6 +99,11 @@ func Run(ctx context.Context, o Options) (*Result, error) {
 
 	r := &Result{To: o.To}
 	r.Keys, r.Digest = e.Digest()
+	if r.Keys == 0 && !c.resumed && len(o.From.Prefixes) == 1 {
+		if wrong := history.MeantAsPattern([]byte(o.From.Prefixes[0])); wrong != nil {
+			return nil, errors.Join(wrong, e.Close(false), engine.RemoveStore(o.FS, o.To, c.existed))
+		}
+	}
 	for _, s := range o.From.Status() {
 		r.Source = append(r.Source, s.Cursor)
 		r.Copies += s.Copies
