@@ -64,8 +64,8 @@ func version1(t *testing.T, which string) (l *life, digest string) {
 	return l, digest
 }
 
-// source opens a history of an archive as the tools do.
-func source(t *testing.T, s archive.Store, id int) history.Source {
+// sourceOf opens a history of an archive as the tools do.
+func sourceOf(t *testing.T, s archive.Store, id int) history.Source {
 	t.Helper()
 	fsys, dir, err := archive.OpenHistory(t.Context(), s, id)
 	must(t, err)
@@ -100,11 +100,11 @@ func TestVersion1(t *testing.T) {
 	if l.check() != 2*len(l.instants) {
 		t.Error("not all points can be restored")
 	}
-	if src := source(t, l.store, 0); src.Doubtful ||
+	if src := sourceOf(t, l.store, 0); src.Doubtful ||
 		!strings.HasPrefix(string(content(t, l.store, "ARCHIVE")), `{"version":8,`) {
 		t.Error("the archive is still one of version 1")
 	}
-	b, err := history.BuildFrom(source(t, l.store, 0), history.Before(flushAll(t)), nil, nil)
+	b, err := history.BuildFrom(sourceOf(t, l.store, 0), history.Before(flushAll(t)), nil, nil)
 	must(t, err)
 	b.Release()
 }
@@ -113,7 +113,7 @@ func TestVersion1(t *testing.T) {
 // kept in addition.
 func TestVersion1Mixed(t *testing.T) {
 	l, digest := version1(t, "mixed")
-	if v, err := history.Verify(source(t, l.store, 0), history.VerifyOptions{Deep: true}); err != nil || !v.Doubtful {
+	if v, err := history.Verify(sourceOf(t, l.store, 0), history.VerifyOptions{Deep: true}); err != nil || !v.Doubtful {
 		t.Errorf("before the directory is at hand: %v, %+v", err, v)
 	}
 	l.open()
@@ -122,15 +122,15 @@ func TestVersion1Mixed(t *testing.T) {
 	if got := latestOf(t, l, 0); got != digest {
 		t.Errorf("the archive ends with %s, the directory had %s", got, digest)
 	}
-	v, err := history.Verify(source(t, l.store, 1), history.VerifyOptions{})
+	v, err := history.Verify(sourceOf(t, l.store, 1), history.VerifyOptions{})
 	if err != nil || len(v.Damage) != 2 || !strings.Contains(v.Damage[0].Problem, "mixture of two histories") {
 		t.Errorf("verify of the mixture: %v, %+v", err, v)
 	}
-	if _, err := history.BuildFrom(source(t, l.store, 1), history.Latest(), nil, nil); err == nil ||
+	if _, err := history.BuildFrom(sourceOf(t, l.store, 1), history.Latest(), nil, nil); err == nil ||
 		!strings.Contains(err.Error(), "mixture of two histories") {
 		t.Errorf("a state that never existed is restored: %v", err)
 	}
-	b, err := history.BuildFrom(source(t, l.store, 1), history.Before(flushAll(t)), nil, nil)
+	b, err := history.BuildFrom(sourceOf(t, l.store, 1), history.Before(flushAll(t)), nil, nil)
 	must(t, err)
 	b.Release()
 }

@@ -1,0 +1,369 @@
+package archive_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/source"
+	"github.com/kevydb/kevy/internal/testkit/crashfs"
+	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/vfs"
+)
+
+var (
+	stormSteps = flag.Int("archive.steps", 80, "steps of TestStorm")
+	stormSeed  = flag.Uint64("archive.seed", 1, "seed of TestStorm")
+)
+
+// stormServer is a single server, or the primary of a replica group.
+type stormServer struct {
+	*life
+	group, running bool
+	putBack        bool    // its directory is an older copy, which has had no write since
+	writes         []int64 // the times of the writes that its state has
+}
+
+// storm lets several servers share one archive in a bucket.
+type storm struct {
+	t       *testing.T
+	rng     *rand.Rand
+	url     string
+	store   archive.Store
+	clock   *gate.Clock
+	servers []*stormServer
+	breaks  atomic.Int32 // so many of the next requests lose their connection
+
+	states    map[string][]int64 // stormServer.writes by digest
+	archived  map[int64]bool     // writes that have reached the archive
+	decidedMS int64              // when a person last chose: by a restore, a promotion, a copy or use
+	damagedMS int64
+	seen      map[string]int // how often the judge has met each case
+}
+
+// TestStorm starts, stops, loses, restores and promotes servers, damages objects and breaks
+// connections. After each step a judge restores.
+func TestStorm(t *testing.T) {
+	tier.Long(t)
+	s := &storm{
+		t: t, rng: rand.New(rand.NewPCG(*stormSeed, 9)), clock: &gate.Clock{MS: 1_800_000_000_000},
+		states: make(map[string][]int64), archived: make(map[int64]bool), seen: make(map[string]int),
+	}
+	s.url = "s3://bucket/kevy?region=r&endpoint=" + provider(t, func(w http.ResponseWriter, r *http.Request) bool {
+		if s.breaks.Add(-1) < 0 {
+			return false
+		}
+		if r.Method == http.MethodGet {
+			w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
+			_ = http.NewResponseController(w).Flush()
+		}
+		panic(http.ErrAbortHandler)
+	})
+	s.store = openStore(t, s.url)
+	defer func() {
+		for _, x := range s.servers {
+			s.kill(x)
+		}
+	}()
+
+	s.write(s.add(crashfs.New(), nil))
+	s.passes()
+	for step := range *stormSteps {
+		s.clock.Advance(1 + s.rng.Int64N(40*time.Minute.Milliseconds()))
+		x := s.servers[s.rng.IntN(len(s.servers))]
+		t.Logf("step %d, %s: %s", step, x.o.Writer, s.step(x))
+		s.passes()
+		s.judge()
+	}
+	t.Log(s.seen)
+	if s.seen["ok"] == 0 || s.seen["ambiguous"] == 0 {
+		t.Error("the storm has not met both an archive that is ok and an ambiguous one")
+	}
+}
+
+// add starts a server on a directory. The oldest of too many servers is lost.
+func (s *storm) add(fs *crashfs.FS, writes []int64) *stormServer {
+	if len(s.servers) == 3 {
+		s.kill(s.servers[0])
+		s.servers = s.servers[1:]
+	}
+	s.seen["servers"]++
+	x := &stormServer{writes: slices.Clone(writes), life: &life{
+		t: s.t, rng: s.rng, fs: fs, store: s.store, s: &gate.Store{Clock: s.clock},
+		o: archive.Options{Writer: fmt.Sprint("server", s.seen["servers"]), KeepTime: 6 * time.Hour},
+	}}
+	s.servers = append(s.servers, x)
+	s.boot(x)
+	s.states[digestOf(x.life)] = x.writes
+	return x
+}
+
+// boot starts a server. The primary of a group begins as a replica, and is then promoted.
+func (s *storm) boot(x *stormServer) {
+	s.clock.Advance(5)
+	x.open()
+	x.running = true
+	if x.group {
+		s.promote(x)
+		var leads atomic.Bool
+		leads.Store(true)
+		x.asNode(&leads)
+	}
+	s.clock.Advance(5)
+}
+
+func (s *storm) promote(x *stormServer) {
+	must(s.t, x.s.E.BecomeReplica())
+	must(s.t, x.s.E.Promote())
+}
+
+func (s *storm) kill(x *stormServer) {
+	if x.running {
+		left := x.fs.KillClone()
+		x.fs.Freeze()
+		_ = x.s.E.Close(false)
+		x.fs, x.running = left, false
+	}
+}
+
+func digestOf(l *life) string {
+	_, digest := l.s.E.Digest()
+	return digest
+}
+
+func (s *storm) write(x *stormServer) {
+	s.clock.Advance(5)
+	now := s.clock.Now()
+	x.s.Do(fmt.Sprintf("MSET last %d k%d %0*d", now, s.rng.IntN(9), 1+s.rng.IntN(50_000), now))
+	_, err := x.s.E.ConsistentPoint()
+	must(s.t, err)
+	x.writes = append(slices.Clone(x.writes), now)
+	s.states[digestOf(x.life)] = x.writes
+	if x.putBack {
+		s.decidedMS, x.putBack = now, false
+	}
+	s.clock.Advance(5)
+}
+
+// step does something to a server or to the archive, and says what.
+func (s *storm) step(x *stormServer) string {
+	if !x.running {
+		s.boot(x)
+		return "boots without clients"
+	}
+	switch s.rng.IntN(22) {
+	case 0:
+		must(s.t, x.a.Finish(s.t.Context()))
+		x.s.Close()
+		x.running = false
+		return "stops"
+	case 1:
+		s.write(x)
+		s.kill(x)
+		return "is killed before its upload"
+	case 2:
+		s.kill(x)
+		s.add(crashfs.New(), nil)
+		return "is replaced by an empty directory"
+	case 3, 4:
+		return s.failOver(x)
+	case 5:
+		s.kill(x)
+		x.group = true
+		s.boot(x)
+		return "restarts as a group"
+	case 6:
+		fs := crashfs.New()
+		r, err := restoreTo(s.t, s.clock, fs, fmt.Sprint(s.url, "&history=", x.a.Status().History), history.Latest())
+		if err != nil {
+			return "can't be restored" // the judge says whether that is right
+		}
+		s.kill(x)
+		s.add(fs, s.states[r.Digest])
+		s.decidedMS = s.clock.Now() + 1
+		return "is replaced by a restored copy"
+	case 7, 8, 9:
+		if st := x.a.Status(); st.Ends != nil {
+			must(s.t, archive.Use(s.t.Context(), s.store, st.History, s.clock.Now()))
+			s.decidedMS = s.clock.Now()
+		}
+		return "is chosen"
+	case 10, 11, 12, 13:
+		return s.damage(x)
+	case 14, 15:
+		x.save()
+		return "saves"
+	case 16:
+		s.write(x)
+		s.breaks.Store(1 + s.rng.Int32N(6))
+		_ = x.a.Pass(s.t.Context()) // may fail
+		s.breaks.Store(0)
+		return "loses connections"
+	}
+	s.write(x)
+	return "writes"
+}
+
+// failOver replaces a server by a copy that may lack its last write: a standby, or a backup.
+func (s *storm) failOver(x *stormServer) string {
+	fs, writes := x.fs.KillClone(), x.writes
+	if s.rng.IntN(2) == 0 {
+		s.write(x)
+		s.passes()
+	}
+	s.kill(x)
+	next := s.add(fs, writes)
+	s.decidedMS = s.clock.Now()
+	if s.rng.IntN(3) == 0 {
+		next.putBack, x.putBack = true, true
+		return "is replaced by a backup"
+	}
+	s.promote(next)
+	return "is replaced by its standby"
+}
+
+// damage removes, cuts or empties an object that the server has written, if there is one.
+func (s *storm) damage(x *stormServer) string {
+	origin := fmt.Sprintf(".%d-1a", x.a.Status().History)
+	objects := slices.DeleteFunc(names(s.t, s.store), func(name string) bool { return !strings.Contains(name, origin) })
+	objects = append(objects, fmt.Sprint("ARCHIVE.complete.", x.a.Status().History))
+	name, how := objects[s.rng.IntN(len(objects))], damages[s.rng.IntN(len(damages))]
+	spoil(s.t, s.store, name, how)
+	s.damagedMS = s.clock.Now()
+	s.clock.Advance(1)
+	return name + " is " + how
+}
+
+// passes runs two passes of each server, so that each has seen what the others have done.
+func (s *storm) passes() {
+	for range 2 {
+		for _, i := range s.rng.Perm(len(s.servers)) {
+			if x := s.servers[i]; x.running {
+				x.pass()
+				for _, ms := range x.writes {
+					s.archived[ms] = true
+				}
+			}
+		}
+	}
+}
+
+func (s *storm) judge() {
+	s.breaks.Store(s.rng.Int32N(2))
+	r, err := restoreTo(s.t, s.clock, vfs.NewMem(), s.url, history.Latest())
+	for _, x := range s.servers {
+		if !x.running || x.a.Status().CheckedMS <= s.damagedMS {
+			continue
+		}
+		switch st := x.a.Status(); {
+		case st.State == archive.StateOK:
+			s.seen["ok"]++
+			if err != nil || r.Digest != digestOf(x.life) {
+				s.t.Fatalf("%s says ok, and the restore gives %+v, %v", x.o.Writer, r, err)
+			}
+		case !st.Standby: // the advice is to name the history
+			own, err := restoreTo(s.t, s.clock, vfs.NewMem(), fmt.Sprint(s.url, "&history=", st.History), history.Latest())
+			if err != nil || own.Digest != digestOf(x.life) {
+				s.t.Fatalf("%s says %v, and its history %d gives %+v, %v", x.o.Writer, st.Cause, st.History, own, err)
+			}
+		}
+	}
+
+	switch {
+	case err == nil:
+		s.seen["restored"]++
+		writes, known := s.states[r.Digest]
+		for ms := range s.archived {
+			if !known || (ms >= s.decidedMS && !slices.Contains(writes, ms)) {
+				s.t.Fatalf("the restore lacks the write of %d, and nobody has given it up: %+v", ms, r.Plan)
+			}
+		}
+	case errors.Is(err, source.ErrAmbiguous):
+		s.seen["ambiguous"]++
+	default:
+		s.seen["damaged"]++
+		s.judgeSalvage(err)
+	}
+}
+
+// judgeSalvage checks a restore that was refused for damage.
+func (s *storm) judgeSalvage(refusal error) {
+	if problems(s.store) == "" {
+		s.t.Fatalf("a sound archive is refused: %v", refusal)
+	}
+	set := newestWholeSet(s.t, s.store, content(s.t, s.store, "ARCHIVE"))
+	r, err := restoreTo(s.t, s.clock, vfs.NewMem(), s.url, history.BeforeDamage())
+	if err != nil && set == "" {
+		return
+	}
+	must(s.t, err)
+	if _, known := s.states[r.Digest]; !known || r.Set != set {
+		s.t.Fatalf("the newest whole set is %q, and the restore gives %+v; a state that existed: %v", set, r.Plan, known)
+	}
+}
+
+// restoreTo does what kevy restore does.
+func restoreTo(t *testing.T, clock *gate.Clock, fs vfs.FS, url string, p history.Point) (*history.Restored, error) {
+	from, err := source.OpenAt(t.Context(), url, p, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer from.Close()
+	return history.Restore(history.RestoreOptions{From: from.Source, Point: p, FS: fs, To: gate.Dir, Now: clock.Now})
+}
+
+var damages = []string{"missing", "empty", "cut"}
+
+// spoil damages an object in one of the ways of damages.
+func spoil(t *testing.T, s archive.Store, name, how string) {
+	t.Helper()
+	b, _, err := s.Load(t.Context(), name, 1<<30)
+	must(t, err)
+	must(t, s.Delete(t.Context(), name))
+	if size, stays := map[string]int{"empty": 0, "cut": len(b) / 2}[how]; stays {
+		must(t, s.Put(t.Context(), name, bytes.NewReader(b), int64(size)))
+	}
+}
+
+// newestWholeSet returns the id of the newest set in a manifest's current history whose objects all
+// have their sizes, or "".
+func newestWholeSet(t *testing.T, s archive.Store, manifest []byte) (id string) {
+	t.Helper()
+	type object struct {
+		Name string
+		Size int64
+	}
+	var m struct {
+		Current   int
+		Histories []struct {
+			ID        int
+			Snapshots []struct {
+				ID    string
+				Files []object
+			}
+		}
+	}
+	must(t, json.NewDecoder(bytes.NewReader(manifest)).Decode(&m))
+	sizes := make(map[string]int64)
+	must(t, s.List(t.Context(), "", func(name string, size int64) { sizes[name] = size }))
+	for _, h := range m.Histories {
+		for _, set := range h.Snapshots {
+			if h.ID == m.Current && !slices.ContainsFunc(set.Files, func(o object) bool { return sizes[o.Name] != o.Size }) {
+				id = set.ID
+			}
+		}
+	}
+	return id
+}
