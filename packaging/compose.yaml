@@ -11,6 +11,8 @@ services:
       - KEVY_MAXMEMORY=2800mb # for mem_limit below: see docs/guides/operate.md
       # A copy of everything in a bucket: s3://bucket/prefix?region=eu-west-1. Empty: none
       - KEVY_ARCHIVE_URL=${KEVY_ARCHIVE_URL:-}
+      - KEVY_ARCHIVE_LOCK_TIME=${KEVY_ARCHIVE_LOCK_TIME:-0} # for production 7d: no client can remove that span
+      - KEVY_ARCHIVE_RESTORE_ON_START=${KEVY_ARCHIVE_RESTORE_ON_START:-no} # yes: refill a lost volume
       - AWS_ACCESS_KEY_ID
       - AWS_SECRET_ACCESS_KEY
       - KEVY_SHUTDOWN_TIMEOUT=50 # time for the last upload; shorter than stop_grace_period

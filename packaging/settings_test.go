@@ -16,7 +16,7 @@ import (
 // TestSettings reads the settings in the files of this directory as the server would.
 func TestSettings(t *testing.T) {
 	variable := regexp.MustCompile(`(?m)^[^#\n]*(KEVY_\w+)(?:=|, value: )("[^"\n]*"|[^\n#}"]*)`)
-	for name, want := range map[string]int{"compose.yaml": 4, "image.go": 3} {
+	for name, want := range map[string]int{"compose.yaml": 6, "image.go": 3} {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)

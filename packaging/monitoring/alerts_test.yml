@@ -1,4 +1,4 @@
-# Tests of the alerts of replica groups, clusters and relays: promtool test rules alerts_test.yml
+# Tests of the alerts of replica groups, clusters, relays and the archive: promtool test rules alerts_test.yml
 # Each case has the metrics of a node in one state, and names all alerts that fire after 10 minutes.
 rule_files: [alerts.yml]
 evaluation_interval: 30s
@@ -17,6 +17,17 @@ tests:
       - expr: count_over_time(ALERTS{alertstate="firing"}[10m])
         eval_time: 10m
         exp_samples: []
+
+  - name: an ambiguous archive
+    interval: 30s
+    input_series:
+      - {series: 'kevy_archive_ok', values: 0x20}
+      - {series: 'kevy_archive_ambiguous', values: 1x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="KevyArchiveAmbiguous"}', value: 1}
 
   - name: a failover of a few seconds
     interval: 30s

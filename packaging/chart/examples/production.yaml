@@ -10,7 +10,11 @@ auth:
     app: {permissions: "~app:* +@all -@admin"}
     relay: {permissions: "%R~* +feed.follow +feed.info +feed.scan +select"}
 tls: {enabled: true, existingSecret: kevy-tls}
-archive: {url: "s3://bucket/kevy?region=eu-west-1", existingSecret: kevy-s3}
+archive:
+  url: "s3://bucket/kevy?region=eu-west-1"
+  existingSecret: kevy-s3
+  lockTime: 7d
+  restoreOnStart: true # takes effect without replica.enabled: a node of a group copies its primary
 relays:
   audit: {to: "file:/data/changes.jsonl", user: relay, storage: 10Gi}
 metrics:

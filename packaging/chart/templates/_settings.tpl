@@ -51,6 +51,8 @@
 
 {{- $defaults := dict "KEVY_ARCHIVE_URL" $v.archive.url "KEVY_MAXMEMORY" $v.maxmemory }}
 {{- $defaults = merge $defaults (dict "KEVY_LOGFORMAT" "json" "KEVY_SHUTDOWN_TIMEOUT" "50") }}
+{{- with $v.archive.lockTime }}{{ $_ := set $defaults "KEVY_ARCHIVE_LOCK_TIME" . }}{{ end }}
+{{- if $v.archive.restoreOnStart }}{{ $_ := set $defaults "KEVY_ARCHIVE_RESTORE_ON_START" "yes" }}{{ end }}
 {{- range $name, $value := mergeOverwrite $defaults $v.env }}
 - {name: {{ $name }}, value: {{ include "kevy.text" $value }}}
 {{- end }}
