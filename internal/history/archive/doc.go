@@ -5,6 +5,8 @@
 //
 //	ARCHIVE
 //	  the manifest: JSON with a checksum. It names every other object, with size and CRC32C.
+//	ARCHIVE.complete.<history>
+//	  until when a quiet history is complete. No restore depends on it.
 //	shard-NN/<segment>.sealed.<origin>
 //	  a segment that has ended, compressed (log/sealed.go)
 //	shard-NN/<segment>.seg.<from>-<to>.<origin>
@@ -36,6 +38,7 @@
 //     new history. Both share the objects of what they have in common.
 //  6. A new manifest replaces only the one it was made from (Store.Swap). If another writer was
 //     faster, the writer reads the new manifest and starts again.
+//  7. Restorable moments leave the manifest only through Archiver.shorten, which obeys the lock.
 //
 // A crash at any step leaves the old or the new manifest, and perhaps objects that no manifest
 // names. The next pass reuses such objects after reading them back. Others are deleted when they
@@ -52,6 +55,12 @@
 // parts before it that are not larger. So the number of parts, and how often a byte is sent, grow
 // only with the logarithm of the number of passes. Then segments that have ended are compressed one
 // by one, and the compressed files replace the parts.
+//
+// # Lost objects
+//
+// The manifest is compared with a listing. A lost object is sent again if the directory has its
+// bytes. Otherwise a newer snapshot set usually leads past it. If none does, the directory is sent
+// as a new history, which takes over.
 //
 // # Replica groups
 //
@@ -91,14 +100,20 @@
 //	names.go                       names of objects
 //	manifest.go, history.go        the manifest and its histories
 //	upgrade.go                     manifests of version 1
-//	archiver.go, status.go         passes, pauses after failures, what INFO shows
+//	archiver.go                    passes, pauses after failures
+//	status.go, verdict.go, info.go what INFO shows
+//	mend.go                        checks, and lost objects
+//	complete.go                    until when a quiet history is complete
 //	stall.go                       calls of the store that hang
 //	join.go                        which history the directory continues
-//	leader.go                      which history is the current one; replicas that stand by
+//	current.go, activity.go        which history is the current one, and which are rivals
+//	catalog.go                     the list of histories, and an operator's choice
+//	standby.go                     replicas that stand by; the retention pin
 //	upload.go, window.go, compress.go, sets.go, keep.go
 //	                               one pass: segments, compression, snapshot sets, retention
 //	cluster.go                     the places of a cluster's groups
 //	forget.go                      removing everything before a point
+//	lock.go, maxage.go             archive-lock-time, history-max-age
 //	fs.go, cache.go                reading an archive
 //	own.go                         which history a running store reads
 //	lost.go, rebuild.go            an archive that has lost its manifest

@@ -12,9 +12,15 @@
 // if the last frame of each shard has the same checksum (join.go). Otherwise it begins a history of
 // its own. So nobody has to name directories, and nothing is overwritten.
 //
-// Which history is the current one is a matter of judgement (Archiver.leads). Generations of cause
-// "promotion" distinguish an old primary that returns from a directory that was replaced by an
-// older copy.
+// A history becomes the current one only by something that a person or a client has done: a
+// restore, a promotion, or a write to an older copy (Archiver.takesOver). Silence decides nothing,
+// because a quiet server looks like a lost one. Writes to any other history make it a rival, and
+// then the tools refuse. These rules compare the clocks of different servers. A clock that is wrong
+// by a minute can hide a rival that has written for less than that minute.
+//
+// The fields for these rules and for the lock are optional, and have no version of their own. So the
+// old nodes of a group can still write the manifest. They drop the fields, and a reader then takes
+// each upload for a client's write.
 //
 // The segment that is being written is sent in raw parts. So the archive is late by the interval
 // between passes, not by a segment. Segments that have ended are sent raw too, and compressed after
