@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"slices"
-	"syscall"
 
 	"github.com/kevydb/kevy/internal/vfs"
 )
@@ -117,7 +116,7 @@ func (s *shardScan) behind() (int64, error) {
 	buf := *buffers.Get().(*[]byte)
 	defer buffers.Put(&buf)
 	end, err := trimZeros(f, s.end.pos, s.size, buf)
-	if s.tolerant && errors.Is(err, syscall.EIO) { // these bytes can't be read, so count all of them
+	if s.tolerant && isDamage(err) { // these bytes can't be read, so count all of them
 		end, err = s.size, nil
 	}
 	return end - s.end.pos, err

@@ -254,7 +254,7 @@ func (t *tool) restore(o *restoreOptions, point history.Point) (code int) {
 		code = t.restoreDirectory(o, point)
 	}
 	if code == exitOK && !o.dryRun && owner != nil {
-		t.handOver(o.to, owner)
+		t.handOver(owner)
 	}
 	return code
 }

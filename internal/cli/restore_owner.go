@@ -11,14 +11,18 @@ import (
 	"syscall"
 
 	"github.com/kevydb/kevy/internal/base/words"
+	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
 // serviceUser is the user under which the packages run the server.
 const serviceUser = "kevy"
 
-// owner is the user and the group of a file.
-type owner struct{ uid, gid int }
+// owner is the user and the group that get a restored directory.
+type owner struct {
+	uid, gid int
+	top      string // the directory, or the highest folder above it that the restore makes
+}
 
 // ownerFor returns who should own a directory that root restores, because a service can't open
 // root's files. That is the first other user among: the owner of the target or of the folder above
@@ -27,14 +31,15 @@ func ownerFor(to, from string) *owner {
 	if os.Geteuid() != 0 {
 		return nil
 	}
-	place := vfs.AbsPath(to)
-	for _, err := os.Stat(place); err != nil && place != filepath.Dir(place); _, err = os.Stat(place) {
-		place = filepath.Dir(place)
+	top := vfs.AbsPath(to)
+	place := top
+	for !engine.Exists(vfs.OS(), place) && place != filepath.Dir(place) {
+		top, place = place, filepath.Dir(place)
 	}
 	for _, name := range []string{place, from} {
 		if info, err := os.Stat(name); err == nil {
 			if stat, ok := info.Sys().(*syscall.Stat_t); ok && stat.Uid != 0 {
-				return &owner{int(stat.Uid), int(stat.Gid)}
+				return &owner{int(stat.Uid), int(stat.Gid), top}
 			}
 		}
 	}
@@ -45,13 +50,13 @@ func ownerFor(to, from string) *owner {
 	}
 	uid, _ := strconv.Atoi(u.Uid) // ids are numbers on Unix
 	gid, _ := strconv.Atoi(u.Gid)
-	return &owner{uid, gid}
+	return &owner{uid, gid, top}
 }
 
-// give makes o the owner of a directory and of everything in it. Folders change hands after their
+// give makes o the owner of o.top and of everything in it. Folders change hands after their
 // content, and no link leads out of the directory.
-func (o *owner) give(dir string) error {
-	root, err := os.OpenRoot(dir)
+func (o *owner) give() error {
+	root, err := os.OpenRoot(o.top)
 	if err != nil {
 		return err
 	}
@@ -74,10 +79,10 @@ func (o *owner) give(dir string) error {
 }
 
 // handOver gives a restored directory to its owner, and says so.
-func (t *tool) handOver(dir string, o *owner) {
-	if err := o.give(dir); err != nil {
+func (t *tool) handOver(o *owner) {
+	if err := o.give(); err != nil {
 		fmt.Fprintf(t.stderr, "%s: warning: the directory belongs to root (%v). For a service, run: chown -R %d:%d %s\n",
-			t.name, err, o.uid, o.gid, words.ForShell(dir))
+			t.name, err, o.uid, o.gid, words.ForShell(o.top))
 		return
 	}
 	fmt.Fprintf(t.stderr, "note: the directory belongs to user %d and group %d, not to root\n", o.uid, o.gid)

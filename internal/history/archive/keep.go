@@ -92,8 +92,8 @@ func (a *Archiver) retainOthers(ctx context.Context, keepTime time.Duration, now
 
 // discard deletes an object that no manifest names. No history goes here: shorten has taken it out
 // of the manifest before, and has logged why.
-func discard(ctx context.Context, s Store, name string) error {
-	return removal.Quietly(removal.Unfinished, func() error { return s.Delete(ctx, name) })
+func discard(ctx context.Context, store Store, name string) error {
+	return removal.Quietly(removal.Unfinished, func() error { return store.Delete(ctx, name) })
 }
 
 // dropBefore removes the segments that lie completely before the cursors, and returns their

@@ -58,8 +58,8 @@ func (a *Archiver) shorten(ctx context.Context, why removal.Reason, edit func(*m
 	if judged.lockedUntil(loss, now) != 0 {
 		return errLocked
 	}
-	if loss.ToMS == 0 && why == removal.Retention {
-		why = removal.Duplicate // only snapshots go, and the log has their states
+	if loss.ToMS == 0 && (why == removal.Retention || loss.Bytes == 0) {
+		why = removal.Duplicate // at most snapshots go, and the log has their states
 	}
 
 	// The edit is not repeated on a newer manifest, which may have a longer lock.

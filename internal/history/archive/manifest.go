@@ -244,8 +244,11 @@ func decodeOld(doc []byte) (*manifest, error) {
 // readManifest reads the manifest. It returns nil without an error if the store says that the
 // object does not exist.
 func readManifest(ctx context.Context, s Store) (*manifest, error) {
-	m, _, err := loadManifest(ctx, s)
-	return m, err
+	b, _, err := s.Load(ctx, manifestName, maxManifest)
+	if err != nil || b == nil {
+		return nil, err
+	}
+	return decodeFrom(s, b)
 }
 
 // decodeFrom decodes a manifest, and names the store in an error.

@@ -2,9 +2,9 @@ package archive
 
 import (
 	"context"
-	"github.com/kevydb/kevy/internal/base/retry"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -40,7 +40,7 @@ func (a *Archiver) standsBy(now *history, changed bool) bool {
 	if now != nil && a.o.Writer != "" && now.Writer == a.o.Writer {
 		return false
 	}
-	if changed || now != nil && a.covers(now) {
+	if changed || (now != nil && a.covers(now)) {
 		a.idle = 0
 		return true
 	}
@@ -51,7 +51,7 @@ func (a *Archiver) standsBy(now *history, changed bool) bool {
 // nodeStandsBy is standsBy in a replica group, where only the primary writes.
 func (a *Archiver) nodeStandsBy(now *history, changed bool) bool {
 	leads := a.src.Leads()
-	if a.idle++; leads || changed || now != nil && a.covers(now) {
+	if a.idle++; leads || changed || (now != nil && a.covers(now)) {
 		a.idle = 0
 	}
 	if a.idle == patience+1 {

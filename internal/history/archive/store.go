@@ -29,7 +29,7 @@ type Store interface {
 	// Delete deletes an object. If there is none, it does nothing.
 	Delete(ctx context.Context, name string) error
 	// Load returns an object of at most limit bytes, and its version. Each change of the object
-	// gives it another version. If the object does not exist, the version is "".
+	// gives it another version. If the object does not exist, b is nil and the version is "".
 	Load(ctx context.Context, name string, limit int64) (b []byte, version string, err error)
 	// Version returns the same version as Load.
 	Version(ctx context.Context, name string) (string, error)

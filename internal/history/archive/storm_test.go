@@ -234,11 +234,16 @@ func (s *storm) failOver(x *stormServer) string {
 	return "is replaced by its standby"
 }
 
-// damage removes, cuts or empties an object that the server has written, if there is one.
+// damage removes, cuts or empties an object of the current history. Half of the time the server is
+// killed too, so that nobody may be left to mend the archive.
 func (s *storm) damage(x *stormServer) string {
-	origin := fmt.Sprintf(".%d-1a", x.a.Status().History)
+	id := x.a.Status().Current
+	if s.rng.IntN(2) == 0 {
+		s.kill(x)
+	}
+	origin := fmt.Sprintf(".%d-1a", id)
 	objects := slices.DeleteFunc(names(s.t, s.store), func(name string) bool { return !strings.Contains(name, origin) })
-	objects = append(objects, fmt.Sprint("ARCHIVE.complete.", x.a.Status().History))
+	objects = append(objects, fmt.Sprint("ARCHIVE.complete.", id))
 	name, how := objects[s.rng.IntN(len(objects))], damages[s.rng.IntN(len(damages))]
 	spoil(s.t, s.store, name, how)
 	s.damagedMS = s.clock.Now()

@@ -26,7 +26,7 @@ func TestLock(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	commands := []string{
 		"FLUSHALL", "SAVE", "SAVE", "CONFIG SET history-keep-time 0 snapshot-keep 1", "CONFIG SET history-max-size 1",
-		"PAST.RESTORE empty", "SWAPDB 0 1",
+		"PAST.RESTORE empty", "FLUSHDB",
 	}
 	churn := func() {
 		for range 6 {
