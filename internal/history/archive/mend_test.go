@@ -17,11 +17,21 @@ import (
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
+// onAllShards returns more arguments for an MSET, so that it changes all shards. --before-damage
+// keeps what each shard has, so its result is an earlier state only if all writes are like that.
+func onAllShards(value int) string {
+	var args strings.Builder
+	for i := range 32 {
+		fmt.Fprintf(&args, " spread%d %d", i, value)
+	}
+	return args.String()
+}
+
 // withAllKinds archives sealed segments, parts and two sets. It returns the digests of all states.
 func withAllKinds(l *life) map[string]bool {
 	states := make(map[string]bool)
 	for n := range 16 {
-		l.s.Do(fmt.Sprintf("MSET a%d %020000d b%d %020000d", n, n, n, n))
+		l.s.Do(fmt.Sprintf("MSET a%d %020000d b%d %020000d", n, n, n, n) + onAllShards(n))
 		l.s.Clock.Advance(1)
 		states[digestOf(l)] = true
 		if n == 4 || n == 9 {

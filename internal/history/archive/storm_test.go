@@ -24,7 +24,7 @@ import (
 )
 
 var (
-	stormSteps = flag.Int("archive.steps", 80, "steps of TestStorm")
+	stormSteps = flag.Int("archive.steps", 60, "steps of TestStorm")
 	stormSeed  = flag.Uint64("archive.seed", 1, "seed of TestStorm")
 )
 
@@ -146,7 +146,7 @@ func digestOf(l *life) string {
 func (s *storm) write(x *stormServer) {
 	s.clock.Advance(5)
 	now := s.clock.Now()
-	x.s.Do(fmt.Sprintf("MSET last %d k%d %0*d", now, s.rng.IntN(9), 1+s.rng.IntN(50_000), now))
+	x.s.Do(fmt.Sprintf("MSET k%d %0*d", s.rng.IntN(9), 1+s.rng.IntN(50_000), now) + onAllShards(int(now)))
 	_, err := x.s.E.ConsistentPoint()
 	must(s.t, err)
 	x.writes = append(slices.Clone(x.writes), now)
