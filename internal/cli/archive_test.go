@@ -19,13 +19,12 @@ import (
 // archived waits until a server's archive is up to date.
 func archived(t *testing.T, c *wire.Conn) {
 	t.Helper()
-	wait.For(t, "the archive is up to date", func() bool {
-		reply, err := c.Must("INFO", "persistence")
-		if err != nil {
-			t.Fatal(err)
+	wait.NoComplaint(t, "the archive is up to date", func() string {
+		text := info(t, c)
+		if strings.Contains(text, "archive_lag_sec:0\r\n") && strings.Contains(text, "archive_status:ok\r\n") {
+			return ""
 		}
-		return strings.Contains(reply.Text(), "archive_lag_sec:0\r\n") &&
-			strings.Contains(reply.Text(), "archive_status:ok\r\n")
+		return text
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
@@ -16,6 +17,9 @@ const (
 	completePrefix  = manifestName + ".complete." // the id of a history follows
 	completeVersion = 1
 	maxComplete     = 64 << 10
+	// asideEvery is how often, at most, a quiet server whose history is not the current one writes the
+	// manifest. With a short interval it could otherwise keep the current server from ever succeeding.
+	asideEvery = 10 * time.Second
 )
 
 // completeRecord says until when a history has all frames. A quiet server writes this small object
@@ -40,7 +44,8 @@ func (a *Archiver) recordComplete(ctx context.Context, now int64) error {
 
 	// Readers compare the times of a cluster's groups, and other writers must see that a history
 	// which is not current is still in use. Both look only at the manifest.
-	if now > a.own.CutMS && (a.folder != nil || !a.man.isCurrent(a.own)) {
+	signOfLife := !a.man.isCurrent(a.own) && now-a.own.CutMS >= asideEvery.Milliseconds()
+	if signOfLife || (a.folder != nil && now > a.own.CutMS) {
 		h := a.own.clone()
 		h.CutMS = now
 		if err := a.publish(ctx, h, nil); err != nil {
