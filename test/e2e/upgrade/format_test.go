@@ -3,13 +3,15 @@ package upgrade
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/testkit/group"
 )
 
-// The values of data_format in INFO: what the releases read, and what today's version prefers.
-const oldFormat, newFormat = "4", "5"
+// newFormat is the value of data_format in INFO that today's version prefers.
+var newFormat = strconv.Itoa(dataformat.Newest())
 
 // replTimeout is the nodes' repl-timeout in seconds. A primary waits so long for older replicas.
 const replTimeout = 3
@@ -25,10 +27,19 @@ func (r *rolling) wantOldFormat() {
 		if isOld(n) || !n.Running() {
 			continue
 		}
-		if got := n.Info("data_format"); got != oldFormat {
+		if got := n.Info("data_format"); got == newFormat {
 			r.t.Fatalf("node %s has the format %s, although another node is not upgraded", n.Name, got)
 		}
 	}
+}
+
+// forceFormat sets data-format on an upgraded primary. It must go on waiting for the old nodes,
+// because without them no write is committed.
+func (r *rolling) forceFormat(primary *group.Node) {
+	r.t.Helper()
+	primary.Must("CONFIG", "SET", "data-format", newFormat)
+	r.passed(primary, "is told to use the new format")
+	primary.Must("CONFIG", "SET", "data-format", "auto")
 }
 
 // outlastTimeout lets the load run until only the old nodes are a reason to keep the old format.

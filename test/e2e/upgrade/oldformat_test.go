@@ -20,17 +20,26 @@ func beforeCommands(t *testing.T) (old, now string) {
 	return proc.Release{Commit: "bead28c"}.Build(t), today(t)
 }
 
+// fromEachFormat runs a test for each older format, with the last release that reads no newer one.
+func fromEachFormat(t *testing.T, test func(t *testing.T, old, now, format string)) {
+	tier.Long(t)
+	t.Parallel()
+	for format, commit := range map[string]string{"4": "bead28c", "5": "3476c82"} {
+		t.Run(commit, func(t *testing.T) { test(t, proc.Release{Commit: commit}.Build(t), today(t), format) })
+	}
+}
+
 func (n *node) info(name string) string { return wire.InfoField(n.t, n.c, name) }
 
-// wantFormat writes, and checks whether the log names the command, and what INFO says about that.
+// wantFormat writes, and checks whether the log has the address, and what INFO says about that.
 // why is a part of the reason for the old format, or "" for the new format.
 func (n *node) wantFormat(why string) {
 	n.t.Helper()
 	n.do("INCR n")
-	named := strings.Contains(n.do("PAST.LOG n COUNT 1"), "INCR")
+	named := strings.Contains(n.do("PAST.LOG n COUNT 1"), "127.0.0.1:")
 	if info := n.do("INFO persistence"); named != (why == "") || !strings.Contains(info, why) ||
-		strings.Contains(info, "data_format:5") != named {
-		n.t.Fatalf("the command is named: %v, want the reason %q in %s", named, why, info)
+		strings.Contains(info, "data_format:"+newFormat) != named {
+		n.t.Fatalf("the address is logged: %v, want the reason %q in %s", named, why, info)
 	}
 }
 
@@ -40,19 +49,20 @@ func (n *node) copies(primary *node) {
 	wait.For(n.t, "the replica to catch up", func() bool { return n.do("GET n") == primary.do("GET n") })
 }
 
-// TestGoingBack: with data-format 4 the release opens what today's version has written. Without the
+// TestGoingBack: with its data-format a release opens what today's version has written. Without the
 // setting it refuses the directory and the archive for their version, and calls neither damaged.
-func TestGoingBack(t *testing.T) {
-	old, now := beforeCommands(t)
+func TestGoingBack(t *testing.T) { fromEachFormat(t, goingBack) }
+
+func goingBack(t *testing.T, old, now, format string) {
 	dir, archive, dbs := t.TempDir(), "file://"+t.TempDir(), []int{0, 3, 15}
 	flags := []string{"--shards", "2", "--archive-url", archive, "--shutdown-timeout", "120"}
 
-	n := start(t, now, dir, dbs, append(flags, "--data-format", "4")...)
+	n := start(t, now, dir, dbs, append(flags, "--data-format", format)...)
 	n.write(1)
 	for _, line := range []string{"MULTI", "FLUSHALL", "SET after 1", "EXEC", "PAST.UNDO COMMAND FLUSHALL", "SAVE"} {
 		n.do("%s", line)
 	}
-	n.wantFormat("data-format is 4")
+	n.wantFormat("data-format is " + format)
 	keys := n.digests()
 	n.stop()
 
@@ -64,7 +74,7 @@ func TestGoingBack(t *testing.T) {
 	n.wantDigests("the directory", keys)
 	n.stop()
 
-	n = start(t, now, dir, dbs, append(flags, "--data-format", "5")...)
+	n = start(t, now, dir, dbs, append(flags, "--data-format", newFormat)...)
 	n.wantFormat("")
 	n.stop()
 	for _, place := range []string{dir, archive} {
@@ -76,16 +86,17 @@ func TestGoingBack(t *testing.T) {
 			t.Errorf("the log of %s ends with %s", place, dump[max(0, len(dump)-200):])
 		}
 	}
-	if _, err := proc.StartBinary(now, dir, "--data-format", "4"); err == nil ||
+	if _, err := proc.StartBinary(now, dir, "--data-format", format); err == nil ||
 		!strings.Contains(err.Error(), "can't go back") {
-		t.Errorf("data-format 4 for a directory of format 5: %v", err)
+		t.Errorf("data-format %s for a directory of a newer format: %v", format, err)
 	}
 }
 
 // TestOldReplicaInAChain: the primary keeps the old format for the replica of its replica, also
 // over a restart, until that replica has gone. The replica is refused when it returns.
-func TestOldReplicaInAChain(t *testing.T) {
-	old, now := beforeCommands(t)
+func TestOldReplicaInAChain(t *testing.T) { fromEachFormat(t, oldReplicaInAChain) }
+
+func oldReplicaInAChain(t *testing.T, old, now, format string) {
 	const timeout = 4 * time.Second
 	dirs := [3]string{t.TempDir(), t.TempDir(), t.TempDir()}
 	flags := []string{"--shards", "2", "--repl-timeout", strconv.Itoa(int(timeout.Seconds()))}
@@ -103,15 +114,15 @@ func TestOldReplicaInAChain(t *testing.T) {
 	follow(c, b)
 	c.copies(a)
 	wait.For(t, "the primary to hear of the old replica", func() bool {
-		return strings.Contains(a.info("data_format_reason"), "asks for format 4")
+		return strings.Contains(a.info("data_format_reason"), "asks for format "+format)
 	})
 	a.do("CONFIG SET repl-timeout 1")
-	a.wantFormat("asks for format 4")
+	a.wantFormat("asks for format " + format)
 	a.do("CONFIG SET repl-timeout %s", flags[3])
 	c.copies(a)
 
 	c.stop()
-	wait.For(t, "the new format", func() bool { return a.info("data_format") == "5" })
+	wait.For(t, "the new format", func() bool { return a.info("data_format") == newFormat })
 	a.wantFormat("")
 	b.copies(a)
 	if got := b.do("PAST.LOG n COUNT 1"); !strings.Contains(got, "INCR") {
@@ -131,8 +142,9 @@ func TestOldReplicaInAChain(t *testing.T) {
 
 // TestFailoverBackToAnOldServer: a promoted server waits for the former primary, which can then
 // take over again.
-func TestFailoverBackToAnOldServer(t *testing.T) {
-	old, now := beforeCommands(t)
+func TestFailoverBackToAnOldServer(t *testing.T) { fromEachFormat(t, failoverBackToAnOldServer) }
+
+func failoverBackToAnOldServer(t *testing.T, old, now, _ string) {
 	a, b := start(t, old, t.TempDir(), nil, "--shards", "2"), start(t, now, t.TempDir(), nil, "--shards", "2")
 	a.do("INCR n")
 
@@ -140,6 +152,8 @@ func TestFailoverBackToAnOldServer(t *testing.T) {
 	a.do("ACL SETUSER copier on >secret +psync +ping")
 	b.do("CONFIG SET masteruser copier masterauth secret")
 	b.do("REPLICAOF %s", strings.Replace(a.Addr, ":", " ", 1))
+	b.copies(a)
+	a.do("INCR n") // a frame gives the replica the format of its primary, and a snapshot does not
 	b.copies(a)
 	b.do("REPLICAOF NO ONE")
 	b.wantFormat("after a promotion")

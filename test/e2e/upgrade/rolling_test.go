@@ -128,6 +128,7 @@ func TestRollingGroup(t *testing.T) {
 		r.upgrade(first)
 		r.crash(first)
 		r.handOver(first)
+		r.forceFormat(first)
 		r.handOver(last)
 
 		// Only a new node can succeed the one old node, which must be able to follow it afterwards.
