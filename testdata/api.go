@@ -8,7 +8,9 @@ import (
 	"github.com/kevydb/kevy/internal/arena"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/loan"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/kevyserve"
 	"github.com/kevydb/kevy/kevytest"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -60,6 +62,7 @@ var _ *uint32 = &new(kevy.Change).Sum
 var _ *int = &new(kevy.Change).DB
 var _ *string = &new(kevy.Change).User
 var _ *string = &new(kevy.Change).Client
+var _ *string = &new(kevy.Change).Command
 
 type _ = kevy.Commands
 
@@ -201,11 +204,14 @@ type _ = kevy.Config
 var _ *string = &new(kevy.Config).Dir
 var _ *bool = &new(kevy.Config).Feed
 var _ *int64 = &new(kevy.Config).FeedWindow
+var _ *[]string = &new(kevy.Config).OldValues
+var _ *int64 = &new(kevy.Config).OldValuesMaxSize
 var _ *log.Policy = &new(kevy.Config).Fsync
 var _ *int = &new(kevy.Config).SnapshotGrowth
 var _ *int = &new(kevy.Config).SnapshotKeep
 var _ *time.Duration = &new(kevy.Config).History
 var _ *int64 = &new(kevy.Config).HistoryBytes
+var _ *int = &new(kevy.Config).DataFormat
 var _ *int64 = &new(kevy.Config).MaxMemory
 var _ *int = &new(kevy.Config).Shards
 var _ *int = &new(kevy.Config).Databases
@@ -223,10 +229,13 @@ var _ func(_ kevy.Config, p log.Policy) kevy.Config = (kevy.Config).WithFsync
 var _ func(_ kevy.Config, keep time.Duration) kevy.Config = (kevy.Config).WithHistory
 var _ func(_ kevy.Config, l *slog.Logger) kevy.Config = (kevy.Config).WithLogger
 var _ func(_ kevy.Config, bytes int64) kevy.Config = (kevy.Config).WithMaxMemory
+var _ func(_ kevy.Config, prefixes ...string) kevy.Config = (kevy.Config).WithOldValues
 var _ func(_ kevy.Config, user string, password string) kevy.Config = (kevy.Config).WithReplicaLogin
 var _ func(_ kevy.Config, addr string) kevy.Config = (kevy.Config).WithReplicaOf
 var _ func(_ kevy.Config, files kevy.ReplicaTLS) kevy.Config = (kevy.Config).WithReplicaTLS
 var _ func(_ kevy.Config, n int) kevy.Config = (kevy.Config).WithShards
+var _ = (uint8)(*new(kevy.ConflictPolicy))
+var _ map[kevy.ConflictPolicy]int
 
 type _ = kevy.DB
 
@@ -420,6 +429,7 @@ var _ *string = &new(kevy.Event).Op
 var _ *string = &new(kevy.Event).Reason
 var _ *[]byte = &new(kevy.Event).Key
 var _ *bool = &new(kevy.Event).More
+var _ **kevy.OldValue = &new(kevy.Event).Old
 var _ *kevy.Change = &new(kevy.Event).Change
 var _ *int = &new(kevy.Event).Shard
 var _ *uint64 = &new(kevy.Event).Generation
@@ -436,6 +446,7 @@ var _ *int = &new(kevy.EventOptions).DB
 var _ *bool = &new(kevy.EventOptions).AllDBs
 var _ *int = &new(kevy.EventOptions).Count
 var _ *bool = &new(kevy.EventOptions).KeysOnly
+var _ *bool = &new(kevy.EventOptions).WithOld
 var _ *bool = &new(kevy.EventOptions).Wait
 
 type _ = kevy.FeedPosition
@@ -450,6 +461,8 @@ var _ *string = &new(kevy.Field).Name
 var _ *[]byte = &new(kevy.Field).Value
 var _ kevy.End = kevy.Head
 var _ = map[bool]int{false: 0, kevy.Head == "LEFT": 1}
+var _ kevy.ConflictPolicy = kevy.KeepConflicts
+var _ = map[bool]int{false: 0, kevy.KeepConflicts == 0: 1}
 
 type _ = kevy.KeyRange
 
@@ -461,6 +474,8 @@ var _ func(_ *kevy.KeyRange, key []byte) bool = (*kevy.KeyRange).Contains
 var _ func(_ *kevy.KeyRange, db int, key []byte) bool = (*kevy.KeyRange).Has
 var _ number = kevy.MaxFeedWindow
 var _ = map[bool]int{false: 0, kevy.MaxFeedWindow == 1073741824: 1}
+var _ kevy.ConflictPolicy = kevy.MergeConflicts
+var _ = map[bool]int{false: 0, kevy.MergeConflicts == 1: 1}
 
 type _ = kevy.Mirror
 
@@ -505,11 +520,30 @@ var _ number = kevy.NoDB
 var _ = map[bool]int{false: 0, kevy.NoDB == -1: 1}
 var _ text = kevy.Now
 var _ = map[bool]int{false: 0, kevy.Now == "$": 1}
+
+type _ = kevy.OldEntry
+
+var _ *string = &new(kevy.OldEntry).ID
+var _ *[][]byte = &new(kevy.OldEntry).Fields
+
+type _ = kevy.OldValue
+
+var _ *int64 = &new(kevy.OldValue).Omitted
+var _ *string = &new(kevy.OldValue).Type
+var _ *time.Time = &new(kevy.OldValue).Expires
+var _ *[]byte = &new(kevy.OldValue).String
+var _ *map[string][]byte = &new(kevy.OldValue).Fields
+var _ *map[string]time.Time = &new(kevy.OldValue).FieldExpires
+var _ *[][]byte = &new(kevy.OldValue).Elements
+var _ *map[string]float64 = &new(kevy.OldValue).Scores
+var _ *[]kevy.OldEntry = &new(kevy.OldValue).Entries
 var _ text = kevy.OpChange
 var _ = map[bool]int{false: 0, kevy.OpChange == "change": 1}
 var _ text = kevy.OpReset
 var _ = map[bool]int{false: 0, kevy.OpReset == "reset": 1}
 var _ func(cfg kevy.Config) (*kevy.Store, error) = kevy.Open
+var _ kevy.ConflictPolicy = kevy.OverwriteConflicts
+var _ = map[bool]int{false: 0, kevy.OverwriteConflicts == 2: 1}
 
 type _ = kevy.Pending
 
@@ -681,6 +715,7 @@ var _ func(_ kevy.Store, key string, start int64, stop int64) ([][]byte, error) 
 var _ func(_ kevy.Store, key string, n int64, element []byte) (int64, error) = (kevy.Store).LRem
 var _ func(_ kevy.Store, key string, i int64, element []byte) error = (kevy.Store).LSet
 var _ func(_ kevy.Store, key string, start int64, stop int64) error = (kevy.Store).LTrim
+var _ func(_ *kevy.Store, l *loan.Loan) (kevy.Config, error) = (*kevy.Store).Lend
 var _ func(_ kevy.Store, keys ...string) ([][]byte, error) = (kevy.Store).MGet
 var _ func(_ kevy.Store, pairs map[string][]byte) error = (kevy.Store).MSet
 var _ func(_ kevy.Store, pairs map[string][]byte) (stored bool, err error) = (kevy.Store).MSetNX
@@ -918,8 +953,13 @@ var _ *kevy.Point = &new(kevy.Undo).Until
 var _ *string = &new(kevy.Undo).Command
 var _ *string = &new(kevy.Undo).Client
 var _ *string = &new(kevy.Undo).User
+var _ *[]string = &new(kevy.Undo).Clients
+var _ *[]string = &new(kevy.Undo).Users
 var _ *string = &new(kevy.Undo).ID
 var _ *string = &new(kevy.Undo).Prefix
+var _ *kevy.ConflictPolicy = &new(kevy.Undo).OnConflict
+var _ *bool = &new(kevy.Undo).Partial
+var _ *int = &new(kevy.Undo).Count
 var _ *bool = &new(kevy.Undo).DryRun
 
 type _ = kevy.UndoPart
@@ -930,7 +970,18 @@ var _ *string = &new(kevy.UndoPart).Kind
 var _ *string = &new(kevy.UndoPart).Name
 var _ **string = &new(kevy.UndoPart).Found
 var _ **string = &new(kevy.UndoPart).Former
+var _ *bool = &new(kevy.UndoPart).Mergeable
+var _ **string = &new(kevy.UndoPart).Merged
+var _ *string = &new(kevy.UndoPart).Cause
+var _ *string = &new(kevy.UndoPart).Detail
 var _ map[kevy.UndoPart]int
+
+type _ = kevy.UndoPrefix
+
+var _ *string = &new(kevy.UndoPrefix).Prefix
+var _ *int64 = &new(kevy.UndoPrefix).Keys
+var _ *int64 = &new(kevy.UndoPrefix).Conflicts
+var _ map[kevy.UndoPrefix]int
 
 type _ = kevy.UndoResult
 
@@ -938,9 +989,28 @@ var _ *string = &new(kevy.UndoResult).ID
 var _ *kevy.Point = &new(kevy.UndoResult).Since
 var _ *kevy.Point = &new(kevy.UndoResult).Until
 var _ *int64 = &new(kevy.UndoResult).Keys
+var _ *int64 = &new(kevy.UndoResult).Expired
 var _ *int64 = &new(kevy.UndoResult).Conflicts
+var _ *int64 = &new(kevy.UndoResult).Mergeable
+var _ *int64 = &new(kevy.UndoResult).Resolved
+var _ *int64 = &new(kevy.UndoResult).Overwritten
+var _ *int64 = &new(kevy.UndoResult).Collisions
+var _ *int64 = &new(kevy.UndoResult).KeptTransactions
+var _ *int64 = &new(kevy.UndoResult).CutTransactions
 var _ *[]kevy.UndoPart = &new(kevy.UndoResult).FirstKeys
 var _ *[]kevy.UndoPart = &new(kevy.UndoResult).FirstConflicts
+var _ *[]kevy.UndoPart = &new(kevy.UndoResult).FirstOverwritten
+var _ *[]kevy.UndoPart = &new(kevy.UndoResult).FirstCollisions
+var _ *[]kevy.UndoPrefix = &new(kevy.UndoResult).Prefixes
+var _ *[]string = &new(kevy.UndoResult).UnknownNames
+var _ *[]kevy.UndoWriter = &new(kevy.UndoResult).Writers
+
+type _ = kevy.UndoWriter
+
+var _ *string = &new(kevy.UndoWriter).User
+var _ *string = &new(kevy.UndoWriter).Client
+var _ *int64 = &new(kevy.UndoWriter).Changes
+var _ map[kevy.UndoWriter]int
 
 type _ = kevy.Version
 
@@ -950,6 +1020,19 @@ var _ *string = &new(kevy.Version).Cause
 var _ *[][]byte = &new(kevy.Version).Argv
 var _ *string = &new(kevy.Version).User
 var _ *string = &new(kevy.Version).Client
+var _ *string = &new(kevy.Version).Command
+
+type _ = kevyserve.Options
+
+var _ *string = &new(kevyserve.Options).Password
+var _ *bool = &new(kevyserve.Options).ReadOnly
+var _ *net.Listener = &new(kevyserve.Options).Console
+var _ map[kevyserve.Options]int
+
+type _ = kevyserve.Server
+
+var _ func(_ *kevyserve.Server) error = (*kevyserve.Server).Close
+var _ func(store *kevy.Store, l net.Listener, o kevyserve.Options) (*kevyserve.Server, error) = kevyserve.Start
 
 type _ = kevytest.Server
 
@@ -964,6 +1047,7 @@ var _ func(err error, dir string) error = log.Advise
 var _ log.Policy = log.Always
 var _ = map[bool]int{false: 0, log.Always == 1: 1}
 var _ func(at []log.Cursor, point []log.Cursor) bool = log.AtOrAfter
+var _ func(undo []byte, old []byte) int = log.AttachmentSize
 
 type _ = log.Author
 
@@ -1046,6 +1130,18 @@ var _ *uint32 = &new(log.Change).Sum
 var _ *int = &new(log.Change).DB
 var _ *string = &new(log.Change).User
 var _ *string = &new(log.Change).Client
+var _ *string = &new(log.Change).Command
+var _ = (uint16)(*new(log.Command))
+var _ map[log.Command]int
+var _ func(_ log.Command) log.Command = (log.Command).Family
+var _ func(_ log.Command) string = (log.Command).String
+var _ func(name string) log.Command = log.CommandNamed
+var _ number = log.CommandSize
+var _ = map[bool]int{false: 0, log.CommandSize == 4: 1}
+var _ log.Link = log.Continued
+var _ = map[bool]int{false: 0, log.Continued == 128: 1}
+var _ log.Link = log.Continues
+var _ = map[bool]int{false: 0, log.Continues == 64: 1}
 
 type _ = log.Copy
 
@@ -1082,6 +1178,7 @@ type _ = log.Dir
 
 var _ func(_ *log.Dir) (bytes int64) = (*log.Dir).Ahead
 var _ func(_ *log.Dir) error = (*log.Dir).AllowAuthors
+var _ func(_ *log.Dir) error = (*log.Dir).AllowCommands
 var _ func(_ *log.Dir) error = (*log.Dir).AllowDatabases
 var _ func(_ *log.Dir) error = (*log.Dir).AllowMarkers
 var _ func(_ *log.Dir, b *log.Bridge) error = (*log.Dir).BeginAfterFlush
@@ -1100,6 +1197,7 @@ var _ func(_ *log.Dir, lineage []log.Lineage, b *log.Bridge) error = (*log.Dir).
 var _ func(_ *log.Dir) bool = (*log.Dir).Follower
 var _ func(_ *log.Dir, bytes int64) (freed int64, err error) = (*log.Dir).GiveUpWindow
 var _ func(_ *log.Dir) bool = (*log.Dir).HasAuthors
+var _ func(_ *log.Dir) bool = (*log.Dir).HasCommands
 var _ func(_ *log.Dir) bool = (*log.Dir).HasDatabases
 var _ func(_ *log.Dir) bool = (*log.Dir).HasMarkers
 var _ func(_ *log.Dir) uint64 = (*log.Dir).HashSeed
@@ -1119,7 +1217,7 @@ var _ func(_ *log.Dir) (next *log.Dir, rec *log.Recovery, err error) = (*log.Dir
 var _ func(_ *log.Dir) (refused bool) = (*log.Dir).RetrySpace
 var _ func(_ *log.Dir, b *log.RewindTarget) (next *log.Dir, kept []string, err error) = (*log.Dir).Rewind
 var _ func(_ *log.Dir) (sealed int, err error) = (*log.Dir).Seal
-var _ func(_ *log.Dir, shard int, number uint64) error = (*log.Dir).SealSegment
+var _ func(_ *log.Dir, shard int, number uint64) (_ error) = (*log.Dir).SealSegment
 var _ func(_ *log.Dir, at []log.Cursor) (starts []log.Cursor) = (*log.Dir).SegmentStarts
 var _ func(_ *log.Dir, name string, from []log.Cursor) error = (*log.Dir).SetFloor
 var _ func(_ *log.Dir, bytes int64, age time.Duration) = (*log.Dir).SetKeep
@@ -1129,6 +1227,7 @@ var _ func(_ *log.Dir, id string, cursors []log.Cursor) error = (*log.Dir).SetSn
 var _ func(_ *log.Dir) int = (*log.Dir).Shards
 var _ func(_ *log.Dir) (id string, cursors []log.Cursor) = (*log.Dir).Snapshot
 var _ func(_ *log.Dir, pin string) (bytes int64) = (*log.Dir).Spare
+var _ func(_ *log.Dir) <-chan struct{} = (*log.Dir).Stopped
 var _ func(_ *log.Dir, b *log.Back) (next *log.Dir, aside []string, err error) = (*log.Dir).TakeBack
 
 type _ = log.Encoder
@@ -1137,6 +1236,7 @@ var _ *[]byte = &new(log.Encoder).Buf
 var _ func(_ *log.Encoder) = (*log.Encoder).Abort
 var _ func(_ *log.Encoder, x *effect.Effect) = (*log.Encoder).Append
 var _ func(_ *log.Encoder, raw []byte) error = (*log.Encoder).AppendRaw
+var _ func(_ *log.Encoder, undo []byte, old []byte) = (*log.Encoder).Attach
 var _ func(_ *log.Encoder, timeMS int64, cause log.FrameCause, txn uint64, mask uint64) = (*log.Encoder).Begin
 var _ func(_ *log.Encoder, n int) = (*log.Encoder).Drop
 var _ func(_ *log.Encoder) (next uint64) = (*log.Encoder).End
@@ -1144,6 +1244,8 @@ var _ func(_ *log.Encoder) uint64 = (*log.Encoder).Next
 var _ func(_ *log.Encoder) int = (*log.Encoder).Sealed
 var _ func(_ *log.Encoder, a log.Author) = (*log.Encoder).SetAuthor
 var _ func(_ *log.Encoder, cause log.FrameCause) = (*log.Encoder).SetCause
+var _ func(_ *log.Encoder, c log.Command, step uint32) = (*log.Encoder).SetCommand
+var _ func(_ *log.Encoder, link log.Link) = (*log.Encoder).SetLink
 var _ *error = &log.ErrAhead
 var _ *error = &log.ErrClosed
 var _ *error = &log.ErrCorrupt
@@ -1156,6 +1258,8 @@ var _ *error = &log.ErrVersion
 var _ log.Policy = log.EverySec
 var _ = map[bool]int{false: 0, log.EverySec == 0: 1}
 var _ func(fsys vfs.FS, dir string) (*log.Dir, *log.Recovery, error) = log.Examine
+var _ number = log.Format
+var _ = map[bool]int{false: 0, log.Format == 5: 1}
 
 type _ = log.Frame
 
@@ -1173,11 +1277,18 @@ var _ *uint16 = &new(log.Frame).DB
 var _ *bool = &new(log.Frame).Single
 var _ *bool = &new(log.Frame).GroupFirst
 var _ *bool = &new(log.Frame).GroupLast
+var _ *bool = &new(log.Frame).Continues
+var _ *bool = &new(log.Frame).Continued
+var _ *log.Command = &new(log.Frame).Command
+var _ *uint32 = &new(log.Frame).Step
+var _ *[]byte = &new(log.Frame).Undo
+var _ *[]byte = &new(log.Frame).Old
 var _ func(_ *log.Frame) (user string, client string) = (*log.Frame).Author
 var _ func(_ *log.Frame) (log.Change, error) = (*log.Frame).Change
 var _ func(_ *log.Frame) int = (*log.Frame).Database
 var _ func(_ *log.Frame, e *effect.Effect) error = (*log.Frame).Effect
 var _ func(_ *log.Frame) bool = (*log.Frame).HasAuthor
+var _ func(_ *log.Frame) bool = (*log.Frame).NeedsCommands
 var _ func(_ *log.Frame, prefixes [][]byte) bool = (*log.Frame).Wanted
 var _ = (uint8)(*new(log.FrameCause))
 var _ map[log.FrameCause]int
@@ -1213,6 +1324,8 @@ var _ *uint64 = &new(log.Lineage).ParentOffset
 var _ *int64 = &new(log.Lineage).TimeMS
 var _ *uint64 = &new(log.Lineage).Earlier
 var _ map[log.Lineage]int
+var _ = (uint8)(*new(log.Link))
+var _ map[log.Link]int
 
 type _ = log.Log
 
@@ -1221,6 +1334,7 @@ var _ func(_ *log.Log, e *effect.Effect) = (*log.Log).Append
 var _ func(_ *log.Log, p *log.Prepared, timeMS int64, txn uint64, mask uint64) (next uint64) = (*log.Log).AppendPrepared
 var _ func(_ *log.Log, c log.Cursor, raw []byte) (next uint64, err error) = (*log.Log).AppendRaw
 var _ func(_ *log.Log) uint64 = (*log.Log).Appended
+var _ func(_ *log.Log, undo []byte, old []byte) = (*log.Log).Attach
 var _ func(_ *log.Log) int64 = (*log.Log).Backlog
 var _ func(_ *log.Log) uint64 = (*log.Log).Base
 var _ func(_ *log.Log, from log.Cursor, to log.Cursor) bool = (*log.Log).Before
@@ -1249,10 +1363,13 @@ var _ func(_ *log.Log) log.Policy = (*log.Log).Policy
 var _ func(_ *log.Log, n int) error = (*log.Log).Reserve
 var _ func(_ *log.Log) []log.SegmentInfo = (*log.Log).SegmentList
 var _ func(_ *log.Log) int = (*log.Log).Segments
+var _ func(_ *log.Log) bool = (*log.Log).ServesHistory
 var _ func(_ *log.Log, a log.Author) = (*log.Log).SetAuthor
 var _ func(_ *log.Log, off uint64) = (*log.Log).SetCap
 var _ func(_ *log.Log, cause log.FrameCause) = (*log.Log).SetCause
+var _ func(_ *log.Log, c log.Command, step uint32) = (*log.Log).SetCommand
 var _ func(_ *log.Log, off uint64) = (*log.Log).SetHold
+var _ func(_ *log.Log, link log.Link) = (*log.Log).SetLink
 var _ func(_ *log.Log, p log.Policy) = (*log.Log).SetPolicy
 var _ func(_ *log.Log) int = (*log.Log).Shard
 var _ func(_ *log.Log) log.Stats = (*log.Log).Stats
@@ -1282,6 +1399,10 @@ var _ number = log.MaxPayload
 var _ = map[bool]int{false: 0, log.MaxPayload == 2097152000: 1}
 var _ number = log.MaxShards
 var _ = map[bool]int{false: 0, log.MaxShards == 64: 1}
+var _ number = log.MaxStep
+var _ = map[bool]int{false: 0, log.MaxStep == 4194303: 1}
+var _ number = log.MaxUndo
+var _ = map[bool]int{false: 0, log.MaxUndo == 65535: 1}
 var _ func(b []byte, to log.Place) ([]byte, error) = log.MoveHeader
 var _ func(user string, client string) log.Author = log.NewAuthor
 var _ func(dense bool, concurrency int, largest int) *log.BlockEncoder = log.NewBlockEncoder
@@ -1291,6 +1412,10 @@ var _ func(raw []byte, name string, shard int, c log.Cursor) *log.Stream = log.N
 var _ func(src io.ReaderAt, name string, shard int, c log.Cursor, pos int64, end int64) *log.Stream = log.NewStream
 var _ log.Policy = log.No
 var _ = map[bool]int{false: 0, log.No == 2: 1}
+var _ log.Command = log.NoCommand
+var _ = map[bool]int{false: 0, log.NoCommand == 0: 1}
+var _ number = log.OldFormat
+var _ = map[bool]int{false: 0, log.OldFormat == 4: 1}
 var _ func(shard int) log.ShardSet = log.OneShard
 var _ func(o log.Options) (*log.Dir, *log.Recovery, error) = log.Open
 var _ func(fsys vfs.FS, dir string) (*log.Dir, *log.Recovery, error) = log.OpenReadOnly
@@ -1309,11 +1434,13 @@ var _ *bool = &new(log.Options).Demote
 var _ *int64 = &new(log.Options).SegmentBytes
 var _ *int64 = &new(log.Options).Window
 var _ *bool = &new(log.Options).ServeAll
+var _ *bool = &new(log.Options).ServeHistory
 var _ *bool = &new(log.Options).Ephemeral
 var _ *log.Policy = &new(log.Options).Policy
 var _ *int64 = &new(log.Options).KeepBytes
 var _ *time.Duration = &new(log.Options).KeepTime
 var _ *time.Duration = &new(log.Options).SealAfter
+var _ *func() bool = &new(log.Options).WantsSealing
 var _ *func(fn func(giveWay func())) = &new(log.Options).Background
 var _ *func() int64 = &new(log.Options).Now
 var _ *func() uint64 = &new(log.Options).Rand
@@ -1326,6 +1453,7 @@ var _ *uint64 = &new(log.Outline).LastTxn
 var _ *bool = &new(log.Outline).Databases
 var _ *bool = &new(log.Outline).Authors
 var _ *bool = &new(log.Outline).Markers
+var _ *bool = &new(log.Outline).Commands
 var _ *string = &new(log.Outline).Set
 var _ *[]log.Cursor = &new(log.Outline).SetCursor
 var _ *[]log.ShardOutline = &new(log.Outline).Shards
@@ -1351,9 +1479,11 @@ var _ func(_ log.Policy) string = (log.Policy).String
 type _ = log.Prepared
 
 var _ func(_ *log.Prepared, e *effect.Effect) (key []byte) = (*log.Prepared).Append
+var _ func(_ *log.Prepared, olds [][]byte) error = (*log.Prepared).AttachOld
 var _ func(_ *log.Prepared) (next func(e *effect.Effect) error) = (*log.Prepared).Effects
 var _ func(_ *log.Prepared) int = (*log.Prepared).Len
 var _ func(_ *log.Prepared, first int, n int) = (*log.Prepared).Omit
+var _ func(_ *log.Prepared, c log.Command) = (*log.Prepared).SetCommand
 var _ func(_ *log.Prepared) int64 = (*log.Prepared).Size
 var _ func(b []byte) (log.HeaderInfo, error) = log.ReadHeader
 
@@ -1374,9 +1504,11 @@ var _ *log.Limit = &new(log.ReaderOptions).Limit
 var _ *log.Cursor = &new(log.ReaderOptions).End
 var _ *bool = &new(log.ReaderOptions).Follow
 var _ *bool = &new(log.ReaderOptions).Feed
+var _ *bool = &new(log.ReaderOptions).History
 var _ *[][]byte = &new(log.ReaderOptions).Prefixes
 var _ *bool = &new(log.ReaderOptions).Groups
 var _ *bool = &new(log.ReaderOptions).WholeKeys
+var _ *bool = &new(log.ReaderOptions).Once
 var _ func(fsys vfs.FS, dir string, l log.Lost) ([]byte, error) = log.Rebuild
 
 type _ = log.Recovery
@@ -1455,6 +1587,7 @@ var _ *int64 = &new(log.Stats).Bytes
 var _ *int64 = &new(log.Stats).RawBytes
 var _ *int = &new(log.Stats).Segments
 var _ *int = &new(log.Stats).Sealed
+var _ *int = &new(log.Stats).ToSeal
 var _ *int64 = &new(log.Stats).OldestMS
 var _ *int = &new(log.Stats).Damaged
 var _ *error = &new(log.Stats).LastDamage
@@ -1472,6 +1605,8 @@ var _ func(_ *log.Stream) log.Cursor = (*log.Stream).Cursor
 var _ func(_ *log.Stream) (*log.Frame, error) = (*log.Stream).Next
 var _ func(_ *log.Stream) int64 = (*log.Stream).Position
 var _ func(_ *log.Stream) []byte = (*log.Stream).Raw
+var _ log.Link = log.Unlinked
+var _ = map[bool]int{false: 0, log.Unlinked == 0: 1}
 
 type _ = log.WaitError
 
@@ -1480,6 +1615,8 @@ var _ map[log.WaitError]int
 var _ func(_ *log.WaitError) string = (*log.WaitError).Error
 var _ func(_ *log.WaitError, target error) bool = (*log.WaitError).Is
 var _ func(_ *log.WaitError) error = (*log.WaitError).Unwrap
+var _ log.Command = log.ZAddIncr
+var _ = map[bool]int{false: 0, log.ZAddIncr == 130: 1}
 
 var _ effect.KeyLayout = effect.AllKeys
 var _ = map[bool]int{false: 0, effect.AllKeys == 2: 1}
@@ -1669,6 +1806,7 @@ type _ = resp.Config
 
 var _ *int = &new(resp.Config).Loops
 var _ *int = &new(resp.Config).MaxClients
+var _ *resp.SpareOptions = &new(resp.Config).Spare
 var _ *int64 = &new(resp.Config).MaxBulk
 var _ *int64 = &new(resp.Config).QueryBuffer
 var _ **resp.OutputBounds = &new(resp.Config).Output
@@ -1808,6 +1946,7 @@ var _ func(_ *resp.Server) int = (*resp.Server).Loops
 var _ func(_ *resp.Server) bool = (*resp.Server).Reserve
 var _ func(_ *resp.Server) error = (*resp.Server).Serve
 var _ func(_ *resp.Server, nc net.Conn) = (*resp.Server).ServeConn
+var _ func(_ *resp.Server, nc net.Conn) = (*resp.Server).ServeSpare
 var _ func(_ *resp.Server, d time.Duration) = (*resp.Server).SetIdleTimeout
 var _ func(_ *resp.Server, d time.Duration) error = (*resp.Server).SetKeepAlive
 var _ func(_ *resp.Server, n int) = (*resp.Server).SetMaxClients
@@ -1818,6 +1957,12 @@ var _ func(_ *resp.Server, a net.Addr) = (*resp.Server).Unlisten
 var _ func(_ *resp.Server) = (*resp.Server).Unreserve
 var _ func(_ resp.ShortTurner) bool = (resp.ShortTurner).ShortTurns
 var _ resp.ShortTurner = (interface{ ShortTurns() bool })(nil)
+
+type _ = resp.SpareOptions
+
+var _ *int = &new(resp.SpareOptions).Clients
+var _ *func(first []byte) bool = &new(resp.SpareOptions).Admits
+var _ *time.Duration = &new(resp.SpareOptions).Patience
 
 type _ = resp.Stats
 
@@ -2076,6 +2221,7 @@ var _ func(_ *state.Excerpt, rnd uint64) (state.Entry, bool) = (*state.Excerpt).
 var _ func(_ *state.Excerpt, e state.Entry, emit func(effect.Effect)) = (*state.Excerpt).Rebuild
 var _ func(_ *state.Excerpt) = (*state.Excerpt).Release
 var _ func(_ *state.Excerpt, n *state.Need) error = (*state.Excerpt).Reserve
+var _ func(_ *state.Excerpt, dst []state.Entry, n int, rnd uint64) []state.Entry = (*state.Excerpt).Sample
 var _ func(_ *state.Excerpt, cursor uint64, count int, f func(state.Entry)) (next uint64) = (*state.Excerpt).Scan
 var _ func(_ *state.Excerpt, e state.Entry) (s state.Set) = (*state.Excerpt).Set
 var _ func(_ *state.Excerpt, e state.Entry, seconds uint32, freq uint8) = (*state.Excerpt).SetAccess
@@ -2210,6 +2356,7 @@ var _ func(_ *state.Keyspace, rnd uint64) (state.Entry, bool) = (*state.Keyspace
 var _ func(_ *state.Keyspace, e state.Entry, emit func(effect.Effect)) = (*state.Keyspace).Rebuild
 var _ func(_ *state.Keyspace) = (*state.Keyspace).Release
 var _ func(_ *state.Keyspace, n *state.Need) error = (*state.Keyspace).Reserve
+var _ func(_ *state.Keyspace, dst []state.Entry, n int, rnd uint64) []state.Entry = (*state.Keyspace).Sample
 var _ func(_ *state.Keyspace, cursor uint64, count int, f func(state.Entry)) (next uint64) = (*state.Keyspace).Scan
 var _ func(_ *state.Keyspace, e state.Entry) (s state.Set) = (*state.Keyspace).Set
 var _ func(_ *state.Keyspace, e state.Entry, seconds uint32, freq uint8) = (*state.Keyspace).SetAccess
@@ -2343,6 +2490,7 @@ var _ func(line string) (list []string, ok bool) = state.SplitWords
 
 type _ = state.Stage
 
+var _ func(_ *state.Stage) *state.Keyspace = (*state.Stage).Building
 var _ func(_ *state.Stage) = (*state.Stage).Close
 var _ func(_ *state.Stage, v state.Staged) = (*state.Stage).Drop
 var _ func(_ *state.Stage, e *effect.Effect) error = (*state.Stage).Fold
@@ -2488,6 +2636,7 @@ type _ = slot.Arrival
 var _ *uint64 = &new(slot.Arrival).Move
 var _ *slot.Set = &new(slot.Arrival).Slots
 var _ *string = &new(slot.Arrival).From
+var _ *string = &new(slot.Arrival).FromID
 var _ *int64 = &new(slot.Arrival).TimeMS
 var _ map[slot.Arrival]int
 var _ = (string)(*new(slot.Event))
@@ -2499,15 +2648,21 @@ var _ *slot.Event = &new(slot.Marker).Event
 var _ *uint64 = &new(slot.Marker).Move
 var _ *slot.Set = &new(slot.Marker).Slots
 var _ *string = &new(slot.Marker).Other
+var _ *string = &new(slot.Marker).OtherID
 var _ *int64 = &new(slot.Marker).TimeMS
 var _ *[]string = &new(slot.Marker).Cursors
 var _ *string = &new(slot.Marker).Cluster
 var _ *string = &new(slot.Marker).Group
 var _ *slot.Set = &new(slot.Marker).Owned
+var _ *string = &new(slot.Marker).GroupID
 var _ *[]slot.Arrival = &new(slot.Marker).Arrivals
+var _ func(_ *slot.Marker, slot int) int64 = (*slot.Marker).ArrivedMS
+var _ func(_ *slot.Marker) slot.Set = (*slot.Marker).Complete
 var _ func(_ *slot.Marker) []byte = (*slot.Marker).Encode
 var _ func(_ *slot.Marker) bool = (*slot.Marker).HasAllArrivals
+var _ func(_ *slot.Marker) bool = (*slot.Marker).HasIDs
 var _ func(_ *slot.Marker, slot int) bool = (*slot.Marker).Holds
+var _ func(_ *slot.Marker, timeMS int64, groupID string) *slot.Marker = (*slot.Marker).Logged
 var _ func(_ *slot.Marker) bool = (*slot.Marker).Moving
 var _ func(_ *slot.Marker, event slot.Event, move uint64, slots slot.Set, other string, timeMS int64) *slot.Marker = (*slot.Marker).Next
 
