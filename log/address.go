@@ -28,8 +28,8 @@ func (a Author) WithAddress(addr netip.AddrPort) Author {
 // Address returns the address that WithAddress has set.
 func (a Author) Address() netip.AddrPort { return decodeAddress([]byte(a.address)) }
 
-// Address returns the address of the client that made the change. The result is invalid if the frame
-// has none, as for a Unix socket, an embedded store, or a format before 6.
+// Address returns the address of the client that made the change. The result is invalid if the
+// frame has none, as for a Unix socket, an embedded store, or a format before 6.
 func (f *Frame) Address() netip.AddrPort { return decodeAddress(f.address) }
 
 // AddressText returns Address in the form "10.0.3.7:51422", or "".

@@ -25,7 +25,8 @@ type Change struct {
 	// SET. For a script it is the command that the script called. It is empty for expiry, eviction,
 	// imports and moves of slots, and for changes that were logged in an older format.
 	Command string
-	// Address is the address of the client, such as "10.0.3.7:51422". It is empty if none was recorded.
+	// Address is the address of the client, such as "10.0.3.7:51422". It is empty if none was
+	// recorded.
 	Address string
 }
 

@@ -10,10 +10,10 @@ import (
 
 // CopyMark says whether a frame is one of the marks around a full copy from Redis.
 //
-// Such a copy is logged as its differences, in many groups of the cause ByCopy. Each mark is a group
-// over all shards, with the same cause. No other frame lies between the marks. The keys there are a
-// mixture of two states, which nobody must see. If a copy is interrupted, the next one logs another
-// begin mark, and its end mark ends both.
+// Such a copy is logged as its differences, in many groups of the cause ByCopy. Each mark is a
+// group over all shards, with the same cause. No other frame lies between the marks. The keys there
+// are a mixture of two states, which nobody must see. If a copy is interrupted, the next one logs
+// another begin mark, and its end mark ends both.
 type CopyMark uint8
 
 // The marks.

@@ -56,8 +56,8 @@ const (
 // REQUIRES: step <= MaxStep.
 func (e *Encoder) SetCommand(c Command, step uint32) { e.command = uint32(c) | step<<stepShift }
 
-// SetCondition names the condition of the frames that follow in the open group. Frames of expiry and
-// eviction get none.
+// SetCondition names the condition of the frames that follow in the open group. Frames of expiry
+// and eviction get none.
 func (e *Encoder) SetCondition(c Condition) { e.condition = c }
 
 // Attach gives the next frame of the open group, and no other, its fields Undo and Old. Either may

@@ -36,7 +36,8 @@ func (e *Engine) commit(planned []command.Planned, now int64, cause log.FrameCau
 		room += e.recordAll(r, planned)
 		defer dropOld(planned)
 	}
-	if err := e.admit(admissionOf(planned, mask, room), func() error { return e.memory(planned, mask, size) }); err != nil {
+	memory := func() error { return e.memory(planned, mask, size) }
+	if err := e.admit(admissionOf(planned, mask, room), memory); err != nil {
 		return err
 	}
 

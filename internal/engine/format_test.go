@@ -168,7 +168,8 @@ func TestFormatChanges(t *testing.T) {
 	if got := logged(t, s, "INCR a"); got != "0 INCR=SET" {
 		t.Errorf("logged %s", got)
 	}
-	if version, why := s.E.Format(); version != dataformat.Newest() || why != "" || s.E.SetFormat(dataformat.Oldest) == nil {
+	version, why := s.E.Format()
+	if version != dataformat.Newest() || why != "" || s.E.SetFormat(dataformat.Oldest) == nil {
 		t.Errorf("format %d because %q, or it can be set back", version, why)
 	}
 }

@@ -20,7 +20,8 @@ import (
 // restart. Commands then get ErrCopying, and no snapshot is taken. So the newest snapshot always
 // leads to the state before the copy, to which a promotion rewinds.
 
-// ErrCopying refuses to show or save the keys between the marks of a full copy. The text is Redis's.
+// ErrCopying refuses to show or save the keys between the marks of a full copy. The text is
+// Redis's.
 var ErrCopying = errors.New("LOADING Redis is loading the dataset in memory")
 
 // Copying reports whether the log ends between the marks of a full copy. The result holds for as

@@ -84,8 +84,8 @@ func (d *differ) updateKeys() {
 }
 
 // patchKey adds the effects that make the store's key equal to an entry of the copy, if few are
-// enough. Otherwise it makes room for rebuildKey, and returns the last id of the stream that the key
-// had.
+// enough. Otherwise it makes room for rebuildKey, and returns the last id of the stream that the
+// key had.
 func (d *differ) patchKey(entry state.Entry) (done bool, lastID state.StreamID) {
 	d.sh.mu.Lock()
 	defer d.sh.mu.Unlock()
@@ -131,8 +131,8 @@ func sameValue(a, b state.Entry) bool {
 	return a.Digest() == b.Digest()
 }
 
-// rebuildKey adds the effects that create an entry of the copy. The entries of a stream after lastID
-// name the command XADD: they are new, so the relay's outbox has to publish them.
+// rebuildKey adds the effects that create an entry of the copy. The entries of a stream after
+// lastID name the command XADD: they are new, so the relay's outbox has to publish them.
 func (d *differ) rebuildKey(entry state.Entry, lastID state.StreamID) {
 	d.fresh.Rebuild(entry, func(ef effect.Effect) {
 		var cmd *command.Command

@@ -21,7 +21,7 @@ import (
 
 // follows reports whether the group belongs to the transaction of a FLUSHALL.
 func (g *primaryGroup) follows(flush *primaryGroup) bool {
-	return g.continued || !flush.features.Has(dataformat.Commands) && g.timeMS == flush.timeMS
+	return g.continued || (!flush.features.Has(dataformat.Commands) && g.timeMS == flush.timeMS)
 }
 
 // flushes reports whether the group ends with a FLUSHALL.

@@ -125,7 +125,8 @@ func (e *Engine) importStep(m *slot.Marker, planned []command.Planned, ahead *Lo
 	case size > state.MaxValue && tooLarge(planned):
 		return errTooLarge
 	}
-	if err := e.admit(admissionOf(planned, mask, size), func() error { return e.memory(planned, mask, size) }); err != nil {
+	memory := func() error { return e.memory(planned, mask, size) }
+	if err := e.admit(admissionOf(planned, mask, size), memory); err != nil {
 		return err
 	}
 

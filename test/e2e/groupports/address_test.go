@@ -9,8 +9,8 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/group"
 )
 
-// addressIsLogged writes through the primary port of another node. The change has the address of the
-// client, and not that of the node, unless history-client-addresses is off.
+// addressIsLogged writes through the primary port of another node. The change has the address of
+// the client, and not that of the node, unless history-client-addresses is off.
 func addressIsLogged(t *testing.T, _ *group.Group, primary, other, _ *group.Node) {
 	nc, err := net.Dial("tcp", other.PrimaryAddr())
 	if err != nil {

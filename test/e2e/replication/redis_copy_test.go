@@ -171,10 +171,10 @@ func (f *stringFold) read() {
 		r := f.from.ok("FEED.FOLLOW", f.position, "WITHMETA", "COUNT", strconv.Itoa(count))
 		f.position, more = r.Elems[0].Text(), len(r.Elems[1].Elems) > count/2
 		for _, e := range r.Elems[1].Elems {
-			switch cmd, _ := e.Field("cmd"); {
-			case len(cmd.Elems) == 3 && cmd.Elems[0].Text() == "SET":
+			switch cmd, ok := e.Field("cmd"); {
+			case ok && len(cmd.Elems) == 3 && cmd.Elems[0].Text() == "SET":
 				f.keys[cmd.Elems[1].Text()] = cmd.Elems[2].Text()
-			case len(cmd.Elems) == 2 && cmd.Elems[0].Text() == "DEL":
+			case ok && len(cmd.Elems) == 2 && cmd.Elems[0].Text() == "DEL":
 				delete(f.keys, cmd.Elems[1].Text())
 			default:
 				f.from.t.Fatalf("the consumer of %s gets %s", f.from.name, e.String())
@@ -201,8 +201,8 @@ func churn(ctx context.Context, to *node) {
 	}
 }
 
-// TestRedisRestartsUnderLoad: consumers on kevy and on its replica get no gap, and end with the keys
-// of Redis. Redis restarts from its AOF or empty, and now and then kevy is killed too.
+// TestRedisRestartsUnderLoad: consumers on kevy and on its replica get no gap, and end with the
+// keys of Redis. Redis restarts from its AOF or empty, and now and then kevy is killed too.
 func TestRedisRestartsUnderLoad(t *testing.T) {
 	t.Parallel()
 	redis := newStockRedis(t, "--appendonly", "yes")

@@ -181,7 +181,7 @@ func typeOf(op effect.Op) state.Type {
 		effect.XCfgSet, effect.XIDMPRecord:
 		return state.TypeStream
 	case effect.Invalid, effect.Del, effect.PExpireAt, effect.Persist, effect.FlushAll, effect.FlushDB, effect.SwapDB,
-		effect.Function, effect.Marker:
+		effect.Function, effect.Marker, effect.CopyMark:
 		// They change no value, or values of any type.
 	}
 	return state.TypeNone
