@@ -31,7 +31,8 @@ func TestReadme(t *testing.T) {
 	p.run(first[1])
 	_, shown, _ := strings.Cut(readPage(t, "README.md"), "```text\n")
 	shown, _, _ = strings.Cut(shown, "```")
-	if out := p.run("{\n" + first[2] + "} >out 2>&1; cat out"); sameEachTime(out) != sameEachTime(shown) {
+	excerpt := regexp.MustCompile(strings.ReplaceAll(regexp.QuoteMeta(shown), `\.\.\.`, `(?s:.*)`))
+	if out := p.run("{\n" + first[2] + "} >out 2>&1; cat out"); !excerpt.MatchString(out) {
 		t.Errorf("the undo prints:\n%s\nthe README shows:\n%s", out, shown)
 	}
 	wait.For(t, "the feed shows the changes, the FLUSHALL and the undo", func() bool {
