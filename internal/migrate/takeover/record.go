@@ -2,7 +2,6 @@ package takeover
 
 import (
 	"bufio"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -20,7 +19,6 @@ import (
 const (
 	recordName    = "REDISFILES"
 	recordVersion = 1
-	maxRecord     = 16 << 20
 )
 
 // record describes the files that Redis had in the directory when the store was made.
@@ -67,9 +65,12 @@ func (d *Directory) stamps() (all []stamp, err error) {
 
 // readRecord reads the record of a directory. A damaged record lists no files, so all count as
 // changed.
-func readRecord(fsys vfs.FS, dir string) (r record, err error) {
-	b, err := vfs.ReadFile(fsys, path.Join(dir, recordName), maxRecord)
-	if text, ok := vfs.CutChecksum(b); !ok || json.Unmarshal(text, &r) != nil {
+func readRecord(fsys vfs.FS, dir string) (record, error) {
+	r, err := vfs.ReadRecord[record](fsys, path.Join(dir, recordName))
+	if errors.Is(err, vfs.ErrBadRecord) {
+		return record{}, nil
+	}
+	if err != nil {
 		return record{}, err
 	}
 	if r.Version != recordVersion {

@@ -24,6 +24,7 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 const (
@@ -55,7 +56,7 @@ func (d *Directory) Prepare(ctx context.Context) error {
 	}
 	defer lock.Close()
 
-	if err := d.FS.RemoveAll(d.at(buildingName)); err != nil {
+	if err := d.discard(buildingName); err != nil {
 		return err
 	}
 	if !d.has(manifestName) && !d.has(builtName) {
@@ -68,13 +69,18 @@ func (d *Directory) Prepare(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := d.FS.RemoveAll(d.at(builtName)); err != nil {
+	if err := d.discard(builtName); err != nil {
 		return err
 	}
 	return d.checkUnchanged()
 }
 
 func (d *Directory) at(names ...string) string { return path.Join(d.Path, path.Join(names...)) }
+
+// discard removes a folder of an import. All its data is also in the files of Redis.
+func (d *Directory) discard(name string) error {
+	return removal.Quietly(removal.Unfinished, func() error { return d.FS.RemoveAll(d.at(name)) })
+}
 
 // has reports whether a file may exist. A file that can't be examined counts, so that a missing
 // permission gives an error later, and not an empty store.
