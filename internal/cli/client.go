@@ -62,7 +62,7 @@ func runClient(c *command, args []string, s streams) int {
 	return exitOK
 }
 
-// hasWindow reports whether f is a terminal, and not another device such as /dev/null. f may be nil.
+// hasWindow reports whether f is a terminal, which the device /dev/null is not. f may be nil.
 func hasWindow(f *os.File) bool {
 	_, err := unix.IoctlGetWinsize(int(f.Fd()), unix.TIOCGWINSZ)
 	return err == nil

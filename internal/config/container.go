@@ -50,7 +50,7 @@ func (c *Config) warnOfOverriddenLines(file, env []given) {
 	}
 }
 
-// warnOfEmptyFile adds a warning if a file is blank, as after a template or a mount that has failed.
+// warnOfEmptyFile adds a warning if a file is blank, as after a failed template or mount.
 func (c *Config) warnOfEmptyFile(what, path string) {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
 		return

@@ -78,8 +78,8 @@ func (c *Config) WarnOfOddPrefixes(logger *slog.Logger) {
 	}
 }
 
-// warnOfEmptyOldValues adds a warning for KEVY_FEED_OLD_VALUES=, which usually comes from a template
-// whose own variable is not set.
+// warnOfEmptyOldValues adds a warning for KEVY_FEED_OLD_VALUES=, which usually comes from a
+// template whose own variable is not set.
 func (c *Config) warnOfEmptyOldValues(env []given) {
 	for _, g := range env {
 		if g.key.Name == "feed-old-values" && strings.TrimSpace(g.text) == "" && slices.Contains(c.FeedOldValues, "") {

@@ -36,7 +36,7 @@ func (e encoder) old(v *oldvalue.Value) {
 	}
 }
 
-// omitOld replaces the old value of a change by its size as JSON, and reports whether there was one.
+// omitOld replaces a change's old value by its size as JSON, and reports whether there was one.
 func omitOld(e *sink.Event) bool {
 	// Only strings and numbers come before the field, and quotes in a string are escaped.
 	before, rest, found := bytes.Cut(e.JSON, []byte(`,"old":`))

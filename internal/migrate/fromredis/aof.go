@@ -93,7 +93,7 @@ var errLineEnds = errors.New("the lines do not end with CRLF, so an editor, git 
 var convertedCommand = regexp.MustCompile(`^\s*\*\d+(\n|\r[^\n])`)
 
 // hasConvertedLineEnds reports whether the command at an offset of a file has wrong line ends.
-// The parser would look for the CR of "*3\n" up to the end of the file, and call the file cut short.
+// The parser would look for the CR of "*3\n" up to the end, and call the file cut short.
 func hasConvertedLineEnds(path string, offset int64) bool {
 	f, err := os.Open(path)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 )
 
-// TestConvertedLineEnds checks that a file whose line ends were converted never counts as cut short.
+// TestConvertedLineEnds checks that a file with converted line ends never counts as cut short.
 func TestConvertedLineEnds(t *testing.T) {
 	for _, end := range []string{"\n", "\r", "\r\r\n"} {
 		for _, before := range []string{"", "#TS:1700000000\n", aof("SET a 1"), aof("MULTI", "SET a 1")} {
