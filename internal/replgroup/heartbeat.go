@@ -24,6 +24,10 @@ type report struct {
 	Peer   Peer   `json:"peer"`
 	Member Member `json:"member"`
 
+	// Number orders the messages of one process, and Process is random. An older kevy sends neither.
+	Process uint32 `json:"process,omitzero"`
+	Number  uint64 `json:"number,omitzero"`
+
 	// The newest record that the node has read.
 	Term   Term   `json:"term"`
 	Serial uint64 `json:"serial"`
@@ -88,8 +92,13 @@ type peer struct {
 	clockAhead time.Duration // see NodeStatus.ClockAhead
 }
 
-// take keeps a new report of the peer.
+// take keeps a report of the peer, unless a newer one has arrived.
 func (p *peer) take(r *report, now time.Duration) {
+	// Heartbeats and answers use two connections. An answer from before a stop can arrive after the
+	// heartbeat that says "leaving". The primary would then add the node again, and wait for it.
+	if r.Process == p.report.Process && r.Number < p.report.Number {
+		return
+	}
 	if r.LinkFailures > p.report.LinkFailures {
 		p.linkFailed = now
 	}
@@ -148,7 +157,9 @@ func (n *Node) report() *report {
 
 // messageFor returns a message for the node that has last sent the given report.
 func (n *Node) messageFor(to *report) *message {
+	n.messages++
 	m := &message{report: *n.report()}
+	m.Process, m.Number = n.process, n.messages
 	if n.record != nil && (to.Term.Group == "" || n.record.newerThan(to.Term.Group, to.Serial)) {
 		m.Record = n.encoded
 	}

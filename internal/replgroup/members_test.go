@@ -61,6 +61,23 @@ func TestStoppedMemberStallsNoWrite(t *testing.T) {
 	})
 }
 
+func TestOvertakenReportIsIgnored(t *testing.T) {
+	simulate(t, 3, 1, func(w *world) {
+		a, _, c := w.three()
+		var early *message
+		c.node.locked(func() { early = c.node.messageFor(&report{}) })
+		c.node.Stop()
+		w.kill(c)
+		a.node.update(func() { a.node.answer(early) })
+		time.Sleep(time.Second)
+		w.gapBelow(400 * time.Millisecond)
+
+		// The next process counts from 1 again.
+		w.start(c)
+		w.within(time.Second, "c is in sync", func() bool { return w.inSync(c) })
+	})
+}
+
 func TestPriorityZeroIsNeverInSync(t *testing.T) {
 	simulate(t, 2, 1, func(w *world) {
 		c := w.addMachine()

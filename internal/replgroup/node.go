@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -76,6 +77,9 @@ type Node struct {
 	storeFailures int    // in a row
 	writable      writability
 
+	process  uint32 // see report.Process
+	messages uint64 // how many heartbeats and answers the node has made
+
 	peers    map[string]*peer // by id
 	replaced map[string]bool  // ids of the nodes that this one has removed from its address
 
@@ -100,7 +104,7 @@ type Node struct {
 // New returns a node that does nothing until Start.
 func New(opts Options) *Node {
 	n := &Node{
-		opts: opts, log: opts.Logger, now: steadyNow, mu: new(sync.Mutex),
+		opts: opts, log: opts.Logger, now: steadyNow, mu: new(sync.Mutex), process: rand.Uint32(),
 		wakeTicker: newSignal(), wakeDecider: newSignal(), wakeHost: newSignal(), wakeReader: newSignal(),
 		peers: map[string]*peer{}, replaced: map[string]bool{}, changed: make(chan struct{}),
 	}
