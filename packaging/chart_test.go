@@ -86,6 +86,12 @@ func TestChartRefusesWrongValues(t *testing.T) {
 		"relays.audit.user=nobody":              "no user nobody",
 		"cluster.groups={g1,G_2}":               "G_2",
 		"auth.aclUsers.app.password=with space": "password",
+		"resources.limits.memory=64Mi":          "at least 128Mi",
+		"resources.limits.memory=4GB":           "unknown unit",
+		"env.POD=x":                             "env.POD",
+
+		"dataStorage.persistentVolumeClaimName=old":                     "single server",
+		"relays.a.to=kafka://k?topic=a,relays.b.to=kafka://u@k?topic=b": "relays.a and relays.b",
 	} {
 		_, complaints, err := helm(t, "template", "shop", "chart", production, "--set", value)
 		if err == nil || !strings.Contains(complaints, want) {

@@ -29,9 +29,9 @@ auth:
   # A Secret with the passwords. Empty: the chart makes one from the values "password" below.
   usersExistingSecret: ""
   # Each user has permissions, and a password or its passwordKey in the Secret (default: the user's
-  # name). The user default may do everything, because nodes and probes log in as that user. Other
-  # passwords must not contain spaces. A group or a cluster stores its users after the first start:
-  # change them with ACL SETUSER from then on.
+  # name). The user default may do everything, because the nodes log in as that user. Each byte of its
+  # password counts, also a newline at the end. Other passwords must not contain spaces. A group or a
+  # cluster stores its users after the first start: change them with ACL SETUSER from then on.
   aclUsers:
     default: {}
     # app: {permissions: "~app:* +@all -@admin"}
@@ -57,24 +57,43 @@ archive:
 relays: {}
 #  orders:
 #    to: postgres://app@postgres/shop?table=orders
+#    name: kevy # the sink stores the position under this name, so never change it later
 #    prefixes: ["order:"]
 #    existingSecret: orders # its key "password" is the sink's password
 #    user: default # of aclUsers
 #    storage: "" # the size of a volume at /data, which a webhook and a file need
 #    env: {KEVY_RELAY_EMIT: documents}
 
-maxmemory: 2800mb # for the memory limit below: see the manual on sizing
+# Empty: 70% of what the memory limit leaves beyond 96Mi, so 2800mb for 4Gi. Set less if most keys
+# change during one snapshot: see the manual on memory.
+maxmemory: ""
 resources:
   requests: {cpu: "1", memory: 4Gi}
   limits: {cpu: "2", memory: 4Gi}
 
-# Further settings, such as KEVY_MAXMEMORY_POLICY: allkeys-lru.
+# Further settings, such as KEVY_MAXMEMORY_POLICY: allkeys-lru. They replace the chart's own.
 env: {}
 
 dataStorage:
+  # Kubernetes refuses a new size in a StatefulSet. To grow the volumes while the pods run:
+  #   1. For each pod: kubectl patch pvc data-POD -p '{"spec":{"resources":{"requests":{"storage":"40Gi"}}}}'
+  #      The storage class needs allowVolumeExpansion.
+  #   2. kubectl delete statefulset NAME --cascade=orphan
+  #   3. helm upgrade with the new size. The new StatefulSet adopts the pods.
   requestedSize: 20Gi
+  # An existing claim for a single server. A node of a group takes the claim data-POD, if that exists.
+  persistentVolumeClaimName: ""
   className: "" # empty: the default class
   accessModes: [ReadWriteOnce]
+
+# These run before each server. The image of kevy has no shell, so this is the place to delete a
+# file of the data directory, for example after volumes were restored from snapshots. Such a
+# container runs at each start: remove it afterwards.
+extraInitContainers: []
+#  - name: restored
+#    image: busybox
+#    command: [rm, -f, /data/NODE]
+#    volumeMounts: [{name: data, mountPath: /data}]
 
 service:
   type: ClusterIP

@@ -8,7 +8,7 @@ auth:
   usersExistingSecret: kevy-users
   aclUsers:
     app: {permissions: "~app:* +@all -@admin"}
-    relay: {permissions: "%R~* +feed.follow +feed.info +feed.scan +select"}
+    relay: {permissions: "%R~* +feed.follow +feed.info +feed.scan +select +cluster.map"}
 tls: {enabled: true, existingSecret: kevy-tls}
 archive:
   url: "s3://bucket/kevy?region=eu-west-1"

@@ -39,6 +39,22 @@ labels: {{- toYaml . | nindent 2 }}
 {{ replace "$" "$$" . | quote }}
 {{- end }}
 
+{{- /* The variables of a container. Takes the chart's own ones as a list in YAML, and a map that
+adds to them and replaces them. Kubernetes can't update a list that has one name twice. */}}
+{{- define "kevy.env" -}}
+{{- range $entry := print "\n" (trim .own) | splitList "\n- " | rest }}
+  {{- $name := (print "- " $entry | fromYamlArray | first).name }}
+  {{- if not (hasKey $.env $name) }}
+- {{ $entry }}
+  {{- else if not (hasPrefix "KEVY_" $name) }}
+    {{- fail (printf "env.%s: the chart needs this variable for itself; use another name" $name) }}
+  {{- end }}
+{{- end }}
+{{- range $name, $value := .env }}
+- {name: {{ $name }}, value: {{ include "kevy.text" $value }}}
+{{- end }}
+{{- end }}
+
 {{- /* A variable with a user's password. Takes the root, the variable and the user. */}}
 {{- define "kevy.password" -}}
 {{- $auth := .root.Values.auth }}

@@ -1,13 +1,41 @@
 {{- /* The environment of a server. Takes the root and one of "kevy.sets". */}}
 {{- define "kevy.settings" -}}
+{{- $v := .root.Values }}
+{{- $maxmemory := or $v.env.KEVY_MAXMEMORY $v.maxmemory (include "kevy.maxmemory" .root) }}
+{{- $defaults := dict "KEVY_ARCHIVE_URL" $v.archive.url "KEVY_MAXMEMORY" $maxmemory }}
+{{- $defaults = merge $defaults (dict "KEVY_LOGFORMAT" "json" "KEVY_SHUTDOWN_TIMEOUT" "50") }}
+{{- with $v.archive.lockTime }}{{ $_ := set $defaults "KEVY_ARCHIVE_LOCK_TIME" . }}{{ end }}
+{{- if $v.archive.restoreOnStart }}{{ $_ := set $defaults "KEVY_ARCHIVE_RESTORE_ON_START" "yes" }}{{ end }}
+{{- include "kevy.env" (dict "own" (include "kevy.ownSettings" .) "env" (mergeOverwrite $defaults $v.env)) | trim }}
+{{- end }}
+
+{{- /* The maxmemory that fits the memory of a server's container: see the manual on memory. */}}
+{{- define "kevy.maxmemory" -}}
+{{- $resources := .Values.resources }}
+{{- $size := or (($resources).limits).memory (($resources).requests).memory "4Gi" | toString }}
+{{- $units := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 }}
+{{- $unit := regexFind "[A-Za-z]*$" $size }}
+{{- if not (hasKey $units $unit) }}
+  {{- fail (printf "resources: the memory %s has an unknown unit; write it like 512Mi or 4Gi" $size) }}
+{{- end }}
+{{- $mib := divf (mulf (trimSuffix $unit $size) (get $units $unit)) 0x1p20 | int }}
+{{- if lt $mib 128 }}
+  {{- fail (printf "resources: the memory %s is too small; give a server at least 128Mi, or set maxmemory" $size) }}
+{{- end }}
+{{- div (mul (sub $mib 96) 7) 10 }}mb
+{{- end }}
+
+{{- /* The variables that follow from the form of the release. Takes what "kevy.settings" takes. */}}
+{{- define "kevy.ownSettings" -}}
 {{- $root := .root }}
 {{- $v := $root.Values }}
 {{- include "kevy.password" (dict "root" $root "variable" "KEVY_REQUIREPASS" "user" "default") }}
 
+{{- /* The password ends its line, because a Secret that is made from a file ends with a newline. */}}
 {{- $users := list }}
 {{- range $user, $rules := omit $v.auth.aclUsers "default" }}
   {{- $variable := printf "PASSWORD_%d" (len $users) }}
-  {{- $users = append $users (printf "%s on >$(%s) %s" $user $variable (replace "$" "$$" $rules.permissions)) }}
+  {{- $users = append $users (printf "%s on %s >$(%s)" $user (replace "$" "$$" $rules.permissions) $variable) }}
 {{ include "kevy.password" (dict "root" $root "variable" $variable "user" $user) }}
 {{- end }}
 {{- with $users }}
@@ -47,13 +75,5 @@
 
 {{- if $v.metrics.enabled }}
 - {name: KEVY_METRICS_PORT, value: "9121"}
-{{- end }}
-
-{{- $defaults := dict "KEVY_ARCHIVE_URL" $v.archive.url "KEVY_MAXMEMORY" $v.maxmemory }}
-{{- $defaults = merge $defaults (dict "KEVY_LOGFORMAT" "json" "KEVY_SHUTDOWN_TIMEOUT" "50") }}
-{{- with $v.archive.lockTime }}{{ $_ := set $defaults "KEVY_ARCHIVE_LOCK_TIME" . }}{{ end }}
-{{- if $v.archive.restoreOnStart }}{{ $_ := set $defaults "KEVY_ARCHIVE_RESTORE_ON_START" "yes" }}{{ end }}
-{{- range $name, $value := mergeOverwrite $defaults $v.env }}
-- {name: {{ $name }}, value: {{ include "kevy.text" $value }}}
 {{- end }}
 {{- end }}

@@ -1,7 +1,7 @@
 {{- $server := include "kevy.name" . }}
+{{- include "kevy.checkRelayNames" . }}
 {{- range $key, $relay := .Values.relays }}
 {{- $name := printf "%s-%s" $server $key }}
-{{- $user := $relay.user | default "default" }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -19,25 +19,7 @@ spec:
         - name: relay
           {{- include "kevy.container" $ | nindent 10 }}
           args: [feed, relay]
-          env:
-            {{- include "kevy.password" (dict "root" $ "variable" "KEVY_RELAY_FROM_PASSWORD" "user" $user) | nindent 12 }}
-            {{- with $relay.existingSecret }}
-            - name: KEVY_RELAY_TO_PASSWORD
-              valueFrom:
-                secretKeyRef: {name: {{ quote . }}, key: password}
-            {{- end }}
-            {{- if $.Values.tls.enabled }}
-            {{- include "kevy.tlsFiles" $ | nindent 12 }}
-            {{- end }}
-            {{- $from := printf "%s://%s:6379" (ternary "rediss" "redis" $.Values.tls.enabled) $server }}
-            {{- $env := dict "KEVY_RELAY_FROM" $from "KEVY_RELAY_TO" $relay.to }}
-            {{- $env = merge $env (dict "KEVY_RELAY_METRICS_ADDR" ":9122" "KEVY_RELAY_LOGFORMAT" "json") }}
-            {{- if ne $user "default" }}{{ $_ := set $env "KEVY_RELAY_LOGIN_USER" $user }}{{ end }}
-            {{- with $relay.prefixes }}{{ $_ := set $env "KEVY_RELAY_PREFIX" (join "\n" .) }}{{ end }}
-            {{- if and $relay.storage (hasPrefix "http" $relay.to) }}{{ $_ := set $env "KEVY_RELAY_STATE_DIR" "/data" }}{{ end }}
-            {{- range $variable, $value := mergeOverwrite $env ($relay.env | default dict) }}
-            - {name: {{ $variable }}, value: {{ include "kevy.text" $value }}}
-            {{- end }}
+          env: {{- include "kevy.relaySettings" (dict "root" $ "relay" $relay) | nindent 12 }}
           ports:
             - {name: metrics, containerPort: 9122}
           {{- with $relay.resources }}

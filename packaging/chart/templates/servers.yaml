@@ -1,4 +1,8 @@
 {{- $grouped := include "kevy.grouped" . }}
+{{- $claim := .Values.dataStorage.persistentVolumeClaimName }}
+{{- if and $claim $grouped }}
+  {{- fail "dataStorage.persistentVolumeClaimName is for a single server: a node takes an existing claim that is called data-POD" }}
+{{- end }}
 {{- range $set := include "kevy.sets" . | fromJsonArray }}
 ---
 apiVersion: apps/v1
@@ -32,6 +36,9 @@ spec:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
                 matchLabels: {app: {{ $set.name | quote }}}
+      {{- end }}
+      {{- with $.Values.extraInitContainers }}
+      initContainers: {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:
         - name: kevy
@@ -88,6 +95,10 @@ spec:
         {{- if $.Values.tls.enabled }}
         {{- include "kevy.tlsVolume" $ | nindent 8 }}
         {{- end }}
+  {{- if $claim }}
+        - name: data
+          persistentVolumeClaim: {claimName: {{ quote $claim }}}
+  {{- else }}
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -98,6 +109,7 @@ spec:
         {{- end }}
         resources:
           requests: {storage: {{ $.Values.dataStorage.requestedSize | quote }}}
+  {{- end }}
 {{- if $grouped }}
 ---
 apiVersion: policy/v1
