@@ -25,6 +25,14 @@ func (c *Config) ReplicationLogin() (user, password string) {
 	return c.MasterUser, c.MasterAuth
 }
 
+// FounderAddrs returns the addresses of the cluster ports of cluster-nodes.
+func (c *Config) FounderAddrs() (addrs []string) {
+	for _, f := range c.Founders() {
+		addrs = append(addrs, f.ClusterAddr())
+	}
+	return addrs
+}
+
 // Ports are the TCP ports of a node of a replica group. A port that is closed is 0.
 type Ports struct {
 	Port              int // for clients and replication: tls-port with tls-replication, else port

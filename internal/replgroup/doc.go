@@ -74,6 +74,9 @@
 // a write. When idle, it commits an empty round each second. Its heartbeats carry the verdict, so
 // all nodes that hear it say the same. A node that does not hear it says "unknown". See measure.go.
 //
+// "Healthy" also covers the next failure. So heartbeats carry what would stop a successor
+// (successors.go), and what a founder knows to be wrong with the built-in etcd (founders.go).
+//
 // # Decisions
 //
 // A commit waits for all members, not for a majority. So any member can take over without comparing

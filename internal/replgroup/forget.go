@@ -77,6 +77,10 @@ func (n *Node) planForget(ctx context.Context, node string) (forgetting, error) 
 	if builtIn && !slices.ContainsFunc(f.next.Nodes, func(p Peer) bool { return p.ClusterAddr() == gone.ClusterAddr() }) {
 		f.founder = gone.ClusterAddr()
 		f.plan.Steps = append(f.plan.Steps, "If the node is a founder, it is also removed from the built-in etcd.")
+		if n.neededByEtcd(&gone) {
+			f.plan.Steps = append(f.plan.Steps, "No failover is possible until another node has taken this founder's "+
+				"place in cluster-nodes.")
+		}
 	}
 	f.plan.Steps = append(f.plan.Steps, "If the node is started again, it joins the group again.")
 	return f, nil
@@ -112,5 +116,5 @@ func (n *Node) forgettable(node string) (Peer, error) {
 		return p, fmt.Errorf("without %s fewer than %d nodes (cluster-copies) would be in sync; start another node first",
 			p.Addr(), r.Copies)
 	}
-	return p, nil
+	return p, n.checkReplaced(&p)
 }

@@ -12,12 +12,13 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/cadence"
+	"github.com/kevydb/kevy/internal/replgroup/health"
 )
 
-const (
-	heartbeatService = "heartbeat"
-	maxMessage       = 1 << 20
-)
+// HeartbeatService is the service of a Network that carries heartbeats.
+const HeartbeatService = "heartbeat"
+
+const maxMessage = 1 << 20
 
 // report is what a node says about itself, in each heartbeat and in each answer.
 type report struct {
@@ -48,6 +49,11 @@ type report struct {
 	LinkFailures uint64    `json:"link_failures,omitzero"`
 	ClockMS      int64     `json:"clock_ms,omitzero"`
 	Room         Room      `json:"room,omitzero"`
+	Misses       []string  `json:"misses,omitzero"` // the ids of the nodes that do not answer it
+
+	// Only a founder of the built-in etcd sends these, and no older kevy does.
+	Founders     int              `json:"founders,omitzero"` // in its cluster-nodes
+	EtcdProblems []health.Problem `json:"etcd_problems,omitzero"`
 
 	// Its log.
 	Remembered Term   `json:"remembered"`
@@ -62,6 +68,8 @@ type report struct {
 	FailoverTime time.Duration `json:"failover_time"`
 	Shards       int           `json:"shards"`
 	Seed         uint64        `json:"hash_seed"`
+	Limits       Limits        `json:"limits,omitzero"`
+	Unannounced  bool          `json:"unannounced,omitzero"`
 }
 
 // message is a heartbeat or its answer, as one line of JSON. Each node sends heartbeats to every
@@ -148,6 +156,7 @@ func (n *Node) report() *report {
 		Remembered: n.opts.Identity.Term(), Replaced: n.opts.Replaced, Frames: progress.Frames, Whole: progress.Whole,
 		Unlinked: progress.Why, Fault: errorText(n.fault),
 		Copies: n.opts.Copies, FailoverTime: n.opts.FailoverTime, Shards: n.opts.Shards, Seed: n.opts.Seed,
+		Limits: progress.Limits, Unannounced: progress.Unannounced,
 	}
 	if n.record != nil {
 		r.Term, r.Serial = n.record.Term(), n.record.Serial
@@ -160,6 +169,10 @@ func (n *Node) messageFor(to *report) *message {
 	n.messages++
 	m := &message{report: *n.report()}
 	m.Process, m.Number = n.process, n.messages
+	m.Misses, m.EtcdProblems = n.silentPeers(), n.etcdProblems()
+	if n.listsFounder(&n.opts.Self) {
+		m.Founders = len(n.opts.Founders)
+	}
 	if n.record != nil && (to.Term.Group == "" || n.record.newerThan(to.Term.Group, to.Serial)) {
 		m.Record = n.encoded
 	}
@@ -224,7 +237,7 @@ func (n *Node) runHeartbeats(ctx context.Context, p *peer) {
 func (n *Node) converse(ctx context.Context, addr string, talk func(*wire) error) error {
 	dialing, cancel := context.WithTimeout(ctx, n.scaled(silenceTime))
 	defer cancel()
-	conn, err := n.opts.Network.Dial(dialing, addr, heartbeatService)
+	conn, err := n.opts.Network.Dial(dialing, addr, HeartbeatService)
 	if err != nil {
 		return err
 	}

@@ -55,10 +55,12 @@ type Progress struct {
 	// LinkFailures counts the connections to the present primary that have failed.
 	LinkFailures uint64
 
-	Room    Room
-	Refusal Refusal
-	Script  time.Duration // for how long a script has been running, or 0
-	ClockMS int64         // the clock that deadlines are compared with, or 0
+	Room        Room
+	Limits      Limits
+	Unannounced bool // replica-announced no
+	Refusal     Refusal
+	Script      time.Duration // for how long a script has been running, or 0
+	ClockMS     int64         // the clock that deadlines are compared with, or 0
 }
 
 // Room says how much a node's disk can still take.
@@ -125,8 +127,9 @@ type Replica struct {
 	Behind    time.Duration // the age of the oldest round that it has not acknowledged, or 0
 }
 
-// refusal is an error of Network.Dial from a node that runs, and does not admit this one.
-type refusal interface {
+// NodeError is an error of Network.Dial from a node that runs. That node has refused this one, is
+// still starting, or has not finished the handshake in time.
+type NodeError interface {
 	error
 	// Lasting reports whether a setting is the cause, such as the password or the group's name.
 	Lasting() bool

@@ -109,7 +109,7 @@ var refusalTexts = map[Refusal]string{
 	Paused:        "CLIENT PAUSE is in force; wait, or send CLIENT UNPAUSE",
 	Holding:       "commands wait until it has confirmed the shared users",
 	SlotsClosed:   "the topology has not confirmed its slots",
-	OutOfMemory:   "it has reached maxmemory; delete keys, or raise maxmemory",
+	OutOfMemory:   "it has reached maxmemory; delete keys, or raise maxmemory on all nodes",
 }
 
 func diskFull(addr string) health.Problem {
@@ -139,7 +139,8 @@ func (n *Node) whyCommandsWait(own *Progress) (p health.Problem, waits bool) {
 		}
 	case l.rounds.Overdue() > n.scaled(overdueTime):
 		p = health.Problemf(health.NoCommits, "Commands wait, because a member has not acknowledged a write for %v; "+
-			"check the network between the nodes, and their disks.", l.rounds.Overdue().Round(time.Millisecond))
+			"check the network between the nodes, also for large packets (MTU), and their disks.",
+			l.rounds.Overdue().Round(time.Millisecond))
 	case !l.rounds.Begun():
 		p = health.Problemf(health.Failover, "Commands wait until all members have the new primary's log.")
 	case n.passed(probeTime+busyTime, l.pulse.moved):

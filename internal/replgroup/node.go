@@ -31,9 +31,9 @@ type Options struct {
 	Shards int
 	Seed   uint64
 
-	// Founders is the number of nodes that run the built-in etcd. ExternalStore says that Store is an
-	// external etcd instead.
-	Founders      int
+	// Founders has the cluster addresses of the nodes that run the built-in etcd. ExternalStore says
+	// that Store is an external etcd instead.
+	Founders      []string
 	ExternalStore bool
 
 	// Replaced is the last incarnation that began because the log was replaced, for example by an
@@ -121,7 +121,7 @@ func New(opts Options) *Node {
 // is missing.
 func (n *Node) Start() {
 	n.locked(func() { n.clock.ticked = n.now() })
-	n.opts.Network.Handle(heartbeatService, n.answerHeartbeats)
+	n.opts.Network.Handle(HeartbeatService, n.answerHeartbeats)
 	for _, run := range []func(){n.runTicker, n.runReader, n.runWatch, n.runDecider, n.runHost} {
 		n.workers.Go(run)
 	}

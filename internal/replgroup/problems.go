@@ -24,6 +24,7 @@ func (n *Node) Status() Status {
 		}
 		if n.record == nil {
 			n.ownProblems(&s)
+			n.founderProblems(&s)
 			return
 		}
 		for _, p := range n.record.Nodes {
@@ -36,12 +37,13 @@ func (n *Node) Status() Status {
 		n.primaryProblems(&s, obstacle)
 		n.nodeProblems(&s)
 		n.clockProblems(&s)
+		n.successorProblems(&s)
+		n.linkProblem(&s)
 		n.layoutProblems(&s)
+		n.founderProblems(&s)
 	})
 
-	// A founder adds the problems of its member of the built-in etcd.
 	if founders, ok := n.opts.Store.(Founders); ok {
-		s.Add(founders.Problems()...)
 		n.missingFounders(&s, founders.Silent())
 	}
 	return s
@@ -64,6 +66,7 @@ func (n *Node) nodeStatus(node Peer) NodeStatus {
 	r, p := n.reportOf(node.ID), n.peers[node.ID]
 	if p != nil {
 		s.Silent, s.Frames = n.awake()-p.heard, p.report.Frames
+		s.Unannounced = p.report.Unannounced
 	}
 	if r == nil {
 		if p != nil && p.err != nil {
@@ -75,6 +78,7 @@ func (n *Node) nodeStatus(node Peer) NodeStatus {
 	// A reachable node tells its incarnation. If the record lists another one, the node is not in
 	// sync.
 	s.Reachable, s.Frames, s.Room = true, r.Frames, r.Room
+	s.Unannounced = r.Unannounced
 	if p != nil {
 		s.ClockAhead = p.clockAhead
 	}
@@ -117,7 +121,7 @@ func (n *Node) quorumProblem(s *Status) {
 	}
 	have, need := len(s.Nodes)-len(silent), n.record.Copies
 	if n.storeErr != nil && !n.opts.ExternalStore {
-		need = max(need, min(n.opts.Founders/2+1, len(s.Nodes)))
+		need = max(need, min(len(n.opts.Founders)/2+1, len(s.Nodes)))
 	}
 	if have >= need || len(silent) == 0 || s.TakesWrites == health.Yes {
 		return
@@ -136,6 +140,8 @@ func (n *Node) quorumProblem(s *Status) {
 // ownProblems says what is wrong between this node and etcd, and with its data directory.
 func (n *Node) ownProblems(s *Status) {
 	switch w := &n.writable; {
+	case w.full() && !n.opts.ExternalStore:
+		s.Add(BuiltInEtcdFull)
 	case w.full() || lacksSpace(n.storeErr): // above its quota etcd refuses reads too
 		s.problem(health.EtcdFull, "No failover is possible: etcd is out of space. Compact and defragment it, "+
 			"or raise its quota, and run etcdctl alarm disarm.")
@@ -280,7 +286,12 @@ func (n *Node) silenceProblem(node *NodeStatus) health.Problem {
 		return health.Problemf(health.NodeDown, "%s runs, but has not answered at its cluster port %d for %v; "+
 			"check the network.", addr, node.ClusterPort, silent)
 	}
-	if _, err := n.forgettable(name); err != nil || n.lacksStore() || n.recordErr != nil {
+	_, err := n.forgettable(name)
+	if steps, ok := errors.AsType[unreplacedError](err); ok {
+		return health.Problemf(health.NodeDown, "%s has not answered for %v; start it, or replace it. %v.",
+			addr, silent, steps)
+	}
+	if err != nil || n.lacksStore() || n.recordErr != nil {
 		return health.Problemf(health.NodeDown, "%s has not answered for %v; start it.", addr, silent)
 	}
 	return health.Problemf(health.NodeDown, "%s has not answered for %v; start it, or run kevy cluster forget %s. "+
@@ -291,7 +302,7 @@ func (n *Node) silenceProblem(node *NodeStatus) health.Problem {
 // refusalOf returns why a node that runs has refused the last heartbeat, or nil.
 func (n *Node) refusalOf(id string) error {
 	if p := n.peers[id]; p != nil {
-		if why, ok := errors.AsType[refusal](p.err); ok && why.Lasting() {
+		if why, ok := errors.AsType[NodeError](p.err); ok && why.Lasting() {
 			return why
 		}
 	}
@@ -329,7 +340,7 @@ func (n *Node) layoutProblems(s *Status) {
 			eligible++
 		}
 	}
-	switch founders := n.opts.Founders; {
+	switch founders := n.fewestFounders(); {
 	case len(r.Nodes) == 1: // it was set up as one node, or too few are in sync
 	case !n.opts.ExternalStore && (founders == 1 || founders == 2):
 		s.problem(health.NoFailover, "No failover is possible when a founder fails: the built-in etcd needs 3 founders "+

@@ -58,7 +58,8 @@ type machine struct {
 	term   Term
 	frames []int
 
-	replaced uint64 // Options.Replaced
+	replaced uint64   // Options.Replaced
+	founders []string // Options.Founders
 
 	noEtcd   bool
 	noRounds bool          // replication to it is stuck, and heartbeats are not
@@ -175,7 +176,7 @@ func (w *world) start(m *machine) {
 		p.node = New(Options{
 			Name: "kevy", Self: m.peer, Identity: identityOf{p}, Store: storeOf{p}, Network: networkOf{p}, Host: p,
 			Copies: w.copies, FailoverTime: w.failoverTime, Shards: 4, Seed: 7, Logger: logger.With("on", m.peer.Host),
-			Replaced: m.replaced,
+			Replaced: m.replaced, Founders: m.founders,
 		})
 
 		// Clocks differ in origin, and in rate by almost as much as the protocol allows.

@@ -1,6 +1,7 @@
 package replgroup
 
 import (
+	"slices"
 	"time"
 
 	"github.com/kevydb/kevy/internal/replgroup/health"
@@ -26,6 +27,8 @@ type Status struct {
 	StoreError string       `json:"etcd_error"` // why the last request to etcd failed, or empty
 	Nodes      []NodeStatus `json:"nodes"`      // in the order of Record.Nodes
 	health.List
+	// Notes say what an administrator should know, although the group is healthy with it.
+	Notes []string `json:"notes,omitzero"`
 
 	// Counters since the process began.
 	Claims    uint64 `json:"claims"`     // epochs that this node has begun
@@ -42,6 +45,14 @@ func (s *Status) NodesInSync() (n int) {
 		}
 	}
 	return n
+}
+
+// Ready reports whether the node should get clients: reads and deletions work, and the node is in
+// sync. A node with replica-priority 0 never is, so it counts as ready.
+func (s *Status) Ready() bool {
+	return s.TakesDeletions && slices.ContainsFunc(s.Nodes, func(n NodeStatus) bool {
+		return n.ID == s.Self.ID && (n.InSync || n.Priority == 0)
+	})
 }
 
 // Complete fills in what a node of an older kevy leaves out of its status.
@@ -71,8 +82,9 @@ type NodeStatus struct {
 	Behind    time.Duration `json:"behind"`    // see Replica.Behind; only the primary knows it
 	Note      string        `json:"note"`      // what it is doing or why it is not in sync, or empty
 
-	Room       Room          `json:"room,omitzero"`
-	ClockAhead time.Duration `json:"clock_ahead"` // at least, of this node's clock; negative if behind
+	Room        Room          `json:"room,omitzero"`
+	ClockAhead  time.Duration `json:"clock_ahead"`          // at least, of this node's clock; negative if behind
+	Unannounced bool          `json:"unannounced,omitzero"` // it has replica-announced no
 }
 
 // Plan says what forget or recover would do. The administrator confirms it by its revision.

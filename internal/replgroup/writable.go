@@ -23,8 +23,12 @@ const readsPerTrial = 5
 // full reports whether etcd has refused the last write for lack of space.
 func (w *writability) full() bool { return lacksSpace(w.err) }
 
-// lacksSpace reports whether an error of etcd is about its quota.
-func lacksSpace(err error) bool { return strings.Contains(errorText(err), "database space exceeded") }
+// lacksSpace reports whether an error of etcd is about its quota. An external etcd words that error
+// for gRPC, and the built-in one does not.
+func lacksSpace(err error) bool {
+	text := errorText(err)
+	return strings.Contains(text, "database space exceeded") || strings.Contains(text, "etcdserver: no space")
+}
 
 // refused reports whether etcd takes no writes. One failure says little, as during an election.
 func (w *writability) refused() bool { return w.full() || w.failures > 2 }

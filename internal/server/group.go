@@ -103,6 +103,7 @@ func (g *group) setHold(what replgroup.Hold) { g.change(func() { g.hold = what }
 func (h groupHost) Progress() replgroup.Progress {
 	p, srv := h.Group.Progress(), h.srv
 	p.Script, p.ClockMS = srv.scripts.rt.Running(), srv.eng.Now()
+	p.Limits, p.Unannounced = role.NodeLimits(srv.config(), srv.memory.Last().Used), !srv.config().Announced
 	switch gate := srv.gate.Load(); {
 	case gate&gateSnapshot != 0:
 		p.Refusal = replgroup.SnapshotsFail

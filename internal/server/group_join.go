@@ -57,7 +57,7 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 		Name: cfg.ClusterGroup, Self: o.Self, Identity: o.Identity, Store: o.Store, Network: o.Network,
 		Host: srv.hostOfNode(o.Network), Copies: int(cfg.ClusterCopies), FailoverTime: cfg.ClusterFailoverTime,
 		Shards: srv.eng.Shards(), Seed: srv.eng.Seed(), Groups: srv.countGroups, Logger: srv.log,
-		Founders: len(cfg.Founders()), ExternalStore: len(cfg.ClusterEtcd) > 0, Replaced: o.Replaced,
+		Founders: cfg.FounderAddrs(), ExternalStore: len(cfg.ClusterEtcd) > 0, Replaced: o.Replaced,
 	})
 	srv.role.Replicas().Leased = node.Leased
 	j := joined{node: node, catchUp: catchup.New(o.Network, node, srv.eng.Dir)}

@@ -38,6 +38,8 @@ const (
 // Why a failover would not work.
 const (
 	NoFailover      Code = "no-failover"
+	LinkDown        Code = "link-down"
+	SuccessorUnfit  Code = "successor-unfit"
 	EtcdUnreachable Code = "etcd-unreachable"
 	EtcdFull        Code = "etcd-full"
 	EtcdMember      Code = "etcd-member"

@@ -2,8 +2,10 @@ package sentinel
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
+	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -80,9 +82,12 @@ func (s *session) masters([][]byte) {
 
 func (s *session) myID([][]byte) { s.w.BulkString(s.look().Self.ID) }
 
+// writeReplicas leaves out the nodes with replica-announced no. As in Redis Sentinel, num-slaves
+// and the events still have them.
 func writeReplicas(v *view, w *resp.Writer) {
-	w.Array(len(v.replicas))
-	for _, n := range v.replicas {
+	announced := slices.DeleteFunc(slices.Clone(v.replicas), func(n *replgroup.NodeStatus) bool { return n.Unannounced })
+	w.Array(len(announced))
+	for _, n := range announced {
 		v.writeReplica(w, n)
 	}
 }

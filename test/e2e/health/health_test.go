@@ -250,3 +250,27 @@ func TestGroupThatCannotJoin(t *testing.T) {
 	second.Join()
 	awaitStatus(a, 0, "It has 2 groups")
 }
+
+func TestUnannouncedReplica(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	g := group.Start(t, group.Options{})
+	sentinel := g.Nodes[0].SentinelAddr()
+	for announced, want := range map[string]int{"no": 0, "yes": 2} {
+		for _, n := range g.Nodes {
+			n.Must("CONFIG", "SET", "replica-announced", announced)
+		}
+		g.Wait(fmt.Sprint(want, " replicas"), func() error {
+			c, err := wire.Dial(sentinel)
+			if err != nil {
+				return err
+			}
+			defer c.Close()
+			r, err := c.Must("SENTINEL", "REPLICAS", "kevy")
+			if err == nil && len(r.Elems) != want {
+				err = fmt.Errorf("there are %d", len(r.Elems))
+			}
+			return err
+		})
+	}
+}
