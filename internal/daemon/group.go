@@ -86,8 +86,8 @@ func (g *groupNode) open(srv *server.Server) error {
 	g.network = srv.NodePort()
 	g.network.Share(clusterServices...)
 	g.joiner = found.New(found.Options{
-		Name: g.cfg.ClusterGroup, Self: g.self(), Founders: founderAddrs(g.cfg), Identity: g.identity, Network: g.network,
-		Later: g.place.Founder < 0, Listed: etcdFounders(g.cfg), MustBeEmpty: g.mustBeEmpty,
+		Name: g.cfg.ClusterGroup, Self: g.self(), Founders: g.cfg.FounderAddrs(), Identity: g.identity,
+		Network: g.network, Later: g.place.Founder < 0, Listed: etcdFounders(g.cfg), MustBeEmpty: g.mustBeEmpty,
 		Log:    func() found.Log { return found.Describe(g.eng.Dir(), g.keys) },
 		Copies: int(g.cfg.ClusterCopies), FailoverTime: g.cfg.ClusterFailoverTime, Logger: g.logger,
 	})
@@ -148,7 +148,7 @@ func (g *groupNode) join(ctx context.Context, etcdOptions etcd.Options) error {
 // etcdClient returns the options of a node that only uses etcd.
 func (g *groupNode) etcdClient(network replgroup.Network) etcd.Options {
 	cfg := g.cfg
-	return etcd.Options{Founders: founderAddrs(cfg), Network: network, Logger: g.logger, External: etcd.External{
+	return etcd.Options{Founders: cfg.FounderAddrs(), Network: network, Logger: g.logger, External: etcd.External{
 		URLs: cfg.ClusterEtcd, User: cfg.ClusterEtcdUser, Password: cfg.ClusterEtcdPassword,
 		CAFile: cfg.ClusterEtcdCACert, CertFile: cfg.ClusterEtcdCert, KeyFile: cfg.ClusterEtcdKey,
 	}}
@@ -158,6 +158,7 @@ func (g *groupNode) etcdClient(network replgroup.Network) etcd.Options {
 func (g *groupNode) etcdOptions() (o etcd.Options, err error) {
 	cfg := g.cfg
 	o = g.etcdClient(g.network)
+	o.FailoverTime = cfg.ClusterFailoverTime
 	if g.place.Founder < 0 || len(cfg.ClusterEtcd) > 0 {
 		return o, nil
 	}

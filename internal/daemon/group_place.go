@@ -50,7 +50,7 @@ func (g *groupNode) locate(ctx context.Context) (err error) {
 	if _, err := os.Stat(filepath.Join(g.cfg.Dir, "MANIFEST")); err != nil {
 		ctx, cancel := context.WithTimeout(ctx, askFoundersLimit)
 		defer cancel()
-		g.shards = found.AskShards(ctx, g.dialer(), g.cfg.ClusterGroup, founderAddrs(g.cfg))
+		g.shards = found.AskShards(ctx, g.dialer(), g.cfg.ClusterGroup, g.cfg.FounderAddrs())
 	}
 	return nil
 }
@@ -64,15 +64,6 @@ func (g *groupNode) again(shards int) *groupNode {
 
 // dialer connects to other nodes before the server exists.
 func (g *groupNode) dialer() nodeport.Dialer { return func() *config.Config { return g.cfg } }
-
-// founderAddrs returns the cluster ports of cluster-nodes.
-func founderAddrs(cfg *config.Config) []string {
-	var addrs []string
-	for _, f := range cfg.Founders() {
-		addrs = append(addrs, f.ClusterAddr())
-	}
-	return addrs
-}
 
 // etcdFounders returns the ordinary addresses of the nodes that run the built-in etcd.
 func etcdFounders(cfg *config.Config) (addrs []string) {

@@ -2,11 +2,13 @@ package etcd
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/retry"
+	"github.com/kevydb/kevy/internal/replgroup"
 )
 
 // A member without a leader may only have to wait. Or the others have gone on without it, because
@@ -22,12 +24,12 @@ func (e outcastError) Error() string { return "etcd has gone on without this mem
 // watchOthers asks the other founders whenever the member has no leader, until the member ends.
 func (f *founder) watchOthers(m *member) {
 	led := time.Now()
-	for retry.Sleep(m.ctx, electionTimeout) == nil {
+	for retry.Sleep(m.ctx, shortestElection) == nil {
 		if m.srv.Lead() != 0 {
 			led = time.Now()
 			f.remedy.Store(nil)
 		}
-		if time.Since(led) < 2*electionTimeout {
+		if time.Since(led) < 2*f.founders.times.election {
 			continue
 		}
 
@@ -41,7 +43,7 @@ func (f *founder) watchOthers(m *member) {
 		states, errs := f.founders.states(m.ctx, addrs)
 		if i := slices.IndexFunc(states, func(s state) bool { return f.isOutcast(m, s) }); i >= 0 && m.srv.Lead() == 0 {
 			m.fail(outcastError(addrs[i]))
-		} else if time.Since(led) > quorumTimeout {
+		} else if time.Since(led) > f.founders.times.remedy {
 			f.remedy.Store(findRemedy(f.founders.addrs, states, errs))
 		}
 	}
@@ -110,13 +112,21 @@ func findRemedy(addrs []string, states []state, errs []error) *remedy {
 		return &remedy{text: err.Error()}
 	}
 
-	var silent []string
+	// On starved CPUs a founder takes the connection, and then answers too late.
+	var silent, slow []string
 	for i, addr := range addrs {
-		if errs[i] != nil {
+		_, runs := errors.AsType[replgroup.NodeError](errs[i])
+		switch {
+		case states[i].Starting, runs, errors.Is(errs[i], context.DeadlineExceeded) && !isUnsent(errs[i]):
+			slow = append(slow, addr)
+		case errs[i] != nil:
 			silent = append(silent, addr)
 		}
 	}
 	switch {
+	case len(slow) > 0:
+		return &remedy{text: "these founders run, but are starting or answer too slowly: " + strings.Join(slow, ", ") +
+			". Check their CPUs and disks, or raise cluster-failover-time"}
 	case len(silent) > 0:
 		return &remedy{text: "start the founders whose cluster ports do not answer (" + strings.Join(silent, ", ") +
 			"); if they are gone for good, " + command}

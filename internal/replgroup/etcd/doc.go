@@ -62,6 +62,11 @@
 // Without a quorum only an administrator can decide that the missing founders are gone, or that
 // most founders have moved. See Store.Rebuild.
 //
+// # Space and time
+//
+// Each founder compacts and defragments etcd, and lifts the alarm of a full one (space.go). The
+// election timeout is half of cluster-failover-time, within limits (timing.go).
+//
 // # Failures of a member
 //
 // etcd ends its process when it cannot write or finds damage. Here such a failure ends only the

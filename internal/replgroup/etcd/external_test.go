@@ -21,7 +21,8 @@ import (
 // startEtcd starts an empty etcd that serves clients on port.
 func startEtcd(t testing.TB, port *sharedPort, secure *tls.Config) (srv *etcdserver.EtcdServer, stop func()) {
 	self := memberInfo{Addr: "external", PeerURL: "http://" + port.Addr().String()}
-	cfg, err := serverConfig(self, launch{dir: t.TempDir(), members: []memberInfo{self}}, transport.TLSInfo{})
+	how := launch{dir: t.TempDir(), members: []memberInfo{self}}
+	cfg, err := serverConfig(self, how, transport.TLSInfo{}, timingFor(0))
 	if err != nil {
 		t.Fatal(err)
 	}

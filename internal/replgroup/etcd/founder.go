@@ -12,6 +12,9 @@ import (
 	"time"
 )
 
+// startingText is a founder's problem until its first member has started or failed.
+const startingText = "etcd is starting"
+
 // founder keeps an etcd member running in this node, and answers the requests of all nodes.
 type founder struct {
 	self     memberInfo // without an id
@@ -41,7 +44,7 @@ func startFounder(o Options, all *founders) (*founder, error) {
 		log:      o.Logger,
 		done:     make(chan struct{}),
 		rebuild:  make(chan struct{}, 1),
-		problem:  "etcd is starting",
+		problem:  startingText,
 	}
 	if _, err := f.folder.find(); err != nil {
 		return nil, err
@@ -78,6 +81,13 @@ func (f *founder) running() *member {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.member
+}
+
+// trouble returns what is wrong, or "".
+func (f *founder) trouble() string {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.problem
 }
 
 // usable returns the member for a request, or the reason why there is none.
@@ -144,6 +154,7 @@ func (f *founder) state() (state, error) {
 	st := state{Founders: f.founders.addrs, HasData: dir != "", Copy: isCopy(dir)}
 	m := f.running()
 	if m == nil {
+		st.Starting = st.HasData && f.trouble() == startingText
 		return st, err
 	}
 	st.Cluster, st.Members, st.Led = uint64(m.srv.Cluster().ID()), m.known(), m.srv.Lead() != 0

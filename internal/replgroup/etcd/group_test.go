@@ -32,7 +32,8 @@ func TestMain(m *testing.M) {
 
 // group is some nodes in this process. Their Network is in memory, and their etcd ports are real.
 type group struct {
-	t testing.TB
+	t            testing.TB
+	failoverTime time.Duration
 
 	mu       sync.Mutex
 	nodes    map[string]*node
@@ -81,6 +82,7 @@ func (g *group) add(addr string, founders ...string) *node {
 func (n *node) start() *node {
 	n.g.t.Helper()
 	o := Options{Founders: n.founders, Network: n, Logger: testLogger(n.g.t).With("node", n.addr)}
+	o.FailoverTime = n.g.failoverTime
 	if slices.Contains(n.founders, n.addr) {
 		o.Self, o.Dir = n.addr, n.dir
 		o.PeerAddr, o.Listeners = n.port.Addr().String(), []net.Listener{n.port.open()}

@@ -66,7 +66,7 @@ func (f *founder) run(ctx context.Context) {
 
 		k.report(nil, false, err.Error())
 		if k.logged {
-			pause = max(pause, electionTimeout)
+			pause = max(pause, shortestElection)
 		}
 		select {
 		case <-time.After(pause):
@@ -158,7 +158,7 @@ func (k *keeper) prepareAnew(ctx context.Context, self memberInfo, dir string) (
 
 	if k.refused.IsZero() {
 		k.refused = time.Now()
-	} else if time.Since(k.refused) > quorumTimeout {
+	} else if time.Since(k.refused) > k.founders.times.remedy {
 		k.remedy.Store(findRemedy(k.founders.addrs, states, errs))
 	}
 	return launch{}, err
@@ -214,7 +214,7 @@ func (k *keeper) join(ctx context.Context, self memberInfo, withData []string) (
 func (k *keeper) runMember(ctx context.Context, how launch) error {
 	self := k.self
 	self.ID = k.joinID
-	cfg, err := serverConfig(self, how, k.port.clientTLS(k.folder))
+	cfg, err := serverConfig(self, how, k.port.clientTLS(k.folder), k.founders.times)
 	if err != nil {
 		return err
 	}
@@ -281,6 +281,7 @@ func (k *keeper) tend(ctx context.Context, m *member, how launch) {
 	go k.keepEnrolling(m)
 	go k.watchOthers(m)
 	go k.watchVoters(m)
+	go k.keepSmall(m)
 	began, serving := time.Now(), how.members == nil || how.force
 	var leader uint64
 	for {
@@ -335,13 +336,14 @@ func (f *founder) diagnose(members []memberInfo, hasLeader, serving bool) string
 	}
 	for _, m := range members {
 		if !slices.Contains(f.founders.addrs, m.Addr) {
-			return m.Addr + " is a member of etcd, but not in this node's cluster-nodes: add it there, or forget that " +
-				"node. If it is listed, give both nodes the same distance between port and cluster-port"
+			return m.Addr + " is a member of etcd, but not in this node's cluster-nodes: add it there and restart, or " +
+				"forget that node. If it is listed, give both nodes the same distance between port and cluster-port"
 		}
 	}
 	if voters := countVoters(members); voters < len(f.founders.addrs) {
 		return fmt.Sprintf("etcd has %d voting members for the %d founders in cluster-nodes: a founder that runs "+
-			"joins by itself", voters, len(f.founders.addrs))
+			"joins by itself. To replace a founder, put another node in its place in cluster-nodes, and restart the "+
+			"nodes one at a time, that node first", voters, len(f.founders.addrs))
 	}
 	return ""
 }

@@ -24,9 +24,7 @@ import (
 )
 
 const (
-	heartbeat       = 100 * time.Millisecond
-	electionTimeout = 500 * time.Millisecond
-	transferTimeout = electionTimeout // Raft gives up a transfer of the leadership after this time
+	transferTimeout = shortestElection // how long a stop waits for a transfer of the leadership
 	stopTimeout     = time.Second
 )
 
@@ -53,7 +51,7 @@ type launch struct {
 }
 
 // serverConfig returns the configuration of a member that keeps a few small keys.
-func serverConfig(self memberInfo, how launch, tls transport.TLSInfo) (config.ServerConfig, error) {
+func serverConfig(self memberInfo, how launch, tls transport.TLSInfo, times timing) (config.ServerConfig, error) {
 	urls, err := types.NewURLs([]string{self.PeerURL})
 	peers := types.URLsMap{}
 	for _, m := range how.members {
@@ -74,18 +72,18 @@ func serverConfig(self memberInfo, how launch, tls transport.TLSInfo) (config.Se
 		MaxLearners:         64,
 
 		TickMs:        uint(heartbeat.Milliseconds()),
-		ElectionTicks: int(electionTimeout / heartbeat),
+		ElectionTicks: int(times.election / heartbeat),
 		PreVote:       true,
 
-		SnapshotCount:           500,
+		SnapshotCount:           100, // entries, each of which may have all shared users
 		SnapshotCatchUpEntries:  100,
 		MaxSnapFiles:            2,
 		MaxWALFiles:             2,
 		AutoCompactionMode:      v3compactor.ModeRevision,
-		AutoCompactionRetention: 100,       // revisions
-		QuotaBackendBytes:       256 << 20, // also limits the mapping, which is 10 GB by default
+		AutoCompactionRetention: 100, // revisions
+		QuotaBackendBytes:       quota,
 		BackendFreelistType:     bbolt.FreelistMapType,
-		BackendBatchInterval:    electionTimeout, // rarer than the default, which wakes an idle node
+		BackendBatchInterval:    spaceEvery, // rarer than the default, which wakes an idle node
 		MaxTxnOps:               8,
 		MaxRequestBytes:         1 << 20,
 

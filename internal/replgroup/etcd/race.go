@@ -29,6 +29,8 @@ var errClosed = errors.New("the node is stopping")
 // unsentError is the failure of an attempt that has certainly not reached etcd.
 type unsentError struct{ error }
 
+func (e unsentError) Unwrap() error { return e.error }
+
 func isUnsent(err error) bool {
 	_, is := errors.AsType[unsentError](err)
 	return is

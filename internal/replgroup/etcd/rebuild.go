@@ -12,7 +12,8 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup/health"
 )
 
-// quorumTimeout is how long etcd must be silent before a rebuild. It allows for several elections.
+// quorumTimeout is how long etcd must be silent before a rebuild. An election may take longer, so
+// rebuildPlan also counts the voters that answer.
 const quorumTimeout = 3 * time.Second
 
 // Problems returns what is wrong with this node's etcd member.
@@ -20,13 +21,15 @@ func (s *Store) Problems() []health.Problem {
 	if s.own == nil {
 		return nil
 	}
-	s.own.mu.Lock()
-	defer s.own.mu.Unlock()
-	if s.own.problem == "" {
+	if m := s.own.running(); m != nil && len(m.spaceAlarms()) > 0 {
+		return []health.Problem{replgroup.BuiltInEtcdFull}
+	}
+	problem := s.own.trouble()
+	if problem == "" {
 		return nil
 	}
-	p := health.Problemf(health.EtcdMember, "On %s: %s.", cmp.Or(s.addr, s.own.String()), s.own.problem).At(s.addr)
-	if r := s.own.remedy.Load(); r != nil && r.rebuild && strings.HasSuffix(s.own.problem, r.text) {
+	p := health.Problemf(health.EtcdMember, "On %s: %s.", cmp.Or(s.addr, s.own.String()), problem).At(s.addr)
+	if r := s.own.remedy.Load(); r != nil && r.rebuild && strings.HasSuffix(problem, r.text) {
 		p = p.Mend(health.Tool(s.addr, "recover"))
 	}
 	return []health.Problem{p}
@@ -59,7 +62,7 @@ func (s *Store) Rebuild(ctx context.Context) error {
 	if _, err := s.founders.at(survivor).do(ctx, request{Op: opRebuild}); err != nil {
 		return fmt.Errorf("%s: %w", survivor, err)
 	}
-	for range 3 {
+	for range 3 + 2*s.founders.times.election/quorumTimeout {
 		if err = s.ping(ctx); err == nil {
 			break
 		}
@@ -92,6 +95,10 @@ func rebuildPlan(addrs []string, states []state, errs []error) (plan replgroup.P
 	var best state
 	var voters, silent []string
 	for i, st := range states {
+		// Founders that refuse this node may have a quorum, and a rebuild would make a second etcd.
+		if refusal, ok := errors.AsType[replgroup.NodeError](errs[i]); ok && refusal.Lasting() {
+			return plan, "", fmt.Errorf("the founder at %s runs, but refuses this node (%w)", addrs[i], refusal)
+		}
 		switch {
 		case errs[i] != nil:
 			silent = append(silent, addrs[i])
@@ -124,7 +131,7 @@ func rebuildPlan(addrs []string, states []state, errs []error) (plan replgroup.P
 	if len(silent) > 0 {
 		plan.Risks = append(plan.Risks, fmt.Sprintf("These founders do not answer: %s. If they still run, "+
 			"there can be two primaries. Make sure that they are stopped, and delete the folder %s in their "+
-			"data directories before they start again.", strings.Join(silent, ", "), DirName))
+			"data directories before they start again. In Kubernetes, delete their volume claims and pods.", strings.Join(silent, ", "), DirName))
 	}
 	return plan, survivor, nil
 }

@@ -43,7 +43,7 @@ func (r remote) dial(ctx context.Context) (net.Conn, error) {
 	defer cancel()
 	conn, err := r.network.Dial(ctx, r.addr, Service)
 	if err != nil {
-		return nil, unsentError{errors.New(reason(err))}
+		return nil, unsentError{err}
 	}
 	return conn, nil
 }

@@ -76,7 +76,8 @@ type memberInfo struct {
 type state struct {
 	Founders []string `json:"founders"` // its cluster-nodes
 	HasData  bool     `json:"has_data"`
-	Copy     bool     `json:"copy,omitzero"` // the data may be old: see MarkCopy
+	Copy     bool     `json:"copy,omitzero"`     // the data may be old: see MarkCopy
+	Starting bool     `json:"starting,omitzero"` // its member is still opening the data
 
 	// These are zero unless its member runs. An older version does not send them.
 	Cluster uint64       `json:"cluster,omitzero"` // etcd's id, which a rebuild from data keeps
@@ -152,13 +153,14 @@ func (f *founder) serveWatch(req request, send func(reply) error) {
 type founders struct {
 	network replgroup.Network
 	addrs   []string // sorted
+	times   timing
 }
 
 func (fs *founders) at(addr string) remote { return remote{network: fs.network, addr: addr} }
 
 // states asks the given founders at once. An element of errs is nil if that founder has answered.
 func (fs *founders) states(ctx context.Context, addrs []string) (states []state, errs []error) {
-	ctx, cancel := context.WithTimeout(ctx, stateTimeout)
+	ctx, cancel := context.WithTimeout(ctx, fs.times.answer)
 	defer cancel()
 	states, errs = make([]state, len(addrs)), make([]error, len(addrs))
 	var all sync.WaitGroup
@@ -171,6 +173,3 @@ func (fs *founders) states(ctx context.Context, addrs []string) (states []state,
 	all.Wait()
 	return states, errs
 }
-
-// stateTimeout is how long a founder may take to answer before it counts as down.
-const stateTimeout = 2 * time.Second

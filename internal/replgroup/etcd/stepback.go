@@ -6,12 +6,8 @@ import (
 	"github.com/kevydb/kevy/internal/base/retry"
 )
 
-const (
-	// muteTime is how long a leader keeps silent, so that the other members elect another one.
-	muteTime = 2 * time.Second
-	// stepBackPause is the least time between two attempts.
-	stepBackPause = 10 * time.Second
-)
+// stepBackPause is the least time between two attempts.
+const stepBackPause = 10 * time.Second
 
 // StepBack passes etcd's leadership on, if this node's member has it. It does not wait. A leader
 // whose heartbeats arrive and whose large packets don't stays in office, and commits nothing.
@@ -31,7 +27,7 @@ func (s *Store) StepBack() {
 		// A transfer needs a member that has the leader's whole log.
 		if m.handOver(); leads() && m.ctx.Err() == nil {
 			m.srv.PauseSending()
-			_ = retry.Sleep(m.ctx, muteTime) // a member that has stopped sends nothing anyway
+			_ = retry.Sleep(m.ctx, s.founders.times.mute) // a member that has stopped sends nothing anyway
 			m.srv.ResumeSending()
 		}
 		_ = retry.Sleep(s.ctx, stepBackPause)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/replgroup"
@@ -27,6 +28,8 @@ type Options struct {
 	// Self is this node's element of Founders. It is empty on a later node.
 	Self    string
 	Network replgroup.Network
+	// FailoverTime is cluster-failover-time. etcd's election timeout grows with it.
+	FailoverTime time.Duration
 
 	// Only a founder needs these.
 	Addr      string         // of its ordinary port, for problems and their commands
@@ -94,7 +97,7 @@ func Open(o Options) (*Store, error) {
 }
 
 func (s *Store) openFounders(o Options) (err error) {
-	s.founders = &founders{o.Network, slices.Compact(slices.Sorted(slices.Values(o.Founders)))}
+	s.founders = &founders{o.Network, slices.Compact(slices.Sorted(slices.Values(o.Founders))), timingFor(o.FailoverTime)}
 	switch {
 	case len(o.Founders) == 0:
 		return errors.New("a replica group needs cluster-nodes or cluster-etcd")
