@@ -82,14 +82,20 @@ func DialTCP(ctx context.Context, addr string) (net.Conn, error) {
 // DialFrom connects from the local address from. If from is empty or cannot be used, it connects
 // from any address.
 func DialFrom(ctx context.Context, from, addr string) (net.Conn, error) {
+	return DialWith(ctx, net.Dialer{Timeout: dialTimeout}, from, addr)
+}
+
+// DialWith is DialFrom with the options of a dialer.
+func DialWith(ctx context.Context, unbound net.Dialer, from, addr string) (net.Conn, error) {
 	if from == "" {
-		return DialTCP(ctx, addr)
+		return unbound.DialContext(ctx, "tcp", addr)
 	}
 	local, err := net.ResolveTCPAddr("tcp", net.JoinHostPort(from, "0"))
 	if err != nil {
-		return DialTCP(ctx, addr)
+		return unbound.DialContext(ctx, "tcp", addr)
 	}
-	d := net.Dialer{Timeout: dialTimeout, LocalAddr: local}
+	d := unbound
+	d.LocalAddr = local
 	nc, err := d.DialContext(ctx, "tcp", addr)
 	var at *os.SyscallError
 	var ne net.Error
@@ -100,7 +106,7 @@ func DialFrom(ctx context.Context, from, addr string) (net.Conn, error) {
 		ctx.Err() != nil {
 		return nc, err
 	}
-	return DialTCP(ctx, addr)
+	return unbound.DialContext(ctx, "tcp", addr)
 }
 
 // Dial connects to host:port.

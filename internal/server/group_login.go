@@ -17,7 +17,7 @@ import (
 // listen yet. Call NodePort once.
 func (srv *Server) NodePort() *nodeport.Port {
 	port := nodeport.New(nodeport.Options{
-		Dialer: srv.config, Guard: nodeGuard{srv}, TLS: srv.ports.TLSConfig(), Logger: srv.log,
+		Dialer: srv.config, Guard: nodeGuard{srv}, TLS: srv.ports.TLSConfig(), Logger: srv.log, Joining: srv.opt.Joining,
 	})
 	port.Handle(sharedusers.Service, srv.access.shared.Serve)
 	port.Share(sharedusers.Service)

@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/server/listen"
+	"github.com/kevydb/kevy/internal/server/nodeport"
 )
 
 // dialPrimary connects to the primary. A node asks to be let in beyond maxclients.
@@ -18,6 +19,7 @@ func (srv *Server) dialPrimary(ctx context.Context, addr string) (net.Conn, erro
 	secure := srv.config().TLSReplication
 	if n := srv.node(); n != nil {
 		addr, secure = n.Record().Route(addr, secure)
+		addr = nodeport.Resolve(srv.config(), addr)
 	}
 	nc, err := dialPrimary(ctx, srv.config(), addr, secure)
 	if err == nil && srv.group.on {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/replgroup"
 )
 
 // Dialer connects to other nodes. It returns the configuration in force, so a changed password or
@@ -34,7 +35,11 @@ func (d Dialer) Dial(ctx context.Context, addr, service string) (net.Conn, error
 
 // dial makes one connection, with TLS if secure is set.
 func dial(ctx context.Context, cfg *config.Config, addr, service string, secure bool) (net.Conn, error) {
-	raw, err := client.DialFrom(ctx, cfg.BindSourceAddr, addr)
+	var options net.Dialer
+	if service == replgroup.HeartbeatService {
+		options.Control = useSmallSegments
+	}
+	raw, err := client.DialWith(ctx, options, cfg.BindSourceAddr, Resolve(cfg, addr))
 	if err != nil {
 		return nil, err
 	}
@@ -43,13 +48,27 @@ func dial(ctx context.Context, cfg *config.Config, addr, service string, secure 
 	stop := context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Unix(1, 0)) })
 	conn, err := introduce(raw, cfg, service, secure)
 	if !stop() {
-		err = fmt.Errorf("no answer to the handshake: %w", ctx.Err())
+		err = slowError{ctx.Err()}
 	}
 	if err != nil {
 		_ = raw.Close()
 		return nil, fmt.Errorf("node at %s: %w", addr, err)
 	}
+	nodeNames.note(addr, raw.RemoteAddr())
 	return conn, nil
+}
+
+// smallSegment fits into 1,280 bytes with the headers of TCP and IP. Each link of IPv6 carries that.
+const smallSegment = 1200
+
+// useSmallSegments limits the packets of a new connection, in both directions. A link with a wrong
+// MTU loses large packets. A heartbeat that carries the record must still arrive, or the nodes take
+// each other for dead.
+func useSmallSegments(_, _ string, socket syscall.RawConn) error {
+	return socket.Control(func(fd uintptr) {
+		// A system that refuses the option keeps its usual size.
+		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_MAXSEG, smallSegment)
+	})
 }
 
 // introduce runs the handshake of the side that dials.

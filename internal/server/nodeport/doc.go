@@ -28,6 +28,11 @@
 // A node of another group is admitted only to the services that Share has named, and only if both
 // nodes have cluster-enabled. So no frame, heartbeat or client ever reaches the wrong group.
 //
+// # A faulty network
+//
+// While DNS fails, a node dials the addresses that have last worked (names.go). Heartbeats travel
+// in small packets, so they pass a link with a wrong MTU.
+//
 // # Limits
 //
 // A peer that has not logged in gets handshakeLimit and lines of maxLine bytes. At most MaxPending

@@ -13,6 +13,8 @@ const (
 	greeting     = protocolName + " 1"
 	accepted     = "OK"
 	noService    = "the node is still starting, or its version lacks the service"
+	// waitsFor and a reason may follow noService, by which an older kevy knows this refusal.
+	waitsFor = "; it waits: "
 
 	maxLine        = 8 << 10
 	handshakeLimit = 5 * time.Second
@@ -30,11 +32,25 @@ type request struct {
 // RefusedError is the error of Dial if a node has answered, but does not accept the connection.
 type RefusedError string
 
-func (r RefusedError) Error() string { return string(r) }
+func (r RefusedError) Error() string {
+	if _, why, waits := strings.Cut(string(r), waitsFor); waits && !r.Lasting() {
+		return "the node is still starting: " + why
+	}
+	return string(r)
+}
 
 // Lasting reports whether a setting is the cause. Package replgroup tells by this method that a
 // node runs and refuses.
 func (r RefusedError) Lasting() bool { return !strings.HasPrefix(string(r), noService) }
+
+// slowError says that a node has taken the connection, and has not finished the handshake in time.
+type slowError struct{ cause error }
+
+func (e slowError) Error() string { return "no answer to the handshake: " + e.cause.Error() }
+func (e slowError) Unwrap() error { return e.cause }
+
+// Lasting implements replgroup.NodeError.
+func (slowError) Lasting() bool { return false }
 
 var errLongLine = fmt.Errorf("a line of the handshake is longer than %d bytes", maxLine)
 

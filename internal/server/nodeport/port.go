@@ -42,6 +42,8 @@ type Options struct {
 	Guard  Guard
 	TLS    *tls.Config // of the accepting side; used only while the configuration has a tls-port
 	Logger *slog.Logger
+	// Joining returns what a node that is starting waits for, or "". It may be nil.
+	Joining func() string
 }
 
 // Port is a node's cluster port. All methods are safe for concurrent use.
@@ -223,11 +225,22 @@ func (p *Port) admit(raw net.Conn, req request) (func(net.Conn), error) {
 	}
 	service := p.services[req.Service]
 	if service == nil {
-		return nil, fmt.Errorf(noService+" %.64q", req.Service)
+		return nil, p.lacks(req.Service)
 	}
 	p.pending = slices.DeleteFunc(p.pending, func(c net.Conn) bool { return c == raw })
 	p.peers[raw] = login
 	return service, nil
+}
+
+// lacks returns the refusal for a service that the node does not have. A founder with a wrong
+// masterauth never gets as far as starting its etcd, and only that founder knows why.
+func (p *Port) lacks(service string) error {
+	if p.o.Joining != nil {
+		if why := p.o.Joining(); why != "" {
+			return fmt.Errorf(noService+" %.64q"+waitsFor+"%.500s", service, why)
+		}
+	}
+	return fmt.Errorf(noService+" %.64q", service)
 }
 
 // checkGroup refuses a node of another group, unless it asks for a service of the whole cluster.

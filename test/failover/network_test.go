@@ -1,0 +1,73 @@
+package failover
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kevydb/kevy/internal/replgroup"
+	"github.com/kevydb/kevy/internal/testkit/netns"
+)
+
+// hostsCacheTime is how long a Go program may go by an old /etc/hosts.
+const hostsCacheTime = 5 * time.Second
+
+// Each node gets a mount namespace with the test's files in /etc. Their name server is the loopback
+// address of the node's own host, where nothing listens. So an empty file hosts is an outage of DNS.
+func TestFailoverWhileDNSIsDown(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, setup{flags: []string{"--cluster-nodes", "a.test,b.test,c.test"}})
+	dir := t.TempDir()
+	write := func(name, text string) { must(t, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700)) }
+	write("resolv.conf", "nameserver 127.0.0.1\n")
+	write("kevy", fmt.Sprintf(`#!/bin/sh
+exec unshare --mount sh -ec 'for f in hosts resolv.conf; do mount --bind %s/$f /etc/$f; done; exec "$@"' sh %s "$@"
+`, dir, w.Nodes[0].Binary))
+	var hosts []byte
+	for _, n := range w.Nodes {
+		hosts = fmt.Appendf(hosts, "%s %s.test\n", n.Host.IP(), n.Name)
+		n.Binary = filepath.Join(dir, "kevy")
+	}
+	write("hosts", string(hosts))
+	w.StartAll()
+	w.roles()
+	for _, n := range w.Nodes {
+		hasProblem(n, "etcd", false)
+	}
+
+	write("hosts", "")
+	time.Sleep(hostsCacheTime)
+	primary, first, second := w.roles()
+	primary.Kill()
+	takesValue(w.Group, first, second)
+	w.session(first)
+	w.session(second)
+}
+
+// A node without etcd gets each new record in a heartbeat, which is then larger than 1,400 bytes.
+func TestHeartbeatsPassNarrowLinks(t *testing.T) {
+	t.Parallel()
+	w, primary, first, second := startWorld(t, setup{externalEtcd: true})
+	w.reachEtcd(false, second)
+	for i, n := range w.Nodes {
+		w.net.Both(hostOf(n), hostOf(w.Nodes[(i+1)%3]), netns.Fault{Above: 1400})
+	}
+	before := w.epoch(primary)
+	w.waitFor("a new epoch", func() bool {
+		_, _ = primary.Do("FAILOVER", "TO", first.Host.IP(), "6379") // the epoch tells
+		return w.epoch(first) > before
+	})
+
+	go func() { _, _ = first.Do("SET", "large", strings.Repeat("v", 8000)) }() // it gets no reply
+	for _, n := range w.Nodes {
+		w.waitStatus(n, "the new record, and all nodes answer", func(s replgroup.Status) bool {
+			return s.Record.Epoch > before &&
+				!slices.ContainsFunc(s.Nodes, func(n replgroup.NodeStatus) bool { return !n.Reachable })
+		})
+	}
+	w.converge()
+}
