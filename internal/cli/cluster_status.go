@@ -60,11 +60,12 @@ type groupStatus struct {
 func statusCommand() *command {
 	return &command{
 		name: "status", summary: "show who is the primary, who is in sync, and what is wrong",
-		help: statusHelp, exitCodes: statusExitCodes, outputs: []jsonOutput{prints[groupStatus]("")},
+		help: statusHelp, exitCodes: statusExitCodes,
+		outputs: []jsonOutput{prints[groupStatus]("with a login"), prints[readiness]("with --ready and no valid login")},
 		define: func(t *tool) (func() error, func() int) {
 			groupOnly := t.flags.Bool("group", false, "in a cluster: show only the group of this node, with its nodes")
 			readyOnly := t.flags.Bool("ready", false, "for readiness probes: succeed if reads and deletions work and this "+
-				"node is in sync, whatever is wrong with other nodes")
+				"node is in sync, whatever is wrong with other nodes; needs no password")
 			c := newClusterTool(t)
 			return c.check, func() int { return c.status(*groupOnly, *readyOnly) }
 		},
@@ -74,8 +75,13 @@ func statusCommand() *command {
 // status runs kevy cluster status.
 func (c *clusterTool) status(groupOnly, readyOnly bool) int {
 	status, err := askNode[replgroup.Status](c, "CLUSTER.STATUS")
-	if err == nil {
+	switch {
+	case err == nil:
 		status.Complete()
+	case readyOnly && refusedWith(err, "NOAUTH", "WRONGPASS", "NOPERM"):
+		return c.readyWithoutLogin(err)
+	case refusedWith(err, "WRONGPASS"):
+		return c.fail(fmt.Errorf("%w With cluster-share-users, a restart changes no password: try the former one", err))
 	}
 
 	// A single server with cluster-enabled is in no group, but has a map.
@@ -83,7 +89,10 @@ func (c *clusterTool) status(groupOnly, readyOnly bool) int {
 	if (status.Joined || refused) && !groupOnly && !readyOnly {
 		if m := c.clusterMap(); m != nil {
 			s := c.askGroups(m)
-			return cmp.Or(c.print(groupStatus{s.health, status, s}, s.text), exitOfHealth[s.health])
+			whole := groupStatus{s.health, status, s}
+			text := bytes.NewBuffer(s.text())
+			whole.writeNotes(text)
+			return cmp.Or(c.print(whole, text.Bytes), exitOfHealth[s.health])
 		}
 	}
 	if err != nil {
@@ -94,19 +103,38 @@ func (c *clusterTool) status(groupOnly, readyOnly bool) int {
 	code := exitOfHealth[s.Health]
 	if readyOnly && s.TakesDeletions {
 		code = exitDegraded
-		if s.ready() {
+		if s.Ready() {
 			code = exitOK
 		}
 	}
 	return cmp.Or(c.print(s, s.text), code)
 }
 
-// ready reports whether the node that was asked is in sync. A node with replica-priority 0 never
-// is, so it counts as ready.
-func (s *groupStatus) ready() bool {
-	return slices.ContainsFunc(s.Nodes, func(n replgroup.NodeStatus) bool {
-		return n.ID == s.Self.ID && (n.InSync || n.Priority == 0)
-	})
+// refusedWith reports whether err is an error reply with one of the given first words.
+func refusedWith(err error, codes ...string) bool {
+	reply, _ := errors.AsType[client.Error](err)
+	code, _, _ := strings.Cut(string(reply), " ")
+	return slices.Contains(codes, code)
+}
+
+// readiness is the output of kevy cluster status --ready --json without a valid login.
+type readiness struct {
+	Ready bool `json:"ready"`
+}
+
+// readyWithoutLogin runs kevy cluster status --ready after the node has refused the login. A pod
+// keeps the old password in its environment until it restarts.
+func (c *clusterTool) readyWithoutLogin(refusal error) int {
+	c.server.User, c.server.Password = "", ""
+	reply, err := c.send("CLUSTER.READY")
+	if err != nil {
+		return c.fail(refusal) // an older kevy lacks the command
+	}
+	text, code := "The node is not ready.\n", exitDown
+	if reply == "1" {
+		text, code = "The node is ready.\n", exitOK
+	}
+	return cmp.Or(c.print(readiness{code == exitOK}, func() []byte { return []byte(text) }), code)
 }
 
 // text returns the screen: the verdict, the nodes and the problems.
@@ -138,7 +166,16 @@ func (s *groupStatus) text() []byte {
 		b.WriteString("\n")
 		writeList(&b, "Problems:", s.Problems)
 	}
+	s.writeNotes(&b)
 	return b.Bytes()
+}
+
+// writeNotes writes the notes of the node that was asked.
+func (s *groupStatus) writeNotes(b *bytes.Buffer) {
+	if len(s.Notes) > 0 {
+		b.WriteString("\n")
+		writeList(b, "Notes:", s.Notes)
+	}
 }
 
 // writeNodes writes the table of the nodes.

@@ -81,6 +81,12 @@ var replicationCommands = []*Command{
 		Tips:       []string{"nondeterministic_output"},
 	},
 	{
+		Name: "cluster.ready", Arity: 1, Group: "server",
+		Flags: NoScript | Loading | Stale | NoAuth | AllowBusy, Scope: ScopeNone,
+		Categories: "slow",
+		Tips:       []string{"nondeterministic_output"},
+	},
+	{
 		Name: "cluster.map", Arity: 1, Group: "server",
 		Flags: NoScript | Loading | Stale | AllowBusy, Scope: ScopeNone,
 		Categories: "slow",

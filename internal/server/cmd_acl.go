@@ -54,7 +54,7 @@ func aclChange(s *session, args [][]byte) {
 	}
 }
 
-// changeSharedUsers runs a command that changes the users of all nodes.
+// changeSharedUsers runs a command that changes or saves the users of all nodes.
 func (s *session) changeSharedUsers(args [][]byte) {
 	if s.multi.running {
 		s.w.Error(sharedusers.MsgInTransaction)
@@ -123,16 +123,11 @@ func (a *access) configured(cfg *config.Config) []config.User {
 	return config.UsersOf("ACL LIST", lines)
 }
 
-func aclSave(s *session, _ [][]byte) {
-	path, a := s.srv.config().ACLFile, &s.srv.access
-	if path == "" {
-		s.w.Error(acl.MsgNoFile)
-		return
+// aclSave is ACL SAVE.
+func aclSave(s *session, args [][]byte) {
+	if shared := s.srv.access.shared; shared.Sharing() {
+		s.changeSharedUsers(args)
+	} else if shared.SaveHere(s.w) {
+		s.w.OK()
 	}
-	if err := a.users.Save(path); err != nil {
-		s.srv.log.Warn("ACL SAVE failed", "error", err)
-		s.w.Error("ERR There was an error trying to save the ACLs. Please check the server logs for more information")
-		return
-	}
-	s.w.OK()
 }

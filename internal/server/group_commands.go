@@ -33,6 +33,7 @@ const recordLimit = 25 * time.Second
 
 func registerGroup(r registry) {
 	r["cluster.status"] = clusterStatusCommand
+	r["cluster.ready"] = clusterReadyCommand
 	r["cluster.map"] = clusterMapCommand
 	r["cluster.forget"] = clusterForgetCommand
 	r["cluster.recover"] = clusterRecoverCommand
@@ -47,16 +48,15 @@ func (srv *Server) groupStatus() *replgroup.Status {
 	j := srv.joined()
 	if j.node == nil {
 		starting := health.ListOf(health.Problem{Code: health.Starting, Text: srv.whyStarting()})
-		return &replgroup.Status{Name: cfg.ClusterGroup, TakesWrites: health.Unknown, List: starting}
+		return srv.access.shared.Amend(&replgroup.Status{Name: cfg.ClusterGroup, TakesWrites: health.Unknown, List: starting})
 	}
 	status := j.node.Status()
 	status.Add(j.messages.Problems()...)
-	status.Add(srv.access.shared.Problems()...)
 	if m := j.membership; m != nil {
 		status.Joined = m.Joined()
 		status.Add(m.Problems()...)
 	}
-	return &status
+	return srv.access.shared.Amend(&status)
 }
 
 // whyStarting explains why a server in a replica group has no node yet.
@@ -98,6 +98,12 @@ func clusterStatusCommand(s *session, _ [][]byte) {
 		return
 	}
 	replyJSON(s.w, status, nil)
+}
+
+// clusterReadyCommand is CLUSTER.READY. It needs no login, so it tells nothing else.
+func clusterReadyCommand(s *session, _ [][]byte) {
+	status := s.srv.groupStatus()
+	s.w.Int(int64(bit(status != nil && status.Ready())))
 }
 
 // clusterForgetCommand is CLUSTER.FORGET node|group [revision].

@@ -17,11 +17,11 @@ import (
 )
 
 // MsgInTransaction refuses a change that would make all clients wait for etcd and the other nodes.
-const MsgInTransaction = "ERR Shared users can't be changed inside a transaction or script"
+const MsgInTransaction = "ERR Shared users can't be changed or saved inside a transaction or script"
 
 // Request is a command that changes users.
 type Request struct {
-	// Args is ACL SETUSER, DELUSER or LOAD, or a CONFIG SET for which SetsPassword is true.
+	// Args is ACL SETUSER, DELUSER, LOAD or SAVE, or a CONFIG SET for which SetsPassword is true.
 	Args [][]byte
 	// Allowed reports whether the client may still run the command. The node may have just learned
 	// that its user is gone.
@@ -69,6 +69,10 @@ func (s *Sharer) Change(ctx context.Context, w *resp.Writer, r *Request) {
 	case <-s.ready:
 	case <-time.After(s.patience()):
 		w.Error("CLUSTERDOWN This node has not joined its replica group yet, so the users are not changed")
+		return
+	}
+	if strings.EqualFold(string(r.Args[1]), "save") {
+		s.saveEverywhere(ctx, w)
 		return
 	}
 	err := errOvertaken

@@ -39,6 +39,8 @@
 //	sharer.go   the Sharer, and when it holds commands
 //	refresh.go  taking the newest set; the start and the end of sharing
 //	change.go   the commands that change users
+//	aclfile.go  ACL SAVE, on all nodes
+//	status.go   where the settings and the shared users disagree
 //	login.go    what keeps the nodes from locking each other out
 //	nodes.go    which nodes there are, and the questions between them
 package sharedusers

@@ -22,6 +22,7 @@ const Service = "users"
 // question asks a node for its report.
 type question struct {
 	Apply *set `json:"apply,omitzero"` // what etcd has just got
+	Save  bool `json:"save,omitzero"`  // write Apply or a later set to the ACL file
 }
 
 // report is what a node says about its users.
@@ -32,6 +33,7 @@ type report struct {
 	Login login  `json:"login"`
 	Blank bool   `json:"blank,omitzero"` // it has only the users of its files, and has not asked etcd yet
 	Fault string `json:"fault,omitzero"` // why the newest set is not in force or not stored
+	Saved bool   `json:"saved,omitzero"` // it has obeyed question.Save, or has no ACL file
 }
 
 // answer is a node with its report, or with the reason why there is none.
@@ -64,7 +66,11 @@ func (s *Sharer) Serve(c net.Conn) {
 			_, _, _ = s.read(ctx) // the report shows the result
 		}
 	}
-	_ = json.NewEncoder(c).Encode(s.report()) // the other node notices a missing report
+	r := s.report()
+	if q.Save && q.Apply != nil && r.Set.covers(q.Apply) {
+		r.Saved = s.writeACLFile()
+	}
+	_ = json.NewEncoder(c).Encode(r) // the other node notices a missing report
 }
 
 func (s *Sharer) report() report {

@@ -178,7 +178,9 @@ func (s *Sharer) apply(next *set, late bool, changed func([]acl.Change)) {
 	}
 	if s.set.Swap(next) == nil {
 		s.o.Logger.Info("this node has the shared ACL users now", "users", len(next.Users))
+		s.overruled.Store(compare(s.o.Users, users, s.o.Config()))
 	}
+	s.overruled.Store(s.overruled.Load().remaining(users))
 	changed(s.o.Users.Become(users, late))
 	s.unsaved = true
 	s.save()

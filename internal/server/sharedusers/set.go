@@ -107,12 +107,17 @@ func linesOf(users *acl.Users) (lines [][]byte) {
 func sumOf(users *acl.Users) string {
 	h := sha256.New()
 	for _, u := range users.All() {
-		rules := slices.DeleteFunc(strings.Split(u.String(), " "), func(rule string) bool {
-			return strings.HasPrefix(rule, "#")
-		})
-		_, _ = fmt.Fprintf(h, "%q %s %q\n", u.Name, u.PasswordDigest(), rules) // a hash has no errors
+		_, _ = fmt.Fprintln(h, describe(u)) // a hash has no errors
 	}
 	return fmt.Sprintf("%x", h.Sum(nil))
+}
+
+// describe returns a text that is the same for equal users.
+func describe(u *acl.User) string {
+	rules := slices.DeleteFunc(strings.Split(u.String(), " "), func(rule string) bool {
+		return strings.HasPrefix(rule, "#")
+	})
+	return fmt.Sprintf("%q %s %q", u.Name, u.PasswordDigest(), rules)
 }
 
 func pathOf(cfg *config.Config) string { return filepath.Join(cfg.Dir, FileName) }

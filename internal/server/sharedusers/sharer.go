@@ -56,10 +56,11 @@ type Sharer struct {
 	changing sync.Mutex // one change of this node at a time
 
 	// applying is held while the users change. The server is called under it.
-	applying sync.Mutex
-	set      atomic.Pointer[set] // in force; nil if nothing is shared
-	unsaved  bool                // the file lacks set
-	fault    string              // see report.Fault
+	applying  sync.Mutex
+	set       atomic.Pointer[set]       // in force; nil if nothing is shared
+	unsaved   bool                      // the file lacks set
+	fault     string                    // see report.Fault
+	overruled atomic.Pointer[overruled] // nil until a set is in force
 
 	mu       sync.Mutex
 	hold     replgroup.Hold   // what the node has asked for
@@ -85,11 +86,14 @@ func New(o Options) (*Sharer, error) {
 		return s, nil
 	}
 
-	configured := sumOf(o.Users)
+	configured := o.Users.Copy()
 	stored, err := restore(o.Users, cfg)
-	if sumOf(o.Users) != configured {
+	if sumOf(o.Users) != sumOf(configured) {
 		o.Logger.Warn("the shared users differ from those of the configuration or the ACL file, and replace them: " +
 			"change them with ACL SETUSER, DELUSER or LOAD")
+	}
+	if stored != nil {
+		s.overruled.Store(compare(configured, o.Users, cfg))
 	}
 	s.set.Store(stored)
 	s.doubts = 1
@@ -179,15 +183,4 @@ func (n toPrimary) Dial(ctx context.Context, addr, service string) (net.Conn, er
 		n.s.update(n.s.doubt)
 	}
 	return c, err
-}
-
-// Problems returns what is wrong with the node's users.
-func (s *Sharer) Problems() (problems []health.Problem) {
-	if s.Sharing() && s.o.Config().RequirePass != "" && s.o.Users.Default().User().Open() {
-		problems = append(problems, health.Problemf(health.SettingsDiffer, "This node has requirepass, but the shared "+
-			"default user needs no password: give all nodes that password, and run CONFIG SET requirepass on one."))
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return append(problems, s.troubles...)
 }

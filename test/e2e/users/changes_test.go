@@ -191,3 +191,48 @@ func TestUpgradeNodeByNode(t *testing.T) {
 	change(g.Nodes[0], "", "ACL DELUSER app")
 	wantLogin(t, false, "app", appPassword, g.Nodes...)
 }
+
+func TestSaveReachesAllNodes(t *testing.T) {
+	o := sharing(t, "--cluster-copies", "1")
+	o.Nodes = 1
+	g := group.New(t, o)
+	a, b := g.Nodes[0], g.Add(proc.Loopback)
+	for _, n := range g.Nodes {
+		n.Flags = []string{"--aclfile", writeFile(t, "users.acl", "user default on >"+password+" ~* &* +@all\nuser "+appUser)}
+	}
+	g.StartAll()
+	g.WaitInSync()
+	waitShared(a, b)
+	change(a, "", "ACL DELUSER app")
+
+	b.Kill()
+	change(a, "bring back old ones: "+b.Addr(), "ACL SAVE")
+	b.Start()
+	change(b, `differ in [\"app\"]`, "CLUSTER.STATUS")
+
+	change(a, "OK", "ACL SAVE")
+	waitUnmentioned(b, "differ in")
+	change(b, "OK", "ACL LOAD")
+	wantLogin(t, false, "app", appPassword, a, b)
+}
+
+// The node logs in with masterauth, so only clients would notice that the new password is ignored.
+func TestIgnoredRequirepassIsAProblem(t *testing.T) {
+	o := sharing(t, "--cluster-copies", "1")
+	o.Nodes = 1
+	n := group.Start(t, o).Nodes[0]
+	waitShared(n)
+	n.Flags = []string{"--requirepass", "new"}
+	n.Start()
+	change(n, "requirepass does not work", "CLUSTER.STATUS")
+	change(n, "OK", "ACL SETUSER default >new")
+	waitUnmentioned(n, "requirepass")
+}
+
+func TestFounderWithAWrongMasterauth(t *testing.T) {
+	g := group.New(t, sharing(t))
+	g.Nodes[2].Flags = []string{"--masterauth", "mistyped"}
+	g.StartAll()
+	change(g.Nodes[0], "a node logs in with masteruser and masterauth", "CLUSTER.STATUS")
+	waitUnmentioned(g.Nodes[0], "lacks the service")
+}
