@@ -121,9 +121,15 @@ func startClusterStorm(t *testing.T, archived bool, all *score) *clusterStorm {
 		w.archive = "file://" + t.TempDir()
 		flags = append(flags, "--archive-url", w.archive, "--archive-interval", "700ms")
 	}
+	if *mixedFlag {
+		flags = append(flags, releasedFormat...)
+	}
 	w.Cluster = group.NewCluster(t, group.Options{Binary: binary, Etcd: w.etcd.url(), Flags: flags})
 	w.NewGroup("g1", proc.Loopback)
-	w.NewGroup("g2", proc.Loopback, proc.Loopback)
+	pair := w.NewGroup("g2", proc.Loopback, proc.Loopback)
+	if *mixedFlag {
+		pair.Nodes[1].Binary = lastRelease(t)
+	}
 	w.NewGroup("g3", proc.Loopback)
 
 	s := &clusterStorm{clusterWorld: w, chronicle: newChronicle(), score: all, dice: newRand(0)}

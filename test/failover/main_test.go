@@ -13,8 +13,9 @@ import (
 )
 
 var (
-	seedFlag = flag.Uint64("failover.seed", 1, "seed of the random choices; 0: a new one")
-	longFlag = flag.Bool("failover.long", false, "full sizes and times, with the default cluster-failover-time")
+	seedFlag  = flag.Uint64("failover.seed", 1, "seed of the random choices; 0: a new one")
+	longFlag  = flag.Bool("failover.long", false, "full sizes and times, with the default cluster-failover-time")
+	mixedFlag = flag.Bool("failover.mixed", false, "the storms have the last release among the nodes of each world")
 )
 
 func TestMain(m *testing.M) {
@@ -39,6 +40,12 @@ func pick[T any](short, long T) T {
 	}
 	return short
 }
+
+// lastRelease returns the binary of the newest released version.
+func lastRelease(t testing.TB) string { return proc.Release{Commit: "3476c82"}.Build(t) }
+
+// releasedFormat is the flag with which lastRelease can open the directories of this version.
+var releasedFormat = []string{"--data-format", "5"}
 
 // steadyTime is a cluster-failover-time that the load of other tests does not reach.
 func steadyTime() time.Duration { return pick(4*time.Second, time.Second) }

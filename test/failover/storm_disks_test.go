@@ -29,7 +29,7 @@ func (s *storm) prepareMachines() {
 		s.injected[n] = new(faults.Set)
 		s.inject(n, func(f *faults.Set) { f.Volatile = true })
 		if s.traits.has(mixed | failpoints) {
-			n.Flags = []string{"--data-format", "4"}
+			n.Flags = releasedFormat
 		}
 	}
 	if s.etcd != nil {
@@ -65,7 +65,8 @@ var (
 	// A node that is short of space removes old history, and may then have enough.
 	fullDisk = hazard{
 		name: "full disk", layer: inDisk, needs: erasing, codes: []string{"disk-full"}, harmless: true, stops: true,
-		begin: func(s *storm, n, _ *group.Node) func() { return s.fillDisk(n, false) },
+		latent: true,
+		begin:  func(s *storm, n, _ *group.Node) func() { return s.fillDisk(n, false) },
 	}
 	floodedDisk = hazard{
 		name: "disk that stays full", layer: inDisk, needs: erasing, codes: []string{"disk-full"}, stops: true,
@@ -91,7 +92,7 @@ var (
 
 	// The node must mend itself. It exits if the other nodes can't help it in time.
 	damaged = hazard{
-		name: "damaged file", needs: erasing, lasting: true, harmless: true, stops: true, fragile: true,
+		name: "damaged file", needs: erasing, lasting: true, harmless: true, stops: true, fragile: true, latent: true,
 		begin: func(s *storm, n, _ *group.Node) func() {
 			n.Kill()
 			s.damage(n.Dir)

@@ -34,6 +34,7 @@ type hazard struct {
 	brief    bool // it never lasts
 	lasting  bool // it never passes before the group is healthy
 	harmless bool // the group may be healthy in spite of it
+	latent   bool // it may do its harm at any later time, so "healthy" promises nothing meanwhile
 	stops    bool // the node may exit or refuse to start; its last words then name the fault
 	fragile  bool // the node may lose data
 	deaf     bool // the node may be unable to talk to the others
@@ -142,6 +143,8 @@ func (s *storm) lift(p problem) bool {
 	if f != nil {
 		s.count("lifted for " + p.Code)
 		s.end(f, fmt.Sprintf("%s (%s): the operator", p.Code, strings.TrimSuffix(p.Text, ".")))
+	} else if about != nil && about.Awake() && strings.Contains(p.Text, "send it BGSAVE") {
+		_, _ = about.Do("BGSAVE") // the next status tells
 	}
 	return f != nil
 }

@@ -30,7 +30,7 @@ var (
 var hazards = []*hazard{
 	&killed, &killed, &restarted, &terminated, &paused, &paused,
 	&powerCut, &powerCut, &damaged, &damaged, &emptied,
-	&wrongFlag, &wrongFlag, &lowMemory, &oldBinary, &oldBinary, &oldBinary,
+	&wrongFlag, &wrongFlag, &lowMemory, &minReplicas, &oldBinary, &oldBinary, &oldBinary,
 	&isolated, &isolated, &closedPort, &narrowLink,
 	linkHazard("cut", netns.Fault{Down: true}, netns.Fault{Down: true}),
 	linkHazard("cut outwards", netns.Fault{Down: true}, netns.Fault{}),
@@ -90,8 +90,12 @@ var (
 		},
 	}
 	lowMemory = hazard{
-		name: "low maxmemory", codes: []string{"writes-refused"}, harmless: true,
+		name: "low maxmemory", codes: []string{"writes-refused", "successor-unfit"}, harmless: true,
 		begin: func(s *storm, n, _ *group.Node) func() { return s.restartWith(n, "--maxmemory 1") },
+	}
+	minReplicas = hazard{
+		name: "high min-replicas-to-write", codes: []string{"writes-refused", "no-failover"},
+		begin: func(s *storm, n, _ *group.Node) func() { return s.restartWith(n, "--min-replicas-to-write 2") },
 	}
 
 	// The release has no failpoints, so its boot id differs as after a power cut.
@@ -148,7 +152,7 @@ func linkHazard(name string, out, in netns.Fault) *hazard {
 
 // leak is an application that opens connections whenever the node takes one, and never closes them.
 var leak = hazard{
-	name: "leak of connections", layer: inClients, harmless: true,
+	name: "leak of connections", layer: inClients, harmless: true, latent: true,
 	begin: func(s *storm, n, _ *group.Node) func() {
 		return s.repeat(func(ctx context.Context) {
 			for ctx.Err() == nil {

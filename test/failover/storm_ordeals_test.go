@@ -47,6 +47,11 @@ var ordeals = []*ordeal{
 		s.watch(0.3)
 		s.change(func() { first.Stop(); first.Launch() })
 	}},
+	{"all links lose large packets", 0, func(s *storm, primary, first, _ *group.Node) {
+		s.begin(&narrowLink, primary)
+		s.begin(&narrowLink, first)
+		s.watch(replaceWithin)
+	}},
 	{"an endless script", 0, func(s *storm, primary, _, _ *group.Node) { s.begin(&endlessScript, primary) }},
 	{"a machine is gone", erasing, func(s *storm, _, _, _ *group.Node) { s.begin(&gone, s.fragile) }},
 	{"all nodes are killed", 0, func(s *storm, primary, first, second *group.Node) {

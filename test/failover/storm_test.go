@@ -26,7 +26,7 @@ var (
 	pauseFlag   = flag.Duration("failover.pause", 200*time.Millisecond, "the longest pause of a client of TestStorm")
 	onlyFlag    = flag.String("failover.only", "", "a pattern: TestStorm causes only the faults whose names match")
 	withoutFlag = flag.String("failover.without", "^$", "a pattern: TestStorm causes no fault whose name matches")
-	releaseFlag = flag.Bool("failover.release", false, "TestStorm runs the last release, on which it must fail")
+	releaseFlag = flag.Bool("failover.release", false, "TestStorm runs the release bead28c, on which it must fail")
 )
 
 // traits say which faults and commands a world has.
@@ -62,11 +62,15 @@ var climates = []climate{
 // TestStorm causes faults, several at a time, while clients of all kinds work and a judge compares
 // the status of each node with a probe. An operator ends the faults that last, by following the
 // status. Each round must end with a healthy group, linearizable histories and equal digests.
+// Whenever a status says "healthy", the group must survive the loss of a node.
 func TestStorm(t *testing.T) {
 	t.Parallel()
 	t.Logf("seed %d", *seedFlag)
 	for i := range *worldsFlag {
 		c := climates[i%len(climates)]
+		if *mixedFlag {
+			c.traits = (c.traits | erasing | mixed) &^ wrongClocks // a release has no failpoint for its clock
+		}
 		t.Run(fmt.Sprint(i, "-", c.name), func(t *testing.T) {
 			t.Parallel()
 			s := startStorm(t, c.traits, *releaseFlag)
@@ -127,8 +131,10 @@ type storm struct {
 func startStorm(t *testing.T, has traits, release bool) *storm {
 	s := &storm{traits: has, injected: map[*group.Node]*faults.Set{}, counts: map[string]int{}, rng: newRand(0)}
 	s.doomed = make(map[*group.Node]*proc.Server)
-	if release || has.has(mixed) {
-		s.release = proc.Releases[len(proc.Releases)-1].Build(t)
+	if release {
+		s.release = proc.Release{Commit: "bead28c"}.Build(t)
+	} else if has.has(mixed) {
+		s.release = lastRelease(t)
 	}
 	s.binary = s.release
 	if !release {
@@ -171,8 +177,8 @@ func startStorm(t *testing.T, has traits, release bool) *storm {
 // refusedInStorm is refused, with the errors that the faults of a storm call for.
 func refusedInStorm(r *wire.Reply) bool {
 	code, _, _ := strings.Cut(r.Text(), " ")
-	return refused(r) || r.IsError() &&
-		(isLockedOut(r) || slices.Contains([]string{"MISCONF", "OOM", "BUSY", "NOAUTH", "UNBLOCKED"}, code))
+	codes := []string{"MISCONF", "OOM", "BUSY", "NOAUTH", "NOREPLICAS", "UNBLOCKED"}
+	return refused(r) || (r.IsError() && (isLockedOut(r) || slices.Contains(codes, code)))
 }
 
 // round causes some faults, lets the operator mend the group, and checks what the clients saw.
@@ -198,6 +204,11 @@ func (s *storm) round(number int, opening *ordeal) {
 	default:
 		s.blow(hazards)
 	}
+	if len(s.active) > 0 {
+		s.checkSurvival()
+	}
+	s.mend()
+	s.checkSurvival()
 	s.mend()
 
 	s.errands.running.Wait()
