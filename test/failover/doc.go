@@ -11,6 +11,8 @@
 //	gone_test.go           nothing runs for a client of the primary port that has gone
 //	queue_test.go          a job queue on all primary ports, under random faults
 //	subscribers_test.go    handovers neither lose nor repeat a published message
+//	network_test.go        an outage of DNS; links that lose large packets
+//	procedures_test.go     the procedures of the guides, each in a drill with go-redis
 //	bench_test.go          the time until writes resume; a long run of full load
 //
 // The storm has these parts:
@@ -21,6 +23,7 @@
 //	storm_faults    which faults are active, and which problem names which fault
 //	storm_hazards   faults of processes, the network, clients and clocks; see also _disks and _etcd
 //	storm_ordeals   rounds whose faults need an order, such as the replacement of a primary
+//	storm_survival  after a status of "healthy", the loss of a node is survived
 //	storm_errands   single commands, such as FLUSHALL and PAST.UNDO
 //
 // The files cluster_*_test.go test a cluster of several groups, on the loopback address:

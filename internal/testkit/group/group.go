@@ -124,6 +124,9 @@ func (g *Group) Founders() string {
 	return strings.Join(g.founders, ",")
 }
 
+// SetPassword changes Options.Password, for later starts and connections.
+func (g *Group) SetPassword(password string) { g.options.Password = password }
+
 // flags returns the flags that all nodes on a host have.
 func (g *Group) flags(host proc.Host) []string {
 	flags := []string{"--cluster-nodes", g.Founders()}
