@@ -53,8 +53,10 @@ func newDrill(t *testing.T, page string) *drill {
 	return d
 }
 
-// drillFlags are those of each server in a drill.
-var drillFlags = []string{"--shards", "1", "--user", "app on >" + appPassword + " ~* &* +@all"}
+// drillFlags are those of each server in a drill. A busy machine should cause no failover.
+var drillFlags = []string{
+	"--shards", "1", "--cluster-failover-time", "3s", "--user", "app on >" + appPassword + " ~* &* +@all",
+}
 
 func (d *drill) newGroup(flags ...string) *group.Group {
 	return group.New(d.t, group.Options{Password: d.password, Flags: slices.Concat(drillFlags, flags)})

@@ -58,7 +58,7 @@ func dial(ctx context.Context, cfg *config.Config, addr, service string, secure 
 	return conn, nil
 }
 
-// smallSegment fits into 1,280 bytes with the headers of TCP and IP. Each link of IPv6 carries that.
+// smallSegment fits into 1,280 bytes with the headers of TCP and IP. Each IPv6 link carries that.
 const smallSegment = 1200
 
 // useSmallSegments limits the packets of a new connection, in both directions. A link with a wrong
