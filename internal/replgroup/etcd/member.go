@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -105,6 +106,8 @@ type member struct {
 
 	stopped  chan struct{} // closed when etcd has released its files; a failure can prevent that
 	changing chan struct{} // has an element while this member changes the membership
+
+	full atomic.Bool // etcd has an alarm for space; asking etcd itself may wait for the disk
 }
 
 // startMember starts etcd in the background.

@@ -21,7 +21,7 @@ func (s *Store) Problems() []health.Problem {
 	if s.own == nil {
 		return nil
 	}
-	if m := s.own.running(); m != nil && len(m.spaceAlarms()) > 0 {
+	if m := s.own.running(); m != nil && m.full.Load() {
 		return []health.Problem{replgroup.BuiltInEtcdFull}
 	}
 	problem := s.own.trouble()

@@ -27,6 +27,7 @@ const (
 // keepSmall frees space in etcd until the member ends.
 func (f *founder) keepSmall(m *member) {
 	for retry.Sleep(m.ctx, cadence.Until(spaceEvery)) == nil {
+		m.full.Store(len(m.spaceAlarms()) > 0)
 		if m.srv.Lead() == 0 {
 			continue
 		}
