@@ -77,14 +77,20 @@ func (d *drill) connect() {
 	for _, n := range d.Nodes {
 		addrs = append(addrs, n.PrimaryAddr())
 	}
-	d.connectTo(addrs...)
+	d.connectTo(new(net.Dialer), addrs...)
 }
 
-func (d *drill) connectTo(addrs ...string) {
+// dialer connects with or without TLS.
+type dialer interface {
+	DialContext(ctx context.Context, network, addr string) (net.Conn, error)
+}
+
+// connectTo lets the application write to any of the addresses.
+func (d *drill) connectTo(via dialer, addrs ...string) {
 	d.write(redis.NewClient(&redis.Options{
 		Addr: addrs[0], Username: "app", Password: appPassword,
 		Dialer: func(ctx context.Context, network, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, network, addrs[rand.IntN(len(addrs))])
+			return via.DialContext(ctx, network, addrs[rand.IntN(len(addrs))])
 		},
 	}))
 }

@@ -1,8 +1,10 @@
 package failover
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -39,6 +41,7 @@ var procedures = []struct {
 	{"shards", groupGuide, changeShards, false},
 	{"upgrade and go back", "reference/stability.md", upgradeAndGoBack, false},
 	{"add a password", "reference/replication.md", addPassword, true},
+	{"add TLS", "reference/replication.md", addTLS, true},
 	{"change the password", securityGuide, func(d *drill) { d.begin(); changePassword(d) }, true},
 	{"restart with a new password", securityGuide, restartWithNewPassword, false},
 	{"lost password", securityGuide, replaceLostPassword, true},
@@ -172,7 +175,7 @@ func leaveAndBegin(d *drill) {
 
 // beginWith makes a group of a single server, which the application uses until then.
 func beginWith(d *drill, server *group.Node) {
-	d.connectTo(server.Addr())
+	d.connectTo(new(net.Dialer), server.Addr())
 	d.says("Restart the server with `cluster-nodes`, and start the other founders with empty directories.")
 	server.Stop()
 	server.Flags = nil
@@ -286,6 +289,25 @@ func addPassword(d *drill) {
 	d.roll(d.Nodes, "--masterauth", oldPassword)
 	d.roll(d.Nodes, "--requirepass", oldPassword)
 	d.password = oldPassword
+}
+
+func addTLS(d *drill) {
+	d.begin()
+	d.says("| TLS | `tls-port` and the three TLS files | `tls-replication yes`, and the TLS ports in `cluster-nodes` |")
+	cert, key := proc.Certificate(d.t)
+	var list, primaryPorts []string
+	for _, n := range d.Nodes {
+		secure := &group.Node{Host: n.Host, Port: group.ReservePort(d.t)}
+		list, primaryPorts = append(list, secure.Addr()), append(primaryPorts, secure.PrimaryAddr())
+		n.Flags = []string{"--tls-port", fmt.Sprint(secure.Port), "--tls-auth-clients", "no"}
+	}
+	d.roll(d.Nodes, "--tls-cert-file", cert, "--tls-key-file", key, "--tls-ca-cert-file", cert)
+
+	secondPass := []string{"--tls-replication", "yes", "--cluster-nodes", strings.Join(list, ",")}
+	d.roll(d.Nodes[:1], secondPass...)
+	d.says("During the second pass, clients must change to the new ports.")
+	d.connectTo(&tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}, primaryPorts...)
+	d.roll(d.Nodes[1:], secondPass...)
 }
 
 func changePassword(d *drill) {
