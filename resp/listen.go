@@ -2,14 +2,13 @@ package resp
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"io/fs"
 	"net"
-	"os"
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/kevydb/kevy/internal/base/unixsocket"
 )
 
 // listener is one listening address. A net.Listener owns the socket. Event loops use a duplicate of
@@ -28,28 +27,21 @@ type listener struct {
 // bind opens a listening socket.
 func (s *Server) bind(network, addr string, opt ListenOptions) (*listener, error) {
 	l := &listener{opt: opt}
+	var err error
 	if network == "unix" {
 		l.path = addr
-		if err := removeStale(addr); err != nil {
-			return nil, err
-		}
+		l.nl, err = unixsocket.Listen(addr, fs.FileMode(opt.Mode))
+	} else {
+		lc := net.ListenConfig{KeepAlive: -1, Control: func(network, _ string, rc syscall.RawConn) error {
+			return prepareSocket(network, rc, s.keepAlive())
+		}}
+		lc.SetMultipathTCP(false)
+		l.nl, err = lc.Listen(context.Background(), network, addr)
 	}
-
-	lc := net.ListenConfig{KeepAlive: -1, Control: func(network, _ string, rc syscall.RawConn) error {
-		return prepareSocket(network, rc, s.keepAlive())
-	}}
-	lc.SetMultipathTCP(false)
-	nl, err := lc.Listen(context.Background(), network, addr)
 	if err != nil {
 		return nil, err
 	}
-
-	l.nl, l.addr = nl, nl.Addr()
-	if l.path != "" && opt.Mode != 0 {
-		if err := os.Chmod(l.path, fs.FileMode(opt.Mode)); err != nil {
-			return nil, errors.Join(err, nl.Close())
-		}
-	}
+	l.addr = l.nl.Addr()
 	return l, nil
 }
 
@@ -64,21 +56,6 @@ func (l *listener) prepare(keepAlive time.Duration) error {
 		return err
 	}
 	return prepareSocket(l.addr.Network(), rc, keepAlive)
-}
-
-// removeStale deletes the socket file that an earlier server left at path. It refuses to delete any
-// other kind of file.
-func removeStale(path string) error {
-	fi, err := os.Lstat(path)
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return nil
-	case err != nil:
-		return err
-	case fi.Mode()&fs.ModeSocket == 0:
-		return fmt.Errorf("resp: %s exists and is not a socket", path)
-	}
-	return os.Remove(path)
 }
 
 // atStop registers fn to be called when the listener stops. If the listener has stopped already, it

@@ -8,6 +8,7 @@
 //	decimal     parses and formats integers and most scores, faster than strconv
 //	goroutine   tells goroutines apart, and keeps a value for each
 //	longcopy    copies very long byte slices, and lets other goroutines run meanwhile
+//	procage     how long a process has been running
 //	procargs    hides secrets of the command line from ps
 //	respmap     writes tagged structs as RESP maps, and reads them back
 //	retry       pauses between attempts: exponential backoff, and a sleep that a context ends
@@ -15,6 +16,7 @@
 //	slab        hands out short-lived values from one array
 //	slot        the hash slot of a key, sets of slots, and markers
 //	units       the one grammar of times, durations and sizes
+//	unixsocket  listens on a Unix socket, unless another process does
 //	vector      loops over bitmaps and HyperLogLogs, with AVX2 where the processor has it
 //	words       splits a line into words as Redis does, and quotes a word for a shell
 package base

@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/signal"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/procage"
 	"github.com/kevydb/kevy/internal/client/login"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/log"
@@ -67,7 +69,7 @@ func feedCommand() *command {
 func (t *tool) tail(o *feedOptions) int {
 	// A client that the shell starts right after this program can write before this line runs. A much
 	// older process was another program before (exec).
-	if age := processAge(); age > 0 && age < 2*time.Second {
+	if age := procage.Of(os.Getpid()); age > 0 && age < 2*time.Second {
 		o.started = time.Now().Add(-age)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)

@@ -92,6 +92,7 @@ func serveWithLog(cfg *config.Config, o Options, back *background) error {
 	level.Set(server.SlogLevel(cfg.LogLevel))
 	logger := NewLogger(output, cfg.LogFormat, level)
 	logWarnings(logger, cfg)
+	leaveFilesInUse(cfg, logger)
 
 	releaseProgramPages()
 	started, err := serveConfig(cfg, logger, level, func() {

@@ -5,9 +5,9 @@ import (
 	"io/fs"
 	"log/slog"
 	"net"
-	"os"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/unixsocket"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/server/acl"
@@ -74,28 +74,10 @@ func standInListeners(cfg *config.Config) (open []net.Listener) {
 			add(cfg.TLSPort, secure)
 		}
 	}
-	if l := standInSocket(cfg.UnixSocket, fs.FileMode(cfg.UnixSocketPerm)); l != nil {
-		open = append(open, l)
+	if cfg.UnixSocket != "" {
+		if l, err := unixsocket.Listen(cfg.UnixSocket, fs.FileMode(cfg.UnixSocketPerm)); err == nil {
+			open = append(open, l)
+		}
 	}
 	return open
-}
-
-// standInSocket listens on a unix socket with a file mode, 0 for the default. It returns nil if
-// there is no path, or if that fails.
-func standInSocket(path string, mode fs.FileMode) net.Listener {
-	if path == "" {
-		return nil
-	}
-	if info, err := os.Lstat(path); err == nil && info.Mode()&fs.ModeSocket != 0 {
-		_ = os.Remove(path) // a server that was killed has left it
-	}
-	l, err := net.Listen("unix", path)
-	if err != nil {
-		return nil
-	}
-	if mode != 0 && os.Chmod(path, mode) != nil {
-		l.Close()
-		return nil
-	}
-	return l
 }

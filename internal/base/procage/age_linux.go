@@ -1,4 +1,4 @@
-package cli
+package procage
 
 import (
 	"os"
@@ -9,14 +9,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// processAge returns how long ago the process was created, up to 10 ms too much. It returns 0 if
+// Of returns how long ago a process was created, up to 10 ms too much. It returns 0 if
 // that is not known.
-func processAge() time.Duration {
+func Of(pid int) time.Duration {
 	const (
 		tick       = 10 * time.Millisecond // the unit of times in /proc
 		startField = 19                    // "starttime", counted from 0 after the program's name
 	)
-	data, err := os.ReadFile("/proc/self/stat")
+	data, err := os.ReadFile("/proc/" + strconv.Itoa(pid) + "/stat")
 	fields := strings.Fields(string(data[strings.LastIndexByte(string(data), ')')+1:]))
 	var now unix.Timespec
 	if err != nil || len(fields) <= startField || unix.ClockGettime(unix.CLOCK_BOOTTIME, &now) != nil {

@@ -1,0 +1,2 @@
+// Package procage tells how long a process has been running.
+package procage
