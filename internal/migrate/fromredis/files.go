@@ -50,6 +50,8 @@ func typeOf(kind rdb.Kind) state.Type {
 
 // reading is one pass over the files.
 type reading struct {
+	leftOutKeys *LeftOutKeys // may be nil
+
 	ctx   context.Context
 	o     *Options
 	r     *Result
@@ -119,6 +121,7 @@ func (p *reading) rdb(in *bufio.Reader) (int64, error) {
 			what := e.Reason
 			if e.Key != nil {
 				what = fmt.Sprintf("key %.60q: %s", e.Key, e.Reason)
+				p.leftOutKeys.add(e.Key)
 			}
 			p.r.leaveOut(what)
 		}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -37,6 +38,7 @@ func (s *stream) foreign(args [][]byte, why string) error {
 		return refused(args, why+" "+leaveHint)
 	}
 	s.leaveOut(describe(args))
+	s.leftOutKeys.addCommand(args)
 	return nil
 }
 
@@ -53,23 +55,50 @@ func describe(args [][]byte) string {
 // there can fail here, as RENAME of a module's key does. Such a command is left out too. If it has
 // replaced a key in the source, that key is deleted, so that its old value does not stay.
 func (d *store) runOrLeaveOut(q *request, run func() error) error {
-	err := runOne(d.c, &d.w, q, run)
 	if d.leaveOut == nil {
-		return err
+		return runOne(d.c, &d.w, q, run)
 	}
+	err := runOne(d.c, &d.w, withoutXX(q), run)
 	var refusal *CommandError
 	failed := errors.As(err, &refusal) && concernsData(refusal.Reply)
-	copiedNothing := err == nil && strings.EqualFold(string(q.args[0]), "COPY") && string(d.w.Buf) == ":0\r\n"
-	if !failed && !copiedNothing {
+	foundNoKey := err == nil && string(d.w.Buf) == ":0\r\n" && slices.Contains(onAnyType, d.c.Cmd.Name)
+	if !failed && !foundNoKey {
 		return err
 	}
 
 	d.leaveOut(describe(q.args))
+	d.leftOutKeys.addCommand(q.args)
 	db, key, ok := replacedKey(q)
 	if !ok {
 		return nil
 	}
 	return runOne(d.c, &d.w, &request{db, [][]byte{[]byte("DEL"), key}}, run)
+}
+
+// onAnyType has the commands that also work on the key of a module, and reply 0 if it is missing.
+// DEL is not among them, because both sides agree afterwards.
+var onAnyType = []string{"copy", "move", "expire", "expireat", "pexpire", "pexpireat", "persist"}
+
+// withoutXX removes the condition from SET k v XX and from MSETEX with XX. A source passes on only
+// commands whose condition has held, but here the key may have been left out.
+func withoutXX(q *request) *request {
+	firstOption := len(q.args)
+	switch name := string(q.args[0]); {
+	case strings.EqualFold(name, "SET"):
+		firstOption = 3
+	case strings.EqualFold(name, "MSETEX") && len(q.args) > 1:
+		keys, _ := strconv.ParseUint(string(q.args[1]), 10, 30) // the planner refuses another word
+		firstOption = 2 + 2*int(keys)
+	}
+	for i := firstOption; i < len(q.args); i++ {
+		switch strings.ToUpper(string(q.args[i])) {
+		case "XX":
+			return &request{q.db, slices.Concat(q.args[:i], q.args[i+1:])}
+		case "IFEQ", "IFNE":
+			i++ // the value to compare with may be the text XX
+		}
+	}
+	return q
 }
 
 // concernsData reports whether an error reply is about keys, and not about the state of the store.

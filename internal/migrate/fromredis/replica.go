@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/script"
 	"github.com/kevydb/kevy/log"
@@ -30,6 +33,8 @@ const noOffset = 1
 type Replica struct {
 	// LeaveOut, if not nil, is asked for each connection whether to skip what kevy does not have.
 	LeaveOut func() bool
+	// LeftOutKeys has the keys that were skipped. Any goroutine may use it.
+	LeftOutKeys LeftOutKeys
 
 	eng    *engine.Engine
 	logger *slog.Logger
@@ -38,20 +43,24 @@ type Replica struct {
 	at     position
 	offset atomic.Int64 // offset that the present link has reached
 
+	advanced chan struct{} // see Advanced
+	undosMu  sync.Mutex    // guards undosFile
+
 	loaded bool // loadPosition has run
 }
 
 // NewReplica returns a Replica that has no position in a server's stream yet.
 func NewReplica(eng *engine.Engine, logger *slog.Logger) *Replica {
-	r := &Replica{eng: eng, logger: discard(logger), to: newStore(eng)}
-	r.to.replays = true
+	r := &Replica{eng: eng, logger: discard(logger), to: newStore(eng), advanced: make(chan struct{}, 1)}
+	r.to.replays, r.to.leftOutKeys = true, &r.LeftOutKeys
 	r.s = r.newStream()
 	return r
 }
 
 // newStream returns a stream that takes all databases which the store has.
 func (r *Replica) newStream() stream {
-	return stream{to: r.to, dbs: &databases{count: r.eng.Databases()}, leaveOut: r.to.leaveOut}
+	dbs := &databases{count: r.eng.Databases()}
+	return stream{to: r.to, dbs: dbs, leaveOut: r.to.leaveOut, leftOutKeys: &r.LeftOutKeys}
 }
 
 // noteLeftOut counts something that is left out. The log names the first one of each full copy.
@@ -132,6 +141,7 @@ func (r *Replica) loadPosition() (err error) {
 	if r.at.Taken != 0 || r.at.Which == oneDatabase { // left by kevy import --db: other databases are missing
 		r.at = position{}
 	}
+	r.LeftOutKeys.setUnknown(r.at.LeftOut > 0)
 	r.offset.Store(r.at.Offset)
 	r.s.begin(r.at.DB)
 	return nil
@@ -154,6 +164,24 @@ func (r *Replica) settled(note func(func(*replica.Status))) {
 		s.FromRedis, s.PrimaryID, s.PrimaryOffset = true, r.at.Replid, r.at.Offset
 		s.Frames, s.LeftOut = r.s.applied, r.at.LeftOut
 	})
+	select {
+	case r.advanced <- struct{}{}:
+	default: // nobody has taken the last signal
+	}
+}
+
+// showProgress returns a meter for a full copy, whose numbers reach the status until stop is called.
+func showProgress(ctx context.Context, note func(func(*replica.Status))) (meter *history.Meter, stop func()) {
+	meter = new(history.Meter)
+	ctx, cancel := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for more := true; more; more = retry.Sleep(ctx, 200*time.Millisecond) == nil {
+			_, done, total := meter.Read()
+			note(func(s *replica.Status) { s.SyncBytes, s.SyncTotal = int64(done), int64(total) })
+		}
+	})
+	return meter, func() { cancel(); wg.Wait() }
 }
 
 // copy makes a full copy of the primary's data, and replaces the store's state by it.
@@ -167,14 +195,20 @@ func (r *Replica) copy(ctx context.Context, l *link, note func(func(*replica.Sta
 	// The primary may have sent everything long before the copy is in place here. From then on it
 	// drops a replica that is silent for its repl-timeout.
 	defer (&acker{nc: l.nc}).run()()
+	if err := r.doubtUndos(); err != nil {
+		return err
+	}
 	b, err := newNextState(ctx, r.eng)
 	if err != nil {
 		return err
 	}
 
 	// Clients read the old state while the copy arrives.
-	o, result := &Options{From: new(Source), Now: r.eng.Now, LeaveOut: r.s.leaveOut != nil}, newResult()
-	at, err := l.copy(&reading{ctx: ctx, o: o, r: result, dbs: r.s.dbs, to: b})
+	meter, stop := showProgress(ctx, note)
+	defer stop()
+	r.LeftOutKeys.setUnknown(false)
+	o, result := &Options{From: new(Source), Now: r.eng.Now, LeaveOut: r.s.leaveOut != nil, Meter: meter}, newResult()
+	at, err := l.copy(&reading{ctx: ctx, o: o, r: result, dbs: r.s.dbs, to: b, leftOutKeys: &r.LeftOutKeys})
 	if err != nil || ctx.Err() != nil {
 		b.l.Abandon()
 		return errors.Join(err, ctx.Err())
@@ -184,6 +218,8 @@ func (r *Replica) copy(ctx context.Context, l *link, note func(func(*replica.Sta
 		return err
 	}
 
+	// Frames get the time of their arrival, so no earlier state can change. A new log has voided that.
+	r.eng.SetReached(math.MaxInt64)
 	if result.LeftOut > 0 {
 		r.noteLeftOut(result.LeftOutNames[0])
 		r.at.LeftOut = result.LeftOut

@@ -22,9 +22,11 @@ type stream struct {
 	to  target // nil: only check
 	dbs *databases
 	// leaveOut is called for commands that kevy does not have. nil: refuse them.
-	leaveOut func(what string)
-	current  int // the selected database
-	rested   int // the selected database at the end of the last group
+	leaveOut    func(what string)
+	leftOutKeys *LeftOutKeys
+
+	current int // the selected database
+	rested  int // the selected database at the end of the last group
 
 	multi   bool      // between MULTI and EXEC
 	queue   []request // commands of the present group

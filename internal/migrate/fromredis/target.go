@@ -64,7 +64,8 @@ type store struct {
 	ticket  engine.Ticket
 	replays bool // the engine serves clients and is a replica of the commands' source
 	// leaveOut is called for commands that fail, because data was left out before. nil: refuse them.
-	leaveOut func(what string)
+	leaveOut    func(what string)
+	leftOutKeys *LeftOutKeys
 }
 
 func newStore(e *engine.Engine) *store {
@@ -149,6 +150,9 @@ func (d *store) apply(cause log.FrameCause, cmds []request) error {
 		return nil
 	}
 	if d.replays {
+		if mark := undoMarkOf(cmds); mark != nil {
+			return d.applyUndo(mark, cmds)
+		}
 		return d.e.Replay(d.c, &d.ticket, d.local, all)
 	}
 	return d.e.UpdateAs(cause, d.c, &d.ticket, d.local, all)
