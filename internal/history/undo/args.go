@@ -32,7 +32,7 @@ func ParseRequest(c *past.Client, args [][]byte) (req Request, err error) {
 	}
 	text := func(name string) string { return string(options[name]) }
 	req = Request{Clients: lists["client"], Users: lists["user"], ID: text("id"), NewID: text("newid"), MayUse: c.MayUseDB}
-	if err := req.parseManner(options); err != nil {
+	if err := cmp.Or(req.parseManner(options), req.parseWriteTo(options)); err != nil {
 		return req, err
 	}
 

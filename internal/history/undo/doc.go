@@ -53,6 +53,9 @@
 // If the data directory does not go back far enough, the older frames and keys come from the
 // archive (source.go). That is the case on a node that has joined its replica group since.
 //
+// Beside a Redis the groups are written into that server, and return in its replication stream
+// (remote.go, remote_write.go). WATCH takes the place of the locks.
+//
 // In a cluster a group undoes the changes of the slots that it serves (cluster.go). Slots that have
 // moved since the first point have a leg in the log of each group that had them. The replays of one
 // leg hand their timelines to those of the next, so the result is the same as without a move.

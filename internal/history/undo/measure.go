@@ -28,7 +28,7 @@ func (r *run) measure() (grow int64, err error) {
 		return grow, nil
 	}
 	grow = 0
-	now := r.Engine.Now()
+	now := r.now()
 	for _, p := range r.replays {
 		for _, d := range p.databases {
 			bytes, err := r.growth(p, d, now)

@@ -22,6 +22,7 @@ import (
 type replay struct {
 	*selection
 	databases map[int]*database
+	firstMS   int64 // the time of the first matching frame
 	counted   int64 // the bytes of the timelines that run.copied has
 
 	end *log.Cursor // where the keys have left for another group; nil if they are still here
@@ -151,6 +152,9 @@ func (p *replay) frame(f *log.Frame) error {
 	}
 	var matches bool
 	matches, p.more = p.matching.from(p.next)
+	if matches && p.firstMS == 0 {
+		p.firstMS = f.TimeMS
+	}
 	if d := p.databases[int(f.DB)]; d != nil && f.Single {
 		d.prefetch(f.Key)
 	}

@@ -45,6 +45,8 @@ type Request struct {
 
 	// DryRun reports what would change, and changes nothing.
 	DryRun bool
+	// WriteTo, if set, writes the undo into the Redis that the store follows. It needs Host.Connect.
+	WriteTo *WriteTo
 	// ByUser and ByClient are the names of the caller, for the frames of the undo.
 	ByUser, ByClient string
 	// MayUse reports whether the caller may use a database. It is asked about the database that a
@@ -192,7 +194,7 @@ func IDIn(client string) string {
 	return ""
 }
 
-// author returns the author of the frames of an undo.
-func (q *Request) author(id string) log.Author {
-	return log.NewAuthor(cmp.Or(q.ByUser, "default"), strings.TrimSpace(idMark+id+" "+q.ByClient))
+// authorNames returns the author of the frames of an undo.
+func (q *Request) authorNames(id string) (user, client string) {
+	return cmp.Or(q.ByUser, "default"), strings.TrimSpace(idMark + id + " " + q.ByClient)
 }

@@ -26,6 +26,8 @@ type Host struct {
 	*past.Past
 	// Spare returns an error if the process can't spare so many bytes beside its keys. It may be nil.
 	Spare func(bytes int64) error
+	// Connect opens the Redis that the store follows, for an undo by the given author.
+	Connect func(ctx context.Context, to WriteTo, user, client string) (Remote, error)
 }
 
 // Undoer runs the undos of one store, one at a time. The zero value is ready for use. It is safe
@@ -98,6 +100,13 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	defer r.closeArchive()
 	defer func() { releaseAll(r.replays) }()
 
+	if req.WriteTo != nil {
+		if err := r.connect(); err != nil {
+			return nil, err
+		}
+		defer r.remote.Close()
+	}
+
 	// In a cluster it is normal that only some groups have matching changes.
 	err := r.prepare()
 	r.writers.explain(&r.req, &r.result)
@@ -141,6 +150,7 @@ type run struct {
 	ctx    context.Context
 	req    Request
 	ticket *engine.Ticket
+	remote Remote // nil: the undo is written into the store
 	result Result
 	report *report // fills in the result while keys are written
 	memory rules.Memory

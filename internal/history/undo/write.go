@@ -21,6 +21,9 @@ func (r *run) write() error {
 	if err != nil {
 		return err
 	}
+	if err := r.checkRemote(); err != nil {
+		return err
+	}
 	keys := r.tracked()
 	if !r.req.DryRun && keys > 0 {
 		// Without the names of their author, the frames could not be found by the ID.
@@ -31,12 +34,16 @@ func (r *run) write() error {
 	}
 	caller := r.ticket.Author
 	defer func() { r.ticket.Author, r.ticket.As = caller, log.NoCommand }()
-	w := writer{run: r, adds: grow > 0, author: r.req.author(r.result.ID), evictor: caller, counted: map[keyName]bool{}}
+	author := log.NewAuthor(r.req.authorNames(r.result.ID))
+	w := writer{run: r, adds: grow > 0, author: author, evictor: caller, counted: map[keyName]bool{}}
 	r.ticket.Author, r.ticket.As = w.author, rules.UndoCommand
 
 	// Transactions need the replays of all their shards. After them, each replay is freed when its
 	// keys are written.
 	r.begin("writing", keys)
+	if r.remote != nil && !r.req.DryRun {
+		return w.writeRemote()
+	}
 	for b := range r.batches(!r.req.DryRun && r.Engine.RecordsCommands()) {
 		if err := w.takeBackTransactions(b); err != nil {
 			return err
@@ -164,7 +171,7 @@ func (w *writer) takeBackTransactions(b *batch) error {
 
 // update brings plans up to date without a lock, and calls then with each.
 func (w *writer) update(plans []*keyPlan, then func(*keyPlan)) error {
-	now := w.Engine.Now()
+	now := w.now()
 	for _, k := range plans {
 		if err := k.update(now); err != nil {
 			return err
@@ -260,7 +267,7 @@ var errReplaced = errors.New("the log was replaced while the undo ran")
 // has added to the batch. A dry run takes no lock, and plans from the frames that it has.
 func (w *writer) group(shards log.ShardSet, replays []*replay, prepare func() error, plan func(now int64) error) error {
 	if w.req.DryRun {
-		return cmp.Or(w.cancelled(), plan(w.Engine.Now()))
+		return cmp.Or(w.cancelled(), plan(w.now()))
 	}
 	if err := w.admit(replays); err != nil {
 		return err
