@@ -57,9 +57,12 @@ func pastRestoreKeys(args [][]byte, pos []int) ([]int, bool) {
 // The options of PAST.UNDO: those with one value, those that can be repeated, and those without a
 // value.
 var (
-	undoSingles = []string{"since", "until", "command", "cause", "id", "db", "onconflict", "count", "newid"}
-	undoLists   = []string{"client", "user", "addr", "prefix", "key", "except"}
-	undoFlags   = []string{"partial", "exact", "unnamed"}
+	undoSingles = []string{
+		"since", "until", "command", "cause", "id", "db", "onconflict", "count", "newid",
+		"writeto", "writeuser", "writepassword",
+	}
+	undoLists = []string{"client", "user", "addr", "prefix", "key", "except"}
+	undoFlags = []string{"partial", "exact", "unnamed", "aftercopy"}
 
 	undoOptions = slices.Concat(undoSingles, undoLists)
 )
@@ -97,14 +100,15 @@ func UndoOptions(args [][]byte) (options map[string][]byte, lists map[string][]s
 	return options, lists, 0
 }
 
-// FlagsOf returns the flags of a request. A dry run of PAST.UNDO is no write, so a replica takes
-// it.
+// FlagsOf returns the flags of a request. PAST.UNDO with DRYRUN or WRITETO does not write to this
+// store, so a replica takes it.
 func (c *Command) FlagsOf(args [][]byte) Flags {
 	if c.Name != "past.undo" {
 		return c.Flags
 	}
 	options, _, _ := UndoOptions(args)
-	if _, dryRun := options["dryrun"]; dryRun {
+	_, dryRun := options["dryrun"]
+	if _, remote := options["writeto"]; dryRun || remote {
 		return c.Flags &^ Write
 	}
 	return c.Flags

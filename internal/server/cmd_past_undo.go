@@ -20,7 +20,7 @@ func pastUndoCommand(s *session, args [][]byte) {
 	req.ByUser, req.ByClient = s.user, s.info().Name
 
 	srv := s.srv
-	host := undo.Host{Past: client.Past, Spare: srv.spare}
+	host := undo.Host{Past: client.Past, Spare: srv.spare, Connect: srv.role.ConnectForUndo}
 	s.startJob(jobSeeks, func(j *job) {
 		result, err := srv.undoer.Undo(j.ctx, host, req, &j.ticket)
 		if err != nil {

@@ -18,6 +18,8 @@ PAST.UNDO [SINCE <point>] [UNTIL <point>] [CLIENT <name>]... [UNNAMED] [USER <na
     With MERGE, what others have written since is applied to the former values.
 PAST.UNDO ID <id> [DRYRUN]
     Revert an undo.
+PAST.UNDO ... WRITETO <run-id> [WRITEUSER <user>] [WRITEPASSWORD <password>] [AFTERCOPY]
+    Write the undo into the Redis that this server follows. INFO there shows its run_id.
 PAST.PROGRESS
     Show how far the running undo is.
 PAST.AT <point> <command> [<arg> ...]

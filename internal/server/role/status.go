@@ -1,9 +1,12 @@
 package role
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/hex"
 
+	"github.com/kevydb/kevy/internal/history/undo"
+	"github.com/kevydb/kevy/internal/migrate/writeback"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/log"
 )
@@ -64,6 +67,14 @@ func (m *Machine) LeavesOut() bool {
 	}
 	st := link.Status()
 	return st.FromRedis || st.Connects == 0 && m.Phase() == NoFailover
+}
+
+// ConnectForUndo opens the Redis that the server follows, for an undo by the given author.
+func (m *Machine) ConnectForUndo(ctx context.Context, to undo.WriteTo, user, client string) (undo.Remote, error) {
+	return writeback.Connect(ctx, writeback.Options{
+		WriteTo: to, Engine: m.eng, Link: m.link.Load(), Follower: m.fromRedis, Dial: m.opt.Dial,
+		ByUser: user, ByClient: client,
+	})
 }
 
 // Replicas returns the side that serves the server's own replicas. A replica can have some too.

@@ -30,6 +30,8 @@ func redacted(cmd *command.Command, args [][]byte) [][]byte {
 		hide = func(i int) bool { return i > 2 && is(i-1, "auth") || i > 3 && is(i-2, "auth") }
 	case "migrate": // MIGRATE host port key db timeout, then AUTH password or AUTH2 user password
 		hide = func(i int) bool { return i > 5 && (is(i-1, "auth") || is(i-1, "auth2") || is(i-2, "auth2")) }
+	case "past.undo":
+		hide = func(i int) bool { return i > 1 && is(i-1, "writepassword") }
 	default:
 		return args
 	}

@@ -1,0 +1,72 @@
+package writeback
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+
+	"github.com/kevydb/kevy/internal/client"
+)
+
+// conn is a connection to Redis that sends its commands in pipelines.
+type conn struct {
+	client *client.Conn
+	close  func()
+	db     int      // the selected database, or -1 if that is not known
+	verbs  []string // of the queued commands
+	args   [][]byte // memory for a command
+	broken error    // why the replies no longer match the commands
+}
+
+// open connects and logs in. The connection ends with the undo's context.
+func (r *redis) open() (*conn, error) {
+	c, err := r.endpoint.Connect(r.ctx)
+	if err != nil {
+		return nil, fmt.Errorf("connecting to Redis: %w", err)
+	}
+	stop := context.AfterFunc(r.ctx, c.Close)
+	return &conn{client: c, close: func() { stop(); c.Close() }}, nil
+}
+
+func (c *conn) queue(verb string, args ...[]byte) {
+	c.verbs = append(c.verbs, verb)
+	c.args = append(append(c.args[:0], []byte(verb)), args...)
+	c.client.Queue(c.args...)
+}
+
+// use queues a SELECT, unless the database is selected.
+func (c *conn) use(db int) {
+	if c.db != db {
+		c.queue("SELECT", number(int64(db)))
+		c.db = db
+	}
+}
+
+// flush sends the queued commands, and returns their replies. It fails if Redis has refused one.
+func (c *conn) flush() (replies []any, err error) {
+	verbs := c.verbs
+	c.verbs = nil
+	if c.broken == nil {
+		c.broken = c.client.Flush(replyLimit)
+	}
+	replies = make([]any, len(verbs))
+	for i := 0; i < len(verbs) && c.broken == nil; i++ {
+		replies[i], c.broken = c.client.Skip()
+	}
+	if c.broken != nil {
+		return nil, fmt.Errorf("the connection to Redis has failed: %w", c.broken)
+	}
+	return replies, firstRefusal(verbs, replies)
+}
+
+// firstRefusal returns the first error among the replies to some commands.
+func firstRefusal(verbs []string, replies []any) error {
+	for i, reply := range replies[:min(len(replies), len(verbs))] {
+		if refusal, refused := reply.(client.Error); refused {
+			return fmt.Errorf("the Redis server has refused %s: %w", verbs[i], refusal)
+		}
+	}
+	return nil
+}
+
+func number(n int64) []byte { return strconv.AppendInt(nil, n, 10) }

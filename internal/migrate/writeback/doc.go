@@ -1,0 +1,26 @@
+// Package writeback writes an undo into the Redis or Valkey that the store follows, while that
+// server's clients keep writing. It is the undo.Remote behind kevy undo --write-to.
+//
+// # One group
+//
+//	WATCH keys, TIME, INFO     Redis names the offset that its replication stream has reached
+//	(wait)                     the store applies the stream up to there; the undo updates its plans
+//	MULTI
+//	SET __kevy__:undo ...      which undo this is
+//	HSET user:1 ...            the effects, which are plain commands
+//	SET __kevy__:undo ...      the record of that key
+//	DEL __kevy__:undo
+//	EXEC                       fails if another client has changed one of the keys
+//
+// A write from before the WATCH is in the plan, and a later one makes EXEC fail. So none is lost.
+// The transaction returns in the stream, and package fromredis logs it as an undo with its records.
+// The log thus says exactly what is done, and the same undo again does only the rest.
+//
+// A large value would block Redis. It is built in steps under a temporary name, and the transaction
+// only renames it (stage.go).
+//
+// # Why the server writes, and not the tool
+//
+// The time from WATCH to EXEC decides whether a busy key can be written, and the plans are in the
+// server. The server connects only to its own primary, so a client can't point it at another host.
+package writeback

@@ -1,0 +1,284 @@
+package writeback
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"hash/maphash"
+	"iter"
+	"net"
+	"time"
+
+	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/undo"
+	"github.com/kevydb/kevy/internal/migrate/fromredis"
+	"github.com/kevydb/kevy/internal/replica"
+)
+
+const (
+	// replyLimit is how long Redis may take to answer, and the store to make progress in its stream.
+	replyLimit = 30 * time.Second
+	// watchStep is the most keys that Redis is asked to watch before it serves other clients again.
+	watchStep = 256
+)
+
+// Options say where an undo is written.
+type Options struct {
+	undo.WriteTo
+	Engine   *engine.Engine
+	Link     *replica.Replica // to the store's primary; nil if there is none
+	Follower *fromredis.Replica
+	Dial     func(ctx context.Context, addr string) (net.Conn, error)
+	// ByUser and ByClient are the author of the undo's frames.
+	ByUser, ByClient string
+}
+
+// redis is the primary during one undo. It implements undo.Remote.
+type redis struct {
+	Options
+	ctx      context.Context
+	endpoint client.Endpoint
+	conn     *conn
+	stage    stage
+
+	mark   []byte // the value of fromredis.UndoMark
+	is62   bool   // Redis 6.2, the oldest version that takes kevy's effects
+	copies uint64 // the link's full copies at the start
+	wrote  bool
+
+	// As of the last Watch:
+	nowMS                 int64
+	usedMemory, maxMemory int64
+}
+
+// Connect logs in to the store's primary, and waits until the store has all its writes. It fails
+// unless that primary is the Redis with the given run ID, and can take an undo.
+func Connect(ctx context.Context, o Options) (undo.Remote, error) {
+	if o.Link == nil {
+		return nil, errors.New("this kevy follows no Redis: undo without WRITETO (--write-to)")
+	}
+	link := o.Link.Status()
+	addr := net.JoinHostPort(link.Host, link.Port)
+	switch {
+	case !link.Up:
+		return nil, fmt.Errorf("TRYAGAIN the link to %s is down: %s", addr, cmp.Or(link.Err, "the full copy has not ended"))
+	case !link.FromRedis:
+		return nil, fmt.Errorf("this kevy follows the kevy %s, not a Redis: send the undo there", addr)
+	case !o.Engine.RecordsCommands():
+		return nil, errors.New("the log's format can't record what an undo has done: see data-format")
+	}
+
+	r := &redis{Options: o, ctx: ctx, copies: link.FullCopies}
+	r.endpoint = client.Endpoint{Addr: addr, User: o.User, Password: o.Password, Dial: o.Dial}
+	r.stage = stage{redis: r, seed: maphash.MakeSeed(), values: map[uint64]*stagedValue{}}
+	var err error
+	r.mark, err = json.Marshal(fromredis.UndoMark{Store: o.Engine.Dir().HashSeed(), User: o.ByUser, Client: o.ByClient})
+	if err != nil {
+		return nil, err
+	}
+	if r.conn, err = r.open(); err != nil {
+		return nil, err
+	}
+	if err = r.identify(); err == nil {
+		err = r.Watch(nil)
+	}
+	if err != nil {
+		r.conn.close()
+		return nil, err
+	}
+	return r, nil
+}
+
+// identify refuses a server that is not the one that the caller means, or that can't take an undo.
+func (r *redis) identify() error {
+	// A user without the permission for MULTI would run the commands of a group one by one.
+	r.conn.queue("INFO")
+	r.conn.queue("MULTI")
+	r.conn.queue("EXEC")
+	replies, err := r.conn.flush()
+	if err != nil {
+		return err
+	}
+	info := client.ParseInfo(replies[0])
+	var major, minor int
+	_, _ = fmt.Sscanf(info["redis_version"], "%d.%d", &major, &minor) // an unknown version counts as too old
+	r.is62 = major == 6 && minor >= 2
+
+	switch addr := r.endpoint.Addr; {
+	case info["run_id"] != r.RunID:
+		return fmt.Errorf("this kevy does not follow that server, but the Redis at %s", addr)
+	case info.InCluster():
+		return fmt.Errorf("the Redis at %s is a node of a cluster, which can't run the transactions of an undo", addr)
+	case info["role"] != "master":
+		return fmt.Errorf("the Redis at %s is a replica. Send REPLICAOF %s %s to kevy, and write to that primary",
+			addr, info["master_host"], info["master_port"])
+	case major < 7 && !r.is62:
+		return fmt.Errorf("the Redis at %s has version %s, and an undo needs 6.2 or later", addr, info["redis_version"])
+	}
+	return nil
+}
+
+// Now implements undo.Remote.
+func (r *redis) Now() int64 { return r.nowMS }
+
+// Fits implements undo.Remote. Beyond maxmemory Redis would evict other keys, or refuse writes.
+func (r *redis) Fits(grow int64) error {
+	need := grow + grow/2 // Redis needs more for a key than kevy does
+	if r.maxMemory == 0 || need <= 0 || r.usedMemory+need <= r.maxMemory {
+		return nil
+	}
+	return fmt.Errorf("OOM the undo needs about %d bytes in Redis, which uses %d of its maxmemory of %d. "+
+		"Raise maxmemory there, or undo fewer keys with PREFIX or DB", need, r.usedMemory, r.maxMemory)
+}
+
+// Check implements undo.Remote.
+func (r *redis) Check(keys iter.Seq[[]byte], sinceMS int64) error {
+	undoMS, err := r.Follower.UndoBeforeCopy()
+	if err != nil {
+		return err
+	}
+	if sinceMS <= undoMS && !r.AfterCopy {
+		return fmt.Errorf("kevy has copied Redis again since the undo of %s, so it can't tell how much of that undo "+
+			"Redis has: nothing was changed. AFTERCOPY (--after-copy) undoes the rest, and treats the keys that the "+
+			"copy has changed as conflicts", history.FormatMS(undoMS))
+	}
+	return r.Follower.LeftOutKeys.Check(keys)
+}
+
+// Watch implements undo.Remote.
+func (r *redis) Watch(keys []undo.RemoteKey) error {
+	c := r.conn
+	c.queue("UNWATCH")
+	for len(keys) > watchStep {
+		r.queueWatch(keys[:watchStep])
+		if _, err := c.flush(); err != nil {
+			return err
+		}
+		keys = keys[watchStep:]
+	}
+	r.queueWatch(keys)
+
+	// Redis 6.2 takes only one section in an INFO.
+	c.queue("TIME")
+	c.queue("INFO", []byte("memory"))
+	c.queue("INFO", []byte("replication"))
+	replies, err := c.flush()
+	if err != nil {
+		return err
+	}
+	replies = replies[len(replies)-3:]
+
+	// For Redis a key still exists in the millisecond of its TTL. For the undo's rules it does not.
+	var seconds, micros int64
+	if _, err := fmt.Sscanf(fmt.Sprint(replies[0]), "[%d %d]", &seconds, &micros); err != nil {
+		return fmt.Errorf("the reply of Redis to TIME is %.100v: %w", replies[0], err)
+	}
+	r.nowMS = seconds*1000 + micros/1000 - 1
+	r.noteMemory(client.ParseInfo(replies[1]))
+	return r.await(client.ParseInfo(replies[2]))
+}
+
+// queueWatch queues one WATCH for each run of keys in the same database.
+func (r *redis) queueWatch(keys []undo.RemoteKey) {
+	var names [][]byte
+	for i, k := range keys {
+		names = append(names, k.Key)
+		if i+1 < len(keys) && keys[i+1].DB == k.DB {
+			continue
+		}
+		r.conn.use(k.DB)
+		r.conn.queue("WATCH", names...)
+
+		// Redis 6.2 passes on EXPIRE with its relative time, so the store's TTLs end a little later.
+		// A read makes Redis delete the expired keys now, and the store learns of that.
+		if r.is62 {
+			r.conn.queue("EXISTS", names...)
+		}
+		names = names[:0]
+	}
+}
+
+// noteMemory reads the section memory of INFO.
+func (r *redis) noteMemory(info client.Info) {
+	used, _ := info.Int("used_memory")
+	buffers, _ := info.Int("mem_not_counted_for_evict")
+	r.usedMemory = used - buffers
+	r.maxMemory, _ = info.Int("maxmemory")
+}
+
+// await waits until the store has Redis's stream up to the offset in a reply to INFO replication.
+// A link that breaks may continue meanwhile.
+func (r *redis) await(info client.Info) error {
+	offset, known := info.Int("master_repl_offset")
+	if !known {
+		return errors.New("the INFO of Redis has no master_repl_offset")
+	}
+	reached, reachedAt := int64(0), time.Now()
+	for {
+		link := r.Link.Status()
+		switch {
+		case r.Link.Stopped() || link.Syncing || link.FullCopies != r.copies:
+			return errors.New("kevy has lost its place in the replication stream of Redis")
+		case link.PrimaryID == info["master_replid"] && link.PrimaryOffset >= offset:
+			return nil
+		case link.PrimaryOffset != reached && link.PrimaryID == info["master_replid"]:
+			reached, reachedAt = link.PrimaryOffset, time.Now()
+		case time.Since(reachedAt) > replyLimit:
+			return fmt.Errorf("TRYAGAIN kevy has got nothing from Redis for %s: %s", replyLimit,
+				cmp.Or(link.Err, "see INFO replication"))
+		}
+		select {
+		case <-r.Follower.Advanced():
+		case <-time.After(100 * time.Millisecond):
+		case <-r.ctx.Done():
+			return context.Cause(r.ctx)
+		}
+	}
+}
+
+// Commit implements undo.Remote.
+func (r *redis) Commit(writes []undo.RemoteWrite) error {
+	if !r.wrote {
+		if err := r.Follower.BeginUndo(); err != nil {
+			return err
+		}
+		r.wrote = true
+	}
+	staged, err := r.stage.prepare(writes)
+	if err != nil {
+		return err
+	}
+
+	// The estimate before the undo may be too low, and the application writes too.
+	var grow int64
+	for i := range writes {
+		if staged[i] == nil {
+			grow += growthOf(&writes[i])
+		}
+	}
+	if err := r.Fits(grow); err != nil {
+		return err
+	}
+
+	tx := r.begin(r.conn, writes[0].DB)
+	for i := range writes {
+		if err := tx.write(&writes[i], staged[i]); err != nil {
+			return err
+		}
+	}
+	if _, err := tx.exec(); err != nil {
+		return err
+	}
+	r.stage.committed()
+	return nil
+}
+
+// Close implements undo.Remote.
+func (r *redis) Close() {
+	r.stage.close()
+	r.conn.close()
+}
