@@ -104,6 +104,8 @@ type Config struct {
 	File string
 	// RedisFile is true if File has the format of redis.conf. Otherwise it is TOML.
 	RedisFile bool
+	// Follow is the address in the URL of kevy follow. It is zero for other commands.
+	Follow HostPort
 	// Ignored are the parameters that were given but have no effect.
 	Ignored []Ignored
 	// Warnings are sentences about what was accepted, but may not mean what the user thinks.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"net"
 	"os"
 	"os/signal"
@@ -22,6 +23,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/history/source"
+	"github.com/kevydb/kevy/internal/migrate/beside"
 	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/server/listen"
@@ -39,6 +41,7 @@ var ErrSettings = config.ErrWrong
 type Options struct {
 	Args           []string // the command line, without the program's name and the word serve
 	AsRedis        bool     // the program was called redis-server or valkey-server
+	Follow         *Follow  // nil unless the command is kevy follow
 	Stdout, Stderr io.Writer
 }
 
@@ -53,7 +56,7 @@ func Serve(o Options) error {
 	}
 
 	// Wrong settings are reported before there is a log.
-	cfg, err := config.Load(o.Args, os.Environ(), o.Stdout)
+	cfg, err := config.Load(o.Args, o.Follow.environment(os.Environ()), o.Stdout)
 	if errors.Is(err, config.ErrHelp) {
 		return err
 	}
@@ -71,6 +74,8 @@ func Serve(o Options) error {
 	switch {
 	case back != nil:
 		cfg.PIDFile = cmp.Or(cfg.PIDFile, defaultPIDFile)
+	case cfg.Daemonize && o.Follow != nil:
+		return startInBackground(o.Follow.Args, cfg, o.Stderr)
 	case cfg.Daemonize:
 		return startInBackground(o.Args, cfg, o.Stderr)
 	}
@@ -95,12 +100,16 @@ func serveWithLog(cfg *config.Config, o Options, back *background) error {
 	leaveFilesInUse(cfg, logger)
 
 	releaseProgramPages()
-	started, err := serveConfig(cfg, logger, level, func() {
+	ready := func() {
 		if o.AsRedis {
 			announceAsRedis(cfg, logger, o.Stdout)
 		}
 		announceReady(logger, back)
-	})
+	}
+	started, err := false, o.Follow.prepare(cfg, logger)
+	if err == nil {
+		started, err = serveConfig(cfg, logger, level, ready)
+	}
 	if err == nil {
 		return nil
 	}
@@ -266,6 +275,10 @@ func serveStore(
 	logUnreachable(logger, eng)
 	logReady(logger, cfg, report)
 	defer writePID(cfg.PIDFile, logger)()
+	if !cfg.Follow.IsZero() {
+		eng.SetReached(math.MaxInt64) // the past can be read while Redis is down
+		defer beside.Watch(cfg, srv.Link, logger)()
+	}
 	ready()
 	return true, serveUntilStopped(srv, eng, shipping, g, cfg, logger, signals)
 }

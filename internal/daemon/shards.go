@@ -24,7 +24,7 @@ const (
 // new replica uses the number of its primary, because a replica with another number cannot
 // replicate.
 func shardCount(cfg *config.Config, logger *slog.Logger) int {
-	if cfg.Shards > 0 || !follows(cfg) {
+	if cfg.Shards > 0 || !follows(cfg) || !cfg.Follow.IsZero() { // kevy follow names a Redis
 		return cfg.ShardCount()
 	}
 	if _, err := os.Stat(filepath.Join(cfg.Dir, "MANIFEST")); err == nil {

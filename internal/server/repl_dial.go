@@ -21,16 +21,16 @@ func (srv *Server) dialPrimary(ctx context.Context, addr string) (net.Conn, erro
 		addr, secure = n.Record().Route(addr, secure)
 		addr = nodeport.Resolve(srv.config(), addr)
 	}
-	nc, err := dialPrimary(ctx, srv.config(), addr, secure)
+	nc, err := DialPrimary(ctx, srv.config(), addr, secure)
 	if err == nil && srv.group.on {
 		peer.AskForSpare(nc)
 	}
 	return nc, err
 }
 
-// dialPrimary connects to the primary at addr, from bind-source-addr if that is set, and with TLS
+// DialPrimary connects to the primary at addr, from bind-source-addr if that is set, and with TLS
 // if secure is set.
-func dialPrimary(ctx context.Context, cfg *config.Config, addr string, secure bool) (net.Conn, error) {
+func DialPrimary(ctx context.Context, cfg *config.Config, addr string, secure bool) (net.Conn, error) {
 	if !secure {
 		return peer.DialFrom(ctx, cfg.BindSourceAddr, addr)
 	}
@@ -52,7 +52,7 @@ func SourceShards(ctx context.Context, cfg *config.Config) (int, error) {
 
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
-	nc, err := dialPrimary(ctx, cfg, net.JoinHostPort(of.Host, of.Port), cfg.TLSReplication)
+	nc, err := DialPrimary(ctx, cfg, net.JoinHostPort(of.Host, of.Port), cfg.TLSReplication)
 	if err != nil {
 		return 0, err
 	}

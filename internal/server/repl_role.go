@@ -7,6 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/server/role"
 	"github.com/kevydb/kevy/resp"
 )
@@ -51,6 +52,9 @@ func (srv *Server) newRole() *role.Machine {
 		OnChange: srv.restrict,
 	})
 }
+
+// Link returns the link to the primary, or nil on a primary.
+func (srv *Server) Link() *replica.Replica { return srv.role.Link() }
 
 // restrict puts the restrictions of the role into force. The pause comes last: the writes that it
 // releases at the end of a failover must find the new role.

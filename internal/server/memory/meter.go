@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 	"sync"
@@ -142,6 +143,13 @@ func (m *Meter) Free() (bytes int64, ok bool) {
 		bytes = min(bytes, available)
 	}
 	return bytes, true
+}
+
+// Available returns how much memory a new process can get under a limit, which is 0 for none. It
+// returns 0 if that is not known.
+func Available(limit int64) int64 {
+	available := availableMemory()
+	return min(cmp.Or(limit, available), cmp.Or(available, limit))
 }
 
 // hasRoom reports whether the memory in use is within the limit.
