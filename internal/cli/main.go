@@ -50,7 +50,7 @@ func runAs(program string, args []string, s streams) int {
 	if isClientName(program) {
 		return dispatch(append([]string{"cli"}, args...), s)
 	}
-	if daemon.InBackground() {
+	if follows := len(args) > 0 && args[0] == "follow"; daemon.InBackground() && !follows {
 		asRedis := strings.Contains(program, "redis-server") || strings.Contains(program, "valkey-server")
 		return serve(asRedis, args, s)
 	}

@@ -22,7 +22,13 @@ func serveCommand() *command {
 
 // serve runs the server. asRedis says that the program was called redis-server or valkey-server.
 func serve(asRedis bool, args []string, s streams) int {
-	err := daemon.Serve(daemon.Options{Args: args, AsRedis: asRedis, Stdout: s.stdout, Stderr: s.stderr})
+	return serveWith(daemon.Options{Args: args, AsRedis: asRedis}, s)
+}
+
+// serveWith runs the server, and returns the exit code.
+func serveWith(o daemon.Options, s streams) int {
+	o.Stdout, o.Stderr = s.stdout, s.stderr
+	err := daemon.Serve(o)
 	switch {
 	case err == nil:
 		return exitOK

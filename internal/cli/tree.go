@@ -17,7 +17,7 @@ func tree() *command {
 	root := &command{
 		name: "kevy", summary: "a Redis-compatible server that keeps its history",
 		verbs: []*command{
-			serveCommand(), clientCommand(),
+			serveCommand(), followCommand(), clientCommand(),
 			feedCommand(), historyCommand(), undoCommand(), restoreCommand(), diffCommand(), importCommand(),
 			logCommand(), verifyCommand(), archiveCommand(),
 			snapshotCommand(), clusterCommand(), benchCommand(), pingCommand(),

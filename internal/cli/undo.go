@@ -31,6 +31,7 @@ overwrite writes its former value. A transaction is undone whole or not at all.
 The server finishes an undo even if this command is interrupted. --user is a filter; --login-user logs in.
 In a cluster --addr is any node, and all replica groups undo their part, each by itself.
 If --addr is a replica of kevy, the undo runs on its primary.
+Beside a Redis, --write-to writes the undo into that Redis. --addr is then 127.0.0.1:6380 by default.
 `
 
 const undoExitCodes = `Exit codes: 0 done or nothing to undo, 1 failed or not confirmed, 2 a wrong flag.
@@ -41,6 +42,7 @@ type undoTool struct {
 	*tool
 	server      client.Endpoint
 	request     undoRequest
+	redis       followedRedis
 	dryRun, yes bool
 
 	// span has --since and --until for a further undo of exactly the same changes.
@@ -89,6 +91,7 @@ func defineUndo(t *tool) (check func() error, run func() int) {
 	t.flags.BoolVar(&q.partial, "partial", false, "also undo a transaction in part, if its other parts are conflicts")
 	t.flags.BoolVar(&u.dryRun, "dry-run", false, "only show what would change")
 	t.flags.BoolVarP(&u.yes, "yes", "y", false, "do not ask")
+	u.defineWriteTo()
 	t.serverFlag("addr", defaultServer, "`server` whose changes are undone")
 	return u.check, u.run
 }
@@ -115,6 +118,9 @@ func (u *undoTool) check() (err error) {
 		return errors.New("say which changes to undo, with --since, --command or --id; kevy history finds them")
 	case u.json && !u.yes && !u.dryRun:
 		return errors.New("--json needs --yes or --dry-run")
+	}
+	if err := u.checkWriteTo(); err != nil {
+		return err
 	}
 	if u.server, err = u.endpoint("addr"); err != nil {
 		return err
@@ -175,6 +181,9 @@ func (u *undoTool) run() int {
 			return u.fail(err)
 		}
 	}
+	if err := u.findRedis(c); err != nil {
+		return u.fail(err)
+	}
 	target, err := u.findTarget(c)
 	if err != nil {
 		return u.fail(err)
@@ -187,6 +196,9 @@ func (u *undoTool) run() int {
 		}
 	}
 
+	if u.redis.lacksFlag() {
+		return u.fail(u.errLacksWriteTo())
+	}
 	result, err := target.apply()
 	if result == nil {
 		return u.fail(err)
@@ -233,7 +245,7 @@ func (u *undoTool) review(target undoTarget) (code int, agreed bool) {
 		if code := u.print(plan, func() []byte { return u.planText(plan, ends) }); code != exitOK || ends {
 			return code, false
 		}
-		if u.yes {
+		if u.yes || u.redis.lacksFlag() {
 			return exitOK, true
 		}
 

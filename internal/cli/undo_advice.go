@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/client/login"
+	"github.com/kevydb/kevy/internal/history/undo"
 )
 
 // advice returns the commands that bring back what a report has left, or "" if there are none.
@@ -29,6 +31,8 @@ func (u *undoTool) conflictAdvice(r *undoReply) string {
 	next.onConflict = mergeConflicts
 	var goal string
 	switch {
+	case slices.ContainsFunc(r.FirstConflicts, func(p undo.Part) bool { return p.Cause == undo.CauseBusy }):
+		next.onConflict, goal = u.request.onConflict, "undo the busy keys, once you have paused their writers"
 	case r.Conflicts == 0 || r.oldServer || u.request.onConflict == overwriteConflicts:
 		return ""
 	case r.Mergeable > 0:
@@ -62,7 +66,9 @@ func (u *undoTool) sameSpan() undoRequest {
 }
 
 // commandLine returns a kevy undo for a shell, with the server and the login of this run.
-func (u *undoTool) commandLine(words ...string) string { return u.undoLine(u.server, words...) }
+func (u *undoTool) commandLine(words ...string) string {
+	return u.undoLine(u.server, append(words, u.redis.flags()...)...)
+}
 
 // undoLine returns a kevy undo with the tool's --addr and login. A password is replaced by a shell
 // variable, so that it gets into no log.

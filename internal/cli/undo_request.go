@@ -57,6 +57,7 @@ type undoRequest struct {
 	lists      map[string][]string // those that have many values, or none
 	onConflict string
 	partial    bool
+	writeTo    []string // WRITETO and its companions, with their values
 }
 
 func (q undoRequest) set(s undoSelector, values []string) {
@@ -105,7 +106,7 @@ func (q undoRequest) with(name, value string) undoRequest {
 
 // args returns the command. It leaves out defaults, so that older servers understand it.
 func (q undoRequest) args(dry bool) []string {
-	args := []string{"PAST.UNDO"}
+	args := append([]string{"PAST.UNDO"}, q.writeTo...)
 	for _, name := range slices.Sorted(maps.Keys(q.options)) {
 		args = append(args, name, q.options[name])
 	}
@@ -146,6 +147,7 @@ func (q undoRequest) send(c *client.Conn, dry bool) (*undoReply, error) {
 
 // newerOptions has the words at which an older server finds a syntax error, with their flags.
 var newerOptions = map[string]string{
+	"WRITETO":    "--write-to",
 	"ONCONFLICT": "--on-conflict", "PARTIAL": "--partial", "CLIENT": "a repeated --client", "USER": "a repeated --user",
 	"ADDR": "--client-addr", "UNNAMED": "--unnamed", "EXACT": "--exact", "cause": "--cause", "EXCEPT": "--except-prefix",
 	"PREFIX": "a repeated --prefix", "KEY": "a repeated --only-key",
@@ -153,10 +155,17 @@ var newerOptions = map[string]string{
 
 // ask sends a request to one server. With --json, the reply has every conflict.
 func (u *undoTool) ask(c *client.Conn, q undoRequest, dry bool) (*undoReply, error) {
-	r, err := q.send(c, dry)
+	// Only the undo itself learns which keys of a Redis are busy.
+	const mostRemoteConflicts = "10000"
+	first := q
+	if u.json && !dry && q.writeTo != nil {
+		first = q.with("count", mostRemoteConflicts)
+	}
+	r, err := first.send(c, dry)
 	if err != nil || !u.json {
 		return r, err
 	}
+	r.FirstKeys = r.FirstKeys[:min(len(r.FirstKeys), mostListed)]
 	if err := r.listAll(c, q, dry); err != nil {
 		fmt.Fprintf(u.stderr, "%s: warning: only %d of %s are listed: %v\n",
 			u.name, len(r.FirstConflicts), counted(r.Conflicts, "conflict"), err)
@@ -183,6 +192,8 @@ func (r *undoReply) listAll(c *client.Conn, q undoRequest, dry bool) error {
 		switch {
 		case complete || n <= asked:
 			return nil
+		case !dry && q.writeTo != nil:
+			return errors.New("a further dry run would not find the busy keys")
 		case r.oldServer:
 			return errors.New("the server is an older version of kevy")
 		}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -20,7 +21,7 @@ type serverUndo struct {
 	planned *undoReply // the last plan; nil before the first one
 }
 
-func (u *serverUndo) String() string { return "on " + u.server.Addr }
+func (u *serverUndo) String() string { return "on " + cmp.Or(u.redis.server.Addr, u.server.Addr) }
 
 func (u *serverUndo) plan() (undoAnswer, error) {
 	plan, err := u.send(true)

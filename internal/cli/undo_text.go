@@ -57,8 +57,11 @@ func (u *undoTool) planText(plan undoAnswer, last bool) []byte {
 	t.overwrittenAndCollisions()
 	t.conflicts()
 	t.earlierFlushes()
-	if last {
+	if last || u.redis.lacksFlag() {
 		t.WriteString(u.advice(t.undoReply))
+	}
+	if last && u.redis.lacksFlag() && t.Keys > 0 {
+		t.printf("\n%s\n", u.writeToAdvice())
 	}
 	return t.Bytes()
 }

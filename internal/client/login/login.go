@@ -114,6 +114,16 @@ func (o *Options) Endpoints(first, second string) (a, b client.Endpoint, err err
 	return both[0], both[1], err
 }
 
+// OtherEndpoint returns a server that has its own login, such as the Redis that kevy follows. Only
+// the TLS files come from the flags, and kevy's password is never sent there.
+func (o *Options) OtherEndpoint(text string) (client.Endpoint, error) {
+	a, err := parseAddress(text)
+	if err != nil {
+		return client.Endpoint{}, err
+	}
+	return (&Options{Files: o.Files, hasPassword: true}).complete(a), nil
+}
+
 // complete takes what the address does not say from the flags and the environment.
 func (o *Options) complete(a address) client.Endpoint {
 	e := client.Endpoint{Addr: a.addr, User: cmp.Or(a.user, o.User)}
