@@ -87,6 +87,17 @@ func (t *Team) StartReplicas(name, path, dir string, command Command, n int) err
 	return nil
 }
 
+// AddReplica starts a further server as Start does, and makes it a replica of the primary.
+func (t *Team) AddReplica(name, path, dir string, command Command) error {
+	s, err := Start(name, path, filepath.Join(dir, strconv.Itoa(len(t.servers))), command)
+	if err != nil {
+		return err
+	}
+	replica := &Target{Addr: s.Addr, PID: s.PID()}
+	t.servers, t.replicas = append(t.servers, s), append(t.replicas, replica)
+	return replicaOf(replica, t.primary)
+}
+
 // Servers returns all servers of the team.
 func (t *Team) Servers() []*Server { return t.servers }
 

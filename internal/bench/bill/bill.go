@@ -29,10 +29,15 @@ type cell struct {
 	server string
 	peer   compare.Peer
 	flags  []string
+	// follows is the Redis that takes the load, if the cell measures only a replica of it.
+	follows *compare.Peer
 }
 
 // what names the layout and the load. The cells that are compared have the same name.
 func (c *cell) what() string {
+	if c.follows != nil {
+		return "follower/" + c.load.name
+	}
 	if c.group {
 		return "group/" + c.load.name
 	}
@@ -56,6 +61,26 @@ func cellsOf(peers []compare.Peer) (cells []cell) {
 					c.flags = slices.Concat(c.flags, []string{"--history-keep-time", "0"})
 					cells = append(cells, c)
 				}
+			}
+		}
+	}
+	return append(cells, followerCells(peers)...)
+}
+
+// followerCells returns the cells in which each kevy, and a Redis, is the replica of that Redis.
+func followerCells(peers []compare.Peer) (cells []cell) {
+	redis := slices.IndexFunc(peers, func(p compare.Peer) bool { return !p.IsKevy() })
+	if redis < 0 {
+		return nil
+	}
+	for _, l := range loads {
+		for i, p := range peers {
+			c := cell{load: l, server: p.Name(), peer: p, follows: &peers[redis]}
+			if p.IsKevy() {
+				c.flags = l.quickSealing()
+			}
+			if l.steady != nil && (p.IsKevy() || i == redis) {
+				cells = append(cells, c)
 			}
 		}
 	}

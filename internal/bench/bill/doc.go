@@ -2,7 +2,9 @@
 // background: snapshots, rewrites of the log, and kevy's compression of its history.
 //
 // A cell is one load (loads.go) on one server, or on a primary with two replicas. kevy's three are
-// a replica group. A run of a cell has these steps (run.go):
+// a replica group. A follower's cell counts only one replica of a Redis.
+//
+// A run of a cell has these steps (run.go):
 //
 //  1. Start the servers, fill them, and wait until their background work is done.
 //  2. Begin to count (meter.go), and ask each server for a snapshot. So even a short run pays for

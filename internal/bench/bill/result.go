@@ -1,6 +1,8 @@
 package bill
 
-import "github.com/kevydb/kevy/internal/bench"
+import (
+	"github.com/kevydb/kevy/internal/bench"
+)
 
 const megabyte = 1 << 20
 
@@ -20,11 +22,12 @@ type Row struct {
 	P999         float64 `json:"p999_ms,omitempty"`
 	Restart      float64 `json:"restart_s,omitempty"` // after a kill
 	HistoryHours float64 `json:"history_hours_per_gb,omitempty"`
+	Behind       float64 `json:"behind_ms,omitempty"` // how long after the load a follower had all of it
 }
 
 // measured returns the figures that a run measures.
 func (r *Row) measured() []*float64 {
-	return []*float64{&r.CPU, &r.BusiestCPU, &r.Peak, &r.Written, &r.P99, &r.P999, &r.Restart, &r.HistoryHours}
+	return []*float64{&r.CPU, &r.BusiestCPU, &r.Peak, &r.Written, &r.P99, &r.P999, &r.Restart, &r.HistoryHours, &r.Behind}
 }
 
 // Result has a row of medians for each cell.
@@ -55,7 +58,7 @@ func resultOf(cells []cell, runs [][]Row) (result Result) {
 func (r Result) Table() *bench.Table {
 	t := &bench.Table{Head: []string{
 		"load", "server", "CPU x", "CPU %", "busiest %", "peak MB", "written MB/s", "p99 ms", "p99.9 ms", "restart s",
-		"history h/GB",
+		"history h/GB", "behind ms",
 	}}
 	for _, row := range r {
 		cells := []string{row.What, row.Server, bench.Number(row.CPURatio)}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/bench"
+	"github.com/kevydb/kevy/internal/client"
 )
 
 // How the clients send a load.
@@ -37,7 +38,7 @@ func (c *cell) run(ctx context.Context, o *Options) (row Row, err error) {
 	}
 
 	// All servers of a team have the same log.
-	first := t.Servers()[0]
+	first := c.measured(t)[0]
 	before, err := logSizeOf(first)
 	if err != nil {
 		return row, err
@@ -47,16 +48,43 @@ func (c *cell) run(ctx context.Context, o *Options) (row Row, err error) {
 	}
 	after, err := logSizeOf(first)
 	row.HistoryHours = hoursInGigabyte(before, after, o.Time)
-	if err == nil && !c.group {
+	if err == nil && c.follows != nil {
+		err = checkOneCopy(t.Primary())
+	} else if err == nil && !c.group {
 		row.Restart, err = restart(first)
 	}
 	return row, err
+}
+
+// measured returns the servers whose use is counted.
+func (c *cell) measured(t *bench.Team) []*bench.Server {
+	if c.follows != nil {
+		return t.Servers()[1:]
+	}
+	return t.Servers()
+}
+
+// checkOneCopy returns an error if a replica has fallen so far behind that it was copied again.
+func checkOneCopy(primary *bench.Target) error {
+	reply, err := bench.Ask(primary.Addr, "INFO", "stats")
+	if copies := number(client.ParseInfo(reply), "sync_full"); err == nil && copies != 1 {
+		err = fmt.Errorf("the replica has not kept up: it needed %d full copies", copies)
+	}
+	return err
 }
 
 // start starts the cell's servers with their data in dir.
 func (c *cell) start(ctx context.Context, t *bench.Team, dir string) error {
 	command := c.peer.Command().With(c.flags...)
 	switch {
+	case c.follows != nil:
+		// The load fills the primary faster than the rate that is measured.
+		primary := c.follows.Command().With("--repl-diskless-sync-delay", "0",
+			"--client-output-buffer-limit", "replica 0 0 0")
+		if err := t.StartReplicas(c.follows.Name(), c.follows.Path(), dir, primary, 1); err != nil {
+			return err
+		}
+		return t.AddReplica(c.server, c.peer.Path(), dir, command)
 	case !c.group:
 		return t.StartReplicas(c.server, c.peer.Path(), dir, command, 1)
 	case c.peer.IsKevy():
@@ -93,12 +121,12 @@ func (c *cell) fill(ctx context.Context, t *bench.Team, o *Options) error {
 // measure sends the load, and counts what the servers use until they rest again.
 func (c *cell) measure(ctx context.Context, t *bench.Team, o *Options) (row Row, err error) {
 	var meters []*meter
-	for _, s := range t.Servers() {
+	for _, s := range c.measured(t) {
 		m, startErr := startMeter(s.PID())
 		meters, err = append(meters, m), errors.Join(err, startErr)
 	}
 	if err == nil {
-		row.P99, row.P999, err = c.send(ctx, t, o)
+		row, err = c.send(ctx, t, o)
 	}
 
 	for _, m := range meters {
@@ -112,15 +140,14 @@ func (c *cell) measure(ctx context.Context, t *bench.Team, o *Options) (row Row,
 	return row, err
 }
 
-// send sends the load, and waits until the servers rest. It returns two percentiles of the
-// pipelines' latency, in milliseconds.
-func (c *cell) send(ctx context.Context, t *bench.Team, o *Options) (p99, p999 float64, err error) {
+// send sends the load, and waits until the servers rest. It returns a row with the latencies.
+func (c *cell) send(ctx context.Context, t *bench.Team, o *Options) (row Row, err error) {
 	if c.load.steady == nil {
-		return 0, 0, retry.Sleep(ctx, o.Time)
+		return row, retry.Sleep(ctx, o.Time)
 	}
 	for _, s := range t.Servers() {
 		if _, err := bench.Ask(s.Addr, "BGREWRITEAOF"); err != nil {
-			return 0, 0, err
+			return row, err
 		}
 	}
 
@@ -130,9 +157,15 @@ func (c *cell) send(ctx context.Context, t *bench.Team, o *Options) (p99, p999 f
 		Clients: clients, Pipeline: pipeline, Seed: 2,
 	})
 	if err != nil {
-		return 0, 0, err
+		return row, err
 	}
-	return r.Latency.P99 / 1e3, r.Latency.P999 / 1e3, settle(ctx, t)
+	row.P99, row.P999 = r.Latency.P99/1e3, r.Latency.P999/1e3
+	if c.follows != nil {
+		ended := time.Now()
+		err = t.CatchUp(ctx)
+		row.Behind = time.Since(ended).Seconds() * 1e3
+	}
+	return row, errors.Join(err, settle(ctx, t))
 }
 
 // restart kills a server, and returns the seconds until it answers again with all of its keys.
