@@ -41,7 +41,6 @@ var besideTheGate = map[string]string{
 	"internal/engine/space_group.go":        "RESERVE",
 	"internal/replica/toredis/dumpfile.go":  "an unfinished RDB file",
 	"internal/daemon/processfiles.go":       "the pidfile",
-	"internal/server/net_standin.go":        "a Unix socket",
 	"internal/server/sharedusers/sharer.go": "the copy of the shared users",
 }
 

@@ -11,6 +11,7 @@ while read -r name package; do
   echo "peers: installing $package in $dir/$name"
   micromamba create -y -q -p "$dir/$name" -c conda-forge "$package" >/dev/null || { echo "peers: $package failed"; failed=1; }
 done <<'LIST'
+redis62 redis-server=6.2
 redis72 redis-server=7.2
 redis74 redis-server=7.4
 redis88 redis-server=8.8

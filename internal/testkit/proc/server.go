@@ -152,7 +152,10 @@ func redisCommand(bin string, port int, dir string, flags []string) *exec.Cmd {
 	args := []string{
 		"--bind", "127.0.0.1", "--port", strconv.Itoa(port), "--dir", dir,
 		"--save", "", "--appendonly", "no", "--hz", "500", "--active-expire-effort", "10",
-		"--enable-debug-command", "yes", "--daemonize", "no",
+		"--daemonize", "no",
+	}
+	if bin != Peer("redis62") { // it always allows DEBUG, and lacks the setting
+		args = append(args, "--enable-debug-command", "yes")
 	}
 	return exec.Command(bin, append(args, flags...)...)
 }

@@ -36,6 +36,17 @@ type Options struct {
 	// cause a failover or move the slot, but must not lose acknowledged writes. Commands that fail
 	// are then repeated.
 	Disturb func()
+	// Follower, if set, undoes the changes of a Redis, to which Dial connects.
+	Follower Follower
+}
+
+// Follower is a kevy beside a Redis. It knows no authors, so the bad clients write in a span of
+// their own.
+type Follower interface {
+	// Point returns a point after all that Redis has acknowledged so far.
+	Point() string
+	// UndoSpan undoes the changes with a prefix between two points, and returns the number of keys.
+	UndoSpan(since, until, prefix, policy string) (keys int64, err error)
 }
 
 // run is one run. Its clients take turns, so the order of their commands is known.
@@ -48,6 +59,7 @@ type run struct {
 	good, undoer *client
 	bad          [2]*client
 	since        [2]string // when each bad client began
+	until        string    // with a Follower: when both had ended
 	history      []unit
 	disturbed    sync.Once
 }
@@ -75,6 +87,10 @@ func (r *run) accident(write func(bad *client)) {
 	for range 20 {
 		write(nil)
 	}
+	if r.Follower != nil {
+		r.accidentInSpan(write)
+		return
+	}
 	for i := range r.bad {
 		now := r.do("TIME").Elems
 		seconds, _ := now[0].Int()
@@ -91,17 +107,41 @@ func (r *run) accident(write func(bad *client)) {
 	}
 }
 
-// undo undoes the bad clients from number first to last, and calls meanwhile until that is done.
-func (r *run) undo(policy string, first, last int, meanwhile func()) (keys int64) {
+// accidentInSpan lets the bad clients write alone, and then the good one.
+func (r *run) accidentInSpan(write func(bad *client)) {
+	r.since[0] = r.Follower.Point()
+	for range r.Units / 2 {
+		write(r.bad[r.rnd.IntN(2)])
+	}
+	r.until = r.Follower.Point()
+	for range r.Units / 2 {
+		write(nil)
+	}
+}
+
+// sendUndo undoes the bad clients from number first to last. A Follower undoes both.
+func (r *run) sendUndo(policy string, first, last int) (keys int64, err error) {
+	if r.Follower != nil {
+		return r.Follower.UndoSpan(r.since[0], r.until, r.Prefix, policy)
+	}
 	args := []string{"PAST.UNDO", "SINCE", r.since[first], "PREFIX", r.Prefix, "ONCONFLICT", policy}
 	for _, c := range r.bad[first : last+1] {
 		args = append(args, "CLIENT", c.name)
 	}
+	reply, err := r.undoer.repeat(args...)
+	if err != nil {
+		return 0, err
+	}
+	field, _ := reply.Field("keys")
+	keys, _ = field.Int()
+	return keys, nil
+}
 
-	var reply wire.Reply
+// undo calls sendUndo, and calls meanwhile until that is done.
+func (r *run) undo(policy string, first, last int, meanwhile func()) (keys int64) {
 	var err error
 	var wg sync.WaitGroup
-	wg.Go(func() { reply, err = r.undoer.repeat(args...) })
+	wg.Go(func() { keys, err = r.sendUndo(policy, first, last) })
 	if r.Disturb != nil {
 		r.disturbed.Do(func() { wg.Go(r.Disturb) })
 	}
@@ -114,8 +154,7 @@ func (r *run) undo(policy string, first, last int, meanwhile func()) (keys int64
 		meanwhile()
 	}
 	<-done
-	field, _ := new(r.must(reply, err)).Field("keys")
-	keys, _ = field.Int()
+	r.must(wire.Reply{}, err)
 	return keys
 }
 

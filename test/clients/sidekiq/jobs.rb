@@ -28,6 +28,8 @@ when 'produce'
     Note.perform_async(number)
     puts number
     sleep 0.05 if number >= Integer(ENV.fetch('BACKLOG'))
+  rescue Redis::BaseConnectionError # the server restarts
+    sleep 0.05
   end
 when 'delete'
   Sidekiq::Queue.new.clear # what the button in Sidekiq's web UI does
