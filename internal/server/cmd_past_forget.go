@@ -118,7 +118,7 @@ func (srv *Server) forgetPending(s *engine.ForgetStatus) (places []string) {
 	if overdue, _ := srv.eng.Overdue(); overdue || (forgets && !s.Done) {
 		places = append(places, "directory")
 	}
-	if a := srv.archived(); a != nil && forgets && !log.AtOrAfter(a.Forgotten, s.Before) {
+	if a := srv.archived(); a != nil && (a.Overdue || (forgets && !log.AtOrAfter(a.Forgotten, s.Before))) {
 		places = append(places, "archive")
 	}
 	for _, addr := range srv.role.Replicas().Remembering(s.Before) {
