@@ -40,6 +40,7 @@ var besideTheGate = map[string]string{
 	"internal/engine/replica_point.go":      "CUT",
 	"internal/engine/space_group.go":        "RESERVE",
 	"internal/replica/toredis/dumpfile.go":  "an unfinished RDB file",
+	"internal/migrate/takeover/takeover.go": "an unfinished import",
 	"internal/daemon/processfiles.go":       "the pidfile",
 	"internal/server/sharedusers/sharer.go": "the copy of the shared users",
 }

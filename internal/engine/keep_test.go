@@ -92,8 +92,10 @@ func TestSetAsideCrash(t *testing.T) {
 	want := s.Digest()
 
 	digest := func(fs vfs.FS, dir string) string {
-		e, _, err := engine.Open(engine.Options{Now: s.Clock.Now, Snapshots: &engine.SnapshotPolicy{History: time.Hour},
-			Log: log.Options{FS: fs, Dir: dir, SegmentBytes: 1 << 16}})
+		e, _, err := engine.Open(engine.Options{
+			Now: s.Clock.Now, Snapshots: &engine.SnapshotPolicy{History: time.Hour},
+			Log: log.Options{FS: fs, Dir: dir, SegmentBytes: 1 << 16},
+		})
 		noError(t, err)
 		opened := gate.Over(t, e, fs, s.Clock)
 		defer opened.Close()

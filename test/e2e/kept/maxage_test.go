@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/traces"
 	"github.com/kevydb/kevy/internal/testkit/wait"
@@ -55,4 +56,31 @@ func TestMaxAge(t *testing.T) {
 	replica.wantInfo("history_max_age", "3600")
 	server.wantInfo("history_shortened_by", "max-age")
 	server.wantLog(`history was removed.* reason=max-age from=20`)
+}
+
+// A node that is down stays pending, and erases when it returns.
+func TestMaxAgeInGroup(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	const secret = "secret-of-ada"
+	g := group.Start(t, group.Options{Flags: []string{"--history-max-age", "4s"}})
+	primary := g.WaitPrimary()
+	absent := g.Others(primary)[0]
+	primary.Must("MSET", "a", secret, "b", "stays")
+	primary.Must("DEL", "a")
+	absent.Kill()
+	wait.For(t, "the node is pending", func() bool { return primary.Info("forget_pending") == "node="+absent.Addr() })
+
+	absent.Start()
+	for _, n := range g.Nodes {
+		wait.NoComplaint(t, "the value is gone", func() string {
+			time.Sleep(100 * time.Millisecond)
+			return strings.Join(traces.Find(t, vfs.OS(), n.Dir, secret), " ")
+		})
+	}
+	primary = g.WaitInSync()
+	wait.For(t, "nothing is pending", func() bool { return primary.Info("forget_pending") == "none" })
+	if got := primary.Must("GET", "b").Text(); got != "stays" {
+		t.Errorf("the other key is %q", got)
+	}
 }

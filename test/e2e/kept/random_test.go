@@ -115,11 +115,14 @@ func (o *operator) copyFrom(n, primary *node) {
 
 func (o *operator) wrongPrimary() {
 	n, wrong := o.pick(), start(o.t)
-	if o.rng.IntN(2) == 0 {
+	hasKeys := o.rng.IntN(2) == 0
+	if hasKeys {
 		wrong.write("of another application")
 	}
 	o.copyFrom(n, wrong)
-	o.record(n)
+	if hasKeys { // a directory without a key or a change is not set aside
+		o.record(n)
+	}
 	must(o.t, wrong.Kill())
 	if n == o.server {
 		o.promote()
