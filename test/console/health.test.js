@@ -27,6 +27,16 @@ async function agree(page, node, word) {
   await page.locator('#health').getByText(word).waitFor();
 }
 
+// brokenWords runs in the page, and returns the words in tables that lie on two lines.
+const brokenWords = () => [...document.querySelectorAll('#server td, #server td *')].flatMap((e) => [...e.childNodes])
+  .filter((node) => node instanceof Text && !node.parentElement.closest('.name, .effect, .value'))
+  .flatMap((node) => [...node.data.matchAll(/[a-z]+/gi)].filter((word) => {
+    const range = new Range();
+    range.setStart(node, word.index);
+    range.setEnd(node, word.index + word[0].length);
+    return range.getClientRects().length > 1;
+  }).map(String));
+
 // onFirstScreen checks that all of a problem can be read without scrolling, on each kind of screen.
 async function onFirstScreen(page, name, text) {
   for (const [width, height] of [[390, 660], [1440, 900]]) {
@@ -39,6 +49,7 @@ async function onFirstScreen(page, name, text) {
         return li.textContent.includes(wanted) && li.checkVisibility() && top >= 0 && bottom <= innerHeight;
       }), text);
       assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `the page is wider than ${width} pixels`);
+      assert.deepEqual(await page.evaluate(brokenWords), []);
       await picture(`${name}-${width}-${colorScheme}`, page);
     }
   }

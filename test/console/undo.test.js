@@ -157,7 +157,7 @@ test('a merge, and an overwrite of what stays', async () => {
   await preview.getByText('n: 25 conflicts').waitFor();
   await preview.getByRole('row', { name: `${odd} 0 7 → 1 A merge gives 8` }).first().waitFor();
   await preview.getByRole('heading', { name: '1 collision' }).waitFor();
-  await preview.getByText('are not replayed').waitFor();
+  await preview.getByText('Selected:').first().waitFor();
   await picture('undo-conflicts', page);
   await page.getByLabel(/^List up to/).check();
   await preview.getByRole('row', { name: 'n:9 0 5 → 106 A merge gives 6' }).waitFor();

@@ -94,7 +94,7 @@ func (c *Console) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // SUBSCRIBE does.
 var offered = strings.Fields(`
 	acl|whoami client|list cluster.status feed.follow feed.shards info readonly select slowlog|get
-	past.at past.diff past.info past.log past.progress past.restore past.undo
+	past.activity past.at past.diff past.info past.log past.progress past.restore past.undo
 	scan type pttl pexpiretime memory|usage
 	strlen getrange hlen hscan llen lrange scard sscan zcard zrange xlen xrange`)
 

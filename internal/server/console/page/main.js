@@ -1,4 +1,5 @@
 // The page: logs in, and keeps its parts up to date.
+import * as activity from './activity.js';
 import * as address from './address.js';
 import { Refused, Silent, ask, loggedIn, login, logout } from './api.js';
 import * as chart from './chart.js';
@@ -38,7 +39,7 @@ async function open() {
   await status.load();
   $('app').hidden = false;
   $('tabs').hidden = false;
-  for (const part of [databases, writers, chart, events, compare, confirm, key, address, tree, live]) part.begin();
+  for (const part of [databases, writers, chart, events, compare, confirm, key, address, activity, tree, live]) part.begin();
   on('range written zone', refresh);
   on('written', status.load);
   watch();

@@ -62,7 +62,7 @@ function place() {
 }
 
 // command breaks a line only between its words.
-const command = (line) => el('code', {}, ...line.split(/( )/).map((word) => (word === ' ' ? word : el('span', {}, word))));
+export const command = (line) => el('code', {}, ...line.split(/( )/).map((word) => (word === ' ' ? word : el('span', {}, word))));
 
 const item = ({ text, commands }) => el('li', {}, text,
   commands.length > 0 && small('If the cause can’t be removed:'), ...commands.map(command));

@@ -1,6 +1,7 @@
 // The keys of a database as a tree. A colon ends the name of a branch.
 import { run } from './api.js';
-import { $, button, el, fill, latest, onSubmit, small } from './dom.js';
+import { $, button, el, failure, fill, latest, onSubmit, small } from './dom.js';
+import { factsOf, sizesOf } from './keyfacts.js';
 import { keyButton, openKey } from './keylink.js';
 import { amount, count, show, typed, typedPrefix } from './text.js';
 import { on, view } from './view.js';
@@ -25,31 +26,39 @@ async function advance(scan, current) {
 
 const byName = new Intl.Collator('en', { numeric: true }).compare;
 
-// level returns the rows for the names that share a prefix: first the branches, then the keys.
-function level(scan, names, prefix) {
-  const groups = Map.groupBy(names, (name) => name.slice(0, name.indexOf(':', prefix.length) + 1));
+// level returns the rows for the names that share a prefix: first the branches by their bytes, then the keys.
+async function level(scan, names, prefix) {
+  const groups = [...Map.groupBy(names, (name) => name.slice(0, name.indexOf(':', prefix.length) + 1))];
   const isBranch = ([next, members]) => next !== '' && members.length > 1;
-  const rows = [
-    ...[...groups].filter(isBranch).sort((a, b) => byName(a[0], b[0])).map(([next, members]) => () => branch(scan, members, next)),
-    ...[...groups].filter((g) => !isBranch(g)).flatMap((g) => g[1]).sort(byName).map((name) => () => keyButton(scan.keys.get(name), view.db)),
-  ];
+  const branches = groups.filter(isBranch).sort((a, b) => b[1].length - a[1].length || byName(a[0], b[0]));
+  const keys = groups.filter((g) => !isBranch(g)).flatMap((g) => g[1]).sort(byName);
   const list = el('ul');
-  const more = el('li', {}, button('Show more', extend, 'link'));
-  function extend() {
+  const more = el('li', {}, button('Show more', () => extend().catch((err) => list.after(failure(err))), 'link'));
+
+  // Only the rows of a page are measured, so the branches with the most keys are on the first page.
+  async function extend() {
     more.remove();
-    list.append(...rows.splice(0, page).map((row) => el('li', {}, row())), ...(rows.length ? [more] : []));
+    const someBranches = branches.splice(0, page);
+    const someKeys = keys.splice(0, page - someBranches.length);
+    const [sizes, facts] = await Promise.all([sizesOf(someBranches.map((b) => b[1])), factsOf(someKeys)]);
+    const bySize = someBranches.map(([next, members], i) => ({ next, members, ...sizes[i] })).sort((a, b) => b.bytes - a.bytes);
+    list.append(
+      ...bySize.map((b) => el('li', {}, branch(scan, b.members, b.next, b.text))),
+      ...someKeys.map((name, i) => el('li', {}, keyButton(scan.keys.get(name), view.db), ' ', el('span', { className: 'small' }, facts[i]))),
+      ...(branches.length + keys.length ? [more] : []));
   }
-  extend();
+  await extend();
   return list;
 }
 
-function branch(scan, names, prefix) {
-  const total = `${scan.cursor === '0' ? '' : 'at least '}${count(names.length, 'key')}`;
+function branch(scan, names, prefix, size) {
+  const total = `${scan.cursor === '0' ? '' : 'at least '}${count(names.length, 'key')}${size && `, ${size}`}`;
   const details = el('details', { open: opened.has(prefix) },
     el('summary', {}, el('span', { className: 'value' }, show(prefix, 80)), ' ', el('span', { className: 'small' }, total)));
-  details.addEventListener('toggle', () => {
+  details.addEventListener('toggle', async () => {
     opened[details.open ? 'add' : 'delete'](prefix);
-    if (details.open && details.children.length === 1) details.append(level(scan, names, prefix));
+    if (!details.open || details.children.length > 1) return;
+    details.appendChild(el('ul')).replaceWith(await level(scan, names, prefix).catch(failure));
   });
   return details;
 }
@@ -66,7 +75,7 @@ function continueScan(scan) {
     return [
       done ? small(keys.size ? `${count(keys.size, 'key')}.` : none)
         : small(`${amount(keys.size)} found so far. `, button('Scan more', () => continueScan(scan), 'link')),
-      el('div', { className: 'tree', ariaLive: 'off' }, level(scan, [...keys.keys()], prefix)),
+      el('div', { className: 'tree', ariaLive: 'off' }, await level(scan, [...keys.keys()], prefix)),
       text !== '' && !text.includes('*') && !keys.has(prefix) && small('Deleted keys are not in the list. ',
         button(`History of the key ${show(prefix, 40)}`, () => openKey(prefix, view.db), 'link')),
     ];

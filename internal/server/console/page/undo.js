@@ -4,6 +4,7 @@ import { confirm } from './confirm.js';
 import { $, el } from './dom.js';
 import { amount, count, show, word } from './text.js';
 import { clock, iso } from './time.js';
+import { writeToRedis } from './undoline.js';
 import { conflicts, partsTable, plan, prefixes } from './undoplan.js';
 import { view } from './view.js';
 import { authorOptions, nameOf, undoID } from './writer.js';
@@ -60,11 +61,11 @@ async function dryRun(request) {
 }
 
 // choices returns the inputs for what happens to conflicts, and a function that reads them as options.
-function choices(onConflict) {
+function choices(onConflict, inPart) {
   const input = (label, props) => el('label', { className: 'check' }, el('input', props), label);
   const modes = Object.entries({ KEEP: 'Keep the later change', MERGE: 'Merge', OVERWRITE: 'Overwrite it' })
     .map(([value, label]) => input(label, { type: 'radio', name: 'on-conflict', value, checked: value === onConflict }));
-  const partial = input('Also undo a transaction in part', { type: 'checkbox' });
+  const partial = input('Also undo a transaction in part', { type: 'checkbox', checked: inPart });
   const long = input(`List up to ${amount(longList)} changes and conflicts`, { type: 'checkbox' });
   const element = el('fieldset', { className: 'choices' }, el('legend', {}, 'If another write has changed the same value'),
     el('div', {}, ...modes), partial, long);
@@ -80,8 +81,8 @@ function choices(onConflict) {
 }
 
 // undo previews a request, and runs it if the user agrees.
-function undo(title, about, request, onConflict = 'KEEP') {
-  const chosen = choices(onConflict);
+function undo(title, about, request, onConflict = 'KEEP', inPart = false) {
+  const chosen = choices(onConflict, inPart);
   async function preview() {
     const [how, mode] = [chosen.options(), chosen.mode()];
     const { result, scope, note } = await dryRun({ ...request, options: [...request.options, ...how] }).finally(watchProgress());
@@ -90,7 +91,7 @@ function undo(title, about, request, onConflict = 'KEEP') {
     const span = request.from ? ['SINCE', result.get('since-cursors'), 'UNTIL', result.get('until-cursors')] : [];
     const options = [...span, ...request.options, ...scope];
     return {
-      content: [note, ...plan(result, mode, chosen.merge)],
+      content: [note, writeToRedis([...options, ...how]), ...plan(result, mode, chosen.merge)],
       label: keys > 0 && `Undo in ${count(keys, 'key')}`,
       apply: () => apply([...options, ...how], (next) => undo(title, about, { options }, next)),
     };
@@ -104,9 +105,9 @@ function writerRequest(writer, { from, to }, prefix) {
   return { from, to, options: [...authorOptions(writer), ...keys] };
 }
 
-const unnamedNote = (writer) => !writer.client && el('p', { className: 'note' },
-  `These writes have no client name. So this covers all clients of the user ${show(writer.user)}, also those with a name.`,
-  ' A shorter time or a prefix narrows it.');
+const unnamedNote = (writer) => !writer.client && writer.cause !== 'copy' && el('p', { className: 'note' },
+  `These writes have no client name. So this covers all unnamed clients of the user ${show(writer.user)}.`,
+  ' A row under “What has happened” is narrower.');
 
 // undoWriter undoes what a writer did in a span of time, in the keys with a prefix.
 export function undoWriter(writer, span, prefix) {
@@ -130,6 +131,11 @@ export async function changesBy(writer, span, prefix) {
     conflicts(result),
   ];
 }
+
+// undoRow undoes a row of PAST.ACTIVITY, with the choices that kevy history prints.
+export const undoRow = (title, row) => undo(title,
+  [el('p', {}, `From ${clock(row.get('first'), true)} to ${clock(row.get('last'), true)}.`)],
+  { options: row.get('undo') }, 'MERGE', row.get('unusual') === 'swap');
 
 // undoFlush undoes the FLUSHALL at a time, or the FLUSHDB of a database.
 export function undoFlush(ms, db) {

@@ -4,6 +4,7 @@ import { button, el, small, table } from './dom.js';
 import { keyButton } from './keylink.js';
 import { changedPart, line, ttlLine, valueText } from './parts.js';
 import { amount, count, show, word } from './text.js';
+import { senderText } from './writer.js';
 
 const shortList = 20; // the most parts that a reply lists without COUNT
 const mostPrefixes = 10;
@@ -88,19 +89,25 @@ function remarks(result, mode) {
   ];
 }
 
+// selectedLine says whose changes the undo takes back.
+const selectedLine = (s) => small(`Selected: ${amount(s.get('changes'))} ${s.get('command') || 'changed'}`,
+  senderText(s) && ` by ${senderText(s)}`, s.get('connections') > 1 && `, ${count(s.get('connections'), 'connection')}`,
+  s.get('wrote-more') > 0 && ', which also made other changes');
+
 // plan returns the whole preview of an undo. mode is the value of ONCONFLICT.
 export function plan(result, mode, merge) {
   const keys = result.get('keys');
   return [
+    ...result.get('selected').slice(0, mostPrefixes).map(fields).map(selectedLine),
     el('h3', {}, keys ? count(keys, 'key changes', 'keys change') : 'Nothing would change'),
     prefixes(result),
     keys > 0 && partsTable(result.get('first-keys'), keys, 'now → after the undo', 'found', mode === 'MERGE' ? 'merged' : 'former'),
     ...remarks(result, mode),
     conflicts(result, merge),
     toCheck(result, 'collisions', 'collision',
-      small('If these are ids, they were given out twice, which no undo repairs. Then stop the writers.')),
+      small('The application has gone on without the lost data. If it numbers its records with a counter in kevy, ',
+        'new records have got the numbers of old ones. Then stop the writers first.')),
     toCheck(result, 'overwritten', 'overwritten change', small('Another write has replaced these since. The merge keeps its value.')),
-    small('Commands that changed nothing only because of these changes are not in the log, and are not replayed: ',
-      'for example a DEL or EXPIRE of a key that was missing.'),
+    result.get('returned') > 0 && small('A session that logged out after the accident comes back too.'),
   ];
 }

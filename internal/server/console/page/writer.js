@@ -15,6 +15,7 @@ export const undoID = (w) => (w.cause === 'restore' ? w.client.match(/^undo:(\S+
 
 export function nameOf(w) {
   if (w.automatic) return w.cause;
+  if (w.cause === 'copy') return 'full copy from Redis';
   const client = undoID(w) ? w.client.replace(/^\S+ ?/, '') : w.client;
   let name = show(client, 60) || 'unnamed client';
   if (w.user !== 'default') name += ` (user ${show(w.user, 40)})`;
@@ -22,9 +23,15 @@ export function nameOf(w) {
   return `${undoID(w) ? 'undo' : 'restore'} by ${name}`;
 }
 
+// senderText returns the address and the names in a map of a reply, as far as they are known.
+export function senderText(map) {
+  const user = ['', 'default'].includes(map.get('user')) ? '' : `(user ${show(map.get('user'), 40)})`;
+  return [map.get('address'), show(map.get('client'), 60), user].filter(Boolean).join(' ');
+}
+
 // exactly returns a pattern that matches only the name.
 const exactly = (name) => name.replace(/[*?[\\]/g, '\\$&');
 
-// authorOptions returns the options of PAST.UNDO that select a writer. A writer without a client
-// name can only be selected as all clients of its user.
-export const authorOptions = (w) => ['USER', exactly(w.user), ...(w.client ? ['CLIENT', exactly(w.client)] : [])];
+// authorOptions returns the options of PAST.UNDO that select a writer.
+export const authorOptions = (w) => (w.cause === 'copy' ? ['CAUSE', 'copy']
+  : ['USER', exactly(w.user), ...(w.client ? ['CLIENT', exactly(w.client)] : ['UNNAMED'])]);

@@ -33,7 +33,7 @@ function row(w, about) {
     el('span', { className: chosen ? 'name chosen' : 'name' }, el('span', { className: `swatch paint ${colour(w)}` }), nameOf(w)),
     `${about}${amount(w.total)}`,
     el('time', {}, clock(w.first) === clock(w.last) ? clock(w.first) : `${clock(w.first)} to ${clock(w.last)}`),
-    w.databases.join(', ') || 'all',
+    w.databases.map((db) => `db ${db}`).join(', ') || 'all',
     w.automatic ? '' : el('span', { className: 'buttons' }, filter, undo),
   ];
 }

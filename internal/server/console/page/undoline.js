@@ -1,0 +1,30 @@
+// Beside a Redis: the kevy undo that writes an undo into that Redis. The console has no login for it.
+import { host, loggedIn } from './api.js';
+import { el } from './dom.js';
+import { address, primaryOf } from './info.js';
+import { followsRedis } from './primary.js';
+import { command, info } from './status.js';
+
+const otherNames = { ADDR: 'client-addr', KEY: 'only-key', EXCEPT: 'except-prefix', ONCONFLICT: 'on-conflict' };
+const withoutValue = ['EXACT', 'UNNAMED', 'PARTIAL'];
+
+// shellWord quotes bytes as bash and zsh read them.
+function shellWord(text) {
+  if (/^[\w@%+:,./-]+$/.test(text)) return text;
+  return `$'${text.replace(/[^\w@%+:,./*{}-]/g, (c) => `\\${c.charCodeAt(0).toString(8).padStart(3, '0')}`)}'`;
+}
+
+// writeToRedis returns the command for some options of PAST.UNDO, or false if the server follows no Redis.
+export function writeToRedis(options) {
+  if (!followsRedis()) return false;
+  const words = ['kevy', 'undo', '--addr', address('127.0.0.1', info.get('tcp_port'))];
+  if (loggedIn && loggedIn !== 'default') words.push('--login-user', loggedIn);
+  for (const rest = [...options]; rest.length;) {
+    const option = rest.shift();
+    const value = withoutValue.includes(option) ? [] : [rest.shift()];
+    if (option !== 'COUNT') words.push(`--${otherNames[option] ?? option.toLowerCase()}`, ...value);
+  }
+  const line = [...words, '--write-to', `redis://${primaryOf(info)}`].map(shellWord);
+  if (loggedIn) line.splice(-2, 0, '--password', '"${PASSWORD:?}"');
+  return el('div', { id: 'write-to' }, el('p', {}, `To write this undo into Redis, run on ${host}:`), command(line.join(' ')));
+}

@@ -1,0 +1,49 @@
+// The list of what has happened, for clients without names.
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { enter, kill, open, password, picture, problems, read, send, server, start, tab } from './setup.js';
+
+const sessions = Array.from({ length: 1500 }, (_, i) => `sess:${i}`);
+
+test('the page opens with the accident', async () => {
+  await send(['MSET', ...sessions.flatMap((key) => [key, 'x'])], ['SET', 'zip:1', 'x'.repeat(1e6), 'EX', '7300'], ['HSET', 'zip:2', 'a', 'b']);
+  await sleep(1100);
+  await send(['UNLINK', ...sessions]);
+  const page = await open();
+  await enter(page);
+  await page.locator('#activity .unusual').first().getByText(/^127\.0\.0\.1:\d+$/).waitFor();
+  await picture('activity', page);
+  await page.getByRole('button', { name: 'Undo 1,500 UNLINK on sess:' }).click();
+  await page.getByRole('dialog').getByText(/1,500 UNLINK by 127/).waitFor();
+  await page.getByRole('button', { name: 'Undo in 1,500 keys' }).click();
+  await page.getByRole('status').getByText('Undone in 1,500 keys.').waitFor();
+  assert.equal(await read(0, 'GET sess:7'), 'x');
+
+  // The largest prefix is first.
+  await tab(page, 'Keys');
+  await page.locator('#found summary').first().getByText(/^2 keys, .*[KM]B$/).click();
+  await page.locator('#found').getByText(/^string, .*[KM]B, TTL 2h/).waitFor();
+  await picture('sizes', page);
+  assert.deepEqual(problems, []);
+});
+
+test('beside a Redis, the preview has the command that writes into it', async (t) => {
+  const port = String(server.port + 2); // a single server leaves it free
+  const redis = spawn('redis-server', ['--bind', '127.0.0.1', '--port', port, '--save', '', '--requirepass', password,
+    '--repl-diskless-sync-delay', '0'], { stdio: 'ignore' });
+  t.after(() => kill({ process: redis }));
+  const [follower] = await start(1, () => ['--replicaof', `127.0.0.1 ${port}`]);
+  const page = await open({ viewport: { width: 390, height: 800 } }, follower);
+  await enter(page);
+  await page.locator('#health').getByText('Healthy').waitFor();
+  for (const words of [['SET', 'a', '1'], ['FLUSHALL'], ['MSET', ...sessions.slice(0, 36)]]) {
+    execFileSync('redis-cli', ['-p', port, '-a', password, ...words], { stdio: 'ignore' });
+  }
+  await page.reload();
+  await page.getByRole('button', { name: 'Undo 1 FLUSHALL' }).click();
+  assert.match(await page.locator('#write-to code').innerText(),
+    new RegExp(`^kevy undo --addr ${follower.address} .* --command FLUSHALL .* --write-to redis://127.0.0.1:${port}$`));
+  await picture('write-to', page);
+});
