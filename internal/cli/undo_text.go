@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/history/undo"
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 )
 
 // mostListed is the number of lines at which a list ends.
@@ -16,6 +17,10 @@ const mostListed = 20
 
 const notReplayedNote = `A session that logged out after the accident comes back too.
 Its DEL found no key, so the log lacks it.
+`
+
+const counterNote = `If such a counter numbers your records, new records have got the numbers of old ones.
+No undo repairs that. Then stop the writers first.
 `
 
 const oldServerNote = `The server is an older version of kevy. It can't merge, it takes no patterns for names,
@@ -74,7 +79,7 @@ func (u *undoTool) resultText(result undoAnswer) []byte {
 		t.printf("To take this back: %s\n", u.commandLine("--id", t.ID))
 	}
 	if t.Collisions > 0 {
-		t.printf("Check %s: the application had started these keys anew.\n", counted(t.Collisions, "collision"))
+		t.printf("Check %s: the application had gone on without the lost data.\n", counted(t.Collisions, "collision"))
 	}
 	t.conflicts()
 	t.earlierFlushes()
@@ -179,10 +184,12 @@ func (t *undoText) overwrittenAndCollisions() {
 		t.parts(t.FirstOverwritten, t.Overwritten, (*undoPart).nowAndBefore)
 	}
 	if t.Collisions > 0 {
-		t.printf("\n%s: the application has started these keys anew. Check them. If it numbers its records with\n"+
-			"a counter in kevy, new records have got the numbers of old ones. Then stop the writers first.\n",
+		t.printf("\n%s to check, where the application has gone on without the lost data:\n",
 			counted(t.Collisions, "collision"))
 		t.parts(t.FirstCollisions, t.Collisions, func(p *undoPart) string { return p.nowAndBefore() + p.reason() })
+	}
+	if slices.ContainsFunc(t.FirstCollisions, func(p undo.Part) bool { return p.Cause == rules.CauseCounter }) {
+		t.WriteString(counterNote)
 	}
 }
 

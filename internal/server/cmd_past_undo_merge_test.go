@@ -251,9 +251,10 @@ func TestUndosCompose(t *testing.T) {
 		"put back":     early + `undo MERGE CLIENT p1; undo ID 1 = keys :0; undo CLIENT p2; GET price = 1`,
 		"crosswise": early + `undo CLIENT p2; undo CLIENT p1; undo ID 1; GET price = 2; undo CLIENT p2;
 			GET price = 0`,
-		"both names":   early + `undo CLIENT p1 CLIENT p2 = keys :1 conflicts :0, unknown-names *[]; GET price = 0`,
-		"glob":         early + `undo CLIENT p? USER nobody USER def* = keys :1; GET price = 0`,
-		"unknown name": prices + `undo CLIENT p3 = keys :0, unknown-names *[p3] writers *[*[user default client p2 changes :1]]`,
+		"both names": early + `undo CLIENT p1 CLIENT p2 = keys :1 conflicts :0, unknown-names *[]; GET price = 0`,
+		"glob":       early + `undo CLIENT p? USER nobody USER def* = keys :1; GET price = 0`,
+		"unknown name": prices + `undo CLIENT p3 = keys :0, unknown-names *[p3] ` +
+			`writers *[*[user default client p2 changes :1 address`,
 		"before the span": `SET n 0; p1 INCRBY n 100; p1 SET k 1; mark; p2 INCRBY n 10; p2 SET k 2; INCR n;
 			undo MERGE CLIENT p1 SINCE -1h; undo MERGE CLIENT p2 = keys :2 conflicts :0; MGET n k = *[1 nil]`,
 		"merge after keep": `HSET h a 1 b 1; bad HSET h a 5 b 5; HINCRBY h b 1; undo = keys :1 conflicts :1;

@@ -15,6 +15,9 @@ type report struct {
 	*Result
 
 	keys, conflicts, overwritten, collisions sample
+	// unread has the collisions that need a command from the user. They come first, so that the
+	// others can't crowd them out.
+	unread sample
 
 	prefixes   map[string]*PrefixCount
 	lastPrefix *PrefixCount // keys come in order, so most have the prefix of the one before
@@ -27,14 +30,14 @@ func newReport(result *Result, q *Request) *report {
 	s := sample{limit: cmp.Or(q.Count, DefaultCount)}
 	return &report{
 		Result: result, prefixes: map[string]*PrefixCount{},
-		keys: s, conflicts: s, overwritten: s, collisions: s,
+		keys: s, conflicts: s, overwritten: s, collisions: s, unread: s,
 	}
 }
 
 // close puts the lists into the result.
 func (r *report) close() {
 	r.FirstKeys, r.FirstConflicts = r.keys.first(), r.conflicts.first()
-	r.FirstOverwritten, r.FirstCollisions = r.overwritten.first(), r.collisions.first()
+	r.FirstOverwritten, r.FirstCollisions = r.overwritten.first(), append(r.unread.first(), r.collisions.first()...)
 	for _, prefix := range slices.Sorted(maps.Keys(r.prefixes)) {
 		r.Prefixes = append(r.Prefixes, *r.prefixes[prefix])
 	}
@@ -95,7 +98,11 @@ func (r *report) addConflicts(k *keyPlan) {
 	}
 	for _, f := range review.Collisions {
 		r.Collisions++
-		r.collisions.add(k.d.number, k.key, func() Part { return describe(f) })
+		list := &r.collisions
+		if f.Cause == rules.CauseUnread {
+			list = &r.unread
+		}
+		list.add(k.d.number, k.key, func() Part { return describe(f) })
 	}
 	for _, f := range review.Conflicts {
 		r.Conflicts++
