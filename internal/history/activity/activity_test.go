@@ -189,7 +189,7 @@ func TestJoin(t *testing.T) {
 	b.write(then+300, 200, port(8), "DEL sess:")
 	rows := Join([][]Row{a.rows(), b.rows()})
 	want := []string{"burst 500 0..499 ADDR H:7 ADDR H:8 COMMAND DEL PREFIX sess: DB 0"}
-	times := []string{"SINCE", history.FormatMS(then - 1), "UNTIL", history.FormatMS(then + 499)}
+	times := []string{"SINCE", history.FormatMS(then - 1), "UNTIL", history.FormatMS(then + 499 + endSlack)}
 	if len(rows) != 7 || !slices.Equal(unusual(rows), want) || !slices.Equal(rows[0].Undo[:4], times) {
 		t.Errorf("got %+v", rows)
 	}

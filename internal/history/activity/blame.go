@@ -14,6 +14,9 @@ import (
 // at work anyway.
 const margin = 5 * second
 
+// endSlack is more than the times of one transaction differ between shards.
+const endSlack = second / 10
+
 // cell counts what one connection has done with one command to one kind.
 type cell struct {
 	cellKey
@@ -190,6 +193,13 @@ func (u *closeUp) joinPrefixes(groups []*group) (joined []*group) {
 			if !c.blamed && near.has(c.first) && near.has(c.last) {
 				g.addCell(c)
 			}
+		}
+
+		// A time means a point that divides no transaction. Another client's MULTI in the last
+		// millisecond can move that point before the last changes. The script is done, so a later end
+		// selects nothing else.
+		if conn.last == g.last {
+			g.slack = min(endSlack, u.span.last-g.last)
 		}
 	}
 	return joined

@@ -19,6 +19,7 @@ type group struct {
 	small    bool   // see burst
 	exact    bool   // other variants of the command are not meant
 	suiteEnd int64  // if not 0, all writes of the connection up to this time are meant
+	slack    int64  // the undo may end so long after the last change
 }
 
 func newGroup(by history.Sender, cells []*cell) *group {

@@ -59,7 +59,7 @@ func (s *survey) selectionOf(g *group, prefix string) Selection {
 		return sel
 	}
 	sel.set("SINCE", history.FormatMS(g.first-1))
-	sel.set("UNTIL", history.FormatMS(max(g.last, g.suiteEnd)))
+	sel.set("UNTIL", history.FormatMS(max(g.last+g.slack, g.suiteEnd)))
 
 	switch {
 	case g.changes == 0: // a copy that has found no difference
