@@ -85,6 +85,7 @@ sweeps:
 	$(GO) test -count=1 -timeout 1h ./test/e2e/replication -run TestSentinel -sentinel.kills 50
 	$(GO) test -count=1 -timeout 1h ./test/e2e/smalldisk -run TestSmallDisk -smalldisk.time 10m
 	$(GO) test -count=1 -timeout 1h ./test/e2e/undos -run . -undos.rounds 100
+	$(MAKE) build && QUIET=600 bash test/clients/run ./kevy drill
 
 # random commands and scripts on kevy and on redis-server, whose replies are compared
 oracle:

@@ -9,6 +9,7 @@ const { KEVY_ADDR, RAN, HURRY, BACKLOG, OWN_IDS } = process.env;
 const role = process.argv[2];
 const [host, port] = KEVY_ADDR.split(':');
 const connection = { host, port: Number(port), connectionName: role === 'delete' ? 'cleanup' : 'app' };
+if (process.env.UNNAMED) delete connection.connectionName;
 
 // The check for stalled jobs is off. It would repeat the job that was running during a flush.
 function work() {

@@ -6,6 +6,7 @@ require 'sidekiq/api'
 $stdout.sync = true
 Redis.silence_deprecations = true if Redis.respond_to?(:silence_deprecations=)
 connection = { url: "redis://#{ENV.fetch('KEVY_ADDR')}", id: ARGV[0] == 'delete' ? 'cleanup' : 'app' }
+connection[:id] = nil if ENV.key?('UNNAMED')
 Sidekiq.configure_client { |config| config.redis = connection }
 Sidekiq.configure_server { |config| config.redis = connection }
 
