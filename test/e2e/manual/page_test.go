@@ -48,8 +48,8 @@ func newDocPage(t *testing.T) *docPage {
 	}
 	p.script("kevy", fmt.Sprintf(`case "$* " in
 cli*) shift; [ ! -f /dev/stdout ] || set -- --no-raw "$@"; exec %[1]s cli -p %[2]d "$@";;
-feed*"--addr "*|undo*"--addr "*|"feed relay"*) exec %[1]s "$@";;
-feed*|undo*) exec %[1]s "$@" --addr 127.0.0.1:%[2]d;;
+feed*"--addr "*|undo*"--addr "*|history*"--addr "*|"feed relay"*) exec %[1]s "$@";;
+feed*|undo*|history*) exec %[1]s "$@" --addr 127.0.0.1:%[2]d;;
 diff*|verify*) %[1]s "$@" || [ $? = 4 ]; exit;; # 4: there are differences, or damage
 "cluster status"*) %[1]s "$@" || [ $? -ge 3 ]; exit;; # 3 and 4: a problem, which a busy machine can cause
 [a-z]*|--help*|--version*|*"--port "*) exec %[1]s "$@";;
