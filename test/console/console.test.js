@@ -28,6 +28,7 @@ test('drag over a FLUSHALL, and restore the keys', async () => {
   await sleep(1500); // the time line needs a gap that a pointer can hit
   await send(['FLUSHALL'], ['SET', 'user:1', 'newer']);
   await page.reload();
+  await page.locator('#activity').getByText('1 FLUSHALL').waitFor(); // it moves the time line down
   const mark = await page.locator('.mark.flushall').boundingBox();
   const chart = await page.locator('#chart').boundingBox();
   await page.mouse.move(mark.x - 10, chart.y + 50);
@@ -39,7 +40,7 @@ test('drag over a FLUSHALL, and restore the keys', async () => {
   await press('Next');
   await page.getByText('11 to 20 of 30').waitFor();
   await press('Zoom to the selection');
-  await page.getByText(/Each bar is \d\d?ms/).waitFor();
+  await page.getByText(/Each bar is [12]?\d\d?ms/).waitFor(); // a whole minute has over 300
   await picture('compare', page);
   await press('All');
 
