@@ -47,7 +47,7 @@ func (c *content) makeDropIn(busybox string) error {
 		c.files["usr/local/bin/"+product+"-server"] = file{link: "kevy"}
 		c.files["usr/local/bin/"+product+"-cli"] = file{link: "kevy"}
 	}
-	c.addUsers("redis", "valkey")
+	c.addUsers("redis", "valkey", "kevy")
 
 	// With "user: 1000" and no volume, a Redis that never saves runs without a writable /data. kevy
 	// always writes.
