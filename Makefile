@@ -77,7 +77,7 @@ sweeps:
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/engine -storm 6000
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/history -flips 2000
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/history/archive -flips 2000 -archive.stride 1 -archive.steps 500
-	$(GO) test -count=1 -timeout 1h ./test/e2e/backup -run TestBrokenLink -backup.mb 1000
+	$(GO) test -count=1 -timeout 1h ./test/e2e/backup -run 'TestBrokenLink|TestLock' -backup.mb 1000 -backup.flushes 600
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/replgroup -cluster.seeds 300
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/script/lua -lua.cases 100000
 	$(GO) test -count=1 -timeout 1h ./internal/server -run Undo -undo.seeds 200

@@ -259,8 +259,8 @@ func (t *tool) restore(o *restoreOptions, point history.Point) (code int) {
 	return code
 }
 
-// exitOnSignal makes Ctrl-C and SIGTERM remove an unfinished directory before the process ends. Call
-// stop when the restore has returned.
+// exitOnSignal makes Ctrl-C and SIGTERM remove an unfinished directory before the process ends.
+// Call stop when the restore has returned.
 func (t *tool) exitOnSignal() (interrupt *history.Interrupt, stop func()) {
 	interrupt = new(history.Interrupt)
 	signals, handled := make(chan os.Signal, 1), make(chan struct{})

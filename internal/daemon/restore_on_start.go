@@ -34,7 +34,7 @@ func restoreOnStart(cfg *config.Config, logger *slog.Logger, signals <-chan os.S
 	return nil
 }
 
-// awaitRestore runs restoreNewest. Meanwhile it answers clients and probes, and watches the signals.
+// awaitRestore runs restoreNewest. Meanwhile it answers clients and probes, and watches signals.
 func awaitRestore(cfg *config.Config, logger *slog.Logger, signals <-chan os.Signal) error {
 	o := history.RestoreOptions{
 		To: vfs.AbsPath(cfg.Dir), BesideFiles: true, Interrupt: new(history.Interrupt), Meter: new(history.Meter),

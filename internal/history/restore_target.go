@@ -74,8 +74,8 @@ func IsUnfinished(fsys vfs.FS, dir string) bool {
 	return engine.Exists(fsys, path.Join(dir, stageName)) && !engine.Exists(fsys, path.Join(dir, manifestName))
 }
 
-// HasNoStore reports whether a directory is missing, or has nothing of a store but the remains of an
-// unfinished restore.
+// HasNoStore reports whether a directory is missing, or has nothing of a store but the remains of
+// an unfinished restore.
 func HasNoStore(fsys vfs.FS, dir string) bool {
 	_, err := (&target{fs: fsys, dir: dir, beside: true}).leftovers()
 	return err == nil

@@ -135,7 +135,7 @@ func (a *Archiver) place(m *manifest, own *history) *manifest {
 
 // firstAside returns the mark of a new history.
 func (a *Archiver) firstAside(m *manifest, h, current *history) *aside {
-	// A dismissed server gets no second chance when it begins another history, as it does after damage.
+	// A dismissed server gets no second chance by beginning another history after damage.
 	own := h.generationsBeyond(current)
 	for _, old := range slices.Backward(m.Histories) {
 		if old.Aside != nil && old.HashSeed == h.HashSeed && slices.ContainsFunc(own, old.hasGeneration) {

@@ -79,7 +79,8 @@ type segment struct {
 	FirstMS int64      `json:"first_ms,omitempty"` // unix ms of its first frame; 0 if not known
 	Sealed  *object    `json:"sealed,omitempty"`
 	Parts   []part     `json:"parts,omitempty"`
-	Whole   bool       `json:"whole,omitempty"` // the segment has ended, and all of it is in the archive
+	Damaged bool       `json:"damaged,omitempty"` // it was damaged on disk, and was sent as it was
+	Whole   bool       `json:"whole,omitempty"`   // the segment has ended, and all of it is in the archive
 }
 
 // part contains the raw bytes of a segment from From on. They end before the frame with offset End.

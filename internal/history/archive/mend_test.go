@@ -174,3 +174,18 @@ func TestOutageIsNoDamage(t *testing.T) {
 		}
 	}
 }
+
+// TestDamagedBeforeItWasSent: the archive has every object, and is not ok until the next snapshot.
+func TestDamagedBeforeItWasSent(t *testing.T) {
+	l := newLife(t, 605, archive.NewFileStore(vfs.NewMem(), place))
+	l.fill(0, 60, "x")
+	file := l.newest().File
+	must(t, l.s.E.Dir().EndSegments())
+	l.fill(0, 60, "y")
+	l.flip(file, 200)
+	l.pass()
+	l.says(archive.StateFailing)
+	l.save()
+	l.pass()
+	l.restoresNewest()
+}

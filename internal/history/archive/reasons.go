@@ -18,9 +18,9 @@
 // then the tools refuse. These rules compare the clocks of different servers. A clock that is wrong
 // by a minute can hide a rival that has written for less than that minute.
 //
-// The fields for these rules and for the lock are optional, and have no version of their own. So the
-// old nodes of a group can still write the manifest. They drop the fields, and a reader then takes
-// each upload for a client's write.
+// The fields for these rules and for the lock are optional, and have no version of their own. So
+// the old nodes of a group can still write the manifest. They drop the fields, and a reader then
+// takes each upload for a client's write.
 //
 // The segment that is being written is sent in raw parts. So the archive is late by the interval
 // between passes, not by a segment. Segments that have ended are sent raw too, and compressed after

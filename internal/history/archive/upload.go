@@ -263,6 +263,7 @@ func (s *shardUpload) uploadDamaged(
 
 	// rest is nil if the frames that the archive lacks can be read: the damage is before them.
 	_, rest := w.End(g.tail(), w.local(g.bytes()), info.End)
+	g.Damaged = rest != nil
 	src, _ := w.Sealed()
 	switch bad, _ := errors.AsType[*log.CorruptError](cause); {
 	case src == nil || rest == nil || info.Start != g.Start:
@@ -282,7 +283,8 @@ func (s *shardUpload) uploadDamaged(
 func (s *shardUpload) uploadUnread(ctx context.Context, g *segment, info *log.SegmentInfo, cause error) error {
 	s.a.o.Logger.Error("the archive gets a log segment that can't be read, as it is", "shard", s.shard,
 		"segment", info.Number, "error", cause)
-	if g.Whole = true; len(g.Parts) > 0 {
+	g.Whole, g.Damaged = true, g.end() < info.End
+	if len(g.Parts) > 0 {
 		return nil
 	}
 

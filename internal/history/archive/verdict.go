@@ -3,6 +3,7 @@ package archive
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -51,6 +52,20 @@ func (a *Archiver) judge(h *history) verdict {
 			m.Current, advice)}
 	case !a.checked.restores(h):
 		return verdict{StateFailing, fmt.Errorf("a restore would fail: the object %s is missing or cut", a.lostObjects(h)[0])}
+	case h.needsDamagedSegment():
+		return verdict{StateFailing, errors.New("a restore would fail: a log segment was damaged on the server's disk " +
+			"before it was sent. BGSAVE leads past it")}
 	}
 	return verdict{state: StateOK}
+}
+
+// needsDamagedSegment reports whether a damaged segment lies after the newest snapshot set.
+func (h *history) needsDamagedSegment() bool {
+	rest := h
+	if n := len(h.Sets); n > 0 {
+		rest = h.from(n - 1)
+	}
+	return slices.ContainsFunc(rest.Shards, func(p shardPart) bool {
+		return slices.ContainsFunc(p.Segments, func(g segment) bool { return g.Damaged })
+	})
 }

@@ -20,7 +20,7 @@ import (
 var ErrAmbiguous = errors.New("the archive is ambiguous")
 
 // uploadTime is how long a pass may take, beyond the interval, before a tool stops waiting for it.
-const uploadTime = 2 * time.Second
+const uploadTime = 5 * time.Second
 
 // Opened is an open data directory, or one history of an archive.
 type Opened struct {

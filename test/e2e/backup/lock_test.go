@@ -1,12 +1,15 @@
 package backup
 
 import (
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/wait"
 )
+
+var flushes = flag.Int("backup.flushes", 20, "how often the client of TestLock flushes in a row")
 
 // TestLock lets a client with all permissions run what removes history, in random order. Every
 // moment must stay restorable.
@@ -38,7 +41,7 @@ func TestLock(t *testing.T) {
 		s.archived()
 	}
 	churn()
-	for range 600 {
+	for range *flushes {
 		s.do("SET k v")
 		s.do("FLUSHALL")
 	}

@@ -105,7 +105,11 @@ func TestInterruptedRestore(t *testing.T) {
 	for _, sig := range []syscall.Signal{syscall.SIGINT, syscall.SIGKILL} {
 		dir := newDir(t)
 		args := []string{"restore", "--verbose", "--from", url, "--to", dir}
-		wait.For(t, "a signal arrives before the restore ends", func() bool { return interrupt(t, dir, sig, args) })
+		wait.For(t, "a signal arrives before the restore ends", func() bool {
+			interrupt(t, dir, sig, args)
+			_, found, _ := proc.Run(t, "verify", dir)
+			return !strings.Contains(found, want)
+		})
 		if sig == syscall.SIGKILL {
 			contains(t, refusedStart(t, dir), "run kevy restore again")
 		}
@@ -114,8 +118,8 @@ func TestInterruptedRestore(t *testing.T) {
 	}
 }
 
-// interrupt runs kevy, and sends a signal when it writes to dir. It reports whether that was in time.
-func interrupt(t *testing.T, dir string, sig syscall.Signal, args []string) bool {
+// interrupt runs kevy, and sends a signal when it writes to dir.
+func interrupt(t *testing.T, dir string, sig syscall.Signal, args []string) {
 	binary, err := proc.Kevy()
 	must(t, err)
 	must(t, os.RemoveAll(dir))
@@ -127,9 +131,7 @@ func interrupt(t *testing.T, dir string, sig syscall.Signal, args []string) bool
 		}
 	}
 	must(t, cmd.Process.Signal(sig))
-	failed := cmd.Wait() != nil
-	_, unfinished := os.Stat(filepath.Join(dir, "snapshots"))
-	return failed && unfinished != nil
+	cmd.Wait()
 }
 
 // TestRestoreIntoVolume restores into a volume that has a folder of the file server.
