@@ -106,8 +106,9 @@ func (s *shardUpload) placeOf(ctx context.Context, g *segment, w *window) (log.P
 	if !s.hasStart(info.Previous, before.Start) {
 		if to.PreviousBytes = before.bytes(); before.Sealed != nil {
 			head, err := s.a.header(ctx, before)
-			if errors.Is(err, ErrCorrupt) {
-				return to, nil // no link fits a lost segment, and the archive must go on
+			if errors.Is(err, ErrCorrupt) { // that segment is lost, and the archive must go on
+				to.PreviousBytes = info.PreviousBytes
+				return to, nil
 			}
 			if err != nil {
 				return log.Place{}, err
