@@ -24,8 +24,8 @@ func TestSettings(t *testing.T) {
 		var env []string
 		for _, m := range variable.FindAllStringSubmatch(string(text), -1) {
 			value := strings.Trim(strings.TrimSpace(m[2]), `"`)
-			if strings.HasPrefix(value, "${") { // compose puts in a value, or nothing
-				value = ""
+			if strings.HasPrefix(value, "${") { // compose puts in a value, its default, or nothing
+				_, value, _ = strings.Cut(value, ":-")
 			}
 			env = append(env, m[1]+"="+value)
 		}

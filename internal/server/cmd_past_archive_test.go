@@ -92,7 +92,7 @@ func TestPastRefusesArchiveOfAnotherStore(t *testing.T) {
 	other := "file://" + t.TempDir()
 	c := startArchived(t, other, vfs.NewMem())
 	c.pass()
-	restored := startArchived(t, other, restoreFrom(t, url))
+	restored := startArchived(t, other, restoreFrom(t, url+"?history=1"))
 	restored.has("PAST.UNDO SINCE "+then, "-ERR ", "belongs to another store: check archive-url")
 }
 
