@@ -15,8 +15,8 @@ import (
 )
 
 // BenchmarkTraffic measures merges of busy keys in a server, each with a tenth of the traffic and
-// with all of it. It reports the server's CPU time and peak memory, and the longest wait of a client
-// that keeps writing the busy key. Run it with -benchtime 1x.
+// with all of it. It reports the server's CPU time and peak memory, and the longest wait of a
+// client that keeps writing the busy key. Run it with -benchtime 1x.
 func BenchmarkTraffic(b *testing.B) {
 	job := strings.Repeat("j", 1024)
 	for _, c := range []struct {
@@ -32,11 +32,14 @@ func BenchmarkTraffic(b *testing.B) {
 		}, "LPUSH q job; RPOP q"},
 		{"stream", 200_000, func(good, bad sender, n int) {
 			good(n, "XADD s 1-# job #")
-			good(1, "XGROUP CREATE s g $")
+			good(1, "XGROUP CREATE s g 0")
 			bad(1, "DEL s")
 			good(1, "XGROUP CREATE s g $ MKSTREAM")
 		}, "XADD s * job new; XREADGROUP GROUP g c STREAMS s >"},
 		{"counter", 128_000, func(_, bad sender, n int) { bad(n, "MULTI; SET k# v; INCR n; EXEC") }, "INCR n"},
+		{"shared", 128_000, func(_, bad sender, n int) { // the application increments the counter too
+			bad(n, "CLIENT SETNAME bad; MULTI; SET k# v; INCR n; EXEC; CLIENT SETNAME app; INCR n")
+		}, "INCR n"},
 	} {
 		for _, n := range []int{c.size / 10, c.size} {
 			b.Run(fmt.Sprint(c.name, "/", n), func(b *testing.B) {

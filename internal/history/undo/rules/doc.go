@@ -31,7 +31,9 @@
 //	verdict   what one policy makes of a trial: the edits of the key, and each part's outcome
 //	outcome   of a claimed part: its claims are taken back, stay harmlessly, or block
 //	record    what an undo logs with a key: which changes it took back, and which it discarded
-//	batch     transactions that are decided and written together
+//	batch     transactions that are decided and written together. Older ones wait for a later batch
+//	barrier   of a part: claims with a lower index are kept, because a later transaction stays
+//	finding   a part or key that the report names: an edit, a conflict, or a collision to check
 //
 // A TTL is a deadline in unix milliseconds, or state.NoDeadline. To fold an effect is to apply it
 // to a keyspace.

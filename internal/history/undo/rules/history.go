@@ -40,12 +40,14 @@ const (
 // parts are noted here, and not in each partHistory. The work would otherwise grow with the product
 // of the changes and the parts.
 type keyHistory struct {
-	changedAt            int    // the index of the last change by somebody else since the first claim, or 0
-	ttlFrom              int    // the index of the last change of any kind that has set the TTL, or 0
-	ttlSetAt             int    // the index of the last change with which somebody else has set the TTL, or 0
-	deletedAt            int    // the index of the last deletion by somebody else, or 0
-	clearedAt            [8]int // for each type: the same, or of a later creation with another type
-	deletedInTransaction bool   // a transaction of somebody else has deleted the key
+	// The index of the last change of each kind by somebody else, or 0.
+	changedAt int    // any change since the first claim
+	ttlSetAt  int    // one that has set or removed the TTL
+	deletedAt int    // a deletion of the key
+	clearedAt [8]int // for each type: a deletion, or the creation of the key with another type
+
+	deletedInTransaction bool // one of these deletions was in a transaction
+	ttlFrom              int  // the index of the change, by anybody, from which the logged key has its TTL
 
 	emptied   bool  // a matching change has left no key, and nothing has created it since
 	recreated bool  // somebody else has created the key while it was emptied

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -9,23 +8,9 @@ import (
 // repeat applies somebody else's change to one part of the merged key. text is the value or the
 // score that the change gives a named part.
 func (t *trial) repeat(c *Change, id Part, text []byte) error {
-	if err := t.settleNX(id, c); err != nil {
+	if refused, err := t.judgeCondition(c, id, text); refused || err != nil {
 		return err
 	}
-	if c.Condition != log.NoCondition && c.Effect.Op != effect.HPExpireAt {
-		found := t.mergedKey().read(id).at(c.TimeMS)
-		if !c.beatsScore(found, text) {
-			// The merged score stays. For Keep, somebody has changed the member all the same.
-			if p := t.claimedPart(id); p != nil {
-				p.touch = builtOn
-			}
-			return nil
-		}
-		if c.Condition == log.IfAbsent && found.Exists && !c.increments() {
-			t.displace(id, found)
-		}
-	}
-
 	t.touch(id, c)
 	k := t.mergedKey()
 	if k.Exists && k.Type() != id.Type {

@@ -8,19 +8,35 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-// beatsScore reports whether a ZADD sets its logged score in the merged key too, where the member
-// has the value found. After a flush, "ZADD best GT 42 ada" is logged, but a former score of 1,000
-// would have stayed. It returns true for any change that is no ZADD with GT or LT.
-func (c *Change) beatsScore(found Value, score []byte) bool {
-	switch {
-	case !found.Exists || c.increments():
-		return true
-	case c.Condition == log.IfGreater:
-		return float(string(score)) > float(found.Text)
-	case c.Condition == log.IfLess:
-		return float(string(score)) < float(found.Text)
+// judgeCondition is called before somebody else's change c is repeated on a part. It reports
+// whether the change's GT or LT fails on the merged score; text is the logged score. An NX is never
+// refused at once: judgeCondition saves what it replaces, and decides when the part's next change
+// comes.
+func (t *trial) judgeCondition(c *Change, id Part, text []byte) (refused bool, err error) {
+	if c.Effect.Op == effect.HPExpireAt {
+		return false, nil // HSETEX logs the field's TTL after its value, and that is no next change
 	}
-	return true
+	if err := t.settleNX(id, c); err != nil || c.Condition == log.NoCondition || c.increments() {
+		return false, err
+	}
+
+	switch found := t.mergedKey().read(id).at(c.TimeMS); {
+	case !found.Exists:
+		// Every condition holds for a missing part.
+	case c.Condition == log.IfAbsent:
+		t.displace(id, found)
+	case c.Condition == log.IfGreater:
+		// After a flush, "ZADD best GT 42 ada" is logged. A former score of 1,000 would have stayed.
+		refused = float(string(text)) <= float(found.Text)
+	case c.Condition == log.IfLess:
+		refused = float(string(text)) >= float(found.Text)
+	}
+
+	// For Keep, somebody has changed the member all the same.
+	if p := t.claimedPart(id); refused && p != nil {
+		p.touch = builtOn
+	}
+	return refused, nil
 }
 
 // displaced is a part of the merged key as it was before a write with NX replaced it.
@@ -48,7 +64,7 @@ func (t *trial) displace(id Part, found Value) {
 // merged value that it had before. Otherwise the write stands.
 func (t *trial) settleNX(id Part, c *Change) error {
 	old, waits := t.displaced[id]
-	if !waits || c.Effect.Op == effect.HPExpireAt { // HSETEX logs the field's TTL after its value
+	if !waits {
 		return nil
 	}
 	delete(t.displaced, id)

@@ -31,10 +31,13 @@ type partSet struct {
 // allParts has every part.
 var allParts = partSet{all: true}
 
+// has reports whether a part is in the set.
 func (s partSet) has(id Part) bool { return s.all || s.some[id] }
 
+// empty reports whether the set has no part.
 func (s partSet) empty() bool { return !s.all && len(s.some) == 0 }
 
+// equal reports whether two sets have the same parts.
 func (s partSet) equal(t partSet) bool { return s.all == t.all && maps.Equal(s.some, t.some) }
 
 // with returns the set with further parts. It may change s.
