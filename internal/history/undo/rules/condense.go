@@ -33,6 +33,32 @@ func Condense(first, second *Change, hadTTL bool) (both Change, ok bool) {
 	return both, true
 }
 
+// sumIncrements lets the last of others' increments of a string add the amounts of those before it,
+// which then count as undone. Matching increments may lie between them, and no index changes. Any
+// other kind of change, and a TTL, begin a new sum.
+func sumIncrements(changes []Change) {
+	var last *Change // it has the sum so far
+	for i := range changes {
+		c := &changes[i]
+		if !c.increments() || c.Effect.Op != effect.Set || !c.existed || c.FoundTTL() || c.changesTTL() {
+			last = nil
+			continue
+		}
+		if c.Role != Other || !c.undone.empty() {
+			continue
+		}
+
+		// 3 -> 4 and a later 10 -> 11 become 9 -> 11.
+		if last != nil && last.Command == c.Command {
+			lower := sum{base: string(c.previous), before: string(last.Effect.Args[1]), after: string(last.previous)}
+			if previous, ok := lower.resultOf(c.Command); ok {
+				c.previous, last.undone = previous, allParts
+			}
+		}
+		last = c
+	}
+}
+
 // CondenseList returns the changes of a key without the elements that others have pushed and
 // removed again. So a queue takes memory for the jobs that wait, and not for all that have passed
 // through. former is the key before the changes.

@@ -122,7 +122,13 @@ func (k *Plan) verdictKeeping(policy Policy, kept keptChanges) (_ *verdict, err 
 // A new plan would do as well, but would run all changes again. A counter that each of 100,000
 // transactions has changed is in every batch. REQUIRES: k.Waiting() > 0.
 func (k *Plan) Continue() {
+	// Each later batch repeats what others have done among the decided changes, so that is shortened.
+	if k.final.merges && k.first.claimedPart(TTLPart) == nil {
+		sumIncrements(k.Changes[k.Waiting():k.undecided()])
+	}
 	k.decidedFrom = k.Waiting()
+
+	// The next batch must respect the barriers of this one, and will meet its record.
 	for _, p := range k.first.parts {
 		for policy := range Policy(Policies) {
 			p.barriers[policy] = k.batch.barrier(p, policy)

@@ -88,6 +88,12 @@ func TestCondense(t *testing.T) {
 // TestBatches: transactions that share keys give the same result in many batches as in one.
 func TestBatches(t *testing.T) {
 	plain, w := newWorld(t), newWorld(t)
+	w.batchSize, w.continues = 2, true
+	for _, between := range []string{"INCRBY n 100", "APPEND n 1", "p INCRBY n 7", "PEXPIREAT n 5000"} {
+		round := "bad INCR n & INCR a; INCRBY n 10; " + between + "; INCRBY n 20; "
+		sameResults(t, plain, w, "SET n 5; "+strings.Repeat(round, 5)+"merge p; ")
+	}
+
 	for seed := range 300 {
 		w.batchSize, w.continues = 1+seed%3, seed%2 == 0
 		history := "MSET n 0 a 0 b 0 c 0; bad SET b 1; " + pick(seed, 9,
