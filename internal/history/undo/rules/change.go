@@ -42,9 +42,10 @@ type Change struct {
 	ttlBefore, ttlAfter int64
 	previous            []byte // of an increment: the number before it; empty if there was none
 
-	// Compose sets these fields, and Pack leaves them out.
+	// A plan sets these fields, and Pack leaves them out.
 	undone   partSet       // the parts on which the change is undone
 	tookBack []recordEntry // of a change by an undo: what that undo took back on this key
+	skipTo   int           // if not 0, all changes from here to before this index are undone increments
 }
 
 // Key returns the key that the change concerns.

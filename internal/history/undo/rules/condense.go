@@ -59,6 +59,19 @@ func sumIncrements(changes []Change) {
 	}
 }
 
+// markSkips sets skipTo in each run of undone increments within changes[from:to]. Leaving out an
+// increment tells a trial nothing but that the merged key differs, so it can jump over such a run.
+func markSkips(changes []Change, from, to int) {
+	end := to
+	for i := to - 1; i >= from; i-- {
+		if c := &changes[i]; c.undone.all && c.increments() && !c.changesTTL() {
+			c.skipTo = end
+		} else {
+			end = i
+		}
+	}
+}
+
 // CondenseList returns the changes of a key without the elements that others have pushed and
 // removed again. So a queue takes memory for the jobs that wait, and not for all that have passed
 // through. former is the key before the changes.

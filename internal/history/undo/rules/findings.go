@@ -161,6 +161,7 @@ func (b *Batch) Close(decided Policy) (staying int) {
 		}
 	}
 	for _, n := range b.Numbers {
+		b.All[n].stage = inClosedBatch
 		if b.All[n].stays[decided] != nil {
 			staying++
 		}

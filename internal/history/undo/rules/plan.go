@@ -25,6 +25,7 @@ type Plan struct {
 
 	// If the plan continues after a batch, the changes from this index on are decided; else it is 0.
 	decidedFrom int
+	lastBatchTo int       // the last batch has decided those before this index
 	composer    *composer // for the records of those batches
 	plainPrefix int       // so many of the oldest changes are not undone on any part
 
@@ -47,6 +48,7 @@ func (k *Plan) Update(now int64) (err error) {
 	// Only one undo runs at a time, so later changes bring no records but those of its own batches.
 	if k.composer != nil {
 		k.composer.applyRecords(k.Changes, seen)
+		markSkips(k.Changes, k.decidedFrom, k.lastBatchTo)
 	}
 	if seen == 0 {
 		if open, _ := Compose(k.Changes); open {
@@ -126,7 +128,7 @@ func (k *Plan) Continue() {
 	if k.final.merges && k.first.claimedPart(TTLPart) == nil {
 		sumIncrements(k.Changes[k.Waiting():k.undecided()])
 	}
-	k.decidedFrom = k.Waiting()
+	k.decidedFrom, k.lastBatchTo = k.Waiting(), k.undecided()
 
 	// The next batch must respect the barriers of this one, and will meet its record.
 	for _, p := range k.first.parts {

@@ -131,12 +131,14 @@ func TestOverwrite(t *testing.T) {
 			LRANGE l 0 -1 = b`,
 		"deleted since": `HSET h a 1 b 1; PEXPIREAT h 5000; p HSET h a 2; q HSET h a 3; DEL h; overwrite q; merge p;
 			HGETALL h = a 1; PEXPIRETIME h = 5000`,
-		"the rest of a DEL":        `HSET h a 1 b 1; p HSET h a 2; q DEL h; overwrite p; HGETALL h = a 1; keep q = edits h.b`,
+		"the rest of a DEL": `HSET h a 1 b 1; p HSET h a 2; q DEL h; overwrite p; HGETALL h = a 1;
+			keep q = edits h.b`,
 		"deleted string":           `SET k 1; p SET k 2; q SET k 3; DEL k; overwrite q; keep p = edits k; GET k = 1`,
 		"nothing before the claim": `SET k 1; q SET k 2; p SET k 3; SET k 4; overwrite p; GET k = 2; keep q; GET k = 1`,
 		"discarded new key":        `HSET h a 1; p HSET h a 2; q DEL h; RPUSH h x; overwrite q; keep p = edits h.a`,
-		"SET on a hash":            `HSET h a 1 b 1; p HSET h a 2; q SET h x; overwrite p; HGETALL h = a 1; keep q = edits h.b`,
-		"put back":                 `SET k 1; p SET k 2; q SET k 3; overwrite p; keep undo1; GET k = 3; keep q; GET k = 2`,
+		"SET on a hash": `HSET h a 1 b 1; p HSET h a 2; q SET h x; overwrite p; HGETALL h = a 1;
+			keep q = edits h.b`,
+		"put back": `SET k 1; p SET k 2; q SET k 3; overwrite p; keep undo1; GET k = 3; keep q; GET k = 2`,
 	})
 }
 

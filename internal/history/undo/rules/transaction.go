@@ -12,9 +12,18 @@ type Transaction struct {
 	// MustStay, if the caller sets it, makes the transaction stay under every policy.
 	MustStay *Reason
 
-	batch *Batch            // that decides about it; nil while it waits
+	stage stage
 	stays [Policies]*Reason // nil: the policy takes it back
 }
+
+// stage says how far the undo is with a transaction.
+type stage uint8
+
+const (
+	awaitsBatch stage = iota
+	inOpenBatch
+	inClosedBatch
+)
 
 // Reason says why a transaction stays, or a change that such a transaction has overtaken.
 type Reason struct {
@@ -108,7 +117,7 @@ func (k *Plan) transactionAt(index int) *Transaction {
 // last one whose transaction waits. With 0, the key is done after its present verdict.
 func (k *Plan) Waiting() int {
 	for i := k.undecided() - 1; i >= 0 && k.batch != nil; i-- {
-		if tx := k.transactionAt(i); tx != nil && tx.batch == nil {
+		if tx := k.transactionAt(i); tx != nil && tx.stage == awaitsBatch {
 			return i + 1
 		}
 	}
@@ -121,7 +130,7 @@ func (b *Batch) Decide(policy Policy) error {
 	b.mustStay, b.unmergeable = map[*Transaction]*Reason{}, map[*Plan]bool{}
 	for _, n := range b.Numbers {
 		tx := &b.All[n]
-		tx.batch = b
+		tx.stage = inOpenBatch
 		if tx.MustStay != nil {
 			b.mustStay[tx] = tx.MustStay
 		}
@@ -259,7 +268,7 @@ func (k *Plan) decideInBatch(policy Policy) (err error) {
 	for _, p := range k.final.parts {
 		for _, index := range p.claims {
 			tx := k.transactionAt(index)
-			if tx != nil && tx.batch == k.batch && k.batch.mustStay[tx] == nil && k.final.blocks(p, index) {
+			if tx != nil && tx.stage == inOpenBatch && k.batch.mustStay[tx] == nil && k.final.blocks(p, index) {
 				k.batch.mustStay[tx] = &Reason{k.Key, overtaken}
 			}
 		}

@@ -79,7 +79,11 @@ func (t *trial) mainFate() (f fate, uniform bool) {
 // run runs the changes that are new since the last call. changes has all changes of the key.
 func (t *trial) run(changes []Change) error {
 	for t.changes = changes; t.running < len(changes); t.running++ {
-		if err := t.runChange(&changes[t.running]); err != nil {
+		c := &changes[t.running]
+		if c.skipTo > 0 { // a shortcut: each batch meets all increments that the earlier ones took back
+			t.diverged, t.valueDiverged = true, true
+			t.running = c.skipTo - 1
+		} else if err := t.runChange(c); err != nil {
 			return err
 		}
 	}
@@ -100,10 +104,6 @@ func (t *trial) runChange(c *Change) error {
 		if f == skipped { // the key has not ended, as far as this undo is concerned
 			t.lastTTL = t.mergedKey().TTL()
 		}
-	}
-	if f == skipped && c.increments() && !c.changesTTL() {
-		t.valueDiverged = true
-		return nil // a shortcut: a counter may have millions of these
 	}
 	if c.Role == Expiry {
 		return t.runExpiry(c)
