@@ -34,7 +34,7 @@ func (r *run) write() error {
 	}
 	caller := r.ticket.Author
 	defer func() { r.ticket.Author, r.ticket.As = caller, log.NoCommand }()
-	author := log.NewAuthor(r.req.authorNames(r.result.ID))
+	author := log.NewAuthor(r.req.authorNames(r.result.ID)).WithAddress(caller.Address())
 	w := writer{run: r, adds: grow > 0, author: author, evictor: caller, counted: map[keyName]bool{}}
 	r.ticket.Author, r.ticket.As = w.author, rules.UndoCommand
 
