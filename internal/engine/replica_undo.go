@@ -21,7 +21,9 @@ type UndoReplay struct {
 
 // ReplayUndo is Replay for a transaction that an undo has written into the Redis primary. Its
 // frames have the cause restore, and the ticket's Author and As.
-func ReplayUndo(e *Engine, c *command.Ctx, t *Ticket, local func(*command.Ctx) error, fn func(*UndoReplay) error) error {
+func ReplayUndo(
+	e *Engine, c *command.Ctx, t *Ticket, local func(*command.Ctx) error, fn func(*UndoReplay) error,
+) error {
 	var u UndoReplay
 	replay := func(run func() error) error {
 		u.Run = run

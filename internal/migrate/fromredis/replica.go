@@ -170,7 +170,7 @@ func (r *Replica) settled(note func(func(*replica.Status))) {
 	}
 }
 
-// showProgress returns a meter for a full copy, whose numbers reach the status until stop is called.
+// showProgress returns a meter for a full copy. Its numbers reach the status until stop is called.
 func showProgress(ctx context.Context, note func(func(*replica.Status))) (meter *history.Meter, stop func()) {
 	meter = new(history.Meter)
 	ctx, cancel := context.WithCancel(ctx)

@@ -60,8 +60,8 @@ func TestCommandsOnLeftOutKeys(t *testing.T) {
 	p.want("MGET v3 other", "text 1")
 }
 
-// failedStart checks that kevy follow stops with a text, and has cost Redis no full copy. It returns
-// the rest of the text's line.
+// failedStart checks that kevy follow stops with a text, and has cost Redis no full copy.
+// It returns the rest of the text's line.
 func (p *pair) failedStart(url, text string) string {
 	p.t.Helper()
 	copies := wire.InfoField(p.t, p.conn, "sync_full")
@@ -99,7 +99,8 @@ func TestChecksOfData(t *testing.T) {
 
 	p.repeat(100, "SETRANGE k# 100000 x")
 	findings := checks.Check(t.Context(), client.Endpoint{Addr: p.redis.Addr}, config.Default(), 5<<20)
-	if !slices.ContainsFunc(findings, func(f checks.Finding) bool { return f.Fatal && strings.Contains(f.Text, "5mb of") }) {
+	aboutMemory := func(f checks.Finding) bool { return f.Fatal && strings.Contains(f.Text, "5mb of free memory") }
+	if !slices.ContainsFunc(findings, aboutMemory) {
 		t.Errorf("10 MB of data in 5 MB of memory give %v", findings)
 	}
 }
