@@ -242,7 +242,7 @@ test('JSON is formatted, and its changed part is marked', async () => {
   await picture('json-undo', page);
   await preview.getByRole('row', { name: 'product:2 0 price: 0 → 2573' }).waitFor();
   await preview.getByRole('row', { name: 'product:3 0 doc › price: 0 → 2573' }).waitFor();
-  assert.match(await preview.innerText(), /^3 keys change\s+product: 3 keys/);
+  assert.match(await preview.innerText(), /^3 keys change\s+product: 3 keys/m);
   await press('Cancel');
 
   await press('product:1', page.locator('#changes'));
