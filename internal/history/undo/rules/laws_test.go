@@ -142,3 +142,17 @@ func (w *world) brokenLaw(history string) string {
 	}
 	return ""
 }
+
+// TestUndoOfUndo: taking an undo back gives the keys that it has found, under every policy.
+func TestUndoOfUndo(t *testing.T) {
+	w := newWorld(t)
+	for seed := range 600 {
+		history, policy := strings.Join(randomHistory(seed), "; "), []string{"keep", "merge", "overwrite"}[seed%3]
+		w.reset()
+		w.run(history)
+		want := w.dump()
+		if report := w.run(policy + "; keep undo1"); w.dump() != want {
+			t.Errorf("%s; %s; keep undo1 = %s", history, policy, report)
+		}
+	}
+}

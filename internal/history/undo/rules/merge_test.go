@@ -41,6 +41,7 @@ func TestMergeConditions(t *testing.T) {
 	stories(t, map[string]string{
 		"GT":           `ZADD z 1000 a 5 b; bad DEL z; ZADD z GT 42 a 42 b 42 c; merge; ZMSCORE z a b c = 1000 42 42`,
 		"LT":           `ZADD z 1000 a 5 b; bad DEL z; ZADD z LT 42 a 42 b; merge; ZMSCORE z a b = 42 5`,
+		"equal scores": `ZADD z 5 a 5 b; bad ZREM z a b & SET k 1; ZADD z GT 5 a; ZADD z LT 5 b; merge = edits k`,
 		"GT touches":   `ZADD z 9 a; bad ZADD z 1 a; ZADD z GT 2 a; keep = mergeable z.a changed; merge = edits z.a`,
 		"GT with INCR": `ZADD z 9 a; bad DEL z; ZADD z GT INCR 2 a; merge; ZSCORE z a = 11`,
 		"quota": `SET n 500; bad DEL n; SET n 0 NX; INCRBY n 1; INCR n; merge = edits n, collision n counter;
@@ -84,6 +85,7 @@ func TestMergeLists(t *testing.T) {
 		"LSET":                `RPUSH q a b; bad LPOP q; LSET q 0 B; merge = conflict q command`,
 		"LINSERT":             `RPUSH q a b; bad LPOP q; LINSERT q AFTER b c; merge = conflict q command`,
 		"rebuilt cache":       `RPUSH q a b; bad DEL q; RPUSH q b c; merge = edits q, collision q rebuilt`,
+		"rebuilt, no merge":   `RPUSH q a b; bad DEL q; RPUSH q b c; LSET q 1 d; merge = conflict key q command`,
 		"job sent twice":      `RPUSH q a b; bad LPOP q; RPUSH q a; merge = edits q`,
 	})
 }
@@ -101,6 +103,7 @@ func TestMergeStreams(t *testing.T) {
 		"deleted": `XADD s 1-1 f a; bad DEL s; XADD s 3-1 f c; XADD s 4-1 f d; XDEL s 3-1; merge;
 			XRANGE s - + = 1-1 f a 4-1 f d`,
 		"added":              `bad XADD s 1-1 f a; XADD s 2-1 f b; merge = edits s; XRANGE s - + = 2-1 f b`,
+		"trimmed":            backlog + `bad XADD s 4-1 f x; XTRIM s MINID 3-1; merge; XRANGE s - + = 3-1 f c`,
 		"same ID":            `XADD s 1-1 f a; bad DEL s; XADD s 1-1 f b; merge = conflict key s command`,
 		"nobody has read on": flush + `merge = edits s;` + read + ` = s 2-1 f b 3-1 f c 4-1 f d`,
 		"a live group": flush + read + `; XACK s g 4-1; merge = edits s, collision s unread; merge = nothing;` +
@@ -114,9 +117,10 @@ func TestMergeStreams(t *testing.T) {
 			`merge;` + unread + ` = s 2-1 f b 3-1 f c 4-1 f d`,
 		"flushed twice": flush + noAck + `bad DEL s; XGROUP CREATE s g 0 MKSTREAM; XADD s 5-1 f e;` + noAck +
 			`merge;` + unread + ` = s 2-1 f b 3-1 f c`,
-		"bad XDEL":  backlog + `bad XDEL s 2-1;` + noAck + `merge;` + unread + ` = s 2-1 f b`,
-		"bad XTRIM": backlog + `bad XTRIM s MAXLEN 1;` + noAck + `merge;` + unread + ` = s 2-1 f b`,
-		"bad SETID": backlog + `bad XGROUP SETID s g 2-1;` + noAck + `merge;` + unread + ` = s 2-1 f b`,
+		"no merge, none pending": flush + noAck + `XSETID s 9-9; merge = conflict key s command`,
+		"bad XDEL":               backlog + `bad XDEL s 2-1;` + noAck + `merge;` + unread + ` = s 2-1 f b`,
+		"bad XTRIM":              backlog + `bad XTRIM s MAXLEN 1;` + noAck + `merge;` + unread + ` = s 2-1 f b`,
+		"bad SETID":              backlog + `bad XGROUP SETID s g 2-1;` + noAck + `merge;` + unread + ` = s 2-1 f b`,
 		"bad DESTROY": backlog + `bad XGROUP DESTROY s g; XGROUP CREATE s g $;
 			merge;` + read + ` = s 2-1 f b 3-1 f c`,
 		"read after an undo": backlog + `p XADD s 4-1 f x; q DEL s; keep q;` + noAck + `merge p = edits s`,

@@ -31,7 +31,7 @@ func TestMutations(t *testing.T) {
 	binary, all := buildMutants(t)
 	passes := func(mutant int) bool {
 		// The tables come first, because they notice most mutations within milliseconds.
-		for _, skip := range []string{"Laws|Condense|Batches", ""} {
+		for _, skip := range []string{"Laws|Condense|TestBatches|OfUndo", ""} {
 			cmd := exec.CommandContext(t.Context(), binary, "-test.failfast", "-test.timeout=2m", "-test.skip="+skip)
 			cmd.Env = []string{fmt.Sprint("MUTANT=", mutant)}
 			if cmd.Run() != nil {

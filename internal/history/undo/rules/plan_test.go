@@ -106,3 +106,28 @@ func TestMustStay(t *testing.T) {
 		}
 	}
 }
+
+// TestDiscarded: the record of Overwrite names the parts that others have lost, and from which
+// change on. An entry has the offset of that change, and the parts; none stands for all.
+func TestDiscarded(t *testing.T) {
+	w := newWorld(t)
+	for steps, want := range map[string]string{
+		"bad HSET k a 2; HSET k b 3":                  "",
+		"bad HSET k a 2 b 2; HSET k b 3":              "2 [{hash b}]",
+		"bad HSET k a 2; HDEL k a b":                  "2 [{hash a}]",
+		"bad HSET k a 2; DEL k":                       "2 [{hash a}]3 [{none }]",
+		"bad HSET k a 2; DEL k; HSET k c 1":           "2 [{hash a}]",
+		"bad HSET k a 2; bad PEXPIREAT k 5000; DEL k": "2 [{hash a}]3 [{none }]",
+		"bad DEL k; HSET k a 2":                       "2 []",
+		"bad HSET k a 2; bad DEL k; HSET k a 3 b 3":   "3 []2 [{hash a}]",
+		"bad HSET k a 2; HDEL k a b; SADD k x":        "4 []2 [{hash a}]",
+	} {
+		got := ""
+		for _, entry := range w.decided("HSET k a 1 b 1;"+steps, Overwrite).final.discardedEntries() {
+			got += fmt.Sprint(entry.id.Offset, entry.parts)
+		}
+		if got != want {
+			t.Errorf("%s: got %q, want %q", steps, got, want)
+		}
+	}
+}

@@ -70,6 +70,7 @@ func TestTTLs(t *testing.T) {
 		"and created again":  `SET n 5; bad PEXPIREAT n 2000; at 2000; INCR n; merge; GET n = 6`,
 		"expired anyway":     `SET k v PXAT 2000; bad SET k x KEEPTTL; at 2000; SET k new; overwrite = nothing`,
 		"expired by another": `SET k v; bad PEXPIREAT k 5000; PEXPIREAT k 2000; at 2000; overwrite = nothing`,
+		"a bad key expires":  `bad SET k x; PEXPIREAT k 2000; at 2000; SET k new; overwrite = nothing`,
 		"former TTL passed": `SET k v PXAT 2000; bad DEL k; at 2000; keep = nothing; merge = nothing;
 			overwrite = nothing`,
 		"kept alive": `SET k v PXAT 2000; bad PERSIST k; at 2000; keep = expires k; EXISTS k = 0`,
@@ -133,6 +134,8 @@ func TestOverwrite(t *testing.T) {
 			HGETALL h = a 1; PEXPIRETIME h = 5000`,
 		"the rest of a DEL": `HSET h a 1 b 1; p HSET h a 2; q DEL h; overwrite p; HGETALL h = a 1;
 			keep q = edits h.b`,
+		"the rest of a DEL stays": `HSET h a 1 b 1; q HSET h b 2; p HSET h a 2; DEL h; overwrite p;
+			merge q = overwritten h.b`,
 		"deleted string":           `SET k 1; p SET k 2; q SET k 3; DEL k; overwrite q; keep p = edits k; GET k = 1`,
 		"nothing before the claim": `SET k 1; q SET k 2; p SET k 3; SET k 4; overwrite p; GET k = 2; keep q; GET k = 1`,
 		"discarded new key":        `HSET h a 1; p HSET h a 2; q DEL h; RPUSH h x; overwrite q; keep p = edits h.a`,
@@ -155,7 +158,10 @@ func TestEarlierUndos(t *testing.T) {
 		"record of a missing key":    `SET k 0; p SET k 1; q DEL k; merge p; keep q; GET k = 0`,
 		"record of a key with a TTL": `SET k 0; p SET k 1; SET k 2 PXAT 5000; merge p; PTTL k = 4000; PERSIST k;
 			keep undo1 = nothing`,
-		"long ago": `SET n 0; p INCRBY n 5; keep p; INCR n; q INCRBY n 7; keep q; GET n = 1`,
+		"long ago":               `SET n 0; p INCRBY n 5; keep p; INCR n; q INCRBY n 7; keep q; GET n = 1`,
+		"an NX on another field": `HSET h n 5 a 1; bad HSET h a 2; p HDEL h n; HSETNX h n 0; merge p; keep = edits h.a`,
+		"an NX before the claim": `HSET h n 5 a 1; bad HSET h a 2; p HDEL h n; HSETNX h n 0; merge p;
+			bad HSET h n 9; keep = edits h.a, edits h.n`,
 		"merge after keep": `HSET h a 1 b 1; bad HSET h a 5 b 5; HINCRBY h b 1; keep = edits h.a, mergeable h.b changed;
 			HINCRBY h a 1; merge = edits h.b; HGETALL h = a 2 b 2; merge = nothing`,
 		"a TTL is left to the merge": `bad HSET h a 1; PEXPIREAT h 5000; HSET h b 1; keep = edits h.a;
@@ -181,6 +187,7 @@ func TestTransactions(t *testing.T) {
 		"repaired, in a merge":     transfer + `SET b 100; merge = edits a`,
 		"former value by chance":   transfer + `DECRBY b 50; keep = mergeable a transaction, 1 stay`,
 		"set by a transaction":     transfer + `MSET b 100 c 150; merge = conflict a transaction, 1 stay`,
+		"repaired with NX":         `ZADD z 5 a; bad ZREM z a & SET k 1; ZADD z NX 5 a; keep = edits k`,
 		"deleted by hand":          `bad MSET a 1 b 1; DEL b; keep = edits a`,
 		"deleted in a transaction": `bad MSET a 1 b 1; DEL b & SET c 1; keep = conflict key a transaction, 1 stay`,
 		"created again by hand":    `SET a 1; bad RENAME a b; SET a 1; keep = edits b`,

@@ -138,3 +138,55 @@ func TestRewrite(t *testing.T) {
 		}
 	}
 }
+
+// TestStatesBetweenBatches: after each batch, the keys are as the older transactions have left
+// them. An undo may be interrupted there.
+func TestStatesBetweenBatches(t *testing.T) {
+	w := newWorld(t)
+	w.batchSize = 1
+	for _, w.continues = range []bool{false, true} {
+		w.reset()
+		w.run(strings.Repeat("bad INCR n & RPUSH q x; INCRBY n 10; INCRBY n 10;", 4) + `merge =
+			edits n {84 63 83}, edits q {list:4 list:3 list:3}, edits n {83 42 82}, edits q {list:3 list:2 list:2},
+			edits n {82 21 81}, edits q {list:2 list:1 list:1}, edits n {81 nil 80}, edits q {list:1 nil nil}`)
+		w.reset()
+		w.run("p INCRBY n 100;" + strings.Repeat("bad INCR n & INCR n;", 3) + `merge p; merge =
+			edits n {6 4 4}, edits n {4 2 2}, edits n {2 nil nil}`)
+	}
+}
+
+// TestDecideAgain: under the lock, a second trial goes on where it was, unless further transactions
+// have to stay.
+func TestDecideAgain(t *testing.T) {
+	w := newWorld(t)
+	w.run("bad INCR k & SET a 1; bad INCR k & SET b 1; bad INCR k; SET a 2")
+	u := w.newUndo(Merge, "bad")
+	b := Batch{All: make([]Transaction, 3), Numbers: []int{2, 1}}
+	decide := func(meanwhile, want string) *trial {
+		w.run(meanwhile)
+		b.Plans = []*Plan{u.update("k"), u.update("a"), u.update("b")}
+		w.must(b.Decide(Merge))
+		if effects, _ := b.Plans[0].Writes(false); string(effects[0].Args[1]) != want {
+			t.Errorf("after %q, k becomes %s, want %s", meanwhile, effects[0].Args[1], want)
+		}
+		return b.Plans[0].second
+	}
+	if decide("", "1") != decide("INCRBY k 10", "11") {
+		t.Error("the second trial has begun again")
+	}
+	decide("SET b 2", "12")
+}
+
+// TestSkippedIncrements: a batch does not run the increments that earlier batches have dealt with.
+func TestSkippedIncrements(t *testing.T) {
+	changes := newWorld(t).decided("bad SET k 0; INCR k; INCR k; INCR k; APPEND k 0; INCR k", Merge).Changes
+	sumIncrements(changes)
+	markSkips(changes, 1, len(changes))
+	var skips []int
+	for _, c := range changes {
+		skips = append(skips, c.skipTo)
+	}
+	if !slices.Equal(skips, []int{0, 3, 3, 0, 0, 0}) || string(changes[3].previous) != "0" {
+		t.Errorf("the jumps are %v, and the sum begins at %s", skips, changes[3].previous)
+	}
+}
