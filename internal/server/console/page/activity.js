@@ -35,7 +35,7 @@ function row(r) {
 
 // spanOf returns the options and the name of a time. All of the log would take too long to read.
 function spanOf({ from, to, minutes }) {
-  if (from) return [['SINCE', iso(from), 'UNTIL', iso(to)], `${clock(from)} to ${clock(to)}`];
+  if (from) return [['SINCE', iso(from), 'UNTIL', to ? iso(to) : 'latest'], `${clock(from)} to ${to ? clock(to) : 'now'}`];
   return [['SINCE', `-${minutes || 15}m`], `the last ${duration((minutes || 15) * 60000)}`];
 }
 
