@@ -194,7 +194,9 @@ func (d Shard) ChangesFrom(at FeedPosition, limit int, prefixes ...[]byte) (Batc
 // Follow yields the changes from a cursor on, and then waits for new ones. The sequence ends when
 // the loop breaks or after an error, which is yielded last. When ctx ends, that error is ctx.Err().
 //
-// To continue later, remember the cursor's generation and Change.Offset+1.
+// To continue later, remember the cursor's generation and Change.Offset+1. Do so for the Change
+// that comes with an error too. It has no Argv, and stands for the last change that the prefixes
+// have left out. An older cursor may have left the feed's window by the next start.
 func (s *Store) Follow(ctx context.Context, cursor log.Cursor, prefixes ...[]byte) iter.Seq2[Change, error] {
 	return s.only().Follow(ctx, cursor, prefixes...)
 }
@@ -218,7 +220,10 @@ func (d Shard) FollowFrom(ctx context.Context, at FeedPosition, prefixes ...[]by
 				Cursor: at.Cursor, Sum: &at.Sum, Filter: d.filter(256, prefixes), Block: 0,
 			})
 			if err != nil {
-				yield(Change{}, err)
+				if b.Next.Generation == at.Cursor.Generation && b.Next.Offset > at.Cursor.Offset {
+					at = b.Position()
+				}
+				yield(Change{Offset: at.Cursor.Offset - 1, Sum: at.Sum}, err) // at offset 0, adding 1 gives 0 again
 				return
 			}
 			for _, c := range b.Changes {
@@ -251,6 +256,9 @@ func (s *Store) changes(ctx context.Context, req feed.Request) (Batch, error) {
 	next, err := s.feed.Since(ctx, &req, &c)
 	if err == nil {
 		err = c.err
+	}
+	if err != nil && req.Block == 0 && len(c.changes) == 0 && c.err == nil {
+		return Batch{Next: next}, publicError(err) // the wait has passed over the changes before next
 	}
 	if err != nil {
 		return Batch{}, publicError(err)

@@ -2,6 +2,7 @@ package kevy
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -84,12 +85,20 @@ type EventOptions struct {
 //
 // Events continues over a FLUSHALL, a crash and a failover. Where changes are missing, it returns a
 // reset with ReasonGap. The errors are ErrPosition, ErrFeedDisabled, ErrClosed and that of ctx.
+//
+// The batch has a Position after an error too. Store it: it lies after the changes of other keys
+// that a wait has passed over. An older position may have left the log by the next start.
 func (s *Store) Events(ctx context.Context, position string, o EventOptions) (EventBatch, error) {
 	// Close ends a wait, so the store is not kept open.
 	if err := s.begin(); err != nil {
-		return EventBatch{}, err
+		return EventBatch{Position: position}, err
 	}
 	s.mu.RUnlock()
+	if position == Now { // finding it needs the locks, which an Update may hold
+		if err := s.e.AwaitLocks(ctx); err != nil {
+			return EventBatch{Position: position}, err
+		}
+	}
 
 	req := feed.FollowRequest{Position: position, Block: -1, KeysOnly: o.KeysOnly, WithMeta: true, WithOld: o.WithOld}
 	req.Count, req.AllDBs = feed.Count(o.Count), o.AllDBs
@@ -102,15 +111,18 @@ func (s *Store) Events(ctx context.Context, position string, o EventOptions) (Ev
 
 	var c eventCollector
 	next, err := s.feed.Events(ctx, &req, s.follower(o.DB, true), &c)
+	reached := EventBatch{Position: cmp.Or(next, position)}
 	switch {
 	case errors.Is(err, feed.ErrPosition):
-		return EventBatch{}, ErrPosition
+		return reached, ErrPosition
 	case err != nil && ctx.Err() != nil:
-		return EventBatch{}, ctx.Err()
+		return reached, ctx.Err()
 	case err != nil:
-		return EventBatch{}, publicError(err)
+		return reached, publicError(err)
+	case c.err != nil:
+		return EventBatch{Position: position}, c.err
 	}
-	return EventBatch{Events: c.events, Position: next}, c.err
+	return EventBatch{Events: c.events, Position: next}, nil
 }
 
 // follower describes a caller of FEED.FOLLOW who holds no lock.

@@ -70,7 +70,8 @@ func (f *Feed) Follow(ctx context.Context, args [][]byte, w *resp.Writer, by Cal
 
 // Events passes the events after req.Position to sink, and returns the position after them. If
 // there are none, it waits for some as long as req.Block allows. After an error the sink has got
-// nothing.
+// nothing. If ctx or the store has ended the wait, the position that was reached comes with the
+// error.
 func (f *Feed) Events(ctx context.Context, req *FollowRequest, by Caller, sink EventSink) (string, error) {
 	if !f.enabled {
 		return "", ErrDisabled
@@ -110,10 +111,11 @@ func (f *Feed) Events(ctx context.Context, req *FollowRequest, by Caller, sink E
 		sink.Add(&Event{Op: OpReset, Reason: ReasonGap, DB: NoDB})
 		at, err = f.positionOf(f.tails(&by)), nil
 	}
-	if err != nil {
+	interrupted := errors.Is(err, errStoreClosed) || errors.Is(err, log.ErrClosed)
+	if err != nil && (!interrupted || at.shards == nil) {
 		return "", err
 	}
-	return at.String(), nil
+	return at.String(), err
 }
 
 // await merges the shards from a position on, again and again, until the sink has events or the
