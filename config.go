@@ -55,6 +55,8 @@ type Config struct {
 	// snapshot's size, and 0 means 100. The log since that snapshot must have reached this size.
 	// Log and snapshot together must also exceed 64 MiB. A negative value turns automatic snapshots
 	// off, and the log grows until Snapshot is called.
+	//
+	// While History has room, 0 means up to 300, because the log is kept anyway.
 	SnapshotGrowth int
 	// SnapshotKeep is how many snapshots to keep, including the newest. 0 means the stored number,
 	// and at least 2.
@@ -219,7 +221,7 @@ func (c Config) snapshots() *engine.SnapshotPolicy {
 	p := engine.SnapshotPolicy{
 		GrowthPercent: 100, GrowthMin: snapshotMin, Keep: 2, History: c.History, HistoryBytes: c.HistoryBytes,
 	}
-	if c.SnapshotGrowth != 0 {
+	if p.GrowthIsDefault = c.SnapshotGrowth == 0; !p.GrowthIsDefault {
 		p.GrowthPercent = int64(max(0, c.SnapshotGrowth))
 	}
 	if c.SnapshotKeep != 0 {

@@ -66,7 +66,7 @@ func (c *Config) Change(pairs []Pair) (next *Config, changed []*Key, err error) 
 		if c.changesNode(next) {
 			return nil, nil, SetFailed(strings.ToLower(pairs[i].Name), errKnownToGroup)
 		}
-		if next.text(k) != c.text(k) || k.Again {
+		if next.differs(c, k) || k.Again {
 			changed = append(changed, k)
 		}
 	}

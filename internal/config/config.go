@@ -115,6 +115,8 @@ type Config struct {
 	// KeepTimeGiven and MaxSizeGiven say that the start has named history-keep-time and
 	// history-max-size. Only then may these shorten what the data directory has stored.
 	KeepTimeGiven, MaxSizeGiven bool
+	// GrowthGiven says that auto-aof-rewrite-percentage was set, perhaps to its default.
+	GrowthGiven bool
 
 	compat map[string]string // values of the rows without a field, by name
 }
@@ -137,6 +139,7 @@ func Default() *Config {
 			panic(fmt.Sprintf("config: default of %s: %v", k.Name, err)) // invariant: table tested
 		}
 	}
+	c.GrowthGiven = false
 	return c
 }
 
@@ -178,7 +181,19 @@ func (c *Config) Set(k *Key, text string) error {
 			return err
 		}
 	}
-	return k.store(field, text)
+	if err := k.store(field, text); err != nil {
+		return err
+	}
+	c.GrowthGiven = c.GrowthGiven || field == &c.GrowthPercent
+	return nil
+}
+
+// differs reports whether a setting has another effect in c than in other.
+func (c *Config) differs(other *Config, k *Key) bool {
+	if k.field != nil && k.field(c) == &c.GrowthPercent && c.GrowthGiven && !other.GrowthGiven {
+		return true
+	}
+	return c.text(k) != other.text(k)
 }
 
 // text returns the value of k as CONFIG GET shows it.

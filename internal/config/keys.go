@@ -296,7 +296,8 @@ func snapshotKeys() []Key {
 		{
 			Name: "auto-aof-rewrite-percentage", Section: "snapshot", Local: "growth_percentage", Kind: Int,
 			Default: "100", Max: math.MaxInt32, Live: true,
-			Help:  "take a snapshot when the log since the last one reaches this percentage of that snapshot's size; 0: never",
+			Help: "take a snapshot when the log since the last one reaches this percentage of that snapshot's size; " +
+				"0: never; if it is not set, up to 300 while the history has room",
 			field: func(c *Config) any { return &c.GrowthPercent },
 		},
 		{

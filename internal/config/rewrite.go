@@ -49,7 +49,7 @@ func (c *Config) rewritten(old string) (string, error) {
 	}
 
 	for _, k := range Keys() {
-		if !k.Fixed && !inFile[k] && c.text(k) != Default().text(k) {
+		if !k.Fixed && !inFile[k] && c.differs(Default(), k) {
 			d.add(k, c.tomlValue(k))
 		}
 	}

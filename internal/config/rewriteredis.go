@@ -27,7 +27,7 @@ func (c *Config) rewrittenRedis(old string) (string, error) {
 		d.lines = append(d.lines, strings.TrimRight(line, "\r\n"))
 	}
 	for _, k := range Keys() {
-		if k.settable() && was.text(k) != c.text(k) {
+		if k.settable() && c.differs(was, k) {
 			d.set(k, c.redisLines(k, included), included)
 		}
 	}

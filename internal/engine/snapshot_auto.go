@@ -19,6 +19,9 @@ type SnapshotPolicy struct {
 	// After a snapshot, the next one for growth waits four times as long as the snapshot took,
 	// unless the log grows by four times as much.
 	GrowthPercent, GrowthMin int64
+	// GrowthIsDefault says that nobody has chosen GrowthPercent. With History, the log may then grow
+	// further: see historyGrowth.
+	GrowthIsDefault bool
 	// Keep is how many sets stay, the newest included; less than 1 means 1.
 	Keep int
 	// KeepTime is the age up to which all sets stay.
@@ -236,12 +239,35 @@ func (c *checkpointer) due() (kind SaveKind, ok bool) {
 	enough := float64(s.BaseBytes) * float64(p.GrowthPercent) / 100
 	if now < rest {
 		enough *= restGrowth
+	} else if p.GrowthIsDefault && float64(grown) >= enough && c.historyHasRoom(&s, int64(enough)) {
+		enough *= historyGrowth
 	}
 	large := grown > 0 && s.BaseBytes+grown > p.GrowthMin && float64(grown) >= enough
 	if p.GrowthPercent > 0 && (large || c.e.generationsSince() > many) {
 		return RewriteLog, true
 	}
 	return 0, false
+}
+
+// historyGrowth is how many times as much log a store with history writes between two sets. That
+// log stays on the disk anyway, so a set only shortens the next start. At 3, a start takes about as
+// long as that of a Redis with its default settings.
+const historyGrowth = 3
+
+// historyHasRoom reports whether the log since the newest set may grow beyond its usual size. It
+// may use the disk space that the history leaves unused, so the disk need not be larger.
+func (c *checkpointer) historyHasRoom(s *SaveStatus, usual int64) bool {
+	// History is dropped up to a set. With sets far apart, too much of it would go at once.
+	const leastSets = 4
+	most := s.Space.HistoryMost // 0 without history
+	if historyGrowth*usual > most/leastSets {
+		return false
+	}
+	used := s.SetBytes - s.LastBytes
+	for _, sh := range c.e.shards {
+		used += sh.log().Stats().Bytes
+	}
+	return used < most+usual
 }
 
 // generationsSince returns how many generations have begun since the newest set was frozen. All

@@ -116,6 +116,39 @@ func TestSnapshotByGrowth(t *testing.T) {
 	s.Close()
 }
 
+// TestHistoryPostponesSnapshots: only the default growth is exceeded, and only while the history
+// has room for the log.
+func TestHistoryPostponesSnapshots(t *testing.T) {
+	for name, c := range map[string]struct {
+		policy        engine.SnapshotPolicy
+		earlier, laps int // times that all keys are written before the first set, and until the next
+	}{
+		"history":       {engine.SnapshotPolicy{GrowthIsDefault: true, History: time.Hour}, 1, 3},
+		"chosen growth": {engine.SnapshotPolicy{History: time.Hour}, 1, 1},
+		"no history":    {engine.SnapshotPolicy{GrowthIsDefault: true}, 1, 1},
+		"small history": {engine.SnapshotPolicy{GrowthIsDefault: true, History: time.Hour, HistoryBytes: 100 << 10}, 1, 1},
+		"full history":  {engine.SnapshotPolicy{GrowthIsDefault: true, History: time.Hour, HistoryBytes: 400 << 10}, 21, 1},
+	} {
+		s := gate.Open(t, crashfs.New(), 2, &gate.Clock{MS: 1_800_000_000_000})
+		for range c.earlier {
+			overwrite(s, 20)
+		}
+		if err := s.E.Save(); err != nil {
+			t.Fatal(err)
+		}
+		c.policy.GrowthPercent = 90
+		s.E.SetSnapshotPolicy(c.policy)
+		for lap := range c.laps {
+			if s.E.AutoSnapshot() || s.E.SaveStatus().Count != 1 {
+				t.Errorf("%s: a snapshot after %d laps", name, lap)
+			}
+			overwrite(s, 20)
+		}
+		until(t, s, name, count(2))
+		s.Close()
+	}
+}
+
 // TestSnapshotRests: snapshots for the log's growth take at most a fifth of the time, until the log
 // has grown four times as much.
 func TestSnapshotRests(t *testing.T) {

@@ -246,7 +246,7 @@ func (srv *Server) checkSnapshots() {
 // SnapshotPolicy returns the settings of a configuration that concern snapshots and history.
 func SnapshotPolicy(cfg *config.Config) engine.SnapshotPolicy {
 	p := engine.SnapshotPolicy{
-		GrowthPercent: cfg.GrowthPercent, GrowthMin: cfg.GrowthMin,
+		GrowthPercent: cfg.GrowthPercent, GrowthMin: cfg.GrowthMin, GrowthIsDefault: !cfg.GrowthGiven,
 		Keep: int(cfg.SnapshotKeep), KeepTime: cfg.SnapshotKeepTime,
 		LogKeepTime: cfg.LogKeepTime, LogKeepBytes: cfg.LogKeepBytes,
 		History: cfg.HistoryKeepTime, HistoryBytes: cfg.HistoryMaxSize, MaxAge: cfg.HistoryMaxAge,
