@@ -65,9 +65,13 @@ type Config struct {
 	// kevy command. The directory stores this time, and 0 leaves the stored time as it is. A new
 	// directory then keeps only the log that its snapshots and its feed need. A directory without a
 	// stored time keeps for 24 hours what Open finds. WithHistory(0) turns history off.
+	//
+	// A store in memory keeps its history on the Go heap. With 0 it keeps the states of its last 2 MiB
+	// of changes, as long as its keys take less than 64 MiB.
 	History time.Duration
 	// HistoryBytes is the most disk space that History may take. When it is used up, the oldest
-	// states go first. 0 means the stored size, or else a fifth of the disk, at most 10 GiB.
+	// states go first. 0 means the stored size, or else a fifth of the disk, at most 10 GiB. For a
+	// store in memory it means 512 MiB.
 	HistoryBytes int64
 	// DataFormat is the format of the log. 0 means the newest one. With an older one, a release of
 	// kevy that knows only that format can still open the directory. In format 4 changes have no
@@ -248,6 +252,10 @@ func (c Config) options() engine.Options {
 	}
 	if c.Dir == "" {
 		o.Log.FS, o.Log.Dir, o.Log.Ephemeral = vfs.NewMem(), "mem", true
+		o.Log.SegmentBytes = engine.RecentBytes
+		if !c.Feed {
+			o.Log.Window = 1 // nobody reads it
+		}
 	} else if o.Log.FS == nil {
 		o.Log.FS = vfs.OS()
 	}

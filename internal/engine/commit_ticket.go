@@ -101,6 +101,9 @@ func (e *Engine) Settle(t *Ticket) (done bool, err error) {
 	}
 	if t.count.Writes > 0 {
 		e.SlowForSpace()
+		if e.memorySets != nil {
+			e.memorySets.pace(t.mask)
+		}
 	}
 	e.brake.apply(t.count.Writes)
 	if e.rounds.on {

@@ -112,6 +112,7 @@ type Engine struct {
 	retention  storedRetention
 	formers    formers
 	ager       ager
+	memorySets *memorySets // nil unless the store lives in memory
 
 	archiveEnds atomic.Pointer[func() ([]log.Cursor, bool)] // see SetArchiveEnds
 	closeOnce   sync.Once
@@ -276,6 +277,10 @@ func (e *Engine) start(rep *Report) error {
 	} else {
 		e.Dir().Maintain()
 	}
+	var err error
+	if e.memorySets, err = startMemorySets(e); err != nil {
+		return err
+	}
 	e.startForgetter()
 	e.expirer = newExpirer(e)
 	e.nextExpiry.Store(0)
@@ -294,6 +299,7 @@ func (e *Engine) Close(clean bool) (err error) {
 		e.expirer.close()
 		e.checkpoint.close()
 		e.ager.close()
+		e.memorySets.close()
 		e.forgetter.close()
 		e.quick.close()
 		if e.broken.Load() != nil {

@@ -212,7 +212,7 @@ func (e *Engine) writeShards(set *snapshot.Set, id uint64, fs []frozen) error {
 		var err error
 
 		// Leave the CPU to clients.
-		inBackground(func(giveWay func()) {
+		e.setWriter()(func(giveWay func()) {
 			info, err = snapshot.WriteShard(fsys, snapshot.ShardPath(tmp, i), h, e.checkpoint.source(f.view, giveWay))
 		})
 
