@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"runtime"
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/dataformat"
@@ -34,7 +35,7 @@ var snapshotMin int64 = 64 << 20
 // copies.
 type Config struct {
 	// Dir is the data directory. If Dir is empty, the store lives in memory and its data ends with
-	// Close.
+	// Close. On Windows, Dir must be empty.
 	Dir string
 	// ReadOnly opens Dir without changing any file. See WithReadOnly.
 	ReadOnly bool
@@ -170,6 +171,9 @@ func (c Config) WithLogger(l *slog.Logger) Config { c.Logger = l; return c }
 
 // Validate returns an error that names the first field with an invalid value.
 func (c Config) Validate() error {
+	if err := checkPlatform(c.Dir); err != nil {
+		return err
+	}
 	if c.FeedWindow < 0 || c.FeedWindow > MaxFeedWindow {
 		return fmt.Errorf("kevy: FeedWindow = %d: must be 0 to %d bytes", c.FeedWindow, MaxFeedWindow)
 	}
@@ -214,6 +218,14 @@ func (c Config) Validate() error {
 		return nil
 	}
 	return errors.New("kevy: Fsync must be log.Always, log.EverySec or log.No")
+}
+
+// checkPlatform returns an error if this system can't keep a store in a directory.
+func checkPlatform(dir string) error {
+	if dir != "" && runtime.GOOS == "windows" {
+		return fmt.Errorf("kevy: directory %q: %w: on Windows a store lives in memory only", dir, errors.ErrUnsupported)
+	}
+	return nil
 }
 
 func (t *ReplicaTLS) settings() *client.TLS {

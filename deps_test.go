@@ -32,7 +32,11 @@ type importRule struct {
 // onlyImports lists packages that may import only these parts of kevy, beside their own
 // sub-packages.
 var onlyImports = []importRule{
-	{"internal/script/lua", []string{"internal/base/longcopy"}, "an interpreter knows nothing of kevy"},
+	{
+		"internal/script/lua",
+		[]string{"internal/base/longcopy", "internal/base/process"},
+		"an interpreter knows nothing of kevy",
+	},
 	{"internal/bench", clientsOnly, "a benchmark treats kevy as it treats the other servers"},
 	{"internal/server/console", clientsOnly, "the console may do only what its user's commands may"},
 	{

@@ -55,6 +55,9 @@ func (s *Store) Point() (Point, error) {
 // RestorePoint does not change the store's directory, which may be open in a running process. The
 // new directory must be empty or not exist. The restored store begins a new generation.
 func RestorePoint(from, to string, at Point) error {
+	if err := checkPlatform(to); err != nil {
+		return err
+	}
 	point, err := at.named()
 	if err != nil {
 		return err

@@ -1,10 +1,8 @@
 package arena
 
 import (
-	"fmt"
+	"os"
 	"unsafe"
-
-	"golang.org/x/sys/unix"
 )
 
 type chunk [1 << chunkShift]byte
@@ -30,14 +28,6 @@ func mapBytes(n int) (unsafe.Pointer, error) {
 	return unsafe.Add(p, lead), nil
 }
 
-func mapAnywhere(n int) (unsafe.Pointer, error) {
-	p, err := unix.MmapPtr(-1, 0, nil, uintptr(n), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
-	if err != nil {
-		return nil, fmt.Errorf("%w: mapping %d bytes: %w", ErrNoMemory, n, err)
-	}
-	return p, nil
-}
-
 // must returns p, or panics if err is set. It is for memory that a change needs and that Reserve
 // should have prepared.
 func must(p unsafe.Pointer, err error) unsafe.Pointer {
@@ -47,25 +37,9 @@ func must(p unsafe.Pointer, err error) unsafe.Pointer {
 	return p
 }
 
-// unmapBytes unmaps n bytes at p. To unmap a part of a mapping the system must split it, and
-// refuses if the process has too many mappings. Then only the memory is released, and the addresses
-// stay in use.
-func unmapBytes(p unsafe.Pointer, n int) {
-	if n <= 0 {
-		return
-	}
-	if err := unix.MunmapPtr(p, uintptr(n)); err != nil {
-		clearResident(unsafe.Slice((*byte)(p), n))
-	}
-}
-
-// clearResident returns the memory of these pages to the system. Their content is undefined
-// afterwards.
-func clearResident(b []byte) { _ = unix.Madvise(b, unix.MADV_DONTNEED) }
-
 // systemPage is the kernel's page size: 4, 16 or 64 KiB. A page of the arena is a multiple of each.
 // It is a variable for tests.
-var systemPage = unix.Getpagesize()
+var systemPage = os.Getpagesize()
 
 // roundMapped returns how many bytes are mapped for a large block of n bytes. The kernel unmaps
 // only whole pages, so a block must not share one with its neighbour. The minimum of 16 KiB gives a

@@ -10,6 +10,7 @@
 //	longcopy    copies very long byte slices, and lets other goroutines run meanwhile
 //	procage     how long a process has been running
 //	procargs    hides secrets of the command line from ps
+//	process     the CPU time of this process, and other calls that differ on Windows
 //	respmap     writes tagged structs as RESP maps, and reads them back
 //	retry       pauses between attempts: exponential backoff, and a sleep that a context ends
 //	safefile    replaces a small file as a whole

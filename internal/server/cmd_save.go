@@ -4,8 +4,7 @@ import (
 	"errors"
 	"os"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/kevydb/kevy/internal/base/process"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/resp"
@@ -160,21 +159,11 @@ func shutdownCommand(s *session, args [][]byte) {
 		}
 		s.srv.log.Info("a client has sent SHUTDOWN", "addr", s.conn.RemoteAddr())
 		select {
-		case s.srv.stop <- StopRequest{Save: o.save, Hangup: keepOpen(s.conn)}:
+		case s.srv.stop <- StopRequest{Save: o.save, Hangup: process.KeepOpen(s.conn.FD())}:
 		default: // a shutdown has been requested already
 		}
 		s.conn.Close()
 	})
-}
-
-// keepOpen lets the client's connection stay open after the server has closed it, until hangup is
-// called or the process ends.
-func keepOpen(c *resp.Conn) (hangup func()) {
-	fd, err := unix.FcntlInt(uintptr(c.FD()), unix.F_DUPFD_CLOEXEC, 0)
-	if err != nil {
-		return func() {} // the connection has no socket, or no descriptor is free
-	}
-	return func() { _ = unix.Close(fd) }
 }
 
 // saveAtEnd takes the snapshot that a shutdown asks for. If it returns an error, the server must

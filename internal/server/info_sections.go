@@ -8,8 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/kevydb/kevy/internal/base/process"
 	"github.com/kevydb/kevy/internal/server/infotext"
 )
 
@@ -65,14 +64,7 @@ var executable = sync.OnceValue(func() string {
 	return path
 })
 
-var osName = sync.OnceValue(func() string {
-	var u unix.Utsname
-	if err := unix.Uname(&u); err != nil {
-		return runtime.GOOS
-	}
-	return unix.ByteSliceToString(u.Sysname[:]) + " " + unix.ByteSliceToString(u.Release[:]) + " " +
-		unix.ByteSliceToString(u.Machine[:])
-})
+var osName = sync.OnceValue(process.System)
 
 func (r *report) clients() {
 	var in, out int
@@ -139,13 +131,11 @@ func (r *report) memory() {
 }
 
 func (r *report) cpu() {
-	var self, children unix.Rusage
-	_ = unix.Getrusage(unix.RUSAGE_SELF, &self)
-	_ = unix.Getrusage(unix.RUSAGE_CHILDREN, &children)
-	show := func(t unix.Timeval) string { return fmt.Sprintf("%d.%06d", t.Sec, t.Usec) }
+	self, children := process.CPU(), process.ChildrenCPU()
+	show := func(t time.Duration) string { return fmt.Sprintf("%.6f", t.Seconds()) }
 	r.fields(
-		"used_cpu_sys", show(self.Stime), "used_cpu_user", show(self.Utime),
-		"used_cpu_sys_children", show(children.Stime), "used_cpu_user_children", show(children.Utime),
+		"used_cpu_sys", show(self.System), "used_cpu_user", show(self.User),
+		"used_cpu_sys_children", show(children.System), "used_cpu_user_children", show(children.User),
 	)
 }
 

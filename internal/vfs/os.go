@@ -2,14 +2,12 @@ package vfs
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
-
-	"golang.org/x/sys/unix"
+	"syscall"
 )
 
 const (
@@ -69,7 +67,7 @@ func (osFS) SyncDir(name string) error {
 
 func syncDir(d *os.File) error {
 	err := d.Sync()
-	if errors.Is(err, unix.EINVAL) {
+	if errors.Is(err, syscall.EINVAL) {
 		err = nil
 	}
 	return err
@@ -82,11 +80,7 @@ func (osFS) Lock(name string) (io.Closer, error) {
 	if err != nil {
 		return nil, err
 	}
-	err = control(f, "flock", func(fd int) error { return unix.Flock(fd, unix.LOCK_EX|unix.LOCK_NB) })
-	if errors.Is(err, unix.EWOULDBLOCK) {
-		err = fmt.Errorf("%w: %s", ErrLocked, name)
-	}
-	if err != nil {
+	if err := lockFile(f); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
 	// The lock holds with or without the id in the file. A full disk must not keep a store from
@@ -148,8 +142,8 @@ func control(f *os.File, op string, call func(fd int) error) error {
 	}
 	var callErr error
 	err = rc.Control(func(fd uintptr) {
-		callErr = unix.EINTR
-		for errors.Is(callErr, unix.EINTR) {
+		callErr = syscall.EINTR
+		for errors.Is(callErr, syscall.EINTR) {
 			callErr = call(int(fd))
 		}
 	})

@@ -41,6 +41,17 @@ func TestTypes(t *testing.T) {
 	}
 }
 
+// TestWindows compiles the packages for programs. The server itself does not run on Windows.
+func TestWindows(t *testing.T) {
+	tier.Long(t)
+	cmd := exec.CommandContext(t.Context(), "go", "build", "-C", "../..",
+		".", "./mirror", "./kevytest", "./kevyserve", "./kevyarchive")
+	cmd.Env = append(os.Environ(), "GOOS=windows", "GOARCH=amd64", "CGO_ENABLED=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+}
+
 type platform struct {
 	system, arch string
 	tests        bool // the tests must compile too

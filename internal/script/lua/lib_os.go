@@ -1,6 +1,6 @@
 package lua
 
-import "syscall"
+import "github.com/kevydb/kevy/internal/base/process"
 
 // OpenOS puts the library os into env: only clock, as in Redis.
 func (s *State) OpenOS(env *Table) {
@@ -11,9 +11,6 @@ func (s *State) OpenOS(env *Table) {
 
 // osClock returns the seconds of processor time that the process has used.
 func osClock(c *Call) int {
-	var u syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
-		return c.Return(Int(-1))
-	}
-	return c.Return(Number(float64(u.Utime.Nano()+u.Stime.Nano()) / 1e9))
+	used := process.CPU()
+	return c.Return(Number((used.User + used.System).Seconds()))
 }

@@ -5,8 +5,6 @@ import (
 	"log/slog"
 	"math"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/kevydb/kevy/internal/config"
 )
 
@@ -28,29 +26,10 @@ const groupFiles = 256
 // rlimit is unix.Rlimit with the same types on every system. On FreeBSD its fields are signed.
 type rlimit struct{ Cur, Max uint64 }
 
-// convert stores a number in a field of another integer type.
-func convert[To, From int64 | uint64](to *To, from From) { *to = To(from) }
-
 // fileLimit reads and changes the limit of open files of the process.
 type fileLimit struct {
 	get func() (rlimit, error)
 	set func(rlimit) error
-}
-
-var systemFiles = fileLimit{
-	get: func() (r rlimit, err error) {
-		var sys unix.Rlimit
-		err = unix.Getrlimit(unix.RLIMIT_NOFILE, &sys)
-		convert(&r.Cur, sys.Cur)
-		convert(&r.Max, sys.Max)
-		return r, err
-	},
-	set: func(r rlimit) error {
-		var sys unix.Rlimit
-		convert(&sys.Cur, r.Cur)
-		convert(&sys.Max, r.Max)
-		return unix.Setrlimit(unix.RLIMIT_NOFILE, &sys)
-	},
 }
 
 // LimitClients makes sure that maxclients clients leave enough file descriptors for everything

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"syscall"
 
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/server/listen"
@@ -43,29 +42,6 @@ func (p *Port) secure(raw net.Conn) (net.Conn, error) {
 	// Closing a connection with unread bytes resets it, and the peer could miss the refusal.
 	_, _ = raw.Read(make([]byte, maxLine))
 	return raw, err
-}
-
-// peek waits for the first byte of a connection, and leaves it there.
-func peek(conn net.Conn) (byte, error) {
-	socket, ok := conn.(syscall.Conn)
-	if !ok {
-		return 0, errors.ErrUnsupported
-	}
-	raw, err := socket.SyscallConn()
-	if err != nil {
-		return 0, err
-	}
-
-	// If the connection has ended, the byte stays 0, and the next read tells why.
-	var first [1]byte
-	err = raw.Read(func(fd uintptr) bool {
-		for {
-			if _, _, err := syscall.Recvfrom(int(fd), first[:], syscall.MSG_PEEK); !errors.Is(err, syscall.EINTR) {
-				return !errors.Is(err, syscall.EAGAIN)
-			}
-		}
-	})
-	return first[0], err
 }
 
 // startTLS runs the TLS handshake of the side that dials.

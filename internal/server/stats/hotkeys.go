@@ -6,8 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"github.com/kevydb/kevy/internal/base/process"
 	"github.com/kevydb/kevy/internal/command"
 )
 
@@ -65,9 +64,8 @@ type usage struct {
 }
 
 func usageNow() usage {
-	var r unix.Rusage
-	_ = unix.Getrusage(unix.RUSAGE_SELF, &r) // fails only for invalid arguments
-	return usage{time.Now(), time.Duration(r.Utime.Nano()), time.Duration(r.Stime.Nano())}
+	used := process.CPU()
+	return usage{time.Now(), used.User, used.System}
 }
 
 // Running reports whether a measurement is running.
