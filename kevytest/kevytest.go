@@ -12,19 +12,21 @@
 //
 // # What programs use
 //
-// [Start] returns a [Server] that listens on Server.Addr. [Server.Advance] moves its clock, so that
-// TTLs run out. [Server.Stop] and [Server.Restart] test how a client handles an outage.
+// [Start] returns a [Server] that listens on Server.Addr, and [New] does so for TestMain.
+// [Server.Advance], [Server.SetTime] and [Server.StopClock] control its clock. [Server.SetError],
+// [Server.Stop] and [Server.Restart] test how a client handles an outage.
 package kevytest
 
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"io"
 	"log/slog"
+	"os"
 	"sync"
-	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
@@ -38,14 +40,16 @@ type Server struct {
 	// Addr is the address of the server: 127.0.0.1 and a port that was free.
 	Addr string
 
-	t      testing.TB
+	t      testing.TB // nil after New
+	logger *slog.Logger
 	cfg    *config.Config
 	policy log.Policy
 	disk   vfs.FS
-	ahead  atomic.Int64 // how many milliseconds the server's clock is ahead
+	clock  clock
 
-	mu  sync.Mutex
-	run *run // nil: stopped
+	mu      sync.Mutex
+	run     *run   // nil: stopped
+	failure string // see SetError
 }
 
 // run is a server from a start to a stop.
@@ -62,35 +66,58 @@ type run struct {
 // The server has one shard, unless there is a flag --shards. Its warnings go to the test's log.
 func Start(t testing.TB, flags ...string) *Server {
 	t.Helper()
-	cfg, err := config.Load(flags, nil, io.Discard)
+	s, err := open(t, t.Output(), flags)
 	if err != nil {
-		t.Fatal("kevytest:", err)
+		t.Fatal(err)
 	}
-	s := &Server{t: t, cfg: cfg, disk: vfs.NewMem()}
-	if s.policy, err = log.ParsePolicy(cfg.AppendFsync); err != nil {
-		t.Fatal("kevytest:", err)
-	}
-	s.Restart()
 	t.Cleanup(s.Stop)
 	return s
 }
 
-// Advance sets the server's clock forward: keys expire as if d had passed.
-func (s *Server) Advance(d time.Duration) {
+// New is Start without a test, for TestMain and for examples. The caller calls Stop. Warnings go to
+// standard error, and Stop and Restart panic where they would fail a test.
+func New(flags ...string) (*Server, error) { return open(nil, os.Stderr, flags) }
+
+func open(t testing.TB, warnings io.Writer, flags []string) (s *Server, err error) {
+	s = &Server{t: t, disk: vfs.NewMem()}
+	s.logger = slog.New(slog.NewTextHandler(warnings, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.ahead.Add(d.Milliseconds())
-	if s.run != nil {
-		s.run.eng.SetActiveExpire(true) // do not wait for the next look at the clock
+	if s.cfg, err = config.Load(flags, nil, io.Discard); err == nil {
+		s.policy, err = log.ParsePolicy(s.cfg.AppendFsync)
+	}
+	if err == nil {
+		err = s.start()
+	}
+	if err != nil {
+		return nil, fmt.Errorf("kevytest: %w", err)
+	}
+	return s, nil
+}
+
+// report fails the test if there is an error.
+func (s *Server) report(err error) {
+	if err != nil && s.t == nil {
+		panic(fmt.Errorf("kevytest: %w", err))
+	}
+	if err != nil {
+		s.t.Error("kevytest:", err)
 	}
 }
 
-// now is the server's clock.
-func (s *Server) now() int64 { return time.Now().UnixMilli() + s.ahead.Load() }
+// SetError makes every command fail with an error reply, such as "LOADING Redis is loading the
+// dataset in memory". Connections stay open. The empty text ends the failure.
+func (s *Server) SetError(text string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.failure = text
+	if s.run != nil {
+		s.run.srv.FailAll(text)
+	}
+}
 
 // Stop stops the server and closes all connections. The data stays for Restart.
 func (s *Server) Stop() {
-	s.t.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.stop()
@@ -98,7 +125,6 @@ func (s *Server) Stop() {
 
 // stop is Stop with s.mu held.
 func (s *Server) stop() {
-	s.t.Helper()
 	if s.run == nil {
 		return
 	}
@@ -107,28 +133,26 @@ func (s *Server) stop() {
 	close(r.stopped)
 	ctx, cancel := context.WithTimeout(context.Background(), r.srv.ShutdownTimeout())
 	defer cancel()
-	if err := r.srv.Shutdown(ctx); err != nil {
-		s.t.Error("kevytest:", err)
-	}
-	if err := <-r.served; err != nil {
-		s.t.Error("kevytest:", err)
-	}
-	if err := r.eng.Close(true); err != nil {
-		s.t.Error("kevytest:", err)
-	}
+	s.report(errors.Join(r.srv.Shutdown(ctx), <-r.served, r.eng.Close(true)))
 }
 
 // Restart stops the server if it runs, and starts it again with the same address and data.
 func (s *Server) Restart() {
-	s.t.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.stop()
+	if err := s.start(); err != nil {
+		s.report(err)
+		s.t.FailNow()
+	}
+}
 
-	logger := slog.New(slog.NewTextHandler(s.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
+// start opens the data and listens. REQUIRES: s.mu held, and the server is stopped.
+func (s *Server) start() error {
+	now := func() int64 { return s.Now().UnixMilli() }
 	limits, snapshots := server.Limits(s.cfg), server.SnapshotPolicy(s.cfg)
 	eng, _, err := engine.Open(engine.Options{
-		Now: s.now, Limits: &limits, Snapshots: &snapshots, Logger: logger, Databases: int(s.cfg.Databases),
+		Now: now, Limits: &limits, Snapshots: &snapshots, Logger: s.logger, Databases: int(s.cfg.Databases),
 		AwaitOldValues: len(s.cfg.FeedOldValues) > 0,
 		Log: log.Options{
 			FS: s.disk, Dir: "data", Shards: max(1, int(s.cfg.Shards)), Policy: s.policy, Window: s.cfg.FeedBufferSize,
@@ -136,24 +160,27 @@ func (s *Server) Restart() {
 		},
 	})
 	if err != nil {
-		s.t.Fatal("kevytest:", err)
+		return err
 	}
 
 	r := &run{eng: eng, served: make(chan error, 1), stopped: make(chan struct{})}
-	r.srv, err = server.New(server.Options{Config: s.cfg, Engine: eng, Logger: logger, Version: "test"})
+	r.srv, err = server.New(server.Options{Config: s.cfg, Engine: eng, Logger: s.logger, Version: "test", Clock: s.Now})
 	if err != nil {
-		s.t.Fatal("kevytest:", err)
+		return errors.Join(err, eng.Close(true))
 	}
 	addr, err := r.srv.ListenOn("tcp", cmp.Or(s.Addr, "127.0.0.1:0"), 0)
 	if err != nil {
-		s.t.Fatal("kevytest:", err)
+		return errors.Join(err, eng.Close(true))
 	}
 	if s.Addr == "" { // later it stays, and other goroutines may read it
 		s.Addr = addr.String()
 	}
 	s.run = r
+	eng.ExpireDue()
+	r.srv.FailAll(s.failure)
 	go func() { r.served <- r.srv.Serve() }()
 	go s.obey(r)
+	return nil
 }
 
 // obey stops the server when a client sends SHUTDOWN.

@@ -113,7 +113,7 @@ func (x *expirer) deleteDue() time.Duration {
 	next, behind := int64(math.MaxInt64), 0
 
 	for _, sh := range e.shards {
-		if e.activeExpiryOff.Load() || e.expiryPaused.Load() || e.isReplica.Load() || e.old.awaited.Load() {
+		if x.suspended() {
 			break
 		}
 		ms, more, err := x.sweep(sh, now)
@@ -132,6 +132,25 @@ func (x *expirer) deleteDue() time.Duration {
 	// A write that set an earlier deadline during this round has also woken the expirer.
 	e.nextExpiry.Store(next)
 	return time.Duration(max(1, next-now)) * time.Millisecond
+}
+
+// suspended reports whether the expirer must leave due keys alone.
+func (x *expirer) suspended() bool {
+	e := x.e
+	return e.activeExpiryOff.Load() || e.expiryPaused.Load() || e.isReplica.Load() || e.old.awaited.Load()
+}
+
+// ExpireDue deletes all keys and fields that are due, after a jump of the clock. What the log
+// refuses stays hidden, for the expirer.
+func (e *Engine) ExpireDue() {
+	defer e.expirer.awaken() // it sleeps by the old clock
+	for _, sh := range e.shards {
+		for !e.expirer.suspended() {
+			if _, more, err := e.expirer.sweep(sh, e.now()); err != nil || !more {
+				break
+			}
+		}
+	}
 }
 
 // sweep deletes up to a batch of due keys of one shard. It returns the shard's next deadline

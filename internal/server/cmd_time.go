@@ -10,6 +10,8 @@ func timeCommand(s *session, _ [][]byte) {
 	us := time.Now().UnixMicro()
 	if s.inGroup != nil {
 		us = s.inGroup.Now * 1000
+	} else if clock := s.srv.opt.Clock; clock != nil {
+		us = clock().UnixMicro()
 	}
 	s.w.Array(2)
 	s.w.BulkString(strconv.FormatInt(us/1e6, 10))

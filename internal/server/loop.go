@@ -83,6 +83,9 @@ func (l *loop) readTurn() {
 // was read instead of reading that clock again.
 func (l *loop) now(began time.Time) int64 {
 	l.readTurn()
+	if l.srv.opt.Clock != nil {
+		return l.srv.eng.Now()
+	}
 	return l.ctx.Turn + (began.Sub(l.srv.stats.Start) - l.turnAt).Milliseconds()
 }
 

@@ -24,6 +24,7 @@ const (
 	gateOutage                        // the replica group can't serve writes
 	gateCluster                       // cluster-enabled is set
 	gateNoMarker                      // the node has no marker that the cluster's topology has confirmed
+	gateFailure                       // a test wants all commands to fail
 
 	gatePause    = gatePauseWrite | gatePauseAll
 	gateNoWrites = gateSnapshot | gateFewReplicas | gateReplica // reasons to refuse writes
@@ -97,6 +98,10 @@ func (s *session) admit(cmd *command.Command, args [][]byte, bad string) {
 
 	s.cmd = cmd
 	gate := s.srv.gate.Load()
+	if gate&gateFailure != 0 {
+		s.refuse(cmd, *s.srv.failure.Load())
+		return
+	}
 	stopped := s.stopped(cmd, args, gate)
 	if gate&gateReplica != 0 && !s.sawReplica.Load() && s.unrun == nil && cmd.Name != "auth" {
 		s.sawReplica.Store(true) // before the command runs, so a promotion finds all who know the old role
@@ -134,6 +139,14 @@ func (s *session) stopped(cmd *command.Command, args [][]byte, gate uint32) bool
 		s.gate&gateSubscriber != 0 && s.onlySubscribes(cmd) ||
 		gate&gatePause != 0 && s.postponed(cmd, args, gate) ||
 		gate&gateClaims != 0 && s.awaitsClaim(cmd, args)
+}
+
+// FailAll makes every command fail with an error reply, for package kevytest. "" ends that.
+func (srv *Server) FailAll(text string) {
+	if text != "" {
+		srv.failure.Store(&text)
+	}
+	srv.setGate(gateFailure, text != "")
 }
 
 // refuse answers a known command with an error instead of running it. A refused EXEC ends the

@@ -59,10 +59,14 @@ type Options struct {
 	Portable bool
 	// Guest is set if the engine belongs to an embedded store.
 	Guest *Guest
+	// Clock is the engine's clock, if that is not the system's. It may stand still.
+	Clock func() time.Time
 }
 
 // Server serves an engine to RESP clients. All methods are safe for concurrent use.
 type Server struct {
+	failure atomic.Pointer[string] // see FailAll
+
 	opt  Options
 	eng  *engine.Engine
 	feed *feed.Feed
