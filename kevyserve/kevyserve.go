@@ -20,6 +20,7 @@
 package kevyserve
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,7 +44,12 @@ type Options struct {
 	ReadOnly bool
 	// Console, if not nil, serves the console over HTTP. Its login is Password.
 	Console net.Listener
+	// ScriptTimeout is how long a client's script may run before it is ended and undone. The program's
+	// calls wait meanwhile. 0 means 30 seconds, and a negative value means no limit.
+	ScriptTimeout time.Duration
 }
+
+const defaultScriptTimeout = 30 * time.Second
 
 // Server serves a store.
 type Server struct {
@@ -92,7 +98,10 @@ func (s *Server) start(store *kevy.Store, l net.Listener, o Options) error {
 	}
 	s.srv, err = server.New(server.Options{
 		Config: settings, Engine: s.loan.Engine, Logger: s.log, Version: "embedded",
-		Guest: &server.Guest{Undoer: s.loan.Undoer, ReadOnly: o.ReadOnly},
+		Clock: clockOf(&cfg),
+		Guest: &server.Guest{
+			Undoer: s.loan.Undoer, ReadOnly: o.ReadOnly, ScriptTimeout: cmp.Or(o.ScriptTimeout, defaultScriptTimeout),
+		},
 	})
 	if err != nil {
 		return fmt.Errorf("kevyserve: %w", err)

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"strconv"
+	"time"
 
 	"github.com/kevydb/kevy"
 	"github.com/kevydb/kevy/internal/config"
@@ -52,4 +53,12 @@ func settingsOf(store *kevy.Config, o Options, addr net.Addr) (*config.Config, e
 		cfg.GrowthPercent = int64(max(0, store.SnapshotGrowth))
 	}
 	return cfg, nil
+}
+
+// clockOf returns the store's own clock, or nil if it has the system's.
+func clockOf(store *kevy.Config) func() time.Time {
+	if store.Now == nil {
+		return nil
+	}
+	return func() time.Time { return time.UnixMilli(store.Now()) }
 }

@@ -168,8 +168,8 @@ func (ip *interp) interrupted() error {
 	case !ip.limit.IsZero() && time.Now().After(ip.limit):
 		return errOverdue
 	}
-	if ip.call != nil && ip.call.host.Abort != nil {
-		if ip.rt.aborted = ip.call.host.Abort(); ip.rt.aborted != nil {
+	if ip.call != nil {
+		if ip.rt.aborted = ip.call.abort(); ip.rt.aborted != nil {
 			ip.rt.running.killed.Store(true)
 			return errKilled
 		}

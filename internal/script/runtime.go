@@ -2,6 +2,7 @@ package script
 
 import (
 	"errors"
+	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -57,6 +58,8 @@ type Host struct {
 	// Abort, if set, is called now and then too. Its error ends the script, whatever the script has
 	// written. Run returns that error.
 	Abort func() error
+	// Timeout, if positive, ends a script in the same way. The wait for the locks does not count.
+	Timeout time.Duration
 	// OutOfMemory says that maxmemory was exceeded when the script started.
 	OutOfMemory bool
 	// NoWrites is the error with which writes are refused, without its "-"; empty if they are not.
@@ -92,7 +95,8 @@ type call struct {
 	ctx      *command.Ctx
 	host     *Host
 	running  *running
-	dirty    bool // it has called a write command
+	deadline time.Time // for Host.Timeout; zero until the first interruption
+	dirty    bool      // it has called a write command
 	proto    int
 	readOnly bool
 	allowOOM bool
@@ -104,6 +108,21 @@ type call struct {
 	w    resp.Writer // the reply of the command that the script has called
 	args [][]byte    // of that command
 	buf  []byte      // memory of the numbers in args
+}
+
+// abort returns why the host wants the script to end, or nil.
+func (c *call) abort() error {
+	switch limit := c.host.Timeout; {
+	case limit <= 0: // there is no limit
+	case c.deadline.IsZero():
+		c.deadline = time.Now().Add(limit)
+	case time.Now().After(c.deadline):
+		return fmt.Errorf("ERR the script was ended and undone after %v, the ScriptTimeout of this server", limit)
+	}
+	if c.host.Abort != nil {
+		return c.host.Abort()
+	}
+	return nil
 }
 
 // job is what to run and how.

@@ -2,6 +2,7 @@ package server
 
 import (
 	"net"
+	"time"
 
 	"github.com/kevydb/kevy/internal/history/undo"
 )
@@ -11,6 +12,8 @@ import (
 type Guest struct {
 	Undoer   *undo.Undoer // the store's
 	ReadOnly bool         // clients get READONLY for writes
+	// ScriptTimeout, if positive, is how long a script may run. Nobody could end it with SHUTDOWN.
+	ScriptTimeout time.Duration
 }
 
 // takeEngine makes the server the engine's host, or its guest. REQUIRES: srv.memory is set.

@@ -235,6 +235,9 @@ func (s *session) scriptHost() *script.Host {
 			},
 			Counted: func() { s.scriptFailed = false },
 		}
+		if guest := s.srv.opt.Guest; guest != nil {
+			s.host.Timeout = guest.ScriptTimeout
+		}
 		if s.srv.routing.on {
 			s.host.Slot = s.scriptSlot
 		}
