@@ -95,6 +95,14 @@ func TestRangeOfManyKeys(t *testing.T) {
 		}
 		slices.Reverse(want)
 	}
+
+	// SCAN finds a few keys by their prefix too, and many by its cursor.
+	if got, err := s.Do("SCAN", 0, "MATCH", "123[45]6"); fmt.Sprint(got) != "[0 [12346 12356]]" {
+		t.Errorf("SCAN of few keys: %v, %v", got, err)
+	}
+	if got, err := s.Do("SCAN", 0, "MATCH", "12*"); err != nil || got.([]any)[0] == "0" {
+		t.Errorf("SCAN of many keys: %v, %v", got, err)
+	}
 }
 
 // TestRangeIsFrozen changes, flushes and closes the store in the body of the loop.

@@ -82,6 +82,9 @@ func planScan(c *Ctx) {
 		c.W.Error(bad)
 		return
 	}
+	if scanByPrefix(c, &o) {
+		return
+	}
 	writeScan(c, func(write func([]byte)) uint64 { return runScan(c, &o, write) })
 }
 
