@@ -26,8 +26,11 @@ func testPeers(t *testing.T) []compare.Peer {
 
 func TestSessions(t *testing.T) {
 	r, seen := rand.New(rand.NewPCG(1, 2)), map[string]bool{}
-	for range 1000 {
+	for i := range 1000 {
 		s := appendSession(nil, 7, r)
+		if i%2 == 1 {
+			s = appendRandomIDs(nil, 7, r)
+		}
 		if !json.Valid(s) || len(s) < sessionBytes || len(s) > sessionBytes+110 || seen[string(s)] {
 			t.Fatalf("%d bytes: %s", len(s), s)
 		}

@@ -29,6 +29,7 @@ var loads = []load{
 		name: "cache", keys: 2, memory: 100 << 20 / 150_000.0, segment: "16mb",
 		fill: setSession, steady: orGet(0.4, setSession),
 	},
+	{name: "random-ids", keys: 1, segment: "16mb", fill: setRandomIDs, steady: orGet(0.5, setRandomIDs)},
 	{name: "counters", keys: 0.5, segment: "4mb", fill: count, steady: count},
 	{name: "idle", segment: "64mb"},
 }
@@ -45,8 +46,18 @@ func orGet(share float64, write bench.Generator) bench.Generator {
 
 func setSession(out []byte, key uint64, r *rand.Rand) []byte {
 	var room [2 * sessionBytes]byte
+	return appendSet(out, key, appendSession(room[:0], key, r))
+}
+
+func setRandomIDs(out []byte, key uint64, r *rand.Rand) []byte {
+	var room [2 * sessionBytes]byte
+	return appendSet(out, key, appendRandomIDs(room[:0], key, r))
+}
+
+// appendSet appends the command that stores a session for an hour.
+func appendSet(out []byte, key uint64, session []byte) []byte {
 	out = appendName(appendVerb(out, "SET", 4), "session:", key)
-	out = redcon.AppendBulk(out, appendSession(room[:0], key, r))
+	out = redcon.AppendBulk(out, session)
 	return redcon.AppendBulkString(redcon.AppendBulkString(out, "EX"), "3600")
 }
 

@@ -42,3 +42,30 @@ func appendSession(b []byte, user uint64, r *rand.Rand) []byte {
 	}
 	return append(b, `}]}`...)
 }
+
+// appendRandomIDs appends a session of JSON of which about half is random ids. It compresses badly.
+func appendRandomIDs(b []byte, user uint64, r *rand.Rand) []byte {
+	start := len(b)
+	b = strconv.AppendUint(append(b, `{"user_id":`...), user, 10)
+	b = appendUUID(append(b, `,"session_id":`...), r)
+	b = appendUUID(append(b, `,"csrf_token":`...), r)
+	for before := `,"viewed":[{"id":`; len(b)-start < sessionBytes; before = `},{"id":` {
+		b = appendUUID(append(b, before...), r)
+		b = strconv.AppendUint(append(b, `,"at":`...), 1_790_000_000_000+r.Uint64N(1e9), 10)
+	}
+	return append(b, `}]}`...)
+}
+
+// appendUUID appends a random id in the form of a UUID, in quotes.
+func appendUUID(b []byte, r *rand.Rand) []byte {
+	b = append(b, '"')
+	for _, digits := range [...]int{8, 4, 4, 4, 12} {
+		for bits := r.Uint64(); digits > 0; digits-- {
+			b = append(b, "0123456789abcdef"[bits&15])
+			bits >>= 4
+		}
+		b = append(b, '-')
+	}
+	b[len(b)-1] = '"'
+	return b
+}
