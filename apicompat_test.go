@@ -30,7 +30,8 @@ const apiFile = "testdata/api.go"
 
 // publicPackages are the packages that programs import, by their paths in the module.
 var publicPackages = []string{
-	"", "/kevyserve", "/kevytest", "/log", "/log/effect", "/mirror", "/resp", "/snapshot", "/state",
+	"", "/kevyarchive", "/kevyserve", "/kevytest",
+	"/log", "/log/effect", "/mirror", "/resp", "/snapshot", "/state",
 }
 
 // internalTypes are types that programs use although they can't name them. Programs implement the

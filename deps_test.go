@@ -15,7 +15,8 @@ const modulePath = "github.com/kevydb/kevy"
 // layers lists the folders from the top to the bottom (DESIGN.md section 2). A package may import
 // the packages of its own folder, and those of the folders below. "" is the embedded store.
 var layers = []string{
-	"cmd/kevy", "internal/cli", "internal/daemon", "kevytest", "kevyserve", "internal/server", "internal/migrate", "",
+	"cmd/kevy", "internal/cli", "internal/daemon", "kevytest", "kevyserve", "kevyarchive",
+	"internal/server", "internal/migrate", "",
 	"internal/loan", "internal/cluster", "internal/history", "internal/replica", "internal/script", "internal/engine",
 	"internal/relay", "mirror", "internal/command", "internal/feed", "internal/replgroup", "internal/bench",
 	"snapshot", "state", "log", "resp", "internal/config", "internal/client", "internal/base", "internal/vfs",
@@ -250,7 +251,8 @@ func TestRequiredLibraries(t *testing.T) {
 // neither etcd, gRPC, the relay nor the libraries of its sinks, also not through another module.
 func TestPublicPackagesLinkNoServerLibrary(t *testing.T) {
 	public := []string{
-		".", "./mirror", "./kevytest", "./kevyserve", "./log/...", "./state", "./snapshot", "./resp", "./internal/server",
+		".", "./mirror", "./kevytest", "./kevyserve", "./kevyarchive",
+		"./log/...", "./state", "./snapshot", "./resp", "./internal/server",
 	}
 	out, err := exec.Command("go", append([]string{"list", "-deps"}, public...)...).Output()
 	linked := strings.Fields(string(out))

@@ -95,7 +95,7 @@ func failed(doing string, err error) error {
 		return &classified{fmt.Errorf("kevy: %s: a store or a server has it open already", doing), ErrInUse}
 	case errors.Is(err, log.ErrDiskFull), errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 		return &classified{text, ErrDiskFull}
-	case errors.Is(err, log.ErrCorrupt), errors.Is(err, snapshot.ErrCorrupt):
+	case errors.Is(err, log.ErrCorrupt), errors.Is(err, snapshot.ErrCorrupt), errors.Is(err, history.ErrDamaged):
 		return &classified{text, ErrDamaged}
 	}
 	return text

@@ -16,6 +16,9 @@ type Point struct {
 	Cursors []log.Cursor
 	// Time selects the state with all changes up to and including this millisecond.
 	Time time.Time
+	// Text is a point as the kevy command takes it: "before:FLUSHALL", "since:10m,before:DEL user:*",
+	// "empty", or a time such as "5 minutes ago". It is read again at each use, by the system's clock.
+	Text string
 }
 
 // named returns the point as package history names it.
@@ -23,6 +26,14 @@ func (p Point) named() (history.Point, error) {
 	switch {
 	case p.Cursors != nil && !p.Time.IsZero():
 		return history.Point{}, errors.New("kevy: Point: Cursors excludes Time")
+	case p.Text != "" && (p.Cursors != nil || !p.Time.IsZero()):
+		return history.Point{}, errors.New("kevy: Point: Text excludes Cursors and Time")
+	case p.Text != "":
+		point, err := history.ParsePoint(p.Text, time.Now())
+		if err != nil {
+			return point, failed("Point.Text", err)
+		}
+		return point, nil
 	case p.Cursors != nil:
 		return history.At(p.Cursors...), nil
 	case !p.Time.IsZero():

@@ -1,5 +1,5 @@
-// Package loan is how an embedded store lends its engine to a server in the same process. Only the
-// embedded store and package kevyserve use it.
+// Package loan is how an embedded store lends its engine to a server in the same process. It is
+// also where package kevyarchive leaves its reader for the store. Only these and kevyserve use it.
 package loan
 
 import (
