@@ -127,7 +127,7 @@ func TestHistoryPostponesSnapshots(t *testing.T) {
 		"chosen growth": {engine.SnapshotPolicy{History: time.Hour}, 1, 1},
 		"no history":    {engine.SnapshotPolicy{GrowthIsDefault: true}, 1, 1},
 		"small history": {engine.SnapshotPolicy{GrowthIsDefault: true, History: time.Hour, HistoryBytes: 100 << 10}, 1, 1},
-		"full history":  {engine.SnapshotPolicy{GrowthIsDefault: true, History: time.Hour, HistoryBytes: 400 << 10}, 21, 1},
+		"full history":  {engine.SnapshotPolicy{GrowthIsDefault: true, History: time.Hour, HistoryBytes: 400 << 10}, 30, 1},
 	} {
 		s := gate.Open(t, crashfs.New(), 2, &gate.Clock{MS: 1_800_000_000_000})
 		for range c.earlier {
