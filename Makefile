@@ -61,10 +61,15 @@ cross:
 	GOOS=linux GOARCH=arm64 $(GO) vet ./...
 	GOOS=freebsd GOARCH=amd64 $(GO) build ./...
 
+# the embedded store beside other Go stores, which take too long to compile for the gate
+.PHONY: bench-embedded
+bench-embedded:
+	$(GO) -C bench/embedded run .
+
 # The targets run one at a time, and all of them run. They need what make ci installs, and root.
 soak:
 	$(MAKE) -j 1 --keep-going cross test sweeps oracle kill pitr relay-kill failover-long failover-random \
-		failover-storm failover-queue cluster-storm cluster-long fuzz
+		failover-storm failover-queue cluster-storm cluster-long fuzz bench-embedded
 
 # every test, long ones too, under the race detector
 test:

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/kevydb/kevy/internal/feed"
@@ -94,7 +95,7 @@ func (s *Store) Events(ctx context.Context, position string, o EventOptions) (Ev
 		return EventBatch{Position: position}, err
 	}
 	s.mu.RUnlock()
-	if position == Now { // finding it needs the locks, which an Update may hold
+	if position == Now || strings.HasPrefix(position, "@") { // finding it needs the locks, which an Update may hold
 		if err := s.e.AwaitLocks(ctx); err != nil {
 			return EventBatch{Position: position}, err
 		}

@@ -7,7 +7,8 @@
 //
 // A [Store] has the methods of [Commands]. Each call is an operation of its own. A Store also has
 // the methods of [Blocking], which wait until there is something to return. [Store.Update] runs
-// several operations as one transaction. [Store.View] reads several keys at one moment.
+// several operations as one transaction. [Store.View] reads several keys at one moment, and
+// [Commands.Range] reads keys in order. Writers continue beside both.
 //
 // # What programs use
 //
@@ -18,8 +19,8 @@
 //   - [Error] is an error reply of a command. Test for it and for the Err values with errors.Is.
 //
 // Beyond this package, programs need only [log.Cursor] and [log.Policy], and the packages mirror,
-// kevyserve and kevytest. The packages log, state, snapshot and resp are mostly parts of the
-// server.
+// kevyserve, kevyarchive and kevytest. The packages log, state, snapshot and resp are mostly parts
+// of the server.
 //
 // # Changes
 //
@@ -48,6 +49,8 @@
 // [Store.PutBack] restores keys in the open store. [RestorePoint] makes a new directory with an
 // earlier state. Config.History says how long earlier states are kept. Without this setting,
 // earlier states are lost as new snapshots replace old ones.
+//
+// [OpenHistory] reads the states and changes of a directory or an archive, without opening a store.
 //
 // # Servers
 //

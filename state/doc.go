@@ -40,6 +40,8 @@
 //     a block that a view may see also applies to a block of a value during a hold.
 //   - An Excerpt is a view of a few keys that planners can read like a keyspace (excerpt.go). A
 //     Stage folds new values in the keyspace's arena, and publishes them later (stage.go).
+//   - An Iterator walks through a view in either direction (view_iterator.go). A ViewKeyspace lets
+//     planners read any key of a view (view_keyspace.go).
 //   - Deadlines have an index of their own (deadline.go), so finding what is due costs only as much
 //     as is due. Hashes with fields that have deadlines are in a second index of the same form, by
 //     the earliest deadline. Changes of the order and of these indexes are applied in batches, and

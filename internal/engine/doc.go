@@ -211,7 +211,9 @@
 // fast, and take a large part of the CPU for compression and for copies of what the views still
 // see. The price is a longer log at the next start, which is folded at millions of frames a second.
 // The default growth is Redis's 100%. Under a steady load of 1 KB values, snapshots then take a
-// fifth of the CPU time. A larger growth would save some of that, and lengthen the next start.
+// fifth of the CPU time. A larger growth saves some of that, and lengthens the next start. A store
+// with history keeps the log anyway, so its default is 300% while the history has room
+// (historyGrowth). A store in memory has rules of its own (snapshot_memory.go).
 //
 // After a failure the next automatic try waits longer each time. INFO shows the error, and if there
 // are save rules, stop-writes-on-bgsave-error refuses writes.
