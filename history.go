@@ -92,10 +92,23 @@ func (h *History) leave() {
 	}
 }
 
+// named is Point.named. It refuses a time after the end of an archive, whose last state may be much
+// older than the state that was asked for.
+func (h *History) named(p Point) (history.Point, error) {
+	point, err := p.named()
+	if ms, isTime := point.Time(); isTime && h.h != nil {
+		if endMS, ends := h.h.EndsBefore(ms); ends {
+			err = fmt.Errorf("kevy: %w: the archive ends at %s; the zero Point is its last state", ErrNoPoint,
+				history.FormatMS(endMS))
+		}
+	}
+	return point, err
+}
+
 // At builds the state at a point in memory. The caller closes it. At fails with ErrNoPoint for a
 // state that the history does not have, and with ErrDamaged.
 func (h *History) At(ctx context.Context, p Point) (*State, error) {
-	point, err := p.named()
+	point, err := h.named(p)
 	if err = errors.Join(err, ctx.Err()); err != nil {
 		return nil, err
 	}
@@ -119,8 +132,8 @@ func (h *History) At(ctx context.Context, p Point) (*State, error) {
 // sequence and is yielded last: that of ctx, or one that At would return.
 func (h *History) Changes(ctx context.Context, from, to Point) iter.Seq2[[]Change, error] {
 	return func(yield func([]Change, error) bool) {
-		first, errFrom := from.named()
-		last, errTo := to.named()
+		first, errFrom := h.named(from)
+		last, errTo := h.named(to)
 		err := errors.Join(errFrom, errTo)
 		if err == nil {
 			err = h.enter()

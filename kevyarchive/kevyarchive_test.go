@@ -1,9 +1,11 @@
 package kevyarchive_test
 
 import (
+	"errors"
 	"os/exec"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/kevydb/kevy"
 	_ "github.com/kevydb/kevy/kevyarchive"
@@ -29,6 +31,9 @@ func TestOpenArchive(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer state.Close()
+		if _, err := h.At(t.Context(), kevy.Point{Time: time.Now().AddDate(50, 0, 0)}); !errors.Is(err, kevy.ErrNoPoint) {
+			t.Errorf("after the end: %v", err)
+		}
 		changes := 0
 		for group, err := range h.Changes(t.Context(), state.Point(), kevy.Point{}) {
 			if err != nil {
