@@ -79,6 +79,10 @@ func (c Commands) walk(o *RangeOptions, yield func(Item, error) bool) error {
 	shards := mergeOf(keys.views, span)
 	var copies itemMemory
 	for e, ok := shards.next(); ok; e, ok = shards.next() {
+		key := e.Key()
+		if keys.views[0].Hides(key) { // a cluster is moving its slot
+			continue
+		}
 		var item Item
 		if ms, expires := e.Deadline(); expires {
 			if ms <= keys.nowMS {
@@ -87,7 +91,7 @@ func (c Commands) walk(o *RangeOptions, yield func(Item, error) bool) error {
 			item.ExpiresAt = time.UnixMilli(ms)
 		}
 		kind := e.Type()
-		item.Key, item.Type = arena.String(copies.keep(e.Key())), kind.String()
+		item.Key, item.Type = arena.String(copies.keep(key)), kind.String()
 		if kind == state.TypeString && !o.KeysOnly {
 			item.Value = copies.value(e.Value(), o.ReuseValue)
 		}
