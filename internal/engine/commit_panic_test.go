@@ -262,7 +262,10 @@ func TestPanicAmidChangeEnds(t *testing.T) {
 }
 
 // lockers are functions that take locks which their callers release.
-var lockers = []string{"lock", "lockOne", "lockWide", "lockFor", "begin", "lockShardOf", "finish", "serveAndUnlock"}
+var lockers = []string{
+	"lock", "lockOne", "lockWide", "lockFor", "begin", "lockShardOf", "finish", "serveAndUnlock",
+	"LockFor", "lockContext", "lockUnless",
+}
 
 // TestLocksAreDeferred: every function that locks a shard defers the release, so that a panic
 // releases the lock.

@@ -58,7 +58,7 @@ func (e *Engine) AwaitLocks(ctx context.Context) error {
 	if err := e.lockContext(ctx, e.all()); err != nil {
 		return err
 	}
-	e.unlock(e.all())
+	defer e.unlock(e.all())
 	return nil
 }
 
