@@ -81,7 +81,7 @@ func run(out io.Writer) error {
 	return nil
 }
 
-// report writes a table in Markdown. A ratio is kevy's time divided by the peer's in the same round.
+// report writes a Markdown table. A ratio is kevy's time divided by the peer's in the same round.
 func report(out io.Writer, rows []row, peers []string, turns map[string][][]cost) {
 	head := append([]string{"call", "goroutines", "kevy, µs", "allocations"}, peers...)
 	fmt.Fprintf(out, "| %s |\n|%s\n", strings.Join(head, " | "), strings.Repeat("---|", len(head)))

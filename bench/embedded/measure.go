@@ -49,7 +49,7 @@ func newData(keys int) *data {
 
 func pick(from []text) text { return from[rand.IntN(len(from))] }
 
-// row is one measurement. Its call returns the sum of the last bytes of the values that it has read.
+// row is one measurement. Its call returns the sum of the last bytes of the values it has read.
 type row struct {
 	name       string
 	reads      int

@@ -58,19 +58,6 @@ func dial(ctx context.Context, cfg *config.Config, addr, service string, secure 
 	return conn, nil
 }
 
-// smallSegment fits into 1,280 bytes with the headers of TCP and IP. Each IPv6 link carries that.
-const smallSegment = 1200
-
-// useSmallSegments limits the packets of a new connection, in both directions. A link with a wrong
-// MTU loses large packets. A heartbeat that carries the record must still arrive, or the nodes take
-// each other for dead.
-func useSmallSegments(_, _ string, socket syscall.RawConn) error {
-	return socket.Control(func(fd uintptr) {
-		// A system that refuses the option keeps its usual size.
-		_ = syscall.SetsockoptInt(int(fd), syscall.IPPROTO_TCP, syscall.TCP_MAXSEG, smallSegment)
-	})
-}
-
 // introduce runs the handshake of the side that dials.
 func introduce(conn net.Conn, cfg *config.Config, service string, secure bool) (net.Conn, error) {
 	if secure {
