@@ -285,6 +285,7 @@ func (k *keeper) tend(ctx context.Context, m *member, how launch) {
 	began, serving := time.Now(), how.members == nil || how.force
 	var leader uint64
 	for {
+		m.leadIfAlone()
 		members := m.known()
 		if !serving {
 			complete := countVoters(members) == len(members) && len(members) >= len(k.founders.addrs)

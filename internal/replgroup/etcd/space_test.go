@@ -30,10 +30,10 @@ func TestFullEtcdTakesWritesAgain(t *testing.T) {
 	a := newGroup(t, "a").nodes["a"].start()
 	put(t, a.Store, "first")
 	srv := a.own.running().srv
-	for i := byte(0); srv.Backend().Size() <= quota/2; i++ {
-		srv.KV().Put([]byte{'x', i}, make([]byte, 16<<20), 0)
-		srv.KV().Commit()
+	for i := range byte(quota / 2 >> 20) { // so much in use that the alarm must stay
+		srv.KV().Put([]byte{'x', i}, make([]byte, 1<<20), 0)
 	}
+	srv.KV().Commit()
 	alarm := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: 7, Alarm: pb.AlarmType_NOSPACE}
 	if _, err := srv.Alarm(t.Context(), alarm); err != nil {
 		t.Fatal(err)

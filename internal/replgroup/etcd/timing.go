@@ -1,6 +1,11 @@
 package etcd
 
-import "time"
+import (
+	"context"
+	"time"
+
+	"go.etcd.io/raft/v3/raftpb"
+)
 
 const (
 	// heartbeat is the same for every cluster-failover-time. While that setting changes node by node,
@@ -24,4 +29,18 @@ type timing struct {
 func timingFor(failoverTime time.Duration) timing {
 	election := min(max(failoverTime/2, shortestElection), longestElection)
 	return timing{election: election, answer: min(4*election, requestTimeout), remedy: 6 * election, mute: 4 * election}
+}
+
+// leadIfAlone makes the only member of an etcd its leader at once. Otherwise each founding would
+// wait for the election timeout.
+func (m *member) leadIfAlone() {
+	self := uint64(m.srv.MemberID())
+	if members := m.known(); m.srv.Lead() != 0 || len(members) != 1 || members[0].ID != self {
+		return
+	}
+	ctx, cancel := context.WithTimeout(m.ctx, tendEvery)
+	defer cancel()
+
+	// If Raft drops the message, its own timeout still comes.
+	_ = m.srv.Process(ctx, &raftpb.Message{Type: raftpb.MsgTimeoutNow.Enum(), From: &self, To: &self})
 }

@@ -8,15 +8,14 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/server/nodeport"
-	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 func TestElectionTimeoutGrowsWithTheFailoverTime(t *testing.T) {
 	g := newGroup(t, "a")
-	g.failoverTime = 4 * time.Second
+	g.failoverTime = 8 * time.Second
 	a := g.nodes["a"].start()
-	wait.For(t, "a member", func() bool { return a.own.running() != nil })
-	if got := a.own.running().srv.Cfg.ElectionTimeout(); got != 2*time.Second {
+	put(t, a.Store, "first")
+	if got := a.own.running().srv.Cfg.ElectionTimeout(); got != 4*time.Second {
 		t.Errorf("the election timeout is %v", got)
 	}
 }
