@@ -15,6 +15,7 @@ import (
 var (
 	seedFlag  = flag.Uint64("failover.seed", 1, "seed of the random choices; 0: a new one")
 	longFlag  = flag.Bool("failover.long", false, "full sizes and times, with the default cluster-failover-time")
+	leastFlag = flag.Duration("failover.least", time.Second, "least cluster-failover-time of a world, for a busy machine")
 	mixedFlag = flag.Bool("failover.mixed", false, "the storms have the last release among the nodes of each world")
 )
 

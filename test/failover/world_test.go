@@ -68,7 +68,7 @@ func newWorld(t testing.TB, s setup) *world {
 		must(t, h.SetMTU(32<<10))
 	}
 
-	w := &world{t: t, net: net, clients: hosts[3], failoverTime: max(s.failoverTime, time.Second)}
+	w := &world{t: t, net: net, clients: hosts[3], failoverTime: max(s.failoverTime, *leastFlag)}
 	w.pause, w.refused = clientPause, refused
 	o := group.Options{
 		Binary: s.binary,
