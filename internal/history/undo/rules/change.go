@@ -101,6 +101,7 @@ func (c *Change) replaces() bool {
 	if c.increments() || op == effect.HPExpireAt || op == effect.HPersist {
 		return false
 	}
+	// TypeNone covers DEL and the key's TTL. The types with names cover HSET, SREM, ZADD and the like.
 	return op == effect.Set || typeOf(op) == state.TypeNone || hasNames(typeOf(op))
 }
 

@@ -89,6 +89,7 @@ func (m *composer) applyRecord(u *earlierUndo) bool {
 	}
 	m.buildIndex()
 	for _, entry := range slices.Concat(r.taken, r.discarded) {
+		// A condensed change is as good as missing: it may stand for more or less than the record names.
 		if i, known := m.indexOf[entry.id]; !known || m.changes[i].condensed {
 			u.lacksMS = r.oldestMS
 			return true
@@ -99,6 +100,7 @@ func (m *composer) applyRecord(u *earlierUndo) bool {
 	}
 
 	for _, entry := range r.taken {
+		// Several changes may share the ID. What a full copy has added is never taken back.
 		m.takenBack[entry.id] = true
 		first := m.indexOf[entry.id]
 		for i := first; m.changes[i].ID == entry.id && i < u.from; i++ {

@@ -14,6 +14,8 @@ func (v *verdict) discardedEntries() (entries []recordEntry) {
 	if !v.discards {
 		return nil
 	}
+
+	// Overwrite replaces or deletes the whole key. An entry without parts stands for all parts.
 	if v.discardsAllFrom < len(v.changes) {
 		entries = append(entries, recordEntry{id: v.changes[v.discardsAllFrom].ID})
 	}
@@ -65,6 +67,7 @@ func (m *composer) applyDiscards(u *earlierUndo, entries []recordEntry) bool {
 		allFrom++
 	}
 
+	// Count the work first: each DEL needs a mark for each discarded part.
 	marks := 0
 	for i := oldest; i < allFrom; i++ {
 		if changes[i].Effect.Op == effect.Del {

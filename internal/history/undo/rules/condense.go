@@ -25,6 +25,9 @@ func Condense(first, second *Change, hadTTL bool) (both Change, ok bool) {
 	if second.increments() && hadTTL {
 		return both, false // the merged key may expire between the two, and only the second counts then
 	}
+
+	// The result finds what the first has found, and leaves what the second has left: two INCRs, 3 ->
+	// 4 and 4 -> 5, become 3 -> 5.
 	both = *second
 	both.existed, both.ttlBefore = first.existed, first.ttlBefore
 	both.previous = bytes.Clone(first.previous)
@@ -150,6 +153,8 @@ func (c *Change) dropElements(elements []*element, fromFront int, transient map[
 		}
 	}
 
+	// Write the effect for the remaining elements. "LTRIM q 2 -4" removes 2 at the front and 3 at the
+	// back. The default is LPOP or RPOP.
 	switch op, args := c.Effect.Op, c.Effect.Args; op {
 	case effect.LPush, effect.RPush:
 		c.Effect = effectOn(c.Key(), op, texts...)

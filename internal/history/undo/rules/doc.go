@@ -15,6 +15,8 @@
 //
 // # Words
 //
+//	effect    a write in the form that the log has: INCR n is logged as SET n 8
+//	frame     one entry of the log. A group is frames that are logged as one atomic step
 //	part      a string's value, a field, a member, a key's TTL; a list or a stream as a whole
 //	change    what one frame of the log did to one key. Its index is its place in the key's changes
 //	matching  of a change: the undo's request selects it. The comments call its client "bad"
@@ -35,8 +37,36 @@
 //	barrier   of a part: claims with a lower index are kept, because a later transaction stays
 //	finding   a part or key that the report names: an edit, a conflict, or a collision to check
 //
+// Words of trials and verdicts:
+//
+//	running    of a change: the trial is at its index. A field such as deletedAt is an index, or 0
+//	fate       of a change on a part: repeated on the merged key, claimed, or skipped as undone
+//	uniform    of a change: it has the same fate on all its parts
+//	diverged   of a trial: it has left out a change, so the merged and the logged key may differ
+//	named      of a part: a field or a member. Hashes, sets and sorted sets "have names"
+//	repair     somebody else's single command, such as SET, that gives a part its former value
+//	built on   of a part: touched in a way that may have used the bad value, and so is no repair
+//	recreated  of a key: a matching change removed ("emptied") it, and somebody else created it again
+//	stand-in   a list in the keyspace that has the merged key's type and TTL, but not its elements
+//	edit       a planned new value of one part
+//	fresh      of a verdict: nothing is left of the found key, or a missing key comes back
+//	discarded  of somebody else's change: Overwrite has dropped it to restore a former value
+//	collision  a sign that the application has acted on the damage, such as an ID given out twice
+//	condensed  of a change: joined with others or shortened to save memory, so not as it was logged
+//	piece      as much of a record as fits into one frame
+//
+// Words of transactions:
+//
+//	stay     of a transaction: it is not taken back, so its changes are kept
+//	bundle   transactions that share keys, directly or through others. A record has its number
+//	waiting  of a change: left to a later batch. Batches go from new to old, so the oldest ones wait
+//	decided  of a change: an earlier batch of this undo has taken it back or kept it
+//
+// So a batch sees a key's changes in three stretches: the waiting ones below the index kept.before,
+// its own, and the decided ones from kept.from on. It takes back only its own.
+//
 // A TTL is a deadline in unix milliseconds, or state.NoDeadline. To fold an effect is to apply it
-// to a keyspace.
+// to a keyspace. Room(n) and One() take an empty slice and a value from memory that plans reuse.
 //
 // # Parts
 //

@@ -19,6 +19,9 @@ func (k *Plan) Writes(withRecord bool) (effects []effect.Effect, pieces [][]byte
 	if k.ChangesKey() {
 		effects = v.effects()
 	}
+
+	// A key that keeps its value needs a record if anything is taken back, as in a merge of "bad SET k
+	// 1, SET k 2". Effects need none if they take back just the key's last change.
 	r := v.record(k.Bundle)
 	needed := len(r.taken) > 0
 	if len(effects) > 0 {

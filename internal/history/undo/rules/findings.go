@@ -92,6 +92,7 @@ func (v *verdict) compareConflicts(conflicts, ofMerge []Finding) {
 			cause = ofMerge[0].Cause
 		}
 		f.verdict, f.Mergeable = v, cause == ""
+		// "transaction" says less than the conflict's own cause, so it does not replace that cause.
 		if !f.Mergeable && cause != CauseTransaction {
 			f.Cause, f.Reason = cause, nil
 		}
@@ -113,6 +114,7 @@ func (k *Plan) conflicts(policy, decided Policy) (list []Finding) {
 	}
 
 	for p := range v.claimedParts {
+		// Look for parts that could go back on their own, but that a transaction holds.
 		if v.outcomes[p.number] != takenBack {
 			continue
 		}
@@ -197,6 +199,7 @@ func (v *verdict) collisions() (list []Finding) {
 		if v.merges && p.Type == state.TypeStream && v.mergedKey().Type() == p.Type {
 			list = append(list, v.unreadFindings(p)...)
 		}
+		// As in "HSET job:1 data old, bad DEL job:1, HSET job:1 data new".
 		writtenAgain := v.recreated && p.former.Exists && p.replacedAt > p.claims[0]
 		if writtenAgain && v.found.read(p.Part).Exists && !v.hasFormer(p) {
 			createdTwice = true
@@ -242,6 +245,7 @@ func (f *Finding) Values() (found, former, merged Value) {
 		merged = v.mergedValue(p.Part)
 	}
 	if p.Part == TTLPart {
+		// The key's former TTL is shown even if it has passed.
 		return v.found.read(p.Part), p.former, merged
 	}
 	return v.found.read(p.Part).at(v.now), p.former.at(v.now), merged.at(v.now)

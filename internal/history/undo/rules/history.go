@@ -71,6 +71,8 @@ func (t *trial) claim(id Part, index int) {
 	}
 
 	p.claims = append(p.claims, index)
+
+	// Remember the first bad LMOVE or SMOVE. If a worker removes the moved job, it must not move back.
 	if id != TTLPart && t.changes[index].movesElement() && !p.movedIn {
 		p.movedIn, p.movedInAt = true, index
 	}
@@ -90,7 +92,8 @@ func (t *trial) claimRest(index int, except partSet) {
 }
 
 // touch notes that the running change c, which stays in force, has changed a part. That matters
-// only if the part is claimed.
+// only if the part is claimed. The kind of touch later tells whether a part that has its former
+// value again was repaired by hand.
 func (t *trial) touch(id Part, c *Change) {
 	p := t.claimedPart(id)
 	if p == nil {
@@ -101,6 +104,10 @@ func (t *trial) touch(id Part, c *Change) {
 		// After SET n 5, an earlier overflow of n no longer matters.
 		p.replacedAt, p.obstacle = t.running, ""
 	}
+
+	// After a bad transfer of 50 from a to b, a lone "SET b 100" may be a repair. "DECRBY b 50" is
+	// none: it spends the bad amount. So may "MULTI, SET b 100, SET c 150, EXEC", which passes the 50
+	// on to c. Giving them back to a as well would double them, so that SET counts as built on.
 	if replaces && !c.InTransaction {
 		p.touch = max(p.touch, touchedPlainly)
 	} else {

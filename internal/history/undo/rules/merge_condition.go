@@ -80,6 +80,8 @@ func (t *trial) settleNX(id Part, c *Change) error {
 	if Passed(ttl, c.TimeMS) || Passed(old.value.TTL, c.TimeMS) {
 		return nil // the former count has ended in between
 	}
+
+	// The write counts as refused, so it has overwritten no matching change.
 	t.historyOf(id).replacedAt = old.replacedAt
 	return errors.Join(t.setPart(id, []byte(old.value.Text), old.value.TTL), t.setTTL(ttl))
 }

@@ -43,6 +43,7 @@ func (t *trial) openList() *listMerge {
 // end, and the elements that the change has removed from the logged list leave it.
 func (t *trial) repeatOnList(c *Change) error {
 	m, op := t.list, c.Effect.Op
+	// Without a listMerge, the logged list and the merged one are the same.
 	if m == nil {
 		return t.apply(&c.Effect)
 	}
@@ -114,12 +115,15 @@ func (t *trial) leaveOutOfList(c *Change) {
 		if !c.ByUndo() {
 			return e
 		}
+		// An earlier undo writes a list as DEL and RPUSH. Recognize the elements that it pushes again, so
+		// that a later pop finds them in the merged list.
 		if m.knownTo != c.ID {
 			t.expectRewrite(c)
 		}
 		return cmp.Or(m.takeKnown(e.text), e)
 	}
 	m.logged.apply(&c.Effect, pushed, func(e *element) { m.removed[c.ID] = append(m.removed[c.ID], e) })
+	// A full copy deletes a list, and may then push the same elements again.
 	if c.Copied {
 		t.expectRewrite(c)
 	}
@@ -139,6 +143,7 @@ func (t *trial) expectRewrite(c *Change) {
 	m.known, m.knownTo = map[string][]*element{}, c.ID
 	m.unplaced = nil
 	for _, e := range candidates {
+		// pushedAt is negative for an element that the list had before the two lists differed.
 		if e.pushedAt < 0 || !takenBack[t.changes[e.pushedAt].ID] {
 			m.known[e.text] = append(m.known[e.text], e)
 		}
@@ -164,6 +169,7 @@ func (t *trial) doublesElements() bool {
 	returning, pushedAgain := map[string]bool{}, map[string]bool{}
 	for node := t.list.merged.Front(); node != nil; node = node.Next() {
 		e := node.Value.(*element)
+		// An element that only the merged list has comes back. One with a pushedAt is a new push.
 		if !e.logged {
 			returning[e.text] = true
 		} else if e.pushedAt >= 0 {

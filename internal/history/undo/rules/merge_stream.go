@@ -19,6 +19,7 @@ type streamMerge struct {
 }
 
 // leaveOut notes a change that has changed the logged stream, but not the merged stream k.
+// The entries that it removes are "lost": no consumer could read them afterwards.
 func (s *streamMerge) leaveOut(c *Change, k Key) {
 	if s.lost == nil {
 		s.lost = map[state.StreamID]bool{}
@@ -57,6 +58,7 @@ func (t *trial) repeatOnStream(c *Change, k Key) {
 	var err error
 	switch {
 	case !t.valueDiverged:
+		// While the two streams are the same, every logged effect fits.
 		err = t.apply(e)
 	case groupOf(e) != nil:
 		t.noteUsedEntries(e, k)

@@ -46,10 +46,12 @@ func (k *Plan) Update(now int64) (err error) {
 	clear(k.verdicts[:])
 
 	// Only one undo runs at a time, so later changes bring no records but those of its own batches.
+	// The composer exists once a batch is written. That batch's changes are undone now, or kept.
 	if k.composer != nil {
 		k.composer.applyRecords(k.Changes, seen)
 		markSkips(k.Changes, k.decidedFrom, k.lastBatchTo)
 	}
+	// The first call applies the records of earlier undos. Without an open change, no trial is needed.
 	if seen == 0 {
 		if open, _ := Compose(k.Changes); open {
 			k.first, err = k.newTrial(0)
@@ -104,12 +106,16 @@ func (k *Plan) verdict(policy Policy) *verdict {
 // the second trial, or continues that trial if it has kept the same changes.
 func (k *Plan) verdictKeeping(policy Policy, kept keptChanges) (_ *verdict, err error) {
 	if k.second == nil || !k.second.kept.equal(kept) {
+		// Begin again from the former key. Trials count from 0, so 1 is the second trial.
 		if k.second, err = k.newTrial(1); err != nil {
 			return nil, err
 		}
 		k.second.kept = kept
 
-		// The trial would repeat the waiting changes as they are. A SET makes those before it needless.
+		// A shortcut. The first kept.before changes wait for a later batch, and the first plainPrefix
+		// changes are not undone. The trial would apply a change that is both just as it was logged. If
+		// the last waiting one is logged as a SET, as INCR is, it alone gives the key its value and TTL.
+		// So the trial starts there: of 1,000 waiting INCRs, it runs one.
 		if last := kept.before - 1; last > 0 && last < k.plainPrefix && k.Changes[last].Effect.Op == effect.Set {
 			k.second.running = last
 		}
@@ -125,6 +131,7 @@ func (k *Plan) verdictKeeping(policy Policy, kept keptChanges) (_ *verdict, err 
 // transactions has changed is in every batch. REQUIRES: k.Waiting() > 0.
 func (k *Plan) Continue() {
 	// Each later batch repeats what others have done among the decided changes, so that is shortened.
+	// With a claimed TTL, the merged key may expire between two increments, so they are not summed.
 	if k.final.merges && k.first.claimedPart(TTLPart) == nil {
 		sumIncrements(k.Changes[k.Waiting():k.undecided()])
 	}
@@ -138,6 +145,7 @@ func (k *Plan) Continue() {
 	}
 	if k.composer == nil {
 		k.composer = new(composer)
+		// Count the oldest changes that are not undone, once. A second trial may jump over those.
 		for k.plainPrefix < k.decidedFrom && k.Changes[k.plainPrefix].undone.empty() {
 			k.plainPrefix++
 		}

@@ -44,6 +44,7 @@ func (v *verdict) record(bundle uint64) record {
 		c := &v.changes[t.index]
 		switch {
 		case !t.partly && !staysOpen:
+			// An entry without parts takes the whole frame back.
 			r.taken = append(r.taken, recordEntry{id: c.ID})
 		case len(t.takenBack) > 0:
 			r.taken = append(r.taken, recordEntry{c.ID, t.takenBack})
@@ -106,6 +107,7 @@ func (v *verdict) tallyByFrame() []tally {
 
 	// A matching undo that only logged its record has no claims. It is taken back all the same.
 	// And a change without claims makes its frame partial if it is kept: SET on a list is two changes.
+	// The loop covers this batch's changes: those that neither wait nor are decided.
 	for i := v.kept.before; i < cmp.Or(v.kept.from, len(v.changes)); i++ {
 		c := &v.changes[i]
 		if !c.IsOpen() {
@@ -177,6 +179,7 @@ func recordOf(writes []Change, last *Change) (r record, ok bool) {
 		return record{oldestMS: last.TimeMS, taken: []recordEntry{{id: last.ID}}}, true
 	}
 
+	// Read the head, and then the entries, the discarded ones first. u becomes nil if it ends early.
 	r.bundle = u.number()
 	discards := u.number()
 	r.oldestMS = int64(u.number())
@@ -194,7 +197,10 @@ func recordOf(writes []Change, last *Change) (r record, ok bool) {
 	return r, u != nil
 }
 
-// BundleOf returns the bundle of the record that begins with a frame. ok is false if none does.
+// BundleOf returns the number of the bundle in which an earlier undo has written a frame, or 0 if
+// the key was in no bundle. An undo of that undo treats a bundle's keys in one group as a
+// transaction. The number is the first field of a record, so ok is false unless the frame has a
+// record's first piece.
 func BundleOf(f *log.Frame) (bundle uint64, ok bool) {
 	if len(f.Undo) == 0 || f.Undo[0] != firstPiece {
 		return 0, false

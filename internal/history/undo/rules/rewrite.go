@@ -47,6 +47,9 @@ func (k *Plan) BeginRewrite() *Rewrite {
 func (r *Rewrite) Finish(now int64) (effects []effect.Effect, pieces [][]byte, ok bool) {
 	v := r.plan.final
 	v.journal = nil
+
+	// Others have changed the stream meanwhile. The journal has what the trial has made of their
+	// changes, which fits only if the stream that is written is the merged one.
 	if r.plan.seen > r.seen {
 		deleted := slices.ContainsFunc(r.journal, func(e effect.Effect) bool { return e.Op == effect.Del })
 		if !v.merges || v.obstacle != "" || deleted {

@@ -198,6 +198,7 @@ func (b *Batch) raiseBarrier(c claim, policy Policy) {
 	v, barrier := c.plan.verdict(policy), c.index
 	switch wipedAt := v.wipedAt(c.part); {
 	case v.merges && c.index < wipedAt && v.blocks(c.part, c.index):
+		// A wipe is somebody else's SET or DEL after the claim, as in "bad MSET a 1 b 1, SET b 7".
 		// Taking back anything before the wipe would change no value. It would only make the next
 		// undo see another former value, and judge the transaction differently.
 		barrier = wipedAt
@@ -251,6 +252,7 @@ func (k *Plan) decideInBatch(policy Policy) (err error) {
 		return nil
 	}
 	kept := k.keptWithTransactions(policy)
+	// If no change waits, is decided or stays with its transaction, the first trial is enough.
 	if kept.before+kept.from+len(kept.parts) == 0 {
 		k.Decide(policy)
 		return nil
@@ -265,6 +267,9 @@ func (k *Plan) decideInBatch(policy Policy) (err error) {
 		k.batch.unmergeable[k] = true
 		return nil
 	}
+
+	// A kept change can block an older transaction. If a bad HSET stays that has created h again, the
+	// transaction with the bad "DEL h" before it can't be taken back by Keep.
 	for _, p := range k.final.parts {
 		for _, index := range p.claims {
 			tx := k.transactionAt(index)

@@ -99,6 +99,8 @@ func (t *trial) runChange(c *Change) error {
 		return t.apply(&c.Effect)
 	}
 	t.diverged = true
+
+	// Save the TTL of a key that ends. After "bad SREM s a, SREM s b", s comes back with that TTL.
 	if c.existed && !c.exists {
 		t.lastTTL = c.ttlBefore
 		if f == skipped { // the key has not ended, as far as this undo is concerned
@@ -111,6 +113,7 @@ func (t *trial) runChange(c *Change) error {
 
 	switch f {
 	case claimed:
+		// After "bad DEL k", whoever else writes k next has created it again.
 		t.emptied = !c.exists
 	case repeated:
 		// The change finds the merged key as it is at that time.
@@ -131,6 +134,7 @@ func (t *trial) runChange(c *Change) error {
 
 // touchKey notes what the running change c, which stays in force, means for the key as a whole.
 func (t *trial) touchKey(c *Change) {
+	// Changes before the first claim don't count.
 	if len(t.parts) > 0 {
 		t.changedAt = t.running
 	}
@@ -180,6 +184,7 @@ func (t *trial) runOnValue(c *Change) (err error) {
 func (t *trial) runOnTTL(c *Change) error {
 	f := t.fateOn(TTLPart)
 	if c.setsTTL() {
+		// A later expiry needs to know whose TTL it was.
 		t.ttlFrom = t.running
 	}
 	switch {

@@ -20,6 +20,8 @@ func (t *trial) runDeletion(c *Change) error {
 	}
 
 	// After "bad DEL h, HSET h a 1", a second bad DEL removes only a, and not all of the merged key.
+	// So the first one takes the parts of the merged key and sets allClaimed. Later ones take only the
+	// parts that were written since.
 	parts := t.written
 	if !t.allClaimed {
 		parts = t.mergedKey().appendParts(parts)
@@ -74,6 +76,7 @@ func (t *trial) runExpiry(c *Change) error {
 	formerHasExpired := ttl != nil && Passed(ttl.former.TTL, c.TimeMS)
 	switch {
 	case c.Effect.Op != effect.Del:
+		// Fields expire with an HDEL. For a key, setter is the change that has set the logged TTL.
 		return t.expireFields(c)
 	case setter.setsTTL() && setter.undone.has(TTLPart) && !setter.ByUndo():
 		// The expiry was taken back with the change that set the TTL, but for the parts

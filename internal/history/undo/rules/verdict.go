@@ -214,6 +214,7 @@ func (v *verdict) outcomeWithoutConflict(p *partHistory) outcome {
 		// "DECRBY b 50" may reach the former value too, but it has spent what the transfer gave.
 		return blocking
 	case !v.mergesToFormer(p):
+		// Without the matching changes, the others' writes would not have led to the former value.
 		return blocking
 	case p.movedIn && p.movedInAt < v.wipedAt(p) && !p.former.Exists:
 		// A bad SMOVE put a job into "doing", and a worker has removed it from there since. The job
@@ -227,6 +228,7 @@ func (v *verdict) outcomeWithoutConflict(p *partHistory) outcome {
 // has changed it, and not merely because the key would have expired.
 func (v *verdict) leavesToOthers(p *partHistory) bool {
 	if v.outcomes[p.number] == harmless {
+		// Harmless means a repair by hand, as in "bad SET k 1, SET k old", or a key that has expired.
 		return !v.merges && p.Part != TTLPart && v.isTouched(p)
 	}
 	return v.outcomes[p.number] == blocking
