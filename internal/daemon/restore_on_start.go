@@ -81,5 +81,5 @@ func restoreNewest(url string, o history.RestoreOptions, logger *slog.Logger) er
 	}
 	logger.Warn("the data directory was empty, and was restored from the archive", "history", from.HistoryID,
 		"keys", r.Keys, "state_of", history.FormatMS(r.TimeMS))
-	return nil
+	return from.Catalog.RecordAutomaticRestore(vfs.OS(), o.To, r.New)
 }

@@ -128,7 +128,7 @@ func (a *Archiver) place(m *manifest, own *history) *manifest {
 		h.Aside = a.firstAside(m, h, current)
 	}
 	if a.takesOver(h, current) {
-		next.succeed(h, current, a.src.Now())
+		a.succeed(next, h, current)
 	}
 	return next
 }
@@ -205,11 +205,16 @@ func (a *Archiver) extends(h *history) bool {
 }
 
 // succeed makes h current in place of old. Both are elements of m.Histories.
-func (m *manifest) succeed(h, old *history, nowMS int64) {
+func (a *Archiver) succeed(m *manifest, h, old *history) {
+	nowMS := a.src.Now()
 	mark := &aside{SinceMS: nowMS, DismissedMS: max(nowMS, old.activity().WriteMS), Succeeded: true}
 	switch by, _ := h.chosenOver(old); by.Cause {
-	case log.CauseRestore: // a person has chosen among all histories
-		m.dismissOthers(h, nowMS)
+	case log.CauseRestore:
+		if untilMS, automatic := a.restoredUntil(by.Generation); automatic {
+			mark.DismissedMS = untilMS
+		} else { // a person has chosen among all histories
+			m.dismissOthers(h, nowMS)
+		}
 	case log.CausePromotion: // clients that stayed with the old primary make a split brain
 		mark.DismissedMS = by.TimeMS
 	}
