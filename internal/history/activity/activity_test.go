@@ -102,6 +102,10 @@ var accidents = map[string]struct {
 		func(w *world) { w.write(then, 500, port(7), "DEL sess:") },
 		"burst 500 0..499 ADDR H:7 COMMAND DEL PREFIX sess: DB 0",
 	},
+	"a script on the Unix socket": {
+		func(w *world) { w.write(then, 500, history.Sender{}, "DEL sess:") },
+		"burst 500 0..499 ADDR none COMMAND DEL PREFIX sess: DB 0",
+	},
 	"a connection for each key": {func(w *world) {
 		for i := range 500 {
 			w.write(then+10*int64(i), 1, port(1000+i), "UNLINK sess:")
@@ -149,7 +153,8 @@ var accidents = map[string]struct {
 		w.write(then, 100, history.Sender{}, "copy DEL")
 		w.write(then+second, 100, history.Sender{}, "SET cache:")
 		w.write(then+9*second, 1, history.Sender{}, "copy SET")
-	}, "copy 100 0..99 CAUSE copy; copy 1 9000..9000 CAUSE copy; new 100 1000..1099 COMMAND SET PREFIX cache: DB 0"},
+	}, "copy 100 0..99 CAUSE copy; copy 1 9000..9000 CAUSE copy; " +
+		"new 100 1000..1099 ADDR none COMMAND SET PREFIX cache: DB 0"},
 }
 
 func TestAccidents(t *testing.T) {

@@ -115,6 +115,7 @@ type survey struct {
 	undos    []int64 // when undos and restores began, in order
 
 	hasUsers, hasNames bool // some client is not the user "default"; some client has a name
+	hasAddrs           bool // some client has an address
 }
 
 func newSurvey(read source, recordedSince int64, asked span) *survey {
@@ -193,6 +194,7 @@ func (s *survey) count(c *change) {
 	if k.cause == log.ByClient {
 		s.hasUsers = s.hasUsers || (c.by.User != "" && c.by.User != "default")
 		s.hasNames = s.hasNames || c.by.Client != ""
+		s.hasAddrs = s.hasAddrs || c.by.Addr.IsValid()
 	}
 	if c.event != "" {
 		s.countEvent(k, c)

@@ -96,6 +96,8 @@ func (s *survey) selectWriter(sel Selection, by history.Sender) {
 	}
 	if by.Addr.IsValid() {
 		sel.set("ADDR", by.Address())
+	} else if s.hasAddrs {
+		sel.set("ADDR", undo.NoAddr)
 	}
 	if s.hasUsers {
 		sel.set("USER", literal.Replace(cmp.Or(by.User, "default")))

@@ -48,12 +48,19 @@ func sameName(wanted, logged string) bool {
 // Addr selects writers by their address.
 type Addr struct {
 	text    string
-	network netip.Prefix // invalid if the text is a pattern
+	network netip.Prefix // invalid if the text is a pattern or NoAddr
 	port    uint16       // 0: any
 }
 
-// ParseAddr reads a host, a connection, a network or a glob pattern.
+// NoAddr selects the writers without an address, such as the clients of a Unix socket.
+const NoAddr = "none"
+
+// ParseAddr reads a host, a connection, a network, a glob pattern or NoAddr.
 func ParseAddr(text string) (Addr, error) {
+	if strings.EqualFold(text, NoAddr) {
+		return Addr{text: NoAddr}, nil
+	}
+
 	only := func(ip netip.Addr) netip.Prefix { return netip.PrefixFrom(ip.Unmap(), ip.Unmap().BitLen()) }
 	if conn, err := netip.ParseAddrPort(text); err == nil {
 		return Addr{text, only(conn.Addr()), conn.Port()}, nil
@@ -69,6 +76,9 @@ func ParseAddr(text string) (Addr, error) {
 }
 
 func (a Addr) matches(by history.Sender) bool {
+	if a.text == NoAddr {
+		return !by.Addr.IsValid()
+	}
 	if a.network.IsValid() {
 		return a.network.Contains(by.Addr.Addr()) && (a.port == 0 || a.port == by.Addr.Port())
 	}
