@@ -118,3 +118,40 @@ func TestMaxAge(t *testing.T) {
 		t.Error("the newer frames are overdue, because no pass has run")
 	}
 }
+
+// TestMaxAgeTrimsARival: replaced values go, but the last state waits for a person's choice.
+func TestMaxAgeTrimsARival(t *testing.T) {
+	folder := t.TempDir()
+	rival := newLife(t, 613, openStore(t, "file://"+folder))
+	rival.fill(0, 10, "common")
+	rival.pass()
+	rival.o.MaxAge = removal.AgeLimit(time.Hour)
+	l := restoredCopy(t, rival, "file://"+folder)
+	l.pass()
+
+	rival.archiveSecret()
+	must(t, rival.s.E.SaveAtNewSegments())
+	rival.fill(0, 30, "only-here")
+	rival.pass()
+	age := func() {
+		for range 2 {
+			l.s.Clock.Advance(2 * time.Hour.Milliseconds())
+			l.pass()
+		}
+	}
+	age()
+	l.says(archive.StateAmbiguous)
+	if files := traces.Find(t, vfs.OS(), folder, secret); files != nil || !l.a.Status().Overdue {
+		t.Errorf("the secret is in %q: %+v", files, l.a.Status())
+	}
+	if got := latestOf(t, l, 1); !strings.Contains(rival.s.Digest(), got) {
+		t.Errorf("the rival ends with %s, not %s", got, rival.s.Digest())
+	}
+
+	must(t, archive.Use(t.Context(), l.store, 2, l.s.Clock.Now()))
+	age()
+	l.says(archive.StateOK)
+	if files := traces.Find(t, vfs.OS(), folder, "only-here"); files != nil {
+		t.Errorf("the dismissed history stays in %q", files)
+	}
+}

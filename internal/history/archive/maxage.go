@@ -87,8 +87,17 @@ func (a *Archiver) limitAge(ctx context.Context) error {
 			continue
 		}
 
+		// A rival's last state has keys that nobody has deleted, and stays until a person has chosen.
+		isRival := !isOwn && a.man.isRival(h)
+		if isRival && (n < 0 || endMS < cutoff) {
+			n = len(h.Sets) - 1
+			if n < 0 || len(h.from(n).objects()) == len(h.objects()) {
+				continue
+			}
+		}
+
 		err := a.shorten(ctx, removal.MaxAge, func(m *manifest) *manifest {
-			if !isOwn && (n < 0 || endMS < cutoff) {
+			if !isOwn && !isRival && (n < 0 || endMS < cutoff) {
 				return m.without(h, now)
 			}
 			next := m.with(h.from(n))
