@@ -311,6 +311,9 @@ func (a *Archiver) removeOld(ctx context.Context) error {
 	if noHorizon != nil && !errors.Is(noHorizon, errNoHorizon) {
 		return noHorizon
 	}
+	if err := a.forgetInherited(ctx); err != nil {
+		return err
+	}
 	if err := a.limitAge(ctx); err != nil {
 		return err
 	}

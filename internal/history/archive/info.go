@@ -40,7 +40,12 @@ func (s *Status) Info(field func(name, value string)) {
 	if s.Cause != nil {
 		field("archive_error", s.Cause.Error())
 	}
-	if s.own != nil && s.own.Deferred != nil {
-		field("archive_forget", s.DescribeForget(s.own.Deferred.Before))
+
+	forgets := s.own
+	if forgets != nil && s.ForgetWaits { // perhaps in the history before a restore
+		forgets = s.man.waitingForgets(s.own)[0]
+	}
+	if forgets != nil && forgets.Deferred != nil {
+		field("archive_forget", s.man.describeForget(forgets, forgets.Deferred.Before, s.nowMS))
 	}
 }

@@ -155,3 +155,34 @@ func TestMaxAgeTrimsARival(t *testing.T) {
 		t.Errorf("the dismissed history stays in %q", files)
 	}
 }
+
+func TestWaitingForgetOutlivesARestore(t *testing.T) {
+	for _, cancel := range []bool{false, true} {
+		folder := t.TempDir()
+		old := newLife(t, 614, openStore(t, "file://"+folder))
+		old.o.LockTime = time.Hour
+		old.restart()
+		old.archiveSecret()
+		old.forget()
+		old.pass()
+
+		l := restoredCopy(t, old, "file://"+folder)
+		l.pass()
+		if st := l.a.Status(); !st.ForgetWaits || traces.Find(t, vfs.OS(), folder, secret) == nil {
+			t.Fatalf("within the lock: %+v", st)
+		}
+		if cancel {
+			must(t, archive.CancelForget(t.Context(), l.store))
+		}
+		for range 2 { // the lock, and the grace time
+			l.s.Clock.Advance(61 * time.Minute.Milliseconds())
+			l.pass()
+		}
+		if files := traces.Find(t, vfs.OS(), folder, secret); (files != nil) != cancel || l.a.Status().ForgetWaits {
+			t.Errorf("cancelled: %v, and the secret is in %q: %+v", cancel, files, l.a.Status())
+		}
+		if got := latestOf(t, l, 2); !strings.Contains(l.s.Digest(), got) {
+			t.Errorf("the restored history ends with %s, not %s", got, l.s.Digest())
+		}
+	}
+}

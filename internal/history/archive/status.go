@@ -151,7 +151,7 @@ func (a *Archiver) noteManifest() {
 	s := &a.status
 	s.man, s.own = a.man, h
 	s.CheckedMS, s.LockMS = a.checked.atMS, a.man.LockMS
-	s.ForgetWaits = h != nil && h.Deferred != nil && !h.Deferred.Cancelled
+	s.ForgetWaits = h != nil && a.man.waitingForgets(h) != nil
 	if h = cmp.Or(h, a.man.current()); h == nil {
 		return
 	}
