@@ -34,7 +34,10 @@ func pastForgetCommand(s *session, args [][]byte) {
 	}
 
 	s.askPast(func(ctx context.Context, w *resp.Writer) error {
-		loss := srv.archiveLoss(ctx, client.Past, before)
+		loss, err := srv.archiveLoss(ctx, client.Past, before)
+		if err != nil {
+			return err
+		}
 		horizon, err := client.Past.Forget(ctx, before, dry)
 		if errors.Is(err, engine.ErrReplica) {
 			w.Error(msgForgetOnReplica)
@@ -57,13 +60,13 @@ func pastForgetCommand(s *session, args [][]byte) {
 }
 
 // archiveLoss says what the archive loses by a PAST.FORGET. It returns "" without an archive.
-func (srv *Server) archiveLoss(ctx context.Context, p *past.Past, before history.Point) string {
+func (srv *Server) archiveLoss(ctx context.Context, p *past.Past, before history.Point) (string, error) {
 	status := srv.archived()
 	if status == nil {
-		return ""
+		return "", nil
 	}
 	point, _ := p.Resolve(ctx, before) // Forget reports the error
-	return status.DescribeForget(point.Cursors)
+	return status.DescribeForget(point.Cursors), status.CheckForget(point.Cursors, srv.eng.ForgetStatus().Before)
 }
 
 // awaitForgotten waits at most forgetWait until nothing is pending, and returns what still is.

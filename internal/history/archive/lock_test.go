@@ -38,8 +38,13 @@ func TestForgetWaitsForTheLock(t *testing.T) {
 				t.Fatalf("after the cancellation: %+v", st)
 			}
 
-			// The next request counts again.
+			// Only a request with a later point counts again.
+			st, recorded := l.a.Status(), l.s.E.ForgetStatus().Before
+			if st.CheckForget(recorded, recorded) == nil {
+				t.Error("a request that would erase nothing is accepted")
+			}
 			l.fill(0, 5, "later")
+			must(t, st.CheckForget(l.s.Cursors(), recorded))
 			l.forget()
 			must(t, archive.Unlock(t.Context(), l.store))
 			l.o.LockTime = 0

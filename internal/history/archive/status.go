@@ -53,6 +53,16 @@ func (s *Status) DescribeForget(before []log.Cursor) string {
 	return s.man.describeForget(s.own, before, s.nowMS)
 }
 
+// CheckForget refuses a request that the archive would take for a cancelled one. recorded is the
+// directory's point of the earlier requests, which never moves back.
+func (s *Status) CheckForget(before, recorded []log.Cursor) error {
+	if s.own == nil || before == nil || !log.AtOrAfter(recorded, before) || !s.man.isCancelled(s.own, recorded) {
+		return nil
+	}
+	return errors.New("an operator has cancelled a PAST.FORGET that covers this point, so the archive would erase " +
+		"nothing. Name a point after forget_before in INFO, such as 'latest' after another write")
+}
+
 // Status returns the current state. It may be called by any goroutine.
 func (a *Archiver) Status() Status {
 	a.mu.Lock()
