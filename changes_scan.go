@@ -60,6 +60,9 @@ func (d Shard) ChangesScan(start []byte, limit int, prefixes ...[]byte) (Scan, e
 // freezer returns a function that takes a frozen view of a shard. c is the context of the
 // transaction that asks for the view, or nil.
 func (s *Store) freezer(c *command.Ctx) feed.Freezer {
+	if view := s.viewOfCaller(); view != nil && c != nil {
+		return func(db, shard int) (feed.Frozen, error) { return view.Freeze(db, shard) }
+	}
 	return func(db, shard int) (feed.Frozen, error) { return s.e.Freeze(c, db, shard) }
 }
 

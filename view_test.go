@@ -19,6 +19,7 @@ var viewReads = []string{
 	"ZUNION 2 z set", "XRANGE x - +", "XPENDING x g", "PFCOUNT hll", "OBJECT ENCODING h", "DUMP z", "MEMORY USAGE l",
 	"EXISTS s new", "KEYS k1*", "KEYS k200", "DBSIZE", "PREFIX.STATS k", "PREFIX.DIGEST k", "FEED.TAIL 0",
 	"EVAL_RO return{redis.call('get','k9')} 0", "SORT_RO l BY k* GET k*", "SCAN 0 COUNT 10000 MATCH *99",
+	"FEED.SCAN 0 a COUNT 1000", "FEED.SCAN 0 0:a ALLDBS COUNT 1000",
 }
 
 func fillForView(db kevy.DB, value int) {

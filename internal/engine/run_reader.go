@@ -25,6 +25,7 @@ type Reader struct {
 // readShard is a shard at the instant of a Reader.
 type readShard struct {
 	views     views
+	libs      *state.Libraries
 	log       *log.Log
 	tail      log.Cursor
 	keyspaces map[int]*readKeyspace // by database; made when a command needs them
@@ -65,7 +66,9 @@ func (r *Reader) Presort(db int, span state.Span) {
 func (r *Reader) freeze(e *Engine, t *Ticket) {
 	*r = Reader{e: e, now: e.now(), seed: e.Seed(), shards: r.shards}
 	for _, sh := range e.shards {
-		r.shards = append(r.shards, readShard{views: sh.view(), log: sh.log(), tail: sh.log().Tail()})
+		r.shards = append(r.shards, readShard{
+			views: sh.view(), libs: sh.ks.Libraries(), log: sh.log(), tail: sh.log().Tail(),
+		})
 	}
 	e.noteRead(e.all(), t)
 }

@@ -78,6 +78,25 @@ func (e *Engine) Freeze(c *command.Ctx, db, shard int) (*Frozen, error) {
 	return f, nil
 }
 
+// Freeze does what Engine.Freeze did at the Reader's instant. The view stays open until the Reader
+// closes. REQUIRES: the shard's lock is held, as it is within Run.
+func (r *Reader) Freeze(db, shard int) (*Frozen, error) {
+	if err := r.e.brokenErr(); err != nil {
+		return nil, errors.New(Misconf(err))
+	}
+
+	then := &r.shards[shard]
+	f := &Frozen{View: r.keyspace(shard, db).view, libs: then.libs, cursor: then.tail}
+	f.release = func() error { return misconf(r.e.Flush(shard)) }
+	for _, v := range then.views {
+		if v.db > db && v.Len() > 0 {
+			f.next = v.db
+			break
+		}
+	}
+	return f, nil
+}
+
 // freeze returns a database of the shard as it is now. REQUIRES: sh.mu held.
 func (sh *shard) freeze(db int) *Frozen {
 	f := &Frozen{View: sh.In(db).View(), libs: sh.ks.Libraries(), cursor: sh.log().Tail()}
