@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"os"
+	"path"
 	"path/filepath"
 	"runtime/debug"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/migrate/takeover"
+	"github.com/kevydb/kevy/internal/replgroup/identity"
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/vfs"
 )
@@ -33,6 +35,7 @@ func importOnStart(cfg *config.Config, logger *slog.Logger, signals <-chan os.Si
 		FS: vfs.OS(), Path: filepath.ToSlash(cfg.Dir), Redis: cfg.RedisData, Shards: cfg.ShardCount(), Logger: logger,
 		Meter: new(history.Meter),
 	}
+	dir.WasNode = cfg.InGroup() && engine.Exists(dir.FS, path.Join(dir.Path, identity.FileName))
 	progress := func() float64 {
 		_, done, total := dir.Meter.Read()
 		return float64(done) / float64(max(total, 1))

@@ -42,6 +42,9 @@ type Directory struct {
 	Shards int // of a new store
 	Logger *slog.Logger
 	Meter  *history.Meter // may be nil
+	// WasNode says that a node of a replica group has run here. If its store is lost, the group has
+	// newer data than the files of Redis, so nothing is imported.
+	WasNode bool
 }
 
 // Prepare imports the files of Redis if the directory has no store. If it has one, Prepare checks
@@ -59,7 +62,7 @@ func (d *Directory) Prepare(ctx context.Context) error {
 	if err := d.discard(buildingName); err != nil {
 		return err
 	}
-	if !d.has(manifestName) && !d.has(builtName) {
+	if !d.has(manifestName) && !d.has(builtName) && !d.WasNode {
 		if err := d.build(ctx); err != nil {
 			return err
 		}

@@ -155,3 +155,13 @@ func TestInterruptedImport(t *testing.T) {
 		}
 	}
 }
+
+func TestNodeWithLostStoreImportsNothing(t *testing.T) {
+	for _, left := range []files{{"dump.rdb": rdbFile}, {"dump.rdb": rdbFile, "shard-00/x": "x"}} {
+		d := newDirectory(t, "", left)
+		d.WasNode = true
+		if err := d.Prepare(t.Context()); err != nil || d.has(manifestName) {
+			t.Errorf("%d files: %v, imported: %v", len(left), err, d.has(manifestName))
+		}
+	}
+}
