@@ -42,6 +42,8 @@ type Source struct {
 	// IsReplica reports whether the server is a replica of a kevy. nil means that it is not. Such a
 	// replica leaves the archive to its primary, as long as somebody keeps the archive up to date.
 	IsReplica func() bool
+	// HasPrimary reports whether the server is a replica of a kevy or a Redis. It may be nil.
+	HasPrimary func() bool
 	// Leads is set on a node of a replica group, and replaces IsReplica. It reports whether the node
 	// is the primary and has a lease. Only that node writes the archive.
 	Leads func() bool

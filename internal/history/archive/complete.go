@@ -57,9 +57,10 @@ func (a *Archiver) recordComplete(ctx context.Context, now int64) error {
 	}
 
 	// When a replica or a node of a group stops, the store goes on elsewhere.
+	goesOn := !a.isSolePrimary() || (a.src.HasPrimary != nil && a.src.HasPrimary())
 	b, err := json.Marshal(completeRecord{
 		Version: completeVersion, BeganMS: a.own.BeganMS, Ends: a.own.ends(), UntilMS: now,
-		IntervalMS: a.o.Interval.Milliseconds(), Stopped: a.stopping && a.isSolePrimary(),
+		IntervalMS: a.o.Interval.Milliseconds(), Stopped: a.stopping && !goesOn,
 	})
 	if err != nil {
 		return err
