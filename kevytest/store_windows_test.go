@@ -12,7 +12,7 @@ import (
 // TestStoreOnWindows maps and unmaps memory for values of many sizes. It is here because the tests
 // of package kevy send signals, and don't compile for Windows.
 func TestStoreOnWindows(t *testing.T) {
-	if _, err := kevy.Open(kevy.DefaultConfig().WithDir(t.TempDir())); !errors.Is(err, errors.ErrUnsupported) {
+	if _, err := kevy.Open(kevy.DefaultConfig().WithDir("data")); !errors.Is(err, errors.ErrUnsupported) {
 		t.Errorf("a directory: %v", err)
 	}
 	s, err := kevy.Open(kevy.DefaultConfig())
