@@ -48,8 +48,8 @@ func settleReadOnly(e *Engine) error {
 			return errors.Join(err, e.Close(false))
 		}
 		e.lock(e.all())
+		defer e.unlock(e.all())
 		e.switchTo(e.Dir(), fresh, since)
-		e.unlock(e.all())
 	}
 	e.SetReached(math.MaxInt64) // no more frames will come
 	return nil
