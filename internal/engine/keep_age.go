@@ -44,7 +44,8 @@ func (a *ager) limit(primary time.Duration) time.Duration {
 	return min(primary, cmp.Or(own, primary))
 }
 
-// FollowMaxAge tells a replica the MaxAge of its primary.
+// FollowMaxAge tells a replica the MaxAge of its primary. The limit must be set to 0 when the store
+// leaves that primary, or it would erase history that the primary never had.
 func (e *Engine) FollowMaxAge(limit time.Duration) {
 	if e.ager.inherited.Swap(int64(limit)) != int64(limit) {
 		e.ager.nextMS.Store(0)

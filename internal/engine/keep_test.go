@@ -307,3 +307,13 @@ func TestSeriesOfFlushes(t *testing.T) {
 		}
 	}
 }
+
+func TestPromotionEndsInheritedMaxAge(t *testing.T) {
+	s := keeping(t, vfs.NewMem(), &gate.Clock{MS: 1_800_000_000_000}, engine.SnapshotPolicy{History: time.Hour}, nil)
+	noError(t, s.E.BecomeReplica())
+	s.E.FollowMaxAge(time.Minute)
+	noError(t, errors.Join(s.E.Promote(), s.E.BecomeReplica()))
+	if limit := s.E.MaxAge(); limit != 0 {
+		t.Errorf("the former primary's limit of %s is back", limit)
+	}
+}

@@ -75,6 +75,7 @@ func (e *Engine) Promote() error {
 
 	e.txns.restart(e.Dir().LastTxn())
 	e.isReplica.Store(false)
+	e.FollowMaxAge(0)
 	e.primaryPoint.set(nil)
 	e.nextExpiry.Store(0)
 	e.expirer.awaken()

@@ -141,6 +141,9 @@ func (m *Machine) startLink(o *replica.Options) error {
 	m.setReadOnly(true)
 	m.noteOwnWrites()
 	primary := Addr{o.Host, o.Port}
+	if primary != m.Primary() {
+		m.eng.FollowMaxAge(0)
+	}
 	o.ReplicasTake = func(format int) bool { return m.replicas.ReplicasVeto(format, m.opt.Timeout()) == "" }
 	link, err := replica.Start(*o)
 	if err != nil {
