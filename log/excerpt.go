@@ -16,8 +16,6 @@ type Excerpt struct {
 	// leads there from its beginning.
 	Set     string
 	Cursors []Cursor
-	// Rewind has the cursors to which the log is about to be rewound, or is nil.
-	Rewind []Cursor
 }
 
 // WriteExcerpt durably makes the folder dir a cleanly closed data directory with a part of the log.
@@ -60,11 +58,7 @@ func (l *Log) writeExcerpt(dir string, x *Excerpt) (m shardManifest, err error) 
 	}
 
 	for _, s := range segs[:last] {
-		share := vfs.LinkOrCopy
-		if x.Rewind != nil && s == l.find(x.Rewind[l.shard]) { // a rewind truncates this file in place
-			share = vfs.CopyFile
-		}
-		if err := share(l.fs, s.path(), path.Join(dir, path.Base(s.path()))); err != nil {
+		if err := vfs.LinkOrCopy(l.fs, s.path(), path.Join(dir, path.Base(s.path()))); err != nil {
 			return m, err
 		}
 	}

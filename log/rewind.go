@@ -70,12 +70,29 @@ func (d *Dir) rewind(b *RewindTarget) (kept []string, err error) {
 		if s.End, err = l.endAt(b.To[i]); err != nil {
 			return kept, err
 		}
+		if err := unshare(l.fs, path.Join(shardDir(d.Path(), i), segmentName(s.End.Segment))); err != nil {
+			return kept, err
+		}
 		s.Rewound = true
 		for s.current() != b.To[i].Generation {
 			s.Lineage = s.Lineage[:len(s.Lineage)-1] // the generation has a segment, so it is on record
 		}
 	}
 	return kept, d.o.Gate.Remove(removal.Rewind, span, func() error { return d.publish(m) })
+}
+
+// unshare prepares a raw segment for being truncated and written again. An excerpt may have a hard
+// link to the file.
+func unshare(fsys vfs.FS, name string) error {
+	temp := name + tempSuffix
+	if err := removal.Discard(removal.Unfinished, fsys, temp); err != nil {
+		return err
+	}
+	err := vfs.Unshare(fsys, name, temp)
+	if err == nil || errors.Is(err, fs.ErrNotExist) { // finishRewind makes a new file of a sealed segment
+		return nil
+	}
+	return errors.Join(err, removal.Discard(removal.Unfinished, fsys, temp))
 }
 
 // endAt returns the end that the log would have if it ended at c. c must be the end of a group.

@@ -181,10 +181,10 @@ func (e *Engine) CheckRoomForCopy(set *snapshot.Set, o *Origin, diverged bool) e
 }
 
 // setAllAside sets the whole directory aside, except the set with the id but. It returns the sets
-// that were there. rewind is as in log.Excerpt.
+// that were there.
 //
 // REQUIRES: the right that beginPrune gives; no Applier is in use.
-func (x *formers) setAllAside(why removal.Reason, but string, rewind []log.Cursor) ([]snapshot.Candidate, error) {
+func (x *formers) setAllAside(why removal.Reason, but string) ([]snapshot.Candidate, error) {
 	e := x.e
 	if err := e.endSegmentsLocked(); err != nil {
 		return nil, err
@@ -194,7 +194,7 @@ func (x *formers) setAllAside(why removal.Reason, but string, rewind []log.Curso
 		return nil, err
 	}
 	sets = slices.DeleteFunc(sets, func(s snapshot.Candidate) bool { return s.ID == but })
-	return sets, x.create(why, &log.Excerpt{Ends: e.written(), Rewind: rewind}, sets, e.now())
+	return sets, x.create(why, &log.Excerpt{Ends: e.written()}, sets, e.now())
 }
 
 // beforeCopy prepares for a full copy with the set id. lacked is the result of lackedBy. It returns
@@ -206,7 +206,7 @@ func (x *formers) beforeCopy(id string, lacked bool) (why removal.Reason, old []
 	case !lacked || !x.keepsHistory():
 		return removal.Copy, nil, nil
 	}
-	old, err = x.setAllAside(removal.Copy, id, nil)
+	old, err = x.setAllAside(removal.Copy, id)
 	if err != nil && x.e.InGroup() {
 		x.e.logger.Error("the full copy replaces history that can't be set aside", "error", err)
 		return removal.Copy, nil, nil
@@ -221,7 +221,7 @@ func (x *formers) beforeRewind(to []log.Cursor) {
 	if x.e.InGroup() || !x.keepsHistory() || slices.Equal(to, beforeCopy(x.e)) {
 		return
 	}
-	if _, err := x.setAllAside(removal.Rewind, "", to); err != nil {
+	if _, err := x.setAllAside(removal.Rewind, ""); err != nil {
 		x.e.logger.Error("the rewound writes stay only in the folders cut/", "error", err)
 	}
 }

@@ -317,3 +317,39 @@ func TestPromotionEndsInheritedMaxAge(t *testing.T) {
 		t.Errorf("the former primary's limit of %s is back", limit)
 	}
 }
+
+// The second rewind truncates a segment to which the first former directory has a hard link.
+func TestDeeperRewindKeepsFormers(t *testing.T) {
+	clock := &gate.Clock{MS: 1_800_000_000_000}
+	o := engine.Options{
+		Now: clock.Now, Snapshots: &engine.SnapshotPolicy{History: time.Hour},
+		Log: log.Options{FS: vfs.OS(), Dir: t.TempDir(), Shards: 1, SegmentBytes: 1 << 16},
+	}
+	e, _, err := engine.Open(o)
+	noError(t, err)
+	s := gate.Over(t, e, vfs.OS(), clock)
+	defer s.Close()
+
+	var forks [][]log.Cursor
+	for range 2 {
+		s.Do("INCR a")
+		forks = append(forks, s.Cursors())
+		s.Do("INCR b")
+		noError(t, errors.Join(e.BecomeReplica(), e.Promote())) // begins a segment
+	}
+	want := s.Digest()
+	noError(t, e.BecomeReplica())
+	for _, fork := range slices.Backward(forks) {
+		_, err := e.Rewind(fork)
+		noError(t, err)
+	}
+
+	o.Log.Dir = e.Formers()[0].Path
+	former, _, err := engine.Open(o)
+	noError(t, err)
+	first := gate.Over(t, former, vfs.OS(), clock)
+	defer first.Close()
+	if got := first.Digest(); got != want {
+		t.Errorf("the first former directory has %s, want %s", got, want)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"os"
+	"path"
 	"path/filepath"
 )
 
@@ -20,16 +21,29 @@ func (osFS) Link(oldname, newname string) error {
 
 // LinkOrCopy gives a file a second name. On a file system without hard links it copies the file.
 //
-// REQUIRES: the file is durable, and nobody changes it any more.
+// REQUIRES: the file is durable, and whoever changes it later calls Unshare first.
 func LinkOrCopy(fsys FS, from, to string) error {
 	if l, ok := fsys.(Linker); ok && l.Link(from, to) == nil {
 		return nil
 	}
-	return CopyFile(fsys, from, to)
+	return copyFile(fsys, from, to)
 }
 
-// CopyFile copies a file and syncs the copy. It does not sync the directory entry.
-func CopyFile(fsys FS, from, to string) error {
+// Unshare durably replaces a file that has other names by a copy, so that it can be changed in
+// place. temp is a free name in the same directory. After an error a file may have that name.
+func Unshare(fsys FS, name, temp string) error {
+	info, err := fsys.Stat(name)
+	if err != nil || !mayHaveLinks(info) {
+		return err
+	}
+	if err := copyFile(fsys, name, temp); err != nil {
+		return err
+	}
+	return errors.Join(fsys.Rename(temp, name), fsys.SyncDir(path.Dir(name)))
+}
+
+// copyFile copies a file and syncs the copy. It does not sync the directory entry.
+func copyFile(fsys FS, from, to string) error {
 	src, err := fsys.Open(from)
 	if err != nil {
 		return err
