@@ -47,7 +47,8 @@ type Candidate struct {
 	AllBytes  int64
 	// Generations is how many generations have begun after the set.
 	Generations int
-	// BeforeFlush says that a FLUSHALL or FLUSHDB follows the set, before the next one.
+	// BeforeFlush says that a FLUSHALL or FLUSHDB follows the set, before the next one. A full copy
+	// that removes most keys counts too.
 	BeforeFlush bool
 }
 

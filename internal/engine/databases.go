@@ -28,6 +28,10 @@ type Keyspaces struct {
 
 	// beforeCopy is the cursor of the state before an unfinished full copy, or zero: see log.CopyMark.
 	beforeCopy log.Cursor
+	// keysBeforeCopy is the number of keys at that cursor.
+	keysBeforeCopy int
+	// loss is the worst one of the copies that have ended since shard.showCopy, or nil.
+	loss *copyLoss
 }
 
 // NewKeyspaces returns the keyspaces of an empty shard, whose keys are hashed with seed.

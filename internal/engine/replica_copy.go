@@ -38,11 +38,23 @@ func hiddenByCopy(c *command.Ctx) bool {
 }
 
 // foldCopyMark folds the mark of a full copy.
-func (k *Keyspaces) foldCopyMark(e *effect.Effect) (err error) {
-	if err = e.Validate(); err == nil {
-		k.beforeCopy, err = log.ParseCopyMark(e)
+func (k *Keyspaces) foldCopyMark(e *effect.Effect) error {
+	if err := e.Validate(); err != nil {
+		return err
 	}
-	return err
+	before, err := log.ParseCopyMark(e)
+	if err != nil {
+		return err
+	}
+
+	// A copy that continues an unfinished one has a second begin mark, which changes neither count.
+	if k.beforeCopy == (log.Cursor{}) {
+		k.keysBeforeCopy = k.Len()
+	} else if before == (log.Cursor{}) {
+		k.loss = worseLoss(k.loss, &copyLoss{had: k.keysBeforeCopy, lost: k.keysBeforeCopy - k.Len()})
+	}
+	k.beforeCopy = before
+	return nil
 }
 
 // beforeCopy returns the point before an unfinished copy. Without such a copy the cursors are zero.

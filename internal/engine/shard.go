@@ -37,6 +37,8 @@ type shard struct {
 	used atomic.Int64 // UsedBytes after the last change; see Engine.UsedNow
 
 	flushed atomic.Bool // a flush was folded that flushBases.mark has not seen yet
+	// unseenLoss is the worst loss by a full copy that flushBases.mark has not seen yet, or nil.
+	unseenLoss atomic.Pointer[copyLoss]
 
 	// cap is where the log's visible watermark is capped, in generation capGen. Guarded by txns.mu.
 	cap, capGen uint64
@@ -60,8 +62,15 @@ func (sh *shard) use(k *Keyspaces) {
 	sh.showCopy()
 }
 
-// showCopy passes on whether the shard is between the marks of a full copy. REQUIRES: sh.mu held.
-func (sh *shard) showCopy() { sh.markers.copying.Store(sh.beforeCopy != log.Cursor{}) }
+// showCopy passes on whether the shard is between the marks of a full copy, and what finished
+// copies have removed. REQUIRES: sh.mu held.
+func (sh *shard) showCopy() {
+	sh.markers.copying.Store(sh.beforeCopy != log.Cursor{})
+	if sh.loss != nil {
+		sh.unseenLoss.Store(worseLoss(sh.unseenLoss.Load(), sh.loss))
+		sh.loss = nil
+	}
+}
 
 // fold applies one effect to the keyspaces. Before that it marks the watches of the effect's keys,
 // and marks the keys as ready for waiters. REQUIRES: sh.mu held.

@@ -28,6 +28,31 @@ type flushBases struct {
 // isFlush reports whether an effect empties a database.
 func isFlush(op effect.Op) bool { return op == effect.FlushAll || op == effect.FlushDB }
 
+// copyLoss says how many keys a shard had before a full copy, and how many fewer after it.
+type copyLoss struct{ had, lost int }
+
+// worseLoss returns the loss of more keys. earlier may be nil.
+func worseLoss(earlier, later *copyLoss) *copyLoss {
+	if earlier != nil && earlier.lost >= later.lost {
+		return earlier
+	}
+	return later
+}
+
+// emptiedByCopy reports whether a full copy since the last call has left less than half the keys.
+// Such a copy counts as a flush. It need not leave none: when Redis comes back empty, applications
+// write to it before kevy has its copy.
+func emptiedByCopy(shards []*shard) bool {
+	var sum copyLoss
+	for _, sh := range shards {
+		if loss := sh.unseenLoss.Swap(nil); loss != nil {
+			sum.had += loss.had
+			sum.lost += loss.lost
+		}
+	}
+	return 2*sum.lost > sum.had
+}
+
 // mark sets BeforeFlush for the sets from which the state before a flush is built. It must see the
 // sets at the start and after each new set, so that it knows between which sets a flush lies.
 // REQUIRES: sets are in the order of their ids.
@@ -48,7 +73,8 @@ func (f *flushBases) mark(e *Engine, sets []snapshot.Candidate) {
 	}
 
 	// Every shard logs every flush, so one shard is enough.
-	if e.shards[0].flushed.Swap(false) {
+	flushed := e.shards[0].flushed.Swap(false)
+	if emptiedByCopy(e.shards) || flushed {
 		f.after = append(f.after, f.baseMS)
 	}
 	f.baseMS = newest

@@ -1,7 +1,7 @@
 package engine_test
 
 import (
-	"fmt"
+	"encoding/hex"
 	"math/rand/v2"
 	"testing"
 	"time"
@@ -42,9 +42,7 @@ func TestStateBeforeAFlushStays(t *testing.T) {
 			s = gate.Over(t, e, fs, clock)
 		}
 		writeAndSave := func() {
-			value := make([]byte, 100<<10)
-			rand.NewChaCha8([32]byte{byte(clock.Now() / 1000)}).Read(value)
-			s.Do(fmt.Sprintf("SET a %x", value))
+			s.Do("SET a " + randomText(byte(clock.Now()/1000), 200<<10))
 			clock.Advance(1000)
 			if err := s.E.Save(); err != nil {
 				t.Fatal(err)
@@ -75,4 +73,44 @@ func TestStateBeforeAFlushStays(t *testing.T) {
 		}
 		s.Close()
 	}
+}
+
+// A copy that removes most keys counts as a flush, also if only a start finds it in the log.
+func TestStateBeforeAnEmptyCopyStays(t *testing.T) {
+	for _, c := range []struct {
+		left           int // of 100 keys
+		restart, stays bool
+	}{{0, false, true}, {3, true, true}, {95, false, false}, {95, true, false}} {
+		fs, clock := smallShare{vfs.NewMem()}, &gate.Clock{MS: 1_800_000_000_000}
+		policy := engine.SnapshotPolicy{History: time.Hour}
+		s := keeping(t, fs, clock, policy, nil)
+		s.Do(numbered("MSET", "k%d v", 100))
+		clock.Advance(1000)
+		noError(t, s.E.Save())
+		clock.Advance(1000)
+		copiedMS := clock.Now()
+		_, err := copyOf(t.Context(), t, s, true, numbered("MSET new v", "k%d v", c.left))
+		noError(t, err)
+		noError(t, s.E.Promote())
+		if c.restart {
+			s.Close()
+			s = keeping(t, fs, clock, policy, nil)
+		}
+
+		for i := range byte(4) {
+			s.Do("SET a " + randomText(i, 200<<10))
+			clock.Advance(1000)
+			noError(t, s.E.Save())
+		}
+		if since := s.E.SaveStatus().Space.HistoryFromMS; (since < copiedMS) != c.stays {
+			t.Errorf("%+v: history begins %d ms after the copy", c, since-copiedMS)
+		}
+	}
+}
+
+// randomText returns n hex digits.
+func randomText(seed byte, n int) string {
+	value := make([]byte, n/2)
+	rand.NewChaCha8([32]byte{seed}).Read(value)
+	return hex.EncodeToString(value)
 }
