@@ -222,7 +222,10 @@ func (s *Store) freeze(db int, span state.Span) (frozen, error) {
 	}
 
 	c := s.takeCall()
-	c.reader.BeginWalk(s.e, &c.ticket, db, span)
+	if err := c.reader.BeginWalk(s.e, &c.ticket, db, span); err != nil {
+		c.release()
+		return frozen{}, Error(err.Error())
+	}
 	if err := s.safe(&c.ticket); err != nil {
 		c.reader.Close()
 		return frozen{}, err

@@ -97,7 +97,9 @@ func (s *Store) view(in scope, fn func(tx *Tx) error) error {
 	defer s.mu.RUnlock()
 	c := s.takeCall()
 	defer s.calls.Put(c)
-	c.reader.Begin(s.e, &c.ticket)
+	if err := c.reader.Begin(s.e, &c.ticket); err != nil {
+		return Error(err.Error())
+	}
 	defer c.reader.Close()
 
 	t := &transaction{s: s, c: c}
@@ -181,6 +183,10 @@ func (t *transaction) freeze(db int, span state.Span) (frozen, error) {
 	if t.isView() {
 		t.c.reader.Presort(db, span)
 		return frozen{views: t.c.reader.Views(db), nowMS: t.c.reader.Now(), tx: t, close: func() {}}, nil
+	}
+
+	if t.s.e.Copying() {
+		return frozen{}, Error(engine.ErrCopying.Error())
 	}
 
 	// An Update needs views too, because the body of the loop may write.

@@ -15,6 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
 )
 
 // copyOf logs the differences between a store and the result of commands, as a full copy does. It
@@ -116,6 +117,13 @@ func wantHidden(t *testing.T, s *gate.Store, before []log.Cursor) {
 		if got, err := s.Try(line); !strings.Contains(fmt.Sprint(got, err), "LOADING") {
 			t.Errorf("%s within a copy: %s, %v", line, got, err)
 		}
+	}
+	var reader engine.Reader
+	if err := reader.Begin(s.E, new(engine.Ticket)); !errors.Is(err, engine.ErrCopying) {
+		t.Errorf("a View within a copy: %v", err)
+	}
+	if err := reader.BeginWalk(s.E, new(engine.Ticket), 0, state.Span{}); !errors.Is(err, engine.ErrCopying) {
+		t.Errorf("a Range within a copy: %v", err)
 	}
 	if err := s.E.Save(); !errors.Is(err, engine.ErrCopying) {
 		t.Errorf("a snapshot within a copy: %v", err)

@@ -38,21 +38,21 @@ type readKeyspace struct {
 }
 
 // Begin freezes the shards of e. It adds to t what must be safe before anything that was read may
-// leave.
-func (r *Reader) Begin(e *Engine, t *Ticket) {
+// leave. Within a full copy it returns ErrCopying, and the Reader stays closed.
+func (r *Reader) Begin(e *Engine, t *Ticket) error {
 	e.lock(e.all())
 	defer e.unlock(e.all())
-	r.freeze(e, t)
+	return r.freeze(e, t)
 }
 
 // BeginWalk is Begin for a caller who wants to walk through a span of a database.
-func (r *Reader) BeginWalk(e *Engine, t *Ticket, db int, span state.Span) {
+func (r *Reader) BeginWalk(e *Engine, t *Ticket, db int, span state.Span) error {
 	e.lock(e.all())
 	defer e.unlock(e.all())
 	for _, sh := range e.shards {
 		sh.In(db).Presort(span)
 	}
-	r.freeze(e, t)
+	return r.freeze(e, t)
 }
 
 // Presort makes a walk through a span faster for the readers after this one.
@@ -63,7 +63,10 @@ func (r *Reader) Presort(db int, span state.Span) {
 }
 
 // freeze takes the views. REQUIRES: all shard locks are held.
-func (r *Reader) freeze(e *Engine, t *Ticket) {
+func (r *Reader) freeze(e *Engine, t *Ticket) error {
+	if e.Copying() {
+		return ErrCopying
+	}
 	*r = Reader{e: e, now: e.now(), seed: e.Seed(), shards: r.shards}
 	for _, sh := range e.shards {
 		r.shards = append(r.shards, readShard{
@@ -71,6 +74,7 @@ func (r *Reader) freeze(e *Engine, t *Ticket) {
 		})
 	}
 	e.noteRead(e.all(), t)
+	return nil
 }
 
 // Close ends the views. It may also be called after the engine has closed.
