@@ -82,21 +82,21 @@ func abandonCopy(e *Engine) error {
 
 // CanLogDifferences reports whether LogDifferences should end the Loader, and not Finish. A store
 // that never had data takes the copy as a snapshot, which is smaller and quicker. The keys of a
-// cluster's node can't continue as those of a whole Redis.
+// cluster's node can't continue as those of a whole Redis. A small disk may have room only for a
+// snapshot.
 func (l *Loader) CanLogDifferences() bool {
 	e := l.e
 	inFormat := e.features().Latest().Format >= dataformat.Copies.Latest().Format
 	if !inFormat || e.opt.Log.Ephemeral || e.Marker() != nil {
 		return false
 	}
-	e.lock(e.all())
-	defer e.unlock(e.all())
-	return slices.ContainsFunc(e.shards, (*shard).hadData)
+	return slices.ContainsFunc(e.shards, (*shard).hadData) && l.differencesFit()
 }
 
-// hadData reports whether the shard has keys or functions, or has ever logged a frame. REQUIRES:
-// sh.mu held.
+// hadData reports whether the shard has keys or functions, or has ever logged a frame.
 func (sh *shard) hadData() bool {
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
 	afterFrames := func(g log.Lineage) bool { return g.ParentOffset > 0 || g.Earlier > 0 }
 	return sh.Len() > 0 || len(sh.ks.Libraries().List()) > 0 || sh.log().Tail().Offset > 0 ||
 		slices.ContainsFunc(sh.log().Lineage(), afterFrames)
@@ -113,7 +113,10 @@ type Differences struct{ Added, Changed, Removed int }
 // this log has lost, and other frames must not get the same cursors.
 func (l *Loader) LogDifferences(ctx context.Context, ownsLog bool) (Differences, error) {
 	e := l.e
-	defer l.Abandon()
+	defer releaseAll(l.fresh)
+
+	// The differences are writes like any others: old history may have to make room for them.
+	e.checkpoint.endPrune()
 	w := &copyWriter{ctx: ctx, e: e}
 	if !ownsLog {
 		if err := w.beginGeneration(); err != nil {
@@ -138,6 +141,8 @@ type copyWriter struct {
 	ticket Ticket
 	groups int
 	err    error // the first one; nothing is logged after it
+
+	estimate *copySize // if not nil, the effects are only counted there
 }
 
 // beginGeneration begins a generation of this store's own. The store stays a replica.
@@ -173,6 +178,10 @@ func (w *copyWriter) step() bool {
 func (w *copyWriter) flush() {
 	b := &w.batch
 	for group := range slices.Chunk(b.planned, smallGroupEffects) {
+		if w.estimate != nil {
+			w.estimate.add(w.e, group)
+			continue
+		}
 		if w.groups == 0 && w.err == nil {
 			w.mark(log.CopyBegins)
 		}
@@ -202,11 +211,11 @@ func (w *copyWriter) commit(planned []command.Planned) {
 	}
 	e := w.e
 	mask, _ := e.extent(planned)
-	func() {
+	w.err = w.withRoom(func() error {
 		locked, now := e.lockWide(mask), e.now()
 		defer e.finish(locked, now)
-		w.err = e.commit(planned, now, log.ByCopy, &w.ticket)
-	}()
+		return e.commit(planned, now, log.ByCopy, &w.ticket)
+	})
 
 	// Waiting now and then bounds the frames that are only in memory.
 	if w.groups++; w.err == nil && w.groups%stepsPerWait == 0 {

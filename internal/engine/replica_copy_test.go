@@ -22,6 +22,18 @@ import (
 // returns the digest of that result.
 func copyOf(ctx context.Context, t *testing.T, s *gate.Store, ownsLog bool, lines ...string) (string, error) {
 	t.Helper()
+	l, digest := loaderOf(t, s, lines...)
+	if !l.CanLogDifferences() {
+		l.Abandon()
+		t.Fatal("the store takes no differences")
+	}
+	_, err := l.LogDifferences(ctx, ownsLog)
+	return digest, errors.Join(err, s.E.Flush(0), s.E.Flush(1))
+}
+
+// loaderOf returns a Loader of s that has the result of commands, and the digest of that result.
+func loaderOf(t *testing.T, s *gate.Store, lines ...string) (*engine.Loader, string) {
+	t.Helper()
 	redis := gate.Open(t, vfs.NewMem(), 1, s.Clock)
 	defer redis.Close()
 	for _, line := range lines {
@@ -32,9 +44,7 @@ func copyOf(ctx context.Context, t *testing.T, s *gate.Store, ownsLog bool, line
 		t.Fatal(err)
 	}
 	l, err := s.E.NewLoader()
-	if err != nil || !l.CanLogDifferences() {
-		t.Fatal("the store takes no differences: ", err)
-	}
+	noError(t, err)
 	for _, db := range views.Databases() {
 		views.Database(db)[0].Rebuild(func(e *effect.Effect, _ bool) bool {
 			p := command.Planned{Effect: *e}
@@ -47,8 +57,7 @@ func copyOf(ctx context.Context, t *testing.T, s *gate.Store, ownsLog bool, line
 	if err = errors.Join(err, views.Close()); err != nil {
 		t.Fatal(err)
 	}
-	_, err = l.LogDifferences(ctx, ownsLog)
-	return redis.Digest(), errors.Join(err, s.E.Flush(0), s.E.Flush(1))
+	return l, redis.Digest()
 }
 
 // numbered returns a command with n numbered arguments.
