@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -135,6 +136,9 @@ func (r *Replica) copyAll(ctx context.Context, c *client.Conn, aside []log.Curso
 	}
 
 	// Clients read the old data while the files arrive.
+	if slices.Contains(left, o.Set.ID) {
+		r.o.Logger.Info("replication: continuing the full copy", "set", o.Set.ID)
+	}
 	if err := r.begin(o); err != nil {
 		return err
 	}
@@ -174,7 +178,6 @@ func (r *Replica) copyAll(ctx context.Context, c *client.Conn, aside []log.Curso
 // begin prepares to receive the offered set. If this set is already being received, it continues.
 func (r *Replica) begin(o *Offer) error {
 	if r.boot != nil && r.boot.boot.Set().ID == o.Set.ID && r.boot.boot.Set().Bytes() == o.Set.Bytes() {
-		r.o.Logger.Info("replication: continuing the full copy", "set", o.Set.ID)
 		return nil
 	}
 	r.dropFetch()
@@ -238,7 +241,7 @@ func (x *fetch) close() (err error) {
 	return err
 }
 
-// suspend keeps the received part of a full copy for the next start.
+// suspend keeps the received part of a full copy for a later connection, or the next start.
 func (r *Replica) suspend() {
 	if x := r.boot; x != nil {
 		r.boot = nil

@@ -238,8 +238,14 @@ func (r *Replica) run(ctx context.Context) {
 			continue
 		}
 
+		// An open fetch keeps snapshots and retention waiting, and the primary may be down for days.
+		last := r.attempt(&was, err)
+		if !last.progress {
+			r.suspend()
+		}
+
 		// A pause after a useless copy can last an hour. So INFO tells the operator how to end it.
-		wait, costly := backoff.after(r.attempt(&was, err))
+		wait, costly := backoff.after(last)
 		why := err.Error()
 		if costly {
 			why += fmt.Sprintf(" (the next try is in %s; REPLICAOF tries at once)", wait)

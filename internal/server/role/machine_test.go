@@ -32,6 +32,8 @@ type node struct {
 	restricted   atomic.Pointer[Restrictions] // as OnChange has reported
 	ignoreAcks   atomic.Bool
 	refuseOrders atomic.Bool
+
+	refusals map[string]string // error replies by command; set before the node serves
 }
 
 // newNodes returns a primary and its replica, which has acknowledged one write.
@@ -115,7 +117,11 @@ func (n *node) serve(conn net.Conn) {
 
 func (n *node) answer(ctx context.Context, conn net.Conn, link **replica.Link, args [][]byte, w *resp.Writer) error {
 	document := func(b []byte, err error) error { w.Bulk(b); return err }
-	switch strings.ToUpper(string(args[0])) {
+	name := strings.ToUpper(string(args[0]))
+	if text := n.refusals[name]; text != "" {
+		return refusedError(text)
+	}
+	switch name {
 	case "REPL.HELLO":
 		knows := replica.Capabilities{Features: dataformat.All()}
 		k, hello, err := n.replicas.Hello(args, "", knows, func() { _ = conn.Close() })
