@@ -33,6 +33,9 @@ const noOffset = 1
 type Replica struct {
 	// LeaveOut, if not nil, is asked for each connection whether to skip what kevy does not have.
 	LeaveOut func() bool
+	// OnFollow, if not nil, is called for each connection once the store has the primary's keys. An
+	// error ends the connection.
+	OnFollow func(host, port string) error
 	// LeftOutKeys has the keys that were skipped. Any goroutine may use it.
 	LeftOutKeys LeftOutKeys
 
@@ -106,6 +109,11 @@ func (r *Replica) Replicate(
 		}
 	} else if err := r.copy(ctx, l, note); err != nil {
 		return classify(err)
+	}
+	if r.OnFollow != nil {
+		if err := r.OnFollow(o.Host, o.Port); err != nil {
+			return err
+		}
 	}
 
 	// The link counts as up at the first settled, when the input first pauses.

@@ -1,12 +1,10 @@
 package role
 
 import (
-	"context"
 	"fmt"
 	"path"
 	"strings"
 
-	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -37,14 +35,10 @@ func (f followed) save(eng *engine.Engine) error {
 	return vfs.ReplaceRecord(eng.FS(), path.Join(eng.Dir().Path(), followedFile), f)
 }
 
-// followRedis records the Redis primary, and replicates from it. It is replica.Options.FromRedis.
-func (m *Machine) followRedis(
-	ctx context.Context, c *client.Conn, o *replica.Options, note func(func(*replica.Status)),
-) error {
-	if err := (followed{Addr: Addr{o.Host, o.Port}.String()}).save(m.eng); err != nil {
-		return err
-	}
-	return m.fromRedis.Replicate(ctx, c, o, note)
+// noteFollowed records the Redis whose keys the directory now has. A Redis that refuses the link
+// must not get here, because the record of an earlier cutover still guards the keys.
+func (m *Machine) noteFollowed(host, port string) error {
+	return followed{Addr: Addr{host, port}.String()}.save(m.eng)
 }
 
 // noteOwnWrites records that a primary has taken writes, before it becomes a replica. Afterwards

@@ -65,3 +65,16 @@ func TestFailedFetchLetsRetentionRun(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestRefusingRedisKeepsTheCutover(t *testing.T) {
+	n := newRefusedNode(t, map[string]string{"REPL.HELLO": "ERR unknown command", "PSYNC": "NOPERM not for you"})
+	old := Addr{"old", "1"}
+	if err := (followed{Addr: old.String()}).save(n.eng); err != nil {
+		t.Fatal(err)
+	}
+	n.set()
+	n.followInVain("not for you")
+	if CheckStart(n.eng, old) == nil {
+		t.Error("a start with the Redis from before the cutover is allowed")
+	}
+}

@@ -78,6 +78,7 @@ func New(o Options) *Machine {
 	m.history.Store(&history{id: NewID()})
 	m.fromRedis = fromredis.NewReplica(m.eng, m.log)
 	m.fromRedis.LeaveOut = o.LeaveOut
+	m.fromRedis.OnFollow = m.noteFollowed
 	m.replicas = replica.NewPrimary(m.eng, m.eng.FS(), m.historyID, m.refresh)
 	m.replicas.Logger = m.log
 	if err := m.replicas.LoadStreams(); err != nil {
@@ -131,7 +132,7 @@ func (m *Machine) linkOptions(primary Addr) *replica.Options {
 	o := &m.opt
 	return &replica.Options{
 		Engine: m.eng, Host: primary.Host, Port: primary.Port, ID: m.runID, Logger: m.log, OnChange: m.refresh,
-		Dial: o.Dial, Login: o.Login, Announce: o.Announce, Timeout: o.Timeout, FromRedis: m.followRedis,
+		Dial: o.Dial, Login: o.Login, Announce: o.Announce, Timeout: o.Timeout, FromRedis: m.fromRedis.Replicate,
 	}
 }
 
