@@ -4,14 +4,17 @@ import (
 	"cmp"
 	"errors"
 	"flag"
+	"fmt"
 	"math/rand/v2"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/kevydb/kevy"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 var (
@@ -42,6 +45,7 @@ func TestRandomOperator(t *testing.T) {
 	}
 	actions := []func(){
 		o.restart, o.wrongPrimary, o.followRedis, o.replaceRedis, o.promote, o.failOver, o.openStopped, o.flush,
+		o.killWithinDifferences,
 	}
 
 	o.followRedis()
@@ -111,6 +115,38 @@ func (o *operator) copyFrom(n, primary *node) {
 		must(o.t, errors.Join(n.Kill(), n.again()))
 	}
 	n.follow(primary)
+}
+
+// killWithinDifferences kills the server between the marks of a copy from Redis. With few keys that
+// time is too short for copyFrom to hit. A kill that misses is repeated.
+func (o *operator) killWithinDifferences() {
+	const setMany = "for i = 1, 150000 do redis.call('SET', 'many' .. i, ARGV[1]) end"
+	n := o.server
+	o.promote()
+	for try := range 2 {
+		n.do("FLUSHALL")
+		want := n.write("before the copy").values
+		o.record(n)
+		o.redis.do("EVAL", setMany, "0", strconv.Itoa(try))
+		n.do("REPLICAOF", "127.0.0.1", strconv.Itoa(o.redis.Port))
+
+		// The first 65,536 frames may be only in memory, where a kill leaves no trace of them.
+		wait.For(o.t, "half of the differences are logged", func() bool {
+			var count int
+			_, _ = fmt.Sscanf(n.info("db0"), "keys=%d", &count) // an empty database has no line
+			return count > 70_000
+		})
+		must(o.t, errors.Join(n.Kill(), n.again()))
+
+		if strings.Contains(n.Log(), "an unfinished full copy is abandoned") {
+			o.t.Log("killed within the differences, at try", try)
+			if got := n.values(); got != want {
+				o.t.Fatalf("the keys are %s, want %s", got, want)
+			}
+			break
+		}
+	}
+	o.redis.do("FLUSHALL")
 }
 
 func (o *operator) wrongPrimary() {
