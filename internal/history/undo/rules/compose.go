@@ -74,8 +74,12 @@ func (m *composer) applyRecords(changes []Change, start int) (undos []earlierUnd
 }
 
 // applyRecord marks the writes of an earlier undo as undone, and the changes that its record names.
-// It fills in u.oldest. If the record names changes that are missing, it only fills in u.lacksMS.
-// It returns false, and marks nothing, if the undo is not in force or its record can't be used.
+// It lowers u.oldest to the index of the oldest of these. If the record names changes that are
+// missing, it marks nothing, and sets u.lacksMS to the time from which the log has them. It returns
+// false, and marks nothing, if the undo is not in force or its record can't be used.
+//
+// m.takenBack has the IDs that newer undos took back. tookBack lets a trial recognize the elements
+// of a list that the undo has pushed again.
 func (m *composer) applyRecord(u *earlierUndo) bool {
 	writes := m.changes[u.from:u.to]
 	r, readable := recordOf(writes, &m.changes[u.from-1])
@@ -116,7 +120,9 @@ func (m *composer) applyRecord(u *earlierUndo) bool {
 	return true
 }
 
-// buildIndex makes the composer's maps, unless they exist. Most keys have no record, and need none.
+// buildIndex prepares for applying the records of earlier undos, which name changes by their IDs.
+// m.indexOf gives the index of the first change with an ID. m.takenBack will collect the IDs that
+// these undos took back. The maps are made on first use, because most keys have no record.
 func (m *composer) buildIndex() {
 	if m.indexOf != nil {
 		return

@@ -39,6 +39,9 @@ func Condense(first, second *Change, hadTTL bool) (both Change, ok bool) {
 // sumIncrements lets the last of others' increments of a string add the amounts of those before it,
 // which then count as undone. Matching increments may lie between them, and no index changes. Any
 // other kind of change, and a TTL, begin a new sum.
+//
+// This leaves later batches fewer INCRs of a busy counter to repeat. An increment's amount is its
+// logged result minus c.previous, the number that it found. So only c.previous has to change.
 func sumIncrements(changes []Change) {
 	var last *Change // it has the sum so far
 	for i := range changes {
@@ -62,8 +65,9 @@ func sumIncrements(changes []Change) {
 	}
 }
 
-// markSkips sets skipTo in each run of undone increments within changes[from:to]. Leaving out an
-// increment tells a trial nothing but that the merged key differs, so it can jump over such a run.
+// markSkips lets trials jump over each run of undone increments within changes[from:to]: skipTo
+// becomes the index after the run. Each batch would otherwise run all INCRs of a counter that
+// earlier batches took back. Leaving one out tells a trial nothing but that the merged key differs.
 func markSkips(changes []Change, from, to int) {
 	end := to
 	for i := to - 1; i >= from; i-- {
@@ -140,6 +144,9 @@ func isInnerTraffic(changes []Change, i int) bool {
 // dropElements rewrites a push or a removal for a list that has never had the transient elements.
 // It reports whether the change still does anything. elements are those that it has pushed or
 // removed. Of an LTRIM, the first fromFront of them were at the front of the list.
+//
+// Transient elements are those that others have pushed and removed again, such as the finished jobs
+// of a queue. Forgetting them saves memory.
 func (c *Change) dropElements(elements []*element, fromFront int, transient map[*element]bool) bool {
 	var texts [][]byte
 	var count, front int64

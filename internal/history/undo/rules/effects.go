@@ -72,7 +72,8 @@ func (v *verdict) effects() []effect.Effect {
 }
 
 // restatement returns an effect that gives the key the TTL of the verdict, or deletes it if the
-// verdict leaves no key. After the verdict's effects it changes nothing.
+// verdict leaves no key. After the verdict's effects it changes nothing, so it also serves to make
+// a frame for a piece of the record.
 func (v *verdict) restatement() effect.Effect {
 	switch {
 	case v.typ == state.TypeNone:

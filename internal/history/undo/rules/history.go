@@ -83,6 +83,9 @@ func (p *partHistory) lastClaim() int { return p.claims[len(p.claims)-1] }
 
 // claimRest lets the matching change with the given index claim all parts of the merged value that
 // have no claim yet. It leaves out the parts in except, and those on which the change is kept.
+//
+// A change of the TTL needs this when the key expires: "bad EXPIRE h 10" names no field, but has
+// lost them all.
 func (t *trial) claimRest(index int, except partSet) {
 	for _, id := range t.mergedKey().appendParts(nil) {
 		if t.claimedPart(id) == nil && !except.has(id) && !t.kept.at(index).has(id) {
@@ -117,6 +120,9 @@ func (t *trial) touch(id Part, c *Change) {
 
 // isTouched reports whether somebody else has changed a claimed part since its first claim: by its
 // name, by deleting the key, or by creating the key with another type.
+//
+// The last two concern many parts, so they are noted once: t.clearedAt has for each type the index
+// of the last such change.
 func (t *trial) isTouched(p *partHistory) bool {
 	return p.touch != untouched || p.claims[0] < t.clearedAt[p.Type]
 }
@@ -133,6 +139,9 @@ func (t *trial) isOverwritten(p *partHistory, index int) bool {
 
 // wipedAt returns the index of the last change with which somebody else has replaced a whole part
 // or deleted its key, or 0. No earlier change has any effect on the part.
+//
+// A stream is wiped only with its key. Its replacedAt says merely that XREADGROUP, XCLAIM or XDEL
+// has used an entry of a bad XADD.
 func (t *trial) wipedAt(p *partHistory) int {
 	if p.Type == state.TypeStream { // its replacedAt is about single entries
 		return t.deletedAt

@@ -106,7 +106,8 @@ type listSum Collection
 
 var listSeed = maphash.MakeSeed()
 
-// add counts the next element. The digest depends on the order of the elements.
+// add adds the next element of a list to its length, size and digest. Verdicts compare lists by
+// their digests, so the digest depends on the order of the elements.
 func (s *listSum) add(text []byte) {
 	s.digest = maphash.Comparable(listSeed, [2]uint64{s.digest, maphash.Bytes(listSeed, text)})
 	s.Len++

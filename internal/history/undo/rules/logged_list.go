@@ -29,7 +29,8 @@ type cell struct {
 	text string
 }
 
-// fill appends the elements of a key, if that is a list. It calls added with each.
+// fill gives the logged list its first elements: those of the key k, if that is a list. It calls
+// added with each. Their pushedAt is -1, because the changes that pushed them are not known.
 func (l *loggedList) fill(k Key, added func(*element)) {
 	if k.Type() != state.TypeList {
 		return
@@ -42,8 +43,10 @@ func (l *loggedList) fill(k Key, added func(*element)) {
 	})
 }
 
-// apply applies a DEL or an effect on lists. It calls pushed to get the element for each new text,
-// and removed with each element that goes.
+// apply applies a DEL or an effect on lists to the logged list, and so tells which pushed elements
+// a pop or trim removes. It calls pushed to get the element for each new text, and removed with
+// each element that goes. A cell is an element with its present text, which LSET may change. An
+// element's logged says whether it is in this list.
 func (l *loggedList) apply(e *effect.Effect, pushed func(text []byte) *element, removed func(*element)) {
 	add := func(text []byte) cell {
 		e := pushed(text)
@@ -127,7 +130,8 @@ func (l *loggedList) removeText(count int, text []byte, drop func(*list.Element)
 	}
 }
 
-// withText returns the first cell from node on that has a text, or nil. next gives the direction.
+// withText searches a logged list for the pivot of LINSERT or an element of LREM. It returns the
+// first node from node on that has the text, or nil. next gives the direction.
 func withText(node *list.Element, text []byte, next func(*list.Element) *list.Element) *list.Element {
 	for node != nil && node.Value.(cell).text != string(text) {
 		node = next(node)
@@ -143,7 +147,8 @@ func (l *loggedList) position(index int) int {
 	return index
 }
 
-// at returns the cell at an index of the logged list, or nil. It walks from the nearer end.
+// at returns the node of the logged list that LSET with an index changes, or nil. It walks from the
+// nearer end.
 func (l *loggedList) at(index int) *list.Element {
 	node, next := l.cells.Front(), (*list.Element).Next
 	steps := l.position(index)

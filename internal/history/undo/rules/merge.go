@@ -84,6 +84,9 @@ func (t *trial) repeatOnNamed(c *Change, k Key, id Part, text []byte) error {
 func (t *trial) mergedKey() Key { return Lookup(t.merged, t.key) }
 
 // mergedValue returns the value of a part in the merged key, in a form that can be written.
+//
+// Once the logged and the merged list differ, t.list has the elements, and the keyspace has only a
+// stand-in.
 func (t *trial) mergedValue(id Part) Value {
 	k := t.mergedKey()
 	if id.Type == state.TypeList && t.list != nil && k.Type() == state.TypeList {
@@ -148,14 +151,17 @@ func (t *trial) setTTL(ms int64) error {
 	return t.fold(effect.PExpireAt, number(ms))
 }
 
-// fold applies an effect to the merged key. args are the arguments after the key.
+// fold applies an effect to the merged key. args are the arguments after the key. m.folding is a
+// buffer for the key and args, which saves an allocation for each effect.
 func (t *trial) fold(op effect.Op, args ...[]byte) error {
 	m := t.memory
 	m.folding = append(append(m.folding[:0], t.key), args...)
 	return t.apply(&effect.Effect{Op: op, Args: m.folding})
 }
 
-// apply applies a whole effect to the merged key, and adds it to the journal if there is one.
+// apply applies a whole effect to the merged key. t.journal is set only while the undo builds a
+// long stream without a lock. It collects the effects of others' writes in that time, such as XADD,
+// which Rewrite.Finish then adds to that stream.
 func (t *trial) apply(e *effect.Effect) error {
 	if t.journal != nil {
 		*t.journal = append(*t.journal, CloneEffect(e))

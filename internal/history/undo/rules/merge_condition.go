@@ -51,7 +51,10 @@ type displaced struct {
 	replacedAt int // as the part's history had it
 }
 
-// displace saves the merged value of a part, which the running write with NX is about to replace.
+// displace saves in t.displaced the merged value of a part, which the running write with NX is
+// about to replace. After "bad DEL n, SET n 0 NX, INCR n", the former count must go on. So at the
+// INCR, settleNX puts back what is saved here: the value, the key's TTL, and the index at which
+// somebody had last replaced the part.
 func (t *trial) displace(id Part, found Value) {
 	if t.displaced == nil {
 		t.displaced = map[Part]displaced{}
@@ -62,6 +65,9 @@ func (t *trial) displace(id Part, found Value) {
 // settleNX decides about a write with NX, if that was the last change to be repeated on a part. c
 // is the next one. If c is an increment, the write counts as refused, and the part gets back the
 // merged value that it had before. Otherwise the write stands.
+//
+// After a bad DEL, "SET n 0 NX, INCR n" must continue the former count, but "SET lock me NX" must
+// keep its new holder. t.displaced has what each undecided write with NX has replaced.
 func (t *trial) settleNX(id Part, c *Change) error {
 	old, waits := t.displaced[id]
 	if !waits {

@@ -26,11 +26,14 @@ type listMerge struct {
 	unplaced []*element            // a copy's new elements since its last known one
 }
 
-// hasList reports whether the merged key or the logged one may be a list.
+// hasList reports whether the merged key or the logged one may be a list, so that a DEL has to be
+// followed element by element. t.list has the elements of both lists once they differ.
 func (t *trial) hasList() bool { return t.list != nil || t.mergedKey().Type() == state.TypeList }
 
-// openList returns the listMerge, and begins it if the two lists have been the same so far. From
-// then on, the list in the keyspace is a stand-in, with the type and the TTL of the merged key.
+// openList returns t.list, which follows the logged and the merged list element by element. After a
+// bad LPUSH, that tells whether somebody's LPOP has taken the bad element or a good one. The first
+// call fills both lists from the merged key, since they have been the same so far. From then on,
+// the list in the keyspace is a stand-in.
 func (t *trial) openList() *listMerge {
 	if t.list == nil {
 		t.list = &listMerge{consumed: map[int]bool{}, removed: map[log.Cursor][]*element{}}
@@ -41,6 +44,10 @@ func (t *trial) openList() *listMerge {
 
 // repeatOnList applies somebody else's change to the merged list. New elements join it at the same
 // end, and the elements that the change has removed from the logged list leave it.
+//
+// An element's node is its place in the merged list, or nil. m.consumed marks the matching pushes
+// of which others have removed an element, as in "bad RPUSH q job, LPOP q". Such a push counts as
+// overwritten, which can make its transaction stay.
 func (t *trial) repeatOnList(c *Change) error {
 	m, op := t.list, c.Effect.Op
 	// Without a listMerge, the logged list and the merged one are the same.
@@ -90,6 +97,9 @@ func (t *trial) repeatOnList(c *Change) error {
 // list before the copy had an element with that text, pushCopied returns this one instead. A new
 // element stands before the next known one, or at the end: [a b c] and the copy [n b m] merge to
 // [a n b c m].
+//
+// m.unplaced has the new elements that still wait for a known one. An element's node is its place
+// in the merged list, or nil.
 func (m *listMerge) pushCopied(e *element) *element {
 	known := m.takeKnown(e.text)
 	if known == nil {
@@ -106,7 +116,10 @@ func (m *listMerge) pushCopied(e *element) *element {
 	return known
 }
 
-// leaveOutOfList applies the running change c to the logged list only.
+// leaveOutOfList applies the running change c, such as a bad LPOP, to the logged list only. The
+// trial follows that list to know which elements others' later pops remove. m.removed saves the
+// elements that c removes, because an earlier undo or a full copy may push them again. m.knownTo is
+// the ID of the last such rewrite that the trial has prepared for.
 func (t *trial) leaveOutOfList(c *Change) {
 	m := t.openList()
 	f, _ := t.mainFate()
@@ -129,9 +142,12 @@ func (t *trial) leaveOutOfList(c *Change) {
 	}
 }
 
-// expectRewrite collects in t.list.known the elements that an earlier undo or a full copy may push
-// again. c is one of its changes. These are the elements that it has deleted itself, and those that
-// the changes which it took back had removed, but none that those changes had pushed.
+// expectRewrite prepares for the RPUSH with which an earlier undo or a full copy writes a list
+// anew, so that old elements don't count as new ones. c is a change of that undo or copy.
+//
+// m.known gets, by text, the elements that may be pushed again, and m.knownTo says for which
+// change. They come from m.removed, which has what each left-out change has removed. They are those
+// of c, and of the changes that c took back, but none that those changes had pushed.
 func (t *trial) expectRewrite(c *Change) {
 	m := t.list
 	candidates, takenBack := m.removed[c.ID], map[log.Cursor]bool{}
@@ -150,8 +166,12 @@ func (t *trial) expectRewrite(c *Change) {
 	}
 }
 
-// takeKnown removes from m.known the first element with a text that is not in the logged list yet,
-// and returns it. It returns nil if there is none.
+// takeKnown returns the existing element that a push of a text stands for, or nil if the push is
+// new. An earlier undo or a full copy writes a list as DEL and RPUSH. m.known has, by text, the
+// removed elements that this RPUSH may put back. Reusing them keeps a merge from having them twice,
+// and lets a later LPOP find them in the merged list.
+//
+// Each element is returned once. One that is in the logged list again (e.logged) is passed over.
 func (m *listMerge) takeKnown(text string) *element {
 	for i, e := range m.known[text] {
 		if !e.logged {
@@ -182,7 +202,8 @@ func (t *trial) doublesElements() bool {
 	return false
 }
 
-// clearMerged removes all elements of the merged list.
+// clearMerged empties the merged list, as when its TTL passes. Each element forgets its place there
+// (node), because the logged list may still have it, and a later LPOP must find nothing to remove.
 func (m *listMerge) clearMerged() {
 	for m.merged.Len() > 0 {
 		m.merged.Remove(m.merged.Front()).(*element).node = nil

@@ -43,6 +43,8 @@ type sum struct{ base, before, after string }
 // countsTwice reports whether the logged counter has given out a number for the second time. It has
 // if a matching change set it back: from 100 to 0 before an INCR, or from -100 to 0 before a DECR.
 // A stock that a matching change has raised, and that others count down, gives out no numbers.
+//
+// The logged increment went from before to after, and base is the merged value that it finds.
 func (s sum) countsTwice() bool {
 	base, before, after, ok := s.integers()
 	up := after > before && base > before
@@ -57,7 +59,8 @@ var (
 	anyIncrement    = log.CommandNamed("INCREX")
 )
 
-// resultOf returns the sum as a command would write it. ok is false if the command would have
+// resultOf repeats an increment on another value: it adds the logged step, s.after - s.before, to
+// s.base, and formats the result as the command would. ok is false if the command would have
 // failed: the base is no number of the command's kind, or the result overflows.
 func (s sum) resultOf(command log.Command) (result []byte, ok bool) {
 	base, before, after, allIntegers := s.integers()
@@ -76,7 +79,8 @@ func (s sum) resultOf(command log.Command) (result []byte, ok bool) {
 	return number(total), allIntegers && !overflows
 }
 
-// decimalResult returns the sum with up to 17 decimals, as INCRBYFLOAT has them. It computes
+// decimalResult repeats an increment with decimals: it adds the logged step, s.after - s.before, to
+// the merged value s.base. The result has up to 17 decimals, as with INCRBYFLOAT. It computes
 // exactly, so that 10.5 + (0.1 - 0) is 10.6. ok is false unless all three are finite numbers.
 func (s sum) decimalResult() (result []byte, ok bool) {
 	read := func(r *big.Rat, text string) (ok bool) {
@@ -93,7 +97,8 @@ func (s sum) decimalResult() (result []byte, ok bool) {
 	return []byte(strings.TrimSuffix(strings.TrimRight(text, "0"), ".")), true
 }
 
-// integers parses the three numbers. ok is false unless all are integers of 64 bits.
+// integers parses the numbers for repeating an INCR or HINCRBY: the merged value base, and the
+// logged values before and after the increment. ok is false unless all are integers of 64 bits.
 func (s sum) integers() (base, before, after int64, ok bool) {
 	base, baseOK := decimal.Int([]byte(s.base))
 	before, beforeOK := decimal.Int([]byte(s.before))

@@ -44,6 +44,9 @@ func (s *streamMerge) leaveOut(c *Change, k Key) {
 
 // regain notes that the logged stream has an entry again, because an earlier undo or a full copy is
 // writing the stream anew. Those write the oldest entry first, so only older ones are still lost.
+//
+// A lost entry is one that consumers could not read, because a left-out change had removed it.
+// s.lost has those of XDEL, and s.lostUpTo is the newest one of XTRIM or DEL.
 func (s *streamMerge) regain(id state.StreamID) {
 	delete(s.lost, id)
 	if !s.lostUpTo.Less(id) {
@@ -88,6 +91,9 @@ func (t *trial) noteUsedEntries(e *effect.Effect, k Key) {
 
 // repeatCopyOnStream applies to the merged stream k an effect with which a full copy builds the
 // stream anew. The merged stream keeps all its entries, and gets the copy's newer ones.
+//
+// A placeholder is an entry that the copy adds only for a moment, such as to create an empty
+// stream. s.copied has the IDs that the copy has added, so that its XTRIM removes no other entries.
 func (t *trial) repeatCopyOnStream(e *effect.Effect, k Key) (err error) {
 	s := &t.stream
 	switch e.Op {

@@ -91,6 +91,9 @@ func (t *trial) repeatOnGroup(c *Change, k Key) error {
 // unreadEntries returns the IDs of the entries that a group of the merged stream k passes on its
 // way to a position, and that its consumers have not got: the logged stream lacked these entries,
 // or the logged group had skipped them.
+//
+// The logged stream lacked the entries up to s.lostUpTo (a bad DEL or XTRIM) and those in s.lost (a
+// bad XDEL). s.skippedTo has where only the logged group was put, as by a bad XGROUP SETID.
 func (s *streamMerge) unreadEntries(k Key, g *state.Group, position state.StreamID) (ids [][]byte) {
 	if !g.LastID().Less(position) {
 		return nil
@@ -111,7 +114,9 @@ func (s *streamMerge) unreadEntries(k Key, g *state.Group, position state.Stream
 // been idle for ever, so that XAUTOCLAIM takes them at once. The group's position stays.
 var neverDelivered = bytes.Fields([]byte("TIME 0 RETRYCOUNT 0 FORCE JUSTID LASTID 0-0"))
 
-// makePending makes entries of the merged stream pending in a group, for undoConsumer.
+// makePending makes entries of the merged stream pending in a group, for the undo's own consumer.
+// They come back behind the group's position, where XREADGROUP would never deliver them. The
+// options in neverDelivered make them idle since the time 0, so XAUTOCLAIM takes them at once.
 func (t *trial) makePending(group []byte, ids [][]byte) (err error) {
 	for some := range slices.Chunk(ids, mostArgs) {
 		head := [][]byte{group, []byte(undoConsumer), []byte("0")}

@@ -18,7 +18,8 @@ type Keys struct {
 	merged [2]*state.Keyspace // for the first and the second trials; nil until it is needed
 }
 
-// Release frees the keyspaces.
+// Release frees the undo's copies of a database's keys: the former ones, the logged ones, and the
+// merged ones of the first and the second trials.
 func (k *Keys) Release() {
 	for _, ks := range []*state.Keyspace{k.Former, k.Logged, k.merged[0], k.merged[1]} {
 		if ks != nil {
@@ -78,8 +79,9 @@ func replacesPartOf(e *effect.Effect, k Key) (replaces bool) {
 	return replaces
 }
 
-// Deleting returns a copy of c that deletes a key, and is as complete as Observe would make it.
-// before is the logged key, which exists.
+// Deleting returns a copy of c that is a DEL of one key. A flush is such a DEL for each key, and
+// SET on another type begins with one. before is the logged key, which exists. The copy notes that
+// fact and the key's TTL, as Observe would.
 func (c Change) Deleting(key []byte, before Key) Change {
 	c.Effect = *Deletion(key)
 	c.existed, c.ttlBefore = true, before.TTL()
@@ -88,6 +90,9 @@ func (c Change) Deleting(key []byte, before Key) Change {
 
 // removalOfElements returns the effect that removes exactly the elements that a list, set or sorted
 // set has: an LPOP with their number, or an SREM or ZREM with their names.
+//
+// It replaces the DEL that LTRIM, SPOP or ZPOPMIN logs on emptying a key. That DEL would also
+// remove the elements that a merge brings back.
 func removalOfElements(key []byte, k Key) effect.Effect {
 	if k.Type() == state.TypeList {
 		return effectOn(key, effect.LPop, number(int64(k.Len())))

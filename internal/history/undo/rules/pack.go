@@ -8,7 +8,9 @@ import (
 	"github.com/kevydb/kevy/log/effect"
 )
 
-// Pack appends the change to b, without its key.
+// Pack appends the change to b, without its key. An undo may hold millions of changes in memory, so
+// it keeps them in this compact form until it plans their key. Unpack reads the same fields in the
+// same order.
 func (c *Change) Pack(b []byte) []byte {
 	b = packFlags(b, c.InTransaction, c.Swapped, c.Copied, c.copyAdds, c.condensed, c.existed, c.exists)
 	b = packNumbers(b, uint64(c.Role), uint64(c.Command), uint64(c.Condition), uint64(c.Transaction),

@@ -37,6 +37,9 @@ type Plan struct {
 
 // Update runs the first trial over the changes that are new since the last call. now is the time by
 // which TTLs are judged.
+//
+// k.seen counts the changes of earlier calls. k.composer applies the records of this undo's own
+// batches, the last of which has decided k.Changes[k.decidedFrom:k.lastBatchTo].
 func (k *Plan) Update(now int64) (err error) {
 	seen := k.seen
 	if len(k.Changes) == seen {
@@ -63,8 +66,9 @@ func (k *Plan) Update(now int64) (err error) {
 	return k.first.run(k.Changes)
 }
 
-// newTrial begins the key's first trial (n is 0) or its second one (n is 1). The trial's merged key
-// begins as a copy of the former key, or with Keys.InPlace as the former key itself.
+// newTrial begins the key's first trial (n is 0) or its second one (n is 1). Its merged key begins
+// as a copy of the former key, in the keyspace keys.merged[n], which all keys share. Keys.InPlace
+// says that no later trial needs the former key, so the trial changes that key and saves the copy.
 func (k *Plan) newTrial(n int) (*trial, error) {
 	t, keys := k.Memory.trials.One(), k.Keys
 	*t = trial{key: k.Key, merged: keys.Former, memory: k.Memory}
@@ -178,8 +182,9 @@ func (k *Plan) Growth() (bytes int) {
 	return bytes
 }
 
-// Release frees the merged keys of the plan's trials. One that was built in place is left to
-// Keys.Release.
+// Release frees the merged keys of the plan's trials, by deleting them from the keyspaces that all
+// plans share. A trial that has worked on the former key itself has made no copy, and its key is
+// left to Keys.Release.
 func (k *Plan) Release() (err error) {
 	for _, t := range []*trial{k.first, k.second} {
 		if t != nil && t.merged != k.Keys.Former {

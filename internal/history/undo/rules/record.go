@@ -82,6 +82,9 @@ type tally struct {
 
 // tallyByFrame turns the verdict's outcomes, which are by part, into one tally for each matching
 // frame, oldest first. A record needs that form. Changes with the same ID count as one frame.
+//
+// A tally's takenBack has the parts on which the frame is taken back, and partly says that the
+// frame has other parts too. With Keep, "bad HSET h a 1 b 1, HSET h b 2" gives a and true.
 func (v *verdict) tallyByFrame() []tally {
 	tallies, placeOf := v.memory.tallies.Room(1), map[log.Cursor]int{}
 	tallyOf := func(index int) *tally {

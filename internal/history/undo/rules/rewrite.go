@@ -20,7 +20,7 @@ type Rewrite struct {
 }
 
 // StreamLen returns the number of entries of the stream that the final verdict writes, or 0 if it
-// writes none.
+// writes none. The caller builds a long stream without a lock: see BeginRewrite.
 func (k *Plan) StreamLen() int {
 	if v := k.final; v != nil && v.typ == state.TypeStream {
 		for _, e := range v.edits {
@@ -32,8 +32,14 @@ func (k *Plan) StreamLen() int {
 	return 0
 }
 
-// BeginRewrite takes the place of Writes for a long stream. REQUIRES: k.StreamLen() > 0, the final
-// verdict is up to date, and the key has no open transaction.
+// BeginRewrite begins the undo of a stream that is too long to be written under a lock, as after a
+// bad XTRIM of a million entries. The caller builds the stream from r.Effects, while other clients
+// go on with XADD or XACK. From now on, the first trial copies each effect that it applies to the
+// merged stream into r.journal, so that Finish can add these late writes. r.seen is the number of
+// changes that r.Effects cover.
+//
+// REQUIRES: k.StreamLen() > 0, the final verdict is up to date, and the key has no open
+// transaction.
 func (k *Plan) BeginRewrite() *Rewrite {
 	r := &Rewrite{plan: k, seen: k.seen, pieces: new(k.final.record(0)).pieces(k.Memory)}
 	r.Effects, _ = k.Writes(false)
@@ -41,9 +47,12 @@ func (k *Plan) BeginRewrite() *Rewrite {
 	return r
 }
 
-// Finish returns the effects that repeat on the new stream what others have done since
-// BeginRewrite, and the pieces of the record for them. If ok is false, the key has to be decided
-// again: it has expired, or has changed in a way that the verdict can't simply take over.
+// Finish ends the undo of a long stream, which the caller has built without a lock. It returns the
+// record's pieces, and the effects that the stream still lacks. These are in r.journal: what the
+// trial has applied for others' writes, such as XADD, after the first r.seen changes.
+//
+// If ok is false, the key has to be decided again: it has expired, or has changed in a way that the
+// verdict can't simply take over.
 func (r *Rewrite) Finish(now int64) (effects []effect.Effect, pieces [][]byte, ok bool) {
 	v := r.plan.final
 	v.journal = nil

@@ -194,6 +194,9 @@ func (b *Batch) findStaying(policy Policy, mustStay map[*Transaction]*Reason) {
 
 // raiseBarrier notes that a claim stays with its transaction, so that older claims of the part
 // can't be taken back.
+//
+// b.unmergeable has the keys on which repeating a staying transaction has failed, as with an
+// overflow. There even an INCR or a push is a barrier.
 func (b *Batch) raiseBarrier(c claim, policy Policy) {
 	v, barrier := c.plan.verdict(policy), c.index
 	switch wipedAt := v.wipedAt(c.part); {

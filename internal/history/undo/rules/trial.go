@@ -209,6 +209,9 @@ func (t *trial) runOnTTL(c *Change) error {
 
 // leaveOut notes that the running change c has changed the logged value, but not the merged one.
 // Lists and streams need to know how the two differ, to repeat later changes.
+//
+// t.undoesCopy notes that a change of a full copy is left out. What the copy has added is then no
+// obstacle to a merge.
 func (t *trial) leaveOut(c *Change) {
 	typ, deletes := typeOf(c.Effect.Op), c.Effect.Op == effect.Del
 	if typ == state.TypeList || (deletes && t.hasList()) {
