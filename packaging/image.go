@@ -28,10 +28,9 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 	"golang.org/x/crypto/x509roots/fallback/bundle"
-)
 
-// shutdownSeconds is below the 10 seconds after which Docker kills a container that stops.
-const shutdownSeconds = 8
+	"github.com/kevydb/kevy/internal/config"
+)
 
 // user is the user and group of the process. The images of Redis and Valkey use the same number, so
 // kevy import can read their volumes.
@@ -126,7 +125,7 @@ func plainConfig(version string) v1.Config {
 			"PATH=/usr/local/bin",
 			"KEVY_BIND=*", // clients come from outside of the container
 			"KEVY_DIR=/data",
-			fmt.Sprint("KEVY_SHUTDOWN_TIMEOUT=", shutdownSeconds),
+			"KEVY_SHUTDOWN_TIMEOUT=8", // Docker kills a container after 10 seconds
 		},
 		Entrypoint:   []string{"/usr/local/bin/kevy"},
 		WorkingDir:   "/data",

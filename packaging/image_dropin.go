@@ -4,7 +4,6 @@ package main
 
 import (
 	_ "embed"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -70,7 +69,7 @@ func runAsRedis(c *v1.Config) {
 		"KEVY_DEFAULT_PROTECTED_MODE=no",
 		"KEVY_DEFAULT_DIR=.",
 		"KEVY_DEFAULT_DBFILENAME=dump.rdb", // a backup job that copies it after SAVE gets the present data
-		fmt.Sprint("KEVY_DEFAULT_SHUTDOWN_TIMEOUT=", shutdownSeconds),
+		"KEVY_DEFAULT_SHUTDOWN_TIMEOUT=8",  // Docker kills a container after 10 seconds
 	}
 	c.Labels["org.opencontainers.image.title"] = "kevy-dropin"
 	c.Labels["org.opencontainers.image.licenses"] = "Apache-2.0 AND GPL-2.0-only AND LGPL-2.1-or-later"

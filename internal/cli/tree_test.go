@@ -58,7 +58,7 @@ func TestSuggestions(t *testing.T) {
 		"Restore":               "restore",
 		"snap list":             "snapshot",
 		"status":                "cluster status",
-		"list":                  "log list or snapshot list",
+		"list":                  "log list or archive list or snapshot list",
 		"help udno":             "undo",
 		"feed tial":             "tail",
 		"log dunp d":            "dump",
