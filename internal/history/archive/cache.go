@@ -1,8 +1,8 @@
 package archive
 
 import (
-	"cmp"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,11 +26,11 @@ type cache struct {
 	ctx   context.Context
 	store Store
 
-	mu    sync.Mutex
-	total int64 // bytes of objects kept on this machine
-	idle  int   // number of objects that nobody uses
-	clock uint64
-	have  map[string]*cached
+	mu     sync.Mutex
+	total  int64 // bytes of objects kept on this machine
+	idle   int   // number of objects that nobody uses
+	clock  uint64
+	have   map[string]*cached
 	outage error // see FS.Outage
 }
 

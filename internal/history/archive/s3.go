@@ -1,7 +1,6 @@
 package archive
 
 import (
-	"sync/atomic"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
 )
@@ -26,7 +26,7 @@ const (
 type s3Store struct {
 	clients        s3Clients
 	bucket, prefix string
-	answered atomic.Bool // a download has had a reply
+	answered       atomic.Bool // a download has had a reply
 
 	probing sync.Mutex
 	support conditionSupport // guarded by probing

@@ -39,7 +39,7 @@ var s3Addressing = map[string]minio.BucketLookupType{
 // a second client that asks for the bucket's region takes over.
 type s3Clients struct {
 	credentials *credentials.Credentials
-	role role
+	role        role
 
 	mu     sync.Mutex
 	client *minio.Client

@@ -1,11 +1,11 @@
 package archive
 
 import (
-	"sync/atomic"
 	"fmt"
 	"net/http"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/minio/minio-go/v7/pkg/credentials"

@@ -1,7 +1,6 @@
 package archive_test
 
 import (
-	"maps"
 	"bufio"
 	"bytes"
 	"crypto/md5"
@@ -9,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"

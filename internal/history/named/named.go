@@ -28,7 +28,6 @@ func PartsOf(ks *state.Keyspace, entry state.Entry) Parts {
 	return Parts{entry.Type(), ks, entry}
 }
 
-
 // Get returns the value of a field or the score of a member, and when a field expires. A member of
 // a set has the empty value. The value is nil if there is no such part.
 func (n Parts) Get(name []byte) (value []byte, expiry int64) {
