@@ -28,8 +28,6 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 	"golang.org/x/crypto/x509roots/fallback/bundle"
-
-	"github.com/kevydb/kevy/internal/config"
 )
 
 // user is the user and group of the process. The images of Redis and Valkey use the same number, so
