@@ -94,6 +94,11 @@ extraInitContainers: []
 #    image: busybox
 #    command: [rm, -f, /data/NODE]
 #    volumeMounts: [{name: data, mountPath: /data}]
+# After kevy cluster recover, name only the pods of the missing founders. The survivor needs its etcd.
+#  - name: recovered
+#    image: busybox
+#    command: [sh, -c, 'case $HOSTNAME in kevy-1|kevy-2) rm -rf /data/etcd;; esac']
+#    volumeMounts: [{name: data, mountPath: /data}]
 
 service:
   type: ClusterIP

@@ -131,7 +131,8 @@ func rebuildPlan(addrs []string, states []state, errs []error) (plan replgroup.P
 	if len(silent) > 0 {
 		plan.Risks = append(plan.Risks, fmt.Sprintf("These founders do not answer: %s. If they still run, "+
 			"there can be two primaries. Make sure that they are stopped, and delete the folder %s in their "+
-			"data directories before they start again. In Kubernetes, delete their volume claims and pods.",
+			"data directories before they start again. Keep the other files, which may have the only copy of some writes. "+
+			"In Kubernetes, keep the volume claims, and delete the folder with the chart's extraInitContainers.",
 			strings.Join(silent, ", "), DirName))
 	}
 	return plan, survivor, nil
