@@ -31,7 +31,7 @@ func TestChartVariables(t *testing.T) {
 		{"resources.limits.memory=1.5Gi", "KEVY_MAXMEMORY", "1008mb"},
 		{"resources.limits.memory=1G", "KEVY_MAXMEMORY", "599mb"},
 		{"resources.limits.memory=268435456", "KEVY_MAXMEMORY", "112mb"},
-		{"resources.limits=null,resources.requests.memory=256Mi", "KEVY_MAXMEMORY", "112mb"},
+		{"resources.limits=null,resources.requests.memory=256Mi", "KEVY_MAXMEMORY", "2800mb"},
 		{"resources.limits.memory=100Mi,maxmemory=10mb", "KEVY_MAXMEMORY", "10mb"},
 		{"env.KEVY_TLS_AUTH_CLIENTS=optional", "KEVY_TLS_AUTH_CLIENTS", "optional"},
 		{"relays.audit.env.KEVY_RELAY_FROM_PASSWORD=x", "KEVY_RELAY_FROM_PASSWORD", "x"},

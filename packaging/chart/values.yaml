@@ -64,8 +64,9 @@ relays: {}
 #    storage: "" # the size of a volume at /data, which a webhook and a file need
 #    env: {KEVY_RELAY_EMIT: documents}
 
-# Empty: 70% of what the memory limit leaves beyond 96Mi, so 2800mb for 4Gi. Set less if most keys
-# change during one snapshot: see the manual on memory.
+# Empty: 70% of what the memory limit leaves beyond 96Mi, so 2800mb for 4Gi. Without a limit: 2800mb.
+# Set less if most keys change during one snapshot: see the manual on memory.
+# Earlier charts set 2800mb for every limit. Below 4Gi, check before an upgrade that the data fits.
 maxmemory: ""
 resources:
   requests: {cpu: "1", memory: 4Gi}

@@ -11,8 +11,8 @@
 
 {{- /* The maxmemory that fits the memory of a server's container: see the manual on memory. */}}
 {{- define "kevy.maxmemory" -}}
-{{- $resources := .Values.resources }}
-{{- $size := or (($resources).limits).memory (($resources).requests).memory "4Gi" | toString }}
+{{- /* A server may use far more than its request, so only the limit counts. */}}
+{{- $size := or ((.Values.resources).limits).memory "4Gi" | toString }}
 {{- $units := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 }}
 {{- $unit := regexFind "[A-Za-z]*$" $size }}
 {{- if not (hasKey $units $unit) }}
