@@ -167,6 +167,8 @@ func TestRebuildPlan(t *testing.T) {
 		{[]state{{}, {}, {}}, []error{down, nil, nil}, "b", "The record is lost"},
 		{[]state{voter(7, 3), {}, voter(9, 3)}, []error{nil, down, nil}, "", "enough founders have its data (a, c)"},
 		{[]state{{}, {}, {}}, []error{down, down, down}, "", "no founder answers"},
+		{[]state{voter(7, 3), {HasData: true, Starting: true}, {}}, []error{nil, nil, down}, "", "b is still opening"},
+		{[]state{{HasData: true, Starting: true}, {}, {}}, []error{nil, down, down}, "", "a is still opening"},
 	} {
 		plan, survivor, err := rebuildPlan([]string{"a", "b", "c"}, c.states, c.errs)
 		if text := fmt.Sprint(plan, err); survivor != c.survivor || !strings.Contains(text, c.text) {

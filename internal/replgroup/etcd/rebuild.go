@@ -103,6 +103,9 @@ func rebuildPlan(addrs []string, states []state, errs []error) (plan replgroup.P
 		case errs[i] != nil:
 			silent = append(silent, addrs[i])
 			continue
+		case st.Starting: // its data may complete the quorum, or be the newest
+			return plan, "", fmt.Errorf("the founder at %s is still opening etcd's data: wait, and check the status again. "+
+				"If that founder is stuck, stop it first", addrs[i])
 		case st.Voters > 0 && !st.Moved:
 			voters = append(voters, addrs[i])
 		}
