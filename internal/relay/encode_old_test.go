@@ -58,3 +58,19 @@ func TestOldValueTooLargeForTheSink(t *testing.T) {
 		g.stop()
 	}
 }
+
+func TestOldValueStaysAfterOtherRefusals(t *testing.T) {
+	g := newRig(t, sink.Changes, "--feed-old-values", "k")
+	g.do("SET k invalid")
+	g.sink.onCommit = func(events []sink.Event, store func()) error {
+		if len(events) > 0 && strings.Contains(string(events[0].JSON), "invalid") {
+			return sink.ErrRejected
+		}
+		store()
+		return nil
+	}
+	g.cfg.WithOld = true
+	g.start()
+	g.do("DEL k")
+	g.fails(sink.ErrRejected, `key "k"`)
+}

@@ -263,7 +263,7 @@ func (g *rig) refuse(op sink.Op, word string) {
 		if slices.ContainsFunc(events, func(e sink.Event) bool {
 			return e.Op == op && strings.Contains(string(e.JSON), word)
 		}) {
-			return fmt.Errorf("%w: too large", sink.ErrRejected)
+			return fmt.Errorf("%w: too large", sink.ErrTooLarge)
 		}
 		store()
 		return nil

@@ -67,7 +67,7 @@ func (r *Relay) commit(ctx context.Context, b *batch, from, to int) error {
 	// One refused event is left. The change matters more than its old value, which may be all that
 	// is too large: a DEL of a big key is a few bytes itself.
 	e := &b.events[from]
-	if omitOld(e) {
+	if errors.Is(err, sink.ErrTooLarge) && omitOld(e) {
 		r.cfg.Log.Warn("an event is sent again without its old value", "key", fmt.Sprintf("%.200s", e.Key), "db", e.DB,
 			"reason", err)
 		return r.commit(ctx, b, from, to)

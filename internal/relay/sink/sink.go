@@ -9,6 +9,7 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/url"
@@ -82,6 +83,8 @@ var (
 	// moved the position. The next call may be Commit. Wrong credentials and a wrong setup are
 	// never of this class, because the relay may answer it by removing the key's document.
 	ErrRejected = errors.New("the sink refuses the data")
+	// ErrTooLarge is an ErrRejected whose cause is the size. The relay may leave out an old value.
+	ErrTooLarge = fmt.Errorf("%w", ErrRejected)
 	// ErrPermanent says that a person has to act, as for a wrong password or a server that is too old.
 	ErrPermanent = errors.New("the sink can't be used")
 	// ErrBusy says that the sink limits the rate of requests. The relay tries again, and its commits

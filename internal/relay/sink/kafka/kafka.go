@@ -337,6 +337,9 @@ func (s *kafkaSink) explain(ctx context.Context, failure error) error {
 		if position != s.position {
 			return fmt.Errorf("the position has moved during a failed commit: %w", failure)
 		}
+		if isAny(failure, kerr.MessageTooLarge, kerr.RecordListTooLarge) {
+			return fmt.Errorf("%w: %w", sink.ErrTooLarge, failure)
+		}
 		return fmt.Errorf("%w: %w", sink.ErrRejected, failure)
 	}
 

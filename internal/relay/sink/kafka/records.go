@@ -66,7 +66,7 @@ func (c *encoder) encode(ctx context.Context, events []sink.Event, position stri
 		// This spares the broker a transaction that can't succeed. The library has the exact test.
 		if size := len(r.Key) + len(r.Value); size > int(limits.batchBytes) {
 			return nil, fmt.Errorf("%w: a record has %d bytes, and max.message.bytes of topic %s allows %d",
-				sink.ErrRejected, size, r.Topic, limits.batchBytes)
+				sink.ErrTooLarge, size, r.Topic, limits.batchBytes)
 		}
 
 		// Each consumer of a partition needs the events about many keys. Messages without a key take the

@@ -61,7 +61,7 @@ func classify(err error) error {
 	case hasClass(err):
 		return err
 	case hasCode(err, codeMessageTooLarge, codeHeadersTooLarge, codeBatchTooLarge):
-		return fmt.Errorf("%w: %w", sink.ErrRejected, err)
+		return fmt.Errorf("%w: %w", sink.ErrTooLarge, err)
 	case hasCode(err, codeBatchIncomplete):
 		return fmt.Errorf("%w; if this repeats, the server's log says which limit the batch exceeds", err)
 	case sink.TLSRefused(err),

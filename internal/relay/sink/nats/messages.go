@@ -62,7 +62,7 @@ func content(e *sink.Event) (payload, key []byte, hasKey bool) {
 func (c *encoder) check(e *sink.Event, limit int64) error {
 	if topic := e.Message.Topic; topic != "" {
 		if err := checkSubject(topic); err != nil {
-			return fmt.Errorf("topic %.300q: %w", topic, err)
+			return fmt.Errorf("%w: topic %.300q: %w", sink.ErrRejected, topic, err)
 		}
 	}
 
@@ -71,7 +71,7 @@ func (c *encoder) check(e *sink.Event, limit int64) error {
 	headers := ownHeaderBytes + len(e.ID) + 3*len(key)
 	for _, h := range e.Message.Headers {
 		if err := checkHeader(h); err != nil {
-			return err
+			return fmt.Errorf("%w: %w", sink.ErrRejected, err)
 		}
 		headers += len(h.Name) + len(": \r\n") + len(h.Value)
 	}
@@ -83,10 +83,12 @@ func (c *encoder) check(e *sink.Event, limit int64) error {
 	m := c.message(e, "", 0)
 	headers = m.Size() - len(m.Subject) - len(payload) + batchHeaderBytes
 	if headers > math.MaxUint16 {
-		return fmt.Errorf("the headers of a message have %d bytes, and JetStream allows %d", headers, math.MaxUint16)
+		return fmt.Errorf("%w: the headers of a message have %d bytes, and JetStream allows %d",
+			sink.ErrRejected, headers, math.MaxUint16)
 	}
 	if size := int64(headers + len(payload)); size > limit {
-		return fmt.Errorf("a message has %d bytes, and max_payload and max_msg_size allow %d", size, limit)
+		return fmt.Errorf("%w: a message has %d bytes, and max_payload and max_msg_size allow %d",
+			sink.ErrTooLarge, size, limit)
 	}
 	return nil
 }

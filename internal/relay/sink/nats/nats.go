@@ -232,7 +232,7 @@ func (s *natsSink) publish(ctx context.Context, events []sink.Event, position st
 	}
 	for i := range events {
 		if err := s.encoder.check(&events[i], limit); err != nil {
-			return fmt.Errorf("%w: %w", sink.ErrRejected, err)
+			return err
 		}
 	}
 

@@ -38,6 +38,9 @@ func (d *database) Commit(ctx context.Context, events []sink.Event, position str
 				return err
 			}
 		}
+		if hasCode(err, aboutSize...) {
+			return fmt.Errorf("%w: %w", sink.ErrTooLarge, err)
+		}
 		return fmt.Errorf("%w: %w", sink.ErrRejected, err)
 	})
 }

@@ -23,6 +23,8 @@ const (
 var (
 	// Bad data, a constraint, a view's check option, a size limit, RAISE in a trigger.
 	aboutData = []string{"22", "23", "44", "54", "P0"}
+	// Among aboutData: a text that is too long for its column, a size limit of the server.
+	aboutSize = []string{"22001", "54000"}
 	// Not supported, login, no such database, no such schema, permissions or the table's columns.
 	aboutSetup = []string{"0A", "28", "3D", "3F", "42"}
 	// Among aboutData, what no event causes: a sequence at its end, triggers that call each other.

@@ -125,7 +125,7 @@ func classify(err error) error {
 	case slices.ContainsFunc(passing, func(prefix string) bool { return strings.HasPrefix(text, prefix) }):
 		return err
 	case strings.HasPrefix(text, "ERR Protocol error: invalid bulk length"):
-		return fmt.Errorf("%w: an event is larger than the server's proto-max-bulk-len: %w", sink.ErrRejected, err)
+		return fmt.Errorf("%w: an event is larger than the server's proto-max-bulk-len: %w", sink.ErrTooLarge, err)
 	case strings.HasPrefix(text, "MOVED"), strings.HasPrefix(text, "ASK"):
 		return fmt.Errorf("%w: the URL must name the cluster node that has the stream: %w", sink.ErrPermanent, err)
 	}

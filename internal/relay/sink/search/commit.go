@@ -115,7 +115,7 @@ func (x *index) sendBulk(ctx context.Context, bulk []byte) error {
 		method: http.MethodPost, index: x.alias(), path: "/_bulk?filter_path=items.*.status,items.*.error", body: bulk,
 	}, &reply)
 	if hasStatus(err, http.StatusRequestEntityTooLarge) {
-		return fmt.Errorf("%w: 413: a request of %d bytes is above http.max_content_length", sink.ErrRejected, len(bulk))
+		return fmt.Errorf("%w: 413: a request of %d bytes is above http.max_content_length", sink.ErrTooLarge, len(bulk))
 	}
 	if err != nil {
 		return err

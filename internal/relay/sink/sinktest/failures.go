@@ -23,8 +23,12 @@ func testRefused(f *fixture) {
 	size := f.Refuse(f)
 	events := []sink.Event{f.Set(0, "a", "before"), f.Set(0, RefusedKey, noise(size)), f.Set(0, "c", "after")}
 	refuse := func(events []sink.Event) {
-		if err := s.Commit(f.ctx(), events, f.nextPosition()); !errors.Is(err, sink.ErrRejected) {
+		err := s.Commit(f.ctx(), events, f.nextPosition())
+		if !errors.Is(err, sink.ErrRejected) {
 			f.Fatalf("Commit returned %.300v, want ErrRejected", err)
+		}
+		if size > 1000 && !errors.Is(err, sink.ErrTooLarge) { // a small event is refused for its key
+			f.Fatalf("Commit returned %.300v, want ErrTooLarge", err)
 		}
 	}
 

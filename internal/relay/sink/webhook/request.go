@@ -197,7 +197,9 @@ func (r *receiver) judge(answer *http.Response, text string) error {
 
 	// A server error may pass. So may four of the client errors. The others need a person.
 	switch code {
-	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
+	case http.StatusRequestEntityTooLarge:
+		return fmt.Errorf("%w: %s", sink.ErrTooLarge, said)
+	case http.StatusBadRequest, http.StatusUnprocessableEntity:
 		return fmt.Errorf("%w: %s", sink.ErrRejected, said)
 	case http.StatusRequestTimeout, http.StatusConflict, http.StatusTooEarly, http.StatusTooManyRequests:
 		// The relay tries again.
