@@ -83,6 +83,15 @@ func TestNewRelayNeedsACompactedTopic(t *testing.T) {
 	r.ends("--check", "")
 }
 
+func TestUpsertTopicWithUnlimitedRetention(t *testing.T) {
+	r := newUpsertRelay(t)
+	r.configure(t, name, "retention.ms", "-1")
+	r.configure(t, name, "retention.bytes", "1000000")
+	r.ends("--check", "through retention")
+	r.configure(t, name, "retention.bytes", "-1")
+	r.ends("--check", "")
+}
+
 // TestUpsertTopicIsSpoiled changes the topic under a running relay, and then follows the advice.
 func TestUpsertTopicIsSpoiled(t *testing.T) {
 	for warning, c := range map[string]struct{ spoil, mend func(*upsertRelay) }{

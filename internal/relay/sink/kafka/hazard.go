@@ -70,7 +70,7 @@ func (s *kafkaSink) presentShape(ctx context.Context) (shape topicShape, err err
 		shape.ID = hex.EncodeToString(topic.TopicID[:])
 	}
 
-	policy, err := s.cluster.setting(ctx, s.topic, "cleanup.policy")
+	shape.Expires, err = s.expires(ctx)
 	if isAny(err, kerr.TopicAuthorizationFailed, errIncompleteReply) {
 		if !s.watch.blind {
 			s.log.Warn("can't check that the upsert topic has cleanup.policy=compact", "error", err)
@@ -78,8 +78,27 @@ func (s *kafkaSink) presentShape(ctx context.Context) (shape topicShape, err err
 		s.watch.blind = true
 		return shape, nil
 	}
-	shape.Expires = policy != "compact" // "compact,delete" expires records too
 	return shape, err
+}
+
+// expires reports whether retention removes records of the upsert topic.
+func (s *kafkaSink) expires(ctx context.Context) (bool, error) {
+	policy, err := s.cluster.setting(ctx, s.topic, "cleanup.policy")
+	if err != nil || policy == "compact" {
+		return false, err
+	}
+
+	// "delete" and "compact,delete" expire records, unless both limits are known to be off.
+	for _, name := range []string{"retention.ms", "retention.bytes"} {
+		limit, err := s.cluster.setting(ctx, s.topic, name)
+		if err != nil && !errors.Is(err, errIncompleteReply) {
+			return false, err
+		}
+		if limit != "-1" {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // inspect compares an upsert topic with the shape in the position, and sets the hazard.
