@@ -56,7 +56,8 @@ func (s *Sharer) saveEverywhere(ctx context.Context, w *resp.Writer) {
 	answers := s.askAll(ctx, nodes, question{Apply: s.current(), Save: true})
 	if addrs := addrsOf(answers, func(a *answer) bool { return !a.self && !a.Saved }); addrs != "" {
 		w.Error("ERR These nodes have not saved the users, so ACL LOAD there would bring back old ones: " + addrs +
-			". Send ACL SAVE to each of them when it runs")
+			". Send ACL SAVE to each of them when it runs. A node of an older version stays in this list until it is " +
+			"upgraded, even after its own ACL SAVE")
 		return
 	}
 	w.OK()
