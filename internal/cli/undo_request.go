@@ -37,7 +37,7 @@ const (
 var undoSelectors = []undoSelector{
 	{"since", "since", oneValue, "undo changes after this `point`: a time such as 10:42 or -15m, or before:COMMAND"},
 	{"until", "until", oneValue, "undo changes up to this `point` (default: now)"},
-	{"client-addr", "addr", manyValues, "only changes from this `address`: 10.0.3.7, 10.0.3.7:51422 or a pattern"},
+	{"client-addr", "addr", manyValues, "only changes from this `address`: 10.0.3.7, 10.0.3.7:51422, a pattern or none"},
 	{"client", "client", manyValues, "only changes of connections with this `name` or pattern (CLIENT SETNAME)"},
 	{"unnamed", "unnamed", noValue, "only changes of connections without a name, and those of --client"},
 	{"user", "user", manyValues, "only changes of this ACL `user` or pattern"},
