@@ -29,8 +29,10 @@ func (t *tool) jsonFlag() { t.flags.BoolVar(&t.json, "json", false, "print JSON"
 
 // userAlias declares --user as another name of --login-user, for the tools that were released with
 // that name.
-func (t *tool) userAlias() {
-	const name, of = "user", "login-user"
+func (t *tool) userAlias() { t.alias("user", "login-user") }
+
+// alias declares another name of a flag that takes a value.
+func (t *tool) alias(name, of string) {
 	t.flags.Var(t.flags.Lookup(of).Value, name, "the same as --"+of)
 	t.aliases[name] = of
 }

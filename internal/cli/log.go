@@ -19,8 +19,8 @@ archive: its folder, file:///dir or s3://bucket/prefix.
 
 const logListHelp = `Usage: kevy log list DIR [flags]
 
-Shows for each shard the segments of the log and its generations, then the snapshot sets, and the times
-that can be restored. It reads only the beginning of each file; kevy verify finds all damage. Times are
+Shows the times that can be restored, then for each shard the segments of the log and its generations,
+and the snapshot sets. It reads only the beginning of each file; kevy verify finds all damage. Times are
 in the time zone of your shell (TZ).
 `
 
@@ -90,6 +90,20 @@ func describeListing(l *history.Listing) []byte {
 		state = "closed cleanly"
 	}
 	out := fmt.Appendf(nil, "%s: %d shards, %s\n", l.Dir, len(l.Shards), state)
+
+	out = append(out, "times that can be restored (kevy restore --time):\n"...)
+	for _, w := range l.Windows {
+		end := "to " + history.FormatMS(w.ToMS)
+		if w.Latest {
+			end += " (the newest frame)"
+		}
+		out = fmt.Appendf(out, "  %s %s, from %s\n", history.FormatMS(w.FromMS), end, w.Base)
+	}
+	for _, g := range l.Gaps {
+		out = fmt.Appendf(out, "  gap: %s to %s\n", history.FormatMS(g.FromMS), history.FormatMS(g.ToMS))
+	}
+
+	out = append(out, '\n')
 	for i := range l.Shards {
 		out = appendShard(out, &l.Shards[i])
 	}
@@ -113,18 +127,6 @@ func describeListing(l *history.Listing) []byte {
 	for _, held := range l.Held {
 		out = fmt.Appendf(out, "held for %s: %d bytes of log, from %s\n", held.For, held.Bytes,
 			strings.Trim(fmt.Sprint(held.From), "[]"))
-	}
-
-	out = append(out, "times that can be restored (kevy restore --time):\n"...)
-	for _, w := range l.Windows {
-		end := "to " + history.FormatMS(w.ToMS)
-		if w.Latest {
-			end += " (the newest frame)"
-		}
-		out = fmt.Appendf(out, "  %s %s, from %s\n", history.FormatMS(w.FromMS), end, w.Base)
-	}
-	for _, g := range l.Gaps {
-		out = fmt.Appendf(out, "  gap: %s to %s\n", history.FormatMS(g.FromMS), history.FormatMS(g.ToMS))
 	}
 	return out
 }

@@ -6,8 +6,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/kevydb/kevy/internal/base/words"
 	"github.com/kevydb/kevy/internal/history"
@@ -33,6 +35,8 @@ const logDumpExitCodes = `Exit codes: 0 printed, 1 the log can't be read (what w
 
 type dumpFlags struct {
 	from, to, prefix, format string
+	since, until             string
+	sinceMS, untilMS         int64 // set by readTimes
 	shard                    int
 	db                       dbFlag
 }
@@ -47,6 +51,8 @@ func logDumpCommand() *command {
 
 func defineLogDump(t *tool) (check func() error, run func() int) {
 	o, fs := new(dumpFlags), t.flags
+	fs.StringVar(&o.since, "since", "", "only changes after this `time`, such as 10:42 or -15m")
+	fs.StringVar(&o.until, "until", "", "only changes up to this `time`")
 	fs.StringVar(&o.from, "from", "", "cursor of the first change to print, GENERATION:OFFSET, with --shard")
 	fs.StringVar(&o.to, "to", "", "cursor of the first change not to print, with --shard")
 	fs.StringVar(&o.prefix, "prefix", "", "only changes of keys with this prefix, and those of several keys")
@@ -58,7 +64,7 @@ func defineLogDump(t *tool) (check func() error, run func() int) {
 	var opts history.DumpOptions
 	check = func() (err error) {
 		opts, err = o.options()
-		return cmp.Or(t.oneDir(), err)
+		return cmp.Or(t.oneDir(), err, o.readTimes(time.Now()))
 	}
 	return check, func() int { return t.dumpLog(o, opts) }
 }
@@ -83,6 +89,28 @@ func (o *dumpFlags) options() (d history.DumpOptions, err error) {
 		*f.to = &c
 	}
 	return d, nil
+}
+
+// readTimes reads --since and --until.
+func (o *dumpFlags) readTimes(now time.Time) error {
+	o.sinceMS, o.untilMS = math.MinInt64, math.MaxInt64
+	for _, f := range []struct {
+		name, text string
+		ms         *int64
+	}{{"--since", o.since, &o.sinceMS}, {"--until", o.until, &o.untilMS}} {
+		if f.text == "" {
+			continue
+		}
+		at, err := history.ParseTime(f.text, now)
+		if err != nil {
+			return fmt.Errorf("%s: %w", f.name, err)
+		}
+		*f.ms = at.UnixMilli()
+	}
+	if o.sinceMS > o.untilMS {
+		return errors.New("--since is later than --until")
+	}
+	return nil
 }
 
 // dumpLog runs kevy log dump.
@@ -122,6 +150,9 @@ func (t *tool) dumpLog(o *dumpFlags, opts history.DumpOptions) int {
 	err = h.Dump(opts, func(d *history.Dumped) error {
 		if unmatched != nil && slices.ContainsFunc(d.Argv, hasPrefix) {
 			unmatched = nil
+		}
+		if d.TimeMS <= o.sinceMS || d.TimeMS > o.untilMS {
+			return nil
 		}
 		if o.format == "resp" {
 			return writeCommand(out, d, &db)

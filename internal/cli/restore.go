@@ -98,6 +98,7 @@ func restoreCommand() *command {
 func defineRestore(t *tool) (check func() error, run func() int) {
 	o := new(restoreOptions)
 	o.addFlags(t.flags)
+	t.alias("command", "before") // as kevy undo spells it
 	t.loginFlags()
 
 	var point history.Point

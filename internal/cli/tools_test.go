@@ -394,3 +394,27 @@ func size(t *testing.T, name string) int64 {
 	}
 	return fi.Size()
 }
+
+// TestCommonSpellings gives each tool a point as the other tools take it.
+func TestCommonSpellings(t *testing.T) {
+	s := proc.StartIn(t, filepath.Join(t.TempDir(), "data"), "--shards", "2")
+	c := wire.DialT(t, s.Addr)
+	for _, line := range []string{"MSET a 1 b 2 c 3", "FLUSHALL"} {
+		if _, err := c.Must(strings.Fields(line)...); err != nil {
+			t.Fatal(err)
+		}
+	}
+	says(t, exitOK, "3 keys", "restore --command FLUSHALL --from "+s.Dir+" --to "+t.TempDir())
+	says(t, exitOK, "3 keys", "undo --before FLUSHALL --yes --addr "+s.Addr)
+	says(t, exitUsage, "given twice", "undo --before FLUSHALL --command DEL --addr "+s.Addr)
+
+	for flag, prints := range map[string]bool{
+		"--since=-1h": true, "--until=-1h": false, "--since=now": false, "--until=now": true,
+	} {
+		if code, out, errs := kevy("log", "dump", s.Dir, flag); code != exitOK || strings.Contains(out, "MSET") != prints {
+			t.Errorf("log dump %s: exit code %d\n%s%s", flag, code, out, errs)
+		}
+	}
+	says(t, exitUsage, "later than --until", "log dump --since -1m --until -2m "+s.Dir)
+	says(t, exitUsage, "--since", "log dump --since soon "+s.Dir)
+}

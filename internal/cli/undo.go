@@ -86,6 +86,7 @@ func defineUndo(t *tool) (check func() error, run func() int) {
 			t.flags.StringArray(s.flag, nil, s.help+"; can be repeated")
 		}
 	}
+	t.alias("before", "command") // as kevy restore spells it
 	q := &u.request
 	t.flags.StringVar(&q.onConflict, "on-conflict", keepConflicts, "`choice` for conflicts: keep, merge or overwrite")
 	t.flags.BoolVar(&q.partial, "partial", false, "also undo a transaction in part, if its other parts are conflicts")
