@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { enter, kill, open, password, picture, problems, read, send, server, start, tab } from './setup.js';
+import { as, enter, kill, open, password, picture, problems, read, send, server, start, tab } from './setup.js';
 
 const sessions = Array.from({ length: 1500 }, (_, i) => `sess:${i}`);
 
@@ -42,8 +42,30 @@ test('beside a Redis, the preview has the command that writes into it', async (t
     execFileSync('redis-cli', ['-p', port, '-a', password, ...words], { stdio: 'ignore' });
   }
   await page.reload();
+  await page.locator('header.top').getByText('Flushed at').waitFor();
   await page.getByRole('button', { name: 'Undo 1 FLUSHALL' }).click();
   assert.match(await page.locator('#write-to code').innerText(),
     new RegExp(`^kevy undo --addr ${follower.address} .* --command FLUSHALL .* --write-to redis://127.0.0.1:${port}$`));
   await picture('write-to', page);
+});
+
+test('a writer keeps its colour after a reload', async () => {
+  await as('quiet', 'SET a 1');
+  const page = await open();
+  await enter(page);
+  const colour = () => page.locator('#writers .name', { hasText: 'quiet' }).locator('.swatch').getAttribute('class');
+  const before = await colour();
+  await as('busy', 'SET a 2', 'SET a 3');
+  await page.reload();
+  assert.equal(await colour(), before);
+});
+
+test('a command for a problem has TLS and the user', async () => {
+  const page = await open();
+  const lines = await page.evaluate(async () => {
+    const { withLogin } = await import('./shell.js');
+    const info = new Map([['listener0', 'name=tcp,port=1'], ['listener2', 'name=tls,port=2']]);
+    return [withLogin('--addr a:1', info, ''), withLogin('--addr a:2', info, 'ada')];
+  });
+  assert.deepEqual(lines, ['--addr a:1', '--addr rediss://a:2 --login-user ada --password "${PASSWORD:?}"']);
 });

@@ -39,7 +39,15 @@ function spanOf({ from, to, minutes }) {
   return [['SINCE', `-${minutes || 15}m`], `the last ${duration((minutes || 15) * 60000)}`];
 }
 
+// drawFlush names the list's newest flush in the header, because an emptied server is healthy too.
+function drawFlush(rows) {
+  const times = rows.filter((r) => r.get('unusual') === 'flush').map((r) => r.get('last'));
+  $('flushed').hidden = times.length === 0;
+  fill($('flushed'), times.length > 0 && el('span', { className: 'pill degraded' }, `Flushed at ${clock(Math.max(...times))}`));
+}
+
 function draw(rows) {
+  drawFlush(rows);
   const first = rows.filter((r) => r.get('unusual')).slice(0, few);
   const rest = rows.slice(first.length);
   const list = (some) => el('ul', { className: 'rows' }, ...some.map(row));

@@ -69,10 +69,11 @@ function graph(title, field, text, none) {
   return el('figure', {},
     el('figcaption', {}, title),
     el('p', { className: now === null ? 'figure none' : 'figure' }, now === null ? none : text(now)),
+    small(lines.length ? `scale: 0 to ${text(most)}` : '\u00a0'),
     svg('svg', { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: 'none', 'aria-hidden': true },
       svg('path', { class: 'area', d: lines.map((r) => `M${x(r[0])},${height} ${points(r)} V${height}z`).join('') }),
       svg('path', { class: 'line', d: lines.map((r) => `M${points(r)}h0`).join('') })),
-    small(lines.length ? `peak ${text(most)}` : ''));
+    el('p', { className: 'small axis' }, el('span', {}, `${duration(Math.round(span() / 1000) * 1000)} ago`), el('span', {}, 'now')));
 }
 
 export const graphs = (info) => [
@@ -81,5 +82,5 @@ export const graphs = (info) => [
     graph('Mean latency', 'latency', micros, 'no commands'),
     graph('Memory', 'memory', size),
     graph('Replica lag', 'lag', (n) => count(n, 'change'), info.get('role') === 'slave' ? 'no connection' : 'no replica')),
-  small(`The last ${duration(span())}. The graphs keep five minutes while this page is open.`),
+  small('The graphs keep five minutes while this page is open.'),
 ];

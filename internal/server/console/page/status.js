@@ -1,8 +1,9 @@
 // Reads the state of the server, and shows its name and health at the top of the page.
-import { Refused, Silent, host, noteCluster, runAll } from './api.js';
+import { Refused, Silent, host, loggedIn, noteCluster, runAll } from './api.js';
 import { $, el, small, update } from './dom.js';
 import * as health from './health.js';
 import { address, ownAddress, parse, primaryOf } from './info.js';
+import { withLogin } from './shell.js';
 import { count, show } from './text.js';
 import { clock } from './time.js';
 import { announce } from './view.js';
@@ -65,7 +66,7 @@ function place() {
 export const command = (line) => el('code', {}, ...line.split(/( )/).map((word) => (word === ' ' ? word : el('span', {}, word))));
 
 const item = ({ text, commands }) => el('li', {}, text,
-  commands.length > 0 && small('If the cause can’t be removed:'), ...commands.map(command));
+  commands.length > 0 && small('If the cause can’t be removed:'), ...commands.map((line) => command(withLogin(line, info, loggedIn))));
 
 const few = 3; // problems are shown until the user asks for the rest
 

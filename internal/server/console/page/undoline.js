@@ -3,16 +3,11 @@ import { host, loggedIn } from './api.js';
 import { el } from './dom.js';
 import { address, primaryOf } from './info.js';
 import { followsRedis } from './primary.js';
+import { shellWord } from './shell.js';
 import { command, info } from './status.js';
 
 const otherNames = { ADDR: 'client-addr', KEY: 'only-key', EXCEPT: 'except-prefix', ONCONFLICT: 'on-conflict' };
 const withoutValue = ['EXACT', 'UNNAMED', 'PARTIAL'];
-
-// shellWord quotes bytes as bash and zsh read them.
-function shellWord(text) {
-  if (/^[\w@%+:,./-]+$/.test(text)) return text;
-  return `$'${text.replace(/[^\w@%+:,./*{}-]/g, (c) => `\\${c.charCodeAt(0).toString(8).padStart(3, '0')}`)}'`;
-}
 
 // writeToRedis returns the command for some options of PAST.UNDO, or false if the server follows no Redis.
 export function writeToRedis(options) {

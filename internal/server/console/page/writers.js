@@ -7,7 +7,9 @@ import { undoWriter } from './undo.js';
 import { choose, on, view } from './view.js';
 import { idOf, nameOf } from './writer.js';
 
-const colours = new Map(); // a writer keeps its colour while the page is open
+// A writer keeps its colour while the browser's tab is open, also after a reload.
+const colours = new Map(JSON.parse(sessionStorage.getItem('colours')));
+addEventListener('pagehide', () => sessionStorage.setItem('colours', JSON.stringify([...colours].slice(-1000))));
 const palette = 6;
 
 // colour returns the class that paints the writes of a writer.
