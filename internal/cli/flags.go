@@ -56,7 +56,7 @@ func (t *tool) parseFlags(args []string) error {
 
 		name := cmp.Or(t.aliases[f.Name], f.Name)
 		if earlier, again := given[name]; again && earlier != plain {
-			refused = cmp.Or(refused, t.repeated(t.flags.Lookup(name)))
+			refused = cmp.Or(refused, t.repeated(t.flags.Lookup(name), f.Name))
 		}
 		given[name] = plain
 		return t.flags.Set(name, plain)
@@ -69,8 +69,8 @@ func (t *tool) parseFlags(args []string) error {
 }
 
 // repeated handles a flag that has got a second, different value. Neither value is printed, because
-// a password may be in it.
-func (t *tool) repeated(f *pflag.Flag) error {
+// a password may be in it. typed is the flag's name or alias on the command line.
+func (t *tool) repeated(f *pflag.Flag, typed string) error {
 	if _, isList := f.Value.(pflag.SliceValue); isList {
 		return nil
 	}
@@ -78,7 +78,7 @@ func (t *tool) repeated(f *pflag.Flag) error {
 		fmt.Fprintf(t.stderr, "%s: warning: --%s is given twice, and the last value counts\n", t.name, f.Name)
 		return nil
 	}
-	return fmt.Errorf("--%s is given twice with different values, and takes only one", f.Name)
+	return fmt.Errorf("--%s is given twice with different values, and takes only one", typed)
 }
 
 // checkEmpty refuses an empty value. It usually comes from a shell variable that is not set.
