@@ -91,8 +91,8 @@ func (c Change) Deleting(key []byte, before Key) Change {
 // removalOfElements returns the effect that removes exactly the elements that a list, set or sorted
 // set has: an LPOP with their number, or an SREM or ZREM with their names.
 //
-// It replaces the DEL that LTRIM, SPOP or ZPOPMIN logs on emptying a key. That DEL would also
-// remove the elements that a merge brings back.
+// It replaces the DEL that some commands log on emptying a key. After "SADD s a b, bad SREM s a",
+// "SPOP s 5" logs DEL. That becomes "SREM s b", so a merge can bring back a.
 func removalOfElements(key []byte, k Key) effect.Effect {
 	if k.Type() == state.TypeList {
 		return effectOn(key, effect.LPop, number(int64(k.Len())))

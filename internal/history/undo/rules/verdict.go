@@ -225,10 +225,12 @@ func (v *verdict) outcomeWithoutConflict(p *partHistory) outcome {
 }
 
 // leavesToOthers reports whether the verdict leaves a claimed part as it is because somebody else
-// has changed it, and not merely because the key would have expired.
+// has changed it, and not merely because the key would have expired. A second trial keeps the
+// claims of such a part, so that the part stays as it is there too.
 func (v *verdict) leavesToOthers(p *partHistory) bool {
 	if v.outcomes[p.number] == harmless {
 		// Harmless means a repair by hand, as in "bad SET k 1, SET k old", or a key that has expired.
+		// Only a repair of a value counts here, and not in a merge, which repeats the repair.
 		return !v.merges && p.Part != TTLPart && v.isTouched(p)
 	}
 	return v.outcomes[p.number] == blocking
