@@ -52,7 +52,9 @@ steps() {
 meanwhile() {
   set -m
   (
-    renice -n "$1" -p $BASHPID >/dev/null
+    local self=$BASHPID
+    renice -n "$1" -p $self >/dev/null
+    [ "$1" = 0 ] || chrt --idle -p 0 $self # a server that wakes up then need not wait for a time slice
     for name in "${@:2}"; do ! wanted "$name" || once "$name"; done
   ) &
   set +m

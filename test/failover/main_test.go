@@ -21,7 +21,7 @@ var (
 
 func TestMain(m *testing.M) {
 	// The tests mostly wait, so more of them run at once than there are CPUs.
-	if err := flag.Set("test.parallel", "8"); err != nil {
+	if err := flag.Set("test.parallel", "6"); err != nil {
 		panic(err)
 	}
 	flag.DurationVar(&group.Patience, "failover.patience", group.Patience, "how long a test waits for progress")
