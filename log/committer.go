@@ -435,8 +435,8 @@ func (l *Log) dropNext(name string) error {
 }
 
 // createSegment makes a segment file with its header. Both, and the directory entry, are durable.
-func createSegment(fsys vfs.FS, dir string, h segmentHeader, alloc int64) (*nextSegment, error) {
-	next, err := openSegment(fsys, dir, h.number, alloc)
+func createSegment(fsys vfs.FS, dir string, h segmentHeader) (*nextSegment, error) {
+	next, err := openSegment(fsys, dir, h.number, headerBytes)
 	if err != nil {
 		return nil, err
 	}

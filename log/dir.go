@@ -350,7 +350,7 @@ func create(o *Options) (*manifest, error) {
 			h.generation = newGeneration(o.Now(), o.Rand(), c.Generation)
 		}
 
-		next, err := createSegment(o.FS, dir, h, headerBytes)
+		next, err := createSegment(o.FS, dir, h)
 		if err != nil {
 			return nil, err
 		}

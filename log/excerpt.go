@@ -64,7 +64,7 @@ func (l *Log) writeExcerpt(dir string, x *Excerpt) (m shardManifest, err error) 
 	}
 
 	// Both directories may append to their newest segment, so each has its own.
-	newest, err := createSegment(l.fs, dir, segs[last].segmentHeader, headerBytes)
+	newest, err := createSegment(l.fs, dir, segs[last].segmentHeader)
 	if err != nil {
 		return m, err
 	}

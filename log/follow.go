@@ -242,7 +242,7 @@ func (d *Dir) makeBase(shard int, number uint64, b *Base) error {
 	if err := removal.Discard(removal.Unfinished, d.o.FS, path.Join(dir, segmentName(number))); err != nil {
 		return err
 	}
-	seg, err := createSegment(d.o.FS, dir, h, headerBytes)
+	seg, err := createSegment(d.o.FS, dir, h)
 	if err != nil {
 		return err
 	}

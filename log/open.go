@@ -338,7 +338,7 @@ func (d *Dir) fork(s *shardScan, cause Cause) error {
 		lastTxn: s.end.txn, lastTimeMS: max(old.lastTimeMS, s.end.timeMS),
 	}
 
-	next, err := createSegment(s.fs, s.dir, h, headerBytes)
+	next, err := createSegment(s.fs, s.dir, h)
 	if err != nil {
 		return err
 	}

@@ -59,7 +59,7 @@ func importOnStart(cfg *config.Config, logger *slog.Logger, signals <-chan os.Si
 		case sig := <-signals:
 			logger.Info("stopping", "signal", sig.String())
 			cancel()
-			<-ended
+			<-ended //nolint:errcheck // the next start imports again, and reports an error then
 			return engine.ErrLoadStopped
 		}
 	}

@@ -129,7 +129,7 @@ func read(reply any, v reflect.Value) error {
 	text, isText := reply.(string)
 	number, isNumber := reply.(int64)
 	list, isList := reply.([]any)
-	parser, parsesText := v.Addr().Interface().(encoding.TextUnmarshaler)
+	parser, parsesText := reflect.TypeAssert[encoding.TextUnmarshaler](v.Addr())
 
 	switch kind := v.Kind(); {
 	case kind == reflect.Slice && (isList || reply == nil):

@@ -141,16 +141,16 @@ func (m *manifest) describeForget(own *history, before []log.Cursor, nowMS int64
 		return "loses no restore point"
 	}
 
-	text := fmt.Sprintf("loses its restore points from %s to %s", formatMS(loss.FromMS), formatMS(loss.ToMS))
+	text := fmt.Appendf(nil, "loses its restore points from %s to %s", formatMS(loss.FromMS), formatMS(loss.ToMS))
 	for i := range m.Histories {
 		if id := m.Histories[i].ID; next.at(id) == nil {
-			text += fmt.Sprintf(", and all of history %d", id)
+			text = fmt.Appendf(text, ", and all of history %d", id)
 		}
 	}
 	if until := m.lockedUntil(loss, nowMS); until != 0 {
-		text += "; archive-lock-time delays that until " + formatMS(until)
+		text = fmt.Appendf(text, "; archive-lock-time delays that until %s", formatMS(until))
 	}
-	return text
+	return string(text)
 }
 
 func formatMS(ms int64) string { return time.UnixMilli(ms).Format("2006-01-02T15:04:05.000Z07:00") }

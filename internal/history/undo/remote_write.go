@@ -63,6 +63,7 @@ func (w *writer) writeRemote() error {
 // writeDatabase takes back the keys that transactions have left in a database of a shard: first
 // those that were only deleted, then all others.
 func (w *remoteWriter) writeDatabase(p *replay, d *database) error {
+	//nolint:unparam // writeUnits needs this signature
 	deletedGroup := func(entries []state.Entry) (*remoteGroup, error) { return w.deletedGroup(p, d, entries), nil }
 	for entries := range d.formerKeys() {
 		if err := writeUnits(w, entries, deletedGroup); err != nil {

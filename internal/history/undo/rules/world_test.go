@@ -211,7 +211,7 @@ func typed(client, line string) (c Change) {
 // replyWords returns the strings and numbers of a reply, or "nil" if it has none.
 func replyWords(reply string) string {
 	var words []string
-	for _, word := range strings.Fields(strings.ReplaceAll(reply, "$-1", "nil")) {
+	for word := range strings.FieldsSeq(strings.ReplaceAll(reply, "$-1", "nil")) {
 		if word[0] != '*' && word[0] != '$' {
 			words = append(words, strings.TrimLeft(word, ":+"))
 		}
