@@ -76,7 +76,7 @@ test:
 	TESTS=all $(GO) test -race -timeout 2h $(PACKAGES)
 
 # the tests that have a flag for their size, with more crashes, damage, seeds and cases
-sweeps:
+sweeps: build
 	TESTS=all $(GO) test -count=1 -timeout 1h ./log -log.crashes 3000
 	TESTS=all $(GO) test -count=1 -timeout 1h ./test/e2e/kept -kept.steps 400 -kept.seed $(SEED)
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/engine -storm 6000
@@ -90,7 +90,7 @@ sweeps:
 	$(GO) test -count=1 -timeout 1h ./test/e2e/replication -run TestSentinel -sentinel.kills 50
 	$(GO) test -count=1 -timeout 1h ./test/e2e/smalldisk -run TestSmallDisk -smalldisk.time 10m
 	$(GO) test -count=1 -timeout 1h ./test/e2e/undos -run . -undos.rounds 100
-	$(MAKE) build && QUIET=600 bash test/clients/run ./kevy drill
+	QUIET=600 bash test/clients/run ./kevy drill
 
 # random commands and scripts on kevy and on redis-server, whose replies are compared
 oracle:
