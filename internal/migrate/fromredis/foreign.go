@@ -61,8 +61,8 @@ func (d *store) runOrLeaveOut(q *request, run func() error) error {
 	err := runOne(d.c, &d.w, withoutXX(q), run)
 	var refusal *CommandError
 	failed := errors.As(err, &refusal) && concernsData(refusal.Reply)
-	foundNoKey := err == nil && string(d.w.Buf) == ":0\r\n" && slices.Contains(onAnyType, d.c.Cmd.Name)
-	if !failed && !foundNoKey {
+	copiedNothing := err == nil && strings.EqualFold(string(q.args[0]), "COPY") && string(d.w.Buf) == ":0\r\n"
+	if !failed && !copiedNothing {
 		return err
 	}
 
@@ -74,10 +74,6 @@ func (d *store) runOrLeaveOut(q *request, run func() error) error {
 	}
 	return runOne(d.c, &d.w, &request{db, [][]byte{[]byte("DEL"), key}}, run)
 }
-
-// onAnyType has the commands that also work on the key of a module, and reply 0 if it is missing.
-// DEL is not among them, because both sides agree afterwards.
-var onAnyType = []string{"copy", "move", "expire", "expireat", "pexpire", "pexpireat", "persist"}
 
 // withoutXX removes the condition from SET k v XX and from MSETEX with XX. A source passes on only
 // commands whose condition has held, but here the key may have been left out.

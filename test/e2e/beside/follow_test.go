@@ -43,7 +43,7 @@ func TestCommandsOnLeftOutKeys(t *testing.T) {
 	p.do("VADD v3 VALUES 2 1 0 a")
 	flags := p.accident(func() { p.do("SET v3 text XX", "SET other 2") })
 	contains(t, ask(t, p.kevy.Addr, "GET", "v3"), "text")
-	contains(t, ask(t, p.kevy.Addr, "INFO"), "repl_left_out:6\r")
+	contains(t, ask(t, p.kevy.Addr, "INFO"), "repl_left_out:4\r") // EXPIRE and MOVE lose no further key
 	p.refused(`left out data of the key "v3"`, flags...)
 
 	// The names are lost at a restart. The error's advice finds them again.
