@@ -44,6 +44,17 @@ func (s *spoiled) Get(ctx context.Context, name string, off, size int64) (io.Rea
 	return io.NopCloser(bytes.NewReader(b)), nil
 }
 
+func (s *spoiled) Load(ctx context.Context, name string, limit int64) ([]byte, string, error) {
+	b, ok := s.objects[name]
+	if !ok {
+		return s.Store.Load(ctx, name, limit)
+	}
+	if b == nil {
+		return nil, "", &fs.PathError{Op: "load", Path: name, Err: fs.ErrPermission}
+	}
+	return b, "spoiled", nil
+}
+
 // wounded checks how the tools treat a damaged archive. Verify must name one of the damaged
 // objects. A restore must fail or return a state that existed.
 type wounded struct {
