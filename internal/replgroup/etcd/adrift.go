@@ -108,7 +108,8 @@ func findRemedy(addrs []string, states []state, errs []error) *remedy {
 	if slices.ContainsFunc(states, func(s state) bool { return s.Led }) {
 		return &remedy{text: "the other founders have a leader: check that the founders reach each other's cluster-etcd-port"}
 	}
-	if _, _, err := rebuildPlan(addrs, states, errs); err != nil {
+	starting := slices.ContainsFunc(states, func(s state) bool { return s.Starting }) // all such are named below
+	if _, _, err := rebuildPlan(addrs, states, errs); err != nil && !starting {
 		return &remedy{text: err.Error()}
 	}
 
