@@ -103,7 +103,18 @@ func (m *composer) applyRecord(u *earlierUndo) bool {
 		return false
 	}
 
-	for _, entry := range r.taken {
+	m.applyTaken(u, r.taken)
+	for i := range writes {
+		writes[i].markUndone(nil)
+	}
+	return true
+}
+
+// applyTaken marks the changes as undone that the earlier undo u took back, each on the parts that
+// its entry names. It lowers u.oldest to the index of the oldest one. Their IDs go into
+// m.takenBack: if one is the ID of an older undo, that undo is no longer in force.
+func (m *composer) applyTaken(u *earlierUndo, entries []recordEntry) {
+	for _, entry := range entries {
 		// Several changes may share the ID. What a full copy has added is never taken back.
 		m.takenBack[entry.id] = true
 		first := m.indexOf[entry.id]
@@ -114,10 +125,6 @@ func (m *composer) applyRecord(u *earlierUndo) bool {
 		}
 		u.oldest = min(u.oldest, first)
 	}
-	for i := range writes {
-		writes[i].markUndone(nil)
-	}
-	return true
 }
 
 // buildIndex prepares for applying the records of earlier undos, which name changes by their IDs.

@@ -48,24 +48,8 @@ const mostDiscards = 1 << 20
 // entry stands for all changes of its parts, from the change that it names up to that undo. Beyond
 // mostDiscards, applyDiscards changes nothing and returns false.
 func (m *composer) applyDiscards(u *earlierUndo, entries []recordEntry) bool {
-	// Find the index from which each part is discarded, and the one from which all parts are.
-	changes, partFrom := m.changes, map[Part]int{}
-	oldest, allFrom := u.from, u.from
-	for _, entry := range entries {
-		index := m.indexOf[entry.id]
-		oldest = min(oldest, index)
-		if entry.parts == nil {
-			allFrom = index
-		}
-		for _, id := range entry.parts {
-			partFrom[id] = index
-		}
-	}
-
-	// SET on a hash is a DEL and a SET with one ID. Only the SET belongs to the discarded key.
-	if allFrom < u.from && changes[allFrom].Effect.Op == effect.Del && changes[allFrom+1].ID == changes[allFrom].ID {
-		allFrom++
-	}
+	changes := m.changes
+	partFrom, allFrom, oldest := m.discardStarts(u, entries)
 
 	// Count the work first: each DEL needs a mark for each discarded part.
 	marks := 0
@@ -97,6 +81,32 @@ func (m *composer) applyDiscards(u *earlierUndo, entries []recordEntry) bool {
 	}
 	u.oldest = min(u.oldest, oldest)
 	return true
+}
+
+// discardStarts finds where the changes begin that the earlier undo u has discarded with Overwrite.
+// entries are from its record. partFrom has that index for each part that they name. From allFrom
+// on, changes are discarded on all parts. If none are, allFrom is u.from, the index of the undo's
+// own first write. oldest is the lowest index that an entry names.
+func (m *composer) discardStarts(u *earlierUndo, entries []recordEntry) (partFrom map[Part]int, allFrom, oldest int) {
+	changes := m.changes
+	partFrom = map[Part]int{}
+	oldest, allFrom = u.from, u.from
+	for _, entry := range entries {
+		index := m.indexOf[entry.id]
+		oldest = min(oldest, index)
+		if entry.parts == nil {
+			allFrom = index
+		}
+		for _, id := range entry.parts {
+			partFrom[id] = index
+		}
+	}
+
+	// SET on a hash is a DEL and a SET with one ID. Only the SET belongs to the discarded key.
+	if allFrom < u.from && changes[allFrom].Effect.Op == effect.Del && changes[allFrom+1].ID == changes[allFrom].ID {
+		allFrom++
+	}
+	return partFrom, allFrom, oldest
 }
 
 // discardedParts returns the parts on which Overwrite has discarded the change, which has the given

@@ -115,10 +115,13 @@ func CondenseList(former Key, changes []Change) []Change {
 	// Write the traffic again without those, and drop the changes of which nothing is left.
 	var result []Change
 	for i, c := range changes {
-		c.condensed = c.condensed || isInnerTraffic(changes, i)
-		if !isInnerTraffic(changes, i) || c.dropElements(elements[i], fromFront[i], transient) {
-			result = append(result, c)
+		if isInnerTraffic(changes, i) {
+			c.condensed = true
+			if anyLeft := c.dropElements(elements[i], fromFront[i], transient); !anyLeft {
+				continue
+			}
 		}
+		result = append(result, c)
 	}
 	return result
 }

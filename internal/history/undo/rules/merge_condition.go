@@ -16,8 +16,11 @@ func (t *trial) judgeCondition(c *Change, id Part, text []byte) (refused bool, e
 	if c.Effect.Op == effect.HPExpireAt {
 		return false, nil // HSETEX logs the field's TTL after its value, and that is no next change
 	}
-	if err := t.settleNX(id, c); err != nil || c.Condition == log.NoCondition || c.increments() {
+	if err := t.settleNX(id, c); err != nil {
 		return false, err
+	}
+	if c.Condition == log.NoCondition || c.increments() {
+		return false, nil // an increment, as in ZADD GT INCR, is repeated whatever its condition
 	}
 
 	switch found := t.mergedKey().read(id).at(c.TimeMS); {

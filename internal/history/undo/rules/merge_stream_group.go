@@ -103,7 +103,8 @@ func (s *streamMerge) unreadEntries(k Key, g *state.Group, position state.Stream
 	var it state.StreamIter
 	for it.Seek(*k.stream(), from, position, false); it.Next(); {
 		id := it.ID()
-		if read := s.lostUpTo.Less(id) && skippedTo.Less(id) && !s.lost[id]; !read {
+		lost := !s.lostUpTo.Less(id) || s.lost[id]
+		if skipped := !skippedTo.Less(id); lost || skipped {
 			ids = append(ids, id.Append(nil))
 		}
 	}
@@ -130,16 +131,8 @@ func (t *trial) makePending(group []byte, ids [][]byte) (err error) {
 // the group deliver these entries, for applications that never claim any.
 func (v *verdict) unreadFindings(p *partHistory) (list []Finding) {
 	v.mergedKey().stream().EachGroup(func(g state.Group) bool {
-		count, before := 0, state.StreamID{}
-		if consumer, exists := g.Consumer([]byte(undoConsumer)); exists {
-			g.EachPendingOf(consumer, state.StreamID{}, func(n state.Nack) bool {
-				if count++; count == 1 {
-					before, _ = n.ID.Prev()
-				}
-				return true
-			})
-		}
-		if count > 0 {
+		if count, first := pendingForUndo(&g); count > 0 {
+			before, _ := first.Prev()
 			why := fmt.Sprintf("the group has passed %d of the entries unread. A merge makes them pending for the "+
 				"consumer %s. If the application claims no pending entries, this delivers them after the merge, and "+
 				"all later ones again: XGROUP SETID %s %s %s",
@@ -149,6 +142,22 @@ func (v *verdict) unreadFindings(p *partHistory) (list []Finding) {
 		return true
 	})
 	return list
+}
+
+// pendingForUndo returns how many entries of a group are pending for the undo's own consumer, and
+// the ID of the oldest one. A merge gives that consumer the entries that the group has passed
+// unread.
+func pendingForUndo(g *state.Group) (count int, first state.StreamID) {
+	if consumer, exists := g.Consumer([]byte(undoConsumer)); exists {
+		g.EachPendingOf(consumer, state.StreamID{}, func(n state.Nack) bool {
+			if count == 0 {
+				first = n.ID
+			}
+			count++
+			return true
+		})
+	}
+	return count, first
 }
 
 // special matches a character that needs quotes in a command.

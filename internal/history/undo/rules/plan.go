@@ -115,19 +115,25 @@ func (k *Plan) verdictKeeping(policy Policy, kept keptChanges) (_ *verdict, err 
 			return nil, err
 		}
 		k.second.kept = kept
-
-		// A shortcut. The first kept.before changes wait for a later batch, and the first plainPrefix
-		// changes are not undone. The trial would apply a change that is both just as it was logged. If
-		// the last waiting one is logged as a SET, as INCR is, it alone gives the key its value and TTL.
-		// So the trial starts there: of 1,000 waiting INCRs, it runs one.
-		if last := kept.before - 1; last > 0 && last < k.plainPrefix && k.Changes[last].Effect.Op == effect.Set {
-			k.second.running = last
-		}
+		k.second.running = k.secondTrialStart(kept.before)
 	}
 	if err := k.second.run(k.Changes); err != nil {
 		return nil, err
 	}
 	return k.second.judge(policy, k.Found(), k.now), nil
+}
+
+// secondTrialStart returns the index at which a second trial can begin, if so many of the key's
+// oldest changes are waiting. 0 is always right, and a higher index saves time.
+//
+// The trial would apply the waiting changes as they were logged, if they are among the first
+// k.plainPrefix changes, of which none is undone. If the last one is logged as a SET, as INCR is,
+// it alone gives the key its value and TTL. So of 1,000 waiting INCRs, the trial runs one.
+func (k *Plan) secondTrialStart(waiting int) int {
+	if last := waiting - 1; last > 0 && last < k.plainPrefix && k.Changes[last].Effect.Op == effect.Set {
+		return last
+	}
+	return 0
 }
 
 // Continue keeps the plan for the key's next batch, after its present batch is written and closed.

@@ -141,16 +141,18 @@ func (b *Batch) Decide(policy Policy) error {
 
 	// A transaction that stays is repeated on the merged key, where it may fail, as with an overflow.
 	// Then further changes have to stay, and all is decided again.
-	for known := -1; known < len(b.mustStay)+len(b.unmergeable); {
-		known = len(b.mustStay) + len(b.unmergeable)
+	for {
+		known := len(b.mustStay) + len(b.unmergeable)
 		b.findStaying(policy, b.mustStay)
 		for _, k := range b.Plans {
 			if err := k.decideInBatch(policy); err != nil {
 				return err
 			}
 		}
+		if len(b.mustStay)+len(b.unmergeable) == known {
+			return nil // decideInBatch has added to neither map
+		}
 	}
-	return nil
 }
 
 // findStaying sets for each transaction of the batch whether it stays under a policy. It
@@ -256,7 +258,7 @@ func (k *Plan) decideInBatch(policy Policy) (err error) {
 	}
 	kept := k.keptWithTransactions(policy)
 	// If no change waits, is decided or stays with its transaction, the first trial is enough.
-	if kept.before+kept.from+len(kept.parts) == 0 {
+	if kept.before == 0 && kept.from == 0 && len(kept.parts) == 0 {
 		k.Decide(policy)
 		return nil
 	}
@@ -271,8 +273,16 @@ func (k *Plan) decideInBatch(policy Policy) (err error) {
 		return nil
 	}
 
-	// A kept change can block an older transaction. If a bad HSET stays that has created h again, the
-	// transaction with the bad "DEL h" before it can't be taken back by Keep.
+	k.keepBlockedTransactions()
+	return nil
+}
+
+// keepBlockedTransactions adds to the batch's mustStay each of its transactions that has a claim
+// which the key's final verdict can't take back. The batch is then decided again.
+//
+// Only a second trial shows these. In "bad DEL h, bad HSET h a 1", let each be in a transaction,
+// and let the second one stay. Its HSET has now created h again, so Keep can't take back the DEL.
+func (k *Plan) keepBlockedTransactions() {
 	for _, p := range k.final.parts {
 		for _, index := range p.claims {
 			tx := k.transactionAt(index)
@@ -281,7 +291,6 @@ func (k *Plan) decideInBatch(policy Policy) (err error) {
 			}
 		}
 	}
-	return nil
 }
 
 // keptWithTransactions returns the changes of the key that are kept on all their parts: those that

@@ -19,18 +19,10 @@ func (t *trial) runDeletion(c *Change) error {
 		return nil
 	}
 
-	// After "bad DEL h, HSET h a 1", a second bad DEL removes only a, and not all of the merged key.
-	// So the first one takes the parts of the merged key and sets allClaimed. Later ones take only the
-	// parts that were written since.
-	parts := t.written
-	if !t.allClaimed {
-		parts = t.mergedKey().appendParts(parts)
-	}
+	parts := t.partsDeletedBy(c)
 	if uniform {
+		// This bad DEL claims all parts, so the next one finds only those that are written from now on.
 		t.allClaimed, t.written = true, nil
-	}
-	if c.FoundTTL() || t.mergedKey().TTL() != state.NoDeadline {
-		parts = append(parts, TTLPart)
 	}
 
 	for _, id := range parts {
@@ -48,6 +40,23 @@ func (t *trial) runDeletion(c *Change) error {
 	}
 	t.leaveOut(c)
 	return nil
+}
+
+// partsDeletedBy returns the parts that the running DEL c removes, some perhaps twice. The TTL is
+// among them if the logged or the merged key has one.
+//
+// The first bad DEL removes the parts of the merged key, and those that bad writes have added,
+// which are in t.written. After it, t.allClaimed is set, and t.written has the parts that anybody
+// has written since. So in "bad DEL h, HSET h a 1, bad DEL h", the second DEL removes only a.
+func (t *trial) partsDeletedBy(c *Change) []Part {
+	parts := t.written
+	if !t.allClaimed {
+		parts = t.mergedKey().appendParts(parts)
+	}
+	if c.FoundTTL() || t.mergedKey().TTL() != state.NoDeadline {
+		parts = append(parts, TTLPart)
+	}
+	return parts
 }
 
 // repeatDeletion applies somebody else's DEL to the merged key. That touches all parts.
@@ -71,16 +80,18 @@ func (t *trial) repeatDeletion(c *Change) error {
 // runExpiry runs the removal of the logged key, or of some of its fields, after their TTL has
 // passed. The merged key has TTLs of its own, and may live on.
 func (t *trial) runExpiry(c *Change) error {
-	merged, ttl := t.mergedKey(), t.claimedPart(TTLPart)
+	if c.Effect.Op != effect.Del {
+		return t.expireFields(c) // fields expire with an HDEL
+	}
+
+	// Whose work the expiry is depends on the change that has set the logged TTL.
 	setter := &t.changes[t.ttlFrom]
+	merged, ttl := t.mergedKey(), t.claimedPart(TTLPart)
 	formerHasExpired := ttl != nil && Passed(ttl.former.TTL, c.TimeMS)
 	switch {
-	case c.Effect.Op != effect.Del:
-		// Fields expire with an HDEL. For a key, setter is the change that has set the logged TTL.
-		return t.expireFields(c)
 	case setter.setsTTL() && setter.undone.has(TTLPart) && !setter.ByUndo():
-		// The expiry was taken back with the change that set the TTL, but for the parts
-		// that were conflicts then.
+		// An earlier undo took back "bad EXPIRE h 10", and with it the expiry. If that undo left some
+		// fields as conflicts, the EXPIRE is still open, and claims them again.
 		if setter.IsOpen() {
 			t.claimRest(t.ttlFrom, setter.undone)
 		}
@@ -97,6 +108,8 @@ func (t *trial) runExpiry(c *Change) error {
 		t.trialNotes = trialNotes{}
 		return t.fold(effect.Del)
 	}
+
+	// Only the logged key has expired.
 	t.leaveOut(c)
 	return nil
 }

@@ -21,15 +21,8 @@ func (v *verdict) planFormerKey(overwrite bool) {
 
 	// As a rule, each part is decided by itself.
 	if !v.recreated {
-		for p := range v.claimedValueParts {
-			if v.isTouched(p) && !overwrite {
-				v.leavePart(p)
-				continue
-			}
-			v.discards = v.discards || v.isTouched(p)
-			v.planValue(p, p.former)
-		}
-		if v.planType() {
+		v.planFormerValues(overwrite)
+		if oneType := v.planType(); oneType {
 			v.planFormerTTL(overwrite)
 			return
 		}
@@ -45,6 +38,23 @@ func (v *verdict) planFormerKey(overwrite bool) {
 		// Somebody has written the former values again. They must outlast an undo of that client.
 		v.leaveKey(takenBack)
 		v.discards = true
+	}
+}
+
+// planFormerValues plans the former value of each claimed part but the TTL. After "bad HSET h a 1 b
+// 1, HSET h b 2", Keep restores a and leaves b. With overwrite, b goes back too, and the verdict
+// notes that it discards somebody's change.
+func (v *verdict) planFormerValues(overwrite bool) {
+	for p := range v.claimedValueParts {
+		switch {
+		case !v.isTouched(p):
+			v.planValue(p, p.former)
+		case overwrite:
+			v.planValue(p, p.former)
+			v.discards = true
+		default:
+			v.leavePart(p)
+		}
 	}
 }
 
@@ -130,15 +140,7 @@ func (v *verdict) replaceNewKey() {
 //
 // After "HSET k a 1, bad DEL k, RPUSH k x, bad LPOP k" it is the hash, and ends with the DEL.
 func (t *trial) originalKey() (typ state.Type, end int) {
-	// Find the first claim on a part that had a value, or else the first claim of all.
-	first := len(t.changes)
-	for p := range t.claimedValueParts {
-		if p.former.Exists && (typ == state.TypeNone || p.claims[0] < first) {
-			typ, first = p.Type, p.claims[0]
-		} else if typ == state.TypeNone {
-			first = min(first, p.claims[0])
-		}
-	}
+	typ, first := t.firstLoss()
 
 	// Look at each later creation of the key, and at the change before it, which has removed the key.
 	previous := first
@@ -156,4 +158,20 @@ func (t *trial) originalKey() (typ state.Type, end int) {
 		previous = i
 	}
 	return typ, len(t.changes)
+}
+
+// firstLoss returns the type and the index of the oldest claim on a part that had a value. After
+// "bad SET k x, DEL k, SADD k a, bad DEL k", those are the set and the last DEL. If matching
+// changes have only created parts, it returns TypeNone and the oldest claim of all, or
+// len(t.changes) without any. Claims on the TTL don't count.
+func (t *trial) firstLoss() (typ state.Type, first int) {
+	first = len(t.changes)
+	for p := range t.claimedValueParts {
+		if p.former.Exists && (typ == state.TypeNone || p.claims[0] < first) {
+			typ, first = p.Type, p.claims[0]
+		} else if typ == state.TypeNone {
+			first = min(first, p.claims[0])
+		}
+	}
+	return typ, first
 }
