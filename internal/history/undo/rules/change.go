@@ -84,7 +84,8 @@ func (c *Change) onlyOnTTL() bool {
 func (c *Change) setsTTL() bool {
 	switch {
 	case c.onlyOnTTL():
-		// An undo logs such an effect without a new TTL when it needs a frame for its record.
+		// EXPIRE and PERSIST count even if the TTL stays the same. But an undo restates the TTL only
+		// to get a frame for its record.
 		return !c.ByUndo() || c.changesTTL()
 	case c.Effect.Op == effect.Set:
 		// SET k v means "no TTL" also where the logged key had none: the merged key may have one.
@@ -106,6 +107,9 @@ func (c *Change) replaces() bool {
 }
 
 // obstacle returns why a merge can't repeat the change on another value, or "".
+//
+// SUNIONSTORE, BITOP and RESTORE are such changes: their effects fit only the values that they have
+// found. The DEL of "RENAME k j" is one because the bad value of k lives on in j.
 func (c *Change) obstacle() Cause {
 	switch op := c.Effect.Op; {
 	case c.Role == Eviction:

@@ -28,7 +28,7 @@ type composer struct {
 // If a record names changes that are missing here, that undo's writes count as somebody else's.
 // lacksMS then is the time from which the log would have to be read to find those changes.
 func Compose(changes []Change) (open bool, lacksMS int64) {
-	undos := new(composer).applyRecords(changes, 1)
+	undos := new(composer).applyRecords(changes, 1) // an undo at the index 0 has nothing before it
 	start := slices.IndexFunc(changes, func(c Change) bool { return c.IsOpen() })
 	if start < 0 {
 		return false, 0
@@ -36,6 +36,8 @@ func Compose(changes []Change) (open bool, lacksMS int64) {
 
 	// A trial can trust the logged key up to the first open change, unless a later undo took back
 	// something older. After "p1 INCR n, p2 INCR n, undo of p1", an undo of p2 must start at p1.
+	// u.from is the index of an undo's first write, and u.oldest that of the oldest change it took
+	// back.
 	for _, u := range undos {
 		if u.from > start {
 			start = min(start, u.oldest)
@@ -43,7 +45,8 @@ func Compose(changes []Change) (open bool, lacksMS int64) {
 		}
 	}
 
-	// Before the start, each undone change is followed by its reversal. Both are simply repeated.
+	// Before the start, each undone change is followed by the undo's write that cancels it. So both
+	// lose their marks, and a trial applies them as it does anybody's changes.
 	for i := range changes[:start] {
 		changes[i].Role, changes[i].undone = Other, partSet{}
 	}
@@ -73,24 +76,26 @@ func (m *composer) applyRecords(changes []Change, start int) (undos []earlierUnd
 	return undos
 }
 
-// applyRecord marks the writes of an earlier undo as undone, and the changes that its record names.
-// It lowers u.oldest to the index of the oldest of these. If the record names changes that are
-// missing, it marks nothing, and sets u.lacksMS to the time from which the log has them. It returns
-// false, and marks nothing, if the undo is not in force or its record can't be used.
+// applyRecord marks the writes of an earlier undo, m.changes[u.from:u.to], as undone. So it does
+// with the changes that the undo's record names. After "bad SET k 1, undo", a trial then skips
+// both. u.oldest becomes the index of the oldest marked change.
 //
-// m.takenBack has the IDs that newer undos took back. tookBack lets a trial recognize the elements
-// of a list that the undo has pushed again.
+// In two cases nothing is marked. If the undo is itself taken back, or its record can't be used,
+// the result is false. If the record names changes that were not read from the log, the result is
+// true, and u.lacksMS is the time from which to read the log again.
 func (m *composer) applyRecord(u *earlierUndo) bool {
 	writes := m.changes[u.from:u.to]
 	r, readable := recordOf(writes, &m.changes[u.from-1])
 	for i := range writes {
+		// With these entries, a trial recognizes the list elements that the undo has pushed again.
 		writes[i].tookBack = r.taken
 	}
 
-	// An undo that is taken back, now or earlier, puts the changes of its record in force again.
+	// If this undo or a newer one than u takes u back, the changes in its record are in force again.
 	if !readable || writes[0].Role == Matching || m.takenBack[writes[0].ID] {
 		return false
 	}
+
 	m.buildIndex()
 	for _, entry := range slices.Concat(r.taken, r.discarded) {
 		// A condensed change is as good as missing: it may stand for more or less than the record names.

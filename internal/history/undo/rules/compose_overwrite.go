@@ -10,6 +10,8 @@ import (
 // discardedEntries returns the entries of a record that say which changes of others are lost by
 // Overwrite. An entry names a change and parts. It stands for all changes of these parts from that
 // change up to the undo, so a million lost increments need one entry.
+//
+// After "bad HSET h a 1, HINCRBY h a 1, HINCRBY h a 1", the one entry names the HSET and a.
 func (v *verdict) discardedEntries() (entries []recordEntry) {
 	if !v.discards {
 		return nil
@@ -28,8 +30,8 @@ func (v *verdict) discardedEntries() (entries []recordEntry) {
 		}
 	}
 
-	// A key that returns after somebody else's deletion has the TTL that it had then. So that
-	// deletion is lost on the TTL too, although no matching change has claimed the TTL.
+	// After "bad HSET h a 1, DEL h", Overwrite brings h back with the TTL that it had last. So the
+	// DEL is lost on the TTL too, although no matching change has claimed the TTL.
 	returns := len(partsFrom) > 0 && !v.found.Exists && v.deletedAt > 0
 	if returns && v.claimedPart(TTLPart) == nil {
 		partsFrom[v.deletedAt] = append(partsFrom[v.deletedAt], TTLPart)
@@ -47,6 +49,9 @@ const mostDiscards = 1 << 20
 // applyDiscards marks the changes as undone that an earlier undo with Overwrite has discarded. Each
 // entry stands for all changes of its parts, from the change that it names up to that undo. Beyond
 // mostDiscards, applyDiscards changes nothing and returns false.
+//
+// After "bad SET n 0, INCR n, undo with Overwrite", no later merge may repeat the INCR. The undo's
+// own writes are m.changes[u.from:u.to]. u.oldest is lowered to the first discarded change.
 func (m *composer) applyDiscards(u *earlierUndo, entries []recordEntry) bool {
 	changes := m.changes
 	partFrom, allFrom, oldest := m.discardStarts(u, entries)
@@ -62,7 +67,9 @@ func (m *composer) applyDiscards(u *earlierUndo, entries []recordEntry) bool {
 		return false
 	}
 
-	// A change that is discarded as a whole joins those that the undo took back.
+	// A change that is discarded as a whole joins those that the undo took back. Each write of the
+	// undo gets that list, by which a trial recognizes the list elements that the undo has pushed
+	// again.
 	tookBack := changes[u.from].tookBack
 	for i := oldest; i < u.from; i++ {
 		c := &changes[i]

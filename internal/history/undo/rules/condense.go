@@ -54,7 +54,8 @@ func sumIncrements(changes []Change) {
 			continue
 		}
 
-		// 3 -> 4 and a later 10 -> 11 become 9 -> 11.
+		// 3 -> 4 and a later 10 -> 11 become 9 -> 11: the earlier step is applied backwards, as
+		// 10 + (3 - 4). If that overflows, both increments stay as they are.
 		if last != nil && last.Command == c.Command {
 			lower := sum{base: string(c.previous), before: string(last.Effect.Args[1]), after: string(last.previous)}
 			if previous, ok := lower.resultOf(c.Command); ok {
@@ -85,7 +86,9 @@ func markSkips(changes []Change, from, to int) {
 //
 // REQUIRES: the key has had no TTL. A list loses its TTL when it is empty, so each element matters.
 func CondenseList(former Key, changes []Change) []Change {
-	// Find the elements of each change, and those that come and go within one stretch of traffic.
+	// Find the elements of each change, and those that come and go within one stretch of traffic:
+	// "RPUSH q job, LPOP q" with only others' pushes and removals around and between them. elements
+	// has what each change has pushed or removed, and fromFront how many an LTRIM took from the front.
 	var logged loggedList
 	logged.fill(former, func(*element) {})
 	elements, fromFront := make([][]*element, len(changes)), map[int]int{}

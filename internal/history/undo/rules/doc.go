@@ -44,6 +44,9 @@
 //	uniform    of a change: it has the same fate on all its parts
 //	diverged   of a trial: it has left out a change, so the merged and the logged key may differ
 //	named      of a part: a field or a member. Hashes, sets and sorted sets "have names"
+//	left out   of a change: claimed or skipped, so it has changed the logged key only
+//	in force   of a change: neither undone nor being taken back
+//	wiped      of a part: somebody else has replaced all of it, or has deleted its key
 //	repair     somebody else's single command, such as SET, that gives a part its former value
 //	built on   of a part: touched in a way that may have used the bad value, and so is no repair
 //	recreated  of a key: a matching change removed ("emptied") it, and somebody else created it again
@@ -54,6 +57,15 @@
 //	collision  a sign that the application has acted on the damage, such as an ID given out twice
 //	condensed  of a change: joined with others or shortened to save memory, so not as it was logged
 //	piece      as much of a record as fits into one frame
+//
+// Words of lists and streams:
+//
+//	element      one push of a text. The logged and the merged list share it, so a pop finds it in both
+//	known        of an element: a DEL and RPUSH by an earlier undo or a full copy may put it back
+//	traffic      others' pushes and removals in a list, with no other change between them
+//	lost         of an entry: only the merged stream has it, so no consumer could read it
+//	position     of a consumer group: the ID of the last entry that it has delivered
+//	placeholder  an entry that a full copy adds and removes again, such as to create an empty stream
 //
 // Words of transactions:
 //
@@ -67,6 +79,28 @@
 //
 // A TTL is a deadline in unix milliseconds, or state.NoDeadline. To fold an effect is to apply it
 // to a keyspace. Room(n) and One() take an empty slice and a value from memory that plans reuse.
+//
+// # Values that most functions use
+//
+// A Change c has the logged key's state before it (existed, ttlBefore) and after it (exists,
+// ttlAfter). Its Role is Matching, Other, Expiry or Eviction. c.undone is the set of parts on which
+// it is undone: all, some or none. The first argument of its effect is the key, except with XGROUP.
+//
+// A Part id is a type and a name. Its history p has the former value, and in p.claims the indexes
+// of its claims, oldest first. p.replacedAt is the index of the last touch that has replaced it.
+//
+// A trial t changes only the merged key: t.fold and t.apply write there. t.obstruct notes an
+// obstacle for the whole key, and the trial goes on. An error is a fault, and never means a
+// conflict.
+//
+// A verdict v embeds its trial, and only plans. v.edits, v.typ and v.ttl say what becomes of
+// v.found; TypeNone means no key. v.merges is set if the policy is Merge and the key has no
+// obstacle. v.outcomes has each part's outcome, which is takenBack unless a rule sets another. With
+// harmless and blocking the claims stay in force, but only blocking makes their transactions stay.
+//
+// A Plan k is the undo of one key. k.first and k.second are its trials, and k.first is nil if no
+// change is open. k.verdict(policy) judges the first trial. k.final is the verdict that is written,
+// or nil. k.batch is nil for a key without transactions.
 //
 // # Parts
 //

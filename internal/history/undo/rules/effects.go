@@ -54,7 +54,8 @@ func (v *verdict) effects() []effect.Effect {
 		return w.effects
 	}
 
-	// Fields and members are written one by one, into the found key if anything is left of it.
+	// Delete the found key first if nothing is left of it, or if a list or stream is written anew.
+	// Fields and members are written one by one. ttl follows the TTL that the key has meanwhile.
 	ttl := v.found.TTL()
 	if (v.fresh || replaces) && v.found.Exists {
 		w.add(effect.Del)
@@ -121,7 +122,8 @@ func (w *keyWriter) elements(typ state.Type, edits []edit) {
 	}
 	w.flush()
 
-	// HSET has removed the TTLs of its fields. Parts of another type have gone with their key.
+	// HSET has removed the TTLs of its fields, so they are set again. A part of another type needs no
+	// removal: the caller has deleted the key that had it.
 	for i := range edits {
 		if e := &edits[i]; e.to.TTL != state.NoDeadline {
 			w.add(effect.HPExpireAt, number(e.to.TTL), wordFields, wordOne, []byte(e.Name))
@@ -132,7 +134,8 @@ func (w *keyWriter) elements(typ state.Type, edits []edit) {
 	w.flush()
 }
 
-// named writes one field or member.
+// named adds one field or member to the HSET, ZADD or SADD that the writer is collecting. text is
+// its value or score.
 func (w *keyWriter) named(typ state.Type, name, text []byte) {
 	//exhaustive:enforce
 	switch typ {

@@ -44,7 +44,8 @@ func (k *Plan) Edits(yield func(Finding) bool) {
 		}
 	}
 
-	// A key that comes back may bring a TTL that no matching change has claimed.
+	// The TTL is not among the edits. It may change without a claim, and then needs a history for the
+	// report: after "bad SREM s a, SREM s b", s comes back with the TTL that it had last.
 	if v.typ != state.TypeNone && v.ttl != v.found.TTL() {
 		ttl := cmp.Or(v.claimedPart(TTLPart), &partHistory{Part: TTLPart, former: ttlValue(v.ttl)})
 		yield(Finding{verdict: v, part: ttl})
@@ -60,6 +61,8 @@ func (k *Plan) Review(policy Policy) (r Review) {
 		return r // nobody else has touched the key, so no other policy needs to be judged
 	}
 
+	// Under every policy, the report says which conflicts a merge would resolve, and how many fewer
+	// there are than with Keep. So both are judged.
 	merge := k.verdict(Merge)
 	ofKeep, ofMerge := k.conflicts(Keep, policy), k.conflicts(Merge, policy)
 	switch policy {
@@ -101,6 +104,9 @@ func (v *verdict) compareConflicts(conflicts, ofMerge []Finding) {
 
 // conflicts returns the conflicts that a policy would leave on the key: its own, and the parts that
 // stay for the sake of a transaction. decided is the policy of the final verdict.
+//
+// After "bad MSET a 1 b 1, INCR b", Keep has a conflict of its own on b. a could go back, but stays
+// with the MSET. A finding without a part is about the whole key.
 func (k *Plan) conflicts(policy, decided Policy) (list []Finding) {
 	v := k.verdict(policy)
 	if v.wholeKey {
@@ -133,6 +139,9 @@ func (k *Plan) conflicts(policy, decided Policy) (list []Finding) {
 
 // whyPartStays returns why a transaction keeps a matching change of a part in force under a policy,
 // or nil if none does. decided is the policy of the final verdict.
+//
+// The report also asks about policies that the user has not chosen, and those have no second trial.
+// After "bad MSET a 1 b 1, INCR b", the reason for a under Keep names the key b.
 func (k *Plan) whyPartStays(p *partHistory, policy, decided Policy) *Reason {
 	v := k.verdict(policy)
 	for _, index := range slices.Backward(p.claims) {
@@ -145,6 +154,7 @@ func (k *Plan) whyPartStays(p *partHistory, policy, decided Policy) *Reason {
 	}
 
 	// The part may be a conflict only in the second trial, where a kept change has created the key.
+	// After "bad DEL h" and a staying "bad HSET h b 1", Keep can't bring back the former fields.
 	if policy == decided && k.final != nil && k.final.trial == k.second {
 		if again := k.second.claimedPart(p.Part); again != nil && k.final.outcomes[again.number] == blocking {
 			return &Reason{Why: "a later transaction that stays has changed the key too"}
@@ -173,6 +183,8 @@ func (b *Batch) Close(decided Policy) (staying int) {
 
 // overwrittenParts returns the parts whose former value a merge does not bring back, because
 // somebody else has overwritten a matching change of them.
+//
+// After "SET k old, bad SET k 1, SET k 2", the merge leaves 2, and the report names k.
 func (v *verdict) overwrittenParts() (list []Finding) {
 	for _, p := range v.parts {
 		overwritten := slices.ContainsFunc(p.claims, func(index int) bool { return v.isOverwritten(p, index) })
@@ -253,6 +265,9 @@ func (f *Finding) Values() (found, former, merged Value) {
 
 // formerSummary is Key.Summary for the former key, as far as its parts are claimed. If keys of
 // several types have had this name, it describes the first one.
+//
+// The report shows this for a finding about a whole key. A string, list or stream gives its former
+// value. A hash, set or sorted set gives its type, and how many claimed parts it had.
 func (v *verdict) formerSummary() (sum Value) {
 	for p := range v.claimedValueParts {
 		switch {

@@ -97,6 +97,8 @@ func (t *trial) claimRest(index int, except partSet) {
 // touch notes that the running change c, which stays in force, has changed a part. That matters
 // only if the part is claimed. The kind of touch later tells whether a part that has its former
 // value again was repaired by hand.
+//
+// The kinds rise from untouched over touchedPlainly to builtOn, and a part keeps its highest one.
 func (t *trial) touch(id Part, c *Change) {
 	p := t.claimedPart(id)
 	if p == nil {

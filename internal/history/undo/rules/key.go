@@ -120,7 +120,9 @@ func (s *listSum) value() Value {
 	return Value{Exists: true, Collection: (*Collection)(s)}
 }
 
-// readWhole is read, but the value of a list or stream also has the effects that create it.
+// readWhole returns the value of a part in a form that an undo can write. For a list or stream,
+// read gives only a digest, so readWhole adds the effects that create it. They leave out the TTL,
+// which is a part of its own.
 func (k Key) readWhole(id Part) Value {
 	v := k.read(id)
 	if v.Collection != nil {

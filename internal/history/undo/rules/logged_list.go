@@ -104,6 +104,7 @@ func (l *loggedList) endsRemovedBy(e *effect.Effect) (front, back int) {
 	case op == effect.RPop:
 		return 0, count
 	case op == effect.LTrim:
+		// LTRIM names the first and the last element that stay.
 		return l.position(integer(e.Args[1])), length - 1 - l.position(integer(e.Args[2]))
 	}
 	return length, 0

@@ -14,7 +14,8 @@ func (t *trial) repeat(c *Change, id Part, text []byte) error {
 	t.touch(id, c)
 	k := t.mergedKey()
 	if k.Exists && k.Type() != id.Type {
-		// The change would have failed. The trial goes on from what the change has really found.
+		// After "SET k v, bad DEL k", "SADD k a" would have failed on the merged string. The key can't
+		// be merged, but later claims still need former values. So the trial goes on with a new key.
 		t.obstruct(CauseType)
 		k = Key{}
 		if err := t.deleteMergedKey(); err != nil {
@@ -39,6 +40,9 @@ func (t *trial) repeat(c *Change, id Part, text []byte) error {
 }
 
 // repeatOnString applies somebody else's change to the merged string k, and leaves its TTL alone.
+//
+// APPEND, SETRANGE, PFADD and the like are applied as they were logged. INCR is logged as a SET of
+// its result, so its step is added to the merged number instead.
 func (t *trial) repeatOnString(c *Change, k Key) error {
 	if c.Effect.Op != effect.Set {
 		if t.apply(&c.Effect) != nil { // too long, or no HyperLogLog
@@ -68,13 +72,14 @@ func (t *trial) repeatOnNamed(c *Change, k Key, id Part, text []byte) error {
 		// SMOVE has taken to another key a member that only a matching change had added.
 		t.historyOf(id).obstacle = CauseMoved
 	case !found.Exists || c.increments():
-		// After an increment, HPEXPIREAT only gives the field the TTL that it had in the logged key.
+		// A missing part has nothing to remove or expire. An increment gets here with the HPEXPIREAT that
+		// it logs after its HSET. That only restates the logged TTL, and the merged field keeps its own.
 	case op == effect.HPExpireAt:
 		return t.fold(op, c.Effect.Args[1], wordFields, wordOne, name)
 	case op == effect.HPersist:
 		return t.fold(op, wordFields, wordOne, name)
 	default:
-		return t.fold(op, name)
+		return t.fold(op, name) // HDEL, SREM or ZREM
 	}
 	return nil
 }
@@ -132,6 +137,9 @@ func (t *trial) removePart(id Part) error {
 }
 
 // deleteMergedKey deletes the merged key, while the logged one goes on.
+//
+// That happens after "bad PERSIST k", when the former TTL passes. Of a list, the trial first saves
+// the logged elements, because later pops refer to them.
 func (t *trial) deleteMergedKey() error {
 	if t.hasList() {
 		t.openList().clearMerged()

@@ -8,10 +8,12 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-// judgeCondition is called before somebody else's change c is repeated on a part. It reports
-// whether the change's GT or LT fails on the merged score; text is the logged score. An NX is never
-// refused at once: judgeCondition saves what it replaces, and decides when the part's next change
-// comes.
+// judgeCondition reports whether the GT or LT of somebody else's change c fails on a part of the
+// merged key. The caller then does not repeat c. text is the score that c has logged.
+//
+// A write with NX is never refused here, even if the merged key has the part. "SET lock me NX" must
+// stand, but "SET n 0 NX, INCR n" must continue the former count, and only the part's next change
+// tells them apart. So displace saves the merged value, and settleNX decides in the next call.
 func (t *trial) judgeCondition(c *Change, id Part, text []byte) (refused bool, err error) {
 	if c.Effect.Op == effect.HPExpireAt {
 		return false, nil // HSETEX logs the field's TTL after its value, and that is no next change
@@ -35,7 +37,7 @@ func (t *trial) judgeCondition(c *Change, id Part, text []byte) (refused bool, e
 		refused = float(string(text)) >= float(found.Text)
 	}
 
-	// For Keep, somebody has changed the member all the same.
+	// The refused ZADD has changed the logged score all the same, so Keep must see a touch.
 	if p := t.claimedPart(id); refused && p != nil {
 		p.touch = builtOn
 	}
@@ -62,7 +64,12 @@ func (t *trial) displace(id Part, found Value) {
 	if t.displaced == nil {
 		t.displaced = map[Part]displaced{}
 	}
-	t.displaced[id] = displaced{t.running, found, t.mergedKey().TTL(), t.historyOf(id).replacedAt}
+	t.displaced[id] = displaced{
+		index:      t.running,
+		value:      found,
+		keyTTL:     t.mergedKey().TTL(),
+		replacedAt: t.historyOf(id).replacedAt,
+	}
 }
 
 // settleNX decides about a write with NX, if that was the last change to be repeated on a part. c

@@ -143,11 +143,12 @@ func (t *trial) leaveOutOfList(c *Change) {
 }
 
 // expectRewrite prepares for the RPUSH with which an earlier undo or a full copy writes a list
-// anew, so that old elements don't count as new ones. c is a change of that undo or copy.
+// anew, so that old elements don't count as new ones. c is a change of that undo or copy. m.known
+// gets, by text, the elements that the RPUSH may put back.
 //
-// m.known gets, by text, the elements that may be pushed again, and m.knownTo says for which
-// change. They come from m.removed, which has what each left-out change has removed. They are those
-// of c, and of the changes that c took back, but none that those changes had pushed.
+// On the list [a b], the undo of "bad LPOP q, bad RPUSH q x" logs "DEL q, RPUSH q a b". The
+// candidates are what its DEL has removed (b and x), and what the changes that it took back had
+// removed (a). x drops out, because one of those changes had pushed it.
 func (t *trial) expectRewrite(c *Change) {
 	m := t.list
 	candidates, takenBack := m.removed[c.ID], map[log.Cursor]bool{}

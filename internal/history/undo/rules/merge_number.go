@@ -30,6 +30,8 @@ func (t *trial) increment(c *Change, id Part, base Value, after []byte) []byte {
 		t.historyOf(id).obstacle = CauseOverflow
 		return after
 	}
+
+	// After "bad DEL next-id", INCR gives out 1 again. The report warns of that collision.
 	if p := t.claimedPart(id); p != nil && id.Type != state.TypeZSet { // a score is no source of IDs
 		p.countedTwice = p.countedTwice || s.countsTwice()
 	}

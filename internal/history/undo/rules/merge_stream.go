@@ -20,6 +20,9 @@ type streamMerge struct {
 
 // leaveOut notes a change that has changed the logged stream, but not the merged stream k.
 // The entries that it removes are "lost": no consumer could read them afterwards.
+//
+// If a group later moves past lost entries, the merge makes them pending. s.lostUpTo is the newest
+// entry that a DEL or XTRIM has lost, and s.lost has those of XDEL.
 func (s *streamMerge) leaveOut(c *Change, k Key) {
 	if s.lost == nil {
 		s.lost = map[state.StreamID]bool{}
@@ -36,9 +39,9 @@ func (s *streamMerge) leaveOut(c *Change, k Key) {
 			s.lost[entryID(id)] = true
 		}
 	case e.Op == effect.XAdd && c.ByUndo():
-		s.regain(entryID(e.Args[1]))
+		s.regain(entryID(e.Args[1])) // an earlier undo has put the entry back
 	default:
-		s.noteSkip(e)
+		s.noteSkip(e) // a bad XGROUP SETID or XREADGROUP hides entries from one group
 	}
 }
 
@@ -69,7 +72,8 @@ func (t *trial) repeatOnStream(c *Change, k Key) {
 	case c.copyAdds && k.Exists:
 		err = t.repeatCopyOnStream(e, k)
 	case e.Op == effect.XAdd && k.Exists && !k.stream().LastID().Less(entryID(e.Args[1])):
-		t.obstruct(CauseCommand) // XADD would have failed with this ID
+		// After "XADD s 9-1, bad DEL s", the ID of "XADD s 5-1" is too low for the merged stream.
+		t.obstruct(CauseCommand)
 	default:
 		t.noteUsedEntries(e, k)
 		err = t.apply(e)
@@ -104,7 +108,8 @@ func (t *trial) repeatCopyOnStream(e *effect.Effect, k Key) (err error) {
 			return t.apply(e)
 		}
 
-		// The entry is a known one, or a placeholder. Otherwise a merge would lose it.
+		// A stream takes no entry below its last ID. That does no harm if the merged stream has the
+		// entry, which consumers can now read again, or if it is a placeholder. Any other would be lost.
 		switch {
 		case hasEntry(k, id, e.Args[2:]):
 			s.regain(id)

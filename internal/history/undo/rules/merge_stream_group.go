@@ -41,6 +41,9 @@ func positionAfter(e *effect.Effect) (id state.StreamID, ok bool) {
 
 // noteSkip notes the position that an effect gives to the logged group and not to the merged one.
 // The application's consumers have not got the entries up to there. Other effects change nothing.
+//
+// After "bad XGROUP SETID s g $", the next XREADGROUP moves the merged group past its backlog too.
+// The noted position then tells which entries to make pending.
 func (s *streamMerge) noteSkip(e *effect.Effect) {
 	if id, ok := positionAfter(e); ok {
 		if s.skippedTo == nil {
@@ -68,7 +71,8 @@ func (t *trial) repeatOnGroup(c *Change, k Key) error {
 		t.obstruct(CauseConsumerGroup)
 		return nil
 	case exists && creates && c.copyAdds && group.LastID().Less(position):
-		// The group has read on while kevy did not follow its server.
+		// A full copy creates the group further on: its consumers have read on in Redis meanwhile. The
+		// merged stream has the group already, so XGROUP CREATE becomes XGROUP SETID.
 		e.Args[0] = []byte("SETID")
 	case exists && creates:
 		// After a flush, a consumer gets NOGROUP and creates its group again, mostly at "$". The
@@ -77,6 +81,7 @@ func (t *trial) repeatOnGroup(c *Change, k Key) error {
 		return nil
 	}
 
+	// After "bad XDEL s 1-1", XREADGROUP delivers 2-1. The merged group passes 1-1, which nobody got.
 	if exists && moves {
 		if err := t.makePending(groupOf(&e), t.stream.unreadEntries(k, &group, position)); err != nil {
 			return err

@@ -145,6 +145,8 @@ func (k *Plan) Continue() {
 	if k.final.merges && k.first.claimedPart(TTLPart) == nil {
 		sumIncrements(k.Changes[k.Waiting():k.undecided()])
 	}
+
+	// The stretch of this batch now counts as decided.
 	k.decidedFrom, k.lastBatchTo = k.Waiting(), k.undecided()
 
 	// The next batch must respect the barriers of this one, and will meet its record.
@@ -163,6 +165,8 @@ func (k *Plan) Continue() {
 }
 
 // undecided returns how many of the key's oldest changes no earlier batch has decided.
+//
+// Those are the waiting changes and the present batch's own. k.decidedFrom is 0 in the first batch.
 func (k *Plan) undecided() int { return cmp.Or(k.decidedFrom, len(k.Changes)) }
 
 // ChangesKey reports whether the final verdict changes the key's value or TTL.

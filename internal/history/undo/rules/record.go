@@ -37,6 +37,9 @@ type recordEntry struct {
 }
 
 // record returns the record of the verdict: the changes that it takes back, and those it discards.
+//
+// With Keep, "bad HSET h a 1 b 1, HSET h b 2" gives an entry for the first HSET with the part a.
+// That HSET stays open on b. r.oldestMS tells a later undo how far back to read the log.
 func (v *verdict) record(bundle uint64) record {
 	r := record{bundle: bundle, taken: v.memory.entries.Room(1), discarded: v.discardedEntries()}
 	staysOpen := v.leavesWorkForMerge()
@@ -108,9 +111,11 @@ func (v *verdict) tallyByFrame() []tally {
 		}
 	}
 
-	// A matching undo that only logged its record has no claims. It is taken back all the same.
-	// And a change without claims makes its frame partial if it is kept: SET on a list is two changes.
-	// The loop covers this batch's changes: those that neither wait nor are decided.
+	// Two kinds of this batch's open changes count although they have no claims:
+	//   - One that shares its frame with a claim. "bad SET k v" on a list is a DEL and a SET. If one
+	//     of them is kept, tallyOf marks the frame as partly taken back.
+	//   - The write of a matching undo that has only logged its record. It gets a tally without parts,
+	//     which takes it back as a whole.
 	for i := v.kept.before; i < cmp.Or(v.kept.from, len(v.changes)); i++ {
 		c := &v.changes[i]
 		if !c.IsOpen() {
@@ -126,6 +131,8 @@ func (v *verdict) tallyByFrame() []tally {
 
 // isImplied reports whether the record can be left out, because it says only that the key's last
 // change is taken back as a whole. A SWAPDB has to be named, since other undos don't see it.
+//
+// Later undos assume just that of an undo without a record. So "bad SET k 1, undo" needs none.
 func (r *record) isImplied(last *Change) bool {
 	onlyLast := len(r.taken) == 1 && r.taken[0].id == last.ID && r.taken[0].parts == nil
 	return onlyLast && r.bundle == 0 && len(r.discarded) == 0 && !last.Swapped

@@ -157,6 +157,10 @@ func (b *Batch) Decide(policy Policy) error {
 
 // findStaying sets for each transaction of the batch whether it stays under a policy. It
 // goes by the first trials of the keys. Those in mustStay stay in any case.
+//
+// tx.stays gets the reason, or nil. One blocked claim makes a transaction stay, except with
+// Overwrite. After "bad MSET a 1 b 1, bad MSET b 2 c 2, SET c 3", the second MSET stays because of
+// c. That puts a barrier on b, so the first MSET stays too.
 func (b *Batch) findStaying(policy Policy, mustStay map[*Transaction]*Reason) {
 	b.barriers[policy] = map[*partHistory]int{}
 	for _, n := range b.Numbers {
@@ -194,11 +198,12 @@ func (b *Batch) findStaying(policy Policy, mustStay map[*Transaction]*Reason) {
 	}
 }
 
-// raiseBarrier notes that a claim stays with its transaction, so that older claims of the part
-// can't be taken back.
+// raiseBarrier notes that the claim c stays with its transaction. As a rule, the part's barrier
+// rises to c, so that older claims are kept too: below a staying "bad SET n 2", "bad SET n 1" can't
+// be taken back.
 //
-// b.unmergeable has the keys on which repeating a staying transaction has failed, as with an
-// overflow. There even an INCR or a push is a barrier.
+// A merge has two exceptions. If somebody has overwritten c, the barrier rises to that write. And a
+// staying INCR or push is no barrier, unless repeating one has failed on this key (b.unmergeable).
 func (b *Batch) raiseBarrier(c claim, policy Policy) {
 	v, barrier := c.plan.verdict(policy), c.index
 	switch wipedAt := v.wipedAt(c.part); {
@@ -220,6 +225,9 @@ func (b *Batch) barrier(p *partHistory, policy Policy) int {
 }
 
 // whyBlocked returns why a policy can't take back a claim of a transaction, or nil if it can.
+//
+// The reason completes the sentence "its transaction also changed the key b, which ...". After "bad
+// MSET a 1 b 1", "INCR b" blocks Keep, and "SET b 7" blocks both Keep and Merge.
 func (b *Batch) whyBlocked(c claim, policy Policy) *Reason {
 	switch v := c.plan.verdict(policy); {
 	case v.outcomes[c.part.number] == blocking:
@@ -240,8 +248,9 @@ func (b *Batch) whyKept(c claim, policy Policy) *Reason {
 		return tx.stays[policy]
 	}
 
-	// In a merge, taking back "bad SET a 1" before a staying "bad DEL a, SET b 1" would change no
-	// value. But the next undo would see a DEL that has deleted nothing, and take back only the SET.
+	// A single command below a barrier is kept, even where taking it back would change no value. Take
+	// "bad SET a 1" before a staying "bad MULTI, DEL a, SET b 1, EXEC". Without the first SET, the
+	// next undo would see a DEL that has deleted nothing, and would take back "SET b 1" after all.
 	if c.index < b.barrier(c.part, policy) {
 		return &Reason{Why: "a later transaction that stays has changed it too"}
 	}
@@ -267,7 +276,9 @@ func (k *Plan) decideInBatch(policy Policy) (err error) {
 		return err
 	}
 
-	// A staying LMOVE has taken what an older bad push had added. That push has to stay too.
+	// The first trial merges and the second does not, so a kept change can't be repeated: a staying
+	// LMOVE has taken the job of an older "bad RPUSH q job". That push has to stay too. The mark
+	// makes the batch decide again, with every staying change of this key as a barrier.
 	if k.verdict(policy).merges && !k.final.merges && !k.batch.unmergeable[k] {
 		k.batch.unmergeable[k] = true
 		return nil
@@ -305,10 +316,15 @@ func (k *Plan) keptWithTransactions(policy Policy) keptChanges {
 	return kept
 }
 
-// keepParts adds to kept the claims that stay on single parts: those behind a barrier, and those of
-// the parts that the first verdict leaves to others.
+// keepParts prepares the second trial. kept comes with the changes that stay as a whole, and
+// keepParts adds those that stay on single parts. A claim stays if it is below its part's barrier,
+// or if the first verdict leaves the part alone because somebody else has changed it. With Keep,
+// "bad HSET h a 1 b 1, HSET h b 2" keeps the first HSET on b.
 func (k *Plan) keepParts(kept *keptChanges, policy Policy) {
 	v := k.verdict(policy)
+
+	// Claims come part by part, oldest first. For the remaining claims of judgeAgain, the first
+	// verdict does not count: the second trial decides about them.
 	var judgeAgain *partHistory
 	for c := range k.claims {
 		leftAlone := v.leavesToOthers(c.part) && c.part != judgeAgain

@@ -63,6 +63,8 @@ func (t *trial) fateOn(id Part) fate {
 
 // mainFate returns the fate of the running change, apart from single parts on which it is undone or
 // kept. uniform reports that there are no such parts.
+//
+// If an earlier undo took back "bad HSET h a 1 b 1" only on a, it is claimed and not uniform.
 func (t *trial) mainFate() (f fate, uniform bool) {
 	c := &t.changes[t.running]
 	if c.undone.all {
@@ -80,7 +82,9 @@ func (t *trial) mainFate() (f fate, uniform bool) {
 func (t *trial) run(changes []Change) error {
 	for t.changes = changes; t.running < len(changes); t.running++ {
 		c := &changes[t.running]
-		if c.skipTo > 0 { // a shortcut: each batch meets all increments that the earlier ones took back
+		if c.skipTo > 0 {
+			// All changes from here to before skipTo are undone increments. Running them one by one
+			// would only set these two flags.
 			t.diverged, t.valueDiverged = true, true
 			t.running = c.skipTo - 1
 		} else if err := t.runChange(c); err != nil {
@@ -133,6 +137,9 @@ func (t *trial) runChange(c *Change) error {
 }
 
 // touchKey notes what the running change c, which stays in force, means for the key as a whole.
+//
+// c may be an obstacle to a merge. If c creates the key, it touches all parts of other types, which
+// t.clearedAt notes by type. After "bad DEL k, RPUSH k x", the key also counts as recreated.
 func (t *trial) touchKey(c *Change) {
 	// Changes before the first claim don't count.
 	if len(t.parts) > 0 {
@@ -161,16 +168,20 @@ func (t *trial) touchKey(c *Change) {
 func (t *trial) obstruct(cause Cause) { t.obstacle = cmp.Or(t.obstacle, cause) }
 
 // runOnValue runs a change other than a DEL on each part of the value that its effect names.
+//
+// t.written collects the parts that a later bad DEL has to claim, and would not get from the merged
+// key. A bad HSET adds its field only to the logged key. And once a bad DEL has claimed all parts
+// (t.allClaimed), later ones look only at t.written.
 func (t *trial) runOnValue(c *Change) (err error) {
 	eachPartOf(&c.Effect, func(id Part, text []byte) {
 		switch t.fateOn(id) {
 		case repeated:
-			if t.allClaimed { // a later deletion will not look for the part in the merged key
+			if t.allClaimed {
 				t.written = append(t.written, id)
 			}
 			err = cmp.Or(err, t.repeat(c, id, text))
 		case claimed:
-			t.written = append(t.written, id) // a later deletion may not find it in the merged key
+			t.written = append(t.written, id)
 			t.claim(id, t.running)
 			t.leaveOut(c)
 		case skipped:
@@ -198,8 +209,8 @@ func (t *trial) runOnTTL(c *Change) error {
 		t.ttlSetAt = t.running
 		return t.setTTL(c.ttlAfter)
 	case f == repeated && !c.exists:
-		// The logged TTL has ended with the last element. The merged key may have more elements, and
-		// keeps its TTL then.
+		// In "bad EXPIRE s 9, SREM s last", the logged TTL ends with the last member, which is a touch.
+		// The merged key may have more members, so its TTL is left alone.
 		if ttl := t.claimedPart(TTLPart); ttl != nil {
 			ttl.touch = max(ttl.touch, touchedPlainly)
 		}

@@ -11,7 +11,7 @@ func (t *trial) runDeletion(c *Change) error {
 	f, uniform := t.mainFate()
 	switch {
 	case !c.existed:
-		return nil // an undo has needed a frame for its record
+		return nil // only an undo logs the DEL of a missing key, to get a frame for its record
 	case f == repeated && uniform:
 		return t.repeatDeletion(c)
 	case f == skipped:

@@ -131,6 +131,9 @@ func (v *verdict) planValue(p *partHistory, target Value) {
 
 // planType works out the type that the key has after the planned edits, and whether anything is
 // left of the found key. It returns false if the key would have parts of two types.
+//
+// After "SET k v, bad DEL k, bad SADD k a", the edits remove a and write the string, so the verdict
+// is fresh. If somebody has added b too, b would remain beside the string, and the result is false.
 func (v *verdict) planType() bool {
 	typ, remaining := state.TypeNone, v.found.numParts()
 	for i := range v.edits {
@@ -167,6 +170,9 @@ func (v *verdict) leaveKey(o outcome) {
 
 // leavePart leaves a claimed part as it is. That is a conflict, unless the part has its former
 // value and nothing bad has been moved from it to another key.
+//
+// "SET k old, bad SET k 1, SET k 2" is a conflict. With "SET k old" at the end it is none, and the
+// outcome says only whether the rest of the bad transaction can be taken back.
 func (v *verdict) leavePart(p *partHistory) {
 	if v.hasFormer(p) && !v.hasEscaped(p) {
 		v.outcomes[p.number] = v.outcomeWithoutConflict(p)
@@ -239,6 +245,9 @@ func (v *verdict) leavesToOthers(p *partHistory) bool {
 // blocks reports whether the matching change with the given index can't be taken back on a part, so
 // that its transaction has to stay. In a merge that is also so if somebody has overwritten the
 // change, other than by a repair.
+//
+// After "bad MSET a 1 b 1, SET b 7", a merge has no conflict on b. But the 7 may rest on the bad
+// value, so the MSET stays, on a too.
 func (v *verdict) blocks(p *partHistory, index int) bool {
 	if v.outcomes[p.number] == blocking {
 		return true

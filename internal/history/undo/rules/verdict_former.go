@@ -5,8 +5,9 @@ import "github.com/kevydb/kevy/state"
 // planFormerKey is the verdict of Keep and Overwrite. It plans the former values of the claimed
 // parts that nobody else has touched. With overwrite it plans those of all claimed parts.
 func (v *verdict) planFormerKey(overwrite bool) {
-	// Without the matching changes, the key would have expired by now. A key that somebody has
-	// created again is not that key. Keep does not delete a key that others have written since.
+	// After "SET k v EX 10, bad PERSIST k" and ten seconds, the key would have expired, so the undo
+	// deletes it. A key that somebody has created again is not that key, and stays. If others have
+	// written to the key since the PERSIST, only Overwrite deletes it, and Keep goes on below.
 	if ttl := v.claimedPart(TTLPart); ttl != nil && Passed(ttl.former.TTL, v.now) {
 		if !v.found.Exists || v.recreated {
 			v.leaveKey(harmless)
@@ -35,7 +36,8 @@ func (v *verdict) planFormerKey(overwrite bool) {
 	case v.differsFromFormer():
 		v.replaceNewKey()
 	default:
-		// Somebody has written the former values again. They must outlast an undo of that client.
+		// After "SET k 1, bad DEL k, SET k 1", Overwrite has nothing to write. The last SET counts as
+		// discarded all the same, so that a later undo of its client does not delete k.
 		v.leaveKey(takenBack)
 		v.discards = true
 	}
@@ -81,6 +83,7 @@ func (v *verdict) planFormerTTL(overwrite bool) {
 	case ttl == nil || (v.found.Exists && !willExist):
 		// The TTL is not claimed, or the undo deletes it with its key.
 	case overwrite || (!v.isTouched(ttl) && !Passed(ttl.former.TTL, v.now)):
+		// The former TTL returns. After "bad EXPIRE k 5, EXPIRE k 60", that discards the second EXPIRE.
 		v.discards = v.discards || v.isTouched(ttl)
 		if willExist {
 			v.ttl = ttl.former.TTL
@@ -89,6 +92,7 @@ func (v *verdict) planFormerTTL(overwrite bool) {
 		// The TTL is as it was, or its missing key is reported already.
 		v.outcomes[ttl.number] = v.outcomeWithoutConflict(ttl)
 	default:
+		// Keep neither replaces somebody else's TTL, nor sets one that has passed.
 		v.addConflict(ttl)
 	}
 
@@ -100,6 +104,9 @@ func (v *verdict) planFormerTTL(overwrite bool) {
 
 // leaveNewKey leaves a key as it is that somebody has created again, or has given another type. The
 // whole key is one conflict, unless all claimed parts have their former values.
+//
+// After "SET k 1, bad DEL k", "SET k 2" is such a conflict. "SET k 1" is none: each part's outcome
+// then says whether that was a repair, so that the rest of the bad transaction can be taken back.
 func (v *verdict) leaveNewKey() {
 	v.leaveKey(blocking)
 	v.cause = CauseType
@@ -116,6 +123,9 @@ func (v *verdict) leaveNewKey() {
 
 // replaceNewKey plans to discard a key that somebody has created again, or has given another type.
 // In its place comes a key with the claimed parts of the original key, at their former values.
+//
+// After "HSET k a 1, bad DEL k, RPUSH k x", Overwrite deletes the list and writes {a: 1}. end is
+// the index at which the original key has ended, here that of the DEL.
 func (v *verdict) replaceNewKey() {
 	typ, end := v.originalKey()
 	v.planNoKey()
@@ -153,7 +163,7 @@ func (t *trial) originalKey() (typ state.Type, end int) {
 		case t.changes[previous].IsOpen() && !c.IsOpen():
 			return typ, previous // somebody else has created what a matching change had deleted
 		case typeOf(c.Effect.Op) != typ || t.changes[previous].Role == Expiry:
-			return typ, i
+			return typ, i // a key of another type, or one after an expiry, is a new key
 		}
 		previous = i
 	}
