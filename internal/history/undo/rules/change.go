@@ -40,7 +40,7 @@ type Change struct {
 	// The logged key before and after the change.
 	existed, exists     bool
 	ttlBefore, ttlAfter int64
-	previous            []byte // of an increment: the number before it; empty if there was none
+	numberBefore        []byte // of an increment: the number before it; empty if there was none
 
 	// A plan sets these fields, and Pack leaves them out.
 	undone   partSet       // the parts on which the change is undone

@@ -42,13 +42,13 @@ func (v *verdict) discardedEntries() (entries []recordEntry) {
 	return entries
 }
 
-// mostDiscards limits the product of the discarded parts and the deletions of their key, because
+// maxDiscards limits the product of the discarded parts and the deletions of their key, because
 // each deletion has to be marked as undone on each part.
-const mostDiscards = 1 << 20
+const maxDiscards = 1 << 20
 
 // applyDiscards marks the changes as undone that an earlier undo with Overwrite has discarded. Each
 // entry stands for all changes of its parts, from the change that it names up to that undo. Beyond
-// mostDiscards, applyDiscards changes nothing and returns false.
+// maxDiscards, applyDiscards changes nothing and returns false.
 //
 // After "bad SET n 0, INCR n, undo with Overwrite", no later merge may repeat the INCR. The undo's
 // own writes are m.changes[u.from:u.to]. u.oldest is lowered to the first discarded change.
@@ -63,7 +63,7 @@ func (m *composer) applyDiscards(u *earlierUndo, entries []recordEntry) bool {
 			marks += len(partFrom)
 		}
 	}
-	if marks > max(mostDiscards, len(partFrom)) {
+	if marks > max(maxDiscards, len(partFrom)) {
 		return false
 	}
 

@@ -30,7 +30,7 @@ func Condense(first, second *Change, hadTTL bool) (both Change, ok bool) {
 	// 4 and 4 -> 5, become 3 -> 5.
 	both = *second
 	both.existed, both.ttlBefore = first.existed, first.ttlBefore
-	both.previous = bytes.Clone(first.previous)
+	both.numberBefore = bytes.Clone(first.numberBefore)
 	both.InTransaction = first.InTransaction || second.InTransaction
 	both.condensed = true
 	return both, true
@@ -41,7 +41,8 @@ func Condense(first, second *Change, hadTTL bool) (both Change, ok bool) {
 // other kind of change, and a TTL, begin a new sum.
 //
 // This leaves later batches fewer INCRs of a busy counter to repeat. An increment's amount is its
-// logged result minus c.previous, the number that it found. So only c.previous has to change.
+// logged result minus c.numberBefore, the number that it found. So only c.numberBefore has to
+// change.
 func sumIncrements(changes []Change) {
 	var last *Change // it has the sum so far
 	for i := range changes {
@@ -57,9 +58,9 @@ func sumIncrements(changes []Change) {
 		// 3 -> 4 and a later 10 -> 11 become 9 -> 11: the earlier step is applied backwards, as
 		// 10 + (3 - 4). If that overflows, both increments stay as they are.
 		if last != nil && last.Command == c.Command {
-			lower := sum{base: string(c.previous), before: string(last.Effect.Args[1]), after: string(last.previous)}
+			lower := sum{base: string(c.numberBefore), before: string(last.Effect.Args[1]), after: string(last.numberBefore)}
 			if previous, ok := lower.resultOf(c.Command); ok {
-				c.previous, last.undone = previous, allParts
+				c.numberBefore, last.undone = previous, allParts
 			}
 		}
 		last = c

@@ -74,8 +74,8 @@
 //	waiting  of a change: left to a later batch. Batches go from new to old, so the oldest ones wait
 //	decided  of a change: an earlier batch of this undo has taken it back or kept it
 //
-// So a batch sees a key's changes in three stretches: the waiting ones below the index kept.before,
-// its own, and the decided ones from kept.from on. It takes back only its own.
+// So a batch sees a key's changes in three stretches: the waiting ones below the index
+// kept.waiting, its own, and the decided ones from kept.decidedFrom on. It takes back only its own.
 //
 // A TTL is a deadline in unix milliseconds, or state.NoDeadline. To fold an effect is to apply it
 // to a keyspace. Room(n) and One() take an empty slice and a value from memory that plans reuse.
@@ -93,7 +93,7 @@
 // obstacle for the whole key, and the trial goes on. An error is a fault, and never means a
 // conflict.
 //
-// A verdict v embeds its trial, and only plans. v.edits, v.typ and v.ttl say what becomes of
+// A verdict v embeds its trial, and only plans. v.edits, v.newType and v.newTTL say what becomes of
 // v.found; TypeNone means no key. v.merges is set if the policy is Merge and the key has no
 // obstacle. v.outcomes has each part's outcome, which is takenBack unless a rule sets another. With
 // harmless and blocking the claims stay in force, but only blocking makes their transactions stay.

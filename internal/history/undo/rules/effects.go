@@ -13,7 +13,7 @@ import (
 // pieces. Both results are empty if nothing is taken back.
 func (k *Plan) Writes(withRecord bool) (effects []effect.Effect, pieces [][]byte) {
 	v := k.final
-	if v == nil || v.wholeKey {
+	if v == nil || v.keyIsConflict {
 		return nil, nil
 	}
 	if k.ChangesKey() {
@@ -37,7 +37,7 @@ func (k *Plan) Writes(withRecord bool) (effects []effect.Effect, pieces [][]byte
 // Each piece needs a frame, also if the key keeps its value.
 func (v *verdict) withFramesFor(pieces [][]byte, effects []effect.Effect) []effect.Effect {
 	for len(effects) < len(pieces) {
-		effects = append(effects, v.restatement())
+		effects = append(effects, v.ttlOrDelEffect())
 	}
 	return effects
 }
@@ -47,10 +47,10 @@ func (v *verdict) effects() []effect.Effect {
 	// A string, a list or a stream is written as a whole. SET needs no DEL, and sets the TTL too.
 	w := keyWriter{key: v.key, memory: &v.memory.Args, effects: v.memory.effects.Room(1)}
 	i := slices.IndexFunc(v.edits, func(e edit) bool { return e.to.Exists })
-	replaces := i >= 0 && !hasNames(v.typ)
-	if replaces && v.typ == state.TypeString {
+	replaces := i >= 0 && !hasNames(v.newType)
+	if replaces && v.newType == state.TypeString {
 		text := v.edits[i].to.Text
-		w.set(append(v.memory.Bytes.Room(len(text)), text...), v.ttl)
+		w.set(append(v.memory.Bytes.Room(len(text)), text...), v.newTTL)
 		return w.effects
 	}
 
@@ -63,26 +63,26 @@ func (v *verdict) effects() []effect.Effect {
 	}
 	if replaces {
 		w.effects = append(w.effects, v.edits[i].to.Collection.effects...)
-	} else if hasNames(v.typ) {
-		w.elements(v.typ, v.edits)
+	} else if hasNames(v.newType) {
+		w.editNamed(v.newType, v.edits)
 	}
-	if v.typ != state.TypeNone && v.ttl != ttl {
-		w.effects = append(w.effects, v.restatement())
+	if v.newType != state.TypeNone && v.newTTL != ttl {
+		w.effects = append(w.effects, v.ttlOrDelEffect())
 	}
 	return w.effects
 }
 
-// restatement returns an effect that gives the key the TTL of the verdict, or deletes it if the
+// ttlOrDelEffect returns an effect that gives the key the TTL of the verdict, or deletes it if the
 // verdict leaves no key. After the verdict's effects it changes nothing, so it also serves to make
 // a frame for a piece of the record.
-func (v *verdict) restatement() effect.Effect {
+func (v *verdict) ttlOrDelEffect() effect.Effect {
 	switch {
-	case v.typ == state.TypeNone:
+	case v.newType == state.TypeNone:
 		return effectOn(v.key, effect.Del)
-	case v.ttl == state.NoDeadline:
+	case v.newTTL == state.NoDeadline:
 		return effectOn(v.key, effect.Persist)
 	}
-	return effectOn(v.key, effect.PExpireAt, number(v.ttl))
+	return effectOn(v.key, effect.PExpireAt, number(v.newTTL))
 }
 
 // keyWriter collects effects on one key.
@@ -91,7 +91,7 @@ type keyWriter struct {
 	memory  *slab.Of[[]byte] // for the arguments; may be nil
 	effects []effect.Effect
 
-	// The effect that element collects.
+	// The effect that collect is building.
 	op    effect.Op
 	args  [][]byte
 	bytes int
@@ -112,12 +112,12 @@ func (w *keyWriter) set(text []byte, ttl int64) {
 	}
 }
 
-// elements gives the fields or members of a type their target values. Removals come last, because a
-// key that is empty for a moment loses its TTL.
-func (w *keyWriter) elements(typ state.Type, edits []edit) {
+// editNamed gives the fields or members of a type their target values. Removals come last, because
+// a key that is empty for a moment loses its TTL.
+func (w *keyWriter) editNamed(typ state.Type, edits []edit) {
 	for i := range edits {
 		if e := &edits[i]; e.to.Exists {
-			w.named(typ, []byte(e.Name), []byte(e.to.Text))
+			w.setNamed(typ, []byte(e.Name), []byte(e.to.Text))
 		}
 	}
 	w.flush()
@@ -128,23 +128,23 @@ func (w *keyWriter) elements(typ state.Type, edits []edit) {
 		if e := &edits[i]; e.to.TTL != state.NoDeadline {
 			w.add(effect.HPExpireAt, number(e.to.TTL), wordFields, wordOne, []byte(e.Name))
 		} else if !e.to.Exists && e.Type == typ {
-			w.element(removalOf(typ), []byte(e.Name))
+			w.collect(removalOf(typ), []byte(e.Name))
 		}
 	}
 	w.flush()
 }
 
-// named adds one field or member to the HSET, ZADD or SADD that the writer is collecting. text is
-// its value or score.
-func (w *keyWriter) named(typ state.Type, name, text []byte) {
+// setNamed adds one field or member to the HSET, ZADD or SADD that the writer is collecting. text
+// is its value or score.
+func (w *keyWriter) setNamed(typ state.Type, name, text []byte) {
 	//exhaustive:enforce
 	switch typ {
 	case state.TypeHash:
-		w.element(effect.HSet, name, text)
+		w.collect(effect.HSet, name, text)
 	case state.TypeZSet:
-		w.element(effect.ZAdd, text, name)
+		w.collect(effect.ZAdd, text, name)
 	case state.TypeSet:
-		w.element(effect.SAdd, name)
+		w.collect(effect.SAdd, name)
 	case state.TypeNone, state.TypeString, state.TypeList, state.TypeStream:
 		// They have no named parts.
 	}
@@ -152,24 +152,24 @@ func (w *keyWriter) named(typ state.Type, name, text []byte) {
 
 // Bounds of one effect with elements. They keep frames small.
 const (
-	mostArgs  = 1024
-	mostBytes = 1 << 20
+	maxArgs  = 1024
+	maxBytes = 1 << 20
 )
 
-// element adds the arguments of one element to the open effect, so that many elements share a
+// collect adds the arguments of one element to the open effect, so that many elements share a
 // frame. It ends an effect that has become large. Call flush before another op, and after the last
 // element.
-func (w *keyWriter) element(op effect.Op, args ...[]byte) {
+func (w *keyWriter) collect(op effect.Op, args ...[]byte) {
 	w.op, w.args = op, append(w.args, args...)
 	for _, a := range args {
 		w.bytes += len(a)
 	}
-	if len(w.args) >= mostArgs || w.bytes >= mostBytes {
+	if len(w.args) >= maxArgs || w.bytes >= maxBytes {
 		w.flush()
 	}
 }
 
-// flush adds the effect that element has collected, if there is one.
+// flush adds the effect that collect has built, if there is one.
 func (w *keyWriter) flush() {
 	if len(w.args) > 0 {
 		w.add(w.op, w.args...)

@@ -46,8 +46,8 @@ func (k *Plan) Edits(yield func(Finding) bool) {
 
 	// The TTL is not among the edits. It may change without a claim, and then needs a history for the
 	// report: after "bad SREM s a, SREM s b", s comes back with the TTL that it had last.
-	if v.typ != state.TypeNone && v.ttl != v.found.TTL() {
-		ttl := cmp.Or(v.claimedPart(TTLPart), &partHistory{Part: TTLPart, former: ttlValue(v.ttl)})
+	if v.newType != state.TypeNone && v.newTTL != v.found.TTL() {
+		ttl := cmp.Or(v.claimedPart(TTLPart), &partHistory{Part: TTLPart, former: ttlValue(v.newTTL)})
 		yield(Finding{verdict: v, part: ttl})
 	}
 }
@@ -57,7 +57,7 @@ func (k *Plan) Review(policy Policy) (r Review) {
 	if k.first == nil {
 		return r
 	}
-	if v := k.verdict(policy); v.changedAt == 0 && !v.wholeKey && len(v.conflicts) == 0 && k.batch == nil {
+	if v := k.verdict(policy); v.othersChangedAt == 0 && !v.keyIsConflict && len(v.conflicts) == 0 && k.batch == nil {
 		return r // nobody else has touched the key, so no other policy needs to be judged
 	}
 
@@ -109,7 +109,7 @@ func (v *verdict) compareConflicts(conflicts, ofMerge []Finding) {
 // with the MSET. A finding without a part is about the whole key.
 func (k *Plan) conflicts(policy, decided Policy) (list []Finding) {
 	v := k.verdict(policy)
-	if v.wholeKey {
+	if v.keyIsConflict {
 		return []Finding{{Cause: v.cause}}
 	}
 	for _, p := range v.conflicts {
@@ -130,7 +130,7 @@ func (k *Plan) conflicts(policy, decided Policy) (list []Finding) {
 	}
 
 	// A key that a staying transaction has created or deleted is one conflict.
-	createdOrDeleted := v.typ == state.TypeNone || !v.found.Exists
+	createdOrDeleted := v.newType == state.TypeNone || !v.found.Exists
 	if createdOrDeleted && len(v.conflicts) == 0 && len(list) > 0 {
 		return []Finding{{Cause: CauseTransaction, Reason: list[0].Reason}}
 	}
@@ -260,7 +260,7 @@ func (f *Finding) Values() (found, former, merged Value) {
 		// The key's former TTL is shown even if it has passed.
 		return v.found.read(p.Part), p.former, merged
 	}
-	return v.found.read(p.Part).at(v.now), p.former.at(v.now), merged.at(v.now)
+	return v.found.read(p.Part).liveAt(v.now), p.former.liveAt(v.now), merged.liveAt(v.now)
 }
 
 // formerSummary is Key.Summary for the former key, as far as its parts are claimed. If keys of

@@ -41,13 +41,13 @@ const (
 // of the changes and the parts.
 type keyHistory struct {
 	// The index of the last change of each kind by somebody else, or 0.
-	changedAt int    // any change since the first claim
-	ttlSetAt  int    // one that has set or removed the TTL
-	deletedAt int    // a deletion of the key
-	clearedAt [8]int // for each type: a deletion, or the creation of the key with another type
+	othersChangedAt int    // any change since the first claim
+	othersSetTTLAt  int    // one that has set or removed the TTL
+	deletedAt       int    // a deletion of the key
+	clearedAt       [8]int // for each type: a deletion, or the creation of the key with another type
 
 	deletedInTransaction bool // one of these deletions was in a transaction
-	ttlFrom              int  // the index of the change, by anybody, from which the logged key has its TTL
+	loggedTTLSetAt       int  // the index of the change, by anybody, from which the logged key has its TTL
 
 	emptied   bool  // a matching change has left no key, and nothing has created it since
 	recreated bool  // somebody else has created the key while it was emptied
@@ -88,7 +88,7 @@ func (p *partHistory) lastClaim() int { return p.claims[len(p.claims)-1] }
 // lost them all.
 func (t *trial) claimRest(index int, except partSet) {
 	for _, id := range t.mergedKey().appendParts(nil) {
-		if t.claimedPart(id) == nil && !except.has(id) && !t.kept.at(index).has(id) {
+		if t.claimedPart(id) == nil && !except.has(id) && !t.kept.partsAt(index).has(id) {
 			t.claim(id, index)
 		}
 	}

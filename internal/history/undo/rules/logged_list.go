@@ -16,11 +16,11 @@ type loggedList struct {
 
 // element is one pushed element of a list. Two pushes of the same text are two elements.
 type element struct {
-	text     string
-	logged   bool          // it is in the logged list
-	node     *list.Element // its place in the merged list; nil if it is not there
-	pushedAt int           // the index of the change that has pushed it; -1 if that is not known
-	claimed  bool          // that change is a matching one, and is left out
+	text       string
+	inLogged   bool          // it is in the logged list
+	mergedNode *list.Element // its place in the merged list; nil if it is not there
+	pushedAt   int           // the index of the change that has pushed it; -1 if that is not known
+	claimed    bool          // that change is a matching one, and is left out
 }
 
 // cell is an element in the logged list, where LSET may have given it another text.
@@ -36,7 +36,7 @@ func (l *loggedList) fill(k Key, added func(*element)) {
 		return
 	}
 	new(k.Keyspace.List(k.Entry)).Range(0, k.Len(), false, func(text []byte) bool {
-		e := &element{text: string(text), logged: true, pushedAt: -1}
+		e := &element{text: string(text), inLogged: true, pushedAt: -1}
 		l.cells.PushBack(cell{e, e.text})
 		added(e)
 		return true
@@ -46,16 +46,16 @@ func (l *loggedList) fill(k Key, added func(*element)) {
 // apply applies a DEL or an effect on lists to the logged list, and so tells which pushed elements
 // a pop or trim removes. It calls pushed to get the element for each new text, and removed with
 // each element that goes. A cell is an element with its present text, which LSET may change. An
-// element's logged says whether it is in this list.
+// element's inLogged says whether it is in this list.
 func (l *loggedList) apply(e *effect.Effect, pushed func(text []byte) *element, removed func(*element)) {
 	add := func(text []byte) cell {
 		e := pushed(text)
-		e.logged = true
+		e.inLogged = true
 		return cell{e, e.text}
 	}
 	drop := func(node *list.Element) {
 		e := l.cells.Remove(node).(cell).element
-		e.logged = false
+		e.inLogged = false
 		removed(e)
 	}
 

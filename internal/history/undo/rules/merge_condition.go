@@ -25,7 +25,7 @@ func (t *trial) judgeCondition(c *Change, id Part, text []byte) (refused bool, e
 		return false, nil // an increment, as in ZADD GT INCR, is repeated whatever its condition
 	}
 
-	switch found := t.mergedKey().read(id).at(c.TimeMS); {
+	switch found := t.mergedKey().read(id).liveAt(c.TimeMS); {
 	case !found.Exists:
 		// Every condition holds for a missing part.
 	case c.Condition == log.IfAbsent:
@@ -90,7 +90,7 @@ func (t *trial) settleNX(id Part, c *Change) error {
 
 	// A refused SET sets no TTL either. But an EXPIRE after it stands.
 	ttl := t.mergedKey().TTL()
-	if id.Type == state.TypeString && t.ttlSetAt <= old.index {
+	if id.Type == state.TypeString && t.othersSetTTLAt <= old.index {
 		ttl = old.keyTTL
 	}
 	if Passed(ttl, c.TimeMS) || Passed(old.value.TTL, c.TimeMS) {

@@ -22,7 +22,7 @@ type listMerge struct {
 	// An undo or a full copy deletes a list and pushes all its elements again. These pushes are
 	// mostly no new elements.
 	known    map[string][]*element // by text: the elements that the pushes may stand for
-	knownTo  log.Cursor            // the ID of the change that known was made for
+	knownFor log.Cursor            // the ID of the change that known was made for
 	unplaced []*element            // a copy's new elements since its last known one
 }
 
@@ -37,7 +37,7 @@ func (t *trial) hasList() bool { return t.list != nil || t.mergedKey().Type() ==
 func (t *trial) openList() *listMerge {
 	if t.list == nil {
 		t.list = &listMerge{consumed: map[int]bool{}, removed: map[log.Cursor][]*element{}}
-		t.list.logged.fill(t.mergedKey(), func(e *element) { e.node = t.list.merged.PushBack(e) })
+		t.list.logged.fill(t.mergedKey(), func(e *element) { e.mergedNode = t.list.merged.PushBack(e) })
 	}
 	return t.list
 }
@@ -45,9 +45,9 @@ func (t *trial) openList() *listMerge {
 // repeatOnList applies somebody else's change to the merged list. New elements join it at the same
 // end, and the elements that the change has removed from the logged list leave it.
 //
-// An element's node is its place in the merged list, or nil. m.consumed marks the matching pushes
-// of which others have removed an element, as in "bad RPUSH q job, LPOP q". Such a push counts as
-// overwritten, which can make its transaction stay.
+// An element's mergedNode is its place in the merged list, or nil. m.consumed marks the matching
+// pushes of which others have removed an element, as in "bad RPUSH q job, LPOP q". Such a push
+// counts as overwritten, which can make its transaction stay.
 func (t *trial) repeatOnList(c *Change) error {
 	m, op := t.list, c.Effect.Op
 	// Without a listMerge, the logged list and the merged one are the same.
@@ -64,16 +64,16 @@ func (t *trial) repeatOnList(c *Change) error {
 		case c.copyAdds:
 			return m.pushCopied(e)
 		case op == effect.LPush:
-			e.node = m.merged.PushFront(e)
+			e.mergedNode = m.merged.PushFront(e)
 		default:
-			e.node = m.merged.PushBack(e)
+			e.mergedNode = m.merged.PushBack(e)
 		}
 		return e
 	}
 	m.logged.apply(&c.Effect, pushed, func(e *element) {
-		if e.node != nil {
-			m.merged.Remove(e.node)
-			e.node = nil
+		if e.mergedNode != nil {
+			m.merged.Remove(e.mergedNode)
+			e.mergedNode = nil
 		}
 		if e.claimed {
 			m.consumed[e.pushedAt] = true
@@ -98,18 +98,18 @@ func (t *trial) repeatOnList(c *Change) error {
 // element stands before the next known one, or at the end: [a b c] and the copy [n b m] merge to
 // [a n b c m].
 //
-// m.unplaced has the new elements that still wait for a known one. An element's node is its place
-// in the merged list, or nil.
+// m.unplaced has the new elements that still wait for a known one. An element's mergedNode is its
+// place in the merged list, or nil.
 func (m *listMerge) pushCopied(e *element) *element {
 	known := m.takeKnown(e.text)
 	if known == nil {
-		e.node = m.merged.PushBack(e)
+		e.mergedNode = m.merged.PushBack(e)
 		m.unplaced = append(m.unplaced, e)
 		return e
 	}
 	for _, before := range m.unplaced {
-		if known.node != nil && before.node != nil {
-			m.merged.MoveBefore(before.node, known.node)
+		if known.mergedNode != nil && before.mergedNode != nil {
+			m.merged.MoveBefore(before.mergedNode, known.mergedNode)
 		}
 	}
 	m.unplaced = nil
@@ -118,8 +118,8 @@ func (m *listMerge) pushCopied(e *element) *element {
 
 // leaveOutOfList applies the running change c, such as a bad LPOP, to the logged list only. The
 // trial follows that list to know which elements others' later pops remove. m.removed saves the
-// elements that c removes, because an earlier undo or a full copy may push them again. m.knownTo is
-// the ID of the last such rewrite that the trial has prepared for.
+// elements that c removes, because an earlier undo or a full copy may push them again. m.knownFor
+// is the ID of the last such rewrite that the trial has prepared for.
 func (t *trial) leaveOutOfList(c *Change) {
 	m := t.openList()
 	f, _ := t.mainFate()
@@ -130,7 +130,7 @@ func (t *trial) leaveOutOfList(c *Change) {
 		}
 		// An earlier undo writes a list as DEL and RPUSH. Recognize the elements that it pushes again, so
 		// that a later pop finds them in the merged list.
-		if m.knownTo != c.ID {
+		if m.knownFor != c.ID {
 			t.expectRewrite(c)
 		}
 		return cmp.Or(m.takeKnown(e.text), e)
@@ -157,7 +157,7 @@ func (t *trial) expectRewrite(c *Change) {
 		candidates = append(candidates, m.removed[entry.id]...)
 	}
 
-	m.known, m.knownTo = map[string][]*element{}, c.ID
+	m.known, m.knownFor = map[string][]*element{}, c.ID
 	m.unplaced = nil
 	for _, e := range candidates {
 		// pushedAt is negative for an element that the list had before the two lists differed.
@@ -172,10 +172,10 @@ func (t *trial) expectRewrite(c *Change) {
 // removed elements that this RPUSH may put back. Reusing them keeps a merge from having them twice,
 // and lets a later LPOP find them in the merged list.
 //
-// Each element is returned once. One that is in the logged list again (e.logged) is passed over.
+// Each element is returned once. One that is in the logged list again (e.inLogged) is passed over.
 func (m *listMerge) takeKnown(text string) *element {
 	for i, e := range m.known[text] {
-		if !e.logged {
+		if !e.inLogged {
 			m.known[text] = m.known[text][i+1:]
 			return e
 		}
@@ -191,7 +191,7 @@ func (t *trial) doublesElements() bool {
 	for node := t.list.merged.Front(); node != nil; node = node.Next() {
 		e := node.Value.(*element)
 		// An element that only the merged list has comes back. One with a pushedAt is a new push.
-		if !e.logged {
+		if !e.inLogged {
 			returning[e.text] = true
 		} else if e.pushedAt >= 0 {
 			pushedAgain[e.text] = true
@@ -204,10 +204,11 @@ func (t *trial) doublesElements() bool {
 }
 
 // clearMerged empties the merged list, as when its TTL passes. Each element forgets its place there
-// (node), because the logged list may still have it, and a later LPOP must find nothing to remove.
+// (mergedNode), because the logged list may still have it, and a later LPOP must find nothing to
+// remove.
 func (m *listMerge) clearMerged() {
 	for m.merged.Len() > 0 {
-		m.merged.Remove(m.merged.Front()).(*element).node = nil
+		m.merged.Remove(m.merged.Front()).(*element).mergedNode = nil
 	}
 }
 
@@ -218,7 +219,7 @@ func (m *listMerge) mergedValue(key []byte) Value {
 	var sum listSum
 	for node := m.merged.Front(); node != nil; node = node.Next() {
 		text := []byte(node.Value.(*element).text)
-		w.element(effect.RPush, text)
+		w.collect(effect.RPush, text)
 		sum.add(text)
 	}
 	w.flush()

@@ -17,7 +17,7 @@ import (
 // merged value before, and after is the result that c has logged. If the logged value went from 0
 // to 3, a base of 100 gives 103. If the sum fails, the part gets an obstacle and the logged result.
 func (t *trial) increment(c *Change, id Part, base Value, after []byte) []byte {
-	s := sum{base: "0", before: cmp.Or(string(c.previous), "0"), after: string(after)}
+	s := sum{base: "0", before: cmp.Or(string(c.numberBefore), "0"), after: string(after)}
 	if base.Exists {
 		s.base = base.Text
 	}

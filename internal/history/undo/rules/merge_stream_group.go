@@ -124,7 +124,7 @@ var neverDelivered = bytes.Fields([]byte("TIME 0 RETRYCOUNT 0 FORCE JUSTID LASTI
 // They come back behind the group's position, where XREADGROUP would never deliver them. The
 // options in neverDelivered make them idle since the time 0, so XAUTOCLAIM takes them at once.
 func (t *trial) makePending(group []byte, ids [][]byte) (err error) {
-	for some := range slices.Chunk(ids, mostArgs) {
+	for some := range slices.Chunk(ids, maxArgs) {
 		head := [][]byte{group, []byte(undoConsumer), []byte("0")}
 		err = cmp.Or(err, t.fold(effect.XClaim, slices.Concat(head, some, neverDelivered)...))
 	}

@@ -52,7 +52,7 @@ func (k *Keys) Observe(list []Change, c Change) (_ []Change, err error) {
 	// Note what the change has found and what it has left.
 	c.existed, c.ttlBefore = before.Exists, before.TTL()
 	if c.increments() {
-		eachPartOf(&c.Effect, func(id Part, _ []byte) { c.previous = []byte(before.read(id).Text) })
+		eachPartOf(&c.Effect, func(id Part, _ []byte) { c.numberBefore = []byte(before.read(id).Text) })
 	}
 	copyReplaces := c.Copied && replacesPartOf(&c.Effect, before)
 	err = Fold(k.Logged, &c.Effect)

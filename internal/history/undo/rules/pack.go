@@ -21,7 +21,7 @@ func (c *Change) Pack(b []byte) []byte {
 			b = packText(b, arg)
 		}
 	}
-	return packText(packText(b, c.previous), c.Record)
+	return packText(packText(b, c.numberBefore), c.Record)
 }
 
 // Unpack sets c to the first change that Pack has written to packed, and returns the bytes after
@@ -43,7 +43,7 @@ func (c *Change) Unpack(packed, key []byte, args *slab.Of[[]byte]) (rest []byte)
 			c.Effect.Args[i] = u.text()
 		}
 	}
-	c.previous, c.Record = u.text(), u.text()
+	c.numberBefore, c.Record = u.text(), u.text()
 	return u
 }
 

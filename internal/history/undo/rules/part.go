@@ -72,8 +72,8 @@ type Collection struct {
 	effects []effect.Effect // create the key, without its TTL; only in a value that may be written
 }
 
-// at returns the value at a time: a field whose TTL has passed does not exist.
-func (v Value) at(now int64) Value {
+// liveAt returns the value at a time: a field whose TTL has passed does not exist.
+func (v Value) liveAt(now int64) Value {
 	if Passed(v.TTL, now) {
 		return Value{}
 	}

@@ -24,10 +24,10 @@ type Plan struct {
 	batch *Batch // that has decided about the key; nil for a key without transactions
 
 	// If the plan continues after a batch, the changes from this index on are decided; else it is 0.
-	decidedFrom int
-	lastBatchTo int       // the last batch has decided those before this index
-	composer    *composer // for the records of those batches
-	plainPrefix int       // so many of the oldest changes are not undone on any part
+	decidedFrom     int
+	lastBatchTo     int       // the last batch has decided those before this index
+	composer        *composer // for the records of those batches
+	notUndonePrefix int       // so many of the oldest changes are not undone on any part
 
 	first    *trial             // leaves out all matching changes; nil if none is open
 	verdicts [Policies]*verdict // of the first trial; each is nil until it is needed
@@ -115,7 +115,7 @@ func (k *Plan) verdictKeeping(policy Policy, kept keptChanges) (_ *verdict, err 
 			return nil, err
 		}
 		k.second.kept = kept
-		k.second.running = k.secondTrialStart(kept.before)
+		k.second.running = k.secondTrialStart(kept.waiting)
 	}
 	if err := k.second.run(k.Changes); err != nil {
 		return nil, err
@@ -127,10 +127,10 @@ func (k *Plan) verdictKeeping(policy Policy, kept keptChanges) (_ *verdict, err 
 // oldest changes are waiting. 0 is always right, and a higher index saves time.
 //
 // The trial would apply the waiting changes as they were logged, if they are among the first
-// k.plainPrefix changes, of which none is undone. If the last one is logged as a SET, as INCR is,
-// it alone gives the key its value and TTL. So of 1,000 waiting INCRs, the trial runs one.
+// k.notUndonePrefix changes, of which none is undone. If the last one is logged as a SET, as INCR
+// is, it alone gives the key its value and TTL. So of 1,000 waiting INCRs, the trial runs one.
 func (k *Plan) secondTrialStart(waiting int) int {
-	if last := waiting - 1; last > 0 && last < k.plainPrefix && k.Changes[last].Effect.Op == effect.Set {
+	if last := waiting - 1; last > 0 && last < k.notUndonePrefix && k.Changes[last].Effect.Op == effect.Set {
 		return last
 	}
 	return 0
@@ -158,8 +158,8 @@ func (k *Plan) Continue() {
 	if k.composer == nil {
 		k.composer = new(composer)
 		// Count the oldest changes that are not undone, once. A second trial may jump over those.
-		for k.plainPrefix < k.decidedFrom && k.Changes[k.plainPrefix].undone.empty() {
-			k.plainPrefix++
+		for k.notUndonePrefix < k.decidedFrom && k.Changes[k.notUndonePrefix].undone.empty() {
+			k.notUndonePrefix++
 		}
 	}
 }

@@ -54,7 +54,7 @@ func TestWrites(t *testing.T) {
 // TestSmallFrames: many or large elements are written in several effects.
 func TestSmallFrames(t *testing.T) {
 	w := newWorld(t)
-	for _, elements := range []string{strings.Repeat("x ", mostArgs), strings.Repeat("x", mostBytes)} {
+	for _, elements := range []string{strings.Repeat("x ", maxArgs), strings.Repeat("x", maxBytes)} {
 		effects, _ := w.decided("RPUSH k "+elements+" last; bad DEL k", Merge).Writes(true)
 		if len(effects) != 2 || len(effects[1].Args) != 2 {
 			t.Errorf("%d effects, want a full one and one with the last element", len(effects))

@@ -70,10 +70,10 @@ func (v *verdict) leavesWorkForMerge() bool {
 		return false
 	}
 	merged := v.mergedKey()
-	if v.typ == state.TypeNone {
+	if v.newType == state.TypeNone {
 		return merged.Exists && !Passed(merged.TTL(), v.now)
 	}
-	return v.ttl != merged.TTL()
+	return v.newTTL != merged.TTL()
 }
 
 // tally says how much of one matching frame a verdict takes back.
@@ -97,7 +97,7 @@ func (v *verdict) tallyByFrame() []tally {
 			tallies = append(tallies, tally{index: index})
 		}
 		t := &tallies[placeOf[c.ID]]
-		t.partly = t.partly || !c.undone.empty() || !v.kept.at(index).empty()
+		t.partly = t.partly || !c.undone.empty() || !v.kept.partsAt(index).empty()
 		return t
 	}
 
@@ -116,12 +116,12 @@ func (v *verdict) tallyByFrame() []tally {
 	//     of them is kept, tallyOf marks the frame as partly taken back.
 	//   - The write of a matching undo that has only logged its record. It gets a tally without parts,
 	//     which takes it back as a whole.
-	for i := v.kept.before; i < cmp.Or(v.kept.from, len(v.changes)); i++ {
+	for i := v.kept.waiting; i < cmp.Or(v.kept.decidedFrom, len(v.changes)); i++ {
 		c := &v.changes[i]
 		if !c.IsOpen() {
 			continue
 		}
-		if _, known := placeOf[c.ID]; known || (c.ByUndo() && !v.kept.at(i).all) {
+		if _, known := placeOf[c.ID]; known || (c.ByUndo() && !v.kept.partsAt(i).all) {
 			tallyOf(i)
 		}
 	}

@@ -22,7 +22,7 @@ type Rewrite struct {
 // StreamLen returns the number of entries of the stream that the final verdict writes, or 0 if it
 // writes none. The caller builds a long stream without a lock: see BeginRewrite.
 func (k *Plan) StreamLen() int {
-	if v := k.final; v != nil && v.typ == state.TypeStream {
+	if v := k.final; v != nil && v.newType == state.TypeStream {
 		for _, e := range v.edits {
 			if e.to.Exists {
 				return e.to.Collection.Len
@@ -64,7 +64,7 @@ func (r *Rewrite) Finish(now int64) (effects []effect.Effect, pieces [][]byte, o
 		if !v.merges || v.obstacle != "" || deleted {
 			return nil, nil, false
 		}
-		v.ttl = v.mergedKey().TTL()
+		v.newTTL = v.mergedKey().TTL()
 	}
-	return v.withFramesFor(r.pieces, r.journal), r.pieces, !Passed(v.ttl, now)
+	return v.withFramesFor(r.pieces, r.journal), r.pieces, !Passed(v.newTTL, now)
 }

@@ -186,7 +186,7 @@ func TestSkippedIncrements(t *testing.T) {
 	for _, c := range changes {
 		skips = append(skips, c.skipTo)
 	}
-	if !slices.Equal(skips, []int{0, 3, 3, 0, 0, 0}) || string(changes[3].previous) != "0" {
-		t.Errorf("the jumps are %v, and the sum begins at %s", skips, changes[3].previous)
+	if !slices.Equal(skips, []int{0, 3, 3, 0, 0, 0}) || string(changes[3].numberBefore) != "0" {
+		t.Errorf("the jumps are %v, and the sum begins at %s", skips, changes[3].numberBefore)
 	}
 }

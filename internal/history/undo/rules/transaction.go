@@ -60,14 +60,14 @@ type Batch struct {
 
 // keptChanges are the matching changes of a key that stay in force.
 type keptChanges struct {
-	before int             // all that have a lower index: a later batch decides about them
-	from   int             // if not 0, all from this index on: an earlier batch has left them
-	parts  map[int]partSet // by index: the parts on which those in between stay
+	waiting     int             // all that have a lower index: a later batch decides about them
+	decidedFrom int             // if not 0, all from this index on: an earlier batch has left them
+	parts       map[int]partSet // by index: the parts on which those in between stay
 }
 
-// at returns the parts on which the change with an index is kept, if it is a matching change.
-func (k *keptChanges) at(index int) partSet {
-	if index < k.before || (k.from > 0 && index >= k.from) {
+// partsAt returns the parts on which the change with an index is kept, if it is a matching change.
+func (k *keptChanges) partsAt(index int) partSet {
+	if index < k.waiting || (k.decidedFrom > 0 && index >= k.decidedFrom) {
 		return allParts
 	}
 	return k.parts[index]
@@ -75,7 +75,8 @@ func (k *keptChanges) at(index int) partSet {
 
 // equal reports whether both keep the same changes on the same parts.
 func (k *keptChanges) equal(other keptChanges) bool {
-	return k.before == other.before && k.from == other.from && maps.EqualFunc(k.parts, other.parts, partSet.equal)
+	return k.waiting == other.waiting && k.decidedFrom == other.decidedFrom &&
+		maps.EqualFunc(k.parts, other.parts, partSet.equal)
 }
 
 // claim is the claim of one matching change on one part, in the first trial of a key.
@@ -267,7 +268,7 @@ func (k *Plan) decideInBatch(policy Policy) (err error) {
 	}
 	kept := k.keptWithTransactions(policy)
 	// If no change waits, is decided or stays with its transaction, the first trial is enough.
-	if kept.before == 0 && kept.from == 0 && len(kept.parts) == 0 {
+	if kept.waiting == 0 && kept.decidedFrom == 0 && len(kept.parts) == 0 {
 		k.Decide(policy)
 		return nil
 	}
@@ -307,8 +308,8 @@ func (k *Plan) keepBlockedTransactions() {
 // keptWithTransactions returns the changes of the key that are kept on all their parts: those that
 // belong to other batches, and those whose transaction stays under a policy.
 func (k *Plan) keptWithTransactions(policy Policy) keptChanges {
-	kept := keptChanges{before: k.Waiting(), from: k.decidedFrom, parts: map[int]partSet{}}
-	for i := kept.before; i < k.undecided(); i++ {
+	kept := keptChanges{waiting: k.Waiting(), decidedFrom: k.decidedFrom, parts: map[int]partSet{}}
+	for i := kept.waiting; i < k.undecided(); i++ {
 		if tx := k.transactionAt(i); tx != nil && tx.stays[policy] != nil {
 			kept.parts[i] = allParts
 		}
@@ -329,11 +330,11 @@ func (k *Plan) keepParts(kept *keptChanges, policy Policy) {
 	for c := range k.claims {
 		leftAlone := v.leavesToOthers(c.part) && c.part != judgeAgain
 		switch {
-		case kept.at(c.index).all:
+		case kept.partsAt(c.index).all:
 			// The first verdict leaves a part alone that has its former value. But after a transaction
 			// that stays, the former value is what that transaction has left. If a bad SMOVE into x
 			// stays, a later bad DEL of x has lost a member, although x never had that member before.
-			if leftAlone && !v.wholeKey && v.hasFormer(c.part) {
+			if leftAlone && !v.keyIsConflict && v.hasFormer(c.part) {
 				judgeAgain = c.part
 			}
 		case leftAlone || k.batch.whyKept(c, policy) != nil:

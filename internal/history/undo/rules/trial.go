@@ -55,7 +55,7 @@ func (t *trial) fateOn(id Part) fate {
 	switch c := &t.changes[t.running]; {
 	case c.undone.has(id):
 		return skipped
-	case c.Role == Matching && !t.kept.at(t.running).has(id):
+	case c.Role == Matching && !t.kept.partsAt(t.running).has(id):
 		return claimed
 	}
 	return repeated
@@ -70,7 +70,7 @@ func (t *trial) mainFate() (f fate, uniform bool) {
 	if c.undone.all {
 		return skipped, true
 	}
-	kept := t.kept.at(t.running)
+	kept := t.kept.partsAt(t.running)
 	uniform = len(c.undone.some)+len(kept.some) == 0
 	if c.Role == Matching && !kept.all {
 		return claimed, uniform
@@ -143,7 +143,7 @@ func (t *trial) runChange(c *Change) error {
 func (t *trial) touchKey(c *Change) {
 	// Changes before the first claim don't count.
 	if len(t.parts) > 0 {
-		t.changedAt = t.running
+		t.othersChangedAt = t.running
 	}
 
 	// A full copy does not say which commands have led to its values, so it is an obstacle. But where
@@ -196,7 +196,7 @@ func (t *trial) runOnTTL(c *Change) error {
 	f := t.fateOn(TTLPart)
 	if c.setsTTL() {
 		// A later expiry needs to know whose TTL it was.
-		t.ttlFrom = t.running
+		t.loggedTTLSetAt = t.running
 	}
 	switch {
 	case f == claimed:
@@ -206,7 +206,7 @@ func (t *trial) runOnTTL(c *Change) error {
 		}
 	case f == repeated && c.setsTTL():
 		t.touch(TTLPart, c)
-		t.ttlSetAt = t.running
+		t.othersSetTTLAt = t.running
 		return t.setTTL(c.ttlAfter)
 	case f == repeated && !c.exists:
 		// In "bad EXPIRE s 9, SREM s last", the logged TTL ends with the last member, which is a touch.

@@ -85,7 +85,7 @@ func (t *trial) runExpiry(c *Change) error {
 	}
 
 	// Whose work the expiry is depends on the change that has set the logged TTL.
-	setter := &t.changes[t.ttlFrom]
+	setter := &t.changes[t.loggedTTLSetAt]
 	merged, ttl := t.mergedKey(), t.claimedPart(TTLPart)
 	formerHasExpired := ttl != nil && Passed(ttl.former.TTL, c.TimeMS)
 	switch {
@@ -93,9 +93,9 @@ func (t *trial) runExpiry(c *Change) error {
 		// An earlier undo took back "bad EXPIRE h 10", and with it the expiry. If that undo left some
 		// fields as conflicts, the EXPIRE is still open, and claims them again.
 		if setter.IsOpen() {
-			t.claimRest(t.ttlFrom, setter.undone)
+			t.claimRest(t.loggedTTLSetAt, setter.undone)
 		}
-	case ttl != nil && ttl.lastClaim() >= t.ttlSetAt:
+	case ttl != nil && ttl.lastClaim() >= t.othersSetTTLAt:
 		// After "bad EXPIRE k 10", the loss of the key is the work of that change.
 		t.claimRest(ttl.lastClaim(), partSet{})
 		t.emptied = true

@@ -14,8 +14,8 @@ type verdict struct {
 
 	// How the found key changes.
 	edits   []edit
-	typ     state.Type // of the key afterwards; TypeNone if there is no key then
-	ttl     int64      // of the key afterwards
+	newType state.Type // of the key afterwards; TypeNone if there is no key then
+	newTTL  int64      // of the key afterwards
 	fresh   bool       // nothing is left of the found key
 	expired bool       // the key is deleted, because its former TTL has passed
 
@@ -25,10 +25,10 @@ type verdict struct {
 	discardsAllFrom int  // from this index on it discards them on all parts; or len(changes)
 
 	// What becomes of the matching changes.
-	outcomes  []outcome // by the number of the part
-	conflicts []*partHistory
-	wholeKey  bool  // the whole key is one conflict
-	cause     Cause // of the conflicts whose parts have no obstacle of their own
+	outcomes      []outcome // by the number of the part
+	conflicts     []*partHistory
+	keyIsConflict bool  // the whole key is one conflict
+	cause         Cause // of the conflicts whose parts have no obstacle of their own
 }
 
 // outcome says what becomes of the matching changes of a part.
@@ -50,7 +50,7 @@ type edit struct {
 func (t *trial) judge(policy Policy, found Key, now int64) *verdict {
 	v := t.memory.verdicts.One()
 	*v = verdict{
-		trial: t, found: found, now: now, typ: found.Type(), ttl: found.TTL(),
+		trial: t, found: found, now: now, newType: found.Type(), newTTL: found.TTL(),
 		discardsAllFrom: len(t.changes), outcomes: make([]outcome, len(t.parts)), cause: CauseChanged,
 	}
 	if policy != Merge {
@@ -89,7 +89,7 @@ func (v *verdict) planMergedKey() (obstacle Cause) {
 		}
 	}
 	if merged.Exists {
-		v.ttl = merged.TTL()
+		v.newTTL = merged.TTL()
 	}
 
 	// Such a field can't stay if the merged key is no hash.
@@ -112,14 +112,14 @@ func (v *verdict) planExpiry() {
 
 // planNoKey replaces all that is planned by the deletion of the found key.
 func (v *verdict) planNoKey() {
-	v.typ, v.ttl = state.TypeNone, state.NoDeadline
+	v.newType, v.newTTL = state.TypeNone, state.NoDeadline
 	v.edits, v.fresh = nil, v.found.Exists
 }
 
 // planValue plans an edit that gives a part a value, unless the found key has that value. A field
 // whose TTL has passed counts as missing.
 func (v *verdict) planValue(p *partHistory, target Value) {
-	e := edit{p, v.found.read(p.Part).at(v.now), target.at(v.now)}
+	e := edit{p, v.found.read(p.Part).liveAt(v.now), target.liveAt(v.now)}
 	if e.from.equal(e.to) {
 		return
 	}
@@ -152,15 +152,15 @@ func (v *verdict) planType() bool {
 		typ = v.found.Type()
 	}
 	if typ == state.TypeNone {
-		v.ttl = state.NoDeadline
+		v.newTTL = state.NoDeadline
 	}
-	v.typ, v.fresh = typ, typ != v.found.Type()
+	v.newType, v.fresh = typ, typ != v.found.Type()
 	return remaining == 0 || !v.fresh
 }
 
 // leaveKey drops all that is planned, so that the key stays as it is. All parts get the outcome o.
 func (v *verdict) leaveKey(o outcome) {
-	v.typ, v.ttl = v.found.Type(), v.found.TTL()
+	v.newType, v.newTTL = v.found.Type(), v.found.TTL()
 	v.edits, v.fresh = nil, false
 	v.conflicts = nil
 	for i := range v.outcomes {
@@ -192,7 +192,7 @@ func (v *verdict) hasFormer(p *partHistory) bool {
 	if p.Part == TTLPart {
 		return v.found.TTL() == p.former.TTL
 	}
-	return v.found.read(p.Part).at(v.now).equal(p.former.at(v.now))
+	return v.found.read(p.Part).liveAt(v.now).equal(p.former.liveAt(v.now))
 }
 
 // mergesToFormer reports whether a part has its former value in the merged key.
@@ -256,4 +256,4 @@ func (v *verdict) blocks(p *partHistory, index int) bool {
 }
 
 // changesKey reports whether the verdict changes the found key's value or TTL.
-func (v *verdict) changesKey() bool { return len(v.edits) > 0 || v.fresh || v.ttl != v.found.TTL() }
+func (v *verdict) changesKey() bool { return len(v.edits) > 0 || v.fresh || v.newTTL != v.found.TTL() }

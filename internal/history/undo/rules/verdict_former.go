@@ -13,7 +13,7 @@ func (v *verdict) planFormerKey(overwrite bool) {
 			v.leaveKey(harmless)
 			return
 		}
-		if written := v.changedAt > ttl.claims[0]; !written || overwrite {
+		if written := v.othersChangedAt > ttl.claims[0]; !written || overwrite {
 			v.discards, v.discardsAllFrom = written, ttl.claims[0]
 			v.planExpiry()
 			return
@@ -74,9 +74,9 @@ func (v *verdict) differsFromFormer() bool {
 // claimed TTL goes back like any other part.
 func (v *verdict) planFormerTTL(overwrite bool) {
 	// A key that comes back gets the TTL that it had last, unless a claim says otherwise.
-	willExist := v.typ != state.TypeNone
+	willExist := v.newType != state.TypeNone
 	if !v.found.Exists && willExist {
-		v.ttl = v.lastTTL
+		v.newTTL = v.lastTTL
 	}
 
 	switch ttl := v.claimedPart(TTLPart); {
@@ -86,9 +86,9 @@ func (v *verdict) planFormerTTL(overwrite bool) {
 		// The former TTL returns. After "bad EXPIRE k 5, EXPIRE k 60", that discards the second EXPIRE.
 		v.discards = v.discards || v.isTouched(ttl)
 		if willExist {
-			v.ttl = ttl.former.TTL
+			v.newTTL = ttl.former.TTL
 		}
-	case ttl.former.TTL == v.ttl || (!willExist && len(v.conflicts) > 0):
+	case ttl.former.TTL == v.newTTL || (!willExist && len(v.conflicts) > 0):
 		// The TTL is as it was, or its missing key is reported already.
 		v.outcomes[ttl.number] = v.outcomeWithoutConflict(ttl)
 	default:
@@ -97,7 +97,7 @@ func (v *verdict) planFormerTTL(overwrite bool) {
 	}
 
 	// Nothing comes back only to expire.
-	if Passed(v.ttl, v.now) {
+	if Passed(v.newTTL, v.now) {
 		v.leaveKey(harmless)
 	}
 }
@@ -113,8 +113,8 @@ func (v *verdict) leaveNewKey() {
 	if v.recreated {
 		v.cause = CauseCreatedAgain
 	}
-	v.wholeKey = v.differsFromFormer()
-	if !v.wholeKey {
+	v.keyIsConflict = v.differsFromFormer()
+	if !v.keyIsConflict {
 		for _, p := range v.parts {
 			v.outcomes[p.number] = v.outcomeWithoutConflict(p)
 		}
@@ -133,13 +133,13 @@ func (v *verdict) replaceNewKey() {
 
 	// Parts whose first claim is after the end have belonged to a later key of this name.
 	for p := range v.claimedValueParts {
-		if former := p.former.at(v.now); former.Exists && p.Type == typ && p.claims[0] <= end {
-			v.typ = typ
+		if former := p.former.liveAt(v.now); former.Exists && p.Type == typ && p.claims[0] <= end {
+			v.newType = typ
 			v.edits = append(v.edits, edit{p, v.found.read(p.Part), former})
 		}
 	}
-	if ttl := v.claimedPart(TTLPart); ttl != nil && ttl.claims[0] <= end && v.typ != state.TypeNone {
-		v.ttl = ttl.former.TTL
+	if ttl := v.claimedPart(TTLPart); ttl != nil && ttl.claims[0] <= end && v.newType != state.TypeNone {
+		v.newTTL = ttl.former.TTL
 	}
 }
 
