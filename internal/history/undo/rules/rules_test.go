@@ -65,6 +65,8 @@ func TestTTLs(t *testing.T) {
 		"INCR and KEEPTTL don't": `SET n 1 PXAT 5000; bad PERSIST n; INCR n; bad PEXPIREAT n 7000; SET n 9 KEEPTTL;
 			keep = edits n.ttl; PEXPIRETIME n = 5000`,
 		"bad SET claims none": `SET k v; bad SET k x; PEXPIREAT k 5000; keep = edits k; PEXPIRETIME k = 5000`,
+		"bad DEL claims none": `SADD s a; bad DEL s; bad SADD s b; PEXPIREAT s 5000; keep = edits s.a, edits s.b;
+			PEXPIRETIME s = 5000`,
 		"expired by the bad": `HSET h a 1; bad PEXPIREAT h 2000; HSET h b 1; at 2000; keep = edits h.a, edits h.b;
 			PTTL h = -1`,
 		"and created again":  `SET n 5; bad PEXPIREAT n 2000; at 2000; INCR n; merge; GET n = 6`,
@@ -117,6 +119,8 @@ func TestOverwrite(t *testing.T) {
 		"none had a value":       `bad SET k x; bad DEL k; SET k y; overwrite; EXISTS k = 0`,
 		"refilled by the bad": `SADD k a; bad DEL k; bad SADD k x; SADD k b; bad DEL k; SET k y; overwrite;
 			SMISMEMBER k a b x = 1 1 0`,
+		"a new key after a bad one": `p SADD k x; p DEL k; q SADD k x y; overwrite p; EXISTS k = 0; SADD k y;
+			keep q = nothing`,
 		"same value":   `SET k 1; p DEL k; q SET k 1; overwrite p = nothing; keep q = nothing`,
 		"increments":   `SET n 1; p INCRBY n 10; q INCRBY n 100; INCR n; overwrite p; overwrite q = nothing; GET n = 1`,
 		"older client": `SET n 1; p INCRBY n 10; INCR n; q INCRBY n 100; INCR n; overwrite q; INCR n; merge p; GET n = 3`,

@@ -54,6 +54,28 @@ func TestCondenseList(t *testing.T) {
 	}
 }
 
+// TestEndsOfTraffic: the first and the last change of a stretch of traffic stay as they were
+// logged.
+func TestEndsOfTraffic(t *testing.T) {
+	const traffic = "bad RPUSH k x; RPUSH k a; RPUSH k b; RPUSH k c; "
+	for last, want := range map[string][]int{
+		"RPUSH k d":     {2, 3},
+		"bad RPUSH k d": {2},
+		"LSET k 0 d":    {2},
+		"DEL k":         {2},
+	} {
+		var got []int
+		for i, c := range CondenseList(Key{}, newWorld(t).decided(traffic+last, Merge).Changes) {
+			if c.condensed {
+				got = append(got, i)
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("before %s, the changes %v are condensed, want %v", last, got, want)
+		}
+	}
+}
+
 // TestCondense: an undo gives the same string if writes that follow each other become one.
 func TestCondense(t *testing.T) {
 	plain, w := newWorld(t), newWorld(t)
