@@ -60,7 +60,7 @@
 //
 // Words of lists and streams:
 //
-//	element      one push of a text. The logged and the merged list share it, so a pop finds it in both
+//	element      one push of a text. The logged and the merged list share the same element
 //	known        of an element: a DEL and RPUSH by an earlier undo or a full copy may put it back
 //	traffic      others' pushes and removals in a list, with no other change between them
 //	lost         of an entry: only the merged stream has it, so no consumer could read it
@@ -90,8 +90,7 @@
 // of its claims, oldest first. p.replacedAt is the index of the last touch that has replaced it.
 //
 // A trial t changes only the merged key: t.fold and t.apply write there. t.obstruct notes an
-// obstacle for the whole key, and the trial goes on. An error is a fault, and never means a
-// conflict.
+// obstacle for the whole key, and the trial goes on.
 //
 // A verdict v embeds its trial, and only plans. v.edits, v.newType and v.newTTL say what becomes of
 // v.found; TypeNone means no key. v.merges is set if the policy is Merge and the key has no
