@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"net/netip"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/vfs"
@@ -16,6 +17,7 @@ func FuzzFrameDecode(f *testing.F) {
 	e := NewEncoder(1, Cursor{7, 3}, 0)
 	e.Begin(5, ByScript, 9, 3)
 	e.Append(set("key", "value"))
+	e.SetAuthor(Author{}.WithAddress(netip.MustParseAddrPort("10.0.3.7:51422")))
 	e.SetCommand(CommandNamed("DEL"), 2)
 	e.Attach([]byte("undo"), []byte("old"))
 	e.Append(&effect.Effect{Op: effect.Del, Args: [][]byte{[]byte("a"), []byte("b")}})
@@ -62,12 +64,12 @@ func FuzzFrameDecode(f *testing.F) {
 
 // trailerSize adds up the parts of a frame's trailer. stored begins with the frame's bytes.
 func trailerSize(fr *Frame, stored []byte) int {
-	n := len(fr.author) + len(fr.Undo) + len(fr.Old)
+	n := len(fr.author) + len(fr.Undo) + len(fr.Old) + len(fr.address)
 	if stored[posFlags]&flagCommand == 0 {
 		return n
 	}
 	size, _ := frameSize(stored) // the frame was decoded
-	if le.Uint32(stored[size-CommandSize:])&attachedBit != 0 {
+	if le.Uint32(stored[size-len(fr.address)-CommandSize:])&attachedBit != 0 {
 		n += attachmentLengths
 	}
 	return n + CommandSize
