@@ -412,8 +412,12 @@ func (s *shardScan) checkClean() (clean bool, err error) {
 		return false, s.missing(found.Segment+1, fmt.Sprintf(": the log was closed cleanly in segment %d", end.Segment))
 	}
 	if len(s.strays) > 0 || found != *end {
-		return false, &CorruptError{File: s.newest().path(), Position: s.end.pos, Cursor: found.Cursor, Err: corruptf(
-			"the log was closed at %v, byte %d of segment %d, but now ends earlier", end.Cursor, end.Size, end.Segment)}
+		err = corruptf("the log was closed at %v, byte %d of segment %d, but now ends earlier",
+			end.Cursor, end.Size, end.Segment)
+		if s.reason != nil { // in an archive it names the object that is missing
+			err = fmt.Errorf("%w (%w)", err, s.reason)
+		}
+		return false, &CorruptError{File: s.newest().path(), Position: s.end.pos, Cursor: found.Cursor, Err: err}
 	}
 	return s.size == end.Size, nil
 }

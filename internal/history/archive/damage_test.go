@@ -66,6 +66,11 @@ func damageAll(t *testing.T, l *life, damage func(name string)) {
 	t.Helper()
 	l.o.Grace = 1
 	l.open2()
+	for range 2 { // the newest segments get several objects
+		l.write(5)
+		l.record()
+		l.pass()
+	}
 	for _, name := range names(t, l.store) {
 		whole := content(t, l.store, name)
 		damage(name)
