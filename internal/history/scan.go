@@ -63,7 +63,7 @@ func (h *History) scan(shard int, from log.Cursor, stop stopFunc, salvage bool, 
 	}
 	g := region{end: from}
 	r, err := h.dir.Log(shard).NewReader(from, log.ReaderOptions{Limit: log.LimitWritten, Follow: true})
-	if salvage && errors.Is(err, log.ErrGone) {
+	if salvage && isUnreadable(err) {
 		return g, nil
 	}
 	if err != nil {
@@ -79,8 +79,7 @@ func (h *History) scan(shard int, from log.Cursor, stop stopFunc, salvage bool, 
 		case errors.Is(err, io.EOF):
 			g.end, g.open = r.Cursor(), true
 			return g, nil
-		// A bad sector gives EIO.
-		case err != nil && salvage && (errors.Is(err, log.ErrCorrupt) || errors.Is(err, syscall.EIO)):
+		case salvage && isUnreadable(err):
 			return g, nil
 		case err != nil:
 			return g, err
@@ -101,6 +100,12 @@ func (h *History) scan(shard int, from log.Cursor, stop stopFunc, salvage bool, 
 		}
 		t.one()
 	}
+}
+
+// isUnreadable reports whether an error says that frames are damaged or missing. A bad sector gives
+// EIO. A generation that has lost its first segment gives ErrGone.
+func isUnreadable(err error) bool {
+	return errors.Is(err, log.ErrCorrupt) || errors.Is(err, log.ErrGone) || errors.Is(err, syscall.EIO)
 }
 
 // findRegions finds the regions of all shards. A region begins at the base's cursor. It ends before

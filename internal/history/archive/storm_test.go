@@ -24,7 +24,7 @@ import (
 )
 
 var (
-	stormSteps = flag.Int("archive.steps", 60, "steps of TestStorm")
+	stormSteps = flag.Int("archive.steps", 120, "steps of TestStorm")
 	stormSeed  = flag.Uint64("archive.seed", 1, "seed of TestStorm")
 )
 
