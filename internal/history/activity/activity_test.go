@@ -116,6 +116,27 @@ var accidents = map[string]struct {
 		w.write(then+2, 5, port(7), "EXPIRE rate:")
 		w.write(then+7, 500, port(7), "EXPIRE sess:")
 	}, "new 507 0..506 ADDR H:7 COMMAND EXPIRE PREFIX queue: PREFIX rate: PREFIX sess: DB 0"},
+	"a port that another connection had": {func(w *world) {
+		w.write(then-4*second, 1, port(7), "SET sess:")
+		w.write(then, 2, port(7), "EXPIRE queue:")
+		w.write(then+2, 500, port(7), "EXPIRE sess:")
+	}, "new 502 0..501 ADDR H:7 COMMAND EXPIRE PREFIX queue: PREFIX sess: DB 0"},
+	"a slow beginning": {func(w *world) {
+		for i := range 80 {
+			w.write(then+50*int64(i), 1, port(1000+i), "UNLINK sess:")
+		}
+		for i := range 400 {
+			w.write(then+4*second+int64(i), 1, port(2000+i), "UNLINK sess:")
+		}
+	}, "burst 480 0..4399 ADDR H COMMAND UNLINK EXACT PREFIX sess: DB 0"},
+	"a habit that seldom fits into one second": {func(w *world) {
+		for ms := start + 990; ms < end; ms += 5 * second {
+			if ms != then {
+				w.write(ms, 20, port(7), "SET window:")
+			}
+		}
+		w.write(then+100, 20, port(7), "SET window:")
+	}, ""},
 	"batches with pauses": {func(w *world) {
 		for i := range int64(6) {
 			w.write(then+i*8*second, 100, port(7), "DEL sess:")

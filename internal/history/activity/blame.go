@@ -31,7 +31,7 @@ type cellKey struct {
 	typed log.Command
 }
 
-// connection is what the second reading has seen of a connection.
+// connection is what the second reading has seen of a connection around some time.
 type connection struct {
 	span
 	cells     []*cell
@@ -41,8 +41,24 @@ type connection struct {
 // closeUp is the result of the second reading.
 type closeUp struct {
 	*survey
-	bursts      map[*burst][]*cell
-	connections map[history.Sender]*connection
+	bursts   map[*burst][]*cell
+	bySender map[history.Sender][]*cell // only senders with a port
+}
+
+// connectionIn returns what a sender with a port has done in a span, or nil. At other times the
+// same port may belong to another connection.
+func (u *closeUp) connectionIn(during span, by history.Sender) *connection {
+	conn := connection{oneFamily: true}
+	for _, c := range u.bySender[by] {
+		if c.overlaps(during) {
+			conn.span, conn.cells = conn.union(c.span), append(conn.cells, c)
+			conn.oneFamily = conn.oneFamily && conn.cells[0].kind.family == c.kind.family
+		}
+	}
+	if conn.cells == nil {
+		return nil
+	}
+	return &conn
 }
 
 // readAround reads the log around some spans, and counts by connection.
@@ -76,14 +92,11 @@ func (s *survey) readAround(spans []span) (*closeUp, error) {
 		}
 	}
 
-	u := &closeUp{survey: s, bursts: map[*burst][]*cell{}, connections: map[history.Sender]*connection{}}
+	u := &closeUp{survey: s, bursts: map[*burst][]*cell{}, bySender: map[history.Sender][]*cell{}}
 	for _, c := range slices.AppendSeq(slices.Collect(maps.Values(inside)), maps.Values(outside)) {
 		u.bursts[c.burst] = append(u.bursts[c.burst], c)
 		if c.by.IsConnection() {
-			conn := entry(u.connections, c.by)
-			conn.oneFamily = len(conn.cells) == 0 || (conn.oneFamily && conn.cells[0].kind.family == c.kind.family)
-			conn.span = conn.union(c.span)
-			conn.cells = append(conn.cells, c)
+			u.bySender[c.by] = append(u.bySender[c.by], c)
 		}
 	}
 	return u, nil
@@ -153,7 +166,7 @@ func (u *closeUp) narrow(b *burst, cells []*cell, innocent int64) *group {
 	// "xargs -n 1 redis-cli DEL" has a connection for each key. These tell the time of the accident
 	// to the millisecond, so that the undo takes few of the application's changes along.
 	newcomers := slices.DeleteFunc(slices.Clone(cells), func(c *cell) bool {
-		conn := u.connections[c.by]
+		conn := u.connectionIn(b.widen(margin), c.by)
 		return conn != nil && (conn.first < b.first || !conn.oneFamily)
 	})
 	if len(newcomers) > 0 && changesIn(newcomers) >= needed {
@@ -184,11 +197,12 @@ func (u *closeUp) joinPrefixes(groups []*group) (joined []*group) {
 
 	// EXPIRE on all keys also hits the only two keys of "queue:", which are no burst.
 	for _, g := range joined {
-		conn := u.connections[g.by]
+		near := g.widen(margin / 2)
+		conn := u.connectionIn(near, g.by)
 		if conn == nil || !conn.oneFamily {
 			continue
 		}
-		near := g.widen(margin / 2).within(u.span)
+		near = near.within(u.span)
 		for _, c := range conn.cells {
 			if !c.blamed && near.has(c.first) && near.has(c.last) {
 				g.addCell(c)
@@ -210,7 +224,7 @@ func (u *closeUp) sameLoop(a, b *group) bool {
 	if u.undoBetween(a.last, b.first) {
 		return false
 	}
-	if conn := u.connections[a.by]; conn != nil && conn.oneFamily {
+	if conn := u.connectionIn(a.union(b.span).widen(margin/2), a.by); conn != nil && conn.oneFamily {
 		return true
 	}
 

@@ -6,12 +6,15 @@ import (
 	"github.com/kevydb/kevy/log"
 )
 
-// A bucket begins a burst if it has burstFactor times the usual changes, and burstLeast more. Usual
-// is the median of the usualBuckets before it. A mean would rise with an earlier accident.
+// A rise is a time with more than twice the usual changes. It is a burst if an early bucket has
+// burstFactor times the usual changes, and burstLeast more. Usual is the median of the usualBuckets
+// before the rise. A mean would grow with an earlier accident.
 const (
 	burstFactor  = 4
 	burstLeast   = 20
 	usualBuckets = 60
+	earlyBuckets = 15
+	riseLeast    = burstLeast / 4
 	// habitBursts is how many bursts of similar size make a habit, such as a cron job.
 	habitBursts = 4
 	// mostBursts is how many of a kind's newest bursts are looked at.
@@ -21,7 +24,7 @@ const (
 // burst is a time in which a kind is unusual.
 type burst struct {
 	span
-	reason  Reason
+	reason  Reason // "" for a rise that is too low
 	changes int64
 	usual   uint32 // changes in a bucket
 	small   bool   // a few deletions that are new
@@ -60,18 +63,19 @@ func (s *survey) findBursts(k *kind) {
 	k.bursts = slices.Clone(k.bursts[max(0, len(k.bursts)-mostBursts):])
 }
 
-// risesOf returns the times in which a kind is far above its usual rate, oldest first.
+// risesOf returns the times in which a kind is above its usual rate, oldest first.
 func (s *survey) risesOf(k *kind) (rises []burst) {
 	from := 0 // the buckets before this one say nothing about the usual rate
 	for i := 1; i < len(k.buckets); i++ {
-		if k.buckets[i] < burstLeast {
+		if k.buckets[i] <= riseLeast {
 			continue
 		}
 		usual := median(k.buckets[max(from, i-usualBuckets):i])
-		if k.buckets[i] < burstFactor*usual+burstLeast {
+		calm := 2*usual + riseLeast
+		if k.buckets[i] <= calm {
 			continue
 		}
-		last, changes := endOfRise(k.buckets, i, 2*usual+burstLeast/4)
+		last, changes := endOfRise(k.buckets, i, calm)
 
 		// An application that starts soon after the server, and keeps running, sets the usual rate.
 		during := s.timeOf(i, last)
@@ -81,10 +85,17 @@ func (s *survey) risesOf(k *kind) (rises []burst) {
 		}
 
 		// The first and the last changes may be too few to raise their buckets.
-		rises = append(rises, burst{span: during.widen(s.bucketMS), reason: Burst, changes: changes, usual: usual})
+		rise := burst{span: during.widen(s.bucketMS), changes: changes, usual: usual}
 
 		// A long rise becomes the usual rate, and an accident may happen on top of it.
-		i = min(last, i+usualBuckets)
+		early := k.buckets[i : min(last, i+earlyBuckets)+1]
+		if slices.Max(early) >= burstFactor*usual+burstLeast {
+			rise.reason = Burst
+			i = min(last, i+usualBuckets)
+		} else {
+			i += len(early) - 1
+		}
+		rises = append(rises, rise)
 	}
 	return rises
 }
@@ -108,10 +119,14 @@ func median(counts []uint32) uint32 {
 	return sorted[(len(sorted)-1)/2]
 }
 
-// withoutHabits removes the rises that have recurred for as long as the log tells. The batches of a
-// script that has begun lately are no habit, however regular they are.
+// withoutHabits returns the bursts among the rises, except those that have recurred for as long as
+// the log tells. Low rises count too, because 20 changes fall into one bucket only now and then.
+// The batches of a script that has begun lately are no habit, however regular they are.
 func (s *survey) withoutHabits(rises []burst) (rest []burst) {
 	for _, b := range rises {
+		if b.reason == "" {
+			continue
+		}
 		var alike int64
 		var starts span
 		for _, other := range rises {

@@ -27,8 +27,9 @@ async function main() {
     await sessions.destroy(`visitor-${n - 10}`);
   });
 
+  // All windows begin together. Twenty of them would be a burst, until the log is long enough to show the habit.
   const limiter = new RateLimiterRedis({ storeClient: new Redis(url), points: 100, duration: 5 });
-  every(50, (n) => limiter.consume(`user-${n % 20}`));
+  every(50, (n) => limiter.consume(`user-${n % 15}`));
 
   const locks = new Redlock([new Redis(url)]);
   every(100, async (n) => (await locks.lock(`lock:${n}`, hour)).unlock());
