@@ -54,6 +54,13 @@ func (t *trial) repeatOnString(c *Change, k Key) error {
 	if c.increments() {
 		text = t.increment(c, id, k.read(id), text)
 	}
+
+	// A rate limiter sends "SET n 0 NX EX 5" before each INCR. After a bad DEL, the former window can
+	// end before the logged one. That SET would then have begun a new window, but it has changed
+	// nothing and is not in the log. Without the logged TTL, the counter would never expire.
+	if !k.Exists && c.increments() && t.hasTTLOfNX(c) {
+		return t.fold(effect.Set, text, pxat, number(c.ttlAfter))
+	}
 	return t.setPart(id, text, state.NoDeadline)
 }
 

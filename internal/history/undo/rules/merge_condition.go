@@ -44,6 +44,16 @@ func (t *trial) judgeCondition(c *Change, id Part, text []byte) (refused bool, e
 	return refused, nil
 }
 
+// hasTTLOfNX reports whether the logged key has a TTL after the change c, and somebody else's SET
+// with NX has set that TTL. t.othersSetTTLAt is the index of others' last change of the TTL.
+func (t *trial) hasTTLOfNX(c *Change) bool {
+	if t.othersSetTTLAt == 0 || c.ttlAfter == state.NoDeadline {
+		return false
+	}
+	setter := &t.changes[t.othersSetTTLAt]
+	return setter.Condition == log.IfAbsent && setter.ttlAfter == c.ttlAfter
+}
+
 // displaced is a part of the merged key as it was before a write with NX replaced it.
 //
 // Such a write has succeeded only because a matching change had removed the part. If it has taken a

@@ -60,6 +60,10 @@ func TestMergeConditions(t *testing.T) {
 		"later EXPIRE": `SET n 5 PXAT 2000; bad DEL n; SETNX n 0; PEXPIREAT n 3000; INCR n; merge;
 			PEXPIRETIME n = 3000`,
 		"window has ended": `SET n 5 PXAT 2000; bad DEL n; SET n 0 NX PXAT 3000; at 2000; INCR n; merge; GET n = 1`,
+		"next window": `SET n 5 PXAT 2000; bad DEL n; SET n 0 NX PXAT 3000; INCR n; at 2000; INCR n; merge;
+			GET n = 1; PEXPIRETIME n = 3000; merge = nothing`,
+		"next window has ended": `SET n 5 PXAT 2000; bad DEL n; SET n 0 NX PXAT 3000; INCR n; at 2000; INCR n; at 3000;
+			SET n 0 NX PXAT 4000; INCR n; merge; GET n = 1; PEXPIRETIME n = 4000`,
 	})
 }
 
