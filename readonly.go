@@ -1,6 +1,9 @@
 package kevy
 
-import "github.com/kevydb/kevy/internal/engine"
+import (
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history"
+)
 
 // WithReadOnly opens the directory without a lock, and changes no file in it. So a server may be
 // using the directory, and the directory may be on a read-only disk.
@@ -12,8 +15,14 @@ func (c Config) WithReadOnly() Config { c.ReadOnly = true; return c }
 
 // openEngine opens the engine that the configuration describes.
 func (c Config) openEngine() (*engine.Engine, *engine.Report, error) {
-	if c.ReadOnly {
-		return engine.OpenReadOnly(c.options())
+	o := c.options()
+	if c.Dir != "" {
+		if err := history.CheckFinished(o.Log.FS, o.Log.Dir); err != nil {
+			return nil, nil, err
+		}
 	}
-	return engine.Open(c.options())
+	if c.ReadOnly {
+		return engine.OpenReadOnly(o)
+	}
+	return engine.Open(o)
 }

@@ -3,7 +3,9 @@ package kevy_test
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -93,5 +95,17 @@ func TestRestoreRefuses(t *testing.T) {
 	}
 	if err := (kevy.Config{History: -1}).Validate(); err == nil {
 		t.Error("a negative History was taken")
+	}
+}
+
+// TestOpenAfterAKilledRestore: the remains of a restore must not open as an empty store.
+func TestOpenAfterAKilledRestore(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, ".restoring"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	_, err := kevy.Open(kevy.DefaultConfig().WithDir(dir))
+	if err == nil || !strings.Contains(err.Error(), "run kevy restore again") {
+		t.Errorf("Open: %v", err)
 	}
 }

@@ -28,10 +28,7 @@ func restoreOnStart(cfg *config.Config, logger *slog.Logger, signals <-chan os.S
 			return fmt.Errorf("archive-restore-on-start: %w", err)
 		}
 	}
-	if history.IsUnfinished(vfs.OS(), dir) {
-		return fmt.Errorf("a restore into %s has not finished: run kevy restore again, or delete the directory", cfg.Dir)
-	}
-	return nil
+	return history.CheckFinished(vfs.OS(), dir)
 }
 
 // awaitRestore runs restoreNewest. Meanwhile it answers clients and probes, and watches signals.

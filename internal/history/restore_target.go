@@ -69,9 +69,13 @@ func (t *target) staged() string { return path.Join(t.stage(), "data") }
 // isDataFolder reports whether an entry of a data directory has segments or snapshots.
 func isDataFolder(name string) bool { return name == "snapshots" || shardDir.MatchString(name) }
 
-// IsUnfinished reports whether a restore into a directory has begun, and has not finished.
-func IsUnfinished(fsys vfs.FS, dir string) bool {
-	return engine.Exists(fsys, path.Join(dir, stageName)) && !engine.Exists(fsys, path.Join(dir, manifestName))
+// CheckFinished returns an error if a restore into a directory has begun, and has not finished. A
+// store would take such a directory for a new one, and start empty.
+func CheckFinished(fsys vfs.FS, dir string) error {
+	if engine.Exists(fsys, path.Join(dir, stageName)) && !engine.Exists(fsys, path.Join(dir, manifestName)) {
+		return fmt.Errorf("a restore into %s has not finished: run kevy restore again, or delete the directory", dir)
+	}
+	return nil
 }
 
 // HasNoStore reports whether a directory is missing, or has nothing of a store but the remains of
