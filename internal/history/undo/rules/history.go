@@ -51,7 +51,7 @@ type keyHistory struct {
 
 	emptied   bool  // a matching change has left no key, and nothing has created it since
 	recreated bool  // somebody else has created the key while it was emptied
-	lastTTL   int64 // the TTL that the logged key had when it last ceased to exist
+	lastTTL   int64 // of the logged key when it last ended; the merged one if that TTL or end is undone
 }
 
 // claim notes that the matching change with the given index has changed a part. The first claim

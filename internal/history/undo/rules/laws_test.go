@@ -18,7 +18,10 @@ var histories = flag.Int("rules.histories", 0, "random histories; 0 is 2,000, or
 // The commands of random histories, by the first letter of their keys. K and J are two keys, M is a
 // field or member, N a small number, and T a time soon to come.
 var randomCommands = map[byte][]string{
-	'n': {"SET K N", "SET K N PXAT T", "INCRBY K N", "DECRBY K N", "APPEND K N", "MSET K N J N", "SET K N NX"},
+	'n': {
+		"SET K N", "SET K N PXAT T", "INCRBY K N", "DECRBY K N", "APPEND K N", "MSET K N J N", "SET K N NX",
+		"SET K N NX PXAT T",
+	},
 	'h': {"HSET K M N", "HSET K M N M N", "HDEL K M", "HINCRBY K M N", "HPEXPIREAT K T FIELDS 1 M", "HSETNX K M N"},
 	's': {"SADD K M", "SADD K M M", "SREM K M", "SMOVE K J M", "SPOP K 9"},
 	'z': {"ZADD K N M", "ZADD K N M N M", "ZREM K M", "ZINCRBY K N M", "ZPOPMIN K", "ZADD K GT N M"},

@@ -295,11 +295,27 @@ func (k *Plan) decideInBatch(policy Policy) (err error) {
 // Only a second trial shows these. In "bad DEL h, bad HSET h a 1", let each be in a transaction,
 // and let the second one stay. Its HSET has now created h again, so Keep can't take back the DEL.
 func (k *Plan) keepBlockedTransactions() {
+	keepTransactionAt := func(index int) {
+		tx := k.transactionAt(index)
+		if tx != nil && tx.stage == inOpenBatch && k.batch.mustStay[tx] == nil {
+			k.batch.mustStay[tx] = &Reason{k.Key, overtaken}
+		}
+	}
 	for _, p := range k.final.parts {
 		for _, index := range p.claims {
-			tx := k.transactionAt(index)
-			if tx != nil && tx.stage == inOpenBatch && k.batch.mustStay[tx] == nil && k.final.blocks(p, index) {
-				k.batch.mustStay[tx] = &Reason{k.Key, overtaken}
+			if k.final.blocks(p, index) {
+				keepTransactionAt(index)
+			}
+		}
+	}
+
+	// A conflict of the whole key also blocks the first trial's claims that seemed harmless, and that
+	// the second trial has therefore kept. In "bad SADD s a, bad SADD s b, bad DEL s, SET s 1", no
+	// member seems lost. But if the first SADD stays, s is a conflict, and the second SADD stays too.
+	if k.final.keyIsConflict {
+		for c := range k.claims {
+			if !k.final.kept.partsAt(c.index).all { // else its transaction stays already
+				keepTransactionAt(c.index)
 			}
 		}
 	}

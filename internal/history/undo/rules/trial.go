@@ -107,7 +107,8 @@ func (t *trial) runChange(c *Change) error {
 	// Save the TTL of a key that ends. After "bad SREM s a, SREM s b", s comes back with that TTL.
 	if c.existed && !c.exists {
 		t.lastTTL = c.ttlBefore
-		if f == skipped { // the key has not ended, as far as this undo is concerned
+		if f == skipped || t.loggedTTLIsUndone() {
+			// An earlier undo took back the key's end or that TTL, so the merged key's TTL counts.
 			t.lastTTL = t.mergedKey().TTL()
 		}
 	}
@@ -134,6 +135,14 @@ func (t *trial) runChange(c *Change) error {
 		return err
 	}
 	return t.runOnTTL(c)
+}
+
+// loggedTTLIsUndone reports whether an earlier undo took back the TTL that the logged key has at
+// the running change. In "bad EXPIRE k 10, undo", that holds from the EXPIRE until the undo's own
+// write restores the former TTL. t.loggedTTLSetAt is the index of the change that has set the TTL.
+func (t *trial) loggedTTLIsUndone() bool {
+	setter := &t.changes[t.loggedTTLSetAt]
+	return setter.undone.has(TTLPart) && setter.setsTTL() && !setter.ByUndo()
 }
 
 // touchKey notes what the running change c, which stays in force, means for the key as a whole.

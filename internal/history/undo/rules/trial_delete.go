@@ -89,7 +89,7 @@ func (t *trial) runExpiry(c *Change) error {
 	merged, ttl := t.mergedKey(), t.claimedPart(TTLPart)
 	formerHasExpired := ttl != nil && Passed(ttl.former.TTL, c.TimeMS)
 	switch {
-	case setter.setsTTL() && setter.undone.has(TTLPart) && !setter.ByUndo():
+	case t.loggedTTLIsUndone():
 		// An earlier undo took back "bad EXPIRE h 10", and with it the expiry. If that undo left some
 		// fields as conflicts, the EXPIRE is still open, and claims them again.
 		if setter.IsOpen() {
