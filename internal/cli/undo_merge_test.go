@@ -140,3 +140,16 @@ func TestShellWord(t *testing.T) {
 		}
 	}
 }
+
+// TestUndoMergesWhatLibrariesDo: the conditions of writes get from the client through the log into
+// the merge, and its findings into the plan.
+func TestUndoMergesWhatLibrariesDo(t *testing.T) {
+	u := startUndoTest(t)
+	u.send("ZADD best 1000 ada", "SET quota 500", "RPUSH cache a b", "XADD events 1-1 n 1", "XGROUP CREATE events g 0")
+	u.send("FLUSHALL")
+	u.send("ZADD best GT 42 ada", "SET quota 0 NX", "INCRBY quota 1", "RPUSH cache b c")
+	u.send("XGROUP CREATE events g 0 MKSTREAM", "XADD events 2-1 n 2", "XREADGROUP GROUP g c STREAMS events >")
+
+	u.undo("", exitOK, "--command FLUSHALL --on-conflict merge --yes --json", "XGROUP SETID events g", `"rebuilt"`)
+	u.expect("ZSCORE best ada", "1000", "GET quota", "501", "XLEN events", "2")
+}
