@@ -51,7 +51,8 @@ type Change struct {
 // Key returns the key that the change concerns.
 func (c *Change) Key() []byte { return c.Effect.Args[c.Effect.Op.KeyAt()] }
 
-// ByUndo reports whether an undo that logs its record has made the change.
+// ByUndo reports whether an undo has made the change. Another store's undo that arrives through
+// Redis does not count.
 func (c *Change) ByUndo() bool { return c.Command == UndoCommand }
 
 // IsOpen reports whether the change matches, and earlier undos have left something of it.
@@ -90,13 +91,15 @@ func (c *Change) setsTTL() bool {
 	case c.Effect.Op == effect.Set:
 		// SET k v means "no TTL" also where the logged key had none: the merged key may have one.
 		// INCR and SET with KEEPTTL log the TTL that the key had, and mean nothing by it.
+		// But on a logged key without a TTL, SET k v KEEPTTL looks like SET k v, and so counts.
 		return c.changesTTL() || (c.ttlAfter == state.NoDeadline && !c.increments())
 	}
 	return false
 }
 
 // replaces reports whether the change gives its parts the same values whatever they were before.
-// SET, HDEL and EXPIRE do. INCR, APPEND and LPUSH build on the value that they find.
+// SET, HDEL and EXPIRE do. INCR, APPEND and LPUSH build on the value that they find. So do HEXPIRE
+// and HPERSIST: a field's text and TTL are one part, and these commands keep the text.
 func (c *Change) replaces() bool {
 	op := c.Effect.Op
 	if c.increments() || op == effect.HPExpireAt || op == effect.HPersist {

@@ -85,6 +85,7 @@ func (m *composer) applyRecords(changes []Change, start int) (undos []earlierUnd
 // true, and u.lacksMS is the time from which to read the log again.
 func (m *composer) applyRecord(u *earlierUndo) bool {
 	writes := m.changes[u.from:u.to]
+	// An undo that has logged no record took back the change just before its writes.
 	r, readable := recordOf(writes, &m.changes[u.from-1])
 	for i := range writes {
 		// With these entries, a trial recognizes the list elements that the undo has pushed again.
@@ -104,6 +105,7 @@ func (m *composer) applyRecord(u *earlierUndo) bool {
 			return true
 		}
 	}
+	// The record can't be used if its discarded changes need too many marks: see maxDiscards.
 	if len(r.discarded) > 0 && !m.applyDiscards(u, r.discarded) {
 		return false
 	}

@@ -56,7 +56,9 @@ func (m *composer) applyDiscards(u *earlierUndo, entries []recordEntry) bool {
 	changes := m.changes
 	partFrom, allFrom, oldest := m.discardStarts(u, entries)
 
-	// Count the work first: each DEL needs a mark for each discarded part.
+	// partFrom has the index from which each part is discarded. From allFrom on, all parts are.
+	// Count the work first: each DEL before allFrom needs a mark for each discarded part.
+	// A single DEL is always allowed, even beyond maxDiscards.
 	marks := 0
 	for i := oldest; i < allFrom; i++ {
 		if changes[i].Effect.Op == effect.Del {
@@ -147,6 +149,7 @@ func (c *Change) discardedParts(index int, partFrom map[Part]int) (parts []Part,
 	}
 
 	// What the change did to the TTL is left of it, unless the TTL was overwritten too.
+	// An EXPIREAT counts even if the logged TTL stays the same: the merged key may have another.
 	if isDiscarded(TTLPart) {
 		return append(parts, TTLPart), whole
 	}

@@ -16,6 +16,8 @@ func (c *Change) FoundTTL() bool { return c.ttlBefore != state.NoDeadline }
 // both and they set a string with the same command. So a counter or a cached value that is written
 // all the time does not take more and more memory. hadTTL says that the key has had a TTL.
 func Condense(first, second *Change, hadTTL bool) (both Change, ok bool) {
+	// Three kinds of SET must stay apart. A merge judges a SET with NX by the key's next change.
+	// An undo's SET takes changes back. A full copy's SET has rules of its own (see Observe).
 	plainSet := func(c *Change) bool {
 		return c.Role == Other && c.Effect.Op == effect.Set && c.Condition == log.NoCondition && !c.ByUndo() && !c.Copied
 	}
@@ -57,6 +59,7 @@ func sumIncrements(changes []Change) {
 
 		// 3 -> 4 and a later 10 -> 11 become 9 -> 11: the earlier step is applied backwards, as
 		// 10 + (3 - 4). If that overflows, both increments stay as they are.
+		// The commands must be the same, because INCR can't add the 0.5 of an INCRBYFLOAT.
 		if last != nil && last.Command == c.Command {
 			lower := sum{base: string(c.numberBefore), before: string(last.Effect.Args[1]), after: string(last.numberBefore)}
 			if previous, ok := lower.resultOf(c.Command); ok {
@@ -132,8 +135,8 @@ func CondenseList(former Key, changes []Change) []Change {
 
 // isInnerTraffic reports whether the change with the index i and both its neighbours are pushes or
 // removals in a list, by others, that a merge can repeat. The ends of such a stretch are not
-// condensed: the first change may have created the key again, and an undo's record may imply the
-// last one.
+// condensed. The first change may have created the key again. The last one may be followed by an
+// undo without a record, which means that the undo took back exactly that change.
 func isInnerTraffic(changes []Change, i int) bool {
 	if i == 0 || i == len(changes)-1 {
 		return false

@@ -20,8 +20,9 @@ func (k *Plan) Writes(withRecord bool) (effects []effect.Effect, pieces [][]byte
 		effects = v.effects()
 	}
 
-	// A key that keeps its value needs a record if anything is taken back, as in a merge of "bad SET k
-	// 1, SET k 2". Effects need none if they take back just the key's last change.
+	// A key that keeps its value needs a record if anything is taken back, as in a merge of
+	// "bad SET k 1, SET k 2". withFramesFor adds effects that only carry the record's pieces.
+	// Effects that take back just the key's last change need no record: later undos assume that.
 	r := v.record(k.Bundle)
 	needed := len(r.taken) > 0
 	if len(effects) > 0 {
@@ -67,6 +68,7 @@ func (v *verdict) effects() []effect.Effect {
 		w.editNamed(v.newType, v.edits)
 	}
 	if v.newType != state.TypeNone && v.newTTL != ttl {
+		// The key exists, so this is PEXPIREAT or PERSIST, and never DEL.
 		w.effects = append(w.effects, v.ttlOrDelEffect())
 	}
 	return w.effects

@@ -62,7 +62,8 @@ func (k *Plan) Review(policy Policy) (r Review) {
 	}
 
 	// Under every policy, the report says which conflicts a merge would resolve, and how many fewer
-	// there are than with Keep. So both are judged.
+	// there are than with Keep. So both are judged. The second argument of k.conflicts says under
+	// which policy k.final was made.
 	merge := k.verdict(Merge)
 	ofKeep, ofMerge := k.conflicts(Keep, policy), k.conflicts(Merge, policy)
 	switch policy {
@@ -103,7 +104,8 @@ func (v *verdict) compareConflicts(conflicts, ofMerge []Finding) {
 }
 
 // conflicts returns the conflicts that a policy would leave on the key: its own, and the parts that
-// stay for the sake of a transaction. decided is the policy of the final verdict.
+// stay for the sake of a transaction. decided is the policy of the final verdict. Only that policy
+// can have a second trial, which may show more parts that stay.
 //
 // After "bad MSET a 1 b 1, INCR b", Keep has a conflict of its own on b. a could go back, but stays
 // with the MSET. A finding without a part is about the whole key.

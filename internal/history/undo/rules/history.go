@@ -85,7 +85,7 @@ func (p *partHistory) lastClaim() int { return p.claims[len(p.claims)-1] }
 // have no claim yet. It leaves out the parts in except, and those on which the change is kept.
 //
 // A change of the TTL needs this when the key expires: "bad EXPIRE h 10" names no field, but has
-// lost them all.
+// lost them all. except has the parts on which an earlier undo has taken that EXPIRE back.
 func (t *trial) claimRest(index int, except partSet) {
 	for _, id := range t.mergedKey().appendParts(nil) {
 		if t.claimedPart(id) == nil && !except.has(id) && !t.kept.partsAt(index).has(id) {
@@ -104,6 +104,7 @@ func (t *trial) touch(id Part, c *Change) {
 	if p == nil {
 		return
 	}
+	// "INCREX n EX 60" builds on the value, but replaces the TTL.
 	replaces := id == TTLPart || c.replaces()
 	if replaces {
 		// After SET n 5, an earlier overflow of n no longer matters.

@@ -6,7 +6,8 @@ import (
 )
 
 // repeat applies somebody else's change to one part of the merged key. text is the value or the
-// score that the change gives a named part.
+// score that the change gives a named part. A ZADD is refused if its GT or LT fails on the merged
+// score.
 func (t *trial) repeat(c *Change, id Part, text []byte) error {
 	if refused, err := t.judgeCondition(c, id, text); refused || err != nil {
 		return err
@@ -61,7 +62,7 @@ func (t *trial) repeatOnString(c *Change, k Key) error {
 	if !k.Exists && c.increments() && t.hasTTLOfNX(c) {
 		return t.fold(effect.Set, text, pxat, number(c.ttlAfter))
 	}
-	return t.setPart(id, text, state.NoDeadline)
+	return t.setPart(id, text, state.NoDeadline) // no field TTL; the key keeps its own TTL
 }
 
 // repeatOnNamed applies somebody else's change to one field or member of the merged key k. text

@@ -46,6 +46,7 @@ func (t *trial) judgeCondition(c *Change, id Part, text []byte) (refused bool, e
 
 // hasTTLOfNX reports whether the logged key has a TTL after the change c, and somebody else's SET
 // with NX has set that TTL. t.othersSetTTLAt is the index of others' last change of the TTL.
+// A left-out change may have replaced that TTL since, as in "SET n 0 NX EX 5, bad EXPIRE n 99".
 func (t *trial) hasTTLOfNX(c *Change) bool {
 	if t.othersSetTTLAt == 0 || c.ttlAfter == state.NoDeadline {
 		return false
@@ -94,6 +95,7 @@ func (t *trial) settleNX(id Part, c *Change) error {
 		return nil
 	}
 	delete(t.displaced, id)
+	// In "SET n 0 NX, DEL n, INCR n", the part is missing: the DEL has ended the former count.
 	if !c.increments() || !t.mergedKey().read(id).Exists {
 		return nil
 	}

@@ -62,6 +62,7 @@ func (t *trial) repeatOnList(c *Change) error {
 		e := &element{text: string(text), pushedAt: t.running}
 		switch {
 		case c.copyAdds:
+			// A full copy pushes its whole list anew, so the merged list may have the text already.
 			return m.pushCopied(e)
 		case op == effect.LPush:
 			e.mergedNode = m.merged.PushFront(e)
@@ -99,7 +100,8 @@ func (t *trial) repeatOnList(c *Change) error {
 // [a n b c m].
 //
 // m.unplaced has the new elements that still wait for a known one. An element's mergedNode is its
-// place in the merged list, or nil.
+// place in the merged list. The node is nil if a bad push has added the element, or if somebody
+// else has removed the element since.
 func (m *listMerge) pushCopied(e *element) *element {
 	known := m.takeKnown(e.text)
 	if known == nil {
@@ -120,6 +122,9 @@ func (m *listMerge) pushCopied(e *element) *element {
 // trial follows that list to know which elements others' later pops remove. m.removed saves the
 // elements that c removes, because an earlier undo or a full copy may push them again. m.knownFor
 // is the ID of the last such rewrite that the trial has prepared for.
+//
+// The elements of a bad push are marked as claimed. In "bad RPUSH q job, LPOP q", the LPOP finds
+// that mark, and the push then counts as overwritten.
 func (t *trial) leaveOutOfList(c *Change) {
 	m := t.openList()
 	f, _ := t.mainFate()
@@ -158,7 +163,7 @@ func (t *trial) expectRewrite(c *Change) {
 	}
 
 	m.known, m.knownFor = map[string][]*element{}, c.ID
-	m.unplaced = nil
+	m.unplaced = nil // pushCopied must not move the elements that an earlier copy has added
 	for _, e := range candidates {
 		// pushedAt is negative for an element that the list had before the two lists differed.
 		if e.pushedAt < 0 || !takenBack[t.changes[e.pushedAt].ID] {
@@ -190,7 +195,8 @@ func (t *trial) doublesElements() bool {
 	returning, pushedAgain := map[string]bool{}, map[string]bool{}
 	for node := t.list.merged.Front(); node != nil; node = node.Next() {
 		e := node.Value.(*element)
-		// An element that only the merged list has comes back. One with a pushedAt is a new push.
+		// An element that only the merged list has comes back. pushedAt is negative for an element
+		// that was there before the two lists differed. Any other element is a new push.
 		if !e.inLogged {
 			returning[e.text] = true
 		} else if e.pushedAt >= 0 {

@@ -71,6 +71,7 @@ func (s sum) resultOf(command log.Command) (result []byte, ok bool) {
 		score := float(s.base) + (float(s.after) - float(s.before))
 		return state.AppendScore(nil, score), !math.IsNaN(score)
 	case slices.Contains(floatIncrements, command) || (command == anyIncrement && !allIntegers):
+		// anyIncrement is INCREX, which adds integers or floats. The values have to show which.
 		return s.decimalResult()
 	}
 

@@ -29,6 +29,8 @@ func (s *streamMerge) leaveOut(c *Change, k Key) {
 	}
 	switch e := &c.Effect; {
 	case e.Op == effect.Del:
+		// A full copy rewrites a stream after a DEL. The copy's XTRIM removes entries in s.copied,
+		// so s.copied must not have those of an earlier copy.
 		s.lostUpTo, s.copied = k.stream().LastID(), nil
 	case e.Op == effect.XTrim:
 		if last := lastTrimmedBy(e, k); s.lostUpTo.Less(last) {
@@ -59,6 +61,9 @@ func (s *streamMerge) regain(id state.StreamID) {
 
 // repeatOnStream applies somebody else's change to the merged stream k. A change that does not fit
 // that stream is an obstacle.
+//
+// In "bad XADD s 5-1, XDEL s 5-1", somebody has used the bad entry. A delivery is such a use too.
+// noteUsedEntries then counts the stream as overwritten, so that the XADD's transaction stays.
 func (t *trial) repeatOnStream(c *Change, k Key) {
 	e := &c.Effect
 	var err error
@@ -70,6 +75,7 @@ func (t *trial) repeatOnStream(c *Change, k Key) {
 		t.noteUsedEntries(e, k)
 		err = t.repeatOnGroup(c, k)
 	case c.copyAdds && k.Exists:
+		// A full copy builds the stream anew, also with entries that the merged stream still has.
 		err = t.repeatCopyOnStream(e, k)
 	case e.Op == effect.XAdd && k.Exists && !k.stream().LastID().Less(entryID(e.Args[1])):
 		// After "XADD s 9-1, bad DEL s", the ID of "XADD s 5-1" is too low for the merged stream.

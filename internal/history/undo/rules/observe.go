@@ -30,6 +30,9 @@ func (k *Keys) Release() {
 
 // Observe applies a change to its logged key. It appends the change to list in the form that trials
 // need, which may be no change or two.
+//
+// An earlier undo's DEL is never dropped or read as an expiry. That DEL may carry the undo's
+// record, even for a missing key.
 func (k *Keys) Observe(list []Change, c Change) (_ []Change, err error) {
 	key := c.Key()
 	before := Lookup(k.Logged, key)
@@ -43,6 +46,7 @@ func (k *Keys) Observe(list []Change, c Change) (_ []Change, err error) {
 		c.Effect = removalOfElements(key, before)
 	case op == effect.Set && before.Exists && before.Type() != state.TypeString:
 		// A change has parts of one type, so SET on a hash becomes a DEL and a SET.
+		// Only the DEL keeps an undo's record, which must not be read twice.
 		if list, err = k.Observe(list, c.Deleting(key, before)); err != nil {
 			return list, err
 		}

@@ -75,7 +75,8 @@ func packText[T string | []byte](b []byte, text T) []byte {
 // then reads zeros.
 type unpacker []byte
 
-// number reads one number of packNumbers.
+// number reads one number of packNumbers. If the number is cut off or too large, *u becomes nil.
+// Callers check for nil to detect the failure.
 func (u *unpacker) number() uint64 {
 	n, size := binary.Uvarint(*u)
 	if size <= 0 {
@@ -94,7 +95,8 @@ func (u *unpacker) flags(flags ...*bool) {
 	}
 }
 
-// text reads what packText has written, without copying it.
+// text reads what packText has written, without copying it. If the bytes end too early, u becomes
+// nil to mark the error.
 func (u *unpacker) text() (b []byte) {
 	n := u.number()
 	if n > uint64(len(*u)) {

@@ -115,6 +115,7 @@ func (k *Plan) verdictKeeping(policy Policy, kept keptChanges) (_ *verdict, err 
 			return nil, err
 		}
 		k.second.kept = kept
+		// To save time, the trial may jump to the last waiting change if that is logged as a SET.
 		k.second.running = k.secondTrialStart(kept.waiting)
 	}
 	if err := k.second.run(k.Changes); err != nil {
@@ -156,6 +157,7 @@ func (k *Plan) Continue() {
 		}
 	}
 	if k.composer == nil {
+		// This was the key's first batch. Update needs the composer to apply each batch's record.
 		k.composer = new(composer)
 		// Count the oldest changes that are not undone, once. A second trial may jump over those.
 		for k.notUndonePrefix < k.decidedFrom && k.Changes[k.notUndonePrefix].undone.empty() {

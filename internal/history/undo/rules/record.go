@@ -42,6 +42,9 @@ type recordEntry struct {
 // That HSET stays open on b. r.oldestMS tells a later undo how far back to read the log.
 func (v *verdict) record(bundle uint64) record {
 	r := record{bundle: bundle, taken: v.memory.entries.Room(1), discarded: v.discardedEntries()}
+
+	// After "bad HSET h a 1, EXPIRE h 9, HSET h b 1" on a new key, Keep removes a, but Merge would
+	// also remove the TTL. So the entry names a, which leaves the HSET open for a later merge.
 	staysOpen := v.leavesWorkForMerge()
 	for _, t := range v.tallyByFrame() {
 		c := &v.changes[t.index]
@@ -66,6 +69,8 @@ func (v *verdict) record(bundle uint64) record {
 // After "bad HSET h a 1, EXPIRE h 9, HSET h b 1", Keep removes a and leaves the TTL. The merged key
 // has no TTL, because the EXPIRE would have found no key.
 func (v *verdict) leavesWorkForMerge() bool {
+	// A merge has done that work itself. If Overwrite discards changes of others, the merged key is
+	// out of date: it still has those changes, and a later merge will not repeat them.
 	if v.merges || v.discards {
 		return false
 	}

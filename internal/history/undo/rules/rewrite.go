@@ -23,6 +23,8 @@ type Rewrite struct {
 // writes none. The caller builds a long stream without a lock: see BeginRewrite.
 func (k *Plan) StreamLen() int {
 	if v := k.final; v != nil && v.newType == state.TypeStream {
+		// At most one edit writes the stream. Any other edit removes a part of another type, such
+		// as the string after "XADD s * a 1, bad SET s x".
 		for _, e := range v.edits {
 			if e.to.Exists {
 				return e.to.Collection.Len
@@ -41,6 +43,8 @@ func (k *Plan) StreamLen() int {
 // REQUIRES: k.StreamLen() > 0, the final verdict is up to date, and the key has no open
 // transaction.
 func (k *Plan) BeginRewrite() *Rewrite {
+	// The record's bundle is 0, because the key has no open transaction. Finish returns the
+	// record's pieces, so Writes(false) leaves them out.
 	r := &Rewrite{plan: k, seen: k.seen, pieces: new(k.final.record(0)).pieces(k.Memory)}
 	r.Effects, _ = k.Writes(false)
 	k.first.journal = &r.journal
@@ -55,10 +59,12 @@ func (k *Plan) BeginRewrite() *Rewrite {
 // verdict can't simply take over.
 func (r *Rewrite) Finish(now int64) (effects []effect.Effect, pieces [][]byte, ok bool) {
 	v := r.plan.final
-	v.journal = nil
+	v.journal = nil // the trial stops adding to r.journal
 
 	// Others have changed the stream meanwhile. The journal has what the trial has made of their
-	// changes, which fits only if the stream that is written is the merged one.
+	// changes, which fits only if the stream that is written is the merged one. v.merges is older
+	// than these changes, so the trial may have met an obstacle since. After a DEL, the key may be
+	// missing or have another type, but the verdict still plans a stream.
 	if r.plan.seen > r.seen {
 		deleted := slices.ContainsFunc(r.journal, func(e effect.Effect) bool { return e.Op == effect.Del })
 		if !v.merges || v.obstacle != "" || deleted {

@@ -212,6 +212,7 @@ func (b *Batch) raiseBarrier(c claim, policy Policy) {
 		// A wipe is somebody else's SET or DEL after the claim, as in "bad MSET a 1 b 1, SET b 7".
 		// Taking back anything before the wipe would change no value. It would only make the next
 		// undo see another former value, and judge the transaction differently.
+		// v.blocks rules out a wipe that is a repair, such as a SET of b to its former value.
 		barrier = wipedAt
 	case v.merges && !b.unmergeable[c.plan] && !c.plan.Changes[c.index].replaces():
 		return // an increment or a push can be repeated on any value
@@ -272,6 +273,8 @@ func (k *Plan) decideInBatch(policy Policy) (err error) {
 		k.Decide(policy)
 		return nil
 	}
+	// Add the claims that stay on single parts, and run the second trial. With Overwrite no claim
+	// blocks a transaction, so the checks below are not needed.
 	k.keepParts(&kept, policy)
 	if k.final, err = k.verdictKeeping(policy, kept); err != nil || policy == Overwrite {
 		return err
@@ -350,6 +353,7 @@ func (k *Plan) keepParts(kept *keptChanges, policy Policy) {
 			// The first verdict leaves a part alone that has its former value. But after a transaction
 			// that stays, the former value is what that transaction has left. If a bad SMOVE into x
 			// stays, a later bad DEL of x has lost a member, although x never had that member before.
+			// If the whole key is one conflict, all its parts stay, whatever their values are.
 			if leftAlone && !v.keyIsConflict && v.hasFormer(c.part) {
 				judgeAgain = c.part
 			}

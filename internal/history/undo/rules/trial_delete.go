@@ -14,7 +14,7 @@ func (t *trial) runDeletion(c *Change) error {
 		return nil // only an undo logs the DEL of a missing key, to get a frame for its record
 	case f == repeated && uniform:
 		return t.repeatDeletion(c)
-	case f == skipped:
+	case f == skipped: // the DEL is undone on all parts, so this fate is always uniform
 		t.leaveOut(c)
 		return nil
 	}
@@ -65,6 +65,7 @@ func (t *trial) repeatDeletion(c *Change) error {
 	for typ := range t.clearedAt {
 		t.clearedAt[typ] = t.running
 	}
+	// After "bad SET k 1" on a new key, a single DEL k is a repair. A DEL in a transaction is not.
 	t.deletedInTransaction = t.deletedInTransaction || c.InTransaction
 
 	// The merged key and the logged one are both gone, so their differences no longer matter. Nor
@@ -96,7 +97,8 @@ func (t *trial) runExpiry(c *Change) error {
 			t.claimRest(t.loggedTTLSetAt, setter.undone)
 		}
 	case ttl != nil && ttl.lastClaim() >= t.othersSetTTLAt:
-		// After "bad EXPIRE k 10", the loss of the key is the work of that change.
+		// Nobody else has set the TTL since its last claim. After "bad EXPIRE k 10", the loss of
+		// the key is the work of that change. So the EXPIRE claims all unclaimed parts.
 		t.claimRest(ttl.lastClaim(), partSet{})
 		t.emptied = true
 	case t.recreated && !formerHasExpired:

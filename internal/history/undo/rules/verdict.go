@@ -88,6 +88,7 @@ func (v *verdict) planMergedKey() (obstacle Cause) {
 			v.planValue(p, v.mergedValue(p.Part))
 		}
 	}
+	// Without a merged key, such a part may still keep the found key alive, with the found TTL.
 	if merged.Exists {
 		v.newTTL = merged.TTL()
 	}
@@ -207,6 +208,7 @@ func (v *verdict) hasEscaped(p *partHistory) bool {
 	}
 	return slices.ContainsFunc(p.claims, func(index int) bool {
 		c := &v.changes[index]
+		// A change that leaves no key, such as "bad DEL k", has written nothing that could escape.
 		return c.exists && !c.movesElement() && !c.movesKey()
 	})
 }
@@ -218,13 +220,15 @@ func (v *verdict) outcomeWithoutConflict(p *partHistory) outcome {
 	switch {
 	case p.touch == builtOn || v.deletedInTransaction:
 		// "DECRBY b 50" may reach the former value too, but it has spent what the transfer gave.
+		// So may "MULTI, DEL b, SET c 50, EXEC". A DEL is noted for the whole key, not in p.touch.
 		return blocking
 	case !v.mergesToFormer(p):
 		// Without the matching changes, the others' writes would not have led to the former value.
 		return blocking
 	case p.movedIn && p.movedInAt < v.wipedAt(p) && !p.former.Exists:
 		// A bad SMOVE put a job into "doing", and a worker has removed it from there since. The job
-		// is done, so it must not return to "todo".
+		// is done, so it must not return to "todo". p.movedIn is set in "todo" too. But there the
+		// job has a former value, and "SADD todo job" is a repair.
 		return blocking
 	}
 	return harmless
@@ -252,6 +256,7 @@ func (v *verdict) blocks(p *partHistory, index int) bool {
 	if v.outcomes[p.number] == blocking {
 		return true
 	}
+	// outcomeWithoutConflict returns blocking unless the others' changes are a repair.
 	return v.merges && v.isOverwritten(p, index) && v.outcomeWithoutConflict(p) == blocking
 }
 
