@@ -140,8 +140,14 @@ func (d *drill) survives() {
 	d.writesGoOn()
 	d.WaitPrimary().Kill()
 	d.writesGoOn()
+	d.hasAllKeys(d.client)
+}
+
+// hasAllKeys waits until a client finds each key whose write was acknowledged.
+func (d *drill) hasAllKeys(client redis.UniversalClient) {
+	d.t.Helper()
 	d.Wait("all acknowledged keys", func() error {
-		_, err := d.client.Pipelined(d.t.Context(), func(p redis.Pipeliner) error {
+		_, err := client.Pipelined(d.t.Context(), func(p redis.Pipeliner) error {
 			for i := range d.written.Load() {
 				p.Get(d.t.Context(), fmt.Sprint("key:", i))
 			}

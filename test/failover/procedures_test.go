@@ -40,6 +40,8 @@ var procedures = []struct {
 	{"standby", groupGuide, promoteStandby, false},
 	{"shards", groupGuide, changeShards, false},
 	{"upgrade and go back", "reference/stability.md", upgradeAndGoBack, false},
+	{"upgrade for good", groupGuide, upgrade, true},
+	{"force a format", "reference/stability.md", forceFormat, true},
 	{"add a password", "reference/replication.md", addPassword, true},
 	{"add TLS", "reference/replication.md", addTLS, true},
 	{"change the password", securityGuide, func(d *drill) { d.begin(); changePassword(d) }, true},
@@ -48,6 +50,9 @@ var procedures = []struct {
 	{"become a cluster", clusterGuide, becomeCluster, false},
 	{"grow, shrink and leave a cluster", clusterGuide, growAndLeave, true},
 	{"lost group", clusterGuide, restoreLostGroup, true},
+	{"restore a cluster", clusterGuide, restoreCluster, true},
+	{"recover a cluster", clusterGuide, recoverCluster, true},
+	{"import a Redis Cluster, and go back", clusterGuide, importAndExport, true},
 }
 
 // TestProcedures follows the procedures of the manual, and kills the primary after each one.
@@ -237,25 +242,33 @@ func changeShards(d *drill) {
 	d.healthy()
 
 	d.says("with `--follow`, from the old primary port to the new one")
-	importing := startProcess(d.t, proc.Loopback, d.kevy, "import", "--password", d.password,
-		"--from", "redis://"+a.PrimaryAddr(), "--addr", d.Nodes[1].PrimaryAddr(), "--follow")
-	d.Wait("the first copy", func() error {
-		if importing.hasPrinted("behind") || importing.hasPrinted("in sync") {
-			return nil
-		}
-		return errors.New(importing.printed())
-	})
-	d.writesGoOn()
+	finish := d.startImport(a.PrimaryAddr(), d.Nodes[1].PrimaryAddr())
 
 	d.says("3. Stop the application's writes, and interrupt the import. It exits with 0")
 	d.pause()
-	must(d.t, importing.cmd.Process.Signal(os.Interrupt))
-	<-importing.done
-	if !importing.cmd.ProcessState.Success() {
-		d.t.Fatal("the import has failed")
-	}
+	finish()
 	d.lose(a.Group().Nodes...)
 	d.connect()
+}
+
+func upgrade(d *drill) {
+	for _, n := range d.Nodes {
+		n.Binary = lastRelease(d.t)
+	}
+	d.begin()
+	format := d.WaitPrimary().Info("data_format")
+	d.says("**Upgrade** the nodes one at a time, the replicas first. Wait after each until the group is healthy.")
+	for _, n := range d.replicasFirst() {
+		n.Binary = d.kevy
+		d.restart(n, "--repl-timeout", "2")
+		d.healthy()
+	}
+	d.Wait("a newer format", func() error {
+		if primary := d.WaitPrimary(); primary.Info("data_format") == format {
+			return errors.New(primary.Info("data_format_reason"))
+		}
+		return nil
+	})
 }
 
 func upgradeAndGoBack(d *drill) {
@@ -279,6 +292,32 @@ func upgradeAndGoBack(d *drill) {
 	d.says("3. To go back, restart the nodes one at a time with the old version and its old configuration.")
 	use(old)
 	d.roll(d.replicasFirst())
+}
+
+// The replicas run a release that reads only format 4.
+func forceFormat(d *drill) {
+	d.Group = d.newGroup()
+	for _, n := range d.Nodes {
+		n.Binary = proc.Release{Commit: "bead28c"}.Build(d.t)
+	}
+	d.StartAll()
+	d.connect()
+	d.WaitInSync()
+	nodes := d.replicasFirst()
+	for _, n := range nodes {
+		n.Binary = d.kevy
+	}
+	d.roll(nodes[:1])
+	d.send([]string{"FAILOVER", "TO", "127.0.0.1", fmt.Sprint(nodes[0].Port)}, d.WaitPrimary())
+	d.WaitPrimary(nodes[0])
+
+	d.says("A group still waits for its older nodes.")
+	d.send(strings.Fields("CONFIG SET data-format 5"), nodes[0])
+	for range 20 { // the format would not change at once
+		d.writesGoOn()
+	}
+	d.WaitInSync()
+	d.roll(nodes[1:])
 }
 
 func addPassword(d *drill) {
