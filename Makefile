@@ -124,10 +124,11 @@ failover:
 failover-long:
 	$(GO) -C test/failover test -count=1 -timeout 2h -parallel 2 -failover.long -failover.pause 20ms -failover.seed $(SEED)
 
-# faults that overlap, in five groups side by side; a probe checks the status, and an operator follows it
+# faults that overlap, in five groups side by side; a probe checks the status, and an operator follows it.
+# In three groups, a node often runs the last release
 failover-storm:
 	$(GO) -C test/failover test -count=1 -timeout 2h -run 'TestStorm$$' -v \
-		-failover.worlds 5 -failover.rounds $(STORM_ROUNDS) -failover.seed $(SEED)
+		-failover.mixed -failover.worlds 5 -failover.rounds $(STORM_ROUNDS) -failover.seed $(SEED)
 
 # random failovers under load, with a consumer of the feed and a relay
 failover-random:
@@ -147,11 +148,12 @@ failover-resume:
 failover-load:
 	$(GO) -C test/failover test -timeout 0 -run '^$$' -bench FullLoad -benchtime 1x -failover.time $(LOAD_TIME)
 
-# an operator grows and shrinks four clusters, restores groups and mistypes flags, while nodes fail
+# an operator grows and shrinks four clusters, restores groups and mistypes flags, while nodes fail.
+# One node of each cluster runs the last release
 CLUSTER_STEPS ?= 200
 cluster-storm:
 	$(GO) -C test/failover test -count=1 -timeout 2h -run TestClusterStorm -v \
-		-failover.clusters 4 -failover.steps $(CLUSTER_STEPS) -failover.seed $(SEED)
+		-failover.mixed -failover.clusters 4 -failover.steps $(CLUSTER_STEPS) -failover.seed $(SEED)
 
 # the cluster with every failure at every step of a move, restores to 50 random times, and a new seed
 cluster-long:

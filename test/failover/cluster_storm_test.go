@@ -45,7 +45,8 @@ var outlooks = []struct {
 // TestClusterStorm lets an operator grow and shrink a cluster, restore single groups and mistype
 // flags, while nodes and etcd fail. After each step no slot has had two owners, and the keys are
 // those of a chronicle. PAST.AT, undo, a relay and kevy restore --cluster must agree with the
-// chronicle too, or refuse with a cause that the chronicle confirms.
+// chronicle too, or refuse with a cause that the chronicle confirms. In the long form, a cluster
+// whose status exits with 0 after a step must survive the loss of any node.
 func TestClusterStorm(t *testing.T) {
 	t.Parallel()
 	t.Logf("seed %d", *seedFlag)
@@ -125,12 +126,18 @@ func startClusterStorm(t *testing.T, archived bool, all *score) *clusterStorm {
 		flags = append(flags, releasedFormat...)
 	}
 	w.Cluster = group.NewCluster(t, group.Options{Binary: binary, Etcd: w.etcd.url(), Flags: flags})
-	w.NewGroup("g1", proc.Loopback)
+
+	// A group of one node is cheaper, but has no failover for checkSurvival.
+	hosts := []proc.Host{proc.Loopback}
+	if longStorms() {
+		hosts = append(hosts, proc.Loopback)
+	}
+	w.NewGroup("g1", hosts...)
 	pair := w.NewGroup("g2", proc.Loopback, proc.Loopback)
 	if *mixedFlag {
 		pair.Nodes[1].Binary = lastRelease(t)
 	}
-	w.NewGroup("g3", proc.Loopback)
+	w.NewGroup("g3", hosts...)
 
 	s := &clusterStorm{clusterWorld: w, chronicle: newChronicle(), score: all, dice: newRand(0)}
 	s.operator = &operator{t: t, host: proc.Loopback, binary: binary, lift: s.lift}
@@ -150,6 +157,9 @@ func (s *clusterStorm) take(number int, step *clusterStep) {
 	step.run(s)
 	s.rest()
 	s.checkKeys("after the step")
+	if longStorms() {
+		s.checkSurvival()
+	}
 
 	s.checkPast()
 	s.checkRelay()

@@ -23,6 +23,7 @@
 //	storm_faults    which faults are active, and which problem names which fault
 //	storm_hazards   faults of processes, the network, clients and clocks; see also _disks and _etcd
 //	storm_ordeals   rounds whose faults need an order, such as the replacement of a primary
+//	storm_upkeep    in the long form: DNS, passwords, a flood of users, a forgotten founder
 //	storm_survival  after a status of "healthy", the loss of a node is survived
 //	storm_errands   single commands, such as FLUSHALL and PAST.UNDO
 //
@@ -37,7 +38,7 @@
 //	end         the keys and the digests at the end of the run
 //	restore     restores to random times of the run
 //	storm       an operator's random steps under faults. Its parts are the steps, the chronicle of
-//	            what is true, a probe of the owners, the checks of the past, and the relay
+//	            what is true, a probe of the owners, the checks of the past and of survival, and the relay
 //
 // The tests assert safety and eventual progress. Only the storm asserts times, and counts only time
 // in which all processes have run. Where a test sleeps, the sleep is the duration of a fault. So a

@@ -16,7 +16,7 @@ var (
 	seedFlag  = flag.Uint64("failover.seed", 1, "seed of the random choices; 0: a new one")
 	longFlag  = flag.Bool("failover.long", false, "full sizes and times, with the default cluster-failover-time")
 	leastFlag = flag.Duration("failover.least", time.Second, "least cluster-failover-time of a world, for a busy machine")
-	mixedFlag = flag.Bool("failover.mixed", false, "the storms have the last release among the nodes of each world")
+	mixedFlag = flag.Bool("failover.mixed", false, "long storms, with the last release among the nodes")
 )
 
 func TestMain(m *testing.M) {
@@ -41,6 +41,9 @@ func pick[T any](short, long T) T {
 	}
 	return short
 }
+
+// longStorms reports whether the storms have their slow faults and checks too.
+func longStorms() bool { return *longFlag || *mixedFlag }
 
 // lastRelease returns the binary of the newest released version.
 func lastRelease(t testing.TB) string { return proc.Release{Commit: "3476c82"}.Build(t) }

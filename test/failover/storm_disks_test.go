@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 
 	"github.com/kevydb/kevy/internal/testkit/faults"
 	"github.com/kevydb/kevy/internal/testkit/group"
@@ -20,12 +21,14 @@ import (
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
+const diskSize = 96 << 20 // of a node
+
 // prepareMachines gives each node and etcd a disk of its own in memory. Such a disk is quickly
 // full, and other tests can't make it slow.
 func (s *storm) prepareMachines() {
 	s.t.Helper()
 	for _, n := range s.Nodes {
-		s.mount(n.Dir, "96m")
+		s.mount(n.Dir, strconv.Itoa(diskSize))
 		s.injected[n] = new(faults.Set)
 		s.inject(n, func(f *faults.Set) { f.Volatile = true })
 		if s.traits.has(mixed | failpoints) {

@@ -30,7 +30,7 @@ var (
 var hazards = []*hazard{
 	&killed, &killed, &restarted, &terminated, &paused, &paused,
 	&powerCut, &powerCut, &damaged, &damaged, &emptied,
-	&wrongFlag, &wrongFlag, &lowMemory, &minReplicas, &oldBinary, &oldBinary, &oldBinary,
+	&wrongFlag, &wrongFlag, &wrongLogin, &lowMemory, &minReplicas, &oldBinary, &oldBinary, &oldBinary,
 	&isolated, &isolated, &closedPort, &narrowLink,
 	linkHazard("cut", netns.Fault{Down: true}, netns.Fault{Down: true}),
 	linkHazard("cut outwards", netns.Fault{Down: true}, netns.Fault{}),

@@ -65,6 +65,11 @@ var ordeals = []*ordeal{
 	{"all nodes get new ports", erasing, newPorts},
 	{"etcd is wiped", external, func(s *storm, _, _, _ *group.Node) { s.change(s.newEtcd); s.watch(3) }},
 	{"two nodes return from old copies", erasing, oldCopies},
+	{"DNS is down", longForm | builtIn | erasing, loseDNS},
+	{"users flood the built-in etcd", longForm | builtIn, floodEtcd},
+	{"all nodes get new passwords", longForm, changePasswords},
+	{"a founder is forgotten", longForm | builtIn | erasing, forgetFounder},
+	{"no successor has enough memory", longForm, shrinkSuccessors},
 }
 
 var (

@@ -25,6 +25,12 @@ func (s *storm) checkSurvival() {
 
 	s.step("the status of node %s exits with 0; active faults: %v", witness.Name, s.active)
 	s.count("losses after a healthy status")
+	s.survive(victim)
+}
+
+// survive kills a node, and waits until another one acknowledges a write.
+func (s *storm) survive(victim *group.Node) {
+	s.t.Helper()
 	s.begin(&killed, victim)
 	began := time.Now()
 	s.until("a write after the loss of node "+victim.Name, func(hearing) bool {

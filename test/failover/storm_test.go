@@ -40,6 +40,8 @@ const (
 	wrongClocks
 	mixed      // the last release can open the data directories
 	failpoints // the binary has them
+	builtIn    // etcd is not external
+	longForm   // see longStorms
 )
 
 func (t traits) has(wanted traits) bool { return t&wanted == wanted }
@@ -68,8 +70,14 @@ func TestStorm(t *testing.T) {
 	t.Logf("seed %d", *seedFlag)
 	for i := range *worldsFlag {
 		c := climates[i%len(climates)]
-		if *mixedFlag {
-			c.traits = (c.traits | erasing | mixed) &^ wrongClocks // a release has no failpoint for its clock
+		if *mixedFlag && c.traits.has(erasing) { // the other worlds check the feed, and stay all new
+			c.traits |= mixed
+		}
+		if !c.traits.has(external) {
+			c.traits |= builtIn
+		}
+		if longStorms() {
+			c.traits |= longForm
 		}
 		t.Run(fmt.Sprint(i, "-", c.name), func(t *testing.T) {
 			t.Parallel()
@@ -202,6 +210,9 @@ func (s *storm) round(number int, opening *ordeal) {
 	case len(hazards) == 0 || s.rng.IntN(4) == 0 && len(ordeals) > 0 && number > 1: // most ordeals are long
 		s.undergo(oneOf(s.rng, ordeals))
 	default:
+		if *mixedFlag && slices.Contains(hazards, &oldBinary) && s.rng.IntN(2) == 0 {
+			s.begin(&oldBinary, s.fragile)
+		}
 		s.blow(hazards)
 	}
 	if len(s.active) > 0 {

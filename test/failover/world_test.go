@@ -40,6 +40,7 @@ type world struct {
 	clients      *netns.Host
 	etcd         *etcd // nil if it is built in
 	failoverTime time.Duration
+	spare        group.Options // of spareNode
 
 	// Clients read these when they start.
 	pause   time.Duration          // see clientPause
@@ -85,7 +86,17 @@ func newWorld(t testing.TB, s setup) *world {
 		o.Etcd = w.etcd.url()
 	}
 	w.Group = group.New(t, o)
+	w.spare = o
+	w.spare.Hosts, w.spare.Flags = []proc.Host{hosts[4]}, slices.Concat(o.Flags, founders(w.Nodes...))
 	return w
+}
+
+// spareNode prepares a node that is no founder, and is not in w.Nodes. REQUIRES: etcd is built in,
+// because the node takes the host of an external one.
+func (w *world) spareNode() *group.Node {
+	n := group.New(w.t, w.spare).Nodes[0]
+	n.Name = "spare"
+	return n
 }
 
 // roles waits until all three nodes are in sync, and returns the primary and the replicas.
