@@ -24,7 +24,7 @@ type ordeal struct {
 }
 
 var ordeals = []*ordeal{
-	&fullPrimary, &closedPrimary, &narrowPrimary, &fullDisks,
+	&fullPrimary, &closedPrimary, &narrowPrimary, &fullDisks, &floodedEtcd,
 	{"the replicas' disks are full", erasing, func(s *storm, _, first, second *group.Node) {
 		s.begin(&fullDisk, first)
 		s.begin(&fullDisk, second)
@@ -66,7 +66,6 @@ var ordeals = []*ordeal{
 	{"etcd is wiped", external, func(s *storm, _, _, _ *group.Node) { s.change(s.newEtcd); s.watch(3) }},
 	{"two nodes return from old copies", erasing, oldCopies},
 	{"DNS is down", longForm | builtIn | erasing, loseDNS},
-	{"users flood the built-in etcd", longForm | builtIn, floodEtcd},
 	{"all nodes get new passwords", longForm, changePasswords},
 	{"a founder is forgotten", longForm | builtIn | erasing, forgetFounder},
 	{"no successor has enough memory", longForm, shrinkSuccessors},
@@ -76,6 +75,9 @@ var (
 	fullPrimary   = replacedAfter("the primary's disk is full", &floodedDisk)
 	closedPrimary = replacedAfter("the primary's cluster port is closed", &closedPort)
 	narrowPrimary = replacedAfter("the primary loses large packets", &narrowLink)
+
+	// The flood takes minutes, so a run has it once.
+	floodedEtcd = ordeal{"users flood the built-in etcd", longForm | builtIn | finale, floodEtcd}
 
 	fullDisks = ordeal{"all disks are full", erasing, func(s *storm, _, _, _ *group.Node) {
 		for _, n := range s.Nodes {

@@ -42,6 +42,7 @@ const (
 	failpoints // the binary has them
 	builtIn    // etcd is not external
 	longForm   // see longStorms
+	finale     // the second world has reached its last round
 )
 
 func (t traits) has(wanted traits) bool { return t&wanted == wanted }
@@ -82,7 +83,11 @@ func TestStorm(t *testing.T) {
 		t.Run(fmt.Sprint(i, "-", c.name), func(t *testing.T) {
 			t.Parallel()
 			s := startStorm(t, c.traits, *releaseFlag)
-			for round := *firstFlag; round < *firstFlag + (*roundsFlag+i) / *worldsFlag && !t.Failed(); round++ {
+			end := *firstFlag + (*roundsFlag+i) / *worldsFlag
+			for round := *firstFlag; round < end && !t.Failed(); round++ {
+				if i == 1 && round == end-1 {
+					s.traits |= finale
+				}
 				s.rng = newRand((i+1)<<20 + round)
 				s.round(round, c.opening)
 			}
@@ -205,6 +210,8 @@ func (s *storm) round(number int, opening *ordeal) {
 	ordeals := slices.DeleteFunc(slices.Clone(ordeals), func(o *ordeal) bool { return !s.allows(o.name, o.needs) })
 	hazards := slices.DeleteFunc(slices.Clone(hazards), func(h *hazard) bool { return !s.allows(h.name, h.needs) })
 	switch {
+	case slices.Contains(ordeals, &floodedEtcd):
+		s.undergo(&floodedEtcd)
 	case number == 0 && slices.Contains(ordeals, opening):
 		s.undergo(opening)
 	case len(hazards) == 0 || s.rng.IntN(4) == 0 && len(ordeals) > 0 && number > 1: // most ordeals are long
