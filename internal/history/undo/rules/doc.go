@@ -46,7 +46,8 @@
 //	named      of a part: a field or a member. Hashes, sets and sorted sets "have names"
 //	left out   of a change: claimed or skipped, so it has changed the logged key only
 //	in force   of a change: neither undone nor being taken back
-//	wiped      of a part: somebody else has replaced all of it, or has deleted its key
+//	wiped      of a part: somebody else has replaced all of it, or has deleted its key. The report
+//	           calls the part "overwritten", which has nothing to do with the policy Overwrite
 //	repair     somebody else's single command, such as SET, that gives a part its former value
 //	built on   of a part: touched in a way that may have used the bad value, and so is no repair
 //	recreated  of a key: a matching change removed ("emptied") it, and somebody else created it again

@@ -74,16 +74,16 @@ func (k *Plan) Review(policy Policy) (r Review) {
 	case Overwrite:
 		// It leaves no conflicts.
 	}
-	merge.compareConflicts(r.Conflicts, ofMerge)
+	merge.markMergeable(r.Conflicts, ofMerge)
 	r.Resolved = max(len(ofKeep)-len(r.Conflicts), 0)
 	r.Collisions = merge.collisions()
 	return r
 }
 
-// compareConflicts completes each of some conflicts with what a merge would make of it. v is the
+// markMergeable completes each of some conflicts with what a merge would make of it. v is the
 // verdict of Merge, and ofMerge has the conflicts that Merge leaves. One of those gets the merge's
 // cause, because "overflow" says more than "changed". Any other conflict is mergeable.
-func (v *verdict) compareConflicts(conflicts, ofMerge []Finding) {
+func (v *verdict) markMergeable(conflicts, ofMerge []Finding) {
 	causes := map[*partHistory]Cause{} // nil stands for the whole key
 	for _, f := range ofMerge {
 		causes[f.part] = f.Cause

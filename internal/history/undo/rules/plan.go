@@ -52,12 +52,16 @@ func (k *Plan) Update(now int64) (err error) {
 	// The composer exists once a batch is written. That batch's changes are undone now, or kept.
 	if k.composer != nil {
 		k.composer.applyRecords(k.Changes, seen)
+
+		// The second trial of each later batch passes these changes again. The marks let that trial
+		// jump over the INCRs that are undone.
 		markSkips(k.Changes, k.decidedFrom, k.lastBatchTo)
 	}
+
 	// The first call applies the records of earlier undos. Without an open change, no trial is needed.
 	if seen == 0 {
 		if open, _ := Compose(k.Changes); open {
-			k.first, err = k.newTrial(0)
+			k.first, err = k.newTrial(0) // trials count from 0
 		}
 	}
 	if k.first == nil || err != nil {
