@@ -111,7 +111,9 @@ func (m *composer) discardStarts(u *earlierUndo, entries []recordEntry) (partFro
 		}
 	}
 
-	// SET on a hash is a DEL and a SET with one ID. Only the SET belongs to the discarded key.
+	// SET on a hash is a DEL and a SET with one ID, and indexOf gives the DEL. Overwrite has replaced
+	// the string, which begins with the SET. The DEL has ended the hash before, so only the entries
+	// with parts apply to the DEL.
 	if allFrom < u.from && changes[allFrom].Effect.Op == effect.Del && changes[allFrom+1].ID == changes[allFrom].ID {
 		allFrom++
 	}

@@ -143,7 +143,12 @@
 //
 // A key's history is read without the writes of earlier undos, and without the changes that they
 // took back. What Overwrite has discarded counts as taken back too. Two laws follow: the same undo
-// again changes nothing, and Merge after Keep gives what Merge alone gives.
+// again changes nothing, and Merge after Keep gives what Merge alone gives. Both laws still have
+// rare exceptions, which TestLaws shows with -rules.histories 300000.
+//
+// A request can also select an earlier undo by its ID. The writes of that "matching undo" are then
+// open. Taking them back puts in force again what their record names. An undo that changes no
+// value, as in a merge of "bad SET k 1, SET k 2", logs a write that only carries its record.
 //
 // # Files
 //
