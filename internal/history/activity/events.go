@@ -70,8 +70,11 @@ func (g *group) mayBeSuite() bool { return g.reason == Flush && g.changes > 1 &&
 // "user:1" would win over the real one. Such a connection begins with a flush, and ends soon after
 // the last one. An application that clears its cache writes before and after that.
 func (u *closeUp) markSuite(g *group) {
+	if !g.mayBeSuite() {
+		return
+	}
 	conn := u.connectionIn(g.widen(margin), g.by)
-	if g.mayBeSuite() && conn != nil && conn.first >= g.first && conn.last <= g.last+margin/2 {
+	if conn != nil && conn.first >= g.first && conn.last <= g.last+margin/2 {
 		g.suiteEnd = conn.last
 	}
 }
