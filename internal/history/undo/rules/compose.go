@@ -80,7 +80,7 @@ func (m *composer) applyRecords(changes []Change, start int) (undos []earlierUnd
 // with the changes that the undo's record names. After "bad SET k 1, undo", a trial then skips
 // both. u.oldest becomes the index of the oldest marked change.
 //
-// In two cases nothing is marked. If the undo is itself taken back, or its record can't be used,
+// In two cases nothing is marked. If the undo is itself undone, or its record can't be used,
 // the result is false. If the record names changes that were not read from the log, the result is
 // true, and u.lacksMS is the time from which to read the log again.
 func (m *composer) applyRecord(u *earlierUndo) bool {
@@ -119,7 +119,7 @@ func (m *composer) applyRecord(u *earlierUndo) bool {
 
 // applyTaken marks the changes as undone that the earlier undo u took back, each on the parts that
 // its entry names. It lowers u.oldest to the index of the oldest one. Their IDs go into
-// m.takenBack: if one is the ID of an older undo, that undo is no longer in force.
+// m.takenBack. applyRecord ignores the record of an older undo whose ID is in that map.
 func (m *composer) applyTaken(u *earlierUndo, entries []recordEntry) {
 	for _, entry := range entries {
 		// Several changes may share the ID. What a full copy has added is never taken back.

@@ -55,7 +55,7 @@ func (v *verdict) effects() []effect.Effect {
 		return w.effects
 	}
 
-	// Delete the found key first if nothing is left of it, or if a list or stream is written anew.
+	// Delete the found key first if none of its parts remains, or to rewrite a list or stream.
 	// Fields and members are written one by one. ttl follows the TTL that the key has meanwhile.
 	ttl := v.found.TTL()
 	if (v.fresh || replaces) && v.found.Exists {

@@ -16,7 +16,7 @@ func (t *trial) repeat(c *Change, id Part, text []byte) error {
 	k := t.mergedKey()
 	if k.Exists && k.Type() != id.Type {
 		// After "SET k v, bad DEL k", "SADD k a" would have failed on the merged string. The key can't
-		// be merged, but later claims still need former values. So the trial goes on with a new key.
+		// be merged, but later claims still need former values. The trial continues with a new key.
 		t.obstruct(CauseType)
 		k = Key{}
 		if err := t.deleteMergedKey(); err != nil {

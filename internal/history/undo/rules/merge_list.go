@@ -62,7 +62,7 @@ func (t *trial) repeatOnList(c *Change) error {
 		e := &element{text: string(text), pushedAt: t.running}
 		switch {
 		case c.copyAdds:
-			// A full copy pushes its whole list anew, so the merged list may have the text already.
+			// A full copy pushes its whole list again, so the merged list may have the text already.
 			return m.pushCopied(e)
 		case op == effect.LPush:
 			e.mergedNode = m.merged.PushFront(e)
@@ -148,7 +148,7 @@ func (t *trial) leaveOutOfList(c *Change) {
 }
 
 // expectRewrite prepares for the RPUSH with which an earlier undo or a full copy writes a list
-// anew, so that old elements don't count as new ones. c is a change of that undo or copy. m.known
+// again, so that old elements don't count as new ones. c is a change of that undo or copy. m.known
 // gets, by text, the elements that the RPUSH may put back.
 //
 // On the list [a b], the undo of "bad LPOP q, bad RPUSH q x" logs "DEL q, RPUSH q a b". The

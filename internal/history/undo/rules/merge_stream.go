@@ -48,7 +48,7 @@ func (s *streamMerge) leaveOut(c *Change, k Key) {
 }
 
 // regain notes that the logged stream has an entry again, because an earlier undo or a full copy is
-// writing the stream anew. Those write the oldest entry first, so only older ones are still lost.
+// writing the stream again. Those write the oldest entry first, so only older ones are still lost.
 //
 // A lost entry is one that consumers could not read, because a left-out change had removed it.
 // s.lost has those of XDEL, and s.lostUpTo is the newest one of XTRIM or DEL.
@@ -75,7 +75,7 @@ func (t *trial) repeatOnStream(c *Change, k Key) {
 		t.noteUsedEntries(e, k)
 		err = t.repeatOnGroup(c, k)
 	case c.copyAdds && k.Exists:
-		// A full copy builds the stream anew, also with entries that the merged stream still has.
+		// A full copy builds the stream again, also with entries that the merged stream still has.
 		err = t.repeatCopyOnStream(e, k)
 	case e.Op == effect.XAdd && k.Exists && !k.stream().LastID().Less(entryID(e.Args[1])):
 		// After "XADD s 9-1, bad DEL s", the ID of "XADD s 5-1" is too low for the merged stream.
@@ -100,7 +100,7 @@ func (t *trial) noteUsedEntries(e *effect.Effect, k Key) {
 }
 
 // repeatCopyOnStream applies to the merged stream k an effect with which a full copy builds the
-// stream anew. The merged stream keeps all its entries, and gets the copy's newer ones.
+// stream again. The merged stream keeps all its entries, and gets the copy's newer ones.
 //
 // A placeholder is an entry that the copy adds only for a moment, such as to create an empty
 // stream. s.copied has the IDs that the copy has added, so that its XTRIM removes no other entries.

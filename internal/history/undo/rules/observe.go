@@ -63,7 +63,7 @@ func (k *Keys) Observe(list []Change, c Change) (_ []Change, err error) {
 	after := Lookup(k.Logged, key)
 	c.exists, c.ttlAfter = after.Exists, after.TTL()
 
-	// Of a full copy, only the removals can be taken back. All else becomes somebody else's write, and
+	// Only the removals of a full copy can be undone. Its other changes count as others' writes, and
 	// so does its XDEL, which removes only a placeholder. If the copy's "SET k new" replaces a value,
 	// it is listed twice: with its own role, to claim the old value, and then as that write.
 	if c.Copied && (!c.Effect.Op.OnlyDeletes() || c.Effect.Op == effect.XDel) {
