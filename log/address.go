@@ -6,9 +6,7 @@ import (
 )
 
 // A frame may end with the address of the client: 4 or 16 bytes of the IP address, then the port.
-// The port is big-endian, so the byte that differs most between connections comes last. The
-// checksum of the next frame follows it. So that byte ends no match of the compression that would
-// have gone on.
+// The port is big-endian. Sealed segments store each address once (sealaddress.go).
 const (
 	portSize = 2
 	ipv4Size = 4 + portSize

@@ -39,7 +39,7 @@ func TestAddresses(t *testing.T) {
 }
 
 // TestAddressesCompress: with 50 connections of one host in random order, an address takes at most
-// three of its six bytes in a sealed segment.
+// two of its six bytes in a sealed segment.
 func TestAddressesCompress(t *testing.T) {
 	const frames = 20_000
 	sealedBytes := func(authors []Author) int64 {
@@ -68,8 +68,8 @@ func TestAddressesCompress(t *testing.T) {
 		}
 		cost := float64(sealedBytes(authors)-without) / frames
 		t.Logf("among %d ports: %.2f bytes for each frame", ports, cost)
-		if cost > 3 {
-			t.Error("want at most 3")
+		if cost > 2 {
+			t.Error("want at most 2")
 		}
 	}
 }

@@ -95,7 +95,7 @@ func TestHeaderRefuses(t *testing.T) {
 		}
 	}
 	b := good.encode()
-	b[8] = sealedVersion + 1
+	b[8] = listedVersion + 1
 	if _, err := decodeHeader(b); !errors.Is(err, ErrVersion) || errors.Is(err, ErrCorrupt) {
 		t.Error(err)
 	}

@@ -227,6 +227,7 @@
 //	reader.go, change.go                the one reader, and a frame as programs get it
 //	block.go, sealed.go, sealer.go      sealed segments: the format and its encoder
 //	sealsort.go                         sorting the frames of a chunk by key
+//	sealaddress.go                      the list of a chunk's addresses
 //	unseal.go, filter.go                reading sealed segments, in order and by key prefix
 //	neartime.go                         finding the frames of a time in a segment
 //	keyindex.go                         filters in memory that say where a key's frames may be

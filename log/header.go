@@ -30,7 +30,7 @@ import (
 //	 80   8  unix ms of creation
 //	 88   8  last transaction id in the shard before this segment (0: none)
 //	 96   8  greatest unix ms of a frame in the shard before this segment (0: none)
-//	104  20  zero; of a sealed segment (version 2): see sealed.go
+//	104  20  zero; of a sealed segment (version 2 or 3): see sealed.go
 //	124   4  CRC32C of bytes 0..123
 const (
 	headerBytes   = 128
@@ -107,7 +107,7 @@ func (h *segmentHeader) encode() []byte {
 	le.PutUint64(b[88:], h.lastTxn)
 	le.PutUint64(b[96:], uint64(h.lastTimeMS))
 	if s := h.seal; s != nil {
-		le.PutUint32(b[8:], sealedVersion)
+		le.PutUint32(b[8:], s.version())
 		le.PutUint64(b[104:], uint64(s.rawSize))
 		le.PutUint64(b[112:], uint64(s.indexPos))
 		le.PutUint32(b[120:], s.lastCRC)
@@ -128,8 +128,8 @@ func decodeHeader(b []byte) (h segmentHeader, err error) {
 
 	// An unknown version is ErrVersion, whatever else is wrong: so check it before the checksum.
 	version := le.Uint32(b[8:])
-	if version > sealedVersion {
-		return h, fmt.Errorf("%w: segment version %d, newest known is %d", ErrVersion, version, sealedVersion)
+	if version > listedVersion {
+		return h, fmt.Errorf("%w: segment version %d, newest known is %d", ErrVersion, version, listedVersion)
 	}
 	if sum := crc32.Checksum(b[:124], castagnoli); sum != le.Uint32(b[124:]) {
 		return h, corruptf("segment header: wrong checksum")
@@ -151,8 +151,13 @@ func decodeHeader(b []byte) (h segmentHeader, err error) {
 		lastTimeMS: int64(le.Uint64(b[96:])),
 	}
 
-	if version == sealedVersion {
-		h.seal = &sealedInfo{int64(le.Uint64(b[104:])), int64(le.Uint64(b[112:])), le.Uint32(b[120:])}
+	if version >= sealedVersion {
+		h.seal = &sealedInfo{
+			rawSize:  int64(le.Uint64(b[104:])),
+			indexPos: int64(le.Uint64(b[112:])),
+			lastCRC:  le.Uint32(b[120:]),
+			listed:   version == listedVersion,
+		}
 	}
 	return h, h.validate()
 }

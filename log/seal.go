@@ -242,7 +242,7 @@ func (d *Dir) writeBody(s *segment, h *handle, f vfs.File, giveWay func()) (raw 
 		return raw, 0, err
 	}
 	head := s.segmentHeader
-	head.seal = &sealedInfo{rawSize: s.end.Load(), indexPos: indexPos, lastCRC: raw.lastCRC}
+	head.seal = &sealedInfo{rawSize: s.end.Load(), indexPos: indexPos, lastCRC: raw.lastCRC, listed: z.listed}
 	if err := head.validate(); err != nil {
 		return raw, 0, err
 	}

@@ -160,7 +160,7 @@ func TestSealedFiles(t *testing.T) {
 		fsys := vfs.NewMem()
 		sealedDir(t, fsys)
 		b := fileBytes(t, fsys, sealedPath(2))
-		b[8] = sealedVersion + 1
+		b[8] = listedVersion + 1
 		setBytes(t, fsys, sealedPath(2), b)
 		mustRefuse(t, fsys, ErrVersion)
 	})

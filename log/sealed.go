@@ -9,8 +9,8 @@ import (
 // (block.go). Reading all of them, and reading those of a key prefix, both touch little of the
 // file. The file is called <number>.sealed.
 //
-//	header    128 bytes, as in a raw segment except: version 2; 104 size of the raw segment u64;
-//	          112 position of the index u64; 120 CRC32C field of the last frame
+//	header    128 bytes, as in a raw segment except: version 2 or 3; 104 size of the raw segment
+//	          u64; 112 position of the index u64; 120 CRC32C field of the last frame
 //	chunks    one after the other
 //	index     one block that lists the chunks. It ends the file.
 //
@@ -24,7 +24,11 @@ import (
 //	          within the chunk; the frames, ascending
 //	table     for each bucket: uvarint stored length, uvarint frames, byte 1: of frames without
 //	          a single key, then uvarint length and bytes of a lower bound of its keys, the same
-//	          of an upper bound: a prefix of the largest key
+//	          of an upper bound: a prefix of the largest key. Then, in version 3, for each listed
+//	          address (sealaddress.go): uvarint length and bytes
+//
+// Only a segment that lists addresses has version 3. So a directory that is held at a data format
+// before 6 stays readable for the releases that know only version 2.
 //
 // A frame of bigFrame bytes or more is not put into such a chunk. It gets a plain chunk, or several
 // if it is longer than a part. The only block of a plain chunk holds raw bytes as they are. Its
@@ -42,6 +46,7 @@ import (
 const (
 	sealedSuffix   = ".sealed"
 	sealedVersion  = 2
+	listedVersion  = 3
 	maxChunkRaw    = MaxBlock
 	maxChunkFrames = 1 << 16
 	maxKeyBound    = 48
@@ -52,6 +57,14 @@ type sealedInfo struct {
 	rawSize  int64
 	indexPos int64
 	lastCRC  uint32
+	listed   bool // its chunks may list addresses
+}
+
+func (s *sealedInfo) version() uint32 {
+	if s.listed {
+		return listedVersion
+	}
+	return sealedVersion
 }
 
 // chunk is one entry of the index.
@@ -168,6 +181,8 @@ type bucket struct {
 	frames int
 	always bool   // its frames have no single key: they pass every filter
 	lo, hi []byte // bounds of its keys
+
+	addresses addressList // of its chunk; only readers set it
 }
 
 // mayHold reports whether the bucket may have a frame that a reader with the given prefixes must
@@ -205,12 +220,12 @@ func appendTable(b []byte, buckets []bucket) []byte {
 	return b
 }
 
-// decodeTable reads what appendTable wrote for chunk c. The bounds point into b.
+// decodeTable reads the table of chunk c. The bounds and addresses point into b.
 func decodeTable(b []byte, c *chunk) ([]bucket, error) {
 	d := uvarints{b: b}
 	var buckets []bucket
 	at, frames := 0, 0
-	for len(d.b) > 0 {
+	for at < c.blocks {
 		k := bucket{at: at, stored: int(d.next(maxChunkStored)), frames: int(d.next(maxChunkFrames)), always: d.flag()}
 		k.lo, k.hi = d.bytes(maxKeyBound), d.bytes(maxKeyBound)
 		at += k.stored
@@ -221,9 +236,16 @@ func decodeTable(b []byte, c *chunk) ([]bucket, error) {
 		}
 		buckets = append(buckets, k)
 	}
-	if at != c.blocks || frames != c.frames || (c.plain && len(buckets) != 1) {
-		return nil, corruptf("table of a chunk: %d buckets of %d bytes with %d frames, want %d and %d",
-			len(buckets), at, frames, c.blocks, c.frames)
+	if frames != c.frames || (c.plain && len(buckets) != 1) {
+		return nil, corruptf("table of a chunk: %d buckets with %d frames, want %d", len(buckets), frames, c.frames)
+	}
+
+	addresses, err := decodeAddressList(d.b)
+	if err != nil {
+		return nil, err
+	}
+	for i := range buckets {
+		buckets[i].addresses = addresses
 	}
 	return buckets, nil
 }

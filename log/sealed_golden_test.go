@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"flag"
 	"fmt"
+	"net/netip"
 	"os"
 	"strings"
 	"testing"
@@ -12,14 +13,12 @@ import (
 	"github.com/kevydb/kevy/log/effect"
 )
 
-var rewriteSealed = flag.Bool("log.rewrite", false, "write testdata/sealed-v2.hex anew: only for a format that "+
-	"nobody has stored yet")
-
-const sealedGolden = "testdata/sealed-v2.hex"
+var rewriteSealed = flag.Bool("log.rewrite", false, "write the files of the selected cases of TestSealedGolden "+
+	"anew: only for a format that nobody has stored yet")
 
 // goldenLog makes a log whose first segment has known content: two chunks, with a group over
 // several shards, frames without a single key, and a frame in several parts.
-func goldenLog(t *testing.T) (*Dir, vfs.FS) {
+func goldenLog(t *testing.T, authors []Author) (*Dir, vfs.FS) {
 	t.Helper()
 	fsys := vfs.NewMem()
 	o := testOptions(fsys)
@@ -29,6 +28,7 @@ func goldenLog(t *testing.T) (*Dir, vfs.FS) {
 	l := d.Log(0)
 	for i := range 12 {
 		l.Begin(int64(1_800_000_000_000+i), ByClient, uint64(i%4/3*(i+1)), uint64(i%4/3))
+		l.SetAuthor(authors[i%len(authors)])
 		l.Append(set(fmt.Sprintf("user:%d", i%5), fmt.Sprintf("value-%d", i)))
 		if i%4 == 1 {
 			l.Append(&effect.Effect{Op: effect.Del, Args: [][]byte{[]byte("a"), []byte("b")}})
@@ -47,19 +47,31 @@ func goldenLog(t *testing.T) (*Dir, vfs.FS) {
 	return d, fsys
 }
 
-// TestSealedGolden reads a sealed segment that was written when the format was decided.
+// TestSealedGolden reads sealed segments that were written when their format was decided.
 func TestSealedGolden(t *testing.T) {
-	d, fsys := goldenLog(t)
+	clients := []Author{
+		{},
+		Author{}.WithAddress(netip.MustParseAddrPort("10.0.3.7:51422")),
+		Author{}.WithAddress(netip.MustParseAddrPort("[fd00::7]:40000")),
+	}
+	for name, authors := range map[string][]Author{"v2": {{}}, "v2-addresses": clients, "v3": clients} {
+		t.Run(name, func(t *testing.T) { readGolden(t, "testdata/sealed-"+name+".hex", authors) })
+	}
+}
+
+// readGolden checks that a file has the frames of goldenLog.
+func readGolden(t *testing.T, file string, authors []Author) {
+	d, fsys := goldenLog(t, authors)
 	l := d.Log(0)
 	frames := mustRead(t, l, l.Oldest(), ReaderOptions{})
 	if *rewriteSealed {
 		mustSeal(t, d)
 		text := hex.AppendEncode(nil, fileBytes(t, fsys, sealedPath(1)))
-		if err := os.WriteFile(sealedGolden, wrapped(text), 0o600); err != nil {
+		if err := os.WriteFile(file, wrapped(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	text, err := os.ReadFile(sealedGolden)
+	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}

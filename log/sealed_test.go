@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -310,7 +311,7 @@ func checkFiltered(t *testing.T, l *Log, frames []seen, prefixes [][]byte, group
 		if len(want) == 0 {
 			t.Fatalf("prefixes %q: %+v, want the end", prefixes, got)
 		}
-		if whole := r.Raw(); !bytes.HasSuffix(whole, f.Payload) ||
+		if whole := r.Raw(); !bytes.HasSuffix(whole, slices.Concat(f.Payload, f.address)) ||
 			frameCRC(frameSeed(l.shard, f.Cursor.Generation), f.Cursor.Offset, whole) != le.Uint32(whole) {
 			t.Fatalf("prefixes %q: %+v comes with %d other bytes", prefixes, got, len(whole))
 		}

@@ -34,10 +34,11 @@ type sealMemory struct {
 
 	chunkMemory // raw has the frames of the chunk that is being filled, or read back
 
-	frames  []sealFrame
-	sorter  keySorter
-	out     []byte // blocks that are not written yet
-	scratch []byte
+	frames    []sealFrame
+	sorter    keySorter
+	addresses addressLister
+	out       []byte // blocks that are not written yet
+	scratch   []byte
 }
 
 // newSealMemory returns the memory for sealing at zstd's fastest level. For JSON, the next level
@@ -52,12 +53,13 @@ func newSealMemory(sizes sealSizes) *sealMemory {
 // for concurrent use.
 type sealer struct {
 	*sealMemory
-	sizes sealSizes
-	dst   io.WriterAt
-	err   error  // the first error of dst
-	file  uint64 // BlockPlace.File
-	outAt int64  // position of out in the file
-	index sealedIndex
+	sizes  sealSizes
+	dst    io.WriterAt
+	err    error  // the first error of dst
+	file   uint64 // BlockPlace.File
+	outAt  int64  // position of out in the file
+	index  sealedIndex
+	listed bool // a chunk lists addresses
 
 	cur   chunk
 	table []bucket
@@ -72,6 +74,7 @@ type sealFrame struct {
 
 func newSealer(m *sealMemory, sizes sealSizes, h *segmentHeader, dst io.WriterAt) *sealer {
 	m.raw, m.frames, m.out = m.raw[:0], m.frames[:0], m.out[:0]
+	m.addresses.reset()
 	return &sealer{
 		sealMemory: m, sizes: sizes, dst: dst, file: h.blockFile(), outAt: headerBytes,
 		cur: chunk{raw: headerBytes, off: h.base},
@@ -99,6 +102,11 @@ func (s *sealer) add(f *Frame, raw []byte) error {
 
 	at := len(s.raw)
 	s.raw = longcopy.Append(s.raw, raw)
+	if f.address != nil {
+		s.addresses.replace(s.raw[at:], len(f.address))
+		s.listed = true
+	}
+
 	x := sealFrame{at: int32(at), size: int32(len(raw)), single: f.Single}
 	if f.Single {
 		x.key, _ = frameKey(s.raw[at:]) // remains valid when s.raw is reallocated: the old bytes stay
@@ -208,12 +216,13 @@ func (s *sealer) finish(rawLen, frames int) {
 	for i := range s.table {
 		c.blocks += s.table[i].stored
 	}
-	s.scratch = appendTable(s.scratch[:0], s.table)
+	s.scratch = append(appendTable(s.scratch[:0], s.table), s.addresses.encoded...)
 	start := len(s.out)
 	s.out = s.enc.Append(s.out, s.scratch, BlockPlace{s.file, s.outAt + int64(start)})
 	c.table = len(s.out) - start
 	s.index.chunks = append(s.index.chunks, c)
 	s.table = s.table[:0]
+	s.addresses.reset()
 	s.cur = chunk{raw: c.raw + int64(rawLen), off: c.end()}
 	s.write()
 }

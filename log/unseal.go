@@ -246,11 +246,12 @@ func (v *sealedView) bucket(
 	if err != nil {
 		return dst, err
 	}
-	return dst, eachFrame(d.b, numbers, f)
+	return dst, k.eachFrame(d.b, numbers, f)
 }
 
-// eachFrame calls f with the frames that b consists of. numbers are their numbers in the chunk.
-func eachFrame(b []byte, numbers []uint32, f func(n uint32, frame []byte) error) error {
+// eachFrame restores the addresses of the frames that b consists of, and calls f with each frame.
+// numbers are their numbers in the chunk.
+func (k *bucket) eachFrame(b []byte, numbers []uint32, f func(n uint32, frame []byte) error) error {
 	rest := b
 	for _, n := range numbers {
 		if len(rest) < frameHeader {
@@ -259,6 +260,9 @@ func eachFrame(b []byte, numbers []uint32, f func(n uint32, frame []byte) error)
 		size, err := frameSize(rest)
 		if err == nil && size > len(rest) {
 			err = corruptf("frame of %d bytes, its bucket has %d more", size, len(rest))
+		}
+		if err == nil {
+			err = k.addresses.restore(rest[:size])
 		}
 		if err != nil {
 			return err
