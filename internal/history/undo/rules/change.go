@@ -48,7 +48,7 @@ type Change struct {
 	skipTo   int           // if not 0, all changes from here to before this index are undone increments
 }
 
-// Key returns the key that the change concerns.
+// Key returns the key that the change concerns. XGROUP has its subcommand before the key.
 func (c *Change) Key() []byte { return c.Effect.Args[c.Effect.Op.KeyAt()] }
 
 // ByUndo reports whether an undo has made the change. Another store's undo that arrives through
@@ -124,7 +124,7 @@ func (c *Change) obstacle() Cause {
 	case wholeValueCommands.has(c.Command) || c.movesKey():
 		return CauseCommand
 	case op == effect.Set && !setCommands.has(c.Command) && !c.increments():
-		return CauseCommand // the value was computed from the logged one
+		return CauseCommand // neither SET nor INCR: the value may be computed from the logged one
 	}
 	return ""
 }

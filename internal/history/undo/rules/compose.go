@@ -62,11 +62,14 @@ func Earlier(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }
 func (m *composer) applyRecords(changes []Change, start int) (undos []earlierUndo) {
 	m.changes = changes
 	for to := len(changes); to > start; {
-		// The writes of one undo follow each other, and share an ID.
+		// Step back over changes[from:to]: all writes of one undo, which share an ID, or one other
+		// change. An equal ID alone shows no undo: SET on a hash is a DEL and a SET with one ID.
 		from := to - 1
 		for from > 0 && changes[from-1].ID == changes[from].ID && changes[from-1].ByUndo() {
 			from--
 		}
+
+		// Only an undo has a record. applyRecord returns false if that undo is not in force.
 		u := earlierUndo{from: from, to: to, oldest: from}
 		if changes[from].ByUndo() && from >= start && m.applyRecord(&u) {
 			undos = append(undos, u)
@@ -122,11 +125,13 @@ func (m *composer) applyRecord(u *earlierUndo) bool {
 // m.takenBack. applyRecord ignores the record of an older undo whose ID is in that map.
 func (m *composer) applyTaken(u *earlierUndo, entries []recordEntry) {
 	for _, entry := range entries {
-		// Several changes may share the ID. What a full copy has added is never taken back.
 		m.takenBack[entry.id] = true
+
+		// Several changes may share the ID, as the DEL and the SET of a SET on a hash do. Whatever a
+		// record names, an undo can only have taken back what lies before its first write, at u.from.
 		first := m.indexOf[entry.id]
-		for i := first; m.changes[i].ID == entry.id && i < u.from; i++ {
-			if !m.changes[i].copyAdds {
+		for i := first; i < u.from && m.changes[i].ID == entry.id; i++ {
+			if !m.changes[i].copyAdds { // what a full copy has added is never taken back
 				m.changes[i].markUndone(entry.parts)
 			}
 		}

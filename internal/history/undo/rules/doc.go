@@ -57,6 +57,7 @@
 //	discarded  of somebody else's change: Overwrite has dropped it to restore a former value
 //	collision  a sign that the application has acted on the damage, such as an ID given out twice
 //	condensed  of a change: joined with others or shortened to save memory, so not as it was logged
+//	full copy  a resynchronization from a Redis primary, logged as the differences to what kevy had
 //	piece      as much of a record as fits into one frame
 //
 // Words of lists and streams:
@@ -128,8 +129,8 @@
 // ZADD with GT or LT is judged again on the merged score. So is a write with NX that an increment
 // follows. Entries of a stream that a consumer group has passed unread become pending.
 //
-// A full copy from Redis is logged as the differences to what kevy had. Only its removals are taken
-// back. What it has added or replaced counts as somebody else's later write.
+// Of a full copy (c.Copied), only the removals are taken back. What the copy has added or replaced
+// (c.copyAdds) counts as somebody else's later write.
 //
 // # Transactions
 //

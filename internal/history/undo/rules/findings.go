@@ -35,6 +35,7 @@ func (k *Plan) Expired() bool { return k.final.expired }
 func (k *Plan) Edits(yield func(Finding) bool) {
 	v := k.final
 	if v.discards && v.fresh {
+		// As after "HSET k a 1, bad DEL k, RPUSH k x". A finding without a part is about the whole key.
 		yield(Finding{verdict: v})
 		return
 	}
@@ -89,7 +90,8 @@ func (v *verdict) markMergeable(conflicts, ofMerge []Finding) {
 		causes[f.part] = f.Cause
 	}
 	for i := range conflicts {
-		// A conflict of the whole key overlaps with every other conflict.
+		// A conflict of the whole key overlaps with every other conflict. So a part takes the cause of
+		// the whole key, and the whole key takes that of the first part that a merge leaves.
 		f := &conflicts[i]
 		cause := cmp.Or(causes[f.part], causes[nil])
 		if f.part == nil && len(ofMerge) > 0 {
@@ -207,6 +209,7 @@ func (v *verdict) collisions() (list []Finding) {
 		if p.countedTwice {
 			list = append(list, Finding{verdict: v, part: p, Cause: CauseCounter})
 		}
+		// As in "RPUSH q a, bad DEL q, RPUSH q a". v.list is nil if somebody has deleted q since.
 		if v.merges && p.Type == state.TypeList && v.recreated && v.list != nil && v.doublesElements() {
 			list = append(list, Finding{verdict: v, part: p, Cause: CauseRebuilt})
 		}

@@ -81,7 +81,7 @@ func (l *loggedList) apply(e *effect.Effect, pushed func(text []byte) *element, 
 		}
 	case effect.LRem:
 		l.removeText(integer(args[0]), args[1], drop)
-	default:
+	default: // LPOP, RPOP, LTRIM or DEL
 		front, back := l.endsRemovedBy(e)
 		for range min(front, l.cells.Len()) {
 			drop(l.cells.Front())
@@ -107,7 +107,7 @@ func (l *loggedList) endsRemovedBy(e *effect.Effect) (front, back int) {
 		// LTRIM names the first and the last element that stay.
 		return l.position(integer(e.Args[1])), length - 1 - l.position(integer(e.Args[2]))
 	}
-	return length, 0
+	return length, 0 // DEL
 }
 
 // removeText drops the elements that LREM with a count removes: so many with the text from the

@@ -40,7 +40,8 @@ func (t *trial) repeat(c *Change, id Part, text []byte) error {
 	return nil
 }
 
-// repeatOnString applies somebody else's change to the merged string k, and leaves its TTL alone.
+// repeatOnString applies somebody else's change to the merged string k. A key that exists keeps
+// its TTL here: runOnTTL repeats what the change does to the TTL.
 //
 // APPEND, SETRANGE, PFADD and the like are applied as they were logged. INCR is logged as a SET of
 // its result, so its step is added to the merged number instead.
@@ -139,7 +140,7 @@ func (t *trial) removePart(id Part) error {
 	case !hasNames(id.Type):
 		return t.deleteMergedKey()
 	case t.mergedKey().Type() != id.Type:
-		return nil
+		return nil // the key is missing or has another type, so it lacks the field or member
 	}
 	return t.fold(removalOf(id.Type), []byte(id.Name))
 }

@@ -47,6 +47,8 @@ func (t *trial) judgeCondition(c *Change, id Part, text []byte) (refused bool, e
 // hasTTLOfNX reports whether the logged key has a TTL after the change c, and somebody else's SET
 // with NX has set that TTL. t.othersSetTTLAt is the index of others' last change of the TTL.
 // A left-out change may have replaced that TTL since, as in "SET n 0 NX EX 5, bad EXPIRE n 99".
+//
+// Such a TTL is the window of a rate limiter, so an INCR that creates the merged key gets it too.
 func (t *trial) hasTTLOfNX(c *Change) bool {
 	if t.othersSetTTLAt == 0 || c.ttlAfter == state.NoDeadline {
 		return false

@@ -27,7 +27,8 @@ type listMerge struct {
 }
 
 // hasList reports whether the merged key or the logged one may be a list, so that a DEL has to be
-// followed element by element. t.list has the elements of both lists once they differ.
+// followed element by element. t.list has the elements of both lists once they differ. After
+// "bad RPUSH q x" on a new key, there is no merged key, and only t.list shows the logged list.
 func (t *trial) hasList() bool { return t.list != nil || t.mergedKey().Type() == state.TypeList }
 
 // openList returns t.list, which follows the logged and the merged list element by element. After a
@@ -89,7 +90,7 @@ func (t *trial) repeatOnList(c *Change) error {
 	case m.merged.Len() == 0:
 		return t.fold(effect.Del)
 	case !t.mergedKey().Exists:
-		return t.fold(effect.RPush, nil)
+		return t.fold(effect.RPush, nil) // one empty element creates the stand-in
 	}
 	return nil
 }

@@ -89,7 +89,8 @@ func (k *Plan) newTrial(n int) (*trial, error) {
 	return t, errors.Join(t.fold(effect.Del), Lookup(keys.Former, k.Key).CopyTo(t.merged))
 }
 
-// Decide sets the final verdict of a key that no open transaction has changed.
+// Decide sets the final verdict of a key that no open transaction has changed. A key without
+// open changes has no trial, and gets no verdict.
 func (k *Plan) Decide(policy Policy) {
 	if k.first != nil {
 		k.final = k.verdict(policy)
@@ -145,8 +146,9 @@ func (k *Plan) secondTrialStart(waiting int) int {
 // A new plan would do as well, but would run all changes again. A counter that each of 100,000
 // transactions has changed is in every batch. REQUIRES: k.Waiting() > 0.
 func (k *Plan) Continue() {
-	// Each later batch repeats what others have done among the decided changes, so that is shortened.
-	// With a claimed TTL, the merged key may expire between two increments, so they are not summed.
+	// Each later batch repeats others' increments among this batch's changes, so they are summed.
+	// Only a merge treats them all alike: of "INCR n, bad INCR n, INCR n", Overwrite keeps the first
+	// and discards the last. And with a claimed TTL, the merged key may expire between two of them.
 	if k.final.merges && k.first.claimedPart(TTLPart) == nil {
 		sumIncrements(k.Changes[k.Waiting():k.undecided()])
 	}
@@ -193,7 +195,7 @@ func (k *Plan) Growth() (bytes int) {
 		bytes += e.to.size(e.Part) - e.from.size(e.Part)
 	}
 	if !k.final.found.Exists {
-		bytes += len(k.Key) + partOverhead
+		bytes += len(k.Key) + partOverhead // a key that comes back needs room for its name too
 	}
 	return bytes
 }

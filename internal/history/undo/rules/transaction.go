@@ -87,7 +87,7 @@ type claim struct {
 }
 
 // claims yields the claims of the key's first trial that its batch decides, part by part and oldest
-// first.
+// first. It leaves out the claims of the waiting changes and of the decided ones.
 func (k *Plan) claims(yield func(claim) bool) {
 	if k.first == nil {
 		return
@@ -117,7 +117,10 @@ func (k *Plan) transactionAt(index int) *Transaction {
 // Waiting returns how many of the key's oldest changes are left to later batches: all up to the
 // last one whose transaction waits. With 0, the key is done after its present verdict.
 func (k *Plan) Waiting() int {
-	for i := k.undecided() - 1; i >= 0 && k.batch != nil; i-- {
+	if k.batch == nil {
+		return 0 // the key has no transactions
+	}
+	for i := k.undecided() - 1; i >= 0; i-- {
 		if tx := k.transactionAt(i); tx != nil && tx.stage == awaitsBatch {
 			return i + 1
 		}
@@ -220,8 +223,8 @@ func (b *Batch) raiseBarrier(c claim, policy Policy) {
 	b.barriers[policy][c.part] = max(b.barriers[policy][c.part], barrier)
 }
 
-// barrier returns the index of a part's last claim whose transaction stays under a policy, in this
-// batch or an earlier one. It returns 0 if there is none.
+// barrier returns the index below which a policy keeps the claims of a part, because a later
+// transaction stays, or 0. b.barriers has this batch's barrier, and p.barriers that of earlier ones.
 func (b *Batch) barrier(p *partHistory, policy Policy) int {
 	return max(b.barriers[policy][p], p.barriers[policy])
 }

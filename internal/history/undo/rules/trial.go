@@ -140,6 +140,9 @@ func (t *trial) runChange(c *Change) error {
 // loggedTTLIsUndone reports whether an earlier undo took back the TTL that the logged key has at
 // the running change. In "bad EXPIRE k 10, undo", that holds from the EXPIRE until the undo's own
 // write restores the former TTL. t.loggedTTLSetAt is the index of the change that has set the TTL.
+//
+// That index is 0 until a change sets a TTL, so the change there may be no setter. An undo's own
+// write counts as undone too, but the TTL that it has restored is a good one.
 func (t *trial) loggedTTLIsUndone() bool {
 	setter := &t.changes[t.loggedTTLSetAt]
 	return setter.undone.has(TTLPart) && setter.setsTTL() && !setter.ByUndo()
@@ -237,6 +240,7 @@ func (t *trial) leaveOut(c *Change) {
 	if typ == state.TypeList || (deletes && t.hasList()) {
 		t.leaveOutOfList(c)
 	}
+	// Only entries of the merged stream can be lost, so without that stream there is nothing to note.
 	if (typ == state.TypeStream || deletes) && t.mergedKey().Type() == state.TypeStream {
 		t.stream.leaveOut(c, t.mergedKey())
 	}

@@ -117,7 +117,8 @@ func (t *trial) runExpiry(c *Change) error {
 }
 
 // expireFields runs the HDEL of fields that have expired in the logged key. It removes them from
-// the merged key only if their TTL has passed there too.
+// the merged key only if their TTL has passed there too. After "bad HEXPIRE h 10 FIELDS 1 a", the
+// merged field has no TTL, and stays.
 func (t *trial) expireFields(c *Change) error {
 	for _, name := range c.Effect.Args[1:] {
 		id := Part{state.TypeHash, string(name)}
@@ -137,7 +138,8 @@ func (t *trial) expireMergedKey(ms int64) error {
 	}
 
 	// After "bad PERSIST k", the logged key has its parts only thanks to that change. They need a
-	// claim, so that a merge removes them.
+	// claim, so that a merge removes them. Of several claims on the TTL, the oldest gets the parts:
+	// that change has replaced the former TTL, and a later "bad EXPIRE k 99" has not.
 	if ttl := t.claimedPart(TTLPart); ttl != nil {
 		t.claimRest(ttl.claims[0], partSet{})
 	}

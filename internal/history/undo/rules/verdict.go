@@ -111,7 +111,8 @@ func (v *verdict) planExpiry() {
 	v.expired = true
 }
 
-// planNoKey replaces all that is planned by the deletion of the found key.
+// planNoKey replaces all that is planned by the deletion of the found key. v.fresh leads to the
+// DEL, so it stays false if the key is missing anyway.
 func (v *verdict) planNoKey() {
 	v.newType, v.newTTL = state.TypeNone, state.NoDeadline
 	v.edits, v.fresh = nil, v.found.Exists
@@ -156,7 +157,7 @@ func (v *verdict) planType() bool {
 		v.newTTL = state.NoDeadline
 	}
 	v.newType, v.fresh = typ, typ != v.found.Type()
-	return remaining == 0 || !v.fresh
+	return remaining == 0 || !v.fresh // the type can change only if no found part remains
 }
 
 // leaveKey drops all that is planned, so that the key stays as it is. All parts get the outcome o.

@@ -157,7 +157,7 @@ func (t *trial) originalKey() (typ state.Type, end int) {
 	for i := first + 1; i < len(t.changes); i++ {
 		switch c := &t.changes[i]; {
 		case c.undone.all:
-			continue
+			continue // the change counts as never made, so it is no previous change either
 		case !c.createsKey():
 			// The key goes on.
 		case t.changes[previous].IsOpen() && !c.IsOpen():
@@ -177,10 +177,11 @@ func (t *trial) originalKey() (typ state.Type, end int) {
 func (t *trial) firstLoss() (typ state.Type, first int) {
 	first = len(t.changes)
 	for p := range t.claimedValueParts {
-		if p.former.Exists && (typ == state.TypeNone || p.claims[0] < first) {
+		noLossYet := typ == state.TypeNone
+		if p.former.Exists && (noLossYet || p.claims[0] < first) {
 			typ, first = p.Type, p.claims[0]
-		} else if typ == state.TypeNone {
-			first = min(first, p.claims[0])
+		} else if noLossYet {
+			first = min(first, p.claims[0]) // this claim has only created its part
 		}
 	}
 	return typ, first
