@@ -59,7 +59,8 @@ func TestMergeConditions(t *testing.T) {
 			PEXPIRETIME n = 2000`,
 		"later EXPIRE": `SET n 5 PXAT 2000; bad DEL n; SETNX n 0; PEXPIREAT n 3000; INCR n; merge;
 			PEXPIRETIME n = 3000`,
-		"window has ended": `SET n 5 PXAT 2000; bad DEL n; SET n 0 NX PXAT 3000; at 2000; INCR n; merge; GET n = 1`,
+		"no window without NX": `bad SET n 5; PEXPIREAT n 5000; INCR n; merge; GET n = 1; PTTL n = -1`,
+		"window has ended":     `SET n 5 PXAT 2000; bad DEL n; SET n 0 NX PXAT 3000; at 2000; INCR n; merge; GET n = 1`,
 		"next window": `SET n 5 PXAT 2000; bad DEL n; SET n 0 NX PXAT 3000; INCR n; at 2000; INCR n; merge;
 			GET n = 1; PEXPIRETIME n = 3000; merge = nothing`,
 		"next window has ended": `SET n 5 PXAT 2000; bad DEL n; SET n 0 NX PXAT 3000; INCR n; at 2000; INCR n; at 3000;
@@ -82,6 +83,7 @@ func TestMergeLists(t *testing.T) {
 		"bad LINSERT": `RPUSH q a b; bad LINSERT q BEFORE a x; bad LINSERT q AFTER b y; LPOP q; RPOP q; RPUSH q c; merge;
 			LRANGE q 0 -1 = a b c`,
 		"bad list":            `bad RPUSH q x; RPUSH q a; merge = edits q; LRANGE q 0 -1 = a`,
+		"bad list, deleted":   `bad RPUSH q x; bad DEL q; RPUSH q a b; LPOP q; merge; LRANGE q 0 -1 = b`,
 		"only a bad TTL":      `RPUSH q a; bad PEXPIREAT q 5000; LSET q 0 b; merge = edits q.ttl`,
 		"former list expired": `RPUSH q a; PEXPIREAT q 2000; bad PERSIST q; at 2000; RPUSH q b; merge; LRANGE q 0 -1 = b`,
 		"own job moved":       `RPUSH q a; bad DEL q; LPUSH q n; RPOPLPUSH q doing; merge = edits q; LRANGE q 0 -1 = a`,
@@ -132,6 +134,8 @@ func TestMergeStreams(t *testing.T) {
 			merge p = edits s`,
 		"a new group": `XADD s 1-1 f a; bad DEL s; XADD s 2-1 f b;
 			XGROUP CREATE s g 0;` + noAck + `merge;` + unread + ` = s 1-1 f a`,
+		"a bad stream loses nothing": `bad XADD s 1-1 f x; bad XDEL s 1-1; bad DEL s; XADD s 1-1 f a;
+			XGROUP CREATE s g 0;` + noAck + `merge;` + unread + ` = s`,
 		"a bad group":  `XADD s 1-1 f a; bad XGROUP CREATE s g 0;` + noAck + `merge = conflict s consumer-group`,
 		"a bad stream": `bad XADD s 1-1 f a; XGROUP CREATE s g 0; merge = conflict s consumer-group`,
 		"MKSTREAM":     `bad XADD s 1-1 f a; bad DEL s; XGROUP CREATE s g 0 MKSTREAM; merge; EXISTS s = 1`,
