@@ -64,6 +64,8 @@ func TestTTLs(t *testing.T) {
 			merge = overwritten k.ttl`,
 		"INCR and KEEPTTL don't": `SET n 1 PXAT 5000; bad PERSIST n; INCR n; bad PEXPIREAT n 7000; SET n 9 KEEPTTL;
 			keep = edits n.ttl; PEXPIRETIME n = 5000`,
+		"KEEPTTL without a TTL does": `SET k v PXAT 5000; bad PERSIST k; SET k w KEEPTTL; merge = overwritten k.ttl;
+			PTTL k = -1`,
 		"bad SET claims none": `SET k v; bad SET k x; PEXPIREAT k 5000; keep = edits k; PEXPIRETIME k = 5000`,
 		"bad DEL claims none": `SADD s a; bad DEL s; bad SADD s b; PEXPIREAT s 5000; keep = edits s.a, edits s.b;
 			PEXPIRETIME s = 5000`,
