@@ -46,8 +46,8 @@ type keyHistory struct {
 	deletedAt       int    // a deletion of the key
 	clearedAt       [8]int // for each type: a deletion, or the creation of the key with another type
 
-	deletedInTransaction bool // one of these deletions was in a transaction
-	loggedTTLSetAt       int  // the index of the change, by anybody, from which the logged key has its TTL
+	deletedInTransactionAt int // the index of the last of these deletions that was in a transaction
+	loggedTTLSetAt         int // the index of the change, by anybody, that gave the logged key its TTL
 
 	emptied   bool  // a matching change has left no key, and nothing has created it since
 	recreated bool  // somebody else has created the key while it was emptied

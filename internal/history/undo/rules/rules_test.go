@@ -196,7 +196,9 @@ func TestTransactions(t *testing.T) {
 		"repaired with NX":         `ZADD z 5 a; bad ZREM z a & SET k 1; ZADD z NX 5 a; keep = edits k`,
 		"deleted by hand":          `bad MSET a 1 b 1; DEL b; keep = edits a`,
 		"deleted in a transaction": `bad MSET a 1 b 1; DEL b & SET c 1; keep = conflict key a transaction, 1 stay`,
-		"created again by hand":    `SET a 1; bad RENAME a b; SET a 1; keep = edits b`,
+		"deleted before the claim": `HSET h a 1; bad HSET h a 2; DEL h & SET x 1; bad HSET h b 1 & SET k 1; HDEL h b;
+			keep = mergeable h.a changed, edits k`,
+		"created again by hand": `SET a 1; bad RENAME a b; SET a 1; keep = edits b`,
 		"newest first": transfer + `bad MSET b 1 c 1; bad MSET b 2 d 2; INCR c; keep; MGET a b c d = 50 1 2 100;
 			merge; MGET a b c d = 100 100 101 100`,
 		"an increment is no barrier": transfer + `bad INCR b & SET c 1; SET c 2; merge; MGET a b c = 100 101 2`,

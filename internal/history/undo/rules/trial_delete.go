@@ -66,7 +66,9 @@ func (t *trial) repeatDeletion(c *Change) error {
 		t.clearedAt[typ] = t.running
 	}
 	// After "bad SET k 1" on a new key, a single DEL k is a repair. A DEL in a transaction is not.
-	t.deletedInTransaction = t.deletedInTransaction || c.InTransaction
+	if c.InTransaction {
+		t.deletedInTransactionAt = t.running
+	}
 
 	// The merged key and the logged one are both gone, so their differences no longer matter. Nor
 	// does an earlier obstacle, unless the DEL is one itself, as that of a RENAME is.

@@ -214,12 +214,14 @@ func (v *verdict) hasEscaped(p *partHistory) bool {
 	})
 }
 
-// outcomeWithoutConflict returns the outcome of a part that others have touched, and that is no
-// conflict. It is harmless only if their changes look like a repair by hand: after a bad transfer
-// from a to b and "SET b 100" with the former value, the undo can still take back a.
+// outcomeWithoutConflict returns the outcome of a claimed part that others have touched, and that
+// is no conflict. It is harmless only if their changes look like a repair by hand: after a bad
+// transfer from a to b and "SET b 100" with the former value, the undo can still take back a.
 func (v *verdict) outcomeWithoutConflict(p *partHistory) outcome {
+	// A DEL before the part's first claim can't have used a bad value.
+	deletedInTransaction := p.claims[0] < v.deletedInTransactionAt
 	switch {
-	case p.touch == builtOn || v.deletedInTransaction:
+	case p.touch == builtOn || deletedInTransaction:
 		// "DECRBY b 50" may reach the former value too, but it has spent what the transfer gave.
 		// So may "MULTI, DEL b, SET c 50, EXEC". A DEL is noted for the whole key, not in p.touch.
 		return blocking

@@ -115,7 +115,7 @@ func (v *verdict) leaveNewKey() {
 	}
 	v.keyIsConflict = v.differsFromFormer()
 	if !v.keyIsConflict {
-		for _, p := range v.parts {
+		for p := range v.claimedParts {
 			v.outcomes[p.number] = v.outcomeWithoutConflict(p)
 		}
 	}
