@@ -214,6 +214,8 @@ func TestTransactions(t *testing.T) {
 			EXISTS l = 0`,
 		"the same merge again": `bad ZADD z0 1 b 2 d; bad UNLINK z0 & ZADD z1 1 c; ZADD z0 8 b; merge; merge;
 			ZCARD z1 = 1`,
+		"TTL moved on": `SET k v; bad PEXPIREAT k 5000 & SET a 1; RENAME k j; bad SADD k x;
+			keep = conflict key a transaction, edits k.x, 1 stay; overwrite = edits a`,
 		"job moved": `RPUSH todo j; bad LMOVE todo doing LEFT LEFT; RPUSH todo k; merge; LRANGE todo 0 -1 = j k`,
 		"job done": `RPUSH todo j; bad LMOVE todo doing LEFT LEFT; LREM doing 1 j;
 			merge = conflict key todo transaction, 1 stay`,

@@ -80,8 +80,14 @@ func (v *verdict) planFormerTTL(overwrite bool) {
 	}
 
 	switch ttl := v.claimedPart(TTLPart); {
-	case ttl == nil || (v.found.Exists && !willExist):
-		// The TTL is not claimed, or the undo deletes it with its key.
+	case ttl == nil:
+		// The TTL is not claimed.
+	case v.found.Exists && !willExist:
+		// The undo deletes the TTL with its key, so the TTL is no conflict. But its transaction stays if
+		// others have built on it: in "bad EXPIRE k 9, RENAME k j, bad SET k x", the TTL lives on in j.
+		if !overwrite && v.isTouched(ttl) && v.outcomeWithoutConflict(ttl) == blocking {
+			v.outcomes[ttl.number] = blocking
+		}
 	case overwrite || (!v.isTouched(ttl) && !Passed(ttl.former.TTL, v.now)):
 		// The former TTL returns. After "bad EXPIRE k 5, EXPIRE k 60", that discards the second EXPIRE.
 		v.discards = v.discards || v.isTouched(ttl)
