@@ -170,6 +170,10 @@ func TestEarlierUndos(t *testing.T) {
 			bad HSET h n 9; keep = edits h.a, edits h.n`,
 		"merge after keep": `HSET h a 1 b 1; bad HSET h a 5 b 5; HINCRBY h b 1; keep = edits h.a, mergeable h.b changed;
 			HINCRBY h a 1; merge = edits h.b; HGETALL h = a 2 b 2; merge = nothing`,
+		"expired by an undo": `SET k v; bad PEXPIREAT k 2000 & INCR n; bad SET k x; at 2000; INCR n; keep; EXISTS k = 0;
+			merge = edits k, edits n; GET k = v; PTTL k = -1`,
+		"and by two undos": `SET k v; p PEXPIREAT k 2000; q PERSIST k; at 2000; keep q = expires k; keep p = edits k;
+			GET k = v`,
 		"a TTL is left to the merge": `bad HSET h a 1; PEXPIREAT h 5000; HSET h b 1; keep = edits h.a;
 			merge = edits h.ttl`,
 		"queue": `RPUSH l a b c; p RPUSH l x; q LPOP l; RPUSH l d; merge q; LPOP l = a; RPOP l; merge p;

@@ -15,6 +15,11 @@ func (t *trial) runDeletion(c *Change) error {
 	case f == repeated && uniform:
 		return t.repeatDeletion(c)
 	case f == skipped: // the DEL is undone on all parts, so this fate is always uniform
+		// Ten seconds after "bad EXPIRE k 10, PERSIST k", an undo of the PERSIST deletes k. That DEL is
+		// an expiry by the bad TTL. So the EXPIRE claims the parts, and its own undo brings them back.
+		if at, ok := t.lastTTLClaim(); ok && c.ByUndo() && Passed(t.changes[at].ttlAfter, c.TimeMS) {
+			t.claimRest(at, partSet{})
+		}
 		t.leaveOut(c)
 		return nil
 	}
@@ -91,6 +96,7 @@ func (t *trial) runExpiry(c *Change) error {
 	setter := &t.changes[t.loggedTTLSetAt]
 	merged, ttl := t.mergedKey(), t.claimedPart(TTLPart)
 	formerHasExpired := ttl != nil && Passed(ttl.former.TTL, c.TimeMS)
+	claimedAt, ttlIsBad := t.lastTTLClaim()
 	switch {
 	case t.loggedTTLIsUndone():
 		// An earlier undo took back "bad EXPIRE h 10", and with it the expiry. If that undo left some
@@ -98,10 +104,10 @@ func (t *trial) runExpiry(c *Change) error {
 		if setter.IsOpen() {
 			t.claimRest(t.loggedTTLSetAt, setter.undone)
 		}
-	case ttl != nil && ttl.lastClaim() >= t.othersSetTTLAt:
+	case ttlIsBad:
 		// Nobody else has set the TTL since its last claim. After "bad EXPIRE k 10", the loss of
 		// the key is the work of that change. So the EXPIRE claims all unclaimed parts.
-		t.claimRest(ttl.lastClaim(), partSet{})
+		t.claimRest(claimedAt, partSet{})
 		t.emptied = true
 	case t.recreated && !formerHasExpired:
 		// After "bad DEL k, SET k v EX 10", the expiry is the work of the other client. The claims
@@ -116,6 +122,17 @@ func (t *trial) runExpiry(c *Change) error {
 	// Only the logged key has expired.
 	t.leaveOut(c)
 	return nil
+}
+
+// lastTTLClaim returns the index of the matching change that is to blame if the key expires now,
+// such as "bad EXPIRE k 10". ok is false if the TTL has no claim, or if somebody else has set the
+// TTL since its last claim.
+func (t *trial) lastTTLClaim() (index int, ok bool) {
+	ttl := t.claimedPart(TTLPart)
+	if ttl == nil {
+		return 0, false
+	}
+	return ttl.lastClaim(), ttl.lastClaim() >= t.othersSetTTLAt
 }
 
 // expireFields runs the HDEL of fields that have expired in the logged key. It removes them from
