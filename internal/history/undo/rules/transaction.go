@@ -224,7 +224,7 @@ func (b *Batch) raiseBarrier(c claim, policy Policy) {
 }
 
 // barrier returns the index below which a policy keeps the claims of a part, because a later
-// transaction stays, or 0. b.barriers has this batch's barrier, and p.barriers that of earlier ones.
+// transaction stays, or 0. b.barriers is of this batch, and p.barriers of the earlier ones.
 func (b *Batch) barrier(p *partHistory, policy Policy) int {
 	return max(b.barriers[policy][p], p.barriers[policy])
 }

@@ -243,8 +243,12 @@ func (v *verdict) outcomeWithoutConflict(p *partHistory) outcome {
 func (v *verdict) leavesToOthers(p *partHistory) bool {
 	if v.outcomes[p.number] == harmless {
 		// Harmless means a repair by hand, as in "bad SET k 1, SET k old", or a key that has expired.
-		// Only a repair of a value counts here, and not in a merge, which repeats the repair.
-		return !v.merges && p.Part != TTLPart && v.isTouched(p)
+		// A merge repeats repairs, so in a merge harmless always means an expired key.
+		repaired := !v.merges && v.isTouched(p)
+
+		// A repaired TTL is judged again instead. If the second trial kept "bad EXPIRE h 10", the
+		// expiry of h would look rightful there, and that trial would forget the former fields.
+		return repaired && p.Part != TTLPart
 	}
 	return v.outcomes[p.number] == blocking
 }
