@@ -41,7 +41,7 @@ func prefixOrRefused(t *testing.T, o Options, frames []seen, what string) (found
 	for _, prefixes := range [][][]byte{nil, {[]byte("user:")}, {[]byte("a")}, {[]byte("nosuch")}} {
 		for _, groups := range []bool{false, true} {
 			got, err := read(t, l, frames[0].cursor, ReaderOptions{
-				Limit: LimitWritten, Follow: true, Prefixes: prefixes, Groups: groups,
+				Limit: LimitWritten, Follow: true, Prefixes: prefixes, Groups: groups, Once: groups,
 			})
 			want := wanted(frames, prefixes)
 			n := 0
