@@ -11,8 +11,35 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
+
+// TestPreviewOfABusyQueue: a dry run does not hold the 100 MB of jobs that have passed through a
+// queue since the accident.
+func TestPreviewOfABusyQueue(t *testing.T) {
+	tier.Long(t)
+	tier.NoRace(t, "it measures memory")
+	s, err := proc.StartKevy(t.TempDir(), "--maxmemory", "32mb")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.KillAndCheck(t)
+	send, push := newSender(t, s), "LPUSH q #"+strings.Repeat("j", 1024)
+	send(100, push)
+	send(1, "CLIENT SETNAME bad; DEL q; CLIENT SETNAME app")
+	send(100_000, push+"; RPOP q")
+
+	before := peakMiB(t, s)
+	if plan := send(1, "PAST.UNDO SINCE -1h CLIENT bad ONCONFLICT MERGE DRYRUN"); !plan.IsAggregate() {
+		t.Fatalf("the dry run has failed: %s", plan.Str)
+	}
+	after := peakMiB(t, s)
+	t.Logf("peak memory: %.0f MiB before the dry run, %.0f MiB after it", before, after)
+	if after > before+50 {
+		t.Error("want at most 50 MiB more")
+	}
+}
 
 // BenchmarkTraffic measures merges of busy keys in a server, each with a tenth of the traffic and
 // with all of it. It reports the server's CPU time and peak memory, and the longest wait of a
@@ -61,7 +88,7 @@ func BenchmarkTraffic(b *testing.B) {
 // It returns the last reply.
 type sender func(n int, commands string) wire.Reply
 
-func newSender(b *testing.B, s *proc.Server) sender {
+func newSender(b testing.TB, s *proc.Server) sender {
 	c, err := s.Dial()
 	if err != nil {
 		b.Fatal(err)
@@ -115,9 +142,16 @@ func measureMerge(b *testing.B, s *proc.Server, live string) {
 	done.Store(true)
 	b.ReportMetric(1000*(cpu()-before), "cpu-ms")
 	b.ReportMetric(float64((<-longest).Milliseconds()), "wait-ms")
-	if status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.Pid())); err == nil {
-		b.ReportMetric(numberAfter(string(status), "VmHWM:")/1024, "peak-MiB")
+	b.ReportMetric(peakMiB(b, s), "peak-MiB")
+}
+
+// peakMiB returns the most resident memory that the server has had.
+func peakMiB(t testing.TB, s *proc.Server) float64 {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.Pid()))
+	if err != nil {
+		t.Skip("needs /proc:", err)
 	}
+	return numberAfter(string(status), "VmHWM:") / 1024
 }
 
 func numberAfter(text, label string) (n float64) {
