@@ -91,6 +91,7 @@ sweeps: build
 	$(GO) test -count=1 -timeout 1h ./test/e2e/smalldisk -run TestSmallDisk -smalldisk.time 10m
 	$(GO) test -count=1 -timeout 1h ./test/e2e/undos -run . -undos.rounds 100
 	QUIET=600 bash test/clients/run ./kevy drill
+	NAMED=1 bash test/clients/run ./kevy drill
 
 # random commands and scripts on kevy and on redis-server, whose replies are compared
 oracle:

@@ -3,6 +3,7 @@
 //   Sidekiq, BullMQ and web.js write all the time, without client names. Accidents come from the same host, one at a
 //   time. Each must be among the first three rows of kevy history, and is repaired with the command of that row.
 //   Before them, QUIET seconds (default 5) must give no unusual row.
+//   With NAMED=1 the bad connection has a name. The repair does without that name, and must equal an undo by the name.
 const assert = require('node:assert/strict');
 const { execFileSync, spawn } = require('node:child_process');
 const { once } = require('node:events');
@@ -12,7 +13,7 @@ const { after, before, test } = require('node:test');
 const { setTimeout: sleep } = require('node:timers/promises');
 const Redis = require('ioredis');
 
-const { KEVY, PORT, QUIET = 5 } = process.env;
+const { KEVY, PORT, NAMED, QUIET = 5 } = process.env;
 const addr = `127.0.0.1:${PORT}`;
 const dir = fs.mkdtempSync(`${tmpdir()}/kevy-drill-`);
 const env = { ...process.env, KEVY_ADDR: undefined, PATH: `${dir}:${process.env.PATH}` };
@@ -66,10 +67,12 @@ test('a quiet time has no unusual row', async () => {
   for (const prefix of ['queue:', 'bull:', 'sess:', 'rlflx:', 'lock:', '']) assert.ok(rows.some((r) => r.prefix === prefix), prefix);
 });
 
-// asIfNamed checks that a row selects all that the bad connection has written, and nothing else. A name would do the same.
+const undoOfWriter = (since, address) => `kevy undo --addr ${addr} --since ${since} ${NAMED ? '--client culprit' : `--client-addr ${address}`}`;
+
+// asIfNamed checks that a row selects all that the bad connection has written, and nothing else.
 function asIfNamed(row, since, address) {
   assert.equal(row.address, address);
-  assert.deepEqual(selectedBy(row.undo_command), selectedBy(`kevy undo --addr ${addr} --since ${since} --client-addr ${address}`));
+  assert.deepEqual(selectedBy(row.undo_command), selectedBy(undoOfWriter(since, address)));
 }
 
 // accident lets a new connection do harm, finds the row with a command or cause, and runs its undo.
@@ -77,6 +80,7 @@ function accident(title, what, harm, checkRow = asIfNamed) {
   test(title, async () => {
     await sleep(2000);
     const bad = connect();
+    if (NAMED) await bad.client('SETNAME', 'culprit');
     const address = /addr=(\S+)/.exec(await bad.client('INFO'))[1];
     const since = Date.now() - 1;
     await harm(bad).finally(() => bad.disconnect());
@@ -84,8 +88,16 @@ function accident(title, what, harm, checkRow = asIfNamed) {
 
     const rows = history().slice(0, 3).filter((r) => r.unusual && r.last > since && [r.command, r.cause].includes(what));
     assert.equal(rows.length, 1, shell(`kevy history --addr ${addr}`));
+    if (NAMED) rows[0].undo_command = rows[0].undo_command.replace(' --client culprit', '');
+    assert.doesNotMatch(rows[0].undo_command, /culprit/);
     checkRow(rows[0], since, address);
     const output = shell(rows[0].undo_command);
+
+    if (NAMED && checkRow === asIfNamed) {
+      const policy = rows[0].undo_command.match(/--on-conflict \w+|--partial/g) ?? [];
+      const left = shell(`${undoOfWriter(since, address)} ${policy.join(' ')} --dry-run --json`);
+      assert.equal(JSON.parse(left).keys, 0, left);
+    }
 
     const values = await admin.mget(customers);
     assert.equal(customers.filter((key, i) => values[i] !== sessionOf(key)).length, 0, output);
