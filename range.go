@@ -76,9 +76,9 @@ func (c Commands) walk(o *RangeOptions, yield func(Item, error) bool) error {
 	}
 	defer keys.close()
 
-	shards := mergeOf(keys.views, span)
+	next := inOrder(keys.views, span)
 	var copies itemMemory
-	for e, ok := shards.next(); ok; e, ok = shards.next() {
+	for e, ok := next(); ok; e, ok = next() {
 		key := e.Key()
 		if keys.views[0].Hides(key) { // a cluster is moving its slot
 			continue
@@ -128,6 +128,15 @@ func prefixEnd(prefix string) string {
 	return ""
 }
 
+// inOrder returns a function that returns the entries of a span, one with each call.
+func inOrder(views []*state.View, span state.Span) (next func() (state.Entry, bool)) {
+	if len(views) == 1 { // the default, which needs no merge
+		only := views[0].Iterate(span)
+		return only.Next
+	}
+	return mergeOf(views, span).next
+}
+
 // merge puts the keys of several shards into one order.
 type merge struct {
 	heads []head // of the shards that have keys left
@@ -140,8 +149,8 @@ type head struct {
 	rest  state.Iterator
 }
 
-func mergeOf(views []*state.View, span state.Span) merge {
-	m := merge{heads: make([]head, len(views)), wins: -1}
+func mergeOf(views []*state.View, span state.Span) *merge {
+	m := &merge{heads: make([]head, len(views)), wins: -1}
 	if span.Reverse {
 		m.wins = 1
 	}
@@ -180,6 +189,7 @@ func (m *merge) advance(i int) {
 // finding them.
 type itemMemory struct {
 	block  []byte
+	used   int    // bytes of block; cutting the slice instead would cost a write barrier for each copy
 	reused []byte // for RangeOptions.ReuseValue
 }
 
@@ -191,15 +201,15 @@ const (
 
 // keep returns a copy of b, which is not nil.
 func (m *itemMemory) keep(b []byte) []byte {
-	if len(b) >= cap(m.block)-len(m.block) {
+	if len(b) >= len(m.block)-m.used {
 		if len(b) > firstBlock {
 			return longcopy.Append(nil, b)
 		}
-		m.block = make([]byte, 0, min(2*cap(m.block)+firstBlock, largestBlock))
+		m.block, m.used = make([]byte, min(2*len(m.block)+firstBlock, largestBlock)), 0
 	}
-	start := len(m.block)
-	m.block = append(m.block, b...)
-	return slices.Clip(m.block[start:])
+	start := m.used
+	m.used += copy(m.block[start:], b)
+	return m.block[start:m.used:m.used]
 }
 
 // value returns a copy of b, which with reuse is valid until the next call.

@@ -100,7 +100,7 @@ func (it *Iterator) Next() (e Entry, ok bool) {
 		}
 		it.enterLeaf()
 	}
-	if it.ahead == 0 {
+	if it.ahead <= prefetchBatch && it.ahead < it.left {
 		it.prefetch()
 	}
 	e = Entry{it.ord.a, it.leaf.at(it.at)}
@@ -147,12 +147,15 @@ func (l *leaf) search(a *arena.Arena, key string) int {
 	return sort.Search(l.sorted(), func(i int) bool { return arena.String(keyOf(a, l.at(i))) >= key })
 }
 
-// prefetch prefetches the next records together, because each is a likely cache miss.
+// prefetchBatch is how many records an Iterator prefetches together. The Iterator stays one batch
+// ahead, so a batch is loaded while the caller works on the one before.
+const prefetchBatch = 8
+
+// prefetch prefetches the next batch of records, because each is a likely cache miss.
 func (it *Iterator) prefetch() {
 	var places arena.Places
-	it.ahead = min(it.left, arena.MaxPlaces)
-	for n := range it.ahead {
-		places.Add(it.ord.a, it.leaf.at(it.at+n*it.step), 0)
+	for end := min(it.left, it.ahead+prefetchBatch); it.ahead < end; it.ahead++ {
+		places.Add(it.ord.a, it.leaf.at(it.at+it.ahead*it.step), 0)
 	}
 	places.Prefetch(prefetched)
 }
