@@ -94,7 +94,7 @@ func runsScript(cmd *command.Command) bool {
 
 // safe waits until everything that t has written or read is as safe as Config.Fsync promises.
 func (s *Store) safe(t *engine.Ticket) error {
-	if err := s.e.Await(t); engine.Lost(err) || err != nil && t.Writes() > 0 {
+	if err := s.waiters.Await(s.e, t); engine.Lost(err) || (err != nil && t.Writes() > 0) {
 		return Error(engine.Misconf(err))
 	}
 	return nil

@@ -30,6 +30,7 @@ type Store struct {
 	scripts *script.Runtime
 	replica *replica.Replica // nil: the store is not a replica
 	undoer  undo.Undoer
+	waiters engine.Waiters
 	loan    atomic.Pointer[loan.Loan] // nil unless the store is served
 	calls   sync.Pool                 // *call
 
