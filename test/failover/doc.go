@@ -12,7 +12,7 @@
 //	queue_test.go          a job queue on all primary ports, under random faults
 //	subscribers_test.go    handovers neither lose nor repeat a published message
 //	network_test.go        an outage of DNS; links that lose large packets
-//	procedures_test.go     the procedures of the guides, each in a drill with go-redis
+//	procedures*_test.go    the procedures of the guides, each in a drill with go-redis
 //	bench_test.go          the time until writes resume; a long run of full load
 //
 // The storm has these parts:

@@ -44,13 +44,19 @@ type drill struct {
 
 // newDrill prepares three founders, and starts nothing.
 func newDrill(t *testing.T, page string) *drill {
-	text, err := os.ReadFile(filepath.Join(root, "docs", page))
+	kevy, err := proc.Kevy()
 	must(t, err)
-	d := &drill{t: t, page: strings.Join(strings.Fields(string(text)), " "), password: oldPassword, pause: nothing}
-	d.kevy, err = proc.Kevy()
-	must(t, err)
+	d := &drill{t: t, kevy: kevy, password: oldPassword, pause: nothing}
+	d.turnTo(page)
 	d.Group = d.newGroup("--cluster-share-users", "yes")
 	return d
+}
+
+// turnTo lets the operator follow another page.
+func (d *drill) turnTo(page string) {
+	text, err := os.ReadFile(filepath.Join(root, "docs", page))
+	must(d.t, err)
+	d.page = strings.Join(strings.Fields(string(text)), " ")
 }
 
 // drillFlags are those of each server in a drill. A busy machine should cause no failover.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -161,4 +162,69 @@ func recoverCluster(d *drill) {
 		d.tool(0, "", "cluster", "recover", "--addr", n.Addr(), "--yes")
 	}
 	d.status(0, "It has 2 groups")
+}
+
+// secondGroup prepares the group g2, with three nodes and another number of shards.
+func (d *drill) secondGroup() *group.Group {
+	return d.newGroup(append(founders(d.Nodes...), "--cluster-enabled", "yes", "--cluster-group", "g2", "--shards", "2")...)
+}
+
+// beginCluster starts the drill's group, the application and a second group, which gets half of the
+// slots.
+func (d *drill) beginCluster(second *group.Group) {
+	d.StartAll()
+	d.healthy()
+	d.connectToCluster()
+	second.StartAll()
+	d.status(0, "It has 2 groups")
+	d.tool(0, "", "cluster", "rebalance", "--addr", d.Nodes[0].Addr(), "--yes")
+}
+
+// removeFirstGroup replaces the group that has all founders by one with more shards.
+func removeFirstGroup(d *drill) {
+	d.Group = d.newGroup("--cluster-enabled", "yes")
+	first, second := d.Group, d.secondGroup()
+	d.beginCluster(second)
+
+	d.says("In place of step 3, start the old founder with the new list, because its group still needs the node.")
+	list := slices.Clone(first.Nodes)
+	for i, old := range first.Nodes {
+		list[i] = second.Nodes[i]
+		old.Stop()
+		for _, n := range slices.Concat([]*group.Node{list[i], old}, first.Others(old), second.Others(list[i])) {
+			d.restart(n, founders(list...)...)
+			n.Group().WaitInSync()
+		}
+		d.healthy()
+		d.writesGoOn()
+	}
+
+	d.says("Then move the group's slots away, and stop its nodes")
+	d.Group = second
+	d.tool(0, "", "cluster", "drain", "kevy", "--addr", d.Nodes[0].Addr(), "--yes")
+	for _, n := range first.Nodes {
+		n.Stop()
+	}
+	d.tool(0, "", "cluster", "forget", "kevy", "--addr", d.Nodes[0].Addr(), "--yes")
+}
+
+// assignLostSlots restores a lost group to a time when it had only half of its slots.
+func assignLostSlots(d *drill) {
+	url := d.archive()
+	second := grow(d)
+
+	// The restore would take back later writes to the slots of the backup.
+	d.pause()
+	backup := fmt.Sprint(time.Now().UnixMilli())
+	d.tool(0, "", "cluster", "drain", "kevy", "--addr", d.Nodes[0].Addr(), "--yes")
+	second.Stop() // which completes the archive
+	d.lose(second)
+	d.run("./kevy cluster forget g2 --addr 127.0.0.1:7001 --yes")
+	d.tool(0, "", "restore", "--from", url+"/group-g2", "--same-cluster", "--time", backup, "--to", second.Dir)
+	second.Start()
+
+	d.says("`kevy cluster assign` gives them to a group, with the newest keys of any log or archive.")
+	d.status(4, "kevy cluster assign")
+	d.tool(0, "", "cluster", "assign", "kevy", "--addr", d.Nodes[0].Addr(), "--yes")
+	d.connectToCluster()
 }

@@ -1,7 +1,6 @@
 package failover
 
 import (
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
@@ -21,6 +20,7 @@ const (
 	groupGuide    = "guides/replica-group.md"
 	clusterGuide  = "guides/cluster.md"
 	securityGuide = "guides/security.md"
+	operateGuide  = "guides/operate.md"
 )
 
 var procedures = []struct {
@@ -29,6 +29,7 @@ var procedures = []struct {
 	long       bool // only with -failover.long
 }{
 	{"move the primary, add and remove a node", groupGuide, addAndRemove, true},
+	{"choose a successor, and force a failover", groupGuide, chooseAndForce, true},
 	{"replace a founder", groupGuide, replaceFounder, false},
 	{"replace a forgotten founder", groupGuide, replaceForgottenFounder, false},
 	{"give a founder a new address", groupGuide, moveFounder, true},
@@ -36,20 +37,30 @@ var procedures = []struct {
 	{"change a setting", groupGuide, raiseMaxMemory, false},
 	{"leave a group, and begin with a server", groupGuide, leaveAndBegin, true},
 	{"recover", groupGuide, recoverGroup, true},
+	{"missing founders return after a recovery", groupGuide, recoverAndReturn, true},
 	{"restore", groupGuide, restoreGroup, true},
 	{"standby", groupGuide, promoteStandby, false},
 	{"shards", groupGuide, changeShards, false},
 	{"upgrade and go back", "reference/stability.md", upgradeAndGoBack, false},
 	{"upgrade for good", groupGuide, upgrade, true},
 	{"force a format", "reference/stability.md", forceFormat, true},
+	{"give up the way back", "reference/stability.md", giveUpWayBack, true},
+	{"upgrade a cluster", operateGuide, upgradeCluster, true},
+	{"upgrade a server with files", operateGuide, upgradeServerWithFiles, true},
+	{"upgrade a server with flags", operateGuide, upgradeServerWithFlags, true},
 	{"add a password", "reference/replication.md", addPassword, true},
 	{"add TLS", "reference/replication.md", addTLS, true},
+	{"renew a certificate", securityGuide, renewCertificate, true},
+	{"start to share users", securityGuide, startSharing, true},
+	{"add a shared password", securityGuide, addSharedPassword, true},
 	{"change the password", securityGuide, func(d *drill) { d.begin(); changePassword(d) }, true},
 	{"restart with a new password", securityGuide, restartWithNewPassword, false},
 	{"lost password", securityGuide, replaceLostPassword, true},
 	{"become a cluster", clusterGuide, becomeCluster, false},
 	{"grow, shrink and leave a cluster", clusterGuide, growAndLeave, true},
+	{"remove the group of the founders", clusterGuide, removeFirstGroup, true},
 	{"lost group", clusterGuide, restoreLostGroup, true},
+	{"assign lost slots", clusterGuide, assignLostSlots, true},
 	{"restore a cluster", clusterGuide, restoreCluster, true},
 	{"recover a cluster", clusterGuide, recoverCluster, true},
 	{"import a Redis Cluster, and go back", clusterGuide, importAndExport, true},
@@ -86,6 +97,18 @@ func addAndRemove(d *drill) {
 	d.run("./kevy cluster failover --addr 127.0.0.1:7001 --yes")
 	d.addNode().Stop()
 	d.run("./kevy cluster forget 127.0.0.1:7004 --addr 127.0.0.1:7001 --yes")
+}
+
+func chooseAndForce(d *drill) {
+	d.begin()
+	d.says("`--to` chooses the successor, and `--force` replaces a primary that is stuck")
+	nodes := d.replicasFirst()
+	failover := []string{"cluster", "failover", "--addr", nodes[0].Addr(), "--yes"}
+	d.tool(0, "", append(failover, "--to", nodes[1].Addr())...)
+	d.WaitPrimary(nodes[1])
+	d.healthy()
+	d.tool(0, "", append(failover, "--force")...)
+	d.WaitPrimary(d.Others(nodes[1])...)
 }
 
 func replaceFounder(d *drill) {
@@ -195,6 +218,22 @@ func recoverGroup(d *drill) {
 	d.run("./kevy cluster recover --addr 127.0.0.1:7001 --yes")
 }
 
+func recoverAndReturn(d *drill) {
+	d.begin()
+	survivor := d.WaitPrimary()
+	for _, n := range d.Others(survivor) {
+		n.Kill()
+	}
+	d.says("make sure that they are stopped, and run this on a node with data")
+	d.tool(0, "", "cluster", "recover", "--addr", survivor.Addr(), "--yes")
+
+	d.says("Delete `etcd/` on each missing founder before it starts again.")
+	for _, n := range d.Others(survivor) {
+		must(d.t, os.RemoveAll(filepath.Join(n.Dir, "etcd")))
+		n.Start()
+	}
+}
+
 // archive gives the nodes an archive, and returns its URL.
 func (d *drill) archive() string {
 	url := "file://" + d.t.TempDir()
@@ -249,151 +288,6 @@ func changeShards(d *drill) {
 	finish()
 	d.lose(a.Group().Nodes...)
 	d.connect()
-}
-
-func upgrade(d *drill) {
-	for _, n := range d.Nodes {
-		n.Binary = lastRelease(d.t)
-	}
-	d.begin()
-	format := d.WaitPrimary().Info("data_format")
-	d.says("**Upgrade** the nodes one at a time, the replicas first. Wait after each until the group is healthy.")
-	for _, n := range d.replicasFirst() {
-		n.Binary = d.kevy
-		d.restart(n, "--repl-timeout", "2")
-		d.healthy()
-	}
-	d.Wait("a newer format", func() error {
-		if primary := d.WaitPrimary(); primary.Info("data_format") == format {
-			return errors.New(primary.Info("data_format_reason"))
-		}
-		return nil
-	})
-}
-
-func upgradeAndGoBack(d *drill) {
-	use := func(binary string) {
-		for _, n := range d.Nodes {
-			n.Binary, n.Flags = binary, nil
-		}
-	}
-	old := lastRelease(d.t)
-	use(old)
-	d.begin()
-	d.says("1. Read `data_format` in the old version's `INFO persistence`.")
-	format := d.WaitPrimary().Info("data_format")
-
-	d.says("2. Upgrade each node with that number")
-	use(d.kevy)
-	d.roll(d.replicasFirst(), "--data-format", format, "--repl-timeout", "2")
-	d.survives()
-	d.begin()
-
-	d.says("3. To go back, restart the nodes one at a time with the old version and its old configuration.")
-	use(old)
-	d.roll(d.replicasFirst())
-}
-
-// The replicas run a release that reads only format 4.
-func forceFormat(d *drill) {
-	d.Group = d.newGroup()
-	for _, n := range d.Nodes {
-		n.Binary = proc.Release{Commit: "bead28c"}.Build(d.t)
-	}
-	d.StartAll()
-	d.connect()
-	d.WaitInSync()
-	nodes := d.replicasFirst()
-	for _, n := range nodes {
-		n.Binary = d.kevy
-	}
-	d.roll(nodes[:1])
-	d.send([]string{"FAILOVER", "TO", "127.0.0.1", fmt.Sprint(nodes[0].Port)}, d.WaitPrimary())
-	d.WaitPrimary(nodes[0])
-
-	d.says("A group still waits for its older nodes.")
-	d.send(strings.Fields("CONFIG SET data-format 5"), nodes[0])
-	for range 20 { // the format would not change at once
-		d.writesGoOn()
-	}
-	d.WaitInSync()
-	d.roll(nodes[1:])
-}
-
-func addPassword(d *drill) {
-	d.Group = d.newGroup("--requirepass=", "--masterauth=")
-	d.password = ""
-	d.begin()
-	d.says("| password | `masterauth`, or `masteruser` and that user too | `requirepass`, or `default off` |")
-	d.roll(d.Nodes, "--masterauth", oldPassword)
-	d.roll(d.Nodes, "--requirepass", oldPassword)
-	d.password = oldPassword
-}
-
-func addTLS(d *drill) {
-	d.begin()
-	d.says("| TLS | `tls-port` and the three TLS files | `tls-replication yes`, and the TLS ports in `cluster-nodes` |")
-	cert, key := proc.Certificate(d.t)
-	var list, primaryPorts []string
-	for _, n := range d.Nodes {
-		secure := &group.Node{Host: n.Host, Port: group.ReservePort(d.t)}
-		list, primaryPorts = append(list, secure.Addr()), append(primaryPorts, secure.PrimaryAddr())
-		n.Flags = []string{"--tls-port", fmt.Sprint(secure.Port), "--tls-auth-clients", "no"}
-	}
-	d.roll(d.Nodes, "--tls-cert-file", cert, "--tls-key-file", key, "--tls-ca-cert-file", cert)
-
-	secondPass := []string{"--tls-replication", "yes", "--cluster-nodes", strings.Join(list, ",")}
-	d.roll(d.Nodes[:1], secondPass...)
-	d.says("During the second pass, clients must change to the new ports.")
-	d.connectTo(&tls.Dialer{Config: &tls.Config{InsecureSkipVerify: true}}, primaryPorts...)
-	d.roll(d.Nodes[1:], secondPass...)
-}
-
-func changePassword(d *drill) {
-	d.send(d.says("ACL SETUSER default >NEW"), d.Nodes[0])
-	d.SetPassword("NEW")
-	d.send(d.says("CONFIG SET masterauth NEW"), d.Nodes...)
-	d.send(d.says("CONFIG SET requirepass NEW"), d.Nodes[0])
-
-	// The probe of a pod still has the old password.
-	d.status(0, "The node is ready.", "--ready")
-	d.usePassword("NEW")
-}
-
-// restartAll stops all nodes, and then starts them with other flags, as Compose does.
-func (d *drill) restartAll(flags ...string) {
-	for _, n := range d.Nodes {
-		n.Stop()
-		n.Flags = flags
-	}
-	d.StartAll()
-}
-
-// beginSharing is begin, and returns when all nodes have stored the shared users.
-func (d *drill) beginSharing() {
-	d.begin()
-	d.send([]string{"ACL", "SETUSER", "app"}, d.Nodes[0])
-}
-
-func restartWithNewPassword(d *drill) {
-	d.beginSharing()
-	d.restartAll("--requirepass", "NEW", "--masterauth=")
-	d.status(4, "Problems:\n  * The stored shared users refuse")
-	d.status(1, "try the former one", "--password", "NEW")
-	d.status(4, "The node is not ready.", "--password", "NEW", "--ready")
-
-	d.send(d.says("CONFIG SET masterauth OLD"), d.Nodes...)
-	d.writesGoOn()
-	changePassword(d)
-}
-
-func replaceLostPassword(d *drill) {
-	d.beginSharing()
-	d.says("restart all nodes with `cluster-share-users no`")
-	d.usePassword("NEW")
-	d.restartAll("--cluster-share-users", "no")
-	d.healthy()
-	d.restartAll()
 }
 
 func becomeCluster(d *drill) {
