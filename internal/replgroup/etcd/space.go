@@ -42,8 +42,8 @@ func (f *founder) keepSmall(m *member) {
 // freeSpace removes old values, shrinks the member's file, and lets etcd take writes again.
 func (m *member) freeSpace(ctx context.Context) error {
 	// No reader needs an old revision. Another founder may have compacted a moment earlier.
-	kv, file := m.srv.KV(), m.srv.Backend()
-	if file.SizeInUse() > compactAbove && kv.FirstRev() < kv.Rev() {
+	kv := m.srv.KV()
+	if m.srv.Backend().SizeInUse() > compactAbove && kv.FirstRev() < kv.Rev() {
 		_, err := m.srv.Compact(ctx, &pb.CompactionRequest{Revision: kv.Rev()})
 		if err != nil && !errors.Is(err, mvcc.ErrCompacted) {
 			return err
@@ -54,8 +54,9 @@ func (m *member) freeSpace(ctx context.Context) error {
 	// use only at a commit, and a full etcd has none.
 	alarms := m.spaceAlarms()
 	if len(alarms) > 0 {
-		file.ForceCommit()
+		kv.Commit() // not through the backend, which a snapshot from the leader can close at any time
 	}
+	file := m.srv.Backend()
 	if file.Size()-file.SizeInUse() > defragAbove {
 		if err := m.srv.Defragment(); err != nil {
 			return err
