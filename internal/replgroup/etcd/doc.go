@@ -11,7 +11,7 @@
 // answered last. Every 100 ms one more source gets it too, and the first answer counts. So a dead
 // founder, or a cut link to etcd's leader, costs little time. A compare-and-swap is safe to repeat,
 // because at most one attempt finds the old revision. A read that loses this race runs to its end,
-// so that its connection stays usable.
+// so that its connection stays usable. A large write gets more time before it is repeated.
 //
 // A watch listens to all sources, but takes their events only as a signal to read. It therefore
 // needs no revision to continue from, and survives compaction and a wiped etcd.

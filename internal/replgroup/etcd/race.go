@@ -66,7 +66,7 @@ func (s *Store) race(ctx context.Context, req request) (rep reply, repeated bool
 		var late <-chan time.Time
 		if n < len(s.sources) {
 			i := (first + n) % len(s.sources)
-			next, late = make(chan struct{}, 1), time.After(headStart)
+			next, late = make(chan struct{}, 1), time.After(headStart+r.extraTime())
 			go r.run(ctx, s.sources[i], i, next)
 		}
 		select {
@@ -85,9 +85,14 @@ func (s *Store) race(ctx context.Context, req request) (rep reply, repeated bool
 	}
 }
 
+// extraTime returns how much longer an attempt may take because of its size: a second per megabyte.
+// Each attempt at a write goes through the Raft log of all members, even if it loses. So early
+// copies of a large set of users would make a slow etcd slower.
+func (r *race) extraTime() time.Duration { return time.Duration(len(r.req.Value)) * time.Microsecond }
+
 // run repeats the request at one source until it is answered or ctx ends.
 func (r *race) run(ctx context.Context, src source, index int, failed chan<- struct{}) {
-	timeout := firstTimeout
+	timeout := firstTimeout + r.extraTime()
 	backoff := retry.Backoff{Shortest: firstPause, Longest: longestPause, Exact: true}
 	for ctx.Err() == nil {
 		r.count(+1)
