@@ -37,7 +37,7 @@ func (s *storm) prepareMachines() {
 	}
 	if s.etcd != nil {
 		s.etcd.stop()
-		s.mount(s.etcd.dir, "256m")
+		s.mount(s.etcd.dir, "1g") // its WAL keeps what each fillEtcd has written
 		s.newEtcd()
 	}
 }

@@ -69,6 +69,7 @@ var climates = []climate{
 func TestStorm(t *testing.T) {
 	t.Parallel()
 	t.Logf("seed %d", *seedFlag)
+	var running sync.RWMutex // each world holds it for reading, until its end or its finale
 	for i := range *worldsFlag {
 		c := climates[i%len(climates)]
 		if *mixedFlag && c.traits.has(erasing) { // the other worlds check the feed, and stay all new
@@ -82,10 +83,18 @@ func TestStorm(t *testing.T) {
 		}
 		t.Run(fmt.Sprint(i, "-", c.name), func(t *testing.T) {
 			t.Parallel()
+			running.RLock()
+			unlock := running.RUnlock
+			defer func() { unlock() }()
+
 			s := startStorm(t, c.traits, *releaseFlag)
 			end := *firstFlag + (*roundsFlag+i) / *worldsFlag
 			for round := *firstFlag; round < end && !t.Failed(); round++ {
-				if i == 1 && round == end-1 {
+				// The flood of users takes more than a CPU, so it waits for the end of the other worlds.
+				if longStorms() && i == 1 && round == end-1 {
+					running.RUnlock()
+					running.Lock()
+					unlock = running.Unlock
 					s.traits |= finale
 				}
 				s.rng = newRand((i+1)<<20 + round)

@@ -94,6 +94,9 @@ func floodEtcd(s *storm, _, _, _ *group.Node) {
 	for i := range quota/setSize + 10 {
 		s.ask("ACL", "SETUSER", fmt.Sprint("user", i))
 		s.hear()
+		if i%20 == 0 {
+			s.history.freshObjects() // in so long a round, all objects would reach maxOpenWrites
+		}
 	}
 	s.mend()
 	s.survive(s.primary())
