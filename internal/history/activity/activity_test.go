@@ -220,3 +220,20 @@ func TestJoin(t *testing.T) {
 		t.Errorf("got %+v", rows)
 	}
 }
+
+func TestJoinTakesASmallShare(t *testing.T) {
+	large, small, habitual := application(1), application(2), application(3)
+	large.write(then, 100, port(7), "EXPIRE cart:")
+	small.write(then+100, 5, port(8), "EXPIRE cart:")
+	habitual.write(then-60_000, 1, port(9), "EXPIRE cart:")
+	habitual.write(then, 1, port(9), "EXPIRE cart:")
+
+	rows := Join([][]Row{small.rows(), large.rows()})
+	want := "new 105 0..104 ADDR H ADDR H:7 COMMAND EXPIRE"
+	if got := unusual(rows); len(rows) != 7 || len(got) != 1 || !strings.HasPrefix(got[0], want) {
+		t.Errorf("%d rows, of which %q are unusual", len(rows), got)
+	}
+	if rows = Join([][]Row{habitual.rows(), large.rows()}); rows[0].Changes != 100 {
+		t.Errorf("beside a group that had such changes before: %+v", rows[0])
+	}
+}

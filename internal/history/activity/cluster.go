@@ -16,18 +16,24 @@ type joinedRow struct {
 	place  int   // the best of its places in their lists
 }
 
+// likeness is what the rows of several groups must share to become one row.
+type likeness struct {
+	host, user, client, command, cause, prefix string
+	unusual                                    bool
+}
+
+func likenessOf(r *Row) likeness {
+	return likeness{hostOf(r.Address), r.User, r.Client, r.Command, r.Cause, r.Prefix, r.Unusual != ""}
+}
+
 // Join makes one list of the lists of a cluster's groups. A client has a connection to each group,
 // so one accident is a row in each list.
 func Join(lists [][]Row) []Row {
-	type likeness struct {
-		host, user, client, command, cause, prefix string
-		unusual                                    bool
-	}
 	var joined []*joinedRow
 	alike := map[likeness][]*joinedRow{}
 	for group, list := range lists {
 		for place, r := range list {
-			id := likeness{hostOf(r.Address), r.User, r.Client, r.Command, r.Cause, r.Prefix, r.Unusual != ""}
+			id := likenessOf(&r)
 			near := span{r.FirstMS, r.LastMS}.widen(undo.FlushSpread)
 			i := slices.IndexFunc(alike[id], func(j *joinedRow) bool {
 				return !slices.Contains(j.groups, group) && (!id.unusual || near.overlaps(span{j.FirstMS, j.LastMS}))
@@ -45,6 +51,17 @@ func Join(lists [][]Row) []Row {
 		}
 	}
 
+	// Of 100 new EXPIREs, a group with few slots gets five, which are not unusual there. The undo of
+	// the row must select them too.
+	for _, j := range joined {
+		if j.Unusual == New {
+			ordinary := likenessOf(&j.Row)
+			ordinary.unusual = false
+			j.takeShares(alike[ordinary])
+		}
+	}
+	joined = slices.DeleteFunc(joined, func(j *joinedRow) bool { return j.groups == nil })
+
 	slices.SortStableFunc(joined, func(a, b *joinedRow) int {
 		if a.Unusual != "" && b.Unusual != "" {
 			return cmp.Or(a.place-b.place, cmp.Compare(b.FirstMS, a.FirstMS))
@@ -56,6 +73,19 @@ func Join(lists [][]Row) []Row {
 		rows[i] = j.Row
 	}
 	return rows
+}
+
+// takeShares adds the ordinary rows that other groups have only around the time of j. It leaves
+// these rows without groups.
+func (j *joinedRow) takeShares(ordinary []*joinedRow) {
+	near := span{j.FirstMS, j.LastMS}.widen(undo.FlushSpread)
+	hasGroup := func(group int) bool { return slices.Contains(j.groups, group) }
+	for _, o := range ordinary {
+		if o.groups != nil && near.has(o.FirstMS) && near.has(o.LastMS) && !slices.ContainsFunc(o.groups, hasGroup) {
+			j.add(&o.Row)
+			j.groups, o.groups = append(j.groups, o.groups...), nil
+		}
+	}
 }
 
 func hostOf(address string) string {
