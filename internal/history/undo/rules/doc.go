@@ -46,8 +46,7 @@
 //	named      of a part: a field or a member. Hashes, sets and sorted sets "have names"
 //	left out   of a change: claimed or skipped, so it has changed the logged key only
 //	in force   of a change: neither undone nor being taken back
-//	wiped      of a part: somebody else has replaced all of it, or has deleted its key. The report
-//	           calls the part "overwritten", which has nothing to do with the policy Overwrite
+//	wiped      of a part: somebody else has replaced all of it, or has deleted its key
 //	repair     somebody else's single command, such as SET, that gives a part its former value
 //	built on   of a part: touched in a way that may have used the bad value, and so is no repair
 //	recreated  of a key: a matching change removed ("emptied") it, and somebody else created it again
@@ -59,6 +58,10 @@
 //	condensed  of a change: joined with others or shortened to save memory, so not as it was logged
 //	full copy  a resynchronization from a Redis primary, logged as the differences to what kevy had
 //	piece      as much of a record as fits into one frame
+//
+// A claim is "overwritten" if its part was wiped later. So it is if somebody else has removed a
+// list element that it has pushed, or has been delivered or has deleted a stream entry that it has
+// added. The word has nothing to do with the policy Overwrite.
 //
 // Words of lists and streams:
 //
@@ -109,7 +112,8 @@
 // conflict, and the policy decides. A part that has its former value is no conflict, unless
 // somebody has moved to another key what a matching change wrote there. A whole key is one conflict
 // if a matching change deleted it and somebody created it again, or if the former parts and the
-// remaining ones are of different types.
+// remaining ones are of different types. Such a key too is no conflict if all claimed parts have
+// their former values.
 //
 //   - DEL and a flush change all parts of the keys that exist. So does SET on another type.
 //   - An effect that changes the TTL touches it. Somebody else's SET without a TTL does so too, and

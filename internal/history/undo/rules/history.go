@@ -133,7 +133,7 @@ func (t *trial) isTouched(p *partHistory) bool {
 
 // isOverwritten reports whether somebody else has wiped out what the matching change with the given
 // index did to a part: by replacing the part, by deleting the key, or by removing from a list an
-// element that the change had pushed.
+// element that the change had pushed. For a stream, p.replacedAt notes the use of an added entry.
 func (t *trial) isOverwritten(p *partHistory, index int) bool {
 	if index < max(p.replacedAt, t.deletedAt) {
 		return true
