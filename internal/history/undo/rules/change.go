@@ -132,7 +132,8 @@ func (c *Change) obstacle() Cause {
 // families is a list of commands, each with its variants.
 type families []log.Command
 
-// familiesOf returns the families of the commands with the given names.
+// familiesOf returns the families of the commands with the given names. A family is a command with
+// its variants: "INCR" also stands for DECRBY.
 func familiesOf(names ...string) (f families) {
 	for _, name := range names {
 		f = append(f, log.CommandNamed(name).Family())

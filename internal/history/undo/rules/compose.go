@@ -95,7 +95,8 @@ func (m *composer) applyRecord(u *earlierUndo) bool {
 		writes[i].tookBack = r.taken
 	}
 
-	// If this undo or a newer one than u takes u back, the changes in its record are in force again.
+	// The undo being planned may take u back (Matching), or an undo after u has done so (takenBack).
+	// Then the changes in u's record are in force again.
 	if !readable || writes[0].Role == Matching || m.takenBack[writes[0].ID] {
 		return false
 	}
@@ -123,6 +124,7 @@ func (m *composer) applyRecord(u *earlierUndo) bool {
 // applyTaken marks the changes as undone that the earlier undo u took back, each on the parts that
 // its entry names. It lowers u.oldest to the index of the oldest one. Their IDs go into
 // m.takenBack. applyRecord ignores the record of an older undo whose ID is in that map.
+// The caller has checked that m.indexOf has the ID of every entry.
 func (m *composer) applyTaken(u *earlierUndo, entries []recordEntry) {
 	for _, entry := range entries {
 		m.takenBack[entry.id] = true

@@ -113,7 +113,8 @@ func (m *composer) discardStarts(u *earlierUndo, entries []recordEntry) (partFro
 
 	// SET on a hash is a DEL and a SET with one ID, and indexOf gives the DEL. Overwrite has replaced
 	// the string, which begins with the SET. The DEL has ended the hash before, so only the entries
-	// with parts apply to the DEL.
+	// with parts apply to the DEL. After "HSET h a 1 b 1, bad HSET h a 2, SET h x", Overwrite
+	// restores only a. So the DEL must stay in force on b.
 	if allFrom < u.from && changes[allFrom].Effect.Op == effect.Del && changes[allFrom+1].ID == changes[allFrom].ID {
 		allFrom++
 	}

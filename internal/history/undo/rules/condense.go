@@ -29,7 +29,8 @@ func Condense(first, second *Change, hadTTL bool) (both Change, ok bool) {
 	}
 
 	// The result finds what the first has found, and leaves what the second has left: two INCRs, 3 ->
-	// 4 and 4 -> 5, become 3 -> 5.
+	// 4 and 4 -> 5, become 3 -> 5. InTransaction is carried over from either change, because a SET
+	// in a transaction must not count as a repair.
 	both = *second
 	both.existed, both.ttlBefore = first.existed, first.ttlBefore
 	both.numberBefore = bytes.Clone(first.numberBefore)
@@ -120,6 +121,7 @@ func CondenseList(former Key, changes []Change) []Change {
 	}
 
 	// Write the traffic again without those, and drop the changes of which nothing is left.
+	// Inner traffic excludes the first and the last change of a stretch, which stay as they are.
 	var result []Change
 	for i, c := range changes {
 		if isInnerTraffic(changes, i) {

@@ -148,8 +148,8 @@ func (l *loggedList) position(index int) int {
 	return index
 }
 
-// at returns the node of the logged list that LSET with an index changes, or nil. It walks from the
-// nearer end.
+// at returns the node of the logged list that LSET with an index changes, or nil if the list is
+// empty. It walks from the nearer end. An index out of range gives the node at that end.
 func (l *loggedList) at(index int) *list.Element {
 	node, next := l.cells.Front(), (*list.Element).Next
 	steps := l.position(index)

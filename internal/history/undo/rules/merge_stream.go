@@ -29,8 +29,9 @@ func (s *streamMerge) leaveOut(c *Change, k Key) {
 	}
 	switch e := &c.Effect; {
 	case e.Op == effect.Del:
-		// A full copy rewrites a stream after a DEL. The copy's XTRIM removes entries in s.copied,
-		// so s.copied must not have those of an earlier copy.
+		// A full copy rewrites a stream as DEL, XADDs, and an XTRIM of any placeholders. That XTRIM
+		// may remove only what the same copy has added. s.copied lists these entries, so each DEL
+		// empties the list.
 		s.lostUpTo, s.copied = k.stream().LastID(), nil
 	case e.Op == effect.XTrim:
 		if last := lastTrimmedBy(e, k); s.lostUpTo.Less(last) {

@@ -77,7 +77,8 @@ func (k *Keys) Observe(list []Change, c Change) (_ []Change, err error) {
 
 // replacesPartOf reports whether an effect writes to a string, field or score that the key k has
 // already. It does not compare the values. Observe asks this about the effects of a full copy:
-// "HSET h a 2" loses an old value of a, which an undo can restore. SADD and RPUSH lose nothing.
+// "HSET h a 2" loses an old value of a. Observe then lists the change twice: to claim the old
+// value, and as somebody else's write of 2. SADD and RPUSH lose nothing.
 func replacesPartOf(e *effect.Effect, k Key) (replaces bool) {
 	if e.Op == effect.Set || e.Op == effect.HSet || e.Op == effect.ZAdd {
 		eachPartOf(e, func(id Part, _ []byte) { replaces = replaces || k.read(id).Exists })

@@ -153,7 +153,8 @@ func (k *Plan) Continue() {
 		sumIncrements(k.Changes[k.Waiting():k.undecided()])
 	}
 
-	// The stretch of this batch now counts as decided.
+	// The stretch of this batch now counts as decided. Update will mark the undone INCRs in that
+	// stretch, so that later trials can jump over them.
 	k.decidedFrom, k.lastBatchTo = k.Waiting(), k.undecided()
 
 	// The next batch must respect the barriers of this one, and will meet its record.
@@ -165,7 +166,8 @@ func (k *Plan) Continue() {
 	if k.composer == nil {
 		// This was the key's first batch. Update needs the composer to apply each batch's record.
 		k.composer = new(composer)
-		// Count the oldest changes that are not undone, once. A second trial may jump over those.
+		// Count the oldest changes that are not undone, once. A second trial applies those as they
+		// were logged while they wait. So if the last waiting one is a SET, the trial begins there.
 		for k.notUndonePrefix < k.decidedFrom && k.Changes[k.notUndonePrefix].undone.empty() {
 			k.notUndonePrefix++
 		}

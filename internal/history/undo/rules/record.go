@@ -44,7 +44,8 @@ func (v *verdict) record(bundle uint64) record {
 	r := record{bundle: bundle, taken: v.memory.entries.Room(1), discarded: v.discardedEntries()}
 
 	// After "bad HSET h a 1, EXPIRE h 9, HSET h b 1" on a new key, Keep removes a, but Merge would
-	// also remove the TTL. So the entry names a, which leaves the HSET open for a later merge.
+	// also remove the TTL: without the bad HSET, the EXPIRE would have found no key.
+	// So the entry names a, which leaves the bad HSET open for a later merge.
 	staysOpen := v.leavesWorkForMerge()
 	for _, t := range v.tallyByFrame() {
 		c := &v.changes[t.index]
@@ -68,6 +69,9 @@ func (v *verdict) record(bundle uint64) record {
 //
 // After "bad HSET h a 1, EXPIRE h 9, HSET h b 1", Keep removes a and leaves the TTL. The merged key
 // has no TTL, because the EXPIRE would have found no key.
+//
+// After "bad SET n 5 EX 1, INCR n" on a new key and a second, Keep leaves n missing. The merged key
+// has the value 1 and no TTL.
 func (v *verdict) leavesWorkForMerge() bool {
 	// A merge has done that work itself. If Overwrite discards changes of others, the merged key is
 	// out of date: it still has those changes, and a later merge will not repeat them.

@@ -66,6 +66,8 @@ type keptChanges struct {
 }
 
 // partsAt returns the parts on which the change with an index is kept, if it is a matching change.
+// Changes of other batches count as kept on all parts. A trial still skips those that an earlier
+// batch took back, because fateOn first checks whether a change is undone.
 func (k *keptChanges) partsAt(index int) partSet {
 	if index < k.waiting || (k.decidedFrom > 0 && index >= k.decidedFrom) {
 		return allParts
@@ -315,9 +317,12 @@ func (k *Plan) keepBlockedTransactions() {
 		}
 	}
 
-	// A conflict of the whole key also blocks the first trial's claims that seemed harmless, and that
-	// the second trial has therefore kept. In "bad SADD s a, bad SADD s b, bad DEL s, SET s 1", no
-	// member seems lost. But if the first SADD stays, s is a conflict, and the second SADD stays too.
+	// A conflict of the whole key also blocks the first trial's claims that seemed harmless. The
+	// loop above misses those, because the second trial has kept them on single parts. Here, only
+	// a change whose transaction stays is kept with .all set.
+	//
+	// In "bad SADD s a, bad SADD s b, bad DEL s, SET s 1", no member seems lost. But if the first
+	// SADD stays, the DEL has lost the member a. So s is a conflict, and the second SADD stays too.
 	if k.final.keyIsConflict {
 		for c := range k.claims {
 			if !k.final.kept.partsAt(c.index).all { // else its transaction stays already

@@ -213,6 +213,7 @@ func (t *trial) runOnTTL(c *Change) error {
 	switch {
 	case f == claimed:
 		// A bad EXPIRE claims the TTL even if it sets the same one. A bad SET has to change the TTL.
+		// setsTTL excludes a matching undo that has restated the TTL only to carry its record.
 		if c.changesTTL() || (c.onlyOnTTL() && c.setsTTL()) {
 			t.claim(TTLPart, t.running)
 		}

@@ -38,6 +38,7 @@ func (v *verdict) planFormerKey(overwrite bool) {
 	default:
 		// After "SET k 1, bad DEL k, SET k 1", Overwrite has nothing to write. The last SET counts as
 		// discarded all the same, so that a later undo of its client does not delete k.
+		// With v.discards set, discardedEntries records each touched part that is takenBack.
 		v.leaveKey(takenBack)
 		v.discards = true
 	}
@@ -154,7 +155,9 @@ func (v *verdict) replaceNewKey() {
 // type, or TypeNone if no claimed part had a value. end is the index of the change with which that
 // key makes way for another one, or len(t.changes).
 //
-// After "HSET k a 1, bad DEL k, RPUSH k x, bad LPOP k" it is the hash, and ends with the DEL.
+// Overwrite discards all changes from end on, and restores the parts first claimed up to end.
+// After "HSET k a 1, bad DEL k, RPUSH k x, bad LPOP k", typ is hash and end is the DEL. After
+// "HSET k a 1 b 1, bad HDEL k a, DEL k, RPUSH k x", end is the RPUSH, so the DEL still holds for b.
 func (t *trial) originalKey() (typ state.Type, end int) {
 	typ, first := t.firstLoss()
 
