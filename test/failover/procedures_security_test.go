@@ -190,3 +190,27 @@ func addSharedPassword(d *drill) {
 	d.send(d.says("CONFIG SET requirepass NEW"), d.Nodes[0])
 	d.usePassword("NEW")
 }
+
+// The deleted user must not come back when the successor loads its own file.
+func saveUsers(d *drill) {
+	d.Group = group.New(d.t, group.Options{
+		Password: d.password, Flags: []string{"--cluster-failover-time", "3s", "--cluster-share-users", "yes"},
+	})
+	users := fmt.Sprintf("user default on >%s ~* &* +@all\nuser app on >%s ~* +@all\nuser former on >x\n",
+		d.password, appPassword)
+	for _, n := range d.Nodes {
+		file := filepath.Join(d.t.TempDir(), "users.acl")
+		must(d.t, os.WriteFile(file, []byte(users), 0o600))
+		n.Flags = append(slices.Clone(n.Flags), "--aclfile", file)
+	}
+	d.beginSharing()
+	d.send(append(d.says("ACL DELUSER"), "former"), d.WaitPrimary())
+	d.send(d.says("ACL SAVE"), d.WaitPrimary())
+	d.survives()
+
+	d.StartAll()
+	d.send(d.says("ACL LOAD"), d.WaitPrimary())
+	if names, err := d.client.Do(d.t.Context(), "ACL", "USERS").StringSlice(); err != nil || len(names) != 2 {
+		d.t.Errorf("the users are %q, %v", names, err)
+	}
+}

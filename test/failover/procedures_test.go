@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/redis/go-redis/v9"
 	"github.com/redis/go-redis/v9/logging"
 
 	"github.com/kevydb/kevy/internal/testkit/group"
@@ -29,6 +30,7 @@ var procedures = []struct {
 	long       bool // only with -failover.long
 }{
 	{"move the primary, add and remove a node", groupGuide, addAndRemove, true},
+	{"add a node for reads", groupGuide, addReader, true},
 	{"choose a successor, and force a failover", groupGuide, chooseAndForce, true},
 	{"replace a founder", groupGuide, replaceFounder, false},
 	{"replace a forgotten founder", groupGuide, replaceForgottenFounder, false},
@@ -52,6 +54,7 @@ var procedures = []struct {
 	{"add TLS", "reference/replication.md", addTLS, true},
 	{"renew a certificate", securityGuide, renewCertificate, true},
 	{"start to share users", securityGuide, startSharing, true},
+	{"save and load users", securityGuide, saveUsers, true},
 	{"add a shared password", securityGuide, addSharedPassword, true},
 	{"change the password", securityGuide, func(d *drill) { d.begin(); changePassword(d) }, true},
 	{"restart with a new password", securityGuide, restartWithNewPassword, false},
@@ -97,6 +100,20 @@ func addAndRemove(d *drill) {
 	d.run("./kevy cluster failover --addr 127.0.0.1:7001 --yes")
 	d.addNode().Stop()
 	d.run("./kevy cluster forget 127.0.0.1:7004 --addr 127.0.0.1:7001 --yes")
+}
+
+func addReader(d *drill) {
+	d.begin()
+	d.says("With `replica-priority 0` it only serves reads")
+	reader := d.Add(proc.Loopback)
+	d.restart(reader, "--replica-priority", "0")
+	client := redis.NewClient(&redis.Options{Addr: reader.Addr(), Username: "app", Password: appPassword})
+	defer client.Close()
+	d.hasAllKeys(client)
+
+	// The reader keeps running. It never counts as in sync, so the drill must not wait for that.
+	d.Nodes = d.Others(reader)
+	d.t.Cleanup(reader.Kill)
 }
 
 func chooseAndForce(d *drill) {
