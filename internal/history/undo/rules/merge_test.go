@@ -16,6 +16,7 @@ func TestMergeValues(t *testing.T) {
 		"no number twice": `MSET up 1 down -1 stock 5; bad MSET up 9 down -9 stock 9; INCR up; DECR down; DECR stock;
 			merge = edits down, edits stock, edits up; MGET up down stock = 2 -2 4`,
 		"by chance":      `SET n 0; bad INCRBY n 5; DECRBY n 5; keep = nothing; merge; GET n = -5`,
+		"a step of 0":    `SET n 5; bad DEL n; INCRBY n 0; merge = edits n; GET n = 5`,
 		"floats":         `SET f 10.5; bad SET f 0; INCRBYFLOAT f 0.1; merge = edits f; GET f = 10.6`,
 		"INCREX":         `SET f 1.5; bad SET f 0; INCREX f BYFLOAT 1; merge; GET f = 2.5`,
 		"no integer":     `SET n 1.5; bad SET n 0; INCR n; merge = conflict n overflow`,
@@ -157,6 +158,8 @@ func TestCopies(t *testing.T) {
 			merge copy = edits q; LRANGE q 0 -1 = new3 old2 old1 new2; merge copy = nothing`,
 		"nothing is doubled": `RPUSH q a b b c d; copy DEL q; copy RPUSH q n b; copy RPUSH q d m; LREM q 1 d;
 			merge copy = edits q; LRANGE q 0 -1 = a n b b c m`,
+		"a bad element is copied": `RPUSH q a; bad RPUSH q x; copy DEL q; copy RPUSH q n x; merge bad copy;
+			LRANGE q 0 -1 = a n`,
 		"stream": stream + `copy XADD s 2-1 f b; copy XADD s 3-1 f c; copy XSETID s 3-1; copy XGROUP CREATE s g 3-1;
 			merge copy = edits s, collision s unread; XLEN s = 3; XREADGROUP GROUP g kevy-undo STREAMS s 0 = s 1-1 f a`,
 		"placeholders": stream + `copy XADD s 0-1 x y; copy XADD s 5-1 x y; copy XADD s 6-1 f c; copy XADD s 7-1 x y;

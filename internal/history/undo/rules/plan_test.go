@@ -51,6 +51,24 @@ func TestWrites(t *testing.T) {
 	}
 }
 
+// TestReplacingWrites: in place of a new key, Overwrite writes only the parts that come back.
+func TestReplacingWrites(t *testing.T) {
+	w := newWorld(t)
+	for steps, want := range map[string]string{
+		"bad HSET k b 1; bad DEL k; HSET k b 2":                        "DEL [k]; HSET [k a 1]; ",
+		"HPEXPIREAT k 2000 FIELDS 1 a; bad DEL k; HSET k a 2; at 2000": "DEL [k]; ",
+	} {
+		effects, _ := w.decided("HSET k a 1;"+steps, Overwrite).Writes(false)
+		got := ""
+		for _, e := range effects {
+			got += fmt.Sprintf("%s %s; ", e.Op, e.Args)
+		}
+		if got != want {
+			t.Errorf("%s\n got: %s\nwant: %s", steps, got, want)
+		}
+	}
+}
+
 // TestSmallFrames: many or large elements are written in several effects.
 func TestSmallFrames(t *testing.T) {
 	w := newWorld(t)
@@ -92,6 +110,14 @@ func TestMissingChanges(t *testing.T) {
 		if open, lacksMS := Compose(changes[skip:]); !open || lacksMS != want {
 			t.Errorf("without %d changes: %v, %d", skip, open, lacksMS)
 		}
+	}
+}
+
+// TestUndoComesFirst: the changes may begin with the writes of an undo, here a DEL and an RPUSH.
+func TestUndoComesFirst(t *testing.T) {
+	changes := newWorld(t).decided("RPUSH k a b; p LPOP k; keep p; bad RPUSH k x", Keep).Changes
+	if open, lacksMS := Compose(changes[1:]); !open || lacksMS != 0 {
+		t.Errorf("got %v, %d, want an open change and nothing missing", open, lacksMS)
 	}
 }
 

@@ -1,6 +1,10 @@
 package rules
 
-import "testing"
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
 
 // stories runs each story in a new world. world.run explains the steps, and world.undo the reports.
 func stories(t *testing.T, all map[string]string) {
@@ -35,6 +39,8 @@ func TestParts(t *testing.T) {
 		"deleted since":    `HSET h a 1; bad HSET h a 2; DEL h; keep = mergeable h.a changed; merge = overwritten h.a`,
 		"created again": `HSET h a 1 b 1; bad DEL h; HSET h c 1;
 			keep = mergeable key h created-again {hash:1 hash:2 hash:3}; HGETALL h = c 1`,
+		"string created again": `SET k old; bad DEL k; SET k new; keep = mergeable key k created-again {new old new},
+			collision key k created-twice {new old new}`,
 		"created as it was":    `HSET h a 1; bad DEL h; HSET h a 1; keep = nothing`,
 		"created by the bad":   `HSET h a 1; bad DEL h; bad HSET h b 1; HSET h c 1; keep; HMGET h a b c = 1 nil 1`,
 		"emptied by another":   `SADD s a b; bad SREM s a; SREM s b; SADD s c; keep = edits s.a; SCARD s = 2`,
@@ -151,6 +157,24 @@ func TestOverwrite(t *testing.T) {
 	})
 }
 
+// TestManyDiscards: a later undo reads the record of an Overwrite of many parts, unless the key was
+// also deleted too often. The writes of that Overwrite then count as somebody else's.
+func TestManyDiscards(t *testing.T) {
+	const many = 1025 // its square is just above maxDiscards
+	var fields strings.Builder
+	for i := range many {
+		fmt.Fprintf(&fields, " f%d 3", i)
+	}
+	history := func(step string) string {
+		return fmt.Sprintf("HSET h f0 1; q HSET h f0 2; p HSET h %[1]s; HSET h %[1]s; %s overwrite p; ",
+			fields.String(), strings.Repeat(step, many))
+	}
+	stories(t, map[string]string{
+		"increments": history("HINCRBY h f0 1;") + `keep q = edits h.f0`,
+		"deletions":  history("DEL h; HSET h f0 5;") + `keep q = conflict h.f0 command`,
+	})
+}
+
 // TestEarlierUndos: a history is read without what earlier undos have written and taken back.
 func TestEarlierUndos(t *testing.T) {
 	const prices = `SET k 0; p SET k 1; q SET k 2; `
@@ -174,6 +198,10 @@ func TestEarlierUndos(t *testing.T) {
 			merge = edits k, edits n; GET k = v; PTTL k = -1`,
 		"and by two undos": `SET k v; p PEXPIREAT k 2000; q PERSIST k; at 2000; keep q = expires k; keep p = edits k;
 			GET k = v`,
+		"an undo's DEL is no expiry": `RPUSH l a; bad PEXPIREAT l 2000; PERSIST l; at 2000; q RPUSH l x; keep q;
+			RPUSH l b; keep = nothing`,
+		"a DEL claims the merged TTL": `SADD s a; PEXPIREAT s 5000; p PERSIST s; bad DEL s; merge p; bad SADD s b;
+			keep; SMEMBERS s = a; PEXPIRETIME s = 5000`,
 		"a TTL is left to the merge": `bad HSET h a 1; PEXPIREAT h 5000; HSET h b 1; keep = edits h.a;
 			merge = edits h.ttl`,
 		"queue": `RPUSH l a b c; p RPUSH l x; q LPOP l; RPUSH l d; merge q; LPOP l = a; RPOP l; merge p;
@@ -216,6 +244,11 @@ func TestTransactions(t *testing.T) {
 		"and so an older one stays": `HSET h a 1; bad DEL h & SET j 1; bad HSET h b 1 & SET k 1; INCR k; keep; GET j = 1`,
 		"one that stays has moved a bad element": `bad RPUSH l a; bad LMOVE l m LEFT RIGHT; RPOP m; bad RPUSH l b; merge;
 			EXISTS l = 0`,
+		"a new key stays whole": `SADD s a; bad DEL s & SET k 1; SADD s b; bad SADD s x & SET j 1; bad SREM s x; keep;
+			SMEMBERS s = b`,
+		"a new list stays": `bad RPUSH q x & SET k 1; INCR k; keep = mergeable k changed {2 nil 1},
+			mergeable key q transaction {list:1 nil nil} (its transaction also changed the key "k",
+			which somebody else has changed since), 1 stay`,
 		"the same merge again": `bad ZADD z0 1 b 2 d; bad UNLINK z0 & ZADD z1 1 c; ZADD z0 8 b; merge; merge;
 			ZCARD z1 = 1`,
 		"TTL moved on": `SET k v; bad PEXPIREAT k 5000 & SET a 1; RENAME k j; bad SADD k x;
@@ -225,6 +258,7 @@ func TestTransactions(t *testing.T) {
 			merge = conflict key todo transaction, 1 stay`,
 		"member done":     `SADD s m n; SADD t z; bad SMOVE s t m; SREM t m; merge = conflict s.m transaction, 1 stay`,
 		"member put back": `SADD s m n; bad SMOVE s t m; SADD s m; keep = edits t.m`,
+		"member lost":     `SADD s m n; bad SMOVE s t m; bad DEL t; SADD t z; keep = edits s.m`,
 		"entry delivered": `XGROUP CREATE s g 0 MKSTREAM; bad XADD s 1-1 f v & SET k 1; XREADGROUP GROUP g c STREAMS s >;
 			merge; GET k = 1`,
 		"other entry deleted": `XADD s 1-1 f v; bad XADD s 2-1 f v & SET k 1; XDEL s 1-1; merge = edits k, edits s`,

@@ -177,6 +177,14 @@ func TestStatesBetweenBatches(t *testing.T) {
 	}
 }
 
+// TestExpiryBetweenIncrements: batches don't sum increments between which the merged key expires.
+func TestExpiryBetweenIncrements(t *testing.T) {
+	w := newWorld(t)
+	w.batchSize, w.continues = 1, true
+	w.run(`SET n 5 PXAT 2000; bad PERSIST n & INCR a; bad INCR n & INCR a; INCRBY n 10; at 2000; INCRBY n 20;
+		merge; GET n = 20`)
+}
+
 // TestDecideAgain: under the lock, a second trial goes on where it was, unless further transactions
 // have to stay.
 func TestDecideAgain(t *testing.T) {
@@ -197,6 +205,32 @@ func TestDecideAgain(t *testing.T) {
 		t.Error("the second trial has begun again")
 	}
 	decide("SET b 2", "12")
+}
+
+// TestSummedIncrements: only others' increments of a string that exists without a TTL are summed.
+// A row has the indexes of the changes whose amounts a later change adds.
+func TestSummedIncrements(t *testing.T) {
+	w := newWorld(t)
+	for steps, want := range map[string][]int{
+		"bad SET k 0; INCR k; bad INCR k; INCR k":      {1},
+		"bad SET k 0; INCR k; bad SET k 5; INCR k":     nil,
+		"bad SET k 0; INCR k; INCRBYFLOAT k 0.5":       nil,
+		"bad SET k 0 PXAT 5000; INCR k; INCR k":        nil,
+		"bad SET k 0; DEL k; INCR k; INCR k; INCR k":   {3},
+		"bad HSET k 1 0; HINCRBY k 1 1; HINCRBY k 1 1": nil,
+	} {
+		changes := w.decided(steps, Merge).Changes
+		sumIncrements(changes)
+		var got []int
+		for i, c := range changes {
+			if c.undone.all {
+				got = append(got, i)
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", steps, got, want)
+		}
+	}
 }
 
 // TestSkippedIncrements: a batch does not run the increments that earlier batches have dealt with.
