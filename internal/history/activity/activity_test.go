@@ -222,9 +222,10 @@ func TestJoin(t *testing.T) {
 }
 
 func TestJoinTakesASmallShare(t *testing.T) {
-	large, small, habitual := application(1), application(2), application(3)
+	large, small := application(1), application(2)
 	large.write(then, 100, port(7), "EXPIRE cart:")
 	small.write(then+100, 5, port(8), "EXPIRE cart:")
+	habitual := application(3)
 	habitual.write(then-60_000, 1, port(9), "EXPIRE cart:")
 	habitual.write(then, 1, port(9), "EXPIRE cart:")
 
