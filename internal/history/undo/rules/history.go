@@ -87,6 +87,7 @@ func (p *partHistory) lastClaim() int { return p.claims[len(p.claims)-1] }
 //
 // A change of the TTL needs this when the key expires: "bad EXPIRE h 10" names no field, but has
 // lost them all. except has the parts on which an earlier undo has taken that EXPIRE back.
+// Conversely, "bad PERSIST h" claims the fields that it has kept alive, so a merge removes them.
 func (t *trial) claimRest(index int, except partSet) {
 	for _, id := range t.mergedKey().appendParts(nil) {
 		if t.claimedPart(id) == nil && !except.has(id) && !t.kept.partsAt(index).has(id) {

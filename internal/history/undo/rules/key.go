@@ -154,7 +154,7 @@ func (k Key) appendParts(parts []Part) []Part {
 	return parts
 }
 
-// CopyTo creates the key in another keyspace, if it exists.
+// CopyTo creates the key in another keyspace, if it exists. A trial works on such a copy.
 func (k Key) CopyTo(to *state.Keyspace) (err error) {
 	if k.Exists {
 		k.Keyspace.Rebuild(k.Entry, func(e effect.Effect) { err = cmp.Or(err, Fold(to, &e)) })

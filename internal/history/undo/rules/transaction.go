@@ -358,9 +358,10 @@ func (k *Plan) keepParts(kept *keptChanges, policy Policy) {
 		leftAlone := v.leavesToOthers(c.part) && c.part != judgeAgain
 		switch {
 		case kept.partsAt(c.index).all:
-			// The first verdict leaves a part alone that has its former value. But after a transaction
-			// that stays, the former value is what that transaction has left. If a bad SMOVE into x
-			// stays, a later bad DEL of x has lost a member, although x never had that member before.
+			// The first verdict leaves a touched part alone if the part has its former value. But after
+			// a transaction that stays, the former value is what that transaction has left. Take
+			// "bad SMOVE y x n, SMOVE x y n, bad SMOVE y x n, bad DEL x": x lacks n before and after.
+			// The bad SMOVEs stay, so the DEL has lost n all the same.
 			// If the whole key is one conflict, all its parts stay, whatever their values are.
 			if leftAlone && !v.keyIsConflict && v.hasFormer(c.part) {
 				judgeAgain = c.part
