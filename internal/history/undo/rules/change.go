@@ -153,6 +153,7 @@ var (
 	incrementCommands   = familiesOf("INCR", "HINCRBY", "ZINCRBY")
 	keyMoveCommands     = familiesOf("RENAME", "MOVE", "MIGRATE")
 	elementMoveCommands = familiesOf("LMOVE", "SMOVE")
+	groupReadCommands   = familiesOf("XREADGROUP")
 
 	// These log a DEL when they remove all elements of a key.
 	drainCommands = familiesOf("LTRIM", "SPOP", "ZPOPMIN", "ZPOPMAX", "ZMPOP",

@@ -73,7 +73,7 @@ func (t *trial) repeatOnStream(c *Change, k Key) {
 		// While the two streams are the same, every logged effect fits.
 		err = t.apply(e)
 	case groupOf(e) != nil:
-		t.noteUsedEntries(e, k)
+		t.noteUsedEntries(c, k)
 		err = t.repeatOnGroup(c, k)
 	case c.copyAdds && k.Exists:
 		// A full copy builds the stream again, also with entries that the merged stream still has.
@@ -82,7 +82,7 @@ func (t *trial) repeatOnStream(c *Change, k Key) {
 		// After "XADD s 9-1, bad DEL s", the ID of "XADD s 5-1" is too low for the merged stream.
 		t.obstruct(CauseCommand)
 	default:
-		t.noteUsedEntries(e, k)
+		t.noteUsedEntries(c, k)
 		err = t.apply(e)
 	}
 	if err != nil {
@@ -90,12 +90,18 @@ func (t *trial) repeatOnStream(c *Change, k Key) {
 	}
 }
 
-// noteUsedEntries counts the stream as overwritten if somebody else's effect delivers or deletes an
+// noteUsedEntries counts the stream as overwritten if somebody else's change delivers or deletes an
 // entry that the merged stream k lacks. A matching change has added that entry, and its transaction
 // can't be taken back after a consumer has worked on it.
-func (t *trial) noteUsedEntries(e *effect.Effect, k Key) {
+func (t *trial) noteUsedEntries(c *Change, k Key) {
+	used := entriesUsedBy(&c.Effect)
+	// XREADGROUP with NOACK logs only the group's new position, which is the last delivered entry.
+	if isXGroup(&c.Effect, "SETID") && groupReadCommands.has(c.Command) {
+		used = c.Effect.Args[3:4]
+	}
+
 	lacks := func(id []byte) bool { return !k.Exists || !k.stream().Has(entryID(id)) }
-	if p := t.claimedPart(Part{Type: state.TypeStream}); p != nil && slices.ContainsFunc(entriesUsedBy(e), lacks) {
+	if p := t.claimedPart(Part{Type: state.TypeStream}); p != nil && slices.ContainsFunc(used, lacks) {
 		p.replacedAt = t.running
 	}
 }

@@ -130,9 +130,9 @@ func TestMergeStreams(t *testing.T) {
 		"bad SETID":              backlog + `bad XGROUP SETID s g 2-1;` + noAck + `merge;` + unread + ` = s 2-1 f b`,
 		"bad DESTROY": backlog + `bad XGROUP DESTROY s g; XGROUP CREATE s g $;
 			merge;` + read + ` = s 2-1 f b 3-1 f c`,
-		"read after an undo": backlog + `p XADD s 4-1 f x; q DEL s; keep q;` + noAck + `merge p = edits s`,
+		"read after an undo": backlog + `p XADD s 4-1 f x; q DEL s; keep q;` + noAck + `merge p = edits s, overwritten s`,
 		"claimed since": backlog + `p XADD s 4-1 f x; q XDEL s 2-1;` + noAck + `merge q; XACK s g 2-1;
-			merge p = edits s`,
+			merge p = edits s, overwritten s`,
 		"a new group": `XADD s 1-1 f a; bad DEL s; XADD s 2-1 f b;
 			XGROUP CREATE s g 0;` + noAck + `merge;` + unread + ` = s 1-1 f a`,
 		"a bad stream loses nothing": `bad XADD s 1-1 f x; bad XDEL s 1-1; bad DEL s; XADD s 1-1 f a;

@@ -261,6 +261,10 @@ func TestTransactions(t *testing.T) {
 		"member lost":     `SADD s m n; bad SMOVE s t m; bad DEL t; SADD t z; keep = edits s.m`,
 		"entry delivered": `XGROUP CREATE s g 0 MKSTREAM; bad XADD s 1-1 f v & SET k 1; XREADGROUP GROUP g c STREAMS s >;
 			merge; GET k = 1`,
+		"entry delivered with NOACK": `XGROUP CREATE s g 0 MKSTREAM; bad XADD s 1-1 f v & SET k 1;
+			XREADGROUP GROUP g c NOACK STREAMS s >; merge; GET k = 1`,
+		"entry skipped": `XGROUP CREATE s g 0 MKSTREAM; bad XADD s 1-1 f v & SET k 1; XGROUP SETID s g $;
+			merge; EXISTS k = 0`,
 		"other entry deleted": `XADD s 1-1 f v; bad XADD s 2-1 f v & SET k 1; XDEL s 1-1; merge = edits k, edits s`,
 		"back and forth": `SADD x m; SADD y n; bad SMOVE y x n; SMOVE x y n; bad SMOVE y x n; bad DEL x; keep;
 			SMISMEMBER x m n = 1 1; EXISTS y = 0`,
