@@ -231,7 +231,6 @@
 //	unseal.go, filter.go                reading sealed segments, in order and by key prefix
 //	neartime.go                         finding the frames of a time in a segment
 //	keyindex.go                         filters in memory that say where a key's frames may be
-//	unsealahead.go                      decoding on a second CPU, for a start
 //	seal.go                             replacing ended segments by sealed ones
 //	plan.go, retention.go, space.go     which segments are kept, and removing the others
 //	forget.go, span.go                  removing segments that must not be kept; saying what went

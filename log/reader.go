@@ -41,7 +41,7 @@ type ReaderOptions struct {
 	// that has only other keys, and reads much less. It has no effect together with Groups.
 	WholeKeys bool
 	// Once says that nobody else is about to read the same frames, as at a start. The reader then
-	// decodes sealed segments ahead in memory of its own, and does not fill the cache.
+	// decodes sealed segments in memory of its own, and does not fill the cache.
 	Once bool
 }
 
@@ -62,7 +62,7 @@ type Reader struct {
 	matches matchFinder // its view is nil: seg is read in order
 	keys    []probe     // for the key index; nil: the index is not used
 	s       Stream
-	chunks  *aheadReader // for ReaderOptions.Once; nil until a sealed segment is read
+	chunks  *chunkMemory // for ReaderOptions.Once; nil until a sealed segment is read
 	closed  bool
 }
 
@@ -391,9 +391,8 @@ func (r *Reader) enter(seg *segment, c Cursor) error {
 		return seg.noteDamage(endIsDamage(&r.s, err))
 	}
 	if h.view != nil && r.o.Once {
-		r.chunks = cmp.Or(r.chunks, new(aheadReader))
-		r.chunks.open(h.view)
-		r.s.src = r.chunks
+		r.chunks = cmp.Or(r.chunks, new(chunkMemory))
+		r.s.src = &chunkReader{view: h.view, memory: r.chunks}
 	}
 	r.seg, r.handle, r.gen = seg, h, c.Generation
 	r.l.repin(r)
@@ -406,9 +405,6 @@ func (r *Reader) closeSegment() {
 		r.off = r.s.off
 		if r.o.Feed && r.matches.view == nil {
 			r.seg.notePlace(&r.s)
-		}
-		if r.chunks != nil {
-			r.chunks.wait()
 		}
 		r.handle.release()
 		r.seg, r.handle, r.matches.view = nil, nil, nil
