@@ -116,6 +116,9 @@ func (o *ClusterOptions) restore(dir string) (*RestoredCluster, error) {
 		}
 	}
 	c, err := groups.cutAt(o.TimeMS, o.Meter)
+	if err != nil && len(unread) > 0 {
+		return nil, fmt.Errorf("%w; %s", err, strings.Join(unread, "; "))
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -226,6 +226,7 @@ func (a *Archiver) succeed(m *manifest, h, old *history) {
 
 // dismissOthers gives up what the competitors of h have by now.
 func (m *manifest) dismissOthers(h *history, nowMS int64) {
+	m.markFormer(h)
 	for i := range m.Histories {
 		other := &m.Histories[i]
 		if other.ID == h.ID || namesakes(other, h) {
@@ -237,6 +238,25 @@ func (m *manifest) dismissOthers(h *history, nowMS int64) {
 		}
 		mark.DismissedMS, mark.Candidate = max(nowMS, other.activity().WriteMS), false
 		other.Aside = &mark
+	}
+}
+
+// markFormer marks the former histories of an older kevy as succeeded, except h. An older kevy
+// writes no marks, and drops those that it finds. Such a history was replaced when the next one
+// began.
+func (m *manifest) markFormer(h *history) {
+	for i := range m.Histories {
+		old := &m.Histories[i]
+		if old.ID == h.ID || old.Aside != nil || m.isCurrent(old) || m.isRival(old) {
+			continue
+		}
+		replacedMS := m.currentFor(old).BeganMS
+		for j := range m.Histories {
+			if next := &m.Histories[j]; next.BeganMS > old.BeganMS && sameStore(old, next) {
+				replacedMS = min(replacedMS, next.BeganMS)
+			}
+		}
+		old.Aside = &aside{SinceMS: max(old.CutMS, replacedMS), DismissedMS: m.dismissedMS(old), Succeeded: true}
 	}
 }
 

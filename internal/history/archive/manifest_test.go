@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -101,5 +102,28 @@ func TestSameGenerationByChance(t *testing.T) {
 	lineage := []log.Lineage{{Generation: 9, Parent: 7, Cause: log.CauseRestore}}
 	if !related(h, &history{HashSeed: 2, Shards: []shardPart{{Lineage: lineage}}}) {
 		t.Error("a restored directory with a seed of its own is not related to its source")
+	}
+}
+
+// TestFormerHistoriesOfAnOlderKevy: an older kevy marks no history as succeeded, and drops such
+// marks. A later choice must not dismiss those histories, because a restore of a cluster to their
+// times needs them.
+func TestFormerHistoriesOfAnOlderKevy(t *testing.T) {
+	m := &manifest{Current: 4}
+	for i, cutMS := range []int64{150, 250, 450, 460, 550} { // the third has run on beside the fourth
+		shard := shardPart{End: log.Cursor{Offset: 1}, Lineage: []log.Lineage{{}}, Segments: []segment{{}}}
+		h := history{ID: i + 1, BeganMS: int64(100 * (i + 1)), CutMS: cutMS, Shards: []shardPart{shard}}
+		m.Histories = append(m.Histories, h)
+	}
+	m.dismissOthers(m.at(5), 600)
+	m.Current = 5
+
+	var got []string
+	for i := range m.Histories {
+		s := m.summary(&m.Histories[i], new(completeRecord))
+		got = append(got, fmt.Sprint(s.Role, " ", s.ReplacedMS))
+	}
+	if want := "former 200, former 300, dismissed 0, dismissed 0, current 0"; strings.Join(got, ", ") != want {
+		t.Errorf("the histories are %q, want %s", got, want)
 	}
 }
