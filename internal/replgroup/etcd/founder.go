@@ -151,7 +151,7 @@ func (f *founder) watch(ctx context.Context, req request, notify func([]entry)) 
 
 func (f *founder) state() (state, error) {
 	dir, err := f.folder.find()
-	st := state{Founders: f.founders.addrs, HasData: dir != "", Copy: isCopy(dir)}
+	st := state{Addr: f.self.Addr, Founders: f.founders.addrs, HasData: dir != "", Copy: isCopy(dir)}
 	m := f.running()
 	if m == nil {
 		st.Starting = st.HasData && f.trouble() == startingText

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -201,6 +202,23 @@ func TestReplacingAFounder(t *testing.T) {
 }
 
 // Raft has dropped the entries that the founder has missed, and etcd the revisions.
+// A founder that was listed by its IP address joins again under a host name. Both still reach it.
+func TestARenamedFounderReplacesItself(t *testing.T) {
+	tier.Long(t)
+	g, a, b, c := startGroup(t)
+	c.kill()
+	renamed := g.add("c.test", "a", "b", "c.test")
+	c.Handle("", func(conn net.Conn) {
+		g.mu.Lock()
+		serve := g.services[renamed.addr]
+		g.mu.Unlock()
+		if serve != nil {
+			serve(conn)
+		}
+	})
+	g.awaitVoters(a, b, renamed.start())
+}
+
 func TestAFounderCatchesUpFromASnapshot(t *testing.T) {
 	tier.Long(t)
 	g, a, b, c := startGroup(t)

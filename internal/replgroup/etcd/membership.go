@@ -84,8 +84,11 @@ func (f *founder) replaces(ctx context.Context, joiner memberInfo, listed []stri
 	case slices.Contains(listed, old.Addr):
 		return false
 	}
-	_, errs := f.founders.states(ctx, []string{old.Addr})
-	return errs[0] != nil && ctx.Err() == nil
+
+	// After a change from 10.0.0.2 to its host name, the joiner itself answers at the old address.
+	states, errs := f.founders.states(ctx, []string{old.Addr})
+	silent := errs[0] != nil && ctx.Err() == nil
+	return silent || states[0].Addr == joiner.Addr
 }
 
 // forget removes the member at addr, if there is one.

@@ -74,7 +74,8 @@ type memberInfo struct {
 
 // state is what a founder says of itself. It needs no quorum for that.
 type state struct {
-	Founders []string `json:"founders"` // its cluster-nodes
+	Addr     string   `json:"addr,omitzero"` // its own entry of cluster-nodes; an older version sends none
+	Founders []string `json:"founders"`      // its cluster-nodes
 	HasData  bool     `json:"has_data"`
 	Copy     bool     `json:"copy,omitzero"`     // the data may be old: see MarkCopy
 	Starting bool     `json:"starting,omitzero"` // its member is still opening the data
