@@ -25,9 +25,8 @@ type database struct {
 	// flush is the only change of the keys in Former that have no timeline. So a flushed key takes
 	// no more memory than it took in the store.
 	flush *rules.Change
-	// The flushed keys up to restoredTo are back in the store, and no longer tracked.
-	restoredTo   []byte
-	someRestored bool
+	// A round's flushed keys before restoredTo are back in the store, and no longer tracked.
+	restoredTo [rounds][]byte
 
 	continued map[string]*keyPlan // the plans of keys with many changes, between two batches
 
@@ -62,8 +61,11 @@ func (d *database) tracks(key []byte) bool { return d.timelines.has(key) || d.is
 
 // isFlushed reports whether a key without a timeline waits for the undo of the flush.
 func (d *database) isFlushed(key []byte) bool {
-	restored := d.InPlace || (d.someRestored && bytes.Compare(key, d.restoredTo) <= 0)
-	return d.flush != nil && !restored && rules.Lookup(d.Former, key).Exists
+	if d.flush == nil || d.InPlace {
+		return false
+	}
+	former := rules.Lookup(d.Former, key)
+	return former.Exists && bytes.Compare(key, d.restoredTo[roundOf(former)]) >= 0
 }
 
 // flushOf returns the change that the flush is to a key. REQUIRES: d.isFlushed(key).
@@ -195,10 +197,11 @@ func (d *database) onlyDeleted(key []byte) bool {
 	return len(rest) == 0 && c.Role == rules.Matching && c.Effect.Op == effect.Del && !c.Swapped
 }
 
-// markRestored ends the tracking of a key for which onlyDeleted is true. The keys must come in
-// order. The key stays in Former, so that formerKeys can go on.
-func (d *database) markRestored(key []byte) error {
-	d.restoredTo, d.someRestored = append(d.restoredTo[:0], key...), true
+// markRestored ends the tracking of a key for which onlyDeleted is true. The keys of a round must
+// come in order. The key stays in Former, so that formerKeys can go on.
+func (d *database) markRestored(former rules.Key) error {
+	key, to := former.Entry.Key(), &d.restoredTo[roundOf(former)]
+	*to = successor(*to, key)
 	if d.timelines.has(key) {
 		return d.timelines.remove(key)
 	}
@@ -236,6 +239,9 @@ func eachKey(ks *state.Keyspace, from []byte, f func(key []byte) error) error {
 				return err
 			}
 		}
-		from = slices.Concat(keys[len(keys)-1], []byte{0})
+		from = successor(nil, keys[len(keys)-1])
 	}
 }
+
+// successor returns the first possible key after a key. It reuses the memory of buf.
+func successor(buf, key []byte) []byte { return append(append(buf[:0], key...), 0) }

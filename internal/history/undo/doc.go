@@ -33,7 +33,7 @@
 //  4. write.go writes small groups, first those with transactions (transaction.go). Each key has a
 //     plan (plan.go), which the rules work out without a lock. Under the locks the frames that have
 //     arrived meanwhile are replayed, and the plans are brought up to date. So no write of another
-//     client is missed.
+//     client is missed. A queue comes back after the data of its jobs (write_order.go).
 //  5. report.go counts and describes what the rules have found.
 //
 // A matching flush turns the copy into the keyspace of former keys, without any work for each key.

@@ -2,6 +2,7 @@ package undo
 
 import (
 	"bytes"
+	"iter"
 
 	"github.com/kevydb/kevy/internal/history/undo/rules"
 )
@@ -46,17 +47,26 @@ func (k *keyPlan) expire(now int64) error {
 	return k.d.note(rules.Change{TimeMS: now, Role: rules.Expiry, Effect: *rules.Deletion(k.key)}, false)
 }
 
-// nextPlans returns plans for the first keys of a database that have a timeline. It ends the life
-// of all earlier plans.
-func (p *replay) nextPlans(d *database) (plans []*keyPlan) {
-	p.memory.Reset()
-	p.plans.Reset()
-	plans = make([]*keyPlan, 0, min(d.timelines.len(), groupKeys))
-	d.timelines.ascend(func(key []byte) bool {
-		plans = append(plans, keyRef{p, d, p.memory.Bytes.Clone(key)}.newPlan())
-		return len(plans) < groupKeys
-	})
-	return plans
+// plansOf yields plans for the keys of a database that have a timeline and are due, in key order
+// and up to groupKeys at a time. Each step ends the life of all earlier plans.
+func (p *replay) plansOf(d *database, due func(key []byte) bool) iter.Seq[[]*keyPlan] {
+	return func(yield func([]*keyPlan) bool) {
+		var plans []*keyPlan
+		for from := []byte(nil); ; plans = plans[:0] {
+			p.memory.Reset()
+			p.plans.Reset()
+			d.timelines.ascend(from, func(key []byte) bool {
+				if due(key) {
+					plans = append(plans, keyRef{p, d, p.memory.Bytes.Clone(key)}.newPlan())
+				}
+				return len(plans) < groupKeys
+			})
+			if len(plans) == 0 || !yield(plans) {
+				return
+			}
+			from = successor(from, plans[len(plans)-1].key)
+		}
+	}
 }
 
 // keyName identifies a tracked key in a map. The number of its database may change.

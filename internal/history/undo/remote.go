@@ -121,7 +121,7 @@ func (r *run) trackedKeys(yield func([]byte) bool) {
 	for _, p := range r.replays {
 		for _, d := range p.databases {
 			d.Former.AscendFrom(nil, func(entry state.Entry) bool { return visit(entry.Key()) })
-			d.timelines.ascend(visit)
+			d.timelines.ascend(nil, visit)
 		}
 	}
 }

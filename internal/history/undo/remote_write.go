@@ -3,7 +3,6 @@ package undo
 import (
 	"cmp"
 	"errors"
-	"maps"
 	"slices"
 	"time"
 
@@ -49,36 +48,22 @@ func (w *writer) writeRemote() error {
 	if err := writeUnits(rw, segmentsOf(w.transactions), rw.transactionGroup); err != nil {
 		return err
 	}
-	for _, p := range w.replays {
-		for _, d := range slices.Collect(maps.Values(p.databases)) {
-			if err := rw.writeDatabase(p, d); err != nil {
-				return err
-			}
-		}
-		p.release()
+	if err := w.writeRounds(rw); err != nil {
+		return err
 	}
 	return w.remote.Watch(nil) // the log has the last group when the undo reports its end
 }
 
-// writeDatabase takes back the keys that transactions have left in a database of a shard: first
-// those that were only deleted, then all others.
-func (w *remoteWriter) writeDatabase(p *replay, d *database) error {
-	//nolint:unparam // writeUnits needs this signature
-	deletedGroup := func(entries []state.Entry) (*remoteGroup, error) { return w.deletedGroup(p, d, entries), nil }
-	for entries := range d.formerKeys() {
-		if err := writeUnits(w, entries, deletedGroup); err != nil {
-			return err
-		}
-	}
-	d.InPlace = true
-	d.Former.BeginBulk() // the keys need no order any more
+// restoreDeleted implements destination.
+func (w *remoteWriter) restoreDeleted(p *replay, d *database, entries []state.Entry) error {
+	return writeUnits(w, entries, func(rest []state.Entry) (*remoteGroup, error) {
+		return w.deletedGroup(p, d, rest), nil
+	})
+}
 
-	for plans := p.nextPlans(d); len(plans) > 0; plans = p.nextPlans(d) {
-		if err := writeUnits(w, plans, w.keyGroup); err != nil {
-			return err
-		}
-	}
-	return nil
+// takeBackKeys implements destination.
+func (w *remoteWriter) takeBackKeys(_ *replay, plans []*keyPlan) error {
+	return writeUnits(w, plans, w.keyGroup)
 }
 
 // writeUnits writes units in their order. open makes a group of the first ones that it gets, at
@@ -195,7 +180,7 @@ func (w *remoteWriter) deletedGroup(p *replay, d *database, entries []state.Entr
 			if !rules.Passed(former.TTL(), w.now()) {
 				w.report.addRestored(d.number, former)
 			}
-			err = cmp.Or(err, d.markRestored(former.Entry.Key()))
+			err = cmp.Or(err, d.markRestored(former))
 		}
 		w.advance(int64(len(done)))
 		return err

@@ -197,7 +197,7 @@ func (s *timelines) remove(key []byte) error {
 // up to this one can get a timeline afterwards.
 func (s *timelines) removeFirst(key []byte) {
 	s.removeLong(key)
-	s.from = append(append(s.from[:0], key...), 0)
+	s.from = successor(s.from, key)
 }
 
 func (s *timelines) removeLong(key []byte) {
@@ -207,10 +207,13 @@ func (s *timelines) removeLong(key []byte) {
 	}
 }
 
-// ascend calls f with the keys in order, until f returns false. f must not change the timelines, or
-// keep the key.
-func (s *timelines) ascend(f func(key []byte) bool) {
-	s.short.AscendFrom(s.from, func(entry state.Entry) bool { return f(entry.Key()) })
+// ascend calls f with the keys in order, from the key from on, until f returns false. f must not
+// change the timelines, or keep the key.
+func (s *timelines) ascend(from []byte, f func(key []byte) bool) {
+	if bytes.Compare(from, s.from) < 0 {
+		from = s.from
+	}
+	s.short.AscendFrom(from, func(entry state.Entry) bool { return f(entry.Key()) })
 }
 
 // eachKey calls f with each key in order, until f fails. The timelines may change meanwhile.

@@ -18,7 +18,7 @@ import (
 	"github.com/kevydb/kevy/resp"
 )
 
-// store is an engine with one shard, so that an undo writes deleted keys in key order.
+// store is an engine whose changes can be undone.
 type store struct {
 	t testing.TB
 	*engine.Engine
@@ -26,8 +26,11 @@ type store struct {
 	policy Policy
 }
 
-func openStore(t testing.TB, fs vfs.FS) *store {
-	e, _, err := engine.Open(engine.Options{Databases: 2, Log: log.Options{FS: fs, Dir: "data", Shards: 1}})
+// openStore opens a store with one shard, so that an undo writes deleted strings in key order.
+func openStore(t testing.TB, fs vfs.FS) *store { return openShards(t, fs, 1) }
+
+func openShards(t testing.TB, fs vfs.FS, shards int) *store {
+	e, _, err := engine.Open(engine.Options{Databases: 2, Log: log.Options{FS: fs, Dir: "data", Shards: shards}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/undo/rules"
@@ -49,12 +47,7 @@ func (r *run) write() error {
 			return err
 		}
 	}
-	for _, p := range r.replays {
-		if err := w.takeBackShard(p); err != nil {
-			return err
-		}
-	}
-	return nil
+	return r.writeRounds(&w)
 }
 
 // writer writes the groups of an undo.
@@ -72,22 +65,6 @@ type writer struct {
 
 // groupKeys is the most keys that one group looks at, unless transactions tie more together.
 const groupKeys = 256
-
-// takeBackShard takes back the keys that transactions have left in a shard, and frees the replay.
-func (w *writer) takeBackShard(p *replay) error {
-	defer p.release()
-	for _, d := range slices.Collect(maps.Values(p.databases)) {
-		if err := w.restoreDeleted(p, d); err != nil {
-			return err
-		}
-		for plans := p.nextPlans(d); len(plans) > 0; plans = p.nextPlans(d) {
-			if err := w.takeBackKeys(p, plans); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
 
 // takeBackKeys takes back keys of one database of a shard that no transaction ties together.
 func (w *writer) takeBackKeys(p *replay, plans []*keyPlan) error {

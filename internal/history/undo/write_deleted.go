@@ -11,38 +11,30 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-// restoreDeleted brings back the keys of a database that a matching change has deleted, and that
-// nobody has touched since. After a flush these are most keys. They need neither a trial nor a
-// record. All other keys have a timeline afterwards.
-func (w *writer) restoreDeleted(p *replay, d *database) error {
-	var small []state.Entry
-	for entries := range d.formerKeys() {
-		small = small[:0]
-		for _, entry := range entries {
-			former := rules.KeyOf(d.Former, entry)
-			if w.req.DryRun || !isLarge(former) {
-				small = append(small, entry)
-				continue
-			}
-
-			// The keys are written in their order.
-			if err := w.restoreSmall(p, d, small); err != nil {
-				return err
-			}
-			small = small[:0]
-			if err := w.restoreLarge(p, d, former); errors.Is(err, errLeft) {
-				small = append(small, entry)
-			} else if err != nil {
-				return err
-			}
+// restoreDeleted brings back those former keys that a matching change has deleted, and that nobody
+// has touched since. They need neither a trial nor a record. The others have a timeline afterwards.
+func (w *writer) restoreDeleted(p *replay, d *database, entries []state.Entry) error {
+	done := 0
+	for i, entry := range entries {
+		former := rules.KeyOf(d.Former, entry)
+		if w.req.DryRun || !isLarge(former) {
+			continue
 		}
-		if err := w.restoreSmall(p, d, small); err != nil {
+
+		// The keys are written in their order, so the small ones before a large key come first.
+		if err := w.restoreSmall(p, d, entries[done:i]); err != nil {
+			return err
+		}
+		switch err := w.restoreLarge(p, d, former); {
+		case err == nil:
+			done = i + 1
+		case errors.Is(err, errLeft):
+			done = i
+		default:
 			return err
 		}
 	}
-	d.InPlace = true
-	d.Former.BeginBulk() // the keys need no order any more
-	return nil
+	return w.restoreSmall(p, d, entries[done:])
 }
 
 // restoreSmall brings back deleted keys in small groups.
@@ -93,7 +85,7 @@ func (w *writer) restoreKey(d *database, former rules.Key, now int64) (written b
 		return false, d.openTimeline(key)
 	}
 	w.advance(1)
-	if err := d.markRestored(key); err != nil || rules.Passed(former.TTL(), now) {
+	if err := d.markRestored(former); err != nil || rules.Passed(former.TTL(), now) {
 		return false, err
 	}
 	if w.req.DryRun {
@@ -175,5 +167,5 @@ func (w *writer) restoreLarge(p *replay, d *database, former rules.Key) error {
 	}
 	w.report.addRestored(db, former)
 	w.advance(1)
-	return errors.Join(d.markRestored(key), w.settle())
+	return errors.Join(d.markRestored(former), w.settle())
 }
