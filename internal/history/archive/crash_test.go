@@ -148,8 +148,13 @@ func TestCrashes(t *testing.T) {
 		l.restart()
 		crashed := false
 		script(l, func() {
+			// A pass may succeed although the power has failed: its last step can be the removal of an
+			// empty directory, whose error does not matter.
 			err := l.a.Pass(context.Background())
-			if err == nil || crashed {
+			if after() == nil || crashed {
+				if err != nil {
+					t.Fatalf("crash at operation %d: a pass with power has failed: %v", at, err)
+				}
 				return
 			}
 			crashed = true
