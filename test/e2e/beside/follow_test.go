@@ -155,7 +155,11 @@ func TestSentinelMovesTheFollower(t *testing.T) {
 	})
 	wait.For(t, "a failover", func() bool { return ask(t, sentinel.Addr, "SENTINEL", "FAILOVER", "main") == "OK" })
 	wait.For(t, "kevy to follow the new primary", func() bool {
-		return strings.Contains(ask(t, p.kevy.Addr, "ROLE"), fmt.Sprint(next.redis.Port, " connected"))
+		// Sentinel sends CLIENT KILL together with REPLICAOF, which may close this connection.
+		conn := wire.DialT(t, p.kevy.Addr)
+		defer conn.Close()
+		role, err := conn.Do("ROLE")
+		return err == nil && strings.Contains(flatten(role), fmt.Sprint(next.redis.Port, " connected"))
 	})
 
 	// Nobody but its own directory can tell kevy of the new primary now.
