@@ -157,10 +157,12 @@ func replicaSetArchives(t *testing.T, url string) {
 	linked(t, cb)
 	write(t, ca, "both", 300)
 	// On a slow machine the replica may have written the archive too. It stands by again when the
-	// primary has written something new.
+	// primary has written something new. Each write waits for the archive, because a slow primary
+	// can lose every race for the manifest while the replica always has more to send.
 	if strings.Contains(info(t, cb), "archive_standby:") {
 		wait.For(t, "the replica stands by", func() bool {
 			write(t, ca, "more", 1)
+			archived(t, ca)
 			return strings.Contains(info(t, cb), "archive_standby:1\r\n")
 		})
 	} else {
