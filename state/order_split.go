@@ -21,14 +21,14 @@ func (o *order) split(l *leaf, key []byte) {
 	}
 
 	// While keys arrive in order, all records stay where they are.
-	next := fence{o.divider(items, key), o.newLeaf()}
-	if sorted == leafMax && arena.String(keyOf(o.a, items[leafMax-1].ref)) < next.sep {
+	if last := keyOf(o.a, items[leafMax-1].ref); sorted == leafMax && bytes.Compare(last, key) < 0 {
 		l[offSorted] = leafMax
-		o.t.set(next)
+		o.t.set(fence{separator(last, key), o.newLeaf()})
 		return
 	}
 
 	// Both leaves keep the order of their records, so the sorted ones still come first.
+	next := fence{o.divider(items, key), o.newLeaf()}
 	upper := o.leaf(next.leaf)
 	l.fill(nil)
 	for i, it := range items {
