@@ -29,7 +29,7 @@ type replay struct {
 
 	reader *reader
 	next   uint64 // the number of the reader's next frame
-	own    int    // the next so many frames are the undo's own, on keys that are done
+	own    bool   // the next group is the undo's own, on keys that are done
 	more   bool   // the frame that is being replayed or a later one matches
 	effect effect.Effect
 }
@@ -123,7 +123,7 @@ func (p *replay) release() {
 // frames.
 func (p *replay) catchUp(step func() error) error {
 	for {
-		f, err := p.reader.Next()
+		f, err := p.nextFrame()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
@@ -144,12 +144,22 @@ func (p *replay) catchUp(step func() error) error {
 	}
 }
 
+// nextFrame returns the next frame that has to be replayed. It passes the undo's own group without
+// decoding it.
+func (p *replay) nextFrame() (*log.Frame, error) {
+	for live := p.reader.live; p.own; {
+		_, first, groupEnded, err := live.NextRaw(1)
+		if err != nil {
+			return nil, err
+		}
+		p.next += live.Cursor().Offset - first.Offset
+		p.own = !groupEnded
+	}
+	return p.reader.Next()
+}
+
 // frame replays one frame.
 func (p *replay) frame(f *log.Frame) error {
-	if p.own > 0 {
-		p.own--
-		return nil
-	}
 	var matches bool
 	matches, p.more = p.matching.from(p.next)
 	if matches && p.firstMS == 0 {

@@ -274,7 +274,7 @@ func (w *writer) group(shards log.ShardSet, replays []*replay, prepare func() er
 // groupIn is group for keys of one replay that are done afterwards. So the replay skips the frames.
 func (w *writer) groupIn(p *replay, prepare func() error, plan func(now int64) error) error {
 	err := w.group(log.OneShard(p.shard), []*replay{p}, prepare, plan)
-	p.own = w.batch.Len()
+	p.own = w.batch.Len() > 0
 	return err
 }
 

@@ -52,7 +52,7 @@ func (w *writer) restoreSmall(p *replay, d *database, entries []state.Entry) err
 			w.prefetchLive(p, d)
 
 			for ; done < len(entries) && !w.batch.Full(); done++ {
-				written, err := w.restoreKey(d, rules.KeyOf(d.Former, entries[done]), now)
+				written, err := w.restoreKey(p, d, entries[done], w.hashes[done], now)
 				if err != nil {
 					return err
 				}
@@ -75,9 +75,10 @@ func (w *writer) restoreSmall(p *replay, d *database, entries []state.Entry) err
 
 var pxat = []byte("PXAT")
 
-// restoreKey adds a deleted key to the group, unless the key has expired or needs a trial.
-func (w *writer) restoreKey(d *database, former rules.Key, now int64) (written bool, err error) {
-	key := former.Entry.Key()
+// restoreKey adds a deleted key to the group, unless the key has expired or needs a trial. entry is
+// the former key, and hash is the hash of its name.
+func (w *writer) restoreKey(p *replay, d *database, entry state.Entry, hash uint64, now int64) (written bool, _ error) {
+	former, key := rules.KeyOf(d.Former, entry), entry.Key()
 	if !d.onlyDeleted(key) {
 		return false, nil
 	}
@@ -91,7 +92,7 @@ func (w *writer) restoreKey(d *database, former rules.Key, now int64) (written b
 	if w.req.DryRun {
 		return true, nil
 	}
-	if _, exists := w.batch.Lookup(d.number, key); exists {
+	if _, exists := w.batch.Keyspace(p.shard, d.number).LookupHash(hash, key); exists {
 		return false, errNotAsLogged(d, key)
 	}
 

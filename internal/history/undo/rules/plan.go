@@ -226,6 +226,7 @@ type Memory struct {
 	verdicts  slab.Of[verdict]
 	edits     slab.Of[edit]
 	tallies   slab.Of[tally]
+	parts     slab.Of[Part]
 	entries   slab.Of[recordEntry]
 	effects   slab.Of[effect.Effect]
 	folding   [][]byte // the arguments of the effect that a trial folds
@@ -234,7 +235,8 @@ type Memory struct {
 // Reset makes all memory free for new plans. REQUIRES: no plan that has it is used afterwards.
 func (m *Memory) Reset() {
 	for _, s := range []interface{ Reset() }{
-		&m.Changes, &m.Args, &m.Bytes, &m.trials, &m.histories, &m.verdicts, &m.edits, &m.tallies, &m.entries, &m.effects,
+		&m.Changes, &m.Args, &m.Bytes, &m.trials, &m.histories, &m.verdicts, &m.edits,
+		&m.tallies, &m.parts, &m.entries, &m.effects,
 	} {
 		s.Reset()
 	}

@@ -101,11 +101,13 @@ func (v *verdict) tallyByFrame() []tally {
 	tallies, placeOf := v.memory.tallies.Room(1), map[log.Cursor]int{}
 	tallyOf := func(index int) *tally {
 		c := &v.changes[index]
-		if _, known := placeOf[c.ID]; !known {
-			placeOf[c.ID] = len(tallies)
-			tallies = append(tallies, tally{index: index})
+		place, known := placeOf[c.ID]
+		if !known {
+			place = len(tallies)
+			placeOf[c.ID] = place
+			tallies = append(tallies, tally{index: index, takenBack: v.memory.parts.Room(1)})
 		}
-		t := &tallies[placeOf[c.ID]]
+		t := &tallies[place]
 		t.partly = t.partly || !c.undone.empty() || !v.kept.partsAt(index).empty()
 		return t
 	}
