@@ -123,6 +123,12 @@ func (s *session) locksWatched(cmd *command.Command) bool {
 // lacksMemory refuses a command that needs memory if there is none below maxmemory, even after keys
 // were evicted. While a script runs nothing is evicted, and so nothing is refused.
 func (s *session) lacksMemory(cmd *command.Command, args [][]byte, gate uint32) bool {
+	// In a replica group, a reply after makeRoom waits for a commit. REPL.HELLO must not wait, because
+	// the commit may need that replica. Nor must PING or INFO, which tell why the group is down.
+	if s.srv.group.on && !s.showsData(cmd) && !s.needsMemory(cmd, args) {
+		return false
+	}
+
 	if gate&gateScript != 0 || s.makeRoom() || !s.needsMemory(cmd, args) {
 		return false
 	}

@@ -166,6 +166,7 @@ func startStorm(t *testing.T, has traits, release bool) *storm {
 	flags := []string{"--log-segment-size", "256kb", "--maxclients", fmt.Sprint(maxClients)}
 	if !has.has(erasing) {
 		flags = append(flags, wholeFeed...)
+		flags = append(flags, "--maxmemory", "2gb") // as in the chart; with it, commands pass other checks
 	}
 	if has.has(fsyncAlways) {
 		flags = append(flags, "--appendfsync", "always")
