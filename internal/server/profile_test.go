@@ -72,7 +72,8 @@ func trainHistory(b *testing.B) {
 	appendTo(keys / 3)
 	ask(primary.Addr, "PAST.UNDO COMMAND FLUSHALL ONCONFLICT MERGE")
 
-	if _, err := bench.Drain(b.Context(), primary, bench.FeedOptions{Frames: keys / 3, Time: time.Second / 2}); err != nil {
+	feed := bench.FeedOptions{Frames: keys / 3, Time: time.Second / 2}
+	if _, err := bench.Drain(b.Context(), primary, feed); err != nil {
 		b.Fatal(err)
 	}
 }
