@@ -48,6 +48,7 @@ var procedures = []struct {
 	{"force a format", "reference/stability.md", forceFormat, true},
 	{"give up the way back", "reference/stability.md", giveUpWayBack, true},
 	{"upgrade a cluster", operateGuide, upgradeCluster, true},
+	{"upgrade a relay", operateGuide, upgradeRelay, true},
 	{"upgrade a server with files", operateGuide, upgradeServerWithFiles, true},
 	{"upgrade a server with flags", operateGuide, upgradeServerWithFlags, true},
 	{"add a password", "reference/replication.md", addPassword, true},

@@ -126,6 +126,50 @@ func upgradeCluster(d *drill) {
 	}
 }
 
+func upgradeRelay(d *drill) {
+	d.StartAll()
+	d.healthy()
+	file := filepath.Join(d.t.TempDir(), "changes.jsonl")
+	args := []string{"feed", "relay", "--emit", "changes", "--to", "file://" + file}
+	for _, n := range d.Nodes {
+		args = append(args, "--from", "redis://:"+d.password+"@"+n.Addr())
+	}
+	old := startProcess(d.t, proc.Loopback, lastRelease(d.t), args...)
+	d.Wait("the relay to run", func() error {
+		if !old.hasPrinted("the relay is running") {
+			return errors.New(old.printed())
+		}
+		return nil
+	})
+	d.connect()
+	d.hasRelayed(file)
+
+	// The new relay has to catch up with the writes between the two.
+	d.says("and relays at any time")
+	must(d.t, old.cmd.Process.Signal(os.Interrupt))
+	<-old.done
+	d.writesGoOn()
+	startProcess(d.t, proc.Loopback, d.kevy, args...)
+	d.survives()
+	d.hasRelayed(file)
+	d.begin()
+}
+
+// hasRelayed waits until a relay's file has each key whose write is acknowledged by now.
+func (d *drill) hasRelayed(file string) {
+	d.t.Helper()
+	written := d.written.Load()
+	d.Wait("all keys in the relay's file", func() error {
+		text, err := os.ReadFile(file)
+		for i := range written {
+			if !strings.Contains(string(text), fmt.Sprintf(`"key:%d"`, i)) {
+				return errors.Join(err, fmt.Errorf("key:%d is missing", i))
+			}
+		}
+		return nil
+	})
+}
+
 // hostAndPort returns the value of replicaof that names a server.
 func hostAndPort(n *group.Node) string { return strings.Replace(n.Addr(), ":", " ", 1) }
 
