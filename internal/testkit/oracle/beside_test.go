@@ -113,7 +113,7 @@ func TestCommandLog(t *testing.T) {
 		},
 		shapes: []string{
 			"SET k v", "SET k v", "SET k v", "GET k", "GET k", "GET k", "MGET k k k k", "DEL k k k", "RPUSH l v v v v",
-			"LRANGE l 0 -1", "BLPOP l 1", "COMMANDLOG GET n t", "COMMANDLOG GET n t", "COMMANDLOG LEN t",
+			"LRANGE l 0 -1", "BLPOP l 0.01", "COMMANDLOG GET n t", "COMMANDLOG GET n t", "COMMANDLOG LEN t",
 			"COMMANDLOG RESET t",
 			"COMMANDLOG", "COMMANDLOG t", "COMMANDLOG GET n", "COMMANDLOG GET n t t", "COMMANDLOG HELP",
 			"COMMANDLOG HELP t",

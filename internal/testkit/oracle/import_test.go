@@ -43,35 +43,44 @@ func play(t *testing.T, target *Target, seed uint64) {
 // large makes values that are packed, and some that are not, with strings of all forms.
 func large(t *testing.T, c *wire.Conn, n int) {
 	t.Helper()
-	must := func(args ...string) {
-		t.Helper()
-		if _, err := c.Must(args...); err != nil {
-			t.Fatal(err)
-		}
-	}
+	var commands [][][]byte
+	add := func(args ...string) { commands = append(commands, wire.Bytes(args...)) }
 	for i, size := range []int{3, 100, 700 + n} {
 		for _, kind := range []string{"list", "set", "ints", "zset", "hash", "stream"} {
-			must("DEL", fmt.Sprint("big:", kind, i))
+			add("DEL", fmt.Sprint("big:", kind, i))
 		}
 		for k := range size {
 			member := fmt.Sprint("member", k)
-			must("RPUSH", fmt.Sprint("big:list", i), member)
-			must("SADD", fmt.Sprint("big:set", i), member)
-			must("SADD", fmt.Sprint("big:ints", i), fmt.Sprint(k*(1<<(12*i))))
-			must("ZADD", fmt.Sprint("big:zset", i), fmt.Sprint(float64(k)/4), member)
-			must("HSET", fmt.Sprint("big:hash", i), member, fmt.Sprint(k))
-			must("XADD", fmt.Sprint("big:stream", i), fmt.Sprintf("%d-1", k+1), "f", member)
+			add("RPUSH", fmt.Sprint("big:list", i), member)
+			add("SADD", fmt.Sprint("big:set", i), member)
+			add("SADD", fmt.Sprint("big:ints", i), fmt.Sprint(k*(1<<(12*i))))
+			add("ZADD", fmt.Sprint("big:zset", i), fmt.Sprint(float64(k)/4), member)
+			add("HSET", fmt.Sprint("big:hash", i), member, fmt.Sprint(k))
+			add("XADD", fmt.Sprint("big:stream", i), fmt.Sprintf("%d-1", k+1), "f", member)
 		}
-		must("XDEL", fmt.Sprint("big:stream", i), "2-1")
-		must("XGROUP", "CREATE", fmt.Sprint("big:stream", i), "g", "0")
-		must("XREADGROUP", "GROUP", "g", "me", "COUNT", "3", "STREAMS", fmt.Sprint("big:stream", i), ">")
+		add("XDEL", fmt.Sprint("big:stream", i), "2-1")
+		add("XGROUP", "CREATE", fmt.Sprint("big:stream", i), "g", "0")
+		add("XREADGROUP", "GROUP", "g", "me", "COUNT", "3", "STREAMS", fmt.Sprint("big:stream", i), ">")
 	}
-	must("DEL", "big:plain")
-	must("RPUSH", "big:plain", strings.Repeat("x", 20000), "y")
-	must("SET", "big:text", strings.Repeat("kevy ", 5000), "PX", "100000000")
-	must("SET", "big:int", "-70000", "EX", "100000")
-	must("PEXPIRE", "big:hash1", "98765432")
-	must("FUNCTION", "LOAD", "REPLACE", "#!lua name=lib\nredis.register_function('f', function() return 1 end)")
+	add("DEL", "big:plain")
+	add("RPUSH", "big:plain", strings.Repeat("x", 20000), "y")
+	add("SET", "big:text", strings.Repeat("kevy ", 5000), "PX", "100000000")
+	add("SET", "big:int", "-70000", "EX", "100000")
+	add("PEXPIRE", "big:hash1", "98765432")
+	add("FUNCTION", "LOAD", "REPLACE", "#!lua name=lib\nredis.register_function('f', function() return 1 end)")
+
+	// On a busy machine, a round trip for each command would take seconds.
+	for batch := range slices.Chunk(commands, 100) {
+		replies, err := c.Pipeline(batch)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, reply := range replies {
+			if reply.IsError() {
+				t.Fatalf("%.100q: %s", batch[i], reply.Text())
+			}
+		}
+	}
 }
 
 // imported starts kevy on an imported directory and compares it with what the source had.
