@@ -22,6 +22,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/compat"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // apiFile is Go source that uses each exported name of a released version. A line of it compiles as
@@ -46,6 +47,7 @@ var internalTypes = map[string][]string{
 // names are welcome. A renamed one keeps its old name as an alias, marked Deprecated. Package
 // compat says how to record the names of a new release.
 func TestStillOffered(t *testing.T) {
+	tier.NoRace(t, "it only reads the source")
 	fset := token.NewFileSet()
 	imp := exportImporter(t, fset)
 	src, err := os.ReadFile(apiFile)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // ranged returns the items of a range as "key=value".
@@ -82,6 +83,7 @@ func TestRangeAgainstModel(t *testing.T) {
 
 // TestRangeOfManyKeys needs more than one page of fences.
 func TestRangeOfManyKeys(t *testing.T) {
+	tier.NoRace(t, "it is slow there, and has one caller")
 	s := open(t, kevy.DefaultConfig())
 	var want []string
 	for i := range 70_000 {

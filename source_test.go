@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 type goFile struct {
@@ -28,6 +30,7 @@ type goFile struct {
 // moduleFiles parses every Go file of the module, without nested modules.
 func moduleFiles(t *testing.T) (*token.FileSet, []goFile) {
 	t.Helper()
+	tier.NoRace(t, "it only reads the source")
 	fset := token.NewFileSet()
 	var files []goFile
 	err := filepath.WalkDir(".", func(p string, d fs.DirEntry, err error) error {
