@@ -60,6 +60,7 @@ cross:
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
 	GOOS=linux GOARCH=arm64 $(GO) vet ./...
 	GOOS=freebsd GOARCH=amd64 $(GO) build ./...
+	GOOS=windows GOARCH=amd64 $(GO) build . ./mirror ./kevytest ./kevyserve ./kevyarchive
 
 # the embedded store beside other Go stores, which take too long to compile for the gate
 .PHONY: bench-embedded
@@ -79,6 +80,7 @@ test:
 sweeps: build
 	TESTS=all $(GO) test -count=1 -timeout 1h ./log -log.crashes 3000
 	TESTS=all $(GO) test -count=1 -timeout 1h ./test/e2e/kept -kept.steps 400 -kept.seed $(SEED)
+	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/command -command.factor 5
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/engine -storm 6000
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/history -flips 2000
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/history/archive -flips 2000 -archive.stride 1 -archive.steps 500
@@ -87,9 +89,11 @@ sweeps: build
 	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/script/lua -lua.cases 100000
 	$(GO) test -count=1 -timeout 1h ./internal/server -run Undo -undo.seeds 200
 	$(GO) test -count=1 -timeout 1h ./internal/history/undo/rules -v -run Mutations -rules.mutations 50
+	$(GO) test -count=1 -timeout 1h ./internal/history/undo/rules -run Laws -rules.histories 100000
 	$(GO) test -count=1 -timeout 1h ./test/e2e/replication -run TestSentinel -sentinel.kills 50
 	$(GO) test -count=1 -timeout 1h ./test/e2e/smalldisk -run TestSmallDisk -smalldisk.time 10m
 	$(GO) test -count=1 -timeout 1h ./test/e2e/undos -run . -undos.rounds 100
+	$(GO) test -count=1 -timeout 1h ./test/e2e/manual -run TestBenchmarkCommands -manual.stores
 	QUIET=600 bash test/clients/run ./kevy drill
 	NAMED=1 bash test/clients/run ./kevy drill
 

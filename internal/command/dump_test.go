@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/command/rdb"
-	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // bulk returns the content of a bulk reply.
@@ -148,10 +147,7 @@ func firstDifference(got, want string) string {
 func TestOracleDump(t *testing.T) {
 	o := startOracle(t)
 	theirs := func(args ...string) string { return o.run(t, words(args...)) }
-	rounds := 60
-	if !tier.All(t) {
-		rounds = 8
-	}
+	rounds := 12 * *roundsFactor
 	for name, fill := range dumpMakers {
 		for seed := range rounds {
 			r := rand.New(rand.NewPCG(uint64(seed), 77))

@@ -8,8 +8,6 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-
-	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 func init() { effectCases = append(effectCases, geoEffectCases...) }
@@ -61,10 +59,7 @@ func TestOracleGeoRandom(t *testing.T) {
 	r := rand.New(rand.NewPCG(8, 9))
 	num := func(f float64) string { return strconv.FormatFloat(f, 'f', 6, 64) }
 	pick := func(list ...string) string { return list[r.IntN(len(list))] }
-	rounds := 40
-	if !tier.All(t) {
-		rounds = 8
-	}
+	rounds := 8 * *roundsFactor
 	for round := range rounds {
 		h := newHarness(t, 2)
 		h.w.Proto = 2 + round%2

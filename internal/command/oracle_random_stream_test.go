@@ -106,7 +106,7 @@ func TestOracleRandomStream(t *testing.T) {
 	mask := func(s string) string {
 		return radixTree.ReplaceAllString(maskIdle(withoutCounters(withoutProducers(s))), "${1}0")
 	}
-	startOracle(t).rounds(t, 60, 11, func(r *round) {
+	startOracle(t).rounds(t, 18, 11, func(r *round) {
 		x := streamRandom{r: r.Rand}
 		for range 1000 {
 			args := x.request(r.pick(names...))

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"strconv"
@@ -8,6 +9,8 @@ import (
 	"testing"
 	"time"
 )
+
+var roundsFactor = flag.Int("command.factor", 1, "multiplies the rounds of the random comparisons")
 
 // round is one sequence of random requests, which begins with no keys on both sides.
 type round struct {
@@ -21,7 +24,7 @@ type round struct {
 
 // rounds plays so many rounds. They take turns in the protocol and in the number of shards.
 func (o *oracle) rounds(t *testing.T, count int, seed uint64, play func(*round)) {
-	for n := range count {
+	for n := range count * *roundsFactor {
 		h := newHarness(t, 1+n%3)
 		h.w.Proto = 2 + n%2
 		o.run(t, words("HELLO", strconv.Itoa(h.w.Proto)))

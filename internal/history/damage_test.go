@@ -22,7 +22,7 @@ import (
 	"github.com/kevydb/kevy/snapshot"
 )
 
-var flips = flag.Int("flips", 200, "bits to flip, one at a time")
+var flips = flag.Int("flips", 80, "bits to flip, one at a time")
 
 // files lists the files below dir that hold data. The index of a snapshot has none of its own.
 func files(t testing.TB, f vfs.FS, dir string) (names []string) {

@@ -17,10 +17,18 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
+var platforms = []platform{
+	{"darwin", "arm64", []string{"./..."}, true},
+	{"linux", "arm64", []string{"./..."}, true},
+	{"freebsd", "amd64", []string{"./..."}, false},
+	// Windows has the packages for programs, but not the command kevy.
+	{"windows", "amd64", []string{".", "./mirror", "./kevytest", "./kevyserve", "./kevyarchive"}, false},
+}
+
 func TestTypes(t *testing.T) {
 	tier.Long(t)
 	files := &parsedFiles{token.NewFileSet(), make(map[string]*ast.File)}
-	for _, on := range []platform{{"darwin", "arm64", true}, {"linux", "arm64", true}, {"freebsd", "amd64", false}} {
+	for _, on := range platforms {
 		t.Run(on.system+"-"+on.arch, func(t *testing.T) {
 			checked := map[string]*types.Package{"unsafe": types.Unsafe}
 			for _, p := range on.list(t) {
@@ -34,27 +42,17 @@ func TestTypes(t *testing.T) {
 				path, _, _ := strings.Cut(p.ImportPath, " ")
 				checked[p.ImportPath], _ = config.Check(path, files.positions, files.of(t, p), nil)
 			}
-			if checked["github.com/kevydb/kevy/cmd/kevy"] == nil {
-				t.Error("the program is not among the packages")
+			if checked["github.com/kevydb/kevy/internal/server"] == nil {
+				t.Error("the server is not among the packages")
 			}
 		})
 	}
 }
 
-// TestWindows compiles the packages for programs. The server itself does not run on Windows.
-func TestWindows(t *testing.T) {
-	tier.Long(t)
-	cmd := exec.CommandContext(t.Context(), "go", "build", "-C", "../..",
-		".", "./mirror", "./kevytest", "./kevyserve", "./kevyarchive")
-	cmd.Env = append(os.Environ(), "GOOS=windows", "GOARCH=amd64", "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
-	}
-}
-
 type platform struct {
 	system, arch string
-	tests        bool // the tests must compile too
+	packages     []string // patterns for go list
+	tests        bool     // the tests must compile too
 }
 
 // listed is a package as go list describes it.
@@ -72,7 +70,7 @@ func (p *listed) checkBodies() bool {
 	return p.Module.Main && (p.ForTest == "" || p.ForTest == strings.TrimSuffix(path, "_test"))
 }
 
-// list returns the module's packages and their dependencies. Each comes after those that it
+// list returns the platform's packages and their dependencies. Each comes after those that it
 // imports.
 func (on platform) list(t *testing.T) (packages []*listed) {
 	t.Helper()
@@ -80,7 +78,7 @@ func (on platform) list(t *testing.T) (packages []*listed) {
 	if on.tests {
 		args = append(args, "-test")
 	}
-	cmd := exec.CommandContext(t.Context(), "go", append(args, "./...")...)
+	cmd := exec.CommandContext(t.Context(), "go", append(args, on.packages...)...)
 	cmd.Env, cmd.Stderr = append(os.Environ(), "GOOS="+on.system, "GOARCH="+on.arch, "CGO_ENABLED=0"), t.Output()
 	out, err := cmd.Output()
 	for d := json.NewDecoder(bytes.NewReader(out)); err == nil && d.More(); {

@@ -20,7 +20,7 @@ import (
 	"github.com/kevydb/kevy/snapshot"
 )
 
-var flips = flag.Int("flips", 200, "bits to flip, one at a time")
+var flips = flag.Int("flips", 80, "bits to flip, one at a time")
 
 // spoiled is a store in which some objects have other bytes, or cannot be read (nil). It is not a
 // file store, so objects are fetched.

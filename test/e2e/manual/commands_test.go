@@ -1,6 +1,7 @@
 package manual
 
 import (
+	"flag"
 	"io"
 	"os"
 	"path/filepath"
@@ -21,7 +22,7 @@ var notOnPages = map[string]string{
 	"go test ./...":              ".ci/run",
 	"TESTS=all go test ./...":    ".ci/run",
 	"make lint":                  ".ci/run",
-	"make test":                  "it is the steps race and long of .ci/run in one",
+	"make test":                  "it is the steps race, computing and long of .ci/run in one",
 	"make oracle":                ".ci/run",
 	"make kill":                  ".ci/run",
 	"make pitr":                  ".ci/run",
@@ -109,6 +110,8 @@ func TestEveryCommandRuns(t *testing.T) {
 	}
 }
 
+var otherStores = flag.Bool("manual.stores", false, "TestBenchmarkCommands runs bench/embedded too")
+
 // TestBenchmarkCommands runs each command in docs/reference/benchmarks.md. BENCH_SHORT=1 makes them
 // short.
 func TestBenchmarkCommands(t *testing.T) {
@@ -126,6 +129,9 @@ func TestBenchmarkCommands(t *testing.T) {
 	}
 	for _, command := range commands {
 		t.Run(command, func(t *testing.T) {
+			if strings.Contains(command, "bench/embedded") && !*otherStores {
+				t.Skip("the other Go stores take minutes to compile: -manual.stores runs the command")
+			}
 			t.Parallel()
 			p := newDocPage(t)
 			p.env = append(p.env, "BENCH_SHORT=1")

@@ -13,7 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
-var histories = flag.Int("rules.histories", 0, "random histories; 0 is 2,000, or 100,000 with TESTS=all")
+var histories = flag.Int("rules.histories", 0, "random histories; 0 is 2,000, or 20,000 with TESTS=all")
 
 // The commands of random histories, by the first letter of their keys. K and J are two keys, M is a
 // field or member, N a small number, and T a time soon to come.
@@ -77,7 +77,7 @@ func randomHistory(seed int) (steps []string) {
 func TestLaws(t *testing.T) {
 	count := *histories
 	if count == 0 {
-		count = map[bool]int{false: 2000, true: 100_000}[tier.All(t)]
+		count = map[bool]int{false: 2000, true: 20_000}[tier.All(t)]
 	}
 	defer debug.SetGCPercent(debug.SetGCPercent(1000)) // the heap is tiny, and all of it is garbage
 	w := newWorld(t)
