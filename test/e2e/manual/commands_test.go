@@ -22,7 +22,7 @@ var notOnPages = map[string]string{
 	"go test ./...":              ".ci/run",
 	"TESTS=all go test ./...":    ".ci/run",
 	"make lint":                  ".ci/run",
-	"make test":                  "it is the steps race, computing and long of .ci/run in one",
+	"make test":                  "it is the steps race, race-compute, computing and long of .ci/run in one",
 	"make oracle":                ".ci/run",
 	"make kill":                  ".ci/run",
 	"make pitr":                  ".ci/run",
