@@ -63,7 +63,7 @@ func tool(t *testing.T, binary string, args ...string) string {
 	t.Helper()
 	out, err := exec.Command(binary, args...).CombinedOutput()
 	if err != nil {
-		t.Fatalf("kevy %q: %v\n%.2000s", args, err, out)
+		t.Fatalf("kevy %q: %v\n%s", args, err, ending(out))
 	}
 	return string(out)
 }
@@ -80,7 +80,10 @@ func endOfMillisecond() string {
 // run runs a command of the binary. Its error has what the command has printed.
 func run(binary string, args ...string) error {
 	if out, err := exec.Command(binary, args...).CombinedOutput(); err != nil {
-		return fmt.Errorf("kevy %q: %w\n%.2000s", args, err, out)
+		return fmt.Errorf("kevy %q: %w\n%s", args, err, ending(out))
 	}
 	return nil
 }
+
+// ending returns the end of a command's output. The error comes last, possibly after a long plan.
+func ending(out []byte) []byte { return out[max(0, len(out)-2000):] }
