@@ -2,6 +2,7 @@ package log
 
 import (
 	"io/fs"
+	"math"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -54,15 +55,18 @@ func (w *watched) Open(name string) (vfs.File, error) {
 
 // TestReadWhileSegmentsEnd opens a directory for reading while another process uses it. At every
 // access to its files, one after the other, the writer continues: it appends groups over several
-// shards, ends segments of one shard or of all, and begins a generation. What is opened must be
-// undamaged, and must have all parts of each group or none.
+// shards, ends segments of one shard or of all, and begins a generation. In a second pass it also
+// seals the ended segments. What is opened must be undamaged, and must have all parts of each group
+// or none.
 func TestReadWhileSegmentsEnd(t *testing.T) {
+	blockDecoder() // its channels must belong to no bubble
 	const shards = 4
 	for _, rolled := range []uint64{0b0001, 0b0010, 0b1000, 0b0110, 0b1111, 0b10000, 0b11111} {
-		looks := readWhile(t, shards, rolled, "", 0)
+		looks := readWhile(t, shards, rolled, false, "", 0)
 		seen := map[string]int{}
 		for _, l := range looks {
-			readWhile(t, shards, rolled, l, seen[l])
+			readWhile(t, shards, rolled, false, l, seen[l])
+			readWhile(t, shards, rolled, true, l, seen[l])
 			seen[l]++
 		}
 	}
@@ -85,12 +89,12 @@ func putAll(t *testing.T, d *Dir, txn uint64) {
 
 // readWhile returns the accesses. rolled has a bit for each shard that ends a segment, and one more
 // for a new generation.
-func readWhile(t *testing.T, shards int, rolled uint64, at string, nth int) (looks []string) {
+func readWhile(t *testing.T, shards int, rolled uint64, seal bool, at string, nth int) (looks []string) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		mem := crashfs.New()
 		o := testOptions(mem)
-		o.Shards = shards
+		o.Shards, o.sealSizes = shards, tinySeals
 		d, _ := mustOpen(t, o)
 		txn := uint64(0)
 		group := func() {
@@ -115,6 +119,12 @@ func readWhile(t *testing.T, shards int, rolled uint64, at string, nth int) (loo
 				}
 			}
 			group()
+			if !seal {
+				return
+			}
+			if _, err := d.Seal(); err != nil {
+				t.Error(err)
+			}
 		}
 		ro, rec, err := Examine(w, o.Dir)
 		if err != nil {
@@ -136,4 +146,42 @@ func readWhile(t *testing.T, shards int, rolled uint64, at string, nth int) (loo
 		}
 	})
 	return looks
+}
+
+// TestNewestSegmentGrowsAndIsSealed: a read-only Dir reads exactly the frames that it has found,
+// although the writer has since filled their segment and sealed it.
+func TestNewestSegmentGrowsAndIsSealed(t *testing.T) {
+	o := testOptions(vfs.NewMem())
+	o.sealSizes, o.SegmentBytes = tinySeals, 4<<20
+	d, _ := mustOpen(t, o)
+	start := d.Log(0).Tail()
+
+	// The read-only logs end before the first frame, and in the middle and at the end of chunks.
+	var logs []*Log
+	for range 60 {
+		ro, _, err := OpenReadOnly(o.FS, o.Dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		logs = append(logs, ro.Log(0))
+		put(t, d.Log(0), 2)
+	}
+	if err := d.Log(0).roll(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := d.Seal(); err != nil || there(o.FS, segmentPath(1)) {
+		t.Fatalf("the raw segment is still there: %v", err)
+	}
+
+	prefixes := [][]byte{[]byte("key:")}
+	for groups, l := range logs {
+		for _, options := range []ReaderOptions{{}, {Once: true}, {Prefixes: prefixes}, {Prefixes: prefixes, Groups: true}} {
+			if frames, end := readAll(t, l, start, options); frames != 2*groups || end != l.Tail() {
+				t.Errorf("%d groups, %+v: %d frames up to %v", groups, options, frames, end)
+			}
+		}
+		if near, ok := l.NearTime(start, math.MaxInt64); !ok || l.Tail().Less(near) {
+			t.Errorf("the log ends at %v, but NearTime returns %v, %v", l.Tail(), near, ok)
+		}
+	}
 }

@@ -28,8 +28,9 @@ func (l *Log) NearTime(start Cursor, ms int64) (near Cursor, ok bool) {
 		return s.nearTimeRaw(h, ms)
 	}
 
-	chunks := h.view.index.chunks
-	later := sort.Search(len(chunks), func(i int) bool { return chunks[i].timeMS > ms })
+	// In a read-only Dir, the sealed file may have chunks after the end of the log.
+	chunks, end := h.view.index.chunks, s.end.Load()
+	later := sort.Search(len(chunks), func(i int) bool { return chunks[i].timeMS > ms || chunks[i].raw >= end })
 	return h.view.cursor(&chunks[max(later-1, 0)]), true
 }
 

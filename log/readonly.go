@@ -98,6 +98,7 @@ func (d *Dir) openReadOnly(tolerant bool) (*Recovery, error) {
 		}
 
 		rec.Shards = append(rec.Shards, r)
+		s.newest().mayBeLonger = true
 		l := d.newLog(s)
 		l.shut(ErrReadOnly)
 		d.logs = append(d.logs, l)

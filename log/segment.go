@@ -28,6 +28,7 @@ type segment struct {
 	lastCRC       uint32                // checksum of its last frame, 0: not known
 	genPos        int64                 // where its frames start, in bytes of the current generation (see window)
 	absent        bool                  // a placeholder without a file: see endAtStart
+	mayBeLonger   bool                  // it is the newest of a read-only Dir: another process may append after end
 
 	mu     sync.Mutex // guards the rest
 	open   *handle    // nil: not open
@@ -150,7 +151,7 @@ func (s *segment) openView(f vfs.File, name string, cache *chunkCache) (*sealedV
 	}
 	raw := head
 	raw.seal = nil
-	if head.seal == nil || raw != s.segmentHeader || head.seal.rawSize != s.end.Load() {
+	if head.seal == nil || raw != s.segmentHeader || !s.hasRawSize(head.seal.rawSize) {
 		return nil, &CorruptError{
 			File: name, Position: 0, Cursor: s.start(), Err: corruptf("this is not segment %d sealed", s.number),
 		}
@@ -162,6 +163,12 @@ func (s *segment) openView(f vfs.File, name string, cache *chunkCache) (*sealedV
 	s.sealedBytes.Store(size)
 	s.firstMS.Store(v.index.chunks[0].timeMS)
 	return v, nil
+}
+
+// hasRawSize reports whether the segment may have had so many bytes when it was sealed.
+func (s *segment) hasRawSize(size int64) bool {
+	end := s.end.Load()
+	return size == end || (s.mayBeLonger && size > end)
 }
 
 // share adds one use of the handle, which needs a release.
