@@ -190,7 +190,8 @@ func (c *chronicle) causes(slots slot.Set, m *moment, onward bool) (words []stri
 		if l.endedMS > m.ms && l.slots.Overlaps(&slots) {
 			// The log of a restored group begins with the restore.
 			words = append(words, had(l.life), "group "+l.Name+" did not have these keys at",
-				"before everything that can be restored", "the log does not have the move from group")
+				"before everything that can be restored", "the log does not have the move from group",
+				"group "+l.Name+" was restored from a backup made during a move")
 		}
 		if l.endedMS > m.ms && l.anew.Overlaps(&slots) {
 			words = append(words, "their slots were assigned then")

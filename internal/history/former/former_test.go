@@ -295,6 +295,32 @@ func TestSourceThatLacksTheMove(t *testing.T) {
 	}
 }
 
+// TestTargetRestoredWithinTheMove: a target that is restored from a backup made during a move
+// acquires the slots a second time. The refusal must name that restore, and not blame the source.
+func TestTargetRestoredWithinTheMove(t *testing.T) {
+	for _, movesAgain := range []bool{false, true} {
+		w, restored := newWorld(t), newWorld(t)
+		w.do("RPUSH b 1")
+		restored.do("RPUSH b 1")
+		w.move("one", "two", lowest)
+		restored.Advance(100)
+		restored.move("one", "two", lowest)
+		if movesAgain {
+			w.Advance(200)
+			w.move("one", "three", low.Without(lowest))
+		}
+		restored.groups.Directory = w.directory
+
+		const want = "group two was restored from a backup made during a move"
+		if got := restored.at(restored.Owner("b"), history.AtTime(began+50), "LLEN b"); !strings.HasPrefix(got, want) {
+			t.Errorf("after the first arrival: %q", got)
+		}
+		if got := restored.at(restored.Owner("b"), history.AtTime(began+2), "LLEN b"); got != ":1\r\n" {
+			t.Errorf("before the move: %q", got)
+		}
+	}
+}
+
 // TestRestoreOfAllKeys restores to times before, within and after a move.
 func TestRestoreOfAllKeys(t *testing.T) {
 	w := newWorld(t)

@@ -54,15 +54,39 @@ func (w *Walk) checkSource(h *history.History, m *slot.Marker, a *slot.Arrival) 
 	case m.Event == slot.Released && m.Move == a.Move:
 		return nil
 	case m.TimeMS < a.TimeMS:
-		return errors.New("its history ends before the move")
+		return cmp.Or(w.checkRepeated(h, a), errors.New("its history ends before the move"))
 	}
 
 	// A directory that was replaced by an older copy has markers before and after the move.
 	next, err := h.Within(w.ctx).MarkerAfter(a.TimeMS)
 	if err == nil && next != nil && (next.Event != slot.Ceded || next.Move != a.Move) {
-		return errors.New("its history lacks the move, as after a return to an older backup")
+		return cmp.Or(w.checkRepeated(h, a), errors.New("its history lacks the move, as after a return to an older backup"))
 	}
 	return err
+}
+
+// repeatedArrivalError says that a group has acquired the slots of one move twice. Its log from the
+// first time is lost, and the source did not have the keys in between.
+type repeatedArrivalError struct {
+	group             string
+	firstMS, secondMS int64
+}
+
+func (e *repeatedArrivalError) Error() string {
+	return fmt.Sprintf("group %s was restored from a backup made during a move of these keys: their past between "+
+		"%s and %s is not known", e.group, history.FormatMS(e.firstMS), history.FormatMS(e.secondMS))
+}
+
+// checkRepeated returns a *repeatedArrivalError if the source's history has ceded the slots of a
+// move before their arrival. It returns nil otherwise, also if the markers can't be read.
+func (w *Walk) checkRepeated(h *history.History, a *slot.Arrival) (repeated error) {
+	_ = h.Within(w.ctx).EachMarker(func(m *slot.Marker) bool { // the caller has an error in any case
+		if m.Event == slot.Ceded && m.Move == a.Move && m.TimeMS < a.TimeMS {
+			repeated = &repeatedArrivalError{m.Other, m.TimeMS, a.TimeMS}
+		}
+		return repeated == nil && m.Move >= a.Move
+	})
+	return repeated
 }
 
 // gaveHere reports whether the walk's own log is the source of an arrival.
@@ -89,6 +113,9 @@ func (w *Walk) withGroup(a *slot.Arrival, f func(opening, *group) error) error {
 		if err = w.tryDirectory(a.From, try); err != nil && w.ctx.Err() == nil {
 			err = w.tryArchive(a.From, err, try)
 		}
+	}
+	if repeated, ok := errors.AsType[*repeatedArrivalError](err); ok {
+		return repeated
 	}
 	if err != nil {
 		return fmt.Errorf("group %s had these keys until %s: %w", a.From, history.FormatMS(a.TimeMS),
