@@ -2,6 +2,7 @@ package client
 
 import (
 	"bufio"
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -246,9 +247,15 @@ func (c *Conn) line() (p reply.Part, err error) {
 		return p, unexpected(err)
 	}
 	if p, err = reply.Line(line[:len(line)-2]); err != nil {
-		err = fmt.Errorf("%w: %w", ErrProtocol, err)
+		return p, fmt.Errorf("%w: %w", ErrProtocol, err)
 	}
-	return p, err
+
+	// Before the login, a server takes a command of more than 10 words, or with a long one, for a
+	// protocol error. The cause is the missing password, and callers know that cause as NOAUTH.
+	if p.Kind == '-' && bytes.HasPrefix(p.Text, []byte("ERR Protocol error: unauthenticated ")) {
+		p.Text = []byte("NOAUTH Authentication required.")
+	}
+	return p, nil
 }
 
 func unexpected(err error) error {

@@ -40,6 +40,8 @@ func TestDo(t *testing.T) {
 		"$3\r\na\r\n\r\n": "a\r\n",
 		"*3\r\n:1\r\n*1\r\n$1\r\nx\r\n-ERR y\r\n": []any{int64(1), []any{"x"}, Error("ERR y")},
 		"-ERR no\r\n": Error("ERR no"),
+		"-ERR Protocol error: unauthenticated multibulk length\r\n": Error("NOAUTH Authentication required."),
+		"-ERR Protocol error: unauthenticated bulk length\r\n":      Error("NOAUTH Authentication required."),
 	} {
 		c, sent := over(t, reply)
 		got, err := c.Do(time.Second, "GET", "k\r\n")

@@ -44,9 +44,14 @@ func document(c *client.Conn, limit time.Duration, to any, args ...string) error
 
 // hello introduces the replica and returns what the primary says about itself.
 func (r *Replica) hello(c *client.Conn) (*Hello, error) {
-	format, err := r.announce(c)
-	if err != nil {
-		return nil, err
+	// If the user may not send REPLCONF, the capabilities follow the format, each after a "+".
+	plain := strconv.Itoa(Format)
+	format := plain
+	names, refusal := r.announce(c)
+	if isReply(refusal) {
+		format += "+" + strings.Join(names, "+")
+	} else if refusal != nil {
+		return nil, refusal
 	}
 
 	// The primary checks the format and the shards too. A newer one may accept what this version
@@ -56,9 +61,14 @@ func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 	ask := func(format string) error {
 		return document(c, r.greetingTime(), h, "REPL.HELLO", format, strconv.Itoa(n), r.o.ID, port, host)
 	}
-	plain := strconv.Itoa(Format)
-	if err = ask(format); format != plain && replied(err, "ERR replication format") { // an older primary
+	err := ask(format)
+	if format != plain && replied(err, "ERR replication format") { // an older primary
 		err = ask(plain)
+	}
+
+	// After a refusal such as "max number of clients reached", the primary closes the connection.
+	if err != nil && !isReply(err) && refusal != nil {
+		return nil, fmt.Errorf("REPLCONF: %s (then %w)", refusal.Error(), err)
 	}
 	if err != nil {
 		return nil, err
@@ -76,11 +86,10 @@ func (r *Replica) hello(c *client.Conn) (*Hello, error) {
 	return h, nil
 }
 
-// announce tells the primary the replica's capabilities, and returns the format for REPL.HELLO. If
-// the user may not send REPLCONF, the capabilities follow that format, each after a "+". A primary
-// ignores those that it does not know.
-func (r *Replica) announce(c *client.Conn) (format string, err error) {
-	names := dataformat.All().Names()
+// announce tells the primary the replica's capabilities, and returns them, also with an error. A
+// primary ignores those that it does not know.
+func (r *Replica) announce(c *client.Conn) (names []string, err error) {
+	names = dataformat.All().Names()
 	if wish := r.wish(); wish < dataformat.Newest() {
 		capability, _ := wishWords(wish)
 		names = append(names, capability)
@@ -94,10 +103,7 @@ func (r *Replica) announce(c *client.Conn) (format string, err error) {
 	}
 
 	_, err = c.Do(r.greetingTime(), request...)
-	if _, refused := errors.AsType[client.Error](err); refused {
-		return strconv.Itoa(Format) + "+" + strings.Join(names, "+"), nil
-	}
-	return strconv.Itoa(Format), err
+	return names, err
 }
 
 // copyAll replaces the store's data by a copy of the primary's. If aside is not nil, it has a

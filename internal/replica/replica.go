@@ -306,6 +306,9 @@ func replied(err error, words string) bool {
 	return errors.As(err, &reply) && strings.HasPrefix(string(reply), words)
 }
 
+// isReply reports whether err is an error reply of the primary.
+func isReply(err error) bool { return replied(err, "") }
+
 // isUnknown reports whether err says that the server does not know the command.
 func isUnknown(err error) bool { return replied(err, "ERR unknown command") }
 
