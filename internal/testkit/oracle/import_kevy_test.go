@@ -91,7 +91,7 @@ func TestReplicaIsNotReady(t *testing.T) {
 		if seen++; at == theirs {
 			t.Errorf("offset %s is the server's while the link is %s", at, state)
 		}
-		return state
+		return "the link is " + state
 	})
 	if keys, err := strconv.Atoi(m.do("DBSIZE").Text()); err != nil || keys != 1000 || seen == 0 {
 		t.Errorf("%d keys, %d looks before that; %v", keys, seen, err)

@@ -343,12 +343,7 @@ func TestMigrateRefuses(t *testing.T) {
 // refused waits until kevy says why it has no link.
 func (m *moving) refused(why string) {
 	m.t.Helper()
-	wait.NoComplaint(m.t, "the refusal", func() string {
-		if got := m.field("repl_error"); !strings.Contains(got, why) {
-			return got
-		}
-		return ""
-	})
+	wait.Match(m.t, "the refusal", why, func() string { return m.field("repl_error") })
 }
 
 // stockReplica is a redis-server that follows a kevy through a proxy.
@@ -383,7 +378,7 @@ func TestStockReplica(t *testing.T) {
 		t.Helper()
 		wait.NoComplaint(t, "redis has a link", func() string {
 			if got := field(t, r, "master_link_status"); got != "up" {
-				return got
+				return "the link is " + got
 			}
 			got, err := c.Must("INFO", "stats")
 			if err != nil || !strings.Contains(got.Text(), fmt.Sprintf("sync_full:1\r\nsync_partial_ok:%d\r\n", connects-1)) {

@@ -250,9 +250,7 @@ func send(t *testing.T, c *wire.Conn, lines ...string) {
 // linkUp waits until a replica has a link to its primary.
 func linkUp(t *testing.T, replica *wire.Conn) {
 	t.Helper()
-	wait.NoComplaint(t, "the link", func() string {
-		return strings.TrimPrefix(field(t, replica, "master_link_status"), "up")
-	})
+	wait.Match(t, "the link", "^up$", func() string { return field(t, replica, "master_link_status") })
 }
 
 // TestPropagatedBeyondLimits checks that kevy's limits for clients do not apply to its primary.

@@ -54,12 +54,7 @@ func TestSync(t *testing.T) {
 		}
 	}
 	watchWrites(t, cli, srv.Port, c)
-	wait.NoComplaint(t, "the tools are gone", func() string {
-		if got := field(t, c, "connected_slaves"); got != "0" {
-			return got
-		}
-		return ""
-	})
+	wait.Match(t, "the tools are gone", "^0$", func() string { return field(t, c, "connected_slaves") })
 }
 
 // watchWrites has redis-cli --replica show writes of c.

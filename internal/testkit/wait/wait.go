@@ -6,11 +6,13 @@ package wait
 
 import (
 	"errors"
+	"fmt"
+	"regexp"
 	"testing"
 	"time"
 )
 
-// Limit is how long For, NoError and NoComplaint wait.
+// Limit is how long For, NoError, NoComplaint and Match wait.
 const Limit = 2 * time.Minute
 
 // The pause between two checks begins short, because most conditions hold soon. It grows, because
@@ -37,11 +39,26 @@ func NoError(t testing.TB, what string, check func() error) {
 }
 
 // NoComplaint waits until check returns "". It fails the test after Limit, with the last text.
+// A complaint needs words of its own, because a text that check has read may be empty. Match waits
+// for such a text.
 func NoComplaint(t testing.TB, what string, check func() string) {
 	t.Helper()
 	NoError(t, what, func() error {
 		if complaint := check(); complaint != "" {
 			return errors.New(complaint)
+		}
+		return nil
+	})
+}
+
+// Match waits until the result of read matches a regular expression. It fails the test after Limit,
+// with the last result.
+func Match(t testing.TB, what, pattern string, read func() string) {
+	t.Helper()
+	re := regexp.MustCompile(pattern)
+	NoError(t, what, func() error {
+		if text := read(); !re.MatchString(text) {
+			return fmt.Errorf("no match for %q in: %s", pattern, text)
 		}
 		return nil
 	})

@@ -71,12 +71,7 @@ func (n *node) wantInfo(name, want string) {
 // wantLog waits for a line of the server's log.
 func (n *node) wantLog(pattern string) {
 	n.t.Helper()
-	wait.NoComplaint(n.t, "the log has "+pattern, func() string {
-		if text := n.Log(); !regexp.MustCompile(pattern).MatchString(text) {
-			return text
-		}
-		return ""
-	})
+	wait.Match(n.t, "a line of the log", pattern, n.Log)
 }
 
 // save takes a snapshot, after one that the server may be taking by itself.

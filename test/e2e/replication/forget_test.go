@@ -25,7 +25,10 @@ func awaitForgotten(t *testing.T, n, primary *node) {
 		if got := n.info("persistence", "forget_before"); got == "" || got != want {
 			return "its point is " + got + ", want " + want
 		}
-		return strings.TrimPrefix(n.info("persistence", "forget_pending"), "none")
+		if got := n.info("persistence", "forget_pending"); got != "none" {
+			return "pending: " + got
+		}
+		return ""
 	})
 }
 
@@ -147,9 +150,7 @@ func hasNoSecret(t *testing.T, n *node) {
 // restores checks that the archive in the directory place restores the present state of a server.
 func restores(t *testing.T, n *node, place string) {
 	t.Helper()
-	wait.NoComplaint(t, "the archive lags", func() string {
-		return strings.TrimPrefix(n.info("persistence", "archive_lag_sec"), "0")
-	})
+	wait.Match(t, "the archive's lag", "^0$", func() string { return n.info("persistence", "archive_lag_sec") })
 	kevy, err := proc.Kevy()
 	if err != nil {
 		t.Fatal(err)

@@ -166,16 +166,51 @@ func TestChain(t *testing.T) {
 	same(t, b, c)
 }
 
+// refused waits until a replica says why its link is down.
+func (n *node) refused(why string) {
+	n.t.Helper()
+	wait.Match(n.t, "the refusal", why, func() string { return n.info("replication", "repl_error") })
+}
+
+// TestRefusalsThatEndTheConnection: a replica reports the primary's reply, not only an EOF.
+func TestRefusalsThatEndTheConnection(t *testing.T) {
+	for _, c := range []struct{ setting, value, why, mended string }{
+		{"requirepass", "secret", "NOAUTH", ""},
+		{"maxclients", "1", "max number of clients reached", "100"},
+	} {
+		primaries := map[string]*proc.Server{
+			"kevy":  newNode(t, "a").Server,
+			"redis": proc.RedisForTest(t, "--repl-diskless-sync-delay", "0"),
+		}
+		for kind, primary := range primaries {
+			t.Run(kind+" "+c.setting, func(t *testing.T) {
+				admin, err := primary.Dial()
+				if err != nil {
+					t.Fatal(err)
+				}
+				defer admin.Close()
+				set := func(value string) {
+					if _, err := admin.Must("CONFIG", "SET", c.setting, value); err != nil {
+						t.Fatal(err)
+					}
+				}
+
+				set(c.value)
+				b := newNode(t, "b")
+				b.ok("REPLICAOF", "127.0.0.1", strconv.Itoa(primary.Port))
+				b.refused(c.why)
+				set(c.mended)
+				b.up(t)
+			})
+		}
+	}
+}
+
 func TestRefusals(t *testing.T) {
 	a, b := newNode(t, "a"), newNode(t, "b", "--shards", "3")
 	b.ok("SET", "mine", "1")
 	b.follow(a)
-	wait.NoComplaint(t, "unequal numbers of shards", func() string {
-		if e := b.info("replication", "repl_error"); !strings.Contains(e, "must be equal") {
-			return e
-		}
-		return ""
-	})
+	b.refused("must be equal")
 	if r := b.ok("GET", "mine"); r.Text() != "1" {
 		t.Errorf("a replica that was refused has lost its data: %s", r.String())
 	}
@@ -335,12 +370,7 @@ func TestAccess(t *testing.T) {
 		"+repl.pull", "+repl.ack")
 	a.ok("ACL", "SETUSER", "default", "-@admin")
 	b.follow(a)
-	wait.NoComplaint(t, "the reason", func() string {
-		if e := b.info("replication", "repl_error"); !strings.Contains(e, "NOPERM") {
-			return e
-		}
-		return ""
-	})
+	b.refused("NOPERM")
 	b.ok("CONFIG", "SET", "masteruser", "rep", "masterauth", "secret")
 	a.ok("MSET", "x", "1", "y", "2")
 	same(t, a, b)

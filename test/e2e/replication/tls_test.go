@@ -2,7 +2,6 @@ package replication
 
 import (
 	"strconv"
-	"strings"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
@@ -42,12 +41,7 @@ func TestTLS(t *testing.T) {
 	for _, s := range []struct{ at, source, name string }{{kevyAt, "kevy", "kevy"}, {redisAt, "stock", "redis"}} {
 		b.ok("REPLICAOF", "127.0.0.1", s.at)
 		b.up(t)
-		wait.NoComplaint(t, "the data of "+s.name, func() string {
-			if got := b.ok("GET", "from").Text(); got != s.name {
-				return got
-			}
-			return ""
-		})
+		wait.Match(t, "the data", s.name, func() string { return b.ok("GET", "from").Text() })
 		b.want(t, "repl_source", s.source)
 	}
 	for _, bad := range []struct{ key, value, why string }{
@@ -58,12 +52,7 @@ func TestTLS(t *testing.T) {
 		b.ok("CONFIG", "SET", bad.key, bad.value)
 		b.ok("REPLICAOF", "127.0.0.1", "1")
 		b.ok("REPLICAOF", "127.0.0.1", kevyAt)
-		wait.NoComplaint(t, "the refusal: "+bad.why, func() string {
-			if got := b.info("replication", "repl_error"); !strings.Contains(got, bad.why) {
-				return got
-			}
-			return ""
-		})
+		b.refused(bad.why)
 	}
 	if got := b.ok("GET", "from").Text(); got != "redis" {
 		t.Errorf("after links that did not come about: %s", got)
