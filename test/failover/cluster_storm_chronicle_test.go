@@ -113,6 +113,8 @@ type loss struct {
 	*life
 	slots slot.Set // that the group or the backup had
 	anew  slot.Set // that were then assigned, or began empty
+
+	inMove bool // the backup may have been made during a move
 }
 
 func (c *chronicle) living() []*life {
@@ -190,8 +192,11 @@ func (c *chronicle) causes(slots slot.Set, m *moment, onward bool) (words []stri
 		if l.endedMS > m.ms && l.slots.Overlaps(&slots) {
 			// The log of a restored group begins with the restore.
 			words = append(words, had(l.life), "group "+l.Name+" did not have these keys at",
-				"before everything that can be restored", "the log does not have the move from group",
-				"group "+l.Name+" was restored from a backup made during a move")
+				"before everything that can be restored", "the log does not have the move from group")
+			if l.inMove {
+				words = append(words, "group "+l.Name+" was restored from a backup made during a move",
+					"its history lacks the keys at that time")
+			}
 		}
 		if l.endedMS > m.ms && l.anew.Overlaps(&slots) {
 			words = append(words, "their slots were assigned then")

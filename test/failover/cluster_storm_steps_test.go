@@ -299,7 +299,7 @@ func (s *clusterStorm) restore(choose func([]backup) backup) {
 	if b.moving {
 		anew = had // it is not known which slots the backup has
 	}
-	s.losses = append(s.losses, loss{lost, had.Union(saved), anew})
+	s.losses = append(s.losses, loss{lost, had.Union(saved), anew, b.moving})
 }
 
 // restoreGroup returns a new directory with the state of a group at a moment. An archive may lack

@@ -318,6 +318,34 @@ func TestTargetRestoredWithinTheMove(t *testing.T) {
 		if got := restored.at(restored.Owner("b"), history.AtTime(began+2), "LLEN b"); got != ":1\r\n" {
 			t.Errorf("before the move: %q", got)
 		}
+
+		req := undo.Request{Since: new(history.AtTime(began + 50)), DB: history.AllDatabases}
+		host := undo.Host{Past: restored.past(restored.Owner("b"))}
+		_, err := new(undo.Undoer).Undo(t.Context(), host, req, new(engine.Ticket))
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("an undo since after the first arrival: %v", err)
+		}
+	}
+}
+
+// TestRepeatedArrivalBeforeTheSourcesLog: the source's log no longer shows the first arrival. Its
+// state without the keys must not pass for their past.
+func TestRepeatedArrivalBeforeTheSourcesLog(t *testing.T) {
+	w, restored := newWorld(t), newWorld(t)
+	w.do("RPUSH b 1")
+	restored.do("RPUSH b 1")
+	w.move("one", "two", lowest)
+	_, err := w.past(w.Groups["one"]).Forget(t.Context(), history.Latest(), false)
+	w.must(err)
+	w.Advance(200)
+	w.move("one", "three", low.Without(lowest))
+
+	restored.Advance(100)
+	restored.move("one", "two", lowest)
+	restored.groups.Directory = w.directory
+	const want = "its history lacks the keys at that time"
+	if got := restored.at(restored.Owner("b"), history.AtTime(began+50), "LLEN b"); !strings.Contains(got, want) {
+		t.Errorf("between the arrivals: %q", got)
 	}
 }
 

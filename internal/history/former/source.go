@@ -59,8 +59,27 @@ func (w *Walk) checkSource(h *history.History, m *slot.Marker, a *slot.Arrival) 
 
 	// A directory that was replaced by an older copy has markers before and after the move.
 	next, err := h.Within(w.ctx).MarkerAfter(a.TimeMS)
-	if err == nil && next != nil && (next.Event != slot.Ceded || next.Move != a.Move) {
+	switch {
+	case err != nil:
+		return err
+	case next == nil:
+		return w.checkHadKeys(h, a)
+	case next.Event != slot.Ceded || next.Move != a.Move:
 		return cmp.Or(w.checkRepeated(h, a), errors.New("its history lacks the move, as after a return to an older backup"))
+	}
+	return nil
+}
+
+// checkHadKeys returns an error if a history has a state right before an arrival, and that state
+// lacks the slots. It is for a log that begins later: a snapshot also answers for the quiet time
+// until the log's first frame.
+func (w *Walk) checkHadKeys(h *history.History, a *slot.Arrival) error {
+	m, err := h.Within(w.ctx).MarkerAt(history.AtTime(a.TimeMS-1), nil)
+	switch {
+	case errors.Is(err, history.ErrNoPoint):
+		return nil
+	case err == nil && m != nil && !a.Slots.Without(m.Complete()).Empty():
+		return errors.New("its history lacks the keys at that time, as after a restore of one of the two groups")
 	}
 	return err
 }
