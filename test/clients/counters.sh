@@ -11,6 +11,10 @@
 #   pause MS          the time between two replies for one key, if it was long
 #
 # The clients in UNREPEATED do not repeat a command that a planned change has kept from running. They may print errors then.
+#
+# In Sentinel mode go-redis may send its transaction just as the old primary closes the idle connection. The transaction
+# then fails and does not run. The variable crossed counts the planned changes in which that has happened.
+CROSSED='error goredis-sentinel:3 EOF' crossed=0
 BENCH=${BENCH:-}
 WORK=$(mktemp -d)
 nodes=() others=() loads=()
@@ -119,6 +123,7 @@ change() {
     [ -z "$BENCH" ] || grep '^error ' <<<"$lines" | sed -E 's/:[0-9]+//g' | sort | uniq -c
     ! grep '^lost ' <<<"$lines" || fail "$2: $c has lost an acknowledged write"
     [ "$1" = planned ] || continue
+    ! grep -qxF "$CROSSED" <<<"$lines" || errors=$((errors - 1)) crossed=$((crossed + 1))
     [[ " $UNREPEATED " != *" $c "* ]] || errors=0
     [ $((errors + twice)) -eq 0 ] || fail "$2: $c has had $errors errors, and $twice writes ran twice"
     [ -z "$BENCH" ] || [ "$pause" -lt 500 ] || [ "$c" = predis-sentinel ] || slow=1 # Predis sleeps for 1 s before it retries

@@ -44,7 +44,7 @@ func count(key string, incr func(key string) (int64, error)) {
 	for {
 		n, err := incr(key)
 		if err != nil {
-			fmt.Println("error", err)
+			fmt.Println("error", key, err)
 			time.Sleep(10 * time.Millisecond)
 			continue
 		}
