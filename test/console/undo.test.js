@@ -147,8 +147,10 @@ test('a merge, and an overwrite of what stays', async () => {
   await as('web', 'RPUSH mail:queue c', `INCR ${odd}`, 'APPEND mail:note x', ...each(25, (i) => `INCR n:${i}`));
   await as('web', 'HSET mail:to name Bob');
   await afresh();
+  await page.locator('#writers table').waitFor();
   await page.locator('#from').fill('-1h');
   await press('Compare');
+  await page.getByText('who wrote then').waitFor();
   await press(/^List \d+ writers/);
   await press('Undo what w* did');
 

@@ -21,8 +21,26 @@ function refocus(container, id) {
   (next ?? container).focus({ preventScroll: true });
 }
 
-// fill replaces the children of an element. The keyboard's focus stays there.
+// A browser drops a click if the button is replaced between the press and the release.
+let pressed = null; // the button on which the pointer is down
+const postponed = new Map(); // the children that elements get after the click
+
+function release() {
+  pressed = null;
+  setTimeout(() => postponed.forEach((children, e) => fill(e, ...children)));
+}
+
+addEventListener('pointerdown', (e) => { pressed = e.button === 0 ? e.target.closest('button') : null; });
+for (const type of ['pointerup', 'pointercancel', 'contextmenu', 'blur']) addEventListener(type, release);
+
+// fill replaces the children of an element. The keyboard's focus stays there. While a button in the
+// element is pressed, the change waits for the click.
 export function fill(e, ...children) {
+  if (e.contains(pressed)) {
+    postponed.set(e, children);
+    return;
+  }
+  postponed.delete(e);
   const focused = e.contains(document.activeElement) && document.activeElement;
   e.replaceChildren(...present(children));
   if (focused && focused !== e) refocus(e, identity(focused));
