@@ -41,7 +41,7 @@ func TestTLS(t *testing.T) {
 	for _, s := range []struct{ at, source, name string }{{kevyAt, "kevy", "kevy"}, {redisAt, "stock", "redis"}} {
 		b.ok("REPLICAOF", "127.0.0.1", s.at)
 		b.up(t)
-		wait.Match(t, "the data", s.name, func() string { return b.ok("GET", "from").Text() })
+		wait.Match(t, "the data", "^"+s.name+"$", func() string { return b.ok("GET", "from").Text() })
 		b.want(t, "repl_source", s.source)
 	}
 	for _, bad := range []struct{ key, value, why string }{
