@@ -183,7 +183,9 @@ func (m *moving) sameAsEither(primary, twin *wire.Conn, ran []string) {
 		if r, err := primary.Must("WAIT", "2", "100"); err != nil || r.Text() != "2" {
 			return "a replica is behind"
 		}
-		want, also, got := dumpsIn(m.t, primary, 0, 1), dumpsIn(m.t, twin, 0, 1), dumpsIn(m.t, m.c, 0, 1)
+		want := splitGroups(dumpsIn(m.t, primary, 0, 1))
+		also := splitGroups(dumpsIn(m.t, twin, 0, 1))
+		got := splitGroups(dumpsIn(m.t, m.c, 0, 1))
 		if slices.Equal(got, want) || len(got) == len(also) && !slices.ContainsFunc(got, func(key string) bool {
 			return !slices.Contains(want, key) && !slices.Contains(also, key)
 		}) {
@@ -191,6 +193,26 @@ func (m *moving) sameAsEither(primary, twin *wire.Conn, ran []string) {
 		}
 		return difference(also, got) + "\nafter\n" + strings.Join(ran, "\n")
 	})
+}
+
+// groupStart finds the start of a consumer group in a line of dumps.
+var groupStart = regexp.MustCompile(`\{Name:\[[\d ]*\] Last:`)
+
+// splitGroups gives each consumer group in the result of dumpsIn a line of its own.
+//
+// A correct stream can match the primary in one part, and the primary's replica in another. The
+// replica of Redis 8.8 can keep an entry that XTRIM ACKED has removed on the primary. Only the
+// primary has the consumer of an XAUTOCLAIM that claimed nothing.
+func splitGroups(keys []string) (lines []string) {
+	for _, key := range keys {
+		dbAndName := strings.Join(strings.Fields(key)[:2], " ")
+		for _, at := range slices.Backward(groupStart.FindAllStringIndex(key, -1)) {
+			lines = append(lines, dbAndName+" "+key[at[0]:])
+			key = key[:at[0]]
+		}
+		lines = append(lines, key)
+	}
+	return lines
 }
 
 // maxDeleted finds a stream's greatest deleted ID in a line of dumps. kevy raises it where a trim
