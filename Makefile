@@ -91,8 +91,11 @@ sweeps: build
 	$(GO) test -count=1 -timeout 1h ./internal/history/undo/rules -v -run Mutations -rules.mutations 50
 	$(GO) test -count=1 -timeout 1h ./internal/history/undo/rules -run Laws -rules.histories 100000
 	$(GO) test -count=1 -timeout 1h ./test/e2e/replication -run TestSentinel -sentinel.kills 50
+	TESTS=all $(GO) test -count=1 -timeout 1h ./test/e2e/replication -replication.seed $(SEED)
+	TESTS=all $(GO) test -count=1 -timeout 1h ./internal/testkit/oracle -run 'Migrate|Propagated' \
+		-migrate.seed $(SEED) -propagated.seed $(SEED)
 	$(GO) test -count=1 -timeout 1h ./test/e2e/smalldisk -run TestSmallDisk -smalldisk.time 10m
-	$(GO) test -count=1 -timeout 1h ./test/e2e/undos -run . -undos.rounds 100
+	$(GO) test -count=1 -timeout 1h ./test/e2e/undos -run . -undos.rounds 100 -undos.seed $(SEED)
 	$(GO) test -count=1 -timeout 1h ./test/e2e/manual -run TestBenchmarkCommands -manual.stores
 	QUIET=600 bash test/clients/run ./kevy drill
 	NAMED=1 bash test/clients/run ./kevy drill

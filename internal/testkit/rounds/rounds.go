@@ -28,7 +28,7 @@ func Register(name, what string) *Flags {
 	return &Flags{
 		name:   name,
 		rounds: flag.Int(name+".rounds", given, fmt.Sprintf("rounds %s (0: each test's own number)", what)),
-		seed:   flag.Uint64(name+".seed", 0, "seed of the moments (0: a new one)"),
+		seed:   flag.Uint64(name+".seed", 1, "seed of the moments (0: a new one)"),
 	}
 }
 

@@ -18,7 +18,13 @@ func TestFlags(t *testing.T) {
 		own.Rand(t, 1).Uint64() != own.Rand(t, 1).Uint64() || own.Rand(t, 1).Uint64() == own.Rand(t, 2).Uint64() {
 		t.Error("a seed does not decide")
 	}
-	if s := other.Seed(t); s == 0 || s != other.Seed(t) {
+	if s := other.Seed(t); s != 1 {
+		t.Errorf("the default seed is %d, want 1", s)
+	}
+	if err := flag.Set("other.seed", "0"); err != nil {
+		t.Fatal(err)
+	}
+	if s := other.Seed(t); s <= 1 || s != other.Seed(t) {
 		t.Error("no seed of its own")
 	}
 }
