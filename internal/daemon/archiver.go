@@ -127,7 +127,7 @@ func (a *archiving) source() archive.Source {
 		},
 	}
 	if a.eng.InGroup() {
-		src.Leads = a.leads
+		src.Leads, src.CommittedPoint = a.leads, a.eng.CommittedPoint
 	}
 	return src
 }
@@ -200,8 +200,8 @@ func (a *archiving) end() *runningArchiver {
 // flushTime is how long the primary of a replica group delays its stop for the archive.
 const flushTime = 2 * time.Second
 
-// flushAsPrimary sends the newest frames, if the server is the primary of a replica group. After
-// its handover it may not write the archive, and the other nodes may be stopping too.
+// flushAsPrimary brings the archive up to date, if the server is the primary of a replica group.
+// The other nodes may be stopping too. Without its lease, finish can only append committed frames.
 func (a *archiving) flushAsPrimary() {
 	a.mu.Lock()
 	now := a.now

@@ -32,6 +32,7 @@ type rounds struct {
 	mu       sync.Mutex
 	kept     roundSpan     // the rounds that were committed between the last two losses
 	waiting  []roundWaiter // ascending by round
+	ends     roundEnds
 	patience time.Duration
 	timer    *time.Timer // runs while somebody waits; may be nil
 }
@@ -96,6 +97,7 @@ func (e *Engine) EndRound() (round uint64, ends []log.Cursor, err error) {
 		e.lock(e.all())
 		defer e.unlock(e.all())
 		round, ends = e.rounds.open.Add(1)-1, e.LogTails()
+		e.noteRoundEnd(round, ends)
 	}()
 	return round, ends, cmp.Or(e.flush(e.all()), e.brokenErr())
 }
@@ -128,6 +130,7 @@ func (e *Engine) Commit(round uint64) {
 		return
 	}
 	r.committed.Store(round)
+	r.ends.commit(round)
 	n := r.after(round)
 	ready := r.waiting[:n:n]
 	r.waiting = r.waiting[n:]
@@ -163,7 +166,7 @@ func (e *Engine) abandonRounds() {
 	r.kept = roundSpan{r.lost.Load() + 1, r.committed.Load()}
 	r.lost.Store(r.open.Add(1) - 1)
 	failed := r.waiting
-	r.waiting = nil
+	r.waiting, r.ends.pending = nil, nil
 	r.mu.Unlock()
 
 	e.changeAll(e.all())

@@ -41,6 +41,7 @@ var procedures = []struct {
 	{"recover", groupGuide, recoverGroup, true},
 	{"missing founders return after a recovery", groupGuide, recoverAndReturn, true},
 	{"restore", groupGuide, restoreGroup, true},
+	{"restore after the loss of both replicas", groupGuide, restoreWithoutReplicas, true},
 	{"standby", groupGuide, promoteStandby, false},
 	{"shards", groupGuide, changeShards, false},
 	{"upgrade and go back", "reference/stability.md", upgradeAndGoBack, false},
@@ -263,13 +264,32 @@ func (d *drill) archive() string {
 
 func restoreGroup(d *drill) {
 	url := d.archive()
-	a, _, _ := d.begin()
+	d.begin()
+	d.stopAndRestore(url, d.replicasFirst()...)
+}
+
+// restoreWithoutReplicas stops a primary whose last write can't be committed. Only the stop brings
+// the acknowledged writes to the archive.
+func restoreWithoutReplicas(d *drill) {
+	url := d.archive()
+	for _, n := range d.Nodes {
+		n.Flags = []string{"--archive-url", url, "--archive-interval", "1h"}
+	}
+	d.begin()
+	nodes := d.replicasFirst()
+	d.lose(nodes[:2]...)
+	d.status(4, "may take no writes")
+	d.stopAndRestore(url, nodes[2])
+}
+
+// stopAndRestore stops the running nodes, and starts the group from its archive.
+func (d *drill) stopAndRestore(url string, running ...*group.Node) {
 	d.says("stop all nodes. Give any one the restored directory, and the others empty ones.")
-	for _, n := range d.replicasFirst() {
+	for _, n := range running {
 		n.Stop()
 	}
 	d.lose(d.Nodes...)
-	d.tool(0, "", "restore", "--from", url, "--to", a.Dir)
+	d.tool(0, "", "restore", "--from", url, "--to", d.Nodes[0].Dir)
 	d.StartAll()
 }
 

@@ -47,6 +47,9 @@ type Source struct {
 	// Leads is set on a node of a replica group, and replaces IsReplica. It reports whether the node
 	// is the primary and has a lease. Only that node writes the archive.
 	Leads func() bool
+	// CommittedPoint returns the newest consistent point that the node has committed as the primary,
+	// or nil. Finish sends the frames before that point even without a lease. It may be nil.
+	CommittedPoint func() (point []log.Cursor, ms int64)
 	// Forgotten returns the point before which the archive must keep nothing, or nil. changed is
 	// closed when there is a new point. Forgotten may be nil.
 	Forgotten func() (before []log.Cursor, changed <-chan struct{})
@@ -257,7 +260,10 @@ func (a *Archiver) pass(ctx context.Context) error {
 	if h := a.followed(); a.standsBy(h, changed) {
 		a.own = nil
 		a.noteManifest()
-		return a.pinStandby(h, changed)
+		if err := a.pinStandby(h, changed); err != nil || !a.stopping {
+			return err
+		}
+		return a.uploadCommitted(ctx, h)
 	}
 
 	if err := a.join(ctx); err != nil || a.own == nil {

@@ -68,6 +68,9 @@
 // committed, so every later primary continues the same history. The other nodes keep the log that
 // the archive lacks.
 //
+// There is one exception. A node that stops appends the frames that it has committed as the primary
+// (Source.CommittedPoint), because it may have no successor.
+//
 // # Clusters
 //
 // Each replica group of a cluster has an archive of its own, in the folder group-<name> below the
@@ -109,6 +112,7 @@
 //	current.go, activity.go        which history is the current one, and which are rivals
 //	catalog.go                     the list of histories, and an operator's choice
 //	standby.go                     replicas that stand by; the retention pin
+//	last_upload.go                 what a node sends when it stops
 //	upload.go, window.go, compress.go, sets.go, keep.go
 //	                               one pass: segments, compression, snapshot sets, retention
 //	cluster.go                     the places of a cluster's groups

@@ -32,7 +32,12 @@ func (a *Archiver) uploadLogs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return a.uploadUpTo(ctx, ends, now)
+}
 
+// uploadUpTo copies and publishes the frames before a consistent point. All frames up to the time
+// cutMS are before that point.
+func (a *Archiver) uploadUpTo(ctx context.Context, ends []log.Cursor, cutMS int64) error {
 	// Work on a copy and publish all shards together, so that the archive always ends at a consistent
 	// point.
 	h := a.own.clone()
@@ -45,14 +50,14 @@ func (a *Archiver) uploadLogs(ctx context.Context) error {
 		gone = append(gone, replaced...)
 	}
 
-	h.CutMS, h.LastTxn = now, a.dir.LastTxn()
+	h.CutMS, h.LastTxn = cutMS, a.dir.LastTxn()
 	h.include(a.dir)
 	h.Activity = a.activityAfter(h)
 	if err := a.publish(ctx, h, gone); err != nil {
 		return err
 	}
 	if a.stopping {
-		if err := a.recordComplete(ctx, now); err != nil {
+		if err := a.recordComplete(ctx, cutMS); err != nil {
 			return err
 		}
 	}
