@@ -63,7 +63,7 @@ func (c *conn) send(commands ...[]bytesText) {
 	go func() { _, _ = c.nc.Write(b) }() // an error shows when the replies are read
 }
 
-// login logs the connection in. The error is the server's.
+// login logs the connection in. The error is the server's reply, or says that none came.
 func (c *conn) login(user, password string) error {
 	c.send([]bytesText{"AUTH", bytesText(user), bytesText(password)})
 	p, err := c.line()
@@ -74,6 +74,11 @@ func (c *conn) login(user, password string) error {
 		return errors.New(string(p.Text))
 	}
 	return nil
+}
+
+// isRefusal reports whether an error of login says that the server does not let the user in.
+func isRefusal(err error) bool {
+	return err != nil && (strings.HasPrefix(err.Error(), "WRONGPASS") || strings.HasPrefix(err.Error(), "DENIED"))
 }
 
 // line reads the first line of a reply. Its text is valid until the next read.

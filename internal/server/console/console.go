@@ -136,9 +136,13 @@ func (c *Console) run(w http.ResponseWriter, r *http.Request) {
 	cn := c.open(r)
 	defer cn.close()
 	if known {
-		if err := cn.login(user, password); err != nil {
+		switch err := cn.login(user, password); {
+		case isRefusal(err):
 			c.logins.forget(r)
 			fail(w, http.StatusUnauthorized, err.Error())
+			return
+		case err != nil: // a reload has cancelled the request, or the server has reached maxclients
+			fail(w, http.StatusBadGateway, err.Error())
 			return
 		}
 	}
