@@ -38,11 +38,14 @@ test('beside a Redis, the preview has the command that writes into it', async (t
   const page = await open({ viewport: { width: 390, height: 800 } }, follower);
   await enter(page);
   await page.locator('#health').getByText('Healthy').waitFor();
-  for (const words of [['SET', 'a', '1'], ['FLUSHALL'], ['MSET', ...sessions.slice(0, 36)]]) {
-    execFileSync('redis-cli', ['-p', port, '-a', password, ...words], { stdio: 'ignore' });
-  }
+
+  // The page's first list must have the flush, because the next one comes late after a slow answer.
+  const input = `SET a 1\nFLUSHALL\nMSET ${sessions.slice(0, 36).join(' ')}\nWAIT 1 30000\n`;
+  const replies = execFileSync('redis-cli', ['-p', port, '-a', password, '--no-auth-warning'], { input, encoding: 'utf8' });
+  assert.equal(replies, 'OK\nOK\nOK\n1\n', follower.log);
   await page.reload();
-  await page.locator('header.top').getByText('Flushed at').waitFor();
+  await page.locator('header.top').getByText('Flushed at').waitFor()
+    .catch(async () => assert.fail(['no flush is shown:', await page.innerText('body'), ...problems, follower.log].join('\n')));
   await page.getByRole('button', { name: 'Undo 1 FLUSHALL' }).click();
   assert.match(await page.locator('#write-to code').innerText(),
     new RegExp(`^kevy undo --addr ${follower.address} .* --command FLUSHALL .* --write-to redis://127.0.0.1:${port}$`));
