@@ -32,4 +32,8 @@
 //
 // Hold is the short form for the undo of a transaction. There is at most one hold, and it ends
 // before the owner releases its lock.
+//
+// Invariant: only Pin and Hold freeze a block. A block that is not Shared stays writable through
+// every Alloc, Free and Unpin. Owners rely on this: a fold makes several blocks writable, and
+// allocates others before it writes to them. TestOnlyPinsAndHoldsFreeze checks the invariant.
 package arena
