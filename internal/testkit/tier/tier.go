@@ -1,11 +1,17 @@
-// Package tier divides the tests into quick ones and long ones.
+// Package tier says how often a test runs. Each tier includes the ones above it:
 //
-// `go test ./...` runs the quick tests. They take three minutes on two cores, cover every package,
-// and need no other server and no network. TESTS=all runs the long ones too: sweeps over many
-// seeds and crashes, and comparisons with other servers. A test that -run names runs in any case.
+//	tier    command         a test begins with   or chooses its size with
+//	quick   go test ./...
+//	gate    .ci/run         tier.Long(t)         tier.All(t)
+//	full    make full       tier.Full(t)         tier.InFull(t)
 //
-// If TESTKIT_LONG_LIST names a file, a quick run appends a line to it for each test that is long or
-// has a long form: the test's name and its directory. The gate runs only those tests a second time.
+// That call is all that a new test needs. Quick tests need no other server and no network.
+//
+// The variable TESTS chooses the tier: quick, gate or all. Without TESTS the tier is quick, but a
+// test that -run names runs in its longest form.
+//
+// If TESTKIT_LONG_LIST names a file, a quick run appends a line to it for each test that calls Long
+// or All: the test's name and its directory. The gate runs only those tests a second time.
 package tier
 
 import (
@@ -17,10 +23,34 @@ import (
 	"testing"
 )
 
-// All reports whether long tests run. A quick test asks this to choose between its two forms.
+// The values of TESTS.
+const (
+	quick = "quick"
+	gate  = "gate"
+	full  = "all"
+)
+
+// current returns the tier of this run. A mistyped TESTS fails the test, because a run that skips
+// the wanted tests must not pass.
+func current(t testing.TB) string {
+	t.Helper()
+	name := os.Getenv("TESTS")
+	if name == "" {
+		if run := flag.Lookup("test.run"); run != nil && run.Value.String() != "" {
+			return full
+		}
+		return quick
+	}
+	if name != quick && name != gate && name != full {
+		t.Fatalf("TESTS is %q, want %s, %s or %s", name, quick, gate, full)
+	}
+	return name
+}
+
+// All reports whether long tests run, as they do in the gate and in the full tier.
 func All(t testing.TB) bool {
 	t.Helper()
-	if run := flag.Lookup("test.run"); os.Getenv("TESTS") == "all" || run != nil && run.Value.String() != "" {
+	if current(t) != quick {
 		return true
 	}
 	if list := os.Getenv("TESTKIT_LONG_LIST"); list != "" {
@@ -31,11 +61,25 @@ func All(t testing.TB) bool {
 	return false
 }
 
-// Long skips the test unless long tests run.
+// Long skips the test in the quick tier.
 func Long(t testing.TB) {
 	t.Helper()
 	if !All(t) {
-		t.Skip("long: runs with TESTS=all, or if -run names it")
+		t.Skip("long: runs with TESTS=gate, or if -run names it")
+	}
+}
+
+// InFull reports whether the full tier runs.
+func InFull(t testing.TB) bool {
+	t.Helper()
+	return current(t) == full
+}
+
+// Full skips the test in the quick tier and in the gate.
+func Full(t testing.TB) {
+	t.Helper()
+	if !InFull(t) {
+		t.Skip("full tier: runs with TESTS=all, or if -run names it")
 	}
 }
 

@@ -7,6 +7,35 @@ import (
 	"testing"
 )
 
+func TestChoiceOfTier(t *testing.T) {
+	run := flag.Lookup("test.run").Value
+	defer run.Set(run.String())
+	t.Setenv("TESTKIT_LONG_LIST", "")
+	for _, c := range []struct{ tests, run, want string }{
+		{"", "", ""},
+		{"", "TestOne", "long full "},
+		{"quick", "TestOne", ""},
+		{"gate", "", "long "},
+		{"gate", "TestOne", "long "},
+		{"all", "", "long full "},
+	} {
+		t.Setenv("TESTS", c.tests)
+		run.Set(c.run)
+		ran := ""
+		t.Run("long", func(t *testing.T) {
+			Long(t)
+			ran += "long "
+		})
+		t.Run("full", func(t *testing.T) {
+			Full(t)
+			ran += "full "
+		})
+		if ran != c.want {
+			t.Errorf("TESTS=%s with -run=%s runs %q, want %q", c.tests, c.run, ran, c.want)
+		}
+	}
+}
+
 // A long test that is missing from the list would never run in the gate.
 func TestQuickRunListsLongTests(t *testing.T) {
 	list, run := filepath.Join(t.TempDir(), "list"), flag.Lookup("test.run").Value
