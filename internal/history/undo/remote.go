@@ -21,6 +21,9 @@ type Remote interface {
 	Check(keys iter.Seq[[]byte], sinceMS int64) error
 	// Watch begins a group. When it returns, the log has every earlier change of the keys.
 	Watch(keys []RemoteKey) error
+	// WatchStreams extends Watch to the consumer groups of some of its keys. When it returns, the log
+	// has every earlier change of those groups.
+	WatchStreams(keys []RemoteKey) error
 	// Commit writes the group as a whole. It returns ErrChanged if a key has changed since Watch.
 	Commit(writes []RemoteWrite) error
 	// Close disconnects.
@@ -29,6 +32,9 @@ type Remote interface {
 
 // ErrChanged says that a Remote has written nothing of a group, because another client came first.
 var ErrChanged = errors.New("a watched key has changed")
+
+// ErrUnwatched says that a Remote has refused WatchStreams. Such streams count as busy.
+var ErrUnwatched = errors.New("kevy can't watch the consumer groups of a stream")
 
 // RemoteKey names a key of a Remote.
 type RemoteKey struct {

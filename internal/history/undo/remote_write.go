@@ -28,6 +28,7 @@ type remoteWriter struct {
 	mostUnits int           // in the next group; it falls while groups fail, and rises again
 	patience  time.Duration // with the next unit that fails alone
 	writes    []RemoteWrite // of the open group
+	whyBusy   string        // for the report, about the unit that is given up
 }
 
 // remoteGroup is some units that are tried together.
@@ -79,11 +80,15 @@ func writeUnits[U any](w *remoteWriter, units []U, open func([]U) (*remoteGroup,
 			units = units[g.units:]
 			w.mostUnits = min(2*w.mostUnits, groupKeys)
 			err = g.written()
-		case !errors.Is(err, ErrChanged):
+		case !isBusy(err):
 			return err
 		case g.units == 1:
 			units = units[1:]
 			w.patience -= w.patience / 8
+			w.whyBusy = "other clients keep changing this key, or a key of the same transaction"
+			if errors.Is(err, ErrUnwatched) {
+				w.whyBusy = err.Error()
+			}
 			err = g.busy()
 		default:
 			w.mostUnits, err = g.units/2, nil
@@ -129,6 +134,10 @@ func (w *remoteWriter) attempt(g *remoteGroup) error {
 	if err := w.catchUp(replays); err != nil {
 		return err
 	}
+	unwatched := w.watchStreams(g.keys, replays)
+	if unwatched != nil && !isBusy(unwatched) {
+		return unwatched
+	}
 	for _, p := range replays {
 		if err := p.permit(); err != nil {
 			return err
@@ -145,7 +154,45 @@ func (w *remoteWriter) attempt(g *remoteGroup) error {
 	if err := g.plan(); err != nil || len(w.writes) == 0 {
 		return err
 	}
+	if unwatched != nil {
+		return unwatched // only now: a stream that is not written may be as busy as it likes
+	}
 	return w.remote.Commit(w.writes)
+}
+
+// isBusy reports whether an error concerns only some keys of a group, so that the undo can go on.
+func isBusy(err error) bool { return errors.Is(err, ErrChanged) || errors.Is(err, ErrUnwatched) }
+
+// watchStreams watches the consumer groups of those keys that are streams. It returns ErrChanged if
+// one has changed meanwhile, because the plan may then see another state than the Remote has noted.
+func (w *remoteWriter) watchStreams(keys []keyRef, replays []*replay) error {
+	var streams []RemoteKey
+	for _, k := range keys {
+		if rules.Lookup(k.d.Logged, k.key).Type() == state.TypeStream {
+			streams = append(streams, RemoteKey{k.d.number, k.key})
+		}
+	}
+	if len(streams) == 0 {
+		return nil
+	}
+
+	changes := func() (bytes int) {
+		for _, k := range keys {
+			bytes += len(k.d.timelines.packed(k.key))
+		}
+		return bytes
+	}
+	before := changes()
+	if err := w.remote.WatchStreams(streams); err != nil {
+		return err
+	}
+	if err := w.catchUp(replays); err != nil {
+		return err
+	}
+	if changes() != before {
+		return ErrChanged
+	}
+	return nil
 }
 
 // deletedGroup opens a group of former keys. It brings back those that nobody has touched since
@@ -250,7 +297,7 @@ func (w *remoteWriter) giveUp(k keyRef) error {
 	w.report.conflicts.add(k.d.number, k.key, func() Part {
 		return Part{
 			Kind: "key", Found: describeKey(rules.Lookup(k.d.Logged, k.key)), Cause: CauseBusy,
-			Detail: "other clients keep changing this key, or a key of the same transaction",
+			Detail: w.whyBusy,
 		}
 	})
 	w.advance(1)

@@ -19,6 +19,14 @@
 // A large value would block Redis. It is built in steps under a temporary name, and the transaction
 // only renames it (stage.go).
 //
+// # Streams
+//
+// WATCH notices only changes of a stream's entries. It misses XREADGROUP, XACK, XNACK, XCLAIM,
+// XAUTOCLAIM, XGROUP and XSETID, and an XACKDEL or XDELEX that deletes no entry. So a script takes
+// a digest of the rest of each existing stream. The same script is then the only command of the
+// transaction: it compares the digests, and runs the commands (script.go). Of the writes to other
+// types, WATCH misses only PFDEBUG, which changes an encoding.
+//
 // # Why the server writes, and not the tool
 //
 // The time from WATCH to EXEC decides whether a busy key can be written, and the plans are in the

@@ -53,6 +53,7 @@ type redis struct {
 	// As of the last Watch:
 	nowMS                 int64
 	usedMemory, maxMemory int64
+	streams               []watchedStream
 }
 
 // Connect logs in to the store's primary, and waits until the store has all its writes. It fails
@@ -153,6 +154,7 @@ func (r *redis) Check(keys iter.Seq[[]byte], sinceMS int64) error {
 func (r *redis) Watch(keys []undo.RemoteKey) error {
 	c := r.conn
 	c.queue("UNWATCH")
+	r.streams = nil
 	for len(keys) > watchStep {
 		r.queueWatch(keys[:watchStep])
 		if _, err := c.flush(); err != nil {
@@ -270,7 +272,12 @@ func (r *redis) Commit(writes []undo.RemoteWrite) error {
 			return err
 		}
 	}
-	if _, err := tx.exec(); err != nil {
+	if len(r.streams) > 0 {
+		err = tx.execScript(r.streams)
+	} else {
+		_, err = tx.exec()
+	}
+	if err != nil {
 		return err
 	}
 	r.stage.committed()

@@ -50,7 +50,7 @@ func growthOf(w *undo.RemoteWrite) int64 {
 // each of its EXECs would end the WATCH of the group.
 type stage struct {
 	redis *redis
-	conn  *conn // nil until a value is staged
+	conn  *conn // nil until it is needed
 	seed  maphash.Seed
 	// values are those of the group's last attempt, by their digests. The next attempt often wants the
 	// same: a queue that workers keep empty changes all the time, but its lost jobs stay the same.
@@ -82,7 +82,8 @@ func (s *stage) prepare(writes []undo.RemoteWrite) (staged map[int]*stagedValue,
 	for i := range writes {
 		w := &writes[i]
 		cost := costOf(w.Effects...)
-		if cost <= smallCost || (cost <= stepCost && total < groupCost) {
+		tooWide := slices.ContainsFunc(w.Effects, func(e effect.Effect) bool { return len(e.Args) > mostScriptArgs })
+		if cost <= smallCost || (cost <= stepCost && total < groupCost && !tooWide) {
 			total += cost
 			continue
 		}
@@ -147,12 +148,18 @@ func (s *stage) digestOf(db int, effects []effect.Effect) uint64 {
 
 var errStagedLost = errors.New("a temporary key with a large value has vanished from Redis, by eviction or a flush")
 
-// build applies effects to a new temporary key, in steps.
-func (s *stage) build(digest uint64, db int, effects []effect.Effect) (err error) {
+// connect opens the stage's connection, unless it is open.
+func (s *stage) connect() (err error) {
 	if s.conn == nil {
-		if s.conn, err = s.redis.open(); err != nil {
-			return err
-		}
+		s.conn, err = s.redis.open()
+	}
+	return err
+}
+
+// build applies effects to a new temporary key, in steps.
+func (s *stage) build(digest uint64, db int, effects []effect.Effect) error {
+	if err := s.connect(); err != nil {
+		return err
 	}
 	name := fmt.Appendf(nil, "%s:%016x", fromredis.MarkerKey, digest)
 	s.values[digest] = &stagedValue{RemoteKey: undo.RemoteKey{DB: db, Key: name}}

@@ -12,22 +12,30 @@ import (
 
 var markerKey = []byte(fromredis.MarkerKey)
 
-// transaction is an open MULTI with the marks that make the follower log it as an undo.
+// transaction collects commands, with the marks that make the follower log them as an undo.
 type transaction struct {
-	*conn
-	is62    bool
-	firstDB int
-	first   int  // the index of its first command among the queued ones
-	marked  bool // the marker key exists in the selected database
+	redis       *redis
+	conn        *conn
+	commands    []command
+	firstDB, db int  // selected before the first command, and after the last
+	marked      bool // the marker key exists in the selected database
 }
 
-// begin queues the beginning of a transaction.
+// command is one command of a transaction.
+type command struct {
+	verb string
+	args [][]byte
+}
+
+// begin returns a transaction that has only its first mark.
 func (r *redis) begin(c *conn, db int) *transaction {
-	c.use(db)
-	c.queue("MULTI")
-	tx := &transaction{conn: c, is62: r.is62, firstDB: db, first: len(c.verbs)}
+	tx := &transaction{redis: r, conn: c, firstDB: db, db: db}
 	tx.mark(r.mark)
 	return tx
+}
+
+func (tx *transaction) queue(verb string, args ...[]byte) {
+	tx.commands = append(tx.commands, command{verb, args})
 }
 
 func (tx *transaction) mark(value []byte) {
@@ -46,7 +54,8 @@ func (tx *transaction) unmark() {
 func (tx *transaction) switchTo(db int) {
 	if db != tx.db {
 		tx.unmark()
-		tx.use(db)
+		tx.queue("SELECT", number(int64(db)))
+		tx.db = db
 	}
 }
 
@@ -80,9 +89,9 @@ func (tx *transaction) effect(e *effect.Effect) {
 	switch {
 	case e.Op == effect.Del:
 		tx.queue("UNLINK", e.Args...) // frees the value in the background
-	case tx.is62 && e.Op == effect.XSetID:
+	case tx.redis.is62 && e.Op == effect.XSetID:
 		tx.queue("XSETID", e.Args[:2]...) // ENTRIESADDED and MAXDELETEDID came with Redis 7
-	case tx.is62 && e.Op == effect.XGroup:
+	case tx.redis.is62 && e.Op == effect.XGroup:
 		tx.queue("XGROUP", e.Args[:min(len(e.Args), 4)]...) // so did ENTRIESREAD
 	default:
 		tx.queue(e.Op.String(), e.Args...)
@@ -90,25 +99,40 @@ func (tx *transaction) effect(e *effect.Effect) {
 }
 
 // next returns the index that the reply of the next command will have among those of exec.
-func (tx *transaction) next() int { return len(tx.verbs) - tx.first }
+func (tx *transaction) next() int { return len(tx.commands) }
 
 // exec runs the transaction, and returns the replies of its commands. It returns undo.ErrChanged if
 // a watched key has changed.
 func (tx *transaction) exec() ([]any, error) {
-	// A SELECT within the transaction counts only if the transaction runs.
 	tx.unmark()
-	if tx.db != tx.firstDB {
-		tx.db = -1
+	c := tx.conn
+	c.use(tx.firstDB)
+	c.queue("MULTI")
+	for _, cmd := range tx.commands {
+		c.queue(cmd.verb, cmd.args...)
 	}
-	tx.queue("EXEC")
-	verbs := tx.verbs[tx.first:]
-	replies, err := tx.flush()
+	c.queue("EXEC")
+
+	// A SELECT within the transaction counts only if the transaction runs.
+	if tx.db != tx.firstDB {
+		c.db = -1
+	}
+	replies, err := c.flush()
 	if err != nil {
 		return nil, err
 	}
-	results, ran := replies[len(replies)-1].([]any)
+	return resultsOf(tx.commands, replies[len(replies)-1])
+}
+
+// resultsOf returns the replies of commands, given the reply of their EXEC or script.
+func resultsOf(commands []command, reply any) ([]any, error) {
+	results, ran := reply.([]any)
 	if !ran {
 		return nil, undo.ErrChanged
+	}
+	verbs := make([]string, len(commands))
+	for i := range commands {
+		verbs[i] = commands[i].verb
 	}
 	if err := firstRefusal(verbs, results); err != nil {
 		return nil, fmt.Errorf("%w. The other commands of its transaction have run", err)

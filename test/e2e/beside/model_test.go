@@ -49,6 +49,7 @@ func TestModel(t *testing.T) {
 			undomodel.Commute(t, o, reference.conn)
 			o.Prefix = fmt.Sprint("transfers", seed, ":")
 			undomodel.Transfers(t, o, []string{"MERGE", "KEEP"}[seed%2], 40)
+			p.undoUnderConsumers(fmt.Sprint("jobs", seed))
 		}
 	})
 }

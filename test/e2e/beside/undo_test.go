@@ -162,8 +162,8 @@ func TestBusyCounter(t *testing.T) {
 	p.want("GET hits", strconv.Itoa(stop()+r.Conflicts*1_000_000))
 }
 
-// interfere returns the URL of a proxy of Redis that increments a key after each WATCH of it.
-func (p *pair) interfere(key string, on *atomic.Bool, count *atomic.Int64) string {
+// interfere returns the URL of a proxy of Redis that calls write between a WATCH and its MULTI.
+func (p *pair) interfere(write func()) string {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	check(p.t, err)
 	p.t.Cleanup(func() { l.Close() })
@@ -175,14 +175,15 @@ func (p *pair) interfere(key string, on *atomic.Bool, count *atomic.Int64) strin
 		}
 		defer to.Close()
 		go io.Copy(from, to)
+		watching := false
 		for buf := make([]byte, 1<<20); ; {
 			n, err := from.Read(buf)
 			if err != nil {
 				return
 			}
-			if on.Load() && bytes.Contains(buf[:n], []byte("MULTI")) {
-				count.Add(1)
-				ask(p.t, p.redis.Addr, "INCR", key)
+			watching = watching || bytes.Contains(buf[:n], []byte("\nWATCH"))
+			if watching && bytes.Contains(buf[:n], []byte("MULTI")) {
+				write()
 			}
 			to.Write(buf[:n])
 		}
@@ -203,7 +204,12 @@ func TestKeyThatStaysBusy(t *testing.T) {
 			var on atomic.Bool
 			var count atomic.Int64
 			p := startRedis(t, "redis88")
-			p.follow(p.interfere("n:5", &on, &count))
+			p.follow(p.interfere(func() {
+				if on.Load() {
+					count.Add(1)
+					ask(t, p.redis.Addr, "INCR", "n:5")
+				}
+			}))
 			flags := p.accident(func() {
 				p.repeat(100, "INCR n:#", "MSET a:# 1 b:# 1")
 				p.do(bad...)
