@@ -25,14 +25,14 @@ import (
 type Options struct {
 	Help, Version bool // the caller prints these
 
-	host, socket, url string
-	port              uint16
-	login             login.Options
-	insecure          bool
-	timeout           float64 // seconds
-	db                int
-	resp3             bool
-	followMoved       bool
+	host, socket string
+	port         uint16
+	login        login.Options
+	insecure     bool
+	timeout      float64 // seconds
+	db           int
+	resp3        bool
+	followMoved  bool
 
 	command       []string
 	lastFromStdin bool
@@ -68,7 +68,7 @@ func (o *Options) flags() *pflag.FlagSet {
 	fs.StringVarP(&o.host, "host", "h", "127.0.0.1", "the server's `host`")
 	fs.Uint16VarP(&o.port, "port", "p", 6379, "the server's `port`")
 	fs.StringVarP(&o.socket, "socket", "s", "", "`path` of the server's Unix socket")
-	fs.StringVarP(&o.url, "url", "u", "", "`server` as HOST:PORT or redis://[[USER:]PASSWORD@]HOST[:PORT][/DB]")
+	fs.StringP("url", "u", "", "`server` as HOST:PORT or redis://[[USER:]PASSWORD@]HOST[:PORT][/DB]")
 	fs.StringVar(&o.login.User, "user", "", "ACL `user` to log in as")
 	fs.StringVarP(&o.login.Password, "pass", "a", "",
 		"`password`; default: REDISCLI_AUTH, VALKEYCLI_AUTH or KEVY_REQUIREPASS")
@@ -105,8 +105,14 @@ func Parse(args []string, toTerminal bool) (*Options, error) {
 	fs := o.flags()
 	o.raw = !toTerminal
 	err := fs.ParseAll(args, func(f *pflag.Flag, value string) error {
-		if f.Name == "no-raw" { // of --raw and --no-raw the last one counts
+		// As in redis-cli, the last flag counts: "-u redis://host/1 -n 2" means database 2.
+		switch f.Name {
+		case "no-raw":
 			o.raw = false
+		case "pass":
+			o.typedPassword = true
+		case "url":
+			return o.setURL(value)
 		}
 		return fs.Set(f.Name, value)
 	})
@@ -125,32 +131,25 @@ func Parse(args []string, toTerminal bool) (*Options, error) {
 		return nil, err
 	}
 
-	o.command, o.typedPassword = fs.Args(), fs.Changed("pass")
+	o.command = fs.Args()
 	return o, o.findServer()
 }
 
 // findServer sets o.server from the flags and the environment.
 func (o *Options) findServer() (err error) {
 	address := net.JoinHostPort(o.host, strconv.Itoa(int(o.port)))
-	switch {
-	case o.socket != "":
-		address, err = filepath.Abs(o.socket)
-	case o.url != "":
-		address, err = o.plainURL()
-	}
-	if err != nil {
-		return err
+	if o.socket != "" {
+		if address, err = filepath.Abs(o.socket); err != nil {
+			return err
+		}
 	}
 	if o.server, err = o.login.Endpoint(address); err != nil {
 		return err
 	}
 
-	switch {
-	case o.typedPassword:
+	if o.typedPassword {
 		o.server.Password = o.login.Password
-	case strings.Contains(o.url, "@"):
-		o.typedPassword = true
-	default:
+	} else {
 		o.server.Password = cmp.Or(os.Getenv("REDISCLI_AUTH"), os.Getenv("VALKEYCLI_AUTH"), o.server.Password)
 	}
 
@@ -160,9 +159,45 @@ func (o *Options) findServer() (err error) {
 	return nil
 }
 
+// setURL sets the options that a URL names, and leaves the others as they are.
+func (o *Options) setURL(url string) error {
+	if url == "" {
+		return nil
+	}
+	url, err := o.plainURL(url)
+	if err != nil {
+		return err
+	}
+	named, err := o.login.OtherEndpoint(url)
+	if err != nil {
+		return err
+	}
+	o.login.TLS = o.login.TLS || named.Dial != nil
+	at := strings.LastIndex(url, "@")
+	if at >= 0 {
+		o.login.User, o.login.Password = cmp.Or(named.User, o.login.User), named.Password
+		o.typedPassword = true
+	}
+	if filepath.IsAbs(named.Addr) {
+		o.socket = named.Addr
+		return nil
+	}
+
+	var port string
+	o.host, port, err = net.SplitHostPort(named.Addr)
+	if err != nil || !strings.Contains(url[at+1:], ":"+port) {
+		return err
+	}
+	number, err := strconv.ParseUint(port, 10, 16)
+	o.port = uint16(number)
+	return err
+}
+
 // plainURL returns the URL as package login reads it, and takes the database from it.
-func (o *Options) plainURL() (url string, err error) {
-	url = o.url
+func (o *Options) plainURL(url string) (_ string, err error) {
+	if strings.HasSuffix(url, "/0") { // DatabaseIn names only the others
+		o.db = 0
+	}
 	if db := login.DatabaseIn(url); db != "" {
 		url = url[:strings.LastIndex(url, "/"+db)]
 		o.db, err = strconv.Atoi(db)

@@ -74,6 +74,10 @@ func TestSameAsRedisCLI(t *testing.T) {
 			compare(mode+line, "two\x00\nlines\n")
 		}
 	}
+	for _, line := range []string{"-u redis://127.0.0.1/1 -n 2", "-n 2 -u redis://127.0.0.1/0"} {
+		compare(line+" INCR chosen", "")
+		compare("-n 2 GET chosen", "")
+	}
 	compare("SHUTDOWN NOSAVE", "")
 	t.Logf("%d commands", len(commands))
 }
@@ -96,6 +100,9 @@ func TestClient(t *testing.T) {
 		{"-n 99 FLUSHDB", outcome{1, "", "SELECT 99 failed"}},
 		{"--no-raw LRANGE l 0 -1", outcome{0, "1) \"a\"\n2) \"-1\"\n", ""}},
 		{"-u redis://secret@" + s.Addr + "/3 DBSIZE", outcome{0, "0\n", "Warning"}},
+		{"-u redis://" + s.Addr + "/3 -n 0 DBSIZE", outcome{0, "1\n", ""}},
+		{"-n 3 -u redis://" + s.Addr + "/0 DBSIZE", outcome{0, "1\n", ""}},
+		{"-a wrong -u redis://secret@" + s.Addr + " DBSIZE", outcome{0, "1\n", ""}},
 		{"--addr " + s.Addr + " DBSIZE", outcome{0, "1\n", ""}},
 		{"-s " + socket, outcome{0, "PONG\n", ""}},
 		{withTLS + " --cacert " + cert, outcome{0, "PONG\n", ""}},
