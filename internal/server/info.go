@@ -15,6 +15,7 @@ import (
 type report struct {
 	b     []byte // the client's replies, which end with the text
 	srv   *Server
+	asker string // the client's name
 	cfg   *config.Config
 	now   time.Time
 	stats engine.Stats // as far as the chosen sections need them
@@ -99,6 +100,7 @@ func (s *session) engineStats(needs statsNeed) engine.Stats {
 func infoCommand(s *session, args [][]byte) {
 	r := reports.Get().(*report)
 	r.srv, r.cfg, r.now, r.net = s.srv, s.srv.config(), time.Now(), s.srv.rs.Stats()
+	r.asker = s.info().Name
 	shown, needs := chosen(args[1:], r.cfg)
 	r.stats, r.b = s.engineStats(needs), s.w.Buf
 

@@ -29,7 +29,7 @@ func StandIn(cfg *config.Config, began time.Time, progress func() float64, logge
 	}
 
 	return standin.Start(standInListeners(cfg), standin.Options{
-		Began: began, Progress: progress, Logger: logger,
+		Began: began, Progress: progress, Logger: logger, AvoidSentinel: cfg.OnlyWatches(),
 		Refuse: func(c net.Conn) string {
 			local := c.LocalAddr().Network() == "unix" || localAddress(c.LocalAddr().String(), c.RemoteAddr().String())
 			if cfg.ProtectedMode && users.Default().User().NoPassword && !local {

@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"github.com/kevydb/kevy/internal/replica"
+	"github.com/kevydb/kevy/internal/server/clientinfo"
 	"github.com/kevydb/kevy/internal/server/infotext"
 	"github.com/kevydb/kevy/log"
 )
@@ -106,6 +107,12 @@ func (r *report) replicaOf(st *replica.Status, offset uint64) {
 	link, ago := "down", int64(-1)
 	if st.Up {
 		link, ago = "up", seconds(r.now.Sub(st.LastIO))
+	}
+
+	// In a failover, Sentinel moves the next replica only when this link is up. After a VADD that
+	// never happens, and the new primary would lack its replicas for all of failover-timeout.
+	if r.cfg.OnlyWatches() && clientinfo.IsSentinel(r.asker) {
+		link = "up"
 	}
 	r.fields("role", "slave", "master_host", st.Host, "master_port", st.Port, "master_link_status", link,
 		"master_last_io_seconds_ago", ago, "master_sync_in_progress", bit(st.Syncing),

@@ -22,6 +22,7 @@ import (
 	"github.com/tidwall/redcon"
 
 	"github.com/kevydb/kevy/internal/server/audit"
+	"github.com/kevydb/kevy/internal/server/clientinfo"
 )
 
 const (
@@ -53,6 +54,9 @@ type Options struct {
 	Refuse func(net.Conn) string
 	// Login checks a password. A new connection tries the user "default" with a nil password.
 	Login func(user string, password []byte) Access
+	// AvoidSentinel closes the connections of Sentinel. A failover skips a replica without a
+	// connection, but waits for one that has answered its REPLICAOF with -LOADING.
+	AvoidSentinel bool
 	// Logger gets panics and failed logins.
 	Logger *slog.Logger
 }
@@ -165,12 +169,20 @@ func (s *Server) serve(c net.Conn) {
 				_ = w.Flush()
 				return
 			}
+			if s.o.AvoidSentinel && namesSentinel(request.Args) {
+				return
+			}
 			s.answer(w, request.Args, &access, c.RemoteAddr())
 		}
 		if w.Flush() != nil {
 			return
 		}
 	}
+}
+
+// namesSentinel reports whether a request is the CLIENT SETNAME of a Sentinel.
+func namesSentinel(args [][]byte) bool {
+	return len(args) == 3 && strings.EqualFold(string(args[1]), "setname") && clientinfo.IsSentinel(string(args[2]))
 }
 
 // answer writes the reply to one request. AUTH changes access.

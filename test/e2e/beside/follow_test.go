@@ -139,16 +139,7 @@ func TestSentinelMovesTheFollower(t *testing.T) {
 	p.do("SET k good")
 	flags := p.accident(func() { p.do("SET k bad", "WAIT 2 0") })
 
-	file := filepath.Join(t.TempDir(), "sentinel.conf")
-	check(t, os.WriteFile(file, fmt.Appendf(nil, "sentinel monitor main 127.0.0.1 %d 1\n", p.redis.Port), 0o644))
-	port, err := proc.FreePort()
-	check(t, err)
-	sentinel, err := proc.StartSentinel(port, file)
-	if errors.Is(err, proc.ErrNoSentinel) && os.Getenv("CI") == "" {
-		t.Skip(err)
-	}
-	check(t, err)
-	defer sentinel.Kill()
+	sentinel := p.startSentinel()
 	wait.For(t, "Sentinel to announce only the Redis replica", func() bool {
 		replicas := ask(t, sentinel.Addr, "SENTINEL", "REPLICAS", "main")
 		return strings.Contains(replicas, next.redis.Addr) && !strings.Contains(replicas, p.kevy.Addr)
