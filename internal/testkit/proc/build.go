@@ -3,11 +3,15 @@ package proc
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
 // ErrNoRedis says that there is no redis-server on this machine.
@@ -46,28 +50,59 @@ func Kevy() (string, error) {
 	return built.binary, built.err
 }
 
+// build gives this process a copy of the binary in the checkout's folder bin/test. The tests of all
+// packages share that binary, and go build links it only if it is out of date. The copy stays the
+// same when the source changes during a test.
 func build() error {
 	root, err := moduleRoot()
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp("", "kevy-bin-")
+	dependOnSource(root)
+	if built.dir, err = os.MkdirTemp("", "kevy-bin-"); err != nil {
+		return err
+	}
+	shared := filepath.Join(root, "bin", "test")
+	if os.MkdirAll(shared, 0o755) != nil || unix.Access(shared, unix.W_OK) != nil {
+		shared = built.dir // the source is read-only, as in Go's module cache
+	}
+	lock, err := os.Open(shared)
 	if err != nil {
 		return err
 	}
-	built.dir = dir
-	bin := filepath.Join(dir, "kevy")
-	args := []string{"build", "-o", bin}
+	defer lock.Close()
+	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX); err != nil {
+		return fmt.Errorf("proc: locking %s: %w", shared, err)
+	}
+
+	// Another process makes the copy. A child that a parallel test starts would inherit a file that
+	// this process writes, and the binary's start would fail with "text file is busy".
+	original, own := filepath.Join(shared, "kevy-shared"), filepath.Join(built.dir, "kevy")
+	compile := []string{"go", "build", "-o", original}
 	if os.Getenv("TESTKIT_RACE") == "1" {
-		args = append(args, "-race")
+		compile = append(compile, "-race")
 	}
-	cmd := exec.Command("go", append(args, "./cmd/kevy")...)
-	cmd.Dir = root
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("proc: building kevy: %w\n%s", err, out)
+	for _, args := range [][]string{append(compile, "./cmd/kevy"), {"cp", original, own}} {
+		cmd := exec.Command(args[0], args[1:]...)
+		cmd.Dir = root
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return fmt.Errorf("proc: building kevy: %w\n%s", err, out)
+		}
 	}
-	built.binary = bin
+	built.binary = own
 	return nil
+}
+
+// dependOnSource lists the folders of the source. go test notes that, and does not reuse the test's
+// result after one of their files has changed. A test that starts the binary need not import the
+// server's packages, so go test would otherwise report "ok (cached)" after a change to the server.
+func dependOnSource(root string) {
+	_ = fs.WalkDir(os.DirFS(root), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && entry.IsDir() && slices.Contains([]string{".git", "bin", "dist", "test"}, name) {
+			return fs.SkipDir
+		}
+		return nil
+	})
 }
 
 // startDir is read at the start, because a test may change its directory.
