@@ -115,7 +115,7 @@ var otherStores = flag.Bool("manual.stores", false, "TestBenchmarkCommands runs 
 // TestBenchmarkCommands runs each command in docs/reference/benchmarks.md. BENCH_SHORT=1 makes them
 // short.
 func TestBenchmarkCommands(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	root, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
@@ -135,7 +135,8 @@ func TestBenchmarkCommands(t *testing.T) {
 			t.Parallel()
 			p := newDocPage(t)
 			p.env = append(p.env, "BENCH_SHORT=1")
-			out, err := p.command(jobsEnd + p.awaited("./kevy 2>/dev/null &") + "\ncd " + root + "\n" + command).CombinedOutput()
+			const server = "./kevy 2>/dev/null &\nuntil ./kevy ping 2>/dev/null; do sleep 0.1; done\n"
+			out, err := p.command(jobsEnd + server + "cd " + root + "\n" + command).CombinedOutput()
 			if err != nil || !regexp.MustCompile(`\d`).Match(out) {
 				t.Errorf("%v\n%s", err, out)
 			}

@@ -48,8 +48,8 @@ func newDocPage(t *testing.T) *docPage {
 	}
 	p.script("kevy", fmt.Sprintf(`case "$* " in
 cli*) shift; [ ! -f /dev/stdout ] || set -- --no-raw "$@"; exec %[1]s cli -p %[2]d "$@";;
-feed*"--addr "*|undo*"--addr "*|history*"--addr "*|"feed relay"*) exec %[1]s "$@";;
-feed*|undo*|history*) exec %[1]s "$@" --addr 127.0.0.1:%[2]d;;
+feed*"--addr "*|undo*"--addr "*|history*"--addr "*|ping*"--addr "*|"feed relay"*) exec %[1]s "$@";;
+feed*|undo*|history*|ping*) exec %[1]s "$@" --addr 127.0.0.1:%[2]d;;
 diff*|verify*) %[1]s "$@" || [ $? = 4 ]; exit;; # 4: there are differences, or damage
 "cluster status"*) %[1]s "$@" || [ $? -ge 3 ]; exit;; # 3 and 4: a problem, which a busy machine can cause
 [a-z]*|--help*|--version*|*"--port "*) exec %[1]s "$@";;
@@ -151,7 +151,8 @@ const needsSink = "<!-- test/relay runs this section -->"
 const needsPackages = "<!-- test/packages/run runs the rest of this page -->"
 
 // walk runs all blocks of a page in one shell, in their order, and compares what they print with
-// what the page shows. The time 10:42 in a command stands for the variable moment.
+// what the page shows. The time 10:42 in a command stands for the variable moment. A page that
+// starts a server has to wait for it, as it must for a reader who pastes the block.
 func (p *docPage) walk(name string) {
 	p.t.Helper()
 	text, _, _ := strings.Cut(readPage(p.t, name), needsPackages)
@@ -175,7 +176,7 @@ func (p *docPage) walk(name string) {
 	steps := steps(strings.NewReplacer(ports...).Replace(strings.Join(sections, "\n## ")))
 	script := jobsEnd
 	for i, s := range steps {
-		script += fmt.Sprintf("exec >%s/step-%d\n%s", p.bin, i, p.awaited(strings.ReplaceAll(s.commands, "10:42", "$moment")))
+		script += fmt.Sprintf("exec >%s/step-%d\n%s", p.bin, i, strings.ReplaceAll(s.commands, "10:42", "$moment"))
 	}
 	if out, err := p.command(script).CombinedOutput(); err != nil {
 		p.t.Errorf("%s: %v\n%s", name, err, out)
@@ -203,26 +204,6 @@ func (p *docPage) nodePorts() (pairs []string) {
 	return pairs
 }
 
-var (
-	inBackground = regexp.MustCompile(`(?m)^(.*) &$`)
-	portFlag     = regexp.MustCompile(`--port (\d+)`)
-	cliPassword  = regexp.MustCompile(`REDISCLI_AUTH=\S+ `)
-)
-
-// awaited lets the commands after one in the background wait until the server listens and has
-// loaded its data.
-func (p *docPage) awaited(block string) string {
-	return inBackground.ReplaceAllStringFunc(block, func(line string) string {
-		port := fmt.Sprint(p.port)
-		if m := portFlag.FindStringSubmatch(line); m != nil {
-			port = m[1]
-		}
-		listens := fmt.Sprintf("(exec 3<>/dev/tcp/127.0.0.1/%s) 2>/dev/null", port)
-		loads := fmt.Sprintf("%sredis-cli -p %s PING 2>&1 | grep -q LOADING", cliPassword.FindString(block), port)
-		return fmt.Sprintf("%s\nfor i in $(seq 200); do %s && ! %s && break; sleep 0.05; done", line, listens, loads)
-	})
-}
-
 // sameEachTime takes out of an output what differs from run to run: generations, times,
 // checksums, IDs of undos and positions of the feed.
 func sameEachTime(out string) string {
@@ -243,6 +224,9 @@ func manualPages(t *testing.T) []string {
 // ownTests are the pages whose commands another test than TestManual runs.
 var ownTests = []string{"README.md", benchmarksPage}
 
+// runsMake finds the command that compiles kevy and its dependencies again, with the CPU profile.
+var runsMake = regexp.MustCompile(`(?m)^make *(#.*)?$`)
+
 // TestManual runs the commands of each page of the manual, in their order and on default settings.
 // A new page in docs/guides or docs/reference needs no entry here.
 func TestManual(t *testing.T) {
@@ -253,6 +237,9 @@ func TestManual(t *testing.T) {
 			continue
 		}
 		t.Run(strings.TrimSuffix(filepath.Base(name), ".md"), func(t *testing.T) {
+			if runsMake.MatchString(text) {
+				tier.Full(t)
+			}
 			t.Parallel()
 			if _, err := exec.LookPath("redis-server"); err != nil && strings.Contains(text, "\nredis-server ") {
 				t.Skip("redis-server is not installed (apt-get install redis-server)")

@@ -26,8 +26,8 @@ func TestReadme(t *testing.T) {
 	}
 	p := newDocPage(t)
 	_, serve, _ := strings.Cut(install[0], " && ./kevy") // TestReadmeBuild runs what comes before
-	server := p.background("./kevy"+serve, "ping", "PONG")
-	tail := p.background(strings.TrimSuffix(first[0], " &\n"), "client list", "cmd=feed.follow")
+	server, _ := p.background("./kevy"+serve, "ping", "PONG")
+	tail, job := p.background(strings.TrimSuffix(first[0], " &\n"), "client list", "cmd=feed.follow")
 	p.run(first[1])
 	_, shown, _ := strings.Cut(readPage(t, "README.md"), "```text\n")
 	shown, _, _ = strings.Cut(shown, "```")
@@ -57,7 +57,8 @@ func TestReadme(t *testing.T) {
 	}
 
 	_, port := proc.KevyAndPort(t)
-	p.run(strings.ReplaceAll(first[4], "6390", fmt.Sprint(port)))
+	p.run(strings.NewReplacer("6390", fmt.Sprint(port), "$!", fmt.Sprint(job)).Replace(first[4]))
+	wait.For(t, "the feed's end", func() bool { return !strings.Contains(p.run("redis-cli client list"), "feed.follow") })
 	page, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d", port))
 	if err != nil {
 		t.Fatal(err)
@@ -77,7 +78,7 @@ func TestReadme(t *testing.T) {
 func TestReadmeRecipe(t *testing.T) {
 	shown := docBlocks(t, "../../../README.md")["In other systems"]
 	recipe := docBlocks(t, "../../../docs/guides/relay.md")["Keep a SQL table"]
-	if len(shown) != 1 || shown[0] != strings.Join(recipe, "") {
+	if len(shown) == 0 || !slices.Equal(shown, recipe) {
 		t.Errorf("the README shows %q, and the recipe is %q", shown, recipe)
 	}
 }
@@ -86,10 +87,7 @@ func TestReadmeRecipe(t *testing.T) {
 func TestReadmeBuild(t *testing.T) {
 	tier.Long(t)
 	build, _, _ := strings.Cut(docBlocks(t, "../../../README.md")["Install and run"][0], " && ./kevy")
-
-	// With the flags of make, this test shares its compiled packages with the tests that run make.
-	const flags = `export CGO_ENABLED=0 GOFLAGS="$GOFLAGS -trimpath -pgo=cmd/kevy/server.pgo"; `
-	if out := newDocPage(t).run(flags + build + "\n$PWD/kevy version"); !strings.Contains(out, "(commit ") {
+	if out := newDocPage(t).run(build + "\n$PWD/kevy version"); !strings.Contains(out, "(commit ") {
 		t.Errorf("kevy version prints\n%s", out)
 	}
 }
@@ -117,9 +115,10 @@ func docBlocks(t *testing.T, name string) map[string][]string {
 	return blocks
 }
 
-// background starts a command that runs until the test ends, and returns its output. As somebody
-// who types would, it waits until the command is ready: until redis-cli's answer to ask has want.
-func (p *docPage) background(line, ask, want string) *proc.Output {
+// background starts a command that runs until the test ends, and returns its output and process id.
+// As somebody who types would, it waits until the command is ready: until redis-cli's answer to ask
+// has want.
+func (p *docPage) background(line, ask, want string) (*proc.Output, int) {
 	p.t.Helper()
 	out := new(proc.Output)
 	cmd := p.command("exec " + line)
@@ -135,7 +134,7 @@ func (p *docPage) background(line, ask, want string) *proc.Output {
 		answer, _ := p.command("redis-cli " + ask).Output()
 		return strings.Contains(string(answer), want)
 	})
-	return out
+	return out, cmd.Process.Pid
 }
 
 // TestMirrorProgram runs the mirror of docs/guides/go.md next to a server.
