@@ -59,6 +59,10 @@ type Options struct {
 	// segment is kept beyond the next snapshot. Safe for concurrent use; nil: always true.
 	WantsSealing func() bool
 
+	// SealsEarly reports whether Maintain ignores SealAfter, because the log is short of space. Safe
+	// for concurrent use; nil: never.
+	SealsEarly func() bool
+
 	// Background runs work that takes CPU for long and can wait, such as sealing. It returns when
 	// fn has returned. fn calls giveWay after each small piece of work. nil: fn just runs.
 	Background func(fn func(giveWay func()))

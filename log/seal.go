@@ -90,6 +90,9 @@ func (d *Dir) sealDue() (pause time.Duration) {
 		return maintenancePause
 	}
 	before := d.o.Now() - d.o.SealAfter.Milliseconds()
+	if d.o.SealsEarly != nil && d.o.SealsEarly() {
+		before = math.MaxInt64
+	}
 	if _, err := d.seal(before); err != nil && !errors.Is(err, errSealAborted) {
 		d.o.Logger.Warn("log segments can't be compressed", "err", err)
 	}

@@ -51,21 +51,8 @@
 //
 // # Which sets are kept
 //
-// Plan decides which sets are kept, from what is on disk (keep.go). Removing a set is one rename,
-// so after a crash the same plan is made again for the rest. These sets stay:
-//
-//   - the set that the manifest names
-//   - the newest ones, as many as snapshot-keep says. The default is 2, so one bad block in the
-//     newest set does not lose everything.
-//   - those younger than snapshot-keep-time
-//   - for a window of the log that must be restorable (log-keep-time, log-keep-bytes,
-//     history-keep-time): the newest set that is old enough for the window to begin with it, and
-//     after it about one in each eighth of the window. So a restore need not read the whole window.
-//     The log is pinned from the first of these sets on.
-//   - those that cannot be read
-//
-// The window of history-keep-time also has a limit on its size, history-max-size. Two things count
-// against the limit: the log before the newest set, and the sets that are kept only for this
-// window. The window begins with the oldest set for which both fit, or with the empty store. It
-// spans at most 512 generations.
+// The server decides which sets are kept from what is on disk (internal/engine/retention). Removing
+// a set is one rename, so after a crash the same plan is made again for the rest. By default the
+// two newest sets stay, so one bad block in the newest does not lose everything. A set that can't
+// be read stays too.
 package snapshot

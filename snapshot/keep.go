@@ -71,6 +71,9 @@ type Decision struct {
 // the log before the window's set, as far as that log can be restored.
 //
 // REQUIRES: sets are in the order of their ids.
+//
+// Deprecated: kevy no longer decides with Plan, which keeps no steps and no moments when History
+// does not fit. Use "kevy snapshot prune".
 func Plan(sets []Candidate, k Keep, nowMS int64) (plan []Decision, window int, short bool) {
 	window, short = windowStart(sets, k.LogTime, k.LogBytes, nowMS)
 	left := int64(math.MaxInt64) // bytes that sets within the window may take

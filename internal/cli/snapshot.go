@@ -337,8 +337,8 @@ func (o *snapshotOptions) pruneDir(chosen engine.Chosen) (plan []snapshot.Decisi
 	policy := stored.Complete(o.policy, chosen)
 	policy.LogKeepTime = max(policy.LogKeepTime, policy.History)
 
-	plan, _, unreadable, err := engine.PlanPrune(fsys, dir, policy, time.Now().UnixMilli())
-	if err = errors.Join(unreadable, err); err != nil || o.dryRun {
+	plan, err = engine.PlanPrune(fsys, dir, policy, time.Now().UnixMilli())
+	if err != nil || o.dryRun {
 		return plan, err
 	}
 	return plan, engine.CarryOut(nil, removal.Retention, fsys, at, plan)

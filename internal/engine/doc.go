@@ -3,7 +3,8 @@
 //
 // The packages in this folder:
 //
-//	aside  the former directories: history that the log itself can't keep
+//	aside      the former directories: history that the log itself can't keep
+//	retention  decides which snapshot sets and how much log stay
 //
 // # Ownership
 //
@@ -248,7 +249,8 @@
 //
 // # Keeping history
 //
-// Each removal passes a removal.Gate with its reason (keep_reasons.go).
+// Package retention decides what stays. The engine collects its facts (keep_plan.go) and carries
+// the plan out (snapshot_prune.go). Each removal passes a removal.Gate with its reason.
 //
 //   - The directory stores its Retention. Only the store's owner changes it, and only by a choice.
 //   - A full copy or a rewind replaces the log, and a log holds only some hundred generations. What
@@ -368,7 +370,7 @@
 //	large_                groups that are prepared without locks
 //	keys_                 waiting for keys, expiry, eviction, notifications
 //	snapshot_             frozen views; writing, loading and removing snapshot sets
-//	keep_                 the stored retention, former directories, the limit on age
+//	keep_                 facts and settings of retention; former directories; the limit on age
 //	readonly              opening a directory without changing it
 //	forget_               removing all history before a point
 //	space_                what happens when the disk becomes full

@@ -38,6 +38,8 @@ type Options struct {
 	// earlier start has left that pin, Open sets one that keeps everything, before anything is
 	// removed from the log.
 	PinFor string
+	// AuditHold is in force from the start, until the first call of Engine.HoldForAudit.
+	AuditHold []log.Cursor
 	// DigestSets records the digest of all keys in each snapshot set. That takes a pass over the
 	// keys while the views are open. So it is for tools, where nobody writes meanwhile.
 	DigestSets bool
@@ -146,7 +148,7 @@ func Open(o Options) (*Engine, *Report, error) {
 		return nil, nil, fmt.Errorf("engine: shards = %d: at most %d", o.Log.Shards, MaxShards)
 	}
 	o.Log.Now, o.Log.Logger, o.Log.Background = e.now, e.logger, inBackground
-	o.Log.WantsSealing = e.checkpoint.keepsLog.Load
+	o.Log.WantsSealing, o.Log.SealsEarly = e.checkpoint.keepsLog.Load, e.checkpoint.crowded.Load
 	e.gate = removal.NewGate(e.logger)
 	if !o.Log.Ephemeral {
 		o.Log.Gate, o.Log.DropReason = e.gate, e.checkpoint.dropReason

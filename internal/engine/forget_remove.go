@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
@@ -67,19 +68,23 @@ func (e *Engine) AwaitHorizon() (err error) {
 // SaveAtNewSegments ends the newest segment of each shard, and then takes a snapshot. So the new
 // set needs no segment with a frame from before the call.
 func (e *Engine) SaveAtNewSegments() error {
-	if err := e.checkpoint.awaitPrune(); err != nil { // keeps a rewind or a full copy away
-		return err
-	}
-	err := e.Dir().EndSegments()
-	if err != nil {
-		// A steady stream of groups over several shards can be in the way. Under the locks none is.
-		err = e.endSegmentsLocked()
-	}
-	e.checkpoint.endPrune()
-	if err != nil {
+	if err := e.checkpoint.endSegments(); err != nil {
 		return err
 	}
 	return e.SaveAfter()
+}
+
+// endSegments ends the newest segment of each shard.
+func (c *checkpointer) endSegments() error {
+	if err := c.awaitPrune(); err != nil { // keeps a rewind or a full copy away
+		return err
+	}
+	defer c.endPrune()
+	if c.e.Dir().EndSegments() == nil {
+		return nil
+	}
+	// A steady stream of groups over several shards can be in the way. Under the locks none is.
+	return c.e.endSegmentsLocked()
 }
 
 func (e *Engine) endSegmentsLocked() error {
@@ -128,7 +133,7 @@ func (e *Engine) removeBefore(before []log.Cursor) (h Horizon, done bool, err er
 	defer c.pinWindow()
 
 	// The sets go first, so that no set stays without its log.
-	if err := e.removeSets(sets, h.Cursors); err != nil {
+	if err := c.forgetSets(h.Cursors); err != nil {
 		return h, false, err
 	}
 	if err := e.formers.forget(&e.forgetter.status.Load().forgetRecord, h.TimeMS); err != nil {
@@ -173,25 +178,34 @@ func isDamage(err error) bool {
 	return errors.Is(err, snapshot.ErrCorrupt) || errors.Is(err, snapshot.ErrVersion) || errors.Is(err, fs.ErrNotExist)
 }
 
-// removeSets durably removes all snapshot sets except those that lead on from the horizon or later.
+// forgetSets durably removes all snapshot sets except those that lead on from the horizon or later.
 // Unfinished sets go too, and damaged ones, whose age is not known.
 // REQUIRES: the right that beginPrune gives.
-func (e *Engine) removeSets(sets []snapshot.Candidate, horizon []log.Cursor) error {
-	data := e.Dir().Path()
+func (c *checkpointer) forgetSets(horizon []log.Cursor) error {
+	e, data := c.e, c.e.Dir().Path()
+	w, _, err := c.plan(c.with(func(p *SnapshotPolicy) {
+		p.limit = func(in *retention.Input) retention.Limit { return retention.Erasure(in.Sets, horizon) }
+	}))
+	if err != nil {
+		return err
+	}
+	isRoutine := func(r retention.Removal) bool { return r.Reason != removal.Forget }
+	if err := c.remove(slices.DeleteFunc(w.Removals, isRoutine)); err != nil {
+		return err
+	}
+
+	// The plan knows only the sets that could be read.
 	inUse, _ := e.Dir().Snapshot()
 	ids, err := snapshot.List(e.fs, data)
 	if err != nil {
 		return err
 	}
 	for _, id := range ids {
-		i := slices.IndexFunc(sets, func(s snapshot.Candidate) bool { return s.ID == id })
-		if id == inUse || i >= 0 && sets[i].Reachable && log.AtOrAfter(sets[i].Cursors(), horizon) {
+		if id == inUse || slices.ContainsFunc(w.Decisions, func(d snapshot.Decision) bool { return d.ID == id }) {
 			continue
 		}
-		if i < 0 {
-			if _, err := snapshot.ReadSet(e.fs, data, id); !isDamage(err) {
-				return errors.Join(errors.New("snapshot set "+id+" could not be read"), err)
-			}
+		if _, err := snapshot.ReadSet(e.fs, data, id); !isDamage(err) {
+			return errors.Join(errors.New("snapshot set "+id+" could not be read"), err)
 		}
 		if err := e.removeSet(removal.Forget, id); err != nil {
 			return err

@@ -3,14 +3,13 @@ package engine
 import (
 	"cmp"
 	"errors"
-	"math"
-	"slices"
 	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine/aside"
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
@@ -106,7 +105,7 @@ func (a *ager) pass(keep time.Duration, limit removal.AgeLimit) error {
 
 	// A failed snapshot must not keep what an earlier one allows to remove.
 	var saveErr error
-	if _, inUse := e.Dir().Snapshot(); segmentsOf(e.Dir()).oldestFrom(inUse) <= now-limit.StepMS() {
+	if _, inUse := e.Dir().Snapshot(); retention.SegmentsOf(e.Dir()).OldestFrom(inUse) <= now-limit.StepMS() {
 		saveErr = e.SaveAtNewSegments()
 	}
 	oldest, ownErr := a.ageDirectory()
@@ -203,7 +202,7 @@ func (a *ager) shortenFormer(f *aside.Former, cutoffMS int64) (err error) {
 // says that for a set that leads into the log. For another set it is the set's own time.
 func (a *ager) oldestIn(dir *log.Dir) (ms int64, err error) {
 	stranded, err := a.strandedSets(dir)
-	ms = segmentsOf(dir).oldestFrom(nil)
+	ms = retention.SegmentsOf(dir).OldestFrom(nil)
 	for _, setMS := range stranded {
 		ms = min(ms, setMS)
 	}
@@ -233,12 +232,12 @@ func (a *ager) strandedSets(dir *log.Dir) (map[string]int64, error) {
 // their log. It returns errNoHorizon if no set can do without these segments.
 func (a *ager) dropBefore(dir *log.Dir, cutoffMS int64) error {
 	e := a.e
-	if segments := segmentsOf(dir); segments.oldestFrom(nil) < cutoffMS {
+	if segments := retention.SegmentsOf(dir); segments.OldestFrom(nil) < cutoffMS {
 		sets, _, err := candidates(e.fs, dir)
 		if err != nil {
 			return err
 		}
-		before := segments.after(cutoffMS)
+		before := segments.After(cutoffMS)
 		if _, err := horizonSet(e.fs, dir, sets, before, &a.checked); err != nil {
 			return err
 		}
@@ -254,88 +253,4 @@ func (a *ager) dropBefore(dir *log.Dir, cutoffMS int64) error {
 		}
 	}
 	return err
-}
-
-// segmentLists has the segments of each shard.
-type segmentLists [][]log.SegmentInfo
-
-func segmentsOf(dir *log.Dir) (lists segmentLists) {
-	for i := range dir.Shards() {
-		lists = append(lists, dir.Log(i).SegmentList())
-	}
-	return lists
-}
-
-// firstFrameMS returns the time of a segment's first frame, or the greatest time if it has none.
-func firstFrameMS(s *log.SegmentInfo) int64 {
-	if s.RawBytes <= log.HeaderBytes {
-		return math.MaxInt64
-	}
-	return cmp.Or(s.FirstMS, s.CreatedMS) // a damaged segment has no FirstMS
-}
-
-// oldestFrom returns the time of the oldest frame in the segments that a set at the cursors needs.
-// With nil cursors, all segments count.
-func (lists segmentLists) oldestFrom(at []log.Cursor) int64 {
-	ms := int64(math.MaxInt64)
-	for shard, list := range lists {
-		for i := range slices.Backward(list) {
-			ms = min(ms, firstFrameMS(&list[i]))
-			if at != nil && !at[shard].Less(list[i].Start) {
-				break
-			}
-		}
-	}
-	return ms
-}
-
-// after returns for each shard the cursor after its last segment with a frame from before a time.
-func (lists segmentLists) after(ms int64) (at []log.Cursor) {
-	for _, list := range lists {
-		c := list[0].Start
-		for i := range list {
-			switch s := &list[i]; {
-			case firstFrameMS(s) >= ms: // this segment may stay
-			case s.Ended:
-				c = list[i+1].Start
-			default:
-				c = log.Cursor{Generation: s.Start.Generation, Offset: s.End}
-			}
-		}
-		at = append(at, c)
-	}
-	return at
-}
-
-// keepSteps changes a plan, so that it keeps the sets with which history will begin when MaxAge
-// removes the segments before them. Without such a set, newer states would go too. room is how many
-// bytes history may take.
-func (a *ager) keepSteps(w *prunePlan, room int64) {
-	limit := removal.AgeLimit(a.e.MaxAge())
-	if limit == 0 || w.hold == nil {
-		return
-	}
-	sets := slices.DeleteFunc(reachable(w.candidates), func(s snapshot.Candidate) bool {
-		return !log.AtOrAfter(s.Cursors(), w.hold)
-	})
-	if len(sets) < 2 {
-		return
-	}
-	room -= sets[0].AllBytes - sets[len(sets)-1].AllBytes
-
-	segments := segmentsOf(a.e.Dir())
-	for len(sets) > 1 {
-		// The next step is the newest set that is old enough when the first one loses its log.
-		firstMS := segments.oldestFrom(sets[0].Cursors())
-		sets = sets[1:]
-		for len(sets) > 1 && sets[1].TimeMS-limit.SlackMS() <= firstMS {
-			sets = sets[1:]
-		}
-
-		room -= sets[0].Bytes()
-		i := slices.IndexFunc(w.sets, func(d snapshot.Decision) bool { return d.ID == sets[0].ID })
-		if room >= 0 && !w.sets[i].Keep {
-			w.sets[i].Keep, w.sets[i].Reason = true, "history-max-age will let history begin with it"
-		}
-	}
 }

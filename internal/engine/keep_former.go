@@ -239,8 +239,8 @@ func (x *formers) beforeFlushesGo(w *prunePlan) error {
 	}
 
 	_, stays := dir.Snapshot()
-	if w.hold != nil {
-		stays = w.hold
+	if w.pin() != nil {
+		stays = w.pin()
 	}
 	if stays == nil { // without a snapshot set the whole log stays
 		return nil
@@ -250,7 +250,11 @@ func (x *formers) beforeFlushesGo(w *prunePlan) error {
 	if len(lineage) == 0 || (len(series) > 0 && !hasPause(lineage, first)) {
 		return nil
 	}
-	if err := x.create(removal.Flushes, part, w.candidates, lineage[len(lineage)-1].TimeMS); err != nil {
+	sets, _, err := candidates(x.e.fs, dir)
+	if err != nil {
+		return err
+	}
+	if err := x.create(removal.Flushes, part, sets, lineage[len(lineage)-1].TimeMS); err != nil {
 		return err
 	}
 	if len(series) < mostSeries {

@@ -2,8 +2,6 @@ package engine
 
 import (
 	"cmp"
-	"math"
-	"slices"
 	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/vfs"
@@ -31,24 +29,6 @@ func (c *checkpointer) dropReason() removal.Reason {
 func (c *checkpointer) dropFor(why removal.Reason) (done func()) {
 	c.reasons.forced.Store(&why)
 	return func() { c.reasons.forced.Store(nil) }
-}
-
-// limitOf returns why history begins with the set at the index window. It lifts one limit after the
-// other, until history would begin earlier.
-func limitOf(sets []snapshot.Candidate, keep snapshot.Keep, nowMS int64, window int) removal.Reason {
-	sets = slices.Clone(sets)
-	for i := range sets {
-		sets[i].Generations = 0
-	}
-	if _, lifted, _ := snapshot.Plan(sets, keep, nowMS); lifted != window {
-		return removal.Flushes
-	}
-
-	keep.Most = math.MaxInt64
-	if _, lifted, _ := snapshot.Plan(sets, keep, nowMS); lifted != window {
-		return removal.Size
-	}
-	return removal.Retention
 }
 
 // removeSet removes a snapshot set of the engine's directory.

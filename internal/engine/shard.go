@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"math"
 	"sync"
 	"sync/atomic"
 
@@ -36,8 +37,10 @@ type shard struct {
 
 	used atomic.Int64 // UsedBytes after the last change; see Engine.UsedNow
 
-	flushed atomic.Bool // a flush was folded that flushBases.mark has not seen yet
-	// unseenLoss is the worst loss by a full copy that flushBases.mark has not seen yet, or nil.
+	// flushedMS is the time of the newest flush that flushBases.holds has not seen yet, or 0. The
+	// greatest time stands for a flush since the start.
+	flushedMS atomic.Int64
+	// unseenLoss is the worst loss by a full copy that flushBases.holds has not seen yet, or nil.
 	unseenLoss atomic.Pointer[copyLoss]
 
 	// cap is where the log's visible watermark is capped, in generation capGen. Guarded by txns.mu.
@@ -87,7 +90,7 @@ func (sh *shard) fold(e *effect.Effect) error {
 	case e.Op == effect.SwapDB:
 		sh.first[sh.id] = sh.ks
 	case isFlush(e.Op):
-		sh.flushed.Store(true)
+		sh.flushedMS.Store(math.MaxInt64)
 	case e.Op == effect.Marker && err == nil:
 		sh.marked()
 	case e.Op == effect.CopyMark:

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
@@ -14,7 +15,8 @@ type SnapshotPolicy struct {
 	Rules []SaveRule
 	// GrowthPercent and GrowthMin take one for the log's growth. It is due when the log since the
 	// newest set has grown by GrowthPercent of the set's frames, and both together are more than
-	// GrowthMin bytes. It is also due after more than 256 generations. 0 percent means never.
+	// GrowthMin bytes. It is also due after more than 256 generations, and for each step of the
+	// history (package retention). 0 percent means never.
 	//
 	// After a snapshot, the next one for growth waits four times as long as the snapshot took,
 	// unless the log grows by four times as much.
@@ -39,7 +41,8 @@ type SnapshotPolicy struct {
 
 	foundMS, foundBytes int64 // see Retention
 
-	noCopyBase bool // the disk is too full to keep a set for nodes that join: see snapshot_copy.go
+	// limit, if not nil, returns one more limit: for a disk that runs short, or for an erasure.
+	limit func(*retention.Input) retention.Limit
 }
 
 // SaveRule is met when at least Changes effects were logged since the newest set and more than
@@ -55,10 +58,6 @@ const (
 	retryMost  = 5 * time.Minute
 	// ageEvery is how often sets and log are removed because of their age.
 	ageEvery = time.Minute
-	// manyGenerations is how many generations may begin after the newest set before another set is
-	// due, however little they hold. Each generation is a file in every shard and a line in the
-	// manifest, which is rewritten after flushes.
-	manyGenerations = 256
 	// After a set, none is taken for the log's growth for restTimes as long as that set took. So
 	// such sets take at most a fifth of the time. The pause ends early if the log grows by
 	// restGrowth times what otherwise makes a set due.
@@ -94,11 +93,13 @@ func (c *checkpointer) pinWindow() {
 		return
 	}
 	w, unreadable, err := c.plan(p)
-	if err = errors.Join(unreadable, err); err == nil {
-		err = c.setPin(p, &w)
+	if err == nil {
+		if unreadable == nil {
+			err = c.setPin(p, &w)
+		}
+		c.noteHistory(&w)
 	}
-	c.noteHistory(&p, w.fromMS)
-	if err != nil {
+	if err = errors.Join(unreadable, err); err != nil {
 		c.e.logger.Error("can't update which part of the log the snapshots need", "error", err)
 	}
 }
@@ -109,8 +110,8 @@ const windowPin = "snapshots"
 // setPin makes the log keep what p says, and pins it where the plan's window begins. Without a
 // window, it removes the pin.
 func (c *checkpointer) setPin(p SnapshotPolicy, w *prunePlan) error {
-	c.reasons.planned.Store(new(w.limit))
-	if w.limit == removal.Flushes && c.dropReason() != removal.Disk {
+	c.reasons.planned.Store(new(w.Reason))
+	if w.Reason == removal.Flushes && c.dropReason() != removal.Disk {
 		if err := c.e.formers.beforeFlushesGo(w); err != nil {
 			return err
 		}
@@ -121,11 +122,18 @@ func (c *checkpointer) setPin(p SnapshotPolicy, w *prunePlan) error {
 	delete(others, windowPin)
 	c.keepsLog.Store(p.History > 0 || p.LogKeepTime > 0 || p.LogKeepBytes > 0 || p.GrowthPercent == 0 || len(others) > 0)
 
+	c.crowded.Store(w.Crowded)
+	c.steps.expect(w.DueBytes)
+
+	// The log knows these two settings by itself, and would keep what a limit takes from them.
+	if p.limit != nil {
+		p.LogKeepBytes, p.LogKeepTime = 0, 0
+	}
 	c.e.Dir().SetKeep(p.LogKeepBytes, p.LogKeepTime)
-	if w.hold == nil {
+	if w.pin() == nil {
 		return c.e.Dir().ClearPin(windowPin)
 	}
-	return c.e.Dir().SetPin(windowPin, w.hold)
+	return c.e.Dir().SetPin(windowPin, w.pin())
 }
 
 // ScheduleSave takes a snapshot as soon as none is being written. It returns at once, and may be
@@ -169,7 +177,7 @@ func (c *checkpointer) auto() {
 		save, next := c.watchSpace()
 		c.round(save)
 		c.e.ager.look()
-		t.Reset(next)
+		t.Reset(c.steps.pause(next))
 		if time.Since(aged) >= ageEvery {
 			aged = time.Now()
 			c.e.retention.save()
@@ -190,6 +198,12 @@ func (c *checkpointer) round(forSpace bool) {
 		}
 		if !ok {
 			kind = RewriteLog
+		}
+
+		// Only whole segments can go, so a step of the history begins new ones. After an error the step
+		// is only longer.
+		if !forSpace && c.steps.isDue(c.e.Dir()) {
+			_ = c.endSegments()
 		}
 	}
 	err := c.e.BGSave(kind)
@@ -213,7 +227,7 @@ func (c *checkpointer) scheduled() (kind SaveKind, ok bool) {
 	return 0, false
 }
 
-// due reports whether a save rule or the log's growth asks for a snapshot.
+// due reports whether a save rule, the log's growth or retention asks for a snapshot.
 func (c *checkpointer) due() (kind SaveKind, ok bool) {
 	c.mu.Lock()
 	p, s, many, rest := c.policy, c.status, c.many, c.restMS
@@ -243,7 +257,7 @@ func (c *checkpointer) due() (kind SaveKind, ok bool) {
 		enough *= historyGrowth
 	}
 	large := grown > 0 && s.BaseBytes+grown > p.GrowthMin && float64(grown) >= enough
-	if p.GrowthPercent > 0 && (large || c.e.generationsSince() > many) {
+	if p.GrowthPercent > 0 && (large || c.e.generationsSince() > many || c.steps.isDue(c.e.Dir())) {
 		return RewriteLog, true
 	}
 	return 0, false

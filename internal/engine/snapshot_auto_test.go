@@ -133,7 +133,7 @@ func TestHistoryPostponesSnapshots(t *testing.T) {
 		for range c.earlier {
 			overwrite(s, 20)
 		}
-		if err := s.E.Save(); err != nil {
+		if err := s.E.SaveAtNewSegments(); err != nil { // so that no step of the history is due
 			t.Fatal(err)
 		}
 		c.policy.GrowthPercent = 90

@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -21,35 +22,26 @@ func (e *Engine) SetArchiveEnds(get func() (ends []log.Cursor, archived bool)) {
 // A set without an ID stands for the empty store before the first frames.
 func (e *Engine) CopyBases() (bases []snapshot.Set) {
 	dir := e.Dir()
-	sets, _, _ := candidates(e.fs, dir) // a set that can't be read is of no use
-	if first := beginning(dir); first != nil {
-		sets = slices.Insert(sets, 0, emptyStore(dir, first))
-	}
-	sets = reachable(sets)
-	for _, s := range slices.Backward(sets[:e.copyBase(dir, sets)+1]) {
-		bases = append(bases, s.Set)
+	w, _, _ := survey(e.fs, dir, &SnapshotPolicy{}, e.now()) // a set that can't be read is of no use
+	for _, s := range slices.Backward(w.in.Sets[:e.copyBase(dir, w.in.Sets)+1]) {
+		if s.Reachable {
+			bases = append(bases, s.Set)
+		}
 	}
 	return bases
 }
 
-func reachable(sets []snapshot.Candidate) []snapshot.Candidate {
-	return slices.DeleteFunc(slices.Clone(sets), func(s snapshot.Candidate) bool { return !s.Reachable })
-}
-
-// copyBase returns the index of the newest set that is old enough, else that of the oldest set, and
-// -1 if there are no sets. REQUIRES: the sets are reachable.
-func (e *Engine) copyBase(dir *log.Dir, sets []snapshot.Candidate) int {
+// copyBase returns the index of the newest reachable set that is old enough, else that of the
+// oldest one, and -1 if there is none.
+func (e *Engine) copyBase(dir *log.Dir, sets retention.Sets) int {
 	var ends []log.Cursor
 	archived := false
 	if get := e.archiveEnds.Load(); get != nil {
 		ends, archived = (*get)()
 	}
-	for i, s := range slices.Backward(sets) {
-		if at := s.Cursors(); e.beforeWindow(dir, at) && (!archived || log.AtOrAfter(ends, at)) {
-			return i
-		}
-	}
-	return min(0, len(sets)-1)
+	return max(sets.After(-1), sets.Newest(func(s *retention.Set) bool {
+		return e.beforeWindow(dir, s.Cursors()) && (!archived || log.AtOrAfter(ends, s.Cursors()))
+	}))
 }
 
 // beforeWindow reports whether a point is before the feed's window on the busiest shard. No node
@@ -74,20 +66,16 @@ func (e *Engine) beforeWindow(dir *log.Dir, point []log.Cursor) bool {
 	return false
 }
 
-// keepCopyBase changes a plan, so that it keeps the copy base and the log after it. The next set
-// stays too, or no set might ever become old enough to replace the base.
-func (e *Engine) keepCopyBase(w *prunePlan) {
-	sets := reachable(w.candidates)
-	base := e.copyBase(e.Dir(), sets)
-	if base < 0 {
-		return
+// copyHolds returns the holds that keep a node's copy base and the log after it. The next set stays
+// too, or no set might ever become old enough to replace the base.
+func (c *checkpointer) copyHolds(sets retention.Sets) []retention.Hold {
+	if !c.e.InGroup() {
+		return nil
 	}
-	if at := sets[base].Cursors(); w.hold == nil || log.AtOrAfter(w.hold, at) {
-		w.hold = at
-	}
-	for _, s := range sets[base:min(base+2, len(sets))] {
-		if i := slices.IndexFunc(w.sets, func(d snapshot.Decision) bool { return d.ID == s.ID }); i >= 0 && !w.sets[i].Keep {
-			w.sets[i].Keep, w.sets[i].Reason = true, "for a node that joins the replica group"
-		}
+	const why = "for a node that joins the replica group"
+	base := c.e.copyBase(c.e.Dir(), sets)
+	return []retention.Hold{
+		{Set: base, Firmness: retention.Firm, Why: why},
+		{Set: sets.After(base), Extent: retention.SetAlone, Firmness: retention.Firm, Why: why},
 	}
 }

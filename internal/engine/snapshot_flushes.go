@@ -1,28 +1,33 @@
 package engine
 
 import (
-	"encoding/json"
+	"errors"
+	"io/fs"
 	"path"
 	"slices"
 	"sync"
 
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log/effect"
-	"github.com/kevydb/kevy/snapshot"
 )
 
-// flushesFile has flushBases.after as JSON. Without the file, history has its usual bound.
+// flushesFile has a flushRecord. Without the file, history has its usual bound.
 const flushesFile = "FLUSHES"
 
-// flushBases remembers which snapshot sets precede a FLUSHALL or FLUSHDB. Users want the state
-// before a flush back more than any other, and its set is the largest thing that history holds. So
-// the default bound on history does not apply to that set while the disk has room.
+// flushRecord lists the flushes before the newest snapshot set.
+type flushRecord struct {
+	Version int               `json:"version"`
+	Flushes []retention.Flush `json:"flushes"`
+}
+
+// flushBases remembers which snapshot sets precede a FLUSHALL or FLUSHDB.
 type flushBases struct {
 	mu     sync.Mutex
-	read   bool    // the file has been read
-	after  []int64 // for each flush, the time of a base before it; ascending
-	saved  []int64 // what the file has
-	baseMS int64   // the time of the newest base at the last call of mark
+	read   bool              // the file has been read
+	all    []retention.Flush // oldest first
+	saved  []retention.Flush // what the file has
+	baseMS int64             // the time of the newest base at the last call of holds
 }
 
 // isFlush reports whether an effect empties a database.
@@ -53,51 +58,61 @@ func emptiedByCopy(shards []*shard) bool {
 	return 2*sum.lost > sum.had
 }
 
-// mark sets BeforeFlush for the sets from which the state before a flush is built. It must see the
-// sets at the start and after each new set, so that it knows between which sets a flush lies.
-// REQUIRES: sets are in the order of their ids.
-func (f *flushBases) mark(e *Engine, sets []snapshot.Candidate) {
-	if len(sets) == 0 {
-		return
+// holds returns the holds on the states before flushes. It must see the sets at the start and after
+// each new set, so that it knows between which sets a flush lies.
+func (f *flushBases) holds(e *Engine, in *retention.Input) (holds []retention.Hold) {
+	if len(in.Sets) == 0 || in.History == 0 {
+		return nil
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	name, newest := path.Join(e.Dir().Path(), flushesFile), sets[len(sets)-1].TimeMS
+	newest := in.Sets[len(in.Sets)-1].TimeMS
 	if !f.read {
-		if b, err := vfs.ReadFile(e.fs, name, 1<<20); err == nil {
-			if text, ok := vfs.CutChecksum(b); ok && json.Unmarshal(text, &f.saved) == nil {
-				f.after = slices.Clone(f.saved)
-			}
-		}
+		f.saved = readFlushes(e, in)
+		f.all = slices.Clone(f.saved)
 		f.read, f.baseMS = true, newest
 	}
 
 	// Every shard logs every flush, so one shard is enough.
-	flushed := e.shards[0].flushed.Swap(false)
-	if emptiedByCopy(e.shards) || flushed {
-		f.after = append(f.after, f.baseMS)
+	flushedMS := min(e.shards[0].flushedMS.Swap(0), in.NowMS)
+	if emptiedByCopy(e.shards) {
+		flushedMS = in.NowMS
+	}
+	if flushedMS != 0 {
+		f.all = append(f.all, retention.Flush{BaseMS: f.baseMS, LastMS: flushedMS})
 	}
 	f.baseMS = newest
-
-	// The set that was newest before a flush may have been thinned out. Then an older one serves. A
-	// flush without any base is forgotten.
-	var kept []int64
-	for i := range sets {
-		sets[i].BeforeFlush = slices.ContainsFunc(f.after, func(ms int64) bool {
-			return sets[i].TimeMS <= ms && (i+1 == len(sets) || ms < sets[i+1].TimeMS)
-		})
-		if sets[i].BeforeFlush {
-			kept = append(kept, sets[i].TimeMS)
-		}
-	}
-	f.after = kept
+	f.all, holds = retention.HoldFlushes(in.Sets, f.all, in.History, in.NowMS)
 
 	// A start finds a flush after the newest set in the log, so that one needs no file. After an
 	// error the next call tries again.
-	older := slices.DeleteFunc(slices.Clone(kept), func(ms int64) bool { return ms == newest })
-	if !slices.Equal(older, f.saved) && vfs.WriteRecord(e.fs, name, older) == nil {
+	older := slices.DeleteFunc(slices.Clone(f.all), func(x retention.Flush) bool { return x.BaseMS == newest })
+	name := path.Join(e.Dir().Path(), flushesFile)
+	if !slices.Equal(older, f.saved) && vfs.ReplaceRecord(e.fs, name, flushRecord{2, older}) == nil {
 		f.saved = older
 	}
+	return holds
+}
+
+// readFlushes reads the file FLUSHES.
+func readFlushes(e *Engine, in *retention.Input) (flushes []retention.Flush) {
+	name := path.Join(e.Dir().Path(), flushesFile)
+	r, err := vfs.ReadRecord[flushRecord](e.fs, name)
+	if err == nil || errors.Is(err, fs.ErrNotExist) {
+		return r.Flushes
+	}
+
+	// Version 1 is a list of the bases' times. Each flush was before the next set.
+	bases, oldErr := vfs.ReadRecord[[]int64](e.fs, name)
+	if oldErr != nil {
+		e.logger.Warn("the states before earlier flushes are no longer exempt from history-max-size", "error", err)
+	}
+	for _, ms := range bases {
+		if next := slices.IndexFunc(in.Sets, func(s retention.Set) bool { return s.TimeMS > ms }); next >= 0 {
+			flushes = append(flushes, retention.Flush{BaseMS: ms, LastMS: in.Sets[next].TimeMS})
+		}
+	}
+	return flushes
 }
 
 // hasRoomForFlushes reports whether the disk has so much free space that the state before a flush

@@ -58,8 +58,8 @@ func (e *Engine) load(rep *Report, limit log.Limit, watched *Loading) error {
 		sh.use(k)
 		sh.dirty = since[i].frames
 		sh.setGrown(since[i].bytes)
-		if since[i].flushed {
-			sh.flushed.Store(true)
+		if since[i].flushedMS != 0 {
+			sh.flushedMS.Store(since[i].flushedMS)
 		}
 		rep.Keys += k.Len()
 		rep.Frames += since[i].frames
@@ -78,9 +78,9 @@ func setErr(id string, err error) error {
 
 // logSize counts the log after a snapshot.
 type logSize struct {
-	frames  uint64
-	bytes   int64
-	flushed bool // one of the frames is a flush
+	frames    uint64
+	bytes     int64
+	flushedMS int64 // the time of the newest flush among the frames, or 0
 }
 
 // loadShard folds one shard: the snapshot, then the log from the snapshot's cursor on, as far as o
@@ -176,7 +176,9 @@ func replay(
 			return since, fmt.Errorf("engine: frame %s: %w", f.Cursor, err)
 		}
 		since.frames++
-		since.flushed = since.flushed || isFlush(ef.Op)
+		if isFlush(ef.Op) {
+			since.flushedMS = f.TimeMS
+		}
 		since.bytes += int64(log.Overhead + len(f.Payload))
 	}
 }

@@ -1,22 +1,14 @@
 package engine
 
 import (
-	"cmp"
 	"errors"
 
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
-
-// keep returns the part of the policy that decides which sets stay.
-func (p *SnapshotPolicy) keep() snapshot.Keep {
-	return snapshot.Keep{
-		Count: p.Keep, Time: p.KeepTime, LogTime: p.LogKeepTime, LogBytes: p.LogKeepBytes, History: p.History,
-		Most: p.HistoryBytes,
-	}
-}
 
 // candidates returns the snapshot sets of a directory in the order of their ids. A set that can't
 // be read is left out, so it is never removed. unreadable says which sets these are, and why.
@@ -72,68 +64,6 @@ func emptyStore(dir *log.Dir, first []log.Cursor) snapshot.Candidate {
 	return candidate(dir, set)
 }
 
-// PlanPrune decides which snapshot sets of a directory stay. The directory may be open for reading
-// only. hold has the cursors from which the log is needed for its window, or is nil if there is no
-// window.
-func PlanPrune(
-	fsys vfs.FS, dir *log.Dir, p SnapshotPolicy, nowMS int64,
-) (plan []snapshot.Decision, hold []log.Cursor, unreadable, err error) {
-	w, unreadable, err := planPrune(fsys, dir, p, nowMS, func([]snapshot.Candidate) {})
-	return w.sets, w.hold, unreadable, err
-}
-
-// prunePlan says what stays in a directory.
-type prunePlan struct {
-	candidates []snapshot.Candidate // what the plan was made for
-
-	sets   []snapshot.Decision
-	hold   []log.Cursor // from there on the log is needed for its window; nil if there is none
-	fromMS int64        // when that window begins, unix ms
-
-	limit removal.Reason // why the window does not begin earlier
-}
-
-// plan decides what stays in the engine's directory.
-func (c *checkpointer) plan(p SnapshotPolicy) (w prunePlan, unreadable, err error) {
-	e := c.e
-	w, unreadable, err = planPrune(e.fs, e.Dir(), p, e.now(), func(sets []snapshot.Candidate) { c.flushes.mark(e, sets) })
-	e.ager.keepSteps(&w, cmp.Or(p.HistoryBytes, usualHistory(e.fs, e.Dir().Path())))
-	if e.InGroup() && !p.noCopyBase {
-		e.keepCopyBase(&w)
-	}
-	return w, unreadable, err
-}
-
-// planPrune decides what stays in a directory. markFlushes sets BeforeFlush where that is known.
-func planPrune(
-	fsys vfs.FS, dir *log.Dir, p SnapshotPolicy, nowMS int64, markFlushes func([]snapshot.Candidate),
-) (w prunePlan, unreadable, err error) {
-	sets, unreadable, err := candidates(fsys, dir)
-	if err != nil {
-		return w, unreadable, err
-	}
-
-	if first := beginning(dir); first != nil {
-		sets = append([]snapshot.Candidate{emptyStore(dir, first)}, sets...)
-	}
-
-	// A bound that the user has set holds for the state before a flush too.
-	keep := p.keep()
-	if p.History > 0 {
-		markFlushes(sets)
-		if p.HistoryBytes == 0 {
-			keep.Most, keep.Flushes = usualHistory(fsys, dir.Path()), hasRoomForFlushes(fsys, dir.Path())
-		}
-	}
-	plan, window, _ := snapshot.Plan(sets, keep, nowMS)
-	w.candidates, w.sets = sets, plan
-	w.limit = limitOf(sets, keep, nowMS, window)
-	if window >= 0 {
-		w.hold, w.fromMS = sets[window].Cursors(), sets[window].TimeMS
-	}
-	return w, unreadable, nil
-}
-
 // beginning returns the cursors of the very first frames, or nil if these are no longer on disk.
 // From them every point can be restored without a snapshot set.
 func beginning(dir *log.Dir) (first []log.Cursor) {
@@ -167,7 +97,7 @@ func (e *Engine) Prune(dry bool, keep func(*SnapshotPolicy)) ([]snapshot.Decisio
 	}
 	if dry {
 		w, unreadable, err := c.plan(c.with(keep))
-		return w.sets, errors.Join(unreadable, err)
+		return w.Decisions, errors.Join(unreadable, err)
 	}
 	if err := c.beginPrune(); err != nil {
 		return nil, err
@@ -225,10 +155,8 @@ func (c *checkpointer) prune(p SnapshotPolicy, giveUp int64) (plan []snapshot.De
 	if err != nil {
 		return nil, 0, errors.Join(unreadable, err)
 	}
-	for _, d := range w.sets {
-		if !d.Keep {
-			freed += d.Bytes
-		}
+	for _, r := range w.Removals {
+		freed += r.Bytes
 	}
 
 	// The pin is part of the manifest, which needs some space. If there is none at all, the sets go
@@ -236,7 +164,7 @@ func (c *checkpointer) prune(p SnapshotPolicy, giveUp int64) (plan []snapshot.De
 	err = c.setPin(p, &w)
 	full := errors.Is(err, log.ErrDiskFull)
 	if full {
-		unreadable = errors.Join(unreadable, CarryOut(e.gate, c.dropReason(), e.fs, e.Dir().Path(), w.sets))
+		unreadable = errors.Join(unreadable, c.remove(w.Removals))
 		err = c.setPin(p, &w)
 	}
 	if err != nil {
@@ -248,10 +176,18 @@ func (c *checkpointer) prune(p SnapshotPolicy, giveUp int64) (plan []snapshot.De
 
 	dropped, err := e.Dir().GiveUpWindow(giveUp)
 	if !full {
-		err = errors.Join(err, CarryOut(e.gate, c.dropReason(), e.fs, e.Dir().Path(), w.sets))
+		err = errors.Join(err, c.remove(w.Removals))
 	}
-	c.noteHistory(&p, w.fromMS)
-	return w.sets, freed + dropped, errors.Join(unreadable, err)
+	c.noteHistory(&w)
+	return w.Decisions, freed + dropped, errors.Join(unreadable, err)
+}
+
+// remove removes the sets that a plan does not keep.
+func (c *checkpointer) remove(removals []retention.Removal) (err error) {
+	for _, r := range removals {
+		err = errors.Join(err, c.e.removeSet(r.Reason, r.ID))
+	}
+	return err
 }
 
 // pruneNow is prune with the policy in force. An error is logged and shown in SaveStatus, and the

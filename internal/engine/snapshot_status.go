@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -77,6 +78,7 @@ type checkpointer struct {
 	progress atomic.Int64 // keys written by the running one
 	cancel   atomic.Bool  // makes the running one stop
 	keepsLog atomic.Bool  // log stays beyond the next snapshot, so compressing it is worth the CPU time
+	crowded  atomic.Bool  // see retention.Plan
 
 	mu     sync.Mutex
 	idle   *sync.Cond // signalled when the running one ends, or when pruning does
@@ -84,13 +86,15 @@ type checkpointer struct {
 	closed bool
 	status SaveStatus
 	policy SnapshotPolicy
-	many   int   // manyGenerations; tests use less
+	many   int   // retention.StepGenerations; tests use less
 	restMS int64 // unix ms until which the log must grow more before a set is due: see restTimes
 
 	pruning sync.Mutex // held while sets and log are removed
 	watch   spaceWatch // owned by auto
 	flushes flushBases
 	reasons dropReasons
+	steps   stepWatch
+	audited atomic.Pointer[[]log.Cursor] // see HoldForAudit; nil before the first call
 
 	wake chan struct{} // wakes auto; nil if auto does not run
 	quit chan struct{}
@@ -101,7 +105,7 @@ type checkpointer struct {
 func (c *checkpointer) init(e *Engine) {
 	c.e = e
 	c.idle = sync.NewCond(&c.mu)
-	c.many = manyGenerations
+	c.many = retention.StepGenerations
 	c.status.LastMS = e.now()
 	if e.opt.Snapshots != nil {
 		c.policy = *e.opt.Snapshots

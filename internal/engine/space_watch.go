@@ -1,10 +1,10 @@
 package engine
 
 import (
-	"math"
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/cadence"
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/snapshot"
@@ -37,6 +37,10 @@ type SpaceStatus struct {
 	// HistoryFromMS is the time (unix ms) since which every state can be restored, or 0 if no
 	// history is asked for. HistoryMost is how many bytes history may take; 0 means any number.
 	HistoryFromMS, HistoryMost int64
+	// HistoryNeeded is the HistoryMost that the whole time would take at the recent rate of writes.
+	HistoryNeeded int64
+	// Moments are the times (unix ms) of the snapshots that stay before HistoryFromMS. Read-only.
+	Moments []int64
 	// HistoryCut is what has made history shorter than asked for: a removal.Reason, or "" if
 	// nothing has.
 	HistoryCut string
@@ -222,26 +226,22 @@ func (c *checkpointer) giveUp(f *spaceFacts, p *spacePlan) (freed int64) {
 	}
 
 	policy := c.with(nil)
-	// LogKeepTime and LogKeepBytes ask for kept history too.
-	policy.History = max(policy.History, policy.LogKeepTime)
-	if policy.LogKeepBytes > 0 {
-		policy.History = math.MaxInt64
+	leave := func(bytes int64, breaks retention.Firmness) {
+		policy.limit = func(in *retention.Input) retention.Limit { return in.Disk(bytes, breaks) }
 	}
-	policy.LogKeepTime, policy.LogKeepBytes = 0, 0
-
-	if policy.History > 0 {
+	if policy.window() > 0 || policy.LogKeepBytes > 0 {
 		need := p.wanted - p.room + p.wanted/4
 		// The feed's window may need log that history gives up. Then more history has to go.
 		for most := f.spare; most > 1 && freed < need; {
 			most = max(1, most-max(need-freed, f.spare/8))
-			policy.HistoryBytes = most
+			leave(most, retention.Named)
 			freed += c.giveUpOne(GivenHistory, policy, 0)
 		}
 	}
 
 	urgent := func() int64 { return p.wanted/2 + p.wanted/8 - p.room - freed }
 	if urgent() > 0 {
-		policy.History, policy.Keep, policy.KeepTime, policy.noCopyBase = 0, 1, 0, true
+		leave(0, retention.Firm)
 		freed += c.giveUpOne(GivenSets, policy, 0)
 	}
 	if n := urgent(); n > 0 {
@@ -292,8 +292,12 @@ func (c *checkpointer) beginGiving() bool {
 
 // noteHistory records since when every state can be restored, and why that is a shorter time than
 // asked for.
-func (c *checkpointer) noteHistory(p *SnapshotPolicy, fromMS int64) {
+func (c *checkpointer) noteHistory(w *prunePlan) {
 	why := c.dropReason()
+	needed := w.in.NeededBytes(func(s *retention.Set) int64 {
+		_, packed := w.segments.BytesFrom(s.Cursors())
+		return packed
+	})
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	s := &c.status.Space
@@ -301,17 +305,15 @@ func (c *checkpointer) noteHistory(p *SnapshotPolicy, fromMS int64) {
 	asked := c.policy.History
 	if asked == 0 || c.e.opt.Log.Ephemeral {
 		s.HistoryFromMS, s.HistoryMost, s.HistoryCut = 0, 0, ""
+		s.HistoryNeeded, s.Moments = 0, nil
 		return
 	}
 
-	if why != removal.Disk {
-		if s.HistoryMost = p.HistoryBytes; s.HistoryMost == 0 {
-			s.HistoryMost = usualHistory(c.e.fs, c.e.Dir().Path())
-		}
-	}
-	// Only the newest set is left.
-	if fromMS == 0 {
-		fromMS = c.status.LastMS
+	s.HistoryMost, s.HistoryNeeded = w.in.MaxBytes, needed
+	s.Moments = w.Moments
+	fromMS := c.status.LastMS
+	if w.Start >= 0 {
+		fromMS = w.in.Sets[w.Start].TimeMS
 	}
 
 	// History became shorter than asked for: say so once.
@@ -319,8 +321,10 @@ func (c *checkpointer) noteHistory(p *SnapshotPolicy, fromMS int64) {
 	lost := why == removal.Copy || (why != removal.Unfinished && fromMS > s.HistoryFromMS)
 	if s.HistoryFromMS != 0 && lost && fromMS > begin {
 		if s.HistoryCut == "" {
+			reach := time.Duration(c.e.now()-fromMS) * time.Millisecond
 			c.e.logger.Warn("history is kept for a shorter time than asked for", "asked", asked, "since", time.UnixMilli(fromMS),
-				"because", why)
+				"because", why, "reaches", reach.Round(time.Second), "history_max_bytes", s.HistoryMost,
+				"history_needed_bytes", needed)
 		}
 		s.HistoryCut, s.cutMS = string(why), fromMS
 	}

@@ -7,45 +7,44 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
-	"github.com/kevydb/kevy/snapshot"
 )
 
 // retain removes sets and segments that are no longer to be kept from the manifest. Sets are chosen
-// by the same rules as in a directory (snapshot.Plan). The log is kept from the oldest kept set on,
-// so every kept set leads to all later points.
+// by the same rules as in a directory (package retention). The log is kept from the oldest kept set
+// on, so every kept set leads to all later points.
 func (a *Archiver) retain(ctx context.Context) error {
 	if a.o.KeepTime == 0 && a.o.KeepSets == 0 || len(a.own.Sets) == 0 {
 		return nil
 	}
 
-	// The archived log has no gap, so it leads on from every set. The newest set always stays.
-	var candidates []snapshot.Candidate
-	for i, s := range a.own.Sets {
-		c := snapshot.Candidate{InUse: i == len(a.own.Sets)-1, Reachable: true}
-		c.ID, c.TimeMS = s.ID, s.TimeMS
-		candidates = append(candidates, c)
-	}
-
 	now := a.src.Now()
 	keepTime := max(a.o.KeepTime, time.Duration(a.man.LockMS)*time.Millisecond)
-	plan, _, short := snapshot.Plan(candidates, snapshot.Keep{Count: a.o.KeepSets, LogTime: keepTime}, now)
+	in := retention.Input{NowMS: now, Sets: a.own.retained(), Policy: retention.Policy{
+		Count: a.o.KeepSets, LogTime: keepTime, MaxAge: a.o.MaxAge,
+	}}
+	if d := a.own.Deferred; d != nil {
+		in.Holds = []retention.Hold{{
+			Set: a.own.horizon(d.Before), Extent: retention.Step, Firmness: retention.Firm,
+			Why: "a PAST.FORGET will let history begin with it",
+		}}
+	}
 
 	h := a.own.clone()
 	h.Sets = nil
 	var gone []object
-	for i, d := range plan {
-		if d.Keep || (len(h.Sets) > 0 && a.isFutureHorizon(i)) {
+	for i, d := range retention.Decide(in).Decisions {
+		if d.Keep {
 			h.Sets = append(h.Sets, a.own.Sets[i])
 		} else {
 			gone = append(gone, a.own.Sets[i].Files...)
 		}
 	}
 
-	// short means that even the oldest set is younger than KeepTime. Then the log before it is still
-	// needed for the oldest points.
-	if !short {
+	// If even the oldest set is younger than KeepTime, the oldest points need the log before it.
+	if keepTime == 0 || now-h.Sets[0].TimeMS >= keepTime.Milliseconds() {
 		gone = append(gone, h.dropBefore(h.Sets[0].Cursors)...)
 	}
 	if len(gone) > 0 {
@@ -59,6 +58,19 @@ func (a *Archiver) retain(ctx context.Context) error {
 		}
 	}
 	return a.retainOthers(ctx, keepTime, now)
+}
+
+// retained describes the sets of a history for package retention. The archived log has no gap, so
+// it leads on from every set. The newest set always stays.
+func (h *history) retained() retention.Sets {
+	sets := make(retention.Sets, len(h.Sets))
+	for i, part := range h.Sets {
+		s := &sets[i]
+		s.ID, s.TimeMS = part.ID, part.TimeMS
+		s.InUse, s.Reachable = i == len(sets)-1, true
+		s.OldestMS = h.oldestFrom(part.Cursors)
+	}
+	return sets
 }
 
 // retainOthers removes other histories of this store that are older than everything that is to be

@@ -3,7 +3,9 @@ package archive
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/kevydb/kevy/internal/vfs/removal"
@@ -39,6 +41,24 @@ func (h *history) firstMS(shard int, g *segment) (ms int64) {
 	return ms
 }
 
+// oldestFrom returns the time of the first frame in the segments that a set at the cursors needs.
+func (h *history) oldestFrom(at []log.Cursor) int64 {
+	ms := int64(math.MaxInt64)
+	for i, c := range at {
+		list := h.Shards[i].Segments
+		later := sort.Search(len(list), func(n int) bool { return c.Less(list[n].Start) })
+		for n := max(0, later-1); n < len(list); n++ {
+			if list[n].hasFrames() {
+				ms = min(ms, h.firstMS(i, &list[n]))
+				break
+			}
+		}
+	}
+	return ms
+}
+
+func (g *segment) hasFrames() bool { return g.Sealed != nil || g.end() > g.Start.Offset }
+
 // afterAged returns the point after the segments that have a frame from before a time. found is
 // false if there is no such segment.
 func (h *history) afterAged(ms int64) (point []log.Cursor, found bool) {
@@ -46,8 +66,7 @@ func (h *history) afterAged(ms int64) (point []log.Cursor, found bool) {
 	for i := range h.Shards {
 		end := h.Shards[i].End
 		for _, g := range slices.Backward(h.Shards[i].Segments) {
-			hasFrames := g.Sealed != nil || g.end() > g.Start.Offset
-			if hasFrames && h.firstMS(i, &g) < ms {
+			if g.hasFrames() && h.firstMS(i, &g) < ms {
 				point[i], found = end, true
 				break
 			}
@@ -115,15 +134,4 @@ func (a *Archiver) limitAge(ctx context.Context) error {
 func (m *manifest) isOverdue(own *history, limit removal.AgeLimit, nowMS int64) bool {
 	undeleted := func(r retired) bool { return nowMS-r.AtMS > time.Duration(limit).Milliseconds()/16 }
 	return m.agedHistories(own, limit.OverdueMS(nowMS), nowMS) != nil || slices.ContainsFunc(m.Retired, undeleted)
-}
-
-// isFutureHorizon reports whether the archive will have to begin with its set n, when a deferred
-// PAST.FORGET or history-max-age removes what is before. Retention must not thin such a set out.
-func (a *Archiver) isFutureHorizon(n int) bool {
-	sets := a.own.Sets
-	if d := a.own.Deferred; d != nil && a.own.horizon(d.Before) == n {
-		return true
-	}
-	period := a.o.MaxAge.StepMS() / 4
-	return period > 0 && n+1 < len(sets) && sets[n].TimeMS/period != sets[n+1].TimeMS/period
 }

@@ -42,7 +42,7 @@
 // Sets are sent by the same goroutine as the log. The log has its turn between the files of a set,
 // so the archive is late by the time that one shard's snapshot takes.
 //
-// Retention chooses the sets as on disk (snapshot.Plan). The log stays from the oldest of these
+// Retention chooses the sets as on disk (package retention). The log stays from the oldest of these
 // sets on. The manifest is sent whole with each pass that has something new. It has about 200 bytes
 // a segment, which is 3 MB for 1 TiB of log.
 //

@@ -1,0 +1,161 @@
+package engine
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/kevydb/kevy/internal/engine/retention"
+	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/snapshot"
+)
+
+// This file collects the facts for package retention, which decides what stays.
+
+// prunePlan says what stays in a directory.
+type prunePlan struct {
+	retention.Plan
+	in       retention.Input // what the plan was made for
+	segments retention.Segments
+}
+
+// pin returns the cursors from which the log is needed, or nil if only the next start needs log.
+func (w *prunePlan) pin() []log.Cursor {
+	if w.Pin < 0 {
+		return nil
+	}
+	return w.in.Sets[w.Pin].Cursors()
+}
+
+// survey returns a plan that is not decided yet, with what the files of a directory tell.
+func survey(fsys vfs.FS, dir *log.Dir, p *SnapshotPolicy, nowMS int64) (w prunePlan, unreadable, err error) {
+	sets, unreadable, err := candidates(fsys, dir)
+	if first := beginning(dir); first != nil {
+		sets = slices.Insert(sets, 0, emptyStore(dir, first))
+	}
+
+	w.segments = retention.SegmentsOf(dir)
+	w.in = retention.Input{NowMS: nowMS, Policy: retention.Policy{
+		Count: p.Keep, Time: p.KeepTime, LogTime: p.LogKeepTime, LogBytes: p.LogKeepBytes, History: p.History,
+		MaxBytes: cmp.Or(p.HistoryBytes, usualHistory(fsys, dir.Path())),
+		Elastic:  p.HistoryBytes == 0 && hasRoomForFlushes(fsys, dir.Path()),
+	}}
+	for _, c := range sets {
+		s := retention.Set{Candidate: c, Ancestor: c.Reachable || isAncestor(dir, c.Cursors())}
+		if c.Reachable {
+			s.AllBytes, _ = w.segments.BytesFrom(c.Cursors())
+			s.OldestMS = w.segments.OldestFrom(c.Cursors())
+		}
+		w.in.Sets = append(w.in.Sets, s)
+	}
+	return w, unreadable, err
+}
+
+// isAncestor reports whether the log of a directory has passed a point.
+func isAncestor(dir *log.Dir, point []log.Cursor) bool {
+	if len(point) != dir.Shards() {
+		return false
+	}
+	for i, c := range point {
+		if !dir.Log(i).Before(c, dir.Log(i).Tail()) {
+			return false
+		}
+	}
+	return true
+}
+
+// PlanPrune decides which snapshot sets of a directory stay. The directory may be open for reading
+// only.
+func PlanPrune(fsys vfs.FS, dir *log.Dir, p SnapshotPolicy, nowMS int64) ([]snapshot.Decision, error) {
+	w, unreadable, err := survey(fsys, dir, &p, nowMS)
+	return retention.Decide(w.in).Decisions, errors.Join(unreadable, err)
+}
+
+// plan decides what stays in the engine's directory.
+func (c *checkpointer) plan(p SnapshotPolicy) (w prunePlan, unreadable, err error) {
+	e, in := c.e, &w.in
+	if w, unreadable, err = survey(e.fs, e.Dir(), &p, e.now()); err != nil {
+		return w, unreadable, err
+	}
+	in.MaxAge = removal.AgeLimit(e.MaxAge())
+	in.Holds = slices.Concat(c.flushes.holds(e, in), c.copyHolds(in.Sets), c.auditHolds(in.Sets))
+	if p.limit != nil {
+		in.Limits = []retention.Limit{p.limit(in)}
+	}
+	w.Plan = retention.Decide(*in)
+	return w, unreadable, nil
+}
+
+// HoldForAudit keeps the newest snapshot set that is not after the cursors, and the log from that
+// set on. Only an erasure and a full disk remove them. nil ends the hold. The hold is not stored:
+// see Options.AuditHold.
+func (e *Engine) HoldForAudit(from []log.Cursor) {
+	c := &e.checkpoint
+	c.pruning.Lock() // an older plan must not move the pin afterwards
+	defer c.pruning.Unlock()
+	c.audited.Store(new(slices.Clone(from)))
+	c.pinWindow()
+}
+
+// auditHolds returns the hold that HoldForAudit has asked for.
+func (c *checkpointer) auditHolds(sets retention.Sets) []retention.Hold {
+	from := *cmp.Or(c.audited.Load(), &c.e.opt.AuditHold)
+	base := sets.Newest(func(s *retention.Set) bool { return log.AtOrAfter(from, s.Cursors()) })
+	return []retention.Hold{{Set: base, Firmness: retention.Firm, Why: "the audit has found a difference after it"}}
+}
+
+// stepWatch finds out when the log needs the snapshot that the last plan has asked for.
+type stepWatch struct {
+	mu       sync.Mutex
+	dueBytes int64 // retention.Plan.DueBytes
+	left     int64 // the log must grow by so much before it is measured again
+	appended int64 // bytes of the logs at the last look
+	fast     bool  // the log grows by a good part of a step between two regular looks
+}
+
+// expect takes the DueBytes of a new plan.
+func (w *stepWatch) expect(dueBytes int64) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.dueBytes, w.left = dueBytes, 0
+}
+
+// isDue reports whether the segments that the newest set needs have reached the size of a step.
+func (w *stepWatch) isDue(dir *log.Dir) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	var appended int64
+	for i := range dir.Shards() {
+		appended += dir.Log(i).Bytes()
+	}
+	grown := appended - w.appended // below 0 with a new log
+	w.appended = appended
+	w.left -= grown
+	w.fast = w.dueBytes > 0 && grown > w.dueBytes/128
+	if w.dueBytes == 0 || (w.left > 0 && grown >= 0) {
+		return false
+	}
+
+	_, at := dir.Snapshot()
+	if at = dir.SegmentStarts(at); at == nil {
+		at = make([]log.Cursor, dir.Shards())
+	}
+	bytes, _ := retention.SegmentsOf(dir).BytesFrom(at)
+	w.left = w.dueBytes - bytes
+	return w.left <= 0
+}
+
+// pause shortens the time until the next look while the log grows fast.
+func (w *stepWatch) pause(usual time.Duration) time.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.fast {
+		w.fast = false
+		return min(usual, closeLook)
+	}
+	return usual
+}
