@@ -17,6 +17,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/base/words"
 	"github.com/kevydb/kevy/internal/client"
+	table "github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/migrate/clustercopy"
@@ -71,6 +72,9 @@ func defineImport(t *tool) (check func() error, run func() int) {
 		if err := checkImport(&o, t.flags, t.value("from")); err != nil {
 			return err
 		}
+		if err := t.renameCommands(); err != nil {
+			return err
+		}
 		if err := t.importServers(&o); err != nil {
 			return err
 		}
@@ -93,9 +97,25 @@ func (t *tool) importFlags(o *fromredis.Options) {
 		"transaction, and leave that one out")
 	fs.BoolVar(&o.LeaveOut, "leave-out", false, "leave out what kevy does not have (data of modules, arrays, unknown "+
 		"commands), and list it at the end")
+	fs.StringArray("rename-command", nil, "a `line` rename-command of the source, as in \"FLUSHDB wipe\"; can be repeated")
 	fs.BoolVar(&o.DryRun, "dry-run", false, "only check the files, and show what they have")
 	fs.BoolVar(&o.Follow, "follow", false, "with --from: keep the copy up to date until interrupted")
 	t.lastWins("shards")
+}
+
+// renameCommands makes the import understand the names of --rename-command.
+func (t *tool) renameCommands() error {
+	lines, _ := t.flags.GetStringArray("rename-command") // the flag has this type
+	for _, line := range lines {
+		names, _ := words.Split(line)
+		if len(names) != 2 {
+			return errors.New(`--rename-command: want a command and its new name, as in "FLUSHDB wipe"`)
+		}
+		if err := table.Rename(names[0], names[1]); err != nil {
+			return fmt.Errorf("--rename-command: %w", err)
+		}
+	}
+	return nil
 }
 
 // checkImport checks the flags and completes the options.

@@ -46,6 +46,17 @@ func Named(name []byte) *Command {
 	return Lookup(name)
 }
 
+// OwnName returns the name that the table has for a renamed command, and any other name as it is.
+// Redis writes the new name to its replicas and its append-only file.
+func OwnName(name []byte) []byte {
+	if renamed != nil {
+		if c := renamed[strings.ToLower(string(name))]; c != nil {
+			return []byte(strings.ToUpper(c.Name))
+		}
+	}
+	return name
+}
+
 // available reports whether clients can use a command under some name.
 func (c *Command) available() bool {
 	if c.parent != nil {

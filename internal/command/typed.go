@@ -2,6 +2,7 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -60,7 +61,7 @@ const mostTyped = 1000
 
 // ParseTyped reads a command line. REQUIRES: len(words) > 0.
 func ParseTyped(words []string) (*Typed, error) {
-	c := Named([]byte(words[0]))
+	c := cmp.Or(Lookup([]byte(words[0])), Named([]byte(words[0]))) // the history shows no new name
 	if c == nil {
 		return nil, fmt.Errorf("there is no command %.64q", words[0])
 	}

@@ -1,6 +1,7 @@
 package fromredis
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"regexp"
@@ -18,6 +19,9 @@ const maxLeftOut = 1000
 // leaveHint tells the user what to do about something that is refused.
 const leaveHint = "(kevy import --leave-out, or on a replica the setting replica-leave-out, takes the rest)"
 
+// renameHint is for a command that the source may know by another name.
+const renameHint = `(if rename-command has made this name, tell kevy too: --rename-command "COMMAND NAME")`
+
 // leaveOut records that something was left out.
 func (r *Result) leaveOut(what string) {
 	if r.LeftOut++; len(r.LeftOutNames) < maxLeftOut {
@@ -31,7 +35,15 @@ var commandName = regexp.MustCompile(`^[A-Za-z][\w.-]{0,63}$`)
 // foreign handles a command that kevy does not have. The command is an error, or is left out if the
 // user asked for that.
 func (s *stream) foreign(args [][]byte, why string) error {
-	if !commandName.Match(args[0]) {
+	why, _, _ = strings.Cut(why, ", with args beginning with") // they are users' values
+
+	// The commands of modules have a dot, as JSON.SET has. Any other one without a key may be a
+	// renamed FLUSHDB. Leaving that out would keep keys that the source has lost.
+	mayBeRenamed := strings.HasPrefix(why, "ERR unknown command") && !bytes.ContainsRune(args[0], '.')
+	if mayBeRenamed {
+		why += " " + renameHint
+	}
+	if !commandName.Match(args[0]) || (mayBeRenamed && looksLikeFlush(args)) {
 		return refused(args, why)
 	}
 	if s.leaveOut == nil {
@@ -40,6 +52,12 @@ func (s *stream) foreign(args [][]byte, why string) error {
 	s.leaveOut(describe(args))
 	s.leftOutKeys.addCommand(args)
 	return nil
+}
+
+// looksLikeFlush reports whether a command has the arguments of FLUSHDB or FLUSHALL.
+func looksLikeFlush(args [][]byte) bool {
+	mode := strings.ToUpper(string(bytes.Join(args[1:min(3, len(args))], []byte(" "))))
+	return mode == "" || mode == "SYNC" || mode == "ASYNC"
 }
 
 // describe names a command that is left out.

@@ -48,6 +48,7 @@ var errMulti = errors.New("EXEC without MULTI, or MULTI inside one")
 
 // take processes the next command.
 func (s *stream) take(args [][]byte) error {
+	args[0] = command.OwnName(args[0])
 	switch name := strings.ToUpper(string(args[0])); name {
 	case "PING", "REPLCONF", "PUBLISH", "SPUBLISH", "SCRIPT": // these change no state
 		return nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/command"
 )
 
 // Watch reads the commands of a primary as its replica, without a copy of its data.
@@ -84,6 +85,7 @@ func (w *Watch) read(each func(db int, args [][]byte)) error {
 		if err != nil {
 			return err
 		}
+		args[0] = command.OwnName(args[0])
 		if len(args) != 2 || !strings.EqualFold(string(args[0]), "SELECT") {
 			each(w.db, args)
 		} else if w.db, err = strconv.Atoi(string(args[1])); err != nil {
