@@ -28,7 +28,14 @@ func configGet(s *session, args [][]byte) {
 	for _, a := range args[2:] {
 		patterns = append(patterns, string(a))
 	}
-	pairs := s.srv.shownConfig().Show(patterns, func(pattern, name string) bool {
+
+	// kevy follow has no password by default. Its clients must not learn that of Redis.
+	cfg := s.srv.shownConfig()
+	if !cfg.Follow.IsZero() {
+		cfg = new(*cfg)
+		cfg.MasterAuth = ""
+	}
+	pairs := cfg.Show(patterns, func(pattern, name string) bool {
 		return command.Match([]byte(strings.ToLower(pattern)), []byte(name))
 	})
 	s.w.Map(len(pairs))

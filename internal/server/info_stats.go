@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/words"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/internal/server/infotext"
@@ -93,7 +94,7 @@ func safeName(s string) string {
 	}, s)
 }
 
-var oneLine = strings.NewReplacer("\r", " ", "\n", " ").Replace
+var oneLine = words.OneLine
 
 func (r *report) latencyStats() {
 	if !r.cfg.LatencyTracking {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/retry"
+	"github.com/kevydb/kevy/internal/base/words"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/command/rdb"
@@ -129,9 +130,13 @@ func (r *Replica) Replicate(
 // classify marks errors about data that kevy refuses as replica.ErrRefused. Another attempt would
 // meet the same data again.
 func classify(err error) error {
+	// INFO shows this error, also to users who may read no key.
+	if refusal, ok := errors.AsType[*CommandError](err); ok {
+		return fmt.Errorf("%w: command %.40q: %s", replica.ErrRefused, refusal.Name, words.OneLine(refusal.Reply))
+	}
 	var bad *rdb.FileError
 	unreadable := errors.As(err, &bad) && !isLost(bad.Err)
-	if unreadable || errors.As(err, new(*CommandError)) || errors.As(err, new(*DatabaseError)) {
+	if unreadable || errors.As(err, new(*DatabaseError)) {
 		return fmt.Errorf("%w: %w", replica.ErrRefused, err)
 	}
 	return err

@@ -27,6 +27,7 @@ type target interface {
 
 // CommandError is the error for a command that the target has refused.
 type CommandError struct {
+	Name    string
 	Command string // start of the command
 	Reply   string
 }
@@ -40,7 +41,7 @@ func refused(args [][]byte, reply string) error {
 	if len(args) > shown {
 		text += " ..."
 	}
-	return &CommandError{Command: text, Reply: reply}
+	return &CommandError{Name: string(args[0]), Command: text, Reply: reply}
 }
 
 // These settings are for a new directory that follows a server. It takes a snapshot when its log
