@@ -2,6 +2,7 @@ package replica
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -262,7 +263,10 @@ func (r *RedisReplica) sendCopy(views *engine.Views) error {
 			return err
 		}
 	}
-	mark := r.o.ID // 40 random characters
+
+	// RedisShake ends the copy wherever it finds the mark. So the mark is not the stream's ID, which
+	// the file has in its header.
+	mark := (rand.Text() + rand.Text())[:40]
 	head := fmt.Appendf(nil, "$EOF:%s\r\n", mark)
 	if !r.o.EOF {
 		// The length comes first, and the file may not fit into memory. So it is made twice.
