@@ -59,7 +59,7 @@ func (t *tool) value(flag string) string { return t.flags.Lookup(flag).Value.Str
 // login returns the values of the flags for login and TLS.
 func (t *tool) login() *login.Options {
 	t.usedLogin = true
-	o := new(login.Options)
+	o := &login.Options{OtherUsesTLS: t.otherUsesTLS}
 	for _, f := range login.Flags {
 		if t.flags.Changed(f.Name) {
 			f.Set(o, t.value(f.Name))

@@ -108,7 +108,7 @@ func (h *historyTool) run() int {
 	if err != nil {
 		return h.fail(err)
 	}
-	primary, isRedis := primaryOf(c)
+	_, redisURL := primaryOf(c)
 	rows := make([]historyRow, len(found))
 	for i, r := range found {
 		rows[i].Row = r
@@ -116,8 +116,8 @@ func (h *historyTool) run() int {
 			continue
 		}
 		words := requestOf(&r).flags()
-		if isRedis {
-			words = append(words, "--write-to", "redis://"+primary)
+		if redisURL != "" {
+			words = append(words, "--write-to", redisURL)
 		}
 		rows[i].UndoCommand = h.undoLine(h.server, words...)
 	}
@@ -212,13 +212,20 @@ func (h *historyTool) readLog(c *client.Conn, key string) ([]past.LogEntry, erro
 	return changes, nil
 }
 
-// primaryOf returns the address of the server's primary, and whether that is a Redis. The address
-// is "" if the server is no replica, or if the user may not run INFO.
-func primaryOf(c *client.Conn) (addr string, isRedis bool) {
+// primaryOf returns the address of the server's primary, or "" if it has none or does not tell. If
+// the primary is a Redis, redisURL says how the server reaches it.
+func primaryOf(c *client.Conn) (addr, redisURL string) {
 	reply, err := c.Do(replyLimit, "INFO", "replication")
 	info := client.ParseInfo(reply)
 	if err != nil || info["master_host"] == "" {
-		return "", false
+		return "", ""
 	}
-	return net.JoinHostPort(info["master_host"], info["master_port"]), info["repl_source"] == "stock"
+	addr = net.JoinHostPort(info["master_host"], info["master_port"])
+	switch {
+	case info["repl_source"] != "stock":
+		return addr, ""
+	case info["repl_tls"] == "1":
+		return addr, "rediss://" + addr
+	}
+	return addr, "redis://" + addr
 }

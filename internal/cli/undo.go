@@ -217,8 +217,8 @@ func (u *undoTool) connect() (*client.Conn, error) {
 	if err != nil || u.dryRun {
 		return c, err
 	}
-	primary, isRedis := primaryOf(c)
-	if primary == "" || isRedis {
+	primary, redisURL := primaryOf(c)
+	if primary == "" || redisURL != "" {
 		return c, nil
 	}
 	if cluster, _, _ := clusterOf(c, u.server); cluster != nil { // it knows its primaries

@@ -49,6 +49,7 @@ func (u *undoTool) checkWriteTo() (err error) {
 		return err
 	}
 	r.server.Password = cmp.Or(r.server.Password, os.Getenv(redisPasswordVariable))
+	u.otherUsesTLS = r.server.Dial != nil
 	if u.flags.Changed("addr") {
 		return nil
 	}
@@ -56,7 +57,7 @@ func (u *undoTool) checkWriteTo() (err error) {
 }
 
 // findRedis learns which Redis the server follows, and puts --write-to into the request.
-func (u *undoTool) findRedis(kevy *client.Conn) error {
+func (u *undoTool) findRedis(kevy *client.Conn) (err error) {
 	reply, _ := kevy.Do(replyLimit, "INFO") // without the permission, PAST.UNDO says what is wrong
 	info := client.ParseInfo(reply)
 	if info["redis_version"] != "" && info["kevy_version"] == "" {
@@ -69,10 +70,10 @@ func (u *undoTool) findRedis(kevy *client.Conn) error {
 	}
 	r := &u.redis
 	if !r.named {
-		if primary, isRedis := primaryOf(kevy); isRedis {
-			r.server.Addr = primary
+		if _, redisURL := primaryOf(kevy); redisURL != "" {
+			r.server, err = u.login().OtherEndpoint(redisURL)
 		}
-		return nil
+		return err
 	}
 
 	// kevy logs in to Redis, so the password travels to kevy first.

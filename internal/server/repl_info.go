@@ -143,7 +143,7 @@ func (r *report) replicaOf(st *replica.Status, offset uint64) {
 		"repl_seconds_behind", infotext.Fixed2(st.Lag(r.now).Seconds()), "repl_frames_applied", st.Frames,
 		"repl_full_copies", st.FullCopies, "repl_bytes_resumed", st.Resumed, "repl_rewinds", st.Rewinds, "repl_connects",
 		st.Connects, "repl_kept_aside", len(st.Quarantined), "repl_left_out", st.LeftOut,
-		"repl_error", oneLine(st.Err))
+		"repl_tls", bit(r.cfg.TLSReplication), "repl_error", oneLine(st.Err))
 }
 
 // replicas returns the connected replicas. Servers are those that others can reach. Embedded ones

@@ -26,6 +26,8 @@ type Options struct {
 	User, Password string
 	TLS            bool
 	Files          client.TLS
+	// OtherUsesTLS says that Files may be meant only for the server of OtherEndpoint.
+	OtherUsesTLS bool
 
 	hasPassword bool // an empty Password then means that none is sent
 }
@@ -154,7 +156,7 @@ func (o *Options) checkTLS(e client.Endpoint) error {
 		return nil
 	case o.TLS:
 		return fmt.Errorf("%s: --tls goes with HOST:PORT or rediss://", e.Addr)
-	case o.Files != client.TLS{}:
+	case o.Files != client.TLS{} && !o.OtherUsesTLS:
 		return fmt.Errorf("%s: with TLS files the URL must begin with rediss://, or --tls must be given", e.Addr)
 	}
 	return nil

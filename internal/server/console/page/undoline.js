@@ -19,7 +19,8 @@ export function writeToRedis(options) {
     const value = withoutValue.includes(option) ? [] : [rest.shift()];
     if (option !== 'COUNT') words.push(`--${otherNames[option] ?? option.toLowerCase()}`, ...value);
   }
-  const line = [...words, '--write-to', `redis://${primaryOf(info)}`].map(shellWord);
+  const scheme = info.get('repl_tls') === '1' ? 'rediss' : 'redis';
+  const line = [...words, '--write-to', `${scheme}://${primaryOf(info)}`].map(shellWord);
   if (loggedIn) line.splice(-2, 0, '--password', '"${PASSWORD:?}"');
   return el('div', { id: 'write-to' }, el('p', {}, `To write this undo into Redis, run on ${host}:`), command(line.join(' ')));
 }
