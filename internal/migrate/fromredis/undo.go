@@ -1,6 +1,7 @@
 package fromredis
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"io/fs"
@@ -15,9 +16,11 @@ import (
 
 // This file is the follower's side of an undo that package writeback writes into Redis.
 
-// MarkerKey is the key that each transaction of such an undo sets and deletes. The transaction
-// begins with a SET of an UndoMark. After the commands of a key there may be a SET of a KeyMark.
-// The values are JSON. The follower logs no change of this key.
+// MarkerKey begins the name of the key that each transaction of such an undo sets and deletes. The
+// rest of the name is random, so no application has that key. Older versions add nothing.
+//
+// The transaction begins with a SET of an UndoMark. After the commands of a key there may be a SET
+// of a KeyMark. The values are JSON. The follower does not log these SETs.
 const MarkerKey = "__kevy__:undo"
 
 // UndoMark says which undo a transaction belongs to.
@@ -35,30 +38,46 @@ type KeyMark struct {
 	Record [][]byte `json:"record"`
 }
 
-// markOf returns the value that a command gives the marker key, or nil for its deletion. ok is
-// false for any other command.
-func markOf(q *request) (value []byte, ok bool) {
-	switch args := q.args; {
-	case len(args) < 2 || string(args[1]) != MarkerKey:
+// markOf returns the value that a command gives the marker key. ok is false for any other command.
+func markOf(q *request, marker []byte) (value []byte, ok bool) {
+	if len(q.args) != 3 || string(q.args[0]) != "SET" || !bytes.Equal(q.args[1], marker) {
 		return nil, false
-	case len(args) == 3 && string(args[0]) == "SET":
-		return args[2], true
-	default:
-		return nil, len(args) == 2 && string(args[0]) == "DEL"
 	}
+	return q.args[2], true
 }
 
 // undoMarkOf returns the mark of a transaction, or nil if no undo has written the transaction.
 func undoMarkOf(cmds []request) *UndoMark {
-	value, ok := markOf(&cmds[0])
-	if !ok || len(cmds) == 1 {
+	first := cmds[0].args
+	if len(first) != 3 || !bytes.HasPrefix(first[1], []byte(MarkerKey)) {
 		return nil
 	}
 	mark := new(UndoMark)
-	if json.Unmarshal(value, mark) != nil {
+	value, _ := markOf(&cmds[0], first[1])
+	if json.Unmarshal(value, mark) != nil || mark.Client == "" || !leavesNoMarker(cmds, first[1]) {
 		return nil
 	}
 	return mark
+}
+
+// leavesNoMarker reports whether a transaction only sets the marker key and deletes it again. If an
+// application kept or renamed the key, a log without the SETs would differ from Redis.
+func leavesNoMarker(cmds []request, marker []byte) bool {
+	marked := map[int]bool{} // by database
+	for i := range cmds {
+		q := &cmds[i]
+		switch _, sets := markOf(q, marker); {
+		case sets:
+			marked[q.db] = true
+		case len(q.args) < 2 || !bytes.Equal(q.args[1], marker):
+			// The command is about another key.
+		case string(q.args[0]) == "DEL":
+			delete(marked, q.db)
+		default:
+			return false
+		}
+	}
+	return len(marked) == 0
 }
 
 // applyUndo logs a transaction of an undo as the store's own undo would.
@@ -73,7 +92,7 @@ func (d *store) applyUndo(mark *UndoMark, cmds []request) error {
 	return engine.ReplayUndo(d.e, d.c, &d.ticket, d.local, func(u *engine.UndoReplay) (err error) {
 		for i := 1; i < len(cmds) && err == nil; i++ {
 			var key KeyMark
-			if value, isMark := markOf(&cmds[i]); !isMark {
+			if value, isMark := markOf(&cmds[i], cmds[0].args[1]); !isMark {
 				err = d.runOrLeaveOut(&cmds[i], u.Run)
 			} else if own && key.parse(value) {
 				err = u.Attach(cmds[i].db, key.Key, key.Record)

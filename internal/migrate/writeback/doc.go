@@ -6,10 +6,10 @@
 //	WATCH keys, TIME, INFO     Redis names the offset that its replication stream has reached
 //	(wait)                     the store applies the stream up to there; the undo updates its plans
 //	MULTI
-//	SET __kevy__:undo ...      which undo this is
+//	SET __kevy__:undo:X ...    which undo this is
 //	HSET user:1 ...            the effects, which are plain commands
-//	SET __kevy__:undo ...      the record of that key
-//	DEL __kevy__:undo
+//	SET __kevy__:undo:X ...    the record of that key
+//	DEL __kevy__:undo:X
 //	EXEC                       fails if another client has changed one of the keys
 //
 // A write from before the WATCH is in the plan, and a later one makes EXEC fail. So none is lost.

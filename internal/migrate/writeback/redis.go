@@ -3,12 +3,14 @@ package writeback
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/maphash"
 	"iter"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/kevydb/kevy/internal/client"
@@ -45,10 +47,12 @@ type redis struct {
 	conn     *conn
 	stage    stage
 
+	marker []byte // the key that gets the marks
 	mark   []byte // the value of fromredis.UndoMark
 	is62   bool   // Redis 6.2, the oldest version that takes kevy's effects
 	copies uint64 // the link's full copies at the start
 	wrote  bool
+	full   bool // Redis has refused a transaction for its maxmemory
 
 	// As of the last Watch:
 	nowMS                 int64
@@ -76,6 +80,7 @@ func Connect(ctx context.Context, o Options) (undo.Remote, error) {
 	r := &redis{Options: o, ctx: ctx, copies: link.FullCopies}
 	r.endpoint = client.Endpoint{Addr: addr, User: o.User, Password: o.Password, Dial: o.Dial}
 	r.stage = stage{redis: r, seed: maphash.MakeSeed(), values: map[uint64]*stagedValue{}}
+	r.marker = []byte(fromredis.MarkerKey + ":" + rand.Text())
 	var err error
 	r.mark, err = json.Marshal(fromredis.UndoMark{Store: o.Engine.Dir().HashSeed(), User: o.ByUser, Client: o.ByClient})
 	if err != nil {
@@ -272,16 +277,26 @@ func (r *redis) Commit(writes []undo.RemoteWrite) error {
 			return err
 		}
 	}
-	if len(r.streams) > 0 {
+	if len(r.streams) > 0 || r.full {
 		err = tx.execScript(r.streams)
-	} else {
-		_, err = tx.exec()
+	} else if _, err = tx.exec(); isOOM(err) {
+		r.full = true // perhaps only the marks were refused: the next attempt uses the script
+		return undo.ErrChanged
+	}
+	if err != nil && r.full {
+		return fmt.Errorf("the Redis server is full, so raise its maxmemory: %w", err)
 	}
 	if err != nil {
 		return err
 	}
 	r.stage.committed()
 	return nil
+}
+
+// isOOM reports whether Redis has refused a command for its maxmemory.
+func isOOM(err error) bool {
+	refusal, _ := errors.AsType[client.Error](err)
+	return strings.Contains(string(refusal), "OOM ") // EXECABORT quotes it
 }
 
 // Close implements undo.Remote.

@@ -1,6 +1,7 @@
 package writeback
 
 import (
+	"bytes"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -64,7 +65,12 @@ func (r *redis) WatchStreams(keys []undo.RemoteKey) error {
 // execScript is exec for a transaction that must run only while the streams have their digests.
 func (tx *transaction) execScript(streams []watchedStream) error {
 	tx.unmark()
-	commands := append([]command{{"SELECT", [][]byte{number(int64(tx.firstDB))}}}, tx.commands...)
+
+	// A full Redis takes a SET from a script that has written before. The DEL counts as such a write,
+	// although it finds no key. So an undo that only deletes can set its marks.
+	commands := append([]command{
+		{"SELECT", [][]byte{number(int64(tx.firstDB))}}, {"DEL", [][]byte{tx.redis.marker}},
+	}, tx.commands...)
 	if err := tx.redis.rehearse(commands); err != nil {
 		return err
 	}
@@ -99,6 +105,17 @@ func (r *redis) rehearse(commands []command) error {
 		c.queue(cmd.verb, cmd.args...)
 	}
 	c.queue("DISCARD")
-	_, err := c.flush()
-	return err
+	verbs := c.verbs
+	replies, err := c.flush()
+	if !isOOM(err) {
+		return err
+	}
+
+	// The marks need no room, because the script deletes them. All other refusals count.
+	for i, cmd := range commands {
+		if refusal, _ := replies[1+i].(client.Error); isOOM(refusal) && bytes.Equal(cmd.args[0], r.marker) {
+			replies[1+i] = nil
+		}
+	}
+	return firstRefusal(verbs, replies)
 }

@@ -10,8 +10,6 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-var markerKey = []byte(fromredis.MarkerKey)
-
 // transaction collects commands, with the marks that make the follower log them as an undo.
 type transaction struct {
 	redis       *redis
@@ -39,13 +37,13 @@ func (tx *transaction) queue(verb string, args ...[]byte) {
 }
 
 func (tx *transaction) mark(value []byte) {
-	tx.queue("SET", markerKey, value)
+	tx.queue("SET", tx.redis.marker, value)
 	tx.marked = true
 }
 
 func (tx *transaction) unmark() {
 	if tx.marked {
-		tx.queue("DEL", markerKey)
+		tx.queue("DEL", tx.redis.marker)
 		tx.marked = false
 	}
 }

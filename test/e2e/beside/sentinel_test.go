@@ -14,6 +14,7 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
@@ -45,6 +46,7 @@ func (p *pair) loadForEver() {
 
 // With a failover-timeout of an hour, a failover that waits for the follower never ends here.
 func TestFailoverDoesNotWaitForTheFollower(t *testing.T) {
+	tier.Full(t)
 	for state, bringAbout := range map[string]func(p *pair){
 		"gone":    func(p *pair) { check(p.t, p.kevy.Kill()) },
 		"healthy": func(*pair) {},

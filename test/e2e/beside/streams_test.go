@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
@@ -36,6 +37,9 @@ func TestWritesThatWatchMisses(t *testing.T) {
 			"XGROUP CREATECONSUMER x g d": 5, "XGROUP DELCONSUMER x g c": 5,
 			"XACK x g 1050-1": 1100, "XCLAIM x g c 0 1050-1": 1100,
 		} {
+			if pending > 5 && !tier.InFull(t) {
+				continue
+			}
 			p.do("DEL x", "XGROUP CREATE x g 0 MKSTREAM")
 			p.repeat(pending+5, "XADD x #-1 f v")
 			p.do(fmt.Sprint("XREADGROUP GROUP g c COUNT ", pending, " STREAMS x >"), "XACK x g 0-1 1-1")
@@ -54,6 +58,7 @@ func TestWritesThatWatchMisses(t *testing.T) {
 }
 
 func TestStreamsOfARestrictedUser(t *testing.T) {
+	tier.Full(t)
 	p := startPair(t, "redis88")
 	p.do("ACL SETUSER u on >secret ~* +@write +@transaction +select +info +time +exists",
 		"SELECT 2", "XADD x 1-1"+strings.Repeat(" f v", 4010), "XADD x 2-1 f v", "XADD y 1-1 f v", "SET k good")
