@@ -21,6 +21,7 @@ func pastUndoCommand(s *session, args [][]byte) {
 
 	srv := s.srv
 	host := undo.Host{Past: client.Past, Spare: srv.spare, Connect: srv.role.ConnectForUndo}
+	host.ClockAheadMS = srv.role.RedisAheadMS()
 	s.startJob(jobSeeks, func(j *job) {
 		result, err := srv.undoer.Undo(j.ctx, host, req, &j.ticket)
 		if err != nil {

@@ -15,6 +15,8 @@ import (
 type Remote interface {
 	// Now returns Redis's time at the last Watch, or at the start, in unix ms.
 	Now() int64
+	// ClockAhead returns how far Redis's clock is ahead of the store's, in ms.
+	ClockAhead() int64
 	// Fits returns an error if Redis has no room for keys that take so many bytes in the store.
 	Fits(grow int64) error
 	// Check returns an error unless the store knows all that has happened to the keys since sinceMS.
@@ -87,7 +89,7 @@ func (r *run) connect() (err error) {
 		return err
 	}
 	r.Past = new(*r.Past)
-	r.Fits = r.remote.Fits
+	r.Fits, r.ClockAheadMS = r.remote.Fits, r.remote.ClockAhead()
 	return nil
 }
 
@@ -96,7 +98,7 @@ func (r *run) now() int64 {
 	if r.remote != nil {
 		return r.remote.Now()
 	}
-	return r.Engine.Now()
+	return r.Engine.Now() + r.ClockAheadMS
 }
 
 // checkRemote refuses an undo that can't be written into the Remote.

@@ -204,7 +204,7 @@ func (p *replay) frame(f *log.Frame) error {
 func (p *replay) changeOf(f *log.Frame, matches bool) rules.Change {
 	c := rules.Change{
 		ID: f.Cursor, TimeMS: f.TimeMS, Command: f.Command, Condition: f.Condition, Record: f.Undo,
-		Swapped: f.Op == effect.SwapDB, Copied: f.Cause == log.ByCopy,
+		Swapped: f.Op == effect.SwapDB, Copied: f.Cause == log.ByCopy, AheadMS: p.ClockAheadMS,
 	}
 	alone := f.Txn == 0 && f.Single && f.GroupFirst && f.GroupLast
 	c.InTransaction = !alone && f.Cause != log.ByRestore && !c.Copied

@@ -28,6 +28,8 @@ type Host struct {
 	Spare func(bytes int64) error
 	// Connect opens the Redis that the store follows, for an undo by the given author.
 	Connect func(ctx context.Context, to WriteTo, user, client string) (Remote, error)
+	// ClockAheadMS is how far the clock of that Redis is ahead of the store's.
+	ClockAheadMS int64
 }
 
 // Undoer runs the undos of one store, one at a time. The zero value is ready for use. It is safe

@@ -96,6 +96,10 @@ func (r *Replica) Replicate(
 		replid, next = r.at.Replid, r.at.Offset+1
 	}
 
+	// Only the preview of an undo needs this, and a replica's user may lack the permission.
+	ahead, _ := ClockAhead(c, r.eng.Now)
+	note(func(s *replica.Status) { s.ClockAheadMS = ahead })
+
 	host, port := o.Announce()
 	l, err := openLink(c, o.Timeout(), host, port, replid, next)
 	if err != nil {
@@ -132,7 +136,8 @@ func (r *Replica) Replicate(
 func classify(err error) error {
 	// INFO shows this error, also to users who may read no key.
 	if refusal, ok := errors.AsType[*CommandError](err); ok {
-		return fmt.Errorf("%w: command %.40q: %s", replica.ErrRefused, refusal.Name, words.OneLine(refusal.Reply))
+		refusal.Command, refusal.Reply = fmt.Sprintf("command %.40q", refusal.Name), words.OneLine(refusal.Reply)
+		return fmt.Errorf("%w: %w", replica.ErrRefused, refusal)
 	}
 	var bad *rdb.FileError
 	unreadable := errors.As(err, &bad) && !isLost(bad.Err)

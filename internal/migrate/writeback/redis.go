@@ -47,12 +47,13 @@ type redis struct {
 	conn     *conn
 	stage    stage
 
-	marker []byte // the key that gets the marks
-	mark   []byte // the value of fromredis.UndoMark
-	is62   bool   // Redis 6.2, the oldest version that takes kevy's effects
-	copies uint64 // the link's full copies at the start
-	wrote  bool
-	full   bool // Redis has refused a transaction for its maxmemory
+	marker  []byte // the key that gets the marks
+	mark    []byte // the value of fromredis.UndoMark
+	is62    bool   // Redis 6.2, the oldest version that takes kevy's effects
+	copies  uint64 // the link's full copies at the start
+	aheadMS int64  // of Redis's clock
+	wrote   bool
+	full    bool // Redis has refused a transaction for its maxmemory
 
 	// As of the last Watch:
 	nowMS                 int64
@@ -90,6 +91,9 @@ func Connect(ctx context.Context, o Options) (undo.Remote, error) {
 		return nil, err
 	}
 	if err = r.identify(); err == nil {
+		r.aheadMS, err = fromredis.ClockAhead(r.conn.client, o.Engine.Now)
+	}
+	if err == nil {
 		err = r.Watch(nil)
 	}
 	if err != nil {
@@ -130,6 +134,16 @@ func (r *redis) identify() error {
 
 // Now implements undo.Remote.
 func (r *redis) Now() int64 { return r.nowMS }
+
+// ClockAhead implements undo.Remote.
+func (r *redis) ClockAhead() int64 {
+	// Redis 6.2 passes on "EXPIRE k 10" as it is, so that TTL is on the store's clock. Only the later
+	// of the two clocks recognizes all expiries.
+	if r.is62 {
+		return max(r.aheadMS, 0)
+	}
+	return r.aheadMS
+}
 
 // Fits implements undo.Remote. Beyond maxmemory Redis would evict other keys, or refuse writes.
 func (r *redis) Fits(grow int64) error {
@@ -180,11 +194,11 @@ func (r *redis) Watch(keys []undo.RemoteKey) error {
 	replies = replies[len(replies)-3:]
 
 	// For Redis a key still exists in the millisecond of its TTL. For the undo's rules it does not.
-	var seconds, micros int64
-	if _, err := fmt.Sscanf(fmt.Sprint(replies[0]), "[%d %d]", &seconds, &micros); err != nil {
-		return fmt.Errorf("the reply of Redis to TIME is %.100v: %w", replies[0], err)
+	ms, err := fromredis.ParseTime(replies[0])
+	if err != nil {
+		return err
 	}
-	r.nowMS = seconds*1000 + micros/1000 - 1
+	r.nowMS = ms - 1
 	r.noteMemory(client.ParseInfo(replies[1]))
 	return r.await(client.ParseInfo(replies[2]))
 }

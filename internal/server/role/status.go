@@ -77,6 +77,14 @@ func (m *Machine) ConnectForUndo(ctx context.Context, to undo.WriteTo, user, cli
 	})
 }
 
+// RedisAheadMS returns how far the clock of a Redis primary is ahead, or 0 if it is not.
+func (m *Machine) RedisAheadMS() int64 {
+	if link := m.link.Load(); link != nil {
+		return max(link.Status().ClockAheadMS, 0)
+	}
+	return 0
+}
+
 // Replicas returns the side that serves the server's own replicas. A replica can have some too.
 func (m *Machine) Replicas() *replica.Primary { return m.replicas }
 

@@ -37,7 +37,8 @@ func onEachPeer(t *testing.T, test func(t *testing.T, peer string)) {
 type pair struct {
 	t           testing.TB
 	redis, kevy *proc.Server
-	conn        *wire.Conn // to Redis
+	conn        *wire.Conn    // to Redis
+	ahead       time.Duration // of Redis's clock
 }
 
 // startRedis returns a pair that lacks its kevy.
@@ -145,6 +146,10 @@ func (p *pair) synced() {
 // Point implements undomodel.Follower.
 func (p *pair) Point() string {
 	p.synced()
+	if p.ahead != 0 { // the tool refuses a time that lies in its own future
+		shard := client.ParseInfo(ask(p.t, p.kevy.Addr, "INFO", "replication")).Parts("repl_shard0")
+		return shard["generation"] + ":" + shard["tail"]
+	}
 	defer time.Sleep(2 * time.Millisecond) // the point has all of its millisecond
 	return strconv.FormatInt(time.Now().UnixMilli(), 10)
 }

@@ -35,23 +35,27 @@ func (p *pair) UndoSpan(since, until, prefix, policy string) (keys int64, err er
 
 func TestModel(t *testing.T) {
 	onEachPeer(t, func(t *testing.T, peer string) {
-		p, reference := startPair(t, peer), startRedis(t, peer)
-		for seed := range *seeds {
-			o := undomodel.Options{Dial: p.redis.Dial, Seed: seed, Flush: true, Follower: p}
-			if seed%3 == 2 {
-				o.Disturb = func() {
-					time.Sleep(time.Duration(20+seed%40) * time.Millisecond)
-					ask(t, p.redis.Addr, "CLIENT", "KILL", "TYPE", "replica")
-				}
-			}
-			undomodel.Merge(t, o)
-			o.Prefix = fmt.Sprint("commute", seed, ":")
-			undomodel.Commute(t, o, reference.conn)
-			o.Prefix = fmt.Sprint("transfers", seed, ":")
-			undomodel.Transfers(t, o, []string{"MERGE", "KEEP"}[seed%2], 40)
-			p.undoUnderConsumers(fmt.Sprint("jobs", seed))
-		}
+		runModel(t, startPair(t, peer), peer)
 	})
+}
+
+func runModel(t *testing.T, p *pair, peer string) {
+	reference := startRedis(t, peer)
+	for seed := range *seeds {
+		o := undomodel.Options{Dial: p.redis.Dial, Seed: seed, Flush: true, Follower: p}
+		if seed%3 == 2 {
+			o.Disturb = func() {
+				time.Sleep(time.Duration(20+seed%40) * time.Millisecond)
+				ask(t, p.redis.Addr, "CLIENT", "KILL", "TYPE", "replica")
+			}
+		}
+		undomodel.Merge(t, o)
+		o.Prefix = fmt.Sprint("commute", seed, ":")
+		undomodel.Commute(t, o, reference.conn)
+		o.Prefix = fmt.Sprint("transfers", seed, ":")
+		undomodel.Transfers(t, o, []string{"MERGE", "KEEP"}[seed%2], 40)
+		p.undoUnderConsumers(fmt.Sprint("jobs", seed))
+	}
 }
 
 // TestKilledHalfway stalls an undo of increments, so that Redis has a part of it, and kills one of

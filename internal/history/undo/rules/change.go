@@ -24,6 +24,7 @@ const (
 type Change struct {
 	ID        log.Cursor // of the frame; all frames of an undo on one key have that of their group
 	TimeMS    int64
+	AheadMS   int64 // how far the clock of the TTLs is ahead of TimeMS: see ttlTime
 	Role      Role
 	Command   log.Command   // what the client has typed: INCR and SET both have the effect SET
 	Effect    effect.Effect // on this key only
@@ -50,6 +51,10 @@ type Change struct {
 
 // Key returns the key that the change concerns. XGROUP has its subcommand before the key.
 func (c *Change) Key() []byte { return c.Effect.Args[c.Effect.Op.KeyAt()] }
+
+// ttlTime returns the time of the change on the clock that ends TTLs. Beside a Redis that is
+// Redis's clock, while TimeMS is the store's.
+func (c *Change) ttlTime() int64 { return c.TimeMS + c.AheadMS }
 
 // ByUndo reports whether an undo has made the change. Another store's undo that arrives through
 // Redis does not count.

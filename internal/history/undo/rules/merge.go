@@ -69,7 +69,7 @@ func (t *trial) repeatOnString(c *Change, k Key) error {
 // repeatOnNamed applies somebody else's change to one field or member of the merged key k. text
 // is the value or score that the change has logged for it.
 func (t *trial) repeatOnNamed(c *Change, k Key, id Part, text []byte) error {
-	name, found := []byte(id.Name), k.read(id).liveAt(c.TimeMS)
+	name, found := []byte(id.Name), k.read(id).liveAt(c.ttlTime())
 	switch op := c.Effect.Op; {
 	case (op == effect.HSet || op == effect.ZAdd) && c.increments():
 		return t.setPart(id, t.increment(c, id, found, text), found.TTL) // a field keeps its TTL

@@ -25,7 +25,7 @@ func (t *trial) judgeCondition(c *Change, id Part, text []byte) (refused bool, e
 		return false, nil // an increment, as in ZADD GT INCR, is repeated whatever its condition
 	}
 
-	switch found := t.mergedKey().read(id).liveAt(c.TimeMS); {
+	switch found := t.mergedKey().read(id).liveAt(c.ttlTime()); {
 	case !found.Exists:
 		// Every condition holds for a missing part.
 	case c.Condition == log.IfAbsent:
@@ -107,7 +107,7 @@ func (t *trial) settleNX(id Part, c *Change) error {
 	if id.Type == state.TypeString && t.othersSetTTLAt <= old.index {
 		ttl = old.keyTTL
 	}
-	if Passed(ttl, c.TimeMS) || Passed(old.value.TTL, c.TimeMS) {
+	if Passed(ttl, c.ttlTime()) || Passed(old.value.TTL, c.ttlTime()) {
 		return nil // the former count has ended in between
 	}
 

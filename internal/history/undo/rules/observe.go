@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
@@ -39,8 +41,10 @@ func (k *Keys) Observe(list []Change, c Change) (_ []Change, err error) {
 	switch op := c.Effect.Op; {
 	case op == effect.Del && !before.Exists && !c.ByUndo():
 		return list, nil // a flush has not found this key
-	case op == effect.Del && Passed(before.TTL(), c.TimeMS) && !c.ByUndo():
+	case op == effect.Del && Passed(before.TTL(), c.ttlTime()) && !c.ByUndo():
 		c.Role = Expiry // Redis tells its replicas of an expiry with a plain DEL
+	case op == effect.HDel && !c.ByUndo() && fieldsHavePassed(&c, before):
+		c.Role = Expiry // and of that of a field with a plain HDEL
 	case op == effect.Del && drainCommands.has(c.Command):
 		// SPOP s 5 logs a DEL if it takes all members. It must not remove those that a merge brings back.
 		c.Effect = removalOfElements(key, before)
@@ -73,6 +77,13 @@ func (k *Keys) Observe(list []Change, c Change) (_ []Change, err error) {
 		c.Role, c.copyAdds = Other, true
 	}
 	return append(list, c), err
+}
+
+// fieldsHavePassed reports whether all fields that an HDEL removes from k were past their TTL.
+func fieldsHavePassed(c *Change, k Key) bool {
+	return !slices.ContainsFunc(c.Effect.Args[1:], func(name []byte) bool {
+		return !Passed(k.read(Part{state.TypeHash, string(name)}).TTL, c.ttlTime())
+	})
 }
 
 // replacesPartOf reports whether an effect writes to a string, field or score that the key k has

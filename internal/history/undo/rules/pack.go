@@ -14,7 +14,7 @@ import (
 func (c *Change) Pack(b []byte) []byte {
 	b = packFlags(b, c.InTransaction, c.Swapped, c.Copied, c.copyAdds, c.condensed, c.existed, c.exists)
 	b = packNumbers(b, uint64(c.Role), uint64(c.Command), uint64(c.Condition), uint64(c.Transaction),
-		c.ID.Generation, c.ID.Offset, uint64(c.TimeMS),
+		c.ID.Generation, c.ID.Offset, uint64(c.TimeMS), uint64(c.AheadMS),
 		uint64(c.ttlBefore), uint64(c.ttlAfter), uint64(c.Effect.Op), uint64(len(c.Effect.Args)))
 	for i, arg := range c.Effect.Args {
 		if i != c.Effect.Op.KeyAt() {
@@ -33,7 +33,7 @@ func (c *Change) Unpack(packed, key []byte, args *slab.Of[[]byte]) (rest []byte)
 	c.Role, c.Command = Role(u.number()), log.Command(u.number())
 	c.Condition, c.Transaction = log.Condition(u.number()), int(u.number())
 	c.ID = log.Cursor{Generation: u.number(), Offset: u.number()}
-	c.TimeMS = int64(u.number())
+	c.TimeMS, c.AheadMS = int64(u.number()), int64(u.number())
 	c.ttlBefore, c.ttlAfter = int64(u.number()), int64(u.number())
 	c.Effect = effect.Effect{Op: effect.Op(u.number()), Args: args.Take(int(u.number()))}
 	for i := range c.Effect.Args {

@@ -17,7 +17,7 @@ func (t *trial) runDeletion(c *Change) error {
 	case f == skipped: // the DEL is undone on all parts, so this fate is always uniform
 		// Ten seconds after "bad EXPIRE k 10, PERSIST k", an undo of the PERSIST deletes k. That DEL is
 		// an expiry by the bad TTL. So the EXPIRE claims the parts, and its own undo brings them back.
-		if at, ok := t.lastTTLClaim(); ok && c.ByUndo() && Passed(t.changes[at].ttlAfter, c.TimeMS) {
+		if at, ok := t.lastTTLClaim(); ok && c.ByUndo() && Passed(t.changes[at].ttlAfter, c.ttlTime()) {
 			t.claimRest(at, partSet{})
 		}
 		t.leaveOut(c)
@@ -95,7 +95,7 @@ func (t *trial) runExpiry(c *Change) error {
 	// Whose work the expiry is depends on the change that has set the logged TTL.
 	setter := &t.changes[t.loggedTTLSetAt]
 	merged, ttl := t.mergedKey(), t.claimedPart(TTLPart)
-	formerHasExpired := ttl != nil && Passed(ttl.former.TTL, c.TimeMS)
+	formerHasExpired := ttl != nil && Passed(ttl.former.TTL, c.ttlTime())
 	claimedAt, ttlIsBad := t.lastTTLClaim()
 	switch {
 	case t.loggedTTLIsUndone():
@@ -113,7 +113,7 @@ func (t *trial) runExpiry(c *Change) error {
 		// After "bad DEL k, SET k v EX 10", the expiry is the work of the other client. The claims
 		// stay, so that Overwrite can bring the former key back.
 		return t.repeatDeletion(c)
-	case !merged.Exists || Passed(merged.TTL(), c.TimeMS):
+	case !merged.Exists || Passed(merged.TTL(), c.ttlTime()):
 		// The key would have expired anyway, so nothing is left to undo.
 		t.trialNotes = trialNotes{}
 		return t.fold(effect.Del)
@@ -141,7 +141,7 @@ func (t *trial) lastTTLClaim() (index int, ok bool) {
 func (t *trial) expireFields(c *Change) error {
 	for _, name := range c.Effect.Args[1:] {
 		id := Part{state.TypeHash, string(name)}
-		if Passed(t.mergedKey().read(id).TTL, c.TimeMS) {
+		if Passed(t.mergedKey().read(id).TTL, c.ttlTime()) {
 			if err := t.removePart(id); err != nil {
 				return err
 			}
