@@ -9,8 +9,8 @@ import (
 	"github.com/kevydb/kevy/internal/arena"
 )
 
-// Check verifies the whole keyspace: the index, the order, the deadlines, the accounting and the
-// arena must agree. It reads every record. REQUIRES: no bulk load.
+// Check verifies the whole keyspace: the index, the order, the deadlines, the counts of collections,
+// the accounting and the arena must agree. It reads every record. REQUIRES: no bulk load.
 func (ks *Keyspace) Check() error {
 	ks.ord.apply()
 	ks.dl.apply()
@@ -131,6 +131,9 @@ func (c *checker) record(r arena.Ref) error {
 	if size := c.ks.Size(Entry{a, r}); int64(size) != c.bytes-before {
 		return fmt.Errorf("%q has %d bytes, counted %d", keyOf(a, r), c.bytes-before, size)
 	}
+	if err := checkCounts(valueAt(a, r)); err != nil {
+		return fmt.Errorf("%q: %w", keyOf(a, r), err)
+	}
 	return nil
 }
 
@@ -177,8 +180,26 @@ func (c *checker) order() (err error) {
 		}
 	}
 
-	if n != c.ks.idx.n {
-		return fmt.Errorf("order: %d keys, the index has %d", n, c.ks.idx.n)
+	return o.matches(c.ks.idx.n, c.ks.idx.sum)
+}
+
+// matches compares the order with the number of an index's records, and with index.sum. The number
+// alone would miss a lost overwrite, where a leaf keeps the key's old record.
+func (o *order) matches(wantKeys int, wantSum uint64) error {
+	keys, sum := 0, uint64(0)
+	for f := range o.t.from("") {
+		l := o.leaf(f.leaf)
+		for i := range l.len() {
+			sum += refHash(l.at(i))
+		}
+		keys += l.len()
+	}
+
+	if keys != wantKeys {
+		return fmt.Errorf("the order has %d keys, and the index %d", keys, wantKeys)
+	}
+	if sum != wantSum {
+		return fmt.Errorf("the order and the index have different records for their %d keys", keys)
 	}
 	return nil
 }
