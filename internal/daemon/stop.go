@@ -78,6 +78,12 @@ func serveUntilStopped(
 ) error {
 	served := make(chan error, 1)
 	go func() { served <- srv.Serve() }()
+
+	// abandon stops without a snapshot or a handover.
+	abandon := func() error {
+		defer limitStop(srv.ShutdownTimeout(), savedKeys(eng), func() { giveUp(logger) })()
+		return closeServer(srv, eng, shipping, g, cfg, logger)
+	}
 	for {
 		select {
 		case sig := <-signals:
@@ -95,8 +101,9 @@ func serveUntilStopped(
 			shipping.flushAsPrimary()
 			g.handOver()
 		case refusal := <-g.refusal():
-			defer limitStop(srv.ShutdownTimeout(), savedKeys(eng), func() { giveUp(logger) })()
-			return cmp.Or(closeServer(srv, eng, shipping, g, cfg, logger), refusal)
+			return cmp.Or(abandon(), refusal)
+		case err := <-eng.Inconsistent():
+			return errors.Join(err, abandon())
 		case err := <-served:
 			shipping.end()
 			return errors.Join(err, closeStore(eng, g))

@@ -100,7 +100,7 @@ func tooLarge(planned []command.Planned) bool {
 // room asks the logs of mask for room, before anything changes. If one log has failed, writes to
 // all shards are refused: a store that has lost part of its log takes no more writes.
 func (e *Engine) room(mask log.ShardSet, size int) error {
-	if err := e.brokenErr(); err != nil {
+	if err := e.Err(); err != nil {
 		return err
 	}
 	for m := mask; m != 0; m = m.Rest() {

@@ -127,7 +127,7 @@ func changesTwice(r *oldvalue.Recorder, planned []command.Planned) (twice bool) 
 // room that the group needs in the log, is known only after the first fold. So the effects are
 // folded first, as those of a transaction are.
 func (e *Engine) commitInSteps(planned []command.Planned, now int64, cause log.FrameCause, t *Ticket) error {
-	if err := e.brokenErr(); err != nil {
+	if err := e.Err(); err != nil {
 		return err
 	}
 	g := takeGroup()

@@ -148,6 +148,10 @@
 // error is reported only after that. A full disk is not such a failure: Reserve reports it before
 // anything is appended.
 //
+// A view is checked before it becomes a snapshot, an RDB file or a scan of all keys, which is also
+// how slots move (snapshot_check.go). After a failed check all writes, snapshots and copies are
+// refused. The log is sound, so the store still closes cleanly.
+//
 // An effect that was planned and logged must fold. If it does not, the process ends, because the
 // log would have it and the state would not. It ends on a goroutine of its own, where nothing
 // recovers.

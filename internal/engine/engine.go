@@ -93,6 +93,8 @@ type Engine struct {
 	broken   atomic.Pointer[error] // first failure of any log: writes are refused from then on
 	repaired chan struct{}         // closed when the keyspaces match the log again after that failure
 
+	consistency consistency
+
 	expirer         *expirer
 	nextExpiry      atomic.Int64 // when the expirer looks next, unix ms
 	activeExpiryOff atomic.Bool
@@ -143,6 +145,7 @@ func Open(o Options) (*Engine, *Report, error) {
 	if e.logger == nil {
 		e.logger = slog.New(slog.DiscardHandler)
 	}
+	e.consistency.logger, e.consistency.failed = e.logger, make(chan error, 1)
 
 	if o.Log.Shards > MaxShards {
 		return nil, nil, fmt.Errorf("engine: shards = %d: at most %d", o.Log.Shards, MaxShards)
@@ -385,7 +388,7 @@ func (e *Engine) shardOf(key []byte) int {
 	return command.ShardOfHash(state.Hash(e.Dir().HashSeed(), key), len(e.shards))
 }
 
-// brokenErr returns why writes are refused for good, or nil. It also notices a log that has failed
+// brokenErr returns why a log has failed for good, or nil. It also notices a log that has failed
 // since the last call.
 func (e *Engine) brokenErr() error {
 	if p := e.broken.Load(); p != nil {
@@ -434,7 +437,12 @@ func (e *Engine) isRepaired() bool {
 }
 
 // Err returns why writes are refused, or nil.
-func (e *Engine) Err() error { return e.brokenErr() }
+func (e *Engine) Err() error {
+	if err := e.consistency.err(); err != nil {
+		return err
+	}
+	return e.brokenErr()
+}
 
 // crash ends the process and does not return. The log is complete, but the state in memory is not.
 // The panic is on a goroutine of its own, where nobody recovers it.

@@ -210,6 +210,9 @@ func Misconf(err error) string {
 	if errors.Is(err, log.ErrDiskFull) {
 		return "MISCONF The log's disk is full: writes are refused until there is space again. " + err.Error()
 	}
+	if errors.Is(err, ErrInconsistent) {
+		return "MISCONF Writes and copies are refused: " + err.Error()
+	}
 	return "MISCONF Errors writing to the log: writes are refused, reads still work. Check the disk and restart kevy. " +
 		"Cause: " + err.Error()
 }

@@ -236,7 +236,7 @@ func (g *group) run(c *command.Ctx, local func(*command.Ctx) error) error {
 		c.Flushed = true
 		return g.flushAll(planned)
 	}
-	if err := g.e.brokenErr(); err != nil {
+	if err := g.e.Err(); err != nil {
 		return err
 	}
 	if err := g.memory(planned); err != nil {
@@ -394,7 +394,7 @@ func emptied[T any](p []T) []T {
 // flushAll folds a FLUSHALL. What the group has planned up to it goes to the current generation,
 // and what follows goes to the next one.
 func (g *group) flushAll(planned []command.Planned) error {
-	if err := g.e.brokenErr(); err != nil {
+	if err := g.e.Err(); err != nil {
 		return err
 	}
 	if planned[len(planned)-1].Effect.IsLater() {

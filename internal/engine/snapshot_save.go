@@ -110,7 +110,7 @@ func (c *checkpointer) noteLocked(d time.Duration) {
 
 // writeSet writes a snapshot set of all shards, publishes it and makes recovery start from it.
 func (e *Engine) writeSet(committed bool) (set snapshot.Set, err error) {
-	if err := e.brokenErr(); err != nil {
+	if err := e.Err(); err != nil {
 		return set, err
 	}
 	fs, now := e.freeze()
@@ -190,6 +190,9 @@ func (e *Engine) lastSetID() (uint64, error) {
 // writeShards writes the files of a set, one shard after the other, and publishes the set.
 func (e *Engine) writeShards(set *snapshot.Set, id uint64, fs []frozen) error {
 	for i := range fs {
+		if err := e.consistency.checkShard(i, fs[i].view); err != nil {
+			return err
+		}
 		set.Databases = set.Databases || len(fs[i].view) > 1
 	}
 	set.Marker = fs[0].view[0].Marker() != nil

@@ -19,7 +19,13 @@ type Frozen struct {
 	next    int
 	cursor  log.Cursor
 	release func() error
+
+	consistency *consistency
+	shard, db   int
 }
+
+// Check does what Views.Check does. Its error is a reply.
+func (f *Frozen) Check() error { return misconf(f.consistency.check(f.shard, f.db, f.View)) }
 
 // RebuildLibraries calls f with the effects that rebuild the libraries of functions, whatever the
 // database is.
@@ -56,7 +62,7 @@ func (e *Engine) Freeze(c *command.Ctx, db, shard int) (*Frozen, error) {
 		return nil, errFlushed
 	}
 	if c != nil && c.Pending != nil {
-		f := sh.freeze(db)
+		f := sh.freeze(db, &e.consistency)
 		f.cursor.Offset += c.Pending(shard)
 		f.release = func() error {
 			f.View.Close()
@@ -69,7 +75,7 @@ func (e *Engine) Freeze(c *command.Ctx, db, shard int) (*Frozen, error) {
 	var t Ticket
 	sh.mu.Lock()
 	defer sh.mu.Unlock()
-	f := sh.freeze(db)
+	f := sh.freeze(db, &e.consistency)
 	t.note(sh)
 	f.release = func() error {
 		sh.close(f.View)
@@ -86,7 +92,10 @@ func (r *Reader) Freeze(db, shard int) (*Frozen, error) {
 	}
 
 	then := &r.shards[shard]
-	f := &Frozen{View: r.keyspace(shard, db).view, libs: then.libs, cursor: then.tail}
+	f := &Frozen{
+		View: r.keyspace(shard, db).view, libs: then.libs, cursor: then.tail,
+		consistency: &r.e.consistency, shard: shard, db: db,
+	}
 	f.release = func() error { return misconf(r.e.Flush(shard)) }
 	for _, v := range then.views {
 		if v.db > db && v.Len() > 0 {
@@ -98,8 +107,11 @@ func (r *Reader) Freeze(db, shard int) (*Frozen, error) {
 }
 
 // freeze returns a database of the shard as it is now. REQUIRES: sh.mu held.
-func (sh *shard) freeze(db int) *Frozen {
-	f := &Frozen{View: sh.In(db).View(), libs: sh.ks.Libraries(), cursor: sh.log().Tail()}
+func (sh *shard) freeze(db int, c *consistency) *Frozen {
+	f := &Frozen{
+		View: sh.In(db).View(), libs: sh.ks.Libraries(), cursor: sh.log().Tail(),
+		consistency: c, shard: sh.id, db: db,
+	}
 	for next, ks := range sh.All() {
 		if next > db && ks.Len() > 0 {
 			f.next = next

@@ -125,7 +125,7 @@ func (s *Stats) add(sh *shard) ShardStats {
 // stats returns a picture of the engine. locked says that the caller holds the locks of all shards.
 func (e *Engine) stats(locked bool) Stats {
 	s := Stats{
-		Loaded: e.loaded, Policy: e.Policy(), Err: e.brokenErr(), Save: e.SaveStatus(), WaitTimed: int(e.waitTimed.Load()),
+		Loaded: e.loaded, Policy: e.Policy(), Err: e.Err(), Save: e.SaveStatus(), WaitTimed: int(e.waitTimed.Load()),
 		Shards: make([]ShardStats, 0, len(e.shards)),
 	}
 	for _, sh := range e.shards {

@@ -24,6 +24,8 @@ type Frozen interface {
 	RebuildWhere(start []byte, choose func(key []byte) (take, more bool), f func(e *effect.Effect, last bool) bool)
 	// NextDatabase returns the next database that has keys on the shard, or 0 if there is none.
 	NextDatabase() int
+	// Check verifies that RebuildWhere misses no key. Its cost grows with the number of keys.
+	Check() error
 	// Close ends the use of the state. Nothing that the state showed may leave before Close has
 	// returned nil.
 	Close() error
@@ -122,6 +124,16 @@ func (f *Feed) Keys(req *ScanRequest, freeze Freezer, sink KeySink) (at log.Curs
 			_ = state.Close()
 		}
 	}()
+
+	// A scan without prefixes is a full copy or a move of slots. Only its first and last call check
+	// the state, because a check in each call would take quadratic time.
+	copies := len(req.Prefixes) == 0
+	if copies && len(from.Key) == 0 {
+		if err := state.Check(); err != nil {
+			return at, nil, Error(err.Error())
+		}
+	}
+
 	if len(req.Start) == 0 && !req.Only {
 		state.RebuildLibraries(func(e *effect.Effect) bool { sink.Add(e); return true })
 		sink.Keep()
@@ -133,6 +145,12 @@ func (f *Feed) Keys(req *ScanRequest, freeze Freezer, sink KeySink) (at log.Curs
 			s.scan(state, p)
 		}
 	}
+	if copies && len(s.next) == 0 {
+		if err := state.Check(); err != nil {
+			return at, nil, Error(err.Error())
+		}
+	}
+
 	over = true
 	if err := state.Close(); err != nil {
 		return at, nil, Error(err.Error())

@@ -23,6 +23,7 @@ type fakeShard struct {
 
 func (s *fakeShard) Cursor() log.Cursor                              { return log.Cursor{Generation: 7, Offset: 9} }
 func (s *fakeShard) RebuildLibraries(func(*effect.Effect) bool) bool { return true }
+func (s *fakeShard) Check() error                                    { return nil }
 func (s *fakeShard) Close() error                                    { s.closed++; return s.err }
 func (s *fakeShard) NextDatabase() int {
 	if s.db < 5 {

@@ -26,6 +26,9 @@ type Options struct {
 // WriteRDB writes all databases of the views as an RDB file. The same views and options give the
 // same bytes.
 func WriteRDB(w io.Writer, views *engine.Views, o Options) error {
+	if err := views.Check(); err != nil {
+		return err
+	}
 	aux := []string{"redis-ver", "7.2.0", "redis-bits", "64", "ctime", strconv.FormatInt(o.TimeMS/1000, 10)}
 	f := rdb.NewFileWriter(w, o.Form, HasFieldTTLs(views), append(aux, o.Aux...)...)
 	for _, db := range views.Databases() {
