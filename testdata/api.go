@@ -6,10 +6,12 @@ import (
 	"crypto/tls"
 	"github.com/kevydb/kevy"
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/loan"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/kevyserve"
 	"github.com/kevydb/kevy/kevytest"
 	"github.com/kevydb/kevy/log"
@@ -23,6 +25,7 @@ import (
 	"iter"
 	"log/slog"
 	"net"
+	"net/netip"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -31,6 +34,22 @@ import (
 type number complex128
 type text string
 type truth bool
+
+type _ = kevy.Activity
+
+var _ *time.Time = &new(kevy.Activity).First
+var _ *time.Time = &new(kevy.Activity).Last
+var _ *int64 = &new(kevy.Activity).Changes
+var _ *string = &new(kevy.Activity).Command
+var _ *string = &new(kevy.Activity).Prefix
+var _ *int = &new(kevy.Activity).DB
+var _ *string = &new(kevy.Activity).User
+var _ *string = &new(kevy.Activity).Client
+var _ *string = &new(kevy.Activity).Address
+var _ *string = &new(kevy.Activity).Cause
+var _ *string = &new(kevy.Activity).Unusual
+var _ **kevy.Undo = &new(kevy.Activity).Undo
+var _ map[kevy.Activity]int
 
 type _ = kevy.Batch
 
@@ -41,6 +60,7 @@ var _ func(_ *kevy.Batch) kevy.FeedPosition = (*kevy.Batch).Position
 
 type _ = kevy.Blocking
 
+var _ map[kevy.Blocking]int
 var _ func(_ kevy.Blocking, ctx context.Context, src string, dst string, from kevy.End, to kevy.End) (element []byte, err error) = (kevy.Blocking).BLMove
 var _ func(_ kevy.Blocking, ctx context.Context, keys ...string) (key string, element []byte, err error) = (kevy.Blocking).BLPop
 var _ func(_ kevy.Blocking, ctx context.Context, keys ...string) (key string, element []byte, err error) = (kevy.Blocking).BRPop
@@ -63,9 +83,11 @@ var _ *int = &new(kevy.Change).DB
 var _ *string = &new(kevy.Change).User
 var _ *string = &new(kevy.Change).Client
 var _ *string = &new(kevy.Change).Command
+var _ *string = &new(kevy.Change).Address
 
 type _ = kevy.Commands
 
+var _ map[kevy.Commands]int
 var _ func(_ kevy.Commands, key string, value []byte) (int64, error) = (kevy.Commands).Append
 var _ func(_ kevy.Commands, key string) (int64, error) = (kevy.Commands).BitCount
 var _ func(_ kevy.Commands, src string, dst string, replace bool) (bool, error) = (kevy.Commands).Copy
@@ -132,6 +154,7 @@ var _ func(_ kevy.Commands, key string) (element []byte, ok bool, err error) = (
 var _ func(_ kevy.Commands, key string, n int64) ([][]byte, error) = (kevy.Commands).RPopN
 var _ func(_ kevy.Commands, key string, elements ...[]byte) (int64, error) = (kevy.Commands).RPush
 var _ func(_ kevy.Commands) (key string, ok bool, err error) = (kevy.Commands).RandomKey
+var _ func(_ kevy.Commands, o kevy.RangeOptions) iter.Seq2[kevy.Item, error] = (kevy.Commands).Range
 var _ func(_ kevy.Commands, key string, newKey string) error = (kevy.Commands).Rename
 var _ func(_ kevy.Commands, key string, newKey string) (bool, error) = (kevy.Commands).RenameNX
 var _ func(_ kevy.Commands, key string, members ...string) (int64, error) = (kevy.Commands).SAdd
@@ -202,6 +225,7 @@ var _ func(_ kevy.Commands, dst string, keys ...string) (int64, error) = (kevy.C
 type _ = kevy.Config
 
 var _ *string = &new(kevy.Config).Dir
+var _ *bool = &new(kevy.Config).ReadOnly
 var _ *bool = &new(kevy.Config).Feed
 var _ *int64 = &new(kevy.Config).FeedWindow
 var _ *[]string = &new(kevy.Config).OldValues
@@ -230,6 +254,7 @@ var _ func(_ kevy.Config, keep time.Duration) kevy.Config = (kevy.Config).WithHi
 var _ func(_ kevy.Config, l *slog.Logger) kevy.Config = (kevy.Config).WithLogger
 var _ func(_ kevy.Config, bytes int64) kevy.Config = (kevy.Config).WithMaxMemory
 var _ func(_ kevy.Config, prefixes ...string) kevy.Config = (kevy.Config).WithOldValues
+var _ func(_ kevy.Config) kevy.Config = (kevy.Config).WithReadOnly
 var _ func(_ kevy.Config, user string, password string) kevy.Config = (kevy.Config).WithReplicaLogin
 var _ func(_ kevy.Config, addr string) kevy.Config = (kevy.Config).WithReplicaOf
 var _ func(_ kevy.Config, files kevy.ReplicaTLS) kevy.Config = (kevy.Config).WithReplicaTLS
@@ -241,6 +266,7 @@ type _ = kevy.DB
 
 var _ *kevy.Commands = &new(kevy.DB).Commands
 var _ *kevy.Blocking = &new(kevy.DB).Blocking
+var _ map[kevy.DB]int
 var _ func(_ kevy.DB, key string, value []byte) (int64, error) = (kevy.DB).Append
 var _ func(_ kevy.DB, p kevy.Point) kevy.Commands = (kevy.DB).At
 var _ func(_ kevy.DB, ctx context.Context, src string, dst string, from kevy.End, to kevy.End) (element []byte, err error) = (kevy.DB).BLMove
@@ -308,6 +334,7 @@ var _ func(_ kevy.DB, keys ...string) ([][]byte, error) = (kevy.DB).MGet
 var _ func(_ kevy.DB, pairs map[string][]byte) error = (kevy.DB).MSet
 var _ func(_ kevy.DB, pairs map[string][]byte) (stored bool, err error) = (kevy.DB).MSetNX
 var _ func(_ kevy.DB, key string, db int) (bool, error) = (kevy.DB).Move
+var _ func(_ kevy.DB, client string) kevy.DB = (kevy.DB).Named
 var _ func(_ kevy.DB, key string, elements ...string) (changed bool, err error) = (kevy.DB).PFAdd
 var _ func(_ kevy.DB, keys ...string) (int64, error) = (kevy.DB).PFCount
 var _ func(_ kevy.DB, dst string, keys ...string) error = (kevy.DB).PFMerge
@@ -318,6 +345,7 @@ var _ func(_ kevy.DB, key string) (element []byte, ok bool, err error) = (kevy.D
 var _ func(_ kevy.DB, key string, n int64) ([][]byte, error) = (kevy.DB).RPopN
 var _ func(_ kevy.DB, key string, elements ...[]byte) (int64, error) = (kevy.DB).RPush
 var _ func(_ kevy.DB) (key string, ok bool, err error) = (kevy.DB).RandomKey
+var _ func(_ kevy.DB, o kevy.RangeOptions) iter.Seq2[kevy.Item, error] = (kevy.DB).Range
 var _ func(_ kevy.DB, key string, newKey string) error = (kevy.DB).Rename
 var _ func(_ kevy.DB, key string, newKey string) (bool, error) = (kevy.DB).RenameNX
 var _ func(_ kevy.DB, key string, members ...string) (int64, error) = (kevy.DB).SAdd
@@ -461,6 +489,19 @@ var _ *string = &new(kevy.Field).Name
 var _ *[]byte = &new(kevy.Field).Value
 var _ kevy.End = kevy.Head
 var _ = map[bool]int{false: 0, kevy.Head == "LEFT": 1}
+
+type _ = kevy.History
+
+var _ func(_ *kevy.History, ctx context.Context, p kevy.Point) (*kevy.State, error) = (*kevy.History).At
+var _ func(_ *kevy.History, ctx context.Context, from kevy.Point, to kevy.Point) iter.Seq2[[]kevy.Change, error] = (*kevy.History).Changes
+var _ func(_ *kevy.History) error = (*kevy.History).Close
+
+type _ = kevy.Item
+
+var _ *string = &new(kevy.Item).Key
+var _ *[]byte = &new(kevy.Item).Value
+var _ *string = &new(kevy.Item).Type
+var _ *time.Time = &new(kevy.Item).ExpiresAt
 var _ kevy.ConflictPolicy = kevy.KeepConflicts
 var _ = map[bool]int{false: 0, kevy.KeepConflicts == 0: 1}
 
@@ -542,6 +583,7 @@ var _ = map[bool]int{false: 0, kevy.OpChange == "change": 1}
 var _ text = kevy.OpReset
 var _ = map[bool]int{false: 0, kevy.OpReset == "reset": 1}
 var _ func(cfg kevy.Config) (*kevy.Store, error) = kevy.Open
+var _ func(ctx context.Context, place string) (*kevy.History, error) = kevy.OpenHistory
 var _ kevy.ConflictPolicy = kevy.OverwriteConflicts
 var _ = map[bool]int{false: 0, kevy.OverwriteConflicts == 2: 1}
 
@@ -565,12 +607,23 @@ type _ = kevy.Point
 
 var _ *[]log.Cursor = &new(kevy.Point).Cursors
 var _ *time.Time = &new(kevy.Point).Time
+var _ *string = &new(kevy.Point).Text
 
 type _ = kevy.PrefixInfo
 
 var _ *int64 = &new(kevy.PrefixInfo).Keys
 var _ *int64 = &new(kevy.PrefixInfo).Expires
 var _ map[kevy.PrefixInfo]int
+
+type _ = kevy.RangeOptions
+
+var _ *string = &new(kevy.RangeOptions).Prefix
+var _ *string = &new(kevy.RangeOptions).From
+var _ *string = &new(kevy.RangeOptions).To
+var _ *bool = &new(kevy.RangeOptions).Reverse
+var _ *bool = &new(kevy.RangeOptions).KeysOnly
+var _ *bool = &new(kevy.RangeOptions).ReuseValue
+var _ map[kevy.RangeOptions]int
 var _ text = kevy.ReasonFlush
 var _ = map[bool]int{false: 0, kevy.ReasonFlush == "flush": 1}
 var _ text = kevy.ReasonGap
@@ -637,10 +690,167 @@ var _ func(_ kevy.Shard) (log.Cursor, error) = (kevy.Shard).ChangesTail
 var _ func(_ kevy.Shard, ctx context.Context, cursor log.Cursor, prefixes ...[]byte) iter.Seq2[kevy.Change, error] = (kevy.Shard).Follow
 var _ func(_ kevy.Shard, ctx context.Context, at kevy.FeedPosition, prefixes ...[]byte) iter.Seq2[kevy.Change, error] = (kevy.Shard).FollowFrom
 
+type _ = kevy.State
+
+var _ *kevy.Commands = &new(kevy.State).Commands
+var _ func(_ kevy.State, key string, value []byte) (int64, error) = (kevy.State).Append
+var _ func(_ kevy.State, key string) (int64, error) = (kevy.State).BitCount
+var _ func(_ *kevy.State) error = (*kevy.State).Close
+var _ func(_ kevy.State, src string, dst string, replace bool) (bool, error) = (kevy.State).Copy
+var _ func(_ *kevy.State, n int) kevy.Commands = (*kevy.State).DB
+var _ func(_ kevy.State) (int64, error) = (kevy.State).DBSize
+var _ func(_ *kevy.State) []int = (*kevy.State).Databases
+var _ func(_ kevy.State, keys ...string) (int64, error) = (kevy.State).Del
+var _ func(_ kevy.State, prefix []byte) (keys int64, digest string, err error) = (kevy.State).Digest
+var _ func(_ kevy.State, args ...any) (reply any, err error) = (kevy.State).Do
+var _ func(_ kevy.State, script string, keys []string, args ...any) (reply any, err error) = (kevy.State).Eval
+var _ func(_ kevy.State, keys ...string) (int64, error) = (kevy.State).Exists
+var _ func(_ kevy.State, key string, ttl time.Duration) (bool, error) = (kevy.State).Expire
+var _ func(_ kevy.State, key string, at time.Time) (bool, error) = (kevy.State).ExpireAt
+var _ func(_ kevy.State) error = (kevy.State).FlushAll
+var _ func(_ kevy.State) error = (kevy.State).FlushDB
+var _ func(_ kevy.State, key string, places ...kevy.Place) (int64, error) = (kevy.State).GeoAdd
+var _ func(_ kevy.State, key string, a string, b string) (metres float64, ok bool, err error) = (kevy.State).GeoDist
+var _ func(_ kevy.State, key string, member string) (p kevy.Place, ok bool, err error) = (kevy.State).GeoPos
+var _ func(_ kevy.State, key string, lon float64, lat float64, radius float64, n int64) ([]kevy.Place, error) = (kevy.State).GeoSearchN
+var _ func(_ kevy.State, key string) (value []byte, ok bool, err error) = (kevy.State).Get
+var _ func(_ kevy.State, key string, offset int64) (bool, error) = (kevy.State).GetBit
+var _ func(_ kevy.State, key string) (old []byte, ok bool, err error) = (kevy.State).GetDel
+var _ func(_ kevy.State, key string, ttl time.Duration) (value []byte, ok bool, err error) = (kevy.State).GetEx
+var _ func(_ kevy.State, key string, start int64, end int64) ([]byte, error) = (kevy.State).GetRange
+var _ func(_ kevy.State, key string, value []byte) (old []byte, ok bool, err error) = (kevy.State).GetSet
+var _ func(_ kevy.State, key string, fields ...string) (int64, error) = (kevy.State).HDel
+var _ func(_ kevy.State, key string, field string, ttl time.Duration) (bool, error) = (kevy.State).HExpire
+var _ func(_ kevy.State, key string, field string) (value []byte, ok bool, err error) = (kevy.State).HGet
+var _ func(_ kevy.State, key string) (map[string][]byte, error) = (kevy.State).HGetAll
+var _ func(_ kevy.State, key string, field string) (bool, error) = (kevy.State).HHas
+var _ func(_ kevy.State, key string, field string, by int64) (int64, error) = (kevy.State).HIncr
+var _ func(_ kevy.State, key string, field string, by float64) (float64, error) = (kevy.State).HIncrFloat
+var _ func(_ kevy.State, key string) ([]string, error) = (kevy.State).HKeys
+var _ func(_ kevy.State, key string) (int64, error) = (kevy.State).HLen
+var _ func(_ kevy.State, key string, fields ...string) ([][]byte, error) = (kevy.State).HMGet
+var _ func(_ kevy.State, key string, pattern string) iter.Seq2[kevy.Field, error] = (kevy.State).HScan
+var _ func(_ kevy.State, key string, fields map[string][]byte) (int64, error) = (kevy.State).HSet
+var _ func(_ kevy.State, key string, field string, value []byte) (stored bool, err error) = (kevy.State).HSetNX
+var _ func(_ kevy.State, key string) ([][]byte, error) = (kevy.State).HVals
+var _ func(_ kevy.State, key string, by int64) (int64, error) = (kevy.State).Incr
+var _ func(_ kevy.State, key string, by float64) (float64, error) = (kevy.State).IncrFloat
+var _ func(_ kevy.State, prefix []byte) (kevy.PrefixInfo, error) = (kevy.State).InfoPrefix
+var _ func(_ kevy.State, pattern string) ([]string, error) = (kevy.State).Keys
+var _ func(_ kevy.State, key string, i int64) (element []byte, ok bool, err error) = (kevy.State).LIndex
+var _ func(_ kevy.State, key string, pivot []byte, element []byte) (int64, error) = (kevy.State).LInsertAfter
+var _ func(_ kevy.State, key string, pivot []byte, element []byte) (int64, error) = (kevy.State).LInsertBefore
+var _ func(_ kevy.State, key string) (int64, error) = (kevy.State).LLen
+var _ func(_ kevy.State, src string, dst string, from kevy.End, to kevy.End) (element []byte, ok bool, err error) = (kevy.State).LMove
+var _ func(_ kevy.State, key string) (element []byte, ok bool, err error) = (kevy.State).LPop
+var _ func(_ kevy.State, key string, n int64) ([][]byte, error) = (kevy.State).LPopN
+var _ func(_ kevy.State, key string, element []byte) (i int64, ok bool, err error) = (kevy.State).LPos
+var _ func(_ kevy.State, key string, elements ...[]byte) (int64, error) = (kevy.State).LPush
+var _ func(_ kevy.State, key string, start int64, stop int64) ([][]byte, error) = (kevy.State).LRange
+var _ func(_ kevy.State, key string, n int64, element []byte) (int64, error) = (kevy.State).LRem
+var _ func(_ kevy.State, key string, i int64, element []byte) error = (kevy.State).LSet
+var _ func(_ kevy.State, key string, start int64, stop int64) error = (kevy.State).LTrim
+var _ func(_ kevy.State, keys ...string) ([][]byte, error) = (kevy.State).MGet
+var _ func(_ kevy.State, pairs map[string][]byte) error = (kevy.State).MSet
+var _ func(_ kevy.State, pairs map[string][]byte) (stored bool, err error) = (kevy.State).MSetNX
+var _ func(_ kevy.State, key string, db int) (bool, error) = (kevy.State).Move
+var _ func(_ kevy.State, key string, elements ...string) (changed bool, err error) = (kevy.State).PFAdd
+var _ func(_ kevy.State, keys ...string) (int64, error) = (kevy.State).PFCount
+var _ func(_ kevy.State, dst string, keys ...string) error = (kevy.State).PFMerge
+var _ func(_ kevy.State, key string) (bool, error) = (kevy.State).Persist
+var _ func(_ *kevy.State) kevy.Point = (*kevy.State).Point
+var _ func(_ kevy.State, key string) (element []byte, ok bool, err error) = (kevy.State).RPop
+var _ func(_ kevy.State, key string, n int64) ([][]byte, error) = (kevy.State).RPopN
+var _ func(_ kevy.State, key string, elements ...[]byte) (int64, error) = (kevy.State).RPush
+var _ func(_ kevy.State) (key string, ok bool, err error) = (kevy.State).RandomKey
+var _ func(_ kevy.State, o kevy.RangeOptions) iter.Seq2[kevy.Item, error] = (kevy.State).Range
+var _ func(_ kevy.State, key string, newKey string) error = (kevy.State).Rename
+var _ func(_ kevy.State, key string, newKey string) (bool, error) = (kevy.State).RenameNX
+var _ func(_ kevy.State, key string, members ...string) (int64, error) = (kevy.State).SAdd
+var _ func(_ kevy.State, key string) (int64, error) = (kevy.State).SCard
+var _ func(_ kevy.State, keys ...string) ([]string, error) = (kevy.State).SDiff
+var _ func(_ kevy.State, dst string, keys ...string) (int64, error) = (kevy.State).SDiffStore
+var _ func(_ kevy.State, key string, member string) (bool, error) = (kevy.State).SHas
+var _ func(_ kevy.State, keys ...string) ([]string, error) = (kevy.State).SInter
+var _ func(_ kevy.State, dst string, keys ...string) (int64, error) = (kevy.State).SInterStore
+var _ func(_ kevy.State, key string) ([]string, error) = (kevy.State).SMembers
+var _ func(_ kevy.State, src string, dst string, member string) (bool, error) = (kevy.State).SMove
+var _ func(_ kevy.State, key string) (member string, ok bool, err error) = (kevy.State).SPop
+var _ func(_ kevy.State, key string, n int64) ([]string, error) = (kevy.State).SPopN
+var _ func(_ kevy.State, key string, n int64) ([]string, error) = (kevy.State).SRandMembers
+var _ func(_ kevy.State, key string, members ...string) (int64, error) = (kevy.State).SRem
+var _ func(_ kevy.State, key string, pattern string) iter.Seq2[string, error] = (kevy.State).SScan
+var _ func(_ kevy.State, keys ...string) ([]string, error) = (kevy.State).SUnion
+var _ func(_ kevy.State, dst string, keys ...string) (int64, error) = (kevy.State).SUnionStore
+var _ func(_ kevy.State, pattern string) iter.Seq2[string, error] = (kevy.State).Scan
+var _ func(_ kevy.State, key string, value []byte) error = (kevy.State).Set
+var _ func(_ kevy.State, key string, offset int64, bit bool) (old bool, err error) = (kevy.State).SetBit
+var _ func(_ kevy.State, key string, value []byte, ttl time.Duration) error = (kevy.State).SetEx
+var _ func(_ kevy.State, key string, value []byte) (stored bool, err error) = (kevy.State).SetNX
+var _ func(_ kevy.State, key string, offset int64, value []byte) (int64, error) = (kevy.State).SetRange
+var _ func(_ kevy.State, key string, value []byte, o kevy.SetOptions) (stored bool, err error) = (kevy.State).SetWith
+var _ func(_ kevy.State, key string) (int64, error) = (kevy.State).StrLen
+var _ func(_ kevy.State, a int, b int) error = (kevy.State).SwapDB
+var _ func(_ kevy.State, key string) (left time.Duration, expires bool, exists bool, err error) = (kevy.State).TTL
+var _ func(_ kevy.State, key string) (string, error) = (kevy.State).Type
+var _ func(_ kevy.State, key string, group string, ids ...string) (int64, error) = (kevy.State).XAck
+var _ func(_ kevy.State, key string, id string, fields ...string) (string, error) = (kevy.State).XAdd
+var _ func(_ kevy.State, key string, group string, consumer string, idle time.Duration, start string, count int64) (claimed []kevy.Entry, next string, err error) = (kevy.State).XAutoClaim
+var _ func(_ kevy.State, key string, ids ...string) (int64, error) = (kevy.State).XDel
+var _ func(_ kevy.State, key string, group string, from string) error = (kevy.State).XGroupCreate
+var _ func(_ kevy.State, key string, group string) (bool, error) = (kevy.State).XGroupDestroy
+var _ func(_ kevy.State, key string) (int64, error) = (kevy.State).XLen
+var _ func(_ kevy.State, key string, group string, count int64) ([]kevy.Pending, error) = (kevy.State).XPending
+var _ func(_ kevy.State, key string, from string, to string, count int64) ([]kevy.Entry, error) = (kevy.State).XRange
+var _ func(_ kevy.State, key string, group string, consumer string, count int64) ([]kevy.Entry, error) = (kevy.State).XReadGroup
+var _ func(_ kevy.State, key string, from string, to string, count int64) ([]kevy.Entry, error) = (kevy.State).XRevRange
+var _ func(_ kevy.State, key string, n int64) (int64, error) = (kevy.State).XTrim
+var _ func(_ kevy.State, key string, members ...kevy.Scored) (int64, error) = (kevy.State).ZAdd
+var _ func(_ kevy.State, key string, members ...kevy.Scored) (int64, error) = (kevy.State).ZAddGT
+var _ func(_ kevy.State, key string, members ...kevy.Scored) (int64, error) = (kevy.State).ZAddLT
+var _ func(_ kevy.State, key string, members ...kevy.Scored) (int64, error) = (kevy.State).ZAddNX
+var _ func(_ kevy.State, key string) (int64, error) = (kevy.State).ZCard
+var _ func(_ kevy.State, key string, lo float64, hi float64) (int64, error) = (kevy.State).ZCount
+var _ func(_ kevy.State, key string, member string, by float64) (float64, error) = (kevy.State).ZIncr
+var _ func(_ kevy.State, dst string, keys ...string) (int64, error) = (kevy.State).ZInterStore
+var _ func(_ kevy.State, key string) (m kevy.Scored, ok bool, err error) = (kevy.State).ZPopMax
+var _ func(_ kevy.State, key string, n int64) ([]kevy.Scored, error) = (kevy.State).ZPopMaxN
+var _ func(_ kevy.State, key string) (m kevy.Scored, ok bool, err error) = (kevy.State).ZPopMin
+var _ func(_ kevy.State, key string, n int64) ([]kevy.Scored, error) = (kevy.State).ZPopMinN
+var _ func(_ kevy.State, key string, start int64, stop int64) ([]kevy.Scored, error) = (kevy.State).ZRange
+var _ func(_ kevy.State, key string, lo float64, hi float64) ([]kevy.Scored, error) = (kevy.State).ZRangeByScore
+var _ func(_ kevy.State, key string, lo float64, hi float64, n int64) ([]kevy.Scored, error) = (kevy.State).ZRangeByScoreN
+var _ func(_ kevy.State, key string, member string) (rank int64, ok bool, err error) = (kevy.State).ZRank
+var _ func(_ kevy.State, key string, members ...string) (int64, error) = (kevy.State).ZRem
+var _ func(_ kevy.State, key string, start int64, stop int64) (int64, error) = (kevy.State).ZRemRangeByRank
+var _ func(_ kevy.State, key string, lo float64, hi float64) (int64, error) = (kevy.State).ZRemRangeByScore
+var _ func(_ kevy.State, key string, start int64, stop int64) ([]kevy.Scored, error) = (kevy.State).ZRevRange
+var _ func(_ kevy.State, key string, lo float64, hi float64, n int64) ([]kevy.Scored, error) = (kevy.State).ZRevRangeByScoreN
+var _ func(_ kevy.State, key string, member string) (rank int64, ok bool, err error) = (kevy.State).ZRevRank
+var _ func(_ kevy.State, key string, pattern string) iter.Seq2[kevy.Scored, error] = (kevy.State).ZScan
+var _ func(_ kevy.State, key string, member string) (f float64, ok bool, err error) = (kevy.State).ZScore
+var _ func(_ kevy.State, dst string, keys ...string) (int64, error) = (kevy.State).ZUnionStore
+
+type _ = kevy.Stats
+
+var _ *int64 = &new(kevy.Stats).Keys
+var _ *int64 = &new(kevy.Stats).Expires
+var _ *int64 = &new(kevy.Stats).Expired
+var _ *int64 = &new(kevy.Stats).Evicted
+var _ *int64 = &new(kevy.Stats).MemoryBytes
+var _ *int64 = &new(kevy.Stats).ViewBytes
+var _ *int64 = &new(kevy.Stats).LogBytes
+var _ *int64 = &new(kevy.Stats).SnapshotBytes
+var _ *time.Time = &new(kevy.Stats).LastSnapshot
+var _ *error = &new(kevy.Stats).WriteErr
+var _ *error = &new(kevy.Stats).BackgroundErr
+var _ map[kevy.Stats]int
+
 type _ = kevy.Store
 
 var _ *kevy.Commands = &new(kevy.Store).Commands
 var _ *kevy.Blocking = &new(kevy.Store).Blocking
+var _ func(_ *kevy.Store, ctx context.Context, since kevy.Point, until kevy.Point) ([]kevy.Activity, error) = (*kevy.Store).Activity
 var _ func(_ kevy.Store, key string, value []byte) (int64, error) = (kevy.Store).Append
 var _ func(_ *kevy.Store, p kevy.Point) kevy.Commands = (*kevy.Store).At
 var _ func(_ kevy.Store, ctx context.Context, src string, dst string, from kevy.End, to kevy.End) (element []byte, err error) = (kevy.Store).BLMove
@@ -721,6 +931,7 @@ var _ func(_ kevy.Store, pairs map[string][]byte) error = (kevy.Store).MSet
 var _ func(_ kevy.Store, pairs map[string][]byte) (stored bool, err error) = (kevy.Store).MSetNX
 var _ func(_ *kevy.Store) feed.Source = (*kevy.Store).MirrorSource
 var _ func(_ kevy.Store, key string, db int) (bool, error) = (kevy.Store).Move
+var _ func(_ *kevy.Store, client string) kevy.DB = (*kevy.Store).Named
 var _ func(_ kevy.Store, key string, elements ...string) (changed bool, err error) = (kevy.Store).PFAdd
 var _ func(_ kevy.Store, keys ...string) (int64, error) = (kevy.Store).PFCount
 var _ func(_ kevy.Store, dst string, keys ...string) error = (kevy.Store).PFMerge
@@ -732,6 +943,7 @@ var _ func(_ kevy.Store, key string) (element []byte, ok bool, err error) = (kev
 var _ func(_ kevy.Store, key string, n int64) ([][]byte, error) = (kevy.Store).RPopN
 var _ func(_ kevy.Store, key string, elements ...[]byte) (int64, error) = (kevy.Store).RPush
 var _ func(_ kevy.Store) (key string, ok bool, err error) = (kevy.Store).RandomKey
+var _ func(_ kevy.Store, o kevy.RangeOptions) iter.Seq2[kevy.Item, error] = (kevy.Store).Range
 var _ func(_ kevy.Store, key string, newKey string) error = (kevy.Store).Rename
 var _ func(_ kevy.Store, key string, newKey string) (bool, error) = (kevy.Store).RenameNX
 var _ func(_ *kevy.Store) kevy.ReplicaStatus = (*kevy.Store).Replica
@@ -760,6 +972,7 @@ var _ func(_ kevy.Store, key string, offset int64, value []byte) (int64, error) 
 var _ func(_ kevy.Store, key string, value []byte, o kevy.SetOptions) (stored bool, err error) = (kevy.Store).SetWith
 var _ func(_ *kevy.Store, n int) kevy.Shard = (*kevy.Store).Shard
 var _ func(_ *kevy.Store) error = (*kevy.Store).Snapshot
+var _ func(_ *kevy.Store) (kevy.Stats, error) = (*kevy.Store).Stats
 var _ func(_ kevy.Store, key string) (int64, error) = (kevy.Store).StrLen
 var _ func(_ kevy.Store, a int, b int) error = (kevy.Store).SwapDB
 var _ func(_ kevy.Store, key string) (left time.Duration, expires bool, exists bool, err error) = (kevy.Store).TTL
@@ -812,6 +1025,7 @@ var _ = map[bool]int{false: 0, kevy.Tail == "RIGHT": 1}
 type _ = kevy.Tx
 
 var _ *kevy.Commands = &new(kevy.Tx).Commands
+var _ map[kevy.Tx]int
 var _ func(_ kevy.Tx, key string, value []byte) (int64, error) = (kevy.Tx).Append
 var _ func(_ kevy.Tx, key string) (int64, error) = (kevy.Tx).BitCount
 var _ func(_ kevy.Tx, src string, dst string, replace bool) (bool, error) = (kevy.Tx).Copy
@@ -879,6 +1093,7 @@ var _ func(_ kevy.Tx, key string) (element []byte, ok bool, err error) = (kevy.T
 var _ func(_ kevy.Tx, key string, n int64) ([][]byte, error) = (kevy.Tx).RPopN
 var _ func(_ kevy.Tx, key string, elements ...[]byte) (int64, error) = (kevy.Tx).RPush
 var _ func(_ kevy.Tx) (key string, ok bool, err error) = (kevy.Tx).RandomKey
+var _ func(_ kevy.Tx, o kevy.RangeOptions) iter.Seq2[kevy.Item, error] = (kevy.Tx).Range
 var _ func(_ kevy.Tx, key string, newKey string) error = (kevy.Tx).Rename
 var _ func(_ kevy.Tx, key string, newKey string) (bool, error) = (kevy.Tx).RenameNX
 var _ func(_ kevy.Tx, key string, members ...string) (int64, error) = (kevy.Tx).SAdd
@@ -951,12 +1166,20 @@ type _ = kevy.Undo
 var _ *kevy.Point = &new(kevy.Undo).Since
 var _ *kevy.Point = &new(kevy.Undo).Until
 var _ *string = &new(kevy.Undo).Command
+var _ *bool = &new(kevy.Undo).Exact
+var _ *string = &new(kevy.Undo).Cause
 var _ *string = &new(kevy.Undo).Client
 var _ *string = &new(kevy.Undo).User
 var _ *[]string = &new(kevy.Undo).Clients
 var _ *[]string = &new(kevy.Undo).Users
+var _ *bool = &new(kevy.Undo).Unnamed
+var _ *[]string = &new(kevy.Undo).Addresses
 var _ *string = &new(kevy.Undo).ID
 var _ *string = &new(kevy.Undo).Prefix
+var _ *[]string = &new(kevy.Undo).Prefixes
+var _ *[]string = &new(kevy.Undo).Keys
+var _ *[]string = &new(kevy.Undo).ExceptPrefixes
+var _ **int = &new(kevy.Undo).DB
 var _ *kevy.ConflictPolicy = &new(kevy.Undo).OnConflict
 var _ *bool = &new(kevy.Undo).Partial
 var _ *int = &new(kevy.Undo).Count
@@ -1021,12 +1244,14 @@ var _ *[][]byte = &new(kevy.Version).Argv
 var _ *string = &new(kevy.Version).User
 var _ *string = &new(kevy.Version).Client
 var _ *string = &new(kevy.Version).Command
+var _ *string = &new(kevy.Version).Address
 
 type _ = kevyserve.Options
 
 var _ *string = &new(kevyserve.Options).Password
 var _ *bool = &new(kevyserve.Options).ReadOnly
 var _ *net.Listener = &new(kevyserve.Options).Console
+var _ *time.Duration = &new(kevyserve.Options).ScriptTimeout
 var _ map[kevyserve.Options]int
 
 type _ = kevyserve.Server
@@ -1034,13 +1259,20 @@ type _ = kevyserve.Server
 var _ func(_ *kevyserve.Server) error = (*kevyserve.Server).Close
 var _ func(store *kevy.Store, l net.Listener, o kevyserve.Options) (*kevyserve.Server, error) = kevyserve.Start
 
+var _ func(flags ...string) (*kevytest.Server, error) = kevytest.New
+
 type _ = kevytest.Server
 
 var _ *string = &new(kevytest.Server).Addr
 var _ map[kevytest.Server]int
 var _ func(_ *kevytest.Server, d time.Duration) = (*kevytest.Server).Advance
+var _ func(_ *kevytest.Server) time.Time = (*kevytest.Server).Now
 var _ func(_ *kevytest.Server) = (*kevytest.Server).Restart
+var _ func(_ *kevytest.Server, text string) = (*kevytest.Server).SetError
+var _ func(_ *kevytest.Server, t time.Time) = (*kevytest.Server).SetTime
+var _ func(_ *kevytest.Server) = (*kevytest.Server).StartClock
 var _ func(_ *kevytest.Server) = (*kevytest.Server).Stop
+var _ func(_ *kevytest.Server) = (*kevytest.Server).StopClock
 var _ func(t testing.TB, flags ...string) *kevytest.Server = kevytest.Start
 
 var _ func(err error, dir string) error = log.Advise
@@ -1052,7 +1284,9 @@ var _ func(undo []byte, old []byte) int = log.AttachmentSize
 type _ = log.Author
 
 var _ map[log.Author]int
+var _ func(_ log.Author) netip.AddrPort = (log.Author).Address
 var _ func(_ log.Author) int = (log.Author).Size
+var _ func(_ log.Author, addr netip.AddrPort) log.Author = (log.Author).WithAddress
 
 type _ = log.Back
 
@@ -1092,6 +1326,8 @@ var _ *func() = &new(log.Bridge).Before
 var _ *func(shard int, enc *log.Encoder) = &new(log.Bridge).After
 var _ log.FrameCause = log.ByClient
 var _ = map[bool]int{false: 0, log.ByClient == 0: 1}
+var _ log.FrameCause = log.ByCopy
+var _ = map[bool]int{false: 0, log.ByCopy == 6: 1}
 var _ log.FrameCause = log.ByEviction
 var _ = map[bool]int{false: 0, log.ByEviction == 2: 1}
 var _ log.FrameCause = log.ByExpiry
@@ -1131,6 +1367,7 @@ var _ *int = &new(log.Change).DB
 var _ *string = &new(log.Change).User
 var _ *string = &new(log.Change).Client
 var _ *string = &new(log.Change).Command
+var _ *string = &new(log.Change).Address
 var _ = (uint16)(*new(log.Command))
 var _ map[log.Command]int
 var _ func(_ log.Command) log.Command = (log.Command).Family
@@ -1138,6 +1375,8 @@ var _ func(_ log.Command) string = (log.Command).String
 var _ func(name string) log.Command = log.CommandNamed
 var _ number = log.CommandSize
 var _ = map[bool]int{false: 0, log.CommandSize == 4: 1}
+var _ = (uint8)(*new(log.Condition))
+var _ map[log.Condition]int
 var _ log.Link = log.Continued
 var _ = map[bool]int{false: 0, log.Continued == 128: 1}
 var _ log.Link = log.Continues
@@ -1154,6 +1393,13 @@ var _ func(_ *log.Copy, p []byte, off int64) (n int, err error) = (*log.Copy).Re
 var _ func(_ *log.Copy) (io.ReaderAt, int64) = (*log.Copy).Sealed
 var _ func(_ *log.Copy) int64 = (*log.Copy).Size
 var _ func(_ *log.Copy) log.Cursor = (*log.Copy).Start
+var _ log.CopyMark = log.CopyBegins
+var _ = map[bool]int{false: 0, log.CopyBegins == 1: 1}
+var _ log.CopyMark = log.CopyEnds
+var _ = map[bool]int{false: 0, log.CopyEnds == 2: 1}
+var _ = (uint8)(*new(log.CopyMark))
+var _ map[log.CopyMark]int
+var _ func(before log.Cursor) effect.Effect = log.CopyMarkEffect
 
 type _ = log.CorruptError
 
@@ -1176,7 +1422,9 @@ var _ func(dst []byte, block []byte, at log.BlockPlace) ([]byte, error) = log.De
 
 type _ = log.Dir
 
+var _ func(_ *log.Dir, cutoffMS int64) (all error) = (*log.Dir).AgeQuarantine
 var _ func(_ *log.Dir) (bytes int64) = (*log.Dir).Ahead
+var _ func(_ *log.Dir, f dataformat.Features) error = (*log.Dir).Allow
 var _ func(_ *log.Dir) error = (*log.Dir).AllowAuthors
 var _ func(_ *log.Dir) error = (*log.Dir).AllowCommands
 var _ func(_ *log.Dir) error = (*log.Dir).AllowDatabases
@@ -1191,10 +1439,12 @@ var _ func(_ *log.Dir) (segments int, err error) = (*log.Dir).DropUnneeded
 var _ func(_ *log.Dir) error = (*log.Dir).EmptyQuarantine
 var _ func(_ *log.Dir) error = (*log.Dir).EndSegments
 var _ func(_ *log.Dir) error = (*log.Dir).Err
+var _ func(_ *log.Dir) dataformat.Features = (*log.Dir).Features
 var _ func(_ *log.Dir) map[string][]log.Cursor = (*log.Dir).Floors
 var _ func(_ *log.Dir) error = (*log.Dir).Follow
 var _ func(_ *log.Dir, lineage []log.Lineage, b *log.Bridge) error = (*log.Dir).FollowGenerations
 var _ func(_ *log.Dir) bool = (*log.Dir).Follower
+var _ func(_ *log.Dir) int = (*log.Dir).Format
 var _ func(_ *log.Dir, bytes int64) (freed int64, err error) = (*log.Dir).GiveUpWindow
 var _ func(_ *log.Dir) bool = (*log.Dir).HasAuthors
 var _ func(_ *log.Dir) bool = (*log.Dir).HasCommands
@@ -1229,6 +1479,7 @@ var _ func(_ *log.Dir) (id string, cursors []log.Cursor) = (*log.Dir).Snapshot
 var _ func(_ *log.Dir, pin string) (bytes int64) = (*log.Dir).Spare
 var _ func(_ *log.Dir) <-chan struct{} = (*log.Dir).Stopped
 var _ func(_ *log.Dir, b *log.Back) (next *log.Dir, aside []string, err error) = (*log.Dir).TakeBack
+var _ func(_ *log.Dir, dir string, x *log.Excerpt) error = (*log.Dir).WriteExcerpt
 
 type _ = log.Encoder
 
@@ -1245,6 +1496,7 @@ var _ func(_ *log.Encoder) int = (*log.Encoder).Sealed
 var _ func(_ *log.Encoder, a log.Author) = (*log.Encoder).SetAuthor
 var _ func(_ *log.Encoder, cause log.FrameCause) = (*log.Encoder).SetCause
 var _ func(_ *log.Encoder, c log.Command, step uint32) = (*log.Encoder).SetCommand
+var _ func(_ *log.Encoder, c log.Condition) = (*log.Encoder).SetCondition
 var _ func(_ *log.Encoder, link log.Link) = (*log.Encoder).SetLink
 var _ *error = &log.ErrAhead
 var _ *error = &log.ErrClosed
@@ -1258,6 +1510,12 @@ var _ *error = &log.ErrVersion
 var _ log.Policy = log.EverySec
 var _ = map[bool]int{false: 0, log.EverySec == 0: 1}
 var _ func(fsys vfs.FS, dir string) (*log.Dir, *log.Recovery, error) = log.Examine
+
+type _ = log.Excerpt
+
+var _ *[]log.Cursor = &new(log.Excerpt).Ends
+var _ *string = &new(log.Excerpt).Set
+var _ *[]log.Cursor = &new(log.Excerpt).Cursors
 var _ number = log.Format
 var _ = map[bool]int{false: 0, log.Format == 5: 1}
 
@@ -1280,13 +1538,18 @@ var _ *bool = &new(log.Frame).GroupLast
 var _ *bool = &new(log.Frame).Continues
 var _ *bool = &new(log.Frame).Continued
 var _ *log.Command = &new(log.Frame).Command
+var _ *log.Condition = &new(log.Frame).Condition
 var _ *uint32 = &new(log.Frame).Step
 var _ *[]byte = &new(log.Frame).Undo
 var _ *[]byte = &new(log.Frame).Old
+var _ func(_ *log.Frame) netip.AddrPort = (*log.Frame).Address
+var _ func(_ *log.Frame) string = (*log.Frame).AddressText
 var _ func(_ *log.Frame) (user string, client string) = (*log.Frame).Author
 var _ func(_ *log.Frame) (log.Change, error) = (*log.Frame).Change
+var _ func(_ *log.Frame) log.CopyMark = (*log.Frame).CopyMark
 var _ func(_ *log.Frame) int = (*log.Frame).Database
 var _ func(_ *log.Frame, e *effect.Effect) error = (*log.Frame).Effect
+var _ func(_ *log.Frame) dataformat.Features = (*log.Frame).Features
 var _ func(_ *log.Frame) bool = (*log.Frame).HasAuthor
 var _ func(_ *log.Frame) bool = (*log.Frame).NeedsCommands
 var _ func(_ *log.Frame, prefixes [][]byte) bool = (*log.Frame).Wanted
@@ -1306,6 +1569,12 @@ var _ *log.Cursor = &new(log.HeaderInfo).Start
 var _ *uint32 = &new(log.HeaderInfo).PreviousSum
 var _ *int64 = &new(log.HeaderInfo).RawBytes
 var _ map[log.HeaderInfo]int
+var _ log.Condition = log.IfAbsent
+var _ = map[bool]int{false: 0, log.IfAbsent == 1: 1}
+var _ log.Condition = log.IfGreater
+var _ = map[bool]int{false: 0, log.IfGreater == 2: 1}
+var _ log.Condition = log.IfLess
+var _ = map[bool]int{false: 0, log.IfLess == 3: 1}
 var _ = (int)(*new(log.Limit))
 var _ map[log.Limit]int
 var _ log.Limit = log.LimitEnd
@@ -1368,6 +1637,7 @@ var _ func(_ *log.Log, a log.Author) = (*log.Log).SetAuthor
 var _ func(_ *log.Log, off uint64) = (*log.Log).SetCap
 var _ func(_ *log.Log, cause log.FrameCause) = (*log.Log).SetCause
 var _ func(_ *log.Log, c log.Command, step uint32) = (*log.Log).SetCommand
+var _ func(_ *log.Log, c log.Condition) = (*log.Log).SetCondition
 var _ func(_ *log.Log, off uint64) = (*log.Log).SetHold
 var _ func(_ *log.Log, link log.Link) = (*log.Log).SetLink
 var _ func(_ *log.Log, p log.Policy) = (*log.Log).SetPolicy
@@ -1414,6 +1684,10 @@ var _ log.Policy = log.No
 var _ = map[bool]int{false: 0, log.No == 2: 1}
 var _ log.Command = log.NoCommand
 var _ = map[bool]int{false: 0, log.NoCommand == 0: 1}
+var _ log.Condition = log.NoCondition
+var _ = map[bool]int{false: 0, log.NoCondition == 0: 1}
+var _ log.CopyMark = log.NoCopyMark
+var _ = map[bool]int{false: 0, log.NoCopyMark == 0: 1}
 var _ number = log.OldFormat
 var _ = map[bool]int{false: 0, log.OldFormat == 4: 1}
 var _ func(shard int) log.ShardSet = log.OneShard
@@ -1442,6 +1716,8 @@ var _ *time.Duration = &new(log.Options).KeepTime
 var _ *time.Duration = &new(log.Options).SealAfter
 var _ *func() bool = &new(log.Options).WantsSealing
 var _ *func(fn func(giveWay func())) = &new(log.Options).Background
+var _ **removal.Gate = &new(log.Options).Gate
+var _ *func() removal.Reason = &new(log.Options).DropReason
 var _ *func() int64 = &new(log.Options).Now
 var _ *func() uint64 = &new(log.Options).Rand
 var _ **slog.Logger = &new(log.Options).Logger
@@ -1457,10 +1733,12 @@ var _ *bool = &new(log.Outline).Commands
 var _ *string = &new(log.Outline).Set
 var _ *[]log.Cursor = &new(log.Outline).SetCursor
 var _ *[]log.ShardOutline = &new(log.Outline).Shards
+var _ *dataformat.Features = &new(log.Outline).Features
 var _ func(_ *log.Outline) ([]byte, error) = (*log.Outline).Manifest
 var _ number = log.Overhead
 var _ = map[bool]int{false: 0, log.Overhead == 40: 1}
 var _ func(s string) (log.Cause, error) = log.ParseCause
+var _ func(e *effect.Effect) (before log.Cursor, err error) = log.ParseCopyMark
 var _ func(s string) (log.Cursor, error) = log.ParseCursor
 var _ func(s string) (log.Policy, error) = log.ParsePolicy
 var _ func(raw []byte) (op effect.Op, alone bool) = log.PeekAlone
@@ -1479,6 +1757,7 @@ var _ func(_ log.Policy) string = (log.Policy).String
 type _ = log.Prepared
 
 var _ func(_ *log.Prepared, e *effect.Effect) (key []byte) = (*log.Prepared).Append
+var _ func(_ *log.Prepared, e *effect.Effect, undo []byte) = (*log.Prepared).AppendWithUndo
 var _ func(_ *log.Prepared, olds [][]byte) error = (*log.Prepared).AttachOld
 var _ func(_ *log.Prepared) (next func(e *effect.Effect) error) = (*log.Prepared).Effects
 var _ func(_ *log.Prepared) int = (*log.Prepared).Len
@@ -1625,6 +1904,8 @@ var _ = map[bool]int{false: 0, effect.Append == 5: 1}
 var _ func(dst []byte, e *effect.Effect) (out []byte, keyPos int) = effect.AppendPayload
 var _ effect.Op = effect.BitField
 var _ = map[bool]int{false: 0, effect.BitField == 61: 1}
+var _ effect.Op = effect.CopyMark
+var _ = map[bool]int{false: 0, effect.CopyMark == 76: 1}
 var _ func(payload []byte, e *effect.Effect) error = effect.Decode
 var _ func(payload []byte, argv [][]byte) ([][]byte, error) = effect.DecodeArgv
 var _ effect.Op = effect.Del
@@ -1638,6 +1919,8 @@ var _ *[][]byte = &new(effect.Effect).Args
 var _ func(_ *effect.Effect, f func(key []byte)) = (*effect.Effect).EachKey
 var _ func(_ *effect.Effect) bool = (*effect.Effect).IsLater
 var _ func(_ *effect.Effect) (*slot.Marker, error) = (*effect.Effect).Marker
+var _ func(_ *effect.Effect) int = (*effect.Effect).NumKeys
+var _ func(_ *effect.Effect, i int) (key []byte, own effect.Effect) = (*effect.Effect).OnKey
 var _ func(_ *effect.Effect, keep func(key []byte) bool) bool = (*effect.Effect).Restrict
 var _ func(_ *effect.Effect) ([]byte, bool) = (*effect.Effect).SingleKey
 var _ func(_ *effect.Effect) error = (*effect.Effect).Validate
@@ -1690,6 +1973,9 @@ var _ map[effect.Op]int
 var _ func(_ effect.Op) int = (effect.Op).KeyAt
 var _ func(_ effect.Op) effect.KeyLayout = (effect.Op).Keys
 var _ func(_ effect.Op) bool = (effect.Op).Known
+var _ func(_ effect.Op) (first int, step int) = (effect.Op).NamesAt
+var _ func(_ effect.Op) bool = (effect.Op).OnlyDeletes
+var _ func(_ effect.Op) bool = (effect.Op).OnlyRemoves
 var _ func(_ effect.Op) string = (effect.Op).String
 var _ func() []effect.Op = effect.Ops
 var _ effect.Op = effect.PExpireAt
@@ -2216,6 +2502,7 @@ var _ func(_ *state.Excerpt, h uint64) = (*state.Excerpt).PrefetchRecord
 var _ func(_ *state.Excerpt, hashes []uint64) = (*state.Excerpt).PrefetchRecords
 var _ func(_ *state.Excerpt, p state.ScorePlace) = (*state.Excerpt).PrefetchScoreLeaf
 var _ func(_ *state.Excerpt, p state.Place, newScore []byte) (places [2]state.ScorePlace) = (*state.Excerpt).PrefetchScores
+var _ func(_ *state.Excerpt, s state.Span) = (*state.Excerpt).Presort
 var _ func(_ *state.Excerpt, rnd uint64) (state.Entry, bool) = (*state.Excerpt).Random
 var _ func(_ *state.Excerpt, rnd uint64) (state.Entry, bool) = (*state.Excerpt).RandomVolatile
 var _ func(_ *state.Excerpt, e state.Entry, emit func(effect.Effect)) = (*state.Excerpt).Rebuild
@@ -2304,6 +2591,11 @@ var _ func(_ state.Hold) = (state.Hold).Close
 var _ func(sets []*state.Set, f func(member []byte) bool) bool = state.Inter
 var _ func(sets []*state.Set, limit int) (n int) = state.InterCard
 
+type _ = state.Iterator
+
+var _ map[state.Iterator]int
+var _ func(_ *state.Iterator) (e state.Entry, ok bool) = (*state.Iterator).Next
+
 type _ = state.Keyspace
 
 var _ *state.Limits = &new(state.Keyspace).Limits
@@ -2351,6 +2643,7 @@ var _ func(_ *state.Keyspace, h uint64) = (*state.Keyspace).PrefetchRecord
 var _ func(_ *state.Keyspace, hashes []uint64) = (*state.Keyspace).PrefetchRecords
 var _ func(_ *state.Keyspace, p state.ScorePlace) = (*state.Keyspace).PrefetchScoreLeaf
 var _ func(_ *state.Keyspace, p state.Place, newScore []byte) (places [2]state.ScorePlace) = (*state.Keyspace).PrefetchScores
+var _ func(_ *state.Keyspace, s state.Span) = (*state.Keyspace).Presort
 var _ func(_ *state.Keyspace, rnd uint64) (state.Entry, bool) = (*state.Keyspace).Random
 var _ func(_ *state.Keyspace, rnd uint64) (state.Entry, bool) = (*state.Keyspace).RandomVolatile
 var _ func(_ *state.Keyspace, e state.Entry, emit func(effect.Effect)) = (*state.Keyspace).Rebuild
@@ -2486,6 +2779,13 @@ var _ func(b *[9]byte, t state.BitType, at int64, value int64) = state.SetBitFie
 type _ = state.SetFinder
 
 var _ func(_ *state.SetFinder, m []byte) bool = (*state.SetFinder).Has
+
+type _ = state.Span
+
+var _ *string = &new(state.Span).From
+var _ *string = &new(state.Span).To
+var _ *bool = &new(state.Span).Reverse
+var _ map[state.Span]int
 var _ func(line string) (list []string, ok bool) = state.SplitWords
 
 type _ = state.Stage
@@ -2584,6 +2884,8 @@ var _ func(_ *state.View) bool = (*state.View).Dated
 var _ func(_ *state.View, prefix []byte, now int64) (keys int, digest uint64) = (*state.View).Digest
 var _ func(_ *state.View, keep func(key []byte) bool) (keys int, digest uint64) = (*state.View).DigestWhere
 var _ func(_ *state.View, key []byte) bool = (*state.View).Hides
+var _ func(_ *state.View, s state.Span) state.Iterator = (*state.View).Iterate
+var _ func(_ *state.View, like *state.Keyspace, seed uint64) *state.ViewKeyspace = (*state.View).Keyspace
 var _ func(_ *state.View) int = (*state.View).Len
 var _ func(_ *state.View) *slot.Marker = (*state.View).Marker
 var _ func(_ *state.View, f func(e *effect.Effect, last bool) bool) = (*state.View).Rebuild
@@ -2592,6 +2894,82 @@ var _ func(_ *state.View, key []byte, f func(*effect.Effect)) = (*state.View).Re
 var _ func(_ *state.View, f func(*effect.Effect) bool) bool = (*state.View).RebuildLibraries
 var _ func(_ *state.View, start []byte, choose func(key []byte) (take bool, more bool), f func(e *effect.Effect, last bool) bool) = (*state.View).RebuildWhere
 var _ func(_ *state.View, prefix []byte, now int64) state.PrefixStats = (*state.View).Stats
+
+type _ = state.ViewKeyspace
+
+var _ *state.Keyspace = &new(state.ViewKeyspace).Keyspace
+var _ func(_ *state.ViewKeyspace, start []byte, f func(state.Entry) bool) = (*state.ViewKeyspace).AscendFrom
+var _ func(_ *state.ViewKeyspace, prefix []byte, f func(state.Entry) bool) = (*state.ViewKeyspace).AscendPrefix
+var _ func(_ *state.ViewKeyspace) = (*state.ViewKeyspace).BeginBulk
+var _ func(_ *state.ViewKeyspace) error = (*state.ViewKeyspace).Check
+var _ func(_ *state.ViewKeyspace) = (*state.ViewKeyspace).Close
+var _ func(_ *state.ViewKeyspace) = (*state.ViewKeyspace).CountSlots
+var _ func(_ *state.ViewKeyspace, prefix []byte, now int64) (keys int, digest uint64) = (*state.ViewKeyspace).Digest
+var _ func(_ *state.ViewKeyspace, nowMS int64, limit int, f func(key []byte)) = (*state.ViewKeyspace).Due
+var _ func(_ *state.ViewKeyspace, nowMS int64, limit int, f func(key []byte, names [][]byte)) = (*state.ViewKeyspace).DueFields
+var _ func(_ *state.ViewKeyspace, s *state.Stream, g *state.Group, f func(state.Nack) bool) = (*state.ViewKeyspace).EachIdle
+var _ func(_ *state.ViewKeyspace, e state.Entry) string = (*state.ViewKeyspace).Encoding
+var _ func(_ *state.ViewKeyspace) = (*state.ViewKeyspace).EndBulk
+var _ func(_ *state.ViewKeyspace, keys [][]byte) *state.Excerpt = (*state.ViewKeyspace).Excerpt
+var _ func(_ *state.ViewKeyspace, e state.Entry) (h state.Fields) = (*state.ViewKeyspace).Fields
+var _ func(_ *state.ViewKeyspace, e *effect.Effect) (state.Change, error) = (*state.ViewKeyspace).Fold
+var _ func(_ *state.ViewKeyspace, e state.Entry, seconds uint32) uint8 = (*state.ViewKeyspace).Freq
+var _ func(_ *state.ViewKeyspace, key []byte) uint64 = (*state.ViewKeyspace).Hash
+var _ func(_ *state.ViewKeyspace) int = (*state.ViewKeyspace).Hidden
+var _ func(_ *state.ViewKeyspace, key []byte) bool = (*state.ViewKeyspace).Hides
+var _ func(_ *state.ViewKeyspace, e state.Entry) byte = (*state.ViewKeyspace).Hint
+var _ func(_ *state.ViewKeyspace) state.Hold = (*state.ViewKeyspace).Hold
+var _ func(_ *state.ViewKeyspace, n int) (more bool) = (*state.ViewKeyspace).Housekeep
+var _ func(_ *state.ViewKeyspace, key []byte, live *state.Keyspace) = (*state.ViewKeyspace).Include
+var _ func(_ *state.ViewKeyspace, from *state.Keyspace) = (*state.ViewKeyspace).Inherit
+var _ func(_ *state.ViewKeyspace) int = (*state.ViewKeyspace).Len
+var _ func(_ *state.ViewKeyspace, n int) int = (*state.ViewKeyspace).LenInSlot
+var _ func(_ *state.ViewKeyspace) int = (*state.ViewKeyspace).LenWithDeadline
+var _ func(_ *state.ViewKeyspace) *state.Libraries = (*state.ViewKeyspace).Libraries
+var _ func(_ *state.ViewKeyspace, e state.Entry) (l state.List) = (*state.ViewKeyspace).List
+var _ func(_ *state.ViewKeyspace, key []byte) (state.Entry, bool) = (*state.ViewKeyspace).Lookup
+var _ func(_ *state.ViewKeyspace, h uint64, key []byte) (state.Entry, bool) = (*state.ViewKeyspace).LookupHash
+var _ func(_ *state.ViewKeyspace) *slot.Marker = (*state.ViewKeyspace).Marker
+var _ func(_ *state.ViewKeyspace) arena.Stats = (*state.ViewKeyspace).Memory
+var _ func(_ *state.ViewKeyspace) (ms int64, ok bool) = (*state.ViewKeyspace).NextDeadline
+var _ func(_ *state.ViewKeyspace) state.Pin = (*state.ViewKeyspace).Pin
+var _ func(_ *state.ViewKeyspace, p state.Place) state.Place = (*state.ViewKeyspace).PrefetchBelow
+var _ func(_ *state.ViewKeyspace, h uint64, element []byte) (p state.Place) = (*state.ViewKeyspace).PrefetchBranch
+var _ func(_ *state.ViewKeyspace, p state.Place) = (*state.ViewKeyspace).PrefetchElement
+var _ func(_ *state.ViewKeyspace, wanted []state.Wanted) = (*state.ViewKeyspace).PrefetchElements
+var _ func(_ *state.ViewKeyspace, h uint64) = (*state.ViewKeyspace).PrefetchIndex
+var _ func(_ *state.ViewKeyspace, hashes []uint64) = (*state.ViewKeyspace).PrefetchIndexes
+var _ func(_ *state.ViewKeyspace, h uint64, element []byte) state.Place = (*state.ViewKeyspace).PrefetchLeaf
+var _ func(_ *state.ViewKeyspace, h uint64) = (*state.ViewKeyspace).PrefetchRecord
+var _ func(_ *state.ViewKeyspace, hashes []uint64) = (*state.ViewKeyspace).PrefetchRecords
+var _ func(_ *state.ViewKeyspace, p state.ScorePlace) = (*state.ViewKeyspace).PrefetchScoreLeaf
+var _ func(_ *state.ViewKeyspace, p state.Place, newScore []byte) (places [2]state.ScorePlace) = (*state.ViewKeyspace).PrefetchScores
+var _ func(_ *state.ViewKeyspace, s state.Span) = (*state.ViewKeyspace).Presort
+var _ func(_ *state.ViewKeyspace, rnd uint64) (state.Entry, bool) = (*state.ViewKeyspace).Random
+var _ func(_ *state.ViewKeyspace, rnd uint64) (state.Entry, bool) = (*state.ViewKeyspace).RandomVolatile
+var _ func(_ *state.ViewKeyspace, e state.Entry, emit func(effect.Effect)) = (*state.ViewKeyspace).Rebuild
+var _ func(_ *state.ViewKeyspace) = (*state.ViewKeyspace).Release
+var _ func(_ *state.ViewKeyspace, n *state.Need) error = (*state.ViewKeyspace).Reserve
+var _ func(_ *state.ViewKeyspace, dst []state.Entry, n int, rnd uint64) []state.Entry = (*state.ViewKeyspace).Sample
+var _ func(_ *state.ViewKeyspace, cursor uint64, count int, f func(state.Entry)) (next uint64) = (*state.ViewKeyspace).Scan
+var _ func(_ *state.ViewKeyspace, e state.Entry) (s state.Set) = (*state.ViewKeyspace).Set
+var _ func(_ *state.ViewKeyspace, e state.Entry, seconds uint32, freq uint8) = (*state.ViewKeyspace).SetAccess
+var _ func(_ *state.ViewKeyspace, seconds uint32) = (*state.ViewKeyspace).SetAccessClock
+var _ func(_ *state.ViewKeyspace, ms int64) = (*state.ViewKeyspace).SetClock
+var _ func(_ *state.ViewKeyspace, e state.Entry, hint byte) = (*state.ViewKeyspace).SetHint
+var _ func(_ *state.ViewKeyspace, on bool, factor int, decay int) = (*state.ViewKeyspace).SetLFU
+var _ func(_ *state.ViewKeyspace) (keys int, withDeadline int) = (*state.ViewKeyspace).Shown
+var _ func(_ *state.ViewKeyspace, e state.Entry) int = (*state.ViewKeyspace).Size
+var _ func(_ *state.ViewKeyspace) (e state.Entry, ok bool) = (*state.ViewKeyspace).Soonest
+var _ func(_ *state.ViewKeyspace) *state.Stage = (*state.ViewKeyspace).Stage
+var _ func(_ *state.ViewKeyspace, prefix []byte, now int64) state.PrefixStats = (*state.ViewKeyspace).Stats
+var _ func(_ *state.ViewKeyspace, e state.Entry) state.Stream = (*state.ViewKeyspace).Stream
+var _ func(_ *state.ViewKeyspace, e state.Entry, seconds uint32) = (*state.ViewKeyspace).Touch
+var _ func(_ *state.ViewKeyspace) int = (*state.ViewKeyspace).Trash
+var _ func(_ *state.ViewKeyspace, e state.Entry) int64 = (*state.ViewKeyspace).UsedBy
+var _ func(_ *state.ViewKeyspace) int64 = (*state.ViewKeyspace).UsedBytes
+var _ func(_ *state.ViewKeyspace) *state.View = (*state.ViewKeyspace).View
+var _ func(_ *state.ViewKeyspace, e state.Entry) (z state.ZSet) = (*state.ViewKeyspace).ZSet
 
 type _ = state.Wanted
 

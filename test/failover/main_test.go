@@ -45,7 +45,7 @@ func pick[T any](short, long T) T {
 // longStorms reports whether the storms have their slow faults and checks too.
 func longStorms() bool { return *longFlag || *mixedFlag }
 
-// lastRelease returns the binary of the newest released version.
+// lastRelease returns the binary of the newest released version that has an older data format.
 func lastRelease(t testing.TB) string { return proc.Release{Commit: "3476c82"}.Build(t) }
 
 // releasedFormat is the flag with which lastRelease can open the directories of this version.

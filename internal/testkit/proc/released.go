@@ -28,6 +28,7 @@ var Releases = []Release{
 	{Commit: "f74cd97", Databases: true},
 	{Commit: "bead28c", Databases: true, Groups: true},
 	{Commit: "3476c82", Databases: true, Groups: true},
+	{Commit: "2bc5348", Databases: true, Groups: true},
 }
 
 // ReleasesVariable is the environment variable that names a folder for the binaries of releases.
