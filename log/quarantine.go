@@ -3,6 +3,7 @@ package log
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"path"
 	"slices"
@@ -16,7 +17,8 @@ import (
 // The directory "cut" of a shard is its quarantine. It has what was truncated from the log: unclean
 // tails, and segments of a history that was given up. It keeps the newest files, at most
 // maxQuarantineFiles and at most maxQuarantineBytes in all. The files of the last truncation always
-// stay, however large they are.
+// stay, however large they are. A snapshot set of another log is a folder here. It counts as one
+// file, and its size does not count.
 const (
 	maxQuarantineFiles = 100
 	maxQuarantineBytes = 256 << 20
@@ -112,4 +114,24 @@ func (l *Log) quarantinedSince(q quarantineFile) int64 {
 		return q.made.UnixMilli()
 	}
 	return cmp.Or(firstMS, h.lastTimeMS, h.createdMS)
+}
+
+// Quarantine durably moves a file or a folder into the quarantine directory of shard 0, and returns
+// its new path. An erasure covers it there. It is for kevy's own engine.
+func (d *Dir) Quarantine(from, name string) (kept string, err error) {
+	l := d.logs[0]
+	dir := path.Join(l.path, "cut")
+	if err := errors.Join(l.fs.MkdirAll(dir), l.fs.SyncDir(l.path)); err != nil {
+		return "", err
+	}
+
+	// A backup that is unpacked twice brings the same file twice.
+	kept = path.Join(dir, name)
+	for n := 2; vfs.HasRecord(l.fs, kept); n++ {
+		kept = path.Join(dir, fmt.Sprint(name, "-", n))
+	}
+	if err := l.fs.Rename(from, kept); err != nil {
+		return "", err
+	}
+	return kept, errors.Join(l.fs.SyncDir(dir), l.fs.SyncDir(path.Dir(from)))
 }

@@ -44,6 +44,9 @@
 // is removed, so an incomplete set never looks like a complete one. The next save removes what a
 // crash has left of such directories.
 //
+// The file ANCHOR, version 1, ties a set to the log that it was taken from (anchor.go). It is JSON
+// with a checksum, as SET is. Older versions ignore the file, and copies of a set leave it out.
+//
 // A snapshot is published in this order: sync the shards' files, write and sync SET, rename the
 // directory and sync its parent, replace the manifest. After a crash before the last step, the
 // older set is still the one that counts. Tools that make a set while nobody writes (kevy restore,

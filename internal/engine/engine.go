@@ -251,6 +251,10 @@ func (e *Engine) start(rep *Report) error {
 		return err
 	}
 
+	if err := quarantineForeignSets(e); err != nil {
+		return err
+	}
+
 	e.loaded = rep.Keys
 	if e.opt.Rounds {
 		e.startRounds()

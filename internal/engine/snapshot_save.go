@@ -237,6 +237,11 @@ func (e *Engine) writeShards(set *snapshot.Set, id uint64, fs []frozen) error {
 			return errors.Join(err, removal.DiscardAll(removal.Unfinished, fsys, tmp))
 		}
 	}
+	if e.changesFiles() {
+		if err := set.Anchor(fsys, tmp, e.Dir()); err != nil {
+			return errors.Join(err, removal.DiscardAll(removal.Unfinished, fsys, tmp))
+		}
+	}
 	return snapshot.Publish(fsys, data, tmp, *set)
 }
 
