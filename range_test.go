@@ -158,3 +158,23 @@ func TestRangeOutlivesTx(t *testing.T) {
 		stop()
 	}
 }
+
+// TestShortRangesInsideALongOne writes to two leaves of the order after a short view has closed.
+func TestShortRangesInsideALongOne(t *testing.T) {
+	s := open(t, kevy.Config{Shards: 1})
+	set := func(key string) { must[any](t)(nil, s.Set(key, nil)) }
+	for i := range 1000 {
+		set(fmt.Sprintf("k%03d", i))
+	}
+	for range s.Range(kevy.RangeOptions{Prefix: "k999"}) {
+		set("k000+")
+		ranged(t, s.Commands, kevy.RangeOptions{Prefix: "k999"})
+		set("k001+")
+		set("k500+")
+		set("k002+")
+		ranged(t, s.Commands, kevy.RangeOptions{Prefix: "k999"})
+	}
+	if n := len(ranged(t, s.Commands, kevy.RangeOptions{})); n != 1004 {
+		t.Errorf("Range finds %d of 1004 keys", n)
+	}
+}

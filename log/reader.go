@@ -43,14 +43,16 @@ type ReaderOptions struct {
 	// Once says that nobody else is about to read the same frames, as at a start. The reader then
 	// decodes sealed segments in memory of its own, and does not fill the cache.
 	Once bool
+	// Unpinned lets retention drop the segments that the reader still needs. Next then fails.
+	Unpinned bool
 }
 
 // Reader reads the frames of one shard in order. It is the only way in which stored frames are
 // read. It never returns a frame beyond its limit, and never takes the shard's lock. A Reader is
 // not safe for concurrent use, but there may be any number of them.
 //
-// A reader without ReaderOptions.Feed keeps the segments that it still needs from being dropped,
-// until Close.
+// A reader without ReaderOptions.Feed or Unpinned keeps the segments that it still needs from being
+// dropped, until Close.
 type Reader struct {
 	l       *Log
 	o       ReaderOptions
@@ -454,7 +456,7 @@ func (l *Log) pin(r *Reader) bool {
 	l.segMu.Lock()
 	defer l.segMu.Unlock()
 	s := l.findLocked(Cursor{r.gen, r.off})
-	if s != nil && !r.o.Feed {
+	if s != nil && !r.o.Feed && !r.o.Unpinned {
 		l.pins[r] = s.number
 	}
 	return s != nil

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"math"
 	"sort"
 	"strings"
 
@@ -140,7 +142,7 @@ var ErrNoIndex = errors.New("snapshot: the file has no index")
 func Find(fsys vfs.FS, path string, db uint16, key []byte, fold func(*effect.Effect) error) (h Header, err error) {
 	var e effect.Effect
 	return readFrom(fsys, path, db, key, func(fr *log.Frame) (more bool, err error) {
-		if !bytes.Equal(fr.Key, key) {
+		if fr.DB != db || !bytes.Equal(fr.Key, key) {
 			return false, nil
 		}
 		if err := fr.Effect(&e); err != nil {
@@ -154,11 +156,50 @@ func Find(fsys vfs.FS, path string, db uint16, key []byte, fold func(*effect.Eff
 // A large key may come several times. The key is valid during the call. KeysFrom ends when visit
 // returns false or an error. It fails with ErrNoIndex as Find does.
 func KeysFrom(fsys vfs.FS, path string, db uint16, from []byte, visit func(key []byte) (bool, error)) error {
-	_, err := readFrom(fsys, path, db, from, func(fr *log.Frame) (bool, error) { return visit(fr.Key) })
+	_, err := readFrom(fsys, path, db, from, func(fr *log.Frame) (bool, error) {
+		if fr.DB != db {
+			return false, nil
+		}
+		return visit(fr.Key)
+	})
 	return err
 }
 
-// readFrom calls visit with the frames of a database from a key on, while visit returns true.
+// LoadRange calls fold with the effects that rebuild a range of keys in each database. The range
+// begins at from, and ends at the first key for which within returns false. LoadRange fails with
+// ErrNoIndex as Find does.
+func LoadRange(
+	fsys vfs.FS, path string, from []byte, within func(key []byte) bool, fold func(*effect.Effect) error,
+) error {
+	var e effect.Effect
+	for next := 0; next <= math.MaxUint16; {
+		db := uint16(next)
+		next = math.MaxInt // unless a frame follows the range
+		_, err := readFrom(fsys, path, db, from, func(fr *log.Frame) (bool, error) {
+			if fr.DB != db || !within(fr.Key) {
+				next = max(int(fr.DB), int(db)+1)
+				return false, nil
+			}
+			if err := fr.Effect(&e); err != nil {
+				return false, err
+			}
+			return true, fold(&e)
+		})
+
+		// The set was removed after an earlier database. A caller that went on to read the whole file
+		// would fold that database twice.
+		if db > 0 && errors.Is(err, ErrNoIndex) {
+			return fmt.Errorf("%s: %w", indexPath(path), fs.ErrNotExist)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// readFrom calls visit with the frames from a key of a database on, while visit returns true. Those
+// of later databases follow.
 func readFrom(
 	fsys vfs.FS, path string, db uint16, key []byte, visit func(*log.Frame) (bool, error),
 ) (h Header, err error) {
@@ -226,9 +267,6 @@ func (x *indexed) readFrom(path string, raw int64, db uint16, key []byte, visit 
 		}
 		if cmp.Or(cmp.Compare(fr.DB, db), bytes.Compare(fr.Key, key)) < 0 {
 			continue
-		}
-		if fr.DB > db {
-			return nil
 		}
 		if more, err := visit(fr); !more || err != nil {
 			return err

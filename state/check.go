@@ -9,8 +9,9 @@ import (
 	"github.com/kevydb/kevy/internal/arena"
 )
 
-// Check verifies the whole keyspace: the index, the order, the deadlines, the counts of collections,
-// the accounting and the arena must agree. It reads every record. REQUIRES: no bulk load.
+// Check verifies the whole keyspace: the index, the order, the deadlines, the counts of
+// collections, the accounting and the arena must agree. It reads every record. REQUIRES: no bulk
+// load.
 func (ks *Keyspace) Check() error {
 	ks.ord.apply()
 	ks.dl.apply()

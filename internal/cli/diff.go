@@ -15,6 +15,7 @@ import (
 )
 
 var diffHelp = `Usage: kevy diff DIR@POINT [DIR@]POINT [flags]
+       kevy diff DIR@POINT --from-log [flags]
 
 Lists the keys that differ between two points in time of a data directory, or of two directories. DIR is
 only read, so a server may be using it. It can also be an archive: its folder, file:///dir or
@@ -38,6 +39,9 @@ Points:
 
 ` + timeUsage + `
 It prints to the standard error how it has understood the points.
+
+With --from-log the second point is the first one again, folded from the oldest snapshot. Keys that later
+snapshots have lost are then "added".
 
 --format resp prints the commands that lead from the first point to the second. On a kevy, kevy undo is the
 way to undo changes. For a Redis that kevy follows, this returns to POINT (--only added: only missing keys):
@@ -129,6 +133,7 @@ type diffOptions struct {
 	prefix, format string
 	only           []string
 	parts, db      int
+	fromLog        bool
 }
 
 func defineDiff(t *tool) (check func() error, run func() int) {
@@ -138,10 +143,14 @@ func defineDiff(t *tool) (check func() error, run func() int) {
 	fs.StringSliceVar(&o.only, "only", nil, "kinds of changes: added, removed, changed, deadline")
 	fs.IntVar(&o.parts, "parts", 5, "most fields, members or elements to show of each key")
 	fs.IntVar(&o.db, "db", history.AllDatabases, "only this database; -1: all")
+	fs.BoolVar(&o.fromLog, "from-log", false, "compare one point with what the log gives for it")
 	t.lastWins("format", "parts")
 
 	check = func() (err error) {
-		if fs.NArg() != 2 {
+		if o.fromLog && fs.NArg() != 1 {
+			return errors.New("with --from-log, want one argument: DIR@POINT")
+		}
+		if !o.fromLog && fs.NArg() != 2 {
 			return errors.New("want two arguments: DIR@POINT [DIR@]POINT")
 		}
 		if err := checkDiffFlags(o.format, o.only, o.parts, o.db); err != nil {
@@ -150,6 +159,12 @@ func defineDiff(t *tool) (check func() error, run func() int) {
 		now := time.Now()
 		if o.places[0], err = parsePlace(fs.Arg(0), "", now); err != nil {
 			return err
+		}
+		if o.fromLog && o.places[0].point.IsEmpty() {
+			return errors.New("--from-log: the point empty has no log")
+		}
+		if o.fromLog {
+			return nil
 		}
 		o.places[1], err = parsePlace(fs.Arg(1), o.places[0].dir, now)
 		return err
@@ -162,6 +177,10 @@ func (t *tool) diff(o *diffOptions) int {
 	var built [2]*history.Built
 	stop := t.watch()
 	for i, p := range o.places {
+		// A server may write meanwhile, so "latest" twice would be two states.
+		if i == 1 && o.fromLog {
+			p = place{o.places[0].dir, history.At(built[0].Plan.Cursors()...).FromLog()}
+		}
 		b, err := t.buildPlace(p, []byte(o.prefix))
 		if err != nil {
 			stop()
@@ -202,7 +221,7 @@ func (t *tool) diff(o *diffOptions) int {
 func (t *tool) describePoints(built [2]*history.Built) {
 	fmt.Fprintf(t.stderr, "from %s to %s\n", built[0].Plan.Point, built[1].Plan.Point)
 	for _, b := range built {
-		_, _ = t.stderr.Write(notes(b.Plan.Notes))
+		_, _ = t.stderr.Write(notes(slices.Concat(b.Plan.Notes, b.Found)))
 	}
 }
 

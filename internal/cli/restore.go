@@ -72,6 +72,7 @@ type restoreOptions struct {
 	at           []string
 	shardCursors string
 	beforeDamage bool
+	fromLog      bool
 	prefix       string
 	db           dbFlag
 	keepExpired  bool
@@ -121,6 +122,7 @@ func (o *restoreOptions) addFlags(fs *pflag.FlagSet) {
 	fs.StringArrayVar(&o.at, "at", nil, "cursor of the first change to leave out; one for each shard, in their order")
 	fs.StringVar(&o.shardCursors, "shard-cursors", "", "these cursors in one list, separated by commas")
 	fs.BoolVar(&o.beforeDamage, "before-damage", false, "the newest state that needs no damaged or missing file")
+	fs.BoolVar(&o.fromLog, "from-log", false, "fold the log from the oldest snapshot, and trust no later one")
 	fs.StringVar(&o.prefix, "prefix", "", "only keys with this prefix")
 	fs.Var(&o.db, "db", "only the keys of this database, which keeps its number")
 	fs.BoolVar(&o.keepExpired, "keep-expired", false, "restore keys and fields that have expired since then, without "+
@@ -163,6 +165,9 @@ func (o *restoreOptions) point(now time.Time) (history.Point, error) {
 
 	if o.since != "" && o.before == "" {
 		return p, errors.New("--since goes with --before")
+	}
+	if o.fromLog {
+		p = p.FromLog()
 	}
 	return p, nil
 }
@@ -217,6 +222,8 @@ func (o *restoreOptions) check(t *tool) (point history.Point, err error) {
 		return point, errors.New("--to is missing: name the data directory to make")
 	case o.sameCluster && (o.cluster || isServer(o.from)):
 		return point, errors.New("--same-cluster goes with the archive or a data directory of one group, without --cluster")
+	case o.fromLog && (o.cluster || isServer(o.from) || o.rebuildsArchive()):
+		return point, errors.New("--from-log restores from the archive or a data directory of one server or group")
 	case archive.IsURL(o.to):
 		return point, errors.New("--to is the URL of an archive: name a data directory to make; a server that uses it " +
 			"archives it")

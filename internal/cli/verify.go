@@ -11,9 +11,9 @@ import (
 const verifyHelp = `Usage: kevy verify DIR [flags]
        kevy verify --replica SERVER [--of SERVER] [flags]
 
-Reads all files of a data directory and checks their checksums. It names each damaged place. With --deep
-it also compares the log with the snapshots. DIR is only read, so a server may be using it. It can also
-be an archive: its folder, file:///dir or s3://bucket/prefix.
+Reads all files of a data directory and checks their checksums. It names each damaged place. Only with
+--deep does it compare the snapshots with the log, and find keys that a snapshot has lost. DIR is only
+read, so a server may be using it. It can also be an archive: its folder, file:///dir or s3://bucket/prefix.
 
 With --replica it compares all keys of a replica with those of its primary, at the same point of their
 logs. Clients can write meanwhile. With --of, the flags for login and TLS apply to both servers, except
@@ -131,9 +131,30 @@ func describeVerified(place string, v *history.Verified) []byte {
 		return out
 	}
 	out = fmt.Appendf(out, "damaged places: %d\n", v.Damaged())
+	if v.Differing() > 0 {
+		return append(out, adviseFromLog(place, v)...)
+	}
 	if v.Segments > 0 || len(v.Sets) > 0 { // something is left to restore
 		out = fmt.Appendf(out, "kevy restore --from %s --to NEWDIR --before-damage makes a new directory with "+
 			"the newest undamaged state\n", words.ForShell(place))
 	}
 	return out
+}
+
+// adviseFromLog returns the way back from a snapshot that differs from the log. An ordinary restore
+// would begin with that snapshot, or with a later one that has inherited the difference.
+func adviseFromLog(place string, v *history.Verified) string {
+	point := ""
+	if v.Damaged() > v.Differing() {
+		point = " --before-damage"
+	}
+	return fmt.Sprintf(`Later snapshots may have inherited the difference.
+This makes a new directory with the keys of the log:
+  kevy restore --from %[1]s --to NEWDIR --from-log%[2]s
+Or keep the server, once it runs this version. This lists its wrong keys, and its missing ones as "added":
+  kevy diff %[3]s --from-log
+This writes the missing ones back. Give redis-cli the server's address:
+  kevy diff %[3]s --from-log --only added --format resp | redis-cli --pipe
+docs/reference/audit.md has all steps.
+`, words.ForShell(place), point, words.ForShell(place+"@latest"))
 }

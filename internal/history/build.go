@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"math"
+	"slices"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
@@ -176,7 +177,7 @@ func (h *History) executeOnly(pl *Plan, prefix []byte, keep func(key []byte) boo
 	m.Begin("restoring", pl.Frames+pl.SetKeys)
 
 	b := &Built{Plan: pl, Shards: make([]*engine.Keyspaces, h.Shards()), seed: h.dir.HashSeed()}
-	regions := make([]region, h.Shards())
+	regions, reused := make([]region, h.Shards()), make([][]reusedKey, h.Shards())
 	err := h.parallel(func(i int) (err error) {
 		ks := engine.NewKeyspaces(b.seed)
 		b.Shards[i] = ks
@@ -199,12 +200,18 @@ func (h *History) executeOnly(pl *Plan, prefix []byte, keep func(key []byte) boo
 		}
 
 		// Then the frames after the base.
+		if pl.usual != nil {
+			f.apply = func(e *effect.Effect) error { return foldReusing(ks, e, f.timeMS, &reused[i]) }
+		}
 		if regions[i], err = h.foldFrames(i, &pl.Shards[i], &f); err != nil {
 			return fmt.Errorf("shard %d: %w", i, err)
 		}
 		ks.EndBulk()
 		return nil
 	})
+	if err == nil {
+		err = h.keepReused(b, slices.Concat(reused...), m)
+	}
 	if err != nil {
 		b.Release()
 		return nil, outageOr(h.outage, err)
@@ -233,6 +240,9 @@ type folder struct {
 	h      *History
 	check  func() error // is called after every checkEvery effects; may be nil
 	seen   int          // effects since then
+
+	apply  func(e *effect.Effect) error // takes the place of ks.Fold; may be nil
+	timeMS int64                        // of the frame that is being folded
 }
 
 // checkEvery is the number of effects between two calls of folder.check.
@@ -248,6 +258,9 @@ func (f *folder) fold(e *effect.Effect) error {
 	}
 	if f.only != nil && !f.only(e) {
 		return f.h.stopped(f.t.n)
+	}
+	if f.apply != nil {
+		return f.apply(e)
 	}
 	return f.ks.Fold(e)
 }
@@ -303,7 +316,7 @@ func (h *History) foldFrames(i int, s *ShardPlan, f *folder) (g region, err erro
 		if fr.GroupFirst && fr.Txn != 0 {
 			g.groups.add(fr)
 		}
-		g.open = !fr.GroupLast
+		g.open, f.timeMS = !fr.GroupLast, fr.TimeMS
 
 		ahead.Before(r.Ahead(), f.ks, fr.DB)
 		if fr.Single && !bytes.HasPrefix(fr.Key, f.prefix) {

@@ -200,6 +200,11 @@ func Patch(b *Built, changes []Change, emit func(e *effect.Effect) error) (err e
 		case c.New != nil && c.Same:
 			send(effect.Effect{Op: effect.PExpireAt, Args: [][]byte{c.Key, strconv.AppendInt(nil, c.New.DeadlineMS, 10)}})
 			continue
+		case c.Old == nil && b.Plan != nil && b.Plan.usual != nil:
+			// The server has lost the key, and would log nothing for a DEL. The next fold from the log
+			// would then have the elements of a list twice.
+			send(effect.Effect{Op: effect.Set, Args: [][]byte{c.Key, {}}})
+			fallthrough
 		case c.Old != nil:
 			send(effect.Effect{Op: effect.Del, Args: [][]byte{c.Key}})
 		}

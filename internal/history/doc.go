@@ -5,6 +5,7 @@
 // The packages in this folder:
 //
 //	archive    keeps a copy of the history in a folder or an object store
+//	selfaudit  compares the snapshots of a running server with its log
 //	source     opens a data directory or an archive by its name
 //	past       answers the PAST commands from the history of a running store
 //	activity   says what has happened, with the unusual first
@@ -105,6 +106,7 @@
 //	                        which frames belong to a point
 //	plan.go                 from which base, over which frames
 //	build.go                the keyspaces of a point
+//	fromlog.go              the same without trusting newer snapshot sets
 //	shard.go                the same for one shard
 //	keys.go, seen.go        the same for single keys
 //	versions.go, changed.go the changes of a key; the keys that have changed
@@ -114,6 +116,8 @@
 //	frames.go               the frames of a span of time, and their senders
 //	events.go               crashes, flushes and swaps
 //	activity_writers.go     the number of writes of each user and client
+//	compare.go, compare_range.go
+//	                        a snapshot set against the log, one range of keys at a time
 //	mixed.go                a directory that may have frames of two histories
 //	rebuilt.go              a directory that has lost its MANIFEST
 //	slots.go                markers, and the history of some slots

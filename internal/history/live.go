@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -18,9 +19,23 @@ func Live(ctx context.Context, e *engine.Engine) (*History, error) {
 	if err != nil {
 		return nil, err
 	}
+	return liveUpTo(ctx, e.FS(), dir, ends)
+}
 
+// Unpinned shows the history of a running store up to durable cursors, for work in the background.
+// Folding it keeps no segment from being removed, and does not fill the log's cache.
+func Unpinned(ctx context.Context, fsys vfs.FS, dir *log.Dir, ends []log.Cursor) (*History, error) {
+	h, err := liveUpTo(ctx, fsys, dir, ends)
+	if err != nil {
+		return nil, err
+	}
+	h.unpinned = true
+	return h, nil
+}
+
+func liveUpTo(ctx context.Context, fsys vfs.FS, dir *log.Dir, ends []log.Cursor) (*History, error) {
 	h := &History{
-		fs: e.FS(), dir: dir, rec: &log.Recovery{Shards: make([]log.ShardRecovery, dir.Shards())}, live: true, ctx: ctx,
+		fs: fsys, dir: dir, rec: &log.Recovery{Shards: make([]log.ShardRecovery, dir.Shards())}, live: true, ctx: ctx,
 	}
 	for i, end := range ends {
 		// Leave out the generations that have begun since.

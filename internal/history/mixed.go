@@ -64,26 +64,17 @@ func (h *History) checkMixed(pl *Plan, m *Meter) error {
 		return nil
 	}
 
-	from, next := &h.bases[at], &h.bases[at+1]
-	way, err := h.planFromTo(from, next)
-	if err != nil {
-		return err
-	}
-	b, err := h.execute(way, nil, m)
-	if err != nil {
-		return err
-	}
-	defer b.Release()
-
-	shards, err := h.loadSet(next.set, m)
-	defer release(shards)
-	if err != nil {
-		return err
-	}
-
 	// Frames of another history have valid checksums, so only the resulting keys show them.
-	keys, sum := b.Digest(nil, 0)
-	if n, want := digest(shards, nil, 0); n != keys || sum != want {
+	from, next := &h.bases[at], &h.bases[at+1]
+	c, err := h.comparison(from, next)
+	if err != nil {
+		return err
+	}
+	r, err := c.all(m)
+	if err != nil {
+		return err
+	}
+	if r.Differs() {
 		return fmt.Errorf("%w: the log from %s on does not lead to %s: an older kevy has mixed two histories in between; "+
 			"states from that set on can be restored",
 			ErrDamaged, from.name(), next.name())

@@ -75,6 +75,8 @@ type History struct {
 	live   bool            // the directory belongs to a running store
 	ctx    context.Context // ends what the history is doing; nil unless it is from Live, Reach or Within
 
+	archived  bool      // the directory is a history of an archive, whose sets have no anchors
+	unpinned  bool      // see Unpinned
 	shortened bool      // see Until
 	slots     *slot.Set // see OnlySlots; nil: all keys
 
@@ -117,7 +119,7 @@ func Open(src Source) (*History, error) {
 	}
 	h := &History{
 		fs: src.FS, dir: dir, rec: rec, notes: src.Notes, doubtful: src.Doubtful, joints: src.Joints,
-		cutMS: src.CutMS, superseded: src.Superseded, outage: src.Outage,
+		cutMS: src.CutMS, superseded: src.Superseded, outage: src.Outage, archived: src.HistoryID != 0,
 	}
 	for i := range dir.Shards() {
 		h.chains = append(h.chains, newChain(dir.Lineage(i), dir.Log(i).Written()))
@@ -227,6 +229,13 @@ func (h *History) readSet(id string) (*snapshot.Set, error) {
 		h.chains[i] = h.chainWith(i, c).reaching(c, set.TimeMS)
 		if _, err := h.chains[i].pos(c); err != nil {
 			return nil, fmt.Errorf("%s: shard %d: %w", p, i, err)
+		}
+	}
+
+	// A running store has moved the sets of other logs away at its start.
+	if !h.live && !h.archived {
+		if err := set.CheckAnchor(h.fs, h.dir); err != nil {
+			return nil, err
 		}
 	}
 	return &set, nil

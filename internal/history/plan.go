@@ -25,6 +25,7 @@ type Plan struct {
 	Windows []TimeWindow `json:"windows,omitempty"`
 
 	base      *base
+	usual     *Plan    // of a point from the log: the plan that begins with the newest base
 	match     *match   // of a point before a command
 	matchNote string   // the one of Notes that describes match
 	leftOut   []string // notes that belong to the result of a restore too
@@ -75,6 +76,9 @@ func (h *History) plan(p Point, without []string, m *Meter) (*Plan, error) {
 	}
 	if err == nil {
 		pl, err = h.outsideCopy(bases, pl)
+	}
+	if err == nil && p.fromLog {
+		pl, err = h.planFromLog(bases, pl)
 	}
 	if err := outageOr(h.outage, err); err != nil {
 		return nil, h.withFormers(p, h.withWindows(p, err))
@@ -145,12 +149,9 @@ func (h *History) planCursors(bases []base, to []log.Cursor) (*Plan, error) {
 			h.Shards(), len(to))
 	}
 
-	pos := make([]uint64, len(to))
-	for i, c := range to {
-		var err error
-		if pos[i], err = h.chains[i].pos(c); err != nil {
-			return nil, fmt.Errorf("shard %d: %w", i, err)
-		}
+	pos, err := h.positions(to)
+	if err != nil {
+		return nil, err
 	}
 
 	var why []error
@@ -162,6 +163,18 @@ func (h *History) planCursors(bases []base, to []log.Cursor) (*Plan, error) {
 		why = append(why, err)
 	}
 	return nil, h.unreachable(why)
+}
+
+// positions returns the position of each shard's cursor.
+func (h *History) positions(cursors []log.Cursor) ([]uint64, error) {
+	pos := make([]uint64, len(cursors))
+	for i, c := range cursors {
+		var err error
+		if pos[i], err = h.chains[i].pos(c); err != nil {
+			return nil, fmt.Errorf("shard %d: %w", i, err)
+		}
+	}
+	return pos, nil
 }
 
 // unreachable returns an error that says why no base leads to a point.
@@ -256,7 +269,8 @@ func (h *History) planShard(i int, from, to log.Cursor, end uint64) (ShardPlan, 
 // reader returns a reader of the frames between two cursors. With a prefix, the reader may leave
 // out frames of other keys.
 func (h *History) reader(shard int, from, to log.Cursor, prefix []byte) (*log.Reader, error) {
-	return h.dir.Log(shard).NewReader(from, wanted(log.ReaderOptions{Limit: log.LimitEnd, End: to, Follow: true}, prefix))
+	o := log.ReaderOptions{Limit: log.LimitEnd, End: to, Follow: true, Unpinned: h.unpinned, Once: h.unpinned}
+	return h.dir.Log(shard).NewReader(from, wanted(o, prefix))
 }
 
 // wanted makes a reader leave out frames of keys without prefix. Frames that follow another frame
@@ -413,15 +427,11 @@ func (h *History) planRules(
 
 // planRegions plans to fold the frames from a base to the ends of the regions.
 func (h *History) planRegions(b *base, regions []region) (*Plan, error) {
-	to, pos := make([]log.Cursor, len(regions)), make([]uint64, len(regions))
+	to := make([]log.Cursor, len(regions))
 	for i, g := range regions {
-		var err error
 		to[i] = g.end
-		if pos[i], err = h.chains[i].pos(g.end); err != nil {
-			return nil, fmt.Errorf("shard %d: %w", i, err)
-		}
 	}
-	return h.planFrom(b, to, pos)
+	return h.planFromTo(b, &base{cursors: to})
 }
 
 // planSalvage plans to start from the newest base whose frames are there, and to fold the frames up

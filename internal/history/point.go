@@ -19,6 +19,8 @@ type Point struct {
 	// newest frame.
 	timeMS int64
 	before Pattern
+
+	fromLog bool // see FromLog
 }
 
 type pointKind int
@@ -94,6 +96,10 @@ func (p Point) BeforeFlush() bool {
 
 // String describes the point.
 func (p Point) String() string {
+	if p.fromLog {
+		p.fromLog = false
+		return p.String() + ", folded from the log"
+	}
 	switch p.kind {
 	case atCursors:
 		return "cursor " + FormatCursors(p.cursors)

@@ -243,13 +243,9 @@ func (pl *Plan) known() (keys int, digest string) {
 
 // create makes the new directory. It takes over the keyspaces of b.
 func (o *RestoreOptions) create(dir string, b *Built) ([]log.Cursor, error) {
-	origin := make([]log.Cursor, len(b.Plan.Shards))
-	for i, s := range b.Plan.Shards {
-		origin[i] = s.To
-	}
 	shards := b.Shards
 	b.Shards = nil
 	return engine.Create(engine.Options{Now: o.Now, Log: log.Options{
-		FS: o.FS, Dir: dir, HashSeed: b.seed, RestoredFrom: origin,
+		FS: o.FS, Dir: dir, HashSeed: b.seed, RestoredFrom: b.Plan.Cursors(),
 	}}, shards)
 }

@@ -24,11 +24,7 @@ func (h *History) BuildShard(
 		var refused error
 		f := folder{h: h, ks: ks, prefix: prefix, only: only}
 		f.check = func() error {
-			var bytes int64
-			for _, one := range ks.All() {
-				bytes += one.UsedBytes()
-			}
-			refused = cmp.Or(context.Cause(h.ctx), progress(checkEvery, bytes))
+			refused = cmp.Or(context.Cause(h.ctx), progress(checkEvery, usedBytes(ks)))
 			return refused
 		}
 

@@ -5,12 +5,13 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
-	"github.com/kevydb/kevy/state"
 )
 
 // Verified is what Verify found.
@@ -36,8 +37,8 @@ type SetSum struct {
 	// Folded says that the log, folded from Base to the set's cursors, has the same digest.
 	Folded bool   `json:"folded"`
 	Base   string `json:"base,omitempty"`
-
-	libraries []state.Library
+	// Differs says that the log, folded from Base, gives other keys than the set has.
+	Differs bool `json:"differs,omitempty"`
 }
 
 // Finding is a place that is not as it was written, or that can't be checked.
@@ -224,13 +225,12 @@ func (h *History) verifySets(v *Verified, m *Meter) {
 	}
 
 	// A set whose folder is gone is in neither list, but the server would refuse to start.
-	if id, _ := h.dir.Snapshot(); id != "" &&
-		!slices.ContainsFunc(h.bases, func(b base) bool { return b.set != nil && b.set.ID == id }) &&
+	if id, _ := h.dir.Snapshot(); id != "" && h.baseOf(id) < 0 &&
 		!slices.ContainsFunc(h.bad, func(b BadSet) bool { return b.ID == id }) {
 		v.found(-1, fmt.Errorf("snapshot set %s, which the manifest names, is missing", id))
 	}
 
-	// One set is in memory at a time. verifyDeep needs only its digest and its libraries.
+	// One set is in memory at a time.
 	for i := range h.bases {
 		set := h.bases[i].set
 		if set == nil {
@@ -239,7 +239,7 @@ func (h *History) verifySets(v *Verified, m *Meter) {
 		m.Begin("loading snapshot set "+set.ID, set.Keys())
 		shards, err := h.loadSet(set, m)
 		if err == nil {
-			s := SetSum{ID: set.ID, libraries: libraries(shards)}
+			s := SetSum{ID: set.ID}
 			s.Keys, s.Digest = digest(shards, nil, 0)
 			v.Sets = append(v.Sets, s)
 			if set.Digest != "" && set.Digest != s.Digest {
@@ -277,11 +277,11 @@ func (h *History) loadSet(set *snapshot.Set, m *Meter) ([]*engine.Keyspaces, err
 	})
 }
 
-// verifyDeep folds the log to each set from the base before it, and compares the digests.
+// verifyDeep folds the log to each set from the base before it, and compares the keys.
 func (h *History) verifyDeep(v *Verified, m *Meter) {
 	for i := 0; i < len(v.Sets); i++ {
 		s := &v.Sets[i]
-		before := slices.IndexFunc(h.bases, func(b base) bool { return b.set != nil && b.set.ID == s.ID }) - 1
+		before := h.baseOf(s.ID) - 1
 		if before < 0 {
 			v.Notes = append(v.Notes,
 				fmt.Sprintf("snapshot set %s: there is nothing older to fold the log from: not compared", s.ID))
@@ -290,49 +290,62 @@ func (h *History) verifyDeep(v *Verified, m *Meter) {
 
 		// Retention removes the log between old sets, which is no damage.
 		from := &h.bases[before]
-		pl, err := h.planFromTo(from, &h.bases[before+1])
+		c, err := h.comparison(from, &h.bases[before+1])
 		if errors.Is(err, log.ErrGone) {
 			v.Notes = append(v.Notes, fmt.Sprintf("snapshot set %s: the frames from %s to it are not on disk any more: not "+
 				"compared", s.ID, from.name()))
 			continue
 		}
+		var r Compared
+		if err == nil {
+			r, err = c.all(m)
+		}
 		if err != nil {
 			v.found(-1, fmt.Errorf("snapshot set %s, from %s: %w", s.ID, from.name(), err))
 			continue
 		}
 
-		b, err := h.execute(pl, nil, m)
-		if err != nil {
-			v.found(-1, fmt.Errorf("snapshot set %s, from %s: %w", s.ID, from.name(), err))
-			continue
-		}
-
-		// Libraries of functions are no keys, so the digest does not cover them.
-		keys, sum := b.Digest(nil, 0)
 		s.Base = from.name()
-		switch {
-		case keys != s.Keys || sum != s.Digest:
-			v.found(-1, fmt.Errorf("snapshot set %s has %d keys with digest %s, the log folded from %s to its cursors %d "+
-				"with %s",
-				s.ID, s.Keys, s.Digest, from.name(), keys, sum))
-		case !slices.Equal(b.Libraries(), s.libraries):
-			v.found(-1, fmt.Errorf("snapshot set %s has other libraries of functions than the log folded from %s to its cursors",
-				s.ID, from.name()))
-		default:
-			s.Folded = true
+		s.Folded, s.Differs = !r.Differs(), r.Differs()
+		if s.Differs {
+			v.found(-1, fmt.Errorf("snapshot set %s differs from the log folded from %s: %s", s.ID, s.Base, r.describe()))
 		}
-		b.Release()
 	}
 }
 
-// planFromTo plans to fold the frames from one base to another.
-func (h *History) planFromTo(from, to *base) (*Plan, error) {
-	pos := make([]uint64, h.Shards())
-	for i, c := range to.cursors {
-		var err error
-		if pos[i], err = h.chains[i].pos(c); err != nil {
-			return nil, err
+// describe says for people how a set differs from the log.
+func (r *Compared) describe() string {
+	counts, examples := map[string]int{}, map[string][]byte{}
+	for _, c := range slices.Backward(r.Changes) {
+		kind := "keys with another value or TTL"
+		switch {
+		case c.Library():
+			kind = "other libraries of functions"
+		case c.Old == nil:
+			kind = "missing keys"
+		case c.New == nil:
+			kind = "keys that the log does not have"
+		}
+		counts[kind]++
+		examples[kind] = c.Key
+	}
+
+	var parts []string
+	for _, kind := range slices.Sorted(maps.Keys(counts)) {
+		parts = append(parts, fmt.Sprintf("%s: %d, such as %.100q", kind, counts[kind], examples[kind]))
+	}
+	if r.Misfits > 0 {
+		parts = append(parts, fmt.Sprintf("changes that don't fit their keys: %d", r.Misfits))
+	}
+	return strings.Join(parts, "; ")
+}
+
+// Differing returns the number of sets that differ from the log. Each is also in Damage.
+func (v *Verified) Differing() (n int) {
+	for _, s := range v.Sets {
+		if s.Differs {
+			n++
 		}
 	}
-	return h.planFrom(from, to.cursors, pos)
+	return n
 }

@@ -119,6 +119,20 @@ func (s *Store) TryBefore(line string, before func()) (string, error) {
 	return string(s.w.Buf), err
 }
 
+// Spoil lets f change each keyspace of database 0 under its lock, and logs nothing.
+func (s *Store) Spoil(f func(*state.Keyspace)) {
+	s.ctx.W = &s.w
+	s.ctx.Args, s.ctx.Cmd = s.parse("DBSIZE") // it locks all shards
+	spoiling := *s.ctx.Cmd
+	spoiling.Plan = func(c *command.Ctx) {
+		for _, ks := range c.Shards {
+			f(ks)
+		}
+	}
+	s.ctx.Cmd = &spoiling
+	s.one(new(engine.Ticket))
+}
+
 // Dump runs a command whose reply is a string, for use as $dump.
 func (s *Store) Dump(line string) {
 	s.T.Helper()

@@ -1,0 +1,170 @@
+package history
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/snapshot"
+)
+
+// Comparison compares a snapshot set with the fold of the log from an earlier base. kevy verify
+// --deep and the audit of a running server both use it.
+type Comparison struct {
+	Set  *snapshot.Set
+	Plan *Plan // leads from the earlier base to the set's cursors
+
+	h     *History
+	meter *Meter // may be nil
+}
+
+// comparison plans the comparison of the set of the base to.
+func (h *History) comparison(from, to *base) (*Comparison, error) {
+	pl, err := h.planFromTo(from, to)
+	if err != nil {
+		return nil, err
+	}
+	return &Comparison{Set: to.set, Plan: pl, h: h}, nil
+}
+
+// planFromTo plans to fold the frames from one base to another.
+func (h *History) planFromTo(from, to *base) (*Plan, error) {
+	pos, err := h.positions(to.cursors)
+	if err != nil {
+		return nil, err
+	}
+	return h.planFrom(from, to.cursors, pos)
+}
+
+// Comparisons returns a comparison of a set with each earlier base from which the log leads there,
+// the nearest base first.
+func (h *History) Comparisons(id string) (all []*Comparison) {
+	at := h.baseOf(id)
+	for i := at - 1; i >= 0; i-- {
+		c, err := h.comparison(&h.bases[i], &h.bases[at])
+		if err != nil {
+			break
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+// baseOf returns the index of a set among the bases, or -1.
+func (h *History) baseOf(id string) int {
+	return slices.IndexFunc(h.bases, func(b base) bool { return b.set != nil && b.set.ID == id })
+}
+
+// Base returns the name and the cursors of the earlier base.
+func (c *Comparison) Base() (name string, at []log.Cursor) {
+	return c.Plan.base.name(), c.Plan.base.cursors
+}
+
+// Compared is the result for a range of keys.
+type Compared struct {
+	Keys int    // of the set, in the range
+	Next []byte // where the next range begins; nil: the shard has no more
+	// Changes lead from the set to the fold of the log. So an added key is one that the set lacks.
+	Changes []Change
+	// Misfits counts the effects of the log that did not fit their keys: see foldOrRestart.
+	Misfits int
+}
+
+// Differs reports whether the set and the log disagree.
+func (r *Compared) Differs() bool { return len(r.Changes) > 0 || r.Misfits > 0 }
+
+// all compares all keys, in all shards at once.
+func (c *Comparison) all(m *Meter) (all Compared, err error) {
+	c.meter = m
+	c.meter.Begin("comparing snapshot set "+c.Set.ID, c.Plan.SetKeys+c.Plan.Frames+c.Set.Keys())
+	shards := make([]Compared, c.h.Shards())
+	err = c.h.parallel(func(i int) (err error) {
+		shards[i], err = c.Range(i, nil, 0)
+		return err
+	})
+	for _, r := range shards {
+		all.Keys += r.Keys
+		all.Misfits += r.Misfits
+		all.Changes = append(all.Changes, r.Changes...)
+	}
+	return all, outageOr(c.h.outage, err)
+}
+
+// Range compares the keys of a shard from a key on, in all databases. The first range also has the
+// libraries of functions. The range ends where its keys would take more than about memory bytes on
+// each of the two sides. A single key of that size is left out. With memory 0 there is no limit.
+func (c *Comparison) Range(shard int, from []byte, memory int64) (r Compared, err error) {
+	folded, stored := engine.NewKeyspaces(c.h.Seed()), engine.NewKeyspaces(c.h.Seed())
+	keys := &keyRange{from: from, sides: []*engine.Keyspaces{folded, stored}}
+	defer release(keys.sides)
+
+	// The same keys can take a little more memory when they are built in another order.
+	r.Misfits, err = c.build(folded, keys, memory, c.Plan.base.set, shard, &c.Plan.Shards[shard])
+	if err == nil {
+		_, err = c.build(stored, keys, memory+memory/4, c.Set, shard, &ShardPlan{})
+	}
+	r.Next = keys.to
+	if errors.Is(err, errKeyTooLarge) {
+		return r, nil
+	}
+	if err != nil {
+		return r, fmt.Errorf("shard %d: %w", shard, err)
+	}
+
+	// Digests are much quicker than Diff, and nearly always equal.
+	n, sum := folded.Digest(nil, 0)
+	var storedSum uint64
+	r.Keys, storedSum = stored.Digest(nil, 0)
+	a := &Built{Shards: []*engine.Keyspaces{stored}, seed: c.h.Seed()}
+	b := &Built{Shards: []*engine.Keyspaces{folded}, seed: c.h.Seed()}
+	if n != r.Keys || sum != storedSum || !slices.Equal(a.Libraries(), b.Libraries()) {
+		r.Changes = Diff(a, b, nil)
+	}
+	return r, nil
+}
+
+// build folds one side: the range's keys of a set, which may be nil, and then some frames.
+func (c *Comparison) build(
+	ks *engine.Keyspaces, keys *keyRange, memory int64, set *snapshot.Set, shard int, frames *ShardPlan,
+) (misfits int, err error) {
+	f := folder{h: c.h, ks: ks, only: keys.restrict, t: tick{m: c.meter}}
+	defer f.t.end()
+	f.apply = func(e *effect.Effect) error {
+		restarted, err := foldOrRestart(ks, e)
+		if restarted {
+			misfits++
+		}
+		if err != nil || memory == 0 {
+			return err
+		}
+		return errors.Join(keys.fit(ks, memory), c.h.stopped(f.t.n))
+	}
+
+	// A bulk load is quicker, but has no order by which the range could shrink.
+	if memory == 0 {
+		ks.BeginBulk()
+		defer ks.EndBulk()
+	}
+	if set != nil {
+		if err := c.foldSet(set, shard, keys, &f); err != nil {
+			return 0, err
+		}
+	}
+	_, err = c.h.foldFrames(shard, frames, &f)
+	return misfits, err
+}
+
+// foldSet folds a range of a set's file. The first range reads the whole file, and so checks all
+// its checksums. Later ones use the file's index, if there is one.
+func (c *Comparison) foldSet(set *snapshot.Set, shard int, keys *keyRange, f *folder) error {
+	if len(keys.from) > 0 {
+		err := snapshot.LoadRange(c.h.fs, c.h.shardFile(set, shard), keys.from, keys.has, f.fold)
+		if !errors.Is(err, snapshot.ErrNoIndex) {
+			return err
+		}
+	}
+	return c.h.foldSet(set, shard, f)
+}

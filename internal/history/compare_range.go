@@ -1,0 +1,120 @@
+package history
+
+import (
+	"bytes"
+	"errors"
+	"math"
+	"slices"
+
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
+)
+
+// errKeyTooLarge says that a range has only one key, and still takes too much memory.
+var errKeyTooLarge = errors.New("the key is too large to be compared")
+
+// keyRange is the keys from a key up to another one, which is excluded. It is the same in all
+// databases, because SWAPDB moves keys between them.
+type keyRange struct {
+	from, to []byte // to is nil while there is no upper end
+	sides    []*engine.Keyspaces
+}
+
+func (r *keyRange) has(key []byte) bool {
+	return bytes.Compare(key, r.from) >= 0 && (r.to == nil || bytes.Compare(key, r.to) < 0)
+}
+
+// restrict reduces an effect to the range, and reports whether to fold it.
+func (r *keyRange) restrict(e *effect.Effect) bool {
+	switch e.Op {
+	case effect.Marker, effect.CopyMark: // they change no key
+		return false
+	case effect.Function:
+		return len(r.from) == 0
+	}
+	return e.Restrict(r.has)
+}
+
+// fit lowers the end of the range until its keys in ks take at most memory bytes.
+func (r *keyRange) fit(ks *engine.Keyspaces, memory int64) error {
+	if usedBytes(ks) <= memory {
+		return nil
+	}
+
+	// Deleted values may take the memory. Keep three quarters, so that the next effects don't shrink
+	// the range again at once.
+	for _, one := range ks.All() {
+		one.Housekeep(math.MaxInt)
+	}
+	for usedBytes(ks) > memory {
+		marks := marksOf(ks, max(1, memory/256))
+		if err := r.endAt(marks[len(marks)*3/4]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// endAt ends the range before a key. The range's first key stays, unless it is alone already.
+func (r *keyRange) endAt(to []byte) error {
+	if bytes.Equal(to, r.from) {
+		to = append(to, 0) // the next possible key
+	}
+	if bytes.Equal(to, r.to) {
+		return errKeyTooLarge
+	}
+
+	r.to = to
+	for _, side := range r.sides {
+		for _, one := range side.All() {
+			if err := deleteFrom(one, to); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// usedBytes returns the size of the keys and values in all databases.
+func usedBytes(ks *engine.Keyspaces) (n int64) {
+	for _, one := range ks.All() {
+		n += one.UsedBytes()
+	}
+	return n
+}
+
+// marksOf returns a key for every step bytes, in order. A large key comes several times.
+func marksOf(ks *engine.Keyspaces, step int64) (marks [][]byte) {
+	var size int64
+	for _, one := range ks.All() {
+		one.AscendFrom(nil, func(e state.Entry) bool {
+			if size += int64(one.Size(e)); size >= step {
+				marks = append(marks, slices.Repeat([][]byte{bytes.Clone(e.Key())}, int(size/step))...)
+				size %= step
+			}
+			return true
+		})
+	}
+	slices.SortFunc(marks, bytes.Compare)
+	return marks
+}
+
+// deleteFrom deletes the keys from a key on.
+func deleteFrom(ks *state.Keyspace, from []byte) error {
+	const batch = 1024
+	for {
+		del := effect.Effect{Op: effect.Del}
+		ks.AscendFrom(from, func(e state.Entry) bool {
+			del.Args = append(del.Args, bytes.Clone(e.Key()))
+			return len(del.Args) < batch
+		})
+		if len(del.Args) == 0 {
+			ks.Housekeep(math.MaxInt)
+			return nil
+		}
+		if _, err := ks.Fold(&del); err != nil {
+			return err
+		}
+	}
+}
