@@ -22,6 +22,7 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/selfaudit"
 	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/migrate/beside"
 	"github.com/kevydb/kevy/internal/replgroup/found"
@@ -253,10 +254,11 @@ func serveStore(
 	}
 
 	starts, build := readStarts(cfg.Dir), thisBuild()
+	auditor := selfaudit.New(eng, logger)
 	srv, err := server.New(server.Options{
 		Config: cfg, Engine: eng, Logger: logger, LogLevel: level, Version: build.version, Commit: build.commit,
 		Archive: shipping.status, SetArchive: shipping.configure, EarlierStarts: starts,
-		BeforeFsyncPolicy: g.beforeFsyncPolicy, Joining: g.joining,
+		BeforeFsyncPolicy: g.beforeFsyncPolicy, Joining: g.joining, Auditor: auditor,
 	})
 	if err == nil {
 		shipping.server.Store(srv)
@@ -274,6 +276,7 @@ func serveStore(
 	writeStarts(cfg.Dir, append(starts, time.Now()), logger)
 	logUnreachable(logger, eng)
 	logReady(logger, cfg, report)
+	defer auditor.Start()()
 	defer writePID(cfg.PIDFile, logger)()
 	if !cfg.Follow.IsZero() {
 		eng.SetReached(math.MaxInt64) // the past can be read while Redis is down
@@ -320,7 +323,8 @@ func engineOptions(cfg *config.Config, logger *slog.Logger) engine.Options {
 	return engine.Options{
 		Logger: logger, PinFor: holdFor, Databases: int(cfg.Databases),
 		Limits: &limits, Snapshots: &snapshots, Collect: debug.FreeOSMemory, AwaitOldValues: len(cfg.FeedOldValues) > 0,
-		Chosen: &engine.Chosen{Time: true, Size: true, Sets: true}, // see keepStoredRetention
+		AuditHold: selfaudit.Held(vfs.OS(), filepath.ToSlash(cfg.Dir)),
+		Chosen:    &engine.Chosen{Time: true, Size: true, Sets: true}, // see keepStoredRetention
 		Log: log.Options{
 			FS: vfs.OS(), Dir: filepath.ToSlash(cfg.Dir), Shards: shardCount(cfg, logger),
 			SegmentBytes: cfg.LogSegmentSize, Window: cfg.FeedBufferSize, SealAfter: sealAfter(cfg),

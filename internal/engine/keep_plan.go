@@ -105,6 +105,9 @@ func (e *Engine) HoldForAudit(from []log.Cursor) {
 func (c *checkpointer) auditHolds(sets retention.Sets) []retention.Hold {
 	from := *cmp.Or(c.audited.Load(), &c.e.opt.AuditHold)
 	base := sets.Newest(func(s *retention.Set) bool { return log.AtOrAfter(from, s.Cursors()) })
+	if from != nil && len(from) == 0 { // the record of the cursors is damaged
+		base = sets.After(-1)
+	}
 	return []retention.Hold{{Set: base, Firmness: retention.Firm, Why: "the audit has found a difference after it"}}
 }
 

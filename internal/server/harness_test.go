@@ -12,6 +12,7 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
@@ -119,7 +120,35 @@ func (s *testServer) shutdown() {
 	if err := s.Shutdown(ctx); err != nil {
 		s.t.Errorf("Shutdown: %v", err)
 	}
-	_ = s.eng.Close(true) // tests of a failed log close it uncleanly
+	verify := s.noteKeys()
+	if s.eng.Close(true) == nil { // tests of a failed log close it uncleanly
+		verify()
+	}
+}
+
+// noteKeys notes the keys in memory. verify compares them with the fold of the closed directory.
+func (s *testServer) noteKeys() (verify func()) {
+	views, err := s.eng.FreezeAll()
+	if err != nil {
+		return func() {} // the test has made the log fail
+	}
+	defer views.Release(new(engine.Ticket))
+	if err := views.Check(); err != nil {
+		s.t.Error(err)
+	}
+	wantKeys, want := views.Digest(nil)
+
+	return func() {
+		src := history.Source{FS: s.eng.FS(), Dir: s.eng.Dir().Path()}
+		b, err := history.BuildFrom(src, history.At(views.Cursors()...), nil, nil)
+		if err != nil {
+			return // the test has damaged a file
+		}
+		defer b.Release()
+		if keys, got := b.Digest(nil, 0); keys != wantKeys || got != want {
+			s.t.Errorf("the directory has %d keys with digest %s, and memory had %d with %s", keys, got, wantKeys, want)
+		}
+	}
 }
 
 // client is a connection with short helpers.

@@ -47,6 +47,7 @@ func (r *report) persistence() {
 
 	// kevy's own fields follow all of Redis's. A field with an error appears only while there is one.
 	r.snapshots()
+	r.srv.opt.Auditor.Status().Info(r.field)
 	r.log()
 	r.archive()
 	r.forgetting()

@@ -15,6 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/selfaudit"
 	"github.com/kevydb/kevy/internal/history/undo"
 	"github.com/kevydb/kevy/internal/migrate/transfer"
 	"github.com/kevydb/kevy/internal/replica/toredis"
@@ -47,6 +48,8 @@ type Options struct {
 	// changed archive settings into force. Both functions may be nil.
 	Archive    func() *archive.Status
 	SetArchive func(*config.Config) error
+	// Auditor compares the snapshots with the log. It may be nil.
+	Auditor *selfaudit.Auditor
 	// BeforeFsyncPolicy, if set, is called before a value of appendfsync is put into force. An error
 	// keeps the old value.
 	BeforeFsyncPolicy func(log.Policy) error

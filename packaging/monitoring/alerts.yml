@@ -46,6 +46,14 @@ groups:
           summary: Less history can be restored than is configured.
           description: history_shortened_by in INFO disk names the limit. Raise it, or add disk space.
 
+      - alert: KevySnapshotDiffers
+        expr: kevy_audit_differs == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A snapshot differs from the log, so keys may be lost or wrong.
+          description: kevy verify --deep DIR shows the difference, and prints the way back.
+
       - alert: KevyArchiveBehind
         expr: kevy_archive_lag_seconds > 300 or kevy_archive_lag_seconds == -1
         for: 10m

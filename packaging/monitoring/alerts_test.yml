@@ -18,6 +18,16 @@ tests:
         eval_time: 10m
         exp_samples: []
 
+  - name: a snapshot that differs from the log
+    interval: 30s
+    input_series:
+      - {series: 'kevy_audit_differs', values: 0x4 1x6}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="KevySnapshotDiffers"}', value: 1}
+
   - name: an ambiguous archive
     interval: 30s
     input_series:

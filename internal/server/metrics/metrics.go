@@ -21,6 +21,7 @@ import (
 	"github.com/kevydb/kevy/internal/cluster/overview"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/selfaudit"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/server/stats"
@@ -35,6 +36,7 @@ type Sample struct {
 	Engine   engine.Stats
 	Net      resp.Stats
 	Archive  *archive.Status // nil without an archive
+	Audit    selfaudit.Status
 
 	Clients, BlockedClients, MaxClients   int64
 	MemoryUsed, MaxMemory, MemoryResident int64 // bytes

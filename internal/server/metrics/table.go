@@ -3,6 +3,7 @@ package metrics
 import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/selfaudit"
 	"github.com/kevydb/kevy/internal/server/stats"
 )
 
@@ -110,6 +111,12 @@ var snapshotsGroup = group{title: "Snapshots", metrics: []metric{
 		func(x *Sample) int { return x.Engine.Save.Sets }),
 	gauge("snapshot_sets_bytes", "Size of all snapshot sets on disk.",
 		func(x *Sample) int64 { return x.Engine.Save.SetBytes }),
+	flag("audit_differs", "1 if the audit has found a snapshot that differs from the log.",
+		func(x *Sample) bool { return x.Audit.State == selfaudit.Differs }),
+	gauge("audit_timestamp_seconds", "Unix time of the audit's last comparison, or 0.",
+		func(x *Sample) float64 { return seconds(x.Audit.TimeMS) }),
+	gauge("audit_covered_ratio", "Share of that snapshot's keys that the audit has compared with the log.",
+		func(x *Sample) float64 { return x.Audit.Share }),
 }}
 
 var diskGroup = group{title: "Disk space and history", metrics: []metric{

@@ -347,15 +347,26 @@ func ForTest(t testing.TB, flags ...string) *Server {
 	return s
 }
 
-// KillAndCheck kills the server and fails the test if its log tells of a panic or, with
-// TESTKIT_RACE, of a data race.
+// KillAndCheck kills the server. It fails the test if the server's log tells of a panic, of keys
+// that disagree with the change log or, with TESTKIT_RACE, of a data race. At the end of the test
+// it compares the directory's snapshots with its change log, as kevy verify --deep does.
 func (s *Server) KillAndCheck(t testing.TB) {
 	t.Helper()
+	alarms := []string{"WARNING: DATA RACE", "panic: ", "\ngoroutine 1 "}
+	_, benchmark := t.(*testing.B)
+	if _, exempt := spoiled.Load(s.Dir); !exempt && !benchmark {
+		alarms = append(alarms, "the audit has found a snapshot", "the keys in memory are inconsistent")
+		t.Cleanup(func() { verifyDeeply(t, s.Dir) })
+		if ending := t.Context().Err() != nil; ending {
+			s.saveIfPossible()
+		}
+	}
+
 	_ = s.Kill()
 	if s.explained {
 		return
 	}
-	for _, bad := range []string{"WARNING: DATA RACE", "panic: ", "\ngoroutine 1 "} {
+	for _, bad := range alarms {
 		if strings.Contains(s.Log(), bad) {
 			t.Errorf("the server's log says %q:\n%s", bad, s.Log())
 			return

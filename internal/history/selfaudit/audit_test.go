@@ -1,0 +1,182 @@
+package selfaudit
+
+import (
+	"bytes"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/log"
+)
+
+// store has an auditor whose ranges have some dozen keys, and whose clocks only the test moves.
+type store struct {
+	*gate.Store
+	*Auditor
+	dir    string
+	clocks clocks
+	logged bytes.Buffer
+}
+
+func must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func open(t *testing.T, dir string, keep time.Duration) *store {
+	clock := &gate.Clock{MS: time.Now().UnixMilli()}
+	e, _, err := engine.Open(engine.Options{
+		Now: clock.Now, Databases: 4, AuditHold: Held(vfs.OS(), dir),
+		Snapshots: &engine.SnapshotPolicy{History: keep}, Chosen: &engine.Chosen{Time: true},
+		Log: log.Options{Dir: dir, Shards: 2, Policy: log.No, SegmentBytes: 64 << 10, Window: 1},
+	})
+	must(t, err)
+	t.Cleanup(func() { must(t, e.Close(true)) })
+	s := &store{Store: gate.Over(t, e, vfs.OS(), clock), dir: dir}
+	s.Auditor = New(e, slog.New(slog.NewTextHandler(&s.logged, nil)))
+	s.budget = budget{read: func() clocks { return s.clocks }}
+	s.memory = func(*history.Comparison) int64 { return 16 << 10 }
+	return s
+}
+
+// filled returns a store with a snapshot, and with later changes in several databases.
+func filled(t *testing.T) *store {
+	s := open(t, filepath.Join(t.TempDir(), "data"), time.Hour)
+	for round := range 2 {
+		for i := range 400 {
+			s.Do(fmt.Sprint("SELECT ", i%3))
+			s.Do(fmt.Sprintf("MSET key:%d:%d %0300d also:%d v", i, round, i, i))
+			s.Do(fmt.Sprintf("RPUSH list:%d a", i%50))
+		}
+		s.Do("SWAPDB 1 3")
+		if round == 0 {
+			s.save()
+		}
+	}
+	s.Do("SELECT 0")
+	return s
+}
+
+func (s *store) save() { must(s.T, s.E.SaveAfter()) }
+
+// after lets time pass, and returns the status when the audit has used its budget.
+func (s *store) after(d time.Duration) Status {
+	s.clocks.wall += d
+	s.work(s.T.Context())
+	return s.Status()
+}
+
+// flipBit changes a value in memory, as faulty hardware would.
+func (s *store) flipBit(db int, key string) {
+	views, err := s.E.FreezeAll()
+	must(s.T, err)
+	for _, v := range views.Database(db) {
+		v.AscendPrefix([]byte(key), func(_, value []byte, _ int64) bool {
+			value[0] ^= 1
+			return false
+		})
+	}
+	must(s.T, views.Close())
+}
+
+func TestSoundStoreIsCovered(t *testing.T) {
+	s := filled(t)
+	s.save()
+	if got := s.after(0); got.State != None {
+		t.Errorf("without a budget: %+v", got)
+	}
+	if got := s.after(time.Hour); got.State != OK || got.Share != 1 || got.Set != s.E.SaveStatus().LastID {
+		t.Errorf("%+v\n%s", got, &s.logged)
+	}
+
+	s.Do("FLUSHALL")
+	s.save()
+	if got := s.after(time.Hour); got.State != OK || got.Share != 1 || got.Set != s.E.SaveStatus().LastID {
+		t.Errorf("after a flush: %+v\n%s", got, &s.logged)
+	}
+}
+
+func TestChangedValueIsFound(t *testing.T) {
+	for key, db := range map[string]int{"also:0": 0, "key:200:0": 2, "key:97:1": 3, "key:97:0": 1} {
+		s := filled(t)
+		s.flipBit(db, key)
+		s.save()
+		s.save() // this snapshot agrees with the one before
+		if got := s.after(time.Hour); got.State != Differs || !strings.Contains(s.logged.String(), "verify --deep "+s.dir) {
+			t.Errorf("%s: %+v\n%s", key, got, &s.logged)
+		}
+	}
+}
+
+func TestKeyAboveTheMemoryIsNotCovered(t *testing.T) {
+	s := filled(t)
+	s.Do("SET key:200 " + strings.Repeat("v", 100<<10))
+	s.save()
+	keys := float64(s.E.SaveStatus().LastKeys)
+	if got := s.after(time.Hour); got.State != OK || got.Share != (keys-1)/keys {
+		t.Errorf("%+v, want all but one of %v keys", got, keys)
+	}
+}
+
+func TestFindingHoldsHistoryUntilItIsRemoved(t *testing.T) {
+	for _, damaged := range []bool{false, true} {
+		s := filled(t)
+		s.after(time.Hour)
+		s.flipBit(0, "key:0:0")
+		s.save()
+		s.after(time.Hour)
+		must(t, s.E.Close(true))
+		if damaged {
+			must(t, os.WriteFile(s.file(), []byte("?"), 0o600))
+		}
+
+		s = open(t, s.dir, 0)
+		differing := func() int {
+			s.Do("INCR n")
+			s.save()
+			v, err := history.Verify(history.Source{Dir: s.dir}, history.VerifyOptions{Deep: true})
+			must(t, err)
+			return v.Differing()
+		}
+		if got := s.after(time.Hour); got.State != Differs || differing() != 1 {
+			t.Fatalf("damaged file %v: %+v, or the evidence is gone", damaged, got)
+		}
+		must(t, s.FS.Remove(s.file()))
+		if got := s.after(time.Hour); got.State != None || differing() != 0 {
+			t.Fatalf("damaged file %v: %+v, or the history is still held", damaged, got)
+		}
+	}
+}
+
+// TestBusyStoreIsSampled lets each snapshot pay for about one step.
+func TestBusyStoreIsSampled(t *testing.T) {
+	const stepCost, serverCost = 10 * time.Millisecond, 500 * time.Millisecond
+	s := filled(t)
+	steps := 0
+	s.memory = func(*history.Comparison) int64 {
+		steps++
+		s.clocks.wall += stepCost
+		s.clocks.cpu += stepCost
+		return 64 << 10
+	}
+
+	s.flipBit(0, "key:99:1") // nearly the last key
+	for round := 1; s.Status().State != Differs; round++ {
+		s.Do("INCR n")
+		s.save()
+		s.clocks.cpu += serverCost
+		if got := s.after(time.Second); steps > round || got.Share == 1 || round > 50 {
+			t.Fatalf("%d steps in %d rounds: %+v", steps, round, got)
+		}
+	}
+}

@@ -1,0 +1,27 @@
+// Package selfaudit lets a running server compare its snapshots with its log.
+//
+// The keys are derived from the log, but a snapshot is written from memory, and then replaces the
+// log before it. So a bug or a flipped bit in memory would become the truth. The audit folds the
+// log from an earlier snapshot, and compares the result with the newest one (history.Comparison).
+//
+// # Steps and laps
+//
+// A step compares one range of keys of one shard. A lap has the steps that cover all keys. Each
+// step takes the snapshot that is the newest one then. So on a quiet store a lap covers one
+// snapshot completely, and on a busy store each snapshot gets another range.
+//
+// A step begins with the snapshot before the newest. If that is cheap, it goes back further, as far
+// as the last whole lap. Otherwise two quick SAVEs would hide a fault of the first.
+//
+// # Costs
+//
+// A step waits until the budget has its estimated CPU time, and then runs without a pause
+// (budget.go). A slow step would hold its memory all the time, and might never end before retention
+// removes its log. A step keeps no segment or snapshot from being removed: it is then repeated.
+//
+// # A difference
+//
+// A difference is recorded in the file AUDIT of the data directory, and ends the audit
+// (finding.go). While the file exists, the store keeps the earlier snapshot and the log after it.
+// Nothing is repaired, because either side may be the wrong one. A person removes the file.
+package selfaudit
