@@ -1,10 +1,9 @@
 package command
 
-import "github.com/kevydb/kevy/resp"
-
-// longReply is the number of elements from which a reply is deferred. Writing that many takes
-// between a tenth of a millisecond and a few milliseconds. Deferring costs much less.
-const longReply = 10_000
+import (
+	"github.com/kevydb/kevy/internal/base/threshold"
+	"github.com/kevydb/kevy/resp"
+)
 
 // Deferred is a long reply that a planner has left unwritten, so that other clients need not wait
 // for it. The engine freezes the keyspace that the reply is about. Then Write runs without a lock.
@@ -26,7 +25,7 @@ func (c *Ctx) TakeDeferred() (d *Deferred) {
 }
 
 // defers reports whether the planner should call deferReply for a reply of n elements.
-func (c *Ctx) defers(n int) bool { return n >= longReply && c.CanDefer }
+func (c *Ctx) defers(n int) bool { return n >= threshold.LongReply && c.CanDefer }
 
 // deferReply defers a reply of n elements. The command must only read the value of its first key.
 //

@@ -3,6 +3,7 @@ package command
 import (
 	"sync"
 
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -103,7 +104,7 @@ func planGeo(c *Ctx, q geoQuery) {
 	// Only the search shows whether a write is large. It ends early then, and is repeated later.
 	most := 0
 	if q.store != nil && c.CanDefer {
-		most = largeElements
+		most = threshold.LargeElements
 	}
 	q.mem = geoMemories.Get().(*geoMemory)
 	defer q.mem.release()

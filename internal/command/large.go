@@ -1,19 +1,15 @@
 package command
 
-import "github.com/kevydb/kevy/state"
-
-// A write is large from this many elements or bytes on. Folding that much takes a few milliseconds.
-const (
-	largeElements = 10_000
-	largeBytes    = 2 << 20
-	largePayload  = 256 << 10 // of RESTORE, unless it has a string: a compressed element takes a few bytes
+import (
+	"github.com/kevydb/kevy/internal/base/threshold"
+	"github.com/kevydb/kevy/state"
 )
 
 // defersWrite is called by a planner that is about to write n elements. If it returns true, the
 // planner must return at once, without effects and reply. The engine then plans the command again
 // without a lock, and with Spill set. There the planner can read only the keys of its request.
 func (c *Ctx) defersWrite(n int) bool {
-	if n < largeElements || !c.CanDefer {
+	if n < threshold.LargeElements || !c.CanDefer {
 		return false
 	}
 	c.deferred = &Deferred{TargetDB: c.DB}
@@ -23,7 +19,7 @@ func (c *Ctx) defersWrite(n int) bool {
 // defersCopy is defersWrite for a copy of the entry e, in the database db.
 func (c *Ctx) defersCopy(e state.Entry, db int) bool {
 	if !c.CanDefer || !e.Large() ||
-		e.Elements() < largeElements && c.shard(e.Key()).Size(e) < largeBytes {
+		e.Elements() < threshold.LargeElements && c.shard(e.Key()).Size(e) < threshold.LargeBytes {
 		return false
 	}
 	c.deferred = &Deferred{TargetDB: db}
@@ -33,8 +29,8 @@ func (c *Ctx) defersCopy(e state.Entry, db int) bool {
 // defersRestore is defersWrite for the value in a payload of DUMP.
 func (c *Ctx) defersRestore(payload []byte) bool {
 	const stringType = 0
-	large := len(payload) >= largeBytes || len(payload) >= largePayload && payload[0] != stringType
-	return large && c.defersWrite(largeElements)
+	large := len(payload) >= threshold.LargeBytes || (len(payload) >= threshold.LargePayload && payload[0] != stringType)
+	return large && c.defersWrite(threshold.LargeElements)
 }
 
 // spill passes the effects planned so far to c.Spill, if that is set. So a large write does not

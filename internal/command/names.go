@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 	"math/bits"
 
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -78,16 +79,13 @@ func (r *repeats) first(i int) bool {
 // their waits for memory overlap. The names are every step-th element of args. The result is valid
 // until the next call.
 func (c *Ctx) prefetchNames(args [][]byte, step int) prefetched {
-	const (
-		leastElements = 10_000 // a smaller collection stays in the processor's cache
-		mostNames     = 512    // more would push each other out of that cache
-	)
+	const mostNames = 512 // more would push each other out of the processor's cache
 	if len(args) <= 2*step {
 		return nil
 	}
 	key := c.Args[1]
 	ks, e, ok := c.find(key)
-	if !ok || !e.Large() || e.Elements() < leastElements {
+	if !ok || !e.Large() || e.Elements() < threshold.PrefetchElements {
 		return nil
 	}
 	wanted, h := c.wanted[:0], c.hash(key)

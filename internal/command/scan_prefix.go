@@ -1,6 +1,9 @@
 package command
 
-import "github.com/kevydb/kevy/state"
+import (
+	"github.com/kevydb/kevy/internal/base/threshold"
+	"github.com/kevydb/kevy/state"
+)
 
 // PatternPrefix returns the text with which all keys that match a glob pattern begin.
 func PatternPrefix(pattern string) string {
@@ -12,15 +15,13 @@ const (
 	// fewByPrefix is how many keys a SCAN by prefix returns at once although COUNT is less. Redis
 	// returns the 128 elements of a small collection at once too.
 	fewByPrefix = 128
-	// longScan is the number of keys from which a search by prefix is worth trying.
-	longScan = 10_000
 )
 
 // scanByPrefix answers SCAN 0 MATCH user:7:* in one reply, if few of many keys have the pattern's
 // prefix. Otherwise it replies nothing and returns false: a cursor is too short to hold a key.
 func scanByPrefix(c *Ctx, o *scanOptions) bool {
 	prefix, _ := literalPrefix(o.pattern)
-	if o.cursor != 0 || len(prefix) == 0 || keyCount(c) < longScan {
+	if o.cursor != 0 || len(prefix) == 0 || keyCount(c) < threshold.LongScan {
 		return false
 	}
 

@@ -1,15 +1,17 @@
 package command
 
-import "github.com/kevydb/kevy/state"
+import (
+	"github.com/kevydb/kevy/internal/base/threshold"
+	"github.com/kevydb/kevy/state"
+)
 
 // Most requests of a Slow command such as SUNION are about small keys, and take less time than the
 // way to a goroutine and back. So an event loop tries a command that can estimate its Work. Work is
 // counted in elements that are read, compared or written.
 const (
-	mostLoopWork = 10_000 // as much as the longest reply that a loop writes
-	workPerKey   = 128    // a packed value is searched from its start
-	workPerMatch = 4      // of a key with a short pattern
-	lcsCells     = 512    // cells of the table of LCS that take as long as one element
+	workPerKey   = 128 // a packed value is searched from its start
+	workPerMatch = 4   // of a key with a short pattern
+	lcsCells     = 512 // cells of the table of LCS that take as long as one element
 )
 
 // TakeTooLong reports whether the planner has refused to run on an event loop. Such a planner has
@@ -23,7 +25,7 @@ func (c *Ctx) TakeTooLong() (refused bool) {
 // plan.
 func unlessTooLong(work func(*Ctx) int64, plan func(*Ctx)) func(*Ctx) {
 	return func(c *Ctx) {
-		if c.OnLoop && c.CanDefer && work(c) > mostLoopWork {
+		if c.OnLoop && c.CanDefer && work(c) > threshold.LoopWork {
 			c.tooLong = true
 			return
 		}
@@ -47,7 +49,7 @@ func (op setOp) work(c *Ctx) int64 {
 		sources = sources[1:] // the first key is the destination
 	}
 	keys := int64(len(sources))
-	if keys == 0 || keys*workPerKey > mostLoopWork {
+	if keys == 0 || keys*workPerKey > threshold.LoopWork {
 		return keys * workPerKey
 	}
 
@@ -70,15 +72,15 @@ func keysWork(c *Ctx) int64 {
 	}
 	each := int64(workPerMatch + len(pattern)/8)
 	work := each * int64(keyCount(c))
-	if work <= mostLoopWork || len(prefix) == 0 {
+	if work <= threshold.LoopWork || len(prefix) == 0 {
 		return work
 	}
 
 	work = 0
-	for i := 0; i < len(c.Shards) && work <= mostLoopWork; i++ {
+	for i := 0; i < len(c.Shards) && work <= threshold.LoopWork; i++ {
 		c.Shards[i].AscendPrefix(prefix, func(state.Entry) bool {
 			work += 2 * each // the planner will search again
-			return work <= mostLoopWork
+			return work <= threshold.LoopWork
 		})
 	}
 	return work

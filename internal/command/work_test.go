@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/base/threshold"
 )
 
 // TestWorkOnALoop checks which requests refuse to run on an event loop. A refusal must leave no
@@ -11,11 +13,11 @@ import (
 func TestWorkOnALoop(t *testing.T) {
 	h := newHarness(t, 3)
 	members := []string{"SADD", "big"}
-	for i := range mostLoopWork + 1 {
+	for i := range threshold.LoopWork + 1 {
 		members = append(members, fmt.Sprint(i))
 	}
 	h.run(members...)
-	for i := range mostLoopWork / workPerMatch {
+	for i := range threshold.LoopWork / workPerMatch {
 		h.run("SET", fmt.Sprint("key:", i), "")
 	}
 	h.run("SADD", "small", "1", "2")

@@ -6,20 +6,12 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/dataformat"
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
 )
-
-// From this many bytes of frames or keys on, a commit takes more than a few milliseconds.
-const (
-	longCommitBytes = 4 << 20
-	longCommitKeys  = 4 << 10
-)
-
-// warmUpBytes is the size of a part's frames from which the log's file is prepared for them.
-const warmUpBytes = 16 << 20
 
 // Commit builds the values in steps. Then it takes the locks, logs the group and makes the values
 // visible. If it returns an error, nothing has changed. The error is that of Admit or Verify, or
@@ -48,7 +40,8 @@ func (g *LargeGroup) stageAndCommit() (err error) {
 	if err := g.admit(); err != nil {
 		return err
 	}
-	g.e.lockedFor(mask, size >= longCommitBytes || g.keys >= longCommitKeys, func() { err = g.commit() })
+	long := size >= int64(threshold.LongCommitBytes) || g.keys >= threshold.LongCommitKeys
+	g.e.lockedFor(mask, long, func() { err = g.commit() })
 	return err
 }
 
@@ -107,7 +100,7 @@ func (e *Engine) hold(mask log.ShardSet, long bool) (release func()) {
 // warmUp makes the write of size bytes of frames quicker, if they are many. It takes disk space
 // that nothing has admitted, so it does nothing while space is counted.
 func (e *Engine) warmUp(sh *shard, size int64) {
-	if size >= warmUpBytes && !e.space.counted.Load() {
+	if size >= int64(threshold.WarmUpBytes) && !e.space.counted.Load() {
 		sh.log().WarmUp(size)
 	}
 }

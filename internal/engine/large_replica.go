@@ -3,6 +3,7 @@ package engine
 import (
 	"bytes"
 
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -10,9 +11,6 @@ import (
 // A replica gets a large group as frames. It stages the longest run of effects on one key before it
 // takes the locks. When the fold comes to that run and the key does not exist, the staged value is
 // what the run would build. In any other case the run is folded as usual.
-
-// largeFrames is the size in bytes from which a replica prepares a shard's part of a group.
-const largeFrames = 1 << 20
 
 // stagedRun is a run of a primary's group whose value is built.
 type stagedRun struct {
@@ -23,7 +21,7 @@ type stagedRun struct {
 }
 
 // large reports whether the head is a group that is worth preparing.
-func (in *shardQueue) large() bool { return in.ready && len(in.head.raw) >= largeFrames }
+func (in *shardQueue) large() bool { return in.ready && len(in.head.raw) >= threshold.LargeFrames }
 
 // someLarge reports whether a shard of mask has such a head.
 func (a *Applier) someLarge(mask log.ShardSet) bool {
@@ -37,7 +35,7 @@ func (a *Applier) someLarge(mask log.ShardSet) bool {
 
 // mayBeLarge reports whether the next group could be large. Decoding it may then take long.
 func (in *shardQueue) mayBeLarge() bool {
-	if len(in.queue) == 0 || len(in.queue[0].Raw)-int(in.read) < largeFrames {
+	if len(in.queue) == 0 || len(in.queue[0].Raw)-int(in.read) < threshold.LargeFrames {
 		return false
 	}
 	_, alone := log.PeekAlone(in.queue[0].Raw[in.read:])
@@ -59,7 +57,7 @@ func (a *Applier) prepare(mask log.ShardSet) (done func()) {
 		}
 	}
 
-	release := e.hold(mask, size >= longCommitBytes)
+	release := e.hold(mask, size >= threshold.LongCommitBytes)
 	return func() {
 		release()
 		for i := range mask.Each() {

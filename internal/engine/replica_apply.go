@@ -8,6 +8,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/base/longcopy"
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -303,7 +304,7 @@ func (a *Applier) batch(i int) (more bool, err error) {
 		}
 		size += len(g.raw)
 		in.ready = false
-		if size >= largeFrames || in.mayBeLarge() {
+		if size >= threshold.LargeFrames || in.mayBeLarge() {
 			break // a large group is decoded and prepared without the lock
 		}
 		if err := a.decode(i); err != nil || !in.isSingle() {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/dataformat"
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -177,7 +178,7 @@ func (w *copyWriter) step() bool {
 // flush logs the effects that were added. The begin mark precedes the first ones.
 func (w *copyWriter) flush() {
 	b := &w.batch
-	for group := range slices.Chunk(b.planned, smallGroupEffects) {
+	for group := range slices.Chunk(b.planned, threshold.BatchEffects) {
 		if w.estimate != nil {
 			w.estimate.add(w.e, group)
 			continue

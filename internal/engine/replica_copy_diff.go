@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -14,10 +15,6 @@ import (
 const (
 	// keysPerScan is about how many keys a differ looks at before it releases a shard's lock.
 	keysPerScan = 256
-	// A collection is rebuilt as a whole if more of its elements differ than maxPatch, or than fit
-	// maxPatchBytes. A patch is collected in memory, and a rebuild is logged piece by piece.
-	maxPatch      = 8192
-	maxPatchBytes = 4 << 20
 )
 
 // differ finds the effects that turn the store's state into that of a full copy. Nobody else
@@ -171,7 +168,7 @@ func (d *differ) patchElements(old, entry state.Entry) (done bool) {
 		for _, arg := range args {
 			size += len(arg)
 		}
-		return batch.Len()-from <= maxPatch && size <= maxPatchBytes
+		return batch.Len()-from <= threshold.PatchElements && size <= threshold.PatchBytes
 	}
 
 	//exhaustive:enforce

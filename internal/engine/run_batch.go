@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -98,15 +99,9 @@ func (b *Batch) Delete(db int, key []byte) {
 // Len returns the number of effects.
 func (b *Batch) Len() int { return len(b.planned) }
 
-// The size of a group that holds a shard's lock for well under a millisecond.
-const (
-	smallGroupEffects = 256
-	smallGroupBytes   = 256 << 10
-)
-
 // Full reports whether a batch that is meant to be small should take no further key.
 func (b *Batch) Full() bool {
-	return len(b.planned) >= smallGroupEffects || len(b.copies.text) >= smallGroupBytes
+	return len(b.planned) >= threshold.BatchEffects || len(b.copies.text) >= threshold.BatchBytes
 }
 
 // commandOfEffect has the command with each effect's verb. Keyspace notifications are named after

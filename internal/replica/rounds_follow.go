@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replgroup"
@@ -42,8 +43,6 @@ const (
 	// nodeDial limits the time for connecting. After a partition a new attempt is faster than TCP's
 	// own retries.
 	nodeDial = time.Second
-	// largeRound is the size in bytes from which a round is applied in steps.
-	largeRound = 8 << 20
 )
 
 // errNear ends the catching up of a node, which then connects again for rounds.
@@ -181,7 +180,7 @@ func (x *receiver) apply(number uint64) error {
 	for i := range x.parts {
 		size += len(x.parts[i].Raw)
 	}
-	if size >= largeRound {
+	if size >= threshold.LargeRound {
 		x.setState(Torn)
 		if x.r.o.Node.ReadsEnded() {
 			apply = x.applier.Apply

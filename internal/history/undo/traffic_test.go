@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -73,7 +74,7 @@ func TestLongStream(t *testing.T) {
 	s.policy = Merge
 	staged, added := false, 0
 	s.SetHost(engine.Host{KeyLimit: func() (int64, bool) { staged = true; return 0, false }})
-	s.loseStream(largeElements)
+	s.loseStream(threshold.LargeElements)
 	r, err := s.undo(history.Empty(), "DEL", func(int) error {
 		s.do("XADD s * job new", "XREADGROUP GROUP g c STREAMS s >")
 		added++
@@ -82,7 +83,8 @@ func TestLongStream(t *testing.T) {
 	if err != nil || r.Keys != 1 || !staged || added != 2 { // a third group would be the locked way
 		t.Fatalf("%+v, %v; staged: %v, %d groups", r, err, staged, added)
 	}
-	if got, want := s.do("XPENDING s g"), fmt.Sprint("*4 :", largeElements+added, " "); !strings.HasPrefix(got, want) {
+	pending := threshold.LargeElements + added
+	if got, want := s.do("XPENDING s g"), fmt.Sprint("*4 :", pending, " "); !strings.HasPrefix(got, want) {
 		t.Errorf("pending: %s", got)
 	}
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -117,18 +118,12 @@ func hasExpiredFields(k rules.Key, now int64) bool {
 	return has && ms <= now
 }
 
-// A key is large from this many elements or bytes on. Folding that much takes a few milliseconds.
-const (
-	largeElements = 10_000
-	largeBytes    = 2 << 20
-)
-
 // isLarge reports whether writing a key under the shard's lock would keep other clients waiting.
 func isLarge(k rules.Key) bool {
 	if k.Type() == state.TypeString {
-		return k.Len() >= largeBytes
+		return k.Len() >= threshold.LargeBytes
 	}
-	return k.Len() >= largeElements || k.Keyspace.Size(k.Entry) >= largeBytes
+	return k.Len() >= threshold.LargeElements || k.Keyspace.Size(k.Entry) >= threshold.LargeBytes
 }
 
 // errLeft says that a key has not been written, and that a small group has to decide about it.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -28,7 +29,8 @@ func TestLargeKey(t *testing.T) {
 		s := openStore(t, vfs.NewMem())
 		staged := false
 		s.SetHost(engine.Host{KeyLimit: func() (int64, bool) { staged = true; return 0, false }})
-		s.do("RPUSH big"+strings.Repeat(" x", largeElements), "PEXPIREAT big 9000000000000", "RPUSH small v", "FLUSHALL")
+		s.do("RPUSH big"+strings.Repeat(" x", threshold.LargeElements), "PEXPIREAT big 9000000000000",
+			"RPUSH small v", "FLUSHALL")
 
 		// The first call of Admit is that of the large group, between building and committing.
 		r, err := s.undo(history.Empty(), "FLUSHALL", func(group int) error {

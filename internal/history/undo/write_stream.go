@@ -3,12 +3,15 @@ package undo
 import (
 	"cmp"
 
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/log"
 )
 
 // hasLongStream reports whether the plan's final verdict writes a stream that rewriteStream should
 // build.
-func (k *keyPlan) hasLongStream() bool { return !k.triedRewrite && k.StreamLen() >= largeElements }
+func (k *keyPlan) hasLongStream() bool {
+	return !k.triedRewrite && k.StreamLen() >= threshold.LargeElements
+}
 
 // rewriteStream takes back a long stream. It builds the new stream while other clients continue,
 // and locks the shard only to add their latest changes and to commit. It returns errLeft if these

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 )
 
@@ -58,6 +59,12 @@ func target(name string, s *proc.Server) *Target {
 }
 
 func TestStreamSameAsRedis(t *testing.T) { runStreams(t, pair(t), *timeFlag) }
+
+// TestStreamWithLowThresholds sends the small values of the streams down the paths for large ones.
+func TestStreamWithLowThresholds(t *testing.T) {
+	t.Setenv(threshold.Variable, threshold.Low)
+	runStreams(t, pair(t), *timeFlag/4)
+}
 
 // TestOracleAgreesWithItself makes sure that a difference means something.
 func TestOracleAgreesWithItself(t *testing.T) {

@@ -1,0 +1,138 @@
+package everything
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/internal/testkit/wire"
+)
+
+// contents has a hash of the value and the TTL of each key, by "DATABASE KEY". It is read with
+// plain commands, so it does not depend on kevy's own digests.
+type contents map[string][sha256.Size]byte
+
+// client fails the test if its connection fails.
+type client struct {
+	*wire.Conn
+	t *testing.T
+}
+
+func dial(t *testing.T, addr string) client {
+	t.Helper()
+	c := wire.DialT(t, addr)
+	c.Timeout = wait.Limit
+	return client{c, t}
+}
+
+// all sends commands in pipelines, and returns their replies.
+func (c client) all(commands []command) (replies []wire.Reply) {
+	c.t.Helper()
+	for some := range slices.Chunk(commands, 500) {
+		var batch [][][]byte
+		for _, one := range some {
+			batch = append(batch, wire.Bytes(one...))
+		}
+		got, err := c.Pipeline(batch)
+		must(c.t, err)
+		replies = append(replies, got...)
+	}
+	return replies
+}
+
+func (c client) do(args ...string) *wire.Reply {
+	c.t.Helper()
+	r, err := c.Must(args...)
+	must(c.t, err)
+	return &r
+}
+
+func contentsOf(t *testing.T, addr string) contents {
+	t.Helper()
+	c, all := dial(t, addr), contents{}
+	for db := range databases {
+		c.do("SELECT", strconv.Itoa(db))
+		keys := c.do("KEYS", "*").Elems
+		if n, _ := c.do("DBSIZE").Int(); int(n) != len(keys) {
+			t.Fatalf("%s, database %d: KEYS finds %d keys, and DBSIZE says %d", addr, db, len(keys), n)
+		}
+
+		var reads []command
+		for _, key := range keys {
+			reads = append(reads, command{"GET", key.Text()}, command{"PEXPIRETIME", key.Text()})
+		}
+		replies := c.all(reads)
+		for i, key := range keys {
+			value := c.valueOf(key.Text(), &replies[2*i])
+			all[fmt.Sprint(db, " ", key.Text())] = sha256.Sum256(slices.Concat(value, replies[2*i+1].Raw))
+		}
+	}
+	return all
+}
+
+// valueOf returns the value of a key in a form that is the same on all servers. got is the reply to
+// GET.
+func (c client) valueOf(key string, got *wire.Reply) []byte {
+	switch kind, _, _ := strings.Cut(key, ":"); kind {
+	case "list":
+		return c.do("LRANGE", key, "0", "-1").Raw
+	case "zset":
+		return c.do("ZRANGE", key, "0", "-1", "WITHSCORES").Raw
+	case "hll":
+		return c.do("PFCOUNT", key, "no such key").Raw // with one key, Redis would store the count
+	case "set", "ints":
+		return []byte(strings.Join(sorted(c.do("SMEMBERS", key)), " "))
+	case "hash":
+		fields := sorted(c.do("HKEYS", key))
+		values := c.do(slices.Concat(command{"HMGET", key}, fields)...)
+		ttls := c.do(slices.Concat(command{"HPEXPIRETIME", key, "FIELDS", strconv.Itoa(len(fields))}, fields)...)
+		return slices.Concat([]byte(strings.Join(fields, " ")), values.Raw, ttls.Raw)
+	case "stream":
+		return c.stream(key)
+	}
+	return got.Raw
+}
+
+// stream returns the entries of a stream, and its pending ones without their idle times.
+func (c client) stream(key string) []byte {
+	value := c.do("XRANGE", key, "-", "+").Raw
+	if len(c.do("XINFO", "GROUPS", key).Elems) == 0 {
+		return value
+	}
+	value = append(value, c.do("XPENDING", key, "g").Raw...)
+	for _, pending := range c.do("XPENDING", key, "g", "-", "+", "10000000").Elems {
+		const id, consumer, deliveries = 0, 1, 3
+		for _, i := range []int{id, consumer, deliveries} {
+			value = append(value, pending.Elems[i].Raw...)
+		}
+	}
+	return value
+}
+
+func sorted(r *wire.Reply) (texts []string) {
+	for _, e := range r.Elems {
+		texts = append(texts, e.Text())
+	}
+	slices.Sort(texts)
+	return texts
+}
+
+// check fails the test unless a server has these contents.
+func (want contents) check(t *testing.T, name, addr string) {
+	t.Helper()
+	got := contentsOf(t, addr)
+	var wrong []string
+	for key, sum := range want {
+		if got[key] != sum {
+			wrong = append(wrong, key)
+		}
+	}
+	if len(wrong) > 0 || len(got) != len(want) {
+		t.Fatalf("%s has %d keys, want %d; %d are missing or differ, such as %q",
+			name, len(got), len(want), len(wrong), wrong[:min(5, len(wrong))])
+	}
+}
