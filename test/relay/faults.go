@@ -8,14 +8,14 @@ import (
 
 	"github.com/kevydb/kevy/internal/relay/sink"
 	"github.com/kevydb/kevy/internal/relay/sink/sinktest"
+	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
-var olderFlag = flag.String("faults.older", "", "path of a released kevy, whose positions must continue")
+var olderFlag = flag.String("faults.older", "", "path of the kevy that is upgraded; default: the newest release")
 
 // Faults runs a relay's process against the faults that the conformance test makes: a lost
-// position, a restored backup, a wrong setup and a limit on commits. With -faults.older it also
-// upgrades a relay.
+// position, a restored backup, a wrong setup and a limit on commits. It also upgrades a relay.
 func Faults(t *testing.T, system sinktest.System) {
 	for _, c := range []struct {
 		name string
@@ -81,10 +81,10 @@ func restored(t *testing.T, s *Scenario) {
 }
 
 func upgrade(t *testing.T, s *Scenario) {
-	if *olderFlag == "" {
-		t.Skip("no -faults.older")
-	}
 	s.binary = *olderFlag
+	if s.binary == "" {
+		s.binary = proc.Releases[len(proc.Releases)-1].Build(t)
+	}
 	s.Start()
 	s.Do("SET a 1")
 	s.awaitKey("a")
