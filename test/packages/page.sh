@@ -1,5 +1,6 @@
 # For the commands of a page: where they run, and how their output is compared with the page.
 set -eE
+export ON_PAGE=1
 cd /srv/kevy
 exec 3>&1
 trap 'echo "failed: $BASH_COMMAND (line $LINENO of $0)" >&3; cat /tmp/printed /tmp/errors >&3' ERR
