@@ -30,7 +30,8 @@ type docPage struct {
 	names []string // pairs: what the page names, and what stands for it in the test
 }
 
-func newDocPage(t *testing.T) *docPage {
+// newKevyPage is for a page whose commands need only kevy.
+func newKevyPage(t *testing.T) *docPage {
 	t.Helper()
 	kevy, port := proc.KevyAndPort(t)
 	root := t.TempDir()
@@ -55,6 +56,15 @@ diff*|verify*) %[1]s "$@" || [ $? = 4 ]; exit;; # 4: there are differences, or d
 [a-z]*|--help*|--version*|*"--port "*) exec %[1]s "$@";;
 *) exec %[1]s "$@" --port %[2]d;;
 esac`, kevy, port))
+	p.script("sudo", `exec "$@"`)
+	p.env = append(os.Environ(), "PATH="+p.bin+":"+os.Getenv("PATH"), "GIT_CONFIG_GLOBAL="+gitConfig(t))
+	return p
+}
+
+// newDocPage is for a page that may use the tools of Redis too.
+func newDocPage(t *testing.T) *docPage {
+	t.Helper()
+	p := newKevyPage(t)
 	for _, name := range []string{"redis-cli", "redis-benchmark"} {
 		path, err := exec.LookPath(name)
 		if err != nil {
@@ -63,10 +73,8 @@ esac`, kevy, port))
 		// Output that the reader sees goes into a file here: it gets the form that a terminal shows.
 		p.script(name, fmt.Sprintf(`[ %s != redis-cli ] || [ ! -f /dev/stdout ] || set -- --no-raw "$@"
 case " $* " in *" -p "*) ;; *) set -- -p %d "$@";; esac
-exec %s "$@"`, name, port, path))
+exec %s "$@"`, name, p.port, path))
 	}
-	p.script("sudo", `exec "$@"`)
-	p.env = append(os.Environ(), "PATH="+p.bin+":"+os.Getenv("PATH"), "GIT_CONFIG_GLOBAL="+gitConfig(t))
 	return p
 }
 

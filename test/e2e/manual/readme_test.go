@@ -17,14 +17,15 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
-// TestReadme runs the commands of README.md unchanged and in order, on default settings.
+// TestReadme runs the commands of README.md unchanged and in order, on default settings. With the
+// tour, it is the quick tier's path through the real binary: write, feed, undo, restore, restart.
 func TestReadme(t *testing.T) {
 	sections := docBlocks(t, "../../../README.md")
 	install, first := sections["Install and run"], sections["First steps"]
 	if len(install) != 1 || len(first) != 5 {
 		t.Fatalf("%d blocks of commands in Install and run, want 1; %d in First steps, want 5", len(install), len(first))
 	}
-	p := newDocPage(t)
+	p := newKevyPage(t)
 	_, serve, _ := strings.Cut(install[0], " && ./kevy") // TestReadmeBuild runs what comes before
 	server, _ := p.background("./kevy"+serve, "ping", "PONG")
 	tail, job := p.background(strings.TrimSuffix(first[0], " &\n"), "client list", "cmd=feed.follow")
@@ -58,7 +59,7 @@ func TestReadme(t *testing.T) {
 
 	_, port := proc.KevyAndPort(t)
 	p.run(strings.NewReplacer("6390", fmt.Sprint(port), "$!", fmt.Sprint(job)).Replace(first[4]))
-	wait.For(t, "the feed's end", func() bool { return !strings.Contains(p.run("redis-cli client list"), "feed.follow") })
+	wait.For(t, "the feed's end", func() bool { return !strings.Contains(p.run("kevy cli client list"), "feed.follow") })
 	page, err := http.Get(fmt.Sprintf("http://127.0.0.1:%d", port))
 	if err != nil {
 		t.Fatal(err)
@@ -87,7 +88,7 @@ func TestReadmeRecipe(t *testing.T) {
 func TestReadmeBuild(t *testing.T) {
 	tier.Long(t)
 	build, _, _ := strings.Cut(docBlocks(t, "../../../README.md")["Install and run"][0], " && ./kevy")
-	if out := newDocPage(t).run(build + "\n$PWD/kevy version"); !strings.Contains(out, "(commit ") {
+	if out := newKevyPage(t).run(build + "\n$PWD/kevy version"); !strings.Contains(out, "(commit ") {
 		t.Errorf("kevy version prints\n%s", out)
 	}
 }
@@ -116,7 +117,7 @@ func docBlocks(t *testing.T, name string) map[string][]string {
 }
 
 // background starts a command that runs until the test ends, and returns its output and process id.
-// As somebody who types would, it waits until the command is ready: until redis-cli's answer to ask
+// As somebody who types would, it waits until the command is ready: until kevy cli's answer to ask
 // has want.
 func (p *docPage) background(line, ask, want string) (*proc.Output, int) {
 	p.t.Helper()
@@ -131,7 +132,7 @@ func (p *docPage) background(line, ask, want string) (*proc.Output, int) {
 		_ = cmd.Wait()
 	})
 	wait.For(p.t, line+" is ready", func() bool {
-		answer, _ := p.command("redis-cli " + ask).Output()
+		answer, _ := p.command("kevy cli " + ask).Output()
 		return strings.Contains(string(answer), want)
 	})
 	return out, cmd.Process.Pid
