@@ -1,7 +1,7 @@
 version: "2"
 
 run:
-  timeout: 1h # in CI it gets only the CPU time that the tests leave
+  timeout: 1h # with an empty cache it compiles all dependencies
   tests: true
 
 linters:

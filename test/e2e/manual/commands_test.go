@@ -20,9 +20,8 @@ import (
 // a new command belongs in a sh block of its page, or in a comment <!-- test ... --> beside it.
 var notOnPages = map[string]string{
 	"go test ./...":              ".ci/run",
-	"TESTS=all go test ./...":    ".ci/run",
 	"make lint":                  ".ci/run",
-	"make test":                  "it is the steps race, race-compute, computing and long of .ci/run in one",
+	"make test":                  ".ci/run",
 	"make oracle":                ".ci/run",
 	"make kill":                  ".ci/run",
 	"make pitr":                  ".ci/run",
@@ -31,6 +30,7 @@ var notOnPages = map[string]string{
 	"make failover":              ".ci/run; its other targets run the same tests for longer",
 	"bench/peers.sh":             ".ci/run",
 	"python3 follow.py":          "test/clients/run",
+	"make full FOLDERS=":         "TestFullForSomeFolders",
 	"make ci":                    "it runs .ci/run, which runs this test",
 	"apt install python3-redis":  "the step clients of .ci/run installs it without questions",
 	"go test ./PACKAGE -args -h": "PACKAGE stands for any package with flags",
