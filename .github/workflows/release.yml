@@ -13,6 +13,9 @@ jobs:
   gate:
     uses: ./.github/workflows/ci.yml
 
+  full:
+    uses: ./.github/workflows/full.yml
+
   build:
     runs-on: ubuntu-24.04
     container: golang:1.26-bookworm # the drop-in's shell is Debian's
@@ -39,7 +42,7 @@ jobs:
           path: dist
 
   publish:
-    needs: [gate, build]
+    needs: [gate, full, build]
     runs-on: ubuntu-24.04
     permissions:
       contents: write
