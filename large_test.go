@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // TestTooLarge checks that a value that is too large for a key or a frame is refused before
@@ -13,6 +14,7 @@ import (
 // can be opened again. The test never touches the bytes of its large values, so they take no
 // memory.
 func TestTooLarge(t *testing.T) {
+	tier.Long(t)
 	cfg := kevy.DefaultConfig().WithDir(t.TempDir()).WithFeed(0)
 	s := must[*kevy.Store](t)(kevy.Open(cfg))
 	if err := s.Set("a", []byte("1")); err != nil {

@@ -8,12 +8,14 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // TestRewindCrash rewinds a log, into raw and sealed segments, with a crash before every step.
 // The log that is found then ends at the old or the new place, has all frames up to there, and can
 // be rewound further.
 func TestRewindCrash(t *testing.T) {
+	tier.Long(t)
 	for _, sealed := range []bool{false, true} {
 		for part := 1; part <= 5; part++ { // each fifth of the log
 			takeBackCrash(t, sealed, part)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/vfs"
 )
@@ -136,6 +137,7 @@ func TestSealWhenDue(t *testing.T) {
 // TestSealCrash ends the process, or cuts the power, after each write while three segments are
 // sealed. No frame is lost, and sealing starts again.
 func TestSealCrash(t *testing.T) {
+	tier.Long(t)
 	r := rand.New(rand.NewPCG(4, 4))
 	for n := 0; ; n++ {
 		fsys := crashfs.New()
@@ -171,6 +173,7 @@ func TestSealCrash(t *testing.T) {
 // TestSealFaults makes each operation of sealing fail once, with several errors. The log still
 // takes frames, no frame is lost, Stats show the failure, and the next try succeeds.
 func TestSealFaults(t *testing.T) {
+	tier.Long(t)
 	for name, cause := range map[string]error{"io": syscall.EIO, "full": syscall.ENOSPC} {
 		t.Run(name, func(t *testing.T) {
 			for n := 0; ; n++ {

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // parseAll returns the requests in the input as text, and the error that ended it. next returns the
@@ -258,6 +260,7 @@ func TestReaderLinear(t *testing.T) {
 
 // TestRandomPipeline parses 10 MB of all kinds of requests that arrive in pieces of random sizes.
 func TestRandomPipeline(t *testing.T) {
+	tier.Long(t)
 	in, want := randomPipeline(rand.New(rand.NewPCG(1, 2)), 10<<20)
 	for seed := range uint64(3) {
 		rng := rand.New(rand.NewPCG(seed, 3))

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -34,6 +35,7 @@ func TestBulkManyInOrder(t *testing.T) {
 // TestBulkInOrder loads the effects of a view's Rebuild, which come in key order. Nothing is sorted
 // then, and the result must equal a keyspace that was built in another way.
 func TestBulkInOrder(t *testing.T) {
+	tier.Long(t)
 	for seed := range uint64(6) {
 		g := newGen(300+seed, 400)
 		from := New(seed)

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -50,6 +51,7 @@ func TestDue(t *testing.T) {
 }
 
 func TestBulkEqualsIncremental(t *testing.T) {
+	tier.Long(t)
 	for _, n := range []int{0, 1, 200, 20000} {
 		g := newGen(uint64(n), 5000)
 		one, bulk := New(1), New(1)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // crafted is an index whose hashes the test chooses. A key's hash is its first eight bytes.
@@ -84,6 +85,7 @@ func (c *crafted) check() {
 }
 
 func TestIndexOfCraftedHashes(t *testing.T) {
+	tier.Long(t)
 	shapes := map[string]func(r *rand.Rand) uint64{
 		"even":          func(r *rand.Rand) uint64 { return r.Uint64() },
 		"all equal":     func(*rand.Rand) uint64 { return 0x123456789abcdef0 },
@@ -129,6 +131,7 @@ func TestIndexOfCraftedHashes(t *testing.T) {
 }
 
 func TestIndexGrowsAndShrinksEvenly(t *testing.T) {
+	tier.Long(t)
 	c := newCrafted(t)
 	r := rand.New(rand.NewPCG(3, 4))
 	var all []uint64

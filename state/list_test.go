@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -205,6 +206,7 @@ func checkRange(t *testing.T, l *List, model []string, from, count int) {
 
 // TestListMemory checks the overhead of elements, for lists used as queues and for trimmed lists.
 func TestListMemory(t *testing.T) {
+	tier.Long(t)
 	const n = 100_000
 	build := map[string]func(ks *Keyspace){
 		"rpush": func(ks *Keyspace) {

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -215,6 +216,7 @@ func canonical(s string) bool {
 }
 
 func TestFoldAgainstModel(t *testing.T) {
+	tier.Long(t)
 	for seed := range uint64(6) {
 		t.Run(strconv.Itoa(int(seed)), func(t *testing.T) {
 			t.Parallel()

@@ -8,12 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
 
 // TestOrderWithPendingChanges creates, moves and removes keys, and seldom reads their order. So
 // changes stay pending while freed blocks are used again and leaves split and merge.
 func TestOrderWithPendingChanges(t *testing.T) {
+	tier.Long(t)
 	for _, keys := range []int{5, 40, 3000} {
 		rng := rand.New(rand.NewPCG(uint64(keys), 1))
 		ks, want := New(1), map[string]string{}

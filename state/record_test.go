@@ -5,12 +5,14 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
 
 // TestRecordForms changes a string back and forth across the lengths at which a record changes its
 // form, with and without a deadline.
 func TestRecordForms(t *testing.T) {
+	tier.Long(t)
 	rng := rand.New(rand.NewPCG(1, 2))
 	text := func(n int) string {
 		b := make([]byte, n)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -42,6 +43,7 @@ func widths(ks *Keyspace) (tables, leaves map[int]int) {
 // TestRefsGrowWider: the index and the order take wider refs as the arena grows, while narrow
 // tables and leaves remain and a view reads them.
 func TestRefsGrowWider(t *testing.T) {
+	tier.Long(t)
 	ks, m, g := New(1), model{}, newGen(1, 5000)
 	defer ks.Release()
 	fold := func(e *effect.Effect) {

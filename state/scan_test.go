@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -52,6 +53,7 @@ func TestScanVisitsEachKeyOnce(t *testing.T) {
 // TestScanGuarantee checks that a key which is present throughout a scan is found, whatever changes
 // between the calls.
 func TestScanGuarantee(t *testing.T) {
+	tier.Long(t)
 	rnd := rand.New(rand.NewPCG(5, 6))
 	for round := range 12 {
 		ks := New(9)

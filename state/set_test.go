@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -205,6 +206,7 @@ func TestScanPositions(t *testing.T) {
 }
 
 func TestSetAlgebra(t *testing.T) {
+	tier.Long(t)
 	rng := rand.New(rand.NewPCG(7, 2))
 	ks := New(1)
 	defer ks.Release()

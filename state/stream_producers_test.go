@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -78,6 +79,7 @@ func (f *frozenProducers) close(t *testing.T) {
 // TestProducers compares what a stream remembers of producers with a model, in the stream itself,
 // in views and when it is rebuilt. Garbage must stay bounded.
 func TestProducers(t *testing.T) {
+	tier.Long(t)
 	for seed := range uint64(20) {
 		r := rand.New(rand.NewPCG(seed, 86))
 		ks := New(1)

@@ -51,7 +51,7 @@ func prints(t *testing.T, result any, words ...string) {
 }
 
 func TestLoad(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	target := kevy(t)
 	ctx := context.Background()
 	if err := Fill(ctx, target, 1000, 16, nil); err != nil {
@@ -193,7 +193,7 @@ func TestWriters(t *testing.T) {
 }
 
 func TestReplica(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	path, err := proc.Kevy()
 	if err != nil {
 		t.Fatal(err)
@@ -273,7 +273,7 @@ func TestStartShowsWhatTheServerSaid(t *testing.T) {
 }
 
 func TestPast(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	r, err := Past(t.Context(), kevy(t), FeedOptions{Frames: 1000, Rounds: 1, Time: 20 * time.Millisecond, Rate: 20_000})
 	if err != nil {
 		t.Fatal(err)
@@ -287,7 +287,7 @@ func TestPast(t *testing.T) {
 // TestUndo: the benchmark's own checks pass, with real processes: the replica and the consumer get
 // all keys, and an undo that is killed is finished by the same command.
 func TestUndo(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	path, err := proc.Kevy()
 	if err != nil {
 		t.Fatal(err)

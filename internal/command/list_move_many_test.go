@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // movedAtOnce returns the lists after LMOVEM, and its reply, as the documentation of Redis 8.10
@@ -39,6 +41,7 @@ func movedAtOnce(source, dest []string, same bool, from, to side, n int, bulk bo
 // TestMoveMany compares LMOVEM with a model: random lists, ends, counts and orders, within one list
 // and between two. A list that only changes its order keeps its deadline.
 func TestMoveMany(t *testing.T) {
+	tier.Long(t)
 	r := rand.New(rand.NewPCG(810, 1))
 	for round := range 2000 {
 		h := newHarness(t, 1+round%3)

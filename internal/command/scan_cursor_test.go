@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // scanned is something that can be scanned, with the commands for its element number %d.
@@ -37,6 +39,7 @@ func scanStep(h *harness, scan string, cursor uint64, seen map[string]bool) (nex
 
 // TestCursorsFitInt32 scans while the collection grows a hundredfold and shrinks again.
 func TestCursorsFitInt32(t *testing.T) {
+	tier.Long(t)
 	const stay, most = 600, 60_000
 	for _, s := range allScanned {
 		t.Run(s.add, func(t *testing.T) {
@@ -73,6 +76,7 @@ func TestCursorsFitInt32(t *testing.T) {
 
 // TestCursorsOfLargeShard scans a shard whose tables know more than 24 bits of each hash.
 func TestCursorsOfLargeShard(t *testing.T) {
+	tier.Long(t)
 	const keys = 200_000
 	h := newHarness(t, 1)
 	for i := range keys {

@@ -17,6 +17,7 @@ import (
 // TestMemoryRefused checks a server to which the system refuses memory. The write gets an error,
 // and everything else continues. After a restart all accepted writes are there.
 func TestMemoryRefused(t *testing.T) {
+	tier.Long(t)
 	tier.NoRace(t, "the detector ends a process to which the system refuses memory")
 	dir := t.TempDir()
 	s := proc.StartIn(t, dir, "--shards", "1")

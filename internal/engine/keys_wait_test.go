@@ -8,6 +8,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // TestWaiterAfterLongGroup: time stands still inside a group. A waiter is served after the group,
@@ -35,6 +36,7 @@ func TestWaiterAfterLongGroup(t *testing.T) {
 
 // With a comparison of all pairs of keys this test would take many minutes.
 func TestWaiterOnVeryManyKeysWithRepeats(t *testing.T) {
+	tier.Long(t)
 	s := &panicStore{Store: openDatabases(t, crashfs.New(), 2, &gate.Clock{MS: 1_800_000_000_000})}
 	defer s.Close()
 	var keys []byte

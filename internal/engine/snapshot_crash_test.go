@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
@@ -90,6 +91,7 @@ func counted(f func(n int) error) faultfs.Injector {
 // file, from the first write until everything unnecessary is removed. The state is the same each
 // time, the tools find nothing wrong, and the next snapshot removes what was left.
 func TestSaveCrash(t *testing.T) {
+	tier.Long(t)
 	for at := 1; ; at++ {
 		rng := rand.New(rand.NewPCG(uint64(at), 9))
 		base := crashfs.New()
@@ -168,6 +170,7 @@ func goesOn(t *testing.T, fs vfs.FS, clock *gate.Clock, want, libraries string) 
 // the snapshot reports is true, and the state is the same. The next snapshot succeeds, in this
 // process or, if the log has failed, in another one.
 func TestSaveFaults(t *testing.T) {
+	tier.Long(t)
 	for at := 1; ; at++ {
 		base := vfs.NewMem()
 		ffs := faultfs.New(base)

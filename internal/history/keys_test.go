@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // TestKeys: single keys have the same state at a point as in a complete restore.
 func TestKeys(t *testing.T) {
+	tier.Long(t)
 	for seed := range uint64(3) {
 		p := live(t, seed, 700)
 		p.seal()

@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -46,6 +47,7 @@ func (p *past) fill(prefix string) {
 // TestSnapshotAfterLostEnd: a log ends before the newest snapshot because of damage. The snapshot
 // is undamaged, so the state before the damage is at least as new as the snapshot.
 func TestSnapshotAfterLostEnd(t *testing.T) {
+	tier.Long(t)
 	for name, before := range map[string]func(p *past){
 		"one segment": func(*past) {},
 		"FLUSHALL":    func(p *past) { p.fill("old"); p.s.Do("FLUSHALL") },

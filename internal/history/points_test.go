@@ -8,12 +8,14 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log"
 )
 
 // TestPoints: every instant of a past can be restored by its cursors, also while the directory is
 // in use. The last instant of a millisecond can be restored by its time too.
 func TestPoints(t *testing.T) {
+	tier.Long(t)
 	for seed := range uint64(3) {
 		p := live(t, seed, 700)
 		p.seal()

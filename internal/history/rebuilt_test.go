@@ -228,6 +228,7 @@ func killedAt(t *testing.T, at int) (after *crashfs.FS) {
 // TestRebuiltAfterCrash: the process is killed before each write in turn. A new MANIFEST must lead
 // to the same state as the old one, or the directory is refused.
 func TestRebuiltAfterCrash(t *testing.T) {
+	tier.Long(t)
 	same, refused := 0, 0
 	for at := 1; ; at++ {
 		after := killedAt(t, at)

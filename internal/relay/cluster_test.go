@@ -19,6 +19,7 @@ import (
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
 	"github.com/kevydb/kevy/internal/testkit/memcluster"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // clusterRig is a relay of a cluster in memory.
@@ -141,6 +142,7 @@ func TestClusterChanges(t *testing.T) {
 
 // TestClusterCopy: the first copy begins in the middle of moves, and slots move while it runs.
 func TestClusterCopy(t *testing.T) {
+	tier.Long(t)
 	for _, emit := range []sink.Emit{sink.Changes, sink.Documents} {
 		t.Run(string(emit), func(t *testing.T) {
 			forSomeSeeds(t, 2, 4, func(t *testing.T, seed uint64) {
@@ -248,6 +250,7 @@ func TestOutageOfAGroupIsLoggedOnce(t *testing.T) {
 
 // TestGapsWhileSlotsMove: a gap can hide whole moves.
 func TestGapsWhileSlotsMove(t *testing.T) {
+	tier.Long(t)
 	forSomeSeeds(t, 2, 4, func(t *testing.T, seed uint64) {
 		t.Helper()
 		g := newClusterRig(t, seed, sink.Changes)

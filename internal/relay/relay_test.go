@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/relay/sink"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/kevytest"
 )
 
@@ -83,6 +84,7 @@ func TestFlushComesOnce(t *testing.T) {
 // TestInsideTransaction: a position can be inside a script and inside an MSET. The relay is
 // replaced after every commit.
 func TestInsideTransaction(t *testing.T) {
+	tier.Long(t)
 	g := newRig(t, sink.Changes, "--shards", "1")
 	g.cfg.MaxEvents = 1000
 	g.start()

@@ -86,7 +86,7 @@ func TestFaultOnAFullDisk(t *testing.T) {
 
 // A fault that all nodes share costs at most one failover for each, until they try again.
 func TestNobodyCouldDoBetter(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	simulate(t, 3, 1, func(w *world) {
 		w.each(func(m *machine) { m.state.Room.Full = true })
 		w.allSay(health.No, health.DiskFull, w.machines...)

@@ -316,7 +316,7 @@ func checkModel(t *testing.T, changes uint8) {
 func TestModelKeepsInvariants(t *testing.T) { checkModel(t, 2) }
 
 func TestModelKeepsInvariantsOverThreeChanges(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	checkModel(t, 3)
 }
 

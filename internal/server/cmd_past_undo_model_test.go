@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // modelKey is a key as clients see it. It maps "ttl", and "type/name" for the other parts, to their
@@ -188,6 +190,7 @@ func (m *modelRun) write(c *client, undone, record bool) {
 // TestUndoAgainstModel: three clients write at random to all types, and one of them is undone part
 // by part. The result is that of a model which knows only what the clients have seen.
 func TestUndoAgainstModel(t *testing.T) {
+	tier.Long(t)
 	s := start(t, testOptions{databases: 2})
 	clients := []*client{s.client(), s.client(), s.client()}
 	changed, conflicts := 0, 0

@@ -12,6 +12,7 @@ import (
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -412,6 +413,7 @@ func TestSameCursorsOtherFrames(t *testing.T) {
 // it in the same transaction. That holds whether the log is synced or not, and whatever else comes
 // in the same millisecond.
 func TestFlushInTransactionOnReplica(t *testing.T) {
+	tier.Long(t)
 	for _, policy := range []string{"everysec", "always"} {
 		t.Run(policy, func(t *testing.T) {
 			a, b := start(t, testOptions{set: map[string]string{"appendfsync": policy}}), start(t, testOptions{})

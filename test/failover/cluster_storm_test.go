@@ -18,6 +18,7 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -48,6 +49,7 @@ var outlooks = []struct {
 // chronicle too, or refuse with a cause that the chronicle confirms. In the long form, a cluster
 // whose status exits with 0 after a step must survive the loss of any node.
 func TestClusterStorm(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	t.Logf("seed %d", *seedFlag)
 	all := &score{counts: map[string]int{}}

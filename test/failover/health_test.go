@@ -22,6 +22,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/netns"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // takesValue waits until one of the nodes acknowledges a value that needs large packets.
@@ -40,6 +41,7 @@ func takesValue(g *group.Group, among ...*group.Node) {
 
 // TestPrimaryWithoutRounds has faults that let the primary's heartbeats pass.
 func TestPrimaryWithoutRounds(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	for name, begin := range map[string]func(w *world, primary, other *group.Node){
 		"closed cluster port": func(w *world, primary, other *group.Node) {
@@ -120,6 +122,7 @@ func hasProblem(n *group.Node, text string, want bool) {
 }
 
 func TestEtcdOutOfSpace(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	e := newPlainEtcd(t, etcdBinary(t))
 	e.start("--quota-backend-bytes", "1000000")
@@ -157,6 +160,7 @@ func TestEtcdOutOfSpace(t *testing.T) {
 
 // TestOldestEtcdForgetsTheLogin restarts etcd 3.4, the oldest version that the manual names.
 func TestOldestEtcdForgetsTheLogin(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	peers := cmp.Or(os.Getenv("TESTKIT_PEERS"), "/opt/peers")
 	binary, err := exec.LookPath(filepath.Join(peers, "etcd-server/usr/bin/etcd"))
@@ -189,6 +193,7 @@ func TestOldestEtcdForgetsTheLogin(t *testing.T) {
 }
 
 func TestClockSkewIsAProblem(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	w, _, ahead, _ := startWorld(t, setup{patched: true})
 	text := "The clock of " + ahead.Addr() + " is 5m0s ahead of"
@@ -204,6 +209,7 @@ func TestClockSkewIsAProblem(t *testing.T) {
 
 // TestUnconfirmedUsers has a new primary that can't read the shared users, and so holds commands.
 func TestUnconfirmedUsers(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	e := newPlainEtcd(t, etcdBinary(t))
 	e.start()

@@ -8,6 +8,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/faults"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/netns"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // A nemesis begins a fault, lets it last, and ends what healing the network and starting all nodes
@@ -210,6 +211,7 @@ func TestHistoriesAreLinearizable(t *testing.T) {
 // lease, a primary that is cut off shows old values. Without the wait for members, it acknowledges
 // writes that its successor lacks.
 func TestCheckCatchesABrokenProtocol(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	for _, c := range []struct {
 		name    string

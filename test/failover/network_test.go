@@ -11,6 +11,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/testkit/netns"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // hostsCacheTime is how long a Go program may go by an old /etc/hosts.
@@ -60,6 +61,7 @@ func (s nameService) fail() {
 }
 
 func TestFailoverWhileDNSIsDown(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	w := newWorld(t, setup{flags: namedFounders})
 	names := w.useNames()
@@ -79,6 +81,7 @@ func TestFailoverWhileDNSIsDown(t *testing.T) {
 
 // A node without etcd gets each new record in a heartbeat, which is then larger than 1,400 bytes.
 func TestHeartbeatsPassNarrowLinks(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	w, primary, first, second := startWorld(t, setup{externalEtcd: true})
 	w.reachEtcd(false, second)

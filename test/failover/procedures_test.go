@@ -15,6 +15,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 const (
@@ -73,6 +74,7 @@ var procedures = []struct {
 
 // TestProcedures follows the procedures of the manual, and kills the primary after each one.
 func TestProcedures(t *testing.T) {
+	tier.Full(t)
 	logging.Disable() // go-redis logs each failed dial
 	t.Parallel()
 	for _, p := range procedures {

@@ -15,6 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/testkit/faults"
 	"github.com/kevydb/kevy/internal/testkit/group"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -23,6 +24,7 @@ import (
 // packets from p to x, and "p=x" those in both directions. Cases that differ only in the names of
 // the replicas are left out.
 func TestWritesResumeAfterAnyCut(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	for _, c := range []struct {
 		etcdLeader rune
@@ -119,6 +121,7 @@ func (w *world) waitSteady(l *load) {
 // A rewind makes a failover slow; BenchmarkResume has the times. A replica that is ahead of the
 // successor must load all its keys again, so the replica with the latest round should take over.
 func TestReplicaThatIsAheadTakesOver(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	w, _, _, _ := startWorld(t, setup{failoverTime: 2 * time.Second, externalEtcd: true})
 	w.fill(w.dial(w.WaitPrimary().Addr()), 20_000)
@@ -173,6 +176,7 @@ return redis.call('SET', KEYS[1], 'done')`
 
 // A primary that is busy is not dead, and must cause no failover.
 func TestBusyPrimaryStays(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	w, primary, first, second := startWorld(t, setup{failoverTime: steadyTime()})
 	epoch, c := w.epoch(primary), w.dial(primary.Addr())

@@ -12,6 +12,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/netns"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -221,6 +222,7 @@ func (q *jobQueue) checkJobs() (lost int) {
 }
 
 func TestQueueLosesNoJob(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	t.Logf("seed %d", *seedFlag)
 	w, _, _, _ := startWorld(t, setup{})

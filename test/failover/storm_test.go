@@ -16,6 +16,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/faults"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -67,6 +68,7 @@ var climates = []climate{
 // status. Each round must end with a healthy group, linearizable histories and equal digests.
 // Whenever a status says "healthy", the group must survive the loss of a node.
 func TestStorm(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	t.Logf("seed %d", *seedFlag)
 	var running sync.RWMutex // each world holds it for reading, until its end or its finale

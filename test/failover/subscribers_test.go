@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/netns"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
@@ -151,6 +152,7 @@ func (w *world) waitExchange() {
 }
 
 func TestHandOverLosesNoMessage(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	t.Logf("seed %d", *seedFlag)
 	const handovers, messages = 20, 10_000

@@ -119,7 +119,7 @@ func TestPeers(t *testing.T) {
 }
 
 func TestCompareKevyWithItself(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	path, err := proc.Kevy()
 	if err != nil {
 		t.Fatal(err)
@@ -153,7 +153,7 @@ func TestCompareKevyWithItself(t *testing.T) {
 }
 
 func TestEveryDriver(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	if _, err := exec.LookPath("redis-benchmark"); err != nil {
 		t.Skip("no redis-benchmark")
 	}

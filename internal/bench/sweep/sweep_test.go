@@ -11,6 +11,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/bench"
 	table "github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/kevytest"
 )
 
@@ -107,6 +108,7 @@ func forTest(g group) *group {
 // TestEveryCell runs each row at the small size. kevy also stands in for the other servers, which
 // get allowances.
 func TestEveryCell(t *testing.T) {
+	tier.Long(t)
 	_, spare, err := net.SplitHostPort(inProcess(t).target.Addr)
 	if err != nil {
 		t.Fatal(err)

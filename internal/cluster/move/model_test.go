@@ -377,7 +377,7 @@ func TestModelKeepsOneOwnerAndEveryWrite(t *testing.T) {
 }
 
 func TestLargerModel(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	checkModel(t, *modelMoves, *modelFaults)
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -87,6 +88,7 @@ func unusual(rows []Row) (lines []string) {
 }
 
 func TestQuietTimeHasNoUnusualRow(t *testing.T) {
+	tier.Long(t)
 	for seed := range uint64(20) {
 		if rows := application(seed).rows(); len(rows) != 6 || len(unusual(rows)) > 0 {
 			t.Errorf("seed %d: %d rows, unusual: %q", seed, len(rows), unusual(rows))
@@ -191,6 +193,7 @@ func TestAccidents(t *testing.T) {
 
 // TestTablesAreBounded: every write has its own connection, name and prefix.
 func TestTablesAreBounded(t *testing.T) {
+	tier.Long(t)
 	var w world
 	const writes = 5 * mostTallies
 	for i := range writes {

@@ -139,6 +139,7 @@ func powerFails(at int) (ffs *faultfs.FS, after func() *crashfs.FS) {
 // TestCrashes simulates a power failure of the archive's machine before each changing operation.
 // Then the server continues with what is left. Everything that the manifest names must exist.
 func TestCrashes(t *testing.T) {
+	tier.Long(t)
 	total, crashes := sweeps(t, mutates), 0
 	stride := *strideFlag
 	for at := 1 + rand.IntN(stride); at <= total; at += stride {

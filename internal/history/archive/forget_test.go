@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/traces"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
@@ -77,6 +78,7 @@ func TestForgetRaisesVersion(t *testing.T) {
 // TestForgetCrash cuts the power of the archive's machine before each changing operation of the
 // pass that forgets, and after it. The archive is sound each time, and the next pass finishes.
 func TestForgetCrash(t *testing.T) {
+	tier.Long(t)
 	for at, last := 1, false; !last; at++ {
 		base := crashfs.New()
 		ffs := faultfs.New(base)

@@ -8,6 +8,7 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -28,6 +29,7 @@ func many(t *testing.T, store archive.Store, segments int) *life {
 // TestOpenFiles checks that reading an archive of files opens a limited number of them at a time,
 // and closes all.
 func TestOpenFiles(t *testing.T) {
+	tier.Long(t)
 	ffs := faultfs.New(vfs.NewMem())
 	store := archive.NewFileStore(ffs, place)
 	many(t, store, 150)

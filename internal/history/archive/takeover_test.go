@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
@@ -38,6 +39,7 @@ func replicaOf(t *testing.T, l *life) *life {
 // TestInTurns lets a primary and its replica write the same history in turns, as they do if the
 // primary cannot reach the archive for a while. Their segments end at different places.
 func TestInTurns(t *testing.T) {
+	tier.Long(t)
 	for seed := range uint64(4) {
 		l := newLife(t, 430+seed, archive.NewFileStore(vfs.NewMem(), place))
 		l.fill(0, 10, "x")

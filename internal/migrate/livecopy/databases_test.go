@@ -7,6 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/migrate/livecopy"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/mirror"
 )
@@ -14,6 +15,7 @@ import (
 // TestCopyDatabases copies a server with several databases, follows it while databases are emptied
 // and exchanged, and continues the copy later.
 func TestCopyDatabases(t *testing.T) {
+	tier.Long(t)
 	src := serve(t, "--shards", "3", "--databases", "16")
 	c := dial(t, src)
 	digests := func(c *wire.Conn) (all string) {

@@ -302,6 +302,7 @@ func run(t *testing.T, o livecopy.Options) (end func() *livecopy.Result) {
 // TestCopyGoesOn ends a copy that follows and continues it, several times. No effect may be applied
 // twice. After a FLUSHALL or a new copy no old key may be left.
 func TestCopyGoesOn(t *testing.T) {
+	tier.Long(t)
 	src := serve(t, "--shards", "3", "--feed-buffer-size", "1mb", "--log-segment-size", "64kb")
 	c := dial(t, src)
 	write(t, c, 0, 200)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
@@ -17,6 +18,7 @@ import (
 // TestReplicaGate: whatever write commands do, a store that follows is after each of them what the
 // live one is, cursors included; and so it is once it has been killed.
 func TestReplicaGate(t *testing.T) {
+	tier.Long(t)
 	for _, shards := range []int{1, 3} {
 		for name, scripts := range examples {
 			for i, script := range scripts {

@@ -9,12 +9,14 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/resp"
 )
 
 // TestUndo runs the last command of every example in a group that fails. The keyspace must be as it
 // was before, whether the values are small or large.
 func TestUndo(t *testing.T) {
+	tier.Long(t)
 	changed := 0
 	for name, scripts := range examples {
 		for i, script := range scripts {

@@ -106,11 +106,9 @@ func write(g *group.Group, value string) {
 // The founders differ in their number of shards, as machines with different CPUs do. Only b has
 // data.
 func TestStartOrders(t *testing.T) {
-	for i, order := range []string{"cab", "abc", "acb", "bac", "bca", "cba"} {
+	tier.Long(t)
+	for _, order := range []string{"cab", "abc", "acb", "bac", "bca", "cba"} {
 		t.Run(order, func(t *testing.T) {
-			if i > 0 {
-				tier.Long(t)
-			}
 			g := group.New(t, group.Options{})
 			s := alone(t, g.Nodes[1], "--shards", "3")
 			g.Nodes[1].Must("SET", "k", "old")
@@ -317,6 +315,7 @@ func TestSingleServerOpensNoFurtherPort(t *testing.T) {
 }
 
 func TestTypoInOneList(t *testing.T) {
+	tier.Long(t)
 	g := group.New(t, group.Options{})
 	a, b, c := g.Nodes[0], g.Nodes[1], g.Nodes[2]
 	typo := "127.0.0.1:" + strconv.Itoa(b.Port+1)

@@ -20,7 +20,7 @@ import (
 // takes snapshots and compresses its log. Then it kills the cache, and starts it from the
 // compressed log.
 func TestSizingOfMemory(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	tier.NoRace(t, "the race detector takes memory")
 	const maxmemory, keys = 100 << 20, 85_000 // about so many keys fit
 	for row, changing := range map[string]int{"a tenth": keys / 10, "all, or you don't know": keys} {

@@ -63,7 +63,7 @@ func orderJSON(r *rand.Rand) string {
 // TestSizing measures the bytes on disk that docs/guides/operate.md gives, and computes its hours
 // of history from them. With -v it prints the rows.
 func TestSizing(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	page := readPage(t, "docs/guides/operate.md")
 	for _, load := range sizingLoads {
 		t.Run(load.name, func(t *testing.T) {

@@ -101,6 +101,7 @@ func newListTarget() *listTarget {
 
 // TestServerBecomesACluster: the stored positions stay valid, and a move needs no copy.
 func TestServerBecomesACluster(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	c, target := memcluster.Start(t, 1), newListTarget()
 	c.Write(50)
@@ -178,6 +179,7 @@ func TestRandomCluster(t *testing.T) {
 
 // TestSlotsOfOneGroup: with Slots a mirror has the keys that one group has in these slots.
 func TestSlotsOfOneGroup(t *testing.T) {
+	tier.Long(t)
 	t.Parallel()
 	c, target := memcluster.Start(t, 1), newListTarget()
 	c.Found()

@@ -48,6 +48,7 @@ func TestStormDuringCopy(t *testing.T) {
 // goes on from where the log was cut, and with it the mirror, without a new copy; also if it was
 // away meanwhile, and across a FLUSHALL.
 func TestRestarts(t *testing.T) {
+	tier.Long(t)
 	b := newBed(t, "--shards", "2")
 	b.storm(1, 5_000, nil)
 	end := b.run()
@@ -89,6 +90,7 @@ func TestRestarts(t *testing.T) {
 // TestOtherData: when another server answers at the address, with other keys and then with another
 // number of shards, nothing of the former one stays.
 func TestOtherData(t *testing.T) {
+	tier.Long(t)
 	b := newBed(t, "--shards", "2")
 	b.storm(1, 5_000, nil)
 	b.run()
@@ -108,6 +110,7 @@ func TestOtherData(t *testing.T) {
 
 // TestFlushAllMeanwhile: FLUSHALL in the middle of a copy and afterwards.
 func TestFlushAllMeanwhile(t *testing.T) {
+	tier.Long(t)
 	b := newBed(t, "--shards", "2")
 	b.storm(1, 10_000, nil)
 	stop := make(chan struct{})
@@ -137,6 +140,7 @@ func TestFlushAllMeanwhile(t *testing.T) {
 // TestWindowOverrun: a consumer that is away for longer than the window is told so, by FEEDRESYNC;
 // the mirror copies anew. A key deleted at the edge of the window is gone.
 func TestWindowOverrun(t *testing.T) {
+	tier.Long(t)
 	b := newBed(t, "--shards", "1", "--feed-buffer-size", "10kb")
 	c := b.client()
 	b.do(c, "SET", "doomed", "1")
@@ -193,6 +197,7 @@ func TestIdleFilterAdvances(t *testing.T) {
 // TestLag: what Behind tells is right after the log was trimmed and after a FLUSHALL, and never
 // negative.
 func TestLag(t *testing.T) {
+	tier.Long(t)
 	b := newBed(t, "--shards", "1", "--feed-buffer-size", "10kb")
 	c := b.client()
 	b.storm(1, 500, nil)
@@ -225,6 +230,7 @@ func TestLag(t *testing.T) {
 
 // TestRefusals end Run; others are waited out.
 func TestRefusals(t *testing.T) {
+	tier.Long(t)
 	b := newBed(t, "--shards", "1")
 	c := b.client()
 	b.do(c, "ACL", "SETUSER", "reader", "on", ">pw", "+@all", "~a:*")
@@ -249,6 +255,7 @@ func TestRefusals(t *testing.T) {
 
 // TestServerComesLater: a mirror that is started before its server waits for it.
 func TestServerComesLater(t *testing.T) {
+	tier.Long(t)
 	b := newBed(t, "--shards", "1")
 	if err := b.srv.Stop(); err != nil {
 		t.Fatal(err)

@@ -127,6 +127,7 @@ func TestMassExpiry(t *testing.T) {
 
 // TestPastAtAnExpiry: at the cursor of its expiry a key, or a field, is still there.
 func TestPastAtAnExpiry(t *testing.T) {
+	tier.Long(t)
 	const keys = 20
 	n := start(t, t.TempDir(), "--shards", "2")
 	n.do("EVAL", `redis.call('HSET', 'hash', 'field', 'hash', 'stays', 1)
@@ -156,6 +157,7 @@ func TestPastAtAnExpiry(t *testing.T) {
 
 // TestForget: no file has a value that was replaced before the point. Later old values stay.
 func TestForget(t *testing.T) {
+	tier.Long(t)
 	flags := []string{"--shards", "2", "--feed-old-values", ""}
 	a := start(t, t.TempDir(), flags...)
 	b := start(t, t.TempDir(), append(flags, "--replicaof", strings.Replace(a.Addr, ":", " ", 1))...)
@@ -198,6 +200,7 @@ func (n *node) count(text string) (count int) {
 // TestRestrictedUser: the old values of an MSET or DEL come only with their own keys. FEED.READ has
 // none.
 func TestRestrictedUser(t *testing.T) {
+	tier.Long(t)
 	n := start(t, t.TempDir(), "--shards", "1")
 	n.lines("ACL SETUSER app on nopass ~app:* +feed.follow +feed.read", "MSET root secret1 app:a mine1")
 	n.do("CONFIG", "SET", "feed-old-values", "")
@@ -217,6 +220,7 @@ func TestRestrictedUser(t *testing.T) {
 // TestOldFormat: while the log has format 4, the server says that it records nothing, and no event
 // claims that its key was new.
 func TestOldFormat(t *testing.T) {
+	tier.Long(t)
 	dir := t.TempDir()
 	n := start(t, dir, "--data-format", "4")
 	n.lines("SET k 1")

@@ -193,6 +193,7 @@ func TestAheadOnAShard(t *testing.T) {
 // one shard to the other, and kills the source: the replica with the greatest offset has everything
 // that WAIT has counted either for.
 func TestAheadUnderLoad(t *testing.T) {
+	tier.Long(t)
 	rng := flags.Rand(t, 2)
 	nodes := []*node{newNode(t, "a"), newNode(t, "b"), newNode(t, "c")}
 	acked := ackedFields{keys: nodes[0].hashes(), wait: 50}

@@ -190,7 +190,10 @@ func (r *followRun) caughtUp() bool {
 
 // TestFollowExact compares the events of FEED.FOLLOW with a model, while the history goes through a
 // crash, a failover and a restore.
-func TestFollowExact(t *testing.T) { followExact(t, 1, "everysec", 150) }
+func TestFollowExact(t *testing.T) {
+	tier.Long(t)
+	followExact(t, 1, "everysec", 150)
+}
 
 func TestFollowExactSeeds(t *testing.T) {
 	tier.Long(t)
@@ -283,6 +286,7 @@ func restoredNode(t *testing.T, n *node) *node {
 // old primary has crashed meanwhile, so the consumer's position is in a generation that is newer
 // than the replica's. It must get a gap on the new primary, and on the old one as its replica.
 func TestFollowAfterLostChanges(t *testing.T) {
+	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	b.follow(a)
 	a.ok("SET", "kept", "1")

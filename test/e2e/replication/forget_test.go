@@ -172,6 +172,7 @@ func restores(t *testing.T, n *node, place string) {
 // TestForgetRefused checks that nothing is forgotten by a dry run, by a wrong request, by a user
 // without the permission, in a transaction or script, or on a replica.
 func TestForgetRefused(t *testing.T) {
+	tier.Long(t)
 	a, b := newNode(t, "primary"), newNode(t, "replica", "--replica-read-only", "no")
 	b.follow(a)
 	a.ok("SET", "k", secret)

@@ -41,6 +41,7 @@ func (n *node) want(t *testing.T, field, value string) {
 }
 
 func TestFollow(t *testing.T) {
+	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	for i := range 200 {
 		a.ok("MSET", fmt.Sprintf("x%d", i), "1", fmt.Sprintf("y%d", i), "2")
@@ -83,6 +84,7 @@ func TestFollow(t *testing.T) {
 
 // TestRestart: a replica that was stopped, or killed, goes on from its own log.
 func TestRestart(t *testing.T) {
+	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	b.follow(a)
 	b.up(t)
@@ -120,6 +122,7 @@ func TestRestart(t *testing.T) {
 // TestFork: both sides write after a promotion; the former source comes back and drops what the
 // other does not have.
 func TestFork(t *testing.T) {
+	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	b.follow(a)
 	b.up(t)
@@ -151,6 +154,7 @@ func TestFork(t *testing.T) {
 }
 
 func TestChain(t *testing.T) {
+	tier.Long(t)
 	a, b, c := newNode(t, "a"), newNode(t, "b"), newNode(t, "c")
 	b.follow(a)
 	c.follow(b)
@@ -207,6 +211,7 @@ func TestRefusalsThatEndTheConnection(t *testing.T) {
 }
 
 func TestRefusals(t *testing.T) {
+	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b", "--shards", "3")
 	b.ok("SET", "mine", "1")
 	b.follow(a)
@@ -235,6 +240,7 @@ func TestRefusals(t *testing.T) {
 
 // TestCuts cuts the link again and again, anywhere, under load.
 func TestCuts(t *testing.T) {
+	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	p := proc.NewProxy(t, a.port)
 	b.ok("REPLICAOF", "127.0.0.1", strconv.Itoa(p.Port))
@@ -283,6 +289,7 @@ func TestKills(t *testing.T) {
 // FLUSHALL in them, and starts it again as a primary: each transaction is there as a whole or not
 // at all.
 func TestKilledAndPromoted(t *testing.T) {
+	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	b.follow(a)
 	b.up(t)
@@ -365,6 +372,7 @@ func transactions(t *testing.T, n *node, w int, stop <-chan struct{}) {
 // TestAccess: a replica logs in; a source that wants a password says why the link is down; SLAVEOF
 // works in a transaction, as Sentinel sends it.
 func TestAccess(t *testing.T) {
+	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	a.ok("ACL", "SETUSER", "rep", "on", ">secret", "-@all", "+repl.hello", "+repl.snapshot", "+repl.fetch",
 		"+repl.pull", "+repl.ack")
@@ -399,6 +407,7 @@ func TestAccess(t *testing.T) {
 // TestForks changes roles again and again, each time with writes that only the former source has,
 // and that it must drop.
 func TestForks(t *testing.T) {
+	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	b.follow(a)
 	b.up(t)

@@ -257,6 +257,7 @@ func (n *node) followed(t *testing.T, of *node) {
 // TestPlannedFailover hands over again and again under load. Whatever write was answered with OK is
 // there, no frame is dropped and nothing copied.
 func TestPlannedFailover(t *testing.T) {
+	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	b.ok("REPLICAOF", "127.0.0.1", strconv.Itoa(a.port))
 	b.up(t)

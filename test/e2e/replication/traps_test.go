@@ -34,6 +34,7 @@ func (n *node) feedInfo(shard int) feed.Shard {
 // TestPromotedIsBehind: the replica that is promoted has less than another one, which has to give
 // up what only it has: offsets of the old generation say nothing about the new one's.
 func TestPromotedIsBehind(t *testing.T) {
+	tier.Long(t)
 	a, b, c := newNode(t, "a"), newNode(t, "b"), newNode(t, "c")
 	b.follow(a)
 	c.follow(a)
@@ -78,6 +79,7 @@ func TestPromotedIsBehind(t *testing.T) {
 // and the others take their logs back to it, again and again, without a full copy. A FLUSHALL lies
 // between.
 func TestPromotedTwiceBehind(t *testing.T) {
+	tier.Long(t)
 	nodes := []*node{newNode(t, "a"), newNode(t, "b"), newNode(t, "c"), newNode(t, "d")}
 	a := nodes[0]
 	for _, n := range nodes[1:] {
@@ -128,6 +130,7 @@ func TestPromotedTwiceBehind(t *testing.T) {
 // TestSourceWithoutLink: who follows a server that has not found its own source yet waits for it.
 // Otherwise it would take its log back to that server's, and again when that one has to.
 func TestSourceWithoutLink(t *testing.T) {
+	tier.Long(t)
 	a, b, c := newNode(t, "a"), newNode(t, "b"), newNode(t, "c")
 	b.follow(a)
 	c.follow(a)
@@ -181,6 +184,7 @@ func TestSourceWithoutLink(t *testing.T) {
 // at the former source, whose log was taken back, and at a replica that came later: the same
 // frames, or FEEDRESYNC where a log does not reach back, never anything else.
 func TestCursorsAfterFork(t *testing.T) {
+	tier.Long(t)
 	a, b, c := newNode(t, "a"), newNode(t, "b"), newNode(t, "c")
 	b.follow(a)
 	b.up(t)
@@ -256,6 +260,7 @@ func asPromoted(t *testing.T, n, promoted *node, has bool, args ...string) {
 // TestDamagedStream flips bits of what the source sends: the replica applies nothing that is
 // damaged, says why the link is down, and goes on from its log.
 func TestDamagedStream(t *testing.T) {
+	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	p := proc.NewProxy(t, a.port)
 	b.ok("REPLICAOF", "127.0.0.1", strconv.Itoa(p.Port))

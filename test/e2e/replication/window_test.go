@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // served reads the feed of a shard from its base on, and returns the base and how many bytes that
@@ -36,6 +38,7 @@ func (n *node) served(shard int) (base int64, bytes int) {
 // TestReplicaLeavesWindow: what consumers may read stays as long without a replica, with one in
 // step, after a snapshot, after the replica has gone, and after a restart.
 func TestReplicaLeavesWindow(t *testing.T) {
+	tier.Long(t)
 	flags := []string{"--feed-buffer-size", "200kb", "--log-segment-size", "64kb"}
 	a, b := newNode(t, "a", flags...), newNode(t, "b", flags...)
 	write := func(round int) {

@@ -259,6 +259,7 @@ func strip(t *testing.T, dir string) {
 // TestFullReplicaAtStart starts a replica on a disk without any space. It serves reads, and goes on
 // following once there is space.
 func TestFullReplicaAtStart(t *testing.T) {
+	tier.Long(t)
 	primary := start(t, t.TempDir())
 	p := dial(t, primary)
 	must(t, p, "MSET", "a", "1", "b", "2")
@@ -293,6 +294,7 @@ func TestFullReplicaAtStart(t *testing.T) {
 // TestFullAtStart starts kevy on a disk without any space, after a clean stop and after a kill. It
 // serves reads, and writes once there is space.
 func TestFullAtStart(t *testing.T) {
+	tier.Long(t)
 	for name, stop := range map[string]func(*proc.Server) error{
 		"clean stop": (*proc.Server).Stop, "kill": (*proc.Server).Kill,
 	} {
@@ -349,6 +351,7 @@ func reply(t *testing.T, c *wire.Conn, args ...string) string {
 // TestFullOfData writes new keys until the disk has no room for more. From there DEL leads out,
 // also after a restart.
 func TestFullOfData(t *testing.T) {
+	tier.Long(t)
 	dir := mount(t, 48*mb)
 	s := start(t, dir)
 	c := dial(t, s)

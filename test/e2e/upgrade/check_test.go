@@ -11,6 +11,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
@@ -202,6 +203,7 @@ func single(t *testing.T, binary string, flags ...string) *group.Node {
 
 // TestChecksFindFaults damages a journal, a key and a sink. The checks must notice each damage.
 func TestChecksFindFaults(t *testing.T) {
+	tier.Full(t)
 	fromEachRelease(t, func(t *testing.T, old, _ string) {
 		n := single(t, old)
 		n.Start()

@@ -47,13 +47,18 @@ func today(t *testing.T) string {
 }
 
 // fromEachRelease runs a test for each release that has replica groups and the relay. The test gets
-// the binary of the release and that of this tree.
+// the binary of the release and that of this tree. The gate runs only the newest release.
 func fromEachRelease(t *testing.T, test func(t *testing.T, old, now string)) {
 	tier.Long(t)
 	t.Parallel()
 	for _, release := range proc.Releases {
 		if release.Groups {
-			t.Run(release.Commit, func(t *testing.T) { test(t, release.Build(t), today(t)) })
+			t.Run(release.Commit, func(t *testing.T) {
+				if release != proc.Releases[len(proc.Releases)-1] {
+					tier.Full(t)
+				}
+				test(t, release.Build(t), today(t))
+			})
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 // beforeCommands returns the last release whose log names no commands, and today's version.
 func beforeCommands(t *testing.T) (old, now string) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	return proc.Release{Commit: "bead28c"}.Build(t), today(t)
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // TestUndoOnOldServer: today's kevy undo works with a released server, and names the flags that
@@ -38,6 +39,7 @@ func TestUndoOnOldServer(t *testing.T) {
 
 // TestMergeOnOldServer: today's kevy undo merges on the first release that can.
 func TestMergeOnOldServer(t *testing.T) {
+	tier.Full(t)
 	n := single(t, proc.Release{Commit: "3476c82"}.Build(t))
 	n.Start()
 	n.Must("SET", "n", "1")
