@@ -68,8 +68,9 @@ type Config struct {
 	PIDFile   string // path; empty means none
 	Daemonize bool   // run in the background
 
-	Renames []Rename // what the lines rename-command of a redis.conf say
-	Input   []byte   // the part of a redis.conf that was read from standard input
+	Renames  []Rename // what the lines rename-command of a redis.conf say
+	Input    []byte   // the part of a redis.conf that was read from standard input
+	defaults []given  // of an image, or of the program's name; the next start has them again
 
 	FeedEnabled          bool
 	FeedBufferSize       int64

@@ -39,6 +39,7 @@ func Load(args, environ []string, usage io.Writer) (*Config, error) {
 	}
 
 	c := Default()
+	c.defaults = defaults
 	if line.file != "" && path != "" {
 		return nil, fmt.Errorf("two configuration files: %q and --config %q", line.file, path)
 	}

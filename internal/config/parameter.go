@@ -60,6 +60,21 @@ var parameters = []struct {
 		names: "unixsocketgroup",
 	},
 	{
+		refuse: true,
+		reason: "kevy would start without that file's data: use kevy import, and remove the line",
+		names:  "preload-file",
+	},
+	{
+		refuse: true,
+		reason: "kevy checks the CA of another server, but not its name: give the servers a CA of their own, and " +
+			"remove the line",
+		names: "tls-expected-peer-name",
+	},
+	{
+		reason: "kevy has no command BACKUP: archive-url keeps a continuous backup",
+		names:  "backupdirname=backupdir backup-sealed-ttl=0",
+	},
+	{
 		reason: renamesCommand,
 		names:  "rename-command",
 	},
@@ -113,7 +128,9 @@ var parameters = []struct {
 		reason: "kevy stores values in another way",
 		names: "list-compress-depth stream-node-max-bytes sanitize-dump-payload list-max-ziplist-entries " +
 			"list-max-ziplist-value array-slice-size=4096 array-sparse-kmax=10 array-sparse-kmin=5 hash-seed " +
-			"key-memory-histograms=no vset-force-single-threaded-execution=no",
+			"key-memory-histograms=no vset-force-single-threaded-execution=no hash-min-template-entries=0 " +
+			"hash-max-template-entries=0 hash-rdb-load-min-template-entries=0 hash-rdb-load-max-template-entries=0 " +
+			"hash-rdb-load-template-disassembly-threshold=0",
 	},
 	{
 		reason: "scripts are always replicated by their effects",
@@ -125,7 +142,7 @@ var parameters = []struct {
 			"repl-disable-tcp-nodelay repl-diskless-sync repl-diskless-sync-delay " +
 			"repl-diskless-sync-max-replicas repl-diskless-load repl-ping-replica-period " +
 			"propagation-error-behavior dual-channel-replication-enabled=no replica-full-sync-buffer-limit=0 " +
-			"repl-mptcp=no mptcp=no",
+			"repl-mptcp=no mptcp=no repl-rdb-channel=yes repl-compression=0 repl-compression-max-latency=100",
 	},
 	{
 		reason: "a cluster of kevy keeps its state in etcd, and has no cluster bus",

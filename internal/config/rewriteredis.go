@@ -58,7 +58,7 @@ func (c *Config) readAgain(text string) (got *Config, included bool, err error) 
 		return nil, false, err
 	}
 	got = Default()
-	if err := got.apply(joinGiven(r.out)); err != nil {
+	if err := got.apply(c.defaults, joinGiven(r.out)); err != nil {
 		return nil, false, err
 	}
 	if !c.InGroup() {
