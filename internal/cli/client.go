@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -56,7 +57,9 @@ func runClient(c *command, args []string, s streams) int {
 		})
 	}
 	if err != nil {
-		fmt.Fprintln(s.stderr, err)
+		if !errors.Is(err, rediscli.ErrReported) {
+			fmt.Fprintln(s.stderr, err)
+		}
 		return exitFailed
 	}
 	return exitOK

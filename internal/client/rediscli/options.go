@@ -41,6 +41,9 @@ type Options struct {
 	scan          bool
 	pattern       string
 	count         int
+	pipe          bool
+	pipeTimeout   float64 // seconds
+	rdb           string
 
 	raw           bool
 	failOnError   bool
@@ -90,6 +93,9 @@ func (o *Options) flags() *pflag.FlagSet {
 	fs.BoolVar(&o.scan, "scan", false, "list the keys, with SCAN")
 	fs.StringVar(&o.pattern, "pattern", "*", "with --scan: only keys that match this `glob`")
 	fs.IntVar(&o.count, "count", 10, "with --scan: the `COUNT` of each SCAN")
+	fs.BoolVar(&o.pipe, "pipe", false, "send standard input as it is, and count the replies")
+	fs.Float64Var(&o.pipeTimeout, "pipe-timeout", 30, "with --pipe: give up after so many `seconds` of silence; 0: never")
+	fs.StringVar(&o.rdb, "rdb", "", "write the server's data to this RDB `file`; -: standard output")
 
 	fs.BoolVar(&o.raw, "raw", false, "print replies without types and quotes (the default, except on a terminal)")
 	fs.Bool("no-raw", false, "print replies as on a terminal")
@@ -131,6 +137,9 @@ func Parse(args []string, toTerminal bool) (*Options, error) {
 		return nil, err
 	}
 
+	if fs.Changed("rdb") && o.rdb == "" {
+		return nil, errors.New("--rdb is empty")
+	}
 	o.command = fs.Args()
 	return o, o.findServer()
 }

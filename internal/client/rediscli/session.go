@@ -51,6 +51,10 @@ func Run(o *Options, streams Streams) error {
 	}
 
 	switch {
+	case s.pipe:
+		return s.sendPipe()
+	case s.rdb != "":
+		return s.fetchRDB()
 	case s.scan:
 		return s.listKeys()
 	case len(s.command) == 0:
@@ -67,10 +71,9 @@ func Run(o *Options, streams Streams) error {
 
 // runLines runs a command for each line of standard input.
 func (s *session) runLines() error {
-	lines := bufio.NewReader(s.Stdin)
+	readLine := s.lineReader()
 	for {
-		s.prompt()
-		line, err := lines.ReadString('\n')
+		line, err := readLine()
 		if err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
@@ -100,16 +103,6 @@ func (s *session) runLines() error {
 			}
 			fmt.Fprintln(s.Stderr, err)
 		}
-	}
-}
-
-func (s *session) prompt() {
-	switch {
-	case !s.Interactive: // a pipe gets only the replies
-	case s.db != 0:
-		fmt.Fprintf(s.Stdout, "%s[%d]> ", s.server.Addr, s.db)
-	default:
-		fmt.Fprintf(s.Stdout, "%s> ", s.server.Addr)
 	}
 }
 
