@@ -39,7 +39,7 @@ func (t *tool) loginFlags() {
 		case f.Kind == login.Toggle:
 			t.flags.Bool(f.Name, false, f.Help)
 		default:
-			t.flags.String(f.Name, "", f.Help)
+			t.flags.StringP(f.Name, t.shorthands[f.Name], "", f.Help)
 		}
 		t.lastWins(f.Name)
 	}

@@ -31,6 +31,7 @@ type tool struct {
 	overridable    []string          // see lastWins
 	emptyIsDefault bool              // flags accept an empty value
 	usedLogin      bool
+	shorthands     map[string]string // of the flags for login
 	otherUsesTLS   bool              // see login.Options
 	servers        []client.Endpoint // those that the flags name
 }

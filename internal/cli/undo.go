@@ -93,7 +93,7 @@ func defineUndo(t *tool) (check func() error, run func() int) {
 	t.flags.BoolVar(&u.dryRun, "dry-run", false, "only show what would change")
 	t.flags.BoolVarP(&u.yes, "yes", "y", false, "do not ask")
 	u.defineWriteTo()
-	t.serverFlag("addr", defaultServer, "`server` whose changes are undone")
+	t.shortServerFlags("`server` whose changes are undone")
 	return u.check, u.run
 }
 
@@ -123,7 +123,7 @@ func (u *undoTool) check() (err error) {
 	if err := u.checkWriteTo(); err != nil {
 		return err
 	}
-	if u.server, err = u.endpoint("addr"); err != nil {
+	if u.server, err = u.shortEndpoint(); err != nil {
 		return err
 	}
 	return u.localTimes()
