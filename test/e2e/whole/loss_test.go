@@ -59,10 +59,10 @@ func TestDamagedViewStaysInside(t *testing.T) {
 		"snapshot":         "kevy cli -p PORT SAVE",
 		"snapshot at stop": "kevy cli -p PORT SHUTDOWN SAVE",
 		"copy for Redis":   "redis-cli -p PORT --rdb COPY",
-		"scan":             "kevy restore --from 127.0.0.1:PORT --to COPY",
+		"scan":             `kevy cli -p PORT FEED.SCAN 0 ""`,
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := start(t, faulty, newDir(t))
+			s := start(t, faulty, newDir(t), "--shards", "1")
 			proc.ExpectDifference(s.Dir)
 			keys := s.loseKeys()
 			shell(t, 0, strings.NewReplacer("PORT", fmt.Sprint(s.Port), "COPY", newDir(t)).Replace(line)+" || true")
