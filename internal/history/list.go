@@ -84,6 +84,8 @@ func DescribeWindows(windows []TimeWindow) string {
 		text := "the times from " + FormatMS(w.FromMS) + " to " + FormatMS(w.ToMS)
 		if w.Latest {
 			text = "the times since " + FormatMS(w.FromMS)
+		} else if w.isMoment() {
+			text = "the moment " + FormatMS(w.FromMS)
 		}
 		list = append(list, text)
 	}

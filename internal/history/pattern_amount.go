@@ -93,7 +93,10 @@ func (a *Amounts) fold(f *log.Frame) error {
 func (a *Amounts) build(f *log.Frame) (err error) {
 	group := log.Cursor{Generation: f.Cursor.Generation, Offset: f.Group}
 	i := slices.IndexFunc(a.histories, func(h *History) bool {
-		return h != nil && len(h.bases) > 0 && !group.Less(h.bases[0].cursors[a.shard])
+		return h != nil && slices.ContainsFunc(h.bases, func(b base) bool {
+			at := b.cursors[a.shard]
+			return !group.Less(at) && !at.Less(h.dir.Log(a.shard).Oldest()) // a moment leads nowhere
+		})
 	})
 	if i < 0 {
 		return nil

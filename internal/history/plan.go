@@ -111,6 +111,9 @@ func (h *History) withWindows(p Point, err error) error {
 		return err
 	}
 	windows, _ := h.timeWindows()
+	if gap := h.gapAt(windows, p.timeMS); gap != nil && p.kind == atTime {
+		return fmt.Errorf("%s: %w", p, gap)
+	}
 	text := fmt.Sprintf("%v; restorable are %s", err, DescribeWindows(windows))
 	if p.kind == atTime {
 		text = p.String() + ": " + text
@@ -318,6 +321,9 @@ func (h *History) planTime(bases []base, ms int64, m *Meter) (*Plan, error) {
 		}
 		return true
 	})
+	if errors.Is(err, ErrNoPoint) {
+		return h.planMoment(bases, ms, err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -77,7 +77,7 @@ func (r *Reach) WithArchive(ctx context.Context, lacking error, f func(*History)
 		case a.src.Shared:
 			// The tools read the current history, so they may show a point that this server refuses.
 			return fmt.Errorf("%w; the archive's current history belongs to another store: check archive-url", err)
-		case errors.Is(lacking, errSetAside):
+		case errors.Is(lacking, errSetAside), errors.As(lacking, new(*GapError)):
 			return lacking
 		default:
 			return err

@@ -49,7 +49,11 @@ func (h *History) ResolveSince(p Point) (Resolved, error) {
 	case p.kind == empty:
 		return Resolved{}, noPointf("the log does not go back to the empty store: it begins at %s", FormatMS(h.oldestMS()))
 	}
-	return h.Resolve(p)
+	r, err := h.Resolve(p)
+	if err != nil {
+		return r, err
+	}
+	return r, h.checkLogFrom(r.Cursors)
 }
 
 // Newest finds the newest group that a pattern matches. It returns the points before and after the

@@ -220,5 +220,5 @@ func (k *keysOf) existed(key []byte, at log.Cursor) (bool, error) {
 		_, ok := ks.In(int(k.db)).Lookup(key)
 		return ok, nil
 	}
-	return false, nil
+	return false, log.ErrGone // the oldest segment begins before the oldest snapshot set
 }

@@ -201,7 +201,7 @@ func (r *run) prepare() (err error) {
 		r.dir = h.Dir()
 		err := prepare(&source{live: h})
 		if errors.Is(err, history.ErrNoPoint) && !h.FromFirst() {
-			return r.withArchive(h, err, prepare)
+			return r.req.adviseRestore(err, r.withArchive(h, err, prepare))
 		}
 		return err
 	})
