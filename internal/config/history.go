@@ -27,7 +27,7 @@ func historyKeys() []Key {
 			field: func(c *Config) any { return &c.HistoryMaxSize },
 		},
 		{
-			Name: "history-max-age", Section: "history", Kind: Duration, Default: "0", Live: true,
+			Name: "history-max-age", Section: "history", Kind: Duration, Default: "0", Live: true, Again: true,
 			Help: "upper limit for history: a value that was deleted or replaced this long ago is erased from the " +
 				"directory, kevy replicas and the archive, at most a quarter of this time later; 0: no limit",
 			field: func(c *Config) any { return &c.HistoryMaxAge },

@@ -18,7 +18,6 @@ import (
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/vfs"
-	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -65,6 +64,7 @@ func within(dir, parent string) bool { return strings.HasPrefix(dir+"/", parent+
 func startArchiving(cfg *config.Config, eng *engine.Engine, logger *slog.Logger) (*archiving, error) {
 	a := &archiving{eng: eng, logger: logger}
 	eng.SetArchiveEnds(a.ends)
+	eng.SetArchiveRemembers(a.remembers)
 	if cfg.ArchiveURL == "" { // release the log that was kept for an earlier archive
 		return a, eng.Dir().ClearPin(archive.Pin)
 	}
@@ -96,7 +96,7 @@ func (a *archiving) configure(cfg *config.Config) error {
 	if store != nil {
 		next.Archiver = archive.New(a.source(), archive.Options{
 			Store: store, Interval: cfg.ArchiveInterval, KeepTime: cfg.ArchiveKeepTime, KeepSets: int(cfg.ArchiveKeepSets),
-			LockTime: cfg.ArchiveLockTime, MaxAge: removal.AgeLimit(cfg.HistoryMaxAge),
+			LockTime: cfg.ArchiveLockTime, MaxAge: a.eng.Age,
 			Folder: folder, Writer: writerName(cfg), Logger: a.logger,
 		})
 	}
@@ -153,6 +153,13 @@ func (a *archiving) ends() (ends []log.Cursor, archived bool) {
 		return nil, false
 	}
 	return status.Ends, true
+}
+
+// remembers is for Engine.SetArchiveRemembers. A replica that stands by sees the work of the
+// archive's writer late, and that writer answers for the archive.
+func (a *archiving) remembers(before []log.Cursor) bool {
+	status := a.status()
+	return status.Remembers(before) && !status.Standby
 }
 
 // writerName returns the name of this server in its archive: host and directory.

@@ -3,8 +3,6 @@ package engine
 import (
 	"fmt"
 	"time"
-
-	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 // AutoSnapshot begins a snapshot if one is due. It reports whether it did so or a snapshot is being
@@ -76,5 +74,25 @@ func (e *Engine) AgeNow() error {
 	e.ager.working.Lock()
 	defer e.ager.working.Unlock()
 	policy := e.checkpoint.with(nil)
-	return e.ager.pass(policy.window(), removal.AgeLimit(e.MaxAge()))
+	return e.ager.pass(policy.window(), e.Age().Limit)
+}
+
+// StopHousekeeping ends the goroutine that takes snapshots and removes history by the system's
+// timers. The test calls SnapshotIfDue, AgeNow and Prune by its own clock.
+func (e *Engine) StopHousekeeping() {
+	c := &e.checkpoint
+	close(c.quit)
+	<-c.done
+	c.quit = nil
+}
+
+// SnapshotIfDue takes the snapshot that is due, and waits for its end.
+func (e *Engine) SnapshotIfDue() {
+	c := &e.checkpoint
+	c.round(false)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for c.status.Running {
+		c.idle.Wait()
+	}
 }

@@ -41,6 +41,7 @@ type forgetter struct {
 	status    atomic.Pointer[forgetState]
 	recording sync.Mutex // held while the record or the error changes
 	replicas  atomic.Pointer[func(to []log.Cursor) bool]
+	archive   atomic.Pointer[func(before []log.Cursor) bool]
 
 	working sync.Mutex // held during a try; guards the next three fields
 	closed  bool
@@ -96,6 +97,18 @@ func (e *Engine) ForgetStatus() ForgetStatus {
 // to the cursors. Until they have, forgetting keeps that log, for at most replicaPatience.
 func (e *Engine) SetReplicasReached(reached func(to []log.Cursor) bool) {
 	e.forgetter.replicas.Store(&reached)
+}
+
+// SetArchiveRemembers sets the function behind ArchiveRemembers.
+func (e *Engine) SetArchiveRemembers(remembers func(before []log.Cursor) bool) {
+	e.forgetter.archive.Store(&remembers)
+}
+
+// ArchiveRemembers reports whether an archive that this server writes has something that MaxAge
+// forbids, or that lies before a point. The point may be nil.
+func (e *Engine) ArchiveRemembers(before []log.Cursor) bool {
+	remembers := e.forgetter.archive.Load()
+	return remembers != nil && (*remembers)(before)
 }
 
 // Forget removes all frames and snapshot sets before a consistent point from the directory, for

@@ -68,6 +68,11 @@ func (e *Engine) AwaitHorizon() (err error) {
 // SaveAtNewSegments ends the newest segment of each shard, and then takes a snapshot. So the new
 // set needs no segment with a frame from before the call.
 func (e *Engine) SaveAtNewSegments() error {
+	// The last frames of an old primary may never be committed. A snapshot that waited for them would
+	// keep away the rewind that removes them.
+	if err := e.AwaitCommit(); err != nil {
+		return err
+	}
 	if err := e.checkpoint.endSegments(); err != nil {
 		return err
 	}

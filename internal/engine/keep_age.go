@@ -34,21 +34,41 @@ func (e *Engine) MaxAge() time.Duration {
 	return e.ager.limit(time.Duration(e.ager.inherited.Load()))
 }
 
-// limit returns the store's own limit, or on a replica the limit of a primary if that is shorter.
-func (a *ager) limit(primary time.Duration) time.Duration {
+// limit returns the store's own limit, or another one if that is shorter. 0 is no limit.
+func (a *ager) limit(other time.Duration) time.Duration {
 	own := a.e.checkpoint.with(nil).MaxAge
-	if primary == 0 || !a.e.IsReplica() {
-		return own
+	return min(cmp.Or(own, other), cmp.Or(other, own))
+}
+
+// promote decides the limit of a replica that becomes a primary. A failover must not end the
+// erasure, so a store without a limit of its own keeps that of its old primary.
+func (a *ager) promote() {
+	if a.limit(0) > 0 {
+		a.e.FollowMaxAge(0)
+	} else if limit := a.e.MaxAge(); limit > 0 {
+		a.e.logger.Warn("the old primary's history-max-age stays in force until a restart: put it into this "+
+			"server's configuration, or end it with CONFIG SET history-max-age 0", "limit", limit)
 	}
-	return min(primary, cmp.Or(own, primary))
 }
 
 // FollowMaxAge tells a replica the MaxAge of its primary. The limit must be set to 0 when the store
-// leaves that primary, or it would erase history that the primary never had.
+// gets another primary, or it would erase history that the primary never had.
 func (e *Engine) FollowMaxAge(limit time.Duration) {
 	if e.ager.inherited.Swap(int64(limit)) != int64(limit) {
-		e.ager.nextMS.Store(0)
+		e.ager.changed()
 	}
+}
+
+// changed begins the time of grace if the limit is new, and makes a pass due.
+func (a *ager) changed() {
+	a.e.Age()
+	a.nextMS.Store(0)
+}
+
+// Retained describes the snapshot sets of the directory that can be read.
+func (e *Engine) Retained() retention.Sets {
+	w, _, _ := survey(e.fs, e.Dir(), &SnapshotPolicy{}, e.now()) // history can't begin with an unreadable set
+	return w.in.Sets
 }
 
 // Overdue reports whether the directory may have something that MaxAge forbids. err is why the last
@@ -69,7 +89,7 @@ func (a *ager) look() {
 	if (now < next && !clockSetBack) || !a.working.TryLock() {
 		return
 	}
-	policy, limit := e.checkpoint.with(nil), e.MaxAge()
+	policy, limit := e.checkpoint.with(nil), time.Duration(e.Age().Limit)
 	shortest := min(cmp.Or(limit, time.Hour), cmp.Or(policy.window(), time.Hour), time.Hour)
 	a.nextMS.Store(now + shortest.Milliseconds()/64)
 	if limit == 0 && len(e.Formers()) == 0 {
@@ -95,6 +115,7 @@ func (a *ager) close() { a.working.Lock() }
 // pass removes what is too old now. keep is how long former directories stay.
 func (a *ager) pass(keep time.Duration, limit removal.AgeLimit) error {
 	e, now := a.e, a.e.now()
+	e.retention.save() // a restart must find the time of grace
 	err := errors.Join(
 		e.formers.removeIf(removal.Retention, func(f *aside.Former) bool { return now-f.AtMS >= keep.Milliseconds() }),
 		e.formers.change(a.ageFormers),
@@ -110,6 +131,11 @@ func (a *ager) pass(keep time.Duration, limit removal.AgeLimit) error {
 	}
 	oldest, ownErr := a.ageDirectory()
 	if err = errors.Join(err, ownErr); err == nil {
+		for _, f := range e.Formers() { // a time of grace may have spared some
+			if f.Seed == e.Seed() || a.limit(0) == time.Duration(limit) {
+				oldest = min(oldest, cmp.Or(a.oldest[f.Path], oldest))
+			}
+		}
 		a.oldestMS.Store(min(oldest, now))
 	}
 	return errors.Join(saveErr, err)
@@ -153,7 +179,10 @@ func (a *ager) ageFormers(list []aside.Former) (all error) {
 		// The limit of a wrong primary must not erase this server's own data.
 		f, limit := &list[i], e.MaxAge()
 		if f.Seed != e.Seed() {
-			limit = a.limit(time.Duration(f.MaxAgeMS) * time.Millisecond)
+			limit = a.limit(0)
+			if e.IsReplica() {
+				limit = a.limit(time.Duration(f.MaxAgeMS) * time.Millisecond)
+			}
 		}
 		cutoffMS := removal.AgeLimit(limit).CutoffMS(e.now())
 		a.oldest[f.Path] = known[f.Path]
@@ -167,6 +196,10 @@ func (a *ager) ageFormers(list []aside.Former) (all error) {
 			err = a.shortenFormer(f, cutoffMS)
 		}
 		if errors.Is(err, errNoHorizon) || errors.Is(err, log.ErrCorrupt) {
+			if e.Age().Spares(f.ToMS, e.now()) {
+				a.oldest[f.Path] = f.FromMS
+				continue
+			}
 			err = f.Remove(e.fs, e.gate, removal.MaxAge)
 		}
 		all = errors.Join(all, err)
@@ -238,10 +271,11 @@ func (a *ager) dropBefore(dir *log.Dir, cutoffMS int64) error {
 			return err
 		}
 		before := segments.After(cutoffMS)
-		if _, err := horizonSet(e.fs, dir, sets, before, &a.checked); err != nil {
-			return err
+		horizon, err := horizonSet(e.fs, dir, sets, before, &a.checked)
+		if err == nil && !e.Age().Spares(horizon.TimeMS, e.now()) {
+			_, err = dir.DropBefore(before, windowPin)
 		}
-		if _, err := dir.DropBefore(before, windowPin); err != nil {
+		if err != nil {
 			return err
 		}
 	}

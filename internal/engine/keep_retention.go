@@ -9,7 +9,9 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
 const (
@@ -33,6 +35,10 @@ type Retention struct {
 	// FoundMS is when a program found FoundBytes of history and no stored retention; 0: never.
 	FoundMS    int64 `json:"found_ms,omitempty"`
 	FoundBytes int64 `json:"found_bytes,omitempty"`
+
+	// Age is the history-max-age that was last in force, so that a restart begins no new grace. It
+	// never puts a limit into force.
+	retention.Age
 }
 
 // Chosen says which parts of its SnapshotPolicy the owner of a store has chosen. They replace the
@@ -87,6 +93,7 @@ type storedRetention struct {
 	mu     sync.Mutex
 	wanted Retention
 	saved  bool // the file has wanted
+	aged   bool // a history-max-age has been in force since the start
 }
 
 // load reads the file. created says that the directory is new.
@@ -127,12 +134,37 @@ func (s *storedRetention) adopt(p SnapshotPolicy) SnapshotPolicy {
 	p = s.wanted.Complete(p, *chosen)
 	next := Retention{
 		History: p.History, HistoryBytes: p.HistoryBytes, LogKeepTime: p.LogKeepTime, LogKeepBytes: p.LogKeepBytes,
-		Keep: p.Keep, KeepTime: p.KeepTime, FoundMS: p.foundMS, FoundBytes: p.foundBytes,
+		Keep: p.Keep, KeepTime: p.KeepTime, FoundMS: p.foundMS, FoundBytes: p.foundBytes, Age: s.wanted.Age,
 	}
 	if next != s.wanted {
 		s.wanted, s.saved = next, false
 	}
 	return p
+}
+
+// Age returns MaxAge with its time of grace.
+func (e *Engine) Age() retention.Age {
+	s := &e.retention
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	was, limit := s.wanted.Age, e.MaxAge()
+	s.aged = s.aged || limit > 0
+	if !s.aged && e.IsReplica() { // the primary has not named its limit yet
+		return retention.Age{}
+	}
+
+	age := was.With(removal.AgeLimit(limit), e.now())
+	if age == was {
+		return age
+	}
+	s.wanted.Age, s.saved = age, false
+	if limit == 0 {
+		e.logger.Warn("history-max-age has ended: deleted values now stay in the history", "was", time.Duration(was.Limit))
+	} else if age.GraceMS != was.GraceMS {
+		e.logger.Info("history-max-age begins: files that have both older and newer states stay for a time of grace",
+			"limit", limit, "until", time.UnixMilli(age.GraceMS))
+	}
+	return age
 }
 
 // save writes the file if it is out of date. A full disk must not stop the store, so an error is

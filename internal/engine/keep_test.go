@@ -353,3 +353,33 @@ func TestDeeperRewindKeepsFormers(t *testing.T) {
 		t.Errorf("the first former directory has %s, want %s", got, want)
 	}
 }
+
+// The audit's hold outlasts the keep time and a restart.
+func TestAuditHold(t *testing.T) {
+	fs, clock := vfs.NewMem(), &gate.Clock{MS: 1_800_000_000_000}
+	s := keeping(t, fs, clock, engine.SnapshotPolicy{}, nil)
+	s.Do("MSET a 1 b 2 c 3")
+	noError(t, s.E.SaveAtNewSegments())
+	held := s.Cursors()
+	s.E.HoldForAudit(held)
+	clock.Advance(1)
+	s.Do("MSET a 4 b 5 c 6")
+	ms, at := clock.Now(), s.Cursors()
+	clock.Advance(hourMS)
+	s.Do("FLUSHALL")
+	noError(t, s.E.Save())
+	s.Close()
+
+	e, _, err := engine.Open(engine.Options{
+		Now: clock.Now, AuditHold: held, Log: log.Options{FS: fs, Dir: gate.Dir, SegmentBytes: 1 << 16},
+	})
+	noError(t, err)
+	defer gate.Over(t, e, fs, clock).Close()
+	for _, want := range []bool{true, false} {
+		noError(t, e.Save())
+		if got := reaches(t, fs, gate.Dir, ms, at); got != want {
+			t.Errorf("the state after the held set is kept: %v", got)
+		}
+		e.HoldForAudit(nil)
+	}
+}

@@ -36,6 +36,9 @@ func (e *Engine) becomeReplica() (done []*Waiter, err error) {
 	defer e.unlock(e.all())
 	if !e.isReplica.Load() {
 		e.abandonRounds()
+		if !e.InGroup() { // the next primary may have another store
+			e.FollowMaxAge(0)
+		}
 	}
 	if err := e.brokenErr(); err != nil {
 		return nil, err
@@ -75,7 +78,7 @@ func (e *Engine) Promote() error {
 
 	e.txns.restart(e.Dir().LastTxn())
 	e.isReplica.Store(false)
-	e.FollowMaxAge(0)
+	e.ager.promote()
 	e.primaryPoint.set(nil)
 	e.nextExpiry.Store(0)
 	e.expirer.awaken()

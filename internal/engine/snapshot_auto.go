@@ -81,7 +81,7 @@ func (e *Engine) SetSnapshotPolicy(p SnapshotPolicy) {
 	c.mu.Lock()
 	c.policy = p
 	c.mu.Unlock()
-	e.ager.nextMS.Store(0)
+	e.ager.changed()
 	c.pinWindow()
 	c.trigger()
 }

@@ -22,8 +22,8 @@ func (e *Engine) SetArchiveEnds(get func() (ends []log.Cursor, archived bool)) {
 // A set without an ID stands for the empty store before the first frames.
 func (e *Engine) CopyBases() (bases []snapshot.Set) {
 	dir := e.Dir()
-	w, _, _ := survey(e.fs, dir, &SnapshotPolicy{}, e.now()) // a set that can't be read is of no use
-	for _, s := range slices.Backward(w.in.Sets[:e.copyBase(dir, w.in.Sets)+1]) {
+	sets := e.Retained()
+	for _, s := range slices.Backward(sets[:e.copyBase(dir, sets)+1]) {
 		if s.Reachable {
 			bases = append(bases, s.Set)
 		}

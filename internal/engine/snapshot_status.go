@@ -114,6 +114,7 @@ func (c *checkpointer) init(e *Engine) {
 		return
 	}
 	c.policy = e.retention.adopt(c.policy)
+	e.ager.changed()
 	e.formers.load()
 
 	if id, _ := e.Dir().Snapshot(); id != "" {

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/cadence"
@@ -46,6 +47,11 @@ type SpaceStatus struct {
 	HistoryCut string
 	// cutMS is the time up to which history was lost for the reason in HistoryCut.
 	cutMS int64
+}
+
+// Reach returns for how long back every state can be restored.
+func (s *SpaceStatus) Reach(nowMS int64) time.Duration {
+	return time.Duration(max(0, nowMS-cmp.Or(s.HistoryFromMS, nowMS))) * time.Millisecond
 }
 
 // LacksHistory reports whether history is shorter than the settings mean it to be.

@@ -54,6 +54,7 @@ func (p *Primary) AnswerAck(args [][]byte) (reply string, err error) {
 		return p.okReply(), nil
 	}
 
+	ages := p.eng.MaxAge() > 0
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if l := p.links[string(args[1])]; l != nil {
@@ -61,7 +62,11 @@ func (p *Primary) AnswerAck(args [][]byte) (reply string, err error) {
 		if confirmed != nil {
 			l.forgotten = confirmed
 		}
-		if log.AtOrAfter(l.forgotten, before) {
+
+		// A locked archive can delay the confirmation for weeks. Meanwhile every second reply names
+		// history-max-age.
+		l.ageTurn = !l.ageTurn && log.AtOrAfter(l.recorded, before) && ages
+		if l.ageTurn || log.AtOrAfter(l.forgotten, before) {
 			return p.okReply(), nil
 		}
 	}
@@ -142,8 +147,8 @@ func (p *Primary) allReached(to []log.Cursor) bool {
 }
 
 // followForget passes the point in a reply to REPL.ACK on to the engine. It returns the point if
-// the directory has forgotten everything before it, and else nil. The primary repeats the point
-// until it is confirmed, so an error does not end the connection.
+// the directory and its archive have forgotten everything before it, and else nil. The primary
+// repeats the point until it is confirmed, so an error does not end the connection.
 func (r *Replica) followForget(reply any) (confirm []byte) {
 	line, _ := reply.(string)
 	text, named := strings.CutPrefix(line, forgetWord)
@@ -171,7 +176,8 @@ func (r *Replica) followForget(reply any) (confirm []byte) {
 		}
 		return nil
 	}
-	if s := r.o.Engine.ForgetStatus(); s.Done && log.AtOrAfter(s.Before, before) {
+	s := r.o.Engine.ForgetStatus()
+	if s.Done && log.AtOrAfter(s.Before, before) && !r.o.Engine.ArchiveRemembers(before) {
 		return []byte(text)
 	}
 	return nil

@@ -13,6 +13,9 @@ const (
 	agedWord    = "AGED"
 )
 
+// archiveLook is for how long an archive that was within the limit counts as such.
+const archiveLook = 100 * time.Millisecond
+
 // okReply returns the reply to a REPL.ACK of a replica that has nothing to forget.
 func (p *Primary) okReply() string {
 	if limit := p.eng.MaxAge(); limit > 0 {
@@ -38,7 +41,7 @@ func (p *Primary) noteAged(args [][]byte) [][]byte {
 }
 
 // followMaxAge passes the limit in a reply to REPL.ACK on to the engine. It reports whether the
-// reply has a limit, and the directory is within it.
+// reply has a limit, and the directory and the replica's archive are within it.
 func (r *Replica) followMaxAge(reply any) (aged bool) {
 	line, _ := reply.(string)
 	if !strings.HasPrefix(line, "OK") { // the reply is about PAST.FORGET
@@ -51,5 +54,12 @@ func (r *Replica) followMaxAge(reply any) (aged bool) {
 	}
 	r.o.Engine.FollowMaxAge(time.Duration(ms) * time.Millisecond)
 	overdue, _ := r.o.Engine.Overdue() // the engine logs the error
+
+	// Each write can cause an acknowledgement, and the archive's status takes a look at all segments.
+	if !overdue && time.Since(r.archiveAged) > archiveLook {
+		if overdue = r.o.Engine.ArchiveRemembers(nil); !overdue {
+			r.archiveAged = time.Now()
+		}
+	}
 	return !overdue
 }

@@ -129,7 +129,8 @@ type Link struct {
 	// forgotten is the point before which the replica has confirmed that it has no history.
 	forgotten []log.Cursor
 	// aged says that the last REPL.ACK had agedWord.
-	aged bool
+	aged    bool
+	ageTurn bool // the last reply has named history-max-age in place of the forgotten point
 	// The point to forget in the last reply to REPL.ACK, and the one in the reply before.
 	told, recorded []log.Cursor
 }

@@ -114,8 +114,9 @@ type Replica struct {
 
 	primaryFormat atomic.Int64 // Hello.DataFormat; the primary knows the wishWords of older formats
 
-	firstAck  bool   // no REPL.ACK of the link has been answered yet; owned like forgetErr
-	forgetErr string // what followForget has logged last; owned by the goroutine that acknowledges
+	firstAck    bool      // no REPL.ACK of the link has been answered yet; owned like forgetErr
+	forgetErr   string    // what followForget has logged last; owned by the goroutine that acknowledges
+	archiveAged time.Time // when the archive was last found within history-max-age
 
 	mu     sync.Mutex
 	status Status

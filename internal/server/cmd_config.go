@@ -9,6 +9,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/server/erasure"
 	"github.com/kevydb/kevy/internal/server/listen"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -71,6 +72,9 @@ func configSet(s *session, args [][]byte) {
 	if err == nil {
 		err = srv.access.shared.CheckConfig(next)
 	}
+	if err == nil && next.HistoryMaxAge != old.HistoryMaxAge {
+		err = erasure.CheckMaxAge(srv.eng, srv.archived(), next)
+	}
 	if err != nil {
 		s.w.Error(err.Error())
 		return
@@ -119,7 +123,7 @@ func (srv *Server) applyAll(cfg *config.Config, keys []*config.Key) error {
 
 // applyArchive puts the settings of the archive into force, all at once.
 func (srv *Server) applyArchive(cfg *config.Config, keys []*config.Key) error {
-	at := slices.IndexFunc(keys, func(k *config.Key) bool { return k.Section == "archive" || k.Name == "history-max-age" })
+	at := slices.IndexFunc(keys, func(k *config.Key) bool { return k.Section == "archive" })
 	if at < 0 || srv.opt.SetArchive == nil {
 		return nil
 	}
@@ -234,6 +238,9 @@ func (srv *Server) applyToShards(cfg *config.Config, keys []*config.Key) {
 	if snapshots {
 		srv.eng.SetSnapshotPolicy(SnapshotPolicy(cfg))
 		srv.checkSnapshots()
+	}
+	if slices.ContainsFunc(keys, func(k *config.Key) bool { return k.Name == "history-max-age" }) && !srv.eng.IsReplica() {
+		srv.eng.FollowMaxAge(0) // ends the limit that a failover has brought
 	}
 	if limits {
 		srv.eng.SetLimits(Limits(cfg))

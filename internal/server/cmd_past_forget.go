@@ -12,7 +12,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
-	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/internal/server/erasure"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -74,8 +74,7 @@ func (srv *Server) awaitForgotten(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, forgetWait)
 	defer cancel()
 	for {
-		status := srv.eng.ForgetStatus()
-		pending := srv.forgetPending(&status)
+		pending := erasure.Pending(srv.eng, srv.archived(), srv.role.Replicas())
 		if len(pending) == 0 {
 			return nil
 		}
@@ -114,18 +113,11 @@ func (srv *Server) otherGroups() (places []string) {
 	return slices.DeleteFunc(slices.Compact(places), func(p string) bool { return p == "group="+marker.Group })
 }
 
-// forgetPending names the places that may still have history from before the forgotten point,
-// or from before history-max-age.
-func (srv *Server) forgetPending(s *engine.ForgetStatus) (places []string) {
-	forgets := s.Before != nil
-	if overdue, _ := srv.eng.Overdue(); overdue || (forgets && !s.Done) {
-		places = append(places, "directory")
-	}
-	if a := srv.archived(); a != nil && (a.Overdue || (forgets && !log.AtOrAfter(a.Forgotten, s.Before))) {
-		places = append(places, "archive")
-	}
-	for _, addr := range srv.role.Replicas().Remembering(s.Before) {
-		places = append(places, "replica="+addr)
+// forgetPending is erasure.Pending, with the nodes that are down while history-max-age is set.
+func (srv *Server) forgetPending() []string {
+	places := erasure.Pending(srv.eng, srv.archived(), srv.role.Replicas())
+	if srv.eng.MaxAge() > 0 {
+		places = append(places, srv.absentNodes()...)
 	}
 	return places
 }
@@ -138,11 +130,7 @@ func (r *report) forgetting() {
 		r.field("forget_before", history.FormatCursors(s.Before))
 	}
 	if s.Before != nil || r.srv.eng.MaxAge() > 0 {
-		pending := r.srv.forgetPending(&s)
-		if r.srv.eng.MaxAge() > 0 {
-			pending = append(pending, r.srv.absentNodes()...)
-		}
-		r.fields("forget_pending", cmp.Or(strings.Join(pending, ","), "none"),
+		r.fields("forget_pending", cmp.Or(strings.Join(r.srv.forgetPending(), ","), "none"),
 			"forget_rdb_files", oneLine(strings.Join(r.srv.rdbFile.Files(r.srv.config().DBFilename), ",")))
 	}
 	if _, err := r.srv.eng.Overdue(); s.Err != nil || err != nil {

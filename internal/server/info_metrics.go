@@ -17,7 +17,8 @@ func (srv *Server) sample() *metrics.Sample {
 		Clients: int64(srv.clients.len()), BlockedClients: srv.blocked.Load(), MaxClients: cfg.MaxClients,
 		MaxMemory: cfg.MaxMemory, MemoryResident: memory.Resident(), EvictedKeys: srv.eng.Evicted(),
 		IsReplica: srv.eng.IsReplica(), Link: srv.role.Status().Link, Group: srv.groupStatus(),
-		Audit: srv.opt.Auditor.Status(),
+		Audit:         srv.opt.Auditor.Status(),
+		ForgetPending: len(srv.forgetPending()),
 	}
 	x.Now = time.Now() // after Stats, which waits while a script runs
 	if x.Cluster = srv.joined().survey.Overview(srv.clusterMap(), x.Now); x.Cluster != nil {

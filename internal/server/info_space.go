@@ -1,8 +1,11 @@
 package server
 
 import (
+	"strconv"
+
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/engine/aside"
+	"github.com/kevydb/kevy/internal/history"
 )
 
 // space writes the section Disk: the free space, from when on states can be restored, and what was
@@ -17,5 +20,7 @@ func (r *report) space() {
 		s.GivenUp[engine.GivenWindow],
 		"history_since", s.HistoryFromMS/1000, "history_max_bytes", s.HistoryMost, "history_shortened_by", s.HistoryCut,
 		"history_max_age", int64(r.srv.eng.MaxAge().Seconds()), "history_former", aside.Names(r.srv.eng.Formers()),
+		"history_hours", strconv.FormatFloat(s.Reach(r.srv.eng.Now()).Hours(), 'f', 2, 64),
+		"history_needed_bytes", s.HistoryNeeded, "history_moments", history.FormatMoments(s.Moments),
 	)
 }

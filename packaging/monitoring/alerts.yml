@@ -44,7 +44,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Less history can be restored than is configured.
-          description: history_shortened_by in INFO disk names the limit. Raise it, or add disk space.
+          description: history_shortened_by in INFO disk names the limit, and history_needed_bytes the size that is enough.
+
+      - alert: KevyErasurePending
+        expr: kevy_forget_pending > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: Values that must be erased can still be read.
+          description: forget_pending in INFO persistence names the places.
 
       - alert: KevySnapshotDiffers
         expr: kevy_audit_differs == 1

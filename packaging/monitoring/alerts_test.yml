@@ -168,3 +168,13 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 20m
         exp_samples: []
+
+  - name: an erasure that is pending for an hour
+    interval: 1m
+    input_series:
+      - {series: 'kevy_forget_pending', values: 1x70}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="KevyErasurePending"}', value: 1}

@@ -50,7 +50,7 @@ func (h *history) newestPromotion() uint64 {
 // activityAfter returns the activity of h, which is a.own with new frames.
 func (a *Archiver) activityAfter(h *history) *activity {
 	next := a.own.activity()
-	next.IntervalMS, next.InCluster = a.o.Interval.Milliseconds(), a.folder != nil
+	next.IntervalMS, next.InCluster = a.interval().Milliseconds(), a.folder != nil
 	if a.src.Describe != nil {
 		next.Keys, next.Cluster = a.src.Describe()
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/retry"
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
@@ -69,9 +70,11 @@ type Options struct {
 	// of snapshot sets to keep. If both are 0, nothing is removed.
 	KeepTime time.Duration
 	KeepSets int
-	LockTime time.Duration    // no moment of this age or younger is removed, by any writer
-	MaxAge   removal.AgeLimit // overrides KeepTime and KeepSets
-	Grace    time.Duration    // how long objects stay after the archive has dropped them; 0 means one hour
+	LockTime time.Duration // no moment of this age or younger is removed, by any writer
+	Grace    time.Duration // how long objects stay after the archive has dropped them; 0 means one hour
+	// MaxAge returns history-max-age, which overrides KeepTime and KeepSets. A replica learns of its
+	// primary's limit at any time. MaxAge may be nil.
+	MaxAge func() retention.Age
 	// Stale is the age from which objects and uploads that no manifest names are deleted. An
 	// interrupted writer has left them. 0 means one day.
 	Stale  time.Duration
@@ -99,13 +102,14 @@ type Archiver struct {
 
 	top, folder Store // Options.Store and Options.Folder; o.Store is one of them
 
-	before []log.Cursor // Source.Forgotten at the start of the current pass
+	before []log.Cursor  // Source.Forgotten at the start of the current pass
+	age    retention.Age // Options.MaxAge at that time
 
 	orphans map[string]unnamedObject // objects that no manifest names, by their plain names
 	skipped map[string]bool          // snapshot sets that cannot be archived
 	raw     map[rawID]bool           // segments that need not or cannot be compressed
 	shifts  map[int]shift            // for each shard: position of its newest segment in the archive
-	sweepAt time.Time                // when to look again for objects of interrupted writers
+	sweptAt time.Time                // of the last look for objects of interrupted writers
 	logsAt  time.Time                // when uploadLogs last began
 
 	stalled func() error  // reports a call of the store that hangs
@@ -133,7 +137,9 @@ func New(src Source, o Options) *Archiver {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	o.fitMaxAge()
+	if o.MaxAge == nil {
+		o.MaxAge = func() retention.Age { return retention.Age{} }
+	}
 	watched := &watchedStore{Store: o.Store, now: src.Now}
 	o.Store = watched
 	a := &Archiver{
@@ -174,7 +180,7 @@ func (a *Archiver) Run(ctx context.Context) {
 			return // a closed directory ends the archiver, unless a replica's full copy replaces it
 		case err == nil:
 			backoff.Reset()
-			timer.Reset(a.o.Interval)
+			timer.Reset(a.interval())
 		default:
 			// The pause is random, so that servers that share a store don't retry at the same moment.
 			wait := backoff.Next()
@@ -237,6 +243,9 @@ var errMoved = errors.New("archive: others write to it all the time")
 
 // pass does one pass: manifest, check, logs, compression, snapshot sets, retention.
 func (a *Archiver) pass(ctx context.Context) error {
+	// The limit is read first: that of a new primary must not meet the old directory.
+	a.age = a.o.MaxAge()
+
 	// A replica gets a new directory with a full copy. What was known about the old one is void.
 	if dir := a.src.Dir(nil); dir != a.dir {
 		a.dir, a.own, a.skipped, a.raw, a.shifts = dir, nil, make(map[string]bool), make(map[rawID]bool), make(map[int]shift)

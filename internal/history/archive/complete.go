@@ -60,7 +60,7 @@ func (a *Archiver) recordComplete(ctx context.Context, now int64) error {
 	goesOn := !a.isSolePrimary() || (a.src.HasPrimary != nil && a.src.HasPrimary())
 	b, err := json.Marshal(completeRecord{
 		Version: completeVersion, BeganMS: a.own.BeganMS, Ends: a.own.ends(), UntilMS: now,
-		IntervalMS: a.o.Interval.Milliseconds(), Stopped: a.stopping && !goesOn,
+		IntervalMS: a.interval().Milliseconds(), Stopped: a.stopping && !goesOn,
 	})
 	if err != nil {
 		return err

@@ -269,7 +269,7 @@ func (a *Archiver) needsBoundary(shard int, p *shardPart, end log.Cursor) bool {
 	}
 	last := p.Segments[len(p.Segments)-1].Start
 	forgets := a.before != nil && last.Less(a.before[shard]) && !end.Less(a.before[shard])
-	ages := a.o.MaxAge > 0 && last.Less(end)
+	ages := a.age.Limit > 0 && last.Less(end)
 	return (forgets || ages) &&
 		slices.ContainsFunc(a.dir.Log(shard).SegmentList(), func(s log.SegmentInfo) bool { return s.Start == end })
 }

@@ -23,7 +23,7 @@ func (a *Archiver) retain(ctx context.Context) error {
 	now := a.src.Now()
 	keepTime := max(a.o.KeepTime, time.Duration(a.man.LockMS)*time.Millisecond)
 	in := retention.Input{NowMS: now, Sets: a.own.retained(), Policy: retention.Policy{
-		Count: a.o.KeepSets, LogTime: keepTime, MaxAge: a.o.MaxAge,
+		Count: a.o.KeepSets, LogTime: keepTime, MaxAge: a.age.Limit,
 	}}
 	if d := a.own.Deferred; d != nil {
 		in.Holds = []retention.Hold{{
@@ -138,7 +138,7 @@ func (a *Archiver) removeRetired(ctx context.Context) error {
 	now, listed := a.src.Now(), a.man.Retired
 	gone := make(map[string]bool)
 	for i, r := range listed {
-		if now-r.AtMS >= a.o.Grace.Milliseconds() || len(listed)-i > maxRetired {
+		if now-r.AtMS >= a.grace().Milliseconds() || len(listed)-i > maxRetired {
 			gone[r.Name] = true
 		}
 	}
@@ -206,7 +206,7 @@ func (a *Archiver) findUnnamed(ctx context.Context, m *manifest) error {
 // objects that no manifest names, incomplete files, test objects of probe and unfinished uploads.
 // Younger ones stay, because another server may be about to publish them.
 func (a *Archiver) sweep(ctx context.Context) error {
-	if now := time.Now(); now.Before(a.sweepAt) {
+	if now := time.Now(); now.Before(a.sweptAt.Add(a.stale() / 4)) {
 		return nil
 	}
 
@@ -217,7 +217,7 @@ func (a *Archiver) sweep(ctx context.Context) error {
 	err := a.o.Store.List(ctx, "", func(name string, _ int64) {
 		whole := strings.TrimSuffix(name, putSuffix)
 		_, from, ok := splitName(strings.Replace(whole, probeName+".", manifestName+".", 1))
-		if ok && whole != manifestName && (whole != name || !known[name]) && a.src.Now()-from.ms >= a.o.Stale.Milliseconds() {
+		if ok && whole != manifestName && (whole != name || !known[name]) && a.src.Now()-from.ms >= a.stale().Milliseconds() {
 			old = append(old, name)
 		}
 		if id, err := strconv.Atoi(strings.TrimPrefix(whole, completePrefix)); err == nil && whole == completeName(id) &&
@@ -237,7 +237,7 @@ func (a *Archiver) sweep(ctx context.Context) error {
 		return err
 	}
 
-	n, err := a.o.Store.Abandoned(ctx, time.Now().Add(-a.o.Stale), func(name string) bool {
+	n, err := a.o.Store.Abandoned(ctx, time.Now().Add(-a.stale()), func(name string) bool {
 		_, _, ok := splitName(name)
 		return ok
 	})
@@ -248,6 +248,6 @@ func (a *Archiver) sweep(ctx context.Context) error {
 	if n > 0 {
 		a.o.Logger.Info("unfinished uploads were removed from the archive", "archive", a.o.Store.String(), "uploads", n)
 	}
-	a.sweepAt = time.Now().Add(a.o.Stale / 4)
+	a.sweptAt = time.Now()
 	return ctx.Err()
 }

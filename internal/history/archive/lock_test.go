@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
@@ -88,12 +89,16 @@ func TestLockKeepsFormerHistory(t *testing.T) {
 	}
 }
 
+func maxAge(limit time.Duration) func() retention.Age {
+	return func() retention.Age { return retention.Age{Limit: removal.AgeLimit(limit)} }
+}
+
 // TestMaxAge deletes a value that a former history has too. It goes in time, and newer states stay.
 func TestMaxAge(t *testing.T) {
 	const quarterHour = 15 * 60_000
 	folder := t.TempDir()
 	first := newLife(t, 612, openStore(t, "file://"+folder))
-	first.o = archive.Options{MaxAge: removal.AgeLimit(16 * time.Hour), KeepTime: 1000 * time.Hour}
+	first.o = archive.Options{MaxAge: maxAge(16 * time.Hour), KeepTime: 1000 * time.Hour}
 	first.restart()
 	first.fill(0, 10, secret)
 	first.pass()
@@ -130,7 +135,7 @@ func TestMaxAgeTrimsARival(t *testing.T) {
 	rival := newLife(t, 613, openStore(t, "file://"+folder))
 	rival.fill(0, 10, "common")
 	rival.pass()
-	rival.o.MaxAge = removal.AgeLimit(time.Hour)
+	rival.o.MaxAge = maxAge(time.Hour)
 	l := restoredCopy(t, rival, "file://"+folder)
 	l.pass()
 

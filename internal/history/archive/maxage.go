@@ -8,18 +8,25 @@ import (
 	"sort"
 	"time"
 
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 )
 
-// fitMaxAge shortens the archiver's delays. From the cutoff of history-max-age, a sixteenth of that
-// time is left for a pass, the grace time and another pass.
-func (o *Options) fitMaxAge() {
-	if limit := time.Duration(o.MaxAge); limit > 0 {
-		o.Interval = min(o.Interval, max(limit/64, 10*time.Millisecond))
-		o.Grace = min(o.Grace, limit/128)
-		o.Stale = min(o.Stale, limit/2)
+// history-max-age shortens the archiver's delays. From its cutoff, a sixteenth of the limit is left
+// for a pass, the grace time and another pass.
+func (a *Archiver) interval() time.Duration {
+	return max(a.atMost(a.o.Interval, 64), min(a.o.Interval, 10*time.Millisecond))
+}
+func (a *Archiver) grace() time.Duration { return a.atMost(a.o.Grace, 128) }
+func (a *Archiver) stale() time.Duration { return a.atMost(a.o.Stale, 2) }
+
+// atMost shortens a delay to one of so many parts of history-max-age.
+func (a *Archiver) atMost(delay, parts time.Duration) time.Duration {
+	if a.age.Limit == 0 {
+		return delay
 	}
+	return min(delay, time.Duration(a.age.Limit)/parts)
 }
 
 // firstMS returns the time of a segment's first frame. An older kevy has not recorded that time.
@@ -91,15 +98,15 @@ func (m *manifest) agedHistories(own *history, ms, nowMS int64) (aged []*history
 // limitAge removes what history-max-age does not allow, from all histories of this store. The
 // directory takes the snapshots that this needs. What has to stay shows as Status.Overdue.
 func (a *Archiver) limitAge(ctx context.Context) error {
-	if a.o.MaxAge == 0 {
+	if a.age.Limit == 0 {
 		return nil
 	}
 	now := a.src.Now()
-	cutoff := a.o.MaxAge.CutoffMS(now)
+	cutoff := a.age.Limit.CutoffMS(now)
 	for _, h := range a.man.agedHistories(a.own, cutoff, now) {
 		// The server of a history that is in use would send it again in each pass.
 		isOwn, endMS := h.ID == a.own.ID, a.man.endMS(h, now)
-		inUse := now-endMS <= min(silence.Milliseconds(), a.o.MaxAge.StepMS())
+		inUse := now-endMS <= min(silence.Milliseconds(), a.age.Limit.StepMS())
 		point, _ := h.afterAged(cutoff)
 		n := h.horizon(point)
 		if (isOwn && n < 0) || (!isOwn && inUse) {
@@ -113,6 +120,14 @@ func (a *Archiver) limitAge(ctx context.Context) error {
 			if n < 0 || len(h.from(n).objects()) == len(h.objects()) {
 				continue
 			}
+		}
+
+		horizonMS := endMS
+		if n >= 0 {
+			horizonMS = h.Sets[n].TimeMS
+		}
+		if a.age.Spares(horizonMS, now) {
+			continue
 		}
 
 		err := a.shorten(ctx, removal.MaxAge, func(m *manifest) *manifest {
@@ -134,4 +149,22 @@ func (a *Archiver) limitAge(ctx context.Context) error {
 func (m *manifest) isOverdue(own *history, limit removal.AgeLimit, nowMS int64) bool {
 	undeleted := func(r retired) bool { return nowMS-r.AtMS > time.Duration(limit).Milliseconds()/16 }
 	return m.agedHistories(own, limit.OverdueMS(nowMS), nowMS) != nil || slices.ContainsFunc(m.Retired, undeleted)
+}
+
+// Retained describes the archived sets of this store, with the empty store before them. Until the
+// manifest has been read, all history since bornMS counts as one segment.
+func (s *Status) Retained(bornMS int64) retention.Sets {
+	first := retention.Set{OldestMS: bornMS}
+	first.Reachable = true
+	if s.own == nil {
+		return retention.Sets{first}
+	}
+	first.Reachable, first.OldestMS = s.own.fromFirstFrame(), s.own.oldestFrom(make([]log.Cursor, len(s.own.Shards)))
+	return slices.Insert(s.own.retained(), 0, first)
+}
+
+// Remembers reports whether the archive may have something that history-max-age forbids, or that
+// lies before a forgotten point. The point may be nil, and so may s.
+func (s *Status) Remembers(before []log.Cursor) bool {
+	return s != nil && (s.Overdue || (before != nil && !log.AtOrAfter(s.Forgotten, before)))
 }

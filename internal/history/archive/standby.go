@@ -61,20 +61,23 @@ func (a *Archiver) nodeStandsBy(now *history, changed bool) bool {
 	return !leads
 }
 
-// watchRole begins a pass whenever the server becomes a primary, or gets a new directory with a
-// full copy, until ctx ends.
+// watchRole begins a pass whenever the server becomes a primary, gets a new directory with a full
+// copy, or another history-max-age, until ctx ends.
 func (a *Archiver) watchRole(ctx context.Context) {
 	isPrimary, poll := a.isSolePrimary, rolePoll
 	if a.src.Leads != nil {
 		isPrimary, poll = a.src.Leads, leadPoll
 	}
 	was, dir := a.isSolePrimary(), a.src.Dir(nil)
+	age := a.o.MaxAge()
 	for ctx.Err() == nil {
+		newAge := a.o.MaxAge()
 		is, newDir := isPrimary(), a.src.Dir(nil)
-		if (is && !was) || newDir != dir {
+		if (is && !was) || newDir != dir || newAge != age {
 			a.hurry()
 		}
 		was, dir = is, newDir
+		age = newAge
 		_ = retry.Sleep(ctx, poll) // the loop ends with ctx
 	}
 }

@@ -85,8 +85,8 @@ func (a *Archiver) Status() Status {
 	}
 	s.State, s.Cause = v.state, v.cause
 	s.nowMS = a.src.Now()
-	if a.o.MaxAge > 0 {
-		s.Overdue = s.man == nil || (s.own != nil && s.man.isOverdue(s.own, a.o.MaxAge, s.nowMS))
+	if limit := a.o.MaxAge().Limit; limit > 0 {
+		s.Overdue = s.man == nil || (s.own != nil && s.man.isOverdue(s.own, limit, s.nowMS))
 	}
 
 	// The lag is computed now and not by a pass, so that it grows while passes fail or hang.

@@ -90,7 +90,7 @@ func (a *Archiver) uploadLogsIfDue(ctx context.Context) error {
 	return a.uploadLogs(ctx)
 }
 
-func (a *Archiver) logsDue() bool { return time.Since(a.logsAt) >= a.o.Interval }
+func (a *Archiver) logsDue() bool { return time.Since(a.logsAt) >= a.interval() }
 
 // upToDate reports whether the archive has all frames.
 func (a *Archiver) upToDate() bool {
@@ -410,7 +410,7 @@ func (a *Archiver) upload(ctx context.Context, id int, plain string, src io.Read
 	// Only a young leftover is reused. Another server's sweep could delete an older one before the
 	// manifest names it.
 	if x, ok := a.orphans[plain]; ok && x.size == size && x.from.history == id &&
-		a.src.Now()-x.from.ms < a.o.Stale.Milliseconds()/2 {
+		a.src.Now()-x.from.ms < a.stale().Milliseconds()/2 {
 		delete(a.orphans, plain)
 		if n, got, err := sumObject(ctx, a.o.Store, x.name); err == nil && n == size && got == crc {
 			o.Name = x.name

@@ -38,6 +38,8 @@ type Sample struct {
 	Archive  *archive.Status // nil without an archive
 	Audit    selfaudit.Status
 
+	ForgetPending int // places that may still have erased values
+
 	Clients, BlockedClients, MaxClients   int64
 	MemoryUsed, MaxMemory, MemoryResident int64 // bytes
 	EvictedKeys                           uint64

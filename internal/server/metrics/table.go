@@ -139,15 +139,15 @@ var diskGroup = group{title: "Disk space and history", metrics: []metric{
 		"or 0 if no history is kept.", historyAge),
 	flag("history_shortened", "1 while history is shorter than configured, because of its size limit or disk space.",
 		func(x *Sample) bool { return x.Engine.Save.Space.LacksHistory() }),
+	gauge("history_max_bytes", "The limit on the size of history.",
+		func(x *Sample) int64 { return x.Engine.Save.Space.HistoryMost }),
+	gauge("history_needed_bytes", "The limit that history-keep-time would need at the recent rate of writes.",
+		func(x *Sample) int64 { return x.Engine.Save.Space.HistoryNeeded }),
+	gauge("forget_pending", "Places that may still have values which PAST.FORGET or history-max-age must erase.",
+		func(x *Sample) int { return x.ForgetPending }),
 }}
 
-func historyAge(x *Sample) float64 {
-	since := x.Engine.Save.Space.HistoryFromMS
-	if since == 0 {
-		return 0
-	}
-	return seconds(max(0, x.Now.UnixMilli()-since))
-}
+func historyAge(x *Sample) float64 { return x.Engine.Save.Space.Reach(x.Now.UnixMilli()).Seconds() }
 
 var archiveGroup = group{
 	title: "Archive (continuous backup)", note: "Only with `archive-url`.",

@@ -1,6 +1,9 @@
 package kept
 
 import (
+	"os"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -42,10 +45,7 @@ func TestMaxAge(t *testing.T) {
 	server.write("newest")
 
 	for _, place := range places {
-		wait.NoComplaint(t, "the value is gone", func() string {
-			time.Sleep(100 * time.Millisecond)
-			return strings.Join(traces.Find(t, vfs.OS(), place, secret), " ")
-		})
+		gone(t, place, secret)
 		t.Logf("%s: gone after %v, of at most %v", place, time.Since(deleted), limit*5/4)
 	}
 	server.do("CONFIG", "SET", "history-max-age", "1h") // the restores may take their time
@@ -73,14 +73,87 @@ func TestMaxAgeInGroup(t *testing.T) {
 
 	absent.Start()
 	for _, n := range g.Nodes {
-		wait.NoComplaint(t, "the value is gone", func() string {
-			time.Sleep(100 * time.Millisecond)
-			return strings.Join(traces.Find(t, vfs.OS(), n.Dir, secret), " ")
-		})
+		gone(t, n.Dir, secret)
 	}
 	primary = g.WaitInSync()
 	wait.For(t, "nothing is pending", func() bool { return primary.Info("forget_pending") == "none" })
 	if got := primary.Must("GET", "b").Text(); got != "stays" {
 		t.Errorf("the other key is %q", got)
 	}
+}
+
+// gone waits until no file of a place has a text.
+func gone(t *testing.T, place, text string) {
+	t.Helper()
+	wait.NoComplaint(t, "the value is gone", func() string {
+		time.Sleep(100 * time.Millisecond)
+		return strings.Join(traces.Find(t, vfs.OS(), place, text), " ")
+	})
+}
+
+// The store is older than the limit, and has one segment. The limit would take all of its history.
+func TestMaxAgeOnAnOlderStore(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	archive := t.TempDir()
+	server := start(t, "--archive-url", "file://"+archive, "--archive-interval", "100ms")
+	server.write("secret-of-ada")
+	server.write("newer")
+	wait.For(t, "the archive has the value", func() bool { return traces.Find(t, vfs.OS(), archive, "of-ada") != nil })
+	time.Sleep(3 * time.Second)
+
+	said := wire.Text(t, server.conn, "CONFIG", "SET", "history-max-age", "2s")
+	accept := regexp.MustCompile(`directory would lose.*archive would lose.* send (CONFIG SET .*), and`)
+	if !accept.MatchString(said) || server.info("history_max_age") != "0" {
+		t.Fatalf("CONFIG SET: %s", said)
+	}
+	server.do(strings.Fields(accept.FindStringSubmatch(said)[1])...)
+	server.do("CONFIG", "SET", "history-keep-time", "24h", "archive-keep-time", "0")
+	gone(t, server.Dir, "of-ada")
+	gone(t, archive, "of-ada")
+	server.wantInfo("forget_pending", "none")
+}
+
+// Only the replica writes an archive, and only the primary has the limit.
+func TestMaxAgeReachesAReplicasArchive(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	archive := t.TempDir()
+	server := start(t, "--history-max-age", "3s")
+	replica := start(t, append(server.asPrimary(), "--archive-url", "file://"+archive, "--archive-interval", "100ms")...)
+	server.write("secret-of-ada")
+	wait.For(t, "the archive has the value", func() bool { return traces.Find(t, vfs.OS(), archive, "of-ada") != nil })
+
+	replica.wantInfo("history_max_age", "3")
+
+	// While the archive can't be reached, both servers say so.
+	blocked := filepath.Join(t.TempDir(), "file")
+	must(t, os.WriteFile(blocked, nil, 0o600))
+	replica.do("CONFIG", "SET", "archive-url", "file://"+blocked+"/archive")
+	server.write("newer")
+	if got := replica.info("forget_pending"); !strings.Contains(got, "archive") {
+		t.Fatalf("pending on the replica: %q", got)
+	}
+	server.wantInfo("forget_pending", "replica="+replica.Addr)
+
+	replica.do("CONFIG", "SET", "archive-url", "file://"+archive)
+	gone(t, archive, "of-ada")
+	server.wantInfo("forget_pending", "none")
+}
+
+func TestMaxAgeOutlastsAFailover(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	server, replica := start(t), start(t)
+	replica.follow(server)
+	server.do("CONFIG", "SET", "history-max-age", "1h")
+	replica.wantInfo("history_max_age", "3600")
+	replica.do("REPLICAOF", "NO", "ONE")
+	if got := replica.info("history_max_age"); got != "3600" {
+		t.Fatalf("the new primary has the limit %s", got)
+	}
+	replica.wantLog("end it with CONFIG SET history-max-age 0")
+	replica.do("CONFIG", "SET", "history-max-age", "0")
+	replica.wantInfo("history_max_age", "0")
+	replica.wantLog("history-max-age has ended")
 }

@@ -71,7 +71,7 @@ func TestSizing(t *testing.T) {
 			raw, sealed, snapshot := load.measure(t)
 			want := []float64{raw, sealed, snapshot}
 			for _, rate := range []float64{100, 1000, 10_000} {
-				want = append(want, hoursOfHistory(rate, raw, sealed))
+				want = append(want, hoursOfHistory(rate, sealed))
 			}
 			t.Logf("| %s | %.1f", load.name, want)
 
@@ -95,12 +95,8 @@ func TestSizing(t *testing.T) {
 	}
 }
 
-// hoursOfHistory returns how many hours of log fit into 10 GB. The newest ten minutes are not
-// compressed yet.
-func hoursOfHistory(rate, raw, sealed float64) float64 {
-	const size, uncompressed = 10 << 30, 600
-	return (uncompressed + (size-uncompressed*rate*raw)/(rate*sealed)) / 3600
-}
+// hoursOfHistory returns how many hours of compressed log fit into 10 GB.
+func hoursOfHistory(rate, sealed float64) float64 { return (10 << 30) / (rate * sealed) / 3600 }
 
 // measure writes to random ones of a million keys. It returns the bytes of a write in the log
 // before and after compression, and those of a key in a snapshot.

@@ -48,7 +48,8 @@ export async function load(bars) {
   const { range } = view;
   const plain = fields(await ask(['PAST.INFO']));
   const now = plain.get('time');
-  const windows = plain.get('windows');
+  // A moment is a window without a length. It has no changes to show or to undo.
+  const windows = plain.get('windows').filter(([first, last], i, all) => last > first || i === all.length - 1);
   const oldest = Math.min(now - 60000, ...windows.map((w) => w[0]));
   const from = range.from ?? (range.minutes ? now - range.minutes * 60000 : oldest);
   const to = range.to ?? now;

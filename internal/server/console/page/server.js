@@ -31,6 +31,13 @@ function archive(info) {
   return [`${behind}, ${size(info.get('archive_bytes'))}${bad ? `. ${show(info.get('archive_error'))}` : ''}`, bad ? 'bad' : ''];
 }
 
+function reach(info) {
+  if (!Number(info.get('history_since'))) return ['none', ''];
+  const [needed, limit] = [info.get('history_needed_bytes'), info.get('history_max_bytes')];
+  const text = `${info.get('history_hours')} hours. The keep time needs ${size(needed)}, and the limit is ${size(limit)}`;
+  return [text, info.get('history_shortened_by') === 'size' ? 'bad' : ''];
+}
+
 function hitRate(info) {
   const hits = Number(info.get('keyspace_hits'));
   const reads = hits + Number(info.get('keyspace_misses'));
@@ -48,6 +55,7 @@ function overview(info) {
     ['Memory limit', limit ? size(limit) : 'none'],
     ['Evicted', count(Number(info.get('evicted_keys')), 'key')],
     ['Log on disk', `${size(info.get('log_bytes'))}, ${size(info.get('disk_free'))} free`],
+    ['History', ...reach(info)],
     ['Archive', ...archive(info)],
   ]);
 }

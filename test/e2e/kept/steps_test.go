@@ -1,0 +1,131 @@
+package kept
+
+import (
+	"crypto/rand"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wire"
+)
+
+// fill writes n values of a size to 16 keys of a cache. The values don't compress.
+func (n *node) fill(writes, size int) {
+	value := make([]byte, size)
+	for i := range writes {
+		_, _ = rand.Read(value) // never fails
+		n.do("SET", "cache:"+strconv.Itoa(i%16), string(value))
+	}
+}
+
+func (n *node) number(name string) int64 {
+	n.t.Helper()
+	v, err := strconv.ParseInt(n.info(name), 10, 64)
+	must(n.t, err)
+	return v
+}
+
+// TestHistoryShrinksInSteps writes five times the limit. The feed's window is small, so the log on
+// disk is that of the history.
+func TestHistoryShrinksInSteps(t *testing.T) {
+	tier.Long(t)
+	const size, looks = 64 << 10, 128 // looks for each limit
+	limit := int64(64 << 20)
+	if tier.InFull(t) {
+		limit = 1 << 30
+	}
+	server := start(t, "--history-max-size", strconv.FormatInt(limit, 10), "--feed-buffer-size", "1mb")
+	last, least, most := int64(0), limit, 0.0
+	for range 5 * looks {
+		server.fill(int(limit/looks/size), size)
+
+		// On a busy machine, the writer must not outrun a snapshot that gets no CPU time.
+		server.wantInfo("aof_rewrite_in_progress", "0")
+		now := server.number("log_bytes")
+		if now < last-limit/looks {
+			least, most = min(least, now), max(most, float64(last-now)/float64(last))
+		}
+		if last = now; now > limit*5/4 || least < limit/2 || most > 0.25 {
+			t.Fatalf("the log has %d bytes; the largest removal took %.2f", now, most)
+		}
+	}
+	t.Logf("limit %d: at least %d bytes of log were left, and the largest removal took %.2f", limit, least, most)
+	server.wantInfo("history_shortened_by", "size")
+}
+
+// A busy cache pushes the log of other keys out. An older state of these keys still comes back.
+func TestMoments(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	server := start(t, "--history-max-size", "1mb", "--feed-buffer-size", "1kb", "--log-segment-size", "1mb")
+	old := server.write("old")
+	server.save()
+	between := server.write("newer")
+	for range 30 {
+		server.fill(200, 1000)
+		server.save()
+	}
+	moment, _, _ := strings.Cut(server.info("history_moments"), ",")
+	if moment == "" || server.number("history_needed_bytes") < 6<<20 {
+		t.Fatalf("no moment, or too small a size:\n%s", server.do("INFO", "disk"))
+	}
+	server.wantLog(`shorter time than asked for.* history_needed_bytes=\d`)
+
+	var err error
+	old.at, err = time.Parse(time.RFC3339, moment)
+	must(t, err)
+	old.check(t, server.Dir)
+	if got := server.do("PAST.AT", moment, "GET", "a"); got != "old" {
+		t.Errorf("PAST.AT: %s", got)
+	}
+	server.do("PAST.DIFF", moment, "latest")
+	if _, out, errs := proc.Run(t, "diff", server.Dir+"@"+moment, server.Dir+"@latest"); !strings.Contains(out, "newer") {
+		t.Errorf("kevy diff: %s%s", out, errs)
+	}
+	if ok, said := between.restores(t, server.Dir); ok || !strings.Contains(said, "nearest states are those of "+moment) {
+		t.Errorf("a time after the moment: %s", said)
+	}
+
+	// The undo's advice is followed, without its DRYRUN.
+	for _, args := range [][]string{{moment, "KEY", "a"}, {between.ms(), "PREFIX", "b"}, {between.ms()}} {
+		said := wire.Text(t, server.conn, append([]string{"PAST.UNDO", "SINCE"}, args...)...)
+		restore := regexp.MustCompile(`(PAST.RESTORE .*) DRYRUN`).FindStringSubmatch(said)
+		if restore == nil {
+			t.Fatalf("undo %v: %s", args, said)
+		}
+		server.do(strings.Split(strings.ReplaceAll(restore[1], "'", ""), " ")...)
+	}
+	if got := server.values(); got != old.values {
+		t.Errorf("after the restores: %s", got)
+	}
+	if code, out, errs := proc.Run(t, "verify", server.Dir); code != 0 {
+		t.Errorf("kevy verify: %s%s", out, errs)
+	}
+
+	server.do("PAST.FORGET", "BEFORE", "latest")
+	if ok, _ := old.restores(t, server.Dir); ok || server.info("history_moments") != "" {
+		t.Error("the moment outlasts PAST.FORGET")
+	}
+}
+
+// The oldest segment has frames from before the oldest snapshot.
+func TestLogShowsTheOldestFlush(t *testing.T) {
+	tier.Long(t)
+	t.Parallel()
+	server := start(t, "--history-keep-time", "0")
+	server.write("first")
+	server.do("FLUSHALL")
+	for _, line := range []string{"SET other 1", "SELECT 1", "SET k v", "FLUSHDB"} {
+		server.do(strings.Fields(line)...)
+	}
+	server.save()
+	r, err := server.conn.Must("PAST.LOG", "k")
+	must(t, err)
+	if len(r.Elems) != 2 || !strings.Contains(r.Elems[0].String(), "FLUSHDB") {
+		t.Errorf("PAST.LOG k: %s", r.String())
+	}
+}
