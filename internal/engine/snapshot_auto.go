@@ -257,7 +257,8 @@ func (c *checkpointer) due() (kind SaveKind, ok bool) {
 		enough *= historyGrowth
 	}
 	large := grown > 0 && s.BaseBytes+grown > p.GrowthMin && float64(grown) >= enough
-	if p.GrowthPercent > 0 && (large || c.e.generationsSince() > many || c.steps.isDue(c.e.Dir())) {
+	step := grown > 0 && c.steps.isDue(c.e.Dir())
+	if p.GrowthPercent > 0 && (large || step || c.e.generationsSince() > many) {
 		return RewriteLog, true
 	}
 	return 0, false
