@@ -9,13 +9,14 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/safefile"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 )
 
 // A start after a clean stop leaves no trace in the log. So the server lists its starts in a file
 // of the data directory, for PAST.INFO and the console. The file has one time on each line, oldest
 // first. Nothing else depends on it, so it may be missing or damaged.
 const (
-	startsFile = "STARTS"
+	startsFile = sidefile.Starts
 	mostStarts = 1000
 )
 

@@ -1,20 +1,14 @@
 package engine
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"path"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
-)
-
-const (
-	// forgottenFile has a forgetRecord as JSON, and a line with the checksum.
-	forgottenFile = "FORGOTTEN"
-	maxForgotten  = 64 << 10
 )
 
 // forgetRecord is the newest request to forget. It stays after the directory has finished, because
@@ -30,26 +24,23 @@ type forgetRecord struct {
 
 // readForgetRecord reads the file FORGOTTEN. Without the file it returns the zero record.
 func (e *Engine) readForgetRecord() (r forgetRecord, err error) {
-	name := path.Join(e.Dir().Path(), forgottenFile)
-	b, err := vfs.ReadFile(e.fs, name, maxForgotten)
-	if errors.Is(err, fs.ErrNotExist) {
+	r, err = sidefile.Read[forgetRecord](e.fs, e.Dir().Path(), sidefile.Forgotten)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
 		return r, nil
-	}
-	if err != nil {
-		return r, fmt.Errorf("%s: %w", name, err)
-	}
-	if text, ok := vfs.CutChecksum(b); !ok || json.Unmarshal(text, &r) != nil || len(r.Before) != len(e.shards) {
+	case errors.Is(err, vfs.ErrBadRecord), err == nil && len(r.Before) != len(e.shards):
+		name := path.Join(e.Dir().Path(), sidefile.Forgotten)
 		return forgetRecord{}, fmt.Errorf("%s is damaged: run PAST.FORGET again", name)
 	}
-	return r, nil
+	return r, err
 }
 
 // writeForgetRecord replaces the file FORGOTTEN. A crash leaves the old or the new record. A
 // record without a point removes the file.
 func (e *Engine) writeForgetRecord(r forgetRecord) error {
-	name := path.Join(e.Dir().Path(), forgottenFile)
+	name := path.Join(e.Dir().Path(), sidefile.Forgotten)
 	if r.Before == nil {
 		return errors.Join(vfs.RemoveIfThere(e.fs, name), e.fs.SyncDir(e.Dir().Path()))
 	}
-	return vfs.ReplaceRecord(e.fs, name, r)
+	return sidefile.Write(e.fs, e.Dir().Path(), sidefile.Forgotten, r)
 }

@@ -12,14 +12,11 @@ import (
 	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 )
 
-const (
-	// retentionFile has a Retention as JSON, and a line with the checksum.
-	retentionFile = "RETENTION"
-	// keepFound is how long history stays that was found without that file.
-	keepFound = 24 * time.Hour
-)
+// keepFound is how long history stays that was found without the file RETENTION.
+const keepFound = 24 * time.Hour
 
 // Retention is how much history a directory keeps. The directory stores it, so that a tool or a
 // program that does not know the server's settings removes nothing that the server would keep.
@@ -52,7 +49,7 @@ type Chosen struct {
 // ReadRetention returns the Retention that a directory has stored. ok is false if there is none, or
 // if its file is damaged.
 func ReadRetention(fsys vfs.FS, dir string) (r Retention, ok bool, err error) {
-	r, err = vfs.ReadRecord[Retention](fsys, path.Join(dir, retentionFile))
+	r, err = sidefile.Read[Retention](fsys, dir, sidefile.Retention)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, vfs.ErrBadRecord) {
 		return Retention{}, false, nil
 	}
@@ -104,6 +101,9 @@ func (s *storedRetention) load(created bool) (err error) {
 	}
 	if s.wanted, s.saved, err = ReadRetention(e.fs, e.Dir().Path()); err != nil {
 		return err
+	}
+	if file := path.Join(e.Dir().Path(), sidefile.Retention); !s.saved && vfs.HasRecord(e.fs, file) {
+		e.logger.Warn("the stored retention is damaged: check history-keep-time and history-max-size", "file", file)
 	}
 	if s.saved || created || e.opt.Chosen == nil {
 		return nil
@@ -176,7 +176,7 @@ func (s *storedRetention) save() {
 	if s.saved || e.opt.Chosen == nil || !e.changesFiles() || e.standby.Load() {
 		return
 	}
-	err := vfs.ReplaceRecord(e.fs, path.Join(e.Dir().Path(), retentionFile), s.wanted)
+	err := sidefile.Write(e.fs, e.Dir().Path(), sidefile.Retention, s.wanted)
 	if s.saved = err == nil; !s.saved {
 		e.logger.Warn("the retention can't be stored in the data directory yet", "error", err)
 	}

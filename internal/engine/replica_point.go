@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -30,7 +31,7 @@ import (
 // or none. A store with one shard needs no file, because every position in its log is a consistent
 // point.
 const (
-	pointName    = "CUT"
+	pointName    = sidefile.Cut
 	pointVersion = 1
 	pointHeader  = 8
 	pointEach    = 16

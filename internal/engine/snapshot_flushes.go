@@ -3,21 +3,17 @@ package engine
 import (
 	"errors"
 	"io/fs"
-	"path"
 	"slices"
 	"sync"
 
 	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log/effect"
 )
 
-// flushesFile has a flushRecord. Without the file, history has its usual bound.
-const flushesFile = "FLUSHES"
-
-// flushRecord lists the flushes before the newest snapshot set.
+// flushRecord is the file FLUSHES. It lists the flushes before the newest snapshot set.
 type flushRecord struct {
-	Version int               `json:"version"`
 	Flushes []retention.Flush `json:"flushes"`
 }
 
@@ -87,8 +83,7 @@ func (f *flushBases) holds(e *Engine, in *retention.Input) (holds []retention.Ho
 	// A start finds a flush after the newest set in the log, so that one needs no file. After an
 	// error the next call tries again.
 	older := slices.DeleteFunc(slices.Clone(f.all), func(x retention.Flush) bool { return x.BaseMS == newest })
-	name := path.Join(e.Dir().Path(), flushesFile)
-	if !slices.Equal(older, f.saved) && vfs.ReplaceRecord(e.fs, name, flushRecord{2, older}) == nil {
+	if !slices.Equal(older, f.saved) && sidefile.Write(e.fs, e.Dir().Path(), sidefile.Flushes, flushRecord{older}) == nil {
 		f.saved = older
 	}
 	return holds
@@ -96,14 +91,13 @@ func (f *flushBases) holds(e *Engine, in *retention.Input) (holds []retention.Ho
 
 // readFlushes reads the file FLUSHES.
 func readFlushes(e *Engine, in *retention.Input) (flushes []retention.Flush) {
-	name := path.Join(e.Dir().Path(), flushesFile)
-	r, err := vfs.ReadRecord[flushRecord](e.fs, name)
+	r, err := sidefile.Read[flushRecord](e.fs, e.Dir().Path(), sidefile.Flushes)
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		return r.Flushes
 	}
 
 	// Version 1 is a list of the bases' times. Each flush was before the next set.
-	bases, oldErr := vfs.ReadRecord[[]int64](e.fs, name)
+	bases, oldErr := sidefile.Read[[]int64](e.fs, e.Dir().Path(), sidefile.Flushes)
 	if oldErr != nil {
 		e.logger.Warn("the states before earlier flushes are no longer exempt from history-max-size", "error", err)
 	}

@@ -114,3 +114,28 @@ func randomText(seed byte, n int) string {
 	rand.NewChaCha8([32]byte{seed}).Read(value)
 	return hex.EncodeToString(value)
 }
+
+// Version 1 of the file FLUSHES has only the times of the sets before flushes.
+func TestFlushesOfVersion1(t *testing.T) {
+	fs, clock := smallShare{vfs.NewMem()}, &gate.Clock{MS: 1_800_000_000_000}
+	policy := engine.SnapshotPolicy{History: time.Hour, Keep: 2}
+	s := keeping(t, fs, clock, policy, nil)
+	for range 2 {
+		s.Do("INCR n")
+		clock.Advance(1000)
+		noError(t, s.E.Save())
+	}
+	s.Close()
+	baseMS := clock.Now() - 1000
+	noError(t, vfs.WriteRecord(fs, gate.Dir+"/FLUSHES", []int64{baseMS}))
+
+	s = keeping(t, fs, clock, policy, nil)
+	for i := range byte(4) {
+		s.Do("SET a " + randomText(i, 200<<10))
+		clock.Advance(1000)
+		noError(t, s.E.Save())
+	}
+	if since := s.E.SaveStatus().Space.HistoryFromMS; since != baseMS {
+		t.Errorf("history begins %d ms after the set before the flush", since-baseMS)
+	}
+}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -174,7 +175,7 @@ func (e *Engine) noteNeed(parts []PrimaryFrames, err error) {
 
 const (
 	// ballastName is the file in the data directory that holds a node's reserve. It has no content.
-	ballastName = "RESERVE"
+	ballastName = sidefile.Reserve
 	// fileSlack is disk space for small files, such as the manifest and the node's identity.
 	fileSlack = 256 << 10
 	// ballastPause is how long a node does without its reserve after the disk has refused it.

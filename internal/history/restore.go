@@ -12,6 +12,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -62,6 +63,8 @@ type Restored struct {
 	// For a point before a command: the command line that was found, and its time.
 	Before   string `json:"-"`
 	BeforeMS int64  `json:"-"`
+
+	cutover *sidefile.FollowedRedis // keeps a forgotten replicaof from replacing the restored keys
 }
 
 // Restore makes a new data directory with the state that another one had at a point. The new
@@ -139,7 +142,7 @@ func (o *RestoreOptions) read() (r *Restored, b *Built, err error) {
 
 // readFrom is read for an open history.
 func (o *RestoreOptions) readFrom(h *History) (r *Restored, b *Built, err error) {
-	r = &Restored{To: o.To, DryRun: o.DryRun}
+	r = &Restored{To: o.To, DryRun: o.DryRun, cutover: sidefile.Cutover(h.fs, h.dir.Path(), h.dir.Follower())}
 	if o.DryRun {
 		all := len(o.Prefix) == 0 && o.DB == nil && h.slots == nil
 		if r.Plan, err = h.Plan(o.Point, o.Meter); err == nil && all && !o.KeepExpired {
@@ -228,6 +231,11 @@ func (o *RestoreOptions) write(dir string, r *Restored, b *Built) (err error) {
 	o.Meter.Begin("writing", 0)
 	if r.New, err = o.create(dir, b); err != nil {
 		return err
+	}
+	if r.cutover != nil {
+		if err := sidefile.Write(o.FS, dir, sidefile.Followed, r.cutover); err != nil {
+			return err
+		}
 	}
 	return CheckCopy(o.FS, dir, r.Keys, r.Digest, o.Meter)
 }

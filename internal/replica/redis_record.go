@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
 )
 
 const (
 	// streamsFile is the name of the file with the streams of Redis replicas.
-	streamsFile = "STREAMS"
+	streamsFile = sidefile.Streams
 	maxStreams  = 64 << 20
 	// recordedMarks is about how many marks of a stream are written to the file. A replica that was
 	// connected at a clean stop lacks little.

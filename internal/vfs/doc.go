@@ -3,7 +3,8 @@
 //
 // The packages in this folder:
 //
-//	removal  is the one gate for deleting history
-//	tree     keeps the directories of a file system in memory
-//	vfstest  tests what every implementation of FS must do
+//	removal   is the one gate for deleting history
+//	sidefile  lists, reads and writes the small files of a data directory
+//	tree      keeps the directories of a file system in memory
+//	vfstest   tests what every implementation of FS must do
 package vfs

@@ -19,13 +19,13 @@ import (
 
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
 
 const (
 	folder     = "former"
-	recordFile = "FORMER"
 	nameLayout = "2006-01-02T15-04-05.000Z" // some file systems allow no colon
 )
 
@@ -61,7 +61,7 @@ func List(fsys vfs.FS, data string) (list []Former, err error) {
 			continue
 		}
 		dir := path.Join(data, folder, name)
-		f, err := vfs.ReadRecord[Former](fsys, path.Join(dir, recordFile))
+		f, err := sidefile.Read[Former](fsys, dir, sidefile.Former)
 		if err != nil {
 			f = Former{Reason: removal.Copy, ToMS: at.UnixMilli()}
 		}
@@ -136,7 +136,7 @@ func linkFolder(fsys vfs.FS, from, to string) error {
 // Save measures the directory and writes its record.
 func (f *Former) Save(fsys vfs.FS) error {
 	f.Bytes = sizeOf(fsys, f.Path)
-	return vfs.ReplaceRecord(fsys, path.Join(f.Path, recordFile), f)
+	return sidefile.Write(fsys, f.Path, sidefile.Former, f)
 }
 
 // sizeOf returns the bytes of a file or a folder. What can't be read does not count.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"path"
 	"sync"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -383,6 +385,10 @@ func (a *Archiver) refresh(ctx context.Context) (changed bool, err error) {
 // that h no longer uses. Other histories stay as they are in the newest manifest. If another writer
 // has changed this history, publish returns errMoved.
 func (a *Archiver) publish(ctx context.Context, h *history, gone []object) error {
+	// A promoted replica lacks the file, and leaves what its primary has recorded.
+	if dir := a.dir.Path(); vfs.HasRecord(a.src.FS, path.Join(dir, sidefile.Followed)) {
+		h.Cutover = sidefile.Cutover(a.src.FS, dir, a.dir.Follower())
+	}
 	return a.change(ctx, func(m *manifest) *manifest {
 		h.Writer = a.o.Writer
 		next := a.place(m, h)

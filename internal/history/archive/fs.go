@@ -2,6 +2,7 @@ package archive
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -125,6 +127,13 @@ func (f *FS) show(h *history) error {
 		return err
 	}
 	f.add("MANIFEST", &entry{bytes: doc, size: int64(len(doc)), ms: h.CutMS})
+	if h.Cutover != nil {
+		if doc, err = json.Marshal(h.Cutover); err != nil {
+			return err
+		}
+		doc = vfs.AddChecksum(append(doc, '\n'))
+		f.add(sidefile.Followed, &entry{bytes: doc, size: int64(len(doc)), ms: h.CutMS})
+	}
 	for i := range h.Shards {
 		for j := range h.Shards[i].Segments {
 			f.addSegment(i, &h.Shards[i].Segments[j], h.CutMS)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/dataformat"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -30,6 +31,8 @@ type history struct {
 	Deferred  *deferredForget `json:"deferred_forget,omitempty"`
 	Activity  *activity       `json:"activity,omitempty"`
 	Aside     *aside          `json:"aside,omitempty"` // nil for a current history, and after an older kevy has written
+	// Cutover names the Redis whose place the store has taken, or is nil. It is never changed in place.
+	Cutover *sidefile.FollowedRedis `json:"cutover,omitempty"`
 }
 
 // contents says what the frames and sets of a history may have. It decides the version of the

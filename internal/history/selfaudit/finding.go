@@ -6,11 +6,12 @@ import (
 	"path"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
 )
 
 const (
-	findingFile    = "AUDIT"
+	findingFile    = sidefile.Audit
 	findingVersion = 1
 )
 

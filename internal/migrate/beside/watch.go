@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"net"
-	"path"
 	"path/filepath"
 	"sync"
 	"time"
@@ -15,11 +14,12 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 )
 
 // primaryFile is the file in a data directory that names the current primary. Sentinel stores a new
 // primary with CONFIG REWRITE, but kevy follow has its URL on the command line.
-const primaryFile = "FOLLOW"
+const primaryFile = sidefile.Follow
 
 // primaryRecord is the content of primaryFile.
 type primaryRecord struct {
@@ -30,7 +30,7 @@ type primaryRecord struct {
 // CurrentPrimary returns the server that a directory followed last, if kevy follow was started with
 // the same address then. Otherwise it returns named.
 func CurrentPrimary(dir string, named config.HostPort, logger *slog.Logger) config.HostPort {
-	r, err := vfs.ReadRecord[primaryRecord](vfs.OS(), path.Join(filepath.ToSlash(dir), primaryFile))
+	r, err := sidefile.Read[primaryRecord](vfs.OS(), filepath.ToSlash(dir), primaryFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		logger.Warn("can't read which primary kevy followed last, so it follows that of the URL", "error", err)
 	}
@@ -76,8 +76,8 @@ func (w *watcher) record(primary config.HostPort) {
 	if primary == w.recorded {
 		return
 	}
-	name := path.Join(filepath.ToSlash(w.cfg.Dir), primaryFile)
-	err := vfs.ReplaceRecord(vfs.OS(), name, primaryRecord{Named: w.cfg.Follow, Current: primary})
+	dir := filepath.ToSlash(w.cfg.Dir)
+	err := sidefile.Write(vfs.OS(), dir, primaryFile, primaryRecord{Named: w.cfg.Follow, Current: primary})
 	if err == nil {
 		w.recorded = primary
 	} else if !w.warned {

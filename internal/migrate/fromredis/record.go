@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -12,7 +13,7 @@ import (
 // Redis primary's stream the logs have reached. The file is removed before anything is appended to
 // the logs. So it is valid only while the logs end where it says.
 const (
-	recordFile = "SOURCE"
+	recordFile = sidefile.Source
 	maxRecord  = 64 << 10
 )
 

@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
-	"path"
 	"slices"
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -113,7 +113,7 @@ func (m *KeyMark) parse(value []byte) bool {
 func (r *Replica) Advanced() <-chan struct{} { return r.advanced }
 
 // undosFile is the file in a data directory that has an undoTimes.
-const undosFile = "UNDOS"
+const undosFile = sidefile.Undos
 
 // undoTimes has when undos began to write into Redis, in unix ms.
 type undoTimes struct {
@@ -144,8 +144,8 @@ func (r *Replica) doubtUndos() error {
 func (r *Replica) updateUndos(change func(*undoTimes)) (undoTimes, error) {
 	r.undosMu.Lock()
 	defer r.undosMu.Unlock()
-	name := path.Join(r.eng.Dir().Path(), undosFile)
-	stored, err := vfs.ReadRecord[undoTimes](r.eng.FS(), name)
+	dir := r.eng.Dir().Path()
+	stored, err := sidefile.Read[undoTimes](r.eng.FS(), dir, undosFile)
 	t := stored
 	if errors.Is(err, vfs.ErrBadRecord) { // assume the worst, and keep following
 		t = undoTimes{Newest: r.eng.Now(), BeforeCopy: r.eng.Now()}
@@ -157,5 +157,5 @@ func (r *Replica) updateUndos(change func(*undoTimes)) (undoTimes, error) {
 	if t == stored {
 		return t, nil
 	}
-	return t, vfs.ReplaceRecord(r.eng.FS(), name, t)
+	return t, sidefile.Write(r.eng.FS(), dir, undosFile, t)
 }

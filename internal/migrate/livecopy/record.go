@@ -8,6 +8,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -16,7 +17,7 @@ import (
 // source. It has the positions in the source. It is deleted before anything is written to the
 // directory. So it is valid as long as the logs end where it says.
 const (
-	recordFile = "MIRROR"
+	recordFile = sidefile.Mirror
 	maxRecord  = 4 << 30
 )
 

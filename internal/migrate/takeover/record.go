@@ -14,10 +14,11 @@ import (
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/replica/toredis"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 )
 
 const (
-	recordName    = "REDISFILES"
+	recordName    = sidefile.RedisFiles
 	recordVersion = 1
 )
 

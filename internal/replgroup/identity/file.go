@@ -10,11 +10,12 @@ import (
 
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
 )
 
 // FileName is the name of the file in the data directory.
-const FileName = "NODE"
+const FileName = sidefile.Node
 
 // Versions of the file. Version 2 adds content.Replaced, and is written only if that field is set.
 const (

@@ -16,11 +16,12 @@ import (
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 )
 
 const (
 	// recordName is the file in the data directory that identifies the last RDB file that kevy wrote.
-	recordName = "RDBFILE"
+	recordName = sidefile.RDBFile
 	maxRecord  = 4 << 10
 	// tempName is the RDB file while it is being written.
 	tempName = "RDBFILE.tmp"

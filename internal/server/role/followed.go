@@ -1,38 +1,36 @@
 package role
 
 import (
+	"errors"
 	"fmt"
-	"path"
+	"io/fs"
 	"strings"
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replica"
-	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 	"github.com/kevydb/kevy/log"
 )
 
-// followedFile has a followed as JSON, and a line with the checksum. It is written with the link
-// and not with the promotion, because a start without replicaof promotes too.
-const followedFile = "FOLLOWED"
+// followed is the file FOLLOWED. It is written with the link and not with the promotion, because a
+// start without replicaof promotes too.
+type followed sidefile.FollowedRedis
 
-// followed says which Redis a data directory has followed last.
-type followed struct {
-	Addr string `json:"address"`
-	// Wrote says that the directory took writes as a primary, before it became a replica again.
-	Wrote bool `json:"wrote,omitempty"`
-}
-
-func readFollowed(eng *engine.Engine) followed {
-	f, _ := vfs.ReadRecord[followed](eng.FS(), path.Join(eng.Dir().Path(), followedFile)) // most directories have none
-	return f
+// readFollowed returns the zero record for a directory that has followed no Redis.
+func readFollowed(eng *engine.Engine) (followed, error) {
+	f, err := sidefile.Read[followed](eng.FS(), eng.Dir().Path(), sidefile.Followed)
+	if errors.Is(err, fs.ErrNotExist) {
+		return f, nil
+	}
+	return f, err
 }
 
 // save writes the record, unless the directory has it already.
 func (f followed) save(eng *engine.Engine) error {
-	if readFollowed(eng) == f {
+	if stored, _ := readFollowed(eng); stored == f { // a damaged record is replaced
 		return nil
 	}
-	return vfs.ReplaceRecord(eng.FS(), path.Join(eng.Dir().Path(), followedFile), f)
+	return sidefile.Write(eng.FS(), eng.Dir().Path(), sidefile.Followed, f)
 }
 
 // noteFollowed records the Redis whose keys the directory now has. A Redis that refuses the link
@@ -44,7 +42,7 @@ func (m *Machine) noteFollowed(host, port string) error {
 // noteOwnWrites records that a primary has taken writes, before it becomes a replica. Afterwards
 // its log no longer shows whose frames it has.
 func (m *Machine) noteOwnWrites() {
-	f := readFollowed(m.eng)
+	f, _ := readFollowed(m.eng) // a damaged record stays for CheckStart
 	if f.Addr == "" || !wroteSincePromotion(m.eng.Dir()) {
 		return
 	}
@@ -58,7 +56,10 @@ func (m *Machine) noteOwnWrites() {
 // taken writes since. A replicaof that was forgotten in the configuration would replace those
 // writes by the keys of the day of the cutover.
 func CheckStart(eng *engine.Engine, primary Addr) error {
-	f := readFollowed(eng)
+	f, err := readFollowed(eng)
+	if err != nil {
+		return fmt.Errorf("replicaof: %w. If %s may replace this server's keys, delete the file", err, primary)
+	}
 	if !strings.EqualFold(f.Addr, primary.String()) || (!f.Wrote && !wroteSincePromotion(eng.Dir())) {
 		return nil
 	}

@@ -15,11 +15,12 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/internal/vfs/sidefile"
 )
 
 // FileName is the file in the data directory that has the node's copy of the users. It has
 // a line with the set, and a line with a checksum.
-const FileName = "USERS"
+const FileName = sidefile.Users
 
 const (
 	// version is the format version of a set.

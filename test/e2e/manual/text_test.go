@@ -138,7 +138,7 @@ func TestPagesNamedInCode(t *testing.T) {
 
 // TestLength keeps the manual short. Words are counted as by wc -w, with code and comments.
 func TestLength(t *testing.T) {
-	generated := []string{"cli.md", "commands.md", "configuration.md", "metrics.md"}
+	generated := []string{"cli.md", "commands.md", "configuration.md", "files.md", "metrics.md"}
 	words := map[string]int{}
 	for _, page := range append(manualPages(t), signposts(t)...) {
 		if page == "CONTRIBUTING.md" || slices.Contains(generated, strings.TrimPrefix(page, "docs/reference/")) {
