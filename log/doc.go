@@ -89,7 +89,7 @@
 //	FORGOTTEN                    the point of the last PAST.FORGET (internal/engine/forget_record.go)
 //	RETENTION                    how much history stays (internal/engine/keep_retention.go)
 //	FOLLOWED                     the Redis that it followed (internal/server/role/followed.go)
-//	former/<time>/               history that was set aside (internal/engine/aside)
+//	former/<time>/               history that was set aside (internal/engine/former)
 //
 // The manifest is replaced atomically: write a temporary file, sync it, rename it, sync the
 // directory. It names only the newest generations of each shard. The oldest one there also says how
@@ -113,7 +113,7 @@
 //     truncate it, and clear the durable mark.
 //  2. List the segments from the first live one on, and check their headers and links. A missing,
 //     swapped or foreign segment is refused with its name, unless all damage lies before the newest
-//     snapshot (skipdamage.go). Files at the end are set aside as strays if a crash interrupted
+//     snapshot (skipdamage.go). Files at the end are put away as strays if a crash interrupted
 //     their creation, or if a FLUSHALL began them and the manifest does not know that yet
 //     (stray.go).
 //  3. Scan the newest segment of each shard to its last whole group. After a clean shutdown the log

@@ -3,7 +3,7 @@
 //
 // The packages in this folder:
 //
-//	aside      the former directories: history that the log itself can't keep
+//	former     the former directories: history that the log itself can't keep
 //	retention  decides which snapshot sets and how much log stay
 //
 // # Ownership

@@ -290,7 +290,7 @@ func (e *Engine) start(rep *Report) error {
 	if e.memorySets, err = startMemorySets(e); err != nil {
 		return err
 	}
-	e.startForgetter()
+	e.forgetter.start(e)
 	e.expirer = newExpirer(e)
 	e.nextExpiry.Store(0)
 	go e.expirer.run()

@@ -38,6 +38,7 @@ type ForgetStatus struct {
 
 // forgetter removes everything before a point from the directory.
 type forgetter struct {
+	e         *Engine
 	status    atomic.Pointer[forgetState]
 	recording sync.Mutex // held while the record or the error changes
 	replicas  atomic.Pointer[func(to []log.Cursor) bool]
@@ -48,7 +49,7 @@ type forgetter struct {
 	checked string    // id of a snapshot set whose files were found sound
 	waiting time.Time // since when replicas hold the removal up; zero if they don't
 
-	quit, done chan struct{} // of forgetInBackground; nil if it does not run
+	quit, done chan struct{} // of run; nil if it does not run
 }
 
 // forgetState is never changed in place, so that readers don't wait for the record's fsync.
@@ -58,18 +59,19 @@ type forgetState struct {
 	changed chan struct{}
 }
 
-// startForgetter reads the record, and finishes in the background what a crash has interrupted.
-func (e *Engine) startForgetter() {
-	f, s := &e.forgetter, &forgetState{changed: make(chan struct{})}
+// start reads the record, and finishes in the background what a crash has interrupted.
+func (f *forgetter) start(e *Engine) {
+	f.e = e
+	s := &forgetState{changed: make(chan struct{})}
 	f.status.Store(s)
 	if !e.changesFiles() {
 		return
 	}
-	if s.forgetRecord, s.err = e.readForgetRecord(); s.err != nil {
+	if s.forgetRecord, s.err = f.readRecord(); s.err != nil {
 		e.logger.Error("the point of the last PAST.FORGET is lost", "error", s.err)
 	}
 	f.quit, f.done = make(chan struct{}), make(chan struct{})
-	go e.forgetInBackground()
+	go f.run()
 }
 
 // close stops the background work. REQUIRES: the checkpointer is closed.
@@ -134,17 +136,17 @@ func (e *Engine) Forget(before []log.Cursor, dry bool) (Horizon, error) {
 		return Horizon{}, fmt.Errorf("the point %v is not part of this store's history", before)
 	}
 	if dry {
-		return e.planForget(latest(before, e.ForgetStatus().Before), tails)
+		return e.forgetter.plan(latest(before, e.ForgetStatus().Before), tails)
 	}
 
 	// No rewind takes the record back, so a primary that has been replaced must not write one.
 	if err := e.ConfirmPrimary(); err != nil {
 		return Horizon{}, errNotConfirmed
 	}
-	if err := e.recordForget(before); err != nil {
+	if err := e.forgetter.record(before); err != nil {
 		return Horizon{}, fmt.Errorf("the request can't be recorded: %w", err)
 	}
-	h, err := e.tryForget()
+	h, err := e.forgetter.try()
 	if err != nil {
 		return h, fmt.Errorf("the request is recorded, and will be tried again: %w", err)
 	}
@@ -160,7 +162,7 @@ func (e *Engine) FollowForget(before []log.Cursor) error {
 	if e.opt.Log.Ephemeral || log.AtOrAfter(e.ForgetStatus().Before, before) {
 		return nil
 	}
-	return e.recordForget(before)
+	return e.forgetter.record(before)
 }
 
 // WithdrawForget takes back a request that goes beyond the point of the primary, which is nil if
@@ -175,7 +177,7 @@ func (e *Engine) WithdrawForget(primary []log.Cursor) error {
 	}
 
 	r := forgetRecord{Seed: e.Seed(), Before: primary, Done: own.Done && log.AtOrAfter(own.Before, primary)}
-	if err := e.writeForgetRecord(r); err != nil {
+	if err := e.forgetter.writeRecord(r); err != nil {
 		return err
 	}
 	e.logger.Warn("withdrew a PAST.FORGET that the replica group has never confirmed", "cursors", fmt.Sprint(own.Before))
@@ -194,15 +196,15 @@ func latest(point, other []log.Cursor) []log.Cursor {
 	return point
 }
 
-// recordForget durably records a request. The recorded point never moves back.
-func (e *Engine) recordForget(before []log.Cursor) error {
-	f := &e.forgetter
+// record durably records a request. The recorded point never moves back.
+func (f *forgetter) record(before []log.Cursor) error {
+	e := f.e
 	f.recording.Lock()
 	defer f.recording.Unlock()
 	r := forgetRecord{Seed: e.Seed(), Before: latest(before, e.ForgetStatus().Before)}
 	starts, _ := oldestState(e.Dir(), nil)
 	r.BeforeCopy = e.IsReplica() && log.AtOrAfter(starts, r.Before)
-	if err := e.writeForgetRecord(r); err != nil {
+	if err := f.writeRecord(r); err != nil {
 		return err
 	}
 	e.logger.Warn("forgetting all history before a point", "cursors", fmt.Sprint(r.Before))
@@ -210,9 +212,9 @@ func (e *Engine) recordForget(before []log.Cursor) error {
 	return nil
 }
 
-// noteForget records the result of a try for the request s, unless there is a newer request.
-func (e *Engine) noteForget(s *ForgetStatus, done bool, err error) error {
-	f := &e.forgetter
+// note records the result of a try for the request s, unless there is a newer request.
+func (f *forgetter) note(s *ForgetStatus, done bool, err error) error {
+	e := f.e
 	f.recording.Lock()
 	defer f.recording.Unlock()
 	next := *f.status.Load()
@@ -222,7 +224,7 @@ func (e *Engine) noteForget(s *ForgetStatus, done bool, err error) error {
 	if done && err == nil {
 		r := next.forgetRecord
 		r.Done = true
-		if err = e.writeForgetRecord(r); err == nil {
+		if err = f.writeRecord(r); err == nil {
 			next.forgetRecord = r
 			e.logger.Info("the data directory has forgotten all history before the point", "cursors", fmt.Sprint(r.Before))
 		}
@@ -232,9 +234,9 @@ func (e *Engine) noteForget(s *ForgetStatus, done bool, err error) error {
 	return err
 }
 
-// forgetInBackground tries until the newest request is done, and then waits for the next one.
-func (e *Engine) forgetInBackground() {
-	f := &e.forgetter
+// run tries until the newest request is done, and then waits for the next one.
+func (f *forgetter) run() {
+	e := f.e
 	defer close(f.done)
 	pause, failures := forgetPauseFirst, 0
 	for {
@@ -253,7 +255,7 @@ func (e *Engine) forgetInBackground() {
 		}
 
 		pause = min(2*pause, forgetPauseMost)
-		if _, err := e.tryForget(); err != nil && !errors.Is(err, ErrClosed) {
+		if _, err := f.try(); err != nil && !errors.Is(err, ErrClosed) {
 			failures++
 			pause = backoff(failures)
 			e.logger.Error("history can't be forgotten yet", "error", err, "retry_in", pause.String())

@@ -22,8 +22,9 @@ type forgetRecord struct {
 	BeforeCopy bool `json:"before_copy,omitempty"`
 }
 
-// readForgetRecord reads the file FORGOTTEN. Without the file it returns the zero record.
-func (e *Engine) readForgetRecord() (r forgetRecord, err error) {
+// readRecord reads the file FORGOTTEN. Without the file it returns the zero record.
+func (f *forgetter) readRecord() (r forgetRecord, err error) {
+	e := f.e
 	r, err = sidefile.Read[forgetRecord](e.fs, e.Dir().Path(), sidefile.Forgotten)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -35,9 +36,10 @@ func (e *Engine) readForgetRecord() (r forgetRecord, err error) {
 	return r, err
 }
 
-// writeForgetRecord replaces the file FORGOTTEN. A crash leaves the old or the new record. A
+// writeRecord replaces the file FORGOTTEN. A crash leaves the old or the new record. A
 // record without a point removes the file.
-func (e *Engine) writeForgetRecord(r forgetRecord) error {
+func (f *forgetter) writeRecord(r forgetRecord) error {
+	e := f.e
 	name := path.Join(e.Dir().Path(), sidefile.Forgotten)
 	if r.Before == nil {
 		return errors.Join(vfs.RemoveIfThere(e.fs, name), e.fs.SyncDir(e.Dir().Path()))

@@ -21,8 +21,9 @@ const replicaPatience = time.Minute
 // errNoHorizon says that no snapshot set lies far enough after the point.
 var errNoHorizon = errors.New("no snapshot set begins after the point")
 
-// planForget returns the horizon that Forget would choose. tails is the present.
-func (e *Engine) planForget(before, tails []log.Cursor) (Horizon, error) {
+// plan returns the horizon that Forget would choose. tails is the present.
+func (f *forgetter) plan(before, tails []log.Cursor) (Horizon, error) {
+	e := f.e
 	sets, _, err := candidates(e.fs, e.Dir())
 	if err != nil {
 		return Horizon{}, err
@@ -34,9 +35,9 @@ func (e *Engine) planForget(before, tails []log.Cursor) (Horizon, error) {
 	return Horizon{set.TimeMS, set.Cursors()}, err
 }
 
-// tryForget does as much of the recorded request as is possible now. Each step can be repeated.
-func (e *Engine) tryForget() (h Horizon, err error) {
-	f := &e.forgetter
+// try does as much of the recorded request as is possible now. Each step can be repeated.
+func (f *forgetter) try() (h Horizon, err error) {
+	e := f.e
 	f.working.Lock()
 	defer f.working.Unlock()
 	if f.closed {
@@ -47,20 +48,20 @@ func (e *Engine) tryForget() (h Horizon, err error) {
 		return h, nil
 	}
 
-	h, done, err := e.removeBefore(s.Before)
+	h, done, err := f.removeBefore(s.Before)
 	if errors.Is(err, errNoHorizon) {
 		if err = e.SaveAtNewSegments(); err == nil {
-			h, done, err = e.removeBefore(s.Before)
+			h, done, err = f.removeBefore(s.Before)
 		}
 	}
-	return h, e.noteForget(&s, done, err)
+	return h, f.note(&s, done, err)
 }
 
 // AwaitHorizon returns when the directory has a snapshot set that needs nothing from before the
 // forgotten point, or has had one.
 func (e *Engine) AwaitHorizon() (err error) {
 	if !e.ForgetStatus().Done {
-		_, err = e.tryForget()
+		_, err = e.forgetter.try()
 	}
 	return err
 }
@@ -114,7 +115,8 @@ func (c *checkpointer) awaitPrune() error {
 
 // removeBefore removes the snapshot sets and segments before the horizon, and the quarantine. done
 // reports that nothing from before the point is left. REQUIRES: forgetter.working held.
-func (e *Engine) removeBefore(before []log.Cursor) (h Horizon, done bool, err error) {
+func (f *forgetter) removeBefore(before []log.Cursor) (h Horizon, done bool, err error) {
+	e := f.e
 	c := &e.checkpoint
 	if err := c.awaitPrune(); err != nil {
 		return h, false, err
@@ -128,7 +130,7 @@ func (e *Engine) removeBefore(before []log.Cursor) (h Horizon, done bool, err er
 	if err != nil {
 		return h, false, err
 	}
-	set, err := horizonSet(e.fs, e.Dir(), sets, before, &e.forgetter.checked)
+	set, err := horizonSet(e.fs, e.Dir(), sets, before, &f.checked)
 	if err != nil {
 		return h, false, err
 	}
@@ -141,10 +143,10 @@ func (e *Engine) removeBefore(before []log.Cursor) (h Horizon, done bool, err er
 	if err := c.forgetSets(h.Cursors); err != nil {
 		return h, false, err
 	}
-	if err := e.formers.forget(&e.forgetter.status.Load().forgetRecord, h.TimeMS); err != nil {
+	if err := e.formers.forget(&f.status.Load().forgetRecord, h.TimeMS); err != nil {
 		return h, false, err
 	}
-	if err := e.Dir().EmptyQuarantine(); err != nil || e.forgetter.awaitsReplicas(h.Cursors) {
+	if err := e.Dir().EmptyQuarantine(); err != nil || f.awaitsReplicas(h.Cursors) {
 		return h, false, err
 	}
 	oldest, err := e.Dir().DropBefore(h.Cursors, windowPin)

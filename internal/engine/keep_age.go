@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kevydb/kevy/internal/engine/aside"
+	"github.com/kevydb/kevy/internal/engine/former"
 	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
@@ -117,7 +117,7 @@ func (a *ager) pass(keep time.Duration, limit removal.AgeLimit) error {
 	e, now := a.e, a.e.now()
 	e.retention.save() // a restart must find the time of grace
 	err := errors.Join(
-		e.formers.removeIf(removal.Retention, func(f *aside.Former) bool { return now-f.AtMS >= keep.Milliseconds() }),
+		e.formers.removeIf(removal.Retention, func(f *former.Dir) bool { return now-f.AtMS >= keep.Milliseconds() }),
 		e.formers.change(a.ageFormers),
 	)
 	if limit == 0 {
@@ -172,7 +172,7 @@ func (a *ager) ageDirectory() (oldestMS int64, err error) {
 }
 
 // ageFormers shortens or removes the former directories that have something too old.
-func (a *ager) ageFormers(list []aside.Former) (all error) {
+func (a *ager) ageFormers(list []former.Dir) (all error) {
 	e, known := a.e, a.oldest
 	a.oldest = make(map[string]int64)
 	for i := range list {
@@ -208,7 +208,7 @@ func (a *ager) ageFormers(list []aside.Former) (all error) {
 }
 
 // shortenFormer is dropBefore for a former directory.
-func (a *ager) shortenFormer(f *aside.Former, cutoffMS int64) (err error) {
+func (a *ager) shortenFormer(f *former.Dir, cutoffMS int64) (err error) {
 	e := a.e
 	dir, _, err := log.Open(log.Options{
 		FS: e.fs, Dir: f.Path, Follower: true, Now: e.now, SegmentBytes: log.HeaderBytes, // reserves little space

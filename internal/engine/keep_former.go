@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kevydb/kevy/internal/engine/aside"
+	"github.com/kevydb/kevy/internal/engine/former"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
@@ -23,15 +23,15 @@ const (
 	mostSeries = 32
 )
 
-// formers sets history aside, and removes it later. Package aside describes the directories.
+// formers sets history aside, and removes it later. Package former describes the directories.
 type formers struct {
 	e    *Engine
-	mu   sync.Mutex                     // held while the directories change
-	list atomic.Pointer[[]aside.Former] // as of the last change
+	mu   sync.Mutex                   // held while the directories change
+	list atomic.Pointer[[]former.Dir] // as of the last change
 }
 
 // Formers returns the former directories, oldest first. The result is read-only.
-func (e *Engine) Formers() []aside.Former {
+func (e *Engine) Formers() []former.Dir {
 	if list := e.formers.list.Load(); list != nil {
 		return *list
 	}
@@ -40,16 +40,16 @@ func (e *Engine) Formers() []aside.Former {
 
 // change calls do with the former directories on disk, and lists them again afterwards. An operator
 // may have deleted or moved one.
-func (x *formers) change(do func([]aside.Former) error) error {
+func (x *formers) change(do func([]former.Dir) error) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	fsys, data := x.e.fs, x.e.Dir().Path()
-	list, err := aside.List(fsys, data)
+	list, err := former.List(fsys, data)
 	if err != nil {
 		return err
 	}
-	err = errors.Join(aside.Tidy(fsys, data), do(list))
-	if list, err := aside.List(fsys, data); err == nil {
+	err = errors.Join(former.Tidy(fsys, data), do(list))
+	if list, err := former.List(fsys, data); err == nil {
 		x.list.Store(&list)
 	}
 	return err
@@ -57,14 +57,14 @@ func (x *formers) change(do func([]aside.Former) error) error {
 
 // load lists the former directories at the start.
 func (x *formers) load() {
-	if err := x.change(func([]aside.Former) error { return nil }); err != nil {
+	if err := x.change(func([]former.Dir) error { return nil }); err != nil {
 		x.e.logger.Error("the history that was set aside can't be listed", "error", err)
 	}
 }
 
 // removeIf removes the former directories for which goes returns true.
-func (x *formers) removeIf(why removal.Reason, goes func(*aside.Former) bool) error {
-	return x.change(func(list []aside.Former) (err error) {
+func (x *formers) removeIf(why removal.Reason, goes func(*former.Dir) bool) error {
+	return x.change(func(list []former.Dir) (err error) {
 		for i := range list {
 			if goes(&list[i]) {
 				err = errors.Join(err, list[i].Remove(x.e.fs, x.e.gate, why))
@@ -77,7 +77,7 @@ func (x *formers) removeIf(why removal.Reason, goes func(*aside.Former) bool) er
 // create sets the log aside up to part.Ends, with those of the sets that lie before that point.
 func (x *formers) create(why removal.Reason, part *log.Excerpt, sets []snapshot.Candidate, toMS int64) error {
 	e := x.e
-	f := aside.Former{
+	f := former.Dir{
 		AtMS: e.now(), Reason: why, Seed: e.Seed(), Ends: part.Ends, ToMS: toMS, MaxAgeMS: e.MaxAge().Milliseconds(),
 	}
 	sets = slices.DeleteFunc(slices.Clone(sets), func(s snapshot.Candidate) bool {
@@ -92,7 +92,7 @@ func (x *formers) create(why removal.Reason, part *log.Excerpt, sets []snapshot.
 		}
 	}
 
-	return x.change(func(list []aside.Former) error {
+	return x.change(func(list []former.Dir) error {
 		if len(list) > 0 {
 			last := &list[len(list)-1]
 			f.AtMS = max(f.AtMS, last.AtMS+1)
@@ -230,7 +230,7 @@ func (x *formers) beforeRewind(to []log.Cursor) {
 // flushes begins there.
 func (x *formers) beforeFlushesGo(w *prunePlan) error {
 	dir := x.e.Dir()
-	series := slices.DeleteFunc(slices.Clone(x.e.Formers()), func(f aside.Former) bool {
+	series := slices.DeleteFunc(slices.Clone(x.e.Formers()), func(f former.Dir) bool {
 		return f.Reason != removal.Flushes || f.Seed != dir.HashSeed()
 	})
 	first := dir.Log(0).Oldest().Generation
@@ -263,8 +263,8 @@ func (x *formers) beforeFlushesGo(w *prunePlan) error {
 
 	// The oldest directory has the state before all flushes. Of the others, the smallest one has least
 	// to lose.
-	least := slices.MinFunc(series[1:], func(a, b aside.Former) int { return cmp.Compare(a.Bytes, b.Bytes) })
-	return x.removeIf(removal.Flushes, func(f *aside.Former) bool { return f.Path == least.Path })
+	least := slices.MinFunc(series[1:], func(a, b former.Dir) int { return cmp.Compare(a.Bytes, b.Bytes) })
+	return x.removeIf(removal.Flushes, func(f *former.Dir) bool { return f.Path == least.Path })
 }
 
 // generationAfter returns the start of the generation after a consistent point, or else the start
@@ -308,7 +308,7 @@ func (x *formers) bytes() (n int64) {
 // several wrong REPLICAOFs, the oldest one has the server's own data.
 func (x *formers) giveUpNewest() (freed int64) {
 	for _, newest := range slices.Backward(x.e.Formers()) {
-		err := x.removeIf(removal.Disk, func(f *aside.Former) bool { return f.Path == newest.Path })
+		err := x.removeIf(removal.Disk, func(f *former.Dir) bool { return f.Path == newest.Path })
 		if err == nil {
 			return newest.Bytes
 		}
@@ -320,7 +320,7 @@ func (x *formers) giveUpNewest() (freed int64) {
 // forget removes the former directories that have states before the point of a PAST.FORGET. The
 // cursors of another store say nothing about that, so for its directory the time horizonMS decides.
 func (x *formers) forget(r *forgetRecord, horizonMS int64) error {
-	return x.removeIf(removal.Forget, func(f *aside.Former) bool {
+	return x.removeIf(removal.Forget, func(f *former.Dir) bool {
 		if f.Seed == r.Seed {
 			return !log.AtOrAfter(f.Starts, r.Before)
 		}

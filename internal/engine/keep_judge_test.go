@@ -81,7 +81,8 @@ func (m *month) judgeRemoval() {
 
 // judgeHour checks the directory and reads from it. It returns the number of files.
 func (m *month) judgeHour() (files int) {
-	s, now, keepMS := m.E.SaveStatus().Space, m.Clock.Now(), m.policy.History.Milliseconds()
+	s := m.E.SaveStatus().Space
+	now, keepMS := m.Clock.Now(), m.policy.History.Milliseconds()
 	settled := now-m.changedMS > 2*dayMS
 
 	// Beside the limit there are two sets, the log after them, and the first and last segments.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/engine/aside"
+	"github.com/kevydb/kevy/internal/engine/former"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
@@ -108,7 +108,7 @@ func TestSetAsideCrash(t *testing.T) {
 			continue
 		}
 		replaced++
-		if list, err := aside.List(c.fs, gate.Dir); err != nil || len(list) != 1 || digest(c.fs, list[0].Path) != want {
+		if list, err := former.List(c.fs, gate.Dir); err != nil || len(list) != 1 || digest(c.fs, list[0].Path) != want {
 			t.Errorf("before %s: the old keys are lost: %v, %v", c.step, list, err)
 		}
 	}
@@ -143,7 +143,7 @@ type crowdedFS struct {
 }
 
 func (c *crowdedFS) Space(string) (vfs.Space, error) {
-	list, err := aside.List(c.FS, gate.Dir)
+	list, err := former.List(c.FS, gate.Dir)
 	return vfs.Space{Total: 1000 << 20, Free: (1000 - c.others.Load() - 100*int64(len(list))) << 20}, err
 }
 
@@ -345,9 +345,9 @@ func TestDeeperRewindKeepsFormers(t *testing.T) {
 	}
 
 	o.Log.Dir = e.Formers()[0].Path
-	former, _, err := engine.Open(o)
+	opened, _, err := engine.Open(o)
 	noError(t, err)
-	first := gate.Over(t, former, vfs.OS(), clock)
+	first := gate.Over(t, opened, vfs.OS(), clock)
 	defer first.Close()
 	if got := first.Digest(); got != want {
 		t.Errorf("the first former directory has %s, want %s", got, want)

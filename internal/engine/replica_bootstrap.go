@@ -107,10 +107,10 @@ type Origin struct {
 }
 
 // Finish folds the set, checks all of it and makes it the state of the store. From there the store
-// continues with the frames of the other store. If aside is not nil, the old log's frames from
+// continues with the frames of the other store. If fork is not nil, the old log's frames from
 // these cursors on are kept, and Finish returns the names of their files.
 // REQUIRES: all files are complete and synced; the store is a replica.
-func (b *Bootstrap) Finish(o Origin, aside []log.Cursor) (kept []string, err error) {
+func (b *Bootstrap) Finish(o Origin, fork []log.Cursor) (kept []string, err error) {
 	e := b.e
 	fresh := make([]*Keyspaces, len(e.shards))
 	for i := range fresh {
@@ -128,7 +128,7 @@ func (b *Bootstrap) Finish(o Origin, aside []log.Cursor) (kept []string, err err
 		return nil, err
 	}
 
-	kept, err = e.replaceBase(baseOf(&b.set, o, aside), fresh, e.formers.lackedBy(&o, aside != nil))
+	kept, err = e.replaceBase(baseOf(&b.set, o, fork), fresh, e.formers.lackedBy(&o, fork != nil))
 	b.e = nil
 	e.checkpoint.endPrune()
 	return kept, err
@@ -151,9 +151,9 @@ func (b *Bootstrap) load(shard int, seed uint64) (*Keyspaces, error) {
 }
 
 // baseOf returns the base of a log that begins with a snapshot set of the store that o describes.
-func baseOf(set *snapshot.Set, o Origin, aside []log.Cursor) *log.Base {
+func baseOf(set *snapshot.Set, o Origin, fork []log.Cursor) *log.Base {
 	base := &log.Base{
-		HashSeed: o.HashSeed, LastTxn: o.LastTxn, Set: set.ID, TimeMS: set.TimeMS, Cursors: set.Cursors(), Aside: aside,
+		HashSeed: o.HashSeed, LastTxn: o.LastTxn, Set: set.ID, TimeMS: set.TimeMS, Cursors: set.Cursors(), Aside: fork,
 		Sums: o.Sums,
 	}
 	for i, c := range base.Cursors {

@@ -4,15 +4,15 @@
 //
 // The packages in this folder:
 //
-//	archive    keeps a copy of the history in a folder or an object store
-//	selfaudit  compares the snapshots of a running server with its log
-//	source     opens a data directory or an archive by its name
-//	past       answers the PAST commands from the history of a running store
-//	activity   says what has happened, with the unusual first
-//	undo       takes back some changes and keeps all others
-//	named      reads fields and members by their names, whatever the key's type
-//	former     finds the past of a slot in the groups that had the slot before
-//	remotedir  reads the log and the snapshots of a node of another group
+//	archive      keeps a copy of the history in a folder or an object store
+//	selfaudit    compares the snapshots of a running server with its log
+//	source       opens a data directory or an archive by its name
+//	past         answers the PAST commands from the history of a running store
+//	activity     says what has happened, with the unusual first
+//	undo         takes back some changes and keeps all others
+//	named        reads fields and members by their names, whatever the key's type
+//	predecessor  finds the past of a slot in the groups that had the slot before
+//	remotedir    reads the log and the snapshots of a node of another group
 //
 // # Model
 //

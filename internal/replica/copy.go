@@ -106,9 +106,9 @@ func (r *Replica) announce(c *client.Conn) (names []string, err error) {
 	return names, err
 }
 
-// copyAll replaces the store's data by a copy of the primary's. If aside is not nil, it has a
+// copyAll replaces the store's data by a copy of the primary's. If fork is not nil, it has a
 // cursor for each shard: the frames after it are first copied to the quarantine folder.
-func (r *Replica) copyAll(ctx context.Context, c *client.Conn, aside []log.Cursor) error {
+func (r *Replica) copyAll(ctx context.Context, c *client.Conn, fork []log.Cursor) error {
 	// The copy is stored beside this store's own newest set, so it must have another id.
 	r.copied = true
 	o := new(Offer)
@@ -137,7 +137,7 @@ func (r *Replica) copyAll(ctx context.Context, c *client.Conn, aside []log.Curso
 	}
 
 	origin := engine.Origin{HashSeed: o.Seed, LastTxn: o.LastTxn, Lineage: o.Lineage, Sums: o.Sums}
-	if err := r.o.Engine.CheckRoomForCopy(&o.Set, &origin, aside != nil); err != nil {
+	if err := r.o.Engine.CheckRoomForCopy(&o.Set, &origin, fork != nil); err != nil {
 		return err
 	}
 
@@ -167,7 +167,7 @@ func (r *Replica) copyAll(ctx context.Context, c *client.Conn, aside []log.Curso
 			return errors.Join(err, r.abandon())
 		}
 	}
-	kept, err := boot.Finish(origin, aside)
+	kept, err := boot.Finish(origin, fork)
 	if err != nil {
 		return errors.Join(err, r.abandon())
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/slot"
-	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/internal/history/predecessor"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
@@ -50,7 +50,7 @@ func (srv *Server) countGroups() int {
 
 // clusterHost implements topology.Host.
 type clusterHost struct {
-	*former.Groups
+	*predecessor.Groups
 	srv     *Server
 	network replgroup.Network
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/kevydb/kevy/internal/cluster/messages"
 	"github.com/kevydb/kevy/internal/cluster/move"
 	"github.com/kevydb/kevy/internal/cluster/overview"
-	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/internal/history/predecessor"
 	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/catchup"
@@ -34,7 +34,7 @@ type joined struct {
 	// These parts exist only with cluster-enabled.
 	topology   topology.Source
 	membership *topology.Membership
-	former     *former.Groups
+	former     *predecessor.Groups
 	survey     *overview.Survey
 	mover      *move.Mover // a moment later than the others
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/kevydb/kevy/internal/cluster/move"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/internal/history/predecessor"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
 )
@@ -25,7 +25,7 @@ import (
 // Assigner assigns slots to the group of a node.
 type Assigner struct {
 	Engine   *engine.Engine
-	Former   *former.Groups
+	Former   *predecessor.Groups
 	Topology topology.Source
 	Mover    *move.Mover
 }
@@ -34,8 +34,8 @@ type Assigner struct {
 type assignment struct {
 	group  string
 	slots  slot.Set
-	walk   *former.Walk
-	seen   []former.Sighting
+	walk   *predecessor.Walk
+	seen   []predecessor.Sighting
 	missed []error
 }
 
@@ -95,7 +95,7 @@ func (a *Assigner) prepare(ctx context.Context) (*assignment, error) {
 	}
 
 	x := &assignment{group: marker.Group, slots: m.Topology.Unassigned()}
-	x.walk = former.NewWalk(ctx, a.Former, marker, func(f func(*history.History) error) error {
+	x.walk = predecessor.NewWalk(ctx, a.Former, marker, func(f func(*history.History) error) error {
 		return (&history.Reach{Engine: a.Engine}).WithDirectory(ctx, f)
 	})
 	x.seen, x.missed = x.walk.LastSeen(x.slots)
@@ -150,7 +150,7 @@ func (x *assignment) revision() int64 {
 	return int64(sum.Sum64() >> 11) // JSON readers keep 53 bits
 }
 
-func source(s *former.Sighting) string {
+func source(s *predecessor.Sighting) string {
 	if s.Archived {
 		return "the archive of " + s.Group
 	}

@@ -91,10 +91,10 @@ func (m *manifest) summary(h *history, complete *completeRecord) Summary {
 	switch {
 	case current.ID == h.ID:
 		s.Role = RoleCurrent
-	case h.Aside == nil: // an older kevy has not recorded what happened
+	case h.Sideline == nil: // an older kevy has not recorded what happened
 		s.Role, s.ReplacedMS = RoleFormer, h.CutMS
-	case h.Aside.Succeeded:
-		s.Role, s.ReplacedMS = RoleFormer, h.Aside.SinceMS
+	case h.Sideline.Succeeded:
+		s.Role, s.ReplacedMS = RoleFormer, h.Sideline.SinceMS
 	}
 
 	// Another store disputes all times since it exists.
@@ -148,7 +148,7 @@ func Use(ctx context.Context, s Store, id int, nowMS int64) error {
 			return fmt.Errorf("history %d can't be restored: its server has not sent a snapshot yet", id)
 		}
 		m.dismissOthers(h, nowMS)
-		m.Current, h.Aside = h.ID, nil
+		m.Current, h.Sideline = h.ID, nil
 		return nil
 	})
 }

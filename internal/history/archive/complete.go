@@ -17,9 +17,10 @@ const (
 	completePrefix  = manifestName + ".complete." // the id of a history follows
 	completeVersion = 1
 	maxComplete     = 64 << 10
-	// asideEvery is how often, at most, a quiet server whose history is not the current one writes the
-	// manifest. With a short interval it could otherwise keep the current server from ever succeeding.
-	asideEvery = 10 * time.Second
+	// sidelineEvery is how often, at most, a quiet server whose history is not the current one writes
+	// the manifest. With a short interval it could otherwise keep the current server from ever
+	// succeeding.
+	sidelineEvery = 10 * time.Second
 )
 
 // completeRecord says until when a history has all frames. A quiet server writes this small object
@@ -44,7 +45,7 @@ func (a *Archiver) recordComplete(ctx context.Context, now int64) error {
 
 	// Readers compare the times of a cluster's groups, and other writers must see that a history
 	// which is not current is still in use. Both look only at the manifest.
-	signOfLife := !a.man.isCurrent(a.own) && now-a.own.CutMS >= asideEvery.Milliseconds()
+	signOfLife := !a.man.isCurrent(a.own) && now-a.own.CutMS >= sidelineEvery.Milliseconds()
 	if signOfLife || (a.folder != nil && now > a.own.CutMS) {
 		h := a.own.clone()
 		h.CutMS = now

@@ -7,8 +7,8 @@ import (
 	"github.com/kevydb/kevy/log"
 )
 
-// aside marks a history that a restore does not read by default. It is never changed in place.
-type aside struct {
+// sideline marks a history that a restore does not read by default. It is never changed in place.
+type sideline struct {
 	SinceMS int64 `json:"since_ms"` // unix ms when the history got this mark
 	// DismissedMS is the time up to which the history's writes were given up: by a restore, by a
 	// promotion, or by kevy archive use. A later write makes the archive ambiguous.
@@ -29,7 +29,7 @@ func (m *manifest) currentFor(h *history) *history {
 		return now
 	}
 	for i := range slices.Backward(m.Histories) {
-		if other := &m.Histories[i]; other.HashSeed == h.HashSeed && other.Aside == nil {
+		if other := &m.Histories[i]; other.HashSeed == h.HashSeed && other.Sideline == nil {
 			return other
 		}
 	}
@@ -45,10 +45,10 @@ func namesakes(a, b *history) bool {
 	return a.HashSeed != b.HashSeed && x.InCluster && y.InCluster && oneCluster
 }
 
-// dismissedMS returns aside.DismissedMS, also for a manifest that an older kevy has written.
+// dismissedMS returns sideline.DismissedMS, also for a manifest that an older kevy has written.
 func (m *manifest) dismissedMS(h *history) int64 {
-	if h.Aside != nil {
-		return h.Aside.DismissedMS
+	if h.Sideline != nil {
+		return h.Sideline.DismissedMS
 	}
 	return m.currentFor(h).BeganMS
 }
@@ -117,7 +117,7 @@ func (a *Archiver) place(m *manifest, own *history) *manifest {
 	h := next.at(own.ID)
 	current := next.at(m.currentFor(h).ID)
 	if current == h {
-		h.Aside = nil
+		h.Sideline = nil
 		if next.current() == nil {
 			next.Current = h.ID
 		}
@@ -125,7 +125,7 @@ func (a *Archiver) place(m *manifest, own *history) *manifest {
 	}
 
 	if m.at(h.ID) == nil {
-		h.Aside = a.firstAside(m, h, current)
+		h.Sideline = a.firstSideline(m, h, current)
 	}
 	if a.takesOver(h, current) {
 		a.succeed(next, h, current)
@@ -133,18 +133,18 @@ func (a *Archiver) place(m *manifest, own *history) *manifest {
 	return next
 }
 
-// firstAside returns the mark of a new history.
-func (a *Archiver) firstAside(m *manifest, h, current *history) *aside {
+// firstSideline returns the mark of a new history.
+func (a *Archiver) firstSideline(m *manifest, h, current *history) *sideline {
 	// A dismissed server gets no second chance by beginning another history after damage.
 	own := h.generationsBeyond(current)
 	for _, old := range slices.Backward(m.Histories) {
-		if old.Aside != nil && old.HashSeed == h.HashSeed && slices.ContainsFunc(own, old.hasGeneration) {
-			return &aside{SinceMS: a.src.Now(), DismissedMS: old.Aside.DismissedMS, Candidate: old.Aside.Candidate}
+		if old.Sideline != nil && old.HashSeed == h.HashSeed && slices.ContainsFunc(own, old.hasGeneration) {
+			return &sideline{SinceMS: a.src.Now(), DismissedMS: old.Sideline.DismissedMS, Candidate: old.Sideline.Candidate}
 		}
 	}
 
 	// The writes before a fork are common to both histories, or were lost in a failover.
-	mark := &aside{SinceMS: a.src.Now(), Candidate: true}
+	mark := &sideline{SinceMS: a.src.Now(), Candidate: true}
 	if sameStore(h, current) {
 		if mark.DismissedMS = forkMS(h, current); mark.DismissedMS == math.MaxInt64 {
 			mark.DismissedMS = a.startedMS // a copy from a clean stop continues its generation
@@ -161,7 +161,7 @@ func (a *Archiver) takesOver(h, current *history) bool {
 	}
 
 	// A server that starts with an empty disk must not hide what is to be restored.
-	if h.Aside == nil || !h.Aside.Candidate || !h.startable() || !sameStore(h, current) {
+	if h.Sideline == nil || !h.Sideline.Candidate || !h.startable() || !sameStore(h, current) {
 		return false
 	}
 
@@ -207,7 +207,7 @@ func (a *Archiver) extends(h *history) bool {
 // succeed makes h current in place of old. Both are elements of m.Histories.
 func (a *Archiver) succeed(m *manifest, h, old *history) {
 	nowMS := a.src.Now()
-	mark := &aside{SinceMS: nowMS, DismissedMS: max(nowMS, old.activity().WriteMS), Succeeded: true}
+	mark := &sideline{SinceMS: nowMS, DismissedMS: max(nowMS, old.activity().WriteMS), Succeeded: true}
 	switch by, _ := h.chosenOver(old); by.Cause {
 	case log.CauseRestore:
 		if untilMS, automatic := a.restoredUntil(by.Generation); automatic {
@@ -218,7 +218,7 @@ func (a *Archiver) succeed(m *manifest, h, old *history) {
 	case log.CausePromotion: // clients that stayed with the old primary make a split brain
 		mark.DismissedMS = by.TimeMS
 	}
-	old.Aside, h.Aside = mark, nil
+	old.Sideline, h.Sideline = mark, nil
 	if m.Current == old.ID {
 		m.Current = h.ID
 	}
@@ -226,28 +226,28 @@ func (a *Archiver) succeed(m *manifest, h, old *history) {
 
 // dismissOthers gives up what the competitors of h have by now.
 func (m *manifest) dismissOthers(h *history, nowMS int64) {
-	m.markFormer(h)
+	m.markReplaced(h)
 	for i := range m.Histories {
 		other := &m.Histories[i]
 		if other.ID == h.ID || namesakes(other, h) {
 			continue
 		}
-		mark := aside{SinceMS: nowMS}
-		if other.Aside != nil {
-			mark = *other.Aside
+		mark := sideline{SinceMS: nowMS}
+		if other.Sideline != nil {
+			mark = *other.Sideline
 		}
 		mark.DismissedMS, mark.Candidate = max(nowMS, other.activity().WriteMS), false
-		other.Aside = &mark
+		other.Sideline = &mark
 	}
 }
 
-// markFormer marks the former histories of an older kevy as succeeded, except h. An older kevy
+// markReplaced marks the former histories of an older kevy as succeeded, except h. An older kevy
 // writes no marks, and drops those that it finds. Such a history was replaced when the next one
 // began.
-func (m *manifest) markFormer(h *history) {
+func (m *manifest) markReplaced(h *history) {
 	for i := range m.Histories {
 		old := &m.Histories[i]
-		if old.ID == h.ID || old.Aside != nil || m.isCurrent(old) || m.isRival(old) {
+		if old.ID == h.ID || old.Sideline != nil || m.isCurrent(old) || m.isRival(old) {
 			continue
 		}
 		replacedMS := m.currentFor(old).BeganMS
@@ -256,7 +256,7 @@ func (m *manifest) markFormer(h *history) {
 				replacedMS = min(replacedMS, next.BeganMS)
 			}
 		}
-		old.Aside = &aside{SinceMS: max(old.CutMS, replacedMS), DismissedMS: m.dismissedMS(old), Succeeded: true}
+		old.Sideline = &sideline{SinceMS: max(old.CutMS, replacedMS), DismissedMS: m.dismissedMS(old), Succeeded: true}
 	}
 }
 
@@ -277,8 +277,8 @@ func (m *manifest) endMS(h *history, nowMS int64) int64 {
 	switch {
 	case m.isCurrent(h):
 		return nowMS
-	case h.Aside != nil:
-		return max(h.CutMS, h.Aside.SinceMS)
+	case h.Sideline != nil:
+		return max(h.CutMS, h.Sideline.SinceMS)
 	}
 	return max(h.CutMS, m.currentFor(h).BeganMS)
 }

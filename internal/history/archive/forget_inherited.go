@@ -29,7 +29,7 @@ func (a *Archiver) forgetInherited(ctx context.Context) error {
 			continue
 		}
 		err := a.shorten(ctx, removal.Forget, func(m *manifest) *manifest {
-			return m.withoutFormerPast(h, h.Deferred.Before, a.src.Now())
+			return m.withoutReplacedPast(h, h.Deferred.Before, a.src.Now())
 		})
 		if !errors.Is(err, errLocked) {
 			return err // the list is outdated now, so the next pass continues
@@ -38,9 +38,9 @@ func (a *Archiver) forgetInherited(ctx context.Context) error {
 	return nil
 }
 
-// withoutFormerPast is withoutPast for a history that has been replaced. The current history stays
-// whole, and so do those that were restored since.
-func (m *manifest) withoutFormerPast(former *history, before []log.Cursor, nowMS int64) *manifest {
+// withoutReplacedPast is withoutPast for a history that has been replaced. The current history
+// stays whole, and so do those that were restored since.
+func (m *manifest) withoutReplacedPast(former *history, before []log.Cursor, nowMS int64) *manifest {
 	next, erased := m, m.withoutPast(former, before, nowMS)
 	for i := range m.Histories {
 		h := &m.Histories[i]

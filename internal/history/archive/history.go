@@ -30,8 +30,8 @@ type history struct {
 	Forgotten *forgotten      `json:"forgotten,omitempty"`
 	Deferred  *deferredForget `json:"deferred_forget,omitempty"`
 	Activity  *activity       `json:"activity,omitempty"`
-	Aside     *aside          `json:"aside,omitempty"` // nil for a current history, and after an older kevy has written
-	// Cutover names the Redis whose place the store has taken, or is nil. It is never changed in place.
+	Sideline  *sideline       `json:"aside,omitempty"` // nil for a current history, and after an older kevy has written
+	// Cutover names the Redis whose place the store has taken, or is nil. It is read-only.
 	Cutover *sidefile.FollowedRedis `json:"cutover,omitempty"`
 }
 

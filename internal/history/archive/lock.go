@@ -130,8 +130,8 @@ func (m *manifest) describeForget(own *history, before []log.Cursor, nowMS int64
 
 	// Without a horizon, the archive will begin with a snapshot that is taken now.
 	next := m.withoutPast(own, before, nowMS)
-	if own.Deferred != nil && own.Aside != nil && own.Aside.Succeeded {
-		next = m.withoutFormerPast(own, before, nowMS)
+	if own.Deferred != nil && own.Sideline != nil && own.Sideline.Succeeded {
+		next = m.withoutReplacedPast(own, before, nowMS)
 	}
 	loss := m.loss(next, nowMS)
 	if own.horizon(before) < 0 {

@@ -9,7 +9,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/internal/history/predecessor"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -20,7 +20,7 @@ import (
 type clustered struct {
 	*Past
 	ctx   context.Context
-	walk  *former.Walk
+	walk  *predecessor.Walk
 	slots slot.Set
 	which Selection
 }
@@ -33,7 +33,7 @@ func (p *Past) inCluster(ctx context.Context, which Selection) *clustered {
 		return nil
 	}
 	c := &clustered{Past: p, ctx: ctx, which: which}
-	c.walk = former.NewWalk(ctx, p.Former, m, func(f func(*history.History) error) error { return p.With(ctx, f) })
+	c.walk = predecessor.NewWalk(ctx, p.Former, m, func(f func(*history.History) error) error { return p.With(ctx, f) })
 	for _, key := range which.Keys {
 		c.slots.Add(slot.Of(key))
 	}
@@ -59,12 +59,12 @@ func (s *Selection) gone() error {
 	if len(s.Keys) > 0 {
 		return engine.ErrSlotGone
 	}
-	return former.ErrMoved
+	return predecessor.ErrMoved
 }
 
 // build returns the selected keys as they were at a moment.
-func (c *clustered) build(at *former.Moment) (b *history.Built, err error) {
-	var stays []former.Stay
+func (c *clustered) build(at *predecessor.Moment) (b *history.Built, err error) {
+	var stays []predecessor.Stay
 	if !at.In("").IsEmpty() {
 		if stays, err = c.walk.At(c.slots, at.MS); err != nil {
 			return nil, err
@@ -72,7 +72,7 @@ func (c *clustered) build(at *former.Moment) (b *history.Built, err error) {
 	}
 
 	// The group's own part needs no copy, so it comes first.
-	if own := slices.IndexFunc(stays, func(s former.Stay) bool { return s.Group == c.walk.Group() }); own < 0 {
+	if own := slices.IndexFunc(stays, func(s predecessor.Stay) bool { return s.Group == c.walk.Group() }); own < 0 {
 		b = history.NewBuilt(c.Engine.Seed(), c.Engine.Shards())
 	} else {
 		stays[0], stays[own] = stays[own], stays[0]
@@ -133,7 +133,7 @@ func (c *clustered) findBoth(from, to history.Point) (a, b *history.Built, err e
 	}
 
 	// If no slot has arrived since, only what lies between the points is read.
-	arrived := func(s former.Stay) bool { return s.FromMS() > min(x.MS, y.MS) }
+	arrived := func(s predecessor.Stay) bool { return s.FromMS() > min(x.MS, y.MS) }
 	if own := c.walk.Group(); len(c.which.Keys) == 0 && !slices.ContainsFunc(c.walk.Here(c.slots), arrived) {
 		err = c.WithDirectory(c.ctx, func(h *history.History) error {
 			a, b, err = h.OnlySlots(c.slots).BuildBoth(x.In(own), y.In(own), c.which.DB, c.which.Prefix, c.which.First, nil)
@@ -156,7 +156,7 @@ func (c *clustered) findBoth(from, to history.Point) (a, b *history.Built, err e
 
 // hasArrived reports whether the slots have come from another group.
 func (c *clustered) hasArrived() bool {
-	return slices.ContainsFunc(c.walk.Here(c.slots), func(s former.Stay) bool { return s.Arrival != nil })
+	return slices.ContainsFunc(c.walk.Here(c.slots), func(s predecessor.Stay) bool { return s.Arrival != nil })
 }
 
 // errPruned says that a history begins within a stay. The archive may go back further.
@@ -166,7 +166,7 @@ var errPruned = errors.Join(errNoOlder, history.ErrNoPoint)
 // ends, or where a group can't be reached.
 func (c *clustered) log(before log.Cursor, count int) (list []history.Version, err error) {
 	var missed, unknown error // why the cursor is in none of the stays so far
-	err = c.walk.Back(c.slots, func(r former.Route) (whole bool, err error) {
+	err = c.walk.Back(c.slots, func(r predecessor.Route) (whole bool, err error) {
 		found := before == log.Cursor{}
 		err = c.walk.With(r[0], func(h *history.History) (err error) {
 			var part []history.Version

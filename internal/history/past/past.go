@@ -14,7 +14,7 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/internal/history/predecessor"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
 )
@@ -23,7 +23,7 @@ import (
 type Past struct {
 	history.Reach
 	// Former reaches the other groups of a cluster. It may be nil.
-	Former *former.Groups
+	Former *predecessor.Groups
 	// Admit is called before each group that a restore or an undo writes. It may wait, and its error
 	// ends the work. adds reports that the work does more than remove keys. Reading needs no Admit.
 	Admit func(ctx context.Context, adds bool, t *engine.Ticket) error

@@ -1,5 +1,6 @@
 // Package remotedir lets a node read the log and the snapshots of a node of another replica group,
-// over the cluster port. The past of a slot is in the group that had the slot (package former).
+// over the cluster port. The past of a slot is in the group that had the slot (package
+// predecessor).
 //
 // The serving node first sends a hello with its newest marker. Then it answers requests, one at a
 // time. All messages are encoded with gob. Only the files of the history can be read.

@@ -11,7 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
-	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/internal/history/predecessor"
 )
 
 // OpenGroups opens the histories of all groups if a place is the archive of a cluster. Any other
@@ -31,7 +31,7 @@ func OpenGroups(
 		return nil, nil, err
 	}
 
-	var all []former.Place
+	var all []predecessor.Place
 	w := waiter{began: time.Now(), say: say}
 	for i, c := range catalogs {
 		found, err := openGroup(ctx, urls[i], c, p, &w)
@@ -82,7 +82,7 @@ func Catalogs(ctx context.Context, url string) (urls []string, catalogs []*archi
 // openGroup opens the histories in one group's folder that a restore of the cluster may use.
 func openGroup(
 	ctx context.Context, url string, c *archive.Catalog, p history.Point, w *waiter,
-) (usable []former.Place, err error) {
+) (usable []predecessor.Place, err error) {
 	ms, isTime := p.Time()
 	if !isTime {
 		ms = math.MaxInt64
@@ -122,7 +122,7 @@ func openGroup(
 // openFolders opens all histories in the folder of a group, given the archive URL of its cluster.
 // It adds those at the URL itself, where the first group may continue an older archive. The caller
 // must check whose histories these are.
-func openFolders(ctx context.Context, url, group string) (all []former.Place, err error) {
+func openFolders(ctx context.Context, url, group string) (all []predecessor.Place, err error) {
 	for _, place := range []string{archive.GroupURL(url, group), url} {
 		found, err := openIfExists(ctx, place)
 		if err != nil {
@@ -138,7 +138,7 @@ func openFolders(ctx context.Context, url, group string) (all []former.Place, er
 }
 
 // openIfExists is openAll for a place that may have no archive.
-func openIfExists(ctx context.Context, url string) ([]former.Place, error) {
+func openIfExists(ctx context.Context, url string) ([]predecessor.Place, error) {
 	store, err := archive.OpenStore(url)
 	if err != nil {
 		return nil, err
@@ -154,17 +154,17 @@ func openIfExists(ctx context.Context, url string) ([]former.Place, error) {
 }
 
 // openAll opens the histories of an archive in the order of Catalog.OpenAll.
-func openAll(ctx context.Context, c *archive.Catalog) (all []former.Place, err error) {
+func openAll(ctx context.Context, c *archive.Catalog) (all []predecessor.Place, err error) {
 	histories, dir, err := c.OpenAll(ctx)
 	for i, fsys := range histories {
 		src, done, _ := sourceOf(fsys, dir, nil) // it only passes an error on
 		src.Spare = i > 0
-		all = append(all, former.Place{Source: src, Close: done})
+		all = append(all, predecessor.Place{Source: src, Close: done})
 	}
 	return all, err
 }
 
-func closeAll(places []former.Place) {
+func closeAll(places []predecessor.Place) {
 	for _, p := range places {
 		p.Close()
 	}
@@ -172,7 +172,7 @@ func closeAll(places []former.Place) {
 
 // defaultOf returns the history that an archive's URL stands for. That is the current one, unless
 // it is of a drained group, and a later group of the cluster has taken the name.
-func defaultOf(all []former.Place) former.Place {
+func defaultOf(all []predecessor.Place) predecessor.Place {
 	if len(all) == 1 || !all[1].Source.Shared || all[1].Source.CutMS <= all[0].Source.CutMS {
 		return all[0]
 	}

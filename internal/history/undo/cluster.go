@@ -7,7 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/internal/history/predecessor"
 	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log"
 )
@@ -20,17 +20,17 @@ const FlushSpread = 10_000
 type inCluster struct {
 	*run
 	own  *source
-	walk *former.Walk
+	walk *predecessor.Walk
 }
 
 // prepareInCluster is prepareSpan or prepareNewest for the group with the given marker.
 func (r *run) prepareInCluster(own *source, m *slot.Marker) error {
 	if m.Event == slot.Released { // neither group could undo the changes of these slots
-		return former.ErrMoved
+		return predecessor.ErrMoved
 	}
 	r.result.Slots = &m.Owned
 	c := &inCluster{run: r, own: own}
-	c.walk = former.NewWalk(r.ctx, r.Former, m, func(f func(*history.History) error) error {
+	c.walk = predecessor.NewWalk(r.ctx, r.Former, m, func(f func(*history.History) error) error {
 		_, err := either(own, func(h *history.History) (struct{}, error) { return struct{}{}, f(h) })
 		return err
 	})
@@ -46,7 +46,7 @@ func (r *run) prepareInCluster(own *source, m *slot.Marker) error {
 	return c.prepareSpan(&until)
 }
 
-func (c *inCluster) locate(p history.Point) (former.Moment, error) {
+func (c *inCluster) locate(p history.Point) (predecessor.Moment, error) {
 	return c.walk.Locate(p, c.req.Keys)
 }
 
@@ -58,10 +58,10 @@ func (c *inCluster) slots() slot.Set {
 
 // span returns the cursors between which frames of a stay can match. The stay is from begin to end.
 // begin is nil for the first stay of a route, and end for the last one.
-type span func(src *source, s *former.Stay, begin, end []log.Cursor) (from, to []log.Cursor, err error)
+type span func(src *source, s *predecessor.Stay, begin, end []log.Cursor) (from, to []log.Cursor, err error)
 
 // prepareSpan prepares the undo of the matching changes between two points.
-func (c *inCluster) prepareSpan(until *former.Moment) error {
+func (c *inCluster) prepareSpan(until *predecessor.Moment) error {
 	point, err := c.req.since()
 	if err != nil {
 		return err
@@ -77,10 +77,10 @@ func (c *inCluster) prepareSpan(until *former.Moment) error {
 	if err != nil {
 		return err
 	}
-	moved := slices.ContainsFunc(routes, func(r former.Route) bool { return len(r) > 1 })
+	moved := slices.ContainsFunc(routes, func(r predecessor.Route) bool { return len(r) > 1 })
 	c.result.setMoments(&since, until, moved, c.Engine.Now())
 
-	between := func(src *source, s *former.Stay, begin, end []log.Cursor) (from, to []log.Cursor, err error) {
+	between := func(src *source, s *predecessor.Stay, begin, end []log.Cursor) (from, to []log.Cursor, err error) {
 		if from = begin; begin == nil {
 			if from, err = cursorsOf(src, since.In(s.Group)); err != nil {
 				return nil, nil, err
@@ -113,9 +113,9 @@ func cursorsOf(src *source, p history.Point) ([]log.Cursor, error) {
 
 // joinUnmoved makes one route of all slots that have stayed in the group. So the log is read once
 // for them.
-func joinUnmoved(routes []former.Route) (joined []former.Route) {
+func joinUnmoved(routes []predecessor.Route) (joined []predecessor.Route) {
 	for _, r := range routes {
-		if i := slices.IndexFunc(joined, func(j former.Route) bool { return len(j) == 1 }); i >= 0 && len(r) == 1 {
+		if i := slices.IndexFunc(joined, func(j predecessor.Route) bool { return len(j) == 1 }); i >= 0 && len(r) == 1 {
 			joined[i][0].Slots = joined[i][0].Slots.Union(r[0].Slots)
 		} else {
 			joined = append(joined, r)
@@ -126,13 +126,13 @@ func joinUnmoved(routes []former.Route) (joined []former.Route) {
 
 // match is a matching command in the first stay of a route.
 type match struct {
-	route  former.Route
+	route  predecessor.Route
 	before history.Resolved
 	after  []log.Cursor
 }
 
 // span is the span of the command.
-func (x *match) span(_ *source, _ *former.Stay, begin, _ []log.Cursor) (from, to []log.Cursor, err error) {
+func (x *match) span(_ *source, _ *predecessor.Stay, begin, _ []log.Cursor) (from, to []log.Cursor, err error) {
 	if begin != nil {
 		return begin, begin, nil
 	}
@@ -141,7 +141,7 @@ func (x *match) span(_ *source, _ *former.Stay, begin, _ []log.Cursor) (from, to
 
 // prepareNewest prepares the undo of the newest matching command that has changed keys of the
 // slots.
-func (c *inCluster) prepareNewest(until *former.Moment) error {
+func (c *inCluster) prepareNewest(until *predecessor.Moment) error {
 	skipped := map[string][]log.Cursor{} // by group: where the flushes without keys to delete begin
 	for {
 		commands, err := c.newest(until, skipped)
@@ -164,14 +164,14 @@ func (c *inCluster) prepareNewest(until *former.Moment) error {
 
 // newest finds the newest matching command. A flush is found in each route, and the newest one is
 // first. ends has the cursors where the search begins in some groups.
-func (c *inCluster) newest(until *former.Moment, ends map[string][]log.Cursor) (found []match, err error) {
+func (c *inCluster) newest(until *predecessor.Moment, ends map[string][]log.Cursor) (found []match, err error) {
 	var spread int64
 	if history.Before(*c.req.Command).BeforeFlush() {
 		spread = FlushSpread
 	}
 	oldest := int64(math.MinInt64) // the time that a command needs to count
-	var unknown former.Stay        // the newest that can't be searched
-	err = c.walk.Back(c.slots(), func(r former.Route) (further bool, err error) {
+	var unknown predecessor.Stay   // the newest that can't be searched
+	err = c.walk.Back(c.slots(), func(r predecessor.Route) (further bool, err error) {
 		if r[0].FromMS() > until.MS {
 			return true, nil
 		}
@@ -215,7 +215,7 @@ func (c *inCluster) newest(until *former.Moment, ends map[string][]log.Cursor) (
 
 // newestIn finds the newest matching command up to the end of a stay. skip may be nil.
 func (c *inCluster) newestIn(
-	src *source, s *former.Stay, until *former.Moment, skip []log.Cursor,
+	src *source, s *predecessor.Stay, until *predecessor.Moment, skip []log.Cursor,
 ) (before history.Resolved, after []log.Cursor, err error) {
 	last := until.In(s.Group)
 	if s.ToMS != 0 && s.ToMS <= until.MS {
@@ -236,7 +236,7 @@ func (c *inCluster) newestIn(
 }
 
 // with calls f with the history of a stay's group.
-func (c *inCluster) with(s former.Stay, f func(*source) error) error {
+func (c *inCluster) with(s predecessor.Stay, f func(*source) error) error {
 	if s.Group == c.walk.Group() {
 		return f(c.own)
 	}
@@ -245,7 +245,7 @@ func (c *inCluster) with(s former.Stay, f func(*source) error) error {
 
 // follow replays the stays of a route, and adds the replays of the last one to the run. No change
 // after untilMS matches.
-func (c *inCluster) follow(route former.Route, between span, untilMS int64) error {
+func (c *inCluster) follow(route predecessor.Route, between span, untilMS int64) error {
 	l := leg{slots: &route[0].Slots}
 	defer func() { releaseAll(l.inherited) }()
 	for i := range route {
@@ -283,7 +283,7 @@ func (c *inCluster) follow(route former.Route, between span, untilMS int64) erro
 }
 
 // place sets the cursors of a leg to those of a stay.
-func (l *leg) place(src *source, s *former.Stay, first bool, between span) (err error) {
+func (l *leg) place(src *source, s *predecessor.Stay, first bool, between span) (err error) {
 	var begin []log.Cursor
 	l.end, l.sinceMS = nil, s.FromMS()
 	if !first {
@@ -332,7 +332,7 @@ func (d *database) inherit(from *database, key []byte) (err error) {
 
 // setMoments records the points of an undo in a cluster. If slots have moved, they are recorded as
 // times, because cursors say nothing about the logs of other groups.
-func (r *Result) setMoments(since, until *former.Moment, moved bool, now int64) {
+func (r *Result) setMoments(since, until *predecessor.Moment, moved bool, now int64) {
 	r.setSpan(&since.Found, &until.Found, now)
 	if moved {
 		r.From, r.To = nil, nil

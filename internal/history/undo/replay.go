@@ -11,7 +11,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/internal/history/predecessor"
 	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -130,7 +130,7 @@ func (p *replay) catchUp(step func() error) error {
 		if err != nil {
 			return fmt.Errorf("shard %d: %w", p.shard, err)
 		}
-		if err := p.frame(f); errors.Is(err, former.ErrMoved) {
+		if err := p.frame(f); errors.Is(err, predecessor.ErrMoved) {
 			return err
 		} else if err != nil {
 			return fmt.Errorf("shard %d: frame %s: %w", p.shard, f.Cursor, err)
@@ -172,7 +172,7 @@ func (p *replay) frame(f *log.Frame) error {
 		return nil
 	}
 	if f.Cause == log.ByMove { // such a frame has one key, which has left since the undo began
-		return former.ErrMoved
+		return predecessor.ErrMoved
 	}
 	e := &p.effect
 	if err := f.Effect(e); err != nil {

@@ -118,7 +118,7 @@ func (q *Request) since() (history.Point, error) {
 	return history.AtTime(ms - 1), nil
 }
 
-// adviseRestore adds the restore that works to the error of an undo whose changes have left the log.
+// adviseRestore adds the restore that works to the error of an undo whose changes have gone.
 // lacking is the error without the archive.
 func (q *Request) adviseRestore(lacking, err error) error {
 	gap, ok := errors.AsType[*history.GapError](lacking)

@@ -15,8 +15,8 @@ import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/history/former"
 	"github.com/kevydb/kevy/internal/history/past"
+	"github.com/kevydb/kevy/internal/history/predecessor"
 	"github.com/kevydb/kevy/internal/history/undo/rules"
 	"github.com/kevydb/kevy/log"
 )
@@ -121,7 +121,7 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	}
 	r.report = newReport(&r.result, &r.req)
 	if err = r.write(); errors.Is(err, engine.ErrSlotGone) {
-		err = former.ErrMoved
+		err = predecessor.ErrMoved
 	}
 	if err != nil && r.result.Keys > 0 && !req.DryRun {
 		err = fmt.Errorf("%w (undo %s has stopped after %d keys: send the same command again to finish it)",

@@ -84,7 +84,7 @@ var Table = map[string]File{
 	},
 	Node: {
 		Version: 2, Has: "a node's identity in its group",
-		Damage: "the start is refused",
+		Damage: "a warning; the server joins as a new node, with its data",
 	},
 	RDBFile: {
 		Version: 1, Has: "which RDB file kevy wrote last",

@@ -39,7 +39,8 @@ func TestHistoryShrinksInSteps(t *testing.T) {
 		limit = 1 << 30
 	}
 	server := start(t, "--history-max-size", strconv.FormatInt(limit, 10), "--feed-buffer-size", "1mb")
-	last, least, most := int64(0), limit, 0.0
+	var last int64
+	least, most := limit, 0.0
 	for range 5 * looks {
 		server.fill(int(limit/looks/size), size)
 
@@ -49,7 +50,8 @@ func TestHistoryShrinksInSteps(t *testing.T) {
 		if now < last-limit/looks {
 			least, most = min(least, now), max(most, float64(last-now)/float64(last))
 		}
-		if last = now; now > limit*5/4 || least < limit/2 || most > 0.25 {
+		last = now
+		if now > limit*5/4 || least < limit/2 || most > 0.25 {
 			t.Fatalf("the log has %d bytes; the largest removal took %.2f", now, most)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/words"
-	"github.com/kevydb/kevy/internal/engine/aside"
+	"github.com/kevydb/kevy/internal/engine/former"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 )
@@ -20,15 +20,15 @@ var (
 )
 
 // formersWith returns the former directories that may have a point. Only a time rules one out.
-func (h *History) formersWith(p Point) []aside.Former {
-	list, _ := aside.List(h.fs, h.dir.Path()) // an archive has none
-	return slices.DeleteFunc(list, func(f aside.Former) bool {
+func (h *History) formersWith(p Point) []former.Dir {
+	list, _ := former.List(h.fs, h.dir.Path()) // an archive has none
+	return slices.DeleteFunc(list, func(f former.Dir) bool {
 		return p.kind == atTime && (p.timeMS < max(f.FromMS, f.OwnSinceMS) || p.timeMS > f.ToMS)
 	})
 }
 
 // adviseFormer says what a former directory has, and how to read it.
-func adviseFormer(f *aside.Former) error {
+func adviseFormer(f *former.Dir) error {
 	event := map[removal.Reason]string{
 		removal.Copy: "a full copy", removal.Rewind: "a rewind", removal.Flushes: "a long series of flushes",
 	}[f.Reason]
@@ -50,7 +50,7 @@ func (h *History) withFormers(p Point, err error) error {
 // checkOwnTime returns an error for a time at which this server had another store's keys. The log
 // of a wrong, empty primary may reach back to that time, and would show no key.
 func (h *History) checkOwnTime(p Point) error {
-	isStranger := func(f aside.Former) bool { return f.Seed != h.Seed() && p.timeMS < f.ToMS }
+	isStranger := func(f former.Dir) bool { return f.Seed != h.Seed() && p.timeMS < f.ToMS }
 	if p.kind == atTime && slices.ContainsFunc(h.formersWith(p), isStranger) {
 		return h.withFormers(p, errReplaced)
 	}
@@ -89,14 +89,14 @@ func (r *Reach) WithState(ctx context.Context, p Point, f func(*History) error) 
 	if !errors.Is(lacking, ErrNoPoint) || p.kind != atTime {
 		return lacking
 	}
-	for _, former := range slices.Backward(r.Engine.Formers()) {
-		if former.Reason != removal.Flushes { // this one and the older ones may be of another history
+	for _, dir := range slices.Backward(r.Engine.Formers()) {
+		if dir.Reason != removal.Flushes { // this one and the older ones may be of another history
 			break
 		}
-		if p.timeMS < former.FromMS || p.timeMS >= former.ToMS {
+		if p.timeMS < dir.FromMS || p.timeMS >= dir.ToMS {
 			continue
 		}
-		h, err := Open(Source{FS: r.Engine.FS(), Dir: former.Path})
+		h, err := Open(Source{FS: r.Engine.FS(), Dir: dir.Path})
 		if err != nil {
 			return fmt.Errorf("%w; %w", lacking, err)
 		}

@@ -1,14 +1,14 @@
-// Package aside keeps the former directories of a data directory. A former directory has history
+// Package former keeps the former directories of a data directory. A former directory has history
 // that the log itself can't keep: what a full copy or a rewind has replaced, or what precedes a
 // long series of flushes.
 //
 //	former/TIME/         a cleanly closed data directory; its files begin as hard links
-//	former/TIME/FORMER   a [Former] as JSON, and a checksum
+//	former/TIME/FORMER   a [Dir] as JSON, and a checksum
 //	former/tmp/          is being made or removed
 //
 // A former directory is complete before the log gives anything up. So a crash leaves the history
 // in one place or in both.
-package aside
+package former
 
 import (
 	"errors"
@@ -29,8 +29,8 @@ const (
 	nameLayout = "2006-01-02T15-04-05.000Z" // some file systems allow no colon
 )
 
-// Former describes a former directory. Times are unix ms.
-type Former struct {
+// Dir describes a former directory. Times are unix ms.
+type Dir struct {
 	Path string `json:"-"`
 	AtMS int64  `json:"-"` // when it was set aside
 
@@ -50,7 +50,7 @@ type Former struct {
 
 // List returns the former directories of the data directory data, oldest first. One with a damaged
 // record counts as having all times before it was set aside.
-func List(fsys vfs.FS, data string) (list []Former, err error) {
+func List(fsys vfs.FS, data string) (list []Dir, err error) {
 	names, err := fsys.ReadDir(path.Join(data, folder))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -61,9 +61,9 @@ func List(fsys vfs.FS, data string) (list []Former, err error) {
 			continue
 		}
 		dir := path.Join(data, folder, name)
-		f, err := sidefile.Read[Former](fsys, dir, sidefile.Former)
+		f, err := sidefile.Read[Dir](fsys, dir, sidefile.Former)
 		if err != nil {
-			f = Former{Reason: removal.Copy, ToMS: at.UnixMilli()}
+			f = Dir{Reason: removal.Copy, ToMS: at.UnixMilli()}
 		}
 		f.Path, f.AtMS = dir, at.UnixMilli()
 		list = append(list, f)
@@ -72,7 +72,7 @@ func List(fsys vfs.FS, data string) (list []Former, err error) {
 }
 
 // Names returns the paths of former directories within their data directory, separated by commas.
-func Names(list []Former) string {
+func Names(list []Dir) string {
 	names := make([]string, len(list))
 	for i := range list {
 		names[i] = path.Join(folder, path.Base(list[i].Path))
@@ -92,7 +92,7 @@ func tempOf(data string) string { return path.Join(data, folder, "tmp") }
 
 // Create durably makes the former directory from an excerpt of a log and from snapshot sets. It
 // sets f.Path. REQUIRES: no other former directory has the time f.AtMS.
-func (f *Former) Create(fsys vfs.FS, dir *log.Dir, x *log.Excerpt, sets []string) error {
+func (f *Dir) Create(fsys vfs.FS, dir *log.Dir, x *log.Excerpt, sets []string) error {
 	data := dir.Path()
 	if err := Tidy(fsys, data); err != nil {
 		return err
@@ -134,7 +134,7 @@ func linkFolder(fsys vfs.FS, from, to string) error {
 }
 
 // Save measures the directory and writes its record.
-func (f *Former) Save(fsys vfs.FS) error {
+func (f *Dir) Save(fsys vfs.FS) error {
 	f.Bytes = sizeOf(fsys, f.Path)
 	return sidefile.Write(fsys, f.Path, sidefile.Former, f)
 }
@@ -152,7 +152,7 @@ func sizeOf(fsys vfs.FS, name string) (bytes int64) {
 }
 
 // Remove durably removes the directory. It returns vfs.ErrLocked if a server runs in the directory.
-func (f *Former) Remove(fsys vfs.FS, gate *removal.Gate, why removal.Reason) error {
+func (f *Dir) Remove(fsys vfs.FS, gate *removal.Gate, why removal.Reason) error {
 	// A full disk may have no room for the lock's file, and must not keep the directory.
 	if lock, err := fsys.Lock(path.Join(f.Path, "LOCK")); err == nil {
 		_ = lock.Close() // only the answer was needed

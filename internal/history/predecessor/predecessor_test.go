@@ -1,4 +1,4 @@
-package former_test
+package predecessor_test
 
 import (
 	"context"
@@ -15,8 +15,8 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/history/former"
 	"github.com/kevydb/kevy/internal/history/past"
+	"github.com/kevydb/kevy/internal/history/predecessor"
 	"github.com/kevydb/kevy/internal/history/remotedir"
 	"github.com/kevydb/kevy/internal/history/undo"
 	"github.com/kevydb/kevy/internal/testkit/gate"
@@ -39,7 +39,7 @@ type world struct {
 	*gate.Cluster
 	t      *testing.T
 	single *gate.Store
-	groups *former.Groups
+	groups *predecessor.Groups
 
 	down, noArchive bool // no directory, or no archive, of another group can be read
 }
@@ -51,32 +51,32 @@ func newWorld(t *testing.T) *world {
 		// Stores that are created in the same millisecond can draw the same generation.
 		w.Join(name, 3-i, began-int64(i)).Clock.Advance(int64(i))
 	}
-	w.groups = &former.Groups{Directory: w.directory, Archive: w.archive}
+	w.groups = &predecessor.Groups{Directory: w.directory, Archive: w.archive}
 	w.groups.Names = func(context.Context) (members, archived []string, err error) { return names, nil, nil }
 	w.tick()
 	return w
 }
 
-func (w *world) directory(_ context.Context, group string) (former.Place, error) {
+func (w *world) directory(_ context.Context, group string) (predecessor.Place, error) {
 	if w.down {
-		return former.Place{}, errors.New("it is down")
+		return predecessor.Place{}, errors.New("it is down")
 	}
 	s := w.Groups[group]
 	near, far := net.Pipe()
 	go remotedir.Serve(far, s.FS, gate.Dir, s.E.Marker())
 	dir, err := remotedir.Open(near, group)
 	if err != nil {
-		return former.Place{}, err
+		return predecessor.Place{}, err
 	}
 	w.t.Cleanup(dir.Close)
-	return former.Place{Source: history.Source{FS: dir, Dir: dir.Dir}, Marker: dir.Marker, Close: dir.Close}, nil
+	return predecessor.Place{Source: history.Source{FS: dir, Dir: dir.Dir}, Marker: dir.Marker, Close: dir.Close}, nil
 }
 
-func (w *world) archive(_ context.Context, group string) ([]former.Place, error) {
+func (w *world) archive(_ context.Context, group string) ([]predecessor.Place, error) {
 	if !w.down || w.noArchive {
 		return nil, nil
 	}
-	return []former.Place{{Source: history.Source{FS: w.Groups[group].FS, Dir: gate.Dir}, Close: func() {}}}, nil
+	return []predecessor.Place{{Source: history.Source{FS: w.Groups[group].FS, Dir: gate.Dir}, Close: func() {}}}, nil
 }
 
 func (w *world) tick() {

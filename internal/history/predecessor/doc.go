@@ -1,5 +1,5 @@
-// Package former finds the past of a cluster's slots in the replica groups that had them before. It
-// serves packages past and undo.
+// Package predecessor finds the past of a cluster's slots in the replica groups that had them
+// before. It serves packages past and undo.
 //
 // A move copies keys, and not their history. So the past of a slot is a chain of stays, each in the
 // log of one group. The newest marker of a group lists the arrivals of its slots, and each arrival
@@ -27,4 +27,4 @@
 //
 // PAST.FORGET acts on one group, and names the others. A state that is hidden but not erased would
 // look erased.
-package former
+package predecessor

@@ -1,4 +1,4 @@
-package former
+package predecessor
 
 import (
 	"cmp"

@@ -9,7 +9,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
-	"github.com/kevydb/kevy/internal/history/former"
+	"github.com/kevydb/kevy/internal/history/predecessor"
 	"github.com/kevydb/kevy/internal/history/remotedir"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
@@ -19,7 +19,7 @@ import (
 // theirs. archiveURL returns the node's setting, which may be "".
 func SharePast(
 	e *engine.Engine, network replgroup.Network, maps topology.Source, archiveURL func() string,
-) *former.Groups {
+) *predecessor.Groups {
 	network.Handle(remotedir.Service, func(conn net.Conn) {
 		// The files must have all frames up to the marker.
 		marker := e.Marker()
@@ -27,11 +27,11 @@ func SharePast(
 			remotedir.Serve(conn, e.FS(), dir.Path(), marker)
 		}
 	})
-	return &former.Groups{
-		Directory: func(ctx context.Context, group string) (former.Place, error) {
+	return &predecessor.Groups{
+		Directory: func(ctx context.Context, group string) (predecessor.Place, error) {
 			return openNode(ctx, network, maps.Map(), group)
 		},
-		Archive: func(ctx context.Context, group string) ([]former.Place, error) {
+		Archive: func(ctx context.Context, group string) ([]predecessor.Place, error) {
 			if url := archiveURL(); url != "" {
 				return openFolders(ctx, url, group)
 			}
@@ -57,9 +57,11 @@ func SharePast(
 
 // openNode opens the data directory of a group's primary, or else that of another of its nodes. m
 // may be nil.
-func openNode(ctx context.Context, network replgroup.Network, m *topology.Map, group string) (former.Place, error) {
+func openNode(
+	ctx context.Context, network replgroup.Network, m *topology.Map, group string,
+) (predecessor.Place, error) {
 	if m == nil || m.Records[group] == nil {
-		return former.Place{}, errors.New("the group is not in the cluster's topology")
+		return predecessor.Place{}, errors.New("the group is not in the cluster's topology")
 	}
 	var nodes []replgroup.Peer
 	if primary, ok := m.Primary(group); ok {
@@ -79,12 +81,12 @@ func openNode(ctx context.Context, network replgroup.Network, m *topology.Map, g
 			dir, err = remotedir.Open(conn, n.Addr())
 		}
 		if err == nil {
-			return former.Place{
+			return predecessor.Place{
 				Source: history.Source{FS: dir, Dir: dir.Dir}, Marker: dir.Marker, Close: dir.Close,
 				Primary: n.ID == m.Records[group].Primary,
 			}, nil
 		}
 		failure = fmt.Errorf("no node of the group answers: %s: %w", n.Addr(), err)
 	}
-	return former.Place{}, failure
+	return predecessor.Place{}, failure
 }
