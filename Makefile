@@ -120,9 +120,9 @@ sweeps-clients: build
 sweeps-manual:
 	$(SWEEP) ./test/e2e/manual -run TestBenchmarkCommands -manual.stores
 
-# all features at once on one server
+# all features at once, on a server, a replica group and an embedded store
 everything:
-	$(SWEEP) ./test/e2e/everything -timeout 3h -v -everything.seeds 30 -everything.time 1m -everything.seed $(seed)
+	$(SWEEP) ./test/e2e/everything -timeout 5h -v -everything.seeds 30 -everything.time 1m -everything.seed $(seed)
 
 # random commands and scripts on kevy and on redis-server, whose replies are compared
 oracle:

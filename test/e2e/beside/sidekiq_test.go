@@ -12,12 +12,14 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // TestSidekiqAfterEmptyRestart loses a backlog of jobs with a Redis that has no persistence.
 func TestSidekiqAfterEmptyRestart(t *testing.T) {
+	tier.Full(t)
 	const backlog, application = 2000, "../../clients/sidekiq/jobs.rb"
 	p := startPair(t, "redis88")
 	if _, err := exec.LookPath("sidekiq"); err != nil && os.Getenv("CI") == "" {

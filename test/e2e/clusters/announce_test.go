@@ -43,7 +43,7 @@ func wantIn(n *group.Node, addr, command string, texts ...string) {
 }
 
 func TestNodeBehindMappedPorts(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	c := group.NewCluster(t, group.Options{Flags: []string{"--shards", "1"}})
 	g := c.NewGroup("g1", proc.Loopback).Found()
@@ -71,7 +71,7 @@ func TestNodeBehindMappedPorts(t *testing.T) {
 }
 
 func TestFoundersBehindMappedPorts(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	g := group.New(t, group.Options{Flags: []string{"--shards", "1"}})
 	var founders, sentinels []string

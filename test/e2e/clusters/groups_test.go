@@ -150,7 +150,7 @@ func checkPublish(t *testing.T, from, to *group.Node) {
 
 // Three groups start at once, and each has one of the founders.
 func TestFoundersInDifferentGroups(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	c := group.NewCluster(t, group.Options{})
 	for _, name := range []string{"g1", "g2", "g3"} {
@@ -172,7 +172,7 @@ func TestFoundersInDifferentGroups(t *testing.T) {
 }
 
 func TestRollingRestartIntoACluster(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	c := group.NewCluster(t, group.Options{})
 	g := c.NewGroup("g1", proc.Loopback, proc.Loopback, proc.Loopback).Found()

@@ -156,7 +156,7 @@ const importLibrary = "#!lua name=lib\nredis.register_function('one', function()
 //
 // size: one story, so that each cluster is started only once
 func TestImportFollowsACluster(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	for _, peer := range []string{"redis88", "valkey91"} {
 		t.Run(peer, func(t *testing.T) {

@@ -72,7 +72,7 @@ func TestMoveRefusesKeysOfAMissingDatabase(t *testing.T) {
 }
 
 func TestDrainAFullCache(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	first, second := twoGroups(t)
 	if out, err := moveTool(t, first, "", "rebalance", "--yes"); err != nil {

@@ -147,6 +147,7 @@ func (o *operator) wantRefused(n *group.Node, want string) {
 }
 
 func TestDirectoryOfAnotherGroup(t *testing.T) {
+	tier.Full(t)
 	o := newOperator(t, false)
 	o.first.Must("SET", "a", "1")
 
@@ -235,6 +236,7 @@ func (o *operator) advice(code string) (args []string) {
 }
 
 func TestBackupFromBeforeSlotsCame(t *testing.T) {
+	tier.Full(t)
 	for _, c := range []struct {
 		old, archived bool
 		from, value   string
@@ -297,6 +299,7 @@ func TestBackupFromBeforeSlotsCame(t *testing.T) {
 // A group with a replica comes back from a backup that lacks a move in each direction. Neither node
 // may serve the wrong slots, also after a handover.
 func TestBackupInAGroupWithAReplica(t *testing.T) {
+	tier.Full(t)
 	o := newOperator(t, false)
 	g := o.AddGroup("g2", 2)
 	o.cluster("rebalance")

@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // shrink drains and forgets the group g2, and returns the plan of forget.
@@ -65,6 +66,7 @@ func (o *operator) shrinkAndGrow() (second *group.Node, full string) {
 }
 
 func TestUndoAfterANameIsUsedAgain(t *testing.T) {
+	tier.Full(t)
 	o := newOperator(t, true)
 	second, full := o.shrinkAndGrow()
 	mustPrint(t, "Changed 100 keys", "undo", "--addr", second.Addr(), "--command", "DEL", "--since", full)
@@ -102,6 +104,7 @@ func TestRestoreAfterANameIsUsedAgain(t *testing.T) {
 }
 
 func TestRestoreWithoutTheArchiveOfANewGroup(t *testing.T) {
+	tier.Full(t)
 	o := newOperator(t, true)
 	if plan := o.shrink(o.grow()); !strings.Contains(plan, "stays in its archive") {
 		t.Errorf("the plan of forget:\n%s", plan)
@@ -123,6 +126,7 @@ func TestRestoreWithoutTheArchiveOfANewGroup(t *testing.T) {
 }
 
 func TestForgottenGroupWithoutAnArchive(t *testing.T) {
+	tier.Full(t)
 	o := newOperator(t, false)
 	o.first.Must("MSET", "a", "first", "{a}2", "first")
 	o.first.Must("SET", "{b}kept", "first")
@@ -172,6 +176,7 @@ func TestForgottenGroupWithoutAnArchive(t *testing.T) {
 
 // A relay that has slept through the whole life of the first g2 must report a gap, and go on.
 func TestRelayAfterANameIsUsedAgain(t *testing.T) {
+	tier.Full(t)
 	o := newOperator(t, false)
 	binary, err := proc.Kevy()
 	if err != nil {

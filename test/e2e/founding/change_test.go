@@ -50,7 +50,7 @@ func oneByOne(g *group.Group, flags func(*group.Node) []string) {
 
 // The steps are those of docs/guides/replica-group.md.
 func TestPasswordAndTLSNodeByNode(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	g := group.Start(t, group.Options{Password: "secret", Flags: []string{"--requirepass=", "--masterauth="}})
 	cert, key := proc.Certificate(t)
@@ -76,7 +76,7 @@ func TestPasswordAndTLSNodeByNode(t *testing.T) {
 }
 
 func TestAllFoundersOnNewPorts(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	for _, copied := range []bool{false, true} {
 		t.Run("copied="+strconv.FormatBool(copied), func(t *testing.T) {
@@ -120,7 +120,7 @@ func TestAllFoundersOnNewPorts(t *testing.T) {
 }
 
 func TestNodeWithOtherSettings(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	g := group.Start(t, group.Options{Password: "secret"})
 	a, c := g.Nodes[0], g.Nodes[2]

@@ -192,7 +192,7 @@ func member(t *testing.T, g *group.Group, n *group.Node) replgroup.Member {
 
 // TestLifeOfNodes takes one group through the work of an administrator.
 func TestLifeOfNodes(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	g := group.Start(t, group.Options{Password: "secret"})
 	writes := 0
 	check := func() {

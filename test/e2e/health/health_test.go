@@ -77,7 +77,7 @@ func awaitWrite(g *group.Group, among ...*group.Node) (primary *group.Node) {
 }
 
 func TestTwoFoundersAreAProblem(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	g := group.Start(t, group.Options{Nodes: 2})
 	for _, n := range g.Nodes {
@@ -141,7 +141,7 @@ func TestRefusedWrites(t *testing.T) {
 }
 
 func TestPausedClients(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	n := group.Start(t, group.Options{Nodes: 1, Flags: []string{"--cluster-copies", "1"}}).Nodes[0]
 	n.Must("CLIENT", "PAUSE", "3600000", "WRITE")
@@ -158,7 +158,7 @@ func TestPausedClients(t *testing.T) {
 // TestEndlessScript follows the command of the status. The script has written, so SCRIPT KILL can't
 // end it.
 func TestEndlessScript(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	g := group.Start(t, group.Options{})
 	var old *group.Node
@@ -199,7 +199,7 @@ func TestEndlessScript(t *testing.T) {
 }
 
 func TestAnotherGroupIsDead(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	c := group.StartCluster(t, group.Options{Nodes: 1})
 	a, b := c.Nodes()[0], c.AddGroup("g2", 1).Nodes[0]
@@ -221,7 +221,7 @@ func TestAnotherGroupIsDead(t *testing.T) {
 
 // TestGroupThatCannotJoin starts a group with the data of another cluster, and follows the advice.
 func TestGroupThatCannotJoin(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	c := group.StartCluster(t, group.Options{Nodes: 1})
 	a, second := c.Nodes()[0], c.NewGroup("g2", proc.Loopback)
@@ -252,7 +252,7 @@ func TestGroupThatCannotJoin(t *testing.T) {
 }
 
 func TestUnannouncedReplica(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	g := group.Start(t, group.Options{})
 	sentinel := g.Nodes[0].SentinelAddr()

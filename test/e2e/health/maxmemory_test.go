@@ -12,7 +12,7 @@ import (
 // A primary without a lease holds the replies that show data. It must answer operators and
 // returning replicas, although with maxmemory any command could evict keys.
 func TestPrimaryWithMaxMemoryAnswersWithoutALease(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	g := group.Start(t, group.Options{Flags: []string{"--maxmemory", "1gb", "--cluster-failover-time", "1s"}})
 	primary := g.WaitInSync()

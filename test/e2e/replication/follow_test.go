@@ -196,7 +196,7 @@ func TestFollowExact(t *testing.T) {
 }
 
 func TestFollowExactSeeds(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { followExact(t, 2+seed, []string{"always", "no"}[seed%2], 400) })
 	}

@@ -139,7 +139,7 @@ func newSet(t *testing.T) []*node {
 // them. (It looks at their offsets once a second here, so those it goes by are from after the
 // loss.)
 func TestSentinel(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	if _, err := proc.Sentinel(); errors.Is(err, proc.ErrNoSentinel) && os.Getenv("CI") == "" {
 		t.Skip(err)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 func TestNodesAreNotLockedOut(t *testing.T) {
@@ -170,6 +171,7 @@ func TestStartAndEnd(t *testing.T) {
 }
 
 func TestUpgradeNodeByNode(t *testing.T) {
+	tier.Full(t)
 	o := sharing(t)
 	o.Flags = []string{"--shards", "1", "--user", appUser}
 	now, err := proc.Kevy()

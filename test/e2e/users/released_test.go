@@ -5,11 +5,13 @@ import (
 
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // TestSharedUsersOfARelease upgrades a group that shares its users. Each version changes them while
 // the group is mixed, and all nodes know all users throughout.
 func TestSharedUsersOfARelease(t *testing.T) {
+	tier.Full(t)
 	o := sharing(t)
 	now, err := proc.Kevy()
 	must(t, err)
