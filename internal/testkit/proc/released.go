@@ -20,15 +20,17 @@ type Release struct {
 	Databases bool
 	// Groups says that it has replica groups, clusters, FEED.FOLLOW and the relay.
 	Groups bool
+	// Format is the newest data format that it reads.
+	Format int
 }
 
 // Releases are all released versions, oldest first.
 var Releases = []Release{
-	{Commit: "a1b4630"},
-	{Commit: "f74cd97", Databases: true},
-	{Commit: "bead28c", Databases: true, Groups: true},
-	{Commit: "3476c82", Databases: true, Groups: true},
-	{Commit: "2bc5348", Databases: true, Groups: true},
+	{Commit: "a1b4630", Format: 1},
+	{Commit: "f74cd97", Format: 3, Databases: true},
+	{Commit: "bead28c", Format: 4, Databases: true, Groups: true},
+	{Commit: "3476c82", Format: 5, Databases: true, Groups: true},
+	{Commit: "2bc5348", Format: 6, Databases: true, Groups: true},
 }
 
 // ReleasesVariable is the environment variable that names a folder for the binaries of releases.

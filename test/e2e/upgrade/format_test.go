@@ -4,10 +4,12 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/testkit/group"
+	"github.com/kevydb/kevy/internal/testkit/proc"
 )
 
 // newFormat is the value of data_format in INFO that today's version prefers.
@@ -16,10 +18,15 @@ var newFormat = strconv.Itoa(dataformat.Newest())
 // replTimeout is the nodes' repl-timeout in seconds. A primary waits so long for older replicas.
 const replTimeout = 3
 
-// wantOldFormat checks that no upgraded node writes the new format while another node is old.
+// wantOldFormat checks that no upgraded node writes the new format while another node can't read
+// it.
 func (r *rolling) wantOldFormat() {
 	r.t.Helper()
-	isOld := func(n *group.Node) bool { return n.Binary != r.now }
+	isOld := func(n *group.Node) bool {
+		return slices.ContainsFunc(proc.Releases, func(old proc.Release) bool {
+			return strings.HasSuffix(n.Binary, old.Commit) && old.Format < dataformat.Newest()
+		})
+	}
 	if !slices.ContainsFunc(r.nodes, isOld) {
 		return
 	}
