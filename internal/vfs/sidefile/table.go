@@ -79,7 +79,7 @@ var Table = map[string]File{
 		Damage: "the directory counts as having all earlier times",
 	},
 	Mirror: {
-		Version: 1, Has: "where `kevy restore --follow` continues",
+		Version: 1, Has: "where a restore that follows a server continues",
 		Damage: "the tool asks for a new directory",
 	},
 	Node: {

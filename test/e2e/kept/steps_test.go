@@ -39,7 +39,7 @@ func TestHistoryShrinksInSteps(t *testing.T) {
 		limit = 1 << 30
 	}
 	server := start(t, "--history-max-size", strconv.FormatInt(limit, 10), "--feed-buffer-size", "1mb")
-	var last int64
+	var last, peak int64
 	least, most := limit, 0.0
 	for range 5 * looks {
 		server.fill(int(limit/looks/size), size)
@@ -50,10 +50,13 @@ func TestHistoryShrinksInSteps(t *testing.T) {
 		if now < last-limit/looks {
 			least, most = min(least, now), max(most, float64(last-now)/float64(last))
 		}
-		last = now
-		if now > limit*5/4 || least < limit/2 || most > 0.25 {
+		last, peak = now, max(peak, now)
+		if least < limit/2 || most > 0.25 {
 			t.Fatalf("the log has %d bytes; the largest removal took %.2f", now, most)
 		}
+	}
+	if peak > limit*5/4 {
+		t.Errorf("the log has had %d bytes", peak)
 	}
 	t.Logf("limit %d: at least %d bytes of log were left, and the largest removal took %.2f", limit, least, most)
 	server.wantInfo("history_shortened_by", "size")
