@@ -51,8 +51,7 @@ func runAs(program string, args []string, s streams) int {
 		return dispatch(append([]string{"cli"}, args...), s)
 	}
 	if follows := len(args) > 0 && args[0] == "follow"; daemon.InBackground() && !follows {
-		asRedis := strings.Contains(program, "redis-server") || strings.Contains(program, "valkey-server")
-		return serve(asRedis, args, s)
+		return serve(program, args, s)
 	}
 	if strings.Contains(program, "redis-sentinel") || strings.Contains(program, "valkey-sentinel") {
 		args = []string{"--sentinel"} // which says why not
@@ -66,7 +65,7 @@ func runAs(program string, args []string, s streams) int {
 			fmt.Fprintln(s.stdout, daemon.RedisVersionLine(product))
 			return exitOK
 		}
-		return serve(true, args, s)
+		return serve(program, args, s)
 	}
 	return runKevy(args, s)
 }
@@ -76,13 +75,13 @@ func runKevy(args []string, s streams) int {
 	// A line that begins with a flag or a file is the server's, as for redis-server.
 	switch {
 	case len(args) == 0:
-		return serve(false, args, s)
+		return serve("kevy", args, s)
 	case args[0] == "--version" || args[0] == "-v":
 		args = append([]string{"version"}, args[1:]...)
 	case isHelpFlag(args[0]):
 		args = []string{"help"}
 	case isFlag(args[0]) || strings.ContainsAny(args[0], "./"):
-		return serve(false, args, s)
+		return serve("kevy", args, s)
 	}
 
 	if err := daemon.CheckTimeZone(); err != nil && args[0] != "serve" { // the server writes it to its log

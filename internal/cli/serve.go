@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/daemon"
@@ -16,13 +17,15 @@ func serveCommand() *command {
 	return &command{
 		name: "serve", summary: "run the server (the default)", help: config.Usage, exitCodes: serveExitCodes,
 		rawFlags: config.FlagGroups,
-		runRaw:   func(_ *command, args []string, s streams) int { return serve(false, args, s) },
+		runRaw:   func(_ *command, args []string, s streams) int { return serve("kevy", args, s) },
 	}
 }
 
-// serve runs the server. asRedis says that the program was called redis-server or valkey-server.
-func serve(asRedis bool, args []string, s streams) int {
-	return serveWith(daemon.Options{Args: args, AsRedis: asRedis}, s)
+// serve runs the server. program is the name by which it was called.
+func serve(program string, args []string, s streams) int {
+	asValkey := strings.Contains(program, "valkey-server")
+	asRedis := asValkey || strings.Contains(program, "redis-server")
+	return serveWith(daemon.Options{Args: args, AsRedis: asRedis, AsValkey: asValkey}, s)
 }
 
 // serveWith runs the server, and returns the exit code.

@@ -43,6 +43,7 @@ type Config struct {
 	Loops           int64        // event loops; 0 means half the number of CPUs
 
 	Dir         string
+	DirGiven    bool  // by the user or an image
 	Shards      int64 // for a new directory; 0 means the number of CPUs, at most 16
 	AppendFsync string
 	Save        []SavePoint

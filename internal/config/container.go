@@ -38,6 +38,11 @@ func readDefaults(environ []string) (defaults []given, err error) {
 	return defaults, nil
 }
 
+// SetDefaultDir replaces the default of dir, as KEVY_DEFAULT_DIR does. REQUIRES: !c.DirGiven.
+func (c *Config) SetDefaultDir(dir string) {
+	c.Dir, c.defaults = dir, append(c.defaults, newGiven("dir", dir, "the default"))
+}
+
 // warnOfOverriddenLines adds a warning for each line of the file that loses to a variable. The
 // user may not know of the variable, because an image has set it.
 func (c *Config) warnOfOverriddenLines(file, env []given) {

@@ -61,6 +61,7 @@ func Load(args, environ []string, usage io.Writer) (*Config, error) {
 	if c.Ignored, refused = judge(all); len(refused) > 0 {
 		return nil, errors.Join(refused...)
 	}
+	c.DirGiven = namesSetting(all, "dir") || namesSetting(defaults, "dir")
 	c.WithoutUnit = withoutUnit(all)
 	c.KeepTimeGiven, c.MaxSizeGiven = namesSetting(all, "history-keep-time"), namesSetting(all, "history-max-size")
 	if err := c.apply(defaults, joinGiven(file), env, joinGiven(flags)); err != nil {

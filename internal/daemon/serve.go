@@ -42,6 +42,7 @@ var ErrSettings = config.ErrWrong
 type Options struct {
 	Args           []string // the command line, without the program's name and the word serve
 	AsRedis        bool     // the program was called redis-server or valkey-server
+	AsValkey       bool     // the latter
 	Follow         *Follow  // nil unless the command is kevy follow
 	Stdout, Stderr io.Writer
 }
@@ -57,7 +58,7 @@ func Serve(o Options) error {
 	}
 
 	// Wrong settings are reported before there is a log.
-	cfg, err := config.Load(o.Args, o.Follow.environment(os.Environ()), o.Stdout)
+	cfg, err := loadConfig(o)
 	if errors.Is(err, config.ErrHelp) {
 		return err
 	}
@@ -68,8 +69,6 @@ func Serve(o Options) error {
 		fmt.Fprintln(o.Stderr, "kevy:", err)
 		return ErrSettings
 	}
-
-	cfg.AsRedis = o.AsRedis
 
 	// With daemonize, this process only starts another one, which comes here again.
 	switch {

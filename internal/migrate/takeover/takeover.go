@@ -78,6 +78,11 @@ func (d *Directory) Prepare(ctx context.Context) error {
 	return d.checkUnchanged()
 }
 
+// HasData reports whether the directory has files of Redis, or a store that was made beside them.
+func (d *Directory) HasData() bool {
+	return d.has(d.Redis.RDB) || d.has(d.Redis.AOF) || d.has(d.Redis.AOFDir) || d.has(recordName)
+}
+
 func (d *Directory) at(names ...string) string { return path.Join(d.Path, path.Join(names...)) }
 
 // discard removes a folder of an import. All its data is also in the files of Redis.
