@@ -47,6 +47,7 @@ type Config struct {
 	Shards      int64 // for a new directory; 0 means the number of CPUs, at most 16
 	AppendFsync string
 	Save        []SavePoint
+	SaveGiven   bool // by the user, and not as a default
 
 	ImportOnStart string    // yes, no, or auto: if AsRedis
 	RedisData     RedisData // what import-on-start reads
@@ -186,6 +187,7 @@ func (c *Config) Set(k *Key, text string) error {
 	if err := k.store(field, text); err != nil {
 		return err
 	}
+	c.SaveGiven = c.SaveGiven || field == &c.Save
 	c.GrowthGiven = c.GrowthGiven || field == &c.GrowthPercent
 	return nil
 }

@@ -290,7 +290,8 @@ func snapshotKeys() []Key {
 	return []Key{
 		{
 			Name: "save", Kind: SaveRules, Live: true,
-			Help:  "take a snapshot after SECONDS if there were at least CHANGES writes: SECONDS CHANGES ...",
+			Help: "take a snapshot after SECONDS if there were at least CHANGES writes: SECONDS CHANGES ...; called " +
+				"redis-server or valkey-server, kevy also writes the RDB file then, by default with Redis's rules",
 			field: func(c *Config) any { return &c.Save },
 		},
 		{

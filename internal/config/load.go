@@ -70,6 +70,7 @@ func Load(args, environ []string, usage io.Writer) (*Config, error) {
 	if err := c.readRenames(all); err != nil {
 		return nil, err
 	}
+	c.SaveGiven = namesSetting(all, "save")
 	c.settleGroup(all)
 	c.Daemonize = c.Daemonize && !supervised(all, environ)
 	c.RedisData = c.redisData(all)

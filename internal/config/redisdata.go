@@ -29,3 +29,15 @@ func (c *Config) redisData(all []given) RedisData {
 		LoadTruncated: c.compat["aof-load-truncated"] == "yes",
 	}
 }
+
+// KeepsDump reports whether save rules and a stop write the RDB file, as they do in Redis.
+func (c *Config) KeepsDump() bool { return c.AsRedis && c.DBFilename != "" && !c.InGroup() }
+
+// SnapshotRules returns the save rules that take snapshots. Redis's default ones only write the RDB
+// file, because a snapshot each minute would shorten the history.
+func (c *Config) SnapshotRules() []SavePoint {
+	if c.AsRedis && !c.SaveGiven {
+		return nil
+	}
+	return c.Save
+}

@@ -17,7 +17,7 @@ import (
 func loadConfig(o Options) (*config.Config, error) {
 	var defaults []string
 	if o.AsRedis {
-		defaults = []string{"KEVY_DEFAULT_DBFILENAME=dump.rdb"}
+		defaults = []string{"KEVY_DEFAULT_DBFILENAME=dump.rdb", "KEVY_DEFAULT_SAVE=3600 1 300 100 60 10000"}
 	}
 	if o.AsValkey {
 		defaults = append(defaults, "KEVY_DEFAULT_DUMP_FORMAT=valkey")

@@ -55,11 +55,6 @@ func limitStop(limit time.Duration, progress func() int64, end func()) (cancel f
 	return cancel
 }
 
-// savedKeys returns a function that returns how many keys the current snapshot has written.
-func savedKeys(eng *engine.Engine) func() int64 {
-	return func() int64 { return eng.SaveStatus().Keys }
-}
-
 // giveUp ends the process during a stop, and logs what all goroutines were doing.
 func giveUp(logger *slog.Logger) {
 	stacks := make([]byte, 64<<10)
@@ -81,14 +76,14 @@ func serveUntilStopped(
 
 	// abandon stops without a snapshot or a handover.
 	abandon := func() error {
-		defer limitStop(srv.ShutdownTimeout(), savedKeys(eng), func() { giveUp(logger) })()
+		defer limitStop(srv.ShutdownTimeout(), srv.SaveProgress, func() { giveUp(logger) })()
 		return closeServer(srv, eng, shipping, g, cfg, logger)
 	}
 	for {
 		select {
 		case sig := <-signals:
 			logger.Info("stopping", "signal", sig.String())
-			cancel := limitStop(srv.ShutdownTimeout(), savedKeys(eng), func() { giveUp(logger) })
+			cancel := limitStop(srv.ShutdownTimeout(), srv.SaveProgress, func() { giveUp(logger) })
 			shipping.flushAsPrimary()
 			g.handOver()
 			if srv.SaveAtSignal(sig) != nil {
@@ -96,7 +91,7 @@ func serveUntilStopped(
 				continue // as in Redis: the server continues if the requested snapshot has failed
 			}
 		case <-srv.StopRequested():
-			limitStop(srv.ShutdownTimeout(), savedKeys(eng), func() { giveUp(logger) })
+			limitStop(srv.ShutdownTimeout(), srv.SaveProgress, func() { giveUp(logger) })
 			logger.Info("stopping", "signal", "SHUTDOWN")
 			shipping.flushAsPrimary()
 			g.handOver()
@@ -155,9 +150,13 @@ func closeServer(
 	}
 
 	shipping.finish(ctx, logger)
+	dumpErr := srv.WriteLastDump()
 	if err := closeStore(eng, g); err != nil {
 		return fmt.Errorf("closing the log: %w (what was acknowledged is safe as far as appendfsync %s promises)",
 			err, cfg.AppendFsync)
+	}
+	if dumpErr != nil {
+		return fmt.Errorf("the RDB file lacks the newest writes, which are safe in the log: %w", dumpErr)
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func pastForgetCommand(s *session, args [][]byte) {
 				return err
 			}
 		}
-		past.ReplyForgotten(w, horizon, loss, pending, srv.rdbFile.Files(srv.config().DBFilename))
+		past.ReplyForgotten(w, horizon, loss, pending, srv.unerasedFiles())
 		return nil
 	}, wrongArgs)
 }
@@ -74,7 +74,7 @@ func (srv *Server) awaitForgotten(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, forgetWait)
 	defer cancel()
 	for {
-		pending := erasure.Pending(srv.eng, srv.archived(), srv.role.Replicas())
+		pending := srv.unerased()
 		if len(pending) == 0 {
 			return nil
 		}
@@ -113,9 +113,18 @@ func (srv *Server) otherGroups() (places []string) {
 	return slices.DeleteFunc(slices.Compact(places), func(p string) bool { return p == "group="+marker.Group })
 }
 
-// forgetPending is erasure.Pending, with the nodes that are down while history-max-age is set.
-func (srv *Server) forgetPending() []string {
+// unerased is erasure.Pending, with the drop-in's RDB file.
+func (srv *Server) unerased() []string {
 	places := erasure.Pending(srv.eng, srv.archived(), srv.role.Replicas())
+	if cfg := srv.config(); cfg.KeepsDump() && srv.rdbFile.HasErased(cfg.DBFilename) {
+		places = append(places, "dump")
+	}
+	return places
+}
+
+// forgetPending is unerased, with the nodes that are down while history-max-age is set.
+func (srv *Server) forgetPending() []string {
+	places := srv.unerased()
 	if srv.eng.MaxAge() > 0 {
 		places = append(places, srv.absentNodes()...)
 	}
@@ -131,7 +140,7 @@ func (r *report) forgetting() {
 	}
 	if s.Before != nil || r.srv.eng.MaxAge() > 0 {
 		r.fields("forget_pending", cmp.Or(strings.Join(r.srv.forgetPending(), ","), "none"),
-			"forget_rdb_files", oneLine(strings.Join(r.srv.rdbFile.Files(r.srv.config().DBFilename), ",")))
+			"forget_rdb_files", oneLine(strings.Join(r.srv.unerasedFiles(), ",")))
 	}
 	if _, err := r.srv.eng.Overdue(); s.Err != nil || err != nil {
 		r.field("forget_error", oneLine(cmp.Or(s.Err, err).Error()))

@@ -169,13 +169,15 @@ func shutdownCommand(s *session, args [][]byte) {
 // saveAtEnd takes the snapshot that a shutdown asks for. If it returns an error, the server must
 // not shut down.
 func (srv *Server) saveAtEnd(o shutdownOptions) error {
-	if !o.save && (o.nosave || len(srv.config().Save) == 0) {
+	cfg := srv.config()
+	srv.dumpAtEnd.Store(cfg.KeepsDump() && !o.nosave && (o.save || len(cfg.Save) > 0))
+	if !o.save && (o.nosave || len(cfg.SnapshotRules()) == 0) {
 		return nil
 	}
 
-	// Save rules never write the RDB file, so only the word SAVE does.
+	// With the word SAVE, a failure of the RDB file must keep the server running.
 	var err error
-	if cfg := srv.config(); o.save && cfg.DBFilename != "" {
+	if o.save && cfg.DBFilename != "" {
 		srv.rdbFile.Wait()
 		err = srv.writeRDB(cfg)
 	} else {
@@ -228,7 +230,7 @@ var snapshotKeys = map[string]bool{
 // allows them otherwise. Without save rules nobody has asked for snapshots, so it refuses none.
 func (srv *Server) checkSnapshots() {
 	cfg := srv.config()
-	failed := cfg.StopWrites && len(cfg.Save) > 0 && srv.eng.SaveStatus().ByKind[engine.SaveData].Failures > 0
+	failed := cfg.StopWrites && len(cfg.SnapshotRules()) > 0 && srv.eng.SaveStatus().ByKind[engine.SaveData].Failures > 0
 	srv.setGate(gateSnapshot, failed && !srv.eng.Room().Full) // a full node must take deletions
 }
 
@@ -240,7 +242,7 @@ func SnapshotPolicy(cfg *config.Config) engine.SnapshotPolicy {
 		LogKeepTime: cfg.LogKeepTime, LogKeepBytes: cfg.LogKeepBytes,
 		History: cfg.HistoryKeepTime, HistoryBytes: cfg.HistoryMaxSize, MaxAge: cfg.HistoryMaxAge,
 	}
-	for _, r := range cfg.Save {
+	for _, r := range cfg.SnapshotRules() {
 		p.Rules = append(p.Rules, engine.SaveRule{Seconds: r.Seconds, Changes: r.Changes})
 	}
 	return p

@@ -1,6 +1,8 @@
 package server
 
 import (
+	"context"
+
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replica/toredis"
@@ -45,6 +47,52 @@ func (s *session) bgsaveRDB(cfg *config.Config) {
 // writeRDB takes a snapshot and writes the RDB file. REQUIRES: rdbFile.Begin or Wait has succeeded.
 func (srv *Server) writeRDB(cfg *config.Config) error {
 	return srv.rdbFile.Save(srv.ctx, cfg.DBFilename, dumpForm(cfg))
+}
+
+// dumpIfDue begins to write the drop-in's RDB file, if a save rule or an erasure asks for that.
+func (srv *Server) dumpIfDue() {
+	cfg, file := srv.config(), srv.rdbFile
+	if !cfg.KeepsDump() {
+		return
+	}
+	rules := make([]engine.SaveRule, len(cfg.Save))
+	for i, rule := range cfg.Save {
+		rules[i] = engine.SaveRule(rule)
+	}
+	if file.Due(cfg.DBFilename, rules) && file.Begin() == nil {
+		srv.jobs.Go(func() { _ = file.Write(srv.ctx, cfg.DBFilename, dumpForm(cfg)) }) // an error is logged
+	}
+}
+
+// WriteLastDump writes the drop-in's RDB file, if the stop asks for that. It comes after Shutdown,
+// so the file has every acknowledged write.
+func (srv *Server) WriteLastDump() error {
+	cfg := srv.config()
+	if !srv.dumpAtEnd.Load() || srv.eng.Copying() || srv.rdbFile.IsCurrent(cfg.DBFilename) {
+		return nil
+	}
+	srv.rdbFile.Wait()
+	return srv.rdbFile.Write(context.Background(), cfg.DBFilename, dumpForm(cfg))
+}
+
+// SaveProgress returns a number that changes while a snapshot or the RDB file is being written.
+func (srv *Server) SaveProgress() int64 { return srv.eng.SaveStatus().Keys + srv.rdbFile.Progress() }
+
+// unerasedFiles returns the RDB files that erasure leaves alone.
+func (srv *Server) unerasedFiles() []string {
+	cfg := srv.config()
+	if cfg.KeepsDump() {
+		return srv.rdbFile.OtherFiles(cfg.DBFilename)
+	}
+	return srv.rdbFile.Files(cfg.DBFilename)
+}
+
+// unsavedChanges returns rdb_changes_since_last_save.
+func (r *report) unsavedChanges() uint64 {
+	if r.cfg.KeepsDump() {
+		return r.srv.rdbFile.Changes()
+	}
+	return r.stats.Dirty
 }
 
 // saveStatus returns what LASTSAVE and the fields rdb_* of INFO report: the state of the RDB file

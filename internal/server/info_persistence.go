@@ -28,7 +28,7 @@ func (r *report) persistence() {
 		"current_cow_peak", r.stats.ViewBytes, "current_cow_size", r.stats.ViewBytes, "current_cow_size_age", 0,
 		"current_fork_perc", infotext.Fixed2(float64(processed)*100/float64(max(1, total))),
 		"current_save_keys_processed", processed, "current_save_keys_total", total,
-		"rdb_changes_since_last_save", r.stats.Dirty, "rdb_bgsave_in_progress", bit(data.Running),
+		"rdb_changes_since_last_save", r.unsavedChanges(), "rdb_bgsave_in_progress", bit(data.Running),
 		"rdb_last_save_time", data.LastMS/1000, "rdb_last_bgsave_status", okOrErr(data.Err),
 		"rdb_last_bgsave_time_sec", secondsOr(data.Tried, data.TookMS),
 		"rdb_current_bgsave_time_sec", secondsOr(data.Running, r.now.UnixMilli()-data.StartedMS),

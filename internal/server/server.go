@@ -82,18 +82,19 @@ type Server struct {
 	lfu      atomic.Bool                // maxmemory-policy is an LFU policy
 	handlers []func(*session, [][]byte) // by command id
 
-	clients clients
-	access  access
-	audit   *audit.Log
-	role    *role.Machine
-	group   group
-	routing routing
-	expiry  sync.Mutex // one pauseExpiry at a time
-	pause   pause.Clients
-	scripts scripts
-	undoer  *undo.Undoer
-	rdbFile *toredis.DumpFile
-	targets transfer.Targets // of MIGRATE
+	clients   clients
+	access    access
+	audit     *audit.Log
+	role      *role.Machine
+	group     group
+	routing   routing
+	expiry    sync.Mutex // one pauseExpiry at a time
+	pause     pause.Clients
+	scripts   scripts
+	undoer    *undo.Undoer
+	rdbFile   *toredis.DumpFile
+	dumpAtEnd atomic.Bool      // see WriteLastDump
+	targets   transfer.Targets // of MIGRATE
 
 	// What clients get besides replies.
 	hub      *pubsub.Hub
@@ -162,7 +163,7 @@ func New(o Options) (*Server, error) {
 	srv.scripts.init(srv)
 	srv.netBase.Store(&resp.Stats{})
 	srv.role = srv.newRole()
-	srv.rdbFile = toredis.NewDumpFile(srv.eng, srv.log)
+	srv.rdbFile = toredis.NewDumpFile(srv.eng, func() uint64 { return srv.role.Frames() }, srv.log)
 	srv.handlers = handlers()
 	srv.access.init(srv)
 	srv.metrics = listen.NewHTTP("metrics", metrics.Handler(srv.sample), srv.log)
@@ -305,6 +306,7 @@ func (srv *Server) cron() {
 			srv.stats.SampleRates(now, net.BytesIn, net.BytesOut)
 			srv.memory.Check()
 			srv.checkSnapshots()
+			srv.dumpIfDue()
 			srv.targets.Expire(now)
 			srv.role.Tick(time.Duration(srv.config().ReplBacklogTTL) * time.Second)
 		case <-srv.ctx.Done():

@@ -1,8 +1,8 @@
 package toredis
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,18 +11,15 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/vfs"
-	"github.com/kevydb/kevy/internal/vfs/sidefile"
 )
 
 const (
-	// recordName is the file in the data directory that identifies the last RDB file that kevy wrote.
-	recordName = sidefile.RDBFile
-	maxRecord  = 4 << 10
 	// tempName is the RDB file while it is being written.
 	tempName = "RDBFILE.tmp"
 	// checksumBytes is the length of the checksum at the end of an RDB file.
@@ -37,14 +34,17 @@ const KeptInfix = ".kept-"
 const WriterField = "written-by"
 
 // DumpFile writes the RDB file in the data directory that SAVE and BGSAVE promise to Redis's backup
-// jobs. A store never loads this file. All methods are safe for concurrent use.
+// jobs. All methods are safe for concurrent use.
 type DumpFile struct {
 	eng    *engine.Engine
 	logger *slog.Logger
+	frames func() uint64 // counts all frames that the store has ever logged
+	bytes  atomic.Int64  // written so far, to all files
 	turn   chan struct{} // has an element from Begin or Wait until Save returns
 
 	mu     sync.Mutex
 	status Status
+	last   record
 }
 
 // Status describes the saves of a DumpFile. Times are in unix ms.
@@ -59,10 +59,13 @@ type Status struct {
 }
 
 // NewDumpFile returns the DumpFile of an engine's directory. It removes what a crash has left of an
-// incomplete file.
-func NewDumpFile(eng *engine.Engine, logger *slog.Logger) *DumpFile {
+// incomplete file. frames returns how many frames the store has ever logged.
+func NewDumpFile(eng *engine.Engine, frames func() uint64, logger *slog.Logger) *DumpFile {
 	_ = vfs.RemoveIfThere(eng.FS(), path.Join(eng.Dir().Path(), tempName)) // Save tries again
-	return &DumpFile{eng: eng, logger: logger, turn: make(chan struct{}, 1), status: Status{LastMS: eng.Now()}}
+	return &DumpFile{
+		eng: eng, logger: logger, frames: frames, turn: make(chan struct{}, 1), status: Status{LastMS: eng.Now()},
+		last: readRecord(eng.FS(), eng.Dir().Path()),
+	}
 }
 
 // Status returns the state of the saves.
@@ -108,11 +111,20 @@ func (d *DumpFile) began() {
 // the present data. After an error, or if ctx ends, the old file is unchanged. REQUIRES: Begin or
 // Wait has succeeded.
 func (d *DumpFile) Save(ctx context.Context, name string, form rdb.Form) error {
-	file := path.Join(d.eng.Dir().Path(), name)
-	err := d.snapshot(ctx)
-	if err == nil {
-		err = d.replace(ctx, file, form)
+	if err := d.snapshot(ctx); err != nil {
+		return d.end(ctx, name, err)
 	}
+	return d.Write(ctx, name, form)
+}
+
+// Write is Save without the snapshot.
+func (d *DumpFile) Write(ctx context.Context, name string, form rdb.Form) error {
+	return d.end(ctx, name, d.replace(ctx, path.Join(d.eng.Dir().Path(), name), form))
+}
+
+// end reports the outcome of a save, and returns err.
+func (d *DumpFile) end(ctx context.Context, name string, err error) error {
+	file := path.Join(d.eng.Dir().Path(), name)
 	if err == nil {
 		d.logger.Info("RDB file written", "file", file)
 	} else if ctx.Err() == nil {
@@ -148,12 +160,19 @@ func (d *DumpFile) snapshot(ctx context.Context) error {
 func (d *DumpFile) replace(ctx context.Context, file string, form rdb.Form) error {
 	fsys, dir := d.eng.FS(), path.Dir(file)
 	temp := path.Join(dir, tempName)
+	next := record{Version: recordVersion, Cursors: d.eng.LogTails(), Frames: d.frames(), TimeMS: d.eng.Now()}
 	err := vfs.RemoveIfThere(fsys, temp)
 	if err == nil {
 		err = d.write(ctx, temp, form)
 	}
 	if err == nil {
+		next.Written, err = digestOf(fsys, temp)
+	}
+	if err == nil {
 		err = d.keepForeign(file)
+	}
+	if err == nil {
+		err = announce(fsys, file, next.Written)
 	}
 	if err == nil {
 		err = fsys.Rename(temp, file)
@@ -162,13 +181,30 @@ func (d *DumpFile) replace(ctx context.Context, file string, form rdb.Form) erro
 		return errors.Join(err, vfs.RemoveIfThere(fsys, temp))
 	}
 
-	// A crash before the record is durable makes the new file look foreign. That costs only the space
-	// of one file that is kept. WriteRecord also makes the rename durable.
-	id, err := identify(fsys, file)
-	if err != nil {
-		return err
+	// The record may forget the old file only when the rename is durable.
+	next.identity, err = identify(fsys, file)
+	if err = cmp.Or(err, fsys.SyncDir(dir)); err == nil {
+		err = next.write(fsys, dir)
 	}
-	return vfs.WriteRecord(fsys, path.Join(dir, recordName), id)
+	if err == nil {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		d.last = next
+	}
+	return err
+}
+
+// announce records the digest of the file that is about to replace file. After a crash, the store
+// then knows both as its own.
+func announce(fsys vfs.FS, file, digest string) error {
+	r := readRecord(fsys, path.Dir(file))
+	if r.Next != "" { // an earlier save was cut off, perhaps after its rename
+		if present, _ := digestOf(fsys, file); present == r.Next {
+			r.Written = r.Next
+		}
+	}
+	r.Next = digest
+	return r.write(fsys, path.Dir(file))
 }
 
 // write writes the present data into a new file, durably.
@@ -182,7 +218,7 @@ func (d *DumpFile) write(ctx context.Context, name string, form rdb.Form) error 
 		return errors.Join(err, f.Close())
 	}
 	o := Options{Form: form, TimeMS: d.eng.Now(), Aux: []string{WriterField, "kevy"}}
-	err = WriteRDB(&appender{ctx: ctx, f: f}, views, o)
+	err = WriteRDB(&appender{ctx: ctx, f: f, total: &d.bytes}, views, o)
 
 	// Close fails if the log has lost a write that the views show.
 	if err = errors.Join(err, views.Close()); err == nil {
@@ -193,9 +229,10 @@ func (d *DumpFile) write(ctx context.Context, name string, form rdb.Form) error 
 
 // appender writes a file from its beginning, until ctx ends.
 type appender struct {
-	ctx  context.Context
-	f    vfs.File
-	size int64
+	ctx   context.Context
+	f     vfs.File
+	size  int64
+	total *atomic.Int64
 }
 
 // Write implements io.Writer.
@@ -206,6 +243,7 @@ func (a *appender) Write(b []byte) (int, error) {
 	n, err := a.f.WriteAt(b, a.size)
 	a.f.WriteBack(a.size, int64(n)) // one large fsync at the end would delay those of the log
 	a.size += int64(n)
+	a.total.Add(int64(n))
 	return n, err
 }
 
@@ -236,40 +274,4 @@ func (d *DumpFile) keepForeign(file string) error {
 	d.logger.Warn("this server did not write the RDB file that it replaces: the file is kept under another name",
 		"file", file, "kept", kept)
 	return fsys.SyncDir(path.Dir(file))
-}
-
-// identity tells a file from others, and from a copy that was put in its place.
-type identity struct {
-	Name     string `json:"name"`
-	Size     int64  `json:"size"`
-	Modified int64  `json:"modified"` // unix ns
-	Checksum string `json:"checksum"`
-}
-
-func identify(fsys vfs.FS, file string) (id identity, err error) {
-	info, err := fsys.Stat(file)
-	if err != nil {
-		return id, err
-	}
-	f, err := fsys.Open(file)
-	if err != nil {
-		return id, err
-	}
-	sum := make([]byte, checksumBytes)
-	_, err = f.ReadAt(sum, max(0, info.Size()-checksumBytes))
-	id = identity{path.Base(file), info.Size(), info.ModTime().UnixNano(), fmt.Sprintf("%x", sum)}
-	return id, errors.Join(err, f.Close())
-}
-
-// WroteLast reports whether a file in a data directory is the last one that a DumpFile wrote there.
-// In doubt it returns false.
-func WroteLast(fsys vfs.FS, file string) bool {
-	b, err := vfs.ReadFile(fsys, path.Join(path.Dir(file), recordName), maxRecord)
-	text, ok := vfs.CutChecksum(b)
-	var want identity
-	if err != nil || !ok || json.Unmarshal(text, &want) != nil || want.Name != path.Base(file) {
-		return false
-	}
-	got, err := identify(fsys, file)
-	return err == nil && got == want
 }

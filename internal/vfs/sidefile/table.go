@@ -87,8 +87,8 @@ var Table = map[string]File{
 		Damage: "a warning; the server joins as a new node, with its data",
 	},
 	RDBFile: {
-		Version: 1, Has: "which RDB file kevy wrote last",
-		Damage: "the RDB file counts as another program's, and is kept",
+		Version: 2, Has: "which RDB file kevy wrote or loaded last",
+		Damage: "the RDB file counts as another program's, and is kept but not restored",
 	},
 	RedisFiles: {
 		Version: 1, Has: "the files of Redis that were imported",
