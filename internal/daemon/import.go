@@ -25,17 +25,25 @@ func importsOnStart(cfg *config.Config) bool {
 	return wanted && !follows(cfg)
 }
 
-// importOnStart does what import-on-start asks for. As in loadStore, clients get -LOADING
-// meanwhile, and a signal ends the import with engine.ErrLoadStopped.
-func importOnStart(cfg *config.Config, logger *slog.Logger, signals <-chan os.Signal) error {
+// redisDirectory returns the data directory as a place of Redis's files.
+func redisDirectory(cfg *config.Config, logger *slog.Logger) *takeover.Directory {
+	dir := &takeover.Directory{
+		FS: vfs.OS(), Path: filepath.ToSlash(cfg.Dir), Redis: cfg.RedisData, Shards: cfg.ShardCount(), Logger: logger,
+		Meter: new(history.Meter), Restores: importsOnStart(cfg) && cfg.KeepsDump(),
+	}
+	dir.WasNode = cfg.InGroup() && engine.Exists(dir.FS, path.Join(dir.Path, identity.FileName))
+	return dir
+}
+
+// importOnStart runs one step of import-on-start, if that is on. As in loadStore, clients get
+// -LOADING meanwhile, and a signal ends the step with engine.ErrLoadStopped.
+func importOnStart(
+	cfg *config.Config, dir *takeover.Directory, signals <-chan os.Signal, step func(context.Context) error,
+) error {
 	if !importsOnStart(cfg) {
 		return nil
 	}
-	dir := takeover.Directory{
-		FS: vfs.OS(), Path: filepath.ToSlash(cfg.Dir), Redis: cfg.RedisData, Shards: cfg.ShardCount(), Logger: logger,
-		Meter: new(history.Meter),
-	}
-	dir.WasNode = cfg.InGroup() && engine.Exists(dir.FS, path.Join(dir.Path, identity.FileName))
+	logger := dir.Logger
 	progress := func() float64 {
 		_, done, total := dir.Meter.Read()
 		return float64(done) / float64(max(total, 1))
@@ -44,7 +52,7 @@ func importOnStart(cfg *config.Config, logger *slog.Logger, signals <-chan os.Si
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	began, ended := time.Now(), make(chan error)
-	go func() { ended <- dir.Prepare(ctx) }()
+	go func() { ended <- step(ctx) }()
 
 	for slow := time.After(quickLoad); ; {
 		select {
@@ -52,7 +60,7 @@ func importOnStart(cfg *config.Config, logger *slog.Logger, signals <-chan os.Si
 			if err != nil {
 				return explain(cfg, err)
 			}
-			debug.FreeOSMemory() // the keys are about to be loaded again
+			debug.FreeOSMemory() // the step may have held all keys
 			return nil
 		case <-slow:
 			defer server.StandIn(cfg, began, progress, logger)()

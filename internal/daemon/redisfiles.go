@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,12 +14,15 @@ import (
 // logRedisFiles names the RDB and AOF files in the data directory, with the command that imports
 // each. Redis would load such a file at its start, so somebody may have put it there to restore it.
 // A backup job may also still be copying it.
-func logRedisFiles(logger *slog.Logger, dir, dbfilename string) {
+func logRedisFiles(ofRedis *takeover.Directory, dbfilename string) {
+	logger, dir := ofRedis.Logger, vfs.AbsPath(ofRedis.Path)
 	entries, _ := os.ReadDir(dir) // the engine has just opened the directory
 	for _, entry := range entries {
 		name, flag := entry.Name(), ""
 		file := filepath.Join(dir, name)
 		switch {
+		case ofRedis.Tracks(name):
+			continue
 		case name == "appendonlydir", strings.HasSuffix(name, ".aof"):
 			flag = "--aof "
 		case name != dbfilename && !strings.HasSuffix(name, ".rdb") && !strings.Contains(name, toredis.KeptInfix):

@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -25,6 +26,7 @@ import (
 	"github.com/kevydb/kevy/internal/history/selfaudit"
 	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/migrate/beside"
+	"github.com/kevydb/kevy/internal/migrate/takeover"
 	"github.com/kevydb/kevy/internal/replgroup/found"
 	"github.com/kevydb/kevy/internal/server"
 	"github.com/kevydb/kevy/internal/server/listen"
@@ -186,8 +188,9 @@ func serveConfig(
 	keepStoredRetention(cfg, logger)
 
 	// The archive comes first: it is newer than the files of a Redis that the store once began with.
+	ofRedis := redisDirectory(cfg, logger)
 	if err = restoreOnStart(cfg, logger, signals); err == nil {
-		err = importOnStart(cfg, logger, signals)
+		err = importOnStart(cfg, ofRedis, signals, ofRedis.Prepare)
 	}
 	var g *groupNode
 	if err == nil {
@@ -195,7 +198,7 @@ func serveConfig(
 	}
 	ready = sync.OnceFunc(ready)
 	for err == nil {
-		started, err = serveStore(cfg, g, logger, level, signals, ready)
+		started, err = serveStore(cfg, g, ofRedis, logger, level, signals, ready)
 
 		// A node starts again with an empty log if its own is damaged. A new node also does, because
 		// it may learn only from its group how many shards it needs.
@@ -222,7 +225,8 @@ func serveConfig(
 // serveStore opens the data directory and serves it. g is nil outside a replica group. The results
 // are those of serveConfig.
 func serveStore(
-	cfg *config.Config, g *groupNode, logger *slog.Logger, level *slog.LevelVar, signals <-chan os.Signal, ready func(),
+	cfg *config.Config, g *groupNode, ofRedis *takeover.Directory, logger *slog.Logger, level *slog.LevelVar,
+	signals <-chan os.Signal, ready func(),
 ) (started bool, err error) {
 	if err := g.checkDirectory(cfg); err != nil {
 		return false, err
@@ -238,6 +242,9 @@ func serveStore(
 	}
 	if err == nil {
 		err = listen.LimitClients(cfg, eng.Shards(), logger)
+	}
+	if err == nil {
+		err = importOnStart(cfg, ofRedis, signals, func(ctx context.Context) error { return ofRedis.Restore(ctx, eng) })
 	}
 	if err != nil {
 		return false, errors.Join(err, closeStore(eng, g))
@@ -275,6 +282,7 @@ func serveStore(
 	writeStarts(cfg.Dir, append(starts, time.Now()), logger)
 	logUnreachable(logger, eng)
 	logReady(logger, cfg, report)
+	logRedisFiles(ofRedis, cfg.DBFilename)
 	defer auditor.Start()()
 	defer writePID(cfg.PIDFile, logger)()
 	if !cfg.Follow.IsZero() {
@@ -381,7 +389,6 @@ func logReady(logger *slog.Logger, cfg *config.Config, r *engine.Report) {
 		}
 		logger.Info("the console is open", "url", "http://"+net.JoinHostPort(host, strconv.FormatInt(cfg.ConsolePort, 10)))
 	}
-	logRedisFiles(logger, dir, cfg.DBFilename)
 }
 
 // addresses returns the addresses on which the server listens.

@@ -101,8 +101,8 @@ func (d *Directory) checkUnchanged() error {
 	}
 
 	changed := slices.IndexFunc(files, func(file stamp) bool {
-		ownSave := file.Name == d.Redis.RDB && writtenByKevy(d.at(file.Name))
-		return !ownSave && !slices.ContainsFunc(r.Files, file.matches)
+		explained := file.Name == d.Redis.RDB && (d.dump == toredis.Known || d.restoring() || writtenByKevy(d.at(file.Name)))
+		return !explained && !slices.ContainsFunc(r.Files, file.matches)
 	})
 	if changed < 0 {
 		return nil

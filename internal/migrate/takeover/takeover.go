@@ -8,6 +8,9 @@
 //
 // The store's file REDISFILES has the sizes and times of Redis's files. If one differs later, a
 // Redis has run in the directory, and only a person knows which data counts.
+//
+// In the drop-in, a replaced RDB file is a restore instead (restore.go). The store keeps that file
+// current, and the state before the restore stays in the history.
 package takeover
 
 import (
@@ -23,6 +26,7 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
+	"github.com/kevydb/kevy/internal/replica/toredis"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 )
@@ -45,6 +49,10 @@ type Directory struct {
 	// WasNode says that a node of a replica group has run here. If its store is lost, the group has
 	// newer data than the files of Redis, so nothing is imported.
 	WasNode bool
+	// Restores says that an RDB file which somebody has replaced is loaded, as Redis would load it.
+	Restores bool
+
+	dump toredis.Origin // as Prepare has found it
 }
 
 // Prepare imports the files of Redis if the directory has no store. If it has one, Prepare checks
@@ -59,6 +67,9 @@ func (d *Directory) Prepare(ctx context.Context) error {
 	}
 	defer lock.Close()
 
+	if err := d.judgeDump(!d.has(manifestName)); err != nil {
+		return err
+	}
 	if err := d.discard(buildingName); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math"
 	"path"
 
@@ -102,4 +103,45 @@ func WroteLast(fsys vfs.FS, file string) bool {
 	// The file has another time in a copy of the volume, and after a crash within a save.
 	digest, err := digestOf(fsys, file)
 	return err == nil && (digest == r.Written || digest == r.Next)
+}
+
+// Origin says how the RDB file has come into a data directory.
+type Origin int
+
+// The origins.
+const (
+	Unknown  Origin = iota // the store has not kept track of a file with this name
+	Known                  // the store has written or adopted the file, or there is no file
+	Replaced               // somebody else has put the file there since
+)
+
+// OriginOf judges the RDB file of a data directory by its content.
+func OriginOf(fsys vfs.FS, file string) (Origin, error) {
+	r := readRecord(fsys, path.Dir(file))
+	if r.Version != recordVersion || r.Name != path.Base(file) {
+		return Unknown, nil
+	}
+	switch digest, err := digestOf(fsys, file); {
+	case errors.Is(err, fs.ErrNotExist):
+		return Known, nil
+	case err != nil:
+		return Unknown, err
+	case digest == r.Written, digest == r.Next, digest == r.Found:
+		return Known, nil
+	}
+	return Replaced, nil
+}
+
+// Adopt makes the present RDB file of a data directory Known. The file need not exist.
+func Adopt(fsys vfs.FS, file string) (err error) {
+	r := record{Version: recordVersion, identity: identity{Name: path.Base(file)}}
+	r.Found, err = digestOf(fsys, file)
+	if err == nil && WroteLast(fsys, file) {
+		r.Written = r.Found
+		r.identity, err = identify(fsys, file)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return r.write(fsys, path.Dir(file))
 }
