@@ -94,6 +94,10 @@ func (c *Config) changeable(pairs []Pair) ([]*Key, error) {
 			return nil, SetFailed(p.Name, errImmutable)
 		case c.locks(k) && !c.has(k, p.Value):
 			return nil, SetFailed(p.Name, errArchiveLocked)
+		case c.Diskless && slices.Contains(fixedInMemory, k.Name) && !c.has(k, p.Value):
+			return nil, SetFailed(p.Name, errInMemory)
+		case c.Diskless && k.Name == "appendonly": // OK would promise that the keys survive a restart
+			return nil, SetFailed(p.Name, errInMemory)
 		case k.Name == "dbfilename" && !c.maySetDBFilename(p.Value):
 			return nil, SetFailed(p.Name, errDBFileLive)
 		case slices.Contains(rows, k):

@@ -49,6 +49,9 @@ type Config struct {
 	Save        []SavePoint
 	SaveGiven   bool // by the user, and not as a default
 
+	InMemory string // yes, no or auto
+	Diskless bool   // what InMemory has come to; not a setting
+
 	ImportOnStart string    // yes, no, or auto: if AsRedis
 	RedisData     RedisData // what import-on-start reads
 	AsRedis       bool      // the program was called redis-server or valkey-server; not a setting

@@ -255,6 +255,12 @@ func storageKeys() []Key {
 			field: func(c *Config) any { return &c.ImportOnStart },
 		},
 		{
+			Name: "in-memory", Kind: Enum, Default: "no", Enum: []string{"no", "yes", "auto"},
+			Help: "write no data to dir, and keep a short history; auto, the default of redis-server and valkey-server: " +
+				"if save is given as empty, appendonly is not yes, and dir has no store and is a tmpfs or not writable",
+			field: func(c *Config) any { return &c.InMemory },
+		},
+		{
 			Name: "shards", Kind: Int, Default: "0", Max: 32,
 			Help:  "shards of a new data directory, at most 32; 0: one for each CPU, at most 16",
 			field: func(c *Config) any { return &c.Shards },

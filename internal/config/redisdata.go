@@ -31,7 +31,9 @@ func (c *Config) redisData(all []given) RedisData {
 }
 
 // KeepsDump reports whether save rules and a stop write the RDB file, as they do in Redis.
-func (c *Config) KeepsDump() bool { return c.AsRedis && c.DBFilename != "" && !c.InGroup() }
+func (c *Config) KeepsDump() bool {
+	return c.AsRedis && c.DBFilename != "" && !c.InGroup() && !c.Diskless
+}
 
 // SnapshotRules returns the save rules that take snapshots. Redis's default ones only write the RDB
 // file, because a snapshot each minute would shorten the history.

@@ -17,7 +17,9 @@ import (
 func loadConfig(o Options) (*config.Config, error) {
 	var defaults []string
 	if o.AsRedis {
-		defaults = []string{"KEVY_DEFAULT_DBFILENAME=dump.rdb", "KEVY_DEFAULT_SAVE=3600 1 300 100 60 10000"}
+		defaults = []string{
+			"KEVY_DEFAULT_DBFILENAME=dump.rdb", "KEVY_DEFAULT_SAVE=3600 1 300 100 60 10000", "KEVY_DEFAULT_IN_MEMORY=auto",
+		}
 	}
 	if o.AsValkey {
 		defaults = append(defaults, "KEVY_DEFAULT_DUMP_FORMAT=valkey")
@@ -30,7 +32,7 @@ func loadConfig(o Options) (*config.Config, error) {
 	if cfg.AsRedis && !cfg.DirGiven {
 		preferWorkingDirectory(cfg)
 	}
-	return cfg, nil
+	return cfg, chooseMemory(cfg, o.Follow != nil)
 }
 
 // preferWorkingDirectory makes the working directory the data directory, if Redis would load its

@@ -29,7 +29,7 @@ func importsOnStart(cfg *config.Config) bool {
 func redisDirectory(cfg *config.Config, logger *slog.Logger) *takeover.Directory {
 	dir := &takeover.Directory{
 		FS: vfs.OS(), Path: filepath.ToSlash(cfg.Dir), Redis: cfg.RedisData, Shards: cfg.ShardCount(), Logger: logger,
-		Meter: new(history.Meter), Restores: importsOnStart(cfg) && cfg.KeepsDump(),
+		Meter: new(history.Meter), Restores: importsOnStart(cfg) && cfg.KeepsDump(), InMemory: cfg.Diskless,
 	}
 	dir.WasNode = cfg.InGroup() && engine.Exists(dir.FS, path.Join(dir.Path, identity.FileName))
 	return dir

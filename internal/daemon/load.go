@@ -21,6 +21,9 @@ func loadStore(
 ) (eng *engine.Engine, report *engine.Report, err error) {
 	var loading engine.Loading
 	o.Loading = &loading
+	if cfg.Diskless {
+		keepInMemory(&o, cfg)
+	}
 	// failpoint: store-options
 	began, loaded := time.Now(), make(chan struct{})
 	go func() {

@@ -177,6 +177,12 @@ func serveConfig(
 	spareProcessors(cfg.LoopCount())
 	defer tendHeap(cfg)()
 
+	ofRedis := redisDirectory(cfg, logger)
+	if cfg.Diskless {
+		started, err = serveStore(cfg, nil, ofRedis, logger, level, signals, ready)
+		return started, unlessStopped(err, logger)
+	}
+
 	// Check the places first: an error must not leave a new data directory, or files in an archive.
 	if err := source.CheckWritable(cfg.Dir); err != nil {
 		return false, fmt.Errorf("dir: %w", err)
@@ -188,7 +194,6 @@ func serveConfig(
 	keepStoredRetention(cfg, logger)
 
 	// The archive comes first: it is newer than the files of a Redis that the store once began with.
-	ofRedis := redisDirectory(cfg, logger)
 	if err = restoreOnStart(cfg, logger, signals); err == nil {
 		err = importOnStart(cfg, ofRedis, signals, ofRedis.Prepare)
 	}
@@ -215,11 +220,16 @@ func serveConfig(
 		}
 		g = g.again(shards)
 	}
+	return started, unlessStopped(err, logger)
+}
+
+// unlessStopped returns err, unless it only says that a signal has ended the load.
+func unlessStopped(err error, logger *slog.Logger) error {
 	if errors.Is(err, engine.ErrLoadStopped) {
 		logger.Info("stopped while loading")
-		return false, nil
+		return nil
 	}
-	return started, err
+	return err
 }
 
 // serveStore opens the data directory and serves it. g is nil outside a replica group. The results
@@ -279,7 +289,9 @@ func serveStore(
 		return false, errors.Join(err, closeStore(eng, g))
 	}
 
-	writeStarts(cfg.Dir, append(starts, time.Now()), logger)
+	if !cfg.Diskless {
+		writeStarts(cfg.Dir, append(starts, time.Now()), logger)
+	}
 	logUnreachable(logger, eng)
 	logReady(logger, cfg, report)
 	logRedisFiles(ofRedis, cfg.DBFilename)
@@ -364,6 +376,8 @@ func logReady(logger *slog.Logger, cfg *config.Config, r *engine.Report) {
 	}
 	recovery := "unclean stop: a new generation begins"
 	switch {
+	case cfg.Diskless:
+		recovery = "none: in memory"
 	case r.Log.Created:
 		recovery = "new data directory"
 	case r.Log.Clean:

@@ -155,18 +155,33 @@ func (m *memorySets) look() error {
 		m.setStep(0)
 		return m.prune(false)
 	}
-	return errors.Join(m.write(), m.prune(true))
+	_, err := m.write()
+	return errors.Join(err, m.prune(true))
+}
+
+// WriteSetInMemory writes a set for the full copy of a replica, which must open its files soon.
+// ok is false unless the store keeps its sets in memory.
+func WriteSetInMemory(e *Engine) (set snapshot.Set, ok bool, err error) {
+	if e.memorySets == nil {
+		return set, false, nil
+	}
+	if err := e.checkpoint.beginPrune(); err != nil {
+		return set, true, err
+	}
+	defer e.checkpoint.endPrune()
+	set, err = e.memorySets.write()
+	return set, true, err
 }
 
 // write writes a set at the beginning of new segments, so that all log before it can be dropped.
-func (m *memorySets) write() error {
+func (m *memorySets) write() (snapshot.Set, error) {
 	e := m.e
 	if err := e.Dir().EndSegments(); err != nil {
-		return err
+		return snapshot.Set{}, err
 	}
 	if e.Dir().Pins()[windowPin] == nil { // the log after the set must still be there when the set is done
 		if err := e.Dir().SetPin(windowPin, e.LogTails()); err != nil {
-			return err
+			return snapshot.Set{}, err
 		}
 	}
 	fs, now := e.freeze()
@@ -184,7 +199,7 @@ func (m *memorySets) write() error {
 	var written SaveStatus
 	written.note(&set)
 	m.setStep(written.BaseBytes)
-	return err
+	return set, err
 }
 
 // prune removes the sets and the log before the oldest set that is needed. Without keepBase it

@@ -307,6 +307,12 @@ func (l *Link) Offer(args [][]byte) ([]byte, error) {
 // name the sets that the replica has begun to fetch, and its own newest set. That set is never
 // offered, because the copy is stored next to it and needs another id.
 func (l *Link) chooseOffer(args [][]byte) (*Offer, error) {
+	if set, inMemory, err := engine.WriteSetInMemory(l.primary.eng); err != nil {
+		return nil, fmt.Errorf("ERR writing a snapshot for the replica: %w", err)
+	} else if inMemory {
+		return l.offer(l.primary.eng.Dir(), set), nil
+	}
+
 	fresh := slices.ContainsFunc(args, func(a []byte) bool { return string(a) == freshSet })
 	if l.knows.Rounds && !fresh {
 		if o, err := l.nodeOffer(args); o != nil || err != nil {

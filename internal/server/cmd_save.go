@@ -55,7 +55,7 @@ func bgsaveCommand(s *session, args [][]byte) {
 		s.w.Error(msgSyntax)
 		return
 	}
-	if cfg := s.srv.config(); cfg.DBFilename != "" {
+	if cfg := s.srv.config(); cfg.DBFilename != "" && !cfg.Diskless {
 		s.bgsaveRDB(cfg)
 		return
 	}

@@ -34,6 +34,10 @@ func (d *Directory) Tracks(name string) bool {
 func (d *Directory) Restore(ctx context.Context, eng *engine.Engine) error {
 	file := d.at(d.Redis.RDB)
 	switch {
+	case d.InMemory && d.has(d.Redis.RDB):
+		d.Logger.Info("loading the RDB file", "file", file)
+		d.dump = toredis.Known
+		return fromredis.LoadRDB(ctx, eng, file, d.Meter)
 	case !d.Restores, d.dump == toredis.Known:
 		return nil
 	case d.dump == toredis.Unknown:

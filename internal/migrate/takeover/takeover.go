@@ -51,6 +51,8 @@ type Directory struct {
 	WasNode bool
 	// Restores says that an RDB file which somebody has replaced is loaded, as Redis would load it.
 	Restores bool
+	// InMemory says that the store is elsewhere. Each start loads the RDB file, without Prepare.
+	InMemory bool
 
 	dump toredis.Origin // as Prepare has found it
 }
