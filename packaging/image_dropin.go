@@ -49,7 +49,7 @@ func (c *content) makeDropIn(busybox string) error {
 	c.addUsers("redis", "valkey", "kevy")
 
 	// With "user: 1000" and no volume, a Redis that never saves runs without a writable /data. kevy
-	// always writes.
+	// writes unless it runs in memory.
 	c.files["data/"] = file{mode: 0o1777, owner: user}
 	c.files["run/"] = file{mode: 0o755}
 	c.files["var/run"] = file{link: "/run"}

@@ -29,6 +29,10 @@ echo secret >mounted/password
 echo 'user default on >secret ~* &* +@all' >mounted/users.acl
 printf 'port 7000\ndir /tmp\nappendonly yes\nappendfilename my.aof\nrequirepass secret\n' >mounted/redis.conf
 
+mkdir -p shared/uploads
+chown 1234 shared/uploads
+(umask 077 && mkdir private && echo 'requirepass secret' >private/redis.conf)
+
 compose() { docker compose -p swap -f services.yaml "$@" 2>>/tmp/compose.log; }
 
 # client: prints the flags with which redis-cli reaches the container

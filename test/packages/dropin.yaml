@@ -53,3 +53,14 @@ services:
     user: "1000:1000"
     read_only: true
     healthcheck: {<<: *often, test: [CMD, redis-cli, --pass, unused, PING]}
+
+  shared-volume:
+    image: $IMAGE
+    volumes: [./shared:/data]
+    labels: {check: "stat -c %u uploads | grep -qx 1234"}
+
+  private-configuration:
+    image: $IMAGE
+    command: /etc/redis/redis.conf
+    volumes: [./private:/etc/redis]
+    labels: {client: -a secret}
