@@ -35,7 +35,7 @@ func logRedisFiles(ofRedis *takeover.Directory, dbfilename string) {
 				"file", file, "import", command)
 		} else if name == takeover.Imported(dir) {
 			logger.Warn("this file of Redis was imported, and lacks all later writes: before you start Redis here "+
-				"again, read \"Back to the Redis image\" in docs/guides/install.md", "file", file)
+				"again, read \"Back to the Redis image\" in docs/guides/dropin.md", "file", file)
 		} else {
 			logger.Warn("kevy does not load this RDB or AOF file, and the file is no backup of kevy's present data",
 				"file", file, "import", command)
