@@ -171,6 +171,7 @@ func Open(o Options) (*Engine, *Report, error) {
 	}
 
 	e.dir.Store(dir)
+	e.format.created = rec.Created
 	rep := &Report{Log: rec}
 	if err := e.start(rep); err != nil {
 		// Nothing was added to the log, so it closes cleanly. Otherwise each further try would end

@@ -28,6 +28,7 @@ type FormatVeto func(format int, forced bool) string
 type format struct {
 	askAtMS     atomic.Int64 // before this time, writes keep the directory's format without asking
 	noAddresses atomic.Bool  // see SetClientAddresses
+	created     bool         // this start has made the directory, so no older version has used it
 
 	mu      sync.Mutex // held while the format changes; taken after shard locks
 	setting int
@@ -134,7 +135,7 @@ func (e *Engine) raiseFormat() {
 		f.askAtMS.Store(now + askAgainMS)
 		return
 	}
-	if f.failure = e.Dir().Allow(dataformat.Of(version)); f.failure == nil {
+	if f.failure = e.Dir().Allow(dataformat.Of(version)); f.failure == nil && !f.created {
 		e.logger.Info("the log has a new format from now on: older versions of kevy can't read it", "format", version)
 	}
 }

@@ -157,7 +157,7 @@ func shutdownCommand(s *session, args [][]byte) {
 			w.Error("ERR Errors trying to SHUTDOWN. Check logs.")
 			return
 		}
-		s.srv.log.Info("a client has sent SHUTDOWN", "addr", s.conn.RemoteAddr())
+		s.srv.log.Info("a client has sent SHUTDOWN", "user", s.UserName(), "addr", s.conn.RemoteAddr())
 		select {
 		case s.srv.stop <- StopRequest{Save: o.save, Hangup: process.KeepOpen(s.conn.FD())}:
 		default: // a shutdown has been requested already

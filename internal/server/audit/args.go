@@ -24,6 +24,7 @@ var logged = map[string]showFunc{
 	"acl|setuser": showRule, "acl|deluser": showRule, "acl|load": showAll, "acl|save": showAll,
 	"replicaof": showAll, "slaveof": showAll, "failover": showAll, "cluster|failover": showAll,
 	"flushall": showAll, "flushdb": showAll, "swapdb": showAll, "function|flush": showAll, "snapshot.prune": showAll,
+	"client|kill": showAll, "client|pause": showAll, "client|unpause": showAll, "function|delete": showAll,
 	"past.undo": showOption, "past.restore": showOption, "past.forget": showOption,
 }
 
