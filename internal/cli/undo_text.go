@@ -15,7 +15,7 @@ import (
 // mostListed is the number of lines at which a list ends.
 const mostListed = 20
 
-const notReplayedNote = `A session that logged out after the accident comes back too.
+const notReplayedNote = `Keys come back even if a client has tried to delete them since.
 Its DEL found no key, so the log lacks it.
 `
 

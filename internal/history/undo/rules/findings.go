@@ -222,7 +222,9 @@ func (v *verdict) collisions() (list []Finding) {
 			createdTwice = true
 		}
 	}
-	if createdTwice {
+
+	// A key with a TTL is a session or a cache entry. The application writes those again on purpose.
+	if createdTwice && v.found.TTL() == state.NoDeadline {
 		list = append(list, Finding{verdict: v, Cause: CauseCreatedTwice})
 	}
 	return list

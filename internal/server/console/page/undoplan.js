@@ -108,6 +108,6 @@ export function plan(result, mode, merge) {
       small('The application has gone on without the lost data. If it numbers its records with a counter in kevy, ',
         'new records have got the numbers of old ones. Then stop the writers first.')),
     toCheck(result, 'overwritten', 'overwritten change', small('Another write has replaced these since. The merge keeps its value.')),
-    result.get('returned') > 0 && small('A session that logged out after the accident comes back too.'),
+    result.get('returned') > 0 && small('Keys come back even if a client has tried to delete them since.'),
   ];
 }
