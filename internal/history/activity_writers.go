@@ -3,6 +3,7 @@ package history
 import (
 	"cmp"
 	"maps"
+	"net/netip"
 	"slices"
 
 	"github.com/kevydb/kevy/log"
@@ -15,15 +16,18 @@ const (
 	countedWriters = 2000
 	// listedWriters is the most writers that Writes returns.
 	listedWriters = 100
+	// listedHosts is the most hosts of one writer.
+	listedHosts = 4
 )
 
 // Writer is a user with a client name, or a cause without an author, such as expiry.
 type Writer struct {
 	writerID
-	FirstMS, LastMS int64     // the times of the oldest and the newest frame that was read
-	Databases       []int     // of the frames that were read and concern one database, in order
-	Total           float64   // number of frames
-	Counts          []float64 // the same for each span of time
+	FirstMS, LastMS int64        // the times of the oldest and the newest frame that was read
+	Databases       []int        // of the frames that were read and concern one database, in order
+	Hosts           []netip.Addr // the first few of those frames
+	Total           float64      // number of frames
+	Counts          []float64    // the same for each span of time
 }
 
 type writerID struct {
@@ -57,6 +61,9 @@ func (w *Writes) originOf(f *log.Frame) origin {
 		w.writers[id] = by
 	}
 	by.FirstMS, by.LastMS = min(by.FirstMS, f.TimeMS), max(by.LastMS, f.TimeMS)
+	if host := f.Address().Addr(); host.IsValid() && len(by.Hosts) < listedHosts && !slices.Contains(by.Hosts, host) {
+		by.Hosts = append(by.Hosts, host)
+	}
 	inOne := f.Op != effect.FlushAll && f.Op != effect.SwapDB && f.Op != effect.Function
 	if at, found := slices.BinarySearch(by.Databases, int(f.DB)); inOne && !found {
 		by.Databases = slices.Insert(by.Databases, at, int(f.DB))

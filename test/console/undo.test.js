@@ -87,6 +87,8 @@ test('a FLUSHALL of three databases', async () => {
   await picture('flushall', page, true);
 
   await press('Undo the FLUSHALL…', row);
+  assert.ok(await page.getByLabel('Merge', { exact: true }).isChecked());
+  await page.getByLabel('Keep the later change').check();
   await page.locator('.conflicts').getByRole('row', { name: 'cart:1 1 tea → coffee' }).waitFor();
   await picture('undo-flushall', page);
   await press('Undo in 317 keys');
@@ -203,4 +205,16 @@ test('a user with some keys and one database', async () => {
   await shop.locator('#database').selectOption('1');
   await shop.locator('#found').getByText(/NOPERM.*select/).waitFor();
   assert.deepEqual(problems, []);
+});
+
+test('a long value, deleted by a client without a name', async () => {
+  await read(5, `SET long ${'x'.repeat(3000)}`);
+  await moment();
+  await read(5, 'FLUSHDB');
+  const own = await open();
+  await enter(own);
+  await press(/^List \d+ writers/, own);
+  await own.locator('#writers').getByText('127.0.0.1').first().waitFor();
+  await press('Undo the FLUSHDB…', own.locator('#events li', { hasText: 'FLUSHDB of database 5' }));
+  await own.locator('#preview').getByText('(3,000 bytes)').waitFor();
 });

@@ -39,14 +39,15 @@ type writesReply struct {
 
 // writerReply says how much somebody has written.
 type writerReply struct {
-	Cause     string  `resp:"cause"`
-	User      string  `resp:"user"`
-	Client    string  `resp:"client"`
-	FirstMS   int64   `resp:"first"`
-	LastMS    int64   `resp:"last"`
-	Total     int64   `resp:"total"`
-	Databases []int   `resp:"databases"`
-	Counts    []int64 `resp:"counts"`
+	Cause     string   `resp:"cause"`
+	User      string   `resp:"user"`
+	Client    string   `resp:"client"`
+	FirstMS   int64    `resp:"first"`
+	LastMS    int64    `resp:"last"`
+	Total     int64    `resp:"total"`
+	Databases []int    `resp:"databases"`
+	Counts    []int64  `resp:"counts"`
+	Hosts     []string `resp:"hosts"`
 }
 
 // replyInfo appends the reply of PAST.INFO.
@@ -91,9 +92,13 @@ func (r *infoReply) setWrites(x *history.Writes) {
 		r.Writes.Counts = append(r.Writes.Counts, roundUp(span))
 	}
 	for _, by := range x.Writers {
+		var hosts []string
+		for _, host := range by.Hosts {
+			hosts = append(hosts, host.String())
+		}
 		r.Writers = append(r.Writers, writerReply{
 			Cause: by.Cause.String(), User: by.User, Client: by.Client, FirstMS: by.FirstMS, LastMS: by.LastMS,
-			Total: int64(math.Round(by.Total)), Databases: by.Databases, Counts: roundUp(by.Counts),
+			Total: int64(math.Round(by.Total)), Databases: by.Databases, Counts: roundUp(by.Counts), Hosts: hosts,
 		})
 	}
 }

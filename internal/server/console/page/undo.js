@@ -137,12 +137,12 @@ export const undoRow = (title, row) => undo(title,
   [el('p', {}, `From ${clock(row.get('first'), true)} to ${clock(row.get('last'), true)}.`)],
   { options: row.get('undo') }, 'MERGE', row.get('unusual') === 'swap');
 
-// undoFlush undoes the FLUSHALL at a time, or the FLUSHDB of a database.
+// undoFlush undoes the FLUSHALL at a time, or the FLUSHDB of a database. It merges, as the flush's row does.
 export function undoFlush(ms, db) {
   const [command, where] = db === undefined ? [['FLUSHALL'], 'all databases'] : [['FLUSHDB', 'DB', String(db)], `database ${db}`];
   undo(`Undo the ${command[0]} of ${clock(ms)}`,
     [el('p', {}, `The deleted keys come back in ${where}. What was written since stays.`)],
-    { from: ms - 1, to: ms, options: ['COMMAND', ...command] });
+    { from: ms - 1, to: ms, options: ['COMMAND', ...command] }, 'MERGE');
 }
 
 // undoChange undoes what a writer did to a key in one millisecond.

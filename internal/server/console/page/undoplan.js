@@ -13,13 +13,16 @@ const mostPrefixes = 10;
 function partText(part, which) {
   const [kind, value] = [part.get('part'), part.get(which)];
   const describesKey = kind !== 'field' && kind !== 'member' && /^[a-z]+ of length \d+$/.test(value);
-  return describesKey ? value : valueText(kind, value);
+  if (describesKey) return value;
+  const { text, skipped, length } = excerptOf(value);
+  return length ? `${skipped ? '…' : ''}${word({ start: text, bytes: length })}` : valueText(kind, value);
 }
 
 // excerptOf takes off a long value the marks with which the server says that it has left bytes out.
 function excerptOf(value) {
   const [, before, text, after, length] = /^(\.\.\.)?(.*?)(\.\.\.)? \((\d+) bytes\)$/s.exec(value) ?? [];
-  return (before || after) && length > text.length ? { text, skipped: Boolean(before), cut: Boolean(after) } : { text: value };
+  return (before || after) && length > text.length
+    ? { text, skipped: Boolean(before), cut: Boolean(after), length: Number(length) } : { text: value };
 }
 
 // partLine returns the change of a part between two of its values.

@@ -1,11 +1,14 @@
-// A writer is who made a change: {cause, user, client}.
+// A writer is who made a change: {cause, user, client}. from has its address or its hosts, if they are known.
 import { show } from './text.js';
+
+const shownHosts = 3; // the server lists one more
 
 // writerOf reads a writer from a map of a reply. A client's scripts count as the client.
 export function writerOf(map) {
   const cause = map.get('cause') === 'script' ? 'client' : map.get('cause');
   const automatic = cause === 'expired' || cause === 'evicted';
-  return { cause, automatic, user: automatic ? '' : map.get('user') || 'default', client: map.get('client') ?? '' };
+  const from = map.get('address') || (map.get('hosts') ?? []).map((host, i) => (i < shownHosts ? host : '…')).join(', ');
+  return { cause, automatic, from, user: automatic ? '' : map.get('user') || 'default', client: map.get('client') ?? '' };
 }
 
 export const idOf = (w) => JSON.stringify([w.cause, w.user, w.client]);
@@ -17,7 +20,7 @@ export function nameOf(w) {
   if (w.automatic) return w.cause;
   if (w.cause === 'copy') return 'full copy from Redis';
   const client = undoID(w) ? w.client.replace(/^\S+ ?/, '') : w.client;
-  let name = show(client, 60) || 'unnamed client';
+  let name = show(client, 60) || w.from || 'unnamed client';
   if (w.user !== 'default') name += ` (user ${show(w.user, 40)})`;
   if (w.cause !== 'restore') return name;
   return `${undoID(w) ? 'undo' : 'restore'} by ${name}`;
