@@ -61,6 +61,9 @@ func (s *Store) Activity(ctx context.Context, since, until Point) ([]Activity, e
 		return nil, err
 	}
 	defer s.mu.RUnlock()
+	if err := s.e.AwaitLocks(ctx); err != nil { // an Update may hold them for longer than ctx lasts
+		return nil, err
+	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer context.AfterFunc(s.closing, func() { cancel(ErrClosed) })()

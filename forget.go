@@ -26,6 +26,9 @@ func (s *Store) Forget(ctx context.Context, before Point) (from time.Time, err e
 	if s.e.IsReplica() {
 		return from, ErrReadOnly
 	}
+	if err := s.e.AwaitLocks(ctx); err != nil { // an Update may hold them for longer than ctx lasts
+		return from, err
+	}
 
 	horizon, err := s.past().Forget(ctx, point, false)
 	if err == nil && !s.e.ForgetStatus().Done {

@@ -133,7 +133,8 @@ type UndoWriter struct {
 // have taken back.
 //
 // Undo writes many small transactions, each key whole, while other goroutines use the store. If ctx
-// ends or the process is killed halfway, the same call finishes the job.
+// ends or the process is killed halfway, the same call finishes the job. ctx also ends the wait for
+// an Update that is open when Undo begins.
 func (s *Store) Undo(ctx context.Context, which Undo) (*UndoResult, error) {
 	if which.DB != nil {
 		return s.DB(*which.DB).Undo(ctx, which)
@@ -160,6 +161,9 @@ func (s *Store) undo(ctx context.Context, which Undo, db int) (*UndoResult, erro
 	defer s.mu.RUnlock()
 	if s.e.IsReplica() && !req.DryRun {
 		return nil, ErrReadOnly
+	}
+	if err := s.e.AwaitLocks(ctx); err != nil { // an Update may hold them for longer than ctx lasts
+		return nil, err
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
