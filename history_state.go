@@ -18,6 +18,7 @@ type State struct {
 
 	point     Point
 	databases []int
+	functions []string
 
 	mu   sync.Mutex
 	keys past.State // without Built after Close
@@ -27,6 +28,9 @@ func newState(keys past.State) *State {
 	s := &State{keys: keys}
 	s.on = s
 	for _, shard := range keys.Shards {
+		for _, library := range shard.In(0).Libraries().List() {
+			s.functions = append(s.functions, library.Code)
+		}
 		for db, ks := range shard.All() {
 			if ks.Len() > 0 {
 				s.databases = append(s.databases, db)
@@ -54,6 +58,9 @@ func (s *State) Point() Point {
 
 // Databases returns the numbers of the databases that have keys, in ascending order.
 func (s *State) Databases() []int { return slices.Clone(s.databases) }
+
+// Functions returns the code of each library of functions, as FUNCTION LOAD takes it.
+func (s *State) Functions() []string { return slices.Clone(s.functions) }
 
 // DB returns the reads of database n.
 func (s *State) DB(n int) Commands { return Commands{s, scope{db: n}} }

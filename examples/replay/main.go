@@ -10,10 +10,16 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"sync/atomic"
+	"time"
 
 	"github.com/kevydb/kevy"
 	_ "github.com/kevydb/kevy/kevyarchive" // the history may be an archive
 )
+
+// clockLag keeps the target's clock behind the changes. Beside a Redis, a change may be logged
+// after the end of the TTL that it extends. Replayed deliveries of a stream look that much older.
+const clockLag = 10 * time.Second
 
 func main() {
 	if len(os.Args) != 5 {
@@ -39,19 +45,26 @@ func replay(ctx context.Context, place string, from, to kevy.Point, dir string) 
 	}
 	defer func() { err = errors.Join(err, state.Close()) }()
 
-	// The target must expire nothing during the replay: a later change may extend a TTL that has
-	// long run out. So its clock stands in 1970. Each real expiry is among the changes.
+	// The target must expire nothing early: a later change may extend a TTL that has long run out. So
+	// its clock begins before all TTLs, and then follows the changes.
+	var clock atomic.Int64
+	clock.Store(1)
 	if err := os.Mkdir(dir, 0o750); err != nil {
 		return 0, err
 	}
 	cfg := kevy.DefaultConfig().WithDir(dir)
-	cfg.Now = func() int64 { return 1 }
+	cfg.Now = clock.Load
 	target, err := kevy.Open(cfg)
 	if err != nil {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, target.Close()) }()
 
+	for _, code := range state.Functions() {
+		if _, err := target.Do("FUNCTION", "LOAD", code); err != nil {
+			return 0, err
+		}
+	}
 	for _, db := range state.Databases() {
 		if err := copyKeys(state.DB(db), target.DB(db)); err != nil {
 			return 0, err
@@ -59,6 +72,7 @@ func replay(ctx context.Context, place string, from, to kevy.Point, dir string) 
 	}
 	for changes, err := range history.Changes(ctx, state.Point(), to) {
 		if err == nil {
+			clock.Store(changes[0].TimeMS - clockLag.Milliseconds())
 			err = target.Update(func(tx *kevy.Tx) error { return apply(tx, changes) })
 		}
 		if err != nil {

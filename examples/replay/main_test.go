@@ -38,3 +38,28 @@ func TestReplay(t *testing.T) {
 		t.Errorf("%d keys with the digest %s, want %s: %v", keys, got, want, err)
 	}
 }
+
+func TestFunctionsAndPendingEntries(t *testing.T) {
+	source, target := t.TempDir(), filepath.Join(t.TempDir(), "new")
+	s := open(t, source)
+	s.Do("FUNCTION", "LOAD", "#!lua name=lib\nredis.register_function('seven', function() return 7 end)")
+	s.Do("XGROUP", "CREATE", "jobs", "g", "0", "MKSTREAM")
+	for range 2 { // one entry is copied, and one replayed
+		s.Do("XADD", "jobs", "*", "f", "v")
+		s.Do("XREADGROUP", "GROUP", "g", "c", "STREAMS", "jobs", ">")
+	}
+	if _, err := replay(t.Context(), source, kevy.Point{Text: "before:XADD"}, kevy.Point{}, target); err != nil {
+		t.Fatal(err)
+	}
+
+	s = open(t, target)
+	if got, err := s.Do("FCALL", "seven", 0); got != int64(7) {
+		t.Errorf("the function gives %v, %v", got, err)
+	}
+	for idle, want := range map[time.Duration]int{0: 2, time.Hour: 0} {
+		got, err := s.Do("XPENDING", "jobs", "g", "IDLE", idle.Milliseconds(), "-", "+", 9)
+		if entries, _ := got.([]any); err != nil || len(entries) != want {
+			t.Errorf("idle for %s: %v, %v", idle, got, err)
+		}
+	}
+}
