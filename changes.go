@@ -36,7 +36,14 @@ func (e *ResyncError) Error() string {
 }
 
 // Change is one change of the data: its place in the feed, its time and cause, and the Redis
-// command.
+// command. [log.Change] describes the fields in full:
+//
+//	Argv                   the outcome as a command, such as SET n 8
+//	Command                what the client has sent, such as INCR
+//	DB, TimeMS, Cause      the database, the time in unix ms, and "client", "expired" or the like
+//	User, Client, Address  the author
+//	Offset, Sum            the place in the feed, and its checksum
+//	Group, Txn             which changes belong to one transaction
 type Change = log.Change
 
 // Batch is the result of one read of the change feed.

@@ -22,26 +22,27 @@
 // kevyserve, kevyarchive and kevytest. The packages log, state, snapshot and resp are mostly parts
 // of the server.
 //
+// # Undo
+//
+// [Store.Undo] takes back a mistake, and keeps all other writes. [Store.Activity] lists what has
+// happened, the unusual first.
+//
+//	result, err := store.Undo(ctx, kevy.Undo{Command: "FLUSHALL"})
+//
 // # Changes
 //
-// A program can read the log back as a change feed (CDC). Its position in the feed is a cursor,
-// which stays valid when the store is closed and opened again. After a crash or a FlushAll, an old
-// cursor gives a *ResyncError.
+// [Store.Events] reads the log back as a change feed (CDC). It has one event for each changed key,
+// and whole transactions. Its position stays valid over a restart, a crash and a FlushAll.
 //
 //	store, err := kevy.Open(kevy.DefaultConfig().WithDir("./data").WithFeed(0))
-//	cur, err := store.ChangesTail()
-//	err = store.Set("user:1", []byte("Ada"))
-//	batch, err := store.ChangesSince(cur, 256, []byte("user:"))
-//	for _, c := range batch.Changes {
-//		fmt.Printf("%d %s\n", c.Offset, c.Argv) // 0 [SET user:1 Ada]
-//	}
-//	cur = batch.Next
+//	batch, err := store.Events(ctx, kevy.Now, kevy.EventOptions{Wait: true})
+//	// Handle batch.Events, and pass batch.Position to the next call.
 //
-// [Store.Follow] waits for new changes.
+// The package mirror also copies the keys that exist, to keep a table or an index in sync.
 //
-// [Store.Events] is simpler for most consumers. It has one position for all shards, one event for
-// each changed key, and whole transactions. It continues over a crash and a FlushAll. The package
-// mirror also copies the keys that exist, to keep a table or an index in sync.
+// [Store.ChangesSince] and [Store.Follow] read one shard as plain Redis commands. Their cursor
+// stays valid when the store is closed and opened again. After a crash or a FlushAll, an old cursor
+// gives a *ResyncError.
 //
 // # Earlier states
 //

@@ -247,3 +247,49 @@ func ExampleStore_Events() {
 	// change [SET user:1 Ada]
 	// reset [FLUSHALL]
 }
+
+func ExampleCommands_Range() {
+	store, err := kevy.Open(kevy.DefaultConfig())
+	if err != nil {
+		panic(err)
+	}
+	defer store.Close()
+	_, _ = store.Do("MSET", "user:2", "Grace", "cart:1", "tea", "user:1", "Ada")
+
+	for item, err := range store.Range(kevy.RangeOptions{Prefix: "user:"}) {
+		if err != nil {
+			panic(err)
+		}
+		fmt.Printf("%s %s\n", item.Key, item.Value)
+	}
+	// Output:
+	// user:1 Ada
+	// user:2 Grace
+}
+
+// Both balances are of the same moment, even while another goroutine moves money between them.
+func ExampleStore_View() {
+	store, err := kevy.Open(kevy.DefaultConfig())
+	if err != nil {
+		panic(err)
+	}
+	defer store.Close()
+	_, _ = store.Do("MSET", "checking", 70, "savings", 30)
+
+	err = store.View(func(tx *kevy.Tx) error {
+		for _, account := range []string{"checking", "savings"} {
+			balance, _, err := tx.Get(account)
+			if err != nil {
+				return err
+			}
+			fmt.Printf("%s %s\n", account, balance)
+		}
+		return nil
+	})
+	if err != nil {
+		panic(err)
+	}
+	// Output:
+	// checking 70
+	// savings 30
+}

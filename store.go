@@ -20,6 +20,9 @@ import (
 )
 
 // Store is an open store. All methods are safe for concurrent use.
+//
+// It reads and writes keys with the methods of [Commands], such as [Commands.Get], [Commands.Set],
+// [Commands.Range] and, for any Redis command, [Commands.Do]. Those of [Blocking] wait for data.
 type Store struct {
 	Commands // reads and writes, each on its own
 	Blocking // operations that wait

@@ -87,12 +87,25 @@ func open(t testing.TB, warnings io.Writer, flags []string) (s *Server, err erro
 		s.policy, err = log.ParsePolicy(s.cfg.AppendFsync)
 	}
 	if err == nil {
+		s.warnOfIgnoredFlags()
 		err = s.start()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("kevytest: %w", err)
 	}
 	return s, nil
+}
+
+// warnOfIgnoredFlags names the flags for what only the kevy command does.
+func (s *Server) warnOfIgnoredFlags() {
+	for flag, given := range map[string]bool{
+		"--archive-url": s.cfg.ArchiveURL != "", "--tls-port": s.cfg.TLSPort != 0,
+		"--rename-command": len(s.cfg.Renames) > 0,
+	} {
+		if given {
+			s.logger.Warn("kevytest ignores this flag: start the kevy command to test it", "flag", flag)
+		}
+	}
 }
 
 // report fails the test if there is an error.
