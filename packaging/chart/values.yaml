@@ -66,7 +66,7 @@ relays: {}
 
 # Empty: 70% of what the memory limit leaves beyond 96Mi, so 2800mb for 4Gi. Without a limit: 2800mb.
 # Set less if most keys change during one snapshot: see the manual on memory.
-# Earlier charts set 2800mb for every limit. Below 4Gi, check before an upgrade that the data fits.
+# Before an upgrade of the chart with a limit below 4Gi, check that used_memory fits this value.
 maxmemory: ""
 resources:
   requests: {cpu: "1", memory: 4Gi}

@@ -20,6 +20,7 @@ import (
 // a new command belongs in a sh block of its page, or in a comment <!-- test ... --> beside it.
 var notOnPages = map[string]string{
 	"go test ./...":              ".ci/run",
+	"make dist ARCH=":            ".ci/run",
 	"make lint":                  ".ci/run",
 	"make test":                  ".ci/run",
 	"make oracle":                ".ci/run",
