@@ -18,7 +18,7 @@ func TestLock(t *testing.T) {
 	locked := []string{"--archive-lock-time", "1h", "--archive-keep-sets", "1", "--log-segment-size", "64kb"}
 	s := start(t, newDir(t), url, locked...)
 	settings := []string{
-		"archive-keep-time 1ms", "archive-keep-sets 2", "history-max-age 1s", "archive-interval 1d",
+		"archive-keep-time 1ms", "archive-keep-sets 2", "history-keep-time 0 history-max-age 1s", "archive-interval 1d",
 		"archive-url file://" + t.TempDir(), "archive-lock-time 0",
 	}
 	for _, setting := range settings {
