@@ -167,18 +167,22 @@ func (r *run) record(timed bool) {
 	}
 	const life = 1_000_000_000
 	r.must("MULTI")
+
+	// The reads come before the cursors. A read of an expired key logs the key's deletion, and at an
+	// earlier cursor the key still exists.
+	for _, cmd := range r.reads {
+		r.must(cmd...)
+	}
 	r.must("SET", "probe", "x", "PX", strconv.Itoa(life)) // its deadline tells the clock of the transaction
 	r.must("PEXPIRETIME", "probe")
 	for i := range shards {
 		r.must("FEED.TAIL", strconv.Itoa(i))
 	}
 	r.must("PREFIX.DIGEST", "")
-	for _, cmd := range r.reads {
-		r.must(cmd...)
-	}
-	reply := r.must("EXEC").Elems[1:]
+	replies := r.must("EXEC").Elems
+	values, reply := replies[:len(r.reads)], replies[len(r.reads)+1:]
 	deadline, _ := reply[0].Int()
-	rec := record{ms: deadline - life, timed: timed, digest: reply[shards+1].Elems[1].Text(), values: reply[shards+2:]}
+	rec := record{ms: deadline - life, timed: timed, digest: reply[shards+1].Elems[1].Text(), values: values}
 	for _, tail := range reply[1 : shards+1] {
 		gen, _ := tail.Elems[0].Int()
 		off, _ := tail.Elems[1].Int()
