@@ -437,7 +437,9 @@ func explain(cfg *config.Config, err error) error {
 		return fmt.Errorf("data directory %s was written by another version of kevy: start that version: %w",
 			cfg.Dir, err)
 	case errors.Is(err, log.ErrCorrupt) || errors.Is(err, snapshot.ErrCorrupt):
-		return fmt.Errorf("data directory %s is damaged; nothing was changed: %w", cfg.Dir, err)
+		// tar leaves the newer segments in place. No repair can tell which of the two logs is wanted.
+		return fmt.Errorf("data directory %s is damaged; nothing was changed: %w. If a backup was unpacked over this "+
+			"directory, don't repair it: move all its files away, and unpack the backup again", cfg.Dir, err)
 	case errors.Is(err, log.ErrNoManifest):
 		return fmt.Errorf("data directory %s; nothing was changed: %w", cfg.Dir, err)
 	case errors.Is(err, os.ErrPermission):

@@ -116,3 +116,23 @@ func TestWhatIsNoRestore(t *testing.T) {
 		v.stop(syscall.SIGKILL)
 	}
 }
+
+// The flush begins a segment, which the tar does not overwrite.
+func TestTarOverNewerSegments(t *testing.T) {
+	tier.Long(t)
+	v, kevy := newVolume(t), kevyAs(t, "redis-server")
+	v.start(kevy, inImage...)
+	v.do("SET k good")
+	v.stop(syscall.SIGTERM)
+	v.shell("tar -cf ../backup .")
+	v.start(kevy, inImage...)
+	v.do("FLUSHALL", "SET k spoiled", "SAVE")
+	v.stop(syscall.SIGTERM)
+
+	v.shell("tar -xf ../backup")
+	v.try(kevy, inImage...)
+	v.wantLog("move all its files away, and unpack the backup again")
+	v.shell("mkdir ../away; mv ./* ../away; tar -xf ../backup")
+	v.start(kevy, inImage...)
+	v.want("GET k", "good")
+}
