@@ -68,5 +68,6 @@ func (d *DumpFile) HasErased(name string) bool {
 // OtherFiles is Files without the file name, if the store has written that one.
 func (d *DumpFile) OtherFiles(name string) []string {
 	last := d.lastRecord()
-	return slices.DeleteFunc(d.Files(name), func(n string) bool { return n == name && n == last.Name && last.Size > 0 })
+	own := last.Name == name && last.Size > 0
+	return slices.DeleteFunc(d.Files(name), func(n string) bool { return own && n == name })
 }

@@ -19,7 +19,7 @@ func TestCacheWithoutADisk(t *testing.T) {
 		v.want("INCR n", "1")
 		v.stop(syscall.SIGTERM)
 
-		tmpfs, err := os.MkdirTemp("/dev/shm", "kevy-")
+		tmpfs, err := os.MkdirTemp("/dev/shm", "kevy-") //nolint:usetesting // it must be a tmpfs
 		if err != nil {
 			v.t.Skip(err)
 		}
