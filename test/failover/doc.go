@@ -15,6 +15,8 @@
 //	procedures*_test.go    the procedures of the guides, each in a drill with go-redis
 //	bench_test.go          the time until writes resume; a long run of full load
 //
+// The gate runs the core of these tests. The others, such as the storms, need TESTS=all.
+//
 // The storm has these parts:
 //
 //	probe           writes all the time
