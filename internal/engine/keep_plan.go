@@ -114,10 +114,10 @@ func (c *checkpointer) auditHolds(sets retention.Sets) []retention.Hold {
 // stepWatch finds out when the log needs the snapshot that the last plan has asked for.
 type stepWatch struct {
 	mu       sync.Mutex
-	dueBytes int64 // retention.Plan.DueBytes
-	left     int64 // the log must grow by so much before it is measured again
-	appended int64 // bytes of the logs at the last look
-	fast     bool  // the log grows by a good part of a step between two regular looks
+	dueBytes int64     // retention.Plan.DueBytes
+	left     int64     // the log must grow by so much before it is measured again
+	appended int64     // bytes of the logs at the last look
+	fastAt   time.Time // when the log last grew by a good part of a step between two looks
 }
 
 // expect takes the DueBytes of a new plan.
@@ -138,7 +138,9 @@ func (w *stepWatch) isDue(dir *log.Dir) bool {
 	grown := appended - w.appended // below 0 with a new log
 	w.appended = appended
 	w.left -= grown
-	w.fast = w.dueBytes > 0 && grown > w.dueBytes/128
+	if w.dueBytes > 0 && grown > w.dueBytes/16 {
+		w.fastAt = time.Now()
+	}
 	if w.dueBytes == 0 || (w.left > 0 && grown >= 0) {
 		return false
 	}
@@ -156,8 +158,7 @@ func (w *stepWatch) isDue(dir *log.Dir) bool {
 func (w *stepWatch) pause(usual time.Duration) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.fast {
-		w.fast = false
+	if time.Since(w.fastAt) < 5*time.Second { // writers that pause for a moment come back as fast
 		return min(usual, closeLook)
 	}
 	return usual

@@ -44,7 +44,9 @@ func TestHistoryShrinksInSteps(t *testing.T) {
 	for range 5 * looks {
 		server.fill(int(limit/looks/size), size)
 
-		// On a busy machine, the writer must not outrun a snapshot that gets no CPU time.
+		// The writer must outrun neither the server's look at the log, nor a snapshot that gets no CPU
+		// time on a busy machine.
+		time.Sleep(20 * time.Millisecond)
 		server.wantInfo("aof_rewrite_in_progress", "0")
 		now := server.number("log_bytes")
 		if now < last-limit/looks {
