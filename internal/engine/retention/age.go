@@ -52,7 +52,7 @@ func (a Age) Check(limit removal.AgeLimit, nowMS int64, places ...Place) error {
 		return nil
 	}
 	var losses []string
-	settings := ""
+	var settings []byte
 	for _, p := range places {
 		fromMS, leftMS := a.With(limit, nowMS).shortest(p.Sets, nowMS)
 		if leftMS >= min(p.Keep, time.Duration(limit)).Milliseconds() {
@@ -62,7 +62,7 @@ func (a Age) Check(limit removal.AgeLimit, nowMS int64, places ...Place) error {
 			p.Name, time.UnixMilli(fromMS).UTC().Format(time.RFC3339), roundDown(leftMS)))
 
 		// The advice must still hold when the operator has read it.
-		settings += fmt.Sprintf(" %s %s", p.Setting, roundDown(max(limit.SlackMS(), leftMS-leftMS/16)))
+		settings = fmt.Appendf(settings, " %s %s", p.Setting, roundDown(max(limit.SlackMS(), leftMS-leftMS/16)))
 	}
 	if losses == nil {
 		return nil

@@ -64,7 +64,7 @@ func (h *history) oldestFrom(at []log.Cursor) int64 {
 	return ms
 }
 
-func (g *segment) hasFrames() bool { return g.Sealed != nil || g.end() > g.Start.Offset }
+func (s *segment) hasFrames() bool { return s.Sealed != nil || s.end() > s.Start.Offset }
 
 // afterAged returns the point after the segments that have a frame from before a time. found is
 // false if there is no such segment.
