@@ -62,17 +62,18 @@ func (e *Engine) settings() settings {
 	return s
 }
 
-// SetEviction changes which keys are evicted.
+// SetEviction changes which keys are evicted. REQUIRES: the caller holds no shard's lock.
 func (e *Engine) SetEviction(p Eviction) {
+	e.evictor.mu.Lock()
+	defer e.evictor.mu.Unlock()
+	e.evictor.pool = e.evictor.pool[:0]
+
 	e.lock(e.all())
 	defer e.unlock(e.all())
 	e.evictor.by.Store(&p)
 	for _, sh := range e.shards {
 		sh.configure(func(ks *state.Keyspace) { ks.SetLFU(p.By == EvictFrequency, p.LogFactor, p.DecayTime) })
 	}
-	e.evictor.mu.Lock()
-	defer e.evictor.mu.Unlock()
-	e.evictor.pool = e.evictor.pool[:0]
 }
 
 // MeasureMemory switches the measurement for UsedNow on or off.
