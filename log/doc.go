@@ -235,6 +235,7 @@
 //	plan.go, retention.go, space.go     which segments are kept, and removing the others
 //	forget.go, span.go                  removing segments that must not be kept; saying what went
 //	open.go, recover.go, groups.go      opening a directory and recovering it
+//	summary.go                          where the summary of a segment is kept
 //	truncate.go, quarantine.go          truncating a tail, and the quarantine directory "cut"
 //	skipdamage.go                       damage before the newest snapshot
 //	lostend.go                          what tools can read of a log that has lost its end

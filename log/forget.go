@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"strings"
 
 	"github.com/kevydb/kevy/internal/vfs/removal"
 )
@@ -128,7 +127,7 @@ func (l *Log) removeBelow(keep uint64) error {
 		return err
 	}
 	for _, name := range names {
-		if n, _, ok := segmentNumber(name); ok && n < keep || strings.HasSuffix(name, tempSuffix) {
+		if isLeftOver(name, keep) {
 			if err := removal.Discard(removal.Unfinished, l.fs, path.Join(l.path, name)); err != nil {
 				return err
 			}

@@ -63,6 +63,9 @@ type Options struct {
 	// for concurrent use; nil: never.
 	SealsEarly func() bool
 
+	// Summarize begins the summary of a segment that is being sealed; nil: sealing makes none.
+	Summarize func() Summarizer
+
 	// Background runs work that takes CPU for long and can wait, such as sealing. It returns when
 	// fn has returned. fn calls giveWay after each small piece of work. nil: fn just runs.
 	Background func(fn func(giveWay func()))

@@ -40,6 +40,9 @@ type ReaderOptions struct {
 	// WholeKeys says that the Prefixes are whole keys. The reader may then leave out every frame
 	// that has only other keys, and reads much less. It has no effect together with Groups.
 	WholeKeys bool
+	// Keys allow the reader to leave out runs of frames that have none of these keys. They make no
+	// field of a frame invalid.
+	Keys [][]byte
 	// Once says that nobody else is about to read the same frames, as at a start. The reader then
 	// decodes sealed segments in memory of its own, and does not fill the cache.
 	Once bool
@@ -83,9 +86,10 @@ func (l *Log) NewReader(c Cursor, o ReaderOptions) (*Reader, error) {
 		r.matches.prefixes = o.Prefixes
 	}
 	if o.WholeKeys && !o.Groups {
-		for _, key := range o.Prefixes {
-			r.keys = append(r.keys, probeOf(key))
-		}
+		o.Keys = o.Prefixes
+	}
+	for _, key := range o.Keys {
+		r.keys = append(r.keys, probeOf(key))
 	}
 
 	if o.Feed {

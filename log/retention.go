@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/kevydb/kevy/internal/vfs"
@@ -247,12 +246,14 @@ func (l *Log) remove(gone []*segment) (n int, err error) {
 	return n, err
 }
 
-// remove removes the segment's file. If the segment is sealed, it also removes the raw file, which
-// may still be there.
+// remove removes the segment's file. If the segment is sealed, it also removes its summary, and the
+// raw file, which may still be there.
 func (s *segment) remove() error {
 	err := removal.Discard(removal.Unfinished, s.fs, s.path())
 	if s.sealed.Load() {
-		err = errors.Join(err, removal.Discard(removal.Unfinished, s.fs, path.Join(s.dir, segmentName(s.number))))
+		for _, name := range []string{segmentName(s.number), summaryName(s.number)} {
+			err = errors.Join(err, removal.Discard(removal.Unfinished, s.fs, path.Join(s.dir, name)))
+		}
 	}
 	return err
 }
@@ -274,8 +275,9 @@ func sweep(fsys vfs.FS, dir string, keep uint64) error {
 		}
 	}
 	for _, name := range names {
-		n, sealed, ok := segmentNumber(name)
-		if (ok && (n < keep || (sealed && raw[n]))) || strings.HasSuffix(name, tempSuffix) {
+		n, sealed, _ := segmentNumber(name)
+		summarized, isSummary := summaryNumber(name)
+		if isLeftOver(name, keep) || (sealed && raw[n]) || (isSummary && raw[summarized]) {
 			if err := removal.Discard(removal.Unfinished, fsys, path.Join(dir, name)); err != nil {
 				return fmt.Errorf("log: removing old files: %w", err)
 			}

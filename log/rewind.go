@@ -123,7 +123,9 @@ func finishRewind(fsys vfs.FS, dir string, shard int, man *shardManifest) error 
 	}
 
 	for _, name := range names {
-		if n, _, ok := segmentNumber(name); ok && n > end.Segment {
+		n, _, isSegment := segmentNumber(name)
+		summarized, isSummary := summaryNumber(name)
+		if (isSegment && n > end.Segment) || (isSummary && summarized >= end.Segment) {
 			if err := removal.Discard(removal.Duplicate, fsys, path.Join(dir, name)); err != nil {
 				return err
 			}

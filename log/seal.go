@@ -190,9 +190,13 @@ func (d *Dir) sealSegment(l *Log, s *segment) error {
 	var raw, got written
 	var size int64
 	var err error
+	var summary Summarizer
+	if d.o.Summarize != nil {
+		summary = d.o.Summarize()
+	}
 	d.o.Background(func(giveWay func()) {
 		if raw, size, err = d.writeSealed(s, temp, giveWay); err == nil {
-			got, err = d.readBack(s, temp, giveWay)
+			got, err = d.readBack(s, temp, giveWay, summary)
 		}
 	})
 
@@ -206,7 +210,10 @@ func (d *Dir) sealSegment(l *Log, s *segment) error {
 	if err != nil {
 		return errors.Join(err, removal.Discard(removal.Unfinished, s.fs, temp))
 	}
-	return l.publishSealed(s, temp, size)
+	if err = l.publishSealed(s, temp, size); err == nil && summary != nil {
+		l.SetSummary(s.start(), summary.Finish())
+	}
+	return err
 }
 
 // writeSealed writes and syncs the sealed file under the name temp.
@@ -256,7 +263,7 @@ func (d *Dir) writeBody(s *segment, h *handle, f vfs.File, giveWay func()) (raw 
 // giveWayEvery is the number of frames after which sealing gives way to other work.
 const giveWayEvery = 16
 
-// walk reads a stream to its end. It calls f, which may be nil, with each frame.
+// walk reads a stream to its end. It calls f with each frame.
 func (d *Dir) walk(st *Stream, giveWay func(), f func(*Frame) error) (w written, err error) {
 	for {
 		fr, err := st.Next()
@@ -273,10 +280,8 @@ func (d *Dir) walk(st *Stream, giveWay func(), f func(*Frame) error) (w written,
 
 		w.frames++
 		w.sum = crc32.Update(w.sum, castagnoli, st.whole[:4])
-		if f != nil {
-			if err := f(fr); err != nil {
-				return w, err
-			}
+		if err := f(fr); err != nil {
+			return w, err
 		}
 
 		if w.frames%giveWayEvery == 0 {
@@ -293,7 +298,8 @@ func (d *Dir) walk(st *Stream, giveWay func(), f func(*Frame) error) (w written,
 }
 
 // readBack reads the sealed file in the way readers will, and returns what it has found.
-func (d *Dir) readBack(s *segment, temp string, giveWay func()) (written, error) {
+// summary gets the frames, and may be nil.
+func (d *Dir) readBack(s *segment, temp string, giveWay func(), summary Summarizer) (written, error) {
 	f, err := s.fs.Open(temp)
 	if err != nil {
 		return written{}, err
@@ -306,7 +312,12 @@ func (d *Dir) readBack(s *segment, temp string, giveWay func()) (written, error)
 	src := &chunkReader{view: v, memory: &d.sealMemory().chunkMemory}
 	st := NewStream(src, temp, s.shard, s.start(), headerBytes, s.end.Load())
 	defer st.Close()
-	return d.walk(st, giveWay, nil)
+	return d.walk(st, giveWay, func(f *Frame) error {
+		if summary != nil {
+			summary.Add(f)
+		}
+		return nil
+	})
 }
 
 // checkSealed checks that the segment ends where the segment after it says.

@@ -19,16 +19,17 @@ type segment struct {
 	fs            vfs.FS
 	dir           string // directory of the shard
 	cache         *chunkCache
-	end           atomic.Int64          // raw position after the last byte written; stored before the watermark
-	firstMS       atomic.Int64          // time of the first frame, 0: not known
-	sealed        atomic.Bool           // the segment's file is a sealed one; set once, under mu
-	sealedBytes   atomic.Int64          // size of the sealed file
-	dropped       atomic.Bool           // it has left the log; set before its file is removed
-	damage        atomic.Pointer[error] // the first damage that was found in it
-	lastCRC       uint32                // checksum of its last frame, 0: not known
-	genPos        int64                 // where its frames start, in bytes of the current generation (see window)
-	absent        bool                  // a placeholder without a file: see endAtStart
-	mayBeLonger   bool                  // it is the newest of a read-only Dir: another process may append after end
+	end           atomic.Int64           // raw position after the last byte written; stored before the watermark
+	firstMS       atomic.Int64           // time of the first frame, 0: not known
+	sealed        atomic.Bool            // the segment's file is a sealed one; set once, under mu
+	sealedBytes   atomic.Int64           // size of the sealed file
+	dropped       atomic.Bool            // it has left the log; set before its file is removed
+	damage        atomic.Pointer[error]  // the first damage that was found in it
+	summary       atomic.Pointer[[]byte] // if it has no file: see summary.go
+	lastCRC       uint32                 // checksum of its last frame, 0: not known
+	genPos        int64                  // where its frames start, in bytes of the current generation (see window)
+	absent        bool                   // a placeholder without a file: see endAtStart
+	mayBeLonger   bool                   // it is the newest of a read-only Dir: another process may append after end
 
 	mu     sync.Mutex // guards the rest
 	open   *handle    // nil: not open

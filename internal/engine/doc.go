@@ -5,6 +5,7 @@
 //
 //	former     the former directories: history that the log itself can't keep
 //	retention  decides which snapshot sets and how much log stay
+//	summary    says what a segment has, so that questions can skip it
 //
 // # Ownership
 //

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/engine/summary"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
@@ -152,6 +153,7 @@ func Open(o Options) (*Engine, *Report, error) {
 	}
 	o.Log.Now, o.Log.Logger, o.Log.Background = e.now, e.logger, inBackground
 	o.Log.WantsSealing, o.Log.SealsEarly = e.checkpoint.keepsLog.Load, e.checkpoint.crowded.Load
+	o.Log.Summarize = func() log.Summarizer { return summary.NewBuilder(nil) }
 	e.gate = removal.NewGate(e.logger)
 	if !o.Log.Ephemeral {
 		o.Log.Gate, o.Log.DropReason = e.gate, e.checkpoint.dropReason

@@ -35,6 +35,8 @@ var (
 	LoopWork = int64(of(10_000, 260))
 	// LongScan is the number of keys from which SCAN with a prefix searches the order.
 	LongScan = of(10_000, 4)
+	// SliceBytes is the least size of the frames that one slice of a summary stands for.
+	SliceBytes = of(2<<20, 256)
 	// PrefetchElements is the length from which the elements of a collection are prefetched. A smaller
 	// collection stays in the processor's cache.
 	PrefetchElements = of(10_000, 1)

@@ -1,0 +1,106 @@
+package summary
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/log/effect"
+)
+
+var start = log.Cursor{Generation: 1}
+
+// frame returns frame number n, which sets a key.
+func frame(n int, key string) *log.Frame {
+	return &log.Frame{
+		Cursor: log.Cursor{Generation: 1, Offset: uint64(n)}, TimeMS: int64(1000 + n), Op: effect.Set, Key: []byte(key),
+		Single: true, GroupFirst: true, GroupLast: true,
+	}
+}
+
+func TestPrefixOf(t *testing.T) {
+	for key, want := range map[string]string{
+		"user:17": "user:", "app:v2:user:17:cart": "app:v2:user:", ":1:views": ":1:", "{u77}:cart": "{u77}:", "plain": "",
+	} {
+		if got := PrefixOf([]byte(key)); string(got) != want {
+			t.Errorf("%q: %q, want %q", key, got, want)
+		}
+	}
+}
+
+// TestRowHasEachPrefixOfItsKeys: a wrong "no" would hide changes from an undo.
+func TestRowHasEachPrefixOfItsKeys(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for range 1000 {
+		var key []byte
+		for range random.IntN(10) {
+			key = append(key, []string{"a", "1", ":", ":", strings.Repeat("x", 63)}[random.IntN(5)]...)
+		}
+		for scope := Fine; scope <= AnyKey; scope++ {
+			kind := kindOf(new(log.Frame), key, scope)
+			for n := range len(key) + 1 {
+				if !kind.MayHave([][]byte{key[:n]}) {
+					t.Fatalf("the row %q of %q rules out %q", kind.Prefix, key, key[:n])
+				}
+			}
+		}
+	}
+}
+
+func TestLimits(t *testing.T) {
+	const frames = 100_000
+	b := NewBuilder(nil)
+	for n := range frames {
+		b.Add(frame(n, fmt.Sprintf("p%d:k", n)))
+	}
+	var changes int64
+	for _, s := range Decode(b.Finish(), start) {
+		if len(s.Rows) > 2*mostPrefixes+1 {
+			t.Errorf("a prefix for each write gives %d rows", len(s.Rows))
+		}
+		for i := range s.Rows {
+			changes += s.Rows[i].Changes
+		}
+	}
+	if changes != frames {
+		t.Errorf("%d changes of %d are counted", changes, frames)
+	}
+
+	// Databases stand in for writers: neither has a coarser form.
+	b = NewBuilder(nil)
+	for n := range frames {
+		f := frame(n, "k")
+		f.DB = uint16(n)
+		b.Add(f)
+	}
+	if len(b.rows) > mostRows || len(Decode(b.Finish(), start)[0].Rows) > 0 {
+		t.Error("a slice with too many kinds must have no rows")
+	}
+
+	var r openRow
+	for port := range 60_000 {
+		r.addPort(uint16(port))
+	}
+	if !r.Has(ManyPorts) || len(r.Ports) > 0 {
+		t.Errorf("a connection for each write leaves %d ports", len(r.Ports))
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	b := NewBuilder(nil)
+	for n := range 50 {
+		b.Add(frame(n, fmt.Sprintf("p%d:k", n%3)))
+	}
+	f.Add(b.Finish())
+	f.Fuzz(func(t *testing.T, encoded []byte) {
+		all, again := Decode(encoded, start), []byte{version}
+		for i := range all {
+			again = all[i].append(again)
+		}
+		if n := len(Decode(again, start)); n != len(all) {
+			t.Errorf("%d slices have become %d", len(all), n)
+		}
+	})
+}
