@@ -122,7 +122,7 @@ var pastCommands = []*Command{
 		Categories: "admin slow dangerous",
 	},
 	{
-		Name: "past.progress", Arity: 1, Group: "past",
+		Name: "past.progress", Arity: -1, Group: "past",
 		Flags: NoScript | Fast, Scope: ScopeNone,
 		Categories: "keyspace fast",
 	},

@@ -150,6 +150,27 @@ func (t *Typed) Ops() (ops []effect.Op) {
 	return ops
 }
 
+// KeyPrefixes returns prefixes of which each matching effect has one in some key. It returns nil if
+// the line does not say enough.
+func (t *Typed) KeyPrefixes() (prefixes [][]byte) {
+	for _, o := range slices.Concat(t.parts...) {
+		if o.ops == nil {
+			return nil
+		}
+		for _, op := range o.ops {
+			names := slices.Concat(o.head, o.list)
+			if op.KeyAt() >= len(names) || len(t.values[names[op.KeyAt()]]) == 0 {
+				return nil
+			}
+			for _, key := range t.values[names[op.KeyAt()]] {
+				prefixes = append(prefixes, key[:strings.IndexAny(string(key)+"*", `*?[\`)])
+			}
+		}
+	}
+	slices.SortFunc(prefixes, bytes.Compare)
+	return slices.CompactFunc(prefixes, bytes.Equal)
+}
+
 // Match returns the parts of the command that an effect of the time ms can be, one bit for each.
 // With rare, conditions and TTLs don't count.
 func (t *Typed) Match(e *effect.Effect, ms int64, rare bool) (parts uint) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 
+	"github.com/kevydb/kevy/internal/engine/summary"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -41,10 +42,12 @@ type WritesQuery struct {
 	Exact bool
 	// Writers reports whether the caller may know who wrote a frame. nil counts no writers.
 	Writers func(*log.Frame) bool
+	// AllWriters says that Writers is true for every frame.
+	AllWriters bool
 }
 
 // Writes counts the frames between two times in spans of equal length. Of a long log it reads only
-// samples, so its time does not grow with the log.
+// summaries and samples.
 //
 // REQUIRES: q.FromMS < q.ToMS and q.Spans > 0.
 func (h *History) Writes(q WritesQuery) (*Writes, error) {
@@ -86,6 +89,42 @@ func (h *History) count(w *Writes, shard int, p part, gap uint64) error {
 			w.add(f.TimeMS, f.TimeMS, w.originOf(f), 1)
 			return true
 		})
+	}
+	if w.query.Writers == nil || w.query.AllWriters {
+		for _, x := range summary.Decode(h.dir.Log(shard).Summary(p.segment), p.segment) {
+			if len(x.Rows) == 0 || x.From.Less(p.from) || p.to.Less(x.To) || x.TickMS() > spreadSpans*w.spanMS() {
+				continue
+			}
+			if err := h.estimate(w, shard, part{from: p.from, to: x.From}, gap); err != nil {
+				return err
+			}
+			w.addSlice(&x)
+			p.from = x.To
+		}
+	}
+	return h.estimate(w, shard, p, gap)
+}
+
+// addSlice counts the frames of a slice of a summary.
+func (w *Writes) addSlice(x *summary.Slice) {
+	for i := range x.Rows {
+		r := &x.Rows[i]
+		o := origin{cause: r.Cause}
+		if w.query.Writers != nil {
+			o = w.originIn(r)
+		}
+		for t := range x.Ticks(r) {
+			w.add(t.FirstMS, t.LastMS, o, float64(t.Changes*r.Frames)/float64(r.Changes))
+		}
+	}
+}
+
+func (w *Writes) spanMS() int64 { return (w.ToMS - w.FromMS) / int64(len(w.Counts)) }
+
+// estimate is count by samples.
+func (h *History) estimate(w *Writes, shard int, p part, gap uint64) error {
+	if p.from == p.to {
+		return nil
 	}
 	endMS, ok := h.timeBefore(shard, p.to)
 	if !ok {

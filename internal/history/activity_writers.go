@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/engine/summary"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -46,29 +47,36 @@ func (w *Writes) originOf(f *log.Frame) origin {
 	if w.query.Writers == nil || !w.query.Writers(f) {
 		return origin{cause: f.Cause}
 	}
-	id := writerID{Cause: f.Cause}
-	id.User, id.Client = f.Author()
-	if f.Cause == log.ByScript {
+	r := summary.Row{Kind: summary.Kind{Cause: f.Cause, Op: f.Op, DB: f.DB}, FirstMS: f.TimeMS, LastMS: f.TimeMS}
+	r.User, r.Client = f.Author()
+	r.IP = f.Address().Addr()
+	return w.originIn(&r)
+}
+
+// originIn is originOf for the frames of a row, whose writer the caller may know.
+func (w *Writes) originIn(r *summary.Row) origin {
+	id := writerID{r.Cause, r.User, r.Client}
+	if r.Cause == log.ByScript {
 		id.Cause = log.ByClient
 	}
 
 	by := w.writers[id]
 	if by == nil {
 		if len(w.writers) == countedWriters {
-			return origin{cause: f.Cause}
+			return origin{cause: r.Cause}
 		}
-		by = &Writer{writerID: id, FirstMS: f.TimeMS, Counts: make([]float64, len(w.Counts))}
+		by = &Writer{writerID: id, FirstMS: r.FirstMS, Counts: make([]float64, len(w.Counts))}
 		w.writers[id] = by
 	}
-	by.FirstMS, by.LastMS = min(by.FirstMS, f.TimeMS), max(by.LastMS, f.TimeMS)
-	if host := f.Address().Addr(); host.IsValid() && len(by.Hosts) < listedHosts && !slices.Contains(by.Hosts, host) {
+	by.FirstMS, by.LastMS = min(by.FirstMS, r.FirstMS), max(by.LastMS, r.LastMS)
+	if host := r.IP; host.IsValid() && len(by.Hosts) < listedHosts && !slices.Contains(by.Hosts, host) {
 		by.Hosts = append(by.Hosts, host)
 	}
-	inOne := f.Op != effect.FlushAll && f.Op != effect.SwapDB && f.Op != effect.Function
-	if at, found := slices.BinarySearch(by.Databases, int(f.DB)); inOne && !found {
-		by.Databases = slices.Insert(by.Databases, at, int(f.DB))
+	inOne := r.Op != effect.FlushAll && r.Op != effect.SwapDB && r.Op != effect.Function
+	if at, found := slices.BinarySearch(by.Databases, int(r.DB)); inOne && !found {
+		by.Databases = slices.Insert(by.Databases, at, int(r.DB))
 	}
-	return origin{f.Cause, by}
+	return origin{r.Cause, by}
 }
 
 // rankWriters lists the busiest writers.
@@ -83,7 +91,7 @@ func (w *Writes) rankWriters() {
 // MaySee reports whether the viewer may read a value that a frame has written. It uses the memory
 // of e.
 func (v *Viewer) MaySee(f *log.Frame, e *effect.Effect) bool {
-	if v.MayUse == nil && v.MayRead == nil {
+	if v.SeesAll() {
 		return true
 	}
 	return f.Effect(e) == nil && v.restrict(e, true)

@@ -85,6 +85,12 @@
 // database. A diff builds only the keys that may differ, and with a count only the first of them
 // (changed.go).
 //
+// # Questions
+//
+// An undo, a point before a command and the list of activity ask the log with a Query (query.go).
+// It reads only what the summaries of the segments can't rule out or count (package
+// engine/summary), and in a sealed segment only the blocks that may have its prefixes.
+//
 // # Clusters
 //
 // The log of a replica group also has keys that are arriving, or have left. Its markers say which
@@ -96,6 +102,8 @@
 //
 //	open.go, live.go        a directory, its bases and its damage; a store in use
 //	reach.go                the directory and the archive of a store in use
+//	query.go, query_cover.go
+//	                        the frames that a question needs
 //	chain.go                positions
 //	point.go, point_zone.go, pattern.go, pattern_amount.go
 //	                        points as people name them

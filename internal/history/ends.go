@@ -115,3 +115,27 @@ func (h *History) groupIn(shard int, from, to log.Cursor, oldest bool) (id uint6
 	})
 	return id, err
 }
+
+// shortlyBefore returns a consistent point of a live history that suits as a base for a point near
+// a time, or nil. The search for that point can begin there, and need not read the hours since the
+// last snapshot.
+func (h *History) shortlyBefore(ms int64, suits func(*base) bool) *base {
+	for earlier := int64(10); h.live && earlier <= 10_000; earlier *= 10 {
+		ends, ok := h.timeEnds(ms-earlier, nil)
+		if b := (&base{cursors: ends, timeMS: ms - earlier}); ok && suits(b) {
+			return b
+		}
+	}
+	return nil
+}
+
+// planNear is planRules for one base, with a search from a result of shortlyBefore. After an error
+// it returns nil: the search from the base then explains what is in the way.
+func (h *History) planNear(b, near *base, rules []stopFunc, exact log.ShardSet) *Plan {
+	regions, err := h.findExactRegions(near, rules, exact, nil)
+	if err != nil {
+		return nil
+	}
+	pl, _ := h.planRegions(b, regions) // nil after an error
+	return pl
+}

@@ -97,26 +97,17 @@ func (h *History) databaseEvents(mayKnow func(*log.Frame) bool) (list []Event) {
 }
 
 // databaseEventsIn returns the events in one segment of shard 0. It asks for a key that is unlikely
-// to exist. So the reader passes over nearly all frames that have keys, as it does for PAST.LOG.
-// The search ends at an error: the segment is gone, or INFO reports its damage.
+// to exist. So even without a summary it passes over nearly all frames that have keys. The search
+// ends at an error: the segment is gone, or INFO reports its damage.
 func (h *History) databaseEventsIn(seg *log.SegmentInfo, mayKnow func(*log.Frame) bool) (list []Event) {
-	r, err := h.dir.Log(0).NewReader(seg.Start, log.ReaderOptions{
-		Limit: log.LimitEnd, End: log.Cursor{Generation: seg.Start.Generation, Offset: seg.End},
-		Prefixes: [][]byte{[]byte("\xff\xffno key")}, WholeKeys: true,
-	})
-	if err != nil {
-		return nil
-	}
-	defer r.Close()
-	for n := uint64(0); h.stopped(n) == nil; n++ {
-		f, err := r.Next()
-		if err != nil {
-			break
-		}
+	noKey := [][]byte{[]byte("\xff\xffno key:")}
+	q := &Query{Prefixes: noKey, Keys: noKey}
+	_, _ = h.scanParts(0, []part{wholeOf(seg)}, q, func(f *log.Frame, _ uint64) error {
 		if f.Op == effect.FlushDB || f.Op == effect.SwapDB {
 			list = append(list, databaseEvent(f, mayKnow != nil && mayKnow(f)))
 		}
-	}
+		return nil
+	})
 	return list
 }
 

@@ -2,11 +2,10 @@ package history
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io"
 	"sync"
 
+	"github.com/kevydb/kevy/internal/engine/summary"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -135,13 +134,9 @@ func (s *search) endsWithFlush(shard int, list []log.SegmentInfo, n int) (is boo
 // segment searches a segment. found reports whether it has a group that matches, all in this shard.
 // lastTxn is the id of the shard's last group over several shards before the segment.
 func (s *search) segment(shard int, seg *log.SegmentInfo, lastTxn uint64) (found bool, err error) {
-	r, err := s.h.dir.Log(shard).NewReader(seg.Start, log.ReaderOptions{
-		Limit: log.LimitEnd, End: log.Cursor{Generation: seg.Start.Generation, Offset: seg.End},
-	})
-	if err != nil {
-		return false, err
+	if !s.mayHaveMatch(shard, seg) {
+		return false, nil
 	}
-	defer r.Close()
 	t := tick{m: s.m}
 	defer t.end()
 	var amounts *Amounts
@@ -154,18 +149,12 @@ func (s *search) segment(shard int, seg *log.SegmentInfo, lastTxn uint64) (found
 	// collected until the group ends.
 	var e effect.Effect
 	var group, newest match
-	for all := s.pattern.Parts(); ; {
-		f, err := r.Next()
-		if errors.Is(err, io.EOF) {
-			if found {
-				s.add(&newest)
-			}
-			return found, nil
-		}
-		if err != nil {
-			return false, err
-		}
-
+	all := s.pattern.Parts()
+	q := &Query{
+		Wants:   func(_ *summary.Slice, r *summary.Row) bool { return s.pattern.MayMatchRow(r) },
+		Skipped: func(x *summary.Slice, _ *summary.Row) { lastTxn = max(lastTxn, x.LastTxn) }, WholeSlices: true,
+	}
+	_, err = s.h.scanParts(shard, []part{wholeOf(seg)}, q, func(f *log.Frame, _ uint64) error {
 		t.one()
 		if f.GroupFirst {
 			lastTxn = max(lastTxn, f.Txn)
@@ -175,11 +164,11 @@ func (s *search) segment(shard int, seg *log.SegmentInfo, lastTxn uint64) (found
 		}
 		otherAmount, err := amounts.Differs(f)
 		if err != nil {
-			return false, err
+			return err
 		}
 		if f.TimeMS >= s.sinceMS && !otherAmount && s.pattern.mayMatch(f) && group.parts != all {
 			if err := f.Effect(&e); err != nil {
-				return false, err
+				return err
 			}
 			var parts uint
 			if s.h.keeps(&e) {
@@ -198,12 +187,36 @@ func (s *search) segment(shard int, seg *log.SegmentInfo, lastTxn uint64) (found
 		case group.parts != all:
 			s.addPart(&group, all)
 		default:
-			if found, newest = true, group; s.sinceMS > 0 {
-				s.add(&newest)
-				return true, nil
+			found, newest = true, group
+			if s.sinceMS > 0 {
+				return ErrStop
 			}
 		}
+		return nil
+	})
+	if found && err == nil {
+		s.add(&newest)
 	}
+	return found, err
+}
+
+// mayHaveMatch looks only at the frames of the pattern's keys in a sealed segment, which are quick
+// to find. Every slice has rows that may match "HSET account:7", and few segments have that key.
+func (s *search) mayHaveMatch(shard int, seg *log.SegmentInfo) (may bool) {
+	p := s.pattern
+	if !seg.Sealed || len(p.keys) == 0 || len(p.keys) > mostPrefixes {
+		return true
+	}
+	q := &Query{Prefixes: p.keys, Wants: func(_ *summary.Slice, r *summary.Row) bool { return p.MayMatchRow(r) }}
+	var e effect.Effect
+	_, err := s.h.scanParts(shard, []part{wholeOf(seg)}, q, func(f *log.Frame, _ uint64) error {
+		may = p.mayMatch(f) && (f.Effect(&e) != nil || p.match(f, &e, s.allowRare) != 0)
+		if may {
+			return ErrStop
+		}
+		return nil
+	})
+	return may || err != nil
 }
 
 // add records a group that matches.

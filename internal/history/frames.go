@@ -5,6 +5,7 @@ import (
 	"math"
 	"net/netip"
 
+	"github.com/kevydb/kevy/internal/engine/summary"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -22,6 +23,11 @@ var ManySenders = Sender{Client: "many clients"}
 func SenderOf(f *log.Frame) Sender {
 	user, client := f.Author()
 	return Sender{user, client, f.Address()}
+}
+
+// SenderIn returns the sender with one of the ports of a summary's row.
+func SenderIn(r *summary.Row, port uint16) Sender {
+	return Sender{r.User, r.Client, netip.AddrPortFrom(r.IP, port)}
 }
 
 // Host returns the sender without its port. It stands for all such connections of a machine.
@@ -44,21 +50,25 @@ func (s Sender) Address() string {
 	return ""
 }
 
-// EachFrame calls visit with the frames on disk from one time to another, both included. It reads
-// one shard after the other.
-func (h *History) EachFrame(fromMS, toMS int64, visit func(shard int, f *log.Frame) error) error {
+// FramesAround returns how many frames the segments have that overlap a time.
+func (h *History) FramesAround(fromMS, toMS int64) (n uint64) {
 	for shard := range h.Shards() {
-		parts, err := h.partsBetween(shard, fromMS, toMS)
-		if err != nil {
-			return err
-		}
-		for _, p := range parts {
-			if err := h.eachIn(shard, p, func(f *log.Frame) error { return visit(shard, f) }); err != nil {
-				return err
+		for _, s := range h.segments(shard) {
+			if s.LastMS >= fromMS && s.CreatedMS <= toMS {
+				n += s.End - s.Start.Offset
 			}
 		}
 	}
-	return nil
+	return n
+}
+
+// ScanTimes is Scan for the frames on disk from one time to another, both included.
+func (h *History) ScanTimes(shard int, fromMS, toMS int64, q *Query, visit func(*log.Frame) error) error {
+	parts, err := h.partsBetween(shard, fromMS, toMS)
+	if err == nil {
+		_, err = h.scanParts(shard, parts, q, func(f *log.Frame, _ uint64) error { return visit(f) })
+	}
+	return err
 }
 
 // eachIn calls visit with the frames of a part, until visit fails.

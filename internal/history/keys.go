@@ -313,7 +313,16 @@ func saysAll(op effect.Op) bool {
 }
 
 // part is a run of frames in one segment.
-type part struct{ from, to log.Cursor }
+type part struct {
+	from, to    log.Cursor
+	segment     log.Cursor // where the segment begins
+	endsSegment bool       // no frame will follow in the segment
+}
+
+// wholeOf returns all frames of a segment.
+func wholeOf(s *log.SegmentInfo) part {
+	return part{s.Start, log.Cursor{Generation: s.Start.Generation, Offset: s.End}, s.Start, s.Ended}
+}
 
 // parts returns the parts of segments that lie between two cursors of a shard, oldest first. It
 // fails if frames between them are missing.
@@ -329,7 +338,7 @@ func (h *History) parts(shard int, from, to log.Cursor) (list []part, err error)
 	}
 	next := start // position after the parts found so far
 	for _, s := range h.segments(shard) {
-		p := part{s.Start, log.Cursor{Generation: s.Start.Generation, Offset: s.End}}
+		p := wholeOf(&s)
 		first, err := chain.pos(p.from)
 		last, err2 := chain.pos(p.to)
 		if err != nil || err2 != nil || last <= start || first >= end {
@@ -340,6 +349,7 @@ func (h *History) parts(shard int, from, to log.Cursor) (list []part, err error)
 		}
 		p.from.Offset += max(start, first) - first
 		p.to.Offset -= last - min(end, last)
+		p.endsSegment = p.endsSegment && last <= end
 		list, next = append(list, p), min(end, last)
 	}
 	if next < end {

@@ -83,6 +83,9 @@ func (h *History) Continues(older *History) (ends []log.Cursor, ok bool) {
 	return ends, true
 }
 
+// Tail returns where the history of a shard ends.
+func (h *History) Tail(shard int) log.Cursor { return h.chains[shard].tail() }
+
 // NewReader returns a reader of a shard's log. It can read beyond the end of a live history.
 func (h *History) NewReader(shard int, from log.Cursor, o log.ReaderOptions) (*log.Reader, error) {
 	return h.dir.Log(shard).NewReader(from, o)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/engine/summary"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -19,6 +20,7 @@ import (
 type Pattern struct {
 	words []string
 	typed *command.Typed // nil: the words are those of an effect in the log
+	keys  [][]byte       // see command.Typed.KeyPrefixes
 	wants [256]bool      // the effects that may match, in frames without a command
 	// family is NoCommand for a pattern that matches all frames by their effect or cause, as EVAL
 	// does.
@@ -45,6 +47,7 @@ func ParsePattern(text string) (Pattern, error) {
 	ops := effect.Ops()
 	if p.typed, err = command.ParseTyped(words); err == nil {
 		p.nameFamily()
+		p.keys = p.typed.KeyPrefixes()
 		if some := p.typed.Ops(); some != nil {
 			ops = some
 		}
@@ -112,6 +115,23 @@ func (p *Pattern) mayMatch(f *log.Frame) bool {
 	}
 	return f.Command.Family() == p.family || p.family == flushAll && f.Op == effect.FlushAll
 }
+
+// MayMatchRow reports whether a frame in a row of a summary can match. A pattern with an amount
+// needs all frames of its keys: see Amounts.
+func (p *Pattern) MayMatchRow(r *summary.Row) bool {
+	return r.MayHave(p.keys) && (p.HasAmount() || p.mayMatch(&log.Frame{Command: r.Command, Op: r.Op}))
+}
+
+// HasAmount reports whether the pattern is an increment by some amount.
+func (p *Pattern) HasAmount() (has bool) {
+	if p.typed != nil {
+		_, _, has = p.typed.Amount()
+	}
+	return has
+}
+
+// Key returns a text that only equal patterns share, apart from their viewers.
+func (p *Pattern) Key() string { return fmt.Sprintf("%q %t", p.words, p.exact) }
 
 // String returns the pattern's words.
 func (p Pattern) String() string { return strings.Join(p.words, " ") }

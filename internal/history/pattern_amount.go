@@ -107,11 +107,11 @@ func (a *Amounts) build(f *log.Frame) (err error) {
 	}
 
 	prefix := a.key[:strings.IndexAny(string(a.key)+"*", `*?[\`)]
-	a.keys, err = h.BuildShard(a.shard, group, prefix, a.restrict, func(_, _ int64) error { return nil })
+	a.keys, err = h.BuildShard(a.shard, group, [][]byte{prefix}, a.restrict, func(_, _ int64) error { return nil })
 	if err != nil || group == f.Cursor {
 		return err
 	}
-	return h.eachIn(a.shard, part{group, f.Cursor}, a.fold)
+	return h.eachIn(a.shard, part{from: group, to: f.Cursor}, a.fold)
 }
 
 // numbers returns the number that an effect replaces, and the one that it writes.

@@ -310,7 +310,7 @@ func (h *History) planTime(bases []base, ms int64, m *Meter) (*Plan, error) {
 
 	// The time of a set is not enough to judge it: the clock may have been set back since its
 	// newest frame.
-	pl, err := h.planRules(bases, rules, 0, m, func(b *base) bool {
+	pl, err := h.planRules(bases, rules, 0, ms, m, func(b *base) bool {
 		if b.timeMS > ms {
 			return false
 		}
@@ -370,7 +370,7 @@ func (h *History) planBefore(bases []base, p Point, m *Meter) (*Plan, error) {
 	}
 
 	// A base suits if it has nothing that the rules put outside.
-	pl, err := h.planRules(bases, rules, exact, m, func(b *base) bool {
+	pl, err := h.planRules(bases, rules, exact, x.timeMS, m, func(b *base) bool {
 		if pos, err := h.chains[x.shard].pos(b.cursors[x.shard]); err != nil || pos > at {
 			return false
 		}
@@ -393,14 +393,22 @@ func (h *History) planBefore(bases []base, p Point, m *Meter) (*Plan, error) {
 }
 
 // planRules plans to start from the newest base that suits, and to fold the frames before the first
-// one that the rules put outside. For exact, see findExactRegions.
+// one that the rules put outside. That frame has about the time nearMS. For exact, see
+// findExactRegions.
 func (h *History) planRules(
-	bases []base, rules []stopFunc, exact log.ShardSet, m *Meter, suits func(*base) bool,
+	bases []base, rules []stopFunc, exact log.ShardSet, nearMS int64, m *Meter, suits func(*base) bool,
 ) (*Plan, error) {
+	near := h.shortlyBefore(nearMS, suits)
 	var why []error
 	for _, b := range slices.Backward(bases) {
 		if !suits(&b) {
 			continue
+		}
+
+		if near != nil && log.AtOrAfter(near.cursors, b.cursors) {
+			if pl := h.planNear(&b, near, rules, exact); pl != nil {
+				return pl, nil
+			}
 		}
 
 		// If frames are gone, the error says for each base why it does not lead to the point.

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -10,19 +11,23 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/snapshot"
 	"github.com/kevydb/kevy/state"
 )
 
 // BuildShard builds one shard as it was at a cursor. only reduces an effect to the wanted keys, all
-// of which have the prefix, and reports whether to fold it. progress is called now and then with
-// the number of effects since the last call, and with the memory of the keys so far. Its error ends
-// the build. The caller releases the result. REQUIRES: h is live, or a result of Within.
+// of which have one of the prefixes, and reports whether to fold it. progress is called now and
+// then with the number of effects since the last call, and with the memory of the keys so far. Its
+// error ends the build. The caller releases the result.
+//
+// REQUIRES: h is live, or a result of Within. No prefix begins with another one.
 func (h *History) BuildShard(
-	shard int, at log.Cursor, prefix []byte, only func(*effect.Effect) bool, progress func(effects, bytes int64) error,
+	shard int, at log.Cursor, prefixes [][]byte, only func(*effect.Effect) bool,
+	progress func(effects, bytes int64) error,
 ) (*engine.Keyspaces, error) {
 	return h.fromBase(shard, at, func(b *base, s *ShardPlan, ks *engine.Keyspaces) (err error) {
 		var refused error
-		f := folder{h: h, ks: ks, prefix: prefix, only: only}
+		f := folder{h: h, ks: ks, only: only}
 		f.check = func() error {
 			refused = cmp.Or(context.Cause(h.ctx), progress(checkEvery, usedBytes(ks)))
 			return refused
@@ -30,10 +35,10 @@ func (h *History) BuildShard(
 
 		ks.BeginBulk()
 		if b.set != nil {
-			err = h.foldSet(b.set, shard, &f)
+			err = h.foldPrefixes(b.set, shard, prefixes, &f)
 		}
 		if err == nil {
-			_, err = h.foldFrames(shard, s, &f)
+			err = h.foldQuery(shard, s, prefixes, &f)
 		}
 		if err != nil {
 			return cmp.Or(refused, err)
@@ -42,6 +47,45 @@ func (h *History) BuildShard(
 		return f.check()
 	})
 }
+
+// foldPrefixes is foldSet for the keys with some prefixes. It uses the set's index if there is one.
+func (h *History) foldPrefixes(set *snapshot.Set, shard int, prefixes [][]byte, f *folder) error {
+	if allKeys(prefixes) {
+		return h.foldSet(set, shard, f)
+	}
+	for i, prefix := range prefixes {
+		within := func(key []byte) bool { return bytes.HasPrefix(key, prefix) }
+		err := snapshot.LoadRange(h.fs, h.shardFile(set, shard), prefix, within, f.fold)
+		if i == 0 && errors.Is(err, snapshot.ErrNoIndex) {
+			return h.foldSet(set, shard, f)
+		}
+		if err != nil {
+			return cmp.Or(h.stopped(0), error(&setError{set.ID, err}))
+		}
+	}
+	return nil
+}
+
+// foldQuery is foldFrames for the keys with some prefixes.
+func (h *History) foldQuery(shard int, s *ShardPlan, prefixes [][]byte, f *folder) error {
+	if allKeys(prefixes) {
+		_, err := h.foldFrames(shard, s, f)
+		return err
+	}
+	var e effect.Effect
+	_, err := h.Scan(shard, s.From, s.To, &Query{Prefixes: prefixes}, func(fr *log.Frame, _ uint64) error {
+		if !fr.Wanted(prefixes) {
+			return nil
+		}
+		if err := fr.Effect(&e); err != nil {
+			return fmt.Errorf("frame %s: %w", fr.Cursor, err)
+		}
+		return f.fold(&e)
+	})
+	return err
+}
+
+func allKeys(prefixes [][]byte) bool { return len(prefixes) == 0 || len(prefixes[0]) == 0 }
 
 // BuildShardKeys builds a few keys of a shard as they were at a cursor, in each of the databases.
 // It works as BuildKeys does. If too many SWAPDBs have moved a key, the error is ErrSwapped. The

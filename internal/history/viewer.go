@@ -23,6 +23,9 @@ type Viewer struct {
 	Wrote func(f *log.Frame) bool
 }
 
+// SeesAll reports whether the viewer may read all keys and values.
+func (v Viewer) SeesAll() bool { return v.MayUse == nil && v.MayRead == nil }
+
 // restrict removes the keys from e that the viewer may not use. With values, it also removes the
 // keys whose values the viewer may not read. It reports whether anything is left of e.
 func (v *Viewer) restrict(e *effect.Effect, values bool) bool {

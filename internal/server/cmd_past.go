@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/history/activity"
 	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/history/source"
 )
@@ -16,13 +15,13 @@ func registerPast(r registry) {
 	r["past.at"] = pastAtCommand
 	r["past.log"] = func(s *session, args [][]byte) { s.askPast(s.pastClient().Log(args)) }
 	r["past.diff"] = func(s *session, args [][]byte) { s.askPast(s.pastClient().Diff(args)) }
-	r["past.activity"] = func(s *session, args [][]byte) { s.askPast(activity.Parse(s.pastClient(), args)) }
+	r["past.activity"] = func(s *session, args [][]byte) { s.askPast(s.srv.lister.Parse(s.pastClient(), args)) }
 	r["past.info"] = pastInfoCommand
 	r["past.point"] = func(s *session, args [][]byte) { s.askPast(s.pastClient().Point(args)) }
 	r["past.help"] = func(s *session, _ [][]byte) { past.ReplyHelp(s.w) }
 	r["past.undo"] = pastUndoCommand
 	r["past.forget"] = pastForgetCommand
-	r["past.progress"] = func(s *session, _ [][]byte) { s.srv.undoer.ReplyProgress(s.w) }
+	r["past.progress"] = pastProgressCommand
 	r["past.restore"] = pastRestoreCommand
 }
 
@@ -54,6 +53,18 @@ func pastAtCommand(s *session, args [][]byte) {
 		s.w.Error(errorReply(err))
 	} else if s.permitted(cmd, args[2:]) {
 		s.askPast(client.At(args, cmd))
+	}
+}
+
+// pastProgressCommand is PAST.PROGRESS [ACTIVITY].
+func pastProgressCommand(s *session, args [][]byte) {
+	switch {
+	case len(args) == 1:
+		s.srv.undoer.ReplyProgress(s.w)
+	case len(args) == 2 && past.IsWord(args[1], "activity"):
+		s.srv.lister.ReplyProgress(s.w)
+	default:
+		s.w.Error(errorReply(past.SyntaxAt(args[len(args)-1], "ACTIVITY or nothing")))
 	}
 }
 

@@ -22,7 +22,13 @@ func pastUndoCommand(s *session, args [][]byte) {
 	srv := s.srv
 	host := undo.Host{Past: client.Past, Spare: srv.spare, Connect: srv.role.ConnectForUndo}
 	host.ClockAheadMS = srv.role.RedisAheadMS()
-	s.startJob(jobSeeks, func(j *job) {
+
+	// A plan ends when its client leaves. An undo that may have begun to write is finished.
+	kind := jobSeeks
+	if req.DryRun {
+		kind = jobWaits
+	}
+	s.startJob(kind, func(j *job) {
 		result, err := srv.undoer.Undo(j.ctx, host, req, &j.ticket)
 		if err != nil {
 			j.w.Error(errorReply(err))

@@ -225,3 +225,11 @@ func TestUndoRenameOverShards(t *testing.T) {
 		c.want("GET "+to, "b")
 	}
 }
+
+func TestPastLimitsAndProgress(t *testing.T) {
+	c, long := start(t, testOptions{}).client(), strings.Repeat("x", 64<<10+1)
+	c.want("PAST.UNDO SINCE empty CLIENT "+long, "-ERR the word*")
+	c.want("PAST.ACTIVITY PREFIX "+long, "-ERR the word*")
+	c.want("PAST.PROGRESS ACTIVITY", "nil")
+	c.want("PAST.PROGRESS ACTIVTY", "-ERR syntax error*")
+}

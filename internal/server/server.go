@@ -14,6 +14,7 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/history/activity"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/history/selfaudit"
 	"github.com/kevydb/kevy/internal/history/undo"
@@ -91,6 +92,7 @@ type Server struct {
 	expiry    sync.Mutex // one pauseExpiry at a time
 	pause     pause.Clients
 	scripts   scripts
+	lister    activity.Lister
 	undoer    *undo.Undoer
 	rdbFile   *toredis.DumpFile
 	dumpAtEnd atomic.Bool      // see WriteLastDump

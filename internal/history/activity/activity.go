@@ -6,10 +6,12 @@ import (
 	"errors"
 	"strconv"
 	"strings"
+	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/base/respmap"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
+	"github.com/kevydb/kevy/internal/history/undo"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -33,6 +35,7 @@ type Query struct {
 
 	Viewer   history.Viewer
 	MayUseDB func(db int) bool // nil allows all
+	Meter    *history.Meter    // may be nil
 }
 
 // Row is one kind of change from one host and author, or from one connection.
@@ -91,7 +94,9 @@ func List(ctx context.Context, p *past.Past, q *Query) (rows []Row, err error) {
 			return errors.New("the point of UNTIL is before that of SINCE")
 		}
 		log := &logReader{Query: q, history: h}
-		rows, err = newSurvey(log.read, h.RecordedSince(), span{since + 1, min(until, now)}).rows(q)
+		s := newSurvey(log.read, h.RecordedSince(), span{since + 1, min(until, now)})
+		log.needsFrames = s.needsFrames
+		rows, err = s.rows(q)
 		return err
 	})
 	if err == nil && len(rows) == 0 && q.Viewer.MayUse == nil {
@@ -100,9 +105,27 @@ func List(ctx context.Context, p *past.Past, q *Query) (rows []Row, err error) {
 	return rows, err
 }
 
+// Lister runs the PAST.ACTIVITY commands of a server. The zero value is ready for use. It is safe
+// for concurrent use.
+type Lister struct{ newest atomic.Pointer[history.Meter] }
+
+// ReplyProgress appends the reply of PAST.PROGRESS ACTIVITY: how far the newest command is, or null
+// if it has ended.
+func (l *Lister) ReplyProgress(w *resp.Writer) {
+	var p *undo.Progress
+	if m := l.newest.Load(); m != nil {
+		phase, done, total := m.Read()
+		p = &undo.Progress{Phase: phase, Done: int64(done), Total: int64(total)}
+	}
+	respmap.Write(w, p)
+}
+
 // Parse reads PAST.ACTIVITY [SINCE point] [UNTIL point] [PREFIX p] [COUNT n].
-func Parse(c *past.Client, args [][]byte) (_ past.Question, err error) {
+func (l *Lister) Parse(c *past.Client, args [][]byte) (_ past.Question, err error) {
 	q := &Query{Count: DefaultCount, Viewer: c.Viewer(history.AllDatabases), MayUseDB: c.MayUseDB}
+	if err := past.CheckSizes(args); err != nil {
+		return nil, err
+	}
 	given := map[string]bool{}
 	for i := 1; i < len(args); i += 2 {
 		option := strings.ToUpper(string(args[i]))
@@ -133,6 +156,10 @@ func Parse(c *past.Client, args [][]byte) (_ past.Question, err error) {
 		}
 	}
 	return func(ctx context.Context, w *resp.Writer) error {
+		q.Meter = new(history.Meter)
+		q.Meter.Begin("searching", 0)
+		l.newest.Store(q.Meter)
+		defer l.newest.CompareAndSwap(q.Meter, nil)
 		rows, err := List(ctx, c.Past, q)
 		respmap.Write(w, rows)
 		return err

@@ -43,6 +43,7 @@ type closeUp struct {
 	*survey
 	bursts   map[*burst][]*cell
 	bySender map[history.Sender][]*cell // only senders with a port
+	pooled   map[uint16]span            // when ports have made changes that were counted only for their host
 }
 
 // connectionIn returns what a sender with a port has done in a span, or nil. At other times the
@@ -58,6 +59,9 @@ func (u *closeUp) connectionIn(during span, by history.Sender) *connection {
 	if conn.cells == nil {
 		return nil
 	}
+	if other := u.pooled[by.Addr.Port()]; other.overlaps(during) {
+		conn.span, conn.oneFamily = conn.union(other), false
+	}
 	return &conn
 }
 
@@ -65,8 +69,14 @@ func (u *closeUp) connectionIn(during span, by history.Sender) *connection {
 func (s *survey) readAround(spans []span) (*closeUp, error) {
 	// The changes around the bursts have a table of their own, so they can't crowd the bursts out.
 	inside, outside := map[cellKey]*cell{}, map[cellKey]*cell{}
-	last := new(cell)
+	last, pooled := new(cell), map[uint16]span{}
+	s.beginCloseUp(spans)
 	count := func(c *change) {
+		if c.row != nil && len(c.row.Ports) > 1 {
+			for _, port := range c.row.Ports {
+				pooled[port] = pooled[port].union(c.during())
+			}
+		}
 		k := s.kindOf(c)
 		key := cellKey{k, k.burstAt(c.ms), c.by, c.command}
 		switch {
@@ -92,7 +102,7 @@ func (s *survey) readAround(spans []span) (*closeUp, error) {
 		}
 	}
 
-	u := &closeUp{survey: s, bursts: map[*burst][]*cell{}, bySender: map[history.Sender][]*cell{}}
+	u := &closeUp{survey: s, bursts: map[*burst][]*cell{}, bySender: map[history.Sender][]*cell{}, pooled: pooled}
 	for _, c := range slices.AppendSeq(slices.Collect(maps.Values(inside)), maps.Values(outside)) {
 		u.bursts[c.burst] = append(u.bursts[c.burst], c)
 		if c.by.IsConnection() {

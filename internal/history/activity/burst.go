@@ -27,6 +27,7 @@ type burst struct {
 	reason  Reason // "" for a rise that is too low
 	changes int64
 	usual   uint32 // changes in a bucket
+	led     bool   // it may be the work of one connection, or of one for each key
 	small   bool   // a few deletions that are new
 }
 

@@ -57,8 +57,10 @@ func (t *tally) add(o *tally) {
 }
 
 func (t *tally) count(c *change) {
-	one := tally{span: span{c.ms, c.ms}, command: c.command, deletes: c.deletes}
-	if !c.uncounted {
+	one := tally{span: c.during(), command: c.command, deletes: c.deletes}
+	if c.row != nil {
+		one.changes = c.row.Changes
+	} else if !c.uncounted {
 		one.changes = 1
 	}
 	if c.cause == log.ByScript {
@@ -93,6 +95,7 @@ type kind struct {
 
 	all     tally    // also before the span
 	buckets []uint32 // the number of changes in each
+	byPools []uint32 // those of them that summaries show as shared by several connections; may be nil
 	bursts  []*burst // a later one may lie within an earlier one
 
 	hosts map[history.Sender]*tally // within the span
@@ -113,6 +116,9 @@ type survey struct {
 	events   map[eventKey]*tally
 	tallies  int     // in the hosts of all kinds
 	undos    []int64 // when undos and restores began, in order
+
+	closeUp bool   // the second reading has begun
+	exact   []span // in which it reads all frames
 
 	hasUsers, hasNames bool // some client is not the user "default"; some client has a name
 	hasAddrs           bool // some client has an address
@@ -185,7 +191,9 @@ func (s *survey) countAll() error {
 func (s *survey) count(c *change) {
 	k := s.kindOf(c)
 	k.all.count(c)
-	if s.recorded.has(c.ms) {
+	if s.recorded.has(c.ms) && c.row != nil {
+		s.spread(k, c)
+	} else if s.recorded.has(c.ms) {
 		k.buckets[s.bucketOf(c.ms)]++
 	}
 	if !s.span.has(c.ms) {

@@ -19,6 +19,8 @@
 //  4. events.go joins the events that belong together, such as the flushes of a test suite.
 //  5. rows.go sorts the groups, and selection.go spells their undos.
 //
+// Both readings count the log's summaries in place of frames where they can (summaries.go).
+//
 // Every table has a limit, so memory does not grow with the log. Beyond a limit, changes are
 // counted under the prefix "*", without their port, or without their writer.
 package activity

@@ -3,6 +3,7 @@ package activity
 import (
 	"bytes"
 
+	"github.com/kevydb/kevy/internal/engine/summary"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -21,34 +22,42 @@ type change struct {
 	copyID    uint64 // the same for all changes of one full copy
 	deletes   bool   // it deletes a key
 	uncounted bool   // only its time counts, as with the second shard's frame of a flush
+
+	// A sum stands for all changes in a row of a summary, from the time ms on. Otherwise row is nil.
+	slice *summary.Slice
+	row   *summary.Row
 }
 
 // source calls visit with the changes of a span, in any order.
 type source func(s span, visit func(*change)) error
-
-// longestPrefix is the number of bytes at which a prefix is cut.
-const longestPrefix = 128
 
 var anyPrefix = []byte(AnyPrefix)
 
 // logReader is the source that reads the log. It leaves out what the query does not cover.
 type logReader struct {
 	*Query
-	history *history.History
+	history     *history.History
+	needsFrames func(sum *change) bool
 
 	shard  int
 	copyID uint64 // of the full copy that has begun in this shard; 0 if none has
 	change change
+	prefix []byte
 	effect effect.Effect
 }
 
 func (r *logReader) read(s span, visit func(*change)) error {
-	return r.history.EachFrame(s.first, s.last, func(shard int, f *log.Frame) error {
-		if shard != r.shard {
-			r.shard, r.copyID = shard, 0
+	q := r.query(visit)
+	q.Meter = r.Meter
+	r.Meter.Begin("reading", r.history.FramesAround(s.first, s.last))
+	for shard := range r.history.Shards() {
+		r.shard, r.copyID = shard, 0
+		err := r.history.ScanTimes(shard, s.first, s.last, q, func(f *log.Frame) error { return r.frame(f, visit) })
+		if err != nil {
+			return err
 		}
-		return r.frame(f, visit)
-	})
+	}
+	return nil
 }
 
 // frame calls visit with the changes of a frame.
@@ -61,7 +70,7 @@ func (r *logReader) frame(f *log.Frame, visit func(*change)) error {
 				r.copyID = uint64(f.TimeMS)
 			}
 		}
-		c := r.describe(f)
+		c := r.describe(f, history.SenderOf(f))
 		c.uncounted = true
 		visit(c)
 		if mark == log.CopyEnds {
@@ -73,14 +82,14 @@ func (r *logReader) frame(f *log.Frame, visit func(*change)) error {
 		return nil
 	}
 
-	c := r.describe(f)
+	c := r.describe(f, history.SenderOf(f))
 	byPrefix := c.prefix == nil
 	visitKey := func(key []byte) {
 		if !bytes.HasPrefix(key, r.Prefix) {
 			return
 		}
 		if byPrefix {
-			c.prefix = key[:min(bytes.IndexByte(key, ':')+1, longestPrefix)]
+			c.prefix = summary.FirstPart(key)
 		}
 		visit(c)
 	}
@@ -107,9 +116,9 @@ func (r *logReader) maySee(f *log.Frame) bool {
 
 // describe returns what all changes of a frame have in common. The prefix is nil if it depends on
 // the key.
-func (r *logReader) describe(f *log.Frame) *change {
+func (r *logReader) describe(f *log.Frame, by history.Sender) *change {
 	c := &r.change
-	*c = change{ms: f.TimeMS, cause: f.Cause, command: f.Command, db: int(f.DB), by: history.SenderOf(f)}
+	*c = change{ms: f.TimeMS, cause: f.Cause, command: f.Command, db: int(f.DB), by: by}
 	if c.command == log.NoCommand && (f.Cause == log.ByClient || f.Cause == log.ByScript) {
 		c.command = log.CommandNamed(f.Op.String()) // an older format has only the effect
 	}

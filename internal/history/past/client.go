@@ -30,6 +30,20 @@ type Client struct {
 // and appends the reply to w. After an error the caller drops what was appended.
 type Question func(ctx context.Context, w *resp.Writer) error
 
+// mostWordBytes is the limit for a pattern, a name or a prefix. A question compares such a
+// word with each frame.
+const mostWordBytes = 64 << 10
+
+// CheckSizes refuses a request with a word above the limit. A key after KEY may have any size.
+func CheckSizes(args [][]byte) error {
+	for i, word := range args {
+		if len(word) > mostWordBytes && (i == 0 || !IsWord(args[i-1], "key")) {
+			return fmt.Errorf("the word %.32q... has %d bytes, and the limit is %d", word, len(word), mostWordBytes)
+		}
+	}
+	return nil
+}
+
 // ParsePoint reads a point that concerns a database, or history.AllDatabases.
 func (c *Client) ParsePoint(text []byte, db int) (history.Point, error) {
 	p, err := c.Past.Point(string(text))

@@ -114,6 +114,7 @@ func (c *Client) Info(args [][]byte, starts Starts) (Question, error) {
 	q := history.WritesQuery{Spans: min(max(o.count, 1), maxTimeSpans), Exact: o.exact}
 	if o.writers {
 		q.Writers = c.mayKnowWriter()
+		q.AllWriters = c.MayUseDB == nil && c.Viewer(history.AllDatabases).SeesAll()
 	}
 	from, to := "", ""
 	if len(args) > 2 {

@@ -20,7 +20,7 @@ PAST.UNDO ID <id> [DRYRUN]
     Revert an undo.
 PAST.UNDO ... WRITETO <run-id> [WRITEUSER <user>] [WRITEPASSWORD <password>] [AFTERCOPY]
     Write the undo into the Redis that this server follows. INFO there shows its run_id.
-PAST.PROGRESS
+PAST.PROGRESS [ACTIVITY]
     Show how far the running undo is.
 PAST.AT <point> <command> [<arg> ...]
     Run a command that only reads, on the state at a point.

@@ -18,6 +18,9 @@ import (
 // ParseRequest reads a PAST.UNDO; past.ReplyHelp has its syntax. The request keeps no part of args.
 // The caller sets ByUser and ByClient, and checks that the client may use the request's databases.
 func ParseRequest(c *past.Client, args [][]byte) (req Request, err error) {
+	if err := past.CheckSizes(args); err != nil {
+		return req, err
+	}
 	args = longcopy.CloneArgs(args)
 	options, lists, wrong := command.UndoOptions(args)
 	if wrong > 0 {

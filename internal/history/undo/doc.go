@@ -36,6 +36,9 @@
 //     client is missed. A queue comes back after the data of its jobs (write_order.go).
 //  5. report.go counts and describes what the rules have found.
 //
+// The first two steps skip the frames that the log's summaries and indexes rule out
+// (selection_skip.go).
+//
 // A matching flush turns the copy into the keyspace of former keys, without any work for each key.
 // Keys that nobody has touched since their deletion are written from there (write_deleted.go). So
 // undoing a FLUSHALL needs memory for one copy of the keys, and for what has been written since.

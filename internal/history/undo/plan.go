@@ -83,7 +83,7 @@ func (k keyRef) name() keyName { return keyName{k.d, string(k.key)} }
 func (r *run) survey() (lacksMS int64) {
 	var changes []rules.Change
 	for _, p := range r.replays {
-		for _, d := range p.databases {
+		for _, d := range p.inOrder() {
 			if len(r.transactions) == 0 && !d.hasRecords {
 				continue
 			}

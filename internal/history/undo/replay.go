@@ -27,21 +27,26 @@ type replay struct {
 
 	end *log.Cursor // where the keys have left for another group; nil if they are still here
 
-	reader *reader
-	next   uint64 // the number of the reader's next frame
-	own    bool   // the next group is the undo's own, on keys that are done
-	more   bool   // the frame that is being replayed or a later one matches
+	reader *log.Reader // of the frames after those that scan replays
+	next   uint64      // the number of the reader's next frame
+	own    bool        // the next group is the undo's own, on keys that are done
+	more   bool        // the frame that is being replayed or a later one matches
 	effect effect.Effect
 }
 
 // open builds the concerned keys as they were before the first matching frame, and opens the log
-// there.
+// at its present end.
 func (p *replay) open(src *source) (err error) {
 	o := log.ReaderOptions{Limit: log.LimitWritten, Follow: true}
+	end := src.live.Tail(p.shard)
 	if p.end != nil {
 		o.Limit, o.End = log.LimitEnd, *p.end
+		end = earlier(end, *p.end)
 	}
-	p.reader, err = src.newReader(p.shard, p.from, o)
+	if end.Less(p.from) { // the archive was opened later, and reaches further
+		end = p.from
+	}
+	p.reader, err = src.live.NewReader(p.shard, end, o)
 	if err != nil {
 		return fmt.Errorf("shard %d: %w", p.shard, err)
 	}
@@ -86,7 +91,7 @@ func (p *replay) buildConcerned(h *history.History) (keys *engine.Keyspaces, siz
 		p.swapped = p.swapped || e.Op == effect.SwapDB
 		return e.Op.Keys() != effect.Keyless && e.Restrict(func(key []byte) bool { return p.concerns(int(e.DB), key) })
 	}
-	keys, err = h.BuildShard(p.shard, p.from, p.req.commonPrefix(), only, func(frames, bytes int64) error {
+	keys, err = h.BuildShard(p.shard, p.from, p.keyQuery().Prefixes, only, func(frames, bytes int64) error {
 		p.advance(frames)
 		p.copied.Add(bytes - size)
 		size = bytes
@@ -119,6 +124,31 @@ func (p *replay) release() {
 	p.databases = nil
 }
 
+// scan replays the frames up to the reader, and skips those of other keys.
+func (p *replay) scan(src *source) (err error) {
+	count := 0
+	p.next, err = src.scan(p.shard, p.from, p.reader.Cursor(), p.keyQuery(), func(f *log.Frame, n uint64) error {
+		p.next = n
+		if err := p.frame(f); err != nil {
+			return p.failedAt(f, err)
+		}
+		count++
+		if count%progressStep == 0 {
+			return p.grown()
+		}
+		return nil
+	})
+	return err
+}
+
+// failedAt adds the place of a frame to the error of its replay.
+func (p *replay) failedAt(f *log.Frame, err error) error {
+	if errors.Is(err, predecessor.ErrMoved) {
+		return err
+	}
+	return fmt.Errorf("shard %d: frame %s: %w", p.shard, f.Cursor, err)
+}
+
 // catchUp replays the frames that are in the log's files. It calls step after every progressStep
 // frames.
 func (p *replay) catchUp(step func() error) error {
@@ -130,10 +160,8 @@ func (p *replay) catchUp(step func() error) error {
 		if err != nil {
 			return fmt.Errorf("shard %d: %w", p.shard, err)
 		}
-		if err := p.frame(f); errors.Is(err, predecessor.ErrMoved) {
-			return err
-		} else if err != nil {
-			return fmt.Errorf("shard %d: frame %s: %w", p.shard, f.Cursor, err)
+		if err := p.frame(f); err != nil {
+			return p.failedAt(f, err)
 		}
 		p.next++
 		if p.next%progressStep == 0 {
@@ -147,12 +175,12 @@ func (p *replay) catchUp(step func() error) error {
 // nextFrame returns the next frame that has to be replayed. It passes the undo's own group without
 // decoding it.
 func (p *replay) nextFrame() (*log.Frame, error) {
-	for live := p.reader.live; p.own; {
-		_, first, groupEnded, err := live.NextRaw(1)
+	for p.own {
+		_, first, groupEnded, err := p.reader.NextRaw(1)
 		if err != nil {
 			return nil, err
 		}
-		p.next += live.Cursor().Offset - first.Offset
+		p.next += p.reader.Cursor().Offset - first.Offset
 		p.own = !groupEnded
 	}
 	return p.reader.Next()
@@ -277,6 +305,11 @@ func (p *replay) limitTimeline(d *database, c *rules.Change) error {
 		d.timelines.condenseList(c.Key(), d.Former)
 	}
 	return d.timelines.checkSize(c.Key())
+}
+
+// inOrder returns the databases by their numbers, so that the same request gives the same plan.
+func (p *replay) inOrder() []*database {
+	return slices.SortedFunc(maps.Values(p.databases), func(a, b *database) int { return a.number - b.number })
 }
 
 // database returns a database, which is made if it is missing.

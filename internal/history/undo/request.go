@@ -57,7 +57,8 @@ type Request struct {
 	// must not be later than the store's clock. "" makes a new one.
 	NewID string
 
-	slots *slot.Set // of the keys; nil: any
+	slots    *slot.Set // of the keys; nil: any
+	countAll bool      // skip no frame whose writer a summary can't count
 }
 
 // Policy says what becomes of a part that somebody else has changed after a matching change.
@@ -192,18 +193,31 @@ const idMark = "undo:"
 
 // mayUndo reports whether a frame is of a kind that the request can select, whoever has written it.
 func (q *Request) mayUndo(f *log.Frame) bool {
+	client := ""
+	if f.Cause == log.ByRestore { // only then it matters, and reading it allocates
+		_, client = f.Author()
+	}
+	return q.mayUndoKind(f.Cause, f.Command, client)
+}
+
+// mayUndoKind is mayUndo for the fields of a frame.
+func (q *Request) mayUndoKind(cause log.FrameCause, command log.Command, client string) bool {
+	id := ""
+	if cause == log.ByRestore {
+		id = IDIn(client)
+	}
 	switch {
 	case q.Cause != log.ByClient:
-		return f.Cause == q.Cause
-	case f.Cause == log.ByExpiry || f.Cause == log.ByEviction || f.Cause == log.ByMove:
+		return cause == q.Cause
+	case cause == log.ByExpiry || cause == log.ByEviction || cause == log.ByMove:
 		return false
 	case q.ID != "":
-		return undoOf(f) == q.ID
+		return id == q.ID
 	}
 
 	// Otherwise a second run would undo the first one. An undo that has left no records is an
 	// ordinary change, but no command that a user has typed.
-	return f.Command != rules.UndoCommand && (q.Command == nil || undoOf(f) == "")
+	return command != rules.UndoCommand && (q.Command == nil || id == "")
 }
 
 // wrote reports whether the request selects the cause and the author of a frame.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/slot"
+	"github.com/kevydb/kevy/internal/history"
 )
 
 // sortKeys prepares the request's lists of keys and prefixes for binary searches.
@@ -47,12 +48,7 @@ func (q *Request) commonPrefix() []byte {
 	if len(sorted) == 0 {
 		return nil
 	}
-	first, last := sorted[0], sorted[len(sorted)-1]
-	n := 0
-	for n < min(len(first), len(last)) && first[n] == last[n] {
-		n++
-	}
-	return first[:n]
+	return history.CommonPrefix(sorted[0], sorted[len(sorted)-1])
 }
 
 // keySlots returns the slots that the covered keys can have. A prefix with a hash tag has only one.

@@ -2,9 +2,7 @@ package undo
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
 
 	"github.com/kevydb/kevy/internal/history"
@@ -27,21 +25,27 @@ type selection struct {
 	matching frameSet
 	spans    []transactionSpan // in the order of their frames
 
-	names    keySet       // the keys that matching frames name, in any database
-	few      [][]byte     // the same keys, if they are at most history.ManyKeys
-	named    map[int]bool // the databases of these keys
-	flushed  map[int]bool // the databases whose keys are all concerned; may have history.AllDatabases
-	swapped  bool         // a SWAPDB moves keys between databases, so no database can be left out
-	anything bool         // a frame may be needed, so from stays where it is
+	names    keySet        // the keys that matching frames name, in any database
+	few      [][]byte      // the same keys, if they are at most indexedKeys
+	cover    history.Cover // of the same keys
+	named    map[int]bool  // the databases of these keys
+	flushed  map[int]bool  // the databases whose keys are all concerned; may have history.AllDatabases
+	swapped  bool          // a SWAPDB moves keys between databases, so no database can be left out
+	anything bool          // a frame may be needed, so from stays where it is
 
 	share     share    // of the group that is being read
 	lastTxn   uint64   // the id of the last group over several shards
 	divided   []*share // of groups over several shards, for joinShares
 	cutGroups int64    // the groups of which only some changes match
 
-	writers writers
-	sender  history.Sender // of the frame that is being read
-	conn    *connection    // of that sender
+	inherits bool      // the replay follows keys of an earlier leg too
+	planned  *searched // by the dry run before this undo; may be nil
+	searched searched
+
+	uncounted bool // writers lacks some frames that were skipped
+	writers   writers
+	sender    history.Sender // of the frame that is being read
+	conn      *connection    // of that sender
 }
 
 func newSelection(r *run, shard int, l *leg) *selection {
@@ -55,7 +59,8 @@ func newSelection(r *run, shard int, l *leg) *selection {
 	}
 
 	// Inherited keys need all frames of the leg, and a rewound replay those since its start.
-	s.anything = len(l.inherited) > 0 || l.start != nil
+	s.inherits = len(l.inherited) > 0
+	s.anything = s.inherits || l.start != nil
 	if l.start != nil && l.start[shard].Less(s.from) {
 		s.from = l.start[shard]
 	}
@@ -70,50 +75,56 @@ func (s *selection) read(src *source, from, to log.Cursor) error {
 	if !from.Less(to) {
 		return nil
 	}
-	r, err := src.newReader(s.shard, s.from, log.ReaderOptions{Limit: log.LimitEnd, End: to, Follow: true})
-	if err != nil {
-		return fmt.Errorf("shard %d: %w", s.shard, err)
-	}
-	defer r.Close()
+	s.searched = searched{from: from, to: to}
 	amounts := s.pattern.Amounts(s.shard, src.live, src.archived)
 	defer amounts.Release()
 
 	var e effect.Effect
-	continues := false // the last group has ended with a FLUSHALL, and its transaction has not
-	for n, count := uint64(0), 1; ; n, count = n+1, count+1 {
-		f, err := r.Next()
-		if errors.Is(err, io.EOF) {
-			s.endShare()
-			return nil
-		}
-		if err == nil && count%progressStep == 0 {
-			err = s.step()
-		}
-		if err != nil {
-			return fmt.Errorf("shard %d: %w", s.shard, err)
+	var count, origin uint64 // the frames that were read; the number of the frame at s.from
+	continues := false       // the last group has ended with a FLUSHALL, and its transaction has not
+	visit := func(f *log.Frame, n uint64) error {
+		count++
+		if count%progressStep == 0 {
+			if err := s.step(); err != nil {
+				return err
+			}
 		}
 
 		bundle, hasBundle := rules.BundleOf(f)
-		begins := f.GroupFirst && !(continues && f.Continued) || count == 1
-		if begins || hasBundle && bundle != s.share.bundle {
+		begins := (f.GroupFirst && !(continues && f.Continued)) || count == 1
+		if begins || (hasBundle && bundle != s.share.bundle) {
 			s.endShare()
 			if begins && !s.anything { // the replay begins with the first group that may match
-				s.from, n, s.swapped = f.Cursor, 0, false
+				s.from, origin = f.Cursor, n
+				s.swapped = false
 			}
-			s.beginShare(f, n, bundle)
+			s.beginShare(f, n-origin, bundle)
 		}
 		continues, s.swapped = f.Continues, s.swapped || f.Op == effect.SwapDB
 		if f.Cursor.Less(from) {
-			continue
+			return nil
 		}
 		otherAmount, err := amounts.Differs(f)
 		if err == nil {
-			err = s.frame(f, n, &e, otherAmount)
+			err = s.frame(f, n-origin, &e, otherAmount)
 		}
 		if err != nil {
-			return fmt.Errorf("shard %d: frame %s: %w", s.shard, f.Cursor, err)
+			return fmt.Errorf("frame %s: %w", f.Cursor, err)
 		}
+		return nil
 	}
+
+	// A rewound replay begins before the span. Nothing matches there, but a SWAPDB counts.
+	before, err := src.scan(s.shard, s.from, from, &history.Query{Wants: history.WantsNoRow, Skipped: s.passed}, visit)
+	if err == nil {
+		q := &history.Query{Wants: s.wants, Skipped: s.skipped}
+		_, err = src.scan(s.shard, from, to, q, func(f *log.Frame, n uint64) error { return visit(f, before+n) })
+	}
+	if err != nil {
+		return fmt.Errorf("shard %d: %w", s.shard, err)
+	}
+	s.endShare()
+	return nil
 }
 
 // frame notes frame number n if it may match. It uses the memory of e.
@@ -146,6 +157,7 @@ func (s *selection) frame(f *log.Frame, n uint64, e *effect.Effect, otherAmount 
 	if alone || f.Cause == log.ByCopy {
 		if (s.pattern == nil || s.pattern.Match(f, e) == s.pattern.Parts()) && s.note(e) {
 			s.matching.add(n)
+			s.searched.add(f.Cursor)
 			s.conn.addSelected(commandCount{f.Command, s.changesIn(e)}, 1)
 		}
 		return nil
@@ -174,6 +186,7 @@ func (s *selection) countCovered(f *log.Frame, e *effect.Effect) error {
 	}
 	if covered {
 		s.conn.covered++
+		s.conn.wrote = true
 	}
 	return nil
 }
@@ -193,6 +206,8 @@ func (s *selection) addToShare(f *log.Frame, n uint64, e *effect.Effect) {
 		}
 		c.clauses |= clauses
 	}
+
+	s.searched.add(f.Cursor)
 
 	// note removes the keys from e that the request does not cover.
 	covered := s.note(e)
@@ -229,7 +244,8 @@ func (s *selection) note(e *effect.Effect) (covered bool) {
 	case e.Restrict(s.req.hasKey):
 		s.named[db], covered = true, true
 		e.EachKey(func(key []byte) {
-			if s.names.add(key) && len(s.few) <= history.ManyKeys {
+			s.cover.Add(key)
+			if s.names.add(key) && len(s.few) <= indexedKeys {
 				s.few = append(s.few, bytes.Clone(key))
 			}
 		})

@@ -3,7 +3,6 @@ package undo
 import (
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 
 	"github.com/kevydb/kevy/internal/history"
@@ -68,52 +67,24 @@ func (s *source) newest(p history.Pattern, ends []log.Cursor) (before history.Re
 	return before, after, err
 }
 
-// reader reads the frames of a shard, first from the archive if they are there.
-type reader struct {
-	archived, live *log.Reader // each is nil if it has nothing (more) to read
-}
-
-// newReader returns a reader at a cursor. o sets its limit. REQUIRES: o.Follow is set.
-func (s *source) newReader(shard int, from log.Cursor, o log.ReaderOptions) (r *reader, err error) {
-	r = new(reader)
+// scan is history.Scan, first in the archive if the frames are there.
+func (s *source) scan(
+	shard int, from, to log.Cursor, q *history.Query, visit func(f *log.Frame, n uint64) error,
+) (total uint64, err error) {
 	if s.archived != nil && from.Less(s.ends[shard]) {
-		end := s.ends[shard]
-		enough := o.Limit == log.LimitEnd && !end.Less(o.End)
-		if enough {
-			end = o.End
-		}
-		r.archived, err = s.archived.NewReader(shard, from, log.ReaderOptions{Limit: log.LimitEnd, End: end, Follow: true})
-		if err != nil || enough {
-			return r, err
+		end := earlier(to, s.ends[shard])
+		if total, err = s.archived.Scan(shard, from, end, q, visit); err != nil {
+			return 0, err
 		}
 		from = end
 	}
-	if r.live, err = s.live.NewReader(shard, from, o); err != nil {
-		r.Close()
-	}
-	return r, err
+	more, err := s.live.Scan(shard, from, to, q, func(f *log.Frame, n uint64) error { return visit(f, total+n) })
+	return total + more, err
 }
 
-// Next is log.Reader.Next.
-func (r *reader) Next() (*log.Frame, error) {
-	if r.archived != nil {
-		if f, err := r.archived.Next(); !errors.Is(err, io.EOF) {
-			return f, err
-		}
-		r.archived.Close()
-		r.archived = nil
+func earlier(a, b log.Cursor) log.Cursor {
+	if b.Less(a) {
+		return b
 	}
-	if r.live == nil {
-		return nil, io.EOF
-	}
-	return r.live.Next()
-}
-
-// Close is log.Reader.Close.
-func (r *reader) Close() {
-	for _, one := range []*log.Reader{r.archived, r.live} {
-		if one != nil {
-			one.Close()
-		}
-	}
+	return a
 }

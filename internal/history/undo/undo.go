@@ -38,6 +38,7 @@ type Undoer struct {
 	once    sync.Once
 	turn    chan struct{} // holds a token while an undo runs
 	running atomic.Pointer[run]
+	last    lastSearch // belongs to the holder of the token
 }
 
 // Progress says how far an undo is. It is the reply of PAST.PROGRESS.
@@ -91,7 +92,7 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 		return nil, context.Cause(ctx)
 	}
 
-	r := &run{Host: host, ctx: ctx, req: req, ticket: t}
+	r := &run{Host: host, ctx: ctx, req: req, ticket: t, last: &u.last}
 	r.result.OnConflict = req.OnConflict
 	if !req.DryRun {
 		r.result.ID = cmp.Or(req.NewID, NewID(host.Engine.Now()))
@@ -110,8 +111,7 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	}
 
 	// In a cluster it is normal that only some groups have matching changes.
-	err := r.prepare()
-	r.writers.explain(&r.req, &r.result)
+	err := r.prepareAndExplain()
 	if none, ok := errors.AsType[noMatchError](err); ok && r.result.Slots != nil {
 		r.result.NoMatch = string(none)
 		return &r.result, nil
@@ -163,6 +163,8 @@ type run struct {
 	transactions []*transaction
 	decisions    []rules.Transaction // at the numbers of the transactions
 	writers      writers
+	uncounted    bool // see selection
+	last         *lastSearch
 	legs         uint64   // how many have been built
 	rewindMS     int64    // if not 0, the replays begin before this time; see prepareRewinding
 	closers      []func() // see closeArchive
@@ -183,6 +185,21 @@ func (r *run) begin(name string, total int64) { r.phase.Store(&phase{name: name,
 
 // advance counts frames or keys of the present phase.
 func (r *run) advance(n int64) { r.phase.Load().done.Add(n) }
+
+// prepareAndExplain is prepare, and says in the result who has written.
+func (r *run) prepareAndExplain() error {
+	err := r.prepare()
+	r.writers.explain(&r.req, &r.result)
+
+	// A name seems to match nobody. Only the frames can confirm that, and tell who has written
+	// instead.
+	if err == nil && len(r.result.UnknownNames) > 0 && r.uncounted && !r.req.countAll {
+		r.result.UnknownNames, r.result.Writers = nil, nil
+		r.req.countAll = true
+		return r.prepareAndExplain()
+	}
+	return err
+}
 
 // prepare finds the matching changes and replays the log. It changes nothing.
 func (r *run) prepare() (err error) {
@@ -323,10 +340,12 @@ func (r *run) build(src *source, l *leg) (replays []*replay, err error) {
 	for i := range selections {
 		selections[i] = newSelection(r, i, l)
 	}
+	remember := r.last.recall(src, selections)
 	err = eachShard(len(l.from), func(i int) error { return selections[i].read(src, l.from[i], l.to[i]) })
 	r.joinShares(selections)
 	for _, s := range selections {
 		r.writers.add(s.writers)
+		r.uncounted = r.uncounted || s.uncounted
 		if len(s.matching) == 0 && len(l.inherited) == 0 {
 			s.release()
 			continue
@@ -340,6 +359,7 @@ func (r *run) build(src *source, l *leg) (replays []*replay, err error) {
 	if err != nil {
 		return replays, err
 	}
+	remember()
 
 	r.begin("reading", 0)
 	return replays, eachShard(len(replays), func(i int) error { return replays[i].open(src) })
@@ -355,6 +375,9 @@ func catchUpAll(replays []*replay, src *source, inherited []*replay) error {
 	return eachShard(len(replays), func(i int) error {
 		p := replays[i]
 		defer p.selection.release()
+		if err := p.scan(src); err != nil {
+			return err
+		}
 		return p.catchUp(p.grown)
 	})
 }

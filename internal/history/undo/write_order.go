@@ -1,7 +1,6 @@
 package undo
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/kevydb/kevy/internal/history/undo/rules"
@@ -47,7 +46,7 @@ func (r *run) writeRounds(to destination) error {
 		var unfinished []*replay
 		for _, p := range open {
 			finished := true
-			for _, d := range slices.Collect(maps.Values(p.databases)) {
+			for _, d := range p.inOrder() {
 				if err := p.writeRound(to, d, now); err != nil {
 					return err
 				}

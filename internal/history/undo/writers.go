@@ -92,7 +92,8 @@ func hasAddr(wanted []Addr, by history.Sender) bool {
 // connection counts the frames of one sender in the span of an undo.
 type connection struct {
 	meant    bool  // the request selects the sender
-	covered  int64 // frames on the request's keys
+	wrote    bool  // it has frames on the request's keys
+	covered  int64 // the number of these; exact only in the sum of a host
 	others   int64 // frames that are not selected
 	selected []commandCount
 }
@@ -155,6 +156,7 @@ func (w writers) add(other writers) {
 			w[by] = c
 			continue
 		}
+		sum.wrote = sum.wrote || c.wrote
 		sum.covered += c.covered
 		sum.others += c.others
 		for _, n := range c.selected {
@@ -167,7 +169,7 @@ func (w writers) add(other writers) {
 // match nobody, and then who has written.
 func (w writers) explain(q *Request, r *Result) {
 	// The caller learns only about those who have written the keys of the request.
-	maps.DeleteFunc(w, func(_ history.Sender, c *connection) bool { return c.covered == 0 })
+	maps.DeleteFunc(w, func(_ history.Sender, c *connection) bool { return !c.wrote })
 	r.Selected = w.selected()
 
 	senders := slices.Collect(maps.Keys(w))

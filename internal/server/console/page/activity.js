@@ -60,13 +60,27 @@ let drawn = '';
 let timer;
 let loads = 0;
 
-// load draws the list, and does so again later. The server reads every change, so it gets long rests.
+// watchProgress shows how far the server has read, until the returned function is called.
+function watchProgress(mine, name) {
+  let watching = true;
+  const each = setInterval(async () => {
+    const p = fields(await ask(['PAST.PROGRESS', 'ACTIVITY']).catch(() => null) ?? []);
+    if (!watching || mine !== loads || !p.get('total')) return;
+    $('activity-span').textContent = `${name} (reading: ${Math.floor(100 * p.get('done') / p.get('total'))}%)`;
+  }, 1000);
+  return () => {
+    watching = false;
+    clearInterval(each);
+  };
+}
+
+// load draws the list, and does so again later. A server that takes long gets long rests.
 async function load() {
   clearTimeout(timer);
   const [mine, began] = [++loads, performance.now()];
   if (view.tab === 'history' && !(document.hidden && drawn)) {
     const [options, name] = spanOf(view.range);
-    const reply = await ask(['PAST.ACTIVITY', ...options]).catch((err) => err.message);
+    const reply = await ask(['PAST.ACTIVITY', ...options]).catch((err) => err.message).finally(watchProgress(mine, name));
     if (mine !== loads) return;
     $('activity-span').textContent = name;
     const state = JSON.stringify([zone(), reply]);
