@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -104,7 +105,9 @@ func (h *historyTool) run() int {
 		return h.print(changes, func() []byte { return keyHistoryText(changes, h.db) })
 	}
 
-	found, err := askActivity(c, h.server, h.options, h.count)
+	stop := h.watchServer(h.server, false, "PAST.PROGRESS", "ACTIVITY")
+	found, err := askActivity(c, h.server, h.options, h.count, 0)
+	stop()
 	if err != nil {
 		return h.fail(err)
 	}
@@ -121,13 +124,38 @@ func (h *historyTool) run() int {
 		}
 		rows[i].UndoCommand = h.undoLine(h.server, words...)
 	}
-	return h.print(rows, func() []byte { return historyText(rows) })
+	code := h.print(rows, func() []byte { return historyText(rows) })
+	if code == exitOK && !h.json && h.value("since") == "" && h.value("until") == "" {
+		h.mentionEarlier(c)
+	}
+	return code
 }
 
-// askActivity returns the first rows of a server, or of its cluster. A count of 0 means all.
-func askActivity(c *client.Conn, server client.Endpoint, options []string, count int) ([]activity.Row, error) {
+// mentionEarlier prints the unusual rows of the day before the default span. An older server, or
+// one that must check each key for a restricted user, may take minutes for a day.
+func (h *historyTool) mentionEarlier(c *client.Conn) {
+	const rows, patience = 3, 3 * time.Second
+	options := append([]string{"SINCE", "-24h", "UNTIL", "-15m"}, h.options...)
+	found, err := askActivity(c, h.server, options, rows, patience)
+	if err != nil {
+		fmt.Fprintln(h.stdout, "\nEarlier hours were not searched. --since -24h searches them.")
+		return
+	}
+	found = slices.DeleteFunc(found, func(r activity.Row) bool { return r.Unusual == "" })
+	if len(found) > 0 {
+		fmt.Fprintln(h.stdout, "\nUnusual before these 15 minutes; --since -24h shows all, with their undos:")
+		lines := aligned(len(found), func(i int) string { return "\t" + rowText(&found[i]) })
+		fmt.Fprintln(h.stdout, strings.Join(lines, "\n"))
+	}
+}
+
+// askActivity returns the first rows of a server, or of its cluster. A count of 0 means all. limit
+// is the time for each server's reply, or 0.
+func askActivity(
+	c *client.Conn, server client.Endpoint, options []string, count int, limit time.Duration,
+) ([]activity.Row, error) {
 	ask := func(c *client.Conn, count int) ([]activity.Row, error) {
-		reply, err := c.Do(0, append([]string{"PAST.ACTIVITY", "COUNT", strconv.Itoa(count)}, options...)...)
+		reply, err := c.Do(limit, append([]string{"PAST.ACTIVITY", "COUNT", strconv.Itoa(count)}, options...)...)
 		if err != nil {
 			return nil, explainUnknown(err)
 		}

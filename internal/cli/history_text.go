@@ -21,11 +21,7 @@ func historyText(rows []historyRow) (text []byte) {
 	if rows[0].Unusual == "" {
 		text = []byte("Nothing is unusual in this time.\n")
 	}
-	lines := aligned(len(rows), func(i int) string {
-		r := &rows[i]
-		return fmt.Sprintf("%2d\t%s\t%s\t%s\t%s", i+1, clockText(r.FirstMS, time.TimeOnly),
-			writerText(r.Address, r.User, r.Client), changesText(&r.Row), r.Unusual)
-	})
+	lines := aligned(len(rows), func(i int) string { return fmt.Sprintf("%2d\t%s", i+1, rowText(&rows[i].Row)) })
 	for i, r := range rows {
 		if r.Unusual == "" && (i == 0 || rows[i-1].Unusual != "") {
 			text = append(text, "\nUsual changes, the most first:\n"...)
@@ -36,6 +32,12 @@ func historyText(rows []historyRow) (text []byte) {
 		}
 	}
 	return text
+}
+
+// rowText returns the columns of a row, with tabs between them.
+func rowText(r *activity.Row) string {
+	return fmt.Sprintf("%s\t%s\t%s\t%s",
+		clockText(r.FirstMS, time.TimeOnly), writerText(r.Address, r.User, r.Client), changesText(r), r.Unusual)
 }
 
 // changesText says what a row has changed, as in "1,500 UNLINK on sess:" or "4 flushes in 3 s".

@@ -25,7 +25,7 @@ func (u *undoTool) mayPick() bool {
 
 // pick shows what has happened, and makes the row that the user picks the request.
 func (u *undoTool) pick(c *client.Conn) error {
-	found, err := askActivity(c, u.server, nil, activity.DefaultCount)
+	found, err := askActivity(c, u.server, nil, activity.DefaultCount, 0)
 	if err != nil {
 		return err
 	}

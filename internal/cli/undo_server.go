@@ -2,15 +2,10 @@ package cli
 
 import (
 	"cmp"
-	"context"
-	"sync"
 	"time"
 
-	"github.com/kevydb/kevy/internal/base/respmap"
-	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/history"
-	"github.com/kevydb/kevy/internal/history/undo"
 )
 
 // serverUndo is a kevy undo on a single server or replica group.
@@ -91,38 +86,6 @@ func isTime(text string) bool {
 
 // send sends PAST.UNDO, and shows its progress while it waits for the reply.
 func (u *serverUndo) send(dry bool) (*undoReply, error) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var wg sync.WaitGroup
-	if _, ok := terminal(u.stderr); ok {
-		wg.Go(func() { u.followProgress(ctx, dry) })
-	}
-	stop := u.watch()
-	reply, err := u.ask(u.conn, u.request, dry)
-	cancel()
-	wg.Wait()
-	stop()
-	return reply, err
-}
-
-// followProgress copies the server's progress into the meter until ctx ends. The undo does not
-// depend on that, so errors only end the display.
-func (u *serverUndo) followProgress(ctx context.Context, dry bool) {
-	c, err := u.server.Connect(ctx)
-	if err != nil {
-		return
-	}
-	defer c.Close()
-	for ctx.Err() == nil {
-		reply, err := c.Do(replyLimit, "PAST.PROGRESS")
-		if err != nil {
-			return
-		}
-		if p, _ := respmap.Read[*undo.Progress](reply); p != nil {
-			if p.Phase == "writing" && dry {
-				p.Phase = "comparing"
-			}
-			u.meter.Set(p.Phase, uint64(p.Done), uint64(p.Total))
-		}
-		_ = retry.Sleep(ctx, 200*time.Millisecond) // the loop ends with ctx
-	}
+	defer u.watchServer(u.server, dry, "PAST.PROGRESS")()
+	return u.ask(u.conn, u.request, dry)
 }
