@@ -100,7 +100,7 @@ func procNumber(pid int, file, field string) (n int64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	_, rest, _ := bytes.Cut(b, []byte("\n"+field+":"))
+	_, rest, _ := bytes.Cut(append([]byte("\n"), b...), []byte("\n"+field+":"))
 	if _, err := fmt.Sscan(string(rest), &n); err != nil {
 		return 0, fmt.Errorf("bench: %s in /proc/%d/%s: %w", field, pid, file, err)
 	}

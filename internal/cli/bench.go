@@ -30,16 +30,17 @@ seconds. That shows whether it works; its results mean nothing.
 
 // benchOptions are the flags of all benchmarks. Each benchmark has some of them.
 type benchOptions struct {
-	server  client.Endpoint // has no address if the benchmark starts its server
-	op      string
-	dist    string
-	load    bench.LoadOptions
-	feed    bench.FeedOptions
-	group   bench.GroupOptions
-	move    bench.MoveOptions
-	bill    bill.Options
-	compare compare.Options
-	sweep   sweep.Options
+	server   client.Endpoint // has no address if the benchmark starts its server
+	op       string
+	dist     string
+	load     bench.LoadOptions
+	feed     bench.FeedOptions
+	group    bench.GroupOptions
+	accident bench.AccidentOptions
+	move     bench.MoveOptions
+	bill     bill.Options
+	compare  compare.Options
+	sweep    sweep.Options
 }
 
 // benchmark is a command of kevy bench.
@@ -85,8 +86,8 @@ var benchmarks = []benchmark{
 		viewFlags, onTarget(bench.View), serverAtAddr,
 	},
 	{
-		"past", "PAST.AT and PAST.LOG of one key in a long log, and SET at the same time",
-		pastFlags, onTarget(bench.Past), serverAtAddr,
+		"past", "questions about a long log: one key beside writers, or an accident",
+		pastFlags, runPast, serverAtAddr,
 	},
 	{
 		"undo", "PAST.UNDO of a FLUSHALL, and a merge, with writers, a replica, Sentinel and a consumer",

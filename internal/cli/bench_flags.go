@@ -120,7 +120,27 @@ func viewFlags(fs *pflag.FlagSet, o *benchOptions) {
 	writeFlags(fs, o, 50)
 }
 
+func runPast(ctx context.Context, o *benchOptions, args []string) (any, error) {
+	a := o.accident
+	switch {
+	case a.Scenario == "" && a.Against == "":
+		return onTarget(bench.Past)(ctx, o, args)
+	case a.Scenario == "":
+		return nil, errors.New("--against goes with --accident")
+	case o.server.Addr != "":
+		return nil, errors.New("--accident restarts a server of its own: leave out --addr")
+	}
+	return runStarted(func(ctx context.Context, path string, feed bench.FeedOptions) (bench.AccidentResult, error) {
+		a.Kevy, a.Writes = path, feed.Frames
+		a.Progress = feed.Progress
+		return bench.Accident(ctx, a)
+	})(ctx, o, args)
+}
+
 func pastFlags(fs *pflag.FlagSet, o *benchOptions) {
+	fs.StringVar(&o.accident.Scenario, "accident", "",
+		"measure the questions after an accident: "+strings.Join(bench.AccidentScenarios, ", "))
+	fs.StringVar(&o.accident.Against, "against", "", "with --accident: another kevy binary that gets the same questions")
 	fs.Uint64Var(&o.feed.Frames, "frames", 10_000_000, "frames to write first; there are a tenth as many keys")
 	fs.IntVar(&o.feed.Rounds, "rounds", 15, "rounds of writes without and with PAST commands")
 	fs.Float64Var(&o.feed.Rate, "rate", 100_000, "writes a second; 0: as fast as possible")
