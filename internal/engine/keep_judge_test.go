@@ -178,6 +178,15 @@ type usage map[string]int64
 
 // measure returns the least of a few samples, so that background work does not count.
 func (m *month) measure(files int) usage {
+	// An open directory allocates its buffers for sealing once, at the first large segment. That would
+	// look like growth if it came after day 3. The padding compresses to nearly nothing.
+	m.Do("SET padding " + strings.Repeat("x", 200<<10))
+	m.Do("DEL padding")
+	noError(m.t, m.E.Dir().EndSegments())
+	_, err := m.E.Dir().Seal()
+	noError(m.t, err)
+	m.changedMS = m.Clock.Now() // the padding misleads the estimate of how well the log compresses
+
 	u := usage{"files": int64(files), "descriptors": math.MaxInt64, "goroutines": math.MaxInt64, "heap": math.MaxInt64}
 	for range 5 {
 		runtime.GC()

@@ -162,10 +162,10 @@ func (m *month) run(days int) {
 			m.liveHour(hour)
 			files += m.judgeHour()
 		}
-		switch day {
-		case 3:
+		switch {
+		case day == 3 && days == 30:
 			third = m.measure(files / 24)
-		case 30:
+		case day == 30:
 			m.compare(third, m.measure(files/24))
 		}
 	}
