@@ -50,7 +50,8 @@ func TestEveryStepHasATier(t *testing.T) {
 		}
 		steps = slices.Delete(steps, at, at+1)
 
-		name, tier, folders := row[0], row[1], row[2:]
+		name, tier := row[0], row[1]
+		folders := row[2:]
 		if tier == "setup" && !slices.Contains(needed, name) {
 			t.Errorf("no step needs the step %s", name)
 		}
