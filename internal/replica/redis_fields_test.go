@@ -78,7 +78,7 @@ func TestRedisRefusesFields(t *testing.T) {
 	version := func(n int, port string, loads bool) string {
 		t.Helper()
 		p := x.serveFields(id(n), port, FieldsUnsaid, loads, func(string) { warned++ })
-		sent := p.until(t, func(sent []byte) bool { return bytes.Count(sent, []byte(id(n))) == 3 })
+		sent := p.until(t, func(sent []byte) bool { return bytes.Count(sent, endMark(sent)) == 2 })
 		if loads {
 			p.copied(t, "one that loads")
 		}
@@ -142,7 +142,7 @@ func TestRedisRefusesCopies(t *testing.T) {
 		t.Helper()
 		began := time.Now()
 		p := x.serveFields(id(n), "7000", FieldsRedis, loads, func(string) { warned++ })
-		p.until(t, func(sent []byte) bool { return bytes.HasSuffix(sent, []byte(id(n))) })
+		p.until(t, func(sent []byte) bool { return bytes.HasSuffix(sent, endMark(sent)) })
 		took := time.Since(began)
 		if loads {
 			p.copied(t, "one that loads")

@@ -162,8 +162,9 @@ func (x *stockSource) serve(id, port, replid string, offset int64) *stockPeer {
 		Send: func(b []byte) error {
 			p.mu.Lock()
 			p.sent = append(p.sent, b...)
+			ended := bytes.Equal(b, endMark(p.sent))
 			p.mu.Unlock()
-			if bytes.Equal(b, []byte(id)) && !deaf {
+			if ended && !deaf {
 				p.Ack(0)
 			}
 			return ctx.Err()
@@ -201,12 +202,22 @@ func (p *stockPeer) until(t *testing.T, enough func(sent []byte) bool) []byte {
 func (p *stockPeer) online(sent []byte) bool {
 	p.link.primary.mu.Lock()
 	defer p.link.primary.mu.Unlock()
-	return p.link.online && bytes.HasSuffix(sent, []byte(p.o.ID))
+	return p.link.online && bytes.HasSuffix(sent, endMark(sent))
 }
 
 // afterCopy returns what was sent after the mark that ends the copy.
 func (p *stockPeer) afterCopy(sent []byte) []byte {
-	return sent[bytes.LastIndex(sent, []byte(p.o.ID))+len(p.o.ID):]
+	mark := endMark(sent)
+	return sent[bytes.LastIndex(sent, mark)+len(mark):]
+}
+
+// endMark returns the mark that a copy has announced as its end.
+func endMark(sent []byte) []byte {
+	_, rest, announced := bytes.Cut(sent, []byte("$EOF:"))
+	if !announced {
+		return []byte("no copy has begun")
+	}
+	return rest[:40]
 }
 
 // marked reports whether all values of the last marker were sent.

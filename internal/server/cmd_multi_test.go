@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // multiCases has the cases of TestMulti.
@@ -211,8 +212,12 @@ func TestWatchExpiry(t *testing.T) {
 	s := start(t, testOptions{})
 	c := s.client()
 	c.want("DEBUG SET-ACTIVE-EXPIRE 0", "+OK")
-	c.want("SET k 1 PX 20", "+OK")
-	c.want("WATCH k", "+OK")
+	wait.For(t, "WATCH comes before the key expires", func() bool {
+		c.want("UNWATCH", "+OK")
+		c.want("SET k 1 PX 20", "+OK")
+		c.want("WATCH k", "+OK")
+		return wire.Text(t, c.Conn, "GET", "k") == "1"
+	})
 	time.Sleep(40 * time.Millisecond)
 	c.want("MULTI", "+OK")
 	c.want("PING", "+QUEUED")

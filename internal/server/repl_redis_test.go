@@ -1,6 +1,7 @@
 package server
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -148,11 +149,11 @@ func TestStockLink(t *testing.T) {
 	p := s.psync("?", -1)
 	p.until("+FULLRESYNC ")
 	id := strings.Fields(p.got)[1]
-	mark := id + "*2\r\n" // at the end of the copy; the SELECT follows
 	p.send("REPLCONF ACK 0")
 	c.want("SET x 1", "+OK")
 	p.until("x\r\n$1\r\n1\r\n")
-	_, stream, _ := strings.Cut(p.got, mark)
+	mark := regexp.MustCompile(`\$EOF:(.{40})`).FindStringSubmatch(p.got)[1]
+	_, stream, _ := strings.Cut(p.got, mark+"*2\r\n") // at the end of the copy; the SELECT follows
 	at := len("*2\r\n") + len(stream)
 	p.Close()
 	c.want("SET y 2", "+OK")
@@ -221,8 +222,8 @@ func TestSyncOnce(t *testing.T) {
 		t.Errorf("%q", old.got)
 	}
 	old.Close()
-	id, _, _ := strings.Cut(strings.TrimPrefix(tail.got, "$EOF:"), "\r\n")
-	for _, gone := range []string{mark, id} {
+	for _, copied := range []string{string(data), tail.got} {
+		gone := regexp.MustCompile(`repl-id.([0-9a-f]{40})`).FindStringSubmatch(copied)[1]
 		tail.Close()
 		wait.For(t, "nobody is there", func() bool { return c.field("replication", "connected_slaves") == "0" })
 		p := s.psync(gone, 1)
