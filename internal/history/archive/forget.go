@@ -174,7 +174,8 @@ func (m *manifest) staleForks(own *history) (forks []*history) {
 }
 
 // strangers returns the ids of the histories of other stores. A history belongs to own's store if
-// own has forked off it or was restored from it, directly or over several steps.
+// own has forked off it or was restored from it, directly or over several steps. If a step was
+// never archived, only the hash seed shows that.
 func (m *manifest) strangers(own *history) map[int]bool {
 	ids := make(map[int]bool)
 	for i := range m.Histories {
@@ -183,7 +184,7 @@ func (m *manifest) strangers(own *history) map[int]bool {
 	delete(ids, own.ID)
 	for kin := []*history{own}; len(kin) > 0; kin = kin[1:] {
 		for i := range m.Histories {
-			if h := &m.Histories[i]; ids[h.ID] && kin[0].stemsFrom(h) {
+			if h := &m.Histories[i]; ids[h.ID] && (h.HashSeed == kin[0].HashSeed || kin[0].stemsFrom(h)) {
 				delete(ids, h.ID)
 				kin = append(kin, h)
 			}

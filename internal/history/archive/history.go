@@ -275,6 +275,10 @@ func within(lineage []log.Lineage, tail, c log.Cursor) bool {
 // other.
 func related(a, b *history) bool { return a.stemsFrom(b) || b.stemsFrom(a) }
 
+// importParent is the parent generation of every directory that was filled from Redis. It names no
+// store, so two imports are strangers.
+const importParent = 1
+
 // stemsFrom reports whether the lineage of h names a generation of other. Directories that are
 // created in the same millisecond can draw the same generation, but their hash seeds differ. Only a
 // restore leads from one seed to another.
@@ -289,7 +293,7 @@ func (h *history) stemsFrom(other *history) bool {
 
 	common := func(l log.Lineage) bool {
 		if h.HashSeed != other.HashSeed {
-			return l.Cause == log.CauseRestore && known[l.Parent]
+			return l.Cause == log.CauseRestore && l.Parent != importParent && known[l.Parent]
 		}
 		return known[l.Generation] || known[l.Parent]
 	}

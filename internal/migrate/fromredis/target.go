@@ -53,7 +53,7 @@ const (
 )
 
 // foreign is the parent of the generations of a new directory. No generation of kevy's own has this
-// number.
+// number. The archive knows the number as importParent.
 var foreign = log.Cursor{Generation: 1}
 
 // store is a target that applies commands to an engine.
