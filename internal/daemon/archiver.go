@@ -27,6 +27,10 @@ type archiving struct {
 	logger *slog.Logger
 	server atomic.Pointer[server.Server] // nil until it is made
 
+	// Only the goroutine that stops the server uses these.
+	retryUntil time.Time // set by beginStop
+	incomplete error     // why finish has left the archive without the newest frames
+
 	mu  sync.Mutex
 	now *runningArchiver // nil if there has been no archive since the start
 }
@@ -226,13 +230,22 @@ func (a *archiving) leads() bool {
 	return srv != nil && srv.Leads()
 }
 
-// finish stops the archiver after it has sent the newest frames. It gives up when ctx ends.
-func (a *archiving) finish(ctx context.Context, logger *slog.Logger) {
+// finish stops the archiver after it has sent the newest frames. It repeats a failed upload until
+// retryUntil, and gives up when ctx ends.
+func (a *archiving) finish(ctx context.Context) {
 	last := a.end()
 	if last == nil || last.Archiver == nil {
 		return
 	}
-	if err := last.Finish(ctx); err != nil {
-		logger.Warn("the archive does not have the newest frames: the next start sends them", "error", err)
+	if a.incomplete = last.FinishBy(ctx, a.retryUntil); a.incomplete != nil {
+		a.logger.Error("the archive does not have the newest frames: the next start with this directory sends them",
+			"error", a.incomplete)
 	}
+}
+
+// beginStop prepares the last upload of a stop that may take limit from now on. The retries leave
+// time to close the log.
+func (a *archiving) beginStop(limit time.Duration) {
+	a.retryUntil = time.Now().Add(limit - stopGrace)
+	a.flushAsPrimary()
 }

@@ -55,7 +55,7 @@ func TestArchiveEndedAndBegun(t *testing.T) {
 		t.Error("the log is not held for the second archive")
 	}
 	configure("")
-	a.finish(t.Context(), logger)
+	a.finish(t.Context())
 	if eng.Dir().Pins()[archive.Pin] != nil {
 		t.Error("the log is held, and there is not an archive")
 	}

@@ -77,14 +77,14 @@ func serveUntilStopped(
 	// abandon stops without a snapshot or a handover.
 	abandon := func() error {
 		defer limitStop(srv.ShutdownTimeout(), srv.SaveProgress, func() { giveUp(logger) })()
-		return closeServer(srv, eng, shipping, g, cfg, logger)
+		return closeServer(srv, eng, shipping, g, cfg)
 	}
 	for {
 		select {
 		case sig := <-signals:
 			logger.Info("stopping", "signal", sig.String())
 			cancel := limitStop(srv.ShutdownTimeout(), srv.SaveProgress, func() { giveUp(logger) })
-			shipping.flushAsPrimary()
+			shipping.beginStop(srv.ShutdownTimeout())
 			g.handOver()
 			if srv.SaveAtSignal(sig) != nil {
 				cancel()
@@ -93,7 +93,7 @@ func serveUntilStopped(
 		case <-srv.StopRequested():
 			limitStop(srv.ShutdownTimeout(), srv.SaveProgress, func() { giveUp(logger) })
 			logger.Info("stopping", "signal", "SHUTDOWN")
-			shipping.flushAsPrimary()
+			shipping.beginStop(srv.ShutdownTimeout())
 			g.handOver()
 		case refusal := <-g.refusal():
 			return cmp.Or(abandon(), refusal)
@@ -127,17 +127,23 @@ func stop(
 		}
 	}()
 
-	if err := closeServer(srv, eng, shipping, g, cfg, logger); err != nil {
+	if err := closeServer(srv, eng, shipping, g, cfg); err != nil {
 		return err
 	}
-	logger.Info("stopped cleanly")
+
+	switch {
+	case shipping.incomplete == nil:
+		logger.Info("stopped cleanly")
+	case cfg.ArchiveRestoreOnStart:
+		return fmt.Errorf("a server that starts from the archive will lack the newest writes: %w", shipping.incomplete)
+	default:
+		logger.Warn("stopped with an incomplete archive")
+	}
 	return nil
 }
 
 // closeServer stops the node, the server and the archiver, and closes the engine.
-func closeServer(
-	srv *server.Server, eng *engine.Engine, shipping *archiving, g *groupNode, cfg *config.Config, logger *slog.Logger,
-) error {
+func closeServer(srv *server.Server, eng *engine.Engine, shipping *archiving, g *groupNode, cfg *config.Config) error {
 	limit := srv.ShutdownTimeout()
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
@@ -149,7 +155,7 @@ func closeServer(
 			"next start begins a new generation: %w", limit, err)
 	}
 
-	shipping.finish(ctx, logger)
+	shipping.finish(ctx)
 	dumpErr := srv.WriteLastDump()
 	if err := closeStore(eng, g); err != nil {
 		return fmt.Errorf("closing the log: %w (what was acknowledged is safe as far as appendfsync %s promises)",

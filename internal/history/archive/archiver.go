@@ -217,6 +217,27 @@ func (a *Archiver) Finish(ctx context.Context) error {
 	return a.Pass(ctx)
 }
 
+// FinishBy repeats Finish until the archive has the newest frames. ctx limits the first attempt,
+// and the deadline also limits the others. It returns an error only if frames are missing.
+func (a *Archiver) FinishBy(ctx context.Context, deadline time.Time) error {
+	err := a.Finish(ctx)
+	ctx, cancel := context.WithDeadline(ctx, deadline)
+	defer cancel()
+
+	backoff := retry.Backoff{Longest: time.Second}
+	for ; err != nil; err = a.Finish(ctx) {
+		// A bucket that refuses deletions fails the pass after the upload.
+		if s := a.Status(); s.CutMS > 0 && s.LagMS == 0 {
+			a.o.Logger.Warn("the archive has all frames, but its last pass has failed", "error", err)
+			return nil
+		}
+		if errors.Is(err, errNeedsLease) || backoff.Wait(ctx) != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // Flush makes Run begin a pass. It returns when the archive has all frames up to now, or when ctx
 // ends.
 func (a *Archiver) Flush(ctx context.Context) {
