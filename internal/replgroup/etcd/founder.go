@@ -15,6 +15,9 @@ import (
 // startingText is a founder's problem until its first member has started or failed.
 const startingText = "etcd is starting"
 
+// joiningText is the problem of a founder that needs a new member, until all members vote.
+const joiningText = "the founders are joining etcd"
+
 // founder keeps an etcd member running in this node, and answers the requests of all nodes.
 type founder struct {
 	self     memberInfo // without an id

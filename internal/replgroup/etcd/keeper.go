@@ -259,10 +259,12 @@ func (k *keeper) bury(m *member, cause error) error {
 	case outcast:
 		k.log.Warn("the other founders do not know this one at its address, so it joins etcd again", "via", string(via))
 		k.outcast, k.via = true, string(via)
+		k.set(nil, false, joiningText)
 		return nil
 	case errors.Is(cause, errRemoved):
 		// With the old files, founders that a rebuild has removed could elect a leader of their own.
 		k.log.Warn("this founder was removed from etcd, and joins again")
+		k.set(nil, false, joiningText)
 		_, err := k.folder.renew()
 		if err != nil {
 			k.failed = m
@@ -333,7 +335,7 @@ func (f *founder) diagnose(members []memberInfo, hasLeader, serving bool) string
 		return errNoLeader.Error()
 	}
 	if !serving {
-		return "the founders are joining etcd"
+		return joiningText
 	}
 	for _, m := range members {
 		if !slices.Contains(f.founders.addrs, m.Addr) {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/replgroup/health"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
@@ -38,17 +39,30 @@ func followAdvice(t *testing.T, g *group.Group, n *group.Node) {
 	g.WaitInSync()
 }
 
-// oneByOne restarts the nodes with more flags. All nodes must be in sync after each restart.
+// oneByOne restarts the nodes with more flags. After each restart all nodes must be in sync, and
+// the node must vote in etcd. A founder at a new address can be in sync first.
 func oneByOne(g *group.Group, flags func(*group.Node) []string) {
 	for _, n := range g.Nodes {
 		n.Stop()
 		n.Flags = append(n.Flags, flags(n)...)
 		n.Start()
 		write(g, n.Name+strconv.Itoa(len(n.Flags)))
+		g.Wait("the node to join etcd", func() error {
+			s, err := n.Status()
+			if err != nil {
+				return err
+			}
+			for _, p := range s.Details {
+				if p.Code == health.EtcdMember && !strings.Contains(p.Text, "not in this node's cluster-nodes") {
+					return errors.New(p.Text)
+				}
+			}
+			return nil
+		})
 	}
 }
 
-// The steps are those of docs/guides/replica-group.md.
+// The steps are those of docs/reference/replication.md.
 func TestPasswordAndTLSNodeByNode(t *testing.T) {
 	tier.Full(t)
 	t.Parallel()
