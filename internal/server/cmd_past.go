@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/history/source"
 )
@@ -27,15 +28,15 @@ func registerPast(r registry) {
 
 // past returns the past of the store, with its archive.
 func (srv *Server) past() *past.Past {
-	archive := func(ctx context.Context, seed uint64) (src history.Source, done func(), err error) {
+	open := func(ctx context.Context, seed uint64) (src history.Source, done func(), err error) {
 		cfg, group := srv.config(), ""
 		if cfg.ClusterEnabled && cfg.InGroup() {
 			group = cfg.ClusterGroup
 		}
-		return source.OpenOwn(ctx, cfg.ArchiveURL, group, seed)
+		return source.OpenOwn(ctx, cfg.ArchiveURL, group, archive.Owner{Seed: seed, Lineage: srv.eng.Dir().Lineage(0)})
 	}
 	return &past.Past{
-		Reach:  history.Reach{Engine: srv.eng, Archive: archive},
+		Reach:  history.Reach{Engine: srv.eng, Archive: open},
 		Former: srv.joined().former, Admit: srv.admitRestore, Fits: srv.fits,
 	}
 }

@@ -146,3 +146,25 @@ func TestPastAfterASecondRestore(t *testing.T) {
 	third.want("PAST.AT "+early+" GET k", "early")
 	third.has("PAST.AT "+between+" GET k", "-ERR ", "restored from an earlier history")
 }
+
+// TestPastIgnoresARestoredCopy: a staging server has started from the archive of production, and
+// has become its current history.
+func TestPastIgnoresARestoredCopy(t *testing.T) {
+	url := "file://" + t.TempDir()
+	first := startArchived(t, url, vfs.NewMem())
+	first.all("SET k early")
+	early := moment()
+	first.all("SET k of-production")
+	first.pass()
+	production := startArchived(t, url, restoreFrom(t, url))
+	production.all("INCR n")
+	production.pass()
+
+	staging := startArchived(t, url, restoreFrom(t, url))
+	staging.all("SET k of-staging", "HSET h f v")
+	staging.pass()
+
+	production.want("PAST.RESTORE before:HSET KEY k", "-ERR *")
+	production.want("GET k", "of-production")
+	production.want("PAST.AT "+early+" GET k", "early")
+}

@@ -3,24 +3,43 @@ package archive
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/kevydb/kevy/log"
 )
 
-// OpenOwn does the same as OpenFS, for the store with a hash seed. If the current history is that
-// of another store, it opens the newest history that has the seed. If none has the seed, it opens
-// the current one.
-func OpenOwn(ctx context.Context, s Store, seed uint64) (fsys *FS, dir string, err error) {
+// Owner identifies a running store.
+type Owner struct {
+	Seed    uint64
+	Lineage []log.Lineage // of shard 0
+}
+
+// errOnlyCopies is the error of OpenOwn if the archive has dropped the store's own history.
+var errOnlyCopies = errors.New("archive: it has only restored copies of this store")
+
+// OpenOwn does the same as OpenFS, for a running store. If the current history is that of another
+// store or of a restored copy, it opens the store's newest history. If no history has the store's
+// seed, it opens the current one.
+func OpenOwn(ctx context.Context, s Store, owner Owner) (fsys *FS, dir string, err error) {
 	m, err := readableManifest(ctx, s)
 	if err != nil {
 		return nil, "", err
 	}
-	own := m.best(func(h *history) bool { return h.HashSeed == seed })
+	own := m.best(func(h *history) bool { return h.HashSeed == owner.Seed && !h.restoredBeside(owner) })
 	if own == nil {
-		own = m.current()
+		if own = m.current(); own.HashSeed == owner.Seed {
+			return nil, "", errOnlyCopies
+		}
 	}
 	return m.open(ctx, s, own)
+}
+
+// restoredBeside reports whether h began with a later restore than the store did, as a staging
+// server does that starts from the archive of production. The store never had the writes of h.
+func (h *history) restoredBeside(owner Owner) bool {
+	beyond := h.generationsBeyond(&history{Shards: []shardPart{{Lineage: owner.Lineage}}})
+	return slices.ContainsFunc(beyond, func(l log.Lineage) bool { return l.Cause == log.CauseRestore })
 }
 
 // best returns the current history if it is suitable, or else the newest suitable one, or nil.

@@ -27,7 +27,7 @@ func Open(ctx context.Context, place string) (src history.Source, done func(), e
 
 // OpenOwn opens the archive of a running store, as history.Reach needs it. url is the store's
 // setting, which may be "". group is the name of its group in a cluster, or "".
-func OpenOwn(ctx context.Context, url, group string, seed uint64) (src history.Source, done func(), err error) {
+func OpenOwn(ctx context.Context, url, group string, owner archive.Owner) (src history.Source, done func(), err error) {
 	var store archive.Store
 	switch {
 	case url == "":
@@ -40,7 +40,7 @@ func OpenOwn(ctx context.Context, url, group string, seed uint64) (src history.S
 	if err != nil {
 		return src, nil, err
 	}
-	return sourceOf(archive.OpenOwn(ctx, store, seed))
+	return sourceOf(archive.OpenOwn(ctx, store, owner))
 }
 
 // sourceOf turns the results of opening an archive into those of Open.
