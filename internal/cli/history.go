@@ -97,6 +97,7 @@ func (h *historyTool) run() int {
 		return h.fail(err)
 	}
 	defer c.Close()
+	h.warnIfNotRecording(c)
 	if h.flags.NArg() == 1 {
 		changes, err := h.changesOf(c, h.flags.Arg(0))
 		if err != nil {
@@ -256,4 +257,23 @@ func primaryOf(c *client.Conn) (addr, redisURL string) {
 		return addr, "rediss://" + addr
 	}
 	return addr, "redis://" + addr
+}
+
+// warnIfNotRecording warns if the server is a replica whose link is down. Its answer would
+// otherwise say that nothing has changed, even after a FLUSHALL on the primary.
+func (t *tool) warnIfNotRecording(c *client.Conn) {
+	reply, err := c.Do(replyLimit, "INFO", "replication")
+	info := client.ParseInfo(reply)
+	if err != nil || info["master_link_status"] != "down" {
+		return
+	}
+	state := "has not come up"
+	if seconds, err := strconv.Atoi(info["master_link_down_since_seconds"]); err == nil && seconds >= 0 {
+		state = fmt.Sprintf("has been down for %s", time.Duration(seconds)*time.Second)
+	}
+	if cause := info["repl_error"]; cause != "" {
+		state += fmt.Sprintf(" (%q)", cause)
+	}
+	fmt.Fprintf(t.stderr, "%s: warning: the server is not recording, and may lack changes: its link to %s %s\n",
+		t.name, net.JoinHostPort(info["master_host"], info["master_port"]), state)
 }

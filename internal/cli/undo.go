@@ -86,6 +86,7 @@ func defineUndo(t *tool) (check func() error, run func() int) {
 			t.flags.StringArray(s.flag, nil, s.help+"; can be repeated")
 		}
 	}
+	t.flags.Bool("hex-keys", false, "--prefix, --only-key and --except-prefix are hexadecimal, for binary keys")
 	t.alias("before", "command") // as kevy restore spells it
 	q := &u.request
 	t.flags.StringVar(&q.onConflict, "on-conflict", keepConflicts, "`choice` for conflicts: keep, merge or overwrite")
@@ -150,6 +151,9 @@ func (u *undoTool) readSelectors() error {
 			q.set(s, nil)
 		}
 	}
+	if u.value("hex-keys") == "true" {
+		return q.decodeHexKeys()
+	}
 	return nil
 }
 
@@ -177,6 +181,7 @@ func (u *undoTool) run() int {
 		return u.fail(err)
 	}
 	defer c.Close()
+	u.warnIfNotRecording(c)
 	if u.request.isEmpty() {
 		if err := u.pick(c); err != nil {
 			return u.fail(err)

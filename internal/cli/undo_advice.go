@@ -109,13 +109,18 @@ func (t *tool) undoLine(server client.Endpoint, words ...string) string {
 
 var plainWord = regexp.MustCompile(`^[\w@%+:,./-]+$`)
 
+// isBinary reports whether a text has bytes that a terminal would not show.
+func isBinary(text string) bool {
+	return !utf8.ValidString(text) || strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) })
+}
+
 // shellWord quotes a text for a shell. Characters that a terminal would not show are escaped within
 // $'...', as bash and zsh read it.
 func shellWord(text string) string {
 	if plainWord.MatchString(text) {
 		return text
 	}
-	if utf8.ValidString(text) && !strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }) {
+	if !isBinary(text) {
 		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 	}
 	quoted := []byte("$'")

@@ -141,3 +141,34 @@ func TestSessionsAreNoCollisions(t *testing.T) {
 	u.send("SET sess:1 old EX 1000", "SET job:1 old", "FLUSHALL", "SET sess:1 new EX 1000", "SET job:1 new")
 	u.undo("", exitOK, "--command FLUSHALL --on-conflict merge --dry-run --json", `"collisions":1,`)
 }
+
+// Spring's keys have a NUL, at which a shell would cut the prefix.
+func TestAdviceWithBinaryKeys(t *testing.T) {
+	const spring = "\xac\xed\x00\x05"
+	u := startUndoTest(t)
+	u.send("SET "+spring+"user:1 5", "SET "+spring+"order:1 5", "FLUSHALL", "INCR "+spring+"user:1")
+	flags := fmt.Sprintf("--command FLUSHALL --yes --hex-keys --prefix %x", spring+"user:")
+	followAdvice(t, u.undo("", exitOK, flags, "To merge"))
+	u.expect("GET "+spring+"user:1", "6", "EXISTS "+spring+"order:1", "0")
+
+	u.undo("", exitUsage, "--command FLUSHALL --hex-keys --prefix user:", `--hex-keys: "user:"`)
+}
+
+func TestHistoryOfAReplicaWithoutLink(t *testing.T) {
+	primary, u := proc.StartIn(t, t.TempDir()), startUndoTest(t)
+	link := func(want string) {
+		wait.For(t, "the link to be "+want, func() bool { return wire.InfoField(t, u.conn, "master_link_status") == want })
+	}
+	u.send(fmt.Sprint("REPLICAOF 127.0.0.1 ", primary.Port))
+	link("up")
+	if out := u.history(""); strings.Contains(out, "not recording") {
+		t.Error(out)
+	}
+
+	if err := primary.Stop(); err != nil {
+		t.Fatal(err)
+	}
+	link("down")
+	u.history("", "not recording", primary.Addr+" has been down for")
+	u.history("k", "not recording")
+}

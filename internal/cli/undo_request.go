@@ -73,6 +73,9 @@ func (q undoRequest) isEmpty() bool { return len(q.options)+len(q.lists) == 0 }
 
 // flags returns the request as flags of kevy undo. more comes before --on-conflict.
 func (q undoRequest) flags(more ...string) (words []string) {
+	if q.hasBinaryKeys() {
+		q, words = q.withHexKeys(), []string{"--hex-keys"}
+	}
 	for _, s := range undoSelectors {
 		if value, given := q.options[s.option]; given {
 			words = append(words, "--"+s.flag, value)

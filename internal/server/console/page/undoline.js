@@ -8,15 +8,23 @@ import { command, info } from './status.js';
 
 const otherNames = { ADDR: 'client-addr', KEY: 'only-key', EXCEPT: 'except-prefix', ONCONFLICT: 'on-conflict' };
 const withoutValue = ['EXACT', 'UNNAMED', 'PARTIAL'];
+const withKey = ['PREFIX', 'KEY', 'EXCEPT'];
+
+const hex = (bytes) => [...bytes].map((c) => c.charCodeAt(0).toString(16).padStart(2, '0')).join('');
 
 // writeToRedis returns the command for some options of PAST.UNDO, or false if the server follows no Redis.
 export function writeToRedis(options) {
   if (!followsRedis()) return false;
   const words = ['kevy', 'undo', '--addr', address('127.0.0.1', info.get('tcp_port'))];
   if (loggedIn && loggedIn !== 'default') words.push('--login-user', loggedIn);
+
+  // A shell ends an argument at a NUL, which would make a prefix select more keys.
+  const hexKeys = options.some((word) => String(word).includes('\0'));
+  if (hexKeys) words.push('--hex-keys');
   for (const rest = [...options]; rest.length;) {
     const option = rest.shift();
     const value = withoutValue.includes(option) ? [] : [rest.shift()];
+    if (hexKeys && withKey.includes(option)) value[0] = hex(value[0]);
     if (option !== 'COUNT') words.push(`--${otherNames[option] ?? option.toLowerCase()}`, ...value);
   }
   const scheme = info.get('repl_tls') === '1' ? 'rediss' : 'redis';
