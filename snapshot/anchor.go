@@ -1,7 +1,9 @@
 package snapshot
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 
 	"github.com/kevydb/kevy/internal/vfs"
@@ -43,7 +45,7 @@ func (s *Set) CheckAnchor(fsys vfs.FS, dir *log.Dir) error {
 	if s.ID == inUse {
 		return nil
 	}
-	a, err := vfs.ReadRecord[anchor](fsys, path.Join(Dir(dir.Path(), s.ID), anchorFile))
+	a, err := vfs.ReadRecord[anchor](fsys, s.anchorPath(dir))
 	anchored := err == nil && a.Version == anchorVersion && len(a.Sums) == len(s.Shards)
 
 	for i, c := range s.Cursors() {
@@ -63,6 +65,18 @@ func (s *Set) CheckAnchor(fsys vfs.FS, dir *log.Dir) error {
 	}
 	return nil
 }
+
+// VerifyAnchor reads the set's file ANCHOR, and returns an error if that file is damaged. The sets
+// of older versions and of archives have none, which is no error. It is for kevy's own packages.
+func (s *Set) VerifyAnchor(fsys vfs.FS, dir *log.Dir) error {
+	_, err := vfs.ReadRecord[anchor](fsys, s.anchorPath(dir))
+	if err == nil || errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return fmt.Errorf("%s is damaged; it has no keys, and can be deleted: %w", s.anchorPath(dir), err)
+}
+
+func (s *Set) anchorPath(dir *log.Dir) string { return path.Join(Dir(dir.Path(), s.ID), anchorFile) }
 
 // sumBefore returns the checksum of the frame before c, or 0 if there is none to read.
 func sumBefore(l *log.Log, c log.Cursor) uint32 {

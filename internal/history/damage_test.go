@@ -292,7 +292,7 @@ func TestFiles(t *testing.T) {
 		if err := f.Remove(name); err != nil {
 			t.Fatal(err)
 		}
-		w.check("missing "+name, f, true, base)
+		w.check("missing "+name, f, path.Base(name) != "ANCHOR", base) // older versions write none
 		w.check("unreadable "+name, denied{p.fs, name}, true, base)
 		b := read(t, p.fs, name)
 		f = p.fs.KillClone()

@@ -236,6 +236,9 @@ func (h *History) verifySets(v *Verified, m *Meter) {
 		if set == nil {
 			continue
 		}
+		if err := set.VerifyAnchor(h.fs, h.dir); err != nil {
+			v.found(-1, err)
+		}
 		m.Begin("loading snapshot set "+set.ID, set.Keys())
 		shards, err := h.loadSet(set, m)
 		if err == nil {
