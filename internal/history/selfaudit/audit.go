@@ -189,7 +189,7 @@ func (a *Auditor) step(ctx context.Context, set *snapshotRef) error {
 
 // choose returns the comparison for the next step, or nil. all has the nearest base first.
 func (l *lap) choose(all []*history.Comparison) *history.Comparison {
-	const cheap = 100 * time.Millisecond
+	const cheap = 300 * time.Millisecond
 	if len(all) == 0 {
 		return nil
 	}

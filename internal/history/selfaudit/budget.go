@@ -9,7 +9,7 @@ import (
 
 const (
 	// The audit may take one part in so many of the server's CPU time, or of the time that passes.
-	busyShare = 50
+	busyShare = 100
 	idleShare = 500
 	// mostSaved is how much the budget saves beyond the next step. So a quiet week does not pay for
 	// minutes of work without a pause.
@@ -80,6 +80,6 @@ func estimate(c *history.Comparison, shard int) time.Duration {
 
 // logCost is the part of estimate that reads the log.
 func logCost(c *history.Comparison, shard int) time.Duration {
-	const perFrame = 300 * time.Nanosecond
+	const perFrame = time.Microsecond
 	return time.Duration(c.Plan.Shards[shard].Frames) * perFrame
 }
