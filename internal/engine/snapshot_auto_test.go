@@ -1,8 +1,10 @@
 package engine_test
 
 import (
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"strings"
 	"sync"
 	"testing"
@@ -121,7 +123,7 @@ func TestSnapshotByGrowth(t *testing.T) {
 func TestHistoryPostponesSnapshots(t *testing.T) {
 	for name, c := range map[string]struct {
 		policy        engine.SnapshotPolicy
-		earlier, laps int // times that all keys are written before the first set, and until the next
+		earlier, laps int // times that 20 KiB are written before the first set, and until the next
 	}{
 		"history":       {engine.SnapshotPolicy{GrowthIsDefault: true, History: time.Hour}, 1, 3},
 		"chosen growth": {engine.SnapshotPolicy{History: time.Hour}, 1, 1},
@@ -130,9 +132,19 @@ func TestHistoryPostponesSnapshots(t *testing.T) {
 		"full history":  {engine.SnapshotPolicy{GrowthIsDefault: true, History: time.Hour, HistoryBytes: 400 << 10}, 30, 1},
 	} {
 		s := gate.Open(t, crashfs.New(), 2, &gate.Clock{MS: 1_800_000_000_000})
-		for range c.earlier {
-			overwrite(s, 20)
+
+		// Removal and compression in the background must not make room in a full history.
+		if err := s.E.Dir().SetPin("test", s.Cursors()); err != nil {
+			t.Fatal(err)
 		}
+		noise, rng := make([]byte, 20<<10), rand.NewChaCha8([32]byte{})
+		for range c.earlier - 1 {
+			_, _ = rng.Read(noise) // it never fails
+			s.Do("SET noise " + hex.EncodeToString(noise))
+		}
+		s.Do("DEL noise")
+		overwrite(s, 20)
+
 		if err := s.E.SaveAtNewSegments(); err != nil { // so that no step of the history is due
 			t.Fatal(err)
 		}
