@@ -67,7 +67,7 @@ func (s *Set) CheckAnchor(fsys vfs.FS, dir *log.Dir) error {
 }
 
 // VerifyAnchor reads the set's file ANCHOR, and returns an error if that file is damaged. The sets
-// of older versions and of archives have none, which is no error. It is for kevy's own packages.
+// of older versions and of archives lack the file, and pass. It is for kevy's own packages.
 func (s *Set) VerifyAnchor(fsys vfs.FS, dir *log.Dir) error {
 	_, err := vfs.ReadRecord[anchor](fsys, s.anchorPath(dir))
 	if err == nil || errors.Is(err, fs.ErrNotExist) {

@@ -34,7 +34,7 @@ func (e *Engine) MaxAge() time.Duration {
 	return e.ager.limit(time.Duration(e.ager.inherited.Load()))
 }
 
-// limit returns the store's own limit, or another one if that is shorter. 0 is no limit.
+// limit returns the shorter of the store's history-max-age and other. 0 means unlimited.
 func (a *ager) limit(other time.Duration) time.Duration {
 	own := a.e.checkpoint.with(nil).MaxAge
 	return min(cmp.Or(own, other), cmp.Or(other, own))

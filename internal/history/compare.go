@@ -95,7 +95,7 @@ func (c *Comparison) all(m *Meter) (all Compared, err error) {
 
 // Range compares the keys of a shard from a key on, in all databases. The first range also has the
 // libraries of functions. The range ends where its keys would take more than about memory bytes on
-// each of the two sides. A single key of that size is left out. With memory 0 there is no limit.
+// either side. A key larger than memory is skipped. A memory of 0 means unlimited.
 func (c *Comparison) Range(shard int, from []byte, memory int64) (r Compared, err error) {
 	folded, stored := engine.NewKeyspaces(c.h.Seed()), engine.NewKeyspaces(c.h.Seed())
 	keys := &keyRange{from: from, sides: []*engine.Keyspaces{folded, stored}}

@@ -17,7 +17,7 @@ var errKeyTooLarge = errors.New("the key is too large to be compared")
 // keyRange is the keys from a key up to another one, which is excluded. It is the same in all
 // databases, because SWAPDB moves keys between them.
 type keyRange struct {
-	from, to []byte // to is nil while there is no upper end
+	from, to []byte // a nil to means unbounded
 	sides    []*engine.Keyspaces
 }
 

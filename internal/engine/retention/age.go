@@ -9,7 +9,7 @@ import (
 	"github.com/kevydb/kevy/internal/vfs/removal"
 )
 
-// Age is history-max-age as it is in force. The zero value is no limit.
+// Age is the effective history-max-age. The zero value means unlimited.
 type Age struct {
 	Limit removal.AgeLimit `json:"max_age_ns,omitempty"`
 	// GraceMS is the unix ms until which a new limit removes no newer state. The files from before

@@ -54,7 +54,7 @@ type Auditor struct {
 	memory func(*history.Comparison) int64
 	lap    lap
 
-	finding  *finding // nil: there is no difference
+	finding  *finding // nil unless the audit has found a difference
 	recorded bool     // the finding has its file
 }
 

@@ -186,7 +186,7 @@ func (r *run) begin(name string, total int64) { r.phase.Store(&phase{name: name,
 // advance counts frames or keys of the present phase.
 func (r *run) advance(n int64) { r.phase.Load().done.Add(n) }
 
-// prepareAndExplain is prepare, and says in the result who has written.
+// prepareAndExplain calls prepare, and adds the writers to the result.
 func (r *run) prepareAndExplain() error {
 	err := r.prepare()
 	r.writers.explain(&r.req, &r.result)

@@ -347,8 +347,8 @@ func ForTest(t testing.TB, flags ...string) *Server {
 	return s
 }
 
-// KillAndCheck kills the server. It fails the test if the server's log tells of a panic, of keys
-// that disagree with the change log or, with TESTKIT_RACE, of a data race. At the end of the test
+// KillAndCheck kills the server. It fails the test if the server's log reports a panic, keys
+// that disagree with the change log or, with TESTKIT_RACE, a data race. At the end of the test
 // it compares the directory's snapshots with its change log, as kevy verify --deep does.
 func (s *Server) KillAndCheck(t testing.TB) {
 	t.Helper()

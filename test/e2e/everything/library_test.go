@@ -55,7 +55,7 @@ func TestLibrary(t *testing.T) {
 	})
 }
 
-// do runs a command. An error reply is no failure: the contents show whether Redis gave one too.
+// do runs a command and ignores an error reply. The test compares the keys with Redis later.
 func do(on kevy.Commands, c command) error {
 	args := make([]any, len(c))
 	for i, word := range c {
