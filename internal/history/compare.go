@@ -82,7 +82,7 @@ func (c *Comparison) all(m *Meter) (all Compared, err error) {
 	c.meter.Begin("comparing snapshot set "+c.Set.ID, c.Plan.SetKeys+c.Plan.Frames+c.Set.Keys())
 	shards := make([]Compared, c.h.Shards())
 	err = c.h.parallel(func(i int) (err error) {
-		shards[i], err = c.Range(i, nil, 0)
+		shards[i], err = c.Range(i, nil, Room{})
 		return err
 	})
 	for _, r := range shards {
@@ -94,17 +94,16 @@ func (c *Comparison) all(m *Meter) (all Compared, err error) {
 }
 
 // Range compares the keys of a shard from a key on, in all databases. The first range also has the
-// libraries of functions. The range ends where its keys would take more than about memory bytes on
-// either side. A key larger than memory is skipped. A memory of 0 means unlimited.
-func (c *Comparison) Range(shard int, from []byte, memory int64) (r Compared, err error) {
+// libraries of functions. The range ends where its keys fill the room on either side.
+func (c *Comparison) Range(shard int, from []byte, room Room) (r Compared, err error) {
 	folded, stored := engine.NewKeyspaces(c.h.Seed()), engine.NewKeyspaces(c.h.Seed())
 	keys := &keyRange{from: from, sides: []*engine.Keyspaces{folded, stored}}
 	defer release(keys.sides)
 
 	// The same keys can take a little more memory when they are built in another order.
-	r.Misfits, err = c.build(folded, keys, memory, c.Plan.base.set, shard, &c.Plan.Shards[shard])
+	r.Misfits, err = c.build(folded, keys, room, c.Plan.base.set, shard, &c.Plan.Shards[shard])
 	if err == nil {
-		_, err = c.build(stored, keys, memory+memory/4, c.Set, shard, &ShardPlan{})
+		_, err = c.build(stored, keys, Room{room.Range * 5 / 4, room.Key * 5 / 4}, c.Set, shard, &ShardPlan{})
 	}
 	r.Next = keys.to
 	if errors.Is(err, errKeyTooLarge) {
@@ -128,7 +127,7 @@ func (c *Comparison) Range(shard int, from []byte, memory int64) (r Compared, er
 
 // build folds one side: the range's keys of a set, which may be nil, and then some frames.
 func (c *Comparison) build(
-	ks *engine.Keyspaces, keys *keyRange, memory int64, set *snapshot.Set, shard int, frames *ShardPlan,
+	ks *engine.Keyspaces, keys *keyRange, room Room, set *snapshot.Set, shard int, frames *ShardPlan,
 ) (misfits int, err error) {
 	f := folder{h: c.h, ks: ks, only: keys.restrict, t: tick{m: c.meter}}
 	defer f.t.end()
@@ -137,14 +136,14 @@ func (c *Comparison) build(
 		if restarted {
 			misfits++
 		}
-		if err != nil || memory == 0 {
+		if err != nil || room.Range == 0 {
 			return err
 		}
-		return errors.Join(keys.fit(ks, memory), c.h.stopped(f.t.n))
+		return errors.Join(keys.fit(ks, room), c.h.stopped(f.t.n))
 	}
 
 	// A bulk load is quicker, but has no order by which the range could shrink.
-	if memory == 0 {
+	if room.Range == 0 {
 		ks.BeginBulk()
 		defer ks.EndBulk()
 	}

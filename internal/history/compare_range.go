@@ -14,6 +14,13 @@ import (
 // errKeyTooLarge says that a range has only one key, and still takes too much memory.
 var errKeyTooLarge = errors.New("the key is too large to be compared")
 
+// Room is about how many bytes of memory each side of a comparison may take. The zero value means
+// unlimited.
+type Room struct {
+	Range int64 // for a range of several keys
+	Key   int64 // for a key that is alone in its range; a larger key is skipped
+}
+
 // keyRange is the keys from a key up to another one, which is excluded. It is the same in all
 // databases, because SWAPDB moves keys between them.
 type keyRange struct {
@@ -36,9 +43,17 @@ func (r *keyRange) restrict(e *effect.Effect) bool {
 	return e.Restrict(r.has)
 }
 
-// fit lowers the end of the range until its keys in ks take at most memory bytes.
-func (r *keyRange) fit(ks *engine.Keyspaces, memory int64) error {
-	if usedBytes(ks) <= memory {
+// limit returns the bytes that the range may take.
+func (r *keyRange) limit(room Room) int64 {
+	if rest, ok := bytes.CutPrefix(r.to, r.from); ok && string(rest) == "\x00" {
+		return room.Key
+	}
+	return room.Range
+}
+
+// fit lowers the end of the range until its keys in ks fit the room.
+func (r *keyRange) fit(ks *engine.Keyspaces, room Room) error {
+	if usedBytes(ks) <= r.limit(room) {
 		return nil
 	}
 
@@ -47,8 +62,8 @@ func (r *keyRange) fit(ks *engine.Keyspaces, memory int64) error {
 	for _, one := range ks.All() {
 		one.Housekeep(math.MaxInt)
 	}
-	for usedBytes(ks) > memory {
-		marks := marksOf(ks, max(1, memory/256))
+	for usedBytes(ks) > r.limit(room) {
+		marks := marksOf(ks, max(1, room.Range/256))
 		if err := r.endAt(marks[len(marks)*3/4]); err != nil {
 			return err
 		}

@@ -51,7 +51,7 @@ type Auditor struct {
 	status atomic.Pointer[Status]
 
 	budget budget
-	memory func(*history.Comparison) int64
+	memory func(*history.Comparison) history.Room
 	lap    lap
 
 	finding  *finding // nil unless the audit has found a difference

@@ -45,7 +45,7 @@ func open(t *testing.T, dir string, keep time.Duration) *store {
 	s := &store{Store: gate.Over(t, e, vfs.OS(), clock), dir: dir}
 	s.Auditor = New(e, slog.New(slog.NewTextHandler(&s.logged, nil)))
 	s.budget = budget{read: func() clocks { return s.clocks }}
-	s.memory = func(*history.Comparison) int64 { return 16 << 10 }
+	s.memory = func(*history.Comparison) history.Room { return history.Room{Range: 16 << 10, Key: 64 << 10} }
 	return s
 }
 
@@ -121,6 +121,7 @@ func TestChangedValueIsFound(t *testing.T) {
 func TestKeyAboveTheMemoryIsNotCovered(t *testing.T) {
 	s := filled(t)
 	s.Do("SET key:200 " + strings.Repeat("v", 100<<10))
+	s.Do("SET key:300 " + strings.Repeat("v", 40<<10)) // fits a range of its own
 	s.save()
 	keys := float64(s.E.SaveStatus().LastKeys)
 	if got := s.after(time.Hour); got.State != OK || got.Share != (keys-1)/keys {
@@ -163,11 +164,11 @@ func TestBusyStoreIsSampled(t *testing.T) {
 	const stepCost, serverCost = 10 * time.Millisecond, 500 * time.Millisecond
 	s := filled(t)
 	steps := 0
-	s.memory = func(*history.Comparison) int64 {
+	s.memory = func(*history.Comparison) history.Room {
 		steps++
 		s.clocks.wall += stepCost
 		s.clocks.cpu += stepCost
-		return 64 << 10
+		return history.Room{Range: 64 << 10, Key: 64 << 10}
 	}
 
 	s.flipBit(0, "key:99:1") // nearly the last key

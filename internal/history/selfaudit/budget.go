@@ -15,9 +15,11 @@ const (
 	// minutes of work without a pause.
 	mostSaved = time.Second
 
-	// Each side of a step may take leastMemory, or one part in memoryShare of the snapshot's data.
+	// Each side of a step may take leastRange, or one part in memoryShare of the snapshot's data.
 	// Each step reads its shard's log again, so the number of steps must not grow with the data.
-	leastMemory = 16 << 20
+	// A single key may take leastKey, so that the audit also covers a small store's largest key.
+	leastRange  = 512 << 10
+	leastKey    = 16 << 20
 	memoryShare = 32
 )
 
@@ -63,19 +65,19 @@ func (b *budget) pay() {
 func (b *budget) allows() bool { return b.credit >= b.needed }
 
 // memoryOf returns the memory for each side of a step.
-func memoryOf(c *history.Comparison) int64 {
+func memoryOf(c *history.Comparison) history.Room {
 	var data int64
 	for _, s := range c.Set.Shards {
 		data += s.FrameBytes
 	}
-	return max(leastMemory, data/memoryShare)
+	return history.Room{Range: max(leastRange, data/memoryShare), Key: max(leastKey, data/memoryShare)}
 }
 
 // estimate returns about how much CPU time a step takes. A wrong estimate moves a step in time, and
 // does not change the audit's share.
 func estimate(c *history.Comparison, shard int) time.Duration {
 	const perSetByte = 8 * time.Nanosecond
-	return logCost(c, shard) + time.Duration(min(c.Set.Shards[shard].FrameBytes, 2*memoryOf(c)))*perSetByte
+	return logCost(c, shard) + time.Duration(min(c.Set.Shards[shard].FrameBytes, 2*memoryOf(c).Range))*perSetByte
 }
 
 // logCost is the part of estimate that reads the log.
