@@ -89,7 +89,7 @@
 //	FORGOTTEN                    the point of the last PAST.FORGET (internal/engine/forget_record.go)
 //	RETENTION                    how much history stays (internal/engine/keep_retention.go)
 //	FOLLOWED                     the Redis that it followed (internal/server/role/followed.go)
-//	former/<time>/               history that was set aside (internal/engine/former)
+//	former/<time>/               history that was set aside (internal/engine/aside)
 //
 // The manifest is replaced atomically: write a temporary file, sync it, rename it, sync the
 // directory. It names only the newest generations of each shard. The oldest one there also says how

@@ -122,8 +122,8 @@ type Store interface{ MirrorSource() feed.Source }
 // cursors of Tails and Status. The offsets of changes are those of their groups' shards.
 //
 // The positions of a single server stay valid when it becomes the first group. From then on its
-// keys change in batches of shard 0. A later copy also resets the former shards, in batches without
-// a position.
+// keys change in batches of shard 0. A later copy also resets the previous shards, in batches
+// without a position.
 //
 // # At least once
 //

@@ -90,7 +90,7 @@ func (g *groupNode) readOwnRecord(
 		return nil, fmt.Errorf("etcd does not answer: %w", err)
 	}
 	r, err := replgroup.DecodeRecord(stored.Value)
-	if err != nil || (r.ID != term.Group || r.Epoch < term.Epoch) && !slices.Contains(r.Former, term.Group) {
+	if err != nil || ((r.ID != term.Group || r.Epoch < term.Epoch) && !slices.Contains(r.OldIDs, term.Group)) {
 		return nil, errors.New("etcd has no record that continues this node's history")
 	}
 	return r, nil

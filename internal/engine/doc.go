@@ -3,7 +3,7 @@
 //
 // The packages in this folder:
 //
-//	former     the former directories: history that the log itself can't keep
+//	aside      the aside directories: history that the log itself can't keep
 //	retention  decides which snapshot sets and how much log stay
 //	summary    says what a segment has, so that questions can skip it
 //
@@ -244,7 +244,7 @@
 //
 //  1. Find the horizon: the oldest sound set whose segments begin at or after the point. If there
 //     is none, end the newest segments and take a snapshot.
-//  2. Remove the sets before the horizon, the former directories with older states, and the
+//  2. Remove the sets before the horizon, the aside directories with older states, and the
 //     quarantine.
 //  3. Wait until connected replicas have passed the horizon, for at most a minute.
 //  4. Drop the segments before the horizon, except those that an archive still needs.
@@ -259,7 +259,7 @@
 //
 //   - The directory stores its Retention. Only the store's owner changes it, and only by a choice.
 //   - A full copy or a rewind replaces the log, and a log holds only some hundred generations. What
-//     would be lost is first linked into a former directory (keep_former.go).
+//     would be lost is first linked into an aside directory (keep_aside.go).
 //   - MaxAge goes by the times of frames, in each place alone (keep_age.go). A shared point, as
 //     for Forget, would cost a replica its newer history, because its segments end elsewhere.
 //
@@ -375,7 +375,7 @@
 //	large_                groups that are prepared without locks
 //	keys_                 waiting for keys, expiry, eviction, notifications
 //	snapshot_             frozen views; writing, loading and removing snapshot sets
-//	keep_                 facts and settings of retention; former directories; the limit on age
+//	keep_                 facts and settings of retention; aside directories; the limit on age
 //	readonly              opening a directory without changing it
 //	forget_               removing all history before a point
 //	space_                what happens when the disk becomes full

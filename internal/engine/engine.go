@@ -115,7 +115,7 @@ type Engine struct {
 	checkpoint checkpointer
 	forgetter  forgetter
 	retention  storedRetention
-	formers    formers
+	asideDirs  asideDirs
 	ager       ager
 	memorySets *memorySets // nil unless the store lives in memory
 
@@ -279,7 +279,7 @@ func (e *Engine) start(rep *Report) error {
 	}
 
 	e.retention.e = e
-	e.formers.e, e.ager.e = e, e
+	e.asideDirs.e, e.ager.e = e, e
 	if err := e.retention.load(rep.Log.Created); err != nil {
 		return err
 	}

@@ -143,7 +143,7 @@ func (f *forgetter) removeBefore(before []log.Cursor) (h Horizon, done bool, err
 	if err := c.forgetSets(h.Cursors); err != nil {
 		return h, false, err
 	}
-	if err := e.formers.forget(&f.status.Load().forgetRecord, h.TimeMS); err != nil {
+	if err := e.asideDirs.forget(&f.status.Load().forgetRecord, h.TimeMS); err != nil {
 		return h, false, err
 	}
 	if err := e.Dir().EmptyQuarantine(); err != nil || f.awaitsReplicas(h.Cursors) {

@@ -8,14 +8,14 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kevydb/kevy/internal/engine/former"
+	"github.com/kevydb/kevy/internal/engine/aside"
 	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
 
-// ager removes history because of its age: what history-max-age forbids, and former directories
+// ager removes history because of its age: what history-max-age forbids, and aside directories
 // whose time is over. removal.AgeLimit has the schedule.
 type ager struct {
 	e         *Engine
@@ -26,7 +26,7 @@ type ager struct {
 	nextMS  atomic.Int64     // unix ms of the next pass
 	working sync.Mutex       // held during a pass; guards the rest
 	checked string           // see horizonSet
-	oldest  map[string]int64 // as oldestMS, by the path of a former directory
+	oldest  map[string]int64 // as oldestMS, by the path of an aside directory
 }
 
 // MaxAge returns the upper limit for the age of history, or 0. A replica also obeys its primary's.
@@ -92,7 +92,7 @@ func (a *ager) look() {
 	policy, limit := e.checkpoint.with(nil), time.Duration(e.Age().Limit)
 	shortest := min(cmp.Or(limit, time.Hour), cmp.Or(policy.window(), time.Hour), time.Hour)
 	a.nextMS.Store(now + shortest.Milliseconds()/64)
-	if limit == 0 && len(e.Formers()) == 0 {
+	if limit == 0 && len(e.AsideDirs()) == 0 {
 		a.err.Store(nil)
 		a.working.Unlock()
 		return
@@ -112,13 +112,13 @@ func (a *ager) look() {
 // close waits for the running pass, and allows no other. REQUIRES: the checkpointer is closed.
 func (a *ager) close() { a.working.Lock() }
 
-// pass removes what is too old now. keep is how long former directories stay.
+// pass removes what is too old now. keep is how long aside directories stay.
 func (a *ager) pass(keep time.Duration, limit removal.AgeLimit) error {
 	e, now := a.e, a.e.now()
 	e.retention.save() // a restart must find the time of grace
 	err := errors.Join(
-		e.formers.removeIf(removal.Retention, func(f *former.Dir) bool { return now-f.AtMS >= keep.Milliseconds() }),
-		e.formers.change(a.ageFormers),
+		e.asideDirs.removeIf(removal.Retention, func(f *aside.Dir) bool { return now-f.AtMS >= keep.Milliseconds() }),
+		e.asideDirs.change(a.ageAsideDirs),
 	)
 	if limit == 0 {
 		return err
@@ -131,7 +131,7 @@ func (a *ager) pass(keep time.Duration, limit removal.AgeLimit) error {
 	}
 	oldest, ownErr := a.ageDirectory()
 	if err = errors.Join(err, ownErr); err == nil {
-		for _, f := range e.Formers() { // a time of grace may have spared some
+		for _, f := range e.AsideDirs() { // a time of grace may have spared some
 			if f.Seed == e.Seed() || a.limit(0) == time.Duration(limit) {
 				oldest = min(oldest, cmp.Or(a.oldest[f.Path], oldest))
 			}
@@ -171,8 +171,8 @@ func (a *ager) ageDirectory() (oldestMS int64, err error) {
 	return a.oldestIn(e.Dir())
 }
 
-// ageFormers shortens or removes the former directories that have something too old.
-func (a *ager) ageFormers(list []former.Dir) (all error) {
+// ageAsideDirs shortens or removes the aside directories that have something too old.
+func (a *ager) ageAsideDirs(list []aside.Dir) (all error) {
 	e, known := a.e, a.oldest
 	a.oldest = make(map[string]int64)
 	for i := range list {
@@ -193,7 +193,7 @@ func (a *ager) ageFormers(list []former.Dir) (all error) {
 		// All of its keys were replaced at ToMS. A directory that can't be shortened goes too.
 		err := errNoHorizon
 		if f.ToMS >= cutoffMS {
-			err = a.shortenFormer(f, cutoffMS)
+			err = a.shortenAsideDir(f, cutoffMS)
 		}
 		if errors.Is(err, errNoHorizon) || errors.Is(err, log.ErrCorrupt) {
 			if e.Age().Spares(f.ToMS, e.now()) {
@@ -207,8 +207,8 @@ func (a *ager) ageFormers(list []former.Dir) (all error) {
 	return all
 }
 
-// shortenFormer is dropBefore for a former directory.
-func (a *ager) shortenFormer(f *former.Dir, cutoffMS int64) (err error) {
+// shortenAsideDir is dropBefore for an aside directory.
+func (a *ager) shortenAsideDir(f *aside.Dir, cutoffMS int64) (err error) {
 	e := a.e
 	dir, _, err := log.Open(log.Options{
 		FS: e.fs, Dir: f.Path, Follower: true, Now: e.now, SegmentBytes: log.HeaderBytes, // reserves little space

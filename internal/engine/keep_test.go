@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/engine/former"
+	"github.com/kevydb/kevy/internal/engine/aside"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
@@ -79,7 +79,7 @@ func copyStranger(t *testing.T, s *gate.Store) error {
 }
 
 // TestSetAsideCrash ends the process or the power before each step of a full copy. The old keys are
-// then in the directory, or in a former directory that opens.
+// then in the directory, or in an aside directory that opens.
 func TestSetAsideCrash(t *testing.T) {
 	base := crashfs.New()
 	ffs := faultfs.New(base)
@@ -108,7 +108,7 @@ func TestSetAsideCrash(t *testing.T) {
 			continue
 		}
 		replaced++
-		if list, err := former.List(c.fs, gate.Dir); err != nil || len(list) != 1 || digest(c.fs, list[0].Path) != want {
+		if list, err := aside.List(c.fs, gate.Dir); err != nil || len(list) != 1 || digest(c.fs, list[0].Path) != want {
 			t.Errorf("before %s: the old keys are lost: %v, %v", c.step, list, err)
 		}
 	}
@@ -117,8 +117,8 @@ func TestSetAsideCrash(t *testing.T) {
 	}
 }
 
-// A former directory outlasts the limit on size, and the erasure that a wrong primary asks for.
-func TestFormerStaysItsTime(t *testing.T) {
+// An aside directory outlasts the limit on size, and the erasure that a wrong primary asks for.
+func TestAsideDirStaysItsTime(t *testing.T) {
 	policy := engine.SnapshotPolicy{History: 2 * time.Hour, HistoryBytes: 1}
 	s := keeping(t, vfs.NewMem(), &gate.Clock{MS: 1_800_000_000_000}, policy, nil)
 	s.Do("MSET a 1 b 2")
@@ -130,24 +130,24 @@ func TestFormerStaysItsTime(t *testing.T) {
 	for _, want := range []int{1, 0} {
 		s.Clock.Advance(hourMS)
 		noError(t, s.E.AgeNow())
-		if got := s.E.Formers(); len(got) != want {
-			t.Fatalf("got %v, want %d former directories", got, want)
+		if got := s.E.AsideDirs(); len(got) != want {
+			t.Fatalf("got %v, want %d aside directories", got, want)
 		}
 	}
 }
 
-// crowdedFS is a disk of 1 GB on which each former directory takes 100 MB.
+// crowdedFS is a disk of 1 GB on which each aside directory takes 100 MB.
 type crowdedFS struct {
 	vfs.FS
 	others atomic.Int64 // MB that other programs take
 }
 
 func (c *crowdedFS) Space(string) (vfs.Space, error) {
-	list, err := former.List(c.FS, gate.Dir)
+	list, err := aside.List(c.FS, gate.Dir)
 	return vfs.Space{Total: 1000 << 20, Free: (1000 - c.others.Load() - 100*int64(len(list))) << 20}, err
 }
 
-func TestFormersOnAFullDisk(t *testing.T) {
+func TestAsideDirsOnAFullDisk(t *testing.T) {
 	fs := &crowdedFS{FS: vfs.NewMem()}
 	s := keeping(t, fs, &gate.Clock{MS: 1_800_000_000_000}, engine.SnapshotPolicy{History: time.Hour}, nil)
 	s.Do("SET own 1")
@@ -160,12 +160,12 @@ func TestFormersOnAFullDisk(t *testing.T) {
 	noError(t, errors.Join(copyStranger(t, s), s.E.Promote()))
 	s.Do("SET later 1")
 	noError(t, copyStranger(t, s))
-	both := s.E.Formers()
+	both := s.E.AsideDirs()
 	fs.others.Store(750)
 	wait.For(t, "one is given up", func() bool {
 		return s.E.SaveStatus().Space.GivenUp[engine.GivenHistory] > 0
 	})
-	if left := s.E.Formers(); len(both) != 2 || len(left) != 1 || left[0].Path != both[0].Path {
+	if left := s.E.AsideDirs(); len(both) != 2 || len(left) != 1 || left[0].Path != both[0].Path {
 		t.Errorf("of %v, %v are left", both, left)
 	}
 }
@@ -194,7 +194,7 @@ func TestMaxAgeSchedule(t *testing.T) {
 			noError(t, s.E.AgeNow())
 			if setAside && hour == lastWrite {
 				noError(t, copyStranger(t, s))
-				dir = s.E.Formers()[0].Path
+				dir = s.E.AsideDirs()[0].Path
 			}
 
 			if old := hour - overdue - 1; old >= 0 && (old < lastWrite || setAside) {
@@ -287,7 +287,7 @@ func TestStoredRetention(t *testing.T) {
 	}
 }
 
-// Each series of flushes gets one former directory, however long the series is.
+// Each series of flushes gets one aside directory, however long the series is.
 func TestSeriesOfFlushes(t *testing.T) {
 	tier.Long(t)
 	fs := vfs.NewMem()
@@ -302,7 +302,7 @@ func TestSeriesOfFlushes(t *testing.T) {
 				noError(t, s.E.Save())
 			}
 		}
-		if list := s.E.Formers(); len(list) != series+1 || !reaches(t, fs, list[series].Path, ms, at) {
+		if list := s.E.AsideDirs(); len(list) != series+1 || !reaches(t, fs, list[series].Path, ms, at) {
 			t.Fatalf("the state before series %d is not in the last of %+v", series, list)
 		}
 	}
@@ -314,12 +314,12 @@ func TestPromotionEndsInheritedMaxAge(t *testing.T) {
 	s.E.FollowMaxAge(time.Minute)
 	noError(t, errors.Join(s.E.Promote(), s.E.BecomeReplica()))
 	if limit := s.E.MaxAge(); limit != 0 {
-		t.Errorf("the former primary's limit of %s is back", limit)
+		t.Errorf("the previous primary's limit of %s is back", limit)
 	}
 }
 
-// The second rewind truncates a segment to which the first former directory has a hard link.
-func TestDeeperRewindKeepsFormers(t *testing.T) {
+// The second rewind truncates a segment to which the first aside directory has a hard link.
+func TestDeeperRewindKeepsAsideDirs(t *testing.T) {
 	clock := &gate.Clock{MS: 1_800_000_000_000}
 	o := engine.Options{
 		Now: clock.Now, Snapshots: &engine.SnapshotPolicy{History: time.Hour},
@@ -344,13 +344,13 @@ func TestDeeperRewindKeepsFormers(t *testing.T) {
 		noError(t, err)
 	}
 
-	o.Log.Dir = e.Formers()[0].Path
+	o.Log.Dir = e.AsideDirs()[0].Path
 	opened, _, err := engine.Open(o)
 	noError(t, err)
 	first := gate.Over(t, opened, vfs.OS(), clock)
 	defer first.Close()
 	if got := first.Digest(); got != want {
-		t.Errorf("the first former directory has %s, want %s", got, want)
+		t.Errorf("the first aside directory has %s, want %s", got, want)
 	}
 }
 

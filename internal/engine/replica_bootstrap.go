@@ -128,7 +128,7 @@ func (b *Bootstrap) Finish(o Origin, fork []log.Cursor) (kept []string, err erro
 		return nil, err
 	}
 
-	kept, err = e.replaceBase(baseOf(&b.set, o, fork), fresh, e.formers.lackedBy(&o, fork != nil))
+	kept, err = e.replaceBase(baseOf(&b.set, o, fork), fresh, e.asideDirs.lackedBy(&o, fork != nil))
 	b.e = nil
 	e.checkpoint.endPrune()
 	return kept, err
@@ -192,7 +192,7 @@ func (e *Engine) Rewind(to []log.Cursor) (kept []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	e.formers.beforeRewind(to)
+	e.asideDirs.beforeRewind(to)
 
 	// This needs the lineage as it is before the rewind.
 	if err := e.fitPrimaryPoint(to); err != nil {

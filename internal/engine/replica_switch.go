@@ -121,7 +121,7 @@ func unblock(done []*Waiter) {
 // directory is set aside. kept are the names of the quarantined files.
 // REQUIRES: the right that beginPrune gives.
 func (e *Engine) replaceBase(base *log.Base, fresh []*Keyspaces, lacked bool) (kept []string, err error) {
-	why, oldSets, err := e.formers.beforeCopy(base.Set, lacked)
+	why, oldSets, err := e.asideDirs.beforeCopy(base.Set, lacked)
 	if err != nil {
 		releaseAll(fresh)
 		return nil, errors.Join(err, e.removeSet(removal.Unfinished, base.Set))

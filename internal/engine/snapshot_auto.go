@@ -112,7 +112,7 @@ const windowPin = "snapshots"
 func (c *checkpointer) setPin(p SnapshotPolicy, w *prunePlan) error {
 	c.reasons.planned.Store(new(w.Reason))
 	if w.Reason == removal.Flushes && c.dropReason() != removal.Disk {
-		if err := c.e.formers.beforeFlushesGo(w); err != nil {
+		if err := c.e.asideDirs.beforeFlushesGo(w); err != nil {
 			return err
 		}
 	}

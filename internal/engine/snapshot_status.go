@@ -115,7 +115,7 @@ func (c *checkpointer) init(e *Engine) {
 	}
 	c.policy = e.retention.adopt(c.policy)
 	e.ager.changed()
-	e.formers.load()
+	e.asideDirs.load()
 
 	if id, _ := e.Dir().Snapshot(); id != "" {
 		if set, err := snapshot.ReadSet(e.fs, e.Dir().Path(), id); err == nil {

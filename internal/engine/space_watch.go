@@ -215,18 +215,18 @@ func (c *checkpointer) spare() int64 {
 	c.mu.Lock()
 	older := c.status.SetBytes - c.status.LastBytes
 	c.mu.Unlock()
-	return c.e.Dir().Spare(windowPin) + max(0, older) + c.e.formers.bytes()
+	return c.e.Dir().Spare(windowPin) + max(0, older) + c.e.asideDirs.bytes()
 }
 
-// giveUp removes old data until the log has its room again. Former directories and kept history go
+// giveUp removes old data until the log has its room again. Aside directories and kept history go
 // first. Old snapshot sets and the feed's window go only when writers would soon have to wait.
 // REQUIRES: beginGiving has returned true.
 func (c *checkpointer) giveUp(f *spaceFacts, p *spacePlan) (freed int64) {
 	defer c.endPrune()
 	defer c.dropFor(removal.Disk)()
 
-	// The next look measures what this has freed: the log may share files with a former directory.
-	if freed = c.e.formers.giveUpNewest(); freed > 0 {
+	// The next look measures what this has freed: the log may share files with an aside directory.
+	if freed = c.e.asideDirs.giveUpNewest(); freed > 0 {
 		c.noteGivenUp(GivenHistory, freed)
 		return freed
 	}

@@ -81,13 +81,13 @@ func (h *History) plan(p Point, without []string, m *Meter) (*Plan, error) {
 		pl, err = h.planFromLog(bases, pl)
 	}
 	if err := outageOr(h.outage, err); err != nil {
-		return nil, h.withFormers(p, h.withWindows(p, err))
+		return nil, h.withAsideDirs(p, h.withWindows(p, err))
 	}
 
 	// The notes name everything that may make this state differ from what the user expects. A
 	// question to a running store leaves the windows out, because they cost a look at every segment.
 	pl.Point, pl.Notes = p.String(), slices.Concat(h.notes, pl.Notes)
-	h.noteFormers(p, pl)
+	h.noteAsideDirs(p, pl)
 	if !h.live {
 		pl.Windows, _ = h.timeWindows()
 	}

@@ -66,7 +66,7 @@ func (h *History) Newest(p Pattern) (before Resolved, after []log.Cursor, err er
 	}
 	if x == nil {
 		err = noPointf(NoMatch+" %s: the log goes back to %s", p, FormatMS(h.oldestMS()))
-		return before, nil, h.withFormers(Point{}, err)
+		return before, nil, h.withAsideDirs(Point{}, err)
 	}
 
 	before = Resolved{TimeMS: x.timeMS, Change: h.describeMatch(&p, x)}

@@ -189,7 +189,7 @@ func TestFailedLogCausesFailover(t *testing.T) {
 	})
 }
 
-func TestSuccessorWithAStuckDiskStepsAside(t *testing.T) {
+func TestSuccessorWithAStuckDiskGivesWay(t *testing.T) {
 	simulate(t, 3, 1, func(w *world) {
 		a, b, c := w.three()
 		w.do(func() { b.slowDisk, c.noRounds = time.Minute, true })
@@ -203,7 +203,7 @@ func TestSuccessorWithAStuckDiskStepsAside(t *testing.T) {
 	})
 }
 
-func TestNodeThatCannotLeadStepsAside(t *testing.T) {
+func TestNodeThatCannotLeadGivesWay(t *testing.T) {
 	simulate(t, 3, 1, func(w *world) {
 		a, b, c := w.three()
 		w.do(func() { b.leadErr, c.noRounds = errors.New("no space left"), true })

@@ -25,8 +25,8 @@ type Record struct {
 	// Serial grows by one with each write. Unlike etcd's revision, it can be compared with that of a
 	// record from before etcd was wiped or restored.
 	Serial uint64 `json:"serial"`
-	// Former has the ids that the group had before it was recovered.
-	Former []string `json:"former_ids"`
+	// OldIDs has the ids that the group had before it was recovered.
+	OldIDs []string `json:"former_ids"`
 
 	// Epoch grows with each change of the primary. It is 0, and Primary is empty, until the first
 	// member has claimed.
@@ -96,12 +96,12 @@ func (r *Record) names(members []Member) string {
 
 // continues reports whether a node that has been part of a term may use the record.
 func (r *Record) continues(t Term) bool {
-	return t == Term{} || t.Group == r.ID && t.Epoch <= r.Epoch || slices.Contains(r.Former, t.Group)
+	return t == Term{} || (t.Group == r.ID && t.Epoch <= r.Epoch) || slices.Contains(r.OldIDs, t.Group)
 }
 
 // newerThan reports whether r was written after the record with the given id and serial.
 func (r *Record) newerThan(id string, serial uint64) bool {
-	return r.ID == id && r.Serial > serial || slices.Contains(r.Former, id)
+	return (r.ID == id && r.Serial > serial) || slices.Contains(r.OldIDs, id)
 }
 
 // next returns a copy of r that may be changed and then written in its place.

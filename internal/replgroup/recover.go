@@ -94,7 +94,7 @@ func (n *Node) planRecovery(ctx context.Context) (*recovery, error) {
 	}
 
 	// The ids that this node knows decide which logs are the group's.
-	r.ids = slices.DeleteFunc(append([]string{r.known.ID, self.Remembered.Group}, r.known.Former...),
+	r.ids = slices.DeleteFunc(append([]string{r.known.ID, self.Remembered.Group}, r.known.OldIDs...),
 		func(id string) bool { return id == "" })
 	if len(r.ids) == 0 {
 		return nil, errors.New("this node has never been part of the group; run recover on a node that has the group's data")
@@ -182,12 +182,12 @@ func (r *recovery) isMember(l *report) bool {
 // record returns the first record of the recovered group. It has a new id, because a silent node
 // may have led any epoch of the old one.
 func (r *recovery) record() *Record {
-	// Only the best log is in sync, so only its node can claim. Former lets the nodes that remember an
+	// Only the best log is in sync, so only its node can claim. OldIDs lets the nodes that remember an
 	// old id accept the record.
 	best := r.logs[0]
 	slices.Sort(r.ids)
 	next := &Record{
-		Version: RecordVersion, ID: rand.Text(), Former: slices.Compact(r.ids), Epoch: 1,
+		Version: RecordVersion, ID: rand.Text(), OldIDs: slices.Compact(r.ids), Epoch: 1,
 		InSync: []Member{best.Member}, Copies: best.Copies, FailoverTime: best.FailoverTime,
 		LongestFailoverTime: max(r.known.FailoverTime, r.known.LongestFailoverTime),
 		Shards:              r.known.Shards, Seed: r.known.Seed,

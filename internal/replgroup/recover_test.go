@@ -117,7 +117,7 @@ func TestRecoverWipedEtcdAfterRestart(t *testing.T) {
 			w.t.Errorf("steps: %q", plan.Steps)
 		}
 		w.settle()
-		if r := w.record(); r.Shards != 4 || r.Seed != 7 || !slices.Equal(r.Former, []string{"group"}) {
+		if r := w.record(); r.Shards != 4 || r.Seed != 7 || !slices.Equal(r.OldIDs, []string{"group"}) {
 			w.t.Errorf("record: %+v", r)
 		}
 	})

@@ -58,8 +58,8 @@ func (n *Node) runHost() {
 			continue
 		}
 
-		// The clients of a former primary must look for the new one. After a handover they leave in good
-		// order.
+		// The clients of a previous primary must look for the new one. After a handover they leave in
+		// good order.
 		if old.leads {
 			var planned bool
 			n.locked(func() { planned = old.role.lead.handedOver })

@@ -131,7 +131,7 @@ func (p *Primary) ReplicasVeto(format int, patience time.Duration) string {
 }
 
 // FormatVeto is ReplicasVeto for a store that writes: see engine.FormatVeto. After a promotion, the
-// former primary and its other replicas get the time patience to connect too.
+// previous primary and its other replicas get the time patience to connect too.
 func (p *Primary) FormatVeto(format int, forced bool, patience time.Duration) string {
 	if forced {
 		return p.old.why(format, true, patience)

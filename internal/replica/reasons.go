@@ -35,9 +35,9 @@
 // REPL.PULL names one that was taken before its frames are collected. So a replica that is in step
 // has all of it when the reply is applied. A newer point is in the next reply, which is sent at
 // once. With one shard, every end of the log is a consistent point. A rewind moves a replica's
-// point back with the log. A full copy leaves it if it is part of the new history. A former primary
-// has no point until it has heard of one: a number of its own, for frames that perhaps nobody else
-// has, would hide the others'.
+// point back with the log. A full copy leaves it if it is part of the new history. A previous
+// primary has no point until it has heard of one: a number of its own, for frames that perhaps
+// nobody else has, would hide the others'.
 //
 // # Redis replicas
 //

@@ -69,7 +69,7 @@ func clusterAssignCommand(s *session, args [][]byte) {
 	case j.mover == nil:
 		s.w.Error("CLUSTERDOWN " + s.srv.whyStarting())
 	default:
-		a := &assign.Assigner{Engine: s.srv.eng, Former: j.former, Topology: j.topology, Mover: j.mover}
+		a := &assign.Assigner{Engine: s.srv.eng, Predecessors: j.predecessors, Topology: j.topology, Mover: j.mover}
 		s.planOrChange(assignLimit, args[1:], a.Plan, a.Assign)
 	}
 }

@@ -52,7 +52,7 @@ func (s *session) misrouted(cmd *command.Command, args [][]byte) bool {
 	}
 
 	// Slots change hands at once, so no client is ever told to ASK. ASKING only lets a question about
-	// the past reach a former owner of the slot.
+	// the past reach a previous owner of the slot.
 	asking := s.gate&gateAsking != 0 && (cmd.Name == "past.at" || cmd.Name == "past.log")
 	s.gate &^= gateAsking
 

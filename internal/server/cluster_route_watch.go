@@ -63,7 +63,7 @@ func (srv *Server) watchRoutes() {
 }
 
 // servingPrimary returns the primary of a node's group, if that is another node and serves. A new
-// primary serves only after it has taken its role, so it sends no client back to the former one.
+// primary serves only after it has taken its role, so it sends no client back to the previous one.
 func servingPrimary(status replgroup.Status) *replgroup.Peer {
 	if !status.Serving || status.Record == nil || status.Record.Primary == status.Self.ID {
 		return nil

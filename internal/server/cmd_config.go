@@ -80,7 +80,7 @@ func configSet(s *session, args [][]byte) {
 		return
 	}
 
-	// If one setting can't be put into force, put all the former values back.
+	// If one setting can't be put into force, put all the previous values back.
 	if err := srv.applyAll(next, changed); err != nil {
 		if err := srv.applyAll(old, changed); err != nil { // they were in force a moment ago
 			srv.log.Error("CONFIG SET failed, and the previous values could not be restored", "error", err)

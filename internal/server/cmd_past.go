@@ -36,8 +36,8 @@ func (srv *Server) past() *past.Past {
 		return source.OpenOwn(ctx, cfg.ArchiveURL, group, archive.Owner{Seed: seed, Lineage: srv.eng.Dir().Lineage(0)})
 	}
 	return &past.Past{
-		Reach:  history.Reach{Engine: srv.eng, Archive: open},
-		Former: srv.joined().former, Admit: srv.admitRestore, Fits: srv.fits,
+		Reach:        history.Reach{Engine: srv.eng, Archive: open},
+		Predecessors: srv.joined().predecessors, Admit: srv.admitRestore, Fits: srv.fits,
 	}
 }
 

@@ -96,8 +96,8 @@ func (srv *Server) absentNodes() (places []string) {
 	return places
 }
 
-// otherGroups names the other groups of a cluster, and the former groups of this one's slots. Each
-// may have earlier states of the keys, and forgets only by a PAST.FORGET of its own.
+// otherGroups names the other groups of a cluster, and the previous groups of this one's slots.
+// Each may have earlier states of the keys, and forgets only by a PAST.FORGET of its own.
 func (srv *Server) otherGroups() (places []string) {
 	marker, source := srv.eng.Marker(), srv.topology()
 	if marker == nil || source == nil || source.Map() == nil {

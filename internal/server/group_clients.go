@@ -189,7 +189,7 @@ func (s *session) arrive(c *primaryport.Client) {
 	}
 }
 
-// restore gives a new session the state that it had on the former primary, except for its
+// restore gives a new session the state that it had on the previous primary, except for its
 // subscriptions. It returns false if the client could not have got that state here.
 func (s *session) restore(from *primaryport.Session) bool {
 	if len(from.User) > 0 {
@@ -226,7 +226,7 @@ func (s *session) restore(from *primaryport.Session) bool {
 }
 
 // resubscribe gives a new session its subscriptions, and the messages that it has missed on its way
-// here. It returns false if this node can't continue where the former primary has stopped.
+// here. It returns false if this node can't continue where the previous primary has stopped.
 func (s *session) resubscribe(from *primaryport.Session) bool {
 	defer s.subscriptionsChanged()
 	return s.srv.joined().messages.Arrive(from.Heard, func(missed []messages.Message) {

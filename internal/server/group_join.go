@@ -32,11 +32,11 @@ type joined struct {
 	catchUp  *catchup.Service
 
 	// These parts exist only with cluster-enabled.
-	topology   topology.Source
-	membership *topology.Membership
-	former     *predecessor.Groups
-	survey     *overview.Survey
-	mover      *move.Mover // a moment later than the others
+	topology     topology.Source
+	membership   *topology.Membership
+	predecessors *predecessor.Groups
+	survey       *overview.Survey
+	mover        *move.Mover // a moment later than the others
 }
 
 var notJoined joined
@@ -67,8 +67,8 @@ func (srv *Server) Join(o JoinOptions) (node *replgroup.Node, stop func()) {
 		watcher = topology.NewWatcher(topology.Options{Store: o.Store, Group: cfg.ClusterGroup, Node: node, Logger: srv.log})
 		j.topology = watcher
 		j.survey = overview.NewSurvey(cfg.ClusterGroup, srv.groupStatus, o.Network, cfg.ClusterFailoverTime)
-		j.former = source.SharePast(srv.eng, o.Network, watcher, func() string { return srv.config().ArchiveURL })
-		j.membership = topology.NewMembership(watcher, clusterHost{j.former, srv, o.Network})
+		j.predecessors = source.SharePast(srv.eng, o.Network, watcher, func() string { return srv.config().ArchiveURL })
+		j.membership = topology.NewMembership(watcher, clusterHost{j.predecessors, srv, o.Network})
 	}
 	j.messages = messages.New(messages.Options{
 		Self: o.Self.ID, Network: o.Network, Node: node, Cluster: j.topology, Logger: srv.log,

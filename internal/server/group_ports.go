@@ -43,7 +43,7 @@ func (f Front) Denied(local, remote string) string {
 func (f Front) KeepAlive() time.Duration { return keepAlive(f.srv.config()) }
 
 // Serve starts the session of a client of the primary port. A subscriber that comes from the
-// former primary first waits until this node has had the same messages.
+// previous primary first waits until this node has had the same messages.
 func (f Front) Serve(nc net.Conn, input []byte, c primaryport.Client) {
 	if c.Session != nil && c.Session.Heard != nil {
 		f.srv.joined().messages.Await(c.Session.Heard)

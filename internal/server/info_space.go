@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"github.com/kevydb/kevy/internal/engine"
-	"github.com/kevydb/kevy/internal/engine/former"
+	"github.com/kevydb/kevy/internal/engine/aside"
 	"github.com/kevydb/kevy/internal/history"
 )
 
@@ -19,7 +19,7 @@ func (r *report) space() {
 		"disk_given_up_snapshots_bytes", s.GivenUp[engine.GivenSets], "disk_given_up_feed_bytes",
 		s.GivenUp[engine.GivenWindow],
 		"history_since", s.HistoryFromMS/1000, "history_max_bytes", s.HistoryMost, "history_shortened_by", s.HistoryCut,
-		"history_max_age", int64(r.srv.eng.MaxAge().Seconds()), "history_former", former.Names(r.srv.eng.Formers()),
+		"history_max_age", int64(r.srv.eng.MaxAge().Seconds()), "history_former", aside.Names(r.srv.eng.AsideDirs()),
 		"history_hours", strconv.FormatFloat(s.Reach(r.srv.eng.Now()).Hours(), 'f', 2, 64),
 		"history_needed_bytes", s.HistoryNeeded, "history_moments", history.FormatMoments(s.Moments),
 	)

@@ -81,7 +81,7 @@ func TestTLSPort(t *testing.T) {
 
 // TestTLSFilesRenewed checks that files which change at their paths are in force for new
 // handshakes: after CONFIG SET at once, and otherwise within a second or two. A client whose
-// authority has been withdrawn is refused. If new files can't be used, the former ones stay in
+// authority has been withdrawn is refused. If new files can't be used, the previous ones stay in
 // force.
 func TestTLSFilesRenewed(t *testing.T) {
 	cert, key := proc.Certificate(t)

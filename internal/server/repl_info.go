@@ -67,12 +67,12 @@ func (r *report) replication() {
 	r.followers()
 
 	// Redis shows these two values for a server that was never promoted.
-	former, at := "0000000000000000000000000000000000000000", int64(-1)
-	if now.FormerID != "" {
-		former, at = now.FormerID, int64(now.FormerEnd) //nolint:gosec // a count of frames
+	previous, at := "0000000000000000000000000000000000000000", int64(-1)
+	if now.PreviousID != "" {
+		previous, at = now.PreviousID, int64(now.PreviousEnd) //nolint:gosec // a count of frames
 	}
 	r.fields(
-		"master_failover_state", now.Phase.String(), "master_replid", now.ID, "master_replid2", former,
+		"master_failover_state", now.Phase.String(), "master_replid", now.ID, "master_replid2", previous,
 		"master_repl_offset", now.Offset, "second_repl_offset", at,
 	)
 

@@ -24,7 +24,7 @@ func movedTo(r *wire.Reply) string {
 
 // router is a client of a cluster, for one goroutine and one database. It follows MOVED, and
 // repeats nothing else. It learns the owner of each slot only from MOVED, so it keeps asking a
-// former owner for as long as that node answers.
+// previous owner for as long as that node answers.
 type router struct {
 	seeds  []string // addresses of nodes, which need not run
 	db     int

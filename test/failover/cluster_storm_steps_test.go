@@ -367,7 +367,7 @@ func (s *clusterStorm) endureOutage() {
 }
 
 // refusedStart starts a node with a directory and flags that do not fit. The node must end with the
-// given words. Its next start has its former directory and flags.
+// given words. Its next start has its previous directory and flags.
 func (s *clusterStorm) refusedStart(n *group.Node, words, dir string, flags ...string) {
 	logStep(s.t, "node %s starts with %s and %q", n.Name, dir, flags)
 	own := n.Dir

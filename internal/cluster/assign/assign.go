@@ -24,10 +24,10 @@ import (
 
 // Assigner assigns slots to the group of a node.
 type Assigner struct {
-	Engine   *engine.Engine
-	Former   *predecessor.Groups
-	Topology topology.Source
-	Mover    *move.Mover
+	Engine       *engine.Engine
+	Predecessors *predecessor.Groups
+	Topology     topology.Source
+	Mover        *move.Mover
 }
 
 // assignment is a plan with what is needed to carry it out.
@@ -95,7 +95,7 @@ func (a *Assigner) prepare(ctx context.Context) (*assignment, error) {
 	}
 
 	x := &assignment{group: marker.Group, slots: m.Topology.Unassigned()}
-	x.walk = predecessor.NewWalk(ctx, a.Former, marker, func(f func(*history.History) error) error {
+	x.walk = predecessor.NewWalk(ctx, a.Predecessors, marker, func(f func(*history.History) error) error {
 		return (&history.Reach{Engine: a.Engine}).WithDirectory(ctx, f)
 	})
 	x.seen, x.missed = x.walk.LastSeen(x.slots)

@@ -243,9 +243,9 @@ func (x *Exchange) Await(at Position) {
 }
 
 // Arrive calls subscribe between two messages, and passes the messages that the subscriber has
-// missed. These are the ones after its position on the former node. A subscriber without a position
-// gets no missed messages. If the subscriber would miss or repeat a message, Arrive returns false
-// and does not call subscribe.
+// missed. These are the ones after its position on the previous node. A subscriber without a
+// position gets no missed messages. If the subscriber would miss or repeat a message, Arrive
+// returns false and does not call subscribe.
 func (x *Exchange) Arrive(at Position, subscribe func(missed []Message)) bool {
 	if at == nil {
 		subscribe(nil)

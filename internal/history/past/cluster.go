@@ -33,7 +33,8 @@ func (p *Past) inCluster(ctx context.Context, which Selection) *clustered {
 		return nil
 	}
 	c := &clustered{Past: p, ctx: ctx, which: which}
-	c.walk = predecessor.NewWalk(ctx, p.Former, m, func(f func(*history.History) error) error { return p.With(ctx, f) })
+	withOwn := func(f func(*history.History) error) error { return p.With(ctx, f) }
+	c.walk = predecessor.NewWalk(ctx, p.Predecessors, m, withOwn)
 	for _, key := range which.Keys {
 		c.slots.Add(slot.Of(key))
 	}

@@ -22,8 +22,8 @@ import (
 // Past is the past of a store. It is safe for concurrent use.
 type Past struct {
 	history.Reach
-	// Former reaches the other groups of a cluster. It may be nil.
-	Former *predecessor.Groups
+	// Predecessors reaches the other groups of a cluster. It may be nil.
+	Predecessors *predecessor.Groups
 	// Admit is called before each group that a restore or an undo writes. It may wait, and its error
 	// ends the work. adds reports that the work does more than remove keys. Reading needs no Admit.
 	Admit func(ctx context.Context, adds bool, t *engine.Ticket) error

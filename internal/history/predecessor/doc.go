@@ -21,7 +21,7 @@
 //
 // # Decisions
 //
-// The owner of a slot reads a former group's log as files, and forwards no PAST command. So a
+// The owner of a slot reads a previous group's log as files, and forwards no PAST command. So a
 // directory and an archive are read the same way, and an undo can follow a key over a move. The
 // price: the first request reads that group's newest segments over the network.
 //

@@ -27,7 +27,7 @@ type Groups struct {
 	// Archive opens all histories that the archive may have of the groups with a name.
 	Archive func(ctx context.Context, group string) ([]Place, error)
 	// Names returns the names of the groups in the topology, and of those with an archive. After an
-	// error it still returns the former.
+	// error it still returns the previous.
 	Names func(ctx context.Context) (members, archived []string, err error)
 
 	mu   sync.Mutex

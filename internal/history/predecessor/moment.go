@@ -30,7 +30,7 @@ func (m *Moment) In(group string) history.Point {
 }
 
 // Locate finds a point. It searches for cursors or a command in the group's own history. With keys
-// it also searches the former stays of their slot.
+// it also searches the previous stays of their slot.
 func (w *Walk) Locate(p history.Point, keys [][]byte) (Moment, error) {
 	switch ms, isTime := p.Time(); {
 	case isTime:

@@ -30,7 +30,7 @@ func (r *run) prepareInCluster(own *source, m *slot.Marker) error {
 	}
 	r.result.Slots = &m.Owned
 	c := &inCluster{run: r, own: own}
-	c.walk = predecessor.NewWalk(r.ctx, r.Former, m, func(f func(*history.History) error) error {
+	c.walk = predecessor.NewWalk(r.ctx, r.Predecessors, m, func(f func(*history.History) error) error {
 		_, err := either(own, func(h *history.History) (struct{}, error) { return struct{}{}, f(h) })
 		return err
 	})

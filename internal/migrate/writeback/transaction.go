@@ -48,7 +48,7 @@ func (tx *transaction) unmark() {
 	}
 }
 
-// switchTo selects a database, and leaves no marker key in the former one.
+// switchTo selects a database, and leaves no marker key in the previous one.
 func (tx *transaction) switchTo(db int) {
 	if db != tx.db {
 		tx.unmark()

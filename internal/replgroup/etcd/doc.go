@@ -51,9 +51,9 @@
 // etcd while the third is down.
 //
 // There is one way to join, for the first start, a lost disk, damaged files and a new machine. The
-// founder asks a member to admit it. That member removes the former member of the same address, and
-// members that neither answer nor are in the new founder's cluster-nodes. It adds the founder as a
-// learner with a new id. The learner becomes a voter when it has caught up. Admission needs a
+// founder asks a member to admit it. That member removes the previous member of the same address,
+// and members that neither answer nor are in the new founder's cluster-nodes. It adds the founder
+// as a learner with a new id. The learner becomes a voter when it has caught up. Admission needs a
 // quorum of the others, so the founder's old files are no longer needed afterwards.
 //
 // A founder with a new address joins in the same way, as soon as it hears that the others have a

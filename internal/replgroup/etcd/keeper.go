@@ -164,7 +164,7 @@ func (k *keeper) prepareAnew(ctx context.Context, self memberInfo, dir string) (
 	return launch{}, err
 }
 
-// afresh deletes the files of former members, and returns the launch of a new one.
+// afresh deletes the files of previous members, and returns the launch of a new one.
 func (k *keeper) afresh(members []memberInfo) (launch, error) {
 	dir, err := k.folder.renew()
 	return launch{dir: dir, members: members}, err

@@ -119,5 +119,5 @@ func (w *Watcher) replaced(own *replgroup.Record) bool {
 
 // descends reports whether a record has an id, or had it before a recovery.
 func descends(r *replgroup.Record, id string) bool {
-	return r.ID == id || slices.Contains(r.Former, id)
+	return r.ID == id || slices.Contains(r.OldIDs, id)
 }

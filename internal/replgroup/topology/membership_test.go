@@ -228,7 +228,7 @@ func TestOldLogGivesSlotsUp(t *testing.T) {
 
 		// A recovery may have chosen an older log.
 		recovered := *g2.node.Load()
-		recovered.ID, recovered.Former = "new", []string{recovered.ID}
+		recovered.ID, recovered.OldIDs = "new", []string{recovered.ID}
 		if g2.node.Store(&recovered); g2.Closed() == nil {
 			t.Error("the node serves after a recovery without a review")
 		}

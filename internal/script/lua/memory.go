@@ -75,7 +75,7 @@ type walker struct {
 	size   int
 	todo   []Value // objects whose contents have not been looked at
 	weak   []*Table
-	texts  map[*byte]struct{} // strings that were counted, short ones aside
+	texts  map[*byte]struct{} // strings that were counted, except short ones
 }
 
 const shortText = 32

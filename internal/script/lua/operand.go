@@ -96,7 +96,7 @@ func (c *compiler) load(e *operand) {
 	e.kind = inAnyReg
 }
 
-// loadTo puts the value into reg, the values of jumps aside.
+// loadTo puts the value into reg, except the values of jumps.
 func (c *compiler) loadTo(e *operand, reg int) {
 	c.load(e)
 	switch e.kind {

@@ -83,7 +83,7 @@ func (v Value) function() *Function { return (*Function)(v.p) }
 func (v Value) thread() *thread     { return (*thread)(v.p) }
 func (v Value) userdata() *Userdata { return (*Userdata)(v.p) }
 
-// sameObject reports whether two values of one kind, strings aside, are the same object.
+// sameObject reports whether two values of one kind, other than strings, are the same object.
 func sameObject(a, b Value) bool { return a.p == b.p }
 
 // clean returns v without a leftover pointer.

@@ -78,7 +78,7 @@ func (p *Ports) ServesClients() bool { return len(p.Plain.open)+len(p.TLS.open) 
 
 // Apply opens and closes ports as the changed keys of cfg ask for. The error is CONFIG SET's reply.
 // Addresses that had to be closed for new ones stay closed after an error, until Apply is called
-// with the former configuration.
+// with the previous configuration.
 func (p *Ports) Apply(cfg *config.Config, changed []*config.Key) error {
 	for _, k := range changed {
 		// Without a TLS port the files were not loaded.

@@ -61,7 +61,7 @@ const (
 )
 
 // certificates is the configuration of the TLS port. Tools renew certificates at the same paths, so
-// a handshake checks whether the files have changed. If a new file can't be used, the former
+// a handshake checks whether the files have changed. If a new file can't be used, the previous
 // configuration stays in force.
 type certificates struct {
 	current atomic.Pointer[tls.Config]
@@ -138,7 +138,7 @@ func (t *certificates) loadLocked(stamps [3]fileStamp, now time.Time) error {
 		return err
 	}
 
-	// The new key makes tickets of the former configuration invalid. Otherwise such a ticket could
+	// The new key makes tickets of the previous configuration invalid. Otherwise such a ticket could
 	// let in a client whose CA has been withdrawn.
 	var key [32]byte
 	_, _ = rand.Read(key[:]) // never fails

@@ -12,7 +12,7 @@ type Client struct {
 	Addr      netip.AddrPort `json:"addr"`       // of the client
 	LocalAddr netip.AddrPort `json:"local_addr"` // that the client has connected to
 
-	// Session is the state that the connection had on the former primary. It is nil for a new
+	// Session is the state that the connection had on the previous primary. It is nil for a new
 	// connection.
 	Session *Session `json:"session,omitempty"`
 

@@ -70,7 +70,7 @@ func (p *Port) look() view {
 	return *v
 }
 
-// nextReign begins a reign, and ends the former one after grace. REQUIRES: p.mu held.
+// nextReign begins a reign, and ends the previous one after grace. REQUIRES: p.mu held.
 func (p *Port) nextReign(grace time.Duration) {
 	v := &p.view
 	if v.endReign != nil {

@@ -195,7 +195,7 @@ func (m *Machine) promote() error {
 // running.
 func (m *Machine) becomePrimary() error {
 	// The old history's id and offset come from the link, so they are read before the link is gone.
-	next := &history{id: NewID(), formerID: m.historyID(), formerEnd: m.offsetAt(m.replicas.Tails())}
+	next := &history{id: NewID(), previousID: m.historyID(), previousEnd: m.offsetAt(m.replicas.Tails())}
 	if err := m.eng.Promote(); err != nil {
 		return err
 	}

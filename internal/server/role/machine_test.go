@@ -196,7 +196,8 @@ func TestFollowAndPromote(t *testing.T) {
 	}
 	b.want(Restrictions{})
 	now := b.Status()
-	if now.Link != nil || now.ID == was.ID || now.FormerID != was.ID || now.FormerEnd != was.Offset || b.set() != "+OK" {
+	if now.Link != nil || now.ID == was.ID || now.PreviousID != was.ID || now.PreviousEnd != was.Offset ||
+		b.set() != "+OK" {
 		t.Errorf("%+v after %+v", now, was)
 	}
 	if err := b.Promote(); err != nil || b.Status().ID != now.ID {
@@ -269,7 +270,7 @@ func TestFailedHandOver(t *testing.T) {
 	b.refuseOrders.Store(true)
 	begin(Failover{To: b.addr, Timeout: time.Millisecond, Force: true})
 	a.await(Restrictions{})
-	if a.Status().FormerID == "" || a.set() != "+OK" {
+	if a.Status().PreviousID == "" || a.set() != "+OK" {
 		t.Errorf("the refusal did not lead to a promotion: %+v", a.Status())
 	}
 }

@@ -13,9 +13,9 @@ import (
 
 // history has the replication ids of a server. It is replaced as a whole.
 type history struct {
-	id        string // shown while the server is a primary
-	formerID  string // of the history before the last promotion, or ""
-	formerEnd uint64 // the offset at that promotion
+	id          string // shown while the server is a primary
+	previousID  string // of the history before the last promotion, or ""
+	previousEnd uint64 // the offset at that promotion
 }
 
 // Status is the role at one moment, as ROLE and INFO replication show it.
@@ -26,14 +26,16 @@ type Status struct {
 	ID     string // of the history; a replica has that of its primary
 	Offset uint64 // see Machine.Offset
 
-	FormerID  string // of the history before the last promotion, "" if there was none
-	FormerEnd uint64 // the offset at that promotion
+	PreviousID  string // of the history before the last promotion, "" if there was none
+	PreviousEnd uint64 // the offset at that promotion
 }
 
 // Status returns the current state.
 func (m *Machine) Status() Status {
 	h := m.history.Load()
-	st := Status{Phase: m.Phase(), ID: m.historyID(), Offset: m.Offset(), FormerID: h.formerID, FormerEnd: h.formerEnd}
+	st := Status{
+		Phase: m.Phase(), ID: m.historyID(), Offset: m.Offset(), PreviousID: h.previousID, PreviousEnd: h.previousEnd,
+	}
 	if link := m.link.Load(); link != nil {
 		st.Link = new(link.Status())
 	} else if m.eng.InGroup() && m.eng.IsReplica() {
@@ -105,7 +107,7 @@ func (m *Machine) historyID() string {
 func (m *Machine) ChangeID() {
 	for {
 		old := m.history.Load()
-		if m.history.CompareAndSwap(old, &history{NewID(), old.formerID, old.formerEnd}) {
+		if m.history.CompareAndSwap(old, &history{NewID(), old.previousID, old.previousEnd}) {
 			return
 		}
 	}

@@ -16,7 +16,7 @@ const (
 	Follow      = "FOLLOW"
 	Followed    = "FOLLOWED"
 	Forgotten   = "FORGOTTEN"
-	Former      = "FORMER"
+	Aside       = "FORMER"
 	Mirror      = "MIRROR"
 	Node        = "NODE"
 	RDBFile     = "RDBFILE"
@@ -74,7 +74,7 @@ var Table = map[string]File{
 		Version: 1, Has: "the point of the last `PAST.FORGET`",
 		Damage: "`forget_error` in INFO; send the command again",
 	},
-	Former: {
+	Aside: {
 		Version: 1, Has: "in `former/TIME`: what that directory has",
 		Damage: "the directory counts as having all earlier times",
 	},

@@ -16,8 +16,8 @@ func TestClusterClientsFollowAHandover(t *testing.T) {
 	t.Parallel()
 	flags := []string{"--cluster-failover-time", "10s"} // a busy machine must not cause a failover
 	g := group.StartCluster(t, group.Options{Password: "secret", Flags: flags}).Groups[0]
-	former := g.WaitInSync()
-	successor := g.Others(former)[0]
+	oldPrimary := g.WaitInSync()
+	successor := g.Others(oldPrimary)[0]
 	dial := func(n *group.Node) *wire.Conn {
 		conn, err := n.Dial()
 		if err != nil {
@@ -34,16 +34,18 @@ func TestClusterClientsFollowAHandover(t *testing.T) {
 			}
 		}
 	}
-	want("-MOVED 15495 " + former.Addr())(successor.Do("GET", "a"))
+	want("-MOVED 15495 " + oldPrimary.Addr())(successor.Do("GET", "a"))
 
-	writer, blocked, subscriber := dial(former), dial(former), dial(former)
+	writer := dial(oldPrimary)
+	blocked := dial(oldPrimary)
+	subscriber := dial(oldPrimary)
 	want("ssubscribe")(subscriber.Do("SSUBSCRIBE", "a"))
 	blocked.Queue(wire.Bytes("BLPOP", "{a}list", "0"))
 	if err := blocked.Flush(); err != nil {
 		t.Fatal(err)
 	}
 	g.Wait("BLPOP to block", func() error {
-		if n := former.Info("blocked_clients"); n != "1" {
+		if n := oldPrimary.Info("blocked_clients"); n != "1" {
 			return fmt.Errorf("%s clients are blocked", n)
 		}
 		return nil

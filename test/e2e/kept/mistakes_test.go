@@ -31,8 +31,8 @@ func TestWrongReplicaOf(t *testing.T) {
 	server.save()
 	last := server.write("last")
 	replica.catchUp(server)
-	if former := replica.info("history_former"); former != "" {
-		t.Errorf("an empty directory was set aside as %s", former)
+	if dirs := replica.info("history_former"); dirs != "" {
+		t.Errorf("an empty directory was set aside as %s", dirs)
 	}
 
 	server.follow(wrong)
@@ -50,7 +50,7 @@ func TestWrongReplicaOf(t *testing.T) {
 	server.do("REPLICAOF", "NO", "ONE")
 	for _, ask := range []string{"PAST.UNDO SINCE -1h DRYRUN", "PAST.AT " + first.ms() + " GET a"} {
 		if got := wire.Text(t, server.conn, strings.Fields(ask)...); !strings.Contains(got, server.info("history_former")) {
-			t.Errorf("%s: %q does not name the former directory", ask, got)
+			t.Errorf("%s: %q does not name the aside directory", ask, got)
 		}
 	}
 

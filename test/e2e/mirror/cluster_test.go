@@ -134,7 +134,7 @@ func TestServerBecomesACluster(t *testing.T) {
 		t.Fatalf("%d more resets; %s", target.resets-resets, diff)
 	}
 
-	// Keys that have not changed since are still stored with their former shards.
+	// Keys that have not changed since are still stored with their previous shards.
 	for range 6 {
 		c.Flush()
 	}

@@ -88,7 +88,7 @@ func TestRestarts(t *testing.T) {
 }
 
 // TestOtherData: when another server answers at the address, with other keys and then with another
-// number of shards, nothing of the former one stays.
+// number of shards, nothing of the previous one stays.
 func TestOtherData(t *testing.T) {
 	tier.Long(t)
 	b := newBed(t, "--shards", "2")

@@ -30,10 +30,10 @@ func TestFailover(t *testing.T) {
 	position := do("FEED.FOLLOW $")[0]
 	do("SET k first")
 	do("SET k second")
-	former := g.WaitInSync()
-	former.Kill()
+	oldPrimary := g.WaitInSync()
+	oldPrimary.Kill()
 	do("SET k third PX 1")
-	former.Start()
+	oldPrimary.Start()
 
 	// A command that has got no reply may have run twice, so each event is compared with the last one.
 	for _, n := range g.Nodes {

@@ -119,7 +119,7 @@ func TestRestart(t *testing.T) {
 	}
 }
 
-// TestFork: both sides write after a promotion; the former source comes back and drops what the
+// TestFork: both sides write after a promotion; the previous source comes back and drops what the
 // other does not have.
 func TestFork(t *testing.T) {
 	tier.Long(t)
@@ -404,7 +404,7 @@ func TestAccess(t *testing.T) {
 	}
 }
 
-// TestForks changes roles again and again, each time with writes that only the former source has,
+// TestForks changes roles again and again, each time with writes that only the previous source has,
 // and that it must drop.
 func TestForks(t *testing.T) {
 	tier.Long(t)

@@ -214,7 +214,7 @@ func (w watch) promoted(t *testing.T, nodes []*node, old *node) (now *node, took
 	return now, time.Since(began)
 }
 
-// rejoin starts the former primary again, and waits until it and the third server follow the new
+// rejoin starts the previous primary again, and waits until it and the third server follow the new
 // one. It has kept aside what only it had.
 func rejoin(t *testing.T, nodes []*node, old, now *node, alone string) {
 	t.Helper()

@@ -181,7 +181,7 @@ func TestSourceWithoutLink(t *testing.T) {
 }
 
 // TestCursorsAfterFork reads the feed at every kind of cursor after a fork, at the promoted server,
-// at the former source, whose log was taken back, and at a replica that came later: the same
+// at the previous source, whose log was taken back, and at a replica that came later: the same
 // frames, or FEEDRESYNC where a log does not reach back, never anything else.
 func TestCursorsAfterFork(t *testing.T) {
 	tier.Long(t)
@@ -216,7 +216,7 @@ func TestCursorsAfterFork(t *testing.T) {
 			{g, 0, fmt.Sprint(fork)},
 			{g, fork - 1, "1"},
 			{g, fork, fmt.Sprint(tail)},
-			{g, fork + 1, "FEEDRESYNC"}, // the former source had frames there
+			{g, fork + 1, "FEEDRESYNC"}, // the previous source had frames there
 			{g, uint64(old[shard].Off), "FEEDRESYNC"},
 			{g, uint64(old[shard].Off) + 1, "FEEDRESYNC"},
 			{g, 1<<64 - 1, "FEEDRESYNC"},

@@ -140,7 +140,7 @@ func oldReplicaInAChain(t *testing.T, old, now, format string) {
 	c.copies(a)
 }
 
-// TestFailoverBackToAnOldServer: a promoted server waits for the former primary, which can then
+// TestFailoverBackToAnOldServer: a promoted server waits for the previous primary, which can then
 // take over again.
 func TestFailoverBackToAnOldServer(t *testing.T) { fromEachFormat(t, failoverBackToAnOldServer) }
 

@@ -112,7 +112,7 @@ func (s *kafkaSink) inspect(ctx context.Context) error {
 	}
 
 	// A new copy fills a replaced or expired topic. It does not help against added partitions: the
-	// tombstone for a key's record in its former partition would delete the key.
+	// tombstone for a key's record in its previous partition would delete the key.
 	was := s.watch.stored
 	replaced := was.ID != now.ID && was.ID != "" && now.ID != ""
 	copyRepairs := replaced || now.ID == "" || was.Partitions == now.Partitions

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/kevydb/kevy/internal/engine/former"
+	"github.com/kevydb/kevy/internal/engine/aside"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
@@ -19,52 +19,52 @@ import (
 const (
 	// seriesPause is how long a generation must last, so that its end begins a new series of flushes.
 	seriesPause = 10 * time.Second
-	// mostSeries limits the former directories of such series. Each has hundreds of files a shard.
+	// mostSeries limits the aside directories of such series. Each has hundreds of files a shard.
 	mostSeries = 32
 )
 
-// formers sets history aside, and removes it later. Package former describes the directories.
-type formers struct {
+// asideDirs sets history aside, and removes it later. Package aside describes the directories.
+type asideDirs struct {
 	e    *Engine
-	mu   sync.Mutex                   // held while the directories change
-	list atomic.Pointer[[]former.Dir] // as of the last change
+	mu   sync.Mutex                  // held while the directories change
+	list atomic.Pointer[[]aside.Dir] // as of the last change
 }
 
-// Formers returns the former directories, oldest first. The result is read-only.
-func (e *Engine) Formers() []former.Dir {
-	if list := e.formers.list.Load(); list != nil {
+// AsideDirs returns the aside directories, oldest first. The result is read-only.
+func (e *Engine) AsideDirs() []aside.Dir {
+	if list := e.asideDirs.list.Load(); list != nil {
 		return *list
 	}
 	return nil
 }
 
-// change calls do with the former directories on disk, and lists them again afterwards. An operator
+// change calls do with the aside directories on disk, and lists them again afterwards. An operator
 // may have deleted or moved one.
-func (x *formers) change(do func([]former.Dir) error) error {
+func (x *asideDirs) change(do func([]aside.Dir) error) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	fsys, data := x.e.fs, x.e.Dir().Path()
-	list, err := former.List(fsys, data)
+	list, err := aside.List(fsys, data)
 	if err != nil {
 		return err
 	}
-	err = errors.Join(former.Tidy(fsys, data), do(list))
-	if list, err := former.List(fsys, data); err == nil {
+	err = errors.Join(aside.Tidy(fsys, data), do(list))
+	if list, err := aside.List(fsys, data); err == nil {
 		x.list.Store(&list)
 	}
 	return err
 }
 
-// load lists the former directories at the start.
-func (x *formers) load() {
-	if err := x.change(func([]former.Dir) error { return nil }); err != nil {
+// load lists the aside directories at the start.
+func (x *asideDirs) load() {
+	if err := x.change(func([]aside.Dir) error { return nil }); err != nil {
 		x.e.logger.Error("the history that was set aside can't be listed", "error", err)
 	}
 }
 
-// removeIf removes the former directories for which goes returns true.
-func (x *formers) removeIf(why removal.Reason, goes func(*former.Dir) bool) error {
-	return x.change(func(list []former.Dir) (err error) {
+// removeIf removes the aside directories for which goes returns true.
+func (x *asideDirs) removeIf(why removal.Reason, goes func(*aside.Dir) bool) error {
+	return x.change(func(list []aside.Dir) (err error) {
 		for i := range list {
 			if goes(&list[i]) {
 				err = errors.Join(err, list[i].Remove(x.e.fs, x.e.gate, why))
@@ -75,9 +75,9 @@ func (x *formers) removeIf(why removal.Reason, goes func(*former.Dir) bool) erro
 }
 
 // create sets the log aside up to part.Ends, with those of the sets that lie before that point.
-func (x *formers) create(why removal.Reason, part *log.Excerpt, sets []snapshot.Candidate, toMS int64) error {
+func (x *asideDirs) create(why removal.Reason, part *log.Excerpt, sets []snapshot.Candidate, toMS int64) error {
 	e := x.e
-	f := former.Dir{
+	f := aside.Dir{
 		AtMS: e.now(), Reason: why, Seed: e.Seed(), Ends: part.Ends, ToMS: toMS, MaxAgeMS: e.MaxAge().Milliseconds(),
 	}
 	sets = slices.DeleteFunc(slices.Clone(sets), func(s snapshot.Candidate) bool {
@@ -92,7 +92,7 @@ func (x *formers) create(why removal.Reason, part *log.Excerpt, sets []snapshot.
 		}
 	}
 
-	return x.change(func(list []former.Dir) error {
+	return x.change(func(list []aside.Dir) error {
 		if len(list) > 0 {
 			last := &list[len(list)-1]
 			f.AtMS = max(f.AtMS, last.AtMS+1)
@@ -127,7 +127,7 @@ func oldestState(dir *log.Dir, sets []snapshot.Candidate) (starts []log.Cursor, 
 }
 
 // isBlank reports whether a directory has no key and no change, beside the set with the id but.
-func (x *formers) isBlank(but string) bool {
+func (x *asideDirs) isBlank(but string) bool {
 	dir := x.e.Dir()
 	for i := range dir.Shards() {
 		if slices.ContainsFunc(dir.Log(i).SegmentList(), func(s log.SegmentInfo) bool { return s.End > s.Start.Offset }) {
@@ -140,7 +140,7 @@ func (x *formers) isBlank(but string) bool {
 }
 
 // keepsHistory reports whether the settings ask for any history.
-func (x *formers) keepsHistory() bool {
+func (x *asideDirs) keepsHistory() bool {
 	p := x.e.checkpoint.with(nil)
 	return !x.e.opt.Log.Ephemeral && p.window() > 0
 }
@@ -148,7 +148,7 @@ func (x *formers) keepsHistory() bool {
 // lackedBy reports whether the log has changes that the origin of a full copy lacks. diverged says
 // that the replica has found such changes in a common generation. A replica that has only fallen
 // behind has none.
-func (x *formers) lackedBy(o *Origin, diverged bool) bool {
+func (x *asideDirs) lackedBy(o *Origin, diverged bool) bool {
 	if diverged || o.HashSeed != x.e.Seed() {
 		return true
 	}
@@ -163,13 +163,13 @@ func (x *formers) lackedBy(o *Origin, diverged bool) bool {
 // CheckRoomForCopy returns an error if a full copy does not fit beside the history that it would
 // set aside. A node of a replica group does not wait, because its group needs the node.
 func (e *Engine) CheckRoomForCopy(set *snapshot.Set, o *Origin, diverged bool) error {
-	x, data := &e.formers, e.Dir().Path()
+	x, data := &e.asideDirs, e.Dir().Path()
 	disk, known := vfs.SpaceOf(e.fs, data)
 	if !known || e.InGroup() || !x.keepsHistory() || !x.lackedBy(o, diverged) || x.isBlank(set.ID) {
 		return nil
 	}
 
-	// The copy also needs room for its next snapshot and its log. Otherwise the former directory would
+	// The copy also needs room for its next snapshot and its log. Otherwise the aside directory would
 	// be given up a moment after the copy.
 	disk.Free += snapshot.UnpublishedBytes(e.fs, data) - set.Bytes()
 	after := spaceFacts{disk: disk, base: set.Bytes(), raw: set.Bytes(), ahead: e.Dir().Ahead()}
@@ -184,7 +184,7 @@ func (e *Engine) CheckRoomForCopy(set *snapshot.Set, o *Origin, diverged bool) e
 // that were there.
 //
 // REQUIRES: the right that beginPrune gives; no Applier is in use.
-func (x *formers) setAllAside(why removal.Reason, but string) ([]snapshot.Candidate, error) {
+func (x *asideDirs) setAllAside(why removal.Reason, but string) ([]snapshot.Candidate, error) {
 	e := x.e
 	if err := e.endSegmentsLocked(); err != nil {
 		return nil, err
@@ -199,7 +199,7 @@ func (x *formers) setAllAside(why removal.Reason, but string) ([]snapshot.Candid
 
 // beforeCopy prepares for a full copy with the set id. lacked is the result of lackedBy. It returns
 // the reason for which the old log goes, and the old sets that have been set aside.
-func (x *formers) beforeCopy(id string, lacked bool) (why removal.Reason, old []snapshot.Candidate, err error) {
+func (x *asideDirs) beforeCopy(id string, lacked bool) (why removal.Reason, old []snapshot.Candidate, err error) {
 	switch {
 	case x.isBlank(id):
 		return removal.Unfinished, nil, nil
@@ -217,7 +217,7 @@ func (x *formers) beforeCopy(id string, lacked bool) (why removal.Reason, old []
 // beforeRewind sets the directory aside. REPLICAOF with a stale replica can rewind days of writes,
 // and no tool restores from the quarantine. No client has seen what a replica group rewinds, or an
 // unfinished copy.
-func (x *formers) beforeRewind(to []log.Cursor) {
+func (x *asideDirs) beforeRewind(to []log.Cursor) {
 	if x.e.InGroup() || !x.keepsHistory() || slices.Equal(to, beforeCopy(x.e)) {
 		return
 	}
@@ -228,9 +228,9 @@ func (x *formers) beforeRewind(to []log.Cursor) {
 
 // beforeFlushesGo sets aside the log that a plan gives up for its many generations, if a series of
 // flushes begins there.
-func (x *formers) beforeFlushesGo(w *prunePlan) error {
+func (x *asideDirs) beforeFlushesGo(w *prunePlan) error {
 	dir := x.e.Dir()
-	series := slices.DeleteFunc(slices.Clone(x.e.Formers()), func(f former.Dir) bool {
+	series := slices.DeleteFunc(slices.Clone(x.e.AsideDirs()), func(f aside.Dir) bool {
 		return f.Reason != removal.Flushes || f.Seed != dir.HashSeed()
 	})
 	first := dir.Log(0).Oldest().Generation
@@ -263,8 +263,8 @@ func (x *formers) beforeFlushesGo(w *prunePlan) error {
 
 	// The oldest directory has the state before all flushes. Of the others, the smallest one has least
 	// to lose.
-	least := slices.MinFunc(series[1:], func(a, b former.Dir) int { return cmp.Compare(a.Bytes, b.Bytes) })
-	return x.removeIf(removal.Flushes, func(f *former.Dir) bool { return f.Path == least.Path })
+	least := slices.MinFunc(series[1:], func(a, b aside.Dir) int { return cmp.Compare(a.Bytes, b.Bytes) })
+	return x.removeIf(removal.Flushes, func(f *aside.Dir) bool { return f.Path == least.Path })
 }
 
 // generationAfter returns the start of the generation after a consistent point, or else the start
@@ -296,19 +296,19 @@ func hasPause(lineage []log.Lineage, first uint64) bool {
 	return false
 }
 
-// bytes returns the size of all former directories.
-func (x *formers) bytes() (n int64) {
-	for _, f := range x.e.Formers() {
+// bytes returns the size of all aside directories.
+func (x *asideDirs) bytes() (n int64) {
+	for _, f := range x.e.AsideDirs() {
 		n += f.Bytes
 	}
 	return n
 }
 
-// giveUpNewest removes the newest former directory for a full disk, and returns its size. After
+// giveUpNewest removes the newest aside directory for a full disk, and returns its size. After
 // several wrong REPLICAOFs, the oldest one has the server's own data.
-func (x *formers) giveUpNewest() (freed int64) {
-	for _, newest := range slices.Backward(x.e.Formers()) {
-		err := x.removeIf(removal.Disk, func(f *former.Dir) bool { return f.Path == newest.Path })
+func (x *asideDirs) giveUpNewest() (freed int64) {
+	for _, newest := range slices.Backward(x.e.AsideDirs()) {
+		err := x.removeIf(removal.Disk, func(f *aside.Dir) bool { return f.Path == newest.Path })
 		if err == nil {
 			return newest.Bytes
 		}
@@ -317,10 +317,10 @@ func (x *formers) giveUpNewest() (freed int64) {
 	return 0
 }
 
-// forget removes the former directories that have states before the point of a PAST.FORGET. The
+// forget removes the aside directories that have states before the point of a PAST.FORGET. The
 // cursors of another store say nothing about that, so for its directory the time horizonMS decides.
-func (x *formers) forget(r *forgetRecord, horizonMS int64) error {
-	return x.removeIf(removal.Forget, func(f *former.Dir) bool {
+func (x *asideDirs) forget(r *forgetRecord, horizonMS int64) error {
+	return x.removeIf(removal.Forget, func(f *aside.Dir) bool {
 		if f.Seed == r.Seed {
 			return !log.AtOrAfter(f.Starts, r.Before)
 		}

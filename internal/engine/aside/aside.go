@@ -1,14 +1,14 @@
-// Package former keeps the former directories of a data directory. A former directory has history
+// Package aside keeps the aside directories of a data directory. An aside directory has history
 // that the log itself can't keep: what a full copy or a rewind has replaced, or what precedes a
-// long series of flushes.
+// long series of flushes. On disk and in INFO they have the released name "former".
 //
 //	former/TIME/         a cleanly closed data directory; its files begin as hard links
 //	former/TIME/FORMER   a [Dir] as JSON, and a checksum
 //	former/tmp/          is being made or removed
 //
-// A former directory is complete before the log gives anything up. So a crash leaves the history
+// An aside directory is complete before the log gives anything up. So a crash leaves the history
 // in one place or in both.
-package former
+package aside
 
 import (
 	"errors"
@@ -29,7 +29,7 @@ const (
 	nameLayout = "2006-01-02T15-04-05.000Z" // some file systems allow no colon
 )
 
-// Dir describes a former directory. Times are unix ms.
+// Dir describes an aside directory. Times are unix ms.
 type Dir struct {
 	Path string `json:"-"`
 	AtMS int64  `json:"-"` // when it was set aside
@@ -48,7 +48,7 @@ type Dir struct {
 	MaxAgeMS   int64 `json:"max_age_ms,omitempty"` // history-max-age when it was set aside
 }
 
-// List returns the former directories of the data directory data, oldest first. One with a damaged
+// List returns the aside directories of the data directory data, oldest first. One with a damaged
 // record counts as having all times before it was set aside.
 func List(fsys vfs.FS, data string) (list []Dir, err error) {
 	names, err := fsys.ReadDir(path.Join(data, folder))
@@ -61,7 +61,7 @@ func List(fsys vfs.FS, data string) (list []Dir, err error) {
 			continue
 		}
 		dir := path.Join(data, folder, name)
-		f, err := sidefile.Read[Dir](fsys, dir, sidefile.Former)
+		f, err := sidefile.Read[Dir](fsys, dir, sidefile.Aside)
 		if err != nil {
 			f = Dir{Reason: removal.Copy, ToMS: at.UnixMilli()}
 		}
@@ -71,7 +71,7 @@ func List(fsys vfs.FS, data string) (list []Dir, err error) {
 	return list, err
 }
 
-// Names returns the paths of former directories within their data directory, separated by commas.
+// Names returns the paths of aside directories within their data directory, separated by commas.
 func Names(list []Dir) string {
 	names := make([]string, len(list))
 	for i := range list {
@@ -90,8 +90,8 @@ func Tidy(fsys vfs.FS, data string) error {
 
 func tempOf(data string) string { return path.Join(data, folder, "tmp") }
 
-// Create durably makes the former directory from an excerpt of a log and from snapshot sets. It
-// sets f.Path. REQUIRES: no other former directory has the time f.AtMS.
+// Create durably makes the aside directory from an excerpt of a log and from snapshot sets. It
+// sets f.Path. REQUIRES: no other aside directory has the time f.AtMS.
 func (f *Dir) Create(fsys vfs.FS, dir *log.Dir, x *log.Excerpt, sets []string) error {
 	data := dir.Path()
 	if err := Tidy(fsys, data); err != nil {
@@ -136,7 +136,7 @@ func linkFolder(fsys vfs.FS, from, to string) error {
 // Save measures the directory and writes its record.
 func (f *Dir) Save(fsys vfs.FS) error {
 	f.Bytes = sizeOf(fsys, f.Path)
-	return sidefile.Write(fsys, f.Path, sidefile.Former, f)
+	return sidefile.Write(fsys, f.Path, sidefile.Aside, f)
 }
 
 // sizeOf returns the bytes of a file or a folder. What can't be read does not count.
