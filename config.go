@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/feed/oldvalue"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
@@ -264,7 +265,7 @@ func (c Config) options() engine.Options {
 	}
 	if c.Dir == "" {
 		o.Log.FS, o.Log.Dir, o.Log.Ephemeral = vfs.NewMem(), "mem", true
-		o.Log.SegmentBytes = engine.RecentBytes
+		o.Log.SegmentBytes = retention.RecentBytes
 		if !c.Feed {
 			o.Log.Window = 1 // nobody reads it
 		}

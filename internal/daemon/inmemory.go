@@ -10,6 +10,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -48,9 +49,9 @@ func keepsNothing(dir string) bool {
 // history and of the feed are meant for a disk, so they shrink to the library's.
 func keepInMemory(o *engine.Options, cfg *config.Config) {
 	o.Log.FS, o.Log.Dir = vfs.NewMem(), "memory"
-	o.Log.Ephemeral, o.Log.SegmentBytes = true, engine.RecentBytes
+	o.Log.Ephemeral, o.Log.SegmentBytes = true, retention.RecentBytes
 	if cfg.FeedBufferSize == config.Default().FeedBufferSize {
-		o.Log.Window = engine.RecentBytes
+		o.Log.Window = retention.RecentBytes
 	}
 	history := "as history-keep-time and history-max-size say, by default at most 512 MiB"
 	if !cfg.KeepTimeGiven && !cfg.MaxSizeGiven {

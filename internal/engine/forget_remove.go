@@ -143,7 +143,8 @@ func (f *forgetter) removeBefore(before []log.Cursor) (h Horizon, done bool, err
 	if err := c.forgetSets(h.Cursors); err != nil {
 		return h, false, err
 	}
-	if err := e.asideDirs.forget(&f.status.Load().forgetRecord, h.TimeMS); err != nil {
+	r := f.status.Load()
+	if _, err := e.asideDirs.enforce(retention.AsideErasure(r.Seed, r.Before, h.TimeMS, r.BeforeCopy)); err != nil {
 		return h, false, err
 	}
 	if err := e.Dir().EmptyQuarantine(); err != nil || f.awaitsReplicas(h.Cursors) {
@@ -153,19 +154,12 @@ func (f *forgetter) removeBefore(before []log.Cursor) (h Horizon, done bool, err
 	return h, err == nil && log.AtOrAfter(oldest, before), err
 }
 
-// horizonSet returns the oldest sound set that needs no segment with a frame from before the point.
-// The set that recovery starts from is not older. checked is the id of a set that is known to be
-// sound, and is set to that of the result.
+// horizonSet returns the first sound one of retention.Horizons. checked is the id of a set that is
+// known to be sound, and is set to that of the result.
 func horizonSet(
 	fsys vfs.FS, dir *log.Dir, sets []snapshot.Candidate, before []log.Cursor, checked *string,
 ) (snapshot.Set, error) {
-	_, inUse := dir.Snapshot()
-	for i := range sets {
-		s := &sets[i]
-		if at := s.Cursors(); !s.Reachable || !log.AtOrAfter(inUse, at) || !log.AtOrAfter(dir.SegmentStarts(at), before) {
-			continue
-		}
-
+	for _, s := range retention.Horizons(sets, dir, before) {
 		// Everything before this set is about to go, so its files must be readable.
 		if s.ID != *checked {
 			if _, err := snapshot.CheckSet(fsys, dir.Path(), s.ID); isDamage(err) {
@@ -175,7 +169,7 @@ func horizonSet(
 			}
 		}
 		*checked = s.ID
-		return s.Set, nil
+		return s, nil
 	}
 	return snapshot.Set{}, errNoHorizon
 }

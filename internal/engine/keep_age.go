@@ -31,19 +31,16 @@ type ager struct {
 
 // MaxAge returns the upper limit for the age of history, or 0. A replica also obeys its primary's.
 func (e *Engine) MaxAge() time.Duration {
-	return e.ager.limit(time.Duration(e.ager.inherited.Load()))
+	return retention.Shorter(e.ager.own(), time.Duration(e.ager.inherited.Load()))
 }
 
-// limit returns the shorter of the store's history-max-age and other. 0 means unlimited.
-func (a *ager) limit(other time.Duration) time.Duration {
-	own := a.e.checkpoint.with(nil).MaxAge
-	return min(cmp.Or(own, other), cmp.Or(other, own))
-}
+// own returns the store's own history-max-age.
+func (a *ager) own() time.Duration { return a.e.checkpoint.with(nil).MaxAge }
 
 // promote decides the limit of a replica that becomes a primary. A failover must not end the
 // erasure, so a store without a limit of its own keeps that of its old primary.
 func (a *ager) promote() {
-	if a.limit(0) > 0 {
+	if a.own() > 0 {
 		a.e.FollowMaxAge(0)
 	} else if limit := a.e.MaxAge(); limit > 0 {
 		a.e.logger.Warn("the old primary's history-max-age stays in force until a restart: put it into this "+
@@ -116,10 +113,8 @@ func (a *ager) close() { a.working.Lock() }
 func (a *ager) pass(keep time.Duration, limit removal.AgeLimit) error {
 	e, now := a.e, a.e.now()
 	e.retention.save() // a restart must find the time of grace
-	err := errors.Join(
-		e.asideDirs.removeIf(removal.Retention, func(f *aside.Dir) bool { return now-f.AtMS >= keep.Milliseconds() }),
-		e.asideDirs.change(a.ageAsideDirs),
-	)
+	_, err := e.asideDirs.enforce(retention.AsideExpiry(keep, now))
+	err = errors.Join(err, e.asideDirs.change(a.ageAsideDirs))
 	if limit == 0 {
 		return err
 	}
@@ -132,7 +127,7 @@ func (a *ager) pass(keep time.Duration, limit removal.AgeLimit) error {
 	oldest, ownErr := a.ageDirectory()
 	if err = errors.Join(err, ownErr); err == nil {
 		for _, f := range e.AsideDirs() { // a time of grace may have spared some
-			if f.Seed == e.Seed() || a.limit(0) == time.Duration(limit) {
+			if f.Seed == e.Seed() || a.own() == time.Duration(limit) {
 				oldest = min(oldest, cmp.Or(a.oldest[f.Path], oldest))
 			}
 		}
@@ -176,15 +171,11 @@ func (a *ager) ageAsideDirs(list []aside.Dir) (all error) {
 	e, known := a.e, a.oldest
 	a.oldest = make(map[string]int64)
 	for i := range list {
-		// The limit of a wrong primary must not erase this server's own data.
-		f, limit := &list[i], e.MaxAge()
-		if f.Seed != e.Seed() {
-			limit = a.limit(0)
-			if e.IsReplica() {
-				limit = a.limit(time.Duration(f.MaxAgeMS) * time.Millisecond)
-			}
-		}
-		cutoffMS := removal.AgeLimit(limit).CutoffMS(e.now())
+		f := &list[i]
+		limit := retention.MaxAges{
+			Own: a.own(), Primary: time.Duration(a.inherited.Load()), Seed: e.Seed(), IsReplica: e.IsReplica(),
+		}.For(f)
+		cutoffMS := limit.CutoffMS(e.now())
 		a.oldest[f.Path] = known[f.Path]
 		if limit == 0 || known[f.Path] >= cutoffMS {
 			continue

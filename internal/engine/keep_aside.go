@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -10,17 +9,11 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine/aside"
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/removal"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
-)
-
-const (
-	// seriesPause is how long a generation must last, so that its end begins a new series of flushes.
-	seriesPause = 10 * time.Second
-	// mostSeries limits the aside directories of such series. Each has hundreds of files a shard.
-	mostSeries = 32
 )
 
 // asideDirs sets history aside, and removes it later. Package aside describes the directories.
@@ -62,16 +55,18 @@ func (x *asideDirs) load() {
 	}
 }
 
-// removeIf removes the aside directories for which goes returns true.
-func (x *asideDirs) removeIf(why removal.Reason, goes func(*aside.Dir) bool) error {
-	return x.change(func(list []aside.Dir) (err error) {
+// enforce removes the directories that a limit forbids, and returns their size.
+func (x *asideDirs) enforce(limit retention.AsideLimit) (bytes int64, err error) {
+	err = x.change(func(list []aside.Dir) (err error) {
 		for i := range list {
-			if goes(&list[i]) {
-				err = errors.Join(err, list[i].Remove(x.e.fs, x.e.gate, why))
+			if limit.Forbids(&list[i]) {
+				err = errors.Join(err, list[i].Remove(x.e.fs, x.e.gate, limit.Reason))
+				bytes += list[i].Bytes
 			}
 		}
 		return err
 	})
+	return bytes, err
 }
 
 // create sets the log aside up to part.Ends, with those of the sets that lie before that point.
@@ -230,14 +225,6 @@ func (x *asideDirs) beforeRewind(to []log.Cursor) {
 // flushes begins there.
 func (x *asideDirs) beforeFlushesGo(w *prunePlan) error {
 	dir := x.e.Dir()
-	series := slices.DeleteFunc(slices.Clone(x.e.AsideDirs()), func(f aside.Dir) bool {
-		return f.Reason != removal.Flushes || f.Seed != dir.HashSeed()
-	})
-	first := dir.Log(0).Oldest().Generation
-	if len(series) > 0 {
-		first = max(first, series[len(series)-1].Ends[0].Generation)
-	}
-
 	_, stays := dir.Snapshot()
 	if w.pin() != nil {
 		stays = w.pin()
@@ -247,9 +234,11 @@ func (x *asideDirs) beforeFlushesGo(w *prunePlan) error {
 	}
 	part := &log.Excerpt{Ends: generationAfter(dir, stays)}
 	lineage := upTo(dir.Lineage(0), part.Ends[0].Generation)
-	if len(lineage) == 0 || (len(series) > 0 && !hasPause(lineage, first)) {
+	series := retention.SeriesOf(x.e.AsideDirs(), dir.HashSeed())
+	if !series.BeginsIn(lineage, dir.Log(0).Oldest().Generation) {
 		return nil
 	}
+
 	sets, _, err := candidates(x.e.fs, dir)
 	if err != nil {
 		return err
@@ -257,14 +246,10 @@ func (x *asideDirs) beforeFlushesGo(w *prunePlan) error {
 	if err := x.create(removal.Flushes, part, sets, lineage[len(lineage)-1].TimeMS); err != nil {
 		return err
 	}
-	if len(series) < mostSeries {
-		return nil
+	if limit, needed := series.Surplus(); needed {
+		_, err = x.enforce(limit)
 	}
-
-	// The oldest directory has the state before all flushes. Of the others, the smallest one has least
-	// to lose.
-	least := slices.MinFunc(series[1:], func(a, b aside.Dir) int { return cmp.Compare(a.Bytes, b.Bytes) })
-	return x.removeIf(removal.Flushes, func(f *aside.Dir) bool { return f.Path == least.Path })
+	return err
 }
 
 // generationAfter returns the start of the generation after a consistent point, or else the start
@@ -286,16 +271,6 @@ func generationAfter(dir *log.Dir, point []log.Cursor) []log.Cursor {
 	return next
 }
 
-// hasPause reports whether a generation from first on has lasted for seriesPause.
-func hasPause(lineage []log.Lineage, first uint64) bool {
-	for i, g := range lineage[:len(lineage)-1] {
-		if g.Generation >= first && lineage[i+1].TimeMS-g.TimeMS >= seriesPause.Milliseconds() {
-			return true
-		}
-	}
-	return false
-}
-
 // bytes returns the size of all aside directories.
 func (x *asideDirs) bytes() (n int64) {
 	for _, f := range x.e.AsideDirs() {
@@ -304,26 +279,15 @@ func (x *asideDirs) bytes() (n int64) {
 	return n
 }
 
-// giveUpNewest removes the newest aside directory for a full disk, and returns its size. After
-// several wrong REPLICAOFs, the oldest one has the server's own data.
-func (x *asideDirs) giveUpNewest() (freed int64) {
-	for _, newest := range slices.Backward(x.e.AsideDirs()) {
-		err := x.removeIf(removal.Disk, func(f *aside.Dir) bool { return f.Path == newest.Path })
-		if err == nil {
-			return newest.Bytes
+// giveUpOne removes a directory for a full disk, and returns its size.
+func (x *asideDirs) giveUpOne() int64 {
+	for _, limit := range retention.AsideDisk(x.e.AsideDirs()) {
+		freed, err := x.enforce(limit)
+		if err != nil {
+			x.e.logger.Error("disk space runs short, and old data could not be removed", "error", err)
+		} else if freed > 0 {
+			return freed
 		}
-		x.e.logger.Error("disk space runs short, and old data could not be removed", "error", err)
 	}
 	return 0
-}
-
-// forget removes the aside directories that have states before the point of a PAST.FORGET. The
-// cursors of another store say nothing about that, so for its directory the time horizonMS decides.
-func (x *asideDirs) forget(r *forgetRecord, horizonMS int64) error {
-	return x.removeIf(removal.Forget, func(f *aside.Dir) bool {
-		if f.Seed == r.Seed {
-			return !log.AtOrAfter(f.Starts, r.Before)
-		}
-		return !r.BeforeCopy && f.FromMS <= horizonMS
-	})
 }

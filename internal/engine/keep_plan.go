@@ -31,26 +31,33 @@ func (w *prunePlan) pin() []log.Cursor {
 	return w.in.Sets[w.Pin].Cursors()
 }
 
+// retained is candidates for package retention. The empty store comes first, if the log still
+// begins with its very first frames.
+func retained(fsys vfs.FS, dir *log.Dir) (sets retention.Sets, unreadable, err error) {
+	all, unreadable, err := candidates(fsys, dir)
+	if first := beginning(dir); first != nil {
+		all = slices.Insert(all, 0, emptyStore(dir, first))
+	}
+	for _, c := range all {
+		sets = append(sets, retention.Set{Candidate: c, Ancestor: c.Reachable || isAncestor(dir, c.Cursors())})
+	}
+	return sets, unreadable, err
+}
+
 // survey returns a plan that is not decided yet, with what the files of a directory tell.
 func survey(fsys vfs.FS, dir *log.Dir, p *SnapshotPolicy, nowMS int64) (w prunePlan, unreadable, err error) {
-	sets, unreadable, err := candidates(fsys, dir)
-	if first := beginning(dir); first != nil {
-		sets = slices.Insert(sets, 0, emptyStore(dir, first))
-	}
-
+	sets, unreadable, err := retained(fsys, dir)
 	w.segments = retention.SegmentsOf(dir)
-	w.in = retention.Input{NowMS: nowMS, Policy: retention.Policy{
+	w.in = retention.Input{NowMS: nowMS, Sets: sets, Policy: retention.Policy{
 		Count: p.Keep, Time: p.KeepTime, LogTime: p.LogKeepTime, LogBytes: p.LogKeepBytes, History: p.History,
 		MaxBytes: cmp.Or(p.HistoryBytes, usualHistory(fsys, dir.Path())),
 		Elastic:  p.HistoryBytes == 0 && hasRoomForFlushes(fsys, dir.Path()),
 	}}
-	for _, c := range sets {
-		s := retention.Set{Candidate: c, Ancestor: c.Reachable || isAncestor(dir, c.Cursors())}
-		if c.Reachable {
-			s.AllBytes, _ = w.segments.BytesFrom(c.Cursors())
-			s.OldestMS = w.segments.OldestFrom(c.Cursors())
+	for i := range sets {
+		if s := &sets[i]; s.Reachable {
+			s.AllBytes, _ = w.segments.BytesFrom(s.Cursors())
+			s.OldestMS = w.segments.OldestFrom(s.Cursors())
 		}
-		w.in.Sets = append(w.in.Sets, s)
 	}
 	return w, unreadable, err
 }
@@ -82,7 +89,11 @@ func (c *checkpointer) plan(p SnapshotPolicy) (w prunePlan, unreadable, err erro
 		return w, unreadable, err
 	}
 	in.MaxAge = removal.AgeLimit(e.MaxAge())
-	in.Holds = slices.Concat(c.flushes.holds(e, in), c.copyHolds(in.Sets), c.auditHolds(in.Sets))
+	in.Holds = c.flushes.holds(e, in)
+	if e.InGroup() {
+		in.Holds = append(in.Holds, retention.HoldCopyBase(in.Sets, e.copyBase(e.Dir(), in.Sets))...)
+	}
+	in.Holds = append(in.Holds, retention.HoldAudit(in.Sets, *cmp.Or(c.audited.Load(), &e.opt.AuditHold)))
 	if p.limit != nil {
 		in.Limits = []retention.Limit{p.limit(in)}
 	}
@@ -99,16 +110,6 @@ func (e *Engine) HoldForAudit(from []log.Cursor) {
 	defer c.pruning.Unlock()
 	c.audited.Store(new(slices.Clone(from)))
 	c.pinWindow()
-}
-
-// auditHolds returns the hold that HoldForAudit has asked for.
-func (c *checkpointer) auditHolds(sets retention.Sets) []retention.Hold {
-	from := *cmp.Or(c.audited.Load(), &c.e.opt.AuditHold)
-	base := sets.Newest(func(s *retention.Set) bool { return log.AtOrAfter(from, s.Cursors()) })
-	if from != nil && len(from) == 0 { // the record of the cursors is damaged
-		base = sets.After(-1)
-	}
-	return []retention.Hold{{Set: base, Firmness: retention.Firm, Why: "the audit has found a difference after it"}}
 }
 
 // stepWatch finds out when the log needs the snapshot that the last plan has asked for.

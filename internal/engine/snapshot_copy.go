@@ -31,17 +31,16 @@ func (e *Engine) CopyBases() (bases []snapshot.Set) {
 	return bases
 }
 
-// copyBase returns the index of the newest reachable set that is old enough, else that of the
-// oldest one, and -1 if there is none.
+// copyBase returns retention.CopyBase for the feed's window and the archive's end.
 func (e *Engine) copyBase(dir *log.Dir, sets retention.Sets) int {
 	var ends []log.Cursor
 	archived := false
 	if get := e.archiveEnds.Load(); get != nil {
 		ends, archived = (*get)()
 	}
-	return max(sets.After(-1), sets.Newest(func(s *retention.Set) bool {
+	return retention.CopyBase(sets, func(s *retention.Set) bool {
 		return e.beforeWindow(dir, s.Cursors()) && (!archived || log.AtOrAfter(ends, s.Cursors()))
-	}))
+	})
 }
 
 // beforeWindow reports whether a point is before the feed's window on the busiest shard. No node
@@ -64,18 +63,4 @@ func (e *Engine) beforeWindow(dir *log.Dir, point []log.Cursor) bool {
 		}
 	}
 	return false
-}
-
-// copyHolds returns the holds that keep a node's copy base and the log after it. The next set stays
-// too, or no set might ever become old enough to replace the base.
-func (c *checkpointer) copyHolds(sets retention.Sets) []retention.Hold {
-	if !c.e.InGroup() {
-		return nil
-	}
-	const why = "for a node that joins the replica group"
-	base := c.e.copyBase(c.e.Dir(), sets)
-	return []retention.Hold{
-		{Set: base, Firmness: retention.Firm, Why: why},
-		{Set: sets.After(base), Extent: retention.SetAlone, Firmness: retention.Firm, Why: why},
-	}
 }

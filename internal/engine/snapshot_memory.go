@@ -1,42 +1,23 @@
 package engine
 
 import (
-	"cmp"
 	"errors"
-	"slices"
 	"sync/atomic"
 	"time"
 
-	"github.com/kevydb/kevy/internal/vfs/removal"
+	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
 
-// A store in memory never starts again, so it needs snapshot sets only as the base of its earlier
-// states. Its sets and its log are on the Go heap. It keeps the set before its recent changes, and
-// more only for SnapshotPolicy.History.
-const (
-	// RecentBytes is how much of the newest log a store in memory can always undo.
-	RecentBytes = 2 << 20
-	// mostUnasked is the size of the keys above which no set is kept without History. A set and the
-	// log after it can take twice as much memory as the keys.
-	mostUnasked = 64 << 20
-	// memoryHistory is the default of SnapshotPolicy.HistoryBytes in memory.
-	memoryHistory = 512 << 20
-	// historySteps is the number of sets in a full history. The oldest part is dropped at once.
-	historySteps = 8
-	// generationBytes is the least memory that a generation takes in a shard. Tests that run FLUSHALL
-	// again and again log almost nothing else.
-	generationBytes = 64 << 10
-	// countedBytes is the step in which writers report the growth of a log.
-	countedBytes = 32 << 10
-)
+// countedBytes is the step in which writers report the growth of a log.
+const countedBytes = 32 << 10
 
-// memorySets takes and removes the snapshot sets of a store in memory.
+// memorySets takes and removes the snapshot sets of a store in memory. These sets and the log are
+// on the Go heap.
 type memorySets struct {
-	e       *Engine
-	history time.Duration
-	most    int64 // bytes that the history may take
+	e      *Engine
+	policy retention.InMemory
 
 	grown   atomic.Int64 // bytes of log since the newest set
 	step    atomic.Int64 // the next set is due when grown reaches this
@@ -52,10 +33,8 @@ func startMemorySets(e *Engine) (*memorySets, error) {
 		return nil, nil
 	}
 	m := &memorySets{
-		e: e, history: p.History, wake: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
-	}
-	if p.History > 0 {
-		m.most = cmp.Or(p.HistoryBytes, memoryHistory)
+		e: e, policy: retention.InMemory{History: p.History, MaxBytes: p.HistoryBytes},
+		wake: make(chan struct{}, 1), quit: make(chan struct{}), done: make(chan struct{}),
 	}
 	m.setStep(0)
 	if err := e.Dir().SetPin(windowPin, make([]log.Cursor, len(e.shards))); err != nil {
@@ -65,11 +44,8 @@ func startMemorySets(e *Engine) (*memorySets, error) {
 	return m, nil
 }
 
-// setStep makes the next set wait for at least as much log as the last set had frames. So sets cost
-// no more than the writes between them.
-func (m *memorySets) setStep(setBytes int64) {
-	m.step.Store(max(RecentBytes, setBytes, m.most/historySteps))
-}
+// setStep makes the next set due after one with so many bytes of frames.
+func (m *memorySets) setStep(setBytes int64) { m.step.Store(m.policy.DueBytes(setBytes)) }
 
 // close stops the background work. REQUIRES: the checkpointer is closed.
 func (m *memorySets) close() {
@@ -89,7 +65,7 @@ func (m *memorySets) pace(written log.ShardSet) {
 	case m.wake <- struct{}{}:
 	default:
 	}
-	most := 2*m.step.Load() - RecentBytes/2
+	most := 2*m.step.Load() - retention.RecentBytes/2
 	for began := time.Now(); m.grown.Load() >= most && time.Since(began) < longestPause; {
 		time.Sleep(time.Millisecond)
 	}
@@ -102,7 +78,7 @@ func (m *memorySets) count(shards log.ShardSet) (grew bool) {
 		generation, bytes := int64(l.Generation()), l.Bytes()
 		if last.generation.Load() != generation {
 			last.generation.Store(generation)
-			last.bytes.Store(-generationBytes)
+			last.bytes.Store(-retention.GenerationBytes)
 		}
 		if before := last.bytes.Load(); bytes-before >= countedBytes && last.bytes.CompareAndSwap(before, bytes) {
 			m.grown.Add(bytes - before)
@@ -146,11 +122,11 @@ func (m *memorySets) look() error {
 	defer e.checkpoint.endPrune()
 
 	// After a full copy from a primary, a history has no base yet.
-	lacksBase := m.history > 0 && e.SaveStatus().Sets == 0 && beginning(e.Dir()) == nil
+	lacksBase := m.policy.History > 0 && e.SaveStatus().Sets == 0 && beginning(e.Dir()) == nil
 	if m.grown.Load() < m.step.Load() && !lacksBase {
 		return m.prune(true)
 	}
-	if m.history == 0 && e.KeyStats().UsedBytes > mostUnasked {
+	if !m.policy.KeepsSets(e.KeyStats().UsedBytes) {
 		m.grown.Store(0)
 		m.setStep(0)
 		return m.prune(false)
@@ -206,59 +182,25 @@ func (m *memorySets) write() (snapshot.Set, error) {
 // removes all sets, and all log outside the feed's window.
 func (m *memorySets) prune(keepBase bool) error {
 	e, dir := m.e, m.e.Dir()
-	sets, unreadable, err := candidates(e.fs, dir)
+	sets, unreadable, err := retained(e.fs, dir)
 	if err = errors.Join(err, unreadable); err != nil {
 		return err
 	}
 
-	// The bases are the states from which the log is complete, oldest first.
-	bases := slices.DeleteFunc(slices.Clone(sets), func(c snapshot.Candidate) bool { return !c.Reachable })
-	if first := beginning(dir); first != nil {
-		bases = slices.Insert(bases, 0, emptyStore(dir, first))
-	}
-	why := removal.Retention
-	for len(bases) > 1 && !m.needsOldest(bases) {
-		if m.inHistory(&bases[1]) {
-			why = removal.Size
-		}
-		bases = bases[1:]
-	}
-	if keepBase && len(bases) > 0 {
-		err = dir.SetPin(windowPin, bases[0].Cursors())
+	start, why := m.policy.Start(sets, e.now())
+	if keepBase && start >= 0 {
+		err = dir.SetPin(windowPin, sets[start].Cursors())
 	} else {
-		bases, err = nil, dir.ClearPin(windowPin)
-	}
-
-	var plan []snapshot.Decision
-	for _, s := range sets {
-		keep := slices.ContainsFunc(bases, func(b snapshot.Candidate) bool { return b.ID == s.ID })
-		plan = append(plan, snapshot.Decision{ID: s.ID, Keep: keep})
+		start, err = len(sets), dir.ClearPin(windowPin)
 	}
 	_, dropErr := dir.DropUnneeded()
-	return errors.Join(err, dropErr, CarryOut(e.gate, why, e.fs, dir.Path(), plan))
-}
 
-// needsOldest reports whether the first of at least two bases has to stay.
-func (m *memorySets) needsOldest(bases []snapshot.Candidate) bool {
-	logAfter := func(c *snapshot.Candidate) int64 {
-		return c.AllBytes + int64(c.Generations)*generationBytes*int64(len(m.e.shards))
+	for i := range sets {
+		if s := &sets[i]; s.ID != "" && (i < start || !s.Reachable) {
+			err = errors.Join(err, e.removeSet(why, s.ID))
+		}
 	}
-	next := &bases[1]
-	if logAfter(next) < RecentBytes {
-		return true
-	}
-
-	// As on a disk, the newest set and the log after it don't count.
-	size := logAfter(&bases[0]) - logAfter(&bases[len(bases)-1])
-	for i := range len(bases) - 1 {
-		size += bases[i].Bytes()
-	}
-	return m.inHistory(next) && size <= m.most
-}
-
-// inHistory reports whether the history asks for states before a set.
-func (m *memorySets) inHistory(c *snapshot.Candidate) bool {
-	return m.history > 0 && m.e.now()-c.TimeMS < m.history.Milliseconds()
+	return errors.Join(err, dropErr)
 }
 
 // setWriter returns the function that runs the writing of a set. Writers may wait for a set in

@@ -226,7 +226,7 @@ func (c *checkpointer) giveUp(f *spaceFacts, p *spacePlan) (freed int64) {
 	defer c.dropFor(removal.Disk)()
 
 	// The next look measures what this has freed: the log may share files with an aside directory.
-	if freed = c.e.asideDirs.giveUpNewest(); freed > 0 {
+	if freed = c.e.asideDirs.giveUpOne(); freed > 0 {
 		c.noteGivenUp(GivenHistory, freed)
 		return freed
 	}

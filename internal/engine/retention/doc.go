@@ -35,6 +35,10 @@
 //	policy.go    the holds that settings ask for
 //	size.go      the limit on size: steps, moments, and the size that is needed
 //	flushes.go   which states precede a flush
+//	holds.go     the holds of the audit, and for a node that joins
+//	erasure.go   where history begins after PAST.FORGET
+//	aside.go     when directories go that were set aside
+//	memory.go    a store in memory
 //	age.go       history-max-age
 //	segments.go  sizes and ages of a directory's log
 package retention

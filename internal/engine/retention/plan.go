@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/vfs/removal"
-	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
 
@@ -79,13 +78,6 @@ type Limit struct {
 	Reason removal.Reason
 	Breaks Firmness // the firmest hold that yields
 	Allows func(set int) bool
-}
-
-// Erasure returns the limit that allows only the sets which lead on from a horizon or later.
-func Erasure(sets Sets, horizon []log.Cursor) Limit {
-	return Limit{removal.Forget, Firm, func(i int) bool {
-		return sets[i].Reachable && log.AtOrAfter(sets[i].Cursors(), horizon)
-	}}
 }
 
 // Input is everything that decides a plan.
