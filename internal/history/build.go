@@ -199,11 +199,16 @@ func (h *History) executeOnly(pl *Plan, prefix []byte, keep func(key []byte) boo
 			}
 		}
 
-		// Then the frames after the base.
+		// Then the frames after the base. A query skips more, but does not see where groups end.
 		if pl.usual != nil {
 			f.apply = func(e *effect.Effect) error { return foldReusing(ks, e, f.timeMS, &reused[i]) }
 		}
-		if regions[i], err = h.foldFrames(i, &pl.Shards[i], &f); err != nil {
+		if pl.mayCut || len(prefix) == 0 {
+			regions[i], err = h.foldFrames(i, &pl.Shards[i], &f)
+		} else {
+			err = h.foldQuery(i, &pl.Shards[i], [][]byte{prefix}, &f)
+		}
+		if err != nil {
 			return fmt.Errorf("shard %d: %w", i, err)
 		}
 		ks.EndBulk()

@@ -3,7 +3,6 @@ package history
 import (
 	"bytes"
 	"errors"
-	"io"
 	"slices"
 
 	"github.com/google/btree"
@@ -238,32 +237,19 @@ func (h *History) checkSearch(c *candidates, n uint64) error {
 func (h *History) addFrames(
 	c *candidates, shard, db int, from, to log.Cursor,
 ) (flushed bool, swaps []effect.Effect, err error) {
-	if from == to {
-		return false, nil, nil
+	q := new(Query)
+	if len(c.prefix) > 0 {
+		q.Prefixes = [][]byte{c.prefix}
 	}
-	r, err := h.reader(shard, from, to, c.prefix)
-	if err != nil {
-		return false, nil, err
-	}
-	defer r.Close()
-
 	var e effect.Effect
-	for n := uint64(1); ; n++ {
-		f, err := r.Next()
-		if errors.Is(err, io.EOF) {
-			return flushed, swaps, nil
-		}
-		if err == nil {
-			err = h.checkSearch(c, n)
-		}
-
+	_, err = h.Scan(shard, from, to, q, func(f *log.Frame, n uint64) error {
 		// Most frames show their key without being decoded.
-		if err == nil && !f.Single {
-			err = f.Effect(&e)
+		if !f.Single {
+			if err := f.Effect(&e); err != nil {
+				return err
+			}
 		}
 		switch {
-		case err != nil:
-			return false, nil, err
 		case f.Single && (db == AllDatabases || int(f.DB) == db):
 			c.add(f.Key)
 		case f.Single, db != AllDatabases && !engine.Concerns(&e, uint16(db)):
@@ -274,5 +260,7 @@ func (h *History) addFrames(
 		default:
 			e.EachKey(c.add)
 		}
-	}
+		return h.checkSearch(c, n)
+	})
+	return flushed, swaps, err
 }

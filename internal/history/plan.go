@@ -26,6 +26,7 @@ type Plan struct {
 
 	base      *base
 	usual     *Plan    // of a point from the log: the plan that begins with the newest base
+	mayCut    bool     // somebody has named the cursors, so they may be within a group
 	match     *match   // of a point before a command
 	matchNote string   // the one of Notes that describes match
 	leftOut   []string // notes that belong to the result of a restore too
@@ -83,6 +84,7 @@ func (h *History) plan(p Point, without []string, m *Meter) (*Plan, error) {
 	if err := outageOr(h.outage, err); err != nil {
 		return nil, h.withAsideDirs(p, h.withWindows(p, err))
 	}
+	pl.mayCut = p.kind == atCursors
 
 	// The notes name everything that may make this state differ from what the user expects. A
 	// question to a running store leaves the windows out, because they cost a look at every segment.

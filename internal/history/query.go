@@ -3,6 +3,7 @@ package history
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 
@@ -244,6 +245,9 @@ func (s *scanner) frames(to log.Cursor, o log.ReaderOptions, visit func(*log.Fra
 	for n := uint64(1); ; n++ {
 		f, err := r.Next()
 		if errors.Is(err, io.EOF) {
+			if at := r.Cursor(); at.Less(to) {
+				return fmt.Errorf("%w: the log ends at %s, before %s", log.ErrCorrupt, at, to)
+			}
 			return nil
 		}
 		if err == nil {

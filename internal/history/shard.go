@@ -80,6 +80,7 @@ func (h *History) foldQuery(shard int, s *ShardPlan, prefixes [][]byte, f *folde
 		if err := fr.Effect(&e); err != nil {
 			return fmt.Errorf("frame %s: %w", fr.Cursor, err)
 		}
+		f.timeMS = fr.TimeMS
 		return f.fold(&e)
 	})
 	return err

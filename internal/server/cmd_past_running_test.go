@@ -83,6 +83,24 @@ func TestPastUnblock(t *testing.T) {
 	}
 }
 
+// TestQuestionEndsWithItsClient: a question that ran to its end would not count as a failed call.
+func TestQuestionEndsWithItsClient(t *testing.T) {
+	for _, command := range []string{"PAST.UNDO DRYRUN SINCE THEN", "PAST.ACTIVITY", "PAST.DIFF THEN latest"} {
+		t.Run(command, func(t *testing.T) {
+			p := startSlowPast(t)
+			c, _, resume := p.begin(command)
+			c.Close()
+			wait.For(t, "the server sees that the client has left", func() bool {
+				return strings.Contains(p.admin.do("INFO clients"), "connected_clients:1\r")
+			})
+			resume()
+			wait.For(t, "the question is given up", func() bool {
+				return strings.Contains(p.admin.do("INFO commandstats"), "failed_calls=1")
+			})
+		})
+	}
+}
+
 // TestPastRestoreKilled: a restore changes nothing if its client is killed while it reads the log.
 func TestPastRestoreKilled(t *testing.T) {
 	p := startSlowPast(t)
