@@ -16,7 +16,7 @@ import (
 // scripts and reads of the feed produce quickly.
 const (
 	heapGrowth        = 300
-	limitedHeapGrowth = 100 // with maxmemory, or under a memory limit
+	limitedHeapGrowth = 100 // with maxmemory, under a memory limit, or while there is little garbage
 )
 
 const (
@@ -41,6 +41,15 @@ func growthOf(cfg *config.Config) int {
 func (u heapUse) percent(growth int) int {
 	share := float64(max(u.scanned, leastHeap)) / float64(max(u.live, leastHeap))
 	return max(leastGrowth, int(min(share, 1)*float64(growth))/leastGrowth*leastGrowth)
+}
+
+// neededGrowth returns how much of growth the allocations since the reading before justify. While
+// they cause less than one collection between two readings, more room would save nearly no time.
+func (u heapUse) neededGrowth(before heapUse, growth int) int {
+	if u.allocated-before.allocated < leastHeap {
+		return min(growth, limitedHeapGrowth)
+	}
+	return growth
 }
 
 // heapUse is a reading of the Go heap, in bytes.
@@ -98,7 +107,7 @@ func tendHeap(cfg *config.Config) (stop func()) {
 			case <-cadence.After(heapLook):
 			}
 			now := readHeapUse()
-			if next := now.percent(growth); growth > 0 && next != percent {
+			if next := now.percent(now.neededGrowth(before, growth)); growth > 0 && next != percent {
 				percent = next
 				debug.SetGCPercent(percent)
 			}

@@ -44,3 +44,12 @@ func TestGCPercent(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyQuickGarbageGetsRoom(t *testing.T) {
+	before := heapUse{allocated: 1 << 30}
+	for bytes, want := range map[uint64]int{1 << 20: limitedHeapGrowth, 50 << 20: heapGrowth} {
+		if got := (heapUse{allocated: before.allocated + bytes}).neededGrowth(before, heapGrowth); got != want {
+			t.Errorf("after %d bytes the growth is %d, want %d", bytes, got, want)
+		}
+	}
+}
