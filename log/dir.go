@@ -31,9 +31,10 @@ type Dir struct {
 
 	unsynced unsynced
 
-	maintenance maintenance
-	sealing     sync.Mutex         // held while segments are sealed; taken before any other lock
-	sealMemory  func() *sealMemory // made when it is first needed; guarded by sealing
+	maintenance  maintenance
+	sealing      sync.Mutex         // held while segments are sealed; taken before any other lock
+	sealMemory   func() *sealMemory // made when it is first needed
+	sealMemoryMu sync.Mutex         // guards that memory; taken after sealing, and before any other lock
 
 	mu     sync.Mutex // guards the manifest, in memory and on disk; taken before any lock of a Log
 	man    *manifest  // changed by setManifest only

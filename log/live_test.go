@@ -175,7 +175,9 @@ func TestNewestSegmentGrowsAndIsSealed(t *testing.T) {
 
 	prefixes := [][]byte{[]byte("key:")}
 	for groups, l := range logs {
-		for _, options := range []ReaderOptions{{}, {Once: true}, {Prefixes: prefixes}, {Prefixes: prefixes, Groups: true}} {
+		for _, options := range []ReaderOptions{
+			{}, {Once: true}, {Background: true}, {Prefixes: prefixes}, {Prefixes: prefixes, Groups: true},
+		} {
 			if frames, end := readAll(t, l, start, options); frames != 2*groups || end != l.Tail() {
 				t.Errorf("%d groups, %+v: %d frames up to %v", groups, options, frames, end)
 			}

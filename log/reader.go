@@ -48,6 +48,9 @@ type ReaderOptions struct {
 	Once bool
 	// Unpinned lets retention drop the segments that the reader still needs. Next then fails.
 	Unpinned bool
+	// Background is Once with the memory of sealing. The reader takes turns with sealing and with
+	// other such readers, a segment at a time, so it must not pause. It is for kevy's own packages.
+	Background bool
 }
 
 // Reader reads the frames of one shard in order. It is the only way in which stored frames are
@@ -67,7 +70,7 @@ type Reader struct {
 	matches matchFinder // its view is nil: seg is read in order
 	keys    []probe     // for the key index; nil: the index is not used
 	s       Stream
-	chunks  *chunkMemory // for ReaderOptions.Once; nil until a sealed segment is read
+	chunks  *chunkMemory // for Once and Background; nil until a sealed segment is read
 	closed  bool
 }
 
@@ -388,21 +391,40 @@ func (r *Reader) enter(seg *segment, c Cursor) error {
 		return seg.noteDamage(err)
 	}
 	r.closeSegment()
-	end := seg.end.Load()
+	src, end := r.source(h), seg.end.Load()
 	if h.view != nil && len(r.matches.prefixes) > 0 {
 		r.matches.open(h.view)
-		r.s.open(h.src, h.name, seg.shard, c, end, end)
-	} else if err := seg.seek(&r.s, h, c.Offset, end, indexEntry{}); err != nil {
+		r.s.open(src, h.name, seg.shard, c, end, end)
+	} else if err := seg.seekIn(src, &r.s, h, c.Offset, end, indexEntry{}); err != nil {
+		r.returnMemory()
 		h.release()
 		return seg.noteDamage(endIsDamage(&r.s, err))
-	}
-	if h.view != nil && r.o.Once {
-		r.chunks = cmp.Or(r.chunks, new(chunkMemory))
-		r.s.src = &chunkReader{view: h.view, memory: r.chunks}
 	}
 	r.seg, r.handle, r.gen = seg, h, c.Generation
 	r.l.repin(r)
 	return nil
+}
+
+// source returns the raw bytes of a segment. Call returnMemory when they are no longer read.
+func (r *Reader) source(h *handle) io.ReaderAt {
+	switch {
+	case h.view != nil && r.o.Background:
+		r.l.dir.sealMemoryMu.Lock()
+		r.chunks = &r.l.dir.sealMemory().chunkMemory
+	case h.view != nil && r.o.Once:
+		r.chunks = cmp.Or(r.chunks, new(chunkMemory))
+	default:
+		return h.src
+	}
+	return &chunkReader{view: h.view, memory: r.chunks}
+}
+
+// returnMemory ends the turn of a Background reader.
+func (r *Reader) returnMemory() {
+	if r.o.Background && r.chunks != nil {
+		r.chunks = nil
+		r.l.dir.sealMemoryMu.Unlock()
+	}
 }
 
 // closeSegment closes the segment and keeps the cursor.
@@ -412,6 +434,7 @@ func (r *Reader) closeSegment() {
 		if r.o.Feed && r.matches.view == nil {
 			r.seg.notePlace(&r.s)
 		}
+		r.returnMemory()
 		r.handle.release()
 		r.seg, r.handle, r.matches.view = nil, nil, nil
 	}

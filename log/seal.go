@@ -195,6 +195,8 @@ func (d *Dir) sealSegment(l *Log, s *segment) error {
 		summary = d.o.Summarize()
 	}
 	d.o.Background(func(giveWay func()) {
+		d.sealMemoryMu.Lock()
+		defer d.sealMemoryMu.Unlock()
 		if raw, size, err = d.writeSealed(s, temp, giveWay); err == nil {
 			got, err = d.readBack(s, temp, giveWay, summary)
 		}

@@ -192,6 +192,8 @@ func TestSealedSameFrames(t *testing.T) {
 			same(t, "sealed", raw, mustRead(t, l, start, all))
 			once, half := ReaderOptions{Limit: LimitWritten, Follow: true, Once: true}, raw[len(raw)/2:]
 			same(t, "without the cache", half, mustRead(t, l, half[0].cursor, once))
+			once.Background = true
+			same(t, "in the memory of sealing", half, mustRead(t, l, half[0].cursor, once))
 			step := max(1, len(raw)/700)
 			for i := 0; i < len(raw); i += step {
 				r, err := l.NewReader(raw[i].cursor, all)

@@ -271,13 +271,18 @@ func (s *segment) note(off uint64, pos int64) {
 //
 // REQUIRES: the segment has frames up to off; off may be the offset after its last frame.
 func (s *segment) seek(st *Stream, h *handle, off uint64, end int64, known indexEntry) error {
+	return s.seekIn(h.src, st, h, off, end, known)
+}
+
+// seekIn is seek with another source of the handle's bytes.
+func (s *segment) seekIn(src io.ReaderAt, st *Stream, h *handle, off uint64, end int64, known indexEntry) error {
 	s.mu.Lock()
 	e, left := s.index.find(off), s.places[off%numPlaces]
 	s.mu.Unlock()
 
 	// A reader has stopped exactly here.
 	if left.pos != 0 && left.off == off {
-		st.open(h.src, h.name, s.shard, Cursor{s.generation, off}, left.pos, end)
+		st.open(src, h.name, s.shard, Cursor{s.generation, off}, left.pos, end)
 		st.lastCRC, st.inGroup = left.crc, left.inGroup
 		st.frame.Group, st.frame.Txn, st.frame.Mask = left.group, left.txn, left.mask
 		return nil
@@ -296,7 +301,7 @@ func (s *segment) seek(st *Stream, h *handle, off uint64, end int64, known index
 		e = indexEntry{s.base, headerBytes}
 	}
 
-	st.open(h.src, h.name, s.shard, Cursor{s.generation, e.off}, e.pos, end)
+	st.open(src, h.name, s.shard, Cursor{s.generation, e.off}, e.pos, end)
 	for st.off < off {
 		if h.view == nil && !st.inGroup && st.pos >= e.pos+seekGranule {
 			s.note(st.off, st.pos)

@@ -274,7 +274,7 @@ func (h *History) planShard(i int, from, to log.Cursor, end uint64) (ShardPlan, 
 // reader returns a reader of the frames between two cursors. With a prefix, the reader may leave
 // out frames of other keys.
 func (h *History) reader(shard int, from, to log.Cursor, prefix []byte) (*log.Reader, error) {
-	o := log.ReaderOptions{Limit: log.LimitEnd, End: to, Follow: true, Unpinned: h.unpinned, Once: h.unpinned}
+	o := log.ReaderOptions{Limit: log.LimitEnd, End: to, Follow: true, Unpinned: h.unpinned, Background: h.unpinned}
 	return h.dir.Log(shard).NewReader(from, wanted(o, prefix))
 }
 
