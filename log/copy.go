@@ -91,6 +91,19 @@ func (c *Copy) Sealed() (io.ReaderAt, int64) {
 	return c.h.file, c.s.sealedBytes.Load()
 }
 
+// Tables returns the parts of the sealed file that have no frames: the header, the table of each
+// chunk, and the index. It is for kevy's own packages.
+//
+// REQUIRES: the segment was sealed when c was opened.
+func (c *Copy) Tables() []vfs.Range {
+	ranges := []vfs.Range{{Size: headerBytes + frameHeader}} // as readHeader reads it
+	for _, k := range c.h.view.index.chunks {
+		ranges = append(ranges, vfs.Range{Off: k.pos + int64(k.blocks), Size: int64(k.table)})
+	}
+	index := c.h.view.head.seal.indexPos
+	return append(ranges, vfs.Range{Off: index, Size: c.s.sealedBytes.Load() - index})
+}
+
 // SealSegment seals one segment that has ended, whatever SealAfter says. It does nothing if the
 // segment is too small, damaged or already sealed.
 func (d *Dir) SealSegment(shard int, number uint64) error {

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"io"
 	"slices"
+
+	"github.com/kevydb/kevy/internal/vfs"
 )
 
 // matchFinder finds the frames of a sealed segment that a reader with prefixes wants, without
@@ -27,6 +29,26 @@ type match struct {
 
 func (x *matchFinder) open(v *sealedView) {
 	x.view, x.chunk, x.list, x.at, x.streamed = v, -1, nil, 0, indexEntry{}
+}
+
+// prefetch tells a remote file which buckets have the wanted frames from off up to limit.
+func (x *matchFinder) prefetch(off, limit uint64) {
+	remote, ok := x.view.file.(vfs.Prefetcher)
+	if !ok {
+		return
+	}
+	remote.Prefetch(func() (ranges []vfs.Range) {
+		chunks := x.view.index.chunks
+		for i := x.view.index.of(off); i < len(chunks) && chunks[i].off < limit; i++ {
+			buckets, _ := x.view.table(&chunks[i]) // load reports the error
+			for _, k := range buckets {
+				if k.mayHold(x.prefixes) {
+					ranges = append(ranges, vfs.Range{Off: chunks[i].pos + int64(k.at), Size: int64(k.stored)})
+				}
+			}
+		}
+		return ranges
+	})
 }
 
 // next returns the offset of the first wanted frame at or after off, and the frame's bytes. The

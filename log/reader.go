@@ -394,6 +394,7 @@ func (r *Reader) enter(seg *segment, c Cursor) error {
 	src, end := r.source(h), seg.end.Load()
 	if h.view != nil && len(r.matches.prefixes) > 0 {
 		r.matches.open(h.view)
+		r.matches.prefetch(c.Offset, r.limit)
 		r.s.open(src, h.name, seg.shard, c, end, end)
 	} else if err := seg.seekIn(src, &r.s, h, c.Offset, end, indexEntry{}); err != nil {
 		r.returnMemory()

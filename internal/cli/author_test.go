@@ -68,7 +68,7 @@ func TestAuthorsInTools(t *testing.T) {
 
 	// Versions that know no authors or commands must refuse the archive.
 	manifest, err := os.ReadFile(filepath.Join(folder, "ARCHIVE"))
-	if err != nil || !regexp.MustCompile(`"version": ?8,`).Match(manifest) {
+	if err != nil || !regexp.MustCompile(`"version": ?9,`).Match(manifest) {
 		t.Errorf("the archive's manifest: %.100s, %v", manifest, err)
 	}
 }

@@ -140,6 +140,9 @@ func (e *Engine) raiseFormat() {
 	}
 }
 
+// FollowFormat gives a replica's directory the format of its primary, if the setting allows that.
+func (e *Engine) FollowFormat(version int) error { return e.allow(dataformat.Of(version)) }
+
 // allow lets the directory have features that a write can't do without. Only the frames of a
 // primary can need a format that the setting forbids.
 func (e *Engine) allow(needed dataformat.Features) error {

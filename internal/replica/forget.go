@@ -49,15 +49,22 @@ func (p *Primary) AnswerAck(args [][]byte) (reply string, err error) {
 	if err := p.Ack(args); err != nil {
 		return "", err
 	}
+	id := string(args[1])
+	return p.ackReply(id, confirmed) + p.formatNews(id), nil
+}
+
+// ackReply returns what a replica must forget. confirmed is the point that it has forgotten, or
+// nil.
+func (p *Primary) ackReply(id string, confirmed []log.Cursor) string {
 	before := p.eng.ForgetStatus().Before
 	if before == nil {
-		return p.okReply(), nil
+		return p.okReply()
 	}
 
 	ages := p.eng.MaxAge() > 0
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if l := p.links[string(args[1])]; l != nil {
+	if l := p.links[id]; l != nil {
 		l.recorded, l.told = l.told, before // a replica takes each reply before it sends again
 		if confirmed != nil {
 			l.forgotten = confirmed
@@ -67,10 +74,10 @@ func (p *Primary) AnswerAck(args [][]byte) (reply string, err error) {
 		// history-max-age.
 		l.ageTurn = !l.ageTurn && log.AtOrAfter(l.recorded, before) && ages
 		if l.ageTurn || log.AtOrAfter(l.forgotten, before) {
-			return p.okReply(), nil
+			return p.okReply()
 		}
 	}
-	return forgetWord + formatPoint(before), nil
+	return forgetWord + formatPoint(before)
 }
 
 // Remembering returns the addresses of the connected kevy replicas that have not confirmed that

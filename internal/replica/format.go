@@ -117,6 +117,34 @@ func (p *Primary) noteFormat(args [][]byte) [][]byte {
 	return args
 }
 
+// formatWord ends a reply to REPL.ACK, with the number of the primary's format.
+const formatWord = " FORMAT "
+
+// formatNews returns the end of a reply that tells a replica a new format, or "". The frames show
+// the formats up to 6, but not one that changes only the archive.
+func (p *Primary) formatNews(id string) string {
+	format := p.eng.Dir().Format()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	l := p.links[id]
+	if l == nil || l.toldFormat == format || !(l.knows.Features & dataformat.Of(format)).Has(dataformat.Pages) {
+		return ""
+	}
+	l.toldFormat = format
+	return formatWord + strconv.Itoa(format)
+}
+
+// followFormat takes the result of formatNews from a reply, and returns the rest.
+func (r *Replica) followFormat(reply string) string {
+	rest, number, _ := strings.Cut(reply, formatWord)
+	if format, err := strconv.Atoi(number); err == nil {
+		if err := r.o.Engine.FollowFormat(format); err != nil {
+			r.o.Logger.Warn("replication: this directory keeps an older format than its primary", "error", err)
+		}
+	}
+	return rest
+}
+
 // ReplicasVeto returns why the replicas of this store need an older format than the given one, or
 // "". Replicas get the time patience to connect again, after their link has broken and after a
 // start.

@@ -131,6 +131,8 @@ type Link struct {
 	// aged says that the last REPL.ACK had agedWord.
 	aged    bool
 	ageTurn bool // the last reply has named history-max-age in place of the forgotten point
+
+	toldFormat int // see formatNews; guarded by primary.mu
 	// The point to forget in the last reply to REPL.ACK, and the one in the reply before.
 	told, recorded []log.Cursor
 }

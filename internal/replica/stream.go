@@ -393,7 +393,9 @@ func (r *Replica) acknowledge(ctx context.Context, c *client.Conn, kick chan str
 		if e, bad := v.(client.Error); bad {
 			return fmt.Errorf("acknowledging: %w", e)
 		}
-		forgotten, aged = r.followForget(v), r.followMaxAge(v)
+		reply, _ := v.(string)
+		reply = r.followFormat(reply)
+		forgotten, aged = r.followForget(reply), r.followMaxAge(reply)
 	}
 }
 

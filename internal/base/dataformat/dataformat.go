@@ -19,6 +19,7 @@ const (
 	Addresses                       // the address of the client
 	Conditions                      // the conditions NX, GT and LT
 	Copies                          // the cause "copy", and the marks around a full copy from Redis
+	Pages                           // the archive has pages, and guides to its segments; no frame changes
 )
 
 // Row describes one feature.
@@ -41,6 +42,7 @@ var Table = []Row{
 	{Feature: Addresses, Name: "addresses", Format: 6, Archive: 8},
 	{Feature: Conditions, Name: "conditions", Format: 6, Archive: 8},
 	{Feature: Copies, Name: "copies", Format: 6, Archive: 8, Rare: true},
+	{Feature: Pages, Name: "pages", Format: 7, Archive: 9},
 }
 
 // Oldest is the oldest format at which a log can be held. The features up to this format are used

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -402,6 +403,9 @@ func (a *Archiver) refresh(ctx context.Context) (changed bool, err error) {
 	return !first, nil
 }
 
+// mayPage reports whether the archive may get pages and guides, which lock older writers out.
+func (a *Archiver) mayPage() bool { return (a.dir.Features() | a.own.features()).Has(dataformat.Pages) }
+
 // publish writes h to the manifest, in the place of the history with the same id. gone are objects
 // that h no longer uses. Other histories stay as they are in the newest manifest. If another writer
 // has changed this history, publish returns errMoved.
@@ -412,6 +416,7 @@ func (a *Archiver) publish(ctx context.Context, h *history, gone []object) error
 	}
 	return a.change(ctx, func(m *manifest) *manifest {
 		h.Writer = a.o.Writer
+		h.include(a.dir)
 		next := a.place(m, h)
 		next.retire(a.src.Now(), gone)
 		return next

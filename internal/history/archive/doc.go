@@ -9,6 +9,8 @@
 //	  until when a quiet history is complete. No restore depends on it.
 //	shard-NN/<segment>.sealed.<origin>
 //	  a segment that has ended, compressed (log/sealed.go)
+//	shard-NN/<segment>.guide.<origin>
+//	  its summary, and where its keys are (guide.go). No restore depends on it.
 //	shard-NN/<segment>.seg.<from>-<to>.<origin>
 //	  raw bytes of a segment that is still being written, not compressed yet, or too small for that
 //	snapshots/<id>/SET.<origin>, shard-NN.snap.<origin>
@@ -118,7 +120,7 @@
 //	cluster.go                     the places of a cluster's groups
 //	forget.go                      removing everything before a point
 //	lock.go, maxage.go             archive-lock-time, history-max-age
-//	fs.go, cache.go                reading an archive
+//	fs*.go, cache.go, guide.go     reading an archive
 //	own.go                         which history a running store reads
 //	lost.go, rebuild.go            an archive that has lost its manifest
 package archive

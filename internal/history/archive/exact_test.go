@@ -1,6 +1,7 @@
 package archive_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,16 +36,17 @@ type instant struct {
 // life is a store that is archived. The directory keeps as little as possible, so restores depend
 // on the archive.
 type life struct {
-	t        testing.TB
-	rng      *rand.Rand
-	fs       *crashfs.FS      // file system of the data
-	onDisk   faultfs.Injector // sees the store's file operations from the next open on; may be nil
-	store    archive.Store
-	o        archive.Options
-	s        *gate.Store
-	a        *archive.Archiver
-	instants []instant
-	n        int
+	t            testing.TB
+	rng          *rand.Rand
+	fs           *crashfs.FS      // file system of the data
+	onDisk       faultfs.Injector // sees the store's file operations from the next open on; may be nil
+	store        archive.Store
+	o            archive.Options
+	s            *gate.Store
+	a            *archive.Archiver
+	instants     []instant
+	n            int
+	segmentBytes int64 // from the next open on; 0: 66 KiB
 }
 
 func newLife(t testing.TB, seed uint64, store archive.Store) *life {
@@ -67,7 +69,10 @@ func (l *life) open() {
 	}
 	e, _, err := engine.Open(engine.Options{
 		Now: l.s.Clock.Now, Snapshots: &engine.SnapshotPolicy{Keep: 1}, PinFor: archive.Pin,
-		Log: log.Options{FS: disk, Dir: gate.Dir, Shards: shards, SegmentBytes: 66 << 10, Window: 1, Policy: log.EverySec},
+		Log: log.Options{
+			FS: disk, Dir: gate.Dir, Shards: shards, SegmentBytes: cmp.Or(l.segmentBytes, 66<<10), Window: 1,
+			Policy: log.EverySec,
+		},
 	})
 	if err != nil {
 		l.t.Fatal(err)

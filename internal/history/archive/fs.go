@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kevydb/kevy/internal/vfs"
@@ -39,10 +40,11 @@ type FS struct {
 	// Origin opens the history that the directory of this one was restored from. It may be nil.
 	Origin func() (fsys *FS, dir string, err error)
 
-	dir   string
-	files map[string]*entry
-	dirs  map[string][]string
-	cache *cache
+	dir    string
+	files  map[string]*entry
+	dirs   map[string][]string
+	cache  *cache
+	guided bool // see useGuides
 }
 
 // entry is a file. Its content is either bytes, or objects one after the other, or uncompressed.
@@ -55,6 +57,9 @@ type entry struct {
 	unsealed bool
 	size     int64
 	ms       int64
+
+	guide  func() *guide // fetches the guide of a sealed segment once; nil if there is none
+	rounds atomic.Int32  // see mayAskAgain
 }
 
 // OpenFS opens the current history of an archive for reading. It appears as the directory dir of
@@ -151,12 +156,14 @@ func (f *FS) show(h *history) error {
 func (f *FS) addSegment(shard int, g *segment, ms int64) {
 	suffix := ".seg"
 	if g.Sealed != nil {
-		suffix = ".sealed"
+		suffix = sealedSuffix
 	}
 	all := g.objects()
-	f.add(fmt.Sprintf("shard-%02d/%020d%s", shard, g.Number, suffix), &entry{
-		objects: all, unsealed: g.Sealed == nil, size: size(all), ms: ms,
-	})
+	e := &entry{objects: all, unsealed: g.Sealed == nil, size: size(all), ms: ms}
+	if g.Guide != nil && g.Sealed != nil {
+		e.guide = sync.OnceValue(func() *guide { return openGuide(f.cache, g) })
+	}
+	f.add(segmentFile(shard, g.Number, suffix), e)
 }
 
 // describe lists the histories, except the one with the id but.
@@ -267,6 +274,9 @@ func (f *FS) add(name string, e *entry) {
 
 // Open opens a file.
 func (f *FS) Open(name string) (vfs.File, error) {
+	if summary := f.openSummary(name); summary != nil {
+		return summary, nil
+	}
 	e, ok := f.files[name]
 	if !ok {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
@@ -355,134 +365,3 @@ func (f *FS) SyncDir(name string) error { return readOnly("sync", name) }
 
 // Lock fails.
 func (f *FS) Lock(name string) (io.Closer, error) { return nil, readOnly("lock", name) }
-
-// The first reads of an open file go directly to the store. There may be up to probes of them, with
-// at most probeBytes each. So headers and indexes are read without the rest. Later reads fetch
-// whole objects. Objects of up to smallObject bytes are always fetched.
-const (
-	probes      = 6
-	probeBytes  = 4 << 20
-	smallObject = 64 << 10
-)
-
-// file is an open file.
-type file struct {
-	fs     *FS
-	entry  *entry
-	mu     sync.Mutex
-	probed int       // number of direct reads so far
-	held   []*cached // fetched objects; nil if not fetched
-	closed bool
-}
-
-// Size returns the size in bytes.
-func (f *file) Size() (int64, error) { return f.entry.size, nil }
-
-// ReadAt reads from the file, and fetches the objects that it needs.
-func (f *file) ReadAt(p []byte, off int64) (n int, err error) {
-	if off >= f.entry.size {
-		return 0, io.EOF
-	}
-	switch e := f.entry; {
-	case e.bytes != nil:
-		n = copy(p, e.bytes[off:])
-	case e.uncompressed != nil:
-		return e.uncompressed.ReadAt(p, off)
-	default:
-		n, err = f.readObjects(p, off)
-	}
-	if err == nil && n < len(p) {
-		err = io.EOF
-	}
-	return n, err
-}
-
-// readObjects reads from objects that follow each other.
-func (f *file) readObjects(p []byte, off int64) (n int, err error) {
-	for i, o := range f.entry.objects {
-		if off >= o.Size {
-			off -= o.Size
-			continue
-		}
-		want := int(min(int64(len(p)-n), o.Size-off))
-		if want == 0 {
-			break
-		}
-		m, err := f.readObject(p[n:n+want], i, off)
-		if n += m; err != nil {
-			return n, err
-		}
-		off = 0
-	}
-	return n, nil
-}
-
-// readObject fills p from object i.
-func (f *file) readObject(p []byte, i int, off int64) (int, error) {
-	f.mu.Lock()
-	if f.closed {
-		f.mu.Unlock()
-		return 0, fs.ErrClosed
-	}
-	if f.held == nil {
-		f.held = make([]*cached, len(f.entry.objects))
-	}
-
-	// kevy log list needs only the header of each segment, and must not download the whole archive. A
-	// reader that keeps reading gets the whole object, which is then checked against the manifest.
-	c, o := f.held[i], f.entry.objects[i]
-	probe := c == nil && len(p) <= probeBytes && f.probed < probes && o.Size > smallObject && !f.entry.unsealed &&
-		!f.fs.cache.has(o)
-	if probe {
-		f.probed++
-	}
-	var err error
-	if c == nil && !probe {
-		if c, err = f.fs.cache.get(o); err == nil {
-			f.held[i] = c
-		}
-	}
-	f.mu.Unlock()
-
-	if err != nil {
-		return 0, err
-	}
-	if probe {
-		return f.fs.cache.read(o, p, off)
-	}
-
-	n, err := c.data.ReadAt(p, off)
-	if n == len(p) {
-		err = nil // the end of this object is not the end of the file
-	}
-	return n, err
-}
-
-// Close closes the file.
-func (f *file) Close() error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.closed = true
-	for _, c := range f.held {
-		if c != nil {
-			f.fs.cache.release(c)
-		}
-	}
-	f.held = nil
-	return nil
-}
-
-// WriteAt fails.
-func (f *file) WriteAt([]byte, int64) (int, error) { return 0, readOnly("write", f.fs.dir) }
-
-// Sync fails.
-func (f *file) Sync() error { return readOnly("sync", f.fs.dir) }
-
-// Truncate fails.
-func (f *file) Truncate(int64) error { return readOnly("truncate", f.fs.dir) }
-
-// WriteBack does nothing.
-func (f *file) WriteBack(int64, int64) {}
-
-// Preallocate fails.
-func (f *file) Preallocate(_, _ int64) error { return readOnly("preallocate", f.fs.dir) }

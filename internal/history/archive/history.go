@@ -81,6 +81,7 @@ type segment struct {
 	Start   log.Cursor `json:"start"`
 	FirstMS int64      `json:"first_ms,omitempty"` // unix ms of its first frame; 0 if not known
 	Sealed  *object    `json:"sealed,omitempty"`
+	Guide   *object    `json:"guide,omitempty"` // see guide.go
 	Parts   []part     `json:"parts,omitempty"`
 	Damaged bool       `json:"damaged,omitempty"` // it was damaged on disk, and was sent as it was
 	Whole   bool       `json:"whole,omitempty"`   // the segment has ended, and all of it is in the archive
@@ -132,7 +133,7 @@ func (s *segment) tail() log.Cursor {
 	return log.Cursor{Generation: s.Start.Generation, Offset: s.end()}
 }
 
-// objects returns the objects of the segment.
+// objects returns the objects that have the frames of the segment.
 func (s *segment) objects() (all []object) {
 	if s.Sealed != nil {
 		all = append(all, *s.Sealed)
@@ -143,11 +144,19 @@ func (s *segment) objects() (all []object) {
 	return all
 }
 
+// withGuide returns all objects of the segment.
+func (s *segment) withGuide() []object {
+	if s.Guide == nil {
+		return s.objects()
+	}
+	return append(s.objects(), *s.Guide)
+}
+
 // objects returns the objects of the history.
 func (h *history) objects() (all []object) {
 	for i := range h.Shards {
 		for j := range h.Shards[i].Segments {
-			all = append(all, h.Shards[i].Segments[j].objects()...)
+			all = append(all, h.Shards[i].Segments[j].withGuide()...)
 		}
 	}
 	for i := range h.Sets {

@@ -120,7 +120,7 @@ func (h *history) dropBefore(cursors []log.Cursor) (gone []object) {
 			}
 		}
 		for _, s := range p.Segments[:keep] {
-			gone = append(gone, s.objects()...)
+			gone = append(gone, s.withGuide()...)
 		}
 		p.Segments = p.Segments[keep:]
 	}

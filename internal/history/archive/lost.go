@@ -194,8 +194,8 @@ func (l *Lost) findSegments() error {
 		dir, file, _ := strings.Cut(name, "/")
 		number, kind, _ := strings.Cut(file, ".")
 		shard, err := strconv.Atoi(strings.TrimPrefix(dir, "shard-"))
-		if err != nil {
-			continue // belongs to a set
+		if err != nil || strings.HasSuffix(name, guideSuffix) {
+			continue // it has no frames of the log
 		}
 		n, err := strconv.ParseUint(number, 10, 64)
 		if err != nil {
@@ -302,6 +302,11 @@ func (l *Lost) show(shard int, n uint64, sealed string, chain []named, newest bo
 	e := &entry{objects: g.objects(), size: o.Size}
 	if !newest {
 		l.add(file+".sealed", e)
+		if l.names[file+guideSuffix] != "" {
+			guide, err := l.sum(file + guideSuffix)
+			g.Guide = &guide
+			return g, err
+		}
 		return g, nil
 	}
 

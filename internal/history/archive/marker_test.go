@@ -38,8 +38,10 @@ func TestMarkerRaisesVersion(t *testing.T) {
 	l.save()
 	passes("6")
 
-	must(t, l.s.E.SetFormat(engine.AutoFormat))
+	must(t, l.s.E.SetFormat(6))
 	passes("8")
+	must(t, l.s.E.SetFormat(engine.AutoFormat))
+	passes("9")
 }
 
 // TestNewFeatureNeedsOneRow: a row of dataformat.Table gives the archive its version.

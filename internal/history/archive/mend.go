@@ -59,7 +59,7 @@ func (a *Archiver) checkIfDue(ctx context.Context) error {
 	}
 	lost := make(map[string]bool)
 	for _, o := range a.man.objects() {
-		if sizes[o.Name] == o.Size || lost[o.Name] {
+		if sizes[o.Name] == o.Size || lost[o.Name] || isGuide(o) {
 			continue
 		}
 		if !a.checked.isLost(o) {

@@ -16,7 +16,7 @@ import (
 // the time (unix ms) and a random number, so that no two writers ever write the same object.
 // Objects of archives of version 1 have no origin.
 var ours = regexp.MustCompile(
-	`^(shard-\d\d/\d{20}\.(?:sealed|seg\.\d+-\d+)|snapshots/[0-9a-f]{16}/(?:SET|shard-\d\d\.snap)|ARCHIVE)` +
+	`^(shard-\d\d/\d{20}\.(?:sealed|guide|seg\.\d+-\d+)|snapshots/[0-9a-f]{16}/(?:SET|shard-\d\d\.snap)|ARCHIVE)` +
 		`(?:\.(\d{1,9})-([0-9a-f]{1,12})-[0-9a-f]{8})?$`)
 
 // origin says for which history and when an object was written. It is zero for objects of archives
@@ -43,9 +43,11 @@ func splitName(name string) (plain string, from origin, ok bool) {
 	return m[1], from, true
 }
 
-// sealedObject returns the plain name of a sealed segment.
-func sealedObject(shard int, number uint64) string {
-	return fmt.Sprintf("shard-%02d/%020d.sealed", shard, number)
+const sealedSuffix = ".sealed"
+
+// segmentFile returns the name of one of a segment's files, which is also a plain name.
+func segmentFile(shard int, number uint64, suffix string) string {
+	return fmt.Sprintf("shard-%02d/%020d%s", shard, number, suffix)
 }
 
 // partObject returns the plain name of raw bytes of a segment.

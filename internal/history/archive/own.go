@@ -32,7 +32,11 @@ func OpenOwn(ctx context.Context, s Store, owner Owner) (fsys *FS, dir string, e
 			return nil, "", errOnlyCopies
 		}
 	}
-	return m.open(ctx, s, own)
+	fsys, dir, err = m.open(ctx, s, own)
+	if err == nil {
+		fsys.useGuides()
+	}
+	return fsys, dir, err
 }
 
 // restoredBeside reports whether h began with a later restore than the store did, as a staging

@@ -158,7 +158,8 @@ func (b *rebuilding) inParts(g *segment, to uint64) error {
 		p := part{
 			object: object{Name: fullName(partObject(b.shard, g.Number, 0, end), b.l.id, time.Now().UnixMilli()), Size: end},
 		}
-		g.Sealed, g.Parts = nil, []part{p}
+		g.Sealed, g.Guide = nil, nil
+		g.Parts = []part{p}
 		if err := b.put(&g.Parts[0].object, c); err != nil {
 			return err
 		}

@@ -101,7 +101,7 @@ func TestVersion1(t *testing.T) {
 		t.Error("not all points can be restored")
 	}
 	if src := sourceOf(t, l.store, 0); src.Doubtful ||
-		!strings.HasPrefix(string(content(t, l.store, "ARCHIVE")), `{"version":8,`) {
+		!strings.HasPrefix(string(content(t, l.store, "ARCHIVE")), `{"version":9,`) {
 		t.Error("the archive is still one of version 1")
 	}
 	b, err := history.BuildFrom(sourceOf(t, l.store, 0), history.Before(flushAll(t)), nil, nil)

@@ -51,7 +51,6 @@ func (a *Archiver) uploadUpTo(ctx context.Context, ends []log.Cursor, cutMS int6
 	}
 
 	h.CutMS, h.LastTxn = cutMS, a.dir.LastTxn()
-	h.include(a.dir)
 	h.Activity = a.activityAfter(h)
 	if err := a.publish(ctx, h, gone); err != nil {
 		return err
@@ -316,12 +315,15 @@ func (s *shardUpload) uploadSealed(ctx context.Context, g *segment, w *window) e
 	if err != nil {
 		return err
 	}
-	return s.replace(ctx, g, src, size)
+	if err := s.replace(ctx, g, src, size); err != nil {
+		return err
+	}
+	return s.uploadGuide(ctx, g, w, src)
 }
 
 // replace uploads a sealed file without changes, in place of the parts.
 func (s *shardUpload) replace(ctx context.Context, g *segment, src io.ReaderAt, size int64) error {
-	o, err := s.a.upload(ctx, s.id, sealedObject(s.shard, g.Number), src, size)
+	o, err := s.a.upload(ctx, s.id, segmentFile(s.shard, g.Number, sealedSuffix), src, size)
 	if err != nil {
 		return err
 	}

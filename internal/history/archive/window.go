@@ -14,8 +14,9 @@ import (
 // elsewhere.
 type window struct {
 	*log.Copy
-	by   int64  // position in the directory's segment minus position in the archive's segment
-	head []byte // header of the archive's segment; nil if not needed yet
+	number uint64 // of the directory's segment
+	by     int64  // position in the directory's segment minus position in the archive's segment
+	head   []byte // header of the archive's segment; nil if not needed yet
 }
 
 // shift says where a segment of the directory lies in a segment of the archive.
@@ -30,7 +31,7 @@ func (s *shardUpload) open(g *segment, info *log.SegmentInfo) (*window, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &window{Copy: c}
+	w := &window{Copy: c, number: info.Number}
 	if info.Start == g.Start {
 		return w, nil
 	}
