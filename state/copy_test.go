@@ -47,3 +47,40 @@ func TestCopy(t *testing.T) {
 		}
 	}
 }
+
+// TestSmallChangesCopyLittle changes a long string or element during a hold, beside readers of
+// other keys.
+func TestSmallChangesCopyLittle(t *testing.T) {
+	long := strings.Repeat("x", 2_000_000)
+	for _, c := range [][2]*effect.Effect{
+		{eff(effect.Set, "k", long), eff(effect.SetBit, "k", "7", "1")},
+		{eff(effect.Set, "k", long), eff(effect.SetRange, "k", "1999999", "abc")},
+		{eff(effect.HSet, "k", "f", long), eff(effect.HPExpireAt, "k", "5", "FIELDS", "1", "f")},
+		{eff(effect.RPush, "k", long, "a"), eff(effect.LInsert, "k", "BEFORE", "a", "b")},
+		{eff(effect.RPush, "k", long, "a"), eff(effect.LInsert, "k", "BEFORE", long, "b")},
+	} {
+		ks, key := New(1), []byte("k")
+		mustFold(t, ks, c[0])
+		_, want := ks.Digest(nil, 0)
+		e, _ := ks.Lookup(key)
+		saved, _ := e.Copy(nil)
+		pin, names := ks.PinKey([]byte("other")), ks.View()
+		names.DropValues()
+		hold, before := ks.Hold(), ks.Memory().Allocated
+
+		mustFold(t, ks, c[1])
+		if n := ks.Memory().Allocated - before; n > 16<<10 {
+			t.Errorf("%s has allocated %d bytes", c[1].Op, n)
+		}
+		saved.Restore(ks, key, func(e *effect.Effect) { mustFold(t, ks, e) })
+		if _, got := ks.Digest(nil, 0); got != want {
+			t.Errorf("%s is not undone", c[1].Op)
+		}
+
+		hold.Close()
+		pin.Close()
+		names.Close()
+		mustCheck(t, ks)
+		ks.Release()
+	}
+}

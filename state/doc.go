@@ -37,7 +37,11 @@
 //     any size. Records that a view may see are replaced, not changed. Their blocks are freed when
 //     the last such view is closed.
 //   - A Hold keeps large values for the undo of a transaction (copy.go). What this package says of
-//     a block that a view may see also applies to a block of a value during a hold.
+//     a block that a view may see also applies to a block of a value during a hold. The
+//     exception is a long string: it changes in place, and the hold keeps the replaced bytes.
+//   - A Pin or an Excerpt of some keys makes a write to other keys copy only small blocks.
+//   - Reclaim frees what closed views have kept, and moves blocks out of sparse pages (compact.go).
+//     It does not move the consumer groups and producers of streams.
 //   - An Excerpt is a view of a few keys that planners can read like a keyspace (excerpt.go). A
 //     Stage folds new values in the keyspace's arena, and publishes them later (stage.go).
 //   - An Iterator walks through a view in either direction (view_iterator.go). A ViewKeyspace lets
@@ -90,11 +94,11 @@
 // and RESTORE plans the effects that rebuild a key, so neither knows how a type is stored.
 //
 // Each type has a kindOps: its length, its digest, the effects that rebuild it in pieces of limited
-// size, its blocks for Check, and how it is freed. In this package, a new type needs its number
-// and name in types.go, its kindOps, its fold in <type>_fold.go, its reader in entry_walk.go, and
-// an entry in collections in collection_test.go. That test compares the type with a model, in views
-// and rebuilt. Many other packages know the list of types too: see "A data type" in
-// CONTRIBUTING.md.
+// size, its blocks for Check, its trees for compaction, and how it is freed. In this package, a new
+// type needs its number and name in types.go, its kindOps, its fold in <type>_fold.go, its reader
+// in entry_walk.go, and an entry in collections in collection_test.go. That test compares the type
+// with a model, in views and rebuilt. Many other packages know the list of types too: see "A data
+// type" in CONTRIBUTING.md.
 //
 // # Decisions
 //

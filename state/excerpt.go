@@ -13,13 +13,16 @@ type Excerpt struct {
 // then it keeps memory as a View does.
 func (ks *Keyspace) Excerpt(keys [][]byte) *Excerpt {
 	x := &Excerpt{Keyspace: Keyspace{Limits: ks.Limits, seed: ks.seed, a: ks.a, idx: newIndex(ks.a, ks.seed)}, owner: ks}
+	var hashes []uint64
 	for _, key := range keys {
 		h := Hash(ks.seed, key)
 		if r := ks.idx.find(h, key); r != 0 && x.idx.find(h, key) == 0 {
 			x.idx.insert(h, r)
+			hashes = append(hashes, h)
 		}
 	}
 	x.epoch = ks.a.Pin()
+	ks.a.Narrow(x.epoch, hashes...)
 	return x
 }
 

@@ -41,6 +41,7 @@ const hintFields = 2
 
 var hashOps = kindOps{
 	headWords: hashHeadWords,
+	trees:     []valueTree{{root: hashRoot, relink: relinkField}, {root: hashDues, secondary: true}},
 	names:     hashRoot,
 	len:       func(v value) int { h := hashValue(v); return h.Len() },
 	digest:    digestHash,
@@ -341,8 +342,9 @@ func nextOf(flat []byte) (next int64) {
 func (h *Fields) eachDue(f func(*Field) bool) bool {
 	if h.v.head != 0 {
 		t := h.dues()
-		return t.each(func(r arena.Ref, _, _ uint64) bool {
+		return t.each(func(r arena.Ref, _, ms uint64) bool {
 			x := fieldAt(h.v.a, r)
+			x.Deadline = int64(ms) // in a Copy, only the tree has the former deadline: see setLargeDeadline
 			return f(&x)
 		})
 	}

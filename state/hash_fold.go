@@ -213,8 +213,13 @@ func (x *hashEdit) insert(c *treeCursor, h uint64, f *Field) {
 
 // rewritable reports whether a field of size bytes may take the place of the one in block r.
 func (ks *Keyspace) rewritable(r arena.Ref, size int) bool {
+	return ks.suits(r, size) && !ks.a.Shared(r)
+}
+
+// suits reports whether size bytes fit block r, and fill more than half of it.
+func (ks *Keyspace) suits(r arena.Ref, size int) bool {
 	n := ks.a.Capacity(r)
-	return size <= n && size > n/2 && !ks.a.Shared(r)
+	return size <= n && size > n/2
 }
 
 // newField returns a new block with the field. size is the field's size.
@@ -275,7 +280,8 @@ func (x *hashEdit) setDeadline(name []byte, ms int64) {
 }
 
 // setLargeDeadline does what setDeadline does, in a large hash. If the field can stay in its block,
-// its value is not copied.
+// its value is not copied. A hold is no obstacle, because a Copy takes the deadlines from its own
+// tree of deadlines.
 func (x *hashEdit) setLargeDeadline(name []byte, ms int64) {
 	ks, h := x.ks, hashedKey(x.ks.seed, name)
 	r := ks.lastPlace.met.find(&x.tree, h, name, blockString)
@@ -291,7 +297,7 @@ func (x *hashEdit) setLargeDeadline(name []byte, ms int64) {
 	f.Deadline = ms
 	switch size := f.size(); {
 	case old == ms:
-	case ks.rewritable(r, size):
+	case ks.suits(r, size) && !ks.a.FrozenFor(r, x.h):
 		x.dropDue(old, r)
 		overwriteDeadline(ks.a.Bytes(r, size), &f)
 		x.addDue(ms, r)

@@ -34,6 +34,8 @@ type Keyspace struct {
 	libs      *Libraries
 	slots     slots
 
+	compaction compaction
+
 	places, headers arena.Places // memory for prefetching; empty between calls
 }
 
@@ -72,6 +74,7 @@ func (ks *Keyspace) reset(a *arena.Arena) {
 	ks.fields = newDeadlines(ks.a)
 	ks.bytes, ks.trash, ks.lastPlace, ks.idle = 0, nil, lastPlace{}, idleIndexes{}
 	ks.arrived = arrivals{sorted: true}
+	ks.compaction = compaction{}
 	ks.recount()
 	ks.hideDeadlines()
 }

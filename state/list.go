@@ -39,6 +39,7 @@ const (
 
 var listOps = kindOps{
 	headWords: listHeadWords,
+	trees:     []valueTree{{root: listRoot, unkeyed: true}},
 	len:       func(v value) int { return listValue(v).n },
 	digest:    digestList,
 	rebuild:   rebuildList,

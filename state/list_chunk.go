@@ -251,6 +251,17 @@ func (f *listFold) spliceChunk(i, n int, x []byte) {
 	f.w[listBytes] += uint64(size)
 	f.w[listBytes] -= uint64(to - from)
 
+	// A long element has a chunk to itself. Its new neighbour gets another, so it is not copied.
+	if n == 0 && len(run) > listChunkRun {
+		if k > 0 {
+			c.next()
+		}
+		r := ks.newListChunk(0, size, false)
+		appendElement(listRunOf(ks.a, r)[:0], x)
+		c.insert(r, 1, 0)
+		return
+	}
+
 	// Write in place if no view sees the chunk and the new run fits.
 	count, total := int(weight)+1-n, len(run)-(to-from)+size
 	if start, _ := listSpan(ks.a, ref); total <= ks.a.Capacity(ref)-start && !ks.a.Shared(ref) && (total <= listChunkRun ||

@@ -79,7 +79,8 @@ func (ks *Keyspace) growth(e *effect.Effect) int {
 		return 0
 	}
 
-	r := ks.idx.find(Hash(ks.seed, e.Args[0]), e.Args[0])
+	h := ks.Hash(e.Args[0])
+	r := ks.idx.find(h, e.Args[0])
 	if r == 0 {
 		return end + end/4
 	}
@@ -92,7 +93,7 @@ func (ks *Keyspace) growth(e *effect.Effect) int {
 	}
 	end = max(old, end)
 	if b := ks.a.Tail(r); b[offFlags]&flagOwn != 0 {
-		if block, _ := ks.own(r); end <= ks.a.Capacity(block) && !ks.a.Shared(block) {
+		if block, _ := ks.own(r); end <= ks.a.Capacity(block) && !ks.a.FrozenFor(block, h) {
 			return 0
 		}
 	}

@@ -25,6 +25,7 @@ const (
 
 var setOps = kindOps{
 	headWords: setHeadWords,
+	trees:     []valueTree{{root: setRoot}, {root: setInts}},
 	names:     setRoot,
 	len:       func(v value) int { s := setValue(v); return s.Len() },
 	digest:    digestSet,

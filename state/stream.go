@@ -43,6 +43,7 @@ const (
 
 var streamOps = kindOps{
 	headWords: streamHeadWords,
+	trees:     []valueTree{{root: streamChunks, relink: relinkChunk}},
 	len:       func(v value) int { return int(v.words(streamHeadWords)[streamLen]) },
 	digest:    digestStream,
 	rebuild:   rebuildStream,

@@ -216,11 +216,11 @@ func (ks *Keyspace) deleteEntry(w []uint64, t *tree, id StreamID) {
 		return
 	}
 	w[streamLen]--
-	b := ks.ownChunk(w, &c)
-	if b.live() == 1 {
+	if chunkAt(ks.a, r).live() == 1 {
 		ks.dropChunk(w, t, &c)
 		return
 	}
+	b := ks.ownChunk(w, &c)
 	b[e.at] |= entryDeleted
 	b.setLive(b.live() - 1)
 	if e.at == b.first() {

@@ -62,6 +62,8 @@ type kindOps struct {
 	// names is the index of the head's word with the root of the tree keyed by the hashes of
 	// elements' names. 0: the type has no such tree.
 	names int
+	// trees are the trees that compaction visits.
+	trees []valueTree
 
 	// len returns how many elements the value has.
 	len func(v value) int

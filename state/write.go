@@ -14,6 +14,8 @@ import (
 //   - A value beyond maxInline has a block of its own, which a moved record keeps. Each record
 //     knows the length of its value and nobody reads beyond it. So appending in place is right even
 //     if a view sees the block.
+//   - That block's tag is the hash of its key. So only a view that reads this key makes a change
+//     copy the block. A hold gets the bytes that are overwritten.
 
 // set sets key to the string value and returns how many keys it created.
 func (ks *Keyspace) set(key, value []byte, deadline int64) int {
@@ -55,7 +57,7 @@ func (ks *Keyspace) overwrite(h uint64, r arena.Ref, b, value []byte, deadline i
 	// it.
 	if len(value) > maxInline {
 		c.value, c.ownLen = nil, len(value)
-		if block != 0 && !ks.a.Shared(block) {
+		if block != 0 && !ks.a.FrozenFor(block, h) && !ks.a.Held(block) {
 			if size := ks.a.Capacity(block); len(value) <= size && len(value) > size/2 {
 				c.own = block
 			}
@@ -230,10 +232,11 @@ func (ks *Keyspace) patch(h uint64, r arena.Ref, off int, data []byte) {
 	if b[offFlags]&flagOwn != 0 {
 		block, _ := ks.own(r)
 		c.own, c.ownLen = block, n
-		if n > ks.a.Capacity(block) || off < len(old) && ks.a.Shared(block) {
+		if n > ks.a.Capacity(block) || (off < len(old) && ks.a.FrozenFor(block, h)) {
 			c.own = ks.newValue(n + n/4*min(1, n-len(old)))
 			longcopy.Copy(ks.a.Bytes(c.own, n), old)
 		}
+		ks.a.Save(c.own, off, min(len(data), len(old)-off))
 		patchBytes(ks.a.Bytes(c.own, n), len(old), off, data)
 		ks.rewrite(h, r, b, &c)
 		if c.own != block {

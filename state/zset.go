@@ -31,6 +31,7 @@ const (
 
 var zsetOps = kindOps{
 	headWords: zsetHeadWords,
+	trees:     []valueTree{{root: zsetNames, relink: relinkScored}, {root: zsetScores, secondary: true}},
 	names:     zsetNames,
 	len:       func(v value) int { z := zsetValue(v); return z.Len() },
 	digest:    digestZSet,

@@ -21,9 +21,9 @@ type Arena struct {
 	chunks atomic.Pointer[*chunk] // first entry of the chunk table, see chunk; nil: no table yet
 	slots  int                    // number of entries in the chunk table
 	spare  spare
-	hold   hold // every change looks at spare, hold and pins, so they lie together
-	pins   pins
 	frees  uint64 // calls of Free
+	pins   pins   // every change looks at spare, pins and hold, so they lie together
+	hold   hold
 
 	info    []chunkInfo      // by chunk number
 	room    [nClasses]rooms  // the spans of each class that have room
@@ -51,6 +51,7 @@ type chunkInfo struct {
 	pages    *[chunkPages]page // nil: not mapped, or a later part of a large block
 	freeMask uint64            // pages that belong to no span
 	dirty    uint64            // those of the free pages that are still resident
+	thin     bool              // the chunk gets no huge pages: see setThin
 	large    int               // for a large block: bytes mapped
 	size     int               // for a large block: bytes requested
 
@@ -61,13 +62,12 @@ type chunkInfo struct {
 
 // page describes a page. The first page of a span describes the whole span.
 type page struct {
-	fresh      *blockSet // blocks that were allocated in epoch
+	cohorts    *cohort   // blocks that were allocated while a pin was open
 	unheld     *blockSet // blocks that were allocated during the hold
-	epoch      uint64
-	head       uint32 // first free block, as its unit in the span plus 1; 0: none
-	bump       uint32 // units that were ever handed out
-	used       uint32 // blocks in use
-	next, prev uint32 // neighbours in a list of rooms; page ids
+	head       uint32    // first free block, as its unit in the span plus 1; 0: none
+	bump       uint32    // units that were ever handed out
+	used       uint32    // blocks in use
+	next, prev uint32    // neighbours in a list of rooms; page ids
 	class      Class
 	back       uint8 // distance to the first page of the span
 	span       bool  // the page belongs to a span
@@ -186,8 +186,8 @@ func (a *Arena) Capacity(r Ref) int {
 
 // Alloc returns a block of at least n bytes. Its content is undefined.
 func (a *Arena) Alloc(n int) Ref {
-	if a.pins.ready {
-		a.drain(drainStep)
+	if len(a.pins.ended) > 0 {
+		a.Drain(drainStep)
 	}
 	c := ClassOf(n)
 	var r Ref
@@ -196,8 +196,8 @@ func (a *Arena) Alloc(n int) Ref {
 	} else {
 		r = a.allocClass(c)
 	}
-	if len(a.pins.open) > 0 {
-		a.markFresh(r)
+	if a.pins.newest != 0 {
+		a.markBorn(r)
 	}
 	if a.hold.open {
 		a.markUnheld(r)
@@ -241,11 +241,11 @@ func spanRef(id, unit uint32) Ref { return Ref(id)<<(pageShift-unitShift) + Ref(
 // Free frees the block. The free is deferred while a hold or a pin covers the block.
 func (a *Arena) Free(r Ref) {
 	a.frees++
-	if a.pins.ready {
-		a.drain(drainStep)
+	if len(a.pins.ended) > 0 {
+		a.Drain(drainStep)
 	}
 	switch {
-	case a.held(r):
+	case a.Held(r):
 		a.hold.freed = append(a.hold.freed, r)
 	case a.Frozen(r):
 		a.deferFree(r)
@@ -298,10 +298,6 @@ func (a *Arena) newSpan(c Class) uint32 {
 	}
 	p := a.page(id)
 	p.head, p.bump, p.used, p.list = 0, 0, 0, 0
-	if id == 0 {
-		p.bump = classSize[c] >> unitShift // the first block would have Ref 0, so it is never used
-		p.used = 1
-	}
 	a.stats.Spans += int64(n) << pageShift
 	a.relist(id, p)
 	return id

@@ -18,8 +18,12 @@ func (a *Arena) Check(live []Ref) error {
 	}
 
 	var deferred int64
-	for _, b := range a.pins.queue {
-		for _, r := range b.refs[b.done:b.n] {
+	batches := slices.Clone(a.pins.ended)
+	for _, x := range a.pins.open {
+		batches = append(batches, x.kept...)
+	}
+	for _, b := range batches {
+		for _, r := range b.refs {
 			if used[r] {
 				return fmt.Errorf("arena: block %#x is live and freed", uint64(r))
 			}
@@ -77,6 +81,9 @@ func (a *Arena) checkChunk(i int, used, rest map[Ref]bool, sum *Stats) error {
 		return fmt.Errorf("arena: chunk %d: dirty pages in use", i)
 	}
 	for at := range uint32(chunkPages) {
+		if i == 0 && at == 0 {
+			continue // never used
+		}
 		p := &in.pages[at]
 		if free := in.freeMask>>at&1 == 1; free == p.span {
 			return fmt.Errorf("arena: chunk %d page %d: free %v, span %v", i, at, free, p.span)
@@ -100,16 +107,10 @@ func (a *Arena) checkSpan(id uint32, p *page, used, rest map[Ref]bool, sum *Stat
 		}
 		free[h-1] = true
 	}
-	n := uint32(0)
-	if id == 0 {
-		n = 1 // the first block, which is never used
-	}
 
+	n := uint32(0)
 	for u := uint32(0); u < p.bump; u += units {
 		r := spanRef(id, u)
-		if r == 0 {
-			continue
-		}
 		if free[u] == used[r] {
 			return fmt.Errorf("arena: block %#x: free %v, owned %v", uint64(r), free[u], used[r])
 		}

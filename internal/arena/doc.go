@@ -27,13 +27,23 @@
 //
 // Pin freezes the blocks that exist. Until the matching Unpin, a Free of such a block is deferred,
 // and Shared reports that the block must not be changed. Blocks allocated after the newest pin are
-// not shared. This is all that a frozen view needs. After Unpin, each of the following calls
-// completes a few of the deferred frees, so that closing a view never takes long.
+// not shared. This is all that a frozen view needs. A freed block waits only for the pins that see
+// it. After Unpin, each Alloc and Free completes a few of the deferred frees, so that closing a
+// view never takes long. Drain completes the rest.
 //
 // Hold is the short form for the undo of a transaction. There is at most one hold, and it ends
 // before the owner releases its lock.
 //
+// Copying a shared block of megabytes would make a small change slow. So the owner may overwrite
+// such a block if no reader of a pin looks at it (Narrow, FrozenFor), and if the hold has the bytes
+// that are replaced (Save).
+//
 // Invariant: only Pin and Hold freeze a block. A block that is not Shared stays writable through
 // every Alloc, Free and Unpin. Owners rely on this: a fold makes several blocks writable, and
 // allocates others before it writes to them. TestOnlyPinsAndHoldsFreeze checks the invariant.
+//
+// # Sparse spans
+//
+// A span returns to the system only when all its blocks are free. The arena can't move a block,
+// because only the owner knows the refs to it. Sparse tells the owner which blocks to move.
 package arena

@@ -2,9 +2,10 @@ package arena
 
 // hold is the state of Hold.
 type hold struct {
-	open   bool
-	marked []*uint64 // the words of the pages' bitmaps that mark blocks allocated during the hold
-	freed  []Ref     // older blocks that were freed during the hold
+	open    bool
+	marked  []*uint64 // the words of the pages' bitmaps that mark blocks allocated during the hold
+	freed   []Ref     // older blocks that were freed during the hold
+	journal journal
 }
 
 // keptHold is the length up to which the lists of a hold are reused.
@@ -12,8 +13,7 @@ const keptHold = 1 << 10
 
 // Hold keeps the blocks that exist now until EndHold. During a hold, Hold does nothing.
 //
-// Unlike Pin, Hold begins no epoch. So the copies that many short holds cause are freed at their
-// ends, even while a pin stays open.
+// Unlike a frozen block, a held block may be overwritten after Save.
 func (a *Arena) Hold() { a.hold.open = true }
 
 // EndHold ends the hold and frees the blocks that only the hold has kept.
@@ -31,14 +31,15 @@ func (a *Arena) EndHold() {
 	for _, r := range h.freed {
 		a.Free(r)
 	}
+	h.journal.reset()
 	h.marked, h.freed = h.marked[:0], h.freed[:0]
 	if cap(h.marked) > keptHold || cap(h.freed) > keptHold {
 		*h = hold{}
 	}
 }
 
-// held reports whether a hold is open that began after the block was allocated.
-func (a *Arena) held(r Ref) bool { return a.hold.open && !a.home(r).unheld.has(r) }
+// Held reports whether a hold is open that began after the block was allocated.
+func (a *Arena) Held(r Ref) bool { return a.hold.open && !a.home(r).unheld.has(r) }
 
 // markUnheld records that the block was allocated during the hold.
 func (a *Arena) markUnheld(r Ref) {

@@ -14,3 +14,8 @@ import (
 func adviseHuge(p unsafe.Pointer, n int) {
 	_ = unix.Madvise(unsafe.Slice((*byte)(p), n), unix.MADV_HUGEPAGE)
 }
+
+// adviseSmall asks for no further huge pages for n bytes at p.
+func adviseSmall(p unsafe.Pointer, n int) {
+	_ = unix.Madvise(unsafe.Slice((*byte)(p), n), unix.MADV_NOHUGEPAGE)
+}

@@ -43,7 +43,7 @@ func TestSmallArena(t *testing.T) {
 		if err := a.Reserve(1000); err != nil {
 			t.Fatal(err)
 		}
-		if used := a.stats.Spans; (used > chunkBytes/2) != (a.spare.n > 0) {
+		if used := a.stats.Spans; (used >= chunkBytes/2) != (a.spare.n > 0) { // the first page is in no span
 			t.Fatalf("%d bytes in use, %d spare", used, a.spare.n)
 		}
 		a.Alloc(1000)

@@ -13,6 +13,8 @@ const (
 	// hugeFrom is the first chunk number for which huge pages are requested. The first chunk has
 	// none, because a small keyspace must not take 2 MiB for its first key.
 	hugeFrom = 1
+	// thinPages is how many pages a chunk may have returned to the system and still get huge pages.
+	thinPages = chunkPages / 4
 )
 
 // takePages returns the id of the first of n free pages in a row. It maps a new chunk if necessary.
@@ -29,6 +31,9 @@ func (a *Arena) takePages(n int) uint32 {
 		in.freeMask &^= run
 		a.dirty -= bits.OnesCount64(in.dirty & run)
 		in.dirty &^= run
+		if in.thin && in.absent() <= thinPages/2 {
+			a.setThin(i, false)
+		}
 		return uint32(i*chunkPages + at)
 	}
 	a.hint[n] = len(a.info)
@@ -54,10 +59,27 @@ func (a *Arena) givePages(id uint32, n int) {
 	if a.dirty+n > keepDirty+int(a.stats.Spans>>pageShift)/keepDirtyShare {
 		lo := int(at) << pageShift
 		clearResident(a.chunk(i)[lo : lo+n<<pageShift])
+		if i >= hugeFrom && !in.thin && in.absent() > thinPages {
+			a.setThin(i, true)
+		}
 		return
 	}
 	in.dirty |= run
 	a.dirty += n
+}
+
+// absent returns how many pages of a chunk are free and not resident.
+func (in *chunkInfo) absent() int { return bits.OnesCount64(in.freeMask &^ in.dirty) }
+
+// setThin turns the huge pages of a chunk off or on. Linux makes a huge page of any 2 MiB with one
+// resident page, in the background. That would undo the return of the other pages.
+func (a *Arena) setThin(i int, thin bool) {
+	a.info[i].thin = thin
+	if thin {
+		adviseSmall(unsafe.Pointer(a.chunk(i)), chunkBytes)
+	} else {
+		adviseHuge(unsafe.Pointer(a.chunk(i)), chunkBytes)
+	}
 }
 
 // addChunk maps a chunk and returns its number.
@@ -72,6 +94,9 @@ func (a *Arena) addChunk() int {
 	}
 	a.setChunk(i, (*chunk)(p))
 	a.info[i] = chunkInfo{pages: new([chunkPages]page), freeMask: ^uint64(0)}
+	if i == 0 {
+		a.info[0].freeMask &^= 1 // page id 0 and Ref 0 mean "none", so this page is never used
+	}
 	a.stats.Mapped += 1 << chunkShift
 	return i
 }
@@ -209,7 +234,8 @@ func (a *Arena) unmapAll() {
 
 	a.chunks.Store(nil)
 	a.slots, a.spare = 0, spare{}
-	a.info, a.free, a.pins.queue, a.pins.ready, a.stats = nil, nil, nil, false, Stats{}
+	a.info, a.free = nil, nil
+	a.pins.ended, a.stats = nil, Stats{}
 
 	unmap := func() {
 		for _, m := range all {

@@ -29,6 +29,14 @@ func (r *rooms) only(id uint32, p *page) bool {
 	return r.filled&(r.filled-1) == 0 && r.fullest() == id && p.next == 0
 }
 
+// Sparse reports whether moving a block would help to empty its span. An eighth or more of that
+// span is free then, and Alloc would use another span that is about as full, or fuller.
+func (a *Arena) Sparse(r Ref) bool {
+	id := uint32(r>>(pageShift-unitShift)) - uint32(a.home(r).back)
+	p := a.page(id)
+	return p.list > 1 && a.room[p.class].fullest() != id
+}
+
 const listShift = 16
 
 // listOf returns the value for p.list, which is 0 for a full span.

@@ -6,7 +6,7 @@ import (
 )
 
 // Deferred is a long reply that a planner has left unwritten, so that other clients need not wait
-// for it. The engine freezes the keyspace that the reply is about. Then Write runs without a lock.
+// for it. The engine freezes the key that the reply is about. Then Write runs without a lock.
 //
 // A Deferred without Write stands for a large write that is not planned yet: see defersWrite.
 type Deferred struct {

@@ -152,8 +152,7 @@ func (u *undo) restore(e *Engine) {
 	// Undo what came before the FLUSHALL, or everything if there was none.
 	back(0)
 	for _, k := range u.keys {
-		fold(k.shard, &effect.Effect{Op: effect.Del, DB: k.db, Args: [][]byte{k.key}})
-		k.value.Rebuild(k.key, func(ef *effect.Effect) {
+		k.value.Restore(e.shards[k.shard].In(int(k.db)), k.key, func(ef *effect.Effect) {
 			ef.DB = k.db
 			fold(k.shard, ef)
 		})

@@ -78,7 +78,7 @@
 // see them. The whole group is appended before a lock is released. commit_undo.go keeps the former
 // values. If the log refuses the group, they are folded back. So here folding comes before
 // appending. Nobody can see the difference, because all locks are held. The former value of a large
-// key is a view of its shard, so a transaction on it costs only what its commands cost.
+// key stays in place (state.Hold), so a transaction on it costs only what its commands cost.
 //
 // An effect that is larger than a frame, or that has an argument of more than 512 MiB, is refused
 // before anything is appended or folded (commit.go, tooLarge). The requests of clients are bounded

@@ -179,6 +179,9 @@ func (e *Engine) Evict(t *Ticket, over func() bool) Outcome {
 // looks at the memory.
 const evictHousekeep = 32
 
+// evictReclaim is how many blocks are visited after each eviction, while pages are sparse.
+const evictReclaim = 16
+
 // Housekeep frees up to n slices of deleted large values on each shard, and reports whether it
 // freed any.
 func (e *Engine) Housekeep(n int) (some bool) {
@@ -371,5 +374,8 @@ func (e *Engine) evictKey(v victim, p *Eviction, t *Ticket) bool {
 		return false
 	}
 	e.evictor.evicted.Add(1)
+
+	// A cache can replace all its keys between two rounds of the expirer.
+	sh.reclaim(sh.In(v.db), evictReclaim, now)
 	return true
 }

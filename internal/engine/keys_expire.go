@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -15,7 +16,7 @@ import (
 // of any shard, and a write that sets an earlier deadline wakes it. Each key is deleted by a DEL
 // frame of its own with the cause "expired", so that filters by key prefix apply. The due fields of
 // a hash are deleted by an HDEL. The expirer also frees the memory of large values that were
-// deleted.
+// deleted, of closed views and of sparse pages.
 type expirer struct {
 	e    *Engine
 	wake chan struct{}
@@ -40,6 +41,8 @@ const (
 	// under its lock. Clients wait meanwhile. tidyPause is the pause between two such times.
 	tidySlices = 12
 	tidyPause  = time.Millisecond
+	// reclaimBlocks is the same bound for state.Keyspace.Reclaim.
+	reclaimBlocks = 1024
 )
 
 func newExpirer(e *Engine) *expirer {
@@ -85,7 +88,7 @@ func (x *expirer) run() {
 		case <-x.wake:
 		case <-timer.C:
 		}
-		timer.Reset(min(x.deleteDue(), x.freeTrash()))
+		timer.Reset(min(x.deleteDue(), x.freeTrash(), x.reclaim()))
 
 		// The timer makes no pause while keys are due: every write wakes the expirer then.
 		if x.behind > 0 && x.behind < patientRounds {
@@ -101,6 +104,23 @@ func (x *expirer) freeTrash() time.Duration {
 		return tidyPause
 	}
 	return expireIdle
+}
+
+// reclaim frees a part of the memory that no key uses, and returns how long to wait before the next
+// part.
+func (x *expirer) reclaim() time.Duration {
+	pause, now := time.Duration(threshold.ReclaimMS)*time.Millisecond, x.e.now()
+	for _, sh := range x.e.shards {
+		sh.locked(func() {
+			for _, ks := range sh.All() {
+				if sh.reclaim(ks, reclaimBlocks, now) {
+					pause = tidyPause
+					break
+				}
+			}
+		})
+	}
+	return pause
 }
 
 // deleteDue deletes what is due and returns how long to sleep. It may wait long for a shard's lock.

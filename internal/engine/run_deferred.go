@@ -6,14 +6,14 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-// Deferred is a long reply that is yet to be written, with a view that keeps its value as the
+// Deferred is a long reply that is yet to be written, with a pin that keeps its value as the
 // command found it. Or it is a command that writes much and has yet to run.
 type Deferred struct {
 	large *largeCommand // nil for a reply
 
 	reply *command.Deferred
 	sh    *shard
-	view  *state.View
+	pin   state.Pin
 	safe  Ticket // what the reply shows
 }
 
@@ -33,7 +33,7 @@ func (e *Engine) RunOrDefer(c *command.Ctx, t *Ticket) *Deferred {
 	if reply.Write == nil {
 		return &Deferred{large: e.newLargeCommand(c, reply.TargetDB)}
 	}
-	d := &Deferred{reply: reply, sh: e.shards[reply.Shard], view: c.Shards[reply.Shard].View()}
+	d := &Deferred{reply: reply, sh: e.shards[reply.Shard], pin: c.Shards[reply.Shard].PinKey(c.Args[1])}
 	e.noteRead(mask, &d.safe)
 	return d
 }
@@ -59,7 +59,7 @@ func (d *Deferred) Write(w *resp.Writer, t *Ticket) {
 		d.large.run(w, t)
 		return
 	}
-	defer d.sh.close(d.view)
+	defer d.sh.close(&d.pin)
 	t.Merge(&d.safe)
 	if w.Buf == nil {
 		const usual, most = 32, 4 << 20 // bytes of an element, and of the first buffer

@@ -30,6 +30,7 @@ type shard struct {
 	grownMark   int64  // see grownBefore
 	expired     uint64 // keys expired since start or ResetStats
 	tidied      uint64 // large values freed off the request path since start or ResetStats
+	moved       uint64 // blocks moved out of sparse pages since start or ResetStats
 
 	waits      waits          // clients that wait for keys
 	readyClock *atomic.Uint64 // the engine's clock that orders ready keys over all shards
@@ -97,4 +98,13 @@ func (sh *shard) fold(e *effect.Effect) error {
 		sh.showCopy()
 	}
 	return err
+}
+
+// reclaim calls Reclaim of one of the shard's keyspaces, and reports whether there is more to do.
+// REQUIRES: sh.mu held, and no command is between its plan and its fold.
+func (sh *shard) reclaim(ks *state.Keyspace, blocks int, now int64) (more bool) {
+	defer endIfPanicked()
+	moved, more := ks.Reclaim(blocks, now)
+	sh.moved += uint64(moved)
+	return more
 }

@@ -44,6 +44,17 @@ func (e *Engine) freezeAllLocked() (*Views, error) {
 	return v, nil
 }
 
+// DropValues is for a reader of only keys and deadlines: see state.View.DropValues.
+func (v *Views) DropValues() {
+	for i, list := range v.shards {
+		v.e.shards[i].locked(func() {
+			for _, view := range list {
+				view.DropValues()
+			}
+		})
+	}
+}
+
 // Now returns the time, in unix ms, by which a reply hides the keys whose TTL has passed.
 func (v *Views) Now() int64 { return v.now }
 

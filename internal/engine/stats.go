@@ -16,6 +16,9 @@ type Stats struct {
 	LogGrown      int64  // bytes of log since the last snapshot
 	ViewBytes     int64  // memory kept for open views: what changed while a snapshot is being written
 	UsedBytes     int64  // memory accounted to records
+	SparseBytes   int64  // unused memory in the pages that have keys
+	Moved         uint64 // blocks moved out of sparse pages since start or ResetStats
+	Compacting    bool   // blocks are being moved
 	// LazyPending counts the deleted large values that wait to be freed. LazyFreed counts those
 	// freed in the background.
 	LazyPending, LazyFreed uint64
@@ -68,13 +71,14 @@ func (s *Stats) WriteErr() error {
 	return s.Err
 }
 
-// ResetStats sets the counters of expired keys, evicted keys and values freed in the background to
-// zero.
+// ResetStats sets the counters of expired keys, evicted keys, moved blocks and values freed in the
+// background to zero.
 func (e *Engine) ResetStats() {
 	e.lock(e.all())
 	defer e.unlock(e.all())
 	for _, sh := range e.shards {
 		sh.expired, sh.tidied = 0, 0
+		sh.moved = 0
 	}
 	e.evictor.evicted.Store(0)
 }
@@ -103,7 +107,10 @@ func (s *Stats) add(sh *shard) ShardStats {
 	s.LogGrown += sh.grown()
 	x := ShardStats{Cursor: sh.log().Tail()}
 	for db, ks := range sh.All() {
-		s.ViewBytes += ks.Memory().Deferred
+		m := ks.Memory()
+		s.ViewBytes += m.Deferred
+		s.SparseBytes += m.Spans - m.Allocated
+		s.Compacting = s.Compacting || ks.Compacting()
 		s.LazyPending += uint64(ks.Trash())
 		keys, expires := ks.Shown()
 		s.Databases = s.Databases.with(DatabaseStats{db, keys, expires})
@@ -113,6 +120,7 @@ func (s *Stats) add(sh *shard) ShardStats {
 	}
 	s.Keys += x.Keys
 	s.Expires += x.Expires
+	s.Moved += sh.moved
 	s.LazyFreed += sh.tidied
 	s.UsedBytes += sh.usedBytes()
 	s.WaitedKeys += len(sh.waits.queues)

@@ -12,16 +12,16 @@ import (
 // moment, however many keys there are. Transactions and scripts hold the locks anyway, so there the
 // same commands run with their planners.
 
-// frozen replies what read writes. read gets views of the client's database on all shards at one
-// instant, and the time.
-func (s *session) frozen(args [][]byte, read func(shards []*state.View, args [][]byte, now int64, w *resp.Writer)) {
+// frozenKeys is frozenAll for a reader of only the keys and deadlines in the client's database.
+func (s *session) frozenKeys(args [][]byte, read func(shards []*state.View, args [][]byte, now int64, w *resp.Writer)) {
 	db := s.db
 	s.frozenAll(args, func(v *engine.Views, args [][]byte, now int64, w *resp.Writer) {
+		v.DropValues()
 		read(v.Database(db), args, now, w)
 	})
 }
 
-// frozenAll is frozen with views of all databases.
+// frozenAll replies what read writes. read gets views of all shards at one instant, and the time.
 func (s *session) frozenAll(args [][]byte, read func(v *engine.Views, args [][]byte, now int64, w *resp.Writer)) {
 	if s.srv.eng.Err() != nil && s.cmd.Plan != nil { // the log has failed: there are no views
 		s.runSlow(s.cmd, args)
@@ -55,7 +55,7 @@ func statsCommand(s *session, args [][]byte) {
 		s.runSlow(s.cmd, args) // the number of all keys is known without looking at them
 		return
 	}
-	s.frozen(args, func(shards []*state.View, args [][]byte, now int64, w *resp.Writer) {
+	s.frozenKeys(args, func(shards []*state.View, args [][]byte, now int64, w *resp.Writer) {
 		var sum state.PrefixStats
 		for _, v := range shards {
 			n := v.Stats(args[1], now)
@@ -68,7 +68,7 @@ func statsCommand(s *session, args [][]byte) {
 
 // keysCommand is KEYS pattern, if there are too many keys for the planner to run on the loop.
 func keysCommand(s *session, args [][]byte) {
-	s.frozen(args, func(shards []*state.View, args [][]byte, now int64, w *resp.Writer) {
+	s.frozenKeys(args, func(shards []*state.View, args [][]byte, now int64, w *resp.Writer) {
 		command.ReplyKeys(w, shards, args[1], now)
 	})
 }

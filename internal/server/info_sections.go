@@ -126,7 +126,7 @@ func (r *report) memory() {
 	r.field("mem_clients_normal", u.Clients)
 	r.zeros("mem_cluster_links", "mem_aof_buffer")
 	r.field("mem_allocator", "go-arena")
-	r.zeros("active_defrag_running")
+	r.field("active_defrag_running", bit(r.stats.Compacting))
 	r.fields("lazyfree_pending_objects", r.stats.LazyPending, "lazyfreed_objects", r.stats.LazyFreed)
 }
 

@@ -46,8 +46,8 @@ func (r *report) counters() {
 		"pubsubshard_channels", hub.Len(pubsub.Shard), "latest_fork_usec", r.stats.Save.Locked.Microseconds())
 	r.field("total_forks", r.stats.Save.Count)
 	r.field("migrate_cached_sockets", r.srv.targets.Len())
-	r.zeros("slave_expires_tracked_keys", "active_defrag_hits",
-		"active_defrag_misses", "active_defrag_key_hits", "active_defrag_key_misses",
+	r.fields("slave_expires_tracked_keys", 0, "active_defrag_hits", r.stats.Moved)
+	r.zeros("active_defrag_misses", "active_defrag_key_hits", "active_defrag_key_misses",
 		"total_active_defrag_time", "current_active_defrag_time")
 
 	keys, items, prefixes := r.srv.tracking.Size()

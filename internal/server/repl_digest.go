@@ -9,7 +9,6 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/resp"
-	"github.com/kevydb/kevy/state"
 )
 
 // digestCommand is PREFIX.DIGEST prefix [CURSORS | SOURCE | AT generation offset ...]. It replies
@@ -22,8 +21,9 @@ import (
 // while a database has keys that the session may not use.
 func digestCommand(s *session, args [][]byte) {
 	if len(args) == 2 {
-		s.frozen(args, func(shards []*state.View, args [][]byte, now int64, w *resp.Writer) {
-			keys, digest := liveDigest(shards, args[1], now)
+		db := s.db
+		s.frozenAll(args, func(v *engine.Views, args [][]byte, now int64, w *resp.Writer) {
+			keys, digest := liveDigest(v.Database(db), args[1], now)
 			w.Array(2)
 			w.Int(int64(keys))
 			w.BulkString(command.FormatDigest(digest))

@@ -62,6 +62,18 @@ var (
 	BatchBytes   = of(256<<10, 1<<10)
 )
 
+// Thresholds of compaction.
+var (
+	// A keyspace is compacted when the unused memory in its pages has grown by SparseBytes, and by one
+	// part in SparseShare of the used memory.
+	SparseBytes = int64(of(1<<20, 1))
+	SparseShare = int64(of(8, 1<<20))
+	// HolesMS is how long the memory that a view has left unused waits for the next view.
+	HolesMS = int64(of(60_000, 0))
+	// ReclaimMS is the time between two looks for memory to reclaim.
+	ReclaimMS = of(1000, 10)
+)
+
 // Thresholds of replicas.
 var (
 	// LargeFrames is the size in bytes from which a replica prepares a shard's part of a group.

@@ -160,7 +160,7 @@ func (g *generator) command() command {
 	switch n := g.IntN(1000); {
 	case n < 4:
 		return g.onWholeKey()
-	case n < 12:
+	case n < 40:
 		return g.onText(g.key("text"))
 	case n < 400:
 		return g.onPlainKeys()

@@ -50,6 +50,7 @@ func TestLibrary(t *testing.T) {
 
 		want := contentsOf(t, peer.Addr)
 		want.check(t, "the store", l.Addr().String())
+		checkReclaimed(t, l.Addr().String())
 		must(t, errors.Join(served.Close(), store.Close()))
 		want.checkStopped(t, dir)
 	})

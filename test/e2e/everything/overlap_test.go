@@ -77,7 +77,7 @@ func save(c *wire.Conn) error {
 func readSlowly(c *wire.Conn) error {
 	reads := []string{
 		"LRANGE list:%d 0 -1", "HGETALL hash:%d", "SMEMBERS set:%d", "SMEMBERS ints:%d", "ZRANGE zset:%d 0 -1",
-		"XRANGE stream:%d - +", "GET text:%d",
+		"XRANGE stream:%d - +", "GET text:%d", "DUMP text:%d",
 	}
 	for _, read := range reads {
 		c.Queue(wire.Bytes(strings.Fields(fmt.Sprintf(read, rand.IntN(2)))...))

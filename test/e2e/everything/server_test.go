@@ -120,7 +120,18 @@ func (want contents) checkLive(t *testing.T, primary string, replicas ...string)
 			return err == nil && bytes.Equal(r.Raw, cursors)
 		})
 		want.check(t, "the replica", addr)
+		checkReclaimed(t, addr)
 	}
+	checkReclaimed(t, primary)
+}
+
+// checkReclaimed checks that an idle server keeps no memory for views.
+func checkReclaimed(t *testing.T, addr string) {
+	c, began := dial(t, addr), time.Now()
+	field := func(name string) string { return wire.InfoField(t, c.Conn, name) }
+	wait.Match(t, "no memory waits for a view", "^0$", func() string { return field("current_cow_size") })
+	t.Logf("no memory waits for a view after %v; compaction has moved %s blocks",
+		time.Since(began).Round(time.Millisecond), field("active_defrag_hits"))
 }
 
 // checkRestored checks a restore of a directory.

@@ -30,8 +30,11 @@ func TestLongRepliesDuringSnapshots(t *testing.T) {
 
 // buildFaulty builds today's kevy with an arena that freezes writable blocks.
 func buildFaulty(t *testing.T) string {
-	const right, wrong = "open := a.pins.open; p.epoch < open[len(open)-1]", "p.epoch != a.pins.epoch"
-	file, err := filepath.Abs("../../../internal/arena/pin.go")
+	const (
+		right = "p.cohorts.epoch < a.pins.newest {\n\t\tp.cohorts = a.pins.addCohort(p.cohorts)"
+		wrong = "p.cohorts.epoch != a.pins.epoch {\n\t\tp.cohorts = a.pins.addCohort(nil)"
+	)
+	file, err := filepath.Abs("../../../internal/arena/cohort.go")
 	must(t, err)
 	source, err := os.ReadFile(file)
 	must(t, err)
@@ -40,9 +43,9 @@ func buildFaulty(t *testing.T) string {
 	}
 
 	dir := t.TempDir()
-	overlay, err := json.Marshal(map[string]map[string]string{"Replace": {file: dir + "/pin.go"}})
+	overlay, err := json.Marshal(map[string]map[string]string{"Replace": {file: dir + "/cohort.go"}})
 	must(t, err)
-	must(t, os.WriteFile(dir+"/pin.go", []byte(strings.Replace(string(source), right, wrong, 1)), 0o600))
+	must(t, os.WriteFile(dir+"/cohort.go", []byte(strings.Replace(string(source), right, wrong, 1)), 0o600))
 	must(t, os.WriteFile(dir+"/overlay.json", overlay, 0o600))
 	build := exec.Command("go", "build", "-overlay", dir+"/overlay.json", "-o", dir+"/kevy", "../../../cmd/kevy")
 	if out, err := build.CombinedOutput(); err != nil {
