@@ -86,10 +86,8 @@ func planRestore(c *Ctx) {
 	}
 
 	v, err := rdb.Decode(c.Args[3])
-	if err == nil && rdb.IsValkey(c.Args[3]) { // Valkey accepts later deadlines of fields than Redis
-		for i, ms := range v.Deadlines {
-			v.Deadlines[i] = min(ms, maxFieldDeadline)
-		}
+	if err == nil && rdb.IsValkey(c.Args[3]) {
+		capDeadlines(&v)
 	}
 	if err == nil && !restorable(&v) {
 		err = rdb.ErrFormat
@@ -113,6 +111,13 @@ func planRestore(c *Ctx) {
 		c.noteAccess(o)
 	}
 	c.W.OK()
+}
+
+// capDeadlines adapts a value of Valkey, which accepts later deadlines of fields than Redis.
+func capDeadlines(v *rdb.Value) {
+	for i, ms := range v.Deadlines {
+		v.Deadlines[i] = min(ms, maxFieldDeadline)
+	}
 }
 
 // noteAccess sets the access clock or the access counter of the restored key. maxmemory-policy
@@ -196,8 +201,9 @@ const (
 
 // restore plans the effects that create a key.
 type restore struct {
-	c   *Ctx
-	key []byte
+	c         *Ctx
+	key       []byte
+	continues bool // the key has earlier pieces of the value: see Pieces
 }
 
 // value plans the effects that create a value, then its deadline. If ttl is 0 the key gets no

@@ -13,11 +13,9 @@ func sortedKeys(m map[int64][][]byte) []int64 { return slices.Sorted(maps.Keys(m
 
 func (r *restore) id(id rdb.ID) []byte { return r.c.idText(state.StreamID(id)) }
 
-// stream emits the effects that create a stream. They are the same as those that rebuild one.
-func (r *restore) stream(s *rdb.StreamValue) {
+// entries emits the effects that add entries to a stream.
+func (r *restore) entries(entries []rdb.Entry) {
 	c := r.c
-	deleted := deletedPending(s)
-	entries := withPlaceholders(s.Entries, deleted)
 	for i := range entries {
 		e := &entries[i]
 		c.spill()
@@ -25,6 +23,19 @@ func (r *restore) stream(s *rdb.StreamValue) {
 		c.args = append(append(c.args, r.key, r.id(e.ID)), e.Fields...)
 		c.emitOpen(c.ShardOf(r.key), effect.XAdd)
 	}
+}
+
+// stream emits the effects that create a stream. They are the same as those that rebuild one.
+func (r *restore) stream(s *rdb.StreamValue) {
+	c := r.c
+
+	// No placeholder can go between the entries of earlier pieces. kevy's own fold needs none.
+	var deleted []rdb.ID
+	if !r.continues {
+		deleted = deletedPending(s)
+	}
+	entries := withPlaceholders(s.Entries, deleted)
+	r.entries(entries)
 	if len(entries) == 0 {
 		r.emptyStream(s)
 	}

@@ -219,7 +219,8 @@ func (w *copyWriter) commit(planned []command.Planned) {
 	})
 
 	// Waiting now and then bounds the frames that are only in memory.
-	if w.groups++; w.err == nil && w.groups%stepsPerWait == 0 {
+	const groupsPerWait = 16
+	if w.groups++; w.err == nil && w.groups%groupsPerWait == 0 {
 		w.err = e.Await(&w.ticket)
 		w.ticket.Reset()
 	}

@@ -54,6 +54,9 @@ var (
 	// during the commit of a large group, which then takes more than a few milliseconds.
 	LongCommitBytes = of(4<<20, 512)
 	LongCommitKeys  = of(4<<10, 4)
+	// ManyEffects is the number of effects above which a group gets its memory at once, and not in
+	// steps.
+	ManyEffects = of(64, 2)
 	// WarmUpBytes is the size of a large group from which the log's file is prepared for it.
 	WarmUpBytes = of(16<<20, 4<<10)
 	// BatchEffects and BatchBytes are the sizes up to which a batch is one small group. Such a group
@@ -80,6 +83,8 @@ var (
 	LargeFrames = of(1<<20, 512)
 	// LargeRound is the size in bytes from which a node applies a round in steps.
 	LargeRound = of(8<<20, 2<<10)
+	// PieceBytes is the size from which a value of an RDB file is imported in pieces of that size.
+	PieceBytes = of(512<<10, 256)
 	// PatchElements and PatchBytes are the differences above which a full copy from Redis rebuilds a
 	// collection as a whole. A patch is collected in memory, and a rebuild is logged piece by piece.
 	PatchElements = of(8192, 4)

@@ -86,7 +86,7 @@ type Record struct {
 	Deadline int64 // unix milliseconds; 0: none
 	Idle     int64 // idle time in seconds; -1: not given
 	Freq     int   // access counter; -1: not given
-	// Payload is the value in the form that RESTORE takes.
+	// Payload is the value in the form that RESTORE takes. It is nil if File.Pieces has got the value.
 	Payload []byte
 }
 
@@ -97,6 +97,9 @@ type File struct {
 	// skips this part and continues. If LeaveOut is nil, such a part is an error. It is always an
 	// error if the end of the part cannot be determined.
 	LeaveOut func(*FileError)
+	// Pieces, if set, gets a large value in pieces while it is read, before Next returns its record.
+	// If Pieces returns an error, so does Next.
+	Pieces func(*Record, *Piece) error
 
 	src     source
 	r       reader
@@ -165,7 +168,7 @@ func (f *File) Offset() int64 { return f.src.at }
 func (f *File) Empty() uint64 { return f.empty }
 
 // Next returns the next key or library of functions. After the last one it returns io.EOF if the
-// checksum is right. Any other error is a *FileError.
+// checksum is right. Any other error is a *FileError, or comes from Pieces.
 func (f *File) Next() (*Record, error) {
 	for f.err == nil {
 		f.src.next()
@@ -303,7 +306,7 @@ func (f *File) key(t byte) bool {
 	// Read the value, and keep a copy of its bytes for RESTORE.
 	f.raw = append(f.raw[:0], t)
 	f.src.tee, f.r.empty = &f.raw, false
-	v := f.r.valueOf(t)
+	v := f.value(t)
 	f.src.tee = nil
 
 	if f.r.bad && f.src.err == nil && v.Kind != String && v.Stream == nil && len(v.Items) == 0 && f.r.empty {
@@ -316,9 +319,29 @@ func (f *File) key(t byte) bool {
 	}
 
 	f.rec.Kind = v.Kind
-	f.raw = appendFooter(f.raw, 0, versionOf(t, f.r.valkey))
-	f.rec.Payload = f.raw
+	if !f.r.inPieces {
+		f.raw = appendFooter(f.raw, 0, versionOf(t, f.r.valkey))
+		f.rec.Payload = f.raw
+	}
 	return true
+}
+
+// value reads a value of type t. If Pieces gets the value, the result is only its last piece.
+func (f *File) value(t byte) Value {
+	r := &f.r
+	r.inPieces, r.decoded = false, 0
+	if f.Pieces != nil {
+		r.pieces = func(p *Piece) bool {
+			f.err = f.Pieces(&f.rec, p)
+			return f.err == nil
+		}
+	}
+	v := r.valueOf(t)
+	if r.inPieces && !r.bad {
+		r.passOn(v, true)
+	}
+	r.pieces = nil
+	return v
 }
 
 // end checks the checksum at the end of the file.

@@ -103,6 +103,8 @@ type StreamValue struct {
 	Last, First, Gone ID      // Gone is the greatest ID that was ever deleted
 	Added             int64
 	Groups            []Group
+
+	passed int // entries in earlier pieces
 }
 
 // Entry is an entry of a stream. Fields has alternating names and values.

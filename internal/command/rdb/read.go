@@ -58,6 +58,10 @@ type reader struct {
 
 	empty   bool   // reading failed because a collection has no elements
 	unknown string // reading failed because kevy cannot store this value, which unknown describes
+
+	pieces   func(*Piece) bool // takes the pieces of the present value; nil: it stays whole
+	inPieces bool              // the present value is passed on in pieces
+	decoded  int               // bytes of the strings since the last piece
 }
 
 func (r *reader) fail() {
@@ -162,6 +166,7 @@ func (r *reader) room(n int) int {
 func (r *reader) text() []byte {
 	n, special := r.size()
 	if !special {
+		r.announce(n)
 		return r.take(n)
 	}
 	switch n {
@@ -177,6 +182,7 @@ func (r *reader) text() []byte {
 		}
 	case encodedLZF:
 		packed, size := r.length(), r.length()
+		r.announce(size)
 		if out, ok := unpack(r.take(packed), size); ok {
 			return out
 		}
@@ -251,7 +257,7 @@ func (r *reader) newer(t byte) (v Value) {
 
 // filled refuses a collection without elements.
 func (r *reader) filled(v Value) Value {
-	if len(v.Items) == 0 && !r.bad { // Redis has no empty collections
+	if len(v.Items) == 0 && !r.bad && !r.inPieces { // Redis has no empty collections
 		r.fail()
 		r.empty = true
 	}
@@ -269,45 +275,48 @@ func (r *reader) distinct(items [][]byte, step int) {
 	}
 }
 
-// texts reads n strings.
-func (r *reader) texts(n int) [][]byte {
-	out := make([][]byte, 0, r.room(n))
-	for range n {
-		if r.bad {
-			return nil
+// texts reads a number of elements and their strings. An element has width strings.
+func (r *reader) texts(kind Kind, width int) [][]byte {
+	n := r.count(width)
+	v := Value{Kind: kind, Items: make([][]byte, 0, r.room(n)*width)}
+	for ; n > 0 && !r.bad; n-- {
+		r.cut(&v)
+		for range width {
+			v.Items = append(v.Items, r.text())
 		}
-		out = append(out, r.text())
 	}
-	return out
+	return v.Items
 }
 
-func (r *reader) list(t byte) (items [][]byte) {
+func (r *reader) list(t byte) [][]byte {
 	switch t {
 	case typeList:
-		return r.texts(r.count(1))
+		return r.texts(List, 1)
 	case typeListZiplist:
 		return r.ziplist(nil, r.text())
 	}
+	v := Value{Kind: List}
 	for n := r.count(1); n > 0 && !r.bad; n-- {
+		r.cut(&v)
 		plain := t == typeListQuicklist2 && r.length() == 1
 		node := r.text()
 		switch {
 		case r.bad:
 		case plain:
-			items = append(items, node)
+			v.Items = append(v.Items, node)
 		case t == typeListQuicklist:
-			items = r.ziplist(items, node)
+			v.Items = r.ziplist(v.Items, node)
 		default:
-			items = r.listpack(items, node)
+			v.Items = r.listpack(v.Items, node)
 		}
 	}
-	return items
+	return v.Items
 }
 
 func (r *reader) set(t byte) [][]byte {
 	switch t {
 	case typeSet:
-		return r.texts(r.count(1))
+		return r.texts(Set, 1)
 	case typeSetListpack:
 		return r.listpack(nil, r.text())
 	}
@@ -370,6 +379,7 @@ func (r *reader) zset(t byte) Value {
 	n := r.count(least)
 	v.Items, v.Scores = make([][]byte, 0, r.room(n)), make([]float64, 0, r.room(n))
 	for ; n > 0 && !r.bad; n-- {
+		r.cut(&v)
 		v.Items = append(v.Items, r.text())
 		if t == typeZSet {
 			v.Scores = append(v.Scores, r.score(math.Float64frombits(r.uint64())))
@@ -416,7 +426,7 @@ func (r *reader) hash(t byte) Value {
 	v := Value{Kind: Hash}
 	switch t {
 	case typeHash:
-		v.Items = r.texts(2 * r.count(2))
+		v.Items = r.texts(Hash, 2)
 	case typeHashZipmap:
 		v.Items = r.zipmap(r.text())
 	case typeHashZiplist:
@@ -439,6 +449,7 @@ func (r *reader) hashDated(t byte, v *Value) {
 
 	if t == typeHashFields || t == typeHashValkey {
 		for n := r.count(3); n > 0 && !r.bad; n-- {
+			r.cut(v)
 			ms := r.signed()
 			if ms > 0 {
 				ms += first - 1
@@ -469,6 +480,7 @@ func (r *reader) hashDated(t byte, v *Value) {
 // field; -1 means none.
 func (r *reader) hashValkey(v *Value) {
 	for n := r.count(10); n > 0 && !r.bad; n-- {
+		r.cut(v)
 		name, value := r.text(), r.text()
 		ms := int64(r.uint64())
 		if ms == -1 {

@@ -51,14 +51,15 @@ func (r *reader) rawID() (id ID) {
 func (r *reader) stream(t byte) *StreamValue {
 	s := &StreamValue{}
 	for n := r.count(2); n > 0 && !r.bad; n-- {
+		r.cutStream(s)
 		r.node(s)
 	}
 	r.length() // number of entries
 	s.Last = r.id()
-	s.Added = int64(len(s.Entries))
+	s.Added = int64(s.passed + len(s.Entries))
 
 	if t == typeStream {
-		if len(s.Entries) > 0 {
+		if len(s.Entries) > 0 && s.passed == 0 {
 			s.First = s.Entries[0].ID
 		}
 	} else {
@@ -70,7 +71,7 @@ func (r *reader) stream(t byte) *StreamValue {
 	}
 
 	if n := len(s.Entries); n > 0 {
-		s.Added = max(s.Added, int64(n))
+		s.Added = max(s.Added, int64(s.passed+n))
 		if last := s.Entries[n-1].ID; s.Last.Less(last) {
 			s.Last = last
 		}
@@ -175,7 +176,7 @@ func (p *listpackReader) nextTexts(dst [][]byte, n int) [][]byte {
 // readUpTo returns how many entries were ever added up to an ID, or -1 if this cannot be
 // determined. REQUIRES: entries were deleted only at the beginning.
 func (s *StreamValue) readUpTo(id ID) int64 {
-	n := int64(len(s.Entries))
+	n := int64(s.passed + len(s.Entries))
 	switch {
 	case s.Added == 0:
 		return 0

@@ -34,7 +34,8 @@
 // All sources enter as commands, so there is no second way to make a value, and the same commands
 // fill a directory or a server. The price is that a value of an RDB file is decoded twice: rdb.File
 // has to find the value's end, and the planner of RESTORE decodes it again. rdb.File holds one
-// value at a time. It allocates as bytes arrive, never by an announced length.
+// value at a time. It allocates as bytes arrive, never by an announced length. A large value
+// enters a store in pieces, through the same planner (pieces.go).
 //
 // The planners run with Ctx.KeepExpired: nothing is deleted for its deadline, neither a key whose
 // PEXPIREAT is in the past nor a due key of a command. The DEL of the primary does that.

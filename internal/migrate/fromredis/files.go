@@ -10,6 +10,7 @@ import (
 	"os"
 	"strconv"
 
+	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/state"
@@ -59,6 +60,8 @@ type reading struct {
 	to    target    // nil: only check
 	group []request // RESTORE commands that are not yet applied
 	held  int       // size of group in bytes
+
+	pieces command.Pieces // of the large value that is being read
 }
 
 // all reads all files in order.
@@ -127,6 +130,13 @@ func (p *reading) rdb(in *bufio.Reader) (int64, error) {
 		}
 	}
 
+	if _, ok := p.to.(pieceTarget); ok || p.to == nil {
+		f.Pieces = func(rec *rdb.Record, piece *rdb.Piece) error {
+			p.o.Meter.At(uint64(f.Offset()))
+			return p.piece(rec, piece)
+		}
+	}
+
 	for {
 		rec, err := f.Next()
 		if errors.Is(err, io.EOF) {
@@ -174,10 +184,14 @@ func (p *reading) record(rec *rdb.Record) error {
 			p.r.Overdue++
 		}
 	}
-	if p.to == nil {
+	if p.to == nil || rec.Payload == nil {
 		return nil
 	}
+	return p.add(db, p.restoreArgs(rec))
+}
 
+// restoreArgs returns the RESTORE command for a record.
+func (p *reading) restoreArgs(rec *rdb.Record) [][]byte {
 	// The record's memory is reused for the next one. ABSTTL keeps the expiry time, however long the
 	// import takes.
 	args := [][]byte{
@@ -193,7 +207,7 @@ func (p *reading) record(rec *rdb.Record) error {
 	case rec.Freq >= 0:
 		args = append(args, []byte("FREQ"), strconv.AppendInt(nil, int64(rec.Freq), 10))
 	}
-	return p.add(db, args)
+	return args
 }
 
 // add adds a command in the database db to the present group. A full group is applied.

@@ -162,11 +162,16 @@ func (d *store) apply(cause log.FrameCause, cmds []request) error {
 // runOne runs a command with c. If the reply is an error, runOne returns it as a *CommandError. w
 // is memory for the reply.
 func runOne(c *command.Ctx, w *resp.Writer, q *request, run func() error) error {
-	args := q.args
-	row, bad := command.ResolveForeign(args)
+	row, bad := command.ResolveForeign(q.args)
 	if row == nil {
-		return refused(args, bad)
+		return refused(q.args, bad)
 	}
+	return runRow(c, w, row, q, run)
+}
+
+// runRow is runOne for a command whose row is known.
+func runRow(c *command.Ctx, w *resp.Writer, row *command.Command, q *request, run func() error) error {
+	args := q.args
 	w.Buf = w.Buf[:0]
 	c.Select(q.db)
 	c.Cmd, c.Args, c.W = row, args, w

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -127,6 +128,7 @@ func writtenByKevy(name string) bool {
 	if err != nil {
 		return false
 	}
-	_, _ = file.Next() // reads the fields before the first key, even if no key follows
+	file.Pieces = func(*rdb.Record, *rdb.Piece) error { return io.EOF } // the first key may be huge
+	_, _ = file.Next()                                                  // reads the fields before the first key, even if no key follows
 	return file.Aux()[toredis.WriterField] == "kevy"
 }
