@@ -3,6 +3,7 @@ package log
 import (
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -100,6 +101,10 @@ func (l *Log) SetCause(cause FrameCause) { l.enc.SetCause(cause) }
 // REQUIRES: the directory allows the names and the address of a; Reserve has counted a.Size() for
 // each frame.
 func (l *Log) SetAuthor(a Author) { l.enc.SetAuthor(a) }
+
+// Expect makes room in memory for about n bytes of frames. Without that, the buffer of a large
+// group grows in many steps, and each step copies it. REQUIRES: an open group.
+func (l *Log) Expect(n int) { l.enc.Buf = longcopy.Grow(l.enc.Buf, n) }
 
 // Append encodes one frame into the open group. It copies what it needs from e.
 //

@@ -200,6 +200,14 @@ func (c *Ctx) Missed() [][]byte { return c.missed }
 // Reset.
 func (c *Ctx) Planned() []Planned { return c.planned }
 
+// TakePlanned is Planned for a caller that keeps the effects and the arrays of their arguments. The
+// bytes of the arguments are still valid only until Reset.
+func (c *Ctx) TakePlanned() []Planned {
+	planned := c.planned
+	c.planned, c.args = nil, nil
+	return planned
+}
+
 // DropPlanned discards the planned effects, and the request to wait.
 func (c *Ctx) DropPlanned() { c.planned, c.waits = c.planned[:0], false }
 

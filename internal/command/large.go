@@ -36,8 +36,13 @@ func (c *Ctx) defersRestore(payload []byte) bool {
 // spill passes the effects planned so far to c.Spill, if that is set. So a large write does not
 // keep all its effects in memory. Planners call spill before they begin another piece of a value.
 func (c *Ctx) spill() {
-	if c.Spill != nil {
+	const manyArgs, pieceArgs = 16 << 10, 1 + 2*pieceMembers
+	switch {
+	case c.Spill != nil:
 		c.Spill(c.planned)
 		c.planned, c.args = c.planned[:0], c.args[:0]
+	case len(c.args) >= manyArgs:
+		// In a transaction the effects stay. Growing their array would copy all arguments many times.
+		c.args = make([][]byte, 0, manyArgs+pieceArgs)
 	}
 }

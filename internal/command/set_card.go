@@ -54,17 +54,8 @@ func parseSetCard(c *Ctx, mayEstimate bool) (o setCard, ok bool) {
 }
 
 func planSInterCard(c *Ctx) {
-	o, ok := parseSetCard(c, false)
-	if !ok {
-		return
-	}
-	sets, missing, ok := loadSets(c, o.keys)
-	switch {
-	case !ok:
-	case missing:
-		c.W.Int(0)
-	default:
-		c.W.Int(int64(state.InterCard(sets, o.limit)))
+	if o, ok := parseSetCard(c, false); ok {
+		replyCard(c, o, opInter)
 	}
 }
 
@@ -91,6 +82,15 @@ func replyCard(c *Ctx, o setCard, op setOp) {
 	if !ok {
 		return
 	}
+	if reached, _ := op.tryLimit(c, o.keys, int64(o.limit)); reached {
+		c.W.Int(int64(o.limit))
+		return
+	}
+	if op == opInter && !missing {
+		c.W.Int(int64(state.InterCard(sets, o.limit)))
+		return
+	}
+
 	n := 0
 	combineSets(op, sets, missing, func([]byte) bool {
 		n++

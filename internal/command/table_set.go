@@ -88,7 +88,7 @@ var setCommands = []*Command{
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, NumKeys: true}},
 		Keys:       numberedKeys(1),
 		Plan:       planSInterCard,
-		Work:       opInter.work,
+		Work:       opInter.cardWork,
 	},
 	{
 		Name: "sunioncard", Arity: -3, Group: "set",
@@ -97,7 +97,7 @@ var setCommands = []*Command{
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, NumKeys: true}},
 		Keys:       numberedKeys(1),
 		Plan:       planSUnionCard,
-		Work:       opUnion.work,
+		Work:       opUnion.cardWork,
 	},
 	{
 		Name: "sdiffcard", Arity: -3, Group: "set",
@@ -106,7 +106,7 @@ var setCommands = []*Command{
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, NumKeys: true}},
 		Keys:       numberedKeys(1),
 		Plan:       planSDiffCard,
-		Work:       opDiff.work,
+		Work:       opDiff.cardWork,
 	},
 	{
 		Name: "sinterstore", Arity: -3, Group: "set",

@@ -89,7 +89,7 @@ var zsetRangeCommands = []*Command{
 		KeySpecs:   []KeySpec{{Flags: []string{"RO", "access"}, BeginIndex: 1, NumKeys: true}},
 		Keys:       numberedKeys(1),
 		Plan:       planZInterCard,
-		Work:       opInter.work,
+		Work:       opInter.cardWork,
 	},
 	{
 		Name: "zunionstore", Arity: -4, Group: "sorted-set",

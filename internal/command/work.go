@@ -21,12 +21,17 @@ func (c *Ctx) TakeTooLong() (refused bool) {
 	return refused
 }
 
+// Refuses reports whether so much work is too much for an event loop. TakeTooLong then says so too.
+func (c *Ctx) Refuses(work int64) bool {
+	c.tooLong = work > threshold.LoopWork
+	return c.tooLong
+}
+
 // unlessTooLong returns a planner that refuses much work on an event loop, and otherwise calls
 // plan.
 func unlessTooLong(work func(*Ctx) int64, plan func(*Ctx)) func(*Ctx) {
 	return func(c *Ctx) {
-		if c.OnLoop && c.CanDefer && work(c) > threshold.LoopWork {
-			c.tooLong = true
+		if c.OnLoop && c.CanDefer && c.Refuses(work(c)) {
 			return
 		}
 		plan(c)

@@ -32,6 +32,8 @@ func TestWorkOnALoop(t *testing.T) {
 		"ZUNION 2 z small": false, "ZUNION 2 z big": true, "ZINTER 2 z big": false, "ZINTER 1 big": true,
 		"ZDIFF 2 big z": true, "ZINTERCARD 1 big": true, "ZUNIONSTORE big 1 z": false, "ZUNIONSTORE d 1 big": true,
 		"ZINTERSTORE d 1 big": true, "ZDIFFSTORE d 1 big": true, "ZUNION x big": false, "ZUNIONSTORE d 9 big": false,
+		"SINTERCARD 2 big big LIMIT 5": false, "SINTERCARD 2 big big LIMIT 0": true, "ZINTERCARD 1 big LIMIT 5": false,
+		"SDIFFCARD 2 big small LIMIT 5": false, "SDIFFCARD 2 big big LIMIT 5": true, "SUNIONCARD 1 big LIMIT 5": false,
 		"SORT small": false, "SORT big": true, "SORT_RO big BY *": true, "SORT text": false,
 		"KEYS *": true, "KEYS k*": true, "KEYS key:7*": false, "KEYS key:7": false, "KEYS none*": false,
 		"LCS word text": false, "LCS text text": true, "LCS big big": false,

@@ -68,6 +68,23 @@ type source struct {
 	members state.SetFinder
 }
 
+// open makes an empty source read an entry. It returns false for another type than a set or a
+// sorted set.
+func (s *source) open(ks *state.Keyspace, e state.Entry) bool {
+	s.kind = e.Type()
+	switch s.kind {
+	case state.TypeZSet:
+		s.zset = ks.ZSet(e)
+		s.n = s.zset.Len()
+	case state.TypeSet:
+		s.set = ks.Set(e)
+		s.n = s.set.Len()
+	default:
+		return false
+	}
+	return true
+}
+
 func (s *source) score(m []byte) (float64, bool) {
 	if s.kind == state.TypeZSet {
 		score, ok := s.scores.Score(m)
@@ -127,18 +144,8 @@ func (a *algebra) parse(c *Ctx, args [][]byte, store bool) (bad errorText) {
 	for i, key := range args[1 : 1+n] {
 		s := &a.sources[i]
 		*s = source{weight: 1}
-		if e, ok := c.Lookup(key); ok {
-			ks := c.Shards[c.ShardOf(key)]
-			switch s.kind = e.Type(); s.kind {
-			case state.TypeZSet:
-				s.zset = ks.ZSet(e)
-				s.n = s.zset.Len()
-			case state.TypeSet:
-				s.set = ks.Set(e)
-				s.n = s.set.Len()
-			default:
-				return msgWrongType
-			}
+		if e, ok := c.Lookup(key); ok && !s.open(c.shard(key), e) {
+			return msgWrongType
 		}
 	}
 	return a.parseOptions(args[1+n:], store)
@@ -378,6 +385,10 @@ func planZInterCard(c *Ctx) {
 	a := algebra{op: opInterCard}
 	if bad := a.parse(c, c.Args[1:], false); bad != "" {
 		c.W.Error(bad)
+		return
+	}
+	if reached, _ := opInter.tryLimit(c, c.Args[2:2+len(a.sources)], a.limit); reached {
+		c.W.Int(a.limit)
 		return
 	}
 	n := int64(0)

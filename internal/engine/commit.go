@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -139,6 +140,9 @@ func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by or
 	for m := mask; m != 0; m = m.Rest() {
 		e.shards[m.First()].beginGroup(&by, id, mask)
 	}
+	if len(planned) > threshold.ManyEffects {
+		e.expect(planned, mask, &by)
+	}
 
 	// Log each effect, then fold it.
 	for i := range planned {
@@ -167,6 +171,23 @@ func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by or
 		e.txns.finish(id)
 	}
 	e.measure(mask)
+}
+
+// expect tells the logs of mask about how many bytes their open groups will get.
+func (e *Engine) expect(planned []command.Planned, mask log.ShardSet, by *origin) {
+	const perArgument = len("$1000\r\n\r\n")
+	var sizes [MaxShards]int
+	for i := range planned {
+		p := &planned[i]
+		size := log.Overhead + by.size() + log.AttachmentSize(p.Undo, p.Old)
+		for _, a := range p.Effect.Args {
+			size += len(a) + perArgument
+		}
+		sizes[max(p.Shard, 0)] += size // an effect on all shards is small
+	}
+	for i := range mask.Each() {
+		e.shards[i].log().Expect(sizes[i])
+	}
 }
 
 // beginGroup opens a group in the shard's log. id and mask are as for log.Log.Begin. REQUIRES:

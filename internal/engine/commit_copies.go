@@ -26,6 +26,20 @@ func (c *copies) effect(e *effect.Effect) effect.Effect {
 	return effect.Effect{Op: e.Op, DB: e.DB, Args: slices.Clip(args[first:])}
 }
 
+// detach makes the arguments of an effect name copies of their bytes. Unlike copies.effect, it
+// keeps the array of the arguments, which is larger than the bytes of short elements.
+func detach(e *effect.Effect) {
+	size := 0
+	for _, a := range e.Args {
+		size += len(a)
+	}
+	text := make([]byte, 0, size)
+	for i, a := range e.Args {
+		text = longcopy.Append(text, a)
+		e.Args[i] = slices.Clip(text[len(text)-len(a):])
+	}
+}
+
 // emptied returns the memory without the copies, or nothing if it is large.
 func (c *copies) emptied() copies {
 	const most = 16 << 10

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -23,6 +24,8 @@ type Queued struct {
 // Exec appends the whole EXEC reply to c.W. If w is dirty, the reply is a null array and Exec
 // returns false. If a slot is not served or the log refuses the group, the reply is an error.
 // Otherwise it is an array.
+//
+// On an event loop, Exec does nothing if the commands have much work: see command.Ctx.TakeTooLong.
 func (e *Engine) Exec(c *command.Ctx, queue []Queued, w *Watch, t *Ticket, local func(*command.Ctx)) bool {
 	var mask log.ShardSet
 	_, locked := e.lockFor(c, true, func() log.ShardSet {
@@ -41,6 +44,10 @@ func (e *Engine) Exec(c *command.Ctx, queue []Queued, w *Watch, t *Ticket, local
 	if w != nil && w.dirtyAt(c.Now) {
 		c.W.NullArray()
 		e.noteRead(w.mask(), t) // the reply shows that a watched key has changed
+		return false
+	}
+
+	if c.OnLoop && c.Refuses(e.workOf(c, queue, mask)) {
 		return false
 	}
 
@@ -74,6 +81,25 @@ func (e *Engine) Exec(c *command.Ctx, queue []Queued, w *Watch, t *Ticket, local
 	}
 	e.noteRead(mask, t)
 	return true
+}
+
+// workOf estimates the work of a transaction from the keys as they are before it. REQUIRES: the
+// locks of mask, the shards of all commands, are held.
+func (e *Engine) workOf(c *command.Ctx, queue []Queued, mask log.ShardSet) (work int64) {
+	for _, q := range queue {
+		if q.Cmd.Work == nil {
+			continue
+		}
+		c.Reset()
+		c.Cmd, c.Args = q.Cmd, q.Args
+		if c.DB != 0 {
+			e.bind(c, mask)
+		}
+		if work += q.Cmd.Work(c); work > threshold.LoopWork {
+			break
+		}
+	}
+	return work
 }
 
 // inGroup runs fn with a new group, whose clock is c.Now, and commits the group. If fn or the
@@ -242,8 +268,12 @@ func (g *group) run(c *command.Ctx, local func(*command.Ctx) error) error {
 	if err := g.memory(planned); err != nil {
 		return err
 	}
-	for i := range planned {
-		g.fold(&planned[i])
+	if len(planned) > threshold.ManyEffects {
+		g.foldMany(c.TakePlanned())
+	} else {
+		for i := range planned {
+			g.fold(&planned[i])
+		}
 	}
 	g.notes.commandEnds()
 	return nil
@@ -289,6 +319,21 @@ func (g *group) fold(p *command.Planned) {
 	}
 }
 
+// foldMany is fold for the effects of a large command, such as RENAME of a million fields. The
+// group takes their arrays over. REQUIRES: no effect is for all shards; a command with such an
+// effect has no other.
+func (g *group) foldMany(planned []command.Planned) {
+	defer endIfPanicked()
+	g.planned = slices.Grow(g.planned, len(planned))
+	for i := range planned {
+		p := &planned[i]
+		detach(&p.Effect)
+		if err := g.foldCopy(p, p.Effect); err != nil {
+			crash(err)
+		}
+	}
+}
+
 // tryFold copies an effect into the group, saves the present values of its keys and folds the
 // effect.
 func (g *group) tryFold(p *command.Planned) error {
@@ -298,10 +343,14 @@ func (g *group) tryFold(p *command.Planned) error {
 		g.planned = append(g.planned, g.foldOnAll(p))
 		return nil
 	}
+	return g.foldCopy(p, g.undo.copies.effect(&p.Effect))
+}
 
+// foldCopy is tryFold for an effect on one shard. ef is the group's own copy of p.Effect.
+func (g *group) foldCopy(p *command.Planned, ef effect.Effect) error {
 	sh := g.e.shards[p.Shard]
 	g.planned = append(g.planned, command.Planned{
-		Shard: p.Shard, Effect: g.undo.copies.effect(&p.Effect), Expired: p.Expired, Script: g.script,
+		Shard: p.Shard, Effect: ef, Expired: p.Expired, Script: g.script,
 		Cmd: p.Cmd, Step: g.step, Event: p.Event, Whole: p.Whole, Undo: p.Undo, Condition: p.Condition,
 	})
 	own := &g.planned[len(g.planned)-1]

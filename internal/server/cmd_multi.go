@@ -22,6 +22,7 @@ type multi struct {
 	bytes   int           // size of the queued arguments
 	flags   command.Flags // of all queued commands
 	local   bool          // a command of the server itself is queued
+	slow    bool          // a Slow command is queued that can't estimate its work
 	scripts bool          // a script is queued
 	roles   bool          // a command that changes the server's role is queued
 	tracks  bool          // CLIENT TRACKING is queued
@@ -87,6 +88,7 @@ func (s *session) enqueue(cmd *command.Command, args [][]byte) {
 	if !m.doomed && (m.watch == nil || !m.watch.Dirty()) {
 		m.add(cmd, args)
 		m.flags |= s.flagsOf(cmd, args)
+		m.slow = m.slow || (cmd.Flags&command.Slow != 0 && cmd.Work == nil)
 		m.scripts = m.scripts || cmd.Group == "scripting"
 		m.tracks = m.tracks || cmd.Name == "client|tracking"
 		m.roles = m.roles || cmd.Name == "replicaof" || cmd.Name == "slaveof"
@@ -172,9 +174,9 @@ func execCommand(s *session, args [][]byte) {
 
 	// A slow transaction must not keep the loop from its clients. The same goes for a change of the
 	// role. With shard locks held, though, the role changes only after the transaction: see
-	// changeRole.
+	// changeRole. A command of the server itself, such as SELECT, would spoil an estimate of the work.
 	m.locks = m.locks || m.watch != nil
-	if m.flags&command.Slow != 0 || m.roles && !m.locks {
+	if m.slow || (m.local && m.flags&command.Slow != 0) || (m.roles && !m.locks) {
 		s.execOffLoop()
 		return
 	}
@@ -183,6 +185,10 @@ func execCommand(s *session, args [][]byte) {
 	c, t, w := s.loop.ctx, s.ticket(), s.w
 	before, start := t.Count(), len(w.Buf)
 	s.execQueue(c, t)
+	if c.TakeTooLong() {
+		s.execOffLoop()
+		return
+	}
 	if isSlotGone(w.Buf[start:]) { // the transaction stays queued
 		s.dropReply(start)
 		s.reroute(s.cmd, args)
@@ -219,7 +225,7 @@ func (s *session) execOffLoop() {
 func (s *session) needsStats() bool {
 	for i := range s.multi.queue {
 		switch s.multi.queue[i].Cmd.Name {
-		case "info", "memory|stats":
+		case "info", "memory|stats", "memory|doctor":
 			return true
 		}
 	}
@@ -249,7 +255,7 @@ func (s *session) execQueue(c *command.Ctx, t *engine.Ticket) {
 	ran := s.srv.eng.Exec(c, m.queue, m.watch, t, s.hooks().execLocal)
 
 	m.running = false
-	if s.w.Buf[start] == '-' { // the log has refused the transaction
+	if ran && s.w.Buf[start] == '-' { // the log has refused the transaction
 		s.outbox.staged = nil
 	}
 	c.Hits, c.Misses = 0, 0 // not counted: reads and writes are mixed

@@ -1,11 +1,13 @@
 package server
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
@@ -254,4 +256,26 @@ func TestMemoryLimit(t *testing.T) {
 	c.want("EXEC", "-EXECABORT Transaction discarded because of: OOM*")
 	d.want("CONFIG SET maxmemory 0", "+OK")
 	c.want("SET x 3", "+OK")
+}
+
+// TestExecWithMuchWork: an event loop tries a transaction first, and leaves one with much work to a
+// goroutine. Each command must run once.
+func TestExecWithMuchWork(t *testing.T) {
+	c := start(t, testOptions{}).client()
+	var members strings.Builder
+	for i := range threshold.LoopWork {
+		fmt.Fprint(&members, " ", i)
+	}
+	c.want("SELECT 1", "+OK")
+	c.want("SADD big"+members.String(), ":*")
+	c.want("SADD few 1 2", ":2")
+	for key, want := range map[string]int64{"few": 2, "big": threshold.LoopWork} {
+		c.want("WATCH big", "+OK")
+		c.want("MULTI", "+OK")
+		c.want("INCR runs", "+QUEUED")
+		c.want("SINTERSTORE out big "+key, "+QUEUED")
+		c.do("EXEC")
+		c.want("SCARD out", fmt.Sprint(":", want))
+	}
+	c.want("INCR runs", ":3")
 }
