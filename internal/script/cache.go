@@ -24,7 +24,11 @@ type program struct {
 	place *list.Element // in cache.recent; nil for a script of SCRIPT LOAD
 }
 
-func (p *program) size() int64 { return int64(len(p.text) + len(p.sha)) }
+// size returns about how much memory a cached script takes.
+func (p *program) size() int64 {
+	const fixed = 300 // the program, its function, and its places in the maps
+	return int64(fixed + len(p.text) + len(p.sha) + p.chunk.Size())
+}
 
 // mostOfEval is how many scripts that only EVAL has brought are kept, as in Redis 7.4. Programs
 // that put values into the text of their scripts would else fill the memory. Scripts of SCRIPT
@@ -36,8 +40,8 @@ type cache struct {
 	mu      sync.Mutex
 	bySHA   map[string]*program
 	byText  map[string]*program
-	recent  list.List // the scripts that may go, the one that was used last at the end
-	bytes   int64
+	recent  list.List    // the scripts that may go, the one that was used last at the end
+	bytes   atomic.Int64 // changed under mu
 	epoch   atomic.Int64 // grows with each clear
 	evicted int64
 }
@@ -45,7 +49,8 @@ type cache struct {
 func (c *cache) clear() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.bySHA, c.byText, c.bytes = make(map[string]*program), make(map[string]*program), 0
+	c.bySHA, c.byText = make(map[string]*program), make(map[string]*program)
+	c.bytes.Store(0)
 	c.recent.Init()
 	c.epoch.Add(1)
 }
@@ -112,14 +117,14 @@ func (c *cache) add(p *program) {
 		old := c.recent.Remove(c.recent.Front()).(*program)
 		delete(c.bySHA, old.sha)
 		delete(c.byText, old.text)
-		c.bytes -= old.size()
+		c.bytes.Add(-old.size())
 		c.evicted++
 	}
 }
 
 func (c *cache) insert(p *program) {
 	c.bySHA[p.sha], c.byText[p.text] = p, p
-	c.bytes += p.size()
+	c.bytes.Add(p.size())
 }
 
 // keep has a script, which add has just taken, stay until the cache is cleared.

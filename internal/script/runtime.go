@@ -408,8 +408,11 @@ func (rt *Runtime) Stats(w *resp.Writer) {
 func (rt *Runtime) Memory() (scripts, libraries, functions, cached int64) {
 	rt.cache.mu.Lock()
 	defer rt.cache.mu.Unlock()
-	return int64(len(rt.cache.bySHA)), rt.libraries.Load(), rt.functions.Load(), rt.cache.bytes
+	return int64(len(rt.cache.bySHA)), rt.libraries.Load(), rt.functions.Load(), rt.CacheBytes()
 }
+
+// CacheBytes returns about how much memory the cached scripts take. It takes no lock.
+func (rt *Runtime) CacheBytes() int64 { return rt.cache.bytes.Load() }
 
 // Evicted returns how many scripts the cache has dropped because there were too many.
 func (rt *Runtime) Evicted() int64 {

@@ -37,6 +37,9 @@ func registerDiagnose(r registry) {
 	r["memory|purge"] = func(s *session, _ [][]byte) {
 		s.parkRun(func(w *resp.Writer) { debug.FreeOSMemory(); w.OK() })
 	}
+	r["memory|doctor"] = func(s *session, _ [][]byte) {
+		s.srv.measurements().MemoryDoctor(s.w, new(s.engineStats(keyStats)))
+	}
 	r["memory|stats"] = func(s *session, _ [][]byte) {
 		s.srv.measurements().MemoryStats(s.w, new(s.engineStats(keyStats)))
 	}

@@ -15,6 +15,7 @@ func (srv *Server) newMeter() *memory.Meter {
 	return memory.NewMeter(memory.Options{
 		Engine: srv.eng, Clients: &srv.clientMemory, Logger: srv.log, ProcessLimit: config.MemoryLimit(),
 		KeysOnly:   srv.opt.Guest != nil,
+		Scripts:    srv.scripts.rt.CacheBytes,
 		Paused:     func() bool { return srv.gate.Load()&(gatePause|gateOutage) != 0 },
 		ScriptRuns: func() bool { return srv.gate.Load()&gateScript != 0 },
 	})

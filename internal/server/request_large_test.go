@@ -102,7 +102,7 @@ func TestLargeCommandWaitsForPause(t *testing.T) {
 func TestLargeCommandAndMaxmemory(t *testing.T) {
 	s := start(t, testOptions{set: map[string]string{"maxmemory-policy": "allkeys-lru"}})
 	c := s.client()
-	size := 8<<20 + s.memory.Last().Startup/4 // more than a cache evicts for
+	const size = 8 << 20 // more than a cache evicts for
 	c.want(fmt.Sprintf("SETRANGE src %d x", size), ":*")
 	c.want("MSET a 1 b 2", "+OK")
 	used, _ := strconv.ParseInt(c.field("memory", "used_memory"), 10, 64)

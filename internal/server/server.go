@@ -182,8 +182,6 @@ func New(o Options) (*Server, error) {
 
 	srv.rs = rs
 	srv.feed = srv.newFeed(cfg.FeedEnabled)
-
-	// The heap at this point counts as the base of the used memory, so the meter comes last.
 	srv.memory = srv.newMeter()
 	srv.takeEngine()
 	if cfg.TLSPort != 0 {

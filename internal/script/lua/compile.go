@@ -17,6 +17,9 @@ import (
 // Chunk is a compiled script. It never changes, so any number of states can run it at once.
 type Chunk struct{ main *proto }
 
+// Size returns about how many bytes the compiled script takes, without the text of its strings.
+func (c *Chunk) Size() int { return c.main.size() }
+
 // Compile compiles a script. The name appears in error messages: "@name" as name, "=name" as name,
 // and anything else as [string "its first line"]. The error is an *Error.
 func Compile(source, name string) (*Chunk, error) {

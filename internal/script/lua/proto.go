@@ -54,3 +54,13 @@ func (p *proto) localName(n, pc int) string {
 	}
 	return ""
 }
+
+// size returns the memory of a function's code, with the functions inside it.
+func (p *proto) size() int {
+	n := protoSize + bytesOf(p.code) + bytesOf(p.fast) + bytesOf(p.lines) + bytesOf(p.consts) +
+		bytesOf(p.protos) + bytesOf(p.locals) + bytesOf(p.upvals)
+	for _, inner := range p.protos {
+		n += inner.size()
+	}
+	return n
+}

@@ -98,6 +98,24 @@ func (v Value) clean() Value {
 // name registers by a byte, so an access to a window needs no check.
 type window [256]Value
 
+// windowOn returns constants as a window, although there may be fewer than 256. Instructions name
+// only those that exist. Filling the window up would cost each script 4 KiB.
+//
+//go:nocheckptr
+func windowOn(consts []Value) *window {
+	if len(consts) == 0 {
+		return &noConsts
+	}
+	return (*window)(unsafe.Pointer(&consts[0]))
+}
+
+var noConsts window
+
+// bytesOf returns the memory of a slice's array.
+func bytesOf[T any](s []T) int { return cap(s) * int(unsafe.Sizeof(s[0])) }
+
+const protoSize = int(unsafe.Sizeof(proto{}))
+
 // from returns the window that begins n registers further up. The caller makes sure that the stack
 // has room for it: see thread.limit.
 func (w *window) from(n int) *window { return (*window)(unsafe.Add(unsafe.Pointer(w), n*valueSize)) }

@@ -84,35 +84,16 @@ func (w word) c() uint8      { return uint8(w >> 24) }
 func (w word) d() int        { return int(int32(w >> 32)) }
 func (w word) hash() uint32  { return uint32(w >> 32) }
 
-// link translates a script's functions. All their constants lie in one array, with room at its end,
-// so that the machine can see those of any function as a window.
+// link translates a script's functions.
 func (p *proto) link() {
-	consts := make([]Value, p.countConsts()+len(window{}))
-	p.translate(consts)
-}
-
-func (p *proto) countConsts() int {
-	n := len(p.consts)
-	for _, inner := range p.protos {
-		n += inner.countConsts()
-	}
-	return n
-}
-
-// translate takes room for constants from the start of consts and returns the rest.
-func (p *proto) translate(consts []Value) []Value {
-	n := copy(consts, p.consts)
-	p.konst = (*window)(consts)
-	p.consts = consts[:n:n]
+	p.konst = windowOn(p.consts)
 	p.fast = make([]word, len(p.code))
 	for pc := range p.code {
 		p.fast[pc] = p.word(pc)
 	}
-	consts = consts[n:]
 	for _, inner := range p.protos {
-		consts = inner.translate(consts)
+		inner.link()
 	}
-	return consts
 }
 
 // isConst reports whether an operand is a constant of one of the kinds.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine"
@@ -23,25 +24,44 @@ var memoryHelp = []string{
 
 func registerMemory(r map[string]Handler) {
 	r["memory|help"] = help(memoryHelp)
-	r["memory|doctor"] = memoryDoctor
 	r["memory|malloc-stats"] = memoryMallocStats
 }
 
-func memoryDoctor(s *Server, w *resp.Writer, _ [][]byte) {
-	last := s.Memory.Last()
-	used, peak := last.Used, last.Peak
+// littleMemory is the size below which MEMORY DOCTOR reports nothing.
+const littleMemory = 5 << 20
+
+// MemoryDoctor appends the reply of MEMORY DOCTOR.
+func (s *Server) MemoryDoctor(w *resp.Writer, st *engine.Stats) {
+	u := s.Memory.Measure(st.UsedBytes)
 	text := "Hi Sam, I can't find any memory issue in your instance. I can only account for what occurs on this base.\n"
-	switch {
-	case used < 5<<20:
+	switch issues := memoryIssues(u, st); {
+	case len(issues) > 0:
+		text = "Sam, I detected a memory issue in this instance:\n\n * " + strings.Join(issues, "\n\n * ") + "\n"
+	case u.Used < littleMemory:
 		text = "Hi Sam, this instance is empty or is using very little memory, my issue detector can't be used in " +
 			"these conditions. Please, leave for your mission on Earth and fill it with some data. The new Sam and I " +
 			"will be back to our programming as soon as I finished rebooting.\n"
-	case peak > used*3/2:
-		text = fmt.Sprintf("Sam, I detected a memory issue in this instance:\n\n * Peak memory: it used %s at its peak and "+
-			"uses %s now. What is free again is reused for new keys; MEMORY PURGE gives it back to the system.\n",
-			infotext.Size(peak), infotext.Size(used))
 	}
 	w.Verbatim("txt", text)
+}
+
+// memoryIssues describes what takes much memory beside the keys.
+func memoryIssues(u memory.Usage, st *engine.Stats) (issues []string) {
+	if u.Used >= littleMemory && u.Peak > u.Used*3/2 {
+		issues = append(issues, fmt.Sprintf("Peak memory: it used %s at its peak and uses %s now. What is free again is "+
+			"reused for new keys; MEMORY PURGE gives it back to the system.", infotext.Size(u.Peak), infotext.Size(u.Used)))
+	}
+	report := func(bytes int64, format string) {
+		if bytes > max(2*littleMemory, u.Used/4) {
+			issues = append(issues, fmt.Sprintf(format, infotext.Size(bytes)))
+		}
+	}
+	report(st.ViewBytes, "Old values: a snapshot or a long read keeps %s of changed and deleted values until it ends.")
+	report(st.SparseBytes, "Fragmentation: %s are unused in pages that have keys. kevy empties sparse pages in the "+
+		"background, but not during a snapshot.")
+	report(u.Scripts, "Scripts: cached scripts take %s. Pass values in ARGV, not in a script's text. SCRIPT FLUSH "+
+		"frees that memory.")
+	return issues
 }
 
 func memoryMallocStats(_ *Server, w *resp.Writer, _ [][]byte) {
@@ -76,8 +96,8 @@ func (s *Server) MemoryStats(w *resp.Writer, st *engine.Stats) {
 	// Clients parse the reply by name, so what kevy does not measure is there too, as 0.
 	zero := int64(0)
 	ints("peak.allocated", peak, "total.allocated", used, "startup.allocated", startup, "replication.backlog", zero,
-		"clients.slaves", zero, "clients.normal", zero, "cluster.links", zero, "aof.buffer", zero, "lua.caches", zero,
-		"functions.caches", zero)
+		"clients.slaves", zero, "clients.normal", zero, "cluster.links", zero, "aof.buffer", zero,
+		"lua.caches", u.Scripts, "functions.caches", zero)
 	for _, d := range st.Databases {
 		w.BulkString("db." + strconv.Itoa(d.DB))
 		w.Map(3)

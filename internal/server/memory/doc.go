@@ -2,7 +2,7 @@
 //
 // # maxmemory
 //
-// Meter counts what the process took before it served clients, the memory of the keys, and the
+// Meter counts a fixed amount for the server itself, the keys, the cached scripts, and the
 // clients' buffers. It does not count the logs with their buffers, nor garbage that the collector
 // has yet to free. A command that needs memory first calls Meter.MakeRoom, which has the engine
 // evict keys. Each victim is a DEL frame of cause "evicted", which is logged and folded like any

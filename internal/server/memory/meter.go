@@ -20,6 +20,8 @@ type Options struct {
 	ProcessLimit int64
 	// KeysOnly makes the limit count only the keys, as an embedded store does.
 	KeysOnly bool
+	// Scripts returns the memory of the cached scripts, without a lock. It may be nil.
+	Scripts func() int64
 	// Paused reports whether writes are paused. No key is evicted then, as in Redis.
 	Paused func() bool
 	// ScriptRuns reports whether a script holds the shard locks. Run does not wait for these.
@@ -28,11 +30,10 @@ type Options struct {
 
 // Meter measures the memory in use, and evicts keys above maxmemory. It is safe for concurrent use.
 type Meter struct {
-	opt     Options
-	eng     *engine.Engine
-	startup int64         // the heap when the meter was made
-	total   int64         // see Total
-	kick    chan struct{} // wakes Run
+	opt   Options
+	eng   *engine.Engine
+	total int64         // see Total
+	kick  chan struct{} // wakes Run
 
 	limit   atomic.Int64 // maxmemory, 0 for none
 	clients atomic.Int64 // memory of the clients at the last Check
@@ -50,9 +51,14 @@ type Meter struct {
 	process atomic.Pointer[processSample] // nil until Process is called
 }
 
-// NewMeter returns a meter without a limit. What the Go heap has now counts as used from now on.
+// startup is what an empty server counts as used, about as much as Redis does. The real heap is
+// larger, and would leave nothing of the "maxmemory 2mb" in Kubernetes's tutorial. The manual's
+// rule has a fixed amount for it.
+const startup = 900 << 10
+
+// NewMeter returns a meter without a limit.
 func NewMeter(o Options) *Meter {
-	m := &Meter{opt: o, eng: o.Engine, startup: ReadHeap().Allocated, kick: make(chan struct{}, 1)}
+	m := &Meter{opt: o, eng: o.Engine, kick: make(chan struct{}, 1)}
 	m.total = systemMemory()
 	if o.ProcessLimit > 0 && (m.total == 0 || o.ProcessLimit < m.total) {
 		m.total = o.ProcessLimit
@@ -65,25 +71,33 @@ func NewMeter(o Options) *Meter {
 type Usage struct {
 	Used    int64 // what maxmemory limits
 	Peak    int64
-	Startup int64 // the part of Used that the process took before it served clients
+	Startup int64 // the part of Used that an empty server has
+	Scripts int64 // the part of Used that cached scripts take
 	Clients int64 // the part of Used that clients took at the last Check
 }
 
 // Measure returns the memory in use, given that of the keys, and updates the peak.
 func (m *Meter) Measure(keys int64) Usage {
-	clients := m.clients.Load()
+	clients, scripts := m.clients.Load(), m.scripts()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.used = m.startup + keys + clients
+	m.used = startup + scripts + keys + clients
 	m.peak = max(m.peak, m.used)
-	return Usage{m.used, m.peak, m.startup, clients}
+	return Usage{m.used, m.peak, startup, scripts, clients}
+}
+
+func (m *Meter) scripts() int64 {
+	if m.opt.Scripts == nil {
+		return 0
+	}
+	return m.opt.Scripts()
 }
 
 // Last returns the last measurement.
 func (m *Meter) Last() Usage {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return Usage{m.used, m.peak, m.startup, m.clients.Load()}
+	return Usage{m.used, m.peak, startup, m.scripts(), m.clients.Load()}
 }
 
 // ResetPeak makes the last measurement the peak (CONFIG RESETSTAT).
@@ -124,7 +138,7 @@ func (m *Meter) KeyLimit() (bytes int64, ok bool) {
 	if m.opt.KeysOnly {
 		return limit, limit > 0
 	}
-	return limit - m.startup - m.clients.Load(), limit > 0
+	return limit - startup - m.scripts() - m.clients.Load(), limit > 0
 }
 
 // Total returns the memory of the machine, or the limit of the control group if that is less. It
