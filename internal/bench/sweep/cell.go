@@ -23,6 +23,9 @@ type group struct {
 	data  string // the row that makes the data
 	count string // the command that returns the size; empty if the size may change
 	rows  []string
+	// huge says that the data takes long to make, and is made once. So no row may spoil it for the
+	// rows that follow. The data includes the lists for long replies.
+	huge bool
 
 	// The rest is for whole loads.
 
@@ -48,7 +51,7 @@ func (c cell) String() string {
 
 // choose returns the cells whose names match. Those with the same data follow one another.
 func choose(match *regexp.Regexp) (cells []cell) {
-	for _, g := range slices.Concat(commandGroups, settingGroups, loadGroups) {
+	for _, g := range slices.Concat(commandGroups, hugeGroups, settingGroups, loadGroups) {
 		sizes := g.sizes
 		if sizes == nil {
 			sizes = []int{small, medium, large}
@@ -68,14 +71,19 @@ func choose(match *regexp.Regexp) (cells []cell) {
 func (c cell) fillScript() *bench.Script {
 	var requests []bench.Request
 	for _, command := range parseRow("FLUSHALL; " + c.data) {
-		requests = append(requests, command.requests(c.size, fixedWords(c.size))...)
+		requests = append(requests, command.requests(c.size, fixedWords(command.text, c.size))...)
+	}
+	if c.huge {
+		requests = append(requests, fillLongLists(c.size)...)
 	}
 	return bench.NewScript(requests)
 }
 
-// fixedWords returns the values of the placeholders that are the same for all servers.
-func fixedWords(size int) map[string]string {
-	return map[string]string{
-		"{text}": letters(size), "{64B}": letters(64), "{512B}": letters(512), "{library}": library,
+// fixedWords returns the values of a row's placeholders that are the same for all servers.
+func fixedWords(row string, size int) map[string]string {
+	words := map[string]string{"{64B}": letters(64), "{512B}": letters(512), "{library}": library}
+	if strings.Contains(row, "{text}") { // it may have megabytes
+		words["{text}"] = letters(size)
 	}
+	return words
 }

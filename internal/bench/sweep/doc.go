@@ -3,7 +3,8 @@
 //
 // A group (table.go) has data of one type, and rows of commands for that data. A cell is one row at
 // one size. The groups in loads.go are whole loads, as applications send them. Those in
-// settings.go measure GET and SET under common settings.
+// settings.go measure GET and SET under common settings. Those in table_huge.go measure small
+// commands on huge keys: alone, in MULTI, in a script and beside long replies (mode.go).
 //
 // # Rows
 //

@@ -20,6 +20,7 @@ type Row struct {
 	// Allowance says that the other servers also wrote the elements that kevy logs.
 	Allowance bool `json:"allowance,omitempty"`
 	Load      bool `json:"whole_load,omitempty"`
+	Huge      bool `json:"huge_key,omitempty"`
 }
 
 // Result is what Run measured.
@@ -27,7 +28,7 @@ type Result struct {
 	Servers []string `json:"servers"`
 	Rows    []Row    `json:"rows"` // the worst ratio first
 
-	// These are about the cells that have a ratio, without the whole loads.
+	// These are about the cells that have a ratio, without the whole loads and the huge keys.
 
 	Compared int     `json:"compared"`
 	Behind   int     `json:"above_1"`
@@ -39,7 +40,7 @@ func (r *Result) finish() {
 	slices.SortStableFunc(r.Rows, func(a, b Row) int { return cmp.Compare(b.Ratio, a.Ratio) })
 	var logs float64
 	for _, row := range r.Rows {
-		if row.Ratio == 0 || row.Load {
+		if row.Ratio == 0 || row.Load || row.Huge {
 			continue
 		}
 		r.Compared++

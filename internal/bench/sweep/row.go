@@ -22,7 +22,7 @@ type command struct {
 // parseRow splits a row into its commands.
 func parseRow(row string) (commands []command) {
 	accepts := map[string]bench.Content{"0": bench.Zero, "any": bench.Nothing}
-	for text := range strings.SplitSeq(row, "; ") {
+	for text := range strings.SplitSeq(row[len(modeOf(row)):], "; ") {
 		text, accept, _ := strings.Cut(text, " -> ")
 		times := 1
 		if count, rest, ok := strings.Cut(text, "* "); ok {

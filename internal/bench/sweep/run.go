@@ -176,7 +176,7 @@ func (r *runner) measure(ctx context.Context, c cell, servers []*server, data *b
 		}
 	}
 
-	row := Row{Cell: c.String(), Load: c.clients > 0, CPU: map[string]float64{}}
+	row := Row{Cell: c.String(), Load: c.clients > 0, Huge: c.huge, CPU: map[string]float64{}}
 	for i, t := range trials {
 		if err := errors.Join(t.checkSize(), t.checkCounter()); err != nil {
 			return Row{}, fmt.Errorf("%s: %w", t.server.name, err)

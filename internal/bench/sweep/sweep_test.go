@@ -95,7 +95,7 @@ func try(t *testing.T, c cell, s *server) error {
 	return trial.checkSize()
 }
 
-// forTest adapts a group to a server in this process, whose maxmemory also counts the test's heap.
+// forTest adapts a group to a server in this process.
 func forTest(g group) *group {
 	g.data = regexp.MustCompile(`maxmemory \w+`).ReplaceAllString(g.data, "maxmemory 8gb")
 	g.clients = min(g.clients, 4)
@@ -113,7 +113,7 @@ func TestEveryCell(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, g := range slices.Concat(commandGroups, settingGroups, loadGroups) {
+	for _, g := range slices.Concat(commandGroups, hugeGroups, settingGroups, loadGroups) {
 		t.Run(g.name, func(t *testing.T) {
 			s := inProcess(t)
 			s.spare, s.kevy = spare, false
@@ -124,6 +124,9 @@ func TestEveryCell(t *testing.T) {
 			}
 			for _, row := range g.rows {
 				c := cell{forTest(*g), small, row}
+				if g.huge && s.filled != "" { // checkWrites must see only the changes of this row
+					s.filled, _ = s.changes()
+				}
 				if err := try(t, c, s); err != nil {
 					t.Errorf("%s: %v", c, err)
 					continue

@@ -62,7 +62,7 @@ func (s *server) knows(commands []command) (bool, error) {
 
 // fill gives the server the data of a group, unless that data is there and unchanged.
 func (s *server) fill(ctx context.Context, g *group, data *bench.Script) (err error) {
-	if now, err := s.changes(); err != nil || now == s.filled {
+	if now, err := s.changes(); err != nil || now == s.filled || (g.huge && s.filled != "") {
 		return err
 	}
 	_, err = bench.Load(ctx, s.target, bench.LoadOptions{
@@ -101,7 +101,7 @@ func newTrial(c cell, s *server) (*trial, error) {
 
 // requests returns the requests of one pass, without an allowance.
 func (t *trial) requests() (requests []bench.Request, err error) {
-	words := fixedWords(t.size)
+	words := fixedWords(t.row, t.size)
 	words["{spare}"] = t.server.spare
 	for word, question := range map[string]string{"{get}": "GET key", "{dump}": "DUMP key"} {
 		if strings.Contains(t.row, word) {
@@ -113,7 +113,9 @@ func (t *trial) requests() (requests []bench.Request, err error) {
 		}
 	}
 	for _, c := range parseRow(t.row) {
-		requests = append(requests, c.requests(t.size, words)...)
+		for _, r := range c.requests(t.size, words) {
+			requests = append(requests, modeOf(t.row).wrap(r)...)
+		}
 	}
 	return requests, nil
 }
@@ -187,7 +189,11 @@ func (t *trial) adjust(used, want time.Duration) bool {
 
 // run sends the passes of one run. The seed chooses the elements.
 func (t *trial) run(ctx context.Context, seed int) (bench.LoadResult, error) {
-	result, err := bench.Load(ctx, t.server.target, bench.LoadOptions{
+	load := bench.Load
+	if modeOf(t.row) == besideLong {
+		load = loadBesideLong
+	}
+	result, err := load(ctx, t.server.target, bench.LoadOptions{
 		Script: t.script, Count: t.passes * uint64(t.script.Len()), Pipeline: t.pipeline,
 		Keys: uint64(t.size), Dist: t.dist, Seed: uint64(seed), Clients: max(t.clients, 1), Consumers: t.consumers,
 	})
