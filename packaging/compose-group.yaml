@@ -13,7 +13,7 @@ x-node: &node
   image: kevy
   restart: unless-stopped
   stop_grace_period: 60s
-  mem_limit: 2g
+  mem_limit: 3000m
   read_only: true
   tmpfs: ["/tmp"]
   cap_drop: [ALL]

@@ -18,7 +18,7 @@ services:
       - KEVY_SHUTDOWN_TIMEOUT=50 # time for the last upload; shorter than stop_grace_period
     stop_grace_period: 60s
     volumes: ["data:/data"]
-    mem_limit: 4g
+    mem_limit: 6375m
     read_only: true
     tmpfs: ["/tmp"]
     cap_drop: [ALL]

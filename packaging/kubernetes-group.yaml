@@ -106,7 +106,7 @@ spec:
           resources:
             limits:
               cpu: "2"
-              memory: 4Gi
+              memory: 6375Mi
             requests:
               cpu: "1"
               memory: 4Gi

@@ -65,7 +65,7 @@ spec:
           resources:
             limits:
               cpu: "2"
-              memory: 4Gi
+              memory: 6375Mi
             requests:
               cpu: 500m
               memory: 4Gi

@@ -27,10 +27,10 @@ func TestChartVariables(t *testing.T) {
 	const brokers = "relays.a.to=kafka://k?topic=a,relays.b.to=kafka://k?topic=b"
 	for _, c := range []struct{ values, variable, want string }{
 		{"enabled=true", "KEVY_MAXMEMORY", "2800mb"}, // as a parent chart passes it
-		{"resources.limits.memory=256Mi", "KEVY_MAXMEMORY", "112mb"},
-		{"resources.limits.memory=1.5Gi", "KEVY_MAXMEMORY", "1008mb"},
-		{"resources.limits.memory=1G", "KEVY_MAXMEMORY", "599mb"},
-		{"resources.limits.memory=268435456", "KEVY_MAXMEMORY", "112mb"},
+		{"resources.limits.memory=256Mi", "KEVY_MAXMEMORY", "80mb"},
+		{"resources.limits.memory=1.5Gi", "KEVY_MAXMEMORY", "649mb"},
+		{"resources.limits.memory=1G", "KEVY_MAXMEMORY", "390mb"},
+		{"resources.limits.memory=268435456", "KEVY_MAXMEMORY", "80mb"},
 		{"resources.limits=null,resources.requests.memory=256Mi", "KEVY_MAXMEMORY", "2800mb"},
 		{"resources.limits.memory=100Mi,maxmemory=10mb", "KEVY_MAXMEMORY", "10mb"},
 		{"env.KEVY_TLS_AUTH_CLIENTS=optional", "KEVY_TLS_AUTH_CLIENTS", "optional"},

@@ -65,18 +65,23 @@ func (c *Config) warnOfEmptyFile(what, path string) {
 	}
 }
 
+// MemoryFor returns the memory that a server needs for a maxmemory, by the manual's rule: the keys,
+// their old values during a snapshot, a quarter for partly used pages, and the program.
+func MemoryFor(maxmemory int64) int64 {
+	const program, beyondAnyMachine = 75 << 20, 1 << 60
+	keys := min(maxmemory, beyondAnyMachine)
+	return 2*keys + keys/4 + program
+}
+
 // CheckMemory returns an error if a server that reaches maxmemory needs more than limit bytes.
 // A limit of 0 means none.
 func (c *Config) CheckMemory(limit int64) error {
-	// The process needs a quarter more than maxmemory, and this much for itself.
-	const own = 75 << 20
-	fits := (limit - own) / 5 * 4
-	if limit == 0 || c.MaxMemory == 0 || c.MaxMemory <= fits {
+	if limit == 0 || c.MaxMemory == 0 || MemoryFor(c.MaxMemory) <= limit {
 		return nil
 	}
 	return fmt.Errorf("maxmemory %dmb does not fit the container's memory limit of %dmb, so the kernel may kill the "+
 		"server: lower maxmemory, or raise the limit to at least %dmb",
-		c.MaxMemory>>20, limit>>20, (c.MaxMemory+c.MaxMemory/4+own)>>20+1)
+		c.MaxMemory>>20, limit>>20, (MemoryFor(c.MaxMemory)-1)>>20+1)
 }
 
 // WarnOfOpenAccess logs the warnings for a server whose default user needs no password.

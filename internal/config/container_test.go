@@ -39,10 +39,10 @@ func TestEmptyFilesGetWarnings(t *testing.T) {
 
 func TestCheckMemory(t *testing.T) {
 	c := load(t, []string{"--maxmemory", "200mb"}, nil)
-	if err := c.CheckMemory(256 << 20); err == nil || !strings.Contains(err.Error(), "at least 326mb") {
+	if err := c.CheckMemory(524 << 20); err == nil || !strings.Contains(err.Error(), "at least 525mb") {
 		t.Error(err)
 	}
-	for _, limit := range []int64{0, 326 << 20} {
+	for _, limit := range []int64{0, 525 << 20} {
 		if err := c.CheckMemory(limit); err != nil {
 			t.Error(err)
 		}

@@ -114,7 +114,7 @@ var parameters = []struct {
 		names:  "locale-collate",
 	},
 	{
-		reason: "kevy manages its memory without jemalloc",
+		reason: "kevy always defragments, without jemalloc",
 		names: "activedefrag active-defrag-ignore-bytes active-defrag-threshold-lower active-defrag-threshold-upper " +
 			"active-defrag-cycle-min active-defrag-cycle-max active-defrag-cycle-us=500 " +
 			"active-defrag-max-scan-fields jemalloc-bg-thread",

@@ -64,13 +64,12 @@ relays: {}
 #    storage: "" # the size of a volume at /data, which a webhook and a file need
 #    env: {KEVY_RELAY_EMIT: documents}
 
-# Empty: 70% of what the memory limit leaves beyond 96Mi, so 2800mb for 4Gi. Without a limit: 2800mb.
-# Set less if most keys change during one snapshot: see the manual on memory.
-# Before an upgrade of the chart with a limit below 4Gi, check that used_memory fits this value.
+# Empty: what the memory limit allows by the rule 2.25 × maxmemory + 75 MB. Without a limit: 2800mb.
+# If you set the limit, check before an upgrade of the chart that used_memory fits this value.
 maxmemory: ""
 resources:
   requests: {cpu: "1", memory: 4Gi}
-  limits: {cpu: "2", memory: 4Gi}
+  limits: {cpu: "2", memory: 6375Mi} # for 2800mb; only snapshots and full copies need more than the request
 
 # Further settings, such as KEVY_MAXMEMORY_POLICY: allkeys-lru. They replace the chart's own.
 env: {}

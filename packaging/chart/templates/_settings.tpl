@@ -9,10 +9,10 @@
 {{- include "kevy.env" (dict "own" (include "kevy.ownSettings" .) "env" (mergeOverwrite $defaults $v.env)) | trim }}
 {{- end }}
 
-{{- /* The maxmemory that fits the memory of a server's container: see the manual on memory. */}}
+{{- /* The maxmemory that fits a server's container, by the manual's rule: 2.25 × maxmemory + 75 MB. */}}
 {{- define "kevy.maxmemory" -}}
 {{- /* A server may use far more than its request, so only the limit counts. */}}
-{{- $size := or ((.Values.resources).limits).memory "4Gi" | toString }}
+{{- $size := or ((.Values.resources).limits).memory "6375Mi" | toString }}
 {{- $units := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 }}
 {{- $unit := regexFind "[A-Za-z]*$" $size }}
 {{- if not (hasKey $units $unit) }}
@@ -22,7 +22,7 @@
 {{- if lt $mib 128 }}
   {{- fail (printf "resources: the memory %s is too small; give a server at least 128Mi, or set maxmemory" $size) }}
 {{- end }}
-{{- div (mul (sub $mib 96) 7) 10 }}mb
+{{- div (mul (sub $mib 75) 4) 9 }}mb
 {{- end }}
 
 {{- /* The variables that follow from the form of the release. Takes what "kevy.settings" takes. */}}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/bench"
+	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
@@ -23,35 +24,39 @@ func TestSizingOfMemory(t *testing.T) {
 	tier.Full(t)
 	tier.NoRace(t, "the race detector takes memory")
 	const maxmemory, keys = 100 << 20, 85_000 // about so many keys fit
-	for row, changing := range map[string]int{"a tenth": keys / 10, "all, or you don't know": keys} {
-		t.Run(row, func(t *testing.T) {
-			limit := memoryOnPage(t, row, maxmemory)
-			kevy, dir := kevyWithin(t, limit), t.TempDir()
-			start := func() *cacheServer {
-				return startCache(t, kevy, dir, "--maxmemory", strconv.Itoa(maxmemory), "--maxmemory-policy", "allkeys-lru",
-					"--shards", "2", "--log-seal-after", "0", "--auto-aof-rewrite-percentage", "0")
-			}
+	limit := memoryOnPage(t, maxmemory)
+	kevy, dir := kevyWithin(t, limit), t.TempDir()
+	start := func() *cacheServer {
+		return startCache(t, kevy, dir, "--maxmemory", strconv.Itoa(maxmemory), "--maxmemory-policy", "allkeys-lru",
+			"--shards", "2", "--log-seal-after", "0", "--auto-aof-rewrite-percentage", "0")
+	}
 
-			// Each new key evicts an old one. The log after the last snapshot has whole segments.
-			s := start()
-			s.write(keys)
-			for range 2 {
-				wire.Text(t, s.conn, "BGSAVE")
-				s.write(changing)
-				s.await("rdb_bgsave_in_progress")
-			}
-			s.write(3 * keys / 2)
-			s.await("log_segments_to_seal")
-			if sealed := wire.InfoField(t, s.conn, "log_sealed_segments"); sealed == "0" {
-				t.Error("no segment was compressed")
-			}
-			s.checkPeak(limit)
+	// Each new key evicts an old one. The log after the last snapshot has whole segments.
+	s := start()
+	s.write(keys)
+	for range 2 {
+		wire.Text(t, s.conn, "BGSAVE")
+		s.write(keys)
+		s.await("rdb_bgsave_in_progress")
+	}
+	s.write(3 * keys / 2)
+	s.await("log_segments_to_seal")
+	if sealed := wire.InfoField(t, s.conn, "log_sealed_segments"); sealed == "0" {
+		t.Error("no segment was compressed")
+	}
+	s.checkPeak(limit)
 
-			if err := s.Kill(); err != nil {
-				t.Fatal(err)
-			}
-			start().checkPeak(limit)
-		})
+	if err := s.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	start().checkPeak(limit)
+}
+
+// TestOneRuleForMemory checks that the warning at the start has the rule of the page.
+func TestOneRuleForMemory(t *testing.T) {
+	const maxmemory = 1600 << 20
+	if page, code := memoryOnPage(t, maxmemory), config.MemoryFor(maxmemory); page != code {
+		t.Errorf("the page gives %d bytes, and the server wants %d", page, code)
 	}
 }
 
@@ -74,12 +79,12 @@ func TestCacheWithoutHistory(t *testing.T) {
 	wait.For(t, "a compressed segment", func() bool { return wire.InfoField(t, s.conn, "log_sealed_segments") != "0" })
 }
 
-// memoryOnPage returns the bytes that a row of the page's table gives for a maxmemory.
-func memoryOnPage(t *testing.T, row string, maxmemory int64) int64 {
-	formula := regexp.MustCompile(`\| ` + regexp.QuoteMeta(row) + " \\| ([\\d.]+) × `maxmemory` \\+ (\\d+) MB \\|")
+// memoryOnPage returns the bytes that the page's rule gives for a maxmemory.
+func memoryOnPage(t *testing.T, maxmemory int64) int64 {
+	formula := regexp.MustCompile("([\\d.]+) × `maxmemory` \\+ (\\d+) MB")
 	m := formula.FindStringSubmatch(readPage(t, "docs/guides/operate.md"))
 	if m == nil {
-		t.Fatalf("the page has no formula for %q", row)
+		t.Fatal("the page has no rule for memory")
 	}
 	factor, _ := strconv.ParseFloat(m[1], 64) // a malformed number is 0, and fails the test
 	fixed, _ := strconv.ParseInt(m[2], 10, 64)
