@@ -408,8 +408,9 @@ func (ks *Keyspace) foldLRem(e *effect.Effect) (c Change, err error) {
 // ones, or the last ones if back is set. removed is their number. If it is 0, dst is returned
 // unchanged.
 func withoutElements(dst, run, x []byte, left int64, back bool) (out []byte, removed int) {
+	// From the front, the search ends with the last element that is removed.
 	matches := 0
-	for b := run; len(b) > 0; {
+	for b := run; len(b) > 0 && (back || int64(matches) < left); {
 		var e []byte
 		if e, b = cutFirst(b); bytes.Equal(e, x) {
 			matches++
@@ -419,25 +420,19 @@ func withoutElements(dst, run, x []byte, left int64, back bool) (out []byte, rem
 		return dst, 0
 	}
 
+	// from is where the elements begin that stay and are not copied yet.
 	removed = int(min(left, int64(matches)))
-	skip := 0 // matches to keep before the first one that is removed
-	if back {
-		skip = matches - removed
-	}
-
-	gone := 0
-	for b := run; len(b) > 0; {
-		e, rest := cutFirst(b)
-		if gone < removed && bytes.Equal(e, x) {
-			if skip == 0 {
-				gone++
-				b = rest
-				continue
+	from := 0
+	for at := 0; matches > 0; {
+		e, rest := cutFirst(run[at:])
+		next := len(run) - len(rest)
+		if bytes.Equal(e, x) {
+			if matches <= removed {
+				dst, from = append(dst, run[from:at]...), next
 			}
-			skip--
+			matches--
 		}
-		dst = append(dst, b[:len(b)-len(rest)]...)
-		b = rest
+		at = next
 	}
-	return dst, removed
+	return append(dst, run[from:]...), removed
 }
