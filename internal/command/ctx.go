@@ -123,6 +123,8 @@ type Ctx struct {
 	buffers  []*[]byte   // what buffer has returned since Reset
 
 	wanted []state.Wanted // memory of prefetchNames
+
+	limitReached bool // from the Work of a request to its planner: see cardWork
 }
 
 // Planned is one effect and the shard that logs it. Shard is AllShards for an effect that every

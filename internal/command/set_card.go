@@ -82,7 +82,7 @@ func replyCard(c *Ctx, o setCard, op setOp) {
 	if !ok {
 		return
 	}
-	if reached, _ := op.tryLimit(c, o.keys, int64(o.limit)); reached {
+	if op.reachesLimit(c, o.keys, int64(o.limit)) {
 		c.W.Int(int64(o.limit))
 		return
 	}

@@ -1,22 +1,27 @@
 package command
 
-import "github.com/kevydb/kevy/internal/base/threshold"
-
 // SINTERCARD 2 a b LIMIT 5 mostly ends after a few members, however large the sets are. But if the
 // sets share no member, it reads all of one. Only a try can tell.
 
 // cardWork is the Work of SINTERCARD, SUNIONCARD, SDIFFCARD and ZINTERCARD.
 func (op setOp) cardWork(c *Ctx) int64 {
-	work, keys := op.work(c), len(c.KeyPositions())
-	if work <= threshold.LoopWork || len(c.Args) != 2+keys+2 || !isWord(c.Args[2+keys], "limit") {
-		return work
-	}
-	if limit, ok := ParseInt(c.Args[3+keys]); ok {
+	if keys := len(c.KeyPositions()); keys > 0 && len(c.Args) == 2+keys+2 && isWord(c.Args[2+keys], "limit") {
+		limit, _ := ParseInt(c.Args[3+keys]) // the planner reports what is no number
 		if reached, work := op.tryLimit(c, c.Args[2:2+keys], limit); reached {
+			c.limitReached = true
 			return work
 		}
 	}
-	return work
+	return op.work(c)
+}
+
+// reachesLimit is tryLimit for a planner. It does not repeat the try of cardWork.
+func (op setOp) reachesLimit(c *Ctx, keys [][]byte, limit int64) bool {
+	if c.limitReached {
+		return true
+	}
+	reached, _ := op.tryLimit(c, keys, limit)
+	return reached
 }
 
 // tryLimit reports whether a short search finds that the result has at least limit members, and the

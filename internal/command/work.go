@@ -31,6 +31,7 @@ func (c *Ctx) Refuses(work int64) bool {
 // plan.
 func unlessTooLong(work func(*Ctx) int64, plan func(*Ctx)) func(*Ctx) {
 	return func(c *Ctx) {
+		c.limitReached = false
 		if c.OnLoop && c.CanDefer && c.Refuses(work(c)) {
 			return
 		}

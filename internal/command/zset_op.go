@@ -387,7 +387,7 @@ func planZInterCard(c *Ctx) {
 		c.W.Error(bad)
 		return
 	}
-	if reached, _ := opInter.tryLimit(c, c.Args[2:2+len(a.sources)], a.limit); reached {
+	if opInter.reachesLimit(c, c.Args[2:2+len(a.sources)], a.limit) {
 		c.W.Int(a.limit)
 		return
 	}

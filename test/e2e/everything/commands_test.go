@@ -237,7 +237,7 @@ func (g *generator) onSet(kind string, member func() string) command {
 	key := g.key(kind)
 	return g.oneOf(
 		g.some(command{"SADD", key}, member), g.some(command{"SREM", key}, member),
-		command{"SMOVE", key, g.key(kind), member()},
+		command{"SMOVE", key, g.key(kind), member()}, command{"SINTERCARD", "2", key, g.key(kind), "LIMIT", g.num(9)},
 	)
 }
 
@@ -246,6 +246,7 @@ func (g *generator) onSortedSet(key string) command {
 		g.some(command{"ZADD", key}, g.number, g.name), g.some(command{"ZREM", key}, g.name),
 		command{"ZINCRBY", key, g.num(100), g.name()}, command{"ZPOPMIN", key}, command{"ZRANK", key, g.name()},
 		command{"GEOADD", key, g.num(180), g.num(80), g.name()},
+		command{"ZINTERCARD", "2", key, g.key("set"), "LIMIT", g.num(9)},
 	)
 }
 
