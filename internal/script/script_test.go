@@ -354,7 +354,11 @@ func TestCacheDropsScriptsOfEval(t *testing.T) {
 			t.Errorf("%s: cached %v, want %v", text, got, want)
 		}
 	}
-	if scripts, _, _, bytes := s.rt.Memory(); scripts != mostOfEval+2 || bytes > 60*scripts || s.rt.Evicted() != 1 {
+	var cached int64
+	for _, p := range s.rt.cache.bySHA {
+		cached += p.size()
+	}
+	if scripts, _, _, bytes := s.rt.Memory(); scripts != mostOfEval+2 || bytes != cached || s.rt.Evicted() != 1 {
 		t.Errorf("%d scripts, %d bytes, %d evicted", scripts, bytes, s.rt.Evicted())
 	}
 	if got := s.do("EVALSHA", sha1Hex("return 'once'"), "0"); !strings.HasPrefix(got, "-NOSCRIPT") {

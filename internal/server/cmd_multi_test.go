@@ -261,15 +261,16 @@ func TestMemoryLimit(t *testing.T) {
 // TestExecWithMuchWork: an event loop tries a transaction first, and leaves one with much work to a
 // goroutine. Each command must run once.
 func TestExecWithMuchWork(t *testing.T) {
-	c := start(t, testOptions{}).client()
+	c := start(t, testOptions{databases: 2}).client()
+	size := threshold.LoopWork / 2
 	var members strings.Builder
-	for i := range threshold.LoopWork {
+	for i := range size {
 		fmt.Fprint(&members, " ", i)
 	}
 	c.want("SELECT 1", "+OK")
-	c.want("SADD big"+members.String(), ":*")
+	c.want("SADD big"+members.String(), fmt.Sprint(":", size))
 	c.want("SADD few 1 2", ":2")
-	for key, want := range map[string]int64{"few": 2, "big": threshold.LoopWork} {
+	for key, want := range map[string]int64{"few": 2, "big": size} {
 		c.want("WATCH big", "+OK")
 		c.want("MULTI", "+OK")
 		c.want("INCR runs", "+QUEUED")

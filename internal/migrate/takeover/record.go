@@ -128,7 +128,9 @@ func writtenByKevy(name string) bool {
 	if err != nil {
 		return false
 	}
-	file.Pieces = func(*rdb.Record, *rdb.Piece) error { return io.EOF } // the first key may be huge
-	_, _ = file.Next()                                                  // reads the fields before the first key, even if no key follows
+
+	// Next reads the fields before the first key, even if no key follows. That key may be huge.
+	file.Pieces = func(*rdb.Record, *rdb.Piece) error { return io.EOF }
+	_, _ = file.Next()
 	return file.Aux()[toredis.WriterField] == "kevy"
 }

@@ -54,7 +54,7 @@ type Meter struct {
 // startup is what an empty server counts as used, about as much as Redis does. The real heap is
 // larger, and would leave nothing of the "maxmemory 2mb" in Kubernetes's tutorial. The manual's
 // rule has a fixed amount for it.
-const startup = 900 << 10
+const startup = 1 << 20
 
 // NewMeter returns a meter without a limit.
 func NewMeter(o Options) *Meter {
