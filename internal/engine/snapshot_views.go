@@ -26,6 +26,20 @@ func (e *Engine) FreezeAll() (*Views, error) {
 	return e.freezeAllLocked()
 }
 
+// FreezeKeys is FreezeAll for a reader of only keys and deadlines: see state.View.DropValues.
+func (e *Engine) FreezeKeys() (*Views, error) {
+	e.lock(e.all())
+	defer e.unlock(e.all())
+	v, err := e.freezeAllLocked()
+	if err != nil {
+		return nil, err
+	}
+	for _, view := range slices.Concat(v.shards...) {
+		view.DropValues()
+	}
+	return v, nil
+}
+
 // freezeAllLocked is FreezeAll. REQUIRES: all shard locks are held.
 func (e *Engine) freezeAllLocked() (*Views, error) {
 	if err := e.brokenErr(); err != nil {
@@ -42,17 +56,6 @@ func (e *Engine) freezeAllLocked() (*Views, error) {
 		v.safe.note(sh)
 	}
 	return v, nil
-}
-
-// DropValues is for a reader of only keys and deadlines: see state.View.DropValues.
-func (v *Views) DropValues() {
-	for i, list := range v.shards {
-		v.e.shards[i].locked(func() {
-			for _, view := range list {
-				view.DropValues()
-			}
-		})
-	}
 }
 
 // Now returns the time, in unix ms, by which a reply hides the keys whose TTL has passed.

@@ -209,7 +209,7 @@ func debugObject(s *session, args [][]byte) {
 // debugDigest is DEBUG DIGEST: 40 hex digits that depend only on the keys of all databases, their
 // values and their deadlines.
 func debugDigest(s *session, _ [][]byte) {
-	s.frozenAll(nil, func(v *engine.Views, _ [][]byte, now int64, w *resp.Writer) {
+	s.frozen(s.srv.eng.FreezeAll, nil, func(v *engine.Views, _ [][]byte, now int64, w *resp.Writer) {
 		var sum uint64
 		for _, db := range v.Databases() {
 			_, digest := liveDigest(v.Database(db), nil, now)

@@ -12,24 +12,26 @@ import (
 // moment, however many keys there are. Transactions and scripts hold the locks anyway, so there the
 // same commands run with their planners.
 
-// frozenKeys is frozenAll for a reader of only the keys and deadlines in the client's database.
+// frozenKeys is frozen for a reader of only the keys and deadlines in the client's database.
 func (s *session) frozenKeys(args [][]byte, read func(shards []*state.View, args [][]byte, now int64, w *resp.Writer)) {
 	db := s.db
-	s.frozenAll(args, func(v *engine.Views, args [][]byte, now int64, w *resp.Writer) {
-		v.DropValues()
+	s.frozen(s.srv.eng.FreezeKeys, args, func(v *engine.Views, args [][]byte, now int64, w *resp.Writer) {
 		read(v.Database(db), args, now, w)
 	})
 }
 
-// frozenAll replies what read writes. read gets views of all shards at one instant, and the time.
-func (s *session) frozenAll(args [][]byte, read func(v *engine.Views, args [][]byte, now int64, w *resp.Writer)) {
+// frozen replies what read writes. read gets the views that freeze takes, and the time.
+func (s *session) frozen(
+	freeze func() (*engine.Views, error), args [][]byte,
+	read func(v *engine.Views, args [][]byte, now int64, w *resp.Writer),
+) {
 	if s.srv.eng.Err() != nil && s.cmd.Plan != nil { // the log has failed: there are no views
 		s.runSlow(s.cmd, args)
 		return
 	}
 	args = longcopy.CloneArgs(args)
 	s.startJob(jobRuns, func(j *job) {
-		v, err := s.srv.eng.FreezeAll()
+		v, err := freeze()
 		if err != nil {
 			j.w.Error(errorReply(err))
 			return

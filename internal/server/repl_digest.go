@@ -22,7 +22,7 @@ import (
 func digestCommand(s *session, args [][]byte) {
 	if len(args) == 2 {
 		db := s.db
-		s.frozenAll(args, func(v *engine.Views, args [][]byte, now int64, w *resp.Writer) {
+		s.frozen(s.srv.eng.FreezeAll, args, func(v *engine.Views, args [][]byte, now int64, w *resp.Writer) {
 			keys, digest := liveDigest(v.Database(db), args[1], now)
 			w.Array(2)
 			w.Int(int64(keys))
