@@ -52,6 +52,9 @@ type Batch struct {
 	// barriers has for each part the index of its last claim by a transaction that stays. Earlier
 	// claims of the part can't be taken back, as if somebody else had made that change.
 	barriers [Policies]map[*partHistory]int
+	// keyBarriers has for each key the index of its last RENAME or MOVE that stays. All earlier
+	// changes of the key stay too.
+	keyBarriers [Policies]map[*Plan]int
 
 	// What the second trials of the running Decide have found.
 	mustStay    map[*Transaction]*Reason
@@ -168,7 +171,7 @@ func (b *Batch) Decide(policy Policy) error {
 // Overwrite. After "bad MSET a 1 b 1, bad MSET b 2 c 2, SET c 3", the second MSET stays because of
 // c. That puts a barrier on b, so the first MSET stays too.
 func (b *Batch) findStaying(policy Policy, mustStay map[*Transaction]*Reason) {
-	b.barriers[policy] = map[*partHistory]int{}
+	b.barriers[policy], b.keyBarriers[policy] = map[*partHistory]int{}, map[*Plan]int{}
 	for _, n := range b.Numbers {
 		b.All[n].stays[policy] = mustStay[&b.All[n]]
 	}
@@ -212,6 +215,16 @@ func (b *Batch) findStaying(policy Policy, mustStay map[*Transaction]*Reason) {
 // staying INCR or push is no barrier, unless repeating one has failed on this key (b.unmergeable).
 func (b *Batch) raiseBarrier(c claim, policy Policy) {
 	v, barrier := c.plan.verdict(policy), c.index
+
+	// A RENAME fits only the whole key that it has found. After "ZADD z 1 a, bad DEL z", a staying
+	// "bad RENAME text z" can't be repeated without the DEL, although the two claim different parts.
+	if c.plan.Changes[c.index].movesKey() && b.keyBarriers[policy][c.plan] < c.index {
+		b.keyBarriers[policy][c.plan] = c.index
+		for p := range v.claimedParts {
+			b.barriers[policy][p] = max(b.barriers[policy][p], c.index)
+		}
+	}
+
 	switch wipedAt := v.wipedAt(c.part); {
 	case v.merges && c.index < wipedAt && v.blocks(c.part, c.index):
 		// A wipe is somebody else's SET or DEL after the claim, as in "bad MSET a 1 b 1, SET b 7".
@@ -337,7 +350,7 @@ func (k *Plan) keepBlockedTransactions() {
 func (k *Plan) keptWithTransactions(policy Policy) keptChanges {
 	kept := keptChanges{waiting: k.Waiting(), decidedFrom: k.decidedFrom, parts: map[int]partSet{}}
 	for i := kept.waiting; i < k.undecided(); i++ {
-		if tx := k.transactionAt(i); tx != nil && tx.stays[policy] != nil {
+		if tx := k.transactionAt(i); (tx != nil && tx.stays[policy] != nil) || i < k.batch.keyBarriers[policy][k] {
 			kept.parts[i] = allParts
 		}
 	}
