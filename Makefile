@@ -104,6 +104,7 @@ sweeps-history:
 	$(SWEEP) ./internal/server -run Undo -undo.seeds 200
 	$(SWEEP) ./internal/history/undo/rules -v -run Mutations -rules.mutations 50
 	$(SWEEP) ./internal/history/undo/rules -run Laws -rules.histories 100000
+	$(SWEEP) ./internal/history/incident -incident.seed $(seed)
 	$(SWEEP) ./test/e2e/undos -undos.rounds 100 -undos.seed $(seed)
 
 sweeps-replication:

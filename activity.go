@@ -2,6 +2,7 @@ package kevy
 
 import (
 	"context"
+	"strconv"
 	"strings"
 	"time"
 
@@ -22,12 +23,12 @@ func (d DB) Named(client string) DB {
 	return d.s.with(scope{db: d.n, author: log.NewAuthor("default", client)})
 }
 
-// Activity is one kind of change from one writer: a row of kevy history.
+// Activity is one accident, or one usual kind of change from one writer: a row of kevy history.
 type Activity struct {
 	First, Last time.Time
 	Changes     int64
 	Command     string
-	// Prefix is the key up to its first colon. It is "" for keys without one, and "*" for any keys.
+	// Prefix is what the keys share, up to a colon. It is "*" for any keys.
 	// A loop over several prefixes has the one with the most changes.
 	Prefix string
 	DB     int // -1: not just one
@@ -37,6 +38,10 @@ type Activity struct {
 	Unusual string
 	// Undo selects these changes for Store.Undo. It is nil if no undo can, as for expiries.
 	Undo *Undo
+	// Doubt says where Undo can't tell good changes from bad ones. It is mostly "".
+	Doubt string
+	// UndoneBy is the ID of the undo that has taken unusual changes back, or "".
+	UndoneBy string
 }
 
 // Activity returns what has happened between two points, with the unusual first. The zero until is
@@ -78,7 +83,7 @@ func (s *Store) Activity(ctx context.Context, since, until Point) ([]Activity, e
 			First: time.UnixMilli(r.FirstMS), Last: time.UnixMilli(r.LastMS), Changes: r.Changes,
 			Command: r.Command, Prefix: r.Prefix, DB: history.AllDatabases,
 			User: r.User, Client: r.Client, Address: r.Address, Cause: r.Cause,
-			Unusual: string(r.Unusual), Undo: undoOfRow(&r),
+			Unusual: string(r.Unusual), Undo: undoOfRow(&r), Doubt: r.Doubt, UndoneBy: r.UndoneBy,
 		}
 		if r.DB != nil {
 			list[i].DB = *r.DB
@@ -102,8 +107,9 @@ func undoOfRow(r *activity.Row) *Undo {
 	u.Until.Time, _ = time.Parse(time.RFC3339, text("UNTIL"))
 	_, u.Exact = options["EXACT"]
 	_, u.Unnamed = options["UNNAMED"]
-	if text("DB") != "" {
-		u.DB = r.DB
+	_, u.Whole = options["WHOLE"]
+	if db, err := strconv.Atoi(text("DB")); err == nil {
+		u.DB = &db
 	}
 	return u
 }

@@ -41,6 +41,9 @@ type Undo struct {
 	ExceptPrefixes []string
 	// DB limits Store.Undo to one database. nil means all.
 	DB *int
+	// Whole also selects the rest of each command, transaction or script with a selected change, in
+	// any database. Only ExceptPrefixes still holds for that rest.
+	Whole bool
 
 	// OnConflict says what becomes of a part that another change has touched since.
 	OnConflict ConflictPolicy
@@ -184,7 +187,7 @@ func (s *Store) undo(ctx context.Context, which Undo, db int) (*UndoResult, erro
 func (u *Undo) request(db int) (req undo.Request, err error) {
 	req = undo.Request{
 		Clients: withName(u.Clients, u.Client), Users: withName(u.Users, u.User), ID: u.ID,
-		Unnamed: u.Unnamed, DB: db,
+		Unnamed: u.Unnamed, DB: db, Whole: u.Whole,
 		OnConflict: undo.Policy(u.OnConflict), Partial: u.Partial, Count: u.Count, DryRun: u.DryRun,
 	}
 	req.SetKeys(withName(u.Prefixes, u.Prefix), u.Keys, u.ExceptPrefixes)

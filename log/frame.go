@@ -92,7 +92,7 @@ type Frame struct {
 	// are counted from 1. The frames of one command have the same step on all shards.
 	Step uint32
 	// Undo is the selection of an undo: which changes of the frame's key it has taken back. It is nil
-	// for most frames. Package undo defines its content.
+	// for most frames. Package undo defines its content; in other frames, package harm does.
 	Undo []byte
 	// Old is what the effect has replaced or removed. It is nil if that was not recorded. Package
 	// internal/feed/oldvalue defines its content.

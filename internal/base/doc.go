@@ -7,6 +7,7 @@
 //	dataformat  the table of the features that each data format adds
 //	decimal     parses and formats integers and most scores, faster than strconv
 //	goroutine   tells goroutines apart, and keeps a value for each
+//	keyshape    tells which keys serve the same purpose
 //	longcopy    copies very long byte slices, and lets other goroutines run meanwhile
 //	procage     how long a process has been running
 //	procargs    hides secrets of the command line from ps

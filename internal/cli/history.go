@@ -1,10 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
@@ -32,7 +32,8 @@ In a cluster --addr is any node, and the list covers all replica groups.
 // historyRow is a row of kevy history.
 type historyRow struct {
 	activity.Row
-	UndoCommand string `json:"undo_command,omitempty"` // for a shell
+	UndoCommand   string `json:"undo_command,omitempty"`   // for a shell
+	RevertCommand string `json:"revert_command,omitempty"` // takes back the undo of an undone row
 }
 
 // historyTool is a running kevy history.
@@ -97,7 +98,10 @@ func (h *historyTool) run() int {
 		return h.fail(err)
 	}
 	defer c.Close()
-	h.warnIfNotRecording(c)
+
+	// The list also mentions the unusual rows of a day.
+	link := linkOf(c)
+	h.warnIfNotRecording(c, link, cmp.Or(h.value("since"), "-24h"), h.value("until"))
 	if h.flags.NArg() == 1 {
 		changes, err := h.changesOf(c, h.flags.Arg(0))
 		if err != nil {
@@ -112,18 +116,21 @@ func (h *historyTool) run() int {
 	if err != nil {
 		return h.fail(err)
 	}
-	_, redisURL := primaryOf(c)
+	line := func(flags ...string) string {
+		if url := link.redisURL(); url != "" {
+			flags = append(flags, "--write-to", url)
+		}
+		return h.undoLine(h.server, flags...)
+	}
 	rows := make([]historyRow, len(found))
 	for i, r := range found {
 		rows[i].Row = r
-		if len(r.Undo) == 0 {
-			continue
+		if len(r.Undo) > 0 {
+			rows[i].UndoCommand = line(r.UndoFlags()...)
 		}
-		words := requestOf(&r).flags()
-		if redisURL != "" {
-			words = append(words, "--write-to", redisURL)
+		if r.UndoneBy != "" {
+			rows[i].RevertCommand = line("--id", r.UndoneBy, "--on-conflict", mergeConflicts)
 		}
-		rows[i].UndoCommand = h.undoLine(h.server, words...)
 	}
 	code := h.print(rows, func() []byte { return historyText(rows) })
 	if code == exitOK && !h.json && h.value("since") == "" && h.value("until") == "" {
@@ -239,41 +246,4 @@ func (h *historyTool) readLog(c *client.Conn, key string) ([]past.LogEntry, erro
 		changes = append(changes, page...)
 	}
 	return changes, nil
-}
-
-// primaryOf returns the address of the server's primary, or "" if it has none or does not tell. If
-// the primary is a Redis, redisURL says how the server reaches it.
-func primaryOf(c *client.Conn) (addr, redisURL string) {
-	reply, err := c.Do(replyLimit, "INFO", "replication")
-	info := client.ParseInfo(reply)
-	if err != nil || info["master_host"] == "" {
-		return "", ""
-	}
-	addr = net.JoinHostPort(info["master_host"], info["master_port"])
-	switch {
-	case info["repl_source"] != "stock":
-		return addr, ""
-	case info["repl_tls"] == "1":
-		return addr, "rediss://" + addr
-	}
-	return addr, "redis://" + addr
-}
-
-// warnIfNotRecording warns if the server is a replica whose link is down. Its answer would
-// otherwise say that nothing has changed, even after a FLUSHALL on the primary.
-func (t *tool) warnIfNotRecording(c *client.Conn) {
-	reply, err := c.Do(replyLimit, "INFO", "replication")
-	info := client.ParseInfo(reply)
-	if err != nil || info["master_link_status"] != "down" {
-		return
-	}
-	state := "has not come up"
-	if seconds, err := strconv.Atoi(info["master_link_down_since_seconds"]); err == nil && seconds >= 0 {
-		state = fmt.Sprintf("has been down for %s", time.Duration(seconds)*time.Second)
-	}
-	if cause := info["repl_error"]; cause != "" {
-		state += fmt.Sprintf(" (%q)", cause)
-	}
-	fmt.Fprintf(t.stderr, "%s: warning: the server is not recording, and may lack changes: its link to %s %s\n",
-		t.name, net.JoinHostPort(info["master_host"], info["master_port"]), state)
 }

@@ -9,6 +9,7 @@ import (
 	"text/tabwriter"
 	"time"
 
+	"github.com/kevydb/kevy/internal/engine/harm"
 	"github.com/kevydb/kevy/internal/history/activity"
 	"github.com/kevydb/kevy/internal/history/past"
 )
@@ -27,8 +28,11 @@ func historyText(rows []historyRow) (text []byte) {
 			text = append(text, "\nUsual changes, the most first:\n"...)
 		}
 		text = fmt.Appendln(text, lines[i])
-		if r.UndoCommand != "" {
+		if r.UndoCommand != "" && (r.UndoneBy == "" || r.Conflicts > 0) {
 			text = fmt.Appendln(text, "     ", r.UndoCommand)
+		}
+		if r.RevertCommand != "" {
+			text = fmt.Appendln(text, "      To revert its undo:", r.RevertCommand)
 		}
 	}
 	return text
@@ -36,19 +40,28 @@ func historyText(rows []historyRow) (text []byte) {
 
 // rowText returns the columns of a row, with tabs between them.
 func rowText(r *activity.Row) string {
+	status := string(r.Unusual)
+	if r.UndoneBy != "" {
+		status += ", undone"
+	}
+	if r.UndoneBy != "" && r.Conflicts > 0 {
+		status += " except for " + counted(r.Conflicts, "conflict")
+	}
 	return fmt.Sprintf("%s\t%s\t%s\t%s",
-		clockText(r.FirstMS, time.TimeOnly), writerText(r.Address, r.User, r.Client), changesText(r), r.Unusual)
+		clockText(r.FirstMS, time.TimeOnly), writerText(r.Address, r.User, r.Client), changesText(r), status)
 }
 
 // changesText says what a row has changed, as in "1,500 UNLINK on sess:" or "4 flushes in 3 s".
 func changesText(r *activity.Row) string {
 	n := withCommas(r.Changes)
-	text := n + " " + cmp.Or(r.Command, r.Cause)
+	text := n + " " + strings.Join(append([]string{cmp.Or(r.Command, r.Cause)}, r.OtherCommands...), ", ")
 	switch {
 	case r.Unusual == activity.Flush && r.Changes > 1:
 		text = n + " flushes"
-	case r.Unusual == activity.Copy:
-		text = n + " changed by a full copy from Redis"
+	case r.Unusual == activity.Copy || r.Copy != nil:
+		return n + " changed by a full copy from Redis" + lossText(r.Copy)
+	case r.Prefix != activity.AnyPrefix && r.Keys != "" && r.Keys != r.Prefix+"*":
+		text += " on " + plainText(r.Keys)
 	case r.Prefix == "":
 		text += " on keys without a colon"
 	case r.Prefix != activity.AnyPrefix:
@@ -56,6 +69,9 @@ func changesText(r *activity.Row) string {
 	}
 	if r.OtherPrefixes > 0 {
 		text += fmt.Sprintf(" and %d more", r.OtherPrefixes)
+	}
+	if r.Unusual != "" && r.Harm > r.Changes {
+		text += " (" + withCommas(r.Harm) + " elements)"
 	}
 	if r.DB != nil && *r.DB != 0 {
 		text += fmt.Sprintf(" (db %d)", *r.DB)
@@ -67,6 +83,22 @@ func changesText(r *activity.Row) string {
 		text += fmt.Sprintf(" in %d s", seconds)
 	}
 	return text
+}
+
+// lossText continues the sentence about a full copy. c is nil if an older version has logged it.
+func lossText(c *harm.Copy) string {
+	if c == nil {
+		return ""
+	}
+	what := "may have lost data"
+	switch c.Lost {
+	case harm.LostNothing, harm.LostEverything:
+		what = "has lost " + string(c.Lost)
+	case harm.LostRecent:
+		what = "has lost the writes since " + clockText(c.DumpMS, time.TimeOnly)
+	}
+	return fmt.Sprintf(", which %s (keys: %s before, %s after)",
+		what, withCommas(int64(c.KeysBefore)), withCommas(int64(c.KeysAfter)))
 }
 
 // keyHistoryText has a line for each change of a key.

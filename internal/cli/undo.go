@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/activity"
 )
 
 const undoHelp = `Usage: kevy undo [flags]
@@ -43,7 +45,10 @@ type undoTool struct {
 	server      client.Endpoint
 	request     undoRequest
 	redis       followedRedis
+	link        linkInfo
 	dryRun, yes bool
+
+	accidents *activity.Review // of the first plan; nil before it
 
 	// span has --since and --until for a further undo of exactly the same changes.
 	span map[string]string
@@ -181,7 +186,9 @@ func (u *undoTool) run() int {
 		return u.fail(err)
 	}
 	defer c.Close()
-	u.warnIfNotRecording(c)
+
+	// Later changes count too, because a merge repeats them.
+	u.warnIfNotRecording(c, u.link, cmp.Or(u.value("since"), "-24h"), "")
 	if u.request.isEmpty() {
 		if err := u.pick(c); err != nil {
 			return u.fail(err)
@@ -219,11 +226,12 @@ func (u *undoTool) run() int {
 // connect connects to the server, or to its primary if it is a replica of kevy and has to write.
 func (u *undoTool) connect() (*client.Conn, error) {
 	c, err := u.server.Connect(context.Background())
-	if err != nil || u.dryRun {
-		return c, err
+	if err != nil {
+		return nil, err
 	}
-	primary, redisURL := primaryOf(c)
-	if primary == "" || redisURL != "" {
+	u.link = linkOf(c)
+	primary := u.link.primary()
+	if u.dryRun || primary == "" || u.link.redisURL() != "" {
 		return c, nil
 	}
 	if cluster, _, _ := clusterOf(c, u.server); cluster != nil { // it knows its primaries
@@ -235,6 +243,7 @@ func (u *undoTool) connect() (*client.Conn, error) {
 	if c, err = u.server.Connect(context.Background()); err != nil {
 		return nil, fmt.Errorf("%w; name the primary with --addr", err)
 	}
+	u.link = linkOf(c)
 	return c, nil
 }
 
@@ -247,6 +256,7 @@ func (u *undoTool) review(target undoTarget) (code int, agreed bool) {
 			return u.fail(err), false
 		}
 		r := plan.report()
+		u.noteLeft(r)
 		ends := u.dryRun || r.Keys == 0
 		if code := u.print(plan, func() []byte { return u.planText(plan, ends) }); code != exitOK || ends {
 			return code, false

@@ -5,12 +5,11 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/client/login"
+	"github.com/kevydb/kevy/internal/history/activity"
 	"github.com/kevydb/kevy/internal/history/undo"
 )
 
@@ -109,18 +108,13 @@ func (t *tool) undoLine(server client.Endpoint, words ...string) string {
 
 var plainWord = regexp.MustCompile(`^[\w@%+:,./-]+$`)
 
-// isBinary reports whether a text has bytes that a terminal would not show.
-func isBinary(text string) bool {
-	return !utf8.ValidString(text) || strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) })
-}
-
 // shellWord quotes a text for a shell. Characters that a terminal would not show are escaped within
 // $'...', as bash and zsh read it.
 func shellWord(text string) string {
 	if plainWord.MatchString(text) {
 		return text
 	}
-	if !isBinary(text) {
+	if !activity.IsBinary(text) {
 		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 	}
 	quoted := []byte("$'")

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/kevydb/kevy/internal/history/activity"
 )
 
 // keyOptions are the options of PAST.UNDO whose values are keys or prefixes.
@@ -14,7 +16,7 @@ var keyOptions = []string{"prefix", "key", "except"}
 // so Spring's prefix "\xac\xed\x00\x05..." would select all keys that Java has serialized.
 func (q undoRequest) hasBinaryKeys() bool {
 	return slices.ContainsFunc(keyOptions, func(option string) bool {
-		return slices.ContainsFunc(q.lists[option], isBinary)
+		return slices.ContainsFunc(q.lists[option], activity.IsBinary)
 	})
 }
 

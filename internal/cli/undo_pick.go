@@ -54,8 +54,7 @@ func (u *undoTool) pick(c *client.Conn) error {
 	return nil
 }
 
-// requestOf returns the undo of a row. It merges, because the application has kept writing. A swap
-// is one transaction over all keys, so without partial any later write would keep all of it.
+// requestOf returns the undo that activity.Row.UndoFlags spells.
 func requestOf(r *activity.Row) undoRequest {
 	q := undoRequest{
 		options: map[string]string{}, lists: map[string][]string{},

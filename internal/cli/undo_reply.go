@@ -7,13 +7,16 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/respmap"
+	"github.com/kevydb/kevy/internal/history/activity"
 	"github.com/kevydb/kevy/internal/history/undo"
+	"github.com/kevydb/kevy/internal/history/undo/rules"
 )
 
 // undoReply is the reply of PAST.UNDO.
 type undoReply struct {
 	undo.Result
-	EarlierFlushes *earlierFlushes `json:"earlier_flushes,omitempty"`
+	activity.Review                 // only of a plan
+	EarlierFlushes  *earlierFlushes `json:"earlier_flushes,omitempty"`
 
 	flushesUnknown error // why the search for earlier flushes has failed
 	oldServer      bool  // it knows no ONCONFLICT, and sends only keys and conflicts
@@ -83,6 +86,8 @@ func (r *undoReply) add(other *undoReply) {
 	r.Collisions += other.Collisions
 	r.KeptTransactions += other.KeptTransactions
 	r.CutTransactions += other.CutTransactions
+	r.CutFlush = r.CutFlush || other.CutFlush
+	r.FirstMS, r.LastMS = rules.Earlier(r.FirstMS, other.FirstMS), max(r.LastMS, other.LastMS)
 	r.FirstKeys = append(r.FirstKeys, other.FirstKeys...)
 	r.FirstConflicts = append(r.FirstConflicts, other.FirstConflicts...)
 	r.FirstOverwritten = append(r.FirstOverwritten, other.FirstOverwritten...)

@@ -48,6 +48,7 @@ var undoSelectors = []undoSelector{
 	{"only-key", "key", manyValues, "only this `key`"},
 	{"except-prefix", "except", manyValues, "no keys with this `prefix`"},
 	{"db", "db", oneValue, "only the database with this `number` (default: all)"},
+	{"whole", "whole", noValue, "also the rest of each selected transaction"},
 	{"id", "id", oneValue, "revert the undo with this `ID`"},
 }
 
@@ -150,7 +151,7 @@ func (q undoRequest) send(c *client.Conn, dry bool) (*undoReply, error) {
 
 // newerOptions has the words at which an older server finds a syntax error, with their flags.
 var newerOptions = map[string]string{
-	"WRITETO":    "--write-to",
+	"WRITETO": "--write-to", "WHOLE": "--whole",
 	"ONCONFLICT": "--on-conflict", "PARTIAL": "--partial", "CLIENT": "a repeated --client", "USER": "a repeated --user",
 	"ADDR": "--client-addr", "UNNAMED": "--unnamed", "EXACT": "--exact", "cause": "--cause", "EXCEPT": "--except-prefix",
 	"PREFIX": "a repeated --prefix", "KEY": "a repeated --only-key",

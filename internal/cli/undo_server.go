@@ -2,10 +2,8 @@ package cli
 
 import (
 	"cmp"
-	"time"
 
 	"github.com/kevydb/kevy/internal/client"
-	"github.com/kevydb/kevy/internal/history"
 )
 
 // serverUndo is a kevy undo on a single server or replica group.
@@ -78,11 +76,7 @@ func (u *serverUndo) pin(plan *undoReply) {
 }
 
 // isTime reports whether a point is a time.
-func isTime(text string) bool {
-	point, err := history.ParsePoint(text, time.Now())
-	_, ok := point.Time()
-	return ok && err == nil
-}
+func isTime(text string) bool { return timeOr(text, -1) >= 0 }
 
 // send sends PAST.UNDO, and shows its progress while it waits for the reply.
 func (u *serverUndo) send(dry bool) (*undoReply, error) {

@@ -61,6 +61,7 @@ func (u *undoTool) planText(plan undoAnswer, last bool) []byte {
 	}
 	t.overwrittenAndCollisions()
 	t.conflicts()
+	t.WriteString(u.leftText(t.undoReply))
 	t.earlierFlushes()
 	if last || u.redis.lacksFlag() {
 		t.WriteString(u.advice(t.undoReply))

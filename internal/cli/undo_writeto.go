@@ -70,7 +70,7 @@ func (u *undoTool) findRedis(kevy *client.Conn) (err error) {
 	}
 	r := &u.redis
 	if !r.named {
-		if _, redisURL := primaryOf(kevy); redisURL != "" {
+		if redisURL := u.link.redisURL(); redisURL != "" {
 			r.server, err = u.login().OtherEndpoint(redisURL)
 		}
 		return err

@@ -62,7 +62,7 @@ var (
 		"writeto", "writeuser", "writepassword",
 	}
 	undoLists = []string{"client", "user", "addr", "prefix", "key", "except"}
-	undoFlags = []string{"partial", "exact", "unnamed", "aftercopy"}
+	undoFlags = []string{"partial", "whole", "exact", "unnamed", "aftercopy"}
 
 	undoOptions = slices.Concat(undoSingles, undoLists)
 )

@@ -23,6 +23,7 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/incident"
 	"github.com/kevydb/kevy/internal/history/selfaudit"
 	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/migrate/beside"
@@ -271,10 +272,11 @@ func serveStore(
 
 	starts, build := readStarts(cfg.Dir), thisBuild()
 	auditor := selfaudit.New(eng, logger)
+	watcher := incident.New(eng, logger)
 	srv, err := server.New(server.Options{
 		Config: cfg, Engine: eng, Logger: logger, LogLevel: level, Version: build.version, Commit: build.commit,
 		Archive: shipping.status, SetArchive: shipping.configure, EarlierStarts: starts,
-		BeforeFsyncPolicy: g.beforeFsyncPolicy, Joining: g.joining, Auditor: auditor,
+		BeforeFsyncPolicy: g.beforeFsyncPolicy, Joining: g.joining, Auditor: auditor, Incidents: watcher,
 	})
 	if err == nil {
 		shipping.server.Store(srv)
@@ -296,6 +298,8 @@ func serveStore(
 	logReady(logger, cfg, report)
 	logRedisFiles(ofRedis, cfg.DBFilename)
 	defer auditor.Start()()
+	watcher.Flags = func() []string { return undoFlags(cfg, srv.Link()) }
+	defer watcher.Start()()
 	defer writePID(cfg.PIDFile, logger)()
 	if !cfg.Follow.IsZero() {
 		eng.SetReached(math.MaxInt64) // the past can be read while Redis is down

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/engine/harm"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -22,6 +23,13 @@ func (e *Engine) commit(planned []command.Planned, now int64, cause log.FrameCau
 	by := e.originOf(now, cause, t)
 	if flush := planned[len(planned)-1].Effect.Op == effect.FlushAll; flush {
 		return e.commitFlush(planned, by, t)
+	}
+
+	// Of the two effects of an LTRIM, the second one tells how much is left of the list.
+	for i := range planned {
+		if op := planned[i].Effect.Op; harm.Removes(op) && (op != effect.LTrim || i == len(planned)-1) {
+			e.noteHarm(&planned[i], now, cause)
+		}
 	}
 
 	// Ask for all disk space and memory before anything changes.
@@ -218,12 +226,13 @@ func (sh *shard) apply(p *command.Planned, by *origin, fold bool) {
 	l.SetCause(causeOf(p, by.cause))
 	l.SetCommand(by.commandOf(p))
 	l.SetCondition(by.conditionOf(p))
-	if p.Undo != nil && by.named {
-		l.Attach(p.Undo, p.Old)
-	} else if p.Old != nil {
-		l.Attach(nil, p.Old)
+	if p.Undo != nil || p.Old != nil {
+		l.Attach(by.attachmentOf(p), p.Old)
 	}
 	l.Append(ef)
+	if harm.Counts(ef.Op) {
+		sh.harm.Add(ef, p.Undo, causeOf(p, by.cause), by.author)
+	}
 	if !fold {
 		return
 	}
@@ -311,7 +320,7 @@ func (e *Engine) encode(enc *log.Encoder, planned []command.Planned, shard int, 
 			enc.SetCause(causeOf(p, by.cause))
 			enc.SetCommand(by.commandOf(p))
 			enc.SetCondition(by.conditionOf(p))
-			enc.Attach(nil, p.Old)
+			enc.Attach(by.attachmentOf(p), p.Old)
 			enc.Append(&p.Effect)
 		}
 	}

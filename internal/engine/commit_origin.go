@@ -69,6 +69,15 @@ func (by *origin) conditionOf(p *command.Planned) log.Condition {
 	return p.Condition
 }
 
+// attachmentOf returns the record of an undo, or the note of package harm, for the frame of an
+// effect.
+func (by *origin) attachmentOf(p *command.Planned) []byte {
+	if !by.named {
+		return nil
+	}
+	return p.Undo
+}
+
 // causeOf returns the cause of an effect in a group with the given cause.
 func causeOf(p *command.Planned, cause log.FrameCause) log.FrameCause {
 	switch {

@@ -5,6 +5,7 @@
 //
 //	aside      the aside directories: history that the log itself can't keep
 //	retention  decides which snapshot sets and how much log stay
+//	harm       says how much a change has destroyed
 //	summary    says what a segment has, so that questions can skip it
 //
 // # Ownership

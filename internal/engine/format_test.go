@@ -38,6 +38,9 @@ func loggedSince(t *testing.T, s *gate.Store, from []log.Cursor) string {
 			t.Fatal(err)
 		}
 		for f, err := r.Next(); err == nil; f, err = r.Next() {
+			if f.CopyMark() == log.CopyEnds {
+				f.Undo = nil // its note is tested with a real Redis
+			}
 			link := map[[2]bool]string{{true, false}: ">", {false, true}: "<"}[[2]bool{f.Continues, f.Continued}]
 			frames = append(frames, fmt.Sprintf("%d %s=%s%s%s", f.Step, f.Command, f.Op, link, f.Undo))
 		}

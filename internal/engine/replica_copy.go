@@ -126,10 +126,13 @@ func (l *Loader) LogDifferences(ctx context.Context, ownsLog bool) (Differences,
 	}
 	defer e.Burst(e.all())()
 
-	d := differ{out: w}
+	d, keysBefore := differ{out: w}, e.KeyStats().Keys
+	if l.Origin.Dump != nil {
+		d.setBack(e.shards, l.fresh, l.Origin.Dump)
+	}
 	d.compare(e.shards, l.fresh)
 	if w.flush(); w.err == nil && e.Copying() {
-		w.mark(log.CopyEnds)
+		w.mark(log.CopyEnds, l.Origin.report(keysBefore, e.KeyStats().Keys, d.count).Note())
 	}
 	return d.count, cmp.Or(w.err, e.Await(&w.ticket))
 }
@@ -138,7 +141,8 @@ func (l *Loader) LogDifferences(ctx context.Context, ownsLog bool) (Differences,
 type copyWriter struct {
 	ctx    context.Context
 	e      *Engine
-	batch  Batch // effects that are not logged yet
+	batch  Batch  // effects that are not logged yet
+	note   []byte // of package harm, for the next effects
 	ticket Ticket
 	groups int
 	err    error // the first one; nothing is logged after it
@@ -163,7 +167,7 @@ func (w *copyWriter) beginGeneration() error {
 // add adds a copy of an effect to the next group. cmd is the command that its frame names, or nil.
 func (w *copyWriter) add(shard int, ef *effect.Effect, cmd *command.Command) {
 	b := &w.batch
-	b.planned = append(b.planned, command.Planned{Shard: shard, Effect: b.copies.effect(ef), Cmd: cmd})
+	b.planned = append(b.planned, command.Planned{Shard: shard, Effect: b.copies.effect(ef), Cmd: cmd, Undo: w.note})
 }
 
 // step logs the group if it is full, and reports whether the copy goes on. REQUIRES: no shard's
@@ -184,7 +188,7 @@ func (w *copyWriter) flush() {
 			continue
 		}
 		if w.groups == 0 && w.err == nil {
-			w.mark(log.CopyBegins)
+			w.mark(log.CopyBegins, nil)
 		}
 		w.commit(group)
 	}
@@ -192,7 +196,7 @@ func (w *copyWriter) flush() {
 }
 
 // mark logs a mark on all shards.
-func (w *copyWriter) mark(mark log.CopyMark) {
+func (w *copyWriter) mark(mark log.CopyMark, note []byte) {
 	w.err = w.e.allow(dataformat.Copies)
 	planned := make([]command.Planned, len(w.e.shards))
 	for i, sh := range w.e.shards {
@@ -200,7 +204,7 @@ func (w *copyWriter) mark(mark log.CopyMark) {
 		if mark == log.CopyBegins {
 			sh.locked(func() { before = cmp.Or(sh.beforeCopy, sh.log().Tail()) })
 		}
-		planned[i] = command.Planned{Shard: i, Effect: log.CopyMarkEffect(before)}
+		planned[i] = command.Planned{Shard: i, Effect: log.CopyMarkEffect(before), Undo: note}
 	}
 	w.commit(planned)
 }

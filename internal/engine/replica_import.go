@@ -10,6 +10,8 @@ import (
 // replica and serves its old state meanwhile. A Loader belongs to one goroutine and ends with
 // Finish, LogDifferences or Abandon. While a Loader exists, no snapshots are written.
 type Loader struct {
+	Origin CopyOrigin // for LogDifferences
+
 	e     *Engine
 	fresh []*Keyspaces
 	first []*state.Keyspace // of database 0, by shard

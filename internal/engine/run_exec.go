@@ -7,6 +7,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/base/threshold"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/engine/harm"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -358,6 +359,9 @@ func (g *group) foldCopy(p *command.Planned, ef effect.Effect) error {
 		g.keepLibraries(sh)
 	}
 	own.Effect.EachKey(func(key []byte) { g.undo.keep(sh, own.Effect.DB, key) })
+	if harm.Removes(own.Effect.Op) {
+		g.e.noteHarm(own, g.now, g.cause)
+	}
 	if r := g.e.recorder(g.cause); r != nil {
 		own.Old = sh.oldOf(r, sh.In(int(own.Effect.DB)), &own.Effect, true)
 	}

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/kevydb/kevy/internal/engine/harm"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -46,6 +47,8 @@ type shard struct {
 
 	// cap is where the log's visible watermark is capped, in generation capGen. Guarded by txns.mu.
 	cap, capGen uint64
+
+	harm harm.Counters // guarded by mu
 
 	_ [64]byte // keep neighbours' locks off this cache line
 }

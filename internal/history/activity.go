@@ -114,7 +114,7 @@ func (w *Writes) addSlice(x *summary.Slice) {
 			o = w.originIn(r)
 		}
 		for t := range x.Ticks(r) {
-			w.add(t.FirstMS, t.LastMS, o, float64(t.Changes*r.Frames)/float64(r.Changes))
+			w.add(t.FirstMS, t.LastMS, o, float64(t.Weight*r.Frames)/float64(r.Weight))
 		}
 	}
 }

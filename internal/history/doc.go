@@ -5,6 +5,7 @@
 // The packages in this folder:
 //
 //	archive      keeps a copy of the history in a folder or an object store
+//	incident     reports flushes, lost data and mass removals while they happen
 //	selfaudit    compares the snapshots of a running server with its log
 //	source       opens a data directory or an archive by its name
 //	past         answers the PAST commands from the history of a running store

@@ -5,14 +5,15 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kevydb/kevy/internal/engine/summary"
+	"github.com/kevydb/kevy/internal/base/keyshape"
 )
 
 // Cover finds a few long prefixes that cover many keys. The zero value covers no key.
 type Cover struct {
-	// common has the longest common beginning of the keys, by their prefix in a summary.
+	// common has the longest common beginning of the keys, by their shape.
 	common map[string][]byte
 	all    []byte // the same for all keys
+	shape  []byte // memory for Add
 }
 
 // Add adds a key.
@@ -24,11 +25,11 @@ func (c *Cover) Add(key []byte) {
 	if len(c.common) > mostPrefixes {
 		return
 	}
-	class := summary.PrefixOf(key)
-	if known, ok := c.common[string(class)]; !ok {
-		c.common[string(class)] = bytes.Clone(key)
+	c.shape = keyshape.Append(c.shape[:0], key)
+	if known, ok := c.common[string(c.shape)]; !ok {
+		c.common[string(c.shape)] = bytes.Clone(key)
 	} else if !bytes.HasPrefix(key, known) {
-		c.common[string(class)] = CommonPrefix(known, key)
+		c.common[string(c.shape)] = CommonPrefix(known, key)
 	}
 }
 
@@ -41,10 +42,4 @@ func (c *Cover) Prefixes() [][]byte {
 }
 
 // CommonPrefix returns the longest beginning of a that b has too.
-func CommonPrefix(a, b []byte) []byte {
-	n := 0
-	for n < min(len(a), len(b)) && a[n] == b[n] {
-		n++
-	}
-	return a[:n]
-}
+func CommonPrefix(a, b []byte) []byte { return keyshape.Common(a, b) }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
@@ -57,15 +58,19 @@ func pastAtCommand(s *session, args [][]byte) {
 	}
 }
 
-// pastProgressCommand is PAST.PROGRESS [ACTIVITY].
+// pastProgressCommand is PAST.PROGRESS [ACTIVITY | LINK].
 func pastProgressCommand(s *session, args [][]byte) {
 	switch {
 	case len(args) == 1:
 		s.srv.undoer.ReplyProgress(s.w)
 	case len(args) == 2 && past.IsWord(args[1], "activity"):
 		s.srv.lister.ReplyProgress(s.w)
+	case len(args) == 2 && past.IsWord(args[1], "link"):
+		r := report{srv: s.srv, cfg: s.srv.config(), now: time.Now()}
+		r.linkOf(new(s.srv.role.Status()))
+		s.w.Bulk(r.b)
 	default:
-		s.w.Error(errorReply(past.SyntaxAt(args[len(args)-1], "ACTIVITY or nothing")))
+		s.w.Error(errorReply(past.SyntaxAt(args[len(args)-1], "ACTIVITY, LINK or nothing")))
 	}
 }
 

@@ -53,7 +53,7 @@ func TestUndoSelectors(t *testing.T) {
 
 	const dels = "SINCE -1h DRYRUN COMMAND DEL "
 	for options, keys := range map[string]int{
-		"": 5, "EXACT": 1, "UNNAMED": 4, "UNNAMED CLIENT app": 5,
+		"": 5, "EXACT": 1, "UNNAMED": 4, "UNNAMED CLIENT app": 5, "KEY c WHOLE": 4, "KEY c WHOLE EXCEPT b:": 2,
 		"ADDR " + addr: 4, "ADDR 127.0.0.1": 5, "ADDR 127.0.0.0/8": 5, "ADDR *:" + port: 4, "ADDR ::1 ADDR 127.*": 5,
 		"PREFIX b: PREFIX a:1 PREFIX b:1": 3, "KEY c KEY a:1 KEY b:": 2, "EXCEPT a: EXCEPT b:2": 2, "PREFIX a EXCEPT a:1": 1,
 	} {
@@ -73,7 +73,7 @@ func TestUndoSelectors(t *testing.T) {
 	// Each repeated option needs its permission.
 	app.all("ACL SETUSER u on nopass ~a:* +@all", "AUTH u x")
 	app.undo(2, 0, strings.Fields(dels+"KEY a:1 KEY a:2")...)
-	for _, options := range []string{"KEY a:1 KEY c", "PREFIX a: PREFIX b:", "EXCEPT b: EXCEPT c"} {
+	for _, options := range []string{"KEY a:1 KEY c", "PREFIX a: PREFIX b:", "EXCEPT b: EXCEPT c", "PREFIX a: WHOLE"} {
 		app.replyHas([]string{"NOPERM"}, strings.Fields("PAST.UNDO "+dels+options)...)
 	}
 }

@@ -14,7 +14,7 @@ func pastUndoCommand(s *session, args [][]byte) {
 		s.w.Error(errorReply(err))
 		return
 	}
-	if !s.mayUseDB(req.DB, "name one with DB") {
+	if !s.mayUseDB(req.DB, "name one with DB") || !s.mayUseDB(req.Reach(), "leave out WHOLE") {
 		return
 	}
 	req.ByUser, req.ByClient = s.user, s.info().Name

@@ -17,6 +17,7 @@ func (srv *Server) sample() *metrics.Sample {
 		Clients: int64(srv.clients.len()), BlockedClients: srv.blocked.Load(), MaxClients: cfg.MaxClients,
 		MaxMemory: cfg.MaxMemory, MemoryResident: memory.Resident(), EvictedKeys: srv.eng.Evicted(),
 		IsReplica: srv.eng.IsReplica(), Link: srv.role.Status().Link, Group: srv.groupStatus(),
+		Incidents:     srv.opt.Incidents.Counts(),
 		Audit:         srv.opt.Auditor.Status(),
 		ForgetPending: len(srv.forgetPending()),
 	}

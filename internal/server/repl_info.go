@@ -6,6 +6,7 @@ import (
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/server/clientinfo"
 	"github.com/kevydb/kevy/internal/server/infotext"
+	"github.com/kevydb/kevy/internal/server/role"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -59,11 +60,7 @@ func linkState(st *replica.Status) string {
 func (r *report) replication() {
 	srv := r.srv
 	now := srv.role.Status()
-	if now.Link == nil {
-		r.field("role", "master")
-	} else {
-		r.replicaOf(now.Link, now.Offset)
-	}
+	r.linkOf(&now)
 	r.followers()
 
 	// Redis shows these two values for a server that was never promoted.
@@ -83,6 +80,18 @@ func (r *report) replication() {
 		c := l.Tail()
 		r.text("repl_shard", i, ":generation=", c.Generation, ",tail=", c.Offset, ",durable=", l.Durable(),
 			",visible=", l.Visible(), "\r\n")
+	}
+}
+
+// linkOf writes whether the server receives the changes of a primary, and when it did not.
+func (r *report) linkOf(now *role.Status) {
+	if now.Link == nil {
+		r.field("role", "master")
+	} else {
+		r.replicaOf(now.Link, now.Offset)
+	}
+	for i, gap := range r.srv.role.Gaps() {
+		r.text("repl_gap", i, ":from=", gap.FromMS, ",to=", gap.ToMS, ",cause=", gap.Cause, "\r\n")
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/internal/history/activity"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/incident"
 	"github.com/kevydb/kevy/internal/history/selfaudit"
 	"github.com/kevydb/kevy/internal/history/undo"
 	"github.com/kevydb/kevy/internal/migrate/transfer"
@@ -51,6 +52,8 @@ type Options struct {
 	SetArchive func(*config.Config) error
 	// Auditor compares the snapshots with the log. It may be nil.
 	Auditor *selfaudit.Auditor
+	// Incidents counts flushes, lost data and mass removals. It may be nil.
+	Incidents *incident.Watcher
 	// BeforeFsyncPolicy, if set, is called before a value of appendfsync is put into force. An error
 	// keeps the old value.
 	BeforeFsyncPolicy func(log.Policy) error

@@ -10,6 +10,13 @@ groups:
           summary: Prometheus can't scrape the server.
           description: The server is down, still loads its data, or is blocked by a script. Read its log.
 
+      - alert: KevyIncident
+        expr: increase(kevy_incidents_total[10m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Keys were flushed, lost or removed in bulk.
+          description: kevy history shows the undo.
+
       - alert: KevyLogFailed
         expr: kevy_log_failed == 1
         labels: {severity: critical}

@@ -28,6 +28,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="KevySnapshotDiffers"}', value: 1}
 
+  - name: an incident fires at the next scrape, and ends
+    interval: 30s
+    input_series:
+      - {series: 'kevy_incidents_total{kind="flush"}', values: 0x3 1x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="KevyIncident"}', value: 1}
+      - expr: ALERTS
+        eval_time: 13m
+
   - name: an ambiguous archive
     interval: 30s
     input_series:

@@ -20,6 +20,9 @@ test('the page opens with the accident', async () => {
   await page.getByRole('button', { name: 'Undo in 1,500 keys' }).click();
   await page.getByRole('status').getByText('Undone in 1,500 keys.').waitFor();
   assert.equal(await read(0, 'GET sess:7'), 'x');
+  await page.locator('#activity li', { hasText: 'undone' }).getByRole('button', { name: 'Revert…' }).click();
+  await page.getByRole('dialog').getByText('1,500 keys change').waitFor();
+  await page.keyboard.press('Escape');
 
   // The largest prefix is first.
   await tab(page, 'Keys');
@@ -50,6 +53,32 @@ test('beside a Redis, the preview has the command that writes into it', async (t
   assert.match(await page.locator('#write-to code').innerText(),
     new RegExp(`^kevy undo --addr ${follower.address} .* --command FLUSHALL .* --write-to redis://127.0.0.1:${port}$`));
   await picture('write-to', page);
+
+  // sh must get the NUL of a Spring key, or the undo would delete the order too.
+  const inRedis = (lines) => execFileSync('redis-cli', ['-p', port, '-a', password, '--no-auth-warning'], { input: lines, encoding: 'utf8' });
+  const [user, order] = ['user', 'order'].map((name) => `"\\xac\\xed\\x00\\x05${name}:1"`);
+  inRedis(`SADD ${user} a\nSADD ${order} a\nSADD ${user} b\nWAIT 1 30000\n`);
+  await page.reload();
+  await page.locator('#activity summary').click();
+  await page.getByRole('button', { name: /^Undo 2 SADD/ }).click();
+  const line = await page.locator('#write-to code').innerText();
+  assert.match(line, /--hex-keys .* --prefix aced0005757365723a /);
+  execFileSync('sh', ['-c', `kevy() { "$KEVY" "$@"; }; ${line} --yes`], { env: { ...process.env, PASSWORD: password, REDISCLI_AUTH: password } });
+  assert.equal(inRedis(`EXISTS ${user}\nEXISTS ${order}\n`), '0\n1\n');
+
+  await kill({ process: redis });
+  await page.reload();
+  await page.locator('#recording').getByText(/^kevy is not recording/).waitFor();
+});
+
+test('a plan names what it leaves of a transaction', async () => {
+  await send(['MULTI'], ['SET', 'debit:1', '5'], ['SET', 'credit:1', '5'], ['EXEC']);
+  const page = await open();
+  await enter(page);
+  await page.locator('#activity li').first().waitFor({ state: 'attached' });
+  await page.evaluate(async () => (await import('./undo.js')).undoWriter({ user: 'default', client: '' }, { from: Date.now() - 3e6 }, 'debit:'));
+  await page.getByRole('button', { name: 'Include it…' }).click();
+  await page.getByRole('button', { name: 'Undo in 2 keys' }).waitFor();
 });
 
 test('a writer keeps its colour after a reload', async () => {

@@ -5,7 +5,11 @@
 // Periods that divide each other then share their wake-ups.
 package cadence
 
-import "time"
+import (
+	"context"
+	"sync"
+	"time"
+)
 
 // Until returns the time until the next multiple of period. A multiple that is only a moment away
 // is left out, because the caller may have been woken for that one just now.
@@ -24,3 +28,24 @@ func until(now time.Time, period time.Duration) time.Duration {
 
 // After is time.After for the next multiple of period.
 func After(period time.Duration) <-chan time.Time { return time.After(Until(period)) }
+
+// Every calls work on a goroutine at the multiples of period. stop ends the context of work, and
+// waits for the goroutine.
+func Every(period time.Duration, work func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() {
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-After(period):
+				work(ctx)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}

@@ -1,9 +1,12 @@
 package summary
 
 import (
+	"math"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/keyshape"
 	"github.com/kevydb/kevy/internal/base/threshold"
+	"github.com/kevydb/kevy/internal/engine/harm"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -12,8 +15,8 @@ import (
 const (
 	mostRows  = 2048
 	mostPorts = 128 // of a row
-	// mostPrefixes is for each scope and command, so that a flood of SETs leaves room for the DELs.
-	mostPrefixes = 64
+	// mostShapes is for each scope and command, so that a flood of SETs leaves room for the DELs.
+	mostShapes = 64
 	// rowsPerLeast is how many rows a slice of the least size may have.
 	rowsPerLeast = 32
 )
@@ -29,13 +32,13 @@ type Builder struct {
 	inGroup  bool
 	rows     []openRow
 	byID     map[string]int // indexes of rows
-	prefixes map[prefixClass]map[string]bool
+	shapes   map[shapeClass]map[string]bool
 
 	id     []byte // memory for an element of byID
 	effect effect.Effect
 }
 
-type prefixClass struct {
+type shapeClass struct {
 	command log.Command
 	scope   Scope
 }
@@ -54,7 +57,7 @@ func NewBuilder(encoded []byte) *Builder {
 	if encoded == nil {
 		encoded = []byte{version}
 	}
-	return &Builder{encoded: slices.Clip(encoded), byID: map[string]int{}, prefixes: map[prefixClass]map[string]bool{}}
+	return &Builder{encoded: slices.Clip(encoded), byID: map[string]int{}, shapes: map[shapeClass]map[string]bool{}}
 }
 
 // Add adds the next frame.
@@ -88,7 +91,7 @@ func (b *Builder) count(f *log.Frame) {
 		b.doubleTicks()
 	}
 	if f.Single {
-		b.countKey(f, f.Key, 1)
+		b.countKey(f, f.Key, 1, harm.Weight(f))
 		return
 	}
 	if f.Effect(&b.effect) != nil {
@@ -96,8 +99,8 @@ func (b *Builder) count(f *log.Frame) {
 		return
 	}
 	frames := int64(1)
-	b.effect.EachKey(func(key []byte) {
-		b.countKey(f, key, frames)
+	harm.EachKey(&b.effect, f.Undo, func(key []byte, weight int64) {
+		b.countKey(f, key, frames, weight)
 		frames = 0
 	})
 }
@@ -114,16 +117,20 @@ func (b *Builder) doubleTicks() {
 	}
 }
 
-func (b *Builder) countKey(f *log.Frame, key []byte, frames int64) {
+func (b *Builder) countKey(f *log.Frame, key []byte, frames, weight int64) {
 	r := b.rowOf(f, key)
-	if r == nil {
+	if r == nil || r.Weight+weight > math.MaxUint32 {
 		b.mustRead = true
 		return
 	}
 	r.Frames += frames
 	r.Changes++
+	r.Weight += weight
 	r.LastMS = f.TimeMS
-	r.ticks[b.slice.tickOf(f.TimeMS)]++
+	r.ticks[b.slice.tickOf(f.TimeMS)] += uint32(weight)
+	if n := len(r.Prefix); n > len(key) || r.Prefix != string(key[:n]) {
+		r.Prefix = keyshape.Parts(keyshape.Common(r.Prefix, key))
+	}
 	if !f.Single {
 		r.Flags |= SeveralKeys | Grouped
 	} else if !f.GroupFirst || !f.GroupLast || f.Txn != 0 {
@@ -158,35 +165,36 @@ func (b *Builder) rowOf(f *log.Frame, key []byte) *openRow {
 	user, client := f.Author()
 	ip := f.Address().Addr()
 	id := append(b.id[:0], byte(f.Cause), byte(f.Op), byte(f.Command), byte(f.Command>>8), byte(f.DB), byte(f.DB>>8),
-		byte(len(user)), byte(len(client)), byte(ip.BitLen()))
+		byte(len(user)), byte(len(client)), byte(ip.BitLen()), byte(bit(isExpiry(f))))
 	id, _ = ip.AppendBinary(append(append(id, user...), client...)) // it never fails
 
 	for scope := Fine; scope <= AnyKey; scope++ {
-		prefix := scope.prefixOf(key)
-		b.id = append(append(id, byte(scope)), prefix...)
+		b.id = scope.appendShape(append(id, byte(scope)), key)
+		shape := b.id[len(id)+1:]
 		if i, ok := b.byID[string(b.id)]; ok {
 			return &b.rows[i]
 		}
-		if len(b.rows) < mostRows && b.admits(prefixClass{f.Command, scope}, prefix) {
+		if len(b.rows) < mostRows && b.admits(shapeClass{f.Command, scope}, shape) {
 			b.byID[string(b.id)] = len(b.rows)
-			b.rows = append(b.rows, openRow{Row: Row{Kind: kindOf(f, key, scope), FirstMS: f.TimeMS}})
+			prefix := keyshape.Parts(string(key[:min(len(key), keyshape.Longest)]))
+			b.rows = append(b.rows, openRow{Row: Row{Kind: kindOf(f, shape, scope), Prefix: prefix, FirstMS: f.TimeMS}})
 			return &b.rows[len(b.rows)-1]
 		}
 	}
 	return nil
 }
 
-// admits reports whether the slice has a prefix or has room for it, and then notes the prefix.
-func (b *Builder) admits(class prefixClass, prefix []byte) bool {
-	known := b.prefixes[class]
+// admits reports whether the slice has a shape or has room for it, and then notes the shape.
+func (b *Builder) admits(class shapeClass, shape []byte) bool {
+	known := b.shapes[class]
 	if known == nil {
 		known = map[string]bool{}
-		b.prefixes[class] = known
+		b.shapes[class] = known
 	}
-	if len(known) < mostPrefixes {
-		known[string(prefix)] = true
+	if len(known) < mostShapes {
+		known[string(shape)] = true
 	}
-	return known[string(prefix)]
+	return known[string(shape)]
 }
 
 // endSlice encodes the slice, unless it is empty or ends within a group.
@@ -206,7 +214,7 @@ func (b *Builder) endSlice() {
 	b.bytes, b.mustRead = 0, false
 	b.rows = b.rows[:0]
 	clear(b.byID)
-	clear(b.prefixes)
+	clear(b.shapes)
 }
 
 // Ended returns the summary of the slices that have ended. Another builder can continue it.

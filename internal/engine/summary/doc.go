@@ -1,4 +1,4 @@
-// Package summary says what a segment of the log has: who wrote which commands to which prefixes,
+// Package summary says what a segment of the log has: who wrote which commands to which keys,
 // how often and when. A question about the past reads only the frames that a summary can't rule out
 // or count (history.Query).
 //
@@ -12,16 +12,17 @@
 //
 // A slice has at least 2 MiB of frames, and more if it has many rows. That keeps a summary small
 // beside its segment, also with hundreds of hosts. Beyond the limits of a Builder, rows lose their
-// prefixes or their ports, and finally the slice has no rows and must be read.
+// shapes or their ports, and finally the slice has no rows and must be read.
 //
-// # Format, version 1
+// # Format, version 2
 //
 // All numbers are uvarints, and a text is its length and its bytes.
 //
 //	summary  version, slices
 //	slice    frames, first ms, ms to the last frame, id of the last group over several shards,
 //	         log2 of the ms of a tick, number of rows, rows
-//	row      cause, command, effect, database, scope, prefix, user, client, address, flags, frames,
-//	         ms after the slice's first, ms to the row's last, number of ports, the ports as
-//	         differences, the changes in each tick from the row's first to its last
+//	row      cause, command, effect, database, scope, expired, shape, user, client, address, prefix,
+//	         flags, frames, weight less changes, ms after the slice's first, ms to the row's last,
+//	         number of ports, the ports as differences, the weight in each tick from the row's first
+//	         to its last
 package summary

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	version = 1
+	version = 2
 	maxTime = 1 << 48 // as in a frame
 )
 
@@ -21,16 +21,24 @@ func appendNumbers(b []byte, numbers ...int64) []byte {
 	return b
 }
 
+func bit(set bool) int64 {
+	if set {
+		return 1
+	}
+	return 0
+}
+
 func (s *Slice) append(b []byte) []byte {
 	b = appendNumbers(b, int64(s.To.Offset-s.From.Offset), s.FirstMS, s.LastMS-s.FirstMS, int64(s.LastTxn),
 		int64(s.tickShift), int64(len(s.Rows)))
 	for i := range s.Rows {
 		r := &s.Rows[i]
-		b = appendNumbers(b, int64(r.Cause), int64(r.Command), int64(r.Op), int64(r.DB), int64(r.Scope))
-		for _, text := range [...]string{r.Prefix, r.User, r.Client, string(r.IP.AsSlice())} {
+		b = appendNumbers(b, int64(r.Cause), int64(r.Command), int64(r.Op), int64(r.DB), int64(r.Scope), bit(r.Expired))
+		for _, text := range [...]string{r.Shape, r.User, r.Client, string(r.IP.AsSlice()), r.Prefix} {
 			b = append(appendNumbers(b, int64(len(text))), text...)
 		}
-		b = appendNumbers(b, int64(r.Flags), r.Frames, r.FirstMS-s.FirstMS, r.LastMS-r.FirstMS, int64(len(r.Ports)))
+		b = appendNumbers(b, int64(r.Flags), r.Frames, r.Weight-r.Changes, r.FirstMS-s.FirstMS, r.LastMS-r.FirstMS,
+			int64(len(r.Ports)))
 
 		var last uint16
 		for _, port := range r.Ports {
@@ -111,11 +119,13 @@ func (d *decoder) row(s *Slice, r *Row) {
 	r.Kind = Kind{
 		Cause: log.FrameCause(d.number(math.MaxUint8)), Command: log.Command(d.number(math.MaxUint16)),
 		Op: effect.Op(d.number(math.MaxUint8)), DB: uint16(d.number(math.MaxUint16)), Scope: Scope(d.number(int64(AnyKey))),
-		Prefix: d.string(), User: d.string(), Client: d.string(),
+		Expired: d.number(1) == 1, Shape: d.string(), User: d.string(), Client: d.string(),
 	}
 	r.IP, _ = netip.AddrFromSlice([]byte(d.string())) // no bytes: no address
+	r.Prefix = d.string()
 	r.Flags = Flags(d.number(math.MaxUint8))
 	r.Frames = d.number(math.MaxUint32)
+	extra := d.number(math.MaxUint32)
 	r.FirstMS = s.FirstMS + d.number(s.LastMS-s.FirstMS)
 	r.LastMS = r.FirstMS + d.number(s.LastMS-r.FirstMS)
 
@@ -127,6 +137,9 @@ func (d *decoder) row(s *Slice, r *Row) {
 	}
 	for i := s.tickOf(r.FirstMS); i <= s.tickOf(r.LastMS); i++ {
 		r.ticks[i] = uint32(d.number(math.MaxUint32))
-		r.Changes += int64(r.ticks[i])
+		r.Weight += int64(r.ticks[i])
+	}
+	if r.Changes = r.Weight - extra; r.Changes <= 0 {
+		d.fail()
 	}
 }

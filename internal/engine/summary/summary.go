@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/keyshape"
+	"github.com/kevydb/kevy/internal/engine/harm"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -27,8 +29,9 @@ func (s *Slice) TickMS() int64 { return 1 << s.tickShift }
 
 func (s *Slice) tickOf(ms int64) int64 { return (ms - s.FirstMS) >> s.tickShift }
 
-// Tick is a time with its first and last millisecond, and a row's changes in that time.
-type Tick struct{ FirstMS, LastMS, Changes int64 }
+// Tick is a time with its first and last millisecond, and the weight of a row's changes in that
+// time.
+type Tick struct{ FirstMS, LastMS, Weight int64 }
 
 // Ticks yields when the changes of a row were made.
 func (s *Slice) Ticks(r *Row) iter.Seq[Tick] {
@@ -49,19 +52,20 @@ type Kind struct {
 	Op           effect.Op
 	DB           uint16
 	Scope        Scope
-	Prefix       string // all keys begin with it
+	Expired      bool   // the frames have the note harm.Expired
+	Shape        string // of the keys: see package keyshape
 	User, Client string // as in log.Frame.Author
 	IP           netip.Addr
 }
 
-// Scope says how a row's prefix was chosen.
+// Scope says how a row's shape was chosen.
 type Scope uint8
 
-// The scopes. A slice with many prefixes uses the later ones.
+// The scopes. A slice with many shapes uses the later ones.
 const (
-	Fine   Scope = iota // PrefixOf each key
-	Coarse              // FirstPart of each key
-	AnyKey              // no prefix
+	Fine   Scope = iota // the shape of each key
+	Coarse              // only its first part
+	AnyKey              // keyshape.Any
 )
 
 // Flags say more about the frames of a row.
@@ -88,6 +92,8 @@ type Row struct {
 	Flags
 	Frames          int64 // whose first key is in this row
 	Changes         int64
+	Weight          int64  // of the changes: see package harm
+	Prefix          string // all keys begin with it; it is empty, or ends with a colon
 	FirstMS, LastMS int64
 	Ports           []uint16 // ascending; 0 for a writer without an address; empty with ManyPorts
 
@@ -99,14 +105,10 @@ func (f Flags) Has(flag Flags) bool { return f&flag != 0 }
 
 // MayHave reports whether a key of the row may begin with one of the prefixes. No prefixes stand
 // for all keys.
-func (k *Kind) MayHave(prefixes [][]byte) bool {
+func (r *Row) MayHave(prefixes [][]byte) bool {
 	for _, p := range prefixes {
-		cut := len(k.Prefix) == longestPrefix && strings.HasPrefix(string(p), k.Prefix)
-		if cut || k.Within(p) {
-			return true
-		}
-		// The keys of "app:user:" have a row of their own, and are not in that of "app:".
-		if len(p) > len(k.Prefix) && string(k.Scope.prefixOf(p)) == k.Prefix {
+		// The keys of "app:user:" have a row of their own, and are not in that of "app:*".
+		if r.Within(p) || (bytes.HasPrefix(p, []byte(r.Prefix)) && keyshape.MayBegin(r.Shape, p)) {
 			return true
 		}
 	}
@@ -114,43 +116,25 @@ func (k *Kind) MayHave(prefixes [][]byte) bool {
 }
 
 // Within reports whether all keys of the row begin with a prefix.
-func (k *Kind) Within(prefix []byte) bool { return strings.HasPrefix(k.Prefix, string(prefix)) }
+func (r *Row) Within(prefix []byte) bool { return strings.HasPrefix(r.Prefix, string(prefix)) }
 
 // KindOf returns the fine kind of a frame with a single key.
-func KindOf(f *log.Frame) Kind { return kindOf(f, f.Key, Fine) }
+func KindOf(f *log.Frame) Kind { return kindOf(f, keyshape.Append(nil, f.Key), Fine) }
 
-func kindOf(f *log.Frame, key []byte, scope Scope) Kind {
+func kindOf(f *log.Frame, shape []byte, scope Scope) Kind {
 	user, client := f.Author()
-	return Kind{f.Cause, f.Command, f.Op, f.DB, scope, string(scope.prefixOf(key)), user, client, f.Address().Addr()}
+	return Kind{f.Cause, f.Command, f.Op, f.DB, scope, isExpiry(f), string(shape), user, client, f.Address().Addr()}
 }
 
-// longestPrefix is the number of bytes at which a prefix is cut.
-const longestPrefix = 128
+func isExpiry(f *log.Frame) bool { return harm.TagOf(f.Undo) == harm.Expired }
 
-func (s Scope) prefixOf(key []byte) []byte {
+// appendShape appends the shape that a key has in the scope.
+func (s Scope) appendShape(dst, key []byte) []byte {
 	switch s {
 	case Fine:
-		return PrefixOf(key)
+		return keyshape.Append(dst, key)
 	case Coarse:
-		return FirstPart(key)
+		return append(dst, keyshape.Widen(keyshape.Append(dst[len(dst):], key))...)
 	}
-	return nil
-}
-
-// FirstPart returns a key up to its first colon, or nothing if it has none.
-func FirstPart(key []byte) []byte { return key[:min(bytes.IndexByte(key, ':')+1, longestPrefix)] }
-
-// PrefixOf returns the parts of a key before its id: "app:v2:user:" of "app:v2:user:17:cart". A
-// part ends with a colon. It counts as an id if it has two digits, unless it is the first part.
-func PrefixOf(key []byte) []byte {
-	end, digits := len(FirstPart(key)), 0
-	for i := end; end > 0 && i < min(len(key), longestPrefix) && digits < 2; i++ {
-		switch c := key[i]; {
-		case c == ':':
-			end, digits = i+1, 0
-		case '0' <= c && c <= '9':
-			digits++
-		}
-	}
-	return key[:end]
+	return append(dst, keyshape.Any...)
 }

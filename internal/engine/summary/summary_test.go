@@ -20,29 +20,19 @@ func frame(n int, key string) *log.Frame {
 	}
 }
 
-func TestPrefixOf(t *testing.T) {
-	for key, want := range map[string]string{
-		"user:17": "user:", "app:v2:user:17:cart": "app:v2:user:", ":1:views": ":1:", "{u77}:cart": "{u77}:", "plain": "",
-	} {
-		if got := PrefixOf([]byte(key)); string(got) != want {
-			t.Errorf("%q: %q, want %q", key, got, want)
-		}
-	}
-}
-
 // TestRowHasEachPrefixOfItsKeys: a wrong "no" would hide changes from an undo.
 func TestRowHasEachPrefixOfItsKeys(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 1))
 	for range 1000 {
 		var key []byte
 		for range random.IntN(10) {
-			key = append(key, []string{"a", "1", ":", ":", strings.Repeat("x", 63)}[random.IntN(5)]...)
+			key = append(key, []string{"a", "1", ":", ":", "{", "}", "*", "-", strings.Repeat("x", 63)}[random.IntN(9)]...)
 		}
 		for scope := Fine; scope <= AnyKey; scope++ {
-			kind := kindOf(new(log.Frame), key, scope)
+			row := Row{Kind: Kind{Shape: string(scope.appendShape(nil, key))}}
 			for n := range len(key) + 1 {
-				if !kind.MayHave([][]byte{key[:n]}) {
-					t.Fatalf("the row %q of %q rules out %q", kind.Prefix, key, key[:n])
+				if !row.MayHave([][]byte{key[:n]}) {
+					t.Fatalf("the row %q of %q rules out %q", row.Shape, key, key[:n])
 				}
 			}
 		}
@@ -53,11 +43,11 @@ func TestLimits(t *testing.T) {
 	const frames = 100_000
 	b := NewBuilder(nil)
 	for n := range frames {
-		b.Add(frame(n, fmt.Sprintf("p%d:k", n)))
+		b.Add(frame(n, fmt.Sprintf("p%c:k", 0x10000+n)))
 	}
 	var changes int64
 	for _, s := range Decode(b.Finish(), start) {
-		if len(s.Rows) > 2*mostPrefixes+1 {
+		if len(s.Rows) > 2*mostShapes+1 {
 			t.Errorf("a prefix for each write gives %d rows", len(s.Rows))
 		}
 		for i := range s.Rows {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/base/respmap"
+	"github.com/kevydb/kevy/internal/engine/harm"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
 	"github.com/kevydb/kevy/internal/history/undo"
@@ -36,16 +37,22 @@ type Query struct {
 	Viewer   history.Viewer
 	MayUseDB func(db int) bool // nil allows all
 	Meter    *history.Meter    // may be nil
+
+	// These two make a query cheaper. OnlyEvents lists only flushes, swaps and full copies.
+	// BaselineFrames, if not 0, shortens the time before Since until it has about so many frames.
+	OnlyEvents     bool
+	BaselineFrames uint64
 }
 
-// Row is one kind of change from one host and author, or from one connection.
+// Row is one accident, or one usual kind of change from one host and author. New fields go to the
+// end.
 type Row struct {
 	FirstMS int64 `resp:"first" json:"first"`
 	LastMS  int64 `resp:"last" json:"last"`
 	Changes int64 `resp:"changes" json:"changes"`
 	// Command is the typed command, or its family if the row has several variants.
 	Command string `resp:"command" json:"command"`
-	Prefix  string `resp:"prefix" json:"prefix"` // "" for keys without a colon, or AnyPrefix
+	Prefix  string `resp:"prefix" json:"prefix"` // up to the last colon that the keys share, or AnyPrefix
 	DB      *int   `resp:"db" json:"db"`         // nil: not just one
 	User    string `resp:"user" json:"user"`
 	Client  string `resp:"client" json:"client"`
@@ -54,9 +61,24 @@ type Row struct {
 	Unusual Reason `resp:"unusual,null" json:"unusual,omitempty"`
 	// Undo has the arguments of PAST.UNDO that select the row. It is empty if none do.
 	Undo []string `resp:"undo" json:"undo"`
-	// OtherPrefixes counts the prefixes beside Prefix, which has the most changes. A loop over all
-	// keys is one row.
-	OtherPrefixes int `resp:"other-prefixes" json:"other_prefixes"`
+	// Command, Prefix and Keys describe the row's gravest changes. These two describe the others.
+	OtherPrefixes int      `resp:"other-prefixes" json:"other_prefixes"`
+	OtherCommands []string `resp:"other-commands" json:"other_commands,omitempty"`
+
+	Keys  string `resp:"keys" json:"keys"` // the only key, or a pattern with a star for each id
+	Shape string `json:"-"`                // of these keys
+	// Harm counts the keys and elements that were removed, got a TTL or may have been replaced. Of an
+	// unusual row, Removed counts the first two, unless such keys were written as much.
+	Harm    int64      `resp:"harm" json:"harm"`
+	Removed int64      `resp:"removed" json:"removed"`
+	Copy    *harm.Copy `resp:"copy" json:"copy,omitempty"`
+	// Doubt says where the undo can't tell good changes from bad ones.
+	Doubt string `resp:"doubt,null" json:"doubt,omitempty"`
+
+	// UndoneBy is the ID of the undo that has taken an unusual row back. It has left so many
+	// Conflicts.
+	UndoneBy  string `resp:"undone-by,null" json:"undone_by,omitempty"`
+	Conflicts int64  `resp:"conflicts" json:"conflicts,omitempty"`
 }
 
 // AnyPrefix is the prefix of changes that are not counted by prefix.
@@ -93,10 +115,10 @@ func List(ctx context.Context, p *past.Past, q *Query) (rows []Row, err error) {
 		if until < since {
 			return errors.New("the point of UNTIL is before that of SINCE")
 		}
-		log := &logReader{Query: q, history: h}
-		s := newSurvey(log.read, h.RecordedSince(), span{since + 1, min(until, now)})
-		log.needsFrames = s.needsFrames
-		rows, err = s.rows(q)
+		log, receipts := &logReader{Query: q, history: h}, undo.Receipts(p.Engine)
+		s := newSurvey(q, log.read, max(h.RecordedSince(), since-q.baseline(h, since)), span{since + 1, min(until, now)})
+		s.undoOf = func(r *Row) *undo.Receipt { return r.undoIn(receipts, h) }
+		rows, err = s.rows()
 		return err
 	})
 	if err == nil && len(rows) == 0 && q.Viewer.MayUse == nil {
@@ -104,6 +126,21 @@ func List(ctx context.Context, p *past.Past, q *Query) (rows []Row, err error) {
 	}
 	return rows, err
 }
+
+// baseline returns how much time before the query's span shows what is usual.
+func (q *Query) baseline(h *history.History, since int64) int64 {
+	if q.OnlyEvents {
+		return 0
+	}
+	ms := int64(defaultSpan)
+	for q.BaselineFrames > 0 && ms > pause && h.FramesAround(since-ms, since) > q.BaselineFrames {
+		ms /= 2
+	}
+	return ms
+}
+
+// seesAll reports whether the query covers all keys of all databases.
+func (q *Query) seesAll() bool { return q.Viewer.SeesAll() && q.MayUseDB == nil && len(q.Prefix) == 0 }
 
 // Lister runs the PAST.ACTIVITY commands of a server. The zero value is ready for use. It is safe
 // for concurrent use.

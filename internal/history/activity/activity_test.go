@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/log/effect"
 )
 
 const (
@@ -29,20 +30,25 @@ func port(n int) history.Sender {
 // write adds n changes such as "DEL sess:", one in each millisecond.
 func (w *world) write(ms int64, n int, by history.Sender, line string) {
 	verb, prefix, _ := strings.Cut(line, " ")
-	c := change{command: log.CommandNamed(verb), prefix: []byte(prefix), by: by}
+	c := change{command: log.CommandNamed(verb), by: by, changes: 1, weight: 1, shape: []byte(prefix + "*")}
+	c.op = effect.Op(max(slices.Index(familyOfEffect[:], c.command.Family()), 0))
 	switch verb {
 	case "FLUSHALL":
 		c.event = Flush
 	case "copy":
-		c = change{cause: log.ByCopy, event: Copy, copyID: uint64(ms), deletes: prefix == "DEL"}
+		c.cause, c.op = log.ByCopy, map[string]effect.Op{"DEL": effect.Del, "RPUSH": effect.RPush}[prefix]
+		c.event, c.copyID = Copy, uint64(ms)
 	case "PAST.UNDO":
 		c.cause, c.by.Client = log.ByRestore, "undo:1-0000"
 	}
 	if c.event != "" {
-		c.db, c.prefix = history.AllDatabases, anyPrefix
+		c.db, c.shape = history.AllDatabases, anyShape
 	}
 	for i := range n {
 		c.ms = ms + int64(i)
+		if c.event == "" {
+			c.key = fmt.Append(nil, prefix, c.ms%997)
+		}
 		*w = append(*w, c)
 	}
 }
@@ -62,7 +68,7 @@ func application(seed uint64) (w world) {
 	return w
 }
 
-func (w world) read(s span, visit func(*change)) error {
+func (w world) read(s span, _ func(*change) bool, visit func(*change)) error {
 	for i := range w {
 		if s.has(w[i].ms) {
 			visit(&w[i])
@@ -72,7 +78,7 @@ func (w world) read(s span, visit func(*change)) error {
 }
 
 func (w world) rows() []Row {
-	rows, _ := newSurvey(w.read, start, span{end - defaultSpan, end}).rows(&Query{})
+	rows, _ := newSurvey(&Query{}, w.read, start, span{end - defaultSpan, end}).rows()
 	return rows
 }
 
@@ -151,7 +157,7 @@ var accidents = map[string]struct {
 	}, "new 100 0..99000 ADDR H:7 COMMAND HDEL PREFIX user: DB 0"},
 	"one key without a colon": {
 		func(w *world) { w.write(then, 1, port(7), "DEL ") },
-		"new 1 0..0 ADDR H:7 COMMAND DEL EXCEPT lock: EXCEPT sess: EXCEPT tmp: DB 0",
+		"new 1 0..0 ADDR H:7 COMMAND DEL PREFIX 806 DB 0",
 	},
 	"far more than the cron job": {
 		func(w *world) { w.write(then, 5000, port(7), "DEL tmp:") },
@@ -175,7 +181,7 @@ var accidents = map[string]struct {
 	"Redis comes back empty": {func(w *world) {
 		w.write(then, 100, history.Sender{}, "copy DEL")
 		w.write(then+second, 100, history.Sender{}, "SET cache:")
-		w.write(then+9*second, 1, history.Sender{}, "copy SET")
+		w.write(then+9*second, 1, history.Sender{}, "copy RPUSH")
 	}, "copy 100 0..99 CAUSE copy; copy 1 9000..9000 CAUSE copy; " +
 		"new 100 1000..1099 ADDR none COMMAND SET PREFIX cache: DB 0"},
 }
@@ -201,13 +207,13 @@ func TestTablesAreBounded(t *testing.T) {
 		by.Client = fmt.Sprint(i)
 		w.write(then+int64(i/10), 1, by, fmt.Sprintf("SET p%d:", i))
 	}
-	s := newSurvey(w.read, start, span{end - defaultSpan, end})
-	rows, _ := s.rows(&Query{})
+	s := newSurvey(&Query{}, w.read, start, span{end - defaultSpan, end})
+	rows, _ := s.rows()
 	var counted int64
 	for _, r := range rows {
 		counted += r.Changes
 	}
-	if len(s.kinds) > mostPrefixes+1 || len(rows) > 3*mostTallies || counted != writes {
+	if len(s.kinds) > 2*mostShapes+1 || len(rows) > 3*mostTallies || counted != writes {
 		t.Errorf("%d kinds and %d rows have %d changes", len(s.kinds), len(rows), counted)
 	}
 }
@@ -218,7 +224,7 @@ func TestJoin(t *testing.T) {
 	b.write(then+300, 200, port(8), "DEL sess:")
 	rows := Join([][]Row{a.rows(), b.rows()})
 	want := []string{"burst 500 0..499 ADDR H:7 ADDR H:8 COMMAND DEL PREFIX sess: DB 0"}
-	times := []string{"SINCE", history.FormatMS(then - 1), "UNTIL", history.FormatMS(then + 499 + endSlack)}
+	times := []string{"SINCE", history.FormatMS(then - 1), "UNTIL", history.FormatMS(then + 499)}
 	if len(rows) != 7 || !slices.Equal(unusual(rows), want) || !slices.Equal(rows[0].Undo[:4], times) {
 		t.Errorf("got %+v", rows)
 	}

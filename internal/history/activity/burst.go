@@ -1,13 +1,15 @@
 package activity
 
 import (
+	"cmp"
+	"net/netip"
 	"slices"
 
 	"github.com/kevydb/kevy/log"
 )
 
-// A rise is a time with more than twice the usual changes. It is a burst if an early bucket has
-// burstFactor times the usual changes, and burstLeast more. Usual is the median of the usualBuckets
+// A rise is a time with more than twice the usual weight. It is a burst if an early bucket has
+// burstFactor times the usual weight, and burstLeast more. Usual is the median of the usualBuckets
 // before the rise. A mean would grow with an earlier accident.
 const (
 	burstFactor  = 4
@@ -17,79 +19,172 @@ const (
 	riseLeast    = burstLeast / 4
 	// habitBursts is how many bursts of similar size make a habit, such as a cron job.
 	habitBursts = 4
-	// mostBursts is how many of a kind's newest bursts are looked at.
+	// mostBursts is how many of the gravest bursts are looked at.
 	mostBursts = 100
 )
 
 // burst is a time in which a kind is unusual.
 type burst struct {
 	span
+	kind    *kind
 	reason  Reason // "" for a rise that is too low
-	changes int64
-	usual   uint32 // changes in a bucket
-	led     bool   // it may be the work of one connection, or of one for each key
-	small   bool   // a few deletions that are new
+	weight  int64
+	peak    uint32     // the weight of the heaviest bucket
+	rate    float64    // the usual weight in a millisecond
+	machine netip.Addr // if valid, only the changes of this new host are meant
+	flushes *group     // if set, the burst only asks for a scene around these flushes
+	exact   bool       // its frames are read, and no sums
 }
 
-// findBursts sets the bursts that a kind has within the span.
-func (s *survey) findBursts(k *kind) {
-	if k.cause != log.ByClient || k.event != "" {
-		return
-	}
-	bursts := s.withoutHabits(s.risesOf(k))
-	if len(bursts) > 0 && bursts[0].has(k.all.first) && bursts[0].usual == 0 {
-		bursts[0].reason = New
-	} else if s.isNew(k) {
-		bursts = slices.Insert(bursts, 0, burst{span: k.all.span, reason: New, small: k.all.changes < burstLeast})
-	}
+// least returns the weight that a sender must have in the burst to be blamed.
+func (b *burst) least() int64 { return max(min(b.weight, burstLeast)/2, 1) }
 
-	for _, b := range bursts {
-		if s.span.first-b.first > usualBuckets*s.bucketMS { // it was usual when the span began
+// gravestFirst sorts removals before other bursts, and then by weight.
+func gravestFirst(a, b *burst) int {
+	share := func(b *burst, part int64) float64 {
+		if b.weight < burstLeast {
+			return 0
+		}
+		return float64(b.weight) * float64(part) / float64(b.kind.all.weight)
+	}
+	return cmp.Or(cmp.Compare(share(b, b.kind.all.removed), share(a, a.kind.all.removed)),
+		cmp.Compare(share(b, b.kind.all.harm), share(a, a.kind.all.harm)), cmp.Compare(b.weight, a.weight))
+}
+
+// findBursts returns the bursts within the span, and gives each kind its own.
+func (s *survey) findBursts() (all []*burst) {
+	s.findRushes()
+	for _, k := range s.kinds {
+		if k.cause != log.ByClient || k.event != "" || k.all.changes == 0 {
 			continue
 		}
-		b.span = b.within(s.span)
-
-		// Somebody makes a mistake, undoes it, and makes it again at once. These are two accidents.
-		for _, ms := range s.undos {
-			if b.first < ms && ms <= b.last {
-				before := b
-				before.last, b.first = ms-1, ms
-				k.bursts = append(k.bursts, &before)
+		for _, b := range append(s.burstsOf(k), s.newMachinesOf(k)...) {
+			if s.span.first-b.first > usualBuckets*s.bucketMS { // it was usual when the span began
+				continue
 			}
-		}
-		if b.length() > 0 {
-			k.bursts = append(k.bursts, &b)
+			if !b.machine.IsValid() {
+				b.rate = s.rateBefore(k, b.first)
+			}
+			b.kind, b.span = k, b.within(s.span)
+			all = append(all, s.splitAtUndos(b)...)
 		}
 	}
-	k.bursts = slices.Clone(k.bursts[max(0, len(k.bursts)-mostBursts):])
+
+	slices.SortStableFunc(all, gravestFirst)
+	all = all[:min(len(all), mostBursts)]
+	for _, b := range all {
+		b.kind.bursts = append(b.kind.bursts, b)
+	}
+	return all
+}
+
+// burstsOf returns the times in which a kind is new or far above its usual weight, oldest first.
+func (s *survey) burstsOf(k *kind) (bursts []burst) {
+	// The batches of a script are one burst.
+	for _, b := range s.withoutHabits(k, s.risesOf(k)) {
+		n := len(bursts) - 1
+		if n < 0 || b.last <= bursts[n].last || b.first-bursts[n].last > pause {
+			bursts = append(bursts, b)
+			continue
+		}
+		bursts[n].last = b.last
+		bursts[n].weight += b.weight
+	}
+
+	// A script's last batch may be too small for a rise.
+	if n := len(bursts) - 1; n >= 0 && bursts[n].has(k.all.first) && k.all.last-bursts[n].last <= pause {
+		bursts[n].last = max(bursts[n].last, k.all.last)
+	}
+
+	outside := k.all.weight
+	for _, b := range bursts {
+		outside -= s.sumIn(k.buckets, b.span)
+	}
+	if len(bursts) > 0 && bursts[0].has(k.all.first) && k.buckets[0] == 0 {
+		bursts[0].reason = New
+	} else if s.isNew(k, outside) {
+		bursts = slices.Insert(bursts, 0, burst{span: k.all.span, reason: New, weight: outside})
+	}
+	return bursts
+}
+
+// newMachinesOf returns a burst for each new host that has done harm to a kind, however busy the
+// kind is. The hosts of a deploy are new too, but they stay, and write as much as they remove.
+func (s *survey) newMachinesOf(k *kind) (bursts []burst) {
+	for host, t := range k.hosts {
+		ip := host.Addr.Addr()
+		all := s.machines[ip]
+		if !ip.IsValid() || all == nil || t.harm < burstLeast || all.first < max(s.span.first, s.recorded.first+second) {
+			continue
+		}
+		hasLeft := s.span.last-all.last > pause && all.length() < minute
+		if hasLeft || 4*all.removed > 3*all.weight {
+			bursts = append(bursts, burst{span: t.span, reason: New, weight: t.weight, machine: ip})
+		}
+	}
+	return bursts
+}
+
+// splitAtUndos divides a burst where undos began. Somebody makes a mistake, undoes it, and makes it
+// again at once. These are two accidents.
+func (s *survey) splitAtUndos(b burst) (parts []*burst) {
+	for b.length() > 0 {
+		part := b
+		part.span = b.within(s.betweenUndos(b.first))
+		parts, b.first = append(parts, &part), part.last+1
+	}
+	return parts
+}
+
+type rateKey struct {
+	kind   *kind
+	bucket int
+}
+
+// rateBefore returns the usual weight of a kind in a millisecond, before a time. The median of a
+// rare kind is 0, so this is a mean, in which rises count little.
+func (s *survey) rateBefore(k *kind, ms int64) float64 {
+	key := rateKey{k, min(max(s.bucketOf(ms), 0), len(k.buckets))}
+	rate, known := s.rates[key]
+	if known || key.bucket == 0 {
+		return rate
+	}
+	before := k.buckets[max(0, key.bucket-2*usualBuckets):key.bucket]
+	calm := 2*median(before) + riseLeast
+	for _, n := range before {
+		rate += float64(min(n, calm)) / float64(int64(len(before))*s.bucketMS)
+	}
+	s.rates[key] = rate
+	return rate
 }
 
 // risesOf returns the times in which a kind is above its usual rate, oldest first.
 func (s *survey) risesOf(k *kind) (rises []burst) {
+	buckets := s.withoutRushes(k)
 	from := 0 // the buckets before this one say nothing about the usual rate
-	for i := 1; i < len(k.buckets); i++ {
-		if k.buckets[i] <= riseLeast {
+	for i := 1; i < len(buckets); i++ {
+		if buckets[i] <= riseLeast {
 			continue
 		}
-		usual := median(k.buckets[max(from, i-usualBuckets):i])
+		usual := median(buckets[max(from, i-usualBuckets):i])
 		calm := 2*usual + riseLeast
-		if k.buckets[i] <= calm {
+		if buckets[i] <= calm {
 			continue
 		}
-		last, changes := endOfRise(k.buckets, i, calm)
+		last, weight := endOfRise(buckets, i, calm)
 
 		// An application that starts soon after the server, and keeps running, sets the usual rate.
 		during := s.timeOf(i, last)
-		if last+2 >= len(k.buckets) && !s.hasStopped(k) && !s.followsEnough(during) {
+		if last+2 >= len(buckets) && !s.hasStopped(k) && !s.followsEnough(during) {
 			from = i
 			continue
 		}
 
 		// The first and the last changes may be too few to raise their buckets.
-		rise := burst{span: during.widen(s.bucketMS), changes: changes, usual: usual}
+		rise := burst{span: during.widen(s.bucketMS), weight: weight, peak: slices.Max(buckets[i : last+1])}
 
 		// A long rise becomes the usual rate, and an accident may happen on top of it.
-		early := k.buckets[i : min(last, i+earlyBuckets)+1]
+		early := buckets[i : min(last, i+earlyBuckets)+1]
 		if slices.Max(early) >= burstFactor*usual+burstLeast {
 			rise.reason = Burst
 			i = min(last, i+usualBuckets)
@@ -101,17 +196,17 @@ func (s *survey) risesOf(k *kind) (rises []burst) {
 	return rises
 }
 
-// endOfRise returns the last bucket of a rise that begins at first, and the rise's changes. A rise
-// ends before two buckets in a row with at most calm changes.
-func endOfRise(buckets []uint32, first int, calm uint32) (last int, changes int64) {
+// endOfRise returns the last bucket of a rise that begins at first, and the rise's weight. A rise
+// ends before two buckets in a row that weigh at most calm.
+func endOfRise(buckets []uint32, first int, calm uint32) (last int, weight int64) {
 	last = first
 	for i := first; i < len(buckets) && i <= last+2; i++ {
 		if buckets[i] > calm {
 			last = i
-			changes += int64(buckets[i])
+			weight += int64(buckets[i])
 		}
 	}
-	return last, changes
+	return last, weight
 }
 
 func median(counts []uint32) uint32 {
@@ -123,7 +218,7 @@ func median(counts []uint32) uint32 {
 // withoutHabits returns the bursts among the rises, except those that have recurred for as long as
 // the log tells. Low rises count too, because 20 changes fall into one bucket only now and then.
 // The batches of a script that has begun lately are no habit, however regular they are.
-func (s *survey) withoutHabits(rises []burst) (rest []burst) {
+func (s *survey) withoutHabits(k *kind, rises []burst) (rest []burst) {
 	for _, b := range rises {
 		if b.reason == "" {
 			continue
@@ -131,13 +226,14 @@ func (s *survey) withoutHabits(rises []burst) (rest []burst) {
 		var alike int64
 		var starts span
 		for _, other := range rises {
-			if 2*other.changes >= b.changes {
+			if 2*other.weight >= b.weight && 2*other.peak >= b.peak {
 				alike++
 				starts = starts.union(span{other.first, other.first})
 			}
 		}
 		period := starts.length() / max(alike-1, 1)
-		if alike < habitBursts || starts.first-s.recorded.first > 2*period {
+		lately := starts.first-s.recorded.first > 3*period || (k.all.removes() && starts.length() < minute)
+		if alike < habitBursts || lately {
 			rest = append(rest, b)
 		}
 	}
@@ -145,22 +241,20 @@ func (s *survey) withoutHabits(rises []burst) (rest []burst) {
 }
 
 // isNew reports whether a kind has begun within the span, after a silence that is no chance.
-func (s *survey) isNew(k *kind) bool {
+// weight is that of its changes outside bursts.
+func (s *survey) isNew(k *kind, weight int64) bool {
 	silence := k.all.first - s.recorded.first
 	switch {
 	case k.all.first < s.span.first:
 		return false
-	case k.all.changes < burstLeast: // every application has rare writes, but one DEL can lose a queue
+	case k.all.weight < burstLeast: // every application has rare writes, but one DEL can lose a record
 		return k.family == del && silence >= max(minute, 10*k.all.length())
-	case silence < second && !k.removes(): // the first writes of a store
+	case silence < second && !k.all.removes(): // the first writes of a store
 		return false
 	}
-	missed := silence * k.all.changes / k.all.length() // in the silence, at the kind's rate
+	missed := silence * weight / k.all.length() // in the silence, at the kind's rate
 	return missed >= burstLeast/2 && (s.followsEnough(k.all.span) || s.hasStopped(k))
 }
-
-// removes reports whether the kind's commands remove keys, now or later.
-func (k *kind) removes() bool { return k.family == del || k.family == expire }
 
 // followsEnough reports whether the log has enough time before a span to compare the span with.
 func (s *survey) followsEnough(during span) bool {
@@ -172,12 +266,19 @@ func (s *survey) hasStopped(k *kind) bool {
 	return s.span.last-k.all.last > second/4+burstLeast*k.all.length()/k.all.changes
 }
 
-// burstAt returns the innermost burst of a kind at a time, or nil.
-func (k *kind) burstAt(ms int64) *burst {
-	for _, b := range slices.Backward(k.bursts) {
-		if b.has(ms) {
-			return b
+// burstOf returns the shortest burst of a kind that has a change, or nil.
+func (k *kind) burstOf(c *change) (found *burst) {
+	for _, b := range k.bursts {
+		switch {
+		case !b.has(c.ms):
+			// The burst is of another time.
+		case b.machine.IsValid():
+			if b.machine == c.by.Addr.Addr() {
+				return b
+			}
+		case found == nil || b.length() < found.length():
+			found = b
 		}
 	}
-	return nil
+	return found
 }

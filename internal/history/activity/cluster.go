@@ -2,10 +2,11 @@ package activity
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/keyshape"
 	"github.com/kevydb/kevy/internal/history/undo"
 )
 
@@ -18,12 +19,14 @@ type joinedRow struct {
 
 // likeness is what the rows of several groups must share to become one row.
 type likeness struct {
-	host, user, client, command, cause, prefix string
-	unusual                                    bool
+	host, user, client, command, cause, keys string
+	unusual                                  bool
 }
 
 func likenessOf(r *Row) likeness {
-	return likeness{hostOf(r.Address), r.User, r.Client, r.Command, r.Cause, r.Prefix, r.Unusual != ""}
+	// The keys of one group may share a hash tag, so only their shape counts.
+	shape := keyshape.Append(nil, []byte(strings.ReplaceAll(cmp.Or(r.Keys, r.Prefix), "*", "0")))
+	return likeness{undo.HostOf(r.Address), r.User, r.Client, r.Command, r.Cause, string(shape), r.Unusual != ""}
 }
 
 // Join makes one list of the lists of a cluster's groups. A client has a connection to each group,
@@ -70,6 +73,9 @@ func Join(lists [][]Row) []Row {
 	})
 	rows := make([]Row, len(joined))
 	for i, j := range joined {
+		if (j.Unusual == Burst || j.Unusual == New) && len(j.groups) < len(lists) {
+			j.Doubt = strings.TrimSpace(j.Doubt + " Only some groups find this unusual. The undo may leave changes in others.")
+		}
 		rows[i] = j.Row
 	}
 	return rows
@@ -88,13 +94,6 @@ func (j *joinedRow) takeShares(ordinary []*joinedRow) {
 	}
 }
 
-func hostOf(address string) string {
-	if addr, err := netip.ParseAddrPort(address); err == nil {
-		return addr.Addr().String()
-	}
-	return address
-}
-
 // add adds the row of another group.
 func (r *Row) add(o *Row) {
 	r.FirstMS, r.LastMS = min(r.FirstMS, o.FirstMS), max(r.LastMS, o.LastMS)
@@ -104,8 +103,20 @@ func (r *Row) add(o *Row) {
 	} else {
 		r.Changes += o.Changes
 	}
+	r.Harm += o.Harm
+	r.Removed += o.Removed
+	r.Conflicts += o.Conflicts
+	r.OtherCommands = sortedSet(slices.Concat(r.OtherCommands, o.OtherCommands))
+	r.Doubt = cmp.Or(r.Doubt, o.Doubt)
+	if o.Unusual != "" && r.UndoneBy != o.UndoneBy {
+		r.UndoneBy = ""
+	}
+	if r.Keys != o.Keys {
+		r.Prefix = keyshape.Parts(keyshape.Common(r.Prefix, o.Prefix))
+		r.Keys = keys{shape: likenessOf(r).keys, prefix: r.Prefix}.pattern()
+	}
 	if r.Address != o.Address {
-		r.Address = hostOf(r.Address)
+		r.Address = undo.HostOf(r.Address)
 	}
 	if r.DB != nil && (o.DB == nil || *o.DB != *r.DB) {
 		r.DB = nil
@@ -133,14 +144,24 @@ func (sel Selection) union(other Selection) Selection {
 			if !inA || !inB || (option == "DB" && len(values) > 1) {
 				continue
 			}
-		case "EXACT", "UNNAMED":
-			if inA || inB {
+		case "COMMAND":
+			if !inA || !inB {
+				continue
+			}
+			if len(values) > 1 { // they have different patterns for their keys
+				values = strings.Fields(values[0])[:1]
+			}
+		case "EXACT", "UNNAMED", "WHOLE":
+			if (inA || inB) && (option != "EXACT" || both["COMMAND"] != nil) {
 				both.set(option)
 			}
 		}
 		if len(values) > 0 {
 			both.set(option, values...)
 		}
+	}
+	if prefixes := both["PREFIX"]; prefixes != nil {
+		both.setPrefixes(prefixes)
 	}
 	return both
 }

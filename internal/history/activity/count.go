@@ -1,85 +1,25 @@
 package activity
 
 import (
+	"math"
+	"net/netip"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/keyshape"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/undo"
 	"github.com/kevydb/kevy/log"
 )
 
 // The limits of a survey's tables.
 const (
-	mostBuckets  = 2048
-	mostPrefixes = 250    // of one family, so that a flood of SETs leaves room for the DELs
-	mostKinds    = 2000   // of all families
-	mostTallies  = 20_000 // in each table by writer
+	mostBuckets = 2048
+	mostShapes  = 250    // of one family, so that a flood of SETs leaves room for the DELs
+	mostKinds   = 2000   // of all families
+	mostTallies = 20_000 // in each table by writer
 )
 
-// span is a time with its first and its last millisecond.
-type span struct{ first, last int64 }
-
-func (s span) length() int64        { return s.last - s.first + 1 }
-func (s span) has(ms int64) bool    { return s.first <= ms && ms <= s.last }
-func (s span) overlaps(o span) bool { return s.first <= o.last && o.first <= s.last }
-func (s span) widen(ms int64) span  { return span{s.first - ms, s.last + ms} }
-func (s span) within(o span) span   { return span{max(s.first, o.first), min(s.last, o.last)} }
-
-// union returns the shortest span that has both. The zero span counts as empty.
-func (s span) union(o span) span {
-	if s == (span{}) {
-		return o
-	}
-	return span{min(s.first, o.first), max(s.last, o.last)}
-}
-
-// tally sums up some changes of one family.
-type tally struct {
-	span
-	changes  int64
-	byScript int64
-	command  log.Command // the family if variants is set
-	variants bool
-	deletes  bool
-}
-
-func (t *tally) add(o *tally) {
-	if t.span == (span{}) {
-		*t = *o
-		return
-	}
-	t.span = t.union(o.span)
-	t.changes += o.changes
-	t.byScript += o.byScript
-	t.deletes = t.deletes || o.deletes
-	if t.command != o.command || o.variants {
-		t.command, t.variants = o.command.Family(), true
-	}
-}
-
-func (t *tally) count(c *change) {
-	one := tally{span: c.during(), command: c.command, deletes: c.deletes}
-	if c.row != nil {
-		one.changes = c.row.Changes
-	} else if !c.uncounted {
-		one.changes = 1
-	}
-	if c.cause == log.ByScript {
-		one.byScript = one.changes
-	}
-	t.add(&one)
-}
-
-// entry returns the value of a key in a table. It adds a zero value if there is none.
-func entry[K comparable, V any](table map[K]*V, key K) *V {
-	v := table[key]
-	if v == nil {
-		v = new(V)
-		table[key] = v
-	}
-	return v
-}
-
-// class is a kind without its prefix. The commands of a script count as those of its client.
+// class is a kind without its shape. The commands of a script count as those of its client.
 type class struct {
 	db      int32
 	family  log.Command
@@ -90,13 +30,14 @@ type class struct {
 // kind has the counts of one kind of change.
 type kind struct {
 	class
-	prefix string
-	event  Reason
+	shape string
+	event Reason
 
 	all     tally    // also before the span
-	buckets []uint32 // the number of changes in each
-	byPools []uint32 // those of them that summaries show as shared by several connections; may be nil
-	bursts  []*burst // a later one may lie within an earlier one
+	buckets []uint32 // the weight in each
+	typical uint32   // their median
+	byPools []uint32 // the part of it that summaries show as shared by several connections; may be nil
+	bursts  []*burst // one may lie within another
 
 	hosts map[history.Sender]*tally // within the span
 	// Most changes of a kind come from the same host as the one before.
@@ -106,29 +47,34 @@ type kind struct {
 
 // survey is the work on one query.
 type survey struct {
-	read     source
+	query  *Query
+	read   source
+	undoOf func(*Row) *undo.Receipt // nil for a row that is not undone
+
 	span     span // of the query
 	recorded span // the same with the time before, as far as the log has it
 	bucketMS int64
 
 	kinds    []*kind
-	byPrefix map[class]map[string]*kind
-	events   map[eventKey]*tally
-	tallies  int     // in the hosts of all kinds
-	undos    []int64 // when undos and restores began, in order
-
-	closeUp bool   // the second reading has begun
-	exact   []span // in which it reads all frames
+	byShape  map[class]map[string]*kind
+	events   map[eventKey]*group
+	machines map[netip.Addr]*tally // what the clients at each address have done, also before the span
+	rates    map[rateKey]float64   // the results of rateBefore
+	tallies  int                   // in the hosts of all kinds
+	rushes   []float64             // for each bucket, how many times busier than usual the application is; may be nil
+	undos    []int64               // when undos and restores began, in order
 
 	hasUsers, hasNames bool // some client is not the user "default"; some client has a name
 	hasAddrs           bool // some client has an address
 }
 
-func newSurvey(read source, recordedSince int64, asked span) *survey {
+func newSurvey(q *Query, read source, recordedSince int64, asked span) *survey {
 	recorded := span{min(max(recordedSince, asked.first-defaultSpan), asked.last), asked.last}
 	return &survey{
-		read: read, span: asked, recorded: recorded, bucketMS: max(second, recorded.length()/mostBuckets+1),
-		byPrefix: map[class]map[string]*kind{}, events: map[eventKey]*tally{},
+		query: q, read: read, undoOf: func(*Row) *undo.Receipt { return nil },
+		span: asked, recorded: recorded, bucketMS: max(second, recorded.length()/mostBuckets+1),
+		byShape: map[class]map[string]*kind{}, events: map[eventKey]*group{},
+		machines: map[netip.Addr]*tally{}, rates: map[rateKey]float64{},
 	}
 }
 
@@ -145,38 +91,81 @@ func (s *survey) kindOf(c *change) *kind {
 	if id.cause == log.ByScript {
 		id.cause = log.ByClient
 	}
-	prefixes := s.byPrefix[id]
-	if k := prefixes[string(c.prefix)]; k != nil {
+	shapes := s.byShape[id]
+	if k := shapes[string(c.shape)]; k != nil {
 		return k
 	}
+	if len(s.kinds) < mostKinds && len(shapes) < mostShapes {
+		return s.kindWith(id, string(c.shape), c.event)
+	}
 
-	prefix := AnyPrefix
-	switch {
-	case len(s.kinds) < mostKinds && len(prefixes) < mostPrefixes:
-		prefix = string(c.prefix)
-	case len(s.kinds) >= mostKinds && prefixes[AnyPrefix] == nil:
+	wide := widen(string(c.shape))
+	if shapes[wide] == nil && (len(s.kinds) >= mostKinds || len(shapes) >= 2*mostShapes) {
+		wide = keyshape.Any
+	}
+	if shapes[wide] == nil && len(s.kinds) >= mostKinds {
 		id.db = history.AllDatabases
-		prefixes = s.byPrefix[id]
 	}
-	if k := prefixes[prefix]; k != nil {
+	return s.kindWith(id, wide, c.event)
+}
+
+func widen(shape string) string { return string(keyshape.Widen([]byte(shape))) }
+
+// kindWith returns a kind, which is made if it is missing.
+func (s *survey) kindWith(id class, shape string, event Reason) *kind {
+	if k := s.byShape[id][shape]; k != nil {
 		return k
 	}
-
-	if prefixes == nil {
-		s.byPrefix[id] = map[string]*kind{}
+	if s.byShape[id] == nil {
+		s.byShape[id] = map[string]*kind{}
 	}
-	k := &kind{class: id, prefix: prefix, event: c.event, hosts: map[history.Sender]*tally{}}
+	k := &kind{class: id, shape: shape, event: event, hosts: map[history.Sender]*tally{}}
 	k.buckets = make([]uint32, s.bucketOf(s.recorded.last)+1)
-	s.byPrefix[id][prefix] = k
+	s.byShape[id][shape] = k
 	s.kinds = append(s.kinds, k)
 	return k
 }
 
+// joinRareKinds makes one kind of many rare ones that have the same wider shape. An id without a
+// digit, as in "user:ada:cart", looks like a name, and would hide an accident in a thousand kinds.
+func (s *survey) joinRareKinds(wider func(shape string) string) {
+	for id, shapes := range s.byShape {
+		rare := map[string][]string{}
+		for shape, k := range shapes {
+			if k.all.weight < burstLeast && k.shape != wider(shape) {
+				rare[wider(shape)] = append(rare[wider(shape)], shape)
+			}
+		}
+		for wide, some := range rare {
+			for i := 0; i < len(some) && len(some) >= burstLeast; i++ {
+				k := s.kindWith(id, wide, "")
+				k.absorb(shapes[some[i]])
+				shapes[some[i]] = k
+			}
+		}
+	}
+}
+
+// absorb moves the counts of another kind to k.
+func (k *kind) absorb(other *kind) {
+	k.all.add(&other.all)
+	for i, n := range other.buckets {
+		k.buckets[i] += n
+	}
+	for host, t := range other.hosts {
+		entry(k.hosts, host).add(t)
+	}
+	*other = kind{}
+}
+
 // countAll reads the log for the first time.
 func (s *survey) countAll() error {
-	if err := s.read(s.span.union(s.recorded), s.count); err != nil {
+	if err := s.read(s.span.union(s.recorded), s.isTooRough, s.count); err != nil {
 		return err
 	}
+	s.joinRareKinds(widen)
+	s.joinRareKinds(func(string) string { return keyshape.Any })
+
 	for _, k := range s.kinds {
 		for _, t := range k.hosts {
 			if k.cause == log.ByRestore {
@@ -194,7 +183,10 @@ func (s *survey) count(c *change) {
 	if s.recorded.has(c.ms) && c.row != nil {
 		s.spread(k, c)
 	} else if s.recorded.has(c.ms) {
-		k.buckets[s.bucketOf(c.ms)]++
+		k.buckets[s.bucketOf(c.ms)] += uint32(c.weight)
+	}
+	if ip := c.by.Addr.Addr(); k.cause == log.ByClient && (len(s.machines) < mostTallies || s.machines[ip] != nil) {
+		entry(s.machines, ip).count(c)
 	}
 	if !s.span.has(c.ms) {
 		return
@@ -226,4 +218,17 @@ func (s *survey) count(c *change) {
 func (s *survey) undoBetween(after, upTo int64) bool {
 	i, _ := slices.BinarySearch(s.undos, after+1)
 	return i < len(s.undos) && s.undos[i] <= upTo
+}
+
+// betweenUndos returns the time around ms in which no undo began.
+func (s *survey) betweenUndos(ms int64) span {
+	around := span{math.MinInt64, math.MaxInt64}
+	i, _ := slices.BinarySearch(s.undos, ms+1)
+	if i > 0 {
+		around.first = s.undos[i-1]
+	}
+	if i < len(s.undos) {
+		around.last = s.undos[i] - 1
+	}
+	return around
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/engine/harm"
 	"github.com/kevydb/kevy/internal/history"
 )
 
@@ -23,14 +24,19 @@ func (s *survey) countEvent(k *kind, c *change) {
 	if len(s.events) >= mostTallies && s.events[key] == nil {
 		key = eventKey{kind: k, by: history.ManySenders}
 	}
-	entry(s.events, key).count(c)
+	g := entry(s.events, key)
+	g.count(c)
+	g.copied = cmp.Or(c.copied, g.copied)
 }
 
 // eventGroups returns a group for each series of events.
 func (s *survey) eventGroups() (groups []*group) {
-	for key, t := range s.events {
-		g := newGroup(key.by, []*cell{{cellKey: cellKey{kind: key.kind}, tally: *t}})
-		g.reason = key.kind.event
+	for key, g := range s.events {
+		g.by, g.kind = key.by, key.kind
+		g.kinds = map[*kind]*tally{g.kind: &g.tally}
+		if g.copied == nil || g.copied.Lost != harm.LostNothing {
+			g.reason = g.kind.event
+		}
 		groups = append(groups, g)
 	}
 	groups = s.joinSeries(groups, func(g *group) history.Sender { return g.by })
@@ -52,8 +58,8 @@ func (s *survey) joinSeries(groups []*group, writerOf func(*group) history.Sende
 	for _, g := range groups {
 		id := eventKey{kind: g.kind, by: writerOf(g)}
 		before := newest[id]
-		if before != nil && g.reason != Copy && g.first-before.last <= minute && !s.undoBetween(before.last, g.first) {
-			before.join(g)
+		if before != nil && g.kind.event != Copy && g.first-before.last <= minute && !s.undoBetween(before.last, g.first) {
+			before.add(&g.tally)
 			before.by = id.by
 		} else {
 			newest[id] = g
@@ -69,12 +75,10 @@ func (g *group) mayBeSuite() bool { return g.reason == Flush && g.changes > 1 &&
 // markSuite lets the undo of a test suite's flushes take back its fixtures too. Otherwise a fixture
 // "user:1" would win over the real one. Such a connection begins with a flush, and ends soon after
 // the last one. An application that clears its cache writes before and after that.
-func (u *closeUp) markSuite(g *group) {
-	if !g.mayBeSuite() {
-		return
-	}
-	conn := u.connectionIn(g.widen(margin), g.by)
-	if conn != nil && conn.first >= g.first && conn.last <= g.last+margin/2 {
-		g.suiteEnd = conn.last
+func (u *scene) markSuite(g *group) {
+	around := g.widen(margin)
+	all := sumOf(where(u.cells, func(c *cell) bool { return c.by == g.by && c.overlaps(around) }))
+	if all.first >= g.first && all.last <= g.last+moment && !u.pooled[g.by.Addr].overlaps(around) {
+		g.suiteEnd = all.last
 	}
 }

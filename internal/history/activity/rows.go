@@ -4,56 +4,59 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/keyshape"
+	"github.com/kevydb/kevy/internal/engine/harm"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/history/undo"
 	"github.com/kevydb/kevy/log"
 )
 
-// group has the changes of one row. They are of one family.
+// Mass is the harm from which a row is grave.
+const Mass = 100
+
+// group has the changes of one row.
 type group struct {
 	tally
-	by    history.Sender
-	kinds map[*kind]int64 // with their changes
-	kind  *kind           // the one with the most changes
+	by    history.Sender   // a connection, or a host
+	kinds map[*kind]*tally // with their changes
+	kind  *kind            // the one that has drawn attention
+	cells []*cell          // only while their scene is at hand
 
 	reason   Reason // "" if the group is ordinary
-	small    bool   // see burst
-	exact    bool   // other variants of the command are not meant
-	suiteEnd int64  // if not 0, all writes of the connection up to this time are meant
-	slack    int64  // the undo may end so long after the last change
+	lost     int64  // see lostBy
+	visitors bool   // the group is all that some connections have done
+	rush     bool   // the group is little more than a rush would explain
+	mayTake  bool   // the undo may take back good changes
+	mayLeave bool   // the undo may leave bad changes
+
+	suiteEnd int64      // if not 0, all writes of the connection up to this time are meant
+	copied   *harm.Copy // of a full copy; nil if an older version has logged it
+
+	selection Selection
+	undoneBy  *undo.Receipt
 }
 
-func newGroup(by history.Sender, cells []*cell) *group {
-	g := &group{by: by, kinds: map[*kind]int64{}}
+// groupOf returns a group with changes of one kind.
+func groupOf(by history.Sender, k *kind, t *tally) *group {
+	return &group{tally: *t, by: by, kind: k, kinds: map[*kind]*tally{k: new(*t)}}
+}
+
+// newGroup returns the group of the cells that have caused a burst. They are of one host.
+func newGroup(b *burst, cells []*cell) *group {
+	g := &group{by: cells[0].by, kind: b.kind, kinds: map[*kind]*tally{}, cells: cells, reason: b.reason}
 	for _, c := range cells {
-		g.addCell(c)
+		c.blamed = g
+		g.add(&c.tally)
+		entry(g.kinds, c.kind).add(&c.tally)
+		if c.by != g.by {
+			g.by = g.by.Host()
+		}
 	}
 	return g
 }
 
-func (g *group) addCell(c *cell) {
-	c.blamed = true
-	g.add(&c.tally)
-	g.addKind(c.kind, c.changes)
-}
-
-func (g *group) addKind(k *kind, changes int64) {
-	g.kinds[k] += changes
-	if g.kind == nil || g.kinds[k] > g.kinds[g.kind] {
-		g.kind = k
-	}
-}
-
-func (g *group) join(other *group) {
-	g.add(&other.tally)
-	g.small = g.small && other.small
-	g.exact = g.exact || other.exact
-	for k, changes := range other.kinds {
-		g.addKind(k, changes)
-	}
-}
-
 // rows runs the survey.
-func (s *survey) rows(q *Query) (rows []Row, err error) {
+func (s *survey) rows() (rows []Row, err error) {
 	if err := s.countAll(); err != nil {
 		return nil, err
 	}
@@ -61,127 +64,183 @@ func (s *survey) rows(q *Query) (rows []Row, err error) {
 	if err != nil {
 		return nil, err
 	}
+	for _, g := range groups {
+		g.undoneBy = s.undoOf(new(g.row()))
+	}
 	groups = append(groups, s.ordinaryGroups(groups)...)
+
 	s.sort(groups)
-	if q.Count > 0 {
-		groups = groups[:min(len(groups), q.Count)]
+	if s.query.Count > 0 {
+		groups = groups[:min(len(groups), s.query.Count)]
 	}
 	for _, g := range groups {
-		row := g.row()
-		row.Undo = s.selectionOf(g, string(q.Prefix)).args()
-		rows = append(rows, row)
+		if g.selection == nil {
+			g.selection = s.selectKind(g)
+		}
+		rows = append(rows, g.row())
 	}
 	return rows, nil
 }
 
+// unusualGroups returns the groups of the events and the bursts.
 func (s *survey) unusualGroups() ([]*group, error) {
-	events := s.eventGroups()
-	var spans []span
-	for _, g := range events {
-		if g.mayBeSuite() {
-			spans = append(spans, g.span)
-		}
+	groups, bursts := s.eventGroups(), s.findBursts()
+	if s.query.OnlyEvents {
+		return groups, nil
 	}
-	for _, k := range s.kinds {
-		s.findBursts(k)
-		for _, b := range k.bursts {
-			spans = append(spans, b.span)
-		}
+	for _, g := range where(groups, (*group).mayBeSuite) {
+		bursts = append(bursts, &burst{span: g.span, kind: g.kind, flushes: g})
 	}
+	scenes := s.scenesOf(bursts)
+	s.chooseFrames(scenes)
 
-	u, err := s.readAround(spans)
-	if err != nil {
-		return nil, err
-	}
-	for _, g := range events {
-		u.markSuite(g)
-	}
-	var bursts []*group
-	for _, k := range s.kinds {
-		for _, b := range k.bursts {
-			bursts = append(bursts, u.blame(b)...)
+	for _, u := range scenes {
+		if err := u.readCells(); err != nil {
+			return nil, err
 		}
+		known := len(groups)
+		for _, b := range u.bursts {
+			if b.flushes != nil {
+				u.markSuite(b.flushes)
+			} else if b.reason == New || b.kind.all.harm > 0 {
+				groups = append(groups, u.blame(b)...)
+			}
+		}
+		for _, g := range groups[known:] {
+			g.selection, g.cells = u.selectCells(g), nil
+		}
+		u.cells, u.pooled = nil, nil
 	}
-	return append(events, u.joinPrefixes(bursts)...), nil
+	return groups, nil
 }
 
 // ordinaryGroups returns a group for each kind and host, without the unusual changes.
 func (s *survey) ordinaryGroups(unusual []*group) (groups []*group) {
 	for _, g := range unusual {
-		for k, changes := range g.kinds {
+		for k, taken := range g.kinds {
 			if t := cmp.Or(k.hosts[g.by.Host()], k.hosts[history.ManySenders]); t != nil {
-				t.changes -= changes
+				t.changes -= taken.changes
+				t.harm -= taken.harm
 			}
 		}
 	}
 	for _, k := range s.kinds {
 		for host, t := range k.hosts {
+			// A summary knows the keys only up to a colon, and a row is the same with and without it.
+			t.common, t.several = keyshape.Parts(t.common), true
 			if t.changes > 0 {
-				groups = append(groups, newGroup(host, []*cell{{cellKey: cellKey{kind: k}, tally: *t}}))
+				groups = append(groups, groupOf(host, k, t))
 			}
 		}
 	}
 	return groups
 }
 
-// sort puts the unusual groups first, the newest at the top, and then the others by size.
+// The ranks of rows.
+const (
+	rankWipe     = iota // after a flush the application fills its caches again, which must not hide it
+	rankMassLoss        // the heaviest first
+	rankGrave
+	rankSlight
+	rankUndone
+	rankUsual // the most changes first
+)
+
+// rank returns the rank of a group. Within a rank, the greatest order is first. Mostly that is the
+// newest group.
+func (s *survey) rank(g *group) (rank int, order int64) {
+	wipes := g.reason == Flush || g.reason == Swap || (g.reason == Copy && g.harm > 0)
+	stranger := g.visitors || g.reason == New
+	switch {
+	case g.reason == "":
+		return rankUsual, g.changes
+	case g.undoneBy != nil:
+		return rankUndone, g.first
+	case wipes && !s.undoBetween(g.last, s.span.last):
+		return rankWipe, g.last
+	case g.lost >= Mass:
+		return rankMassLoss, g.lost
+	case g.kind.event != "", g.harm >= Mass && !g.rush && !g.isWork(), stranger && g.lost >= burstLeast:
+		return rankGrave, g.first
+	}
+	return rankSlight, g.first
+}
+
+// isWork reports whether a group looks like that of a worker, which takes jobs and writes their
+// results.
+func (g *group) isWork() bool {
+	var takes, writes bool
+	for k, t := range g.kinds {
+		takes = takes || slices.Contains(pops, k.family)
+		writes = writes || t.written > 0
+	}
+	return takes && writes
+}
+
 func (s *survey) sort(groups []*group) {
-	// After a flush the application fills its caches again. These bursts must not hide their cause.
-	var cause *group
-	for _, g := range groups {
-		losesKeys := g.reason == Flush || g.reason == Swap || (g.reason == Copy && g.deletes)
-		if losesKeys && !s.undoBetween(g.last, s.span.last) && (cause == nil || g.last > cause.last) {
-			cause = g
-		}
-	}
-	rank := func(g *group) (tier int, weight int64) {
-		switch {
-		case g == cause:
-			return 0, 0
-		case g.reason == "":
-			return 3, g.changes
-		case g.small:
-			return 2, g.first
-		}
-		return 1, g.first
-	}
 	slices.SortFunc(groups, func(a, b *group) int {
-		tierA, weightA := rank(a)
-		tierB, weightB := rank(b)
-		return cmp.Or(tierA-tierB, cmp.Compare(weightB, weightA), cmp.Compare(b.last, a.last),
-			cmp.Compare(a.kind.prefix, b.kind.prefix), cmp.Compare(a.command, b.command), a.by.Addr.Compare(b.by.Addr))
+		rankA, orderA := s.rank(a)
+		rankB, orderB := s.rank(b)
+		return cmp.Or(rankA-rankB, cmp.Compare(orderB, orderA), cmp.Compare(b.last, a.last),
+			cmp.Compare(a.kind.shape, b.kind.shape), cmp.Compare(a.command, b.command), a.by.Addr.Compare(b.by.Addr))
 	})
 }
 
-// row returns the group's row, without the undo.
 func (g *group) row() Row {
+	main := keysOf(g.kind, g.kinds[g.kind])
 	r := Row{
-		FirstMS: g.first, LastMS: g.last, Changes: g.changes, Command: g.command.String(), Prefix: g.kind.prefix,
-		DB: g.database(), User: g.by.User, Client: g.by.Client, Address: g.by.Address(),
-		Cause: g.kind.cause.String(), Unusual: g.reason, OtherPrefixes: len(g.prefixes()) - 1,
+		FirstMS: g.first, LastMS: g.last, Changes: g.changes, Command: g.kinds[g.kind].command.String(),
+		Prefix: keyshape.Parts(main.prefix), Keys: main.pattern(), Shape: main.shape, DB: databaseOf(g.kinds),
+		User: g.by.User, Client: g.by.Client, Address: g.by.Address(), Cause: g.kind.cause.String(),
+		Unusual: g.reason, Undo: g.selection.args(), Harm: g.harm, Removed: g.lost, Copy: g.copied, Doubt: g.doubt(),
+	}
+	if g.kind.shape == keyshape.Any && r.Prefix == "" {
+		r.Prefix = AnyPrefix
 	}
 	if g.byScript > 0 && g.byScript >= g.changes {
 		r.Cause = log.ByScript.String()
 	}
+	if g.undoneBy != nil {
+		r.UndoneBy, r.Conflicts = g.undoneBy.ID, g.undoneBy.Conflicts
+	}
+
+	var shapes []string
+	for k := range g.kinds {
+		shapes = append(shapes, k.shape)
+		if k.family != g.kind.family {
+			r.OtherCommands = append(r.OtherCommands, k.family.String())
+		}
+	}
+	r.OtherPrefixes, r.OtherCommands = len(sortedSet(shapes))-1, sortedSet(r.OtherCommands)
 	return r
 }
 
-// database returns the group's database, or nil if it has several.
-func (g *group) database() *int {
-	for k := range g.kinds {
-		if k.db != g.kind.db || k.db == history.AllDatabases {
-			return nil
-		}
+// doubt says where the group's undo can't tell good changes from bad ones, or returns "".
+func (g *group) doubt() string {
+	const alike = "Usual changes of this time look the same. The undo may "
+	switch {
+	case g.reason == Copy && (g.copied == nil || g.copied.Lost == harm.LostUnknown):
+		return "It is unknown whether Redis has lost data. The undo also brings back what was removed on purpose, " +
+			"such as finished jobs."
+	case g.mayTake && g.mayLeave:
+		return alike + "take back some good changes, and leave some bad ones."
+	case g.mayTake:
+		return alike + "take back some good changes."
+	case g.mayLeave:
+		return alike + "leave some bad changes."
 	}
-	return new(int(g.kind.db))
+	return ""
 }
 
-// prefixes returns the group's prefixes in order.
-func (g *group) prefixes() (list []string) {
-	for k := range g.kinds {
-		list = append(list, k.prefix)
+// databaseOf returns the database of some kinds, or nil if they have several.
+func databaseOf(kinds map[*kind]*tally) (db *int) {
+	for k := range kinds {
+		if k.db == history.AllDatabases || (db != nil && *db != int(k.db)) {
+			return nil
+		}
+		db = new(int(k.db))
 	}
-	return sortedSet(list)
+	return db
 }
 
 func sortedSet(list []string) []string {

@@ -1,9 +1,9 @@
 package activity
 
 import (
-	"cmp"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/engine/harm"
 	"github.com/kevydb/kevy/internal/engine/summary"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/log"
@@ -12,11 +12,21 @@ import (
 // A survey counts the rows of the log's summaries in place of their frames, where these rows are
 // exact enough. A row has the times of its changes only by ticks, and no count for each port.
 
-// exactChanges is how many changes around bursts are read in any case.
-const exactChanges = 200_000
+// The second reading reads about so many frames: all those of some scenes, and those of some
+// bursts.
+const (
+	sceneFrames = 200_000
+	burstFrames = 200_000
+)
 
 // query returns what a reading needs of the log, and passes the other changes to visit as sums.
-func (r *logReader) query(visit func(*change)) *history.Query {
+func (r *logReader) query(needsFrames func(*change) bool, visit func(*change)) *history.Query {
+	// Frames without a key pass every filter, and the index of keys rules out nearly all others.
+	if r.OnlyEvents {
+		noKey := [][]byte{[]byte("\xff\xffno key:")}
+		return &history.Query{Prefixes: noKey, Keys: noKey}
+	}
+
 	// A row does not say which of its keys a restricted user may read.
 	asked := [][]byte{r.Prefix}
 	restricted := !r.Viewer.SeesAll()
@@ -26,7 +36,7 @@ func (r *logReader) query(visit func(*change)) *history.Query {
 	return &history.Query{
 		Wants: func(x *summary.Slice, row *summary.Row) bool {
 			vague := restricted || row.Scope == summary.AnyKey || !row.Within(r.Prefix)
-			return counts(row) && (vague || r.needsFrames(r.sum(x, row)))
+			return counts(row) && (vague || needsFrames(r.sum(x, row)))
 		},
 		Skipped: func(x *summary.Slice, row *summary.Row) {
 			if counts(row) {
@@ -42,14 +52,17 @@ func (r *logReader) sum(x *summary.Slice, row *summary.Row) *change {
 	if len(row.Ports) == 1 {
 		by = history.SenderIn(row, row.Ports[0])
 	}
-	c := r.describe(&log.Frame{TimeMS: row.FirstMS, Cause: row.Cause, Command: row.Command, Op: row.Op, DB: row.DB}, by)
-	if c.prefix == nil {
-		r.prefix = append(r.prefix[:0], row.Prefix...)
-		c.prefix = r.prefix
-		if first := summary.FirstPart(r.prefix); len(first) > 0 { // a prefix that was cut has no colon
-			c.prefix = first
-		}
+	f := log.Frame{TimeMS: row.FirstMS, Cause: row.Cause, Command: row.Command, Op: row.Op, DB: row.DB}
+	if row.Expired {
+		f.Undo = harm.Expired.Note()
 	}
+	c := r.describe(&f, by)
+	if c.shape == nil {
+		r.key, r.shape = append(r.key[:0], row.Prefix...), append(r.shape[:0], row.Shape...)
+		c.key, c.shape = r.key, r.shape
+	}
+	c.changes, c.weight = row.Changes, row.Weight
+	c.grouped = row.Has(summary.Grouped)
 	c.slice, c.row = x, row
 	return c
 }
@@ -65,37 +78,31 @@ func (c *change) during() span {
 // divides reports whether only a part of another span is within s.
 func (s span) divides(o span) bool { return s.overlaps(o) && s.within(o) != o }
 
-// needsFrames reports whether a sum is too vague for the present reading.
-func (s *survey) needsFrames(c *change) bool {
+// isTooRough reports whether a sum says too little for the first reading.
+func (s *survey) isTooRough(c *change) bool {
 	during := c.during()
-	if s.span.divides(during) || s.recorded.divides(during) {
-		return true
-	}
-	if !s.closeUp {
-		return s.mayHideBurst(c) || (c.event == Evictions && during.length() > minute)
-	}
-
-	if slices.ContainsFunc(s.exact, during.overlaps) {
-		return true
-	}
-	k := s.kindOf(c)
-	if slices.ContainsFunc(k.bursts, func(b *burst) bool { return b.divides(during) }) {
-		return true
-	}
-	b := k.burstAt(c.ms)
-	return b != nil && b.led && len(c.row.Ports) != 1
+	return s.span.divides(during) || s.recorded.divides(during) || s.mayHideBurst(c) ||
+		(c.event == Evictions && during.length() > minute)
 }
 
-// mayHideBurst reports whether a tick of a sum is longer than a bucket, and has enough changes
+// needsFrames reports whether a sum says too little for the scene.
+func (u *scene) needsFrames(c *change) bool {
+	during := c.during()
+	return u.exact || slices.ContainsFunc(u.kindOf(c).bursts, func(b *burst) bool {
+		return b.divides(during) || (b.exact && b.overlaps(during))
+	})
+}
+
+// mayHideBurst reports whether a tick of a sum is longer than a bucket, and has enough weight
 // above the mean to triple one bucket.
 func (s *survey) mayHideBurst(c *change) bool {
 	tick := c.slice.TickMS()
 	if tick <= s.bucketMS {
 		return false
 	}
-	most := c.row.Changes*(tick+2*s.bucketMS)/(c.slice.LastMS-c.slice.FirstMS+1) + 2
+	most := c.row.Weight*(tick+2*s.bucketMS)/(c.slice.LastMS-c.slice.FirstMS+1) + 2
 	for t := range c.slice.Ticks(c.row) {
-		if t.Changes > most {
+		if t.Weight > most {
 			return true
 		}
 	}
@@ -111,7 +118,7 @@ func (s *survey) spread(k *kind, c *change) {
 	}
 
 	for t := range c.slice.Ticks(c.row) {
-		rest, left := span{t.FirstMS, t.LastMS}, t.Changes
+		rest, left := span{t.FirstMS, t.LastMS}, t.Weight
 		for i := s.bucketOf(t.FirstMS); left > 0; i++ {
 			part := rest.within(s.timeOf(i, i))
 			n := (left*part.length() + rest.length()/2) / rest.length()
@@ -133,30 +140,35 @@ func (s *survey) sumIn(buckets []uint32, during span) (n int64) {
 	return n
 }
 
-// beginCloseUp decides how exactly the second reading looks at the spans. The shortest ones get all
-// their frames read. In the others, only a burst that may have a culprit needs its own frames: a
-// deploy that adds a kind of change makes a burst of many hours.
-func (s *survey) beginCloseUp(spans []span) {
-	all := make([]uint32, s.bucketOf(s.recorded.last)+1)
-	for _, k := range s.kinds {
-		for i, n := range k.buckets {
-			all[i] += n
+// chooseFrames decides how exactly the second reading looks at the scenes, the gravest first. The
+// smaller ones get all their frames read. In the others, only a burst that removes or may have a
+// culprit needs its own frames.
+func (s *survey) chooseFrames(scenes []*scene) {
+	forScenes, forBursts := int64(sceneFrames), int64(burstFrames)
+	for _, u := range scenes {
+		if n := s.changesIn(u.during); n <= forScenes {
+			u.exact = true
+			forScenes -= n
+			continue
 		}
-		for _, b := range k.bursts {
-			b.led = 2*s.sumIn(k.byPools, b.span) <= s.sumIn(k.buckets, b.span)
+		for _, b := range u.bursts {
+			k := b.kind
+			led := 2*s.sumIn(k.byPools, b.span) <= s.sumIn(k.buckets, b.span)
+			n := s.changesIn(b.within(k.all.span))
+			gravest := b == scenes[0].bursts[0] && led && !s.isLong(b)
+			if gravest || (n <= forBursts && (led || k.all.removes())) {
+				b.exact = true
+				forBursts -= n
+			}
 		}
 	}
+}
 
-	left := int64(exactChanges)
-	for _, one := range slices.SortedFunc(slices.Values(spans), func(a, b span) int {
-		return cmp.Compare(a.length(), b.length())
-	}) {
-		around := one.widen(margin).within(s.recorded)
-		if n := s.sumIn(all, around); n <= left && around.length() > 0 {
-			left -= n
-			s.exact = append(s.exact, one.widen(margin))
-			clear(all[s.bucketOf(around.first) : s.bucketOf(around.last)+1]) // they are paid for
-		}
+// changesIn returns about how many changes a span has.
+func (s *survey) changesIn(during span) int64 {
+	var n float64
+	for _, k := range s.kinds {
+		n += float64(s.sumIn(k.buckets, during)) * float64(k.all.changes) / float64(max(k.all.weight, 1))
 	}
-	s.closeUp = true
+	return int64(n)
 }

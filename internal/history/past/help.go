@@ -13,15 +13,15 @@ PAST.ACTIVITY [SINCE <point>] [UNTIL <point>] [PREFIX <prefix>] [COUNT <n>]
 PAST.UNDO [SINCE <point>] [UNTIL <point>] [CLIENT <name>]... [UNNAMED] [USER <name>]...
           [ADDR <address>]... [COMMAND <verb> [EXACT] | CAUSE EVICTED|COPY]
           [PREFIX <prefix> | KEY <key>]... [EXCEPT <prefix>]... [DB <n>]
-          [ONCONFLICT KEEP|MERGE|OVERWRITE] [PARTIAL] [COUNT <n>] [DRYRUN]
+          [ONCONFLICT KEEP|MERGE|OVERWRITE] [WHOLE] [PARTIAL] [COUNT <n>] [DRYRUN]
     Revert the matching changes and keep all others. Example: PAST.UNDO COMMAND FLUSHALL
     With MERGE, what others have written since is applied to the former values.
 PAST.UNDO ID <id> [DRYRUN]
     Revert an undo.
 PAST.UNDO ... WRITETO <run-id> [WRITEUSER <user>] [WRITEPASSWORD <password>] [AFTERCOPY]
     Write the undo into the Redis that this server follows. INFO there shows its run_id.
-PAST.PROGRESS [ACTIVITY]
-    Show how far the running undo is.
+PAST.PROGRESS [ACTIVITY|LINK]
+    Show how far the running undo is, or whether the server is recording.
 PAST.AT <point> <command> [<arg> ...]
     Run a command that only reads, on the state at a point.
 PAST.LOG <key> [COUNT <n>] [BEFORE <cursor>] [TEXT]

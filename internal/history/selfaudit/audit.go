@@ -6,7 +6,6 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -107,22 +106,7 @@ func (a *Auditor) Status() Status {
 
 // Start audits in the background until stop is called. The store may be closed before that.
 func (a *Auditor) Start() (stop func()) {
-	ctx, cancel := context.WithCancel(context.Background())
-	var running sync.WaitGroup
-	running.Go(func() {
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-cadence.After(time.Second):
-				a.work(ctx)
-			}
-		}
-	})
-	return func() {
-		cancel()
-		running.Wait()
-	}
+	return cadence.Every(time.Second, a.work)
 }
 
 // work takes as many steps as the budget allows.

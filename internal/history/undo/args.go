@@ -43,6 +43,7 @@ func ParseRequest(c *past.Client, args [][]byte) (req Request, err error) {
 	if err := req.parseKeys(options, lists, c.Past.Engine.Databases()); err != nil {
 		return req, err
 	}
+	_, req.Whole = options["whole"]
 	_, req.Unnamed = options["unnamed"]
 	if err := req.SetOrigin(lists["addr"], text("cause")); err != nil {
 		return req, err
@@ -148,5 +149,5 @@ func syntaxError(c *past.Client, args [][]byte, at int) error {
 	}
 	return cmp.Or(hint, past.SyntaxAt(args[at],
 		"CLIENT, USER, ADDR, PREFIX, KEY or EXCEPT with a value; SINCE, UNTIL, COMMAND, CAUSE, ID, DB, ONCONFLICT "+
-			"or COUNT, each once and with a value; EXACT, UNNAMED, PARTIAL or DRYRUN"))
+			"or COUNT, each once and with a value; EXACT, UNNAMED, WHOLE, PARTIAL or DRYRUN"))
 }

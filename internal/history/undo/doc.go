@@ -26,6 +26,7 @@
 //
 //  1. selection.go reads the log between the two points, and notes which frames match and which
 //     keys they concern. share.go finds the commands and transactions among these frames.
+//     selection_whole.go extends the selection to all their frames, if the request wants that.
 //  2. replay.go builds the keys as they were before the first matching frame, and folds the log
 //     into that copy. From its first matching change on, a key has a timeline of all its changes
 //     (database.go, timeline.go).

@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/engine/harm"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/predecessor"
 	"github.com/kevydb/kevy/internal/history/undo/rules"
@@ -23,6 +24,7 @@ type replay struct {
 	*selection
 	databases map[int]*database
 	firstMS   int64 // the time of the first matching frame
+	lastMS    int64 // and of the last one
 	counted   int64 // the bytes of the timelines that run.copied has
 
 	end *log.Cursor // where the keys have left for another group; nil if they are still here
@@ -190,8 +192,8 @@ func (p *replay) nextFrame() (*log.Frame, error) {
 func (p *replay) frame(f *log.Frame) error {
 	var matches bool
 	matches, p.more = p.matching.from(p.next)
-	if matches && p.firstMS == 0 {
-		p.firstMS = f.TimeMS
+	if matches {
+		p.firstMS, p.lastMS = cmp.Or(p.firstMS, f.TimeMS), f.TimeMS
 	}
 	if d := p.databases[int(f.DB)]; d != nil && f.Single {
 		d.prefetch(f.Key)
@@ -233,6 +235,10 @@ func (p *replay) changeOf(f *log.Frame, matches bool) rules.Change {
 	c := rules.Change{
 		ID: f.Cursor, TimeMS: f.TimeMS, Command: f.Command, Condition: f.Condition, Record: f.Undo,
 		Swapped: f.Op == effect.SwapDB, Copied: f.Cause == log.ByCopy, AheadMS: p.ClockAheadMS,
+	}
+	if tag := harm.TagOf(f.Undo); tag != 0 {
+		c.SetBack, c.LaterWrite = tag == harm.SetBack, tag == harm.LaterWrite
+		c.Record = nil
 	}
 	alone := f.Txn == 0 && f.Single && f.GroupFirst && f.GroupLast
 	c.InTransaction = !alone && f.Cause != log.ByRestore && !c.Copied

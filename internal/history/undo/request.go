@@ -37,6 +37,9 @@ type Request struct {
 	// It must have no prefix in Except.
 	Prefixes, Keys, Except [][]byte
 	DB                     int // or history.AllDatabases
+	// Whole also selects the rest of each command, transaction or script with a matching change, in
+	// any database. Only Except still holds for that rest.
+	Whole bool
 
 	OnConflict Policy
 	// Partial undoes commands and transactions part by part, also if some of their parts stay.
@@ -94,7 +97,7 @@ func (q *Request) check() error {
 		return errors.New("evictions and copies have no command and no writer: give CAUSE with SINCE")
 	case q.NewID != "" && !idForm.MatchString(q.NewID):
 		return fmt.Errorf("NEWID %.64q: want unix milliseconds, a hyphen and four hex digits", q.NewID)
-	case q.ID != "" && others:
+	case q.ID != "" && (others || q.Whole):
 		return errors.New("an ID goes only with PREFIX, KEY, EXCEPT, DB, ONCONFLICT, PARTIAL, COUNT and DRYRUN")
 	case q.OnConflict >= policies:
 		return fmt.Errorf("there is no policy %d for conflicts", q.OnConflict)
@@ -183,6 +186,14 @@ func (q *Request) span(src *source) (since, until history.Resolved, err error) {
 // pattern returns Command, limited by the other conditions.
 func (q *Request) pattern() history.Pattern {
 	return q.Command.SeenBy(history.Viewer{DB: q.DB, MayUse: q.hasKey, Wrote: q.wrote})
+}
+
+// Reach returns the database in which the request can change keys, or history.AllDatabases.
+func (q *Request) Reach() int {
+	if q.Whole {
+		return history.AllDatabases
+	}
+	return q.DB
 }
 
 // hasDB reports whether the request covers a database.

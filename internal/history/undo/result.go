@@ -58,6 +58,11 @@ type Result struct {
 	Selected []Selected `resp:"selected" json:"selected"` // the most changes first
 	Returned int64      `resp:"returned" json:"returned"` // the changed keys that were missing
 
+	// FirstMS and LastMS are the times of the selected changes, or 0 if there are none.
+	FirstMS  int64 `resp:"first" json:"first"`
+	LastMS   int64 `resp:"last" json:"last"`
+	CutFlush bool  `resp:"cut-flush" json:"cut_flush"` // a flush or swap is selected only for some keys
+
 	OnConflict Policy `json:"-"` // that of the request
 }
 

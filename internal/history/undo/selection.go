@@ -33,10 +33,15 @@ type selection struct {
 	swapped  bool          // a SWAPDB moves keys between databases, so no database can be left out
 	anything bool          // a frame may be needed, so from stays where it is
 
+	cutsDatabases bool // the request covers only one database of a FLUSHALL or SWAPDB
+
 	share     share    // of the group that is being read
 	lastTxn   uint64   // the id of the last group over several shards
 	divided   []*share // of groups over several shards, for joinShares
 	cutGroups int64    // the groups of which only some changes match
+
+	found wholeGroups  // with WHOLE: the groups that have matching frames
+	only  *wholeGroups // if not nil, no other group matches
 
 	inherits bool      // the replay follows keys of an earlier leg too
 	planned  *searched // by the dry run before this undo; may be nil
@@ -136,6 +141,9 @@ func (s *selection) frame(f *log.Frame, n uint64, e *effect.Effect, otherAmount 
 		s.sender, s.conn = by, s.writers.of(&s.req, by)
 	}
 	s.conn.others++
+	if s.req.Whole && !s.takesWith(f) {
+		return s.countCovered(f, e)
+	}
 	if f.Single && !s.req.hasKey(f.Key) {
 		s.share.cut = true
 		return nil
@@ -151,12 +159,10 @@ func (s *selection) frame(f *log.Frame, n uint64, e *effect.Effect, otherAmount 
 		return err
 	}
 
-	// Most groups are one frame with one key. They need no share. Neither do the groups of a full
-	// copy, whose keys have nothing to do with each other.
-	alone := f.Single && f.GroupFirst && f.GroupLast && f.Txn == 0 && !f.Continued
-	if alone || f.Cause == log.ByCopy {
+	if needsNoShare(f) {
 		if (s.pattern == nil || s.pattern.Match(f, e) == s.pattern.Parts()) && s.note(e) {
 			s.matching.add(n)
+			s.noteGroup(f.Cursor, 0)
 			s.searched.add(f.Cursor)
 			s.conn.addSelected(commandCount{f.Command, s.changesIn(e)}, 1)
 		}
@@ -164,6 +170,12 @@ func (s *selection) frame(f *log.Frame, n uint64, e *effect.Effect, otherAmount 
 	}
 	s.addToShare(f, n, e)
 	return nil
+}
+
+// needsNoShare reports whether a frame is selected by itself. Most groups are one frame with one
+// key. And the keys in a group of a full copy have nothing to do with each other.
+func needsNoShare(f *log.Frame) bool {
+	return (f.Single && f.GroupFirst && f.GroupLast && f.Txn == 0 && !f.Continued) || f.Cause == log.ByCopy
 }
 
 // changesIn returns the number of an effect's keys. A flush or a swap counts once for all shards.
@@ -216,6 +228,9 @@ func (s *selection) addToShare(f *log.Frame, n uint64, e *effect.Effect) {
 		return
 	}
 	c.frames = append(c.frames, n)
+	if s.req.DB != history.AllDatabases && e.Op.Keys() == effect.NoKeys && f.Command.String() != "FLUSHDB" {
+		s.cutsDatabases = true
+	}
 	c.addEffect(e)
 	c.count = commandCount{f.Command, c.count.changes + s.changesIn(e)}
 	c.conn = s.conn

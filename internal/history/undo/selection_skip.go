@@ -23,6 +23,8 @@ func (s *selection) wants(x *summary.Slice, r *summary.Row) bool {
 		}
 	}
 	switch {
+	case s.only != nil:
+		return s.only.mayBeIn(x, s.lastTxn)
 	case s.pattern != nil && s.pattern.HasAmount(): // whoever has written the number before
 		return s.pattern.MayMatchRow(r)
 	case !q.mayUndoKind(r.Cause, r.Command, r.Client) || !r.MayHave(q.Prefixes) || !r.MayHave(q.Keys):
@@ -164,6 +166,6 @@ func (q *Request) conditions() string {
 	for _, a := range q.Addrs {
 		addrs = append(addrs, a.text)
 	}
-	return fmt.Sprintf("%q %q %t %q %d %q %q %q %q %q %d %v",
-		q.Clients, q.Users, q.Unnamed, addrs, q.Cause, command, q.ID, q.Prefixes, q.Keys, q.Except, q.DB, q.slots)
+	return fmt.Sprintf("%q %q %t %q %d %q %q %q %q %q %d %v %t",
+		q.Clients, q.Users, q.Unnamed, addrs, q.Cause, command, q.ID, q.Prefixes, q.Keys, q.Except, q.DB, q.slots, q.Whole)
 }

@@ -118,6 +118,7 @@ func (s *randomStore) request() Request {
 		return q
 	}
 
+	q.Whole = s.IntN(3) == 0
 	q.Clients = sometimes(s.oneOf("job", "job", "nobody"))
 	s.must(q.SetOrigin(append(sometimes(s.address()), sometimes(s.oneOf("10.0.0.2", "*:2"))...), ""))
 	if s.IntN(2) == 0 {
@@ -150,6 +151,9 @@ func (s *randomStore) plan(ctx context.Context, u *Undoer, q Request) string {
 	result, err := s.undo(ctx, u, q)
 	if err != nil {
 		return err.Error()
+	}
+	if q.Whole && len(q.Except) == 0 && result.CutTransactions > 0 {
+		s.t.Errorf("WHOLE cuts a transaction: %s", q.conditions())
 	}
 	text, err := json.Marshal(result)
 	s.must(err)

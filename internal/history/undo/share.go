@@ -13,8 +13,9 @@ import (
 type share struct {
 	owner *selection
 	groupID
-	shards int  // how many have a share of the group
-	byUndo bool // an undo has written the group
+	start  log.Cursor // of the first frame
+	shards int        // how many have a share of the group
+	byUndo bool       // an undo has written the group
 
 	// order is the number of the leg, the id of the last group over several shards, and the number
 	// of the frame within the shard. The last is 0 for a group over several shards.
@@ -86,7 +87,7 @@ func (x *extent) addEffect(e *effect.Effect) {
 func (s *selection) beginShare(f *log.Frame, n, bundle uint64) {
 	s.share = share{
 		owner: s, groupID: groupID{f.Txn, bundle}, shards: log.ShardSet(f.Mask).Len(), byUndo: undoOf(f) != "",
-		order: [3]uint64{s.leg, s.lastTxn, n + 1},
+		start: f.Cursor, order: [3]uint64{s.leg, s.lastTxn, n + 1},
 	}
 	if f.Txn != 0 {
 		s.lastTxn, s.share.order = f.Txn, [3]uint64{s.leg, f.Txn, 0}
@@ -137,8 +138,8 @@ func (s *selection) endShare() {
 	s.share = share{}
 }
 
-// joinShares decides about the groups over several shards, and numbers all transactions.
-func (r *run) joinShares(selections []*selection) {
+// joinShares decides about the groups over several shards.
+func joinShares(selections []*selection) {
 	var ids []groupID
 	groups := map[groupID][]*share{}
 	for _, s := range selections {
@@ -153,7 +154,10 @@ func (r *run) joinShares(selections []*selection) {
 	for _, id := range ids {
 		groups[id][0].owner.selectGroup(groups[id])
 	}
+}
 
+// addTransactions numbers the transactions of some selections, and counts those that are cut.
+func (r *run) addTransactions(selections []*selection) {
 	for _, s := range selections {
 		slices.SortFunc(s.spans, func(a, b transactionSpan) int { return cmp.Compare(a.last, b.last) })
 		for _, span := range s.spans {
@@ -164,6 +168,7 @@ func (r *run) joinShares(selections []*selection) {
 			}
 		}
 		r.result.CutTransactions += s.cutGroups
+		r.result.CutFlush = r.result.CutFlush || s.cutsFlush()
 	}
 }
 
@@ -207,6 +212,9 @@ func (s *selection) selectGroup(shares []*share) {
 	whole := all.creates && (all.keys > 1 || len(steps) > 1)
 	if first.byUndo {
 		whole, cut = first.bundle != 0, cut && first.bundle != 0
+	}
+	if len(steps) > 0 {
+		s.noteGroup(first.start, first.txn)
 	}
 	if cut && len(steps) > 0 {
 		s.cutGroups++

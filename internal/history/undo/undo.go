@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -131,6 +132,7 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 		return nil, err
 	}
 	r.report.close()
+	r.fileReceipt()
 	return &r.result, nil
 }
 
@@ -340,9 +342,20 @@ func (r *run) build(src *source, l *leg) (replays []*replay, err error) {
 	for i := range selections {
 		selections[i] = newSelection(r, i, l)
 	}
+	search := func() error {
+		defer joinShares(selections)
+		return eachShard(len(l.from), func(i int) error { return selections[i].read(src, l.from[i], l.to[i]) })
+	}
 	remember := r.last.recall(src, selections)
-	err = eachShard(len(l.from), func(i int) error { return selections[i].read(src, l.from[i], l.to[i]) })
-	r.joinShares(selections)
+	if err = search(); err == nil {
+		remember()
+	}
+	if err == nil && r.req.Whole && slices.ContainsFunc(selections, (*selection).isCut) {
+		r.widen(selections, l)
+		err = search()
+	}
+
+	r.addTransactions(selections)
 	for _, s := range selections {
 		r.writers.add(s.writers)
 		r.uncounted = r.uncounted || s.uncounted
@@ -359,7 +372,6 @@ func (r *run) build(src *source, l *leg) (replays []*replay, err error) {
 	if err != nil {
 		return replays, err
 	}
-	remember()
 
 	r.begin("reading", 0)
 	return replays, eachShard(len(replays), func(i int) error { return replays[i].open(src) })
@@ -372,7 +384,7 @@ func catchUpAll(replays []*replay, src *source, inherited []*replay) error {
 			return err
 		}
 	}
-	return eachShard(len(replays), func(i int) error {
+	err := eachShard(len(replays), func(i int) error {
 		p := replays[i]
 		defer p.selection.release()
 		if err := p.scan(src); err != nil {
@@ -380,6 +392,10 @@ func catchUpAll(replays []*replay, src *source, inherited []*replay) error {
 		}
 		return p.catchUp(p.grown)
 	})
+	for _, p := range replays {
+		p.result.FirstMS, p.result.LastMS = rules.Earlier(p.result.FirstMS, p.firstMS), max(p.result.LastMS, p.lastMS)
+	}
+	return err
 }
 
 // eachShard calls f for n shards. It leaves about half of the threads to the clients.
@@ -415,6 +431,8 @@ func trackedBy(replays []*replay) (n int64) {
 func (r *run) release() {
 	releaseAll(r.replays)
 	r.replays, r.transactions, r.writers, r.result.CutTransactions = nil, nil, writers{}, 0
+	r.result.FirstMS, r.result.LastMS = 0, 0
+	r.result.CutFlush = false
 	r.copied.Store(0)
 }
 

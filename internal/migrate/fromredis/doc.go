@@ -57,6 +57,10 @@
 // (engine.Loader.LogDifferences). In an empty store, and before data format 6, the copy becomes a
 // snapshot set that replaces the log, as a full copy from a kevy server does.
 //
+// The copy's end marks say what Redis has lost (loss.go). The replication IDs and offsets in its
+// INFO tell that. If Redis has gone back to a dump, the store rebuilds the changed keys of that
+// time from its own history, to tell lost writes from later ones.
+//
 // Then Engine.Replay plans, logs and folds the commands of the stream, although clients' writes are
 // refused. The offset in the stream is remembered together with the tails of the logs at which it
 // is valid. Any other change of the log makes it invalid. A clean stop writes both to the file

@@ -47,6 +47,9 @@ type Replica struct {
 	at     position
 	offset atomic.Int64 // offset that the present link has reached
 
+	links       linkFile
+	checkpoints checkpoints // since the start or the last full copy
+
 	advanced chan struct{} // see Advanced
 	undosMu  sync.Mutex    // guards undosFile
 
@@ -57,7 +60,7 @@ type Replica struct {
 func NewReplica(eng *engine.Engine, logger *slog.Logger) *Replica {
 	r := &Replica{eng: eng, logger: discard(logger), to: newStore(eng), advanced: make(chan struct{}, 1)}
 	r.to.replays, r.to.leftOutKeys = true, &r.LeftOutKeys
-	r.s = r.newStream()
+	r.s, r.links.eng = r.newStream(), eng
 	return r
 }
 
@@ -100,6 +103,7 @@ func (r *Replica) Replicate(
 	ahead, _ := ClockAhead(c, r.eng.Now)
 	note(func(s *replica.Status) { s.ClockAheadMS = ahead })
 
+	info, gap := askInfo(c), r.openGap()
 	host, port := o.Announce()
 	l, err := openLink(c, o.Timeout(), host, port, replid, next)
 	if err != nil {
@@ -112,8 +116,14 @@ func (r *Replica) Replicate(
 		if len(l.answer) > 1 {
 			r.at.Replid = l.answer[1]
 		}
-	} else if err := r.copy(ctx, l, note); err != nil {
+	} else if err := r.copy(ctx, l, info, note); err != nil {
 		return classify(err)
+	}
+	if err := r.links.connected(r.at.Replid, info["run_id"], gap); err != nil {
+		r.logger.Warn("replication: after a restart, kevy will not know when the link was down", "error", err)
+	}
+	if l.answer[0] != "CONTINUE" {
+		r.settled(note)
 	}
 	if r.OnFollow != nil {
 		if err := r.OnFollow(o.Host, o.Port); err != nil {
@@ -177,6 +187,7 @@ func (r *Replica) Remember() error {
 // settled records the position that is now safe.
 func (r *Replica) settled(note func(func(*replica.Status))) {
 	r.at.Tails, r.at.Offset, r.at.DB = r.to.tails(), r.offset.Load(), r.s.rested
+	r.checkpoints.add(checkpoint{r.at.Offset, r.eng.Now(), r.at.Tails})
 	note(func(s *replica.Status) {
 		s.Up, s.Err, s.LastIO, s.DownSince = true, "", time.Now(), time.Time{}
 		s.FromRedis, s.PrimaryID, s.PrimaryOffset = true, r.at.Replid, r.at.Offset
@@ -203,7 +214,7 @@ func showProgress(ctx context.Context, note func(func(*replica.Status))) (meter 
 }
 
 // copy makes a full copy of the primary's data, and replaces the store's state by it.
-func (r *Replica) copy(ctx context.Context, l *link, note func(func(*replica.Status))) error {
+func (r *Replica) copy(ctx context.Context, l *link, info client.Info, note func(func(*replica.Status))) error {
 	// Forget the old position first, so that the next attempt asks for a full copy if this one fails.
 	ownsLog := r.at.at(r.to.tails())
 	r.at = position{}
@@ -232,9 +243,11 @@ func (r *Replica) copy(ctx context.Context, l *link, note func(func(*replica.Sta
 		return errors.Join(err, ctx.Err())
 	}
 
+	defer r.explainCopy(ctx, b.l, info, at.Replid)()
 	if err := r.install(ctx, b.l, ownsLog); err != nil {
 		return err
 	}
+	r.checkpoints = nil
 
 	// Frames get the time of their arrival, so no earlier state can change. A new log has voided that.
 	r.eng.SetReached(math.MaxInt64)
@@ -246,7 +259,6 @@ func (r *Replica) copy(ctx context.Context, l *link, note func(func(*replica.Sta
 	r.offset.Store(at.Offset)
 	r.s.begin(at.DB)
 	note(func(s *replica.Status) { s.Syncing, s.FullCopies = false, s.FullCopies+1 })
-	r.settled(note)
 	return nil
 }
 

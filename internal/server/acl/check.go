@@ -141,8 +141,8 @@ func prefixesOf(row *command.Command, args [][]byte) []string {
 	case row.Name == "past.restore" && len(args) > 2 && strings.EqualFold(string(args[2]), "prefix"):
 		options = 2
 	case row.Name == "past.undo":
-		_, lists, _ := command.UndoOptions(args)
-		if len(lists["key"])+len(lists["prefix"]) == 0 {
+		given, lists, _ := command.UndoOptions(args)
+		if _, whole := given["whole"]; whole || len(lists["key"])+len(lists["prefix"]) == 0 {
 			return []string{""}
 		}
 		return lists["prefix"] // for keys see deniedUndoKey

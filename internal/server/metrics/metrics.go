@@ -21,6 +21,7 @@ import (
 	"github.com/kevydb/kevy/internal/cluster/overview"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/incident"
 	"github.com/kevydb/kevy/internal/history/selfaudit"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replica"
@@ -38,6 +39,7 @@ type Sample struct {
 	Archive  *archive.Status // nil without an archive
 	Audit    selfaudit.Status
 
+	Incidents     map[incident.Kind]uint64
 	ForgetPending int // places that may still have erased values
 
 	Clients, BlockedClients, MaxClients   int64
@@ -188,6 +190,11 @@ func counter[N number](name, help string, value func(*Sample) N) metric {
 	m := gauge(name, help, value)
 	m.kind = prometheus.CounterValue
 	return m
+}
+
+// counters returns a counter with labels.
+func counters(name, help string, labels []string, series func(*Sample, emitter)) metric {
+	return metric{name, help, prometheus.CounterValue, labels, series}
 }
 
 func bit(on bool) float64 {

@@ -3,6 +3,7 @@ package metrics
 import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/history/incident"
 	"github.com/kevydb/kevy/internal/history/selfaudit"
 	"github.com/kevydb/kevy/internal/server/stats"
 )
@@ -71,6 +72,12 @@ var keysGroup = group{title: "Keys and memory", metrics: []metric{
 		func(x *Sample) uint64 { return x.Engine.Expired }),
 	counter("evicted_keys_total", "Keys evicted because of maxmemory.",
 		func(x *Sample) uint64 { return x.EvictedKeys }),
+	counters("incidents_total", "Incidents. kind is flush, loss or removal.", []string{"kind"},
+		func(x *Sample, emit emitter) {
+			for _, kind := range incident.Kinds {
+				emit(float64(x.Incidents[kind]), string(kind))
+			}
+		}),
 	gauge("memory_used_bytes", "Memory that counts toward maxmemory.",
 		func(x *Sample) int64 { return x.MemoryUsed }),
 	gauge("memory_limit_bytes", "The setting maxmemory, or 0 for no limit.",

@@ -251,3 +251,6 @@ func (m *Machine) Close() {
 		m.log.Warn("replication: can't save the positions of Redis replicas: they will need a full copy", "error", err)
 	}
 }
+
+// Gaps returns the times in which the server did not receive the changes of its Redis.
+func (m *Machine) Gaps() []fromredis.Gap { return m.fromRedis.Gaps() }

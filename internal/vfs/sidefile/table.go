@@ -17,6 +17,7 @@ const (
 	Followed    = "FOLLOWED"
 	Forgotten   = "FORGOTTEN"
 	Aside       = "FORMER"
+	Link        = "LINK"
 	Mirror      = "MIRROR"
 	Node        = "NODE"
 	RDBFile     = "RDBFILE"
@@ -26,6 +27,7 @@ const (
 	Source      = "SOURCE"
 	Starts      = "STARTS"
 	Streams     = "STREAMS"
+	Undone      = "UNDONE"
 	Undos       = "UNDOS"
 	Users       = "USERS"
 )
@@ -78,6 +80,10 @@ var Table = map[string]File{
 		Version: 1, Has: "in `former/TIME`: what that directory has",
 		Damage: "the directory counts as having all earlier times",
 	},
+	Link: {
+		Version: 1, Has: "when the link to Redis was down",
+		Damage: "the next copy's loss is unknown",
+	},
 	Mirror: {
 		Version: 1, Has: "where a restore that follows a server continues",
 		Damage: "the tool asks for a new directory",
@@ -113,6 +119,10 @@ var Table = map[string]File{
 	Streams: {
 		Version: 1, Has: "where Redis replicas continue",
 		Damage: "they need a full copy",
+	},
+	Undone: {
+		Version: 1, Has: "which rows are undone",
+		Damage: "ignored",
 	},
 	Undos: {
 		Version: 1, Has: "when undos wrote into Redis",

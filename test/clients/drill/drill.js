@@ -64,7 +64,7 @@ test('a quiet time has no unusual row', async () => {
   const rows = history(`--since ${since} --count 0`);
   assert.deepEqual(rows.filter((r) => r.unusual), []);
   assert.deepEqual(rows.filter((r) => r.client && !r.client.startsWith('bull:')), []); // BullMQ names its blocking connection
-  for (const prefix of ['queue:', 'bull:', 'sess:', 'rlflx:', 'lock:', '']) assert.ok(rows.some((r) => r.prefix === prefix), prefix);
+  for (const prefix of ['queue:', 'bull:notes:', 'sess:', 'rlflx:', 'lock:', '']) assert.ok(rows.some((r) => r.prefix === prefix), prefix);
 });
 
 const undoOfWriter = (since, address) => `kevy undo --addr ${addr} --since ${since} ${NAMED ? '--client culprit' : `--client-addr ${address}`}`;
@@ -130,9 +130,7 @@ accident('a wrong pattern, over a connection for each key', 'DEL', async () => {
     await sleep(30); // the application logs somebody out meanwhile
   }
 }, (row) => {
-  const [script, application] = selectedBy(row.undo_command);
-  assert.deepEqual([script.changes, script.wrote_more, application.wrote_more], [customers.length, false, true]);
-  assert.match(shell(`${row.undo_command} --dry-run`), /DEL +127\.0\.0\.1:\d+, which also made other changes/);
+  assert.deepEqual(selectedBy(row.undo_command).map((s) => [s.changes, s.wrote_more]), [[customers.length, false]]);
 });
 
 accident('EXPIRE 10 on everything', 'EXPIRE', (bad) => onKeys(bad, '*', (key) => bad.expire(key, 10)));

@@ -35,6 +35,8 @@ type Change struct {
 	InTransaction bool // its command or transaction has made other changes too
 	Swapped       bool // it stands for a SWAPDB, which only an undo of that SWAPDB sees as a change
 	Copied        bool // a full copy from Redis has logged it as a difference
+	SetBack       bool // that difference is a loss: Redis has gone back to an older dump
+	LaterWrite    bool // that difference is a write which Redis took after loading the dump
 	copyAdds      bool // it is what such a copy has added or replaced, which no undo takes back
 	condensed     bool // it is not as it was logged: see condense.go
 

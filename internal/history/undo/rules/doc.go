@@ -134,7 +134,8 @@
 // follows. Entries of a stream that a consumer group has passed unread become pending.
 //
 // Of a full copy (c.Copied), only the removals are taken back. What the copy has added or replaced
-// (c.copyAdds) counts as somebody else's later write.
+// (c.copyAdds) counts as somebody else's later write. If Redis has gone back to an older dump, the
+// copy's notes decide instead: c.SetBack is taken back, and c.LaterWrite is not.
 //
 // # Transactions
 //
@@ -142,14 +143,14 @@
 // overwritten. Transactions are decided newest first. One that stays counts as somebody else's
 // change for earlier ones. For later changes, the former value is what that transaction has left.
 // So a key has a first trial that leaves out all matching changes, and if some are kept, a second
-// trial that repeats those.
+// trial that repeats those. A RENAME or MOVE that stays keeps all earlier changes of its keys.
 //
 // # Earlier undos
 //
 // A key's history is read without the writes of earlier undos, and without the changes that they
 // took back. What Overwrite has discarded counts as taken back too. Two laws follow: the same undo
 // again changes nothing, and Merge after Keep gives what Merge alone gives. Both laws still have
-// rare exceptions, which TestLaws shows with -rules.histories 300000.
+// rare exceptions where a transaction stays, which TestLaws shows with -rules.histories 300000.
 //
 // A request can also select an earlier undo by its ID. The writes of that "matching undo" are then
 // open. Taking them back puts in force again what their record names. An undo that changes no

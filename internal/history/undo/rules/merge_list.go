@@ -125,12 +125,13 @@ func (m *listMerge) pushCopied(e *element) *element {
 // is the ID of the last such rewrite that the trial has prepared for.
 //
 // The elements of a bad push are marked as claimed. In "bad RPUSH q job, LPOP q", the LPOP finds
-// that mark, and the push then counts as overwritten.
+// that mark, and the push then counts as overwritten. A finished job that an older dump has
+// brought back gets no mark: if a worker takes it again, the lost jobs must still return.
 func (t *trial) leaveOutOfList(c *Change) {
 	m := t.openList()
 	f, _ := t.mainFate()
 	pushed := func(text []byte) *element {
-		e := &element{text: string(text), pushedAt: t.running, claimed: f == claimed}
+		e := &element{text: string(text), pushedAt: t.running, claimed: f == claimed && !c.Copied}
 		if !c.ByUndo() {
 			return e
 		}
@@ -143,7 +144,7 @@ func (t *trial) leaveOutOfList(c *Change) {
 	}
 	m.logged.apply(&c.Effect, pushed, func(e *element) { m.removed[c.ID] = append(m.removed[c.ID], e) })
 	// A full copy deletes a list, and may then push the same elements again.
-	if c.Copied {
+	if c.Copied && c.Effect.Op == effect.Del {
 		t.expectRewrite(c)
 	}
 }

@@ -16,6 +16,10 @@ type streamMerge struct {
 	lost      map[state.StreamID]bool   // and these single ones
 	skippedTo map[string]state.StreamID // by group: where only the logged group has been put
 	copied    []state.StreamID          // the entries that a full copy has added to the merged stream
+
+	// A full copy has lost the entries after copyEnd, up to endBeforeCopy. An older dump lacks the
+	// newest entries.
+	copyEnd, endBeforeCopy state.StreamID
 }
 
 // leaveOut notes a change that has changed the logged stream, but not the merged stream k.
@@ -33,6 +37,9 @@ func (s *streamMerge) leaveOut(c *Change, k Key) {
 		// may remove only what the same copy has added. s.copied lists these entries, so each DEL
 		// empties the list.
 		s.lostUpTo, s.copied = k.stream().LastID(), nil
+		if c.Copied {
+			s.copyEnd, s.endBeforeCopy = state.StreamID{}, s.lostUpTo
+		}
 	case e.Op == effect.XTrim:
 		if last := lastTrimmedBy(e, k); s.lostUpTo.Less(last) {
 			s.lostUpTo = last
@@ -55,6 +62,7 @@ func (s *streamMerge) leaveOut(c *Change, k Key) {
 // s.lost has those of XDEL, and s.lostUpTo is the newest one of XTRIM or DEL.
 func (s *streamMerge) regain(id state.StreamID) {
 	delete(s.lost, id)
+	s.copyEnd = id
 	if !s.lostUpTo.Less(id) {
 		s.lostUpTo, _ = id.Prev()
 	}

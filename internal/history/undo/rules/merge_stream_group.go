@@ -79,6 +79,9 @@ func (t *trial) repeatOnGroup(c *Change, k Key) error {
 		// former group stays where it is, and still delivers its backlog if nobody reads on.
 		t.stream.noteSkip(&e)
 		return nil
+	case t.undoesCopy && isXGroup(&e, "SETID") && position.Less(group.LastID()):
+		// Redis has gone back to a dump, and delivers entries again that the merged group has passed.
+		return nil
 	}
 
 	// After "bad XDEL s 1-1", XREADGROUP delivers 2-1. The merged group passes 1-1, which nobody got.
@@ -108,7 +111,7 @@ func (s *streamMerge) unreadEntries(k Key, g *state.Group, position state.Stream
 	var it state.StreamIter
 	for it.Seek(*k.stream(), from, position, false); it.Next(); {
 		id := it.ID()
-		lost := !s.lostUpTo.Less(id) || s.lost[id]
+		lost := !s.lostUpTo.Less(id) || s.lost[id] || (s.copyEnd.Less(id) && !s.endBeforeCopy.Less(id))
 		if skipped := !skippedTo.Less(id); lost || skipped {
 			ids = append(ids, id.Append(nil))
 		}

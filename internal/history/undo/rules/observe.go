@@ -70,8 +70,10 @@ func (k *Keys) Observe(list []Change, c Change) (_ []Change, err error) {
 	// Only the removals of a full copy can be undone. Its other changes count as others' writes, and
 	// so does its XDEL, which removes only a placeholder. If the copy's "SET k new" replaces a value,
 	// it is listed twice: with its own role, to claim the old value, and then as that write.
-	if c.Copied && (!c.Effect.Op.OnlyDeletes() || c.Effect.Op == effect.XDel) {
-		if copyReplaces {
+	// If Redis has gone back to a dump, the copy says itself which differences are losses.
+	removes := c.Effect.Op.OnlyDeletes() && c.Effect.Op != effect.XDel
+	if c.Copied && !c.SetBack && c.Role != Expiry && (!removes || c.LaterWrite) {
+		if copyReplaces || removes {
 			list = append(list, c)
 		}
 		c.Role, c.copyAdds = Other, true

@@ -12,7 +12,8 @@ import (
 // it keeps them in this compact form until it plans their key. Unpack reads the same fields in the
 // same order.
 func (c *Change) Pack(b []byte) []byte {
-	b = packFlags(b, c.InTransaction, c.Swapped, c.Copied, c.copyAdds, c.condensed, c.existed, c.exists)
+	b = packFlags(b, c.InTransaction, c.Swapped, c.Copied, c.copyAdds, c.condensed, c.existed, c.exists,
+		c.SetBack, c.LaterWrite)
 	b = packNumbers(b, uint64(c.Role), uint64(c.Command), uint64(c.Condition), uint64(c.Transaction),
 		c.ID.Generation, c.ID.Offset, uint64(c.TimeMS), uint64(c.AheadMS),
 		uint64(c.ttlBefore), uint64(c.ttlAfter), uint64(c.Effect.Op), uint64(len(c.Effect.Args)))
@@ -29,7 +30,8 @@ func (c *Change) Pack(b []byte) []byte {
 func (c *Change) Unpack(packed, key []byte, args *slab.Of[[]byte]) (rest []byte) {
 	u := unpacker(packed)
 	*c = Change{}
-	u.flags(&c.InTransaction, &c.Swapped, &c.Copied, &c.copyAdds, &c.condensed, &c.existed, &c.exists)
+	u.flags(&c.InTransaction, &c.Swapped, &c.Copied, &c.copyAdds, &c.condensed, &c.existed, &c.exists,
+		&c.SetBack, &c.LaterWrite)
 	c.Role, c.Command = Role(u.number()), log.Command(u.number())
 	c.Condition, c.Transaction = log.Condition(u.number()), int(u.number())
 	c.ID = log.Cursor{Generation: u.number(), Offset: u.number()}

@@ -114,7 +114,7 @@ func (v *verdict) tallyByFrame() []tally {
 
 	for _, p := range v.parts {
 		for _, index := range p.claims {
-			if t := tallyOf(index); v.outcomes[p.number] == takenBack {
+			if t := tallyOf(index); v.outcomes[p.number] == takenBack && !v.leavesToCopy(p, index) {
 				t.takenBack = append(t.takenBack, p.Part)
 			} else {
 				t.partly = true
@@ -138,6 +138,14 @@ func (v *verdict) tallyByFrame() []tally {
 	}
 	slices.SortFunc(tallies, func(a, b tally) int { return cmp.Compare(a.index, b.index) })
 	return tallies
+}
+
+// leavesToCopy reports whether a merge leaves a part to a write that Redis took after it had gone
+// back to a dump. The copy's claim then stays open, so that Overwrite can still bring back
+// the value that Redis has lost.
+func (v *verdict) leavesToCopy(p *partHistory, index int) bool {
+	c := &v.changes[index]
+	return v.merges && (c.SetBack || c.LaterWrite) && index < v.wipedAt(p)
 }
 
 // isImplied reports whether the record can be left out, because it says only that the key's last

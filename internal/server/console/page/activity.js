@@ -1,36 +1,28 @@
 // What has happened, with the unusual first: the list of kevy history.
 import { ask, fields } from './api.js';
 import { $, button, el, fill, small } from './dom.js';
-import { amount, count, show } from './text.js';
+import { notRecording } from './recording.js';
+import { changesText } from './rows.js';
+import { count } from './text.js';
 import { clock, duration, iso, zone } from './time.js';
-import { undoRow } from './undo.js';
+import { revert, undoRow } from './undo.js';
 import { on, view } from './view.js';
 import { senderText } from './writer.js';
 
 const few = 5; // unusual rows are shown until the user asks for the rest
 
-// changesText says what a row has changed, as in "1,500 UNLINK on sess:" or "4 flushes in 3s".
-function changesText(r) {
-  const [n, prefix, took] = [amount(r.get('changes')), r.get('prefix'), r.get('last') - r.get('first')];
-  let text = `${n} ${r.get('command') || r.get('cause')}`;
-  if (r.get('unusual') === 'flush' && r.get('changes') > 1) text = `${n} flushes`;
-  if (r.get('unusual') === 'copy') text = `${n} changed by a full copy from Redis`;
-  if (prefix !== '*') text += ` on ${show(prefix, 60) || 'keys without a colon'}`;
-  if (r.get('other-prefixes') > 0) text += ` and ${amount(r.get('other-prefixes'))} more`;
-  if (r.get('db') > 0) text += ` (database ${r.get('db')})`;
-  return took >= 1000 ? `${text} in ${duration(Math.round(took / 1000) * 1000)}` : text;
-}
-
 function row(r) {
-  const title = `Undo ${changesText(r)}`;
-  const undo = button('Undo…', () => undoRow(title, r), r.get('unusual') ? '' : 'link');
-  undo.ariaLabel = title;
+  const undone = r.get('undone-by');
+  const undo = button('Undo…', () => undoRow(r), r.get('unusual') ? '' : 'link');
+  undo.ariaLabel = `Undo ${changesText(r)}`;
   return el('li', { className: r.get('unusual') ? 'unusual' : '' },
     el('time', {}, clock(r.get('first'))),
     el('span', { className: 'name what' }, changesText(r)),
     r.get('unusual') && el('span', { className: 'pill degraded' }, r.get('unusual')),
+    Boolean(undone) && el('span', { className: 'pill healthy' }, r.get('conflicts') ? 'undone in part' : 'undone'),
     el('span', { className: 'name small' }, senderText(r)),
-    r.get('undo').length > 0 && undo);
+    r.get('undo').length > 0 && (!undone || r.get('conflicts') > 0) && undo,
+    Boolean(undone) && button('Revert…', () => revert(undone), 'link'));
 }
 
 // spanOf returns the options and the name of a time. All of the log would take too long to read.
@@ -81,7 +73,10 @@ async function load() {
   if (view.tab === 'history' && !(document.hidden && drawn)) {
     const [options, name] = spanOf(view.range);
     const reply = await ask(['PAST.ACTIVITY', ...options]).catch((err) => err.message).finally(watchProgress(mine, name));
+    const { from, to, minutes } = view.range;
+    const notes = await notRecording(from || Date.now() - (minutes || 15) * 60000, to || Infinity);
     if (mine !== loads) return;
+    fill($('recording'), ...notes);
     $('activity-span').textContent = name;
     const state = JSON.stringify([zone(), reply]);
     if (typeof reply === 'string') fill($('activity'), small(reply));

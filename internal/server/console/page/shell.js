@@ -1,9 +1,10 @@
 // Command lines that users copy into a shell.
 import { pairs } from './info.js';
 
-// shellWord quotes bytes as bash and zsh read them.
+// shellWord quotes bytes. Only bash and zsh read the escapes of those that are not printable.
 export function shellWord(text) {
   if (/^[\w@%+:,./-]+$/.test(text)) return text;
+  if (/^[ -~]*$/.test(text)) return `'${text.replaceAll("'", "'\\''")}'`;
   return `$'${text.replace(/[^\w@%+:,./*{}-]/g, (c) => `\\${c.charCodeAt(0).toString(8).padStart(3, '0')}`)}'`;
 }
 

@@ -1,7 +1,9 @@
 // PAST.UNDO: takes back some changes, field by field, and keeps all others.
 import { ask, fields } from './api.js';
 import { confirm } from './confirm.js';
-import { $, el } from './dom.js';
+import { $, button, el } from './dom.js';
+import { notRecording } from './recording.js';
+import { changesText, review } from './rows.js';
 import { amount, count, show, word } from './text.js';
 import { clock, iso } from './time.js';
 import { writeToRedis } from './undoline.js';
@@ -38,7 +40,7 @@ async function apply(options, again) {
   return {
     text: `Undone in ${count(keys, 'key')}.${left ? ` ${count(left, 'conflict stays', 'conflicts stay')}.` : ''}`,
     next: left > 0 && { label: next[0], run: () => again(next[1]) },
-    undo: keys > 0 && (() => undo('Undo the undo', [], { options: ['ID', result.get('id')] })),
+    undo: keys > 0 && (() => revert(result.get('id'))),
   };
 }
 
@@ -80,6 +82,21 @@ function choices(onConflict, inPart) {
   };
 }
 
+// warnings says what a plan leaves of the accident, each with the way to include it.
+async function warnings(result, options, again) {
+  if (options[0] === 'ID') return [];
+  const note = (...content) => el('p', { className: 'note' }, ...content);
+  const { left, doubts } = await review(result)
+    .catch((err) => ({ left: [], doubts: [`It is unknown whether this is the whole accident: ${err.message}`] }));
+  return [
+    ...await notRecording(result.get('first')),
+    ...doubts.map((text) => note(text)),
+    result.get('cut-transactions') > 0 && !options.includes('WHOLE')
+      && note('This leaves the rest of some transactions. ', button('Include it…', () => again([...options, 'WHOLE']), 'link')),
+    ...left.map((r) => note(`This leaves some or all of ${changesText(r)}. `, button('Show that plan…', () => undoRow(r), 'link'))),
+  ];
+}
+
 // undo previews a request, and runs it if the user agrees.
 function undo(title, about, request, onConflict = 'KEEP', inPart = false) {
   const chosen = choices(onConflict, inPart);
@@ -90,8 +107,9 @@ function undo(title, about, request, onConflict = 'KEEP', inPart = false) {
     // Changes that come after the preview are not undone.
     const span = request.from ? ['SINCE', result.get('since-cursors'), 'UNTIL', result.get('until-cursors')] : [];
     const options = [...span, ...request.options, ...scope];
+    const notes = await warnings(result, options, (wider) => undo(title, about, { options: wider }, mode));
     return {
-      content: [note, writeToRedis([...options, ...how]), ...plan(result, mode, chosen.merge)],
+      content: [note, ...notes, writeToRedis([...options, ...how]), ...plan(result, mode, chosen.merge)],
       label: keys > 0 && `Undo in ${count(keys, 'key')}`,
       apply: () => apply([...options, ...how], (next) => undo(title, about, { options }, next)),
     };
@@ -133,9 +151,11 @@ export async function changesBy(writer, span, prefix) {
 }
 
 // undoRow undoes a row of PAST.ACTIVITY, with the choices that kevy history prints.
-export const undoRow = (title, row) => undo(title,
+export const undoRow = (row) => undo(`Undo ${changesText(row)}`,
   [el('p', {}, `From ${clock(row.get('first'), true)} to ${clock(row.get('last'), true)}.`)],
   { options: row.get('undo') }, 'MERGE', row.get('unusual') === 'swap');
+
+export const revert = (id) => undo('Undo the undo', [], { options: ['ID', id] });
 
 // undoFlush undoes the FLUSHALL at a time, or the FLUSHDB of a database. It merges, as the flush's row does.
 export function undoFlush(ms, db) {

@@ -7,7 +7,7 @@ import { shellWord } from './shell.js';
 import { command, info } from './status.js';
 
 const otherNames = { ADDR: 'client-addr', KEY: 'only-key', EXCEPT: 'except-prefix', ONCONFLICT: 'on-conflict' };
-const withoutValue = ['EXACT', 'UNNAMED', 'PARTIAL'];
+const withoutValue = ['EXACT', 'UNNAMED', 'WHOLE', 'PARTIAL'];
 const withKey = ['PREFIX', 'KEY', 'EXCEPT'];
 
 const hex = (bytes) => [...bytes].map((c) => c.charCodeAt(0).toString(16).padStart(2, '0')).join('');
@@ -18,8 +18,8 @@ export function writeToRedis(options) {
   const words = ['kevy', 'undo', '--addr', address('127.0.0.1', info.get('tcp_port'))];
   if (loggedIn && loggedIn !== 'default') words.push('--login-user', loggedIn);
 
-  // A shell ends an argument at a NUL, which would make a prefix select more keys.
-  const hexKeys = options.some((word) => String(word).includes('\0'));
+  // A shell ends an argument at a NUL, and not every shell has escapes for other bytes.
+  const hexKeys = options.some((word) => /[^ -~]/.test(word));
   if (hexKeys) words.push('--hex-keys');
   for (const rest = [...options]; rest.length;) {
     const option = rest.shift();

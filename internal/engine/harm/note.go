@@ -1,0 +1,134 @@
+package harm
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+
+	"github.com/kevydb/kevy/internal/base/decimal"
+	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
+)
+
+// Tag is the first byte of a note.
+type Tag byte
+
+// The tags. See the package comment.
+const (
+	sizes Tag = 0x80 + iota
+	Expired
+	SetBack
+	LaterWrite
+	copyReport
+)
+
+// TagOf returns the tag of a note, or 0 for any other attachment.
+func TagOf(note []byte) Tag {
+	if len(note) == 0 || Tag(note[0]) < sizes {
+		return 0
+	}
+	return Tag(note[0])
+}
+
+// Note returns the note that has only the tag.
+func (t Tag) Note() []byte { return []byte{byte(t)} }
+
+// large is the number of elements from which a removal gets a note. Fewer are a record, such as the
+// hash of a session, and count as one.
+const large = 32
+
+// NoteOf returns the note for an effect that is about to be folded into ks, or nil. The deletion of
+// a key whose deadline is at most expiredMS counts as an expiry.
+//
+// REQUIRES: Removes(e.Op).
+func NoteOf(ks *state.Keyspace, e *effect.Effect, expiredMS int64) (note []byte) {
+	for i := range e.NumKeys() {
+		n := 0
+		switch e.Op {
+		case effect.Del, effect.LTrim, effect.XTrim, effect.PExpireAt:
+			entry, found := ks.Lookup(e.Args[i])
+			if !found {
+				continue
+			}
+			deadline, hasTTL := entry.Deadline()
+			if hasTTL && deadline <= expiredMS && len(e.Args) == 1 {
+				return Expired.Note()
+			}
+			if !hasTTL || e.Op != effect.PExpireAt { // applications renew TTLs all the time
+				n = removedFrom(ks, entry, e)
+			}
+		case effect.LPop, effect.RPop, effect.LRem:
+			if len(e.Args) > 1 {
+				count := number(e.Args[1])
+				n = int(max(count, -count))
+			}
+		}
+
+		if n >= large && len(note) < log.MaxUndo-2*binary.MaxVarintLen64 {
+			if note == nil {
+				note = sizes.Note()
+			}
+			note = binary.AppendUvarint(binary.AppendUvarint(note, uint64(i)), uint64(n))
+		}
+	}
+	return note
+}
+
+// removedFrom returns how many elements an effect removes from a key, at once or by a TTL.
+func removedFrom(ks *state.Keyspace, entry state.Entry, e *effect.Effect) int {
+	switch {
+	case e.Op == effect.LTrim && entry.Type() == state.TypeList:
+		list := ks.List(entry)
+		_, kept := list.Bounds(number(e.Args[1]), number(e.Args[2]))
+		return list.Len() - kept
+	case e.Op == effect.XTrim && entry.Type() == state.TypeStream && string(e.Args[1]) == "MINID":
+		trim, stream := state.StreamTrim{ByID: true}, ks.Stream(entry)
+		ms, seq, _ := bytes.Cut(e.Args[3], []byte("-"))
+		trim.MinID.Ms, _ = state.ParseUint64(ms)
+		trim.MinID.Seq, _ = state.ParseUint64(seq)
+		_, removed := stream.Trim(trim, state.StreamID{})
+		return removed
+	}
+	return entry.Elements()
+}
+
+// number reads an argument that a planner has written.
+func number(text []byte) int64 {
+	n, _ := decimal.Int(text)
+	return n
+}
+
+// Loss says what a Redis has lost before a full copy.
+type Loss string
+
+// The losses.
+const (
+	LostNothing    Loss = "nothing"    // Redis has only gone on while the store was away
+	LostEverything Loss = "everything" // Redis has started without data
+	LostRecent     Loss = "recent"     // Redis has gone back to an older dump
+	LostUnknown    Loss = "unknown"
+)
+
+// Copy describes a full copy from Redis.
+type Copy struct {
+	Lost       Loss  `resp:"lost" json:"lost"`
+	DumpMS     int64 `resp:"dump-time" json:"dump_time"` // with LostRecent: about when the dump was made
+	KeysBefore int   `resp:"keys-before" json:"keys_before"`
+	KeysAfter  int   `resp:"keys-after" json:"keys_after"`
+}
+
+// Note returns the note for the copy's end marks.
+func (c *Copy) Note() []byte {
+	text, _ := json.Marshal(c) // it has only numbers and a string
+	return append(copyReport.Note(), text...)
+}
+
+// CopyIn returns the copy that a note describes, or nil.
+func CopyIn(note []byte) *Copy {
+	c := new(Copy)
+	if TagOf(note) != copyReport || json.Unmarshal(note[1:], c) != nil {
+		return nil
+	}
+	return c
+}
