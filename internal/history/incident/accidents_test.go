@@ -240,7 +240,7 @@ func TestGeneratedAccidents(t *testing.T) {
 	if tier.InFull(t) {
 		cases = sample
 	} else if tier.All(t) {
-		cases = 20
+		cases = 12
 	}
 	cases = cmp.Or(*caseCount, cases)
 

@@ -191,7 +191,8 @@ func (s *selection) selectGroup(shares []*share) {
 	var all extent
 	steps := map[uint32]bool{}
 	first := shares[0]
-	cut := !first.byUndo && len(shares) < first.shards
+	takesAll := s.only != nil && len(s.req.Except) == 0 // a shard without a share has only expiries
+	cut := !first.byUndo && len(shares) < first.shards && !takesAll
 	frames := make([][]uint64, len(shares))
 	for i, g := range shares {
 		cut = cut || g.cut
