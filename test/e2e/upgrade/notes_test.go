@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
@@ -12,8 +13,9 @@ import (
 // TestNotesNeedNoFormat: the newest release reads and undoes frames with the notes of package harm.
 func TestNotesNeedNoFormat(t *testing.T) {
 	tier.Long(t)
-	old, dir := proc.Releases[len(proc.Releases)-1].Build(t), t.TempDir()
-	s := proc.StartIn(t, dir)
+	release := proc.Releases[len(proc.Releases)-1]
+	old, dir := release.Build(t), t.TempDir()
+	s := proc.StartIn(t, dir, "--data-format", strconv.Itoa(release.Format))
 	c := wire.DialT(t, s.Addr)
 	for _, line := range []string{"RPUSH q" + strings.Repeat(" job", 100), "LTRIM q 0 49", "LTRIM q 1 0", "RPUSH q new"} {
 		wire.Text(t, c, strings.Fields(line)...)
