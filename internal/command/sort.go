@@ -287,12 +287,13 @@ func (v *sortValue) elements(o *sortOptions, mem *sortMemory) (items []sortItem)
 		}
 	case state.TypeSet:
 		s := &v.set
-		items = mem.emptyItems(s.Len())
-		s.Each(func(m []byte) bool { return add(mem.text.copy(m)) })
+		from, to := 0, s.Len()
 		if o.asIs {
-			from, to := o.window(len(items))
-			items = items[from:to]
+			from, to = o.window(s.Len())
 		}
+		items = mem.emptyItems(to)
+		s.Each(func(m []byte) bool { return len(items) < to && add(mem.text.copy(m)) })
+		items = items[from:]
 	}
 	return items
 }

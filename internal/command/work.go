@@ -67,7 +67,23 @@ func (op setOp) work(c *Ctx) int64 {
 }
 
 // sortWork is the Work of SORT. Each option may be a pattern that reads a key for each element.
-func sortWork(c *Ctx) int64 { return int64(c.elementsOf(c.Args[1])) * int64(len(c.Args)-1) }
+func sortWork(c *Ctx) int64 {
+	n, each := c.elementsOf(c.Args[1]), int64(len(c.Args)-1)
+	if int64(n)*each <= threshold.LoopWork {
+		return int64(n) * each
+	}
+
+	// SORT key BY nosort LIMIT 0 10 reads up to the tenth element. With STORE a set is still sorted.
+	o, bad := parseSort(c.Args[2:], false)
+	if e, _ := c.Peek(c.Args[1]); bad == "" && o.asIs {
+		if e.Type() != state.TypeSet {
+			n = o.walks(n)
+		} else if o.store == nil {
+			_, n = o.window(n)
+		}
+	}
+	return int64(n) * each
+}
 
 // keysWork is the Work of KEYS. Only the keys with the pattern's prefix are sorted and matched.
 func keysWork(c *Ctx) int64 {

@@ -35,6 +35,7 @@ func TestWorkOnALoop(t *testing.T) {
 		"SINTERCARD 2 big big LIMIT 5": false, "SINTERCARD 2 big big LIMIT 0": true, "ZINTERCARD 1 big LIMIT 5": false,
 		"SDIFFCARD 2 big small LIMIT 5": false, "SDIFFCARD 2 big big LIMIT 5": true, "SUNIONCARD 1 big LIMIT 5": false,
 		"SORT small": false, "SORT big": true, "SORT_RO big BY *": true, "SORT text": false,
+		"SORT big BY nosort LIMIT 0 9": false, "SORT big BY nosort LIMIT 0 9 STORE d": true, "SORT big LIMIT 0 9": true,
 		"KEYS *": true, "KEYS k*": true, "KEYS key:7*": false, "KEYS key:7": false, "KEYS none*": false,
 		"LCS word text": false, "LCS text text": true, "LCS big big": false,
 	} {
