@@ -15,6 +15,7 @@
 //	{i}      the number of a random element, the same in the whole pass
 //	{j}      the number of a random element, drawn for each place
 //	{n}      the number of the pass
+//	{row}    the number of the row in its group
 //	{size}   the number of elements
 //	{half}   half of that
 //	{middle} the number of the element in the middle

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -112,7 +113,8 @@ func (t *trial) requests() (requests []bench.Request, err error) {
 			words[word] = fmt.Sprint(reply)
 		}
 	}
-	for _, c := range parseRow(t.row) {
+	row := strings.ReplaceAll(t.row, "{row}", number(slices.Index(t.rows, t.row)))
+	for _, c := range parseRow(row) {
 		for _, r := range c.requests(t.size, words) {
 			requests = append(requests, modeOf(t.row).wrap(r)...)
 		}
