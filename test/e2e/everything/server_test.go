@@ -125,11 +125,13 @@ func (want contents) checkLive(t *testing.T, primary string, replicas ...string)
 	checkReclaimed(t, primary)
 }
 
-// checkReclaimed checks that an idle server keeps no memory for views.
+// checkReclaimed checks that a server keeps no memory for views after ten idle seconds.
 func checkReclaimed(t *testing.T, addr string) {
 	c, began := dial(t, addr), time.Now()
 	field := func(name string) string { return wire.InfoField(t, c.Conn, name) }
-	wait.Match(t, "no memory waits for a view", "^0$", func() string { return field("current_cow_size") })
+	if !wait.Within(10*time.Second, func() bool { return field("current_cow_size") == "0" }) {
+		t.Fatalf("%s bytes still wait for a view after ten idle seconds", field("current_cow_size"))
+	}
 	t.Logf("no memory waits for a view after %v; compaction has moved %s blocks",
 		time.Since(began).Round(time.Millisecond), field("active_defrag_hits"))
 }
