@@ -1,10 +1,15 @@
 package engine_test
 
 import (
+	"bytes"
 	"fmt"
+	"math"
 	"math/rand/v2"
+	"runtime"
+	"slices"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/process"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
@@ -128,5 +133,41 @@ func benchInCluster(b *testing.B, name string, slots int) {
 		default:
 			c.do(cmdSet, set)
 		}
+	}
+}
+
+// BenchmarkLargeRename renames a hash of 1M fields outside a transaction and inside one, in turns.
+// It reports the median CPU time of the process for each.
+func BenchmarkLargeRename(b *testing.B) {
+	e, fields := benchEngine(b, 1)
+	c, hset := newClient(e), words("hset a field value")
+	for _, hset[2] = range fields {
+		c.do(command.Lookup(hset[0]), hset)
+	}
+
+	// The time includes writing the log, freeing the old key and collecting the garbage.
+	measure := func(run func()) float64 {
+		before := process.CPU()
+		c.w.Buf = c.w.Buf[:0]
+		run()
+		if err := e.Await(&c.t); err != nil || !bytes.HasSuffix(c.w.Buf, []byte("+OK\r\n")) {
+			b.Fatalf("got %q, %v", c.w.Buf, err)
+		}
+		e.Housekeep(math.MaxInt)
+		runtime.GC()
+		after := process.CPU()
+		return (after.User + after.System - before.User - before.System).Seconds() * 1000
+	}
+	rename := command.Lookup([]byte("rename"))
+	queue := []engine.Queued{{Cmd: rename, Args: words("rename b a")}}
+	var alone, inMulti []float64
+	for b.Loop() {
+		c.c.Cmd, c.c.Args = rename, words("rename a b")
+		alone = append(alone, measure(func() { e.RunToEnd(c.c, &c.t) }))
+		inMulti = append(inMulti, measure(func() { e.Exec(c.c, queue, nil, &c.t, nil) }))
+	}
+	for unit, times := range map[string][]float64{"cpu-ms-alone": alone, "cpu-ms-in-MULTI": inMulti} {
+		slices.Sort(times)
+		b.ReportMetric(times[len(times)/2], unit)
 	}
 }
