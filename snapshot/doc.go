@@ -32,6 +32,8 @@
 //	end-40   footer: magic "kevyend\n", frames u64, keys u64, raw bytes u64, CRC32C of all bytes
 //	         before the footer u32, CRC32C of the footer's first 36 bytes u32
 //
+// The engine writes a long string as a SET and several SETRANGEs, which all versions fold.
+//
 // Version 1 had the frames without blocks. It is refused with ErrVersion.
 //
 // # Set

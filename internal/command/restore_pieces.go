@@ -3,6 +3,7 @@ package command
 import (
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
 )
 
 // Pieces restores one large value of an RDB file with a command for each piece, so that the whole
@@ -39,7 +40,7 @@ func (p *Pieces) plan(c *Ctx, piece *rdb.Piece) {
 	switch {
 	case replaces && !o.replace:
 		bad = msgBusyKey
-	case !restorable(&piece.Value):
+	case !restorable(&piece.Value) || piece.Size > state.MaxValue:
 		bad = msgDumpFormat
 	}
 	if bad != "" {
@@ -50,14 +51,21 @@ func (p *Pieces) plan(c *Ctx, piece *rdb.Piece) {
 	if replaces {
 		c.Emit(effect.Del, r.key)
 	}
-	if piece.Kind == rdb.Stream && !piece.Last {
+	switch {
+	case piece.Size > 0:
+		for _, e := range stringPiece(r.key, piece.Text, piece.Place) {
+			c.Emit(e.Op, e.Args...)
+		}
+	case piece.Kind == rdb.Stream && !piece.Last:
 		r.entries(piece.Stream.Entries)
-	} else {
+	default:
 		r.value(&piece.Value, 0)
 	}
 	c.noteAccess(o)
 	p.begun = true
-	p.elements += piece.Len()
+	if piece.Offset == 0 { // a string counts once
+		p.elements += piece.Len()
+	}
 	c.W.OK()
 }
 

@@ -145,6 +145,7 @@ type copyWriter struct {
 	note   []byte // of package harm, for the next effects
 	ticket Ticket
 	groups int
+	queued int   // bytes that were logged since the last wait
 	err    error // the first one; nothing is logged after it
 
 	estimate *copySize // if not nil, the effects are only counted there
@@ -215,7 +216,7 @@ func (w *copyWriter) commit(planned []command.Planned) {
 		return
 	}
 	e := w.e
-	mask, _ := e.extent(planned)
+	mask, size := e.extent(planned)
 	w.err = w.withRoom(func() error {
 		locked, now := e.lockWide(mask), e.now()
 		defer e.finish(locked, now)
@@ -223,9 +224,10 @@ func (w *copyWriter) commit(planned []command.Planned) {
 	})
 
 	// Waiting now and then bounds the frames that are only in memory.
-	const groupsPerWait = 16
-	if w.groups++; w.err == nil && w.groups%groupsPerWait == 0 {
-		w.err = e.Await(&w.ticket)
+	const groupsPerWait, bytesPerWait = 16, 2 << 20
+	w.groups, w.queued = w.groups+1, w.queued+size
+	if w.err == nil && (w.groups%groupsPerWait == 0 || w.queued >= bytesPerWait) {
+		w.err, w.queued = e.Await(&w.ticket), 0
 		w.ticket.Reset()
 	}
 }

@@ -131,18 +131,19 @@ func sameValue(a, b state.Entry) bool {
 // rebuildKey adds the effects that create an entry of the copy. The entries of a stream after
 // lastID name the command XADD: they are new, so the relay's outbox has to publish them.
 func (d *differ) rebuildKey(entry state.Entry, lastID state.StreamID) {
-	d.fresh.Rebuild(entry, func(ef effect.Effect) {
+	add := command.InPieces(func(ef *effect.Effect, _ bool) bool {
 		var cmd *command.Command
 		if ef.Op == effect.XAdd {
 			stream := entry.WalkStream()
-			if id := idOf(&ef); lastID.Less(id) && stream.Has(id) { // a rebuild also adds placeholders
+			if id := idOf(ef); lastID.Less(id) && stream.Has(id) { // a rebuild also adds placeholders
 				cmd = commandOfEffect()[effect.XAdd]
 			}
 		}
 		ef.DB = uint16(d.db)
-		d.out.add(d.sh.id, &ef, cmd)
-		d.out.step()
+		d.out.add(d.sh.id, ef, cmd)
+		return d.out.step()
 	})
+	d.fresh.Rebuild(entry, func(ef effect.Effect) { add(&ef, false) })
 }
 
 // idOf returns the id of the entry that an XADD adds.

@@ -77,6 +77,7 @@ func TestCopyLogsDifferences(t *testing.T) {
 		{"SET k v", "GET k", "DEL"},
 		{"SET k v, DEL k", "SET k v", "SET"},
 		{"SET k v" + ttl, "SET k w", "SET"},
+		{"SADD k v", "SETRANGE k 5000000 w" + ttl, "PEXPIREAT SET SETRANGE"},
 		{"SET k v", "SET k v" + ttl, "PEXPIREAT"},
 		{"SET k v" + ttl, "SET k v", "PERSIST"},
 		{"SET k v", "SADD k v", "DEL SADD"},

@@ -266,7 +266,7 @@ func (c *checkpointer) source(v views, giveWay func()) snapshot.Source {
 		}
 
 		n := 0
-		v.rebuild(func(ef *effect.Effect, last bool) bool {
+		v.rebuild(command.InPieces(func(ef *effect.Effect, last bool) bool {
 			if n++; n%giveWayEvery == 0 {
 				giveWay()
 			}
@@ -278,7 +278,7 @@ func (c *checkpointer) source(v views, giveWay func()) snapshot.Source {
 				err = ErrClosed
 			}
 			return err == nil
-		})
+		}))
 		return err
 	}
 }

@@ -83,7 +83,7 @@ var (
 	LargeFrames = of(1<<20, 512)
 	// LargeRound is the size in bytes from which a node applies a round in steps.
 	LargeRound = of(8<<20, 2<<10)
-	// PieceBytes is the size from which a value of an RDB file is imported in pieces of that size.
+	// PieceBytes is the size of a piece of a large imported value, or of a long string in a snapshot.
 	PieceBytes = of(512<<10, 256)
 	// PatchElements and PatchBytes are the differences above which a full copy from Redis rebuilds a
 	// collection as a whole. A patch is collected in memory, and a rebuild is logged piece by piece.

@@ -330,6 +330,7 @@ func (f *File) key(t byte) bool {
 func (f *File) value(t byte) Value {
 	r := &f.r
 	r.inPieces, r.decoded = false, 0
+	r.place = Place{}
 	if f.Pieces != nil {
 		r.pieces = func(p *Piece) bool {
 			f.err = f.Pieces(&f.rec, p)

@@ -13,20 +13,26 @@ func unpack(in []byte, size uint64) ([]byte, bool) {
 	if in == nil || size > 88*uint64(len(in)) {
 		return nil, false
 	}
+	out, _, ok := unpackSome(make([]byte, 0, size+shortCopy), in, size, 0)
+	return slices.Clip(out), ok && uint64(len(out)) == size
+}
 
-	// Most runs and references are short. They are copied with a fixed length, which needs no call.
-	const short = 8
-	out := make([]byte, 0, size+short)
-	for len(in) > 0 && uint64(len(out)) < size {
+// shortCopy is the fixed length with which short runs and references are copied. It needs no call.
+const shortCopy = 8
+
+// unpackSome decompresses in and appends to out, until at most spare bytes of in are left. It fails
+// if in is damaged, or if out would get more than size bytes.
+func unpackSome(out, in []byte, size uint64, spare int) (more, rest []byte, ok bool) {
+	for len(in) > spare && uint64(len(out)) < size {
 		c, end := int(in[0]), len(out)
 		if in = in[1:]; c < 32 { // c+1 literals
 			switch {
-			case c < short && len(in) >= short:
+			case c < shortCopy && len(in) >= shortCopy:
 				out = binary.LittleEndian.AppendUint64(out, binary.LittleEndian.Uint64(in))[:end+c+1]
 			case c < len(in):
 				out = append(out, in[:c+1]...)
 			default:
-				return nil, false
+				return nil, nil, false
 			}
 			in = in[c+1:]
 			continue
@@ -37,13 +43,13 @@ func unpack(in []byte, size uint64) ([]byte, bool) {
 			n, in = n+int(in[0]), in[1:]
 		}
 		if len(in) == 0 {
-			return nil, false
+			return nil, nil, false
 		}
 		at := end - c&31<<8 - 1 - int(in[0])
 		if in = in[1:]; at < 0 || uint64(end+n) > size {
-			return nil, false
+			return nil, nil, false
 		}
-		if n <= short && at+short <= end {
+		if n <= shortCopy && at+shortCopy <= end {
 			out = binary.LittleEndian.AppendUint64(out, binary.LittleEndian.Uint64(out[at:]))[:end+n]
 			continue
 		}
@@ -52,7 +58,7 @@ func unpack(in []byte, size uint64) ([]byte, bool) {
 			out, n = append(out, part...), n-len(part)
 		}
 	}
-	return slices.Clip(out), len(in) == 0 && uint64(len(out)) == size
+	return out, in, len(in) <= spare && uint64(len(out)) <= size
 }
 
 // listpackReader reads the elements of a listpack.

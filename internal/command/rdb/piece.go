@@ -2,14 +2,19 @@ package rdb
 
 import "github.com/kevydb/kevy/internal/base/threshold"
 
-// Piece has the next elements of a large value: see File.Pieces. A string is always one piece. Only
-// the last piece of a stream has more than entries. Different pieces may repeat a member or a field
-// if the file is damaged.
+// Piece has the next elements or bytes of a large value, until File.Pieces returns. Only the last
+// piece of a stream has more than entries. Different pieces may repeat a member or a field if the
+// file is damaged.
 type Piece struct {
 	Value
+	Place
 	Last   bool
 	Valkey bool // the file is in Valkey's own version of the format
 }
+
+// Place says where a piece lies in a long string, and how long that string is. It is zero for all
+// other values.
+type Place struct{ Offset, Size int64 }
 
 // Len returns the number of elements, or 1 for a string.
 func (v *Value) Len() int {
@@ -59,7 +64,7 @@ func (r *reader) pieceIsFull(n int) bool {
 func (r *reader) passOn(v Value, last bool) {
 	r.beginPieces()
 	r.decoded = 0
-	if !r.pieces(&Piece{Value: v, Last: last, Valkey: r.valkey}) {
+	if !r.pieces(&Piece{Value: v, Place: r.place, Last: last, Valkey: r.valkey}) {
 		r.fail()
 	}
 }

@@ -62,6 +62,7 @@ type reader struct {
 	pieces   func(*Piece) bool // takes the pieces of the present value; nil: it stays whole
 	inPieces bool              // the present value is passed on in pieces
 	decoded  int               // bytes of the strings since the last piece
+	place    Place             // of the next piece of a long string
 }
 
 func (r *reader) fail() {
@@ -163,8 +164,10 @@ func (r *reader) room(n int) int {
 }
 
 // text reads a string in any encoding.
-func (r *reader) text() []byte {
-	n, special := r.size()
+func (r *reader) text() []byte { return r.textOf(r.size()) }
+
+// textOf reads the rest of a string, after size has read its start.
+func (r *reader) textOf(n uint64, special bool) []byte {
 	if !special {
 		r.announce(n)
 		return r.take(n)
@@ -182,15 +185,22 @@ func (r *reader) text() []byte {
 		}
 	case encodedLZF:
 		packed, size := r.length(), r.length()
-		r.announce(size)
-		if out, ok := unpack(r.take(packed), size); ok {
-			return out
-		}
-		r.fail()
+		return r.packedText(packed, size)
 	default:
 		r.fail()
 	}
 	return nil
+}
+
+// packedText decompresses the next packed bytes to a string of size bytes.
+func (r *reader) packedText(packed, size uint64) []byte {
+	r.announce(size)
+	out, ok := unpack(r.take(packed), size)
+	if !ok {
+		r.fail()
+		return nil
+	}
+	return out
 }
 
 func decimal(n int64) []byte { return strconv.AppendInt(nil, n, 10) }
@@ -207,7 +217,7 @@ func (r *reader) value() (v Value) {
 func (r *reader) valueOf(t byte) (v Value) {
 	switch t {
 	case typeString:
-		return Value{Kind: String, Text: r.text()}
+		return Value{Kind: String, Text: r.stringValue()}
 	case typeList, typeListZiplist, typeListQuicklist, typeListQuicklist2:
 		v = Value{Kind: List, Items: r.list(t)}
 	case typeSet, typeSetIntset, typeSetListpack:

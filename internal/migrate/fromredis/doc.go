@@ -35,7 +35,8 @@
 // fill a directory or a server. The price is that a value of an RDB file is decoded twice: rdb.File
 // has to find the value's end, and the planner of RESTORE decodes it again. rdb.File holds one
 // value at a time. It allocates as bytes arrive, never by an announced length. A large value
-// enters a store in pieces, through the same planner (pieces.go).
+// enters a store in pieces, through the same planner (pieces.go). There a long string gets its
+// announced length at once, up to the limit of a value.
 //
 // The planners run with Ctx.KeepExpired: nothing is deleted for its deadline, neither a key whose
 // PEXPIREAT is in the past nor a due key of a command. The DEL of the primary does that.

@@ -25,7 +25,7 @@ func importInPieces(t *testing.T, file string, size int) (*fromredis.Result, err
 func TestPieces(t *testing.T) {
 	tier.Long(t)
 	const fill = `for i = 1, 700 do
-  redis.call('APPEND', 'string', i)
+  redis.call('APPEND', 'string', string.rep(redis.sha1hex(i), 3))
   redis.call('RPUSH', 'list', string.rep(i, 20))
   redis.call('SADD', 'set', i, 'm' .. i)
   redis.call('ZADD', 'zset', i / 7, i)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
@@ -12,25 +13,31 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
-// TestHugeKeyArrives brings one collection of 100 MB from Redis into kevy, in each way.
+// TestHugeKeyArrives brings one key of 100 MB from Redis into kevy, in each way.
 func TestHugeKeyArrives(t *testing.T) {
 	tier.Full(t)
 	tier.NoRace(t, "the race detector takes memory")
 	for name, k := range map[string]struct {
-		count string
+		check string
+		adds  int
+		lzf   string
 		add   func(i int) []string
 	}{
-		"list":   {"LLEN", func(int) []string { return []string{"RPUSH", "key", noise(100)} }},
-		"hash":   {"HLEN", func(i int) []string { return []string{"HSET", "key", fmt.Sprint(i), noise(94)} }},
-		"stream": {"XLEN", func(int) []string { return []string{"XADD", "key", "*", "f", noise(100)} }},
+		"list":   {"LLEN", 1e6, "no", func(int) []string { return []string{"RPUSH", "key", noise(100)} }},
+		"hash":   {"HLEN", 1e6, "no", func(i int) []string { return []string{"HSET", "key", fmt.Sprint(i), noise(94)} }},
+		"stream": {"XLEN", 1e6, "no", func(int) []string { return []string{"XADD", "key", "*", "f", noise(100)} }},
+		"string": {"DIGEST", 1000, "no", func(int) []string { return []string{"APPEND", "key", noise(mb / 10)} }},
+		"compressed string": {"DIGEST", 1000, "yes", func(int) []string {
+			return []string{"APPEND", "key", strings.Repeat(noise(mb/200), 20)}
+		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			redis := connect(t, proc.PeerForTest(t, "redis88", "--repl-diskless-sync-delay", "0", "--rdbcompression", "no"))
-			redis.repeat(1_000_000, k.add)
+			redis := connect(t, proc.PeerForTest(t, "redis88", "--repl-diskless-sync-delay", "0", "--rdbcompression", k.lzf))
+			redis.repeat(k.adds, k.add)
 			arrived := func(way string, p *proc.Server) {
 				s := connect(t, p)
-				want := fmt.Sprintf("^%s$", redis.do(k.count, "key").Text())
-				wait.Match(t, way, want, func() string { return wire.Text(t, s.conn, k.count, "key") })
+				want := fmt.Sprintf("^%s$", redis.do(k.check, "key").Text())
+				wait.Match(t, way, want, func() string { return wire.Text(t, s.conn, k.check, "key") })
 				t.Log(way)
 				s.checkPeak(2*s.info("used_memory_dataset") + 75*mb)
 			}

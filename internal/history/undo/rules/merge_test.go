@@ -151,6 +151,10 @@ func TestCopies(t *testing.T) {
 			keep copy = edits gone, mergeable k changed;
 			merge copy = overwritten k; merge copy = nothing; MGET gone k new = 1 2 2`,
 		"overwrite": `SET k 1; copy SET k 2; copy SET new 2; overwrite copy = edits k; MGET k new = 1 2`,
+		"strings in pieces": `SET k old; copy SET k a; copy SETRANGE k 1 b; copy SET new c; copy SETRANGE new 1 d;
+			merge copy = overwritten k; MGET k new = ab cd`,
+		"overwrite pieces": `SET k old; copy SET k a; copy SETRANGE k 1 b; copy SET new c; copy SETRANGE new 1 d;
+			overwrite copy = edits k; MGET k new = old cd`,
 		"fields": `HSET h a 1 b 1; copy HSET h b 2; copy HSET h c 2; copy HDEL h a; copy PEXPIREAT h 5000;
 			merge copy = edits h.a, overwritten h.b; HMGET h a b c = 1 2 2; PTTL h = 4000`,
 		"scores": `ZADD z 1 a 1 b; copy ZADD z 2 b; copy ZREM z a; merge copy = edits z.a, overwritten z.b`,
