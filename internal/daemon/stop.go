@@ -74,27 +74,32 @@ func serveUntilStopped(
 	served := make(chan error, 1)
 	go func() { served <- srv.Serve() }()
 
+	supervise := func() (cancel func()) {
+		return limitStop(srv.ShutdownTimeout(), srv.SaveProgress, func() { giveUp(logger) })
+	}
+	// begin begins an orderly stop.
+	begin := func(signal string) (cancel func()) {
+		cancel = supervise()
+		logger.Info("stopping", "signal", signal)
+		shipping.beginStop(srv.ShutdownTimeout())
+		g.handOver()
+		return cancel
+	}
 	// abandon stops without a snapshot or a handover.
 	abandon := func() error {
-		defer limitStop(srv.ShutdownTimeout(), srv.SaveProgress, func() { giveUp(logger) })()
+		defer supervise()()
 		return closeServer(srv, eng, shipping, g, cfg)
 	}
 	for {
 		select {
 		case sig := <-signals:
-			logger.Info("stopping", "signal", sig.String())
-			cancel := limitStop(srv.ShutdownTimeout(), srv.SaveProgress, func() { giveUp(logger) })
-			shipping.beginStop(srv.ShutdownTimeout())
-			g.handOver()
+			cancel := begin(sig.String())
 			if srv.SaveAtSignal(sig) != nil {
 				cancel()
 				continue // as in Redis: the server continues if the requested snapshot has failed
 			}
 		case <-srv.StopRequested():
-			limitStop(srv.ShutdownTimeout(), srv.SaveProgress, func() { giveUp(logger) })
-			logger.Info("stopping", "signal", "SHUTDOWN")
-			shipping.beginStop(srv.ShutdownTimeout())
-			g.handOver()
+			begin("SHUTDOWN")
 		case refusal := <-g.refusal():
 			return cmp.Or(abandon(), refusal)
 		case err := <-eng.Inconsistent():
