@@ -19,11 +19,11 @@ import (
 // History is a data directory or an archive, opened for reading its states and changes. It shows
 // what was there when it was opened. All methods are safe for concurrent use.
 type History struct {
-	h    *history.History
-	done func() // removes what was fetched from an archive
+	place loan.Place
+	dir   *history.History // nil for an archive, of which each call opens what it needs
 
 	mu     sync.Mutex
-	users  int // calls that read h
+	users  int // calls that read the place
 	closed bool
 }
 
@@ -40,24 +40,23 @@ func OpenHistory(ctx context.Context, place string) (*History, error) {
 	if open == nil {
 		open = openDirectory
 	}
-	src, done, err := open(ctx, place)
+	h := new(History)
+	var err error
+	if h.place, err = open(ctx, place); err == nil && h.place.At == nil {
+		h.dir, err = history.Open(h.place.Source)
+	}
 	if err != nil {
 		return nil, failed("opening a history", err)
 	}
-	h, err := history.Open(src)
-	if err != nil {
-		done()
-		return nil, failed("opening a history", err)
-	}
-	return &History{h: h, done: done}, nil
+	return h, nil
 }
 
 // openDirectory is loan.OpenPlace for a program without package kevyarchive.
-func openDirectory(_ context.Context, place string) (src history.Source, done func(), err error) {
+func openDirectory(_ context.Context, place string) (loan.Place, error) {
 	if _, err := os.Stat(filepath.Join(place, "ARCHIVE")); err == nil || strings.Contains(place, "://") {
-		return src, nil, errors.New(`an archive needs: import _ "github.com/kevydb/kevy/kevyarchive"`)
+		return loan.Place{}, errors.New(`an archive needs: import _ "github.com/kevydb/kevy/kevyarchive"`)
 	}
-	return history.Source{Dir: filepath.ToSlash(place)}, func() {}, nil
+	return loan.Place{Source: history.Source{Dir: filepath.ToSlash(place)}, Close: func() {}}, nil
 }
 
 // Close closes the files, as soon as the running calls have ended. Each State stays open.
@@ -76,7 +75,7 @@ func (h *History) Close() error {
 func (h *History) enter() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.closed || h.h == nil {
+	if h.closed || h.place.Close == nil {
 		return ErrClosed
 	}
 	h.users++
@@ -87,28 +86,41 @@ func (h *History) leave() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.users--; h.users == 0 && h.closed {
-		h.h.Close()
-		h.done()
+		if h.dir != nil {
+			h.dir.Close()
+		}
+		h.place.Close()
 	}
 }
 
-// named is Point.named. It refuses a time after the end of an archive, whose last state may be much
-// older than the state that was asked for.
-func (h *History) named(p Point) (history.Point, error) {
-	point, err := p.named()
-	if ms, isTime := point.Time(); isTime && h.h != nil {
-		if endMS, ends := h.h.EndsBefore(ms); ends {
-			err = fmt.Errorf("kevy: %w: the archive ends at %s; the zero Point is its last state", ErrNoPoint,
-				history.FormatMS(endMS))
+// read calls f with a history in which it can look for some points.
+func (h *History) read(
+	ctx context.Context, points []history.Point, need history.Need, f func(*history.History) error,
+) error {
+	if h.dir != nil {
+		return f(h.dir)
+	}
+	newest := h.place.Source
+	for _, p := range points {
+		src, done, err := h.place.At(ctx, p)
+		if err != nil {
+			return err
+		}
+		defer done()
+		if src.CutMS > newest.CutMS {
+			newest = src
 		}
 	}
-	return point, err
+	return history.Read(newest, need, f)
 }
 
 // At builds the state at a point in memory. The caller closes it. At fails with ErrNoPoint for a
 // state that the history does not have, and with ErrDamaged.
+//
+// An archive is read as kevy restore reads it. At waits up to two archive intervals for a recent
+// time, and refuses a point that two histories dispute.
 func (h *History) At(ctx context.Context, p Point) (*State, error) {
-	point, err := h.named(p)
+	point, err := p.named()
 	if err = errors.Join(err, ctx.Err()); err != nil {
 		return nil, err
 	}
@@ -116,12 +128,17 @@ func (h *History) At(ctx context.Context, p Point) (*State, error) {
 		return nil, err
 	}
 	defer h.leave()
-	built, err := h.h.Within(ctx).Build(point, nil, nil)
+	then := past.State{Point: point}
+	err = h.read(ctx, []history.Point{point}, history.NeedState(point), func(part *history.History) (err error) {
+		if then.Built, err = part.Within(ctx).Build(point, nil, nil); err == nil {
+			then.TimeMS = part.TimeOf(point, then.Built, nil, time.Now().UnixMilli())
+		}
+		return err
+	})
 	if err != nil {
 		return nil, failed(fmt.Sprintf("building the state %q", point), err)
 	}
-	ms := h.h.TimeOf(point, built, nil, time.Now().UnixMilli())
-	return newState(past.State{Built: built, Point: point, TimeMS: ms}), nil
+	return newState(then), nil
 }
 
 // Changes iterates over the changes that lead from the state at one point to the state at another,
@@ -132,8 +149,8 @@ func (h *History) At(ctx context.Context, p Point) (*State, error) {
 // sequence and is yielded last: that of ctx, or one that At would return.
 func (h *History) Changes(ctx context.Context, from, to Point) iter.Seq2[[]Change, error] {
 	return func(yield func([]Change, error) bool) {
-		first, errFrom := h.named(from)
-		last, errTo := h.named(to)
+		first, errFrom := from.named()
+		last, errTo := to.named()
 		err := errors.Join(errFrom, errTo)
 		if err == nil {
 			err = h.enter()
@@ -143,7 +160,10 @@ func (h *History) Changes(ctx context.Context, from, to Point) iter.Seq2[[]Chang
 			return
 		}
 		defer h.leave()
-		if err := h.h.Replay(ctx, first, last, func(group []Change) bool { return yield(group, nil) }); err != nil {
+		err = h.read(ctx, []history.Point{first, last}, history.NeedSince(first), func(part *history.History) error {
+			return part.Replay(ctx, first, last, func(group []Change) bool { return yield(group, nil) })
+		})
+		if err != nil {
 			yield(nil, failed("reading changes", err))
 		}
 	}

@@ -13,8 +13,22 @@
 package kevyarchive
 
 import (
+	"context"
+
 	"github.com/kevydb/kevy/internal/history/source"
 	"github.com/kevydb/kevy/internal/loan"
 )
 
-func init() { loan.OpenPlace = source.Open }
+func init() { loan.OpenPlace = open }
+
+func open(ctx context.Context, name string) (loan.Place, error) {
+	o, err := source.Inspect(ctx, name)
+	if err != nil {
+		return loan.Place{}, err
+	}
+	place := loan.Place{Source: o.Source, Close: o.Close}
+	if o.Catalog != nil {
+		place.At = o.At
+	}
+	return place, nil
+}

@@ -350,6 +350,11 @@ func create(o *Options) (*manifest, error) {
 			h.cause, h.parent, h.parentOff = CauseRestore, c.Generation, c.Offset
 			h.generation = newGeneration(o.Now(), o.Rand(), c.Generation)
 		}
+		if i < len(o.Predecessors) {
+			p := o.Predecessors[i]
+			h.prevCRC = p.sum
+			h.lastTxn, h.lastTimeMS = p.txn, p.timeMS
+		}
 
 		next, err := createSegment(o.FS, dir, h)
 		if err != nil {

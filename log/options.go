@@ -29,6 +29,9 @@ type Options struct {
 	// says that the directory will get the state that another directory had at these cursors. The
 	// first generation then has the cause restore, and the cursor as its parent.
 	RestoredFrom []Cursor
+	// Predecessors, with RestoredFrom, links each shard's first segment to the end of the other
+	// directory's log. It is for kevy's own packages.
+	Predecessors []Predecessor
 
 	// Follower says that the directory will copy a primary's log. A directory that did so before
 	// then continues in its generations, even after a crash: the primary still has what was lost.

@@ -36,6 +36,24 @@ func (l *Log) SumBefore(c Cursor) (uint32, error) {
 	return le.Uint32(r.Raw()), nil
 }
 
+// Predecessor is what the header of a segment says about the frames before it.
+type Predecessor struct {
+	sum    uint32
+	txn    uint64
+	timeMS int64
+}
+
+// Predecessors describes the end of each shard, for Options.Predecessors. It is for kevy's own
+// packages.
+func (d *Dir) Predecessors() (all []Predecessor) {
+	for _, l := range d.logs {
+		l.wmu.Lock()
+		all = append(all, Predecessor{l.w.tail.crc, l.w.tail.txn, l.w.tail.timeMS})
+		l.wmu.Unlock()
+	}
+	return all
+}
+
 // Place says where a segment stands in a log, as its header has it. Frames don't depend on it. So a
 // segment with another place can continue the log of another directory, if its frames continue that
 // log.
@@ -64,6 +82,17 @@ func ReadHeader(b []byte) (HeaderInfo, error) {
 		info.RawBytes = h.seal.rawSize
 	}
 	return info, nil
+}
+
+// RawHeader returns the header that a segment with the header b had before it was sealed. It is for
+// kevy's own packages.
+func RawHeader(b []byte) ([]byte, error) {
+	h, err := decodeHeader(b)
+	if err != nil {
+		return nil, err
+	}
+	h.seal = nil
+	return h.encode(), nil
 }
 
 // MoveHeader returns the header b, of a raw or sealed segment, with another place.

@@ -151,23 +151,12 @@ func replicaSetArchives(t *testing.T, url string) {
 	ca := wire.DialT(t, a.Addr)
 	write(t, ca, "early", 30)
 	b := proc.StartIn(t, filepath.Join(t.TempDir(), "b"),
-		append(flags, "--log-segment-size", "100kb", "--archive-interval", "250ms", "--replicaof",
+		append(flags, "--log-segment-size", "100kb", "--replicaof",
 			fmt.Sprintf("127.0.0.1 %d", a.Port))...)
 	cb := wire.DialT(t, b.Addr)
 	linked(t, cb)
 	write(t, ca, "both", 300)
-	// On a slow machine the replica may have written the archive too. It stands by again when the
-	// primary has written something new. Each write waits for the archive, because a slow primary
-	// can lose every race for the manifest while the replica always has more to send.
-	if strings.Contains(info(t, cb), "archive_standby:") {
-		wait.For(t, "the replica stands by", func() bool {
-			write(t, ca, "more", 1)
-			archived(t, ca)
-			return strings.Contains(info(t, cb), "archive_standby:1\r\n")
-		})
-	} else {
-		t.Error("INFO does not say whether the replica stands by")
-	}
+	wait.For(t, "the replica stands by", func() bool { return strings.Contains(info(t, cb), "archive_standby:1\r\n") })
 	archived(t, ca)
 	want := digestNow(t, ca)
 	wait.For(t, "the replica is as its source", func() bool { return digestNow(t, cb) == want })

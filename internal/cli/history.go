@@ -102,6 +102,7 @@ func (h *historyTool) run() int {
 	// The list also mentions the unusual rows of a day.
 	link := linkOf(c)
 	h.warnIfNotRecording(c, link, cmp.Or(h.value("since"), "-24h"), h.value("until"))
+	h.mentionRestore(c)
 	if h.flags.NArg() == 1 {
 		changes, err := h.changesOf(c, h.flags.Arg(0))
 		if err != nil {

@@ -120,7 +120,11 @@ func (t *tool) dumpLog(o *dumpFlags, opts history.DumpOptions) int {
 		o.format = "json"
 	}
 
-	h, done, err := openHistory(dir)
+	var need history.Need
+	if opts.From == nil && opts.To == nil && o.sinceMS > 0 {
+		need = history.Need{FromMS: o.sinceMS - 1}
+	}
+	h, done, err := openHistory(dir, need)
 	if err != nil {
 		return t.fail(err)
 	}

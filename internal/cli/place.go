@@ -33,12 +33,12 @@ func (t *tool) buildPlace(p place, prefix []byte) (*history.Built, error) {
 func (t *tool) sayWaiting(why string) { fmt.Fprintf(t.stderr, "%s: %s\n", t.name, why) }
 
 // openHistory opens the history of a place. Call done at the end.
-func openHistory(place string) (h *history.History, done func(), err error) {
+func openHistory(place string, need history.Need) (h *history.History, done func(), err error) {
 	src, gone, err := openPlace(place)
 	if err != nil {
 		return nil, nil, err
 	}
-	if h, err = history.Open(src); err != nil {
+	if h, err = history.OpenFor(src, need, func(*history.History) error { return nil }); err != nil {
 		gone()
 		return nil, nil, err
 	}

@@ -123,7 +123,7 @@ func (a *archiving) configure(cfg *config.Config) error {
 func (a *archiving) source() archive.Source {
 	src := archive.Source{
 		FS: vfs.OS(), Dir: a.eng.DirAfter, ConsistentPoint: a.eng.ConsistentPoint, Now: a.eng.Now,
-		IsReplica: a.followsKevy, HasPrimary: a.eng.IsReplica, Describe: a.describe,
+		IsReplica: a.followsKevy, HasPrimary: a.eng.IsReplica, Describe: a.describe, RequestedSets: a.eng.RequestedSets,
 		AwaitHorizon: a.eng.AwaitHorizon, SaveAtNewSegments: a.eng.SaveAtNewSegments,
 		Forgotten: func() ([]log.Cursor, <-chan struct{}) {
 			s := a.eng.ForgetStatus()

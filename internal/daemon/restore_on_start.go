@@ -71,7 +71,7 @@ func restoreNewest(url string, o history.RestoreOptions, logger *slog.Logger) er
 	}
 	defer from.Close()
 
-	o.From = from.Source
+	o.From, o.Continues = from.Source, true
 	r, err := history.Restore(o)
 	if err != nil {
 		return err

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -88,6 +89,9 @@ type checkpointer struct {
 	policy SnapshotPolicy
 	many   int   // retention.StepGenerations; tests use less
 	restMS int64 // unix ms until which the log must grow more before a set is due: see restTimes
+
+	requested, runsRequested bool // of the next set and the running one: see RequestSet
+	requestedSets            []string
 
 	pruning sync.Mutex // held while sets and log are removed
 	watch   spaceWatch // owned by auto
@@ -177,6 +181,7 @@ func (c *checkpointer) begin(kind SaveKind, wait bool) error {
 	s := &c.status
 	s.Running, s.Kind, s.StartedMS, s.KeysTotal, s.Locked = true, kind, c.e.now(), 0, 0
 	s.ByKind[kind].Scheduled = false
+	c.requested, c.runsRequested = false, c.requested
 	c.progress.Store(0)
 	return nil
 }
@@ -211,6 +216,9 @@ func (c *checkpointer) end(set *snapshot.Set, err error) {
 
 	if err == nil {
 		s.note(set)
+		if c.runsRequested {
+			c.requestedSets = append(c.requestedSets[max(0, len(c.requestedSets)-keptRequests):], set.ID)
+		}
 		c.restMS = now + restTimes*k.TookMS
 		s.Count++
 		k.Count++
@@ -258,3 +266,20 @@ func (e *Engine) SaveStatus() SaveStatus {
 
 // LastSave returns the unix time in seconds of the last published snapshot set.
 func (e *Engine) LastSave() int64 { return e.SaveStatus().LastMS / 1000 }
+
+// keptRequests is about how many ids RequestedSets returns.
+const keptRequests = 64
+
+// RequestSet records that a client has asked for the set that begins next.
+func (e *Engine) RequestSet() {
+	e.checkpoint.mu.Lock()
+	defer e.checkpoint.mu.Unlock()
+	e.checkpoint.requested = true
+}
+
+// RequestedSets returns the ids of the newest such sets. An archive takes them whatever they cost.
+func (e *Engine) RequestedSets() []string {
+	e.checkpoint.mu.Lock()
+	defer e.checkpoint.mu.Unlock()
+	return slices.Clone(e.checkpoint.requestedSets)
+}

@@ -85,7 +85,7 @@ func (h *History) checkNoCopySince(p Point) error {
 // WithState is With for a function that reads only the state at one point. It also finds a time
 // before a long series of flushes, which is in an aside directory.
 func (r *Reach) WithState(ctx context.Context, p Point, f func(*History) error) error {
-	lacking := r.With(ctx, f)
+	lacking := r.With(ctx, NeedState(p), f)
 	if !errors.Is(lacking, ErrNoPoint) || p.kind != atTime {
 		return lacking
 	}

@@ -91,13 +91,12 @@ func BuildFrom(src Source, p Point, prefix []byte, m *Meter) (b *Built, err erro
 	return b, err
 }
 
-func buildFrom(src Source, p Point, prefix []byte, m *Meter) (*Built, error) {
-	h, err := Open(src)
-	if err != nil {
-		return nil, err
-	}
-	defer h.Close()
-	return h.Build(p, prefix, m)
+func buildFrom(src Source, p Point, prefix []byte, m *Meter) (b *Built, err error) {
+	err = Read(src, NeedState(p), func(h *History) error {
+		b, err = h.Build(p, prefix, m)
+		return err
+	})
+	return b, err
 }
 
 // Libraries returns the libraries of functions.

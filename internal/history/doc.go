@@ -103,6 +103,7 @@
 //
 //	open.go, live.go        a directory, its bases and its damage; a store in use
 //	reach.go                the directory and the archive of a store in use
+//	excerpt.go              the part of an archive that a question opens
 //	query.go, query_cover.go
 //	                        the frames that a question needs
 //	chain.go                positions

@@ -5,7 +5,7 @@ import "github.com/kevydb/kevy/log"
 // timeEnds returns where the state of a time ends in each shard. It reads only a few frames. ok is
 // false if these ends may divide a group over several shards: then findRegions must read the log.
 //
-// REQUIRES: a live history. Elsewhere frames may be damaged or missing, and only reading all of
+// REQUIRES: h.quick. Elsewhere frames may be damaged or missing, and only reading all of
 // them shows that.
 func (h *History) timeEnds(ms int64, m *Meter) (ends []log.Cursor, ok bool) {
 	m.Begin("finding the point", 0)
@@ -116,11 +116,11 @@ func (h *History) groupIn(shard int, from, to log.Cursor, oldest bool) (id uint6
 	return id, err
 }
 
-// shortlyBefore returns a consistent point of a live history that suits as a base for a point near
+// shortlyBefore returns a consistent point that suits as a base for a point near
 // a time, or nil. The search for that point can begin there, and need not read the hours since the
 // last snapshot.
 func (h *History) shortlyBefore(ms int64, suits func(*base) bool) *base {
-	for earlier := int64(10); h.live && earlier <= 10_000; earlier *= 10 {
+	for earlier := int64(10); h.quick && earlier <= 10_000; earlier *= 10 {
 		ends, ok := h.timeEnds(ms-earlier, nil)
 		if b := (&base{cursors: ends, timeMS: ms - earlier}); ok && suits(b) {
 			return b

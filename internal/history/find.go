@@ -56,11 +56,12 @@ type search struct {
 // find returns the newest group that p matches. With sinceMS > 0, it returns the first such group
 // at or after that time. It returns nil if there is none.
 func (h *History) find(p Pattern, sinceMS int64, m *Meter) (*match, error) {
-	// Unusual outcomes of the command match only in a second pass, if the first finds nothing.
+	// Unusual outcomes of the command match only in a second pass, if the first finds nothing in the
+	// whole history.
 	for _, rare := range []bool{false, true} {
 		m.Begin("looking for "+p.String(), 0)
 		s := &search{h: h, pattern: &p, sinceMS: sinceMS, allowRare: rare, m: m}
-		if x, err := s.run(); err != nil || x != nil {
+		if x, err := s.run(); err != nil || x != nil || h.partial {
 			return x, err
 		}
 	}

@@ -23,7 +23,7 @@ func (h *History) cursorAfter(shard int, ms int64) (at log.Cursor, ok bool) {
 		if s.CreatedMS > ms && (s.FirstMS == 0 || s.FirstMS > ms) {
 			continue
 		}
-		if h.live {
+		if h.quick {
 			if end, ok := h.endInSegment(shard, s, ms); ok {
 				return end, true
 			}

@@ -273,6 +273,9 @@ func (h *History) cursorWindows(i int) (windows, gaps []CursorWindow) {
 		if r.why != nil {
 			why = r.why.Error()
 		}
+		if r.tail {
+			break
+		}
 	}
 
 	if end, _ := c.pos(c.tail()); first || end > done {
@@ -286,6 +289,12 @@ func (h *History) cursorWindows(i int) (windows, gaps []CursorWindow) {
 func (h *History) timeWindows() (windows, gaps []TimeWindow) {
 	last := h.chains[0][0].TimeMS
 	for _, b := range h.bases {
+		// Once a window reaches the end, later sets add nothing. Each would cost a look at every segment.
+		if n := len(windows); n > 0 && windows[n-1].Latest {
+			windows[n-1].ToMS = max(windows[n-1].ToMS, b.timeMS)
+			continue
+		}
+
 		// A state needs all shards, so the first shard whose frames break off ends the window. If
 		// none does, the window reaches the newest frame of any shard.
 		w := TimeWindow{FromMS: b.timeMS, Latest: true, Base: b.name()}
@@ -304,8 +313,8 @@ func (h *History) timeWindows() (windows, gaps []TimeWindow) {
 		}
 
 		// Windows that overlap become one. Otherwise the time since the last window is a gap.
-		if n := len(windows); n > 0 && (windows[n-1].Latest || w.FromMS <= windows[n-1].ToMS) {
-			windows[n-1].ToMS, windows[n-1].Latest = max(windows[n-1].ToMS, w.ToMS), windows[n-1].Latest || w.Latest
+		if n := len(windows); n > 0 && w.FromMS <= windows[n-1].ToMS {
+			windows[n-1].ToMS, windows[n-1].Latest = max(windows[n-1].ToMS, w.ToMS), w.Latest
 			continue
 		}
 

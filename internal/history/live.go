@@ -35,7 +35,8 @@ func Unpinned(ctx context.Context, fsys vfs.FS, dir *log.Dir, ends []log.Cursor)
 
 func liveUpTo(ctx context.Context, fsys vfs.FS, dir *log.Dir, ends []log.Cursor) (*History, error) {
 	h := &History{
-		fs: fsys, dir: dir, rec: &log.Recovery{Shards: make([]log.ShardRecovery, dir.Shards())}, live: true, ctx: ctx,
+		fs: fsys, dir: dir, rec: &log.Recovery{Shards: make([]log.ShardRecovery, dir.Shards())},
+		live: true, quick: true, ctx: ctx,
 	}
 	for i, end := range ends {
 		// Leave out the generations that have begun since.

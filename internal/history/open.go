@@ -45,6 +45,8 @@ type Source struct {
 	Joints []log.Cursor
 	// HistoryID is the number of the history in its archive. It is 0 for a data directory.
 	HistoryID int
+	// FromMS is the oldest time that an archive can restore.
+	FromMS int64
 	// CutMS is the time up to which an archive has all changes. It is 0 for a data directory.
 	CutMS int64
 	// Shared says that the directory is a history of an archive whose current history is that of
@@ -56,10 +58,14 @@ type Source struct {
 	// Spare says that nobody has named the history: it was found beside those of a cluster's groups.
 	Spare bool
 	// Origin opens the history in the same archive that the directory was restored from. done closes
-	// it. Origin may be nil.
+	// it. Origin may be nil, and returns a nil func if there is no such history.
 	Origin func() (src Source, done func(), err error)
 	// Outage returns why files that may be sound could not be read, or nil. Outage may be nil.
 	Outage func() error
+	// Damage returns the damage that has taken files out of the directory. Damage may be nil.
+	Damage func() []error
+	// Excerpt returns what to read in place of FS: see Read. It is nil for a data directory.
+	Excerpt func(Need) (fsys vfs.FS, partial bool, err error)
 }
 
 // History is an open data directory. It shows what was there when it was opened. It is safe for
@@ -76,12 +82,16 @@ type History struct {
 	ctx    context.Context // ends what the history is doing; nil unless it is from Live, Reach or Within
 
 	archived  bool      // the directory is a history of an archive, whose sets have no anchors
+	partial   bool      // see IsPartial
+	bounded   bool      // it is an excerpt that may end before the archive does
+	quick     bool      // points are found from a few frames, so damage shows only where frames are needed
 	unpinned  bool      // see Unpinned
 	shortened bool      // see Until
 	slots     *slot.Set // see OnlySlots; nil: all keys
 
 	doubtful   bool         // Source.Doubtful
 	joints     []log.Cursor // Source.Joints
+	fromMS     int64        // Source.FromMS
 	cutMS      int64        // Source.CutMS
 	superseded bool         // Source.Superseded
 	outage     func() error // Source.Outage
@@ -119,7 +129,8 @@ func Open(src Source) (*History, error) {
 	}
 	h := &History{
 		fs: src.FS, dir: dir, rec: rec, notes: src.Notes, doubtful: src.Doubtful, joints: src.Joints,
-		cutMS: src.CutMS, superseded: src.Superseded, outage: src.Outage, archived: src.HistoryID != 0,
+		fromMS: src.FromMS, cutMS: src.CutMS, superseded: src.Superseded, outage: src.Outage,
+		archived: src.HistoryID != 0,
 	}
 	for i := range dir.Shards() {
 		h.chains = append(h.chains, newChain(dir.Lineage(i), dir.Log(i).Written()))

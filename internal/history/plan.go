@@ -90,11 +90,12 @@ func (h *History) plan(p Point, without []string, m *Meter) (*Plan, error) {
 	// question to a running store leaves the windows out, because they cost a look at every segment.
 	pl.Point, pl.Notes = p.String(), slices.Concat(h.notes, pl.Notes)
 	h.noteAsideDirs(p, pl)
-	if !h.live {
+	if !h.quick {
 		pl.Windows, _ = h.timeWindows()
+		h.wholeWindows(pl.Windows)
 	}
 	for i, s := range pl.Shards {
-		if tail := h.uncleanTail(i); tail != "" && s.To == h.chains[i].tail() {
+		if tail := h.uncleanTail(i); tail != "" && !h.bounded && s.To == h.chains[i].tail() {
 			pl.Notes = append(pl.Notes, fmt.Sprintf("shard %d: %s", i, tail))
 		}
 		if err := h.lost(i); err != nil && p.kind == beforeDamage {
@@ -291,7 +292,7 @@ func wanted(o log.ReaderOptions, prefix []byte) log.ReaderOptions {
 // up to that time.
 func (h *History) planTime(bases []base, ms int64, m *Meter) (*Plan, error) {
 	// A running store has no damage to look for, so a few frames show where the time ends.
-	if h.live {
+	if h.quick {
 		if ends, ok := h.timeEnds(ms, m); ok {
 			older := slices.DeleteFunc(slices.Clone(bases), func(b base) bool { return b.timeMS > ms })
 			if pl, err := h.planCursors(older, ends); err == nil {

@@ -31,12 +31,12 @@ type Reach struct {
 
 // With calls f with the history in the data directory. If that history lacks a point that f wants,
 // With calls f again with the history in the archive.
-func (r *Reach) With(ctx context.Context, f func(*History) error) error {
+func (r *Reach) With(ctx context.Context, need Need, f func(*History) error) error {
 	err := r.WithDirectory(ctx, f)
 	if !errors.Is(err, ErrNoPoint) {
 		return err
 	}
-	return r.WithArchive(ctx, err, f)
+	return r.WithArchive(ctx, err, need, f)
 }
 
 // directoryTries is how often WithDirectory begins before it gives up.
@@ -58,80 +58,107 @@ func (r *Reach) WithDirectory(ctx context.Context, f func(*History) error) (err 
 	return err
 }
 
-// WithArchive calls f with the store's history in the archive. If that history lacks a point and
-// begins with a restore, WithArchive calls f again with the history that was restored from.
+// WithArchive calls f with the store's history in the archive, as Read does. If that history lacks
+// a point and begins with a restore, WithArchive goes on with the history that was restored from.
 //
-// lacking is as for OpenArchive.
-func (r *Reach) WithArchive(ctx context.Context, lacking error, f func(*History) error) error {
-	a, err := r.OpenArchive(ctx, lacking)
+// lacking says why the data directory won't do. An error about the archive wraps lacking. Without
+// an archive, the error is lacking itself.
+func (r *Reach) WithArchive(ctx context.Context, lacking error, need Need, f func(*History) error) error {
+	src, done, err := r.findArchive(ctx, lacking)
 	for err == nil {
-		err = f(a.History)
-		a.Close()
+		var h *History
+		if h, err = r.open(ctx, src, lacking, need, f); err == nil {
+			h.Close()
+		}
+		done()
 		switch {
 		case errors.Is(err, errSuperseded):
 			return fmt.Errorf("%w; %w", lacking, err)
-		case !errors.Is(err, ErrNoPoint):
+		case !errors.Is(err, ErrNoPoint) || errors.Is(err, ErrOtherStore) || errors.As(err, new(openError)):
 			return err
-		case a.src.Origin != nil:
-			a, err = r.open(ctx, err, a.src.Origin)
-		case a.src.Shared:
-			// The tools read the current history, so they may show a point that this server refuses.
-			return fmt.Errorf("%w; the archive's current history belongs to another store: check archive-url", err)
-		case errors.Is(lacking, errSetAside), errors.As(lacking, new(*GapError)):
-			return lacking
-		default:
-			return err
+		case src.Origin == nil:
+			return explainLack(&src, lacking, err)
 		}
+
+		origin, closeOrigin, failed := src.Origin()
+		if failed != nil {
+			return unreadable(err, failed)
+		}
+		if closeOrigin == nil {
+			return explainLack(&src, lacking, err)
+		}
+		src, done = origin, closeOrigin
+		err = nil
 	}
 	return err
 }
 
-// Archived is an open history in a store's archive.
-type Archived struct {
-	*History
-	src  Source
-	done func()
-}
-
-// Close closes the history, and removes what was fetched.
-func (a *Archived) Close() {
-	a.History.Close()
-	a.done()
-}
-
-// OpenArchive opens the store's history in the archive.
-//
-// lacking says why the data directory won't do. Each error of OpenArchive wraps lacking. Without an
-// archive, the error is lacking itself.
-func (r *Reach) OpenArchive(ctx context.Context, lacking error) (*Archived, error) {
-	if r.Archive == nil || errors.Is(lacking, errReplaced) {
-		return nil, lacking
+// explainLack returns the error for a point that neither the directory nor the archive has.
+func explainLack(archive *Source, inDirectory, inArchive error) error {
+	switch {
+	case archive.Shared:
+		// The tools read the current history, so they may show a point that this server refuses.
+		return fmt.Errorf("%w; the archive's current history belongs to another store: check archive-url", inArchive)
+	case errors.Is(inDirectory, errSetAside), errors.As(inDirectory, new(*GapError)):
+		return inDirectory
 	}
-	return r.open(ctx, lacking, func() (Source, func(), error) { return r.Archive(ctx, r.Engine.Seed()) })
+	return inArchive
 }
 
-// open is OpenArchive for the history that find returns.
-func (r *Reach) open(ctx context.Context, lacking error, find func() (Source, func(), error)) (*Archived, error) {
-	unreadable := func(err error) error { return fmt.Errorf("%w; the archive can't be read either: %w", lacking, err) }
-	src, done, err := find()
+// OpenArchive is WithArchive without the history that was restored from. The history with which f
+// has succeeded stays open until done is called.
+func (r *Reach) OpenArchive(
+	ctx context.Context, lacking error, need Need, f func(*History) error,
+) (done func(), err error) {
+	src, release, err := r.findArchive(ctx, lacking)
 	if err != nil {
-		return nil, unreadable(err)
+		return nil, err
+	}
+	h, err := r.open(ctx, src, lacking, need, f)
+	if err != nil {
+		release()
+		return nil, err
+	}
+	return func() {
+		h.Close()
+		release()
+	}, nil
+}
+
+func (r *Reach) findArchive(ctx context.Context, lacking error) (src Source, done func(), err error) {
+	if r.Archive == nil || errors.Is(lacking, errReplaced) {
+		return src, nil, lacking
+	}
+	if src, done, err = r.Archive(ctx, r.Engine.Seed()); err != nil {
+		return src, nil, unreadable(lacking, err)
 	}
 	if done == nil {
-		return nil, lacking
+		return src, nil, lacking
 	}
-	h, err := Open(src)
-	if err != nil {
-		done()
-		return nil, unreadable(err)
-	}
-	h.ctx = ctx
-	a := &Archived{h, src, done}
+	return src, done, nil
+}
 
-	// The values of another store must never be shown as earlier values of this one, or be restored.
-	if h.Seed() != r.Engine.Seed() {
-		a.Close()
-		return nil, fmt.Errorf("%w; %w", lacking, ErrOtherStore)
+// open is OpenFor for a history in the store's archive.
+func (r *Reach) open(
+	ctx context.Context, src Source, lacking error, need Need, f func(*History) error,
+) (*History, error) {
+	h, err := OpenFor(src, need, func(h *History) error {
+		// The values of another store must never be shown as earlier values of this one, or be restored.
+		if h.Seed() != r.Engine.Seed() {
+			return ErrOtherStore
+		}
+		h.ctx, h.quick = ctx, h.blockingDamage() == ""
+		return f(h)
+	})
+	switch {
+	case errors.Is(err, ErrOtherStore):
+		return nil, fmt.Errorf("%w; %w", lacking, err)
+	case errors.As(err, new(openError)):
+		return nil, unreadable(lacking, err)
 	}
-	return a, nil
+	return h, err
+}
+
+func unreadable(lacking, err error) error {
+	return fmt.Errorf("%w; the archive can't be read either: %w", lacking, err)
 }

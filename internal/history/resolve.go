@@ -64,7 +64,9 @@ func (h *History) Newest(p Pattern) (before Resolved, after []log.Cursor, err er
 	if err != nil {
 		return before, nil, err
 	}
-	if x == nil {
+
+	// Before the first set of an excerpt, another shard may have a newer match that is not shown.
+	if x == nil || (h.partial && len(h.bases) > 0 && x.at.Less(h.bases[0].cursors[x.shard])) {
 		err = noPointf(NoMatch+" %s: the log goes back to %s", p, FormatMS(h.oldestMS()))
 		return before, nil, h.withAsideDirs(Point{}, err)
 	}

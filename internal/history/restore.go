@@ -36,6 +36,9 @@ type RestoreOptions struct {
 	// SameCluster keeps the marker of a cluster's group, so that the new directory can replace those
 	// that the group has lost. Otherwise the new directory is in no cluster.
 	SameCluster bool
+	// Continues links the new log to the end of the old one, so that an archive can keep both as one.
+	// REQUIRES: the newest state is restored, with all keys and their deadlines.
+	Continues bool
 	// DryRun only plans the restore.
 	DryRun bool
 	// Now is the clock in unix ms; nil means the system's.
@@ -64,6 +67,7 @@ type Restored struct {
 	Before   string `json:"-"`
 	BeforeMS int64  `json:"-"`
 
+	links   []log.Predecessor       // for RestoreOptions.Continues
 	cutover *sidefile.FollowedRedis // keeps a forgotten replicaof from replacing the restored keys
 }
 
@@ -115,12 +119,15 @@ func within(dir, parent string) bool {
 
 // read builds the state to restore. In a dry run there is none and b is nil.
 func (o *RestoreOptions) read() (r *Restored, b *Built, err error) {
-	h, err := Open(o.From)
-	if err != nil {
-		return nil, nil, err
-	}
-	defer h.Close()
+	err = Read(o.From, NeedState(o.Point), func(h *History) error {
+		r, b, err = o.readServed(h)
+		return err
+	})
+	return r, b, err
+}
 
+// readServed is readFrom for the keys that the store has served at the point.
+func (o *RestoreOptions) readServed(h *History) (r *Restored, b *Built, err error) {
 	// One group of a cluster becomes a store of its own.
 	served, marker, err := h.Served(o.Point, o.Meter)
 	if err != nil {
@@ -151,6 +158,9 @@ func (o *RestoreOptions) readFrom(h *History) (r *Restored, b *Built, err error)
 		return r, nil, err
 	}
 
+	if o.Continues {
+		r.links = h.dir.Predecessors()
+	}
 	if b, err = h.build(o.Point, o.Prefix, o.Meter, o.Planned); err != nil {
 		return nil, nil, err
 	}
@@ -176,19 +186,19 @@ func (o *RestoreOptions) readFrom(h *History) (r *Restored, b *Built, err error)
 // TimeOf finds a point in a directory. It returns the time of the command that the point names, or
 // else that of the state.
 func TimeOf(src Source, p Point) (ms int64, err error) {
-	h, err := Open(src)
-	if err != nil {
-		return 0, err
-	}
-	defer h.Close()
-	pl, err := h.Plan(p, nil)
-	if err != nil {
-		return 0, err
-	}
-	if pl.match != nil {
-		return pl.match.timeMS, nil
-	}
-	return h.timeOfState(pl), nil
+	err = Read(src, NeedState(p), func(h *History) error {
+		pl, err := h.Plan(p, nil)
+		switch {
+		case err != nil:
+			return err
+		case pl.match != nil:
+			ms = pl.match.timeMS
+		default:
+			ms = h.timeOfState(pl)
+		}
+		return nil
+	})
+	return ms, err
 }
 
 // timeOfState returns Restored.TimeMS for a plan.
@@ -229,7 +239,7 @@ func (b *Built) keepOnly(db int) error {
 // write makes a data directory at dir, and reads it again to verify it.
 func (o *RestoreOptions) write(dir string, r *Restored, b *Built) (err error) {
 	o.Meter.Begin("writing", 0)
-	if r.New, err = o.create(dir, b); err != nil {
+	if r.New, err = o.create(dir, b, r.links); err != nil {
 		return err
 	}
 	if r.cutover != nil {
@@ -250,10 +260,10 @@ func (pl *Plan) known() (keys int, digest string) {
 }
 
 // create makes the new directory. It takes over the keyspaces of b.
-func (o *RestoreOptions) create(dir string, b *Built) ([]log.Cursor, error) {
+func (o *RestoreOptions) create(dir string, b *Built, links []log.Predecessor) ([]log.Cursor, error) {
 	shards := b.Shards
 	b.Shards = nil
 	return engine.Create(engine.Options{Now: o.Now, Log: log.Options{
-		FS: o.FS, Dir: dir, HashSeed: b.seed, RestoredFrom: b.Plan.Cursors(),
+		FS: o.FS, Dir: dir, HashSeed: b.seed, RestoredFrom: b.Plan.Cursors(), Predecessors: links,
 	}}, shards)
 }

@@ -131,7 +131,11 @@ func (o *ClusterOptions) restore(dir string) (*RestoredCluster, error) {
 		joined := &slot.Marker{
 			Event: slot.Joined, Slots: g.Slots, Owned: g.Slots, Cluster: r.Cluster, Group: g.Group, TimeMS: c.timeMS,
 		}
-		if g.Restored, err = o.restoreGroup(dir, share.h, joined); err != nil {
+		err := share.at(c.timeMS, func(h *History) (err error) {
+			g.Restored, err = o.restoreGroup(dir, h, joined)
+			return err
+		})
+		if err != nil {
 			return nil, fmt.Errorf("group %s: %w", g.Group, err)
 		}
 		r.Groups = append(r.Groups, g)
@@ -165,11 +169,28 @@ func (o *ClusterOptions) restoreGroup(dir string, h *History, joined *slot.Marke
 // clusterGroup is the history of one replica group.
 type clusterGroup struct {
 	src    Source
-	h      *History
+	h      *History // of an archive, only the newest part
 	newest *slot.Marker
 }
 
 func (g *clusterGroup) name() string { return g.newest.Group }
+
+// at calls f with a history that has the group's state at a time, if there is such a state.
+func (g *clusterGroup) at(ms int64, f func(*History) error) error {
+	if g.src.Excerpt == nil {
+		return f(g.h)
+	}
+	return Read(g.src, NeedState(AtTime(ms)), f)
+}
+
+// markerAt returns the group's newest marker at a time, or nil.
+func (g *clusterGroup) markerAt(ms int64, m *Meter) (marker *slot.Marker, err error) {
+	err = g.at(ms, func(h *History) error {
+		marker, err = h.MarkerAt(AtTime(ms), m)
+		return err
+	})
+	return marker, err
+}
 
 // reachedMS returns the time up to which the history has all changes of the group.
 func (g *clusterGroup) reachedMS() int64 { return cmp.Or(g.src.CutMS, math.MaxInt64) }
@@ -194,17 +215,20 @@ type clusterGroups []*clusterGroup
 
 // open adds a group. It fails if the source is not of another group of the same cluster.
 func (list *clusterGroups) open(src Source, m *Meter) error {
-	h, err := Open(src)
+	g := &clusterGroup{src: src}
+	var err error
+	g.h, err = OpenFor(src, NeedSince(BeforeDamage()), func(h *History) (err error) {
+		g.h = h
+		if g.newest, err = h.NewestMarker(m); err == nil {
+			err = list.check(g)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", src.Dir, err)
+		}
+		return nil
+	})
 	if err != nil {
 		return err
-	}
-	g := &clusterGroup{src: src, h: h}
-	if g.newest, err = h.NewestMarker(m); err == nil {
-		err = list.check(g)
-	}
-	if err != nil {
-		h.Close()
-		return fmt.Errorf("%s: %w", src.Dir, err)
 	}
 	*list = append(*list, g)
 	slices.SortFunc(*list, func(a, b *clusterGroup) int {

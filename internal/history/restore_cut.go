@@ -135,7 +135,7 @@ func (list clusterGroups) cut(ms int64, m *Meter) (*clusterCut, error) {
 			c.leaveOut(g, "its archive has only reached "+FormatMS(g.reachedMS()))
 			continue
 		}
-		switch marker, err := g.h.MarkerAt(AtTime(ms), m); {
+		switch marker, err := g.markerAt(ms, m); {
 		case errors.Is(err, ErrNoPoint):
 			c.leaveOut(g, err.Error())
 		case err != nil:

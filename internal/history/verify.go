@@ -84,6 +84,11 @@ func verify(src Source, o VerifyOptions) (*Verified, error) {
 			v.found(i, mixedHere(i, at))
 		}
 	}
+	if src.Damage != nil {
+		for _, err := range src.Damage() {
+			v.found(-1, err)
+		}
+	}
 	h.verifyLogs(v, o.Meter)
 	h.verifySets(v, o.Meter)
 	if o.Deep {

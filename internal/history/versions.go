@@ -34,7 +34,11 @@ type Version struct {
 // database is listed as a change. The changes before it are those that this database had then. A
 // move to another group is no change.
 func (h *History) Versions(db int, key []byte, before log.Cursor, count int) (list []Version, err error) {
-	return h.versions(db, key, h.dir.Log(h.ShardOf(key)).Oldest(), before, count)
+	list, err = h.versions(db, key, h.dir.Log(h.ShardOf(key)).Oldest(), before, count)
+	if err == nil && h.partial && len(list) < count && size(list) < maxVersions {
+		return nil, noPointf("the excerpt of the archive has too few changes")
+	}
+	return list, err
 }
 
 // Span is the time for which a group of a cluster has had a key.

@@ -76,6 +76,7 @@
 //     travels up a chain of replicas.
 //   - A primary knows nothing of replicas that are not connected. So it waits for repl-timeout
 //     after its start, after its promotion, and after a replica that needed the old format left.
+//   - Format 7 changes only the archive, so the primary names it in a reply to REPL.ACK.
 //
 // When the log has the new format, an older replica gets an error that says to upgrade it.
 //

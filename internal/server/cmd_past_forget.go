@@ -66,7 +66,7 @@ func (srv *Server) archiveLoss(ctx context.Context, p *past.Past, before history
 		return "", nil
 	}
 	point, _ := p.Resolve(ctx, before) // Forget reports the error
-	return status.DescribeForget(point.Cursors), status.CheckForget(point.Cursors, srv.eng.ForgetStatus().Before)
+	return status.DescribeForget(ctx, point.Cursors), status.CheckForget(point.Cursors, srv.eng.ForgetStatus().Before)
 }
 
 // awaitForgotten waits at most forgetWait until nothing is pending, and returns what still is.

@@ -27,6 +27,7 @@ func saveError(err error) string {
 // saveCommand is SAVE. As in Redis, it is refused while BGSAVE runs, but not while BGREWRITEAOF
 // runs. In that case it takes its snapshot afterwards.
 func saveCommand(s *session, _ [][]byte) {
+	s.srv.eng.RequestSet()
 	if cfg := s.srv.config(); cfg.DBFilename != "" {
 		s.saveRDB(cfg)
 		return
@@ -55,6 +56,7 @@ func bgsaveCommand(s *session, args [][]byte) {
 		s.w.Error(msgSyntax)
 		return
 	}
+	s.srv.eng.RequestSet()
 	if cfg := s.srv.config(); cfg.DBFilename != "" && !cfg.Diskless {
 		s.bgsaveRDB(cfg)
 		return

@@ -59,6 +59,8 @@ var (
 	ManyEffects = of(64, 2)
 	// WarmUpBytes is the size of a large group from which the log's file is prepared for it.
 	WarmUpBytes = of(16<<20, 4<<10)
+	// PageObjects is the number of old objects, for each shard, that fill a page of an archive.
+	PageObjects = of(32, 1)
 	// BatchEffects and BatchBytes are the sizes up to which a batch is one small group. Such a group
 	// holds a shard's lock for well under a millisecond.
 	BatchEffects = of(256, 4)

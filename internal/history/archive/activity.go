@@ -39,12 +39,7 @@ func (h *history) activity() activity {
 
 // newestPromotion returns the newest generation of shard 0 with the cause "promotion", or 0.
 func (h *history) newestPromotion() uint64 {
-	for _, l := range slices.Backward(h.Shards[0].Lineage) {
-		if l.Cause == log.CausePromotion {
-			return l.Generation
-		}
-	}
-	return 0
+	return max(newest(h.Shards[0].Lineage, log.CausePromotion), newest(h.Choices, log.CausePromotion))
 }
 
 // activityAfter returns the activity of h, which is a.own with new frames.

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -54,6 +53,9 @@ type Source struct {
 	// CommittedPoint returns the newest consistent point that the node has committed as the primary,
 	// or nil. Finish sends the frames before that point even without a lease. It may be nil.
 	CommittedPoint func() (point []log.Cursor, ms int64)
+	// RequestedSets returns the ids of the newest sets that SAVE or BGSAVE have made. Other sets are
+	// sent only within a budget. If RequestedSets is nil, all sets are sent.
+	RequestedSets func() []string
 	// Forgotten returns the point before which the archive must keep nothing, or nil. changed is
 	// closed when there is a new point. Forgotten may be nil.
 	Forgotten func() (before []log.Cursor, changed <-chan struct{})
@@ -96,11 +98,13 @@ type Archiver struct {
 	own      *history  // history in man that the directory continues; nil if not found yet
 	stopping bool      // see Finish
 	guarded  bool      // warnUnguarded has asked the store
-	idle     int       // number of passes in which a replica saw that nobody updates the archive
+	pages    *pager    // of the current pass
+	vacancy  vacancy
 
 	startedMS int64 // unix ms of New
 	gate      *removal.Gate
 	checked   inventory
+	patrol    patrol
 	broken    map[int]int64 // histories that have lost too much to be continued: BeganMS by id
 
 	top, folder Store // Options.Store and Options.Folder; o.Store is one of them
@@ -147,7 +151,8 @@ func New(src Source, o Options) *Archiver {
 	o.Store = watched
 	a := &Archiver{
 		src: src, o: o, top: watched, stalled: watched.stalled, due: make(chan struct{}, 1),
-		startedMS: src.Now(), gate: removal.NewGate(o.Logger), broken: make(map[int]int64),
+		startedMS: src.Now(), gate: removal.NewGate(o.Logger), broken: make(map[int]int64), pages: new(pager),
+		patrol: patrol{atMS: src.Now()},
 	}
 	if o.Folder != nil {
 		folder := &watchedStore{Store: o.Folder, now: src.Now}
@@ -265,7 +270,7 @@ func (a *Archiver) hurry() {
 // again.
 var errMoved = errors.New("archive: others write to it all the time")
 
-// pass does one pass: manifest, check, logs, compression, snapshot sets, retention.
+// pass does one pass: manifest, check, logs, compression, snapshot sets, retention, pages.
 func (a *Archiver) pass(ctx context.Context) error {
 	// The limit is read first: that of a new primary must not meet the old directory.
 	a.age = a.o.MaxAge()
@@ -273,11 +278,13 @@ func (a *Archiver) pass(ctx context.Context) error {
 	// A replica gets a new directory with a full copy. What was known about the old one is void.
 	if dir := a.src.Dir(nil); dir != a.dir {
 		a.dir, a.own, a.skipped, a.raw, a.shifts = dir, nil, make(map[string]bool), make(map[rawID]bool), make(map[int]shift)
+		a.checked.atMS = 0
 	}
 
 	if err := a.choosePlace(ctx); err != nil {
 		return err
 	}
+	a.pages = a.pages.renewed(ctx, a.o.Store)
 	a.before, _ = a.forgottenPoint()
 	changed, err := a.refresh(ctx)
 	if err != nil {
@@ -290,7 +297,12 @@ func (a *Archiver) pass(ctx context.Context) error {
 	// A replica that stands by sends nothing. It only keeps the log that the archive lacks, in case
 	// it is promoted. The lease is checked after the manifest was read. So a primary that was replaced
 	// never takes the frames of its successor for another history.
-	if h := a.followed(); a.standsBy(h, changed) {
+	h := a.followed()
+	standsBy, err := a.standsBy(ctx, h, changed)
+	if err != nil {
+		return err
+	}
+	if standsBy {
 		a.own = nil
 		a.noteManifest()
 		if err := a.pinStandby(h, changed); err != nil || !a.stopping {
@@ -302,7 +314,14 @@ func (a *Archiver) pass(ctx context.Context) error {
 	if err := a.join(ctx); err != nil || a.own == nil {
 		return err
 	}
+	return a.write(ctx)
+}
 
+// write is the part of a pass that only the writer of a history does.
+func (a *Archiver) write(ctx context.Context) error {
+	if err := a.claim(ctx); err != nil {
+		return err
+	}
 	if err := a.mend(ctx); err != nil {
 		return err
 	}
@@ -325,7 +344,10 @@ func (a *Archiver) pass(ctx context.Context) error {
 
 	// An unreadable set must not stop retention. It is reported at the end.
 	var unread error
-	for _, id := range sets {
+	for i, id := range sets {
+		if !a.wantsSet(id, i == len(sets)-1) {
+			continue
+		}
 		err := a.uploadSet(ctx, id)
 		if e, ok := errors.AsType[*unreadError](err); ok {
 			unread = errors.Join(unread, e)
@@ -338,7 +360,7 @@ func (a *Archiver) pass(ctx context.Context) error {
 		return err
 	}
 	a.noteManifest()
-	return errors.Join(unread, a.removeOld(ctx))
+	return errors.Join(unread, a.removeOld(ctx), a.pages.err)
 }
 
 // removeOld ends a pass: it removes what the archive must not keep, or need not keep.
@@ -361,14 +383,26 @@ func (a *Archiver) removeOld(ctx context.Context) error {
 	if err := a.retain(ctx); err != nil && !errors.Is(err, errLocked) {
 		return err
 	}
-	return errors.Join(noHorizon, a.removeRetired(ctx), a.sweep(ctx))
+	if err := a.dropInherited(ctx); err != nil {
+		return err
+	}
+	if err := a.shrinkHead(ctx); err != nil {
+		return err
+	}
+	if err := a.removeRetired(ctx); err != nil {
+		return errors.Join(noHorizon, err)
+	}
+	if err := a.sweep(ctx); err != nil {
+		return errors.Join(noHorizon, err)
+	}
+	return errors.Join(noHorizon, a.checkPages(ctx))
 }
 
 // refresh brings a.man up to date with the store. changed reports that another server has written
 // the manifest since this archiver last read or wrote it. A replica takes that as a sign that its
 // primary is alive. changed is false for the first read, which has nothing to compare with.
 func (a *Archiver) refresh(ctx context.Context) (changed bool, err error) {
-	// The manifest can have megabytes, so ask only for its version first.
+	// The head seldom changes unexpectedly, so ask only for its version first.
 	if a.man != nil {
 		version, err := a.o.Store.Version(ctx, manifestName)
 		if err != nil || version == a.version {
@@ -403,9 +437,6 @@ func (a *Archiver) refresh(ctx context.Context) (changed bool, err error) {
 	return !first, nil
 }
 
-// mayPage reports whether the archive may get pages and guides, which lock older writers out.
-func (a *Archiver) mayPage() bool { return (a.dir.Features() | a.own.features()).Has(dataformat.Pages) }
-
 // publish writes h to the manifest, in the place of the history with the same id. gone are objects
 // that h no longer uses. Other histories stay as they are in the newest manifest. If another writer
 // has changed this history, publish returns errMoved.
@@ -415,7 +446,7 @@ func (a *Archiver) publish(ctx context.Context, h *history, gone []object) error
 		h.Cutover = sidefile.Cutover(a.src.FS, dir, a.dir.Follower())
 	}
 	return a.change(ctx, func(m *manifest) *manifest {
-		h.Writer = a.o.Writer
+		h.Writer, h.OwnedUntilMS = a.o.Writer, a.src.Now()+leaseMS(a.interval())
 		h.include(a.dir)
 		next := a.place(m, h)
 		next.retire(a.src.Now(), gone)
@@ -428,7 +459,7 @@ func (a *Archiver) publish(ctx context.Context, h *history, gone []object) error
 func (a *Archiver) change(ctx context.Context, edit func(*manifest) *manifest, own *history) error {
 	for range swapTries {
 		// A history that is not published yet does not protect the objects that it shares.
-		if a.man.at(own.ID) == nil && !a.man.hasShared(own) {
+		if a.man.at(own.ID) == nil && !a.man.hasShared(a.pages, own) {
 			return fmt.Errorf("%w: objects that history %d shares with others were removed from %s", errMoved, own.ID, a.o.Store)
 		}
 
@@ -452,6 +483,10 @@ func (a *Archiver) change(ctx context.Context, edit func(*manifest) *manifest, o
 
 // swap replaces a.man by m in the store. It returns ErrChanged if another writer was faster.
 func (a *Archiver) swap(ctx context.Context, m *manifest, own *history) error {
+	if a.pages.err != nil { // m may rest on a page that was not read
+		return a.pages.err
+	}
+
 	// A new history can share an object that was retired. That object must not be deleted.
 	live := m.live()
 	m.Retired = deleteRetired(m.Retired, func(name string) bool { return live[name] })

@@ -1,9 +1,11 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 )
 
@@ -71,12 +73,12 @@ func ReadCatalog(ctx context.Context, s Store) (*Catalog, error) {
 		if err != nil {
 			return nil, err
 		}
-		c.Histories = append(c.Histories, m.summary(&m.Histories[i], &complete))
+		c.Histories = append(c.Histories, m.summary(newPager(ctx, s), &m.Histories[i], &complete))
 	}
 	return c, nil
 }
 
-func (m *manifest) summary(h *history, complete *completeRecord) Summary {
+func (m *manifest) summary(p *pager, h *history, complete *completeRecord) Summary {
 	did := h.activity()
 	s := Summary{
 		ID: h.ID, Role: RoleDismissed, FromMS: h.fromMS(), UntilMS: complete.UntilMS, Stopped: complete.Stopped,
@@ -84,7 +86,7 @@ func (m *manifest) summary(h *history, complete *completeRecord) Summary {
 		Interval: time.Duration(complete.IntervalMS) * time.Millisecond,
 	}
 	if h.Deferred != nil {
-		s.Forget = m.describeForget(h, h.Deferred.Before, time.Now().UnixMilli())
+		s.Forget = m.describeForget(p, h, h.Deferred.Before, time.Now().UnixMilli())
 	}
 
 	current := m.currentFor(h)
@@ -99,9 +101,9 @@ func (m *manifest) summary(h *history, complete *completeRecord) Summary {
 
 	// Another store disputes all times since it exists.
 	if m.isRival(h) {
-		s.Role, s.ForkMS = RoleRival, h.Shards[0].Lineage[0].TimeMS
-		if sameStore(h, current) {
-			s.ForkMS = min(forkMS(h, current), m.dismissedMS(h))
+		s.Role, s.ForkMS = RoleRival, min(h.Shards[0].Lineage[0].TimeMS, cmp.Or(s.FromMS, math.MaxInt64))
+		if h.to(current) != stranger {
+			s.ForkMS = min(h.line().forkMS(current.line()), m.dismissedMS(h))
 		}
 	}
 	return s

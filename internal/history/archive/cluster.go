@@ -25,11 +25,16 @@ func GroupURL(url, group string) string {
 
 // Groups returns the names of the groups that have an archive below a store, in order.
 func Groups(ctx context.Context, s Store) (groups []string, err error) {
-	err = s.List(ctx, groupFolder, func(name string, _ int64) {
-		if folder, object, _ := strings.Cut(name, "/"); object == manifestName {
+	folders, err := s.Folders(ctx, groupFolder)
+	for _, folder := range folders {
+		version, err := s.Version(ctx, folder+"/"+manifestName)
+		if err != nil {
+			return nil, err
+		}
+		if version != "" {
 			groups = append(groups, strings.TrimPrefix(folder, groupFolder))
 		}
-	})
+	}
 	slices.Sort(groups)
 	return groups, err
 }

@@ -24,7 +24,7 @@ const (
 )
 
 // completeRecord says until when a history has all frames. A quiet server writes this small object
-// in place of the manifest, which can have megabytes.
+// in place of the manifest.
 type completeRecord struct {
 	Version    int          `json:"version"`
 	BeganMS    int64        `json:"began_ms"` // of the history, whose id can be used again

@@ -20,7 +20,7 @@ const compressBatch = 32
 // files. New frames are more urgent: if it is time to copy the logs, compress does so between two
 // segments.
 func (a *Archiver) compress(ctx context.Context) error {
-	// Each publish sends the whole manifest, so results are collected. They are applied to the history
+	// Each publish sends the whole head, so results are collected. They are applied to the history
 	// as it is at that time, because uploadLogs may have extended it meanwhile.
 	var done []shardUpload
 	var segments []segment
@@ -167,7 +167,15 @@ func (s *shardUpload) compress(ctx context.Context, g *segment) error {
 // mergeParts replaces all parts of a segment by one.
 func (s *shardUpload) mergeParts(ctx context.Context, g *segment, w *window, sum uint32) error {
 	old := *g
-	merged := segment{Number: g.Number, Start: g.Start, FirstMS: g.FirstMS, Whole: true}
+	merged := segment{Number: g.Number, Start: g.Start, FirstMS: g.FirstMS, BeganMS: g.BeganMS, Whole: true}
+	var err error
+	w.head, err = s.headFor(ctx, g, w)
+	if errors.Is(err, ErrCorrupt) {
+		return nil // the parts stay
+	}
+	if err != nil {
+		return err
+	}
 	if err := s.addPart(ctx, &merged, w, part{End: old.end(), Sum: sum}, old.bytes(), false); err != nil {
 		return err
 	}

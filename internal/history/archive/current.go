@@ -73,43 +73,6 @@ func (m *manifest) rivals() (ids []int) {
 	return ids
 }
 
-// sameStore reports whether two histories go back to one directory. A copy of a restored copy has
-// no generation in common with the original, but it has its hash seed.
-func sameStore(a, b *history) bool { return a.HashSeed == b.HashSeed || related(a, b) }
-
-// hasGeneration reports whether a generation is in the lineage of shard 0.
-func (h *history) hasGeneration(g log.Lineage) bool {
-	return slices.ContainsFunc(h.Shards[0].Lineage, func(l log.Lineage) bool { return l.Generation == g.Generation })
-}
-
-// generationsBeyond returns the generations of shard 0 that h has and other lacks. It leaves out
-// those that are older than all of other's, because a lineage does not go back for ever.
-func (h *history) generationsBeyond(other *history) []log.Lineage {
-	return slices.DeleteFunc(slices.Clone(h.Shards[0].Lineage), func(l log.Lineage) bool {
-		return other.hasGeneration(l) || l.Generation < other.Shards[0].Lineage[0].Generation
-	})
-}
-
-// forkMS returns when the first generation began that only one of two histories has. It returns
-// math.MaxInt64 if there is none.
-func forkMS(a, b *history) int64 {
-	ms := int64(math.MaxInt64)
-	for _, l := range slices.Concat(a.generationsBeyond(b), b.generationsBeyond(a)) {
-		ms = min(ms, l.TimeMS)
-	}
-	return ms
-}
-
-// chosenOver returns the restore or the promotion by which h has left other behind.
-func (h *history) chosenOver(other *history) (by log.Lineage, chosen bool) {
-	for _, l := range h.generationsBeyond(other) {
-		if l.Cause == log.CauseRestore || l.Generation == h.activity().Promotion {
-			return l, true
-		}
-	}
-	return by, false
-}
-
 // place returns m with the history that this archiver writes, and decides whether that history is
 // the current one.
 func (a *Archiver) place(m *manifest, own *history) *manifest {
@@ -136,17 +99,17 @@ func (a *Archiver) place(m *manifest, own *history) *manifest {
 // firstSideline returns the mark of a new history.
 func (a *Archiver) firstSideline(m *manifest, h, current *history) *sideline {
 	// A dismissed server gets no second chance by beginning another history after damage.
-	own := h.generationsBeyond(current)
+	own := h.line().beyond(current.line())
 	for _, old := range slices.Backward(m.Histories) {
-		if old.Sideline != nil && old.HashSeed == h.HashSeed && slices.ContainsFunc(own, old.hasGeneration) {
+		if old.Sideline != nil && old.to(h) != stranger && slices.ContainsFunc(own, old.line().has) {
 			return &sideline{SinceMS: a.src.Now(), DismissedMS: old.Sideline.DismissedMS, Candidate: old.Sideline.Candidate}
 		}
 	}
 
 	// The writes before a fork are common to both histories, or were lost in a failover.
 	mark := &sideline{SinceMS: a.src.Now(), Candidate: true}
-	if sameStore(h, current) {
-		if mark.DismissedMS = forkMS(h, current); mark.DismissedMS == math.MaxInt64 {
+	if h.to(current) != stranger {
+		if mark.DismissedMS = h.line().forkMS(current.line()); mark.DismissedMS == math.MaxInt64 {
 			mark.DismissedMS = a.startedMS // a copy from a clean stop continues its generation
 		}
 	}
@@ -161,20 +124,21 @@ func (a *Archiver) takesOver(h, current *history) bool {
 	}
 
 	// A server that starts with an empty disk must not hide what is to be restored.
-	if h.Sideline == nil || !h.Sideline.Candidate || !h.startable() || !sameStore(h, current) {
+	if h.Sideline == nil || !h.Sideline.Candidate || !h.startable() || h.to(current) == stranger {
 		return false
 	}
 
 	// A lost region that boots again must not replace its promoted standby.
-	if _, overtaken := current.chosenOver(h); overtaken {
+	own, theirs := h.line(), current.line()
+	if _, overtaken := theirs.chosenOver(own); overtaken {
 		return false
 	}
-	if _, chosen := h.chosenOver(current); chosen || current.mixed() || a.extends(current) {
+	if _, chosen := own.chosenOver(theirs); chosen || current.mixed() || a.extends(current) {
 		return true
 	}
 
 	// A forced failover of a replica group loses the end of the newest generation.
-	if a.src.Leads != nil && related(h, current) && len(current.generationsBeyond(h)) == 0 {
+	if a.src.Leads != nil && own.names(current.Shards[0].End.Generation) {
 		return true
 	}
 
@@ -185,15 +149,11 @@ func (a *Archiver) takesOver(h, current *history) bool {
 // extends reports whether the directory has come past the end of h. It has a history of its own all
 // the same if h is damaged, or if the frames after h have left the disk.
 func (a *Archiver) extends(h *history) bool {
-	if len(h.Shards) != a.dir.Shards() {
+	if !lineOf(a.dir).passes(h.ends()) {
 		return false
 	}
 	for i := range h.Shards {
 		p, l := &h.Shards[i], a.dir.Log(i)
-		tail := l.Tail() // read before the lineage, which then contains its generation
-		if !within(l.Lineage(), tail, p.End) {
-			return false
-		}
 		parts := p.Segments[len(p.Segments)-1].Parts
 		if theirs := parts[len(parts)-1].Sum; theirs != 0 {
 			if own, err := l.SumBefore(p.End); err == nil && own != theirs {
@@ -208,7 +168,7 @@ func (a *Archiver) extends(h *history) bool {
 func (a *Archiver) succeed(m *manifest, h, old *history) {
 	nowMS := a.src.Now()
 	mark := &sideline{SinceMS: nowMS, DismissedMS: max(nowMS, old.activity().WriteMS), Succeeded: true}
-	switch by, _ := h.chosenOver(old); by.Cause {
+	switch by, _ := h.line().chosenOver(old.line()); by.Cause {
 	case log.CauseRestore:
 		if untilMS, automatic := a.restoredUntil(by.Generation); automatic {
 			mark.DismissedMS = untilMS
@@ -252,23 +212,12 @@ func (m *manifest) markReplaced(h *history) {
 		}
 		replacedMS := m.currentFor(old).BeganMS
 		for j := range m.Histories {
-			if next := &m.Histories[j]; next.BeganMS > old.BeganMS && sameStore(old, next) {
+			if next := &m.Histories[j]; next.BeganMS > old.BeganMS && old.to(next) != stranger {
 				replacedMS = min(replacedMS, next.BeganMS)
 			}
 		}
 		old.Sideline = &sideline{SinceMS: max(old.CutMS, replacedMS), DismissedMS: m.dismissedMS(old), Succeeded: true}
 	}
-}
-
-// fromMS returns the oldest time that a history can restore, or 0 if it can restore none.
-func (h *history) fromMS() int64 {
-	switch {
-	case h.fromFirstFrame():
-		return h.Shards[0].Lineage[0].TimeMS
-	case len(h.Sets) > 0:
-		return h.Sets[0].TimeMS
-	}
-	return 0
 }
 
 // endMS returns the newest time at which h may have been the state of a store in service. For a

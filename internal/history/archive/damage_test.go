@@ -50,7 +50,7 @@ func problems(s archive.Store) string {
 		return err.Error()
 	}
 	defer fsys.Close()
-	v, err := history.Verify(history.Source{FS: fsys, Dir: dir}, history.VerifyOptions{})
+	v, err := history.Verify(history.Source{FS: fsys, Dir: dir, Damage: fsys.Damage}, history.VerifyOptions{})
 	if err != nil {
 		return err.Error()
 	}

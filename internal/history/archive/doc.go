@@ -4,7 +4,9 @@
 // # Objects
 //
 //	ARCHIVE
-//	  the manifest: JSON with a checksum. It names every other object, with size and CRC32C.
+//	  the head of the manifest: JSON with a checksum. It names objects with size and CRC32C.
+//	pages/<number>.<origin>
+//	  a page of the manifest, with old sets and segments, or with references to other pages
 //	ARCHIVE.complete.<history>
 //	  until when a quiet history is complete. No restore depends on it.
 //	shard-NN/<segment>.sealed.<origin>
@@ -41,6 +43,7 @@
 //  6. A new manifest replaces only the one it was made from (Store.Swap). If another writer was
 //     faster, the writer reads the new manifest and starts again.
 //  7. Restorable moments leave the manifest only through Archiver.shorten, which obeys the lock.
+//  8. The newest state of a history needs no page. A page never changes.
 //
 // A crash at any step leaves the old or the new manifest, and perhaps objects that no manifest
 // names. The next pass reuses such objects after reading them back. Others are deleted when they
@@ -58,11 +61,33 @@
 // only with the logarithm of the number of passes. Then segments that have ended are compressed one
 // by one, and the compressed files replace the parts.
 //
+// # Pages
+//
+// The head has the newest set of each history, and the log after that set. Older sets and segments
+// move into leaves. Eight leaves get a parent page, and so on, so the head has a few references for
+// each level. A reference has a span: an interval of set ids, and one of segment numbers for each
+// shard. The spans serve four jobs:
+//
+//   - A reader descends to the leaves of one time, and gets an excerpt of the history (FS.Excerpt).
+//   - Retention and erasure narrow the references in the head. The other part of each reference is
+//     retired, and its objects are deleted in batches between uploads.
+//   - Before an object is deleted, its name leads to the leaves that may share it.
+//   - Names sort by these numbers, so a listing can cover a span, or skip all spans.
+//
+// Pages and guides need version 9 of the manifest, which comes with data format 7. Until then the
+// head has everything.
+//
+// # Restore on start
+//
+// Such a directory links its log to the end of the history that it has restored. Its own history
+// begins with all objects of that one, so it can be restored before it has sent a snapshot.
+//
 // # Lost objects
 //
-// The manifest is compared with a listing. A lost object is sent again if the directory has its
-// bytes. Otherwise a newer snapshot set usually leads past it. If none does, the directory is sent
-// as a new history, which takes over.
+// The head is compared with a listing hourly, and the pages bit by bit within a day. A lost object
+// is sent again if the directory has its bytes. Otherwise a newer snapshot set usually leads past
+// it. If none does, the directory is sent as a new history, which takes over. The objects of a lost
+// page stay, for a rebuild.
 //
 // # Replica groups
 //
@@ -104,23 +129,28 @@
 //	store.go, file.go, s3*.go      object stores
 //	names.go                       names of objects
 //	manifest.go, history.go        the manifest and its histories
+//	page*.go, span.go              pages
+//	beginning.go                   where a history begins, without a look at its pages
+//	ancestry.go                    how two histories or directories are related
 //	upgrade.go                     manifests of version 1
 //	archiver.go                    passes, pauses after failures
 //	status.go, verdict.go, info.go what INFO shows
-//	mend.go                        checks, and lost objects
+//	mend.go, patrol.go             checks, and lost objects
 //	complete.go                    until when a quiet history is complete
 //	stall.go                       calls of the store that hang
-//	join.go                        which history the directory continues
+//	join.go, fork.go, automatic.go which history the directory continues, or begins
 //	current.go, activity.go        which history is the current one, and which are rivals
 //	catalog.go                     the list of histories, and an operator's choice
-//	standby.go                     replicas that stand by; the retention pin
+//	standby.go                     who owns a history; the retention pin
 //	last_upload.go                 what a node sends when it stops
 //	upload.go, window.go, compress.go, sets.go, keep.go
 //	                               one pass: segments, compression, snapshot sets, retention
+//	retired.go, sweep.go           deleting objects
 //	cluster.go                     the places of a cluster's groups
 //	forget.go                      removing everything before a point
 //	lock.go, maxage.go             archive-lock-time, history-max-age
 //	fs*.go, cache.go, guide.go     reading an archive
+//	excerpt.go                     the part that a question needs
 //	own.go                         which history a running store reads
 //	lost.go, rebuild.go            an archive that has lost its manifest
 package archive

@@ -46,6 +46,7 @@ type life struct {
 	a            *archive.Archiver
 	instants     []instant
 	n            int
+	budgeted     bool  // from the next open on, sets count as automatic
 	segmentBytes int64 // from the next open on; 0: 66 KiB
 }
 
@@ -80,11 +81,15 @@ func (l *life) open() {
 	e.SetActiveExpire(false)
 	l.s = gate.Over(l.t, e, l.fs, l.s.Clock)
 	l.o.Store = l.store
-	l.a = archive.New(archive.Source{
+	src := archive.Source{
 		FS: l.fs, Dir: e.DirAfter, ConsistentPoint: e.ConsistentPoint, Now: l.s.Clock.Now,
 		AwaitHorizon: e.AwaitHorizon, SaveAtNewSegments: e.SaveAtNewSegments,
 		Forgotten: func() ([]log.Cursor, <-chan struct{}) { return e.ForgetStatus().Before, nil },
-	}, l.o)
+	}
+	if l.budgeted {
+		src.RequestedSets = e.RequestedSets
+	}
+	l.a = archive.New(src, l.o)
 }
 
 func (l *life) restart() {
@@ -246,7 +251,7 @@ func (l *life) sound() {
 		l.t.Fatal(err)
 	}
 	defer fsys.Close()
-	v, err := history.Verify(history.Source{FS: fsys, Dir: dir}, history.VerifyOptions{Deep: true})
+	v, err := history.Verify(history.Source{FS: fsys, Dir: dir, Damage: fsys.Damage}, history.VerifyOptions{Deep: true})
 	if err != nil || len(v.Damage) > 0 || len(v.Notes) > 0 && !strings.Contains(v.Notes[0], "not compared") {
 		l.t.Fatalf("verify: %v, %+v", err, v)
 	}

@@ -28,3 +28,13 @@ func SendRolesTo(t *testing.T, url string) {
 	t.Cleanup(func() { roleEndpoint = "" })
 	roleEndpoint = url
 }
+
+// SmallPages lets a few objects fill a page.
+func SmallPages(t *testing.T) {
+	before := leafObjects
+	t.Cleanup(func() { leafObjects = before })
+	leafObjects = 1
+}
+
+// SkipPatrol leaves out the checks of pages that are due by now.
+func (a *Archiver) SkipPatrol() { a.patrol.atMS = a.src.Now() }

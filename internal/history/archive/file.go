@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -208,15 +209,26 @@ func (s *fileStore) Get(_ context.Context, name string, off, size int64) (io.Rea
 }
 
 func (s *fileStore) List(_ context.Context, prefix string, each func(string, int64)) error {
-	return s.walk("", func(name string, size int64) {
-		if strings.HasPrefix(name, prefix) && !strings.HasSuffix(name, lockSuffix) {
-			each(name, size)
-		}
-	})
+	return s.walk("", nameRange{prefix, prefix + "\xff"}, each)
 }
 
-// walk calls each for all files below dir.
-func (s *fileStore) walk(dir string, each func(string, int64)) error {
+func (s *fileStore) ListRange(_ context.Context, from, to string, each func(string, int64)) error {
+	return s.walk("", nameRange{from, to}, each)
+}
+
+func (s *fileStore) Folders(_ context.Context, prefix string) ([]string, error) {
+	names, err := s.fs.ReadDir(s.dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return slices.DeleteFunc(names, func(name string) bool {
+		info, err := s.fs.Stat(s.path(name)) // a read of the folder reports the error
+		return !strings.HasPrefix(name, prefix) || (err == nil && !info.IsDir())
+	}), err
+}
+
+// walk calls each for the files below dir whose names are in a range.
+func (s *fileStore) walk(dir string, r nameRange, each func(string, int64)) error {
 	names, err := s.fs.ReadDir(s.path(dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -226,14 +238,17 @@ func (s *fileStore) walk(dir string, each func(string, int64)) error {
 			continue // the archive may be the root of a volume, and only root can read lost+found
 		}
 		name := path.Join(dir, n)
+		if name >= r.to || (name < r.from && !strings.HasPrefix(r.from, name)) {
+			continue
+		}
 		fi, e := s.fs.Stat(s.path(name))
 		switch {
 		case errors.Is(e, fs.ErrNotExist): // deleted meanwhile
 		case e != nil:
 			err = errors.Join(err, e)
 		case fi.IsDir():
-			err = errors.Join(err, s.walk(name, each))
-		default:
+			err = errors.Join(err, s.walk(name, r, each))
+		case name >= r.from && !strings.HasSuffix(name, lockSuffix):
 			each(name, fi.Size())
 		}
 	}

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -80,11 +81,11 @@ func (a *Archiver) forget(ctx context.Context) error {
 	silent := func(h *history) bool { return a.src.Now()-h.CutMS > silence.Milliseconds() }
 	a.noteManifest()
 	if f := a.own.Forgotten; f == nil || !log.AtOrAfter(f.Before, a.before) || slices.ContainsFunc(forks, silent) {
-		if a.own.horizon(a.before) < 0 {
-			return errNoHorizon
+		if a.pages.horizon(a.own, a.before) == nil {
+			return cmp.Or(a.pages.err, errNoHorizon)
 		}
 		err := a.shorten(ctx, removal.Forget, func(m *manifest) *manifest {
-			return m.withoutPast(a.own, a.before, a.src.Now())
+			return m.withoutPast(a.pages, a.own, a.before, a.src.Now())
 		})
 		if errors.Is(err, errLocked) {
 			return a.deferForget(ctx)
@@ -110,106 +111,53 @@ func (a *Archiver) forget(ctx context.Context) error {
 	return nil
 }
 
-// horizon returns the index of the oldest snapshot set that needs no segment with a frame from
-// before a point, or -1 if there is none.
-func (h *history) horizon(before []log.Cursor) int {
-	return slices.IndexFunc(h.Sets, func(s setPart) bool {
-		starts := make([]log.Cursor, len(h.Shards))
-		for i, at := range s.Cursors {
-			for _, g := range h.Shards[i].Segments {
-				if g.Start.Generation == at.Generation && g.Start.Offset <= at.Offset {
-					starts[i] = g.Start
-				}
-			}
-		}
-		return log.AtOrAfter(starts, before)
-	})
+// isHorizon reports whether a set needs no segment with a frame from before a point.
+func (h *history) isHorizon(set *setPart, before []log.Cursor) bool {
+	return len(before) == len(h.Shards) && log.AtOrAfter(h.logOf(set).Starts, before)
 }
 
-// from returns the history without the sets and segments before its set n.
-func (h *history) from(n int) *history {
-	c, at := h.clone(), h.Sets[n].Cursors
-	c.Sets = slices.DeleteFunc(c.Sets, func(s setPart) bool { return !log.AtOrAfter(s.Cursors, at) })
-	c.dropBefore(at)
-	return c
+// horizon returns the oldest set for which isHorizon is true, or nil.
+func (p *pager) horizon(h *history, before []log.Cursor) *setPart {
+	return p.firstSet(h, func(set *setPart) bool { return h.isHorizon(set, before) })
 }
 
-// passes reports whether a point is part of the history, or older than all of its generations.
-func (h *history) passes(point []log.Cursor) bool {
-	if len(point) != len(h.Shards) {
-		return false
-	}
-	for i := range h.Shards {
-		if p := &h.Shards[i]; !within(p.Lineage, p.End, point[i]) && p.Lineage[0].Generation <= point[i].Generation {
-			return false
-		}
-	}
-	return true
-}
-
-// staleForks returns the histories that have a generation in common with own, and have something
-// that own has forgotten. An old primary that returns after a failover uploads such a history.
+// staleForks returns the other histories of own's store that have something that own has forgotten.
+// An old primary that returns after a failover uploads such a history.
 func (m *manifest) staleForks(own *history) (forks []*history) {
 	if own.Forgotten == nil {
 		return nil
 	}
-	shared := func(l log.Lineage) bool {
-		return slices.ContainsFunc(own.Shards[0].Lineage, func(o log.Lineage) bool { return o.Generation == l.Generation })
-	}
+	before := own.Forgotten.Before
 	for i := range m.Histories {
+		// A store that was restored since is not erased again and again.
 		h := &m.Histories[i]
-		if h.ID == own.ID || h.HashSeed != own.HashSeed || len(h.Shards) != len(own.Shards) ||
-			!slices.ContainsFunc(h.Shards[0].Lineage, shared) {
+		if h.ID == own.ID || h.to(own) == stranger || h.line().restoredAfter(own.line()) {
 			continue
 		}
-		var starts []log.Cursor
-		for _, p := range h.Shards {
-			starts = append(starts, p.Segments[0].Start)
-		}
-		if before := own.Forgotten.Before; !log.AtOrAfter(starts, before) || !h.passes(before) {
+		if !h.line().mayPass(before) || !log.AtOrAfter(h.beginning().Starts, before) {
 			forks = append(forks, h)
 		}
 	}
 	return forks
 }
 
-// strangers returns the ids of the histories of other stores. A history belongs to own's store if
-// own has forked off it or was restored from it, directly or over several steps. If a step was
-// never archived, only the hash seed shows that.
-func (m *manifest) strangers(own *history) map[int]bool {
-	ids := make(map[int]bool)
-	for i := range m.Histories {
-		ids[m.Histories[i].ID] = true
-	}
-	delete(ids, own.ID)
-	for kin := []*history{own}; len(kin) > 0; kin = kin[1:] {
-		for i := range m.Histories {
-			if h := &m.Histories[i]; ids[h.ID] && (h.HashSeed == kin[0].HashSeed || kin[0].stemsFrom(h)) {
-				delete(ids, h.ID)
-				kin = append(kin, h)
-			}
-		}
-	}
-	return ids
-}
-
 // withoutPast returns the manifest m without anything of own's store from before a point. Another
 // history of the store stays only from a horizon of its own on. One that has forked off before the
 // point goes completely, because its keys may have values that were deleted here.
-func (m *manifest) withoutPast(own *history, before []log.Cursor, nowMS int64) *manifest {
+func (m *manifest) withoutPast(p *pager, own *history, before []log.Cursor, nowMS int64) *manifest {
 	strangers := m.strangers(own)
 	next := &manifest{Current: m.Current}
 	for i := range m.Histories {
 		h := &m.Histories[i]
-		switch n := h.horizon(before); {
-		case h.ID == own.ID && n < 0: // only a dry run comes here without a horizon
+		switch first := p.horizon(h, before); {
+		case h.ID == own.ID && first == nil: // only a dry run comes here without a horizon
 		case h.ID == own.ID:
-			h = h.from(n)
+			h = h.from(first)
 			h.Deferred = nil
 			h.Forgotten = &forgotten{Before: before, AtMS: nowMS, Last: m.nextID() - 1}
 		case strangers[h.ID]:
-		case n >= 0 && h.HashSeed == own.HashSeed && h.passes(before):
-			h = h.from(n)
+		case first != nil && h.line().mayPass(before):
+			h = h.from(first)
 		default:
 			continue
 		}
@@ -230,7 +178,12 @@ func (m *manifest) withoutPast(own *history, before []log.Cursor, nowMS int64) *
 // deleteForgotten deletes the objects and unfinished uploads of this store that the manifest does
 // not name. It leaves what another writer may be about to publish.
 func (a *Archiver) deleteForgotten(ctx context.Context) error {
-	f, known, strangers := a.own.Forgotten, a.man.names(), a.man.strangers(a.own)
+	// The objects of a lost page go too, because nothing proves that they are later than the point.
+	known := a.pages.allNames(a.man)
+	if a.pages.err != nil {
+		return a.pages.err
+	}
+	f, strangers := a.own.Forgotten, a.man.strangers(a.own)
 	ours := func(name string) bool {
 		whole := strings.TrimSuffix(name, putSuffix)
 		plain, from, ok := splitName(whole)
@@ -247,10 +200,9 @@ func (a *Archiver) deleteForgotten(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range names {
-		if err := discard(ctx, a.o.Store, name); err != nil {
-			return err
-		}
+	clear(a.orphans) // an upload between two deletions must not reuse one of them
+	if err := a.discardAll(ctx, names); err != nil {
+		return err
 	}
 
 	// Some stores cannot list uploads, and some users may not.

@@ -11,7 +11,7 @@ import (
 // waitingForgets returns the histories of own's store with a PAST.FORGET that waits for the lock.
 func (m *manifest) waitingForgets(own *history) (waiting []*history) {
 	for i := range m.Histories {
-		if h := &m.Histories[i]; h.Deferred != nil && !h.Deferred.Cancelled && sameStore(h, own) {
+		if h := &m.Histories[i]; h.Deferred != nil && !h.Deferred.Cancelled && h.to(own) != stranger {
 			waiting = append(waiting, h)
 		}
 	}
@@ -29,7 +29,7 @@ func (a *Archiver) forgetInherited(ctx context.Context) error {
 			continue
 		}
 		err := a.shorten(ctx, removal.Forget, func(m *manifest) *manifest {
-			return m.withoutReplacedPast(h, h.Deferred.Before, a.src.Now())
+			return m.withoutReplacedPast(a.pages, h, h.Deferred.Before, a.src.Now())
 		})
 		if !errors.Is(err, errLocked) {
 			return err // the list is outdated now, so the next pass continues
@@ -40,19 +40,18 @@ func (a *Archiver) forgetInherited(ctx context.Context) error {
 
 // withoutReplacedPast is withoutPast for a history that has been replaced. The current history
 // stays whole, and so do those that were restored since.
-func (m *manifest) withoutReplacedPast(former *history, before []log.Cursor, nowMS int64) *manifest {
-	next, erased := m, m.withoutPast(former, before, nowMS)
+func (m *manifest) withoutReplacedPast(p *pager, former *history, before []log.Cursor, nowMS int64) *manifest {
+	next, erased := m, m.withoutPast(p, former, before, nowMS)
 	for i := range m.Histories {
 		h := &m.Histories[i]
-		by, _ := h.chosenOver(former)
+		by, _ := h.line().chosenOver(former.line())
 		if m.isCurrent(h) || (h.ID > former.ID && by.Cause == log.CauseRestore) {
 			continue
 		}
 		if rest := erased.at(h.ID); rest == nil {
 			next = next.without(h, nowMS)
 		} else {
-			next = next.with(rest)
-			next.retire(nowMS, h.objects())
+			next = next.withRest(h, rest, nowMS)
 		}
 	}
 	return next

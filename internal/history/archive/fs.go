@@ -31,13 +31,16 @@ type FS struct {
 	// Joints has a cursor for each shard of a mixed history: the frames from there on belong to
 	// another history. It is zero if the shard is not mixed.
 	Joints []log.Cursor
+	// FromMS is the oldest time that the history can restore.
+	FromMS int64
 	// CutMS is the time up to which the history has all frames, in unix ms.
 	CutMS int64
 	// Shared says that the archive's current history is that of another store.
 	Shared bool
 	// Superseded says that this is an origin, and that another history began before the restore.
 	Superseded bool
-	// Origin opens the history that the directory of this one was restored from. It may be nil.
+	// Origin opens the history that the directory of this one was restored from. It may be nil, and
+	// returns nil if the archive lacks that history.
 	Origin func() (fsys *FS, dir string, err error)
 
 	dir    string
@@ -45,6 +48,10 @@ type FS struct {
 	dirs   map[string][]string
 	cache  *cache
 	guided bool // see useGuides
+
+	history *history     // for Excerpt
+	fill    func() error // adds the files when they are first needed
+	losses  []error      // of the pages that fill could not read
 }
 
 // entry is a file. Its content is either bytes, or objects one after the other, or uncompressed.
@@ -98,20 +105,26 @@ func readableManifest(ctx context.Context, s Store) (*manifest, error) {
 // open shows one of the manifest's histories as a directory.
 func (m *manifest) open(ctx context.Context, s Store, h *history) (fsys *FS, dir string, err error) {
 	f := newFS(s, newCache(ctx, s))
-	if err := f.show(h); err != nil {
+	if _, err := h.outline(); err != nil {
 		return nil, "", err
 	}
+	f.history, f.fill = h, sync.OnceValue(f.showAll)
 
 	// A directory has no place for these facts, so the tools get them next to the files.
 	f.Notes, f.Unproven, f.Joints = m.notes(h), h.Unproven, make([]log.Cursor, len(h.Shards))
-	f.ID = h.ID
+	f.ID, f.FromMS = h.ID, h.fromMS()
 	f.CutMS, f.Shared = h.CutMS, h.HashSeed != m.current().HashSeed
-	if origin := m.origin(h); origin != nil {
+	if h.beginning().RestoredFrom != nil {
 		f.Origin = func() (*FS, string, error) {
+			p := newPager(ctx, s)
+			origin := m.origin(p, h)
+			if origin == nil || p.err != nil {
+				return nil, "", p.err
+			}
 			older, dir, err := m.open(ctx, s, origin)
 			if err == nil {
 				older.Superseded = slices.ContainsFunc(m.Histories, func(x history) bool {
-					return origin.ID < x.ID && x.ID < h.ID && x.HashSeed == h.HashSeed
+					return origin.ID < x.ID && x.ID < h.ID && x.to(h) != stranger
 				})
 			}
 			return older, dir, err
@@ -125,7 +138,24 @@ func (m *manifest) open(ctx context.Context, s Store, h *history) (fsys *FS, dir
 	return f, f.dir, nil
 }
 
-// show adds the files of a history.
+// showAll adds the files of the whole history.
+func (f *FS) showAll() error {
+	p := newPager(f.cache.ctx, f.cache.store)
+	whole := p.unfold(f.history, everything(len(f.history.Shards)))
+	if p.err != nil {
+		return f.cache.fail(p.err)
+	}
+	f.losses = p.losses()
+	return f.show(whole)
+}
+
+// Damage returns an error for each lost page. The files of such a page are not in the directory.
+func (f *FS) Damage() []error {
+	_ = f.fill() // opening the directory reports this error
+	return f.losses
+}
+
+// show adds the files of a history without pages.
 func (f *FS) show(h *history) error {
 	doc, err := h.outline()
 	if err != nil {
@@ -196,7 +226,10 @@ func (m *manifest) notes(h *history) (notes []string) {
 }
 
 func newFS(s Store, c *cache) *FS {
-	return &FS{dir: path.Clean(s.String()), files: make(map[string]*entry), dirs: make(map[string][]string), cache: c}
+	return &FS{
+		dir: path.Clean(s.String()), files: make(map[string]*entry), dirs: make(map[string][]string), cache: c,
+		fill: func() error { return nil },
+	}
 }
 
 // noManifest returns the error for a place without a manifest.
@@ -274,6 +307,9 @@ func (f *FS) add(name string, e *entry) {
 
 // Open opens a file.
 func (f *FS) Open(name string) (vfs.File, error) {
+	if err := f.fill(); err != nil {
+		return nil, err
+	}
 	if summary := f.openSummary(name); summary != nil {
 		return summary, nil
 	}
@@ -286,6 +322,9 @@ func (f *FS) Open(name string) (vfs.File, error) {
 
 // ReadDir lists a directory, sorted.
 func (f *FS) ReadDir(name string) ([]string, error) {
+	if err := f.fill(); err != nil {
+		return nil, err
+	}
 	names, ok := f.dirs[name]
 	if !ok {
 		return nil, &fs.PathError{Op: "readdir", Path: name, Err: fs.ErrNotExist}
@@ -295,6 +334,9 @@ func (f *FS) ReadDir(name string) ([]string, error) {
 
 // Stat describes a file or a directory.
 func (f *FS) Stat(name string) (fs.FileInfo, error) {
+	if err := f.fill(); err != nil {
+		return nil, err
+	}
 	if e, ok := f.files[name]; ok {
 		return info{path.Base(name), e}, nil
 	}

@@ -21,7 +21,9 @@ func (l *life) own(store archive.Store) *history.History {
 	fsys, dir, err := archive.OpenOwn(l.t.Context(), store, owner)
 	must(l.t, err)
 	l.t.Cleanup(fsys.Close)
-	h, err := history.Open(history.Source{FS: fsys, Dir: dir})
+	all, _, err := fsys.Excerpt(archive.Need{})
+	must(l.t, err)
+	h, err := history.Open(history.Source{FS: all, Dir: dir})
 	must(l.t, err)
 	l.t.Cleanup(h.Close)
 	return h

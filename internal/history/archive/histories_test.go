@@ -319,6 +319,7 @@ func TestStandby(t *testing.T) {
 		if n := names(t, l.store); len(n) > 0 {
 			t.Fatalf("it writes at once: %v", n)
 		}
+		l.s.Clock.Advance(time.Minute.Milliseconds() + 1)
 	}
 	l.pass()
 	l.fill(20, 30, "x")

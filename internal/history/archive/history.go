@@ -3,6 +3,7 @@ package archive
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/dataformat"
@@ -22,6 +23,15 @@ type history struct {
 	Writer   string      `json:"writer,omitempty"`   // who wrote it last
 	Shards   []shardPart `json:"shards"`
 	Sets     []setPart   `json:"snapshots"` // oldest first
+	// Pages have the sets and segments before those above. Begins is set exactly if there are pages.
+	Pages     pageRefs      `json:"pages,omitempty"`
+	Begins    *beginning    `json:"begins,omitempty"`
+	Choices   []log.Lineage `json:"choices,omitempty"` // see line.choices; never changed in place
+	Inherited *inheritance  `json:"inherited,omitempty"`
+	// OwnedUntilMS is the unix ms until which replicas leave the history to Writer.
+	OwnedUntilMS int64 `json:"owned_until_ms,omitempty"`
+	// LogBytes is how much of the added log has not paid for a set yet: see wantsSet.
+	LogBytes int64 `json:"log_bytes,omitempty"`
 	// Unproven: the history was written by a kevy version that did not compare checksums before it
 	// continued an archive. So two histories may be mixed.
 	Unproven bool `json:"unproven,omitempty"`
@@ -65,7 +75,7 @@ func (c *contents) include(dir *log.Dir) {
 // shardPart is the log of one shard. Its segments have no gap. End is part of a consistent point of
 // all shards.
 type shardPart struct {
-	End      log.Cursor    `json:"end"`
+	End      log.Cursor    `json:"end,omitzero"` // zero in a page
 	Lineage  []log.Lineage `json:"lineage"`
 	Segments []segment     `json:"segments"` // oldest first
 	// Joint, if not nil, is where the frames of another history begin. They do not continue those
@@ -80,6 +90,7 @@ type segment struct {
 	Number  uint64     `json:"number"`
 	Start   log.Cursor `json:"start"`
 	FirstMS int64      `json:"first_ms,omitempty"` // unix ms of its first frame; 0 if not known
+	BeganMS int64      `json:"began_ms,omitempty"` // no earlier point in time needs the segment; 0 if not known
 	Sealed  *object    `json:"sealed,omitempty"`
 	Guide   *object    `json:"guide,omitempty"` // see guide.go
 	Parts   []part     `json:"parts,omitempty"`
@@ -110,6 +121,7 @@ type setPart struct {
 	Keys    uint64       `json:"keys"`
 	Cursors []log.Cursor `json:"cursors"`
 	Files   []object     `json:"files"`
+	Log     *logStart    `json:"log,omitempty"` // see history.logOf; never changed in place
 }
 
 // bytes returns how many raw bytes the parts have.
@@ -152,18 +164,8 @@ func (s *segment) withGuide() []object {
 	return append(s.objects(), *s.Guide)
 }
 
-// objects returns the objects of the history.
-func (h *history) objects() (all []object) {
-	for i := range h.Shards {
-		for j := range h.Shards[i].Segments {
-			all = append(all, h.Shards[i].Segments[j].withGuide()...)
-		}
-	}
-	for i := range h.Sets {
-		all = append(all, h.Sets[i].Files...)
-	}
-	return all
-}
+// objects returns the objects of the sets and segments in the head.
+func (h *history) objects() []object { return h.content().objects() }
 
 // empty reports whether the history has never had a frame.
 func (h *history) empty() bool {
@@ -215,8 +217,17 @@ func (h *history) validate() error {
 			return fmt.Errorf("shard %d: %w", i, err)
 		}
 	}
-	for _, s := range h.Sets {
-		if s.ID == "" || len(s.Cursors) != len(h.Shards) || len(s.Files) != len(h.Shards)+1 {
+	if (h.Begins == nil) != (len(h.Pages) == 0) || (h.Begins != nil && !h.Begins.fits(len(h.Shards))) {
+		return errors.New("its beginning does not fit its pages")
+	}
+	return errors.Join(h.Pages.validate(len(h.Shards), math.MaxInt), validateSets(h.Sets, len(h.Shards)))
+}
+
+func (s *logStart) fits(shards int) bool { return len(s.Numbers) == shards && len(s.Starts) == shards }
+
+func validateSets(sets []setPart, shards int) error {
+	for _, s := range sets {
+		if s.ID == "" || len(s.Cursors) != shards || len(s.Files) != shards+1 || (s.Log != nil && !s.Log.fits(shards)) {
 			return fmt.Errorf("snapshot set %q has %d cursors and %d files", s.ID, len(s.Cursors), len(s.Files))
 		}
 	}
@@ -266,54 +277,13 @@ func (s *shardPart) holds(c log.Cursor) bool {
 	})
 }
 
-// within reports whether the cursor c is part of the history that ends at tail.
-func within(lineage []log.Lineage, tail, c log.Cursor) bool {
-	end := tail
-	for _, l := range slices.Backward(lineage) {
-		if l.Generation == end.Generation {
-			if c.Generation == l.Generation {
-				return c.Offset <= end.Offset
-			}
-			end = log.Cursor{Generation: l.Parent, Offset: l.ParentOffset}
-		}
-	}
-	return false
+// startable reports whether the newest state can be restored from the head: it has a snapshot set,
+// or the log from the very first frame on.
+func (h *history) startable() bool {
+	return (len(h.Sets) > 0 && h.hasLogAfter(&h.Sets[len(h.Sets)-1])) || h.fromFirstFrame()
 }
 
-// related reports whether two histories have a common generation, or one was restored from the
-// other.
-func related(a, b *history) bool { return a.stemsFrom(b) || b.stemsFrom(a) }
-
-// importParent is the parent generation of every directory that was filled from Redis. It names no
-// store, so two imports are strangers.
-const importParent = 1
-
-// stemsFrom reports whether the lineage of h names a generation of other. Directories that are
-// created in the same millisecond can draw the same generation, but their hash seeds differ. Only a
-// restore leads from one seed to another.
-func (h *history) stemsFrom(other *history) bool {
-	known := make(map[uint64]bool)
-	for i := range other.Shards {
-		for _, l := range other.Shards[i].Lineage {
-			known[l.Generation], known[l.Parent] = true, true
-		}
-	}
-	delete(known, 0)
-
-	common := func(l log.Lineage) bool {
-		if h.HashSeed != other.HashSeed {
-			return l.Cause == log.CauseRestore && l.Parent != importParent && known[l.Parent]
-		}
-		return known[l.Generation] || known[l.Parent]
-	}
-	return slices.ContainsFunc(h.Shards, func(p shardPart) bool { return slices.ContainsFunc(p.Lineage, common) })
-}
-
-// startable reports whether a state can be restored from this history: it has a snapshot set, or
-// the log from the very first frame on.
-func (h *history) startable() bool { return len(h.Sets) > 0 || h.fromFirstFrame() }
-
-// fromFirstFrame reports whether the history has all logs from the very first frame on.
+// fromFirstFrame reports whether the head has all logs from the very first frame on.
 func (h *history) fromFirstFrame() bool {
 	return !slices.ContainsFunc(h.Shards, func(p shardPart) bool {
 		first := p.Segments[0].Start

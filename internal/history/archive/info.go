@@ -40,12 +40,10 @@ func (s *Status) Info(field func(name, value string)) {
 	if s.Cause != nil {
 		field("archive_error", s.Cause.Error())
 	}
-
-	forgets := s.own
-	if forgets != nil && s.ForgetWaits { // perhaps in the history before a restore
-		forgets = s.man.waitingForgets(s.own)[0]
+	if s.forget != "" {
+		field("archive_forget", s.forget)
 	}
-	if forgets != nil && forgets.Deferred != nil {
-		field("archive_forget", s.man.describeForget(forgets, forgets.Deferred.Before, s.nowMS))
+	if s.RestoredMS != 0 {
+		field("archive_restored_time", fmt.Sprint(s.RestoredMS/1000))
 	}
 }

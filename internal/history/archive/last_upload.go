@@ -48,14 +48,6 @@ func (a *Archiver) uploadCommitted(ctx context.Context, h *history) error {
 
 // liesAhead reports whether a point is in the directory's log, and comes after the end of h.
 func (a *Archiver) liesAhead(h *history, point []log.Cursor) bool {
-	if len(point) != len(h.Shards) || slices.Equal(point, h.ends()) {
-		return false
-	}
-	for i, c := range point {
-		tail := a.dir.Log(i).Tail() // read before the lineage, which then contains its generation
-		if lineage := a.dir.Lineage(i); !within(lineage, tail, c) || !within(lineage, c, h.Shards[i].End) {
-			return false
-		}
-	}
-	return true
+	dir, ends := lineOf(a.dir), h.ends()
+	return dir.passes(point) && dir.passes(ends) && log.AtOrAfter(point, ends) && !slices.Equal(point, ends)
 }

@@ -25,7 +25,9 @@ func (m *manifest) loss(next *manifest, nowMS int64) removal.Span {
 	span := removal.Span{What: "archive"}
 	for i := range m.Histories {
 		h := &m.Histories[i]
-		if rest := next.at(h.ID); rest == nil {
+		rest := next.at(h.ID)
+		span.Bytes += h.pagedBytes() - rest.pagedBytes()
+		if rest == nil {
 			span.Add(removal.Span{FromMS: h.fromMS(), ToMS: m.endMS(h, nowMS)})
 		} else if rest.fromMS() != h.fromMS() {
 			span.Add(removal.Span{FromMS: h.fromMS(), ToMS: rest.fromMS()})
@@ -41,6 +43,14 @@ func (m *manifest) loss(next *manifest, nowMS int64) removal.Span {
 	return span
 }
 
+// pagedBytes returns the size of the sets and segments in pages. h may be nil.
+func (h *history) pagedBytes() int64 {
+	if h == nil {
+		return 0
+	}
+	return (&page{Pages: h.Pages}).totals().Bytes
+}
+
 // lockedUntil returns the time from which the lock allows a loss, or 0 if it does so now.
 func (m *manifest) lockedUntil(loss removal.Span, nowMS int64) int64 {
 	if until := loss.ToMS + m.LockMS; m.LockMS > 0 && until > nowMS {
@@ -54,6 +64,9 @@ func (m *manifest) lockedUntil(loss removal.Span, nowMS int64) int64 {
 func (a *Archiver) shorten(ctx context.Context, why removal.Reason, edit func(*manifest) *manifest) error {
 	now, judged := a.src.Now(), a.man
 	next := edit(judged)
+	for i := range next.Histories {
+		next.Histories[i].Pages = a.pages.recount(next.Histories[i].Pages)
+	}
 	loss := judged.loss(next, now)
 	if judged.lockedUntil(loss, now) != 0 {
 		return errLocked
@@ -89,7 +102,7 @@ func (a *Archiver) deferForget(ctx context.Context) error {
 		return err
 	}
 	a.o.Logger.Warn("a PAST.FORGET waits for the archive's lock; kevy archive cancel-forget URL keeps the history",
-		"archive", a.o.Store.String(), "effect", a.man.describeForget(a.own, a.before, a.src.Now()))
+		"archive", a.o.Store.String(), "effect", a.man.describeForget(a.pages, a.own, a.before, a.src.Now()))
 	return nil
 }
 
@@ -97,7 +110,7 @@ func (a *Archiver) deferForget(ctx context.Context) error {
 func (m *manifest) isCancelled(own *history, before []log.Cursor) bool {
 	return slices.ContainsFunc(m.Histories, func(h history) bool {
 		d := h.Deferred
-		return d != nil && d.Cancelled && h.HashSeed == own.HashSeed && slices.Equal(d.Before, before)
+		return d != nil && d.Cancelled && h.to(own) != stranger && slices.Equal(d.Before, before)
 	})
 }
 
@@ -122,20 +135,25 @@ func Unlock(ctx context.Context, s Store) error {
 	})
 }
 
+const unknownLoss = "loses its restore points before the point; the server has not read their times yet"
+
 // describeForget says what the archive loses by a PAST.FORGET of own's store, and when.
-func (m *manifest) describeForget(own *history, before []log.Cursor, nowMS int64) string {
+func (m *manifest) describeForget(p *pager, own *history, before []log.Cursor, nowMS int64) string {
 	if m.isCancelled(own, before) {
 		return "loses nothing: an operator has cancelled this PAST.FORGET"
 	}
 
 	// Without a horizon, the archive will begin with a snapshot that is taken now.
-	next := m.withoutPast(own, before, nowMS)
+	next := m.withoutPast(p, own, before, nowMS)
 	if own.Deferred != nil && own.Sideline != nil && own.Sideline.Succeeded {
-		next = m.withoutReplacedPast(own, before, nowMS)
+		next = m.withoutReplacedPast(p, own, before, nowMS)
 	}
 	loss := m.loss(next, nowMS)
-	if own.horizon(before) < 0 {
+	if p.horizon(own, before) == nil {
 		loss.Add(removal.Span{FromMS: own.fromMS(), ToMS: nowMS})
+	}
+	if p.err != nil {
+		return unknownLoss
 	}
 	if loss.ToMS == 0 {
 		return "loses no restore point"

@@ -33,6 +33,7 @@ type Lost struct {
 	ctx     context.Context
 	id      int               // id of the history that is shown
 	version string            // of the damaged manifest; "" if there is none
+	head    *manifest         // nil unless only pages are lost
 	names   map[string]string // full names of objects by their plain names
 	sizes   map[string]int64  // sizes by plain names
 	sums    map[string]object
@@ -49,19 +50,9 @@ func OpenLost(ctx context.Context, s Store, read func(done, total int64)) (l *Lo
 		shards: make(map[int]map[uint64]*segment),
 	}
 
-	// Only a missing or damaged manifest may be replaced. The version of a damaged one is remembered,
-	// so that Rebuild does not overwrite what somebody else writes meanwhile.
-	switch _, version, err := loadManifest(ctx, s); {
-	case err == nil && version != "":
-		return nil, "", fmt.Errorf("%s has a readable %s: leave out --rebuild-manifest", s, manifestName)
-	case err != nil && !errors.Is(err, ErrCorrupt):
+	if err := l.checkManifest(); err != nil {
 		return nil, "", err
-	case err != nil:
-		if l.version, err = s.Version(ctx, manifestName); err != nil {
-			return nil, "", err
-		}
 	}
-
 	if err := l.list(); err != nil {
 		return nil, "", err
 	}
@@ -85,21 +76,68 @@ func OpenLost(ctx context.Context, s Store, read func(done, total int64)) (l *Lo
 	return l, l.dir, nil
 }
 
-// list finds the objects of the newest history. Older objects may belong to several histories.
-func (l *Lost) list() error {
-	var all []unnamedObject
-	err := l.store.List(l.ctx, "", func(name string, size int64) {
-		if _, from, ok := splitName(name); ok && name != manifestName {
+// checkManifest returns an error unless the head or a page is missing or damaged. It remembers the
+// head's version, so that Rebuild does not overwrite what somebody else writes meanwhile.
+func (l *Lost) checkManifest() error {
+	m, version, err := loadManifest(l.ctx, l.store)
+	if errors.Is(err, ErrCorrupt) {
+		l.version, err = l.store.Version(l.ctx, manifestName)
+		return err
+	}
+	if err != nil || m == nil {
+		return err
+	}
+
+	// The current history is mended first. Each other one needs another run.
+	p := newPager(l.ctx, l.store)
+	hurt := m.best(func(h *history) bool {
+		for _, pg := range p.walk(h.Pages, nil) {
+			if pg == nil {
+				return true
+			}
+		}
+		return false
+	})
+	if hurt == nil {
+		return fmt.Errorf("%s has a readable %s: leave out --rebuild-manifest", l.store, manifestName)
+	}
+	l.version, l.head = version, m
+	l.id = hurt.ID
+	return p.err
+}
+
+// candidates returns the objects that may belong to the history. Without a head, those are all, and
+// the history is the one that began last.
+func (l *Lost) candidates() (all []unnamedObject, err error) {
+	err = l.store.List(l.ctx, "", func(name string, size int64) {
+		if _, from, ok := splitName(name); ok && name != manifestName && !strings.HasPrefix(name, pagesFolder) {
 			all = append(all, unnamedObject{name, size, from})
-			l.id = max(l.id, from.history, 1)
 		}
 	})
+	if l.head == nil {
+		for _, o := range all {
+			l.id = max(l.id, o.from.history, 1)
+		}
+		return all, err
+	}
+
+	h, p := l.head.at(l.id), newPager(l.ctx, l.store)
+	needs, strangers := p.needs(&manifest{Histories: []history{*h}}), l.head.strangers(h)
+	all = slices.DeleteFunc(all, func(o unnamedObject) bool {
+		return o.from.history > l.id || strangers[o.from.history] || !needs(o.name)
+	})
+	return all, cmp.Or(err, p.err)
+}
+
+// list finds the objects of the history. Older objects may belong to several histories.
+func (l *Lost) list() error {
+	all, err := l.candidates()
 	if err == nil && len(all) == 0 {
 		err = fmt.Errorf("%s is not an archive: it has no objects of one", l.store)
 	}
 
 	l.Several = slices.ContainsFunc(all, func(o unnamedObject) bool { return max(o.from.history, 1) != l.id })
-	if l.Several {
+	if l.Several && l.head == nil {
 		l.Notes = append(l.Notes, fmt.Sprintf("the objects are of several histories. This is history %d, which began "+
 			"last, and may not have been the current one. A server deletes the others, so copy the archive first", l.id))
 	}
@@ -114,7 +152,7 @@ func (l *Lost) list() error {
 		if o.from.history == l.id {
 			dir := path.Dir(group)
 			last[dir] = max(last[dir], group)
-			sets = sets || dir == "snapshots"
+			sets = sets || (dir == "snapshots" && l.head == nil)
 		}
 	}
 

@@ -32,8 +32,9 @@ var (
 	ErrVersion = log.ErrVersion
 )
 
-// manifest is the content of the object ARCHIVE. An object that it does not name is not part of the
-// archive. A manifest without histories says that an archive was begun here.
+// manifest is the content of the object ARCHIVE, the head. An object that neither it nor its pages
+// name is not part of the archive. A manifest without histories says that an archive was begun
+// here.
 type manifest struct {
 	Version int `json:"version"`
 	// Current is the id of the history that is read by default.
@@ -55,6 +56,8 @@ type oldManifest struct {
 type retired struct {
 	Name string `json:"name"`
 	AtMS int64  `json:"at_ms"`
+	// Page is set if the object is a page. All that is within its span is retired too.
+	Page *pageRef `json:"page,omitempty"`
 }
 
 // at returns the history with an id, or nil if there is none.
@@ -93,10 +96,40 @@ func (m *manifest) without(h *history, nowMS int64) *manifest {
 	c := m.with(h)
 	c.Histories = slices.DeleteFunc(c.Histories, func(x history) bool { return x.ID == h.ID })
 	c.retire(nowMS, h.objects())
+	c.Retired = append(c.Retired, retiredPages(h.Pages, nowMS)...)
 	return c
 }
 
-// live returns the names of the objects that are part of the archive.
+// withRest returns a copy of the manifest with what is left of the history h. The other objects of
+// h are retired.
+func (m *manifest) withRest(h, rest *history, nowMS int64) *manifest {
+	c := m.with(rest)
+	c.Retired = append(c.Retired, retiredPages(h.Pages.within(rest.paged().before()), nowMS)...)
+	c.retire(nowMS, h.objects())
+	return c
+}
+
+func retiredPages(refs pageRefs, atMS int64) (list []retired) {
+	for _, r := range refs {
+		list = append(list, retired{r.Name, atMS, &r})
+	}
+	return list
+}
+
+// pages returns the references in the head, including retired ones.
+func (m *manifest) pages() (refs pageRefs) {
+	for i := range m.Histories {
+		refs = append(refs, m.Histories[i].Pages...)
+	}
+	for _, r := range m.Retired {
+		if r.Page != nil {
+			refs = append(refs, *r.Page)
+		}
+	}
+	return refs
+}
+
+// live returns the names of the sets and segments in the head.
 func (m *manifest) live() map[string]bool {
 	known := map[string]bool{manifestName: true}
 	for _, o := range m.objects() {
@@ -105,7 +138,8 @@ func (m *manifest) live() map[string]bool {
 	return known
 }
 
-// objects returns the objects of all histories. A shared object appears several times.
+// objects returns the objects of all histories, without their pages. A shared object appears
+// several times.
 func (m *manifest) objects() (all []object) {
 	for i := range m.Histories {
 		all = append(all, m.Histories[i].objects()...)
@@ -113,7 +147,7 @@ func (m *manifest) objects() (all []object) {
 	return all
 }
 
-// names returns the names of all objects in the manifest, including retired ones.
+// names returns the names of the sets and segments in the head, and of retired objects.
 func (m *manifest) names() map[string]bool {
 	known := m.live()
 	for _, r := range m.Retired {
@@ -124,16 +158,19 @@ func (m *manifest) names() map[string]bool {
 
 // hasShared reports whether the manifest still names all objects that a new history h shares with
 // older ones. Another writer may have removed those that it does not name.
-func (m *manifest) hasShared(h *history) bool {
-	names := m.names()
-	return !slices.ContainsFunc(h.objects(), func(o object) bool {
+func (m *manifest) hasShared(p *pager, h *history) bool {
+	needs, objects := p.needs(m), h.objects()
+	for _, r := range h.Pages {
+		objects = append(objects, r.object)
+	}
+	return !slices.ContainsFunc(objects, func(o object) bool {
 		_, from, _ := splitName(o.Name)
-		return from.history != h.ID && !names[o.Name]
+		return from.history != h.ID && !needs(o.Name)
 	})
 }
 
 // retire adds objects that a history no longer uses to the retired ones. It skips objects that
-// another history still uses.
+// another history has in the head. Pages are searched only before an object is deleted.
 func (m *manifest) retire(nowMS int64, objects []object) {
 	live, listed := m.live(), make(map[string]bool)
 	for _, r := range m.Retired {
@@ -141,7 +178,7 @@ func (m *manifest) retire(nowMS int64, objects []object) {
 	}
 	for _, o := range objects {
 		if !live[o.Name] && !listed[o.Name] {
-			m.Retired = append(m.Retired, retired{o.Name, nowMS})
+			m.Retired = append(m.Retired, retired{Name: o.Name, AtMS: nowMS})
 		}
 	}
 }
@@ -153,6 +190,11 @@ func (m *manifest) validate() error {
 	for name := range m.names() {
 		if !ours.MatchString(name) {
 			return fmt.Errorf("%w: %q is no name of an object", ErrCorrupt, name)
+		}
+	}
+	for _, r := range m.Retired {
+		if r.Page != nil && (r.Page.Name != r.Name || len(r.Page.Span) <= firstShard) {
+			return fmt.Errorf("%w: the retired page %q is incomplete", ErrCorrupt, r.Name)
 		}
 	}
 	last := 0
@@ -182,6 +224,9 @@ func (m *manifest) encode() ([]byte, error) {
 		if h.Forgotten != nil {
 			m.Version = max(m.Version, forgottenVersion)
 		}
+	}
+	if m.pages() != nil { // they may outlast their history
+		m.Version = max(m.Version, dataformat.Pages.Latest().Archive)
 	}
 	if err := m.validate(); err != nil {
 		return nil, err

@@ -38,7 +38,7 @@ func TestManifestRules(t *testing.T) {
 	}
 	for what, spoil := range map[string]func(*manifest, *history){
 		"a name outside":      func(_ *manifest, h *history) { h.Shards[0].Segments[0].Sealed.Name = "../../etc/passwd" },
-		"a retired stranger":  func(m *manifest, _ *history) { m.Retired = []retired{{"/etc/passwd", 1}} },
+		"a retired stranger":  func(m *manifest, _ *history) { m.Retired = []retired{{Name: "/etc/passwd"}} },
 		"a hole":              func(_ *manifest, h *history) { h.Shards[0].Segments[1].Number = 3 },
 		"a hole in the parts": func(_ *manifest, h *history) { h.Shards[0].Segments[1].Parts[1].From = 151 },
 		"another end":         func(_ *manifest, h *history) { h.Shards[0].End.Offset = 5 },
@@ -61,7 +61,7 @@ func TestManifestRules(t *testing.T) {
 func TestManifestBeyondLimit(t *testing.T) {
 	tier.Long(t)
 	m := sample()
-	retiree := retired{m.Histories[0].Shards[0].Segments[1].Parts[1].Name, 1}
+	retiree := retired{Name: m.Histories[0].Shards[0].Segments[1].Parts[1].Name}
 	m.Retired = slices.Repeat([]retired{retiree}, maxManifest/len(retiree.Name))
 	if _, err := m.encode(); err == nil || !strings.Contains(err.Error(), "archive-url") {
 		t.Errorf("got %v, want an error that names the remedy", err)
@@ -93,14 +93,14 @@ func FuzzManifest(f *testing.F) {
 func TestSameGenerationByChance(t *testing.T) {
 	shards := []shardPart{{Lineage: []log.Lineage{{Generation: 7}}}}
 	h := &history{HashSeed: 1, Shards: shards}
-	if !related(h, h.clone()) {
+	if h.to(h.clone()) != same {
 		t.Error("a history is not related to its copy")
 	}
-	if related(h, &history{HashSeed: 2, Shards: shards}) {
+	if h.to(&history{HashSeed: 2, Shards: shards}) != stranger {
 		t.Error("histories with different hash seeds are related")
 	}
 	lineage := []log.Lineage{{Generation: 9, Parent: 7, Cause: log.CauseRestore}}
-	if !related(h, &history{HashSeed: 2, Shards: []shardPart{{Lineage: lineage}}}) {
+	if h.to(&history{HashSeed: 2, Shards: []shardPart{{Lineage: lineage}}}) != fork {
 		t.Error("a restored directory with a seed of its own is not related to its source")
 	}
 }
@@ -120,7 +120,7 @@ func TestFormerHistoriesOfAnOlderKevy(t *testing.T) {
 
 	var got []string
 	for i := range m.Histories {
-		s := m.summary(&m.Histories[i], new(completeRecord))
+		s := m.summary(nil, &m.Histories[i], new(completeRecord))
 		got = append(got, fmt.Sprint(s.Role, " ", s.ReplacedMS))
 	}
 	if want := "former 200, former 300, dismissed 0, dismissed 0, current 0"; strings.Join(got, ", ") != want {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"sort"
 	"time"
 
 	"github.com/kevydb/kevy/internal/engine/retention"
@@ -48,13 +47,23 @@ func (h *history) firstMS(shard int, g *segment) (ms int64) {
 	return ms
 }
 
+// dateSegments sets BeganMS where an older kevy has not.
+func (h *history) dateSegments() {
+	for i := range h.Shards {
+		for j := range h.Shards[i].Segments {
+			if g := &h.Shards[i].Segments[j]; g.BeganMS == 0 {
+				g.BeganMS = h.firstMS(i, g)
+			}
+		}
+	}
+}
+
 // oldestFrom returns the time of the first frame in the segments that a set at the cursors needs.
 func (h *history) oldestFrom(at []log.Cursor) int64 {
 	ms := int64(math.MaxInt64)
 	for i, c := range at {
 		list := h.Shards[i].Segments
-		later := sort.Search(len(list), func(n int) bool { return c.Less(list[n].Start) })
-		for n := max(0, later-1); n < len(list); n++ {
+		for n := h.Shards[i].indexOf(c); n < len(list); n++ {
 			if list[n].hasFrames() {
 				ms = min(ms, h.firstMS(i, &list[n]))
 				break
@@ -66,8 +75,8 @@ func (h *history) oldestFrom(at []log.Cursor) int64 {
 
 func (s *segment) hasFrames() bool { return s.Sealed != nil || s.end() > s.Start.Offset }
 
-// afterAged returns the point after the segments that have a frame from before a time. found is
-// false if there is no such segment.
+// afterAged returns the point after the segments in the head that have a frame from before a time.
+// found is false if there is no such segment, also in the pages.
 func (h *history) afterAged(ms int64) (point []log.Cursor, found bool) {
 	point = make([]log.Cursor, len(h.Shards))
 	for i := range h.Shards {
@@ -80,7 +89,7 @@ func (h *history) afterAged(ms int64) (point []log.Cursor, found bool) {
 			end = g.Start
 		}
 	}
-	return point, found
+	return point, found || (h.Begins != nil && h.Begins.OldestMS < ms)
 }
 
 // agedHistories returns the histories of own's store that may have a value which was deleted before
@@ -88,7 +97,7 @@ func (h *history) afterAged(ms int64) (point []log.Cursor, found bool) {
 func (m *manifest) agedHistories(own *history, ms, nowMS int64) (aged []*history) {
 	for i := range m.Histories {
 		h := &m.Histories[i]
-		if _, found := h.afterAged(ms); (found || m.endMS(h, nowMS) < ms) && sameStore(h, own) {
+		if _, found := h.afterAged(ms); (found || m.endMS(h, nowMS) < ms) && h.to(own) != stranger {
 			aged = append(aged, h)
 		}
 	}
@@ -108,35 +117,33 @@ func (a *Archiver) limitAge(ctx context.Context) error {
 		isOwn, endMS := h.ID == a.own.ID, a.man.endMS(h, now)
 		inUse := now-endMS <= min(silence.Milliseconds(), a.age.Limit.StepMS())
 		point, _ := h.afterAged(cutoff)
-		n := h.horizon(point)
-		if (isOwn && n < 0) || (!isOwn && inUse) {
+		first := a.pages.firstSet(h, func(s *setPart) bool { return h.isHorizon(s, point) && h.logOf(s).OldestMS >= cutoff })
+		if (isOwn && first == nil) || (!isOwn && inUse) {
 			continue
 		}
 
 		// A rival's last state has keys that nobody has deleted, and stays until a person has chosen.
 		isRival := !isOwn && a.man.isRival(h)
-		if isRival && (n < 0 || endMS < cutoff) {
-			n = len(h.Sets) - 1
-			if n < 0 || len(h.from(n).objects()) == len(h.objects()) {
+		if isRival && (first == nil || endMS < cutoff) {
+			first = a.pages.setAt(h, math.MaxInt64, 0)
+			if first == nil || !h.from(first).isShorter(h) {
 				continue
 			}
 		}
 
 		horizonMS := endMS
-		if n >= 0 {
-			horizonMS = h.Sets[n].TimeMS
+		if first != nil {
+			horizonMS = first.TimeMS
 		}
 		if a.age.Spares(horizonMS, now) {
 			continue
 		}
 
 		err := a.shorten(ctx, removal.MaxAge, func(m *manifest) *manifest {
-			if !isOwn && !isRival && (n < 0 || endMS < cutoff) {
+			if !isOwn && !isRival && (first == nil || endMS < cutoff) {
 				return m.without(h, now)
 			}
-			next := m.with(h.from(n))
-			next.retire(now, h.objects())
-			return next
+			return m.withRest(h, h.from(first), now)
 		})
 		if err != nil && !errors.Is(err, errLocked) {
 			return err
@@ -159,7 +166,13 @@ func (s *Status) Retained(bornMS int64) retention.Sets {
 	if s.own == nil {
 		return retention.Sets{first}
 	}
-	first.Reachable, first.OldestMS = s.own.fromFirstFrame(), s.own.oldestFrom(make([]log.Cursor, len(s.own.Shards)))
+	begins := s.own.beginning()
+	first.Reachable, first.OldestMS = begins.FirstFrame, begins.OldestMS
+
+	// The sets in pages count as one step, and as the longest of them.
+	if !s.own.paged()[setList].isEmpty() && len(s.own.Sets) > 0 {
+		first.Reachable, first.OldestMS = true, max(begins.OldestMS, s.own.Sets[0].TimeMS-begins.LongestStepMS)
+	}
 	return slices.Insert(s.own.retained(), 0, first)
 }
 

@@ -22,7 +22,7 @@ const checkEvery = time.Hour
 type inventory struct {
 	lost     map[string]bool // objects that are missing, or have a wrong size
 	atMS     int64           // unix ms; 0 makes the next pass check
-	set      string          // the directory's newest snapshot set at that time
+	set      string          // the directory's newest requested snapshot set at that time
 	unmended bool            // mend has not dealt with this result yet
 }
 
@@ -30,23 +30,25 @@ func (v *inventory) isLost(o object) bool { return v.lost[o.Name] }
 
 func (v *inventory) hurts(objects []object) bool { return slices.ContainsFunc(objects, v.isLost) }
 
-// restores reports whether the newest state of a history needs no lost object.
+// restores reports whether the newest state of a history needs no lost object, and no page.
 func (v *inventory) restores(h *history) bool {
 	for _, set := range slices.Backward(h.Sets) {
 		if !v.hurts(set.Files) {
-			rest := h.clone()
+			rest := h.from(&set)
 			rest.Sets = nil
-			rest.dropBefore(set.Cursors)
-			return !v.hurts(rest.objects())
+			return h.hasLogAfter(&set) && !v.hurts(rest.objects())
 		}
 	}
 	return h.fromFirstFrame() && !v.hurts((&history{Shards: h.Shards}).objects())
 }
 
-// checkIfDue compares the manifest with a listing: after a start, a failure or a snapshot, and once
-// in checkEvery.
+// checkIfDue compares the head with a listing: after a start, a failure or a requested snapshot,
+// and once in checkEvery.
 func (a *Archiver) checkIfDue(ctx context.Context) error {
 	set, _ := a.dir.Snapshot()
+	if a.src.RequestedSets != nil {
+		set = slices.Max(append(a.src.RequestedSets(), ""))
+	}
 	now := a.src.Now()
 	awaitsMend := a.verdict.state == StateFailing // a replica sees only in a listing that its primary has mended
 	if age := now - a.checked.atMS; set == a.checked.set && !awaitsMend && age >= 0 && age < checkEvery.Milliseconds() {
@@ -54,28 +56,42 @@ func (a *Archiver) checkIfDue(ctx context.Context) error {
 	}
 
 	sizes := make(map[string]int64)
-	if err := a.o.Store.List(ctx, "", func(name string, size int64) { sizes[name] = size }); err != nil {
+	if err := listUnpaged(ctx, a.o.Store, a.man, func(name string, size int64) { sizes[name] = size }); err != nil {
 		return err
 	}
+
+	// This server can neither use nor mend the objects of other stores. judge looks at an empty one.
+	var objects []object
+	for i := range a.man.Histories {
+		if h := &a.man.Histories[i]; h.HashSeed == a.dir.HashSeed() || h.empty() {
+			objects = append(objects, h.objects()...)
+		}
+	}
+	lost, err := a.findLost(ctx, objects, sizes)
+	if err == nil {
+		a.checked = inventory{lost: lost, atMS: now, set: set, unmended: true}
+	}
+	return err
+}
+
+// findLost returns the names of the objects that are missing or cut. sizes are those of a listing.
+func (a *Archiver) findLost(ctx context.Context, objects []object, sizes map[string]int64) (map[string]bool, error) {
 	lost := make(map[string]bool)
-	for _, o := range a.man.objects() {
+	for _, o := range objects {
 		if sizes[o.Name] == o.Size || lost[o.Name] || isGuide(o) {
 			continue
 		}
-		if !a.checked.isLost(o) {
-			// The listings of some stores lag behind their writes.
-			whole, err := hasSize(ctx, a.o.Store, o)
-			if err != nil {
-				return err
-			}
-			if whole {
-				continue
-			}
+
+		// The listings of some stores lag behind their writes.
+		whole, err := hasSize(ctx, a.o.Store, o)
+		if err != nil {
+			return nil, err
 		}
-		lost[o.Name] = true
+		if !whole {
+			lost[o.Name] = true
+		}
 	}
-	a.checked = inventory{lost: lost, atMS: now, set: set, unmended: true}
-	return nil
+	return lost, nil
 }
 
 // hasSize reports whether an object exists with its size. It reads only the last byte.
@@ -98,8 +114,17 @@ func (a *Archiver) mend(ctx context.Context) error {
 	if !a.checked.unmended || !a.checked.hurts(a.own.objects()) {
 		return nil
 	}
-	for i := range a.own.Shards {
-		s := shardUpload{a: a, id: a.own.ID, shard: i, log: a.dir.Log(i), part: &a.own.Shards[i]}
+	if err := a.mendPart(ctx, a.own); err != nil {
+		return err
+	}
+	a.checked.unmended = false
+	return nil
+}
+
+// mendPart is mend for some sets and segments of a.own.
+func (a *Archiver) mendPart(ctx context.Context, h *history) error {
+	for i := range h.Shards {
+		s := shardUpload{a: a, id: h.ID, shard: i, log: a.dir.Log(i), part: &h.Shards[i]}
 		for _, info := range s.log.SegmentList() {
 			if g := s.part.starting(info.Start); g != nil && a.checked.hurts(g.objects()) {
 				if err := s.mend(ctx, g, &info); err != nil {
@@ -108,14 +133,13 @@ func (a *Archiver) mend(ctx context.Context) error {
 			}
 		}
 	}
-	for _, set := range a.own.Sets {
+	for _, set := range h.Sets {
 		if err := a.mendSet(ctx, &set); err != nil {
 			return err
 		}
 	}
 
-	a.checked.unmended = false
-	if lost := a.lostObjects(a.own); lost != nil {
+	if lost := a.lostObjects(h); lost != nil {
 		a.o.Logger.Error("the archive has lost objects that this server no longer has; kevy verify names the damage",
 			"archive", a.o.Store.String(), "objects", len(lost), "first", lost[0])
 	}

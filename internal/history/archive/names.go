@@ -6,6 +6,7 @@ import (
 	"path"
 	"regexp"
 	"strconv"
+	"strings"
 
 	"github.com/kevydb/kevy/snapshot"
 )
@@ -16,7 +17,8 @@ import (
 // the time (unix ms) and a random number, so that no two writers ever write the same object.
 // Objects of archives of version 1 have no origin.
 var ours = regexp.MustCompile(
-	`^(shard-\d\d/\d{20}\.(?:sealed|guide|seg\.\d+-\d+)|snapshots/[0-9a-f]{16}/(?:SET|shard-\d\d\.snap)|ARCHIVE)` +
+	`^(pages/\d{20}|shard-\d\d/\d{20}\.(?:sealed|guide|seg\.\d+-\d+)|` +
+		`snapshots/[0-9a-f]{16}/(?:SET|shard-\d\d\.snap)|ARCHIVE)` +
 		`(?:\.(\d{1,9})-([0-9a-f]{1,12})-[0-9a-f]{8})?$`)
 
 // origin says for which history and when an object was written. It is zero for objects of archives
@@ -43,11 +45,42 @@ func splitName(name string) (plain string, from origin, ok bool) {
 	return m[1], from, true
 }
 
+const pagesFolder = "pages/"
+
+// stem returns how the names of the objects with a number in a list begin. Stems sort by number.
+func stem(list int, number uint64) string {
+	switch list {
+	case pageList:
+		return fmt.Sprintf("%s%020d", pagesFolder, number)
+	case setList:
+		return "snapshots/" + snapshot.FormatID(number)
+	}
+	return fmt.Sprintf("shard-%02d/%020d", list-firstShard, number)
+}
+
+// spanAround returns the least span in which an object can be. It reverses stem.
+func spanAround(name string) span {
+	if id := setOf(name); id != "" {
+		return spanOf(setList, only(setNumber(id)))
+	}
+	folder, digits, _ := strings.Cut(groupOf(name), "/")
+	number, _ := strconv.ParseUint(digits, 10, 64) // no page has a name without a number
+	if shard, err := strconv.ParseUint(strings.TrimPrefix(folder, "shard-"), 10, 8); err == nil {
+		return spanOf(firstShard+int(shard), only(number))
+	}
+	return spanOf(pageList, only(number))
+}
+
+func setNumber(id string) uint64 {
+	number, _ := strconv.ParseUint(id, 16, 64) // only snapshot.FormatID makes ids
+	return number
+}
+
 const sealedSuffix = ".sealed"
 
 // segmentFile returns the name of one of a segment's files, which is also a plain name.
 func segmentFile(shard int, number uint64, suffix string) string {
-	return fmt.Sprintf("shard-%02d/%020d%s", shard, number, suffix)
+	return stem(firstShard+shard, number) + suffix
 }
 
 // partObject returns the plain name of raw bytes of a segment.

@@ -26,24 +26,19 @@ func OpenOwn(ctx context.Context, s Store, owner Owner) (fsys *FS, dir string, e
 	if err != nil {
 		return nil, "", err
 	}
-	own := m.best(func(h *history) bool { return h.HashSeed == owner.Seed && !h.restoredBeside(owner) })
+
+	// Two copies that were restored from one backup have no generation in common. A store that has
+	// uploaded nothing yet has none in common with any history.
+	store := line{seed: owner.Seed, shards: []shardPart{{Lineage: owner.Lineage}}}
+	isPast := func(h *history) bool { return h.HashSeed == owner.Seed && !h.line().restoredAfter(store) }
+	isOwn := func(h *history) bool { return isPast(h) && slices.ContainsFunc(owner.Lineage, h.line().has) }
+	own := cmp.Or(m.best(isOwn), m.best(isPast))
 	if own == nil {
 		if own = m.current(); own.HashSeed == owner.Seed {
 			return nil, "", errOnlyCopies
 		}
 	}
-	fsys, dir, err = m.open(ctx, s, own)
-	if err == nil {
-		fsys.useGuides()
-	}
-	return fsys, dir, err
-}
-
-// restoredBeside reports whether h began with a later restore than the store did, as a staging
-// server does that starts from the archive of production. The store never had the writes of h.
-func (h *history) restoredBeside(owner Owner) bool {
-	beyond := h.generationsBeyond(&history{Shards: []shardPart{{Lineage: owner.Lineage}}})
-	return slices.ContainsFunc(beyond, func(l log.Lineage) bool { return l.Cause == log.CauseRestore })
+	return m.open(ctx, s, own)
 }
 
 // best returns the current history if it is suitable, or else the newest suitable one, or nil.
@@ -67,28 +62,33 @@ func (m *manifest) best(suitable func(*history) bool) (best *history) {
 //
 // It also returns nil if h no longer has the state with which that directory began. A point that h
 // lacks may then be later than the restore, and the origin would show a wrong state for it.
-func (m *manifest) origin(h *history) *history {
-	if len(h.Sets) == 0 {
-		return nil
-	}
-	var from []log.Cursor // the point that was restored
-	for i, first := range h.Sets[0].Cursors {
-		lineage := h.Shards[i].Lineage
-		n := slices.IndexFunc(lineage, func(l log.Lineage) bool { return l.Generation == first.Generation })
-		if n < 0 || lineage[n].Cause != log.CauseRestore || first.Offset > 0 {
-			return nil
-		}
-		from = append(from, log.Cursor{Generation: lineage[n].Parent, Offset: lineage[n].ParentOffset})
-	}
-
+func (m *manifest) origin(p *pager, h *history) *history {
 	// The origin is older than h, so a chain of origins always ends.
+	point := h.beginning().RestoredFrom
 	return m.best(func(o *history) bool {
-		leadsThere := o.ID < h.ID && o.HashSeed == h.HashSeed && len(o.Shards) == len(from)
-		for i := 0; leadsThere && i < len(from); i++ {
-			leadsThere = within(o.Shards[i].Lineage, o.Shards[i].End, from[i])
+		if point == nil || o.ID >= h.ID || o.to(h) == stranger || !o.line().mayPass(point) {
+			return false
 		}
-		return leadsThere
+		return o.line().passes(point) || p.generationsAt(o, point).passes(point)
 	})
+}
+
+// generationsAt returns the line of a history around a point that may be in its pages.
+func (p *pager) generationsAt(h *history, point []log.Cursor) line {
+	later := p.firstSet(h, func(set *setPart) bool { return log.AtOrAfter(set.Cursors, point) })
+	if later == nil || len(h.Pages) == 0 {
+		return h.line()
+	}
+	s := p.spanSince(h, point)
+	s[setList] = interval{}
+	for i, number := range h.logOf(later).Numbers {
+		s[firstShard+i].To = number + 1
+	}
+	around := p.unfold(h, s)
+	for i, c := range later.Cursors {
+		around.Shards[i].End = c
+	}
+	return around.line()
 }
 
 // OpenAll opens all histories of an archive: the current one, and then the others, the newest

@@ -4,8 +4,9 @@
 //
 // No lock service is needed. The names of objects never clash, and a manifest is replaced only if
 // it is still the one that was read: with If-Match and If-None-Match in S3, with a lock for files.
-// Replicas stand by, because two writers would send everything twice. Correctness does not depend
-// on that. Whether a store checks these conditions is tried with an object of its own.
+// Replicas stand by, because two writers would send everything twice. They take over when the
+// owner's lease has expired by their own clock. Correctness does not depend on that. Whether a
+// store checks these conditions is tried with an object of its own.
 //
 // A cursor says where a frame is, not which frame it is. A directory that was replaced by an older
 // copy continues in the same generation with other frames. So a directory continues a history only
@@ -20,7 +21,7 @@
 //
 // The fields for these rules and for the lock are optional, and have no version of their own. So
 // the old nodes of a group can still write the manifest. They drop the fields, and a reader then
-// takes each upload for a client's write.
+// takes each upload for a client's write. Version 9 locks such writers out.
 //
 // The segment that is being written is sent in raw parts. So the archive is late by the interval
 // between passes, not by a segment. Segments that have ended are sent raw too, and compressed after
@@ -43,8 +44,11 @@
 // so the archive is late by the time that one shard's snapshot takes.
 //
 // Retention chooses the sets as on disk (package retention). The log stays from the oldest of these
-// sets on. The manifest is sent whole with each pass that has something new. It has about 200 bytes
-// a segment, which is 3 MB for 1 TiB of log.
+// sets on. Sets that were in pages before retention was turned on are not thinned out, because
+// that would rewrite pages. They go when history begins after them.
+//
+// The head keeps all log since the newest set, however long. So a disaster recovery reads no page,
+// and a lost page can't make the status wrong.
 //
 // # A lost manifest
 //

@@ -1,8 +1,10 @@
 package archive
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"slices"
 	"time"
@@ -68,9 +70,15 @@ func (l *Lost) Rebuild(proven vfs.FS, ends []log.Cursor, dryRun bool) (*Rebuilt,
 	}
 	r.Bytes = size(m.objects())
 
-	// The new manifest has this one history. The objects of others become unnamed, and a server's
-	// sweep deletes them later.
-	made := &manifest{Current: m.ID, Histories: []history{*m}}
+	if !dryRun {
+		if _, err := (&pageWriter{m, l.putPage}).moveOut(1); err != nil {
+			return nil, err
+		}
+	}
+	made, err := l.manifestWith(m)
+	if err != nil {
+		return nil, err
+	}
 	if dryRun {
 		return r, made.validate()
 	}
@@ -79,6 +87,35 @@ func (l *Lost) Rebuild(proven vfs.FS, ends []log.Cursor, dryRun bool) (*Rebuilt,
 		return nil, fmt.Errorf("archive: somebody has written %s/%s meanwhile", l.store, manifestName)
 	}
 	return r, err
+}
+
+// manifestWith returns the new manifest for a rebuilt history.
+func (l *Lost) manifestWith(rebuilt *history) (*manifest, error) {
+	// Without a head, the objects of other histories become unnamed, and a server's sweep deletes
+	// them.
+	if l.head == nil {
+		return &manifest{Current: rebuilt.ID, Histories: []history{*rebuilt}}, nil
+	}
+
+	// A head that has only lost pages keeps the lock, the other histories and all marks.
+	h := l.head.at(rebuilt.ID)
+	if !rebuilt.line().passes(h.ends()) || rebuilt.fromMS() > h.fromMS() {
+		return nil, fmt.Errorf("archive: the objects of %s do not lead to all states of history %d, so its manifest "+
+			"stays", l.store, rebuilt.ID)
+	}
+	h.Pages, h.Begins = rebuilt.Pages, rebuilt.Begins
+	h.Shards, h.Sets = rebuilt.Shards, rebuilt.Sets
+	h.LastTxn = max(h.LastTxn, rebuilt.LastTxn)
+	return l.head, nil
+}
+
+// putPage writes a page of the new manifest.
+func (l *Lost) putPage(plain string, b []byte) (object, error) {
+	o := object{fullName(plain, l.id, time.Now().UnixMilli()), int64(len(b)), crc32.Checksum(b, castagnoli)}
+	if err := l.store.Put(l.ctx, o.Name, bytes.NewReader(b), o.Size); err != nil {
+		return o, err
+	}
+	return o, o.readBack(l.ctx, l.store)
 }
 
 // addSets adds the snapshot sets to the history m.
@@ -125,6 +162,7 @@ func (b *rebuilding) segments(end log.Cursor) (all []segment, err error) {
 	for i := range list {
 		g := *b.l.shards[b.shard][list[i].Number]
 		g.Start, g.Whole = list[i].Start, i < len(list)-1
+		g.FirstMS = list[i].FirstMS
 		if !g.Whole || g.Sealed == nil {
 			if err := b.inParts(&g, end.Offset); err != nil {
 				return nil, fmt.Errorf("segment %d: %w", g.Number, err)

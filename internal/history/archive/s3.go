@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"net/url"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -21,6 +22,9 @@ const (
 	s3PartBytes = 16 << 20
 	s3Parts     = 9000 // S3 allows 10,000
 )
+
+// s3RangeKeys is how many names ListRange gets with one request.
+const s3RangeKeys = 250
 
 // s3Store stores objects in an S3 bucket.
 type s3Store struct {
@@ -107,6 +111,35 @@ func (s *s3Store) List(ctx context.Context, prefix string, each func(string, int
 		each(strings.TrimPrefix(o.Key, root), o.Size)
 	}
 	return ctx.Err() // a list that was cancelled may end without an error of its own
+}
+
+// ListRange asks for short replies, because S3 can't be told where a listing ends.
+func (s *s3Store) ListRange(ctx context.Context, from, to string, each func(string, int64)) error {
+	root := s.root()
+	after := minio.ListObjectsOptions{Prefix: root, StartAfter: root + from, MaxKeys: s3RangeKeys, Recursive: true}
+	for o := range s.client(ctx).ListObjectsIter(ctx, s.bucket, after) {
+		switch name := strings.TrimPrefix(o.Key, root); {
+		case o.Err != nil:
+			return s.failed("listing", from, o.Err)
+		case name >= to:
+			return nil
+		case name > from: // a server may ignore StartAfter, and sweep relies on the range
+			each(name, o.Size)
+		}
+	}
+	return ctx.Err()
+}
+
+func (s *s3Store) Folders(ctx context.Context, prefix string) (folders []string, err error) {
+	for o := range s.client(ctx).ListObjectsIter(ctx, s.bucket, minio.ListObjectsOptions{Prefix: s.root() + prefix}) {
+		if o.Err != nil {
+			return nil, s.failed("listing", prefix, o.Err)
+		}
+		if folder, _, ok := strings.Cut(strings.TrimPrefix(o.Key, s.root()), "/"); ok {
+			folders = append(folders, folder)
+		}
+	}
+	return slices.Compact(folders), ctx.Err()
 }
 
 func (s *s3Store) Delete(ctx context.Context, name string) error {

@@ -6,11 +6,35 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/testkit/s3"
 )
+
+// TestRanges lists ranges and folders, in a folder and in a bucket.
+func TestRanges(t *testing.T) {
+	for _, url := range []string{"file://" + t.TempDir(), s3.Start(t).URL("ranges")} {
+		s := openStore(t, url)
+		all := []string{"ARCHIVE", "group-a/ARCHIVE", "group-b/x", "shard-00/1.x", "shard-00/2.x", "shard-01/1.x", "t/1/x"}
+		for _, name := range all {
+			put(t, s, name, []byte("x"))
+		}
+		for ends, want := range map[[2]string][]string{
+			{"", "group-"}: all[:1], {"group-~", "shard-00/2"}: all[3:4], {"shard-00/2", "t/1"}: all[4:6], {"t/1", "~"}: all[6:],
+		} {
+			var got []string
+			must(t, s.ListRange(t.Context(), ends[0], ends[1], func(name string, _ int64) { got = append(got, name) }))
+			if !slices.Equal(got, want) {
+				t.Errorf("%s, %q: %q, want %q", s, ends, got, want)
+			}
+		}
+		if groups, err := archive.Groups(t.Context(), s); !slices.Equal(groups, []string{"a"}) {
+			t.Errorf("%s: the groups are %q: %v", s, groups, err)
+		}
+	}
+}
 
 func openStore(t *testing.T, url string) archive.Store {
 	t.Helper()

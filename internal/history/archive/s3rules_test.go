@@ -3,14 +3,15 @@ package archive_test
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"crypto/md5"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
-	"maps"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"slices"
 	"strings"
@@ -51,13 +52,7 @@ func (s *plainStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case s.deny && (r.URL.Query().Has("uploads") || r.Method == http.MethodDelete):
 		w.WriteHeader(http.StatusForbidden)
 	case r.URL.Query().Has("list-type"):
-		fmt.Fprint(w, `<ListBucketResult>`)
-		for _, path := range slices.Sorted(maps.Keys(s.objects)) {
-			if key := strings.TrimPrefix(path, "/bucket/"); strings.HasPrefix(key, r.URL.Query().Get("prefix")) {
-				fmt.Fprintf(w, `<Contents><Key>%s</Key><Size>%d</Size></Contents>`, key, len(s.objects[path]))
-			}
-		}
-		fmt.Fprint(w, `</ListBucketResult>`)
+		s.list(w, r.URL.Query())
 	case r.URL.Query().Has("uploads"):
 		fmt.Fprint(w, `<ListMultipartUploadsResult></ListMultipartUploadsResult>`)
 	case r.Method == http.MethodPut:
@@ -74,6 +69,29 @@ func (s *plainStore) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Last-Modified", time.Now().UTC().Format(http.TimeFormat))
 		http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(b))
 	}
+}
+
+// list answers a listing. With max-keys it sends fewer keys than it may, as S3 can.
+func (s *plainStore) list(w io.Writer, q url.Values) {
+	const short = 50
+	prefix, after := q.Get("prefix"), cmp.Or(q.Get("continuation-token"), q.Get("start-after"))
+	var keys []string
+	for name := range s.objects {
+		if key := strings.TrimPrefix(name, "/bucket/"); key > after && strings.HasPrefix(key, prefix) {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+
+	fmt.Fprint(w, `<ListBucketResult>`)
+	if q.Has("max-keys") && len(keys) > short {
+		keys = keys[:short]
+		fmt.Fprintf(w, `<IsTruncated>true</IsTruncated><NextContinuationToken>%s</NextContinuationToken>`, keys[short-1])
+	}
+	for _, key := range keys {
+		fmt.Fprintf(w, `<Contents><Key>%s</Key><Size>%d</Size></Contents>`, key, len(s.objects["/bucket/"+key]))
+	}
+	fmt.Fprint(w, `</ListBucketResult>`)
 }
 
 func tag(b []byte) string { return fmt.Sprintf("%q", fmt.Sprintf("%x", md5.Sum(b))) }

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"io/fs"
 	"path"
+	"slices"
 
+	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
 )
 
@@ -15,7 +17,7 @@ func (a *Archiver) localSets() (ids []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	newest := ""
+	newest := snapshot.FormatID(max(a.own.paged()[setList].To, 1) - 1)
 	if n := len(a.own.Sets); n > 0 {
 		newest = a.own.Sets[n-1].ID
 	}
@@ -25,6 +27,36 @@ func (a *Archiver) localSets() (ids []string, err error) {
 		}
 	}
 	return ids, nil
+}
+
+// wantsSet reports whether a set of the directory is worth its upload. With "save 60 1", a server
+// would otherwise send all its keys each minute.
+func (a *Archiver) wantsSet(id string, isNewest bool) bool {
+	h := a.own
+	if a.src.RequestedSets == nil || len(h.Sets) == 0 || !a.checked.restores(h) || h.needsDamagedSegment() {
+		return true
+	}
+	set, err := snapshot.ReadSet(a.src.FS, a.dir.Path(), id)
+	if err != nil || len(set.Shards) != len(h.Shards) {
+		return true // uploadSet says what is wrong
+	}
+
+	// A requested set may have left the disk already. The next one then stands for it.
+	last := &h.Sets[len(h.Sets)-1]
+	if slices.ContainsFunc(a.src.RequestedSets(), func(r string) bool { return last.ID < r && r <= id }) {
+		return true
+	}
+
+	// Erasure needs a set with which history can begin.
+	was, is := h.logOf(last), h.logOf(&setPart{Cursors: set.Cursors()})
+	forgets := a.before != nil && !log.AtOrAfter(was.Starts, a.before) && log.AtOrAfter(is.Starts, a.before)
+	ages := a.age.Limit > 0 && is.OldestMS > was.OldestMS
+	if forgets || ages {
+		return true
+	}
+
+	isDaily := set.TimeMS-last.TimeMS >= day.Milliseconds() && !slices.Equal(set.Cursors(), last.Cursors)
+	return isNewest && (isDaily || set.Bytes() <= h.LogBytes)
 }
 
 // unreadError says that a set cannot be read. Newer sets and retention continue without it.
@@ -92,8 +124,20 @@ func (a *Archiver) uploadSet(ctx context.Context, id string) error {
 	p.Files = append(p.Files, o)
 
 	h := a.own.clone()
-	h.Sets = append(h.Sets, p)
+	h.addSet(&p)
 	return a.publish(ctx, h, nil)
+}
+
+// addSet adds a set, and takes its cost from LogBytes. Only the segments after the set can still
+// pay for the next one. There are many of them when an old directory is archived for the first
+// time.
+func (h *history) addSet(set *setPart) {
+	later := spanOf(setList, interval{})
+	for _, number := range h.logOf(set).Numbers {
+		later = append(later, from(number+1))
+	}
+	h.LogBytes = max(0, min(h.LogBytes-size(set.Files), size(h.content().within(later).objects())))
+	h.Sets = append(h.Sets, *set)
 }
 
 // abandon deletes what was sent of a set that was deleted on disk meanwhile.

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -11,9 +12,9 @@ import (
 const (
 	// silence is how long another history must be unchanged before its writer counts as gone.
 	silence = 10 * time.Minute
-	// patience is how many passes a replica waits while nobody updates the archive, before it does
-	// so itself.
-	patience = 3
+	// A writer owns its history for leaseIntervals of its intervals, and at least for leastLease.
+	leaseIntervals = 3
+	leastLease     = 5 * time.Second
 	// leadPoll is how often a node of a replica group looks whether it has become the primary.
 	leadPoll = 100 * time.Millisecond
 	// rolePoll is how often any other server looks whether its role or its directory has changed.
@@ -25,40 +26,66 @@ func (a *Archiver) isSolePrimary() bool {
 	return a.src.Leads == nil && (a.src.IsReplica == nil || !a.src.IsReplica())
 }
 
-// standsBy reports whether this server leaves the archive to another one. A replica leaves it to
-// its primary. There are two exceptions: the replica was the last writer itself, or nobody has
-// updated the archive for some passes although there are new frames. now is the history that the
-// directory follows.
-func (a *Archiver) standsBy(now *history, changed bool) bool {
-	if a.src.Leads != nil {
-		return a.nodeStandsBy(now, changed)
-	}
-	if a.isSolePrimary() {
-		a.idle = 0
-		return false
-	}
-	if now != nil && a.o.Writer != "" && now.Writer == a.o.Writer {
-		return false
-	}
-	if changed || (now != nil && a.covers(now)) {
-		a.idle = 0
-		return true
-	}
-	a.idle++
-	return a.idle <= patience
+func leaseMS(interval time.Duration) int64 {
+	return max(leaseIntervals*interval, leastLease).Milliseconds()
 }
 
-// nodeStandsBy is standsBy in a replica group, where only the primary writes.
-func (a *Archiver) nodeStandsBy(now *history, changed bool) bool {
-	leads := a.src.Leads()
-	if a.idle++; leads || changed || (now != nil && a.covers(now)) {
-		a.idle = 0
+// vacancy is what a replica remembers about an archive that nobody seems to write.
+type vacancy struct {
+	sinceMS int64 // since when it is unchanged and has no history of this store; 0 if it has one
+	warned  bool
+}
+
+// standsBy reports whether this server leaves the archive to another one. A primary never does. A
+// replica outside a replica group writes if it owns the history, or if nobody does. h is the
+// history that the directory follows, or nil.
+func (a *Archiver) standsBy(ctx context.Context, h *history, changed bool) (bool, error) {
+	inGroup := a.src.Leads != nil
+	owns := h != nil && a.o.Writer != "" && h.Writer == a.o.Writer
+	if a.isSolePrimary() || (inGroup && a.src.Leads()) || (!inGroup && owns) {
+		a.vacancy = vacancy{}
+		return false, nil
 	}
-	if a.idle == patience+1 {
+
+	vacant, err := a.isVacant(ctx, h, changed)
+	if inGroup && vacant && !a.vacancy.warned {
 		a.o.Logger.Warn("the primary does not update this archive, so this node keeps its log. Do all nodes of the "+
 			"replica group have the same archive-url?", "archive", a.o.Store.String())
 	}
-	return !leads
+	a.vacancy.warned = vacant
+	return inGroup || !vacant, err
+}
+
+// isVacant reports whether the archive lacks frames of the directory, and no owner will send them.
+func (a *Archiver) isVacant(ctx context.Context, h *history, changed bool) (bool, error) {
+	// A primary gets the time of one lease to begin its history.
+	now := a.src.Now()
+	if h == nil {
+		if changed || a.vacancy.sinceMS == 0 {
+			a.vacancy.sinceMS = now
+		}
+		return now-a.vacancy.sinceMS > leaseMS(a.interval()), nil
+	}
+
+	// An owner that has just written is alive, whatever its clock says.
+	a.vacancy.sinceMS = 0
+	if changed || a.covers(h) || now <= h.OwnedUntilMS {
+		return false, nil
+	}
+
+	// A quiet owner renews its lease with this record. For an older kevy it is the only sign.
+	r, err := readComplete(ctx, a.o.Store, h)
+	interval := cmp.Or(time.Duration(r.IntervalMS)*time.Millisecond, a.interval())
+	return err == nil && now > r.UntilMS+leaseMS(interval), err
+}
+
+// claim makes this server the owner of its history before it uploads anything. Otherwise a quicker
+// replica could win every race for the manifest.
+func (a *Archiver) claim(ctx context.Context) error {
+	if a.own.Writer == a.o.Writer {
+		return nil
+	}
+	return a.publish(ctx, a.own.clone(), nil)
 }
 
 // watchRole begins a pass whenever the server becomes a primary, gets a new directory with a full
@@ -106,21 +133,8 @@ func (a *Archiver) prefers(h, than *history) bool {
 	return endsAfter(h, than) || (a.man.isCurrent(h) && (a.covers(h) || !endsAfter(than, h)))
 }
 
-// continues reports whether, in each shard, the end of the directory's log is in h, or the end of h
-// is in the directory's log.
-func (a *Archiver) continues(h *history) bool {
-	if h.HashSeed != a.dir.HashSeed() || len(h.Shards) != a.dir.Shards() {
-		return false
-	}
-	for i := range h.Shards {
-		// The tail is read before the lineage, which then contains its generation.
-		p, tail := &h.Shards[i], a.dir.Log(i).Tail()
-		if !within(a.dir.Lineage(i), tail, p.End) && !within(p.Lineage, p.End, tail) {
-			return false
-		}
-	}
-	return true
-}
+// continues reports whether the directory's log continues h, or h continues that log.
+func (a *Archiver) continues(h *history) bool { return lineOf(a.dir).to(h.line()).inLine() }
 
 // covers reports whether the history has all frames of the directory.
 func (a *Archiver) covers(h *history) bool {

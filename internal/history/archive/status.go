@@ -2,6 +2,7 @@ package archive
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"slices"
 
@@ -32,7 +33,7 @@ type Status struct {
 	History   int    // history that this server's directory continues; 0 if not known yet
 	Current   int    // history that is restored by default
 	Lost      int    // objects of the history that are missing or cut, and could not be sent again
-	CheckedMS int64  // unix ms when the manifest was last compared with a listing
+	CheckedMS int64  // unix ms when the head was last compared with a listing
 	Standby   bool   // another server keeps the archive up to date
 	// Forgotten is the point before which the archive has nothing of this store; nil if there is none.
 	Forgotten   []log.Cursor
@@ -40,17 +41,22 @@ type Status struct {
 	ForgetWaits bool  // a PAST.FORGET waits for that lock
 	Overdue     bool  // the archive may have a value that history-max-age has ended
 
-	man   *manifest // nil if it was not read yet
-	own   *history  // of this store, or nil
-	nowMS int64
+	// RestoredMS is when the server has restored its directory at its start, or 0.
+	RestoredMS int64
+
+	store  Store
+	forget string    // describes the PAST.FORGET that the lock has delayed, if any
+	man    *manifest // nil if it was not read yet
+	own    *history  // of this store, or nil
+	nowMS  int64
 }
 
 // DescribeForget says what the archive loses if everything before a point is forgotten.
-func (s *Status) DescribeForget(before []log.Cursor) string {
+func (s *Status) DescribeForget(ctx context.Context, before []log.Cursor) string {
 	if s.own == nil || len(before) != len(s.own.Shards) {
-		return "loses its restore points before the point; the server has not read their times yet"
+		return unknownLoss
 	}
-	return s.man.describeForget(s.own, before, s.nowMS)
+	return s.man.describeForget(newPager(ctx, s.store), s.own, before, s.nowMS)
 }
 
 // CheckForget refuses a request that the archive would take for a cancelled one. recorded is the
@@ -154,12 +160,15 @@ func (a *Archiver) noteManifest() {
 	if v.state == StateAmbiguous && a.verdict.state != StateAmbiguous {
 		a.o.Logger.Error("the archive is ambiguous", "archive", a.o.Store.String(), "error", v.cause)
 	}
+	forget, restoredMS := a.describeDeferred(h), a.restoredMS()
 
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.verdict, a.judged = v, a.dir
 	s := &a.status
 	s.man, s.own = a.man, h
+	s.store, s.forget = a.o.Store, forget
+	s.RestoredMS = restoredMS
 	s.CheckedMS, s.LockMS = a.checked.atMS, a.man.LockMS
 	s.ForgetWaits = h != nil && a.man.waitingForgets(h) != nil
 	if h = cmp.Or(h, a.man.current()); h == nil {
@@ -171,14 +180,15 @@ func (a *Archiver) noteManifest() {
 	}
 	s.History, s.Current = h.ID, a.man.Current
 	s.Standby = a.own == nil
-	s.Bytes, s.Lost = size(h.objects()), len(a.lostObjects(h))
+	all, paged := h.content().totals(), h.paged()[firstShard:]
+	s.Bytes, s.Lost = all.Bytes, len(a.lostObjects(h))+a.patrol.lost(h)
 	s.Segments = 0
 	for i := range h.Shards {
-		s.Segments += len(h.Shards[i].Segments)
+		s.Segments += len(h.Shards[i].Segments) + int(paged[i].To-paged[i].From)
 	}
-	s.Sets, s.LastSet = len(h.Sets), ""
-	if s.Sets > 0 {
-		s.LastSet = h.Sets[s.Sets-1].ID
+	s.Sets, s.LastSet = all.Sets, ""
+	if n := len(h.Sets); n > 0 {
+		s.LastSet = h.Sets[n-1].ID
 	}
 
 	a.ends, s.Forgotten = nil, nil
@@ -188,6 +198,30 @@ func (a *Archiver) noteManifest() {
 	if h.Forgotten != nil && h.Forgotten.Done && a.man.staleForks(h) == nil {
 		s.Forgotten = h.Forgotten.Before
 	}
+}
+
+// describeDeferred describes the PAST.FORGET of h's store that the lock has delayed. h may be nil.
+func (a *Archiver) describeDeferred(h *history) string {
+	if h == nil {
+		return ""
+	}
+	if waiting := a.man.waitingForgets(h); waiting != nil { // perhaps in the history before a restore
+		h = waiting[0]
+	}
+	if h.Deferred == nil {
+		return ""
+	}
+	return a.man.describeForget(a.pages, h, h.Deferred.Before, a.src.Now())
+}
+
+// restoredMS returns Status.RestoredMS.
+func (a *Archiver) restoredMS() int64 {
+	if first := a.dir.Lineage(0)[0]; first.Cause == log.CauseRestore {
+		if _, automatic := a.restoredUntil(first.Generation); automatic {
+			return first.TimeMS
+		}
+	}
+	return 0
 }
 
 // noteComplete records that the archive has all frames up to a time. The manifest does not say so,

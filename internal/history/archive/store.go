@@ -26,6 +26,10 @@ type Store interface {
 	Get(ctx context.Context, name string, off, size int64) (io.ReadCloser, error)
 	// List calls each for every object whose name begins with prefix.
 	List(ctx context.Context, prefix string, each func(name string, size int64)) error
+	// ListRange is List for the names after from and before to.
+	ListRange(ctx context.Context, from, to string, each func(name string, size int64)) error
+	// Folders returns the top folders whose names begin with prefix, without listing their objects.
+	Folders(ctx context.Context, prefix string) ([]string, error)
 	// Delete deletes an object. If there is none, it does nothing.
 	Delete(ctx context.Context, name string) error
 	// Load returns an object of at most limit bytes, and its version. Each change of the object

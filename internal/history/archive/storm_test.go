@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/history/source"
@@ -21,6 +22,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/gate"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/vfs"
+	"github.com/kevydb/kevy/log"
 )
 
 var (
@@ -53,10 +55,11 @@ type storm struct {
 	seen      map[string]int // how often the judge has met each case
 }
 
-// TestStorm starts, stops, loses, restores and promotes servers, damages objects and breaks
-// connections. After each step a judge restores.
+// TestStorm starts, stops, loses, restores, imports and promotes servers, erases, damages objects
+// and pages, and breaks connections. After each step a judge restores.
 func TestStorm(t *testing.T) {
 	tier.Long(t)
+	archive.SmallPages(t)
 	s := &storm{
 		t: t, rng: rand.New(rand.NewPCG(*stormSeed, 9)), clock: &gate.Clock{MS: 1_800_000_000_000},
 		states: make(map[string][]int64), archived: make(map[int64]bool), seen: make(map[string]int),
@@ -102,8 +105,12 @@ func (s *storm) add(fs *crashfs.FS, writes []int64) *stormServer {
 	s.seen["servers"]++
 	x := &stormServer{writes: slices.Clone(writes), life: &life{
 		t: s.t, rng: s.rng, fs: fs, store: s.store, s: &gate.Store{Clock: s.clock},
-		o: archive.Options{Writer: fmt.Sprint("server", s.seen["servers"]), KeepTime: 6 * time.Hour},
+		o:        archive.Options{Writer: fmt.Sprint("server", s.seen["servers"])},
+		budgeted: s.rng.IntN(2) == 0,
 	}}
+	if s.rng.IntN(2) == 0 {
+		x.o.KeepTime = 6 * time.Hour
+	}
 	s.servers = append(s.servers, x)
 	s.boot(x)
 	s.states[digestOf(x.life)] = x.writes
@@ -163,7 +170,7 @@ func (s *storm) step(x *stormServer) string {
 		s.boot(x)
 		return "boots without clients"
 	}
-	switch s.rng.IntN(22) {
+	switch s.rng.IntN(30) {
 	case 0:
 		must(s.t, x.a.Finish(s.t.Context()))
 		x.s.Close()
@@ -211,9 +218,133 @@ func (s *storm) step(x *stormServer) string {
 		_ = x.a.Pass(s.t.Context()) // may fail
 		s.breaks.Store(0)
 		return "loses connections"
+	case 17:
+		return s.replaceByImport(x)
+	case 18:
+		return s.restoreTwice(x)
+	case 19, 20:
+		return s.replaceContainer(x)
+	case 21:
+		return s.erase(x)
+	case 22, 23:
+		return s.damagePage()
+	case 24, 25:
+		for range 3 {
+			s.write(x)
+			must(s.t, x.s.E.Dir().EndSegments())
+		}
+		x.save()
+		return "fills a page"
 	}
 	s.write(x)
 	return "writes"
+}
+
+// replaceByImport replaces a server by one that was filled from Redis: by kevy import, or as a
+// follower, which is promoted at the cutover.
+func (s *storm) replaceByImport(x *stormServer) string {
+	s.kill(x)
+	fs, seed := crashfs.New(), s.rng.Uint64()
+	_, err := engine.Create(engine.Options{Now: s.clock.Now, Log: log.Options{
+		FS: fs, Dir: gate.Dir, HashSeed: seed, RestoredFrom: slices.Repeat([]log.Cursor{{Generation: 1}}, shards),
+	}}, history.NewBuilt(seed, shards).Shards)
+	must(s.t, err)
+	next, kind := s.add(fs, nil), "imports"
+	s.write(next)
+	if s.rng.IntN(2) == 0 {
+		s.passes()
+		s.promote(next)
+		kind = "followers"
+	}
+	s.seen[kind]++
+	return "is replaced by one of the " + kind
+}
+
+// restoreTwice replaces a server by a copy of a restored copy, which is never archived itself.
+func (s *storm) restoreTwice(x *stormServer) string {
+	between, fs := vfs.NewMem(), crashfs.New()
+	url := fmt.Sprint(s.url, "&history=", x.a.Status().History)
+	if _, err := restoreTo(s.t, s.clock, between, url, history.Latest()); err != nil {
+		return "can't be restored"
+	}
+	must(s.t, between.Rename(gate.Dir, "between"))
+	r, err := history.Restore(history.RestoreOptions{
+		From: history.Source{FS: between, Dir: "between"}, FS: fs, To: gate.Dir, Now: s.clock.Now,
+	})
+	must(s.t, err)
+	s.kill(x)
+	s.add(fs, s.states[r.Digest])
+	s.decidedMS = s.clock.Now() + 1
+	s.seen["restores of restores"]++
+	return "is replaced by a restore of a restore"
+}
+
+// replaceContainer replaces a server by one that restores at its start. That gives no write up.
+func (s *storm) replaceContainer(x *stormServer) string {
+	fs := crashfs.New()
+	r, err := restoreOnStart(s.t, s.clock, fs, s.url)
+	if err != nil {
+		return "has a successor that refuses to start"
+	}
+	s.kill(x)
+	s.write(s.add(fs, s.states[r.Digest]))
+	s.seen["restores on start"]++
+	return "is replaced by a new container"
+}
+
+// erase archives a secret, and forgets it. The histories of other stores must stay.
+func (s *storm) erase(x *stormServer) string {
+	if x.group {
+		return "can't erase here" // asNode knows nothing of PAST.FORGET
+	}
+	hidden := fmt.Sprint(secret, s.clock.Now())
+	x.s.Do("MULTI ; SET hidden " + hidden + " ; DEL hidden")
+	s.write(x)
+	x.pass()
+	before := s.strangersOf(x)
+	x.forget()
+	x.pass()
+	s.decidedMS = s.clock.Now()
+
+	if after := s.strangersOf(x); !slices.Equal(before, after) {
+		s.t.Fatalf("other stores had the histories %v, and now have %v", before, after)
+	}
+	for _, name := range namesWith(s.t, s.store, ".seg.") {
+		if bytes.Contains(content(s.t, s.store, name), []byte(hidden)) {
+			s.t.Fatalf("%s has the secret: %+v", name, x.a.Status())
+		}
+	}
+	s.seen["erasures"]++
+	return "erases its past"
+}
+
+// strangersOf returns the histories with another hash seed than a server's.
+func (s *storm) strangersOf(x *stormServer) (ids []int) {
+	var m struct {
+		Histories []struct {
+			ID   int
+			Seed uint64 `json:"hash_seed"`
+		}
+	}
+	must(s.t, json.NewDecoder(bytes.NewReader(content(s.t, s.store, "ARCHIVE"))).Decode(&m))
+	for _, h := range m.Histories {
+		if h.Seed != x.s.E.Seed() {
+			ids = append(ids, h.ID)
+		}
+	}
+	return ids
+}
+
+// damagePage gives the servers no time to notice, because their newest states need no page.
+func (s *storm) damagePage() string {
+	pages := namesWith(s.t, s.store, "pages/")
+	if len(pages) == 0 {
+		return "finds no page"
+	}
+	name, how := pages[s.rng.IntN(len(pages))], damages[s.rng.IntN(len(damages))]
+	spoil(s.t, s.store, name, how)
+	s.seen["lost pages"]++
+	return name + " is " + how
 }
 
 // failOver replaces a server by a copy that may lack its last write: a standby, or a backup.
@@ -314,7 +445,7 @@ func (s *storm) judgeSalvage(refusal error) {
 		return
 	}
 	must(s.t, err)
-	if _, known := s.states[r.Digest]; !known || r.Set != set {
+	if _, known := s.states[r.Digest]; !known || (r.Set != set && set != "") {
 		s.t.Fatalf("the newest whole set is %q, and the restore gives %+v; a state that existed: %v", set, r.Plan, known)
 	}
 }
@@ -342,8 +473,8 @@ func spoil(t *testing.T, s archive.Store, name, how string) {
 	}
 }
 
-// newestWholeSet returns the id of the newest set in a manifest's current history whose objects all
-// have their sizes, or "".
+// newestWholeSet returns the id of the newest set in the head of the current history whose objects
+// all have their sizes, or "".
 func newestWholeSet(t *testing.T, s archive.Store, manifest []byte) (id string) {
 	t.Helper()
 	type object struct {

@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,6 +52,7 @@ func (a *Archiver) uploadUpTo(ctx context.Context, ends []log.Cursor, cutMS int6
 	}
 
 	h.CutMS, h.LastTxn = cutMS, a.dir.LastTxn()
+	h.LogBytes += max(0, size(h.objects())-size(a.own.objects()))
 	h.Activity = a.activityAfter(h)
 	if err := a.publish(ctx, h, gone); err != nil {
 		return err
@@ -138,6 +140,7 @@ func (s *shardUpload) uploadTo(ctx context.Context, end log.Cursor) error {
 		}
 		if info.Start == g.Start {
 			g.FirstMS = info.FirstMS
+			g.BeganMS = min(info.CreatedMS, cmp.Or(info.FirstMS, info.CreatedMS), cmp.Or(g.BeganMS, info.CreatedMS))
 		}
 
 		// The segment that contains end is sent only up to there, even if it has ended since. Its later

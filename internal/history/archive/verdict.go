@@ -63,7 +63,7 @@ func (a *Archiver) judge(h *history) verdict {
 func (h *history) needsDamagedSegment() bool {
 	rest := h
 	if n := len(h.Sets); n > 0 {
-		rest = h.from(n - 1)
+		rest = h.from(&h.Sets[n-1])
 	}
 	return slices.ContainsFunc(rest.Shards, func(p shardPart) bool {
 		return slices.ContainsFunc(p.Segments, func(g segment) bool { return g.Damaged })

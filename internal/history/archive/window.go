@@ -95,10 +95,17 @@ func (s *shardUpload) placeOf(ctx context.Context, g *segment, w *window) (log.P
 		return log.Place{}, err
 	}
 
-	// The oldest segment has no predecessor in the archive whose link would have to fit.
+	// The predecessor may be in a page, or dropped. The link to it is in the archived header.
 	before := s.part.find(g.Number - 1)
 	if before == nil {
-		return info.Place, nil
+		if len(g.objects()) == 0 {
+			return info.Place, nil
+		}
+		archived, err := s.a.header(ctx, g)
+		if errors.Is(err, ErrCorrupt) && g.Number == info.Number {
+			return info.Place, nil
+		}
+		return archived.Place, err
 	}
 
 	// A header records the size of the segment before it. The directory's value is right only if that

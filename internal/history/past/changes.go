@@ -18,7 +18,8 @@ func (p *Past) Log(
 	if c := p.inCluster(ctx, Selection{DB: db, Keys: [][]byte{key}}); c != nil && c.hasArrived() {
 		return c.log(before, count)
 	}
-	err = p.With(ctx, func(h *history.History) error {
+	newest := history.NeedSince(history.Latest())
+	err = p.With(ctx, newest, func(h *history.History) error {
 		list, err = h.Versions(db, key, before, count)
 		return err
 	})
@@ -26,7 +27,7 @@ func (p *Past) Log(
 	// A node may have joined its replica group a moment ago. A search of the archive can take long, so
 	// only a request that names a cursor gets one.
 	if err == nil && len(list) == 0 && before != (log.Cursor{}) && p.Engine.InGroup() {
-		err = p.WithArchive(ctx, errNoOlder, func(h *history.History) error {
+		err = p.WithArchive(ctx, errNoOlder, newest, func(h *history.History) error {
 			list, err = h.Versions(db, key, h.Reached(key, before), count)
 			return err
 		})

@@ -23,6 +23,7 @@ type clustered struct {
 	walk  *predecessor.Walk
 	slots slot.Set
 	which Selection
+	need  history.Need // of the group's own archive
 }
 
 // inCluster begins a request, or returns nil if the store is in no cluster. The caller ends the
@@ -33,7 +34,7 @@ func (p *Past) inCluster(ctx context.Context, which Selection) *clustered {
 		return nil
 	}
 	c := &clustered{Past: p, ctx: ctx, which: which}
-	withOwn := func(f func(*history.History) error) error { return p.With(ctx, f) }
+	withOwn := func(f func(*history.History) error) error { return p.With(ctx, c.need, f) }
 	c.walk = predecessor.NewWalk(ctx, p.Predecessors, m, withOwn)
 	for _, key := range which.Keys {
 		c.slots.Add(slot.Of(key))
@@ -103,6 +104,11 @@ func (c *clustered) build(at *predecessor.Moment) (b *history.Built, err error) 
 
 // state is Past.state in a cluster.
 func (c *clustered) state(point history.Point) (b *history.Built, nowMS int64, err error) {
+	// Without a later move, the walk looks for no marker.
+	ms, isTime := point.Time()
+	if isTime && !slices.ContainsFunc(c.Engine.Marker().Arrivals, func(a slot.Arrival) bool { return a.TimeMS >= ms }) {
+		c.need = history.NeedState(point)
+	}
 	at, err := c.walk.Locate(point, c.which.Keys)
 	if err == nil {
 		b, err = c.build(&at)

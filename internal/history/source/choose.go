@@ -52,7 +52,7 @@ func Inspect(ctx context.Context, place string) (*Opened, error) {
 		return nil, err
 	}
 	if o.chosen {
-		o.Source, o.Close, err = sourceOf(o.Catalog.Open(ctx, id))
+		o.Source, o.Close, err = Of(o.Catalog.Open(ctx, id))
 		return o, err
 	}
 	all, err := openAll(ctx, o.Catalog)
@@ -101,10 +101,40 @@ func OpenAt(ctx context.Context, place string, p history.Point, say func(string)
 		}
 		o.Close()
 		if !w.pause(ctx, h, ms) {
-			return nil, fmt.Errorf("the archive is complete only up to %s, so it may lack changes before %s: --latest "+
-				"restores its newest state%s", history.FormatMS(h.UntilMS), history.FormatMS(ms), o.elsewhere(ctx, p))
+			return nil, lateError{fmt.Errorf("the archive is complete only up to %s, so it may lack changes before %s: "+
+				"--latest restores its newest state%s", history.FormatMS(h.UntilMS), history.FormatMS(ms), o.elsewhere(ctx, p))}
 		}
 	}
+}
+
+// lateError is the error for a time that an archive has not reached. It matches history.ErrNoPoint.
+type lateError struct{ error }
+
+func (lateError) Unwrap() error { return history.ErrNoPoint }
+
+// At applies the rules of OpenAt to an open archive, for a program. For a time that the archive had
+// not reached, At opens the archive again. Call done after the last use of src.
+func (o *Opened) At(ctx context.Context, p history.Point) (src history.Source, done func(), err error) {
+	h := o.Catalog.Find(o.HistoryID)
+	ms, isTime := p.Time()
+	switch {
+	case !o.chosen && o.disputes(p):
+		return src, nil, ambiguous(o.url, o.Catalog)
+	case !isTime || ms <= h.UntilMS:
+		return o.Source, func() {}, nil
+	case h.Interval == 0: // the tools only warn, but a program would not see a warning
+		return src, nil, lateError{fmt.Errorf("the archive ends at %s", history.FormatMS(h.UntilMS))}
+	}
+
+	place := o.url
+	if o.chosen {
+		place = withHistory(o.url, fmt.Sprint(o.HistoryID))
+	}
+	later, err := OpenAt(ctx, place, p, nil)
+	if err != nil {
+		return src, nil, err
+	}
+	return later.Source, later.Close, nil
 }
 
 // reaches reports whether a history is known to have all changes up to a time.
@@ -186,7 +216,7 @@ func (o *Opened) hasPoint(ctx context.Context, h *archive.Summary, p history.Poi
 		inService := ms <= h.UntilMS || (h.Stopped && ms <= h.ReplacedMS)
 		return h.FromMS != 0 && h.FromMS <= ms && inService
 	}
-	src, done, err := sourceOf(o.Catalog.Open(ctx, h.ID))
+	src, done, err := Of(o.Catalog.Open(ctx, h.ID))
 	if err != nil {
 		return false
 	}

@@ -157,7 +157,7 @@ func openIfExists(ctx context.Context, url string) ([]predecessor.Place, error) 
 func openAll(ctx context.Context, c *archive.Catalog) (all []predecessor.Place, err error) {
 	histories, dir, err := c.OpenAll(ctx)
 	for i, fsys := range histories {
-		src, done, _ := sourceOf(fsys, dir, nil) // it only passes an error on
+		src, done, _ := Of(fsys, dir, nil) // it only passes an error on
 		src.Spare = i > 0
 		all = append(all, predecessor.Place{Source: src, Close: done})
 	}
@@ -185,13 +185,11 @@ func defaultOf(all []predecessor.Place) predecessor.Place {
 }
 
 // newestMarker returns nil if a history has no marker, or can't be read.
-func newestMarker(src history.Source) *slot.Marker {
-	h, err := history.Open(src)
-	if err != nil {
-		return nil
-	}
-	defer h.Close()
-	marker, _ := h.NewestMarker(nil) // nil after an error
+func newestMarker(src history.Source) (marker *slot.Marker) {
+	_ = history.Read(src, history.NeedSince(history.BeforeDamage()), func(h *history.History) (err error) {
+		marker, err = h.NewestMarker(nil) // nil after an error
+		return err
+	})
 	return marker
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/archive"
+	"github.com/kevydb/kevy/internal/vfs"
 )
 
 // IsURL reports whether a place is the URL of an archive and not the name of a directory.
@@ -40,20 +41,22 @@ func OpenOwn(ctx context.Context, url, group string, owner archive.Owner) (src h
 	if err != nil {
 		return src, nil, err
 	}
-	return sourceOf(archive.OpenOwn(ctx, store, owner))
+	return Of(archive.OpenOwn(ctx, store, owner))
 }
 
-// sourceOf turns the results of opening an archive into those of Open.
-func sourceOf(fsys *archive.FS, dir string, err error) (history.Source, func(), error) {
-	if err != nil {
+// Of turns the results of opening an archive into those of Open.
+func Of(fsys *archive.FS, dir string, err error) (history.Source, func(), error) {
+	if fsys == nil || err != nil {
 		return history.Source{}, nil, err
 	}
 	src := history.Source{
 		FS: fsys, Dir: dir, Notes: fsys.Notes, Doubtful: fsys.Unproven, Joints: fsys.Joints, CutMS: fsys.CutMS,
 		Shared: fsys.Shared, Superseded: fsys.Superseded, Outage: fsys.Outage, HistoryID: fsys.ID,
+		FromMS: fsys.FromMS, Damage: fsys.Damage,
+		Excerpt: func(n history.Need) (vfs.FS, bool, error) { return fsys.Excerpt(archive.Need(n)) },
 	}
 	if fsys.Origin != nil {
-		src.Origin = func() (history.Source, func(), error) { return sourceOf(fsys.Origin()) }
+		src.Origin = func() (history.Source, func(), error) { return Of(fsys.Origin()) }
 	}
 	return src, fsys.Close, nil
 }

@@ -20,20 +20,45 @@ type source struct {
 // withArchive calls prepare with a source that has the archive too. lacking is the error without
 // it, which stands if there is no archive of this store.
 func (r *run) withArchive(live *history.History, lacking error, prepare func(*source) error) error {
-	archived, err := r.OpenArchive(r.ctx, lacking)
-	if err != nil {
+	done, err := r.OpenArchive(r.ctx, lacking, r.need(), func(archived *history.History) error {
+		ends, continued := live.Continues(archived)
+		if !continued {
+			return errNotContinued
+		}
+		r.release()
+		err := prepare(&source{live, archived, ends})
+		if err != nil {
+			r.release() // the archive is about to be closed
+		}
 		return err
+	})
+	if errors.Is(err, errNotContinued) {
+		return fmt.Errorf("%w; %w", lacking, err)
 	}
-	r.closers = append(r.closers, archived.Close)
+	if err == nil {
+		r.closers = append(r.closers, done)
+	}
+	return err
+}
 
-	// An undo replays every frame up to now. So unlike a restore it can't use the archive of a
-	// directory that was restored, or replaced by a copy.
-	ends, continued := live.Continues(archived.History)
-	if !continued {
-		return fmt.Errorf("%w; the archive is of no use, because the data directory does not continue it", lacking)
+// An undo replays every frame up to now. So unlike a restore it can't use the archive of a
+// directory that kevy restore has made, or that was replaced by a copy.
+var errNotContinued = errors.New("the archive is of no use, because the data directory does not continue it")
+
+// need returns the part of the archive that the undo tries first.
+func (r *run) need() history.Need {
+	if m := r.Engine.Marker(); m != nil && len(m.Arrivals) > 0 { // the markers of moves can be anywhere
+		return history.Need{}
 	}
-	r.release()
-	return prepare(&source{live, archived.History, ends})
+	if r.req.Since != nil {
+		return history.NeedSince(*r.req.Since)
+	}
+	return history.NeedSince(r.req.Until)
+}
+
+// isPartial reports whether ErrNoPoint leads to another attempt with more of the archive.
+func (s *source) isPartial() bool {
+	return s.archived != nil && s.archived.IsPartial()
 }
 
 // closeArchive closes what withArchive has opened. REQUIRES: the replays are released.

@@ -244,7 +244,7 @@ func (r *run) prepareRewinding(src *source, prepare func(*source) error) error {
 	r.rewindMS = 0
 	for works, last := int64(0), false; ; {
 		err := prepare(src)
-		if r.rewindMS != works && errors.Is(err, history.ErrNoPoint) {
+		if r.rewindMS != works && errors.Is(err, history.ErrNoPoint) && !src.isPartial() {
 			// That history is gone. The writes of those undos count as somebody else's.
 			r.release()
 			r.rewindMS, last = works, true
