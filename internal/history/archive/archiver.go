@@ -111,6 +111,7 @@ type Archiver struct {
 
 	before []log.Cursor  // Source.Forgotten at the start of the current pass
 	age    retention.Age // Options.MaxAge at that time
+	erased []log.Cursor  // the point that this archiver has seen erased, in any of its histories
 
 	orphans map[string]unnamedObject // objects that no manifest names, by their plain names
 	skipped map[string]bool          // snapshot sets that cannot be archived

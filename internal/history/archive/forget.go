@@ -85,7 +85,14 @@ func (a *Archiver) forget(ctx context.Context) error {
 			return cmp.Or(a.pages.err, errNoHorizon)
 		}
 		err := a.shorten(ctx, removal.Forget, func(m *manifest) *manifest {
-			return m.withoutPast(a.pages, a.own, a.before, a.src.Now())
+			next := m.withoutPast(a.pages, a.own, a.before, a.src.Now())
+
+			// The erasure of a fork's server has removed this server's history, which was sent again. To
+			// strike back at once would let the two delete each other's backup in every pass.
+			if f == nil && slices.Equal(a.erased, a.before) {
+				return m.with(next.at(a.own.ID))
+			}
+			return next
 		})
 		if errors.Is(err, errLocked) {
 			return a.deferForget(ctx)
@@ -94,6 +101,7 @@ func (a *Archiver) forget(ctx context.Context) error {
 			return err
 		}
 	}
+	a.erased = a.before
 	if a.own.Forgotten.Done {
 		return nil
 	}

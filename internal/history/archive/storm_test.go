@@ -382,15 +382,28 @@ func (s *storm) damage(x *stormServer) string {
 	return name + " is " + how
 }
 
-// passes runs two passes of each server, so that each has seen what the others have done.
+// passes runs rounds of passes until each server has seen what the others have done. Two usually
+// suffice. But an erasure can remove a fork in the first, whose server sends it again in the
+// second.
 func (s *storm) passes() {
-	for range 2 {
-		for _, i := range s.rng.Perm(len(s.servers)) {
-			if x := s.servers[i]; x.running {
-				x.pass()
-				for _, ms := range x.writes {
-					s.archived[ms] = true
-				}
+	s.round()
+	for range 5 {
+		before := content(s.t, s.store, "ARCHIVE")
+		s.round()
+		if bytes.Equal(before, content(s.t, s.store, "ARCHIVE")) {
+			return
+		}
+	}
+	s.t.Fatal("the servers keep changing the manifest")
+}
+
+// round runs one pass of each server.
+func (s *storm) round() {
+	for _, i := range s.rng.Perm(len(s.servers)) {
+		if x := s.servers[i]; x.running {
+			x.pass()
+			for _, ms := range x.writes {
+				s.archived[ms] = true
 			}
 		}
 	}
