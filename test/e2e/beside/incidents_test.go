@@ -153,7 +153,7 @@ var accidents = map[string]struct {
 	},
 	"five batches": {
 		data:  []string{"SET sess:# x"},
-		locks: "lock:%d",
+		locks: "sess:%d:lock",
 		harm: func(p *pair) {
 			for batch := range 5 {
 				p.reconnect()
