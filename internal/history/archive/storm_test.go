@@ -318,16 +318,24 @@ func (s *storm) erase(x *stormServer) string {
 	return "erases its past"
 }
 
+// recorded is what the judge reads of a history in the manifest.
+type recorded struct {
+	ID        int
+	Seed      uint64 `json:"hash_seed"`
+	Forgotten struct {
+		AtMS int64 `json:"at_ms"`
+	}
+}
+
+func (s *storm) histories() []recorded {
+	var m struct{ Histories []recorded }
+	must(s.t, json.NewDecoder(bytes.NewReader(content(s.t, s.store, "ARCHIVE"))).Decode(&m))
+	return m.Histories
+}
+
 // strangersOf returns the histories with another hash seed than a server's.
 func (s *storm) strangersOf(x *stormServer) (ids []int) {
-	var m struct {
-		Histories []struct {
-			ID   int
-			Seed uint64 `json:"hash_seed"`
-		}
-	}
-	must(s.t, json.NewDecoder(bytes.NewReader(content(s.t, s.store, "ARCHIVE"))).Decode(&m))
-	for _, h := range m.Histories {
+	for _, h := range s.histories() {
 		if h.Seed != x.s.E.Seed() {
 			ids = append(ids, h.ID)
 		}
@@ -410,6 +418,11 @@ func (s *storm) round() {
 }
 
 func (s *storm) judge() {
+	// An erasure is repeated when a fork brings forgotten frames back. The fork's writes go with it.
+	for _, h := range s.histories() {
+		s.decidedMS = max(s.decidedMS, h.Forgotten.AtMS)
+	}
+
 	s.breaks.Store(s.rng.Int32N(2))
 	r, err := restoreTo(s.t, s.clock, vfs.NewMem(), s.url, history.Latest())
 	for _, x := range s.servers {
