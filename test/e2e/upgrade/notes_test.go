@@ -10,10 +10,18 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
-// TestNotesNeedNoFormat: the newest release reads and undoes frames with the notes of package harm.
+// TestNotesNeedNoFormat: releases read and undo frames with the notes of package harm. Formats
+// before 5 have no room for a note.
 func TestNotesNeedNoFormat(t *testing.T) {
 	tier.Long(t)
-	release := proc.Releases[len(proc.Releases)-1]
+	for _, release := range proc.Releases {
+		if release.Format >= 5 {
+			t.Run(release.Commit, func(t *testing.T) { testNotes(t, release) })
+		}
+	}
+}
+
+func testNotes(t *testing.T, release proc.Release) {
 	old, dir := release.Build(t), t.TempDir()
 	s := proc.StartIn(t, dir, "--data-format", strconv.Itoa(release.Format))
 	c := wire.DialT(t, s.Addr)
