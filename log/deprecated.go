@@ -10,7 +10,7 @@ type Back = RewindTarget
 // TakeBack is the old name of Rewind.
 //
 // Deprecated: use Rewind.
-func (d *Dir) TakeBack(b *Back) (next *Dir, aside []string, err error) { return d.Rewind(b) }
+func (d *Dir) TakeBack(b *Back) (next *Dir, kept []string, err error) { return d.Rewind(b) }
 
 // SetFloor is the old name of SetPin.
 //
@@ -40,3 +40,11 @@ const (
 	Format    = 5
 	OldFormat = 4
 )
+
+// quarantine returns b.Quarantine, or else the field with its old name.
+func (b *Base) quarantine() []Cursor {
+	if b.Quarantine == nil {
+		return b.Aside
+	}
+	return b.Quarantine
+}

@@ -107,9 +107,11 @@ type Base struct {
 	TimeMS   int64  // unix ms of the set: frames appended after it are not older
 	Cursors  []Cursor
 	Lineage  [][]Lineage // for each shard, up to the generation of its cursor
-	// Aside has a cursor for each shard, or is nil. The old frames from these cursors on are copied
-	// to the shards' quarantine directories, segment by segment. If a cursor is the shard's tail,
-	// nothing is copied.
+	// Quarantine has a cursor for each shard, or is nil. The old frames from these cursors on are
+	// copied to the shards' quarantine directories, segment by segment. If a cursor is the shard's
+	// tail, nothing is copied.
+	Quarantine []Cursor
+	// Deprecated: Use Quarantine.
 	Aside []Cursor
 	// Sums has for each shard the checksum of the frame before its cursor, or 0 if that is not known.
 	// It may be nil. With it the log can prove which history it continues.
@@ -117,7 +119,8 @@ type Base struct {
 }
 
 func (b *Base) validate(shards int) error {
-	if b.Set == "" || len(b.Cursors) != shards || len(b.Lineage) != shards || b.Aside != nil && len(b.Aside) != shards {
+	wrongQuarantine := b.quarantine() != nil && len(b.quarantine()) != shards
+	if b.Set == "" || len(b.Cursors) != shards || len(b.Lineage) != shards || wrongQuarantine {
 		return fmt.Errorf("log: base %q of %d cursors and %d lineages for %d shards", b.Set, len(b.Cursors),
 			len(b.Lineage), shards)
 	}
@@ -194,8 +197,8 @@ func (d *Dir) replace(b *Base) (kept []string, err error) {
 	announced := d.man.clone()
 	for i, l := range d.logs {
 		announced.Shards[i].Unborn = l.w.seg.number + 2
-		if b.Aside != nil {
-			names, err := l.quarantineFrom(b.Aside[i])
+		if from := b.quarantine(); from != nil {
+			names, err := l.quarantineFrom(from[i])
 			kept = append(kept, names...)
 			if err != nil {
 				return kept, err

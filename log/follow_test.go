@@ -186,14 +186,14 @@ func TestReplaceCrash(t *testing.T) {
 		Lineage: [][]Lineage{{{Generation: after.Generation, Cause: CauseCreate}}}, Aside: []Cursor{{before.Generation, 2}},
 	}
 	clones := clonesAtWrites(ffs, mem, rng)
-	next, aside, err := d.Replace(base)
+	next, files, err := d.Replace(base)
 	ffs.Inject(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer next.Close(false)
-	if next.Log(0).Tail() != after || next.HashSeed() != 99 || len(aside) != 1 {
-		t.Fatalf("tail %v, seed %d, kept %v", next.Log(0).Tail(), next.HashSeed(), aside)
+	if next.Log(0).Tail() != after || next.HashSeed() != 99 || len(files) != 1 {
+		t.Fatalf("tail %v, seed %d, kept %v", next.Log(0).Tail(), next.HashSeed(), files)
 	}
 	seen := make(map[string]int)
 	for _, c := range append(clones(), mem.KillClone()) {
@@ -238,9 +238,9 @@ func TestQuarantineOfDropped(t *testing.T) {
 	from := frames[0].cursor
 	base := &Base{
 		HashSeed: d.HashSeed(), Set: "set", Cursors: []Cursor{from}, Lineage: [][]Lineage{d.Lineage(0)[:1]},
-		Aside: []Cursor{from},
+		Quarantine: []Cursor{from},
 	}
-	_, aside, err := d.Replace(base)
+	_, files, err := d.Replace(base)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -250,10 +250,10 @@ func TestQuarantineOfDropped(t *testing.T) {
 			kept++
 		}
 	}
-	if len(aside) != kept {
-		t.Errorf("%d files are kept aside of %d: %v", len(aside), kept, aside)
+	if len(files) != kept {
+		t.Errorf("%d files are quarantined of %d: %v", len(files), kept, files)
 	}
-	for _, name := range aside {
+	for _, name := range files {
 		if _, err := mem.Stat(name); err != nil {
 			t.Error(err)
 		}

@@ -40,10 +40,10 @@ func takeBackCrash(t *testing.T, sealed bool, part int) {
 	}
 	n := wholeFrames(frames, len(frames)*part/5-3)
 	clones := clonesAtWrites(ffs, base, rng)
-	next, aside, err := d.Rewind(&RewindTarget{To: []Cursor{behind(frames[n-1])}})
+	next, files, err := d.Rewind(&RewindTarget{To: []Cursor{behind(frames[n-1])}})
 	ffs.Inject(nil)
-	if err != nil || len(aside) == 0 {
-		t.Fatalf("kept %v: %v", aside, err)
+	if err != nil || len(files) == 0 {
+		t.Fatalf("kept %v: %v", files, err)
 	}
 	same(t, "taken back", frames[:n], mustRead(t, next.Log(0), frames[0].cursor, ReaderOptions{Follow: true}))
 	if err := next.Close(true); err != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // A page of the arena has blocks of one size. When the values of a cache grow over time, a few old
-// keys keep all pages of each former size in use. Compaction moves such blocks to fuller pages. A
+// keys keep all pages of each earlier size in use. Compaction moves such blocks to fuller pages. A
 // pass visits everything once, in short steps between which folds continue. A pass may miss a
 // block, which only costs memory.
 //

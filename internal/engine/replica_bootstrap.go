@@ -153,8 +153,9 @@ func (b *Bootstrap) load(shard int, seed uint64) (*Keyspaces, error) {
 // baseOf returns the base of a log that begins with a snapshot set of the store that o describes.
 func baseOf(set *snapshot.Set, o Origin, fork []log.Cursor) *log.Base {
 	base := &log.Base{
-		HashSeed: o.HashSeed, LastTxn: o.LastTxn, Set: set.ID, TimeMS: set.TimeMS, Cursors: set.Cursors(), Aside: fork,
-		Sums: o.Sums,
+		HashSeed: o.HashSeed, LastTxn: o.LastTxn, Set: set.ID, TimeMS: set.TimeMS, Cursors: set.Cursors(),
+		Quarantine: fork,
+		Sums:       o.Sums,
 	}
 	for i, c := range base.Cursors {
 		base.Lineage = append(base.Lineage, upTo(o.Lineage[i], c.Generation))

@@ -97,7 +97,7 @@ func (a *Archiver) inherit(h *history) *history {
 	return heir
 }
 
-// dropInherited removes the former histories that a successor has inherited completely, after
+// dropInherited removes the replaced histories that a successor has inherited completely, after
 // a day. Otherwise each start of a container would make the head larger. No moment goes.
 func (a *Archiver) dropInherited(ctx context.Context) error {
 	now := a.src.Now()

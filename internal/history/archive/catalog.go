@@ -27,7 +27,7 @@ type Role string
 const (
 	RoleCurrent   Role = "current"   // restored by default; a cluster's folder has one for each group id
 	RoleRival     Role = "rival"     // has writes that the current history lacks, and that nobody has given up
-	RoleFormer    Role = "former"    // was current until a successor took over
+	RoleReplaced  Role = "former"    // was current until a successor took over
 	RoleDismissed Role = "dismissed" // any other
 )
 
@@ -94,9 +94,9 @@ func (m *manifest) summary(p *pager, h *history, complete *completeRecord) Summa
 	case current.ID == h.ID:
 		s.Role = RoleCurrent
 	case h.Sideline == nil: // an older kevy has not recorded what happened
-		s.Role, s.ReplacedMS = RoleFormer, h.CutMS
+		s.Role, s.ReplacedMS = RoleReplaced, h.CutMS
 	case h.Sideline.Succeeded:
-		s.Role, s.ReplacedMS = RoleFormer, h.Sideline.SinceMS
+		s.Role, s.ReplacedMS = RoleReplaced, h.Sideline.SinceMS
 	}
 
 	// Another store disputes all times since it exists.

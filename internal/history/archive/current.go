@@ -201,7 +201,7 @@ func (m *manifest) dismissOthers(h *history, nowMS int64) {
 	}
 }
 
-// markReplaced marks the former histories of an older kevy as succeeded, except h. An older kevy
+// markReplaced marks the replaced histories of an older kevy as succeeded, except h. An older kevy
 // writes no marks, and drops those that it finds. Such a history was replaced when the next one
 // began.
 func (m *manifest) markReplaced(h *history) {

@@ -18,7 +18,7 @@ func (m *manifest) waitingForgets(own *history) (waiting []*history) {
 	return waiting
 }
 
-// forgetInherited carries out a PAST.FORGET that waits in a former history. A restored
+// forgetInherited carries out a PAST.FORGET that waits in a replaced history. A restored
 // directory has no record of such a request. In an ambiguous archive the request goes on waiting.
 func (a *Archiver) forgetInherited(ctx context.Context) error {
 	if !a.man.isCurrent(a.own) || a.man.rivals() != nil {
@@ -40,12 +40,12 @@ func (a *Archiver) forgetInherited(ctx context.Context) error {
 
 // withoutReplacedPast is withoutPast for a history that has been replaced. The current history
 // stays whole, and so do those that were restored since.
-func (m *manifest) withoutReplacedPast(p *pager, former *history, before []log.Cursor, nowMS int64) *manifest {
-	next, erased := m, m.withoutPast(p, former, before, nowMS)
+func (m *manifest) withoutReplacedPast(p *pager, replaced *history, before []log.Cursor, nowMS int64) *manifest {
+	next, erased := m, m.withoutPast(p, replaced, before, nowMS)
 	for i := range m.Histories {
 		h := &m.Histories[i]
-		by, _ := h.line().chosenOver(former.line())
-		if m.isCurrent(h) || (h.ID > former.ID && by.Cause == log.CauseRestore) {
+		by, _ := h.line().chosenOver(replaced.line())
+		if m.isCurrent(h) || (h.ID > replaced.ID && by.Cause == log.CauseRestore) {
 			continue
 		}
 		if rest := erased.at(h.ID); rest == nil {

@@ -68,9 +68,9 @@ func restoredCopy(t *testing.T, l *life, url string) *life {
 	return c
 }
 
-// TestLockKeepsFormerHistory: a quiet history was in service until its successor took over, however
-// old its last write is.
-func TestLockKeepsFormerHistory(t *testing.T) {
+// TestLockKeepsReplacedHistory: a quiet history was in service until its successor took over,
+// however old its last write is.
+func TestLockKeepsReplacedHistory(t *testing.T) {
 	url := "file://" + t.TempDir()
 	l := newLife(t, 611, openStore(t, url))
 	l.o = archive.Options{LockTime: time.Hour, KeepSets: 1}
@@ -83,7 +83,7 @@ func TestLockKeepsFormerHistory(t *testing.T) {
 	for _, stays := range []bool{true, true, false} {
 		next.pass()
 		if _, _, err := archive.OpenHistory(t.Context(), l.store, 1); (err == nil) != stays {
-			t.Fatalf("the former history should stay: %v, but %v", stays, err)
+			t.Fatalf("the replaced history should stay: %v, but %v", stays, err)
 		}
 		l.s.Clock.Advance(40 * time.Minute.Milliseconds())
 	}
@@ -93,7 +93,8 @@ func maxAge(limit time.Duration) func() retention.Age {
 	return func() retention.Age { return retention.Age{Limit: removal.AgeLimit(limit)} }
 }
 
-// TestMaxAge deletes a value that a former history has too. It goes in time, and newer states stay.
+// TestMaxAge deletes a value that a replaced history has too. It goes in time, and newer states
+// stay.
 func TestMaxAge(t *testing.T) {
 	const quarterHour = 15 * 60_000
 	folder := t.TempDir()

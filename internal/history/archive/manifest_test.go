@@ -105,10 +105,10 @@ func TestSameGenerationByChance(t *testing.T) {
 	}
 }
 
-// TestFormerHistoriesOfAnOlderKevy: an older kevy marks no history as succeeded, and drops such
+// TestReplacedHistoriesOfAnOlderKevy: an older kevy marks no history as succeeded, and drops such
 // marks. A later choice must not dismiss those histories, because a restore of a cluster to their
 // times needs them.
-func TestFormerHistoriesOfAnOlderKevy(t *testing.T) {
+func TestReplacedHistoriesOfAnOlderKevy(t *testing.T) {
 	m := &manifest{Current: 4}
 	for i, cutMS := range []int64{150, 250, 450, 460, 550} { // the third has run on beside the fourth
 		shard := shardPart{End: log.Cursor{Offset: 1}, Lineage: []log.Lineage{{}}, Segments: []segment{{}}}

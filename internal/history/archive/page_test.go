@@ -225,7 +225,7 @@ func restoreOnStart(t *testing.T, clock *gate.Clock, fs vfs.FS, url string) (*hi
 	return r, from.Catalog.RecordAutomaticRestore(fs, gate.Dir, r.New)
 }
 
-// TestContainers loses the directory each day. The newest history has all states, and the former
+// TestContainers loses the directory each day. The newest history has all states, and the replaced
 // ones don't pile up.
 func TestContainers(t *testing.T) {
 	url := "file://" + t.TempDir()

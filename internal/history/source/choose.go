@@ -151,7 +151,7 @@ type waiter struct {
 func (w *waiter) pause(ctx context.Context, h *archive.Summary, ms int64) bool {
 	giveUp := time.UnixMilli(min(w.began.UnixMilli(), h.UntilMS)).Add(2*h.Interval + uploadTime)
 	left := time.Until(giveUp)
-	if left <= 0 || ms > giveUp.UnixMilli() || h.Role == archive.RoleFormer {
+	if left <= 0 || ms > giveUp.UnixMilli() || h.Role == archive.RoleReplaced {
 		return false
 	}
 	if w.say != nil && h.Interval > time.Second {
