@@ -181,6 +181,7 @@ func (t *tool) diff(o *diffOptions) int {
 		if i == 1 && o.fromLog {
 			p = place{o.places[0].dir, history.At(built[0].Plan.Cursors()...).FromLog()}
 		}
+		t.warnIfNotRecorded(p.dir, p.point)
 		b, err := t.buildPlace(p, []byte(o.prefix))
 		if err != nil {
 			stop()

@@ -10,6 +10,8 @@ import (
 	"github.com/kevydb/kevy/internal/base/respmap"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/migrate/fromredis"
+	"github.com/kevydb/kevy/internal/vfs"
 )
 
 // linkInfo is a server's INFO replication. It is empty if the user may not know.
@@ -72,10 +74,26 @@ func (t *tool) warnIfNotRecording(c *client.Conn, link linkInfo, since, until st
 		from, _ := gap.Int("from")
 		to, _ := gap.Int("to")
 		if timeOr(since, 0) <= to && from <= timeOr(until, math.MaxInt64) {
-			warn("the server was not recording from %s to %s: %s. Changes of that time are missing, or appear at its end",
-				clockText(from, time.TimeOnly), clockText(to, time.TimeOnly), gap["cause"])
+			t.warnOfGap(fromredis.Gap{FromMS: from, ToMS: to, Cause: gap["cause"]})
 		}
 	}
+}
+
+// warnIfNotRecorded warns if a point of a data directory is a time at which its server did not
+// receive the changes of its Redis. An archive has no record of such times.
+func (t *tool) warnIfNotRecorded(dir string, point history.Point) {
+	ms, isTime := point.Time()
+	for _, gap := range fromredis.ReadGaps(vfs.OS(), dir) {
+		if isTime && gap.FromMS <= ms && ms <= gap.ToMS {
+			t.warnOfGap(gap)
+		}
+	}
+}
+
+func (t *tool) warnOfGap(gap fromredis.Gap) {
+	fmt.Fprintf(t.stderr, "%s: warning: the server was not recording from %s to %s: %s. "+
+		"Changes of that time are missing, or appear at its end\n",
+		t.name, clockText(gap.FromMS, time.TimeOnly), clockText(gap.ToMS, time.TimeOnly), gap.Cause)
 }
 
 // timeOr returns the time of a point, or other if the point is no time.

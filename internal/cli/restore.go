@@ -289,6 +289,7 @@ func (t *tool) exitOnSignal() (interrupt *history.Interrupt, stop func()) {
 // restoreDirectory restores from a data directory or an archive.
 func (t *tool) restoreDirectory(o *restoreOptions, point history.Point) int {
 	ctx := context.Background()
+	t.warnIfNotRecorded(o.from, point)
 	from, err := source.OpenAt(ctx, o.from, point, t.sayWaiting)
 	if err != nil {
 		return t.fail(err)

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/internal/vfs/sidefile"
 )
 
@@ -66,6 +67,12 @@ func (f *linkFile) connected(replid, runID string, gap Gap) error {
 
 // Gaps returns the gaps that have ended, oldest first. Any goroutine may call it.
 func (r *Replica) Gaps() []Gap { return r.links.read().Gaps }
+
+// ReadGaps is Gaps for a data directory. Without a sound record it returns none.
+func ReadGaps(fsys vfs.FS, dir string) []Gap {
+	stored, _ := sidefile.Read[linkRecord](fsys, dir, sidefile.Link)
+	return stored.Gaps
+}
 
 // openGap returns the gap that the next link ends. After a start it begins with the newest frame.
 func (r *Replica) openGap() Gap {

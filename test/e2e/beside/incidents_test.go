@@ -43,7 +43,7 @@ func (p *pair) firstRow() string {
 func (p *pair) shell(text, flags string) string {
 	p.t.Helper()
 	contains(p.t, text, "kevy undo ")
-	line, _, _ := strings.Cut(text[strings.Index(text, "kevy undo "):], "\n")
+	line, _, _ := strings.Cut(text[max(0, strings.Index(text, "kevy undo ")):], "\n")
 	binary, err := proc.Kevy()
 	check(p.t, err)
 	out, err := exec.Command("sh", "-c", `kevy() { "$0" "$@"; }; `+line+" "+flags, binary).CombinedOutput()
@@ -300,11 +300,13 @@ func TestIncidentOnlyKevyCrashes(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 	p, dir := startRedis(t, "redis88"), t.TempDir()
+	var missed string // a time without kevy
 	without := func(commands ...string) {
 		if p.kevy != nil {
 			check(t, p.kevy.Kill())
 		}
 		p.repeat(179, commands...)
+		missed = fmt.Sprint(time.Now().UnixMilli())
 		var err error
 		p.kevy, err = proc.Follow(t, p.url(), dir)
 		check(t, err)
@@ -321,6 +323,12 @@ func TestIncidentOnlyKevyCrashes(t *testing.T) {
 	}
 	contains(t, out, "has lost nothing (keys: 201 before, 22 after)")
 	contains(t, out, "was not recording from")
+	for _, tool := range [][]string{
+		{"diff", dir + "@" + missed, "latest"}, {"restore", "--from", dir, "--time", missed, "--dry-run"},
+	} {
+		_, _, stderr := proc.Run(t, tool...)
+		contains(t, stderr, "was not recording from")
+	}
 
 	// A flush in that time is no ordinary progress.
 	without("FLUSHALL")
