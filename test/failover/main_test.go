@@ -46,10 +46,10 @@ func pick[T any](short, long T) T {
 func longStorms() bool { return *longFlag || *mixedFlag }
 
 // lastRelease returns the binary of the newest released version that has an older data format.
-func lastRelease(t testing.TB) string { return proc.Release{Commit: "3476c82"}.Build(t) }
+func lastRelease(t testing.TB) string { return proc.Release{Commit: "2bc5348"}.Build(t) }
 
 // releasedFormat is the flag with which lastRelease can open the directories of this version.
-var releasedFormat = []string{"--data-format", "5"}
+var releasedFormat = []string{"--data-format", "6"}
 
 // steadyTime is a cluster-failover-time that the load of other tests does not reach.
 func steadyTime() time.Duration { return pick(4*time.Second, time.Second) }
