@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
@@ -164,7 +165,7 @@ func (s *testServer) follower(host, port string) (c *client, ack string) {
 	s.t.Helper()
 	id := strings.Repeat("a", 40)
 	c = s.client()
-	c.want("REPLCONF capa databases capa authors capa commands capa addresses capa conditions", "+OK")
+	c.want("REPLCONF capa "+strings.Join(dataformat.All().Names(), " capa "), "+OK")
 	if r, err := c.Do("REPL.HELLO", strconv.Itoa(replica.Format), "2", id, port, host); err != nil || r.IsError() {
 		s.t.Fatalf("REPL.HELLO: %s, %v", r.String(), err)
 	}

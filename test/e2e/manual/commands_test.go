@@ -36,6 +36,7 @@ var notOnPages = map[string]string{
 	"apt install python3-redis":  "the step clients of .ci/run installs it without questions",
 	"go test ./PACKAGE -args -h": "PACKAGE stands for any package with flags",
 	"go test ./test/e2e/manual -run TestSizing -v": "it is a test itself",
+	"go test ./internal/history/archive -run":      "it is a test itself",
 	"kevy --maxmemory 4gb":                         "TestConfigurationExample",
 }
 
