@@ -223,6 +223,12 @@ func (w *copyWriter) commit(planned []command.Planned) {
 		return e.commit(planned, now, log.ByCopy, &w.ticket)
 	})
 
+	// A large key is deleted and then written again. In the background its old value would be freed
+	// more slowly than the new one grows, so the key would be in memory three times.
+	for e.Housekeep(tidySlices) {
+		GiveWay()
+	}
+
 	// Waiting now and then bounds the frames that are only in memory.
 	const groupsPerWait, bytesPerWait = 16, 2 << 20
 	w.groups, w.queued = w.groups+1, w.queued+size
