@@ -189,7 +189,7 @@ func TestFailoverGivenUp(t *testing.T) {
 	c, writer := s.client(), s.client()
 	c.want("SET x 1", "+OK")
 	link, ack := s.follower("127.0.0.1", other.port()) // that server is not a replica
-	link.want(ack, "+OK")
+	link.want(ack, fmt.Sprint("+OK FORMAT ", dataformat.Newest()))
 	generation := s.eng.Dir().Log(0).Tail().Generation
 	paused := func(line string) {
 		t.Helper()
