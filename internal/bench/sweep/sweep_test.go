@@ -141,6 +141,7 @@ func TestEveryCell(t *testing.T) {
 var changesNothing = []string{
 	"PFADD key member:{i} -> 0", // the usual case for a large HyperLogLog
 	"MIGRATE 127.0.0.1 {spare} key 0 60000 COPY REPLACE",
+	"SORT key BY nosort LIMIT 0 10; SORT_RO key BY nosort LIMIT {half} 10", // writes only with STORE
 }
 
 // checkWrites checks that a row with a writing command changes data. Its replies cannot always
@@ -149,7 +150,8 @@ func checkWrites(t *testing.T, c cell, s *server) {
 	t.Helper()
 	writes := slices.ContainsFunc(parseRow(c.row), func(c command) bool { return lookup(t, c).Flags&table.Write != 0 })
 	changes, err := s.changes()
-	if err != nil || writes && changes == s.filled && !slices.Contains(changesNothing, c.row) {
+	exempt := slices.ContainsFunc(changesNothing, func(row string) bool { return strings.HasSuffix(c.row, row) })
+	if err != nil || (writes && changes == s.filled && !exempt) {
 		t.Errorf("%s has changed nothing (%v)", c, err)
 	}
 }
