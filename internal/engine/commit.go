@@ -149,7 +149,7 @@ func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by or
 		e.shards[m.First()].beginGroup(&by, id, mask)
 	}
 	if len(planned) > threshold.ManyEffects {
-		e.expect(planned, mask, &by)
+		expectBytes(e.shards, planned, mask, &by)
 	}
 
 	// Log each effect, then fold it.
@@ -181,8 +181,8 @@ func (e *Engine) appendGroup(planned []command.Planned, mask log.ShardSet, by or
 	e.measure(mask)
 }
 
-// expect tells the logs of mask about how many bytes their open groups will get.
-func (e *Engine) expect(planned []command.Planned, mask log.ShardSet, by *origin) {
+// expectBytes tells the logs of mask about how many bytes their open groups will get.
+func expectBytes(shards []*shard, planned []command.Planned, mask log.ShardSet, by *origin) {
 	const perArgument = len("$1000\r\n\r\n")
 	var sizes [MaxShards]int
 	for i := range planned {
@@ -194,7 +194,7 @@ func (e *Engine) expect(planned []command.Planned, mask log.ShardSet, by *origin
 		sizes[max(p.Shard, 0)] += size // an effect on all shards is small
 	}
 	for i := range mask.Each() {
-		e.shards[i].log().Expect(sizes[i])
+		shards[i].log().Expect(sizes[i])
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/engine/retention"
 	"github.com/kevydb/kevy/internal/vfs/removal"
+	"github.com/kevydb/kevy/log"
 )
 
 // SnapshotPolicy says when snapshots are taken automatically, and which sets stay. The zero value
@@ -258,7 +259,7 @@ func (c *checkpointer) due() (kind SaveKind, ok bool) {
 	}
 	large := grown > 0 && s.BaseBytes+grown > p.GrowthMin && float64(grown) >= enough
 	step := grown > 0 && c.steps.isDue(c.e.Dir())
-	if p.GrowthPercent > 0 && (large || step || c.e.generationsSince() > many) {
+	if p.GrowthPercent > 0 && (large || step || generationsSince(c.e.Dir()) > many) {
 		return RewriteLog, true
 	}
 	return 0, false
@@ -287,9 +288,9 @@ func (c *checkpointer) historyHasRoom(s *SaveStatus, usual int64) bool {
 
 // generationsSince returns how many generations have begun since the newest set was frozen. All
 // shards begin them together.
-func (e *Engine) generationsSince() (n int) {
-	_, at := e.Dir().Snapshot()
-	for _, g := range e.Dir().Lineage(0) {
+func generationsSince(dir *log.Dir) (n int) {
+	_, at := dir.Snapshot()
+	for _, g := range dir.Lineage(0) {
 		if at == nil || g.Generation > at[0].Generation {
 			n++
 		}

@@ -39,14 +39,14 @@ func (e *Engine) copyBase(dir *log.Dir, sets retention.Sets) int {
 		ends, archived = (*get)()
 	}
 	return retention.CopyBase(sets, func(s *retention.Set) bool {
-		return e.beforeWindow(dir, s.Cursors()) && (!archived || log.AtOrAfter(ends, s.Cursors()))
+		return beforeWindow(dir, e.opt.Log.Window, s.Cursors()) && (!archived || log.AtOrAfter(ends, s.Cursors()))
 	})
 }
 
 // beforeWindow reports whether a point is before the feed's window on the busiest shard. No node
 // serves a position that old. The window of a quiet shard can reach back for years, and does not
 // count. Here the window continues over generations, because each failover begins one.
-func (e *Engine) beforeWindow(dir *log.Dir, point []log.Cursor) bool {
+func beforeWindow(dir *log.Dir, window int64, point []log.Cursor) bool {
 	for i, c := range point {
 		l, after := dir.Log(i), int64(0)
 		for _, s := range l.SegmentList() {
@@ -58,7 +58,7 @@ func (e *Engine) beforeWindow(dir *log.Dir, point []log.Cursor) bool {
 		// The window has more than its size if it has large groups.
 		size, _ := l.WindowBytes()
 		served := size > 0 && c.Generation == l.Generation() && c.Offset > l.Base()
-		if after >= max(size, e.opt.Log.Window) && !served {
+		if after >= max(size, window) && !served {
 			return true
 		}
 	}

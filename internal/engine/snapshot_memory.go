@@ -205,8 +205,8 @@ func (m *memorySets) prune(keepBase bool) error {
 
 // setWriter returns the function that runs the writing of a set. Writers may wait for a set in
 // memory, so that one must not have a lower priority.
-func (e *Engine) setWriter() func(write func(giveWay func())) {
-	if e.opt.Log.Ephemeral {
+func setWriter(inMemory bool) func(write func(giveWay func())) {
+	if inMemory {
 		return func(write func(giveWay func())) { write(func() {}) }
 	}
 	return inBackground

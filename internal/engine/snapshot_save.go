@@ -215,7 +215,7 @@ func (e *Engine) writeShards(set *snapshot.Set, id uint64, fs []frozen) error {
 		var err error
 
 		// Leave the CPU to clients.
-		e.setWriter()(func(giveWay func()) {
+		setWriter(e.opt.Log.Ephemeral)(func(giveWay func()) {
 			info, err = snapshot.WriteShard(fsys, snapshot.ShardPath(tmp, i), h, e.checkpoint.source(f.view, giveWay))
 		})
 
