@@ -48,7 +48,7 @@ func (l linkInfo) redisURL() string {
 
 // warnIfNotRecording warns if the server is a replica whose link is down, or was down between two
 // points. The answer would otherwise say that nothing has changed, even after a FLUSHALL on the
-// primary. A point that is no time leaves that end open.
+// primary. If since or until is not a timestamp, that end of the span is unbounded.
 func (t *tool) warnIfNotRecording(c *client.Conn, link linkInfo, since, until string) {
 	warn := func(format string, args ...any) {
 		fmt.Fprintf(t.stderr, "%s: warning: %s\n", t.name, fmt.Sprintf(format, args...))
@@ -96,7 +96,7 @@ func (t *tool) warnOfGap(gap fromredis.Gap) {
 		t.name, clockText(gap.FromMS, time.TimeOnly), clockText(gap.ToMS, time.TimeOnly), gap.Cause)
 }
 
-// timeOr returns the time of a point, or other if the point is no time.
+// timeOr returns the time of a point, or other if the point is not a timestamp.
 func timeOr(text string, other int64) int64 {
 	point, err := history.ParsePoint(text, time.Now())
 	if ms, ok := point.Time(); ok && err == nil {

@@ -6,7 +6,7 @@ package command
 // cardWork is the Work of SINTERCARD, SUNIONCARD, SDIFFCARD and ZINTERCARD.
 func (op setOp) cardWork(c *Ctx) int64 {
 	if keys := len(c.KeyPositions()); keys > 0 && len(c.Args) == 2+keys+2 && isWord(c.Args[2+keys], "limit") {
-		limit, _ := ParseInt(c.Args[3+keys]) // the planner reports what is no number
+		limit, _ := ParseInt(c.Args[3+keys]) // the planner reports an invalid LIMIT
 		if reached, work := op.tryLimit(c, c.Args[2:2+keys], limit); reached {
 			c.limitReached = true
 			return work

@@ -63,7 +63,7 @@ func ofLeader(cells []*cell, innocent int64) []*cell {
 		return cells
 	}
 
-	// The busiest connection of a pool is no culprit. One that stands out has twice the second's.
+	// Every pool has a busiest connection. Blame it only if it has twice the weight of the next.
 	top := sumOf(parts[0]).weight
 	if top >= 2*sumOf(parts[1]).weight && sumOf(cells).weight-top <= innocent {
 		return parts[0]

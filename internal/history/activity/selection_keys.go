@@ -22,7 +22,7 @@ func keysOf(k *kind, t *tally) keys {
 		return keys{k.shape, t.common, true}
 	}
 
-	// The ids from 100 to 199 begin with a 1, which is no part of their prefix.
+	// Drop trailing digits: the keys user:100 to user:199 get the prefix "user:", not "user:1".
 	prefix := strings.TrimRight(t.common, "0123456789")
 	if name, _, _ := strings.Cut(k.shape, "*"); len(name) > len(prefix) {
 		prefix = name

@@ -40,7 +40,7 @@ func (f *FS) Excerpt(n Need) (excerpt *FS, partial bool, err error) {
 	}
 	part.Sets = thinOut(part.Sets)
 
-	// A lost object after the wanted time is no reason to fail.
+	// A lost object after the wanted time must not cause an error.
 	ends, err := f.endEarly(part, s)
 	if errors.Is(err, ErrCorrupt) {
 		n.ToMS, n.To = 0, nil

@@ -185,7 +185,7 @@ func (s *shardPart) upTo(n int, end log.Cursor) shardPart {
 }
 
 // lastCommon returns the last cursor in segment k of an old history that the directory may have
-// too. It compares generations and offsets, not checksums. It returns false if there is no common
+// too. It compares generations and offsets, not checksums. It returns false if the two share no
 // frame, or if the frames after the cursor are not on disk.
 func (a *Archiver) lastCommon(shard int, old *shardPart, k int) (log.Cursor, bool) {
 	g := &old.Segments[k]

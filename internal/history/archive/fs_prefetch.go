@@ -59,7 +59,7 @@ func (f *file) readNear(p []byte, off int64) bool {
 }
 
 // mayAskAgain counts a request for a part of the file, and reports whether it still pays. A scan
-// can open a segment anew for each of its slices.
+// can reopen a segment for each of its slices.
 func (f *file) mayAskAgain() bool { return f.guide() == nil || f.entry.rounds.Add(1) <= mostRounds }
 
 // Prefetch implements vfs.Prefetcher. It leaves ranges alone that make up much of the object.
@@ -110,7 +110,7 @@ func (f *FS) useGuides() {
 	})
 }
 
-// openSummary opens the summary of a segment. It returns nil if name is no such file.
+// openSummary opens the summary of a segment. It returns nil unless name is an existing summary.
 func (f *FS) openSummary(name string) *file {
 	stem, isSummary := strings.CutSuffix(name, summarySuffix)
 	e := f.files[stem+sealedSuffix]

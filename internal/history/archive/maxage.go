@@ -76,7 +76,7 @@ func (h *history) oldestFrom(at []log.Cursor) int64 {
 func (s *segment) hasFrames() bool { return s.Sealed != nil || s.end() > s.Start.Offset }
 
 // afterAged returns the point after the segments in the head that have a frame from before a time.
-// found is false if there is no such segment, also in the pages.
+// found is false if neither the head nor a page has such a segment.
 func (h *history) afterAged(ms int64) (point []log.Cursor, found bool) {
 	point = make([]log.Cursor, len(h.Shards))
 	for i := range h.Shards {

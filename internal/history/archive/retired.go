@@ -93,7 +93,7 @@ func (a *Archiver) discardAll(ctx context.Context, names []string) (refused erro
 			a.logsAt = time.Now()
 		}
 
-		// A server without permission to delete leaves a test object at each start. That is no failure.
+		// A server without permission to delete leaves a test object at each start. Ignore the error.
 		if err := discard(ctx, a.o.Store, name); err != nil && !strings.HasPrefix(name, probeName) {
 			refused = cmp.Or(refused, err)
 			refusals++

@@ -217,8 +217,8 @@ func generatedCase(t *testing.T, seed uint64, besideRedis bool) (v verdict) {
 	return v
 }
 
-// checkRepair runs the undo of a row. The keys must then be those of the judge, who has undone all
-// bad changes.
+// checkRepair runs the undo of a row. The keys must then equal those of the reference store
+// w.judge, in which all bad changes are undone.
 func (w *world) checkRepair(t *testing.T, row *activity.Row, story string) {
 	result := w.subject.undo(row.Undo...)
 	_, got := w.subject.Digest()
