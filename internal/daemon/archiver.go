@@ -27,6 +27,8 @@ type archiving struct {
 	logger *slog.Logger
 	server atomic.Pointer[server.Server] // nil until it is made
 
+	startsAsReplica bool
+
 	// Only the goroutine that stops the server uses these.
 	retryUntil time.Time // set by beginStop
 	incomplete error     // why finish has left the archive without the newest frames
@@ -66,7 +68,7 @@ func within(dir, parent string) bool { return strings.HasPrefix(dir+"/", parent+
 
 // startArchiving starts the archiver, if an archive is configured.
 func startArchiving(cfg *config.Config, eng *engine.Engine, logger *slog.Logger) (*archiving, error) {
-	a := &archiving{eng: eng, logger: logger}
+	a := &archiving{eng: eng, logger: logger, startsAsReplica: follows(cfg)}
 	eng.SetArchiveEnds(a.ends)
 	eng.SetArchiveRemembers(a.remembers)
 	if cfg.ArchiveURL == "" { // release the log that was kept for an earlier archive
@@ -123,7 +125,7 @@ func (a *archiving) configure(cfg *config.Config) error {
 func (a *archiving) source() archive.Source {
 	src := archive.Source{
 		FS: vfs.OS(), Dir: a.eng.DirAfter, ConsistentPoint: a.eng.ConsistentPoint, Now: a.eng.Now,
-		IsReplica: a.followsKevy, HasPrimary: a.eng.IsReplica, Describe: a.describe, RequestedSets: a.eng.RequestedSets,
+		IsReplica: a.followsKevy, HasPrimary: a.hasPrimary, Describe: a.describe, RequestedSets: a.eng.RequestedSets,
 		AwaitHorizon: a.eng.AwaitHorizon, SaveAtNewSegments: a.eng.SaveAtNewSegments,
 		Forgotten: func() ([]log.Cursor, <-chan struct{}) {
 			s := a.eng.ForgetStatus()
@@ -136,10 +138,20 @@ func (a *archiving) source() archive.Source {
 	return src
 }
 
+// hasPrimary reports whether the server is a replica, or is configured to become one. A former
+// primary that starts with --replicaof must not take the archive before its link has started.
+func (a *archiving) hasPrimary() bool {
+	configured := a.startsAsReplica
+	if srv := a.server.Load(); srv != nil {
+		configured = srv.HasPrimary()
+	}
+	return configured || a.eng.IsReplica()
+}
+
 // followsKevy reports whether the server is a replica whose primary may write the archive.
 func (a *archiving) followsKevy() bool {
 	srv := a.server.Load()
-	return a.eng.IsReplica() && (srv == nil || !srv.FollowsRedis())
+	return a.hasPrimary() && (srv == nil || !srv.FollowsRedis())
 }
 
 // describe returns the number of keys, and the id of the store's cluster or "".

@@ -3,6 +3,7 @@ package daemon
 import (
 	"io"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -58,5 +59,34 @@ func TestArchiveEndedAndBegun(t *testing.T) {
 	a.finish(t.Context())
 	if eng.Dir().Pins()[archive.Pin] != nil {
 		t.Error("the log is held, and there is not an archive")
+	}
+}
+
+// The archiver's first pass can come before the link to the primary has started.
+func TestStartingReplicaLeavesTheArchive(t *testing.T) {
+	folder := t.TempDir()
+	cfg, err := config.Load([]string{
+		"--dir", filepath.Join(t.TempDir(), "d"), "--shards", "2",
+		"--replicaof", "127.0.0.1 1", "--archive-url", "file://" + folder,
+	}, nil, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	logger := slog.New(slog.DiscardHandler)
+	eng, _, err := engine.Open(engineOptions(cfg, logger))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = eng.Close(true) }()
+
+	a, err := startArchiving(cfg, eng, logger)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := a.end().Pass(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if files, err := os.ReadDir(folder); err != nil || len(files) > 0 {
+		t.Errorf("the replica has written %v: %v", files, err)
 	}
 }

@@ -56,6 +56,9 @@ func (srv *Server) newRole() *role.Machine {
 // Link returns the link to the primary, or nil on a primary.
 func (srv *Server) Link() *replica.Replica { return srv.role.Link() }
 
+// HasPrimary reports whether the server was told to follow another one, even if it has no link yet.
+func (srv *Server) HasPrimary() bool { return srv.role.Primary() != role.Addr{} }
+
 // restrict puts the restrictions of the role into force. The pause comes last: the writes that it
 // releases at the end of a failover must find the new role.
 func (srv *Server) restrict(r role.Restrictions) {
