@@ -262,11 +262,10 @@ func (d *Dir) writeBody(s *segment, h *handle, f vfs.File, giveWay func()) (raw 
 	return raw, size, err
 }
 
-// giveWayEvery is the number of frames after which sealing gives way to other work.
-const giveWayEvery = 16
-
-// walk reads a stream to its end. It calls f with each frame.
+// walk reads a stream to its end. It calls f with each frame. It gives way to other work after the
+// bytes of a bucket, because the system call costs more than reading a few small frames.
 func (d *Dir) walk(st *Stream, giveWay func(), f func(*Frame) error) (w written, err error) {
+	gaveWayAt := st.pos
 	for {
 		fr, err := st.Next()
 		if err == io.EOF { //nolint:errorlint // the stream's own, never wrapped
@@ -286,7 +285,8 @@ func (d *Dir) walk(st *Stream, giveWay func(), f func(*Frame) error) (w written,
 			return w, err
 		}
 
-		if w.frames%giveWayEvery == 0 {
+		if st.pos-gaveWayAt >= int64(d.o.sealSizes.bucket) {
+			gaveWayAt = st.pos
 			giveWay()
 		}
 		if w.frames&0x3ff == 0 {

@@ -76,6 +76,26 @@ func there(fsys vfs.FS, name string) bool {
 	return err == nil
 }
 
+// bucketsIn returns how often the frames of a raw segment fill a bucket of tinySeals.
+func bucketsIn(t *testing.T, s *segment) (count int) {
+	h, err := s.acquire()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer h.release()
+	st := NewStream(h.src, h.name, s.shard, s.start(), headerBytes, s.end.Load())
+	defer st.Close()
+	for size := 0; st.pos < s.end.Load(); {
+		if _, err := st.Next(); err != nil {
+			t.Fatal(err)
+		}
+		if size += len(st.whole); size >= tinySeals.bucket {
+			count, size = count+1, 0
+		}
+	}
+	return count
+}
+
 // TestSealInBackground: sealing runs where Options.Background says, and gives way while it writes
 // and while it reads back.
 func TestSealInBackground(t *testing.T) {
@@ -89,7 +109,7 @@ func TestSealInBackground(t *testing.T) {
 	least := 0
 	for _, l := range d.logs {
 		for _, s := range l.segs[:len(l.segs)-1] {
-			least += 2 * (int(l.after(s).parentOff-s.base) / giveWayEvery)
+			least += 2 * bucketsIn(t, s)
 		}
 	}
 	n, err := d.Seal()

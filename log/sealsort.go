@@ -11,6 +11,7 @@ type keySorter struct {
 	frames []sealFrame
 	order  []int32 // indexes of frames
 	spare  []int32
+	bins   []uint16 // of the frames that sortFrom distributes
 }
 
 // fewKeys is the number of keys up to which comparing them is quicker.
@@ -21,6 +22,7 @@ const fewKeys = 16
 // call.
 func (s *keySorter) sort(frames []sealFrame) []int32 {
 	s.frames, s.order, s.spare = frames, slices.Grow(s.order[:0], len(frames)), slices.Grow(s.spare[:0], len(frames))
+	s.bins = slices.Grow(s.bins[:0], len(frames))
 	for i := range frames {
 		if frames[i].single {
 			s.spare = append(s.spare, int32(i))
@@ -44,29 +46,29 @@ func (s *keySorter) sortFrom(depth int, order []int32) {
 	// Each frame goes to a bin by the first byte in which the keys differ. Bin 0 has the keys that end
 	// before that byte.
 	depth = s.sharedBytes(depth, order)
-	binOf := func(i int32) int {
-		if key := s.frames[i].key; depth < len(key) {
-			return 1 + int(key[depth])
-		}
-		return 0
-	}
 	var next [1 + 256]int32 // of each bin: first its size, then where its next frame goes
-	for _, i := range order {
-		next[binOf(i)]++
+	bins := s.bins[:len(order)]
+	for n, i := range order {
+		bins[n] = 0
+		if key := s.frames[i].key; depth < len(key) {
+			bins[n] = 1 + uint16(key[depth])
+		}
+		next[bins[n]]++
 	}
-	at := int32(0)
-	for bin, size := range next {
-		next[bin], at = at, at+size
+
+	// Ids have few of the 256 bytes, so the loops leave out the bins after the last one in use.
+	used := 0
+	for at := int32(0); int(at) < len(order); used++ {
+		next[used], at = at, at+next[used]
 	}
 	s.spare = append(s.spare[:0], order...)
-	for _, i := range s.spare {
-		bin := binOf(i)
-		order[next[bin]] = i
+	for n, bin := range bins {
+		order[next[bin]] = s.spare[n]
 		next[bin]++
 	}
 
 	// Now next has the end of each bin. The keys in bin 0 are equal.
-	for bin := 1; bin < len(next); bin++ {
+	for bin := 1; bin < used; bin++ {
 		if next[bin]-next[bin-1] > 1 {
 			s.sortFrom(depth+1, order[next[bin-1]:next[bin]])
 		}
