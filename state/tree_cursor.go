@@ -94,7 +94,11 @@ func (t *tree) seek(key uint64, cmp func(arena.Ref) int) (c treeCursor) {
 }
 
 // seek moves the cursor to the place that tree.seek returns.
-func (c *treeCursor) seek(key uint64, cmp func(arena.Ref) int) {
+func (c *treeCursor) seek(key uint64, cmp func(arena.Ref) int) { c.seekItem(0, key, cmp) }
+
+// seekItem is seek for a target that is an item of the tree, or 0 if that is not known. Within a leaf
+// it finds the item by its ref, because cmp waits for the memory of each item with the same key.
+func (c *treeCursor) seekItem(item arena.Ref, key uint64, cmp func(arena.Ref) int) {
 	t := c.t
 	c.depth = 0
 	for n := t.root; n != 0; {
@@ -108,6 +112,12 @@ func (c *treeCursor) seek(key uint64, cmp func(arena.Ref) int) {
 		}
 
 		lo, hi := firstAtLeast(w, s, keyAt, key), entries(w)
+		if leaf && item != 0 {
+			for lo < hi && refOf(w[lo*s+refAt]) != item {
+				lo++
+			}
+			hi = lo
+		}
 		if lo+1 < hi && w[(lo+1)*s+keyAt]&keyBits != key { // most keys are unique
 			hi = lo + 1
 		}

@@ -125,6 +125,12 @@ func (z *ZSet) Rank(m []byte) (rank int, score float64, ok bool) {
 	return 0, 0, false
 }
 
+// seekElement moves a cursor in a tree of scores before an element of that tree, whose member is m.
+func (c *treeCursor) seekElement(element arena.Ref, m []byte) {
+	key := scoreKey(scoreAt(c.t.a, element))
+	c.seekItem(element, key, func(r arena.Ref) int { return bytes.Compare(memberAt(c.t.a, r), m) })
+}
+
 // seekScored moves a cursor in a tree of scores before the first element that is at or after the
 // given score and member.
 func (c *treeCursor) seekScored(score float64, m []byte) {

@@ -211,14 +211,13 @@ func (z *zsetWriter) set(m []byte, score float64) {
 		return
 	}
 
-	old := scoreAt(z.ks.a, r)
-	if old == score {
+	if scoreAt(z.ks.a, r) == score {
 		return
 	}
 
 	// The score is part of the key in scores, so the element moves there.
 	oc := treeCursor{t: &z.scores}
-	oc.seekScored(old, m)
+	oc.seekElement(r, m)
 	if z.ks.a.Shared(r) {
 		fresh := z.newElement(score, m)
 		c.replace(fresh, 1, h)
@@ -248,7 +247,7 @@ func (z *zsetWriter) remove(m []byte) {
 		return
 	}
 	oc := treeCursor{t: &z.scores}
-	oc.seekScored(scoreAt(z.ks.a, r), m)
+	oc.seekElement(r, m)
 	oc.remove()
 	c.remove()
 	z.ks.freeValue(r)
