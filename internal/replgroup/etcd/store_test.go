@@ -172,19 +172,19 @@ func TestAStoppingLeaderHandsOver(t *testing.T) {
 	tier.Long(t)
 	g, a, b, c := startGroup(t)
 
-	// The old leader learns of its successor only if it has passed the leadership on. On a busy
-	// machine that can take too long, so there are several tries.
-	wait.NoError(t, "a leader", func() error {
-		leader, _ := g.byRole(a, b, c)
-		srv := leader.own.running().srv
-		leader.stop()
-		leader.start()
-		g.awaitVoters(a, b, c)
-		if next := srv.Leader(); next == 0 || next == srv.MemberID() {
-			return errors.New("the leader has stopped without a successor")
-		}
-		return nil
-	})
+	leader, _ := g.byRole(a, b, c)
+	srv := leader.own.running().srv
+	began := time.Now()
+	leader.stop()
+
+	// The old leader learns of its successor only if it has passed the leadership on. It may give up
+	// after transferTimeout, and no sooner.
+	took := time.Since(began)
+	if next := srv.Leader(); (next == 0 || next == srv.MemberID()) && took < transferTimeout {
+		t.Errorf("the leader has stopped after %v without a successor", took)
+	}
+	leader.start()
+	g.awaitVoters(a, b, c)
 }
 
 func TestRequestsEndWithoutAQuorum(t *testing.T) {
