@@ -297,6 +297,7 @@ func serveStore(
 	logUnreachable(logger, eng)
 	logReady(logger, cfg, report)
 	logRedisFiles(ofRedis, cfg.DBFilename)
+	auditor.Paused = srv.UndoRuns
 	defer auditor.Start()()
 	watcher.Flags = func() []string { return undoFlags(cfg, srv.Link()) }
 	defer watcher.Start()()

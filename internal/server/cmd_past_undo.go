@@ -52,3 +52,9 @@ func (srv *Server) spare(bytes int64) error {
 	}
 	return nil
 }
+
+// UndoRuns reports whether an undo is being planned or written.
+func (srv *Server) UndoRuns() bool {
+	_, runs := srv.undoer.Progress()
+	return runs
+}

@@ -45,6 +45,10 @@ func (s Status) Info(field func(name string, value any)) {
 
 // Auditor audits one store. Only its goroutine uses the fields after status.
 type Auditor struct {
+	// Paused reports whether the audit must leave the CPU and the disk to more urgent work. It may be
+	// nil. Set it before Start.
+	Paused func() bool
+
 	eng    *engine.Engine
 	logger *slog.Logger
 	status atomic.Pointer[Status]
@@ -114,6 +118,11 @@ func (a *Auditor) work(ctx context.Context) {
 	if a.finding != nil {
 		a.watchFinding()
 	}
+	if a.Paused != nil && a.Paused() {
+		a.budget.passed() // this time earns nothing
+		return
+	}
+
 	a.budget.earn()
 	for a.finding == nil && a.budget.allows() && ctx.Err() == nil {
 		if dir := a.eng.Dir(); dir != a.lap.dir {

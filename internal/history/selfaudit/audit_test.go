@@ -106,6 +106,22 @@ func TestSoundStoreIsCovered(t *testing.T) {
 	}
 }
 
+func TestPauseEarnsNothing(t *testing.T) {
+	s := filled(t)
+	s.save()
+	s.Paused = func() bool { return true }
+	if got := s.after(time.Hour); got.State != None {
+		t.Errorf("during the pause: %+v", got)
+	}
+	s.Paused = nil
+	if got := s.after(0); got.State != None {
+		t.Errorf("at the end of the pause: %+v", got)
+	}
+	if got := s.after(time.Hour); got.State != OK {
+		t.Errorf("an hour after the pause: %+v", got)
+	}
+}
+
 func TestChangedValueIsFound(t *testing.T) {
 	for key, db := range map[string]int{"also:0": 0, "key:200:0": 2, "key:97:1": 3, "key:97:0": 1} {
 		s := filled(t)

@@ -18,6 +18,7 @@
 // A step waits until the budget has its estimated CPU time, and then runs without a pause
 // (budget.go). A slow step would hold its memory all the time, and might never end before retention
 // removes its log. A step keeps no segment or snapshot from being removed: it is then repeated.
+// The audit pauses during an undo, for which a person is waiting.
 //
 // # A difference
 //
