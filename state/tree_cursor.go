@@ -96,8 +96,9 @@ func (t *tree) seek(key uint64, cmp func(arena.Ref) int) (c treeCursor) {
 // seek moves the cursor to the place that tree.seek returns.
 func (c *treeCursor) seek(key uint64, cmp func(arena.Ref) int) { c.seekItem(0, key, cmp) }
 
-// seekItem is seek for a target that is an item of the tree, or 0 if that is not known. Within a leaf
-// it finds the item by its ref, because cmp waits for the memory of each item with the same key.
+// seekItem is seek for a target that is an item of the tree, or 0 if that is not known. Within a
+// leaf it finds the item by its ref, because cmp waits for the memory of each item with the same
+// key.
 func (c *treeCursor) seekItem(item arena.Ref, key uint64, cmp func(arena.Ref) int) {
 	t := c.t
 	c.depth = 0

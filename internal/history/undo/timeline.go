@@ -49,14 +49,22 @@ func (s *timelines) len() int { return s.short.Len() }
 
 func (s *timelines) bytes() int64 { return s.short.UsedBytes() + s.longBytes }
 
-func (s *timelines) has(key []byte) bool { return s.packed(key) != nil }
+func (s *timelines) has(key []byte) bool {
+	_, ok := s.entry(key)
+	return ok
+}
+
+// entry returns a key's entry in short.
+func (s *timelines) entry(key []byte) (state.Entry, bool) {
+	if s.len() == 0 || bytes.Compare(key, s.from) < 0 {
+		return state.Entry{}, false
+	}
+	return s.short.Lookup(key)
+}
 
 // packed returns the timeline of a key, or nil. The bytes are valid until the next add or remove.
 func (s *timelines) packed(key []byte) []byte {
-	if s.len() == 0 || bytes.Compare(key, s.from) < 0 {
-		return nil
-	}
-	entry, ok := s.short.Lookup(key)
+	entry, ok := s.entry(key)
 	switch {
 	case !ok:
 		return nil
