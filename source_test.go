@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/tier"
@@ -27,13 +28,25 @@ type goFile struct {
 	raw    []bool // for each line, from 0: whether it has a raw string
 }
 
-// moduleFiles parses every Go file of the module, without nested modules.
+// moduleFiles returns every Go file of the module, without nested modules. The tests share the
+// result, and must not change it.
 func moduleFiles(t *testing.T) (*token.FileSet, []goFile) {
 	t.Helper()
 	tier.NoRace(t, "it only reads the source")
-	fset := token.NewFileSet()
-	var files []goFile
-	err := filepath.WalkDir(".", func(p string, d fs.DirEntry, err error) error {
+	files, err := parsedModule()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return modulePositions, files
+}
+
+var (
+	modulePositions = token.NewFileSet()
+	parsedModule    = sync.OnceValues(parseModule)
+)
+
+func parseModule() (files []goFile, err error) {
+	err = filepath.WalkDir(".", func(p string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -43,14 +56,11 @@ func moduleFiles(t *testing.T) (*token.FileSet, []goFile) {
 		if !strings.HasSuffix(p, ".go") {
 			return nil
 		}
-		f, err := readGoFile(fset, p)
+		f, err := readGoFile(modulePositions, p)
 		files = append(files, f)
 		return err
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return fset, files
+	return files, err
 }
 
 func enterDir(p, name string) error {

@@ -78,7 +78,7 @@ func TestShutdown(t *testing.T) {
 
 // TestOtherModule runs a test of another module that uses the package, without anything installed.
 func TestOtherModule(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	root, err := filepath.Abs("..")
 	if err != nil {
 		t.Fatal(err)

@@ -104,7 +104,7 @@ func TestHeaderRefuses(t *testing.T) {
 // TestLongManifest: a store that keeps all of its log has a line for each FLUSHALL in each shard.
 // The manifest can still be read after 30,000 of them.
 func TestLongManifest(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	const flushes, shards = 30_000, 16
 	lineage := []Lineage{{Generation: newGeneration(1_800_000_000_000, 0, 0), Cause: CauseCreate}}
 	for n := range flushes {

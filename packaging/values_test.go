@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/config"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // valuesOf returns each value that the pods have for a variable.
@@ -67,5 +68,6 @@ func TestChartWithAnExistingClaim(t *testing.T) {
 
 // The relay's user needs more permissions in a cluster.
 func TestChartOfClusterFeedsItsRelay(t *testing.T) {
+	tier.Full(t)
 	failOver(t, podsOf(t, render(t, production, "--set=cluster.enabled=true,cluster.groups={g1},archive.url=")))
 }

@@ -105,7 +105,12 @@ func TestCollections(t *testing.T) {
 	tier.Long(t)
 	for _, c := range collections {
 		for seed := range uint64(3) {
-			t.Run(fmt.Sprintf("%v/%d", c.kind, seed), func(t *testing.T) { testCollection(t, &c, seed) })
+			t.Run(fmt.Sprintf("%v/%d", c.kind, seed), func(t *testing.T) {
+				if seed > 0 {
+					tier.Full(t)
+				}
+				testCollection(t, &c, seed)
+			})
 		}
 	}
 }

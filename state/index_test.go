@@ -85,7 +85,7 @@ func (c *crafted) check() {
 }
 
 func TestIndexOfCraftedHashes(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	shapes := map[string]func(r *rand.Rand) uint64{
 		"even":          func(r *rand.Rand) uint64 { return r.Uint64() },
 		"all equal":     func(*rand.Rand) uint64 { return 0x123456789abcdef0 },

@@ -313,7 +313,7 @@ func TestFiles(t *testing.T) {
 // TestBadSector: if the disk can't read a sector, verify names the file, and a restore never
 // returns a state that did not exist. What needs no damaged frame can still be restored.
 func TestBadSector(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	p := live(t, 62, 400)
 	p.seal()
 	p.s.Close()

@@ -133,6 +133,7 @@ func TestRandomCopy(t *testing.T) {
 
 // TestRandomDocuments: the table has the keys of the server.
 func TestRandomDocuments(t *testing.T) {
+	tier.Full(t)
 	forSeeds(t, func(t *testing.T, seed uint64) {
 		t.Helper()
 		g := newRig(t, sink.Documents)

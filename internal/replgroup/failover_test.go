@@ -359,7 +359,7 @@ func TestCutLinks(t *testing.T) {
 
 // All cuts that leave two machines that can talk, with etcd's leader on each machine or outside.
 func TestCutLinksInEveryWay(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	for cuts := uint(1); cuts < 1<<8; cuts++ {
 		all := cuts&(cutAB|cutBA) != 0 && cuts&(cutAC|cutCA) != 0 && cuts&(cutBC|cutCB) != 0
 		if cuts&(1<<0|1<<4) == 0 && !all {

@@ -14,6 +14,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/faults"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // moveStep is a point at which the patched binary can stop a move.
@@ -259,6 +260,7 @@ func (r *clusterRun) checkShares(want ...int) {
 // explain all that clients and consumers have seen, and the archive must restore the keys of any
 // time.
 func TestClusterGrowsAndShrinks(t *testing.T) {
+	tier.Full(t)
 	t.Parallel()
 	t.Logf("seed %d", *seedFlag)
 	r := &clusterRun{clusterWorld: startCluster(t, faults.Set{}), rng: newRand(0)}

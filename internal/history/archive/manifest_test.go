@@ -59,7 +59,7 @@ func TestManifestRules(t *testing.T) {
 
 // TestManifestBeyondLimit: a manifest that no reader would accept does not replace the stored one.
 func TestManifestBeyondLimit(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	m := sample()
 	retiree := retired{Name: m.Histories[0].Shards[0].Segments[1].Parts[1].Name}
 	m.Retired = slices.Repeat([]retired{retiree}, maxManifest/len(retiree.Name))

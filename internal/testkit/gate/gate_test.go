@@ -42,7 +42,7 @@ var scriptRows = []string{
 func TestEqualityGate(t *testing.T) {
 	tier.Long(t)
 	counts := []int{1, 3}
-	if !tier.All(t) {
+	if !tier.InFull(t) {
 		counts = counts[1:]
 	}
 	for _, shards := range counts {

@@ -22,11 +22,15 @@ import (
 
 func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
 
-// onEachPeer runs a test against each version that an undo can be written into.
+// onEachPeer runs a test against each version that an undo can be written into. The gate has
+// only the newest Redis.
 func onEachPeer(t *testing.T, test func(t *testing.T, peer string)) {
 	tier.Long(t)
 	for _, peer := range []string{"redis62", "redis72", "redis88", "valkey91"} {
 		t.Run(peer, func(t *testing.T) {
+			if peer != "redis88" {
+				tier.Full(t)
+			}
 			t.Parallel()
 			test(t, peer)
 		})

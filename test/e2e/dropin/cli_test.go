@@ -39,7 +39,7 @@ func runClient(t *testing.T, program string, port int, line, stdin string) outco
 
 // TestSameAsRedisCLI runs kevy cli and the redis-cli of Redis 8.8, each on its own Redis.
 func TestSameAsRedisCLI(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	text, err := os.ReadFile("testdata/commands.txt")
 	commands := strings.Split(strings.ReplaceAll(strings.TrimSpace(string(text)), " ; ", "\n"), "\n")
 	if err != nil || len(commands) < 200 {

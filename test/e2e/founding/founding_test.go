@@ -106,7 +106,7 @@ func write(g *group.Group, value string) {
 // The founders differ in their number of shards, as machines with different CPUs do. Only b has
 // data.
 func TestStartOrders(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	for _, order := range []string{"cab", "abc", "acb", "bac", "bca", "cba"} {
 		t.Run(order, func(t *testing.T) {
 			g := group.New(t, group.Options{})

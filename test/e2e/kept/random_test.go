@@ -35,7 +35,7 @@ type operator struct {
 // TestRandomOperator checks that each state which a server has had can be restored from its
 // directory, or from a place that the tool names.
 func TestRandomOperator(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	chosen := cmp.Or(*seed, rand.Uint64())
 	t.Log("seed", chosen)

@@ -100,7 +100,7 @@ func readEvents(t *testing.T, addr, position string, options ...string) (events 
 
 // TestMassExpiry: 100,000 keys of 1 KB expire at once, while their consumer is stopped.
 func TestMassExpiry(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	const keys = 100_000
 	n := start(t, t.TempDir(), "--feed-old-values", "session:")
 	position := n.now()

@@ -292,7 +292,7 @@ func TestDamagedStream(t *testing.T) {
 // TestSlowReplica: a replica that reads nothing costs the source no memory, however much is
 // written, and no writer waits for it.
 func TestSlowReplica(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	b.follow(a)
 	b.up(t)

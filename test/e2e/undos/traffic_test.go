@@ -18,7 +18,7 @@ import (
 // TestPreviewOfABusyQueue: a dry run does not hold the 100 MB of jobs that have passed through a
 // queue since the accident.
 func TestPreviewOfABusyQueue(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	tier.NoRace(t, "it measures memory")
 	s, err := proc.StartKevy(t.TempDir(), "--maxmemory", "32mb")
 	if err != nil {

@@ -161,7 +161,7 @@ func TestKillDuringUndo(t *testing.T) {
 }
 
 func TestFailoverDuringUndo(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	g := group.Start(t, group.Options{Flags: []string{"--shards", "2"}})
 	eachRound(t, 3, g.Nodes, func(_ int, _ *round, o *undomodel.Options) {
@@ -177,7 +177,7 @@ func TestFailoverDuringUndo(t *testing.T) {
 // TestMoveAndUndo moves the keys back and forth between two groups: between the accident and the
 // undo, and during the undo.
 func TestMoveAndUndo(t *testing.T) {
-	tier.Long(t)
+	tier.Full(t)
 	t.Parallel()
 	c := group.StartCluster(t, group.Options{Nodes: 1, Flags: []string{"--shards", "2", "--cluster-failover-time", "10s"}})
 	nodes := []*group.Node{c.Groups[0].Nodes[0], c.AddGroup("g2", 1).Nodes[0]}

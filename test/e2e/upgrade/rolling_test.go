@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/testkit/group"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
@@ -163,6 +164,7 @@ func TestRollingGroup(t *testing.T) {
 // TestRollingCluster upgrades a cluster of two groups by the steps of docs/guides/operate.md. Slots
 // move in both directions while one group is upgraded and the other is not.
 func TestRollingCluster(t *testing.T) {
+	tier.Full(t)
 	fromEachRelease(t, func(t *testing.T, old, now string) {
 		archive := "file://" + t.TempDir()
 		c := group.StartCluster(t, group.Options{Binary: old, Flags: nodeFlags(archive)})
