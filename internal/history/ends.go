@@ -1,6 +1,12 @@
 package history
 
-import "github.com/kevydb/kevy/log"
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/kevydb/kevy/log"
+)
 
 // timeEnds returns where the state of a time ends in each shard. It reads only a few frames. ok is
 // false if these ends may divide a group over several shards: then findRegions must read the log.
@@ -31,22 +37,24 @@ func (h *History) dividesNone(ends []log.Cursor) bool {
 	}
 	before, after := make([]uint64, len(ends)), make([]uint64, len(ends))
 	err := h.eachShard(func(i int) (err error) {
-		if before[i], err = h.groupBefore(i, ends[i]); err == nil {
-			after[i], err = h.groupAfter(i, ends[i])
-		}
+		after[i], err = h.groupAfter(i, ends[i])
+		after[i] = cmp.Or(after[i], math.MaxUint64)
 		return err
 	})
 	if err != nil {
 		return false
 	}
-	for _, b := range before {
-		for _, a := range after {
-			if a != 0 && b >= a {
-				return false
-			}
+
+	// A shard that has the oldest of these groups has only older ones before its end. So the time just
+	// before a FLUSHALL is found without reading back through a whole segment.
+	oldest := slices.Min(after)
+	err = h.eachShard(func(i int) (err error) {
+		if after[i] != oldest {
+			before[i], err = h.groupBefore(i, ends[i])
 		}
-	}
-	return true
+		return err
+	})
+	return err == nil && slices.Max(before) < oldest
 }
 
 // groupBefore returns the id of the newest group over several shards before a cursor, or 0. It
