@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -37,6 +38,7 @@ func shown(ks *Keyspace, key []byte) string {
 // TestManyElements folds elements with one effect, and with one effect for each. Both must give the
 // same value in the same form and order. Some rounds have an open view.
 func TestManyElements(t *testing.T) {
+	tier.Long(t)
 	r, key := rand.New(rand.NewPCG(6, 6)), []byte("k")
 	many, single := New(1), New(1)
 	defer many.Release()

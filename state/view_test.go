@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -40,6 +41,7 @@ func (s *saved) verify(t testing.TB) {
 // TestViewsNeverChange opens views at random, folds thousands of effects, and closes the views in
 // any order, while other goroutines read them.
 func TestViewsNeverChange(t *testing.T) {
+	tier.Long(t)
 	for seed := range uint64(4) {
 		t.Run(string('a'+rune(seed)), func(t *testing.T) {
 			t.Parallel()

@@ -207,6 +207,7 @@ func endsWith(t *testing.T, url, want string) {
 // archive has these writes. Both histories must be kept, and that of the new primary is the current
 // one.
 func TestArchiveLateReplica(t *testing.T) {
+	tier.Long(t)
 	url := "file://" + filepath.Join(t.TempDir(), "archive")
 	flags := []string{"--shards", "2", "--archive-url", url, "--archive-interval", "50ms"}
 	a := proc.StartIn(t, filepath.Join(t.TempDir(), "a"), append(flags, "--log-segment-size", "64kb")...)
@@ -334,6 +335,7 @@ func TestArchivePlaces(t *testing.T) {
 // TestArchiveFullCopy makes a server a replica after CONFIG SET has started and stopped archiving.
 // After the full copy its log must be kept by the same retention pins as before.
 func TestArchiveFullCopy(t *testing.T) {
+	tier.Long(t)
 	source := proc.StartIn(t, filepath.Join(t.TempDir(), "a"), "--shards", "2")
 	write(t, wire.DialT(t, source.Addr), "a", 3)
 	for _, archives := range []bool{true, false} {

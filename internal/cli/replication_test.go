@@ -28,6 +28,7 @@ func linked(t *testing.T, c *wire.Conn) {
 // TestReplicaArchive checks a replica that archives. After a full copy it must archive the new
 // directory that has replaced the old one.
 func TestReplicaArchive(t *testing.T) {
+	tier.Long(t)
 	a := proc.StartIn(t, filepath.Join(t.TempDir(), "a"), "--shards", "2")
 	place := filepath.Join(t.TempDir(), "archive")
 	b := proc.StartIn(t, filepath.Join(t.TempDir(), "b"), "--shards", "2", "--archive-url", "file://"+place,

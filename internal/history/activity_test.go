@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // TestWrites: the writes of a short time are counted, and those of a long log are estimated from a
@@ -49,6 +50,7 @@ func TestWrites(t *testing.T) {
 
 // TestWritesAroundPause: an estimate puts no writes into a time in which there were none.
 func TestWritesAroundPause(t *testing.T) {
+	tier.Long(t)
 	p := live(t, 1, 0)
 	defer p.s.Close()
 	p.s.Clock.Advance(1)

@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/vfs"
 )
 
@@ -87,6 +88,7 @@ func restoredOwners(t *testing.T, ms int64, from ...history.Source) (ownerOfB st
 // TestRestoreClusterToEveryMillisecond restores each moment of a move, an aborted move and a move
 // back. Each step takes a millisecond, or none while a clock catches up with a marker.
 func TestRestoreClusterToEveryMillisecond(t *testing.T) {
+	tier.Long(t)
 	for _, skew := range []int64{-5000, 4} {
 		c := twoGroups(t, "c", skew)
 		step := func() { c.Advance(1) }

@@ -15,6 +15,7 @@ import (
 	"github.com/kevydb/kevy"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // aof returns the content of an append-only file with these commands, one on a line.
@@ -91,6 +92,7 @@ func TestAOF(t *testing.T) {
 // TestTruncated truncates a file at every byte. The file is refused or, with Truncated, imported up
 // to its last complete command or transaction.
 func TestTruncated(t *testing.T) {
+	tier.Long(t)
 	whole := []string{aof("SET a 1"), aof("MULTI", "INCR a", "INCR a", "EXEC"), aof("INCR a")}
 	values, text := []string{"<nil>", "1", "3", "4"}, strings.Join(whole, "")
 	path := filepath.Join(t.TempDir(), "a.aof")

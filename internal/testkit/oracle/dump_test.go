@@ -10,12 +10,14 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // TestDumpRunsOnRedis runs random streams on kevy, each after a FLUSHALL, and pipes kevy log dump
 // --format resp of the directory in use into a stock redis-server with redis-cli --pipe: keys,
 // values and deadlines must be the same.
 func TestDumpRunsOnRedis(t *testing.T) {
+	tier.Long(t)
 	cli, err := exec.LookPath("redis-cli")
 	if err != nil {
 		t.Skip("redis-cli is not installed (apt-get install redis-tools)")

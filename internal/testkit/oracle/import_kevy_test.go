@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
@@ -18,6 +19,7 @@ import (
 // follows knows how far behind it is: a kevy's offset counts frames, and not the bytes of the
 // stream.
 func TestImportFromKevy(t *testing.T) {
+	tier.Long(t)
 	s := proc.ForTest(t, "--shards", "2")
 	c, err := s.Dial()
 	if err != nil {

@@ -283,6 +283,7 @@ func TestNodesLogInWithTLSAndAUser(t *testing.T) {
 
 // A node that waits for the other founders answers, and stops at a signal or SHUTDOWN.
 func TestWaitingNodeStops(t *testing.T) {
+	tier.Long(t)
 	g := group.New(t, group.Options{})
 	a := g.Nodes[0]
 	a.Start()

@@ -10,10 +10,12 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
 // TestStockInstead: a stock Redis stands where a kevy was whose copy had begun to come.
 func TestStockInstead(t *testing.T) {
+	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	value := make([]byte, 64<<10) // random: it is not compressed
 	for i := range 200 {
