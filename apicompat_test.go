@@ -57,10 +57,12 @@ func TestStillOffered(t *testing.T) {
 	case !compat.Recording():
 		t.Fatal(err)
 	}
+
+	// A new name that can't be recorded must fail now, and not on the day of the release.
+	current := recordAPI(t, imp)
+	checkAPI(t, fset, imp, current)
 	if compat.Recording() && !t.Failed() {
-		src := recordAPI(t, imp)
-		checkAPI(t, fset, imp, src)
-		if err := os.WriteFile(apiFile, src, 0o644); err != nil {
+		if err := os.WriteFile(apiFile, current, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -247,12 +249,12 @@ func (r *apiRecorder) typeName(name string, t types.Type) {
 
 // method writes a method as a function whose first parameter is the receiver.
 func (r *apiRecorder) method(receiver string, m types.Object) {
-	params := strings.TrimPrefix(r.text(m.Type()), "func(")
-	separator := ", "
-	if strings.HasPrefix(params, ")") {
-		separator = ""
+	first := "_ " + receiver + ", "
+	if params := m.Type().(*types.Signature).Params(); params.Len() > 0 && params.At(0).Name() == "" {
+		first = receiver + ", " // as in Write([]byte): all parameters have names, or none
 	}
-	r.printf("var _ func(_ %s%s%s = (%s).%s", receiver, separator, params, receiver, m.Name())
+	rest := strings.TrimPrefix(r.text(m.Type()), "func(")
+	r.printf("var _ func(%s%s = (%s).%s", first, rest, receiver, m.Name())
 }
 
 // interfaceType writes the methods of an interface. If programs can implement it, another line
