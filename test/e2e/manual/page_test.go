@@ -190,11 +190,13 @@ func (p *docPage) walk(name string) {
 		p.t.Errorf("%s: %v\n%s", name, err, out)
 	}
 
+	var previous []byte
 	for i, s := range steps {
 		got, err := os.ReadFile(filepath.Join(p.bin, fmt.Sprintf("step-%d", i)))
 		if err != nil {
-			p.t.Fatalf("not run:\n%s", s.commands)
+			p.t.Fatalf("not run:\n%s\nthe block before it has printed:\n%s", s.commands, previous)
 		}
+		previous = got
 		if s.output != "" && sameEachTime(string(got)) != sameEachTime(s.output) {
 			p.t.Errorf("%s\nprints:\n%s\nthe page shows:\n%s", s.commands, got, s.output)
 		}
