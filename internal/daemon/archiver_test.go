@@ -14,21 +14,26 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
-// TestArchiveEndedAndBegun stops archiving and starts it again at once, while a pass to the first
-// archive is still running. The log must be kept for the second archive.
-func TestArchiveEndedAndBegun(t *testing.T) {
-	cfg, err := config.Load([]string{
-		"--dir", filepath.Join(t.TempDir(), "d"), "--shards", "2", "--archive-interval", "1h",
-	}, nil, io.Discard)
+// engineWith opens a new store with a server's flags, until the end of the test.
+func engineWith(t *testing.T, logger *slog.Logger, flags ...string) (*config.Config, *engine.Engine) {
+	t.Helper()
+	cfg, err := config.Load(append(flags, "--dir", filepath.Join(t.TempDir(), "d"), "--shards", "2"), nil, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
-	logger := slog.New(slog.DiscardHandler)
 	eng, _, err := engine.Open(engineOptions(cfg, logger))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = eng.Close(true) }()
+	t.Cleanup(func() { _ = eng.Close(true) })
+	return cfg, eng
+}
+
+// TestArchiveEndedAndBegun stops archiving and starts it again at once, while a pass to the first
+// archive is still running. The log must be kept for the second archive.
+func TestArchiveEndedAndBegun(t *testing.T) {
+	logger := slog.New(slog.DiscardHandler)
+	cfg, eng := engineWith(t, logger, "--archive-interval", "1h")
 	pass := make(chan struct{}) // ends when the pass to the first archive does
 	a := &archiving{
 		eng: eng, logger: logger, now: &runningArchiver{Archiver: new(archive.Archiver), quit: func() {}, done: pass},
@@ -65,19 +70,8 @@ func TestArchiveEndedAndBegun(t *testing.T) {
 // The archiver's first pass can come before the link to the primary has started.
 func TestStartingReplicaLeavesTheArchive(t *testing.T) {
 	folder := t.TempDir()
-	cfg, err := config.Load([]string{
-		"--dir", filepath.Join(t.TempDir(), "d"), "--shards", "2",
-		"--replicaof", "127.0.0.1 1", "--archive-url", "file://" + folder,
-	}, nil, io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
 	logger := slog.New(slog.DiscardHandler)
-	eng, _, err := engine.Open(engineOptions(cfg, logger))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = eng.Close(true) }()
+	cfg, eng := engineWith(t, logger, "--replicaof", "127.0.0.1 1", "--archive-url", "file://"+folder)
 
 	a, err := startArchiving(cfg, eng, logger)
 	if err != nil {
