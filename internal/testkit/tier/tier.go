@@ -69,16 +69,17 @@ func Long(t testing.TB) {
 	}
 }
 
-// InFull reports whether the full tier runs.
+// InFull reports whether a test takes its size of the full tier. Under the race detector it never
+// does: a simulated month runs the same goroutines as a few days, and would take hours there.
 func InFull(t testing.TB) bool {
 	t.Helper()
-	return current(t) == full
+	return current(t) == full && !Race
 }
 
 // Full skips the test in the quick tier and in the gate.
 func Full(t testing.TB) {
 	t.Helper()
-	if !InFull(t) {
+	if current(t) != full {
 		t.Skip("full tier: runs with TESTS=all, or if -run names it")
 	}
 }
