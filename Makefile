@@ -80,7 +80,8 @@ soak: full
 test:
 	TESTS=all $(GO) test -race -timeout 2h $(PACKAGES)
 
-# the tests that have a flag for their size, with more crashes, damage, seeds and cases
+# the tests that have a flag for their size, with more crashes, damage, seeds and cases. The simulated months
+# and years have no such flag, and the step all runs them
 sweeps: sweeps-storage sweeps-commands sweeps-history sweeps-replication sweeps-clients sweeps-manual
 
 SWEEP = TESTS=all $(GO) test -count=1 -timeout 1h
@@ -88,7 +89,7 @@ SWEEP = TESTS=all $(GO) test -count=1 -timeout 1h
 sweeps-storage:
 	$(SWEEP) ./log -log.crashes 3000
 	$(SWEEP) ./state -tags invariants -run TestOverlappingViews -overlap.seeds 200 -overlap.from $(seed)
-	$(SWEEP) ./internal/engine -storm 6000 -engine.crashes 3
+	$(SWEEP) ./internal/engine -skip TestMonth -storm 6000 -engine.crashes 3
 	$(SWEEP) ./test/e2e/kept -kept.steps 400 -kept.seed $(seed)
 	$(SWEEP) ./test/e2e/smalldisk -run TestSmallDisk -smalldisk.time 10m -smalldisk.seed $(seed)
 
@@ -99,7 +100,8 @@ sweeps-commands:
 
 sweeps-history:
 	$(SWEEP) ./internal/history -flips 2000
-	$(SWEEP) ./internal/history/archive -flips 2000 -archive.stride 1 -archive.steps 500 -archive.seed $(seed)
+	$(SWEEP) ./internal/history/archive -skip 'TestYear|TestCostOfAMonth' \
+		-flips 2000 -archive.stride 1 -archive.steps 500 -archive.seed $(seed)
 	$(SWEEP) ./test/e2e/backup -run 'TestBrokenLink|TestLock' -backup.mb 1000 -backup.flushes 600
 	$(SWEEP) ./internal/server -run Undo -undo.seeds 200
 	$(SWEEP) ./internal/history/undo/rules -v -run Mutations -rules.mutations 50
