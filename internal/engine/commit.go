@@ -28,7 +28,7 @@ func (e *Engine) commit(planned []command.Planned, now int64, cause log.FrameCau
 	// Of the two effects of an LTRIM, the second one tells how much is left of the list.
 	for i := range planned {
 		if op := planned[i].Effect.Op; harm.Removes(op) && (op != effect.LTrim || i == len(planned)-1) {
-			e.noteHarm(&planned[i], now, cause)
+			e.noteHarm(&planned[i], now, cause, i == 0)
 		}
 	}
 

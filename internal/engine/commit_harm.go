@@ -10,9 +10,9 @@ import (
 // plain DEL, and only the key's deadline tells the two apart.
 const expirySkewMS = 1000
 
-// noteHarm gives a client's effect the note that says what it removes. REQUIRES: the effect is not
-// folded yet; the lock of its shard is held.
-func (e *Engine) noteHarm(p *command.Planned, now int64, cause log.FrameCause) {
+// noteHarm gives a client's effect the note that says what it removes. harm.NoteOf explains first.
+// REQUIRES: the effect is not folded yet; the lock of its shard is held.
+func (e *Engine) noteHarm(p *command.Planned, now int64, cause log.FrameCause, first bool) {
 	if cause != log.ByClient || p.Expired || p.Shard == command.AllShards {
 		return
 	}
@@ -20,7 +20,7 @@ func (e *Engine) noteHarm(p *command.Planned, now int64, cause log.FrameCause) {
 	if e.isReplica.Load() {
 		expiredMS = now + expirySkewMS
 	}
-	p.Undo = harm.NoteOf(e.shards[p.Shard].In(int(p.Effect.DB)), &p.Effect, expiredMS)
+	p.Undo = harm.NoteOf(e.shards[p.Shard].In(int(p.Effect.DB)), &p.Effect, expiredMS, first)
 }
 
 // TakeHarm adds to sum what clients have removed since the last call. A replica of kevy counts

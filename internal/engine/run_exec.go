@@ -360,7 +360,7 @@ func (g *group) foldCopy(p *command.Planned, ef effect.Effect) error {
 	}
 	own.Effect.EachKey(func(key []byte) { g.undo.keep(sh, own.Effect.DB, key) })
 	if harm.Removes(own.Effect.Op) {
-		g.e.noteHarm(own, g.now, g.cause)
+		g.e.noteHarm(own, g.now, g.cause, len(g.planned) == 1)
 	}
 	if r := g.e.recorder(g.cause); r != nil {
 		own.Old = sh.oldOf(r, sh.In(int(own.Effect.DB)), &own.Effect, true)

@@ -39,10 +39,11 @@ func (t Tag) Note() []byte { return []byte{byte(t)} }
 const large = 32
 
 // NoteOf returns the note for an effect that is about to be folded into ks, or nil. The deletion of
-// a key whose deadline is at most expiredMS counts as an expiry.
+// a key whose deadline is at most expiredMS counts as an expiry. first says that no other effect
+// precedes e in its command, transaction or script.
 //
 // REQUIRES: Removes(e.Op).
-func NoteOf(ks *state.Keyspace, e *effect.Effect, expiredMS int64) (note []byte) {
+func NoteOf(ks *state.Keyspace, e *effect.Effect, expiredMS int64, first bool) (note []byte) {
 	for i := range e.NumKeys() {
 		n := 0
 		switch e.Op {
@@ -57,6 +58,9 @@ func NoteOf(ks *state.Keyspace, e *effect.Effect, expiredMS int64) (note []byte)
 			}
 			if !hasTTL || e.Op != effect.PExpireAt { // applications renew TTLs all the time
 				n = removedFrom(ks, entry, e)
+			}
+			if e.Op == effect.XTrim && keepsCap(n, entry.Elements()-n, first) {
+				continue
 			}
 		case effect.LPop, effect.RPop, effect.LRem:
 			if len(e.Args) > 1 {
@@ -91,6 +95,19 @@ func removedFrom(ks *state.Keyspace, entry state.Entry, e *effect.Effect) int {
 		return removed
 	}
 	return entry.Elements()
+}
+
+// keepsCap reports whether the trim of a stream only keeps the stream at its usual length. Such a
+// trim counts as one element. Otherwise "XADD events MAXLEN ~ 10000" would be a mass removal at
+// every hundredth call, because "~" removes whole nodes.
+func keepsCap(removed, kept int, first bool) bool {
+	const node, limit = 100, 10_000 // the defaults of stream-node-max-entries, and of LIMIT
+	if first {
+		return removed <= min(kept, node)
+	}
+
+	// A trim that follows a write may have to catch up, because an undo has merged old entries.
+	return kept > 0 && removed <= max(node, min(kept, limit))
 }
 
 // number reads an argument that a planner has written.

@@ -78,6 +78,45 @@ func TestIncidentsAreTold(t *testing.T) {
 	})
 }
 
+// TestCappedStream lets a stream reach its MAXLEN, as the events of a BullMQ queue do. From then on
+// "~" removes a hundred entries at a time.
+func TestCappedStream(t *testing.T) {
+	const add, trim = "XADD @events0 #-1 f v", "XTRIM @events0 MAXLEN ~ 1000"
+	for name, c := range map[string]struct {
+		messages []string
+		excess   int // entries beyond the cap, such as an undo brings back
+	}{
+		"by XADD":          {[]string{"XADD @events0 MAXLEN ~ 1000 #-1 f v"}, 500},
+		"in a transaction": {[]string{add + "; " + trim}, 500},
+		"by XTRIM":         {[]string{add, trim}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inBothPlaces(t, func(t *testing.T, w *watched) {
+				id := 0
+				send := func(times int, messages ...string) {
+					for range times {
+						id++
+						for _, text := range messages {
+							w.write(text, id)
+						}
+						w.pass(100)
+					}
+				}
+				send(1400, c.messages...)
+				send(c.excess, add)
+				send(600, c.messages...)
+				if w.incidents() > 0 {
+					t.Fatal(&w.lines)
+				}
+
+				w.pass(60_000)
+				w.expectIncident(t, "one connection", "XTRIM @events0 MAXLEN 700", 1)
+				w.expectIncident(t, "one connection", "XADD @events0 MAXLEN 10 9999-1 f v", 1)
+			})
+		})
+	}
+}
+
 // TestQuietDay has a deploy every few hours, and a job that deletes some hundred keys each hour.
 func TestQuietDay(t *testing.T) {
 	tier.Long(t)
