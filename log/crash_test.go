@@ -122,8 +122,11 @@ func (m *model) step(d *Dir) error {
 		err = m.bridge(d)
 	case r < 98:
 		err = m.drop(d)
-	case r < 100:
+	case r < 99:
 		_, err = d.Seal()
+	default:
+		segs := l.segments()
+		err = d.SealSegment(i, segs[len(segs)-1].number-1)
 	}
 	return err
 }

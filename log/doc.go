@@ -115,7 +115,7 @@
 //     swapped or foreign segment is refused with its name, unless all damage lies before the newest
 //     snapshot (skipdamage.go). Files at the end are put away as strays if a crash interrupted
 //     their creation, or if a FLUSHALL began them and the manifest does not know that yet
-//     (stray.go).
+//     (stray.go). A FLUSHALL before the end of a sealed segment counts as known (sealedahead.go).
 //  3. Scan the newest segment of each shard to its last whole group. After a clean shutdown the log
 //     must end exactly where the manifest says. If there are other bytes after that place, a later
 //     process has used the log and did not shut down cleanly. Damage before the durable mark is
@@ -245,6 +245,7 @@
 //	dir.go, options.go, stats.go        the directory: its manifest, Close
 //	generation.go                       beginning a new generation on all shards
 //	unsynced.go, stray.go               a generation that begins without an fsync, and its recovery
+//	sealedahead.go                      a manifest that is older than a sealed segment
 //	bridge.go                           a group that a new generation divides in two
 //	follow.go, rewind.go                logs that copy a primary, or return to an earlier point
 //	excerpt.go                          a second directory with the oldest part of the log

@@ -106,6 +106,10 @@ func (d *Dir) open() (*Recovery, error) {
 // recovered scans all shards and decides where the log of each ends (steps 2 to 4 of Recovery
 // in doc.go).
 func (d *Dir) recovered(rec *Recovery) (shards []*shardScan, err error) {
+	if err := d.adoptSealedAhead(); err != nil {
+		return nil, err
+	}
+
 	for {
 		if shards, err = d.scanAll(); err != nil {
 			return nil, err
@@ -128,7 +132,7 @@ func (d *Dir) recovered(rec *Recovery) (shards []*shardScan, err error) {
 			return shards, err
 		}
 		for _, s := range shards {
-			if err := s.syncAhead(); err != nil {
+			if err := s.syncAhead(s.newest().path(), s.strays[0].name); err != nil {
 				return nil, err
 			}
 		}

@@ -125,6 +125,10 @@ func (s *shardScan) behind() (int64, error) {
 
 // scanReadOnly scans all shards and decides where the log of each ends, as recovery would.
 func (d *Dir) scanReadOnly(tolerant bool) (shards []*shardScan, err error) {
+	if err := d.adoptSealedAhead(); err != nil {
+		return nil, err
+	}
+
 	for {
 		if shards, err = d.newScans(tolerant); err != nil {
 			return nil, err

@@ -149,11 +149,7 @@ func (d *Dir) seal(before int64) (sealed int, err error) {
 				break
 			}
 
-			// Recovery looks for generations that the manifest lacks only in raw segments.
-			e := d.publishGenerations()
-			if e == nil {
-				e = d.sealSegment(l, s)
-			}
+			e := d.sealSegment(l, s)
 			if e == nil {
 				sealed++
 				continue
@@ -186,6 +182,11 @@ type written struct {
 //
 // REQUIRES: d.sealing.
 func (d *Dir) sealSegment(l *Log, s *segment) error {
+	// Recovery can't truncate a sealed segment. So the FLUSHALL that may have ended s must be durable.
+	if err := d.publishGenerations(); err != nil {
+		return err
+	}
+
 	temp := path.Join(s.dir, sealedName(s.number)+tempSuffix)
 	var raw, got written
 	var size int64

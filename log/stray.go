@@ -123,10 +123,10 @@ func rollForward(m *manifest, shards []*shardScan) (*manifest, error) {
 	return m, nil
 }
 
-// syncAhead makes the newest segment and the first stray file durable as they were found, because a
-// manifest is about to name that file. A killed process may have written both without an fsync.
-func (s *shardScan) syncAhead() error {
-	for _, name := range []string{s.newest().path(), s.strays[0].name} {
+// syncAhead makes segment files durable as they were found, because a manifest is about to rely on
+// them. A killed process may have written them without an fsync.
+func (s *shardScan) syncAhead(names ...string) error {
+	for _, name := range names {
 		f, err := s.fs.OpenReadWrite(name)
 		if err != nil {
 			return err

@@ -16,11 +16,16 @@ func openQuiet(t *testing.T) (*Dir, *crashfs.FS, *faultfs.FS) {
 	disk := crashfs.New()
 	faulty := faultfs.New(disk)
 	d, _ := mustOpen(t, testOptions(faulty))
-	l := d.Log(0)
-	close(l.quit)
-	<-l.done
-	l.done = nil
+	stopCommitters(d)
 	return d, disk, faulty
+}
+
+func stopCommitters(d *Dir) {
+	for _, l := range d.logs {
+		close(l.quit)
+		<-l.done
+		l.done = nil
+	}
 }
 
 // flushOnce writes one frame, and ends the generation with a second one.
