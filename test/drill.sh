@@ -7,7 +7,7 @@
 #   key, value and TTL. Last, a restore to the latest frame must agree without any replay.
 #   Needs redis-cli (apt-get install redis-tools). Ends only what it started.
 set -u
-KEVY=$(realpath -e "${1:-$(dirname "$0")/../kevy}") || exit 2
+KEVY=$(realpath "${1:-$(dirname "$0")/../kevy}") || exit 2
 cd "$(dirname "$0")/.." || exit 2
 WORK=$(mktemp -d)
 SHARDS=4

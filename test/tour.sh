@@ -4,7 +4,7 @@
 #   write, read the change feed, follow it, restart, resume, kill -9, FEEDRESYNC, FLUSHALL.
 #   Needs redis-cli (apt-get install redis-tools). Ends only what it started.
 set -u
-KEVY=$(realpath -e "${1:-$(dirname "$0")/../kevy}") || exit 2
+KEVY=$(realpath "${1:-$(dirname "$0")/../kevy}") || exit 2
 cd "$(dirname "$0")/.." || exit 2
 WORK=$(mktemp -d)
 PORT=$((20000 + RANDOM % 12000)) # below the ports that the system gives to clients
