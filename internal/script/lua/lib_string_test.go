@@ -31,7 +31,7 @@ func run(t *testing.T, program string) (lines []string) {
 	return lines
 }
 
-// sameAsC runs calls here and by C Lua.
+// sameAsC runs calls here and by C Lua. No call may print, because each has one line of the output.
 func sameAsC(t *testing.T, calls []string) {
 	t.Helper()
 	var program strings.Builder
@@ -52,7 +52,7 @@ func sameAsC(t *testing.T, calls []string) {
 func TestStringLibraryIsC(t *testing.T) {
 	r := rand.New(rand.NewPCG(7, 1))
 	args := []string{
-		"''", "'a'", "'hello'", "'aXbXc'", `'a\0b'`, "12", "-3.5", "nil", "true", "{}", "print", "1", "2", "-1", "0", "-2",
+		"''", "'a'", "'hello'", "'aXbXc'", `'a\0b'`, "12", "-3.5", "nil", "true", "{}", "type", "1", "2", "-1", "0", "-2",
 		"3", "'2'", "100", "'%w+'", "'(l)(.)'", "'%1%0'", "'X'", "'.'", "'()'", "'%'",
 		"{a='b', X=1, h=false}", "function(...) return ... end", "function() return {} end", "'%d|%s'", "'%5.1f'", "2^31",
 		"1e10", "'%q'",
