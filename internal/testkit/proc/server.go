@@ -16,12 +16,11 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/testkit/tier"
-	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
-// signalLimit is how long a server may take to obey a signal.
-const signalLimit = 30 * time.Second
+// startLimit bounds the time from start to the first PONG.
+const startLimit = 30 * time.Second
 
 // Host is where servers run.
 type Host interface {
@@ -246,9 +245,8 @@ func launch(host Host, dir string, port int, cmd *exec.Cmd) (*Server, error) {
 	return s, nil
 }
 
-// waitReady waits for the first PONG. A start may load or import a large key on a busy machine.
 func (s *Server) waitReady() error {
-	end := time.Now().Add(wait.Limit)
+	end := time.Now().Add(startLimit)
 	for time.Now().Before(end) {
 		select {
 		case <-s.done:
@@ -260,7 +258,7 @@ func (s *Server) waitReady() error {
 		}
 		time.Sleep(2 * time.Millisecond)
 	}
-	return fmt.Errorf("proc: %s did not answer within %s\n%s", s.cmd.Path, wait.Limit, s.log)
+	return fmt.Errorf("proc: %s did not answer within %s\n%s", s.cmd.Path, startLimit, s.log)
 }
 
 func (s *Server) exitErr() error {
@@ -318,9 +316,9 @@ func (s *Server) Stop() error {
 	}
 	select {
 	case <-s.done:
-	case <-time.After(signalLimit):
+	case <-time.After(startLimit):
 		_ = s.Kill()
-		return fmt.Errorf("proc: still running %s after SIGTERM\n%s", signalLimit, s.log)
+		return fmt.Errorf("proc: still running %s after SIGTERM\n%s", startLimit, s.log)
 	}
 	if s.err != nil {
 		return fmt.Errorf("proc: after SIGTERM: %w\n%s", s.err, s.log)

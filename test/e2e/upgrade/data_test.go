@@ -33,7 +33,6 @@ func start(t *testing.T, binary, dir string, dbs []int, flags ...string) *node {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	c.Timeout = wait.Limit // some releases answer SAVE from a thread with a low priority
 	return &node{s, t, c, dbs}
 }
 
