@@ -1,6 +1,8 @@
 package activity
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
@@ -78,7 +80,7 @@ func (w world) read(s span, _ func(*change) bool, visit func(*change)) error {
 }
 
 func (w world) rows() []Row {
-	rows, _ := newSurvey(&Query{}, w.read, start, span{end - defaultSpan, end}).rows()
+	rows, _ := newSurvey(&Query{}, w.read, start, span{end - defaultSpan, end}).rows(context.Background())
 	return rows
 }
 
@@ -208,13 +210,25 @@ func TestTablesAreBounded(t *testing.T) {
 		w.write(then+int64(i/10), 1, by, fmt.Sprintf("SET p%d:", i))
 	}
 	s := newSurvey(&Query{}, w.read, start, span{end - defaultSpan, end})
-	rows, _ := s.rows()
+	rows, _ := s.rows(t.Context())
 	var counted int64
 	for _, r := range rows {
 		counted += r.Changes
 	}
 	if len(s.kinds) > 2*mostShapes+1 || len(rows) > 3*mostTallies || counted != writes {
 		t.Errorf("%d kinds and %d rows have %d changes", len(s.kinds), len(rows), counted)
+	}
+}
+
+// A server that stops waits for its watcher's survey, also after the survey has read the log.
+func TestCanceledSurveyBlamesNobody(t *testing.T) {
+	w := application(1)
+	w.write(then, 300, port(7), "DEL sess:")
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	rows, err := newSurvey(&Query{}, w.read, start, span{end - defaultSpan, end}).rows(ctx)
+	if !errors.Is(err, context.Canceled) {
+		t.Errorf("got %q, %v", unusual(rows), err)
 	}
 }
 

@@ -2,6 +2,7 @@ package activity
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	"github.com/kevydb/kevy/internal/base/keyshape"
@@ -56,11 +57,11 @@ func newGroup(b *burst, cells []*cell) *group {
 }
 
 // rows runs the survey.
-func (s *survey) rows() (rows []Row, err error) {
+func (s *survey) rows(ctx context.Context) (rows []Row, err error) {
 	if err := s.countAll(); err != nil {
 		return nil, err
 	}
-	groups, err := s.unusualGroups()
+	groups, err := s.unusualGroups(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +84,7 @@ func (s *survey) rows() (rows []Row, err error) {
 }
 
 // unusualGroups returns the groups of the events and the bursts.
-func (s *survey) unusualGroups() ([]*group, error) {
+func (s *survey) unusualGroups(ctx context.Context) ([]*group, error) {
 	groups, bursts := s.eventGroups(), s.findBursts()
 	if s.query.OnlyEvents {
 		return groups, nil
@@ -98,16 +99,24 @@ func (s *survey) unusualGroups() ([]*group, error) {
 		if err := u.readCells(); err != nil {
 			return nil, err
 		}
+
+		// Each burst and each group takes passes over all cells. Hundreds of them take seconds.
 		known := len(groups)
 		for _, b := range u.bursts {
 			if b.flushes != nil {
 				u.markSuite(b.flushes)
 			} else if b.reason == New || b.kind.all.harm > 0 {
-				groups = append(groups, u.blame(b)...)
+				groups = append(groups, u.blame(ctx, b)...)
+			}
+			if err := ctx.Err(); err != nil {
+				return nil, err
 			}
 		}
 		for _, g := range groups[known:] {
 			g.selection, g.cells = u.selectCells(g), nil
+			if err := ctx.Err(); err != nil {
+				return nil, err
+			}
 		}
 		u.cells, u.pooled = nil, nil
 	}

@@ -2,6 +2,7 @@ package activity
 
 import (
 	"cmp"
+	"context"
 	"math"
 	"net/netip"
 	"slices"
@@ -160,12 +161,12 @@ func (u *scene) cellIn(table map[cellKey]*cell, key cellKey, c *change) *cell {
 	return found
 }
 
-// blame returns the groups that have caused a burst.
-func (u *scene) blame(b *burst) (groups []*group) {
+// blame returns the groups that have caused a burst. If ctx has ended, some may be missing.
+func (u *scene) blame(ctx context.Context, b *burst) (groups []*group) {
 	const mostManners = 4
 	isSuspect := func(c *cell) bool { return c.burst == b && c.blamed == nil }
 	for _, cells := range heaviestFirst(where(u.cells, isSuspect), func(c *cell) history.Sender { return c.by.Host() }) {
-		if sumOf(cells).weight < b.least() {
+		if sumOf(cells).weight < b.least() || ctx.Err() != nil {
 			break
 		}
 		ofHost := where(u.cells, func(c *cell) bool { return c.by.Host() == cells[0].by.Host() && c.kind.event == "" })
