@@ -53,14 +53,14 @@ func TestStillOffered(t *testing.T) {
 	src, err := os.ReadFile(apiFile)
 	switch {
 	case err == nil:
-		checkAPI(t, fset, imp, src)
+		checkAPI(t, fset, imp, src, "programs break that were written for a released version")
 	case !compat.Recording():
 		t.Fatal(err)
 	}
 
 	// A new name that can't be recorded must fail now, and not on the day of the release.
 	current := recordAPI(t, imp)
-	checkAPI(t, fset, imp, current)
+	checkAPI(t, fset, imp, current, "the current API can't be recorded")
 	if compat.Recording() && !t.Failed() {
 		if err := os.WriteFile(apiFile, current, 0o644); err != nil {
 			t.Fatal(err)
@@ -69,7 +69,7 @@ func TestStillOffered(t *testing.T) {
 }
 
 // checkAPI type-checks the declarations and reports each that does not compile.
-func checkAPI(t *testing.T, fset *token.FileSet, imp types.Importer, src []byte) {
+func checkAPI(t *testing.T, fset *token.FileSet, imp types.Importer, src []byte, meaning string) {
 	t.Helper()
 	f, err := parser.ParseFile(fset, apiFile, src, parser.SkipObjectResolution)
 	if err != nil {
@@ -78,8 +78,7 @@ func checkAPI(t *testing.T, fset *token.FileSet, imp types.Importer, src []byte)
 	lines := splitLines(string(src))
 	report := func(err error) {
 		if at, ok := errors.AsType[types.Error](err); ok {
-			t.Errorf("programs break that were written for a released version: %s\n\t%s",
-				at.Msg, strings.TrimSpace(lines[fset.Position(at.Pos).Line-1]))
+			t.Errorf("%s: %s\n\t%s", meaning, at.Msg, strings.TrimSpace(lines[fset.Position(at.Pos).Line-1]))
 		}
 	}
 	conf := types.Config{Importer: imp, Error: report}
