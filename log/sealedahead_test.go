@@ -60,7 +60,8 @@ func TestManifestOlderThanASealedSegment(t *testing.T) {
 		next, rec := mustOpen(t, testOptions(killed))
 		for i, l := range d.logs {
 			if seen.Shards[i].Found != l.Tail() || rec.Shards[i].Found != l.Tail() {
-				t.Errorf("sealed %v: a tool finds %v, a start %v, want %v", sealed, seen.Shards[i].Found, rec.Shards[i].Found, l.Tail())
+				t.Errorf("sealed %v: a tool finds %v, a start %v, want %v",
+					sealed, seen.Shards[i].Found, rec.Shards[i].Found, l.Tail())
 			}
 		}
 
