@@ -14,8 +14,8 @@ import (
 //   - A tool reads the manifest of a running server first, and lists the segments later.
 
 // sealedAhead returns m with the generations that the sealed segments rely on, or nil if m lacks
-// none. It also returns the scans that have found them. It reads only headers, and leaves all errors
-// to the scan that follows.
+// none. It also returns the scans that have found them. It reads only headers, and leaves all
+// errors to the scan that follows.
 func sealedAhead(fsys vfs.FS, dir string, m *manifest) (*manifest, []*shardScan) {
 	if m.Clean {
 		return nil, nil
@@ -69,7 +69,7 @@ func (s *shardScan) listAhead() {
 	slices.Reverse(s.segs)
 }
 
-// flushesIn returns the generations in segs that continue the manifest's one, each after a FLUSHALL.
+// flushesIn returns the generations in segs that follow the current one, each after a FLUSHALL.
 func (s *shardScan) flushesIn(segs []*segment) (found []Lineage) {
 	current := s.generation()
 	for _, seg := range segs {

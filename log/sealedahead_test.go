@@ -7,8 +7,8 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 )
 
-// flushedThrice returns a directory of two shards with four segments each. Its manifest on disk names
-// only the generation of the first ones.
+// flushedThrice returns a directory of two shards with four segments each. Its manifest on disk
+// names only the generation of the first ones.
 func flushedThrice(t *testing.T) (*Dir, *crashfs.FS) {
 	t.Helper()
 	disk := crashfs.New()
