@@ -104,6 +104,33 @@ func TestQuietTimeHasNoUnusualRow(t *testing.T) {
 	}
 }
 
+// TestTrimsOfAStream lets XTRIM begin long after the application, as when a stream reaches its cap.
+func TestTrimsOfAStream(t *testing.T) {
+	for name, c := range map[string]struct {
+		keys                 string
+		trims, apart, weight int64
+		unusual              bool
+	}{
+		"rare trims that end":     {"events:", 58, 2000, 1, false},
+		"a trim for each entry":   {"events:", 8000, 20, 1, false},
+		"more trims than entries": {"events:", 500, 1, 1, true},
+		"large trims":             {"events:", 58, 2000, 500, true},
+		"streams that rest":       {"orders:", 58, 2000, 1, true},
+	} {
+		var w world
+		for ms := start; ms < end; ms += 20 {
+			w.write(ms, 1, port(7), "XADD events:")
+		}
+		for i := range c.trims {
+			w.write(then+i*c.apart, 1, port(8), "XTRIM "+c.keys)
+			w[len(w)-1].weight = c.weight
+		}
+		if got := unusual(w.rows()); (len(got) > 0) != c.unusual {
+			t.Errorf("%s: the unusual rows are %q", name, got)
+		}
+	}
+}
+
 var accidents = map[string]struct {
 	happen func(w *world)
 	want   string

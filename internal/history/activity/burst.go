@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/kevydb/kevy/log"
+	"github.com/kevydb/kevy/log/effect"
 )
 
 // A rise is a time with more than twice the usual weight. It is a burst if an early bucket has
@@ -80,6 +81,10 @@ func (s *survey) findBursts() (all []*burst) {
 
 // burstsOf returns the times in which a kind is new or far above its usual weight, oldest first.
 func (s *survey) burstsOf(k *kind) (bursts []burst) {
+	if s.onlyKeepsCaps(k) {
+		return nil
+	}
+
 	// The batches of a script are one burst.
 	for _, b := range s.withoutHabits(k, s.risesOf(k)) {
 		n := len(bursts) - 1
@@ -106,6 +111,26 @@ func (s *survey) burstsOf(k *kind) (bursts []burst) {
 		bursts = slices.Insert(bursts, 0, burst{span: k.all.span, reason: New, weight: outside})
 	}
 	return bursts
+}
+
+// onlyKeepsCaps reports whether a kind is small trims that keep pace with the new entries of its
+// streams. BullMQ sends XTRIM from its start, but the log has none until the stream is full.
+func (s *survey) onlyKeepsCaps(k *kind) bool {
+	if k.family != familyOfEffect[effect.XTrim] || k.all.weight > k.all.changes {
+		return false
+	}
+	adds := s.byShape[class{db: k.db, family: familyOfEffect[effect.XAdd], cause: k.cause}][k.shape]
+	if adds == nil || s.sumIn(adds.buckets, k.all.widen(s.bucketMS)) < k.all.weight {
+		return false
+	}
+
+	// A trim may fall into the bucket after that of its entry.
+	for i := 1; i < len(k.buckets); i++ {
+		if k.buckets[i] > adds.buckets[i-1]+adds.buckets[i]+riseLeast {
+			return false
+		}
+	}
+	return true
 }
 
 // newMachinesOf returns a burst for each new host that has done harm to a kind, however busy the
