@@ -36,11 +36,15 @@ func timeoutsContinue(t *testing.T, g *group.Group, old, _, _ *group.Node) {
 		}
 		return nil
 	})
-	for _, c := range waiting {
-		c.wantBytes("*-1\r\n")
+
+	// The goroutines end in any order. A client's reader is free once all results are received.
+	for range waiting {
 		if took := <-ended; took < 1900*time.Millisecond {
 			t.Errorf("a wait has ended after %s", took)
 		}
+	}
+	for _, c := range waiting {
+		c.wantBytes("*-1\r\n")
 	}
 }
 
