@@ -5,6 +5,7 @@ import "time"
 // The times of the protocol, at a failover time of one second. Node.scaled converts them.
 const (
 	tickTime      = 50 * time.Millisecond
+	coastTime     = 2 * tickTime // for which the awake clock runs on after a tick
 	heartbeatTime = 100 * time.Millisecond
 	calmTime      = 200 * time.Millisecond // between the heartbeats of a replica that hears its primary
 
@@ -48,10 +49,10 @@ type awakeClock struct {
 
 // awake returns the time on the awake clock.
 func (n *Node) awake() time.Duration {
-	return n.clock.elapsed + min(n.now()-n.clock.ticked, 2*n.scaled(tickTime))
+	return n.clock.elapsed + min(n.now()-n.clock.ticked, n.scaled(coastTime))
 }
 
-// tickClock lets the awake clock run for two more ticks.
+// tickClock lets the awake clock run for another coastTime.
 func (n *Node) tickClock() {
 	now, awake := n.now(), n.awake()
 	if now-n.clock.ticked > n.scaled(turnTime) {
@@ -61,4 +62,12 @@ func (n *Node) tickClock() {
 }
 
 // passed reports whether one of the protocol's times has passed on the awake clock.
-func (n *Node) passed(d, since time.Duration) bool { return n.awake()-since >= n.scaled(d) }
+func (n *Node) passed(d, since time.Duration) bool {
+	// Reading the real time is a system call, and each heartbeat asks many times. The last tick gives
+	// the answer, unless the end is near.
+	end := since + n.scaled(d)
+	if left := end - n.clock.elapsed; left <= 0 || left > n.scaled(coastTime) {
+		return left <= 0
+	}
+	return n.awake() >= end
+}
