@@ -31,8 +31,9 @@ func (n *Node) proposeAddress() *proposal {
 	}
 
 	// Each node is removed only once. Else two that announce one address would never stop writing.
-	for i, old := range n.record.Nodes {
-		if old.ID != self.ID && old.ClusterAddr() == self.ClusterAddr() && !n.record.inSync(old.ID) && !n.replaced[old.ID] {
+	for i := range n.record.Nodes {
+		old := &n.record.Nodes[i] // a copy would be allocated at each heartbeat
+		if old.ID != self.ID && !n.record.inSync(old.ID) && !n.replaced[old.ID] && old.ClusterAddr() == self.ClusterAddr() {
 			next := n.record.next()
 			next.Nodes = slices.Delete(next.Nodes, i, i+1)
 			return &proposal{

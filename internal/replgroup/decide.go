@@ -47,9 +47,12 @@ func (n *Node) propose() *proposal {
 func (n *Node) runDecider() {
 	var standing time.Time // since when there has been a proposal, and etcd has answered
 	for sleep(n.ctx, forever, n.wakeDecider) {
-		// Most wake-ups bring no proposal, and must cost etcd nothing.
+		// A wake-up without a proposal must cost etcd nothing.
 		var p *proposal
-		n.locked(func() { p = n.propose() })
+		n.locked(func() {
+			p = n.propose()
+			n.deciding = p != nil
+		})
 		if p == nil {
 			standing = time.Time{}
 			continue

@@ -76,6 +76,7 @@ type Node struct {
 	storeErr      error  // of the last request to etcd
 	storeFailures int    // in a row
 	writable      writability
+	deciding      bool // runDecider found a proposal at its last wake-up
 
 	process  uint32 // see report.Process
 	messages uint64 // how many heartbeats and answers the node has made
@@ -227,9 +228,12 @@ func (n *Node) refresh() {
 		n.opts.Host.Hold(hold)
 	}
 
-	// The goroutines look for themselves whether there is work.
+	// Waking a goroutine costs more than looking for its work, and most heartbeats bring none. The
+	// decider must also learn that its proposal is gone, so that the next one waits its whole delay.
 	n.announce()
-	n.wakeDecider.send()
+	if n.deciding || n.propose() != nil {
+		n.wakeDecider.send()
+	}
 	if n.wantedRole() != n.host.role {
 		n.wakeHost.send()
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/cadence"
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/replgroup"
 )
@@ -24,7 +25,7 @@ func (e outcastError) Error() string { return "etcd has gone on without this mem
 // watchOthers asks the other founders whenever the member has no leader, until the member ends.
 func (f *founder) watchOthers(m *member) {
 	led := time.Now()
-	for retry.Sleep(m.ctx, shortestElection) == nil {
+	for retry.Sleep(m.ctx, cadence.Until(shortestElection)) == nil {
 		if m.srv.Lead() != 0 {
 			led = time.Now()
 			f.remedy.Store(nil)
@@ -52,7 +53,7 @@ func (f *founder) watchOthers(m *member) {
 // watchVoters keeps the list of Store.Silent up to date, until the member ends.
 func (f *founder) watchVoters(m *member) {
 	defer f.silent.Store(nil)
-	for retry.Sleep(m.ctx, quorumTimeout) == nil {
+	for retry.Sleep(m.ctx, cadence.Until(quorumTimeout)) == nil {
 		var addrs, silent []string
 		for _, known := range m.known() {
 			if !known.Learner && known.ID != uint64(m.srv.MemberID()) {
