@@ -178,7 +178,7 @@ func (m *month) liveHour(hour int) {
 	for minute := range 60 {
 		m.Clock.Advance(minuteMS)
 		for range (minute+1)*writes/60 - minute*writes/60 {
-			m.Do(fmt.Sprintf("SET k%d %s", m.rng.IntN(16), randomText(byte(m.rng.Int()), valueBytes)))
+			m.Do(fmt.Sprintf("SET k%d %s", m.rng.IntN(16), m.newValue()))
 			m.logged += valueBytes + log.Overhead
 		}
 		if m.load.flush != "" {
@@ -200,6 +200,11 @@ func (m *month) liveHour(hour int) {
 		m.setPolicy(m.policy)
 	}
 }
+
+// newValue returns a value that never repeats, because the judge assumes that the log does not
+// compress. On a busy machine a segment may end late, and so become large enough to be sealed. The
+// store then expects the whole log to compress as well as that one segment.
+func (m *month) newValue() string { return randomText(m.rng.Uint64(), valueBytes) }
 
 func (m *month) flush(command string) {
 	for _, line := range []string{"SELECT 1", "SET cached 1", command, "SELECT 0", "SET stays 1"} {

@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"encoding/binary"
 	"encoding/hex"
 	"math/rand/v2"
 	"testing"
@@ -110,9 +111,11 @@ func TestStateBeforeAnEmptyCopyStays(t *testing.T) {
 }
 
 // randomText returns n hex digits.
-func randomText(seed byte, n int) string {
+func randomText[S byte | int | uint64](seed S, n int) string {
+	var key [32]byte
+	binary.LittleEndian.PutUint64(key[:], uint64(seed))
 	value := make([]byte, n/2)
-	rand.NewChaCha8([32]byte{seed}).Read(value)
+	rand.NewChaCha8(key).Read(value)
 	return hex.EncodeToString(value)
 }
 
