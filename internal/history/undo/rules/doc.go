@@ -150,7 +150,8 @@
 // A key's history is read without the writes of earlier undos, and without the changes that they
 // took back. What Overwrite has discarded counts as taken back too. Two laws follow: the same undo
 // again changes nothing, and Merge after Keep gives what Merge alone gives. Both laws still have
-// rare exceptions where a transaction stays, which TestLaws shows with -rules.histories 300000.
+// rare exceptions where a transaction stays. testdata/known_exceptions.txt has those that TestLaws
+// finds with -rules.histories 200000.
 //
 // A request can also select an earlier undo by its ID. The writes of that "matching undo" are then
 // open. Taking them back puts in force again what their record names. An undo that changes no

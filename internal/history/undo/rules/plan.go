@@ -126,6 +126,12 @@ func (k *Plan) verdictKeeping(policy Policy, kept keptChanges) (_ *verdict, err 
 	if err := k.second.run(k.Changes); err != nil {
 		return nil, err
 	}
+
+	// A key with an obstacle is treated as with Keep in both trials. The second one does not notice an
+	// obstacle, such as a RENAME, if all matching changes before it are kept.
+	if first := k.verdict(policy); policy == Merge && !first.merges {
+		return k.second.judgeObstructed(first.cause, k.Found(), k.now), nil
+	}
 	return k.second.judge(policy, k.Found(), k.now), nil
 }
 

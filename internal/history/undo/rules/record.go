@@ -78,11 +78,15 @@ func (v *verdict) leavesWorkForMerge() bool {
 	if v.merges || v.discards {
 		return false
 	}
-	merged := v.mergedKey()
 	if v.newType == state.TypeNone {
-		return merged.Exists && !Passed(merged.TTL(), v.now)
+		return v.mergedKeyLives()
 	}
-	return v.newTTL != merged.TTL()
+
+	// "bad EXPIRE h 1" has lost the fields that are conflicts too, although it has no claim on them.
+	if v.emptied && len(v.conflicts) > 0 && v.claimedPart(TTLPart) != nil {
+		return true
+	}
+	return v.newTTL != v.mergedKey().TTL()
 }
 
 // tally says how much of one matching frame a verdict takes back.

@@ -59,6 +59,7 @@ type Batch struct {
 	// What the second trials of the running Decide have found.
 	mustStay    map[*Transaction]*Reason
 	unmergeable map[*Plan]bool // keys on which a transaction that stays can't be repeated
+	unsettled   bool           // they have found something new, so all is decided again
 }
 
 // keptChanges are the matching changes of a key that stay in force.
@@ -150,18 +151,16 @@ func (b *Batch) Decide(policy Policy) error {
 
 	// A transaction that stays is repeated on the merged key, where it may fail, as with an overflow.
 	// Then further changes have to stay, and all is decided again.
-	for {
-		known := len(b.mustStay) + len(b.unmergeable)
+	for b.unsettled = true; b.unsettled; {
+		b.unsettled = false
 		b.findStaying(policy, b.mustStay)
 		for _, k := range b.Plans {
 			if err := k.decideInBatch(policy); err != nil {
 				return err
 			}
 		}
-		if len(b.mustStay)+len(b.unmergeable) == known {
-			return nil // decideInBatch has added to neither map
-		}
 	}
+	return nil
 }
 
 // findStaying sets for each transaction of the batch whether it stays under a policy. It
@@ -301,8 +300,13 @@ func (k *Plan) decideInBatch(policy Policy) (err error) {
 	// The first trial merges and the second does not, so a kept change can't be repeated: a staying
 	// LMOVE has taken the job of an older "bad RPUSH q job". That push has to stay too. The mark
 	// makes the batch decide again, with every staying change of this key as a barrier.
-	if k.verdict(policy).merges && !k.final.merges && !k.batch.unmergeable[k] {
-		k.batch.unmergeable[k] = true
+	if k.verdict(policy).merges && !k.final.merges {
+		// If that has not helped, the key has an obstacle after all. A staying "bad RENAME text z" makes
+		// z a string, on which no later ZADD can be repeated.
+		if k.batch.unmergeable[k] {
+			k.verdicts[Merge] = k.first.judgeObstructed(k.final.cause, k.Found(), k.now)
+		}
+		k.batch.unmergeable[k], k.batch.unsettled = true, true
 		return nil
 	}
 
@@ -319,7 +323,7 @@ func (k *Plan) keepBlockedTransactions() {
 	keepTransactionAt := func(index int) {
 		tx := k.transactionAt(index)
 		if tx != nil && tx.stage == inOpenBatch && k.batch.mustStay[tx] == nil {
-			k.batch.mustStay[tx] = &Reason{k.Key, overtaken}
+			k.batch.mustStay[tx], k.batch.unsettled = &Reason{k.Key, overtaken}, true
 		}
 	}
 	for _, p := range k.final.parts {

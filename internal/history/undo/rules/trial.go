@@ -122,7 +122,7 @@ func (t *trial) runChange(c *Change) error {
 		t.emptied = !c.exists
 	case repeated:
 		// The change finds the merged key as it is at that time.
-		if err := t.expireMergedKey(c.ttlTime()); err != nil {
+		if err := t.expireMergedKey(c); err != nil {
 			return err
 		}
 		t.touchKey(c)

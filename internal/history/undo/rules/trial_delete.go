@@ -150,9 +150,9 @@ func (t *trial) expireFields(c *Change) error {
 	return nil
 }
 
-// expireMergedKey deletes the merged key if its TTL has passed at the time ms.
-func (t *trial) expireMergedKey(ms int64) error {
-	if !Passed(t.mergedKey().TTL(), ms) {
+// expireMergedKey deletes the merged key if its TTL has passed at the time of the change c.
+func (t *trial) expireMergedKey(c *Change) error {
+	if !Passed(t.mergedKey().TTL(), c.ttlTime()) {
 		return nil
 	}
 
@@ -161,6 +161,14 @@ func (t *trial) expireMergedKey(ms int64) error {
 	// that change has replaced the former TTL, and a later "bad EXPIRE k 99" has not.
 	if ttl := t.claimedPart(TTLPart); ttl != nil {
 		t.claimRest(ttl.claims[0], partSet{})
+	} else if c.ttlBefore != t.mergedKey().TTL() {
+		// In "EXPIRE h 9, bad HDEL h a, HDEL h last", the logged key ends early, so the log has no expiry.
+		// The former a has expired all the same, and must not return into a later h.
+		for p := range t.claimedParts {
+			if hasNames(p.Type) {
+				p.former = Value{}
+			}
+		}
 	}
 	return t.deleteMergedKey()
 }

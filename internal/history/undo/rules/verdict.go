@@ -58,11 +58,17 @@ func (t *trial) judge(policy Policy, found Key, now int64) *verdict {
 		return v
 	}
 
-	// A key that can't be merged is treated as with Keep, and its conflicts name the obstacle.
 	if obstacle := v.planMergedKey(); obstacle != "" {
-		v = t.judge(Keep, found, now)
-		v.cause = obstacle
+		return t.judgeObstructed(obstacle, found, now)
 	}
+	return v
+}
+
+// judgeObstructed is the verdict of Merge on a key that can't be merged. The key is treated as with
+// Keep, and its conflicts name the obstacle.
+func (t *trial) judgeObstructed(obstacle Cause, found Key, now int64) *verdict {
+	v := t.judge(Keep, found, now)
+	v.cause = obstacle
 	return v
 }
 
@@ -88,9 +94,13 @@ func (v *verdict) planMergedKey() (obstacle Cause) {
 			v.planValue(p, v.mergedValue(p.Part))
 		}
 	}
-	// Without a merged key, such a part may still keep the found key alive, with the found TTL.
+
+	// Without a merged key, such a part may still keep the found key alive. A "bad EXPIRE" of that key
+	// is taken back as with Keep.
 	if merged.Exists {
 		v.newTTL = merged.TTL()
+	} else if ttl := v.claimedPart(TTLPart); ttl != nil && v.canRestoreTTL(ttl) {
+		v.newTTL = ttl.former.TTL
 	}
 
 	// Such a field can't stay if the merged key is no hash.
@@ -199,6 +209,12 @@ func (v *verdict) hasFormer(p *partHistory) bool {
 
 // mergesToFormer reports whether a part has its former value in the merged key.
 func (v *verdict) mergesToFormer(p *partHistory) bool { return v.mergedValue(p.Part).equal(p.former) }
+
+// mergedKeyLives reports whether there is a merged key whose TTL has not passed.
+func (v *verdict) mergedKeyLives() bool {
+	merged := v.mergedKey()
+	return merged.Exists && !Passed(merged.TTL(), v.now)
+}
 
 // hasEscaped reports whether somebody else has moved to another key what a matching change wrote to
 // a part. After "bad SADD s x, SMOVE s t x", s looks as it did before, but x lives on in t. What a

@@ -10,7 +10,7 @@ func (v *verdict) planFormerKey(overwrite bool) {
 	// written to the key since the PERSIST, only Overwrite deletes it, and Keep goes on below.
 	if ttl := v.claimedPart(TTLPart); ttl != nil && Passed(ttl.former.TTL, v.now) {
 		if !v.found.Exists || v.recreated {
-			v.leaveKey(harmless)
+			v.leaveExpiredKey()
 			return
 		}
 		if written := v.othersChangedAt > ttl.claims[0]; !written || overwrite {
@@ -84,12 +84,8 @@ func (v *verdict) planFormerTTL(overwrite bool) {
 	case ttl == nil:
 		// The TTL is not claimed.
 	case v.found.Exists && !willExist:
-		// The undo deletes the TTL with its key, so the TTL is no conflict. But its transaction stays if
-		// others have built on it: in "bad EXPIRE k 9, RENAME k j, bad SET k x", the TTL lives on in j.
-		if !overwrite && v.isTouched(ttl) && v.outcomeWithoutConflict(ttl) == blocking {
-			v.outcomes[ttl.number] = blocking
-		}
-	case overwrite || (!v.isTouched(ttl) && !Passed(ttl.former.TTL, v.now)):
+		v.judgeEndingTTL(overwrite)
+	case overwrite || v.canRestoreTTL(ttl):
 		// The former TTL returns. After "bad EXPIRE k 5, EXPIRE k 60", that discards the second EXPIRE.
 		v.discards = v.discards || v.isTouched(ttl)
 		if willExist {
@@ -106,6 +102,38 @@ func (v *verdict) planFormerTTL(overwrite bool) {
 	// Nothing comes back only to expire.
 	if Passed(v.newTTL, v.now) {
 		v.leaveKey(harmless)
+		v.judgeEndingTTL(overwrite)
+	}
+}
+
+// judgeEndingTTL judges the TTL of a key that is missing after the undo. That TTL is no conflict.
+// But its transaction stays if others have built on it: in "bad EXPIRE k 9, RENAME k j, bad SET k
+// x", the TTL lives on in j.
+func (v *verdict) judgeEndingTTL(overwrite bool) {
+	ttl := v.claimedPart(TTLPart)
+	if ttl != nil && !overwrite && v.isTouched(ttl) && v.outcomeWithoutConflict(ttl) == blocking {
+		v.outcomes[ttl.number] = blocking
+	}
+}
+
+// canRestoreTTL reports whether a claimed TTL can go back without a conflict.
+func (v *verdict) canRestoreTTL(ttl *partHistory) bool {
+	return !v.isTouched(ttl) && !Passed(ttl.former.TTL, v.now)
+}
+
+// leaveExpiredKey leaves a key as it is whose former TTL has passed, and that is gone or new.
+//
+// That is harmless, unless others have written to it after that TTL. In "bad PERSIST k", the former
+// deadline, "APPEND k x, bad RENAME k j", the x is only in j. So the RENAME has to stay.
+func (v *verdict) leaveExpiredKey() {
+	v.leaveKey(harmless)
+	if v.recreated || !v.mergedKeyLives() {
+		return
+	}
+	for p := range v.claimedValueParts {
+		if v.isTouched(p) {
+			v.outcomes[p.number] = v.outcomeWithoutConflict(p)
+		}
 	}
 }
 
