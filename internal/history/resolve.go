@@ -3,6 +3,7 @@ package history
 import (
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -12,6 +13,7 @@ type Resolved struct {
 	TimeMS  int64        // the time that the point names, or that of the change that it names; else 0
 	Change  string       // the change that a point before a command has found, as a command line
 	Latest  bool         // the point is the newest state
+	Import  bool         // the point was earlier, and has moved to the copy from Redis that begins the log
 }
 
 // Resolve finds a point in the log. The point "empty" has no cursors.
@@ -54,6 +56,35 @@ func (h *History) ResolveSince(p Point) (Resolved, error) {
 		return r, err
 	}
 	return r, h.checkLogFrom(r.Cursors)
+}
+
+// ResolveStart is ResolveSince for the start of an undo. If the log goes back to the copy from
+// Redis that has filled the store, an earlier time stands for the state after that copy.
+func (h *History) ResolveStart(p Point) (Resolved, error) {
+	b := h.importBase()
+	if b == nil || p.kind != atTime || p.timeMS >= b.timeMS {
+		return h.ResolveSince(p)
+	}
+	if err := h.checkNoCopySince(p); err != nil {
+		return Resolved{}, err
+	}
+	return Resolved{Cursors: slices.Clone(b.cursors), TimeMS: b.timeMS, Import: true}, nil
+}
+
+// importBase returns the copy from Redis that has filled the store. It returns nil if there is
+// none, or if some of the log after it has been removed.
+func (h *History) importBase() *base {
+	if len(h.bases) == 0 {
+		return nil
+	}
+	b := &h.bases[0]
+	for i, c := range h.chains {
+		first := log.Cursor{Generation: c[0].Generation}
+		if c[0].Parent != dataformat.ImportParent || b.cursors[i] != first || h.dir.Log(i).Oldest() != first {
+			return nil
+		}
+	}
+	return b
 }
 
 // Newest finds the newest group that a pattern matches. It returns the points before and after the

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -81,14 +82,10 @@ func (l line) to(other line) relation {
 	return descendant
 }
 
-// importParent is the parent generation of every directory that was filled from Redis. It names no
-// store, so two imports are strangers.
-const importParent = 1
-
 // restoredFrom reports whether a generation of l is a restore of one of other.
 func (l line) restoredFrom(other line) bool {
 	return slices.ContainsFunc(l.generations(), func(g log.Lineage) bool {
-		return g.Cause == log.CauseRestore && g.Parent != importParent && other.names(g.Parent)
+		return g.Cause == log.CauseRestore && g.Parent != dataformat.ImportParent && other.names(g.Parent)
 	})
 }
 

@@ -3,6 +3,7 @@ package archive
 import (
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -16,7 +17,7 @@ func TestRelations(t *testing.T) {
 		}
 		return l
 	}
-	imported := []log.Lineage{{Generation: 7, Parent: importParent, Cause: log.CauseRestore}}
+	imported := []log.Lineage{{Generation: 7, Parent: dataformat.ImportParent, Cause: log.CauseRestore}}
 	crashedAt := func(offset uint64) []log.Lineage {
 		return []log.Lineage{imported[0], {Generation: 8, Parent: 7, ParentOffset: offset}}
 	}

@@ -127,7 +127,7 @@ func (q *Request) span(src *source) (since, until history.Resolved, err error) {
 	if err != nil {
 		return since, until, err
 	}
-	if since, err = src.resolve(point); err != nil {
+	if since, err = src.resolveStart(point); err != nil {
 		return since, until, err
 	}
 	if until, err = src.resolve(q.Until); err != nil {

@@ -134,6 +134,8 @@ func describePoint(p *history.Resolved) string {
 	switch {
 	case p.Change != "":
 		return history.FormatMS(p.TimeMS) + " before " + p.Change
+	case p.Import:
+		return history.FormatMS(p.TimeMS) + " where the log begins with a copy from Redis"
 	case p.TimeMS != 0:
 		return history.FormatMS(p.TimeMS)
 	}

@@ -83,6 +83,11 @@ func (s *source) resolve(p history.Point) (history.Resolved, error) {
 	return either(s, func(h *history.History) (history.Resolved, error) { return h.ResolveSince(p) })
 }
 
+// resolveStart finds the start of a span of changes.
+func (s *source) resolveStart(p history.Point) (history.Resolved, error) {
+	return either(s, func(h *history.History) (history.Resolved, error) { return h.ResolveStart(p) })
+}
+
 // newest finds the newest group before the cursors that a pattern matches.
 func (s *source) newest(p history.Pattern, ends []log.Cursor) (before history.Resolved, after []log.Cursor, err error) {
 	_, err = either(s, func(h *history.History) (_ struct{}, err error) {

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/engine/upkeep"
@@ -53,9 +54,8 @@ const (
 	growthMin     = 64 << 20
 )
 
-// foreign is the parent of the generations of a new directory. No generation of kevy's own has this
-// number. The archive knows the number as importParent.
-var foreign = log.Cursor{Generation: 1}
+// foreign is the parent of the generations of a new directory.
+var foreign = log.Cursor{Generation: dataformat.ImportParent}
 
 // store is a target that applies commands to an engine.
 type store struct {
