@@ -76,6 +76,13 @@ func (c *Config) Change(pairs []Pair) (next *Config, changed []*Key, err error) 
 	return next, changed, nil
 }
 
+// Restates reports whether a pair gives its present value to a setting that can't change at run
+// time.
+func (c *Config) Restates(p Pair) bool {
+	k, ok := Lookup(p.Name)
+	return ok && !k.Private && !k.Live() && c.has(k, p.Value)
+}
+
 // SetFailed returns the error of CONFIG SET for one parameter.
 func SetFailed(name string, cause error) error {
 	return fmt.Errorf("ERR CONFIG SET failed (possibly related to argument '%s') - %w", name, cause)

@@ -2,7 +2,7 @@ package server
 
 import (
 	"log/slog"
-	"strconv"
+	"slices"
 	"strings"
 
 	"github.com/kevydb/kevy/internal/command"
@@ -11,21 +11,26 @@ import (
 	"github.com/kevydb/kevy/resp"
 )
 
+// clientConfig returns the settings as clients see them, read-only.
+func (srv *Server) clientConfig() *config.Config {
+	// A directory keeps the number of shards with which it was created, whatever the setting says.
+	cfg := new(*srv.shownConfig())
+	cfg.Shards = int64(srv.eng.Shards())
+
+	// kevy follow has no password by default. Its clients must not learn that of Redis.
+	if !cfg.Follow.IsZero() {
+		cfg.MasterAuth = ""
+	}
+	return cfg
+}
+
 func configGet(s *session, args [][]byte) {
 	patterns := make([]string, 0, len(args)-2)
 	for _, a := range args[2:] {
 		patterns = append(patterns, string(a))
 	}
 
-	// A directory keeps the number of shards with which it was created, whatever the setting says.
-	cfg := new(*s.srv.shownConfig())
-	cfg.Shards = int64(s.srv.eng.Shards())
-
-	// kevy follow has no password by default. Its clients must not learn that of Redis.
-	if !cfg.Follow.IsZero() {
-		cfg.MasterAuth = ""
-	}
-	pairs := cfg.Show(patterns, func(pattern, name string) bool {
+	pairs := s.srv.clientConfig().Show(patterns, func(pattern, name string) bool {
 		return command.Match([]byte(strings.ToLower(pattern)), []byte(name))
 	})
 	s.w.Map(len(pairs))
@@ -46,13 +51,12 @@ func configSet(s *session, args [][]byte) {
 		if (isName(args[i], "replicaof") || isName(args[i], "slaveof")) && s.refusedInGroup("CONFIG SET replicaof") {
 			return
 		}
-		if isName(args[i], "shards") && string(args[i+1]) == strconv.Itoa(s.srv.eng.Shards()) {
-			continue // tools write back what CONFIG GET has shown
-		}
 		pairs = append(pairs, config.Pair{Name: string(args[i]), Value: string(args[i+1])})
 	}
 
+	// Tools write back all that CONFIG GET has shown, also the settings that need a restart.
 	srv := s.srv
+	pairs = slices.DeleteFunc(pairs, srv.clientConfig().Restates)
 	if srv.access.shared.SetsPassword(pairs) {
 		s.changeSharedUsers(args)
 		return
