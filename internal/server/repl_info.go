@@ -136,8 +136,8 @@ func (r *report) replicaOf(st *replica.Status, offset uint64) {
 			"master_sync_left_bytes", st.SyncTotal-st.SyncBytes)
 	}
 
-	if !st.Up && st.LastIO.IsZero() {
-		r.field("master_link_down_since_seconds", -1) // the link has never worked
+	if !st.Up && (st.LastIO.IsZero() || st.DownSince.IsZero()) {
+		r.field("master_link_down_since_seconds", -1) // the link has never been shown as up
 	} else if !st.Up {
 		r.field("master_link_down_since_seconds", seconds(r.now.Sub(st.DownSince)))
 	}

@@ -4,7 +4,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	kevyclient "github.com/kevydb/kevy/internal/client"
+	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
@@ -33,5 +36,21 @@ func TestReplicationInfoIsThatOfRedis(t *testing.T) {
 	}
 	if got := replica.do("ROLE"); !strings.HasSuffix(got, " :-1]") {
 		t.Errorf("ROLE is %s while the link is down", got)
+	}
+}
+
+// Programs read from a new replica once its link is up, so it must have all keys by then.
+func TestLinkIsDownUntilTheFirstCopyIsComplete(t *testing.T) {
+	srv := start(t, testOptions{}).Server
+	for unfilled, want := range map[bool]string{true: "down,1,-1", false: "up,0,"} {
+		r := &report{srv: srv, cfg: srv.config(), now: time.Now()}
+		r.replicaOf(&replica.Status{Up: true, Unfilled: unfilled, LastIO: r.now}, 0)
+		info := kevyclient.ParseInfo(string(r.b))
+		got := strings.Join([]string{
+			info["master_link_status"], info["master_sync_in_progress"], info["master_link_down_since_seconds"],
+		}, ",")
+		if got != want {
+			t.Errorf("unfilled %v: the link, the sync and the downtime are %q, want %q", unfilled, got, want)
+		}
 	}
 }
