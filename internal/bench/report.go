@@ -18,6 +18,15 @@ type Table struct {
 // Add adds a row.
 func (t *Table) Add(cells ...string) { t.Rows = append(t.Rows, cells) }
 
+// AddFigures adds the row of a load on a server: its ratio to other servers, and what was measured.
+func (t *Table) AddFigures(load, server string, ratio float64, figures []*float64) {
+	cells := []string{load, server, Number(ratio)}
+	for _, figure := range figures {
+		cells = append(cells, Number(*figure))
+	}
+	t.Add(cells...)
+}
+
 // Write prints the table; the first two columns begin at the left, numbers end at the right.
 func (t *Table) Write(w io.Writer) error {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)

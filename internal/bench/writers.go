@@ -80,16 +80,6 @@ func measureWriters(ctx context.Context, o *FeedOptions, cases []writersCase) ([
 	return rows, nil
 }
 
-// TurnOf returns which of n things is measured at a turn of a round: A B C, then C B A, and so on.
-// The disk still writes what was sent before, so whatever always follows the same one is measured
-// with a bias: of two equal servers one wrote 4% less because it always came after the fastest.
-func TurnOf(round, turn, n int) int {
-	if round%2 == 1 {
-		return n - 1 - turn
-	}
-	return turn
-}
-
 // run measures one case once.
 func (k writersCase) run(ctx context.Context, o *FeedOptions) (row WritersRow, err error) {
 	var fs *followers

@@ -2,11 +2,8 @@ package bill
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"regexp"
 	"slices"
-	"time"
 
 	"github.com/kevydb/kevy/internal/bench"
 	"github.com/kevydb/kevy/internal/bench/compare"
@@ -14,12 +11,8 @@ import (
 
 // Options say what Run measures.
 type Options struct {
-	Cells    string        // regular expression: only the cells with such a name
-	Rounds   int           // runs of each cell; the medians are reported
-	Time     time.Duration // of a run
-	Keys     uint64        // number of sessions; the other loads have data in proportion
-	Rate     float64       // commands a second
-	Progress *bench.Progress
+	bench.CellOptions
+	Keys uint64 // number of sessions; the other loads have data in proportion
 }
 
 // cell is one load on one kind of server.
@@ -89,12 +82,9 @@ func followerCells(peers []compare.Peer) (cells []cell) {
 
 // choose returns the cells that the options ask for.
 func (o *Options) choose(peers []compare.Peer) ([]cell, error) {
-	if o.Rounds < 1 || o.Time <= 0 || o.Keys < 1 || !(o.Rate > 0) {
-		return nil, errors.New("--rounds, --time, --keys and --rate must be above 0")
-	}
-	match, err := regexp.Compile(o.Cells)
+	match, err := o.Check("--keys", o.Keys)
 	if err != nil {
-		return nil, fmt.Errorf("--cells: %w", err)
+		return nil, err
 	}
 	all := cellsOf(peers)
 	cells := slices.DeleteFunc(slices.Clone(all), func(c cell) bool { return !match.MatchString(c.String()) })
@@ -112,17 +102,19 @@ func Run(ctx context.Context, o Options, peers []compare.Peer) (Result, error) {
 		return nil, err
 	}
 	defer o.Progress.Clear()
-	runs := make([][]Row, len(cells))
-	for round := range o.Rounds {
-		for turn := range cells {
-			i := bench.TurnOf(round, turn, len(cells))
-			o.Progress.Say("run %d of %d: %s", round*len(cells)+turn+1, o.Rounds*len(cells), &cells[i])
-			row, err := cells[i].run(ctx, &o)
-			if err != nil {
-				return nil, fmt.Errorf("%s: %w", &cells[i], err)
-			}
-			runs[i] = append(runs[i], row)
+
+	begun := 0
+	runs, err := bench.InTurns(o.Rounds, len(cells), func(_, i int) (Row, error) {
+		begun++
+		o.Progress.Say("run %d of %d: %s", begun, o.Rounds*len(cells), &cells[i])
+		row, err := cells[i].run(ctx, &o)
+		if err != nil {
+			return row, fmt.Errorf("%s: %w", &cells[i], err)
 		}
+		return row, nil
+	})
+	if err != nil {
+		return nil, err
 	}
 	return resultOf(cells, runs), nil
 }

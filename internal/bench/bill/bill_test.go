@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kevydb/kevy/internal/bench"
 	"github.com/kevydb/kevy/internal/bench/compare"
 	"github.com/kevydb/kevy/internal/client"
 )
@@ -45,7 +46,7 @@ func TestBadOptions(t *testing.T) {
 		"--rounds":        func(o *Options) { o.Rounds = 0 },
 		"--rate":          func(o *Options) { o.Rate = math.NaN() },
 	} {
-		o := Options{Rounds: 1, Time: time.Second, Keys: 1, Rate: 1}
+		o := Options{CellOptions: bench.CellOptions{Rounds: 1, Time: time.Second, Rate: 1}, Keys: 1}
 		change(&o)
 		if _, err := Run(t.Context(), o, testPeers(t)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
@@ -55,7 +56,7 @@ func TestBadOptions(t *testing.T) {
 
 // TestRatios: each kevy is compared with the better of the other servers, by medians.
 func TestRatios(t *testing.T) {
-	o := Options{Cells: "single/cache", Rounds: 1, Time: time.Second, Keys: 1, Rate: 1}
+	o := Options{CellOptions: bench.CellOptions{Cells: "single/cache", Rounds: 1, Time: time.Second, Rate: 1}, Keys: 1}
 	cells, err := o.choose(testPeers(t))
 	if err != nil {
 		t.Fatal(err)

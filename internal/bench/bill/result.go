@@ -38,9 +38,7 @@ func resultOf(cells []cell, runs [][]Row) (result Result) {
 	best := map[string]float64{}
 	for i, c := range cells {
 		row := Row{What: c.what(), Server: c.server}
-		for k, figure := range row.measured() {
-			*figure = bench.MedianOf(runs[i], func(run Row) float64 { return *run.measured()[k] })
-		}
+		bench.SetMedians(&row, runs[i], (*Row).measured)
 		if least, found := best[row.What]; !c.peer.IsKevy() && (!found || row.CPU < least) {
 			best[row.What] = row.CPU
 		}
@@ -61,11 +59,7 @@ func (r Result) Table() *bench.Table {
 		"history h/GB", "behind ms",
 	}}
 	for _, row := range r {
-		cells := []string{row.What, row.Server, bench.Number(row.CPURatio)}
-		for _, figure := range row.measured() {
-			cells = append(cells, bench.Number(*figure))
-		}
-		t.Add(cells...)
+		t.AddFigures(row.What, row.Server, row.CPURatio, row.measured())
 	}
 	return t
 }

@@ -8,8 +8,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
-	"time"
 
 	"github.com/kevydb/kevy/internal/bench"
 	"github.com/kevydb/kevy/internal/bench/compare"
@@ -17,12 +15,8 @@ import (
 
 // Options say what Run measures.
 type Options struct {
-	Cells    string        // regular expression: only the cells with such a name
-	Rounds   int           // runs of each cell; the medians are reported
-	Time     time.Duration // of a run
-	Rate     float64       // writes a second
-	Backlog  uint64        // writes that returning consumers have missed
-	Progress *bench.Progress
+	bench.CellOptions
+	Backlog uint64 // writes that returning consumers have missed
 }
 
 // Machines are the setups of kevy that are measured by default.
@@ -56,23 +50,16 @@ func (r Result) Table() *bench.Table {
 		"consumers", "server", "CPU x", "CPU %", "us/poll", "KB/consumer", "writes/s", "slowest ms", "catch-up s",
 	}}
 	for _, row := range r {
-		cells := []string{row.What, row.Server, bench.Number(row.Ratio)}
-		for _, figure := range row.measured() {
-			cells = append(cells, bench.Number(*figure))
-		}
-		t.Add(cells...)
+		t.AddFigures(row.What, row.Server, row.Ratio, row.measured())
 	}
 	return t
 }
 
 // Run measures each load on the peers in turns.
 func Run(ctx context.Context, o Options, peers []compare.Peer) (result Result, err error) {
-	if o.Rounds < 1 || o.Time <= 0 || o.Backlog < 1 || !(o.Rate > 0) {
-		return nil, errors.New("--rounds, --time, --frames and --rate must be above 0")
-	}
-	match, err := regexp.Compile(o.Cells)
+	match, err := o.Check("--frames", o.Backlog)
 	if err != nil {
-		return nil, fmt.Errorf("--cells: %w", err)
+		return nil, err
 	}
 	defer o.Progress.Clear()
 
@@ -97,25 +84,22 @@ func Run(ctx context.Context, o Options, peers []compare.Peer) (result Result, e
 
 // inTurns returns a row for each peer.
 func (l *load) inTurns(ctx context.Context, o *Options, peers []compare.Peer) ([]Row, error) {
-	runs := make([][]Row, len(peers))
-	for round := range o.Rounds {
-		for turn := range peers {
-			i := bench.TurnOf(round, turn, len(peers))
-			o.Progress.Say("%s: %d/%d %s", l.name, round+1, o.Rounds, peers[i].Name())
-			row, err := l.once(ctx, o, peers[i])
-			if err != nil {
-				return nil, fmt.Errorf("%s/%s: %w", l.name, peers[i].Name(), err)
-			}
-			runs[i] = append(runs[i], row)
+	runs, err := bench.InTurns(o.Rounds, len(peers), func(round, i int) (Row, error) {
+		o.Progress.Say("%s: %d/%d %s", l.name, round+1, o.Rounds, peers[i].Name())
+		row, err := l.once(ctx, o, peers[i])
+		if err != nil {
+			return row, fmt.Errorf("%s/%s: %w", l.name, peers[i].Name(), err)
 		}
+		return row, nil
+	})
+	if err != nil {
+		return nil, err
 	}
 
 	rows, other := make([]Row, len(peers)), 0.0
 	for i, p := range peers {
 		rows[i] = Row{What: l.name, Server: p.Name()}
-		for k, figure := range rows[i].measured() {
-			*figure = bench.MedianOf(runs[i], func(run Row) float64 { return *run.measured()[k] })
-		}
+		bench.SetMedians(&rows[i], runs[i], (*Row).measured)
 		if other == 0 && !p.IsKevy() {
 			other = rows[i].CPU + rows[i].Poll
 		}
