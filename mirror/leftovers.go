@@ -21,7 +21,7 @@ import (
 // leftovers knows which shards may still have keys of another store.
 type leftovers struct {
 	mu      sync.Mutex
-	era     int   // counts the signs of another store
+	era     int   // incremented whenever the store may have been replaced
 	cleanIn []int // for each shard: the last era in which its copy was known to be complete
 }
 

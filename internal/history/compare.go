@@ -73,8 +73,8 @@ func (c *Comparison) BaseID() string {
 	return ""
 }
 
-// FromOrigin reports whether the fold owes nothing to this server's memory. It then begins with the
-// empty store, a FLUSHALL, or the first set of an import, a restore or a full copy.
+// FromOrigin reports whether the fold uses no snapshot of this server's own keys. It then begins
+// with the empty store, a FLUSHALL, or the first set of an import, a restore or a full copy.
 func (c *Comparison) FromOrigin() bool {
 	base := c.Plan.base
 	if base.set == nil {

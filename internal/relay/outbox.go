@@ -27,7 +27,8 @@ func missesEntries(e *feedclient.Event) bool {
 	return e.Cause == log.ByCopy.String() && e.Command == "XSETID"
 }
 
-// outboxGap reports such entries. A relay that stops here first commits the messages before them.
+// outboxGap reports that a full copy may lack entries of a stream. A relay that stops at gaps first
+// commits the earlier messages.
 func (r *reader) outboxGap(ctx context.Context, e *feedclient.Event, at id) error {
 	cause := fmt.Sprintf("the stream %.200q was trimmed or deleted while kevy had no link to Redis, so the full resync "+
 		"may lack messages (beside Redis, MAXLEN must keep the entries of an outage)", e.Key)

@@ -58,7 +58,8 @@ func (r *Relay) claim(ctx context.Context) error {
 	return nil
 }
 
-// startUnsure prepares a first start that may be a later one, as after the loss of --state-dir.
+// startUnsure handles a start without a stored position. The relay may be new, or may have lost its
+// --state-dir, in which case the receiver has missed changes.
 func (r *Relay) startUnsure(s *state) {
 	switch {
 	case r.cfg.Emit == sink.Outbox:

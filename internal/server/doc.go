@@ -8,7 +8,7 @@
 // The packages in this folder:
 //
 //	acl          users and their permissions
-//	audit        who has changed settings, users, the role or history
+//	audit        who changed settings, users, the role or history
 //	erasure      which places still have erased values; whether a new history-max-age is safe
 //	sharedusers  cluster-share-users: one set of users for all nodes
 //	clientinfo   the lines and filters of CLIENT LIST and CLIENT KILL

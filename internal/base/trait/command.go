@@ -36,7 +36,8 @@ const (
 // Increments reports whether the command adds to a number.
 func (c Class) Increments() bool { return IntegerIncrement <= c && c <= ScoreIncrement }
 
-// Consumes reports whether workers take jobs with the command, so that a removal is no loss.
+// Consumes reports whether workers take jobs with the command. What it removes is being
+// processed, and does not count as lost data.
 func (c Class) Consumes() bool { return c == Pop || c == ElementMove }
 
 // Drains reports whether a DEL that the command logs stands for the elements that the key had.

@@ -7,9 +7,9 @@ import (
 	"github.com/kevydb/kevy/snapshot"
 )
 
-// StartOf returns from or, if there is no snapshot to start from, the first frame that the shard
-// ever had. If the log has lost its beginning, StartOf returns an error: the rest is not taken for
-// the whole history.
+// StartOf returns the cursor at which a replay of the log begins. from is the snapshot's cursor, or
+// nil if there is no snapshot. The replay then needs the whole log, so StartOf returns an error if
+// the oldest frames have been removed.
 func StartOf(l *log.Log, from *log.Cursor) (log.Cursor, error) {
 	if from != nil {
 		return *from, nil

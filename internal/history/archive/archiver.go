@@ -170,7 +170,8 @@ func New(src Source, o Options) *Archiver {
 }
 
 // Run archives until ctx ends. It makes a pass in each interval. After a failure it tries again,
-// with growing pauses. If only a later step than the log has failed, the log keeps its interval.
+// with growing pauses. If the log was uploaded and a later step failed, the log is still uploaded
+// in each interval.
 func (a *Archiver) Run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()

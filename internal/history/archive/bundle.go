@@ -10,9 +10,9 @@ import (
 // mostHeld is the number of parts from which a segment is read as a bundle.
 const mostHeld = 4
 
-// bundle is many parts of a raw segment as one cache entry. A busy shard has hundreds. One by
-// one, each would cost a round trip and an open file, and they would push each other out of the
-// cache. Each part is still checked by itself, so damage hides no earlier frame.
+// bundle caches the parts of a raw segment as one entry. A busy shard has hundreds of parts. Cached
+// separately, each would cost a round trip and an open file, and they would evict each other. Each
+// part is still verified separately, so the frames before a damaged part stay readable.
 type bundle struct {
 	cache  *cache
 	parts  []object

@@ -10,12 +10,12 @@ import (
 	"github.com/kevydb/kevy/log"
 )
 
-// renewalsPerLease is how often a writer that can't publish renews its lease, within that lease.
+// renewalsPerLease is the number of renewals in one lease period, while a writer can't publish.
 const renewalsPerLease = 6
 
 // keepingUp runs work that may take long, such as an upload, on another goroutine. Until the work
-// ends, the log is uploaded in each interval. If the work is itself for the next manifest, the log
-// can't overtake it, and only the lease is renewed.
+// ends, the log is uploaded in each interval. If the next manifest depends on the work, no newer
+// log can be published, so only the lease is renewed.
 //
 // REQUIRES: work uses no field of the Archiver that a pass changes.
 func (a *Archiver) keepingUp(ctx context.Context, work func(context.Context) error) error {

@@ -58,7 +58,7 @@ func (a *Archiver) removeBatch(ctx context.Context) (found bool, err error) {
 	return true, a.cleanUp(ctx, slices.DeleteFunc(names, a.pages.needs(a.man)))
 }
 
-// isDue reports whether it is time to delete one of so many retired objects.
+// isDue reports whether it is time to delete r. among is the number of retired objects.
 func (a *Archiver) isDue(r retired, among int) bool {
 	grace := a.grace()
 	if among > maxRetired {

@@ -94,6 +94,7 @@ func OpenAt(ctx context.Context, place string, p history.Point, say func(string)
 			return nil, ambiguous(o.url, o.Catalog)
 		}
 
+		// The command that is meant may be in the next upload.
 		h := o.Catalog.Find(o.HistoryID)
 		if now := w.began.UnixMilli(); !reaches(h, now) && o.mayLackCommand(h, p) {
 			if h.Interval > 0 && w.pause(ctx, h, now) {
@@ -107,6 +108,7 @@ func OpenAt(ctx context.Context, place string, p history.Point, say func(string)
 			o.Notes = append(o.Notes, fmt.Sprintf("the archive's server has sent nothing since %s. If the command that you "+
 				"mean came later, this state is too old: --latest has the newest one", history.FormatMS(h.UntilMS)))
 		}
+
 		if !isTime || reaches(h, ms) {
 			return o, nil
 		}

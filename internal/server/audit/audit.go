@@ -1,4 +1,4 @@
-// Package audit writes into the server's log who has run the commands that change settings, users,
+// Package audit writes into the server's log who ran the commands that change settings, users,
 // the role or history, and whose login has failed.
 //
 // A message has no password and no value of a key. A client's text is an attribute of package slog,
