@@ -112,7 +112,8 @@ func (a *Applier) atFork(i int) bool {
 	in := &a.shards[i]
 	gen := a.e.shards[i].log().Generation()
 	for len(in.queue) > 1 && in.queue[0].Generation.Generation == gen && in.read == int64(len(in.queue[0].Raw)) {
-		in.queue, in.st, in.read = in.queue[1:], nil, 0
+		in.queue = in.queue[1:]
+		in.st, in.read = nil, 0
 	}
 	return len(in.queue) > 0 && in.queue[0].Generation.Generation != gen
 }
@@ -156,7 +157,8 @@ func (a *Applier) decode(i int) error {
 	if g.txn == 0 && !g.flushes() {
 		end = a.extend(i)
 	}
-	g.raw, in.read, in.ready = p.Raw[in.read:end], end, true
+	g.raw = p.Raw[in.read:end]
+	in.read, in.ready = end, true
 	return nil
 }
 
@@ -200,7 +202,8 @@ func (a *Applier) group(shard int, st *log.Stream, g *primaryGroup) (whole bool,
 		}
 
 		if f.GroupFirst {
-			g.txn, g.mask, g.timeMS, g.continued = f.Txn, log.ShardSet(f.Mask), f.TimeMS, f.Continued
+			g.txn, g.mask = f.Txn, log.ShardSet(f.Mask)
+			g.timeMS, g.continued = f.TimeMS, f.Continued
 			if g.txn != 0 && (g.mask&^a.e.all() != 0 || !g.mask.Has(shard)) {
 				return false, fmt.Errorf("engine: frame %s, of group %d, is on shard %d of %d and names shards %b", f.Cursor, g.txn,
 					shard, len(a.shards), g.mask)

@@ -162,7 +162,7 @@ func (t *trial) expireMergedKey(c *Change) error {
 	if ttl := t.claimedPart(TTLPart); ttl != nil {
 		t.claimRest(ttl.claims[0], partSet{})
 	} else if c.ttlBefore != t.mergedKey().TTL() {
-		// In "EXPIRE h 9, bad HDEL h a, HDEL h last", the logged key ends early, so the log has no expiry.
+		// In "EXPIRE h 9, bad HDEL h a, HDEL h last", the logged key ends early, so no expiry is logged.
 		// The former a has expired all the same, and must not return into a later h.
 		for p := range t.claimedParts {
 			if hasNames(p.Type) {
