@@ -22,6 +22,7 @@ type acceptor struct {
 type events struct {
 	srv   *Server
 	loops []*loop
+	pace  sharedPace
 	wg    sync.WaitGroup
 	spare *os.File // closed for a moment when the process runs out of descriptors; owned by the first loop
 }
@@ -42,6 +43,7 @@ func newEvents(s *Server) (backend, error) {
 	e.spare, _ = os.Open(os.DevNull)
 	for i, l := range e.loops {
 		l.all, l.traffic = e, s.trafficOf(uint64(i))
+		l.pace.all = &e.pace
 		e.wg.Go(l.run)
 	}
 	return e, nil

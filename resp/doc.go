@@ -55,7 +55,7 @@
 //
 // For clients that send one command at a time, edge-triggered epoll costs less CPU than
 // level-triggered. It also costs less to yield to other goroutines every few milliseconds
-// (loop.yield), and to wait in epoll at once instead of first asking what is ready. Shorter turns
+// (see pace), and to wait in epoll at once instead of first asking what is ready. Shorter turns
 // make GET cheaper and SET more expensive, so only the size of its replies ends a turn early
 // (ShortTurner). io_uring costs the kernel as much as epoll with recvfrom and sendto. Nothing is
 // allocated in the steady state, so the settings of the garbage collector do not matter here.

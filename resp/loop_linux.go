@@ -13,11 +13,9 @@ import (
 )
 
 const (
-	loopEvents = 512                         // events taken from the kernel at a time
-	writeLimit = 1 << 20                     // queued bytes sent to one connection in one turn
-	sweepEvery = 1000                        // milliseconds between checks for idle connections
-	yieldEvery = int64(7 * time.Millisecond) // the runtime preempts after 10 ms
-	longPause  = yieldEvery                  // a loop that has waited so long is lightly loaded
+	loopEvents = 512     // events taken from the kernel at a time
+	writeLimit = 1 << 20 // queued bytes sent to one connection in one turn
+	sweepEvery = 1000    // milliseconds between checks for idle connections
 	baseEvents = unix.EPOLLIN | unix.EPOLLRDHUP | unix.EPOLLET
 )
 
@@ -31,19 +29,18 @@ type loop struct {
 	sleeping   atomic.Bool  // the loop waits, or is about to wait, in epoll_wait
 	count      atomic.Int64 // number of connections on this loop, for balancing
 
-	batch      batch
-	conns      []*Conn
-	byFD       []*Conn // connections by descriptor, including lingering ones
-	work       []*Conn // connections with something to do in the next turn
-	spare      []*Conn // reused memory for work
-	events     [loopEvents]unix.EpollEvent
-	acceptors  []*acceptor // listening sockets; only the first loop has them
-	linger     []*Conn
-	in, out    uint64 // bytes moved in this turn
-	nextSweep  int64  // unix nanoseconds
-	yielded    int64  // unix nanoseconds
-	quietUntil int64  // unix nanoseconds; up to then the loop expects another long pause
-	gen        int32
+	batch     batch
+	conns     []*Conn
+	byFD      []*Conn // connections by descriptor, including lingering ones
+	work      []*Conn // connections with something to do in the next turn
+	spare     []*Conn // reused memory for work
+	events    [loopEvents]unix.EpollEvent
+	acceptors []*acceptor // listening sockets; only the first loop has them
+	linger    []*Conn
+	in, out   uint64 // bytes moved in this turn
+	nextSweep int64  // unix nanoseconds
+	pace      pace
+	gen       int32
 }
 
 // newLoop returns a loop that is not running yet.
@@ -86,11 +83,8 @@ func (l *loop) wake() {
 func (l *loop) run() {
 	for {
 		n := l.wait()
-		before := l.now
 		l.now = time.Now().UnixNano()
-		if l.now-before > longPause {
-			l.quietUntil = l.now + longPause
-		}
+		l.pace.beginTurn(l.now)
 
 		// First the connections with work left from the last turn, then new events, then tasks.
 		if len(l.work) > 0 {
@@ -142,10 +136,7 @@ func (l *loop) publish() {
 // wait takes events from the kernel and returns their number. It sleeps only if there is nothing
 // else to do.
 func (l *loop) wait() int {
-	quiet := l.now < l.quietUntil
-	if !quiet { // a quiet loop is about to give up its P anyway
-		l.yield()
-	}
+	l.pace.yield()
 	if len(l.work) > 0 || l.mb.pending() {
 		return epollPoll(l.ep, l.events[:])
 	}
@@ -157,25 +148,9 @@ func (l *loop) wait() int {
 		l.sleeping.Store(false)
 		return epollPoll(l.ep, l.events[:])
 	}
-	wait := epollWait
-	if quiet {
-		wait = epollSleep
-	}
-	n := wait(l.ep, l.events[:], l.timeout())
+	n := l.pace.wait(l.ep, l.events[:], l.timeout())
 	l.sleeping.Store(false)
 	return n
-}
-
-// yield lets other goroutines of this P run every few milliseconds.
-//
-// Without yield the runtime's monitor would preempt the goroutine. It would then take the P away in
-// every epoll_wait and poll for that every 20 us. This costs half a microsecond of CPU per command
-// when clients do not pipeline.
-func (l *loop) yield() {
-	if l.now-l.yielded > yieldEvery {
-		l.yielded = l.now
-		runtime.Gosched()
-	}
 }
 
 // timeout returns how long the loop may sleep, in milliseconds.
@@ -402,6 +377,7 @@ func (l *loop) drop(c *Conn) {
 // enough.
 func (l *loop) sweep() {
 	l.nextSweep = l.now + sweepEvery*int64(time.Millisecond)
+	l.pace.spareP = runtime.GOMAXPROCS(0) > len(l.all.loops)
 	l.endLingering()
 	idle := l.srv.idle.Load()
 	if idle <= 0 {

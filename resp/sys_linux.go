@@ -52,9 +52,7 @@ func epollWait(ep int, events []unix.EpollEvent, timeout int) int {
 	return int(n)
 }
 
-// epollSleep is epollWait for a wait that is likely to be long. It gives its P back at once. The
-// runtime's monitor would take the P after 10 ms, and then look every 20 µs for a millisecond,
-// which costs a lightly loaded loop more than its requests do.
+// epollSleep is epollWait for a wait that is likely to be long. It gives its P back at once.
 //
 //go:nosplit
 //go:norace
@@ -70,13 +68,18 @@ func epollSleep(ep int, events []unix.EpollEvent, timeout int) int {
 	return int(n)
 }
 
-// The runtime keeps these two for other packages (go.dev/issue/67401).
+// The runtime keeps these three for other packages (go.dev/issue/67401).
 
 //go:linkname entersyscallblock runtime.entersyscallblock
 func entersyscallblock()
 
 //go:linkname exitsyscall runtime.exitsyscall
 func exitsyscall()
+
+// goyield is runtime.Gosched, but stays in the queue of its P and wakes no other thread.
+//
+//go:linkname goyield runtime.goyield
+func goyield()
 
 // prepareSocket sets the options that accepted sockets inherit from a listening socket.
 func prepareSocket(network string, rc syscall.RawConn, keepAlive time.Duration) error {
