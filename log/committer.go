@@ -507,6 +507,7 @@ func (l *Log) use(next *nextSegment, genPos int64) error {
 
 	w.seg, w.handle, w.file, w.alloc = next.seg, handle, next.file, next.alloc
 	w.writeBack, w.zeroed, w.nextIdx = 0, next.second, headerBytes+seekGranule
+	w.spare = w.spare[:0]
 	w.tail.pos = headerBytes
 	w.tail.crc = 0
 	l.admit()

@@ -225,7 +225,7 @@
 //	pagecache.go                        a log that grows fast gives its cached pages back
 //	watermark.go                        what readers may see, and who waits for a watermark
 //	window.go, base.go, windowhold.go   from where on the feed serves frames
-//	reader.go, change.go                the one reader, and a frame as programs get it
+//	reader.go, keep.go, change.go       the one reader, and a frame as programs get it
 //	block.go, sealed.go, sealer.go      sealed segments: the format and its encoder
 //	sealsort.go                         sorting the frames of a chunk by key
 //	sealaddress.go                      the list of a chunk's addresses

@@ -119,7 +119,7 @@ type fileSide struct {
 	outQueued [][]byte     // frames that come before out, and count as its first part
 	outNext   uint64       // offset of the frame after out
 	outGroups []indexEntry // some of the groups in out, and where they start
-	spare     []byte       // an empty buffer to give back to the encoder
+	spare     []byte       // the next buffer of the encoder; until then it has the last bytes of seg
 	spareGrps []indexEntry
 
 	tail tailState // the end of the log once out is written

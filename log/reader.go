@@ -71,6 +71,7 @@ type Reader struct {
 	keys    []probe     // for the key index; nil: the index is not used
 	s       Stream
 	chunks  *chunkMemory // for Once and Background; nil until a sealed segment is read
+	kept    slabs
 	closed  bool
 }
 
@@ -262,15 +263,6 @@ func (r *Reader) stopped(err error) error {
 // Raw returns all stored bytes of the frame that Next has returned, valid until the next call.
 func (r *Reader) Raw() []byte { return r.s.Raw() }
 
-// Keep returns a copy of the frame that Next has returned, which stays valid. It is for kevy's own
-// feed.
-func (r *Reader) Keep() *Frame {
-	f, raw := r.s.frame, slices.Clone(r.s.whole)
-	f.decodeBody(raw)
-	f.Key, _ = frameKey(raw)
-	return &f
-}
-
 // Ahead returns the bytes after the frame that Next has returned, as far as they are already in
 // memory: whole frames, and perhaps a part of one. PeekKey reads them. They are valid until the
 // next call. The result is empty while the reader leaves out frames by their prefixes.
@@ -458,6 +450,11 @@ func (r *Reader) extend() error {
 	// in this segment, it lies before the end loaded here.
 	if end := r.seg.end.Load(); end > r.s.end {
 		r.s.end = end
+
+		// A consumer that keeps up needs no system call. The stream's buffer is empty here.
+		if n := end - r.s.pos; r.o.Feed && n <= firstReadSize && r.l.copyWritten(r.s.buf[:n], r.seg, r.s.pos) {
+			r.s.r, r.s.w = 0, int(n)
+		}
 		return nil
 	}
 	next, c := r.l.after(r.seg), r.s.Cursor()

@@ -41,17 +41,18 @@ type watermarks struct {
 
 // advance recomputes what is visible in g and calls the waiters whose offset has been reached.
 func (w *watermarks) advance(g *generation) {
+	var room [4]func()
 	w.mu.Lock()
-	fire := w.show(g)
-	fire = append(fire, w.durable.take(g.durable.Load()+1)...)
+	fire := w.show(room[:0], g)
+	fire = w.durable.take(fire, g.durable.Load()+1)
 	w.mu.Unlock()
 	call(fire)
 }
 
-// show recomputes what is visible in g and returns the functions that waited for it.
+// show recomputes what is visible in g, and appends the functions that waited for it to fire.
 //
 // REQUIRES: mu.
-func (w *watermarks) show(g *generation) (fire []func()) {
+func (w *watermarks) show(fire []func(), g *generation) []func() {
 	v := g.written.Load()
 	if Policy(w.policy.Load()) == Always {
 		v = g.durable.Load()
@@ -61,14 +62,14 @@ func (w *watermarks) show(g *generation) (fire []func()) {
 	} else {
 		v = g.visible.Load()
 	}
-	return w.visible.take(v)
+	return w.visible.take(fire, v)
 }
 
 // wakeAll calls all waiters, because the log failed, closed or began a new generation.
 func (w *watermarks) wakeAll() {
 	w.mu.Lock()
-	fire := w.visible.take(noCap)
-	fire = append(fire, w.durable.take(noCap)...)
+	fire := w.visible.take(nil, noCap)
+	fire = w.durable.take(fire, noCap)
 	w.mu.Unlock()
 	call(fire)
 }
@@ -112,11 +113,11 @@ func (w *waiters) remove(x *waiter) {
 	x.at = -1
 }
 
-// take removes and returns the functions that wait for an offset below mark. For noCap these are
-// all.
-func (w *waiters) take(mark uint64) (fire []func()) {
+// take removes the functions that wait for an offset below mark, and appends them to fire. For noCap
+// these are all.
+func (w *waiters) take(fire []func(), mark uint64) []func() {
 	if len(w.list) == 0 || (w.min >= mark && mark != noCap) {
-		return nil
+		return fire
 	}
 	lowest := noCap
 	for i := 0; i < len(w.list); {
@@ -212,7 +213,7 @@ func (l *Log) wait(gen uint64, fn func(), register func(*generation) *waiter, in
 func (l *Log) SetCap(off uint64) {
 	l.marks.mu.Lock()
 	l.marks.cap = off
-	fire := l.marks.show(l.gen.Load())
+	fire := l.marks.show(nil, l.gen.Load())
 	l.marks.mu.Unlock()
 	call(fire)
 }

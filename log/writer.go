@@ -263,7 +263,7 @@ func (l *Log) writeOut() error {
 
 	// Keep the buffers for the next swap, except very large ones.
 	if cap(w.out) <= keepBuffer {
-		w.spare = w.out[:0]
+		w.spare = w.out
 	}
 	w.spareGrps = w.outGroups[:0]
 	w.out, w.outQueued, w.outGroups = nil, nil, nil
@@ -281,6 +281,17 @@ func (l *Log) writeOut() error {
 		l.kick()
 	}
 	return nil
+}
+
+// copyWritten copies the bytes of seg at pos into dst, if the buffer of the last write has them all.
+// It does not wait for a write that is under way.
+func (l *Log) copyWritten(dst []byte, seg *segment, pos int64) bool {
+	if !l.wmu.TryLock() {
+		return false
+	}
+	defer l.wmu.Unlock()
+	from := int64(len(l.w.spare)) - (seg.end.Load() - pos)
+	return seg == l.w.seg && from >= 0 && copy(dst, l.w.spare[from:]) == len(dst)
 }
 
 // indexOut adds some of the groups just written at pos to the segment's index.

@@ -17,8 +17,8 @@ import (
 	"github.com/kevydb/kevy/resp"
 )
 
-// countingFS counts the bytes that are read from the newest segments, and the files opened for
-// reading. A frame can't be decoded without being read.
+// countingFS counts the reads from the newest segments, and the files opened for reading. Each
+// log.Reader begins with such a read, and decodes no frame twice.
 type countingFS struct {
 	vfs.FS
 
@@ -42,9 +42,8 @@ func (c *countingFS) Open(name string) (vfs.File, error) {
 }
 
 func (f countingFile) ReadAt(p []byte, at int64) (int, error) {
-	n, err := f.File.ReadAt(p, at)
-	f.fs.read.Add(int64(n))
-	return n, err
+	f.fs.read.Add(1)
+	return f.File.ReadAt(p, at)
 }
 
 // onLoop is a call as an event loop makes it.
@@ -131,8 +130,15 @@ func TestCrowdSleepsThroughOtherKeys(t *testing.T) {
 			t.Fatalf("consumer %d got %q", i, reply)
 		}
 	}
-	if read, logged := fs.read.Load(), b.f.tailer.Load().logBytes(); read != logged || fs.opened.Load() != 0 {
-		t.Errorf("%d bytes were read of a log of %d, and %d files opened", read, logged, fs.opened.Load())
+
+	// Only the tailer has had readers. They go to a file for their first frames, and when the log's
+	// housekeeping keeps them from the write buffer.
+	tail := b.f.tailer.Load()
+	if decoded, logged := tail.read.Load(), tail.logBytes(); decoded != logged {
+		t.Errorf("the tailer has decoded %d bytes of a log of %d", decoded, logged)
+	}
+	if reads := fs.read.Load(); reads > int64(len(crowd))/4 || fs.opened.Load() != 0 {
+		t.Errorf("%d reads from files, and %d files opened", reads, fs.opened.Load())
 	}
 	if got, want := crowd[0].at.String(), b.now(); got != want {
 		t.Errorf("the position after a timeout is %s, want %s", got, want)
@@ -142,9 +148,9 @@ func TestCrowdSleepsThroughOtherKeys(t *testing.T) {
 	}
 
 	// Without consumers, writes have nothing to do with the tailer.
-	fs.read.Store(0)
+	decoded := tail.read.Load()
 	b.turn("SET a 1", "SET b 1", "SET c 1")
-	if fs.read.Load() != 0 || b.f.tailer.Load().shards[0].watched.Load() {
+	if tail.read.Load() != decoded || tail.shards[0].watched.Load() {
 		t.Error("the tailer follows the log for nobody")
 	}
 }

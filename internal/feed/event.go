@@ -249,7 +249,8 @@ func (r *eventReply) Add(e *Event) {
 
 // finish writes the header before the events.
 func (r *eventReply) finish(position string) {
-	h := resp.Writer{Buf: make([]byte, 0, headerRoom+len(position))}
+	var room [512]byte // enough for 16 shards
+	h := resp.Writer{Buf: room[:0]}
 	writeEventsHeader(&h, position, r.events)
 	r.w.Buf = slices.Replace(r.w.Buf, r.start, r.start+r.room, h.Buf...)
 }

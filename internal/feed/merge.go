@@ -255,7 +255,7 @@ func (m *merge) take(shard int) {
 // drain delivers the groups of a shard until the reply is full or the shard has no more. With a
 // group over several shards it also delivers what comes before that group on the others.
 func (m *merge) drain(shard int) error {
-	var e Event
+	e := &m.single
 	for !m.full() {
 		if m.slot.used() {
 			if err := m.yield(); err != nil {
@@ -271,8 +271,8 @@ func (m *merge) drain(shard int) error {
 		i := parts.First()
 		if f := m.shards[i].head; f.Single && f.GroupFirst && f.GroupLast && !parts.Several() {
 			if m.req.wants(f) {
-				m.change(&e, i, f.Key, f.Payload, f.Old)
-				m.sink.Add(&e)
+				m.change(e, i, f.Key, f.Payload, f.Old)
+				m.sink.Add(e)
 				m.events++
 				m.bytes += e.size()
 			}

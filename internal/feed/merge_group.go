@@ -21,6 +21,7 @@ type group struct {
 	// rest of its transaction is. Otherwise it is empty.
 	flushMS []int64
 
+	single  Event         // memory for the event of a group with one frame
 	effect  effect.Effect // memory to decode a frame
 	payload []byte        // memory to encode the effect on one key
 

@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"math"
 	"strings"
+	"sync"
 
 	"github.com/kevydb/kevy/log"
 )
@@ -50,9 +51,14 @@ type checkpoint struct {
 
 const positionVersion = "k1"
 
+var positionBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
 // String returns the text of the position.
 func (p *position) String() string {
-	b := make([]byte, 0, 32*len(p.shards))
+	room := positionBuffers.Get().(*[]byte)
+	defer positionBuffers.Put(room)
+
+	b := (*room)[:0]
 	b = binary.AppendUvarint(b, uint64(len(p.shards)))
 	b = binary.AppendUvarint(b, uint64(p.first))
 	b = binary.AppendUvarint(b, uint64(p.open))
@@ -67,7 +73,9 @@ func (p *position) String() string {
 		}
 	}
 	b = binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE(b))
-	return positionVersion + base64.RawURLEncoding.EncodeToString(b)
+
+	*room = base64.RawURLEncoding.AppendEncode(append(b, positionVersion...), b)
+	return string((*room)[len(b):])
 }
 
 // parsePosition reads what String returns. The CRC finds a text that was cut or mistyped.
