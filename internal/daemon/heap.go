@@ -22,6 +22,7 @@ const (
 const (
 	leastHeap   = 4 << 20 // the runtime treats a smaller heap as one of this size
 	leastGrowth = 25      // of GOGC
+	growthStep  = 5       // a change of GOGC stops the world, so it moves in steps
 )
 
 // growthOf returns the value of GOGC for a small heap, or 0 if the environment sets GOGC.
@@ -40,7 +41,7 @@ func growthOf(cfg *config.Config) int {
 // the log's key index would cost up to four.
 func (u heapUse) percent(growth int) int {
 	share := float64(max(u.scanned, leastHeap)) / float64(max(u.live, leastHeap))
-	return max(leastGrowth, int(min(share, 1)*float64(growth))/leastGrowth*leastGrowth)
+	return max(leastGrowth, int(min(share, 1)*float64(growth))/growthStep*growthStep)
 }
 
 // neededGrowth returns how much of growth the allocations since the reading before justify. While

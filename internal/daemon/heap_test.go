@@ -34,6 +34,7 @@ func TestGCPercent(t *testing.T) {
 	}{
 		"an empty server":          {2 * mb, mb, heapGrowth},
 		"the buffers of sealing":   {12 * mb, 2 * mb, 100},
+		"the readers of 16 shards": {10 * mb, 2 * mb, 120},
 		"a full key index":         {48 * mb, 2 * mb, leastGrowth},
 		"a large value":            {512 * mb, 2 * mb, leastGrowth},
 		"the tables of a script":   {200 * mb, 200 * mb, heapGrowth},
