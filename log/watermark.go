@@ -113,8 +113,8 @@ func (w *waiters) remove(x *waiter) {
 	x.at = -1
 }
 
-// take removes the functions that wait for an offset below mark, and appends them to fire. For noCap
-// these are all.
+// take removes the functions that wait for an offset below mark, and appends them to fire. For
+// noCap these are all.
 func (w *waiters) take(fire []func(), mark uint64) []func() {
 	if len(w.list) == 0 || (w.min >= mark && mark != noCap) {
 		return fire

@@ -283,7 +283,7 @@ func (l *Log) writeOut() error {
 	return nil
 }
 
-// copyWritten copies the bytes of seg at pos into dst, if the buffer of the last write has them all.
+// copyWritten copies the bytes of seg at pos into dst, if the buffer of the last write has them.
 // It does not wait for a write that is under way.
 func (l *Log) copyWritten(dst []byte, seg *segment, pos int64) bool {
 	if !l.wmu.TryLock() {

@@ -51,7 +51,9 @@ func TestAnchorLastsAsLongAsTheTraffic(t *testing.T) {
 	for ms := int64(start); ms < stop+30; ms += 2 {
 		for i := range loops {
 			p, now := &loops[i], ms*millisecond
-			if ms < stop && int(ms/2)%len(loops) == i || p.anchor && now-p.now >= anchorWaitMS*millisecond {
+			request := ms < stop && int(ms/2)%len(loops) == i
+			timeout := p.anchor && now-p.now >= anchorWaitMS*millisecond
+			if request || timeout {
 				p.beginTurn(now)
 			}
 		}
