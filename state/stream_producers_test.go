@@ -138,3 +138,32 @@ func TestProducers(t *testing.T) {
 		ks.Release()
 	}
 }
+
+// TestRebuildRecordsOfDeletedEntries: a consumer of the feed runs a rebuild as commands, and the
+// command XIDMPRECORD refuses an entry that the stream lacks.
+func TestRebuildRecordsOfDeletedEntries(t *testing.T) {
+	ks, to := New(1), New(1)
+	defer ks.Release()
+	defer to.Release()
+	for _, id := range []string{"1-1", "1-2", "1-3"} {
+		mustFold(t, ks, eff(effect.XAdd, "s", id, "f", "v"))
+		mustFold(t, ks, eff(effect.XIDMPRecord, "s", "p", id, id))
+	}
+	mustFold(t, ks, eff(effect.XTrim, "s", "MINID", "=", "1-2"))
+	mustFold(t, ks, eff(effect.XDel, "s", "1-3"))
+
+	key, recorded := []byte("s"), 0
+	source, _ := ks.Lookup(key)
+	rebuildStream(valueAt(source.a, source.ref), key, func(e *effect.Effect) bool {
+		mustFold(t, to, e)
+		k, _ := to.Lookup(key)
+		if s := to.Stream(k); e.Op == effect.XIDMPRecord && s.Has(testID(e.Args[3])) {
+			recorded++
+		}
+		return true
+	})
+	if recorded != 3 {
+		t.Errorf("%d of 3 records have found their entry", recorded)
+	}
+	rebuilt(t, ks)
+}

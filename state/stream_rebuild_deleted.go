@@ -8,23 +8,29 @@ import (
 
 // An entry stays pending in a consumer group after XDEL or XTRIM has removed it. kevy folds an
 // XCLAIM of such an entry, but Redis ignores it. So a rebuild adds a placeholder with the entry's
-// ID, claims it, and removes it again.
+// ID, claims it, and removes it again. The ID that a producer has given an entry outlasts the entry
+// too, and the command XIDMPRECORD needs the same placeholder.
 
 // placeholders returns the IDs that need a placeholder, in order. It leaves out IDs whose removal
 // would change the stream's counters. Only XSETID and RDB files of Redis 6 lead to such IDs.
 func placeholders(s *Stream) (ids []StreamID) {
 	first, last, deleted := s.FirstID(), s.LastID(), s.MaxDeletedID()
+	add := func(id StreamID) (more bool) {
+		trimmed := s.Len() == 0 || id.Less(first)
+		if last.Less(id) || (!trimmed && deleted.Less(id)) {
+			return false // the same holds for all later IDs
+		}
+		if !id.IsZero() && (trimmed || !s.Has(id)) {
+			ids = append(ids, id)
+		}
+		return true
+	}
 	s.EachGroup(func(g Group) bool {
-		g.EachPending(StreamID{Seq: 1}, func(n Nack) bool {
-			trimmed := s.Len() == 0 || n.ID.Less(first)
-			if last.Less(n.ID) || !trimmed && deleted.Less(n.ID) {
-				return false // the same holds for all later IDs
-			}
-			if trimmed || !s.Has(n.ID) {
-				ids = append(ids, n.ID)
-			}
-			return true
-		})
+		g.EachPending(StreamID{}, func(n Nack) bool { return add(n.ID) })
+		return true
+	})
+	s.EachRecorded(func(_, _ []byte, entry StreamID) bool {
+		add(entry)
 		return true
 	})
 
