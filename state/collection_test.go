@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/base/trait"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -26,6 +27,19 @@ type collection struct {
 
 var collections = []collection{listCollection, setCollection, streamCollection}
 
+var (
+	keyPool = opsOn(trait.NoType, nil)
+	setPool = opsOn(trait.Set, weights{effect.SAdd: 3, effect.SRem: 2})
+)
+
+func randomSetEffect(rng *rand.Rand, keyAndMembers []string) *effect.Effect {
+	op := setPool.pick(rng)
+	if op != effect.SAdd && op != effect.SRem {
+		panic(noArguments(op))
+	}
+	return eff(op, keyAndMembers...)
+}
+
 var setCollection = collection{
 	kind: TypeSet,
 	effect: func(rng *rand.Rand, key string) *effect.Effect {
@@ -33,10 +47,7 @@ var setCollection = collection{
 		for range 1 + rng.IntN(20) {
 			args = append(args, member(rng))
 		}
-		if rng.IntN(5) < 2 {
-			return eff(effect.SRem, args...)
-		}
-		return eff(effect.SAdd, args...)
+		return randomSetEffect(rng, args)
 	},
 	model: func(have []string, e *effect.Effect) []string {
 		m := map[string]bool{}
@@ -159,14 +170,18 @@ func testCollection(t *testing.T, c *collection, seed uint64) {
 // effect returns a random effect and applies it to the model.
 func (r *collectionRun) effect() *effect.Effect {
 	key := fmt.Sprint("k", r.rng.IntN(4))
-	switch r.rng.IntN(60) {
-	case 0:
-		delete(r.model, key)
-		return eff(effect.Del, key)
-	case 1:
-		return eff(effect.PExpireAt, key, "5000")
-	case 2:
-		return eff(effect.Persist, key)
+	if r.rng.IntN(20) == 0 {
+		switch op := keyPool.pick(r.rng); op {
+		case effect.Del:
+			delete(r.model, key)
+			return eff(op, key)
+		case effect.PExpireAt:
+			return eff(op, key, "5000")
+		case effect.Persist:
+			return eff(op, key)
+		default:
+			panic(noArguments(op))
+		}
 	}
 	e := r.c.effect(r.rng, key)
 	if m := r.c.model(r.model[key], e); len(m) > 0 {

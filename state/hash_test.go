@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/trait"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -42,25 +43,30 @@ var hashCollection = collection{
 	},
 }
 
+var hashPool = opsOn(trait.Hash, weights{effect.HSet: 5, effect.HDel: 2, effect.HPExpireAt: 2})
+
 func randomHashEffect(rng *rand.Rand, key string) *effect.Effect {
 	var names []string
 	for range 1 + rng.IntN(12) {
 		names = append(names, member(rng))
 	}
 	count := strconv.Itoa(len(names))
-	switch rng.IntN(10) {
-	case 0, 1:
+	switch op := hashPool.pick(rng); op {
+	case effect.HDel:
 		return eff(effect.HDel, append([]string{key}, names...)...)
-	case 2, 3:
+	case effect.HPExpireAt:
 		return eff(effect.HPExpireAt, append([]string{key, strconv.Itoa(1 + rng.IntN(1000)), "FIELDS", count}, names...)...)
-	case 4:
+	case effect.HPersist:
 		return eff(effect.HPersist, append([]string{key, "FIELDS", count}, names...)...)
+	case effect.HSet:
+		args := []string{key}
+		for _, name := range names {
+			args = append(args, name, strings.Repeat("v", rng.IntN(1+rng.IntN(90))))
+		}
+		return eff(effect.HSet, args...)
+	default:
+		panic(noArguments(op))
 	}
-	args := []string{key}
-	for _, name := range names {
-		args = append(args, name, strings.Repeat("v", rng.IntN(1+rng.IntN(90))))
-	}
-	return eff(effect.HSet, args...)
 }
 
 func modelHash(m map[string]string, e *effect.Effect) {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/trait"
+	"github.com/kevydb/kevy/internal/testkit/forms"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -37,35 +39,36 @@ func listElement(rng *rand.Rand) string {
 	return fmt.Sprint("e", rng.IntN(60))
 }
 
+var listPool = opsOn(trait.List, weights{
+	effect.LPush: 25, effect.RPush: 25, effect.LPop: 6, effect.RPop: 6,
+	effect.LSet: 13, effect.LInsert: 13, effect.LRem: 7, effect.LTrim: 5,
+})
+
 func listEffect(rng *rand.Rand, key string) *effect.Effect {
-	args := []string{key}
-	switch n := rng.IntN(100); {
-	case n < 50:
+	switch op := listPool.pick(rng); op {
+	case effect.LPush, effect.RPush:
+		args := []string{key}
 		for range 1 + rng.IntN(60) {
 			args = append(args, listElement(rng))
 		}
-		if n < 25 {
-			return eff(effect.LPush, args...)
+		return eff(op, args...)
+	case effect.LPop, effect.RPop:
+		if rng.IntN(6) == 0 {
+			return eff(op, key)
 		}
-		return eff(effect.RPush, args...)
-	case n < 56:
-		return eff(effect.LPop, key, strconv.Itoa(rng.IntN(200)))
-	case n < 60:
-		return eff(effect.RPop, key, strconv.Itoa(rng.IntN(200)))
-	case n < 62:
-		return eff(effect.RPop, key)
-	case n < 75:
-		return eff(effect.LSet, key, strconv.Itoa(rng.IntN(1500)-200), listElement(rng))
-	case n < 88:
-		return eff(effect.LInsert, key, []string{"BEFORE", "AFTER"}[n%2], listElement(rng), listElement(rng))
-	case n < 95:
-		return eff(effect.LRem, key, strconv.Itoa(rng.IntN(61)-30), listElement(rng))
-	case n < 97:
-		return eff(effect.LTrim, key, strconv.Itoa(rng.IntN(100)), strconv.Itoa(-rng.IntN(100)))
-	case n < 98:
-		return eff(effect.LTrim, key, strconv.Itoa(rng.IntN(500)), strconv.Itoa(rng.IntN(500)))
+		return eff(op, key, strconv.Itoa(rng.IntN(200)))
+	case effect.LSet:
+		return eff(op, key, strconv.Itoa(rng.IntN(1500)-200), listElement(rng))
+	case effect.LInsert:
+		return eff(op, key, forms.Pick(rng, "BEFORE", "AFTER"), listElement(rng), listElement(rng))
+	case effect.LRem:
+		return eff(op, key, strconv.Itoa(rng.IntN(61)-30), listElement(rng))
+	case effect.LTrim:
+		ends, last := eff(op, key, strconv.Itoa(rng.IntN(100)), strconv.Itoa(-rng.IntN(100))), eff(op, key, "0", "-2")
+		return forms.Pick(rng, ends, ends, last, last, eff(op, key, strconv.Itoa(rng.IntN(500)), strconv.Itoa(rng.IntN(500))))
+	default:
+		panic(noArguments(op))
 	}
-	return eff(effect.LTrim, key, "0", "-2")
 }
 
 func listModel(have []string, e *effect.Effect) []string {

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/trait"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/log/effect"
 )
@@ -142,33 +143,41 @@ func (g gen) value() string {
 	return string(b)
 }
 
+// modelPool lacks the effects on bits and HyperLogLogs, which have models of their own.
+var modelPool = append(opsOn(trait.NoType, weights{effect.Del: 6, effect.PExpireAt: 2}), opsOn(trait.String, weights{
+	effect.Set: 17, effect.Append: 3, effect.SetRange: 2, effect.SetBit: 0, effect.BitField: 0, effect.PFAdd: 0,
+})...)
+
 func (g gen) effect() *effect.Effect {
-	switch g.IntN(32) {
-	case 0, 1, 2, 3, 4, 5:
+	if g.IntN(6400) == 0 {
+		return eff(effect.FlushAll)
+	}
+	switch op := modelPool.pick(g.Rand); op {
+	case effect.Del:
 		n := 1 + g.IntN(3)
 		e := eff(effect.Del)
 		for range n {
 			e.Args = append(e.Args, []byte(g.key()))
 		}
 		return e
-	case 6, 7:
+	case effect.PExpireAt:
 		return eff(effect.PExpireAt, g.key(), strconv.Itoa(1+g.IntN(1000)))
-	case 8:
+	case effect.Persist:
 		return eff(effect.Persist, g.key())
-	case 9, 10, 11:
+	case effect.Append:
 		return eff(effect.Append, g.key(), g.value())
-	case 12, 13:
+	case effect.SetRange:
 		return eff(effect.SetRange, g.key(), strconv.Itoa(g.IntN(6000)), g.value()+"x")
-	case 14:
+	case effect.MSet:
 		return eff(effect.MSet, g.key(), g.value(), g.key(), g.value())
-	case 15, 16, 17, 18:
-		return eff(effect.Set, g.key(), g.value(), "PXAT", strconv.Itoa(1+g.IntN(1000)))
-	case 19:
-		if g.IntN(200) == 0 {
-			return eff(effect.FlushAll)
+	case effect.Set:
+		if g.IntN(4) > 0 {
+			return eff(effect.Set, g.key(), g.value())
 		}
+		return eff(effect.Set, g.key(), g.value(), "PXAT", strconv.Itoa(1+g.IntN(1000)))
+	default:
+		panic(noArguments(op))
 	}
-	return eff(effect.Set, g.key(), g.value())
 }
 
 // same compares a keyspace with the model.

@@ -7,8 +7,26 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kevydb/kevy/internal/base/trait"
+	"github.com/kevydb/kevy/internal/testkit/forms"
 	"github.com/kevydb/kevy/log/effect"
 )
+
+// overlapOps has the effects for each letter of overlapMixes.
+var overlapOps = map[byte]opPool{
+	'k': opsOn(trait.String, weights{effect.Set: 90, effect.MSet: 10, effect.PFAdd: 0}),
+	'b': opsOn(trait.String, weights{
+		effect.Append: 4, effect.SetRange: 2, effect.SetBit: 2, effect.PFAdd: 3, effect.MSet: 0,
+	}),
+	'h': opsOn(trait.Hash, weights{effect.HSet: 4, effect.HDel: 2, effect.HPExpireAt: 3}),
+	'l': opsOn(trait.List, weights{effect.RPush: 2, effect.LRem: 2}),
+	'z': zsetPool, 's': setPool, 'i': setPool,
+	'x': opsOn(trait.Stream, weights{effect.XAdd: 160, effect.XDel: 36, effect.XSetID: 2, effect.XTrim: 2}),
+	'p': opsOn(trait.Stream, weights{effect.XAdd: 100, effect.XIDMPRecord: 296, effect.XCfgSet: 4}),
+	'c': opsOn(trait.Stream, weights{effect.XAdd: 100, effect.XGroup: 32, effect.XAck: 48, effect.XClaim: 220}),
+}
+
+var overlapKeyOps = opsOn(trait.NoType, weights{effect.PExpireAt: 19, effect.Persist: 10})
 
 // effect returns an effect on one key. Of each type, keys 0 and 1 grow large and the others stay
 // small.
@@ -28,21 +46,36 @@ func (o *overlap) effect() *effect.Effect {
 	case 'c', 'p', 'x':
 		key = fmt.Sprint("x", i%2)
 	}
+
+	op := overlapOps[kind].pick(o.Rand)
 	switch n := o.IntN(600); {
-	case n == 0 || (kind == 'k' && n < 20+o.clock/1500%2*300): // the keys grow and shrink in turns
-		o.clock++
-		return eff(effect.Del, key)
-	case n > 580:
-		return eff(effect.PExpireAt, key, o.ms())
-	case n > 570:
-		return eff(effect.Persist, key)
+	case kind == 'k' && n < 20+o.clock/1500%2*300: // the keys grow and shrink in turns
+		op = effect.Del
+	case n >= 570:
+		op = overlapKeyOps.pick(o.Rand)
+	case op == effect.PFAdd: // it fails on other strings
+		key, names = "b0", o.names
+	case key == "b0":
+		key = "b1"
 	}
-	return o.change(kind, i, key, names, count)
+	if kind == 'k' {
+		o.clock++
+		names = 20
+	}
+
+	name := func() string { return "m" + o.num(names) }
+	if kind == 'i' {
+		name = func() string { return strconv.Itoa(o.IntN(names) << (i % 2 * 10)) }
+	}
+	if op.Traits().Type == trait.String && op != effect.PFAdd {
+		return o.stringEffect(op, key, names)
+	}
+	return o.change(op, key, name, names, count)
 }
 
-// change returns an effect on count elements of key i of a kind.
-func (o *overlap) change(kind byte, i int, key string, names, count int) *effect.Effect {
-	many := func(op effect.Op, head []string, parts ...func() string) *effect.Effect {
+// change returns an effect on count elements of a key, which has about so many names.
+func (o *overlap) change(op effect.Op, key string, name func() string, names, count int) *effect.Effect {
+	many := func(head []string, parts ...func() string) *effect.Effect {
 		args := append([]string{key}, head...)
 		for range count {
 			for _, part := range parts {
@@ -51,67 +84,67 @@ func (o *overlap) change(kind byte, i int, key string, names, count int) *effect
 		}
 		return eff(op, args...)
 	}
-	name := func() string { return "m" + o.num(names) }
-	n := o.IntN(10)
-	switch kind {
-	case 'k':
-		o.clock++
-		if n < 3 {
-			return eff(effect.Set, key, o.text(), "PXAT", o.ms())
-		}
-		if n == 3 {
-			return eff(effect.MSet, key, o.text(), o.plainKey(), o.text())
-		}
-		return eff(effect.Set, key, o.text())
-	case 'h':
-		switch {
-		case n < 2:
-			return many(effect.HDel, nil, name)
-		case n < 5:
-			return many(effect.HPExpireAt, []string{o.ms(), "FIELDS", strconv.Itoa(count)}, name)
-		case n < 6:
-			return many(effect.HPersist, []string{"FIELDS", strconv.Itoa(count)}, name)
-		}
-		return many(effect.HSet, nil, name, o.text)
-	case 'z':
-		if n < 4 {
-			return many(effect.ZRem, nil, name)
-		}
-		return many(effect.ZAdd, nil, o.ms, name)
-	case 'i':
-		name = func() string { return strconv.Itoa(o.IntN(names) << (i % 2 * 10)) }
-		fallthrough
-	case 's':
-		if n < 4 {
-			return many(effect.SRem, nil, name)
-		}
-		return many(effect.SAdd, nil, name)
-	case 'l':
-		return []*effect.Effect{
-			many(effect.LPush, nil, o.text), many(effect.RPush, nil, name), eff(effect.RPush, key, o.text()),
-			eff(effect.LPop, key), eff(effect.RPop, key, o.num(2*count)), eff(effect.LSet, key, o.num(names), o.text()),
-			eff(effect.LInsert, key, "BEFORE", name(), o.text()), eff(effect.LRem, key, "-2", name()),
-			eff(effect.LRem, key, "0", o.text()), eff(effect.LTrim, key, o.num(3), strconv.Itoa(names)),
-		}[n]
-	case 'b':
-		switch {
-		case i == 0:
-			return many(effect.PFAdd, nil, name)
-		case n < 1:
-			return eff(effect.Set, key, strings.Repeat("s", o.IntN(3*names)))
-		case n < 5:
-			return eff(effect.Append, key, o.text())
-		case n < 7:
-			return eff(effect.SetRange, key, o.num(names), o.text())
-		case n == 7:
-			return eff(effect.BitField, key, "SET", "u8", o.num(24*names), o.num(256))
-		}
-		return eff(effect.SetBit, key, o.num(24*names), o.num(2))
+	switch op {
+	case effect.Del, effect.Persist, effect.LPop:
+		return eff(op, key)
+	case effect.PExpireAt:
+		return eff(op, key, o.ms())
+	case effect.HDel, effect.ZRem, effect.SAdd, effect.SRem, effect.PFAdd:
+		return many(nil, name)
+	case effect.HSet:
+		return many(nil, name, o.text)
+	case effect.HPExpireAt:
+		return many([]string{o.ms(), "FIELDS", strconv.Itoa(count)}, name)
+	case effect.HPersist:
+		return many([]string{"FIELDS", strconv.Itoa(count)}, name)
+	case effect.ZAdd:
+		return many(nil, o.ms, name)
+	case effect.LPush:
+		return many(nil, o.text)
+	case effect.RPush:
+		return forms.Pick(o.Rand, many(nil, name), eff(op, key, o.text()))
+	case effect.RPop:
+		return eff(op, key, o.num(2*count))
+	case effect.LSet:
+		return eff(op, key, o.num(names), o.text())
+	case effect.LInsert:
+		return eff(op, key, "BEFORE", name(), o.text())
+	case effect.LRem:
+		return forms.Pick(o.Rand, eff(op, key, "-2", name()), eff(op, key, "0", o.text()))
+	case effect.LTrim:
+		return eff(op, key, o.num(3), strconv.Itoa(names))
+	default:
+		return o.streamEffect(op, key)
 	}
-	return o.streamEffect(kind, key)
 }
 
-func (o *overlap) streamEffect(kind byte, key string) *effect.Effect {
+// stringEffect returns an effect on a string of up to three times so many bytes.
+func (o *overlap) stringEffect(op effect.Op, key string, size int) *effect.Effect {
+	switch op {
+	case effect.Set:
+		if key[0] == 'b' {
+			return eff(op, key, strings.Repeat("s", o.IntN(3*size)))
+		}
+		if o.IntN(3) == 0 {
+			return eff(op, key, o.text(), "PXAT", o.ms())
+		}
+		return eff(op, key, o.text())
+	case effect.MSet:
+		return eff(op, key, o.text(), o.plainKey(), o.text())
+	case effect.Append:
+		return eff(op, key, o.text())
+	case effect.SetRange:
+		return eff(op, key, o.num(size), o.text())
+	case effect.BitField:
+		return eff(op, key, "SET", "u8", o.num(24*size), o.num(256))
+	case effect.SetBit:
+		return eff(op, key, o.num(24*size), o.num(2))
+	default:
+		panic(noArguments(op))
+	}
+}
+
+func (o *overlap) streamEffect(op effect.Op, key string) *effect.Effect {
 	id := func(back int) string { return fmt.Sprint(max(1, o.clock-o.IntN(back))*1000, "-0") }
 	ids := func(args ...string) []string {
 		for range 1 + o.IntN(6) {
@@ -120,40 +153,45 @@ func (o *overlap) streamEffect(kind byte, key string) *effect.Effect {
 		return args
 	}
 	group, consumer := "g"+o.num(2), "c"+o.num(5)
-	switch n := o.IntN(100); {
-	case n < 25 || (kind == 'x' && n < 80):
+	switch op {
+	case effect.XAdd:
 		o.clock++
-		return eff(effect.XAdd, key, id(1), "f", o.text())
-	case kind == 'x' && n == 98:
-		return eff(effect.XSetID, key, id(1), "ENTRIESADDED", strconv.Itoa(o.clock), "MAXDELETEDID", "0-0")
-	case kind == 'x' && n < 99:
-		return eff(effect.XDel, ids(key)...)
-	case kind == 'x':
-		return eff(effect.XTrim, key, "MINID", "=", id(o.names))
-	case kind == 'p' && n < 99:
-		return eff(effect.XIDMPRecord, key, strings.Repeat("p", o.pad)+o.num(o.names/10), o.num(1<<30), id(1))
-	case kind == 'p':
-		return eff(effect.XCfgSet, key, "IDMP-DURATION", "1"+o.num(2), "IDMP-MAXSIZE", "5")
-	case n < 30:
-		return eff(effect.XGroup, "CREATE", key, group, "0-0", "ENTRIESREAD", "0", "MKSTREAM")
-	case n < 31 && o.IntN(5) == 0:
-		return eff(effect.XGroup, "DESTROY", key, group)
-	case n < 33:
+		return eff(op, key, id(1), "f", o.text())
+	case effect.XSetID:
+		return eff(op, key, id(1), "ENTRIESADDED", strconv.Itoa(o.clock), "MAXDELETEDID", "0-0")
+	case effect.XDel:
+		return eff(op, ids(key)...)
+	case effect.XTrim:
+		return eff(op, key, "MINID", "=", id(o.names))
+	case effect.XIDMPRecord:
+		return eff(op, key, strings.Repeat("p", o.pad)+o.num(o.names/10), o.num(1<<30), id(1))
+	case effect.XCfgSet:
+		return eff(op, key, "IDMP-DURATION", "1"+o.num(2), "IDMP-MAXSIZE", "5")
+	case effect.XGroup:
+		if o.IntN(8) < 5 {
+			return eff(op, "CREATE", key, group, "0-0", "ENTRIESREAD", "0", "MKSTREAM")
+		}
+		if o.IntN(15) == 0 {
+			return eff(op, "DESTROY", key, group)
+		}
 		if e, ok := o.ks.Lookup([]byte(key)); ok {
 			// A wrong count would make this effect loop or crash.
 			if err := checkCounts(valueAt(e.a, e.ref)); err != nil {
 				o.t.Fatal(err)
 			}
 		}
-		return eff(effect.XGroup, "DELCONSUMER", key, group, consumer)
-	case n < 45:
-		return eff(effect.XAck, ids(key, group)...)
+		return eff(op, "DELCONSUMER", key, group, consumer)
+	case effect.XAck:
+		return eff(op, ids(key, group)...)
+	case effect.XClaim:
+		return eff(op, append(ids(key, group, consumer, "0"),
+			"TIME", o.ms(), "RETRYCOUNT", o.num(3), "FORCE", "JUSTID", "LASTID", "0-0")...)
+	default:
+		panic(noArguments(op))
 	}
-	return eff(effect.XClaim, append(ids(key, group, consumer, "0"),
-		"TIME", o.ms(), "RETRYCOUNT", o.num(3), "FORCE", "JUSTID", "LASTID", "0-0")...)
 }
 
-// TestEveryEffectOverlapsViews compares the mixes with the table of effects.
+// TestEveryEffectOverlapsViews finds an effect without arguments, and a type without a mix.
 func TestEveryEffectOverlapsViews(t *testing.T) {
 	ks := New(1)
 	defer ks.Release()

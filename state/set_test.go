@@ -26,10 +26,7 @@ var mixedSetCollection = collection{
 		for range 1 + rng.IntN(100) {
 			args = append(args, mixedMember(rng, key))
 		}
-		if rng.IntN(5) < 2 {
-			return eff(effect.SRem, args...)
-		}
-		return eff(effect.SAdd, args...)
+		return randomSetEffect(rng, args)
 	},
 	model: setCollection.model,
 	lines: setCollection.lines,

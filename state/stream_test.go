@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/base/decimal"
+	"github.com/kevydb/kevy/internal/base/trait"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -202,6 +203,12 @@ func (m *streamModel) applyGroup(e *effect.Effect) {
 
 var streamTestClock uint64
 
+// streamPool lacks the effects on producers, whose model is in TestProducers.
+var streamPool = opsOn(trait.Stream, weights{
+	effect.XAdd: 50, effect.XDel: 12, effect.XTrim: 4, effect.XGroup: 8, effect.XAck: 8, effect.XClaim: 17,
+	effect.XCfgSet: 0, effect.XIDMPRecord: 0,
+})
+
 // streamEffect returns a random effect. Its IDs grow during the test.
 func streamEffect(rng *rand.Rand, key string) *effect.Effect {
 	id := func() string {
@@ -216,44 +223,50 @@ func streamEffect(rng *rand.Rand, key string) *effect.Effect {
 	}
 	group := fmt.Sprint("group", rng.IntN(3))
 	consumer := fmt.Sprint("c", strings.Repeat("onsumer", rng.IntN(2)), rng.IntN(4))
-	switch n := rng.IntN(100); {
-	case n < 50:
+	switch op := streamPool.pick(rng); op {
+	case effect.XAdd:
 		streamTestClock++
 		args := []string{key, fmt.Sprintf("%d-%d", streamTestClock/5, streamTestClock%5)}
 		for i := range 1 + rng.IntN(3) {
 			args = append(args, fmt.Sprint("f", i+rng.IntN(10)/9), streamValueText(rng))
 		}
 		return eff(effect.XAdd, args...)
-	case n < 62:
+	case effect.XDel:
 		return eff(effect.XDel, ids(key)...)
-	case n < 66:
-		return eff(effect.XTrim, key, "MINID", "=", id())
-	case n < 67 && rng.IntN(30) == 0:
+	case effect.XTrim:
+		if rng.IntN(120) > 0 {
+			return eff(effect.XTrim, key, "MINID", "=", id())
+		}
 		return eff(effect.XTrim, key, "MAXLEN", "=", "0")
-	case n < 67:
+	case effect.XSetID:
 		streamTestClock += 10
 		return eff(effect.XSetID, key, fmt.Sprintf("%d-0", streamTestClock/5), "ENTRIESADDED", "100000",
 			"MAXDELETEDID", "0-0")
-	case n < 70:
-		args := []string{"CREATE", key, group, id(), "ENTRIESREAD", fmt.Sprint(rng.IntN(9) - 1)}
-		if rng.IntN(2) == 0 {
-			args = append(args, "MKSTREAM")
+	case effect.XGroup:
+		switch n := rng.IntN(24); {
+		case n < 9:
+			args := []string{"CREATE", key, group, id(), "ENTRIESREAD", fmt.Sprint(rng.IntN(9) - 1)}
+			if rng.IntN(2) == 0 {
+				args = append(args, "MKSTREAM")
+			}
+			return eff(effect.XGroup, args...)
+		case n < 15:
+			return eff(effect.XGroup, "SETID", key, group, id(), "ENTRIESREAD", "7")
+		case n < 16:
+			return eff(effect.XGroup, "DESTROY", key, group)
+		case n < 21:
+			return eff(effect.XGroup, "CREATECONSUMER", key, group, consumer)
 		}
-		return eff(effect.XGroup, args...)
-	case n < 72:
-		return eff(effect.XGroup, "SETID", key, group, id(), "ENTRIESREAD", "7")
-	case n < 73 && rng.IntN(3) == 0:
-		return eff(effect.XGroup, "DESTROY", key, group)
-	case n < 74:
-		return eff(effect.XGroup, "CREATECONSUMER", key, group, consumer)
-	case n < 75:
 		return eff(effect.XGroup, "DELCONSUMER", key, group, consumer)
-	case n < 83:
+	case effect.XAck:
 		return eff(effect.XAck, ids(key, group)...)
+	case effect.XClaim:
+		args := ids(key, group, consumer, "0")
+		return eff(effect.XClaim, append(args, "TIME", fmt.Sprint(rng.IntN(3)*1000), "RETRYCOUNT",
+			fmt.Sprint(rng.IntN(3)), "FORCE", "JUSTID", "LASTID", id())...)
+	default:
+		panic(noArguments(op))
 	}
-	args := ids(key, group, consumer, "0")
-	return eff(effect.XClaim, append(args, "TIME", fmt.Sprint(rng.IntN(3)*1000), "RETRYCOUNT",
-		fmt.Sprint(rng.IntN(3)), "FORCE", "JUSTID", "LASTID", id())...)
 }
 
 // streamValueText returns a number of any size, a text, or sometimes a long text.
@@ -410,6 +423,12 @@ func TestStreamAgain(t *testing.T) {
 			if k, ok := once.Lookup([]byte("k")); ok && e.Op == effect.XTrim {
 				if s := once.Stream(k); string(e.Args[1]) == "MAXLEN" || s.LastID().Less(testID(e.Args[3])) {
 					continue // planners cut no more than there is
+				}
+			}
+			if k, ok := once.Lookup([]byte("k")); ok && e.Op == effect.XDel {
+				s := once.Stream(k)
+				if slices.ContainsFunc(e.Args[1:], func(id []byte) bool { return s.LastID().Less(testID(id)) }) {
+					continue // nor do they name an entry that is yet to come
 				}
 			}
 			_, before := once.Digest(nil, 0)

@@ -11,8 +11,11 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/arena"
+	"github.com/kevydb/kevy/internal/base/trait"
 	"github.com/kevydb/kevy/log/effect"
 )
+
+var zsetPool = opsOn(trait.ZSet, weights{effect.ZAdd: 3, effect.ZRem: 2})
 
 func init() { collections = append(collections, zsetCollection) }
 
@@ -20,17 +23,18 @@ func init() { collections = append(collections, zsetCollection) }
 var zsetCollection = collection{
 	kind: TypeZSet,
 	effect: func(rng *rand.Rand, key string) *effect.Effect {
-		args := []string{key}
-		if rng.IntN(5) < 2 {
-			for range 1 + rng.IntN(20) {
-				args = append(args, member(rng))
-			}
-			return eff(effect.ZRem, args...)
-		}
+		op, args := zsetPool.pick(rng), []string{key}
 		for range 1 + rng.IntN(20) {
-			args = append(args, randomScore(rng), member(rng))
+			switch op {
+			case effect.ZAdd:
+				args = append(args, randomScore(rng), member(rng))
+			case effect.ZRem:
+				args = append(args, member(rng))
+			default:
+				panic(noArguments(op))
+			}
 		}
-		return eff(effect.ZAdd, args...)
+		return eff(op, args...)
 	},
 	model: func(have []string, e *effect.Effect) []string {
 		m := map[string]float64{}
