@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/kevydb/kevy/internal/base/words"
 )
 
 // DialT connects to a server until the test ends.
@@ -41,23 +43,69 @@ func InfoValue(info, name string) string {
 	return value
 }
 
-// Client is a connection whose commands must succeed: any error ends the test.
+// Client runs the commands of a test. Any error ends the test, unless a method says otherwise.
 type Client struct {
-	Conn *Conn
+	Conn *Conn // nil after Redial
 	test testing.TB
+	dial func() (*Conn, error)
 }
 
 // For returns the connection as the client of a test.
-func (c *Conn) For(t testing.TB) Client { return Client{c, t} }
+func (c *Conn) For(t testing.TB) Client { return Client{Conn: c, test: t} }
+
+// Redial returns a client that has a new connection for each call, so it outlasts restarts.
+func Redial(t testing.TB, dial func() (*Conn, error)) Client { return Client{test: t, dial: dial} }
+
+// connect returns a client with the connection for one call, and the function that ends the call.
+func (c Client) connect() (connected Client, done func()) {
+	c.test.Helper()
+	if c.dial == nil {
+		return c, func() {}
+	}
+	conn, err := c.dial()
+	if err != nil {
+		c.test.Fatal(err)
+	}
+	return conn.For(c.test), conn.Close
+}
 
 // Do runs a command.
 func (c Client) Do(args ...string) *Reply {
 	c.test.Helper()
-	r, err := c.Conn.Must(args...)
+	return c.run((*Conn).Must, args)
+}
+
+// Try runs a command whose reply may be an error.
+func (c Client) Try(args ...string) *Reply {
+	c.test.Helper()
+	return c.run((*Conn).Do, args)
+}
+
+func (c Client) run(send func(*Conn, ...string) (Reply, error), args []string) *Reply {
+	c.test.Helper()
+	on, done := c.connect()
+	defer done()
+	r, err := send(on.Conn, args...)
 	if err != nil {
-		c.test.Fatalf("%.200q: %v", args[:min(len(args), 20)], err)
+		c.test.Fatalf("%s: %.200q: %v", on.Conn.nc.RemoteAddr(), args[:min(len(args), 20)], err)
 	}
 	return &r
+}
+
+// Lines runs commands on one connection, and returns Reply.Flat of the last one. Arguments are
+// separated and quoted as in redis-cli.
+func (c Client) Lines(lines ...string) (last string) {
+	c.test.Helper()
+	on, done := c.connect()
+	defer done()
+	for _, line := range lines {
+		args, ok := words.Split(line)
+		if !ok {
+			c.test.Fatalf("unbalanced quotes in %.200q", line)
+		}
+		last = on.Do(args...).Flat()
+	}
+	return last
 }
 
 // Line runs a command whose arguments are separated by spaces, and returns the reply as redis-cli
@@ -73,10 +121,20 @@ func (c Client) Linef(format string, a ...any) string {
 	return c.Line(fmt.Sprintf(format, a...))
 }
 
-// Info returns a field of INFO, or "" if there is none.
+// Info returns a field of INFO, or "" if there is none. After Redial, a server that does not answer
+// has none, so that a test can wait for a field across a restart.
 func (c Client) Info(name string) string {
 	c.test.Helper()
-	return InfoField(c.test, c.Conn, name)
+	if c.dial == nil {
+		return InfoField(c.test, c.Conn, name)
+	}
+	conn, err := c.dial()
+	if err != nil {
+		return ""
+	}
+	defer conn.Close()
+	r, _ := conn.Do("INFO")
+	return InfoValue(r.Text(), name)
 }
 
 // InfoInt returns a field of INFO that must be an integer.

@@ -45,6 +45,18 @@ func (r *Reply) Int() (int64, bool) {
 // Text returns the scalar's text.
 func (r *Reply) Text() string { return string(r.Str) }
 
+// Flat returns the scalars of a reply, separated by spaces.
+func (r *Reply) Flat() string {
+	if !r.IsAggregate() {
+		return r.Text()
+	}
+	texts := make([]string, len(r.Elems))
+	for i := range r.Elems {
+		texts[i] = r.Elems[i].Flat()
+	}
+	return strings.Join(texts, " ")
+}
+
 // Field returns the value that follows the text name in a map or a flat array of pairs.
 func (r *Reply) Field(name string) (*Reply, bool) {
 	for i := 0; i+1 < len(r.Elems); i += 2 {

@@ -52,7 +52,7 @@ func TestModelWithAnotherClock(t *testing.T) {
 func (p *pair) undoWrongExpire() {
 	p.repeat(100, "SET k# good")
 	flags := p.accident(func() { p.repeat(100, "PEXPIRE k# 500") })
-	wait.For(p.t, "the expiries", func() bool { return p.do("DBSIZE") == "0" })
+	wait.For(p.t, "the expiries", func() bool { return p.Lines("DBSIZE") == "0" })
 	p.synced()
 
 	_, preview, _ := proc.Run(p.t, append([]string{"undo", "--addr", p.kevy.Addr, "--dry-run"}, flags...)...)
@@ -64,9 +64,9 @@ func (p *pair) undoWrongExpire() {
 
 func TestUndoOfShortFieldTTL(t *testing.T) {
 	p := startPair(t, "redis88")
-	p.do("HSET h a 1 b 2", "HSET whole a 1")
-	flags := p.accident(func() { p.do("HPEXPIRE h 300 FIELDS 1 a", "HPEXPIRE whole 300 FIELDS 1 a") })
-	wait.For(t, "the expiries", func() bool { return p.do("HEXISTS h a")+p.do("HEXISTS whole a") == "00" })
+	p.Lines("HSET h a 1 b 2", "HSET whole a 1")
+	flags := p.accident(func() { p.Lines("HPEXPIRE h 300 FIELDS 1 a", "HPEXPIRE whole 300 FIELDS 1 a") })
+	wait.For(t, "the expiries", func() bool { return p.Lines("HEXISTS h a")+p.Lines("HEXISTS whole a") == "00" })
 	p.undo(flags...)
 	p.want("HGET h a", "1")
 	p.want("HGET whole a", "1")

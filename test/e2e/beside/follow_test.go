@@ -25,7 +25,7 @@ func (p *pair) replicate(flags ...string) {
 
 func TestPastOfQuietRedis(t *testing.T) {
 	p := startRedis(t, "redis88")
-	p.do("SET k copied")
+	p.Lines("SET k copied")
 	p.replicate()
 	contains(t, ask(t, p.kevy.Addr, "PAST.AT", p.Point(), "GET", "k"), "copied")
 }
@@ -34,12 +34,12 @@ func TestCommandsOnLeftOutKeys(t *testing.T) {
 	p := startRedis(t, "redis88")
 	p.repeat(3, "VADD v# VALUES 2 1 0 a")
 	p.replicate("--replica-leave-out", "yes")
-	p.do("SET v0 text XX EX 1000", "SET other 1", "EXPIRE v1 1000", "MOVE v2 1")
+	p.Lines("SET v0 text XX EX 1000", "SET other 1", "EXPIRE v1 1000", "MOVE v2 1")
 	p.synced()
 	contains(t, ask(t, p.kevy.Addr, "GET", "v0"), "text")
 
-	p.do("VADD v3 VALUES 2 1 0 a")
-	flags := p.accident(func() { p.do("SET v3 text XX", "SET other 2") })
+	p.Lines("VADD v3 VALUES 2 1 0 a")
+	flags := p.accident(func() { p.Lines("SET v3 text XX", "SET other 2") })
 	contains(t, ask(t, p.kevy.Addr, "GET", "v3"), "text")
 	contains(t, ask(t, p.kevy.Addr, "INFO"), "repl_left_out:4\r") // EXPIRE and MOVE lose no further key
 	p.refused(`left out data of the key "v3"`, flags...)
@@ -48,7 +48,7 @@ func TestCommandsOnLeftOutKeys(t *testing.T) {
 	check(t, p.kevy.Stop())
 	p.kevy = p.kevy.Again(t)
 	p.synced()
-	contains(t, p.do("INFO stats"), "sync_full:1\r")
+	contains(t, p.Lines("INFO stats"), "sync_full:1\r")
 	p.refused(`left out data of the key "v3"`, flags...)
 	p.undo(append(flags, "--except-prefix", "v")...)
 	p.want("MGET v3 other", "text 1")
@@ -58,10 +58,10 @@ func TestCommandsOnLeftOutKeys(t *testing.T) {
 // It returns the rest of the text's line.
 func (p *pair) failedStart(url, text string) string {
 	p.t.Helper()
-	copies := wire.InfoField(p.t, p.conn, "sync_full")
+	copies := p.Info("sync_full")
 	_, err := proc.Follow(p.t, url, p.t.TempDir())
 	contains(p.t, fmt.Sprint(err), text)
-	contains(p.t, p.do("INFO stats"), "sync_full:"+copies+"\r")
+	contains(p.t, p.Lines("INFO stats"), "sync_full:"+copies+"\r")
 	_, rest, _ := strings.Cut(err.Error(), text)
 	rest, _, _ = strings.Cut(rest, "\"\n")
 	return rest
@@ -70,14 +70,14 @@ func (p *pair) failedStart(url, text string) string {
 func TestChecksOfPermissions(t *testing.T) {
 	onEachPeer(t, func(t *testing.T, peer string) {
 		p := startRedis(t, peer)
-		p.do("ACL SETUSER kevy on >secret +ping", "CONFIG SET requirepass other", "AUTH other")
+		p.Lines("ACL SETUSER kevy on >secret +ping", "CONFIG SET requirepass other", "AUTH other")
 		p.failedStart(p.url(), "Redis wants a login")
 		p.failedStart("redis://kevy:wrong@"+p.redis.Addr, "WRONGPASS")
 
 		url := "redis://kevy:secret@" + p.redis.Addr
-		p.do(p.failedStart(url, "Run in Redis: "))
+		p.Lines(p.failedStart(url, "Run in Redis: "))
 		p.follow(url)
-		contains(t, p.do("INFO stats"), "sync_full:1\r")
+		contains(t, p.Lines("INFO stats"), "sync_full:1\r")
 		contains(t, p.kevy.Log(), "kevy serves the same data without one")
 
 		p = startRedis(t, peer, "--rename-command", "PSYNC", "")
@@ -87,7 +87,7 @@ func TestChecksOfPermissions(t *testing.T) {
 
 func TestChecksOfData(t *testing.T) {
 	p := startRedis(t, "redis88", "--databases", "32")
-	p.do("SELECT 20", "VADD v VALUES 2 1 0 a")
+	p.Lines("SELECT 20", "VADD v VALUES 2 1 0 a")
 	flags := p.failedStart(p.url(), "all other data, add ") + " " + p.failedStart(p.url(), "database 20: add ")
 	p.follow(p.url(), strings.Fields(flags)...)
 
@@ -102,18 +102,18 @@ func TestChecksOfData(t *testing.T) {
 func TestCheckOfOutputBuffer(t *testing.T) {
 	p := startPair(t, "redis88") // the first replica makes Redis keep a stream that can be measured
 	check(t, p.kevy.Stop())
-	p.do("CONFIG SET client-output-buffer-limit 'replica 20kb 0 0'")
+	p.Lines("CONFIG SET client-output-buffer-limit 'replica 20kb 0 0'")
 	p.keepWriting(5*time.Millisecond, func(c *wire.Conn, _ int) error {
 		_, err := c.Must("SET", "k", strings.Repeat("x", 50_000))
 		return err
 	})
-	p.do(p.failedStart(p.url(), "Run in Redis: "))
+	p.Lines(p.failedStart(p.url(), "Run in Redis: "))
 	p.follow(p.url())
 }
 
 func TestStartWhileRedisIsDown(t *testing.T) {
 	p := startPair(t, "redis88")
-	p.do("SET k kept")
+	p.Lines("SET k kept")
 	point := p.Point()
 	wait.For(t, "the end of the copy in the log", func() bool { return strings.Contains(p.kevy.Log(), "has the data") })
 	check(t, p.redis.Kill())
@@ -129,9 +129,9 @@ func TestStartWhileRedisIsDown(t *testing.T) {
 func TestSentinelMovesTheFollower(t *testing.T) {
 	p := startPair(t, "redis72")
 	next := startRedis(t, "redis72", "--replicaof", "127.0.0.1", strconv.Itoa(p.redis.Port))
-	wait.For(t, "the replica", func() bool { return wire.InfoField(t, next.conn, "master_link_status") == "up" })
-	p.do("SET k good")
-	flags := p.accident(func() { p.do("SET k bad", "WAIT 2 0") })
+	wait.For(t, "the replica", func() bool { return next.Info("master_link_status") == "up" })
+	p.Lines("SET k good")
+	flags := p.accident(func() { p.Lines("SET k bad", "WAIT 2 0") })
 
 	sentinel := p.startSentinel()
 	wait.For(t, "Sentinel to announce only the Redis replica", func() bool {
@@ -144,13 +144,13 @@ func TestSentinelMovesTheFollower(t *testing.T) {
 		conn := wire.DialT(t, p.kevy.Addr)
 		defer conn.Close()
 		role, err := conn.Do("ROLE")
-		return err == nil && strings.Contains(flatten(role), fmt.Sprint(next.redis.Port, " connected"))
+		return err == nil && strings.Contains(role.Flat(), fmt.Sprint(next.redis.Port, " connected"))
 	})
 
 	// Nobody but its own directory can tell kevy of the new primary now.
 	check(t, errors.Join(sentinel.Kill(), p.redis.Kill(), p.kevy.Stop()))
 	next.kevy = p.kevy.Again(t)
-	next.conn = wire.DialT(t, next.redis.Addr) // Sentinel has closed all connections
+	next.Client = wire.DialT(t, next.redis.Addr).For(t) // Sentinel has closed all connections
 	next.synced()
 	contains(t, ask(t, next.kevy.Addr, "INFO"), "slave_priority:0\r")
 	next.undo(flags...)

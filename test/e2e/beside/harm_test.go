@@ -13,7 +13,6 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
-	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // processFiles returns the flags for a pidfile and a socket. The path of a socket must be short.
@@ -69,13 +68,13 @@ func TestOldPidfile(t *testing.T) {
 
 func TestFrozenFollowerIsDropped(t *testing.T) {
 	p := startPair(t, "redis88")
-	p.do("CONFIG SET client-output-buffer-limit 'replica 2mb 0 0'", "SET k first")
+	p.Lines("CONFIG SET client-output-buffer-limit 'replica 2mb 0 0'", "SET k first")
 	before := p.Point()
 	check(t, p.kevy.Freeze())
 	p.repeat(400, "SET k "+strings.Repeat("x", 100_000))
-	wait.For(t, "Redis to drop the link", func() bool { return wire.InfoField(t, p.conn, "connected_slaves") == "0" })
+	wait.For(t, "Redis to drop the link", func() bool { return p.Info("connected_slaves") == "0" })
 
-	p.do("SET k last")
+	p.Lines("SET k last")
 	check(t, p.kevy.Thaw())
 	p.synced()
 	contains(t, ask(t, p.kevy.Addr, "GET", "k"), "last")

@@ -22,7 +22,7 @@ import (
 // startAlone returns a pair whose kevy takes the writes itself.
 func startAlone(t *testing.T, flags ...string) *pair {
 	s := proc.StartIn(t, t.TempDir(), flags...)
-	return &pair{t: t, redis: s, kevy: s, conn: wire.DialT(t, s.Addr)}
+	return &pair{t: t, redis: s, kevy: s, Client: wire.DialT(t, s.Addr).For(t)}
 }
 
 // history returns all that kevy history prints.
@@ -56,7 +56,7 @@ func (p *pair) shell(text, flags string) string {
 // reconnect lets some seconds show what is usual, and gives the next commands a new connection.
 func (p *pair) reconnect() {
 	time.Sleep(3 * time.Second)
-	p.conn = wire.DialT(p.t, p.redis.Addr)
+	p.Client = wire.DialT(p.t, p.redis.Addr).For(p.t)
 }
 
 // takeLocks takes and releases locks until stop is called. Each is held for a few milliseconds.
@@ -91,7 +91,7 @@ var accidents = map[string]struct {
 		data:  []string{"HSET bull:q:# data x", "LPUSH bull:q:wait #"},
 		locks: "bull:q:%d:lock",
 		harm: func(p *pair) {
-			p.do(`EVAL "for _, id in ipairs(redis.call('LRANGE', KEYS[1], 0, -1)) do redis.call('DEL', 'bull:q:' .. id) end ` +
+			p.Lines(`EVAL "for _, id in ipairs(redis.call('LRANGE', KEYS[1], 0, -1)) do redis.call('DEL', 'bull:q:' .. id) end ` +
 				`redis.call('LTRIM', KEYS[1], 1000, -1)" 1 bull:q:wait`)
 		},
 	},
@@ -106,20 +106,20 @@ var accidents = map[string]struct {
 		data:  []string{"LPUSH celery task#"},
 		locks: "lock:%d",
 		harm: func(p *pair) {
-			p.do("MULTI", "LLEN celery", "DEL celery", "EXEC")
+			p.Lines("MULTI", "LLEN celery", "DEL celery", "EXEC")
 		},
 	},
 	"one LTRIM": {
 		data:  []string{"RPUSH log" + numbered(20, "#")},
 		locks: "lock:%d",
-		harm:  func(p *pair) { p.do("LTRIM log 0 0") },
+		harm:  func(p *pair) { p.Lines("LTRIM log 0 0") },
 	},
 	"a slow deletion under a shared prefix": {
 		data:  []string{"SET app:prod:user:# x"},
 		locks: "app:prod:lock:%d",
 		harm: func(p *pair) {
 			for i := range 200 {
-				p.do(fmt.Sprint("DEL app:prod:user:", i))
+				p.Lines(fmt.Sprint("DEL app:prod:user:", i))
 				time.Sleep(20 * time.Millisecond)
 			}
 		},
@@ -129,10 +129,10 @@ var accidents = map[string]struct {
 		data:        []string{"SET sess:# x", "LPUSH queue:mail #", "SADD queues mail"},
 		locks:       "lock:%d",
 		harm: func(p *pair) {
-			p.do("EXPIRE queues 1")
+			p.Lines("EXPIRE queues 1")
 			p.repeat(1000, "EXPIRE sess:# 1")
-			p.do("EXPIRE queue:mail 1")
-			wait.For(p.t, "the expiry", func() bool { return p.do("EXISTS queues queue:mail"+numbered(1000, "sess:#")) == "0" })
+			p.Lines("EXPIRE queue:mail 1")
+			wait.For(p.t, "the expiry", func() bool { return p.Lines("EXISTS queues queue:mail"+numbered(1000, "sess:#")) == "0" })
 		},
 	},
 	"hash tags": {
@@ -148,7 +148,7 @@ var accidents = map[string]struct {
 		data:        []string{"SET app:user:# x"},
 		locks:       "app:lock:%d",
 		harm: func(p *pair) {
-			p.do("DEL" + numbered(1000, "app:user:#"))
+			p.Lines("DEL" + numbered(1000, "app:user:#"))
 		},
 	},
 	"five batches": {
@@ -191,9 +191,9 @@ func TestIncidentRows(t *testing.T) {
 			}
 
 			// In one transaction, the data is the store's first write however slow the machine is.
-			p.do("MULTI")
+			p.Lines("MULTI")
 			p.repeat(1000, accident.data...)
-			p.do("EXEC")
+			p.Lines("EXEC")
 			want, stop := digest(), p.takeLocks(accident.locks)
 			p.reconnect()
 			accident.harm(p)
@@ -214,7 +214,7 @@ func TestIncidentPlan(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 	p := startAlone(t)
-	p.do("MSET" + numbered(200, "user:# Ada"))
+	p.Lines("MSET" + numbered(200, "user:# Ada"))
 	p.reconnect()
 	p.repeat(200, "MULTI", "DEL user:#", "SET gone:# 1", "EXEC")
 
@@ -241,8 +241,8 @@ func (p *pair) crashRedis(t *testing.T, commands ...string) {
 	check(t, p.kevy.Freeze())
 	check(t, p.redis.Kill())
 	p.redis = p.redis.Again(t)
-	p.conn = wire.DialT(t, p.redis.Addr)
-	p.do(commands...)
+	p.Client = wire.DialT(t, p.redis.Addr).For(t)
+	p.Lines(commands...)
 	check(t, p.kevy.Thaw())
 }
 
@@ -250,16 +250,16 @@ func TestIncidentOlderDump(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 	p := startPair(t, "redis88")
-	p.do("MSET balance:1 100 balance:2 100 sess:1 in sess:2 in", "HSET account a 1 b 1 c 1", "RPUSH jobs 1 2 3",
+	p.Lines("MSET balance:1 100 balance:2 100 sess:1 in sess:2 in", "HSET account a 1 b 1 c 1", "RPUSH jobs 1 2 3",
 		"ZADD delayed 1 old", "XADD events 1-1 f a", "XGROUP CREATE events g $", "SAVE")
 	p.synced()
 	time.Sleep(100 * time.Millisecond) // kevy knows the time of a dump only that well
-	p.do("INCRBY balance:1 50", "INCRBY balance:2 50", "DEL sess:1", "SET sess:3 in", "HSET account a 2 b 2 d 2",
+	p.Lines("INCRBY balance:1 50", "INCRBY balance:2 50", "DEL sess:1", "SET sess:3 in", "HSET account a 2 b 2 d 2",
 		"LPOP jobs", "RPUSH jobs 4", "ZADD delayed 2 lost", "XADD events 2-1 f lost")
 	p.crashRedis(t, "SET balance:2 7", "DEL sess:2", "HSET account b 3", "LREM jobs 1 2", "RPUSH jobs 5",
 		"ZREM delayed old")
 	row := p.firstRow()
-	p.do("INCR balance:1", "LMOVE jobs done LEFT LEFT", "XADD events 3-1 f c",
+	p.Lines("INCR balance:1", "LMOVE jobs done LEFT LEFT", "XADD events 3-1 f c",
 		"XREADGROUP GROUP g worker STREAMS events >")
 	p.synced()
 
@@ -283,9 +283,9 @@ func TestIncidentDumpFromBeforeKevy(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 	p := startRedis(t, "redis88")
-	p.do("SET balance 100", "HSET account a 1", "ZADD scores 1 ada", "RPUSH jobs 1", "SAVE")
+	p.Lines("SET balance 100", "HSET account a 1", "ZADD scores 1 ada", "RPUSH jobs 1", "SAVE")
 	p.follow(p.url())
-	p.do("INCRBY balance 50", "HSET account a 2 b 2", "ZADD scores 2 ada", "RPUSH jobs 2", "SET new 1")
+	p.Lines("INCRBY balance 50", "HSET account a 2 b 2", "ZADD scores 2 ada", "RPUSH jobs 2", "SET new 1")
 	p.crashRedis(t)
 
 	row := p.firstRow()
@@ -304,7 +304,7 @@ func TestIncidentEmptyRedis(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 	p := startPair(t, "redis88")
-	p.do("MSET a secret b secret")
+	p.Lines("MSET a secret b secret")
 	p.crashRedis(t, "SET c 1")
 	contains(t, p.firstRow(), "has lost everything (keys: 2 before, 1 after)")
 
@@ -362,9 +362,9 @@ func TestIncidentLinkDown(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 	p := startPair(t, "redis88")
-	p.do("SET a 1")
+	p.Lines("SET a 1")
 	p.synced()
-	p.do("ACL SETUSER default -psync", "CLIENT KILL TYPE replica", "FLUSHALL")
+	p.Lines("ACL SETUSER default -psync", "CLIENT KILL TYPE replica", "FLUSHALL")
 	wait.For(t, "the link to end", func() bool { return !strings.Contains(ask(t, p.kevy.Addr, "ROLE"), "connected") })
 	contains(t, p.history(), "is not recording")
 
@@ -373,7 +373,7 @@ func TestIncidentLinkDown(t *testing.T) {
 		contains(t, p.history("--login-user", "ada", "--password", "x"), want)
 	}
 
-	p.do("ACL SETUSER default +psync")
+	p.Lines("ACL SETUSER default +psync")
 	contains(t, p.firstRow(), "the link to Redis was down")
 	p.shell(p.firstRow(), "--yes")
 	p.want("GET a", "1")

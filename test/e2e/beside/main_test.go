@@ -41,7 +41,7 @@ func onEachPeer(t *testing.T, test func(t *testing.T, peer string)) {
 type pair struct {
 	t           testing.TB
 	redis, kevy *proc.Server
-	conn        *wire.Conn    // to Redis
+	wire.Client               // of Redis
 	ahead       time.Duration // of Redis's clock
 }
 
@@ -49,8 +49,8 @@ type pair struct {
 func startRedis(t testing.TB, peer string, flags ...string) *pair {
 	usual := []string{"--repl-diskless-sync-delay", "0", "--databases", "16", "--hz", "10"}
 	p := &pair{t: t, redis: proc.PeerForTest(t, peer, append(usual, flags...)...)}
-	p.conn = wire.DialT(t, p.redis.Addr)
-	p.conn.Timeout = wait.Limit
+	p.Client = wire.DialT(t, p.redis.Addr).For(t)
+	p.Conn.Timeout = wait.Limit
 	return p
 }
 
@@ -72,28 +72,6 @@ func (p *pair) follow(url string, flags ...string) {
 	p.synced()
 }
 
-// do runs commands in Redis, and returns the last reply.
-func (p *pair) do(lines ...string) (text string) {
-	p.t.Helper()
-	for _, line := range lines {
-		args, _ := words.Split(line)
-		text = flatten(*p.conn.For(p.t).Do(args...))
-	}
-	return text
-}
-
-// flatten returns the scalars of a reply, separated by spaces.
-func flatten(reply wire.Reply) string {
-	if !reply.IsAggregate() {
-		return reply.Text()
-	}
-	var texts []string
-	for _, element := range reply.Elems {
-		texts = append(texts, flatten(element))
-	}
-	return strings.Join(texts, " ")
-}
-
 // repeat runs commands in Redis for each number below n. # stands for the number.
 func (p *pair) repeat(n int, lines ...string) {
 	p.t.Helper()
@@ -103,7 +81,7 @@ func (p *pair) repeat(n int, lines ...string) {
 			commands = append(commands, wire.Bytes(strings.Fields(strings.ReplaceAll(line, "#", strconv.Itoa(i)))...))
 		}
 		if len(commands) >= 1000 || i == n-1 {
-			_, err := p.conn.Pipeline(commands)
+			_, err := p.Conn.Pipeline(commands)
 			check(p.t, err)
 			commands = nil
 		}
@@ -112,7 +90,7 @@ func (p *pair) repeat(n int, lines ...string) {
 
 func (p *pair) want(line, text string) {
 	p.t.Helper()
-	if got := p.do(line); got != text {
+	if got := p.Lines(line); got != text {
 		p.t.Fatalf("%s gives %.300q, want %.300q", line, got, text)
 	}
 }
@@ -125,17 +103,17 @@ func ask(t testing.TB, addr string, args ...string) string {
 	defer c.Close()
 	reply, err := c.Do(args...)
 	check(t, err)
-	return flatten(reply)
+	return reply.Flat()
 }
 
 // synced waits until kevy has all that Redis has acknowledged so far.
 func (p *pair) synced() {
 	p.t.Helper()
-	offset, _ := client.ParseInfo(p.do("INFO replication")).Int("master_repl_offset")
+	offset, _ := client.ParseInfo(p.Lines("INFO replication")).Int("master_repl_offset")
 	wait.NoComplaint(p.t, "kevy to reach Redis", func() string {
 		info := client.ParseInfo(ask(p.t, p.kevy.Addr, "INFO", "replication"))
 		reached, _ := info.Int("master_repl_offset")
-		id := client.ParseInfo(p.do("INFO replication"))["master_replid"]
+		id := client.ParseInfo(p.Lines("INFO replication"))["master_replid"]
 		if info["master_link_status"] == "up" && info["master_replid"] == id && reached >= offset {
 			return ""
 		}
@@ -195,7 +173,7 @@ func (p *pair) undo(flags ...string) result {
 // refused checks that an undo fails with a text, and changes nothing.
 func (p *pair) refused(text string, flags ...string) {
 	p.t.Helper()
-	digest := p.do("DEBUG DIGEST")
+	digest := p.Lines("DEBUG DIGEST")
 	_, err := p.tryUndo(flags...)
 	contains(p.t, fmt.Sprint(err), text)
 	p.want("DEBUG DIGEST", digest)

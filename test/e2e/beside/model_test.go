@@ -51,7 +51,7 @@ func runModel(t *testing.T, p *pair, peer string) {
 		}
 		undomodel.Merge(t, o)
 		o.Prefix = fmt.Sprint("commute", seed, ":")
-		undomodel.Commute(t, o, reference.conn)
+		undomodel.Commute(t, o, reference.Conn)
 		o.Prefix = fmt.Sprint("transfers", seed, ":")
 		undomodel.Transfers(t, o, []string{"MERGE", "KEEP"}[seed%2], 40)
 		p.undoUnderConsumers(fmt.Sprint("jobs", seed))
@@ -128,7 +128,7 @@ func (p *pair) numbers(prefix string, n int) (values []int) {
 	for i := range n {
 		args = append(args, prefix+strconv.Itoa(i))
 	}
-	for text := range strings.FieldsSeq(p.do(strings.Join(args, " "))) {
+	for text := range strings.FieldsSeq(p.Lines(strings.Join(args, " "))) {
 		value, _ := strconv.Atoi(text)
 		values = append(values, value)
 	}

@@ -90,7 +90,7 @@ func (h *hook) upTo(pattern string) string {
 func (h *hook) wantMessages(messages, ids int) {
 	h.p.t.Helper()
 	last := fmt.Sprint("last", messages)
-	h.p.do("XADD outbox * value " + last)
+	h.p.Lines("XADD outbox * value " + last)
 	all := regexp.MustCompile(`"[^"]*","op":"message"`).FindAllString(h.upTo(last), -1)
 	slices.Sort(all)
 	if n, distinct := len(all), len(slices.Compact(all)); n != messages || distinct != ids {
@@ -142,7 +142,7 @@ func TestOutboxReturnsWithADump(t *testing.T) {
 	p.repeat(100, "XADD outbox * value #")
 	dump := filepath.Join(p.redis.Dir, "dump.rdb")
 	loseAndRestore := func(meanwhile func()) {
-		p.do("SAVE")
+		p.Lines("SAVE")
 		check(t, os.Rename(dump, dump+".away"))
 		p.crashRedis(t)
 		meanwhile()
@@ -164,7 +164,7 @@ func TestRelayWaitsForTheFirstCopy(t *testing.T) {
 	relay := table.relay("--emit documents")
 	table.upTo(`"sweep"`)
 
-	p.do("ACL SETUSER default -psync")
+	p.Lines("ACL SETUSER default -psync")
 	check(t, p.kevy.Kill())
 	kevy, err := proc.StartKevyOn(proc.Loopback, p.kevy.Port, t.TempDir(), "--replicaof",
 		strings.Replace(p.redis.Addr, ":", " ", 1))
@@ -174,13 +174,13 @@ func TestRelayWaitsForTheFirstCopy(t *testing.T) {
 	fresh := changes.relay("").says("MASTERDOWN")
 	relay.says("MASTERDOWN")
 
-	p.do("ACL SETUSER default +psync")
+	p.Lines("ACL SETUSER default +psync")
 	fresh.says(isRunning)
 	copies := strings.Split(table.upTo(`"sweep".*"sweep"`), `"sweep"`)
 	if n := strings.Count(copies[1], `"copy":true`); n != 1000 {
 		t.Errorf("the second sweep follows a copy of %d keys", n)
 	}
-	p.do("SET later 1")
+	p.Lines("SET later 1")
 	changes.upTo("later")
 }
 
@@ -196,13 +196,13 @@ func TestRelayWithoutALink(t *testing.T) {
 		return reply.Status
 	}
 
-	p.do("CONFIG SET requirepass changed", "AUTH changed", "CLIENT KILL TYPE replica")
+	p.Lines("CONFIG SET requirepass changed", "AUTH changed", "CLIENT KILL TYPE replica")
 	wait.Match(t, "the health", "503", health)
 	relay.says("not receiving.*NOAUTH")
 	tail.says("may lack changes.*NOAUTH")
 	h.relay("--check").exits(1, "not receiving")
 
-	p.do(`CONFIG SET requirepass ""`)
+	p.Lines(`CONFIG SET requirepass ""`)
 	wait.Match(t, "the health", "200", health)
 	tail.says("has the changes of its primary again")
 }
@@ -214,12 +214,12 @@ func TestRestoreWithinAnOutage(t *testing.T) {
 		_, _, stderr := proc.Run(t, "restore", "--from", p.kevy.Dir, "--time", now, "--dry-run")
 		return strings.Contains(stderr, "was not recording")
 	}
-	p.do("SET a 1")
+	p.Lines("SET a 1")
 	p.synced()
 	if warns() {
 		t.Error("a warning while the link is up")
 	}
-	p.do("CONFIG SET requirepass changed", "AUTH changed", "CLIENT KILL TYPE replica")
+	p.Lines("CONFIG SET requirepass changed", "AUTH changed", "CLIENT KILL TYPE replica")
 	wait.For(t, "the warning", warns)
 	ask(t, p.kevy.Addr, "REPLICAOF", "NO", "ONE")
 	wait.For(t, "the promotion to end the gap", func() bool { return !warns() })
@@ -228,13 +228,13 @@ func TestRestoreWithinAnOutage(t *testing.T) {
 func TestWebhookWithoutItsState(t *testing.T) {
 	p, h := relayPair(t)
 	relay := h.relay("--emit keys").says(isRunning)
-	p.do("SET first 1")
+	p.Lines("SET first 1")
 	h.upTo("first")
 	relay.kill()
 	check(t, os.RemoveAll(h.stateDir))
 
 	h.relay("--emit keys").says(isRunning)
-	p.do("SET later 1")
+	p.Lines("SET later 1")
 	_, events, _ := strings.Cut(h.upTo("later"), "first")
 	contains(t, events, `"op":"reset"`)
 }
@@ -248,7 +248,7 @@ func TestStreamSinkInTheFollowedRedis(t *testing.T) {
 	p.want("DBSIZE", "0")
 
 	// Without INFO, the relay ends when its first write comes back.
-	p.do("ACL SETUSER relay on >secret ~* +@all -info")
+	p.Lines("ACL SETUSER relay on >secret ~* +@all -info")
 	h.url = "redis://relay:secret@" + p.redis.Addr + "?stream=changes"
 	h.relay("").exits(1, "its own writes")
 
@@ -256,6 +256,6 @@ func TestStreamSinkInTheFollowedRedis(t *testing.T) {
 	other := startRedis(t, "redis88")
 	h.url = other.url() + "?stream=changes"
 	h.relay("--prefix changes").says(isRunning)
-	p.do("SET changes 1")
-	wait.For(t, "the event", func() bool { return other.do("XLEN changes") == "1" })
+	p.Lines("SET changes 1")
+	wait.For(t, "the event", func() bool { return other.Lines("XLEN changes") == "1" })
 }

@@ -12,7 +12,7 @@ func TestRenamedFlush(t *testing.T) {
 		"--appendonly", "yes", "--appendfsync", "always")
 	advised := []string{"--rename-command", "FLUSHDB wipe-1"}
 	p.follow(p.url(), advised...)
-	p.do("SET old 1", "wipe-1", "SET new 1")
+	p.Lines("SET old 1", "wipe-1", "SET new 1")
 	p.synced()
 
 	// Leaving the command out would bring back the key old.

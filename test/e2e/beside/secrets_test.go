@@ -10,9 +10,9 @@ import (
 
 func TestFollowerShowsNoSecrets(t *testing.T) {
 	p := startRedis(t, "redis88")
-	p.do("CONFIG SET requirepass secret")
+	p.Lines("CONFIG SET requirepass secret")
 	p.follow("redis://:secret@" + p.redis.Addr)
-	p.do(`VADD v VALUES 2 1 0 "secret\x1b[2J"`)
+	p.Lines(`VADD v VALUES 2 1 0 "secret\x1b[2J"`)
 	wait.Match(t, "the refusal", "repl_error:.*VADD", func() string { return ask(t, p.kevy.Addr, "INFO") })
 
 	_, err := p.tryUndo("--since", "-1m", "--write-to", "redis://:secret@"+p.redis.Addr)

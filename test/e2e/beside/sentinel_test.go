@@ -16,7 +16,6 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
-	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 // startSentinel starts a Sentinel that monitors the Redis as "main", with further settings.
@@ -50,7 +49,7 @@ func TestFailoverDoesNotWaitForTheFollower(t *testing.T) {
 	for state, bringAbout := range map[string]func(p *pair){
 		"gone":    func(p *pair) { check(p.t, p.kevy.Kill()) },
 		"healthy": func(*pair) {},
-		"stuck":   func(p *pair) { p.do("VADD v VALUES 2 1 0 a") },
+		"stuck":   func(p *pair) { p.Lines("VADD v VALUES 2 1 0 a") },
 		"full":    func(p *pair) { contains(p.t, ask(p.t, p.kevy.Addr, "CONFIG", "SET", "maxmemory", "1"), "OK") },
 		"loading": (*pair).loadForEver,
 		"frozen":  func(p *pair) { check(p.t, p.kevy.Freeze()) },
@@ -60,7 +59,7 @@ func TestFailoverDoesNotWaitForTheFollower(t *testing.T) {
 			p := startPair(t, "redis88")
 			for range 2 {
 				r := startRedis(t, "redis88", "--replicaof", "127.0.0.1", strconv.Itoa(p.redis.Port))
-				wait.For(t, "a replica", func() bool { return wire.InfoField(t, r.conn, "master_link_status") == "up" })
+				wait.For(t, "a replica", func() bool { return r.Info("master_link_status") == "up" })
 			}
 			settings := []string{"down-after-milliseconds main 3000", "failover-timeout main 3600000"}
 			if state == "frozen" {
@@ -70,7 +69,7 @@ func TestFailoverDoesNotWaitForTheFollower(t *testing.T) {
 			wait.Match(t, "Sentinel to find all", "slaves=3", func() string { return ask(t, sentinel.Addr, "INFO") })
 
 			bringAbout(p)
-			p.do("SET k v", "WAIT 2 0")
+			p.Lines("SET k v", "WAIT 2 0")
 			began := time.Now()
 			check(t, p.redis.Kill())
 			wait.Match(t, "the end of the failover", `\+switch-master`, sentinel.Log)

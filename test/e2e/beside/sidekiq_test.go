@@ -37,7 +37,7 @@ func TestSidekiqAfterEmptyRestart(t *testing.T) {
 		return strings.Fields(string(text))
 	}
 	start("ruby", application, "produce")
-	wait.For(t, "the backlog", func() bool { n, _ := strconv.Atoi(p.do("LLEN queue:default")); return n >= backlog })
+	wait.For(t, "the backlog", func() bool { n, _ := strconv.Atoi(p.Lines("LLEN queue:default")); return n >= backlog })
 	start("sidekiq", "-c", "1", "-r", application)
 	wait.For(t, "the first job", func() bool { return len(hasRun()) > 0 })
 
@@ -52,8 +52,8 @@ func TestSidekiqAfterEmptyRestart(t *testing.T) {
 	// New jobs arrive before kevy's copy, after it, and during the undo.
 	check(t, p.kevy.Freeze())
 	p.redis = p.redis.Again(t)
-	p.conn = wire.DialT(t, p.redis.Addr)
-	wait.For(t, "a new job", func() bool { return p.do("EXISTS queues") == "1" })
+	p.Client = wire.DialT(t, p.redis.Addr).For(t)
+	wait.For(t, "a new job", func() bool { return p.Lines("EXISTS queues") == "1" })
 	check(t, p.kevy.Thaw())
 	p.synced()
 

@@ -40,17 +40,17 @@ func TestWritesThatWatchMisses(t *testing.T) {
 			if pending > 5 && !tier.InFull(t) {
 				continue
 			}
-			p.do("DEL x", "XGROUP CREATE x g 0 MKSTREAM")
+			p.Lines("DEL x", "XGROUP CREATE x g 0 MKSTREAM")
 			p.repeat(pending+5, "XADD x #-1 f v")
-			p.do(fmt.Sprint("XREADGROUP GROUP g c COUNT ", pending, " STREAMS x >"), "XACK x g 0-1 1-1")
-			flags := p.accident(func() { p.do("XTRIM x MINID 2") })
+			p.Lines(fmt.Sprint("XREADGROUP GROUP g c COUNT ", pending, " STREAMS x >"), "XACK x g 0-1 1-1")
+			flags := p.accident(func() { p.Lines("XTRIM x MINID 2") })
 
 			next <- write
 			r := p.undo(flags...)
 			if got, want := groupsOf(t, p.redis.Addr), <-acknowledged; got != want {
 				t.Errorf("%s is lost: the groups are %.300q, want %.300q", write, got, want)
 			}
-			if p.do("XLEN x") != strconv.Itoa(pending+5) {
+			if p.Lines("XLEN x") != strconv.Itoa(pending+5) {
 				t.Errorf("%s: the entries are not back: %+v", write, r)
 			}
 		}
@@ -60,16 +60,16 @@ func TestWritesThatWatchMisses(t *testing.T) {
 func TestStreamsOfARestrictedUser(t *testing.T) {
 	tier.Full(t)
 	p := startPair(t, "redis88")
-	p.do("ACL SETUSER u on >secret ~* +@write +@transaction +select +info +time +exists",
+	p.Lines("ACL SETUSER u on >secret ~* +@write +@transaction +select +info +time +exists",
 		"SELECT 2", "XADD x 1-1"+strings.Repeat(" f v", 4010), "XADD x 2-1 f v", "XADD y 1-1 f v", "SET k good")
-	flags := p.accident(func() { p.do("XDEL x 1-1", "XDEL y 1-1", "SET k bad") })
+	flags := p.accident(func() { p.Lines("XDEL x 1-1", "XDEL y 1-1", "SET k bad") })
 	flags = append(flags, "--write-to", "redis://u:secret@"+p.redis.Addr)
 	contains(t, fmt.Sprint(p.undo(flags...).FirstConflicts), "{x busy}")
 	p.want("GET k", "good")
 
-	p.do("ACL SETUSER u +eval +type +xinfo -xadd")
+	p.Lines("ACL SETUSER u +eval +type +xinfo -xadd")
 	p.refused("NOPERM", append(flags, "--prefix", "y")...)
-	p.do("ACL SETUSER u +xadd")
+	p.Lines("ACL SETUSER u +xadd")
 	p.undo(flags...)
 	p.want("XLEN x", "2")
 	p.want("XLEN y", "1")
@@ -78,10 +78,10 @@ func TestStreamsOfARestrictedUser(t *testing.T) {
 // undoUnderConsumers undoes a trim while a consumer group works. Each entry must arrive once.
 func (p *pair) undoUnderConsumers(key string) {
 	const entries = 300
-	p.do("XGROUP CREATE " + key + " g 9-1 MKSTREAM")
+	p.Lines("XGROUP CREATE " + key + " g 9-1 MKSTREAM")
 	p.repeat(entries, "XADD "+key+" #-1 f v")
 	since := p.Point()
-	p.do("XTRIM " + key + " MINID 10")
+	p.Lines("XTRIM " + key + " MINID 10")
 	until := p.Point()
 
 	var delivered sync.Map
@@ -90,7 +90,7 @@ func (p *pair) undoUnderConsumers(key string) {
 		if err != nil || len(reply.Elems) == 0 {
 			return err
 		}
-		id := strings.Fields(flatten(reply))[1]
+		id := strings.Fields(reply.Flat())[1]
 		_, again := delivered.LoadOrStore(id, true)
 		if reply, err = c.Must("XACK", key, "g", id); err == nil && (again || reply.Text() != "1") {
 			return fmt.Errorf("%s %s: delivered again: %t; XACK gives %s", key, id, again, reply.Text())

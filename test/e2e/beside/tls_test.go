@@ -16,7 +16,7 @@ func TestRedisWithPrivateCA(t *testing.T) {
 		"--tls-auth-clients", "no")
 	url := fmt.Sprint("rediss://127.0.0.1:", port)
 	p.follow(url, "--tls-ca-cert-file", cert)
-	p.do("SET k good", "FLUSHALL")
+	p.Lines("SET k good", "FLUSHALL")
 	p.synced()
 
 	for _, tool := range [][]string{{"history"}, {"undo", "--command", "FLUSHALL", "--dry-run"}} {

@@ -21,20 +21,20 @@ func TestUndoOfEveryType(t *testing.T) {
 	onEachPeer(t, func(t *testing.T, peer string) {
 		p := startPair(t, peer)
 		for _, db := range []string{"3", "0"} {
-			p.do("SELECT "+db, "SET s v EX 1000", "SET '' empty", "HSET h a 1 b 2", "RPUSH l a b", "SADD set a b",
+			p.Lines("SELECT "+db, "SET s v EX 1000", "SET '' empty", "HSET h a 1 b 2", "RPUSH l a b", "SADD set a b",
 				"ZADD z 1.5 a inf b", "PFADD hll a", "XADD x 1-1 a 1", "XADD x 2-1 a 2", "XGROUP CREATE x g 0",
 				"XREADGROUP GROUP g c COUNT 1 STREAMS x >", "XGROUP CREATE nothing g $ MKSTREAM")
 		}
 		if peer == "redis88" || peer == "valkey91" {
-			p.do("HPEXPIREAT h 9999999999000 FIELDS 1 a")
+			p.Lines("HPEXPIREAT h 9999999999000 FIELDS 1 a")
 		}
 
 		// These are built under temporary names.
 		p.repeat(9000, "HSET big:h f# #", "RPUSH big:l #", "ZADD big:z # m#", "XADD big:x * f #")
-		p.do("SETRANGE big:s 2000000 x", "EXPIRE big:s 1000", "EXPIRE big:l 1000", "HINCRBY big:h f7 1")
-		digest, pending := p.do("DEBUG DIGEST"), p.do("XPENDING x g")
-		p.do("HINCRBY big:h f7 -1", "FLUSHALL", "HINCRBY big:h f7 1")
-		flushed := p.do("DEBUG DIGEST")
+		p.Lines("SETRANGE big:s 2000000 x", "EXPIRE big:s 1000", "EXPIRE big:l 1000", "HINCRBY big:h f7 1")
+		digest, pending := p.Lines("DEBUG DIGEST"), p.Lines("XPENDING x g")
+		p.Lines("HINCRBY big:h f7 -1", "FLUSHALL", "HINCRBY big:h f7 1")
+		flushed := p.Lines("DEBUG DIGEST")
 
 		flags := []string{"--command", "FLUSHALL", "--on-conflict", "merge"}
 		done := p.undo(flags...)
@@ -51,7 +51,7 @@ func TestUndoOfEveryType(t *testing.T) {
 func TestPlanEndsWithTheCommand(t *testing.T) {
 	p := startRedis(t, "redis88")
 	p.replicate()
-	p.do("SET k good", "DEL k")
+	p.Lines("SET k good", "DEL k")
 	p.synced()
 	code, stdout, stderr := proc.Run(t, "undo", "--addr", p.kevy.Addr, "--command", "DEL", "--yes")
 	if code != 1 || strings.Contains(stderr, "READONLY") {
@@ -65,8 +65,8 @@ func TestPlanEndsWithTheCommand(t *testing.T) {
 func TestUndoOfShortTTL(t *testing.T) {
 	onEachPeer(t, func(t *testing.T, peer string) {
 		p := startPair(t, peer)
-		p.do("SET k good", "EXPIRE k 1")
-		wait.For(t, "the expiry", func() bool { return p.do("DBSIZE") == "0" })
+		p.Lines("SET k good", "EXPIRE k 1")
+		wait.For(t, "the expiry", func() bool { return p.Lines("DBSIZE") == "0" })
 		p.undo("--command", "EXPIRE")
 		p.want("GET k", "good")
 		p.want("TTL k", "-1")
@@ -75,16 +75,16 @@ func TestUndoOfShortTTL(t *testing.T) {
 
 func TestTransactionOverDatabases(t *testing.T) {
 	p := startPair(t, "redis88")
-	other := &pair{t: t, redis: p.redis, conn: p.conn}
+	other := &pair{t: t, redis: p.redis, Client: p.Conn.For(t)}
 	other.follow(p.url())
 	replica := proc.ForTest(t, "--replicaof", "127.0.0.1", strconv.Itoa(p.kevy.Port))
 
-	p.do("MSET a 10 c 10 d 10", "SELECT 1", "SET b 10")
-	flags := p.accident(func() { p.do("MULTI", "INCR b", "SELECT 0", "DECR a", "EXEC", "MSET c 0 d 0") })
-	p.do("INCRBY a 100", "SET c 5")
+	p.Lines("MSET a 10 c 10 d 10", "SELECT 1", "SET b 10")
+	flags := p.accident(func() { p.Lines("MULTI", "INCR b", "SELECT 0", "DECR a", "EXEC", "MSET c 0 d 0") })
+	p.Lines("INCRBY a 100", "SET c 5")
 	p.undo(flags...)
 	p.want("MGET a c d", "110 5 0")
-	p.do("SELECT 1")
+	p.Lines("SELECT 1")
 	p.want("KEYS *", "b")
 	p.want("GET b", "10")
 	for _, s := range []*proc.Server{other.kevy, replica} {
@@ -115,15 +115,15 @@ func TestTransactionsThatShareACounter(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	p := startPair(t, "redis88")
 	p.repeat(9000, "SET k# "+strings.Repeat("x", 500))
-	flags := p.accident(func() { p.do("SWAPDB 0 1") })
+	flags := p.accident(func() { p.Lines("SWAPDB 0 1") })
 	p.refused("--partial", flags...)
 	p.undo(append(flags, "--partial")...)
 	p.want("DBSIZE", "9000")
 
-	flags = p.accident(func() { p.do("FLUSHALL SYNC") })
+	flags = p.accident(func() { p.Lines("FLUSHALL SYNC") })
 	to := func(url string) []string { return append([]string{"--write-to", url}, flags...) }
 	p.refused("does not follow that server", to(startRedis(t, "redis88").url())...)
-	p.do("ACL SETUSER single on >secret ~* +@all -multi", "ACL SETUSER narrow on >secret ~k* +@all")
+	p.Lines("ACL SETUSER single on >secret ~* +@all -multi", "ACL SETUSER narrow on >secret ~k* +@all")
 	p.refused("NOPERM", to("redis://single:secret@"+p.redis.Addr)...)
 	ask(t, p.kevy.Addr, "CONFIG", "SET", "slowlog-log-slower-than", "0")
 	p.refused("NOPERM", to("redis://narrow:secret@"+p.redis.Addr)...)
@@ -135,9 +135,9 @@ func TestRefusals(t *testing.T) {
 	ask(t, p.kevy.Addr, "ACL", "SETUSER", "reader", "on", ">r", "%R~*", "+@all")
 	p.refused("NOPERM", append(flags, "--login-user", "reader", "--password", "r")...)
 
-	p.do("CONFIG SET maxmemory 5mb maxmemory-policy allkeys-lru")
+	p.Lines("CONFIG SET maxmemory 5mb maxmemory-policy allkeys-lru")
 	p.refused("Raise maxmemory", flags...)
-	p.do("CONFIG SET maxmemory 50mb")
+	p.Lines("CONFIG SET maxmemory 50mb")
 	p.undo(flags...)
 	p.want("DBSIZE", "9000")
 
@@ -151,7 +151,7 @@ func TestRefusals(t *testing.T) {
 
 func TestBusyCounter(t *testing.T) {
 	p := startPair(t, "redis88")
-	flags := p.accident(func() { p.do("INCRBY hits 1000000") })
+	flags := p.accident(func() { p.Lines("INCRBY hits 1000000") })
 	stop := p.keepWriting(time.Millisecond, func(c *wire.Conn, _ int) error {
 		_, err := c.Must("INCR", "hits")
 		return err
@@ -212,7 +212,7 @@ func TestKeyThatStaysBusy(t *testing.T) {
 			}))
 			flags := p.accident(func() {
 				p.repeat(100, "INCR n:#", "MSET a:# 1 b:# 1")
-				p.do(bad...)
+				p.Lines(bad...)
 			})
 
 			on.Store(true)
@@ -237,10 +237,10 @@ func BenchmarkWriteTo(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			p := startPair(b, "redis88")
 			p.repeat(1_000_000, fill)
-			digest, longest := p.do("DEBUG DIGEST"), time.Duration(0)
+			digest, longest := p.Lines("DEBUG DIGEST"), time.Duration(0)
 			for b.Loop() {
 				b.StopTimer()
-				flags := p.accident(func() { p.do("FLUSHALL SYNC") })
+				flags := p.accident(func() { p.Lines("FLUSHALL SYNC") })
 				stop := p.keepWriting(time.Millisecond, func(c *wire.Conn, _ int) error {
 					began := time.Now()
 					_, err := c.Must("INCR", "probe")
@@ -251,7 +251,7 @@ func BenchmarkWriteTo(b *testing.B) {
 				p.undo(flags...)
 				stop()
 			}
-			p.do("DEL probe")
+			p.Lines("DEL probe")
 			p.want("DEBUG DIGEST", digest)
 			b.ReportMetric(longest.Seconds()*1000, "ms-longest-wait")
 		})

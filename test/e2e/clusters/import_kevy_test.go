@@ -28,8 +28,8 @@ func TestImportIntoAndOutOfACluster(t *testing.T) {
 
 	in, cluster := importSide(kevytest.Start(t).Addr, ""), importSide(second.Addr(), "secret")
 	from := newImportClient(t, in)
-	from.do(0, everyType...)
-	from.do(2, "SET {a}other 1")
+	from.route(0, everyType...)
+	from.route(2, "SET {a}other 1")
 	if _, err := from.On(t.Context(), in.Addr, 0, "FUNCTION", "LOAD", importLibrary); err != nil {
 		t.Fatal(err)
 	}

@@ -54,7 +54,8 @@ func (c importClient) try(db int, line string) (string, error) {
 	return fmt.Sprint(jobs[0].Replies[0]), jobs[0].Err()
 }
 
-func (c importClient) do(db int, lines ...string) (last string) {
+// route sends each line to the owner of its key, and returns the last reply.
+func (c importClient) route(db int, lines ...string) (last string) {
 	c.t.Helper()
 	for _, line := range lines {
 		var err error
@@ -67,7 +68,7 @@ func (c importClient) do(db int, lines ...string) (last string) {
 
 func (c importClient) want(db int, line, reply string) {
 	c.t.Helper()
-	if got := c.do(db, line); got != reply {
+	if got := c.route(db, line); got != reply {
 		c.t.Fatalf("%s: got %q, want %q", line, got, reply)
 	}
 }
@@ -168,12 +169,12 @@ func TestImportFollowsACluster(t *testing.T) {
 			a, b, spare := startPeerCluster(t, peer, flags...)
 			source, target := importSide(spare.Addr, peerPassword), importSide(kevytest.Start(t).Addr, "")
 			from, to := newImportClient(t, source), newImportClient(t, target)
-			from.do(0, everyType...)
+			from.route(0, everyType...)
 			a.ask("XGROUP", "CREATE", "{b}jobs", "g", "0", "MKSTREAM")
 			a.ask("XADD", "{b}jobs", "*", "f", "v")
 			a.ask("XREADGROUP", "GROUP", "g", "c", "STREAMS", "{b}jobs", ">")
-			from.do(0, "SET {b}moved 1", "SET {b}stays 1", "SET {a}flushed 1")
-			from.do(db, "SET {f}cold 1")
+			from.route(0, "SET {b}moved 1", "SET {b}stays 1", "SET {a}flushed 1")
+			from.route(db, "SET {f}cold 1")
 			stop := keepWriting(t, source)
 			f := followImport(t, source, target)
 			to.want(0, "LRANGE list 0 -1", "[a b c]")
@@ -183,7 +184,7 @@ func TestImportFollowsACluster(t *testing.T) {
 			a.ask("CLUSTER", "SETSLOT", "3300", "MIGRATING", b.id)
 			migrate := []string{"MIGRATE", "127.0.0.1", strconv.Itoa(b.Port), "", "0", "60000", "AUTH", peerPassword, "KEYS"}
 			a.ask(append(migrate, "{b}moved")...)
-			from.do(0, "INCR {b}moved")
+			from.route(0, "INCR {b}moved")
 			f.catchUp()
 			to.want(0, "MGET {b}moved {b}stays", "[2 1]")
 			rest, _ := from.On(t.Context(), a.Addr, 0, "CLUSTER", "GETKEYSINSLOT", "3300", "1000")
@@ -215,7 +216,7 @@ func TestImportFollowsACluster(t *testing.T) {
 			a.ask("CLIENT", "KILL", "TYPE", "replica")
 			spare.ask("CONFIG", "SET", "masterauth", "wrong")
 			spare.ask("CLIENT", "KILL", "TYPE", "master")
-			from.do(0, "SET {a}lost 1")
+			from.route(0, "SET {a}lost 1")
 			f.catchUp()
 			to.want(0, "GET {a}lost", "1")
 			spare.await("connected 0-3300 8192-16383", "CLUSTER", "NODES")
@@ -226,8 +227,8 @@ func TestImportFollowsACluster(t *testing.T) {
 
 			// What is written just before the interrupt is copied too.
 			stop()
-			from.do(0, everyType[:6]...)
-			from.do(db, "SET last 1")
+			from.route(0, everyType[:6]...)
+			from.route(db, "SET last 1")
 			f.finish()
 			to.want(db, "GET last", "1")
 		})
@@ -242,13 +243,13 @@ func TestImportBetweenServers(t *testing.T) {
 	source, target := importSide(kevytest.Start(t).Addr, ""), importSide(kevytest.Start(t).Addr, "")
 	o := clustercopy.Options{Source: source, Target: target}
 	from, to := newImportClient(t, source), newImportClient(t, target)
-	from.do(0, everyType...)
+	from.route(0, everyType...)
 	f := followImport(t, source, target)
-	from.do(0, "COPY list copied DB 2", "SET moved 1", "MOVE moved 3", "SET swapped 1")
+	from.route(0, "COPY list copied DB 2", "SET moved 1", "MOVE moved 3", "SET swapped 1")
 	f.catchUp()
 	to.want(2, "LLEN copied", "3")
 	to.want(3, "GET moved", "1")
-	from.do(0, "SWAPDB 2 4")
+	from.route(0, "SWAPDB 2 4")
 	f.finish()
 
 	for want, c := range map[string]*clustercopy.Copy{
@@ -260,8 +261,8 @@ func TestImportBetweenServers(t *testing.T) {
 		}
 	}
 
-	to.do(0, "PERSIST string", "LSET list 0 z", "DEL set", "ZADD zset 2 a", "HPERSIST hash FIELDS 1 f", "XDEL stream 1-1")
-	to.do(5, "SET extra 1")
+	to.route(0, "PERSIST string", "LSET list 0 z", "DEL set", "ZADD zset 2 a", "HPERSIST hash FIELDS 1 f", "XDEL stream 1-1")
+	to.route(5, "SET extra 1")
 	c, err := clustercopy.Compare(t.Context(), &o)
 	want := `key "hash" has another value
 key "list" has another value

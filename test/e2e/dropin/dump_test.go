@@ -23,17 +23,17 @@ var inImage = []string{"--dir", ".", "--dbfilename", "dump.rdb"}
 func TestRulesAndStopWriteTheDump(t *testing.T) {
 	onKevyAndRedis(t, func(v *volume, program string) {
 		v.start(program, inImage...)
-		v.do("SET k at-the-stop")
+		v.Lines("SET k at-the-stop")
 		v.stop(syscall.SIGTERM)
 		if !strings.Contains(v.dump(), "at-the-stop") {
 			v.t.Fatalf("the dump is %q", v.dump())
 		}
 
 		v.start(program, append(inImage, "--save", "1 1")...)
-		v.do("SET k by-a-rule")
+		v.Lines("SET k by-a-rule")
 		wait.Match(v.t, "the rule", "by-a-rule", v.dump)
-		wait.Match(v.t, "its end", "since_last_save:0", func() string { return v.do("INFO persistence") })
-		v.do(`CONFIG SET save ""`, "SET k never")
+		wait.Match(v.t, "its end", "since_last_save:0", func() string { return v.Lines("INFO persistence") })
+		v.Lines(`CONFIG SET save ""`, "SET k never")
 		v.stop(syscall.SIGTERM)
 		if !strings.Contains(v.dump(), "by-a-rule") {
 			v.t.Fatalf("without rules the dump is %q", v.dump())
@@ -45,8 +45,8 @@ func TestErasureCoversTheDump(t *testing.T) {
 	tier.Long(t)
 	v := newVolume(t)
 	v.start(kevyAs(t, "redis-server"), inImage...)
-	v.do("SET k secret", "SAVE", "SET k public", "PAST.FORGET BEFORE now")
-	wait.Match(t, "the erasure", "forget_pending:none", func() string { return v.do("INFO") })
+	v.Lines("SET k secret", "SAVE", "SET k public", "PAST.FORGET BEFORE now")
+	wait.Match(t, "the erasure", "forget_pending:none", func() string { return v.Lines("INFO") })
 	if !strings.Contains(v.dump(), "public") {
 		t.Errorf("the dump is %q", v.dump())
 	}

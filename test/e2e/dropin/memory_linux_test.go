@@ -44,9 +44,9 @@ func TestInMemory(t *testing.T) {
 	// 200 MB of changes leave little history, but enough for an undo.
 	v.start(kevy, "--in-memory", "yes", "--shards", "2")
 	runClient(t, kevyAs(t, "redis-cli"), v.port, "-r 2000 -x SET big", strings.Repeat("x", 100_000))
-	v.do("SET k good", "FLUSHALL", "PAST.UNDO COMMAND FLUSHALL")
+	v.Lines("SET k good", "FLUSHALL", "PAST.UNDO COMMAND FLUSHALL")
 	v.want("GET k", "good")
-	if rss, _ := client.ParseInfo(v.do("INFO")).Int("used_memory_rss"); !tier.Race && (rss == 0 || rss > 150<<20) {
+	if rss, _ := client.ParseInfo(v.Lines("INFO")).Int("used_memory_rss"); !tier.Race && (rss == 0 || rss > 150<<20) {
 		t.Errorf("the server takes %d bytes", rss)
 	}
 	for _, line := range []string{"SAVE", "BGSAVE", "CONFIG SET appendonly yes", "CONFIG SET save '1 1'"} {
@@ -58,7 +58,7 @@ func TestInMemory(t *testing.T) {
 	replica := newVolume(t)
 	replica.start(kevy, "--in-memory", "yes", "--replicaof", "127.0.0.1", fmt.Sprint(v.port))
 	wait.NoComplaint(t, "the replica", func() string {
-		if replica.do("GET k") != "good" {
+		if replica.Lines("GET k") != "good" {
 			return replica.log.String()
 		}
 		return ""

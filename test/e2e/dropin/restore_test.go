@@ -32,7 +32,7 @@ func TestWeeksRoutine(t *testing.T) {
 		redis, cli := proc.NeedPeer(v.t, "redis88"), kevyAs(v.t, "redis-cli")
 		flags := append(inImage, "--repl-diskless-sync-delay", "0")
 		v.start(redis)
-		v.do("HSET user name Ada")
+		v.Lines("HSET user name Ada")
 		v.stop(syscall.SIGTERM)
 		v.start(program, flags...)
 
@@ -45,10 +45,10 @@ func TestWeeksRoutine(t *testing.T) {
 		}
 		for i, day := range days {
 			v.t.Log(day.restore)
-			v.do("RPUSH days x", "SAVE")
+			v.Lines("RPUSH days x", "SAVE")
 			v.shell(day.backUp)
-			wait.Match(v.t, "the end of the copy", "bgsave_in_progress:0", func() string { return v.do("INFO") })
-			v.do([]string{"FLUSHALL", "DEL days"}[i%2], "HSET user name spoiled", "SET junk 1", "SAVE", "SET more 1")
+			wait.Match(v.t, "the end of the copy", "bgsave_in_progress:0", func() string { return v.Lines("INFO") })
+			v.Lines([]string{"FLUSHALL", "DEL days"}[i%2], "HSET user name spoiled", "SET junk 1", "SAVE", "SET more 1")
 			v.stop(syscall.SIGTERM)
 			v.shell(day.restore)
 			v.start(program, flags...)
@@ -58,7 +58,7 @@ func TestWeeksRoutine(t *testing.T) {
 		}
 
 		for i, next := range []string{redis, program, redis} {
-			v.do("RPUSH days x")
+			v.Lines("RPUSH days x")
 			v.stop(syscall.SIGTERM)
 			v.start(next, flags...)
 			v.want("LLEN days", strconv.Itoa(len(days)+i+1))
@@ -69,7 +69,7 @@ func TestWeeksRoutine(t *testing.T) {
 func TestRestoreCanBeTakenBack(t *testing.T) {
 	v, kevy := newVolume(t), kevyAs(t, "redis-server")
 	v.start(kevy, inImage...)
-	v.do("SET n newer")
+	v.Lines("SET n newer")
 	v.stop(syscall.SIGTERM)
 	v.putDump(oneKey[:12])
 	if v.try(kevy, inImage...) {
@@ -80,7 +80,7 @@ func TestRestoreCanBeTakenBack(t *testing.T) {
 	v.putDump(oneKey)
 	v.start(kevy, inImage...)
 	v.want("GET n", "7")
-	v.do(regexp.MustCompile(`PAST.RESTORE [^"]*`).FindString(v.log.String()))
+	v.Lines(regexp.MustCompile(`PAST.RESTORE [^"]*`).FindString(v.log.String()))
 	v.stop(syscall.SIGKILL)
 	v.start(kevy, inImage...)
 	v.want("GET n", "newer")
@@ -98,7 +98,7 @@ func TestWhatIsNoRestore(t *testing.T) {
 		{"SAVE", "rm RDBFILE"},
 		{"CONFIG SET dbfilename other.rdb\nSAVE", "true"},
 	} {
-		n := v.do(append(strings.Split(c.before, "\n"), "INCR n")...)
+		n := v.Lines(append(strings.Split(c.before, "\n"), "INCR n")...)
 		v.stop(syscall.SIGKILL)
 		v.shell(c.line)
 		v.start(kevy, inImage...)
@@ -111,7 +111,7 @@ func TestWhatIsNoRestore(t *testing.T) {
 	v = newVolume(t)
 	for i, program := range []string{released, kevy, released, kevy} {
 		v.start(program, inImage...)
-		v.do("SAVE")
+		v.Lines("SAVE")
 		v.want("INCR n", strconv.Itoa(i+1))
 		v.stop(syscall.SIGKILL)
 	}
@@ -122,11 +122,11 @@ func TestTarOverNewerSegments(t *testing.T) {
 	tier.Long(t)
 	v, kevy := newVolume(t), kevyAs(t, "redis-server")
 	v.start(kevy, inImage...)
-	v.do("SET k good")
+	v.Lines("SET k good")
 	v.stop(syscall.SIGTERM)
 	v.shell("tar -cf ../backup .")
 	v.start(kevy, inImage...)
-	v.do("FLUSHALL", "SET k spoiled", "SAVE")
+	v.Lines("FLUSHALL", "SET k spoiled", "SAVE")
 	v.stop(syscall.SIGTERM)
 
 	v.shell("tar -xf ../backup")

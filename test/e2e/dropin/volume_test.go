@@ -9,7 +9,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/kevydb/kevy/internal/base/words"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
@@ -20,6 +19,8 @@ const oneKey = "REDIS0004\x00\x01n\x017\xff"
 
 // volume is a working directory, in which one server after the other runs.
 type volume struct {
+	wire.Client
+
 	t     *testing.T
 	dir   string
 	port  int
@@ -30,7 +31,9 @@ type volume struct {
 
 func newVolume(t *testing.T) *volume {
 	_, port := proc.KevyAndPort(t)
-	return &volume{t: t, dir: t.TempDir(), port: port}
+	v := &volume{t: t, dir: t.TempDir(), port: port}
+	v.Client = wire.Redial(t, func() (*wire.Conn, error) { return wire.Dial(fmt.Sprint("127.0.0.1:", v.port)) })
+	return v
 }
 
 func (v *volume) check(err error) {
@@ -69,21 +72,9 @@ func (v *volume) stop(how syscall.Signal) {
 	<-v.ended
 }
 
-// do runs commands, and returns the last reply.
-func (v *volume) do(lines ...string) (text string) {
-	v.t.Helper()
-	c := wire.DialT(v.t, fmt.Sprint("127.0.0.1:", v.port))
-	defer c.Close()
-	for _, line := range lines {
-		args, _ := words.Split(line)
-		text = c.For(v.t).Do(args...).Text()
-	}
-	return text
-}
-
 func (v *volume) want(line, text string) {
 	v.t.Helper()
-	if got := v.do(line); got != text {
+	if got := v.Lines(line); got != text {
 		v.t.Fatalf("%s gives %q, want %q\n%s", line, got, text, v.log)
 	}
 }
@@ -118,7 +109,7 @@ func TestDumpInTheWorkingDirectory(t *testing.T) {
 	// A store in ./kevy-data stays in use.
 	v = newVolume(t)
 	v.start(kevy)
-	v.do("SET n 1")
+	v.Lines("SET n 1")
 	v.stop(syscall.SIGKILL)
 	v.putDump(oneKey)
 	v.start(kevy)
@@ -129,7 +120,7 @@ func TestDumpInTheWorkingDirectory(t *testing.T) {
 func TestValkeyReadsTheDump(t *testing.T) {
 	valkey, v := proc.NeedPeer(t, "valkey91"), newVolume(t)
 	v.start(kevyAs(t, "valkey-server"), "--dir", ".", "--dbfilename", "dump.rdb")
-	v.do("HSET h f v", "HEXPIRE h 1000 FIELDS 1 f", "SAVE")
+	v.Lines("HSET h f v", "HEXPIRE h 1000 FIELDS 1 f", "SAVE")
 	v.stop(syscall.SIGTERM)
 	v.start(valkey)
 	v.want("HGET h f", "v")

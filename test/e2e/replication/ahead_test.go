@@ -22,7 +22,7 @@ import (
 // offset is what Sentinel compares.
 func (n *node) offset() int {
 	n.t.Helper()
-	v, err := strconv.Atoi(n.info("replication", "slave_repl_offset"))
+	v, err := strconv.Atoi(n.Info("slave_repl_offset"))
 	if err != nil {
 		n.t.Fatalf("%s: slave_repl_offset: %v", n.name, err)
 	}
@@ -46,7 +46,7 @@ func (n *node) hashes() (keys [2]string) {
 	n.t.Helper()
 	for i := 0; keys[0] == "" || keys[1] == ""; i++ {
 		key, before := "h"+strconv.Itoa(i), n.feedInfo(0).Off
-		n.ok("HSET", key, "f", "v")
+		n.Do("HSET", key, "f", "v")
 		shard := 1
 		if n.feedInfo(0).Off != before {
 			shard = 0
@@ -87,7 +87,7 @@ func (k *ackedFields) check(n *node) {
 	n.t.Helper()
 	for shard, names := range k.fields {
 		there, lost := make(map[string]bool), 0
-		r := n.ok("HKEYS", k.keys[shard])
+		r := n.Do("HKEYS", k.keys[shard])
 		for i := range r.Elems {
 			there[r.Elems[i].Text()] = true
 		}
@@ -137,7 +137,7 @@ func TestAheadOnAShard(t *testing.T) {
 	tier.Long(t)
 	a, b, c := newNode(t, "a"), newNode(t, "b"), newNode(t, "c")
 	p := proc.NewProxy(t, a.port)
-	b.ok("REPLICAOF", "127.0.0.1", strconv.Itoa(p.Port))
+	b.Do("REPLICAOF", "127.0.0.1", strconv.Itoa(p.Port))
 	c.follow(a)
 	b.up(t)
 	c.up(t)
@@ -202,7 +202,7 @@ func TestAheadUnderLoad(t *testing.T) {
 		var links [2]*proc.Proxy
 		for i, n := range []*node{b, c} {
 			links[i] = proc.NewProxy(t, a.port)
-			n.ok("REPLICAOF", "127.0.0.1", strconv.Itoa(links[i].Port))
+			n.Do("REPLICAOF", "127.0.0.1", strconv.Itoa(links[i].Port))
 		}
 		same(t, a, b)
 		same(t, a, c)
@@ -242,7 +242,7 @@ func TestAheadUnderLoad(t *testing.T) {
 
 // link returns what the state of the link is if it is another one.
 func (n *node) link(want string) string {
-	if got := n.info("replication", "master_link_status"); got != want {
+	if got := n.Info("master_link_status"); got != want {
 		return "its link is " + got
 	}
 	return ""

@@ -206,14 +206,14 @@ func followExact(t *testing.T, seed uint64, fsync string, transactions int) {
 	flags := []string{"--shards", strconv.Itoa(int(4 - seed%4)), "--appendfsync", fsync}
 	a, b := newNode(t, "a", flags...), newNode(t, "b", flags...)
 	addUser := func(n *node) {
-		n.ok("ACL", "SETUSER", "app", "on", "nopass", "~app:*", "+feed.follow", "+select|0", "+select|2")
+		n.Do("ACL", "SETUSER", "app", "on", "nopass", "~app:*", "+feed.follow", "+select|0", "+select|2")
 	}
 	addUser(a)
 	addUser(b)
 	b.follow(a)
 	inSync := func() {
 		wait.NoComplaint(t, "the replica is behind", func() string {
-			x, y := a.ok("PREFIX.DIGEST", "", "CURSORS").String(), b.do("PREFIX.DIGEST", "", "CURSORS").String()
+			x, y := a.Do("PREFIX.DIGEST", "", "CURSORS").String(), b.Try("PREFIX.DIGEST", "", "CURSORS").String()
 			return map[bool]string{false: x + " " + y}[x == y]
 		})
 	}
@@ -289,16 +289,16 @@ func TestFollowAfterLostChanges(t *testing.T) {
 	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	b.follow(a)
-	a.ok("SET", "kept", "1")
+	a.Do("SET", "kept", "1")
 	same(t, a, b)
-	kept := a.ok("FEED.FOLLOW", "$").Elems[0].Text()
+	kept := a.Do("FEED.FOLLOW", "$").Elems[0].Text()
 	b.promote()
-	a.ok("SET", "lost", "1")
-	lost := a.ok("FEED.FOLLOW", "$").Elems[0].Text()
+	a.Do("SET", "lost", "1")
+	lost := a.Do("FEED.FOLLOW", "$").Elems[0].Text()
 	a.KillAndCheck(t)
 	a.restart()
-	newer := a.ok("FEED.FOLLOW", "$").Elems[0].Text()
-	b.ok("SET", "new", "1")
+	newer := a.Do("FEED.FOLLOW", "$").Elems[0].Text()
+	b.Do("SET", "new", "1")
 	a.follow(b)
 	same(t, b, a)
 
@@ -306,7 +306,7 @@ func TestFollowAfterLostChanges(t *testing.T) {
 		for position, want := range map[string]event{
 			kept: {db: -1, key: "new"}, lost: {db: -1, reason: "gap"}, newer: {db: -1, reason: "gap"},
 		} {
-			events := n.ok("FEED.FOLLOW", position, "KEYSONLY", "BLOCK", "0").Elems[1].Elems
+			events := n.Do("FEED.FOLLOW", position, "KEYSONLY", "BLOCK", "0").Elems[1].Elems
 			if len(events) != 1 || parseEvent(&events[0]) != want {
 				t.Errorf("%s: want only %+v, got %v", n.name, want, events)
 			}

@@ -21,11 +21,11 @@ const secret = "secret-of-ada"
 func awaitForgotten(t *testing.T, n, primary *node) {
 	t.Helper()
 	wait.NoComplaint(t, n.name+" has not forgotten", func() string {
-		want := primary.info("persistence", "forget_before")
-		if got := n.info("persistence", "forget_before"); got == "" || got != want {
+		want := primary.Info("forget_before")
+		if got := n.Info("forget_before"); got == "" || got != want {
 			return "its point is " + got + ", want " + want
 		}
-		if got := n.info("persistence", "forget_pending"); got != "none" {
+		if got := n.Info("forget_pending"); got != "none" {
 			return "pending: " + got
 		}
 		return ""
@@ -61,9 +61,9 @@ func TestForget(t *testing.T) {
 
 	for round := range 2 {
 		spreadSecret(t, place, a, b, c, d)
-		digest, copies := a.digest(), a.info("stats", "sync_full")
+		digest, copies := a.digest(), a.Info("sync_full")
 		if round == 0 {
-			a.ok("PAST.FORGET", "BEFORE", "latest")
+			a.Do("PAST.FORGET", "BEFORE", "latest")
 			if got := a.digest(); got != digest {
 				t.Errorf("the digest was %s, and is %s", digest, got)
 			}
@@ -75,12 +75,12 @@ func TestForget(t *testing.T) {
 				}
 				return ""
 			})
-			a.ok("PAST.FORGET", "BEFORE", "latest")
+			a.Do("PAST.FORGET", "BEFORE", "latest")
 			writers.end()
 			writers.check(t, a)
 		}
 		awaitForgotten(t, a, a)
-		if got := a.info("stats", "sync_full"); got != copies {
+		if got := a.Info("sync_full"); got != copies {
 			t.Errorf("a connected replica needed a full copy: %s, before %s", got, copies)
 		}
 
@@ -96,12 +96,12 @@ func TestForget(t *testing.T) {
 		}
 
 		// The replica's log is intact: it continues after a crash.
-		copies = a.info("stats", "sync_full")
+		copies = a.Info("sync_full")
 		b.KillAndCheck(t)
 		b.restart()
-		a.ok("INCR", "rounds")
+		a.Do("INCR", "rounds")
 		same(t, a, b)
-		if got := a.info("stats", "sync_full"); got != copies {
+		if got := a.Info("sync_full"); got != copies {
 			t.Errorf("the replica needed a full copy after a restart: %s, before %s", got, copies)
 		}
 	}
@@ -111,22 +111,22 @@ func TestForget(t *testing.T) {
 // the replicas b, c and d. Then it stops d, and deletes the key.
 func spreadSecret(t *testing.T, place string, a, b, c, d *node) {
 	t.Helper()
-	a.ok("MSET", "kept:1", "a", "kept:2", "b", "user:1", strings.Repeat(secret, 100_000))
+	a.Do("MSET", "kept:1", "a", "kept:2", "b", "user:1", strings.Repeat(secret, 100_000))
 	for _, n := range []*node{a, b, c, d} {
 		same(t, a, n)
-		n.ok("SAVE")
+		n.Do("SAVE")
 	}
 
 	// The archive seals a segment when it has a frame of the next one.
 	wait.NoComplaint(t, "the archive has no sealed segment", func() string {
-		a.ok("SET", "user:1", secret)
+		a.Do("SET", "user:1", secret)
 		return lacksSecret(t, place, ".sealed")
 	})
 	same(t, a, d)
 	if err := d.Stop(); err != nil {
 		t.Fatal(err)
 	}
-	a.ok("DEL", "user:1")
+	a.Do("DEL", "user:1")
 	same(t, a, c)
 	for _, dir := range []string{a.Dir, b.Dir, c.Dir, d.Dir, place} {
 		wait.NoComplaint(t, "before PAST.FORGET", func() string { return lacksSecret(t, dir, ".snap", ".seg") })
@@ -139,10 +139,10 @@ func hasNoSecret(t *testing.T, n *node) {
 	if files := traces.Find(t, vfs.OS(), n.Dir, secret); files != nil {
 		t.Errorf("the secret is in %q", files)
 	}
-	if r := n.do("PAST.LOG", "user:1"); r.IsError() || len(r.Elems) > 0 {
+	if r := n.Try("PAST.LOG", "user:1"); r.IsError() || len(r.Elems) > 0 {
 		t.Errorf("%s: PAST.LOG: %.200s", n.name, r.String())
 	}
-	if r := n.do("PAST.AT", "before:DEL user:1", "GET", "user:1"); !r.IsError() {
+	if r := n.Try("PAST.AT", "before:DEL user:1", "GET", "user:1"); !r.IsError() {
 		t.Errorf("%s: PAST.AT: %.200s", n.name, r.String())
 	}
 }
@@ -150,7 +150,7 @@ func hasNoSecret(t *testing.T, n *node) {
 // restores checks that the archive in the directory place restores the present state of a server.
 func restores(t *testing.T, n *node, place string) {
 	t.Helper()
-	wait.Match(t, "the archive's lag", "^0$", func() string { return n.info("persistence", "archive_lag_sec") })
+	wait.Match(t, "the archive's lag", "^0$", func() string { return n.Info("archive_lag_sec") })
 	kevy, err := proc.Kevy()
 	if err != nil {
 		t.Fatal(err)
@@ -164,7 +164,7 @@ func restores(t *testing.T, n *node, place string) {
 		t.Fatal(err)
 	}
 	defer s.KillAndCheck(t)
-	if got := (&node{t: t, name: "restored", Server: s}).digest(); got != n.digest() {
+	if got := withClient(&node{t: t, name: "restored", Server: s}).digest(); got != n.digest() {
 		t.Errorf("the archive restores %s, the server has %s", got, n.digest())
 	}
 }
@@ -175,8 +175,8 @@ func TestForgetRefused(t *testing.T) {
 	tier.Long(t)
 	a, b := newNode(t, "primary"), newNode(t, "replica", "--replica-read-only", "no")
 	b.follow(a)
-	a.ok("SET", "k", secret)
-	a.ok("DEL", "k")
+	a.Do("SET", "k", secret)
+	a.Do("DEL", "k")
 	same(t, a, b)
 	conn, err := a.Dial()
 	if err != nil {
@@ -199,7 +199,7 @@ func TestForgetRefused(t *testing.T) {
 		{"EXEC", "EXECABORT"},
 	}
 	for _, category := range []string{"admin", "dangerous", "past"} {
-		a.ok("ACL", "SETUSER", category, "on", ">pw", "~*", "+@all", "-@"+category)
+		a.Do("ACL", "SETUSER", category, "on", ">pw", "~*", "+@all", "-@"+category)
 		steps = append(steps, [2]string{"AUTH " + category + " pw", "OK"}, [2]string{forget, "NOPERM"})
 	}
 	for _, step := range steps {
@@ -207,11 +207,11 @@ func TestForgetRefused(t *testing.T) {
 			t.Errorf("%s: %s, %v; want %s", step[0], r.String(), err, step[1])
 		}
 	}
-	if r := b.do(strings.Fields(forget)...); !strings.Contains(r.String(), "READONLY") {
+	if r := b.Try(strings.Fields(forget)...); !strings.Contains(r.String(), "READONLY") {
 		t.Errorf("on a replica: %s", r.String())
 	}
-	r := a.ok("PAST.AT", "before:DEL k", "GET", "k")
-	if r.Text() != secret || a.info("persistence", "forget_before") != "" {
+	r := a.Do("PAST.AT", "before:DEL k", "GET", "k")
+	if r.Text() != secret || a.Info("forget_before") != "" {
 		t.Errorf("something was forgotten: %s", r.String())
 	}
 }

@@ -31,6 +31,7 @@ type node struct {
 	flags  []string
 	source *node // that it follows, also when it is started again; nil: none
 	*proc.Server
+	wire.Client
 }
 
 // newNode starts a server on the loopback address.
@@ -46,7 +47,8 @@ func newNode(t *testing.T, name string, flags ...string) *node {
 // newNodeOn starts a server on a host.
 func newNodeOn(t *testing.T, host proc.Host, port int, name string, flags ...string) *node {
 	t.Helper()
-	n := &node{t: t, name: name, host: host, port: port, flags: append([]string{"--shards", "2"}, flags...)}
+	flags = append([]string{"--shards", "2"}, flags...)
+	n := withClient(&node{t: t, name: name, host: host, port: port, flags: flags})
 	n.start(filepath.Join(t.TempDir(), name))
 	t.Cleanup(func() {
 		n.KillAndCheck(t)
@@ -82,63 +84,37 @@ func (n *node) restart() {
 	n.start(n.Dir)
 }
 
-// do runs a command over a connection of its own.
-func (n *node) do(args ...string) *wire.Reply {
-	n.t.Helper()
-	r, err := n.try(args...)
-	if err != nil {
-		n.t.Fatalf("%s: %s: %v", n.name, strings.Join(args, " "), err)
-	}
-	return &r
-}
-
-func (n *node) try(args ...string) (wire.Reply, error) {
+func (n *node) connect() (*wire.Conn, error) {
 	c, err := n.Dial()
-	if err != nil {
-		return wire.Reply{}, err
+	if err == nil {
+		c.Timeout = patience
 	}
-	defer c.Close()
-	c.Timeout = patience
-	return c.Do(args...)
+	return c, err
 }
 
-// ok runs a command that must not fail.
-func (n *node) ok(args ...string) *wire.Reply {
-	n.t.Helper()
-	r := n.do(args...)
-	if r.IsError() {
-		n.t.Fatalf("%s: %s: %s", n.name, strings.Join(args, " "), r.String())
-	}
-	return r
+// withClient completes a new node with its client, which has a new connection for each command.
+func withClient(n *node) *node {
+	n.Client = wire.Redial(n.t, n.connect)
+	return n
 }
 
 func (n *node) follow(of *node) {
 	n.t.Helper()
-	n.ok("REPLICAOF", of.host.IP(), strconv.Itoa(of.port))
+	n.Do("REPLICAOF", of.host.IP(), strconv.Itoa(of.port))
 	n.source = of
 }
 
 func (n *node) promote() {
 	n.t.Helper()
-	n.ok("REPLICAOF", "NO", "ONE")
+	n.Do("REPLICAOF", "NO", "ONE")
 	n.source = nil
-}
-
-// info returns a field of INFO replication or stats.
-func (n *node) info(section, field string) string {
-	n.t.Helper()
-	r, err := n.try("INFO", section)
-	if err != nil {
-		return ""
-	}
-	return wire.InfoValue(r.Text(), field)
 }
 
 // cursors returns the generation and tail of each shard, and how they came about.
 func (n *node) cursors() string {
 	var b strings.Builder
 	for i := range 2 {
-		r := n.ok("FEED.INFO", strconv.Itoa(i))
+		r := n.Do("FEED.INFO", strconv.Itoa(i))
 		for _, name := range []string{"generation", "tail", "lineage"} {
 			f, _ := r.Field(name)
 			fmt.Fprintf(&b, "%s %s ", name, f.String())
@@ -148,7 +124,7 @@ func (n *node) cursors() string {
 }
 
 func (n *node) digest() string {
-	r := n.ok("PREFIX.DIGEST", "")
+	r := n.Do("PREFIX.DIGEST", "")
 	return r.String()
 }
 
@@ -163,7 +139,7 @@ func same(t *testing.T, a, b *node) {
 		if x, y := a.digest(), b.digest(); x != y {
 			return "digests: " + x + ", " + y
 		}
-		if x, y := a.info("replication", "master_repl_offset"), b.info("replication", "master_repl_offset"); x != y {
+		if x, y := a.Info("master_repl_offset"), b.Info("master_repl_offset"); x != y {
 			return "offsets: " + x + ", " + y
 		}
 		return ""
@@ -336,8 +312,13 @@ func (l *load) look(t *testing.T, n *node, keys []string) {
 	for some := range slices.Chunk(keys, 500) {
 		// Each Sentinel that reconfigures a server disconnects its clients, also a moment after another.
 		var r wire.Reply
-		wait.NoError(t, "a reply of "+n.name, func() (err error) {
-			r, err = n.try(append([]string{"MGET"}, some...)...)
+		wait.NoError(t, "a reply of "+n.name, func() error {
+			c, err := n.connect()
+			if err != nil {
+				return err
+			}
+			defer c.Close()
+			r, err = c.Do(append([]string{"MGET"}, some...)...)
 			return err
 		})
 		if err := r.Err(); err != nil {

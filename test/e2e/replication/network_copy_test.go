@@ -41,19 +41,19 @@ func TestCopyOverCuts(t *testing.T) {
 		for j := range value {
 			value[j] = byte(rand.Uint32()) // not to be compressed
 		}
-		a.ok("SET", "big"+strconv.Itoa(i), string(value))
+		a.Do("SET", "big"+strconv.Itoa(i), string(value))
 	}
 
 	// The link never carries more than 3 of the 8 MiB at a time. So only a copy that continues can
 	// end. The test waits only for states that last until it repairs the link.
 	cutSoon := func() { net.Set(hosts[0], hosts[1], netns.Fault{CutAfter: 3 << 20}) }
-	copied := func() bool { return b.info("replication", "repl_full_copies") == "1" }
+	copied := func() bool { return b.Info("repl_full_copies") == "1" }
 	await := func(what string, holds func() bool) {
 		wait.NoComplaint(t, what, func() string {
 			if holds() || copied() {
 				return ""
 			}
-			return "not yet: " + b.info("replication", "repl_error")
+			return "not yet: " + b.Info("repl_error")
 		})
 	}
 	cutSoon()
@@ -62,20 +62,20 @@ func TestCopyOverCuts(t *testing.T) {
 	cuts, had := 0, 0
 	for ; ; cuts++ {
 		await("the link is cut", func() bool { return net.Down(hosts[0], hosts[1]) })
-		if have, err := strconv.Atoi(b.info("replication", "master_sync_read_bytes")); err == nil {
+		if have, err := strconv.Atoi(b.Info("master_sync_read_bytes")); err == nil {
 			if have < had {
 				t.Fatalf("the copy had %d bytes and has %d", had, have)
 			}
 			had = have
 		}
-		await("the replica notices the cut", func() bool { return b.info("replication", "master_sync_in_progress") == "0" })
+		await("the replica notices the cut", func() bool { return b.Info("master_sync_in_progress") == "0" })
 		if copied() {
 			break
 		}
 		if cuts == 10 {
 			t.Fatalf("the copy is not complete after %d cuts", cuts)
 		}
-		a.ok("MSET", "x"+strconv.Itoa(cuts), "1", "y"+strconv.Itoa(cuts), "2")
+		a.Do("MSET", "x"+strconv.Itoa(cuts), "1", "y"+strconv.Itoa(cuts), "2")
 		cutSoon()
 	}
 

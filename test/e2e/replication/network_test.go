@@ -80,9 +80,9 @@ func newWorld(t *testing.T, rng *rand.Rand, net *netns.Network, hosts []*netns.H
 	w.primary, w.others = nodes[0], [2]*node(nodes[1:])
 	w.arrange()
 	for _, n := range nodes {
-		n.ok("CONFIG", "SET", "min-replicas-to-write", "1")
+		n.Do("CONFIG", "SET", "min-replicas-to-write", "1")
 		n.flags = append(n.flags, "--min-replicas-to-write", "1")
-		w.counts[n].served = w.number(n, "stats", "sync_full")
+		w.counts[n].served = w.number(n, "sync_full")
 	}
 	for _, n := range w.others {
 		w.counts[n].copies = 1 // the first one
@@ -139,9 +139,9 @@ func (w *world) pause(least, most int) {
 func (w *world) nodes() []*node { return []*node{w.primary, w.others[0], w.others[1]} }
 
 // number returns a counter of INFO.
-func (w *world) number(n *node, section, field string) int {
+func (w *world) number(n *node, field string) int {
 	w.t.Helper()
-	v, err := strconv.Atoi(n.info(section, field))
+	v, err := strconv.Atoi(n.Info(field))
 	if err != nil {
 		w.t.Fatalf("%s: %s: %v", n.name, field, err)
 	}
@@ -171,7 +171,7 @@ func (w *world) arrange() {
 		n.up(w.t)
 	}
 	if w.rng.IntN(4) == 0 {
-		w.nodes()[w.rng.IntN(3)].do("BGSAVE") // at any time; one that is under way is as good
+		w.nodes()[w.rng.IntN(3)].Try("BGSAVE") // at any time; one that is under way is as good
 	}
 	w.did("primary %s, then %s and %s, chained: %v", w.primary.name, w.others[0].name, w.others[1].name, w.chained)
 }
@@ -353,7 +353,7 @@ func (w *world) promotion() {
 func (w *world) isolated(n *node) {
 	w.t.Helper()
 	wait.NoComplaint(w.t, n.name+" takes writes without replicas", func() string {
-		if r := n.do("SET", "isolated", "1"); !strings.HasPrefix(r.Text(), "NOREPLICAS") {
+		if r := n.Try("SET", "isolated", "1"); !strings.HasPrefix(r.Text(), "NOREPLICAS") {
 			return r.String()
 		}
 		return ""
@@ -378,7 +378,7 @@ func (w *world) check(start [2]feed.Cursor, resyncs map[*consumer]int, forked bo
 	}
 	for _, n := range w.nodes() {
 		if forked && n.source != nil {
-			w.counts[n].rewinds = w.number(n, "replication", "repl_rewinds") // those that were due
+			w.counts[n].rewinds = w.number(n, "repl_rewinds") // those that were due
 		}
 		w.counters(n)
 	}
@@ -403,11 +403,11 @@ func (w *world) check(start [2]feed.Cursor, resyncs map[*consumer]int, forked bo
 // without a reason.
 func (w *world) counters(n *node) {
 	w.t.Helper()
-	want, got := *w.counts[n], counts{served: w.number(n, "stats", "sync_full")}
+	want, got := *w.counts[n], counts{served: w.number(n, "sync_full")}
 	if n.source == nil {
 		want.copies, want.rewinds = 0, 0
 	} else {
-		got.copies, got.rewinds = w.number(n, "replication", "repl_full_copies"), w.number(n, "replication", "repl_rewinds")
+		got.copies, got.rewinds = w.number(n, "repl_full_copies"), w.number(n, "repl_rewinds")
 	}
 	if got != want {
 		w.t.Errorf("%s: full copies taken and given, rewinds: %v, want %v", n.name, got, want)

@@ -35,7 +35,7 @@ func newStockRedis(t *testing.T, flags ...string) stockRedis {
 		t.Fatal(err)
 	}
 	flags = append(flags, "--repl-diskless-sync-delay", "0")
-	r := stockRedis{&node{t: t, name: "redis", host: proc.Loopback, port: port, flags: flags}}
+	r := stockRedis{withClient(&node{t: t, name: "redis", host: proc.Loopback, port: port, flags: flags})}
 	r.startIn(t.TempDir())
 	t.Cleanup(func() { _ = r.Kill() }) // it may have ended
 	return r
@@ -62,11 +62,11 @@ func (r stockRedis) restartAfter(end func() error) {
 // followedBy waits until a kevy has the copy of this process, and all that it has written so far.
 func (r stockRedis) followedBy(n *node) {
 	r.t.Helper()
-	want, _ := strconv.Atoi(r.info("replication", "master_repl_offset"))
+	want, _ := strconv.Atoi(r.Info("master_repl_offset"))
 	wait.For(r.t, "kevy to follow Redis", func() bool {
-		linked := n.info("replication", "master_replid") == r.info("replication", "master_replid") &&
-			n.info("replication", "master_link_status") == "up"
-		got, _ := strconv.Atoi(n.info("replication", "master_repl_offset"))
+		linked := n.Info("master_replid") == r.Info("master_replid") &&
+			n.Info("master_link_status") == "up"
+		got, _ := strconv.Atoi(n.Info("master_repl_offset"))
 		return linked && got >= want
 	})
 }
@@ -85,10 +85,10 @@ func TestRedisComesBackEmpty(t *testing.T) {
 	for _, line := range []string{
 		"MSET a 1 b 2", "MOVE b 3", "HSET h f v", "EXPIRE h 1000", "XADD s 1-1 f v", "XGROUP CREATE s g 0",
 	} {
-		redis.ok(strings.Fields(line)...)
+		redis.Do(strings.Fields(line)...)
 	}
 	library := func(name string) {
-		redis.ok("FUNCTION", "LOAD", fmt.Sprintf("#!lua name=%s\nredis.register_function('f', function() end)", name))
+		redis.Do("FUNCTION", "LOAD", fmt.Sprintf("#!lua name=%s\nredis.register_function('f', function() end)", name))
 	}
 	library("first")
 	kevy.follow(redis.node)
@@ -102,17 +102,17 @@ func TestRedisComesBackEmpty(t *testing.T) {
 		kevy.restart()
 		redis.followedBy(kevy)
 	}
-	if got := kevy.ok("INFO", "keyspace").Text() + kevy.ok("FUNCTION", "LIST").String(); strings.Contains(got, "keys=") ||
+	if got := kevy.Do("INFO", "keyspace").Text() + kevy.Do("FUNCTION", "LIST").String(); strings.Contains(got, "keys=") ||
 		strings.Contains(got, "first") || !strings.Contains(got, "second") {
 		t.Errorf("after the copy kevy has %s", got)
 	}
-	if got := kevy.ok("PAST.LOG", "a", "TEXT"); len(got.Elems) != 1 || !strings.Contains(got.String(), "copy DEL a") {
+	if got := kevy.Do("PAST.LOG", "a", "TEXT"); len(got.Elems) != 1 || !strings.Contains(got.String(), "copy DEL a") {
 		t.Errorf("the history of a key is %s", got)
 	}
 	kevy.promote()
-	kevy.ok("PAST.UNDO", "SINCE", before)
-	if got := kevy.digest(); got != want || !strings.HasPrefix(kevy.info("keyspace", "db3"), "keys=1,") {
-		t.Errorf("after the undo the digest is %s, want %s; %s", got, want, kevy.ok("INFO", "keyspace"))
+	kevy.Do("PAST.UNDO", "SINCE", before)
+	if got := kevy.digest(); got != want || !strings.HasPrefix(kevy.Info("db3"), "keys=1,") {
+		t.Errorf("after the undo the digest is %s, want %s; %s", got, want, kevy.Do("INFO", "keyspace"))
 	}
 }
 
@@ -122,19 +122,19 @@ func TestReplicaOfAWrongRedis(t *testing.T) {
 	redis, archive := newStockRedis(t), "file://"+t.TempDir()
 	kevy, replica := newNode(t, "kevy", "--archive-url", archive), newNode(t, "replica")
 	replica.follow(kevy)
-	kevy.ok("MSET", "a", "1", "b", "2", "c", "3")
+	kevy.Do("MSET", "a", "1", "b", "2", "c", "3")
 	same(t, kevy, replica)
 	want, before := kevy.digest(), passedMoment()
 
-	redis.ok("SET", "foreign", "1")
-	redis.ok("MOVE", "foreign", "2")
+	redis.Do("SET", "foreign", "1")
+	redis.Do("MOVE", "foreign", "2")
 	kevy.follow(redis.node)
 	redis.followedBy(kevy)
-	wait.For(t, "the replica to get the copy", func() bool { return replica.info("keyspace", "db2") != "" })
+	wait.For(t, "the replica to get the copy", func() bool { return replica.Info("db2") != "" })
 	kevy.promote()
-	kevy.ok("PAST.UNDO", "SINCE", before)
+	kevy.Do("PAST.UNDO", "SINCE", before)
 	same(t, kevy, replica)
-	if got := replica.ok("PAST.AT", before, "GET", "b").Text(); got != "2" || replica.digest() != want {
+	if got := replica.Do("PAST.AT", before, "GET", "b").Text(); got != "2" || replica.digest() != want {
 		t.Errorf("the replica had %q; its digest is %s, want %s", got, replica.digest(), want)
 	}
 
@@ -161,14 +161,14 @@ type stringFold struct {
 }
 
 func newStringFold(from *node) *stringFold {
-	return &stringFold{from: from, position: from.ok("FEED.FOLLOW", "$").Elems[0].Text(), keys: map[string]string{}}
+	return &stringFold{from: from, position: from.Do("FEED.FOLLOW", "$").Elems[0].Text(), keys: map[string]string{}}
 }
 
 // read folds the events so far. Any event but a SET or a DEL fails the test.
 func (f *stringFold) read() {
 	const count = 4096
 	for more := true; more; {
-		r := f.from.ok("FEED.FOLLOW", f.position, "WITHMETA", "COUNT", strconv.Itoa(count))
+		r := f.from.Do("FEED.FOLLOW", f.position, "WITHMETA", "COUNT", strconv.Itoa(count))
 		f.position, more = r.Elems[0].Text(), len(r.Elems[1].Elems) > count/2
 		for _, e := range r.Elems[1].Elems {
 			switch cmd, ok := e.Field("cmd"); {
@@ -210,10 +210,10 @@ func TestRedisRestartsUnderLoad(t *testing.T) {
 	kevy.follow(redis.node)
 	redis.followedBy(kevy)
 	replica.follow(kevy)
-	wait.For(t, "the replica", func() bool { return replica.info("replication", "master_link_status") == "up" })
+	wait.For(t, "the replica", func() bool { return replica.Info("master_link_status") == "up" })
 	wait.For(t, "its cursors", func() bool { return replica.cursors() == kevy.cursors() })
 	folds := []*stringFold{newStringFold(kevy), newStringFold(replica)}
-	redis.ok("SET", "first", "1")
+	redis.Do("SET", "first", "1")
 	redis.followedBy(kevy)
 
 	ctx, stop := context.WithCancel(t.Context())
@@ -240,8 +240,8 @@ func TestRedisRestartsUnderLoad(t *testing.T) {
 	writer.Wait()
 
 	want := map[string]string{}
-	for _, key := range redis.ok("KEYS", "*").Elems {
-		want[key.Text()] = redis.ok("GET", key.Text()).Text()
+	for _, key := range redis.Do("KEYS", "*").Elems {
+		want[key.Text()] = redis.Do("GET", key.Text()).Text()
 	}
 	for _, f := range folds {
 		wait.For(t, "the fold of "+f.from.name+" to equal Redis", func() bool {
@@ -255,14 +255,14 @@ func TestRedisRestartsUnderLoad(t *testing.T) {
 // replaces the log. With -v the test shows what both ways cost.
 func TestCopyOfManyKeys(t *testing.T) {
 	redis := newStockRedis(t)
-	redis.ok("DEBUG", "POPULATE", strconv.Itoa(*copyKeys), "key", "100")
+	redis.Do("DEBUG", "POPULATE", strconv.Itoa(*copyKeys), "key", "100")
 	for _, format := range []string{"5", "6"} {
 		kevy := newNode(t, "kevy", "--data-format", format)
 		kevy.follow(redis.node)
 		redis.followedBy(kevy)
 		fold := newStringFold(kevy)
 		kevy.promote()
-		redis.ok("EVAL", "for i = 0, ARGV[1] - 1, 100 do redis.call('APPEND', 'key:' .. i, 'x') end", "0",
+		redis.Do("EVAL", "for i = 0, ARGV[1] - 1, 100 do redis.call('APPEND', 'key:' .. i, 'x') end", "0",
 			strconv.Itoa(*copyKeys))
 
 		began, cpu := time.Now(), cpuSeconds(kevy)
@@ -272,14 +272,14 @@ func TestCopyOfManyKeys(t *testing.T) {
 		t.Logf("format %s: %v, %.2f s of CPU, %s", format, time.Since(began), cpuSeconds(kevy)-cpu,
 			regexp.MustCompile(`VmHWM.*`).Find(status))
 
-		if got := kevy.ok("GET", "key:0").Text(); got != redis.ok("GET", "key:0").Text() {
+		if got := kevy.Do("GET", "key:0").Text(); got != redis.Do("GET", "key:0").Text() {
 			t.Errorf("format %s: kevy has %q", format, got)
 		}
 		if format == "6" {
 			if fold.read(); fold.copied != *copyKeys/100 {
 				t.Errorf("%d of %d keys are logged", fold.copied, *copyKeys)
 			}
-		} else if got := kevy.info("persistence", "data_format"); got != format {
+		} else if got := kevy.Info("data_format"); got != format {
 			t.Errorf("the copy has changed the format to %s", got)
 		}
 		kevy.KillAndCheck(t)
@@ -287,7 +287,7 @@ func TestCopyOfManyKeys(t *testing.T) {
 }
 
 func cpuSeconds(n *node) float64 {
-	user, _ := strconv.ParseFloat(n.info("cpu", "used_cpu_user"), 64)
-	system, _ := strconv.ParseFloat(n.info("cpu", "used_cpu_sys"), 64)
+	user, _ := strconv.ParseFloat(n.Info("used_cpu_user"), 64)
+	system, _ := strconv.ParseFloat(n.Info("used_cpu_sys"), 64)
 	return user + system
 }

@@ -20,7 +20,7 @@ func TestStockInstead(t *testing.T) {
 	value := make([]byte, 64<<10) // random: it is not compressed
 	for i := range 200 {
 		_, _ = rand.Read(value) // never fails
-		a.ok("SET", fmt.Sprint("k", i), string(value))
+		a.Do("SET", fmt.Sprint("k", i), string(value))
 	}
 	redis := proc.RedisForTest(t, "--repl-diskless-sync-delay", "0")
 	c, err := redis.Dial()
@@ -31,11 +31,11 @@ func TestStockInstead(t *testing.T) {
 	if _, err := c.Must("SET", "from", "redis"); err != nil {
 		t.Fatal(err)
 	}
-	b.ok("REPLICAOF", "127.0.0.1", strconv.Itoa(turning(t, a.port, redis.Port, 5<<20)))
+	b.Do("REPLICAOF", "127.0.0.1", strconv.Itoa(turning(t, a.port, redis.Port, 5<<20)))
 	b.up(t)
 	b.want(t, "repl_source", "stock")
-	if got := b.ok("GET", "from").Text(); got != "redis" || b.ok("DBSIZE").Text() != "1" {
-		t.Errorf("from %s, %s keys", got, b.ok("DBSIZE").String())
+	if got := b.Do("GET", "from").Text(); got != "redis" || b.Do("DBSIZE").Text() != "1" {
+		t.Errorf("from %s, %s keys", got, b.Do("DBSIZE").String())
 	}
 }
 

@@ -25,17 +25,17 @@ func TestMain(m *testing.M) { os.Exit(proc.Main(m)) }
 func (n *node) up(t *testing.T) {
 	t.Helper()
 	wait.NoComplaint(t, n.name+" has no link", func() string {
-		if n.info("replication", "master_link_status") == "up" {
+		if n.Info("master_link_status") == "up" {
 			return ""
 		}
-		return "down: " + n.info("replication", "repl_error")
+		return "down: " + n.Info("repl_error")
 	})
 }
 
 // want checks a field of INFO replication.
 func (n *node) want(t *testing.T, field, value string) {
 	t.Helper()
-	if got := n.info("replication", field); got != value {
+	if got := n.Info(field); got != value {
 		t.Errorf("%s: %s is %s, want %s", n.name, field, got, value)
 	}
 }
@@ -44,38 +44,38 @@ func TestFollow(t *testing.T) {
 	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	for i := range 200 {
-		a.ok("MSET", fmt.Sprintf("x%d", i), "1", fmt.Sprintf("y%d", i), "2")
+		a.Do("MSET", fmt.Sprintf("x%d", i), "1", fmt.Sprintf("y%d", i), "2")
 	}
-	a.ok("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function{function_name='f', callback=function() return 7 "+
+	a.Do("FUNCTION", "LOAD", "#!lua name=l\nredis.register_function{function_name='f', callback=function() return 7 "+
 		"end, flags={'no-writes'}}")
-	b.ok("SET", "old", "junk")
+	b.Do("SET", "old", "junk")
 	b.follow(a)
 	b.up(t)
-	a.ok("SET", "volatile", "v", "PX", "200")
-	a.ok("FLUSHALL")
-	a.ok("EVAL", "redis.call('SET','k1','1') redis.call('SADD','k2','a','b') return 1", "2", "k1", "k2")
+	a.Do("SET", "volatile", "v", "PX", "200")
+	a.Do("FLUSHALL")
+	a.Do("EVAL", "redis.call('SET','k1','1') redis.call('SADD','k2','a','b') return 1", "2", "k1", "k2")
 	same(t, a, b)
-	if r := b.do("SET", "x", "1"); r.Text() != "READONLY You can't write against a read only replica." {
+	if r := b.Try("SET", "x", "1"); r.Text() != "READONLY You can't write against a read only replica." {
 		t.Errorf("a write to a replica: %s", r.String())
 	}
-	if r := b.do("EVAL", "return redis.call('SET','q','1')", "1", "q"); !strings.Contains(r.Text(), "READONLY") {
+	if r := b.Try("EVAL", "return redis.call('SET','q','1')", "1", "q"); !strings.Contains(r.Text(), "READONLY") {
 		t.Errorf("a script that writes, on a replica: %s", r.String())
 	}
-	if r := b.ok("FCALL_RO", "f", "0"); r.String() != a.do("FCALL_RO", "f", "0").String() {
+	if r := b.Do("FCALL_RO", "f", "0"); r.String() != a.Try("FCALL_RO", "f", "0").String() {
 		t.Errorf("a function on a replica: %s", r.String())
 	}
-	if r := b.do("WAIT", "0", "0"); !r.IsError() {
+	if r := b.Try("WAIT", "0", "0"); !r.IsError() {
 		t.Errorf("WAIT on a replica: %s", r.String())
 	}
-	a.ok("SET", "k3", "v")
-	if r := a.ok("WAITAOF", "1", "1", "10000"); r.String() != "[1, 1]" && !strings.Contains(r.String(), "1") {
+	a.Do("SET", "k3", "v")
+	if r := a.Do("WAITAOF", "1", "1", "10000"); r.String() != "[1, 1]" && !strings.Contains(r.String(), "1") {
 		t.Errorf("WAITAOF: %s", r.String())
 	}
 	for shard := range 2 {
-		tail := a.ok("FEED.TAIL", strconv.Itoa(shard))
+		tail := a.Do("FEED.TAIL", strconv.Itoa(shard))
 		gen, _ := tail.Elems[0].Int()
 		args := []string{"FEED.READ", strconv.Itoa(shard), strconv.FormatInt(gen, 10), "0", "WITHMETA"}
-		if x, y := a.ok(args...), b.ok(args...); x.String() != y.String() {
+		if x, y := a.Do(args...), b.Do(args...); x.String() != y.String() {
 			t.Errorf("FEED.READ: source\n%s\nreplica\n%s", x.String(), y.String())
 		}
 	}
@@ -88,7 +88,7 @@ func TestRestart(t *testing.T) {
 	a, b := newNode(t, "a"), newNode(t, "b")
 	b.follow(a)
 	b.up(t)
-	a.ok("SET", "x", "1")
+	a.Do("SET", "x", "1")
 	same(t, a, b)
 	for i := range 4 {
 		if i%2 == 0 {
@@ -96,10 +96,10 @@ func TestRestart(t *testing.T) {
 		} else if err := b.Stop(); err != nil {
 			t.Fatal(err)
 		}
-		a.ok("MSET", "x", strconv.Itoa(i), "y", "1", "z", "2")
+		a.Do("MSET", "x", strconv.Itoa(i), "y", "1", "z", "2")
 		if i == 2 {
-			a.ok("FLUSHALL")
-			a.ok("SET", "after", "1")
+			a.Do("FLUSHALL")
+			a.Do("SET", "after", "1")
 		}
 		b.restart()
 		same(t, a, b)
@@ -111,10 +111,10 @@ func TestRestart(t *testing.T) {
 		a.restart()
 	}
 	b.restart()
-	a.ok("SET", "after", "2")
+	a.Do("SET", "after", "2")
 	same(t, a, b)
 	b.want(t, "repl_full_copies", "0")
-	if n := a.info("stats", "sync_full"); n != "0" {
+	if n := a.Info("sync_full"); n != "0" {
 		t.Errorf("full copies after the source was killed: %s", n)
 	}
 }
@@ -127,19 +127,19 @@ func TestFork(t *testing.T) {
 	b.follow(a)
 	b.up(t)
 	for i := range 50 {
-		a.ok("MSET", "x"+strconv.Itoa(i), "1", "y", strconv.Itoa(i))
+		a.Do("MSET", "x"+strconv.Itoa(i), "1", "y", strconv.Itoa(i))
 	}
 	same(t, a, b)
 	b.promote()
 	for i := range 20 {
-		a.ok("MSET", "x"+strconv.Itoa(i), "only a", "onlya", "1", "z", "1")
-		b.ok("MSET", "x"+strconv.Itoa(i), "only b", "onlyb", "1", "z", "2")
+		a.Do("MSET", "x"+strconv.Itoa(i), "only a", "onlya", "1", "z", "1")
+		b.Do("MSET", "x"+strconv.Itoa(i), "only b", "onlyb", "1", "z", "2")
 	}
 	a.follow(b)
 	same(t, b, a)
 	a.want(t, "repl_rewinds", "1")
 	a.want(t, "repl_full_copies", "0")
-	if r := a.ok("EXISTS", "onlya"); r.String() != b.ok("EXISTS", "onlya").String() {
+	if r := a.Do("EXISTS", "onlya"); r.String() != b.Do("EXISTS", "onlya").String() {
 		t.Errorf("what only the former source had: %s", r.String())
 	}
 	kept, _ := filepath.Glob(filepath.Join(a.Dir, "shard-*", "cut", "*-from-*"))
@@ -148,7 +148,7 @@ func TestFork(t *testing.T) {
 	}
 	_ = a.Kill()
 	a.restart()
-	b.ok("SET", "more", "1")
+	b.Do("SET", "more", "1")
 	same(t, b, a)
 	a.want(t, "repl_full_copies", "0")
 }
@@ -158,22 +158,22 @@ func TestChain(t *testing.T) {
 	a, b, c := newNode(t, "a"), newNode(t, "b"), newNode(t, "c")
 	b.follow(a)
 	c.follow(b)
-	a.ok("MSET", "x", "1", "y", "2", "z", "3")
+	a.Do("MSET", "x", "1", "y", "2", "z", "3")
 	same(t, a, b)
 	same(t, a, c)
 	_ = b.Kill()
-	a.ok("MSET", "x", "4", "y", "5")
+	a.Do("MSET", "x", "4", "y", "5")
 	b.restart()
 	same(t, a, c)
 	b.promote()
-	b.ok("SET", "b", "1")
+	b.Do("SET", "b", "1")
 	same(t, b, c)
 }
 
 // refused waits until a replica says why its link is down.
 func (n *node) refused(why string) {
 	n.t.Helper()
-	wait.Match(n.t, "the refusal", why, func() string { return n.info("replication", "repl_error") })
+	wait.Match(n.t, "the refusal", why, func() string { return n.Info("repl_error") })
 }
 
 // TestRefusalsThatEndTheConnection: a replica reports the primary's reply, not only an EOF.
@@ -201,7 +201,7 @@ func TestRefusalsThatEndTheConnection(t *testing.T) {
 
 				set(c.value)
 				b := newNode(t, "b")
-				b.ok("REPLICAOF", "127.0.0.1", strconv.Itoa(primary.Port))
+				b.Do("REPLICAOF", "127.0.0.1", strconv.Itoa(primary.Port))
 				b.refused(c.why)
 				set(c.mended)
 				b.up(t)
@@ -213,24 +213,24 @@ func TestRefusalsThatEndTheConnection(t *testing.T) {
 func TestRefusals(t *testing.T) {
 	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b", "--shards", "3")
-	b.ok("SET", "mine", "1")
+	b.Do("SET", "mine", "1")
 	b.follow(a)
 	b.refused("must be equal")
-	if r := b.ok("GET", "mine"); r.Text() != "1" {
+	if r := b.Do("GET", "mine"); r.Text() != "1" {
 		t.Errorf("a replica that was refused has lost its data: %s", r.String())
 	}
-	b.ok("CONFIG", "SET", "replica-serve-stale-data", "no")
-	if r := b.do("GET", "mine"); !strings.HasPrefix(r.Text(), "MASTERDOWN") {
+	b.Do("CONFIG", "SET", "replica-serve-stale-data", "no")
+	if r := b.Try("GET", "mine"); !strings.HasPrefix(r.Text(), "MASTERDOWN") {
 		t.Errorf("a read while the link is down: %s", r.String())
 	}
-	a.ok("CONFIG", "SET", "min-replicas-to-write", "1")
-	if r := a.do("SET", "x", "1"); r.Text() != "NOREPLICAS Not enough good replicas to write." {
+	a.Do("CONFIG", "SET", "min-replicas-to-write", "1")
+	if r := a.Try("SET", "x", "1"); r.Text() != "NOREPLICAS Not enough good replicas to write." {
 		t.Errorf("a write without replicas: %s", r.String())
 	}
 	c := newNode(t, "c")
 	c.follow(a)
 	wait.NoComplaint(t, "a write with a replica is refused", func() string {
-		r := a.do("SET", "x", "1")
+		r := a.Try("SET", "x", "1")
 		if r.IsError() {
 			return r.Text()
 		}
@@ -243,7 +243,7 @@ func TestCuts(t *testing.T) {
 	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	p := proc.NewProxy(t, a.port)
-	b.ok("REPLICAOF", "127.0.0.1", strconv.Itoa(p.Port))
+	b.Do("REPLICAOF", "127.0.0.1", strconv.Itoa(p.Port))
 	b.up(t)
 	l := startLoad(t, proc.Loopback, target{a, 1}, 0, 4, 0)
 	for range flags.Rounds(20) {
@@ -274,7 +274,7 @@ func TestKills(t *testing.T) {
 		}
 		_ = victim.Kill()
 		victim.restart()
-		if n := a.info("stats", "sync_full"); victim == a && n != "0" {
+		if n := a.Info("sync_full"); victim == a && n != "0" {
 			t.Errorf("a full copy after %s was killed", victim.name)
 		}
 	}
@@ -304,11 +304,11 @@ func TestKilledAndPromoted(t *testing.T) {
 		_ = b.Kill()
 		b.source = nil
 		b.restart()
-		if role := b.ok("ROLE").Elems[0].Text(); role != "master" {
+		if role := b.Do("ROLE").Elems[0].Text(); role != "master" {
 			t.Fatalf("round %d: it is a %s", i, role)
 		}
 		for w := range 3 {
-			r := b.ok(append([]string{"MGET"}, transactionKeys(w)...)...)
+			r := b.Do(append([]string{"MGET"}, transactionKeys(w)...)...)
 			for _, e := range r.Elems {
 				if e.Text() != r.Elems[0].Text() {
 					t.Errorf("round %d: a transaction is torn: %s", i, r.String())
@@ -374,13 +374,13 @@ func transactions(t *testing.T, n *node, w int, stop <-chan struct{}) {
 func TestAccess(t *testing.T) {
 	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
-	a.ok("ACL", "SETUSER", "rep", "on", ">secret", "-@all", "+repl.hello", "+repl.snapshot", "+repl.fetch",
+	a.Do("ACL", "SETUSER", "rep", "on", ">secret", "-@all", "+repl.hello", "+repl.snapshot", "+repl.fetch",
 		"+repl.pull", "+repl.ack")
-	a.ok("ACL", "SETUSER", "default", "-@admin")
+	a.Do("ACL", "SETUSER", "default", "-@admin")
 	b.follow(a)
 	b.refused("NOPERM")
-	b.ok("CONFIG", "SET", "masteruser", "rep", "masterauth", "secret")
-	a.ok("MSET", "x", "1", "y", "2")
+	b.Do("CONFIG", "SET", "masteruser", "rep", "masterauth", "secret")
+	a.Do("MSET", "x", "1", "y", "2")
 	same(t, a, b)
 	c, err := b.Dial()
 	if err != nil {
@@ -393,13 +393,13 @@ func TestAccess(t *testing.T) {
 		}
 	}
 	wait.NoComplaint(t, "promotion in a transaction", func() string {
-		r := b.do("SET", "x", "2")
+		r := b.Try("SET", "x", "2")
 		if r.IsError() {
 			return r.Text()
 		}
 		return ""
 	})
-	if role := b.ok("ROLE"); role.Elems[0].Text() != "master" {
+	if role := b.Do("ROLE"); role.Elems[0].Text() != "master" {
 		t.Errorf("ROLE after a promotion: %s", role.String())
 	}
 }
@@ -413,26 +413,26 @@ func TestForks(t *testing.T) {
 	b.up(t)
 	for i := range flags.Rounds(6) {
 		n := strconv.Itoa(i)
-		a.ok("MSET", "x", n, "y", n, "z"+n, n)
+		a.Do("MSET", "x", n, "y", n, "z"+n, n)
 		switch i % 3 {
 		case 1:
-			a.ok("FLUSHALL")
-			a.ok("SET", "flushed", n)
+			a.Do("FLUSHALL")
+			a.Do("SET", "flushed", n)
 		case 2:
-			a.ok("SAVE")
+			a.Do("SAVE")
 		}
 		same(t, a, b)
 		b.promote()
 		for range 1 + i%2*300 {
-			a.ok("MSET", "x", "lost"+n, "y", "lost", "lost"+n, "1")
+			a.Do("MSET", "x", "lost"+n, "y", "lost", "lost"+n, "1")
 		}
 		if i%4 == 3 {
-			a.ok("FLUSHALL")
+			a.Do("FLUSHALL")
 		}
-		b.ok("MSET", "x", "kept"+n, "y", "kept")
+		b.Do("MSET", "x", "kept"+n, "y", "kept")
 		a.follow(b)
 		same(t, b, a)
-		if r := a.ok("MGET", "x", "lost"+n); r.Elems[0].Text() != "kept"+n || !r.Elems[1].Null {
+		if r := a.Do("MGET", "x", "lost"+n); r.Elems[0].Text() != "kept"+n || !r.Elems[1].Null {
 			t.Errorf("round %d: %s", i, r.String())
 		}
 		if i%2 == 1 {

@@ -126,8 +126,8 @@ func newSet(t *testing.T) []*node {
 		nodes = append(nodes, newNode(t, name, "--config", file))
 	}
 	for _, n := range nodes[1:] {
-		n.ok("REPLICAOF", "127.0.0.1", strconv.Itoa(nodes[0].port))
-		n.ok("CONFIG", "REWRITE")
+		n.Do("REPLICAOF", "127.0.0.1", strconv.Itoa(nodes[0].port))
+		n.Do("CONFIG", "REWRITE")
 		n.up(t)
 	}
 	return nodes
@@ -194,10 +194,10 @@ func dieAlone(t *testing.T, nodes []*node, n *node, key string) {
 		}
 	}
 	for i := range 20 { // a replica may have asked, and is answered with the first ones
-		n.ok("MSET", "last", strconv.Itoa(i), "too", "1", "three", "2")
+		n.Do("MSET", "last", strconv.Itoa(i), "too", "1", "three", "2")
 		time.Sleep(10 * time.Millisecond)
 	}
-	n.ok("SET", key, "1")
+	n.Do("SET", key, "1")
 	_ = n.Kill()
 }
 
@@ -224,14 +224,14 @@ func rejoin(t *testing.T, nodes []*node, old, now *node, alone string) {
 		if n != now {
 			n.followed(t, now)
 		}
-		if r := n.ok("EXISTS", alone); r.Text() != "0" {
+		if r := n.Do("EXISTS", alone); r.Text() != "0" {
 			t.Errorf("%s: %s has what only the killed primary had", alone, n.name)
 		}
 	}
 	if n := old.kept(); n <= kept {
 		t.Errorf("%s: %s has kept %d files aside, %d before", alone, old.name, n, kept)
 	}
-	if old.info("replication", "repl_kept_aside") == "0" {
+	if old.Info("repl_kept_aside") == "0" {
 		t.Errorf("%s: INFO of %s does not tell what was kept aside", alone, old.name)
 	}
 }
@@ -246,9 +246,8 @@ func (n *node) kept() int {
 func (n *node) followed(t *testing.T, of *node) {
 	t.Helper()
 	wait.NoComplaint(t, n.name+" does not follow "+of.name, func() string {
-		if port, link := n.info("replication", "master_port"), n.info("replication",
-			"master_link_status"); port != strconv.Itoa(of.port) || link != "up" {
-			return fmt.Sprintf("port %q, link %q: %s", port, link, n.info("replication", "repl_error"))
+		if port, link := n.Info("master_port"), n.Info("master_link_status"); port != strconv.Itoa(of.port) || link != "up" {
+			return fmt.Sprintf("port %q, link %q: %s", port, link, n.Info("repl_error"))
 		}
 		return ""
 	})
@@ -259,7 +258,7 @@ func (n *node) followed(t *testing.T, of *node) {
 func TestPlannedFailover(t *testing.T) {
 	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
-	b.ok("REPLICAOF", "127.0.0.1", strconv.Itoa(a.port))
+	b.Do("REPLICAOF", "127.0.0.1", strconv.Itoa(a.port))
 	b.up(t)
 	l := startLoad(t, proc.Loopback, target{a, 0}, 0, 4, time.Millisecond)
 	acked := 0
@@ -271,7 +270,7 @@ func TestPlannedFailover(t *testing.T) {
 			}
 			return ""
 		})
-		a.ok("FAILOVER", "TO", "127.0.0.1", strconv.Itoa(b.port), "TIMEOUT", "20000")
+		a.Do("FAILOVER", "TO", "127.0.0.1", strconv.Itoa(b.port), "TIMEOUT", "20000")
 		a.followed(t, b)
 		a.want(t, "master_failover_state", "no-failover")
 		a.want(t, "repl_rewinds", "0")

@@ -27,7 +27,7 @@ func TestTLS(t *testing.T) {
 	}
 	kevyAt, redisAt := port(), port()
 	a := newNode(t, "a", serve(kevyAt)...)
-	a.ok("SET", "from", "kevy")
+	a.Do("SET", "from", "kevy")
 	redis := proc.RedisForTest(t, serve(redisAt)...)
 	c, err := redis.Dial()
 	if err != nil {
@@ -39,9 +39,9 @@ func TestTLS(t *testing.T) {
 	}
 	b := newNode(t, "b", "--tls-replication", "--tls-cert-file", cert, "--tls-key-file", key, "--tls-ca-cert-file", cert)
 	for _, s := range []struct{ at, source, name string }{{kevyAt, "kevy", "kevy"}, {redisAt, "stock", "redis"}} {
-		b.ok("REPLICAOF", "127.0.0.1", s.at)
+		b.Do("REPLICAOF", "127.0.0.1", s.at)
 		b.up(t)
-		wait.Match(t, "the data", "^"+s.name+"$", func() string { return b.ok("GET", "from").Text() })
+		wait.Match(t, "the data", "^"+s.name+"$", func() string { return b.Do("GET", "from").Text() })
 		b.want(t, "repl_source", s.source)
 	}
 	for _, bad := range []struct{ key, value, why string }{
@@ -49,12 +49,12 @@ func TestTLS(t *testing.T) {
 		{"tls-ca-cert-file", "", "tls-replication needs tls-ca-cert-file"},
 		{"tls-replication", "no", "EOF"}, // what a TLS port makes of a client without
 	} {
-		b.ok("CONFIG", "SET", bad.key, bad.value)
-		b.ok("REPLICAOF", "127.0.0.1", "1")
-		b.ok("REPLICAOF", "127.0.0.1", kevyAt)
+		b.Do("CONFIG", "SET", bad.key, bad.value)
+		b.Do("REPLICAOF", "127.0.0.1", "1")
+		b.Do("REPLICAOF", "127.0.0.1", kevyAt)
 		b.refused(bad.why)
 	}
-	if got := b.ok("GET", "from").Text(); got != "redis" {
+	if got := b.Do("GET", "from").Text(); got != "redis" {
 		t.Errorf("after links that did not come about: %s", got)
 	}
 }

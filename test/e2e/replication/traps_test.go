@@ -39,7 +39,7 @@ func TestPromotedIsBehind(t *testing.T) {
 	b.follow(a)
 	c.follow(a)
 	for i := range 20 {
-		a.ok("MSET", "x", strconv.Itoa(i), "y", strconv.Itoa(i))
+		a.Do("MSET", "x", strconv.Itoa(i), "y", strconv.Itoa(i))
 	}
 	same(t, a, b)
 	same(t, a, c)
@@ -47,8 +47,8 @@ func TestPromotedIsBehind(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i := range 100 {
-		a.ok("MSET", "x", "late", "y", "late", "late"+strconv.Itoa(i), "1", "z", "late")
-		a.ok("WAIT", "1", "1000") // so they are not all in one reply
+		a.Do("MSET", "x", "late", "y", "late", "late"+strconv.Itoa(i), "1", "z", "late")
+		a.Do("WAIT", "1", "1000") // so they are not all in one reply
 	}
 	same(t, a, c)
 	_ = a.Kill()
@@ -56,17 +56,17 @@ func TestPromotedIsBehind(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.promote()
-	if r := b.ok("EXISTS", "late99"); r.Text() != "0" {
+	if r := b.Do("EXISTS", "late99"); r.Text() != "0" {
 		t.Fatal("the promoted replica has everything: the test tests nothing")
 	}
 	c.follow(b)
 	for i := range 300 { // its offsets come to pass those of the old generation
-		b.ok("MSET", "x", "new"+strconv.Itoa(i), "y", "new")
+		b.Do("MSET", "x", "new"+strconv.Itoa(i), "y", "new")
 	}
 	same(t, b, c)
 	c.want(t, "repl_rewinds", "1")
 	c.want(t, "repl_full_copies", "0")
-	if r := c.ok("EXISTS", "late99"); r.Text() != "0" {
+	if r := c.Do("EXISTS", "late99"); r.Text() != "0" {
 		t.Error("what only the other replica had is still there")
 	}
 	a.source = c
@@ -88,7 +88,7 @@ func TestPromotedTwiceBehind(t *testing.T) {
 	}
 	step := func(name string) {
 		for i := range 20 {
-			a.ok("MSET", "x", name, "y", name, name+strconv.Itoa(i), "1")
+			a.Do("MSET", "x", name, "y", name, name+strconv.Itoa(i), "1")
 		}
 	}
 	step("all")
@@ -100,7 +100,7 @@ func TestPromotedTwiceBehind(t *testing.T) {
 	same(t, a, nodes[1])
 	same(t, a, nodes[2])
 	_ = nodes[2].Kill()
-	a.ok("FLUSHALL")
+	a.Do("FLUSHALL")
 	step("ab")
 	same(t, a, nodes[1])
 	_ = nodes[1].Kill()
@@ -109,7 +109,7 @@ func TestPromotedTwiceBehind(t *testing.T) {
 		n := nodes[i]
 		n.source = nil
 		n.restart()
-		n.ok("MSET", "x", n.name, "y", n.name, n.name, "1")
+		n.Do("MSET", "x", n.name, "y", n.name, n.name, "1")
 		for _, of := range nodes[:i] {
 			of.follow(n)
 			same(t, n, of)
@@ -117,7 +117,7 @@ func TestPromotedTwiceBehind(t *testing.T) {
 		}
 		a.want(t, "repl_rewinds", "1") // since it follows this one
 	}
-	if r := a.ok("MGET", "all0", "abc0", "ab0", "a0", "b", "c", "x"); r.Elems[0].Text() != "1" || !r.Elems[1].Null ||
+	if r := a.Do("MGET", "all0", "abc0", "ab0", "a0", "b", "c", "x"); r.Elems[0].Text() != "1" || !r.Elems[1].Null ||
 		r.Elems[6].Text() != "d" {
 		t.Errorf("at the end: %s", r.String())
 	}
@@ -134,7 +134,7 @@ func TestSourceWithoutLink(t *testing.T) {
 	a, b, c := newNode(t, "a"), newNode(t, "b"), newNode(t, "c")
 	b.follow(a)
 	c.follow(a)
-	a.ok("MSET", "x", "1", "y", "1")
+	a.Do("MSET", "x", "1", "y", "1")
 	same(t, a, b)
 	same(t, a, c)
 	freeze := func(n *node) {
@@ -144,13 +144,13 @@ func TestSourceWithoutLink(t *testing.T) {
 	}
 	freeze(c)
 	for i := range 20 {
-		a.ok("MSET", "x", strconv.Itoa(i), "y", "b has it")
-		a.ok("WAIT", "1", "1000")
+		a.Do("MSET", "x", strconv.Itoa(i), "y", "b has it")
+		a.Do("WAIT", "1", "1000")
 	}
 	same(t, a, b)
 	freeze(b)
 	for i := range 20 {
-		a.ok("MSET", "x", strconv.Itoa(i), "y", "nobody has it")
+		a.Do("MSET", "x", strconv.Itoa(i), "y", "nobody has it")
 	}
 	_ = a.Kill()
 	if err := errors.Join(b.Thaw(), c.Thaw()); err != nil {
@@ -162,7 +162,7 @@ func TestSourceWithoutLink(t *testing.T) {
 	a.source = b
 	a.restart()
 	wait.NoComplaint(t, "a server follows another that has no link", func() string {
-		if e := a.info("replication", "repl_error"); !strings.Contains(e, "NOMASTERLINK ") {
+		if e := a.Info("repl_error"); !strings.Contains(e, "NOMASTERLINK ") {
 			return "its error: " + e
 		}
 		return ""
@@ -170,7 +170,7 @@ func TestSourceWithoutLink(t *testing.T) {
 	if err := c.Thaw(); err != nil {
 		t.Fatal(err)
 	}
-	c.ok("SET", "x", "c")
+	c.Do("SET", "x", "c")
 	same(t, c, b)
 	same(t, c, a)
 	for _, n := range []*node{a, b} {
@@ -189,19 +189,19 @@ func TestCursorsAfterFork(t *testing.T) {
 	b.follow(a)
 	b.up(t)
 	for i := range 30 {
-		a.ok("MSET", "x"+strconv.Itoa(i), "1", "y"+strconv.Itoa(i), "1")
+		a.Do("MSET", "x"+strconv.Itoa(i), "1", "y"+strconv.Itoa(i), "1")
 	}
 	same(t, a, b)
 	b.promote()
 	for i := range 20 {
-		a.ok("MSET", "x"+strconv.Itoa(i), "a", "y"+strconv.Itoa(i), "a")
-		b.ok("MSET", "x"+strconv.Itoa(i), "b", "y"+strconv.Itoa(i), "b", "z", "b")
+		a.Do("MSET", "x"+strconv.Itoa(i), "a", "y"+strconv.Itoa(i), "a")
+		b.Do("MSET", "x"+strconv.Itoa(i), "b", "y"+strconv.Itoa(i), "b", "z", "b")
 	}
 	old := [2]feed.Shard{a.feedInfo(0), a.feedInfo(1)}
 	a.follow(b)
 	same(t, b, a)
 	c.follow(b)
-	b.ok("MSET", "x", "c", "y", "c", "z", "c")
+	b.Do("MSET", "x", "c", "y", "c", "z", "c")
 	same(t, b, c)
 	for shard := range 2 {
 		now := b.feedInfo(shard)
@@ -231,7 +231,7 @@ func TestCursorsAfterFork(t *testing.T) {
 			{1<<64 - 1, 1<<64 - 1, "FEEDRESYNC"},
 		} {
 			args := strings.Fields(fmt.Sprintf("FEED.READ %d %d %d COUNT 4096 WITHMETA", shard, k.gen, k.off))
-			r := b.do(append(args, "LINEAGE")...)
+			r := b.Try(append(args, "LINEAGE")...)
 			got, _, _ := strings.Cut(r.Text(), " ")
 			if !r.IsError() {
 				got = strconv.Itoa(len(r.Elems[2].Elems))
@@ -250,7 +250,7 @@ func TestCursorsAfterFork(t *testing.T) {
 func asPromoted(t *testing.T, n, promoted *node, has bool, args ...string) {
 	t.Helper()
 	for _, args := range [][]string{args, append(args, "LINEAGE")} {
-		x, r := n.do(args...), promoted.do(args...)
+		x, r := n.Try(args...), promoted.Try(args...)
 		if x.String() != r.String() && (has || !strings.HasPrefix(x.Text(), "FEEDRESYNC ")) {
 			t.Errorf("%s: %v:\n%s\n%s has\n%s", n.name, args, x.String(), promoted.name, r.String())
 		}
@@ -263,22 +263,22 @@ func TestDamagedStream(t *testing.T) {
 	tier.Long(t)
 	a, b := newNode(t, "a"), newNode(t, "b")
 	p := proc.NewProxy(t, a.port)
-	b.ok("REPLICAOF", "127.0.0.1", strconv.Itoa(p.Port))
+	b.Do("REPLICAOF", "127.0.0.1", strconv.Itoa(p.Port))
 	b.up(t)
 	l := startLoad(t, proc.Loopback, target{a, 1}, 0, 2, time.Millisecond)
 	reasons := make(map[string]bool)
 	for range flags.Rounds(8) {
 		b.up(t)
-		connects := b.info("replication", "repl_connects")
+		connects := b.Info("repl_connects")
 		p.Damage("k:")
 		wait.NoComplaint(t, "damage goes unnoticed", func() string {
-			if p.Damaged() && b.info("replication", "repl_connects") != connects {
+			if p.Damaged() && b.Info("repl_connects") != connects {
 				return ""
 			}
-			if e := b.info("replication", "repl_error"); e != "" {
+			if e := b.Info("repl_error"); e != "" {
 				reasons[strings.Join(strings.Fields(e)[:2], " ")] = true
 			}
-			return "the link is " + b.info("replication", "master_link_status")
+			return "the link is " + b.Info("master_link_status")
 		})
 	}
 	l.end()
@@ -299,7 +299,7 @@ func TestSlowReplica(t *testing.T) {
 	value := strings.Repeat("x", 1<<20)
 	write := func(n int) {
 		for range n {
-			a.ok("SET", "x"+strconv.Itoa(rand.IntN(4)), value)
+			a.Do("SET", "x"+strconv.Itoa(rand.IntN(4)), value)
 		}
 	}
 	write(30)

@@ -13,10 +13,10 @@ import (
 // were.
 func (n *node) served(shard int) (base int64, bytes int) {
 	n.t.Helper()
-	tail := n.ok("FEED.TAIL", strconv.Itoa(shard))
+	tail := n.Do("FEED.TAIL", strconv.Itoa(shard))
 	gen := tail.Elems[0].Text()
 	end, _ := tail.Elems[1].Int()
-	info := n.info("feed", fmt.Sprintf("shard%d", shard))
+	info := n.Info(fmt.Sprintf("shard%d", shard))
 	_, text, _ := strings.Cut(info, "base=")
 	text, _, _ = strings.Cut(text, ",")
 	base, err := strconv.ParseInt(text, 10, 64)
@@ -24,13 +24,13 @@ func (n *node) served(shard int) (base int64, bytes int) {
 		n.t.Fatalf("INFO says %q", info)
 	}
 	for at := base; at < end; {
-		reply := n.ok("FEED.READ", strconv.Itoa(shard), gen, strconv.FormatInt(at, 10), "COUNT", "4096")
+		reply := n.Do("FEED.READ", strconv.Itoa(shard), gen, strconv.FormatInt(at, 10), "COUNT", "4096")
 		bytes += len(reply.String())
 		at, _ = reply.Elems[1].Int()
 	}
-	if refused, err := n.try("FEED.READ", strconv.Itoa(shard), gen, "0"); err != nil ||
-		base > 0 && !strings.Contains(refused.Text(), "FEEDRESYNC") {
-		n.t.Errorf("before the base: %s %v", refused.String(), err)
+	refused := n.Try("FEED.READ", strconv.Itoa(shard), gen, "0")
+	if base > 0 && !strings.Contains(refused.Text(), "FEEDRESYNC") {
+		n.t.Errorf("before the base: %s", refused.String())
 	}
 	return base, bytes
 }
@@ -44,7 +44,7 @@ func TestReplicaLeavesWindow(t *testing.T) {
 	write := func(round int) {
 		t.Helper()
 		for i := range 40 {
-			a.ok("MSET", fmt.Sprintf("x%d", i), strings.Repeat("v", 1000), fmt.Sprintf("y%d", i), strings.Repeat("w", 1000),
+			a.Do("MSET", fmt.Sprintf("x%d", i), strings.Repeat("v", 1000), fmt.Sprintf("y%d", i), strings.Repeat("w", 1000),
 				"round", strconv.Itoa(round))
 		}
 	}
@@ -70,7 +70,7 @@ func TestReplicaLeavesWindow(t *testing.T) {
 	write(8)
 	same(t, a, b)
 	check("with a replica in step")
-	a.ok("SAVE")
+	a.Do("SAVE")
 	check("after a snapshot")
 	if err := b.Stop(); err != nil {
 		t.Fatal(err)

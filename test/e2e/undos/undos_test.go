@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -46,19 +47,15 @@ func (r *round) dial() (c *wire.Conn, err error) {
 	return nil, err
 }
 
-// do sends commands on one connection, and returns the last reply.
-func (r *round) do(commands ...[]string) (reply wire.Reply) {
-	r.t.Helper()
-	var c *wire.Conn
-	wait.NoError(r.t, "a node that takes writes", func() (err error) {
-		c, err = r.dial()
-		return err
+// primary returns a client that waits for a node that takes writes.
+func (r *round) primary() wire.Client {
+	return wire.Redial(r.t, func() (c *wire.Conn, err error) {
+		wait.NoError(r.t, "a node that takes writes", func() error {
+			c, err = r.dial()
+			return err
+		})
+		return c, err
 	})
-	defer c.Close()
-	for _, args := range commands {
-		reply = *c.For(r.t).Do(args...)
-	}
-	return reply
 }
 
 // ballastOf returns the keys that a bad client deletes.
@@ -78,7 +75,7 @@ func (r *round) deleteBallast() {
 		for _, key := range keys {
 			mset = append(mset, key, "v")
 		}
-		r.do(mset, []string{"CLIENT", "SETNAME", r.prefix + client}, append([]string{"DEL"}, keys...))
+		r.primary().Lines(strings.Join(mset, " "), "CLIENT SETNAME "+r.prefix+client, "DEL "+strings.Join(keys, " "))
 	}
 }
 
@@ -136,7 +133,7 @@ func eachRound(t *testing.T, own int, nodes []*group.Node, change func(i int, r 
 			undomodel.Merge(t, o)
 		}
 		for _, client := range badClients {
-			if n := new(r.do(append([]string{"DEL"}, r.ballastOf(client)...))).Text(); n != strconv.Itoa(ballast) {
+			if n := r.primary().Lines("DEL " + strings.Join(r.ballastOf(client), " ")); n != strconv.Itoa(ballast) {
 				t.Fatalf("round %d: %s of the %d keys that %s had deleted are back", i, n, ballast, client)
 			}
 		}
