@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -11,7 +12,9 @@ import (
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
+	"github.com/kevydb/kevy/internal/testkit/forms"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -46,50 +49,30 @@ func contents(s *gate.Store) string {
 	return b.String()
 }
 
+// mixedWrites favors the commands that concern several databases.
+var mixedWrites = writes.New(writes.Options{
+	Key: writes.Keys(4), Vars: forms.Vars{"db": forms.OneOf("0", "1", "2", "15"), "ms": forms.Number("", 1, 50)},
+	Favored: []string{
+		"SELECT db", "SELECT db", "SELECT db", "MOVE s db", "COPY s s DB db REPLACE", "SWAPDB db db", "FLUSHDB",
+		"MULTI ; SET s in ; SELECT db ; RPUSH l a b ; FLUSHDB ; SET s after ; SWAPDB 0 db ; INCR count",
+		"SET s v PX ms", "MSET s 1 s 2 s 3", "SET s v", "XADD auto * f v", "ZADD z n m",
+	},
+})
+
 // mixedStorm runs random commands in several databases. do runs one. flush says whether FLUSHALL is
 // among them.
 func mixedStorm(clock *gate.Clock, rng *rand.Rand, n int, flush bool, do func(line string)) {
-	key := func() string { return fmt.Sprintf("k%d", rng.IntN(12)) }
-	db := func() int { return []int{0, 1, 2, 15}[rng.IntN(4)] }
+	const bridge = "MULTI ; SET s v ; FLUSHALL ; SELECT db ; SET s v ; FLUSHDB ; SADD e m"
 	for range n {
-		switch rng.IntN(26) {
-		case 0, 1, 2:
-			do(fmt.Sprintf("SELECT %d", db()))
-		case 3:
-			do(fmt.Sprintf("MOVE %s %d", key(), db()))
-		case 4:
-			do(fmt.Sprintf("COPY %s %s DB %d REPLACE", key(), key(), db()))
-		case 5:
-			do(fmt.Sprintf("SWAPDB %d %d", db(), db()))
-		case 6:
-			do("FLUSHDB")
-		case 7:
-			if flush && rng.IntN(8) == 0 {
-				do("FLUSHALL")
-			}
-		case 8:
-			do(fmt.Sprintf("MULTI ; SET %s in ; SELECT %d ; RPUSH l%s a b ; FLUSHDB ; SET %s after ; SWAPDB 0 %d ; INCR n",
-				key(), db(), key(), key(), db()))
-		case 9:
-			if !flush {
-				continue
-			}
-			do(fmt.Sprintf("MULTI ; SET %s x ; FLUSHALL ; SELECT %d ; SET %s y ; FLUSHDB ; SADD s%s y",
-				key(), db(), key(), key()))
-		case 10:
-			do(fmt.Sprintf("SET %s v PX %d", key(), 1+rng.IntN(50)))
-			clock.Advance(int64(rng.IntN(20)))
-		case 11, 12:
-			do(fmt.Sprintf("XADD x%s * f %d", key(), rng.IntN(100)))
-		case 13, 14:
-			do(fmt.Sprintf("ZADD z%s %d m%d", key(), rng.IntN(9), rng.IntN(9)))
-		case 15:
-			do(fmt.Sprintf("RENAME %s %s", key(), key()))
-		case 16:
-			do(fmt.Sprintf("MSET %s 1 %s 2 %s 3", key(), key(), key()))
+		switch dice := rng.IntN(200); {
+		case flush && dice < 3:
+			do(strings.Join(mixedWrites.OnDatabases(rng), " "))
+		case flush && dice < 11:
+			do(strings.Join(mixedWrites.Spell(rng, bridge), " "))
 		default:
-			do(fmt.Sprintf("SET %s %d", key(), rng.IntN(1000)))
+			do(mixedWrites.Line(rng))
 		}
+		clock.Advance(int64(rng.IntN(2)))
 	}
 }
 
@@ -176,13 +159,11 @@ func TestDatabasesUndone(t *testing.T) {
 		mixedStorm(clock, rng, 20, true, run(s))
 		want := contents(s)
 		err := s.E.Update(c, new(engine.Ticket), selects, func(next func() error) error {
-			mixedStorm(clock, rng, 1+i%12, true, func(line string) {
+			// With another clock, no key expires between the two looks at the contents.
+			mixedStorm(new(gate.Clock), rng, 1+i%12, true, func(line string) {
 				for part := range strings.SplitSeq(strings.TrimPrefix(line, "MULTI ; "), " ; ") {
-					c.W, c.Args = w, nil
-					for word := range strings.FieldsSeq(part) {
-						c.Args = append(c.Args, []byte(word))
-					}
-					c.Cmd = command.Lookup(c.Args[0])
+					c.W, c.Args = w, bytes.Split([]byte(part), []byte(" "))
+					c.Cmd, _ = command.Resolve(c.Args)
 					if err := next(); err != nil {
 						t.Error(line, err)
 					}

@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/snapshot"
@@ -30,6 +31,10 @@ func swapping(t *testing.T, r *rand.Rand) (*history.History, []history.Point) {
 		t.Fatal(err)
 	}
 	s, points := gate.Over(t, e, fs, clock), []history.Point{history.Empty()}
+	mix := writes.New(writes.Options{
+		Key:     func(r *rand.Rand, _ string) string { return fmt.Sprint("k", r.IntN(400)) },
+		Favored: []string{"MSET s same s same", "MSET s same s same", "MSET s same s same", "DEL k"},
+	})
 	for i := range 6000 {
 		key := r.IntN(400)
 		switch n := r.IntN(2000); {
@@ -45,10 +50,8 @@ func swapping(t *testing.T, r *rand.Rand) (*history.History, []history.Point) {
 			points = append(points, history.At(s.Cursors()...))
 		case n < 200:
 			s.Do(fmt.Sprint("SELECT ", r.IntN(3)))
-		case n < 500:
-			s.Do(fmt.Sprintf("MSET k%d same k%d same", key, r.IntN(400)))
-		case n < 600:
-			s.Do(fmt.Sprint("DEL k", key))
+		case n < 1000:
+			s.Do(mix.Line(r))
 		default:
 			s.Do(fmt.Sprint("APPEND k", key, " ", i))
 		}

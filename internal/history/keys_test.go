@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/history"
+	"github.com/kevydb/kevy/internal/testkit/forms"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 )
 
@@ -33,8 +34,8 @@ func (p *past) keysAt(h *history.History, at history.Point) {
 	chosen := make(map[string]bool)
 	var keys [][]byte
 	for range 1 + p.rng.IntN(4) {
-		kind := []string{"", "a:", "x:", "n:", "l:", "h:", "z:", "st:", "big:", "huge:"}[p.rng.IntN(10)]
-		key := fmt.Sprintf("%sk%d", kind, p.rng.IntN(60))
+		kind := forms.Pick(p.rng, "string", "string", "count", "list", "hash", "set", "zset", "stream", "big", "big")
+		key := fmt.Sprintf("%s:%d", kind, p.rng.IntN(60))
 		chosen[key] = true
 		keys = append(keys, []byte(key))
 	}

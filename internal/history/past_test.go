@@ -11,6 +11,7 @@ import (
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/testkit/crashfs"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 	"github.com/kevydb/kevy/log"
 )
 
@@ -33,7 +34,6 @@ type past struct {
 	fs       *crashfs.FS
 	s        *gate.Store
 	instants []instant
-	n        int // number of commands
 }
 
 // live makes a past of so many steps. It has all kinds of groups, deadlines, snapshots, FLUSHALLs,
@@ -64,7 +64,7 @@ func (p *past) step() {
 			p.t.Fatal(err)
 		}
 	default:
-		p.s.Do(p.command())
+		p.s.Change(p.command)
 	}
 	p.instants = append(p.instants, instant{p.s.Cursors(), p.s.Clock.Now(), p.s.Digest(), false})
 	if ms := int64(p.rng.IntN(3)); ms > 0 {
@@ -89,19 +89,9 @@ func (p *past) reopen(err error) {
 	p.s = gate.Over(p.t, e, p.fs, p.s.Clock)
 }
 
-func (p *past) command() string {
-	p.n++
-	k, n := fmt.Sprintf("k%d", p.rng.IntN(60)), p.n
-	forms := []string{
-		"SET %s v%d", "INCR c%.0s%d", "APPEND a:%s %d", "SET %s brief%d PX 2", "MSET %[1]s m%[2]d x:%[1]s m y:%[1]s m",
-		"MULTI ; INCR n:%s ; RPUSH l:%[1]s e%[2]d ; SADD s m%[2]d", "DEL %s x:%[1]s l:k%[2]d", "HSET h:%s f%d 1",
-		"ZADD z:%s %d m",
-		"XADD st:%s * n %d", "EXPIRE %s %d", "RENAME x:%s r%d", "SPOP s %.0s%d", "SET big:%s %030000d",
-		"SET huge:%s %030000d",
-		"EVAL 'redis.call(\"INCR\",KEYS[1]) redis.call(\"SADD\",KEYS[2],ARGV[1])' 2 n:%s s2 %d",
-	}
-	return fmt.Sprintf(forms[p.rng.IntN(len(forms))], k, n)
-}
+var randomWrites = writes.ForHistories()
+
+func (p *past) command() string { return randomWrites.Line(p.rng) }
 
 // seal seals all segments that have ended. There must be some that are long enough for that.
 func (p *past) seal() {

@@ -68,10 +68,15 @@ func (p *past) restore(o history.RestoreOptions) (*history.Restored, *gate.Store
 // TestRestorePrefix restores the keys with a prefix, whatever kind of effects they come from.
 func TestRestorePrefix(t *testing.T) {
 	p := live(t, 71, 300)
-	p.s.Do("MSET x:1 a y:1 b x:2 c")
-	p.s.Do("DEL x:2 y:1 x:nosuch")
-	want := p.s.Do("PREFIX.DIGEST x:")
-	r, s := p.restore(history.RestoreOptions{To: "to", Prefix: []byte("x:")})
+	p.s.Do("MSET string:1 a y:1 b string:2 c")
+	p.s.Do("DEL string:2 y:1 string:nosuch")
+	for i := range 60 { // the digest of a restore counts expired keys until they are deleted
+		if key := fmt.Sprint("string:", i); p.s.Do("EXISTS "+key) == ":0\r\n" {
+			p.s.Do("DEL " + key)
+		}
+	}
+	want := p.s.Do("PREFIX.DIGEST string:")
+	r, s := p.restore(history.RestoreOptions{To: "to", Prefix: []byte("string:")})
 	if got := s.Digest(); got != want || !strings.Contains(want, r.Digest) {
 		t.Errorf("digest %q (told %s), want %q", got, r.Digest, want)
 	}
@@ -300,7 +305,7 @@ func TestKnownDigest(t *testing.T) {
 	if d := dry(history.RestoreOptions{}); d.Digest != r.Digest || d.Keys != r.Keys {
 		t.Errorf("a dry run says %d keys with digest %q, restored were %d with %s", d.Keys, d.Digest, r.Keys, r.Digest)
 	}
-	if d := dry(history.RestoreOptions{Prefix: []byte("k")}); d.Digest != "" {
+	if d := dry(history.RestoreOptions{Prefix: []byte("string:")}); d.Digest != "" {
 		t.Errorf("of a part of the keys it says %q", d.Digest)
 	}
 	sets, err := snapshot.List(p.fs, "to")

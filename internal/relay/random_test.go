@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,30 +12,39 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/relay/sink"
+	"github.com/kevydb/kevy/internal/testkit/forms"
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wire"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 	"github.com/kevydb/kevy/kevytest"
 )
 
 const randomDBs = 3
 
-// writeAtRandom runs n commands on a few keys. Most are not idempotent, so a change that is sent
-// twice, or is missing, shows in the result.
+// randomWrites favors commands that are not idempotent, so that a change that is sent twice, or is
+// missing, shows in the result. No TTL ends during a test.
+var randomWrites = writes.New(writes.Options{
+	Key: writes.Keys(8),
+	// XSETID can leave no room for the placeholders that commands need to rebuild a stream.
+	Without: []string{"XSETID"},
+	Vars: forms.Vars{
+		"db": forms.Number("", 0, randomDBs-1), "ms": forms.OneOf("9000000"), "ttl": forms.Phrases("EX 9000", "PXAT 1"),
+	},
+	Favored: []string{
+		"APPEND s v", "RPUSH l m v", "RPUSH l v", "LMOVE l l LEFT RIGHT", "HINCRBY h m 1", "ZINCRBY z 1 m",
+		"MSET s a s b string:0 c", "RENAME l l", "SELECT db",
+	},
+})
+
+// writeAtRandom runs n commands on a few keys.
 func writeAtRandom(c *wire.Conn, rng *rand.Rand, n int, resets bool) error {
 	var commands [][][]byte
 	for range n {
-		k, other := rng.IntN(12), rng.IntN(12)
-		command := []string{
-			"APPEND s:%[1]d x%[2]d", "RPUSH l:%d a b%d", "RPUSH l:%d c%d", "LMOVE l:%d l:%d LEFT RIGHT", "HINCRBY h:%d f%d 1",
-			"HDEL h:%d f%d", "ZINCRBY z:%d 1 m%d", "SADD t:%d m%d", "MSET s:%d a s:%d b s:0 c", "DEL s:%d l:%d",
-			"RENAME l:%d l:%d", "XADD x:%d * f %d", "XGROUP CREATE x:%d g%d 0", "PEXPIREAT h:%d 900000000000%d",
-			"COPY z:%d s:%d REPLACE", "SELECT %[3]d",
-		}[rng.IntN(16)]
+		args := randomWrites.Next(rng)
 		if resets && rng.IntN(150) == 0 {
-			command = []string{"SWAPDB %[3]d 1", "FLUSHALL", "FLUSHDB"}[rng.IntN(3)]
+			args = randomWrites.OnDatabases(rng)
 		}
-		command, _, _ = strings.Cut(fmt.Sprintf(command, k, other, k%randomDBs), "%!(EXTRA")
-		commands = append(commands, wire.Bytes(strings.Fields(command)...))
+		commands = append(commands, wire.Bytes(args...))
 	}
 	_, err := c.Pipeline(commands)
 	return err
@@ -117,8 +127,11 @@ func TestRandomCopy(t *testing.T) {
 			}
 		}
 		replies, err := target.Pipeline(commands)
-		if i := slices.IndexFunc(replies, func(r wire.Reply) bool { return r.IsError() }); err != nil || i >= 0 {
-			t.Fatalf("%v; command %d of %d fails", err, i, len(commands))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if i := slices.IndexFunc(replies, func(r wire.Reply) bool { return r.IsError() }); i >= 0 {
+			t.Fatalf("command %d of %d, %.100q: %s", i, len(commands), commands[i], replies[i].Text())
 		}
 		for db := range randomDBs {
 			g.do(fmt.Sprint("SELECT ", db))
@@ -141,7 +154,10 @@ func TestRandomDocuments(t *testing.T) {
 
 		rows := g.table()
 		for db := range randomDBs {
-			for _, key := range g.do(fmt.Sprint("SELECT ", db), "KEYS [^x]*").Elems {
+			for _, key := range g.do(fmt.Sprint("SELECT ", db), "KEYS *").Elems {
+				if kind := g.must("TYPE", key.Text()); kind.Text() == "stream" {
+					continue
+				}
 				row := rows[dbKey{db, key.Text()}]
 				delete(rows, dbKey{db, key.Text()})
 				expires := g.must("PEXPIRETIME", key.Text())
@@ -167,6 +183,10 @@ func sortedStrings(row event) (all []string) {
 			break
 		}
 		if s, ok := token.(string); ok {
+			if n := len(all) - 1; n >= 0 && all[n] == "base64" { // the form of a string that is not text
+				raw, _ := base64.StdEncoding.DecodeString(s)
+				all, s = all[:n], string(raw)
+			}
 			all = append(all, s)
 		}
 	}

@@ -14,7 +14,9 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
+	"github.com/kevydb/kevy/internal/testkit/forms"
 	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -97,25 +99,24 @@ func (x *stockSource) write(r *rand.Rand) {
 	run(x.t, x.e, args...)
 }
 
+// stockWrites has no TTL that ends during a test.
+var stockWrites = writes.New(writes.Options{
+	Key: writes.Keys(3),
+	Vars: forms.Vars{
+		"s": forms.Number("k", 0, 19), "db": forms.Number("", 0, 3),
+		"ms": forms.OneOf("9000000"), "ttl": forms.Phrases("PXAT 4000000000000"),
+	},
+	Favored: []string{
+		"MSET s 1 s 2 s 3", "MOVE s 1", "COPY s s DB 2 REPLACE", "SWAPDB db db", "FLUSHDB", "HSETEX h ttl FIELDS 1 m v",
+	},
+})
+
 // transact runs a transaction that uses several databases.
 func (x *stockSource) transact(r *rand.Rand) {
 	x.t.Helper()
 	var queue []engine.Queued
 	for range 1 + r.IntN(6) {
-		k, db := fmt.Sprint("k", r.IntN(20)), fmt.Sprint(r.IntN(4))
-		for _, args := range [][]string{
-			{"SELECT", db},
-			[][]string{
-				{"SET", k, "in " + db},
-				{"MSET", k, "1", k + "x", "2", k + "y", "3"},
-				{"RPUSH", "list" + k, db},
-				{"MOVE", k, "1"},
-				{"COPY", k, k + "copy", "DB", "2", "REPLACE"},
-				{"SWAPDB", db, fmt.Sprint(r.IntN(4))},
-				{"FLUSHDB"},
-				{"HSETEX", "h" + k, "PXAT", "4000000000000", "FIELDS", "1", "f", db},
-			}[r.IntN(8)],
-		} {
+		for _, args := range [][]string{stockWrites.Spell(r, "SELECT db"), stockWrites.Next(r)} {
 			q := engine.Queued{Args: argv(args)}
 			q.Cmd, _ = command.Resolve(q.Args)
 			queue = append(queue, q)

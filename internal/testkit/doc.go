@@ -7,7 +7,7 @@
 //	machine     chooses the loops, shards and backend of the servers
 //	wait        polls for a condition
 //	rounds      has the flags of random tests
-//	wire        is a RESP client that shares no code with the product
+//	wire        is a RESP client that shares no code with package resp
 //	proc        starts kevy, its released versions and Redis
 //	group       starts replica groups
 //	netns       makes hosts with a bad network between them
@@ -22,6 +22,7 @@
 //	concurrent  checks that many clients see what one thread would show them
 //	undomodel   checks PAST.UNDO against a model of its rules
 //	forms       makes random commands from forms such as "HSET k f v"
+//	writes      makes random writes with all commands of the command table
 //	reach       checks that a workload has commands for all effects
 //	luagen      makes random Lua programs
 //	feed        reads a feed, and checks its offsets

@@ -109,7 +109,7 @@ func newRun(t testing.TB, system sinktest.System, mode Mode, changes int) *run {
 	seed, name := cmp.Or(*seedFlag, rand.Uint64()), sinktest.NewName()
 	r := &run{
 		TB: t, system: system, mode: mode, seed: seed, changes: changes, random: rand.New(rand.NewPCG(seed, 1)),
-		writes: &workload{Rand: rand.New(rand.NewPCG(seed, 2)), keys: changes/100 + 10},
+		writes: newWorkload(seed, changes/100+10),
 		to:     system.New(t, name, mode.Emit),
 	}
 	var err error

@@ -6,7 +6,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/testkit/forms"
 	"github.com/kevydb/kevy/internal/testkit/wire"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 )
 
 // The databases of the workload. FLUSHDB hits only the last one, so most keys live long.
@@ -23,9 +25,25 @@ type workload struct {
 	keys   int  // of each type and database
 	expire bool // some keys expire during the test
 	serial int
+	table  *writes.Generator
 
 	commands [][][]byte
 	changes  int // that the commands make at least
+}
+
+func newWorkload(seed uint64, keys int) *workload {
+	w := &workload{Rand: rand.New(rand.NewPCG(seed, 2)), keys: keys}
+	w.table = writes.New(writes.Options{
+		Key: func(_ *rand.Rand, kind string) string { return w.key(kind) },
+		Vars: forms.Vars{
+			"k":   forms.Arg(func(*rand.Rand) string { return w.key("any") }), // the others keep their types
+			"v":   forms.Arg(func(*rand.Rand) string { return w.value() }),
+			"ms":  forms.Arg(func(*rand.Rand) string { return w.ttl() }),
+			"ttl": func(*rand.Rand) []string { return []string{"PX", w.ttl()} },
+			"sec": forms.OneOf("86400"), "m": forms.Number("", 0, 3), "db": forms.OneOf(databases...),
+		},
+	})
+	return w
 }
 
 // add appends a command that makes at least so many changes.
@@ -112,53 +130,26 @@ func (w *workload) script(n int) {
 	w.add(n, append(args, "s"+w.number(1000))...)
 }
 
-// write adds a command that can't fail.
+// write adds a command that can't fail. Most are sure to change a key, which lets a test count its
+// changes. The others are any write of the command table, in a script that drops its error.
 func (w *workload) write() {
-	switch w.IntN(24) {
-	case 0, 1, 2:
-		w.add(1, "SET", w.key("string"), w.value())
-	case 3:
-		w.add(1, "SET", w.key("string"), w.value(), "PX", w.ttl())
-	case 4:
-		w.add(1, "APPEND", w.key("string"), w.value())
-	case 5:
-		w.add(1, "INCR", w.key("counter"))
-	case 6:
+	switch n := w.IntN(24); {
+	case n < 1:
 		w.add(3, "MSET", w.key("string"), w.value(), w.key("any"), w.value(), w.key("other"), "")
-	case 7, 8, 9:
-		w.add(1, "HSET", w.key("hash"), w.number(4), w.value())
-	case 10:
-		w.add(1, "HSET", w.key("hash"), w.value(), w.value())
-	case 11:
-		w.add(0, "HDEL", w.key("hash"), w.number(4), w.number(4))
-	case 12, 13:
-		w.add(1, "RPUSH", w.key("list"), w.value())
-	case 14:
-		w.add(0, "LPOP", w.key("list"))
-	case 15:
-		w.add(1, "SADD", w.key("set"), w.value(), w.number(4))
-	case 16:
-		w.add(0, "SPOP", w.key("set"))
-	case 17:
-		w.add(1, "ZADD", w.key("zset"), w.number(100)+".5", w.value(), "inf", "last")
-	case 18:
-		w.add(0, "ZPOPMIN", w.key("zset"))
-	case 19:
-		w.add(1, "XADD", w.key("stream"), "MAXLEN", "5", "*", "f", w.value())
-	case 20:
-		w.add(0, "SETBIT", w.key("bits"), w.number(100), "1")
-	case 21:
-		w.add(0, "PFADD", w.key("hll"), w.number(20))
-	case 22:
-		w.add(0, "HPEXPIRE", w.key("hash"), w.ttl(), "FIELDS", "1", w.number(4))
-	case 23:
-		w.add(0, "LMOVE", w.key("list"), w.key("list"), "LEFT", "RIGHT")
+	case n < 2:
+		w.add(1, "INCR", w.key("counter"))
+	case n < 16:
+		w.add(1, w.table.Spell(w.Rand, "SET s v", "SET s v", "SET s v", "SET s v ttl", "APPEND s v",
+			"HSET h m v", "HSET h m v", "HSET h m v", "HSET h v v", "RPUSH l v", "RPUSH l v", "SADD e v m",
+			"ZADD z x v inf last", "XADD auto MAXLEN 5 * f v")...)
+	default:
+		w.add(0, append([]string{"EVAL", "redis.pcall(unpack(ARGV))", "0"}, w.table.Next(w.Rand)...)...)
 	}
 }
 
 // move adds a command on a key of any type. The keys "any" change their types.
 func (w *workload) move() {
-	kinds := []string{"string", "hash", "list", "set", "zset", "stream", "any"}
+	kinds := []string{"string", "hash", "list", "set", "zset", "stream", "events", "any"}
 	key := w.key(kinds[w.IntN(len(kinds))])
 	switch w.IntN(6) {
 	case 0:

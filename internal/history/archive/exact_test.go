@@ -18,6 +18,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/faultfs"
 	"github.com/kevydb/kevy/internal/testkit/gate"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 )
@@ -46,7 +47,6 @@ type life struct {
 	s            *gate.Store
 	a            *archive.Archiver
 	instants     []instant
-	n            int
 	budgeted     bool  // from the next open on, sets count as automatic
 	segmentBytes int64 // from the next open on; 0: 66 KiB
 }
@@ -148,24 +148,15 @@ func (l *life) says(want archive.State) {
 	}
 }
 
-func (l *life) command() string {
-	l.n++
-	k, n := fmt.Sprintf("k%d", l.rng.IntN(60)), l.n
-	forms := []string{
-		"SET %s v%d", "INCR c%.0s%d", "APPEND a:%s %d", "SET %s brief%d PX 2", "MSET %[1]s m%[2]d x:%[1]s m y:%[1]s m",
-		"MULTI ; INCR n:%s ; RPUSH l:%[1]s e%[2]d ; SADD s m%[2]d", "DEL %s x:%[1]s l:k%[2]d", "HSET h:%s f%d 1",
-		"ZADD z:%s %d m",
-		"XADD st:%s * n %d", "RENAME x:%s r%d", "SPOP s %.0s%d", "SET big:%s %030000d", "SET huge:%s %030000d",
-		"EVAL 'redis.call(\"INCR\",KEYS[1]) redis.call(\"SADD\",KEYS[2],ARGV[1])' 2 n:%s s2 %d",
-	}
-	return fmt.Sprintf(forms[l.rng.IntN(len(forms))], k, n)
-}
+var randomWrites = writes.ForHistories()
+
+func (l *life) command() string { return randomWrites.Line(l.rng) }
 
 // write runs some commands.
 func (l *life) write(commands int) {
 	l.t.Helper()
 	for range commands {
-		l.s.Do(l.command())
+		l.s.Change(l.command)
 		l.s.Clock.Advance(int64(l.rng.IntN(3)))
 	}
 }
@@ -228,8 +219,8 @@ func (l *life) single(h *history.History, p history.Point, all *history.Built) {
 	l.t.Helper()
 	chosen := make(map[string]bool)
 	var keys [][]byte
-	for _, kind := range []string{"", "n:", "l:", "h:", "big:"} {
-		key := fmt.Sprintf("%sk%d", kind, l.rng.IntN(60))
+	for _, kind := range []string{"string:", "count:", "list:", "hash:", "big:"} {
+		key := fmt.Sprint(kind, l.rng.IntN(60))
 		chosen[key], keys = true, append(keys, []byte(key))
 	}
 	some, err := h.BuildKeys(p, 0, keys, nil)

@@ -17,7 +17,10 @@ import (
 	"github.com/kevydb/kevy/internal/engine/upkeep"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
+	"github.com/kevydb/kevy/internal/testkit/forms"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/wire"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -55,15 +58,22 @@ func (s *randomStore) fill(line string) string {
 	return strings.Join(words, " ")
 }
 
+// randomWrites favors the commands that requests select.
+var randomWrites = writes.New(writes.Options{
+	Key:  func(r *rand.Rand, _ string) string { return (&randomStore{Rand: r}).fill("K") },
+	Vars: forms.Vars{"n": forms.Number("", 1, 3)},
+	Favored: []string{
+		"SET k n", "SET k n", "DEL k", "UNLINK k k", "INCRBY k n", "MSET k n k n", "HSET k n n", "RENAME k k", "MOVE k 1",
+		"PEXPIRE k 20",
+	},
+})
+
 func (s *randomStore) command() (q engine.Queued) {
-	line := s.oneOf("SET K N", "SET K N", "DEL K", "UNLINK K K", "INCRBY K N", "MSET K N K N", "HSET K N N", "HDEL K N",
-		"RPUSH K N", "LPOP K", "RENAME K K", "MOVE K 1", "PEXPIRE K 20", "SADD K N")
+	args := randomWrites.Next(s.Rand)
 	if s.IntN(70) == 0 {
-		line = s.oneOf("FLUSHALL", "FLUSHDB", "SWAPDB 0 1")
+		args = randomWrites.OnDatabases(s.Rand)
 	}
-	for word := range strings.FieldsSeq(s.fill(line)) {
-		q.Args = append(q.Args, []byte(word))
-	}
+	q.Args = wire.Bytes(args...)
 	q.Cmd, _ = command.Resolve(q.Args)
 	return q
 }

@@ -2,6 +2,7 @@ package gate
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -81,6 +82,19 @@ func (s *Store) Do(line string) string {
 		s.T.Errorf("%s: %v", line, err)
 	}
 	return reply
+}
+
+// Change runs the commands that next returns until one of them is logged.
+func (s *Store) Change(next func() string) {
+	s.T.Helper()
+	before := s.Cursors()
+	for range 100 {
+		s.Do(next())
+		if !slices.Equal(s.Cursors(), before) {
+			return
+		}
+	}
+	s.T.Error("none of 100 commands was logged")
 }
 
 // Try runs one command given as words and returns the raw reply once it is safe: '...' is a word

@@ -1,9 +1,12 @@
 package oracle
 
 import (
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/kevydb/kevy/internal/command"
 )
 
 var keyAlphabet = []string{
@@ -74,15 +77,33 @@ type row struct {
 	make   func(*Gen) []string
 }
 
+// notGenerated has the data commands that Gen leaves out, because its reference, Redis 7.0, lacks them
+// or answers with other prose. PFSELFTEST takes too long. Package writes has the newer writes.
+var notGenerated = strings.Fields(`prefix.stats prefix.digest httl hpttl hexpiretime hpexpiretime digest
+	sunioncard sdiffcard xinfo|help xgroup|help pfselftest`)
+
+// commandTable returns the rows for each command of kevy's table, and those for unknown commands. It
+// panics if a read has none.
 func commandTable() []row {
-	var t []row
-	t = append(t, stringRows()...)
-	t = append(t, counterRows()...)
-	t = append(t, keyRows()...)
-	t = append(t, expireRows()...)
-	t = append(t, typeRows()...)
-	t = append(t, rareRows()...)
-	return append(t, connectionRows()...)
+	// A row makes one command or its variants, so a sample tells which.
+	sampler := &Gen{rng: rand.New(rand.NewPCG(1, 1)), table: stringRows(), total: 1}
+	sampler.vars = sampler.variables()
+	rows := map[*command.Command][]row{}
+	all := slices.Concat(stringRows(), counterRows(), keyRows(), expireRows(), typeRows(), rareRows(), connectionRows())
+	for _, r := range all {
+		c := command.Lookup([]byte(r.make(sampler)[0]))
+		rows[c] = append(rows[c], r)
+	}
+
+	table := rows[nil]
+	for _, c := range command.TopLevel() {
+		isRead := c.Plan != nil && c.Flags&command.Write == 0
+		if isRead && rows[c] == nil && !slices.Contains(notGenerated, c.Name) {
+			panic("oracle: add a form of " + c.Name + " to typeForms, or its name to notGenerated")
+		}
+		table = append(table, rows[c]...)
+	}
+	return table
 }
 
 func stringRows() []row {
@@ -104,9 +125,8 @@ func stringRows() []row {
 		{weight: 6, make: func(g *Gen) []string { return append([]string{"MSETNX"}, g.pairs(3)...) }},
 		{weight: 10, make: (*Gen).append},
 		{weight: 4, make: func(g *Gen) []string { return []string{"STRLEN", g.key()} }},
-		{weight: 8, make: func(g *Gen) []string {
-			return []string{g.pick([]string{"GETRANGE", "SUBSTR"}), g.key(), g.index(), g.index()}
-		}},
+		{weight: 4, make: func(g *Gen) []string { return []string{"GETRANGE", g.key(), g.index(), g.index()} }},
+		{weight: 4, make: func(g *Gen) []string { return []string{"SUBSTR", g.key(), g.index(), g.index()} }},
 		{weight: 8, make: func(g *Gen) []string {
 			return []string{"SETRANGE", g.key(), g.pick(offsetAlphabet), g.value()}
 		}},

@@ -2,19 +2,13 @@ package oracle
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
-// notGenerated has the reads that Gen leaves out, because its reference, Redis 7.0, lacks them or
-// answers with other prose. PFSELFTEST takes too long.
-var notGenerated = strings.Fields(`prefix.stats prefix.digest httl hpttl hexpiretime hpexpiretime digest
-	sunioncard sdiffcard xinfo|help xgroup|help pfselftest`)
-
-// TestEveryCommandIsGenerated compares the generators with the table of commands.
+// TestEveryCommandIsGenerated also finds a subcommand that no row makes.
 func TestEveryCommandIsGenerated(t *testing.T) {
 	made := map[*command.Command]bool{}
 	note := func(args []string) {
@@ -31,7 +25,7 @@ func TestEveryCommandIsGenerated(t *testing.T) {
 
 	for _, c := range command.All() {
 		if c.Plan != nil && !made[c] && !slices.Contains(notGenerated, c.Name) {
-			t.Errorf("no generator makes %s: add a form to typeForms, or to writeShapes if Redis 7.0 lacks it", c.Name)
+			t.Errorf("no generator makes %s: add a form to typeForms, or to package writes if Redis 7.0 lacks it", c.Name)
 		}
 	}
 }

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy"
+	"github.com/kevydb/kevy/internal/testkit/forms"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/mirror"
 	"github.com/kevydb/kevy/state"
@@ -157,56 +159,65 @@ func Begin(t testing.TB, m *mirror.Mirror) (end func() error) {
 	return end
 }
 
-// Storm writes effects that must not be applied twice, until the context ends or n commands are
-// done.
+// Writes returns a generator for one database with so many keys of each kind. It favors effects that
+// must not be applied twice.
+func Writes(keys int) *writes.Generator {
+	return writes.New(writes.Options{
+		Key: writes.Keys(keys), Without: []string{"db"},
+		Vars: forms.Vars{"count": forms.Number("count:", 1, keys), "brief": forms.Number("", 0, 30)},
+		Favored: []string{
+			"INCR count", "APPEND s xy", "RPUSH l m v", "ZINCRBY z 1.5 m", "XADD auto * f v", "HINCRBY h f 1",
+			"DEL count s l z auto", "MSET count n count n count n", "RENAME count count", "PEXPIRE s brief",
+		},
+	})
+}
+
+var stormWrites = Writes(40)
+
+// Storm runs random writes, some in transactions, until the context ends or n are done.
 func Storm(ctx context.Context, t testing.TB, s *kevy.Store, seed uint64, n int) {
 	r := rand.New(rand.NewPCG(seed, 1))
-	for i := 0; i < n && ctx.Err() == nil; i++ {
-		k := func(kind string) string { return fmt.Sprintf("%s:%d", kind, r.IntN(40)) }
-		var err error
-		do := func(args ...any) {
-			if _, e := s.Do(args...); e != nil && err == nil {
-				err = e
-			}
+	pushes := func(tx *kevy.Tx) (err error) {
+		for range 5 {
+			err = errors.Join(err, Try(tx.Commands, stormWrites.Spell(r, "LPUSH l v")...))
 		}
-		switch r.IntN(12) {
-		case 0:
-			do("INCR", k("n"))
-		case 1:
-			do("APPEND", k("s"), "xy")
-		case 2:
-			do("RPUSH", k("l"), i)
-		case 3:
-			do("ZINCRBY", k("z"), "1.5", "m")
-		case 4:
-			do("XADD", k("x"), "*", "f", i)
-		case 5:
-			do("DEL", k("n"), k("s"), k("l"), k("z"), k("x"))
-		case 6:
-			do("MSET", k("n"), i, k("n"), i, k("n"), i)
-		case 7:
-			do("PEXPIRE", k("s"), r.IntN(20))
-		case 8:
-			do("RENAME", "n:0", k("n"))
-			err = nil // there may be no such key
-		case 9:
-			do("HSET", k("h"), "f", i, "g", i)
-			do("HINCRBY", k("h"), "f", 1)
-		case 10:
-			err = s.Update(func(tx *kevy.Tx) error {
-				for range 5 {
-					if _, err := tx.Do("LPUSH", k("l"), i); err != nil {
-						return err
-					}
-				}
-				return nil
-			})
-		default:
-			do("SETRANGE", k("s"), r.IntN(9), "abc")
+		return err
+	}
+	for i := 0; i < n && ctx.Err() == nil; i++ {
+		err := Try(s.Commands, stormWrites.Next(r)...)
+		if err == nil && r.IntN(12) == 0 {
+			err = s.Update(pushes)
 		}
 		if err != nil {
 			t.Errorf("write: %v", err)
 			return
 		}
 	}
+}
+
+// Try runs a command on an embedded store. It ignores an error reply, which random commands often get.
+func Try(on kevy.Commands, words ...string) error {
+	_, err := on.Do(arguments(words)...)
+	if _, reply := errors.AsType[kevy.Error](err); reply {
+		return nil
+	}
+	return err
+}
+
+// Must runs a command on an embedded store. Any error ends the test.
+func Must(t testing.TB, on kevy.Commands, words ...string) any {
+	t.Helper()
+	reply, err := on.Do(arguments(words)...)
+	if err != nil {
+		t.Fatalf("%.200q: %v", words, err)
+	}
+	return reply
+}
+
+func arguments(words []string) []any {
+	args := make([]any, len(words))
+	for i, word := range words {
+		args[i] = word
+	}
+	return args
 }

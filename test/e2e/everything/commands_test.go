@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"testing"
 
-	"github.com/kevydb/kevy/internal/testkit/reach"
-	"github.com/kevydb/kevy/log/effect"
+	table "github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/testkit/forms"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 )
 
 // sizes say how much data a run has.
@@ -160,7 +160,36 @@ func (g *generator) step() (s step) {
 	return s
 }
 
+// anyWrite has the writes of the command table whose results are the same on two servers. Many would
+// destroy a large key, so they have keys of their own. onWholeKey copies large values there.
+var anyWrite = writes.New(writes.Options{
+	Key: anyKey,
+	Only: func(c *table.Command) bool {
+		return c.Flags&table.Blocking == 0 && !slices.Contains(c.Tips, "nondeterministic_output")
+	},
+	Without: []string{
+		"sec", "ms", "XIDMPRECORD", // these depend on the clock
+		"DELIFEQ", "LMOVEM", "keycond", // Redis 8.8 lacks them
+	},
+	Vars: forms.Vars{"ttl": forms.Phrases("PXAT 4102444800000", "EXAT 4102444900"), "g": forms.OneOf("g")},
+})
+
+func anyKey(r *rand.Rand, kind string) string {
+	if kind == "hll" {
+		return fmt.Sprint("hll:any", r.IntN(3))
+	}
+	return fmt.Sprint("any:", kind, r.IntN(3))
+}
+
+// command returns any write, or more often one that works on the first data and keeps it large.
 func (g *generator) command() command {
+	switch n := g.IntN(100); {
+	case n < 1: // the two stream commands that anyWrite lacks, and that the others need
+		return anyWrite.Spell(g.Rand, "XADD t N f v", "XADD t N f v", "XREADGROUP GROUP g m COUNT n STREAMS t >")
+	case n < 15:
+		return anyWrite.Next(g.Rand)
+	}
+
 	switch n := g.IntN(1000); {
 	case n < 4:
 		return g.onWholeKey()
@@ -202,7 +231,7 @@ func (g *generator) onWholeKey() command {
 	return g.oneOf(
 		command{"COPY", g.key(kind), g.spareKey(kind), "REPLACE"}, command{"RENAME", g.spareKey(kind), g.spareKey(kind)},
 		command{"DEL", g.spareKey(kind), g.spareKey(kind)}, command{"UNLINK", g.spareKey("set"), g.spareKey("zset")},
-		command{"PEXPIREAT", g.key(kind), g.deadline()},
+		command{"PEXPIREAT", g.key(kind), g.deadline()}, command{"COPY", g.key(kind), anyKey(g.Rand, kind), "REPLACE"},
 		command{"SUNIONSTORE", g.spareKey("set"), g.key("set"), g.spareKey("ints")},
 		command{"ZINTERSTORE", g.spareKey("zset"), "2", g.key("zset"), g.key("zset"), "AGGREGATE", "MAX"},
 	)
@@ -268,14 +297,4 @@ func (g *generator) onStream(key string) command {
 		g.some(command{"XACK", key, "g"}, g.oldID), command{"XPENDING", key, "g"},
 		command{"XAUTOCLAIM", key, "g", consumer, "0", g.oldID(), "COUNT", "5"},
 	)
-}
-
-// TestEveryEffectIsReached: only producers of streams are left out, which depend on the clock.
-func TestEveryEffectIsReached(t *testing.T) {
-	g := &generator{Rand: rand.New(rand.NewPCG(1, 1)), sizes: small}
-	var lines []string
-	for range 20_000 {
-		lines = append(lines, strings.Join(g.command()[:2], " "))
-	}
-	reach.AllEffects(t, lines, effect.XCfgSet, effect.XIDMPRecord)
 }

@@ -70,7 +70,11 @@ func contentsOf(t *testing.T, addr string) contents {
 // valueOf returns the value of a key in a form that is the same on all servers. got is the reply to
 // GET.
 func (c client) valueOf(key string, got *wire.Reply) []byte {
-	switch kind, _, _ := strings.Cut(key, ":"); kind {
+	kind, _, _ := strings.Cut(key, ":")
+	if kind == "any" {
+		kind = c.Do("TYPE", key).Text()
+	}
+	switch kind {
 	case "list":
 		return c.Do("LRANGE", key, "0", "-1").Raw
 	case "zset":

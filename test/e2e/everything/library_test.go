@@ -11,6 +11,7 @@ import (
 
 	"github.com/kevydb/kevy"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/twin"
 	"github.com/kevydb/kevy/kevyserve"
 )
 
@@ -31,7 +32,7 @@ func TestLibrary(t *testing.T) {
 		first := g.fill()
 		redis.all(first)
 		for _, c := range first {
-			must(t, do(store.Commands, c))
+			must(t, twin.Try(store.Commands, c...))
 		}
 
 		others := readers(t, l.Addr().String())
@@ -56,25 +57,12 @@ func TestLibrary(t *testing.T) {
 	})
 }
 
-// do runs a command and ignores an error reply. The test compares the keys with Redis later.
-func do(on kevy.Commands, c command) error {
-	args := make([]any, len(c))
-	for i, word := range c {
-		args[i] = word
-	}
-	_, err := on.Do(args...)
-	if _, reply := errors.AsType[kevy.Error](err); reply {
-		return nil
-	}
-	return err
-}
-
 // apply runs the steps. Each transaction is rolled back once before it is committed.
 func apply(store *kevy.Store, steps []step) error {
 	errRollBack := errors.New("roll back")
 	for _, s := range steps {
 		if len(s.commands) == 1 {
-			if err := do(store.DB(s.db).Commands, s.commands[0]); err != nil {
+			if err := twin.Try(store.DB(s.db).Commands, s.commands[0]...); err != nil {
 				return err
 			}
 			continue
@@ -82,7 +70,7 @@ func apply(store *kevy.Store, steps []step) error {
 		for _, outcome := range []error{errRollBack, nil} {
 			err := store.Update(func(tx *kevy.Tx) error {
 				for _, c := range s.commands {
-					if err := do(tx.DB(s.db), c); err != nil {
+					if err := twin.Try(tx.DB(s.db), c...); err != nil {
 						return err
 					}
 				}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/testkit/proc"
+	"github.com/kevydb/kevy/internal/testkit/twin"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 	"github.com/kevydb/kevy/log/effect"
@@ -217,7 +218,7 @@ func (b *bed) storm(seed uint64, n int, stop <-chan struct{}) {
 		default:
 		}
 		for range 50 {
-			c.Queue(wire.Bytes(randomCommand(r)...))
+			c.Queue(wire.Bytes(randomWrites.Next(r)...))
 		}
 		if c.Flush() != nil {
 			return // the server was killed
@@ -230,27 +231,4 @@ func (b *bed) storm(seed uint64, n int, stop <-chan struct{}) {
 	}
 }
 
-func randomCommand(r *rand.Rand) []string {
-	k := func(kind string) string { return fmt.Sprint(kind, ":", r.IntN(300)) }
-	switch r.IntN(10) {
-	case 0:
-		return []string{"INCR", k("n")}
-	case 1:
-		return []string{"APPEND", k("s"), "xy"}
-	case 2:
-		return []string{"RPUSH", k("l"), "a", "b"}
-	case 3:
-		return []string{"ZINCRBY", k("z"), "1.5", "m"}
-	case 4:
-		return []string{"XADD", k("x"), "*", "f", "v"}
-	case 5:
-		return []string{"DEL", k("n"), k("s"), k("l"), k("z"), k("x")}
-	case 6:
-		return []string{"MSET", k("n"), "1", k("n"), "2", k("n"), "3"}
-	case 7:
-		return []string{"PEXPIRE", k("s"), fmt.Sprint(r.IntN(50))}
-	case 8:
-		return []string{"RENAME", k("n"), k("n")} // an error where there is none
-	}
-	return []string{"HINCRBY", k("h"), "f", "1"}
-}
+var randomWrites = twin.Writes(300)

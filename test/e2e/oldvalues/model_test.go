@@ -17,6 +17,7 @@ import (
 	"github.com/kevydb/kevy/internal/feed/feedclient"
 	"github.com/kevydb/kevy/internal/feed/oldvalue"
 	"github.com/kevydb/kevy/internal/testkit/tier"
+	"github.com/kevydb/kevy/internal/testkit/twin"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
@@ -42,7 +43,7 @@ func TestModel(t *testing.T) {
 	w.accidents(a)
 
 	// Without keys nothing expires, so the log stands still.
-	a.lines("FLUSHDB", "SELECT 2", "FLUSHDB")
+	a.Lines("FLUSHDB", "SELECT 2", "FLUSHDB")
 	b.awaitCopy(a)
 	want := inLogOrder(read(a))
 	if !reflect.DeepEqual(inLogOrder(read(b)), want) {
@@ -59,7 +60,7 @@ func TestModel(t *testing.T) {
 		t.Error("the restarted server has other events")
 	}
 
-	b.lines("REPLICAOF NO ONE")
+	b.Lines("REPLICAOF NO ONE")
 	w.write(b, 1000)
 	checkEvents(t, read(b))
 }
@@ -97,7 +98,7 @@ func checkEvents(t *testing.T, events []feedclient.Event) {
 		if got := show(e.Old); got != want {
 			t.Fatalf("%.200q by %s %s:\n got %.500s\nwant %.500s", argv, e.Cause, e.Command, got, want)
 		}
-		m.do(argv...)
+		twin.Must(m.t, m.db, argv...)
 	}
 
 	for _, name := range append(strings.Fields(`client script expired evicted restore omitted none string hash list set
@@ -234,18 +235,6 @@ type model struct {
 	db kevy.Commands
 }
 
-func (m model) do(words ...string) any {
-	args := make([]any, len(words))
-	for i, word := range words {
-		args[i] = word
-	}
-	reply, err := m.db.Do(args...)
-	if err != nil {
-		m.t.Fatalf("%.200q: %v", words, err)
-	}
-	return reply
-}
-
 // readers has for each type the command that reads a whole key, without the key.
 var readers = map[string][]string{
 	"string": {"GET"}, "hash": {"HGETALL"}, "list": {"LRANGE", "0", "-1"}, "set": {"SMEMBERS"},
@@ -254,11 +243,12 @@ var readers = map[string][]string{
 
 // read returns a whole key.
 func (m model) read(key string) value {
-	v := value{kind: m.do("TYPE", key).(string), expires: max(m.do("PEXPIRETIME", key).(int64), 0)}
+	v := value{kind: twin.Must(m.t, m.db, "TYPE", key).(string)}
+	v.expires = max(twin.Must(m.t, m.db, "PEXPIRETIME", key).(int64), 0)
 	if v.kind == "none" {
 		return v
 	}
-	reply := m.do(slices.Insert(slices.Clone(readers[v.kind]), 1, key)...)
+	reply := twin.Must(m.t, m.db, slices.Insert(slices.Clone(readers[v.kind]), 1, key)...)
 	if v.kind == "stream" {
 		for _, entry := range reply.([]any) {
 			v.parts = append(v.parts, part{texts: flatten(entry)})
@@ -268,7 +258,7 @@ func (m model) read(key string) value {
 
 	v.setParts(flatten(reply))
 	for i := 0; v.kind == "hash" && i < len(v.parts); i++ {
-		ms := m.do("HPEXPIRETIME", key, "FIELDS", "1", v.parts[i].texts[0]).([]any)[0].(int64)
+		ms := twin.Must(m.t, m.db, "HPEXPIRETIME", key, "FIELDS", "1", v.parts[i].texts[0]).([]any)[0].(int64)
 		v.parts[i].expires = max(ms, 0)
 	}
 	return v

@@ -36,13 +36,6 @@ func start(t *testing.T, dir string, flags ...string) *node {
 	return &node{s, c.For(t), t}
 }
 
-func (n *node) lines(lines ...string) {
-	n.t.Helper()
-	for _, line := range lines {
-		n.Do(strings.Fields(line)...)
-	}
-}
-
 func (n *node) now() string { return n.Do("FEED.FOLLOW", "$").Elems[0].Text() }
 
 // awaitExpired waits until so many keys were deleted for their TTL, and are not only hidden.
@@ -153,7 +146,7 @@ func TestForget(t *testing.T) {
 	a := start(t, t.TempDir(), flags...)
 	b := start(t, t.TempDir(), append(flags, "--replicaof", strings.Replace(a.Addr, ":", " ", 1))...)
 	b.awaitCopy(a)
-	a.lines("MSET replaced secret1 deleted secret2", "HSET hash field secret3", "SET expired secret4 PX 1", "SAVE",
+	a.Lines("MSET replaced secret1 deleted secret2", "HSET hash field secret3", "SET expired secret4 PX 1", "SAVE",
 		"SET replaced public", "DEL deleted", "HSET hash field public")
 	a.awaitExpired(1)
 	b.awaitCopy(a)
@@ -163,9 +156,9 @@ func TestForget(t *testing.T) {
 		}
 	}
 
-	a.lines("PAST.FORGET BEFORE latest")
+	a.Lines("PAST.FORGET BEFORE latest")
 	position := a.now()
-	a.lines("DEL replaced")
+	a.Lines("DEL replaced")
 	b.awaitCopy(a)
 	for _, n := range []*node{a, b} {
 		wait.For(t, "the secrets are gone", func() bool { return n.count("secret") == 0 })
@@ -193,10 +186,10 @@ func (n *node) count(text string) (count int) {
 func TestRestrictedUser(t *testing.T) {
 	tier.Long(t)
 	n := start(t, t.TempDir(), "--shards", "1")
-	n.lines("ACL SETUSER app on nopass ~app:* +feed.follow +feed.read", "MSET root secret1 app:a mine1")
+	n.Lines("ACL SETUSER app on nopass ~app:* +feed.follow +feed.read", "MSET root secret1 app:a mine1")
 	n.Do("CONFIG", "SET", "feed-old-values", "")
 	position, generation := n.now(), n.Do("FEED.TAIL", "0").Elems[0].Text()
-	n.lines("MSET root secret2 app:a mine2", "DEL root app:a", "AUTH app any")
+	n.Lines("MSET root secret2 app:a mine2", "DEL root app:a", "AUTH app any")
 
 	reply := string(n.Do("FEED.FOLLOW", position, "PREFIX", "app:", "KEYSONLY", "WITHOLD").Raw)
 	if strings.Contains(reply, "secret") || !strings.Contains(reply, "mine1") || !strings.Contains(reply, "mine2") {
@@ -214,7 +207,7 @@ func TestOldFormat(t *testing.T) {
 	tier.Long(t)
 	dir := t.TempDir()
 	n := start(t, dir, "--data-format", "4")
-	n.lines("SET k 1")
+	n.Lines("SET k 1")
 	if reply := wire.Text(t, n.Conn, "CONFIG", "SET", "feed-old-values", "k"); !strings.Contains(reply, "no room") {
 		t.Errorf("CONFIG SET with data-format 4: %s", reply)
 	}
@@ -225,13 +218,13 @@ func TestOldFormat(t *testing.T) {
 	// After a start the format stays for repl-timeout, because an older replica may come.
 	n = start(t, dir, "--feed-old-values", "k", "--repl-timeout", "3600")
 	position := n.now()
-	n.lines("SET k 2")
+	n.Lines("SET k 2")
 	if state := wire.InfoField(t, n.Conn, "feed_old_values"); state != "waiting" {
 		t.Errorf("INFO says %q", state)
 	}
 	wait.For(t, "the warning", func() bool { return strings.Contains(n.Log(), "feed-old-values has no effect yet") })
 
-	n.lines("CONFIG SET data-format 5", "SET k 3")
+	n.Lines("CONFIG SET data-format 5", "SET k 3")
 	events := n.events(position)
 	if len(events) != 2 || events[0].Old != nil || events[1].Old == nil || string(events[1].Old.Elements[0]) != "2" {
 		t.Errorf("%+v", events)

@@ -18,8 +18,8 @@ import (
 
 // reads has a command for each kind of key in the workload. Each returns the whole value.
 var reads = []string{
-	"GET str:%d", "GET ctr:%d", "GET flt:%d", "GET bits:%d", "PFCOUNT hll:%d", "LRANGE list:%d 0 -1", "HGETALL hash:%d",
-	"SMEMBERS set:%d", "ZRANGE zset:%d 0 -1 WITHSCORES", "XRANGE st:%d - +",
+	"GET string:%d", "GET count:%d", "PFCOUNT hll:%d", "LRANGE list:%d 0 -1", "HGETALL hash:%d", "SMEMBERS set:%d",
+	"ZRANGE zset:%d 0 -1 WITHSCORES", "ZRANGE geo:%d 0 -1 WITHSCORES", "XRANGE stream:%d - +", "XRANGE events:%d - +",
 }
 
 // randomReads returns commands that read n different keys.
@@ -128,7 +128,8 @@ func (r *run) checkPastAt(from string) {
 			point = strconv.FormatInt(rec.ms, 10)
 		}
 		for i, cmd := range r.reads {
-			reply := r.must(append([]string{"PAST.AT", point}, cmd...)...)
+			// After a RENAME the right answer can be WRONGTYPE.
+			reply := r.conn.For(r.t).Try(append([]string{"PAST.AT", point}, cmd...)...)
 			if got, want := valueOf(cmd[0], reply), valueOf(cmd[0], &rec.values[i]); got != want {
 				r.t.Fatalf("%s: PAST.AT %s %v\n got %s\nwant %s", from, point, cmd, got, want)
 			}

@@ -50,7 +50,6 @@ type run struct {
 	srv     *proc.Server
 	conn    *wire.Conn
 	crew    *crew
-	n       int
 	reads   [][]string // commands whose replies are recorded too
 	records []record
 	events  map[string]int
@@ -105,7 +104,7 @@ func (r *run) start() {
 		r.t.Fatal(err)
 	}
 	r.srv = srv
-	r.crew = hire(srv, r.rng, workers, &r.n)
+	r.crew = hire(srv, r.rng, workers)
 }
 
 // archiveURL is where the server archives to.
