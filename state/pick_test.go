@@ -8,15 +8,15 @@ import (
 	"github.com/kevydb/kevy/log/effect"
 )
 
-// weights say how often a generator picks each effect. An effect that they don't name has the weight
-// 1, so a new one is picked too.
+// weights say how often a generator picks each effect. An effect that they don't name has the
+// weight 1, so a new one is picked too.
 type weights map[effect.Op]int
 
 // opPool has effects, each as many times as its weight.
 type opPool []effect.Op
 
-// opsOn returns the effects of the table that change keys of a type. With trait.NoType these are the
-// effects for keys of any type.
+// opsOn returns the effects of the table that change keys of a type. With trait.NoType these are
+// the effects for keys of any type.
 func opsOn(typ trait.Type, w weights) (pool opPool) {
 	for _, op := range effect.Ops() {
 		if op.Traits().Type != typ || op.Keys() == effect.NoKeys || op.Keys() == effect.Keyless {

@@ -19,7 +19,9 @@ import (
 	"github.com/kevydb/kevy/internal/history/predecessor"
 	"github.com/kevydb/kevy/internal/history/remotedir"
 	"github.com/kevydb/kevy/internal/history/undo"
+	"github.com/kevydb/kevy/internal/testkit/forms"
 	"github.com/kevydb/kevy/internal/testkit/gate"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -405,10 +407,16 @@ func TestUndoOfTheNewestCommand(t *testing.T) {
 // TestUndoIsTheSameWithMoves undoes random changes between random moves.
 func TestUndoIsTheSameWithMoves(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(4)) // shards are then replayed in parallel
+	onHashes := writes.New(writes.Options{
+		Key:     func(r *rand.Rand, _ string) string { return forms.Pick(r, keys...) },
+		Only:    func(c *command.Command) bool { return c.Group == "hash" },
+		Vars:    forms.Vars{"v": forms.Number("", 1, 999), "ms": forms.OneOf("9000000"), "ttl": forms.Phrases("EX 9000")},
+		Favored: []string{"DEL h", "HDEL h m", "HINCRBY h m v", "HINCRBY h m v", "HSET h m v", "HSET h m v"},
+	})
 	for seed := range uint64(4) {
 		w, rng := newWorld(t), rand.New(rand.NewPCG(seed, 1))
 		var times []int64
-		for n := range 60 {
+		for range 60 {
 			key := keys[rng.IntN(len(keys))]
 			switch x := rng.IntN(40); {
 			case x < 6:
@@ -419,14 +427,8 @@ func TestUndoIsTheSameWithMoves(t *testing.T) {
 				}
 			case x < 7:
 				w.do("FLUSHALL")
-			case x < 12:
-				w.do("DEL " + key)
-			case x < 16:
-				w.do(fmt.Sprint("HDEL ", key, " ", rng.IntN(4)))
-			case x < 26:
-				w.do(fmt.Sprint("HINCRBY ", key, " ", rng.IntN(4), " ", n))
 			default:
-				w.do(fmt.Sprint("HSET ", key, " ", rng.IntN(4), " ", n))
+				w.do(onHashes.Line(rng))
 			}
 			times = append(times, w.now()-1)
 		}

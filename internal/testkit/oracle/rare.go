@@ -203,6 +203,7 @@ var rareForms = []form{
 	{1, false, "MEMORY foo"},
 	{1, false, "OBJECT FREQ k"},
 	{1, false, "DEBUG foo"},
+	{1, true, "OBJECT HELP"},
 	{1, true, "REPLICAOF NO x"},
 }
 

@@ -77,13 +77,13 @@ type row struct {
 	make   func(*Gen) []string
 }
 
-// notGenerated has the data commands that Gen leaves out, because its reference, Redis 7.0, lacks them
-// or answers with other prose. PFSELFTEST takes too long. Package writes has the newer writes.
+// notGenerated has the data commands that Gen leaves out, because its reference, Redis 7.0, lacks
+// them or answers with other prose. PFSELFTEST takes too long. Package writes has the newer writes.
 var notGenerated = strings.Fields(`prefix.stats prefix.digest httl hpttl hexpiretime hpexpiretime digest
 	sunioncard sdiffcard xinfo|help xgroup|help pfselftest`)
 
-// commandTable returns the rows for each command of kevy's table, and those for unknown commands. It
-// panics if a read has none.
+// commandTable returns the rows for each command of kevy's table, and those for unknown commands.
+// It panics if a read has none.
 func commandTable() []row {
 	// A row makes one command or its variants, so a sample tells which.
 	sampler := &Gen{rng: rand.New(rand.NewPCG(1, 1)), table: stringRows(), total: 1}

@@ -159,8 +159,8 @@ func Begin(t testing.TB, m *mirror.Mirror) (end func() error) {
 	return end
 }
 
-// Writes returns a generator for one database with so many keys of each kind. It favors effects that
-// must not be applied twice.
+// Writes returns a generator for one database with so many keys of each kind. It favors effects
+// that must not be applied twice.
 func Writes(keys int) *writes.Generator {
 	return writes.New(writes.Options{
 		Key: writes.Keys(keys), Without: []string{"db"},
@@ -195,7 +195,8 @@ func Storm(ctx context.Context, t testing.TB, s *kevy.Store, seed uint64, n int)
 	}
 }
 
-// Try runs a command on an embedded store. It ignores an error reply, which random commands often get.
+// Try runs a command on an embedded store. It ignores an error reply, which random commands often
+// get.
 func Try(on kevy.Commands, words ...string) error {
 	_, err := on.Do(arguments(words)...)
 	if _, reply := errors.AsType[kevy.Error](err); reply {

@@ -92,8 +92,8 @@ func (g *Generator) Next(r *rand.Rand) []string {
 // Line is Next with spaces between the arguments.
 func (g *Generator) Line(r *rand.Rand) string { return strings.Join(g.Next(r), " ") }
 
-// OnDatabases returns a write without keys, such as FLUSHDB. These leave little of the data, so each
-// test says how often they come.
+// OnDatabases returns a write without keys, such as FLUSHDB. These leave little of the data, so
+// each test says how often they come.
 func (g *Generator) OnDatabases(r *rand.Rand) []string { return g.Spell(r, g.onDatabases...) }
 
 // Spell returns a command in one of the given forms.
@@ -106,8 +106,8 @@ func (g *Generator) Spell(r *rand.Rand, oneOf ...string) []string {
 }
 
 // ForHistories returns a generator of lines for a gate.Store, with 60 keys of each kind. It favors
-// what makes a history hard to restore: transactions over several shards, short TTLs, and values that
-// fill segments.
+// what makes a history hard to restore: transactions over several shards, short TTLs, and values
+// that fill segments.
 func ForHistories() *Generator {
 	unique := func(width int) forms.Var {
 		return forms.Arg(func(r *rand.Rand) string { return fmt.Sprintf("%0*d", width, r.Uint32()) })

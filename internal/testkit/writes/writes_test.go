@@ -13,7 +13,8 @@ import (
 	"github.com/kevydb/kevy/log/effect"
 )
 
-// TestEveryWriteIsLogged finds a command whose forms always fail, and an effect that no form causes.
+// TestEveryWriteIsLogged finds a command whose forms always fail, and an effect that no form
+// causes.
 func TestEveryWriteIsLogged(t *testing.T) {
 	cfg := kevy.DefaultConfig().WithFeed(1 << 30)
 	cfg.Now = func() int64 { return 1_800_000_000_000 }

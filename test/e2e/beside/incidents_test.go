@@ -132,7 +132,9 @@ var accidents = map[string]struct {
 			p.Lines("EXPIRE queues 1")
 			p.repeat(1000, "EXPIRE sess:# 1")
 			p.Lines("EXPIRE queue:mail 1")
-			wait.For(p.t, "the expiry", func() bool { return p.Lines("EXISTS queues queue:mail"+numbered(1000, "sess:#")) == "0" })
+			wait.For(p.t, "the expiry", func() bool {
+				return p.Lines("EXISTS queues queue:mail"+numbered(1000, "sess:#")) == "0"
+			})
 		},
 	},
 	"hash tags": {

@@ -261,7 +261,8 @@ func TestImportBetweenServers(t *testing.T) {
 		}
 	}
 
-	to.route(0, "PERSIST string", "LSET list 0 z", "DEL set", "ZADD zset 2 a", "HPERSIST hash FIELDS 1 f", "XDEL stream 1-1")
+	to.route(0, "PERSIST string", "LSET list 0 z", "DEL set", "ZADD zset 2 a", "HPERSIST hash FIELDS 1 f",
+		"XDEL stream 1-1")
 	to.route(5, "SET extra 1")
 	c, err := clustercopy.Compare(t.Context(), &o)
 	want := `key "hash" has another value

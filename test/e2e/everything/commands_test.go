@@ -160,8 +160,8 @@ func (g *generator) step() (s step) {
 	return s
 }
 
-// anyWrite has the writes of the command table whose results are the same on two servers. Many would
-// destroy a large key, so they have keys of their own. onWholeKey copies large values there.
+// anyWrite has the writes of the command table whose results are the same on two servers. Many
+// would destroy a large key, so they have keys of their own. onWholeKey copies large values there.
 var anyWrite = writes.New(writes.Options{
 	Key: anyKey,
 	Only: func(c *table.Command) bool {
