@@ -16,6 +16,7 @@ import (
 	"github.com/kevydb/kevy/internal/testkit/tier"
 	"github.com/kevydb/kevy/internal/testkit/wait"
 	"github.com/kevydb/kevy/internal/testkit/wire"
+	"github.com/kevydb/kevy/internal/testkit/writes"
 	"github.com/kevydb/kevy/internal/vfs"
 	"github.com/kevydb/kevy/resp"
 )
@@ -117,7 +118,7 @@ func (c *crowd) burst() {
 	for range 3 {
 		w, rng := c.nodes[c.primary].Load().client(), rand.New(rand.NewPCG(c.rng.Uint64(), 0))
 		writers.Go(func() {
-			for range 30 {
+			for range 40 {
 				for line := range strings.SplitSeq(crowdWrite(rng), "; ") {
 					if _, err := w.Must(strings.Fields(line)...); err != nil {
 						c.t.Errorf("%.50s: %v", line, err)
@@ -135,8 +136,18 @@ func (c *crowd) burst() {
 	writers.Wait()
 }
 
+func crowdKey(rng *rand.Rand, _ string) string {
+	return fmt.Sprint(oneOf(rng, "a", "ab", "abc", "b", "c", "other", "x"), rng.IntN(4))
+}
+
+var crowdWrites = writes.New(writes.Options{Key: crowdKey, Without: []string{"payload"}}) // only text
+
+// crowdWrite returns commands that can't fail.
 func crowdWrite(rng *rand.Rand) string {
-	key := func() string { return fmt.Sprint(oneOf(rng, "a", "ab", "abc", "b", "c", "other", "x"), rng.IntN(4)) }
+	if rng.IntN(4) == 0 {
+		return "EVAL redis.pcall(unpack(ARGV)) 0 " + crowdWrites.Line(rng)
+	}
+	key := func() string { return crowdKey(rng, "") }
 	set := func() string { return fmt.Sprint("SET ", key(), " ", rng.Uint32()) }
 	if rng.IntN(15) == 0 {
 		return oneOf(rng, "FLUSHALL", "FLUSHDB", "SWAPDB 0 1", "SET rare 1", "SET other "+strings.Repeat("x", 130<<10),
