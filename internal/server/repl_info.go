@@ -13,7 +13,8 @@ import (
 // roleCommand is ROLE.
 func roleCommand(s *session, _ [][]byte) {
 	srv, w, now := s.srv, s.w, s.srv.role.Status()
-	if st := now.Link; st != nil {
+	if now.Link != nil {
+		st := shownLink(now.Link)
 		port, _ := strconv.ParseInt(st.Port, 10, 64)
 		w.Array(5)
 		w.BulkString("slave")
@@ -41,6 +42,16 @@ func roleCommand(s *session, _ [][]byte) {
 		w.BulkString(f.Port)
 		w.BulkString(strconv.FormatUint(srv.role.Acknowledged(f), 10))
 	}
+}
+
+// shownLink returns the link to the primary as ROLE and INFO show it. Programs read once it is up,
+// and a first copy is only complete with the log after it.
+func shownLink(st *replica.Status) *replica.Status {
+	shown := *st
+	if st.Up && st.Unfilled {
+		shown.Up, shown.Syncing = false, true
+	}
+	return &shown
 }
 
 // linkState returns the state of the link to the primary in ROLE's words.
@@ -112,10 +123,7 @@ func (r *report) backlog(link *replica.Status, dir *log.Dir, offset uint64) {
 
 // replicaOf writes what a replica shows about its primary.
 func (r *report) replicaOf(st *replica.Status, offset uint64) {
-	// Programs wait for "up" before they read. A first copy is only complete with the log after it.
-	if st.Up && st.Unfilled {
-		st.Up, st.Syncing = false, true
-	}
+	st = shownLink(st)
 
 	// Sentinel parses these fields, so they have Redis's names. Some appear only in one state.
 	link, ago := "down", int64(-1)

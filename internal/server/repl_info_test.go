@@ -42,15 +42,17 @@ func TestReplicationInfoIsThatOfRedis(t *testing.T) {
 // Programs read from a new replica once its link is up, so it must have all keys by then.
 func TestLinkIsDownUntilTheFirstCopyIsComplete(t *testing.T) {
 	srv := start(t, testOptions{}).Server
-	for unfilled, want := range map[bool]string{true: "down,1,-1", false: "up,0,"} {
+	for unfilled, want := range map[bool]string{true: "down,1,-1,sync", false: "up,0,,connected"} {
 		r := &report{srv: srv, cfg: srv.config(), now: time.Now()}
-		r.replicaOf(&replica.Status{Up: true, Unfilled: unfilled, LastIO: r.now}, 0)
+		link := &replica.Status{Up: true, Unfilled: unfilled, LastIO: r.now}
+		r.replicaOf(link, 0)
 		info := kevyclient.ParseInfo(string(r.b))
 		got := strings.Join([]string{
 			info["master_link_status"], info["master_sync_in_progress"], info["master_link_down_since_seconds"],
+			linkState(shownLink(link)),
 		}, ",")
 		if got != want {
-			t.Errorf("unfilled %v: the link, the sync and the downtime are %q, want %q", unfilled, got, want)
+			t.Errorf("unfilled %v: the link, the sync, the downtime and ROLE are %q, want %q", unfilled, got, want)
 		}
 	}
 }
