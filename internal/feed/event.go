@@ -249,8 +249,9 @@ func (r *eventReply) Add(e *Event) {
 
 // finish writes the header before the events.
 func (r *eventReply) finish(position string) {
-	var room [512]byte // enough for 16 shards
-	h := resp.Writer{Buf: room[:0]}
+	room := positionBuffers.Get().(*[]byte)
+	defer positionBuffers.Put(room)
+	h := resp.Writer{Buf: (*room)[:0]}
 	writeEventsHeader(&h, position, r.events)
 	r.w.Buf = slices.Replace(r.w.Buf, r.start, r.start+r.room, h.Buf...)
 }

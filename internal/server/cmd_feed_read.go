@@ -29,11 +29,12 @@ type feedRead struct {
 	waited  time.Duration
 	refused refusal
 
+	asleep  atomic.Bool
 	cause   atomic.Pointer[error] // why the sleep was interrupted
 	unwatch func() bool           // stops waiting for the server's end
 
 	// A session uses one feedRead for all its reads, so these function values are made once.
-	wake, stop  func()
+	wake        func()
 	onInterrupt func(cause error)
 	onWaited    func(*feed.Caller, time.Duration) error
 }
@@ -42,7 +43,9 @@ type feedRead struct {
 func (s *session) nextFeedRead(args [][]byte) *feedRead {
 	r := s.feedRead
 	if r == nil || cap(r.room.Text) > keptOfWait {
-		r = &feedRead{s: s, stop: func() { s.work.interrupt(errStopping) }}
+		r.close()
+		r = &feedRead{s: s}
+		r.unwatch = context.AfterFunc(s.srv.ctx, r.stop)
 		woken := r.woken
 		r.wake = func() { s.conn.Resume(woken) }
 		r.onInterrupt, r.onWaited = r.interrupt, r.afterWait
@@ -78,7 +81,10 @@ func (s *session) readFeed(begin func(*feed.Feed, [][]byte, feed.Caller) feed.Ca
 		s.args = nil
 		s.srv.blocked.Add(1)
 		s.work.setCancel(r.onInterrupt)
-		r.unwatch = context.AfterFunc(s.srv.ctx, r.stop)
+		r.asleep.Store(true)
+		if s.srv.ctx.Err() != nil { // the server's call of stop may have come too early
+			r.stop()
+		}
 	case feed.Answered: // session.handle counts the call
 	}
 }
@@ -158,8 +164,22 @@ func (r *feedRead) failure() error {
 	return feed.ErrStoreClosed
 }
 
+// stop ends a sleep because the server shuts down. Any goroutine may call it.
+func (r *feedRead) stop() {
+	if r.asleep.Load() {
+		r.s.work.interrupt(errStopping)
+	}
+}
+
+// close ends the session's use of r, which may be nil.
+func (r *feedRead) close() {
+	if r != nil {
+		r.unwatch()
+	}
+}
+
 func (r *feedRead) endSleep() {
-	r.unwatch()
+	r.asleep.Store(false)
 	r.s.srv.blocked.Add(-1)
 }
 

@@ -202,6 +202,7 @@ func (s *session) release() {
 		s.link.Close()
 		s.link = nil
 	}
+	s.feedRead.close()
 	s.subs.Clear()
 	s.setMonitor(false)
 	if s.track.On() { // not stopTracking: this may run off the loop, which owns s.gate
