@@ -106,6 +106,8 @@ func (c *Call) finish(w *resp.Writer, start int) {
 	if c.err != nil {
 		w.Buf = w.Buf[:start]
 		w.Error(c.f.reply(c.err))
+	} else {
+		c.noteCaughtUp()
 	}
 	c.end()
 }

@@ -2,6 +2,7 @@ package feed
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/kevydb/kevy/log"
@@ -18,6 +19,10 @@ type Client struct {
 	// The client usually continues at the position of its last reply, which then needs neither parsing
 	// nor checking. Only the request under way uses this.
 	replied knownPosition
+
+	// The client was far behind, and has not come to the tail since. It stays in the throttled lane,
+	// or a crowd that returns together would read its last frames at full speed.
+	catchingUp atomic.Bool
 }
 
 // knownPosition is a position with its text, which is valid in dir.

@@ -287,6 +287,24 @@ func TestLanes(t *testing.T) {
 	}
 }
 
+func TestReturningClientIsThrottledUpToTheTail(t *testing.T) {
+	b := newShardsBed(t, log.Options{})
+	const frames = nearFrames + maxCount
+	for range frames {
+		b.commit("SET k 1")
+	}
+
+	by := Caller{MayBlock: true, Client: new(Client)}
+	for offset := 0; offset < frames; offset += maxCount {
+		call := b.f.NewRead(words(fmt.Sprintf("FEED.READ 0 %d %d COUNT %d", b.gen, offset, maxCount)), by)
+		call.Run(t.Context(), new(resp.Writer))
+		left := frames - offset - maxCount
+		if got := call.slotFor(t.Context()).lane.throttled; got != (left > maxCount) {
+			t.Errorf("with %d frames left, throttled is %t", left, got)
+		}
+	}
+}
+
 func TestCrowdedLaneRests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for readers, want := range map[int]time.Duration{1: timeSlice, 10: 19 * timeSlice} {

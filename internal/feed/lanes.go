@@ -65,13 +65,25 @@ type laneSlot struct {
 // slotFor returns the slot in which the request reads c.dir. A transaction takes none: it holds
 // locks that writers wait for.
 func (c *consumer) slotFor(ctx context.Context) laneSlot {
-	switch {
-	case !c.by.MayBlock:
+	if !c.by.MayBlock {
 		return laneSlot{}
-	case c.behind() <= nearFrames:
-		return laneSlot{ctx: ctx, lane: c.f.lanes.near}
 	}
-	return laneSlot{ctx: ctx, lane: c.f.lanes.far}
+	far := c.behind() > nearFrames
+	if client := c.by.Client; client != nil {
+		far = far || client.catchingUp.Load()
+		client.catchingUp.Store(far)
+	}
+	if far {
+		return laneSlot{ctx: ctx, lane: c.f.lanes.far}
+	}
+	return laneSlot{ctx: ctx, lane: c.f.lanes.near}
+}
+
+// noteCaughtUp lets a client leave the throttled lane if its next request can reach the tail.
+func (c *consumer) noteCaughtUp() {
+	if client := c.by.Client; client != nil && client.catchingUp.Load() && c.dir != nil {
+		client.catchingUp.Store(c.behind() > uint64(c.filter.Count))
+	}
 }
 
 // behind returns how many frames come after the request's position.

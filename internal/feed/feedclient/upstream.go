@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/feed"
 	"github.com/kevydb/kevy/log"
 )
@@ -21,9 +22,9 @@ func (s *Client) Upstream(ctx context.Context) (feed.Upstream, error) {
 	}
 
 	// The replica of a follower has never met the Redis. But its history begins with the follower's
-	// first copy, whose parent is 1:0.
+	// first copy.
 	from := shards[0].Upstream
-	imported := func(g Generation) bool { return g.Parent == log.Cursor{Generation: 1} }
+	imported := func(g Generation) bool { return g.Parent == log.Cursor{Generation: dataformat.ImportParent} }
 	from.FromRedis = from.FromRedis || slices.ContainsFunc(shards[0].Lineage, imported)
 	return from, nil
 }
