@@ -3,6 +3,7 @@ package relaytest
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"maps"
 	"net/http"
 	"slices"
@@ -116,7 +117,10 @@ func (c *chain) judge() {
 	c.judgeRemovals(nil, c.mirror.takeRemovals())
 
 	for _, o := range c.outlets {
-		c.await(o, func() error { return errorUnless(o.health() == http.StatusOK, "not healthy") })
+		c.await(o, func() error {
+			status, text := o.health()
+			return errorUnless(status == http.StatusOK, "not healthy: %s", text)
+		})
 		switch o.emit {
 		case sink.Documents:
 			c.await(o, func() error { return c.documents(o).mustEqual(want) })
@@ -171,14 +175,25 @@ func (c *chain) watchRelay(o *outlet) {
 	o.relay = startRelay(c, o.flags...)
 }
 
-// health returns the status of /healthz, or 0 without an answer.
-func (o *outlet) health() int {
+// health returns the answer of /healthz. Without one, the status is 0.
+func (o *outlet) health() (status int, text string) {
 	reply, err := http.Get("http://" + o.metrics + "/healthz")
 	if err != nil {
-		return 0
+		return 0, err.Error()
 	}
 	defer reply.Body.Close()
-	return reply.StatusCode
+	body, _ := io.ReadAll(reply.Body) // the status counts without a text too
+	return reply.StatusCode, string(body)
+}
+
+// sourceHasNoticed returns an error until the source knows that its link is down.
+func (c *chain) sourceHasNoticed() error {
+	conn, err := c.source.Dial()
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	return errorUnless(wire.InfoField(c, conn, "master_link_status") == "down", "the source's link is still up")
 }
 
 // judgeHealth checks that all relays notice when their source has no link. From then on none may
@@ -189,13 +204,20 @@ func (c *chain) judgeHealth() {
 		c.knownBroken = false
 		return
 	}
+	if !c.knownBroken {
+		c.await(nil, c.sourceHasNoticed)
+	}
+
 	for _, o := range c.outlets {
 		if o.relay == nil {
 			continue
 		}
 		c.await(o, func() error {
-			status := o.health()
-			err := errorUnless(status == http.StatusServiceUnavailable, "/healthz says %d without a link", status)
+			// A new relay also says 503 while it waits for its first answer, which may be
+			// older than the fault.
+			status, text := o.health()
+			noticed := status == http.StatusServiceUnavailable && (c.knownBroken || strings.Contains(text, "not receiving"))
+			err := errorUnless(noticed, "/healthz says %d %q without a link", status, text)
 			if status == http.StatusOK && c.knownBroken {
 				c.fail(o, err)
 			}
