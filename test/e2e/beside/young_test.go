@@ -9,9 +9,9 @@ import (
 // A new user's first undo asks for more time than the follower has recorded.
 func TestUndoSinceBeforeTheFirstCopy(t *testing.T) {
 	p := startRedis(t, "redis88")
-	p.do("MSET k good other copied")
+	p.Lines("MSET k good other copied")
 	p.follow(p.url())
-	p.do("SET k bad")
+	p.Lines("SET k bad")
 	p.synced()
 
 	const before = "before everything that can be restored"
