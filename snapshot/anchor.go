@@ -59,9 +59,14 @@ func (s *Set) CheckAnchor(fsys vfs.FS, dir *log.Dir) error {
 			// was set back looks the same, so only a set that the store has never used is judged by times.
 			foreign = timeBefore(l, c) > s.TimeMS
 		}
-		if foreign {
-			return fmt.Errorf("it was taken from another log: shard %d has other frames before %s", i, c)
+		if !foreign {
+			continue
 		}
+		err := fmt.Errorf("it was taken from another log: shard %d has other frames before %s", i, c)
+		if anchored { // that file may be the one that is out of place
+			err = fmt.Errorf("%w than %s records", err, s.anchorPath(dir))
+		}
+		return err
 	}
 	return nil
 }
