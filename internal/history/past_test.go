@@ -64,7 +64,7 @@ func (p *past) step() {
 			p.t.Fatal(err)
 		}
 	default:
-		p.s.Change(p.command)
+		p.s.Change(p.rng, randomWrites.Line)
 	}
 	p.instants = append(p.instants, instant{p.s.Cursors(), p.s.Clock.Now(), p.s.Digest(), false})
 	if ms := int64(p.rng.IntN(3)); ms > 0 {
@@ -90,8 +90,6 @@ func (p *past) reopen(err error) {
 }
 
 var randomWrites = writes.ForHistories()
-
-func (p *past) command() string { return randomWrites.Line(p.rng) }
 
 // seal seals all segments that have ended. There must be some that are long enough for that.
 func (p *past) seal() {

@@ -216,7 +216,7 @@ func TestGroupsWhole(t *testing.T) {
 // TestBoundaries asks for cursors around the end of every generation, and for generations that
 // don't exist.
 func TestBoundaries(t *testing.T) {
-	p := live(t, 31, 400)
+	p := live(t, 39, 400) // this seed has crashes and flushes
 	h := p.open()
 	tails := p.s.Cursors()
 	known := 0

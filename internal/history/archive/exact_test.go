@@ -150,13 +150,11 @@ func (l *life) says(want archive.State) {
 
 var randomWrites = writes.ForHistories()
 
-func (l *life) command() string { return randomWrites.Line(l.rng) }
-
 // write runs some commands.
 func (l *life) write(commands int) {
 	l.t.Helper()
 	for range commands {
-		l.s.Change(l.command)
+		l.s.Change(l.rng, randomWrites.Line)
 		l.s.Clock.Advance(int64(l.rng.IntN(3)))
 	}
 }

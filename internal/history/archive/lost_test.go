@@ -60,6 +60,11 @@ func TestLost(t *testing.T) {
 			l.o = o
 			l.restart()
 			l.live(60)
+
+			// A snapshot right after a crash also answers to the cursors before that crash. Only the
+			// manifest knows those once their segments are gone, so a write comes between.
+			l.write(1)
+			l.record()
 			l.save()
 			l.live(10)
 			ends, n := fmt.Sprint(l.a.Status().Ends), l.check()

@@ -2,6 +2,7 @@ package gate
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -84,12 +85,15 @@ func (s *Store) Do(line string) string {
 	return reply
 }
 
-// Change runs the commands that next returns until one of them is logged.
-func (s *Store) Change(next func() string) {
+// Change runs the commands that next returns until one of them is logged. Whether a command is
+// logged can depend on what an earlier SPOP has taken, so Change draws only once from rng. The
+// test's later steps then stay those of its seed.
+func (s *Store) Change(rng *rand.Rand, next func(*rand.Rand) string) {
 	s.T.Helper()
+	own := rand.New(rand.NewPCG(rng.Uint64(), 0))
 	before := s.Cursors()
 	for range 100 {
-		s.Do(next())
+		s.Do(next(own))
 		if !slices.Equal(s.Cursors(), before) {
 			return
 		}
