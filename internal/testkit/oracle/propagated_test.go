@@ -78,11 +78,8 @@ func TestPropagatedWrites(t *testing.T) {
 
 			// A rewritten file has other commands. What the server loads from it is the measure.
 			send(t, c, "BGREWRITEAOF")
-			wait.NoComplaint(t, "the rewrite", func() string {
-				if r, err := c.Must("INFO", "persistence"); err != nil || !strings.Contains(r.Text(), "aof_rewrite_in_progress:0") {
-					return "is running"
-				}
-				return ""
+			wait.Match(t, "the rewrite", "aof_rewrite_in_progress:0\r\naof_rewrite_scheduled:0", func() string {
+				return c.For(t).Lines("INFO persistence")
 			})
 			send(t, c, "DEBUG LOADAOF")
 			sameKeys(t, c, importedFrom(t, aof), 0, 1)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kevydb/kevy/internal/base/words"
+	"github.com/kevydb/kevy/internal/testkit/wait"
 )
 
 // DialT connects to a server until the test ends.
@@ -119,6 +120,20 @@ func (c Client) Line(line string) string {
 func (c Client) Linef(format string, a ...any) string {
 	c.test.Helper()
 	return c.Line(fmt.Sprintf(format, a...))
+}
+
+// Save runs SAVE as soon as no other save is under way. For Redis, the copy for a replica is one,
+// and it lasts until the child process is reaped: the replica may have all keys before that.
+func (c Client) Save() {
+	c.test.Helper()
+	var r *Reply
+	wait.For(c.test, "the end of another save", func() bool {
+		r = c.Try("SAVE")
+		return r.Text() != "ERR Background save already in progress"
+	})
+	if r.IsError() {
+		c.test.Fatalf("SAVE: %s", r.Text())
+	}
 }
 
 // Info returns a field of INFO, or "" if there is none. After Redial, a server that does not answer

@@ -253,7 +253,8 @@ func TestIncidentOlderDump(t *testing.T) {
 	t.Parallel()
 	p := startPair(t, "redis88")
 	p.Lines("MSET balance:1 100 balance:2 100 sess:1 in sess:2 in", "HSET account a 1 b 1 c 1", "RPUSH jobs 1 2 3",
-		"ZADD delayed 1 old", "XADD events 1-1 f a", "XGROUP CREATE events g $", "SAVE")
+		"ZADD delayed 1 old", "XADD events 1-1 f a", "XGROUP CREATE events g $")
+	p.Save()
 	p.synced()
 	time.Sleep(100 * time.Millisecond) // kevy knows the time of a dump only that well
 	p.Lines("INCRBY balance:1 50", "INCRBY balance:2 50", "DEL sess:1", "SET sess:3 in", "HSET account a 2 b 2 d 2",
@@ -285,7 +286,8 @@ func TestIncidentDumpFromBeforeKevy(t *testing.T) {
 	tier.Long(t)
 	t.Parallel()
 	p := startRedis(t, "redis88")
-	p.Lines("SET balance 100", "HSET account a 1", "ZADD scores 1 ada", "RPUSH jobs 1", "SAVE")
+	p.Lines("SET balance 100", "HSET account a 1", "ZADD scores 1 ada", "RPUSH jobs 1")
+	p.Save()
 	p.follow(p.url())
 	p.Lines("INCRBY balance 50", "HSET account a 2 b 2", "ZADD scores 2 ada", "RPUSH jobs 2", "SET new 1")
 	p.crashRedis(t)

@@ -142,7 +142,7 @@ func TestOutboxReturnsWithADump(t *testing.T) {
 	p.repeat(100, "XADD outbox * value #")
 	dump := filepath.Join(p.redis.Dir, "dump.rdb")
 	loseAndRestore := func(meanwhile func()) {
-		p.Lines("SAVE")
+		p.Save()
 		check(t, os.Rename(dump, dump+".away"))
 		p.crashRedis(t)
 		meanwhile()
