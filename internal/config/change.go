@@ -76,11 +76,14 @@ func (c *Config) Change(pairs []Pair) (next *Config, changed []*Key, err error) 
 	return next, changed, nil
 }
 
-// Restates reports whether a pair gives its present value to a setting that can't change at run
-// time.
-func (c *Config) Restates(p Pair) bool {
-	k, ok := Lookup(p.Name)
-	return ok && !k.Private && !k.Live() && c.has(k, p.Value)
+// FromShown translates a pair of a client that sees the settings as shown. If the pair repeats the
+// shown value of a setting that needs a restart, it gets the value in c, and so changes nothing.
+// For example, "shards 0" is shown as the directory's number of shards.
+func (c *Config) FromShown(shown *Config, p Pair) Pair {
+	if k, ok := Lookup(p.Name); ok && !k.Live() && shown.has(k, p.Value) {
+		p.Value = c.text(k)
+	}
+	return p
 }
 
 // SetFailed returns the error of CONFIG SET for one parameter.

@@ -2,7 +2,6 @@ package server
 
 import (
 	"log/slog"
-	"slices"
 	"strings"
 
 	"github.com/kevydb/kevy/internal/command"
@@ -56,7 +55,11 @@ func configSet(s *session, args [][]byte) {
 
 	// Tools write back all that CONFIG GET has shown, also the settings that need a restart.
 	srv := s.srv
-	pairs = slices.DeleteFunc(pairs, srv.clientConfig().Restates)
+	shown := srv.clientConfig()
+	for i, p := range pairs {
+		pairs[i] = srv.config().FromShown(shown, p)
+	}
+
 	if srv.access.shared.SetsPassword(pairs) {
 		s.changeSharedUsers(args)
 		return

@@ -17,3 +17,12 @@ func TestConfigSetTakesWhatGetShows(t *testing.T) {
 		}
 	}
 }
+
+func TestConfigSetRefusesASettingNamedTwice(t *testing.T) {
+	c := start(t, testOptions{}).client()
+	for _, name := range []string{"maxmemory", "databases", "shards"} {
+		pair := c.For(t).Lines("CONFIG GET " + name)
+		c.want("CONFIG SET "+pair+" "+pair,
+			"-ERR CONFIG SET failed (possibly related to argument '"+name+"') - duplicate parameter")
+	}
+}
