@@ -254,4 +254,5 @@ func (r *eventReply) finish(position string) {
 	h := resp.Writer{Buf: (*room)[:0]}
 	writeEventsHeader(&h, position, r.events)
 	r.w.Buf = slices.Replace(r.w.Buf, r.start, r.start+r.room, h.Buf...)
+	*room = h.Buf
 }

@@ -51,6 +51,7 @@ type checkpoint struct {
 
 const positionVersion = "k1"
 
+// positionBuffers has scratch space for encoding a position, which every reply to a consumer needs.
 var positionBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
 // String returns the text of the position.
