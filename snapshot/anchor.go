@@ -64,7 +64,7 @@ func (s *Set) CheckAnchor(fsys vfs.FS, dir *log.Dir) error {
 		}
 		err := fmt.Errorf("it was taken from another log: shard %d has other frames before %s", i, c)
 		if anchored { // that file may be the one that is out of place
-			err = fmt.Errorf("%w than %s records", err, s.anchorPath(dir))
+			err = fmt.Errorf("%w, according to %s", err, s.anchorPath(dir))
 		}
 		return err
 	}

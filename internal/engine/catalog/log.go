@@ -7,9 +7,9 @@ import (
 	"github.com/kevydb/kevy/snapshot"
 )
 
-// StartOf returns the cursor at which a replay of the log begins. from is the snapshot's cursor, or
-// nil if there is no snapshot. The replay then needs the whole log, so StartOf returns an error if
-// the oldest frames have been removed.
+// StartOf returns the cursor at which a replay of the log begins: usually from, the cursor of a
+// snapshot. Without a snapshot, from is nil and the replay needs the whole log. In that case it is
+// an error if the oldest frames have been removed.
 func StartOf(l *log.Log, from *log.Cursor) (log.Cursor, error) {
 	if from != nil {
 		return *from, nil

@@ -95,8 +95,8 @@ func (v *verdict) planMergedKey() (obstacle Cause) {
 		}
 	}
 
-	// Without a merged key, such a part may still keep the found key alive. A "bad EXPIRE" of that key
-	// is taken back as with Keep.
+	// The key gets the merged TTL. If the merge leaves no key, a part that stays may still keep the
+	// found key alive. After a "bad EXPIRE", that key gets its former TTL back.
 	if merged.Exists {
 		v.newTTL = merged.TTL()
 	} else if ttl := v.claimedPart(TTLPart); ttl != nil && v.canRestoreTTL(ttl) {

@@ -106,9 +106,9 @@ func (v *verdict) planFormerTTL(overwrite bool) {
 	}
 }
 
-// judgeEndingTTL judges the TTL of a key that is missing after the undo. That TTL is no conflict.
-// But its transaction stays if others have built on it: in "bad EXPIRE k 9, RENAME k j, bad SET k
-// x", the TTL lives on in j.
+// judgeEndingTTL judges the TTL of a key that is missing after the undo. The TTL goes with the key,
+// so it causes no conflict. But the transaction that set it must stay if others have built on it:
+// in "bad EXPIRE k 9, RENAME k j, bad SET k x", the TTL lives on in j.
 func (v *verdict) judgeEndingTTL(overwrite bool) {
 	ttl := v.claimedPart(TTLPart)
 	if ttl != nil && !overwrite && v.isTouched(ttl) && v.outcomeWithoutConflict(ttl) == blocking {
