@@ -16,6 +16,7 @@ import (
 	"github.com/kevydb/kevy/internal/migrate/fromredis"
 	"github.com/kevydb/kevy/internal/testkit/proc"
 	"github.com/kevydb/kevy/internal/testkit/wait"
+	"github.com/kevydb/kevy/internal/testkit/wire"
 )
 
 func TestImportFlags(t *testing.T) {
@@ -92,6 +93,30 @@ func TestImportForeign(t *testing.T) {
 		if code != c.code || !strings.Contains(out+errs, c.says) {
 			t.Errorf("%s: exit code %d, want %d with %s\n%s%s", c.what, code, c.code, c.says, out, errs)
 		}
+	}
+}
+
+// The imported keys are frames of the log, but an undo must not take them for recent writes.
+func TestUndoSinceBeforeAnImport(t *testing.T) {
+	file, dir := filepath.Join(t.TempDir(), "dump.rdb"), filepath.Join(t.TempDir(), "new")
+	if err := os.WriteFile(file, []byte("REDIS0004\x00\x01k\x04good\x00\x05other\x06copied\xff"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if code, _, errs := kevy("import", file, "--to", dir); code != exitOK {
+		t.Fatal(errs)
+	}
+	s := proc.StartIn(t, dir)
+	c := wire.DialT(t, s.Addr).For(t)
+	c.Lines("SET k bad")
+
+	code, out, errs := kevy("undo", "--addr", s.Addr, "--since", "-15m", "--yes")
+	_, earliest, named := strings.Cut(strings.TrimSpace(errs), "restorable are the times since ")
+	if code != exitFailed || !named {
+		t.Fatalf("exit code %d\n%s%s", code, out, errs)
+	}
+	code, out, errs = kevy("undo", "--addr", s.Addr, "--since", earliest, "--yes")
+	if got := c.Lines("MGET k other"); code != exitOK || got != "good copied" {
+		t.Errorf("the keys are %q after exit code %d\n%s%s", got, code, out, errs)
 	}
 }
 

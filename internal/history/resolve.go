@@ -72,7 +72,8 @@ func (h *History) ResolveStart(p Point) (Resolved, error) {
 }
 
 // importBase returns the copy from Redis that has filled the store. It returns nil if there is
-// none, or if some of the log after it has been removed.
+// none, or if some of the log after it has been removed. Only a replica's copy counts: an import
+// writes its keys into the log, so its snapshot is not at the first cursor.
 func (h *History) importBase() *base {
 	if len(h.bases) == 0 {
 		return nil
