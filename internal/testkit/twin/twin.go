@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -195,11 +196,14 @@ func Storm(ctx context.Context, t testing.TB, s *kevy.Store, seed uint64, n int)
 	}
 }
 
-// Try runs a command on an embedded store. It ignores an error reply, which random commands often
-// get.
+// storeErrors are the codes of the errors that blame the store, and not the command.
+var storeErrors = []string{"OOM", "MISCONF", "READONLY", "LOADING", "BUSY"}
+
+// Try runs a command on an embedded store. It ignores the error replies that random commands often
+// get, such as WRONGTYPE, but not those of a store that refuses writes.
 func Try(on kevy.Commands, words ...string) error {
 	_, err := on.Do(arguments(words)...)
-	if _, reply := errors.AsType[kevy.Error](err); reply {
+	if reply, ok := errors.AsType[kevy.Error](err); ok && !slices.Contains(storeErrors, reply.Code()) {
 		return nil
 	}
 	return err
