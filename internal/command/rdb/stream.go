@@ -22,7 +22,7 @@ import (
 //	            entry | IDs ever added | and refused
 //
 // An ID is two numbers. The parts in brackets came with version 2 of the type (active: 3,
-// producers: 4, returned by XNACK: 5). kevy has no idempotent producers, so their data is dropped.
+// producers: 4, returned by XNACK: 5). The reader skips the data of producers.
 // Files of real servers sometimes have wrong counts of entries, and servers load them anyway. So
 // the reader counts the entries itself. The format of a node's listpack:
 //
