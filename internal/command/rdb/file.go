@@ -441,10 +441,25 @@ func (s *source) take(n uint64) []byte {
 		}
 	}
 
-	s.at += int64(n)
-	s.crc = updateCRC(s.crc, out)
-	if s.tee != nil {
-		*s.tee = longcopy.Append(*s.tee, out)
-	}
+	s.count(out)
 	return out[:n:n]
+}
+
+// fill reads the next bytes into buf, and reports whether the file has so many.
+func (s *source) fill(buf []byte) bool {
+	if s.err == nil {
+		var got int
+		got, s.err = io.ReadFull(s.in, buf)
+		s.count(buf[:got])
+	}
+	return s.err == nil
+}
+
+// count adds bytes that were read to the offset, the checksum and the copy.
+func (s *source) count(read []byte) {
+	s.at += int64(len(read))
+	s.crc = updateCRC(s.crc, read)
+	if s.tee != nil {
+		*s.tee = longcopy.Append(*s.tee, read)
+	}
 }

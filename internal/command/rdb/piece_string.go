@@ -20,10 +20,21 @@ func (r *reader) stringValue() []byte {
 		return r.textOf(n, special)
 	}
 
-	for step := uint64(threshold.PieceBytes); n > step && !r.bad; n -= step {
-		r.passOnText(r.take(step))
+	piece := make([]byte, threshold.PieceBytes)
+	for step := uint64(len(piece)); n > step && !r.bad; n -= step {
+		r.passOnText(r.takeInto(piece))
 	}
 	return r.take(n)
+}
+
+// takeInto is take for a file, with the caller's buffer. So a long string leaves no garbage of its
+// own size.
+func (r *reader) takeInto(buf []byte) []byte {
+	if r.bad || !r.file.fill(buf) {
+		r.fail()
+		return nil
+	}
+	return buf
 }
 
 // divides decides whether the present value, a string of size bytes, is passed on in pieces.
@@ -49,6 +60,7 @@ func (r *reader) passOnText(text []byte) {
 func (r *reader) packedPieces(packed, size uint64) []byte {
 	const step = 4 << 10 // which LZF makes at most 88 times as long
 	var in, out []byte
+	buf := make([]byte, step)
 	window := 0 // so many bytes of out are passed on, and stay for references to them
 	for packed > 0 {
 		if len(out)-window >= threshold.PieceBytes {
@@ -59,7 +71,7 @@ func (r *reader) packedPieces(packed, size uint64) []byte {
 		}
 
 		n := min(packed, step)
-		in, packed = append(in, r.take(n)...), packed-n
+		in, packed = append(in, r.takeInto(buf[:n])...), packed-n
 
 		// The last run or reference of a step may be incomplete, so it waits for the next step.
 		spare := 0

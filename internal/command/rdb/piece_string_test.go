@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"math/rand/v2"
+	"runtime"
 	"testing"
 
 	"github.com/kevydb/kevy/internal/base/threshold"
@@ -37,6 +38,24 @@ func TestStringPieces(t *testing.T) {
 		last := r.value().Text
 		if r.bad != whole.bad || (!r.bad && !bytes.Equal(append(got, last...), want)) || !r.inPieces {
 			t.Errorf("string %d: %d bytes, bad %v; want %d, %v", i, len(got)+len(last), r.bad, len(want), whole.bad)
+		}
+	}
+}
+
+// A buffer for each piece would make the peak of memory depend on when the collector runs.
+func TestStringPiecesShareABuffer(t *testing.T) {
+	const size = 32 << 20
+	text := compressible(rand.New(rand.NewPCG(1, 2)), size)
+	for _, packed := range []bool{false, true} {
+		in := bufio.NewReader(bytes.NewReader(Append(nil, &Value{Kind: String, Text: text}, Redis, packed)))
+		r := reader{file: &source{in: in}, pieces: func(*Piece) bool { return true }}
+
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		r.value()
+		runtime.ReadMemStats(&after)
+		if made := after.TotalAlloc - before.TotalAlloc; r.bad || made > size/4 {
+			t.Errorf("packed %t: %d bytes were allocated, bad %t", packed, made, r.bad)
 		}
 	}
 }
