@@ -187,9 +187,15 @@ func (m *Machine) stepDown(to Addr, force bool, answer chan<- error) error {
 		return errors.New("this server has become a replica meanwhile")
 	}
 
-	m.setPhase(HandingOver)
 	m.log.Info("failover: handing over", "to", to.String(), "force", force)
-	return m.follow(to, &replica.TakeOver{ID: m.historyID(), Force: force, Done: func(err error) { answer <- err }})
+	over := &replica.TakeOver{ID: m.historyID(), Force: force, Done: func(err error) { answer <- err }}
+	if err := m.follow(to, over); err != nil {
+		return err
+	}
+
+	// INFO and ROLE take no lock, so the phase changes only after the role.
+	m.setPhase(HandingOver)
+	return nil
 }
 
 // takeOverWait is how long TakeOver waits until the server is ready.
