@@ -11,6 +11,7 @@
 //	proc        starts kevy, its released versions and Redis
 //	group       starts replica groups
 //	netns       makes hosts with a bad network between them
+//	far         is a proxy with delay, a limit and faults
 //	s3          starts an S3 server
 //	memcluster  is a cluster without etcd, inside the test's process
 //	crashfs     is a file system whose power can fail
