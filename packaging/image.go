@@ -139,7 +139,7 @@ func plainConfig(version string) v1.Config {
 			"org.opencontainers.image.title":    "kevy",
 			"org.opencontainers.image.version":  version,
 			"org.opencontainers.image.source":   "https://github.com/kevydb/kevy",
-			"org.opencontainers.image.licenses": "Apache-2.0",
+			"org.opencontainers.image.licenses": "Apache-2.0 AND MPL-2.0",
 		},
 	}
 }

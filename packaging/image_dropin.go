@@ -72,5 +72,5 @@ func runAsRedis(c *v1.Config) {
 		"KEVY_DEFAULT_SHUTDOWN_TIMEOUT=8",  // Docker kills a container after 10 seconds
 	}
 	c.Labels["org.opencontainers.image.title"] = "kevy-dropin"
-	c.Labels["org.opencontainers.image.licenses"] = "Apache-2.0 AND GPL-2.0-only AND LGPL-2.1-or-later"
+	c.Labels["org.opencontainers.image.licenses"] = "Apache-2.0 AND MPL-2.0 AND GPL-2.0-only AND LGPL-2.1-or-later"
 }
