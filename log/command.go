@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/trait"
 )
 
@@ -200,7 +201,7 @@ var families = func() (f [len(commands)]Command) {
 // CommandNamed returns the command with a name in upper or lower case. A subcommand follows its
 // command after a space or a "|". The result is NoCommand for a command that writes nothing.
 func CommandNamed(name string) Command {
-	return commandsByName[strings.ToUpper(strings.Replace(name, "|", " ", 1))]
+	return commandsByName[ascii.Upper(strings.Replace(name, "|", " ", 1))]
 }
 
 // String returns the name in upper case, such as "INCRBY" or "XGROUP CREATE". It is empty for

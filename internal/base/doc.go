@@ -3,6 +3,7 @@
 //
 // The packages in this folder:
 //
+//	ascii       the letter case of keywords
 //	background  runs long work at a lower priority than clients
 //	cadence     makes periodic checks share their wake-ups
 //	dataformat  the table of the features that each data format adds
@@ -11,6 +12,7 @@
 //	keyshape    tells which keys serve the same purpose
 //	lockorder   the order of the locks of the server and the engine, which test builds check
 //	longcopy    copies very long byte slices, and lets other goroutines run meanwhile
+//	prefixset   tests a key against many prefixes
 //	procage     how long a process has been running
 //	procargs    hides secrets of the command line from ps
 //	process     the CPU time of this process, and other calls that differ on Windows

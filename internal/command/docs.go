@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -57,7 +58,7 @@ var commandDocs = sync.OnceValue(func() map[string]*commandDoc {
 			panic(err) // the files are part of the program, and TestDocs reads them
 		}
 		for title, doc := range byTitle {
-			docs[strings.ToLower(strings.ReplaceAll(title, " ", "|"))] = doc
+			docs[ascii.Lower(strings.ReplaceAll(title, " ", "|"))] = doc
 		}
 	}
 	return docs
@@ -117,7 +118,7 @@ func WriteDocs(w *resp.Writer, c *Command) {
 		w.BulkString("doc_flags")
 		w.Set(len(doc.DocFlags))
 		for _, flag := range doc.DocFlags {
-			w.Simple(strings.ToLower(flag))
+			w.Simple(ascii.Lower(flag))
 		}
 	}
 	writePairs(w, deprecated)

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/trait"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -402,7 +403,7 @@ func (t *Touch) event() (EventClass, string) {
 		if t.Word == "SETID" && t.Cmd.Name != "xgroup|setid" {
 			return 0, "" // a read advanced the group's position
 		}
-		return EventStream, "xgroup-" + strings.ToLower(t.Word)
+		return EventStream, "xgroup-" + ascii.Lower(t.Word)
 	}
 	ev := eventOf[t.Op]
 	return ev.Class, ev.Name

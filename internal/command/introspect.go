@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"sync"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -115,10 +116,10 @@ func list(w *resp.Writer, args [][]byte) {
 		case isWord(args[1], "module"): // kevy has no modules
 			keep = func(*Command) bool { return false }
 		case isWord(args[1], "aclcat"):
-			category := string(bytes.ToLower(args[2]))
+			category := ascii.Lower(args[2])
 			keep = func(c *Command) bool { return c.HasCategory(category) }
 		case isWord(args[1], "pattern"):
-			pattern := bytes.ToLower(args[2])
+			pattern := []byte(ascii.Lower(args[2]))
 			keep = func(c *Command) bool { return glob(pattern, []byte(c.Name)) }
 		default:
 			w.Error(msgSyntax)

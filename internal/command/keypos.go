@@ -1,6 +1,6 @@
 package command
 
-import "bytes"
+import "github.com/kevydb/kevy/internal/base/ascii"
 
 // KeyPositions appends the positions of the request's keys to buf. It appends nothing if the keys
 // cannot be found. In this case the planner will reply with a syntax error.
@@ -92,7 +92,7 @@ func (s *KeySpec) covers(args [][]byte, pos int) bool {
 		return false
 	}
 	if s.Keyword != "" {
-		lower := string(bytes.ToLower([]byte(s.Keyword)))
+		lower := ascii.Lower(s.Keyword)
 		for begin = s.StartFrom; begin < len(args) && !isWord(args[begin], lower); begin++ {
 		}
 		begin++

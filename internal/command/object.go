@@ -1,8 +1,7 @@
 package command
 
 import (
-	"bytes"
-
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/state"
 )
 
@@ -97,4 +96,4 @@ func planMemoryUsage(c *Ctx) {
 }
 
 // upper returns a command's name in upper case, as HELP and syntax errors show it.
-func upper(name []byte) string { return string(bytes.ToUpper(name)) }
+func upper(name []byte) string { return ascii.Upper(name) }

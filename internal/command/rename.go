@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/kevydb/kevy/internal/base/ascii"
 )
 
 // renamed has the rows whose names for clients differ from those in the table, by both names. nil
@@ -14,15 +16,15 @@ var renamed map[string]*Command
 // command's own name stays in replies, ACL rules and statistics, as in Redis. REQUIRES: no server
 // runs yet.
 func Rename(name, to string) error {
-	name, to = strings.ToLower(name), strings.ToLower(to)
+	name, to = ascii.Lower(name), ascii.Lower(to)
 	c := Named([]byte(name))
 	switch {
 	case c == nil && strings.Contains(name, "|"):
 		return errors.New("subcommands can't be renamed: use ACL rules")
 	case c == nil:
-		return fmt.Errorf("there is no command %s", strings.ToUpper(name))
+		return fmt.Errorf("there is no command %s", ascii.Upper(name))
 	case to != "" && Named([]byte(to)) != nil:
-		return fmt.Errorf("there is already a command %s", strings.ToUpper(to))
+		return fmt.Errorf("there is already a command %s", ascii.Upper(to))
 	}
 	if renamed == nil {
 		renamed = make(map[string]*Command)
@@ -39,7 +41,7 @@ func Rename(name, to string) error {
 // which ACL rules and other servers use.
 func Named(name []byte) *Command {
 	if renamed != nil {
-		if c, ok := renamed[strings.ToLower(string(name))]; ok {
+		if c, ok := renamed[ascii.Lower(name)]; ok {
 			return c
 		}
 	}
@@ -50,8 +52,8 @@ func Named(name []byte) *Command {
 // Redis writes the new name to its replicas and its append-only file.
 func OwnName(name []byte) []byte {
 	if renamed != nil {
-		if c := renamed[strings.ToLower(string(name))]; c != nil {
-			return []byte(strings.ToUpper(c.Name))
+		if c := renamed[ascii.Lower(name)]; c != nil {
+			return []byte(ascii.Upper(c.Name))
 		}
 	}
 	return name

@@ -1,6 +1,6 @@
 package command
 
-import "bytes"
+import "github.com/kevydb/kevy/internal/base/ascii"
 
 // scriptKeys finds the keys of EVAL script numkeys key... and similar commands, which may have no
 // keys.
@@ -19,4 +19,6 @@ func scriptKeys(args [][]byte, pos []int) ([]int, bool) {
 }
 
 // MatchFold reports whether s matches a pattern of KEYS when the case of letters is ignored.
-func MatchFold(pattern, s []byte) bool { return glob(bytes.ToLower(pattern), bytes.ToLower(s)) }
+func MatchFold(pattern, s []byte) bool {
+	return glob([]byte(ascii.Lower(pattern)), []byte(ascii.Lower(s)))
+}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -68,7 +69,7 @@ func (x *condition) holds(value []byte) (ok bool, bad errorText) {
 	if len(x.arg) != digestBytes {
 		return false, msgDigestArg
 	}
-	return bytes.EqualFold(stringDigest(value), x.arg) != x.differ, ""
+	return ascii.EqualFold(stringDigest(value), x.arg) != x.differ, ""
 }
 
 // planDigest plans DIGEST key.

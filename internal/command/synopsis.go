@@ -3,6 +3,8 @@ package command
 import (
 	"strconv"
 	"strings"
+
+	"github.com/kevydb/kevy/internal/base/ascii"
 )
 
 // binder reads a command line with the arguments of the command's documentation. It finds out which
@@ -111,10 +113,10 @@ func (b *binder) one(a *argDoc, at int, then func(at int) bool) bool {
 		if missing {
 			return then(at)
 		}
-		return strings.EqualFold(b.words[at], a.Token) && b.keep(a, at, then)
+		return ascii.EqualFold(b.words[at], a.Token) && b.keep(a, at, then)
 	}
 	if a.Token != "" && !missing {
-		if !strings.EqualFold(b.words[at], a.Token) {
+		if !ascii.EqualFold(b.words[at], a.Token) {
 			return false
 		}
 		if at++; at == len(b.words) && !b.partial {

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/log/effect"
 )
 
@@ -267,12 +268,12 @@ func (t *Typed) tuple(names []string, args [][]byte) bool {
 func (t *Typed) row(names []string, args [][]byte, i int) bool {
 	for n, name := range names {
 		values := t.values[name]
-		literal := strings.ToLower(name) != name || name == "''"
+		literal := ascii.Lower(name) != name || name == "''"
 		switch {
 		case !literal && len(values) == 0: // the line does not say
 		case n >= len(args):
 			return false
-		case literal && !strings.EqualFold(strings.Trim(name, "'"), string(args[n])):
+		case literal && !ascii.EqualFold(strings.Trim(name, "'"), string(args[n])):
 			return false
 		case !literal && !sameValue(name, values[min(i, len(values)-1)], args[n]):
 			return false

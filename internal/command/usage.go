@@ -3,11 +3,13 @@ package command
 import (
 	"cmp"
 	"strings"
+
+	"github.com/kevydb/kevy/internal/base/ascii"
 )
 
 // title returns a command's name as people write it, such as CLIENT ID for client|id.
 func title(c *Command) string {
-	return strings.ToUpper(strings.ReplaceAll(c.Name, "|", " "))
+	return ascii.Upper(strings.ReplaceAll(c.Name, "|", " "))
 }
 
 // synopsis renders arguments as Redis's pages do, each with a space before it.

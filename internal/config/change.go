@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/kevydb/kevy/internal/base/ascii"
 )
 
 var (
@@ -36,7 +38,7 @@ func (c *Config) Show(patterns []string, match func(pattern, name string) bool) 
 	for _, p := range patterns {
 		if !strings.ContainsAny(p, "[*?") {
 			if k, ok := Lookup(p); ok && !k.Private {
-				show(k, strings.ToLower(p), p)
+				show(k, ascii.Lower(p), p)
 			}
 			continue
 		}
@@ -61,10 +63,10 @@ func (c *Config) Change(pairs []Pair) (next *Config, changed []*Key, err error) 
 	next = c.Clone()
 	for i, k := range rows {
 		if err := next.Set(k, pairs[i].Value); err != nil {
-			return nil, nil, SetFailed(strings.ToLower(pairs[i].Name), err)
+			return nil, nil, SetFailed(ascii.Lower(pairs[i].Name), err)
 		}
 		if c.changesNode(next) {
-			return nil, nil, SetFailed(strings.ToLower(pairs[i].Name), errKnownToGroup)
+			return nil, nil, SetFailed(ascii.Lower(pairs[i].Name), errKnownToGroup)
 		}
 		if next.differs(c, k) || k.Again {
 			changed = append(changed, k)

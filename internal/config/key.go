@@ -10,6 +10,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/units"
 )
 
@@ -76,7 +77,7 @@ func Keys() []*Key { return table().keys }
 
 // Lookup finds a setting by any of its names, ignoring case.
 func Lookup(name string) (*Key, bool) {
-	k, ok := table().byName[strings.ToLower(name)]
+	k, ok := table().byName[ascii.Lower(name)]
 	return k, ok
 }
 
@@ -108,7 +109,7 @@ func (k *Key) fixed() string {
 
 // Env returns the name of the setting's environment variable.
 func (k *Key) Env() string {
-	return "KEVY_" + strings.ToUpper(strings.ReplaceAll(k.Name, "-", "_"))
+	return "KEVY_" + ascii.Upper(strings.ReplaceAll(k.Name, "-", "_"))
 }
 
 // store parses text and stores the value in the field to which p points.
@@ -253,7 +254,7 @@ func (k *Key) max() int64 {
 }
 
 func (k *Key) parseEnum(text string) (string, error) {
-	word := strings.ToLower(text)
+	word := ascii.Lower(text)
 	if !slices.Contains(k.Enum, word) {
 		return "", fmt.Errorf("argument(s) must be one of the following: %s", strings.Join(k.Enum, ", "))
 	}

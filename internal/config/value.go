@@ -8,6 +8,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/units"
 )
 
@@ -83,7 +84,7 @@ func parseInt(s string) (int64, error) {
 }
 
 func parseBool(s string) (bool, error) {
-	switch strings.ToLower(s) {
+	switch ascii.Lower(s) {
 	case "yes", "true":
 		return true, nil
 	case "no", "false":
@@ -177,7 +178,7 @@ func parseOutputLimits(old OutputLimits, s string) (OutputLimits, error) {
 }
 
 func (o *OutputLimits) class(name string) *OutputLimit {
-	switch strings.ToLower(name) {
+	switch ascii.Lower(name) {
 	case "normal":
 		return &o.Normal
 	case "slave", "replica":
@@ -198,7 +199,7 @@ func (o OutputLimits) String() string {
 
 // parseHostPort parses a value of replicaof.
 func parseHostPort(s string) (HostPort, error) {
-	if s = strings.TrimSpace(s); s == "" || strings.EqualFold(s, "no one") {
+	if s = strings.TrimSpace(s); s == "" || ascii.EqualFold(s, "no one") {
 		return HostPort{}, nil
 	}
 	if words := strings.Fields(s); len(words) == 2 {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -28,7 +29,7 @@ type FollowRequest struct {
 func parseFollow(position string, options [][]byte) (r FollowRequest, err error) {
 	r = FollowRequest{Filter: Filter{Count: defaultCount}, Position: position, Block: -1}
 	for rest := options; len(rest) > 0 && err == nil; {
-		switch name := strings.ToUpper(string(rest[0])); name {
+		switch name := ascii.Upper(rest[0]); name {
 		case "KEYSONLY":
 			r.KeysOnly, rest = true, rest[1:]
 		case "WITHMETA":

@@ -5,9 +5,9 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
@@ -91,7 +91,7 @@ func ParseRead(args [][]byte) (Request, error) {
 
 // option parses the first option of rest and returns what follows it.
 func (r *Request) option(rest [][]byte) ([][]byte, error) {
-	name := strings.ToUpper(string(rest[0]))
+	name := ascii.Upper(rest[0])
 	switch name {
 	case "WITHMETA":
 		r.WithMeta = true

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"math"
 	"slices"
-	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
@@ -52,7 +52,7 @@ func ParseScan(args [][]byte) (ScanRequest, error) {
 	}
 	r.Start = args[2]
 	for rest := args[3:]; len(rest) > 0; {
-		if rest, err = r.option(strings.ToUpper(string(rest[0])), rest); err != nil {
+		if rest, err = r.option(ascii.Upper(rest[0]), rest); err != nil {
 			return r, err
 		}
 	}

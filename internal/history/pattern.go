@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine/summary"
 	"github.com/kevydb/kevy/log"
@@ -52,7 +53,7 @@ func ParsePattern(text string) (Pattern, error) {
 			ops = some
 		}
 	} else {
-		ops = slices.DeleteFunc(ops, func(op effect.Op) bool { return !strings.EqualFold(words[0], op.String()) })
+		ops = slices.DeleteFunc(ops, func(op effect.Op) bool { return !ascii.EqualFold(words[0], op.String()) })
 		if len(ops) == 0 {
 			return Pattern{}, fmt.Errorf("command %q: %w", text, err)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/units"
 	"github.com/kevydb/kevy/log"
 )
@@ -157,7 +158,7 @@ func ParsePoint(text string, now time.Time) (Point, error) {
 		return BeforeSince(p, t.UnixMilli()), err
 	}
 	text = strings.TrimSpace(text)
-	switch strings.ToLower(text) {
+	switch ascii.Lower(text) {
 	case "latest":
 		return Latest(), nil
 	case "empty":

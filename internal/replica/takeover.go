@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/log"
 )
@@ -80,7 +80,7 @@ func ParseTakeOver(args [][]byte, shards int) (o Order, err error) {
 	if err != nil {
 		return o, err
 	}
-	mode := strings.ToUpper(string(args[2]))
+	mode := ascii.Upper(args[2])
 	if len(n) != 2*shards || mode != exact && mode != force {
 		return o, fmt.Errorf("ERR REPL.TAKEOVER %.20s with %d numbers for %d shards", mode, len(n), shards)
 	}
@@ -132,7 +132,7 @@ func (p *Primary) InStep(ctx context.Context, host, port string) (info Info, err
 
 // Is reports whether others reach the replica at host and port.
 func (info *Info) Is(host, port string) bool {
-	return strings.EqualFold(info.Host, host) && info.Port == port
+	return ascii.EqualFold(info.Host, host) && info.Port == port
 }
 
 // CanTakeOver reports whether the replica can become the primary: it is a kevy server that others

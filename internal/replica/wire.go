@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/dataformat"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/vfs"
@@ -33,7 +33,7 @@ type Capabilities struct {
 
 // Add records a capability that the replica has announced. It ignores unknown ones.
 func (c *Capabilities) Add(name string) {
-	name = strings.ToLower(name)
+	name = ascii.Lower(name)
 	c.Features |= dataformat.Named(name)
 	c.Rounds = c.Rounds || name == CapaRounds
 	c.Wish = cmp.Or(parseWish(name), c.Wish)

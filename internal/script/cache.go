@@ -2,10 +2,10 @@ package script
 
 import (
 	"container/list"
-	"strings"
 	"sync"
 	"sync/atomic"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/script/lua"
 )
 
@@ -77,7 +77,7 @@ func (c *cache) lookUp(sha []byte) *program {
 	if p, ok := c.bySHA[string(sha)]; ok {
 		return p
 	}
-	return c.bySHA[strings.ToLower(string(sha))]
+	return c.bySHA[ascii.Lower(sha)]
 }
 
 // find returns the script with this digest, which counts as used, or nil.

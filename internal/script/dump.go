@@ -2,8 +2,8 @@ package script
 
 import (
 	"errors"
-	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/command/rdb"
 	"github.com/kevydb/kevy/internal/engine"
@@ -43,7 +43,7 @@ func (rt *Runtime) restore(c *command.Ctx) {
 		c.W.Error("ERR unknown subcommand or wrong number of arguments for '" + string(c.Args[1]) + "'. Try FUNCTION HELP.")
 		return
 	case len(c.Args) == 4:
-		policy = strings.ToLower(string(c.Args[3]))
+		policy = ascii.Lower(c.Args[3])
 	}
 	if policy != "append" && policy != "replace" && policy != "flush" {
 		c.W.Error("ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.")

@@ -3,6 +3,7 @@ package script
 import (
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/resp"
 )
@@ -174,5 +175,5 @@ func (rt *Runtime) Flush(w *resp.Writer, args [][]byte) {
 }
 
 func isMode(b []byte) bool {
-	return strings.EqualFold(string(b), "sync") || strings.EqualFold(string(b), "async")
+	return ascii.EqualFold(b, "sync") || ascii.EqualFold(b, "async")
 }

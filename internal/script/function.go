@@ -3,6 +3,7 @@ package script
 import (
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
@@ -141,7 +142,7 @@ func (rt *Runtime) runFcall(c *command.Ctx, h *Host) {
 func (rt *Runtime) loadLibrary(c *command.Ctx) {
 	replace, last := false, len(c.Args)-1
 	for _, a := range c.Args[2:last] {
-		if !strings.EqualFold(string(a), "replace") {
+		if !ascii.EqualFold(a, "replace") {
 			c.W.Error("ERR Unknown option given: " + string(a))
 			return
 		}
@@ -223,7 +224,7 @@ func (rt *Runtime) list(w *resp.Writer, args [][]byte) {
 	var pattern []byte
 	withCode, named := false, false
 	for i := 0; i < len(args); i++ {
-		switch word := strings.ToLower(string(args[i])); {
+		switch word := ascii.Lower(args[i]); {
 		case word == "withcode" && !withCode:
 			withCode = true
 		case word == "libraryname" && !named:

@@ -2,8 +2,8 @@ package server
 
 import (
 	"log/slog"
-	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/server/erasure"
@@ -30,7 +30,7 @@ func configGet(s *session, args [][]byte) {
 	}
 
 	pairs := s.srv.clientConfig().Show(patterns, func(pattern, name string) bool {
-		return command.Match([]byte(strings.ToLower(pattern)), []byte(name))
+		return command.Match([]byte(ascii.Lower(pattern)), []byte(name))
 	})
 	s.w.Map(len(pairs))
 	for _, p := range pairs {

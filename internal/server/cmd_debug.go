@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/base/units"
 	"github.com/kevydb/kevy/internal/command"
@@ -93,7 +94,7 @@ func debugHelp(s *session, args [][]byte) {
 	topics := []command.Topic{{Usage: "HELP", Summary: "Lists the subcommands of DEBUG."}}
 	for name, d := range debugCommands {
 		if d.summary != "" {
-			topics = append(topics, command.Topic{Usage: strings.ToUpper(name) + " " + d.args, Summary: d.summary})
+			topics = append(topics, command.Topic{Usage: ascii.Upper(name) + " " + d.args, Summary: d.summary})
 		}
 	}
 	command.ReplyHelp(s.w, args[0], topics)
@@ -104,7 +105,7 @@ func debugCommand(s *session, args [][]byte) {
 		s.w.Error(msgDebugDenied)
 		return
 	}
-	d, ok := debugCommands[strings.ToLower(string(args[1]))]
+	d, ok := debugCommands[ascii.Lower(args[1])]
 	switch {
 	case len(args) == 2 && isName(args[1], "help"):
 		debugHelp(s, args)
@@ -112,7 +113,7 @@ func debugCommand(s *session, args [][]byte) {
 		s.w.Error("ERR unknown subcommand or wrong number of arguments for '" + string(args[1]) +
 			"'. Try DEBUG HELP.")
 	case d.locks && s.multi.running:
-		s.w.Error("ERR DEBUG " + strings.ToUpper(string(args[1])) + " is not allowed inside a transaction")
+		s.w.Error("ERR DEBUG " + ascii.Upper(args[1]) + " is not allowed inside a transaction")
 	default:
 		d.run(s, args)
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/health"
@@ -223,7 +224,7 @@ func successor(nodes []replgroup.NodeStatus, to role.Addr) (id string, err error
 	want := net.JoinHostPort(to.Host, to.Port)
 	var known []string
 	for _, n := range nodes {
-		if strings.EqualFold(n.Addr(), want) {
+		if ascii.EqualFold(n.Addr(), want) {
 			return n.ID, nil
 		}
 		known = append(known, n.Addr())

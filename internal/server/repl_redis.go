@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/command/rdb"
@@ -123,7 +124,7 @@ func (r *redisReplica) can(capa []byte) {
 func (r *redisReplica) filter(parts string) (bad string) {
 	noFunctions := true
 	for part := range strings.FieldsSeq(parts) {
-		if !strings.EqualFold(part, "functions") {
+		if !ascii.EqualFold(part, "functions") {
 			return "ERR Unsupported rdb-filter-only option: " + part
 		}
 		noFunctions = false

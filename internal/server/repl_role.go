@@ -2,9 +2,9 @@ package server
 
 import (
 	"strconv"
-	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/replica"
@@ -118,7 +118,7 @@ func (srv *Server) announced() (host, port string) {
 // replicaofCommand is REPLICAOF host port, or REPLICAOF NO ONE. The data is copied after the reply.
 func replicaofCommand(s *session, args [][]byte) {
 	srv := s.srv
-	if s.refusedInGroup(strings.ToUpper(string(args[0]))) {
+	if s.refusedInGroup(ascii.Upper(args[0])) {
 		return
 	}
 	if srv.role.Phase() != role.NoFailover {

@@ -3,6 +3,7 @@ package server
 import (
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
 )
@@ -171,18 +172,5 @@ func (s *session) flagsOf(cmd *command.Command, args [][]byte) command.Flags {
 	return cmd.FlagsOf(args)
 }
 
-// isName reports whether arg is name in any case. REQUIRES: name is in lower case.
-func isName(arg []byte, name string) bool {
-	if len(arg) != len(name) {
-		return false
-	}
-	for i, b := range arg {
-		if b >= 'A' && b <= 'Z' {
-			b |= 0x20
-		}
-		if b != name[i] {
-			return false
-		}
-	}
-	return true
-}
+// isName reports whether arg is name in any case.
+func isName(arg []byte, name string) bool { return ascii.EqualFold(arg, name) }

@@ -1,8 +1,7 @@
 package server
 
 import (
-	"strings"
-
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine"
@@ -297,7 +296,7 @@ func (s *session) rejectRequest(args [][]byte, text string) {
 	name := string(args[0])
 
 	// These are words of an HTTP request. A web page may have made a browser send it.
-	if strings.EqualFold(name, "host:") || strings.EqualFold(name, "post") {
+	if ascii.EqualFold(name, "host:") || ascii.EqualFold(name, "post") {
 		s.srv.log.Warn("possible SECURITY ATTACK detected: POST or Host: commands are sent to kevy, "+
 			"likely by a web browser made to (cross protocol scripting); connection closed", "addr", s.conn.RemoteAddr())
 		s.conn.Close()

@@ -3,6 +3,7 @@ package server
 import (
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/client/reply"
 )
 
@@ -28,7 +29,7 @@ func errorReply(err error) string {
 		}
 		return r
 	}, err.Error())
-	if code, _, _ := strings.Cut(text, " "); code == "" || strings.ToUpper(code) != code {
+	if code, _, _ := strings.Cut(text, " "); code == "" || ascii.Upper(code) != code {
 		return "ERR " + text
 	}
 	return text

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/slot"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/replgroup/topology"
@@ -46,7 +46,7 @@ func ParseOrders(args [][]byte, m *topology.Map, group string) (orders []Order, 
 	var ordered slot.Set
 	for len(args) > 0 {
 		// Each order is SLOTSRANGE first last [first last ...] NODE id.
-		if !strings.EqualFold(string(args[0]), "slotsrange") {
+		if !ascii.EqualFold(args[0], "slotsrange") {
 			return nil, errSyntax
 		}
 		var o Order
@@ -68,7 +68,7 @@ func ParseOrders(args [][]byte, m *topology.Map, group string) (orders []Order, 
 		}
 
 		// The node stands for its whole group.
-		if len(args) < 2 || !strings.EqualFold(string(args[0]), "node") {
+		if len(args) < 2 || !ascii.EqualFold(args[0], "node") {
 			return nil, errSyntax
 		}
 		if o.To, err = parseTarget(string(args[1]), m, group); err != nil {

@@ -1,6 +1,10 @@
 package slotinfo
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/kevydb/kevy/internal/base/ascii"
+)
 
 // What to do in place of a command that kevy leaves out.
 const (
@@ -33,5 +37,5 @@ func LeftOut(name string) string {
 	if !ok {
 		return ""
 	}
-	return "ERR " + strings.ToUpper(strings.ReplaceAll(name, "|", " ")) + " is not supported: " + advice
+	return "ERR " + ascii.Upper(strings.ReplaceAll(name, "|", " ")) + " is not supported: " + advice
 }

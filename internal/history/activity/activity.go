@@ -5,9 +5,9 @@ import (
 	"context"
 	"errors"
 	"strconv"
-	"strings"
 	"sync/atomic"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/respmap"
 	"github.com/kevydb/kevy/internal/engine/harm"
 	"github.com/kevydb/kevy/internal/history"
@@ -165,7 +165,7 @@ func (l *Lister) Parse(c *past.Client, args [][]byte) (_ past.Question, err erro
 	}
 	given := map[string]bool{}
 	for i := 1; i < len(args); i += 2 {
-		option := strings.ToUpper(string(args[i]))
+		option := ascii.Upper(args[i])
 		if given[option] || i+1 == len(args) {
 			option = ""
 		}

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
@@ -72,9 +73,7 @@ func SyntaxAt(word []byte, want string) error {
 }
 
 // IsWord reports whether an argument is a keyword, in any case.
-func IsWord(arg []byte, word string) bool {
-	return len(arg) == len(word) && strings.EqualFold(string(arg), word)
-}
+func IsWord(arg []byte, word string) bool { return ascii.EqualFold(arg, word) }
 
 // options are the options of the PAST commands that only read.
 type options struct {
@@ -90,7 +89,7 @@ type options struct {
 func parseOptions(args [][]byte, known ...string) (o options, err error) {
 	flags := map[string]*bool{"TEXT": &o.text, "WRITERS": &o.writers, "EXACT": &o.exact}
 	for len(args) > 0 {
-		name := strings.ToUpper(string(args[0]))
+		name := ascii.Upper(args[0])
 		switch {
 		case !slices.Contains(known, name):
 			return o, SyntaxAt(args[0], strings.Join(known, " or "))

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/history"
@@ -30,7 +30,7 @@ func ParseRequest(c *past.Client, args [][]byte) (req Request, err error) {
 	// An empty value comes from a variable that a script has not set.
 	for _, option := range []string{"client", "user", "id", "cause", "except"} {
 		if value, given := options[option]; (given && len(value) == 0) || slices.Contains(lists[option], "") {
-			return req, errors.New("the value of " + strings.ToUpper(option) + " is empty")
+			return req, errors.New("the value of " + ascii.Upper(option) + " is empty")
 		}
 	}
 	text := func(name string) string { return string(options[name]) }
@@ -101,7 +101,7 @@ func (q *Request) SetOrigin(addrs []string, cause string) error {
 		q.Addrs = append(q.Addrs, addr)
 	}
 	for _, known := range []log.FrameCause{log.ByEviction, log.ByCopy} {
-		if strings.EqualFold(cause, known.String()) {
+		if ascii.EqualFold(cause, known.String()) {
 			q.Cause = known
 		}
 	}

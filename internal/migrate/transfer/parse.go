@@ -1,10 +1,10 @@
 package transfer
 
 import (
-	"bytes"
 	"net"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 )
 
@@ -59,5 +59,5 @@ options:
 // isWord compares an argument with an ASCII word, in any case. Equal lengths keep out the Unicode
 // letters that fold to ASCII.
 func isWord(arg []byte, word string) bool {
-	return len(arg) == len(word) && bytes.EqualFold(arg, []byte(word))
+	return len(arg) == len(word) && ascii.EqualFold(arg, []byte(word))
 }

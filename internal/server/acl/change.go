@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -29,7 +30,7 @@ func (us *Users) Command(w *resp.Writer, args [][]byte, file string) (changes []
 	for i, a := range args[2:] {
 		rest[i] = string(a)
 	}
-	switch strings.ToLower(string(args[1])) {
+	switch ascii.Lower(args[1]) {
 	case "setuser":
 		return us.setUser(w, rest[0], rest[1:])
 	case "deluser":

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 )
 
@@ -102,7 +103,7 @@ func debugKeys(row *command.Command, args [][]byte) [][]byte {
 	if row.Name != "debug" || len(args) < 3 {
 		return nil
 	}
-	switch strings.ToLower(string(args[1])) {
+	switch ascii.Lower(args[1]) {
 	case "object", "digest-value":
 		return args[2:]
 	}
@@ -138,7 +139,7 @@ func prefixesOf(row *command.Command, args [][]byte) []string {
 		options = 2
 	case row.Name == "feed.scan", row.Name == "past.diff":
 		options = 3
-	case row.Name == "past.restore" && len(args) > 2 && strings.EqualFold(string(args[2]), "prefix"):
+	case row.Name == "past.restore" && len(args) > 2 && ascii.EqualFold(args[2], "prefix"):
 		options = 2
 	case row.Name == "past.undo":
 		given, lists, _ := command.UndoOptions(args)
@@ -146,7 +147,7 @@ func prefixesOf(row *command.Command, args [][]byte) []string {
 			return []string{""}
 		}
 		return lists["prefix"] // for keys see deniedUndoKey
-	case row.Name == "debug" && len(args) == 2 && strings.EqualFold(string(args[1]), "digest"):
+	case row.Name == "debug" && len(args) == 2 && ascii.EqualFold(args[1], "digest"):
 		return []string{""}
 	case strings.HasPrefix(row.Name, "prefix.") && len(args) > 1:
 		return []string{string(args[1])}
@@ -157,7 +158,7 @@ func prefixesOf(row *command.Command, args [][]byte) []string {
 	// The options PREFIX of a feed command. Without any, the command shows all keys.
 	var prefixes []string
 	for i := options; i < len(args)-1; i++ {
-		if strings.EqualFold(string(args[i]), "PREFIX") {
+		if ascii.EqualFold(args[i], "PREFIX") {
 			i++
 			prefixes = append(prefixes, string(args[i]))
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/resp"
 )
@@ -22,7 +23,7 @@ func Cat(w *resp.Writer, args [][]byte) {
 	}
 	names := Categories
 	if len(args) == 3 {
-		name := string(lower(args[2]))
+		name := ascii.Lower(args[2])
 		if !slices.Contains(Categories, name) {
 			w.Error(fmt.Sprintf("ERR Unknown category '%.128s'", args[2]))
 			return
@@ -38,17 +39,6 @@ func Cat(w *resp.Writer, args [][]byte) {
 	for _, name := range names {
 		w.BulkString(name)
 	}
-}
-
-// lower returns a copy of b with ASCII letters in lower case.
-func lower(b []byte) []byte {
-	out := slices.Clone(b)
-	for i, c := range out {
-		if c >= 'A' && c <= 'Z' {
-			out[i] = c | 0x20
-		}
-	}
-	return out
 }
 
 // GetUser is ACL GETUSER name. The passwords in the reply are SHA-256 hashes.
@@ -158,7 +148,7 @@ func (l *Log) Command(w *resp.Writer, args [][]byte, now int64) {
 	case len(args) > 3:
 		w.Error(command.SubcommandArgsError(args))
 		return
-	case len(args) == 3 && string(lower(args[2])) == "reset":
+	case len(args) == 3 && ascii.Lower(args[2]) == "reset":
 		l.Reset()
 		w.OK()
 		return

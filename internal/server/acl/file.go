@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/words"
 )
 
@@ -41,7 +42,7 @@ func readFile(path, text string) (declared []Declaration, faults DeclarationErro
 			faults = append(faults, where+": "+noTabs)
 		case words.Invisible(list[0]) != "":
 			faults = append(faults, where+": "+words.Invisible(list[0]))
-		case !strings.EqualFold(list[0], "user") || len(list) < 2:
+		case !ascii.EqualFold(list[0], "user") || len(list) < 2:
 			faults = append(faults, where+" should start with user keyword followed by the username")
 		default:
 			declared = append(declared, Declaration{where, list[1:]})

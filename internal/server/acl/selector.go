@@ -1,10 +1,10 @@
 package acl
 
 import (
-	"bytes"
 	"slices"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 )
 
@@ -60,7 +60,7 @@ func (s *selector) clone() *selector {
 
 // set applies one rule.
 func (s *selector) set(op string) error {
-	switch lower := strings.ToLower(op); {
+	switch lower := ascii.Lower(op); {
 	case lower == "allkeys" || lower == "~*":
 		s.allKeys, s.keys = true, nil
 	case lower == "resetkeys":
@@ -85,11 +85,11 @@ func (s *selector) set(op string) error {
 	case op[0] == '&':
 		return s.addChannels(op[1:])
 	case strings.HasPrefix(op, "+@") || strings.HasPrefix(op, "-@"):
-		return s.setCategory(strings.ToLower(op[2:]), op[0] == '+')
+		return s.setCategory(ascii.Lower(op[2:]), op[0] == '+')
 	case op[0] == '+':
-		return s.allow(strings.ToLower(op[1:]))
+		return s.allow(ascii.Lower(op[1:]))
 	case op[0] == '-':
-		row := find(strings.ToLower(op[1:]))
+		row := find(ascii.Lower(op[1:]))
 		if row == nil {
 			return errUnknown
 		}
@@ -121,7 +121,7 @@ func (s *selector) addKeys(op string) error {
 	if op[0] == '%' {
 		access, text, ok := strings.Cut(op[1:], "~")
 		p = pattern{text: text}
-		for _, c := range strings.ToUpper(access) {
+		for _, c := range ascii.Upper(access) {
 			bit := map[rune]int{'R': reads, 'W': writes}[c]
 			if bit == 0 || p.access&bit != 0 {
 				return errSyntax
@@ -319,7 +319,7 @@ func (s *selector) mayRun(row *command.Command, args [][]byte) bool {
 		return false
 	}
 	return slices.ContainsFunc(s.firstArgs[row.ID], func(w string) bool {
-		return bytes.EqualFold(args[at], []byte(w))
+		return ascii.EqualFold(args[at], []byte(w))
 	})
 }
 

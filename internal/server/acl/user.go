@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/kevydb/kevy/internal/base/ascii"
 )
 
 // Categories are the names of all categories, in the order of ACL CAT.
@@ -144,7 +146,7 @@ func (u *User) addSelector(words []string, allChannels bool) (at int, err error)
 
 // set applies a rule of one word to u. REQUIRES: no other goroutine knows u yet.
 func (u *User) set(op string, allChannels bool) error {
-	switch lower := strings.ToLower(op); {
+	switch lower := ascii.Lower(op); {
 	case op == "":
 	case lower == "on" || lower == "off":
 		u.Enabled = lower == "on"

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"syscall"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/lockorder"
 	"github.com/kevydb/kevy/internal/base/safefile"
 )
@@ -225,7 +226,7 @@ func (us *Users) Rules() map[string]string {
 func osReason(err error) string {
 	if no, ok := errors.AsType[syscall.Errno](err); ok {
 		text := no.Error()
-		return strings.ToUpper(text[:1]) + text[1:]
+		return ascii.Upper(text[:1]) + text[1:]
 	}
 	return err.Error()
 }

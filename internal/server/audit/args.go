@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/config"
 )
@@ -63,7 +64,7 @@ func showOption(args [][]byte, i int) bool {
 }
 
 func hasWord(args [][]byte, word string) bool {
-	return slices.ContainsFunc(args, func(a []byte) bool { return bytes.EqualFold(a, []byte(word)) })
+	return slices.ContainsFunc(args, func(a []byte) bool { return ascii.EqualFold(a, []byte(word)) })
 }
 
 // describe returns the arguments for a message.

@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 )
 
@@ -59,7 +60,7 @@ func (l *Log) Command(cmd *command.Command, args [][]byte, reply []byte, by Clie
 }
 
 func (l *Log) command(cmd *command.Command, args [][]byte, reply []byte, by Client) {
-	event, user := strings.ToUpper(strings.ReplaceAll(cmd.Name, "|", " ")), shorten(by.UserName())
+	event, user := ascii.Upper(strings.ReplaceAll(cmd.Name, "|", " ")), shorten(by.UserName())
 	addr, name := by.AddrAndName()
 	if !l.admit(event, source{user, hostOf(addr)}) {
 		return

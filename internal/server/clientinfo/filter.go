@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 )
 
@@ -48,9 +49,9 @@ func (p Parser) Parse(args [][]byte) (f Filter, bad string) {
 		}
 
 		// SKIPME refers to the calling client, so it is stored apart from the other filters.
-		name, not := strings.CutPrefix(strings.ToLower(string(args[0])), "not-")
+		name, not := strings.CutPrefix(ascii.Lower(args[0]), "not-")
 		if value := string(args[1]); name == "skipme" && !not {
-			if f.SkipMe = strings.EqualFold(value, "yes"); !f.SkipMe && !strings.EqualFold(value, "no") {
+			if f.SkipMe = ascii.EqualFold(value, "yes"); !f.SkipMe && !ascii.EqualFold(value, "no") {
 				return f, msgSyntax
 			}
 			args = args[2:]

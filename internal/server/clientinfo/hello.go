@@ -1,8 +1,7 @@
 package clientinfo
 
 import (
-	"strings"
-
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 )
 
@@ -43,10 +42,10 @@ func ParseHello(args [][]byte) (h Hello, bad string) {
 	for i := 2; i < len(args); i++ {
 		more := len(args) - 1 - i
 		switch {
-		case strings.EqualFold(string(args[i]), "auth") && more >= 2:
+		case ascii.EqualFold(args[i], "auth") && more >= 2:
 			h.Auth, h.User, h.Password = true, args[i+1], args[i+2]
 			i += 2
-		case strings.EqualFold(string(args[i]), "setname") && more >= 1:
+		case ascii.EqualFold(args[i], "setname") && more >= 1:
 			if !ValidAttr(args[i+1]) {
 				return h, MsgBadName
 			}

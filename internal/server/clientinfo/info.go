@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/server/infotext"
 	"github.com/kevydb/kevy/internal/server/pubsub"
@@ -68,7 +69,7 @@ const (
 
 // ParseType reads the name of a class. bad is the error to reply.
 func ParseType(name string) (t Type, bad string) {
-	switch strings.ToLower(name) {
+	switch ascii.Lower(name) {
 	case "normal":
 		return Normal, ""
 	case "slave", "replica":

@@ -33,6 +33,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kevydb/kevy/internal/base/ascii"
 )
 
 //go:embed page
@@ -103,9 +105,9 @@ func isOffered(args []bytesText) bool {
 	if len(args) == 0 {
 		return false
 	}
-	name := strings.ToLower(string(args[0]))
+	name := ascii.Lower(args[0])
 	return slices.Contains(offered, name) ||
-		len(args) > 1 && slices.Contains(offered, name+"|"+strings.ToLower(string(args[1])))
+		len(args) > 1 && slices.Contains(offered, name+"|"+ascii.Lower(args[1]))
 }
 
 // run runs the commands of a request.

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/kevydb/kevy/internal/base/ascii"
 )
 
 // header must be in every request that runs something. A page of another site can't send it: the
@@ -42,7 +44,7 @@ var proxyHeaders = []string{"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-
 // puts that address into Host, and lets its client choose Origin. But every browser sends
 // "Connection: keep-alive", and a proxy does not pass that header on (RFC 9110, section 7.6.1).
 func isDirect(r *http.Request) bool {
-	if !r.ProtoAtLeast(1, 1) || !strings.EqualFold(r.Header.Get("Connection"), "keep-alive") {
+	if !r.ProtoAtLeast(1, 1) || !ascii.EqualFold(r.Header.Get("Connection"), "keep-alive") {
 		return false
 	}
 	if slices.ContainsFunc(proxyHeaders, func(name string) bool { return r.Header[name] != nil }) {
@@ -50,7 +52,7 @@ func isDirect(r *http.Request) bool {
 	}
 	// Some browsers hide the origin because of the page's Referrer-Policy.
 	origin := r.Header.Get("Origin")
-	return origin == "" || origin == "null" || strings.EqualFold(origin, "http://"+r.Host)
+	return origin == "" || origin == "null" || ascii.EqualFold(origin, "http://"+r.Host)
 }
 
 // forwardedHTTPS matches a Forwarded header (RFC 7239) of a request that reached a proxy by HTTPS.
@@ -60,7 +62,7 @@ var forwardedHTTPS = regexp.MustCompile(`(?i)\bproto="?https\b`)
 // client that forges these headers only restricts its own cookie.
 func usesHTTPS(r *http.Request) bool {
 	return r.TLS != nil || strings.HasPrefix(r.Header.Get("Origin"), "https://") ||
-		strings.HasPrefix(strings.ToLower(r.Header.Get("X-Forwarded-Proto")), "https") ||
+		strings.HasPrefix(ascii.Lower(r.Header.Get("X-Forwarded-Proto")), "https") ||
 		forwardedHTTPS.MatchString(r.Header.Get("Forwarded"))
 }
 

@@ -4,8 +4,7 @@
 package diagnose
 
 import (
-	"strings"
-
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/server/memory"
 	"github.com/kevydb/kevy/internal/server/stats"
 	"github.com/kevydb/kevy/resp"
@@ -37,7 +36,7 @@ const msgSyntax = "ERR syntax error"
 
 // isName reports whether an argument is a keyword, in any case.
 func isName(arg []byte, name string) bool {
-	return len(arg) == len(name) && strings.EqualFold(string(arg), name)
+	return len(arg) == len(name) && ascii.EqualFold(arg, name)
 }
 
 func bit(on bool) int {

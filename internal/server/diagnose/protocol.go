@@ -1,15 +1,14 @@
 package diagnose
 
 import (
-	"strings"
-
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/resp"
 )
 
 // Protocol appends the reply of DEBUG PROTOCOL type: a test value of that type. The values are
 // Redis's, because the tests of client libraries compare them.
 func Protocol(w *resp.Writer, typ []byte) {
-	switch kind := strings.ToLower(string(typ)); kind {
+	switch kind := ascii.Lower(typ); kind {
 	case "string":
 		w.BulkString("Hello World")
 	case "integer":

@@ -2,7 +2,9 @@ package listen
 
 import (
 	"bytes"
+	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/client"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/resp"
@@ -31,7 +33,6 @@ func isNodeOrTool(first []byte) bool {
 	if len(lines) < 4 || !bytes.HasPrefix(first, []byte("*")) {
 		return false
 	}
-	name := bytes.ToUpper(lines[2])
-	return string(name) == "REPLCONF" || bytes.HasPrefix(name, []byte("REPL.")) ||
-		bytes.HasPrefix(name, []byte("CLUSTER."))
+	name := ascii.Upper(lines[2])
+	return name == "REPLCONF" || strings.HasPrefix(name, "REPL.") || strings.HasPrefix(name, "CLUSTER.")
 }

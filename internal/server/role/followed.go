@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/replica"
 	"github.com/kevydb/kevy/internal/vfs/sidefile"
@@ -60,7 +60,7 @@ func CheckStart(eng *engine.Engine, primary Addr) error {
 	if err != nil {
 		return fmt.Errorf("replicaof: %w. If %s may replace this server's keys, delete the file", err, primary)
 	}
-	if !strings.EqualFold(f.Addr, primary.String()) || (!f.Wrote && !wroteSincePromotion(eng.Dir())) {
+	if !ascii.EqualFold(f.Addr, primary.String()) || (!f.Wrote && !wroteSincePromotion(eng.Dir())) {
 		return nil
 	}
 	return fmt.Errorf("replicaof: this server was promoted from the Redis at %s, and has taken writes since. A "+

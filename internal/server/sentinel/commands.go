@@ -1,11 +1,11 @@
 package sentinel
 
 import (
-	"bytes"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/internal/server/pubsub"
@@ -124,7 +124,7 @@ var commands = map[string]row{
 // refuse returns the handler of a command that only a real Sentinel runs.
 func refuse(why string) func(*session, [][]byte) {
 	return func(s *session, _ [][]byte) {
-		name := strings.ToUpper(strings.Replace(s.info.Cmd.Name, "|", " ", 1))
+		name := ascii.Upper(strings.Replace(s.info.Cmd.Name, "|", " ", 1))
 		s.w.Error("ERR " + name + " is not supported on the Sentinel port: " + why)
 	}
 }
@@ -179,7 +179,7 @@ func (c *catalog) find(names [][]byte) (found []*command.Command) {
 		return slices.Clone(c.top)
 	}
 	for _, name := range names {
-		found = append(found, c.byName[strings.ToLower(string(name))])
+		found = append(found, c.byName[ascii.Lower(name)])
 	}
 	return found
 }
@@ -222,9 +222,9 @@ func (s *session) commandList(args [][]byte) {
 	case filters && is(args[3], "module"):
 		keep = func(*command.Command) bool { return false }
 	case filters && is(args[3], "aclcat"):
-		keep = func(c *command.Command) bool { return c.HasCategory(strings.ToLower(string(args[4]))) }
+		keep = func(c *command.Command) bool { return c.HasCategory(ascii.Lower(args[4])) }
 	case filters && is(args[3], "pattern"):
-		keep = func(c *command.Command) bool { return command.Match(bytes.ToLower(args[4]), []byte(c.Name)) }
+		keep = func(c *command.Command) bool { return command.Match([]byte(ascii.Lower(args[4])), []byte(c.Name)) }
 	default:
 		s.w.Error(msgSyntax)
 		return

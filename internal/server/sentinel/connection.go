@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/internal/server/clientinfo"
 	"github.com/kevydb/kevy/internal/server/pubsub"
@@ -38,7 +39,7 @@ func users(show func(*acl.User) string) func(*session, [][]byte) {
 	}
 }
 
-func is(arg []byte, word string) bool { return strings.EqualFold(string(arg), word) }
+func is(arg []byte, word string) bool { return ascii.EqualFold(arg, word) }
 
 // login authenticates the session. If the password is wrong, it replies the error and returns
 // false. by is the command.

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/internal/server/clientinfo"
@@ -106,13 +107,13 @@ func (s *session) permitted(name string, request [][]byte) bool {
 
 // resolve finds the row of a request. bad is the error reply if there is none.
 func resolve(args [][]byte) (name string, r row, bad string) {
-	name = strings.ToLower(string(args[0]))
+	name = ascii.Lower(args[0])
 	r, ok := commands[name]
 	if !ok || strings.Contains(name, "|") {
 		return name, r, command.UnknownCommandError(args)
 	}
 	if len(args) > 1 && (r.run == nil || name == "command") {
-		name += "|" + strings.ToLower(string(args[1]))
+		name += "|" + ascii.Lower(args[1])
 		if r, ok = commands[name]; !ok {
 			return name, r, command.UnknownSubcommandError(args)
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/server/acl"
@@ -34,7 +35,7 @@ type Request struct {
 
 // SetsPassword reports whether a CONFIG SET changes the shared users, and so is a Request.
 func (s *Sharer) SetsPassword(pairs []config.Pair) bool {
-	return s.on && slices.ContainsFunc(pairs, func(p config.Pair) bool { return strings.EqualFold(p.Name, "requirepass") })
+	return s.on && slices.ContainsFunc(pairs, func(p config.Pair) bool { return ascii.EqualFold(p.Name, "requirepass") })
 }
 
 var (
@@ -71,7 +72,7 @@ func (s *Sharer) Change(ctx context.Context, w *resp.Writer, r *Request) {
 		w.Error("CLUSTERDOWN This node has not joined its replica group yet, so the users are not changed")
 		return
 	}
-	if strings.EqualFold(string(r.Args[1]), "save") {
+	if ascii.EqualFold(r.Args[1], "save") {
 		s.saveEverywhere(ctx, w)
 		return
 	}
@@ -86,7 +87,7 @@ func (s *Sharer) Change(ctx context.Context, w *resp.Writer, r *Request) {
 	w.Raw(c.reply.Buf)
 }
 
-func (c *change) setsPassword() bool { return strings.EqualFold(string(c.Args[0]), "config") }
+func (c *change) setsPassword() bool { return ascii.EqualFold(c.Args[0], "config") }
 
 func unchanged(err error) error { return fmt.Errorf("The users are not changed: %w", err) }
 

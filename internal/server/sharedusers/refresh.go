@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/base/retry"
 	"github.com/kevydb/kevy/internal/base/safefile"
 	"github.com/kevydb/kevy/internal/replgroup"
@@ -297,7 +297,7 @@ func (s *Sharer) start(ctx context.Context, revision int64) (*set, error) {
 		return nil, errors.New("the replica group has fewer nodes than cluster-copies")
 	}
 
-	first := &set{Version: version, ID: strings.ToLower(rand.Text())}
+	first := &set{Version: version, ID: ascii.Lower(rand.Text())}
 	if last != nil {
 		first = last
 	}

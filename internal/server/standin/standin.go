@@ -15,12 +15,12 @@ import (
 	"io"
 	"log/slog"
 	"net"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/tidwall/redcon"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/server/audit"
 	"github.com/kevydb/kevy/internal/server/clientinfo"
 )
@@ -164,7 +164,7 @@ func (s *Server) serve(c net.Conn) {
 			return
 		}
 		for _, request := range requests {
-			if strings.EqualFold(string(request.Args[0]), "quit") {
+			if ascii.EqualFold(request.Args[0], "quit") {
 				w.WriteString("OK")
 				_ = w.Flush()
 				return
@@ -182,12 +182,12 @@ func (s *Server) serve(c net.Conn) {
 
 // namesSentinel reports whether a request is the CLIENT SETNAME of a Sentinel.
 func namesSentinel(args [][]byte) bool {
-	return len(args) == 3 && strings.EqualFold(string(args[1]), "setname") && clientinfo.IsSentinel(string(args[2]))
+	return len(args) == 3 && ascii.EqualFold(args[1], "setname") && clientinfo.IsSentinel(string(args[2]))
 }
 
 // answer writes the reply to one request. AUTH changes access.
 func (s *Server) answer(w *redcon.Writer, args [][]byte, access *Access, from net.Addr) {
-	name := strings.ToLower(string(args[0]))
+	name := ascii.Lower(args[0])
 	switch {
 	case name == "auth" && (len(args) == 2 || len(args) == 3):
 		user := "default"

@@ -1,8 +1,7 @@
 package stats
 
 import (
-	"strings"
-
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 )
 
@@ -15,7 +14,7 @@ var secretSettings = map[string]bool{
 // redacted returns a request without its passwords, for the command logs and MONITOR. It does not
 // change args.
 func redacted(cmd *command.Command, args [][]byte) [][]byte {
-	is := func(i int, word string) bool { return strings.EqualFold(string(args[i]), word) }
+	is := func(i int, word string) bool { return ascii.EqualFold(args[i], word) }
 
 	// The request may be malformed, so hide goes by the words before an argument, and needs no parse.
 	var hide func(i int) bool
@@ -25,7 +24,7 @@ func redacted(cmd *command.Command, args [][]byte) [][]byte {
 	case "acl|setuser", "acl|deluser", "acl|getuser":
 		hide = func(i int) bool { return i > 1 }
 	case "config|set": // CONFIG SET name value [name value ...]
-		hide = func(i int) bool { return i > 2 && i%2 == 1 && secretSettings[strings.ToLower(string(args[i-1]))] }
+		hide = func(i int) bool { return i > 2 && i%2 == 1 && secretSettings[ascii.Lower(args[i-1])] }
 	case "hello": // HELLO version AUTH user password
 		hide = func(i int) bool { return i > 2 && is(i-1, "auth") || i > 3 && is(i-2, "auth") }
 	case "migrate": // MIGRATE host port key db timeout, then AUTH password or AUTH2 user password
