@@ -32,6 +32,7 @@ var Releases = []Release{
 	{Commit: "3476c82", Format: 5, Databases: true, Groups: true},
 	{Commit: "2bc5348", Format: 6, Databases: true, Groups: true},
 	{Commit: "18c4b577", Format: 7, Databases: true, Groups: true},
+	{Commit: "ba0e286b", Format: 7, Databases: true, Groups: true},
 }
 
 // ReleasesVariable is the environment variable that names a folder for the binaries of releases.
