@@ -34,7 +34,7 @@ auth:
   # cluster stores its users after the first start: change them with ACL SETUSER from then on.
   aclUsers:
     default: {}
-    # app: {permissions: "~app:* +@all -@admin"}
+    # app: {permissions: "~app:* +@all -@dangerous +info"}
 
 tls:
   enabled: false

@@ -7,7 +7,7 @@ replica: {enabled: true}
 auth:
   usersExistingSecret: kevy-users
   aclUsers:
-    app: {permissions: "~app:* +@all -@admin"}
+    app: {permissions: "~app:* +@all -@dangerous +info"}
     relay: {permissions: "%R~* +feed.follow +feed.info +feed.scan +select +cluster.map"}
 tls: {enabled: true, existingSecret: kevy-tls}
 archive:
