@@ -14,7 +14,12 @@ const newMode = 0o600
 
 // Replace gives the file at path a new content. It keeps the file's mode and, as far as the process
 // may, its owner. A symbolic link stays, and the file that it leads to is replaced.
-func Replace(path string, data []byte) (err error) {
+func Replace(path string, data []byte) error { return replace(path, data, false) }
+
+// ReplaceSecret is Replace, but a file that everybody could read is left to its owner.
+func ReplaceSecret(path string, data []byte) error { return replace(path, data, true) }
+
+func replace(path string, data []byte, secret bool) (err error) {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
@@ -33,6 +38,9 @@ func Replace(path string, data []byte) (err error) {
 	if old, serr := os.Stat(path); serr == nil {
 		mode = old.Mode().Perm()
 		keepOwner(f, old)
+	}
+	if secret && mode&0o004 != 0 {
+		mode &^= 0o077
 	}
 	err = f.Chmod(mode)
 	if err == nil {
