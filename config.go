@@ -119,8 +119,9 @@ type Config struct {
 // again for each connection.
 //
 // CACertFile holds the authority that signed the primary's certificate. The host name in that
-// certificate is not checked. CertFile and KeyFile are the replica's own certificate, for a primary
-// that asks for one; both may be empty.
+// certificate is not checked. Without CACertFile, the system's authorities must have signed it for
+// that host. CertFile and KeyFile are the replica's own certificate, for a primary that asks for
+// one; both may be empty.
 type ReplicaTLS struct {
 	CACertFile, CertFile, KeyFile string
 }
@@ -211,7 +212,7 @@ func (c Config) Validate() error {
 		}
 	}
 	if c.ReplicaTLS != nil {
-		if _, err := c.ReplicaTLS.settings().ToPrimary(); err != nil {
+		if _, err := c.ReplicaTLS.settings().ToServer(c.ReplicaOf); err != nil {
 			return fmt.Errorf("kevy: ReplicaTLS: %w", err)
 		}
 	}

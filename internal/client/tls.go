@@ -25,11 +25,12 @@ var tlsVersions = map[string]uint16{
 // TLS has the TLS settings that both sides of a connection need. Errors name the settings as the
 // server's configuration does.
 type TLS struct {
-	CACert    string // tls-ca-cert-file
-	CADir     string // tls-ca-cert-dir
-	Cert, Key string // tls-cert-file and tls-key-file; both may be empty
-	Protocols string // tls-protocols; empty: TLS 1.2 and later
-	From      string // bind-source-addr; empty: any
+	CACert     string // tls-ca-cert-file
+	CADir      string // tls-ca-cert-dir
+	Cert, Key  string // tls-cert-file and tls-key-file; both may be empty
+	Protocols  string // tls-protocols; empty: TLS 1.2 and later
+	From       string // bind-source-addr; empty: any
+	VerifyName bool   // tls-verify-name
 }
 
 // Common returns a configuration with the certificate, if one is set, and the protocol versions. It
@@ -92,24 +93,28 @@ func addHashed(pool *x509.CertPool, dir string) (found bool, err error) {
 	return found, err
 }
 
-// ToPrimary returns the configuration for connections to a primary. As in Redis, the primary must
-// have a certificate signed by one of the authorities, whatever name is in it. This side presents
-// its own certificate, if it has one.
-func (t *TLS) ToPrimary() (*tls.Config, error) {
-	if t.CACert == "" && t.CADir == "" {
-		return nil, errors.New("tls-replication needs tls-ca-cert-file, the authority that signs the source's certificate")
-	}
+// ToServer returns the configuration for a connection to addr, which is host:port. This side
+// presents its own certificate, if it has one.
+//
+// Without a CA in the settings, one of the system's must have signed the certificate for that host.
+// With one, any name will do unless VerifyName is set. Redis checks none, so many certificates of
+// private CAs lack the name.
+func (t *TLS) ToServer(addr string) (*tls.Config, error) {
 	out, err := t.Common()
 	if err != nil {
 		return nil, err
 	}
-	roots, err := t.Authorities()
-	if err != nil {
-		return nil, err
+	out.ServerName, _, _ = net.SplitHostPort(addr) // dialing reports a wrong address
+	if t.CACert == "" && t.CADir == "" {
+		return out, nil
 	}
+	if out.RootCAs, err = t.Authorities(); err != nil || t.VerifyName {
+		return out, err
+	}
+
 	out.InsecureSkipVerify = true // do not check the name; VerifyConnection checks the chain
 	out.VerifyConnection = func(cs tls.ConnectionState) error {
-		o := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
+		o := x509.VerifyOptions{Roots: out.RootCAs, Intermediates: x509.NewCertPool()}
 		for _, c := range cs.PeerCertificates[1:] {
 			o.Intermediates.AddCert(c)
 		}
@@ -121,7 +126,12 @@ func (t *TLS) ToPrimary() (*tls.Config, error) {
 
 // DialPrimary connects to a primary over TLS.
 func (t *TLS) DialPrimary(ctx context.Context, addr string) (net.Conn, error) {
-	secure, err := t.ToPrimary()
+	return t.DialAs(ctx, addr, addr)
+}
+
+// DialAs connects to addr, which the caller has resolved from the address named.
+func (t *TLS) DialAs(ctx context.Context, addr, named string) (net.Conn, error) {
+	secure, err := t.ToServer(named)
 	if err != nil {
 		return nil, err
 	}

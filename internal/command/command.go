@@ -45,12 +45,47 @@ const (
 	ScopeNone              // none: not a data command
 )
 
+// Job is what one of kevy's own commands does to the whole store, without naming keys. Each job
+// needs more than the command's ACL category.
+type Job uint8
+
+// The jobs.
+const (
+	NoJob    Job = iota
+	Copies       // sends all keys to a replica
+	Erases       // removes history
+	Promotes     // makes a replica the primary
+)
+
+// Audit says whether the audit log has a command, and which of its arguments it shows.
+type Audit uint8
+
+// The kinds of audit.
+const (
+	NotAudited    Audit = iota
+	AuditAll            // no argument is secret
+	AuditSettings       // names of settings, and the values that are not secret
+	AuditRules          // ACL rules, except for passwords
+	AuditKeywords       // only keywords, because the other arguments may have values of keys
+)
+
+// Secret says where the requests of a command can have a password. The slow log and MONITOR hide
+// these arguments.
+type Secret struct {
+	From     int            // all arguments from this position on; 0: none
+	After    map[string]int // so many arguments after each of these keywords, in lower case
+	Settings bool           // the values of secret settings
+}
+
 // Command is one row of the table.
 type Command struct {
 	Name       string // lower-case; a subcommand is "client|id"
 	Arity      int    // as in COMMAND: a negative number means "at least"
 	Flags      Flags
 	Scope      Scope
+	Job        Job
+	Audit      Audit
+	Secret     *Secret
 	Group      string // "string", "generic", ...; its documentation is in docs/GROUP.json
 	Categories string // ACL categories, space-separated, without @
 	Tips       []string

@@ -2,7 +2,6 @@ package command
 
 import (
 	"encoding/binary"
-	"slices"
 	"strings"
 )
 
@@ -113,7 +112,12 @@ func (c *Command) Container() *Command { return c.parent }
 
 // HasCategory reports whether c is in the ACL category with this name, given without @.
 func (c *Command) HasCategory(name string) bool {
-	return slices.Contains(strings.Fields(c.Categories), name)
+	for category := range strings.SplitSeq(c.Categories, " ") {
+		if category == name {
+			return name != ""
+		}
+	}
+	return false
 }
 
 const lowerBits = 0x2020202020202020

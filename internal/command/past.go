@@ -26,6 +26,11 @@ func IsDryRun(word []byte) bool {
 	return equalFold(word, "dryrun") || equalFold(word, "dry-run") || equalFold(word, "dry_run")
 }
 
+// OnlyPlans reports whether the request of a command that erases history is a dry run.
+func OnlyPlans(args [][]byte) bool {
+	return slices.ContainsFunc(args, func(arg []byte) bool { return equalFold(arg, "dryrun") })
+}
+
 // RestoreKeys returns the range of args that has the keys of a PAST.RESTORE with KEY or KEYS. The
 // options follow the keys. ok is false if the request names no keys.
 func RestoreKeys(args [][]byte) (from, to int, ok bool) {

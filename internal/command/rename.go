@@ -59,8 +59,8 @@ func OwnName(name []byte) []byte {
 	return name
 }
 
-// available reports whether clients can use a command under some name.
-func (c *Command) available() bool {
+// Available reports whether clients can use a command under some name.
+func (c *Command) Available() bool {
 	if c.parent != nil {
 		c = c.parent
 	}
@@ -82,7 +82,7 @@ func offered(rows []*Command) []*Command {
 	}
 	var out []*Command
 	for _, c := range rows {
-		if c.available() {
+		if c.Available() {
 			out = append(out, c)
 		}
 	}

@@ -11,6 +11,21 @@ func PatternPrefix(pattern string) string {
 	return string(prefix)
 }
 
+// SearchedPrefix returns the text with which all keys begin that KEYS, SCAN, PREFIX.STATS or
+// PREFIX.DIGEST can find. It is empty for other commands.
+func SearchedPrefix(cmd *Command, args [][]byte) (prefix []byte) {
+	switch cmd.Name {
+	case "prefix.stats", "prefix.digest":
+		prefix = args[1]
+	case "keys":
+		prefix, _ = literalPrefix(args[1])
+	case "scan":
+		o, _ := parseScan(args) // the planner reports the error
+		prefix, _ = literalPrefix(o.pattern)
+	}
+	return prefix
+}
+
 const (
 	// fewByPrefix is how many keys a SCAN by prefix returns at once although COUNT is less. Redis
 	// returns the 128 elements of a small collection at once too.

@@ -16,7 +16,8 @@ var aclCommands = []*Command{
 				Name: "acl|deluser", Arity: -3, Group: "server",
 				Flags: Admin | NoScript | Loading | Stale | Sentinel, Scope: ScopeNone,
 				Categories: "admin slow dangerous",
-				Tips:       []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
+				Audit:      AuditRules, Secret: &Secret{From: 2},
+				Tips: []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
 			},
 			{
 				Name: "acl|dryrun", Arity: -4, Group: "server",
@@ -32,6 +33,7 @@ var aclCommands = []*Command{
 				Name: "acl|getuser", Arity: 3, Group: "server",
 				Flags: Admin | NoScript | Loading | Stale | Sentinel, Scope: ScopeNone,
 				Categories: "admin slow dangerous",
+				Secret:     &Secret{From: 2},
 			},
 			{
 				Name: "acl|help", Arity: 2, Group: "server",
@@ -47,6 +49,7 @@ var aclCommands = []*Command{
 				Name: "acl|load", Arity: 2, Group: "server",
 				Flags: Admin | NoScript | Loading | Stale | Sentinel, Scope: ScopeNone,
 				Categories: "admin slow dangerous",
+				Audit:      AuditAll,
 			},
 			{
 				Name: "acl|log", Arity: -2, Group: "server",
@@ -57,13 +60,15 @@ var aclCommands = []*Command{
 				Name: "acl|save", Arity: 2, Group: "server",
 				Flags: Admin | NoScript | Loading | Stale | Sentinel, Scope: ScopeNone,
 				Categories: "admin slow dangerous",
+				Audit:      AuditAll,
 				Tips:       []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
 			},
 			{
 				Name: "acl|setuser", Arity: -3, Group: "server",
 				Flags: Admin | NoScript | Loading | Stale | Sentinel, Scope: ScopeNone,
 				Categories: "admin slow dangerous",
-				Tips:       []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
+				Audit:      AuditRules, Secret: &Secret{From: 2},
+				Tips: []string{"request_policy:all_nodes", "response_policy:all_succeeded"},
 			},
 			{
 				Name: "acl|users", Arity: 2, Group: "server",

@@ -58,6 +58,7 @@ var clusterCommands = []*Command{
 				Name: "cluster|failover", Arity: -2, Group: "cluster",
 				Flags: Admin | Stale | NoAsyncLoading, Scope: ScopeNone,
 				Categories: "admin slow dangerous",
+				Audit:      AuditAll,
 			},
 			{
 				Name: "cluster|flushslots", Arity: 2, Group: "cluster",

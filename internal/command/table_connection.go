@@ -17,11 +17,13 @@ var connectionCommands = []*Command{
 		Name: "hello", Arity: -1, Group: "connection",
 		Flags: NoScript | Loading | Stale | Fast | NoAuth | Sentinel | AllowBusy, Scope: ScopeNone,
 		Categories: "fast connection",
+		Secret:     &Secret{After: map[string]int{"auth": 2}},
 	},
 	{
 		Name: "auth", Arity: -2, Group: "connection",
 		Flags: NoScript | Loading | Stale | Fast | NoAuth | Sentinel | AllowBusy, Scope: ScopeNone,
 		Categories: "fast connection",
+		Secret:     &Secret{From: 1},
 	},
 	{
 		Name: "select", Arity: 2, Group: "connection",
@@ -68,6 +70,7 @@ var connectionCommands = []*Command{
 				Name: "client|kill", Arity: -3, Group: "connection",
 				Flags: Admin | NoScript | Loading | Stale | Sentinel, Scope: ScopeNone,
 				Categories: "admin slow dangerous connection",
+				Audit:      AuditAll,
 			},
 			{
 				Name: "client|list", Arity: -2, Group: "connection",
@@ -89,6 +92,7 @@ var connectionCommands = []*Command{
 				Name: "client|pause", Arity: -3, Group: "connection",
 				Flags: Admin | NoScript | Loading | Stale | Sentinel, Scope: ScopeNone,
 				Categories: "admin slow dangerous connection",
+				Audit:      AuditAll,
 			},
 			{
 				Name: "client|reply", Arity: 3, Group: "connection",
@@ -116,6 +120,7 @@ var connectionCommands = []*Command{
 				Name: "client|unpause", Arity: 2, Group: "connection",
 				Flags: Admin | NoScript | Loading | Stale | Sentinel, Scope: ScopeNone,
 				Categories: "admin slow dangerous connection",
+				Audit:      AuditAll,
 			},
 		}, clientTrackingCommands...),
 	},

@@ -34,6 +34,7 @@ var dumpCommands = []*Command{
 		// No scope: the server sends the keys to another server, and must not hold a lock meanwhile.
 		Flags: Write | MovableKeys, Scope: ScopeNone,
 		Categories: "keyspace write slow dangerous",
+		Secret:     &Secret{After: map[string]int{"auth": 1, "auth2": 2}},
 		Tips:       []string{"nondeterministic_output"},
 		KeySpecs: []KeySpec{{
 			Flags: []string{"RW", "access", "delete"}, BeginIndex: 3, Step: 1,

@@ -22,6 +22,7 @@ var snapshotCommands = []*Command{
 		Name: "snapshot.prune", Arity: -1, Group: "server",
 		Flags: Admin | NoScript | NoMulti | Slow, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Job:        Erases, Audit: AuditAll,
 	},
 }
 
@@ -106,6 +107,7 @@ var pastCommands = []*Command{
 		Name: "past.restore", Arity: -4, Group: "past",
 		Flags: Write | NoScript | NoMulti | Slow, Scope: ScopeNone,
 		Categories: "keyspace write slow dangerous",
+		Audit:      AuditKeywords,
 		KeySpecs: []KeySpec{{
 			Flags: []string{"RW", "access", "update"}, Keyword: "KEY", StartFrom: 2, LastKey: -1, Step: 1,
 		}},
@@ -115,11 +117,13 @@ var pastCommands = []*Command{
 		Name: "past.undo", Arity: -1, Group: "past",
 		Flags: Write | NoScript | NoMulti | Slow, Scope: ScopeNone,
 		Categories: "keyspace write slow dangerous",
+		Audit:      AuditKeywords, Secret: &Secret{After: map[string]int{"writepassword": 1}},
 	},
 	{
 		Name: "past.forget", Arity: -3, Group: "past",
 		Flags: Admin | NoScript | NoMulti | Slow, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Job:        Erases, Audit: AuditKeywords,
 	},
 	{
 		Name: "past.progress", Arity: -1, Group: "past",

@@ -6,16 +6,19 @@ var replicationCommands = []*Command{
 		Name: "replicaof", Arity: 3, Group: "server",
 		Flags: Admin | NoScript | Stale | NoAsyncLoading, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Audit:      AuditAll,
 	},
 	{
 		Name: "slaveof", Arity: 3, Group: "server",
 		Flags: Admin | NoScript | Stale | NoAsyncLoading, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Audit:      AuditAll,
 	},
 	{
 		Name: "failover", Arity: -1, Group: "server",
 		Flags: Admin | NoScript | Stale, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Audit:      AuditAll,
 	},
 	{
 		Name: "psync", Arity: -3, Group: "server",
@@ -36,41 +39,49 @@ var replicationCommands = []*Command{
 		Name: "repl.hello", Arity: 6, Group: "server",
 		Flags: Admin | NoScript | NoMulti, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Job:        Copies,
 	},
 	{
 		Name: "repl.snapshot", Arity: -1, Group: "server",
 		Flags: Admin | NoScript | NoMulti | SkipSlowlog, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Job:        Copies,
 	},
 	{
 		Name: "repl.fetch", Arity: 4, Group: "server",
 		Flags: Admin | NoScript | NoMulti | SkipSlowlog, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Job:        Copies,
 	},
 	{
 		Name: "repl.pull", Arity: -5, Group: "server",
 		Flags: Admin | NoScript | NoMulti | SkipSlowlog, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Job:        Copies,
 	},
 	{
 		Name: "repl.check", Arity: -3, Group: "server",
 		Flags: Admin | NoScript | NoMulti | SkipSlowlog, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Job:        Copies,
 	},
 	{
 		Name: "repl.freeze", Arity: 2, Group: "server",
 		Flags: Admin | NoScript | NoMulti | SkipSlowlog, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Job:        Copies,
 	},
 	{
 		Name: "repl.takeover", Arity: -5, Group: "server",
 		Flags: Admin | NoScript | NoMulti | Stale, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Job:        Promotes, Audit: AuditAll,
 	},
 	{
 		Name: "repl.ack", Arity: -7, Group: "server",
 		Flags: Admin | NoScript | NoMulti | SkipSlowlog | Fast | AllowBusy, Scope: ScopeNone,
 		Categories: "admin fast dangerous",
+		Job:        Copies,
 	},
 
 	// These administer a replica group. They must answer while the group is down.
@@ -96,20 +107,24 @@ var replicationCommands = []*Command{
 		Name: "cluster.drain", Arity: 3, Group: "server",
 		Flags: Admin | NoScript | NoMulti | Loading | Stale | AllowBusy, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Audit:      AuditAll,
 	},
 	{
 		Name: "cluster.assign", Arity: -1, Group: "server",
 		Flags: Admin | NoScript | NoMulti | Loading | Stale | AllowBusy, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Audit:      AuditAll,
 	},
 	{
 		Name: "cluster.forget", Arity: -2, Group: "server",
 		Flags: Admin | NoScript | NoMulti | Loading | Stale | AllowBusy, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Audit:      AuditAll,
 	},
 	{
 		Name: "cluster.recover", Arity: -1, Group: "server",
 		Flags: Admin | NoScript | NoMulti | Loading | Stale | AllowBusy, Scope: ScopeNone,
 		Categories: "admin slow dangerous",
+		Audit:      AuditAll,
 	},
 }

@@ -65,6 +65,7 @@ var scriptingCommands = []*Command{
 				Name: "function|delete", Arity: 3, Group: "scripting",
 				Flags: NoScript | Write | Slow, Scope: ScopeAll,
 				Categories: "write slow scripting",
+				Audit:      AuditAll,
 				Tips:       []string{"request_policy:all_shards", "response_policy:all_succeeded"},
 			},
 			{
@@ -76,6 +77,7 @@ var scriptingCommands = []*Command{
 				Name: "function|flush", Arity: -2, Group: "scripting",
 				Flags: NoScript | Write | Slow, Scope: ScopeAll,
 				Categories: "write slow scripting",
+				Audit:      AuditAll,
 				Tips:       []string{"request_policy:all_shards", "response_policy:all_succeeded"},
 			},
 			{

@@ -32,6 +32,8 @@ type Config struct {
 	TLSAuthClients  string
 	TLSProtocols    string
 	TLSReplication  bool
+	TLSCluster      string
+	TLSVerifyName   bool
 	MetricsPort     int64 // 0 means none
 	ConsolePort     int64 // 0 means none
 	ConsoleBind     []string

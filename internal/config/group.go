@@ -303,10 +303,9 @@ func (c *Config) warnOfLoneGroupSettings(all []given) {
 // HasCA reports whether the settings name CA certificates.
 func (c *Config) HasCA() bool { return c.TLSCACert != "" || c.TLSCADir != "" }
 
-// checkReplicationTLS refuses the start of a server that could never connect to its primary or to
-// other nodes.
+// checkReplicationTLS refuses the start of a node that lacks the CA of the other nodes.
 func (c *Config) checkReplicationTLS() error {
-	if c.TLSReplication && !c.HasCA() && (c.InGroup() || !c.ReplicaOf.IsZero()) {
+	if c.TLSReplication && !c.HasCA() && c.InGroup() {
 		return errors.New("tls-replication: needs tls-ca-cert-file, the CA that signs the certificates of the other servers")
 	}
 	return nil

@@ -114,6 +114,16 @@ func tlsKeys() []Key {
 			Help:  "connect to the primary (replicaof) with TLS",
 			Apply: OnUse, field: func(c *Config) any { return &c.TLSReplication },
 		},
+		{
+			Name: "tls-cluster", Kind: Enum, Default: "no", Enum: []string{"no", "yes"},
+			Help:  "connect to the target of MIGRATE with TLS; the links between nodes follow tls-replication",
+			Apply: OnUse, field: func(c *Config) any { return &c.TLSCluster },
+		},
+		{
+			Name: "tls-verify-name", Kind: Bool, Default: "no",
+			Help:  "check the host name in other servers' certificates also with tls-ca-cert-file",
+			Apply: OnUse, field: func(c *Config) any { return &c.TLSVerifyName },
+		},
 	}
 }
 

@@ -146,7 +146,7 @@ var parameters = []struct {
 			"cluster-replica-validity-factor cluster-migration-barrier cluster-node-timeout " +
 			"cluster-ping-interval cluster-announce-ip cluster-announce-hostname cluster-announce-human-nodename " +
 			"cluster-announce-port cluster-announce-tls-port cluster-announce-bus-port " +
-			"cluster-link-sendbuf-limit cluster-preferred-endpoint-type tls-cluster cluster-announce-client-ipv4 " +
+			"cluster-link-sendbuf-limit cluster-preferred-endpoint-type cluster-announce-client-ipv4 " +
 			"cluster-announce-client-ipv6 cluster-announce-client-port=0 cluster-announce-client-tls-port=0 " +
 			"cluster-blacklist-ttl=60 cluster-compatibility-sample-ratio=0 cluster-config-save-behavior=sync " +
 			"cluster-databases=1 cluster-manual-failover-timeout=5000 " +

@@ -320,10 +320,10 @@ func redisReplicationKeys() []Key {
 		counting(time.Second, number("min-replicas-max-lag", "10", 0, maxInt, "min-slaves-max-lag")).
 			acts(ToReplication, func(c *Config) any { return &c.MinReplicasMaxLag },
 				"seconds of silence after which a replica does not count for min-replicas-to-write"),
-		text("masteruser", "").
+		secret(text("masteruser", "")).
 			acts(OnUse, func(c *Config) any { return &c.MasterUser },
 				"user that logs in to the primary; empty: the default user"),
-		Key{Name: "masterauth", Kind: Text, Secret: true}.
+		secret(text("masterauth", "")).
 			acts(OnUse, func(c *Config) any { return &c.MasterAuth },
 				"password for the primary"),
 	}
@@ -351,15 +351,14 @@ func redisClusterKeys() []Key {
 // these things.
 func redisTLSKeys() []Key {
 	return []Key{
-		only("tls-key-file-pass", ""),
+		secret(only("tls-key-file-pass", "")),
 		only("tls-client-cert-file", ""),
 		only("tls-client-key-file", ""),
-		only("tls-client-key-file-pass", ""),
+		secret(only("tls-client-key-file-pass", "")),
 		only("tls-dh-params-file", ""),
 		only("tls-ciphers", ""),
 		only("tls-ciphersuites", ""),
 		only("tls-prefer-server-ciphers", "no"),
-		only("tls-cluster", "no"),
 		only("tls-session-caching", "yes"), // session tickets, which need no memory on the server
 		only("tls-session-cache-size", "0"),
 		only("tls-session-cache-timeout", "604800"),

@@ -29,6 +29,9 @@ func (c *Config) Rewrite() error {
 	if err != nil {
 		return err
 	}
+	if stored.addsSecret(string(old), text) {
+		return safefile.ReplaceSecret(c.File, []byte(text))
+	}
 	return safefile.Replace(c.File, []byte(text))
 }
 

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/resp"
 )
@@ -28,25 +27,30 @@ type FollowRequest struct {
 // parseFollow parses the options of FEED.FOLLOW. The request aliases them.
 func parseFollow(position string, options [][]byte) (r FollowRequest, err error) {
 	r = FollowRequest{Filter: Filter{Count: defaultCount}, Position: position, Block: -1}
-	for rest := options; len(rest) > 0 && err == nil; {
-		switch name := ascii.Upper(rest[0]); name {
-		case "KEYSONLY":
-			r.KeysOnly, rest = true, rest[1:]
-		case "WITHMETA":
-			r.WithMeta, rest = true, rest[1:]
-		case "SHORTMETA":
-			r.WithMeta, r.ShortMeta, rest = true, true, rest[1:]
-		case "WITHOLD":
-			r.WithOld, rest = true, rest[1:]
-		case "WITHFUNCTIONS":
-			r.Functions, rest = true, rest[1:]
-		case "BLOCK":
-			r.Block, rest, err = parseBlock(rest)
-		default:
-			rest, err = r.option(name, rest)
-		}
-	}
+	err = parseOptions(options, r.option)
 	return r, err
+}
+
+// option parses the first option of rest and returns what follows it.
+func (r *FollowRequest) option(name string, rest [][]byte) (_ [][]byte, err error) {
+	switch name {
+	case "KEYSONLY":
+		r.KeysOnly = true
+	case "WITHMETA":
+		r.WithMeta = true
+	case "SHORTMETA":
+		r.WithMeta, r.ShortMeta = true, true
+	case "WITHOLD":
+		r.WithOld = true
+	case "WITHFUNCTIONS":
+		r.Functions = true
+	case "BLOCK":
+		r.Block, rest, err = parseBlock(rest)
+		return rest, err
+	default:
+		return r.Filter.option(name, rest)
+	}
+	return rest[1:], nil
 }
 
 // follower is a read of all shards' events.

@@ -2,6 +2,7 @@ package feed
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"slices"
 	"strconv"
@@ -70,28 +71,45 @@ type Request struct {
 // aliases args. REQUIRES: len(args) >= 4.
 func ParseRead(args [][]byte) (Request, error) {
 	r := Request{Filter: Filter{Count: defaultCount}, Block: -1}
-	var err error
-	if r.Shard, err = unsigned(args[1], errShard); err != nil {
-		return r, err
-	}
-	if r.Cursor.Generation, err = unsigned(args[2], errGeneration); err != nil {
-		return r, err
-	}
-	if r.Cursor.Offset, err = unsigned(args[3], errOffset); err != nil {
-		return r, err
-	}
-	for rest := args[4:]; len(rest) > 0; {
-		if rest, err = r.option(rest); err != nil {
-			return r, err
-		}
-	}
+	shard, badShard := unsigned(args[1], errShard)
+	generation, badGeneration := unsigned(args[2], errGeneration)
+	offset, badOffset := unsigned(args[3], errOffset)
+	r.Shard, r.Cursor = shard, log.Cursor{Generation: generation, Offset: offset}
+	badOption := parseOptions(args[4:], r.option)
 	r.WithMeta = r.WithMeta || r.AllDBs
-	return r, nil
+	return r, cmp.Or(badShard, badGeneration, badOffset, badOption)
+}
+
+// parseOptions parses each option with a function that returns what follows the option. It goes on
+// after an error, so that a typo before PREFIX does not look like a missing permission.
+func parseOptions(rest [][]byte, option func(name string, rest [][]byte) ([][]byte, error)) (first error) {
+	for len(rest) > 0 {
+		next, err := option(ascii.Upper(rest[0]), rest)
+		if err != nil {
+			first, next = cmp.Or(first, err), rest[1:]
+		}
+		rest = next
+	}
+	return first
+}
+
+// PrefixesOf returns the prefixes of a FEED.READ, FEED.FOLLOW or FEED.SCAN, for the permission
+// check. name is that of the command table. The command itself reports any error.
+func PrefixesOf(name string, args [][]byte) [][]byte {
+	switch name {
+	case "feed.read":
+		r, _ := ParseRead(args)
+		return r.Prefixes
+	case "feed.scan":
+		r, _ := ParseScan(args)
+		return r.Prefixes
+	}
+	r, _ := parseFollow("", args[2:])
+	return r.Prefixes
 }
 
 // option parses the first option of rest and returns what follows it.
-func (r *Request) option(rest [][]byte) ([][]byte, error) {
-	name := ascii.Upper(rest[0])
+func (r *Request) option(name string, rest [][]byte) ([][]byte, error) {
 	switch name {
 	case "WITHMETA":
 		r.WithMeta = true

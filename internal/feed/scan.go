@@ -2,10 +2,11 @@ package feed
 
 import (
 	"bytes"
+	"cmp"
 	"math"
 	"slices"
 
-	"github.com/kevydb/kevy/internal/base/ascii"
+	"github.com/kevydb/kevy/internal/base/prefixset"
 	"github.com/kevydb/kevy/log"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/resp"
@@ -45,18 +46,10 @@ type ScanRequest struct {
 // ParseScan parses the arguments of FEED.SCAN. args[0] is the name of the command. The request
 // aliases args. REQUIRES: len(args) >= 3.
 func ParseScan(args [][]byte) (ScanRequest, error) {
-	r := ScanRequest{Filter: Filter{Count: defaultCount}}
-	var err error
-	if r.Shard, err = unsigned(args[1], errShard); err != nil {
-		return r, err
-	}
-	r.Start = args[2]
-	for rest := args[3:]; len(rest) > 0; {
-		if rest, err = r.option(ascii.Upper(rest[0]), rest); err != nil {
-			return r, err
-		}
-	}
-	return r, nil
+	shard, badShard := unsigned(args[1], errShard)
+	r := ScanRequest{Filter: Filter{Count: defaultCount}, Shard: shard, Start: args[2]}
+	badOption := parseOptions(args[3:], r.option)
+	return r, cmp.Or(badShard, badOption)
 }
 
 // Scan answers FEED.SCAN. It waits until the state that it shows is as safe as the policy promises.
@@ -174,18 +167,11 @@ func (r *ScanRequest) nextShown(db int) int {
 
 // ranges returns the prefixes in key order, without those that another one covers. If there are
 // none, it returns one empty prefix.
-func ranges(prefixes [][]byte) (out [][]byte) {
+func ranges(prefixes [][]byte) [][]byte {
 	if len(prefixes) == 0 {
 		return [][]byte{nil}
 	}
-	sorted := slices.Clone(prefixes)
-	slices.SortFunc(sorted, bytes.Compare)
-	for _, p := range sorted {
-		if len(out) == 0 || !bytes.HasPrefix(p, out[len(out)-1]) {
-			out = append(out, p)
-		}
-	}
-	return out
+	return prefixset.Of(slices.Clone(prefixes))
 }
 
 // maxSkipped is how many keys of other slots one FEED.SCAN looks at. That takes a few milliseconds,

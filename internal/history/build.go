@@ -153,6 +153,10 @@ func (h *History) attempt(
 			return b, err
 		}
 
+		if err := h.stopped(0); err != nil {
+			return nil, err
+		}
+
 		// The set is damaged. Plan again without it.
 		if errors.Is(bad, fs.ErrNotExist) {
 			vanished = bad
@@ -188,7 +192,7 @@ func (h *History) executeOnly(pl *Plan, prefix []byte, keep func(key []byte) boo
 		defer f.t.end()
 
 		if set := pl.base.set; set != nil {
-			if err := h.foldSet(set, i, &f); err != nil {
+			if err := h.foldBase(set, i, &f); err != nil {
 				return err
 			}
 			// If few frames follow, folding them one by one is cheaper than sorting all keys at the
@@ -266,7 +270,7 @@ func (f *folder) fold(e *effect.Effect) error {
 	if f.apply != nil {
 		return f.apply(e)
 	}
-	return f.ks.Fold(e)
+	return f.h.foldWithin(f.ks, e)
 }
 
 // foldSet folds the file of one shard in a set. If the set is damaged, the error is a *setError.

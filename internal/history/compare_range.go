@@ -67,11 +67,7 @@ func (r *keyRange) admit(ks *keyspaces.Shard, e *effect.Effect, room Room) (bool
 	if room.Range == 0 || e.Validate() != nil { // the fold reports a bad effect
 		return true, nil
 	}
-	var need state.Need
-	for _, arg := range e.Args {
-		need.Bytes += len(arg)
-	}
-	need.Add(ks.In(int(e.DB)), e)
+	need := needOf(ks, e)
 
 	// A string that grows asks for a quarter more than its length.
 	key, single := e.SingleKey()
@@ -82,6 +78,15 @@ func (r *keyRange) admit(ks *keyspaces.Shard, e *effect.Effect, room Room) (bool
 	}
 	err := ks.Reserve(e, &need)
 	return err == nil, err
+}
+
+// needOf returns the memory that folding a valid effect may take.
+func needOf(ks *keyspaces.Shard, e *effect.Effect) (need state.Need) {
+	for _, arg := range e.Args {
+		need.Bytes += len(arg)
+	}
+	need.Add(ks.In(int(e.DB)), e)
+	return need
 }
 
 // limit returns the bytes that the range may take.

@@ -175,7 +175,7 @@ func (k *keysOf) build(base *base, ks *keyspaces.Shard) error {
 		if k.swap != nil && at < k.swap.pos || !e.Restrict(func(key []byte) bool { return k.begins[string(key)] <= at+1 }) {
 			return nil
 		}
-		if err := ks.Fold(e); err != nil {
+		if err := k.h.foldWithin(ks, e); err != nil {
 			return fmt.Errorf("frame at %d: %w", at, err)
 		}
 		return nil

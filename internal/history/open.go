@@ -71,15 +71,16 @@ type Source struct {
 // History is an open data directory. It shows what was there when it was opened. It is safe for
 // concurrent use.
 type History struct {
-	fs     vfs.FS
-	dir    *log.Dir
-	rec    *log.Recovery
-	chains []chain
-	bases  []base // oldest first; the empty store, if the log goes back to it, and sets with valid headers
-	bad    []BadSet
-	notes  []string        // Source.Notes
-	live   bool            // the directory belongs to a running store
-	ctx    context.Context // ends what the history is doing; nil unless it is from Live, Reach or Within
+	fs      vfs.FS
+	dir     *log.Dir
+	rec     *log.Recovery
+	chains  []chain
+	bases   []base // oldest first; the empty store, if the log goes back to it, and sets with valid headers
+	bad     []BadSet
+	notes   []string        // Source.Notes
+	live    bool            // the directory belongs to a running store
+	byRange bool            // see BuildRange
+	ctx     context.Context // ends what the history is doing; nil unless it is from Live, Reach or Within
 
 	archived  bool      // the directory is a history of an archive, whose sets have no anchors
 	partial   bool      // see IsPartial

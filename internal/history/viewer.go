@@ -14,6 +14,8 @@ const AllDatabases = -1
 type Viewer struct {
 	// DB is the database that the command must have changed, or AllDatabases.
 	DB int
+	// MayUseDB reports whether the client may use a database. nil allows all.
+	MayUseDB func(db int) bool
 	// MayUse reports whether the client may know that a key was changed. nil allows all keys.
 	MayUse func(key []byte) bool
 	// MayRead reports whether the client may read the values that an effect writes to a key. The key
@@ -24,13 +26,16 @@ type Viewer struct {
 }
 
 // SeesAll reports whether the viewer may read all keys and values.
-func (v Viewer) SeesAll() bool { return v.MayUse == nil && v.MayRead == nil }
+func (v Viewer) SeesAll() bool { return v.MayUseDB == nil && v.MayUse == nil && v.MayRead == nil }
 
 // restrict removes the keys from e that the viewer may not use. With values, it also removes the
 // keys whose values the viewer may not read. It reports whether anything is left of e.
 func (v *Viewer) restrict(e *effect.Effect, values bool) bool {
 	if v == nil {
 		return true
+	}
+	if v.MayUseDB != nil && e.Op != effect.FlushAll && e.Op != effect.SwapDB && !v.MayUseDB(int(e.DB)) {
+		return false
 	}
 	if v.MayUse != nil && !e.Restrict(v.MayUse) {
 		return false

@@ -51,6 +51,8 @@ type report struct {
 	Room         Room      `json:"room,omitzero"`
 	Misses       []string  `json:"misses,omitzero"` // the ids of the nodes that do not answer it
 
+	Problems []health.Problem `json:"problems,omitzero"` // Progress.Problems
+
 	// Only a founder of the built-in etcd sends these, and no older kevy does.
 	Founders     int              `json:"founders,omitzero"` // in its cluster-nodes
 	EtcdProblems []health.Problem `json:"etcd_problems,omitzero"`
@@ -156,7 +158,7 @@ func (n *Node) report() *report {
 		Remembered: n.opts.Identity.Term(), Replaced: n.opts.Replaced, Frames: progress.Frames, Whole: progress.Whole,
 		Unlinked: progress.Why, Fault: errorText(n.fault),
 		Copies: n.opts.Copies, FailoverTime: n.opts.FailoverTime, Shards: n.opts.Shards, Seed: n.opts.Seed,
-		Limits: progress.Limits, Unannounced: progress.Unannounced,
+		Limits: progress.Limits, Unannounced: progress.Unannounced, Problems: progress.Problems,
 	}
 	if n.record != nil {
 		r.Term, r.Serial = n.record.Term(), n.record.Serial

@@ -4,6 +4,8 @@ import (
 	"context"
 	"net"
 	"time"
+
+	"github.com/kevydb/kevy/internal/replgroup/health"
 )
 
 // Host is the server that a node runs in: its log and its clients. The node calls Follow, Lead and
@@ -61,6 +63,8 @@ type Progress struct {
 	Refusal     Refusal
 	Script      time.Duration // for how long a script has been running, or 0
 	ClockMS     int64         // the clock that deadlines are compared with, or 0
+	// Problems are those that only the server can see. Each text follows the node's address.
+	Problems []health.Problem
 }
 
 // Room says how much a node's disk can still take.

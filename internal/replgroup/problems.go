@@ -33,6 +33,7 @@ func (n *Node) Status() Status {
 
 		// A problem that may explain others comes before them.
 		n.quorumProblem(&s)
+		n.serverProblems(&s)
 		n.ownProblems(&s)
 		n.primaryProblems(&s, obstacle)
 		n.nodeProblems(&s)
@@ -254,6 +255,17 @@ func (n *Node) nodeProblems(s *Status) {
 			s.nodeProblem(health.SettingsDiffer, "%s has cluster-copies %d and cluster-failover-time %v. "+
 				"The group uses %d and %v until that node becomes the primary.", addr, r.Copies, r.FailoverTime,
 				n.record.Copies, n.record.FailoverTime)
+		}
+	}
+}
+
+// serverProblems adds the problems that the nodes' servers report.
+func (n *Node) serverProblems(s *Status) {
+	for i := range s.Nodes {
+		if r := n.reportOf(s.Nodes[i].ID); r != nil {
+			for _, p := range r.Problems {
+				s.nodeProblem(p.Code, "%s: %s", s.Nodes[i].Addr(), p.Text)
+			}
 		}
 	}
 }

@@ -86,6 +86,8 @@ func (a *access) load() (err error) {
 		Changed: func(changes []acl.Change) { a.enforce(changes, nil) },
 	})
 	a.warnOfLostPassword()
+	a.openAtStart = a.users.Default().User().Open()
+	a.gains.Tell(a.srv.log, a.users.All())
 	return err
 }
 

@@ -16,6 +16,8 @@ func (srv *Server) clientConfig() *config.Config {
 	cfg := new(*srv.shownConfig())
 	cfg.Shards = int64(srv.eng.Shards())
 
+	cfg.HideSecrets()
+
 	// kevy follow has no password by default. Its clients must not learn that of Redis.
 	if !cfg.Follow.IsZero() {
 		cfg.MasterAuth = ""

@@ -120,6 +120,7 @@ func (s *session) login(user, password []byte) bool {
 }
 
 func authCommand(s *session, args [][]byte) {
+	s.notePassword(args[len(args)-1])
 	if len(args) > 3 {
 		s.w.Error(msgSyntax)
 		return

@@ -3,6 +3,7 @@ package server
 import (
 	"github.com/kevydb/kevy/internal/base/longcopy"
 	"github.com/kevydb/kevy/internal/migrate/transfer"
+	"github.com/kevydb/kevy/internal/server/listen"
 )
 
 const msgMigrateGroup = "ERR MIGRATE is not allowed in a transaction: it waits for another server"
@@ -20,5 +21,8 @@ func migrateCommand(s *session, args [][]byte) {
 	}
 
 	m.FromDB = s.db
+	if cfg := s.srv.config(); cfg.TLSCluster == "yes" {
+		m.Dial = listen.TLSFiles(cfg).DialPrimary
+	}
 	s.startJob(jobRuns, func(j *job) { s.srv.targets.Run(s.srv.ctx, s.srv.eng, m, &j.w, &j.ticket) })
 }

@@ -87,7 +87,10 @@ func (s *session) askPast(ask past.Question, wrongArgs error) {
 		return
 	}
 	s.startJob(jobWaits, func(j *job) {
-		err := ask(j.ctx, &j.w)
+		err := s.srv.questions.Run(j.ctx, func(ctx context.Context) error {
+			j.w.Buf = j.w.Buf[:0]
+			return ask(ctx, &j.w)
+		})
 		j.failPast(cmp.Or(err, j.ctx.Err()))
 	})
 }

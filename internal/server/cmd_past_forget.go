@@ -32,6 +32,9 @@ func pastForgetCommand(s *session, args [][]byte) {
 		s.w.Error(msgForgetOnReplica)
 		return
 	}
+	if wrongArgs == nil && !dry && !s.mayEraseAllDatabases() {
+		return
+	}
 
 	s.askPast(func(ctx context.Context, w *resp.Writer) error {
 		loss, err := srv.archiveLoss(ctx, client.Past, before)
@@ -57,6 +60,13 @@ func pastForgetCommand(s *session, args [][]byte) {
 		past.ReplyForgotten(w, horizon, loss, pending, srv.unerasedFiles())
 		return nil
 	}, wrongArgs)
+}
+
+// mayEraseAllDatabases reports whether the session may remove the history of all databases. If not,
+// it replies the error. A database that is empty now may have a past.
+func (s *session) mayEraseAllDatabases() bool {
+	return s.account.Load().User().HasByName(s.cmd) ||
+		s.mayUseDB(history.AllDatabases, "removing history needs SELECT, or the rule +"+s.cmd.Name)
 }
 
 // archiveLoss says what the archive loses by a PAST.FORGET. It returns "" without an archive.

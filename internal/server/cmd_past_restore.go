@@ -22,7 +22,11 @@ func pastRestoreCommand(s *session, args [][]byte) {
 		return
 	}
 	s.startJob(jobSeeks, func(j *job) {
-		done, err := client.Past.Restore(j.ctx, req.Point, req.Selection, req.RestoreOptions, &j.ticket)
+		var done past.Restored
+		err := s.srv.questions.Run(j.ctx, func(ctx context.Context) (err error) {
+			done, err = client.Past.Restore(ctx, req.Point, req.Selection, req.RestoreOptions, &j.ticket)
+			return err
+		})
 		req.Reply(&j.w, done)
 		j.failPast(err)
 	})

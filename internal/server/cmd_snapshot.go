@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/kevydb/kevy/internal/base/respmap"
+	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/engine/upkeep"
 	"github.com/kevydb/kevy/resp"
 )
@@ -13,11 +14,10 @@ import (
 // configuration does not keep. KEEP replaces the configured number of newest sets to keep. The
 // reply has a map for each set: id, time (unix ms), keys, bytes, keep (1 or 0) and the reason.
 func snapshotPrune(s *session, args [][]byte) {
-	dry, keep := false, 0
+	dry, keep := command.OnlyPlans(args), 0
 	for i := 1; i < len(args); i++ {
 		switch {
-		case isName(args[i], "dryrun"):
-			dry = true
+		case isName(args[i], "dryrun"): // see above
 		case isName(args[i], "keep") && i+1 < len(args):
 			i++
 			n, err := strconv.Atoi(string(args[i]))
@@ -30,6 +30,10 @@ func snapshotPrune(s *session, args [][]byte) {
 			s.w.Error(msgSyntax)
 			return
 		}
+	}
+
+	if !dry && !s.mayEraseAllDatabases() {
+		return
 	}
 
 	// Removing files may take long. KEEP changes a copy of the policy, for this one call.

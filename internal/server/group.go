@@ -104,6 +104,7 @@ func (h groupHost) Progress() replgroup.Progress {
 	p, srv := h.Group.Progress(), h.srv
 	p.Script, p.ClockMS = srv.scripts.rt.Running(), srv.eng.Now()
 	p.Limits, p.Unannounced = role.NodeLimits(srv.config(), srv.memory.Last().Used), !srv.config().Announced
+	p.Problems = srv.tlsProblems(time.Now())
 	switch gate := srv.gate.Load(); {
 	case gate&gateSnapshot != 0:
 		p.Refusal = replgroup.SnapshotsFail

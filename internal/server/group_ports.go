@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/server/audit"
 	"github.com/kevydb/kevy/internal/server/clientinfo"
 	"github.com/kevydb/kevy/internal/server/primaryport"
 )
@@ -78,3 +79,6 @@ func (f Front) NoteDenied(why acl.Reason, user, object string, client *clientinf
 	}
 	f.srv.access.note(why, acl.TopLevel, user, object, client)
 }
+
+// Audit returns the audit log.
+func (f Front) Audit() *audit.Log { return f.srv.audit }

@@ -19,6 +19,7 @@ func (srv *Server) sample() *metrics.Sample {
 		IsReplica: srv.eng.IsReplica(), Link: srv.role.Status().Link, Group: srv.groupStatus(),
 		Incidents:     srv.opt.Incidents.Counts(),
 		Audit:         srv.opt.Auditor.Status(),
+		Certificate:   srv.certificate(),
 		ForgetPending: len(srv.forgetPending()),
 	}
 	x.Now = time.Now() // after Stats, which waits while a script runs

@@ -30,6 +30,9 @@ func (r *report) server() {
 		"executable", executable(), "config_file", cfg.File, "io_threads_active", 0,
 		"event_loops", srv.rs.Loops(), "shards", srv.eng.Shards(),
 	)
+	if e := srv.certificate(); e != nil {
+		r.field("tls_server_cert_expires_in_seconds", max(0, e.At.Unix()-r.now.Unix()))
+	}
 
 	// As in Redis, each kind of listener has a fixed number, also if the others are missing.
 	if at, ok := srv.ports.Plain.Shown(); ok {

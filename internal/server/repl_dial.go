@@ -19,7 +19,6 @@ func (srv *Server) dialPrimary(ctx context.Context, addr string) (net.Conn, erro
 	secure := srv.config().TLSReplication
 	if n := srv.node(); n != nil {
 		addr, secure = n.Record().Route(addr, secure)
-		addr = nodeport.Resolve(srv.config(), addr)
 	}
 	nc, err := DialPrimary(ctx, srv.config(), addr, secure)
 	if err == nil && srv.group.on {
@@ -31,12 +30,14 @@ func (srv *Server) dialPrimary(ctx context.Context, addr string) (net.Conn, erro
 // DialPrimary connects to the primary at addr, from bind-source-addr if that is set, and with TLS
 // if secure is set.
 func DialPrimary(ctx context.Context, cfg *config.Config, addr string, secure bool) (net.Conn, error) {
-	if !secure {
-		return peer.DialFrom(ctx, cfg.BindSourceAddr, addr)
+	resolved := addr
+	if cfg.InGroup() {
+		resolved = nodeport.Resolve(cfg, addr)
 	}
-	files := listen.TLSFiles(cfg)
-	files.From = cfg.BindSourceAddr
-	return files.DialPrimary(ctx, addr)
+	if !secure {
+		return peer.DialFrom(ctx, cfg.BindSourceAddr, resolved)
+	}
+	return listen.TLSFiles(cfg).DialAs(ctx, resolved, addr)
 }
 
 // askLimit is the time limit for each step of asking the primary.

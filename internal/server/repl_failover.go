@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/replica"
+	"github.com/kevydb/kevy/internal/server/acl"
 	"github.com/kevydb/kevy/internal/server/role"
 	"github.com/kevydb/kevy/resp"
 )
@@ -47,6 +49,9 @@ func parseFailover(args [][]byte) (o role.Failover, bad string) {
 
 // failoverCommand is FAILOVER. It replies when the failover has begun.
 func failoverCommand(s *session, args [][]byte) {
+	if !s.mayChoosePrimary(config.HostPort{}) {
+		return
+	}
 	if s.srv.routing.on && !s.srv.group.on {
 		s.w.Error("ERR FAILOVER not allowed in cluster mode. Send CLUSTER FAILOVER to the replica that is to take " +
 			"over.")
@@ -95,6 +100,11 @@ func (s *session) abortFailover() {
 // replTakeOverCommand is REPL.TAKEOVER. A primary sends it to the replica that is to be the new
 // primary.
 func replTakeOverCommand(s *session, args [][]byte) {
+	// A user who may do everything has passed no check, and rename-command binds that user too.
+	if u := s.account.Load().User(); !u.MayDoJob(s.cmd, args) {
+		s.w.Error("NOPERM " + u.Explain(acl.DeniedCommand, s.cmd, args, 0, false))
+		return
+	}
 	if s.refusedInGroup("REPL.TAKEOVER") {
 		return
 	}

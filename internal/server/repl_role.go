@@ -134,6 +134,9 @@ func replicaofCommand(s *session, args [][]byte) {
 		s.w.Error("ERR Invalid master port")
 		return
 	}
+	if !s.mayChoosePrimary(config.HostPort{Host: host, Port: port}) {
+		return
+	}
 	s.changeRole(func() (string, error) {
 		already, err := srv.role.Follow(role.Addr{Host: host, Port: port})
 		if already {

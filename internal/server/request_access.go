@@ -7,6 +7,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/server/audit"
 	"github.com/kevydb/kevy/internal/server/clientinfo"
 	"github.com/kevydb/kevy/internal/server/nodeport"
 	"github.com/kevydb/kevy/internal/server/pubsub"
@@ -20,8 +21,11 @@ type access struct {
 	users  *acl.Users
 	shared *sharedusers.Sharer
 	log    acl.Log
+	gains  acl.Gains
 	denied [acl.DeniedChannel + 1]atomic.Uint64 // denials, by reason
 	nodes  atomic.Pointer[nodeport.Port]        // nil outside a replica group
+
+	openAtStart bool // the default user needed no password
 }
 
 func (a *access) init(srv *Server) { a.srv, a.users = srv, acl.NewUsers() }
@@ -71,7 +75,7 @@ func (s *session) noteDenied(why acl.Reason, where acl.Context, user, object str
 func (a *access) note(why acl.Reason, where acl.Context, user, object string, i *clientinfo.Info) {
 	a.denied[why].Add(1)
 	if why == acl.DeniedAuth {
-		a.srv.audit.FailedLogin(user, i.Addr)
+		a.srv.audit.FailedLogin(user, a.users.Find(user) != nil, i.Addr)
 	}
 	now := time.Now()
 	a.log.Add(acl.Entry{
@@ -98,6 +102,7 @@ func (s *session) decide(cmd *command.Command, args [][]byte, where acl.Context)
 			object = string(args[at])
 		}
 		s.noteDenied(why, where, u.Name, object)
+		s.srv.audit.Command(cmd, nil, audit.Denied, s)
 	}
 	return u, why, at
 }
@@ -194,47 +199,51 @@ func sortDenied(u *acl.User, cmd *command.Command, args [][]byte) string {
 	return ""
 }
 
-// killSubscribers closes the connections of a user with subscriptions that the user's new rules
-// forbid. before is the user before the change, nil for a new one.
-func (a *access) killSubscribers(account *acl.Account, before *acl.User) {
-	if before == nil || before.KeepsChannels(account.User()) {
-		return
-	}
-	for _, c := range a.srv.clients.all() {
-		if c.account.Load() != account {
-			continue
+// closeIfSubscribed closes a connection with subscriptions that its user's new rules forbid.
+func (s *session) closeIfSubscribed(account *acl.Account) {
+	s.conn.Post(func() {
+		channels := append(s.subs.Names(pubsub.Channel), s.subs.Names(pubsub.Shard)...)
+		patterns := s.subs.Names(pubsub.Pattern)
+		if s.account.Load() == account && len(channels)+len(patterns) > 0 && !account.User().MayKeep(channels, patterns) {
+			s.conn.Close()
 		}
-		c.conn.Post(func() {
-			channels := append(c.subs.Names(pubsub.Channel), c.subs.Names(pubsub.Shard)...)
-			patterns := c.subs.Names(pubsub.Pattern)
-			if c.account.Load() == account && len(channels)+len(patterns) > 0 && !account.User().MayKeep(channels, patterns) {
-				c.conn.Close()
-			}
-		})
-	}
+	})
 }
 
 // enforce applies changes of the users to the connections. It leaves the session by open for its
 // reply, and reports whether that session must be closed. by may be nil.
 func (a *access) enforce(changes []acl.Change, by *session) (ends bool) {
 	a.changed()
+
+	// ACL LOAD changes all users, so the clients are visited once for all changes.
+	var users []*acl.User
+	concerned := map[*acl.Account]acl.Change{}
 	for _, change := range changes {
-		if !change.Ends {
-			a.killSubscribers(change.Account, change.Before)
-			continue
+		users = append(users, change.Account.User())
+		if change.Ends {
+			a.users.End(change.Account)
 		}
-		a.users.End(change.Account)
-		for _, c := range a.srv.clients.all() {
-			if c.account.Load() != change.Account {
-				continue
-			}
+		if change.Ends || (change.Before != nil && !change.Before.KeepsChannels(change.Account.User())) {
+			concerned[change.Account] = change
+		}
+	}
+	a.gains.Tell(a.srv.log, users)
+	if len(concerned) == 0 {
+		return false
+	}
+
+	for _, c := range a.srv.clients.all() {
+		switch change, ok := concerned[c.account.Load()]; {
+		case !ok: // another user's client
+		case !change.Ends:
+			c.closeIfSubscribed(change.Account)
+		case c == by:
 			a.srv.clients.remove(c)
-			if c == by {
-				ends = true
-			} else {
-				c.conn.Close()
-				c.work.stopWaiting()
-			}
+			ends = true
+		default:
+			a.srv.clients.remove(c)
+			c.conn.Close()
+			c.work.stopWaiting()
 		}
 	}
 	return ends

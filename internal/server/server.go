@@ -15,6 +15,7 @@ import (
 	"github.com/kevydb/kevy/internal/config"
 	"github.com/kevydb/kevy/internal/engine"
 	"github.com/kevydb/kevy/internal/feed"
+	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/activity"
 	"github.com/kevydb/kevy/internal/history/archive"
 	"github.com/kevydb/kevy/internal/history/incident"
@@ -103,6 +104,7 @@ type Server struct {
 	scripts   scripts
 	lister    activity.Lister
 	undoer    *undo.Undoer
+	questions *history.Budget
 	rdbFile   *toredis.DumpFile
 	dumpAtEnd atomic.Bool      // see WriteLastDump
 	targets   transfer.Targets // of MIGRATE
@@ -161,7 +163,7 @@ func New(o Options) (*Server, error) {
 	}
 
 	srv.shardsWanted = make(chan struct{})
-	srv.audit = audit.New(srv.log)
+	srv.audit, srv.questions = audit.New(srv.log), history.NewBudget()
 	srv.cfg.Store(o.Config.Clone())
 	srv.warnUnits(o.Config.WithoutUnit)
 

@@ -56,13 +56,16 @@ type session struct {
 	id   uint64
 	gate uint32
 
-	cmd     *command.Command // the current command, or the last one
-	outer   *command.Command // the EXEC or the script that runs cmd, or nil
-	args    [][]byte         // arguments of cmd, while it runs
-	db      int              // the client's database
-	began   time.Time        // when cmd began; set for commands of the server itself
-	user    string           // name of the user that the client is logged in as
-	author  log.Author       // the user, the client and its address, for frames
+	cmd   *command.Command // the current command, or the last one
+	outer *command.Command // the EXEC or the script that runs cmd, or nil
+	args  [][]byte         // arguments of cmd, while it runs
+	db    int              // the client's database
+	began time.Time        // when cmd began; set for commands of the server itself
+	user  string           // name of the user that the client is logged in as
+
+	knownPassword string // of the primary, if the client has sent it
+
+	author  log.Author // the user, the client and its address, for frames
 	account atomic.Pointer[acl.Account]
 	reply   uint8
 	noTouch bool

@@ -43,6 +43,20 @@ groups:
           summary: Unusually many keys or elements were removed. That may be a cleanup.
           description: kevy history shows who removed what.
 
+      - alert: KevyCertificateExpiring
+        expr: kevy_tls_certificate_warning_time_seconds < time() and kevy_tls_certificate_expiry_time_seconds >= time()
+        labels: {severity: warning}
+        annotations:
+          summary: The TLS certificate, or that of its CA, expires soon.
+          description: Replace the files. kevy loads them without a restart.
+
+      - alert: KevyCertificateExpired
+        expr: kevy_tls_certificate_expiry_time_seconds < time()
+        labels: {severity: critical}
+        annotations:
+          summary: The TLS certificate has expired, so new connections and failovers fail.
+          description: Replace the files. kevy loads them without a restart.
+
       - alert: KevyLogFailed
         expr: kevy_log_failed == 1
         labels: {severity: critical}

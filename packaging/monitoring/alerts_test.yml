@@ -19,6 +19,25 @@ tests:
         eval_time: 10m
         exp_samples: []
 
+  - name: a certificate that nobody renews
+    interval: 30s
+    input_series:
+      - *up
+      - {series: 'kevy_tls_certificate_warning_time_seconds', values: 200x20}
+      - {series: 'kevy_tls_certificate_expiry_time_seconds', values: 400x20}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples:
+          - {labels: '{alertname="KevyCertificateExpiring"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 9m
+        exp_samples:
+          - {labels: '{alertname="KevyCertificateExpired"}', value: 1}
+
   - name: a snapshot that differs from the log
     interval: 30s
     input_series:

@@ -125,6 +125,7 @@ func renewCertificate(d *drill) {
 		secure := &group.Node{Host: n.Host, Port: group.ReservePort(d.t)}
 		list, primaryPorts = append(list, secure.Addr()), append(primaryPorts, secure.PrimaryAddr())
 		n.Flags = strings.Fields(fmt.Sprint("--tls-cert-file server.crt --tls-key-file server.key ",
+			"--tls-verify-name yes ",
 			"--tls-ca-cert-file server.crt --tls-auth-clients no --tls-replication yes --tls-port ", secure.Port))
 		d.putFile(n, "server.crt", old)
 		d.putFile(n, "server.key", oldKey)

@@ -5,12 +5,13 @@ package login
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
 	"os"
+	"slices"
 
+	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/client"
 )
 
@@ -68,6 +69,10 @@ var Flags = []Flag{
 	{
 		"tls-ca-cert-file", Path, "PEM `file` of the server's CA; default: KEVY_TLS_CA_CERT_FILE, or the system's CAs",
 		func(o *Options, text string) { o.Files.CACert = text },
+	},
+	{
+		"tls-verify-name", Toggle, "check the server's name also with a CA file; default: KEVY_TLS_VERIFY_NAME",
+		func(o *Options, text string) { o.Files.VerifyName = text == "true" },
 	},
 	{
 		"tls-cert-file", Path, "PEM `file` of a client certificate; default: KEVY_TLS_CERT_FILE",
@@ -164,9 +169,6 @@ func (o *Options) checkTLS(e client.Endpoint) error {
 
 // dialTLS connects over TLS. Files that no flag names come from the same environment variables as
 // those of a server.
-//
-// With a CA's file, that CA must have signed the server's certificate, and the host name is not
-// checked. Otherwise one of the system's CAs must have signed it for the host name in addr.
 func (o *Options) dialTLS(ctx context.Context, addr string) (net.Conn, error) {
 	files := client.TLS{
 		CACert:    cmp.Or(o.Files.CACert, os.Getenv("KEVY_TLS_CA_CERT_FILE")),
@@ -174,12 +176,8 @@ func (o *Options) dialTLS(ctx context.Context, addr string) (net.Conn, error) {
 		Key:       cmp.Or(o.Files.Key, os.Getenv("KEVY_TLS_KEY_FILE")),
 		Protocols: os.Getenv("KEVY_TLS_PROTOCOLS"),
 	}
-	if files.CACert != "" {
-		return files.DialPrimary(ctx, addr)
-	}
-	common, err := files.Common()
-	if err != nil {
-		return nil, err
-	}
-	return (&tls.Dialer{Config: common}).DialContext(ctx, "tcp", addr)
+	// A typo in the variable must not switch the check off.
+	off := []string{"", "no", "false", "off", "0"}
+	files.VerifyName = o.Files.VerifyName || !slices.Contains(off, ascii.Lower(os.Getenv("KEVY_TLS_VERIFY_NAME")))
+	return files.DialPrimary(ctx, addr)
 }

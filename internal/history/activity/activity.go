@@ -121,7 +121,7 @@ func List(ctx context.Context, p *past.Past, q *Query) (rows []Row, err error) {
 		rows, err = s.rows(ctx)
 		return err
 	})
-	if err == nil && len(rows) == 0 && q.Viewer.MayUse == nil {
+	if err == nil && len(rows) == 0 && q.Viewer.MayUse == nil && q.MayUseDB == nil {
 		err = history.CheckPrefix(p.Engine, history.AllDatabases, q.Prefix)
 	}
 	return rows, err

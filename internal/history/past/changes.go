@@ -70,7 +70,8 @@ type Selection struct {
 	DB     int // or history.AllDatabases
 	Keys   [][]byte
 	Prefix []byte
-	First  int // of the keys with the prefix that differ, only so many are needed; 0: all
+	Only   func(key []byte) bool // of the keys with the prefix; nil: all
+	First  int                   // of the keys with the prefix that differ, only so many are needed; 0: all
 }
 
 // buildBoth builds two points with at least those selected keys that differ between them. The
@@ -110,5 +111,5 @@ func (s *Selection) build(h *history.History, point history.Point) (*history.Bui
 	if len(s.Keys) > 0 {
 		return h.BuildKeys(point, s.DB, s.Keys, nil)
 	}
-	return h.Build(point, s.Prefix, nil)
+	return h.BuildRange(point, s.Prefix, s.Only)
 }

@@ -2,6 +2,7 @@ package past
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,7 +52,9 @@ func (c *Client) ParsePoint(text []byte, db int) (history.Point, error) {
 	if err != nil {
 		return p, err
 	}
-	return p.SeenBy(c.Viewer(db)), nil
+	viewer := c.Viewer(db)
+	viewer.MayUseDB = c.MayUseDB
+	return p.SeenBy(viewer), nil
 }
 
 // UnquotedPoint returns an error if the words from args[at] on are one point that lacks its quotes.
@@ -85,26 +88,25 @@ type options struct {
 	text, writers, exact bool
 }
 
-// parseOptions reads options. Several commands share them, and each names those that it knows.
-func parseOptions(args [][]byte, known ...string) (o options, err error) {
+// parseOptions reads options. Several commands share them, and each names those that it knows. It
+// goes on after an error, so that a typo before PREFIX does not look like a missing permission.
+func parseOptions(args [][]byte, known ...string) (o options, first error) {
 	flags := map[string]*bool{"TEXT": &o.text, "WRITERS": &o.writers, "EXACT": &o.exact}
-	for len(args) > 0 {
-		name := ascii.Upper(args[0])
-		switch {
+	for ; len(args) > 0; args = args[1:] {
+		switch name := ascii.Upper(args[0]); {
 		case !slices.Contains(known, name):
-			return o, SyntaxAt(args[0], strings.Join(known, " or "))
-		case flags[name] != nil:
-			*flags[name], args = true, args[1:]
-		case len(args) == 1:
-			return o, SyntaxAt(args[0], "a value after it")
-		default:
-			if err := o.set(name, args[1]); err != nil {
-				return o, err
+			if first == nil {
+				first = SyntaxAt(args[0], strings.Join(known, " or "))
 			}
-			args = args[2:]
+		case flags[name] != nil:
+			*flags[name] = true
+		case len(args) == 1:
+			first = cmp.Or(first, SyntaxAt(args[0], "a value after it"))
+		default:
+			first, args = cmp.Or(first, o.set(name, args[1])), args[1:]
 		}
 	}
-	return o, nil
+	return o, first
 }
 
 // set reads the value of an option.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/kevydb/kevy/internal/base/longcopy"
@@ -34,7 +35,17 @@ func (c *Client) At(args [][]byte, cmd *command.Command) (Question, error) {
 		return nil, err
 	}
 	args = longcopy.CloneArgs(args[2:])
-	return func(ctx context.Context, w *resp.Writer) error { return c.Past.At(ctx, point, c.DB, cmd, args, w) }, nil
+
+	// The names of deleted keys are secret, unlike present ones. Even EXISTS, which a rule such as
+	// %W~log:* allows, would show them. The number of keys is no secret.
+	which := selectionOf(c.DB, cmd, args)
+	if mayRead := c.Viewer(c.DB).MayUse; mayRead != nil && cmd.Name != "dbsize" {
+		if slices.ContainsFunc(which.Keys, func(key []byte) bool { return !mayRead(key) }) {
+			return nil, errors.New("NOPERM No permissions to access a key")
+		}
+		which.Only = mayRead
+	}
+	return func(ctx context.Context, w *resp.Writer) error { return c.Past.at(ctx, point, which, cmd, args, w) }, nil
 }
 
 // Point reads PAST.POINT point.
@@ -72,7 +83,7 @@ func (c *Client) Log(args [][]byte) (Question, error) {
 
 // Diff reads PAST.DIFF from to [PREFIX p] [COUNT n] [PARTS n].
 func (c *Client) Diff(args [][]byte) (Question, error) {
-	o, err := parseOptions(args[3:], "PREFIX", "COUNT", "PARTS")
+	o, err := parseDiff(args)
 	if err != nil {
 		return nil, cmp.Or(c.UnquotedPoint(args, 1), c.UnquotedPoint(args, 2), err)
 	}
@@ -90,6 +101,16 @@ func (c *Client) Diff(args [][]byte) (Question, error) {
 		replyDiff(w, changes, o.parts > 0)
 		return err
 	}, nil
+}
+
+func parseDiff(args [][]byte) (options, error) {
+	return parseOptions(args[3:], "PREFIX", "COUNT", "PARTS")
+}
+
+// PrefixOfDiff returns the prefix whose keys a PAST.DIFF shows, for the permission check.
+func PrefixOfDiff(args [][]byte) []byte {
+	o, _ := parseDiff(args) // Diff reports the error
+	return o.prefix
 }
 
 // maxTimeSpans is the most spans of time in which PAST.INFO counts writes.
@@ -157,6 +178,16 @@ func (c *Client) Restore(args [][]byte) (q RestoreRequest, err error) {
 	return q, err
 }
 
+// PrefixesOfRestore returns the prefix of a PAST.RESTORE that names no keys, for the permission
+// check.
+func PrefixesOfRestore(args [][]byte) [][]byte {
+	var q RestoreRequest
+	if err := q.parse(args); len(q.Keys) > 0 || (err != nil && q.Prefix == nil) {
+		return nil
+	}
+	return [][]byte{q.Prefix}
+}
+
 // parse reads the arguments of PAST.RESTORE after the point.
 func (q *RestoreRequest) parse(args [][]byte) error {
 	// A key may be named like an option. RestoreKeys decides where the keys end, as it does for the
@@ -197,11 +228,11 @@ func (c *Client) Forget(args [][]byte) (before history.Point, dry bool, err erro
 	}
 	rest := args[3:]
 	if len(rest) > 0 && IsWord(rest[0], "dryrun") {
-		dry, rest = true, rest[1:]
+		rest = rest[1:]
 	}
 	if len(rest) > 0 {
 		return before, false, cmp.Or(c.UnquotedPoint(args, 2), SyntaxAt(rest[0], "one point and DRYRUN"))
 	}
 	before, err = c.ParsePoint(args[2], c.DB)
-	return before, dry, err
+	return before, command.OnlyPlans(args), err
 }

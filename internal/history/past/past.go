@@ -62,17 +62,29 @@ func (p *Past) Resolve(ctx context.Context, point history.Point) (r history.Reso
 func (p *Past) At(
 	ctx context.Context, point history.Point, db int, cmd *command.Command, args [][]byte, w *resp.Writer,
 ) error {
-	var keys [][]byte
+	return p.at(ctx, point, selectionOf(db, cmd, args), cmd, args, w)
+}
+
+// selectionOf returns the keys that a command may read.
+func selectionOf(db int, cmd *command.Command, args [][]byte) Selection {
+	which := Selection{DB: db, Prefix: command.SearchedPrefix(cmd, args)}
 	for _, i := range command.KeyPositions(cmd, args, nil) {
-		keys = append(keys, args[i])
+		which.Keys = append(which.Keys, args[i])
 	}
-	b, now, err := p.state(ctx, point, Selection{DB: db, Keys: keys})
+	return which
+}
+
+// at is At on a state that has only the selected keys.
+func (p *Past) at(
+	ctx context.Context, point history.Point, which Selection, cmd *command.Command, args [][]byte, w *resp.Writer,
+) error {
+	b, now, err := p.state(ctx, point, which)
 	if err != nil {
 		return err
 	}
 	defer b.Release()
 	then := State{Built: b, Point: point, TimeMS: now}
-	return then.Read(db, cmd, args, p.Engine.Limits(), w) // DUMP follows the present dump-format
+	return then.Read(which.DB, cmd, args, p.Engine.Limits(), w) // DUMP follows the present dump-format
 }
 
 // state returns the selected keys as they were at a point, and the time of that state.

@@ -150,7 +150,7 @@ func (q *Request) span(src *source) (since, until history.Resolved, err error) {
 
 // pattern returns Command, limited by the other conditions.
 func (q *Request) pattern() history.Pattern {
-	return q.Command.SeenBy(history.Viewer{DB: q.DB, MayUse: q.hasKey, Wrote: q.wrote})
+	return q.Command.SeenBy(history.Viewer{DB: q.DB, MayUseDB: q.MayUse, MayUse: q.hasKey, Wrote: q.wrote})
 }
 
 // Reach returns the database in which the request can change keys, or history.AllDatabases.

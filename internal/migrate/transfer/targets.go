@@ -28,6 +28,7 @@ type Targets struct {
 type route struct {
 	addr, user, password string
 	db                   int64
+	secure               bool
 }
 
 type idleConn struct {

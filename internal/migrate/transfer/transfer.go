@@ -114,7 +114,7 @@ func (m *move) end() {
 	}
 }
 
-func (r *Request) route() route { return route{r.Addr, r.User, r.Password, r.ToDB} }
+func (r *Request) route() route { return route{r.Addr, r.User, r.Password, r.ToDB, r.Dial != nil} }
 
 func errorReply(err error) string {
 	if local, ok := errors.AsType[localError](err); ok {

@@ -35,6 +35,13 @@ const (
 	Unclassified    Code = "unclassified" // from a node whose version has no codes
 )
 
+// What is wrong with a node's TLS.
+const (
+	CertificateExpiring Code = "certificate-expiring"
+	CertificateExpired  Code = "certificate-expired"
+	NotEncrypted        Code = "not-encrypted"
+)
+
 // Why a failover would not work.
 const (
 	NoFailover      Code = "no-failover"

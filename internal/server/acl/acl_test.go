@@ -117,7 +117,8 @@ func TestDescribe(t *testing.T) {
 			t.Errorf("%q: %s, want %s", rules, got, want)
 		}
 		again := mustUser(t, u.String())
-		if again.String() != u.String() || !slices.Equal(again.selectors[0].allowed, u.selectors[0].allowed) {
+		if again.String() != u.String() ||
+			!slices.Equal(again.selectors[0].commands.table(), u.selectors[0].commands.table()) {
 			t.Errorf("%q: read back it is %s", rules, again)
 		}
 	}
@@ -154,8 +155,8 @@ func TestUsers(t *testing.T) {
 	if us.Restricted() {
 		t.Error("nobody is restricted")
 	}
-	if gone, err := us.Load(path); err != nil || len(gone) != 0 {
-		t.Fatal(gone, err)
+	if changes, err := us.Load(path); err != nil || slices.ContainsFunc(changes, func(c Change) bool { return c.Ends }) {
+		t.Fatal(changes, err)
 	}
 	if us.Authenticate("bob", []byte("other")) == nil || us.Authenticate(Default, []byte("x")) != nil ||
 		len(us.All()) != 2 {

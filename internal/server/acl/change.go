@@ -68,16 +68,13 @@ func (us *Users) loadFile(w *resp.Writer, path string) (changes []Change) {
 		w.Error(MsgNoFile)
 		return nil
 	}
-	gone, err := us.Load(path)
+	changes, err := us.Load(path)
 	if _, wrong := errors.AsType[DeclarationErrors](err); wrong {
 		err = fmt.Errorf("%w. The users stay as they were", err)
 	}
 	if err != nil {
 		w.Error("ERR " + err.Error())
 		return nil
-	}
-	for _, account := range gone {
-		changes = append(changes, Change{Account: account, Ends: true})
 	}
 	w.OK()
 	return changes
@@ -110,7 +107,10 @@ func (us *Users) Become(other *Users, late bool) (changes []Change) {
 	for _, u := range other.All() {
 		wanted[u.Name] = u
 	}
+	return us.become(wanted, late)
+}
 
+func (us *Users) become(wanted map[string]*User, late bool) (changes []Change) {
 	us.mu.Lock()
 	defer us.mu.Unlock()
 	maps.DeleteFunc(us.byName, func(name string, a *Account) bool {

@@ -19,19 +19,15 @@ func (u *User) LacksForNode() string {
 	}
 	root := u.selectors[0]
 	for _, name := range nodeCommands {
-		top, sub, _ := strings.Cut(name, "|")
-		row := command.Lookup([]byte(top))
-		if row != nil && sub != "" {
-			row = row.Subcommand([]byte(sub))
-		}
-		if row != nil && !root.mayRun(row, nil) {
+		row := find(name)
+		if !root.commands.evaluate(row, nil) || (root.keys.all && row.Job == command.Copies && !u.MayDoJob(row, nil)) {
 			return "+" + name
 		}
 	}
 	switch {
-	case !root.allKeys:
+	case !root.keys.all:
 		return "~*"
-	case !root.allChannels:
+	case !root.channels.all:
 		return "&*"
 	}
 	return ""

@@ -1,8 +1,6 @@
 package acl
 
 import (
-	"slices"
-
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/history"
 	"github.com/kevydb/kevy/internal/history/past"
@@ -26,20 +24,4 @@ func (u *User) Viewer(db int) history.Viewer {
 	return history.Viewer{DB: db, MayUse: u.MayRead, MayRead: func(op effect.Op, key []byte) bool {
 		return op != effect.Function && allowed(pastLog, key) || allowed(past.ReaderOf(op), key)
 	}}
-}
-
-// deniedUndoKey returns the position in args of a KEY of PAST.UNDO that the selector may not use,
-// or 0. The command table does not list these keys.
-func (s *selector) deniedUndoKey(row *command.Command, args [][]byte) int {
-	if row.Name != "past.undo" {
-		return 0
-	}
-	_, lists, _ := command.UndoOptions(args)
-	for _, key := range lists["key"] {
-		if !s.mayUse([]byte(key), reads|writes) {
-			// Another argument with the same bytes will do as well.
-			return 1 + slices.IndexFunc(args[1:], func(arg []byte) bool { return string(arg) == key })
-		}
-	}
-	return 0
 }

@@ -46,12 +46,24 @@ type User struct {
 	// Unrestricted reports that the root selector allows everything.
 	Unrestricted bool
 
-	selectors []*selector // the first is the root selector
+	selectors   []*selector // the first is the root selector
+	usesAllKeys bool        // in each selector
 }
 
 // newUser returns a user without permissions, except for all channels if allChannels says so.
 func newUser(name string, allChannels bool) *User {
-	return &User{Name: name, selectors: []*selector{newSelector(allChannels)}}
+	u := &User{Name: name, selectors: []*selector{newSelector(allChannels)}}
+	u.seal()
+	return u
+}
+
+// seal derives from the rules what checks need.
+func (u *User) seal() {
+	u.Unrestricted, u.usesAllKeys = u.selectors[0].allowsAll(), true
+	for _, s := range u.selectors {
+		s.seal()
+		u.usesAllKeys = u.usesAllKeys && s.keys.all
+	}
 }
 
 func (u *User) clone() *User {
@@ -84,8 +96,7 @@ func (u *User) with(words []string, allChannels bool) (*User, error) {
 		}
 		first += len(rule)
 	}
-	root := c.selectors[0]
-	c.Unrestricted = root.all && root.allKeys && root.allChannels
+	c.seal()
 	return c, nil
 }
 
@@ -135,7 +146,7 @@ func (u *User) addSelector(words []string, allChannels bool) (at int, err error)
 			word = word[:len(word)-1]
 		}
 		for rule := range strings.FieldsFuncSeq(word, isSpace) {
-			if err := s.set(rule); err != nil {
+			if err := s.add(rule); err != nil {
 				return i, err
 			}
 		}
@@ -162,7 +173,7 @@ func (u *User) set(op string, allChannels bool) error {
 		fresh := newUser(u.Name, allChannels)
 		*u = *fresh
 	default:
-		return u.selectors[0].set(op)
+		return u.selectors[0].add(op)
 	}
 	return nil
 }
@@ -242,7 +253,7 @@ type Permissions struct{ Commands, Keys, Channels string }
 func (u *User) Selectors() []Permissions {
 	out := make([]Permissions, len(u.selectors))
 	for i, s := range u.selectors {
-		out[i] = Permissions{s.commandRules(), s.keyRules(), s.channelRules()}
+		out[i] = Permissions{s.commands.String(), s.keys.String(), s.channels.String()}
 	}
 	return out
 }

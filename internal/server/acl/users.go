@@ -147,8 +147,8 @@ func (us *Users) decide() {
 }
 
 // Load replaces all users by those of a file. If a line is wrong, it changes nothing and returns
-// DeclarationErrors. gone are the accounts that no longer exist.
-func (us *Users) Load(path string) (gone []*Account, err error) {
+// DeclarationErrors. Users that stay keep their accounts, and so their connections.
+func (us *Users) Load(path string) ([]Change, error) {
 	data, err := os.ReadFile(path)
 	if err != nil {
 		return nil, fmt.Errorf("Error loading ACLs, opening file '%s': %s", path, osReason(err))
@@ -161,27 +161,7 @@ func (us *Users) Load(path string) (gone []*Account, err error) {
 	if fresh[Default] == nil {
 		fresh[Default] = newDefault()
 	}
-
-	us.mu.Lock()
-	defer us.mu.Unlock()
-	old := us.byName
-	us.byName = map[string]*Account{Default: us.def}
-	for name, u := range fresh {
-		if name != Default {
-			us.byName[name] = &Account{}
-		}
-		us.byName[name].user.Store(u)
-	}
-
-	// Connections keep their old accounts, which may do nothing from now on.
-	for name, a := range old {
-		if name != Default {
-			gone = append(gone, a)
-			a.user.Store(newUser(name, false))
-		}
-	}
-	us.decide()
-	return gone, nil
+	return us.become(fresh, false), nil
 }
 
 // Define adds or replaces users. If a declaration is wrong, it changes nothing and returns

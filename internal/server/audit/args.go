@@ -19,35 +19,12 @@ const (
 // showFunc reports whether argument i may be logged. args lacks the command's name.
 type showFunc func(args [][]byte, i int) bool
 
-// logged has the commands that are logged.
-var logged = map[string]showFunc{
-	"config|set": showSetting, "config|rewrite": showAll,
-	"acl|setuser": showRule, "acl|deluser": showRule, "acl|load": showAll, "acl|save": showAll,
-	"replicaof": showAll, "slaveof": showAll, "failover": showAll, "cluster|failover": showAll,
-	"flushall": showAll, "flushdb": showAll, "swapdb": showAll, "function|flush": showAll, "snapshot.prune": showAll,
-	"client|kill": showAll, "client|pause": showAll, "client|unpause": showAll, "function|delete": showAll,
-	"past.undo": showOption, "past.restore": showOption, "past.forget": showOption,
-}
-
-// showsByID returns logged as a table that costs other commands only one load.
-func showsByID() []showFunc {
-	var shows []showFunc
-	for _, cmd := range command.All() {
-		shows = append(shows, logged[cmd.Name])
-	}
-	return shows
+var shows = [...]showFunc{
+	command.AuditAll: showAll, command.AuditSettings: config.MayShow, command.AuditRules: showRule,
+	command.AuditKeywords: showOption,
 }
 
 func showAll([][]byte, int) bool { return true }
-
-// showSetting hides the values of secret settings, and URLs that may have a login.
-func showSetting(args [][]byte, i int) bool {
-	if i%2 == 0 {
-		return true
-	}
-	key, known := config.Lookup(string(args[i-1]))
-	return known && !key.Secret && !strings.Contains(key.Name, "pass") && !bytes.ContainsAny(args[i], "@?")
-}
 
 // showRule hides the ACL rules that add or remove a password or its hash.
 func showRule(args [][]byte, i int) bool { return !bytes.ContainsAny(args[i], "><#!") }

@@ -25,6 +25,8 @@ const (
 	// mostSources is for how many sources a period counts one event apart. So many addresses can
 	// neither fill the memory nor hide another kind of event.
 	mostSources = 50
+	// mostChanges takes its place for changes of users. A script may make many, and each matters.
+	mostChanges = 10_000
 
 	failedLogin = "failed login"
 )
@@ -32,14 +34,17 @@ const (
 // Log logs the events of one server. It is safe for concurrent use.
 type Log struct {
 	logger *slog.Logger
-	shows  []showFunc // by command id; nil: the command is not logged
 
 	mu     sync.Mutex
 	counts map[string]map[source]int // of this period, by event
 }
 
 // source is who causes events. The port is left out, because each connection has another one.
-type source struct{ user, host string }
+type source struct {
+	user, host string
+	refused    bool   // refusals must not use up the lines of commands that ran
+	change     string // the arguments of a change of users
+}
 
 // Client is the sender of a command.
 type Client interface {
@@ -49,31 +54,48 @@ type Client interface {
 
 // New returns a Log that writes to logger.
 func New(logger *slog.Logger) *Log {
-	return &Log{logger: logger, shows: showsByID(), counts: make(map[string]map[source]int)}
+	return &Log{logger: logger, counts: make(map[string]map[source]int)}
 }
 
-// Command logs a command that has run, if it is one of those that are logged.
+// Sender is a Client that has no session.
+type Sender struct{ User, Addr, Name string }
+
+// UserName implements Client.
+func (s Sender) UserName() string { return s.User }
+
+// AddrAndName implements Client.
+func (s Sender) AddrAndName() (addr, name string) { return s.Addr, s.Name }
+
+// Denied is the reply for Command if the sender lacks a permission.
+var Denied = []byte("-NOPERM")
+
+// Command logs a command with its reply, if its row says so.
 func (l *Log) Command(cmd *command.Command, args [][]byte, reply []byte, by Client) {
-	if l.shows[cmd.ID] != nil {
+	if cmd.Audit != command.NotAudited {
 		l.command(cmd, args, reply, by)
 	}
 }
 
 func (l *Log) command(cmd *command.Command, args [][]byte, reply []byte, by Client) {
-	event, user := ascii.Upper(strings.ReplaceAll(cmd.Name, "|", " ")), shorten(by.UserName())
-	addr, name := by.AddrAndName()
-	if !l.admit(event, source{user, hostOf(addr)}) {
-		return
-	}
-
 	// A refused request may have a password at any place, and its error may quote the password.
 	result, shown := "ok", ""
-	if text, failed := bytes.CutPrefix(reply, []byte("-")); failed {
+	text, refused := bytes.CutPrefix(reply, []byte("-"))
+	if refused {
 		code, _, _ := bytes.Cut(bytes.TrimSpace(text), []byte(" "))
 		result = shorten(string(code))
 	} else {
 		words := 1 + strings.Count(cmd.Name, "|")
-		shown = describe(args[min(words, len(args)):], l.shows[cmd.ID])
+		shown = describe(args[min(words, len(args)):], shows[cmd.Audit])
+	}
+
+	event, user := ascii.Upper(strings.ReplaceAll(cmd.Name, "|", " ")), shorten(by.UserName())
+	addr, name := by.AddrAndName()
+	from := source{user: user, host: hostOf(addr), refused: refused}
+	if cmd.Audit == command.AuditRules {
+		from.change = shorten(shown)
+	}
+	if !l.admit(event, from) {
+		return
 	}
 
 	// The command that silences the log is in force by now, and must still be its last line.
@@ -85,8 +107,12 @@ func (l *Log) command(cmd *command.Command, args [][]byte, reply []byte, by Clie
 	}
 }
 
-// FailedLogin logs a wrong user name or password.
-func (l *Log) FailedLogin(user, addr string) {
+// FailedLogin logs a wrong user name or password. It shows only the name of a user that exists,
+// because any other may be the password of an AUTH with swapped arguments.
+func (l *Log) FailedLogin(user string, exists bool, addr string) {
+	if !exists {
+		user = redacted
+	}
 	if l.admit(failedLogin, source{user: "*", host: hostOf(addr)}) { // each guess may name another user
 		l.logger.Warn("audit", "event", failedLogin, "user", shorten(user), "addr", addr)
 	}
@@ -105,8 +131,12 @@ func (l *Log) admit(event string, from source) bool {
 		l.counts[event] = counts
 	}
 
-	if counts[from] == 0 && len(counts) >= mostSources {
-		from = source{"*", "*"}
+	most := mostSources
+	if from.change != "" {
+		most = mostChanges
+	}
+	if counts[from] == 0 && len(counts) >= most {
+		from = source{user: "*", host: "*", refused: from.refused}
 	}
 	counts[from]++
 	return counts[from] <= burst

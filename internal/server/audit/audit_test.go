@@ -3,7 +3,6 @@ package audit
 import (
 	"fmt"
 	"log/slog"
-	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -12,10 +11,12 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 )
 
-func TestLoggedCommandsExist(t *testing.T) {
-	for name := range logged {
-		if !slices.ContainsFunc(command.All(), func(c *command.Command) bool { return c.Name == name }) {
-			t.Errorf("there is no command %s", name)
+// TestOwnCommandsAreAudited covers kevy's own commands that write or administer.
+func TestOwnCommandsAreAudited(t *testing.T) {
+	for _, c := range command.All() {
+		changes := c.Flags&(command.Admin|command.Write) != 0 && c.Job != command.Copies && c.Name != "cluster.status"
+		if strings.Contains(c.Name, ".") && changes && c.Audit == command.NotAudited {
+			t.Errorf("the row of %s has no Audit", c.Name)
 		}
 	}
 }
@@ -26,7 +27,7 @@ func TestFlood(t *testing.T) {
 		var out strings.Builder
 		l := New(slog.New(slog.NewTextHandler(&out, nil)))
 		for i := range 10_000 {
-			l.FailedLogin("ada", fmt.Sprintf("10.0.%d.%d:5000", i/256, i%256))
+			l.FailedLogin("ada", true, fmt.Sprintf("10.0.%d.%d:5000", i/256, i%256))
 		}
 		time.Sleep(period)
 		synctest.Wait()

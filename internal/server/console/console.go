@@ -32,7 +32,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/kevydb/kevy/internal/base/ascii"
 )
@@ -47,8 +46,7 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src
 
 const (
 	maxBody     = 1 << 20 // bytes of a request
-	maxRead     = 30 * time.Second
-	maxCommands = 100 // in a request
+	maxCommands = 100     // in a request
 )
 
 // Connect returns a new connection to the server. The server treats it as one that comes from
@@ -169,11 +167,7 @@ func (c *Console) run(w http.ResponseWriter, r *http.Request) {
 
 // read reads the JSON of a request into v. If that fails, it answers and returns false.
 func read(w http.ResponseWriter, r *http.Request, v any) bool {
-	// Commands may take longer than the browser may take to send them.
-	slow := http.NewResponseController(w)
-	_ = slow.SetReadDeadline(time.Now().Add(maxRead)) // an error means that there is no deadline to set
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, maxBody)).Decode(v)
-	_ = slow.SetReadDeadline(time.Time{})
 	if _, large := errors.AsType[*http.MaxBytesError](err); large {
 		fail(w, http.StatusRequestEntityTooLarge, "the request is too large")
 		return false

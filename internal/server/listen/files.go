@@ -19,8 +19,7 @@ const (
 
 // groupFiles is how many more descriptors a node of a replica group needs. They are for etcd's
 // files and connections, for several connections to each other node, for the 64 peers that may be
-// logging in on cluster-port, for twice spareClients, and for the idle connections of the HTTP
-// ports.
+// logging in on cluster-port, and for twice spareClients.
 const groupFiles = 256
 
 // rlimit is unix.Rlimit with the same types on every system. On FreeBSD its fields are signed.
@@ -54,6 +53,11 @@ func ownFiles(cfg *config.Config, shards int) uint64 {
 	n := uint64(reservedFiles + filesPerShard*shards + filesPerLoop*cfg.LoopCount())
 	if cfg.InGroup() {
 		n += groupFiles
+	}
+	for _, port := range []int64{cfg.MetricsPort, cfg.ConsolePort} {
+		if port != 0 {
+			n += maxHTTPConns
+		}
 	}
 	return n
 }

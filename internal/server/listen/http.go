@@ -1,50 +1,67 @@
 package listen
 
 import (
+	"bytes"
+	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
-	"slices"
-	"sync"
 	"time"
 )
 
 // HTTP serves one handler on any number of addresses.
 type HTTP struct {
 	http.Server
-	name string
-	log  *slog.Logger
-
-	mu   sync.Mutex
-	idle []net.Conn // oldest first
+	name  string
+	log   *slog.Logger
+	conns httpConns
 }
 
-// maxIdle is how many connections an HTTP port keeps open between two requests. They don't count
-// towards maxclients, and must not use up the limit of open files.
-const maxIdle = 16
+const (
+	// maxBody is the size of the largest body of a request.
+	maxBody     = 1 << 20
+	smallBody   = 16 << 10
+	bodyTimeout = 30 * time.Second
+)
+
+// connKey is the key of a request's net.Conn in its context.
+type connKey struct{}
 
 // NewHTTP returns a server that gives up on slow clients. name names the service in the log.
 func NewHTTP(name string, h http.Handler, logger *slog.Logger) *HTTP {
 	s := &HTTP{name: name, log: logger, Server: http.Server{
-		Handler: h, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 64 << 10,
+		ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 5 * time.Minute, MaxHeaderBytes: 64 << 10,
+		ConnContext: func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) },
 	}}
-	s.ConnState = s.limitIdle
+	s.ConnState = s.conns.changed
+	s.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if c, ok := r.Context().Value(connKey{}).(net.Conn); ok {
+			s.receive(c, r)
+			defer s.conns.move(c, waiting)
+		}
+		h.ServeHTTP(w, r)
+	})
 	return s
 }
 
-// limitIdle notes the new state of a connection, and closes the oldest one if too many are idle.
-func (h *HTTP) limitIdle(c net.Conn, state http.ConnState) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.idle = slices.DeleteFunc(h.idle, func(other net.Conn) bool { return other == c })
-	if state != http.StateIdle {
-		return
+// receive reads a request's body before its handler runs. So a connection counts as served only
+// when it no longer waits for its client. The handler refuses a body beyond maxBody.
+func (h *HTTP) receive(c net.Conn, r *http.Request) {
+	if r.ContentLength != 0 {
+		if r.ContentLength < 0 || r.ContentLength > smallBody {
+			h.conns.move(c, uploading)
+		}
+		c.SetReadDeadline(time.Now().Add(bodyTimeout))
+		body, err := io.ReadAll(io.LimitReader(r.Body, maxBody+1))
+		if err != nil {
+			panic(http.ErrAbortHandler)
+		}
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		c.SetReadDeadline(time.Time{})
 	}
-	if h.idle = append(h.idle, c); len(h.idle) > maxIdle {
-		h.idle[0].Close()
-		h.idle = slices.Delete(h.idle, 0, 1)
-	}
+	h.conns.move(c, served)
 }
 
 // Open is an Opener.

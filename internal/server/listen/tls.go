@@ -19,6 +19,7 @@ import (
 func TLSFiles(cfg *config.Config) *client.TLS {
 	return &client.TLS{
 		CACert: cfg.TLSCACert, CADir: cfg.TLSCADir, Cert: cfg.TLSCert, Key: cfg.TLSKey, Protocols: cfg.TLSProtocols,
+		VerifyName: cfg.TLSVerifyName, From: cfg.BindSourceAddr,
 	}
 }
 
@@ -67,6 +68,7 @@ const (
 // configuration stays in force.
 type certificates struct {
 	current atomic.Pointer[tls.Config]
+	expiry  atomic.Pointer[Expiry]
 	looked  atomic.Int64 // time of the last look at the files, unix nanoseconds
 
 	mu     sync.Mutex     // guards the following
@@ -83,12 +85,8 @@ func (t *certificates) forListener(logger *slog.Logger) *tls.Config {
 		// force has a minimum of its own.
 		MinVersion: tls.VersionTLS12,
 		GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-			tried, err := t.refresh(time.Now())
-			switch {
-			case err != nil:
-				logger.Error("the changed TLS files can't be used; the previous ones still are", "error", err)
-			case tried:
-				logger.Info("TLS files loaded again")
+			if t.mayLook(time.Now()) {
+				t.look(logger)
 			}
 			return t.current.Load(), nil
 		},
@@ -147,17 +145,28 @@ func (t *certificates) loadLocked(stamps [4]fileStamp, now time.Time) error {
 	next.SetSessionTicketKeys([][32]byte{key})
 	t.loaded = now
 	t.current.Store(next)
+	t.expiry.Store(expiryOf(next))
 	return nil
+}
+
+// mayLook returns true for one of the callers in each second.
+func (t *certificates) mayLook(now time.Time) bool {
+	last := t.looked.Load()
+	return now.UnixNano()-last >= int64(tlsLookEvery) && t.looked.CompareAndSwap(last, now.UnixNano())
+}
+
+// look calls refresh, and logs the result.
+func (t *certificates) look(logger *slog.Logger) {
+	switch tried, err := t.refresh(time.Now()); {
+	case err != nil:
+		logger.Error("the changed TLS files can't be used; the previous ones still are", "error", err)
+	case tried:
+		logger.Info("TLS files loaded again")
+	}
 }
 
 // refresh loads the files again if one of them has changed. tried reports whether it had to.
 func (t *certificates) refresh(now time.Time) (tried bool, err error) {
-	// Of many handshakes in one second, only the one that wins the swap looks at the files.
-	last := t.looked.Load()
-	if now.UnixNano()-last < int64(tlsLookEvery) || !t.looked.CompareAndSwap(last, now.UnixNano()) {
-		return false, nil
-	}
-
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	stamps := stampsOf(t.from)

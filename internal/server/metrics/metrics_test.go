@@ -17,6 +17,7 @@ import (
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/replgroup/health"
 	"github.com/kevydb/kevy/internal/replica"
+	"github.com/kevydb/kevy/internal/server/listen"
 	"github.com/kevydb/kevy/internal/server/stats"
 )
 
@@ -27,6 +28,7 @@ func fullSample() *Sample {
 		Link: &replica.Status{Up: true, Behind: 4}, Replicas: []Replica{{Addr: "r:1", Behind: 2}},
 		Consumers: []Consumer{{Name: "c"}}, Engine: engine.Stats{Shards: make([]engine.ShardStats, 2)},
 	}
+	x.Certificate = new(listen.Expiry)
 	x.Engine.Save.Space.HistoryFromMS = 30_000
 	x.Cluster = &overview.Overview{List: health.ListOf(health.Problem{Code: health.GroupDown})}
 	x.Group = &replgroup.Status{

@@ -14,7 +14,7 @@ import (
 //
 //	REWRITE=1 go test ./internal/server/metrics -run TestMetricsDoc
 var table = []group{
-	serverGroup, commandsGroup, keysGroup, logGroup, snapshotsGroup, diskGroup, archiveGroup,
+	serverGroup, tlsGroup, commandsGroup, keysGroup, logGroup, snapshotsGroup, diskGroup, archiveGroup,
 	replicasGroup, linkGroup, failoverGroup, clusterGroup, feedGroup,
 }
 
@@ -38,6 +38,17 @@ var serverGroup = group{title: "Server and clients", metrics: []metric{
 	counter("net_output_bytes_total", "Bytes sent to clients.",
 		func(x *Sample) uint64 { return x.Net.BytesOut }),
 }}
+
+var tlsGroup = group{
+	title: "TLS", note: "Only with a `tls-port`.", present: func(x *Sample) bool { return x.Certificate != nil },
+	metrics: []metric{
+		gauge("tls_certificate_expiry_time_seconds", "Unix time at which the certificate, or that of its CA, expires.",
+			func(x *Sample) int64 { return x.Certificate.At.Unix() }),
+		gauge("tls_certificate_warning_time_seconds", "Unix time from which its renewal is overdue: 14 days before the "+
+			"expiry, or a fifth of its life if that is less.",
+			func(x *Sample) int64 { return x.Certificate.Soon.Unix() }),
+	},
+}
 
 var commandsGroup = group{
 	title: "Commands", note: "`CONFIG RESETSTAT` sets these counters to 0.",

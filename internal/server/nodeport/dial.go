@@ -46,7 +46,7 @@ func dial(ctx context.Context, cfg *config.Config, addr, service string, secure 
 
 	// A deadline in the past interrupts the handshake.
 	stop := context.AfterFunc(ctx, func() { _ = raw.SetDeadline(time.Unix(1, 0)) })
-	conn, err := introduce(raw, cfg, service, secure)
+	conn, err := introduce(raw, cfg, addr, service, secure)
 	if !stop() {
 		err = slowError{ctx.Err()}
 	}
@@ -59,10 +59,10 @@ func dial(ctx context.Context, cfg *config.Config, addr, service string, secure 
 }
 
 // introduce runs the handshake of the side that dials.
-func introduce(conn net.Conn, cfg *config.Config, service string, secure bool) (net.Conn, error) {
+func introduce(conn net.Conn, cfg *config.Config, addr, service string, secure bool) (net.Conn, error) {
 	if secure {
 		var err error
-		if conn, err = startTLS(conn, cfg); err != nil {
+		if conn, err = startTLS(conn, cfg, addr); err != nil {
 			return nil, err
 		}
 	}

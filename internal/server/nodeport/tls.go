@@ -45,8 +45,8 @@ func (p *Port) secure(raw net.Conn) (net.Conn, error) {
 }
 
 // startTLS runs the TLS handshake of the side that dials.
-func startTLS(raw net.Conn, cfg *config.Config) (net.Conn, error) {
-	settings, err := listen.TLSFiles(cfg).ToPrimary()
+func startTLS(raw net.Conn, cfg *config.Config, addr string) (net.Conn, error) {
+	settings, err := listen.TLSFiles(cfg).ToServer(addr)
 	if err != nil {
 		return nil, err
 	}
@@ -64,6 +64,9 @@ func startTLS(raw net.Conn, cfg *config.Config) (net.Conn, error) {
 // tlsError makes a refusal of an error that says that one node rejects the other's certificate.
 // With TLS 1.3 the side that dials hears of its own certificate only at its first read.
 func tlsError(err error) error {
+	if _, ok := errors.AsType[x509.HostnameError](err); ok {
+		return RefusedError(fmt.Sprintf("TLS: %v (tls-verify-name needs each node's address in its certificate)", err))
+	}
 	_, untrusted := errors.AsType[x509.UnknownAuthorityError](err)
 	_, invalid := errors.AsType[x509.CertificateInvalidError](err)
 	if op, ok := errors.AsType[*net.OpError](err); untrusted || invalid || ok && op.Op == "remote error" {

@@ -224,7 +224,7 @@ func (s *session) commandList(args [][]byte) {
 	case filters && is(args[3], "aclcat"):
 		keep = func(c *command.Command) bool { return c.HasCategory(ascii.Lower(args[4])) }
 	case filters && is(args[3], "pattern"):
-		keep = func(c *command.Command) bool { return command.Match([]byte(ascii.Lower(args[4])), []byte(c.Name)) }
+		keep = func(c *command.Command) bool { return command.MatchFold(args[4], []byte(c.Name)) }
 	default:
 		s.w.Error(msgSyntax)
 		return

@@ -7,6 +7,9 @@ import (
 	"net"
 	"time"
 
+	"github.com/kevydb/kevy/internal/base/longcopy"
+	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/server/audit"
 	"github.com/kevydb/kevy/resp"
 )
 
@@ -20,30 +23,37 @@ const failoverLimit = 10 * time.Second
 // failover is SENTINEL FAILOVER name [COORDINATED]: a planned handover, asked for on any node.
 // Valkey's option asks for what always happens here.
 func (s *session) failover(args [][]byte) {
+	info := s.current()
+	by := audit.Sender{User: s.account.User().Name, Addr: info.Addr, Name: info.Name}
 	if !s.permitted("failover", [][]byte{[]byte("failover")}) {
+		s.opts.Server.Audit().Command(failoverRow, nil, audit.Denied, by)
 		return
 	}
 
-	switch v := s.look(); {
-	case v.Name != string(args[2]):
-		s.w.Error(msgNoMaster)
-	case len(args) > 4 || len(args) == 4 && !is(args[3], "coordinated"):
-		s.w.Error("ERR Unknown failover option specified")
-	case v.unknown() != "":
-		s.w.Error("NOGOODSLAVE No suitable replica to promote: " + v.unknown())
-	case v.Leading:
-		s.later(s.handOver)
-	default:
-		s.later(func(w *resp.Writer) {
-			reply, err := s.askPrimary(v.primaryAt)
-			if err != nil {
+	v, args := s.look(), longcopy.CloneArgs(args)
+	s.later(func(w *resp.Writer) {
+		switch {
+		case v.Name != string(args[2]):
+			w.Error(msgNoMaster)
+		case len(args) > 4 || (len(args) == 4 && !is(args[3], "coordinated")):
+			w.Error("ERR Unknown failover option specified")
+		case v.unknown() != "":
+			w.Error("NOGOODSLAVE No suitable replica to promote: " + v.unknown())
+		case v.Leading:
+			s.handOver(w)
+		default:
+			if reply, err := s.askPrimary(v.primaryAt); err != nil {
 				w.Error("ERR The primary " + v.primary.Addr() + " does not answer: " + err.Error())
-				return
+			} else {
+				w.Raw(reply)
 			}
-			w.Raw(reply)
-		})
-	}
+		}
+		s.opts.Server.Audit().Command(failoverRow, args, w.Buf, by)
+	})
 }
+
+// failoverRow describes SENTINEL FAILOVER to the audit log. The server's table has no such command.
+var failoverRow = &command.Command{Name: "sentinel|failover", Audit: command.AuditAll}
 
 // handOver makes this node name a successor, and writes the reply.
 func (s *Sentinel) handOver(w *resp.Writer) {

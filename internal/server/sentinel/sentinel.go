@@ -13,6 +13,7 @@ import (
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/server/audit"
 	"github.com/kevydb/kevy/internal/server/clientinfo"
 	"github.com/kevydb/kevy/internal/server/pubsub"
 	"github.com/kevydb/kevy/resp"
@@ -41,6 +42,8 @@ type Server interface {
 	Denied(local, remote string) string
 	// Users returns the users who may log in.
 	Users() *acl.Users
+	// Audit returns the audit log.
+	Audit() *audit.Log
 	// NoteDenied adds a denial to ACL LOG. object is the command that was denied.
 	NoteDenied(why acl.Reason, user, object string, client *clientinfo.Info)
 	// AwaitHandOver returns when the server has finished with the clients that it had as the primary

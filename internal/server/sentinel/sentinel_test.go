@@ -17,6 +17,7 @@ import (
 
 	"github.com/kevydb/kevy/internal/replgroup"
 	"github.com/kevydb/kevy/internal/server/acl"
+	"github.com/kevydb/kevy/internal/server/audit"
 	"github.com/kevydb/kevy/internal/server/clientinfo"
 	"github.com/kevydb/kevy/internal/testkit/wire"
 )
@@ -141,6 +142,8 @@ func (f *fake) Denied(_, _ string) string {
 	}
 	return ""
 }
+
+func (f *fake) Audit() *audit.Log { return audit.New(slog.New(slog.DiscardHandler)) }
 
 func (f *fake) NoteDenied(_ acl.Reason, user, object string, _ *clientinfo.Info) {
 	f.mu.Lock()

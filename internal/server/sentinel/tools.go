@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
 	"github.com/kevydb/kevy/resp"
 )
@@ -40,7 +39,7 @@ func (s *session) config(args [][]byte) {
 
 	var found []string
 	for setting := range slices.Chunk(s.settings(), 2) {
-		if slices.ContainsFunc(args[3:], func(p []byte) bool { return command.Match([]byte(ascii.Lower(p)), []byte(setting[0])) }) {
+		if slices.ContainsFunc(args[3:], func(p []byte) bool { return command.MatchFold(p, []byte(setting[0])) }) {
 			found = append(found, setting...)
 		}
 	}

@@ -198,7 +198,7 @@ func (s *Server) answer(w *redcon.Writer, args [][]byte, access *Access, from ne
 			*access = got
 			w.WriteString("OK")
 		} else {
-			s.audit.FailedLogin(user, fmt.Sprint(from))
+			s.audit.FailedLogin(user, user == "default", fmt.Sprint(from))
 			w.WriteError(msgWrongPass)
 		}
 	case name == "info" && *access == MayInspect:

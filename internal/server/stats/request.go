@@ -1,45 +1,32 @@
 package stats
 
 import (
+	"slices"
+
 	"github.com/kevydb/kevy/internal/base/ascii"
 	"github.com/kevydb/kevy/internal/command"
+	"github.com/kevydb/kevy/internal/config"
 )
-
-// secretSettings are the settings whose values are never shown.
-var secretSettings = map[string]bool{
-	"requirepass": true, "masterauth": true, "masteruser": true, "tls-key-file-pass": true,
-	"tls-client-key-file-pass": true,
-}
 
 // redacted returns a request without its passwords, for the command logs and MONITOR. It does not
 // change args.
 func redacted(cmd *command.Command, args [][]byte) [][]byte {
-	is := func(i int, word string) bool { return ascii.EqualFold(args[i], word) }
-
-	// The request may be malformed, so hide goes by the words before an argument, and needs no parse.
-	var hide func(i int) bool
-	switch cmd.Name {
-	case "auth":
-		hide = func(i int) bool { return i > 0 }
-	case "acl|setuser", "acl|deluser", "acl|getuser":
-		hide = func(i int) bool { return i > 1 }
-	case "config|set": // CONFIG SET name value [name value ...]
-		hide = func(i int) bool { return i > 2 && i%2 == 1 && secretSettings[ascii.Lower(args[i-1])] }
-	case "hello": // HELLO version AUTH user password
-		hide = func(i int) bool { return i > 2 && is(i-1, "auth") || i > 3 && is(i-2, "auth") }
-	case "migrate": // MIGRATE host port key db timeout, then AUTH password or AUTH2 user password
-		hide = func(i int) bool { return i > 5 && (is(i-1, "auth") || is(i-1, "auth2") || is(i-2, "auth2")) }
-	case "past.undo":
-		hide = func(i int) bool { return i > 1 && is(i-1, "writepassword") }
-	default:
+	secret := cmd.Secret
+	if secret == nil {
 		return args
 	}
 
-	out := make([][]byte, len(args))
-	for i := range args {
-		out[i] = args[i]
-		if hide(i) {
+	// The request may be malformed, so only the words before an argument decide, and no parse.
+	out, until := slices.Clone(args), 0
+	for i := 1; i < len(args); i++ {
+		isSetting := secret.Settings && i >= 2
+		if i <= until || (secret.From > 0 && i >= secret.From) || (isSetting && !config.MayShow(args[2:], i-2)) {
 			out[i] = []byte("(redacted)")
+		}
+		for keyword, n := range secret.After {
+			if ascii.EqualFold(args[i], keyword) {
+				until = max(until, i+n)
+			}
 		}
 	}
 	return out
