@@ -74,8 +74,8 @@ type Config struct {
 	// of changes, as long as its keys take less than 64 MiB.
 	History time.Duration
 	// HistoryBytes is the most disk space that History may take. When it is used up, the oldest
-	// states go first. 0 means the stored size, or else a fifth of the disk, at most 10 GiB. For a
-	// store in memory it means 512 MiB.
+	// states go first. 0 means the stored size, or else the larger of 10 GiB and 50 snapshots, within
+	// a fifth of the disk. For a store in memory it means 512 MiB.
 	HistoryBytes int64
 	// DataFormat is the format of the log. 0 means the newest one. With an older one, a release of
 	// kevy that knows only that format can still open the directory. In format 4 changes have no

@@ -87,7 +87,7 @@ type Config struct {
 	FeedOldValuesMaxSize int64
 
 	HistoryKeepTime time.Duration // age up to which every state can be restored
-	HistoryMaxSize  int64         // greatest size of this history in bytes; 0 means a fifth of the disk, at most 10 GiB
+	HistoryMaxSize  int64         // greatest size of this history in bytes; 0 follows the data and the disk
 	HistoryMaxAge   time.Duration // deleted values leave all history at this age; 0 means no limit
 
 	LogKeepBytes int64

@@ -23,7 +23,7 @@ func historyKeys() []Key {
 		},
 		{
 			Name: "history-max-size", Section: "history", Kind: Size, Default: "0",
-			Help:  "disk space limit for history; 0: a fifth of the disk, at most 10gb",
+			Help:  "disk space limit for history; 0: the larger of 10gb and 50 snapshots, within a fifth of the disk",
 			Apply: ToSnapshots, field: func(c *Config) any { return &c.HistoryMaxSize },
 		},
 		{

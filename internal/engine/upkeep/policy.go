@@ -35,7 +35,7 @@ type Policy struct {
 	LogKeepTime  time.Duration
 	LogKeepBytes int64
 	// History is a window of time like LogKeepTime, but it takes at most HistoryBytes on disk, over
-	// all shards. If HistoryBytes is 0, the limit is a fifth of the disk, but no more than 10 GiB.
+	// all shards. If HistoryBytes is 0, the limit is that of usualHistory.
 	History      time.Duration
 	HistoryBytes int64
 	// MaxAge, if not 0, is an upper limit that overrides everything above: see Eraser.
@@ -92,9 +92,9 @@ func ReadRetention(fsys vfs.FS, dir string) (r Retention, ok bool, err error) {
 	return r, err == nil, err
 }
 
-// SizeOverDefault returns HistoryBytes if that is more than the default for the directory, else 0.
+// SizeOverDefault returns HistoryBytes if that is more than the directory's least default, else 0.
 func (r *Retention) SizeOverDefault(fsys vfs.FS, dir string) int64 {
-	if r.HistoryBytes > usualHistory(fsys, dir) {
+	if r.HistoryBytes > usualHistory(fsys, dir, 0) {
 		return r.HistoryBytes
 	}
 	return 0
@@ -116,18 +116,19 @@ func (r *Retention) Complete(p Policy, chosen Chosen) Policy {
 	return p
 }
 
-// If HistoryBytes is not set, kept history takes at most one part in historyShare of the disk, and
-// never more than mostHistory.
+// The default limit of history. A state is restored from a snapshot set, so a limit that did not
+// grow with the sets would leave a large store no history at all.
 const (
-	historyShare = 5
-	mostHistory  = 10 << 30
+	historyShare = 5        // it takes at most one in so many bytes of the disk
+	smallHistory = 10 << 30 // for a store with small sets
+	historySets  = 50       // with room for so many sets, history shrinks in small steps
 )
 
 // usualHistory returns how many bytes kept history may take in a directory if HistoryBytes is not
-// set.
-func usualHistory(fsys vfs.FS, dir string) int64 {
+// set. setBytes is the size of a snapshot set.
+func usualHistory(fsys vfs.FS, dir string, setBytes int64) int64 {
 	if s, ok := vfs.SpaceOf(fsys, dir); ok {
-		return max(1, min(mostHistory, s.Total/historyShare))
+		return max(1, min(max(smallHistory, historySets*setBytes), s.Total/historyShare))
 	}
-	return mostHistory
+	return smallHistory
 }

@@ -37,9 +37,15 @@ func (w *prunePlan) pin() []log.Cursor {
 func survey(fsys vfs.FS, dir *log.Dir, p *Policy, nowMS int64) (w prunePlan, unreadable, err error) {
 	sets, unreadable, err := catalog.Retained(fsys, dir)
 	w.segments = retention.SegmentsOf(dir)
+
+	// The largest set counts, not the newest: a mass deletion must not shrink the room for its undo.
+	var largest int64
+	for i := range sets {
+		largest = max(largest, sets[i].Bytes())
+	}
 	w.in = retention.Input{NowMS: nowMS, Sets: sets, Policy: retention.Policy{
 		Count: p.Keep, Time: p.KeepTime, LogTime: p.LogKeepTime, LogBytes: p.LogKeepBytes, History: p.History,
-		MaxBytes: cmp.Or(p.HistoryBytes, usualHistory(fsys, dir.Path())),
+		MaxBytes: cmp.Or(p.HistoryBytes, usualHistory(fsys, dir.Path(), largest)),
 		Elastic:  p.HistoryBytes == 0 && hasRoomForFlushes(fsys, dir.Path()),
 	}}
 	for i := range sets {

@@ -139,7 +139,7 @@ func (s *settings) current() Policy {
 	p := *s.policy.Load()
 	if p.foundMS != 0 && s.now() < p.foundMS+keepFound.Milliseconds() {
 		p.History = math.MaxInt64
-		p.HistoryBytes = cmp.Or(p.HistoryBytes, p.foundBytes+usualHistory(s.fs, s.dir().Path()))
+		p.HistoryBytes = cmp.Or(p.HistoryBytes, p.foundBytes+usualHistory(s.fs, s.dir().Path(), 0))
 	}
 	return p
 }
