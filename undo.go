@@ -47,6 +47,10 @@ type Undo struct {
 
 	// OnConflict says what becomes of a part that another change has touched since.
 	OnConflict ConflictPolicy
+	// ByField is for programs that load an object, change it, and save all of it. A write then changes
+	// only the fields of a hash, and the members of a JSON object, whose values differ. So a bad value
+	// that others have saved again is repaired too. It implies MergeConflicts.
+	ByField bool
 	// Partial undoes commands and transactions part by part, also if some of their parts stay.
 	Partial bool
 	// Count is the length of each list in the result. 0 means 20, and -1 means no limit.
@@ -78,7 +82,8 @@ type UndoResult struct {
 	Expired     int64 // how many of them were deleted, because their former TTL has passed
 	Conflicts   int64 // how many parts of keys stay, because other changes have touched them
 	Mergeable   int64 // how many of them MergeConflicts would resolve
-	Resolved    int64 // how many further conflicts KeepConflicts would have left
+	Resolved    int64 // how many conflicts of KeepConflicts are repaired
+	Repairable  int64 // in how many keys Undo.ByField would repair more than a merge
 	Overwritten int64 // with MergeConflicts: on how many parts another change has replaced an undone one
 	Collisions  int64 // how many counters and keys may have given out a number or a name twice
 
@@ -102,6 +107,7 @@ type UndoPart struct {
 	Key  string
 	Kind string // key, value, field, member or ttl
 	Name string // of a field or member
+	Path string // with Undo.ByField: the member of a JSON object that the values are of, as in .price.net
 	// Found is the value that the undo has found, and Former the one before the undone changes. nil
 	// means that the part did not exist. Long values are cut, and collections are described.
 	Found, Former *string
@@ -187,7 +193,7 @@ func (s *Store) undo(ctx context.Context, which Undo, db int) (*UndoResult, erro
 func (u *Undo) request(db int) (req undo.Request, err error) {
 	req = undo.Request{
 		Clients: withName(u.Clients, u.Client), Users: withName(u.Users, u.User), ID: u.ID,
-		Unnamed: u.Unnamed, DB: db, Whole: u.Whole,
+		Unnamed: u.Unnamed, DB: db, Whole: u.Whole, ByField: u.ByField,
 		OnConflict: undo.Policy(u.OnConflict), Partial: u.Partial, Count: u.Count, DryRun: u.DryRun,
 	}
 	req.SetKeys(withName(u.Prefixes, u.Prefix), u.Keys, u.ExceptPrefixes)
@@ -222,7 +228,7 @@ func undoResult(r *undo.Result) *UndoResult {
 	result := &UndoResult{
 		ID: r.ID, Since: Point{Cursors: r.From}, Until: Point{Cursors: r.To},
 		Keys: r.Keys, Expired: r.Expired, Conflicts: r.Conflicts, Mergeable: r.Mergeable, Resolved: r.Resolved,
-		Overwritten: r.Overwritten, Collisions: r.Collisions,
+		Overwritten: r.Overwritten, Collisions: r.Collisions, Repairable: r.Repairable,
 		KeptTransactions: r.KeptTransactions, CutTransactions: r.CutTransactions,
 		FirstKeys: undoParts(r.FirstKeys), FirstConflicts: undoParts(r.FirstConflicts),
 		FirstOverwritten: undoParts(r.FirstOverwritten), FirstCollisions: undoParts(r.FirstCollisions),
@@ -243,7 +249,7 @@ func undoResult(r *undo.Result) *UndoResult {
 func undoParts(sample []undo.Part) (parts []UndoPart) {
 	for _, p := range sample {
 		parts = append(parts, UndoPart{
-			DB: p.DB, Key: p.Key, Kind: p.Kind, Name: p.Name, Found: p.Found, Former: p.Former,
+			DB: p.DB, Key: p.Key, Kind: p.Kind, Name: p.Name, Path: p.Path, Found: p.Found, Former: p.Former,
 			Mergeable: p.Mergeable, Merged: p.Merged, Cause: string(p.Cause), Detail: p.Detail,
 		})
 	}

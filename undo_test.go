@@ -25,6 +25,23 @@ func TestUndoMerge(t *testing.T) {
 	}
 }
 
+func TestUndoByField(t *testing.T) {
+	s := open(t, kevy.DefaultConfig().WithDir(t.TempDir()))
+	for _, text := range []string{`{"price":450,"stock":10}`, `{"price":0,"stock":10}`, `{"price":0,"stock":9}`} {
+		if err := s.Set("p", []byte(text)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	const bad = "SET p *:0,*:10}"
+	if plan, err := s.Undo(t.Context(), kevy.Undo{Command: bad, DryRun: true}); err != nil || plan.Repairable != 1 {
+		t.Fatalf("%+v, %v", plan, err)
+	}
+	r, err := s.Undo(t.Context(), kevy.Undo{Command: bad, ByField: true})
+	if p, _, _ := s.Get("p"); err != nil || string(p) != `{"price":450,"stock":9}` || r.FirstKeys[0].Path != ".price" {
+		t.Errorf("p is %s after %+v, %v", p, r, err)
+	}
+}
+
 // TestUndo takes back a FLUSHALL, one database at a time, and then that undo.
 func TestUndo(t *testing.T) {
 	s := open(t, kevy.DefaultConfig().WithDir(t.TempDir()).WithShards(2))

@@ -9,6 +9,7 @@ import (
 	"io"
 	"io/fs"
 	"math"
+	"slices"
 	"sort"
 	"strings"
 
@@ -136,22 +137,6 @@ func readIndex(fsys vfs.FS, path string, h *Header) ([]entry, error) {
 // ErrNoIndex means that single keys can't be found in a shard's file: it must be read completely.
 var ErrNoIndex = errors.New("snapshot: the file has no index")
 
-// Find calls fold with the effects that rebuild a key of a database, if the shard's file has the
-// key. It reads only the blocks that may have the key. Find fails with ErrNoIndex if the file's
-// index is missing or damaged.
-func Find(fsys vfs.FS, path string, db uint16, key []byte, fold func(*effect.Effect) error) (h Header, err error) {
-	var e effect.Effect
-	return readFrom(fsys, path, db, key, func(fr *log.Frame) (more bool, err error) {
-		if fr.DB != db || !bytes.Equal(fr.Key, key) {
-			return false, nil
-		}
-		if err := fr.Effect(&e); err != nil {
-			return false, err
-		}
-		return true, fold(&e)
-	})
-}
-
 // KeysFrom calls visit with the keys of a database in the shard's file, in order, starting at from.
 // A large key may come several times. The key is valid during the call. KeysFrom ends when visit
 // returns false or an error. It fails with ErrNoIndex as Find does.
@@ -202,7 +187,15 @@ func LoadRange(
 // of later databases follow.
 func readFrom(
 	fsys vfs.FS, path string, db uint16, key []byte, visit func(*log.Frame) (bool, error),
-) (h Header, err error) {
+) (Header, error) {
+	return withIndex(fsys, path, func(x *indexed) error {
+		_, err := x.frames(x.before(db, key), x.size, db, key, visit)
+		return err
+	})
+}
+
+// withIndex opens a shard's file with its index, and calls read unless the file has no keys.
+func withIndex(fsys vfs.FS, path string, read func(*indexed) error) (h Header, err error) {
 	f, err := fsys.Open(path)
 	if err != nil {
 		return h, fmt.Errorf("snapshot: %w", err)
@@ -220,8 +213,16 @@ func readFrom(
 		return h, ErrNoIndex // the file itself has everything
 	}
 
-	x := &indexed{f: f, h: h, blocks: blocks, now: -1}
-	if err := x.readFrom(path, foot.raw, db, key, visit); err != nil {
+	x := &indexed{f: f, path: path, h: h, size: foot.raw, blocks: blocks, now: -1}
+	for i := range blocks {
+		if blocks[i].at >= 0 {
+			x.keyed = append(x.keyed, &blocks[i])
+		}
+	}
+	if len(x.keyed) == 0 {
+		return h, nil
+	}
+	if err := read(x); err != nil {
 		return h, fmt.Errorf("%s: %w", path, classed(err))
 	}
 	return h, nil
@@ -229,76 +230,94 @@ func readFrom(
 
 // indexed reads a shard's file at any raw position.
 type indexed struct {
-	f      vfs.File
-	h      Header
-	blocks []entry
-	now    int // number of the block in raw, -1: none
-	raw    []byte
+	f           vfs.File
+	path        string
+	h           Header
+	size        int64 // of the raw frames
+	blocks      []entry
+	keyed       []*entry // the blocks in which a key begins
+	now         int      // number of the block in raw, -1: none
+	raw, stored []byte
 }
 
-// readFrom is the function of that name, in an open file with raw bytes of frames.
-func (x *indexed) readFrom(path string, raw int64, db uint16, key []byte, visit func(*log.Frame) (bool, error)) error {
-	// Begin with the last key that is certainly before the wanted one. Of long keys the index has
-	// only the beginning.
-	short := key[:min(len(key), maxIndexKey)]
-	keyed := make([]*entry, 0, len(x.blocks))
-	for i := range x.blocks {
-		if x.blocks[i].at >= 0 {
-			keyed = append(keyed, &x.blocks[i])
-		}
-	}
-	i := sort.Search(len(keyed), func(i int) bool {
-		return cmp.Or(cmp.Compare(keyed[i].db, db), bytes.Compare(keyed[i].key, short)) >= 0
-	})
-	if len(keyed) == 0 {
-		return nil
-	}
-	from := keyed[max(0, i-1)]
+// place is where the frames of a key begin.
+type place struct {
+	pos   int64 // raw
+	frame uint64
+}
 
-	s := log.NewStream(x, path, x.h.Shard, log.Cursor{Generation: x.h.Set, Offset: from.frame}, from.at, raw)
+func (x *indexed) cursor(at place) log.Cursor {
+	return log.Cursor{Generation: x.h.Set, Offset: at.frame}
+}
+
+// before returns the last key of the index that is certainly before a key, or else the first one.
+// Of long keys the index has only the beginning.
+func (x *indexed) before(db uint16, key []byte) place {
+	short := key[:min(len(key), maxIndexKey)]
+	i := sort.Search(len(x.keyed), func(i int) bool {
+		return cmp.Or(cmp.Compare(x.keyed[i].db, db), bytes.Compare(x.keyed[i].key, short)) >= 0
+	})
+	from := x.keyed[max(0, i-1)]
+	return place{from.at, from.frame}
+}
+
+// frames is readFrom within a raw range. It returns the place of the first frame that visit has not
+// accepted.
+func (x *indexed) frames(
+	from place, end int64, db uint16, key []byte, visit func(*log.Frame) (bool, error),
+) (place, error) {
+	s := log.NewStream(x, x.path, x.h.Shard, x.cursor(from), from.pos, end)
 	defer s.Close()
 	for {
+		at := place{s.Position(), s.Cursor().Offset}
 		fr, err := s.Next()
 		if errors.Is(err, io.EOF) {
-			return nil
+			return at, nil
 		}
 		if err != nil {
-			return err
+			return at, err
 		}
-		if cmp.Or(cmp.Compare(fr.DB, db), bytes.Compare(fr.Key, key)) < 0 {
+		if compareFrame(fr, db, key) < 0 {
 			continue
 		}
 		if more, err := visit(fr); !more || err != nil {
-			return err
+			return at, err
 		}
 	}
 }
 
 // ReadAt implements io.ReaderAt for raw positions.
 func (x *indexed) ReadAt(p []byte, off int64) (n int, err error) {
-	for n < len(p) {
-		i := int(off / blockBytes)
-		if i >= len(x.blocks) {
-			return n, io.EOF
-		}
-		if i != x.now {
-			if err := x.load(i); err != nil {
-				return n, err
-			}
-		}
-		from := off - int64(i)*blockBytes
-		if from >= int64(len(x.raw)) {
-			return n, io.EOF
-		}
-		m := longcopy.Copy(p[n:], x.raw[from:])
-		n, off = n+m, off+int64(m)
+	for n < len(p) && err == nil {
+		var rest []byte
+		rest, err = x.restOfBlock(off + int64(n))
+		n += longcopy.Copy(p[n:], rest)
 	}
-	return n, nil
+	return n, err
+}
+
+// restOfBlock returns the raw bytes from a position to the end of its block, or io.EOF. They are
+// valid until the next call.
+func (x *indexed) restOfBlock(pos int64) ([]byte, error) {
+	i, from := int(pos/blockBytes), int(pos%blockBytes)
+	if i >= len(x.blocks) {
+		return nil, io.EOF
+	}
+	if i != x.now {
+		if err := x.load(i); err != nil {
+			return nil, err
+		}
+	}
+	if from >= len(x.raw) {
+		return nil, io.EOF
+	}
+	return x.raw[from:], nil
 }
 
 // load decodes a block.
 func (x *indexed) load(i int) error {
-	b := make([]byte, x.blocks[i].size)
+	x.stored, x.now = slices.Grow(x.stored, int(x.blocks[i].size)), -1
+	b := x.stored[:x.blocks[i].size]
 	if n, err := x.f.ReadAt(b, x.blocks[i].pos); n < len(b) {
 		return cmp.Or(err, io.ErrUnexpectedEOF)
 	}

@@ -77,6 +77,23 @@ func TestFind(t *testing.T) {
 		}
 	}
 
+	// Many keys at once, near each other and far apart, among repeated and missing ones.
+	for _, step := range []int{1, 3, 170} {
+		var keys [][]byte
+		var got, want []string
+		for i := len(items) / 2; i < len(items); i += step {
+			keys = slices.Insert(keys, 0, []byte(items[i].key), []byte(items[i].key+"!"), []byte(items[i].key))
+			want = append(want, string(items[i].val))
+		}
+		_, err := FindAll(fs, "shard-01.snap", 1, append(keys, nil, []byte("z")), func(e *effect.Effect) error {
+			got = append(got, string(e.Args[1]))
+			return nil
+		})
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("step %d: %d of %d values, %v", step, len(got), len(want), err)
+		}
+	}
+
 	if err := fs.Remove("shard-01.index"); err != nil {
 		t.Fatal(err)
 	}

@@ -21,6 +21,7 @@ const historyHelp = `Usage: kevy history [KEY] [flags]
 
 Lists what has happened on a running server, with the unusual first. An unusual row comes with the
 kevy undo that takes it back. With a KEY, it lists the changes of that key, newest first.
+Of a write that saves a whole JSON object or hash, it shows the fields that have changed.
 It names the span that it has read, and where older states are. It reads no archive.
 
   kevy history                             the last 15 minutes
@@ -111,12 +112,14 @@ func (h *historyTool) run() int {
 			return h.fail(explainUnknown(err))
 		}
 		span := h.reach.spanText("", "")
-		if h.count > 0 && len(changes) == h.count {
+		effects := effectTexts(changes)
+		if h.count > 0 && len(changes) >= h.count {
+			changes = changes[:h.count]
 			span = "Read only the newest changes. --count 0 lists all that the log has.\n"
 		} else if !restored {
 			h.mentionOlder("", link)
 		}
-		return h.print(changes, func() []byte { return append(keyHistoryText(changes, h.db), span...) })
+		return h.print(changes, func() []byte { return append(keyHistoryText(changes, effects, h.db), span...) })
 	}
 
 	stop := h.watchServer(h.server, false, "PAST.PROGRESS", "ACTIVITY")
@@ -249,7 +252,8 @@ func (h *historyTool) changesOf(c *client.Conn, key string) ([]past.LogEntry, er
 	return h.readLog(owner, key)
 }
 
-// readLog reads PAST.LOG page by page. A page ends early if its values are large.
+// readLog reads PAST.LOG page by page. A page ends early if its values are large. It reads one
+// change more than is listed, which tells what the oldest listed one has changed.
 func (h *historyTool) readLog(c *client.Conn, key string) ([]past.LogEntry, error) {
 	if h.db != 0 {
 		if _, err := c.Do(replyLimit, "SELECT", strconv.Itoa(h.db)); err != nil {
@@ -257,10 +261,10 @@ func (h *historyTool) readLog(c *client.Conn, key string) ([]past.LogEntry, erro
 		}
 	}
 	changes := []past.LogEntry{}
-	for h.count == 0 || len(changes) < h.count {
+	for h.count == 0 || len(changes) <= h.count {
 		args := []string{"PAST.LOG", key, "COUNT", "1000"}
 		if h.count > 0 {
-			args[3] = strconv.Itoa(h.count - len(changes))
+			args[3] = strconv.Itoa(min(h.count-len(changes), 999) + 1)
 		}
 		if len(changes) > 0 {
 			args = append(args, "BEFORE", changes[len(changes)-1].Cursor)

@@ -102,23 +102,15 @@ func lossText(c *harm.Copy) string {
 		what, withCommas(int64(c.KeysBefore)), withCommas(int64(c.KeysAfter)))
 }
 
-// keyHistoryText has a line for each change of a key.
-func keyHistoryText(changes []past.LogEntry, db int) []byte {
+// keyHistoryText has a line for each change of a key, which ends with the text of its effect.
+func keyHistoryText(changes []past.LogEntry, effects []string, db int) []byte {
 	if len(changes) == 0 {
 		return fmt.Appendf(nil, "Found no change of this key in database %d.\n", db)
 	}
-	const mostWords = 12
 	lines := aligned(len(changes), func(i int) string {
 		c := &changes[i]
-		var effect []string
-		for _, word := range c.Effect[:min(len(c.Effect), mostWords)] {
-			effect = append(effect, plainText(word))
-		}
-		if len(c.Effect) > mostWords {
-			effect = append(effect, "...")
-		}
 		return fmt.Sprintf("%s\t%s\t%s\t%s", clockText(c.TimeMS, time.TimeOnly+".000"),
-			writerText(c.Address, c.User, c.Client), cmp.Or(c.Command, c.Cause), strings.Join(effect, " "))
+			writerText(c.Address, c.User, c.Client), cmp.Or(c.Command, c.Cause), effects[i])
 	})
 	return fmt.Appendln(nil, strings.Join(lines, "\n"))
 }

@@ -30,6 +30,9 @@ other changes. It shows what will change, and asks before it changes anything.
 A field, member, value or TTL that another client has changed since is a conflict. --on-conflict says
 what happens to it: keep leaves it as it is, merge repeats the later changes on its former value, and
 overwrite writes its former value. A transaction is undone whole or not at all.
+
+An application that saves whole objects writes a bad value again with each save. --by-field repairs
+such fields of JSON objects and hashes too, and keeps those that others have really changed.
 The server finishes an undo even if this command is interrupted. --user is a filter; --login-user logs in.
 In a cluster --addr is any node, and all replica groups undo their part, each by itself.
 If --addr is a replica of kevy, the undo runs on its primary.
@@ -95,6 +98,7 @@ func defineUndo(t *tool) (check func() error, run func() int) {
 	t.alias("before", "command") // as kevy restore spells it
 	q := &u.request
 	t.flags.StringVar(&q.onConflict, "on-conflict", keepConflicts, "`choice` for conflicts: keep, merge or overwrite")
+	t.flags.BoolVar(&q.byField, "by-field", false, "merge, and also repair the fields that others have only saved again")
 	t.flags.BoolVar(&q.partial, "partial", false, "also undo a transaction in part, if its other parts are conflicts")
 	t.flags.BoolVar(&u.dryRun, "dry-run", false, "only show what would change")
 	t.flags.BoolVarP(&u.yes, "yes", "y", false, "do not ask")
@@ -107,6 +111,9 @@ func defineUndo(t *tool) (check func() error, run func() int) {
 func (u *undoTool) check() (err error) {
 	q := &u.request
 	q.onConflict = strings.ToLower(q.onConflict)
+	if q.byField && !u.flags.Changed("on-conflict") {
+		q.onConflict = mergeConflicts
+	}
 	if err := u.readSelectors(); err != nil {
 		return err
 	}
@@ -121,6 +128,8 @@ func (u *undoTool) check() (err error) {
 		return errors.New("--exact needs --command")
 	case !slices.Contains([]string{keepConflicts, mergeConflicts, overwriteConflicts}, q.onConflict):
 		return fmt.Errorf("--on-conflict %q: want keep, merge or overwrite", u.value("on-conflict"))
+	case q.byField && q.onConflict != mergeConflicts:
+		return fmt.Errorf("--by-field is a merge, so it does not go with --on-conflict %s", q.onConflict)
 	case !selects && !picks:
 		return errors.New("say which changes to undo, with --since, --command or --id; kevy history finds them")
 	case u.json && !u.yes && !u.dryRun:

@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/kevydb/kevy/internal/client"
@@ -32,9 +33,16 @@ func (u *undoTool) conflictAdvice(r *undoReply) string {
 	switch {
 	case slices.ContainsFunc(r.FirstConflicts, func(p undo.Part) bool { return p.Cause == undo.CauseBusy }):
 		next.onConflict, goal = u.request.onConflict, "undo the busy keys, once you have paused their writers"
-	case r.Conflicts == 0 || r.oldServer || u.request.onConflict == overwriteConflicts:
+	case r.oldServer || u.request.onConflict == overwriteConflicts:
 		return ""
-	case r.Mergeable > 0:
+	case r.Conflicts == 0 && r.LostInCopy > 0:
+		next.onConflict = overwriteConflicts
+		return u.byFieldAdvice(r) + u.nextStep("bring back the values from before the resync, and lose later ones", next)
+	case r.Repairable > 0:
+		return u.byFieldAdvice(r)
+	case r.Conflicts == 0:
+		return u.overwrittenAdvice(r)
+	case r.Mergeable > r.Superseded:
 		goal = "merge"
 	case r.KeptTransactions > 0 && !next.partial:
 		next.partial, goal = true, "undo the rest of these transactions, and keep the later changes"
@@ -42,6 +50,36 @@ func (u *undoTool) conflictAdvice(r *undoReply) string {
 		next.onConflict, goal = overwriteConflicts, "write the former values, and lose the later changes"
 	}
 	return u.nextStep(goal, next)
+}
+
+// byFieldAdvice offers the undo by field, if that would repair more.
+func (u *undoTool) byFieldAdvice(r *undoReply) string {
+	if r.Repairable == 0 {
+		return ""
+	}
+	next := u.sameSpan()
+	next.onConflict, next.byField = mergeConflicts, true
+	return u.nextStep("repair "+counted(r.Repairable, "key")+" in which others have only saved a bad value again", next)
+}
+
+// overwrittenAdvice says how to check what others have overwritten. It offers no further undo,
+// because the merge counts these changes as taken back.
+func (u *undoTool) overwrittenAdvice(r *undoReply) string {
+	if len(r.FirstOverwritten) == 0 {
+		return ""
+	}
+	first := r.FirstOverwritten[0]
+	words := []string{first.Key}
+	if strings.HasPrefix(first.Key, "-") {
+		words = []string{"--", first.Key}
+	}
+	if first.DB != 0 {
+		words = append([]string{"--db", strconv.Itoa(first.DB)}, words...)
+	}
+	if u.redis.named && !u.flags.Changed("addr") { // only kevy undo has that default
+		words = append([]string{"--addr", defaultFollower}, words...)
+	}
+	return "To see who has overwritten such a key, and with what:\n  " + u.toolLine("history", u.server, words...) + "\n"
 }
 
 // nextStep returns a goal with its command. That never has --yes, so the user sees its plan first.
@@ -69,10 +107,15 @@ func (u *undoTool) commandLine(words ...string) string {
 	return u.undoLine(u.server, append(words, u.redis.flags()...)...)
 }
 
-// undoLine returns a kevy undo with the tool's --addr and login. A password is replaced by a shell
-// variable, so that it gets into no log.
+// undoLine returns a kevy undo with the tool's --addr and login.
 func (t *tool) undoLine(server client.Endpoint, words ...string) string {
-	line, hadPassword := "kevy undo", false
+	return t.toolLine("undo", server, words...)
+}
+
+// toolLine returns a command with the tool's --addr and login. A password is replaced by a shell
+// variable, so that it gets into no log.
+func (t *tool) toolLine(name string, server client.Endpoint, words ...string) string {
+	line, hadPassword := "kevy "+name, false
 	if t.flags.Changed("addr") {
 		addr, scheme := t.value("addr"), ""
 		if !login.IsURL(addr) {

@@ -81,6 +81,9 @@ func (r *undoReply) add(other *undoReply) {
 	r.Mergeable += other.Mergeable
 	r.Resolved += other.Resolved
 	r.Overwritten += other.Overwritten
+	r.Repairable += other.Repairable
+	r.Superseded += other.Superseded
+	r.LostInCopy += other.LostInCopy
 	r.Returned += other.Returned
 	r.Expired += other.Expired
 	r.Collisions += other.Collisions

@@ -57,6 +57,7 @@ type undoRequest struct {
 	options    map[string]string   // those that have one value, by their names
 	lists      map[string][]string // those that have many values, or none
 	onConflict string
+	byField    bool // it counts only in a merge
 	partial    bool
 	writeTo    []string // WRITETO and its companions, with their values
 }
@@ -87,8 +88,13 @@ func (q undoRequest) flags(more ...string) (words []string) {
 	if q.partial {
 		words = append(words, "--partial")
 	}
+	if q.mergesByField() {
+		return append(append(words, more...), "--by-field")
+	}
 	return append(append(words, more...), "--on-conflict", q.onConflict)
 }
+
+func (q undoRequest) mergesByField() bool { return q.byField && q.onConflict == mergeConflicts }
 
 // appendOption appends a name before each value, or once if there are none.
 func appendOption(words []string, name string, values []string) []string {
@@ -119,6 +125,9 @@ func (q undoRequest) args(dry bool) []string {
 	}
 	if q.onConflict != keepConflicts {
 		args = append(args, "ONCONFLICT", q.onConflict)
+	}
+	if q.mergesByField() {
+		args = append(args, "BYFIELD")
 	}
 	if q.partial {
 		args = append(args, "PARTIAL")
@@ -151,7 +160,7 @@ func (q undoRequest) send(c *client.Conn, dry bool) (*undoReply, error) {
 
 // newerOptions has the words at which an older server finds a syntax error, with their flags.
 var newerOptions = map[string]string{
-	"WRITETO": "--write-to", "WHOLE": "--whole",
+	"WRITETO": "--write-to", "WHOLE": "--whole", "BYFIELD": "--by-field",
 	"ONCONFLICT": "--on-conflict", "PARTIAL": "--partial", "CLIENT": "a repeated --client", "USER": "a repeated --user",
 	"ADDR": "--client-addr", "UNNAMED": "--unnamed", "EXACT": "--exact", "cause": "--cause", "EXCEPT": "--except-prefix",
 	"PREFIX": "a repeated --prefix", "KEY": "a repeated --only-key",

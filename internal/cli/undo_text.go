@@ -19,6 +19,10 @@ const notReplayedNote = `Keys come back even if a client has tried to delete the
 Deleting a missing key isn't logged.
 `
 
+const byFieldNote = `kevy can't know whether a client has saved a bad value on purpose, or has computed another field
+from it. The first is repaired too, and the second stays.
+`
+
 const counterNote = `If such a counter numbers your records, new records have got the numbers of old ones.
 No undo repairs that. Then stop the writers first.
 `
@@ -59,12 +63,17 @@ func (u *undoTool) planText(plan undoAnswer, last bool) []byte {
 	} else if t.Returned > 0 {
 		t.WriteString("\n" + notReplayedNote)
 	}
+	if u.request.mergesByField() && t.Keys > 0 {
+		t.WriteString("\n" + byFieldNote)
+	}
 	t.overwrittenAndCollisions()
 	t.conflicts()
 	t.WriteString(u.leftText(t.undoReply))
 	t.earlierFlushes()
 	if last || u.redis.lacksFlag() {
 		t.WriteString(u.advice(t.undoReply))
+	} else if !u.yes {
+		t.WriteString(u.byFieldAdvice(t.undoReply))
 	}
 	if last && u.redis.lacksFlag() && t.Keys > 0 {
 		t.printf("\n%s\n", u.writeToAdvice())
@@ -77,10 +86,18 @@ func (u *undoTool) resultText(result undoAnswer) []byte {
 	t := &undoText{undoReply: result.report()}
 	t.printf("\n%sChanged %s, with %s.\n", result.heading(false), counted(t.Keys, "key"), counted(t.Conflicts, "conflict"))
 	if t.Keys > 0 {
-		t.printf("To take this back: %s\n", u.commandLine("--id", t.ID))
+		back := []string{"--id", t.ID}
+		if u.request.mergesByField() {
+			back = append(back, "--by-field") // the application will save the repaired values again too
+		}
+		t.printf("To take this back: %s\n", u.commandLine(back...))
 	}
 	if t.Collisions > 0 {
 		t.printf("Check %s: the application had gone on without the lost data.\n", counted(t.Collisions, "collision"))
+	}
+	if t.Overwritten > 0 {
+		t.printf("\nNot repaired: %s that others have overwritten since.\n", counted(t.Overwritten, "change"))
+		t.parts(t.FirstOverwritten, t.Overwritten, (*undoPart).nowAndBefore)
 	}
 	t.conflicts()
 	t.earlierFlushes()
@@ -209,8 +226,11 @@ func (t *undoText) conflicts() {
 	if t.Conflicts > mostListed && !t.oldServer {
 		t.WriteString("--json --dry-run lists every conflict.\n")
 	}
-	if t.Mergeable > 0 {
-		t.printf("A merge resolves %d of %s.\n", t.Mergeable, counted(t.Conflicts, "conflict"))
+	if t.Mergeable > t.Superseded {
+		t.printf("A merge resolves %d of %s.\n", t.Mergeable-t.Superseded, counted(t.Conflicts, "conflict"))
+	}
+	if t.Superseded > 0 {
+		t.printf("A merge leaves %s that others have overwritten.\n", counted(t.Superseded, "value"))
 	}
 }
 
@@ -223,7 +243,7 @@ func (t *undoText) parts(parts []undo.Part, total int64, values func(*undoPart) 
 		if p.Kind == "field" || p.Kind == "member" {
 			what += " " + strconv.Quote(p.Name)
 		}
-		return fmt.Sprintf("db %d\t%q\t%s\t%s", p.DB, p.Key, what, values(p))
+		return fmt.Sprintf("db %d\t%q\t%s\t%s", p.DB, p.Key, strings.TrimSpace(what+" "+p.Path), values(p))
 	})
 }
 
@@ -249,6 +269,8 @@ func (p *undoPart) text(value *string) string {
 		return "(none)"
 	case p.Kind == "member" && *value == "":
 		return "(present)"
+	case p.Path != "":
+		return printable(*value) // JSON has its own quotes
 	}
 	return strconv.Quote(*value)
 }

@@ -67,7 +67,7 @@ var (
 		"writeto", "writeuser", "writepassword",
 	}
 	undoLists = []string{"client", "user", "addr", "prefix", "key", "except"}
-	undoFlags = []string{"partial", "whole", "exact", "unnamed", "aftercopy"}
+	undoFlags = []string{"partial", "whole", "exact", "unnamed", "aftercopy", "byfield"}
 
 	undoOptions = slices.Concat(undoSingles, undoLists)
 )

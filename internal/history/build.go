@@ -209,7 +209,7 @@ func (h *History) executeOnly(pl *Plan, prefix []byte, keep func(key []byte) boo
 		if pl.mayCut || len(prefix) == 0 {
 			regions[i], err = h.foldFrames(i, &pl.Shards[i], &f)
 		} else {
-			err = h.foldQuery(i, &pl.Shards[i], [][]byte{prefix}, &f)
+			err = h.foldQuery(i, &pl.Shards[i], Wanted{Prefixes: [][]byte{prefix}}, &f)
 		}
 		if err != nil {
 			return fmt.Errorf("shard %d: %w", i, err)

@@ -12,11 +12,12 @@ import (
 	"github.com/kevydb/kevy/snapshot"
 )
 
-// ManyKeys is the number of keys up to which the indexes of the log and of a snapshot always pay.
+// ManyKeys is the number of keys up to which a reader of the log compares frames with each one.
 const ManyKeys = 100
 
-// keysPerLookup is how many keys of a snapshot can be read in the time of one lookup by its index.
-const keysPerLookup = 1000
+// IndexedKeys is the number of keys up to which the log's key index rules out half of its runs.
+// Only that index helps in segments that are not compressed yet.
+const IndexedKeys = 500
 
 // mostSwaps is through how many SWAPDBs a key is followed. Each one costs another search.
 const mostSwaps = 32
@@ -140,7 +141,8 @@ type keysOf struct {
 	// begins has the keys, each with the position of the last frame that says all about it. 0: there
 	// is no such frame.
 	begins map[string]uint64
-	seen   seen // what findBegins has read
+	seen   seen               // what findBegins has read
+	filter *log.ReaderOptions // nil until each needs it
 
 	swap  *swap // the newest SWAPDB of the database that findBegins has met, or nil
 	depth int   // through how many later SWAPDBs the keys were followed to here
@@ -163,7 +165,7 @@ func (k *keysOf) build(base *base, ks *keyspaces.Shard) error {
 	if k.swap != nil {
 		err = k.fromOtherDatabase(base, ks)
 	} else if base.set != nil {
-		err = k.fromSet(base.set.ID, base, ks)
+		err = k.fromSet(base.set, ks)
 	}
 	if err != nil {
 		return err
@@ -216,7 +218,7 @@ func (k *keysOf) fromOtherDatabase(base *base, ks *keyspaces.Shard) error {
 }
 
 // fromSet folds what a snapshot set has of the keys that begin there.
-func (k *keysOf) fromSet(id string, base *base, ks *keyspaces.Shard) error {
+func (k *keysOf) fromSet(set *snapshot.Set, ks *keyspaces.Shard) error {
 	var wanted [][]byte
 	for key, at := range k.begins {
 		if at == 0 {
@@ -224,34 +226,17 @@ func (k *keysOf) fromSet(id string, base *base, ks *keyspaces.Shard) error {
 		}
 	}
 
-	// The index finds a few keys faster than a pass over the file.
-	if len(wanted) <= max(ManyKeys, int(base.set.Shards[k.shard].Keys/keysPerLookup)) {
-		for ; len(wanted) > 0; wanted = wanted[1:] {
-			hd, err := snapshot.Find(k.h.fs, k.h.shardFile(base.set, k.shard), k.db, wanted[0], ks.Fold)
-			if errors.Is(err, snapshot.ErrNoIndex) {
-				break // older versions write none, and a copy of the set may lack it
-			}
-			if err == nil {
-				err = base.set.Check(&hd, k.shard, k.h.Seed())
-			}
-			if err != nil {
-				return &setError{id, err}
-			}
-		}
-	}
 	if len(wanted) == 0 {
 		return nil
 	}
 
-	// The pass folds only the keys that the index has not given.
-	left := make(map[string]bool, len(wanted))
-	for _, key := range wanted {
-		left[string(key)] = true
-	}
 	f := folder{h: k.h, ks: ks, only: func(e *effect.Effect) bool {
-		return e.DB == k.db && e.Op != effect.Function && e.Restrict(func(key []byte) bool { return left[string(key)] })
+		return e.DB == k.db && e.Op != effect.Function && e.Restrict(func(key []byte) bool {
+			at, mine := k.begins[string(key)]
+			return mine && at == 0
+		})
 	}}
-	return k.h.foldSet(base.set, k.shard, &f)
+	return k.h.foldKeys(set, k.shard, []int{int(k.db)}, wanted, &f)
 }
 
 // findBegins sets k.begins. It reads the segments from the newest back until every key has its
@@ -354,6 +339,22 @@ func (k *keysOf) has(key []byte) bool {
 	return ok
 }
 
+// readerOptions lets a reader skip what its indexes rule out. It compares frames with each prefix,
+// so many keys give it only what they have in common.
+func (k *keysOf) readerOptions() log.ReaderOptions {
+	o := log.ReaderOptions{Limit: log.LimitEnd, Follow: true, WholeKeys: len(k.begins) <= ManyKeys}
+	var cover Cover
+	for key := range k.begins {
+		if o.WholeKeys {
+			o.Prefixes = append(o.Prefixes, []byte(key))
+		} else {
+			cover.Add([]byte(key))
+		}
+	}
+	o.Prefixes = append(o.Prefixes, cover.Prefixes()...)
+	return o
+}
+
 // each calls f with the frames between two cursors that concern one of the keys, and with their
 // effects. Both are valid during the call.
 func (k *keysOf) each(from, to log.Cursor, f func(*log.Frame, *effect.Effect) error) error {
@@ -361,15 +362,11 @@ func (k *keysOf) each(from, to log.Cursor, f func(*log.Frame, *effect.Effect) er
 		return nil
 	}
 
-	// The reader skips what its indexes rule out. It compares frames with each of the keys, so for
-	// many keys the map below is faster.
-	o := log.ReaderOptions{Limit: log.LimitEnd, End: to, Follow: true}
-	if len(k.begins) <= ManyKeys {
-		o.WholeKeys = true
-		for key := range k.begins {
-			o.Prefixes = append(o.Prefixes, []byte(key))
-		}
+	if k.filter == nil {
+		k.filter = new(k.readerOptions())
 	}
+	o := *k.filter
+	o.End = to
 	r, err := k.h.dir.Log(k.shard).NewReader(from, o)
 	if err != nil {
 		return err

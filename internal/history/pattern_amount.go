@@ -107,7 +107,8 @@ func (a *Amounts) build(f *log.Frame) (err error) {
 	}
 
 	prefix := a.key[:strings.IndexAny(string(a.key)+"*", `*?[\`)]
-	a.keys, err = h.BuildShard(a.shard, group, [][]byte{prefix}, a.restrict, func(_, _ int64) error { return nil })
+	wanted := Wanted{Prefixes: [][]byte{prefix}}
+	a.keys, err = h.BuildShard(a.shard, group, wanted, a.restrict, func(_, _ int64) error { return nil })
 	if err != nil || group == f.Cursor {
 		return err
 	}

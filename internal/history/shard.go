@@ -15,14 +15,22 @@ import (
 	"github.com/kevydb/kevy/state"
 )
 
-// BuildShard builds one shard as it was at a cursor. only reduces an effect to the wanted keys, all
-// of which have one of the prefixes, and reports whether to fold it. progress is called now and
+// Wanted says where a build finds its keys, so that it can skip the rest.
+type Wanted struct {
+	Prefixes [][]byte // each key has one of them; none begins with another one
+	// If Keys is not empty, it has all the keys, and DBs their databases.
+	Keys [][]byte
+	DBs  []int
+}
+
+// BuildShard builds one shard as it was at a cursor. only reduces an effect to the wanted keys,
+// and reports whether to fold it. progress is called now and
 // then with the number of effects since the last call, and with the memory of the keys so far. Its
 // error ends the build. The caller releases the result.
 //
-// REQUIRES: h is live, or a result of Within. No prefix begins with another one.
+// REQUIRES: h is live, or a result of Within.
 func (h *History) BuildShard(
-	shard int, at log.Cursor, prefixes [][]byte, only func(*effect.Effect) bool,
+	shard int, at log.Cursor, wanted Wanted, only func(*effect.Effect) bool,
 	progress func(effects, bytes int64) error,
 ) (*keyspaces.Shard, error) {
 	return h.fromBase(shard, at, func(b *base, s *ShardPlan, ks *keyspaces.Shard) (err error) {
@@ -34,11 +42,13 @@ func (h *History) BuildShard(
 		}
 
 		ks.BeginBulk()
-		if b.set != nil {
-			err = h.foldPrefixes(b.set, shard, prefixes, &f)
+		if b.set != nil && len(wanted.Keys) > 0 {
+			err = h.foldKeys(b.set, shard, wanted.DBs, wanted.Keys, &f)
+		} else if b.set != nil {
+			err = h.foldPrefixes(b.set, shard, wanted.Prefixes, &f)
 		}
 		if err == nil {
-			err = h.foldQuery(shard, s, prefixes, &f)
+			err = h.foldQuery(shard, s, wanted, &f)
 		}
 		if err != nil {
 			return cmp.Or(refused, err)
@@ -66,15 +76,42 @@ func (h *History) foldPrefixes(set *snapshot.Set, shard int, prefixes [][]byte, 
 	return nil
 }
 
-// foldQuery is foldFrames for the keys with some prefixes.
-func (h *History) foldQuery(shard int, s *ShardPlan, prefixes [][]byte, f *folder) error {
-	if allKeys(prefixes) {
+// foldKeys is foldSet for some keys in some databases. It reads only their blocks, unless the set
+// lacks its index: older versions write none, and a copy of the set may leave it out.
+func (h *History) foldKeys(set *snapshot.Set, shard int, dbs []int, keys [][]byte, f *folder) error {
+	fold := func(e *effect.Effect) error { return cmp.Or(h.stopped(0), f.fold(e)) }
+	for i, db := range dbs {
+		header, err := snapshot.FindAll(h.fs, h.shardFile(set, shard), uint16(db), keys, fold)
+		if i == 0 && errors.Is(err, snapshot.ErrNoIndex) {
+			return h.foldSet(set, shard, f)
+		}
+		if err == nil {
+			err = set.Check(&header, shard, h.Seed())
+		}
+		if err != nil {
+			return cmp.Or(h.stopped(0), error(&setError{set.ID, err}))
+		}
+	}
+	return nil
+}
+
+// foldQuery is foldFrames for the wanted keys.
+func (h *History) foldQuery(shard int, s *ShardPlan, wanted Wanted, f *folder) error {
+	if allKeys(wanted.Prefixes) && len(wanted.Keys) == 0 {
 		_, err := h.foldFrames(shard, s, f)
 		return err
 	}
+	q, named := &Query{Prefixes: wanted.Prefixes}, make(map[string]bool, len(wanted.Keys))
+	if len(wanted.Keys) <= IndexedKeys {
+		q.Keys = wanted.Keys
+	}
+	for _, key := range wanted.Keys {
+		named[string(key)] = true
+	}
+
 	var e effect.Effect
-	_, err := h.Scan(shard, s.From, s.To, &Query{Prefixes: prefixes}, func(fr *log.Frame, _ uint64) error {
-		if !fr.Wanted(prefixes) {
+	_, err := h.Scan(shard, s.From, s.To, q, func(fr *log.Frame, _ uint64) error {
+		if !fr.Wanted(q.Prefixes) || (fr.Single && len(named) > 0 && !named[string(fr.Key)]) {
 			return nil
 		}
 		if err := fr.Effect(&e); err != nil {

@@ -78,8 +78,10 @@ export async function kill({ process }) {
 }
 
 // send runs commands, whose words are strings or buffers.
-export async function send(...commands) {
-  const socket = net.connect(server.port, '127.0.0.1');
+export const send = (...commands) => sendTo(server, ...commands);
+
+export async function sendTo({ port }, ...commands) {
+  const socket = net.connect(port, '127.0.0.1');
   let replies = '';
   socket.on('data', (data) => { replies += data; });
   for (const words of [['AUTH', password], ...commands, ['QUIT']]) {

@@ -1,7 +1,8 @@
 // Accidents, undone with only the console. No good write may be lost.
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { as, enter, login, moment, open, picture, problems, read, tab } from './setup.js';
+import { as, enter, login, moment, open, picture, problems, read, sendTo, start, tab } from './setup.js';
 
 let page;
 
@@ -217,4 +218,31 @@ test('a long value, deleted by a client without a name', async () => {
   await own.locator('#writers').getByText('127.0.0.1').first().waitFor();
   await press('Undo the FLUSHDB…', own.locator('#events li', { hasText: 'FLUSHDB of database 5' }));
   await own.locator('#preview').getByText('(3,000 bytes)').waitFor();
+});
+
+test('the accident of the tour: a sale has saved the bad price again', async () => {
+  const tour = readFileSync(new URL('../../docs/guides/tour.md', import.meta.url), 'utf8');
+  const [good, bad, sale] = [...tour.matchAll(/SET product:1 '(.*?)'/g)].map(([, json]) => `SET product:1 ${json}`);
+  const [tourServer] = await start(1);
+  for (const [name, command] of [['catalog', good], ['pricing-v42', bad], ['shop', sale]]) {
+    await sendTo(tourServer, ['CLIENT', 'SETNAME', name], command.split(' '));
+    await moment();
+  }
+  const own = await open({}, tourServer);
+  await enter(own);
+  await tab(own, 'Keys');
+  await own.locator('#feed').getByRole('button', { name: /product:1/ }).first().click();
+  const culprit = own.locator('#versions li', { hasText: 'price: 450 → 0' });
+  await culprit.getByText('pricing-v42').waitFor();
+  await own.locator('#versions').getByText('stock: 10 → 9').waitFor();
+  await picture('key-fields', own);
+
+  await press('Undo this change…', culprit);
+  await press('Preview the repair by field', own);
+  await own.locator('#preview').getByText('price: 0 → 450').waitFor();
+  await picture('undo-fields', own);
+  await press('Undo in 1 key', own);
+  await own.locator('#versions').getByText('price: 0 → 450').waitFor();
+  assert.match(await sendTo(tourServer, ['GET', 'product:1']), /{"title":"Tea","price":450,"stock":9}/);
+  assert.deepEqual(problems, []);
 });

@@ -69,8 +69,9 @@ func ParseRequest(c *past.Client, args [][]byte) (req Request, err error) {
 }
 
 // parseManner reads the options that say how the changes are undone and reported: ONCONFLICT,
-// PARTIAL, COUNT and DRYRUN.
+// BYFIELD, PARTIAL, COUNT and DRYRUN.
 func (q *Request) parseManner(options map[string][]byte) error {
+	_, q.ByField = options["byfield"]
 	_, q.Partial = options["partial"]
 	_, q.DryRun = options["dryrun"]
 	if word, given := options["onconflict"]; given {
@@ -80,6 +81,9 @@ func (q *Request) parseManner(options map[string][]byte) error {
 			return past.SyntaxAt(word, "KEEP, MERGE or OVERWRITE")
 		}
 		q.OnConflict = Policy(i)
+		if q.ByField && q.OnConflict != Merge {
+			return errByFieldMerges
+		}
 	}
 	if word, given := options["count"]; given {
 		n, err := strconv.Atoi(string(word))
@@ -149,5 +153,5 @@ func syntaxError(c *past.Client, args [][]byte, at int) error {
 	}
 	return cmp.Or(hint, past.SyntaxAt(args[at],
 		"CLIENT, USER, ADDR, PREFIX, KEY or EXCEPT with a value; SINCE, UNTIL, COMMAND, CAUSE, ID, DB, ONCONFLICT "+
-			"or COUNT, each once and with a value; EXACT, UNNAMED, WHOLE, PARTIAL or DRYRUN"))
+			"or COUNT, each once and with a value; EXACT, UNNAMED, WHOLE, BYFIELD, PARTIAL or DRYRUN"))
 }

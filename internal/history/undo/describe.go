@@ -11,7 +11,7 @@ import (
 
 // describe describes the part or the whole key of a finding.
 func describe(f rules.Finding) Part {
-	p := Part{Kind: "key", Mergeable: f.Mergeable, Cause: f.Cause, Detail: f.Detail()}
+	p := Part{Kind: "key", Mergeable: f.Mergeable, Cause: f.Cause, Detail: f.Detail(), Path: f.Path()}
 	found, former, merged := f.Values()
 	skip := 0
 	if id := f.Part(); id != nil && *id == rules.TTLPart {

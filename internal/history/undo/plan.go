@@ -28,7 +28,7 @@ func (k keyRef) newPlan() *keyPlan {
 	// Most keys have the matching change, and one of somebody else.
 	plan, m := k.p.plans.One(), &k.p.memory
 	plan.keyRef = k
-	plan.Plan = rules.Plan{Key: k.key, Keys: &k.d.Keys, Memory: m, Changes: m.Changes.Room(2)}
+	plan.Plan = rules.Plan{Key: k.key, Keys: &k.d.Keys, Memory: m, Changes: m.Changes.Room(2), ByField: k.p.req.ByField}
 	return plan
 }
 
@@ -89,7 +89,7 @@ func (r *run) survey() (lacksMS int64) {
 			}
 			_ = d.timelines.eachKey(func(key []byte) error { // nothing fails here
 				changes, _ = d.timelines.read(changes[:0], key, 0, &r.memory)
-				_, ms := rules.Compose(changes)
+				_, ms := rules.Compose(changes, r.req.ByField)
 				lacksMS = rules.Earlier(lacksMS, ms)
 				r.addToTransactions(keyRef{p, d, key}, changes)
 				return nil

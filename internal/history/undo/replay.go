@@ -57,7 +57,7 @@ func (p *replay) open(src *source) (err error) {
 		return fmt.Errorf("shard %d: %w", p.shard, err)
 	}
 	for db, ks := range keys.All() {
-		p.databases[db] = newDatabase(db, ks, p.dir.HashSeed())
+		p.addDatabase(db, ks)
 	}
 	return nil
 }
@@ -93,7 +93,11 @@ func (p *replay) buildConcerned(h *history.History) (keys *keyspaces.Shard, size
 		p.swapped = p.swapped || e.Op == effect.SwapDB
 		return e.Op.Keys() != effect.Keyless && e.Restrict(func(key []byte) bool { return p.concerns(int(e.DB), key) })
 	}
-	keys, err = h.BuildShard(p.shard, p.from, p.keyQuery().Prefixes, only, func(frames, bytes int64) error {
+	wanted := history.Wanted{Prefixes: p.keyQuery().Prefixes}
+	if len(p.few) <= mostNamed && len(p.flushed) == 0 && !p.swapped {
+		wanted.Keys, wanted.DBs = p.few, slices.Sorted(maps.Keys(p.named))
+	}
+	keys, err = h.BuildShard(p.shard, p.from, wanted, only, func(frames, bytes int64) error {
 		p.advance(frames)
 		p.copied.Add(bytes - size)
 		size = bytes
@@ -321,10 +325,15 @@ func (p *replay) inOrder() []*database {
 // database returns a database, which is made if it is missing.
 func (p *replay) database(db int) *database {
 	if p.databases[db] == nil {
-		seed := p.dir.HashSeed()
-		p.databases[db] = newDatabase(db, state.New(seed), seed)
+		p.addDatabase(db, state.New(p.dir.HashSeed()))
 	}
 	return p.databases[db]
+}
+
+// addDatabase adds a database with its logged keys.
+func (p *replay) addDatabase(db int, logged *state.Keyspace) {
+	p.databases[db] = newDatabase(db, logged, p.dir.HashSeed())
+	p.databases[db].timelines.byField = p.req.ByField
 }
 
 // swappedBy returns the databases of a SWAPDB. The log has only valid numbers.

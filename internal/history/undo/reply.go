@@ -19,6 +19,9 @@ func (r *Result) Reply(w *resp.Writer, nowMS int64) {
 	if r.OnConflict != Merge {
 		omit = append(omit, "first-keys.merged")
 	}
+	if !r.ByField {
+		omit = append(omit, "first-keys.path", "first-conflicts.path", "first-overwritten.path", "first-collisions.path")
+	}
 	if r.Slots == nil {
 		omit = append(omit, "slots", "time", "command-time", "no-match")
 	}

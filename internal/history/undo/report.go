@@ -83,6 +83,9 @@ func (r *report) addChanges(k *keyPlan) {
 	if !k.Found().Exists {
 		r.Returned++
 	}
+	if !r.keys.mayTake(k.d.number, k.key) {
+		return
+	}
 	for f := range k.Edits {
 		r.keys.add(k.d.number, k.key, func() Part { return describe(f) })
 	}
@@ -92,6 +95,11 @@ func (r *report) addChanges(k *keyPlan) {
 func (r *report) addConflicts(k *keyPlan) {
 	review := k.Review(r.OnConflict)
 	r.Resolved += int64(review.Resolved)
+	r.Superseded += int64(review.Superseded)
+	r.LostInCopy += int64(review.LostInCopy)
+	if review.Repairable {
+		r.Repairable++
+	}
 	for _, f := range review.Overwritten {
 		r.Overwritten++
 		r.overwritten.add(k.d.number, k.key, func() Part { return describe(f) })
@@ -127,12 +135,19 @@ type sample struct {
 	full  bool // the first limit parts are sorted, and later ones than these don't count
 }
 
+// mayTake reports whether a part of a key can be among the first ones.
+func (s *sample) mayTake(db int, key []byte) bool {
+	if !s.full {
+		return true
+	}
+	last := &s.parts[s.limit-1]
+	return db < last.DB || (db == last.DB && string(key) <= last.Key)
+}
+
 // add adds a part of a key. It calls describe only if the part can be among the first ones.
 func (s *sample) add(db int, key []byte, describe func() Part) {
-	if s.full {
-		if last := &s.parts[s.limit-1]; db > last.DB || db == last.DB && string(key) > last.Key {
-			return
-		}
+	if !s.mayTake(db, key) {
+		return
 	}
 	p := describe()
 	p.DB, p.Key = db, string(key)
@@ -146,7 +161,7 @@ func (s *sample) add(db int, key []byte, describe func() Part) {
 func (s *sample) first() []Part {
 	slices.SortFunc(s.parts, func(a, b Part) int {
 		return cmp.Or(a.DB-b.DB, strings.Compare(a.Key, b.Key), strings.Compare(a.Kind, b.Kind),
-			strings.Compare(a.Name, b.Name))
+			strings.Compare(a.Name, b.Name), strings.Compare(a.Path, b.Path))
 	})
 	if s.limit == All {
 		return s.parts

@@ -41,6 +41,9 @@ type Request struct {
 	Whole bool
 
 	OnConflict Policy
+	// ByField lets a write change only the fields and JSON members whose values differ. It implies
+	// Merge.
+	ByField bool
 	// Partial undoes commands and transactions part by part, also if some of their parts stay.
 	Partial bool
 	// Count is the length of each list in the result. 0 means DefaultCount, and All means no limit.
@@ -81,7 +84,10 @@ const (
 	All          = -1
 )
 
-var errReversed = errors.New("the point of UNTIL is before that of SINCE")
+var (
+	errReversed      = errors.New("the point of UNTIL is before that of SINCE")
+	errByFieldMerges = errors.New("an undo by field is a merge, so it takes no other policy for conflicts")
+)
 
 // idForm matches the results of NewID.
 var idForm = regexp.MustCompile(`^[1-9]\d{0,15}-[0-9a-f]{4}$`)
@@ -97,9 +103,11 @@ func (q *Request) check() error {
 	case q.NewID != "" && !idForm.MatchString(q.NewID):
 		return fmt.Errorf("NEWID %.64q: want unix milliseconds, a hyphen and four hex digits", q.NewID)
 	case q.ID != "" && (others || q.Whole):
-		return errors.New("an ID goes only with PREFIX, KEY, EXCEPT, DB, ONCONFLICT, PARTIAL, COUNT and DRYRUN")
+		return errors.New("an ID goes only with PREFIX, KEY, EXCEPT, DB, ONCONFLICT, BYFIELD, PARTIAL, COUNT and DRYRUN")
 	case q.OnConflict >= policies:
 		return fmt.Errorf("there is no policy %d for conflicts", q.OnConflict)
+	case q.ByField && q.OnConflict == Overwrite:
+		return errByFieldMerges
 	case q.Count < All:
 		return fmt.Errorf("the count %d is negative", q.Count)
 	case q.ID == "" && q.Since == nil && q.Command == nil:

@@ -28,7 +28,7 @@ type Result struct {
 	From, To     []log.Cursor `json:"-"`
 
 	Mergeable int64 `resp:"mergeable" json:"mergeable"` // conflicts that Merge would resolve
-	Resolved  int64 `resp:"resolved" json:"resolved"`   // further conflicts that Keep would have left
+	Resolved  int64 `resp:"resolved" json:"resolved"`   // conflicts of Keep that are repaired
 	// Overwritten counts, with Merge, the parts on which somebody has replaced a matching change.
 	Overwritten      int64  `resp:"overwritten" json:"overwritten"`
 	FirstOverwritten []Part `resp:"first-overwritten" json:"first_overwritten"`
@@ -63,7 +63,18 @@ type Result struct {
 	LastMS   int64 `resp:"last" json:"last"`
 	CutFlush bool  `resp:"cut-flush" json:"cut_flush"` // a flush or swap is selected only for some keys
 
-	OnConflict Policy `json:"-"` // that of the request
+	// Repairable counts the keys in which others have saved a bad value again, so that only an undo by
+	// field repairs them.
+	Repairable int64 `resp:"repairable" json:"repairable"`
+	// Superseded counts the mergeable conflicts that a merge would report as overwritten.
+	Superseded int64 `resp:"superseded" json:"superseded"`
+	// LostInCopy counts the overwritten parts that a full copy from Redis has replaced. Overwrite can
+	// still bring those back after the merge.
+	LostInCopy int64 `resp:"lost-in-copy" json:"lost_in_copy"`
+
+	// These are as in the request.
+	OnConflict Policy `json:"-"`
+	ByField    bool   `json:"-"`
 }
 
 // Part describes a part of a key.
@@ -81,6 +92,9 @@ type Part struct {
 	Merged    *string `resp:"merged" json:"merged"`           // what Merge gives; nil if it is not mergeable
 	Cause     Cause   `resp:"cause" json:"cause,omitempty"`   // of a conflict or a collision
 	Detail    string  `resp:"detail" json:"detail,omitempty"` // the cause as a sentence for people
+
+	// Path names a member of a JSON object, as in .price.net. The values are then that member's.
+	Path string `resp:"path" json:"path,omitempty"`
 }
 
 // Cause says why a part is a conflict or a collision.

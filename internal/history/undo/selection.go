@@ -26,7 +26,7 @@ type selection struct {
 	spans    []transactionSpan // in the order of their frames
 
 	names    keySet        // the keys that matching frames name, in any database
-	few      [][]byte      // the same keys, if they are at most indexedKeys
+	few      [][]byte      // the same keys, if they are at most mostNamed
 	cover    history.Cover // of the same keys
 	named    map[int]bool  // the databases of these keys
 	flushed  map[int]bool  // the databases whose keys are all concerned; may have history.AllDatabases
@@ -260,7 +260,7 @@ func (s *selection) note(e *effect.Effect) (covered bool) {
 		s.named[db], covered = true, true
 		e.EachKey(func(key []byte) {
 			s.cover.Add(key)
-			if s.names.add(key) && len(s.few) <= indexedKeys {
+			if s.names.add(key) && len(s.few) <= mostNamed {
 				s.few = append(s.few, bytes.Clone(key))
 			}
 		})

@@ -106,15 +106,15 @@ func (s *selection) keyQuery() *history.Query {
 		return &history.Query{Prefixes: [][]byte{s.req.commonPrefix()}, UndoGroups: true}
 	}
 	q := &history.Query{Prefixes: shortestPrefixes(s.cover.Prefixes()), UndoGroups: true}
-	if len(s.few) <= indexedKeys {
+	if len(s.few) <= history.IndexedKeys {
 		q.Keys = s.few
 	}
 	return q
 }
 
-// indexedKeys is the number of keys up to which the log's key index rules out half of its runs.
-// Only that index helps in segments that are not compressed yet.
-const indexedKeys = 500
+// mostNamed is the number of keys of a shard up to which a snapshot is searched for each of them.
+// More keys would leave out few blocks, even of a very large one.
+const mostNamed = 100_000
 
 // searched says where a dry run has found frames that may match in one shard. The undo after a
 // confirmed plan reads only these, and those that are newer than the plan.

@@ -209,8 +209,8 @@ func (s *selection) selectGroup(shares []*share) {
 	}
 
 	// The keys that an undo has put into one group have nothing to do with each other, unless they
-	// are a bundle.
-	whole := all.creates && (all.keys > 1 || len(steps) > 1)
+	// are a bundle. By field, "MULTI, HSET h ..., EXPIRE h 60, EXEC" is one save of one object.
+	whole := all.creates && (all.keys > 1 || (len(steps) > 1 && !s.req.ByField))
 	if first.byUndo {
 		whole, cut = first.bundle != 0, cut && first.bundle != 0
 	}

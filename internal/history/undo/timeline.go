@@ -18,6 +18,7 @@ type timelines struct {
 	longBytes int64
 	longCount int64  // the number of changes in long
 	from      []byte // the keys of short before this one count as removed
+	byField   bool   // as in the request
 
 	buf  []byte    // memory for packing
 	args [2][]byte // memory for folding
@@ -30,6 +31,7 @@ type longTimeline struct {
 	count         int  // of the changes
 	condensedSize int  // len(packed) after the last call of condenseList
 	hadTTL        bool // the key has had a TTL at some time
+	byField       bool // as in the request
 }
 
 // mostShort is the size in bytes of the longest timeline that is a string of the keyspace.
@@ -119,7 +121,7 @@ func (s *timelines) begin(key []byte, changes ...rules.Change) error {
 // store makes s.buf the timeline of a key. REQUIRES: the key has no long timeline.
 func (s *timelines) store(key []byte) error {
 	if len(s.buf) > mostShort {
-		t := &longTimeline{}
+		t := &longTimeline{byField: s.byField}
 		for rest := s.buf; len(rest) > 0; {
 			var c rules.Change
 			rest = c.Unpack(rest, key, nil)
@@ -138,7 +140,7 @@ func (t *longTimeline) add(c *rules.Change, mayCondense bool) {
 	if mayCondense && c.Effect.Op == effect.Set {
 		var last rules.Change
 		last.Unpack(t.packed[t.last:], c.Key(), nil)
-		if both, ok := rules.Condense(&last, c, t.hadTTL); ok {
+		if both, ok := rules.Condense(&last, c, t.hadTTL, t.byField); ok {
 			t.packed, c = t.packed[:t.last], &both
 			t.count--
 		}
@@ -172,7 +174,7 @@ func (s *timelines) condenseList(key []byte, former *state.Keyspace) {
 
 	changes, _ := s.read(nil, key, 0, new(rules.Memory))
 	s.account(t, -1)
-	*t = longTimeline{}
+	*t = longTimeline{byField: s.byField}
 	for _, c := range rules.CondenseList(k, changes) {
 		t.add(&c, false)
 	}

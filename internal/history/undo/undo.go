@@ -68,6 +68,9 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 		return nil, err
 	}
 	req.sortKeys()
+	if req.ByField {
+		req.OnConflict = Merge
+	}
 
 	// "EXCEPT lock:*" would leave out nothing, and bring back all locks.
 	for _, prefix := range req.Except {
@@ -94,7 +97,7 @@ func (u *Undoer) Undo(ctx context.Context, host Host, req Request, t *engine.Tic
 	}
 
 	r := &run{Host: host, ctx: ctx, req: req, ticket: t, last: &u.last}
-	r.result.OnConflict = req.OnConflict
+	r.result.OnConflict, r.result.ByField = req.OnConflict, req.ByField
 	if !req.DryRun {
 		r.result.ID = cmp.Or(req.NewID, NewID(host.Engine.Now()))
 	}

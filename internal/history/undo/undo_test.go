@@ -23,7 +23,8 @@ type store struct {
 	t testing.TB
 	*engine.Engine
 	Undoer
-	policy Policy
+	policy  Policy
+	byField bool
 }
 
 // openStore opens a store with one shard, so that an undo writes deleted strings in key order.
@@ -71,7 +72,7 @@ func (s *store) undo(since history.Point, verb string, before func(group int) er
 		Reach: history.Reach{Engine: s.Engine}, Fits: func(int64) error { return nil },
 		Admit: func(context.Context, bool, *engine.Ticket) error { group++; return before(group) },
 	}}
-	req := Request{Since: &since, Command: &pattern, DB: history.AllDatabases, OnConflict: s.policy}
+	req := Request{Since: &since, Command: &pattern, DB: history.AllDatabases, OnConflict: s.policy, ByField: s.byField}
 	return s.Undo(s.t.Context(), host, req, new(engine.Ticket))
 }
 
@@ -211,7 +212,7 @@ func TestEarlierFlush(t *testing.T) {
 
 	var folded []string
 	only := func(e *effect.Effect) bool { folded = append(folded, fmt.Sprintf("%s", e.Args)); return true }
-	keys, err := h.BuildShard(0, tails[0], nil, only, func(int64, int64) error { return nil })
+	keys, err := h.BuildShard(0, tails[0], history.Wanted{}, only, func(int64, int64) error { return nil })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -310,6 +311,31 @@ func BenchmarkMerge(b *testing.B) {
 			b.ReportAllocs()
 			b.ResetTimer()
 			if r, err := s.undo(history.Empty(), "FLUSHALL", func(int) error { return nil }); err != nil || r.Conflicts != 0 {
+				b.Fatal(r, err)
+			}
+		})
+	}
+}
+
+// BenchmarkObjects measures the merge of a bad save of JSON objects of 1 KB, which others have all
+// saved again.
+func BenchmarkObjects(b *testing.B) {
+	var rest strings.Builder
+	for i := range 23 {
+		fmt.Fprintf(&rest, `,"field%d":"%030d"`, i, i)
+	}
+	for name, byField := range map[string]bool{"plain": false, "by field": true} {
+		b.Run(name, func(b *testing.B) {
+			b.Chdir(b.TempDir())
+			s := openStore(b, vfs.OS())
+			for _, start := range []string{`{"price":450,"stock":10`, `{"price":0,"stock":10`, `{"price":0,"stock":9`} {
+				s.fillStrings(b.N, start+rest.String()+"}")
+			}
+			s.policy, s.byField = Merge, byField
+			b.ReportAllocs()
+			b.ResetTimer()
+			r, err := s.undo(history.Empty(), "MSET * {?price?:0,?stock?:10*", func(int) error { return nil })
+			if err != nil || r.Keys+r.Repairable != int64(b.N) {
 				b.Fatal(r, err)
 			}
 		})

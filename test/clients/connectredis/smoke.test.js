@@ -31,6 +31,10 @@ async function listen(store) {
     req.session.visits = (req.session.visits || 0) + 1;
     res.json(req.session.visits);
   });
+  app.get('/as/:role', (req, res) => {
+    req.session.user = { name: 'Zoë', role: req.params.role };
+    res.json(req.sessionID);
+  });
   app.get('/leave', (req, res) => req.session.destroy(() => res.json(0)));
   return new Promise((resolve) => {
     const server = app.listen(0, '127.0.0.1', () => resolve(server));
@@ -55,6 +59,44 @@ withStore('sessions of an app', async (store, client) => {
   } finally {
     server.closeAllConnections();
     server.close();
+  }
+});
+
+withStore('an undo by field repairs sessions that are in use', async (store, client) => {
+  const bad = await client.duplicate({ name: 'web-v2' }).connect();
+  const servers = [await listen(store), await listen(new RedisStore({ client: bad, prefix: 'sess:', ttl: 60 }))];
+  const [url, badURL] = servers.map((server) => `http://127.0.0.1:${server.address().port}`);
+  const visit = async (user) => assert.equal(await (await fetch(url, user)).json(), ++user.visits);
+  try {
+    const users = await Promise.all(Array.from({ length: 30 }, async () => {
+      const login = await fetch(`${url}/as/admin`);
+      const user = { id: await login.json(), visits: 0, headers: { cookie: login.headers.get('set-cookie').split(';')[0] } };
+      await (await fetch(`${badURL}/as/guest`, user)).json();
+      await visit(user);
+      return user;
+    }));
+
+    let undone = false;
+    const undo = bad.sendCommand(['PAST.UNDO', 'SINCE', '-1h', 'CLIENT', 'web-v2', 'BYFIELD']).finally(() => { undone = true; });
+    const overlapping = new Set();
+    for (let i = 0; !undone; i = (i + 1) % 10) {
+      overlapping.add(users[i]);
+      await visit(users[i]);
+    }
+    await undo;
+
+    // express-session has no WATCH, so a request that overlaps the repair may save the bad role again.
+    for (const user of users) {
+      await visit(user);
+      const { role } = (await store.get(user.id)).user;
+      const versions = await client.sendCommand(['PAST.LOG', `sess:${user.id}`, 'COUNT', '1000']);
+      assert.match(versions.map(String).find((line) => line.includes('undo:')), /admin/);
+      assert.ok(role === 'admin' || overlapping.has(user), role);
+      assert.ok(await client.ttl(`sess:${user.id}`) > 0);
+    }
+  } finally {
+    bad.destroy();
+    servers.forEach((server) => server.close().closeAllConnections());
   }
 });
 

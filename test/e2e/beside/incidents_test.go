@@ -293,10 +293,11 @@ func TestIncidentDumpFromBeforeKevy(t *testing.T) {
 	p.crashRedis(t)
 
 	row := p.firstRow()
-	p.shell(row, "--yes")
+	out := p.shell(row, "--yes")
+	contains(t, out, "Not repaired: 3 changes")
 	p.want("MGET balance new", "100 1")
 	contains(t, p.shell(row, "--yes"), "No key has to change")
-	p.shell(strings.Replace(row, "merge", "overwrite", 1), "--yes")
+	p.runPrinted(out)
 	p.want("MGET balance new", "150 1")
 	p.want("HMGET account a b", "2 2")
 	p.want("ZSCORE scores ada", "2")

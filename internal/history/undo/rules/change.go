@@ -48,6 +48,8 @@ type Change struct {
 	undone   partSet       // the parts on which the change is undone
 	tookBack []recordEntry // of a change by an undo: what that undo took back on this key
 	skipTo   int           // if not 0, all changes from here to before this index are undone increments
+	loaded   []Value       // of a save in a plan by field: what it has replaced, for each part that it names
+	repairs  bool          // an undo by field has made it, to remove damage from others' saves
 }
 
 // Key returns the key that the change concerns. XGROUP has its subcommand before the key.
@@ -120,6 +122,8 @@ func (c *Change) replaces() bool {
 // found. The DEL of "RENAME k j" is one because the bad value of k lives on in j.
 func (c *Change) obstacle() Cause {
 	switch op := c.Effect.Op; {
+	case c.repairs:
+		return ""
 	case c.Role == Eviction:
 		return CauseEvicted
 	case c.Command == log.NoCommand:

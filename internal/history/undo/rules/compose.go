@@ -16,6 +16,7 @@ type earlierUndo struct {
 
 // composer applies the records of earlier undos to the changes of a key.
 type composer struct {
+	byField   bool // as in Plan
 	changes   []Change
 	indexOf   map[log.Cursor]int  // the index of the first change with each ID; nil until it is needed
 	takenBack map[log.Cursor]bool // the IDs in the records that have been applied
@@ -27,8 +28,9 @@ type composer struct {
 //
 // If a record names changes that are missing here, that undo's writes count as somebody else's.
 // lacksMS then is the time from which the log would have to be read to find those changes.
-func Compose(changes []Change) (open bool, lacksMS int64) {
-	undos := new(composer).applyRecords(changes, 1) // an undo at the index 0 has nothing before it
+func Compose(changes []Change, byField bool) (open bool, lacksMS int64) {
+	m := composer{byField: byField}
+	undos := m.applyRecords(changes, 1) // an undo at the index 0 has nothing before it
 	start := slices.IndexFunc(changes, func(c Change) bool { return c.IsOpen() })
 	if start < 0 {
 		return false, 0
@@ -114,10 +116,8 @@ func (m *composer) applyRecord(u *earlierUndo) bool {
 		return false
 	}
 
-	m.applyTaken(u, r.taken)
-	for i := range writes {
-		writes[i].markUndone(nil)
-	}
+	m.applyTaken(u, r.taken, m.reopenedBefore(u, &r))
+	m.markWritesUndone(writes, r.repaired)
 	return true
 }
 
@@ -125,7 +125,8 @@ func (m *composer) applyRecord(u *earlierUndo) bool {
 // its entry names. It lowers u.oldest to the index of the oldest one. Their IDs go into
 // m.takenBack. applyRecord ignores the record of an older undo whose ID is in that map.
 // The caller has checked that m.indexOf has the ID of every entry.
-func (m *composer) applyTaken(u *earlierUndo, entries []recordEntry) {
+// Matching changes of strings and hashes below the index reopenedBefore stay open.
+func (m *composer) applyTaken(u *earlierUndo, entries []recordEntry, reopenedBefore int) {
 	for _, entry := range entries {
 		m.takenBack[entry.id] = true
 
@@ -133,8 +134,13 @@ func (m *composer) applyTaken(u *earlierUndo, entries []recordEntry) {
 		// record names, an undo can only have taken back what lies before its first write, at u.from.
 		first := m.indexOf[entry.id]
 		for i := first; i < u.from && m.changes[i].ID == entry.id; i++ {
-			if !m.changes[i].copyAdds { // what a full copy has added is never taken back
-				m.changes[i].markUndone(entry.parts)
+			switch c := &m.changes[i]; {
+			case c.copyAdds:
+				// What a full copy has added is never taken back.
+			case i < reopenedBefore && c.Role == Matching && hasTexts(typeOf(c.Effect.Op)):
+				c.Transaction = 0 // the rest of it is taken back, so it can't stay
+			default:
+				c.markUndone(entry.parts)
 			}
 		}
 		u.oldest = min(u.oldest, first)

@@ -15,7 +15,8 @@ func (c *Change) FoundTTL() bool { return c.ttlBefore != state.NoDeadline }
 // Condense returns one change with the outcome of two that follow each other, if others have made
 // both and they set a string with the same command. So a counter or a cached value that is written
 // all the time does not take more and more memory. hadTTL says that the key has had a TTL.
-func Condense(first, second *Change, hadTTL bool) (both Change, ok bool) {
+// byField is as in Plan.
+func Condense(first, second *Change, hadTTL, byField bool) (both Change, ok bool) {
 	// Three kinds of SET must stay apart. A merge judges a SET with NX by the key's next change.
 	// An undo's SET takes changes back. A full copy's SET has rules of its own (see Observe).
 	plainSet := func(c *Change) bool {
@@ -23,6 +24,9 @@ func Condense(first, second *Change, hadTTL bool) (both Change, ok bool) {
 	}
 	if !plainSet(first) || !plainSet(second) || first.Command != second.Command {
 		return both, false
+	}
+	if byField && second.isSave() && !bytes.Equal(first.Effect.Args[1], second.Effect.Args[1]) {
+		return both, false // a price that goes from 0 to 5 and back to 0 would look unchanged
 	}
 	if second.increments() && hadTTL {
 		return both, false // the merged key may expire between the two, and only the second counts then

@@ -137,6 +137,22 @@
 // (c.copyAdds) counts as somebody else's later write. If Redis has gone back to an older dump, the
 // copy's notes decide instead: c.SetBack is taken back, and c.LaterWrite is not.
 //
+// # By field
+//
+// Most applications load an object, change one thing, and save all of it. A "save" is such a SET or
+// HSET, and c.loaded has the logged values that it has replaced. A save "carries" a bad value by
+// writing it again. With Plan.ByField, a save neither claims nor touches a part that it leaves as
+// it was. If the loaded, the saved and the merged text are JSON objects, the trial "rebases" the
+// save: it repeats only the members that the save has changed.
+//
+//	                             logged                     merged
+//	the former key               {"price":450,"stock":10}   {"price":450,"stock":10}
+//	a bad save                   {"price":0,"stock":10}     {"price":450,"stock":10}
+//	somebody else's save         {"price":0,"stock":9}      {"price":450,"stock":9}
+//
+// So members need no histories of their own, except to say which of them others have overwritten.
+// The rules for TTLs stay as they are, because no client loads a TTL with its object.
+//
 // # Transactions
 //
 // A transaction is undone whole or not at all. It stays if one of its parts is a conflict or was
@@ -165,6 +181,7 @@
 //	compose*.go     applies the records of earlier undos (record.go)
 //	trial*.go       runs the changes, and notes the history of each part (history.go)
 //	merge*.go       repeats somebody else's change on the merged key, type by type
+//	field*.go       repeats somebody else's save by field
 //	verdict*.go     applies a policy
 //	transaction.go  finds the transactions that stay
 //	effects.go      turns a verdict into effects; rewrite.go does so for a long stream

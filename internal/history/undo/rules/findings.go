@@ -15,7 +15,8 @@ type Finding struct {
 	Mergeable bool    // it is a conflict that Merge resolves
 
 	verdict *verdict
-	part    *partHistory // nil: the whole key
+	part    *partHistory   // nil: the whole key
+	member  *memberFinding // nil: the whole part
 }
 
 // Review is what has happened to a key beside the edits of the undo.
@@ -23,7 +24,10 @@ type Review struct {
 	Conflicts   []Finding // the parts that the policy leaves as they are
 	Overwritten []Finding // with Merge: parts on which somebody else has replaced a matching change
 	Collisions  []Finding // where the application has acted on the damage
-	Resolved    int       // how many more conflicts Keep would have left
+	Resolved    int       // how many more conflicts Keep would have left, without the overwritten ones
+	Superseded  int       // how many of the mergeable conflicts a merge would report as overwritten
+	LostInCopy  int       // how many of the overwritten parts a full copy has replaced: see leavesToCopy
+	Repairable  bool      // an undo by field would repair more than a merge
 }
 
 // Expired reports whether the final verdict deletes the key because its former TTL has passed.
@@ -39,9 +43,11 @@ func (k *Plan) Edits(yield func(Finding) bool) {
 		yield(Finding{verdict: v})
 		return
 	}
-	for i := range v.edits {
-		if !yield(Finding{verdict: v, part: v.edits[i].partHistory}) {
-			return
+	for _, e := range v.edits {
+		for _, f := range v.findingsOf(e) {
+			if !yield(f) {
+				return
+			}
 		}
 	}
 
@@ -55,6 +61,7 @@ func (k *Plan) Edits(yield func(Finding) bool) {
 
 // Review returns the conflicts and warnings of a key that has been decided under a policy.
 func (k *Plan) Review(policy Policy) (r Review) {
+	r.Repairable = k.repairable && policy != Overwrite
 	if k.first == nil {
 		return r
 	}
@@ -67,18 +74,42 @@ func (k *Plan) Review(policy Policy) (r Review) {
 	// which policy k.final was made.
 	merge := k.verdict(Merge)
 	ofKeep, ofMerge := k.conflicts(Keep, policy), k.conflicts(Merge, policy)
+	merge.markMergeable(ofKeep, ofMerge)
 	switch policy {
 	case Keep:
-		r.Conflicts = ofKeep
+		r.Conflicts, r.Superseded = ofKeep, merge.countSuperseded(ofKeep, merge.overwrittenParts())
 	case Merge:
+		merge.markMergeable(ofMerge, ofMerge)
 		r.Conflicts, r.Overwritten = ofMerge, merge.overwrittenParts()
+		r.Resolved = max(len(ofKeep)-len(ofMerge)-merge.countSuperseded(ofKeep, r.Overwritten), 0)
 	case Overwrite:
-		// It leaves no conflicts.
+		r.Resolved = len(ofKeep)
 	}
-	merge.markMergeable(r.Conflicts, ofMerge)
-	r.Resolved = max(len(ofKeep)-len(r.Conflicts), 0)
+	for _, f := range r.Overwritten {
+		if slices.ContainsFunc(f.part.claims, func(index int) bool { return merge.leavesToCopy(f.part, index) }) {
+			r.LostInCopy++
+		}
+	}
 	r.Collisions = merge.collisions()
 	return r
+}
+
+// countSuperseded returns how many of Keep's conflicts a merge ends only by accepting what others
+// have written over the damage, as in "bad SET k 1, SET k 2". v is the verdict of Merge.
+func (v *verdict) countSuperseded(ofKeep, overwritten []Finding) (n int) {
+	if len(overwritten) == 0 {
+		return 0
+	}
+	stays := map[*partHistory]bool{nil: !v.changesKey()} // nil stands for the whole key
+	for _, f := range overwritten {
+		stays[f.part] = true
+	}
+	for _, f := range ofKeep {
+		if f.Mergeable && stays[f.part] {
+			n++
+		}
+	}
+	return n
 }
 
 // markMergeable completes each of some conflicts with what a merge would make of it. v is the
@@ -190,9 +221,16 @@ func (b *Batch) Close(decided Policy) (staying int) {
 //
 // After "SET k old, bad SET k 1, SET k 2", the merge leaves 2, and the report names k.
 func (v *verdict) overwrittenParts() (list []Finding) {
-	for _, p := range v.parts {
+	for p := range v.claimedParts {
 		overwritten := slices.ContainsFunc(p.claims, func(index int) bool { return v.isOverwritten(p, index) })
-		if v.merges && overwritten && !v.mergesToFormer(p) {
+		switch {
+		case !v.merges:
+			return nil
+		case !overwritten:
+			list = append(list, v.overwrittenMembers(p)...)
+		case v.byField && p.Part == TTLPart && p.former.Exists && v.newTTL >= p.former.TTL:
+			// Each save of a session renews its TTL, so nothing is wrong with a later one.
+		case !v.mergesToFormer(p):
 			list = append(list, Finding{verdict: v, part: p})
 		}
 	}
@@ -249,6 +287,11 @@ func (f *Finding) Part() *Part {
 // Values returns the finding's part or key as it is now, as it was before the matching changes, and
 // as a merge leaves it. A merged key or a field whose TTL has passed does not exist.
 func (f *Finding) Values() (found, former, merged Value) {
+	if m := f.member; m != nil {
+		value := func(text string) Value { return Value{Exists: text != "", Text: text} }
+		return value(m.found), value(m.former), value(m.merged)
+	}
+
 	v, p := f.verdict, f.part
 	mergedKey := v.mergedKey()
 	mergedKey.Exists = mergedKey.Exists && !Passed(mergedKey.TTL(), v.now)

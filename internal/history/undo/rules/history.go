@@ -23,6 +23,11 @@ type partHistory struct {
 	movedIn      bool // LMOVE or SMOVE has made one of the claims
 	movedInAt    int  // the index of the first such claim
 	countedTwice bool // increments have gone through numbers that the part has had before
+
+	// Only a trial by field sets these.
+	carried   bool           // somebody else has saved a bad value again, and the merged part is without it
+	rebasedAt int            // the index of the last save that was repeated member by member, or 0
+	members   *memberHistory // may be nil
 }
 
 // touchKind says how somebody else has changed a claimed part. Stronger kinds are greater.
@@ -50,6 +55,7 @@ type keyHistory struct {
 	loggedTTLSetAt         int // the index of the change, by anybody, that gave the logged key its TTL
 
 	emptied   bool  // a matching change has left no key, and nothing has created it since
+	outlived  bool  // the merged key has expired before the logged one
 	recreated bool  // somebody else has created the key while it was emptied
 	lastTTL   int64 // of the logged key when it last ended; the merged one if that TTL or end is undone
 }
@@ -111,6 +117,7 @@ func (t *trial) touch(id Part, c *Change) {
 	if replaces {
 		// After SET n 5, an earlier overflow of n no longer matters.
 		p.replacedAt, p.obstacle = t.running, ""
+		p.carried = false
 	}
 
 	// After a bad transfer of 50 from a to b, a lone "SET b 100" may be a repair. "DECRBY b 50" is

@@ -168,12 +168,9 @@ func (t *trial) setTTL(ms int64) error {
 	return t.fold(effect.PExpireAt, number(ms))
 }
 
-// fold applies an effect to the merged key. args are the arguments after the key. m.folding is a
-// buffer for the key and args, which saves an allocation for each effect.
+// fold applies an effect to the merged key. args are the arguments after the key.
 func (t *trial) fold(op effect.Op, args ...[]byte) error {
-	m := t.memory
-	m.folding = append(append(m.folding[:0], t.key), args...)
-	return t.apply(&effect.Effect{Op: op, Args: m.folding})
+	return t.apply(&effect.Effect{Op: op, Args: t.memory.argsOn(t.key, args)})
 }
 
 // apply applies a whole effect to the merged key. t.journal is set only while the undo builds a

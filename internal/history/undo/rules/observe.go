@@ -17,13 +17,26 @@ type Keys struct {
 	// then have only one more plan, and no transaction.
 	InPlace bool
 
-	merged [2]*state.Keyspace // for the first and the second trials; nil until it is needed
+	copies [3]*state.Keyspace // see scratch
 }
 
-// Release frees the undo's copies of a database's keys: the former ones, the logged ones, and the
-// merged ones of the first and the second trials.
+// loadedKeys is the number of the keyspace in which Plan.noteLoaded works.
+const loadedKeys = 2
+
+// scratch returns a keyspace that all plans share: 0 has the merged keys of the first trials, and 1
+// those of the second ones.
+func (k *Keys) scratch(n int) *state.Keyspace {
+	if k.copies[n] == nil {
+		k.copies[n] = state.New(k.Seed)
+		k.copies[n].BeginBulk() // the keys need no order
+	}
+	return k.copies[n]
+}
+
+// Release frees the undo's copies of a database's keys: the former ones, the logged ones, and
+// those that plans work on.
 func (k *Keys) Release() {
-	for _, ks := range []*state.Keyspace{k.Former, k.Logged, k.merged[0], k.merged[1]} {
+	for _, ks := range append(k.copies[:], k.Former, k.Logged) {
 		if ks != nil {
 			ks.Release()
 		}

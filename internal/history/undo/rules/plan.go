@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 
+	"github.com/kevydb/kevy/internal/base/jsonfield"
 	"github.com/kevydb/kevy/internal/base/slab"
 	"github.com/kevydb/kevy/log/effect"
 	"github.com/kevydb/kevy/state"
@@ -18,6 +19,10 @@ type Plan struct {
 	Memory  *Memory
 	Changes []Change // oldest first, as Keys.Observe has made them
 	Bundle  uint64   // for the record: see record.bundle
+	ByField bool     // a save changes only the fields and JSON members that differ; for the policy Merge
+
+	loaded     *state.Keyspace // with ByField: has the logged key after the seen changes
+	repairable bool            // without ByField: see Review.Repairable
 
 	seen  int    // how many of the changes Update has seen
 	now   int64  // when Update last saw a new one
@@ -47,6 +52,14 @@ func (k *Plan) Update(now int64) (err error) {
 	}
 	k.seen, k.now = len(k.Changes), now
 	clear(k.verdicts[:])
+	if k.ByField {
+		err = k.noteLoaded(k.Changes[seen:])
+	} else if seen == 0 {
+		err = k.probeByField()
+	}
+	if err != nil {
+		return err
+	}
 
 	// Only one undo runs at a time, so later changes bring no records but those of its own batches.
 	// The composer exists once a batch is written. That batch's changes are undone now, or kept.
@@ -60,7 +73,7 @@ func (k *Plan) Update(now int64) (err error) {
 
 	// The first call applies the records of earlier undos. Without an open change, no trial is needed.
 	if seen == 0 {
-		if open, _ := Compose(k.Changes); open {
+		if open, _ := Compose(k.Changes, k.ByField); open {
 			k.first, err = k.newTrial(0) // trials count from 0
 		}
 	}
@@ -71,19 +84,15 @@ func (k *Plan) Update(now int64) (err error) {
 }
 
 // newTrial begins the key's first trial (n is 0) or its second one (n is 1). Its merged key begins
-// as a copy of the former key, in the keyspace keys.merged[n], which all keys share. Keys.InPlace
+// as a copy of the former key, in a keyspace that all keys share. Keys.InPlace
 // says that no later trial needs the former key, so the trial changes that key and saves the copy.
 func (k *Plan) newTrial(n int) (*trial, error) {
 	t, keys := k.Memory.trials.One(), k.Keys
-	*t = trial{key: k.Key, merged: keys.Former, memory: k.Memory}
+	*t = trial{key: k.Key, merged: keys.Former, memory: k.Memory, byField: k.ByField}
 	if keys.InPlace {
 		return t, nil
 	}
-	if keys.merged[n] == nil {
-		keys.merged[n] = state.New(keys.Seed)
-		keys.merged[n].BeginBulk() // the keys need no order
-	}
-	t.merged = keys.merged[n]
+	t.merged = keys.scratch(n)
 
 	// An earlier trial may have left its key there.
 	return t, errors.Join(t.fold(effect.Del), Lookup(keys.Former, k.Key).CopyTo(t.merged))
@@ -171,7 +180,7 @@ func (k *Plan) Continue() {
 	}
 	if k.composer == nil {
 		// This was the key's first batch. Update needs the composer to apply each batch's record.
-		k.composer = new(composer)
+		k.composer = &composer{byField: k.ByField}
 		// Count the oldest changes that are not undone, once. A second trial applies those as they
 		// were logged while they wait. So if the last waiting one is a SET, the trial begins there.
 		for k.notUndonePrefix < k.decidedFrom && k.Changes[k.notUndonePrefix].undone.empty() {
@@ -212,6 +221,9 @@ func (k *Plan) Growth() (bytes int) {
 // plans share. A trial that has worked on the former key itself has made no copy, and its key is
 // left to Keys.Release.
 func (k *Plan) Release() (err error) {
+	if k.loaded != nil {
+		err = k.fold(k.loaded, effect.Del)
+	}
 	for _, t := range []*trial{k.first, k.second} {
 		if t != nil && t.merged != k.Keys.Former {
 			err = errors.Join(err, t.fold(effect.Del))
@@ -235,14 +247,23 @@ type Memory struct {
 	parts     slab.Of[Part]
 	entries   slab.Of[recordEntry]
 	effects   slab.Of[effect.Effect]
-	folding   [][]byte // the arguments of the effect that a trial folds
+	values    slab.Of[Value]
+	folding   [][]byte // see argsOn
+	json      jsonfield.Parser
+	text      []byte // the result of the last rebase
+}
+
+// argsOn returns a key and further arguments for an effect. They are valid until the next call.
+func (m *Memory) argsOn(key []byte, args [][]byte) [][]byte {
+	m.folding = append(append(m.folding[:0], key), args...)
+	return m.folding
 }
 
 // Reset makes all memory free for new plans. REQUIRES: no plan that has it is used afterwards.
 func (m *Memory) Reset() {
 	for _, s := range []interface{ Reset() }{
 		&m.Changes, &m.Args, &m.Bytes, &m.trials, &m.histories, &m.verdicts, &m.edits,
-		&m.tallies, &m.parts, &m.entries, &m.effects,
+		&m.tallies, &m.parts, &m.entries, &m.effects, &m.values,
 	} {
 		s.Reset()
 	}

@@ -107,7 +107,7 @@ func TestMissingChanges(t *testing.T) {
 	w := newWorld(t)
 	changes := w.decided("p INCR k; at 2000; bad INCR k; merge p", Keep).Changes
 	for skip, want := range []int64{0, 1000} {
-		if open, lacksMS := Compose(changes[skip:]); !open || lacksMS != want {
+		if open, lacksMS := Compose(changes[skip:], false); !open || lacksMS != want {
 			t.Errorf("without %d changes: %v, %d", skip, open, lacksMS)
 		}
 	}
@@ -116,7 +116,7 @@ func TestMissingChanges(t *testing.T) {
 // TestUndoComesFirst: the changes may begin with the writes of an undo, here a DEL and an RPUSH.
 func TestUndoComesFirst(t *testing.T) {
 	changes := newWorld(t).decided("RPUSH k a b; p LPOP k; keep p; bad RPUSH k x", Keep).Changes
-	if open, lacksMS := Compose(changes[1:]); !open || lacksMS != 0 {
+	if open, lacksMS := Compose(changes[1:], false); !open || lacksMS != 0 {
 		t.Errorf("got %v, %d, want an open change and nothing missing", open, lacksMS)
 	}
 }

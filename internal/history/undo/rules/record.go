@@ -19,6 +19,10 @@ import (
 //	    generation, offset, number of parts (0: all), and for each part its type and its name
 //
 // These bytes are cut into pieces, one for each frame. A piece begins with firstPiece or nextPiece.
+//
+// A record with byField begins with firstPieceByField instead, and has the number of the repaired
+// parts and those parts after oldestMS. A version that does not know this byte takes the undo's
+// writes for somebody else's, and so keeps them.
 type record struct {
 	// bundle is the same for the keys of a group that transactions have tied together. It is 0 for
 	// a key on its own.
@@ -28,6 +32,11 @@ type record struct {
 	// discarded has what Overwrite has lost. An entry stands for its change and for all later ones
 	// up to the undo, whoever has made them.
 	discarded []recordEntry
+
+	// byField says that the undo has repeated others' saves by field. On the parts in repaired, that
+	// has given another value than a plain merge would.
+	byField  bool
+	repaired []Part
 }
 
 // recordEntry is a change that an undo has taken back on some or all of its parts.
@@ -42,6 +51,7 @@ type recordEntry struct {
 // That HSET stays open on b. r.oldestMS tells a later undo how far back to read the log.
 func (v *verdict) record(bundle uint64) record {
 	r := record{bundle: bundle, taken: v.memory.entries.Room(1), discarded: v.discardedEntries()}
+	r.byField, r.repaired = v.repeatsSave, v.repairedParts()
 
 	// After "bad HSET h a 1, EXPIRE h 9, HSET h b 1" on a new key, Keep removes a, but Merge would
 	// also remove the TTL: without the bad HSET, the EXPIRE would have found no key.
@@ -126,17 +136,21 @@ func (v *verdict) tallyByFrame() []tally {
 		}
 	}
 
-	// Two kinds of this batch's open changes count although they have no claims:
+	// Three kinds of this batch's open changes count although they have no claims:
 	//   - One that shares its frame with a claim. "bad SET k v" on a list is a DEL and a SET. If one
 	//     of them is kept, tallyOf marks the frame as partly taken back.
 	//   - The write of a matching undo that has only logged its record. It gets a tally without parts,
 	//     which takes it back as a whole.
+	//   - In a merge by field, a save that has changed nothing after one that has. It has carried the
+	//     damage, so a later plain undo must not repeat it.
+	takesSaves := v.byField && v.merges && len(tallies) > 0
 	for i := v.kept.waiting; i < cmp.Or(v.kept.decidedFrom, len(v.changes)); i++ {
 		c := &v.changes[i]
 		if !c.IsOpen() {
 			continue
 		}
-		if _, known := placeOf[c.ID]; known || (c.ByUndo() && !v.kept.partsAt(i).all) {
+		needsNoClaim := c.ByUndo() || (takesSaves && c.isSave())
+		if _, known := placeOf[c.ID]; known || (needsNoClaim && !v.kept.partsAt(i).all) {
 			tallyOf(i)
 		}
 	}
@@ -158,21 +172,26 @@ func (v *verdict) leavesToCopy(p *partHistory, index int) bool {
 // Later undos assume just that of an undo without a record. So "bad SET k 1, undo" needs none.
 func (r *record) isImplied(last *Change) bool {
 	onlyLast := len(r.taken) == 1 && r.taken[0].id == last.ID && r.taken[0].parts == nil
-	return onlyLast && r.bundle == 0 && len(r.discarded) == 0 && !last.Swapped
+	return onlyLast && r.bundle == 0 && len(r.discarded)+len(r.repaired) == 0 && !last.Swapped
 }
 
 // The first byte of a piece of a record. A later format begins with another byte.
 const (
-	firstPiece = 1
-	nextPiece  = 2
+	firstPiece        = 1
+	nextPiece         = 2
+	firstPieceByField = 3
 )
 
 // pieces encodes the record, and cuts it into pieces that each fit into one frame.
 func (r *record) pieces(m *Memory) [][]byte {
 	b := packNumbers(m.Bytes.Room(32), r.bundle, uint64(len(r.discarded)), uint64(r.oldestMS))
+	mark := byte(firstPiece)
+	if r.byField {
+		b, mark = packParts(b, r.repaired), firstPieceByField
+	}
 	b = packEntries(packEntries(b, r.discarded), r.taken)
 
-	pieces, mark := m.Args.Room(1), byte(firstPiece)
+	pieces := m.Args.Room(1)
 	for piece := range slices.Chunk(b, log.MaxUndo-1) {
 		marked := append(m.Bytes.Room(1+len(piece)), mark)
 		pieces, mark = append(pieces, append(marked, piece...)), nextPiece
@@ -183,12 +202,26 @@ func (r *record) pieces(m *Memory) [][]byte {
 // packEntries appends entries of a record to b, in the stored format.
 func packEntries(b []byte, entries []recordEntry) []byte {
 	for _, entry := range entries {
-		b = packNumbers(b, entry.id.Generation, entry.id.Offset, uint64(len(entry.parts)))
-		for _, p := range entry.parts {
-			b = packText(packNumbers(b, uint64(p.Type)), p.Name)
-		}
+		b = packParts(packNumbers(b, entry.id.Generation, entry.id.Offset), entry.parts)
 	}
 	return b
+}
+
+// packParts appends the number of some parts, and the type and name of each.
+func packParts(b []byte, parts []Part) []byte {
+	b = packNumbers(b, uint64(len(parts)))
+	for _, p := range parts {
+		b = packText(packNumbers(b, uint64(p.Type)), p.Name)
+	}
+	return b
+}
+
+// parts reads what packParts has written. It returns nil for no parts.
+func (u *unpacker) parts() (parts []Part) {
+	for n := u.number(); n > 0 && *u != nil; n-- {
+		parts = append(parts, Part{state.Type(u.number()), string(u.text())})
+	}
+	return parts
 }
 
 // recordOf reads the record of the changes that an undo has made to one key in one group. last is
@@ -201,7 +234,9 @@ func recordOf(writes []Change, last *Change) (r record, ok bool) {
 		if len(piece) == 0 {
 			continue
 		}
-		if piece[0] != mark {
+		if mark == firstPiece && piece[0] == firstPieceByField {
+			r.byField = true
+		} else if piece[0] != mark {
 			return r, false
 		}
 		u, mark = append(u, piece[1:]...), nextPiece
@@ -216,11 +251,11 @@ func recordOf(writes []Change, last *Change) (r record, ok bool) {
 	r.bundle = u.number()
 	discards := u.number()
 	r.oldestMS = int64(u.number())
+	if r.byField {
+		r.repaired = u.parts()
+	}
 	for len(u) > 0 {
-		entry := recordEntry{id: log.Cursor{Generation: u.number(), Offset: u.number()}}
-		for n := u.number(); n > 0 && u != nil; n-- {
-			entry.parts = append(entry.parts, Part{state.Type(u.number()), string(u.text())})
-		}
+		entry := recordEntry{id: log.Cursor{Generation: u.number(), Offset: u.number()}, parts: u.parts()}
 		if uint64(len(r.discarded)) < discards {
 			r.discarded = append(r.discarded, entry)
 		} else {
@@ -235,7 +270,7 @@ func recordOf(writes []Change, last *Change) (r record, ok bool) {
 // transaction. The number is the first field of a record, so ok is false unless the frame has a
 // record's first piece.
 func BundleOf(f *log.Frame) (bundle uint64, ok bool) {
-	if len(f.Undo) == 0 || f.Undo[0] != firstPiece {
+	if len(f.Undo) == 0 || (f.Undo[0] != firstPiece && f.Undo[0] != firstPieceByField) {
 		return 0, false
 	}
 	return new(unpacker(f.Undo[1:])).number(), true

@@ -85,7 +85,7 @@ func TestCondense(t *testing.T) {
 		for i, c := range k.Changes {
 			hadTTL = hadTTL || c.FoundTTL()
 			if i > 0 {
-				if both, ok := Condense(&changes[len(changes)-1], &c, hadTTL); ok {
+				if both, ok := Condense(&changes[len(changes)-1], &c, hadTTL, false); ok {
 					changes, c = changes[:len(changes)-1], both
 				}
 			}

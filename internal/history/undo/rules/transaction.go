@@ -233,6 +233,8 @@ func (b *Batch) raiseBarrier(c claim, policy Policy) {
 		barrier = wipedAt
 	case v.merges && !b.unmergeable[c.plan] && !c.plan.Changes[c.index].replaces():
 		return // an increment or a push can be repeated on any value
+	case v.merges && !b.unmergeable[c.plan] && c.part.members.knows(c.index):
+		return // so can a save of some members. The second trial finds the claims that it overwrites
 	}
 	b.barriers[policy][c.part] = max(b.barriers[policy][c.part], barrier)
 }

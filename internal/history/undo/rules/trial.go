@@ -17,6 +17,7 @@ type trial struct {
 	kept    keptChanges
 	memory  *Memory
 	journal *[]effect.Effect // if set, it gets each effect on the merged key: see Rewrite
+	byField bool             // as in Plan
 
 	trialNotes
 }
@@ -31,6 +32,7 @@ type trialNotes struct {
 	diverged      bool // a change has been left out, so the merged key may differ from the logged one
 	valueDiverged bool // the same, apart from the TTL
 	undoesCopy    bool // a removal by a full copy has been left out
+	repeatsSave   bool // somebody else's save has been repeated by field
 
 	// A deletion finds the parts in written, and unless allClaimed those of the merged key.
 	allClaimed bool // a matching deletion has claimed all parts that the merged key had then
@@ -185,7 +187,16 @@ func (t *trial) obstruct(cause Cause) { t.obstacle = cmp.Or(t.obstacle, cause) }
 // key. A bad HSET adds its field only to the logged key. And once a bad DEL has claimed all parts
 // (t.allClaimed), later ones look only at t.written.
 func (t *trial) runOnValue(c *Change) (err error) {
+	loaded := c.loaded
 	eachPartOf(&c.Effect, func(id Part, text []byte) {
+		if len(loaded) > 0 {
+			done, failed := t.runSave(c, id, loaded[0], text)
+			loaded, err = loaded[1:], cmp.Or(err, failed)
+			if done {
+				return
+			}
+		}
+
 		switch t.fateOn(id) {
 		case repeated:
 			if t.allClaimed {

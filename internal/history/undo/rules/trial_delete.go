@@ -170,5 +170,6 @@ func (t *trial) expireMergedKey(c *Change) error {
 			}
 		}
 	}
+	t.outlived = true
 	return t.deleteMergedKey()
 }

@@ -132,6 +132,9 @@ func (v *verdict) planNoKey() {
 // whose TTL has passed counts as missing.
 func (v *verdict) planValue(p *partHistory, target Value) {
 	e := edit{p, v.found.read(p.Part).liveAt(v.now), target.liveAt(v.now)}
+	if v.byField {
+		e.to.Text = v.respell(e)
+	}
 	if e.from.equal(e.to) {
 		return
 	}
@@ -276,7 +279,7 @@ func (v *verdict) leavesToOthers(p *partHistory) bool {
 // After "bad MSET a 1 b 1, SET b 7", a merge has no conflict on b. But the 7 may rest on the bad
 // value, so the MSET stays, on a too.
 func (v *verdict) blocks(p *partHistory, index int) bool {
-	if v.outcomes[p.number] == blocking {
+	if v.outcomes[p.number] == blocking || p.members.blocks(index) {
 		return true
 	}
 	// outcomeWithoutConflict returns blocking unless the others' changes are a repair.

@@ -32,9 +32,11 @@ type world struct {
 	undos   int
 	named   bool // a named client has written
 
-	batchSize int                  // if not 0, the most transactions in a batch
-	continues bool                 // plans continue from batch to batch
-	condense  func(*Plan) []Change // if set, it replaces the changes of a new plan
+	byField    bool                 // of the running undo
+	repairable int                  // the keys that the last undo has left to one by field
+	batchSize  int                  // if not 0, the most transactions in a batch
+	continues  bool                 // plans continue from batch to batch
+	condense   func(*Plan) []Change // if set, it replaces the changes of a new plan
 }
 
 // origin says where a frame comes from.
@@ -79,6 +81,7 @@ func (w *world) names() []string { return slices.Sorted(maps.Keys(w.changes)) }
 //	late 2000             sets the clock, and expires nothing
 //	evict k               evicts a key
 //	keep, merge, overwrite  undoes "bad", or the clients that follow; "undo1" is the first undo
+//	fields                the same with a merge by field
 //	... = text            a step with the result that it must have; for undos see undo
 func (w *world) run(steps string) (result string) {
 	for step := range strings.SplitSeq(steps, ";") {
@@ -87,6 +90,10 @@ func (w *world) run(steps string) (result string) {
 		switch policy := slices.Index([]string{"keep", "merge", "overwrite"}, word); {
 		case word == "":
 			continue
+		case word == "fields":
+			w.byField = true
+			result = w.undo(Merge, strings.Fields(cmp.Or(rest, "bad")), strings.Contains(want, "{"))
+			w.byField = false
 		case policy >= 0:
 			result = w.undo(Policy(policy), strings.Fields(cmp.Or(rest, "bad")), strings.Contains(want, "{"))
 		case word == "at":

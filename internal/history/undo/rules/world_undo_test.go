@@ -52,13 +52,14 @@ func (w *world) undo(policy Policy, clients []string, values bool) string {
 
 func (w *world) newUndo(policy Policy, clients ...string) *testUndo {
 	w.undos++
+	w.repairable = 0
 	w.memory.Reset()
 	return &testUndo{world: w, policy: policy, clients: clients, plans: map[string]*Plan{}, read: map[string]int{}}
 }
 
 // update returns the plan of a key, which is up to date.
 func (u *testUndo) update(key string) *Plan {
-	k := cmp.Or(u.plans[key], &Plan{Key: []byte(key), Keys: &u.keys, Memory: &u.memory})
+	k := cmp.Or(u.plans[key], &Plan{Key: []byte(key), Keys: &u.keys, Memory: &u.memory, ByField: u.byField})
 	for rest := u.changes[key][u.read[key]:]; len(rest) > 0; {
 		var c Change
 		rest = c.Unpack(rest, k.Key, &u.memory.Args)
@@ -107,6 +108,9 @@ func (u *testUndo) write(k *Plan, transaction int) {
 	}
 	if k.Waiting() == 0 {
 		r := k.Review(u.policy)
+		if r.Repairable {
+			u.repairable++
+		}
 		u.describe("conflict", k, r.Conflicts)
 		u.describe("overwritten", k, r.Overwritten)
 		u.describe("collision", k, r.Collisions)
@@ -145,6 +149,7 @@ func (u *testUndo) describe(kind string, k *Plan, findings []Finding) {
 		case id.Name != "":
 			words[1] += "." + id.Name
 		}
+		words[1] += f.Path()
 		if f.Cause != "" {
 			words = append(words, string(f.Cause))
 		}

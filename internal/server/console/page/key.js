@@ -6,6 +6,7 @@ import { orOldest, serverTime } from './history.js';
 import { keyTitle } from './keylink.js';
 import { madeBy } from './madeby.js';
 import { restore } from './restore.js';
+import { changedFields } from './saves.js';
 import { commandLine } from './text.js';
 import { clock, editable, iso, parse, zone } from './time.js';
 import { undoChange } from './undo.js';
@@ -14,6 +15,7 @@ import { choose, on, view } from './view.js';
 import { idOf, writerOf } from './writer.js';
 
 const page = 20; // changes
+const longest = 64 << 10; // bytes of a value that is compared with the one before
 
 let opened = null; // {key, db}
 
@@ -46,22 +48,23 @@ function showValue(ms) {
   ])));
 }
 
-// changesOf joins the entries of PAST.LOG that one writer made in one millisecond.
-function changesOf(entries) {
+// changesOf joins the entries of PAST.LOG that one writer made in one millisecond. saved has the changed fields of each.
+function changesOf(entries, saved) {
   const changes = [];
-  for (const v of entries) {
+  for (const [i, v] of entries.entries()) {
     const [ms, writer, last] = [v.get('time'), writerOf(v), changes.at(-1)];
     if (last?.ms === ms && idOf(last.writer) === idOf(writer)) {
       last.effects.unshift(v.get('effect'));
       last.commands.unshift(v.get('command'));
-    } else changes.push({ ms, writer, effects: [v.get('effect')], commands: [v.get('command')] });
+      last.saved.unshift(saved[i]);
+    } else changes.push({ ms, writer, saved: [saved[i]], effects: [v.get('effect')], commands: [v.get('command')] });
   }
   return changes;
 }
 
-const row = ({ ms, writer, effects, commands }) => el('li', {},
+const row = ({ ms, writer, effects, commands, saved }) => el('li', {},
   el('time', {}, clock(ms, true)),
-  el('span', { className: 'effect' }, effects.map((e) => commandLine(e)).join('\n')),
+  el('span', { className: 'effect' }, effects.map((e) => commandLine(e)).join('\n'), ...saved.flat()),
   el('span', { className: 'small name' }, madeBy(writer, commands, effects)),
   el('span', { className: 'buttons' },
     button('Value then', () => showValue(ms), 'link'),
@@ -75,13 +78,16 @@ function showChanges(newer = []) {
   if (!newer.length) fill($('versions'), small('Reading the log…'));
   renderChanges(async () => {
     const before = newer.length ? ['BEFORE', newer.at(-1).get('cursor')] : [];
-    const older = await run(['PAST.LOG', key, 'COUNT', String(page), ...before], { db, longest: 2000 });
-    const entries = [...newer, ...older.map(fields)];
+
+    // One more change than is listed tells what the oldest listed one has changed.
+    const older = (await run(['PAST.LOG', key, 'COUNT', String(page + 1), ...before], { db, longest })).map(fields);
+    const entries = [...newer, ...older.slice(0, page)];
+    const saved = changedFields([...newer, ...older].map((v) => v.get('effect')));
     return [
-      el('ol', { className: 'rows' }, ...changesOf(entries).map(row)),
+      el('ol', { className: 'rows' }, ...changesOf(entries, saved).map(row)),
       !entries.length && small('The log has no change of this key.'),
-      ...older.length < page ? await notKept() : [],
-      older.length === page && button('Show older changes', () => showChanges(entries), 'link'),
+      ...older.length <= page ? await notKept() : [],
+      older.length > page && button('Show older changes', () => showChanges(entries), 'link'),
     ];
   });
 }

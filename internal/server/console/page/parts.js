@@ -31,7 +31,7 @@ const short = 40; // bytes of a value that is shown whole
 const context = 6; // words and signs on each side of a change
 
 // jsonLines returns a line for each member that differs, or null.
-function jsonLines(name, from, to) {
+export function jsonLines(name, from, to) {
   const list = differences(from, to);
   return list.length === 0 ? null : el('div', {},
     ...list.slice(0, mostLines).map(([path, a, b]) => line(name === null ? path : `${name} › ${path}`, a, b)),

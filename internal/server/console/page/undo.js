@@ -32,15 +32,23 @@ function watchProgress() {
   };
 }
 
-// apply runs an undo. If conflicts stay, the message offers to look at the same changes again.
+// nextStep returns the label and the mode of the undo that deals with what a result has left, or null.
+function nextStep(result) {
+  if (result.get('repairable') > 0) return ['Repair by field…', 'BYFIELD'];
+  if (result.get('mergeable') > result.get('superseded')) return ['Merge…', 'MERGE'];
+  if (result.get('conflicts') > 0) return ['Show the conflicts…', 'KEEP'];
+  return result.get('lost-in-copy') > 0 ? ['Overwrite…', 'OVERWRITE'] : null;
+}
+
+// apply runs an undo. Its message says what is still wrong, and offers to look at the same changes again.
 async function apply(options, again) {
   const result = await send(options).finally(watchProgress());
-  const [keys, left] = [result.get('keys'), result.get('conflicts')];
-  const next = result.get('mergeable') > 0 ? ['Merge…', 'MERGE'] : ['Show the conflicts…', 'KEEP'];
+  const [keys, next] = [result.get('keys'), nextStep(result)];
+  const left = (field, noun) => (result.get(field) ? ` ${count(result.get(field), `${noun} stays`, `${noun}s stay`)}.` : '');
   return {
-    text: `Undone in ${count(keys, 'key')}.${left ? ` ${count(left, 'conflict stays', 'conflicts stay')}.` : ''}`,
-    next: left > 0 && { label: next[0], run: () => again(next[1]) },
-    undo: keys > 0 && (() => revert(result.get('id'))),
+    text: `Undone in ${count(keys, 'key')}.${left('conflicts', 'conflict')}${left('overwritten', 'overwritten change')}`,
+    next: next !== null && { label: next[0], run: () => again(next[1]) },
+    undo: keys > 0 && (() => revert(result.get('id'), options.includes('BYFIELD') ? 'BYFIELD' : 'KEEP')),
   };
 }
 
@@ -65,7 +73,7 @@ async function dryRun(request) {
 // choices returns the inputs for what happens to conflicts, and a function that reads them as options.
 function choices(onConflict, inPart) {
   const input = (label, props) => el('label', { className: 'check' }, el('input', props), label);
-  const modes = Object.entries({ KEEP: 'Keep the later change', MERGE: 'Merge', OVERWRITE: 'Overwrite it' })
+  const modes = Object.entries({ KEEP: 'Keep the later change', MERGE: 'Merge', BYFIELD: 'Repair by field', OVERWRITE: 'Overwrite it' })
     .map(([value, label]) => input(label, { type: 'radio', name: 'on-conflict', value, checked: value === onConflict }));
   const partial = input('Also undo a transaction in part', { type: 'checkbox', checked: inPart });
   const long = input(`List up to ${amount(longList)} changes and conflicts`, { type: 'checkbox' });
@@ -75,10 +83,11 @@ function choices(onConflict, inPart) {
     element,
     mode: () => modes.find((m) => m.firstChild.checked).firstChild.value,
     options() {
-      return ['ONCONFLICT', this.mode(), ...(partial.firstChild.checked ? ['PARTIAL'] : []),
+      const policy = this.mode() === 'BYFIELD' ? ['BYFIELD'] : ['ONCONFLICT', this.mode()];
+      return [...policy, ...(partial.firstChild.checked ? ['PARTIAL'] : []),
         ...(long.firstChild.checked ? ['COUNT', String(longList)] : [])];
     },
-    merge: () => modes[1].firstChild.click(),
+    choose: (mode) => modes.find((m) => m.firstChild.value === mode).firstChild.click(),
   };
 }
 
@@ -109,7 +118,7 @@ function undo(title, about, request, onConflict = 'KEEP', inPart = false) {
     const options = [...span, ...request.options, ...scope];
     const notes = await warnings(result, options, (wider) => undo(title, about, { options: wider }, mode));
     return {
-      content: [note, ...notes, writeToRedis([...options, ...how]), ...plan(result, mode, chosen.merge)],
+      content: [note, ...notes, writeToRedis([...options, ...how]), ...plan(result, mode, chosen.choose)],
       label: keys > 0 && `Undo in ${count(keys, 'key')}`,
       apply: () => apply([...options, ...how], (next) => undo(title, about, { options }, next)),
     };
@@ -155,7 +164,7 @@ export const undoRow = (row) => undo(`Undo ${changesText(row)}`,
   [el('p', {}, `From ${clock(row.get('first'), true)} to ${clock(row.get('last'), true)}.`)],
   { options: row.get('undo') }, 'MERGE', row.get('unusual') === 'swap');
 
-export const revert = (id) => undo('Undo the undo', [], { options: ['ID', id] });
+export const revert = (id, mode) => undo('Undo the undo', [], { options: ['ID', id] }, mode);
 
 // undoFlush undoes the FLUSHALL at a time, or the FLUSHDB of a database. It merges, as the flush's row does.
 export function undoFlush(ms, db) {

@@ -6,8 +6,8 @@ import { followsRedis } from './primary.js';
 import { shellWord } from './shell.js';
 import { command, info } from './status.js';
 
-const otherNames = { ADDR: 'client-addr', KEY: 'only-key', EXCEPT: 'except-prefix', ONCONFLICT: 'on-conflict' };
-const withoutValue = ['EXACT', 'UNNAMED', 'WHOLE', 'PARTIAL'];
+const otherNames = { ADDR: 'client-addr', KEY: 'only-key', EXCEPT: 'except-prefix', ONCONFLICT: 'on-conflict', BYFIELD: 'by-field' };
+const withoutValue = ['EXACT', 'UNNAMED', 'WHOLE', 'PARTIAL', 'BYFIELD'];
 const withKey = ['PREFIX', 'KEY', 'EXCEPT'];
 
 const hex = (bytes) => [...bytes].map((c) => c.charCodeAt(0).toString(16).padStart(2, '0')).join('');

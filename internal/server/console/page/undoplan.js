@@ -1,6 +1,7 @@
 // What the reply of a PAST.UNDO with DRYRUN says, as elements of the page.
 import { fields } from './api.js';
 import { button, el, small, table } from './dom.js';
+import { showJSON } from './json.js';
 import { keyButton } from './keylink.js';
 import { changedPart, line, ttlLine, valueText } from './parts.js';
 import { amount, count, show, word } from './text.js';
@@ -31,6 +32,10 @@ function partLine(part, from, to) {
   if (kind === 'ttl') return ttlLine('TTL', part.get(from), part.get(to));
   const named = kind === 'field' || kind === 'member';
   const [name, a, b] = [named ? word(part.get('name')) : null, excerptOf(part.get(from)), excerptOf(part.get(to))];
+  if (part.get('path')) {
+    const [path, text] = [showJSON(part.get('path').slice(1)), (which) => part.get(which) && showJSON(part.get(which))];
+    return line(named ? `${name} › ${path}` : path, text(from), text(to));
+  }
   return changedPart(name, a.text, b.text, { skipped: a.skipped && b.skipped, cut: a.cut || b.cut })
     ?? line(name, partText(part, from), partText(part, to));
 }
@@ -64,7 +69,7 @@ function toCheck(result, field, noun, ...explanation) {
 
 // conflicts lists the conflicts. merge, if it is given, is called when the user asks for a merge.
 export function conflicts(result, merge) {
-  const n = result.get('mergeable');
+  const n = result.get('mergeable') - result.get('superseded');
   return toCheck(result, 'conflicts', 'conflict',
     small('Another write has changed these since. The undo leaves them as they are now.'),
     n > 0 && el('p', {}, `A merge resolves ${amount(n)} of them. `, merge !== undefined && button('Preview the merge', merge)));
@@ -85,7 +90,7 @@ export function prefixes(result) {
 function remarks(result, mode) {
   const sentence = (field, noun, text) => result.get(field) > 0 && el('p', {}, text(count(result.get(field), noun)));
   return [
-    sentence('resolved', 'conflict', (n) => (mode === 'MERGE' ? `The merge resolves ${n}.` : `The undo overwrites ${n}.`)),
+    sentence('resolved', 'conflict', (n) => (mode === 'OVERWRITE' ? `The undo overwrites ${n}.` : `The merge resolves ${n}.`)),
     sentence('expired', 'key', (n) => `The former TTL of ${n} has passed. The undo deletes such keys.`),
     sentence('kept-transactions', 'transaction', (n) => `The undo leaves ${n} whole, because later changes have touched a part.`),
     sentence('cut-transactions', 'transaction', (n) => `The selection cuts through ${n}. Only the selected changes are undone.`),
@@ -97,16 +102,21 @@ const selectedLine = (s) => small(`Selected: ${amount(s.get('changes'))} ${s.get
   senderText(s) && ` by ${senderText(s)}`, s.get('connections') > 1 && `, ${count(s.get('connections'), 'connection')}`,
   s.get('wrote-more') > 0 && ', which also made other changes');
 
-// plan returns the whole preview of an undo. mode is the value of ONCONFLICT.
-export function plan(result, mode, merge) {
-  const keys = result.get('keys');
+// plan returns the whole preview of an undo. mode is BYFIELD or the value of ONCONFLICT, and choose selects another one.
+export function plan(result, mode, choose) {
+  const [keys, repairable] = [result.get('keys'), result.get('repairable')];
+  const merges = mode === 'MERGE' || mode === 'BYFIELD';
   return [
     ...result.get('selected').slice(0, mostPrefixes).map(fields).map(selectedLine),
     el('h3', {}, keys ? count(keys, 'key changes', 'keys change') : 'Nothing would change'),
     prefixes(result),
-    keys > 0 && partsTable(result.get('first-keys'), keys, 'now → after the undo', 'found', mode === 'MERGE' ? 'merged' : 'former'),
+    keys > 0 && partsTable(result.get('first-keys'), keys, 'now → after the undo', 'found', merges ? 'merged' : 'former'),
     ...remarks(result, mode),
-    conflicts(result, merge),
+    repairable > 0 && el('p', { className: 'note' }, `In ${count(repairable, 'key')}, others have only saved a bad value again. `,
+      button('Preview the repair by field', () => choose('BYFIELD'))),
+    mode === 'BYFIELD' && keys > 0 && small('kevy can’t know whether a client has saved a bad value on purpose, ',
+      'or has computed another field from it. The first is repaired too, and the second stays.'),
+    conflicts(result, () => choose('MERGE')),
     toCheck(result, 'collisions', 'collision',
       small('The application has gone on without the lost data. If it numbers its records with a counter in kevy, ',
         'new records have got the numbers of old ones. Then stop the writers first.')),

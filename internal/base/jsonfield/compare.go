@@ -1,0 +1,107 @@
+package jsonfield
+
+import (
+	"cmp"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"github.com/tidwall/gjson"
+)
+
+// Path has the names that lead to a member, the outermost first.
+type Path []string
+
+var plainName = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+
+// String returns a path such as .price.net or .sizes."10.5". It is safe to print on a terminal.
+func (p Path) String() string {
+	var b strings.Builder
+	for _, name := range p {
+		if !plainName.MatchString(name) {
+			name = strconv.Quote(name)
+		}
+		b.WriteString("." + name)
+	}
+	return b.String()
+}
+
+// Equal reports whether two values are the same. Numbers must be spelled alike: a program that
+// expects 1 may fail on 1.0.
+func Equal(a, b *Value) bool { return equal(a, b, false) }
+
+// equal is Equal. With byAmount, the spelling of a number makes no difference.
+func equal(a, b *Value, byAmount bool) bool {
+	switch {
+	case a.Text() == b.Text():
+		return true
+	case a == nil || b == nil || a.isObject != b.isObject || len(a.items) != len(b.items):
+		return false
+	case a.text[0] == '"' && b.text[0] == '"':
+		return unescaped(gjson.Parse(a.text)) == unescaped(gjson.Parse(b.text))
+	case a.isNumber() && b.isNumber():
+		return byAmount && amountOf(a.text) == amountOf(b.text)
+	case !a.isObject && (a.text[0] != '[' || b.text[0] != '['):
+		return false
+	}
+
+	for i := range a.items {
+		other := &b.items[i]
+		if a.isObject {
+			other = b.member(a.items[i].name, i)
+		}
+		if !equal(&a.items[i], other, byAmount) {
+			return false
+		}
+	}
+	return true
+}
+
+func (v *Value) isNumber() bool { return v.text[0] == '-' || ('0' <= v.text[0] && v.text[0] <= '9') }
+
+// amount is a number as digits times a power of ten. The digits neither begin nor end with 0.
+type amount struct {
+	negative bool
+	digits   string
+	exponent int64
+}
+
+// amountOf returns the same amount for 150, 150.0 and 1.5e2.
+func amountOf(number string) amount {
+	unsigned, negative := strings.CutPrefix(strings.ToLower(number), "-")
+	mantissa, power, _ := strings.Cut(unsigned, "e")
+	exponent, err := strconv.ParseInt(cmp.Or(power, "0"), 10, 32)
+	if err != nil {
+		return amount{digits: number} // such an exponent equals only its own spelling
+	}
+
+	whole, fraction, _ := strings.Cut(mantissa, ".")
+	digits := strings.TrimRight(whole+fraction, "0")
+	if digits == "" {
+		return amount{}
+	}
+	return amount{negative, strings.TrimLeft(digits, "0"), exponent + int64(len(whole)-len(digits))}
+}
+
+// Diff calls f with each member in which two objects differ. The path is valid during the call.
+func Diff(before, after *Value, f func(path Path, before, after *Value)) { diff(nil, before, after, f) }
+
+func diff(path Path, before, after *Value, f func(Path, *Value, *Value)) {
+	if !before.hasMembers() || !after.hasMembers() {
+		if !Equal(before, after) {
+			f(path, before, after)
+		}
+		return
+	}
+	for i := range after.items {
+		m := &after.items[i]
+		if old := before.member(m.name, i); old.Text() != m.text {
+			diff(append(path, m.name), old, m, f)
+		}
+	}
+	for i := range before.items {
+		if m := &before.items[i]; after.member(m.name, i) == nil {
+			f(append(path, m.name), m, nil)
+		}
+	}
+}

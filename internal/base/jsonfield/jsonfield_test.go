@@ -1,0 +1,96 @@
+package jsonfield
+
+import (
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+)
+
+func TestRebase(t *testing.T) {
+	for name, c := range map[string]struct{ base, before, after, want, clashes string }{
+		"another library": {
+			`{"p":4.50,"u":"a/é","f":1.0}`, `{"p":0.0,"u":"a/é","f":1.0}`, ` {"f": 1, "\u0075": "a\/\u00e9", "p": 0}` + "\n",
+			` {"f": 1, "\u0075": "a\/\u00e9", "p": 4.50}` + "\n", "",
+		},
+		"members return":    {`{"a": 1, "b": 2, "c": 3}`, `{"b": 2}`, `{"b": 5}`, `{"a": 1, "b": 5, "c": 3}`, ""},
+		"the first goes":    {`{"b":1}`, `{"a":0,"b":1}`, "{\n \"a\": 0,\n \"b\": 2\n}", "{\n \"b\": 2\n}", ""},
+		"all go":            {`{}`, `{"a":0}`, `{"a":0}`, `{}`, ""},
+		"an object returns": {`{"a":{"b":1}}`, `{"a":null}`, `{"a":null,"c":1}`, `{"a":{"b":1},"c":1}`, ""},
+		"an array":          {`{"a":[1,1]}`, `{"a":[0,1]}`, `{"a":[0,2]}`, `{"a":[0,2]}`, ".a"},
+		"a respelled array": {`{"a":1}`, `{"a":[{"x":1,"y":2}]}`, `{"a":[ {"y":2,"x":1} ]}`, `{"a":1}`, ""},
+		"long numbers":      {`{"a":1}`, `{"a":9007199254740992}`, `{"a":9007199254740993}`, `{"a":9007199254740993}`, ".a"},
+		"exponents":         {`{"a":1}`, `{"a":0.0150}`, `{"a":15E-3}`, `{"a":1}`, ""},
+		"half a surrogate":  {`{"a":1}`, `{"a":"\ud800"}`, `{"a":"\ud801"}`, `{"a":"\ud801"}`, ".a"},
+		"removed":           {`{"a":{"x.y":1}}`, `{"a":{"x.y":0}}`, `{"a":{}}`, `{"a":{}}`, `.a."x.y"`},
+	} {
+		var p Parser
+		clashes := ""
+		got := Rebase(nil, p.Object(c.before), p.Object(c.after), p.Object(c.base), func(path Path, _, _ *Value) {
+			clashes += path.String()
+		})
+		if string(got) != c.want || clashes != c.clashes {
+			t.Errorf("%s: %s with clashes %q, want %s with %q", name, got, clashes, c.want, c.clashes)
+		}
+	}
+}
+
+func TestWhatIsAnObject(t *testing.T) {
+	nested := func(n int) string { return strings.Repeat(`{"{\"":`, n) + "1" + strings.Repeat("}", n) }
+	long := func(n int) string { return `{"a":"` + strings.Repeat("[", n-len(`{"a":""}`)) + `"}` }
+	wide := "{"
+	for i := range 2 * fewMembers {
+		wide += fmt.Sprintf(`"%d":0,`, i)
+	}
+	for text, want := range map[string]bool{
+		" {}\r\n": true, nested(MaxDepth): true, long(MaxBytes): true, wide + `"x":1}`: true,
+		nested(MaxDepth + 1): false, long(MaxBytes + 1): false, wide + `"7":1}`: false,
+		`{"a":` + strings.Repeat("[", MaxBytes-9): false,
+		"": false, "[]": false, "{}{}": false, `{"a":1,}`: false, `{"a":NaN}`: false, "{\"a\":\"\xff\"}": false,
+		`{"a":1,"\u0061":2}`: false, `{"a":[{"b":1,"b":1}]}`: false,
+	} {
+		if got := new(Parser).Object(text) != nil; got != want {
+			t.Errorf("%.60q of %d bytes: %t", text, len(text), got)
+		}
+	}
+}
+
+// decoded returns what the standard library reads from a text.
+func decoded(t *testing.T, text string) (members map[string]any) {
+	d := json.NewDecoder(strings.NewReader(text))
+	d.UseNumber()
+	if err := d.Decode(&members); err != nil || !json.Valid([]byte(text)) {
+		t.Fatalf("%q is no object: %v", text, err)
+	}
+	return members
+}
+
+func FuzzRebase(f *testing.F) {
+	f.Add(`{"p":0,"n":{"a":[1]}}`, ` { "n" : {"b":"\u00e9\\"} , "p":0e1 }`, `{"x":null,"p":4.50,"n":{}}`)
+	f.Add(`{}`, `{"":{"":{}}}`, `{"a":1,"b":"\ud83d\ude00"}`)
+	f.Fuzz(func(t *testing.T, x, y, z string) {
+		var p Parser
+		before, after := p.Object(x), p.Object(y)
+		base := p.Object(z)
+		if before == nil || after == nil || base == nil {
+			return
+		}
+
+		if got := string(Rebase(nil, before, after, before, nil)); got != y {
+			t.Fatalf("without damage the write becomes %q", got)
+		}
+		if got := string(Rebase(nil, before, before, base, nil)); !reflect.DeepEqual(decoded(t, got), decoded(t, z)) {
+			t.Fatalf("without a change the base becomes %q", got)
+		}
+
+		text := string(Rebase(nil, before, after, base, nil))
+		decoded(t, text)
+		result := p.Object(text)
+		Diff(before, after, func(path Path, loaded, saved *Value) {
+			if !equal(loaded, saved, true) && result.At(path).Text() != saved.Text() && len(text) <= MaxBytes {
+				t.Fatalf("%q has lost the change of %s", text, path)
+			}
+		})
+	})
+}

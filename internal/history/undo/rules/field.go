@@ -1,0 +1,215 @@
+package rules
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/kevydb/kevy/internal/base/jsonfield"
+	"github.com/kevydb/kevy/log/effect"
+	"github.com/kevydb/kevy/state"
+)
+
+// hasTexts reports whether the parts of a type are texts that a client can load and save.
+func hasTexts(typ state.Type) bool { return typ == state.TypeString || typ == state.TypeHash }
+
+// isSave reports whether the change writes texts that its client may have loaded before. What a
+// full copy writes is the result of commands that the log lacks.
+func (c *Change) isSave() bool {
+	return (c.Effect.Op == effect.Set || c.Effect.Op == effect.HSet) && !c.increments() && !c.Copied
+}
+
+// noteLoaded gives each save among some new changes the logged values that it has replaced. It runs
+// the changes on a copy of the former key, so that timelines need not hold each text twice.
+func (k *Plan) noteLoaded(changes []Change) (err error) {
+	if k.loaded == nil {
+		k.loaded = k.Keys.scratch(loadedKeys)
+		err = k.fold(k.loaded, effect.Del)
+		if former := Lookup(k.Keys.Former, k.Key); hasTexts(former.Type()) {
+			err = cmp.Or(err, former.CopyTo(k.loaded))
+		}
+	}
+
+	for i := 0; i < len(changes) && err == nil; i++ {
+		c := &changes[i]
+		switch e := &c.Effect; {
+		case c.isSave() && e.Op == effect.HSet:
+			// Field by field, because HSET h a 1 a 2 replaces its own 1.
+			c.loaded = k.Memory.values.Room(len(e.Args) / 2)
+			for pair := range slices.Chunk(e.Args[1:], 2) {
+				found := Lookup(k.loaded, k.Key).read(Part{state.TypeHash, string(pair[0])}).liveAt(c.ttlTime())
+				c.loaded = append(c.loaded, found)
+				if !found.is(pair[1]) {
+					err = cmp.Or(err, k.fold(k.loaded, effect.HSet, pair...))
+				}
+			}
+		case c.isSave():
+			c.loaded = append(k.Memory.values.Room(1), Lookup(k.loaded, k.Key).read(Part{Type: state.TypeString}))
+			err = Fold(k.loaded, e)
+		case e.Op == effect.Del || hasTexts(typeOf(e.Op)):
+			err = Fold(k.loaded, e)
+		}
+	}
+	return err
+}
+
+// fold applies an effect to a copy of the plan's key. args are the arguments after the key.
+func (k *Plan) fold(ks *state.Keyspace, op effect.Op, args ...[]byte) error {
+	return Fold(ks, &effect.Effect{Op: op, Args: k.Memory.argsOn(k.Key, args)})
+}
+
+// is reports whether saving a text leaves the value as it is. HSET removes the TTL of its fields.
+func (v Value) is(text []byte) bool {
+	return v.Exists && v.TTL == state.NoDeadline && v.Text == string(text)
+}
+
+// runSave runs the save c on a part by field. It has replaced the logged value loaded with text. If
+// done is false, the part is one value, and the usual rules apply.
+func (t *trial) runSave(c *Change, id Part, loaded Value, text []byte) (done bool, err error) {
+	if id.Type == state.TypeString {
+		text = c.Effect.Args[1]
+	}
+	switch t.fateOn(id) {
+	case repeated:
+		t.repeatsSave = true
+		return t.repeatSave(c, id, loaded, text)
+	case claimed:
+		if loaded.is(text) {
+			return true, nil // "bad HSET h price 0 stock 10" has no claim on a stock that was 10
+		}
+		if c.Transaction != 0 {
+			t.claimMembers(id, loaded.Text, string(text))
+		}
+	case skipped:
+		// The repair of another client's damage has saved this damage again.
+		if p := t.claimedPart(id); p != nil && c.repairs {
+			p.carried, t.repeatsSave = true, true
+		}
+	}
+	return false, nil
+}
+
+// repeatSave applies to the merged key only what somebody else's save has changed in a part.
+func (t *trial) repeatSave(c *Change, id Part, loaded Value, text []byte) (done bool, err error) {
+	base := t.mergedKey().read(id).liveAt(c.ttlTime())
+	switch {
+	case !loaded.Exists || (base == loaded && t.claimedPart(id) == nil):
+		return false, nil // the client has loaded no damage
+	case !base.Exists && t.outlived:
+		// Only bad writes have kept the session alive. Its client would have had to create it again.
+		return false, nil
+	case loaded.is(text):
+		t.historyOf(id).carried = base != loaded
+		return true, nil
+	case loaded.Text == string(text) && base.Exists:
+		// HSETEX saves the same text, and changes only the field's TTL.
+		t.touchMembers(id, c).carried = base.Text != loaded.Text
+		return true, t.setPart(id, []byte(base.Text), state.NoDeadline)
+	case !jsonfield.MayBeObject(text):
+		return false, nil
+	}
+
+	m := t.memory
+	m.json.Reset()
+	before, after := m.json.Object(loaded.Text), m.json.Object(string(text))
+	if before == nil || after == nil {
+		return false, nil
+	}
+	onto := m.json.Object(base.Text)
+	if onto == nil {
+		// The part is one value. A client that has only spelled it differently has not changed it.
+		same := jsonfield.Equal(before, after)
+		if same {
+			t.historyOf(id).carried = true
+		}
+		return same, nil
+	}
+
+	p := t.touchMembers(id, c)
+	m.text = jsonfield.Rebase(m.text[:0], before, after, onto, func(path jsonfield.Path, now, former *jsonfield.Value) {
+		p.memberHistory().overwrite(t.running, path, former, !c.InTransaction && jsonfield.Equal(now, former))
+	})
+	p.carried, p.rebasedAt = string(m.text) != after.Text(), t.running
+	return true, t.setPart(id, m.text, state.NoDeadline)
+}
+
+// touchMembers notes that the running save c has changed a part, but has not replaced all of it.
+// It returns the part's history.
+func (t *trial) touchMembers(id Part, c *Change) *partHistory {
+	p := t.historyOf(id)
+	replacedAt, obstacle := p.replacedAt, p.obstacle
+	t.touch(id, c)
+	p.replacedAt, p.obstacle = replacedAt, obstacle
+	delete(t.displaced, id) // a write with NX that a save follows has begun no counter
+	return p
+}
+
+// respell returns the target of an edit, spelled as the found text is wherever their members agree.
+// A bad deploy may have reordered all members, and the undo changes only those that are wrong.
+func (v *verdict) respell(e edit) string {
+	if v.merges && e.rebasedAt > 0 && e.rebasedAt == len(v.changes)-1 {
+		return e.to.Text // it was made from the found text
+	}
+	m := v.memory
+	found, target, ok := m.objects(e.from.Text, e.to.Text)
+	if !ok {
+		return e.to.Text
+	}
+	m.text = jsonfield.Rebase(m.text[:0], found, found, target, nil)
+	return string(m.text)
+}
+
+// objects parses two texts, and reports whether both are JSON objects. These live until the
+// memory's parser is used again.
+func (m *Memory) objects(first, second string) (a, b *jsonfield.Value, ok bool) {
+	m.json.Reset()
+	if a = m.json.Object(first); a != nil {
+		b = m.json.Object(second)
+	}
+	return a, b, b != nil
+}
+
+// repairedParts returns the parts from which the verdict removes what others' saves have carried.
+func (v *verdict) repairedParts() (parts []Part) {
+	for _, e := range v.edits {
+		if e.carried {
+			parts = append(parts, e.Part)
+		}
+	}
+	return parts
+}
+
+// probeByField finds out whether an undo by field would repair more of the key than a merge. It
+// does not look at the other keys of transactions. REQUIRES: the changes are not yet composed.
+func (k *Plan) probeByField() error {
+	if !mayCarryDamage(k.Changes) {
+		return nil
+	}
+	inPlace := k.Keys.InPlace
+	k.Keys.InPlace = false // the plan's own trial still needs the former key
+	defer func() { k.Keys.InPlace = inPlace }()
+
+	probe := Plan{Key: k.Key, Keys: k.Keys, Memory: k.Memory, Changes: k.Memory.Changes.Clone(k.Changes), ByField: true}
+	if err := probe.Update(k.now); err != nil {
+		return err
+	}
+	probe.Decide(Merge)
+	k.repairable = probe.final != nil && len(probe.final.repairedParts()) > 0
+	return probe.Release()
+}
+
+// mayCarryDamage reports whether somebody else may have saved again what a matching change wrote.
+// It spares most keys the probe: counters, lists, and plain strings that have got new values.
+func mayCarryDamage(changes []Change) bool {
+	damaged := false
+	for i := range changes {
+		c := &changes[i]
+		if damaged && c.Role == Other && c.isSave() && c.existed {
+			text, previous := c.Effect.Args[1], &changes[i-1].Effect
+			if previous.Op != effect.Set || jsonfield.MayBeObject(text) || slices.Equal(text, previous.Args[1]) {
+				return true
+			}
+		}
+		damaged = damaged || c.Role == Matching
+	}
+	return false
+}
