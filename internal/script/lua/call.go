@@ -110,7 +110,7 @@ func (c *Call) Unused() bool {
 	if !f.isLua() {
 		return false
 	}
-	w := f.fn.code.fast[f.pc-1]
+	w := f.word()
 	return w.op() == mCall && w.c() == 1
 }
 

@@ -2,245 +2,152 @@ package lua
 
 import (
 	"fmt"
-	"slices"
+	"strings"
+	"sync"
 )
 
-// The compiler reads a script once and writes instructions as it reads. It has these parts:
-//
-//	lexer.go, lexer_string.go    text to tokens
-//	parse.go, parse_expr.go      the grammar
-//	compile.go                   functions, variables and scopes
-//	operand.go                   where the value of an expression is, if it is anywhere yet
-//	emit.go                      instructions, jumps, registers and constants
-//	translate.go                 the compiler's instructions to those that the machine runs
+// The limits of Lua 5.1. A script that Redis refuses for one of them gets the same error here.
+const (
+	maxDepth     = 200       // nested blocks and expressions, together with the running calls of Go
+	maxLocals    = 200       // variables of a function that are in scope at once
+	maxDeclared  = 1<<15 - 1 // variables that a function declares in all
+	maxUpvalues  = 60        // variables of outer functions that a function uses
+	maxRegisters = 250       // a function's variables and intermediate values need fewer
+	maxConstants = 1<<18 - 1 // different constants of a function
+)
 
-// Chunk is a compiled script. It never changes, so any number of states can run it at once.
+// Chunk is a compiled script. It never changes, so any number of States can run it.
 type Chunk struct{ main *proto }
 
-// Size returns about how many bytes the compiled script takes, without the text of its strings.
+// Size returns about how many bytes the chunk takes.
 func (c *Chunk) Size() int { return c.main.size() }
 
-// Compile compiles a script. The name appears in error messages: "@name" as name, "=name" as name,
-// and anything else as [string "its first line"]. The error is an *Error.
+// Compile compiles a script. Messages call it "x" if name is "@x" or "=x". The error is an *Error.
 func Compile(source, name string) (*Chunk, error) {
-	p, err := compile(source, name, 0)
+	main, err := compile(source, name, 0)
 	if err != nil {
 		return nil, err
 	}
-	return &Chunk{p}, nil
+	return &Chunk{main}, nil
 }
 
-// compile compiles a script. depth is how many calls of Go functions run: they count towards the
-// limit of nested syntax, as in C.
-func compile(source, name string, depth int) (p *proto, err error) {
-	c := &compiler{lexer: newLexer(source, name), depth: depth}
-	defer func() {
-		switch e := recover().(type) {
-		case nil:
-		case syntaxError:
-			p, err = nil, &Error{Value: String(e.msg), Source: name, Line: e.line}
-		default:
-			panic(e)
-		}
-	}()
-	c.openFunc()
-	c.fn.p.vararg = true
-	c.next()
-	c.chunk()
-	c.expect(tkEOF)
-	return c.closeFunc(), nil
-}
+// compile runs the three passes. depth is how much of maxDepth the caller has used.
+//
+// Lua reports the first mistake in the text, and any pass may be the one that finds it:
+// "f(1,f(1,f(1,..." runs out of registers before it is nested too deeply. So a mistake stops no
+// pass. The parser returns the tree of the text before it, and the earliest report wins.
+func compile(source, name string, depth int) (*proto, error) {
+	u := units.Get().(*unit)
+	defer u.release()
+	u.source, u.name = source, name
 
-// The limits of C Lua.
-const (
-	maxDepth     = 200 // nested syntax, and nested calls of Go functions
-	maxLocals    = 200
-	maxUpvals    = 60
-	maxRegisters = 250
-	maxNames     = 1<<15 - 1 // local variables of a function in all scopes together
-)
-
-type compiler struct {
-	*lexer
-	fn    *function
-	depth int
-}
-
-// function is the state of the function being compiled.
-type function struct {
-	p     *proto
-	outer *function
-	block *block
-
-	// The variables in scope, and those that come into scope soon: indexes in p.locals. A variable's
-	// register is its place in active.
-	active, declared []int
-	free             int // the first free register
-
-	pending   int // jumps to the next instruction, a list as in emit.go
-	lastLabel int // the newest instruction that something jumps to
-
-	numbers map[float64]int // constants by value
-	strings map[string]int
-	others  [nTable]int // nil, false, true: 1 + the constant
-}
-
-// block is a scope.
-type block struct {
-	outer    *block
-	locals   int  // how many variables were in scope before it
-	captured bool // a function inside uses one of its variables
-	loop     bool // break ends it
-	breaks   int  // the list of jumps out of it
-}
-
-func (c *compiler) openFunc() {
-	c.fn = &function{
-		p:         &proto{source: c.chunkName, maxStack: 2},
-		outer:     c.fn,
-		pending:   noJump,
-		lastLabel: -1,
-		numbers:   make(map[float64]int),
-		strings:   make(map[string]int),
+	tree := parse(u, depth)
+	resolve(u, tree)
+	main := generate(u, tree)
+	if u.err != nil {
+		return nil, u.err
 	}
+	return main, nil
 }
 
-func (c *compiler) closeFunc() *proto {
-	fn := c.fn
-	c.endScope(0)
-	c.emit(instr{op: opReturn, b: 1})
-	c.fn = fn.outer
-	if fn.outer == nil {
-		fn.p.link()
-	}
-	return fn.p
+// unit is what the passes over one script share.
+type unit struct {
+	source, name string
+	symbols      map[string]*symbol
+
+	err     *Error // the earliest mistake so far
+	errRank rank
+
+	// This memory serves one script after another.
+	nodes   nodes
+	listing listing
 }
 
-// enter counts a level of nested syntax; leave ends it.
-func (c *compiler) enter() {
-	c.depth++
-	if c.depth > maxDepth {
-		c.fail("chunk has too many syntax levels", 0)
-	}
-}
+var units = sync.Pool{New: func() any { return &unit{symbols: map[string]*symbol{}} }}
 
-func (c *compiler) leave() { c.depth-- }
-
-func (c *compiler) checkLimit(n, limit int, what string) {
-	if n <= limit {
+// release keeps the unit's memory for the next script, unless a large script has made it large.
+func (u *unit) release() {
+	if len(u.source) > 128<<10 {
 		return
 	}
-	where := "main function"
-	if line := c.fn.p.lineDefined; line != 0 {
-		where = fmt.Sprintf("function at line %d", line)
-	}
-	c.fail(fmt.Sprintf("%s has more than %d %s", where, limit, what), 0)
+	clear(u.symbols)
+	u.nodes.reset()
+	u.source, u.name = "", ""
+	u.err = nil
+	units.Put(u)
 }
 
-// declare adds a local variable, which comes into scope by a later call of startScope.
-func (c *compiler) declare(name string) {
-	fn := c.fn
-	c.checkLimit(len(fn.active)+len(fn.declared)+1, maxLocals, "local variables")
-	if len(fn.p.locals) >= maxNames {
-		panic(syntaxError{"too many local variables", c.line})
-	}
-	fn.declared = append(fn.declared, len(fn.p.locals))
-	fn.p.locals = append(fn.p.locals, localVar{name: name})
+// symbol is a name or the content of a string literal. A script has one symbol for each text. So
+// the passes need no maps of their own, and the machine can compare field names by address.
+type symbol struct {
+	text     string
+	variable *variable // while scopes are resolved: what the name means, or nil for a global
+	owner    *proto    // the newest function that has the text among its constants,
+	constant int       // and its index there
 }
 
-// startScope brings the next n declared variables into scope.
-func (c *compiler) startScope(n int) {
-	fn := c.fn
-	for _, i := range fn.declared[:n] {
-		fn.p.locals[i].start = len(fn.p.code)
-		fn.active = append(fn.active, i)
+func (u *unit) symbol(text string) *symbol {
+	s := u.symbols[text]
+	if s == nil {
+		s = u.nodes.symbols.add(symbol{text: strings.Clone(text)}) // a constant must not keep the source alive
+		u.symbols[s.text] = s
 	}
-	fn.declared = fn.declared[n:]
+	return s
 }
 
-// endScope ends the scope of all variables but the first n.
-func (c *compiler) endScope(n int) {
-	fn := c.fn
-	for _, i := range fn.active[n:] {
-		fn.p.locals[i].end = len(fn.p.code)
+// rank orders mistakes by their place. At one place, a malformed next token comes first, then a
+// limit that the text so far exceeds, then a next token that does not fit the grammar.
+type rank uint64
+
+func (p position) badToken() rank  { return 3 * rank(p.offset) }
+func (p position) overLimit() rank { return p.badToken() + 1 }
+func (p position) badSyntax() rank { return p.badToken() + 2 }
+
+func (u *unit) isEarliest(r rank) bool { return u.err == nil || r < u.errRank }
+
+// report notes a mistake, unless an earlier one is known. Line 0 gives a message without a place.
+func (u *unit) report(r rank, line int32, message string) {
+	if !u.isEarliest(r) {
+		return
 	}
-	fn.active = fn.active[:n]
+	if line > 0 {
+		message = fmt.Sprintf("%s:%d: %s", displayName(u.name, syntaxNameWidth), line, message)
+	}
+	u.err = &Error{Value: String(message), Source: u.name, Line: int(line)}
+	u.errRank = r
 }
 
-func (c *compiler) openBlock(b *block, loop bool) {
-	*b = block{outer: c.fn.block, locals: len(c.fn.active), loop: loop, breaks: noJump}
-	c.fn.block = b
-}
-
-func (c *compiler) closeBlock() {
-	b := c.fn.block
-	c.fn.block = b.outer
-	c.endScope(b.locals)
-	if b.captured {
-		c.emit(instr{op: opClose, a: uint8(b.locals)})
-	}
-	c.fn.free = b.locals
-	c.jumpHere(b.breaks)
-}
-
-// variable finds what a name stands for: a local variable, an upvalue, or a global.
-func (c *compiler) variable(name string) operand {
-	v := c.fn.variable(c, name, false)
-	if v.kind == inGlobal {
-		v.index = c.stringConst(name)
-	}
-	return v
-}
-
-// variable looks in fn, then outwards. inner says that a function inside fn asks.
-func (fn *function) variable(c *compiler, name string, inner bool) operand {
-	if fn == nil {
-		return newOperand(inGlobal, noReg)
-	}
-	for reg, i := range slices.Backward(fn.active) {
-		if fn.p.locals[i].name == name {
-			if inner {
-				fn.capture(reg)
-			}
-			if inner || c.tok.token != '[' && c.tok.token != '.' {
-				fn.p.locals[i].wholeUses++
-			}
-			return newOperand(inLocal, reg)
-		}
-	}
-	v := fn.outer.variable(c, name, true)
-	if v.kind == inGlobal {
-		return v
-	}
-	return newOperand(inUpval, fn.upvalIndex(c, name, v))
-}
-
-// capture marks the block that declares a variable: the variable must outlive the block.
-func (fn *function) capture(reg int) {
-	b := fn.block
-	for b != nil && b.locals > reg {
-		b = b.outer
-	}
-	if b != nil {
-		b.captured = true
+// reportNear notes a limit that is exceeded at a position, and quotes the token after it.
+func (u *unit) reportNear(at position, message string) {
+	if u.isEarliest(at.overLimit()) {
+		t := u.tokenAfter(at)
+		u.report(at.overLimit(), t.end.line, message+near(t.spelling(u.source)))
 	}
 }
 
-func (fn *function) upvalIndex(c *compiler, name string, v operand) int {
-	p := fn.p
-	want := upvalDesc{name: name, inStack: v.kind == inLocal, index: v.index}
-	for i, u := range p.upvals {
-		if u == want {
-			return i
-		}
+// reportLimit notes that a function has too many of something, because of the token that ends at a
+// position.
+func (u *unit) reportLimit(at position, f *funcExpr, limit int, what string) {
+	if !u.isEarliest(at.overLimit()) {
+		return
 	}
-	// The error names the function that the lexer is in, which may be further inside.
-	if len(p.upvals) >= maxUpvals {
-		here := c.fn
-		c.fn = fn
-		c.checkLimit(len(p.upvals)+1, maxUpvals, "upvalues")
-		c.fn = here
+	who := "main function"
+	if f.line > 0 {
+		who = fmt.Sprintf("function at line %d", f.line)
 	}
-	p.upvals = append(p.upvals, want)
-	return len(p.upvals) - 1
+	u.report(at.overLimit(), u.tokenAfter(at).end.line, fmt.Sprintf("%s has more than %d %s", who, limit, what))
+}
+
+func (u *unit) tokenAfter(at position) token {
+	s := scanner{unit: u, offset: int(at.offset), line: at.line, token: token{end: at}}
+	s.scan()
+	return s.token
+}
+
+// near returns the end of a message that quotes the script, up to a zero byte.
+func near(text string) string {
+	if text = cString(text); text == "" {
+		return ""
+	}
+	return " near '" + text + "'"
 }

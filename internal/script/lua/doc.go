@@ -20,22 +20,24 @@
 //	local n = tonumber(ARGV[1])
 //	if n > 5 then return 0 end
 //
-// The compiler (compile.go) reads it once and writes instructions for a machine with registers.
-// Each local variable has a register, and so has each value on its way to a call or an operator:
+// The compiler (compile.go) has three passes. The parser builds a syntax tree (syntax_*.go). The
+// resolver finds the variable that each name means (scope.go). The generator (gen*.go) writes words
+// for a machine with registers (word.go). Each local variable has a register, and so has each value
+// on its way to a call or an operator:
 //
-//	R[0] = G["tonumber"]         opGetGlobal
-//	R[1] = G["ARGV"]             opGetGlobal
-//	R[1] = R[1][1]               opGetTable
-//	R[0] = R[0](R[1])            opCall
-//	if 5 < R[0]                  opLt
+//	R[0] = G["tonumber"]         mGetGlobal
+//	R[1] = G["ARGV"]             mGetGlobal
+//	R[1] = R[1][1]               mGetInt
+//	R[0] = R[0](R[1])            mCall
+//	unless 5 < R[0], jump        mGtK
 //	...
 //
-// Which instructions those are decides what scripts can see: whether "a + f()" reads a before or
-// after the call, and which variable an error message names. So they are the ones that C Lua writes
-// (opcodes.go). Then translate.go turns each of them into a form that runs faster: the comparison
-// above takes its constant and its jump along, and a field's name comes with its hash.
+// Beside the words, the generator lists their lines and the names of their operands, for errors
+// (where.go). Scripts can see some choices that the language leaves open, such as whether "a + f()"
+// reads a before or after the call. The compiler chooses as C Lua does, and says so in each place.
+// It has C Lua's limits too, except that a jump may have any length.
 //
-// The machine (machine.go) is a loop over these forms. It does numbers, tables that have the key,
+// The machine (machine.go) is a loop over the words. It does numbers, tables that have the key,
 // and calls of Lua functions itself; machine_slow.go has the rest: conversions, metamethods,
 // errors. A Lua function that calls another only moves on to the next Call of its thread. Go's
 // stack grows with calls of Go functions and metamethods alone, which are limited to 200 as in C,

@@ -86,7 +86,7 @@ func (s *State) runtimeError(msg string) {
 func (t *thread) typeError(op string, v Value, reg int) {
 	kind := v.Kind().String()
 	if f := t.frame; f.isLua() && reg != noReg {
-		if what, name := f.fn.code.registerName(f.pcNow(), reg); what != "" {
+		if what, name := f.operandName(reg); what != "" {
 			t.st.runtimeError(fmt.Sprintf("attempt to %s %s '%s' (a %s value)", op, what, name, kind))
 		}
 	}

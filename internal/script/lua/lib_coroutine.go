@@ -119,7 +119,7 @@ func (t *thread) resume(from *thread, args []Value) (ok bool) {
 		yielded = t.run(next)
 	} else {
 		f := t.frame.prev // the function that called yield
-		t.setResults(f, f.fn.code.fast[f.pc-1], args)
+		t.setResults(f, f.word(), args)
 		yielded = t.run(f)
 	}
 	t.status = dead

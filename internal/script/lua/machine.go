@@ -6,14 +6,13 @@ import "math"
 // coroutine yielded instead. The results, or the yielded values, are in t.open.
 //
 // The loop handles the common cases: numbers, tables that have the key, functions written in Lua.
-// All others go to the functions of machine_slow.go and machine_call.go, which look at the
-// compiler's form of the instruction if they need to. Before a call of those, f.pc says where the
-// function is.
+// All others go to the functions of machine_slow.go and machine_call.go. Before a call of those,
+// f.pc says where the function is.
 //
 // size: one loop with a case for each operation is what Go's compiler makes fast code of
 func (t *thread) run(f *Call) (yielded bool) {
 	p := f.fn.code
-	r, k, code, pc := f.regs, p.konst, p.fast, f.pc
+	r, k, code, pc := f.regs, p.konst, p.code, f.pc
 	for {
 		w := code[pc]
 		pc++
@@ -181,6 +180,9 @@ func (t *thread) run(f *Call) (yielded bool) {
 			}
 			f.pc = pc
 			r[w.a()] = t.arith(f)
+		case mPow, mPowK:
+			f.pc = pc
+			r[w.a()] = t.arith(f)
 		case mUnm:
 			if x := &r[w.b()]; x.n >= nNumber {
 				r[w.a()].n = number(-x.num()).n
@@ -224,9 +226,7 @@ func (t *thread) run(f *Call) (yielded bool) {
 			}
 			if equal == (w.a() != 0) {
 				pc = w.d()
-				continue
 			}
-			pc++
 		case mEqK:
 			x, y := &r[w.b()], &k[w.c()]
 			var equal bool
@@ -239,9 +239,7 @@ func (t *thread) run(f *Call) (yielded bool) {
 			}
 			if equal == (w.a() != 0) {
 				pc = w.d()
-				continue
 			}
-			pc++
 		case mLt:
 			var less bool
 			if x, y := &r[w.b()], &r[w.c()]; x.n >= nNumber && y.n >= nNumber {
@@ -252,9 +250,7 @@ func (t *thread) run(f *Call) (yielded bool) {
 			}
 			if less == (w.a() != 0) {
 				pc = w.d()
-				continue
 			}
-			pc++
 		case mLtK:
 			var less bool
 			if x := &r[w.b()]; x.n >= nNumber {
@@ -265,9 +261,7 @@ func (t *thread) run(f *Call) (yielded bool) {
 			}
 			if less == (w.a() != 0) {
 				pc = w.d()
-				continue
 			}
-			pc++
 		case mGtK:
 			var less bool
 			if x := &r[w.b()]; x.n >= nNumber {
@@ -278,9 +272,7 @@ func (t *thread) run(f *Call) (yielded bool) {
 			}
 			if less == (w.a() != 0) {
 				pc = w.d()
-				continue
 			}
-			pc++
 		case mLe:
 			var less bool
 			if x, y := &r[w.b()], &r[w.c()]; x.n >= nNumber && y.n >= nNumber {
@@ -291,9 +283,7 @@ func (t *thread) run(f *Call) (yielded bool) {
 			}
 			if less == (w.a() != 0) {
 				pc = w.d()
-				continue
 			}
-			pc++
 		case mLeK:
 			var less bool
 			if x := &r[w.b()]; x.n >= nNumber {
@@ -304,9 +294,7 @@ func (t *thread) run(f *Call) (yielded bool) {
 			}
 			if less == (w.a() != 0) {
 				pc = w.d()
-				continue
 			}
-			pc++
 		case mGeK:
 			var less bool
 			if x := &r[w.b()]; x.n >= nNumber {
@@ -317,35 +305,25 @@ func (t *thread) run(f *Call) (yielded bool) {
 			}
 			if less == (w.a() != 0) {
 				pc = w.d()
-				continue
 			}
-			pc++
 		case mIfTrue:
 			if r[w.a()].n > nFalse {
 				pc = w.d()
-				continue
 			}
-			pc++
 		case mIfFalse:
 			if r[w.a()].n <= nFalse {
 				pc = w.d()
-				continue
 			}
-			pc++
 		case mSetTrue:
 			if x := r[w.b()]; x.n > nFalse {
 				r[w.a()] = x
 				pc = w.d()
-				continue
 			}
-			pc++
 		case mSetFalse:
 			if x := r[w.b()]; x.n <= nFalse {
 				r[w.a()] = x
 				pc = w.d()
-				continue
 			}
-			pc++
 
 		case mCall:
 			f.pc = pc
@@ -360,7 +338,7 @@ func (t *thread) run(f *Call) (yielded bool) {
 						regs[uint8(n)] = Value{}
 					}
 					next.fn, next.regs, next.flags = fn, regs, 0
-					f, r, k, code, pc = next, regs, q.konst, q.fast, 0
+					f, r, k, code, pc = next, regs, q.konst, q.code, 0
 					continue
 				}
 			}
@@ -373,7 +351,7 @@ func (t *thread) run(f *Call) (yielded bool) {
 			}
 			f = next
 			p := f.fn.code
-			r, k, code, pc = f.regs, p.konst, p.fast, 0
+			r, k, code, pc = f.regs, p.konst, p.code, 0
 		case mTailCall:
 			f.pc = pc
 			next := t.tailCall(f, w)
@@ -381,14 +359,14 @@ func (t *thread) run(f *Call) (yielded bool) {
 				return true
 			}
 			p := next.fn.code
-			f, r, k, code, pc = next, next.regs, p.konst, p.fast, next.pc
+			f, r, k, code, pc = next, next.regs, p.konst, p.code, next.pc
 
 		case mReturn0, mReturn1, mReturn:
 			if w.op() == mReturn1 && f.open == nil && f.flags&slowReturn == 0 {
 				x := r[w.a()]
 				f = f.prev
 				p := f.fn.code
-				r, k, code, pc = f.regs, p.konst, p.fast, f.pc
+				r, k, code, pc = f.regs, p.konst, p.code, f.pc
 				if w := code[pc-1]; w.c() == 2 {
 					r[w.a()] = x
 				} else {
@@ -401,7 +379,7 @@ func (t *thread) run(f *Call) (yielded bool) {
 				return false
 			}
 			p := f.fn.code
-			r, k, code, pc = f.regs, p.konst, p.fast, f.pc
+			r, k, code, pc = f.regs, p.konst, p.code, f.pc
 
 		case mForLoop:
 			a := w.a()
@@ -425,16 +403,17 @@ func (t *thread) run(f *Call) (yielded bool) {
 			f.pc = pc
 			if a := w.a(); t.nextEntry(f, r.from(int(a)), int(w.c())) {
 				r[a+2] = r[a+3]
+				if t.st.signal.Load() != 0 {
+					t.interrupt(f)
+				}
 				pc = w.d()
-				continue
 			}
-			pc++
 
 		case mNewTable:
 			f.pc = pc
 			t.frame = f
 			r[w.a()] = Value{} // a weak table may wait for the old value to go
-			r[w.a()] = tableValue(t.st.NewTable(w.d(), unpackSize(uint16(w.b()))))
+			r[w.a()] = tableValue(t.st.NewTable(w.d(), 1<<w.b()/2))
 		case mSetList:
 			f.pc = pc
 			t.setList(f, w)
@@ -444,19 +423,16 @@ func (t *thread) run(f *Call) (yielded bool) {
 			f.pc = pc
 			fn := t.closure(f, f.fn.code.protos[w.d()])
 			r[w.a()] = functionValue(fn)
-			pc += len(fn.upvals)
 		case mVararg:
 			t.vararg(f, w)
-		case mTestRare:
+		case mLoadFar:
+			r[w.a()] = f.fn.code.consts[w.d()]
+		case mGetGlobalFar:
 			f.pc = pc
-			if t.test(f) {
-				pc = w.d()
-				continue
-			}
-			pc++
-		default:
+			r[w.a()] = t.getTable(f, tableValue(f.fn.env), f.fn.code.consts[w.d()])
+		case mSetGlobal:
 			f.pc = pc
-			t.rare(f)
+			t.setTable(f, tableValue(f.fn.env), f.fn.code.consts[w.d()], r[w.a()])
 		}
 	}
 }

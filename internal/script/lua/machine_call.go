@@ -180,7 +180,7 @@ func (t *thread) leave(f *Call, w word) *Call {
 		return nil
 	}
 	f = f.prev
-	t.setResults(f, f.fn.code.fast[f.pc-1], results)
+	t.setResults(f, f.word(), results)
 	if flags&ownSegment != 0 {
 		t.pop()
 	}

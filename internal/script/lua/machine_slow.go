@@ -1,22 +1,12 @@
 package lua
 
 // The functions here do what the machine's loop leaves to them: conversions, metamethods and
-// errors. They take the operands from the compiler's form of the instruction where they need them
-// all.
+// errors.
 
-// now returns the instruction that f is at, and makes f the running function.
-func (t *thread) now(f *Call) (*proto, instr) {
+// now returns the word that f is at, and makes f the running function.
+func (t *thread) now(f *Call) word {
 	t.frame = f
-	p := f.fn.code
-	return p, p.code[f.pc-1]
-}
-
-// operand returns the value of an operand, and its register, or noReg for a constant.
-func (c *Call) operand(rk uint16) (v Value, reg int) {
-	if rk >= konst {
-		return c.fn.code.consts[rk-konst], noReg
-	}
-	return c.regs[rk], int(rk)
+	return f.word()
 }
 
 // getField reads a field whose name is a constant. If the table has an equal string at another
@@ -88,13 +78,14 @@ func (t *thread) namedOperand() int {
 	if !t.frame.isLua() {
 		return noReg
 	}
-	switch _, i := t.now(t.frame); i.op {
-	case opGetTable, opSelf:
-		return int(i.b)
-	case opSetTable:
-		return int(i.a)
+	switch w := t.frame.word(); w.op() {
+	case mGetField, mSelf, mGetInt, mGetTable:
+		return int(w.b())
+	case mSetField, mSetFieldK, mSetTable:
+		return int(w.a())
+	default:
+		return noReg
 	}
-	return noReg
 }
 
 // setField sets a field whose name is a constant.
@@ -153,43 +144,52 @@ func (t *thread) setIndex(o, key, v Value) {
 }
 
 // compute returns a op b for two numbers.
-func compute(op opcode, a, b float64) float64 {
+func compute(op operation, a, b float64) float64 {
 	switch op {
-	case opAdd:
+	case mAdd:
 		return b + a // see mAdd
-	case opSub:
+	case mSub:
 		return a - b
-	case opMul:
+	case mMul:
 		return b * a
-	case opDiv:
+	case mDiv:
 		return a / b
-	case opMod:
+	case mMod:
 		return mod(a, b)
-	case opPow:
+	case mPow:
 		return pow(a, b)
 	}
 	return -a
 }
 
-var arithEvents = map[opcode]metaEvent{
-	opAdd: metaAdd, opSub: metaSub, opMul: metaMul, opDiv: metaDiv, opMod: metaMod, opPow: metaPow, opUnm: metaUnm,
+var arithEvents = map[operation]metaEvent{
+	mAdd: metaAdd, mSub: metaSub, mMul: metaMul, mDiv: metaDiv, mMod: metaMod, mPow: metaPow, mUnm: metaUnm,
 }
 
 // arith executes an arithmetic instruction.
 func (t *thread) arith(f *Call) Value {
-	_, i := t.now(f)
-	a, regA := f.operand(i.b)
-	b, regB := a, regA
-	if i.op != opUnm {
-		b, regB = f.operand(i.c)
+	w := t.now(f)
+	op, regA, regB := w.op(), int(w.b()), int(w.c())
+	a, b := f.regs[regA], f.regs[regB]
+	switch {
+	case op == mUnm:
+		b, regB = a, regA
+	case op >= mAddK:
+		op -= mAddK - mAdd
+		b, regB = f.fn.code.consts[w.c()], noReg
 	}
+	if w.d() != 0 {
+		a, b = b, a
+		regA, regB = regB, regA
+	}
+
 	x, okA := a.ToNumber()
 	if okA {
 		if y, ok := b.ToNumber(); ok {
-			return number(compute(i.op, x, y))
+			return number(compute(op, x, y))
 		}
 	}
-	if v, ok := t.binaryMeta(arithEvents[i.op], a, b); ok {
+	if v, ok := t.binaryMeta(arithEvents[op], a, b); ok {
 		return v
 	}
 	if !okA {
@@ -219,11 +219,11 @@ func (t *thread) length(f *Call, v Value) Value {
 	case v.isString():
 		return number(float64(len(v.str())))
 	}
-	_, i := t.now(f)
+	w := t.now(f)
 	if v, ok := t.binaryMeta(metaLen, v, Nil); ok {
 		return v
 	}
-	t.typeError("get length of", v, int(i.b))
+	t.typeError("get length of", v, int(w.b()))
 	return Nil
 }
 
@@ -250,15 +250,24 @@ func (t *thread) equal(f *Call, a, b Value) bool {
 	return t.callMeta(handler, a, b).Truthy()
 }
 
-// compare executes an opLt or opLe.
+// compare executes a word that compares by order.
 func (t *thread) compare(f *Call) bool {
-	_, i := t.now(f)
-	a, _ := f.operand(i.b)
-	b, _ := f.operand(i.c)
-	if i.op == opLt {
-		return t.less(a, b)
+	w := t.now(f)
+	x, k := f.regs[w.b()], f.fn.code.consts
+	switch w.op() {
+	case mLt:
+		return t.less(x, f.regs[w.c()])
+	case mLtK:
+		return t.less(x, k[w.c()])
+	case mGtK:
+		return t.less(k[w.c()], x)
+	case mLe:
+		return t.lessOrEqual(x, f.regs[w.c()])
+	case mLeK:
+		return t.lessOrEqual(x, k[w.c()])
+	default:
+		return t.lessOrEqual(k[w.c()], x)
 	}
-	return t.lessOrEqual(a, b)
 }
 
 // less is a < b with metamethods.
@@ -304,45 +313,6 @@ func (t *thread) orderMeta(e metaEvent, a, b Value) (v, ok bool) {
 		return false, false
 	}
 	return t.callMeta(handler, a, b).Truthy(), true
-}
-
-// test executes a comparison with operands that the machine has no form for.
-func (t *thread) test(f *Call) bool {
-	_, i := t.now(f)
-	if i.op != opEq {
-		return t.compare(f) == (i.a != 0)
-	}
-	a, _ := f.operand(i.b) // two constants
-	b, _ := f.operand(i.c)
-	return RawEqual(a, b) == (i.a != 0)
-}
-
-// rare executes an instruction with operands that the machine has no form for.
-func (t *thread) rare(f *Call) {
-	p, i := t.now(f)
-	env := tableValue(f.fn.env)
-	switch i.op {
-	case opLoadK:
-		f.regs[i.a] = p.consts[i.d]
-	case opGetGlobal:
-		f.regs[i.a] = t.index(env, p.consts[i.d], false)
-	case opSetGlobal:
-		t.setIndex(env, p.consts[i.d], f.regs[i.a])
-	case opGetTable:
-		key, _ := f.operand(i.c)
-		f.regs[i.a] = t.index(f.regs[i.b], key, true)
-	case opSelf:
-		o := f.regs[i.b]
-		key, _ := f.operand(i.c)
-		f.regs[i.a+1] = o
-		f.regs[i.a] = t.index(o, key, true)
-	case opSetTable:
-		key, _ := f.operand(i.b)
-		v, _ := f.operand(i.c)
-		t.setIndex(f.regs[i.a], key, v)
-	default:
-		f.regs[i.a] = t.arith(f)
-	}
 }
 
 // startLoop executes an mForPrep: the start, the limit and the step must be numbers, or strings

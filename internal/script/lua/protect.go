@@ -7,7 +7,7 @@ func (t *thread) call(at *window, nargs int) {
 	t.countGoCall()
 	fv, args := at[0], at.from(1)
 	if fv.n != nFunction {
-		fv, nargs = t.callable(fv, args, nargs, t.generatorReg())
+		fv, nargs = t.callable(fv, args, nargs, noReg)
 	}
 	fn := fv.function()
 	next := t.after(f)
@@ -37,17 +37,6 @@ func (t *thread) countGoCall() {
 			t.unwind(String(errorInHandler))
 		}
 	}
-}
-
-// generatorReg returns the register of the function that a generic loop calls, or noReg if the
-// running function is elsewhere.
-func (t *thread) generatorReg() int {
-	if t.frame.isLua() {
-		if _, i := t.now(t.frame); i.op == opForIn {
-			return int(i.a) + 3
-		}
-	}
-	return noReg
 }
 
 // top returns the free part of the stack above the running function, with room for a function and n

@@ -47,5 +47,5 @@ func MayKeepArgument(fn Value, n int) bool {
 	case n >= f.code.params:
 		return f.code.vararg
 	}
-	return f.code.locals[n].wholeUses > 0
+	return f.code.escapes[n]
 }
