@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -241,38 +242,18 @@ func TestPatternIsC(t *testing.T) {
 		"(", ")", "(", ")", "()", "%1", "%2", "%0", "*", "+", "-", "?", "*", "-", "$", "^", "%bab", "%b()", "%b", "%f[%w]",
 		"%f", "%f[a]", "%f[^%z]", "%", "\x00", "_",
 	}
-	compare(t, func(r *rand.Rand) (call, got string) {
+	r := rand.New(rand.NewPCG(5, 1))
+	var calls []string
+	for range *randomCases {
 		text := randomText(r, 12, "a", "b", "c", "a", "b", "1", " ", "-", "_", "(", ")", "\x00", "\xe4", "A")
 		pattern := randomText(r, 6, pieces...)
 		if r.IntN(4) == 0 {
 			pattern = "^" + pattern
 		}
-		var m matcher
-		from, to := m.find(0, m.prepare(text, pattern, true))
-		call = "string.find, " + literal(text) + ", " + literal(pattern) + ", 1, false"
-		if isPlain(pattern) {
-			call = "string.match, " + literal(text) + ", " + literal(pattern)
-		}
-		if to == noMatch {
-			return call, "true nil"
-		}
-		out := fmt.Sprintf("true %d %d", from+1, to)
-		n := m.level
-		if isPlain(pattern) {
-			out, n = "true", 1
-		}
-		bad := m.bad
-		for i := 0; i < n && bad == ""; i++ {
-			var start, end, position int
-			if start, end, position, bad = m.captured(i, from, to); position > 0 {
-				out += fmt.Sprint(" ", position)
-			} else {
-				out += " " + showString(text[start:end])
-			}
-		}
-		if bad != "" {
-			return call, "false " + showString(bad)
-		}
-		return call, out
-	})
+		args := literal(text) + ", " + literal(pattern)
+		calls = append(calls, "string.find("+args+")", "string.gsub("+args+", '<%1>')")
+	}
+	for batch := range slices.Chunk(calls, 20_000) {
+		sameAsC(t, batch)
+	}
 }

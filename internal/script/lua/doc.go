@@ -45,7 +45,7 @@
 // (lib_coroutine.go).
 //
 // Values take 16 bytes and numbers no memory beyond that (raw.go). Tables choose their sizes and
-// places as C Lua does (table_hash.go), which makes pairs and the operator # agree with it.
+// places as C Lua does (table_place.go), which makes pairs and the operator # agree with it.
 //
 // An error is a panic that pcall, resume and State.Call recover (protect.go).
 package lua

@@ -118,20 +118,16 @@ func log(x float64) float64 {
 	return logarithm(x).hi
 }
 
-// log10 rounds as C's does, which adds the decimal logarithms of a power of two, in two parts, and
-// of the rest, a number from 0.5 to 2.
+var log10OfE = double{1, 0}.div(logarithm(10))
+
 func log10(x float64) float64 {
-	if !(x > 0) || x > math.MaxFloat64 {
-		return math.Log10(x)
+	switch {
+	case x < 0:
+		return math.Abs(invalid) // Redis shows "nan" here, and "-nan" for log
+	case x > 0 && x <= math.MaxFloat64:
+		return logarithm(x).mul(log10OfE).hi
 	}
-	const high, low = 3.01029995663611771306e-01, 3.69423907715893078616e-13
-	m, e := math.Frexp(x)
-	if e > 0 {
-		m *= 2
-		e--
-	}
-	rest := float64(float64(e)*low) + float64(log(m)*(1/math.Ln10))
-	return rest + float64(float64(e)*high)
+	return log(x)
 }
 
 const mostFactors = 64 // up to here, multiplying is faster than the logarithm, and as exact
@@ -190,63 +186,42 @@ func pow(a, b float64) float64 {
 	return sign * exponential(x).hi
 }
 
-// The hyperbolic functions round as C's do, which compute them from expm1 and exp. C's expm1 is
-// less exact than its exp, and Go's rounds as C's.
-
-const (
-	largeHyperbolic = 22    // from here on, the smaller of the two exponentials does not count
-	largestExponent = 709.7 // beyond, the exponential may be too large although its half is not
-)
-
-// halfExp returns e^x / 2 for a large x.
-func halfExp(x float64) float64 {
-	if x > largestExponent {
-		e := exp(x / 2)
-		return e / 2 * e
+// hyperbolic returns sinh and cosh of |x|, as e^x/2 - e^-x/2 and e^x/2 + e^-x/2.
+func hyperbolic(x float64) (sinh, cosh double) {
+	x = math.Abs(x)
+	if x < 1e-8 { // the difference would cancel, and x*x/2 is less than half of the last bit of 1
+		return double{x, 0}, double{1, 0}
 	}
-	return exp(x) / 2
+
+	// Halving in the exponent keeps cosh(710) finite, although e^710 is not.
+	rising := exponential(double{min(x, 1000), 0}.add(ln2.negated()))
+	if x > 40 { // the other half is less than 2^-115 of this one
+		return rising, rising
+	}
+	falling := double{0.25, 0}.div(rising)
+	return rising.add(falling.negated()), rising.add(falling)
 }
 
 func sinh(x float64) float64 {
-	a := math.Abs(x)
-	switch {
-	case !(a >= 1.0/(1<<28)):
+	if math.IsNaN(x) {
 		return x
-	case a >= largeHyperbolic:
-		return math.Copysign(halfExp(a), x)
 	}
-	t := math.Expm1(a)
-	if a < 1 {
-		t = float64(2*t) - float64(t*t)/(t+1)
-	} else {
-		t += t / (t + 1)
-	}
-	return math.Copysign(t/2, x)
+	s, _ := hyperbolic(x)
+	return math.Copysign(s.hi, x)
 }
 
 func cosh(x float64) float64 {
-	a := math.Abs(x)
-	switch {
-	case a >= largeHyperbolic:
-		return halfExp(a)
-	case a < math.Ln2/2:
-		t := math.Expm1(a)
-		return 1 + float64(t*t)/(2*(1+t))
+	if math.IsNaN(x) {
+		return x
 	}
-	t := exp(a)
-	return float64(t/2) + 0.5/t
+	_, c := hyperbolic(x)
+	return c.hi
 }
 
 func tanh(x float64) float64 {
-	a := math.Abs(x)
-	switch {
-	case !(a >= 1.0/(1<<55)):
+	if math.IsNaN(x) {
 		return x
-	case a >= largeHyperbolic:
-		return math.Copysign(1, x)
-	case a >= 1:
-		return math.Copysign(1-2/(math.Expm1(2*a)+2), x)
 	}
-	t := math.Expm1(-2 * a)
-	return math.Copysign(-t/(t+2), x)
+	s, c := hyperbolic(min(math.Abs(x), 100)) // infinities can't be divided
+	return math.Copysign(s.div(c).hi, x)
 }

@@ -2,13 +2,16 @@ package lua
 
 import (
 	"math"
+	"math/big"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
 )
 
 // TestMathIsC compares the functions of math with C's. In nearly all cases even the last bit must
-// be the same: C's own functions are off by it now and then.
+// be the same: C's own functions are off by it now and then. Those that are so
+// more often are in TestMathIsCorrectlyRounded.
 func TestMathIsC(t *testing.T) {
 	const program = `
 		local seed = 7
@@ -17,9 +20,9 @@ func TestMathIsC(t *testing.T) {
 		  local size = 10 ^ (math.floor(random() * 8) - 4)
 		  local x, y = random() * size, (random() - 0.5) * 40
 		  for _, v in ipairs{
-		    x ^ y, math.floor(x * 10) ^ math.floor(y), math.exp(y), math.log(x), math.log10(x), math.sqrt(x),
+		    x ^ y, math.floor(x * 10) ^ math.floor(y), math.exp(y), math.log(x), math.sqrt(x),
 		    math.sin(x), math.cos(y), math.tan(y), math.asin(x / 1e4), math.acos(x / 1e4), math.atan(y), math.atan2(x, y),
-		    math.sinh(y), math.cosh(y), math.tanh(y / 10), math.fmod(x, y), math.deg(x), math.rad(x), x % y,
+		    math.fmod(x, y), math.deg(x), math.rad(x), x % y,
 		  } do print(("%.14g %.17g"):format(v, v)) end
 		end
 		for i = -30, 30 do print(10 ^ i, 2 ^ i, math.log10(10 ^ i), math.log(2 ^ i) / math.log(2), (-3) ^ i, math.modf(i / 4)) end
@@ -47,4 +50,43 @@ func TestMathIsC(t *testing.T) {
 		t.Errorf("%d of %d results differ in the last bit", lastBits, len(want))
 	}
 	t.Logf("%d of %d results differ in the last bit", lastBits, len(want))
+}
+
+func precise(x float64) *big.Float { return big.NewFloat(x).SetPrec(256) }
+
+// preciseExp returns e^x as (1 + x/2^120)^(2^120).
+func preciseExp(x *big.Float) *big.Float {
+	e := precise(0).SetMantExp(x, -120)
+	e.Add(e, precise(1))
+	for range 120 {
+		e.Mul(e, e)
+	}
+	return e
+}
+
+// preciseLog improves Go's logarithm by Newton's method.
+func preciseLog(x float64) *big.Float {
+	y := precise(math.Log(x))
+	y.Add(y, precise(0).Quo(precise(x), preciseExp(y)))
+	return y.Sub(y, precise(1))
+}
+
+func TestMathIsCorrectlyRounded(t *testing.T) {
+	r := rand.New(rand.NewPCG(2, 1))
+	ln10 := preciseLog(10)
+	for range *randomCases {
+		x := math.Ldexp((2*r.Float64()-1)*720, -r.IntN(40))
+		check := func(name string, got float64, dividend, divisor *big.Float) {
+			if want, _ := precise(0).Quo(dividend, divisor).Float64(); got != want {
+				t.Errorf("%s(%v) = %v, want %v", name, x, got, want)
+			}
+		}
+		rising := preciseExp(precise(x))
+		falling := precise(0).Quo(precise(1), rising)
+		odd, even := precise(0).Sub(rising, falling), precise(0).Add(rising, falling)
+		check("sinh", sinh(x), odd, precise(2))
+		check("cosh", cosh(x), even, precise(2))
+		check("tanh", tanh(x), odd, even)
+		check("log10", log10(math.Abs(x)), preciseLog(math.Abs(x)), ln10)
+	}
 }

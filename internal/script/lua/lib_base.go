@@ -1,6 +1,9 @@
 package lua
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // OpenBase puts the base library into env: pairs, pcall, tostring and so on, and the table
 // coroutine. env gets a field _G that is env itself. What reads or writes files, and print, is not
@@ -173,21 +176,16 @@ func baseRawSet(c *Call) int {
 }
 
 func baseSelect(c *Call) int {
-	n := len(c.args)
-	if s, ok := c.Arg(1).AsString(); ok && s != "" && s[0] == '#' {
-		return c.Return(Int(int64(n - 1)))
+	values := c.args[min(1, len(c.args)):]
+	if selector, _ := c.Arg(1).AsString(); strings.HasPrefix(selector, "#") {
+		return c.Return(Int(int64(len(values))))
 	}
-	i := c.Int(1)
-	if i < 0 {
-		i += n
-	} else {
-		i = min(i, n)
-	}
-	if i < 1 {
+	first := int(relative(int64(c.Int(1)), len(values)))
+	if first == 0 {
 		c.ArgError(1, "index out of range")
 	}
-	c.results = append(c.results, c.args[i:]...)
-	return n - i
+	c.results = append(c.results, values[min(first-1, len(values)):]...)
+	return len(c.results)
 }
 
 func baseType(c *Call) int { return c.Return(String(c.Any(1).Kind().String())) }

@@ -1,8 +1,11 @@
 package lua
 
 import (
+	"encoding/binary"
+	"encoding/hex"
 	"math"
 	"math/bits"
+	"strings"
 )
 
 // bitArg converts an argument as the library bit does: rounded to the nearest integer, modulo 2^32.
@@ -55,21 +58,17 @@ func (s *State) OpenBit(env *Table) {
 	env.SetString("bit", t.Value())
 }
 
+// bitToHex returns the last of a number's eight digits. A negative count asks for capitals.
 func bitToHex(c *Call) int {
-	b, n, digits := bitArg(c, 1), int32(8), "0123456789abcdef"
-	if c.NArgs() >= 2 {
-		n = int32(bitArg(c, 2))
+	var raw [4]byte
+	binary.BigEndian.PutUint32(raw[:], bitArg(c, 1))
+	digits := hex.EncodeToString(raw[:])
+	if c.NArgs() > 1 {
+		count := int64(int32(bitArg(c, 2)))
+		if count < 0 {
+			digits, count = strings.ToUpper(digits), -count
+		}
+		digits = digits[max(8-count, 0):]
 	}
-	if n < 0 {
-		n, digits = -n, "0123456789ABCDEF"
-	}
-	if n > 8 || n < 0 {
-		n = 8
-	}
-	buf := make([]byte, n)
-	for i := n - 1; i >= 0; i-- {
-		buf[i] = digits[b&15]
-		b >>= 4
-	}
-	return c.Return(Bytes(buf))
+	return c.Return(String(digits))
 }

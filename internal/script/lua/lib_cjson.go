@@ -1,7 +1,6 @@
 package lua
 
 import (
-	"fmt"
 	"math"
 	"strconv"
 )
@@ -30,89 +29,26 @@ func (s *State) newCJSON() *Table {
 	c := &jsonConfig{
 		sparseRatio: 2, sparseSafe: 10, encodeDepth: 1000, decodeDepth: 1000, decodeInvalid: 1, precision: 14, keepBuffer: 1,
 	}
-	number := func(field *int, least, most int) Func {
-		return func(c *Call) int {
-			optionArgs(c, 1)
-			return intOption(c, 1, field, least, most)
-		}
-	}
-	choice := func(field *int, names ...string) Func {
-		return func(c *Call) int {
-			optionArgs(c, 1)
-			return choiceOption(c, 1, field, names)
-		}
-	}
 	t := s.NewTable(0, 0)
 	s.Register(t, []Reg{
 		{"encode", c.encode},
 		{"decode", c.decode},
-		{"encode_sparse_array", func(call *Call) int {
-			optionArgs(call, 3)
-			return choiceOption(call, 1, &c.sparseConvert, offOn) + intOption(call, 2, &c.sparseRatio, 0, math.MaxInt32) +
-				intOption(call, 3, &c.sparseSafe, 0, math.MaxInt32)
-		}},
-		{"encode_max_depth", number(&c.encodeDepth, 1, math.MaxInt32)},
-		{"decode_max_depth", number(&c.decodeDepth, 1, math.MaxInt32)},
-		{"encode_number_precision", number(&c.precision, 1, 14)},
-		{"encode_keep_buffer", choice(&c.keepBuffer, offOn...)},
-		{"encode_invalid_numbers", choice(&c.encodeInvalid, "off", "on", "null")},
-		{"decode_invalid_numbers", choice(&c.decodeInvalid, offOn...)},
-		{"decode_array_with_array_mt", choice(&c.markArrays, offOn...)},
+		{"encode_sparse_array", accessor(
+			jsonSwitch(&c.sparseConvert), jsonLimit(&c.sparseRatio, 0), jsonLimit(&c.sparseSafe, 0),
+		)},
+		{"encode_max_depth", accessor(jsonLimit(&c.encodeDepth, 1))},
+		{"decode_max_depth", accessor(jsonLimit(&c.decodeDepth, 1))},
+		{"encode_number_precision", accessor(jsonSetting{field: &c.precision, least: 1, most: 14})},
+		{"encode_keep_buffer", accessor(jsonSwitch(&c.keepBuffer))},
+		{"encode_invalid_numbers", accessor(jsonSwitch(&c.encodeInvalid, "null"))},
+		{"decode_invalid_numbers", accessor(jsonSwitch(&c.decodeInvalid))},
+		{"decode_array_with_array_mt", accessor(jsonSwitch(&c.markArrays))},
 		{"new", func(c *Call) int { return c.Return(c.State().newCJSON().Value()) }},
 	})
 	t.SetString("null", Null)
 	t.SetString("_NAME", String("cjson"))
 	t.SetString("_VERSION", String("2.1.0"))
 	return t
-}
-
-var offOn = []string{"off", "on"}
-
-// optionArgs raises an error for more than n arguments.
-func optionArgs(c *Call, n int) {
-	if c.NArgs() > n {
-		c.ArgError(n+1, "found too many arguments")
-	}
-}
-
-// intOption sets an option to an argument, if there is one, and pushes it.
-func intOption(c *Call, arg int, field *int, least, most int) int {
-	if !c.Arg(arg).IsNil() {
-		n := c.Int(arg)
-		if n < least || n > most {
-			c.ArgError(1, fmt.Sprintf("expected integer between %d and %d", least, most))
-		}
-		*field = n
-	}
-	return c.Return(Number(float64(*field)))
-}
-
-// choiceOption is intOption for an option whose values have names. The first two are also false and
-// true.
-func choiceOption(c *Call, arg int, field *int, names []string) int {
-	switch v := c.Arg(arg); v.Kind() {
-	case KindNil:
-	case KindBoolean:
-		*field = 0
-		if v.Truthy() {
-			*field = 1
-		}
-	default:
-		name, chosen := cString(c.String(arg)), -1
-		for i := range names {
-			if names[i] == name {
-				chosen = i
-			}
-		}
-		if chosen < 0 {
-			c.ArgError(arg, "invalid option '"+name+"'")
-		}
-		*field = chosen
-	}
-	if *field > 1 {
-		return c.Return(String(names[*field]))
-	}
-	return c.Return(Bool(*field == 1))
 }
 
 // jsonEncoder builds one JSON text.
@@ -229,32 +165,33 @@ func (e *jsonEncoder) string(s string) {
 // arrayMark is the field of a metatable that makes an array of any table.
 const arrayMark = "__is_cjson_array"
 
-// arrayLen returns the length of a table that is written as an array, or -1.
+// arrayLen returns the length of the JSON array that a table stands for, or -1 for an object.
 func (e *jsonEncoder) arrayLen(t *Table) int {
-	if m := t.Metatable(); m != nil && e.c.Index(m.Value(), String(arrayMark)).Truthy() {
+	if t.meta != nil && e.c.Index(t.meta.Value(), String(arrayMark)).Truthy() {
 		return t.Len()
 	}
-	items, largest := 0, int32(0)
-	for k := range t.All() {
-		n, ok := k.AsNumber()
-		if !ok || n < 1 || math.Floor(n) != n {
-			return -1
-		}
-		items++
-		if n > float64(largest) {
-			largest = toInt32(n) // beyond the range it is negative, and the table an object
-		}
+	length, filled := listShape(t)
+	sparse := e.sparseRatio > 0 && length > max(int32(e.sparseSafe), filled*int32(e.sparseRatio))
+	if sparse && e.sparseConvert == 0 {
+		e.fail(t.Value(), "excessively sparse array")
 	}
-	if r := e.sparseRatio; r > 0 && largest > int32(items*r) && int(largest) > e.sparseSafe {
-		if e.sparseConvert == 0 {
-			e.fail(t.Value(), "excessively sparse array")
-		}
+	if sparse || length <= 0 {
 		return -1
 	}
-	if largest <= 0 {
-		return -1
+	return int(length)
+}
+
+// listShape returns the highest key and the number of keys if all are whole numbers from 1 on, and
+// else zeros. Redis counts in 32 bits, so a key like 2^31 makes it forget the highest one so far.
+func listShape(t *Table) (length, filled int32) {
+	for key := range t.All() {
+		index, _ := key.AsNumber()
+		if index < 1 || index != math.Trunc(index) {
+			return 0, 0
+		}
+		length, filled = toInt32(max(float64(length), index)), filled+1
 	}
-	return int(largest)
+	return length, filled
 }
 
 func (e *jsonEncoder) array(t *Table, n, depth, stack int) {

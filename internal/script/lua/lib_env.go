@@ -2,31 +2,36 @@ package lua
 
 import "strings"
 
-// functionAt returns the function that argument 1 names: a function, or a level of the call stack.
-// The level may be missing if optional is true, and then is 1.
-func (c *Call) functionAt(optional bool) *Function {
+// envOwner returns the function that getfenv or setfenv is about: argument 1, or the one that runs
+// at that level.
+func (c *Call) envOwner() *Function {
 	if f := c.Arg(1).AsFunction(); f != nil {
 		return f
 	}
-	level := 1
-	if !optional || !c.Arg(1).IsNil() {
-		level = c.Int(1)
-	}
-	if level < 0 {
+	return c.runningAt(c.Int(1))
+}
+
+func (c *Call) runningAt(level int) *Function {
+	switch running, lost := c.thread.level(level); {
+	case running != nil:
+		return running.fn
+	case level < 0:
 		c.ArgError(1, "level must be non-negative")
-	}
-	at, lost := c.thread.level(level)
-	if lost {
+	case lost:
 		c.Errorf("no function environment for tail call at level %d", level)
 	}
-	if at == nil {
-		c.ArgError(1, "invalid level")
-	}
-	return at.fn
+	c.ArgError(1, "invalid level")
+	return nil
 }
 
 func baseGetfenv(c *Call) int {
-	if f := c.functionAt(true); f.code != nil {
+	var f *Function
+	if c.Arg(1).IsNil() {
+		f = c.runningAt(1)
+	} else {
+		f = c.envOwner()
+	}
+	if f.code != nil {
 		return c.Return(f.env.Value())
 	}
 	return c.Return(c.thread.globals.Value())
@@ -34,7 +39,7 @@ func baseGetfenv(c *Call) int {
 
 func baseSetfenv(c *Call) int {
 	env := c.Table(2)
-	f := c.functionAt(false)
+	f := c.envOwner()
 	if level, ok := c.Arg(1).ToNumber(); ok && level == 0 {
 		c.thread.globals = env
 		return 0

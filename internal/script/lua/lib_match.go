@@ -2,10 +2,29 @@ package lua
 
 import "strings"
 
-// start prepares a matcher for a call: long matches notice interrupts.
-func (m *matcher) start(c *Call, text, pattern string, anchors bool) (anchored bool) {
-	m.tick = c.Poll
-	return m.prepare(text, pattern, anchors)
+// start prepares a matcher for a call. anchors says whether a "^" in front is an anchor.
+func (l *stringLib) start(m *matcher, c *Call, text, source string, anchors bool) {
+	m.call, m.text = c, text
+	m.anchored = anchors && strings.HasPrefix(source, "^")
+	m.pattern = l.compiled(c, source[oneIf(m.anchored):])
+}
+
+// compiled compiles a pattern. Scripts use the same few again and again, so it keeps some.
+func (l *stringLib) compiled(c *Call, source string) *pattern {
+	const longestKept, mostKept = 256, 128
+	if len(source) > longestKept {
+		return compilePattern(c, source)
+	}
+	p := l.patterns[source]
+	if p == nil {
+		if len(l.patterns) == mostKept {
+			clear(l.patterns)
+		}
+		source = strings.Clone(source)
+		p = compilePattern(c, source)
+		l.patterns[source] = p
+	}
+	return p
 }
 
 // push pushes a capture, or the whole match if there is none.
@@ -14,12 +33,9 @@ func (m *matcher) push(c *Call, i, from, to int) {
 }
 
 func (m *matcher) value(c *Call, i, from, to int) Value {
-	start, end, position, bad := m.captured(i, from, to)
-	switch {
-	case bad != "":
-		c.Errorf("%s", bad)
-	case position > 0:
-		return Number(float64(position))
+	start, end, isPlace := m.captured(i, from, to)
+	if isPlace {
+		return Int(int64(start + 1))
 	}
 	return cut(c, m.text, start, end)
 }
@@ -27,7 +43,7 @@ func (m *matcher) value(c *Call, i, from, to int) Value {
 // pushAll pushes all captures and returns their number. whole says that a pattern without captures
 // has the whole match as one.
 func (m *matcher) pushAll(c *Call, from, to int, whole bool) int {
-	n := m.level
+	n := len(m.captures)
 	if n == 0 && whole {
 		n = 1
 	}
@@ -35,13 +51,6 @@ func (m *matcher) pushAll(c *Call, from, to int, whole bool) int {
 		m.push(c, i, from, to)
 	}
 	return n
-}
-
-// check raises the error of a pattern.
-func (m *matcher) check(c *Call, result int) {
-	if result == badMatch {
-		c.Errorf("%s", m.bad)
-	}
 }
 
 // find is string.find and string.match.
@@ -58,9 +67,8 @@ func (l *stringLib) find(c *Call, positions bool) int {
 		return 2
 	}
 	m := &l.matcher
-	anchored := m.start(c, text, pattern, true)
-	from, to := m.find(at, anchored)
-	m.check(c, to)
+	l.start(m, c, text, pattern, true)
+	from, to := m.find(at)
 	if to == noMatch {
 		return c.Return(Nil)
 	}
@@ -81,9 +89,8 @@ func (l *stringLib) gmatch(c *Call) int {
 			return 0
 		}
 		m := &l.matcher
-		m.start(c, text, pattern, false)
-		from, to := m.find(at, false)
-		m.check(c, to)
+		l.start(m, c, text, pattern, false)
+		from, to := m.find(at)
 		if to == noMatch {
 			at = len(text) + 1
 			return 0
@@ -108,17 +115,12 @@ func (l *stringLib) gsub(c *Call) int {
 	if kind == KindFunction || kind == KindTable {
 		m = &matcher{}
 	}
-	anchored := m.start(c, text, pattern, true)
+	l.start(m, c, text, pattern, true)
 	o := l.buffer(c)
 	n, copied, at := 0, 0, 0 // text[copied:at] is still to be copied
 	for n < most {
 		var to int
-		if anchored {
-			to = m.at(at)
-		} else {
-			at, to = m.find(at, false)
-		}
-		m.check(c, to)
+		at, to = m.find(at)
 		if to == noMatch {
 			break
 		}
@@ -131,7 +133,7 @@ func (l *stringLib) gsub(c *Call) int {
 		} else {
 			at++
 		}
-		if anchored || at > len(text) {
+		if m.anchored || at > len(text) {
 			break
 		}
 	}
@@ -151,7 +153,7 @@ func (l *stringLib) replace(c *Call, m *matcher, o *output, kind Kind, from, to 
 	var v Value
 	switch kind {
 	case KindFunction:
-		args := make([]Value, max(m.level, 1))
+		args := make([]Value, max(len(m.captures), 1))
 		for i := range args {
 			args[i] = m.value(c, i, from, to)
 		}
@@ -192,13 +194,9 @@ func (m *matcher) expand(o *output, template string, from, to int) {
 		case letter == "0":
 			o.add(m.text[from:to])
 		default:
-			start, end, position, bad := m.captured(int(letter[0]-'1'), from, to)
-			switch {
-			case bad != "":
-				o.c.Errorf("%s", bad)
-			case position > 0:
-				o.add(numberText(float64(position)))
-			default:
+			if start, end, isPlace := m.captured(int(letter[0]-'1'), from, to); isPlace {
+				o.add(itoa(start + 1))
+			} else {
 				o.add(m.text[start:end])
 			}
 		}

@@ -17,13 +17,14 @@ const (
 
 // stringLib is the library string. It keeps memory from call to call.
 type stringLib struct {
-	matcher matcher
-	scratch []byte
+	matcher  matcher
+	patterns map[string]*pattern
+	scratch  []byte
 }
 
 // OpenString puts the library string into env and makes it the methods of strings.
 func (s *State) OpenString(env *Table) {
-	lib := &stringLib{}
+	lib := &stringLib{patterns: map[string]*pattern{}}
 	funcs := []Reg{
 		{"byte", stringByte},
 		{"char", lib.char},
@@ -90,35 +91,28 @@ func optInteger(c *Call, i int, otherwise int64) int64 {
 	return c.Integer(i)
 }
 
+// bounds converts the positions of a first and a last byte to those of a slice, which may be empty.
+func bounds(s string, first, last int64) (from, to int) {
+	end := min(relative(last, len(s)), int64(len(s)))
+	return int(min(max(relative(first, len(s))-1, 0), end)), int(end)
+}
+
 func stringSub(c *Call) int {
 	s := c.String(1)
-	from := max(relative(c.Integer(2), len(s)), 1)
-	to := min(relative(optInteger(c, 3, -1), len(s)), int64(len(s)))
-	if from > to {
-		return c.Return(String(""))
-	}
-	return c.Return(cut(c, s, int(from-1), int(to)))
+	from, to := bounds(s, c.Integer(2), optInteger(c, 3, -1))
+	return c.Return(cut(c, s, from, to))
 }
 
 func stringByte(c *Call) int {
-	s := c.String(1)
-	from := relative(optInteger(c, 2, 1), len(s))
-	to := min(relative(optInteger(c, 3, from), len(s)), int64(len(s)))
-	from = max(from, 1)
-	if from > to {
-		return 0
+	s, first := c.String(1), optInteger(c, 2, 1)
+	from, to := bounds(s, first, optInteger(c, 3, first))
+	for i, code := range []byte(s[from:to]) {
+		if c.NArgs()+i >= mostOnStack {
+			c.Errorf("stack overflow (string slice too long)")
+		}
+		c.Push(Int(int64(code)))
 	}
-	n := int(to - from + 1)
-	if n > math.MaxInt32 {
-		c.Errorf("string slice too long")
-	}
-	if c.NArgs()+n > mostOnStack {
-		c.Errorf("stack overflow (string slice too long)")
-	}
-	for _, x := range []byte(s[from-1 : to]) {
-		c.Push(Number(float64(x)))
-	}
-	return n
+	return to - from
 }
 
 // buffer returns an empty buffer. What it holds at the end goes to done.

@@ -64,19 +64,24 @@ func tableMaxn(c *Call) int {
 
 func tableInsert(c *Call) int {
 	t := c.Table(1)
-	end := t.Len() + 1
-	switch len(c.args) {
-	case 2:
-		c.setInt(t, end, c.args[1])
-	case 3:
-		pos := c.Int(2)
-		for i := max(end, pos); i > pos; i-- {
-			c.setInt(t, i, t.GetInt(i-1))
-		}
-		c.setInt(t, pos, c.args[2])
-	default:
+	if n := c.NArgs(); n < 2 || n > 3 {
 		c.Errorf("wrong number of arguments to 'insert'")
 	}
+	if c.NArgs() == 2 {
+		c.setInt(t, t.Len()+1, c.Arg(2))
+		return 0
+	}
+
+	// The elements from the position on move up: at once inside the array part, else from the top.
+	at, last := c.Int(2), t.Len()
+	for ; last >= at; last-- {
+		if at >= 1 && last < len(t.array) && !t.readonly {
+			copy(t.array[at:], t.array[at-1:last])
+			break
+		}
+		c.setInt(t, last+1, t.GetInt(last))
+	}
+	c.setInt(t, at, c.Arg(3))
 	return 0
 }
 
@@ -134,106 +139,4 @@ func tableConcat(c *Call) int {
 		}
 	}
 	return c.Return(SharedBytes(b))
-}
-
-func tableSort(c *Call) int {
-	t := c.Table(1)
-	n := t.Len()
-	s := sorter{c: c, t: t}
-	if !c.Arg(2).IsNil() {
-		s.less = c.Function(2)
-	}
-	s.sort(1, n)
-	return 0
-}
-
-// sorter sorts a table by the quicksort of C Lua, so that a function that gives no order, or counts
-// its calls, has the same effect as there.
-type sorter struct {
-	c    *Call
-	t    *Table
-	less Value
-}
-
-func (s *sorter) isLess(a, b Value) bool {
-	if a.isNumber() && b.isNumber() && s.less.n == nNil {
-		return a.num() < b.num()
-	}
-	if s.less.n != nNil {
-		return s.c.Call1(s.less, a, b).Truthy()
-	}
-	return s.c.thread.less(a, b)
-}
-
-// order swaps elements i and j, i < j, if they are in the wrong order.
-func (s *sorter) order(i, j int) {
-	if a, b := s.t.GetInt(i), s.t.GetInt(j); s.isLess(b, a) {
-		s.swap(i, j, a, b)
-	}
-}
-
-// swap gives i and j each other's values.
-func (s *sorter) swap(i, j int, a, b Value) {
-	s.c.setInt(s.t, i, b)
-	s.c.setInt(s.t, j, a)
-}
-
-func (s *sorter) sort(lo, hi int) {
-	for lo < hi {
-		s.order(lo, hi)
-		if hi-lo == 1 {
-			return
-		}
-		mid := (lo + hi) / 2
-		if a, b := s.t.GetInt(mid), s.t.GetInt(lo); s.isLess(a, b) {
-			s.swap(lo, mid, b, a)
-		} else {
-			s.order(mid, hi)
-		}
-		if hi-lo == 2 {
-			return
-		}
-		i := s.partition(lo, hi, mid)
-		// The smaller part by recursion, the larger one by the loop.
-		if i-lo < hi-i {
-			s.sort(lo, i-1)
-			lo = i + 1
-		} else {
-			s.sort(i+1, hi)
-			hi = i - 1
-		}
-	}
-}
-
-// partition moves what is less than the pivot, the element at mid, below it and the rest above. It
-// returns the pivot's new place.
-func (s *sorter) partition(lo, hi, mid int) int {
-	pivot := s.t.GetInt(mid)
-	s.swap(mid, hi-1, pivot, s.t.GetInt(hi-1))
-	i, j := lo, hi-1
-	for {
-		i++
-		a := s.t.GetInt(i)
-		for s.isLess(a, pivot) {
-			if i > hi {
-				s.c.Errorf("invalid order function for sorting")
-			}
-			i++
-			a = s.t.GetInt(i)
-		}
-		j--
-		b := s.t.GetInt(j)
-		for s.isLess(pivot, b) {
-			if j < lo {
-				s.c.Errorf("invalid order function for sorting")
-			}
-			j--
-			b = s.t.GetInt(j)
-		}
-		if j < i {
-			s.swap(hi-1, i, s.t.GetInt(hi-1), s.t.GetInt(i))
-			return i
-		}
-		s.swap(i, j, a, b)
-	}
 }

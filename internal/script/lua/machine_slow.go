@@ -370,7 +370,7 @@ func (t *thread) setList(f *Call, w word) {
 	}
 	first := w.d()
 	if first+n > len(h.array) {
-		h.resizeArray(first + n)
+		h.extendArray(first + n)
 	}
 	if w.b() == 0 {
 		for i, v := range t.open {

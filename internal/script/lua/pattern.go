@@ -1,422 +1,257 @@
 package lua
 
-import (
-	"strings"
+import "strings"
+
+// pattern is a compiled pattern of the library string. Lua's patterns have no alternatives and
+// repeat only single bytes, so a pattern is a plain list of items, and a match passes each once.
+type pattern struct {
+	items    []patternItem
+	captures []captureKind
+}
+
+type patternItem struct {
+	kind itemKind
+	n    int
+	text string
+	set  byteSet
+}
+
+type itemKind uint8
+
+const (
+	itemText     itemKind = iota // the text
+	itemByte                     // one byte of the set
+	itemOptional                 // "?": one if possible
+	itemMost                     // "*" and "+": as many as possible, and at least n
+	itemFewest                   // "-": as few as possible
+	itemBalanced                 // "%b": from text[0] to the text[1] that closes it
+	itemFrontier                 // "%f": the place where a run of the set begins
+	itemMark                     // a parenthesis: it sets the mark n; capture i has 2i and 2i+1
+	itemAgain                    // "%1": the text of capture n
+	itemEnd                      // "$"
+
+	// A malformed rest, with the message as its text. It is an error only if a match gets so far:
+	// string.find("x", "a[") finds nothing.
+	itemMalformed
+)
+
+type captureKind uint8
+
+const (
+	unclosedCapture captureKind = iota
+	textCapture
+	placeCapture // "()"
 )
 
 const (
-	// maxCaptures is the most captures that a pattern can have.
-	maxCaptures = 32
-	// maxMatchDepth bounds the items of a pattern that wait for the rest of it. C has no such bound
-	// and crashes later on.
-	maxMatchDepth = 200_000
-	// tickEvery is the number of steps after which a matcher calls its function tick.
-	tickEvery = 1 << 16
+	maxCaptures     = 32
+	patternItemSize = 64
+	noSuchCapture   = "invalid capture index"
 )
 
-// Results of matcher.match that are no position.
-const (
-	noMatch  = -1
-	badMatch = -2 // matcher.bad says why
-)
+// byteSet has a bit for each byte.
+type byteSet [4]uint64
 
-// Lengths of captures that are none.
-const (
-	captureOpen     = -1
-	capturePosition = -2
-)
+func (s *byteSet) has(c byte) bool { return s[c/64]&(1<<(c%64)) != 0 }
 
-// matcher matches a pattern at places of a text.
-type matcher struct {
-	text    string
-	pattern string // without its anchor
-	bad     string // an error in the pattern, or ""
-	tick    func() // called now and then, as patterns can take for ever; may be nil
-	steps   int
-	depth   int
-	level   int // number of captures, finished or not
-	capture [maxCaptures]struct{ from, size int }
-}
-
-// prepare sets what is to be matched and reports whether the pattern is anchored. A pattern ends at
-// its first NUL.
-func (m *matcher) prepare(text, pattern string, anchors bool) (anchored bool) {
-	pattern = cString(pattern)
-	if anchors && pattern != "" && pattern[0] == '^' {
-		pattern, anchored = pattern[1:], true
+func (s *byteSet) addRange(first, last byte) {
+	for c := int(first); c <= int(last); c++ {
+		s[c/64] |= 1 << (c % 64)
 	}
-	m.text, m.pattern, m.bad, m.steps = text, pattern, "", tickEvery
-	return anchored
 }
 
-// at matches the pattern at a position of the text and returns where the match ends, noMatch or
-// badMatch.
-func (m *matcher) at(s int) int {
-	m.level, m.depth = 0, 0
-	return m.match(s, 0)
+func (s *byteSet) addSet(other *byteSet) {
+	for i := range s {
+		s[i] |= other[i]
+	}
 }
 
-// find looks for the first match from a position on.
-func (m *matcher) find(s int, anchored bool) (from, to int) {
-	first := m.literalStart()
-	for ; ; s++ {
-		if first != 0 && !anchored {
-			i := strings.IndexByte(m.text[s:], first)
-			if i < 0 {
-				return 0, noMatch
-			}
-			s += i
+func (s *byteSet) invert() {
+	for i := range s {
+		s[i] = ^s[i]
+	}
+}
+
+// escapedSets has what each byte means after a percent sign: a class, the opposite of one, or
+// itself.
+var escapedSets = func() (sets [256]byteSet) {
+	for i := range sets {
+		letter, class := byte(i), patternClass(byte(i))
+		if class == 0 {
+			sets[i].addRange(letter, letter)
+			continue
 		}
-		if to = m.at(s); to != noMatch || anchored || s == len(m.text) {
-			return s, to
-		}
-	}
-}
-
-// literalStart returns the byte that each match begins with, 0 if that is not known.
-func (m *matcher) literalStart() byte {
-	p := m.pattern
-	if p == "" || strings.IndexByte("(%.[$", p[0]) >= 0 || p[0] == ')' {
-		return 0
-	}
-	if len(p) > 1 && strings.IndexByte("*?-", p[1]) >= 0 {
-		return 0
-	}
-	return p[0]
-}
-
-// work counts steps.
-func (m *matcher) work(n int) {
-	if m.steps -= n; m.steps <= 0 {
-		m.steps = tickEvery
-		if m.tick != nil {
-			m.tick()
-		}
-	}
-}
-
-// manyChars is the number of characters that one step looks at in a simple loop.
-const manyChars = 64
-
-func (m *matcher) fail(text string) int {
-	m.bad = text
-	return badMatch
-}
-
-// char returns a byte of the pattern, 0 at its end.
-func (m *matcher) char(p int) byte {
-	if p < len(m.pattern) {
-		return m.pattern[p]
-	}
-	return 0
-}
-
-// match matches the pattern from p on at s.
-func (m *matcher) match(s, p int) int {
-	m.depth++
-	if m.depth > maxMatchDepth {
-		return m.fail("pattern too complex")
-	}
-	s = m.items(s, p)
-	m.depth--
-	return s
-}
-
-func (m *matcher) items(s, p int) int {
-	for p < len(m.pattern) {
-		m.work(1)
-		switch m.pattern[p] {
-		case '(':
-			if m.char(p+1) == ')' {
-				return m.open(s, p+2, capturePosition)
-			}
-			return m.open(s, p+1, captureOpen)
-		case ')':
-			return m.close(s, p+1)
-		case '$':
-			if p+1 == len(m.pattern) {
-				if s == len(m.text) {
-					return s
-				}
-				return noMatch
-			}
-		case '%':
-			var special bool
-			if s, p, special = m.escape(s, p); special {
-				if s < 0 {
-					return s
-				}
-				continue
+		for c := range 256 {
+			if charIs(byte(c), class) == charIs(letter, classLower) {
+				sets[i].addRange(byte(c), byte(c))
 			}
 		}
-		end := m.itemEnd(p)
-		if end < 0 {
-			return end
+	}
+	return sets
+}()
+
+// plainPrefix returns how many bytes at the start of a pattern stand for themselves.
+func plainPrefix(source string) int {
+	for i := range len(source) {
+		switch source[i] {
+		case '*', '+', '-', '?':
+			return max(i-1, 0)
+		case '$', '%', '(', ')', '.', '[':
+			return i
 		}
-		next := m.char(end)
-		if next == '*' || next == '-' {
-			return m.repeat(s, p, end, next)
+	}
+	return len(source)
+}
+
+// isPlain reports whether string.find takes a pattern for plain text.
+func isPlain(source string) bool {
+	for i := range len(source) {
+		switch source[i] {
+		case 0:
+			return true
+		case '$', '%', '(', '*', '+', '-', '.', '?', '[', '^':
+			return false
 		}
-		one := s < len(m.text) && m.single(m.text[s], p, end)
+	}
+	return true
+}
+
+// compilePattern compiles a pattern without its anchor. A zero byte ends it.
+func compilePattern(c *Call, source string) *pattern {
+	p := &pattern{}
+	for rest := cString(source); rest != ""; {
+		if len(p.items) == cap(p.items) {
+			c.Alloc(2 * len(p.items) * patternItemSize)
+		}
+		var item patternItem
+		item, rest = p.cutItem(rest)
+		p.items = append(p.items, item)
+	}
+	return p
+}
+
+func malformed(message string) (item patternItem, rest string) {
+	return patternItem{kind: itemMalformed, text: message}, ""
+}
+
+// cutItem compiles the first item of a text.
+func (p *pattern) cutItem(s string) (item patternItem, rest string) {
+	switch n := plainPrefix(s); {
+	case n > 1:
+		return patternItem{kind: itemText, text: s[:n]}, s[n:]
+	case s == "$":
+		return patternItem{kind: itemEnd}, ""
+	case s[0] == '(' || s[0] == ')':
+		return p.cutParenthesis(s)
+	case len(s) > 1 && s[0] == '%' && isDigit(s[1]):
+		return p.cutReference(s)
+	case strings.HasPrefix(s, "%b"):
+		if len(s) < len("%b()") {
+			return malformed("unbalanced pattern")
+		}
+		return patternItem{kind: itemBalanced, text: s[2:4]}, s[4:]
+	case strings.HasPrefix(s, "%f["):
+		return cutSet(itemFrontier, s[2:])
+	case strings.HasPrefix(s, "%f"):
+		return malformed("missing '[' after '%f' in pattern")
+	}
+
+	item, rest = cutSet(itemByte, s)
+	switch rest[:min(1, len(rest))] {
+	case "*":
+		item.kind = itemMost
+	case "+":
+		item.kind, item.n = itemMost, 1
+	case "-":
+		item.kind = itemFewest
+	case "?":
+		item.kind = itemOptional
+	default:
+		return item, rest
+	}
+	return item, rest[1:]
+}
+
+func (p *pattern) cutParenthesis(s string) (item patternItem, rest string) {
+	if s[0] == ')' {
+		for i := len(p.captures) - 1; i >= 0; i-- {
+			if p.captures[i] == unclosedCapture {
+				p.captures[i] = textCapture
+				return patternItem{kind: itemMark, n: 2*i + 1}, s[1:]
+			}
+		}
+		return malformed("invalid pattern capture")
+	}
+
+	if len(p.captures) == maxCaptures {
+		return malformed("too many captures")
+	}
+	item = patternItem{kind: itemMark, n: 2 * len(p.captures)}
+	kind := unclosedCapture
+	rest, empty := strings.CutPrefix(s[1:], ")")
+	if empty {
+		kind = placeCapture
+	}
+	p.captures = append(p.captures, kind)
+	return item, rest
+}
+
+func (p *pattern) cutReference(s string) (item patternItem, rest string) {
+	switch i := digitOf(s[1]) - 1; {
+	case i < 0 || i >= len(p.captures) || p.captures[i] == unclosedCapture:
+		return malformed(noSuchCapture)
+	case p.captures[i] == placeCapture:
+		return patternItem{kind: itemByte}, s[2:] // a place has no text, and the empty set never matches
+	default:
+		return patternItem{kind: itemAgain, n: i}, s[2:]
+	}
+}
+
+// cutSet compiles "x", ".", "%a" or "[...]".
+func cutSet(kind itemKind, s string) (item patternItem, rest string) {
+	item.kind = kind
+	switch {
+	case s == "%":
+		return malformed("malformed pattern (ends with '%')")
+	case s[0] == '%':
+		item.set = escapedSets[s[1]]
+		return item, s[2:]
+	case s[0] == '.':
+		item.set.invert()
+		return item, s[1:]
+	case s[0] != '[':
+		item.set.addRange(s[0], s[0])
+		return item, s[1:]
+	}
+
+	// A bracket closes the set unless it is escaped or the first member.
+	s, inverted := strings.CutPrefix(s[1:], "^")
+	for end := 0; end < len(s); end += 1 + oneIf(s[end] == '%') {
+		if s[end] == ']' && end > 0 {
+			item.set.addMembers(s[:end+1])
+			if inverted {
+				item.set.invert()
+			}
+			return item, s[end+1:]
+		}
+	}
+	return malformed("malformed pattern (missing ']')")
+}
+
+// addMembers adds the members of a set, which are given with the closing bracket.
+func (s *byteSet) addMembers(members string) {
+	for len(members) > len("]") {
+		n := 1
 		switch {
-		case next == '?':
-			if one {
-				if r := m.match(s+1, end+1); r != noMatch {
-					return r
-				}
-			}
-			p = end + 1
-		case !one:
-			return noMatch
-		case next == '+':
-			return m.repeat(s+1, p, end, next)
+		case members[0] == '%':
+			s.addSet(&escapedSets[members[1]])
+			n = 2
+		case len(members) >= len("a-z]") && members[1] == '-':
+			s.addRange(members[0], members[2])
+			n = 3
 		default:
-			s, p = s+1, end
+			s.addRange(members[0], members[0])
 		}
-	}
-	return s
-}
-
-// escape matches %b, %f and %1 at s and returns what comes behind them. special is false for an
-// escape that stands for one character.
-func (m *matcher) escape(s, p int) (s2, p2 int, special bool) {
-	switch c := m.char(p + 1); {
-	case c == 'b':
-		return m.balanced(s, p+2), p + 4, true
-	case c == 'f':
-		p += 2
-		if m.char(p) != '[' {
-			return m.fail("missing '[' after '%f' in pattern"), p, true
-		}
-		end := m.itemEnd(p)
-		if end < 0 {
-			return end, p, true
-		}
-		before, here := byte(0), byte(0)
-		if s > 0 {
-			before = m.text[s-1]
-		}
-		if s < len(m.text) {
-			here = m.text[s]
-		}
-		if m.inSet(before, p, end-1) || !m.inSet(here, p, end-1) {
-			s = noMatch
-		}
-		return s, end, true
-	case isDigit(c):
-		return m.again(s, c), p + 2, true
-	}
-	return s, p, false
-}
-
-// balanced matches %bxy, whose x is at p.
-func (m *matcher) balanced(s, p int) int {
-	if p+1 >= len(m.pattern) {
-		return m.fail("unbalanced pattern")
-	}
-	begin, end := m.pattern[p], m.pattern[p+1]
-	if s >= len(m.text) || m.text[s] != begin {
-		return noMatch
-	}
-	m.work((len(m.text) - s) / manyChars)
-	open := 1
-	for i := s + 1; i < len(m.text); i++ {
-		switch m.text[i] {
-		case end:
-			if open--; open == 0 {
-				return i + 1
-			}
-		case begin:
-			open++
-		}
-	}
-	return noMatch
-}
-
-// again matches what a capture has captured.
-func (m *matcher) again(s int, digit byte) int {
-	i := int(digit) - '1'
-	if i < 0 || i >= m.level || m.capture[i].size == captureOpen {
-		return m.fail(msgCaptureIndex)
-	}
-	c := m.capture[i]
-	if c.size < 0 || !strings.HasPrefix(m.text[s:], m.text[c.from:c.from+c.size]) {
-		return noMatch // a position's length is a huge number in C
-	}
-	return s + c.size
-}
-
-const msgCaptureIndex = "invalid capture index"
-
-func (m *matcher) open(s, p, size int) int {
-	if m.level == maxCaptures {
-		return m.fail("too many captures")
-	}
-	m.capture[m.level].from, m.capture[m.level].size = s, size
-	m.level++
-	r := m.match(s, p)
-	if r == noMatch {
-		m.level--
-	}
-	return r
-}
-
-func (m *matcher) close(s, p int) int {
-	i := m.level - 1
-	for i >= 0 && m.capture[i].size != captureOpen {
-		i--
-	}
-	if i < 0 {
-		return m.fail("invalid pattern capture")
-	}
-	m.capture[i].size = s - m.capture[i].from
-	r := m.match(s, p)
-	if r == noMatch {
-		m.capture[i].size = captureOpen
-	}
-	return r
-}
-
-// itemEnd returns where the item for one character ends that begins at p, or badMatch.
-func (m *matcher) itemEnd(p int) int {
-	switch m.pattern[p] {
-	case '%':
-		if p+1 == len(m.pattern) {
-			return m.fail("malformed pattern (ends with '%')")
-		}
-		return p + 2
-	case '[':
-		p++
-		if m.char(p) == '^' {
-			p++
-		}
-		for first := true; first || m.char(p) != ']'; first = false {
-			c := m.char(p)
-			if c == 0 {
-				return m.fail("malformed pattern (missing ']')")
-			}
-			p++
-			if c == '%' && p < len(m.pattern) {
-				p++
-			}
-		}
-	}
-	return p + 1
-}
-
-// single reports whether a character matches the item at pattern[p:end].
-func (m *matcher) single(c byte, p, end int) bool {
-	switch x := m.pattern[p]; x {
-	case '.':
-		return true
-	case '%':
-		return inClass(c, m.pattern[p+1])
-	case '[':
-		return m.inSet(c, p, end-1)
-	default:
-		return x == c
+		members = members[n:]
 	}
 }
-
-// inClass reports whether c matches % and a letter. A capital letter stands for all other
-// characters.
-func inClass(c, letter byte) bool {
-	class := patternClass(letter)
-	if class == 0 {
-		return c == letter
-	}
-	return charIs(c, class) == charIs(letter, classLower)
-}
-
-// inSet reports whether c is in the set that begins at p and whose ] is at end.
-func (m *matcher) inSet(c byte, p, end int) bool {
-	in := true
-	if m.pattern[p+1] == '^' {
-		in = false
-		p++
-	}
-	for p++; p < end; p++ {
-		switch x := m.pattern[p]; {
-		case x == '%':
-			p++
-			if inClass(c, m.pattern[p]) {
-				return in
-			}
-		case m.pattern[p+1] == '-' && p+2 < end:
-			p += 2
-			if x <= c && c <= m.pattern[p] {
-				return in
-			}
-		case x == c:
-			return in
-		}
-	}
-	return !in
-}
-
-// repeat matches an item followed by *, + or -, and the rest of the pattern.
-func (m *matcher) repeat(s, p, end int, how byte) int {
-	if how == '-' {
-		for {
-			if r := m.match(s, end+1); r != noMatch {
-				return r
-			}
-			if s >= len(m.text) || !m.single(m.text[s], p, end) {
-				return noMatch
-			}
-			s++
-		}
-	}
-	last := m.run(s, p, end)
-	m.work((last - s) / manyChars)
-	if end+1 == len(m.pattern) {
-		return last
-	}
-	for ; last >= s; last-- {
-		if r := m.match(last, end+1); r != noMatch {
-			return r
-		}
-	}
-	return noMatch
-}
-
-// run returns where the characters end that match an item, from s on.
-func (m *matcher) run(s, p, end int) int {
-	text := m.text
-	switch x := m.pattern[p]; {
-	case x == '.':
-		return len(text)
-	case x == '%' && patternClass(m.pattern[p+1]) != 0:
-		class, in := patternClass(m.pattern[p+1]), charIs(m.pattern[p+1], classLower)
-		for s < len(text) && charIs(text[s], class) == in {
-			s++
-		}
-	default:
-		for s < len(text) && m.single(text[s], p, end) {
-			s++
-		}
-	}
-	return s
-}
-
-// captured returns where a capture lies in the text, or the whole match from..to if there is none.
-// position is that of a capture (), counted from 1, else 0.
-func (m *matcher) captured(i, from, to int) (start, end, position int, bad string) {
-	if i >= m.level {
-		if i == 0 {
-			return from, to, 0, ""
-		}
-		return 0, 0, 0, msgCaptureIndex
-	}
-	switch c := m.capture[i]; c.size {
-	case captureOpen:
-		return 0, 0, 0, "unfinished capture"
-	case capturePosition:
-		return 0, 0, c.from + 1, ""
-	default:
-		return c.from, c.from + c.size, 0, ""
-	}
-}
-
-// isPlain reports whether a pattern has no special characters, up to its first NUL.
-func isPlain(pattern string) bool { return !strings.ContainsAny(cString(pattern), "^$*+?.([%-") }

@@ -2,14 +2,13 @@ package lua
 
 import (
 	"iter"
-	"math"
 )
 
 // Table is a Lua table: an array part for the keys 1 to n, and a hash part for all other keys.
 //
 // The order in which next and pairs visit a table, and the border that # finds, depend on how large
 // the two parts are and where a key lies in the hash part. Scripts depend on both, so this type
-// makes the same choices as C Lua on a 64-bit little-endian machine: see rehash and insert.
+// makes the same choices as C Lua on a 64-bit little-endian machine: see table_place.go.
 type Table struct {
 	array []Value
 	nodes []node // a power of two; noNodes if the hash part is empty
@@ -23,7 +22,7 @@ type Table struct {
 	readonly bool
 }
 
-// node is one entry of a hash part. Nodes whose keys belong in the same place form a chain.
+// node is one entry of a hash part. A key is on the chain that begins at its home node.
 type node struct {
 	val, key Value
 	hash     uint32
@@ -48,7 +47,8 @@ func (s *State) NewTable(narray, nhash int) *Table {
 	t.st, t.id = s, s.lastID
 	switch {
 	case nhash > 4:
-		t.newNodes(nhash)
+		t.nodes = s.newNodes(nhash)
+		t.free = len(t.nodes)
 	case nhash > 0:
 		s.alloc(len(t.nodes) * nodeSize)
 		t.free = len(t.nodes)
@@ -57,7 +57,8 @@ func (s *State) NewTable(narray, nhash int) *Table {
 	case len(t.array) > 0:
 		s.alloc(narray * valueSize)
 	case narray > 0:
-		t.growArray(narray)
+		s.alloc(narray * valueSize)
+		t.array = make([]Value, narray)
 	}
 	return t
 }
@@ -171,53 +172,6 @@ func (t *Table) SetString(name string, v Value) { *t.slot(String(name)) = v.clea
 
 // IsList reports whether t has no hash part: its keys are 1, 2 and so on, if it has any.
 func (t *Table) IsList() bool { return t.hashEmpty() }
-
-// Len returns what the operator # gives: a border, that is an n with t[n] not nil and t[n+1] nil,
-// or 0.
-func (t *Table) Len() int {
-	n := len(t.array)
-	if n > 0 && t.array[n-1].IsNil() {
-		// There is a border in the array part: halve the range until it is found.
-		lo, hi := 0, n
-		for hi-lo > 1 {
-			mid := (lo + hi) / 2
-			if t.array[mid-1].IsNil() {
-				hi = mid
-			} else {
-				lo = mid
-			}
-		}
-		return lo
-	}
-	if t.hashEmpty() {
-		return n
-	}
-	return t.borderInHash(n)
-}
-
-// borderInHash finds a border at n or above: it doubles the upper end until that is absent, then
-// halves the range.
-func (t *Table) borderInHash(n int) int {
-	lo, hi := n, n+1
-	for !t.GetInt(hi).IsNil() {
-		lo = hi
-		hi *= 2
-		if hi > math.MaxInt32 {
-			for lo = 1; !t.GetInt(lo).IsNil(); lo++ {
-			}
-			return lo - 1
-		}
-	}
-	for hi-lo > 1 {
-		mid := (lo + hi) / 2
-		if t.GetInt(mid).IsNil() {
-			hi = mid
-		} else {
-			lo = mid
-		}
-	}
-	return lo
-}
 
 // Next returns the entry after key, in the order of the Lua function next; the one after nil is the
 // first. ok is false at the end. It raises an error if key is not in the table.
