@@ -2,77 +2,107 @@ package command
 
 import "github.com/kevydb/kevy/state"
 
-// A stream counts the entries that were ever added, and a group counts those that it has read. The
-// difference is the group's lag. Entries that are deleted or trimmed before the group reads them
-// break that count. Then it is derived from the stream's length, or it is unknown. The rules are
-// those of Redis 8.
+// A consumer group's lag is the number of entries that were ever added to the stream, minus the
+// number that its cursor has passed. The group counts what it reads. But XGROUP can set a cursor
+// without a count, and the count misses entries that were removed before the group came to them.
+// So what is known depends on two things: where the cursor is, and where XDEL has left holes.
 
-// unknownCount stands for a number of entries that can't be determined.
+// unknownCount stands for a number of entries that can't be told. Replies show it as null.
 const unknownCount = -1
 
-// hasTombstones reports whether XDEL may have deleted an entry from ID from on.
-func hasTombstones(s *state.Stream, from state.StreamID) bool {
-	deleted := s.MaxDeletedID()
-	return s.Len() > 0 && !deleted.IsZero() && !deleted.Less(from)
+// cursorPlace says where a cursor is in a stream that has entries.
+type cursorPlace uint8
+
+const (
+	beforeFirst cursorPlace = iota
+	onFirst
+	onLast // on the newest id that was ever added, even if that is also the first entry
+	elsewhere
+)
+
+// holePlace says where the newest deleted id is, seen from a cursor.
+type holePlace uint8
+
+const (
+	noHole     holePlace = iota // nothing was deleted after the first entry
+	holeBehind                  // the cursor has passed all holes
+	holeAhead                   // or under the cursor
+)
+
+// evidence is a set of facts that tell how many entries a cursor has passed.
+type evidence uint8
+
+const (
+	byCounter    evidence = 1 << iota // the group's count is right, if it has one
+	allAhead                          // every entry of the stream is still to come
+	allButOne                         // all but the first are
+	nothingAhead                      // none is
+)
+
+// lagEvidence has the facts that hold for each cursor. TestOracleLag compares it with Redis.
+var lagEvidence = [...][3]evidence{
+	beforeFirst: {noHole: allAhead},
+	onFirst:     {noHole: byCounter | allButOne},
+	elsewhere:   {noHole: byCounter, holeBehind: byCounter},
+	onLast:      {noHole: byCounter | nothingAhead, holeBehind: byCounter | nothingAhead, holeAhead: nothingAhead},
 }
 
-// readUpTo returns how many entries were ever added up to an ID, or unknownCount.
-func readUpTo(s *state.Stream, id state.StreamID) int64 {
-	added, last, deleted := s.Added(), s.LastID(), s.MaxDeletedID()
+// evidenceAt looks a cursor up in lagEvidence.
+func evidenceAt(s *state.Stream, cursor state.StreamID) evidence {
+	if s.Len() == 0 {
+		return nothingAhead
+	}
+	first, deleted := s.FirstID(), s.MaxDeletedID()
+
+	place := elsewhere
 	switch {
-	case added == 0:
-		return 0
-	case s.Len() == 0 && !last.Less(id):
-		return added
-	case !id.IsZero() && id.Less(deleted), last.Less(id):
-		return unknownCount
-	case id == last:
-		return added
+	case cursor == s.LastID():
+		place = onLast
+	case cursor == first:
+		place = onFirst
+	case cursor.Less(first):
+		place = beforeFirst
 	}
 
-	// If no entry was deleted after the first one, the number is known for IDs up to that of the
-	// first entry.
-	if first := s.FirstID(); deleted.IsZero() || deleted.Less(first) {
-		switch {
-		case id.Less(first):
-			return added - int64(s.Len())
-		case id == first:
-			return added - int64(s.Len()) + 1
-		}
+	hole := holeAhead
+	switch {
+	case deleted.Less(first):
+		hole = noHole
+	case deleted.Less(cursor):
+		hole = holeBehind
+	}
+	return lagEvidence[place][hole]
+}
+
+// passed returns how many entries a cursor has passed, or unknownCount. counter is the group's
+// count, or unknownCount.
+func (e evidence) passed(s *state.Stream, counter int64) int64 {
+	switch {
+	case e&byCounter != 0 && counter != unknownCount:
+		return counter
+	case e&allAhead != 0:
+		return s.Added() - int64(s.Len())
+	case e&allButOne != 0:
+		return s.Added() - int64(s.Len()-1)
+	case e&nothingAhead != 0:
+		return s.Added()
 	}
 	return unknownCount
 }
 
-// entriesRead returns a group's counter after the group has read the entry id. Before that, the
-// counter was read, and the group's last ID was after.
-func entriesRead(s *state.Stream, read int64, after, id state.StreamID) int64 {
-	switch {
-	// No entry between the two IDs can have been trimmed or deleted.
-	case read != unknownCount && !after.Less(s.FirstID()) && !hasTombstones(s, after):
-		return oneMore(read)
-	case s.Added() != 0:
-		return readUpTo(s, id)
+// entriesRead returns a group's count after its cursor has moved on to the next entry.
+func entriesRead(s *state.Stream, counter int64, cursor, next state.StreamID) int64 {
+	if counter != unknownCount && evidenceAt(s, cursor)&byCounter != 0 {
+		return oneMore(counter)
 	}
-	return read
+	return evidenceAt(s, next).passed(s, unknownCount)
 }
 
-// lag returns the number of entries that g has not yet read, or unknownCount.
+// lag returns how many entries a group has still to read, or unknownCount.
 func lag(s *state.Stream, g *state.Group) int64 {
-	if s.Added() == 0 || s.Len() == 0 {
-		return 0
-	}
-
-	// A group that is behind the first entry has all entries before it, whatever was trimmed.
-	if first := s.FirstID(); g.LastID().Less(first) && s.MaxDeletedID().Less(first) {
-		return int64(s.Len())
-	}
-
-	read := g.Read()
-	if read == unknownCount || hasTombstones(s, g.LastID()) {
-		read = readUpTo(s, g.LastID())
-	}
-	if read == unknownCount {
+	passed := evidenceAt(s, g.LastID()).passed(s, g.Read())
+	if passed == unknownCount {
 		return unknownCount
 	}
-	return max(0, s.Added()-read) // XSETID can lower the stream's count below the group's
+	return max(s.Added()-passed, 0) // ENTRIESREAD and ENTRIESADDED can claim anything
 }
