@@ -4,141 +4,107 @@ import (
 	"math"
 	"math/big"
 	"math/bits"
-	"strconv"
-	"sync"
 )
 
-// Redis finds the digits of a double by the algorithm Grisu2 (Florian Loitsch, "Printing
-// floating-point numbers quickly and accurately with integers"). In a few cases its digits are
-// not those of package strconv: it takes the upper one of two that are equally near, and now and
-// then a digit too many.
+// Redis prints the digits of Florian Loitsch's algorithm Grisu2 ("Printing Floating-Point Numbers
+// Quickly and Accurately with Integers", 2010). They are not always the shortest, as strconv's are:
+// 1e23 is 9999999999999999e7. So this is Grisu2 too:
+//
+//  1. All reals between the midpoints to its two neighbors stand for a double. Multiply the double
+//     and both midpoints by a power of ten, as fixed-point numbers of 64 bits.
+//  2. Narrow the interval by one unit at each end, which covers the errors of rounding.
+//  3. Find the coarsest decimal grid that has a point in the interval.
+//  4. Of its points in the interval, take the one nearest to the double.
+//
+// The errors, and so the digits, depend on the power. It is the smallest 10^(8i+4) that leaves at
+// most 60 bits after the point.
 
-// scaled is the number f * 2^e.
-type scaled struct {
-	f uint64
-	e int
+// powerOfTen says that 10^decimal is about mantissa * 2^binary. The mantissa has all 64 bits.
+type powerOfTen struct {
+	mantissa        uint64
+	binary, decimal int
 }
 
-func (a scaled) normalized() scaled {
-	n := bits.LeadingZeros64(a.f)
-	return scaled{a.f << n, a.e - n}
-}
-
-// times returns a*b with its upper 64 bits, rounded.
-func (a scaled) times(b scaled) scaled {
-	hi, lo := bits.Mul64(a.f, b.f)
-	return scaled{hi + lo>>63, a.e + b.e + 64}
-}
-
-// powers has every eighth power of ten from 10^firstPower on.
 const (
-	firstPower = -348
-	powerStep  = 8
-	powerCount = 87
+	leastDecimal    = -300 // for the largest double
+	mostDecimal     = 324  // for the smallest
+	decimalSpacing  = 8
+	longestFraction = 60 // bits: ten times a fraction still fits
 )
 
-var powers = sync.OnceValue(func() *[powerCount]scaled {
-	var all [powerCount]scaled
-	for i := range all {
-		k := int64(firstPower + i*powerStep)
-		power := new(big.Int).Exp(big.NewInt(10), big.NewInt(max(k, -k)), nil)
-		x := new(big.Float).SetPrec(64).SetInt(power)
-		if k < 0 {
-			x.SetPrec(0).SetInt(power) // exact
-			x = new(big.Float).SetPrec(64).Quo(big.NewFloat(1), x)
+var powersOfTen = func() (table [(mostDecimal-leastDecimal)/decimalSpacing + 1]powerOfTen) {
+	for i := range table {
+		n := leastDecimal + i*decimalSpacing
+		exact := new(big.Rat).SetInt(new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(max(n, -n))), nil))
+		if n < 0 {
+			exact.Inv(exact)
 		}
-		exponent := x.MantExp(x) - 64
-		f, _ := x.SetMantExp(x, 64).Uint64()
-		all[i] = scaled{f, exponent}
+		rounded := new(big.Float).SetPrec(64).SetRat(exact)
+		binary := rounded.MantExp(nil) - 64
+		mantissa, _ := rounded.SetMantExp(rounded, -binary).Uint64()
+		table[i] = powerOfTen{mantissa, binary, n}
 	}
-	return &all
-})
+	return table
+}()
 
-// powerFor returns the k, and 10^k, that bring a number with the binary exponent e into the
-// range where 32 bits are its whole part.
-func powerFor(e int) (k int, power scaled) {
-	const least, most = -60, -32
-	all := powers()
-	i := (int(-float64(e+powerCount)*(math.Ln2/math.Ln10)) - firstPower) / powerStep
-	for {
-		switch sum := e + all[i].e + 64; {
-		case sum < least:
-			i++
-		case sum > most:
-			i--
-		default:
-			return firstPower + i*powerStep, all[i]
-		}
-	}
+// scale returns the upper half of a product with the mantissa, rounded.
+func (p *powerOfTen) scale(x uint64) uint64 {
+	high, low := bits.Mul64(x, p.mantissa)
+	return high + low>>63
 }
 
-// appendDigits appends the digits of a positive number. last is the decimal exponent of the last
-// one.
-func appendDigits(dst []byte, f float64) (digits []byte, last int) {
-	const mantissa, bias = 52, 1075
-	b := math.Float64bits(f)
-	value := scaled{b & (1<<mantissa - 1), int(b >> mantissa)}
-	if value.e > 0 {
-		value.f |= 1 << mantissa
-	} else {
-		value.e = 1
-	}
-	value.e -= bias
-
-	// All numbers between lower and upper are nearer to f than to any other double.
-	upper := scaled{2*value.f + 1, value.e - 1}.normalized()
-	lower := scaled{2*value.f - 1, value.e - 1}
-	if value.f == 1<<mantissa {
-		lower = scaled{4*value.f - 1, value.e - 2}
-	}
-	lower = scaled{lower.f << (lower.e - upper.e), upper.e}
-
-	k, power := powerFor(upper.e)
-	value, upper, lower = value.normalized().times(power), upper.times(power), lower.times(power)
-	upper.f-- // the products may be off by one
-	lower.f++
-	r := rounder{room: upper.f - lower.f, gap: upper.f - value.f}
-
-	// The digits of upper, until the rest of them makes no difference.
-	shift := -upper.e & 63 // 32 to 60, so the whole part is not 0
-	one := uint64(1) << shift
-	whole, part := upper.f>>shift, upper.f&(one-1)
-	if part > r.room { // the usual case: all digits of the whole part are needed
-		dst = strconv.AppendUint(dst, whole, 10)
-	} else {
-		for unit, left := uint64(1e9), 9; ; unit, left = unit/10, left-1 {
-			if digit := whole / unit; digit > 0 || len(dst) > 0 {
-				dst = append(dst, '0'+byte(digit))
-			}
-			whole %= unit
-			if rest := whole<<shift + part; rest <= r.room {
-				r.round(dst, rest, unit<<shift)
-				return dst, left - k
-			}
-		}
-	}
-	gap := r.gap
-	for unit, left := uint64(10), -1; ; unit, left = unit*10, left-1 {
-		part *= 10
-		r.room *= 10
-		dst = append(dst, '0'+byte(part>>shift))
-		part &= one - 1
-		if part < r.room {
-			r.gap = gap * unit
-			r.round(dst, part, one)
-			return dst, left - k
-		}
-	}
+// interval has the reals that stand for a double, in units of 10^exponent / 2^point.
+type interval struct {
+	top             uint64
+	width, toDouble uint64 // from the top down
+	point           uint
+	exponent        int
 }
 
-// rounder knows how far the number (gap) and the lower limit (room) are below the upper limit.
-type rounder struct{ room, gap uint64 }
-
-// round lowers the last digit as long as that brings the digits nearer to the number. rest is
-// how far they are below the upper limit, unit what one of the last digit is.
-func (r *rounder) round(digits []byte, rest, unit uint64) {
-	for rest < r.gap && r.room-rest >= unit && (rest+unit < r.gap || r.gap-rest > rest+unit-r.gap) {
-		digits[len(digits)-1]--
-		rest += unit
+// intervalOf is the steps 1 and 2, for a positive finite number.
+func intervalOf(f float64) interval {
+	// f is quarters * 2^binary, so that the midpoints are whole numbers too.
+	stored, biased := math.Float64bits(f)%(1<<52), int(math.Float64bits(f)>>52)
+	quarters, binary := 4*(uint64(min(biased, 1))<<52|stored), max(biased, 1)-1077
+	bottom, top := quarters-2, quarters+2
+	if stored == 0 {
+		bottom++ // below a power of two, doubles are twice as dense
 	}
+	shift := bits.LeadingZeros64(top)
+	binary -= shift
+
+	// A factor of at least 2^n leaves at most -binary-n-1 bits after the point.
+	needed := int(math.Ceil(float64(-binary-1-longestFraction) * (math.Ln2 / math.Ln10)))
+	p := &powersOfTen[(needed-leastDecimal+decimalSpacing-1)/decimalSpacing]
+	bottom, top = p.scale(bottom<<shift)+1, p.scale(top<<shift)-1
+	return interval{top, top - bottom, top - p.scale(quarters<<shift), uint(-binary - p.binary - 64), -p.decimal}
+}
+
+// grisu2 returns a positive finite number as digits * 10^exponent.
+func grisu2(f float64) (digits uint64, exponent int) {
+	in := intervalOf(f)
+
+	// Step 3 begins with the grid of whole numbers. Its highest point is digits, at gap below the top.
+	spacing := uint64(1) << in.point
+	digits, exponent = in.top>>in.point, in.exponent
+	gap := in.top & (spacing - 1)
+	if gap <= in.width {
+		for gap+digits%10*spacing <= in.width {
+			gap, spacing = gap+digits%10*spacing, 10*spacing
+			digits, exponent = digits/10, exponent+1
+		}
+	} else {
+		// A finer grid has no whole spacing, so all else is magnified.
+		for gap >= in.width {
+			in.width, in.toDouble = 10*in.width, 10*in.toDouble
+			digits, gap = 10*digits+10*gap>>in.point, 10*gap&(spacing-1)
+			exponent--
+		}
+	}
+
+	// Step 4. Of two points that are equally near, the higher one wins.
+	if in.toDouble > gap && in.width-gap >= spacing {
+		digits -= min(in.toDouble-gap+(spacing-1)/2, in.width-gap) / spacing
+	}
+	return digits, exponent
 }

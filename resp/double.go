@@ -26,47 +26,35 @@ func AppendDouble(dst []byte, f float64) []byte {
 	return appendShortest(dst, f)
 }
 
-// appendShortest appends the digits of f. Short numbers are written in plain form, others
-// with an exponent.
+// appendShortest appends a finite number other than 0. Redis writes no exponent if the last digit
+// is worth 10^-6 to 10^7, or the first one 10^-3 to 10^3.
 func appendShortest(dst []byte, f float64) []byte {
 	if f < 0 {
-		dst, f = append(dst, '-'), -f
+		dst = append(dst, '-')
+	}
+	digits, last := grisu2(math.Abs(f))
+	var room [32]byte
+	text := decimal.AppendInt(room[:0], int64(digits))
+	first := last + len(text) - 1
+	if (last >= -6 && last <= 7) || (first >= -3 && first <= 3) {
+		return appendPositional(dst, text, first+1)
 	}
 
-	var tmp [32]byte
-	digits, last := appendDigits(tmp[:0], f)
-	n := len(digits)
-	exp := last + n - 1 // of the first digit
-
-	size := max(exp, -exp)
-	switch {
-	case last >= 0 && size < n+7:
-		dst = append(dst, digits...)
-		return appendZeros(dst, last)
-	case last < 0 && (last > -7 || size < 4):
-		if point := n + last; point > 0 {
-			dst = append(append(dst, digits[:point]...), '.')
-			return append(dst, digits[point:]...)
-		}
-		dst = appendZeros(append(dst, "0."...), -last-n)
-		return append(dst, digits...)
-	}
-
-	// The rest has an exponent.
-	dst = append(dst, digits[0])
-	if n > 1 {
-		dst = append(append(dst, '.'), digits[1:]...)
-	}
-	dst = append(dst, 'e')
-	if exp >= 0 {
+	dst = append(appendPositional(dst, text, 1), 'e')
+	if first > 0 {
 		dst = append(dst, '+')
 	}
-	return decimal.AppendInt(dst, int64(exp))
+	return decimal.AppendInt(dst, int64(first))
 }
 
-func appendZeros(dst []byte, n int) []byte {
-	for range n {
-		dst = append(dst, '0')
+// appendPositional appends digits with a point after so many of them. Up to seven zeros fill the
+// way to a point that lies outside.
+func appendPositional(dst, digits []byte, point int) []byte {
+	switch {
+	case point <= 0:
+		return append(append(dst, "0.0000000"[:2-point]...), digits...)
+	case point < len(digits):
+		return append(append(append(dst, digits[:point]...), '.'), digits[point:]...)
 	}
-	return dst
+	return append(append(dst, digits...), "0000000"[:point-len(digits)]...)
 }
