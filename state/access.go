@@ -6,6 +6,9 @@ import "github.com/kevydb/kevy/internal/arena"
 // FREQ show them, and eviction uses them to choose keys. Neither is part of the state: they are in
 // no digest and in no snapshot, and may change under an open view. A record that is created or
 // overwritten counts as accessed.
+//
+// The counter is Robert Morris's approximate one, with the odds and the decay that Salvatore
+// Sanfilippo chose for Redis. So lfu-log-factor and lfu-decay-time mean the same here.
 
 // freqNew is the counter of a new record. It is above zero so that a new key is not evicted before
 // it had a chance to be used.

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/bits"
-	"slices"
 
 	"github.com/kevydb/kevy/internal/base/vector"
 )
@@ -198,52 +197,6 @@ func runAt(b []byte) (r hllRun, ok bool) {
 	return r, false
 }
 
-// appendRun appends a run of n registers with the same value. If n is 0 it appends nothing.
-func appendRun(dst []byte, value byte, n int) []byte {
-	switch {
-	case n == 0:
-	case value > 0:
-		dst = append(dst, 0x80|(value-1)<<2|byte(n-1))
-	case n > hllZeroLen:
-		dst = append(dst, 0x40|byte((n-1)>>8), byte(n-1))
-	default:
-		dst = append(dst, byte(n-1))
-	}
-	return dst
-}
-
-// raiseSparse raises a register in the sparse form. If the value or the new length does not fit
-// this form, the HyperLogLog becomes dense.
-func (h *HLL) raiseSparse(register int, value byte) (changed, valid bool) {
-	if value > hllValMax {
-		return h.promote(register, value)
-	}
-
-	run, prev, ok := h.findRun(register)
-	if !ok {
-		return false, false
-	}
-	h.last = prev // nothing before this run changes below
-	at, first := hllHeader+run.at, run.first
-	r, _ := runAt(h.b[at:])
-	if r.value >= value {
-		return false, true
-	}
-
-	// Replace this run by up to three: the registers before, the register itself, and those after.
-	var seq [5]byte
-	runs := appendRun(seq[:0], r.value, register-first)
-	runs = appendRun(runs, value, 1)
-	runs = appendRun(runs, r.value, first+r.n-1-register)
-	if grow := len(runs) - r.size; grow > 0 && len(h.b)+grow > h.sparseMax() {
-		return h.promote(register, value)
-	}
-
-	h.b = slices.Replace(h.b, at, at+r.size, runs...)
-	h.b = joinRuns(h.b, hllHeader+prev.at)
-	return true, true
-}
-
 // findRun returns the run that has a register, and the run before. The first run counts as its own
 // predecessor. ok is false if the runs end too early.
 func (h *HLL) findRun(register int) (run, prev runStart, ok bool) {
@@ -302,30 +255,6 @@ var runLengths = func() (lengths [256]byte) {
 	}
 	return lengths
 }()
-
-// joinRuns joins neighbouring runs with the same value, from offset at on. Like Redis, it looks at
-// five runs at most.
-func joinRuns(b []byte, at int) []byte {
-	for scan := 5; at < len(b) && scan > 0; scan-- {
-		r, ok := runAt(b[at:])
-		if !ok {
-			return b
-		}
-		if r.value == 0 {
-			at += r.size
-			continue
-		}
-		if at+1 < len(b) {
-			if next, ok := runAt(b[at+1:]); ok && next.value == r.value && r.n+next.n <= hllValLen {
-				b[at+1] = 0x80 | (r.value-1)<<2 | byte(r.n+next.n-1)
-				b = append(b[:at], b[at+1:]...)
-				continue
-			}
-		}
-		at++
-	}
-	return b
-}
 
 // promote converts the registers to the dense form and raises one of them.
 func (h *HLL) promote(register int, value byte) (changed, valid bool) {
@@ -433,7 +362,7 @@ func (r *Registers) Dense(dst []byte, old HLL) (changed bool) {
 	return old.b == nil || old.Sparse() || !bytes.Equal(old.b[hllHeader:], dst[hllHeader:])
 }
 
-// murmur64 returns the hash MurmurHash64A of key, read as little-endian words.
+// murmur64 returns Austin Appleby's MurmurHash64A of key, read as little-endian words.
 func murmur64(key []byte, seed uint64) uint64 {
 	const m, r = 0xc6a4a7935bd1e995, 47
 	h := seed ^ uint64(len(key))*m

@@ -60,11 +60,11 @@ func (r *Registers) Count() uint64 {
 func estimate(histogram *[hllValues]int) uint64 {
 	// Each product is converted, or arm64 would fuse it with a sum and round differently.
 	const m = float64(hllRegisters)
-	z := float64(m * hllTau(float64((m-float64(histogram[hllQ+1]))/m)))
+	z := float64(m * tau(float64((m-float64(histogram[hllQ+1]))/m)))
 	for j := hllQ; j >= 1; j-- {
 		z = float64((z + float64(histogram[j])) * 0.5)
 	}
-	z += float64(m * hllSigma(float64(float64(histogram[0])/m)))
+	z += float64(m * sigma(float64(float64(histogram[0])/m)))
 
 	// With all registers at their greatest value the estimate is infinite, and processors would
 	// convert that differently.
@@ -75,7 +75,8 @@ func estimate(histogram *[hllValues]int) uint64 {
 	return uint64(n)
 }
 
-func hllTau(x float64) float64 {
+// tau is the series τ of Ertl's paper, which corrects for the share 1-x of full registers.
+func tau(x float64) float64 {
 	if x == 0 || x == 1 {
 		return 0
 	}
@@ -91,7 +92,8 @@ func hllTau(x float64) float64 {
 	}
 }
 
-func hllSigma(x float64) float64 {
+// sigma is the series σ of that paper, which corrects for the share x of empty registers.
+func sigma(x float64) float64 {
 	if x == 1 {
 		return math.Inf(1)
 	}
