@@ -76,20 +76,23 @@ func flagOf(name string) flags {
 	return 0
 }
 
-// command returns a row's flags as a script with flags f changes them.
-func (f flags) command(c command.Flags) command.Flags {
+// writeFlags says what kind of command a script is, by what it declares about writes and memory.
+var writeFlags = [...]command.Flags{
+	0:                   command.Write | command.DenyOOM,
+	allowOOM:            command.Write,
+	noWrites:            0,
+	noWrites | allowOOM: 0,
+}
+
+// staleFlags says the same for a replica that has lost its primary.
+var staleFlags = [...]command.Flags{allowStale: command.Stale}
+
+// command returns the flags of a request that runs the script. Those of the command's row are
+// guesses, which a declaration replaces.
+func (f flags) command(row command.Flags) command.Flags {
+	const guessed = command.Write | command.MayReplicate | command.DenyOOM | command.Stale
 	if f&compat != 0 {
-		return c &^ command.Stale
+		return row &^ command.Stale // it may touch any data
 	}
-	c &^= command.Stale | command.DenyOOM | command.Write | command.MayReplicate
-	if f&(allowOOM|noWrites) == 0 {
-		c |= command.DenyOOM
-	}
-	if f&noWrites == 0 {
-		c |= command.Write
-	}
-	if f&allowStale != 0 {
-		c |= command.Stale
-	}
-	return c
+	return row&^guessed | writeFlags[f&(noWrites|allowOOM)] | staleFlags[f&allowStale]
 }

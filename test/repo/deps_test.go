@@ -35,7 +35,7 @@ type importRule struct {
 var onlyImports = []importRule{
 	{
 		"internal/script/lua",
-		[]string{"internal/base/longcopy", "internal/base/process"},
+		[]string{"internal/base/longcopy", "internal/base/process", "internal/base/slab"},
 		"an interpreter knows nothing of kevy",
 	},
 	{"internal/bench", clientsOnly, "a benchmark treats kevy as it treats the other servers"},

@@ -89,7 +89,7 @@ type symbol struct {
 func (u *unit) symbol(text string) *symbol {
 	s := u.symbols[text]
 	if s == nil {
-		s = u.nodes.symbols.add(symbol{text: strings.Clone(text)}) // a constant must not keep the source alive
+		s = stored(&u.nodes.symbols, symbol{text: strings.Clone(text)}) // a constant must not keep the source alive
 		u.symbols[s.text] = s
 	}
 	return s

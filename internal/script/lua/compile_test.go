@@ -58,11 +58,11 @@ local meta = {}
 for e in ('index newindex call add sub mul div mod pow unm concat lt le'):gmatch('%w+') do
   meta['__' .. e] = function(...) f(e, ...) return m end
 end
-local function trace(text)
+local function trace(text, intact)
   log, g, m = {}, 3, setmetatable({}, meta)
   local chunk, message = loadstring([[local u = 4 return function(...) local a, b, t = 1, 5, {x = {}}
     local function bump() a, b = b, 9 return 6 end do ]] .. text .. ' end return a, b, g, u, t.x end', '=s')
-  if chunk then f(pcall(chunk(), 8, nil)) end
+  if chunk and intact then f(pcall(chunk(), 8, nil)) end
   show(text, message, (table.concat(log, ' '):gsub('%-nan', 'nan')))
 end
 `
@@ -71,12 +71,13 @@ end
 // have line breaks between any two tokens, and some have a token that does not belong.
 func TestCompilerIsC(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 1))
-	strays := append(tokenTexts[tokNil:], "", "'", `"\300`, "[=", "[=[", "--[[", "1e", "\x01", "\\", "~")
+	strays := append(tokenTexts[tokNil:], "", "'", `"\300`, "[=", "[=[", "--[=[", "1e", "\x01", "\\", "~")
 	for range max(1, *randomCases/2000) {
 		program := []byte(traceFunction)
 		for range 2000 {
 			tokens := derive(r, "B", 3+r.IntN(4))
-			if r.IntN(5) == 0 {
+			intact := r.IntN(5) > 0 // the others are only compiled: a loop may have lost its exit
+			if !intact {
 				tokens[r.IntN(len(tokens))] = strays[r.IntN(len(strays))]
 			}
 			text := ""
@@ -86,19 +87,10 @@ func TestCompilerIsC(t *testing.T) {
 				}
 				text += " " + token
 			}
-			if !mayDiffer(text) {
-				program = fmt.Appendf(program, "trace(%s)\n", literal(text))
-			}
+			program = fmt.Appendf(program, "trace(%s, %v)\n", literal(text), intact)
 		}
 		programIsC(t, string(program))
 	}
-}
-
-// mayDiffer finds long brackets that may be nested, which lua5.1 refuses and Redis does not, and
-// loops that may have lost their exit.
-func mayDiffer(text string) bool {
-	count := func(s string) int { return strings.Count(text, s) }
-	return (count("--[[") > 0 && count("[[") > 1) || count("while") > count("break")
 }
 
 // TestFirstMistakeIsC has scripts with mistakes that different passes find.

@@ -1,6 +1,9 @@
 package lua
 
-import "math"
+import (
+	"math"
+	"sync"
+)
 
 // C's pow, exp and log are correct to the last bit in nearly all cases, and scripts notice: the
 // floor of log10(1000) must be 3. Those of Go's package math are not, so these compute with twice
@@ -186,20 +189,44 @@ func pow(a, b float64) float64 {
 	return sign * exponential(x).hi
 }
 
-// hyperbolic returns sinh and cosh of |x|, as e^x/2 - e^-x/2 and e^x/2 + e^-x/2.
+const rootSteps = 256
+
+// rootsOfTwo has 2^(i/rootSteps).
+var rootsOfTwo = sync.OnceValue(func() *[rootSteps + 1]double {
+	var roots [rootSteps + 1]double
+	for i := range roots {
+		roots[i] = exponential(ln2.mul(double{float64(i) / rootSteps, 0}))
+	}
+	roots[rootSteps] = double{2, 0} // exactly, or sinh(0) would not be 0
+	return &roots
+})
+
+// hyperbolic returns sinh and cosh of |x|. It splits that into a + r, where e^a is in a table and r
+// is tiny, and applies the addition theorems.
 func hyperbolic(x float64) (sinh, cosh double) {
 	x = math.Abs(x)
-	if x < 1e-8 { // the difference would cancel, and x*x/2 is less than half of the last bit of 1
-		return double{x, 0}, double{1, 0}
+	if x > 40 {
+		// Both are e^x/2. Halving in the exponent keeps cosh(710) finite, although e^710 is not.
+		half := exponential(double{min(x, 1000), 0}.add(ln2.negated()))
+		return half, half
 	}
 
-	// Halving in the exponent keeps cosh(710) finite, although e^710 is not.
-	rising := exponential(double{min(x, 1000), 0}.add(ln2.negated()))
-	if x > 40 { // the other half is less than 2^-115 of this one
-		return rising, rising
+	k := uint(math.RoundToEven(x * (rootSteps / math.Ln2)))
+	r := double{x, 0}.add(ln2.mul(double{-float64(k) / rootSteps, 0}))
+	roots, power := rootsOfTwo(), float64(int64(1)<<(k/rootSteps))
+	rising := roots[k%rootSteps].mul(double{power / 2, 0})
+	falling := roots[rootSteps-k%rootSteps].mul(double{0.25 / power, 0})
+	sinhA, coshA := rising.add(falling.negated()), rising.add(falling)
+
+	// The series of cosh r - 1 and of sinh r - r are so small that they need less precision.
+	square := r.hi * r.hi
+	even := square * math.FMA(square, math.FMA(square, 1.0/720, 1.0/24), 0.5)
+	odd := r.hi * square * math.FMA(square, math.FMA(square, 1.0/5040, 1.0/120), 1.0/6)
+	advance := func(f, derivative double) double {
+		linear := f.add(derivative.mul(r))
+		return sum(linear.hi, linear.lo+math.FMA(f.hi, even, derivative.hi*odd))
 	}
-	falling := double{0.25, 0}.div(rising)
-	return rising.add(falling.negated()), rising.add(falling)
+	return advance(sinhA, coshA), advance(coshA, sinhA)
 }
 
 func sinh(x float64) float64 {
@@ -222,6 +249,8 @@ func tanh(x float64) float64 {
 	if math.IsNaN(x) {
 		return x
 	}
-	s, c := hyperbolic(min(math.Abs(x), 100)) // infinities can't be divided
-	return math.Copysign(s.div(c).hi, x)
+	s, c := hyperbolic(min(math.Abs(x), 40)) // the result is 1 long before
+	q := s.hi / c.hi
+	rest := math.FMA(-q, c.hi, s.hi) + math.FMA(-q, c.lo, s.lo)
+	return math.Copysign(q+rest/c.hi, x)
 }

@@ -54,7 +54,7 @@ func generate(u *unit, f *funcExpr) *proto {
 	p.consts, p.names = slices.Clone(g.consts), slices.Clone(g.names)
 	p.konst = windowOn(p.consts)
 
-	// The inner functions have waited, so that one function at a time uses the listing and the symbols.
+	// The inner functions have waited, so that only one at a time uses the listing and the symbols.
 	p.protos = make([]*proto, len(g.inner))
 	for i, inner := range g.inner {
 		p.protos[i] = generate(u, inner)

@@ -173,7 +173,8 @@ func (g *generator) apply(s *step, left, right operand, base, dst int, taken pos
 
 // index computes object[key].
 func (g *generator) index(object, key operand, dst int) {
-	op, c, d := mGetTable, 0, 0
+	op := mGetTable
+	var c, d int
 	switch {
 	case g.isString(key):
 		op = mGetField

@@ -1,11 +1,11 @@
 package lua
 
 import (
+	"bytes"
 	"encoding/binary"
 	"encoding/hex"
 	"math"
 	"math/bits"
-	"strings"
 )
 
 // bitArg converts an argument as the library bit does: rounded to the nearest integer, modulo 2^32.
@@ -62,13 +62,13 @@ func (s *State) OpenBit(env *Table) {
 func bitToHex(c *Call) int {
 	var raw [4]byte
 	binary.BigEndian.PutUint32(raw[:], bitArg(c, 1))
-	digits := hex.EncodeToString(raw[:])
+	digits := hex.AppendEncode(make([]byte, 0, 8), raw[:])
 	if c.NArgs() > 1 {
 		count := int64(int32(bitArg(c, 2)))
 		if count < 0 {
-			digits, count = strings.ToUpper(digits), -count
+			digits, count = bytes.ToUpper(digits), -count
 		}
 		digits = digits[max(8-count, 0):]
 	}
-	return c.Return(String(digits))
+	return c.Return(Bytes(digits))
 }

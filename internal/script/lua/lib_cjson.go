@@ -189,7 +189,10 @@ func listShape(t *Table) (length, filled int32) {
 		if index < 1 || index != math.Trunc(index) {
 			return 0, 0
 		}
-		length, filled = toInt32(max(float64(length), index)), filled+1
+		filled++
+		if index > float64(length) {
+			length = toInt32(index)
+		}
 	}
 	return length, filled
 }

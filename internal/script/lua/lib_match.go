@@ -1,6 +1,9 @@
 package lua
 
-import "strings"
+import (
+	"hash/maphash"
+	"strings"
+)
 
 // start prepares a matcher for a call. anchors says whether a "^" in front is an anchor.
 func (l *stringLib) start(m *matcher, c *Call, text, source string, anchors bool) {
@@ -9,23 +12,24 @@ func (l *stringLib) start(m *matcher, c *Call, text, source string, anchors bool
 	m.pattern = l.compiled(c, source[oneIf(m.anchored):])
 }
 
-// compiled compiles a pattern. Scripts use the same few again and again, so it keeps some.
+// compiled compiles a pattern. Scripts use the same few again and again, so it keeps some. One
+// that is made for a single use, such as "^"..id, takes over the memory of an earlier one.
 func (l *stringLib) compiled(c *Call, source string) *pattern {
-	const longestKept, mostKept = 256, 128
+	const longestKept = 256
 	if len(source) > longestKept {
-		return compilePattern(c, source)
+		return new(pattern).compile(c, source)
 	}
-	p := l.patterns[source]
-	if p == nil {
-		if len(l.patterns) == mostKept {
-			clear(l.patterns)
-		}
-		source = strings.Clone(source)
-		p = compilePattern(c, source)
-		l.patterns[source] = p
+	kept := &l.patterns[maphash.String(patternSeed, source)%uint64(len(l.patterns))]
+	if *kept != nil && string((*kept).source) == source {
+		return *kept
 	}
-	return p
+	if *kept == nil || (*kept).pinned {
+		*kept = new(pattern)
+	}
+	return (*kept).compile(c, source)
 }
+
+var patternSeed = maphash.MakeSeed()
 
 // push pushes a capture, or the whole match if there is none.
 func (m *matcher) push(c *Call, i, from, to int) {
@@ -116,6 +120,7 @@ func (l *stringLib) gsub(c *Call) int {
 		m = &matcher{}
 	}
 	l.start(m, c, text, pattern, true)
+	m.pinned = m.pinned || m != &l.matcher
 	o := l.buffer(c)
 	n, copied, at := 0, 0, 0 // text[copied:at] is still to be copied
 	for n < most {

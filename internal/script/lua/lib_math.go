@@ -116,7 +116,8 @@ func mathMin(c *Call) int {
 	return c.Return(Number(least))
 }
 
-// Random is the generator of math.random. With the same seed it gives the same numbers as in Redis.
+// Random is the generator of math.random, POSIX's lrand48. With the same seed it gives the same
+// numbers as in Redis.
 type Random uint64
 
 const (

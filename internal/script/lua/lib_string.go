@@ -18,13 +18,13 @@ const (
 // stringLib is the library string. It keeps memory from call to call.
 type stringLib struct {
 	matcher  matcher
-	patterns map[string]*pattern
+	patterns [128]*pattern
 	scratch  []byte
 }
 
 // OpenString puts the library string into env and makes it the methods of strings.
 func (s *State) OpenString(env *Table) {
-	lib := &stringLib{patterns: map[string]*pattern{}}
+	lib := &stringLib{}
 	funcs := []Reg{
 		{"byte", stringByte},
 		{"char", lib.char},

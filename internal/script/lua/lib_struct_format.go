@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
+	"strings"
 )
 
 // structField is one letter of a format of the library struct, with the settings before it applied.
@@ -68,7 +69,8 @@ func (l *structLib) compile(c *Call) []structField {
 		c.Alloc(len(format) * structFieldSize)
 		return appendFields(make([]structField, 0, len(format)), format)
 	case format != l.format:
-		l.format, l.fields = format, appendFields(l.fields[:0], format)
+		// A format from ARGV shares the memory of its request.
+		l.format, l.fields = strings.Clone(format), appendFields(l.fields[:0], format)
 	}
 	return l.fields
 }

@@ -106,7 +106,18 @@ func (s *sorting) split(r indexRange) (left, right indexRange) {
 // a consistent order, that is the one at the end of the range at the latest. A comparator like
 // "a <= b" gets one element beyond it, which is often nil, before it is refused.
 func (s *sorting) scan(from, direction, end int, pivot Value) element {
-	for i := from + direction; ; i += direction {
+	// Nobody sees how numbers are compared without a comparator, so most of them are passed quickly.
+	i := from + direction
+	if array := s.table.array; s.comparator.IsNil() && pivot.isNumber() && max(from, end) <= len(array) {
+		sign := float64(direction)
+		for ; (end-i)*direction >= 0 && array[i-1].isNumber(); i += direction {
+			if !(sign*array[i-1].num() < sign*pivot.num()) {
+				return element{i, array[i-1]}
+			}
+		}
+	}
+
+	for ; ; i += direction {
 		e := s.read(i)
 		a, b := e.value, pivot
 		if direction < 0 {

@@ -12,7 +12,8 @@ import "math"
 // size: one loop with a case for each operation is what Go's compiler makes fast code of
 func (t *thread) run(f *Call) (yielded bool) {
 	p := f.fn.code
-	r, k, code, pc := f.regs, p.konst, p.code, f.pc
+	r, k := f.regs, p.konst
+	code, pc := p.code, f.pc
 	for {
 		w := code[pc]
 		pc++
@@ -338,7 +339,9 @@ func (t *thread) run(f *Call) (yielded bool) {
 						regs[uint8(n)] = Value{}
 					}
 					next.fn, next.regs, next.flags = fn, regs, 0
-					f, r, k, code, pc = next, regs, q.konst, q.code, 0
+					f = next
+					r, k = regs, q.konst
+					code, pc = q.code, 0
 					continue
 				}
 			}
@@ -351,7 +354,8 @@ func (t *thread) run(f *Call) (yielded bool) {
 			}
 			f = next
 			p := f.fn.code
-			r, k, code, pc = f.regs, p.konst, p.code, 0
+			r, k = f.regs, p.konst
+			code, pc = p.code, 0
 		case mTailCall:
 			f.pc = pc
 			next := t.tailCall(f, w)
@@ -359,14 +363,17 @@ func (t *thread) run(f *Call) (yielded bool) {
 				return true
 			}
 			p := next.fn.code
-			f, r, k, code, pc = next, next.regs, p.konst, p.code, next.pc
+			f = next
+			r, k = next.regs, p.konst
+			code, pc = p.code, next.pc
 
 		case mReturn0, mReturn1, mReturn:
 			if w.op() == mReturn1 && f.open == nil && f.flags&slowReturn == 0 {
 				x := r[w.a()]
 				f = f.prev
 				p := f.fn.code
-				r, k, code, pc = f.regs, p.konst, p.code, f.pc
+				r, k = f.regs, p.konst
+				code, pc = p.code, f.pc
 				if w := code[pc-1]; w.c() == 2 {
 					r[w.a()] = x
 				} else {
@@ -379,7 +386,8 @@ func (t *thread) run(f *Call) (yielded bool) {
 				return false
 			}
 			p := f.fn.code
-			r, k, code, pc = f.regs, p.konst, p.code, f.pc
+			r, k = f.regs, p.konst
+			code, pc = p.code, f.pc
 
 		case mForLoop:
 			a := w.a()

@@ -169,7 +169,8 @@ var arithEvents = map[operation]metaEvent{
 // arith executes an arithmetic instruction.
 func (t *thread) arith(f *Call) Value {
 	w := t.now(f)
-	op, regA, regB := w.op(), int(w.b()), int(w.c())
+	op := w.op()
+	regA, regB := int(w.b()), int(w.c())
 	a, b := f.regs[regA], f.regs[regB]
 	switch {
 	case op == mUnm:

@@ -7,6 +7,8 @@ import "strings"
 type pattern struct {
 	items    []patternItem
 	captures []captureKind
+	source   []byte // the texts of the items are parts of it
+	pinned   bool   // a gsub that calls back into the script uses it, so it must stay as it is
 }
 
 type patternItem struct {
@@ -116,11 +118,12 @@ func isPlain(source string) bool {
 	return true
 }
 
-// compilePattern compiles a pattern without its anchor. A zero byte ends it.
-func compilePattern(c *Call, source string) *pattern {
-	p := &pattern{}
-	for rest := cString(source); rest != ""; {
-		if len(p.items) == cap(p.items) {
+// compile makes p the pattern of a source without its anchor. A zero byte ends the source.
+func (p *pattern) compile(c *Call, source string) *pattern {
+	const uncounted = 256 // items: a kept pattern must not fail when it is half done
+	*p = pattern{source: append(p.source[:0], source...), items: p.items[:0], captures: p.captures[:0]}
+	for rest := cString(SharedBytes(p.source).str()); rest != ""; {
+		if len(p.items) == cap(p.items) && len(p.items) > uncounted {
 			c.Alloc(2 * len(p.items) * patternItemSize)
 		}
 		var item patternItem

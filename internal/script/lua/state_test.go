@@ -179,3 +179,21 @@ func TestErrorPosition(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestCompiledFormsOwnTheirText reuses the memory of an argument, as the server does.
+func TestCompiledFormsOwnTheirText(t *testing.T) {
+	s, env := newTestState()
+	s.OpenStruct(env)
+	arg := []byte("bb")
+	env.SetString("arg", SharedBytes(arg))
+	const script = "return struct.size(arg), ('bbhh'):match(arg)"
+	wantEval(t, s, env, script, "2 bb")
+	copy(arg, "hh")
+	wantEval(t, s, env, script, "4 hh")
+}
+
+func TestGsubKeepsItsPattern(t *testing.T) {
+	s, env := newTestState()
+	wantEval(t, s, env, `return ('ab ab'):gsub('ab', function()
+		for i = 1, 2000 do ('x'):match('cd' .. i) end return 'x' end)`, "x x 2")
+}

@@ -32,7 +32,7 @@ func (p *parser) expression() expr { return p.operation(precOr) }
 
 // expressions parses expression {"," expression}.
 func (p *parser) expressions() []expr {
-	list := append(p.nodes.lists.list(3), p.expression())
+	list := append(p.nodes.lists.Room(3), p.expression())
 	for p.accept(tokComma) {
 		p.takeHere(list[len(list)-1])
 		list = append(list, p.expression())
@@ -93,16 +93,16 @@ func (p *parser) term() expr {
 }
 
 func (p *parser) constant(v Value) expr {
-	return p.nodes.consts.add(constExpr{anchor: p.here(), value: v})
+	return stored(&p.nodes.consts, constExpr{anchor: p.here(), value: v})
 }
 
 func (p *parser) text(s *symbol) expr {
-	return p.nodes.consts.add(constExpr{p.here(), String(s.text), s})
+	return stored(&p.nodes.consts, constExpr{p.here(), String(s.text), s})
 }
 
 func (p *parser) name() expr {
 	s := p.identifier()
-	return p.nodes.names.add(nameExpr{anchor: p.here(), end: p.taken, symbol: s})
+	return stored(&p.nodes.names, nameExpr{anchor: p.here(), end: p.taken, symbol: s})
 }
 
 // unary makes the node of an operator, or computes it if the operand is a constant.
@@ -140,7 +140,7 @@ func (p *parser) logical(stopsAt bool, left, right expr) expr {
 	}
 	e, ok := left.(*logicalExpr)
 	if !ok || e.stopsAt != stopsAt {
-		e = &logicalExpr{stopsAt: stopsAt, operands: append(p.nodes.lists.list(2), left)}
+		e = &logicalExpr{stopsAt: stopsAt, operands: append(p.nodes.lists.Room(2), left)}
 	}
 	e.operands = append(e.operands, right)
 	p.takeHere(e)
@@ -152,7 +152,7 @@ func (p *parser) extend(e expr, s step) expr {
 	s.input = e.at().position
 	c, ok := e.(*chainExpr)
 	if !ok {
-		c = p.nodes.chains.add(chainExpr{first: e, steps: p.nodes.steps.list(2)})
+		c = stored(&p.nodes.chains, chainExpr{first: e, steps: p.nodes.steps.Room(2)})
 	}
 	c.steps = append(c.steps, s)
 	p.takeHere(c)

@@ -90,7 +90,7 @@ func (p *parser) identifier() *symbol {
 }
 
 func (p *parser) variable(name *symbol) *variable {
-	return p.nodes.variables.add(variable{symbol: name, end: p.taken})
+	return stored(&p.nodes.variables, variable{symbol: name, end: p.taken})
 }
 
 // moreVariables parses {"," name}, and appends to a list.
@@ -104,7 +104,7 @@ func (p *parser) moreVariables(list ...*variable) []*variable {
 // block parses statements. Nothing may follow a return or a break.
 func (p *parser) block() block {
 	p.nest()
-	list := p.nodes.blocks.list(4)
+	list := p.nodes.blocks.Room(4)
 	for !p.token.kind.endsBlock() {
 		first := p.token.kind
 		list = append(list, p.statement())
@@ -174,7 +174,7 @@ func (p *parser) statement() stmt {
 
 // assignment parses {"," target} "=" expressions, after the first target.
 func (p *parser) assignment(target expr) stmt {
-	s := &assignStmt{targets: p.nodes.lists.list(1)}
+	s := &assignStmt{targets: p.nodes.lists.Room(1)}
 	for {
 		// Lua counts each further target as a level of nesting.
 		if limit := maxDepth - p.depth; len(s.targets) > limit {
@@ -221,7 +221,7 @@ func (p *parser) local() stmt {
 	return s
 }
 
-// namedFunction parses the rest of "function a.b:c() end", which means "a.b.c = function(self) end".
+// namedFunction parses the rest of "function a.b:c() end", which is "a.b.c = function(self) end".
 func (p *parser) namedFunction(line int32) stmt {
 	var self []*variable
 	target := p.name()

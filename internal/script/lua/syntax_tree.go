@@ -1,5 +1,7 @@
 package lua
 
+import "github.com/kevydb/kevy/internal/base/slab"
+
 // The parser builds this tree, the resolver fills in the fields that are marked "scope", and the
 // generator reads it.
 //
@@ -211,43 +213,26 @@ func isMultiple(e expr) bool {
 
 // nodes has the memory for the most frequent parts of a tree.
 type nodes struct {
-	symbols   slab[symbol]
-	variables slab[variable]
-	consts    slab[constExpr]
-	names     slab[nameExpr]
-	chains    slab[chainExpr]
-	steps     slab[step]
-	lists     slab[expr]
-	blocks    slab[stmt]
+	symbols   slab.Of[symbol]
+	variables slab.Of[variable]
+	consts    slab.Of[constExpr]
+	names     slab.Of[nameExpr]
+	chains    slab.Of[chainExpr]
+	steps     slab.Of[step]
+	lists     slab.Of[expr]
+	blocks    slab.Of[stmt]
 }
 
 func (n *nodes) reset() {
-	n.symbols.reset()
-	n.variables.reset()
-	n.consts.reset()
-	n.names.reset()
-	n.chains.reset()
-	n.steps.reset()
-	n.lists.reset()
-	n.blocks.reset()
+	n.symbols.Reset()
+	n.variables.Reset()
+	n.consts.Reset()
+	n.names.Reset()
+	n.chains.Reset()
+	n.steps.Reset()
+	n.lists.Reset()
+	n.blocks.Reset()
 }
 
-// slab hands out the parts of an array, and begins a larger array when that is used up.
-type slab[T any] struct{ used []T }
-
-// list returns an empty slice with room for a few elements.
-func (s *slab[T]) list(room int) []T {
-	if len(s.used)+room > cap(s.used) {
-		s.used = make([]T, 0, min(2*cap(s.used)+16, 8192))
-	}
-	n := len(s.used)
-	s.used = s.used[:n+room]
-	return s.used[n : n : n+room]
-}
-
-func (s *slab[T]) add(v T) *T { return &append(s.list(1), v)[0] }
-
-func (s *slab[T]) reset() {
-	clear(s.used)
-	s.used = s.used[:0]
-}
+// stored returns a copy of a node in a slab.
+func stored[T any](s *slab.Of[T], node T) *T { return &append(s.Room(1), node)[0] }

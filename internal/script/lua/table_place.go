@@ -46,13 +46,15 @@ func (t *Table) seat(key Value, hash uint32) *Value {
 			return nil
 		}
 		spare := &t.nodes[t.free-1]
-		*spare = *home
-		home.next = int32(t.free)
+		spare.next, home.next = home.next, int32(t.free)
 		if t.place(home.key, home.hash) == at {
 			home = spare
+		} else {
+			spare.key, spare.hash = home.key, home.hash
+			spare.val, home.val = home.val, Nil
 		}
 	}
-	*home = node{key: key, hash: hash, next: home.next}
+	home.key, home.hash = key, hash
 	return &home.val
 }
 
@@ -149,10 +151,14 @@ func (t *Table) Len() int {
 			return len(t.array)
 		}
 		present, absent = t.beyondArray()
+		return bisect(present, absent, t.hasIndex)
 	}
-	for array := t.array; present+1 < absent; {
-		middle := int(uint(present+absent) / 2)
-		if (middle <= len(array) && !array[middle-1].IsNil()) || (middle > len(array) && t.hasIndex(middle)) {
+	return bisect(present, absent, func(i int) bool { return !t.array[i-1].IsNil() })
+}
+
+func bisect(present, absent int, has func(index int) bool) int {
+	for present+1 < absent {
+		if middle := int(uint(present+absent) / 2); has(middle) {
 			present = middle
 		} else {
 			absent = middle
